@@ -1,4 +1,4 @@
-#include "agent/addr.h"
+#include "agent/base/addr.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>

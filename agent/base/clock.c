@@ -1,4 +1,4 @@
-#include "agent/clock.h"
+#include "agent/base/clock.h"
 
 #include "proto/err.h"
 

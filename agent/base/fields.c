@@ -1,4 +1,4 @@
-#include "agent/http/fields.h"
+#include "agent/base/fields.h"
 
 #include <stdlib.h>
 #include <string.h>

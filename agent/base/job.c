@@ -1,4 +1,4 @@
-#include "agent/job.h"
+#include "agent/base/job.h"
 
 #include <pthread.h>
 #include <signal.h>

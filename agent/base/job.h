@@ -6,7 +6,7 @@
 
 #include <stdbool.h>
 
-#include "agent/queue.h"
+#include "agent/base/queue.h"
 
 struct glbp_jobs;
 

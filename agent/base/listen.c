@@ -1,4 +1,4 @@
-#include "agent/http/listen.h"
+#include "agent/base/listen.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "agent/addr.h"
+#include "agent/base/addr.h"
 
 #define BACKLOG 1024
 

@@ -1,6 +1,6 @@
 /* The queue and its writer. Callers hold the lock for a few assignments; write() is never called
  * under it. stderr is one for the whole process, and so is this. */
-#include "agent/log.h"
+#include "agent/base/log.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -13,9 +13,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/clock.h"
-#include "agent/log_line.h"
-#include "agent/writer.h"
+#include "agent/base/clock.h"
+#include "agent/base/log_line.h"
+#include "agent/base/writer.h"
 #include "proto/err.h"
 
 #define QUEUE_MAX  4096  /* lines */

@@ -1,6 +1,6 @@
 /* A text goes through the escape first, so whatever stands in a line afterwards is printable ASCII:
  * JSON then wants no more than quotes and backslashes escaped. */
-#include "agent/log_line.h"
+#include "agent/base/log_line.h"
 
 #include <ctype.h>
 #include <stdio.h>

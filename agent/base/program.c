@@ -1,4 +1,4 @@
-#include "agent/program.h"
+#include "agent/base/program.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -12,7 +12,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
 
 struct output {
     char line[GLBP_PROGRAM_TEXT_SIZE - sizeof("exit code 255: ")]; /* the first, or its beginning */

@@ -1,10 +1,10 @@
-#include "agent/writer.h"
+#include "agent/base/writer.h"
 
 #include <errno.h>
 #include <signal.h>
 #include <unistd.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
 
 #define STOP_MS 1000
 

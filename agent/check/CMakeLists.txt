@@ -1,11 +1,18 @@
-target_sources(glbp-agent PRIVATE
-    ${CMAKE_CURRENT_SOURCE_DIR}/board.c ${CMAKE_CURRENT_SOURCE_DIR}/check.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/checks.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/judge.c ${CMAKE_CURRENT_SOURCE_DIR}/load.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/names.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/peers.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/probe.c ${CMAKE_CURRENT_SOURCE_DIR}/request.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/run_exec.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/run_file.c ${CMAKE_CURRENT_SOURCE_DIR}/run_web.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/target.c ${CMAKE_CURRENT_SOURCE_DIR}/web.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/worker.c)
+add_library(glbp-check STATIC
+    board.c
+    check.c
+    checks.c
+    judge.c
+    load.c
+    names.c
+    peers.c
+    probe.c
+    request.c
+    run_exec.c
+    run_file.c
+    run_web.c
+    target.c
+    web.c
+    worker.c
+)
+target_link_libraries(glbp-check PUBLIC glbp-config)

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
 
 /* A new sample counts for 1/8 of the smoothed latency, as in TCP's round-trip time. */
 #define LATENCY_SHIFT 3

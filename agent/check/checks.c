@@ -5,10 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agent/base/clock.h"
+#include "agent/base/log.h"
+#include "agent/base/queue.h"
 #include "agent/check/worker.h"
-#include "agent/clock.h"
-#include "agent/log.h"
-#include "agent/queue.h"
 
 /* Protocol thread to checks thread. */
 struct order {

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/addr.h"
+#include "agent/base/addr.h"
 #include "proto/err.h"
 
 struct glbp_names_entry {

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
+#include "agent/base/log.h"
 #include "agent/config/values.h"
-#include "agent/log.h"
 
 struct glbp_peer_name {
     uv_timer_t timer; /* the next lookup; stopped while one is under way */

@@ -3,9 +3,9 @@
 #ifndef GLBP_RUN_H
 #define GLBP_RUN_H
 
+#include "agent/base/job.h"
 #include "agent/check/web.h"
 #include "agent/config/config.h"
-#include "agent/job.h"
 
 enum glbp_run_result {
     GLBP_RUN_GOOD,

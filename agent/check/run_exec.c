@@ -2,9 +2,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agent/base/program.h"
 #include "agent/check/request.h"
 #include "agent/check/run.h"
-#include "agent/program.h"
 
 struct exec_job {
     struct glbp_job job;

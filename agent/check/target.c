@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "agent/addr.h"
+#include "agent/base/addr.h"
 
 /* Addresses that are worth a try within one check. */
 #define ADDRS_MAX 8

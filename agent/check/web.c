@@ -2,7 +2,7 @@
 
 #include <stdlib.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
 
 /* Hands out what has ended. A callback may start and cancel transfers: curl keeps its list right.
  */

@@ -1,12 +1,24 @@
-target_sources(glbp-agent PRIVATE ${CMAKE_CURRENT_SOURCE_DIR}/certificate.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/changes.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/config.c ${CMAKE_CURRENT_SOURCE_DIR}/draft.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/keyfile.c ${CMAKE_CURRENT_SOURCE_DIR}/keys.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/keys_find.c ${CMAKE_CURRENT_SOURCE_DIR}/keys_print.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/memory.c ${CMAKE_CURRENT_SOURCE_DIR}/mistakes.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/ownaddr.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/position.c ${CMAKE_CURRENT_SOURCE_DIR}/read.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/restart.c ${CMAKE_CURRENT_SOURCE_DIR}/rules.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/rules_auth.c ${CMAKE_CURRENT_SOURCE_DIR}/rules_check.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/rules_group.c ${CMAKE_CURRENT_SOURCE_DIR}/rules_http.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/rules_transport.c ${CMAKE_CURRENT_SOURCE_DIR}/values.c)
+add_library(glbp-config STATIC
+    certificate.c
+    changes.c
+    config.c
+    draft.c
+    keyfile.c
+    keys.c
+    keys_find.c
+    keys_print.c
+    memory.c
+    mistakes.c
+    ownaddr.c
+    position.c
+    read.c
+    restart.c
+    rules.c
+    rules_auth.c
+    rules_check.c
+    rules_group.c
+    rules_http.c
+    rules_transport.c
+    values.c
+)
+target_link_libraries(glbp-config PUBLIC glbp-base PkgConfig::GNUTLS)

@@ -7,11 +7,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agent/base/json.h"
 #include "agent/config/draft.h"
 #include "agent/config/memory.h"
 #include "agent/config/read.h"
 #include "agent/config/rules.h"
-#include "agent/json.h"
 #include "proto/err.h"
 
 #define FILE_MAX (4U << 20)

@@ -10,7 +10,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "agent/addr.h"
+#include "agent/base/addr.h"
 #include "agent/config/values.h"
 
 /* RFC 5014; absent from glibc's headers. */

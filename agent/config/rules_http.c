@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/addr.h"
+#include "agent/base/addr.h"
 #include "agent/config/certificate.h"
 #include "agent/config/rules.h"
 #include "agent/config/values.h"

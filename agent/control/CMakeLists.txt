@@ -1,6 +1,8 @@
-target_sources(glbp-agent PRIVATE
-    ${CMAKE_CURRENT_SOURCE_DIR}/connection.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/control.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/request.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/ring.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/socket.c)
+add_library(glbp-control STATIC
+    connection.c
+    control.c
+    request.c
+    ring.c
+    socket.c
+)
+target_link_libraries(glbp-control PUBLIC glbp-base)

@@ -4,7 +4,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
 
 #define CHUNK 4096
 

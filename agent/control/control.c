@@ -5,14 +5,14 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
+#include "agent/base/fields.h"
+#include "agent/base/json.h"
+#include "agent/base/log.h"
 #include "agent/control/connection.h"
 #include "agent/control/request.h"
 #include "agent/control/ring.h"
 #include "agent/control/socket.h"
-#include "agent/http/fields.h"
-#include "agent/json.h"
-#include "agent/log.h"
 #include "proto/err.h"
 
 #define SWEEPS 4 /* looks at the deadlines within one idle time */

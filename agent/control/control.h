@@ -97,7 +97,7 @@ void glbp_control_answer(struct glbp_control *control, uint64_t token, json_t *r
                          const char *error);
 
 /* Keeps what happened for `glbpctl events` and sends it to those that follow. line: as the log's
- * JSON has it (agent/log_line.h), borrowed for the call. */
+ * JSON has it (agent/base/log_line.h), borrowed for the call. */
 void glbp_control_event(struct glbp_control *control, const char *line);
 
 /* Removes the socket file, if it is still this one, and closes everything; open answers are lost.

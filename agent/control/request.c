@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agent/json.h"
+#include "agent/base/json.h"
 #include "proto/err.h"
 
 enum group_use { GROUP_NEVER = 0, GROUP_MAY = 1, GROUP_MUST = 2 };

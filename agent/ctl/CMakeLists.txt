@@ -1,6 +1,17 @@
-add_library(glbp-ctl STATIC client.c doctor.c doctor_find.c doctor_page.c genkey.c notify.c show.c show_status.c top.c wait.c words.c)
-target_link_libraries(glbp-ctl PUBLIC glbp-flags PkgConfig::JANSSON PkgConfig::CURL)
-target_compile_definitions(glbp-ctl PUBLIC _GNU_SOURCE)
+add_library(glbp-ctl STATIC
+    client.c
+    doctor.c
+    doctor_find.c
+    doctor_page.c
+    genkey.c
+    notify.c
+    show.c
+    show_status.c
+    top.c
+    wait.c
+    words.c
+)
+target_link_libraries(glbp-ctl PUBLIC glbp-config)
 
 add_executable(glbpctl main.c)
-target_link_libraries(glbpctl PRIVATE glbp-ctl glbp-agent)
+target_link_libraries(glbpctl PRIVATE glbp-ctl)

@@ -5,8 +5,8 @@
 #include <string.h>
 #include <strings.h>
 
-#include "agent/addr.h"
-#include "agent/clock.h"
+#include "agent/base/addr.h"
+#include "agent/base/clock.h"
 #include "agent/config/values.h"
 #include "agent/ctl/doctor.h"
 #include "agent/ctl/words.h"

@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agent/base/program.h"
 #include "agent/ctl/words.h"
-#include "agent/program.h"
 
 #define LIMIT_MS 30000
 

@@ -1,15 +1,14 @@
-#include "agent/agent.h"
+#include "agent/daemon/agent.h"
 
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
 
-#include "agent/clock.h"
-#include "agent/inside.h"
-#include "agent/memory.h"
-#include "agent/program.h"
-#include "agent/service.h"
+#include "agent/base/clock.h"
+#include "agent/base/program.h"
+#include "agent/daemon/inside.h"
+#include "agent/daemon/systemd.h"
 
 #define LOOK_MS 5000 /* from one look at what is wrong to the next */
 
@@ -219,7 +218,6 @@ static int start(struct glbp_agent *agent)
     agent->shown_stale = true;
     glbp_agent_say_started(agent);
     glbp_service_ready();
-    glbp_memory_end_start();
     return 0;
 }
 

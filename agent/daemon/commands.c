@@ -1,7 +1,7 @@
 /* What the commands of glbpctl do (docs/http.md, Control socket). */
 #include <string.h>
 
-#include "agent/inside.h"
+#include "agent/daemon/inside.h"
 #include "proto/group/pool.h"
 
 static int refuse(char *err, size_t errcap, const char *format, const char *word)

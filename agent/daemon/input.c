@@ -2,8 +2,8 @@
  * end of a pass of the loop, once for all steps. */
 #include <string.h>
 
-#include "agent/clock.h"
-#include "agent/inside.h"
+#include "agent/base/clock.h"
+#include "agent/daemon/inside.h"
 
 static void on_datagram(void *ctx, const uint8_t *bytes, size_t len, const struct glbp_addr *from)
 {

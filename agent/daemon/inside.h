@@ -6,14 +6,14 @@
 
 #include <uv.h>
 
+#include "agent/base/job.h"
+#include "agent/base/log.h"
 #include "agent/check/checks.h"
 #include "agent/config/config.h"
 #include "agent/control/control.h"
 #include "agent/http/http.h"
-#include "agent/job.h"
-#include "agent/log.h"
 #include "agent/net/net.h"
-#include "agent/state.h"
+#include "agent/state/state.h"
 #include "proto/core.h"
 #include "proto/wire/envelope.h"
 

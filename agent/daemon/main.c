@@ -9,8 +9,8 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "agent/agent.h"
-#include "agent/log.h"
+#include "agent/base/log.h"
+#include "agent/daemon/agent.h"
 #include "proto/err.h"
 
 enum { EXIT_CONFIG = 2 };

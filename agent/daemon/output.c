@@ -3,9 +3,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/clock.h"
-#include "agent/inside.h"
-#include "agent/log_line.h"
+#include "agent/base/clock.h"
+#include "agent/base/log_line.h"
+#include "agent/daemon/inside.h"
 
 static void send_with(struct glbp_agent *agent, const struct glbp_send *send, uint32_t key)
 {

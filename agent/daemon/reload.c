@@ -9,7 +9,7 @@
 #include <openssl/evp.h>
 
 #include "agent/config/ownaddr.h"
-#include "agent/inside.h"
+#include "agent/daemon/inside.h"
 
 #define READ_LIMIT_MS 5000
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "agent/config/certificate.h"
-#include "agent/inside.h"
+#include "agent/daemon/inside.h"
 
 /* The thread's until it is done. */
 struct renewal {

@@ -3,8 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/clock.h"
-#include "agent/inside.h"
+#include "agent/base/clock.h"
+#include "agent/daemon/inside.h"
 
 /* Before a tick the socket is drained (rules L1, L6). A flood must not put the tick off
  * for ever: after so many rounds of GLBP_NET_READ_MAX, more than a socket's buffer holds, it runs.

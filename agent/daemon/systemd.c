@@ -1,4 +1,4 @@
-#include "agent/service.h"
+#include "agent/daemon/systemd.h"
 
 #include <stddef.h>
 #include <stdlib.h>

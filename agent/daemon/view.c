@@ -5,10 +5,10 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
+#include "agent/base/log_line.h"
 #include "agent/config/certificate.h"
-#include "agent/inside.h"
-#include "agent/log_line.h"
+#include "agent/daemon/inside.h"
 
 /* ---- results of checks ---- */
 

@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
 #include "agent/config/certificate.h"
-#include "agent/inside.h"
+#include "agent/daemon/inside.h"
 
 #define CLOCK_JUMP_MS  2000
 #define CLOCK_CALM_MS  600000 /* so long after a jump the clock is trusted again */

@@ -4,7 +4,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
 
 #define PREFLIGHT_AGE_S "600"
 

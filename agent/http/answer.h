@@ -4,8 +4,8 @@
 
 #include <microhttpd.h>
 
-#include "agent/http/snapshot.h"
 #include "agent/http/stream.h"
+#include "agent/snapshot/snapshot.h"
 
 /* All that is served. */
 #define GLBP_METHODS "GET, HEAD, OPTIONS"

@@ -5,7 +5,7 @@
 #include <strings.h>
 #include <sys/random.h>
 
-#include "agent/addr.h"
+#include "agent/base/addr.h"
 
 #define COUNTS 65536
 

@@ -24,7 +24,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#include "agent/http/feed.h"
+#include "agent/snapshot/feed.h"
 
 /* What a request holds a place for: polls and streams of those that http.limits counts, and a body
  * of BODIES_MAX in http.c. */

@@ -9,10 +9,10 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
+#include "agent/base/listen.h"
+#include "agent/base/log.h"
 #include "agent/http/inside.h"
-#include "agent/http/listen.h"
-#include "agent/log.h"
 
 #define NICE              5
 #define THREADS_MAX       4

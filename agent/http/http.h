@@ -8,7 +8,7 @@
 #define GLBP_HTTP_H
 
 #include "agent/config/config.h"
-#include "agent/http/render.h"
+#include "agent/render/render.h"
 
 struct glbp_http;
 

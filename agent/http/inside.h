@@ -2,9 +2,9 @@
 #ifndef GLBP_HTTP_INSIDE_H
 #define GLBP_HTTP_INSIDE_H
 
-#include "agent/http/asks.h"
 #include "agent/http/http.h"
 #include "agent/http/server.h"
+#include "agent/responder/responder.h"
 
 #define GLBP_UNSERVED_SIZE 256
 

@@ -3,7 +3,7 @@
 #ifndef GLBP_PAGE_H
 #define GLBP_PAGE_H
 
-#include "agent/http/snapshot.h"
+#include "agent/snapshot/snapshot.h"
 
 extern const struct glbp_body glbp_page;
 

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "agent/addr.h"
+#include "agent/base/addr.h"
 #include "agent/http/clients.h"
 #include "agent/http/negotiate.h"
 #include "agent/http/page.h"

@@ -7,10 +7,10 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/addr.h"
-#include "agent/clock.h"
+#include "agent/base/addr.h"
+#include "agent/base/clock.h"
+#include "agent/base/listen.h"
 #include "agent/config/certificate.h"
-#include "agent/http/listen.h"
 #include "agent/http/routes.h"
 #include "agent/http/vet.h"
 

@@ -6,8 +6,8 @@
 
 #include "agent/http/clients.h"
 #include "agent/http/conns.h"
-#include "agent/http/fresh.h"
-#include "agent/http/snapshot.h"
+#include "agent/snapshot/on_demand.h"
+#include "agent/snapshot/snapshot.h"
 
 /* What the servers of an agent share. */
 struct glbp_server_context {

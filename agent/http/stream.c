@@ -8,7 +8,7 @@
 #include <string.h>
 #include <sys/socket.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
 
 #define COMMENT_MS 15000
 /* After a restart not all shall come back at once: up to RETRY_JITTER_MS more. */

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "agent/http/formats.h"
+#include "agent/render/formats.h"
 
 /* What libmicrohttpd takes from the pool for each header field and each parameter of the query, and
  * what the largest answer's header needs. */

@@ -1,7 +1,11 @@
-target_sources(glbp-agent PRIVATE
-    ${CMAKE_CURRENT_SOURCE_DIR}/copies.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/ifaces.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/net.c ${CMAKE_CURRENT_SOURCE_DIR}/place.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/send.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/udp.c ${CMAKE_CURRENT_SOURCE_DIR}/unicast.c
-    ${CMAKE_CURRENT_SOURCE_DIR}/watch.c)
+add_library(glbp-net STATIC
+    copies.c
+    ifaces.c
+    net.c
+    place.c
+    send.c
+    udp.c
+    unicast.c
+    watch.c
+)
+target_link_libraries(glbp-net PUBLIC glbp-config)

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <uv.h>
 
-#include "agent/addr.h"
+#include "agent/base/addr.h"
 
 static unsigned prefix_of(const struct glbp_addr *addr, const struct sockaddr *mask)
 {

@@ -3,7 +3,7 @@
 #ifndef GLBP_NET_INSIDE_H
 #define GLBP_NET_INSIDE_H
 
-#include "agent/log.h"
+#include "agent/base/log.h"
 #include "agent/net/copies.h"
 #include "agent/net/net.h"
 #include "agent/net/place.h"

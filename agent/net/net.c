@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/addr.h"
-#include "agent/clock.h"
+#include "agent/base/addr.h"
+#include "agent/base/clock.h"
 
 const struct glbp_group_config *glbp_net_fastest(const struct glbp_config *config)
 {

@@ -5,7 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "agent/addr.h"
+#include "agent/base/addr.h"
 #include "agent/config/ownaddr.h"
 
 /* An address that no interface lists may be local all the same (a local route to a prefix). */

@@ -1,6 +1,6 @@
 /* Datagrams on their way out. */
-#include "agent/addr.h"
-#include "agent/clock.h"
+#include "agent/base/addr.h"
+#include "agent/base/clock.h"
 #include "agent/net/inside.h"
 
 /* Counts the outcome of a send. Returns false if the host has no way out: a firewall of this host

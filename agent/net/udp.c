@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "agent/addr.h"
+#include "agent/base/addr.h"
 
 /* As much as the kernel allows of this; it is what a stalled process does not lose. */
 #define RECEIVE_BYTES (1024 * 1024)

@@ -4,8 +4,8 @@
 #include <string.h>
 
 #include "agent/http/answer.h"
-#include "agent/http/formats.h"
 #include "agent/http/wait.h"
+#include "agent/render/formats.h"
 #include "proto/group/pool.h"
 
 /* Consul allows no weight below 1, so that of a gateway without traffic is 1, too: its check says

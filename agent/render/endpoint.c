@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/http/formats.h"
+#include "agent/render/formats.h"
 
 bool glbp_format_endpoint(const char *url, char *ret)
 {

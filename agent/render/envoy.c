@@ -7,7 +7,7 @@
 #include <jansson.h>
 
 #include "agent/http/answer.h"
-#include "agent/http/formats.h"
+#include "agent/render/formats.h"
 #include "proto/group/pool.h"
 
 #define TYPE "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment"

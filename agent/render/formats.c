@@ -1,4 +1,4 @@
-#include "agent/http/formats.h"
+#include "agent/render/formats.h"
 
 #include "proto/group/pool.h"
 

@@ -2,7 +2,7 @@
 #include <ctype.h>
 #include <string.h>
 
-#include "agent/http/formats.h"
+#include "agent/render/formats.h"
 
 /* Bytes that neither program allows, or that would need escapes, become "_". */
 static void write_word(const char *text, size_t len, const char *others, FILE *out)

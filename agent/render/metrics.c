@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/http/render.h"
+#include "agent/render/render.h"
 #include "proto/group/pool.h"
 
 /* One group as the rows below read it. */

@@ -2,7 +2,7 @@
  * without traffic stands there as `down`. */
 #include <inttypes.h>
 
-#include "agent/http/formats.h"
+#include "agent/render/formats.h"
 #include "proto/group/pool.h"
 
 void glbp_format_nginx(const struct glbp_table *table, FILE *out)

@@ -1,9 +1,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/http/fields.h"
-#include "agent/http/render.h"
-#include "agent/json.h"
+#include "agent/base/fields.h"
+#include "agent/base/json.h"
+#include "agent/render/render.h"
 #include "proto/group/pool.h"
 
 /* "site=fra,version=2" as an object. */

@@ -2,7 +2,7 @@
  * are to be watched. Values of labels are strings. */
 #include <inttypes.h>
 
-#include "agent/http/formats.h"
+#include "agent/render/formats.h"
 #include "proto/group/pool.h"
 
 void glbp_format_prometheus(const struct glbp_table *table, FILE *out)

@@ -1,9 +1,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agent/http/fields.h"
-#include "agent/http/render.h"
-#include "agent/http/snapshot.h"
+#include "agent/base/fields.h"
+#include "agent/render/render.h"
+#include "agent/snapshot/snapshot.h"
 #include "proto/group/pool.h"
 
 /* Of what ends in _ms, `as_of_ms` and `since_ms` are Unix times; all others are durations. */

@@ -6,9 +6,9 @@
 
 #include <ldns/ldns.h>
 
-#include "agent/addr.h"
-#include "agent/http/asks.h"
-#include "agent/http/formats.h"
+#include "agent/base/addr.h"
+#include "agent/render/formats.h"
+#include "agent/responder/responder.h"
 #include "proto/group/pool.h"
 
 #define TTL_S   2

@@ -3,8 +3,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agent/http/asks.h"
-#include "agent/http/formats.h"
+#include "agent/render/formats.h"
+#include "agent/responder/responder.h"
 #include "proto/group/pool.h"
 
 static void word_gateway(const struct glbp_table *table, const char *node, char *ret, size_t cap)

@@ -1,4 +1,4 @@
-#include "agent/http/asks.h"
+#include "agent/responder/responder.h"
 
 #include <errno.h>
 #include <netinet/in.h>
@@ -10,9 +10,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "agent/addr.h"
-#include "agent/clock.h"
-#include "agent/http/listen.h"
+#include "agent/base/addr.h"
+#include "agent/base/clock.h"
+#include "agent/base/listen.h"
 
 #define CLIENTS_MAX 64
 #define CLIENT_MS   2000 /* time to send the question */

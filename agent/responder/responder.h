@@ -3,7 +3,7 @@
 #ifndef GLBP_ASKS_H
 #define GLBP_ASKS_H
 
-#include "agent/http/snapshot.h"
+#include "agent/snapshot/snapshot.h"
 
 #define GLBP_QUESTION_MAX 600
 #define GLBP_ANSWER_MAX   32768 /* a new socket takes it at once */

@@ -1,4 +1,4 @@
-#include "agent/http/feed.h"
+#include "agent/snapshot/feed.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,6 +1,6 @@
-#include "agent/http/fresh.h"
+#include "agent/snapshot/on_demand.h"
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
 
 #define FRESH_MS 100 /* so old may an answer be */
 #define WAIT_MS  100

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/http/snapshot.h"
+#include "agent/snapshot/snapshot.h"
 #include "proto/group/balance.h"
 #include "proto/group/pool.h"
 

@@ -1,4 +1,4 @@
-#include "agent/http/snapshot.h"
+#include "agent/snapshot/snapshot.h"
 
 #include <microhttpd.h>
 #include <stdio.h>

@@ -11,8 +11,8 @@
 #include <stdatomic.h>
 
 #include "agent/config/config.h"
-#include "agent/http/formats.h"
-#include "agent/http/render.h"
+#include "agent/render/formats.h"
+#include "agent/render/render.h"
 
 /* "TERM.AVG.VERSION" with its NUL: two numbers below 2^64 and a node name. */
 #define GLBP_STAMP_TEXT_SIZE (20 + 1 + GLBP_NODE_MAX + 1 + 20 + 1)

@@ -1,16 +1,16 @@
 /* Two copies: `kept` is the file as it was read, for the start; `next` is what the file should say,
  * and the only thing that the loop and the writer share. A put changes `next` and goes; the writer
  * encodes it under the lock and writes without. */
-#include "agent/state.h"
+#include "agent/state/state.h"
 
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/clock.h"
-#include "agent/log.h"
-#include "agent/state_file.h"
-#include "agent/writer.h"
+#include "agent/base/clock.h"
+#include "agent/base/log.h"
+#include "agent/base/writer.h"
+#include "agent/state/state_file.h"
 #include "proto/err.h"
 #include "proto/wire/message.h"
 

@@ -1,6 +1,6 @@
 /* The checksum finds what a crash, a full disk or a stranger left; behind it the body is read as if
  * it were hostile all the same: every length is held against what is left. */
-#include "agent/state_file.h"
+#include "agent/state/state_file.h"
 
 #include <errno.h>
 #include <fcntl.h>

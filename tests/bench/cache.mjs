@@ -9,8 +9,8 @@
 // Needs root and nginx (apt-get install nginx-light).
 import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
-import { Cluster } from '../cluster/lib/cluster.mjs';
-import { CACHED, readCached } from '../cluster/rows/cache.mjs';
+import { Cluster } from '../support/cluster/cluster.mjs';
+import { CACHED, readCached } from '../support/experiments/cache.mjs';
 import { Figure, table } from './stats.mjs';
 
 const { values } = parseArgs({ options: {

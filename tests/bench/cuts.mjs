@@ -12,10 +12,10 @@
 // Every single one-way cut among three, random one-way cuts among four, and partitions. Browsers
 // reach every gateway all the time. Prints a line for each, and ends with 1 if a rule did not hold.
 import { parseArgs } from 'node:util';
-import { Cluster } from '../cluster/lib/cluster.mjs';
-import { HELLO_MS, HOLD_MS } from '../cluster/lib/config.mjs';
-import { now } from '../cluster/lib/sh.mjs';
-import { between, cutAgents, randomCuts } from '../cluster/rows/partition.mjs';
+import { Cluster } from '../support/cluster/cluster.mjs';
+import { HELLO_MS, HOLD_MS } from '../support/cluster/config.mjs';
+import { now } from '../support/cluster/sh.mjs';
+import { between, cutAgents, randomCuts } from '../support/experiments/partition.mjs';
 
 const { values } = parseArgs({ options: {
   seconds: { type: 'string', default: '90' }, minutes: { type: 'string', default: '30' },

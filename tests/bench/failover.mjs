@@ -9,15 +9,15 @@
 //   --runs   how often each AVG is lost (default 20; all else a quarter of it)
 //   GLBPD    the agent to measure (default build/release/bin/glbpd)
 import { parseArgs } from 'node:util';
-import { Cluster, GLBPD } from '../cluster/lib/cluster.mjs';
-import { HELLO_MS, HOLD_MS } from '../cluster/lib/config.mjs';
+import { Cluster, GLBPD } from '../support/cluster/cluster.mjs';
+import { HELLO_MS, HOLD_MS } from '../support/cluster/config.mjs';
 import { Figure, table } from './stats.mjs';
 import {
   coldStart, crashAvg, cutAvg, loseBff, pauseAvg, restartAvg, stopAvg,
-} from '../cluster/rows/failover.mjs';
-import { loss } from '../cluster/rows/partition.mjs';
-import { churn } from '../cluster/rows/churn.mjs';
-import { loadedCrash } from '../cluster/rows/load.mjs';
+} from '../support/experiments/failover.mjs';
+import { loss } from '../support/experiments/partition.mjs';
+import { churn } from '../support/experiments/churn.mjs';
+import { loadedCrash } from '../support/experiments/load.mjs';
 
 const { values: options } = parseArgs({ options: {
   only: { type: 'string' }, runs: { type: 'string', default: '20' },

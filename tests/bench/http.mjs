@@ -15,9 +15,9 @@ import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { GLBPD } from '../cluster/lib/cluster.mjs';
-import { killAll, Process, Talker } from '../cluster/lib/process.mjs';
-import { now, run, sleep } from '../cluster/lib/sh.mjs';
+import { GLBPD } from '../support/cluster/cluster.mjs';
+import { killAll, Process, Talker } from '../support/cluster/process.mjs';
+import { now, run, sleep } from '../support/cluster/sh.mjs';
 import { Figure, median, table } from './stats.mjs';
 
 const { values: options } = parseArgs({ options: { rounds: { type: 'string', default: '5' },
@@ -26,7 +26,7 @@ const PORTS = { glbpd: 18080, 'nginx, return': 18090, 'nginx, file': 18091, HAPr
 const UDP = 13222;
 const HELLO_MS = 100;
 const BUSY_S = 15;
-const LOAD = fileURLToPath(new URL('../cluster/lib/load.mjs', import.meta.url));
+const LOAD = fileURLToPath(new URL('../support/cluster/load.mjs', import.meta.url));
 const IDLE = 10000;
 
 const dir = mkdtempSync(join(tmpdir(), 'glbp-http-'));

@@ -14,11 +14,11 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { GLBPCTL, GLBPD } from '../cluster/lib/cluster.mjs';
-import { HELLO_MS, hostConfig } from '../cluster/lib/config.mjs';
-import { downAll, Network, restUse } from '../cluster/lib/net.mjs';
-import { killAll, Process } from '../cluster/lib/process.mjs';
-import { sleep } from '../cluster/lib/sh.mjs';
+import { GLBPCTL, GLBPD } from '../support/cluster/cluster.mjs';
+import { HELLO_MS, hostConfig } from '../support/cluster/config.mjs';
+import { downAll, Network, restUse } from '../support/cluster/net.mjs';
+import { killAll, Process } from '../support/cluster/process.mjs';
+import { sleep } from '../support/cluster/sh.mjs';
 
 const { values: options } = parseArgs({ options: {
   seconds: { type: 'string', default: '60' }, hello: { type: 'string' },

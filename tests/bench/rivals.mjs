@@ -16,13 +16,13 @@ import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
-import { Cluster } from '../cluster/lib/cluster.mjs';
-import { HOLD_MS } from '../cluster/lib/config.mjs';
-import { ip4, Network } from '../cluster/lib/net.mjs';
-import { Process, Talker } from '../cluster/lib/process.mjs';
-import { now, sleep } from '../cluster/lib/sh.mjs';
-import { cutAvg } from '../cluster/rows/failover.mjs';
-import { loss } from '../cluster/rows/partition.mjs';
+import { Cluster } from '../support/cluster/cluster.mjs';
+import { HOLD_MS } from '../support/cluster/config.mjs';
+import { ip4, Network } from '../support/cluster/net.mjs';
+import { Process, Talker } from '../support/cluster/process.mjs';
+import { now, sleep } from '../support/cluster/sh.mjs';
+import { cutAvg } from '../support/experiments/failover.mjs';
+import { loss } from '../support/experiments/partition.mjs';
 import { median } from './stats.mjs';
 
 const { values: options } = parseArgs({ options: {
@@ -37,7 +37,7 @@ const CLIENTS = 8;
 const PAUSE_MS = 50;
 const VIP = '10.77.0.100';
 const HERE = dirname(fileURLToPath(import.meta.url));
-const CLUSTER_LIB = join(HERE, '../cluster/lib');
+const CLUSTER_LIB = join(HERE, '../support/cluster');
 const BFF = join(HERE, '../../deploy/bff/bff.mjs');
 
 /** The command of each rival on host i, after it wrote its files into `dir`. */

@@ -9,9 +9,9 @@
 //
 // Needs root, and client/dist: npm ci && npm run build in client/. Ends with 1 if a request failed.
 import { parseArgs } from 'node:util';
-import { Cluster } from '../cluster/lib/cluster.mjs';
-import { now } from '../cluster/lib/sh.mjs';
-import { isBuilt, roll, startPage } from '../cluster/rows/rolls.mjs';
+import { Cluster } from '../support/cluster/cluster.mjs';
+import { now } from '../support/cluster/sh.mjs';
+import { isBuilt, roll, startPage } from '../support/experiments/rolls.mjs';
 
 const { values } = parseArgs({ options: {
   rolls: { type: 'string', default: '20' }, minutes: { type: 'string', default: '25' },

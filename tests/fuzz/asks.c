@@ -6,7 +6,7 @@
 
 #include <ldns/ldns.h>
 
-#include "agent/http/asks.h"
+#include "agent/responder/responder.h"
 #include "tests/fuzz/fuzz.h"
 
 static struct glbp_snapshot *make_snapshot(void)

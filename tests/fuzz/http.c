@@ -14,7 +14,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
 #include "agent/http/inside.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -5,7 +5,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/state_file.h"
+#include "agent/state/state_file.h"
 #include "proto/wire/message.h"
 #include "tests/fuzz/fuzz.h"
 

@@ -5,7 +5,7 @@ import { files, finish, isC, read } from './files.mjs';
 const everywhere = () => true;
 const inProto = (path) => path.startsWith('proto/');
 const notClock = (path) => path.startsWith('proto/')
-  || (path.startsWith('agent/') && path !== 'agent/clock.c');
+  || (path.startsWith('agent/') && path !== 'agent/base/clock.c');
 const product = (path) => /^(proto|agent)\//.test(path);
 
 const RULES = [
@@ -17,11 +17,11 @@ const RULES = [
   [everywhere, ['gets', 'alloca', 'mktemp', 'tmpnam'], 'is unsafe: use a bounded buffer or mkstemp()'],
   [product, ['setjmp', 'longjmp'], 'hides the way out: return an error'],
   [product, ['system', 'popen', 'vfork', 'fork'],
-    'starts a shell, or a process with all that is open here: use agent/program.h'],
+    'starts a shell, or a process with all that is open here: use agent/base/program.h'],
   [product, ['rand', 'srand', 'random', 'srandom'],
     'is a hidden state: take numbers from the seed or from getrandom()'],
   [notClock, ['time', 'clock_gettime', 'gettimeofday', 'clock', 'timespec_get', 'uv_hrtime',
-    'uv_now'], 'reads a clock: time comes from agent/clock.h, in proto/ with each input'],
+    'uv_now'], 'reads a clock: time comes from agent/base/clock.h, in proto/ with each input'],
   [inProto, ['malloc', 'calloc', 'realloc', 'free', 'strdup', 'strndup'],
     'allocates: proto/ works in the storage that it is given'],
   [inProto, ['printf', 'fprintf', 'snprintf', 'vsnprintf', 'puts', 'fputs', 'perror', 'abort',

@@ -1,10 +1,10 @@
-// The rules of docs/protocol.md: each has a test in tests/spec that is named after it, and a mutant
+// The rules of docs/protocol.md: each has a test in tests/protocol/spec that is named after it, and a mutant
 // that takes it out. A comment that cites a rule or a page cites one that is there.
 import { basename } from 'node:path';
 import { files, finish, read } from './files.mjs';
 
 const PAGE = 'docs/protocol.md';
-const MUTANTS = 'tests/mutants/mutants.txt';
+const MUTANTS = 'tests/protocol/mutants/mutants.txt';
 const GAP = '[\\s*/#]+'; // a comment may go on in the next line
 const RULES = new RegExp(
   `\\b[Rr]ules?${GAP}([A-Z]\\d+(?:(?:,|${GAP}(?:and|or|to))${GAP}[A-Z]\\d+)*)`, 'g');
@@ -13,7 +13,7 @@ const NAME = /(?<![\w.-])[\w.-]+\.md\b/g;
 
 const findings = [];
 const rules = new Set();
-const tests = files((path) => path.endsWith('.c'), 'tests/spec').map(read).join('');
+const tests = files((path) => path.endsWith('.c'), 'tests/protocol/spec').map(read).join('');
 const mutants = read(MUTANTS);
 read(PAGE).split('\n').forEach((line, k) => {
   const rule = /^\*\*([A-Z]\d+)\.\*\*/.exec(line)?.[1];
@@ -22,7 +22,7 @@ read(PAGE).split('\n').forEach((line, k) => {
   const add = (text) => findings.push({ path: PAGE, line: k + 1, text });
   const test = `${rule.toLowerCase()}_`;
   if (!tests.includes(`START_TEST(${test}`))
-    add(`${rule} has no test: write ${test}… in tests/spec`);
+    add(`${rule} has no test: write ${test}… in tests/protocol/spec`);
   if (!mutants.includes(`\n${rule}: `))
     add(`${rule} has no mutant: write one in ${MUTANTS}`);
 });

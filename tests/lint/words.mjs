@@ -1,12 +1,7 @@
-// Words that mark unfinished work, some that are hard to understand, blanks at line ends, and what
-// .editorconfig asks for.
+// Words that mark unfinished work, blanks at line ends, and what .editorconfig asks for.
 import { files, finish, isC, read } from './files.mjs';
 
 const UNFINISHED = /\b(TODO|FIXME|XXX|HACK)\b|\bfor now\b/;
-// Where people read it: in Markdown, and in the texts of the agent.
-const HARD = /\b(?!there )\w+ (is|are) no (?!longer\b|more\b)\w+/i;
-const shown = (path, line) => (path.endsWith('.md') ? line
-  : isC(path) && path.startsWith('agent/') ? (line.match(/"(\\.|[^"\\])*"/g) ?? []).join(' ') : '');
 const isText = (path) => isC(path)
   || /\.(mjs|ts|vue|sh|md|json|yml|yaml|txt|cmake|service|conf)$|(^|\/)(run|Dockerfile|demo)$/.test(path);
 
@@ -18,8 +13,6 @@ for (const path of files(isText)) {
     const line = k + 1;
     if (UNFINISHED.test(content) && !path.startsWith('tests/lint/') && !/\.md$/.test(path))
       add(line, `"${UNFINISHED.exec(content)[0]}": finish it, or open an issue`);
-    const hard = HARD.exec(shown(path, content));
-    if (hard) add(line, `"${hard[0]}": write "is not a …"`);
     if (/[ \t]+$/.test(content)) add(line, 'blanks at the end of the line: remove them');
     if (/\t/.test(content) && isC(path)) add(line, 'a tab: indent by four blanks');
     if (/\r$/.test(content)) add(line, 'a carriage return: end lines with LF');

@@ -8,7 +8,7 @@ set(CMAKE_C_STANDARD_REQUIRED ON)
 set(CMAKE_C_EXTENSIONS OFF)
 set(CMAKE_C_FLAGS "${CMAKE_C_FLAGS} -m32 -msse2 -mfpmath=sse -D_FILE_OFFSET_BITS=64")
 set(CMAKE_RUNTIME_OUTPUT_DIRECTORY ${CMAKE_BINARY_DIR}/bin)
-get_filename_component(ROOT ${CMAKE_SOURCE_DIR}/../.. ABSOLUTE)
+get_filename_component(ROOT ${CMAKE_SOURCE_DIR}/../../.. ABSOLUTE)
 
 # msgpack-c's packers are inline: its headers are all that is needed.
 add_library(glbp-flags INTERFACE)
@@ -28,8 +28,8 @@ target_sources(glbp-proto PRIVATE ${CMAKE_SOURCE_DIR}/no_mac.c)
 target_compile_options(glbp-proto PRIVATE -Wconversion) # what tests count is small
 
 enable_testing()
-add_subdirectory(${ROOT}/tests/sim sim)
-add_subdirectory(${ROOT}/tests/scenario scenario)
+add_subdirectory(${ROOT}/tests/protocol/sim sim)
+add_subdirectory(${ROOT}/tests/protocol/scenario scenario)
 
 # The readers without the second opinion of msgpack-c's, which is a library.
 function(glbp_m32_fuzz name)

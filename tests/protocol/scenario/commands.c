@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/scenario/scenario.h"
+#include "tests/protocol/scenario/scenario.h"
 
 #define SETTLED_MS 10000
 

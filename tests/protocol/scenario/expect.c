@@ -8,8 +8,8 @@
 #include <string.h>
 
 #include "proto/group/pool.h"
-#include "tests/scenario/scenario.h"
-#include "tests/sim/mem.h"
+#include "tests/protocol/scenario/scenario.h"
+#include "tests/protocol/sim/mem.h"
 
 #define ANSWER_SIZE GLBP_URL_SIZE
 #define STEP_MS     5

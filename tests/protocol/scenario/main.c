@@ -6,8 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/scenario/scenario.h"
-#include "tests/sim/mem.h"
+#include "tests/protocol/scenario/scenario.h"
+#include "tests/protocol/sim/mem.h"
 
 static const char usage[] =
     "usage: glbp-scenario [--rewrite] [--verbose] [--times N] FILE…\n"

@@ -2,8 +2,8 @@
 #ifndef GLBP_SCENARIO_H
 #define GLBP_SCENARIO_H
 
-#include "tests/scenario/script.h"
-#include "tests/sim/world.h"
+#include "tests/protocol/scenario/script.h"
+#include "tests/protocol/sim/world.h"
 
 #define WORDS_MAX 40
 

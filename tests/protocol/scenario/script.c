@@ -1,9 +1,9 @@
-#include "tests/scenario/script.h"
+#include "tests/protocol/scenario/script.h"
 
 #include <stdio.h>
 #include <string.h>
 
-#include "tests/sim/mem.h"
+#include "tests/protocol/sim/mem.h"
 
 static const char dashes[] = "----";
 

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tests/scenario/scenario.h"
+#include "tests/protocol/scenario/scenario.h"
 
 static const struct {
     const char *name;

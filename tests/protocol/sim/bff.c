@@ -1,8 +1,8 @@
 /* The urls of the gateways, as an AVG or a standby asks them (rule G5). */
 #include <string.h>
 
-#include "tests/sim/mem.h"
-#include "tests/sim/world.h"
+#include "tests/protocol/sim/mem.h"
+#include "tests/protocol/sim/world.h"
 
 #define NOWHERE UINT32_MAX
 

@@ -1,9 +1,9 @@
-#include "tests/sim/check.h"
+#include "tests/protocol/sim/check.h"
 
 #include <inttypes.h>
 #include <string.h>
 
-#include "tests/sim/mem.h"
+#include "tests/protocol/sim/mem.h"
 
 /* Every so many datagrams, and each that is damaged or recorded, are watched for what a refused one
  * changes. */

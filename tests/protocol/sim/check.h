@@ -4,7 +4,7 @@
 #ifndef GLBP_SIM_CHECK_H
 #define GLBP_SIM_CHECK_H
 
-#include "tests/sim/world.h"
+#include "tests/protocol/sim/world.h"
 
 /* What a host knows of another's url, as its own probes told it. */
 struct sim_evidence {

@@ -1,7 +1,7 @@
 /* Which table each frontend would use that polls some of the agents. */
 #include <inttypes.h>
 
-#include "tests/sim/check.h"
+#include "tests/protocol/sim/check.h"
 
 #define POLLS_TO_FORGET 3
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "proto/group/pool.h"
-#include "tests/sim/check.h"
+#include "tests/protocol/sim/check.h"
 
 bool sim_check_counts(const struct sim_check *check, size_t index)
 {

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "proto/group/pool.h"
-#include "tests/sim/check.h"
+#include "tests/protocol/sim/check.h"
 
 #define HANDOVER_MS 300 /* a graceful takeover */
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "proto/group/pool.h"
-#include "tests/sim/check.h"
+#include "tests/protocol/sim/check.h"
 
 static uint64_t text(uint64_t hash, const char *words)
 {

@@ -1,8 +1,8 @@
 /* The state file of a host: what the writer keeps, packed and read by the real code. */
 #include <string.h>
 
-#include "tests/sim/mem.h"
-#include "tests/sim/world.h"
+#include "tests/protocol/sim/mem.h"
+#include "tests/protocol/sim/world.h"
 
 void sim_disk_save(struct sim_host *host)
 {

@@ -13,8 +13,8 @@
 #include <string.h>
 #include <time.h>
 
-#include "tests/sim/mem.h"
-#include "tests/sim/world.h"
+#include "tests/protocol/sim/mem.h"
+#include "tests/protocol/sim/world.h"
 
 #define HOUR_MS       3600000
 #define RUN_HOURS     10

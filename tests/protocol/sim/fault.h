@@ -2,7 +2,7 @@
 #ifndef GLBP_SIM_FAULT_H
 #define GLBP_SIM_FAULT_H
 
-#include "tests/sim/faults.h"
+#include "tests/protocol/sim/faults.h"
 
 /* Begin returns false when the fault is over at once or finds nobody fitting. */
 bool sim_fault_net_begin(struct sim_faults *faults, struct sim_fault *fault);

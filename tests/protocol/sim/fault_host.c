@@ -1,7 +1,7 @@
 /* Faults of hosts, their processes, clocks and BFFs, and what operators do to them. */
 #include <string.h>
 
-#include "tests/sim/fault.h"
+#include "tests/protocol/sim/fault.h"
 
 #define DAY_MS INT64_C(86400000)
 

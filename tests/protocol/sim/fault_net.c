@@ -1,5 +1,5 @@
 /* Faults of the network. */
-#include "tests/sim/fault.h"
+#include "tests/protocol/sim/fault.h"
 
 /* One direction, remembered so that the end lifts just what the beginning cut. */
 static void cut(struct sim_faults *faults, struct sim_fault *fault, size_t from, size_t to)

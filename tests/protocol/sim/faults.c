@@ -1,13 +1,13 @@
 /* The schedule: which fault, on whom, for how long. What each one does is in fault_net.c and
  * fault_host.c. */
-#include "tests/sim/faults.h"
+#include "tests/protocol/sim/faults.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-#include "tests/sim/fault.h"
-#include "tests/sim/mem.h"
+#include "tests/protocol/sim/fault.h"
+#include "tests/protocol/sim/mem.h"
 
 #define SIM_FAULT_NAME(name, text, network) [name] = (text),
 static const char *const names[] = {SIM_FAULTS(SIM_FAULT_NAME)};

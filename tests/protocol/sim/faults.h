@@ -3,7 +3,7 @@
 #ifndef GLBP_SIM_FAULTS_H
 #define GLBP_SIM_FAULTS_H
 
-#include "tests/sim/check.h"
+#include "tests/protocol/sim/check.h"
 
 /* constant, name, 1 when it touches the network */
 #define SIM_FAULTS(X)                                                                              \

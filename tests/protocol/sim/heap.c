@@ -1,6 +1,6 @@
-#include "tests/sim/heap.h"
+#include "tests/protocol/sim/heap.h"
 
-#include "tests/sim/mem.h"
+#include "tests/protocol/sim/mem.h"
 
 #define ARITY 4 /* shallower than binary: fewer cache lines a pop */
 

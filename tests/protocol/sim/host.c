@@ -2,8 +2,8 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tests/sim/mem.h"
-#include "tests/sim/world.h"
+#include "tests/protocol/sim/mem.h"
+#include "tests/protocol/sim/world.h"
 
 #define STEPS_IN_ONE_MS 20000 /* more is a storm without end */
 

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/sim/workers.h"
+#include "tests/protocol/sim/workers.h"
 
 #define SEEDS_MAX 10000
 

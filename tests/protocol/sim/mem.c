@@ -1,4 +1,4 @@
-#include "tests/sim/mem.h"
+#include "tests/protocol/sim/mem.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,9 +1,9 @@
-#include "tests/sim/net.h"
+#include "tests/protocol/sim/net.h"
 
 #include <string.h>
 
-#include "tests/sim/mem.h"
-#include "tests/sim/world.h"
+#include "tests/protocol/sim/mem.h"
+#include "tests/protocol/sim/world.h"
 
 #define ANYWHERE UINT32_MAX
 

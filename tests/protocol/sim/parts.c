@@ -1,8 +1,8 @@
 /* Who hears whom, and who must lead when all do again. */
 #include <string.h>
 
-#include "tests/sim/mem.h"
-#include "tests/sim/phases.h"
+#include "tests/protocol/sim/mem.h"
+#include "tests/protocol/sim/phases.h"
 
 static bool two_way(const struct run *run, size_t a, size_t b)
 {

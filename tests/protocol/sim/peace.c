@@ -2,7 +2,7 @@
 #include <inttypes.h>
 #include <string.h>
 
-#include "tests/sim/phases.h"
+#include "tests/protocol/sim/phases.h"
 
 /* How long Listen and Speak last. */
 static uint64_t window_ms(const struct run *run)

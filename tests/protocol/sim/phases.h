@@ -3,7 +3,7 @@
 #ifndef GLBP_SIM_PHASES_H
 #define GLBP_SIM_PHASES_H
 
-#include "tests/sim/run.h"
+#include "tests/protocol/sim/run.h"
 
 /* What a call of the world stands for: the low byte; the rest is an argument. */
 enum call {

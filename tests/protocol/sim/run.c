@@ -3,9 +3,9 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tests/sim/mem.h"
-#include "tests/sim/phases.h"
-#include "tests/sim/trace.h"
+#include "tests/protocol/sim/mem.h"
+#include "tests/protocol/sim/phases.h"
+#include "tests/protocol/sim/trace.h"
 
 void run_call_at(struct run *run, uint64_t at_ms, enum call call, uint64_t argument)
 {

@@ -2,7 +2,7 @@
 #ifndef GLBP_SIM_RUN_H
 #define GLBP_SIM_RUN_H
 
-#include "tests/sim/faults.h"
+#include "tests/protocol/sim/faults.h"
 
 /* Runs that look for one thing. */
 #define SIM_CLASSES(X)                                                                             \

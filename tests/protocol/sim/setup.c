@@ -1,7 +1,7 @@
 /* From a seed to a world: every choice is drawn here, in this order. */
 #include <stdio.h>
 
-#include "tests/sim/run.h"
+#include "tests/protocol/sim/run.h"
 
 static const struct {
     uint32_t hello_ms, hold_ms;

@@ -1,4 +1,4 @@
-#include "tests/sim/trace.h"
+#include "tests/protocol/sim/trace.h"
 
 #include <inttypes.h>
 #include <stdarg.h>

@@ -2,7 +2,7 @@
 #ifndef GLBP_SIM_TRACE_H
 #define GLBP_SIM_TRACE_H
 
-#include "tests/sim/world.h"
+#include "tests/protocol/sim/world.h"
 
 /* One line about a payload, as a dissector would say it: "hello n1.0 seq 7 Active follows …".
  * Node ids are shown by the label of the host whose present life they name. Always NUL-terminated,

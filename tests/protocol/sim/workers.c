@@ -1,4 +1,4 @@
-#include "tests/sim/workers.h"
+#include "tests/protocol/sim/workers.h"
 
 #include <inttypes.h>
 #include <malloc.h>

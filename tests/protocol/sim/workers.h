@@ -2,7 +2,7 @@
 #ifndef GLBP_SIM_WORKERS_H
 #define GLBP_SIM_WORKERS_H
 
-#include "tests/sim/run.h"
+#include "tests/protocol/sim/run.h"
 
 struct sim_batch {
     struct sim_options options; /* of every seed */

@@ -1,11 +1,11 @@
-#include "tests/sim/world.h"
+#include "tests/protocol/sim/world.h"
 
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/sim/mem.h"
+#include "tests/protocol/sim/mem.h"
 
 static struct sim_world *current; /* to which a failed assert of the core returns */
 

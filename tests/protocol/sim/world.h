@@ -12,9 +12,9 @@
 #include "proto/core.h"
 #include "proto/wire/envelope.h"
 #include "proto/wire/message.h"
-#include "tests/sim/heap.h"
-#include "tests/sim/net.h"
-#include "tests/sim/rng.h"
+#include "tests/protocol/sim/heap.h"
+#include "tests/protocol/sim/net.h"
+#include "tests/protocol/sim/rng.h"
 
 #define SIM_WALL_EPOCH_MS UINT64_C(1796000000000) /* the wall clock of offset 0 at now_ms 0 */
 #define SIM_WITNESS_MS    500                     /* witness_timeout_ms */

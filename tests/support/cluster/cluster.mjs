@@ -12,7 +12,7 @@ import { now, run, sleep } from './sh.mjs';
 import { Timeline } from './timeline.mjs';
 
 const ROOT = resolve(fileURLToPath(import.meta.url), '../../../..');
-const LIB = join(ROOT, 'tests/cluster/lib');
+const LIB = join(ROOT, 'tests/support/cluster');
 export const GLBPD = resolve(process.env.GLBPD ?? join(ROOT, 'build/release/bin/glbpd'));
 export const GLBPCTL = join(GLBPD, '../glbpctl');
 const BFF = join(ROOT, 'deploy/bff/bff.mjs');

@@ -10,7 +10,7 @@ import { isIP } from 'node:net';
 import { join } from 'node:path';
 import { sleep } from './sh.mjs';
 
-const require = createRequire(new URL('../../browser/package.json', import.meta.url));
+const require = createRequire(new URL('../../package.json', import.meta.url));
 const protobuf = require('protobufjs');
 const { fromJsonString } = require('protobufjs/ext/protojson.js');
 

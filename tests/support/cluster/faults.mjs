@@ -6,7 +6,7 @@ import { createHash } from 'node:crypto';
 import { promisify } from 'node:util';
 import { GLBPCTL } from './cluster.mjs';
 import { now, sleep } from './sh.mjs';
-import { components, random } from '../rows/partition.mjs';
+import { components, random } from '../experiments/partition.mjs';
 
 const exec = promisify(execFile);
 const PAST = '2020-01-01T00:00:00Z';

@@ -4,7 +4,7 @@
 //   quiet_ms  how long everything must stay as it is, once it has settled
 //   who   0 the AVG of that moment, 1 its standby, 2… the others by name
 //   x     0 ≤ x < 1, for whatever the kind still has to choose
-import { random } from '../rows/partition.mjs';
+import { random } from '../experiments/partition.mjs';
 
 /** kind -> how often, and for how long at most (ms; 0: it takes no time). */
 export const KINDS = {

@@ -2,9 +2,9 @@
 // one host is cut off, and the last agent stops.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { Process } from '../lib/process.mjs';
-import { recipe } from '../lib/recipe.mjs';
-import { now, sleep } from '../lib/sh.mjs';
+import { Process } from '../cluster/process.mjs';
+import { recipe } from '../cluster/recipe.mjs';
+import { now, sleep } from '../cluster/sh.mjs';
 
 const ON = 4;
 const ORIGIN = 'https://shop.example.com';

@@ -1,12 +1,12 @@
 // Chaos: faults of all kinds, from one seed, while frontends call the gateways.
-import { HELLO_MS, HOLD_MS } from '../lib/config.mjs';
-import { Faults, writeKey } from '../lib/faults.mjs';
-import { Judge } from '../lib/judge.mjs';
-import { ip4 } from '../lib/net.mjs';
-import { actives, converged, equalPools, moves, oneAvg, takeovers } from '../lib/predicates.mjs';
-import { schedule } from '../lib/schedule.mjs';
-import { now, sleep } from '../lib/sh.mjs';
-import { SLACK } from '../lib/testing.mjs';
+import { HELLO_MS, HOLD_MS } from '../cluster/config.mjs';
+import { Faults, writeKey } from '../cluster/faults.mjs';
+import { Judge } from '../cluster/judge.mjs';
+import { ip4 } from '../cluster/net.mjs';
+import { actives, converged, equalPools, moves, oneAvg, takeovers } from '../cluster/predicates.mjs';
+import { schedule } from '../cluster/schedule.mjs';
+import { now, sleep } from '../cluster/sh.mjs';
+import { SLACK } from '../cluster/testing.mjs';
 
 const CHECK = { interval_ms: 200, timeout_ms: 2000, fall: 2, rise: 2 };
 const BUSY_MS = 500;

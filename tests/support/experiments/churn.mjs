@@ -1,7 +1,7 @@
 // Two agents live on while two others join, leave, are killed, and all are told to reload.
-import { processUse } from '../lib/net.mjs';
-import { converged } from '../lib/predicates.mjs';
-import { now, sleep } from '../lib/sh.mjs';
+import { processUse } from '../cluster/net.mjs';
+import { converged } from '../cluster/predicates.mjs';
+import { now, sleep } from '../cluster/sh.mjs';
 import { random } from './partition.mjs';
 
 export async function churn(cluster, count, seed = 1) {

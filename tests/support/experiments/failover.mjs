@@ -2,8 +2,8 @@
 // converged cluster and leaves it converged. Times in ms.
 import {
   actives, converged, equalPools, moves, oneAvg, outOfPools, servedBy, takeovers, wrongs,
-} from '../lib/predicates.mjs';
-import { now, sleep } from '../lib/sh.mjs';
+} from '../cluster/predicates.mjs';
+import { now, sleep } from '../cluster/sh.mjs';
 
 const PATIENCE = 20000;
 

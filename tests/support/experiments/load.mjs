@@ -1,7 +1,7 @@
 // The AVG is killed while the standby serves two clients that never pause and holds 2,000
 // idle connections.
-import { ip4, ip6 } from '../lib/net.mjs';
-import { sleep } from '../lib/sh.mjs';
+import { ip4, ip6 } from '../cluster/net.mjs';
+import { sleep } from '../cluster/sh.mjs';
 import { crashAvg } from './failover.mjs';
 
 const IDLE = 2000;

@@ -1,8 +1,8 @@
 // Cuts between the agents while browsers reach every gateway, and loss. Times in ms.
 import { actives, converged, equalPools, moves, oneAvg, takeovers, wrongs }
-  from '../lib/predicates.mjs';
-import { nodeName } from '../lib/config.mjs';
-import { now, sleep } from '../lib/sh.mjs';
+  from '../cluster/predicates.mjs';
+import { nodeName } from '../cluster/config.mjs';
+import { now, sleep } from '../cluster/sh.mjs';
 
 const PATIENCE = 20000;
 

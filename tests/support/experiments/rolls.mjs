@@ -2,9 +2,9 @@
 // requests.
 import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { GLBPCTL } from '../lib/cluster.mjs';
-import { Process } from '../lib/process.mjs';
-import { now, sleep } from '../lib/sh.mjs';
+import { GLBPCTL } from '../cluster/cluster.mjs';
+import { Process } from '../cluster/process.mjs';
+import { now, sleep } from '../cluster/sh.mjs';
 
 const RATE = 50; // requests a second, of each kind of page
 const NO_AGENT = 3;

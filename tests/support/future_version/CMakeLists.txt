@@ -5,8 +5,5 @@ target_link_libraries(glbp-next INTERFACE glbp-proto)
 target_link_options(glbp-next INTERFACE
     -Wl,--wrap=glbp_message_pack,--wrap=glbp_relay_pack,--wrap=glbp_slice_pack)
 
-add_executable(glbpd-next ${CMAKE_SOURCE_DIR}/agent/main.c)
-target_link_libraries(glbpd-next PRIVATE glbp-agent glbp-next)
-
-add_executable(unit-next next_test.c ${CMAKE_SOURCE_DIR}/tests/unit/wire_packet.c)
-target_link_libraries(unit-next PRIVATE glbp-next PkgConfig::CHECK)
+add_executable(glbpd-next ${CMAKE_SOURCE_DIR}/agent/daemon/main.c)
+target_link_libraries(glbpd-next PRIVATE glbp-daemon glbp-next)

@@ -1,6 +1,6 @@
 /* What a later version may send: each payload of the real packers, with keys, flags and elements
  * that this version does not know. */
-#include "tests/next/next.h"
+#include "tests/support/future_version/next.h"
 
 #include <msgpack.h>
 #include <string.h>

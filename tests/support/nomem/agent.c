@@ -10,7 +10,7 @@
 #include <sys/mman.h>
 #include <unistd.h>
 
-#include "tests/nomem/nomem.h"
+#include "tests/support/nomem/nomem.h"
 
 /* Before main(): the libraries take their allocators once. */
 __attribute__((constructor)) static void begin(void)

@@ -1,4 +1,4 @@
-#include "tests/nomem/nomem.h"
+#include "tests/support/nomem/nomem.h"
 
 #include <stdarg.h>
 #include <stdbool.h>

@@ -1,5 +1,5 @@
-// The rows of tests/browser/beside. Each one has a bar for glbp-client; axios-retry is measured in the same run.
-import { run, sleep } from '../cluster/lib/sh.mjs';
+// The rows of tests/system/browser/compare. Each one has a bar for glbp-client; axios-retry is measured in the same run.
+import { run, sleep } from '../../support/cluster/sh.mjs';
 import { Chromium } from './lib/browser.mjs';
 import { until, World } from './lib/world.mjs';
 

@@ -4,12 +4,12 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { HOLD_MS } from './lib/config.mjs';
-import { ip4 } from './lib/net.mjs';
-import { converged, weighs, wrongs } from './lib/predicates.mjs';
-import { clusterTest } from './lib/testing.mjs';
-import { now, sleep } from './lib/sh.mjs';
-import { claim, forge, goodbye, hello, lastHellos, seal } from './lib/wire.mjs';
+import { HOLD_MS } from '../../support/cluster/config.mjs';
+import { ip4 } from '../../support/cluster/net.mjs';
+import { converged, weighs, wrongs } from '../../support/cluster/predicates.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
+import { claim, forge, goodbye, hello, lastHellos, seal } from '../../support/cluster/wire.mjs';
 
 const GROUP = '239.255.32.22';
 const STRANGER = 4;

@@ -1,7 +1,7 @@
 // 50,000 pages read the pool through a cache.
 import assert from 'node:assert/strict';
-import { clusterTest, within } from './lib/testing.mjs';
-import { CACHED, readCached } from './rows/cache.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { CACHED, readCached } from '../../support/experiments/cache.mjs';
 
 const READS = 50000;
 

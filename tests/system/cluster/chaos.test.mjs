@@ -1,7 +1,7 @@
-// Half a minute of chaos: faults of all kinds from one seed, judged as tests/cluster/chaos judges them.
+// Half a minute of chaos: faults of all kinds from one seed, judged as tests/system/cluster/chaos judges them.
 import assert from 'node:assert/strict';
-import { clusterTest } from './lib/testing.mjs';
-import { chaos, options, summary } from './rows/chaos.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
+import { chaos, options, summary } from '../../support/experiments/chaos.mjs';
 
 const seed = Number(process.env.GLBP_SEED ?? 1);
 const minutes = 0.5;

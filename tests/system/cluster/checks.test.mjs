@@ -2,9 +2,9 @@
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { clusterTest } from './lib/testing.mjs';
-import { converged, outOfPools, weighs } from './lib/predicates.mjs';
-import { now } from './lib/sh.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
+import { converged, outOfPools, weighs } from '../../support/cluster/predicates.mjs';
+import { now } from '../../support/cluster/sh.mjs';
 
 // It does what the file beside it says.
 const PLUGIN = `#!/bin/sh

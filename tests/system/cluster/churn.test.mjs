@@ -1,9 +1,9 @@
 // Joins, leaves, kills and reloads in a row; the survivors' memory and descriptors level
 // off. Leaks are the sanitizer's to find when the agents of this run end.
 import assert from 'node:assert/strict';
-import { GLBPD } from './lib/cluster.mjs';
-import { clusterTest } from './lib/testing.mjs';
-import { churn } from './rows/churn.mjs';
+import { GLBPD } from '../../support/cluster/cluster.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
+import { churn } from '../../support/experiments/churn.mjs';
 
 const COUNT = Number(process.env.GLBP_CHURN ?? 150);
 // The address sanitizer keeps freed memory back: its figures say nothing about ours.

@@ -1,8 +1,8 @@
 // The wall clock of a host jumps, its monotonic clock does not.
 import assert from 'node:assert/strict';
-import { clusterTest, within } from './lib/testing.mjs';
-import { converged, moves, takeovers } from './lib/predicates.mjs';
-import { now, sleep } from './lib/sh.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { converged, moves, takeovers } from '../../support/cluster/predicates.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
 
 // Timers that a busy machine cannot break: a change is no noise then.
 const CALM = { hello: 250, hold: 2000 };

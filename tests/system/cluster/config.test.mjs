@@ -4,12 +4,12 @@ import { spawnSync } from 'node:child_process';
 import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Cluster, GLBPD } from './lib/cluster.mjs';
-import { ip4 } from './lib/net.mjs';
-import { converged, moves, takeovers } from './lib/predicates.mjs';
-import { Process } from './lib/process.mjs';
-import { clusterTest, within } from './lib/testing.mjs';
-import { now, run, sleep } from './lib/sh.mjs';
+import { Cluster, GLBPD } from '../../support/cluster/cluster.mjs';
+import { ip4 } from '../../support/cluster/net.mjs';
+import { converged, moves, takeovers } from '../../support/cluster/predicates.mjs';
+import { Process } from '../../support/cluster/process.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { now, run, sleep } from '../../support/cluster/sh.mjs';
 
 const DIGITS = 'c0ffee00'.repeat(8);
 

@@ -3,10 +3,10 @@
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { clusterTest, within } from './lib/testing.mjs';
-import { converged, weighs, wrongs } from './lib/predicates.mjs';
-import { isBuilt, roll, startPage } from './rows/rolls.mjs';
-import { now, sleep } from './lib/sh.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { converged, weighs, wrongs } from '../../support/cluster/predicates.mjs';
+import { isBuilt, roll, startPage } from '../../support/experiments/rolls.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
 
 const HOLD_MS = 1000;
 const APART_MS = 5000;

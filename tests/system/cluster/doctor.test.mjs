@@ -4,12 +4,12 @@ import { spawnSync } from 'node:child_process';
 import { appendFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { makeCertificate } from './lib/certificate.mjs';
-import { GLBPCTL } from './lib/cluster.mjs';
-import { HOLD_MS } from './lib/config.mjs';
-import { converged } from './lib/predicates.mjs';
-import { now, run, sleep } from './lib/sh.mjs';
-import { clusterTest } from './lib/testing.mjs';
+import { makeCertificate } from '../../support/cluster/certificate.mjs';
+import { GLBPCTL } from '../../support/cluster/cluster.mjs';
+import { HOLD_MS } from '../../support/cluster/config.mjs';
+import { converged } from '../../support/cluster/predicates.mjs';
+import { now, run, sleep } from '../../support/cluster/sh.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
 
 const PAGE = 'https://shop.example.com';
 const COOKIES = { 'Access-Control-Allow-Origin': PAGE, 'Access-Control-Allow-Credentials': 'true' };

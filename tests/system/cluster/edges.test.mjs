@@ -6,15 +6,15 @@ import { closeSync, constants, mkdirSync, openSync, readdirSync, readFileSync, r
   writeSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { converged } from './lib/predicates.mjs';
-import { Process } from './lib/process.mjs';
-import { clusterTest } from './lib/testing.mjs';
-import { ip4 } from './lib/net.mjs';
-import { now, run, sleep } from './lib/sh.mjs';
+import { converged } from '../../support/cluster/predicates.mjs';
+import { Process } from '../../support/cluster/process.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
+import { ip4 } from '../../support/cluster/net.mjs';
+import { now, run, sleep } from '../../support/cluster/sh.mjs';
 
 const PATIENCE_MS = 20000;
 // The sanitizer build ends when a callback takes long, and with 4,096 checks it does.
-const RELEASE = fileURLToPath(new URL('../../build/release/bin/glbpd', import.meta.url));
+const RELEASE = fileURLToPath(new URL('../../../build/release/bin/glbpd', import.meta.url));
 
 /** Waits until test() is true. */
 async function eventually(what, test, patience = PATIENCE_MS) {

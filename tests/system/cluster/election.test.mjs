@@ -1,12 +1,12 @@
 // Elections after a cold start, a crash, a cut, a goodbye, a pause and a restart.
 import assert from 'node:assert/strict';
-import { HELLO_MS, HOLD_MS } from './lib/config.mjs';
-import { clusterTest, within } from './lib/testing.mjs';
-import { actives, converged } from './lib/predicates.mjs';
-import { now } from './lib/sh.mjs';
+import { HELLO_MS, HOLD_MS } from '../../support/cluster/config.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { actives, converged } from '../../support/cluster/predicates.mjs';
+import { now } from '../../support/cluster/sh.mjs';
 import {
   coldStart, crashAvg, cutAvg, pauseAvg, restartAvg, stopAvg,
-} from './rows/failover.mjs';
+} from '../../support/experiments/failover.mjs';
 
 const LOST_MS = 1200;
 const OUT_MS = 1300;

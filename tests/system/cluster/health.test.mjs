@@ -1,11 +1,11 @@
 // A BFF fails while its agent lives; and what an operator can command.
 import assert from 'node:assert/strict';
-import { HOLD_MS } from './lib/config.mjs';
-import { ip4 } from './lib/net.mjs';
-import { clusterTest, within } from './lib/testing.mjs';
-import { converged, moves, outOfPools, weighs } from './lib/predicates.mjs';
-import { now, sleep } from './lib/sh.mjs';
-import { loseBff } from './rows/failover.mjs';
+import { HOLD_MS } from '../../support/cluster/config.mjs';
+import { ip4 } from '../../support/cluster/net.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { converged, moves, outOfPools, weighs } from '../../support/cluster/predicates.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
+import { loseBff } from '../../support/experiments/failover.mjs';
 
 const INTERVAL_MS = 200;
 const RISE = 2;

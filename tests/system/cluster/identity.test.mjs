@@ -1,9 +1,9 @@
 // Two nodes have one name, a name moves to another host, a process comes and goes quickly.
 import assert from 'node:assert/strict';
-import { HELLO_MS, HOLD_MS } from './lib/config.mjs';
-import { clusterTest, within } from './lib/testing.mjs';
-import { converged, moves, takeovers } from './lib/predicates.mjs';
-import { now, sleep } from './lib/sh.mjs';
+import { HELLO_MS, HOLD_MS } from '../../support/cluster/config.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { converged, moves, takeovers } from '../../support/cluster/predicates.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
 
 const ROUNDS = Number(process.env.GLBP_ROUNDS ?? 10);
 

@@ -4,10 +4,10 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { HELLO_MS } from './lib/config.mjs';
-import { clusterTest, within } from './lib/testing.mjs';
-import { converged, takeovers, wrongs } from './lib/predicates.mjs';
-import { now, sleep } from './lib/sh.mjs';
+import { HELLO_MS } from '../../support/cluster/config.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { converged, takeovers, wrongs } from '../../support/cluster/predicates.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
 
 const KEYS = [1, 2].map(() => randomBytes(32).toString('hex'));
 

@@ -1,10 +1,10 @@
 // Failover while the new AVG is busy with HTTP, and connections that end badly.
 import assert from 'node:assert/strict';
-import { HELLO_MS, HOLD_MS } from './lib/config.mjs';
-import { clusterTest, within } from './lib/testing.mjs';
-import { loadedCrash } from './rows/load.mjs';
-import { now } from './lib/sh.mjs';
-import { processUse } from './lib/net.mjs';
+import { HELLO_MS, HOLD_MS } from '../../support/cluster/config.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { loadedCrash } from '../../support/experiments/load.mjs';
+import { now } from '../../support/cluster/sh.mjs';
+import { processUse } from '../../support/cluster/net.mjs';
 
 const limits = (config) => { config.http.limits = { per_address: 4000 }; };
 

@@ -7,9 +7,9 @@ import { closeSync, existsSync, openSync, readSync, writeSync } from 'node:fs';
 import { connect } from 'node:net';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { Cluster, GLBPD } from './lib/cluster.mjs';
-import { Process } from './lib/process.mjs';
-import { now, sleep } from './lib/sh.mjs';
+import { Cluster, GLBPD } from '../../support/cluster/cluster.mjs';
+import { Process } from '../../support/cluster/process.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
 
 const NOMEM = join(GLBPD, '../glbpd-nomem');
 const STEP = Number(process.env.MEMORY_STEP ?? 5);

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { HELLO_MS, HOLD_MS } from './lib/config.mjs';
-import { clusterTest, within } from './lib/testing.mjs';
-import { ip4, ip6 } from './lib/net.mjs';
-import { converged, equalPools, oneAvg } from './lib/predicates.mjs';
-import { now, sleep } from './lib/sh.mjs';
+import { HELLO_MS, HOLD_MS } from '../../support/cluster/config.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { ip4, ip6 } from '../../support/cluster/net.mjs';
+import { converged, equalPools, oneAvg } from '../../support/cluster/predicates.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
 
 const SETTLE_MS = HOLD_MS + 3 * HELLO_MS;
 

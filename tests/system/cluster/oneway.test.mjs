@@ -1,10 +1,10 @@
 // Links that work in one direction only, and links that lose datagrams.
 import assert from 'node:assert/strict';
-import { HELLO_MS, HOLD_MS } from './lib/config.mjs';
-import { clusterTest, within } from './lib/testing.mjs';
-import { oneAvg, weighs } from './lib/predicates.mjs';
-import { now, sleep } from './lib/sh.mjs';
-import { cutAgents, loss, randomCuts } from './rows/partition.mjs';
+import { HELLO_MS, HOLD_MS } from '../../support/cluster/config.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { oneAvg, weighs } from '../../support/cluster/predicates.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
+import { cutAgents, loss, randomCuts } from '../../support/experiments/partition.mjs';
 
 // An AVG that hears a node no more lists it for a hold, and its claim lives for another one.
 const PARTED_MS = 2 * HOLD_MS + 5 * HELLO_MS;

@@ -1,10 +1,10 @@
 // Agents cannot hear each other, but browsers reach every gateway.
 import assert from 'node:assert/strict';
-import { HELLO_MS, HOLD_MS, nodeName } from './lib/config.mjs';
-import { clusterTest, within } from './lib/testing.mjs';
-import { converged } from './lib/predicates.mjs';
-import { now, sleep } from './lib/sh.mjs';
-import { between, cutAgents } from './rows/partition.mjs';
+import { HELLO_MS, HOLD_MS, nodeName } from '../../support/cluster/config.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { converged } from '../../support/cluster/predicates.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
+import { between, cutAgents } from '../../support/experiments/partition.mjs';
 
 const CUT_MS = 5000;
 

@@ -1,9 +1,9 @@
 // Change push: long polls and event streams of real agents while roles and weights change.
 import assert from 'node:assert/strict';
-import { clusterTest, within } from './lib/testing.mjs';
-import { ip4 } from './lib/net.mjs';
-import { oneAvg } from './lib/predicates.mjs';
-import { now, sleep } from './lib/sh.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { ip4 } from '../../support/cluster/net.mjs';
+import { oneAvg } from '../../support/cluster/predicates.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
 
 // Timers that a busy machine cannot break: no member is to be lost.
 const CALM = { hello: 200, hold: 3000 };

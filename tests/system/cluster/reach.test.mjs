@@ -2,10 +2,10 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { clusterTest } from './lib/testing.mjs';
-import { ip4 } from './lib/net.mjs';
-import { converged, takeovers } from './lib/predicates.mjs';
-import { now, sleep } from './lib/sh.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
+import { ip4 } from '../../support/cluster/net.mjs';
+import { converged, takeovers } from '../../support/cluster/predicates.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
 
 const HOLD_MS = 1000;
 

@@ -3,10 +3,10 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { clusterTest, within } from './lib/testing.mjs';
-import { weighs } from './lib/predicates.mjs';
-import { Process } from './lib/process.mjs';
-import { now, sleep } from './lib/sh.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { weighs } from '../../support/cluster/predicates.mjs';
+import { Process } from '../../support/cluster/process.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
 
 const ON = 4;
 const PYTHON = 'import sys, urllib.request; '

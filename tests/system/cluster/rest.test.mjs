@@ -3,14 +3,14 @@
 import assert from 'node:assert/strict';
 import { resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { converged } from './lib/predicates.mjs';
-import { restUse } from './lib/net.mjs';
-import { now, sleep } from './lib/sh.mjs';
-import { clusterTest } from './lib/testing.mjs';
+import { converged } from '../../support/cluster/predicates.mjs';
+import { restUse } from '../../support/cluster/net.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
 
 const SECONDS = 8;
 // Whatever the others test, for a sanitizer costs more than the agent.
-const RELEASE = resolve(fileURLToPath(import.meta.url), '../../../build/release/bin/glbpd');
+const RELEASE = resolve(fileURLToPath(import.meta.url), '../../../../build/release/bin/glbpd');
 
 /** CPU, wake-ups, and what an agent must wake for: datagrams, and a check a second. */
 function look(host) {

@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
-import { clusterTest } from './lib/testing.mjs';
-import { weighs } from './lib/predicates.mjs';
-import { now, run } from './lib/sh.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
+import { weighs } from '../../support/cluster/predicates.mjs';
+import { now, run } from '../../support/cluster/sh.mjs';
 
-const ROOT = new URL('../../', import.meta.url);
+const ROOT = new URL('../../../', import.meta.url);
 const AJV = new URL('client/node_modules/ajv/dist/2020.js', ROOT);
 
 /** A validator that refuses fields, too, which the schema does not name. */

@@ -4,10 +4,10 @@ import { randomBytes } from 'node:crypto';
 import { chmodSync, chownSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { spawnSync } from 'node:child_process';
-import { GLBPD } from './lib/cluster.mjs';
-import { clusterTest } from './lib/testing.mjs';
-import { converged } from './lib/predicates.mjs';
-import { now } from './lib/sh.mjs';
+import { GLBPD } from '../../support/cluster/cluster.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
+import { converged } from '../../support/cluster/predicates.mjs';
+import { now } from '../../support/cluster/sh.mjs';
 
 const CALM = { hello: 200, hold: 1500 };
 const NOBODY = 65534;

@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { clusterTest } from './lib/testing.mjs';
-import { GLBPD } from './lib/cluster.mjs';
-import { ip4, processUse } from './lib/net.mjs';
-import { converged, moves, takeovers } from './lib/predicates.mjs';
-import { now, sleep } from './lib/sh.mjs';
-import { claim, hello, lastHellos, open, seal } from './lib/wire.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
+import { GLBPD } from '../../support/cluster/cluster.mjs';
+import { ip4, processUse } from '../../support/cluster/net.mjs';
+import { converged, moves, takeovers } from '../../support/cluster/predicates.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
+import { claim, hello, lastHellos, open, seal } from '../../support/cluster/wire.mjs';
 
 // Timers that a busy machine cannot break: a change is no noise then.
 const CALM = { hello: 200, hold: 1500 };

@@ -3,11 +3,11 @@ import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { copyFileSync, mkdirSync, readFileSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
-import { makeCertificate } from './lib/certificate.mjs';
-import { GLBPD } from './lib/cluster.mjs';
-import { Process } from './lib/process.mjs';
-import { now, run, sleep } from './lib/sh.mjs';
-import { clusterTest, within } from './lib/testing.mjs';
+import { makeCertificate } from '../../support/cluster/certificate.mjs';
+import { GLBPD } from '../../support/cluster/cluster.mjs';
+import { Process } from '../../support/cluster/process.mjs';
+import { now, run, sleep } from '../../support/cluster/sh.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
 
 const NAME = 'bff-1.example.com';
 const AGENT = `https://${NAME}:8080`;
@@ -101,7 +101,7 @@ class Clients {
 
 /** The hook of docs/config.md for certbot, with the files of this host, and no user of its own. */
 function hook(host, next) {
-  const page = readFileSync(new URL('../../docs/config.md', import.meta.url), 'utf8');
+  const page = readFileSync(new URL('../../../docs/config.md', import.meta.url), 'utf8');
   const code = page.split('```').find((part) => part.includes('$RENEWED_LINEAGE')).slice(3);
   const lineage = join(host.dir, 'lineage');
   mkdirSync(lineage);

@@ -5,16 +5,16 @@ import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
-import { ip4 } from './lib/net.mjs';
-import { clusterTest, within } from './lib/testing.mjs';
-import { Process } from './lib/process.mjs';
-import { recipe } from './lib/recipe.mjs';
-import { now, sleep } from './lib/sh.mjs';
+import { ip4 } from '../../support/cluster/net.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { Process } from '../../support/cluster/process.mjs';
+import { recipe } from '../../support/cluster/recipe.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
 
 const FIRST = '10.77.0.1:8080/prometheus'; // the agent that Prometheus asks
 const ON = 4;
 const ENVOY = fileURLToPath(new URL('lib/envoy.mjs', import.meta.url));
-process.env.NODE_PATH = fileURLToPath(new URL('../browser/node_modules', import.meta.url));
+process.env.NODE_PATH = fileURLToPath(new URL('../../node_modules', import.meta.url));
 
 class Tools {
   constructor(cluster) {

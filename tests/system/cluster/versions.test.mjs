@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { existsSync } from 'node:fs';
 import { join } from 'node:path';
-import { GLBPD } from './lib/cluster.mjs';
-import { HOLD_MS } from './lib/config.mjs';
-import { converged, weighs, wrongs } from './lib/predicates.mjs';
-import { clusterTest } from './lib/testing.mjs';
-import { now, sleep } from './lib/sh.mjs';
+import { GLBPD } from '../../support/cluster/cluster.mjs';
+import { HOLD_MS } from '../../support/cluster/config.mjs';
+import { converged, weighs, wrongs } from '../../support/cluster/predicates.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
 
 const NEXT = join(GLBPD, '../glbpd-next');
 

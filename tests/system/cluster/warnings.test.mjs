@@ -1,10 +1,10 @@
 // What is wrong for longer than a moment stands in `status`, `/ready` and the metrics until it is over.
 import assert from 'node:assert/strict';
-import { ip4 } from './lib/net.mjs';
-import { converged, servedBy } from './lib/predicates.mjs';
-import { clusterTest } from './lib/testing.mjs';
-import { now, run, sleep } from './lib/sh.mjs';
-import { hello, seal } from './lib/wire.mjs';
+import { ip4 } from '../../support/cluster/net.mjs';
+import { converged, servedBy } from '../../support/cluster/predicates.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
+import { now, run, sleep } from '../../support/cluster/sh.mjs';
+import { hello, seal } from '../../support/cluster/wire.mjs';
 
 const WARNS_MS = 60000;
 

@@ -1,5 +1,5 @@
 # Each alert fires for what it is about, and all are silent while all is well.
-rule_files: [ ../../deploy/install/alerts.yml ]
+rule_files: [ ../../../deploy/install/alerts.yml ]
 evaluation_interval: 15s
 tests:
   - interval: 1m

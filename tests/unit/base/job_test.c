@@ -3,8 +3,8 @@
 #include <stdatomic.h>
 #include <stdlib.h>
 
-#include "agent/job.h"
-#include "tests/unit/check_rig.h"
+#include "agent/base/job.h"
+#include "tests/unit/check/rig.h"
 
 static uv_loop_t loop;
 static uv_sem_t gate; /* work() waits here */

@@ -10,9 +10,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/clock.h"
-#include "agent/log.h"
-#include "agent/log_line.h"
+#include "agent/base/clock.h"
+#include "agent/base/log.h"
+#include "agent/base/log_line.h"
 #include "proto/err.h"
 
 #define WALL_MS UINT64_C(1796000460123) /* 2026-11-30T01:01:00.123Z */

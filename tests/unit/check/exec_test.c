@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/program.h"
-#include "tests/unit/check_rig.h"
+#include "agent/base/program.h"
+#include "tests/unit/check/rig.h"
 
 #define ENDLESS "it did not end in time"
 

@@ -4,8 +4,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "tests/rounds.h"
-#include "tests/unit/check_rig.h"
+#include "tests/support/rounds.h"
+#include "tests/unit/check/rig.h"
 
 static struct server server;
 

@@ -1,8 +1,8 @@
-/* agent/net, agent/check, agent/job and agent/queue, with real sockets on loopback and, as root, in
- * network namespaces of their own. */
+/* agent/net, agent/check, agent/base/job and agent/base/queue, with real sockets on loopback and,
+ * as root, in network namespaces of their own. */
 #include <stdlib.h>
 
-#include "tests/unit/check_rig.h"
+#include "tests/unit/check/rig.h"
 
 int main(void)
 {

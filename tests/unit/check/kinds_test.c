@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "agent/check/judge.h"
-#include "tests/unit/check_rig.h"
+#include "tests/unit/check/rig.h"
 
 static char dir[] = "/tmp/glbp-check-XXXXXX";
 static char path[64];

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "agent/check/load.h"
-#include "tests/unit/check_rig.h"
+#include "tests/unit/check/rig.h"
 
 #define PERIOD_MS 10000
 

@@ -2,8 +2,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/queue.h"
-#include "tests/unit/check_rig.h"
+#include "agent/base/queue.h"
+#include "tests/unit/check/rig.h"
 
 static struct glbp_peer_config peers[4];
 

@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tests/unit/check_rig.h"
+#include "tests/unit/check/rig.h"
 
 static struct server server;
 

@@ -1,7 +1,7 @@
 /* Another config while checks run: state stays with group and name. */
 #include <string.h>
 
-#include "tests/unit/check_rig.h"
+#include "tests/unit/check/rig.h"
 
 static struct server server;
 

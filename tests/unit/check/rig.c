@@ -1,4 +1,4 @@
-#include "tests/unit/check_rig.h"
+#include "tests/unit/check/rig.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -12,8 +12,8 @@
 #include <string.h>
 #include <sys/stat.h>
 
-#include "agent/clock.h"
-#include "agent/log.h"
+#include "agent/base/clock.h"
+#include "agent/base/log.h"
 #include "proto/err.h"
 
 struct rig rig;

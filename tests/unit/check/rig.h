@@ -6,7 +6,7 @@
 #include <check.h>
 
 #include "agent/check/checks.h"
-#include "tests/unit/check_server.h"
+#include "tests/unit/check/server.h"
 
 #define RIG_CHECKS_MAX  8
 #define RIG_RECORDS_MAX 4096

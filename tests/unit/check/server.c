@@ -1,4 +1,4 @@
-#include "tests/unit/check_server.h"
+#include "tests/unit/check/server.h"
 
 #include <check.h>
 #include <netinet/in.h>

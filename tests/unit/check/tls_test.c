@@ -8,7 +8,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "tests/unit/check_rig.h"
+#include "tests/unit/check/rig.h"
 
 static SSL_CTX *tls;
 static int listener = -1;

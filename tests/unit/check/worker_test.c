@@ -1,7 +1,7 @@
 /* Memory that runs out while a config is applied, on the test's own thread. */
 #include "agent/check/worker.h"
-#include "tests/nomem/nomem.h"
-#include "tests/unit/check_rig.h"
+#include "tests/support/nomem/nomem.h"
+#include "tests/unit/check/rig.h"
 
 static unsigned told; /* healths */
 

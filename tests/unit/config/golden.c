@@ -8,7 +8,7 @@
 #include <unistd.h>
 
 #include "agent/config/config.h"
-#include "tests/unit/config_test.h"
+#include "tests/unit/config/config_test.h"
 
 #define KEYS     "@KEYS@"
 #define KEYS_DIR "/tmp/glbp-keys" /* the process id follows, in seven digits: columns count */

@@ -4,7 +4,7 @@
 #include <string.h>
 
 #include "proto/err.h"
-#include "tests/unit/config_test.h"
+#include "tests/unit/config/config_test.h"
 
 _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
 {

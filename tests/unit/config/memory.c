@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "agent/config/config.h"
-#include "tests/nomem/nomem.h"
-#include "tests/unit/config_test.h"
+#include "tests/support/nomem/nomem.h"
+#include "tests/unit/config/config_test.h"
 
 static const char *const texts[] = {
     /* a good one, and one with mistakes */

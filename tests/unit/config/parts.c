@@ -10,7 +10,7 @@
 #include "agent/config/keys.h"
 #include "agent/config/position.h"
 #include "agent/config/values.h"
-#include "tests/unit/config_test.h"
+#include "tests/unit/config/config_test.h"
 
 /* ---- position ---- */
 

@@ -2,10 +2,10 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agent/addr.h"
+#include "agent/base/addr.h"
 #include "agent/config/config.h"
 #include "agent/config/ownaddr.h"
-#include "tests/unit/config_test.h"
+#include "tests/unit/config/config_test.h"
 
 static struct glbp_config *good(const char *text)
 {

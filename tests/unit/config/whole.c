@@ -5,10 +5,10 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agent/addr.h"
+#include "agent/base/addr.h"
 #include "agent/config/config.h"
 #include "agent/config/ownaddr.h"
-#include "tests/unit/config_test.h"
+#include "tests/unit/config/config_test.h"
 
 static char said[4096]; /* by the last parse() */
 

@@ -5,7 +5,7 @@
 #include <unistd.h>
 
 #include "proto/err.h"
-#include "tests/unit/control_rig.h"
+#include "tests/unit/control/rig.h"
 
 static struct rig rig;
 

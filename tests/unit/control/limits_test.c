@@ -6,7 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "tests/unit/control_rig.h"
+#include "tests/unit/control/rig.h"
 
 #define STATUS "{\"cmd\":\"status\"}"
 #define NODE   "{\"ok\":true,\"result\":{\"node\":\"bff-1\"}}"

@@ -1,4 +1,4 @@
-#include "tests/unit/control_rig.h"
+#include "tests/unit/control/rig.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -11,8 +11,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "agent/log.h"
-#include "agent/log_line.h"
+#include "agent/base/log.h"
+#include "agent/base/log_line.h"
 #include "proto/err.h"
 
 #define PATIENCE_MS 5000

@@ -9,7 +9,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "tests/unit/control_rig.h"
+#include "tests/unit/control/rig.h"
 
 static struct rig rig;
 

@@ -11,9 +11,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
 #include "agent/config/keyfile.h"
-#include "tests/unit/control_rig.h"
+#include "tests/unit/control/rig.h"
 
 #define WORDS_MAX   8
 #define PATIENCE_MS 10000

@@ -10,8 +10,8 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "agent/clock.h"
-#include "tests/unit/agent_rig.h"
+#include "agent/base/clock.h"
+#include "tests/unit/daemon/rig.h"
 
 /* A timer cannot be later than the agent is old. */
 START_TEST(lateness_is_that_of_this_process)

@@ -1,4 +1,4 @@
-#include "tests/unit/agent_rig.h"
+#include "tests/unit/daemon/rig.h"
 
 #include <arpa/inet.h>
 #include <signal.h>
@@ -9,10 +9,10 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "agent/agent.h"
-#include "agent/clock.h"
+#include "agent/base/clock.h"
+#include "agent/base/log.h"
 #include "agent/ctl/client.h"
-#include "agent/log.h"
+#include "agent/daemon/agent.h"
 #include "proto/err.h"
 
 #define START_MS 20000 /* at most, on a busy machine */

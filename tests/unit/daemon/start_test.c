@@ -14,7 +14,7 @@
 #include <unistd.h>
 
 #include "agent/config/config.h"
-#include "tests/unit/agent_rig.h"
+#include "tests/unit/daemon/rig.h"
 
 /* ---- The program, while it starts. Its config is a pipe, so it waits there for the test. ---- */
 

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tests/unit/group_test.h"
+#include "tests/unit/group/group_test.h"
 
 #include "proto/group/balance.h"
 

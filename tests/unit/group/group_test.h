@@ -1,4 +1,4 @@
-/* The pure functions of proto/group; what a group does is told by tests/spec. */
+/* The pure functions of proto/group; what a group does is told by tests/protocol/spec. */
 #ifndef GROUP_TEST_H
 #define GROUP_TEST_H
 

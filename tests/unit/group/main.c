@@ -1,7 +1,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 
-#include "tests/unit/group_test.h"
+#include "tests/unit/group/group_test.h"
 
 _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
 {

@@ -1,5 +1,5 @@
 /* What a gateway of a table gets (rules G2 and G8). */
-#include "tests/unit/group_test.h"
+#include "tests/unit/group/group_test.h"
 
 #include "proto/group/pool.h"
 

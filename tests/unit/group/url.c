@@ -1,7 +1,7 @@
 /* Which urls may enter a table (rule G13). */
 #include <string.h>
 
-#include "tests/unit/group_test.h"
+#include "tests/unit/group/group_test.h"
 
 static const struct {
     const char *url;

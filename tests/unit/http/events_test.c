@@ -5,8 +5,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "agent/log_line.h"
-#include "tests/unit/http_reader.h"
+#include "agent/base/log_line.h"
+#include "tests/unit/http/reader.h"
 
 static struct rig rig;
 static struct reader readers[3];

@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "tests/unit/http_rig.h"
+#include "tests/unit/http/rig.h"
 
 static struct rig rig;
 

@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/unit/http_rig.h"
+#include "tests/unit/http/rig.h"
 
 _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
 {

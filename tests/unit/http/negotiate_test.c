@@ -1,6 +1,6 @@
 /* Request headers that choose an answer, without a server. */
 #include "agent/http/negotiate.h"
-#include "tests/unit/http_rig.h"
+#include "tests/unit/http/rig.h"
 
 #define TAG "\"7.a.1-00\""
 

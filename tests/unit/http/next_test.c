@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "proto/group/balance.h"
-#include "tests/unit/http_rig.h"
+#include "tests/unit/http/rig.h"
 
 static struct rig rig;
 

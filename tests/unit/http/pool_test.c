@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/clock.h"
-#include "tests/unit/http_rig.h"
+#include "agent/base/clock.h"
+#include "tests/unit/http/rig.h"
 
 static bool rewriting;
 

@@ -1,4 +1,4 @@
-#include "tests/unit/http_reader.h"
+#include "tests/unit/http/reader.h"
 
 #include <poll.h>
 #include <stdio.h>

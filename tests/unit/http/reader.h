@@ -2,7 +2,7 @@
 #ifndef HTTP_READER_H
 #define HTTP_READER_H
 
-#include "tests/unit/http_rig.h"
+#include "tests/unit/http/rig.h"
 
 struct reader {
     int fd;

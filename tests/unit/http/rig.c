@@ -1,4 +1,4 @@
-#include "tests/unit/http_rig.h"
+#include "tests/unit/http/rig.h"
 
 #include <arpa/inet.h>
 #include <dirent.h>
@@ -13,7 +13,7 @@
 #include <time.h>
 #include <unistd.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
 
 #define CLIENT_MS 5000
 

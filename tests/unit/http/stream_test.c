@@ -7,7 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "tests/unit/http_reader.h"
+#include "tests/unit/http/reader.h"
 
 static struct rig rig;
 static struct reader readers[3];

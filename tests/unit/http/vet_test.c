@@ -5,7 +5,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "tests/unit/http_rig.h"
+#include "tests/unit/http/rig.h"
 
 static struct rig rig;
 

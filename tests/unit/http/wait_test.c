@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "agent/http/wait.h"
-#include "tests/unit/http_rig.h"
+#include "tests/unit/http/rig.h"
 
 #define SAME "stamp=1796000000000.bff-1.17"
 

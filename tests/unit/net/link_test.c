@@ -12,9 +12,9 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-#include "agent/clock.h"
-#include "tests/rounds.h"
-#include "tests/unit/net_wire.h"
+#include "agent/base/clock.h"
+#include "tests/support/rounds.h"
+#include "tests/unit/net/wire.h"
 
 START_TEST(a_link_that_flaps_is_joined_again)
 {

@@ -6,9 +6,9 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
 #include "agent/net/ifaces.h"
-#include "tests/unit/net_rig.h"
+#include "tests/unit/net/rig.h"
 
 static void open_loop(void)
 {

@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
-#include "tests/unit/net_wire.h"
+#include "tests/unit/net/wire.h"
 
 START_TEST(an_address_that_is_gone_for_a_moment_is_nobodys_business)
 {

@@ -1,9 +1,9 @@
-#include "tests/unit/net_rig.h"
+#include "tests/unit/net/rig.h"
 
 #include <string.h>
 #include <unistd.h>
 
-#include "agent/addr.h"
+#include "agent/base/addr.h"
 
 struct node nodes[NODES_MAX];
 

@@ -3,7 +3,7 @@
 #define GLBP_NET_RIG_H
 
 #include "agent/net/net.h"
-#include "tests/unit/check_rig.h"
+#include "tests/unit/check/rig.h"
 
 #define NODES_MAX 3
 #define PEERS_MAX 8

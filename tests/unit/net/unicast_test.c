@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "agent/net/unicast.h"
-#include "tests/unit/net_rig.h"
+#include "tests/unit/net/rig.h"
 
 static struct glbp_unicast unicast;
 static struct glbp_peer_config peers[4];

@@ -1,4 +1,4 @@
-#include "tests/unit/net_wire.h"
+#include "tests/unit/net/wire.h"
 
 #include <net/if.h>
 #include <sched.h>

@@ -1,4 +1,5 @@
-/* The pool in the words of other programs. tests/cluster/tools.test.mjs asks the programs. */
+/* The pool in the words of other programs. tests/system/cluster/tools.test.mjs asks the programs.
+ */
 #include <arpa/inet.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -6,7 +7,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "tests/unit/http_rig.h"
+#include "tests/unit/http/rig.h"
 
 static struct rig rig;
 static uint16_t port; /* of the agent-check */

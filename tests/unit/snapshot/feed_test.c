@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tests/unit/http_rig.h"
+#include "tests/unit/http/rig.h"
 
 #define LIFE 7
 

@@ -9,9 +9,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/clock.h"
-#include "agent/writer.h"
-#include "tests/unit/state_test.h"
+#include "agent/base/clock.h"
+#include "agent/base/writer.h"
+#include "tests/unit/state/state_test.h"
 
 #define WALL_MS STATE_WALL_MS
 

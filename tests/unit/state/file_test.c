@@ -7,9 +7,9 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "agent/state_file.h"
+#include "agent/state/state_file.h"
 #include "proto/err.h"
-#include "tests/unit/state_test.h"
+#include "tests/unit/state/state_test.h"
 
 #define WALL_MS STATE_WALL_MS
 #define HEADER  44 /* magic, version, length, checksum */

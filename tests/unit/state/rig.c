@@ -1,4 +1,4 @@
-#include "tests/unit/state_test.h"
+#include "tests/unit/state/state_test.h"
 
 #include <fcntl.h>
 #include <stdio.h>
@@ -6,7 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
 
 #define WALL_MS      STATE_WALL_MS
 #define DIR_TEMPLATE "/tmp/glbp-stateXXXXXX"

@@ -5,9 +5,9 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/clock.h"
+#include "agent/base/clock.h"
 #include "proto/err.h"
-#include "tests/unit/state_test.h"
+#include "tests/unit/state/state_test.h"
 
 #define WALL_MS STATE_WALL_MS
 

@@ -6,7 +6,7 @@
 #include <check.h>
 #include <stdint.h>
 
-#include "agent/state.h"
+#include "agent/state/state.h"
 
 #define STATE_WALL_MS UINT64_C(1796000000000)
 

@@ -5,7 +5,7 @@
 
 #include <openssl/evp.h>
 
-#include "tests/unit/wire_packet.h"
+#include "tests/unit/wire/packet.h"
 
 static unsigned calls, failing; /* the call that fails, from 1; 0: none */
 

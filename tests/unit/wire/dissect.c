@@ -1,9 +1,9 @@
-#include "tests/unit/wire_dissect.h"
+#include "tests/unit/wire/dissect.h"
 
 #include <stdbool.h>
 #include <string.h>
 
-#include "tests/unit/wire_packet.h"
+#include "tests/unit/wire/packet.h"
 
 #define LINE_BYTES 16
 

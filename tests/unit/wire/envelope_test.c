@@ -4,7 +4,7 @@
 
 #include <openssl/hmac.h>
 
-#include "tests/unit/wire_packet.h"
+#include "tests/unit/wire/packet.h"
 
 #define NOW_MS UINT64_C(1796000000000)
 

@@ -8,8 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/unit/wire_dissect.h"
-#include "tests/unit/wire_packet.h"
+#include "tests/unit/wire/dissect.h"
+#include "tests/unit/wire/packet.h"
 
 #define READING "\n[reading]\n"
 #define AGAIN   "\n[packed again]\n"

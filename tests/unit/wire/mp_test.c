@@ -5,7 +5,7 @@
 #include <msgpack.h>
 
 #include "proto/wire/mp.h"
-#include "tests/unit/wire_packet.h"
+#include "tests/unit/wire/packet.h"
 
 static uint8_t bytes[4096];
 

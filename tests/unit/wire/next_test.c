@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/next/next.h"
-#include "tests/unit/wire_packet.h"
+#include "tests/support/future_version/next.h"
+#include "tests/unit/wire/packet.h"
 
 #define ROUNDS   2000
 #define GATEWAYS 8

@@ -1,4 +1,4 @@
-#include "tests/unit/wire_packet.h"
+#include "tests/unit/wire/packet.h"
 
 #include <ctype.h>
 #include <stdio.h>

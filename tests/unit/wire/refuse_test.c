@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/unit/wire_packet.h"
+#include "tests/unit/wire/packet.h"
 
 static uint8_t buf[GLBP_DATAGRAM_MAX + 64];
 static struct glbp_message msg;

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "proto/wire/replay.h"
-#include "tests/unit/wire_packet.h"
+#include "tests/unit/wire/packet.h"
 
 #define LAST 63 /* the oldest place of the window, behind the highest */
 

@@ -3,7 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/unit/wire_packet.h"
+#include "tests/unit/wire/packet.h"
 
 #define NODES   3
 #define NOW_MS  UINT64_C(1796000000000)

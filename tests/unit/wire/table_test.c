@@ -2,7 +2,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "tests/unit/wire_packet.h"
+#include "tests/unit/wire/packet.h"
 
 #define GATEWAYS 40
 

@@ -4,7 +4,7 @@
 
 #include "proto/text.h"
 #include "proto/types.h"
-#include "tests/unit/wire_packet.h"
+#include "tests/unit/wire/packet.h"
 
 static struct glbp_stamp stamp(uint64_t term, const char *avg, uint64_t version)
 {

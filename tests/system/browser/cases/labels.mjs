@@ -1,6 +1,6 @@
 // Gateways of two sites, and of two versions.
 import assert from 'node:assert/strict';
-import { sleep } from '../../cluster/lib/sh.mjs';
+import { sleep } from '../../../support/cluster/sh.mjs';
 import { hold, served } from '../lib/measure.mjs';
 import { until } from '../lib/world.mjs';
 

@@ -1,6 +1,6 @@
 // What happens to the page itself.
 import assert from 'node:assert/strict';
-import { sleep } from '../../cluster/lib/sh.mjs';
+import { sleep } from '../../../support/cluster/sh.mjs';
 import { BareTab } from '../lib/bare-tab.mjs';
 import { withoutStorage } from '../lib/browser.mjs';
 import { hold, measure, served, SLACK } from '../lib/measure.mjs';

@@ -1,6 +1,6 @@
 // A tab that playwright knows nothing of: its own tabs count as seen and in focus whatever stands before them, and
 // Chromium freezes only what is not seen.
-import { sleep } from '../../cluster/lib/sh.mjs';
+import { sleep } from '../../../support/cluster/sh.mjs';
 import { Tab } from './browser.mjs';
 
 /** As much of playwright's Page as Tab needs, over nested messages of the browser's own session. */

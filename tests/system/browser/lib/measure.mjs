@@ -1,6 +1,6 @@
 // One fault: tabs that ask at an even rate, what happens meanwhile, and the row that comes of it.
 import assert from 'node:assert/strict';
-import { now, sleep } from '../../cluster/lib/sh.mjs';
+import { now, sleep } from '../../../support/cluster/sh.mjs';
 import { Tab } from './browser.mjs';
 
 const LONG_S = 30;

@@ -4,10 +4,10 @@ import { existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { killAll, Process } from '../../cluster/lib/process.mjs';
-import { now, sleep } from '../../cluster/lib/sh.mjs';
+import { killAll, Process } from '../../../support/cluster/process.mjs';
+import { now, sleep } from '../../../support/cluster/sh.mjs';
 
-const ROOT = resolve(fileURLToPath(import.meta.url), '../../../..');
+const ROOT = resolve(fileURLToPath(import.meta.url), '../../../../..');
 const GLBPD = resolve(process.env.GLBPD ?? join(ROOT, 'build/release/bin/glbpd'));
 const PAGE = resolve(process.env.PAGE ?? join(ROOT, 'build/browser/page'));
 const [UDP, HTTP, ADMIN, BFF, WEB] = [0, 1, 2, 3, 4];

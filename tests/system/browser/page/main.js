@@ -1,7 +1,7 @@
 // One frontend, twice: with glbp-client, and with axios-retry over a rotating list, as teams write it today.
 import axios from 'axios';
 import axiosRetry from 'axios-retry';
-import { createGlbp } from '../../../client/src/index.ts';
+import { createGlbp } from '../../../../client/src/index.ts';
 
 const TIMEOUT_MS = 2000;
 

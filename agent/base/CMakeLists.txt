@@ -1,0 +1,15 @@
+add_library(glbp-base STATIC
+    addr.c
+    clock.c
+    fields.c
+    job.c
+    json.c
+    listen.c
+    log.c
+    log_line.c
+    program.c
+    queue.c
+    writer.c
+)
+target_link_libraries(glbp-base PUBLIC glbp-proto PkgConfig::UV PkgConfig::CURL PkgConfig::JANSSON Threads::Threads)
+target_compile_definitions(glbp-base PUBLIC _GNU_SOURCE)

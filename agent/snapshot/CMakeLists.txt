@@ -1,0 +1,7 @@
+add_library(glbp-snapshot STATIC
+    feed.c
+    on_demand.c
+    pool_doc.c
+    snapshot.c
+)
+target_link_libraries(glbp-snapshot PUBLIC glbp-render glbp-http)

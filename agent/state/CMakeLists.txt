@@ -1,0 +1,5 @@
+add_library(glbp-state STATIC
+    state.c
+    state_file.c
+)
+target_link_libraries(glbp-state PUBLIC glbp-base)

@@ -1,1 +1,0 @@
-# test programs of this suite
