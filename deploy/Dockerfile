@@ -6,7 +6,7 @@
 # The agent is process 1 and does not run as root. On SIGTERM (docker stop) it says goodbye and ends.
 FROM debian:bookworm-slim AS build
 RUN apt-get update && apt-get install -y --no-install-recommends \
-        build-essential cmake ninja-build pkg-config libuv1-dev libmsgpack-dev \
+        build-essential cmake ninja-build pkg-config libuv1-dev libmsgpack-dev libmnl-dev \
         libcurl4-openssl-dev libmicrohttpd-dev libgnutls28-dev libjansson-dev libldns-dev libssl-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
@@ -30,7 +30,7 @@ RUN deploy/lib/build-page.sh /page || { mkdir -p /page && echo >/page/index.html
 
 FROM debian:bookworm-slim
 RUN apt-get update && apt-get install -y --no-install-recommends \
-        ca-certificates libuv1 libmsgpackc2 libcurl4 libmicrohttpd12 libgnutls30 libjansson4 libldns3 libssl3 nodejs \
+        ca-certificates libuv1 libmnl0 libcurl4 libmicrohttpd12 libgnutls30 libjansson4 libldns3 libssl3 nodejs \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --system --user-group --no-create-home --shell /usr/sbin/nologin glbpd \
     && install -d -o glbpd -g glbpd -m 0750 /run/glbpd /var/lib/glbpd /etc/glbpd /etc/glbpd/keys

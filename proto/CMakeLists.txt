@@ -5,4 +5,4 @@ add_library(glbp-proto STATIC
     group/sender.c group/spread.c group/stall.c group/step.c group/table.c group/url.c group/verify.c group/weight.c
     wire/bytes.c wire/envelope.c wire/field.c wire/keychain.c wire/message.c wire/mp.c wire/pack.c
     wire/reject.c wire/replay.c wire/slice.c)
-target_link_libraries(glbp-proto PUBLIC glbp-flags PkgConfig::MSGPACK PkgConfig::CRYPTO)
+target_link_libraries(glbp-proto PUBLIC glbp-flags msgpack::headers PkgConfig::CRYPTO)

@@ -1,3 +1,7 @@
+# The tests check our MessagePack reader against msgpack-c's.
+find_library(MSGPACK_LIBRARY NAMES msgpack-c msgpackc REQUIRED)
+link_libraries(${MSGPACK_LIBRARY})
+
 add_subdirectory(support/nomem)
 add_subdirectory(support/future_version)
 add_subdirectory(unit)

@@ -7,7 +7,7 @@
 #include <spawn.h>
 #include <stdio.h>
 #include <string.h>
-#include <sys/pidfd.h>
+#include <sys/syscall.h>
 #include <sys/stat.h>
 #include <sys/wait.h>
 #include <unistd.h>
@@ -153,7 +153,7 @@ static int attend(struct glbp_program *program, pid_t pid, int out, uint32_t lim
 {
     struct output output = {.len = 0};
     const char *killed = NULL;
-    int process = pidfd_open(pid, 0);
+    int process = (int)syscall(SYS_pidfd_open, pid, 0); /* no wrapper before glibc 2.36 */
     int error = process < 0 ? errno : 0;
     pthread_mutex_lock(&program->lock);
     program->pid = pid;

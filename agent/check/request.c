@@ -201,9 +201,11 @@ static void on_transfer_done(CURL *easy, CURLcode code)
 
 static void on_transfer_shortage(CURL *easy)
 {
-    struct glbp_request *request;
+    struct glbp_request *request = NULL;
     curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&request);
-    request->shortage = true;
+    /* libcurl may pass one of its internal handles, which belongs to no request. */
+    if (request != NULL)
+        request->shortage = true;
 }
 
 static void fail(struct glbp_request *request, enum glbp_outcome outcome, const char *why)

@@ -3,7 +3,7 @@
 
 # shellcheck disable=SC2034  # used by those who source this
 BUILD_PACKAGES=(
-    build-essential cmake ninja-build pkg-config
+    build-essential cmake ninja-build pkg-config libmnl-dev
     libuv1-dev libmsgpack-dev libcurl4-openssl-dev libmicrohttpd-dev libgnutls28-dev libjansson-dev libldns-dev libssl-dev
 )
 # shellcheck disable=SC2034
