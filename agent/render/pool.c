@@ -36,6 +36,8 @@ json_t *glbp_render_pool_entry(const struct glbp_table *table, size_t index)
     glbp_fields_bool(&fields, "alive", glbp_pool_alive(gateway));
     glbp_fields_json(&fields, "latency", latency_ms == 0 ? json_null() : json_integer(latency_ms));
     glbp_fields_text(&fields, "state", glbp_gateway_state_name(gateway->state));
+    if (gateway->agent != GLBP_AGENT_LIVE)
+        glbp_fields_text(&fields, "agent_state", "silent");
     if (gateway->labels[0] != '\0')
         glbp_fields_json(&fields, "labels", render_labels(gateway->labels));
     return glbp_fields_done(&fields);
