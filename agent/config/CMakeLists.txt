@@ -9,6 +9,7 @@ add_library(glbp-config STATIC
     keys_print.c
     memory.c
     mistakes.c
+    origin.c
     ownaddr.c
     position.c
     read.c

@@ -112,6 +112,7 @@ static int build(json_t *json, const char *path, struct glbp_mistakes *mistakes,
     glbp_read(&draft, mistakes);
     if (!mistakes->no_memory)
         glbp_rules(&draft, mistakes);
+    draft.config->notices = mistakes->notices;
     int n = glbp_mistakes_tell(mistakes, errors);
     glbp_draft_fini(&draft);
     if (n > 0) {
@@ -189,6 +190,8 @@ int glbp_config_load(const char *path, FILE *errors, struct glbp_config **ret)
 
 void glbp_config_warn(const struct glbp_config *config, FILE *out)
 {
+    if (config->notices != NULL)
+        (void)fputs(config->notices, out);
     for (size_t i = 0; i < config->groups_n; i++) {
         for (size_t k = 0; k < config->groups[i].checks_n; k++) {
             const struct glbp_check_config *check = &config->groups[i].checks[k];

@@ -47,6 +47,9 @@ struct glbp_group_section {
     char prefer[GLBP_LABELS_SIZE]; /* "site=fra", of core.labels; "" none */
     size_t checks_n;
     struct glbp_check_config *checks;
+    struct { /* without effect; only reported in /status */
+        uint32_t max_forwarders, forwarder_preempt_delay_ms, redirect_ms;
+    } deprecated;
 };
 
 struct glbp_peer_config {
@@ -85,6 +88,7 @@ struct glbp_config {
     atomic_uint refs;
     char *path;            /* of the file, NULL built-in defaults */
     struct json_t *source; /* what it said, likewise */
+    char *notices;         /* lines about deprecated settings and the like; NULL none */
     char node[GLBP_NODE_SIZE];
     char cluster[GLBP_CLUSTER_SIZE];
     char *state_dir; /* NULL none: nothing is kept */
@@ -145,9 +149,12 @@ int glbp_config_load(const char *path, FILE *errors, struct glbp_config **ret);
 int glbp_config_parse(const char *text, size_t len, const char *name, FILE *errors,
                       struct glbp_config **ret);
 
-/* Writes a line for each check whose program cannot be run now. It is not a mistake: an agent has
- * to start without it, too. */
+/* Prints the notices, and a warning for each check whose program cannot be run now. That is not an
+ * error: an agent has to start without it, too. */
 void glbp_config_warn(const struct glbp_config *config, FILE *out);
+
+/* Whether http.cors allows this Origin header. Any thread. */
+bool glbp_config_allows_origin(const struct glbp_config *config, const char *origin);
 
 /* Any thread. */
 const struct glbp_config *glbp_config_ref(const struct glbp_config *config);

@@ -53,6 +53,10 @@ struct glbp_key_row {
     const char *const *names; /* ENUM: NULL-terminated */
     const char *shown;        /* the default as people read it; NULL: the number or name itself */
     const char *help;
+    bool deprecated; /* accepted with a notice, which is `help` */
+    struct {
+        const char *from, *to;
+    } renamed; /* ENUM: a deprecated name and its replacement */
     struct glbp_key_fixed fixed;
 };
 

@@ -126,6 +126,7 @@ static void walk_config(struct walk *walk, struct glbp_config *config)
     transport->peers = leave(walk, peers);
     walk_text(walk, &transport->multicast_interface);
     walk_text(walk, &config->path);
+    walk_text(walk, &config->notices);
     walk_text(walk, &config->state_dir);
     walk_text(walk, &config->control);
     walk_text(walk, &config->http.url);

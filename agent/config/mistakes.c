@@ -7,10 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-#define PATH_SIZE  200
-#define SHOWN_MAX  60 /* bytes of a text that are shown */
-#define QUOTE_SIZE (SHOWN_MAX + 16)
-#define SECRET_MIN 32 /* hex digits in a row that may be a key */
+#define PATH_SIZE   200
+#define NOTICE_SIZE 256
+#define SHOWN_MAX   60 /* bytes of a text that are shown */
+#define QUOTE_SIZE  (SHOWN_MAX + 16)
+#define SECRET_MIN  32 /* hex digits in a row that may be a key */
 
 struct glbp_mistake {
     struct glbp_position position;
@@ -121,6 +122,27 @@ void glbp_mistake_at(struct glbp_mistakes *mistakes, struct glbp_position positi
     va_start(args, format);
     add(mistakes, position, false, "", format, args);
     va_end(args);
+}
+
+void glbp_notice(struct glbp_mistakes *mistakes, const struct glbp_path *path, const char *format,
+                 ...)
+{
+    char where[PATH_SIZE];
+    front(path, where);
+    char what[NOTICE_SIZE];
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(what, sizeof(what), format, args);
+    va_end(args);
+    struct glbp_position position = find(mistakes, path, true);
+    char *longer;
+    if (asprintf(&longer, "%s%s:%u:%u: %s%s\n", mistakes->notices != NULL ? mistakes->notices : "",
+                 mistakes->name, position.line, position.column, where, what) < 0) {
+        mistakes->no_memory = true;
+        return;
+    }
+    free(mistakes->notices);
+    mistakes->notices = longer;
 }
 
 bool glbp_mistakes_has(const struct glbp_mistakes *mistakes, const struct glbp_path *path)

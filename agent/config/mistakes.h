@@ -15,6 +15,7 @@ struct glbp_mistakes {
     bool no_memory; /* something ran out of it; told as a mistake of its own */
     size_t n;
     struct glbp_mistake *list;
+    char *notices; /* heap, one per line; NULL none */
 };
 
 /* The value at `path` is wrong, and why: "must be 1 to 255, not 0". NULL: the whole file.
@@ -35,6 +36,10 @@ void glbp_mistake_key(struct glbp_mistakes *mistakes, const struct glbp_path *pa
 /* The same at a place that jansson names. */
 void glbp_mistake_at(struct glbp_mistakes *mistakes, struct glbp_position position,
                      const char *format, ...) __attribute__((format(printf, 3, 4)));
+
+/* Adds a notice about the setting at `path`, which does not make the file invalid. */
+void glbp_notice(struct glbp_mistakes *mistakes, const struct glbp_path *path, const char *format,
+                 ...) __attribute__((format(printf, 3, 4)));
 
 /* True if a mistake stands at the value of this path already: what depends on the value is not
  * checked then. */

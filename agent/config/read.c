@@ -132,6 +132,11 @@ static void read_enum(struct reader *reader, const struct glbp_key_row *row, con
         wrong_type(reader, json, path, "a string");
         return;
     }
+    if (row->renamed.from != NULL && strcmp(text, row->renamed.from) == 0) {
+        glbp_notice(reader->mistakes, path, "\"%s\" is deprecated and read as \"%s\"", text,
+                    row->renamed.to);
+        text = row->renamed.to;
+    }
     for (uint32_t i = 0; row->names[i] != NULL; i++) {
         if (strcmp(row->names[i], text) == 0) {
             store(field(reader, row), row->size, row->min + i);
@@ -319,6 +324,8 @@ static void read_value(struct reader *reader, const struct glbp_key_row *row, js
                        const struct glbp_path *path)
 {
     char prefix[PREFIX_SIZE];
+    if (row->deprecated)
+        glbp_notice(reader->mistakes, path, "%s", row->help);
     switch (row->kind) {
     case GLBP_KIND_OBJECT:
         snprintf(prefix, sizeof(prefix), "%s.", row->path);

@@ -68,7 +68,7 @@ static void settle_cors(struct glbp_draft *draft, struct glbp_mistakes *mistakes
         return;
     for (size_t i = 0; i < draft->cors.n; i++) {
         const char *text = draft->cors.items[i];
-        const char *why = text == NULL ? NULL : glbp_value_origin(text);
+        const char *why = text == NULL ? NULL : glbp_value_origin_pattern(text);
         if (text != NULL && strcmp(text, "*") == 0)
             why = "allows every origin: leave the others out";
         if (why != NULL)

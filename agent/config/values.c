@@ -80,6 +80,20 @@ const char *glbp_value_origin(const char *text)
                : NULL;
 }
 
+const char *glbp_value_origin_pattern(const char *text)
+{
+    const char *host = after_scheme(text);
+    const char *star = strrchr(text, '*');
+    if (star == NULL || host == NULL || strlen(text) > GLBP_URL_MAX)
+        return glbp_value_origin(text);
+    if (star != host || star[1] != '.' || !isalnum((unsigned char)star[2]))
+        return "has a misplaced *: it may only stand for subdomains, as in https://*.example.com";
+    char sample[GLBP_URL_SIZE];
+    memcpy(sample, text, strlen(text) + 1);
+    sample[star - text] = 'a';
+    return glbp_value_origin(sample);
+}
+
 const char *glbp_value_url_rule(const char *text)
 {
     const struct glbp_group_config any = {.url_allow_n = 0};

@@ -21,6 +21,9 @@ const char *glbp_value_url(const char *text);
 /* The same without a path: what a browser sends as Origin. */
 const char *glbp_value_origin(const char *text);
 
+/* An origin whose host may begin with "*.", for all subdomains. */
+const char *glbp_value_origin_pattern(const char *text);
+
 /* A pattern of url_allow (struct glbp_url_rule). */
 const char *glbp_value_url_rule(const char *text);
 

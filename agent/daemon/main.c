@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include "agent/base/log.h"
@@ -113,6 +114,12 @@ static void take_early_signals(void)
     (void)sigprocmask(SIG_BLOCK, &reload, NULL);
 }
 
+static void log_notices(const char *lines)
+{
+    for (const char *end; lines != NULL && (end = strchr(lines, '\n')) != NULL; lines = end + 1)
+        glbp_log(LOG_NOTICE, "CONFIG", "%.*s", (int)(end - lines), lines);
+}
+
 int main(int argc, char **argv)
 {
     struct arguments arguments = {NULL, false};
@@ -141,6 +148,7 @@ int main(int argc, char **argv)
         glbp_config_unref(config);
         return EXIT_FAILURE;
     }
+    log_notices(config->notices);
     code = glbp_agent_run(config);
     glbp_log_stop();
     return code;

@@ -157,6 +157,8 @@ static bool name_changes(struct glbp_agent *agent, struct reading *reading)
     int result = glbp_config_changes(agent->config, reading->config, out);
     agent->restart_due = glbp_config_needs_restart(agent->config, reading->config, out) > 0;
     glbp_config_idle(agent->config, reading->config, out);
+    if (reading->config->notices != NULL)
+        (void)fputs(reading->config->notices, out);
     return fclose(out) == 0 && result >= 0;
 }
 

@@ -99,7 +99,7 @@ static char *judge(const char *path)
     int n = glbp_config_parse(text, strlen(text), "gateway.json", out, &config);
     ck_assert_int_eq(n == 0, config != NULL);
     if (n == 0)
-        fputs("accepted\n", out);
+        fprintf(out, "%saccepted\n", config->notices != NULL ? config->notices : "");
     else
         fprintf(out, "%d mistake%s\n", n, n == 1 ? "" : "s");
     fclose(out);

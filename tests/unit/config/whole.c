@@ -352,7 +352,7 @@ START_TEST(printed_keys)
     FILE *out = open_memstream(&text, &len);
     glbp_config_print_keys(out, false);
     fflush(out);
-    ck_assert_ptr_nonnull(strstr(text, "| `groups[].timers.hold_ms` | 50..600000 | 1000 | "));
+    ck_assert_ptr_nonnull(strstr(text, "| `groups[].timers.hello_ms` | 50..60000 | 250 | "));
     ck_assert_ptr_nonnull(strstr(text, "| `log.level` | error, warning, notice, info, debug | info"
                                        " | "));
     glbp_config_print_keys(out, true);
