@@ -4,36 +4,67 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include <jansson.h>
+
 #define HIGH 80
 #define LOW  60
 
 /* Percent of the weight that each step leaves: four fifths of the one before. */
 static const uint8_t left[] = {100, 80, 64, 51, 41, 33, 26, 20};
 
-static int find(const char *list, const char *name)
+/* A utilization above 1 means overload. Returns -1 for an invalid one. */
+static int to_percent(double value)
+{
+    if (!isfinite(value) || value < 0)
+        return -1;
+    return value < 1 ? (int)(value * 100 + 0.5) : 100;
+}
+
+static int parse_percent(const char *text)
+{
+    char *end;
+    double value = strtod(text, &end);
+    bool whole = end != text && (*end == '\0' || strchr(", ", *end) != NULL);
+    return whole ? to_percent(value) : -1;
+}
+
+static int find_in_text(const char *list, const char *name)
 {
     size_t len = strlen(name);
     while (*list != '\0') {
         list += strspn(list, ", ");
-        if (strncmp(list, name, len) == 0 && list[len] == '=') {
-            char *end;
-            double value = strtod(list + len + 1, &end);
-            bool whole = end != list + len + 1 && (*end == '\0' || strchr(", ", *end) != NULL);
-            if (!whole || !isfinite(value) || value < 0)
-                return -1;
-            return value < 1 ? (int)(value * 100 + 0.5) : 100; /* above 1: more than is good */
-        }
+        if (strncmp(list, name, len) == 0 && list[len] == '=')
+            return parse_percent(list + len + 1);
         list += strcspn(list, ",");
     }
     return -1;
 }
 
+/* Protobuf's JSON mapping allows two spellings of a name, and a number in quotes. */
+static int find_in_json(const json_t *report, const char *name, const char *camel_case)
+{
+    const json_t *value = json_object_get(report, name);
+    if (value == NULL)
+        value = json_object_get(report, camel_case);
+    if (json_is_string(value))
+        return parse_percent(json_string_value(value));
+    return json_is_number(value) ? to_percent(json_number_value(value)) : -1;
+}
+
 int glbp_load_read(const char *text)
 {
-    if (strncmp(text, "TEXT ", 5) != 0)
-        return -1;
-    int application = find(text + 5, "application_utilization");
-    int cpu = find(text + 5, "cpu_utilization");
+    int application;
+    int cpu;
+    if (strncmp(text, "TEXT ", 5) == 0) {
+        application = find_in_text(text + 5, "application_utilization");
+        cpu = find_in_text(text + 5, "cpu_utilization");
+    } else {
+        const char *json = strncmp(text, "JSON ", 5) == 0 ? text + 5 : text;
+        json_t *report = json_loads(json, JSON_DECODE_INT_AS_REAL, NULL);
+        application = find_in_json(report, "application_utilization", "applicationUtilization");
+        cpu = find_in_json(report, "cpu_utilization", "cpuUtilization");
+        json_decref(report);
+    }
     return application > 0 || cpu < 0 ? application : cpu;
 }
 

@@ -20,8 +20,9 @@ struct glbp_load {
     uint32_t step;
 };
 
-/* Reads the text form of an ORCA report: "TEXT cpu_utilization=0.3, application_utilization=0.8",
- * of which the second counts for more. Returns percent, at most 100; -1: it says nothing. */
+/* Parses an ORCA report: `TEXT cpu_utilization=0.3` or `JSON {"cpu_utilization": 0.3}`, where the
+ * prefix JSON is optional. application_utilization takes precedence. Returns percent, at most 100;
+ * -1 if the report has neither value. */
 int glbp_load_read(const char *text);
 
 /* Takes what one run of a check brought; -1: nothing. Returns true if `taken` is another now. */

@@ -168,11 +168,12 @@ static void finish(struct glbp_request *request, struct glbp_answer *answer)
 
 static int load_of(CURL *easy)
 {
+    static const char *const names[] = {"endpoint-load-metrics", "endpoint-load-metrics-json"};
     struct curl_header *header;
-    return curl_easy_header(easy, "endpoint-load-metrics", 0, CURLH_HEADER, -1, &header) ==
-                   CURLHE_OK
-               ? glbp_load_read(header->value)
-               : -1;
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
+        if (curl_easy_header(easy, names[i], 0, CURLH_HEADER, -1, &header) == CURLHE_OK)
+            return glbp_load_read(header->value);
+    return -1;
 }
 
 static void on_transfer_done(CURL *easy, CURLcode code)

@@ -57,7 +57,7 @@ static void check_load(const char *text)
 {
     int percent = glbp_load_read(text);
     FUZZ_REQUIRE(percent >= -1 && percent <= 100);
-    FUZZ_REQUIRE(percent < 0 || strstr(text, "_utilization=") != NULL);
+    FUZZ_REQUIRE(percent < 0 || strstr(text, "_utilization=") != NULL || strchr(text, '{') != NULL);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

@@ -27,7 +27,15 @@ static const struct {
     {"TEXT cpu_utilization=", -1},
     {"TEXT cpu_utilization", -1},
     {"TEXT ,,,", -1},
-    {"JSON {\"cpu_utilization\": 0.3}", -1},
+    {"JSON {\"cpu_utilization\": 0.3}", 30},
+    {"JSON {\"cpuUtilization\":0.3,\"applicationUtilization\":\"0.8\"}", 80},
+    {"JSON {\"application_utilization\":0,\"cpu_utilization\":1}", 100},
+    {"{\"application_utilization\":0.5,\"rps\":18446744073709551615}", 50},
+    {"JSON {\"named_metrics\":{\"cpu_utilization\":0.3}}", -1},
+    {"JSON {\"cpu_utilization\":\"NaN\"}", -1},
+    {"JSON {\"cpu_utilization\":-1}", -1},
+    {"JSON {\"cpu_utilization\":0.3", -1},
+    {"JSON [0.3]", -1},
     {"0.3", -1},
     {"", -1},
 };
@@ -143,6 +151,9 @@ START_TEST(a_check_brings_the_load)
     rig_start();
     rig_until(9000, strstr(rig_check("health")->text, ", load 91 %: takes 80 % of the weight"));
     ck_assert(rig_is("health", GLBP_VERDICT_UP));
+    server.head = "HTTP/1.1 200 OK\r\nendpoint-load-metrics-json: {\"cpu_utilization\": 0.95}\r\n"
+                  "Content-Length: 0\r\n\r\n";
+    rig_until(9000, strstr(rig_check("health")->text, ", load 95 %"));
     server.head = SERVER_OK_HEAD;
     rig_until(9000, strstr(rig_check("health")->text, "load") == NULL);
     server_close(&server);
