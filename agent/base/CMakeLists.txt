@@ -9,6 +9,7 @@ add_library(glbp-base STATIC
     log_line.c
     program.c
     queue.c
+    utf8.c
     writer.c
 )
 target_link_libraries(glbp-base PUBLIC glbp-proto PkgConfig::UV PkgConfig::CURL PkgConfig::JANSSON Threads::Threads)

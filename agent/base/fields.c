@@ -3,6 +3,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agent/base/utf8.h"
+
 void glbp_fields_init(struct glbp_fields *fields)
 {
     fields->object = json_object();
@@ -21,15 +23,17 @@ json_t *glbp_json_text(const char *text)
     json_t *json = json_string(text);
     if (json != NULL)
         return json;
-    char *ascii = strdup(text);
-    if (ascii == NULL)
+    char *repaired = strdup(text);
+    if (repaired == NULL)
         return NULL;
-    for (char *p = ascii; *p != '\0'; p++) {
-        if ((unsigned char)*p >= 0x80)
-            *p = '?';
+    for (char *p = repaired; *p != '\0';) {
+        size_t len = glbp_utf8_length(p);
+        if (len == 0)
+            *p++ = '?';
+        p += len;
     }
-    json = json_string(ascii);
-    free(ascii);
+    json = json_string(repaired);
+    free(repaired);
     return json;
 }
 

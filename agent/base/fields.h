@@ -15,7 +15,7 @@ struct glbp_fields {
 void glbp_fields_init(struct glbp_fields *fields);
 
 /* Each appends one field; `key` is not in the object yet. A text that is not UTF-8 stands with
- * a question mark for each byte that is not ASCII. json is taken over, NULL is a failure. */
+ * a question mark for each byte that is invalid. json is taken over, NULL is a failure. */
 void glbp_fields_text(struct glbp_fields *fields, const char *key, const char *text);
 void glbp_fields_uint(struct glbp_fields *fields, const char *key, uint64_t value);
 void glbp_fields_bool(struct glbp_fields *fields, const char *key, bool value);

@@ -1,4 +1,4 @@
-/* A text goes through the escape first, so whatever stands in a line afterwards is printable ASCII:
+/* A text goes through the escape first, so whatever stands in a line afterwards is printable UTF-8:
  * JSON then wants no more than quotes and backslashes escaped. */
 #include "agent/base/log_line.h"
 
@@ -7,6 +7,7 @@
 #include <string.h>
 #include <time.h>
 
+#include "agent/base/utf8.h"
 #include "proto/text.h"
 
 #define TIME_SIZE 40
@@ -14,16 +15,20 @@
 void glbp_log_line_escape(const char *text, char *ret)
 {
     size_t len = 0;
-    for (const unsigned char *c = (const unsigned char *)text; *c != '\0'; c++) {
-        char piece[5] = {(char)*c};
+    for (const unsigned char *c = (const unsigned char *)text; *c != '\0';) {
+        char piece[5] = "";
+        size_t printable = glbp_utf8_printable_length((const char *)c);
         if (*c == '\n')
             memcpy(piece, "\\n", 3);
         else if (*c == '\t')
             memcpy(piece, "\\t", 3);
         else if (*c == '\\')
             memcpy(piece, "\\\\", 3);
-        else if (*c < 0x20 || *c > 0x7e)
+        else if (printable == 0)
             snprintf(piece, sizeof(piece), "\\x%02x", *c);
+        else
+            memcpy(piece, c, printable);
+        c += printable > 0 ? printable : 1;
         /* Room stays for the mark of a cut. */
         if (len + strlen(piece) + sizeof("...") > GLBP_LOG_TEXT_SIZE) {
             memcpy(ret + len, "...", 3);
@@ -58,7 +63,7 @@ static void json_key(struct glbp_text *line, const char *key)
     glbp_text_str(line, "\":");
 }
 
-/* value: printable ASCII. */
+/* value: printable UTF-8. */
 static void json_str(struct glbp_text *line, const char *key, const char *value)
 {
     json_key(line, key);

@@ -7,7 +7,7 @@
 #define GLBP_LOG_TEXT_SIZE 1024 /* of the text of a line, escapes counted */
 #define GLBP_LOG_LINE_SIZE 4096 /* holds every line */
 
-/* Replaces what does not print in ASCII by \n, \t, \\ or \xNN, so that no remote string can forge a
+/* Replaces what is not printable UTF-8 by \n, \t, \\ or \xNN, so that no remote string can forge a
  * line or drive a terminal. text: NUL-terminated. ret: GLBP_LOG_TEXT_SIZE bytes; a text that does
  * not fit is cut and ends in "...". */
 void glbp_log_line_escape(const char *text, char *ret);

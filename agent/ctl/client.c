@@ -10,6 +10,8 @@
 #include <sys/un.h>
 #include <unistd.h>
 
+#include "agent/base/utf8.h"
+
 #define PATIENCE_S 5
 #define RELOAD_S   35         /* reads files, and the agent itself gives up after 30 */
 #define LINE_MAX_  (64 << 20) /* a status of 64 groups of 1024 members fits */
@@ -113,9 +115,11 @@ static bool receive(struct glbp_ctl_client *client)
 
 void glbp_ctl_make_printable(char *text)
 {
-    for (; *text != '\0'; text++) {
-        if (((unsigned char)*text < 0x20 && *text != '\n') || (unsigned char)*text > 0x7e)
-            *text = '?';
+    while (*text != '\0') {
+        size_t len = *text == '\n' ? 1 : glbp_utf8_printable_length(text);
+        if (len == 0)
+            *text++ = '?';
+        text += len;
     }
 }
 

@@ -4,9 +4,11 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/ioctl.h>
+#include <sys/param.h>
 #include <termios.h>
 #include <unistd.h>
 
+#include "agent/base/utf8.h"
 #include "agent/ctl/words.h"
 
 #define EVERY_MS 500
@@ -117,8 +119,14 @@ static const char *put_line(FILE *out, const char *line, size_t columns)
             fwrite(line, 1, len, out);
             line += len - 1;
         } else if (columns > 0) {
-            fputc(*line, out);
-            columns--;
+            /* Wide characters have three or four bytes. Counting all of those as two columns may
+             * cut a line early, but never wraps it. */
+            size_t len = MAX(glbp_utf8_length(line), 1);
+            size_t width = len > 2 ? 2 : 1;
+            if (width <= columns)
+                fwrite(line, 1, len, out);
+            columns -= MIN(width, columns);
+            line += len - 1;
         }
     }
     return *line == '\n' ? line + 1 : line;

@@ -37,6 +37,27 @@ START_TEST(text_line)
 }
 END_TEST
 
+static const struct {
+    const char *text, *logged;
+} encodings[] = {
+    {"größer 数据库 🔥", "größer 数据库 🔥"},
+    {"caf\xe9 é", "caf\\xe9 é"},                           /* Latin-1 */
+    {"数\xe6\x8d", "数\\xe6\\x8d"},                        /* truncated */
+    {"\xc2\x9b\x7f", "\\xc2\\x9b\\x7f"},                   /* control characters */
+    {"\xe2\x80\xa8", "\\xe2\\x80\\xa8"},                   /* line separator */
+    {"\xc0\xaf", "\\xc0\\xaf"},                            /* overlong */
+    {"\xed\xa0\x80", "\\xed\\xa0\\x80"},                   /* surrogate */
+    {"\xf4\x90\x80\x80\xff", "\\xf4\\x90\\x80\\x80\\xff"}, /* out of range */
+};
+
+START_TEST(only_printable_utf8_is_kept)
+{
+    char logged[GLBP_LOG_TEXT_SIZE];
+    glbp_log_line_escape(encodings[_i].text, logged);
+    ck_assert_str_eq(logged, encodings[_i].logged);
+}
+END_TEST
+
 /* However long and hostile a text is, it is one line of JSON, cut and marked. */
 START_TEST(longest_line)
 {
@@ -374,6 +395,8 @@ int main(void)
     SRunner *runner = srunner_create(suite);
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, text_line);
+    tcase_add_loop_test(tcase, only_printable_utf8_is_kept, 0,
+                        sizeof(encodings) / sizeof(encodings[0]));
     tcase_add_test(tcase, longest_line);
     tcase_add_test(tcase, event_as_text);
     tcase_add_test(tcase, event_as_json);

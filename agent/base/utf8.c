@@ -1,0 +1,45 @@
+#include "agent/base/utf8.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+/* RFC 3629: overlong forms, surrogates and values above U+10FFFF are invalid. */
+static size_t decode(const char *text, uint32_t *ret_code)
+{
+    static const uint32_t smallest[] = {[2] = 0x80, [3] = 0x800, [4] = 0x10000};
+    const uint8_t *bytes = (const uint8_t *)text;
+    if (bytes[0] < 0x80) {
+        *ret_code = bytes[0];
+        return 1;
+    }
+    size_t len = 0; /* the number of leading one bits */
+    while ((bytes[0] & (0x80U >> len)) != 0)
+        len++;
+    if (len < 2 || len > 4)
+        return 0;
+    uint32_t code = bytes[0] & (0x7fU >> len);
+    for (size_t i = 1; i < len; i++) {
+        if ((bytes[i] & 0xc0) != 0x80)
+            return 0;
+        code = code << 6 | (bytes[i] & 0x3fU);
+    }
+    if (code < smallest[len] || code > 0x10ffff || (code >= 0xd800 && code <= 0xdfff))
+        return 0;
+    *ret_code = code;
+    return len;
+}
+
+size_t glbp_utf8_length(const char *text)
+{
+    uint32_t code = 0;
+    return decode(text, &code);
+}
+
+size_t glbp_utf8_printable_length(const char *text)
+{
+    uint32_t code = 0;
+    size_t len = decode(text, &code);
+    bool control = code < 0x20 || (code >= 0x7f && code <= 0x9f);
+    bool changes_layout = (code >= 0x2028 && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);
+    return control || changes_layout ? 0 : len;
+}
