@@ -9,7 +9,9 @@ add_library(glbp-http STATIC
     clients.c
     conns.c
     deadline.c
+    exports.c
     http.c
+    lookup.c
     negotiate.c
     routes.c
     server.c

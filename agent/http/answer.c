@@ -8,6 +8,13 @@
 
 #define PREFLIGHT_AGE_S "600"
 
+void glbp_answer_error(struct glbp_answer *ret, unsigned status, const char *error)
+{
+    ret->status = status;
+    ret->error = error;
+    ret->cache = GLBP_NO_STORE;
+}
+
 /* A header that cannot be added (out of memory) is left out. */
 static void add(struct MHD_Response *response, const char *name, const char *value)
 {
@@ -211,6 +218,11 @@ static bool is_true(const struct glbp_kept_answer *kept, const struct glbp_kept_
            kept->stale == said->stale && said->confirmed_ms - kept->confirmed_ms < KEPT_MS;
 }
 
+static void destroy_response(void *response)
+{
+    MHD_destroy_response(response);
+}
+
 /* Headers are half of the work for a pool, and a busy agent says the same again and again. So the
  * last answer is sent again while it is true. */
 static enum MHD_Result send_kept(const struct glbp_request *request,
@@ -224,6 +236,7 @@ static enum MHD_Result send_kept(const struct glbp_request *request,
         if (kept->response != NULL)
             MHD_destroy_response(kept->response);
         said->response = make(request, answer, said);
+        said->destroy = destroy_response;
         *kept = *said;
     }
     if (kept->response != NULL)

@@ -59,6 +59,9 @@ struct glbp_answer {
     char error_buf[GLBP_ERROR_SIZE]; /* storage for an error with values in it */
 };
 
+/* Fills *ret with an error that is not stored by anybody. */
+void glbp_answer_error(struct glbp_answer *ret, unsigned status, const char *error);
+
 /* Queues the answer. The body is not copied. */
 enum MHD_Result glbp_answer_send(const struct glbp_request *request,
                                  const struct glbp_answer *answer);

@@ -7,6 +7,8 @@
 
 #include "agent/base/addr.h"
 #include "agent/http/clients.h"
+#include "agent/http/exports.h"
+#include "agent/http/lookup.h"
 #include "agent/http/negotiate.h"
 #include "agent/http/page.h"
 #include "agent/http/wait.h"
@@ -21,42 +23,11 @@ struct route {
     void (*answer)(const struct glbp_request *request, const char *rest, struct glbp_answer *ret);
 };
 
-/* Strangers read these, so they name no group. */
-static const char no_group[] =
-    "this agent has no such group: on its host, glbpctl status --brief lists them";
 static const char no_path[] =
     "this path does not exist: ask for /pool; operators find /status and /metrics at "
     "http.admin_listen, by default port 8081 of the host itself";
 
-void glbp_answer_error(struct glbp_answer *ret, unsigned status, const char *error)
-{
-    ret->status = status;
-    ret->error = error;
-    ret->cache = GLBP_NO_STORE;
-}
-
 /* ---- /pool ---- */
-
-/* "" is the first group. NULL: there is no such group or no pool yet, and *ret says so. */
-static struct glbp_group_doc *find_group(const struct glbp_request *request, const char *name,
-                                         struct glbp_answer *ret)
-{
-    struct glbp_snapshot *snapshot = request->snapshot;
-    int index = name[0] != '\0' ? glbp_snapshot_group(snapshot, name) : 0;
-    if (index < 0 || (size_t)index >= snapshot->groups_n) {
-        glbp_answer_error(ret, MHD_HTTP_NOT_FOUND, no_group);
-        return NULL;
-    }
-    struct glbp_group_doc *group = &snapshot->groups[index];
-    if (group->pool == NULL) {
-        glbp_answer_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE,
-                          "there is no pool yet: no AVG has sent a usable table so far");
-        ret->retry_after_s = 1;
-        return NULL;
-    }
-    ret->pool = group->pool;
-    return group;
-}
 
 /* If-None-Match may come in several fields, which count as one list. */
 struct etag_search {
@@ -75,22 +46,18 @@ static enum MHD_Result on_field(void *cls, enum MHD_ValueKind kind, const char *
     return search->found ? MHD_NO : MHD_YES;
 }
 
-static const char *find_argument(const struct glbp_request *request, const char *name)
-{
-    return MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND, name);
-}
-
 /* A long poll is answered at once when the client has another pool than this one. By its stamp, or
  * by If-None-Match, which a browser adds itself: with a stamp that only chooses the 304. */
 static void answer_pool(const struct glbp_request *request, const char *name,
                         struct glbp_answer *ret)
 {
-    struct glbp_group_doc *group = find_group(request, name, ret);
+    struct glbp_group_doc *group = glbp_lookup_pool(request, name, ret);
     if (group == NULL)
         return;
     struct glbp_wait wait;
-    if (!glbp_wait_parse(find_argument(request, "wait"), find_argument(request, "stamp"), &wait,
-                         ret->error_buf, sizeof(ret->error_buf))) {
+    if (!glbp_wait_parse(glbp_lookup_argument(request, "wait"),
+                         glbp_lookup_argument(request, "stamp"), &wait, ret->error_buf,
+                         sizeof(ret->error_buf))) {
         glbp_answer_error(ret, MHD_HTTP_BAD_REQUEST, ret->error_buf);
         return;
     }
@@ -114,84 +81,6 @@ static void answer_pool(const struct glbp_request *request, const char *name,
     ret->body = &group->pool->json;
 }
 
-/* ---- the pool for other programs ---- */
-
-/* Envoy takes nothing but 200 and 304, and refuses a cluster of another name than it asked for: so
- * a group's number is none here. Until there is a pool, it keeps what it has. */
-static struct glbp_group_doc *find_posted(const struct glbp_request *request, const char *name,
-                                          struct glbp_answer *ret)
-{
-    struct glbp_group_doc *group = find_group(request, name, ret);
-    if (group == NULL && ret->status == MHD_HTTP_SERVICE_UNAVAILABLE)
-        *ret = (struct glbp_answer){.status = MHD_HTTP_NOT_MODIFIED, .close = ret->close};
-    if (group == NULL || strcmp(name, group->pool->table.head.group_name) == 0)
-        return group;
-    glbp_answer_error(ret, MHD_HTTP_NOT_FOUND, "this agent does not serve a group of that name");
-    return NULL;
-}
-
-/* A client that has this pool, or already a newer one of another agent, may wait for the next. */
-static void answer_format(const struct glbp_request *request, const struct glbp_format *format,
-                          const char *name, struct glbp_answer *ret)
-{
-    struct glbp_format_ask ask = {.group = name};
-    if (format->read != NULL &&
-        !format->read(request, &ask, ret->error_buf, sizeof(ret->error_buf))) {
-        glbp_answer_error(ret, MHD_HTTP_BAD_REQUEST, ret->error_buf);
-        ret->close = true;
-        return;
-    }
-    struct glbp_group_doc *group =
-        ask.posted ? find_posted(request, ask.group, ret) : find_group(request, ask.group, ret);
-    ret->cache = GLBP_NO_STORE;
-    if (group == NULL)
-        return;
-    uint64_t index = glbp_format_index(&group->pool->stamp);
-    if (ask.posted && ask.index == index) {
-        ret->status = MHD_HTTP_NOT_MODIFIED;
-        return;
-    }
-    ret->body = glbp_pool_doc_format(group->pool, (size_t)(format - glbp_formats));
-    if (ret->body == NULL) {
-        glbp_answer_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory");
-        return;
-    }
-    ret->status = MHD_HTTP_OK;
-    ret->type = format->type;
-    ret->index = ask.blocking ? index : 0;
-    if (ask.index >= index) {
-        ret->wait_ms = ask.wait_ms;
-        ret->watch.group = (size_t)(group - request->snapshot->groups);
-        ret->watch.pools_only = true;
-    }
-}
-
-static bool has_argument(const struct glbp_request *request, const char *name)
-{
-    const char *value = NULL;
-    return MHD_lookup_connection_value_n(request->connection, MHD_GET_ARGUMENT_KIND, name,
-                                         strlen(name), &value, NULL) == MHD_YES &&
-           (value == NULL || (strcmp(value, "false") != 0 && strcmp(value, "0") != 0));
-}
-
-/* Which format this request asks for; NULL: none. */
-static const struct glbp_format *find_format(const struct glbp_request *request,
-                                             const char **ret_rest)
-{
-    for (size_t i = 0; i < GLBP_FORMATS_N; i++) {
-        const struct glbp_format *format = &glbp_formats[i];
-        size_t len = strlen(format->path);
-        bool names_group = format->path[len - 1] == '/';
-        if (strncmp(request->path, format->path, len) != 0 ||
-            (format->argument != NULL && !has_argument(request, format->argument)))
-            continue;
-        *ret_rest = request->path + len;
-        if ((**ret_rest != '\0') == names_group)
-            return format;
-    }
-    return NULL;
-}
-
 /* ---- /events ---- */
 
 /* On the public address pools only, unless the operator shows the rest there too. What only the
@@ -200,11 +89,9 @@ static void answer_events(const struct glbp_request *request, const char *name,
                           struct glbp_answer *ret)
 {
     const struct glbp_snapshot *snapshot = request->snapshot;
-    int index = name[0] != '\0' ? glbp_snapshot_group(snapshot, name) : -1;
-    if (name[0] != '\0' && index < 0) {
-        glbp_answer_error(ret, MHD_HTTP_NOT_FOUND, no_group);
+    int index = name[0] != '\0' ? glbp_lookup_group(request, name, ret) : -1;
+    if (name[0] != '\0' && index < 0)
         return;
-    }
     ret->status = MHD_HTTP_OK;
     ret->type = GLBP_TYPE_EVENTS;
     ret->cache = GLBP_NO_STORE;
@@ -246,7 +133,7 @@ static int pick(const struct glbp_request *request, struct glbp_pool_doc *pool, 
 static void answer_next(const struct glbp_request *request, const char *name,
                         struct glbp_answer *ret)
 {
-    struct glbp_group_doc *group = find_group(request, name, ret);
+    struct glbp_group_doc *group = glbp_lookup_pool(request, name, ret);
     ret->cache = GLBP_NO_STORE;
     ret->vary_accept = true;
     if (group == NULL)
@@ -446,15 +333,15 @@ void glbp_route(struct glbp_request *request, struct glbp_answer *ret)
                           "this agent does not answer for that Host");
         return;
     }
-    const struct glbp_format *format = find_format(request, &rest);
-    if (format != NULL && !options) {
-        answer_format(request, format, rest, ret);
+    int format = glbp_export_find(request, &rest);
+    if (format >= 0 && !options) {
+        glbp_export_answer(request, (size_t)format, rest, ret);
         return;
     }
     const struct route *route = find_route(request, &rest);
     if (route != NULL)
         ret->admin = route->admin;
-    if (options && (route != NULL || format != NULL || strcmp(request->path, "*") == 0))
+    if (options && (route != NULL || format >= 0 || strcmp(request->path, "*") == 0))
         answer_options(ret);
     else if (route == NULL)
         glbp_answer_error(ret, MHD_HTTP_NOT_FOUND, no_path);

@@ -8,7 +8,4 @@
  * an answer too. */
 void glbp_route(struct glbp_request *request, struct glbp_answer *ret);
 
-/* Fills *ret with an error that is not stored by anybody. */
-void glbp_answer_error(struct glbp_answer *ret, unsigned status, const char *error);
-
 #endif

@@ -5,7 +5,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "agent/render/formats.h"
+#include "agent/http/exports.h"
 
 /* What libmicrohttpd takes from the pool for each header field and each parameter of the query, and
  * what the largest answer's header needs. */
@@ -85,7 +85,7 @@ void glbp_vet_target(struct glbp_conn *conn, struct MHD_Connection *connection, 
 {
     conn->target = target;
     conn->target_len = strlen(target);
-    conn->posts = strcmp(target, GLBP_FORMAT_POSTED) == 0;
+    conn->posts = glbp_export_takes_body(target);
     conn->bad_target = (!conn->posts && MHD_set_connection_value(connection, MHD_HEADER_KIND,
                                                                  MHD_HTTP_HEADER_CONTENT_LENGTH,
                                                                  no_length) == MHD_NO) ||
@@ -221,7 +221,7 @@ static const struct glbp_refusal *judge_body(const struct walk *walk)
 {
     if (walk->length == NULL || walk->encoding != NULL)
         return &refusals[LENGTH_WANTED];
-    return strtoull(walk->length, NULL, 10) > GLBP_FORMAT_BODY_MAX ? &refusals[BODY_TOO_LONG]
+    return strtoull(walk->length, NULL, 10) > GLBP_EXPORT_BODY_MAX ? &refusals[BODY_TOO_LONG]
                                                                    : NULL;
 }
 

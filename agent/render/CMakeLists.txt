@@ -1,13 +1,12 @@
 add_library(glbp-render STATIC
     consul.c
-    endpoint.c
     envoy.c
     formats.c
-    labels.c
+    gateway.c
     metrics.c
     nginx.c
     pool.c
     prometheus.c
     status.c
 )
-target_link_libraries(glbp-render PUBLIC glbp-config glbp-snapshot)
+target_link_libraries(glbp-render PUBLIC glbp-config)

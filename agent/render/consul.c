@@ -1,11 +1,8 @@
 /* A service as Consul's health endpoint shows it, for clients that follow a registry. */
 #include <inttypes.h>
-#include <stdlib.h>
-#include <string.h>
 
-#include "agent/http/answer.h"
-#include "agent/http/wait.h"
 #include "agent/render/formats.h"
+#include "agent/render/gateway.h"
 #include "proto/group/pool.h"
 
 /* Consul allows no weight below 1, so that of a gateway without traffic is 1, too: its check says
@@ -51,41 +48,27 @@ static void write_all(const struct glbp_table *table, bool passing, FILE *out)
     (void)fprintf(out, "\n]\n");
 }
 
-void glbp_format_consul(const struct glbp_table *table, FILE *out)
+static void write_service(const struct glbp_table *table, FILE *out)
 {
     write_all(table, false, out);
 }
 
-void glbp_format_consul_passing(const struct glbp_table *table, FILE *out)
+static void write_passing(const struct glbp_table *table, FILE *out)
 {
     write_all(table, true, out);
 }
 
-static const char *find_argument(const struct glbp_request *request, const char *name)
-{
-    return MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND, name);
-}
+const struct glbp_format glbp_format_consul = {
+    .path = "/v1/health/service/",
+    .style = GLBP_REQUEST_BLOCKING,
+    .type = "application/json",
+    .write = write_service,
+};
 
-/* A blocking query: `index` is that of the last answer. Without `wait` it lasts as long as it may.
- */
-bool glbp_format_consul_read(const struct glbp_request *request, struct glbp_format_ask *ret,
-                             char *error, size_t errcap)
-{
-    const char *index = find_argument(request, "index");
-    ret->blocking = true;
-    if (index == NULL)
-        return true;
-    if (index[0] == '\0' || index[strspn(index, "0123456789")] != '\0') {
-        (void)snprintf(error, errcap,
-                       "index: \"%.32s\" is not a number: write the X-Consul-Index of the last "
-                       "answer, or 0",
-                       index);
-        return false;
-    }
-    struct glbp_wait wait;
-    if (!glbp_wait_parse(find_argument(request, "wait"), NULL, &wait, error, errcap))
-        return false;
-    ret->index = strtoull(index, NULL, 10);
-    ret->wait_ms = wait.wait_ms > 0 ? wait.wait_ms : GLBP_WAIT_MS_MAX;
-    return true;
-}
+const struct glbp_format glbp_format_consul_passing = {
+    .path = "/v1/health/service/",
+    .argument = "passing",
+    .style = GLBP_REQUEST_BLOCKING,
+    .type = "application/json",
+    .write = write_passing,
+};

@@ -2,17 +2,14 @@
  * and when it knows of too many dead endpoints it calls them, too. So only gateways with traffic
  * are there. */
 #include <inttypes.h>
-#include <string.h>
 
-#include <jansson.h>
-
-#include "agent/http/answer.h"
 #include "agent/render/formats.h"
+#include "agent/render/gateway.h"
 #include "proto/group/pool.h"
 
 #define TYPE "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment"
 
-void glbp_format_envoy(const struct glbp_table *table, FILE *out)
+static void write_endpoints(const struct glbp_table *table, FILE *out)
 {
     const char *before = "\n";
     (void)fprintf(out,
@@ -37,33 +34,9 @@ void glbp_format_envoy(const struct glbp_table *table, FILE *out)
     (void)fprintf(out, "\n]}]}]}\n");
 }
 
-/* Envoy asks for one cluster at a time. */
-static bool read_json(const json_t *json, struct glbp_format_ask *ret)
-{
-    const json_t *names = json_object_get(json, "resource_names");
-    const char *name = json_string_value(json_array_get(names, 0));
-    const char *version = json_string_value(json_object_get(json, "version_info"));
-    if (json_array_size(names) != 1 || name == NULL || name[0] == '\0')
-        return false;
-    (void)snprintf(ret->named, sizeof(ret->named), "%s", name);
-    /* A name that is cut off is not that of a group. */
-    ret->group = strlen(name) < sizeof(ret->named) ? ret->named : "?";
-    ret->index = version != NULL ? strtoull(version, NULL, 10) : 0;
-    ret->posted = true;
-    return true;
-}
-
-bool glbp_format_envoy_read(const struct glbp_request *request, struct glbp_format_ask *ret,
-                            char *error, size_t errcap)
-{
-    json_t *json =
-        request->body_len > 0 ? json_loadb(request->body, request->body_len, 0, NULL) : NULL;
-    bool good = read_json(json, ret);
-    json_decref(json);
-    if (!good)
-        (void)snprintf(
-            error, errcap,
-            "this is not a question for endpoints: POST a DiscoveryRequest as JSON, with "
-            "the name of one group in resource_names");
-    return good;
-}
+const struct glbp_format glbp_format_envoy = {
+    .path = "/v3/discovery:endpoints",
+    .style = GLBP_REQUEST_XDS,
+    .type = "application/json",
+    .write = write_endpoints,
+};

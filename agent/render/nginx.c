@@ -3,9 +3,10 @@
 #include <inttypes.h>
 
 #include "agent/render/formats.h"
+#include "agent/render/gateway.h"
 #include "proto/group/pool.h"
 
-void glbp_format_nginx(const struct glbp_table *table, FILE *out)
+static void write_upstream(const struct glbp_table *table, FILE *out)
 {
     (void)fprintf(out, "upstream %s {\n", table->head.group_name);
     if (table->n == 0)
@@ -23,3 +24,9 @@ void glbp_format_nginx(const struct glbp_table *table, FILE *out)
     }
     (void)fprintf(out, "}\n");
 }
+
+const struct glbp_format glbp_format_nginx = {
+    .path = "/nginx/",
+    .type = "text/plain; charset=utf-8",
+    .write = write_upstream,
+};

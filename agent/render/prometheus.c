@@ -3,9 +3,10 @@
 #include <inttypes.h>
 
 #include "agent/render/formats.h"
+#include "agent/render/gateway.h"
 #include "proto/group/pool.h"
 
-void glbp_format_prometheus(const struct glbp_table *table, FILE *out)
+static void write_targets(const struct glbp_table *table, FILE *out)
 {
     (void)fprintf(out, "[");
     for (size_t i = 0; i < table->n; i++) {
@@ -24,3 +25,9 @@ void glbp_format_prometheus(const struct glbp_table *table, FILE *out)
     }
     (void)fprintf(out, "\n]\n");
 }
+
+const struct glbp_format glbp_format_prometheus = {
+    .path = "/prometheus/",
+    .type = "application/json",
+    .write = write_targets,
+};

@@ -85,6 +85,12 @@ struct glbp_view {
     struct glbp_http_counters http;
 };
 
+/* "TERM.AVG.VERSION" with its NUL: two numbers below 2^64 and a node name. */
+#define GLBP_STAMP_TEXT_SIZE (20 + 1 + GLBP_NODE_MAX + 1 + 20 + 1)
+
+/* Writes "TERM.AVG.VERSION". ret: GLBP_STAMP_TEXT_SIZE bytes. */
+void glbp_stamp_text(const struct glbp_stamp *stamp, char *ret);
+
 /* The pool of a table (`GET /pool`); stamp.term is above 0. A new reference, or NULL (no
  * memory). Equal tables give equal objects on every node. */
 json_t *glbp_render_pool(const struct glbp_table *table, uint32_t group_id);

@@ -1,10 +1,16 @@
+#include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
 #include "agent/base/fields.h"
 #include "agent/render/render.h"
-#include "agent/snapshot/snapshot.h"
 #include "proto/group/pool.h"
+
+void glbp_stamp_text(const struct glbp_stamp *stamp, char *ret)
+{
+    snprintf(ret, GLBP_STAMP_TEXT_SIZE, "%" PRIu64 ".%s.%" PRIu64, stamp->term, stamp->avg,
+             stamp->version);
+}
 
 /* Of what ends in _ms, `as_of_ms` and `since_ms` are Unix times; all others are durations. */
 

@@ -7,7 +7,7 @@
 #include <ldns/ldns.h>
 
 #include "agent/base/addr.h"
-#include "agent/render/formats.h"
+#include "agent/render/gateway.h"
 #include "agent/responder/responder.h"
 #include "proto/group/pool.h"
 

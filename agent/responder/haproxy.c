@@ -3,7 +3,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agent/render/formats.h"
+#include "agent/render/gateway.h"
 #include "agent/responder/responder.h"
 #include "proto/group/pool.h"
 

@@ -4,4 +4,4 @@ add_library(glbp-snapshot STATIC
     pool_doc.c
     snapshot.c
 )
-target_link_libraries(glbp-snapshot PUBLIC glbp-render glbp-http)
+target_link_libraries(glbp-snapshot PUBLIC glbp-render)

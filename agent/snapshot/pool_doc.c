@@ -12,12 +12,6 @@
 #define ORDER_PLACES_MAX 4096
 #define ORDER_STEPS_MAX  (UINT64_C(1) << 21)
 
-void glbp_stamp_text(const struct glbp_stamp *stamp, char *ret)
-{
-    snprintf(ret, GLBP_STAMP_TEXT_SIZE, "%" PRIu64 ".%s.%" PRIu64, stamp->term, stamp->avg,
-             stamp->version);
-}
-
 /* FNV-1a 64: names the bytes beside the stamp, so that no two bodies ever share an ETag. */
 static uint64_t hash_bytes(const struct glbp_body *body)
 {
@@ -107,7 +101,7 @@ struct glbp_pool_doc *glbp_pool_doc_new(const struct glbp_table *table, uint32_t
                                         const char *prefer)
 {
     GLBP_ASSERT(table->stamp.term > 0);
-    struct glbp_pool_doc *doc = calloc(1, sizeof(*doc));
+    struct glbp_pool_doc *doc = calloc(1, sizeof(*doc) + glbp_formats_n * sizeof(doc->formats[0]));
     if (doc == NULL)
         return NULL;
     atomic_init(&doc->refs, 1);
@@ -136,7 +130,7 @@ void glbp_pool_doc_unref(struct glbp_pool_doc *doc)
     free(doc->entries);
     pthread_mutex_destroy(&doc->late_mutex);
     free(doc->order);
-    for (size_t i = 0; i < GLBP_FORMATS_N; i++)
+    for (size_t i = 0; i < glbp_formats_n; i++)
         free(doc->formats[i].bytes);
     if (doc->near.gateways != doc->table.gateways)
         free(doc->near.gateways);
@@ -196,7 +190,7 @@ const struct glbp_body *glbp_pool_doc_format(struct glbp_pool_doc *doc, size_t f
     struct glbp_body *body = &doc->formats[format];
     pthread_mutex_lock(&doc->late_mutex);
     if (body->bytes == NULL)
-        *body = write_format(&glbp_formats[format], &doc->table);
+        *body = write_format(glbp_formats[format], &doc->table);
     bool made = body->bytes != NULL;
     pthread_mutex_unlock(&doc->late_mutex);
     return made ? body : NULL;

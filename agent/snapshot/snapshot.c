@@ -1,6 +1,5 @@
 #include "agent/snapshot/snapshot.h"
 
-#include <microhttpd.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -173,7 +172,7 @@ void glbp_snapshot_unref(struct glbp_snapshot *snapshot)
         return;
     for (size_t i = 0; i < sizeof(snapshot->kept) / sizeof(snapshot->kept[0]); i++)
         if (snapshot->kept[i].response != NULL)
-            MHD_destroy_response(snapshot->kept[i].response);
+            snapshot->kept[i].destroy(snapshot->kept[i].response);
     pthread_mutex_destroy(&snapshot->kept_mutex);
     for (size_t i = 0; i < snapshot->groups_n; i++)
         glbp_pool_doc_unref(snapshot->groups[i].pool);

@@ -14,8 +14,6 @@
 #include "agent/render/formats.h"
 #include "agent/render/render.h"
 
-/* "TERM.AVG.VERSION" with its NUL: two numbers below 2^64 and a node name. */
-#define GLBP_STAMP_TEXT_SIZE (20 + 1 + GLBP_NODE_MAX + 1 + 20 + 1)
 /* The stamp, a dash, 16 hex digits, in quotes. */
 #define GLBP_ETAG_SIZE (GLBP_STAMP_TEXT_SIZE + 1 + 16 + 2)
 
@@ -49,10 +47,10 @@ struct glbp_pool_doc {
     char prefer[GLBP_LABELS_SIZE];
     /* What follows is made by the first request for it: the loop has no time for that. */
     pthread_mutex_t late_mutex;
-    struct glbp_body formats[GLBP_FORMATS_N]; /* as glbp_formats */
     bool order_made;
     size_t order_n;
-    uint16_t *order; /* entries in smooth weighted order */
+    uint16_t *order;            /* entries in smooth weighted order */
+    struct glbp_body formats[]; /* as glbp_formats */
 };
 
 /* A finished body that is not a pool. */
@@ -68,11 +66,10 @@ struct glbp_group_doc {
     char reason[GLBP_EVENT_TEXT_SIZE]; /* why Disabled or Initial, "" otherwise */
 };
 
-struct MHD_Response;
-
 /* An answer to GET /pool that can be sent again, and what its headers say; see answer.c. */
 struct glbp_kept_answer {
-    struct MHD_Response *response; /* NULL: there is none yet */
+    void *response; /* opaque; NULL: there is none yet */
+    void (*destroy)(void *response);
     struct glbp_pool_doc *pool;
     const char *origin;
     uint64_t confirmed_ms;
@@ -137,9 +134,6 @@ void glbp_pool_doc_confirm(struct glbp_pool_doc *doc, uint64_t confirmed_ms, boo
  */
 uint64_t glbp_pool_doc_age_ms(struct glbp_pool_doc *doc, uint64_t mono_ms, uint64_t started_ms);
 bool glbp_pool_doc_is_stale(const struct glbp_pool_doc *doc, uint64_t age_ms);
-
-/* Writes "TERM.AVG.VERSION". ret: GLBP_STAMP_TEXT_SIZE bytes. */
-void glbp_stamp_text(const struct glbp_stamp *stamp, char *ret);
 
 /* The place where the current snapshot stands. The lock guards a pointer and a count, never
  * longer. */

@@ -114,7 +114,7 @@ static size_t talk(bool admin, const uint8_t *bytes, size_t len, char *ret)
 
 /* ---- what is demanded ---- */
 
-#define POSTED "POST " GLBP_FORMAT_POSTED " "
+#define POSTED "POST /v3/discovery:endpoints "
 
 /* A strict reading of the first request's head. Lines end in LF, with or without a CR. */
 struct head {

@@ -76,6 +76,11 @@ void rig_stop(struct rig *rig)
     rig->http = NULL;
 }
 
+struct glbp_snapshot *rig_snapshot(const struct rig *rig)
+{
+    return rig->http->context.cell.current;
+}
+
 /* ---- tables ---- */
 
 static struct glbp_gateway gateways[3];
@@ -118,7 +123,7 @@ struct glbp_table *rig_table(uint64_t version)
 
 void rig_put(struct rig *rig, size_t index, const struct glbp_table *served)
 {
-    struct glbp_snapshot *before = rig->http->context.cell.current;
+    struct glbp_snapshot *before = rig_snapshot(rig);
     struct glbp_snapshot *snapshot = glbp_snapshot_copy(before, before->config);
     struct glbp_pool_doc *doc =
         glbp_pool_doc_new(served, rig->sections[index].core.id, rig->sections[index].prefer);

@@ -25,6 +25,9 @@ void rig_start(struct rig *rig);
 void rig_reconfigure(struct rig *rig); /* by `config` as it is now */
 void rig_stop(struct rig *rig);
 
+/* The snapshot that is served now. */
+struct glbp_snapshot *rig_snapshot(const struct rig *rig);
+
 /* ---- tables ---- */
 
 /* bff-1 (AVG), bff-2 (standby) and bff-3, all active. The next call overwrites it. */

@@ -7,6 +7,8 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "agent/http/exports.h"
+#include "agent/responder/responder.h"
 #include "tests/unit/http/rig.h"
 
 static struct rig rig;
@@ -198,10 +200,10 @@ END_TEST
 START_TEST(a_long_question_of_envoy)
 {
     struct reply reply;
-    char *body = malloc(GLBP_FORMAT_BODY_MAX + 1);
-    (void)snprintf(body, GLBP_FORMAT_BODY_MAX + 1, "{\"resource_names\":%*s",
-                   GLBP_FORMAT_BODY_MAX - 18, "[\"web\"]}");
-    ck_assert_uint_eq(strlen(body), GLBP_FORMAT_BODY_MAX);
+    char *body = malloc(GLBP_EXPORT_BODY_MAX + 1);
+    (void)snprintf(body, GLBP_EXPORT_BODY_MAX + 1, "{\"resource_names\":%*s",
+                   GLBP_EXPORT_BODY_MAX - 18, "[\"web\"]}");
+    ck_assert_uint_eq(strlen(body), GLBP_EXPORT_BODY_MAX);
     post(body, &reply);
     ck_assert_int_eq(reply.status, 200);
     free(body);
@@ -302,7 +304,7 @@ START_TEST(a_name_by_dns)
     bytes[len + 3] = 1; /* IN */
     struct glbp_question question = {.bytes = bytes, .len = len + 4, .udp = true};
     uint8_t answer[GLBP_ANSWER_MAX];
-    ck_assert_uint_gt(glbp_dns.answer(rig.http->context.cell.current, &question, answer), 12);
+    ck_assert_uint_gt(glbp_dns.answer(rig_snapshot(&rig), &question, answer), 12);
     ck_assert_uint_eq(answer[3] & 15, names[_i].code);
 }
 END_TEST
@@ -316,7 +318,7 @@ static unsigned services_of(const struct glbp_table *table)
     const struct glbp_question question = {.bytes = services, .len = sizeof(services) - 1};
     uint8_t answer[GLBP_ANSWER_MAX];
     rig_put(&rig, 0, table);
-    ck_assert_uint_gt(glbp_dns.answer(rig.http->context.cell.current, &question, answer), 14);
+    ck_assert_uint_gt(glbp_dns.answer(rig_snapshot(&rig), &question, answer), 14);
     return answer[8] * 256U + answer[9];
 }
 

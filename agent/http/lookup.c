@@ -1,0 +1,36 @@
+#include "agent/http/lookup.h"
+
+/* Anyone can read this error, so it names no group. */
+static const char no_group[] =
+    "this agent has no such group: on its host, glbpctl status --brief lists them";
+
+const char *glbp_lookup_argument(const struct glbp_request *request, const char *name)
+{
+    return MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND, name);
+}
+
+int glbp_lookup_group(const struct glbp_request *request, const char *name, struct glbp_answer *ret)
+{
+    int index = name[0] != '\0' ? glbp_snapshot_group(request->snapshot, name) : 0;
+    if (index >= 0 && (size_t)index < request->snapshot->groups_n)
+        return index;
+    glbp_answer_error(ret, MHD_HTTP_NOT_FOUND, no_group);
+    return -1;
+}
+
+struct glbp_group_doc *glbp_lookup_pool(const struct glbp_request *request, const char *name,
+                                        struct glbp_answer *ret)
+{
+    int index = glbp_lookup_group(request, name, ret);
+    if (index < 0)
+        return NULL;
+    struct glbp_group_doc *group = &request->snapshot->groups[index];
+    if (group->pool == NULL) {
+        glbp_answer_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE,
+                          "there is no pool yet: no AVG has sent a usable table so far");
+        ret->retry_after_s = 1;
+        return NULL;
+    }
+    ret->pool = group->pool;
+    return group;
+}

@@ -1,0 +1,20 @@
+/* Lookups that the routes and the exports share. */
+#ifndef GLBP_HTTP_LOOKUP_H
+#define GLBP_HTTP_LOOKUP_H
+
+#include "agent/http/answer.h"
+
+/* The decoded value of a query parameter, or NULL. */
+const char *glbp_lookup_argument(const struct glbp_request *request, const char *name);
+
+/* The index of the group with that name or number; "" is the first group. If there is none, returns
+ * -1 and sets *ret to a 404. */
+int glbp_lookup_group(const struct glbp_request *request, const char *name,
+                      struct glbp_answer *ret);
+
+/* That group, provided that it has a pool; also sets ret->pool. Otherwise returns NULL and sets
+ * *ret to a 404 or 503. */
+struct glbp_group_doc *glbp_lookup_pool(const struct glbp_request *request, const char *name,
+                                        struct glbp_answer *ret);
+
+#endif
