@@ -1,48 +1,52 @@
 # shellcheck shell=bash
-# Debian packages of glbpd, and a function that installs those that are missing. To be sourced.
+# Installs dependencies from Debian and npm. Source this file from the repository root.
+# NO_INSTALL=1 leaves system packages alone.
 
-# shellcheck disable=SC2034  # used by those who source this
+# shellcheck disable=SC2034  # used by the scripts that source this file
 BUILD_PACKAGES=(
-    build-essential cmake ninja-build pkg-config libmnl-dev
-    libuv1-dev libmsgpack-dev libcurl4-openssl-dev libmicrohttpd-dev libgnutls28-dev libjansson-dev libldns-dev libssl-dev
+    build-essential cmake ninja-build pkgconf libcurl4-openssl-dev libgnutls28-dev libjansson-dev libldns-dev
+    libmicrohttpd-dev libmnl-dev libmsgpack-dev libssl-dev libuv1-dev
 )
-# shellcheck disable=SC2034
-TEST_PACKAGES=(
-    check clang-14 libclang-rt-14-dev llvm-14 gcc-multilib qemu-user clang-format-14 clang-tidy-14 cppcheck shellcheck gcovr
-    nodejs iproute2 nftables procps curl openssl libfaketime haproxy nginx-light prometheus
-    dnsmasq-base bind9-dnsutils
-)
-# shellcheck disable=SC2034
-BROWSER_PACKAGES=(chromium fonts-dejavu-core)
 
-# shellcheck disable=SC2034
-PACKAGE_PACKAGES=(debhelper lintian mandoc node-js-yaml zsh fish systemd-sysv systemd-container)
+apt_get() {
+    DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=600 -o Acquire::Retries=3 "$@"
+}
 
-# install_missing PACKAGE…: asks apt for those that dpkg does not know as installed.
+# Refreshes apt's package lists, once per run. One unreachable source need not stop an installation.
+apt_update() {
+    [ -n "${GLBP_APT_UPDATED:-}" ] || [ "$(id -u)" -ne 0 ] || apt_get update >/dev/null || true
+    export GLBP_APT_UPDATED=1
+}
+
+# install_missing PACKAGE…: installs those that are missing. Fails if that would remove a package.
 install_missing() {
     local package missing=()
-    for package in "$@"; do
-        [[ $(dpkg-query -W -f '${db:Status-Status}' "$package" 2>/dev/null) == installed ]] ||
+    [ -z "${NO_INSTALL:-}" ] || return 0
+    if ! command -v apt-get >/dev/null; then
+        echo "apt-get not found; assuming that the equivalents of these Debian packages are installed: $*" >&2
+        return 0
+    fi
+    for package in $(printf '%s\n' "$@" | sort -u); do
+        # Node often comes from elsewhere, and Debian's npm conflicts with those builds.
+        case $package in nodejs | npm) command -v "${package%js}" >/dev/null && continue ;; esac
+        dpkg-query -W -f '${db:Status-Status}\n' "$package" 2>/dev/null | grep -x installed >/dev/null ||
             missing+=("$package")
     done
     [ ${#missing[@]} -gt 0 ] || return 0
     if [ "$(id -u)" -ne 0 ]; then
-        echo "missing packages; as root: apt-get install ${missing[*]}" >&2
+        echo "packages are missing; run: sudo apt-get install --no-install-recommends ${missing[*]}" >&2
         return 1
     fi
     echo "installing ${missing[*]}" >&2
-    export DEBIAN_FRONTEND=noninteractive
-    apt-get -qq -o DPkg::Lock::Timeout=600 update >/dev/null &&
-        apt-get -qq -o DPkg::Lock::Timeout=600 install -y --no-install-recommends "${missing[@]}" >/dev/null
+    apt_update
+    apt_get install -y --no-remove --no-install-recommends "${missing[@]}" >/dev/null
 }
 
-# Other packages of Node than Debian's bring npm with them, and do not go together with Debian's npm.
 install_npm() {
-    command -v npm >/dev/null || install_missing npm
+    install_missing npm
 }
 
-# The frontend's tools want Node 20.19; where the machine's is older, npm's package of it goes into build/
-# and first in PATH.
+# The client's tools need Node 20.19. If the system's is older, installs one under build/ and puts it first in PATH.
 use_modern_node() {
     node -e 'const [a, b] = process.versions.node.split(".").map(Number);
         process.exit(a > 20 || (a === 20 && b >= 19) ? 0 : 1)' && return
@@ -51,4 +55,14 @@ use_modern_node() {
         npm install --prefix build/node20 --no-save --no-audit --no-fund --fetch-retries 1 node@20 >/dev/null ||
         return 1
     PATH=$modern:$PATH
+}
+
+# install_node_modules DIR…: runs `npm ci` in each directory whose lock file is newer than its node_modules.
+install_node_modules() {
+    local directory
+    install_npm && use_modern_node || return 1
+    for directory in "$@"; do
+        [ "$directory/node_modules/.package-lock.json" -nt "$directory/package-lock.json" ] ||
+            (cd "$directory" && npm ci --no-audit --no-fund --loglevel=error >/dev/null) || return 1
+    done
 }

@@ -1,0 +1,13 @@
+# The example app in Chromium while gateways and agents fail.
+root=yes
+builds=(release)
+packages=(chromium fonts-dejavu-core iproute2 nftables openssl curl)
+node_modules=(tests client/example)
+
+run() {
+    local status=0
+    tests/system/browser/run || status=1
+    tests/system/browser/compare 3 4 5 7 || status=1
+    (cd client/example && npm run types) || status=1
+    return $status
+}

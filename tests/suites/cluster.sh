@@ -1,0 +1,10 @@
+# Real agents in network namespaces, and the third-party servers that read them.
+root=yes
+builds=(asan-ubsan release)
+packages=(iproute2 nftables procps curl openssl libfaketime dnsmasq-base bind9-dnsutils)
+servers=(nginx haproxy prometheus)
+node_modules=(tests)
+
+run() {
+    GLBPD=build/asan-ubsan/bin/glbpd tests/system/cluster/run
+}

@@ -1,0 +1,11 @@
+# The unit tests of multithreaded code, under ThreadSanitizer.
+packages=("${BUILD_PACKAGES[@]}" check iproute2 openssl)
+threaded=(unit-http unit-io unit-log unit-state)
+
+prepare() {
+    build tsan "${threaded[@]}"
+}
+
+run() {
+    run_programs tsan "${threaded[@]}"
+}

@@ -1,0 +1,9 @@
+# Each module on its own, under AddressSanitizer and UBSan.
+lane=first
+builds=(asan-ubsan)
+packages=(iproute2 openssl)
+
+run() {
+    mapfile -t list < <(programs asan-ubsan unit)
+    run_programs asan-ubsan "${list[@]}"
+}

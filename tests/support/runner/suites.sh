@@ -1,0 +1,118 @@
+# shellcheck shell=bash
+# Loads the suites of tests/suites, provides what they require, and schedules them.
+# tests/README.md describes the format of a suite.
+: "${logs:?}"
+
+# load_suite SUITE: defines its variables and functions. Call it in a subshell.
+# shellcheck disable=SC2034  # read by name in `declared`
+load_suite() {
+    lane=serial root=no packages=() servers=() node_modules=() builds=()
+    # shellcheck source=/dev/null
+    . "tests/suites/$1.sh"
+}
+
+lacks_root() {
+    [ "$root" = yes ] && [ "$(id -u)" -ne 0 ]
+}
+
+# declared ARRAY SUITE…: the union of that array over the suites that can run.
+declared() {
+    local elements="$1[@]" suite
+    for suite in "${@:2}"; do
+        (load_suite "$suite"; lacks_root || printf '%s\n' "${!elements}")
+    done | sort -u | grep .
+}
+
+install_requirements() {
+    local list
+    mapfile -t list < <(declared packages "$@")
+    [ -z "$(declared builds "$@")" ] || list+=("${BUILD_PACKAGES[@]}" check)
+    [ -z "$(declared node_modules "$@")" ] || list+=(nodejs npm ca-certificates)
+    install_missing "${list[@]}" || return 1
+    mapfile -t list < <(declared servers "$@")
+    [ ${#list[@]} -eq 0 ] || tests/support/unpack "${list[@]}" || return 1
+    mapfile -t list < <(declared node_modules "$@")
+    [ ${#list[@]} -eq 0 ] || install_node_modules "${list[@]}"
+}
+
+build_requirements() {
+    local preset
+    for preset in $(declared builds "$@"); do
+        case $preset in
+        release) build release glbpd glbpctl ;;
+        *) build "$preset" ;;
+        esac || return 1
+        find "build/$preset" -name '*.gcda' -delete
+    done
+}
+
+# prepare_suite SUITE: runs its `prepare` once. A second caller waits for the first and gets its status.
+prepare_suite() (
+    load_suite "$1"
+    declare -F prepare >/dev/null && ! lacks_root || return 0
+    exec 8>"$logs/$1.lock" && flock 8
+    if [ ! -e "$logs/$1.prepared" ]; then
+        (prepare) >>"$logs/$1.log" 2>&1 </dev/null 8>&-
+        echo $? >"$logs/$1.prepared"
+    fi
+    return "$(<"$logs/$1.prepared")"
+)
+
+run_suite() {
+    local started=$SECONDS
+    prepare_suite "$1" && (
+        load_suite "$1"
+        if lacks_root; then echo "# skipped: the whole suite needs root"; else run; fi
+    ) >>"$logs/$1.log" 2>&1 </dev/null
+    report "$1" $? $((SECONDS - started))
+}
+
+# each FUNCTION SUITE…
+each() {
+    local suite
+    for suite in "${@:2}"; do
+        "$1" "$suite"
+    done
+}
+
+# when_idle COMMAND…: gives it only the CPU time that timing-sensitive suites leave.
+when_idle() (
+    chrt --idle --pid 0 "$BASHPID"
+    "$@"
+)
+
+schedule() {
+    local suite first=() serial=() prepared=() idle=() last=()
+    for suite in "$@"; do
+        rm -f "$logs/$suite".{log,counts,notes,prepared}
+        case $(load_suite "$suite"; echo "$lane $(declare -F prepare)") in
+        first\ *) first+=("$suite") ;;
+        idle\ *) idle+=("$suite") ;;
+        last\ *) last+=("$suite") ;;
+        serial\ prepare) prepared+=("$suite") ;;
+        serial\ *) serial+=("$suite") ;;
+        *) echo "tests/suites/$suite.sh: lane must be first, serial, idle or last" >"$logs/$suite.log" ;;
+        esac
+    done
+    when_idle each prepare_suite "${prepared[@]}" &
+    when_idle each run_suite "${idle[@]}" &
+    (
+        for suite in "${first[@]}"; do
+            run_suite "$suite" &
+        done
+        wait
+    )
+    each run_suite "${serial[@]}" "${prepared[@]}"
+    wait
+    each run_suite "${last[@]}"
+}
+
+# run_suites SUITE…: in a process group of their own, so that an interrupt reaches every one of them.
+run_suites() {
+    set -m
+    schedule "$@" </dev/null &
+    set +m
+    trap 'kill -TERM -- "-$!"; exit 130' INT TERM HUP
+    wait $!
+    trap - INT TERM HUP
+}
