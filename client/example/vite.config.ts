@@ -1,12 +1,11 @@
 import { fileURLToPath } from 'node:url'
 import vue from '@vitejs/plugin-vue'
 import { defineConfig } from 'vite'
-import glbp from '../src/vite/index.js'
 
 const source = (path: string) => fileURLToPath(new URL(`../src/${path}`, import.meta.url))
 
 export default defineConfig({
-  plugins: [vue(), glbp()],
+  plugins: [vue()],
   base: './',
   resolve: {
     // The package's source beside this folder; an application of its own has it from npm.

@@ -44,22 +44,22 @@ describe('the config', () => {
   it('may be a bare list of gateways', () => {
     expect(parseFrontend('[{"url": "https://g1", "weight": 50}, "/"]', 'g.json'))
       .toEqual({ agents: [], gateways: [{ url: 'https://g1', weight: 50 }, '/'] })
-    expect(() => parseFrontend('[{"url": "g1"}]', 'g.json')).toThrow(/g\.json: .*gateways\[0\]\.url: "g1" is not a url/)
+    expect(() => parseFrontend('[{"url": "g1"}]', 'g.json')).toThrow(/g\.json:1:10: .*gateways\[0\]\.url: "g1" is not a URL/)
   })
   it('the example of the agent\'s tests is read', () => {
     const example = new URL('../../tests/golden/config/03-only-frontend.json', import.meta.url)
     expect(parseFrontend(readFileSync(example, 'utf8'), 'g.json').agents.length).toBeGreaterThan(0)
   })
   it.each([
-    ['{\n"state_dir": "C:\\ASR\\config"}', /g\.json:2: .*twice/], ['{\n\n"state_dir": "C:\\new\\test"}', /g\.json:3: .*twice/],
-    ['{"a": 1', /g\.json: /], ['{}', /no "frontend": add .*agents/], ['null', /no "frontend"/],
-    ['{"frontend": {}}', /name agents or gateways/], ['{"frontend": {"agents": "x"}}', /g\.json: frontend\.agents: "x" is not a list/],
+    ['{\n"state_dir": "C:\\ASR\\config"}', /g\.json:2:14: .*twice/], ['{\n\n"state_dir": "C:\\new\\test"}', /g\.json:3:14: .*twice/],
+    ['{"a": 1', /g\.json:1:8: close brace expected/], ['{}', /no "frontend": add .*agents/], ['null', /no "frontend"/],
+    ['{"frontend": {}}', /name agents or gateways/], ['{"frontend": {"agents": "x"}}', /g\.json:1:25: frontend\.agents\[0\]: "x" is not a URL/],
     ['{"frontend": {"agents": [], "gateways": []}}', /name agents or gateways/],
-    ['{"frontend": {"agents": ["ftp://a"]}}', /frontend\.agents\[0\]: .*neither http/],
+    ['{"frontend": {"agents": ["ftp://a"]}}', /frontend\.agents\[0\]: .*neither HTTP/],
     ['{"frontend": {"gateways": [{"url": "http://g", "weight": -1}]}}', /frontend\.gateways\[0\]\.weight: -1 is not .*65535/],
     ['{"frontend": {"gateways": [{"url": "http://g", "wieght": 1}]}}', /gateways\[0\]\.wieght is unknown: use url, weight/],
-    ['{"frontend": {"gateways": [{"weight": 1}]}}', /gateways\[0\]\.url: .*not a url/],
-    ['{"frontend": {"agent": ["http://a"]}}', /g\.json: frontend\.agent is unknown: use agents, gateways/],
+    ['{"frontend": {"gateways": [{"weight": 1}]}}', /gateways\[0\]\.url is required/],
+    ['{"frontend": {"agent": ["http://a"]}}', /g\.json:1:15: frontend\.agent is unknown: use agents, gateways/],
     ['{"frontend": []}', /frontend: .*not an object/], ['', /g\.json: the file is empty: write .*agents/], ['\uFEFF \n', /is empty/],
   ])('%j says what is wrong', (text, what) => expect(() => parseFrontend(text, 'g.json')).toThrow(what))
 })
@@ -113,13 +113,4 @@ describe('the plugin', () => {
       await server.close()
     }
   })
-})
-
-it('a page has two files of the client beside its own, both loaded at once: later its server may have a new build', async () => {
-  const root = folder(GOOD)
-  const main = join(root, 'main.js')
-  writeFileSync(main, `import { createGlbp } from '${join(process.cwd(), 'src/index.ts')}'\ncreateGlbp({ gateways: ['/'] }).start()\n`)
-  const made = await build({ root, logLevel: 'silent', configFile: false, build: { write: false, rollupOptions: { input: main } } })
-  const names = [made].flat().flatMap((one) => ('output' in one ? one.output : [])).map(({ fileName }) => fileName.replace(/.*\/|-.*/g, ''))
-  expect(names.sort()).toEqual(['engine', 'main', 'unpack'])
 })

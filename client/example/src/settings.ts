@@ -1,5 +1,5 @@
 import type { GlbpOptions } from 'glbp-client'
-import { agents, gateways } from 'virtual:glbp'
+import { frontend } from '../gateway.json'
 
 /** What the page's server knows better than the page's build: config.json. */
 export interface Settings {
@@ -19,5 +19,5 @@ export async function readSettings(): Promise<Settings> {
   } catch {
     // A server that knows only files answers with anything: what was built in holds.
   }
-  return { options: { agents, gateways }, nodes: {} }
+  return { options: frontend, nodes: {} }
 }

@@ -1,8 +1,7 @@
 import { readFileSync } from 'node:fs'
-import { posix, resolve, win32 } from 'node:path'
-import { fileURLToPath } from 'node:url'
-import { agents as checkAgents, gateways as checkGateways, object } from '../later/check.js'
-import type { StaticGateway } from '../first/types.js'
+import type { Node } from 'jsonc-parser'
+import type { Labels, StaticGateway } from '../index.js'
+import { boolean, ConfigError, expandVariables, items, members, parse, settings, unexpected, wholeNumber } from './syntax.js'
 
 /** The section `frontend` of a gateway.json. */
 export interface Frontend {
@@ -10,71 +9,91 @@ export interface Frontend {
   gateways: (string | StaticGateway)[]
 }
 
-const checkFrontend = object<Frontend>({ agents: checkAgents, gateways: checkGateways })
-
-const DRIVE = /^[a-z]:[\\/]|^\\\\/i
-const CONTROL = /[\u0000-\u001f]/
-const WRITE = 'write each backslash of a Windows path twice ("C:\\\\ASR\\\\config"), or / in its place ("C:/ASR/config")'
+const WEIGHT_MAX = 65_535
 const EXAMPLE = '"frontend": {"agents": ["https://bff-1.example.com/pool/web"], "gateways": ["https://bff-1.example.com"]}'
 
-/**
- * Where a config file lies: a path of Windows or a share on any host, a `file:` url, or a path from `root`.
- * @throws Error for what a single backslash made of a path.
- */
-export function configPath(path: string, root: string): string {
-  if (CONTROL.test(path)) throw new Error(`${JSON.stringify(path)}: a backslash was taken for an escape: ${WRITE}`)
-  if (/^file:/i.test(path)) return fileURLToPath(path, { windows: /^file:(\/\/\/[a-z]:|\/\/[^/])/i.test(path) })
-  if (DRIVE.test(path)) return win32.normalize(path)
-  if (/^[a-z]:/i.test(path)) throw new Error(`${path}: which folder of ${path[0]}: is meant? Write it from the root: ${path[0]}:/ASR/config/gateway.json`)
-  if (DRIVE.test(root)) return win32.resolve(root, path)
-  return resolve(root, posix.normalize(path.replaceAll('\\', '/')))
+function urlProblem(text: string): string | undefined {
+  // A path belongs to the page's origin, which is not known at build time.
+  const absolute = /^\/(?!\/)/.test(text) ? `https://page${text}` : text
+  if (!URL.canParse(absolute)) return 'is not a URL: write https://host or /path'
+  const { protocol, host, username, password } = new URL(absolute)
+  if (!/^https?:$/.test(protocol)) return 'is neither HTTP nor HTTPS'
+  if (/[${}]/.test(host)) return 'has an invalid host name'
+  if (username || password) return 'contains credentials'
+  return /[?#\\\s\p{Cc}]/u.test(text) ? 'contains a query, fragment, backslash or space' : undefined
 }
 
-/** The first string below `value` that holds a control character. */
-function spoilt(value: unknown): string | undefined {
-  if (typeof value === 'string') return CONTROL.test(value) ? value : undefined
-  if (typeof value !== 'object' || value === null) return undefined
-  for (const item of Object.values(value)) {
-    const found = spoilt(item)
-    if (found !== undefined) return found
+function readUrl(node: Node, path: string): string {
+  if (node.type !== 'string') throw unexpected(node, path, 'a URL')
+  const text = (node.value as string).trim().replace(/^https?:/i, (scheme) => scheme.toLowerCase())
+  const problem = urlProblem(text)
+  if (problem) throw new ConfigError(node, `${path}: ${JSON.stringify(text.replace(/\/\/.*@/, '//'))} ${problem}`)
+  return text
+}
+
+function readLabels(node: Node, path: string): Labels {
+  return Object.fromEntries([...members(node, path)].map(([name, label]) => {
+    const text = String(label.value)
+    // The number 2.10 would become the label "2.1".
+    if (label.children || (label.type === 'number' && text.length !== label.length))
+      throw unexpected(label, `${path}.${name}`, 'a string: put the value in quotes')
+    return [name, text]
+  }))
+}
+
+function readGateway(node: Node, index: number): string | StaticGateway {
+  const path = `frontend.gateways[${index}]`
+  if (node.type === 'string') return readUrl(node, path)
+  const { url, weight, labels } = Object.fromEntries(settings(node, path, ['url', 'weight', 'labels']))
+  if (!url) throw new ConfigError(node, `${path}.url is required`)
+  return {
+    url: readUrl(url, `${path}.url`),
+    ...(weight && { weight: wholeNumber(weight, `${path}.weight`, WEIGHT_MAX) }),
+    ...(labels && { labels: readLabels(labels, `${path}.labels`) }),
   }
-  return undefined
 }
 
-/** The line of the first backslash that JSON does not know, or does not mean as its writer did. */
-function lineOfPath(text: string): number | undefined {
-  const at = text.search(/"[a-z]:\\(?!\\)|(?<!\\)(\\\\)*\\[^"\\/bfnrtu]/i)
-  return at < 0 ? undefined : text.slice(0, at).split('\n').length
+/** @param node the section `frontend`, or a file that is a bare list of gateways. */
+function readSection(node: Node): Frontend {
+  const section = node.parent ? settings(node, 'frontend', ['agents', 'gateways']) : new Map([['gateways', node]])
+  const agents = items(section.get('agents')).map((agent, index) => readUrl(agent, `frontend.agents[${index}]`))
+  const gateways = items(section.get('gateways')).map(readGateway)
+  if (!agents.length && !gateways.length) throw new ConfigError(node, `frontend: name agents or gateways: ${EXAMPLE}`)
+  return { agents, gateways }
+}
+
+function readRoot(root: Node): Frontend {
+  const top = root.type === 'object' ? settings(root, 'top level') : undefined
+  const section = root.type === 'array' ? root : top?.get('frontend')
+  if (!section) throw new ConfigError(root, `there is no "frontend": add ${EXAMPLE}`)
+  const expand = top?.get('expand_env')
+  if (expand) return readSection(boolean(expand, 'expand_env') ? expandVariables(section) : section)
+  // As in the agent, text that is valid without expansion keeps the meaning it had in 0.1.
+  try {
+    return readSection(section)
+  } catch {
+    return readSection(expandVariables(section))
+  }
 }
 
 /**
  * Takes `frontend` out of a gateway.json. A file with nothing else is fine, and so is a bare list of gateways.
+ * Variables outside `frontend` belong to the agents' hosts and need not be set.
  * @param file its name, for messages.
- * @throws Error that says where, and what to write.
+ * @throws Error with the line and column, and what to write.
  */
 export function parseFrontend(source: string, file: string): Frontend {
   const text = source.replace(/^\uFEFF/, '')
-  if (!text.trim()) throw new Error(`${file}: the file is empty: write {${EXAMPLE}}`)
-  let config: unknown
   try {
-    config = JSON.parse(text)
+    const root = parse(text)
+    if (!root) throw new Error(`${file}: the file is empty: write {${EXAMPLE}}`)
+    return readRoot(root)
   } catch (error) {
-    const line = lineOfPath(text)
-    throw new Error(line ? `${file}:${line}: ${WRITE}` : `${file}: ${(error as Error).message}`)
+    if (!(error instanceof ConfigError)) throw error
+    const lines = text.slice(0, error.offset).split('\n')
+    const column = Array.from(lines.at(-1) ?? '').length + 1
+    throw new Error(`${file}:${lines.length}:${column}: ${error.message}`, { cause: error })
   }
-  const bad = spoilt(config)
-  if (bad !== undefined)
-    throw new Error(`${file}:${lineOfPath(text) ?? 1}: ${JSON.stringify(bad)} holds a control character: ${WRITE}`)
-  const frontend: unknown = Array.isArray(config) ? { gateways: config } : (config as { frontend?: unknown } | null)?.frontend
-  if (typeof frontend !== 'object' || frontend === null) throw new Error(`${file}: there is no "frontend": add ${EXAMPLE}`)
-  try {
-    checkFrontend(frontend, 'frontend')
-  } catch (error) {
-    throw new Error(`${file}: ${(error as Error).message}`)
-  }
-  const { agents = [], gateways = [] } = frontend as Partial<Frontend>
-  if (!agents.length && !gateways.length) throw new Error(`${file}: frontend: name agents or gateways: ${EXAMPLE}`)
-  return { agents, gateways }
 }
 
 /**

@@ -1,6 +1,6 @@
 import type { Plugin } from 'vite'
-import { object, text } from '../later/check.js'
-import { configPath, parseFrontend, readFrontend, type Frontend } from './config.js'
+import { parseFrontend, readFrontend, type Frontend } from './config.js'
+import { configPath } from './path.js'
 
 export { configPath, parseFrontend, type Frontend }
 
@@ -14,11 +14,17 @@ export interface GlbpPluginOptions {
   config?: string
 }
 
-const check = object<GlbpPluginOptions>({ config: text })
+function checkOptions(options: unknown): void {
+  if (typeof options !== 'object' || !options) throw new TypeError("glbp: the options are not an object: write glbp({ config: '...' })")
+  for (const [name, value] of Object.entries(options)) {
+    if (name !== 'config') throw new TypeError(`glbp.${name} is unknown: use config`)
+    if (value !== undefined && typeof value !== 'string') throw new TypeError(`glbp.config: ${String(value)} is not a string`)
+  }
+}
 
 /** `import { agents, gateways } from 'virtual:glbp'`: the section `frontend` of a gateway.json. */
 export default function glbp(options: GlbpPluginOptions = {}): Plugin {
-  check(options, 'glbp')
+  checkOptions(options)
   const { config = 'gateway.json' } = options
   let file = ''
   return {
@@ -37,6 +43,8 @@ export default function glbp(options: GlbpPluginOptions = {}): Plugin {
       if (id !== RESOLVED) return undefined
       this.addWatchFile(file)
       const { agents, gateways } = readFrontend(file)
+      const literal = /"[^"]*\$\{[^"]*"/.exec(JSON.stringify([agents, gateways]))
+      if (literal) this.warn(`${file}: ${literal[0]} is used as written: set "expand_env": true to expand variables`)
       return `export const agents = ${JSON.stringify(agents)}\nexport const gateways = ${JSON.stringify(gateways)}\n`
     },
   }

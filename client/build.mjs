@@ -1,0 +1,75 @@
+// Builds the npm package.
+//
+//   node build.mjs [DIR]    DIR holds the package.json to be packed; default: this folder
+//
+// npm installs a git URL from the repository's root, so the package.json there runs this with its own folder.
+import { execFileSync } from 'node:child_process'
+import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
+import { createRequire } from 'node:module'
+import { dirname, join, resolve } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { build } from 'esbuild'
+
+const here = dirname(fileURLToPath(import.meta.url))
+const root = resolve(process.argv[2] ?? here)
+const dist = join(root, 'dist')
+const locate = createRequire(import.meta.url).resolve
+
+/** The newest syntax that webpack 4 parses. Tools of its age ignore `exports` and get the CommonJS build. */
+const LEGACY_TARGET = 'es2019'
+
+/**
+ * @param {string} folder
+ * @param {Record<string, unknown>} manifest
+ */
+function writeManifest(folder, manifest) {
+  mkdirSync(folder, { recursive: true })
+  writeFileSync(join(folder, 'package.json'), `${JSON.stringify(manifest, null, 2)}\n`)
+}
+
+/**
+ * Writes one file per entry. The entries import the core, so an app contains it once.
+ * @param {import('esbuild').BuildOptions} output
+ */
+async function bundleEntries(output) {
+  const options = {
+    ...output,
+    absWorkingDir: here,
+    outbase: 'src',
+    bundle: true,
+    platform: 'neutral',
+    mainFields: ['module'],
+    external: ['../index.js', './devtools.js', 'axios', 'vue', '@vue/devtools-api', 'node:*'],
+  }
+  await build({ ...options, entryPoints: ['src/index.ts', 'src/axios/index.ts', 'src/vue/index.ts', 'src/vue/devtools.ts'] })
+  const license = readFileSync(locate('jsonc-parser/LICENSE.md'), 'utf8')
+  await build({ ...options, entryPoints: ['src/vite/index.ts'], banner: { js: `/*! Includes jsonc-parser.\n\n${license}*/` } })
+}
+
+rmSync(dist, { recursive: true, force: true })
+const types = join(here, 'build', `types-${process.pid}`)
+execFileSync(process.execPath, [locate('typescript/bin/tsc'), '-p', 'tsconfig.build.json', '--outDir', types], { cwd: here, stdio: 'inherit' })
+// TypeScript takes a declaration's module format from the nearest package.json, so each format needs a copy.
+cpSync(types, dist, { recursive: true })
+cpSync(types, join(dist, 'cjs'), { recursive: true })
+rmSync(types, { recursive: true })
+if (root !== here) cpSync(join(here, 'virtual.d.ts'), join(root, 'virtual.d.ts'))
+
+await bundleEntries({ format: 'esm', target: 'es2022', outdir: dist })
+await bundleEntries({ format: 'cjs', target: LEGACY_TARGET, outdir: join(dist, 'cjs') })
+writeManifest(dist, { type: 'module', sideEffects: false })
+writeManifest(join(dist, 'cjs'), { type: 'commonjs', sideEffects: false })
+
+await build({
+  entryPoints: [join(here, 'src/index.ts')],
+  outfile: join(dist, 'glbp.min.js'),
+  bundle: true,
+  minify: true,
+  format: 'iife',
+  globalName: 'GlbpClient',
+  target: 'es2022',
+})
+
+// Resolvers that ignore `exports` (moduleResolution: node, Jest 27, webpack 4) look for a folder.
+for (const entry of ['axios', 'vite', 'vue'])
+  writeManifest(join(root, entry), { main: `../dist/cjs/${entry}/index.js`, types: `../dist/cjs/${entry}/index.d.ts` })
