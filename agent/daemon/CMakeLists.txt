@@ -2,6 +2,7 @@ add_library(glbp-daemon STATIC
     agent.c
     commands.c
     input.c
+    listeners.c
     output.c
     reload.c
     renew.c

@@ -17,7 +17,7 @@ static void on_look(uv_timer_t *timer)
     struct glbp_agent *agent = timer->data;
     glbp_service_alive();
     glbp_program_reap();
-    glbp_http_try_again(agent->http);
+    glbp_listeners_retry(agent->listeners);
     glbp_agent_renew(agent);
     glbp_agent_look(agent);
 }
@@ -142,16 +142,18 @@ static int start_faces(struct glbp_agent *agent)
 {
     struct glbp_view view;
     glbp_agent_view(agent, &view);
-    char error[512];
-    if (glbp_http_start(agent->config, &view, agent->started_ms, error, sizeof(error),
-                        &agent->http) != 0) {
-        glbp_log(3, "HTTP", "%s", error);
+    glbp_store_publish(agent->store, &view);
+    int result = glbp_listeners_start(agent->store, agent->started_ms, &agent->listeners);
+    if (result != 0) {
+        glbp_log(3, "HTTP", "cannot start the HTTP server: %s", strerror(result));
         return -1;
     }
+    agent->http = glbp_listeners_http(agent->listeners);
     if (agent->config->control == NULL)
         return 0; /* "" in the file: no control socket */
     struct glbp_control_options options = {
         .path = agent->config->control, .command = glbp_agent_command, .ctx = agent};
+    char error[512];
     if (glbp_control_new(&agent->loop, &options, error, sizeof(error), &agent->control) != 0) {
         glbp_log(3, "CONTROL", "the control socket cannot be opened: %s", error);
         return -1;
@@ -168,7 +170,7 @@ static void start_loop(struct glbp_agent *agent)
     (void)uv_timer_start(&agent->look, on_look, LOOK_MS, LOOK_MS);
     (void)uv_async_init(&agent->loop, &agent->wanted, on_wanted);
     agent->wanted.data = agent;
-    glbp_http_on_wanted(agent->http, want, agent);
+    glbp_store_on_wanted(agent->store, want, agent);
     (void)uv_prepare_init(&agent->loop, &agent->pass);
     agent->pass.data = agent;
     (void)uv_prepare_start(&agent->pass, glbp_agent_on_pass);
@@ -196,7 +198,8 @@ static int start(struct glbp_agent *agent)
 {
     agent->state =
         glbp_state_open(agent->config->state_dir, agent->config->node, glbp_clock_now().wall_ms);
-    if (agent->state == NULL) {
+    agent->store = glbp_store_new(agent->config);
+    if (agent->state == NULL || agent->store == NULL) {
         glbp_log(3, "MEMORY", "out of memory: the agent cannot start");
         return -1;
     }
@@ -230,7 +233,7 @@ static void stop(struct glbp_agent *agent)
     sigset_t all; /* libuv lets go of them below, and the next would end the process at once */
     (void)sigfillset(&all);
     (void)pthread_sigmask(SIG_BLOCK, &all, NULL);
-    glbp_http_stop(agent->http);
+    glbp_listeners_stop(agent->listeners);
     if (agent->control != NULL)
         glbp_control_close(agent->control, NULL, NULL);
     glbp_checks_stop(agent->checks);
@@ -251,6 +254,7 @@ static void stop(struct glbp_agent *agent)
     (void)uv_run(&agent->loop, UV_RUN_DEFAULT); /* the close callbacks */
     (void)uv_loop_close(&agent->loop);
 
+    glbp_store_free(agent->store);
     glbp_state_stop(agent->state);
     glbp_agent_keychain_free(agent->keychain);
     glbp_agent_tracks_free(agent);

@@ -138,15 +138,15 @@ void glbp_agent_on_pass(uv_prepare_t *prepare)
         uint64_t begun_us = glbp_agent_callback_begins();
         struct glbp_view view;
         glbp_agent_view(agent, &view);
-        glbp_http_publish(agent->http, &view);
+        glbp_store_publish(agent->store, &view);
         glbp_agent_callback_ends(begun_us);
     } else {
         for (size_t i = 0; i < agent->groups_n; i++) {
             const struct glbp_group *group = agent->groups[i].group;
             struct glbp_group_status status;
             glbp_group_status(group, &status);
-            glbp_http_confirm(agent->http, i, glbp_group_confirmed_ms(group),
-                              status.state == GLBP_ACTIVE);
+            glbp_store_confirm(agent->store, i, glbp_group_confirmed_ms(group),
+                               status.state == GLBP_ACTIVE);
         }
     }
     end_if_done(agent);

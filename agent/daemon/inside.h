@@ -1,6 +1,6 @@
-/* The inside of the agent, shared by agent.c (start, signals, end), steps.c, hear.c, output.c (what
- * a step asks for), show.c (what is shown), commands.c (glbpctl) and reload.c. Everything here
- * belongs to the protocol thread. */
+/* The inside of the agent, shared by agent.c (start, signals, end), steps.c, input.c, output.c
+ * (what a step asks for), view.c (what is shown), commands.c (glbpctl) and reload.c. Everything
+ * here belongs to the protocol thread. */
 #ifndef GLBP_INSIDE_H
 #define GLBP_INSIDE_H
 
@@ -11,7 +11,7 @@
 #include "agent/check/checks.h"
 #include "agent/config/config.h"
 #include "agent/control/control.h"
-#include "agent/http/http.h"
+#include "agent/daemon/listeners.h"
 #include "agent/net/net.h"
 #include "agent/state/state.h"
 #include "proto/core.h"
@@ -92,7 +92,9 @@ struct glbp_agent {
     struct glbp_state_store *state;
     struct glbp_net *net;
     struct glbp_checks *checks;
-    struct glbp_http *http;
+    struct glbp_store *store;
+    struct glbp_listeners *listeners;
+    struct glbp_http *http; /* owned by the listeners */
     struct glbp_control *control;
     uint64_t started_ms;
 
@@ -157,7 +159,7 @@ struct glbp_agent_group *glbp_agent_group_by_id(struct glbp_agent *agent, uint32
 /* By name or number; NULL if there is none. */
 struct glbp_agent_group *glbp_agent_group_by_word(struct glbp_agent *agent, const char *word);
 
-/* ---- hear.c ---- */
+/* ---- input.c ---- */
 /* What the agent hears; ctx is the agent. */
 extern const struct glbp_net_callbacks glbp_agent_net_callbacks;
 extern const struct glbp_checks_callbacks glbp_agent_checks_callbacks;
@@ -180,7 +182,7 @@ void glbp_agent_heed(struct glbp_agent *agent, const struct glbp_agent_group *gr
 /* The addresses of members and newcomers become those of the unicast set. */
 void glbp_agent_learn_peers(struct glbp_agent *agent);
 
-/* ---- show.c ---- */
+/* ---- view.c ---- */
 /* Fills *ret; valid until the next change of anything. */
 void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret);
 /* One track a check of each group's section; results of the same name stay. False: out of memory.

@@ -81,7 +81,7 @@ static void tell_all(struct glbp_agent *agent, const struct glbp_agent_group *gr
         glbp_agent_trouble(agent, group, event);
         char line[GLBP_LOG_LINE_SIZE];
         glbp_log_line_event(event, config->name, config->id, true, line);
-        glbp_http_event(agent->http, (size_t)(group - agent->groups), event->kind, line);
+        glbp_store_event(agent->store, (size_t)(group - agent->groups), event->kind, line);
         if (agent->control != NULL)
             glbp_control_event(agent->control, line);
     }

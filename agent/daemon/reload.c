@@ -134,8 +134,9 @@ void glbp_agent_move(struct glbp_agent *agent, const struct glbp_addr *own)
 bool glbp_agent_adopt(struct glbp_agent *agent, const struct glbp_config *config,
                       struct glbp_keychain *keychain)
 {
-    if (glbp_http_reconfigure(agent->http, config) != 0)
+    if (glbp_store_reconfigure(agent->store, config) != 0)
         return false;
+    glbp_http_set_timeouts(agent->http, config);
     if (keychain != agent->keychain)
         glbp_agent_keychain_free(agent->keychain);
     agent->keychain = keychain;

@@ -97,7 +97,7 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
     char line[GLBP_LOG_LINE_SIZE];
     glbp_log_line_check(glbp_clock_now().wall_ms, severity, config->name, config->id, track->name,
                         track->view.up, text, line);
-    glbp_http_check(agent->http, (size_t)(group - agent->groups), line);
+    glbp_store_check(agent->store, (size_t)(group - agent->groups), line);
     if (agent->control != NULL)
         glbp_control_event(agent->control, line);
     agent->shown_stale = true;

@@ -264,8 +264,9 @@ static void look_at_keys(struct glbp_agent *agent, struct glbp_now now)
 
 static void look_at_http(struct glbp_agent *agent)
 {
-    for (int which = 0; agent->http != NULL && which < GLBP_HTTP_SERVERS; which++) {
-        const char *text = glbp_http_unserved(agent->http, which);
+    for (enum glbp_listener which = 0; agent->listeners != NULL && which < GLBP_LISTENERS;
+         which++) {
+        const char *text = glbp_listeners_error(agent->listeners, which);
         if (text != NULL)
             warn(agent, "HTTP", "%s", text);
     }

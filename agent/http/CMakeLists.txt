@@ -20,4 +20,4 @@ add_library(glbp-http STATIC
     wait.c
     ${CMAKE_CURRENT_BINARY_DIR}/page.c
 )
-target_link_libraries(glbp-http PUBLIC glbp-snapshot glbp-responder PkgConfig::MHD)
+target_link_libraries(glbp-http PUBLIC glbp-snapshot PkgConfig::MHD)

@@ -60,7 +60,7 @@ static struct glbp_conn *conn_of(struct MHD_Connection *connection)
 
 static bool is_proxy(struct glbp_server_context *context, const struct glbp_addr *addr)
 {
-    struct glbp_snapshot *snapshot = glbp_snapshot_get(&context->cell);
+    struct glbp_snapshot *snapshot = glbp_snapshot_get(&context->store->cell);
     bool found = glbp_is_proxy(snapshot->config, addr);
     glbp_snapshot_unref(snapshot);
     return found;
@@ -94,7 +94,7 @@ static void secure(struct glbp_server_context *context, struct MHD_Connection *c
 {
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(connection, MHD_CONNECTION_INFO_GNUTLS_SESSION);
-    struct glbp_snapshot *snapshot = glbp_snapshot_get(&context->cell);
+    struct glbp_snapshot *snapshot = glbp_snapshot_get(&context->store->cell);
     conn->certificate = glbp_certificate_ref(snapshot->config->http.certificate);
     glbp_snapshot_unref(snapshot);
     (void)gnutls_credentials_set(info->tls_session, GNUTLS_CRD_CERTIFICATE,
@@ -308,7 +308,7 @@ static void begin_stream(struct glbp_server *server, const struct glbp_request *
 {
     struct glbp_conns *conns = &server->context->conns;
     char buf[2 * 20 + 2];
-    const char *last_id = last_seen(request, &server->context->feed, buf, sizeof(buf));
+    const char *last_id = last_seen(request, &server->context->store->feed, buf, sizeof(buf));
     answer->close = true; /* nothing comes after its end */
     if (atomic_load(&conns->ending)) {
         refuse(answer, "the agent is shutting down");
@@ -319,8 +319,8 @@ static void begin_stream(struct glbp_server *server, const struct glbp_request *
         refuse(answer, "too many event streams are open at this agent");
         return;
     }
-    answer->stream = glbp_stream_new(conns, conn, &server->context->feed, &answer->watch, last_id,
-                                     request->mono_ms);
+    answer->stream = glbp_stream_new(conns, conn, &server->context->store->feed, &answer->watch,
+                                     last_id, request->mono_ms);
     if (answer->stream == NULL)
         refuse(answer, "out of memory");
 }
@@ -333,7 +333,7 @@ static enum glbp_parking answer(struct glbp_server *server, struct glbp_request 
         .close = atomic_load_explicit(&server->context->stopping, memory_order_relaxed)};
     glbp_route(request, &answer);
     if (answer.fresh && !request->renewed &&
-        glbp_fresh_wait(&server->context->fresh, request->mono_ms)) {
+        glbp_fresh_wait(&server->context->store->fresh, request->mono_ms)) {
         request->renewed = true;
         return GLBP_PARKING_NEWS;
     }
@@ -379,9 +379,9 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *connection, 
     enum MHD_Result result = MHD_YES;
     enum glbp_parking parking = GLBP_PARKING_OVER;
     do { /* again when the pool changed at the last moment */
-        request.seen = glbp_feed_number(&context->feed);
+        request.seen = glbp_feed_number(&context->store->feed);
         request.path = url;
-        request.snapshot = glbp_snapshot_get(&context->cell);
+        request.snapshot = glbp_snapshot_get(&context->store->cell);
         if (conn->vetted) {
             parking = answer(server, &request, conn, &result);
         } else {

@@ -6,17 +6,14 @@
 
 #include "agent/http/clients.h"
 #include "agent/http/conns.h"
-#include "agent/snapshot/on_demand.h"
-#include "agent/snapshot/snapshot.h"
+#include "agent/snapshot/store.h"
 
 /* What the servers of an agent share. */
 struct glbp_server_context {
-    struct glbp_snapshot_cell cell;
-    struct glbp_feed feed;
+    struct glbp_store *store;
     struct glbp_conns conns;
     uint64_t started_ms;
     atomic_bool stopping; /* newcomers are closed, answers say Connection: close */
-    struct glbp_fresh fresh;
     struct glbp_clients clients;
     atomic_uint_fast64_t *turns; /* one a group */
     atomic_uint_fast64_t requests, responses[6];

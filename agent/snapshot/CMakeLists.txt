@@ -3,5 +3,6 @@ add_library(glbp-snapshot STATIC
     on_demand.c
     pool_doc.c
     snapshot.c
+    store.c
 )
 target_link_libraries(glbp-snapshot PUBLIC glbp-render)

@@ -125,7 +125,7 @@ int glbp_pool_doc_place(struct glbp_pool_doc *doc, uint64_t turn);
 /* The pool in that format of glbp_formats. NULL: out of memory. HTTP threads. */
 const struct glbp_body *glbp_pool_doc_format(struct glbp_pool_doc *doc, size_t format);
 
-/* Notes when the AVG behind it was last proved alive. Protocol thread. See glbp_http_confirm(). */
+/* Notes when the AVG behind it was last proved alive. Protocol thread. See glbp_store_confirm(). */
 void glbp_pool_doc_confirm(struct glbp_pool_doc *doc, uint64_t confirmed_ms, bool active);
 
 /* What GLBP-Confirmed and GLBP-Stale say at mono_ms: ms since the AVG was last proved alive, 0 on

@@ -15,7 +15,7 @@
 #include <unistd.h>
 
 #include "agent/base/clock.h"
-#include "agent/http/inside.h"
+#include "agent/daemon/listeners.h"
 #include "tests/fuzz/fuzz.h"
 
 #define ANSWER_MAX 65536
@@ -27,7 +27,8 @@ static const char LAST[] =
 
 static const struct glbp_addr LOOPBACK = {.ip = {[10] = 0xff, [11] = 0xff, [12] = 127, [15] = 1}};
 
-static struct glbp_http *http;
+static struct glbp_store *store;
+static struct glbp_listeners *listeners;
 
 /* ---- the server ---- */
 
@@ -48,19 +49,20 @@ static void serve_table(void)
                                         .hold_ms = 1000},
                                .n = 1,
                                .gateways = &gateway};
-    struct glbp_snapshot *before = http->context.cell.current;
+    struct glbp_snapshot *before = store->cell.current;
     struct glbp_snapshot *snapshot = glbp_snapshot_copy(before, before->config);
     FUZZ_REQUIRE(snapshot != NULL);
     snapshot->groups[0].pool = glbp_pool_doc_new(&table, 10, "");
     snapshot->groups[0].state = GLBP_ACTIVE;
     FUZZ_REQUIRE(snapshot->groups[0].pool != NULL);
     glbp_pool_doc_confirm(snapshot->groups[0].pool, glbp_clock_mono_ms(), true);
-    glbp_snapshot_put(&http->context.cell, snapshot);
+    glbp_snapshot_put(&store->cell, snapshot);
 }
 
 static void stop_server(void)
 {
-    glbp_http_stop(http);
+    glbp_listeners_stop(listeners);
+    glbp_store_free(store);
 }
 
 static void start_server(void)
@@ -77,9 +79,9 @@ static void start_server(void)
     config.http.limits.send_ms = config.http.limits.idle_ms = 2000;
     config.http.limits.header_ms = 160; /* its third eighth shows a hang-up amid a body */
     config.http.limits.header_bytes = 1024;
-    char error[256];
-    FUZZ_REQUIRE(
-        glbp_http_start(&config, NULL, glbp_clock_mono_ms(), error, sizeof(error), &http) == 0);
+    store = glbp_store_new(&config);
+    FUZZ_REQUIRE(store != NULL);
+    FUZZ_REQUIRE(glbp_listeners_start(store, glbp_clock_mono_ms(), &listeners) == 0);
     serve_table();
     atexit(stop_server);
 }
@@ -91,7 +93,8 @@ static void start_server(void)
 static size_t talk(bool admin, const uint8_t *bytes, size_t len, char *ret)
 {
     struct sockaddr_in addr = {.sin_family = AF_INET,
-                               .sin_port = htons(glbp_http_port(http, admin)),
+                               .sin_port =
+                                   htons(glbp_http_port(glbp_listeners_http(listeners), admin)),
                                .sin_addr = {htonl(INADDR_LOOPBACK)}};
     struct timeval wait = {.tv_sec = WAIT_S};
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
@@ -212,7 +215,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     int status = 0;
     sigemptyset(&blocked);
     sigaddset(&blocked, SIGALRM);
-    if (http == NULL)
+    if (listeners == NULL)
         start_server();
     if (text_len > TEXT_MAX)
         return 0;

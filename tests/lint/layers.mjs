@@ -10,15 +10,45 @@ const MUST_NOT = [
   [/^proto\/wire\//, /^proto\/(group\/|core\.h)/, 'wire/ is below group/ and the door'],
   [/^proto\//, /^(agent|tests|client|deploy)\//, 'proto/ is the lowest floor'],
   [/^agent\//, /^(tests|client|deploy)\//, 'agent/ is below tests/'],
-  [/^agent\/config\//, /^agent\/(net|check|http|control|ctl)\//, 'all other parts of agent/ use config/'],
   [/^(proto|agent)\//, /\.c$/, 'include headers only'],
 ];
+// What each folder of agent/ may include, besides itself and base/. ARCHITECTURE.md has this table.
+const AGENT_MAY_INCLUDE = {
+  daemon: ['http', 'responder', 'snapshot', 'render', 'check', 'net', 'forward', 'config', 'control', 'state'],
+  ctl: ['config'],
+  http: ['snapshot', 'render', 'config'],
+  responder: ['snapshot', 'render', 'config'],
+  snapshot: ['render', 'config'],
+  render: ['config'],
+  check: ['config'],
+  net: ['config'],
+  forward: ['config'],
+  config: [],
+  control: [],
+  state: [],
+  base: [],
+};
+// The headers of proto/ that agent/ may include. The rest is internal to the protocol.
+const PROTO_PUBLIC = /^proto\/(\w+|group\/(balance|pool)|wire\/(envelope|message))\.h$/;
+const agentFolder = (path) => /^agent\/([^/]+)/.exec(path)?.[1];
+
+// Why a file in this folder of agent/ may not include `target`; undefined if it may.
+function agentViolation(folder, target) {
+  if (target.startsWith('proto/') && !PROTO_PUBLIC.test(target)) return 'it is internal to proto/';
+  const allowed = new Set([folder, ...AGENT_MAY_INCLUDE[folder] ?? [], 'base']);
+  if (agentFolder(target) && !allowed.has(agentFolder(target)))
+    return `agent/${folder} may use only ${[...allowed].join(', ')}`;
+}
+
 const isTest = (path) => path.startsWith('tests/');
 
 const findings = [];
 const graph = new Map();
 for (const path of files(isC)) {
   const edges = [];
+  const folder = agentFolder(path);
+  if (folder && !AGENT_MAY_INCLUDE[folder])
+    findings.push({ path, line: 1, text: 'not in a known folder of agent/: move it, or extend AGENT_MAY_INCLUDE' });
   read(path).split('\n').forEach((text, k) => {
     const [, quote, name] = /^\s*#\s*include\s+(["<])([^">]+)[">]/.exec(text) ?? [];
     if (!name) return;
@@ -35,6 +65,8 @@ for (const path of files(isC)) {
     for (const [from, to, why] of MUST_NOT)
       if (from.test(path) && to.test(target))
         findings.push({ path, line, text: `"${name}" must not be included here: ${why}` });
+    const violation = folder && agentViolation(folder, target);
+    if (violation) findings.push({ path, line, text: `"${name}" must not be included here: ${violation}` });
     edges.push({ target, line });
   });
   graph.set(path, edges);

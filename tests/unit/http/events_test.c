@@ -89,7 +89,7 @@ static void tell(size_t index, enum glbp_event_kind kind, const char *node)
     char line[GLBP_LOG_LINE_SIZE];
     glbp_log_line_event(&event, index == 0 ? "web" : "mobile", rig.sections[index].core.id, true,
                         line);
-    glbp_http_event(rig.http, index, kind, line);
+    glbp_store_event(rig.store, index, kind, line);
 }
 
 START_TEST(pools_for_the_public_and_all_for_the_admin)
@@ -104,7 +104,7 @@ START_TEST(pools_for_the_public_and_all_for_the_admin)
         ck_assert(reader_until(&readers[i], "\"id\":10,"));
     tell(0, GLBP_EV_MEMBER_JOINED, "bff-7");
     tell(1, GLBP_EV_GATEWAY, "bff-8");
-    glbp_http_check(rig.http, 0, "{\"check\":\"health\"}");
+    glbp_store_check(rig.store, 0, "{\"check\":\"health\"}");
     tell(0, GLBP_EV_POOL, "");
     tell(0, GLBP_EV_STATE, "bff-9");
     rig_put(&rig, 0, rig_table(18));

@@ -20,20 +20,19 @@ static void start(void)
 /* Another server of the same config; why an address of it is not served. */
 static void second_start(char *ret, size_t cap)
 {
-    char error[256];
-    struct glbp_http *second;
-    ck_assert_int_eq(glbp_http_start(&rig.config, NULL, 1, error, sizeof(error), &second), 0);
-    const char *public = glbp_http_unserved(second, false);
-    const char *admin = glbp_http_unserved(second, true);
+    struct rig second = {.config = rig.config};
+    rig_start(&second);
+    const char *public = glbp_listeners_error(second.listeners, GLBP_LISTENER_HTTP);
+    const char *admin = glbp_listeners_error(second.listeners, GLBP_LISTENER_ADMIN);
     snprintf(ret, cap, "%s%s", public != NULL ? public : "", admin != NULL ? admin : "");
-    glbp_http_stop(second);
+    rig_stop(&second);
 }
 
 START_TEST(bind_failure_says_what_to_do)
 {
     start();
     unsigned files = rig_files();
-    ck_assert_ptr_null(glbp_http_unserved(rig.http, false));
+    ck_assert_ptr_null(glbp_listeners_error(rig.listeners, GLBP_LISTENER_HTTP));
     rig.config.http.admin_listen.enabled = false;
     rig.config.http.listen.addr.port = rig.port;
     char error[512];

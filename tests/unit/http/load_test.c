@@ -109,7 +109,7 @@ START_TEST(churn_under_load)
         pthread_create(&readers[i].thread, NULL, read_on, &readers[i]);
     while (rig_now_ms() - begun_ms < CHURN_MS) {
         rig_put(&rig, 0, rig_table(++version));
-        glbp_http_confirm(rig.http, 0, glbp_clock_mono_ms(), version % 2 == 0);
+        glbp_store_confirm(rig.store, 0, glbp_clock_mono_ms(), version % 2 == 0);
         rig_sleep_ms(SWAP_MS);
     }
     atomic_store(&churning, false);

@@ -52,12 +52,12 @@ void rig_start(struct rig *rig)
 {
     const struct glbp_config *config = glbp_config_copy(&rig->config);
     ck_assert_ptr_nonnull(config);
-    char error[256];
-    int result =
-        glbp_http_start(config, NULL, glbp_clock_mono_ms(), error, sizeof(error), &rig->http);
+    rig->store = glbp_store_new(config);
     glbp_config_unref(config);
-    ck_assert_msg(result == 0, "%s", error);
-    glbp_feed_begin(&rig->http->context.feed, RIG_LIFE);
+    ck_assert_ptr_nonnull(rig->store);
+    ck_assert_int_eq(glbp_listeners_start(rig->store, glbp_clock_mono_ms(), &rig->listeners), 0);
+    rig->http = glbp_listeners_http(rig->listeners);
+    glbp_feed_begin(&rig->store->feed, RIG_LIFE);
     rig->port = glbp_http_port(rig->http, false);
     rig->admin_port = glbp_http_port(rig->http, true);
 }
@@ -66,19 +66,23 @@ void rig_reconfigure(struct rig *rig)
 {
     const struct glbp_config *config = glbp_config_copy(&rig->config);
     ck_assert_ptr_nonnull(config);
-    ck_assert_int_eq(glbp_http_reconfigure(rig->http, config), 0);
+    ck_assert_int_eq(glbp_store_reconfigure(rig->store, config), 0);
+    glbp_http_set_timeouts(rig->http, config);
     glbp_config_unref(config);
 }
 
 void rig_stop(struct rig *rig)
 {
-    glbp_http_stop(rig->http);
+    glbp_listeners_stop(rig->listeners);
+    glbp_store_free(rig->store);
+    rig->listeners = NULL;
+    rig->store = NULL;
     rig->http = NULL;
 }
 
 struct glbp_snapshot *rig_snapshot(const struct rig *rig)
 {
-    return rig->http->context.cell.current;
+    return rig->store->cell.current;
 }
 
 /* ---- tables ---- */
@@ -133,7 +137,7 @@ void rig_put(struct rig *rig, size_t index, const struct glbp_table *served)
     snapshot->groups[index].pool = doc;
     snapshot->groups[index].state = GLBP_ACTIVE;
     glbp_pool_doc_confirm(doc, glbp_clock_mono_ms(), true);
-    glbp_http_put(rig->http, snapshot);
+    glbp_store_put(rig->store, snapshot);
 }
 
 /* ---- client ---- */

@@ -4,6 +4,7 @@
 
 #include <check.h>
 
+#include "agent/daemon/listeners.h"
 #include "agent/http/inside.h"
 
 #define RIG_TERM    1796000000000
@@ -15,6 +16,8 @@
 struct rig {
     struct glbp_config config;
     struct glbp_group_section sections[2];
+    struct glbp_store *store;
+    struct glbp_listeners *listeners;
     struct glbp_http *http;
     uint16_t port;
     uint16_t admin_port;

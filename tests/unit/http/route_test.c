@@ -231,7 +231,7 @@ START_TEST(stale_without_the_loop)
     table->head.hold_ms = 150;
     rig_put(&rig, 0, table);
     rig_put(&rig, 1, rig_table(1));
-    glbp_http_confirm(rig.http, 0, glbp_clock_mono_ms(), true);
+    glbp_store_confirm(rig.store, 0, glbp_clock_mono_ms(), true);
     struct reply reply;
     get("/pool", &reply);
     ck_assert_ptr_null(rig_field(&reply, "GLBP-Stale"));
@@ -249,7 +249,7 @@ START_TEST(stale_without_the_loop)
     get("/ready", &reply);
     ck_assert_int_eq(reply.status, 503);
     ck_assert_ptr_nonnull(strstr(reply.body, "group web: no word from AVG bff-1 for "));
-    glbp_http_confirm(rig.http, 0, glbp_clock_mono_ms(), false);
+    glbp_store_confirm(rig.store, 0, glbp_clock_mono_ms(), false);
     get("/pool", &reply);
     ck_assert_ptr_null(rig_field(&reply, "GLBP-Stale"));
 }
@@ -265,7 +265,7 @@ START_TEST(each_answer_says_the_age_of_its_pool)
     rig_sleep_ms(20);
     get("/pool", &reply); /* the AVG's own word */
     ck_assert_int_gt(strtoll(rig_field(&reply, "GLBP-Confirmed"), NULL, 10), first);
-    glbp_http_confirm(rig.http, 0, glbp_clock_mono_ms(), false);
+    glbp_store_confirm(rig.store, 0, glbp_clock_mono_ms(), false);
     get("/pool", &reply); /* what another node said, which gets old */
     ck_assert_ptr_null(rig_field(&reply, "GLBP-Stale"));
     rig_sleep_ms(RIG_HOLD_MS + 20);
@@ -284,7 +284,7 @@ START_TEST(ready_says_why_not)
     get("/ready", &reply);
     ck_assert_int_eq(reply.status, 200);
     ck_assert_str_eq(reply.body, "{\"ready\":true}\n");
-    struct glbp_group_doc *group = &rig.http->context.cell.current->groups[0];
+    struct glbp_group_doc *group = &rig.store->cell.current->groups[0];
     group->state = GLBP_INITIAL;
     snprintf(group->reason, sizeof(group->reason), "another \"node\" is\ncalled bff-1");
     get("/ready", &reply);
@@ -408,7 +408,7 @@ static void publish_at_once(void *ctx)
 
 START_TEST(status_is_made_when_somebody_asks)
 {
-    glbp_http_on_wanted(rig.http, publish_at_once, &rig.http->context.fresh);
+    glbp_store_on_wanted(rig.store, publish_at_once, &rig.store->fresh);
     struct reply reply;
     get("/pool", &reply);
     get("/status", &reply); /* refused there */
@@ -418,8 +418,8 @@ START_TEST(status_is_made_when_somebody_asks)
     ck_assert_uint_eq(atomic_load(&wakes), 1);
 
     /* A loop that stands still is waited for once. */
-    glbp_http_on_wanted(rig.http, count_wake, NULL);
-    rig.http->context.fresh.published_ms = 1;
+    glbp_store_on_wanted(rig.store, count_wake, NULL);
+    rig.store->fresh.published_ms = 1;
     uint64_t begun_ms = glbp_clock_mono_ms();
     rig_get(rig.admin_port, "/status", "", &reply);
     ck_assert_uint_ge(glbp_clock_mono_ms(), begun_ms + 100);

@@ -80,7 +80,7 @@ START_TEST(a_stalled_reader_is_dropped)
     for (int i = 0; i < 100; i++) {
         snprintf(line, 16, "%d:", i);
         line[strlen(line)] = 'x';
-        glbp_http_check(rig.http, 0, line);
+        glbp_store_check(rig.store, 0, line);
         char want[24];
         snprintf(want, sizeof(want), "data: %d:x", i);
         reader_forget(&readers[1]);
@@ -109,7 +109,7 @@ START_TEST(a_stalled_reader_is_dropped_in_calm)
     ck_assert(reader_until(&readers[0], "\"version\":17"));
     setsockopt(readers[0].fd, SOL_SOCKET, SO_RCVBUF, &small, sizeof(small));
     for (int i = 0; i < 8; i++)
-        glbp_http_check(rig.http, 0, line);
+        glbp_store_check(rig.store, 0, line);
     ck_assert(streams_become(0, 3 * 600 + 1000));
     close(readers[0].fd);
     rig_stop(&rig);
@@ -221,7 +221,7 @@ START_TEST(a_stop_with_a_stalled_reader)
     reader_open(&readers[0], rig.admin_port, "/events/web", "");
     setsockopt(readers[0].fd, SOL_SOCKET, SO_RCVBUF, &small, sizeof(small));
     for (int i = 0; i < 200; i++)
-        glbp_http_check(rig.http, 0, line);
+        glbp_store_check(rig.store, 0, line);
     rig_sleep_ms(200);
     uint64_t begun_ms = rig_now_ms();
     rig_stop(&rig);
@@ -257,7 +257,7 @@ START_TEST(all_at_once)
             rig_send(fds[k], wait, sizeof(wait) - 1);
         if (i % 5 == 0)
             rig_put(&rig, 0, rig_table(17 + (uint64_t)i));
-        glbp_http_check(rig.http, 0, "{}");
+        glbp_store_check(rig.store, 0, "{}");
     }
     rig_put(&rig, 0, rig_table(5000));
     ck_assert(reader_until(&readers[0], "\"version\":5000"));

@@ -210,7 +210,7 @@ START_TEST(what_it_does_not_wait_for_leaves_it_asleep)
     rig_sleep_ms(100);
     for (uint64_t i = 0; i < 50; i++) {
         rig_put(&rig, 1, rig_table(20 + i));
-        glbp_http_check(rig.http, 0, "{}");
+        glbp_store_check(rig.store, 0, "{}");
         rig_reconfigure(&rig);
     }
     ck_assert(is_silent(fd, 300));

@@ -322,10 +322,10 @@ START_TEST(published_pools_are_equal)
         rigs[i].config.groups_n = 1;
         rig_start(&rigs[i]);
         struct glbp_view view = view_of(i);
-        glbp_http_publish(rigs[i].http, &view);
-        first = rigs[i].http->context.cell.current->groups[0].pool;
-        glbp_http_publish(rigs[i].http, &view);
-        ck_assert_ptr_eq(rigs[i].http->context.cell.current->groups[0].pool, first);
+        glbp_store_publish(rigs[i].store, &view);
+        first = rigs[i].store->cell.current->groups[0].pool;
+        glbp_store_publish(rigs[i].store, &view);
+        ck_assert_ptr_eq(rigs[i].store->cell.current->groups[0].pool, first);
         rig_get(rigs[i].port, "/pool/web", "", &replies[i]);
         ck_assert_int_eq(replies[i].status, 200);
     }
@@ -355,8 +355,8 @@ START_TEST(ready_tells_the_operator_what_is_wrong)
     rig.config.groups_n = 1;
     rig_start(&rig);
     struct glbp_view view = view_of(0);
-    glbp_http_publish(rig.http, &view);
-    glbp_http_confirm(rig.http, 0, rig_now_ms(), true);
+    glbp_store_publish(rig.store, &view);
+    glbp_store_confirm(rig.store, 0, rig_now_ms(), true);
     struct reply reply;
     rig_get(rig.port, "/ready", "", &reply);
     ck_assert_int_eq(reply.status, 200);

@@ -1,0 +1,157 @@
+#include "agent/daemon/listeners.h"
+
+#include <errno.h>
+#include <signal.h>
+#include <stdlib.h>
+#include <sys/resource.h>
+#include <syslog.h>
+#include <unistd.h>
+
+#include "agent/base/log.h"
+#include "agent/responder/responder.h"
+
+#define NICE 5
+
+struct listener {
+    const char *key; /* the setting that holds its address */
+    struct glbp_http_listen listen;
+    int (*start)(struct glbp_listeners *all, struct listener *listener);
+    void (*stop)(struct glbp_listeners *all, struct listener *listener);
+    bool admin;                        /* HTTP only */
+    const struct glbp_asks_kind *kind; /* responders only */
+    struct glbp_asks *responder;
+    bool up;
+    char error[256]; /* of the last failed start */
+};
+
+struct glbp_listeners {
+    struct glbp_store *store;
+    uint64_t started_ms;
+    struct glbp_http *http;
+    int http_error; /* an errno, if `http` could not be created */
+    struct listener table[GLBP_LISTENERS];
+};
+
+static int start_http(struct glbp_listeners *all, struct listener *listener)
+{
+    return glbp_http_listen(all->http, listener->admin, listener->error, sizeof(listener->error));
+}
+
+static void stop_http(struct glbp_listeners *all, struct listener *listener)
+{
+    glbp_http_close(all->http, listener->admin);
+}
+
+static int start_responder(struct glbp_listeners *all, struct listener *listener)
+{
+    return glbp_asks_start(listener->kind, &all->store->cell, &listener->listen.addr,
+                           listener->error, sizeof(listener->error), &listener->responder);
+}
+
+static void stop_responder(struct glbp_listeners *all, struct listener *listener)
+{
+    (void)all;
+    glbp_asks_stop(listener->responder);
+}
+
+static bool is_down(const struct listener *listener)
+{
+    return listener->listen.enabled && !listener->up;
+}
+
+/* Runs in a short-lived thread. The server threads inherit its nice value and signal mask, which
+ * cannot be set for libmicrohttpd's threads in any other way. */
+static void *run_starter(void *arg)
+{
+    struct glbp_listeners *all = arg;
+    sigset_t signals;
+    sigfillset(&signals);
+    pthread_sigmask(SIG_BLOCK, &signals, NULL);
+    (void)setpriority(PRIO_PROCESS, (id_t)gettid(), NICE);
+    if (all->http == NULL)
+        all->http_error = glbp_http_new(all->store, all->started_ms, &all->http);
+    for (size_t i = 0; all->http != NULL && i < GLBP_LISTENERS; i++) {
+        struct listener *listener = &all->table[i];
+        if (!is_down(listener))
+            continue;
+        bool retry = listener->error[0] != '\0';
+        listener->up = listener->start(all, listener) == 0;
+        if (listener->up && retry)
+            glbp_log(LOG_NOTICE, "HTTP", "%s: the address is free now, and served", listener->key);
+    }
+    return NULL;
+}
+
+/* Returns 0 or an errno. */
+static int start_missing(struct glbp_listeners *all)
+{
+    pthread_t thread;
+    int result = pthread_create(&thread, NULL, run_starter, all);
+    if (result != 0)
+        return result;
+    pthread_join(thread, NULL);
+    return all->http_error;
+}
+
+int glbp_listeners_start(struct glbp_store *store, uint64_t started_ms, struct glbp_listeners **ret)
+{
+    const struct glbp_config *config = store->cell.current->config;
+    struct glbp_listeners *all = malloc(sizeof(*all));
+    if (all == NULL)
+        return ENOMEM;
+    *all = (struct glbp_listeners){
+        .store = store,
+        .started_ms = started_ms,
+        .table =
+            {
+                [GLBP_LISTENER_HTTP] = {"http.listen", config->http.listen, start_http, stop_http,
+                                        .admin = false},
+                [GLBP_LISTENER_ADMIN] = {"http.admin_listen", config->http.admin_listen, start_http,
+                                         stop_http, .admin = true},
+                [GLBP_LISTENER_HAPROXY] = {"http.haproxy_agent", config->http.haproxy,
+                                           start_responder, stop_responder, .kind = &glbp_haproxy},
+                [GLBP_LISTENER_DNS] = {"dns.listen", config->dns.listen, start_responder,
+                                       stop_responder, .kind = &glbp_dns},
+            },
+    };
+    (void)signal(SIGPIPE, SIG_IGN);
+    int result = start_missing(all);
+    if (result != 0) {
+        free(all);
+        return result;
+    }
+    *ret = all;
+    return 0;
+}
+
+void glbp_listeners_retry(struct glbp_listeners *listeners)
+{
+    for (size_t i = 0; i < GLBP_LISTENERS; i++) {
+        if (is_down(&listeners->table[i])) {
+            (void)start_missing(listeners);
+            return;
+        }
+    }
+}
+
+void glbp_listeners_stop(struct glbp_listeners *listeners)
+{
+    if (listeners == NULL)
+        return;
+    glbp_http_drain(listeners->http);
+    for (size_t i = GLBP_LISTENERS; i-- > 0;)
+        listeners->table[i].stop(listeners, &listeners->table[i]);
+    glbp_http_free(listeners->http);
+    free(listeners);
+}
+
+const char *glbp_listeners_error(const struct glbp_listeners *listeners, enum glbp_listener which)
+{
+    const struct listener *listener = &listeners->table[which];
+    return is_down(listener) ? listener->error : NULL;
+}
+
+struct glbp_http *glbp_listeners_http(const struct glbp_listeners *listeners)
+{
+    return listeners->http;
+}
