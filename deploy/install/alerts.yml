@@ -1,14 +1,37 @@
-# Alerts for Prometheus, which reads /metrics of each agent (http.admin_listen). What to do about each
-# one is in runbook.md, under its name.
+# Prometheus alerting rules. Scrape /metrics on http.admin_listen of every agent.
+# runbook.md has a section for each alert.
+#
+# A dead agent exports no metrics, so the first two rules use `up`. A target counts as an agent
+# if its job is named glbpd, or if it exported an agent's metrics during the last day.
 groups:
   - name: glbpd
     rules:
+      - alert: GlbpNoAgent
+        expr: |
+          (
+            group by (group) (last_over_time(glbp_is_avg[1d]) and on (job, instance) up == 0)
+            unless on (group) glbp_is_avg
+          ) or on () absent(glbp_is_avg)
+        for: 30s
+        labels: { severity: critical }
+        annotations:
+          summary: "{{ or $labels.group \"glbpd\" }}: no agent can be scraped; gateway health is unknown"
+          runbook: "runbook.md#glbpnoagent"
+
+      - alert: GlbpAgentDown
+        expr: up == 0 and on (job, instance) (up{job="glbpd"} or last_over_time(glbp_warnings[1d]))
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}: the agent cannot be scraped"
+          runbook: "runbook.md#glbpagentdown"
+
       - alert: GlbpNoGateway
         expr: max by (group) (glbp_degraded) == 1
         for: 10s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.group }}: every gateway is down or drains"
+          summary: "{{ $labels.group }}: every gateway is down or draining"
           runbook: "runbook.md#glbpnogateway"
 
       - alert: GlbpNoLeader
@@ -16,7 +39,7 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.group }}: {{ $labels.instance }} follows no AVG"
+          summary: "{{ $labels.group }}: {{ $labels.instance }} has no leader (AVG)"
           runbook: "runbook.md#glbpnoleader"
 
       - alert: GlbpSplit
@@ -24,14 +47,14 @@ groups:
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.group }}: {{ $value }} agents lead at once"
+          summary: "{{ $labels.group }}: {{ $value }} leaders at once; the network is probably partitioned"
           runbook: "runbook.md#glbpsplit"
 
       - alert: GlbpDuplicateName
         expr: glbp_duplicate_name == 1
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.instance }} has the name of another host"
+          summary: "{{ $labels.instance }} has the same node name as another host"
           runbook: "runbook.md#glbpduplicatename"
 
       - alert: GlbpGatewayDown
@@ -47,7 +70,7 @@ groups:
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.group }}: no word from the agent of {{ $labels.node }}"
+          summary: "{{ $labels.group }}: peers receive no hellos from {{ $labels.node }}"
           runbook: "runbook.md#glbpagentsilent"
 
       - alert: GlbpDrainForgotten
@@ -55,14 +78,14 @@ groups:
         for: 4h
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.group }}: the gateway on {{ $labels.instance }} drains for 4 hours"
+          summary: "{{ $labels.group }}: the gateway on {{ $labels.instance }} has been draining for 4 hours"
           runbook: "runbook.md#glbpdrainforgotten"
 
       - alert: GlbpStalls
         expr: increase(glbp_stalls_total[10m]) > 0
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }}: the agent stood still for longer than its hold time"
+          summary: "{{ $labels.instance }}: the agent stalled for longer than hold_ms"
           runbook: "runbook.md#glbpstalls"
 
       - alert: GlbpStateNotKept
@@ -77,21 +100,21 @@ groups:
         for: 5m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }}: the config has a mistake, a restart would fail"
+          summary: "{{ $labels.instance }}: the configuration is invalid; a restart would fail"
           runbook: "runbook.md#glbpreloadrefused"
 
       - alert: GlbpKeyEnds
         expr: glbp_key_until_seconds - time() < 7 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }}: its key ends in {{ $value | humanizeDuration }}"
+          summary: "{{ $labels.instance }}: the signing key expires in {{ $value | humanizeDuration }}"
           runbook: "runbook.md#glbpkeyends"
 
       - alert: GlbpCertificateEnds
         expr: glbp_certificate_until_seconds - time() < 7 * 86400
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.instance }}: its certificate ends in {{ $value | humanizeDuration }}"
+          summary: "{{ $labels.instance }}: the TLS certificate expires in {{ $value | humanizeDuration }}"
           runbook: "runbook.md#glbpcertificateends"
 
       - alert: GlbpWarnings

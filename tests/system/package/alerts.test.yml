@@ -10,7 +10,7 @@ tests:
         alertname: GlbpNoGateway
         exp_alerts:
           - exp_labels: { severity: critical, group: web }
-            exp_annotations: { summary: "web: every gateway is down or drains", runbook: "runbook.md#glbpnogateway" }
+            exp_annotations: { summary: "web: every gateway is down or draining", runbook: "runbook.md#glbpnogateway" }
   - interval: 1m
     input_series:
       - { series: 'glbp_has_avg{group="web",instance="bff-1"}', values: '0+0x4' }
@@ -19,7 +19,7 @@ tests:
         alertname: GlbpNoLeader
         exp_alerts:
           - exp_labels: { severity: critical, group: web, instance: bff-1 }
-            exp_annotations: { summary: "web: bff-1 follows no AVG", runbook: "runbook.md#glbpnoleader" }
+            exp_annotations: { summary: "web: bff-1 has no leader (AVG)", runbook: "runbook.md#glbpnoleader" }
   - interval: 1m
     input_series:
       - { series: 'glbp_duplicate_name{group="web",instance="bff-1"}', values: '1+0x4' }
@@ -28,7 +28,7 @@ tests:
         alertname: GlbpDuplicateName
         exp_alerts:
           - exp_labels: { severity: critical, group: web, instance: bff-1 }
-            exp_annotations: { summary: "bff-1 has the name of another host", runbook: "runbook.md#glbpduplicatename" }
+            exp_annotations: { summary: "bff-1 has the same node name as another host", runbook: "runbook.md#glbpduplicatename" }
   - interval: 1m
     input_series:
       - { series: 'glbp_gateway_weight{group="web",node="bff-2",slot="2",state="down",instance="bff-1"}', values: '0+0x4' }
@@ -46,7 +46,7 @@ tests:
         alertname: GlbpAgentSilent
         exp_alerts:
           - exp_labels: { severity: warning, group: web, node: bff-2 }
-            exp_annotations: { summary: "web: no word from the agent of bff-2", runbook: "runbook.md#glbpagentsilent" }
+            exp_annotations: { summary: "web: peers receive no hellos from bff-2", runbook: "runbook.md#glbpagentsilent" }
   - interval: 1m
     input_series:
       - { series: 'glbp_draining{group="web",instance="bff-1"}', values: '1+0x300' }
@@ -55,7 +55,7 @@ tests:
         alertname: GlbpDrainForgotten
         exp_alerts:
           - exp_labels: { severity: warning, group: web, instance: bff-1 }
-            exp_annotations: { summary: "web: the gateway on bff-1 drains for 4 hours", runbook: "runbook.md#glbpdrainforgotten" }
+            exp_annotations: { summary: "web: the gateway on bff-1 has been draining for 4 hours", runbook: "runbook.md#glbpdrainforgotten" }
   - interval: 1m
     input_series:
       - { series: 'glbp_stalls_total{group="web",instance="bff-1"}', values: '0 0 1 1 1' }
@@ -64,7 +64,7 @@ tests:
         alertname: GlbpStalls
         exp_alerts:
           - exp_labels: { severity: warning, group: web, instance: bff-1 }
-            exp_annotations: { summary: "bff-1: the agent stood still for longer than its hold time", runbook: "runbook.md#glbpstalls" }
+            exp_annotations: { summary: "bff-1: the agent stalled for longer than hold_ms", runbook: "runbook.md#glbpstalls" }
   - interval: 1m
     input_series:
       - { series: 'glbp_state_failures_total{instance="bff-1"}', values: '0 0 1 1 1' }
@@ -92,7 +92,7 @@ tests:
         alertname: GlbpSplit
         exp_alerts:
           - exp_labels: { severity: critical, group: web }
-            exp_annotations: { summary: "web: 2 agents lead at once", runbook: "runbook.md#glbpsplit" }
+            exp_annotations: { summary: "web: 2 leaders at once; the network is probably partitioned", runbook: "runbook.md#glbpsplit" }
   - interval: 1m
     input_series:
       - { series: 'glbp_reload_successful{instance="bff-1"}', values: '0+0x8' }
@@ -101,7 +101,7 @@ tests:
         alertname: GlbpReloadRefused
         exp_alerts:
           - exp_labels: { severity: warning, instance: bff-1 }
-            exp_annotations: { summary: "bff-1: the config has a mistake, a restart would fail", runbook: "runbook.md#glbpreloadrefused" }
+            exp_annotations: { summary: "bff-1: the configuration is invalid; a restart would fail", runbook: "runbook.md#glbpreloadrefused" }
   - interval: 1m
     input_series:
       - { series: 'glbp_key_until_seconds{instance="bff-1"}', values: '86640+0x8' }
@@ -110,7 +110,7 @@ tests:
         alertname: GlbpKeyEnds
         exp_alerts:
           - exp_labels: { severity: warning, instance: bff-1 }
-            exp_annotations: { summary: "bff-1: its key ends in 1d 0h 0m 0s", runbook: "runbook.md#glbpkeyends" }
+            exp_annotations: { summary: "bff-1: the signing key expires in 1d 0h 0m 0s", runbook: "runbook.md#glbpkeyends" }
   - interval: 1m
     input_series:
       - { series: 'glbp_certificate_until_seconds{instance="bff-1"}', values: '86640+0x8' }
@@ -119,7 +119,7 @@ tests:
         alertname: GlbpCertificateEnds
         exp_alerts:
           - exp_labels: { severity: warning, instance: bff-1 }
-            exp_annotations: { summary: "bff-1: its certificate ends in 1d 0h 0m 0s", runbook: "runbook.md#glbpcertificateends" }
+            exp_annotations: { summary: "bff-1: the TLS certificate expires in 1d 0h 0m 0s", runbook: "runbook.md#glbpcertificateends" }
   - interval: 1m
     input_series:
       - { series: 'glbp_degraded{group="web",instance="bff-1"}', values: '0+0x300' }
@@ -150,3 +150,91 @@ tests:
       - { eval_time: 4h30m, alertname: GlbpStateNotKept }
       - { eval_time: 4h30m, alertname: GlbpWarnings }
       - { eval_time: 4h30m, alertname: GlbpSplit }
+  - name: all agents die
+    interval: 1m
+    input_series:
+      - { series: 'up{job="edge",instance="bff-1"}', values: '1 1 0+0x38' }
+      - { series: 'glbp_is_avg{job="edge",instance="bff-1",group="web"}', values: '1 1 stale' }
+      - { series: 'glbp_warnings{job="edge",instance="bff-1"}', values: '0 0 stale' }
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: GlbpNoAgent
+        exp_alerts:
+          - exp_labels: { severity: critical, group: web }
+            exp_annotations: { summary: "web: no agent can be scraped; gateway health is unknown", runbook: "runbook.md#glbpnoagent" }
+      - eval_time: 30m
+        alertname: GlbpAgentDown
+        exp_alerts:
+          - exp_labels: { severity: warning, job: edge, instance: bff-1 }
+            exp_annotations: { summary: "bff-1: the agent cannot be scraped", runbook: "runbook.md#glbpagentdown" }
+  - name: all agents of one group die
+    interval: 1m
+    input_series:
+      - { series: 'up{job="edge",instance="bff-1"}', values: '1 1 0+0x38' }
+      - { series: 'glbp_is_avg{job="edge",instance="bff-1",group="web"}', values: '1 1 stale' }
+      - { series: 'glbp_warnings{job="edge",instance="bff-1"}', values: '0 0 stale' }
+      - { series: 'up{job="edge",instance="bff-2"}', values: '1+0x40' }
+      - { series: 'glbp_is_avg{job="edge",instance="bff-2",group="mobile"}', values: '1+0x40' }
+      - { series: 'glbp_warnings{job="edge",instance="bff-2"}', values: '0+0x40' }
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: GlbpNoAgent
+        exp_alerts:
+          - exp_labels: { severity: critical, group: web }
+            exp_annotations: { summary: "web: no agent can be scraped; gateway health is unknown", runbook: "runbook.md#glbpnoagent" }
+  - name: one agent and an unrelated exporter die
+    interval: 1m
+    input_series:
+      - { series: 'up{job="edge",instance="bff-1"}', values: '1 1 0+0x38' }
+      - { series: 'glbp_is_avg{job="edge",instance="bff-1",group="web"}', values: '1 1 stale' }
+      - { series: 'glbp_warnings{job="edge",instance="bff-1"}', values: '0 0 stale' }
+      - { series: 'up{job="edge",instance="bff-2"}', values: '1+0x40' }
+      - { series: 'glbp_is_avg{job="edge",instance="bff-2",group="web"}', values: '1+0x40' }
+      - { series: 'glbp_warnings{job="edge",instance="bff-2"}', values: '0+0x40' }
+      - { series: 'up{job="node",instance="bff-1"}', values: '0+0x40' }
+    alert_rule_test:
+      - { eval_time: 30m, alertname: GlbpNoAgent }
+      - eval_time: 30m
+        alertname: GlbpAgentDown
+        exp_alerts:
+          - exp_labels: { severity: warning, job: edge, instance: bff-1 }
+            exp_annotations: { summary: "bff-1: the agent cannot be scraped", runbook: "runbook.md#glbpagentdown" }
+  - name: service discovery drops all agents
+    interval: 1m
+    input_series:
+      - { series: 'up{job="edge",instance="bff-1"}', values: '1 1 stale' }
+      - { series: 'glbp_is_avg{job="edge",instance="bff-1",group="web"}', values: '1 1 stale' }
+      - { series: 'glbp_warnings{job="edge",instance="bff-1"}', values: '0 0 stale' }
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: GlbpNoAgent
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: "glbpd: no agent can be scraped; gateway health is unknown", runbook: "runbook.md#glbpnoagent" }
+  - name: a group is decommissioned
+    interval: 1m
+    input_series:
+      - { series: 'up{job="edge",instance="bff-1"}', values: '1 1 stale' }
+      - { series: 'glbp_is_avg{job="edge",instance="bff-1",group="web"}', values: '1 1 stale' }
+      - { series: 'glbp_warnings{job="edge",instance="bff-1"}', values: '0 0 stale' }
+      - { series: 'up{job="edge",instance="bff-2"}', values: '1+0x40' }
+      - { series: 'glbp_is_avg{job="edge",instance="bff-2",group="mobile"}', values: '1+0x40' }
+      - { series: 'glbp_warnings{job="edge",instance="bff-2"}', values: '0+0x40' }
+    alert_rule_test:
+      - { eval_time: 30m, alertname: GlbpNoAgent }
+      - { eval_time: 30m, alertname: GlbpAgentDown }
+  - name: an agent never started
+    interval: 1m
+    input_series:
+      - { series: 'up{job="glbpd",instance="bff-1"}', values: '0+0x40' }
+    alert_rule_test:
+      - eval_time: 30m
+        alertname: GlbpNoAgent
+        exp_alerts:
+          - exp_labels: { severity: critical }
+            exp_annotations: { summary: "glbpd: no agent can be scraped; gateway health is unknown", runbook: "runbook.md#glbpnoagent" }
+      - eval_time: 30m
+        alertname: GlbpAgentDown
+        exp_alerts:
+          - exp_labels: { severity: warning, job: glbpd, instance: bff-1 }
+            exp_annotations: { summary: "bff-1: the agent cannot be scraped", runbook: "runbook.md#glbpagentdown" }
