@@ -45,6 +45,8 @@ static struct glbp_health summarize(const struct glbp_board_group *group)
         const struct glbp_check *check = group->checks[i];
         uint32_t room = UINT32_MAX - health.decrement;
         uint32_t decrement = check->run.config->decrement;
+        if (check->load.taken > health.shed_percent)
+            health.shed_percent = check->load.taken;
         if (check->judge.verdict == GLBP_VERDICT_UNKNOWN)
             health.unknown++;
         if (check->judge.verdict != GLBP_VERDICT_DOWN)

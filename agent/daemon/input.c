@@ -54,25 +54,6 @@ static void on_link(void *ctx, enum glbp_link link, const struct glbp_addr *own)
 
 /* ---- answers of the checks thread ---- */
 
-/* What its load takes of the weight that the checks leave: never so much that the gateway is out.
- * One that is out has to be back at `upper` first, which by default is all of the weight. */
-static uint32_t taken_by_load(const struct glbp_agent_group *group, uint32_t decrement)
-{
-    const struct glbp_group_config *config = glbp_group_config(group->group);
-    struct glbp_group_status status;
-    glbp_group_status(group->group, &status);
-    uint32_t left = decrement < config->weight_max ? config->weight_max - decrement : 0;
-    uint32_t percent = 0;
-    if (!glbp_says(&status.said, GLBP_FLAG_ELIGIBLE) || left <= config->weight_lower)
-        return 0;
-    for (size_t i = 0; i < group->tracks_n; i++)
-        if (group->tracks[i].taken > percent)
-            percent = group->tracks[i].taken;
-    uint32_t taken = left * percent / 100;
-    uint32_t most = left - config->weight_lower;
-    return taken < most ? taken : most;
-}
-
 void glbp_agent_on_health(void *ctx, uint32_t group_id, const struct glbp_health *health,
                           bool urgent)
 {
@@ -84,7 +65,6 @@ void glbp_agent_on_health(void *ctx, uint32_t group_id, const struct glbp_health
         return;
     group->renews = false;
     input.as.health = *health;
-    input.as.health.decrement += taken_by_load(group, health->decrement);
     (void)glbp_agent_step(agent, group, &input);
 }
 

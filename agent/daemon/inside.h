@@ -25,7 +25,6 @@ struct glbp_track {
     char name[GLBP_TRACK_NAME_SIZE];
     char last[128];
     struct glbp_check_view view; /* its strings are the two above */
-    uint32_t taken;              /* percent of the weight, for the load that it reports */
 };
 
 struct glbp_agent_group {

@@ -79,7 +79,6 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
     track->view.changes = report->changes;
     track->view.has_load = report->load.known;
     track->view.load = report->load.percent;
-    track->taken = report->load.taken;
     (void)snprintf(track->last, sizeof(track->last), "%s", report->text);
     if (!report->changed)
         return;
