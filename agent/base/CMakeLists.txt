@@ -1,7 +1,6 @@
 add_library(glbp-base STATIC
     addr.c
     clock.c
-    fields.c
     job.c
     json.c
     listen.c
@@ -9,6 +8,8 @@ add_library(glbp-base STATIC
     log_line.c
     program.c
     queue.c
+    random.c
+    url.c
     utf8.c
     writer.c
 )

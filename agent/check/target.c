@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "agent/base/addr.h"
+#include "agent/base/url.h"
 
 /* Addresses that are worth a try within one check. */
 #define ADDRS_MAX 8
@@ -17,19 +18,6 @@ static bool is_localhost(const char *host)
     if (strcasecmp(host, "localhost") == 0)
         return true;
     return len >= sizeof(tail) && strcasecmp(host + len - (sizeof(tail) - 1), tail) == 0;
-}
-
-static bool copy_part(CURLU *parts, CURLUPart what, unsigned flags, char *ret, size_t cap)
-{
-    char *text;
-    if (curl_url_get(parts, what, &text, flags) != CURLUE_OK)
-        return false;
-    size_t len = strlen(text);
-    bool fits = len < cap;
-    if (fits)
-        memcpy(ret, text, len + 1);
-    curl_free(text);
-    return fits;
 }
 
 /* Addresses in brackets, and localhost, for which curl has an answer, need no lookup. */
@@ -50,22 +38,21 @@ int glbp_target_init(struct glbp_target *target, const char *url)
         url += sizeof(tcp) - 1;
     size_t size = sizeof(http) + strlen(url);
     target->url = malloc(size);
-    /* Read by curl's own parser: what it calls the host is what it will look for. */
-    CURLU *parts = curl_url();
-    if (target->url == NULL || parts == NULL)
-        goto err;
+    if (target->url == NULL)
+        return UV_ENOMEM;
     snprintf(target->url, size, "%s%s", target->connect_only ? http : "", url);
-    if (curl_url_set(parts, CURLUPART_URL, target->url, 0) == CURLUE_OK &&
-        copy_part(parts, CURLUPART_HOST, 0, target->host, sizeof(target->host)) &&
-        copy_part(parts, CURLUPART_PORT, CURLU_DEFAULT_PORT, target->port, sizeof(target->port)))
+    struct glbp_url parts;
+    int result = glbp_url_split(target->url, &parts);
+    if (result == GLBP_E_FULL) {
+        glbp_target_fini(target);
+        return UV_ENOMEM;
+    }
+    if (result == 0 && strlen(parts.host) < sizeof(target->host)) {
+        memcpy(target->host, parts.host, strlen(parts.host) + 1);
+        snprintf(target->port, sizeof(target->port), "%u", parts.port);
         target->needs_lookup = needs_lookup(target);
-    curl_url_cleanup(parts);
+    }
     return 0;
-
-err:
-    curl_url_cleanup(parts);
-    glbp_target_fini(target);
-    return UV_ENOMEM;
 }
 
 void glbp_target_fini(struct glbp_target *target)

@@ -6,7 +6,6 @@
 #include <unistd.h>
 
 #include "agent/base/clock.h"
-#include "agent/base/fields.h"
 #include "agent/base/json.h"
 #include "agent/base/log.h"
 #include "agent/control/connection.h"

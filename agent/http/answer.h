@@ -30,9 +30,9 @@ struct glbp_request {
     size_t body_len;
     uint64_t mono_ms;
     uint64_t started_ms;
-    uint64_t seen;               /* number of the feed before the snapshot was taken */
-    atomic_uint_fast64_t *turns; /* one a group: places of /next handed out */
-    char host_buf[256];          /* storage for a host that stood in the target */
+    uint64_t seen;                    /* number of the feed before the snapshot was taken */
+    atomic_uint_fast64_t *turns;      /* one a group: places of /next handed out */
+    char host_buf[GLBP_URL_SIZE + 6]; /* storage for a host that stood in the target */
 };
 
 struct glbp_answer {

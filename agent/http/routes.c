@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "agent/base/addr.h"
+#include "agent/base/url.h"
 #include "agent/http/clients.h"
 #include "agent/http/exports.h"
 #include "agent/http/lookup.h"
@@ -288,17 +289,12 @@ static const struct route *find_route(const struct glbp_request *request, const 
 /* A proxy's form, "http://host/path": the host that counts is the one in it (RFC 9112, 3.2.2). */
 static void split_absolute(struct glbp_request *request)
 {
-    const char *path = request->path;
-    size_t scheme = strncasecmp(path, "http://", 7) == 0    ? 7
-                    : strncasecmp(path, "https://", 8) == 0 ? 8
-                                                            : 0;
-    if (scheme == 0)
+    struct glbp_url url;
+    if (request->path[0] == '/' || glbp_url_split(request->path, &url) != 0)
         return;
-    size_t len = strcspn(path + scheme, "/");
-    size_t cap = sizeof(request->host_buf);
-    snprintf(request->host_buf, cap, "%.*s", (int)(len < cap ? len : cap - 1), path + scheme);
+    snprintf(request->host_buf, sizeof(request->host_buf), "%s:%u", url.host, url.port);
     request->host = request->host_buf;
-    request->path = path[scheme + len] != '\0' ? path + scheme + len : "/";
+    request->path = url.rest[0] != '\0' ? url.rest : "/";
 }
 
 /* A name that is not ours was pointed here (DNS rebinding), or a proxy mixed hosts up. The admin

@@ -10,6 +10,7 @@
 #include "agent/base/addr.h"
 #include "agent/base/clock.h"
 #include "agent/base/listen.h"
+#include "agent/base/random.h"
 #include "agent/config/certificate.h"
 #include "agent/http/routes.h"
 #include "agent/http/vet.h"
@@ -274,7 +275,7 @@ static enum glbp_parking park_poll(struct glbp_server *server, const struct glbp
             refuse(answer, "too many long polls wait at this agent");
             return GLBP_PARKING_OVER;
         }
-        uint32_t jitter_ms = arc4random_uniform((uint32_t)answer->wait_ms / 16 + 1);
+        uint32_t jitter_ms = glbp_random_below((uint32_t)answer->wait_ms / 16 + 1);
         conn->due_ms = request->mono_ms + answer->wait_ms + jitter_ms;
     }
     if (request->mono_ms >= conn->due_ms)

@@ -9,6 +9,7 @@
 #include <sys/socket.h>
 
 #include "agent/base/clock.h"
+#include "agent/base/random.h"
 
 #define COMMENT_MS 15000
 /* After a restart not all shall come back at once: up to RETRY_JITTER_MS more. */
@@ -55,7 +56,7 @@ struct glbp_stream *glbp_stream_new(struct glbp_conns *conns, struct glbp_conn *
     glbp_feed_cursor_init(feed, watch, last_id, &stream->cursor);
     stream->head_len =
         (size_t)snprintf(stream->head, sizeof(stream->head), "retry: %" PRIu32 "\n\n",
-                         RETRY_MS + arc4random_uniform(RETRY_JITTER_MS));
+                         RETRY_MS + glbp_random_below(RETRY_JITTER_MS));
     conn->due_ms = mono_ms + COMMENT_MS;
     limit_socket(conn->fd, atomic_load_explicit(&conns->send_ms, memory_order_relaxed));
     return stream;

@@ -1,7 +1,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/base/fields.h"
 #include "agent/base/json.h"
 #include "agent/render/render.h"
 #include "proto/group/pool.h"

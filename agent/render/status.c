@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agent/base/fields.h"
+#include "agent/base/json.h"
 #include "agent/render/render.h"
 #include "proto/group/pool.h"
 

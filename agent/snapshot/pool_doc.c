@@ -6,20 +6,12 @@
 #include "agent/snapshot/snapshot.h"
 #include "proto/group/balance.h"
 #include "proto/group/pool.h"
+#include "proto/hash.h"
 
 /* Steps of smooth weighted round robin that one document may cost: some 10 ms. 4096 places for up
  * to 512 gateways, 2048 for 1024. */
 #define ORDER_PLACES_MAX 4096
 #define ORDER_STEPS_MAX  (UINT64_C(1) << 21)
-
-/* FNV-1a 64: names the bytes beside the stamp, so that no two bodies ever share an ETag. */
-static uint64_t hash_bytes(const struct glbp_body *body)
-{
-    uint64_t hash = UINT64_C(0xcbf29ce484222325);
-    for (size_t i = 0; i < body->len; i++)
-        hash = (hash ^ (unsigned char)body->bytes[i]) * UINT64_C(0x100000001b3);
-    return hash;
-}
 
 /* Takes `json` over. */
 static int dump(json_t *json, struct glbp_body *ret)
@@ -33,8 +25,9 @@ static int make_json(struct glbp_pool_doc *doc, const struct glbp_table *table, 
 {
     if (dump(glbp_render_pool(table, group_id), &doc->json) != 0)
         return -1;
+    /* With a hash beside the stamp, two different bodies never share an ETag. */
     snprintf(doc->etag, sizeof(doc->etag), "\"%s-%016" PRIx64 "\"", doc->stamp_text,
-             hash_bytes(&doc->json));
+             glbp_fnv1a(GLBP_FNV1A_INIT, doc->json.bytes, doc->json.len));
     return 0;
 }
 
