@@ -20,6 +20,7 @@ add_library(glbp-config STATIC
     rules_group.c
     rules_http.c
     rules_transport.c
+    syntax.c
     values.c
 )
 target_link_libraries(glbp-config PUBLIC glbp-base PkgConfig::GNUTLS)

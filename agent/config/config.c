@@ -12,6 +12,7 @@
 #include "agent/config/memory.h"
 #include "agent/config/read.h"
 #include "agent/config/rules.h"
+#include "agent/config/syntax.h"
 #include "proto/err.h"
 
 #define FILE_MAX (4U << 20)
@@ -21,25 +22,7 @@
 /* jansson says what it expected; a hint says what people did. Its own words stay in front. */
 static void syntax_mistake(struct glbp_mistakes *mistakes, const json_error_t *error)
 {
-    static const struct {
-        const char *needle, *hint;
-    } hints[] = {
-        {"near '/'", ": a comment has a line of its own"},
-        {"near '#'", ": a comment begins with //"},
-        {"near '''", ": JSON uses double quotes"},
-        {"invalid escape", ": write \\\\ or / for a single \\ in a path"},
-        {"near end of file", ": is the file whole?"},
-        {"premature end of input", ": is the file whole?"},
-        {"expected near '}'", ": is there an extra comma?"},
-        {"expected near ']'", ": is there an extra comma?"},
-        {"expected near '\"", ": is a comma or colon missing?"},
-        {"unexpected newline", ": is a closing \" missing?"},
-        {"unable to decode byte", ": save the file as UTF-8"},
-    };
-    const char *hint = "";
-    for (size_t i = 0; i < sizeof(hints) / sizeof(*hints) && hint[0] == '\0'; i++)
-        if (strstr(error->text, hints[i].needle) != NULL)
-            hint = hints[i].hint;
+    const char *hint = glbp_syntax_hint(mistakes->text, mistakes->len, error);
     glbp_mistake_at(mistakes,
                     (struct glbp_position){
                         .line = error->line > 0 ? (unsigned)error->line : 1,
