@@ -1,14 +1,39 @@
-/* Skipping in libcheck, which has no such status. tests/run counts and lists the printed line. */
+/* Skipping in libcheck, which has no such status. tests/run counts and lists the printed lines. */
 #ifndef GLBP_TESTS_SKIP_H
 #define GLBP_TESTS_SKIP_H
 
 #include <check.h>
+#include <sched.h>
+#include <stdbool.h>
 #include <stdio.h>
+#include <sys/wait.h>
+#include <unistd.h>
 
 /* Reports the running test as skipped. The caller then returns from the test. */
 static inline void report_skip(const char *reason)
 {
     printf("# skipped test: %s: %s\n", tcase_name(), reason);
+    fflush(stdout);
+}
+
+/* Tries it in a child process: root in a container often lacks the capability. */
+static inline bool can_create_namespaces(void)
+{
+    int status = 1;
+    fflush(stdout);
+    pid_t child = fork();
+    if (child == 0)
+        _exit(unshare(CLONE_NEWNS | CLONE_NEWNET) != 0);
+    return child > 0 && waitpid(child, &status, 0) == child && status == 0;
+}
+
+/* tcase_add_test() for a test whose body or fixture creates a network or mount namespace. */
+static inline void add_namespace_test(TCase *tcase, const TTest *test)
+{
+    if (can_create_namespaces())
+        tcase_add_test(tcase, test);
+    else
+        printf("# skipped: %s: creating a namespace needs root\n", test->name);
     fflush(stdout);
 }
 

@@ -54,18 +54,22 @@ END_TEST
 
 START_TEST(t10_of_the_keys_that_a_node_has_the_newest_that_all_have)
 {
-    struct glbp_key keys[] = {{.id = 7}, {.id = 5}, {.id = 6}};
-    const uint32_t signs[][2] = {{8, 7}, {7, 7}, {6, 6}, {4, 5}, {0, _i == 0 ? 5 : 0}};
+    const struct glbp_key keys[] = {
+        {.id = 7, .accept_until_ms = UINT64_MAX, .send_until_ms = UINT64_MAX},
+        {.id = 5, .accept_until_ms = UINT64_MAX, .send_until_ms = UINT64_MAX},
+        {.id = 6, .accept_until_ms = UINT64_MAX, .send_until_ms = UINT64_MAX},
+    };
+    const struct {
+        uint32_t newest, signs;
+    } cases[] = {{8, 7}, {7, 7}, {6, 6}, {4, 5}, {0, _i == 0 ? 5 : 0}};
     void *mem = malloc(glbp_keychain_size());
-    for (size_t i = 0; i < 3; i++)
-        keys[i].accept_until_ms = keys[i].send_until_ms = UINT64_MAX;
+    enum glbp_auth_mode mode = _i == 0 ? GLBP_AUTH_ENFORCE : GLBP_AUTH_PERMISSIVE;
     struct glbp_keychain *chain;
-    ck_assert_int_eq(glbp_keychain_init(mem, "", (enum glbp_auth_mode)_i, keys, 3, &chain),
-                     0); /* 1: permissive */
-    struct glbp_keychain_status now;
-    for (size_t i = 0; i < 5; i++) {
-        glbp_keychain_status(chain, WALL, signs[i][0], &now);
-        ck_assert_uint_eq(now.send_id, signs[i][1]);
+    ck_assert_int_eq(glbp_keychain_init(mem, "", mode, keys, 3, &chain), 0);
+    for (size_t i = 0; i < sizeof(cases) / sizeof(cases[0]); i++) {
+        struct glbp_keychain_status now;
+        glbp_keychain_status(chain, WALL, cases[i].newest, &now);
+        ck_assert_uint_eq(now.send_id, cases[i].signs);
     }
     glbp_keychain_fini(chain);
     free(mem);
@@ -117,6 +121,7 @@ START_TEST(t10_a_stranger_without_a_key_does_not_keep_an_old_one_in_use)
     say_with_key(&a, 1);
     wait_with(HOLD, &a);
     wait_ms(2 * HOLD);
+    ck_assert_uint_eq(glbp_group_newest_key(rig.group), GLBP_KEY_ANY);
     say_with_key(&b, 0);
     say_with_key(&a, 1);
     ck_assert_uint_eq(glbp_group_newest_key(rig.group), 1);

@@ -277,16 +277,23 @@ START_TEST(a_silent_bff_is_found_in_a_storm_of_reloads)
 }
 END_TEST
 
-START_TEST(a_stop_in_the_middle_of_everything)
+START_TEST(stop_cancels_pending_probes)
 {
     rig_add_http(0, "health", server.port);
     rig_add(0, "name", GLBP_CHECK_TCP, "tcp://hang.test:1");
     server.head = NULL;
     rig_start();
-    rig_probe("bff-2", rig_url(server.port, ""), 500);
-    rig_probe("bff-3", "http://hang.test", 500);
-    rig_until(9000, server.connections >= 2 && rig_lookups().running == 1);
+    rig_probe("bff-2", rig_url(server.port, ""), 20000);
+    rig_probe("bff-3", "http://hang.test", 20000);
+    rig_until(9000, server.open >= 2 && rig_lookups().running == 1);
     reload();
+    glbp_checks_stop(rig.checks);
+    rig.checks = NULL;
+    ck_assert_uint_eq(rig_lookups().running, 1); /* the stop did not wait for the lookup */
+    rig_until(9000, server.open == 0);
+    rig_unhang();
+    rig_until(9000, rig_lookups().running == 0);
+    ck_assert_uint_eq(rig.probes_n, 0);
 }
 END_TEST
 
@@ -310,7 +317,7 @@ Suite *check_reload_suite(void)
     tcase_add_loop_test(tcase, a_file_system_that_hangs_does_not_follow_to_a_url, 0, 2);
     tcase_add_test(tcase, one_thread_hangs_for_a_file_however_often_it_is_reloaded);
     tcase_add_test(tcase, a_silent_bff_is_found_in_a_storm_of_reloads);
-    tcase_add_test(tcase, a_stop_in_the_middle_of_everything);
+    tcase_add_test(tcase, stop_cancels_pending_probes);
     suite_add_tcase(suite, tcase);
     return suite;
 }

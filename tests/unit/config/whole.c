@@ -8,6 +8,7 @@
 #include "agent/base/addr.h"
 #include "agent/config/config.h"
 #include "agent/config/ownaddr.h"
+#include "tests/support/skip.h"
 #include "tests/unit/config/config_test.h"
 
 static char said[4096]; /* by the last parse() */
@@ -199,6 +200,7 @@ START_TEST(no_file_at_all)
     gethostname(host, sizeof(host) - 1);
     if (n > 0) { /* a host without a usable name */
         ck_assert_ptr_nonnull(strstr(said, "built-in defaults: node: the host name"));
+        report_skip("the host name is not a valid node name");
         return;
     }
     ck_assert_ptr_null(config->path);
@@ -327,7 +329,7 @@ END_TEST
 START_TEST(own_address_without_a_network)
 {
     if (unshare(CLONE_NEWNET) != 0) {
-        printf("own_address_without_a_network: skipped: no namespaces here\n");
+        report_skip("creating a namespace needs root");
         return;
     }
     struct glbp_config *config = good("{\"node\":\"a\"}");

@@ -233,7 +233,7 @@ START_TEST(half_open_clients_cost_nothing_and_go)
 }
 END_TEST
 
-START_TEST(clients_that_hang_up_in_mid_answer)
+START_TEST(clients_that_disconnect_early_free_their_slots)
 {
     for (int i = 0; i < 200; i++) {
         int fd = rig_connect(&rig);
@@ -243,6 +243,14 @@ START_TEST(clients_that_hang_up_in_mid_answer)
         close(fd);
     }
     rig_run(&rig, 10);
+    /* None of them still occupies a connection slot. */
+    int fds[GLBP_CONTROL_CONNECTIONS];
+    for (int i = 0; i < GLBP_CONTROL_CONNECTIONS; i++) {
+        fds[i] = rig_connect(&rig);
+        ck_assert_str_eq(rig_ask(&rig, fds[i], STATUS), NODE);
+    }
+    for (int i = 0; i < GLBP_CONTROL_CONNECTIONS; i++)
+        close(fds[i]);
 }
 END_TEST
 
@@ -261,7 +269,7 @@ Suite *control_limits_suite(void)
     tcase_add_test(tcase, a_follower_that_does_not_read_is_dropped);
     tcase_add_test(tcase, forty_connections);
     tcase_add_test(tcase, followers_leave_room_for_commands);
-    tcase_add_test(tcase, clients_that_hang_up_in_mid_answer);
+    tcase_add_test(tcase, clients_that_disconnect_early_free_their_slots);
     suite_add_tcase(suite, tcase);
     tcase_add_checked_fixture(impatient, open_impatient_rig, close_rig);
     tcase_add_test(impatient, half_open_clients_cost_nothing_and_go);

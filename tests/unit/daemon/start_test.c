@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "agent/config/config.h"
+#include "tests/support/skip.h"
 #include "tests/unit/daemon/rig.h"
 
 /* ---- The program, while it starts. Its config is a pipe, so it waits there for the test. ---- */
@@ -150,6 +151,6 @@ TCase *agent_defaults_tcase(void)
 {
     TCase *tcase = tcase_create("defaults");
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, a_config_made_after_the_start_is_found);
+    add_namespace_test(tcase, a_config_made_after_the_start_is_found);
     return tcase;
 }

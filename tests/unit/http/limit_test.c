@@ -7,6 +7,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/support/skip.h"
 #include "tests/unit/http/rig.h"
 
 static struct rig rig;
@@ -288,8 +289,10 @@ START_TEST(soft_limit_is_raised)
 {
     struct rlimit limit;
     ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &limit), 0);
-    if (limit.rlim_max < 12000)
+    if (limit.rlim_max < 12000) {
+        report_skip("the hard limit on open files is below 12000");
         return;
+    }
     limit.rlim_cur = 256;
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &limit), 0);
     start(5000, 5000, 20000);

@@ -14,6 +14,7 @@
 
 #include "agent/base/clock.h"
 #include "tests/support/rounds.h"
+#include "tests/support/skip.h"
 #include "tests/unit/net/wire.h"
 
 START_TEST(a_link_that_flaps_is_joined_again)
@@ -344,26 +345,23 @@ Suite *net_link_suite(void)
 {
     Suite *suite = suite_create("net link");
     TCase *tcase = tcase_create("link");
-    if (geteuid() != 0) {
-        fprintf(stderr, "net link: skipped, needs root for network namespaces\n");
-        return suite;
-    }
     tcase_add_checked_fixture(tcase, wire_open, wire_close);
     tcase_set_timeout(tcase, 300);
-    tcase_add_test(tcase, a_link_that_flaps_is_joined_again);
-    tcase_add_test(tcase, an_interface_made_anew_is_joined_again);
-    tcase_add_test(tcase, a_link_that_was_down_for_a_moment_is_joined_again);
-    tcase_add_test(tcase, without_an_address_there_is_no_link_until_it_comes);
-    tcase_add_test(tcase, an_address_listened_on_is_waited_for);
-    tcase_add_test(tcase, another_address_is_told);
-    tcase_add_test(tcase, loopback_and_bridges_are_no_refuge);
-    tcase_add_test(tcase, with_nothing_but_loopback_an_agent_runs_alone_until_an_address_comes);
-    tcase_add_test(tcase, only_the_configured_interface_is_heard_and_used);
-    tcase_add_test(tcase, sending_to_nobody_for_a_hello_is_cut_off);
-    tcase_add_test(tcase, a_port_that_another_took_while_the_link_was_down_is_named_and_waited_for);
-    tcase_add_test(tcase, ipv6_multicast_on_a_named_interface);
-    tcase_add_test(tcase, an_address_behind_translation_needs_only_a_way_out);
-    tcase_add_test(tcase, a_wire_that_is_cut_and_mended);
+    add_namespace_test(tcase, a_link_that_flaps_is_joined_again);
+    add_namespace_test(tcase, an_interface_made_anew_is_joined_again);
+    add_namespace_test(tcase, a_link_that_was_down_for_a_moment_is_joined_again);
+    add_namespace_test(tcase, without_an_address_there_is_no_link_until_it_comes);
+    add_namespace_test(tcase, an_address_listened_on_is_waited_for);
+    add_namespace_test(tcase, another_address_is_told);
+    add_namespace_test(tcase, loopback_and_bridges_are_no_refuge);
+    add_namespace_test(tcase, with_nothing_but_loopback_an_agent_runs_alone_until_an_address_comes);
+    add_namespace_test(tcase, only_the_configured_interface_is_heard_and_used);
+    add_namespace_test(tcase, sending_to_nobody_for_a_hello_is_cut_off);
+    add_namespace_test(tcase,
+                       a_port_that_another_took_while_the_link_was_down_is_named_and_waited_for);
+    add_namespace_test(tcase, ipv6_multicast_on_a_named_interface);
+    add_namespace_test(tcase, an_address_behind_translation_needs_only_a_way_out);
+    add_namespace_test(tcase, a_wire_that_is_cut_and_mended);
     suite_add_tcase(suite, tcase);
     return suite;
 }

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "tests/support/skip.h"
 #include "tests/unit/net/wire.h"
 
 START_TEST(an_address_that_is_gone_for_a_moment_is_nobodys_business)
@@ -75,16 +76,12 @@ Suite *net_place_suite(void)
 {
     Suite *suite = suite_create("net place");
     TCase *tcase = tcase_create("place");
-    if (geteuid() != 0) {
-        fprintf(stderr, "net place: skipped, needs root for network namespaces\n");
-        return suite;
-    }
     tcase_add_checked_fixture(tcase, wire_open, wire_close);
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, an_address_that_is_gone_for_a_moment_is_nobodys_business);
-    tcase_add_test(tcase, an_interface_comes_back_under_another_name);
-    tcase_add_test(tcase, two_links_may_have_one_link_local_address);
-    tcase_add_test(tcase, a_short_lived_ipv6_address_is_not_used);
+    add_namespace_test(tcase, an_address_that_is_gone_for_a_moment_is_nobodys_business);
+    add_namespace_test(tcase, an_interface_comes_back_under_another_name);
+    add_namespace_test(tcase, two_links_may_have_one_link_local_address);
+    add_namespace_test(tcase, a_short_lived_ipv6_address_is_not_used);
     suite_add_tcase(suite, tcase);
     return suite;
 }

@@ -11,6 +11,7 @@
 
 #include "agent/base/clock.h"
 #include "agent/base/writer.h"
+#include "tests/support/skip.h"
 #include "tests/unit/state/state_test.h"
 
 #define WALL_MS STATE_WALL_MS
@@ -73,7 +74,7 @@ START_TEST(full_and_read_only_disk)
     char block[4096] = {1};
     if (unshare(CLONE_NEWNS) != 0 || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
         mount("none", rig_dir, "tmpfs", 0, "size=32k,mode=700") != 0) {
-        printf("full_and_read_only_disk: skipped: no mounts here: %s\n", strerror(errno));
+        report_skip("mounting a file system needs root");
         return;
     }
     keep_old_file();
