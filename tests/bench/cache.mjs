@@ -6,12 +6,15 @@
 //
 //   GLBPD   the agent (default build/release/bin/glbpd)
 //
-// Needs root and nginx (apt-get install nginx-light).
+// Needs root.
 import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
 import { Cluster } from '../support/cluster/cluster.mjs';
 import { CACHED, readCached } from '../support/experiments/cache.mjs';
 import { Figure, table } from './stats.mjs';
+import { useServers } from '../support/servers.mjs';
+
+useServers('nginx');
 
 const { values } = parseArgs({ options: {
   reads: { type: 'string', default: '50000' }, seconds: { type: 'string', default: '12' },

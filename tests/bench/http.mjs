@@ -2,7 +2,6 @@
 // GET /pool beside nginx and HAProxy that serve the same bytes: one core each, in turns. Then what an
 // agent needs of memory, and when its hellos come while all cores are busy. Needs root.
 //
-//   apt-get install nginx-light haproxy wrk
 //   tests/bench/http.mjs [--rounds 5] [--seconds 2] [--only rate,memory,hello]
 //
 //   GLBPD   the agent to measure (default build/release/bin/glbpd)
@@ -18,7 +17,11 @@ import { parseArgs } from 'node:util';
 import { GLBPD } from '../support/cluster/cluster.mjs';
 import { killAll, Process, Talker } from '../support/cluster/process.mjs';
 import { now, run, sleep } from '../support/cluster/sh.mjs';
+import { nginxTempPaths } from '../support/nginx.mjs';
 import { Figure, median, table } from './stats.mjs';
+import { useServers } from '../support/servers.mjs';
+
+useServers('nginx', 'haproxy', 'wrk');
 
 const { values: options } = parseArgs({ options: { rounds: { type: 'string', default: '5' },
   seconds: { type: 'string', default: '2' }, only: { type: 'string', default: 'rate,memory,hello' } } });
@@ -89,6 +92,7 @@ function startNginx({ head, body }) {
 daemon off; master_process off; pid ${dir}/nginx.pid; error_log ${dir}/nginx.log;
 events { worker_connections 1024; }
 http {
+  ${nginxTempPaths(dir)}
   access_log off; keepalive_requests 100000000; open_file_cache max=10; sendfile on; tcp_nopush on;
   default_type application/json;
   ${own}

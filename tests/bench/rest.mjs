@@ -2,7 +2,6 @@
 // What an agent costs while nothing happens: three nodes on one network. Beside each of them run keepalived, and a
 // program that only wakes as often and asks the gateway: the least that this machine charges for it. Needs root.
 //
-//   apt-get install keepalived
 //   cmake --preset release -DGLBP_TESTS=ON && cmake --build --preset release
 //   tests/bench/rest.mjs [--seconds 60] [--hello 1000]
 //
@@ -19,6 +18,9 @@ import { HELLO_MS, hostConfig } from '../support/cluster/config.mjs';
 import { downAll, Network, restUse } from '../support/cluster/net.mjs';
 import { killAll, Process } from '../support/cluster/process.mjs';
 import { sleep } from '../support/cluster/sh.mjs';
+import { useServers } from '../support/servers.mjs';
+
+useServers('keepalived');
 
 const { values: options } = parseArgs({ options: {
   seconds: { type: 'string', default: '60' }, hello: { type: 'string' },
@@ -80,7 +82,7 @@ function family(pid) {
 function use(pid) {
   const all = family(pid).map(restUse);
   const sum = (what) => all.reduce((so_far, one) => so_far + one[what], 0);
-  return { cpu_ms: sum('cpu_ms'), wakes: sum('wakes'), pss_kb: sum('pss_kb') };
+  return { cpu_ms: sum('cpu_ms'), wakes: sum('wakes'), anonymous_kb: sum('anonymous_kb') };
 }
 
 /** Datagrams sent and received, and runs of the check, so far. */
@@ -111,11 +113,11 @@ for (const row of rows) row.after = use(row.pid);
 const more = HOSTS.map((i, k) => (traffic(i) - datagrams[k]) / (SECONDS + 1));
 
 console.log(`| ${hello ? `hello ${hello} ms` : 'default timers'} | CPU, ms a minute | wake-ups a second | `
-  + 'datagrams a second | PSS, MB |\n| --- | ---: | ---: | ---: | ---: |');
+  + 'datagrams a second | anonymous memory, MB |\n| --- | ---: | ---: | ---: | ---: |');
 for (const { what, i, before, after } of rows)
   console.log(`| ${what} | ${((after.cpu_ms - before.cpu_ms) * 60 / SECONDS).toFixed(0)} | ${
     ((after.wakes - before.wakes) / SECONDS).toFixed(1)} | ${i ? more[i - 1].toFixed(1) : ''} | ${
-    (after.pss_kb / 1024).toFixed(1)} |`);
+    (after.anonymous_kb / 1024).toFixed(1)} |`);
 bffs.forEach((bff) => bff.kill('SIGKILL'));
 killAll();
 rmSync(dir, { recursive: true, force: true });

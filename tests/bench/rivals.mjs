@@ -2,7 +2,6 @@
 // Does the same faults to glbpd, keepalived and ucarp, one after the other: how long until another
 // leads, which calls fail, and how often a leader is replaced that lives. Needs root.
 //
-//   apt-get install keepalived ucarp
 //   tests/bench/rivals.mjs [--runs 20] [--minutes 10] [--only glbpd,keepalived,ucarp]
 //
 //   --runs     hosts cut off
@@ -24,6 +23,9 @@ import { now, sleep } from '../support/cluster/sh.mjs';
 import { cutAvg } from '../support/experiments/failover.mjs';
 import { loss } from '../support/experiments/partition.mjs';
 import { median } from './stats.mjs';
+import { useServers } from '../support/servers.mjs';
+
+useServers('keepalived', 'ucarp');
 
 const { values: options } = parseArgs({ options: {
   runs: { type: 'string', default: '20' }, minutes: { type: 'string', default: '10' },

@@ -3,7 +3,7 @@ root=yes
 builds=(asan-ubsan release)
 packages=(iproute2 nftables procps curl openssl libfaketime dnsmasq-base bind9-dnsutils)
 servers=(nginx haproxy prometheus)
-node_modules=(tests)
+node_modules=(client tests)
 
 run() {
     GLBPD=build/asan-ubsan/bin/glbpd tests/system/cluster/run

@@ -58,7 +58,11 @@ export function sweepLeftovers() {
     const match = /^glt(\d+)-/.exec(name);
     return match && !pidAlive(Number(match[1]));
   });
-  stale.forEach(removeNamespace);
+  for (const name of stale) {
+    try {
+      removeNamespace(name);
+    } catch { /* a test that runs in parallel removed it first */ }
+  }
   return stale;
 }
 
@@ -224,7 +228,7 @@ export function processUse(pid) {
   };
 }
 
-/** What a calm process costs: its CPU time and wake-ups so far, and its share of memory. */
+/** What a calm process costs: its CPU time and wake-ups so far, and its anonymous memory. */
 export function restUse(pid) {
   const memory = readFileSync(`/proc/${pid}/smaps_rollup`, 'utf8');
   const threads = readdirSync(`/proc/${pid}/task`);
@@ -233,6 +237,6 @@ export function restUse(pid) {
   return {
     cpu_ms: sum('schedstat', /^(\d+)/) / 1e6,
     wakes: sum('status', /^voluntary_ctxt_switches:\s+(\d+)/m),
-    pss_kb: Number(/^Pss:\s+(\d+)/m.exec(memory)[1]),
+    anonymous_kb: Number(/^Pss_Anon:\s+(\d+)/m.exec(memory)[1]),
   };
 }

@@ -3,7 +3,7 @@ import { spawn } from 'node:child_process';
 import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import readline from 'node:readline';
-import { sleep } from './sh.mjs';
+import { setTimeout as sleep } from 'node:timers/promises';
 
 const LIVE = new Set();
 
@@ -43,7 +43,7 @@ export class Process {
   async end(patience = 5000) {
     this.kill('SIGCONT');
     this.kill('SIGTERM');
-    const late = sleep(patience).then(() => null);
+    const late = sleep(patience, null, { ref: false });
     const exit = await Promise.race([this.exited, late]);
     if (!exit) this.kill('SIGKILL');
     return exit ?? this.exited;

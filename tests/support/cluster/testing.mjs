@@ -19,7 +19,7 @@ export function clusterTest(name, options, run) {
       await runOnce(options, run, t);
     } catch (error) {
       if (!(error instanceof TooSlow)) throw error;
-      t.diagnostic(`once more, after ${error.message.split('\n')[0]}`);
+      t.diagnostic(`retried: ${name}: ${error.message.split('\n')[0]}`);
       await runOnce(options, run, t);
     }
   });

@@ -5,6 +5,7 @@ import { join } from 'node:path';
 import { Process } from '../cluster/process.mjs';
 import { recipe } from '../cluster/recipe.mjs';
 import { now, sleep } from '../cluster/sh.mjs';
+import { nginxTempPaths } from '../nginx.mjs';
 
 const ON = 4;
 const ORIGIN = 'https://shop.example.com';
@@ -32,6 +33,7 @@ pid ${dir}/nginx.pid;
 error_log ${dir}/nginx.log;
 events { worker_connections 2000; }
 http {
+    ${nginxTempPaths(dir)}
     log_subrequest on;
     log_format asked $upstream_addr;
     access_log ${asked} asked;

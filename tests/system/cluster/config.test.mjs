@@ -9,7 +9,7 @@ import { ip4 } from '../../support/cluster/net.mjs';
 import { converged, moves, takeovers } from '../../support/cluster/predicates.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
-import { now, run, sleep } from '../../support/cluster/sh.mjs';
+import { now, run, sleep, waitFor } from '../../support/cluster/sh.mjs';
 
 const DIGITS = 'c0ffee00'.repeat(8);
 
@@ -198,8 +198,8 @@ clusterTest('reload: a file without a change or with a mistake changes nothing',
     host.config.groups[0].priority = 'high';
     host.writeConfig();
     assert.equal(host.ctl('reload').status, 1, 'a mistake is refused');
-    await sleep(500);
-    assert.match(host.agentLog(), /groups\[0\]\.priority/);
+    await waitFor('the error in the log', () => /groups\[0\]\.priority/.test(host.agentLog()));
+    await sleep(500); // time for a wrong takeover to show
     assert.deepEqual(takeovers(timeline, names, at), []);
     assert.deepEqual(moves(timeline, names, at), []);
 

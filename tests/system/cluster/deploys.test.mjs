@@ -208,6 +208,7 @@ clusterTest('four of five agents are dead for longer than timeout_ms: all five g
 clusterTest('three hosts rolled: no request of a page fails', { n: 3, spare: 2,
   patch: ({ groups: [group] }) => { group.refresh_ms = 1000; } }, async (cluster, t) => {
   // The frontend package is there when its own suite has run.
+  if (!isBuilt()) t.diagnostic('skipped: rolling deploy with glbp-client: client/dist is not built');
   const pages = (isBuilt() ? ['plain', 'package'] : ['plain'])
     .map((kind, k) => startPage(cluster, 4 + k, kind));
   await roll(cluster);
@@ -215,7 +216,8 @@ clusterTest('three hosts rolled: no request of a page fails', { n: 3, spare: 2,
   for (const page of pages) {
     const { sent, lost, gateways } = await page.count();
     t.diagnostic(`${page.kind}: ${lost} of ${sent} failed`);
-    if (!busy) assert.deepEqual(page.failures, []);
+    if (busy) t.diagnostic(`skipped: failed requests of the ${page.kind} client: the machine stalled`);
+    else assert.deepEqual(page.failures, []);
     assert.ok(Object.keys(gateways).length > 1, `${page.kind}: it stayed at one gateway`);
   }
 });

@@ -7,7 +7,7 @@ import { join } from 'node:path';
 import { HELLO_MS } from '../../support/cluster/config.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { converged, takeovers, wrongs } from '../../support/cluster/predicates.mjs';
-import { now, sleep } from '../../support/cluster/sh.mjs';
+import { now, sleep, waitFor } from '../../support/cluster/sh.mjs';
 
 const KEYS = [1, 2].map(() => randomBytes(32).toString('hex'));
 
@@ -94,7 +94,9 @@ clusterTest('a dead host is forgotten at once, and comes back as any other', { n
     const [dead, other] = cluster.others(avg);
     assert.match(avg.ctl('forget', dead.name).stderr, /still serves: stop it first/);
     dead.crash();
-    await sleep(2500);
+    await sleep(2500); // a dead host must stay listed until it is forgotten
+    await waitFor('the dead gateway to leave rotation', async () => (await avg.json('/pool')).gateways
+      .some(({ id, alive }) => id === dead.name && !alive));
     const listed = (world) => cluster.names.some((name) => name !== dead.name
       && world.get(name).pool.json.gateways.some(({ id }) => id === dead.name));
     assert.ok(listed(cluster.timeline.world()));

@@ -6,7 +6,7 @@ import { HELLO_MS, HOLD_MS } from '../../support/cluster/config.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { ip4, ip6 } from '../../support/cluster/net.mjs';
 import { converged, equalPools, oneAvg } from '../../support/cluster/predicates.mjs';
-import { now, sleep } from '../../support/cluster/sh.mjs';
+import { now, sleep, waitFor } from '../../support/cluster/sh.mjs';
 
 const SETTLE_MS = HOLD_MS + 3 * HELLO_MS;
 
@@ -131,8 +131,8 @@ clusterTest('no peer at all: says so, and never falls back to multicast',
   { n: 1, peers: [], started: false }, async (cluster) => {
     const [host] = cluster.hosts;
     host.startAgent();
-    await sleep(2000);
-    assert.match(host.agentLog(), /NOSOCKET.*no peers/);
+    await waitFor('the warning', () => /NOSOCKET.*no peers/.test(host.agentLog()));
+    await sleep(2000); // time for a wrong datagram to show
     assert.equal(cluster.net.sent(1), 0);
   });
 

@@ -6,7 +6,7 @@ import { join } from 'node:path';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { weighs } from '../../support/cluster/predicates.mjs';
 import { Process } from '../../support/cluster/process.mjs';
-import { now, sleep } from '../../support/cluster/sh.mjs';
+import { now, sleep, waitFor } from '../../support/cluster/sh.mjs';
 
 const ON = 4;
 const PYTHON = 'import sys, urllib.request; '
@@ -39,7 +39,7 @@ clusterTest('dig, curl and Python find gateways by DNS, through a resolver', { n
     assert.match(ask('dig', 'none.glbp').text, /NXDOMAIN/);
     const dead = cluster.hosts[2];
     const at = dead.crash();
-    while (dig('@10.77.0.1', '-p', '5300', 'web.glbp', 'SRV').length === 3) await sleep(20);
+    await waitFor('the SRV records to change', () => dig('@10.77.0.1', '-p', '5300', 'web.glbp', 'SRV').length !== 3);
     within(t, 'the dead host has left DNS', now() - at, 1300);
     await sleep(2500); // as long as the resolver may remember it
     for (let i = 0; i < 20; i++) {

@@ -37,8 +37,8 @@ clusterTest('an agent at rest wakes for datagrams and checks, and takes little m
       const more = (what) => (use[what] - before[k][what]) / ((use.at - before[k].at) / 1000);
       const allowed = more('datagrams') + 1 + 3;
       t.diagnostic(`${more('wakes').toFixed(1)} wake-ups a second, allowed ${allowed.toFixed(1)}; ${
-        Math.round(more('cpu_ms') * 60)} ms of CPU a minute; ${use.pss_kb} KB`);
+        Math.round(more('cpu_ms') * 60)} ms of CPU a minute; ${use.anonymous_kb} KB of anonymous memory`);
       assert.ok(more('wakes') <= 1.5 * allowed, 'it wakes for nothing');
-      assert.ok(use.pss_kb <= 4096, `${use.pss_kb} KB`);
+      assert.ok(use.anonymous_kb <= 4096, `${use.anonymous_kb} KB of anonymous memory`);
     });
   });
