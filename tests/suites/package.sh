@@ -4,9 +4,11 @@ packages=("${BUILD_PACKAGES[@]}" debhelper lintian nodejs node-js-yaml iproute2)
 servers=(prometheus systemd-container)
 
 prepare() {
-    deploy/package
+    deploy/package || return 1
+    check "lintian finds nothing" \
+        lintian --allow-root --pedantic --fail-on pedantic,info,warning,error build/package/glbpd_*.deb
 }
 
 run() {
-    tests/system/package/run
+    tests/system/package/run build/package/glbpd_*.deb
 }

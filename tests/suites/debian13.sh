@@ -1,0 +1,15 @@
+# Builds and tests in a Debian 13 root, then installs the package on three hosts that boot from it.
+root=yes
+packages=(debootstrap debian-archive-keyring nodejs node-js-yaml iproute2)
+servers=(prometheus systemd-container)
+
+prepare() {
+    tests/system/debian13/enter tests/system/debian13/inside build
+}
+
+run() {
+    local status=0
+    tests/system/debian13/enter tests/system/debian13/inside test || status=1
+    tests/system/package/run build/debian13/build/package/glbpd_*.deb build/debian13 || status=1
+    return $status
+}
