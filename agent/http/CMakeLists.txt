@@ -12,6 +12,7 @@ add_library(glbp-http STATIC
     exports.c
     http.c
     lookup.c
+    mhd_legacy.c
     negotiate.c
     routes.c
     server.c

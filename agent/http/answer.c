@@ -94,8 +94,7 @@ static struct MHD_Response *make_response(const struct glbp_request *request,
 
 /* ---- the headers ---- */
 
-/* The value of Access-Control-Allow-Origin: from the config, never from the request. NULL: this
- * origin may not read the answer. */
+/* The value of Access-Control-Allow-Origin; "" if this origin may not read the response. */
 static const char *allowed_origin(const struct glbp_request *request)
 {
     const struct glbp_config *config = request->snapshot->config;
@@ -103,11 +102,9 @@ static const char *allowed_origin(const struct glbp_request *request)
         return "*";
     const char *origin =
         MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_ORIGIN);
-    for (size_t i = 0; origin != NULL && i < config->http.cors_n; i++) {
-        if (strcmp(config->http.cors[i], origin) == 0)
-            return config->http.cors[i];
-    }
-    return NULL;
+    bool allowed = origin != NULL && strlen(origin) <= GLBP_URL_MAX &&
+                   glbp_config_allows_origin(config, origin);
+    return allowed ? origin : "";
 }
 
 /* The answer depends on the Origin wherever a list is configured, on a refused one too. */
@@ -125,12 +122,12 @@ static void add_vary(struct MHD_Response *response, bool origin, bool accept)
  * wildcard is safe: there are no credentials, and every client gets the same pool. */
 static void add_cors(struct MHD_Response *response, const char *origin, bool preflight)
 {
-    if (origin == NULL)
+    if (origin[0] == '\0')
         return;
     add(response, MHD_HTTP_HEADER_ACCESS_CONTROL_ALLOW_ORIGIN, origin);
     add(response, MHD_HTTP_HEADER_TIMING_ALLOW_ORIGIN, origin);
     add(response, MHD_HTTP_HEADER_ACCESS_CONTROL_EXPOSE_HEADERS,
-        "Date, Age, ETag, Retry-After, GLBP-Stamp, GLBP-Confirmed, GLBP-Stale");
+        "Date, Age, ETag, Retry-After, GLBP-Stamp, GLBP-Confirmed, GLBP-Stale, GLBP-Age");
     if (!preflight)
         return;
     add(response, MHD_HTTP_HEADER_ACCESS_CONTROL_ALLOW_METHODS, GLBP_METHODS);
@@ -145,6 +142,7 @@ static void add_pool(struct MHD_Response *response, const struct glbp_kept_answe
 {
     add(response, "GLBP-Stamp", said->pool->stamp_text);
     add_uint(response, "GLBP-Confirmed", said->confirmed_ms);
+    add_uint(response, "GLBP-Age", said->age_ms); /* deprecated */
     if (said->stale)
         add(response, "GLBP-Stale", "1");
 }
@@ -189,12 +187,15 @@ static void add_headers(struct MHD_Response *response, const struct glbp_request
 static struct glbp_kept_answer say(const struct glbp_request *request,
                                    const struct glbp_answer *answer)
 {
-    struct glbp_kept_answer said = {.pool = answer->pool, .origin = allowed_origin(request)};
+    struct glbp_kept_answer said = {.pool = answer->pool};
+    const char *origin = allowed_origin(request);
+    memcpy(said.origin, origin, strlen(origin) + 1);
     if (answer->pool == NULL)
         return said;
     uint64_t age_ms = glbp_pool_doc_age_ms(answer->pool, request->mono_ms, request->started_ms);
     uint64_t wall_ms = glbp_clock_now().wall_ms;
     said.confirmed_ms = wall_ms > age_ms ? wall_ms - age_ms : 0;
+    said.age_ms = age_ms;
     said.stale = glbp_pool_doc_is_stale(answer->pool, age_ms);
     return said;
 }
@@ -214,8 +215,10 @@ static struct MHD_Response *make(const struct glbp_request *request,
 
 static bool is_true(const struct glbp_kept_answer *kept, const struct glbp_kept_answer *said)
 {
-    return kept->response != NULL && kept->pool == said->pool && kept->origin == said->origin &&
-           kept->stale == said->stale && said->confirmed_ms - kept->confirmed_ms < KEPT_MS;
+    return kept->response != NULL && kept->pool == said->pool &&
+           strcmp(kept->origin, said->origin) == 0 && kept->stale == said->stale &&
+           said->confirmed_ms - kept->confirmed_ms < KEPT_MS &&
+           said->age_ms - kept->age_ms < KEPT_MS;
 }
 
 static void destroy_response(void *response)

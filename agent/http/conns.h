@@ -65,12 +65,13 @@ struct glbp_conn {
     /* The request under way; of the thread that serves this connection. */
     bool vetted;
     bool answering;
-    bool bad_target;    /* a NUL, control character or blank in path or query */
-    size_t parameters;  /* of the query */
-    const char *target; /* as it came, of target_len bytes up to its first NUL */
-    size_t target_len;
-    bool posts; /* the path takes a body: … */
-    char *body; /* … body_len bytes of it are here, of body_size; freed with its place */
+    bool bad_target;   /* a NUL, control character or blank in path or query */
+    size_t parameters; /* of the query */
+    size_t target_len; /* before decoding */
+    bool chunked;      /* it has a chunked body */
+    size_t discarded;  /* bytes of a body that no route reads */
+    bool posts;        /* a route reads the body: … */
+    char *body;        /* … body_len bytes of it are here, of body_size; freed with its place */
     size_t body_len, body_size;
 };
 

@@ -12,12 +12,9 @@
 #include "agent/base/listen.h"
 #include "agent/base/random.h"
 #include "agent/config/certificate.h"
+#include "agent/http/exports.h"
 #include "agent/http/routes.h"
 #include "agent/http/vet.h"
-
-/* Beside the request's header a connection's pool holds what libmicrohttpd notes of each field and
- * the header of the answer. An idle connection costs the whole pool. */
-#define POOL_EXTRA 2048
 
 /* After it, who found no place for a long poll or a stream may come again. */
 #define PLACE_RETRY_S 5
@@ -38,11 +35,6 @@ struct glbp_server {
     uint16_t port;
     atomic_uint open;
 };
-
-static size_t pool_size(const struct glbp_server *server)
-{
-    return (size_t)server->options.header_bytes + POOL_EXTRA;
-}
 
 static void count(atomic_uint_fast64_t *counter)
 {
@@ -174,20 +166,14 @@ static bool count_client(struct glbp_server_context *context, const struct glbp_
 /* The request line is here. What this returns is *con_cls of the handler. */
 static void *on_target(void *cls, const char *target, struct MHD_Connection *connection)
 {
-    (void)cls;
+    const struct glbp_server *server = cls;
     struct glbp_conn *conn = conn_of(connection);
     if (conn != NULL) {
         conn->vetted = false;
-        glbp_vet_target(conn, connection, target);
+        conn->discarded = 0;
+        glbp_vet_target(conn, target, server->options.header_bytes);
     }
     return conn;
-}
-
-static size_t on_unescape(void *cls, struct MHD_Connection *connection, char *text)
-{
-    (void)cls;
-    struct glbp_conn *conn = conn_of(connection);
-    return conn != NULL ? glbp_vet_unescape(conn, text) : strlen(text);
 }
 
 static enum MHD_Result send_answer(struct glbp_server *server, const struct glbp_request *request,
@@ -217,12 +203,18 @@ static bool begin_body(struct glbp_server *server, struct glbp_conn *conn,
     return false;
 }
 
-static void take_body(struct glbp_conn *conn, const char *bytes, size_t len)
+/* Stores the body of a POST, and discards any other. False: it is too long. */
+static bool take_body(struct glbp_conn *conn, const char *bytes, size_t len)
 {
-    size_t left = conn->body_size - conn->body_len;
-    GLBP_ASSERT(len <= left);
+    if (conn->body == NULL) {
+        conn->discarded += len;
+        return conn->discarded <= GLBP_EXPORT_BODY_MAX;
+    }
+    if (len > conn->body_size - conn->body_len)
+        return false;
     memcpy(conn->body + conn->body_len, bytes, len);
     conn->body_len += len;
+    return true;
 }
 
 /* First call: the header is complete. Answering here closes the connection afterwards (whatever
@@ -232,8 +224,7 @@ static enum MHD_Result vet(struct glbp_server *server, struct glbp_conn *conn,
 {
     struct glbp_answer answer = {.close = true};
     const struct glbp_refusal *refusal =
-        glbp_vet(request->connection, conn, request->method, version, server->options.header_bytes,
-                 pool_size(server));
+        glbp_vet(conn, request->method, request->path, version, server->options.header_bytes);
     conn->vetted = true;
     if (conn->over) {
         glbp_answer_error(&answer, MHD_HTTP_SERVICE_UNAVAILABLE, "too many connections");
@@ -330,8 +321,10 @@ static void begin_stream(struct glbp_server *server, const struct glbp_request *
 static enum glbp_parking answer(struct glbp_server *server, struct glbp_request *request,
                                 struct glbp_conn *conn, enum MHD_Result *ret)
 {
+    /* Parsers disagree about malformed chunks, so nothing is read after a chunked body. */
     struct glbp_answer answer = {
-        .close = atomic_load_explicit(&server->context->stopping, memory_order_relaxed)};
+        .close = conn->chunked ||
+                 atomic_load_explicit(&server->context->stopping, memory_order_relaxed)};
     glbp_route(request, &answer);
     if (answer.fresh && !request->renewed &&
         glbp_fresh_wait(&server->context->store->fresh, request->mono_ms)) {
@@ -362,9 +355,9 @@ static enum MHD_Result on_request(void *cls, struct MHD_Connection *connection, 
     if (conn == NULL)
         return MHD_NO;
     if (*upload_len > 0) {
-        take_body(conn, upload, *upload_len);
+        bool fits = take_body(conn, upload, *upload_len);
         *upload_len = 0;
-        return MHD_YES;
+        return fits ? MHD_YES : MHD_NO;
     }
     struct glbp_request request = {
         .connection = connection,
@@ -412,7 +405,7 @@ static void on_completed(void *cls, struct MHD_Connection *connection, void **co
     *con_cls = NULL;
 }
 
-/* ---- its door ---- */
+/* ---- start and stop ---- */
 
 static struct MHD_Daemon *start_daemon(struct glbp_server *server)
 {
@@ -426,9 +419,9 @@ static struct MHD_Daemon *start_daemon(struct glbp_server *server)
     unsigned flags = speed | MHD_USE_EPOLL_INTERNAL_THREAD | MHD_USE_ITC | MHD_ALLOW_SUSPEND_RESUME;
     return MHD_start_daemon(
         flags, 0, on_accept, server, on_request, server, MHD_OPTION_LISTEN_SOCKET, server->fd,
-        MHD_OPTION_CONNECTION_LIMIT, limit, MHD_OPTION_CONNECTION_MEMORY_LIMIT, pool_size(server),
-        MHD_OPTION_URI_LOG_CALLBACK, on_target, server, MHD_OPTION_UNESCAPE_CALLBACK, on_unescape,
-        server, MHD_OPTION_NOTIFY_CONNECTION, on_connection, server, MHD_OPTION_NOTIFY_COMPLETED,
+        MHD_OPTION_CONNECTION_LIMIT, limit, MHD_OPTION_CONNECTION_MEMORY_LIMIT,
+        glbp_vet_memory(options->header_bytes), MHD_OPTION_URI_LOG_CALLBACK, on_target, server,
+        MHD_OPTION_NOTIFY_CONNECTION, on_connection, server, MHD_OPTION_NOTIFY_COMPLETED,
         on_completed, server, MHD_OPTION_THREAD_POOL_SIZE, options->threads,
         /* without MHD_USE_TLS these have no effect */
         MHD_OPTION_HTTPS_PRIORITIES, PRIORITIES, MHD_OPTION_HTTPS_CERT_CALLBACK, no_certificate,

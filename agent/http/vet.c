@@ -6,17 +6,20 @@
 #include <strings.h>
 
 #include "agent/http/exports.h"
+#include "agent/http/mhd_legacy.h"
 
-/* What libmicrohttpd takes from the pool for each header field and each parameter of the query, and
- * what the largest answer's header needs. */
-#define FIELD_MEMORY  64
-#define ANSWER_MEMORY 1100
+/* A connection's memory holds the request header, a record of each field, cookie and query
+ * parameter, the parsed cookies, and the response header. These are upper estimates; if they are
+ * wrong, only the point at which a request counts as too large moves. */
+#define RECORD_MEMORY   64
+#define RESPONSE_MEMORY 1280
+#define SPARE_MEMORY    4096
 
-/* Three are known; what others a client adds may not use up the pool. */
-#define PARAMETERS_MAX 16
+/* libmicrohttpd's default per connection. Above it, new connections are markedly slower. */
+#define FAST_MEMORY_MAX 32768
 
 enum refusal {
-    HIDDEN,
+    MISPARSED,
     BAD_TARGET,
     PARAMETERS,
     BAD_NAME,
@@ -27,8 +30,6 @@ enum refusal {
     LENGTH_AND_ENCODING,
     BAD_LENGTH,
     BAD_ENCODING,
-    NO_BODY_WANTED,
-    BODY,
     LENGTH_WANTED,
     BODY_TOO_LONG,
     METHOD,
@@ -36,138 +37,72 @@ enum refusal {
 };
 
 static const struct glbp_refusal refusals[] = {
-    [HIDDEN] = {MHD_HTTP_BAD_REQUEST, "the header holds a NUL, or a line that begins with a blank"},
-    [BAD_TARGET] = {MHD_HTTP_BAD_REQUEST,
-                    "the path or query holds a NUL, control character or blank"},
-    [PARAMETERS] = {MHD_HTTP_URI_TOO_LONG, "the query has more than 16 parameters"},
-    [BAD_NAME] = {MHD_HTTP_BAD_REQUEST, "a header name holds a character that is not allowed"},
-    [BAD_VALUE] = {MHD_HTTP_BAD_REQUEST, "a header value holds a carriage return"},
-    [NO_HOST] = {MHD_HTTP_BAD_REQUEST, "the Host is missing"},
-    [TWO_HOSTS] = {MHD_HTTP_BAD_REQUEST, "there is more than one Host"},
-    [TWO_LENGTHS] = {MHD_HTTP_BAD_REQUEST,
-                     "there is more than one Content-Length or Transfer-Encoding"},
+    [MISPARSED] = {MHD_HTTP_BAD_REQUEST,
+                   "request header contains a NUL byte, a folded line or an extra space"},
+    [BAD_TARGET] = {MHD_HTTP_BAD_REQUEST, "path or query contains a control character or a space"},
+    [PARAMETERS] = {MHD_HTTP_URI_TOO_LONG,
+                    "too many query parameters: send fewer, or raise http.limits.header_bytes"},
+    [BAD_NAME] = {MHD_HTTP_BAD_REQUEST, "invalid character in a header name"},
+    [BAD_VALUE] = {MHD_HTTP_BAD_REQUEST, "carriage return in a header value"},
+    [NO_HOST] = {MHD_HTTP_BAD_REQUEST, "missing Host header"},
+    [TWO_HOSTS] = {MHD_HTTP_BAD_REQUEST, "duplicate Host header"},
+    [TWO_LENGTHS] = {MHD_HTTP_BAD_REQUEST, "duplicate Content-Length or Transfer-Encoding header"},
     [LENGTH_AND_ENCODING] = {MHD_HTTP_BAD_REQUEST,
-                             "there are both Content-Length and Transfer-Encoding"},
-    [BAD_LENGTH] = {MHD_HTTP_BAD_REQUEST, "the Content-Length is not a number"},
-    [BAD_ENCODING] = {MHD_HTTP_BAD_REQUEST, "the Transfer-Encoding is not chunked"},
-    [NO_BODY_WANTED] = {MHD_HTTP_BAD_REQUEST,
-                        "requests have no body here: leave Content-Length out"},
-    [BODY] = {MHD_HTTP_CONTENT_TOO_LARGE, "requests have no body here"},
-    [LENGTH_WANTED] = {MHD_HTTP_LENGTH_REQUIRED,
-                       "say how long the body is: send a Content-Length, and no chunks"},
-    [BODY_TOO_LONG] = {MHD_HTTP_CONTENT_TOO_LARGE, "the body is longer than 256 KiB"},
+                             "Content-Length and Transfer-Encoding are mutually exclusive"},
+    [BAD_LENGTH] = {MHD_HTTP_BAD_REQUEST, "Content-Length is not a number"},
+    [BAD_ENCODING] = {MHD_HTTP_BAD_REQUEST, "unsupported Transfer-Encoding: use chunked"},
+    [LENGTH_WANTED] = {MHD_HTTP_LENGTH_REQUIRED, "POST requires a Content-Length"},
+    [BODY_TOO_LONG] = {MHD_HTTP_CONTENT_TOO_LARGE, "request body exceeds 256 KiB"},
     [METHOD] = {MHD_HTTP_METHOD_NOT_ALLOWED, "only GET, HEAD and OPTIONS are allowed"},
-    [TOO_LARGE] = {MHD_HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE, "the header is too large"},
+    [TOO_LARGE] =
+        {MHD_HTTP_REQUEST_HEADER_FIELDS_TOO_LARGE,
+         "request header too large: send fewer cookies, or raise http.limits.header_bytes"},
 };
 
-/* ---- before the header ---- */
+/* ---- memory ---- */
 
-/* Where libmicrohttpd finds an error in a Content-Length or a cookie it sends the head of its
- * answer twice. So it gets harmless ones to look at, before those of the request: it reads the
- * first of a name only. Where a body is allowed it has to know the length. There the second head
- * does no harm, because the first one says that the connection is closed. */
-static const char no_length[] = "0";
-static const char no_cookie[] = "x";
-
-/* Past the limit libmicrohttpd gets none to look at: with its pool used up it could not even
- * refuse, and would close without a word. */
-static size_t limit_parameters(char *query)
+/* Twice the limit, because the header may be all cookies. That allowance alone does not justify
+ * slower connections, though. */
+size_t glbp_vet_memory(size_t header_max)
 {
-    size_t count = query[0] != '\0';
-    for (const char *p = query; *p != '\0'; p++)
-        count += *p == '&';
-    if (count > PARAMETERS_MAX)
-        query[0] = '\0';
-    return count;
+    size_t least = header_max + SPARE_MEMORY;
+    size_t ample = least + header_max;
+    return least <= FAST_MEMORY_MAX && ample > FAST_MEMORY_MAX ? FAST_MEMORY_MAX : ample;
 }
 
-void glbp_vet_target(struct glbp_conn *conn, struct MHD_Connection *connection, const char *target)
+/* Query parameters may take up to a quarter. */
+static size_t parameters_max(size_t header_max)
 {
-    conn->target = target;
+    return glbp_vet_memory(header_max) / 4 / RECORD_MEMORY;
+}
+
+/* ---- the target ---- */
+
+void glbp_vet_target(struct glbp_conn *conn, const char *target, size_t header_max)
+{
     conn->target_len = strlen(target);
-    conn->posts = glbp_export_takes_body(target);
-    conn->bad_target = (!conn->posts && MHD_set_connection_value(connection, MHD_HEADER_KIND,
-                                                                 MHD_HTTP_HEADER_CONTENT_LENGTH,
-                                                                 no_length) == MHD_NO) ||
-                       MHD_set_connection_value(connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_COOKIE,
-                                                no_cookie) == MHD_NO;
+    conn->bad_target = strstr(target, "%00") != NULL;
+    conn->parameters = 0;
     for (const char *p = target; *p != '\0'; p++) {
         if (iscntrl((unsigned char)*p) != 0 || *p == ' ')
             conn->bad_target = true;
+        if (*p == (conn->parameters == 0 ? '?' : '&'))
+            conn->parameters++;
     }
-    char *query = strchr(target, '?');
-    conn->parameters = query != NULL ? limit_parameters(query + 1) : 0;
-}
-
-static int hex_digit(char c)
-{
-    if (c >= '0' && c <= '9')
-        return c - '0';
-    c = (char)(c | 0x20);
-    return c >= 'a' && c <= 'f' ? c - 'a' + 10 : -1;
-}
-
-size_t glbp_vet_unescape(struct glbp_conn *conn, char *text)
-{
-    char *out = text;
-    for (const char *p = text; *p != '\0'; p++) {
-        int high = *p == '%' ? hex_digit(p[1]) : -1;
-        int low = high >= 0 ? hex_digit(p[2]) : -1;
-        if (low < 0) {
-            *out++ = *p;
-            continue;
-        }
-        if (high == 0 && low == 0)
-            conn->bad_target = true;
-        *out++ = (char)(high * 16 + low);
-        p += 2;
-    }
-    *out = '\0';
-    return (size_t)(out - text);
+    if (conn->parameters > parameters_max(header_max))
+        glbp_mhd_legacy_drop_query(target);
 }
 
 /* ---- the header ---- */
 
-/* State of a walk over the header fields, in the order in which they came. */
+/* What a walk over the header fields and cookies found. */
 struct walk {
-    const char *end;  /* behind the last byte of the header */
-    const char *line; /* the NUL that ends the line before */
-    bool hidden, bad_name, bad_value;
-    size_t fields, hosts, lengths, encodings;
+    bool bad_name, bad_value;
+    size_t hosts, lengths, encodings;
+    size_t memory; /* that they take beyond the header itself */
     const char *length;
     const char *encoding;
 };
-
-static bool is_blank(char c)
-{
-    return c == ' ' || c == '\t';
-}
-
-/* libmicrohttpd cuts name and value at a NUL without a word, and appends a folded line (obs-fold)
- * to the name. But every line still stands in the read buffer, a CR LF replaced by two NULs and a
- * bare LF by one: if name or value are not where the next line has its own, something was hidden.
- */
-static void check_place(struct walk *walk, const char *name, size_t name_len, const char *value,
-                        size_t value_len)
-{
-    const char *line = walk->line + 1;
-    if (line < walk->end && *line == '\0')
-        line++;
-    const char *place = line + name_len + 1;
-    while (place < value && is_blank(*place))
-        place++;
-    walk->line = value + value_len;
-    if (name != line || place != value || walk->line >= walk->end)
-        walk->hidden = true;
-}
-
-/* Behind the last field stand the ends of its line and of the empty one: two to four NULs. */
-static void check_end(struct walk *walk)
-{
-    size_t len = walk->end > walk->line ? (size_t)(walk->end - walk->line) : 0;
-    if (len < 2 || len > 4 || memcmp(walk->line, "\0\0\0", len) != 0)
-        walk->hidden = true;
-}
 
 /* A token of RFC 9110. */
 static bool is_token(const char *name, size_t len)
@@ -188,13 +123,10 @@ static bool is_name(const char *name, size_t len, const char *wanted)
 static enum MHD_Result on_field(void *cls, enum MHD_ValueKind kind, const char *name,
                                 size_t name_len, const char *value, size_t value_len)
 {
-    (void)kind;
     struct walk *walk = cls;
-    if (value == no_length || value == no_cookie)
+    walk->memory += RECORD_MEMORY;
+    if (kind == MHD_COOKIE_KIND)
         return MHD_YES;
-    if (!walk->hidden)
-        check_place(walk, name, name_len, value, value_len);
-    walk->fields++;
     if (!is_token(name, name_len))
         walk->bad_name = true;
     if (memchr(value, '\r', value_len) != NULL)
@@ -207,6 +139,8 @@ static enum MHD_Result on_field(void *cls, enum MHD_ValueKind kind, const char *
     } else if (is_name(name, name_len, MHD_HTTP_HEADER_TRANSFER_ENCODING)) {
         walk->encodings++;
         walk->encoding = value;
+    } else if (is_name(name, name_len, MHD_HTTP_HEADER_COOKIE)) {
+        walk->memory += value_len;
     }
     return MHD_YES;
 }
@@ -217,19 +151,9 @@ static bool known_method(const char *method)
            strcmp(method, MHD_HTTP_METHOD_OPTIONS) == 0;
 }
 
-static const struct glbp_refusal *judge_body(const struct walk *walk)
-{
-    if (walk->length == NULL || walk->encoding != NULL)
-        return &refusals[LENGTH_WANTED];
-    return strtoull(walk->length, NULL, 10) > GLBP_EXPORT_BODY_MAX ? &refusals[BODY_TOO_LONG]
-                                                                   : NULL;
-}
-
 static const struct glbp_refusal *judge(const struct walk *walk, bool posts, const char *method,
                                         const char *version)
 {
-    if (walk->hidden)
-        return &refusals[HIDDEN];
     if (walk->bad_name)
         return &refusals[BAD_NAME];
     if (walk->bad_value)
@@ -246,38 +170,31 @@ static const struct glbp_refusal *judge(const struct walk *walk, bool posts, con
         return &refusals[BAD_LENGTH];
     if (walk->encoding != NULL && strcasecmp(walk->encoding, "chunked") != 0)
         return &refusals[BAD_ENCODING];
-    if (posts && strcmp(method, MHD_HTTP_METHOD_POST) == 0)
-        return judge_body(walk);
-    if (!known_method(method))
+    if (!posts && !known_method(method))
         return &refusals[METHOD];
-    if (walk->encoding != NULL)
-        return &refusals[BODY];
-    if (walk->length != NULL)
-        return &refusals[strspn(walk->length, "0") == strlen(walk->length) ? NO_BODY_WANTED : BODY];
-    return NULL;
+    if (walk->length == NULL)
+        return posts ? &refusals[LENGTH_WANTED] : NULL;
+    return strtoull(walk->length, NULL, 10) > GLBP_EXPORT_BODY_MAX ? &refusals[BODY_TOO_LONG]
+                                                                   : NULL;
 }
 
-const struct glbp_refusal *glbp_vet(struct MHD_Connection *connection, const struct glbp_conn *conn,
-                                    const char *method, const char *version, size_t header_max,
-                                    size_t memory)
+const struct glbp_refusal *glbp_vet(struct glbp_conn *conn, const char *method, const char *path,
+                                    const char *version, size_t header_max)
 {
     const union MHD_ConnectionInfo *info =
-        MHD_get_connection_info(connection, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE);
+        MHD_get_connection_info(conn->mhd, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE);
     size_t size = info != NULL ? info->header_size : 0;
-    struct walk walk = {.end = method + size, .line = version + strlen(version)};
     if (conn->bad_target)
         return &refusals[BAD_TARGET];
-    /* Method, target and version stand one blank apart; a NUL hid something of them. */
-    if (method + strlen(method) + 1 != conn->target ||
-        conn->target + conn->target_len + 1 != version || walk.line >= walk.end)
-        return &refusals[HIDDEN];
-    if (conn->parameters > PARAMETERS_MAX)
+    if (conn->parameters > parameters_max(header_max))
         return &refusals[PARAMETERS];
-    MHD_get_connection_values_n(connection, MHD_HEADER_KIND, on_field, &walk);
-    if (!walk.hidden)
-        check_end(&walk);
-    size_t noted = walk.fields + conn->parameters + 3;
-    if (size > header_max || size + noted * FIELD_MEMORY + ANSWER_MEMORY > memory)
+    struct walk walk = {.memory = conn->parameters * RECORD_MEMORY};
+    MHD_get_connection_values_n(conn->mhd, MHD_HEADER_KIND | MHD_COOKIE_KIND, on_field, &walk);
+    if (size > header_max || size + walk.memory + RESPONSE_MEMORY > glbp_vet_memory(header_max))
         return &refusals[TOO_LARGE];
+    if (glbp_mhd_legacy_misparsed(conn->mhd, method, conn->target_len, version, size))
+        return &refusals[MISPARSED];
+    conn->posts = strcmp(method, MHD_HTTP_METHOD_POST) == 0 && glbp_export_takes_body(path);
+    conn->chunked = walk.encoding != NULL;
     return judge(&walk, conn->posts, method, version);
 }

@@ -1,6 +1,6 @@
-/* Vetting: refuses requests that Debian's libmicrohttpd 0.9.75 lets through, though a proxy and a
- * server may read them differently. Done before a handler looks at the request; one that fails gets
- * one answer, and its connection is closed. */
+/* Request validation, before routing: rejects what is too large, and what a proxy and this server
+ * might parse differently. A rejected request gets one response, and its connection is closed.
+ * `header_max` is http.limits.header_bytes. */
 #ifndef GLBP_VET_H
 #define GLBP_VET_H
 
@@ -13,21 +13,15 @@ struct glbp_refusal {
     const char *error;
 };
 
-/* The target of the request line as it came, before libmicrohttpd takes it apart and reads on. It
- * lies in libmicrohttpd's read buffer; a query with too many parameters is cut off there. */
-void glbp_vet_target(struct glbp_conn *conn, struct MHD_Connection *connection, const char *target);
+/* The memory that libmicrohttpd needs per connection. An idle connection holds all of it. */
+size_t glbp_vet_memory(size_t header_max);
 
-/* Decodes %XX in `text` in place; %00 is noted as bad. Returns the new length. */
-size_t glbp_vet_unescape(struct glbp_conn *conn, char *text);
+/* Inspects the raw request target. Call it from the URI callback. */
+void glbp_vet_target(struct glbp_conn *conn, const char *target, size_t header_max);
 
-/* Looks at the request whose header is complete, at the first call of the handler.
- *
- * method, version  as the handler gets them: pointers into libmicrohttpd's read buffer
- * header_max       bytes that request line and header may have
- * memory           bytes of the connection's pool
- * Returns NULL if it may be answered, else how to refuse it. */
-const struct glbp_refusal *glbp_vet(struct MHD_Connection *connection, const struct glbp_conn *conn,
-                                    const char *method, const char *version, size_t header_max,
-                                    size_t memory);
+/* Validates a request at the first call of the handler, with that call's arguments. Returns the
+ * reason to reject it, or NULL; then conn->posts and conn->chunked are set. */
+const struct glbp_refusal *glbp_vet(struct glbp_conn *conn, const char *method, const char *path,
+                                    const char *version, size_t header_max);
 
 #endif

@@ -71,8 +71,9 @@ struct glbp_kept_answer {
     void *response; /* opaque; NULL: there is none yet */
     void (*destroy)(void *response);
     struct glbp_pool_doc *pool;
-    const char *origin;
+    char origin[GLBP_URL_SIZE];
     uint64_t confirmed_ms;
+    uint64_t age_ms;
     bool stale;
 };
 

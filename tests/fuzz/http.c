@@ -117,13 +117,13 @@ static size_t talk(bool admin, const uint8_t *bytes, size_t len, char *ret)
 
 /* ---- what is demanded ---- */
 
-#define POSTED "POST /v3/discovery:endpoints "
+#define POSTED "POST "
 
 /* A strict reading of the first request's head. Lines end in LF, with or without a CR. */
 struct head {
     bool whole, nul, http10;
     size_t hosts, lengths, encodings;
-    bool posts; /* to the path that takes a body */
+    bool posts;
     char method[8];
 };
 
@@ -192,7 +192,7 @@ static size_t read_answer(const char *answer, size_t len, bool to_head, int *sta
     FUZZ_REQUIRE(*status == 100 || (*status >= 200 && *status <= 505));
     size_t head_len = (size_t)(end + 4 - answer);
     /* libmicrohttpd's own refusal of folded lines that its pool cannot hold, and of a malformed
-     * length where a body is allowed: the head comes twice. */
+     * length: the head comes twice. */
     if (*status >= 400 && 2 * head_len <= len && memcmp(answer, answer + head_len, head_len) == 0)
         head_len *= 2;
     if (field != NULL && field < end && *status != 304 && *status != 204)
@@ -235,7 +235,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if (status >= 200 && status < 400) {
         FUZZ_REQUIRE(head.whole && !head.nul);
         FUZZ_REQUIRE(head.hosts == 1 || (head.http10 && head.hosts == 0));
-        FUZZ_REQUIRE(head.lengths == head.posts && head.encodings == 0);
+        FUZZ_REQUIRE(head.lengths + head.encodings <= 1 && (!head.posts || head.lengths == 1));
+        FUZZ_REQUIRE(head.encodings == 0 || used == len); /* nothing is read after chunks */
         FUZZ_REQUIRE(head.posts || strcmp(head.method, "GET") == 0 ||
                      strcmp(head.method, "HEAD") == 0 || strcmp(head.method, "OPTIONS") == 0);
     } else if (status == 400 || status == 405 || status == 413 || status == 414 || status == 431) {

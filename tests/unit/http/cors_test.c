@@ -7,7 +7,8 @@
 static struct rig rig;
 static char shop[] = "https://shop.example.com";
 static char desk[] = "https://desk.example.com:8443";
-static char *origins[] = {shop, desk};
+static char previews[] = "https://*.preview.example.com";
+static char *origins[] = {shop, desk, previews};
 
 /* One kind of answer each. */
 static const struct {
@@ -31,7 +32,7 @@ static const struct {
     {"GET", "/health", "", 200},
     {"GET", "/ready", "", 503},
     {"POST", "/pool", "", 405},
-    {"GET", "/pool", "Content-Length: 5\r\n", 413},
+    {"GET", "/pool", "Content-Length: 262145\r\n", 413},
     {"GET", "/pool", "Content-Length: 5\r\nTransfer-Encoding: chunked\r\n", 400},
 };
 
@@ -47,6 +48,9 @@ static const struct {
     {"http://shop.example.com", true, false},
     {"https://shop.example.com.evil.org", true, false},
     {"https://SHOP.example.com", true, false},
+    {"https://pr-1.preview.example.com", true, true},
+    {"https://pr-2.preview.example.com", true, true},
+    {"https://preview.example.com", true, false},
     {"null", true, false},
     {"*", true, false},
     {"", true, false},
@@ -60,7 +64,7 @@ static void start(bool listed)
     rig_init(&rig);
     if (listed) {
         rig.config.http.cors = origins;
-        rig.config.http.cors_n = 2;
+        rig.config.http.cors_n = 3;
     }
     rig_start(&rig);
     rig_put(&rig, 0, rig_table(17));
@@ -92,7 +96,7 @@ static void check(const struct reply *reply, const char *name, const char *want)
 static void check_common(const struct reply *reply, const char *origin)
 {
     const char *const expose =
-        "Date, Age, ETag, Retry-After, GLBP-Stamp, GLBP-Confirmed, GLBP-Stale";
+        "Date, Age, ETag, Retry-After, GLBP-Stamp, GLBP-Confirmed, GLBP-Stale, GLBP-Age";
     check(reply, "Access-Control-Allow-Origin", origin);
     check(reply, "Timing-Allow-Origin", origin);
     check(reply, "Access-Control-Expose-Headers", origin != NULL ? expose : NULL);

@@ -437,7 +437,7 @@ START_TEST(counters_count)
     for (int i = 0; i < 3; i++)
         get("/pool", &reply);
     get("/none", &reply);
-    rig_request(rig.port, "GET", "/pool", "Content-Length: 1\r\n", &reply);
+    rig_request(rig.port, "GET", "/pool", "Content-Length: 262145\r\n", &reply);
     struct glbp_http_counters counters;
     glbp_http_counters(rig.http, &counters);
     ck_assert_uint_eq(counters.requests, 5);

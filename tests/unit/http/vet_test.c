@@ -1,10 +1,12 @@
 /* Requests as raw bytes: what is ambiguous gets one answer of 400 or more and a close; what
  * libmicrohttpd accepts though it is odd gets exactly one answer, in step with the next request. */
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "agent/http/mhd_legacy.h"
 #include "tests/unit/http/rig.h"
 
 static struct rig rig;
@@ -28,12 +30,14 @@ static void teardown(void)
 #define POST_WITH(f) RAW("POST /pool HTTP/1.1\r\n" HOST f "\r\n")
 #define BODY_WITH(f) RAW("POST /v3/discovery:endpoints HTTP/1.1\r\n" HOST f "\r\n")
 
-static const struct {
+struct raw {
     const char *name;
     const char *bytes;
     size_t len;
     int status;
-} refused[] = {
+};
+
+static const struct raw refused[] = {
     {"content length and encoding", GET_WITH("Content-Length: 5\r\nTransfer-Encoding: chunked\r\n"),
      400},
     {"encoding and content length", GET_WITH("Transfer-Encoding: chunked\r\nContent-Length: 5\r\n"),
@@ -42,40 +46,20 @@ static const struct {
     {"two content lengths", GET_WITH("Content-Length: 5\r\nContent-Length: 5\r\n"), 400},
     {"two different ones", GET_WITH("Content-Length: 5\r\nContent-Length: 6\r\n"), 400},
     {"two, by POST", POST_WITH("Content-Length: 0\r\nContent-Length: 6\r\n"), 400},
-    {"a list of them", GET_WITH("Content-Length: 5, 5\r\n"), 400},
-    {"plus sign", GET_WITH("Content-Length: +5\r\n"), 400},
-    {"minus sign", GET_WITH("Content-Length: -5\r\n"), 400},
-    {"hexadecimal", GET_WITH("Content-Length: 0x5\r\n"), 400},
-    {"blank behind it", GET_WITH("Content-Length: 5 \r\n"), 400},
-    {"empty", GET_WITH("Content-Length:\r\n"), 400},
-    {"2^64", GET_WITH("Content-Length: 18446744073709551616\r\n"), 413},
     {"a body without its length", BODY_WITH(""), 411},
     {"a body in chunks", BODY_WITH("Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n"), 411},
     {"a body with two lengths", BODY_WITH("Content-Length: 2\r\nContent-Length: 3\r\n\r\n{}"), 400},
     {"a body of more than 256 KiB", BODY_WITH("Content-Length: 262145\r\n"), 413},
-    {"a body by GET",
-     RAW("GET /v3/discovery:endpoints HTTP/1.1\r\n" HOST "Content-Length: 2\r\n\r\n{}"), 413},
-    {"two blanks", RAW("GET  /pool HTTP/1.1\r\n" HOST "\r\n"), 400},
-    {"content length 0", GET_WITH("Content-Length: 0\r\n"), 400},
-    {"content length", GET_WITH("Content-Length: 5\r\n"), 413},
-    {"a body", GET_WITH("Content-Length: 5\r\n\r\nhello"), 413},
-    {"chunked", GET_WITH("Transfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\n"), 413},
+    {"an oversized body by GET", GET_WITH("Content-Length: 262145\r\n"), 413},
+    {"chunked is served, then closed",
+     GET_WITH("Transfer-Encoding: chunked\r\n\r\n5\r\nhello\r\n0\r\n"), 200},
     {"chunk with a plus sign", GET_WITH("Transfer-Encoding: chunked\r\n\r\n+5\r\nhello\r\n0\r\n"),
-     413},
-    {"two encodings", GET_WITH("Transfer-Encoding: chunked\r\nTransfer-Encoding: gzip\r\n"), 400},
-    {"encodings in a list", GET_WITH("Transfer-Encoding: gzip, chunked\r\n"), 400},
-    {"encoding identity", GET_WITH("Transfer-Encoding: identity\r\n"), 400},
-    {"encoding with vertical tab",
-     GET_WITH("Transfer-Encoding: \x0b"
-              "chunked\r\n"),
      400},
+    {"two encodings", GET_WITH("Transfer-Encoding: chunked\r\nTransfer-Encoding: gzip\r\n"), 400},
     {"encoding with blank before the colon", GET_WITH("Transfer-Encoding : chunked\r\n"), 400},
-    {"encoding in a folded name", GET_WITH("Transfer-Encodin: chunked\r\n g\r\n"), 400},
-    {"length in a folded name", GET_WITH("Content-Lengt: 5\r\n h\r\n"), 400},
     {"length, then a fold", GET_WITH("Content-Length: 5\r\n x\r\n"), 400},
     {"two hosts", GET_WITH("Host: other\r\n"), 400},
     {"two equal hosts", GET_WITH(HOST), 400},
-    {"second host folded", GET_WITH("Hos: other\r\n t\r\n"), 400},
     {"no host", RAW("GET /pool HTTP/1.1\r\n\r\n"), 400},
     {"blank before the colon", GET_WITH("X-A : b\r\n"), 400},
     {"tab before the colon", GET_WITH("X-A\t: b\r\n"), 400},
@@ -106,29 +90,19 @@ static const struct {
     {"NULs end a value", GET_WITH("X: b\0\0\0\r\n"), 400},
     {"NUL in the last value but one", GET_WITH("X: a\0b\r\nY: c\r\n"), 400},
     {"NUL hides a field", GET_WITH("X: a\0Y: c\r\nZ: d\r\n"), 400},
-    {"obs-fold", GET_WITH("X-A: foo\r\n bar\r\n"), 400},
-    {"obs-fold of several words", GET_WITH("X-A: foo\r\n bar baz: qux\r\n"), 400},
-    {"obs-fold twice", GET_WITH("X-A: foo\r\n bar\r\n\tbaz\r\nX-B: c\r\n"), 400},
-    {"obs-fold of a second field", GET_WITH("X-A: foo\r\nX-B: c\r\n d\r\nX-C: e\r\n"), 400},
     {"NUL and blank before an obs-fold", GET_WITH("X-A: foo\0 bar\n\tbaz\r\n"), 400},
     {"NUL in a folded value", GET_WITH("X: a\r\n b\0c\r\nZ: d\r\n"), 400},
     {"NUL in the host", RAW("GET /pool HTTP/1.1\r\nHost: h\0evil\r\n\r\n"), 400},
-    {"NUL in the path", RAW("GET /po\0ol HTTP/1.1\r\n" HOST "\r\n"), 400},
-    {"NUL behind the path", RAW("GET /pool\0 HTTP/1.1\r\n" HOST "\r\n"), 400},
-    {"NUL in the query", RAW("GET /pool?a\0b HTTP/1.1\r\n" HOST "\r\n"), 400},
-    {"NUL in the method", RAW("GE\0T /pool HTTP/1.1\r\n" HOST "\r\n"), 400},
     {"escaped NUL in the path", RAW("GET /pool%00 HTTP/1.1\r\n" HOST "\r\n"), 400},
     {"escaped NUL in the query", RAW("GET /pool?a=%00 HTTP/1.1\r\n" HOST "\r\n"), 400},
     {"escaped NUL in a key", RAW("GET /pool?a%00=1 HTTP/1.1\r\n" HOST "\r\n"), 400},
     {"control in the path", RAW("GET /po\x01ol HTTP/1.1\r\n" HOST "\r\n"), 400},
     {"return in the path", RAW("GET /po\rol HTTP/1.1\r\n" HOST "\r\n"), 400},
     {"return in a value", GET_WITH("X: a\rY: b\r\n"), 400},
-    {"a method alone", RAW("GET\r\n" HOST "\r\n"), 0},
     {"HTTP/0.9", RAW("GET /pool\r\n\r\n"), 400},
     {"HTTP/2.0", RAW("GET /pool HTTP/2.0\r\n" HOST "\r\n"), 505},
     {"http/1.1", RAW("GET /pool http/1.1\r\n" HOST "\r\n"), 400},
     {"HTTP/1.1x", RAW("GET /pool HTTP/1.1x\r\n" HOST "\r\n"), 400},
-    {"blank in the path", RAW("GET /po ol HTTP/1.1\r\n" HOST "\r\n"), 400},
 };
 
 /* Exactly one answer, or none, and a close. A second answer would be what smuggling needs. */
@@ -178,12 +152,7 @@ START_TEST(refused_byte_by_byte)
 }
 END_TEST
 
-static const struct {
-    const char *name;
-    const char *bytes;
-    size_t len;
-    int status;
-} odd[] = {
+static const struct raw odd[] = {
     {"plain", GET_WITH(""), 200},
     {"bare LF", RAW("GET /pool HTTP/1.1\nHost: h\n\n"), 200},
     {"bare LF in the middle", RAW("GET /pool HTTP/1.1\r\nHost: h\nX: y\r\n\r\n"), 200},
@@ -205,23 +174,26 @@ static const struct {
      RAW("POST /v3/discovery:endpoints HTTP/1.1\r\n" HOST "Content-Length: 27\r\n\r\n"
          "{\"resource_names\": [\"web\"]}"),
      200},
+    {"content length 0", GET_WITH("Content-Length: 0\r\n"), 200},
+    {"a body that looks like a request",
+     GET_WITH("Content-Length: 31\r\n\r\nGET /none HTTP/1.1\r\n" HOST), 200},
     {"not found", RAW("GET /none HTTP/1.1\r\n" HOST "\r\n"), 404},
     {"HTTP/1.2", RAW("GET /pool HTTP/1.2\r\n" HOST "\r\n"), 200},
     {"options asterisk", RAW("OPTIONS * HTTP/1.1\r\n" HOST "\r\n"), 204},
 };
 
-static void answer_odd(size_t index)
+static void answer_odd(const struct raw *raw)
 {
     char bytes[1024];
-    memcpy(bytes, odd[index].bytes, odd[index].len);
-    memcpy(bytes + odd[index].len, FOLLOW, sizeof(FOLLOW) - 1);
+    memcpy(bytes, raw->bytes, raw->len);
+    memcpy(bytes + raw->len, FOLLOW, sizeof(FOLLOW) - 1);
     int fd = rig_connect(rig.port);
-    rig_send(fd, bytes, odd[index].len + sizeof(FOLLOW) - 1);
+    rig_send(fd, bytes, raw->len + sizeof(FOLLOW) - 1);
     struct reply reply;
     rig_read(fd, false, &reply);
-    ck_assert_msg(reply.status == odd[index].status, "%s: %d", odd[index].name, reply.status);
+    ck_assert_msg(reply.status == raw->status, "%s: %d", raw->name, reply.status);
     rig_read(fd, false, &reply);
-    ck_assert_msg(reply.status == 200, "%s: then %d", odd[index].name, reply.status);
+    ck_assert_msg(reply.status == 200, "%s: then %d", raw->name, reply.status);
     ck_assert_str_eq(reply.body, "{\"status\":\"ok\"}\n");
     close(fd);
 }
@@ -229,7 +201,109 @@ static void answer_odd(size_t index)
 START_TEST(odd_and_in_step)
 {
     for (size_t i = 0; i < sizeof(odd) / sizeof(odd[0]); i++)
-        answer_odd(i);
+        answer_odd(&odd[i]);
+}
+END_TEST
+
+/* Every version rejects these. The status is that of 0.9.x; 1.x chooses its own. */
+static const struct raw malformed[] = {
+    {"a list of them", GET_WITH("Content-Length: 5, 5\r\n"), 400},
+    {"plus sign", GET_WITH("Content-Length: +5\r\n"), 400},
+    {"minus sign", GET_WITH("Content-Length: -5\r\n"), 400},
+    {"hexadecimal", GET_WITH("Content-Length: 0x5\r\n"), 400},
+    {"empty", GET_WITH("Content-Length:\r\n"), 400},
+    {"2^64", GET_WITH("Content-Length: 18446744073709551616\r\n"), 413},
+    {"two blanks", RAW("GET  /pool HTTP/1.1\r\n" HOST "\r\n"), 400},
+    {"encodings in a list", GET_WITH("Transfer-Encoding: gzip, chunked\r\n"), 400},
+    {"encoding identity", GET_WITH("Transfer-Encoding: identity\r\n"), 400},
+    {"encoding with vertical tab",
+     GET_WITH("Transfer-Encoding: \x0b"
+              "chunked\r\n"),
+     400},
+    {"NUL in the path", RAW("GET /po\0ol HTTP/1.1\r\n" HOST "\r\n"), 400},
+    {"NUL behind the path", RAW("GET /pool\0 HTTP/1.1\r\n" HOST "\r\n"), 400},
+    {"NUL in the query", RAW("GET /pool?a\0b HTTP/1.1\r\n" HOST "\r\n"), 400},
+    {"NUL in the method", RAW("GE\0T /pool HTTP/1.1\r\n" HOST "\r\n"), 400},
+    {"a method alone", RAW("GET\r\n" HOST "\r\n"), 0},
+    {"blank in the path", RAW("GET /po ol HTTP/1.1\r\n" HOST "\r\n"), 400},
+};
+
+/* RFC 9112 allows these. 1.x parses them correctly; with 0.9.x they are rejected. */
+static const struct raw rare[] = {
+    {"encoding in a folded name", GET_WITH("Transfer-Encodin: chunked\r\n g\r\n"), 400},
+    {"length in a folded name", GET_WITH("Content-Lengt: 5\r\n h\r\n"), 400},
+    {"second host folded", GET_WITH("Hos: other\r\n t\r\n"), 400},
+    {"obs-fold", GET_WITH("X-A: foo\r\n bar\r\n"), 400},
+    {"obs-fold of several words", GET_WITH("X-A: foo\r\n bar baz: qux\r\n"), 400},
+    {"obs-fold twice", GET_WITH("X-A: foo\r\n bar\r\n\tbaz\r\nX-B: c\r\n"), 400},
+    {"obs-fold of a second field", GET_WITH("X-A: foo\r\nX-B: c\r\n d\r\nX-C: e\r\n"), 400},
+    {"blank behind a length", GET_WITH("Content-Length: 0 \r\n"), 400},
+};
+
+/* 0.9.x sends the header of some of its own errors twice, so this reads up to the close. */
+static void assert_rejected(const struct raw *raw, size_t step)
+{
+    int fd = rig_connect(rig.port);
+    for (size_t i = 0; i < raw->len; i += step)
+        rig_send(fd, raw->bytes + i, step);
+    rig_send(fd, RAW(FOLLOW));
+    char text[4096] = "";
+    (void)recv(fd, text, sizeof(text) - 1, MSG_WAITALL);
+    ck_assert_msg(rig_is_closed(fd), "%s: not closed", raw->name);
+    ck_assert_msg(strstr(text, "HTTP/1.1 2") == NULL, "%s: served", raw->name);
+    if (glbp_mhd_is_legacy())
+        ck_assert_msg(strtol(text + 9, NULL, 10) == raw->status, "%s: %s", raw->name, text);
+    close(fd);
+}
+
+START_TEST(malformed_requests_are_never_served)
+{
+    assert_rejected(&malformed[_i], malformed[_i].len);
+    assert_rejected(&malformed[_i], 1);
+}
+END_TEST
+
+START_TEST(rare_syntax_is_parsed_correctly_or_rejected)
+{
+    struct raw raw = rare[_i];
+    if (glbp_mhd_is_legacy()) {
+        assert_rejected(&raw, raw.len);
+        assert_rejected(&raw, 1);
+    } else {
+        raw.status = 200;
+        answer_odd(&raw);
+    }
+}
+END_TEST
+
+START_TEST(an_oversized_chunked_body_closes_the_connection)
+{
+    static const char chunk[0x40001];
+    int fd = rig_connect(rig.port);
+    rig_send(fd, GET_WITH("Transfer-Encoding: chunked\r\n\r\n40001"));
+    rig_send(fd, chunk, sizeof(chunk));
+    rig_send(fd, RAW("\r\n0\r\n\r\n"));
+    ck_assert(rig_is_closed(fd));
+    close(fd);
+}
+END_TEST
+
+/* Cookies take more memory than their bytes. Running out of it must not harm the server. */
+START_TEST(many_cookies)
+{
+    char fields[8000];
+    struct reply reply;
+    size_t len = (size_t)snprintf(fields, sizeof(fields), "Cookie: a=b");
+    for (unsigned n = 2; n < 400; n++) {
+        len += (size_t)snprintf(fields + len, sizeof(fields) - len, "; c%u=%08u\r\n", n, n) - 2;
+        rig_get(rig.port, "/pool", fields, &reply);
+        ck_assert_msg(reply.status == 200 ||
+                          (n > 100 && (reply.status == 431 || reply.status == 0)),
+                      "%u cookies: %d", n, reply.status);
+    }
+    ck_assert_int_ne(reply.status, 200);
+    rig_get(rig.port, "/pool", "", &reply);
+    ck_assert_int_eq(reply.status, 200);
 }
 END_TEST
 
@@ -252,7 +326,7 @@ START_TEST(header_sizes)
 {
     char bytes[16384];
     struct reply reply;
-    for (size_t size = 64; size < 8000; size += 61) {
+    for (size_t size = 64; size < 14000; size += 61) {
         for (size_t fields = 1; fields <= 512; fields *= 4) {
             size_t len = put_fields(bytes, sizeof(bytes), fields, size / fields);
             int fd = rig_connect(rig.port);
@@ -271,7 +345,7 @@ START_TEST(header_sizes)
 }
 END_TEST
 
-/* Up to 16 parameters are served, more are refused with a word; whatever fields come with them. */
+/* A header_bytes of 4096 allows 48 parameters. More get a 414, whatever fields come with them. */
 START_TEST(many_parameters)
 {
     char bytes[4096];
@@ -288,9 +362,12 @@ START_TEST(many_parameters)
             int fd = rig_connect(rig.port);
             rig_send(fd, bytes, len);
             rig_read(fd, false, &reply);
-            ck_assert_msg(reply.status == (count <= 16 ? 200 : 414), "%zu parameters: %d", count,
-                          reply.status);
-            ck_assert(count <= 16 || strstr(reply.body, "16 parameters") != NULL);
+            /* When they exhaust its memory, 1.x responds by itself. */
+            bool exhausted = count > 100 && !glbp_mhd_is_legacy() && reply.status == 431;
+            ck_assert_msg(exhausted || reply.status == (count <= 48 ? 200 : 414),
+                          "%zu parameters: %d", count, reply.status);
+            if (count > 48 && !exhausted)
+                ck_assert_ptr_nonnull(strstr(reply.body, "query parameters"));
             close(fd);
         }
     }
@@ -333,6 +410,12 @@ Suite *vet_suite(void)
     tcase_add_test(tcase, refused_and_closed);
     tcase_add_test(tcase, refused_byte_by_byte);
     tcase_add_test(tcase, odd_and_in_step);
+    tcase_add_loop_test(tcase, malformed_requests_are_never_served, 0,
+                        sizeof(malformed) / sizeof(malformed[0]));
+    tcase_add_loop_test(tcase, rare_syntax_is_parsed_correctly_or_rejected, 0,
+                        sizeof(rare) / sizeof(rare[0]));
+    tcase_add_test(tcase, an_oversized_chunked_body_closes_the_connection);
+    tcase_add_test(tcase, many_cookies);
     tcase_add_test(tcase, header_sizes);
     tcase_add_test(tcase, many_parameters);
     tcase_add_test(tcase, mutated);
