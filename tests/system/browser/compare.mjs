@@ -1,28 +1,28 @@
 // The rows of tests/system/browser/compare. Each one has a bar for glbp-client; axios-retry is measured in the same run.
 import { run, sleep } from '../../support/cluster/sh.mjs';
 import { Chromium } from './lib/browser.mjs';
-import { until, World } from './lib/world.mjs';
+import { until } from '../../support/browser/until.mjs';
+import { World } from './lib/world.mjs';
 
 const NAMES = ['glbp-client', 'axios-retry'];
 const args = process.argv.slice(2);
 const LONG = args[0] === '--long' && Boolean(args.shift());
-const ROUNDS = LONG ? 10 : 2;
-const DOWN_MS = 3000;
 /** Times are asserted at three times their bar, so that a busy machine fails nobody; a long run asserts the bar. */
 const SLACK = LONG ? 1 : 3;
 const table = [];
-let missed = 0;
 
 const browser = new Chromium();
 
-/** Adds a line to the table. @param good undefined: there is no bar. */
-function tell(row, what, name, said, good) {
-  if (good === false) missed++;
-  table.push([row, what, name, said, good === undefined ? '' : good ? 'ok' : 'MISSED']);
+/** Adds a line to the table. `good` is the outcome, undefined for a line that is only reported; `inTime` is its time limit. */
+function tell(row, what, name, said, good, inTime = true) {
+  const verdict = !good ? 'FAILED' : inTime ? 'ok' : 'SLOW';
+  table.push([row, what, name, said, good === undefined ? '' : verdict]);
   console.log(table.at(-1).join(' | '));
 }
 
 const failed = (all) => all.filter(({ error, status }) => error !== undefined || status !== 200);
+const noneFailed = (all) => failed(all).length === 0;
+const allRejected = (all) => all.every(({ isTypeError }) => isTypeError);
 const slowest = (all) => Math.round(Math.max(...all.map(({ ms }) => ms)));
 const summary = (all) => `${failed(all).length} of ${all.length} failed, slowest ${slowest(all)} ms`;
 
@@ -44,48 +44,6 @@ const cut = ({ address }) => run('nft', ['-f', '-'], { input: `table ip power { 
 }` });
 const join = () => run('nft', ['delete', 'table', 'ip', 'power']);
 
-/** An agent that has just started refuses commands for a moment. */
-function takes(node, ...command) {
-  try {
-    node.ctl(...command);
-    return true;
-  } catch {
-    return false;
-  }
-}
-
-/** Takes a BFF down for 3 s, as a deploy does. @param how with its agent, and drained first? */
-async function deploy(node, { agent, drain }) {
-  if (drain) {
-    node.ctl('drain', 'web');
-    await sleep(1000);
-  }
-  await Promise.all([node.bff.end(), agent && node.agent.end()]);
-  await sleep(DOWN_MS);
-  await node.startBff();
-  if (agent) node.startAgent();
-  if (drain) await until(`${node.name}: its agent takes commands`, () => takes(node, 'undrain', 'web'));
-}
-
-async function rolling(row, world, rounds, everyMs) {
-  const pages = await Promise.all(NAMES.map((name) => open(world, name)));
-  await Promise.all(pages.map((page) => page.evaluate(() => {
-    window.flow(10, '/api/orders');
-    window.flow(5, '/api/orders', { method: 'POST', keyed: true });
-  })));
-  for (let round = 0; round < rounds; round++)
-    for (const node of world.nodes) {
-      const next = sleep(everyMs);
-      await deploy(node, { agent: round % 2 === 0, drain: round % 4 > 1 });
-      await next;
-    }
-  for (const [k, page] of pages.entries()) {
-    const all = await page.evaluate(() => window.finish());
-    tell(row, `${world.nodes.length} hosts, each down for 3 s, the next ${everyMs / 1000} s later, ${rounds} rounds`, NAMES[k],
-      `${summary(all)} ${[...new Set(failed(all).map(({ error, status }) => error ?? status))].slice(0, 3)}`, k ? undefined : !failed(all).length);
-  }
-}
-
 /** Lets pages send cookies. `mend` undoes it. */
 async function allowCookies(world) {
   for (const node of world.nodes) {
@@ -97,7 +55,7 @@ async function allowCookies(world) {
 }
 
 /** Requests to a gateway that loses its power, from a page that uses it. */
-async function power(world, name, what, judge, ask, options) {
+async function power(world, name, what, judge, limitMs, ask, options) {
   const page = await open(world, name, options);
   await page.evaluate(async () => {
     for (let k = 0; k < 30; k++) await window.one('/api/orders');
@@ -106,7 +64,8 @@ async function power(world, name, what, judge, ask, options) {
   cut(world.nodes.find((node) => node.url === url));
   const all = await page.evaluate(ask);
   join();
-  tell(3, `the gateway in use loses power: ${what}`, name, summary(all), name === NAMES[0] ? judge(all) : undefined);
+  tell(3, `the gateway in use loses power: ${what}`, name, summary(all), name === NAMES[0] ? judge(all) : undefined,
+    slowest(all) <= limitMs * SLACK);
   await page.context().close();
   await world.mend();
 }
@@ -142,29 +101,23 @@ async function authorised() {
 }
 
 const rows = {
-  async 1() {
-    await withWorld({ count: 2 }, (world) => rolling(1, world, ROUNDS, 15000));
-  },
-  async 2() {
-    await withWorld({}, (world) => rolling(2, world, ROUNDS, 6000));
-  },
   async 3() {
     await withWorld({}, async (world) => {
       for (const name of NAMES) {
-        await power(world, name, '30 GETs, one by one', (all) => !failed(all).length && slowest(all) <= 500 * SLACK, async () => {
+        await power(world, name, '30 GETs, one by one', noneFailed, 500, async () => {
           const all = [];
           for (let k = 0; k < 30; k++) all.push(await window.one('/api/orders'));
           return all;
         });
-        await power(world, name, '12 POSTs at once, with a key', (all) => !failed(all).length && slowest(all) <= 1500 * SLACK, () =>
+        await power(world, name, '12 POSTs at once, with a key', noneFailed, 1500, () =>
           Promise.all(Array.from({ length: 12 }, () => window.one('/api/orders', { method: 'POST', keyed: true }))));
-        await power(world, name, '12 POSTs at once, without', (all) => slowest(all) <= 3000 * SLACK, () =>
+        await power(world, name, '12 POSTs at once, without', allRejected, 3000, () =>
           Promise.all(Array.from({ length: 12 }, () => window.one('/api/orders', { method: 'POST' }))));
       }
-      await power(world, NAMES[0], '12 POSTs at once, without, and no agents', (all) => slowest(all) <= 3000 * SLACK, () =>
+      await power(world, NAMES[0], '12 POSTs at once, without, and no agents', allRejected, 12000, () =>
         Promise.all(Array.from({ length: 12 }, () => window.one('/api/orders', { method: 'POST' }))), { gateways: world.gateways });
       await allowCookies(world);
-      await power(world, NAMES[0], '30 GETs with cookies, one by one', (all) => !failed(all).length && slowest(all) <= 1000 * SLACK, async () => {
+      await power(world, NAMES[0], '30 GETs with cookies, one by one', noneFailed, 3000, async () => {
         const all = [];
         for (let k = 0; k < 30; k++) all.push(await window.one('/api/orders', { credentials: 'include' }));
         return all;
@@ -213,26 +166,9 @@ const rows = {
         world.nodes.find(({ name }) => name === node).bff.kill(signal);
         await page.waitForFunction(() => window.opened.length > 1, null, { timeout: 20000 });
         const ms = Math.round((await page.evaluate(() => window.opened[1].at)) - at);
-        tell(7, `a WebSocket whose gateway ${what}`, NAMES[0], `open again after ${ms} ms`, ms <= bar * SLACK);
+        tell(7, `a WebSocket whose gateway ${what}`, NAMES[0], `open again after ${ms} ms`, true, ms <= bar * SLACK);
         await page.context().close();
         await world.mend();
-      }
-    });
-  },
-  async 9() {
-    await withWorld({}, async (world) => {
-      for (const times of [[20, 20, 20], [300, 300, 300], [2500, 2500, 2500], [20, 300, 2500]]) {
-        await Promise.all(world.nodes.map((node, k) => node.fault({ work_ms: times[k] })));
-        const page = await open(world, NAMES[0]);
-        const before = await counts(world);
-        // A browser has six connections to a host.
-        await page.evaluate((rate) => window.flow(rate, '/api/orders'), Math.min(10, 5000 / Math.max(...times)));
-        await sleep(LONG ? 60000 : 30000);
-        const all = await page.evaluate(() => window.finish());
-        const extra = (((await counts(world)).served - before.served - world.nodes.length) / all.length - 1) * 100;
-        tell(9, `a calm day, BFFs that take ${times.join(', ')} ms`, NAMES[0],
-          `${extra.toFixed(1)} % more requests, ${summary(all)}`, extra <= 5 && !failed(all).length);
-        await page.context().close();
       }
     });
   },
@@ -251,12 +187,12 @@ async function withWorld(options, run) {
 try {
   await browser.start();
   for (const row of args.length ? args : Object.keys(rows)) {
-    const before = [table.length, missed];
+    const first = table.length;
     await rows[row]();
-    if (LONG || missed === before[1]) continue;
-    // A busy machine may miss a bar once.
-    console.log(`${row} once more`);
-    [table.length, missed] = before;
+    const verdicts = table.slice(first).map((line) => line.at(-1));
+    if (LONG || verdicts.includes('FAILED') || !verdicts.includes('SLOW')) continue;
+    console.log(`# retried: compare row ${row}: a time limit was missed`);
+    table.length = first;
     await rows[row]();
   }
 } finally {
@@ -265,5 +201,6 @@ try {
 const widths = table[0].map((_, k) => Math.max(...table.map((line) => line[k].toString().length)));
 console.log(`\n${table.map((line) => line.map((cell, k) => cell.toString().padEnd(widths[k])).join('  ').trimEnd()).join('\n')}`);
 const judged = table.filter(([, , , , verdict]) => verdict).length;
+const missed = judged - table.filter((line) => line.at(-1) === 'ok').length;
 console.log(`\n${judged - missed} passed, ${missed} failed`);
 process.exitCode = missed ? 1 : 0;

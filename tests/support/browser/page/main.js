@@ -1,4 +1,4 @@
-// One frontend, twice: with glbp-client, and with axios-retry over a rotating list, as teams write it today.
+// One frontend with a choice of clients: glbp-client, axios-retry over a rotating list, or plain fetch.
 import axios from 'axios';
 import axiosRetry from 'axios-retry';
 import { createGlbp } from '../../../../client/src/index.ts';
@@ -27,23 +27,37 @@ function withAxios({ gateways }) {
     retries: gateways.length,
     shouldResetTimeout: true,
     validateResponse: ({ status }) => status < 500,
-    retryCondition: ({ config }) => config.method === 'get' || 'Idempotency-Key' in config.headers,
-    onRetry: () => void at++,
+    retryCondition: ({ config }) => ['get', 'put', 'delete'].includes(config.method) || 'Idempotency-Key' in config.headers,
+    // Parallel requests that fail at one gateway advance the list once.
+    onRetry: (_count, _error, { baseURL }) => void (at = gateways.indexOf(baseURL) + 1),
   });
   return {
     use: (url) => void (at = gateways.indexOf(url)),
     gateway: () => gateways[at % gateways.length],
-    async send(url, { method = 'GET', headers }) {
-      const { status, data } = await http.request({ url, method, headers });
+    async send(url, { method = 'GET', headers, body, credentials }) {
+      const withCredentials = credentials === 'include';
+      const { status, data } = await http.request({ url, method, headers, data: body, withCredentials });
       return { status, ...data };
     },
   };
 }
 
-const clients = { 'glbp-client': withGlbp, 'axios-retry': withAxios };
+/** The control: the same app without failover, on the page's own gateway or the first one. */
+function withFetch({ gateways }) {
+  const gateway = gateways.includes(location.origin) ? location.origin : gateways[0];
+  return {
+    gateway: () => gateway,
+    async send(path, init) {
+      const response = await fetch(gateway + path, init);
+      return { status: response.status, ...(await response.json()) };
+    },
+  };
+}
+
+const clients = { 'glbp-client': withGlbp, 'axios-retry': withAxios, fetch: withFetch };
 let keys = 0;
 
-/** Begins with one of the two. @param more options; with `gateways` nobody else is asked for any */
+/** Begins with one of the clients. @param more options; with `gateways` nobody else is asked for any */
 window.begin = async (name, more) => {
   const options = more.gateways ? {} : await (await fetch('/config.json')).json();
   Object.assign(window, clients[name]({ ...options, ...more }));
@@ -53,7 +67,9 @@ window.begin = async (name, more) => {
 window.one = async (path, { keyed = false, ...init } = {}) => {
   if (keyed) init.headers = { ...init.headers, 'Idempotency-Key': `${performance.timeOrigin} ${++keys}` };
   const at = performance.now();
-  const told = await window.send(path, init).catch((error) => ({ error: String(error.message ?? error) }));
+  const told = await window.send(path, init).catch((error) => ({
+    error: String(error.message ?? error), isTypeError: error instanceof TypeError,
+  }));
   return { at: at + performance.timeOrigin, ms: performance.now() - at, ...told };
 };
 
@@ -77,4 +93,6 @@ window.finish = async () => {
   for (const { timer } of flows) clearInterval(timer);
   return Promise.all(flows.flatMap(({ all }) => all));
 };
+window.warnings = [];
+console.warn = (...parts) => window.warnings.push(parts.join(' '));
 window.ready = true;

@@ -4,7 +4,8 @@ import { sleep } from '../../../support/cluster/sh.mjs';
 import { BareTab } from '../lib/bare-tab.mjs';
 import { withoutStorage } from '../lib/browser.mjs';
 import { hold, measure, served, SLACK } from '../lib/measure.mjs';
-import { ELSEWHERE, until } from '../lib/world.mjs';
+import { until } from '../../../support/browser/until.mjs';
+import { ELSEWHERE } from '../lib/world.mjs';
 
 const AWAY_MS = 3000;
 const BACK_MS = 6000;

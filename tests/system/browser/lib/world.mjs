@@ -5,7 +5,7 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { killAll, Process } from '../../../support/cluster/process.mjs';
-import { now, sleep } from '../../../support/cluster/sh.mjs';
+import { until } from '../../../support/browser/until.mjs';
 
 const ROOT = resolve(fileURLToPath(import.meta.url), '../../../../..');
 const GLBPD = resolve(process.env.GLBPD ?? join(ROOT, 'build/release/bin/glbpd'));
@@ -28,14 +28,6 @@ function freePorts() {
     if (spawnSync('node', ports).status === 0) return base;
   }
   throw new Error('no free ports');
-}
-
-export async function until(what, condition, patience = 20000) {
-  const end = now() + patience;
-  while (!(await condition())) {
-    if (now() > end) throw new Error(`${what}: not within ${patience} ms`);
-    await sleep(50);
-  }
 }
 
 async function getJson(url, patience = 1000) {

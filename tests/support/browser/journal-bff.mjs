@@ -1,0 +1,38 @@
+// A BFF that appends each API request that it carries out to a journal, which all BFFs of a site share.
+//
+//   node journal-bff.mjs NAME ADDRESS PORT JOURNAL
+//
+//   /api/ANYTHING?wait=MS&block=MS&status=N   waits, or blocks the event loop, before it carries the request out
+//   /api/login, /api/me                       a cookie session that only this process knows
+import { randomUUID } from 'node:crypto';
+import { appendFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { text } from 'node:stream/consumers';
+import { sleep } from '../cluster/sh.mjs';
+
+const [node, address, port, journal] = process.argv.slice(2);
+const cookie = `session=${randomUUID()}`;
+
+/** Returns the status of the response. */
+async function handle(request, response) {
+  const { pathname: path, searchParams } = new URL(request.url, 'http://bff');
+  const parameter = (name) => Number(searchParams.get(name));
+  const body = await text(request);
+  if (!path.startsWith('/api/')) return 200;
+
+  await sleep(parameter('wait'));
+  Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, parameter('block'));
+  appendFileSync(journal, `${JSON.stringify({ node, method: request.method, url: request.url, body })}\n`);
+  if (path === '/api/login') response.setHeader('Set-Cookie', `${cookie}; Path=/; Secure; HttpOnly`);
+  if (path === '/api/me' && request.headers.cookie !== cookie) return 401;
+  return parameter('status') || 200;
+}
+
+const server = createServer((request, response) => {
+  handle(request, response).then(
+    (status) => response.writeHead(status, { 'Content-Type': 'application/json', 'Cache-Control': 'no-store' })
+      .end(JSON.stringify({ node, protocol: request.headers['x-protocol'] })),
+    () => response.destroy());
+});
+server.listen(Number(port), address);
+process.once('SIGTERM', () => server.close());

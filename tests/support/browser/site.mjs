@@ -1,0 +1,177 @@
+// A site as in production: on each host nginx serves HTTPS and HTTP/2 in front of a BFF and an agent with default timers.
+// Every site has names and addresses of its own, so a browser carries no connection, cookie or storage over to the next.
+// To be run under ./isolate.
+import { execFile } from 'node:child_process';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
+import { killAll, Process } from '../cluster/process.mjs';
+import { run } from '../cluster/sh.mjs';
+import { until } from './until.mjs';
+
+const { GLBPD, SITE_DIR } = process.env;
+const BFF = fileURLToPath(new URL('./journal-bff.mjs', import.meta.url));
+let sites = 0;
+
+process.on('exit', killAll);
+
+const responds = (url) => fetch(url, { method: 'HEAD' }).then(({ ok }) => ok, () => false);
+
+function startNginx(dir, address, locations = '') {
+  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path ${dir}/${kind};`);
+  writeFileSync(join(dir, 'nginx.conf'), `
+    daemon off; master_process off; pid ${dir}/nginx.pid;
+    events {}
+    http {
+      ${temporary.join(' ')}
+      access_log ${dir}/access.log;
+      types { text/html html; text/javascript js; }
+      server {
+        listen ${address}:443 ssl http2;
+        ssl_certificate ${SITE_DIR}/site.pem;
+        ssl_certificate_key ${SITE_DIR}/site.key;
+        root ${SITE_DIR}/page;
+        ${locations}
+      }
+    }`);
+  return new Process(['nginx', '-e', 'stderr', '-c', join(dir, 'nginx.conf')], { log: join(dir, 'nginx.log') });
+}
+
+class Host {
+  constructor(site, index) {
+    this.site = site;
+    this.name = `bff-${index}`;
+    this.address = `127.0.${site.id}.${index}`;
+    this.url = `https://${this.name}-${site.id}.shop.test`;
+    this.dir = join(site.dir, this.name);
+    mkdirSync(this.dir);
+  }
+
+  get processes() {
+    return [this.nginx, this.bff, this.agent].filter(Boolean);
+  }
+
+  async start() {
+    this.nginx = startNginx(this.dir, this.address, `
+      location /pool { proxy_pass http://${this.address}:8080; }
+      location ~ ^/(api/|health) {
+        add_header Access-Control-Allow-Origin $http_origin always;
+        add_header Access-Control-Allow-Credentials true always;
+        add_header Access-Control-Allow-Methods "PUT, DELETE" always;
+        add_header Access-Control-Allow-Headers "Content-Type, Idempotency-Key" always;
+        add_header Access-Control-Max-Age 600 always;
+        if ($request_method = OPTIONS) { return 204; }
+        proxy_set_header X-Protocol $server_protocol;
+        proxy_read_timeout 120s;
+        proxy_pass http://${this.address}:3000;
+      }`);
+    await this.startBff();
+    this.startAgent();
+  }
+
+  async startBff() {
+    this.bff = new Process(['node', BFF, this.name, this.address, '3000', this.site.journalFile],
+      { log: join(this.dir, 'bff.log') });
+    await until(`the BFF of ${this.name} responds`, () => responds(`${this.url}/health`));
+  }
+
+  startAgent() {
+    const peers = this.site.hosts.filter((host) => host !== this).map(({ address }) => `${address}:3222`);
+    const file = join(this.dir, 'gateway.json');
+    writeFileSync(file, JSON.stringify({
+      node: this.name,
+      state_dir: this.dir,
+      control: join(this.dir, 'control.sock'),
+      transport: { listen: `${this.address}:3222`, peers },
+      http: { listen: `${this.address}:8080`, admin_listen: `${this.address}:8081`, url: this.url },
+      groups: [{ name: 'web', url: this.url, checks: [{ url: `http://${this.address}:3000/health` }] }],
+    }));
+    this.agent = new Process([GLBPD, '-c', file], { log: join(this.dir, 'agent.log') });
+  }
+
+  ctl(...args) {
+    return promisify(execFile)(join(GLBPD, '../glbpctl'), ['--socket', join(this.dir, 'control.sock'), ...args]);
+  }
+
+  /** The pool that this host serves, or undefined. */
+  pool() {
+    return fetch(`${this.url}/pool/web`).then((response) => response.json()).catch(() => undefined);
+  }
+
+  /** Drops the host's packets before its processes die, so that nobody gets a reset. */
+  cutPower() {
+    run('nft', ['-f', '-'], { input: `table ip power {
+      chain input { type filter hook input priority 0; ip daddr ${this.address} drop; ip saddr ${this.address} drop; }
+    }` });
+    for (const child of this.processes) child.kill('SIGKILL');
+  }
+}
+
+class Site {
+  constructor(tab, count) {
+    this.tab = tab;
+    this.id = ++sites;
+    this.dir = join(SITE_DIR, `site-${this.id}`);
+    this.url = `https://www-${this.id}.shop.test`;
+    this.journalFile = join(this.dir, 'journal');
+    mkdirSync(this.dir);
+    this.hosts = Array.from({ length: count }, (_, index) => new Host(this, index + 1));
+  }
+
+  async start() {
+    this.nginx = startNginx(this.dir, `127.0.${this.id}.100`);
+    await Promise.all(this.hosts.map((host) => host.start()));
+    await until('the page is served', () => responds(this.url));
+    await this.untilHealthy();
+  }
+
+  untilHealthy() {
+    const isComplete = (pool) => pool?.gateways?.filter(({ state }) => state === 'active').length === this.hosts.length;
+    return until('every agent lists every gateway as active',
+      async () => (await Promise.all(this.hosts.map((host) => host.pool()))).every(isComplete), 60000);
+  }
+
+  /** Loads the page from `origin`, starts one of its clients with default options, and empties the journal. */
+  async open(client, { origin = this.url, withAgents = true } = {}) {
+    const gateways = this.hosts.map(({ url }) => url);
+    const options = withAgents ? { gateways, agents: gateways.map((url) => `${url}/pool/web`) } : { gateways };
+    await this.tab.goto(`${origin}/?${client}`);
+    await until('the page loads', () => this.tab.evaluate(() => window.ready));
+    await this.tab.evaluate((...args) => window.begin(...args), client, options);
+    if (withAgents) await until('the client has a pool', () => this.tab.evaluate(() => Boolean(!window.glbp || window.glbp.pool)));
+    writeFileSync(this.journalFile, '');
+  }
+
+  /** Sends requests from the page, all at once. Each is [path, init]. */
+  send(requests) {
+    return this.tab.evaluate((all) => Promise.all(all.map((request) => window.one(...request))), requests);
+  }
+
+  /** The host that serves the page's next request. */
+  async hostInUse(init = {}) {
+    const [{ node }] = await this.send([['/api/who', init]]);
+    return this.hosts.find(({ name }) => name === node);
+  }
+
+  /** The requests that the BFFs have carried out, in order. */
+  journal() {
+    return readFileSync(this.journalFile, 'utf8').split('\n').filter(Boolean).map((line) => JSON.parse(line));
+  }
+
+  async stop() {
+    await this.tab.goto('about:blank');
+    await Promise.all([this.nginx, ...this.hosts.flatMap((host) => host.processes)].map((child) => child.end(500)));
+  }
+}
+
+/** Runs `use(site)` on a new site of `count` hosts, up to three. */
+export async function withSite(tab, count, use) {
+  const site = new Site(tab, count);
+  try {
+    await site.start();
+    return await use(site);
+  } finally {
+    await site.stop();
+  }
+}
