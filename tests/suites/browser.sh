@@ -7,7 +7,7 @@ node_modules=(tests client/example)
 run() {
     local status=0
     tests/system/browser/run || status=1
-    tests/system/browser/compare 3 4 5 7 || status=1
+    tests/system/browser/compare || status=1
     (cd client/example && npm run types) || status=1
     return $status
 }

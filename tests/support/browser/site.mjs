@@ -8,6 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { killAll, Process } from '../cluster/process.mjs';
 import { run } from '../cluster/sh.mjs';
+import { nginxTempPaths } from '../nginx.mjs';
 import { until } from './until.mjs';
 
 const { GLBPD, SITE_DIR } = process.env;
@@ -19,12 +20,11 @@ process.on('exit', killAll);
 const responds = (url) => fetch(url, { method: 'HEAD' }).then(({ ok }) => ok, () => false);
 
 function startNginx(dir, address, locations = '') {
-  const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path ${dir}/${kind};`);
   writeFileSync(join(dir, 'nginx.conf'), `
     daemon off; master_process off; pid ${dir}/nginx.pid;
     events {}
     http {
-      ${temporary.join(' ')}
+      ${nginxTempPaths(dir)}
       access_log ${dir}/access.log;
       types { text/html html; text/javascript js; }
       server {

@@ -1,4 +1,5 @@
 // The example app in Chromium, on real agents and BFFs: what its users notice of a fault.
+import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { agents } from './cases/agents.mjs';
 import { gateways } from './cases/gateways.mjs';
@@ -7,7 +8,7 @@ import { operator } from './cases/operator.mjs';
 import { pages } from './cases/pages.mjs';
 import { starts } from './cases/starts.mjs';
 import { Chromium } from './lib/browser.mjs';
-import { printTable } from './lib/measure.mjs';
+import { missedLimits, printTable } from './lib/measure.mjs';
 import { World } from './lib/world.mjs';
 
 const world = new World();
@@ -25,6 +26,7 @@ after(async () => {
 });
 
 async function runOnce(name, run) {
+  missedLimits.length = 0;
   const context = await browser.context();
   try {
     await run({ name, world, context });
@@ -34,18 +36,17 @@ async function runOnce(name, run) {
   }
 }
 
-// Whatever a page shows, it shows in time. On a busy machine it may be late once, so a case that fails runs once more.
+// A busy machine may miss a time limit once. Nothing else is retried.
 for (const [name, run] of Object.entries({ ...gateways, ...agents, ...starts, ...pages, ...labels, ...operator }))
   test(name, { timeout: 240000 }, async (t) => {
     try {
       await runOnce(name, run);
-    } catch (first) {
-      t.diagnostic(`once more, after: ${first.message}`);
-      try {
-        await runOnce(name, run);
-      } catch (error) {
-        failed = true;
-        throw error;
-      }
+      if (missedLimits.length === 0) return;
+      t.diagnostic(`retried: ${name}: ${missedLimits.join('; ')}`);
+      await runOnce(name, run);
+      assert.deepEqual(missedLimits, []);
+    } catch (error) {
+      failed = true;
+      throw error;
     }
   });

@@ -1,4 +1,4 @@
-// The client's core guarantees in one browser engine ($ENGINE), over HTTPS and HTTP/2. Run by ./engines.
+// The client's core guarantees in one browser engine ($ENGINE), over HTTPS and HTTP/2. See README.md.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
 import { launch } from '../../support/browser/engines.mjs';

@@ -1,6 +1,6 @@
 // Hosts go, one at a time and all at once.
 import assert from 'node:assert/strict';
-import { hold, measure, served, SLACK } from '../lib/measure.mjs';
+import { hold, inTime, measure, served } from '../lib/measure.mjs';
 import { until } from '../../../support/browser/until.mjs';
 
 const DOWN_MS = 4000;
@@ -57,7 +57,7 @@ export const agents = {
       act: async ([tab]) => {
         down = Date.now();
         await Promise.all(world.nodes.map((node) => node.crash()));
-        await tab.banner().waitFor({ timeout: SAYS_SO_MS * SLACK });
+        await inTime('the banner', SAYS_SO_MS, tab.banner().waitFor());
         assert.equal(await tab.status(), 'degraded');
         degradedMs = Date.now() - down;
         await new Promise((done) => setTimeout(done, DOWN_MS - Math.min(DOWN_MS, degradedMs)));
@@ -65,7 +65,7 @@ export const agents = {
         await Promise.any(starts);
         up = Date.now();
         await Promise.all(starts);
-        await tab.shows('ok', RECOVERS_MS * SLACK);
+        await inTime('status ok', RECOVERS_MS, tab.shows('ok'));
         back = Date.now();
         return `degraded after ${degradedMs} ms, recovered ${back - up} ms after the first was back`;
       } });

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { sleep } from '../../../support/cluster/sh.mjs';
 import { BareTab } from '../lib/bare-tab.mjs';
 import { withoutStorage } from '../lib/browser.mjs';
-import { hold, measure, served, SLACK } from '../lib/measure.mjs';
+import { hold, inTime, measure, served } from '../lib/measure.mjs';
 import { until } from '../../../support/browser/until.mjs';
 import { ELSEWHERE } from '../lib/world.mjs';
 
@@ -31,7 +31,7 @@ export const pages = {
       await sleep(AWAY_MS);
       assert.equal(await lastProbe(tab, idle), before, 'a hidden page probed a gateway that it does not use');
       await setVisible(tab, 'visible');
-      await until('it probes again', async () => await lastProbe(tab, idle) !== before, 3000);
+      await inTime('the next probe', 1000, until('it probes again', async () => await lastProbe(tab, idle) !== before));
       used.bff.kill('SIGKILL');
       return 'one BFF killed while hidden, another one when seen again';
     } });
@@ -78,11 +78,11 @@ export const pages = {
       act: async ([tab]) => {
         gone = Date.now();
         await context.setOffline(true);
-        await tab.shows('offline', 3000 * SLACK);
+        await inTime('status offline', 3000, tab.shows('offline'));
         await sleep(AWAY_MS);
         const on = Date.now();
         await context.setOffline(false);
-        await tab.shows('ok', BACK_MS * SLACK);
+        await inTime('status ok', BACK_MS, tab.shows('ok'));
         back = Date.now();
         const dead = await tab.page.evaluate(() => window.demo.glbp.gateways.filter(({ alive }) => !alive).length);
         assert.equal(dead, 0, 'a gateway was blamed for the missing network');
@@ -127,7 +127,7 @@ export const pages = {
     }
     const { requests, tabs: [tab] } = await measure(name, { world, context, part: 0.6, excuse: () => true,
       act: async ([page]) => {
-        await page.banner().filter({ hasText: 'CORS' }).waitFor({ timeout: 5000 * SLACK });
+        await inTime('the banner', 5000, page.banner().filter({ hasText: 'CORS' }).waitFor());
         return 'the page says CORS';
       } });
     assert.deepEqual(served(requests), {}, 'an answer was read without CORS');

@@ -3,9 +3,10 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { chromium } from 'playwright-core';
+import { run } from '../../../support/cluster/sh.mjs';
 
 const OPTIONS = {
-  executablePath: process.env.CHROMIUM ?? '/usr/bin/chromium',
+  executablePath: process.env.CHROMIUM ?? run('which', ['chromium']).trim(),
   // Nothing but the test is asked for, and nothing but loopback is found.
   args: ['--disable-background-networking', '--disable-component-update', '--disable-sync',
     '--disable-default-apps', '--disable-domain-reliability', '--disable-client-side-phishing-detection',
@@ -77,8 +78,8 @@ export class Tab {
   }
 
   /** Resolves when the page has shown that status. */
-  async shows(status, patience) {
-    await this.page.locator('[data-test=status]', { hasText: status }).waitFor({ timeout: patience });
+  async shows(status) {
+    await this.page.locator('[data-test=status]', { hasText: status }).waitFor();
   }
 
   banner() {

@@ -6,11 +6,22 @@ import { Tab } from './browser.mjs';
 const LONG_S = 30;
 const FAULT_S = Number(process.env.FAULT_S ?? 8);
 /** Times are asserted at three times their bar, so that a busy machine fails nobody; a long run asserts the bar. */
-export const SLACK = FAULT_S < LONG_S ? 3 : 1;
+const SLACK = FAULT_S < LONG_S ? 3 : 1;
 const BEFORE_MS = 1500;
 const AFTER_MS = 2000;
 const SLOW_MS = 1000;
 const rows = [];
+
+/** Time limits that the running case has missed. They are judged after its assertions, so that a retry hides no failure. */
+export const missedLimits = [];
+
+/** Awaits `promise`, and records it if that takes too long. */
+export async function inTime(what, targetMs, promise) {
+  const begun = now();
+  await promise;
+  const ms = Math.round(now() - begun);
+  if (ms > targetMs * SLACK) missedLimits.push(`${what} took ${ms} ms, over ${targetMs * SLACK} ms`);
+}
 
 /**
  * Measures, and adds a row to the table.
@@ -63,7 +74,7 @@ export async function hold(name, options) {
   const { failed, judged } = result;
   const slow = judged.filter(({ ms, paced }) => ms > SLOW_MS * SLACK && paced > SLOW_MS);
   assert.equal(failed.length, 0, `failed: ${failed.slice(0, 3).map(({ error }) => error).join('; ')}`);
-  assert.equal(slow.length, 0, `${slow.length} of ${judged.length} slower than ${SLOW_MS * SLACK} ms`);
+  if (slow.length) missedLimits.push(`${slow.length} of ${judged.length} slower than ${SLOW_MS * SLACK} ms`);
   return result;
 }
 

@@ -1,0 +1,21 @@
+# The client in Chromium, Firefox and WebKit, over HTTPS and HTTP/2.
+root=yes
+builds=(release)
+packages=(chromium firefox-esr webkit2gtk-driver xvfb libnss3-tools fonts-dejavu-core iproute2 nftables openssl)
+servers=(nginx)
+node_modules=(tests)
+
+# The tests mostly wait, so the engines run in parallel.
+run() {
+    local engine pid pids=() status=0
+    for engine in chromium firefox webkit; do
+        tests/support/browser/isolate env ENGINE=$engine \
+            node --test --test-reporter=tap tests/system/browser/engines.test.mjs >"build/tests/engine-$engine.log" 2>&1 &
+        pids+=($!)
+    done
+    for pid in "${pids[@]}"; do
+        wait "$pid" || status=1
+    done
+    cat build/tests/engine-*.log
+    return $status
+}
