@@ -1,6 +1,7 @@
 #include "agent/http/wait.h"
 
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* Digits only, of a number below 2^64. False: the text is something else. */
@@ -21,19 +22,44 @@ static bool read_number(const char *text, size_t len, uint64_t *ret)
     return true;
 }
 
+/* Reads one term of a duration, such as "1.5s", and advances *text. */
+static bool read_term(const char **text, double *ret_ms)
+{
+    static const struct {
+        const char *name;
+        double ms;
+    } units[] = {{"ns", 1e-6}, {"us", 1e-3}, {"µs", 1e-3},  {"ms", 1},
+                 {"s", 1000},  {"m", 60000}, {"h", 3600000}};
+    char *end;
+    double value = strtod(*text, &end);
+    if (end == *text || end != *text + strspn(*text, "0123456789."))
+        return false;
+    for (size_t i = 0; i < sizeof(units) / sizeof(units[0]); i++) {
+        size_t len = strlen(units[i].name);
+        if (strncmp(end, units[i].name, len) == 0) {
+            *text = end + len;
+            *ret_ms = value * units[i].ms;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* A duration in Go's syntax, which Consul's clients use. */
 static bool read_wait(const char *text, uint64_t *ret_ms)
 {
-    size_t digits = strspn(text, "0123456789");
-    uint64_t unit_ms = strcmp(text + digits, "m") == 0   ? 60000
-                       : strcmp(text + digits, "s") == 0 ? 1000
-                                                         : 1;
-    if (digits == 0 || (unit_ms == 1 && strcmp(text + digits, "ms") != 0))
-        return false;
-    /* A number beyond 2^64 is long as well. */
-    uint64_t value;
-    if (!read_number(text, digits, &value))
-        value = UINT64_MAX;
-    *ret_ms = value < GLBP_WAIT_MS_MAX / unit_ms ? value * unit_ms : GLBP_WAIT_MS_MAX;
+    double total_ms = 0;
+    if (strcmp(text, "0") == 0)
+        text = "0s";
+    do {
+        double term_ms;
+        if (!read_term(&text, &term_ms))
+            return false;
+        total_ms += term_ms;
+    } while (*text != '\0');
+    if (total_ms > 0 && total_ms < 1) /* 0 would mean the default */
+        total_ms = 1;
+    *ret_ms = total_ms < GLBP_WAIT_MS_MAX ? (uint64_t)total_ms : GLBP_WAIT_MS_MAX;
     return true;
 }
 

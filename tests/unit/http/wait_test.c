@@ -35,6 +35,11 @@ static const struct {
     {"60s", NULL, 60000, {0}},
     {"61s", NULL, 60000, {0}},
     {"0m", NULL, 0, {0}},
+    {"0", NULL, 0, {0}},
+    {"1m30s", NULL, 60000, {0}},
+    {"0h0m2s500ms", NULL, 2500, {0}},
+    {"1.5s", NULL, 1500, {0}},
+    {"1ns", NULL, 1, {0}},
     {"5m", NULL, 60000, {0}},
     {"18446744073709551615s", NULL, 60000, {0}},
     {"18446744073709551616s", NULL, 60000, {0}},
@@ -59,8 +64,9 @@ END_TEST
 
 START_TEST(words_that_are_refused)
 {
-    static const char *const waits[] = {"",    "30",   "s",    "ms",   "30 s", "-1s",
-                                        "+1s", "1.5s", "30sx", "0x1s", "30S"};
+    static const char *const waits[] = {"",     "30",  "s",      "ms",   "30 s",
+                                        "-1s",  "+1s", "1.5.0s", "1m30", "1e3s",
+                                        "infs", ".s",  "30sx",   "0x1s", "30S"};
     static const char *const stamps[] = {
         " ",
         "1",
