@@ -126,6 +126,9 @@ struct glbp_config {
     struct {
         struct glbp_http_listen listen;
         char *domain; /* NULL: GLBP_DNS_DOMAIN */
+        bool cname;
+        size_t nameservers_n;
+        char **nameservers;
     } dns;
 
     size_t groups_n;

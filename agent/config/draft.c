@@ -76,6 +76,7 @@ void glbp_draft_fini(struct glbp_draft *draft)
     glbp_texts_fini(&draft->peers);
     glbp_texts_fini(&draft->url_allow);
     glbp_texts_fini(&draft->hosts);
+    glbp_texts_fini(&draft->nameservers);
     glbp_texts_fini(&draft->cors);
     glbp_texts_fini(&draft->proxies);
     glbp_texts_fini(&draft->frontend_agents);

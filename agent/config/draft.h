@@ -57,7 +57,7 @@ struct glbp_draft {
     struct glbp_config *config;
     char *node, *cluster;
     char *listen, *advertise, *multicast_group;
-    struct glbp_texts peers, url_allow, hosts, cors, proxies, frontend_agents;
+    struct glbp_texts peers, url_allow, hosts, cors, proxies, nameservers, frontend_agents;
     bool url_allow_broken; /* a rule is wrong: nothing is judged by them */
     char *http_listen, *admin_listen, *haproxy, *dns_listen;
     char *tls_certificate, *tls_key;

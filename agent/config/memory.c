@@ -132,6 +132,7 @@ static void walk_config(struct walk *walk, struct glbp_config *config)
     walk_text(walk, &config->http.url);
     walk_certificate(walk, &config->http.certificate);
     walk_text(walk, &config->dns.domain);
+    walk_texts(walk, &config->dns.nameservers, config->dns.nameservers_n);
     walk_texts(walk, &config->http.hosts, config->http.hosts_n);
     walk_texts(walk, &config->http.cors, config->http.cors_n);
     walk_groups(walk, config);

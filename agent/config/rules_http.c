@@ -59,6 +59,35 @@ static void settle_hosts(struct glbp_draft *draft, struct glbp_mistakes *mistake
     draft->hosts = (struct glbp_texts){0};
 }
 
+/* Labels of 1 to 63 characters; the final dot is optional. An IPv4 address is not a name. */
+static bool is_host_name(const char *text)
+{
+    if (!glbp_value_is_word(text) || strlen(text) > 253 ||
+        text[strspn(text, "0123456789.")] == '\0')
+        return false;
+    for (const char *label = text; *label != '\0'; label += *label == '.') {
+        size_t len = strcspn(label, ".");
+        if (len == 0 || len > 63)
+            return false;
+        label += len;
+    }
+    return true;
+}
+
+static void settle_nameservers(struct glbp_draft *draft, struct glbp_mistakes *mistakes)
+{
+    const struct glbp_path *path = GLBP_AT(GLBP_AT(NULL, "dns"), "nameservers");
+    for (size_t i = 0; i < draft->nameservers.n; i++) {
+        const char *text = draft->nameservers.items[i];
+        if (text != NULL && !is_host_name(text))
+            glbp_mistake_text(mistakes, GLBP_AT_INDEX(path, i), text,
+                              "is not a host name: write one such as ns1.example.com");
+    }
+    draft->config->dns.nameservers = draft->nameservers.items;
+    draft->config->dns.nameservers_n = draft->nameservers.n;
+    draft->nameservers = (struct glbp_texts){0};
+}
+
 static void settle_cors(struct glbp_draft *draft, struct glbp_mistakes *mistakes)
 {
     const struct glbp_path *path = GLBP_AT(GLBP_AT(NULL, "http"), "cors");
@@ -136,6 +165,7 @@ void glbp_rules_http(struct glbp_draft *draft, struct glbp_mistakes *mistakes)
     if (domain != NULL && !glbp_node_valid(domain, strlen(domain)))
         glbp_mistake_text(mistakes, GLBP_AT(GLBP_AT(NULL, "dns"), "domain"), domain,
                           "is not a domain: use 1 to 63 of a-z 0-9 . _ -");
+    settle_nameservers(draft, mistakes);
     check_clash(config, mistakes);
     settle_tls(draft, mistakes);
     settle_hosts(draft, mistakes);
