@@ -1,6 +1,8 @@
 add_library(glbp-base STATIC
     addr.c
+    addresses.c
     clock.c
+    holders.c
     job.c
     json.c
     listen.c
@@ -8,6 +10,7 @@ add_library(glbp-base STATIC
     log_line.c
     program.c
     queue.c
+    systemd.c
     random.c
     url.c
     utf8.c

@@ -15,6 +15,7 @@ add_library(glbp-config STATIC
     read.c
     restart.c
     rules.c
+    rules_addresses.c
     rules_auth.c
     rules_check.c
     rules_group.c

@@ -10,6 +10,7 @@
 #include <stdatomic.h>
 #include <stdio.h>
 
+#include "agent/base/addresses.h"
 #include "proto/core.h"
 #include "proto/wire/envelope.h"
 
@@ -45,6 +46,7 @@ struct glbp_group_section {
     bool check_default; /* the one check was made from core.url, not given; see ownaddr.h */
     uint32_t witness_timeout_ms;
     char prefer[GLBP_LABELS_SIZE]; /* "site=fra", of core.labels; "" none */
+    struct glbp_addresses addresses;
     size_t checks_n;
     struct glbp_check_config *checks;
     struct { /* without effect; only reported in /status */

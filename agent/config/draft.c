@@ -44,6 +44,7 @@ static void fini_group(struct glbp_group_draft *group)
     free(group->name);
     free(group->url);
     free(group->prefer);
+    glbp_texts_fini(&group->addresses);
 }
 
 void glbp_draft_fini(struct glbp_draft *draft)

@@ -43,6 +43,7 @@ struct glbp_group_draft {
     struct glbp_group_section section; /* likewise */
     char *name, *url, *prefer;
     uint32_t latency_target_ms;
+    struct glbp_texts addresses;
     struct glbp_list checks;
 };
 

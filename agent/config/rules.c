@@ -70,5 +70,6 @@ void glbp_rules(struct glbp_draft *draft, struct glbp_mistakes *mistakes)
     glbp_rules_auth(draft, mistakes);
     glbp_rules_http(draft, mistakes);
     glbp_rules_groups(draft, mistakes);
+    glbp_rules_addresses(draft, mistakes);
     check_frontend(draft, mistakes);
 }

@@ -21,6 +21,9 @@ void glbp_rules_http(struct glbp_draft *draft, struct glbp_mistakes *mistakes);
 /* Names, timers, weighting, urls; makes config->groups. */
 void glbp_rules_groups(struct glbp_draft *draft, struct glbp_mistakes *mistakes);
 
+/* Virtual addresses; after transport and the groups. */
+void glbp_rules_addresses(struct glbp_draft *draft, struct glbp_mistakes *mistakes);
+
 /* The checks of one group, once its weighting is settled; makes section->checks.
  *   path  of the group */
 void glbp_rules_checks(struct glbp_group_draft *group, const struct glbp_path *path,

@@ -15,6 +15,7 @@
 #include <sys/types.h>
 #include <uv.h>
 
+#include "agent/base/holders.h"
 #include "proto/event.h"
 
 #define GLBP_CONTROL_CONNECTIONS 32        /* one more is told so and closed */
@@ -37,6 +38,7 @@
     X(GLBP_CONTROL_WEIGHT, "weight", true, 2)                                                      \
     X(GLBP_CONTROL_RESIGN, "resign", true, 2)                                                      \
     X(GLBP_CONTROL_FORGET, "forget", true, 0)                                                      \
+    X(GLBP_CONTROL_FORWARD, "forward", false, 2)                                                   \
     X(GLBP_CONTROL_RELOAD, "reload", true, 0)                                                      \
     X(GLBP_CONTROL_VERSION, "version", false, 0)
 
@@ -51,6 +53,7 @@ struct glbp_control_request {
     char node[GLBP_NODE_SIZE];        /* forget: the node that is gone */
     bool weight_auto;                 /* weight: "auto" */
     uint32_t weight;                  /* weight: 0..GLBP_WEIGHT_MAX */
+    struct glbp_holders report;       /* forward */
     uint64_t token;                   /* names this request for glbp_control_answer() */
     uid_t uid;                        /* of the peer, as the kernel says, likewise below */
     gid_t gid;

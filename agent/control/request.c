@@ -105,6 +105,14 @@ static bool read_follow(const json_t *value, struct glbp_control_line *line, cha
     return true;
 }
 
+static bool read_report(const json_t *value, struct glbp_control_line *line, char *err)
+{
+    if (glbp_holders_decode(value, &line->request.report))
+        return true;
+    snprintf(err, GLBP_CONTROL_ERROR_SIZE, "forward needs a valid \"report\"");
+    return false;
+}
+
 static bool read_field(const char *key, const json_t *value, struct glbp_control_line *line,
                        char *err)
 {
@@ -117,6 +125,8 @@ static bool read_field(const char *key, const json_t *value, struct glbp_control
         return read_weight(value, line, err);
     if (strcmp(key, "node") == 0 && command == GLBP_CONTROL_FORGET)
         return read_node(value, line, err);
+    if (strcmp(key, "report") == 0 && command == GLBP_CONTROL_FORWARD)
+        return true; /* see read_object() */
     if (strcmp(key, "last") == 0 && command == GLBP_CONTROL_FOLLOW)
         return read_last(value, line, err);
     if (strcmp(key, "follow") == 0 && command == GLBP_CONTROL_FOLLOW)
@@ -148,6 +158,8 @@ static bool read_object(json_t *object, struct glbp_control_line *line, char *er
         snprintf(err, GLBP_CONTROL_ERROR_SIZE, "%s needs a \"group\"", word);
         return false;
     }
+    if (line->request.command == GLBP_CONTROL_FORWARD)
+        return read_report(json_object_get(object, "report"), line, err);
     if (line->request.command == GLBP_CONTROL_WEIGHT && json_object_get(object, "weight") == NULL) {
         snprintf(err, GLBP_CONTROL_ERROR_SIZE, "weight needs a \"weight\"");
         return false;

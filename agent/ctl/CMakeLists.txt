@@ -1,4 +1,5 @@
 add_library(glbp-ctl STATIC
+    addresses.c
     client.c
     doctor.c
     doctor_find.c
@@ -11,7 +12,7 @@ add_library(glbp-ctl STATIC
     wait.c
     words.c
 )
-target_link_libraries(glbp-ctl PUBLIC glbp-config)
+target_link_libraries(glbp-ctl PUBLIC glbp-config glbp-forward)
 
 add_executable(glbpctl main.c)
 target_link_libraries(glbpctl PRIVATE glbp-ctl)

@@ -9,6 +9,7 @@
 #include <unistd.h>
 
 #include "agent/config/values.h"
+#include "agent/ctl/addresses.h"
 #include "agent/ctl/genkey.h"
 #include "agent/ctl/words.h"
 
@@ -151,8 +152,10 @@ static enum glbp_ctl_exit look_at_host(json_t *findings, const char *socket)
         usleep(LOOK_US);
         result = glbp_ctl_client_ask(&client, json_pack("{ss}", "cmd", "status"), &now);
     }
-    if (result == GLBP_CTL_DONE)
+    if (result == GLBP_CTL_DONE) {
         glbp_doctor_host(findings, before, now);
+        glbp_ctl_check_addresses(findings, now);
+    }
     glbp_ctl_client_close(&client);
     json_decref(before);
     json_decref(now);

@@ -14,6 +14,7 @@
 #include "agent/ctl/show.h"
 #include "agent/ctl/top.h"
 #include "agent/ctl/wait.h"
+#include "agent/forward/forward.h"
 #include "proto/err.h"
 
 #define DEFAULT_SOCKET "/run/glbpd/control.sock"
@@ -38,6 +39,8 @@ static const char usage_text[] =
     "                              for a page of ORIGIN\n"
     "  check-config FILE           show the mistakes in a config; needs no agent\n"
     "  notify [--] PROGRAM [ARG...]  run it when the lead changes, a gateway goes or comes back\n"
+    "  forward [FILE]              run the forwarder for the virtual addresses in the config\n"
+    "  forward --cleanup           remove its routes and rules, and restore the ARP settings\n"
     "  genkey FILE                 make a key for auth.keys; needs no agent\n"
     "  version                     of glbpctl and of the agent\n"
     "\n"
@@ -48,7 +51,8 @@ static const char usage_text[] =
 
 struct arguments {
     const char *socket, *origin;
-    bool brief, json, follow;
+    bool socket_given; /* by -s or the environment */
+    bool cleanup, brief, json, follow;
     long last;   /* -1 not given */
     long wait_s; /* 0 not given */
     char **words;
@@ -58,7 +62,7 @@ struct arguments {
 struct command {
     const char *name;
     int words_min, words_max; /* after the name */
-    const char *flags;        /* the options it takes: b, j, f, n, o, w */
+    const char *flags;        /* the options it takes: b, c, j, f, n, o, w */
     enum glbp_ctl_exit (*run)(const struct command *command, const struct arguments *arguments);
 };
 
@@ -269,6 +273,21 @@ static enum glbp_ctl_exit run_notify(const struct command *command,
     return GLBP_CTL_USAGE;
 }
 
+static enum glbp_ctl_exit run_forward(const struct command *command,
+                                      const struct arguments *arguments)
+{
+    static const enum glbp_ctl_exit codes[] = {
+        [GLBP_FORWARD_DONE] = GLBP_CTL_DONE,
+        [GLBP_FORWARD_FAILED] = GLBP_CTL_REFUSED,
+        [GLBP_FORWARD_BAD_CONFIG] = GLBP_CTL_USAGE,
+    };
+    (void)command;
+    if (arguments->cleanup)
+        return codes[glbp_forward_cleanup()];
+    const char *path = arguments->words_n > 0 ? arguments->words[0] : GLBP_CONFIG_PATH;
+    return codes[glbp_forward_run(path, arguments->socket_given ? arguments->socket : NULL)];
+}
+
 static enum glbp_ctl_exit run_top(const struct command *command, const struct arguments *arguments)
 {
     (void)command;
@@ -312,21 +331,14 @@ static enum glbp_ctl_exit run_version(const struct command *command,
 }
 
 static const struct command commands[] = {
-    {"status", 0, 0, "bj", run_status},
-    {"pool", 0, 1, "j", run_pool},
-    {"members", 0, 0, "j", run_members},
-    {"events", 0, 0, "fnj", run_events},
-    {"drain", 1, 1, "w", run_drain},
-    {"undrain", 1, 1, "w", run_drain},
-    {"doctor", 0, 1, "o", run_doctor},
-    {"genkey", 1, 1, "", run_genkey},
-    {"top", 0, 0, "", run_top},
-    {"notify", 1, 32, "", run_notify},
-    {"weight", 2, 2, "", run_weight},
-    {"resign", 1, 1, "", run_group},
-    {"forget", 1, 1, "", run_forget},
-    {"reload", 0, 0, "", run_reload},
-    {"check-config", 1, 1, "", run_check_config},
+    {"status", 0, 0, "bj", run_status},  {"pool", 0, 1, "j", run_pool},
+    {"members", 0, 0, "j", run_members}, {"events", 0, 0, "fnj", run_events},
+    {"drain", 1, 1, "w", run_drain},     {"undrain", 1, 1, "w", run_drain},
+    {"doctor", 0, 1, "o", run_doctor},   {"genkey", 1, 1, "", run_genkey},
+    {"forward", 0, 1, "c", run_forward}, {"top", 0, 0, "", run_top},
+    {"notify", 1, 32, "", run_notify},   {"weight", 2, 2, "", run_weight},
+    {"resign", 1, 1, "", run_group},     {"forget", 1, 1, "", run_forget},
+    {"reload", 0, 0, "", run_reload},    {"check-config", 1, 1, "", run_check_config},
     {"version", 0, 0, "", run_version},
 };
 
@@ -377,11 +389,17 @@ static long read_number(const char *name, const char *text, long min, long max)
 static void read_options(int argc, char **argv, struct arguments *ret, char *ret_flags)
 {
     static const struct option options[] = {
-        {"socket", required_argument, NULL, 's'}, {"brief", no_argument, NULL, 'b'},
-        {"json", no_argument, NULL, 'j'},         {"follow", no_argument, NULL, 'f'},
-        {"last", required_argument, NULL, 'n'},   {"origin", required_argument, NULL, 'o'},
-        {"help", no_argument, NULL, 'h'},         {"wait", optional_argument, NULL, 'w'},
-        {"version", no_argument, NULL, 'V'},      {NULL, 0, NULL, 0},
+        {"socket", required_argument, NULL, 's'},
+        {"brief", no_argument, NULL, 'b'},
+        {"json", no_argument, NULL, 'j'},
+        {"follow", no_argument, NULL, 'f'},
+        {"last", required_argument, NULL, 'n'},
+        {"origin", required_argument, NULL, 'o'},
+        {"help", no_argument, NULL, 'h'},
+        {"wait", optional_argument, NULL, 'w'},
+        {"version", no_argument, NULL, 'V'},
+        {"cleanup", no_argument, NULL, 'c'},
+        {NULL, 0, NULL, 0},
     };
     int option;
     while ((option = getopt_long(argc, argv, ":s:fn:hV", options, NULL)) != -1) {
@@ -400,11 +418,13 @@ static void read_options(int argc, char **argv, struct arguments *ret, char *ret
         }
         if (option == 's') {
             ret->socket = optarg;
+            ret->socket_given = true;
             continue;
         }
         if (option == 'o')
             ret->origin = optarg;
         ret->brief |= option == 'b';
+        ret->cleanup |= option == 'c';
         ret->json |= option == 'j';
         ret->follow |= option == 'f';
         if (option == 'n' && optarg != NULL)
@@ -421,8 +441,9 @@ static void read_options(int argc, char **argv, struct arguments *ret, char *ret
 int main(int argc, char **argv)
 {
     struct arguments arguments = {.socket = getenv("GLBPD_CONTROL"), .last = -1};
-    char flags[8] = "";
-    if (arguments.socket == NULL || arguments.socket[0] == '\0')
+    char flags[16] = "";
+    arguments.socket_given = arguments.socket != NULL && arguments.socket[0] != '\0';
+    if (!arguments.socket_given)
         arguments.socket = DEFAULT_SOCKET;
     read_options(argc, argv, &arguments, flags);
     if (arguments.words_n == 0)

@@ -1,18 +1,18 @@
 add_library(glbp-daemon STATIC
     agent.c
     commands.c
+    forwarder.c
     input.c
     listeners.c
     output.c
     reload.c
     renew.c
     steps.c
-    systemd.c
     view.c
     warnings.c
 )
 target_link_libraries(glbp-daemon PUBLIC glbp-check glbp-control glbp-http glbp-net glbp-responder
-    glbp-state)
+    glbp-state glbp-forward)
 
 add_executable(glbpd main.c)
 target_link_libraries(glbpd PRIVATE glbp-daemon)

@@ -7,8 +7,8 @@
 
 #include "agent/base/clock.h"
 #include "agent/base/program.h"
+#include "agent/base/systemd.h"
 #include "agent/daemon/inside.h"
-#include "agent/daemon/systemd.h"
 
 #define LOOK_MS 5000 /* from one look at what is wrong to the next */
 
@@ -19,6 +19,7 @@ static void on_look(uv_timer_t *timer)
     glbp_program_reap();
     glbp_listeners_retry(agent->listeners);
     glbp_agent_renew(agent);
+    glbp_agent_forwarder_refresh(agent);
     glbp_agent_look(agent);
 }
 
@@ -64,6 +65,7 @@ static int make_group(struct glbp_agent *agent, size_t index)
     const struct glbp_group_section *section = &agent->config->groups[index];
     struct glbp_group_config core = section->core;
     glbp_agent_complete(agent->config, &core);
+    glbp_agent_forwarder_label(group, section, &core);
     struct glbp_now now = glbp_clock_now();
 
     struct glbp_identity identity = {.incarnation = glbp_state_incarnation(agent->state),

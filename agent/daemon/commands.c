@@ -158,6 +158,8 @@ int glbp_agent_command(void *ctx, const struct glbp_control_request *req, json_t
         return change(agent, req, GLBP_CMD_RESIGN, err, errcap);
     case GLBP_CONTROL_FORGET:
         return forget(agent, req->node, err, errcap);
+    case GLBP_CONTROL_FORWARD:
+        return glbp_agent_forwarder_report(agent, req, ret_result, err, errcap);
     case GLBP_CONTROL_RELOAD:
         return glbp_agent_reload(agent, req->token, err, errcap) == 0 ? GLBP_CONTROL_LATER
                                                                       : GLBP_E_REFUSED;

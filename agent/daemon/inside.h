@@ -33,6 +33,11 @@ struct glbp_agent_group {
     bool renews; /* the checks are told to look again, and what they say is older */
     size_t tracks_n;
     struct glbp_track *tracks;
+    struct {
+        bool has_route;              /* of the first virtual address */
+        struct glbp_holders holders; /* the last report */
+        uint64_t until_ms;           /* when that report expires */
+    } forwarder;
 };
 
 struct glbp_reload_waiters {
@@ -205,7 +210,27 @@ void glbp_agent_trouble(struct glbp_agent *agent, const struct glbp_agent_group 
 int glbp_agent_command(void *ctx, const struct glbp_control_request *req, json_t **ret_result,
                        char *err, size_t errcap);
 
+/* ---- forwarder.c ---- */
+/* Appends the label "fwd" to core->labels if this host accepts the section's addresses. */
+void glbp_agent_forwarder_label(struct glbp_agent_group *group,
+                                const struct glbp_group_section *section,
+                                struct glbp_group_config *core);
+/* Adds or removes that label where the route has changed. */
+void glbp_agent_forwarder_refresh(struct glbp_agent *agent);
+/* The control command "forward": stores the report, and responds with the roster. */
+int glbp_agent_forwarder_report(struct glbp_agent *agent, const struct glbp_control_request *req,
+                                json_t **ret_result, char *err, size_t errcap);
+/* The current report, or NULL if no forwarder is running. */
+const struct glbp_holders *glbp_agent_forwarder_holders(const struct glbp_agent_group *group);
+typedef void glbp_forwarder_warning_fn(struct glbp_agent *agent,
+                                       const struct glbp_agent_group *group, const char *text);
+void glbp_agent_forwarder_warnings(struct glbp_agent *agent, const struct glbp_agent_group *group,
+                                   glbp_forwarder_warning_fn *warn);
+
 /* ---- reload.c ---- */
+/* Applies a section of the current config to its group. */
+void glbp_agent_configure_group(struct glbp_agent *agent, struct glbp_agent_group *group,
+                                const struct glbp_group_section *section);
 /* The keys of `config`, under the label `cluster`, which only a restart changes. */
 int glbp_agent_keychain(const char *cluster, const struct glbp_config *config,
                         struct glbp_keychain **ret);

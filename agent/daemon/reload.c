@@ -93,12 +93,13 @@ static void drop_reading(struct glbp_job *job)
 
 /* ---- on the loop ---- */
 
-static void configure_group(struct glbp_agent *agent, struct glbp_agent_group *group,
-                            const struct glbp_group_section *section)
+void glbp_agent_configure_group(struct glbp_agent *agent, struct glbp_agent_group *group,
+                                const struct glbp_group_section *section)
 {
     struct glbp_group_config core = section->core;
     struct glbp_input input = {.kind = GLBP_IN_CONFIG};
     glbp_agent_complete(agent->config, &core);
+    glbp_agent_forwarder_label(group, section, &core);
     group->section = section;
     input.as.config = &core;
     (void)glbp_agent_step(agent, group, &input);
@@ -110,7 +111,7 @@ static void configure(struct glbp_agent *agent, const struct glbp_config *config
     const struct glbp_config *before = agent->config;
     agent->config = config;
     for (size_t i = 0; i < agent->groups_n; i++)
-        configure_group(agent, &agent->groups[i], &agent->config->groups[i]);
+        glbp_agent_configure_group(agent, &agent->groups[i], &agent->config->groups[i]);
     if (!glbp_agent_tracks_renew(agent))
         glbp_log(4, "MEMORY", "out of memory: the results of new checks are not shown");
     if (glbp_checks_reload(agent->checks, agent->config) != 0)

@@ -329,6 +329,12 @@ static void on_net_trouble(void *ctx, const char *text)
     warn(ctx, NULL, "%s", text);
 }
 
+static void on_forwarder_warning(struct glbp_agent *agent, const struct glbp_agent_group *group,
+                                 const char *text)
+{
+    warn(agent, "FORWARD", "group %s: %s", group->section->core.name, text);
+}
+
 void glbp_agent_look(struct glbp_agent *agent)
 {
     struct glbp_now now = glbp_clock_now();
@@ -359,6 +365,8 @@ void glbp_agent_look(struct glbp_agent *agent)
         look_at_clients(agent, now.mono_ms);
     look_at_groups(agent, now);
     look_at_heads(agent);
+    for (size_t i = 0; i < agent->groups_n; i++)
+        glbp_agent_forwarder_warnings(agent, &agent->groups[i], on_forwarder_warning);
 }
 
 uint32_t glbp_agent_newest_key(const struct glbp_agent *agent)

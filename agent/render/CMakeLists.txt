@@ -1,4 +1,5 @@
 add_library(glbp-render STATIC
+    addresses.c
     consul.c
     envoy.c
     formats.c

@@ -7,6 +7,7 @@
 
 #include <jansson.h>
 
+#include "agent/base/holders.h"
 #include "agent/config/config.h"
 
 /* One check of the local BFF as it stands. Strings are borrowed. */
@@ -26,6 +27,7 @@ struct glbp_group_view {
     const struct glbp_group_section *section;
     size_t checks_n;
     const struct glbp_check_view *checks;
+    const struct glbp_holders *holders; /* NULL: no forwarder is running */
 };
 
 /* What HTTP counts; since start. */

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "agent/base/json.h"
+#include "agent/render/addresses.h"
 #include "agent/render/render.h"
 #include "proto/group/pool.h"
 
@@ -266,6 +267,7 @@ static json_t *render_group(const struct glbp_view *view, const struct glbp_grou
     glbp_fields_json(&fields, "rejected", render_rejected(view, group));
     glbp_fields_uint(&fields, "stalls", status.stalls);
     glbp_fields_uint(&fields, "stall_ms_max", status.stall_ms_max);
+    glbp_render_address_status(&fields, group_view);
     return glbp_fields_done(&fields);
 }
 

@@ -15,7 +15,7 @@ const MUST_NOT = [
 // What each folder of agent/ may include, besides itself and base/. ARCHITECTURE.md has this table.
 const AGENT_MAY_INCLUDE = {
   daemon: ['http', 'responder', 'snapshot', 'render', 'check', 'net', 'forward', 'config', 'control', 'state'],
-  ctl: ['config'],
+  ctl: ['forward', 'config'],
   http: ['snapshot', 'render', 'config'],
   responder: ['snapshot', 'render', 'config'],
   snapshot: ['render', 'config'],

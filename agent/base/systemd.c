@@ -1,4 +1,4 @@
-#include "agent/daemon/systemd.h"
+#include "agent/base/systemd.h"
 
 #include <stddef.h>
 #include <stdlib.h>

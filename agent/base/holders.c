@@ -1,0 +1,117 @@
+#include "agent/base/holders.h"
+
+#include <stdarg.h>
+#include <string.h>
+
+#include "agent/base/json.h"
+
+static const struct {
+    const char *name, *text;
+} reasons[GLBP_HOLD_REASONS] = {
+    [GLBP_HOLD_NONE] = {"none", "no host announces it"},
+    [GLBP_HOLD_HOME] = {"home", "its home gateway is in rotation"},
+    [GLBP_HOLD_DOWN] = {"down", "its home gateway is down"},
+    [GLBP_HOLD_DRAIN] = {"drain", "its home gateway is drained"},
+    [GLBP_HOLD_VACANT] = {"vacant", "its slot has no gateway with a forwarder"},
+    [GLBP_HOLD_SILENCE] = {"silence", "no other host announced it for 3 s"},
+    [GLBP_HOLD_FOREIGN] = {"foreign", "announced by something other than a forwarder"},
+    [GLBP_HOLD_UNKNOWN] = {"unknown", "no forwarder is running on this host"},
+};
+
+const char *glbp_hold_reason_name(enum glbp_hold_reason reason)
+{
+    return reasons[reason].name;
+}
+
+const char *glbp_hold_reason_text(enum glbp_hold_reason reason)
+{
+    return reasons[reason].text;
+}
+
+void glbp_holders_warn(struct glbp_holders *holders, const char *format, ...)
+{
+    if (holders->warnings_n == GLBP_HOLDERS_WARNINGS)
+        return;
+    va_list args;
+    va_start(args, format);
+    (void)vsnprintf(holders->warnings[holders->warnings_n++], GLBP_HOLDERS_WARNING_SIZE, format,
+                    args);
+    va_end(args);
+}
+
+static json_t *encode_holder(const struct glbp_holder *holder)
+{
+    char address[GLBP_ADDR_TEXT_SIZE];
+    glbp_addr_text(&holder->addr, address);
+    struct glbp_fields fields;
+    glbp_fields_init(&fields);
+    glbp_fields_text(&fields, "address", address);
+    glbp_fields_text(&fields, "holder", holder->node);
+    glbp_fields_bool(&fields, "local", holder->local);
+    glbp_fields_text(&fields, "reason", glbp_hold_reason_name(holder->reason));
+    glbp_fields_text(&fields, "cause", glbp_hold_reason_text(holder->reason));
+    glbp_fields_uint(&fields, "since_ms", holder->since_ms);
+    glbp_fields_uint(&fields, "moves", holder->moves);
+    return glbp_fields_done(&fields);
+}
+
+json_t *glbp_holders_list(const struct glbp_holders *holders)
+{
+    json_t *array = json_array();
+    for (size_t i = 0; i < holders->n; i++) {
+        if (json_array_append_new(array, encode_holder(&holders->items[i])) != 0) {
+            json_decref(array);
+            return NULL;
+        }
+    }
+    return array;
+}
+
+json_t *glbp_holders_encode(const struct glbp_holders *holders)
+{
+    json_t *warnings = json_array();
+    for (size_t i = 0; i < holders->warnings_n; i++)
+        (void)json_array_append_new(warnings, glbp_json_text(holders->warnings[i]));
+    return json_pack("{so, so}", "addresses", glbp_holders_list(holders), "warnings", warnings);
+}
+
+static bool decode_holder(json_t *json, struct glbp_holder *holder)
+{
+    const char *address, *node, *reason;
+    int local;
+    json_int_t since_ms, moves;
+    if (json_unpack(json, "{ss, ss, sb, ss, sI, sI}", "address", &address, "holder", &node, "local",
+                    &local, "reason", &reason, "since_ms", &since_ms, "moves", &moves) != 0 ||
+        !glbp_addr_parse(address, strlen(address), &holder->addr) || since_ms < 0 || moves < 0 ||
+        strlen(node) > GLBP_NODE_MAX ||
+        node[strspn(node, "abcdefghijklmnopqrstuvwxyz0123456789._-:")] != '\0')
+        return false;
+    memcpy(holder->node, node, strlen(node) + 1);
+    holder->local = local != 0;
+    holder->since_ms = (uint64_t)since_ms;
+    holder->moves = (uint64_t)moves;
+    for (int i = 0; i < GLBP_HOLD_REASONS; i++)
+        if (strcmp(reason, reasons[i].name) == 0)
+            holder->reason = (enum glbp_hold_reason)i;
+    return true;
+}
+
+bool glbp_holders_decode(const json_t *json, struct glbp_holders *ret)
+{
+    const json_t *addresses = json_object_get(json, "addresses");
+    const json_t *warnings = json_object_get(json, "warnings");
+    struct glbp_holders holders = {.n = json_array_size(addresses)};
+    if (holders.n == 0 || holders.n > GLBP_ADDRESSES_MAX)
+        return false;
+    for (size_t i = 0; i < holders.n; i++)
+        if (!decode_holder(json_array_get(addresses, i), &holders.items[i]))
+            return false;
+    for (size_t i = 0; i < json_array_size(warnings); i++) {
+        const char *text = json_string_value(json_array_get(warnings, i));
+        if (text == NULL)
+            return false;
+        glbp_holders_warn(&holders, "%s", text);
+    }
+    *ret = holders;
+    return true;
+}

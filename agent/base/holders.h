@@ -1,0 +1,56 @@
+/* The forwarder's report to its agent: who holds each virtual address of a group, and why. */
+#ifndef GLBP_HOLDERS_H
+#define GLBP_HOLDERS_H
+
+#include <jansson.h>
+
+#include "agent/base/addresses.h"
+
+/* Announcements carry these numbers, so add new ones at the end. */
+enum glbp_hold_reason {
+    GLBP_HOLD_NONE,
+    GLBP_HOLD_HOME,
+    GLBP_HOLD_DOWN,
+    GLBP_HOLD_DRAIN,
+    GLBP_HOLD_VACANT,
+    GLBP_HOLD_SILENCE,
+    GLBP_HOLD_FOREIGN,
+    GLBP_HOLD_UNKNOWN,
+    GLBP_HOLD_REASONS,
+};
+
+struct glbp_holder {
+    struct glbp_addr addr;
+    char node[GLBP_NODE_SIZE]; /* a MAC address if the name is unknown; "" if nobody holds it */
+    bool local;
+    enum glbp_hold_reason reason;
+    uint64_t since_ms; /* wall clock */
+    uint64_t moves;    /* since the forwarder started */
+};
+
+#define GLBP_HOLDERS_WARNINGS     4
+#define GLBP_HOLDERS_WARNING_SIZE 256
+
+struct glbp_holders {
+    size_t n;
+    struct glbp_holder items[GLBP_ADDRESSES_MAX];
+    size_t warnings_n;
+    char warnings[GLBP_HOLDERS_WARNINGS][GLBP_HOLDERS_WARNING_SIZE];
+};
+
+/* A keyword such as "drain", and the explanation for operators. */
+const char *glbp_hold_reason_name(enum glbp_hold_reason reason);
+const char *glbp_hold_reason_text(enum glbp_hold_reason reason);
+
+/* Adds a warning, if there is room for it. */
+void glbp_holders_warn(struct glbp_holders *holders, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
+
+/* The array of addresses, as in /status. A new reference, or NULL when out of memory. */
+json_t *glbp_holders_list(const struct glbp_holders *holders);
+
+/* The whole report, for the control socket. Likewise. */
+json_t *glbp_holders_encode(const struct glbp_holders *holders);
+bool glbp_holders_decode(const json_t *json, struct glbp_holders *ret);
+
+#endif

@@ -1,0 +1,98 @@
+#include "agent/ctl/addresses.h"
+
+#include <string.h>
+
+#include "agent/base/addr.h"
+#include "agent/ctl/doctor.h"
+#include "agent/ctl/words.h"
+#include "agent/forward/netlink.h"
+#include "agent/forward/preflight.h"
+#include "agent/forward/ruleset.h"
+
+#define ADVICE "a running forwarder restores this within 5 s; see journalctl -u glbpd-forward"
+
+static void print_addresses(FILE *out, const char *indent, const json_t *status,
+                            const json_t *group)
+{
+    const json_t *entry;
+    size_t i;
+    json_array_foreach(json_object_get(group, "addresses"), i, entry)
+    {
+        json_int_t age_ms =
+            glbp_words_number(status, "as_of_ms") - glbp_words_number(entry, "since_ms");
+        char age[GLBP_WORDS_SIZE];
+        fprintf(out, "%s%s", indent, glbp_words_text(entry, "address"));
+        if (json_string_length(json_object_get(entry, "holder")) > 0)
+            fprintf(out, " held by %s%s for %s", glbp_words_text(entry, "holder"),
+                    glbp_words_yes(entry, "local") ? " (local)" : "",
+                    glbp_words_ago(age_ms > 0 ? age_ms : 0, age));
+        fprintf(out, ": %s\n", glbp_words_text(entry, "cause"));
+    }
+}
+
+void glbp_ctl_show_addresses(FILE *out, const json_t *status, const json_t *group)
+{
+    if (json_object_get(group, "addresses") != NULL)
+        fputs("  Virtual IP addresses:\n", out);
+    print_addresses(out, "    ", status, group);
+}
+
+static void check_holder(json_t *findings, const json_t *entry)
+{
+    const char *address = glbp_words_text(entry, "address");
+    if (glbp_words_is(entry, "reason", glbp_hold_reason_name(GLBP_HOLD_NONE)))
+        glbp_doctor_find(findings, address,
+                         "no host holds this address; start glbpd-forward on the healthy hosts");
+    else if (glbp_words_is(entry, "reason", glbp_hold_reason_name(GLBP_HOLD_SILENCE)))
+        glbp_doctor_find(findings, address,
+                         "%s took this address because no owner announced it; check that glbpd and "
+                         "glbpd-forward run on every host",
+                         glbp_words_text(entry, "holder"));
+}
+
+/* Only a privileged user can read the ruleset. */
+static void check_rules(json_t *findings, const json_t *group, bool v4)
+{
+    char why[GLBP_RULESET_ERROR_SIZE];
+    if (glbp_preflight_has_capability(CAP_NET_ADMIN) &&
+        !glbp_ruleset_exists((uint32_t)glbp_words_number(group, "id"), v4, why))
+        glbp_doctor_find(findings, "this host",
+                         "the %s nftables rules of group %s are missing (%s); " ADVICE,
+                         v4 ? "IPv4" : "IPv6", glbp_words_text(group, "name"), why);
+}
+
+static void check_group(json_t *findings, const json_t *group)
+{
+    bool has_v4 = false, has_v6 = false;
+    const json_t *entry;
+    size_t i;
+    json_array_foreach(json_object_get(group, "addresses"), i, entry)
+    {
+        const char *address = glbp_words_text(entry, "address");
+        struct glbp_addr addr;
+        if (!glbp_addr_parse(address, strlen(address), &addr))
+            continue;
+        has_v4 |= glbp_addr_is_v4(&addr);
+        has_v6 |= !glbp_addr_is_v4(&addr);
+        check_holder(findings, entry);
+        if (glbp_netlink_lookup(&addr, 0) != GLBP_ROUTE_VIRTUAL)
+            glbp_doctor_find(findings, address, "its local route is missing; " ADVICE);
+    }
+    if (has_v4)
+        check_rules(findings, group, true);
+    if (has_v6)
+        check_rules(findings, group, false);
+}
+
+void glbp_ctl_check_addresses(json_t *findings, const json_t *status)
+{
+    const json_t *group;
+    size_t i;
+    glbp_doctor_busy("");
+    json_array_foreach(json_object_get(status, "groups"), i, group)
+    {
+        if (glbp_words_yes(group, "forwarder"))
+            print_addresses(stdout, "", status, group);
+        check_group(findings, group);
+    }
+}

@@ -1,0 +1,247 @@
+#include "agent/forward/group.h"
+
+#include <string.h>
+#include <syslog.h>
+
+#include "agent/base/clock.h"
+#include "agent/forward/netlink.h"
+
+#define REPORT_MS        1000
+#define ROSTER_TTL_MS    2500
+#define RIVAL_WARNING_MS 60000
+#define MOVE_LOG_BURST   32
+
+void glbp_forward_group_init(struct glbp_forward_group *group,
+                             const struct glbp_group_section *section,
+                             const struct glbp_interface *link)
+{
+    struct glbp_now now = glbp_clock_now();
+    memset(group, 0, sizeof(*group));
+    memcpy(group->name, section->core.name, sizeof(group->name));
+    group->id = section->core.id;
+    group->addresses = section->addresses;
+    group->link = link;
+    group->holders.n = group->addresses.n;
+    for (size_t i = 0; i < group->addresses.n; i++) {
+        glbp_hold_reset(&group->states[i].hold, now.mono_ms);
+        group->holders.items[i].addr = group->addresses.items[i];
+        group->holders.items[i].since_ms = now.wall_ms;
+    }
+}
+
+/* Rule V2. Another list is expected at another site, but not on this link. */
+static void select_participants(struct glbp_forward_group *group)
+{
+    char label[GLBP_ADDRESSES_LABEL_SIZE];
+    glbp_addresses_label(&group->addresses, label);
+    struct glbp_roster *roster = &group->roster;
+    size_t kept = 0;
+    group->differing[0] = '\0';
+    for (size_t i = 0; i < roster->n; i++) {
+        struct glbp_roster_host host = roster->hosts[i];
+        bool takes_part = strncmp(host.label, label, GLBP_ADDRESSES_LABEL_SHARED) == 0;
+        if (strcmp(host.label, label) != 0 && strcmp(host.node, roster->node) != 0 &&
+            (takes_part ||
+             glbp_netlink_lookup(&host.addr, group->link->index) == GLBP_ROUTE_ON_LINK))
+            memcpy(group->differing, host.node, sizeof(group->differing));
+        if (takes_part)
+            roster->hosts[kept++] = host;
+    }
+    roster->n = kept;
+}
+
+void glbp_forward_group_follow(struct glbp_forward_group *group, const json_t *response,
+                               uint64_t now_ms)
+{
+    if (!glbp_roster_decode(json_object_get(response, "result"), &group->roster)) {
+        const char *error = json_string_value(json_object_get(response, "error"));
+        glbp_forward_group_lose_agent(group, error != NULL ? error : "invalid response");
+        return;
+    }
+    if (group->agent_lost)
+        glbp_log(LOG_NOTICE, "FORWARD", "%s Grp %u connected to the agent", group->name, group->id);
+    group->agent_lost = false;
+    group->roster_until_ms = now_ms + ROSTER_TTL_MS;
+    select_participants(group);
+    glbp_plan_update(&group->plan, &group->addresses, &group->roster);
+}
+
+void glbp_forward_group_lose_agent(struct glbp_forward_group *group, const char *why)
+{
+    if (!group->agent_lost)
+        glbp_log(LOG_WARNING, "FORWARD",
+                 "%s Grp %u no table from the agent (%s); keeping any held addresses and retrying",
+                 group->name, group->id, why);
+    group->agent_lost = true;
+    glbp_plan_update(&group->plan, &group->addresses, NULL);
+}
+
+static void name_claimant(const struct glbp_forward_group *group, const struct glbp_packet *claim,
+                          char ret[GLBP_NODE_SIZE])
+{
+    glbp_packet_sender_text(claim, ret);
+    for (size_t i = 0; i < group->roster.n && claim->reason != GLBP_HOLD_FOREIGN; i++)
+        if (glbp_packet_node(group->roster.hosts[i].node) == claim->node)
+            memcpy(ret, group->roster.hosts[i].node, GLBP_NODE_SIZE);
+}
+
+static void record_claim(struct glbp_forward_group *group, size_t index,
+                         const struct glbp_packet *claim, uint64_t now_ms)
+{
+    struct glbp_forward_address *state = &group->states[index];
+    if (state->claim_until_ms != 0 && state->claim.node != claim->node)
+        group->holders.items[index].moves++;
+    state->claim = *claim;
+    state->claim_until_ms = now_ms + GLBP_SILENCE_MS;
+}
+
+static struct glbp_packet own_packet(const struct glbp_forward_group *group, size_t index,
+                                     enum glbp_packet_kind kind)
+{
+    return (struct glbp_packet){.kind = kind,
+                                .addr = group->addresses.items[index],
+                                .reason = group->states[index].hold.reason,
+                                .node = glbp_packet_node(group->roster.node)};
+}
+
+/* A probe gets an announcement, whose tag tells the sender that a forwarder has the address. */
+static void respond(const struct glbp_forward_group *group, size_t index,
+                    const struct glbp_packet *request)
+{
+    struct glbp_packet response = own_packet(
+        group, index, request->kind == GLBP_PACKET_PROBE ? GLBP_PACKET_CLAIM : GLBP_PACKET_REPLY);
+    response.peer = request->peer;
+    memcpy(response.peer_mac, request->mac, GLBP_MAC_LEN);
+    (void)glbp_link_send(group->link, response);
+}
+
+static void hear_claim(struct glbp_forward_group *group, size_t index,
+                       const struct glbp_packet *claim, uint64_t now_ms)
+{
+    struct glbp_forward_address *state = &group->states[index];
+    glbp_hold_hear(&state->hold, &group->plan, index, now_ms);
+    record_claim(group, index, claim, now_ms);
+    if (claim->reason == GLBP_HOLD_FOREIGN) {
+        glbp_packet_sender_text(claim, state->rival);
+        state->rival_until_ms = now_ms + RIVAL_WARNING_MS;
+    }
+}
+
+void glbp_forward_group_hear(struct glbp_forward_group *group, const struct glbp_packet *packet,
+                             uint64_t now_ms)
+{
+    for (size_t i = 0; i < group->addresses.n; i++) {
+        if (glbp_addr_cmp(&group->addresses.items[i], &packet->addr) != 0)
+            continue;
+        if (packet->kind == GLBP_PACKET_CLAIM)
+            hear_claim(group, i, packet, now_ms);
+        else if (group->states[i].hold.reason != GLBP_HOLD_NONE)
+            respond(group, i, packet);
+    }
+}
+
+static void log_move(const struct glbp_forward_group *group, const struct glbp_holder *before,
+                     const struct glbp_holder *after)
+{
+    char address[GLBP_ADDR_TEXT_SIZE];
+    glbp_addr_text(&after->addr, address);
+    const char *why = glbp_hold_reason_text(after->reason);
+    if (after->local)
+        glbp_log(LOG_NOTICE, "ADDRESS", "%s Grp %u took %s: %s", group->name, group->id, address,
+                 why);
+    else if (before->local && after->node[0] != '\0')
+        glbp_log(LOG_NOTICE, "ADDRESS", "%s Grp %u released %s to %s: %s", group->name, group->id,
+                 address, after->node, why);
+    else if (before->local)
+        glbp_log(LOG_NOTICE, "ADDRESS", "%s Grp %u released %s: %s", group->name, group->id,
+                 address, group->link->up ? "this gateway is out of rotation" : "the link is down");
+    else
+        glbp_log(LOG_INFO, "ADDRESS", "%s Grp %u %s is held by %s: %s", group->name, group->id,
+                 address, after->node[0] != '\0' ? after->node : "nobody", why);
+}
+
+static void update_holder(struct glbp_forward_group *group, size_t index, uint64_t now_ms)
+{
+    struct glbp_forward_address *state = &group->states[index];
+    struct glbp_holder *holder = &group->holders.items[index];
+    const struct glbp_holder before = *holder;
+    holder->reason = state->hold.reason;
+    holder->local = holder->reason != GLBP_HOLD_NONE;
+    holder->node[0] = '\0';
+    if (holder->local) {
+        memcpy(holder->node, group->roster.node, sizeof(holder->node));
+    } else if (now_ms < state->claim_until_ms &&
+               state->claim.node != glbp_packet_node(group->roster.node)) {
+        holder->reason = state->claim.reason;
+        name_claimant(group, &state->claim, holder->node);
+    }
+    if (strcmp(holder->node, before.node) == 0)
+        return;
+    holder->since_ms = glbp_clock_now().wall_ms;
+    /* Any machine on the link can cause changes, so limit the log lines and the extra reports. */
+    if (glbp_log_admits(&state->move_log, now_ms, LOG_NOTICE, MOVE_LOG_BURST)) {
+        log_move(group, &before, holder);
+        group->report_due_ms = now_ms;
+    }
+}
+
+static void step_address(struct glbp_forward_group *group, size_t index, bool caught_up,
+                         uint64_t now_ms)
+{
+    struct glbp_hold *hold = &group->states[index].hold;
+    if (!group->link->up) {
+        glbp_hold_reset(hold, now_ms);
+        return;
+    }
+    enum glbp_hold_action action = glbp_hold_step(hold, &group->plan, index, caught_up, now_ms);
+    if (action == GLBP_HOLD_WAIT)
+        return;
+    struct glbp_packet packet =
+        own_packet(group, index, action == GLBP_HOLD_PROBE ? GLBP_PACKET_PROBE : GLBP_PACKET_CLAIM);
+    (void)glbp_link_send(group->link, packet); /* the next one makes up for a loss */
+    if (action == GLBP_HOLD_ANNOUNCE)
+        record_claim(group, index, &packet, now_ms);
+}
+
+uint64_t glbp_forward_group_step(struct glbp_forward_group *group, bool caught_up, uint64_t now_ms)
+{
+    uint64_t next_ms = GLBP_NEVER_MS;
+    for (size_t i = 0; i < group->addresses.n; i++) {
+        step_address(group, i, caught_up, now_ms);
+        update_holder(group, i, now_ms);
+        uint64_t due_ms = glbp_hold_deadline_ms(&group->states[i].hold, &group->plan);
+        if (due_ms < next_ms)
+            next_ms = due_ms;
+    }
+    return next_ms;
+}
+
+static void collect_warnings(struct glbp_forward_group *group, uint64_t now_ms)
+{
+    if (group->differing[0] != '\0')
+        glbp_holders_warn(&group->holders,
+                          "%s has a different list of addresses; use the same list, in the same "
+                          "order, on every host",
+                          group->differing);
+    for (size_t i = 0; i < group->addresses.n; i++) {
+        if (now_ms >= group->states[i].rival_until_ms)
+            continue;
+        char address[GLBP_ADDR_TEXT_SIZE];
+        glbp_addr_text(&group->addresses.items[i], address);
+        glbp_holders_warn(&group->holders,
+                          "%s is also in use by another machine (%s); release it there", address,
+                          group->states[i].rival);
+    }
+}
+
+json_t *glbp_forward_group_report(struct glbp_forward_group *group, const char *host_error,
+                                  uint64_t now_ms)
+{
+    group->report_due_ms = now_ms + REPORT_MS;
+    group->holders.warnings_n = 0;
+    if (host_error[0] != '\0')
+        glbp_holders_warn(&group->holders, "%s", host_error);
+    collect_warnings(group, now_ms);
+    return json_pack("{ss, ss, so}", "cmd", "forward", "group", group->name, "report",
+                     glbp_holders_encode(&group->holders));
+}

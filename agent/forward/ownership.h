@@ -1,0 +1,58 @@
+/* Rules V3 to V7 and V9 of docs/forwarders.md: which addresses this host owns and holds, and where
+ * it is in the ring. Pure: time is an input, and packets to send are outputs. */
+#ifndef GLBP_FORWARD_OWNERSHIP_H
+#define GLBP_FORWARD_OWNERSHIP_H
+
+#include "agent/base/holders.h"
+#include "agent/forward/roster.h"
+
+#define GLBP_ANNOUNCE_MS 1000
+#define GLBP_SILENCE_MS  3000
+#define GLBP_STAGGER_MS  200
+
+struct glbp_ring {
+    size_t size;
+    size_t place;          /* of this host, from 0 */
+    struct glbp_addr next; /* agent address of the next host */
+};
+
+/* What follows from the rosters so far. Zeroed at first. */
+struct glbp_plan {
+    bool current; /* based on a current table that lists this host */
+    bool willing; /* this gateway has weight, or none has */
+    struct glbp_ring ring;
+    enum glbp_hold_reason owned[GLBP_ADDRESSES_MAX]; /* GLBP_HOLD_NONE: not by this host */
+    bool fallen[GLBP_MEMBERS_MAX + 1];               /* by slot: down, or suspect since then */
+};
+
+/* roster: only the gateways that take part; NULL without an agent. */
+void glbp_plan_update(struct glbp_plan *plan, const struct glbp_addresses *addresses,
+                      const struct glbp_roster *roster);
+
+/* This host's hold on one address. */
+struct glbp_hold {
+    enum glbp_hold_reason reason; /* GLBP_HOLD_NONE: not held */
+    bool probed;                  /* since the last announcement */
+    unsigned announcements;       /* of the initial burst */
+    uint64_t heard_ms;            /* start of the current silence */
+    uint64_t due_ms;              /* of the next packet, while held */
+    uint64_t defend_ms;           /* a rival gets no immediate response before this */
+};
+
+enum glbp_hold_action { GLBP_HOLD_WAIT, GLBP_HOLD_PROBE, GLBP_HOLD_ANNOUNCE };
+
+/* Not held, and the silence starts now. */
+void glbp_hold_reset(struct glbp_hold *hold, uint64_t now_ms);
+
+/* Another host announced address `index`. */
+void glbp_hold_hear(struct glbp_hold *hold, const struct glbp_plan *plan, size_t index,
+                    uint64_t now_ms);
+
+/* Applies the plan to address `index`. caught_up: no received packet is waiting to be read. */
+enum glbp_hold_action glbp_hold_step(struct glbp_hold *hold, const struct glbp_plan *plan,
+                                     size_t index, bool caught_up, uint64_t now_ms);
+
+/* When the next step is due if nothing else happens, or GLBP_NEVER_MS. */
+uint64_t glbp_hold_deadline_ms(const struct glbp_hold *hold, const struct glbp_plan *plan);
+
+#endif

@@ -1,0 +1,152 @@
+#include "agent/forward/preflight.h"
+
+#include <errno.h>
+#include <poll.h>
+#include <string.h>
+#include <sys/syscall.h>
+#include <syslog.h>
+#include <unistd.h>
+
+#include "agent/base/addr.h"
+#include "agent/base/log.h"
+#include "agent/forward/netlink.h"
+
+#define PROBES         3
+#define PROBE_GAP_MS   100
+#define PROBE_ATTEMPTS 40 /* a new interface needs about 2 s before it can send IPv6 */
+
+struct survey {
+    const struct glbp_host *host;
+    bool pending[GLBP_GROUPS_MAX * GLBP_ADDRESSES_MAX]; /* to be probed */
+    bool conflict;
+};
+
+bool glbp_preflight_has_capability(unsigned capability)
+{
+    struct __user_cap_header_struct header = {.version = _LINUX_CAPABILITY_VERSION_3};
+    struct __user_cap_data_struct sets[_LINUX_CAPABILITY_U32S_3] = {{0}};
+    return syscall(SYS_capget, &header, sets) == 0 &&
+           (sets[capability / 32].effective & (1U << capability % 32)) != 0;
+}
+
+static bool require(unsigned capability, const char *name)
+{
+    if (glbp_preflight_has_capability(capability))
+        return true;
+    glbp_log(LOG_ERR, "FORWARD",
+             "missing capability %s; run this as root, or use glbpd-forward.service", name);
+    return false;
+}
+
+bool glbp_preflight_privileges(void)
+{
+    bool admin = require(CAP_NET_ADMIN, "CAP_NET_ADMIN");
+    return require(CAP_NET_RAW, "CAP_NET_RAW") && admin;
+}
+
+static bool open_link(struct glbp_interface *link, const struct glbp_addr *own)
+{
+    char text[GLBP_ADDR_TEXT_SIZE];
+    glbp_addr_text(own, text);
+    int result = glbp_link_open(link, own);
+    if (result == -ENODEV || result == -EMEDIUMTYPE)
+        glbp_log(LOG_ERR, "FORWARD",
+                 "the agent's address %s is not on an Ethernet interface; set transport.advertise "
+                 "to this host's address in the subnet of the virtual addresses",
+                 text);
+    else if (result != 0)
+        glbp_log(LOG_ERR, "FORWARD", "cannot find the interface of %s: %s", text,
+                 strerror(-result));
+    return result == 0;
+}
+
+static bool check_address(struct glbp_interface *link, const struct glbp_addr *addr,
+                          enum glbp_route_kind route)
+{
+    char text[GLBP_ADDR_TEXT_SIZE];
+    glbp_addr_text(addr, text);
+    int result = glbp_link_watch(link, addr);
+    if (result != 0)
+        glbp_log(LOG_ERR, "FORWARD", "cannot listen for %s on %s: %s", text, link->name,
+                 strerror(-result));
+    else if (glbp_addr_is_v4(addr) && !glbp_addr_is_v4(&link->own))
+        glbp_log(LOG_ERR, "FORWARD",
+                 "%s is an IPv4 address, but the agent uses IPv6; switch transport to IPv4", text);
+    else if (route == GLBP_ROUTE_LOCAL)
+        glbp_log(LOG_ERR, "FORWARD",
+                 "%s is already assigned to this host; remove it from its interface, or choose an "
+                 "unused address",
+                 text);
+    else if (route != GLBP_ROUTE_VIRTUAL && route != GLBP_ROUTE_ON_LINK)
+        glbp_log(LOG_ERR, "FORWARD",
+                 "%s is not a host address on the link of %s, the agent's interface; choose an "
+                 "unused address in its subnet",
+                 text, link->name);
+    else
+        return true;
+    return false;
+}
+
+static void on_packet(void *ctx, const struct glbp_packet *packet)
+{
+    struct survey *survey = ctx;
+    if (packet->kind != GLBP_PACKET_CLAIM || packet->reason != GLBP_HOLD_FOREIGN)
+        return;
+    for (size_t i = 0; i < survey->host->addresses_n; i++) {
+        if (!survey->pending[i] || glbp_addr_cmp(&survey->host->addresses[i], &packet->addr) != 0)
+            continue;
+        char text[GLBP_ADDR_TEXT_SIZE], mac[GLBP_MAC_TEXT_SIZE];
+        glbp_addr_text(&packet->addr, text);
+        glbp_packet_sender_text(packet, mac);
+        glbp_log(LOG_ERR, "FORWARD",
+                 "%s is in use by another machine (%s); release it there, or choose an unused "
+                 "address",
+                 text, mac);
+        survey->pending[i] = false;
+        survey->conflict = true;
+    }
+}
+
+static int send_probes(const struct survey *survey)
+{
+    const struct glbp_host *host = survey->host;
+    int result = host->link.up ? 0 : -ENETDOWN;
+    for (size_t i = 0; i < host->addresses_n && result == 0; i++) {
+        struct glbp_packet probe = {.kind = GLBP_PACKET_PROBE, .addr = host->addresses[i]};
+        if (survey->pending[i])
+            result = glbp_link_send(&host->link, probe);
+    }
+    return result;
+}
+
+static bool are_unused(struct glbp_interface *link, struct survey *survey)
+{
+    int result = 0;
+    for (int attempt = 0, sent = 0; attempt < PROBE_ATTEMPTS && sent < PROBES; attempt++) {
+        (void)glbp_link_refresh(link);
+        result = send_probes(survey);
+        sent += result == 0;
+        (void)poll(NULL, 0, PROBE_GAP_MS);
+        (void)glbp_link_receive(link, on_packet, survey);
+    }
+    if (result != 0)
+        glbp_log(LOG_ERR, "FORWARD", "cannot check on %s whether the addresses are unused: %s",
+                 link->name, strerror(-result));
+    return result == 0 && !survey->conflict;
+}
+
+bool glbp_preflight_network(struct glbp_host *host, const struct glbp_addr *own)
+{
+    if (!open_link(&host->link, own))
+        return false;
+    struct survey survey = {.host = host};
+    bool ok = true, any_new = false;
+    for (size_t i = 0; i < host->addresses_n; i++) {
+        enum glbp_route_kind route = glbp_netlink_lookup(&host->addresses[i], host->link.index);
+        ok &= check_address(&host->link, &host->addresses[i], route);
+        /* An address that is already in service must not delay or prevent a restart. */
+        survey.pending[i] = route != GLBP_ROUTE_VIRTUAL;
+        any_new |= survey.pending[i];
+    }
+    return ok && (!any_new || are_unused(&host->link, &survey));
+}
