@@ -44,7 +44,8 @@
     X(GLBP_EV_NOSOCKET, "NOSOCKET", 3,                                                             \
       "nothing can be sent to any peer|no usable socket: this node takes no part")                 \
     X(GLBP_EV_SOCKET, "NOSOCKET", 5, "the socket is usable")                                       \
-    X(GLBP_EV_CONFIG_DIFFERS, "CONFIG", 4, "member %n%w")
+    X(GLBP_EV_CONFIG_DIFFERS, "CONFIG", 4, "member %n%w") \
+    X(GLBP_EV_PANIC, "PANIC", 4, "panic mode: too few gateways are healthy, so unhealthy ones stay in rotation|" "panic mode ended")
 
 #define GLBP_EVENT_ENUM(name, mnemonic, severity, text) name,
 enum glbp_event_kind { GLBP_EVENTS(GLBP_EVENT_ENUM) GLBP_EVENT_KINDS };
@@ -85,7 +86,8 @@ enum glbp_event_kind { GLBP_EVENTS(GLBP_EVENT_ENUM) GLBP_EVENT_KINDS };
     X(GLBP_WHY_URL_FORBIDDEN, "url_forbidden",                                                     \
       "url_allow does not allow its url, so its gateway stays out of the pool")                    \
     X(GLBP_WHY_MAX_MEMBERS, "max_members",                                                         \
-      "its table has %v members, max_members is %l here: raise it")
+      "its table has %v members, max_members is %l here: raise it") \
+ X(GLBP_WHY_PANIC, "panic", "unhealthy, but kept in rotation by panic mode")
 
 #define GLBP_REASON_ENUM(name, machine, text) name,
 enum glbp_reason { GLBP_REASONS(GLBP_REASON_ENUM) GLBP_REASON_COUNT };

@@ -88,11 +88,14 @@ static void take_gateway(struct glbp_group *group, struct glbp_member *member,
                          const struct glbp_gateway *gateway)
 {
     member->said.flags = gateway->word;
-    member->said.weight = gateway->weight;
+    member->said.weight = gateway->ramp_step != 0 ? gateway->full_weight : gateway->weight;
+    if (glbp_pool_is_reserve(gateway))
+        member->said.panic_weight = gateway->weight;
     if (member->heard_hello)
         return;
     member->resigned = gateway->agent == GLBP_AGENT_LEFT;
     member->said.addr = gateway->addr;
+    member->said.check = gateway->check;
     member->said.hold_ms = group->table.head.hold_ms;
     memcpy(member->said.url, gateway->url, sizeof(member->said.url));
     memcpy(member->said.agent_url, gateway->agent_url, sizeof(member->said.agent_url));
@@ -110,6 +113,7 @@ void glbp_gather_adopt_members(struct glbp_group *group)
         if (member == NULL)
             continue;
         member->slot = gateway->slot;
+        glbp_ramp_learn(member, gateway);
         bool heard = member->self ? group->role.state != GLBP_DISABLED
                                   : member->said_ms != 0 &&
                                         member->said_ms + member->said.hold_ms > group->now.mono_ms;

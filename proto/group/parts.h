@@ -15,6 +15,8 @@ struct glbp_probing {
     bool dead;            /* it refused, or failed twice in a row, and did not answer since */
     bool failed;          /* it was, since its agent had a verdict last */
     bool told;            /* a warning said that it does not answer */
+    bool closed; /* the last probe found nothing there that could take requests */
+    bool outlived; /* it responded after its agent fell silent */
     uint32_t failed_row;  /* failed in a row */
     uint32_t status;      /* of its last answer while its agent spoke for it; 0 none */
     uint64_t answered_ms; /* … when that was */
@@ -29,6 +31,12 @@ struct glbp_claim {
     bool is_signed;   /* the node that passed it on signs */
     uint64_t via;     /* the id of that node: the way back to this AVG */
     uint64_t news_ms; /* when it said so, as far as this node knows */
+};
+
+/* Slow start of a gateway; ramp.c. */
+struct glbp_ramp {
+    uint8_t step; /* 1..GLBP_RAMP_STEPS - 1; 0: not in slow start */
+    uint64_t since_ms; /* when this step began; 0: it has not */
 };
 
 /* One node of the group, this one included (`self`). */
@@ -63,6 +71,8 @@ struct glbp_member {
     uint32_t asks; /* since it was last heard directly */
     uint64_t next_ask_ms;
     struct glbp_probing probing;
+    struct glbp_ramp ramp;
+    bool expired; /* silent for timeout_ms; seek.c */
     bool oneway_told; /* warnings that stand */
     bool differs_told;
     bool twin_told;
@@ -122,6 +132,18 @@ struct glbp_weighting {
 struct glbp_hello {
     uint64_t term;                    /* of the table held then: its slices may go out */
     size_t heard_from, unproven_from; /* where the lists of the next hello begin */
+};
+
+/* An operator's request to remove a gateway; evict.c. */
+struct glbp_eviction {
+    char node[GLBP_NODE_SIZE]; /* "" none */
+    uint64_t until_ms;
+};
+
+/* The search for long-lost members; seek.c. */
+struct glbp_seek {
+    size_t next; /* index of the member to try first */
+    uint64_t due_ms;
 };
 
 /* When the process stood still; stall.c. */

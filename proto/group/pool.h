@@ -12,6 +12,9 @@ bool glbp_pool_alive(const struct glbp_gateway *gateway);
  * nobody else serves (the table is `degraded`). */
 uint32_t glbp_pool_weight(const struct glbp_table *table, const struct glbp_gateway *gateway);
 
+/* True if the gateway is unhealthy, and in rotation only because of panic mode (rule G16). */
+bool glbp_pool_is_reserve(const struct glbp_gateway *gateway);
+
 /* How many gateways are active or suspect, with weight. */
 size_t glbp_pool_serving(const struct glbp_table *table);
 

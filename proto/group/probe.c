@@ -5,7 +5,12 @@
 
 #include <string.h>
 
+#include "proto/text.h"
+
 #define CALM_MS 60000 /* from one question to the next while all is well */
+#define FALL 2 /* consecutive failures that count, unless the gateway's check says otherwise */
+#define GRACE_LATENCIES 4
+#define TOO_MANY_REQUESTS 429
 
 /* How long a member may be silent before its url is asked instead: two questions to its agent are
  * unanswered then. */
@@ -70,13 +75,17 @@ static uint64_t settle_member(struct glbp_group *group, struct glbp_member *memb
     if (doubted != probing->doubted) {
         glbp_probe_learn(member, false); /* what was said in good times is no answer now */
         probing->doubted = doubted;
+        probing->outlived = false;
         probing->failed_row = 0;
         probing->asked_ms = doubted ? 0 : probing->asked_ms;
     }
     forgive(member);
-    if (!member->url_allowed || (!member->alive && member->slot == 0) || (member->self && !doubted))
+    bool reserve = group->config.panic_threshold > 0 && member->said.panic_weight > 0; /* rule G16 */
+    if (!member->url_allowed || (!member->alive && member->slot == 0) || (member->self && !doubted && !reserve))
         return GLBP_NEVER_MS;
-    uint64_t every_ms = doubted || probing->failed_row == 1 ? group->config.hello_ms : CALM_MS;
+    bool undecided = probing->failed_row == 1 || (probing->failed_row > 1 && !probing->dead);
+    uint64_t calm_ms = reserve ? group->config.hold_ms : CALM_MS;
+    uint64_t every_ms = doubted || undecided ? group->config.hello_ms : calm_ms;
     uint64_t due_ms = probing->asked_ms == 0 ? 0 : probing->asked_ms + every_ms;
     if (due_ms <= group->judge_ms) {
         probing->wanted = group->probes.wanted = true;
@@ -84,7 +93,7 @@ static uint64_t settle_member(struct glbp_group *group, struct glbp_member *memb
         due_ms = group->judge_ms + every_ms;
     }
     uint64_t doubted_ms = member->alive_ms + doubt_ms(member);
-    return !doubted && doubted_ms < due_ms ? doubted_ms : due_ms;
+    return !member->self && !doubted && doubted_ms < due_ms ? doubted_ms : due_ms;
 }
 
 void glbp_probe_settle(struct glbp_group *group)
@@ -131,6 +140,60 @@ static bool is_gone(uint32_t status)
     return status >= 502 && status <= 504;
 }
 
+static bool has_health_path(const struct glbp_member *member)
+{
+    return member->said.check.path[0] != '\0';
+}
+
+/* The public URL may hide the health path or demand a login. So any status passes that it also returned while the agent vouched for the gateway, except a server error. */
+static bool passes(const struct glbp_member *member, uint32_t status, bool doubted)
+{
+    uint32_t usual = member->probing.status;
+    if (is_gone(status) || (has_health_path(member) && status >= 500))
+        return false;
+    if (status == TOO_MANY_REQUESTS || (has_health_path(member) && status / 100 == 2 && usual / 100 == 2))
+        return true;
+    return usual == 0 || usual == status || !doubted;
+}
+
+/* Nothing listens there, or behind the proxy. On a health path, 503 comes from the gateway. */
+static bool is_closed(const struct glbp_member *member, enum glbp_probe_result result, uint32_t status)
+{
+    return result == GLBP_PROBE_REFUSED || (is_gone(status) && !(status == 503 && has_health_path(member)));
+}
+
+static void count_success(struct glbp_group *group, struct glbp_member *member, uint32_t status)
+{
+    struct glbp_probing *probing = &member->probing;
+    probing->failed_row = 0;
+    probing->dead = false;
+    forgive(member);
+    if (!is_doubted(group, member)) {
+        if (status != TOO_MANY_REQUESTS && glbp_says(&member->said, GLBP_FLAG_ELIGIBLE))
+            probing->status = status;
+        probing->answered_ms = group->now.mono_ms;
+    }
+    if (probing->told)
+        tell(group, member, true);
+}
+
+static void count_failure(struct glbp_group *group, struct glbp_member *member, enum glbp_probe_result result, uint32_t status)
+{
+    struct glbp_probing *probing = &member->probing;
+    bool doubted = is_doubted(group, member);
+    bool by_check = result != GLBP_PROBE_FAILED && member->said.check.timeout_ms != 0;
+    uint32_t fall = by_check ? member->said.check.fall : FALL;
+    probing->failed_row++;
+    if (probing->failed_row >= fall || is_closed(member, result, status)) {
+        probing->dead = true;
+        probing->failed = probing->failed || doubted;
+        if (!probing->told && !doubted && !probing->doubted &&
+            glbp_says(&member->said, GLBP_FLAG_ELIGIBLE))
+            tell(group, member, false);
+    }
+    group->probes.due_ms = 0; /* the next question may be due sooner */
+}
+
 void glbp_probe_answer(struct glbp_group *group, const char *node, enum glbp_probe_result result,
                        uint32_t status)
 {
@@ -138,32 +201,44 @@ void glbp_probe_answer(struct glbp_group *group, const char *node, enum glbp_pro
     if (member == NULL || result == GLBP_PROBE_NONE)
         return;
     struct glbp_probing *probing = &member->probing;
+    struct glbp_probing before = *probing;
     bool doubted = is_doubted(group, member);
-    bool usual = probing->status == 0 || probing->status == status || !doubted;
-    bool dead_before = probing->dead;
-    if (result == GLBP_PROBE_ANSWERED && usual && !is_gone(status)) {
-        probing->failed_row = 0;
-        probing->dead = false;
-        forgive(member);
-        if (!doubted) {
-            probing->status = status;
-            probing->answered_ms = group->now.mono_ms;
-        }
-        if (probing->told)
-            tell(group, member, true);
-    } else {
-        probing->failed_row++;
-        if (probing->failed_row >= 2 || result == GLBP_PROBE_REFUSED || is_gone(status)) {
-            probing->dead = true;
-            probing->failed = probing->failed || doubted;
-            if (!probing->told && !doubted && !probing->doubted &&
-                glbp_says(&member->said, GLBP_FLAG_ELIGIBLE))
-                tell(group, member, false);
-        }
-        group->probes.due_ms = 0; /* the next question may be due sooner */
-    }
-    if (probing->dead != dead_before)
+    if (result == GLBP_PROBE_ANSWERED && passes(member, status, doubted))
+        count_success(group, member, status);
+    else
+        count_failure(group, member, result, status);
+    probing->outlived = probing->outlived || result == GLBP_PROBE_ANSWERED;
+    /* While the agent is heard, a failure to connect may be this node's own problem. */
+    probing->closed = is_closed(member, result, status) || (result == GLBP_PROBE_FAILED && doubted);
+    if (probing->dead != before.dead || (probing->closed != before.closed && member->said.panic_weight > 0))
         glbp_due_change(group);
+}
+
+/* Agent and gateway fell silent together, without a goodbye. The kernel of a frozen host, or a proxy in front of a lost one, still accepts connections; waiting would only delay the failover. */
+static bool may_be_frozen(const struct glbp_member *member)
+{
+    const struct glbp_probing *probing = &member->probing;
+    return probing->doubted && !probing->outlived && !probing->dead && member->heard_hello && !member->resigned && !begins(member);
+}
+
+/* Rule G14. */
+static void describe(const struct glbp_member *member, struct glbp_probe *ret)
+{
+    const struct glbp_report *said = &member->said;
+    struct glbp_text url;
+    memcpy(ret->node, member->node, sizeof(ret->node));
+    glbp_text_init(&url, ret->url, sizeof(ret->url));
+    glbp_text_str(&url, said->url);
+    ret->use_get = has_health_path(member);
+    if (ret->use_get)
+        glbp_text_str(&url, said->check.path + (ret->url[url.len - 1] == '/'));
+    ret->grace_ms = 0;
+    ret->timeout_ms = said->check.timeout_ms;
+    if (may_be_frozen(member)) {
+        uint32_t grace_ms = said->latency_us / 1000 * GRACE_LATENCIES;
+        ret->grace_ms = grace_ms < ret->timeout_ms ? grace_ms : ret->timeout_ms;
+        ret->timeout_ms = 0;
+    }
 }
 
 bool glbp_probe_emit(struct glbp_group *group)
@@ -176,9 +251,7 @@ bool glbp_probe_emit(struct glbp_group *group)
         if (out->probes_n == GLBP_OUT_PROBES)
             return true;
         member->probing.wanted = false;
-        struct glbp_probe *probe = &out->probes[out->probes_n++];
-        memcpy(probe->node, member->node, sizeof(probe->node));
-        memcpy(probe->url, member->said.url, sizeof(probe->url));
+describe(member, &out->probes[out->probes_n++]);
     }
     group->probes.wanted = false;
     return false;

@@ -92,9 +92,11 @@ struct glbp_send *glbp_self_reserve(struct glbp_group *group, enum glbp_kind kin
     memcpy(msg->node, group->me.node, sizeof(msg->node));
     msg->incarnation = group->me.incarnation;
     msg->seq = group->me.seq;
+    msg->cluster = group->config.cluster;
     msg->id = group->me.id;
     struct glbp_send *send = &out->sends[out->sends_n];
     send->to_all = true;
+    send->to_is_proven = false;
     send->every_key = false;
     return send;
 }

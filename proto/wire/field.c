@@ -72,6 +72,20 @@ void glbp_field_read_labels(struct glbp_mp *mp, char *ret)
     read_visible(mp, 0, GLBP_LABELS_MAX, ret);
 }
 
+void glbp_field_read_check(struct glbp_mp *mp, const char *url, struct glbp_peer_check *ret)
+{
+    uint32_t n = glbp_mp_array(mp, 3);
+
+    read_visible(mp, 0, GLBP_HEALTH_PATH_MAX, ret->path);
+    ret->timeout_ms = (uint32_t)glbp_mp_uint(mp, 0, UINT32_MAX);
+    ret->fall = (uint32_t)glbp_mp_uint(mp, 0, UINT32_MAX);
+    glbp_mp_close(mp, n - 3);
+    if (!glbp_peer_check_valid(ret, url))
+        glbp_mp_fail(mp, GLBP_REJECT_RANGE);
+    if (ret->timeout_ms == 0) /* "no check" has one form only */
+        memset(ret, 0, sizeof(*ret));
+}
+
 void glbp_field_read_addr(struct glbp_mp *mp, struct glbp_addr *ret)
 {
     const char *text;

@@ -101,7 +101,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     uint32_t group = 0;
     enum glbp_reject reason = glbp_message_peek(data, size, &kind, &group);
     bool peeked = reason == GLBP_ACCEPTED;
-    if (peeked && kind != FUZZ_KIND)
+    (void)glbp_message_peek_cluster(data, size); /* also runs on rejected datagrams */
+    if (peeked && (kind == GLBP_SEEK ? GLBP_HELLO : kind) != FUZZ_KIND)
         return 0; /* another target's */
     reason = glbp_message_read(data, size, &msg);
     trace(reason);

@@ -10,7 +10,8 @@
 #define SLICE  2U
 #define RESIGN 4U
 #define RELAY  8U
-#define ALL    (HELLO | SLICE | RESIGN | RELAY)
+#define SEEK   16U
+#define ALL    (HELLO | SLICE | RESIGN | RELAY | SEEK)
 
 /* What the reading found out about the form. */
 struct reading {
@@ -88,6 +89,19 @@ static void same_seen(struct reading *in, const msgpack_object *object, size_t n
     }
 }
 
+static void same_check(struct reading *in, const msgpack_object *object,
+                       const struct glbp_peer_check *check)
+{
+    const msgpack_object *three = object != NULL ? elements(in, object, 3) : NULL;
+    FUZZ_REQUIRE((three != NULL ? number(&three[1]) : 0) == check->timeout_ms);
+    if (three == NULL || check->timeout_ms == 0) {
+        in->exact = in->exact && three == NULL;
+        return;
+    }
+    same_text(&three[0], check->path);
+    FUZZ_REQUIRE(number(&three[2]) == check->fall);
+}
+
 /* ---- a slice ---- */
 
 static void same_gateway(struct reading *in, const msgpack_object *object,
@@ -104,6 +118,12 @@ static void same_gateway(struct reading *in, const msgpack_object *object,
     FUZZ_REQUIRE(number(&twelve[8]) == gateway->agent && number(&twelve[9]) == gateway->state);
     FUZZ_REQUIRE(number(&twelve[10]) == gateway->word);
     same_text(&twelve[11], gateway->labels);
+    if (object->via.array.size < 14)
+        return;
+    same_check(in, &twelve[12], &gateway->check);
+    const msgpack_object *ramp = elements(in, &twelve[13], 2);
+    FUZZ_REQUIRE(number(&ramp[0]) == gateway->ramp_step &&
+                 number(&ramp[1]) == gateway->full_weight);
 }
 
 static void same_head(struct reading *in, const msgpack_object *object,
@@ -152,6 +172,7 @@ static const struct {
             {2, ALL, true},
             {3, ALL, true},
             {4, ALL, true},
+            {5, ALL, false},
             {6, HELLO, true},
             {7, HELLO, true},
             {8, HELLO, true},
@@ -165,14 +186,17 @@ static const struct {
             {16, HELLO, true},
             {17, HELLO, true},
             {18, SLICE, true},
-            {19, HELLO, false},
+            {19, HELLO | SEEK, false},
             {20, HELLO, false},
             {21, HELLO, false},
             {22, HELLO, false},
             {23, HELLO, false},
             {24, RELAY, true},
             {25, HELLO, false},
-            {26, HELLO, false}};
+            {26, HELLO, false},
+            {27, HELLO, false},
+            {28, HELLO, false},
+            {29, HELLO, false}};
 
 /* No key that the kind does not carry, and every one that is always packed. */
 static void check_keys(struct reading *in, unsigned kind)
@@ -195,6 +219,13 @@ static void same_number(const struct reading *in, uint64_t key, uint64_t value)
     FUZZ_REQUIRE((object == NULL ? 0 : number(object)) == value);
 }
 
+/* A number that is packed only if it is not 0. */
+static void same_optional(struct reading *in, uint64_t key, uint64_t value)
+{
+    same_number(in, key, value);
+    in->exact = in->exact && (value != 0 || find(in, key) == NULL);
+}
+
 static void same_report(struct reading *in, const struct glbp_report *said)
 {
     const msgpack_object *weight = elements(in, find(in, 15), 2);
@@ -206,6 +237,9 @@ static void same_report(struct reading *in, const struct glbp_report *said)
     same_text(find(in, 14), said->url);
     FUZZ_REQUIRE(number(&weight[0]) == said->weight && number(&weight[1]) == said->weight_max);
     same_number(in, 16, said->latency_us);
+    same_check(in, find(in, 27), &said->check);
+    same_optional(in, 28, said->panic_weight);
+    same_optional(in, 29, said->evict);
 }
 
 static void same_follows(struct reading *in, const struct glbp_claim_ref *follows)
@@ -227,7 +261,7 @@ static void same_ask(struct reading *in, const struct glbp_message *msg)
     FUZZ_REQUIRE((object == NULL ? 0 : object->via.array.size) == msg->ask_n);
     for (size_t i = 0; i < msg->ask_n; i++)
         FUZZ_REQUIRE(number(&object->via.array.ptr[i]) == msg->ask[i]);
-    in->exact = in->exact && (object == NULL || msg->ask_n > 0);
+    in->exact = in->exact && (object == NULL || msg->ask_n > 0 || msg->kind == GLBP_SEEK);
 }
 
 static void same_program(struct reading *in, const struct glbp_report *said)
@@ -288,12 +322,15 @@ static void same_message(struct reading *in, const struct glbp_message *msg)
     same_text(find(in, 2), msg->node);
     same_number(in, 3, msg->incarnation);
     same_number(in, 4, msg->seq);
+    same_optional(in, 5, msg->cluster);
     check_keys(in, msg->kind);
+    if (msg->kind == GLBP_SEEK)
+        same_ask(in, msg);
     if (msg->kind == GLBP_RESIGN)
         same_number(in, 11, msg->said.flags);
     if (msg->kind == GLBP_RELAY)
         same_relayed(in, msg);
-    if (msg->kind == GLBP_RESIGN || msg->kind == GLBP_RELAY)
+    if (msg->kind != GLBP_HELLO && msg->kind != GLBP_SLICE)
         return;
     same_addr(in, elements(in, find(in, 10), 2), &msg->said.addr);
     same_number(in, 12, msg->said.term);
@@ -326,6 +363,7 @@ bool oracle_compare(const uint8_t *payload, size_t len, const struct glbp_messag
     msgpack_unpacked result;
     size_t used = 0;
     msgpack_unpacked_init(&result);
+    FUZZ_REQUIRE(glbp_message_peek_cluster(payload, len) == msg->cluster);
     FUZZ_REQUIRE(msgpack_unpack_next(&result, (const char *)payload, len, &used) ==
                  MSGPACK_UNPACK_SUCCESS);
     FUZZ_REQUIRE(used == len && result.data.type == MSGPACK_OBJECT_MAP);

@@ -22,7 +22,7 @@ const golden = (folder, end) => readdirSync(join(GOLDEN, folder)).filter((name) 
   .map((name) => [name.slice(0, -end.length), readFileSync(join(GOLDEN, folder, name))]);
 
 // ---- datagrams: the kind is the value of the first key ----
-const KINDS = ['hello', 'slice', 'resign', 'relay'];
+const KINDS = ['hello', 'slice', 'resign', 'relay', 'hello' /* also takes seeks */];
 for (const [name, file] of golden('wire', '.txt')) {
   const hex = file.toString().split('[reading]')[0].replace(/#.*/g, '').replace(/\s/g, '');
   const datagram = Buffer.from(hex, 'hex');

@@ -58,6 +58,8 @@ static void ask_pool(struct question *question, const struct sim_host *host, cha
         snprintf(ret, ANSWER_SIZE, "%s", yes_no(table->head.flags & GLBP_HEAD_MAJORITY));
     else if (strcmp(what, "degraded") == 0)
         snprintf(ret, ANSWER_SIZE, "%s", yes_no(table->head.flags & GLBP_HEAD_DEGRADED));
+    else if (strcmp(what, "panic") == 0)
+        snprintf(ret, ANSWER_SIZE, "%s", yes_no(table->head.flags & GLBP_HEAD_PANIC));
     else if (strcmp(what, "lone") == 0)
         snprintf(ret, ANSWER_SIZE, "%s", yes_no(table->head.flags & GLBP_HEAD_LONE));
     else if (strcmp(what, "gateways") == 0)
@@ -144,23 +146,12 @@ static const struct {
     size_t words;
     ask *ask; /* NULL: a sum */
 } subjects[] = {
-    {"avg", 1, ask_status},
-    {"standby", 1, ask_status},
-    {"state", 1, ask_status},
-    {"majority", 1, ask_pool},
-    {"degraded", 1, ask_pool},
-    {"duplicate", 1, ask_status},
-    {"lone", 1, ask_pool},
-    {"gateways", 1, ask_pool},
-    {"serving", 1, ask_pool},
-    {"gateway", 3, ask_gateway},
-    {"rejected", 2, ask_rejected},
-    {"pools", 1, ask_pools},
-    {"actives", 1, NULL},
-    {"changes", 1, NULL},
-    {"claims", 1, NULL},
-    {"tables", 1, NULL},
-    {"sent", 1, NULL},
+    {"avg", 1, ask_status},    {"standby", 1, ask_status},  {"state", 1, ask_status},
+    {"majority", 1, ask_pool}, {"degraded", 1, ask_pool},   {"duplicate", 1, ask_status},
+    {"panic", 1, ask_pool},    {"lone", 1, ask_pool},       {"gateways", 1, ask_pool},
+    {"serving", 1, ask_pool},  {"gateway", 3, ask_gateway}, {"rejected", 2, ask_rejected},
+    {"pools", 1, ask_pools},   {"actives", 1, NULL},        {"changes", 1, NULL},
+    {"claims", 1, NULL},       {"tables", 1, NULL},         {"sent", 1, NULL},
 };
 
 /* Fills question->answer: what all say that are asked, or "differs". */

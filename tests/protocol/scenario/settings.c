@@ -12,9 +12,20 @@ static const struct setting {
     {                                                                                              \
 #key, offsetof(struct glbp_group_config, key)                                              \
     }
-    SETTING(id),           SETTING(priority),    SETTING(preempt_delay_ms), SETTING(hello_ms),
-    SETTING(hold_ms),      SETTING(timeout_ms),  SETTING(weight_max),       SETTING(weight_lower),
-    SETTING(weight_upper), SETTING(max_members), SETTING(refresh_ms),       SETTING(load_balancing),
+    SETTING(id),
+    SETTING(priority),
+    SETTING(preempt_delay_ms),
+    SETTING(hello_ms),
+    SETTING(hold_ms),
+    SETTING(timeout_ms),
+    SETTING(weight_max),
+    SETTING(weight_lower),
+    SETTING(weight_upper),
+    SETTING(max_members),
+    SETTING(refresh_ms),
+    SETTING(load_balancing),
+    SETTING(panic_threshold),
+    SETTING(slow_start_ms),
 #undef SETTING
 };
 
@@ -37,6 +48,14 @@ static void set_text(struct scenario *scenario, char *to, size_t cap, const char
         scenario_wrong(scenario, "\"%s\" is too long", value);
 }
 
+/* With the timeout and `fall` of the default check. */
+static void set_health_path(struct scenario *scenario, struct glbp_peer_check *check,
+                            const char *path)
+{
+    *check = (struct glbp_peer_check){.timeout_ms = 2000, .fall = 2};
+    set_text(scenario, check->path, sizeof(check->path), path);
+}
+
 /* What only a host has. Returns false if the key is none of these. */
 static bool set_host(struct scenario *scenario, struct sim_host *host, const char *key,
                      const char *value)
@@ -55,6 +74,8 @@ static bool set_group(struct scenario *scenario, struct glbp_group_config *confi
 {
     if (strcmp(key, "url") == 0)
         set_text(scenario, config->url, sizeof(config->url), value);
+    else if (strcmp(key, "health_path") == 0)
+        set_health_path(scenario, &config->check, value);
     else if (strcmp(key, "preempt") == 0)
         config->preempt = strcmp(value, "off") != 0;
     else if (strcmp(key, "leaves") == 0)

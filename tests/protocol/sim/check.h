@@ -154,4 +154,8 @@ void sim_check_poll(struct sim_check *check);
 /* Where all agents serve one table, each frontend that reaches one has it. */
 void sim_check_frontends(struct sim_check *check);
 
+/* ---- check_policy.c: panic mode and slow start in a table that `avg` has just published ---- */
+void sim_check_policies(struct sim_check *check, struct sim_host *avg,
+                        const struct glbp_table *table);
+
 #endif

@@ -111,11 +111,15 @@ void sim_check_truth(struct sim_check *check, const uint8_t *in)
             is = GLBP_GATEWAY_DOWN;
         else if (glbp_says(&status.said, GLBP_FLAG_DRAINING))
             is = GLBP_GATEWAY_DRAINING;
-        if (!gateway || gateway->state != is || gateway->weight != status.said.weight)
+        uint32_t weight = status.said.weight;
+        if (is == GLBP_GATEWAY_DOWN && gateway && glbp_pool_is_reserve(gateway)) {
+            is = GLBP_GATEWAY_SUSPECT;
+            weight = status.said.panic_weight;
+        }
+        if (!gateway || gateway->state != is || gateway->weight != weight)
             sim_fail(world, "the pool says of %s: %s, weight %u; it is %s, weight %u",
                      world->hosts[i].label, gateway ? glbp_gateway_state_name(gateway->state) : "",
-                     gateway ? gateway->weight : 0, glbp_gateway_state_name(is),
-                     status.said.weight);
+                     gateway ? gateway->weight : 0, glbp_gateway_state_name(is), weight);
     }
 }
 

@@ -137,6 +137,7 @@ void sim_check_table(struct sim_check *check, struct sim_host *host, const struc
 {
     check_form(check, host, table);
     check_states(check, host, table, out);
+    sim_check_policies(check, host, table);
 }
 
 /* ---- what browsers get ---- */
@@ -198,7 +199,7 @@ static void judge_one(struct sim_check *check, const struct sim_host *avg,
     struct sim_watched *seen = &check->hosts[host->index];
     const struct glbp_table *table = glbp_group_table(avg->group);
     const struct glbp_gateway *gateway = glbp_pool_find(table, host->node);
-    bool served = gateway && glbp_pool_weight(table, gateway) > 0;
+    bool served = gateway && glbp_pool_weight(table, gateway) > 0 && !glbp_pool_is_reserve(gateway);
     bool degraded = (table->head.flags & GLBP_HEAD_DEGRADED) != 0;
     bool drains = gateway && gateway->state == GLBP_GATEWAY_DRAINING;
     int is = drains && (!host->group || host->stalled) ? 0 : judge(check, avg, host);

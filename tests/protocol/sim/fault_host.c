@@ -107,6 +107,8 @@ static void weigh(struct sim_faults *faults, struct sim_host *host, uint32_t var
         return;
     }
     host->health.decrement = (uint32_t)sim_rng_below(&faults->rng, host->config.weight_max + 1U);
+    if (host->config.panic_threshold > 0) /* its checks fail, while it still responds */
+        host->health.decrement = host->config.weight_max;
     host->health.latency_us = (uint32_t)sim_rng_below(&faults->rng, 50000);
     sim_host_check(host);
 }

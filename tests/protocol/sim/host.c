@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "proto/group/pool.h"
 #include "tests/protocol/sim/mem.h"
 #include "tests/protocol/sim/world.h"
 
@@ -83,6 +84,14 @@ static void keep(struct sim_host *host)
     sim_heap_push(&world->heap, event);
 }
 
+static void reach(struct sim_host *host, const struct glbp_addr *addr)
+{
+    for (size_t k = 0; k < host->world->hosts_n; k++) {
+        if (glbp_addr_eq(&host->world->hosts[k].addr, addr))
+            host->reaches[k] = 1;
+    }
+}
+
 /* Unicast: the configured peers are sent to for ever, others while they are known. */
 static void learn(struct sim_host *host)
 {
@@ -91,16 +100,11 @@ static void learn(struct sim_host *host)
     memcpy(host->reaches, host->peers, world->hosts_n);
     struct glbp_member_view view;
     for (size_t i = 0; glbp_group_member(host->group, sim_host_now(host), i, &view); i++) {
-        for (size_t k = 0; k < world->hosts_n; k++) {
-            if (glbp_addr_eq(&world->hosts[k].addr, &view.said.addr))
-                host->reaches[k] = 1;
-        }
-    }
-    for (size_t i = 0; i < table->n; i++) {
-        for (size_t k = 0; k < world->hosts_n; k++) {
-            if (glbp_addr_eq(&world->hosts[k].addr, &table->gateways[i].addr))
-                host->reaches[k] = 1;
-        }
+        const struct glbp_gateway *gateway = glbp_pool_find(table, view.node);
+        if (!view.expired)
+            reach(host, &view.said.addr);
+        if (gateway && (!view.expired || gateway->agent == GLBP_AGENT_LIVE))
+            reach(host, &gateway->addr);
     }
 }
 

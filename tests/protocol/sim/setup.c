@@ -172,6 +172,17 @@ static void draw_world(struct sim_rng *rng, struct sim_world *world, struct sim_
     world->net.delay_ms = (uint32_t)sim_rng_below(rng, 3);
 }
 
+/* Panic mode and slow start, each in a quarter of the worlds. */
+static void draw_policies(struct sim_rng *rng, struct sim_world *world, uint32_t hello_ms)
+{
+    uint64_t threshold = sim_rng_permille(rng, 250) ? sim_rng_range(rng, 30, 100) : 0;
+    uint64_t slow_start_ms = sim_rng_permille(rng, 250) ? sim_rng_range(rng, 1, 5 * hello_ms) : 0;
+    for (size_t i = 0; i < world->hosts_n; i++) {
+        world->hosts[i].config.panic_threshold = (uint32_t)threshold;
+        world->hosts[i].config.slow_start_ms = (uint32_t)slow_start_ms;
+    }
+}
+
 struct sim_world *sim_setup(const struct sim_options *options, struct sim_faults *faults,
                             struct sim_check *check, struct sim_setup *ret)
 {
@@ -225,5 +236,6 @@ struct sim_world *sim_setup(const struct sim_options *options, struct sim_faults
     check->mixed = habits.mixed || check->reloads;
     if (faults->kinds & network_kinds())
         check->steady_links = false;
+    draw_policies(&rng, world, group.hello_ms);
     return world;
 }

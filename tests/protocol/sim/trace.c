@@ -82,7 +82,7 @@ static void put_hello(struct line *line, const struct sim_world *world,
 void sim_trace_payload(const struct sim_world *world, const uint8_t *payload, size_t len, char *buf,
                        size_t cap)
 {
-    static const char *const kinds[] = {"hello", "slice", "resign", "word"};
+    static const char *const kinds[] = {"hello", "slice", "resign", "relay", "seek"};
     static struct glbp_message msg; /* too large for a stack frame in a deep call */
     struct line line = {buf, cap, 0};
     enum glbp_reject reject = glbp_message_read(payload, len, &msg);

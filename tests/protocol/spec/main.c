@@ -14,6 +14,9 @@ int main(void)
     suite_add_tcase(suite, keys_case());
     suite_add_tcase(suite, tables_case());
     suite_add_tcase(suite, states_case());
+    suite_add_tcase(suite, agentless_case());
+    suite_add_tcase(suite, weights_case());
+    suite_add_tcase(suite, clusters_case());
     suite_add_tcase(suite, door_case());
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);

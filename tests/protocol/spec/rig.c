@@ -40,6 +40,9 @@ static void collect(void)
         rig.hellos += msg.kind == GLBP_HELLO;
         rig.slices += msg.kind == GLBP_SLICE;
         rig.goodbyes += msg.kind == GLBP_RESIGN;
+        rig.seeks += msg.kind == GLBP_SEEK;
+        if (msg.kind == GLBP_SEEK)
+            rig.sought = msg.ask[0];
         if (msg.kind == GLBP_HELLO)
             rig.hello = msg;
         if (msg.kind == GLBP_RELAY)
@@ -50,7 +53,7 @@ static void collect(void)
         rig.probe = rig.out.probes[rig.out.probes_n - 1];
 }
 
-static int step(struct glbp_input *in)
+int step(struct glbp_input *in)
 {
     in->now = rig.now;
     int result = glbp_group_step(rig.group, in, &rig.out);
@@ -243,7 +246,7 @@ static struct glbp_message next_hello(struct peer *peer)
     return msg;
 }
 
-static enum glbp_reject hear_message(const struct glbp_message *msg)
+enum glbp_reject hear_message(const struct glbp_message *msg)
 {
     uint8_t payload[GLBP_PAYLOAD_MAX];
     int len = glbp_message_pack(msg, payload, sizeof(payload));
@@ -408,7 +411,7 @@ void stand_by(struct peer *avg)
 
 void forget(void)
 {
-    rig.hellos = rig.slices = rig.goodbyes = rig.relays = rig.probes = 0;
+    rig.hellos = rig.slices = rig.goodbyes = rig.relays = rig.seeks = rig.probes = 0;
     memset(&rig.probe, 0, sizeof(rig.probe));
     memset(rig.seen, 0, sizeof(rig.seen));
 }

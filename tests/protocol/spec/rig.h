@@ -22,7 +22,8 @@ struct rig {
     struct glbp_now now;
     struct glbp_output out; /* of the last step */
     /* Sent, asked and told since forget(). */
-    size_t hellos, slices, goodbyes, relays, probes;
+    size_t hellos, slices, goodbyes, relays, seeks, probes;
+    uint64_t sought;             /* the id in the last seek */
     struct glbp_message hello;   /* the last one */
     struct glbp_message relayed; /* the hello in the last relay, … */
     uint32_t hops;               /* … how often that was passed on, … */
@@ -67,6 +68,7 @@ void join(struct peer *peer);
 enum glbp_reject say_goodbye(struct peer *peer);
 /* `through` passes the next hello of `peer` on. */
 enum glbp_reject say_relay(struct peer *through, struct peer *peer, uint32_t hops);
+enum glbp_reject hear_message(const struct glbp_message *msg);
 enum glbp_reject hear(const uint8_t *payload, size_t len);
 
 /* A table of n gateways n0 .. with long urls, slots from 1 on, whose standby is m. Its array is
@@ -87,6 +89,7 @@ void wait_saying(uint64_t ms, struct peer **peers);
 /* Time goes by until the group says a hello. */
 void wait_hello(void);
 
+int step(struct glbp_input *in);
 int command(enum glbp_command what, uint32_t value);
 void answer(const char *node, enum glbp_probe_result result, uint32_t status);
 void set_link(enum glbp_link link);
@@ -128,6 +131,9 @@ TCase *belief_case(void);
 TCase *keys_case(void);
 TCase *tables_case(void);
 TCase *states_case(void);
+TCase *agentless_case(void);
+TCase *weights_case(void);
+TCase *clusters_case(void);
 TCase *door_case(void);
 
 #endif

@@ -75,17 +75,12 @@ static void pack_nested(msgpack_packer *to)
     msgpack_pack_nil(to);
 }
 
-/* A key that no version has used yet goes between the known ones, the other one behind them. */
+/* A key that no version has used yet follows the known ones. */
 static void pack_payload(msgpack_packer *to, const msgpack_object_map *map)
 {
-    msgpack_pack_map(to, map->size + 2);
-    for (uint32_t i = 0; i < map->size; i++) {
-        if (i == 5) { /* behind keys 0 to 4, which every kind has */
-            msgpack_pack_uint8(to, 5);
-            msgpack_pack_true(to);
-        }
+    msgpack_pack_map(to, map->size + 1);
+    for (uint32_t i = 0; i < map->size; i++)
         pack_pair(to, &map->ptr[i]);
-    }
     msgpack_pack_uint8(to, 100);
     pack_nested(to);
 }

@@ -33,10 +33,14 @@ static const struct shape HEAD[] = {
     {"group", NULL},      {"standby", NULL}, {"flags", NULL}, {"load balancing", NULL},
     {"refresh_ms", NULL}, {"hold_ms", NULL}, {NULL, NULL},
 };
+static const struct shape CHECK[] = {
+    {"path", NULL}, {"timeout_ms", NULL}, {"fall", NULL}, {NULL, NULL}};
+static const struct shape RAMP[] = {{"step", NULL}, {"full weight", NULL}, {NULL, NULL}};
 static const struct shape GATEWAY[] = {
-    {"node", NULL},      {"slot", NULL},   {"address", NULL},    {"port", NULL},  {"url", NULL},
-    {"agent url", NULL}, {"weight", NULL}, {"latency_us", NULL}, {"agent", NULL}, {"state", NULL},
-    {"word", NULL},      {"labels", NULL}, {NULL, NULL},
+    {"node", NULL},   {"slot", NULL},       {"address", NULL}, {"port", NULL},
+    {"url", NULL},    {"agent url", NULL},  {"weight", NULL},  {"latency_us", NULL},
+    {"agent", NULL},  {"state", NULL},      {"word", NULL},    {"labels", NULL},
+    {"check", CHECK}, {"slow start", RAMP}, {NULL, NULL},
 };
 static const struct shape GATEWAYS[] = {{"gateway", GATEWAY}, {"…", NULL}};
 static const struct shape SLICE[] = {
@@ -52,6 +56,7 @@ static const struct shape KEYS[] = {
     [2] = {"node", NULL},
     [3] = {"incarnation", NULL},
     [4] = {"seq", NULL},
+    [5] = {"cluster", NULL},
     [6] = {"state", NULL},
     [7] = {"priority", NULL},
     [8] = {"hello_ms", NULL},
@@ -73,6 +78,9 @@ static const struct shape KEYS[] = {
     [24] = {"relayed", RELAYED},
     [25] = {"program", PROGRAM},
     [26] = {"labels", NULL},
+    [27] = {"check", CHECK},
+    [28] = {"panic weight", NULL},
+    [29] = {"evict", NULL},
 };
 
 struct dissector {

@@ -173,6 +173,31 @@ static void fill_slice(void)
                                 .gateways = gateways};
 }
 
+static void fill_advice(void)
+{
+    fill_minimal();
+    msg.cluster = glbp_name_tag("shop");
+    msg.said.check = (struct glbp_peer_check){"/health", 2000, 2};
+    msg.said.panic_weight = 100;
+    msg.said.evict = glbp_name_tag("bff-3");
+}
+
+static void fill_slow_start(void)
+{
+    fill_slice();
+    gateways[0].check = (struct glbp_peer_check){"/health", 2000, 2};
+    gateways[1].ramp_step = 5;
+    gateways[1].full_weight = 100;
+}
+
+static void fill_seek(void)
+{
+    fill_common(GLBP_SEEK, "bff-1");
+    msg.cluster = glbp_name_tag("shop");
+    msg.ask_n = 1;
+    msg.ask[0] = glbp_node_id("bff-3", 1);
+}
+
 static const struct golden {
     const char *name, *title;
     void (*fill)(void); /* msg, and table for a slice */
@@ -186,10 +211,15 @@ static const struct golden {
      fill_minimal, "", true},
     {"echo", "a hello that answers a refused incarnation", fill_echo, "", false},
     {"unknown-keys", "a hello of a later version: two keys more", fill_minimal,
-     "1b a3 'new' | 1c 92 07 91 c0", false},
+     "64 a3 'new' | 65 92 07 91 c0", false},
     {"slice", "a table of two gateways", fill_slice, "", false},
     {"resign", "the last word of a process whose gateway ends with it", fill_resign, "", false},
     {"relay", "a hello on its way to an AVG that does not hear its sender", fill_relay, "", false},
+    {"hello-advice", "a hello with a cluster tag, a check, a panic weight and an eviction",
+     fill_advice, "", false},
+    {"slice-slow-start", "a table with a check and a gateway in slow start", fill_slow_start, "",
+     false},
+    {"seek", "a seek for a long-lost member", fill_seek, "", false},
 };
 
 static struct glbp_keychain *chain_of(bool is_signed)
@@ -296,7 +326,7 @@ static void print_slice(FILE *out)
 /* What opening and reading the datagram gives; leaves it in msg and table. */
 static void print_reading(FILE *out, const uint8_t *datagram, size_t len, bool with_key)
 {
-    static const char *const kinds[] = {"hello", "slice", "resign", "relay"};
+    static const char *const kinds[] = {"hello", "slice", "resign", "relay", "seek"};
     struct glbp_keychain *chain = chain_of(with_key);
     bool is_signed = false;
     enum glbp_reject reason = glbp_envelope_open(chain, 0, datagram, len, &is_signed);

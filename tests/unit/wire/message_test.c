@@ -201,7 +201,7 @@ START_TEST(peek_reads_kind_and_group_only)
         {"80", GLBP_REJECT_MISSING},
         {"82 01 00 02 00", GLBP_REJECT_MISSING},
         {"82 00 01 02 00", GLBP_REJECT_MISSING},
-        {"82 00 04 01 00", GLBP_REJECT_KIND}, /* of a later version */
+        {"82 00 05 01 00", GLBP_REJECT_KIND}, /* of a later version */
         {"82 00 01 01 cd 04 00", GLBP_REJECT_RANGE},
         {"82 00 01 01 a0", GLBP_REJECT_TYPE},
         {"82 00 01 01 cd", GLBP_REJECT_TRUNCATED},

@@ -358,6 +358,7 @@ void largest_message(enum glbp_kind kind, struct glbp_message *ret)
     fill(ret->node, GLBP_NODE_MAX);
     ret->group = GLBP_GROUP_ID_MAX;
     ret->incarnation = ret->seq = GLBP_UINT53_MAX;
+    ret->cluster = UINT64_MAX;
     ret->hops = UINT8_MAX;
     ret->said = (struct glbp_report){.state = GLBP_STANDBY,
                                      .priority = 255,
@@ -390,7 +391,10 @@ void largest_table(struct glbp_gateway *gateway, struct glbp_table *ret)
                                      .latency_us = UINT32_MAX,
                                      .agent = GLBP_AGENT_LIVE,
                                      .state = GLBP_GATEWAY_DOWN,
-                                     .word = UINT8_MAX};
+                                     .word = UINT8_MAX,
+                                     .ramp_step = GLBP_RAMP_STEPS - 1,
+                                     .full_weight = GLBP_WEIGHT_MAX,
+                                     .check = {"", GLBP_CHECK_TIMEOUT_MS_MAX, GLBP_CHECK_FALL_MAX}};
     fill(gateway->node, GLBP_NODE_MAX);
     largest_addr(&gateway->addr);
     fill(gateway->url, GLBP_URL_MAX);
@@ -404,7 +408,9 @@ bool gateway_equal(const struct glbp_gateway *a, const struct glbp_gateway *b)
            glbp_addr_eq(&a->addr, &b->addr) && strcmp(a->url, b->url) == 0 &&
            strcmp(a->agent_url, b->agent_url) == 0 && a->weight == b->weight &&
            a->latency_us == b->latency_us && a->agent == b->agent && a->state == b->state &&
-           a->word == b->word && strcmp(a->labels, b->labels) == 0;
+           a->word == b->word && strcmp(a->labels, b->labels) == 0 &&
+           glbp_peer_check_eq(&a->check, &b->check) && a->ramp_step == b->ramp_step &&
+           a->full_weight == b->full_weight;
 }
 
 bool head_equal(const struct glbp_head *a, const struct glbp_head *b)

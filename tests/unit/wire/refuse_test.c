@@ -56,7 +56,7 @@ static const struct {
     enum glbp_reject reason;
 } changes[] = {
     /* kind, group, node, incarnation, seq */
-    {0, "00 04", GLBP_REJECT_KIND}, /* of a later version */
+    {0, "00 05", GLBP_REJECT_KIND}, /* of a later version */
     {0, "00 ce ff*4", GLBP_REJECT_KIND},
     {0, "00 a0", GLBP_REJECT_TYPE},
     {0, "00 ff", GLBP_REJECT_RANGE}, /* -1 */
@@ -225,7 +225,8 @@ static const struct {
     {100, "c0 00", GLBP_REJECT_TYPE},
     /* keys that are unknown, or of another kind */
     {5, "05 c0", GLBP_REJECT_ORDER}, /* appended behind 23 */
-    {6, "05 81 a1 'k' 91 91 c0 | 06 04", GLBP_ACCEPTED},
+    {6, "05 a1 'k' | 06 04", GLBP_REJECT_TYPE},
+    {100, "64 81 a1 'k' 91 91 c0", GLBP_ACCEPTED},
     {17, "11 90 | 12 c0", GLBP_ACCEPTED}, /* a slice's */
     {100, "18 c0", GLBP_ACCEPTED},        /* a relay's */
     {100, "1b c0", GLBP_ACCEPTED},

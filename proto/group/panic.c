@@ -1,0 +1,41 @@
+/* Panic mode (rule G16). When most checks fail at once, the cause is probably shared, and the few gateways that still pass could not carry all the traffic.
+ *
+ * The result is written into states and weights, so that agents, exports and clients follow it without knowing the rule. */
+#include "proto/group/group.h"
+
+/* The weight that an unhealthy gateway would get in panic mode; 0 if it stays out. */
+static uint32_t reserve_weight(struct glbp_group *group, const struct glbp_gateway *gateway)
+{
+    const struct glbp_member *member = glbp_member_find(group, gateway->node);
+    if (glbp_says(&member->said, GLBP_FLAG_ELIGIBLE | GLBP_FLAG_DRAINING) || member->probing.closed)
+        return 0;
+    return member->said.panic_weight;
+}
+
+/* A healthy gateway that drains counts as healthy, so that draining it cannot cause a panic. */
+static bool is_below_threshold(struct glbp_group *group)
+{
+    const struct glbp_table *draft = &group->decision.draft;
+    size_t healthy = 0;
+    size_t unhealthy = 0;
+    for (size_t i = 0; i < draft->n; i++) {
+        healthy += glbp_pool_alive(&draft->gateways[i]);
+        unhealthy += reserve_weight(group, &draft->gateways[i]) > 0;
+    }
+    return 100 * healthy < group->config.panic_threshold * (healthy + unhealthy);
+}
+
+void glbp_panic_apply(struct glbp_group *group)
+{
+    struct glbp_table *draft = &group->decision.draft;
+    if (group->config.panic_threshold == 0 || !is_below_threshold(group))
+        return;
+    for (size_t i = 0; i < draft->n; i++) {
+        struct glbp_gateway *gateway = &draft->gateways[i];
+        uint32_t weight = reserve_weight(group, gateway);
+        if (weight == 0)
+            continue;
+        gateway->state = GLBP_GATEWAY_SUSPECT;
+        gateway->weight = weight;
+    }
+}

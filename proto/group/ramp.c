@@ -1,0 +1,72 @@
+/* Slow start (rule G17). The AVG applies it, because only the AVG can tell a gateway that comes back from an agent that restarts. The progress is part of the table, so the next AVG resumes it. */
+#include "proto/group/group.h"
+
+#include <string.h>
+
+/* The gateway is known to get no traffic. Being `down` for want of a first result does not count: that is how an agent restart looks. */
+static bool is_cold(const struct glbp_member *member, const struct glbp_gateway *gateway)
+{
+    if (gateway->state != GLBP_GATEWAY_DOWN)
+        return gateway->state == GLBP_GATEWAY_DRAINING;
+    return member->probing.failed || !glbp_says(&member->said, GLBP_FLAG_ELIGIBLE | GLBP_FLAG_UNSURE);
+}
+
+/* Gateways that an AVG finds during its first hold were probably running before it. */
+static bool is_new(const struct glbp_group *group, const struct glbp_gateway *gateway)
+{
+    if (group->now.mono_ms < group->role.since_ms + group->config.hold_ms ||
+        glbp_pool_find(&group->table, gateway->node) != NULL)
+        return false;
+    for (size_t i = 0; i < group->table.n; i++)
+        if (strcmp(group->table.gateways[i].url, gateway->url) == 0)
+            return false; /* only its agent has a new name (rule G6) */
+    return true;
+}
+
+/* Takes the steps that are due. Returns when the next one is. */
+static uint64_t advance(const struct glbp_group *group, struct glbp_ramp *ramp)
+{
+    uint64_t step_ms = group->config.slow_start_ms / (GLBP_RAMP_STEPS - 1);
+    if (ramp->since_ms == 0)
+        ramp->since_ms = group->now.mono_ms;
+    while (ramp->step != 0 && ramp->since_ms + step_ms <= group->now.mono_ms) {
+        ramp->since_ms += step_ms;
+        ramp->step = (uint8_t)((ramp->step + 1) % GLBP_RAMP_STEPS);
+    }
+    return ramp->step == 0 ? GLBP_NEVER_MS : ramp->since_ms + step_ms;
+}
+
+static uint64_t apply_one(struct glbp_group *group, struct glbp_gateway *gateway)
+{
+    struct glbp_member *member = glbp_member_find(group, gateway->node);
+    struct glbp_ramp *ramp = &member->ramp;
+    if (group->config.slow_start_ms == 0 || glbp_pool_is_reserve(gateway))
+        *ramp = (struct glbp_ramp){.step = 0};
+    else if (is_cold(member, gateway) || is_new(group, gateway))
+        *ramp = (struct glbp_ramp){.step = 1};
+
+    bool in_rotation = gateway->state == GLBP_GATEWAY_ACTIVE || gateway->state == GLBP_GATEWAY_SUSPECT;
+    uint64_t due_ms = in_rotation ? advance(group, ramp) : GLBP_NEVER_MS;
+    gateway->ramp_step = ramp->step;
+    gateway->full_weight = ramp->step == 0 ? 0 : gateway->weight;
+    if (in_rotation && ramp->step != 0) /* rounded up, so never to 0 */
+        gateway->weight = (gateway->weight * ramp->step + GLBP_RAMP_STEPS - 1) / GLBP_RAMP_STEPS;
+    return due_ms;
+}
+
+uint64_t glbp_ramp_apply(struct glbp_group *group)
+{
+    struct glbp_table *draft = &group->decision.draft;
+    uint64_t next_ms = GLBP_NEVER_MS;
+    for (size_t i = 0; i < draft->n; i++) {
+        uint64_t due_ms = apply_one(group, &draft->gateways[i]);
+        if (due_ms < next_ms)
+            next_ms = due_ms;
+    }
+    return next_ms;
+}
+
+void glbp_ramp_learn(struct glbp_member *member, const struct glbp_gateway *gateway)
+{
+    member->ramp = (struct glbp_ramp){.step = gateway->ramp_step};
+}

@@ -1,0 +1,62 @@
+/* Long-lost members (rule T12). Such a member may be behind a partition, or its address may have been given to a host of another cluster. A hello would invite either to join. A seek names the process that it is meant for, and any other ignores it. */
+#include "proto/group/group.h"
+
+/* Without signatures nothing needs to expire: the other host rejects unknown sources (rule T4). */
+static void expire(struct glbp_group *group, struct glbp_member *member)
+{
+    bool expired = !member->alive && !member->resigned && member->is_signed &&
+                   glbp_member_silent_ms(group, member) >= group->config.timeout_ms;
+    if (expired != member->expired)
+        glbp_due_change(group);
+    member->expired = expired;
+}
+
+static bool is_replaced(const struct glbp_group *group, const struct glbp_member *member)
+{
+    for (size_t i = 0; i < group->members.n; i++) {
+        const struct glbp_member *other = &group->members.all[i];
+        if (other->alive && glbp_addr_eq(&other->said.addr, &member->said.addr))
+            return true;
+    }
+    return false;
+}
+
+static void send_seek(struct glbp_group *group, const struct glbp_member *member)
+{
+    struct glbp_send *send = glbp_self_reserve(group, GLBP_SEEK);
+    if (send == NULL)
+        return;
+    group->msg.ask[0] = member->id;
+    group->msg.ask_n = 1;
+    send->to_all = false;
+    send->to_is_proven = true;
+    send->to = member->said.addr;
+    send->every_key = group->me.newest_key == GLBP_KEY_ANY;
+    glbp_self_commit(group, send, glbp_message_pack(&group->msg, send->payload, sizeof(send->payload)));
+}
+
+void glbp_seek_settle(struct glbp_group *group)
+{
+    struct glbp_seek *seek = &group->seek;
+    size_t n = group->members.n;
+    if (group->now.mono_ms < seek->due_ms)
+        return;
+    seek->due_ms = group->now.mono_ms + group->config.hello_ms / 2; /* skips extra hellos */
+    for (size_t i = 0; i < n; i++)
+        expire(group, &group->members.all[i]);
+    for (size_t tried = 0; tried < n; tried++) {
+        const struct glbp_member *member = &group->members.all[seek->next % n];
+        seek->next = seek->next % n + 1;
+        if (member->expired && !is_replaced(group, member)) {
+            send_seek(group, member);
+            return;
+        }
+    }
+}
+
+/* The caller sends hellos to an unproven sender for a while, which is all that a seek asks for. */
+enum glbp_reject glbp_seek_hear(const struct glbp_group *group)
+{
+    bool for_us = group->msg.ask_n == 1 && group->msg.ask[0] == group->me.id;
+    return for_us ? GLBP_REJECT_UNPROVEN : GLBP_REJECT_RECIPIENT;
+}

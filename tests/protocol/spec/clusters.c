@@ -1,0 +1,124 @@
+/* Keeping clusters apart: by name (rule T11), and when an address is reused (rule T12). */
+#include "rig.h"
+
+static void lead_prod(void)
+{
+    rig.config.cluster = a.msg.cluster = glbp_name_tag("prod");
+    restart();
+    lead_with(&a);
+}
+
+static void lead_with_short_timeout(bool is_signed)
+{
+    rig.config.timeout_ms = 5000;
+    rig.is_signed = is_signed;
+    restart();
+    lead_with(&a, &b);
+}
+
+static bool is_expired(const char *node)
+{
+    struct glbp_member_view view;
+    return view_of(node, &view) && view.expired;
+}
+
+START_TEST(t11_another_cluster_is_ignored)
+{
+    lead_prod();
+    ck_assert_uint_eq(rig.hello.cluster, glbp_name_tag("prod"));
+    b.msg.cluster = glbp_name_tag("staging");
+    ck_assert_int_eq(say(&b), GLBP_REJECT_CLUSTER);
+    say_relay(&a, &b, 0);
+    ck_assert(!is_alive("b"));
+    rig.is_foreign = true;
+    ck_assert_int_eq(say(&b), GLBP_REJECT_CLUSTER);
+}
+END_TEST
+
+START_TEST(t11_another_cluster_may_use_the_same_node_names)
+{
+    lead_prod();
+    b = peer_of("m", 2);
+    b.msg.cluster = glbp_name_tag("");
+    wait_with(HOLD, &a, &b);
+    ck_assert(!status().duplicate);
+}
+END_TEST
+
+START_TEST(t11_an_agent_that_sends_no_tag_is_accepted)
+{
+    lead_prod();
+    join(&b);
+    ck_assert_uint_eq(weight_of("b"), 100);
+}
+END_TEST
+
+START_TEST(t11_a_gateway_leaves_when_its_agent_joins_another_cluster)
+{
+    lead_prod();
+    say_goodbye(&a);
+    b = peer_of("a", _i ? 1 : 2); /* the same gateway, or only the same name */
+    b.msg.cluster = glbp_name_tag("staging");
+    wait_with(HOLD, &b);
+    ck_assert_int_eq(gateway("a") == NULL, _i);
+}
+END_TEST
+
+START_TEST(t12_after_the_timeout_a_member_gets_only_seeks)
+{
+    lead_with_short_timeout(true);
+    wait_with(4000, &b);
+    ck_assert(!is_expired("a"));
+    ck_assert_int_eq(rig.seeks, 0);
+    wait_with(2000, &b);
+    ck_assert(is_expired("a"));
+    ck_assert_uint_eq(rig.sought, id_of(&a));
+    say(&a);
+    ck_assert(!is_expired("a"));
+}
+END_TEST
+
+START_TEST(t12_expired_members_are_sought_in_turn)
+{
+    lead_with_short_timeout(true);
+    wait_ms(6000);
+    uint64_t first = rig.sought;
+    wait_hello();
+    ck_assert_uint_eq(rig.sought, first == id_of(&a) ? id_of(&b) : id_of(&a));
+}
+END_TEST
+
+START_TEST(t12_unsigned_and_replaced_members_are_not_sought)
+{
+    lead_with_short_timeout(_i);
+    c = peer_of("c", _i ? 1 : 3);
+    wait_with(6000, &b, &c);
+    ck_assert_int_eq(rig.seeks, 0);
+}
+END_TEST
+
+START_TEST(t12_only_the_process_named_responds_to_a_seek)
+{
+    a.msg.kind = GLBP_SEEK;
+    a.msg.ask_n = 1;
+    a.msg.ask[0] = glbp_node_id("m", rig.identity.incarnation);
+    ck_assert_int_eq(hear_message(&a.msg), GLBP_REJECT_UNPROVEN);
+    a.msg.ask[0] = glbp_node_id("m", rig.identity.incarnation - 1);
+    ck_assert_int_eq(hear_message(&a.msg), GLBP_REJECT_RECIPIENT);
+    ck_assert_int_eq(status().members_n, 0);
+}
+END_TEST
+
+TCase *clusters_case(void)
+{
+    TCase *tcase = spec_case("clusters");
+    tcase_add_test(tcase, t11_another_cluster_is_ignored);
+    tcase_add_test(tcase, t11_another_cluster_may_use_the_same_node_names);
+    tcase_add_test(tcase, t11_an_agent_that_sends_no_tag_is_accepted);
+    tcase_add_loop_test(tcase, t11_a_gateway_leaves_when_its_agent_joins_another_cluster, 0, 2);
+    tcase_add_test(tcase, t12_after_the_timeout_a_member_gets_only_seeks);
+    tcase_add_test(tcase, t12_expired_members_are_sought_in_turn);
+    tcase_add_loop_test(tcase, t12_unsigned_and_replaced_members_are_not_sought, 0, 2);
+    tcase_add_test(tcase, t12_only_the_process_named_responds_to_a_seek);
+    return tcase;
+}

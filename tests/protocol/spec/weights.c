@@ -1,0 +1,227 @@
+/* Weights under load (rule G12), in panic mode (rule G16) and during slow start (rule G17). */
+#include <string.h>
+
+#include "rig.h"
+
+static void report(struct peer *peer, bool healthy)
+{
+    peer->msg.said.flags = healthy ? GLBP_FLAG_ELIGIBLE : 0;
+    peer->msg.said.weight = healthy ? 100 : 0;
+    peer->msg.said.panic_weight = healthy ? 0 : 100;
+    ck_assert_int_eq(say(peer), GLBP_ACCEPTED);
+}
+
+static void report_own(struct glbp_health health)
+{
+    ck_assert_int_eq(step(&(struct glbp_input){.kind = GLBP_IN_HEALTH, .as.health = health}), 0);
+}
+
+static bool panics(void)
+{
+    return (held()->head.flags & GLBP_HEAD_PANIC) != 0;
+}
+
+/* Two of four gateways are unhealthy, which is exactly the threshold. */
+static void lead_at_threshold(void)
+{
+    rig.config.panic_threshold = 50;
+    restart();
+    lead_with(&a, &b, &c);
+    report(&a, false);
+    report(&b, false);
+}
+
+/* A step of slow start takes a second. */
+static void lead_with_slow_start(void)
+{
+    rig.config.slow_start_ms = 9000;
+    restart();
+    lead_with(&a);
+    wait_with(HOLD, &a);
+}
+
+START_TEST(g12_load_takes_weight_but_never_the_gateway)
+{
+    report_own((struct glbp_health){.decrement = 50, .shed_percent = 20});
+    ck_assert_int_eq(status().said.weight, 40);
+    report_own((struct glbp_health){.shed_percent = 100});
+    ck_assert_int_eq(status().said.weight, 1);
+    set_health(100, 0);
+    report_own((struct glbp_health){.shed_percent = 20});
+    ck_assert(status().said.flags & GLBP_FLAG_ELIGIBLE);
+}
+END_TEST
+
+START_TEST(g16_panic_mode_is_off_by_default)
+{
+    lead_with(&a);
+    report(&a, false);
+    set_health(100, 0);
+    ck_assert_uint_eq(weight_of("a"), 0);
+    ck_assert(!panics());
+}
+END_TEST
+
+START_TEST(g16_below_the_threshold_unhealthy_gateways_stay_in_rotation)
+{
+    lead_at_threshold();
+    ck_assert_uint_eq(weight_of("a"), 0);
+    set_health(100, 0);
+    ck_assert(panics());
+    ck_assert_uint_eq(weight_of("a"), 100);
+    ck_assert_uint_eq(weight_of("m"), 100);
+    ck_assert_int_eq(state_of("a"), GLBP_GATEWAY_SUSPECT);
+    report(&b, true);
+    ck_assert(!panics());
+    ck_assert_uint_eq(weight_of("a"), 0);
+    ck_assert_int_eq(rig.seen[GLBP_EV_PANIC], 2);
+}
+END_TEST
+
+START_TEST(g16_crashed_lost_and_draining_gateways_stay_out)
+{
+    lead_at_threshold();
+    report(&c, false);
+    if (_i == 0) {
+        answer("a", GLBP_PROBE_REFUSED, 0);
+    } else if (_i == 1) {
+        say_goodbye(&a);
+        answer("a", GLBP_PROBE_FAILED, 0);
+    } else {
+        a.msg.said.flags = GLBP_FLAG_DRAINING;
+        say(&a);
+    }
+    ck_assert_uint_eq(weight_of("a"), 0);
+    ck_assert_uint_eq(weight_of("b"), 100);
+}
+END_TEST
+
+START_TEST(g16_unhealthy_gateways_are_probed_at_once_and_every_hold)
+{
+    lead_at_threshold();
+    wait_ms(0);
+    ck_assert_int_eq(rig.probes, 2);
+    wait_with(HOLD, &a, &b, &c);
+    ck_assert_int_eq(rig.probes, 4);
+}
+END_TEST
+
+START_TEST(g16_a_drain_causes_no_panic)
+{
+    lead_at_threshold();
+    c.msg.said.flags |= GLBP_FLAG_DRAINING;
+    say(&c);
+    ck_assert(!panics());
+}
+END_TEST
+
+START_TEST(g16_the_operator_decides_what_a_gateway_offers)
+{
+    report_own((struct glbp_health){.decrement = 100, .maintenance = true});
+    ck_assert_int_eq(status().said.panic_weight, 0);
+    set_health(100, 0);
+    ck_assert_int_eq(status().said.panic_weight, 100);
+    command(GLBP_CMD_WEIGHT, 30);
+    ck_assert_int_eq(status().said.panic_weight, 30);
+    command(GLBP_CMD_WEIGHT, 0);
+    ck_assert_int_eq(status().said.panic_weight, 0);
+}
+END_TEST
+
+START_TEST(g17_a_recovered_gateway_gets_its_weight_in_steps)
+{
+    lead_with_slow_start();
+    ck_assert_uint_eq(weight_of("a"), 100);
+    report(&a, false);
+    wait_with(5000, &a);
+    report(&a, true);
+    for (uint32_t weight = 10; weight <= 100; weight += 10) {
+        ck_assert_int_eq(weight_of("a"), weight);
+        wait_with(1000, &a);
+    }
+    ck_assert_uint_eq(weight_of("a"), 100);
+}
+END_TEST
+
+START_TEST(g17_new_and_undrained_gateways_start_slowly_but_above_zero)
+{
+    lead_with_slow_start();
+    b.msg.said.weight = 3;
+    join(&b);
+    ck_assert_uint_eq(weight_of("b"), 1);
+    a.msg.said.flags |= GLBP_FLAG_DRAINING;
+    wait_with(5000, &a);
+    report(&a, true);
+    ck_assert_uint_eq(weight_of("a"), 10);
+}
+END_TEST
+
+START_TEST(g17_only_a_failed_gateway_makes_an_agent_restart_start_slowly)
+{
+    lead_with_slow_start();
+    say_goodbye(&a);
+    wait_ms(0);
+    answer("a", _i ? GLBP_PROBE_REFUSED : GLBP_PROBE_ANSWERED, _i ? 0 : 200);
+    a.msg.incarnation++;
+    a.msg.said.flags = GLBP_FLAG_UNSURE;
+    join(&a);
+    report(&a, true);
+    ck_assert_int_eq(weight_of("a"), _i ? 10 : 100);
+}
+END_TEST
+
+START_TEST(g17_a_lone_agent_that_restarts_keeps_the_weight)
+{
+    rig.config.slow_start_ms = 9000;
+    restart_bare();
+    set_link(GLBP_LINK_UP);
+    wait_ms(3 * HOLD);
+    set_health(0, 0);
+    ck_assert_uint_eq(weight_of("m"), 100);
+}
+END_TEST
+
+START_TEST(g17_a_renamed_agent_keeps_the_weight)
+{
+    lead_with_slow_start();
+    say_goodbye(&a);
+    b = peer_of("b", 1);
+    join(&b);
+    ck_assert_uint_eq(weight_of("b"), 100);
+}
+END_TEST
+
+START_TEST(g17_the_next_leader_resumes)
+{
+    rig.config.slow_start_ms = 9000;
+    restart();
+    stand_by(&a);
+    struct glbp_table table = table_of("a", WALL + 1, 2, 1);
+    table.gateways[0].ramp_step = 4;
+    table.gateways[0].weight = 40;
+    table.gateways[0].full_weight = 100;
+    say_table(&a, &table);
+    say_goodbye(&a);
+    wait_ms(1500);
+    ck_assert_uint_eq(weight_of("n0"), 50);
+}
+END_TEST
+
+TCase *weights_case(void)
+{
+    TCase *tcase = spec_case("weights");
+    tcase_add_test(tcase, g12_load_takes_weight_but_never_the_gateway);
+    tcase_add_test(tcase, g16_panic_mode_is_off_by_default);
+    tcase_add_test(tcase, g16_below_the_threshold_unhealthy_gateways_stay_in_rotation);
+    tcase_add_loop_test(tcase, g16_crashed_lost_and_draining_gateways_stay_out, 0, 3);
+    tcase_add_test(tcase, g16_unhealthy_gateways_are_probed_at_once_and_every_hold);
+    tcase_add_test(tcase, g16_a_drain_causes_no_panic);
+    tcase_add_test(tcase, g16_the_operator_decides_what_a_gateway_offers);
+    tcase_add_test(tcase, g17_a_recovered_gateway_gets_its_weight_in_steps);
+    tcase_add_test(tcase, g17_new_and_undrained_gateways_start_slowly_but_above_zero);
+    tcase_add_loop_test(tcase, g17_only_a_failed_gateway_makes_an_agent_restart_start_slowly, 0, 2);
+    tcase_add_test(tcase, g17_a_lone_agent_that_restarts_keeps_the_weight);
+    tcase_add_test(tcase, g17_a_renamed_agent_keeps_the_weight);
+    tcase_add_test(tcase, g17_the_next_leader_resumes);
+    return tcase;
+}
