@@ -1,6 +1,7 @@
 add_library(glbp-daemon STATIC
     agent.c
     commands.c
+    deprecated.c
     forwarder.c
     input.c
     listeners.c

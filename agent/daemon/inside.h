@@ -33,6 +33,7 @@ struct glbp_agent_group {
     bool renews; /* the checks are told to look again, and what they say is older */
     size_t tracks_n;
     struct glbp_track *tracks;
+    uint64_t url_mismatches;
     struct {
         bool has_route;              /* of the first virtual address */
         struct glbp_holders holders; /* the last report */
@@ -155,7 +156,7 @@ struct glbp_agent {
 /* ---- steps.c ---- */
 /* Around a callback of the loop: asserts that it is short. */
 uint64_t glbp_agent_callback_begins(void);
-void glbp_agent_callback_ends(uint64_t begun_us);
+void glbp_agent_callback_ends(struct glbp_agent *agent, uint64_t begun_us);
 /* Feeds one input to one group and does what follows from it. Returns as glbp_group_step(). */
 int glbp_agent_step(struct glbp_agent *agent, struct glbp_agent_group *group,
                     struct glbp_input *input);
@@ -205,6 +206,17 @@ void glbp_agent_look(struct glbp_agent *agent);
 /* Remembers what an event says is wrong, or that it is over. */
 void glbp_agent_trouble(struct glbp_agent *agent, const struct glbp_agent_group *group,
                         const struct glbp_event *event);
+
+/* ---- deprecated.c ---- */
+/* At log level debug, logs an event again under its former mnemonic, if it has one. */
+void glbp_agent_log_deprecated(const struct glbp_agent *agent,
+                               const struct glbp_group_config *config,
+                               const struct glbp_event *event);
+/* Repeats a gateway event of group `index` as a `forwarder` event. line: its JSON. */
+void glbp_agent_stream_deprecated(struct glbp_agent *agent, size_t index,
+                                  const struct glbp_event *event, const char *line);
+/* Counts the members that advertise another URL than a new table has. */
+void glbp_agent_count_url_mismatches(struct glbp_agent_group *group);
 
 /* ---- commands.c ---- */
 int glbp_agent_command(void *ctx, const struct glbp_control_request *req, json_t **ret_result,

@@ -70,6 +70,7 @@ static void log_event(struct glbp_agent *agent, const struct glbp_group_config *
                  config->name, config->id, limit->held);
     limit->held = 0;
     glbp_log_event(event, config->name, config->id);
+    glbp_agent_log_deprecated(agent, config, event);
 }
 
 static void tell_all(struct glbp_agent *agent, const struct glbp_agent_group *group)
@@ -82,6 +83,7 @@ static void tell_all(struct glbp_agent *agent, const struct glbp_agent_group *gr
         char line[GLBP_LOG_LINE_SIZE];
         glbp_log_line_event(event, config->name, config->id, true, line);
         glbp_store_event(agent->store, (size_t)(group - agent->groups), event->kind, line);
+        glbp_agent_stream_deprecated(agent, (size_t)(group - agent->groups), event, line);
         if (agent->control != NULL)
             glbp_control_event(agent->control, line);
     }
@@ -105,6 +107,8 @@ void glbp_agent_dispatch(struct glbp_agent *agent, struct glbp_agent_group *grou
     probe_all(agent, group);
     tell_all(agent, group);
     keep(agent, group);
+    if (out->table_changed)
+        glbp_agent_count_url_mismatches(group);
     if (out->table_changed || out->members_changed || out->events_n > 0)
         agent->shown_stale = true;
     if (out->table_changed || out->members_changed)

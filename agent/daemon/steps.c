@@ -11,23 +11,27 @@
  */
 #define DRAINS_MAX 16
 
-/* Only the sanitizer build measures callbacks: each look at the CPU time is a system call. */
+/* Reading the CPU time is a system call, so only the sanitizer build does. Other builds measure
+ * elapsed time, and assert nothing. */
 #ifndef GLBP_CALLBACK_US_MAX
 #define GLBP_CALLBACK_US_MAX 0
 #endif
 
 uint64_t glbp_agent_callback_begins(void)
 {
-    return GLBP_CALLBACK_US_MAX > 0 ? glbp_clock_thread_cpu_us() : 0;
+    return GLBP_CALLBACK_US_MAX > 0 ? glbp_clock_thread_cpu_us() : uv_hrtime() / 1000;
 }
 
 /* No callback takes more of the loop than 10 ms of its own CPU time (ARCHITECTURE.md, Threads), nor
  * more than the limit with what the sanitizers cost. A guest's CPU time runs on while its host runs
  * something else, so one or two may not be our fault: code that is slow is slow again. */
-void glbp_agent_callback_ends(uint64_t begun_us)
+void glbp_agent_callback_ends(struct glbp_agent *agent, uint64_t begun_us)
 {
     static unsigned too_long;
-    if (GLBP_CALLBACK_US_MAX > 0 && glbp_clock_thread_cpu_us() - begun_us > GLBP_CALLBACK_US_MAX)
+    uint64_t spent_us = glbp_agent_callback_begins() - begun_us;
+    if (spent_us > agent->counters.callback_us_max)
+        agent->counters.callback_us_max = spent_us;
+    if (GLBP_CALLBACK_US_MAX > 0 && spent_us > GLBP_CALLBACK_US_MAX)
         too_long++;
     GLBP_ASSERT(too_long < 3);
 }
@@ -62,7 +66,7 @@ int glbp_agent_step(struct glbp_agent *agent, struct glbp_agent_group *group,
     int result = glbp_group_step(group->group, input, &agent->out);
     glbp_agent_dispatch(agent, group);
     arm(agent);
-    glbp_agent_callback_ends(begun_us);
+    glbp_agent_callback_ends(agent, begun_us);
     return result;
 }
 

@@ -173,6 +173,7 @@ void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret)
             .section = group->section,
             .checks_n = group->tracks_n,
             .checks = agent->check_views[i],
+            .url_mismatches = group->url_mismatches,
             .holders = glbp_agent_forwarder_holders(group),
         };
     }

@@ -1,6 +1,7 @@
 add_library(glbp-render STATIC
     addresses.c
     consul.c
+    deprecated.c
     envoy.c
     formats.c
     gateway.c

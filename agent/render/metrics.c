@@ -14,6 +14,7 @@ struct row {
     const struct glbp_group_config *config;
     const struct glbp_table *table;
     struct glbp_group_status status;
+    uint64_t url_mismatches;
 };
 
 /* A family with one sample a group. */
@@ -92,6 +93,7 @@ GROUP_VALUE(sent, row->status.sent)
 GROUP_VALUE(received, row->status.received)
 GROUP_VALUE(stalls, row->status.stalls)
 GROUP_VALUE(stall_max, row->status.stall_ms_max)
+GROUP_VALUE(url_mismatches, row->url_mismatches)
 #undef GROUP_VALUE
 /* clang-format on */
 
@@ -102,37 +104,42 @@ static uint64_t confirmed_age(const struct row *row)
 }
 
 static const struct group_metric group_metrics[] = {
-    {"glbp_state_changes_total", "counter", "Changes of this node's state.", false, changes},
-    {"glbp_is_avg", "gauge", "1 while this node is the AVG.", false, is_avg},
-    {"glbp_has_avg", "gauge", "1 while a live AVG is followed.", false, has_avg},
-    {"glbp_has_standby", "gauge", "1 while there is a standby.", false, has_standby},
-    {"glbp_term", "gauge", "Highest term seen.", false, term},
-    {"glbp_table_version", "gauge", "Version of the table held.", false, table_version},
-    {"glbp_table_age_seconds", "gauge", "Time since the AVG of the table was last proved alive.",
+    {"glbp_state_changes_total", "counter", "Election state changes of this node.", false, changes},
+    {"glbp_is_avg", "gauge", "1 if this node is the leader (AVG).", false, is_avg},
+    {"glbp_has_avg", "gauge", "1 if the group has a live leader.", false, has_avg},
+    {"glbp_has_standby", "gauge", "1 if the group has a standby.", false, has_standby},
+    {"glbp_term", "gauge", "Highest election term seen.", false, term},
+    {"glbp_table_version", "gauge", "Version of this node's pool within its term.", false,
+     table_version},
+    {"glbp_table_age_seconds", "gauge", "Time since the pool's leader was last known to be alive.",
      true, confirmed_age},
-    {"glbp_minority", "gauge", "1 while this node is the AVG of a minority.", false, minority},
-    {"glbp_lone", "gauge", "1 while this node is an AVG that has met no other node yet.", false,
-     lone},
-    {"glbp_cut_off", "gauge", "1 while nothing can be sent to any peer.", false, cut_off},
-    {"glbp_duplicate_name", "gauge", "1 while another node uses this node's name.", false,
-     duplicate},
-    {"glbp_degraded", "gauge", "1 while every gateway is down or drains.", false, degraded},
-    {"glbp_weight", "gauge", "Weight of this gateway.", false, weight},
-    {"glbp_weight_max", "gauge", "Weight of this gateway while all checks are up.", false,
+    {"glbp_minority", "gauge", "1 if this node leads the minority side of a partition.", false,
+     minority},
+    {"glbp_lone", "gauge", "1 if this node is a leader that has not yet seen a peer.", false, lone},
+    {"glbp_cut_off", "gauge", "1 if sending fails for every peer.", false, cut_off},
+    {"glbp_duplicate_name", "gauge", "1 if another node uses this node's name.", false, duplicate},
+    {"glbp_degraded", "gauge", "1 if every gateway is down or draining.", false, degraded},
+    {"glbp_weight", "gauge", "Current weight of the local gateway.", false, weight},
+    {"glbp_weight_max", "gauge", "Weight of the local gateway when all health checks pass.", false,
      weight_max},
-    {"glbp_eligible", "gauge", "1 while the checks let this gateway serve.", false, eligible},
-    {"glbp_draining", "gauge", "1 while this gateway drains.", false, draining},
-    {"glbp_gateways", "gauge", "Gateways in the pool.", false, gateways},
+    {"glbp_eligible", "gauge", "1 if the local gateway is healthy enough to be in rotation.", false,
+     eligible},
+    {"glbp_draining", "gauge", "1 if the local gateway is draining.", false, draining},
+    {"glbp_gateways", "gauge", "Gateways in the pool, in any state.", false, gateways},
     {"glbp_datagrams_sent_total", "counter", "Datagrams sent.", false, sent},
     {"glbp_datagrams_received_total", "counter", "Datagrams accepted.", false, received},
-    {"glbp_stalls_total", "counter", "Times that this process stood still.", false, stalls},
-    {"glbp_stall_max_seconds", "gauge", "Longest time that this process stood still.", true,
-     stall_max},
+    {"glbp_stalls_total", "counter", "Times this agent stalled for longer than hold_ms.", false,
+     stalls},
+    {"glbp_stall_max_seconds", "gauge", "Longest stall of this agent.", true, stall_max},
+    {"glbp_members", "gauge", "Deprecated: use glbp_gateways.", false, gateways},
+    {"glbp_url_mismatches_total", "counter",
+     "Deprecated: pool entries whose URL differed from the advertised one.", false, url_mismatches},
 };
 
 static void make_row(const struct glbp_view *view, size_t index, struct row *ret)
 {
     ret->view = view;
+    ret->url_mismatches = view->groups[index].url_mismatches;
     ret->group = view->groups[index].group;
     ret->config = glbp_group_config(ret->group);
     ret->table = glbp_group_table(ret->group);
@@ -161,7 +168,8 @@ static void put_group_metrics(FILE *out, const struct glbp_view *view)
 /* In microseconds, which is what a BFF's latency needs. */
 static void put_latency(FILE *out, const struct glbp_view *view)
 {
-    put_head(out, "glbp_latency_seconds", "gauge", "Smoothed latency of this gateway; 0: unknown.");
+    put_head(out, "glbp_latency_seconds", "gauge",
+             "Smoothed health check latency of the local gateway; 0 if unknown.");
     struct row row;
     for (size_t i = 0; i < view->groups_n; i++) {
         make_row(view, i, &row);
@@ -174,7 +182,8 @@ static void put_latency(FILE *out, const struct glbp_view *view)
 
 static void put_states(FILE *out, const struct glbp_view *view)
 {
-    put_head(out, "glbp_state", "gauge", "1 for the state that this node is in.");
+    put_head(out, "glbp_state", "gauge",
+             "1 for the current election state of this node, 0 for the others.");
     struct row row;
     for (size_t i = 0; i < view->groups_n; i++) {
         make_row(view, i, &row);
@@ -192,10 +201,10 @@ static const struct {
     const char *name;
     const char *help;
 } member_metrics[] = {
-    {"glbp_member_alive", "1 while the member is alive."},
-    {"glbp_member_direct", "1 while the member is heard directly."},
-    {"glbp_member_age_seconds", "Time since the member's last proof of life."},
-    {"glbp_member_gap_max_seconds", "Longest silence between two datagrams of the member."},
+    {"glbp_member_alive", "1 if the peer is alive."},
+    {"glbp_member_direct", "1 if datagrams arrive directly from the peer."},
+    {"glbp_member_age_seconds", "Time since the peer was last known to be alive."},
+    {"glbp_member_gap_max_seconds", "Longest gap between two datagrams from the peer."},
 };
 
 #define MEMBER_AGE 2 /* a member that was never heard has none */
@@ -230,6 +239,7 @@ static void put_members(FILE *out, const struct glbp_view *view)
                     continue;
                 fprintf(out, "%s{", member_metrics[m].name);
                 put_label(out, "group", glbp_group_config(group)->name, ",");
+                put_label(out, "member", member.node, ","); /* deprecated */
                 put_label(out, "node", member.node, "}");
                 put_member(out, m, &member);
             }
@@ -237,17 +247,29 @@ static void put_members(FILE *out, const struct glbp_view *view)
     }
 }
 
-static void put_gateways(FILE *out, const struct glbp_view *view)
+static void put_node_label(FILE *out, const struct glbp_gateway *gateway)
 {
-    put_head(out, "glbp_gateway_weight", "gauge", "What the gateway gets; 0: no traffic.");
+    put_label(out, "node", gateway->node, ",");
+}
+
+static void put_slot_labels(FILE *out, const struct glbp_gateway *gateway)
+{
+    put_label(out, "owner", gateway->node, ",");
+    put_label(out, "forwarder", glbp_pool_alive(gateway) ? gateway->node : "", ",");
+}
+
+static void put_weights(FILE *out, const struct glbp_view *view, const char *name, const char *help,
+                        void (*put_names)(FILE *out, const struct glbp_gateway *gateway))
+{
+    put_head(out, name, "gauge", help);
     for (size_t i = 0; i < view->groups_n; i++) {
         const struct glbp_table *table = glbp_group_table(view->groups[i].group);
         for (size_t k = 0; k < table->n; k++) {
             const struct glbp_gateway *gateway = &table->gateways[k];
-            fputs("glbp_gateway_weight{", out);
+            fprintf(out, "%s{", name);
             put_label(out, "group", glbp_group_config(view->groups[i].group)->name, ",");
             fprintf(out, "slot=\"%" PRIu32 "\",", gateway->slot);
-            put_label(out, "node", gateway->node, ",");
+            put_names(out, gateway);
             put_label(out, "state", glbp_gateway_state_name(gateway->state), "}");
             put_value(out, glbp_pool_weight(table, gateway));
         }
@@ -272,7 +294,7 @@ static void put_check_metric(FILE *out, const struct glbp_view *view, bool chang
 static void put_loads(FILE *out, const struct glbp_view *view)
 {
     put_head(out, "glbp_load_ratio", "gauge",
-             "Load that this gateway reports: 1 is all it can do.");
+             "Load reported by the local gateway; 1 is full capacity.");
     for (size_t i = 0; i < view->groups_n; i++) {
         const struct glbp_group_view *group = &view->groups[i];
         for (size_t k = 0; k < group->checks_n; k++) {
@@ -289,17 +311,17 @@ static void put_loads(FILE *out, const struct glbp_view *view)
 
 static void put_checks(FILE *out, const struct glbp_view *view)
 {
-    put_head(out, "glbp_check_up", "gauge", "1 while the check is up.");
+    put_head(out, "glbp_check_up", "gauge", "1 if the health check passes.");
     put_check_metric(out, view, false);
-    put_head(out, "glbp_check_changes_total", "counter", "Changes of the check's verdict.");
+    put_head(out, "glbp_check_changes_total", "counter", "State changes of the health check.");
     put_check_metric(out, view, true);
     put_loads(out, view);
 }
 
 static void put_warnings(FILE *out, const struct glbp_view *view)
 {
-    put_plain(out, "glbp_warnings", "gauge", "Lasting warnings.", view->warnings_n);
-    put_head(out, "glbp_warning", "gauge", "1 for each of them.");
+    put_plain(out, "glbp_warnings", "gauge", "Number of active warnings.", view->warnings_n);
+    put_head(out, "glbp_warning", "gauge", "1 for each active warning.");
     for (size_t i = 0; i < view->warnings_n; i++) {
         fputs("glbp_warning{", out);
         put_label(out, "text", view->warnings[i], "} 1\n");
@@ -308,10 +330,12 @@ static void put_warnings(FILE *out, const struct glbp_view *view)
 
 static void put_key(FILE *out, const struct glbp_view *view)
 {
-    put_plain(out, "glbp_key_id", "gauge", "The key that signs; 0: none does.", view->key_id);
+    put_plain(out, "glbp_key_id", "gauge", "ID of the signing key; 0 if datagrams are unsigned.",
+              view->key_id);
     if (view->key_until_ms == 0)
         return;
-    put_head(out, "glbp_key_until_seconds", "gauge", "Unix time at which that key ends to sign.");
+    put_head(out, "glbp_key_until_seconds", "gauge",
+             "Expiry time of the signing key, in Unix seconds.");
     fputs("glbp_key_until_seconds", out);
     put_seconds(out, view->key_until_ms);
 }
@@ -321,7 +345,7 @@ static void put_certificate(FILE *out, const struct glbp_view *view)
     if (view->certificate_until_ms == 0)
         return;
     put_head(out, "glbp_certificate_until_seconds", "gauge",
-             "Unix time at which the certificate of http.listen ends.");
+             "Expiry time of the HTTPS certificate, in Unix seconds.");
     fputs("glbp_certificate_until_seconds", out);
     put_seconds(out, view->certificate_until_ms);
 }
@@ -329,12 +353,13 @@ static void put_certificate(FILE *out, const struct glbp_view *view)
 /* Named as by Prometheus' own clients. */
 static void put_process(FILE *out, const struct glbp_process_view *process)
 {
-    put_head(out, "process_cpu_seconds_total", "counter", "CPU time used.");
+    put_head(out, "process_cpu_seconds_total", "counter", "User and system CPU time.");
     fputs("process_cpu_seconds_total", out);
     put_seconds(out, process->cpu_ms);
     put_plain(out, "process_resident_memory_bytes", "gauge", "Resident memory.",
               process->resident_bytes);
-    put_head(out, "process_start_time_seconds", "gauge", "Unix time of the start.");
+    put_head(out, "process_start_time_seconds", "gauge",
+             "Start time of the process, in Unix seconds.");
     fputs("process_start_time_seconds", out);
     put_seconds(out, process->started_ms);
 }
@@ -342,36 +367,41 @@ static void put_process(FILE *out, const struct glbp_process_view *process)
 static void put_agent(FILE *out, const struct glbp_view *view)
 {
     const struct glbp_agent_counters *counters = &view->counters;
-    put_head(out, "glbp_build_info", "gauge", "Version and name of this node.");
+    put_head(out, "glbp_build_info", "gauge",
+             "Always 1; the labels give the version and the node name.");
     fputs("glbp_build_info{", out);
     put_label(out, "version", view->version, ",");
     put_label(out, "node", view->node, "} 1\n");
     put_head(out, "glbp_uptime_seconds", "gauge", "Time since this agent started.");
     fputs("glbp_uptime_seconds", out);
     put_seconds(out, since(view->now.mono_ms, view->started_ms));
-    put_head(out, "glbp_datagrams_rejected_total", "counter", "Datagrams refused, by reason.");
+    put_head(out, "glbp_datagrams_rejected_total", "counter", "Datagrams rejected, by reason.");
     for (int i = GLBP_ACCEPTED + 1; i < GLBP_REJECT_COUNT_; i++) {
         enum glbp_reject reason = (enum glbp_reject)i;
         fprintf(out, "glbp_datagrams_rejected_total{reason=\"%s\"}", glbp_reject_name(reason));
         put_value(out, glbp_view_rejected(view, reason));
     }
+    fputs("glbp_datagrams_rejected_total{reason=\"term\"}", out); /* deprecated */
+    put_value(out, glbp_view_rejected(view, GLBP_REJECT_FUTURE));
     put_plain(out, "glbp_send_errors_total", "counter", "Datagrams that could not be sent.",
               counters->send_errors);
-    put_plain(out, "glbp_reloads_total", "counter", "Configs applied.", counters->reloads);
-    put_plain(out, "glbp_reload_errors_total", "counter", "Configs refused.",
+    put_plain(out, "glbp_reloads_total", "counter", "Successful configuration reloads.",
+              counters->reloads);
+    put_plain(out, "glbp_reload_errors_total", "counter", "Failed configuration reloads.",
               counters->reload_errors);
     put_plain(out, "glbp_reload_successful", "gauge",
-              "0 while the last reload was refused: a restart would fail.", !view->reload_refused);
-    put_plain(out, "glbp_log_dropped_total", "counter", "Log lines lost to a blocked log.",
-              counters->log_dropped);
-    put_plain(out, "glbp_state_writes_total", "counter", "Times that the state file was written.",
+              "0 if the last reload failed, in which case a restart would fail too.",
+              !view->reload_refused);
+    put_plain(out, "glbp_log_dropped_total", "counter",
+              "Log lines dropped because stderr was blocked.", counters->log_dropped);
+    put_plain(out, "glbp_state_writes_total", "counter", "Successful writes of the state file.",
               counters->state_writes);
-    put_plain(out, "glbp_state_failures_total", "counter",
-              "Times that the state file could not be written.", counters->state_failures);
+    put_plain(out, "glbp_state_failures_total", "counter", "Failed writes of the state file.",
+              counters->state_failures);
     put_warnings(out, view);
     put_key(out, view);
     put_certificate(out, view);
-    put_head(out, "glbp_loop_late_max_seconds", "gauge", "Longest delay of a timer.");
+    put_head(out, "glbp_loop_late_max_seconds", "gauge", "Longest delay of a protocol timer.");
     fputs("glbp_loop_late_max_seconds", out);
     put_seconds(out, counters->loop_late_ms_max);
 }
@@ -379,28 +409,30 @@ static void put_agent(FILE *out, const struct glbp_view *view)
 static void put_http(FILE *out, const struct glbp_http_counters *http)
 {
     put_plain(out, "glbp_http_requests_total", "counter", "HTTP requests.", http->requests);
-    put_head(out, "glbp_http_responses_total", "counter", "HTTP answers, by status class.");
+    put_head(out, "glbp_http_responses_total", "counter", "HTTP responses, by status class.");
     for (unsigned i = 2; i < 6; i++) {
         fprintf(out, "glbp_http_responses_total{class=\"%uxx\"}", i);
         put_value(out, http->responses[i]);
     }
     put_plain(out, "glbp_http_connections", "gauge", "Open HTTP connections.", http->connections);
     put_plain(out, "glbp_http_streams", "gauge", "Open event streams.", http->streams);
-    put_plain(out, "glbp_http_polls", "gauge", "Long polls that wait.", http->polls);
+    put_plain(out, "glbp_http_polls", "gauge", "Waiting long polls.", http->polls);
     put_plain(out, "glbp_http_accepted_total", "counter", "HTTP connections accepted.",
               http->accepted);
-    put_plain(out, "glbp_http_refused_full_total", "counter", "HTTP connections over the limits.",
-              http->refused_full);
+    put_plain(out, "glbp_http_refused_full_total", "counter",
+              "Connections rejected by http.limits.connections.", http->refused_full);
     put_plain(out, "glbp_http_refused_request_total", "counter",
-              "HTTP requests refused before they were looked at.", http->refused_request);
+              "Requests rejected as malformed or too large.", http->refused_request);
     put_plain(out, "glbp_http_refused_address_total", "counter",
-              "Connections and requests of clients that had too many.", http->refused_address);
+              "Connections and requests rejected by http.limits.per_address.",
+              http->refused_address);
     put_plain(out, "glbp_http_refused_place_total", "counter",
-              "Long polls and event streams over the limits.", http->refused_place);
+              "Requests rejected by http.limits.polls or http.limits.streams.",
+              http->refused_place);
     put_plain(out, "glbp_http_expired_total", "counter",
-              "HTTP connections closed at their deadline, or earlier to make room.", http->expired);
+              "HTTP connections closed by a timeout or by eviction.", http->expired);
     put_plain(out, "glbp_http_evicted_total", "counter",
-              "Idle HTTP connections closed to make room.", http->evicted);
+              "Idle HTTP connections evicted near the connection limit.", http->evicted);
 }
 
 char *glbp_render_metrics(const struct glbp_view *view, size_t *ret_len)
@@ -416,7 +448,10 @@ char *glbp_render_metrics(const struct glbp_view *view, size_t *ret_len)
     put_group_metrics(out, view);
     put_latency(out, view);
     put_members(out, view);
-    put_gateways(out, view);
+    put_weights(out, view, "glbp_gateway_weight",
+                "Effective weight of a gateway in the pool; 0 if out of rotation.", put_node_label);
+    put_weights(out, view, "glbp_slot_weight", "Deprecated: use glbp_gateway_weight.",
+                put_slot_labels);
     put_checks(out, view);
     glbp_render_address_metrics(out, view);
     put_http(out, &view->http);

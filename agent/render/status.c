@@ -4,6 +4,7 @@
 
 #include "agent/base/json.h"
 #include "agent/render/addresses.h"
+#include "agent/render/deprecated.h"
 #include "agent/render/render.h"
 #include "proto/group/pool.h"
 
@@ -267,6 +268,7 @@ static json_t *render_group(const struct glbp_view *view, const struct glbp_grou
     glbp_fields_json(&fields, "rejected", render_rejected(view, group));
     glbp_fields_uint(&fields, "stalls", status.stalls);
     glbp_fields_uint(&fields, "stall_ms_max", status.stall_ms_max);
+    glbp_deprecated_group(&fields, group_view);
     glbp_render_address_status(&fields, group_view);
     return glbp_fields_done(&fields);
 }
@@ -293,6 +295,7 @@ static json_t *render_counters(const struct glbp_view *view)
     glbp_fields_uint(&fields, "state_writes", counters->state_writes);
     glbp_fields_uint(&fields, "state_failures", counters->state_failures);
     glbp_fields_uint(&fields, "loop_late_ms_max", counters->loop_late_ms_max);
+    glbp_deprecated_counters(&fields, counters);
     return glbp_fields_done(&fields);
 }
 

@@ -24,7 +24,8 @@ enum glbp_topic {
     GLBP_TOPIC_ELECTION,
     GLBP_TOPIC_GATEWAY,
     GLBP_TOPIC_MEMBER,
-    GLBP_TOPIC_CHECK
+    GLBP_TOPIC_CHECK,
+    GLBP_TOPIC_FORWARDER, /* deprecated */
 };
 
 /* "event: pool", its data lines, and the blank line that ends it. */

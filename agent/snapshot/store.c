@@ -79,20 +79,24 @@ void glbp_store_publish(struct glbp_store *store, const struct glbp_view *view)
         glbp_fresh_published(&store->fresh, view->now.mono_ms);
 }
 
-void glbp_store_event(struct glbp_store *store, size_t index, enum glbp_event_kind kind,
-                      const char *line)
+void glbp_store_append(struct glbp_store *store, size_t index, enum glbp_topic topic,
+                       const char *line)
 {
-    enum glbp_topic topic = glbp_feed_topic(kind);
     if (topic == GLBP_TOPIC_NONE)
         return;
     glbp_feed_text(&store->feed, index, topic, line);
     wake_readers(store);
 }
 
+void glbp_store_event(struct glbp_store *store, size_t index, enum glbp_event_kind kind,
+                      const char *line)
+{
+    glbp_store_append(store, index, glbp_feed_topic(kind), line);
+}
+
 void glbp_store_check(struct glbp_store *store, size_t index, const char *line)
 {
-    glbp_feed_text(&store->feed, index, GLBP_TOPIC_CHECK, line);
-    wake_readers(store);
+    glbp_store_append(store, index, GLBP_TOPIC_CHECK, line);
 }
 
 void glbp_store_confirm(struct glbp_store *store, size_t index, uint64_t confirmed_ms, bool active)

@@ -49,7 +49,11 @@ int glbp_store_reconfigure(struct glbp_store *store, const struct glbp_config *c
  * active        this node is the leader */
 void glbp_store_confirm(struct glbp_store *store, size_t index, uint64_t confirmed_ms, bool active);
 
-/* Appends an event of group `index` to the feed. line: JSON from glbp_log_line_event(). */
+/* Appends one line of JSON about group `index` to the feed. */
+void glbp_store_append(struct glbp_store *store, size_t index, enum glbp_topic topic,
+                       const char *line);
+
+/* The same for a protocol event. line: JSON from glbp_log_line_event(). */
 void glbp_store_event(struct glbp_store *store, size_t index, enum glbp_event_kind kind,
                       const char *line);
 

@@ -119,12 +119,13 @@ static const struct glbp_check_view checks[] = {
      .changes = 1},
     {.name = "odd \"name\"\\\n", .last = ""},
 };
+static const struct glbp_group_section section;
 static struct glbp_group_view group_view;
 
 static struct glbp_view view_of(size_t index)
 {
-    group_view =
-        (struct glbp_group_view){.group = pair.groups[index], .checks_n = 2, .checks = checks};
+    group_view = (struct glbp_group_view){
+        .group = pair.groups[index], .section = &section, .checks_n = 2, .checks = checks};
     struct glbp_view view = {
         .now = now(),
         .node = index == 0 ? "bff-1" : "bff-2",
@@ -187,7 +188,7 @@ START_TEST(status_of_the_avg)
     ck_assert_int_eq(number(json_object_get(counters, "rejected"), "bad_mac"), 3);
     ck_assert_int_eq(number(json_object_get(counters, "rejected"), "replay"), 0);
     ck_assert_uint_eq(json_object_size(json_object_get(counters, "rejected")),
-                      GLBP_REJECT_COUNT_ - 1);
+                      GLBP_REJECT_COUNT_); /* with "term" */
     ck_assert_uint_eq(json_array_size(json_object_get(status, "warnings")), 1);
 
     json_t *group = json_array_get(json_object_get(status, "groups"), 0);
@@ -279,7 +280,8 @@ START_TEST(a_member_that_was_never_heard)
     ck_assert(json_is_null(json_object_get(member, "age_ms")));
     json_decref(status);
     char *metrics = glbp_render_metrics(&view, &len);
-    ck_assert_ptr_nonnull(strstr(metrics, "glbp_member_alive{group=\"web\",node=\"bff-3\"} 0\n"));
+    ck_assert_ptr_nonnull(
+        strstr(metrics, "glbp_member_alive{group=\"web\",member=\"bff-3\",node=\"bff-3\"} 0\n"));
     ck_assert_ptr_null(strstr(metrics, "glbp_member_age_seconds{"));
     free(metrics);
     close_pair();
@@ -385,7 +387,7 @@ START_TEST(metrics_say_what_status_says)
         "glbp_weight{group=\"web\"} 100\n",
         "glbp_gateways{group=\"web\"} 2\n",
         "glbp_latency_seconds{group=\"web\"} 0.001800\n",
-        "glbp_member_alive{group=\"web\",node=\"bff-2\"} 1\n",
+        "glbp_member_alive{group=\"web\",member=\"bff-2\",node=\"bff-2\"} 1\n",
         "glbp_gateway_weight{group=\"web\",slot=\"2\",node=\"bff-2\",state=\"active\"} 100\n",
         "glbp_check_up{group=\"web\",check=\"health\"} 1\n",
         "glbp_check_up{group=\"web\",check=\"odd \\\"name\\\"\\\\\\n\"} 0\n",
