@@ -1,6 +1,6 @@
-export { GlbpError } from './first/error.js'
-export { createGlbp, type Glbp } from './first/glbp.js'
+export { createGlbp } from './client.js'
+export { GlbpError } from './error.js'
 export type {
-  Attempt, Env, Gateway, GlbpEvents, GlbpInit, GlbpOptions, Labels, LoadBalancing, Pool, PoolGateway, Socket,
-  StaticGateway, Status, Stream, Target,
-} from './first/types.js'
+  Attempt, Env, Explanation, Gateway, Glbp, GlbpEvents, GlbpInit, GlbpOptions, Health, Labels, LoadBalancing, Pool, PoolGateway,
+  Snapshot, Socket, StaticGateway, Status, Stream, Target,
+} from './types.js'

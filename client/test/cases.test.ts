@@ -2,8 +2,8 @@ import { Ajv2020 } from 'ajv/dist/2020.js'
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { createGlbp, type Labels, type Pool } from '../src/index.js'
-import { Acceptor, stampOf } from '../src/later/accept.js'
-import { parsePool } from '../src/later/pool.js'
+import { Acceptor, stampOf } from '../src/pool/accept.js'
+import { parsePool } from '../src/pool/parse.js'
 import { World } from './world.js'
 
 const DOCS = new URL('../../docs/', import.meta.url)

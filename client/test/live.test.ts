@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { createGlbp, type Glbp, type Stream } from '../src/index.js'
-import type { Core } from '../src/first/glbp.js'
+import type { Core } from '../src/core.js'
 import { cluster, fakePage, pool, World, type FakeStream } from './world.js'
 
 let glbp: Glbp | undefined
@@ -137,7 +137,7 @@ describe.each(Object.entries(kinds))('a %s', (kind, { open, from, end }) => {
       await world.pass(k < 3 ? 1500 : 10)
     }
     const before = made.length
-    ;(glbp as Core).use(pool({ version: 2 }))
+    ;(glbp as unknown as Core).use(pool({ version: 2 }))
     await world.pass(1900)
     expect(made.length).toBe(before + 1)
   })

@@ -1,10 +1,10 @@
 import fc from 'fast-check'
 import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
-import { Acceptor, compareStamps, holdMs, refreshMs } from '../src/later/accept.js'
-import { parsePool } from '../src/later/pool.js'
-import { bareUrl, cleanUrl, joinUrl } from '../src/first/url.js'
-import { vetUrl } from '../src/later/url.js'
+import { Acceptor, compareStamps, holdMs, refreshMs } from '../src/pool/accept.js'
+import { parsePool } from '../src/pool/parse.js'
+import { bareUrl, cleanUrl, joinUrl } from '../src/url.js'
+import { vetUrl } from '../src/url.js'
 import { pool } from './world.js'
 
 const GOLDEN = new URL('../../tests/golden/pool/', import.meta.url)

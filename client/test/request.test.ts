@@ -1,7 +1,7 @@
 import { Readable } from 'node:stream'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { createGlbp, GlbpError, type Glbp, type GlbpOptions } from '../src/index.js'
-import type { Registry } from '../src/first/health.js'
+import type { Registry } from '../src/gateways/registry.js'
 import { cluster, fakePage, pool, World } from './world.js'
 
 let glbp: Glbp | undefined
@@ -425,49 +425,3 @@ it('tells where a request went on, and why', async () => {
   expect(seen).toEqual([{ from: `${own}/api`, to: other, reason: 'TypeError: Failed to fetch' }])
 })
 
-it.each([['the session\'s gateway is dead', { pool: pool(), loadBalancing: 'host-dependent' }],
-  ['all gateways of the kept pool are gone', { pool: pool({ term: 1, urls: ['http://old1', 'http://old2', 'http://old3'] }) }]] as const)(
-  'the first request of a page goes on until the engine is there, where %s', async (_, options) => {
-    vi.resetModules()
-    let load!: () => void
-    const loaded = new Promise<void>((resolve) => (load = resolve))
-    const engine = await import('../src/later/engine.js')
-    vi.doMock('../src/later/engine.js', () => loaded.then(() => engine))
-    const { createGlbp: create } = await import('../src/index.js')
-    const world = new World()
-    cluster(world)
-    glbp = create(world.options(options))
-    world.hosts.set(glbp.pick().url, 'down')
-    glbp.start()
-    const answer = glbp.fetch('/api')
-    answer.catch(() => undefined)
-    await world.pass(1000)
-    load()
-    await vi.dynamicImportSettled()
-    vi.doUnmock('../src/later/engine.js')
-    expect((await settle(world, answer, 3000)).status).toBe(200)
-  })
-
-it('a request without the engine is sent as well, and a warning says what is missing until it is there', async () => {
-  vi.resetModules()
-  let broken = true
-  vi.doMock('../src/later/engine.js', async (original) => {
-    if (broken) throw new Error('404')
-    return original()
-  })
-  const world = new World()
-  cluster(world)
-  const { createGlbp: create } = await import('../src/index.js')
-  glbp = create(world.options({ gateways: ['http://g1', 'http://g2'] }))
-  glbp.start()
-  await vi.dynamicImportSettled()
-  world.hosts.set('http://g1', 'down')
-  expect((await settle(world, glbp.fetch('/api'), 500)).status).toBe(200)
-  expect(world.warnings).toEqual([expect.stringMatching(/engine\.js cannot be loaded/)])
-  broken = false
-  vi.doUnmock('../src/later/engine.js')
-  await world.pass(3000)
-  await vi.dynamicImportSettled()
-  await world.pass(1000)
-  expect(world.count('http://a1') + world.count('http://a2') + world.count('http://a3')).toBeGreaterThan(0)
-})

@@ -1,6 +1,6 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { createGlbp, type Glbp, type GlbpOptions, type Pool } from '../src/index.js'
-import type { Core } from '../src/first/glbp.js'
+import type { Core } from '../src/core.js'
 import { cluster, fakePage, pool, World } from './world.js'
 
 const MINUTE = 60_000

@@ -1,8 +1,5 @@
 import { vi } from 'vitest'
-// Loaded here, so that the clock need not stand still for them.
-import '../src/later/engine.js'
-import '../src/later/unpack.js'
-import type { Env, GlbpOptions, Labels, Pool } from '../src/first/types.js'
+import type { Env, GlbpOptions, Labels, Pool } from '../src/types.js'
 
 /** How a url answers: an answer, `down` (a network error) or `stall` (no answer at all). */
 export type Answer = { status?: number; body?: unknown; ms?: number; headers?: Record<string, string> } | 'down' | 'stall'
@@ -17,7 +14,8 @@ export class World {
   open = 0
   /** Listeners that are on some signal given to fetch. */
   listeners = 0
-  page: Env['page']
+  /** By default a page without an origin; undefined for a server. */
+  page: Env['page'] = {}
   /** The tabs' browser; undefined: one without channels and locks. */
   browser: Browser | undefined
   /** Streams of events that were opened. */

@@ -21,8 +21,9 @@ export interface UseGlbp {
 }
 
 /** What a template gets before there is a pool: an error would leave its component empty. */
-const NONE = {
-  url: '', slot: 0, weight: 0, alive: false, latency: null, inFlight: 0, state: 'down', labels: undefined, lastProbe: null, toString: () => '',
+const NONE: Gateway & { toString(): string } = {
+  url: '', slot: 0, weight: 0, alive: false, latency: null, successRate: 0, inFlight: 0, state: 'down', health: 'dead', labels: undefined,
+  lastProbe: null, toString: () => '',
 }
 
 interface Shared {
@@ -44,19 +45,20 @@ function share(glbp: Glbp): Shared {
 function observe(glbp: Glbp): Shared {
   const pool = shallowRef<readonly Gateway[]>(glbp.gateways)
   const status = shallowRef(glbp.status)
+  const active = shallowRef(glbp.active)
   const renew = () => {
     pool.value = glbp.gateways
     status.value = glbp.status
+    active.value = glbp.active
   }
   /** A text, so that it changes only when a gateway is lost or back, and not with each probe. */
   const serving = computed(() => pool.value.filter(({ alive, weight }) => alive && weight).join())
-  for (const type of ['pool', 'change', 'probe', 'failover', 'degraded', 'recovered', 'offline'] as const) glbp.on(type, renew)
+  for (const type of ['pool', 'change', 'degraded', 'recovered', 'offline', 'update'] as const) glbp.on(type, renew)
   return {
     glbp,
     use: {
       gatewayPool: shallowReadonly(pool),
-      // Depends on the pool, so that it is found anew when that was renewed.
-      activeGateway: computed(() => (pool.value.length ? glbp.active : undefined)),
+      activeGateway: computed(() => active.value),
       aliveCount: computed(() => pool.value.filter(({ alive }) => alive).length),
       status: shallowReadonly(status),
       getGateway(key) {

@@ -1,0 +1,236 @@
+import { Budget } from './budget.js'
+import { Diagnostics } from './diagnostics.js'
+import { Emitter } from './emitter.js'
+import { defaultEnv, isHidden, pageOrigin } from './env.js'
+import { Choice } from './gateways/choice.js'
+import type { Member } from './gateways/member.js'
+import type { ProbeResult } from './gateways/probe.js'
+import { Prober } from './gateways/prober.js'
+import { Registry } from './gateways/registry.js'
+import { LiveEvents } from './live/events.js'
+import { LiveSocket } from './live/socket.js'
+import { checkOptions, resolveOptions, type Settings } from './options.js'
+import { watchPage } from './page.js'
+import { restorePool } from './pool/storage.js'
+import { PoolSync } from './pool/sync.js'
+import { capture, targetOf } from './request/capture.js'
+import { Credentials } from './request/credentials.js'
+import { Exchange, type ExchangeContext } from './request/exchange.js'
+import { GlobalFetch } from './request/global-fetch.js'
+import type { Env, Explanation, Gateway, Glbp, GlbpInit, GlbpOptions, Pool, Snapshot, Socket, Status, Stream, Target } from './types.js'
+import { isForeign } from './url.js'
+
+const WARNINGS_MAX = 100
+/** Retries at gateways that have not failed are limited to a fifth of the requests, plus a reserve that refills slowly. */
+const RETRIES_PER_REQUEST = 0.2
+const RETRY_RESERVE = 100
+const RETRY_REFILL_MS = 5000
+
+/** Assembles the parts, and turns their state into the public properties and events. */
+export class Client extends Emitter implements Glbp, ExchangeContext {
+  readonly env: Env
+  readonly options: Settings
+  readonly registry: Registry
+  readonly choice: Choice
+  readonly prober: Prober
+  readonly sync: PoolSync
+  readonly retries: Budget
+  readonly diagnostics: Diagnostics = new Diagnostics(this)
+  readonly credentials: Credentials = new Credentials(this)
+  pool: Pool | undefined
+  readonly #globalFetch = new GlobalFetch()
+  readonly #warned = new Set<string>()
+  #starts = 0
+  #unwatchPage: (() => void) | undefined
+  #gateways: Gateway[] = []
+  /** What listeners last heard of. */
+  #published: { status: Status; gateways?: Gateway[]; active?: Gateway | undefined }
+
+  constructor(options: GlbpOptions) {
+    super()
+    checkOptions(options)
+    const env = { ...defaultEnv(this.#globalFetch.send), ...options.env }
+    // A browser's own fetch throws if it is called as a method of another object.
+    this.env = { ...env, fetch: env.fetch.bind(undefined) }
+    this.options = resolveOptions(options, env)
+    this.registry = new Registry(env, this.options.staticList)
+    this.retries = new Budget(env, RETRY_RESERVE, RETRY_REFILL_MS)
+    this.choice = new Choice(this)
+    this.prober = new Prober(this, this.choice, {
+      probed: (member, result) => this.#onProbe(member, result),
+      changed: (member, wasDown) => this.#onHealth(member, wasDown),
+      settled: () => this.diagnostics.checkProbeSetup(),
+    })
+    restorePool(this)
+    if (!this.options.agents.length && !this.registry.list.length) throw new TypeError('glbp: name `agents` or `gateways`')
+    this.sync = new PoolSync(this, this.diagnostics, {
+      confirmed: () => {
+        // A stored pool may be a week old, so only a served one fixes the label.
+        this.choice.settleLabel()
+        this.#publish()
+      },
+      lost: () => {
+        this.prober.schedule.hurry()
+        this.#publish()
+      },
+      probe: (message) => this.prober.hear(message),
+    })
+    this.#published = { status: this.status }
+  }
+
+  start(): void {
+    if (this.#starts++) return
+    const { env, registry, sync, prober } = this
+    const setOnline = (online: boolean): void => {
+      registry.offlineAt = online ? Infinity : env.now()
+      if (online && sync.awake) this.#wake()
+      this.#publish()
+    }
+    this.#unwatchPage = watchPage(env.page, {
+      hidden: () => {
+        if (sync.awake) sync.sleep()
+        prober.schedule.pause()
+      },
+      shown: () => {
+        if (sync.awake) return
+        prober.reset()
+        this.#wake()
+      },
+      online: () => setOnline(true),
+      offline: () => setOnline(false),
+      violation: (event) => this.diagnostics.policyViolated(event),
+    })
+    // No event fires for a page that starts offline.
+    registry.offlineAt = env.page?.window?.navigator?.onLine === false ? env.now() : Infinity
+    if (!this.options.agents.length) this.choice.settleLabel()
+    sync.start()
+    if (!isHidden(env)) this.#wake()
+    // Listeners that are added right after `start` hear of the initial state too.
+    void Promise.resolve().then(() => this.#publish())
+  }
+
+  stop(): void {
+    if (!this.#starts || --this.#starts) return
+    this.#unwatchPage?.()
+    this.sync.stop()
+    this.prober.stop()
+  }
+
+  get status(): Status {
+    if (this.registry.isOffline) return 'offline'
+    if (!this.registry.list.length && !this.sync.lost) return 'starting'
+    return this.registry.isReachable ? 'ok' : 'degraded'
+  }
+
+  get gateways(): Gateway[] {
+    const views = this.registry.list.filter(({ isSpare }) => !isSpare).map(({ view }) => view)
+    if (views.length !== this.#gateways.length || views.some((view, k) => view !== this.#gateways[k])) this.#gateways = views
+    return this.#gateways
+  }
+
+  get active(): Gateway | undefined {
+    return this.choice.active?.view
+  }
+
+  pick(key?: string): Gateway {
+    const member = this.choice.pick(this.choice.sessionOf(key))
+    if (!member) throw new Error('glbp: there is no pool yet')
+    this.prober.schedule.noteActivity()
+    return member.view
+  }
+
+  // Bound, so that it can be passed to other libraries.
+  readonly fetch = async (input: Target, init?: GlbpInit): Promise<Response> => {
+    const global = this.#globalFetch
+    const isEcho = global.isEcho(input, init)
+    global.loops ||= isEcho || globalThis.fetch === this.fetch
+    // As the global fetch, it also gets the page's requests to third parties.
+    if (isEcho || (global.loops && isForeign(targetOf(input), this.registry.list, pageOrigin(this.env)))) return global.send(input, init)
+    const request = capture(this, input, init)
+    this.retries.add(RETRIES_PER_REQUEST)
+    this.prober.schedule.noteActivity()
+    this.sync.noteActivity()
+    try {
+      return await new Promise((resolve, reject) => new Exchange(this, request, resolve, reject).start())
+    } finally {
+      this.#publish()
+    }
+  }
+
+  socket(path: string, protocols?: string | string[]): Promise<Socket> {
+    return new Promise((resolve) => resolve(new LiveSocket(this, path, protocols).start()))
+  }
+
+  events(path: string, withCredentials?: boolean): Promise<Stream> {
+    return new Promise((resolve) => resolve(new LiveEvents(this, path, withCredentials).start()))
+  }
+
+  snapshot(): Snapshot | undefined {
+    return this.pool && { pool: this.pool, at: this.env.wall() }
+  }
+
+  explain(): Explanation[] {
+    return this.choice.explain()
+  }
+
+  use(pool: Pool): void {
+    // The static list may lack the labels and weights that the choice depends on.
+    if (!this.pool) this.choice.moveTo()
+    this.pool = pool
+    this.registry.use(pool.gateways)
+    this.prober.poolChanged()
+    this.emit('pool', pool)
+  }
+
+  warnOnce(text: string, topic = text): void {
+    if (this.#warned.size >= WARNINGS_MAX || this.#warned.has(topic)) return
+    this.#warned.add(topic)
+    this.env.warn(text)
+  }
+
+  #wake(): void {
+    this.sync.wake()
+    this.prober.schedule.start()
+  }
+
+  #onProbe(member: Member, result: ProbeResult): void {
+    const { outcome, ms, fromTab } = result
+    this.diagnostics.probed(member, result)
+    if (!fromTab) this.sync.shareProbe({ url: member.url, ok: outcome === 'ok', ms, network: outcome === 'refused' })
+    // The agents may know more.
+    if (member.grade === 0 && member.entry.alive && !member.isSpare) void this.sync.refresh()
+    this.emit('probe', member.view)
+    this.#publish()
+  }
+
+  #onHealth(member: Member, wasDown: boolean): void {
+    const awaitsVerdict = ({ health, watchers }: Member): boolean => health === 'unresponsive' && watchers.size > 0
+    if (awaitsVerdict(member) && !member.isDown) this.sync.refreshWhile(() => this.registry.list.some(awaitsVerdict))
+    if (member.hasFailed) this.choice.settleLabel(true)
+    if (member.isDown !== wasDown && !member.isSpare) {
+      this.diagnostics.healthChanged(member)
+      this.emit('change', member.view)
+    }
+    this.#publish()
+  }
+
+  /** Emits the events for what has changed since the last call. */
+  #publish(): void {
+    const before = this.#published
+    const { status, gateways, active } = this
+    this.#published = { status, gateways, active }
+    if (status !== before.status) {
+      if (status === 'degraded' || status === 'offline') this.emit(status, undefined)
+      else if (status === 'ok' && before.status !== 'starting') this.emit('recovered', undefined)
+    }
+    if (status !== before.status || gateways !== before.gateways || active !== before.active) this.emit('update', undefined)
+  }
+}
+
+/**
+ * Creates a client. It follows the pool from `start` on; `pick` and `fetch` work at once with the gateways that are known.
+ * @throws TypeError that names the invalid option.
+ */
+export function createGlbp(options: GlbpOptions): Glbp {
+  return new Client(options)
+}

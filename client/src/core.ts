@@ -1,0 +1,16 @@
+import type { Emitter } from './emitter.js'
+import type { Registry } from './gateways/registry.js'
+import type { Settings } from './options.js'
+import type { Env, Pool } from './types.js'
+
+/** The state that all parts of a client share. */
+export interface Core extends Pick<Emitter, 'on' | 'emit'> {
+  readonly env: Env
+  readonly options: Settings
+  readonly registry: Registry
+  readonly pool: Pool | undefined
+  /** Replaces the pool in use. */
+  use(pool: Pool): void
+  /** Logs a warning, unless one with the same topic was logged before. The default topic is the text. */
+  warnOnce(text: string, topic?: string): void
+}

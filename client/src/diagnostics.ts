@@ -1,0 +1,148 @@
+import type { Core } from './core.js'
+import { pageOrigin } from './env.js'
+import type { Member } from './gateways/member.js'
+import type { ProbeResult } from './gateways/probe.js'
+import { IDEMPOTENCY_KEY, type Captured } from './request/capture.js'
+import { within } from './time.js'
+import { isMixedContent, isUnder, joinUrl } from './url.js'
+
+const RECHECK_MS = 60_000
+/** ky waits 0.3 s before its first retry, and passes a Request. */
+const KY_FROM_MS = 250
+const KY_TO_MS = 450
+const FAILURES_MAX = 100
+/** Headers that need no CORS preflight, as `name: value`. */
+const SAFELISTED = /^((accept|accept-language|content-language|range):|content-type: (text\/plain|multipart\/form-data|application\/x-www-form-urlencoded))/i
+
+const originOf = (url: string): string => new URL(url).origin
+
+/** Browsers report CSP, CORS and network failures alike. This works out the cause and warns once. */
+export class Diagnostics {
+  readonly #core: Core
+  readonly #recheckAt = new Map<string, number>()
+  /** Known reasons why an origin is unusable. */
+  readonly #causes = new Map<string, string>()
+  readonly #results = new WeakMap<Member, ProbeResult>()
+  /** When each request last failed. */
+  readonly #failures = new Map<string, number>()
+
+  constructor(core: Core) {
+    this.#core = core
+  }
+
+  causeFor(url: string): string | undefined {
+    return this.#causes.get(originOf(url))
+  }
+
+  /** Handles a `securitypolicyviolation` event. */
+  policyViolated(event: Event): void {
+    const { blockedURI, effectiveDirective, disposition } = event as SecurityPolicyViolationEvent
+    if (effectiveDirective !== 'connect-src' || disposition === 'report') return
+    const { env, options, pool, registry } = this.#core
+    const origins = new Set([...registry.list.map(({ url }) => url), ...options.agents, ...(pool?.agents ?? [])].map(originOf))
+    const blocked = [...origins].find((origin) => isUnder(blockedURI, origin))
+    if (!blocked) return
+    origins.delete(pageOrigin(env) ?? '')
+    this.#report(blocked, `the page's Content-Security-Policy blocks ${blocked}, which disables failover: `
+      + `add ${[...origins].join(' ')} to connect-src`, 'csp')
+  }
+
+  /** A poll had a network error. */
+  async agentUnreadable(url: string): Promise<void> {
+    const { env, options } = this.#core
+    const origin = pageOrigin(env)
+    if (!origin || isUnder(url, origin) || this.causeFor(url) || env.now() < (this.#recheckAt.get(url) ?? 0)) return
+    this.#recheckAt.set(url, env.now() + RECHECK_MS)
+    if (this.#reportMixedContent(url)) return
+    const responds = await within(env, options.probe.timeoutMs, (signal) =>
+      env.fetch(url, { mode: 'no-cors', cache: 'no-store', credentials: 'omit', signal }).then(() => true, () => false))
+    if (!responds) return
+    this.#report(url, `${originOf(url)} is up, but pages of ${origin} cannot read its pool. If a proxy responds there, check that the agent `
+      + `is running. Otherwise it is CORS: add "${origin}" to http.cors in its gateway.json, or leave http.cors out`)
+  }
+
+  probed(member: Member, result: ProbeResult): void {
+    this.#results.set(member, result)
+    if (result.outcome === 'refused') this.#reportMixedContent(member.url)
+  }
+
+  /** Logs that a gateway went down or came back. */
+  healthChanged(member: Member): void {
+    const { url, isDown, entry } = member
+    this.#core.env.warn(isDown ? `${url} fails its probes${this.#probeFailure(member)}` : `${url} is ${entry.alive ? 'back' : entry.state}`)
+  }
+
+  /** Warns if probes fail at gateways that are not to blame. */
+  checkProbeSetup(): void {
+    const { env, options: { probe }, registry } = this.#core
+    const affected = registry.list.filter(({ health, outcome, outcomeSince, failures, lastRequest, probedAt, entry }) => {
+      if (health !== 'healthy' || !failures || !entry.alive) return false
+      const servedMeanwhile = lastRequest?.ok && lastRequest.at > outcomeSince && probedAt > lastRequest.at
+      return outcome === 'unexpected' || outcome === 'opaque' || (outcome !== 'timeout' && servedMeanwhile)
+    })
+    const [first] = affected
+    if (!first || registry.list.some(({ outcome }) => outcome === 'ok')) return
+    const status = this.#results.get(first)?.status
+    const problem = status === undefined
+      ? `cannot be read${pageOrigin(env) ? ` (CORS): it must not redirect, and must send ${this.#allowOrigin}` : ''}`
+      : `answered ${status || 'with a redirect'}, not ${probe.expect.join(' or ')}: set the option probe.path to a path that does`
+    this.#core.warnOnce(`${affected.map(({ url }) => joinUrl(url, probe.path)).join(', ')} ${problem}`, 'probe setup')
+  }
+
+  /** A request had a network error, and its gateway has been probed since. */
+  networkError(member: Member, { init: { method, headers, credentials } }: Captured): void {
+    if (!pageOrigin(this.#core.env) || member.sameOrigin || member.outcome !== 'ok') return
+    const custom = [...headers].filter(([name, value]) => !SAFELISTED.test(`${name}: ${value}`)).map(([name]) => name)
+    const needed = [
+      custom.length > 0 && `"Access-Control-Allow-Headers: ${custom.join(', ')}"`,
+      !['GET', 'HEAD', 'POST'].includes(method) && `"Access-Control-Allow-Methods: ${method}"`,
+      credentials === 'include' && '"Access-Control-Allow-Credentials: true"',
+      this.#allowOrigin,
+    ].filter(Boolean).join(', ')
+    this.#core.warnOnce(`a ${method} to ${member.url} failed although the gateway is healthy. `
+      + `Unless the connection broke, CORS blocked it: this request needs ${needed}`, needed)
+  }
+
+  /** A request has failed for good. */
+  requestFailed({ init, target, kind }: Captured, startedAt: number): void {
+    const core = this.#core
+    if (kind === 'once' && ['POST', 'PATCH'].includes(init.method) && !init.headers.has(IDEMPOTENCY_KEY))
+      core.warnOnce(`a ${init.method} without an Idempotency-Key is not retried, because a gateway may have applied it: see the option idempotencyKey`)
+    const request = `${init.method} ${target}`
+    const library = retryingLibrary(init, startedAt - (this.#failures.get(request) ?? -Infinity))
+    if (library) core.warnOnce(`${library} sends a request again after all tries: set its retry to 0, or they multiply`)
+    if (this.#failures.size >= FAILURES_MAX) this.#failures.clear()
+    this.#failures.set(request, core.env.now())
+  }
+
+  get #allowOrigin(): string {
+    return `"Access-Control-Allow-Origin: ${pageOrigin(this.#core.env)}"`
+  }
+
+  /** Explains a response that the browser hides. The network panel shows all other failures. */
+  #probeFailure(member: Member): string {
+    const { outcome, entry } = member
+    const isHidden = (outcome === 'opaque' || outcome === 'error') && this.#results.get(member)?.status === undefined
+    if (!isHidden) return ''
+    if (outcome === 'error' || !entry.alive) return ': its proxy responds, but the BFF behind it is probably down'
+    return `: either the BFF behind its proxy is down, or it lacks the CORS header ${this.#allowOrigin} on ${this.#core.options.probe.path}`
+  }
+
+  #reportMixedContent(url: string): boolean {
+    const isMixed = !!this.#core.options.urlRules.secure && isMixedContent(new URL(url))
+    if (isMixed) this.#report(url, `${url} is mixed content on an HTTPS page: use an HTTPS URL`)
+    return isMixed
+  }
+
+  #report(url: string, cause: string, topic?: string): void {
+    this.#causes.set(originOf(url), cause)
+    this.#core.warnOnce(cause, topic)
+  }
+}
+
+/** @param gapMs the time since the same request last failed. */
+function retryingLibrary(init: RequestInit & { retry?: unknown }, gapMs: number): string | undefined {
+  // ofetch forwards its own options, and counts `retry` down in them.
+  if (typeof init.retry === 'number' && (init.retry > 0 || gapMs < KY_FROM_MS)) return 'ofetch'
+  return 'integrity' in init && gapMs > KY_FROM_MS && gapMs < KY_TO_MS ? 'ky' : undefined
+}

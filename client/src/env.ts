@@ -1,0 +1,36 @@
+import type { Env, Page, Socket } from './types.js'
+
+/** The environment of a page, worker or server. Globals are read on use, not on import. */
+export function defaultEnv(send: typeof fetch): Env {
+  return {
+    now: () => performance.now(),
+    wall: () => Date.now(),
+    after(ms, run) {
+      const timer = setTimeout(run, ms)
+      return () => clearTimeout(timer)
+    },
+    random: () => Math.random(),
+    fetch: send,
+    // Reading the property throws where storage is forbidden.
+    storage: () => localStorage,
+    page: currentPage(),
+    warn: (text) => console.warn(`glbp: ${text}`),
+  }
+}
+
+/** A worker counts as a page that is always visible: it has an origin, cookies and CORS. */
+function currentPage(): Page | undefined {
+  if (typeof document !== 'undefined') return { document, window: globalThis.window }
+  return 'importScripts' in globalThis ? { window: self } : undefined
+}
+
+/** The origin of the page or worker; undefined on a server. */
+export const pageOrigin = (env: Env): string | undefined => env.page?.window?.location.origin
+
+export const isHidden = (env: Env): boolean => env.page?.document?.visibilityState === 'hidden'
+
+/** Opens a WebSocket at an HTTP or HTTPS URL. */
+export function dial(env: Env, httpUrl: string, protocols?: string | string[]): Socket {
+  const url = httpUrl.replace(/^http/, 'ws')
+  return env.socket ? env.socket(url, protocols) : new WebSocket(url, protocols)
+}

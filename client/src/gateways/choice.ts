@@ -1,0 +1,234 @@
+import type { Core } from '../core.js'
+import type { Explanation } from '../types.js'
+import type { Member } from './member.js'
+import { best, effectiveWeight, roundRobin, slowStart, totalWeight, twoChoices, weighted, type Candidate, type Method } from './methods.js'
+import { compareRanks, rendezvous, sortByRank, type Rank } from './order.js'
+import { BROWSER_SESSION, Sessions } from './sessions.js'
+
+/** After a failover, a page returns at a random moment within this time, so that not all pages return at once. */
+const RETURN_MS = 300_000
+/** The order also depends on time, through pauses, slow start and spares. */
+const CACHE_MS = 100
+
+/** Chooses the gateway for each request. */
+export class Choice {
+  readonly #core: Core
+  readonly #sessions: Sessions
+  /** The page's key for rendezvous hashing. */
+  readonly #pageKey: string
+  /** The gateway that the page stays with. */
+  #home: Member | undefined
+  #returnAt = Infinity
+  /** The page's value of the label `stayOn`. */
+  #label: string | undefined
+  #usesCookies = false
+
+  // Cached by #update.
+  #ranked: Member[] = []
+  #candidates: Candidate[] = []
+  /** The home, or its stand-in while the home is in doubt. */
+  #current: Member | undefined
+  #version = -1
+  #updatedAt = 0
+
+  constructor(core: Core) {
+    this.#core = core
+    this.#sessions = new Sessions(core)
+    this.#pageKey = String(core.env.random())
+  }
+
+  /**
+   * The key of the session that a request belongs to, if any. Scripts cannot see HttpOnly cookies, so every request that
+   * could carry one counts.
+   * @param init left out for links and live connections, which follow the page's requests.
+   */
+  sessionOf(key?: string, init?: { credentials?: RequestCredentials; headers?: Headers }): string | undefined {
+    const { env, options, registry } = this.#core
+    if (key !== undefined) return key
+    if (this.#methodName === 'host-dependent') return BROWSER_SESSION
+    if (options.sharedSessions) return undefined
+    if (init?.credentials === 'include' || init?.headers?.has('Cookie')) {
+      this.#usesCookies = !!env.page
+      return BROWSER_SESSION
+    }
+    const hasCookies = init ? registry.servesPage && init.credentials !== 'omit' : registry.servesPage || this.#usesCookies
+    return hasCookies ? BROWSER_SESSION : undefined
+  }
+
+  /**
+   * @param tried gateways to avoid, unless the session is there or no other is left.
+   * @param proven a gateway that is known to work. It is taken unless the session is elsewhere.
+   * @returns undefined only if no gateway is known.
+   */
+  pick(session?: string, tried?: ReadonlySet<Member>, proven?: Member): Member | undefined {
+    if (session !== undefined) return this.#sessions.holder(session) ?? this.#assign(session)
+    this.#update()
+    const method = this.#method
+    if (!tried?.size) return method ? method(this.#candidates, this.#core.env)?.member : this.#current
+    const untried = this.#candidates.filter(({ member }) => !tried.has(member))
+    const drawn = method && weighted(untried, this.#core.env)?.member
+    return proven ?? drawn ?? this.#ranked.find((member) => !tried.has(member)) ?? this.#ranked[0]
+  }
+
+  /** The gateway for a copy. Nothing may speak against it, and one that has responded recently comes first. */
+  alternative(tried: ReadonlySet<Member>): Member | undefined {
+    const fit = this.ranked().filter((member) => !tried.has(member) && !this.#fitness(member).some(Boolean))
+    const lastHeard = Math.max(...[...tried].map(({ heardAt }) => heardAt))
+    return fit.find(({ heardAt }) => heardAt > lastHeard) ?? fit[0]
+  }
+
+  /** The page's gateway. Unlike `pick`, this takes no turn and starts no session. */
+  get active(): Member | undefined {
+    this.#update()
+    const session = this.sessionOf()
+    if (session !== undefined) return this.#sessions.holder(session) ?? this.#current
+    if (!this.#method) return this.#current
+    return sortByRank(this.#candidates, ({ member }) => [-effectiveWeight(member)])[0]?.member
+  }
+
+  /** All gateways, in the order in which this page would use them. */
+  ranked(): readonly Member[] {
+    this.#update()
+    return this.#ranked
+  }
+
+  /** The gateways whose latency and health matter most: the one in use, and the best alternatives. */
+  shortlist(count: number): Member[] {
+    const ranked = this.ranked()
+    if (this.#method && this.#candidates.length > count) return this.#candidates.map(({ member }) => member)
+    // The page must notice when a gateway that it left for its latency has recovered.
+    const [natural] = this.#orderFor(this.#pageKey)
+    return [...new Set([this.active, this.#current, natural, ...ranked])].filter((member) => !!member).slice(0, count)
+  }
+
+  /** Moves the page to a gateway, or to the best one. */
+  moveTo(member?: Member): void {
+    this.#home = member
+    this.#core.registry.version++
+  }
+
+  /** Fixes the page's value of the label `stayOn`, or replaces it when no gateway with that value is left. */
+  settleLabel(onlyIfSet = false): void {
+    const { registry, options: { stayOn } } = this.#core
+    const from = this.#label
+    if (!stayOn || (onlyIfSet && from === undefined)) return
+    const isServed = (value: string): boolean =>
+      registry.list.some(({ hasFailed, entry }) => !hasFailed && entry.weight > 0 && entry.labels?.[stayOn] === value)
+    if (from !== undefined && isServed(from)) return
+    const to = this.pick(this.sessionOf())?.entry.labels?.[stayOn]
+    if (to === undefined || !isServed(to)) return
+    this.#label = to
+    registry.version++
+    if (from !== undefined) this.#core.emit('moved', { from, to })
+  }
+
+  explain(): Explanation[] {
+    this.#update()
+    const total = totalWeight(this.#candidates)
+    return this.#core.registry.list.filter(({ isSpare }) => !isSpare).map((member) => {
+      const candidate = this.#candidates.find((one) => one.member === member)
+      return {
+        ...member.view,
+        eligible: !!candidate,
+        share: (candidate?.weight ?? 0) / total,
+        effectiveWeight: effectiveWeight(member),
+        latencyFactor: 1 / member.latency.slowness,
+        slowStart: this.#slowStart(member),
+      }
+    })
+  }
+
+  get #methodName(): string | undefined {
+    return this.#core.options.loadBalancing ?? this.#core.pool?.load_balancing
+  }
+
+  /** Undefined if the client stays with one gateway. */
+  get #method(): Method | undefined {
+    switch (this.#methodName) {
+      case 'round-robin':
+        return roundRobin
+      case 'best':
+        return best
+      case 'two-choices':
+        return twoChoices
+      default:
+        return this.#core.env.page ? undefined : weighted
+    }
+  }
+
+  #slowStart(member: Member): number {
+    return this.#method ? slowStart(member, this.#updatedAt) : 1
+  }
+
+  /** What speaks against a gateway. @param inDoubt whether trouble is suspected that no probe has confirmed yet. */
+  #fitness(member: Member, inDoubt = member.suspected || !member.passesProbes): Rank {
+    const { env, options: { stayOn = '' } } = this.#core
+    const { alive, weight, labels } = member.entry
+    return [
+      member.isDown,
+      !alive,
+      inDoubt,
+      weight === 0,
+      member.pausedUntil > env.now(),
+      this.#label !== undefined && labels?.[stayOn] !== this.#label,
+    ]
+  }
+
+  #labelMismatches({ entry }: Member): Rank {
+    return Object.entries(this.#core.options.prefer ?? {}).map(([name, value]) => entry.labels?.[name] !== value)
+  }
+
+  /** Gateways of the best tier share the traffic. The page's own origin needs no preflight, so it comes first unless it is slow. */
+  #tier(member: Member): Rank {
+    return [...this.#fitness(member), ...this.#labelMismatches(member), !member.sameOrigin || member.latency.slowness > 1]
+  }
+
+  /** The order that docs/pool.md specifies for a key. Latency has no part in it, so all clients agree. */
+  #orderFor(key: string): Member[] {
+    return sortByRank(this.#core.registry.prune(), (member) => [
+      ...this.#fitness(member, member.grade === 0),
+      ...this.#labelMismatches(member),
+      !member.sameOrigin,
+      rendezvous(key + member.url, member.entry.weight),
+    ])
+  }
+
+  #assign(session: string): Member | undefined {
+    // The gateway that served the page may already hold its session. Otherwise a new session starts at the best gateway.
+    const isFree = session === BROWSER_SESSION && !this.#core.registry.servesPage
+    const [member] = isFree ? this.ranked() : this.#orderFor(session || this.#pageKey)
+    if (member) this.#sessions.assign(session, member)
+    return member
+  }
+
+  #update(): void {
+    const { env, registry } = this.#core
+    const now = env.now()
+    if (this.#version === registry.version && now - this.#updatedAt < CACHE_MS) return
+    const members = registry.prune()
+    this.#version = registry.version
+    this.#updatedAt = now
+    const weightOf = ({ entry, latency }: Member): number => (entry.weight || 1) / latency.slowness
+    this.#ranked = sortByRank(members, (member) => [...this.#tier(member), rendezvous(this.#pageKey + member.url, weightOf(member))])
+    const [first] = this.#ranked
+    if (!first) return
+    const bestTier = this.#tier(first)
+    const credits = new Map(this.#candidates.map(({ member, credit }) => [member, credit]))
+    this.#candidates = members
+      .filter((member) => compareRanks(this.#tier(member), bestTier) === 0)
+      .map((member) => ({ member, weight: weightOf(member) * this.#slowStart(member), credit: credits.get(member) ?? 0 }))
+    const home = (this.#home = this.#nextHome(first, now))
+    this.#current = compareRanks(this.#fitness(home), this.#fitness(first)) > 0 ? first : home
+  }
+
+  /** The page leaves its home at once for confirmed trouble, and otherwise only after a random delay. */
+  #nextHome(first: Member, now: number): Member {
+    const home = this.#home
+    if (home && home !== first && this.#ranked.includes(home) && compareRanks(this.#fitness(home, false), this.#fitness(first, false)) <= 0) {
+      if (this.#returnAt === Infinity) this.#returnAt = now + this.#core.env.random() * RETURN_MS
+      if (now < this.#returnAt) return home
+    }
+    this.#returnAt = Infinity
+    return first
+  }
+}

@@ -1,0 +1,69 @@
+/** Round-trip times below this count as equal, so that LAN jitter changes nothing. */
+export const FLOOR_MS = 20
+/** A difference must show in this many consecutive probes. */
+const WINDOW = 3
+/** A difference is large from this ratio on, and is over at `SIMILAR`. The gap between them prevents flapping. */
+const LARGE = 1.75
+const SIMILAR = 1.3
+const DECAY = 0.4
+const RESPONSE_TIMES = 16
+
+const clamp = (value: number, min: number, max: number): number => Math.min(Math.max(value, min), max)
+
+/** The timing of one gateway. Only probes affect its weight. */
+export class Latency {
+  /** The smoothed round-trip time of probes, in ms. */
+  smoothed: number | null = null
+  /** How many times slower than the fastest gateway it counts. Its weight is divided by this. */
+  slowness = 1
+  /** The latest probe disagrees with `slowness`, so the next one should come soon. */
+  unsettled = false
+  #samples: { ms: number; at: number }[] = []
+  #responseTimes: number[] = []
+
+  addProbe(ms: number, at: number): void {
+    this.smoothed = this.smoothed === null ? ms : this.smoothed + DECAY * (ms - this.smoothed)
+    this.#samples = [...this.#samples, { ms: Math.max(ms, FLOOR_MS), at }].slice(-WINDOW)
+  }
+
+  addResponse(ms: number): void {
+    this.#responseTimes = [...this.#responseTimes, ms].slice(-RESPONSE_TIMES)
+  }
+
+  /** The silence after which a request triggers a probe: twice the 75th percentile of recent requests. */
+  get lateResponseMs(): number {
+    const sorted = [...this.#responseTimes].sort((a, b) => a - b)
+    return clamp(2 * (sorted[Math.floor(sorted.length * 0.75)] ?? 0), 100, 1000)
+  }
+
+  /** The time after which a probe is late. It allows for a new TCP and TLS connection. */
+  get lateProbeMs(): number {
+    return this.#samples.length ? Math.max(200, 4 * Math.min(...this.#samples.map(({ ms }) => ms))) : 600
+  }
+
+  /** Updates `slowness`. @returns whether it has changed. */
+  compareWith(peers: readonly Latency[]): boolean {
+    const before = this.slowness
+    // Older measurements of peers are left out: the user's own network may have changed since.
+    const since = this.#samples[0]?.at ?? Infinity
+    const fastest = (from: number): number => Math.min(...peers.map((peer) => peer.#levelSince(from)))
+    const reference = fastest(since)
+    if (this.#samples.length === WINDOW && reference < Infinity) this.slowness = this.#slownessFor(WINDOW, reference)
+    this.unsettled = this.#samples.length > 0 && this.#slownessFor(1, reference < Infinity ? reference : fastest(-Infinity)) !== this.slowness
+    return this.slowness !== before
+  }
+
+  /** The slower of the last two probes, so that one lucky probe does not set the standard. */
+  #levelSince(since: number): number {
+    const recent = this.#samples.slice(-2).filter(({ at }) => at >= since)
+    return recent.length ? Math.max(...recent.map(({ ms }) => ms)) : Infinity
+  }
+
+  #slownessFor(probes: number, referenceMs: number): number {
+    const ratios = this.#samples.slice(-probes).map(({ ms }) => ms / referenceMs)
+    const [low, high] = [Math.min(...ratios), Math.max(...ratios)]
+    if (low >= this.slowness * LARGE) return low
+    if (high <= SIMILAR) return 1
+    return high <= this.slowness / LARGE ? high : this.slowness
+  }
+}

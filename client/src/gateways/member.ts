@@ -1,0 +1,114 @@
+import type { Gateway, Health, PoolGateway } from '../types.js'
+import { Latency } from './latency.js'
+
+/** How a probe ended. */
+export type Outcome =
+  /** An expected status, or 429. */
+  | 'ok'
+  /** Another status below 500, or a redirect: the probe may be misconfigured. */
+  | 'unexpected'
+  /** CORS hides the response, and always has at this gateway. */
+  | 'opaque'
+  /** A 5xx, or a proxy's error page without CORS headers. */
+  | 'error'
+  | 'refused'
+  | 'timeout'
+
+/** A gateway is blamed only if the probe of another one gets a higher grade. */
+export const GRADE: Record<Outcome, number> = { ok: 2, unexpected: 1, opaque: 1, error: 0, refused: 0, timeout: 0 }
+
+const SUCCESS_DECAY = 0.15
+
+/** A known gateway: its entry in the pool, and what this client has observed. Times are those of `Env.now`, unless noted. */
+export class Member {
+  readonly url: string
+  readonly sameOrigin: boolean
+  readonly latency = new Latency()
+  /** One callback per request or connection in flight. It runs whenever a probe finds the gateway in trouble. */
+  readonly watchers = new Set<() => void>()
+
+  // Written by the registry.
+  entry: PoolGateway
+  /** When a spare is removed, in Unix ms. */
+  expiresAt = Infinity
+  /** When the pool last changed it to `down`. */
+  reportedDownAt = -Infinity
+  /** From the Retry-After of a 503. */
+  pausedUntil = -Infinity
+
+  // Written by the prober.
+  health: Health = 'healthy'
+  /** The outcome of the latest probe, and since when probes have ended that way. */
+  outcome: Outcome | undefined
+  outcomeSince = -Infinity
+  /** Consecutive probes that were not `ok`. */
+  failures = 0
+  probedAt = -Infinity
+  /** The same in Unix ms. */
+  lastProbe: number | null = null
+  /** A request has failed, and the probe that follows has not ended. */
+  suspected = false
+  recoveredAt = -Infinity
+  /** The latest response or message of any kind. */
+  heardAt = -Infinity
+  lastRequest: { ok: boolean; at: number } | undefined
+  successRate = 1
+
+  #view: Gateway | undefined
+
+  constructor(entry: PoolGateway, sameOrigin: boolean) {
+    this.url = entry.url
+    this.entry = entry
+    this.sameOrigin = sameOrigin
+  }
+
+  /** It has left the pool, or is only in the static list. */
+  get isSpare(): boolean {
+    return !this.entry.slot
+  }
+
+  /** Its agent is silent too. A BFF that is merely blocked still has an agent. */
+  get isHostLost(): boolean {
+    return this.entry.agent_state === 'silent' && this.entry.state === 'down'
+  }
+
+  get hasFailed(): boolean {
+    return this.health === 'failing' || this.health === 'dead'
+  }
+
+  /** It has failed, or has been unresponsive for a whole probe timeout. Applications see `alive: false`. */
+  get isDown(): boolean {
+    return this.hasFailed || (this.health === 'unresponsive' && this.failures > 0 && this.grade === 0)
+  }
+
+  /** The grade of its latest probe. A gateway that was never probed has the benefit of the doubt. */
+  get grade(): number {
+    return GRADE[this.outcome ?? 'ok']
+  }
+
+  get passesProbes(): boolean {
+    return this.health === 'healthy' && this.grade > 0
+  }
+
+  countResult(ok: boolean): void {
+    this.successRate += SUCCESS_DECAY * (Number(ok) - this.successRate)
+  }
+
+  /** The public form: the same object until a field changes. */
+  get view(): Gateway {
+    return this.#view ?? this.updateView()
+  }
+
+  updateView(): Gateway {
+    const { url, entry: { slot, weight, alive, state, labels }, health, isDown, lastProbe } = this
+    const fields = { url, slot, weight, alive: alive && !isDown, latency: this.latency.smoothed, state: isDown ? 'dead' : state, health, labels, lastProbe }
+    const old = this.#view
+    if (old && JSON.stringify({ ...old, ...fields }) === JSON.stringify(old)) return old
+    // The counters are live. If each request made a new object, an effect that depends on it and fetches would never end.
+    return (this.#view = Object.defineProperties(fields, {
+      inFlight: { enumerable: true, get: () => this.watchers.size },
+      successRate: { enumerable: true, get: () => this.successRate },
+      toString: { value: () => url },
+    }) as Gateway)
+  }
+}

@@ -1,0 +1,58 @@
+// The load balancing methods that choose anew for each request.
+import type { Env } from '../types.js'
+import { FLOOR_MS } from './latency.js'
+import type { Member } from './member.js'
+
+const SLOW_START_MS = 30_000
+const SLOW_START_FROM = 0.1
+
+/** One of the gateways that are equally fit for a request. */
+export interface Candidate {
+  member: Member
+  /** Adjusted for latency and slow start. */
+  weight: number
+  /** The balance of smooth weighted round-robin. */
+  credit: number
+}
+
+export type Method = (candidates: readonly Candidate[], env: Env) => Candidate | undefined
+
+/** The part of its weight that a gateway gets after a failure. */
+export function slowStart({ recoveredAt }: Member, now: number): number {
+  return Math.min(1, SLOW_START_FROM + ((1 - SLOW_START_FROM) * (now - recoveredAt)) / SLOW_START_MS)
+}
+
+/** weight × 100 / latency, with the latency of the moment. */
+export function effectiveWeight({ entry, latency }: Member): number {
+  return (entry.weight * 100) / Math.max(latency.smoothed ?? 0, FLOOR_MS)
+}
+
+export const totalWeight = (candidates: readonly Candidate[]): number => candidates.reduce((sum, { weight }) => sum + weight, 0)
+
+const capacity = ({ member }: Candidate): number => effectiveWeight(member) / (member.watchers.size + 1)
+const better = (a?: Candidate, b?: Candidate): Candidate | undefined => (!a || (b && capacity(b) > capacity(a)) ? b : a)
+
+export const weighted: Method = (candidates, env) => {
+  let left = env.random() * totalWeight(candidates)
+  return candidates.find(({ weight }) => (left -= weight) < 0) ?? candidates[0]
+}
+
+/** Smooth: weights of 5 and 1 do not give five requests in a row. */
+export const roundRobin: Method = (candidates) => {
+  let next: Candidate | undefined
+  for (const candidate of candidates) {
+    candidate.credit += candidate.weight
+    if (!next || candidate.credit > next.credit) next = candidate
+  }
+  if (next) next.credit -= totalWeight(candidates)
+  return next
+}
+
+export const best: Method = (candidates) => candidates.reduce(better, undefined)
+
+export const twoChoices: Method = (candidates, env) => {
+  const count = candidates.length
+  const first = Math.floor(env.random() * count)
+  const second = (first + 1 + Math.floor(env.random() * (count - 1))) % count
+  return better(candidates[first], candidates[second])
+}

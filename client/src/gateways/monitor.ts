@@ -1,0 +1,246 @@
+import type { Core } from '../core.js'
+import { Timer } from '../time.js'
+import type { Health } from '../types.js'
+import { GRADE, type Member } from './member.js'
+import { Probe, type ProbeResult } from './probe.js'
+
+/** An unresponsive gateway is dead after this time, even if no agent confirms it. */
+const DEAD_MS = 10_000
+/** Browsers open this many HTTP/1.1 connections per host. Further requests queue, and so do probes. */
+const BROWSER_CONNECTIONS = 6
+const KNOCK_VALID_MS = 5000
+/** Failed requests trigger a probe at most this often. */
+const SUSPECT_GAP_MS = 250
+
+/** What a monitor needs from the prober. */
+export interface MonitorHost {
+  /** Probes other gateways. @returns whether one gets a higher grade than this one. */
+  isAnotherBetter(member: Member): Promise<boolean>
+  /** Probes other gateways. @returns whether one responds at all. */
+  doesAnotherRespond(member: Member): Promise<boolean>
+  requestSent(): void
+  probed(member: Member, result: ProbeResult): void
+  /** Health or probe results have changed. */
+  changed(member: Member, wasDown: boolean): void
+  checked(): void
+}
+
+/** The health state machine of one gateway. Every verdict against it needs another gateway as a control. */
+export class Monitor {
+  /** The probe in flight. It resolves with undefined if it was cancelled, or never left the browser. */
+  probing: Promise<ProbeResult | undefined> | undefined
+  /** The probe in flight, and what follows from it. */
+  checking: Promise<void> | undefined
+  readonly #core: Core
+  readonly #member: Member
+  readonly #host: MonitorHost
+  readonly #probe: Probe
+  #abort: AbortController | undefined
+  /** Increases with each `cancel`. */
+  #epoch = 0
+  #suspicion: Promise<void> | undefined
+  #suspectedAt = -Infinity
+  #endPause: (() => void) | undefined
+  #silentSince = Infinity
+  /** Probes are known to queue behind the application's requests. */
+  #queued: { since: number; until: number } | undefined
+  #wasDown = false
+
+  constructor(core: Core, member: Member, host: MonitorHost) {
+    this.#core = core
+    this.#member = member
+    this.#host = host
+    this.#probe = new Probe(core, member, () => host.requestSent())
+  }
+
+  /** Probes the gateway, unless that is under way. Resolves when its health is up to date. */
+  check(): Promise<void> {
+    return (this.checking ??= this.#investigate().then(() => {
+      this.checking = undefined
+      if (this.#member.health === 'unresponsive' && this.#member.outcome === 'timeout' && this.#member.watchers.size) void this.check()
+      this.#host.checked()
+    }))
+  }
+
+  /** Like `check`, but with a probe that starts after this call. New requests avoid the gateway meanwhile. */
+  suspect(): Promise<void> {
+    this.#setSuspected(true)
+    return (this.#suspicion ??= this.#checkAfresh().then(() => {
+      this.#suspicion = undefined
+      this.#setSuspected(false)
+    }))
+  }
+
+  /** The gateway has sent a response or a message, so it is not silent. */
+  heard(): void {
+    this.#member.heardAt = this.#core.env.now()
+    if (this.#isSilent) this.#setHealth('healthy')
+  }
+
+  /** Applies the agents' opinion. */
+  poolChanged(): void {
+    if (this.#member.health === 'unresponsive' && this.#member.isHostLost) this.#setHealth('dead')
+  }
+
+  cancel(): void {
+    this.#epoch++
+    this.#abort?.abort()
+    this.#endPause?.()
+  }
+
+  /** Discards observations that have become too old. */
+  reset(): void {
+    this.#member.outcome = undefined
+    this.#member.failures = 0
+    this.#wasDown = false
+    this.#setHealth('healthy')
+  }
+
+  /** Takes the result of a probe, from this tab or another. */
+  record(result: ProbeResult): void {
+    const { env, registry } = this.#core
+    const member = this.#member
+    const { outcome, ms, status } = result
+    const now = env.now()
+    if (outcome !== member.outcome) member.outcomeSince = now
+    member.outcome = outcome
+    member.probedAt = now
+    member.lastProbe = env.wall()
+    member.failures = outcome === 'ok' ? 0 : member.failures + 1
+    member.countResult(GRADE[outcome] > 0)
+    if (GRADE[outcome] > 0 && status !== 429) member.latency.addProbe(ms, now)
+    if (hasResponse(result)) member.heardAt = now
+    const isAsGoodAsAny = member.grade > 0 && !registry.list.some((other) => other.outcome && other.grade > member.grade)
+    if (isAsGoodAsAny) this.#setHealth('healthy')
+    else if (hasResponse(result) && this.#isSilent) this.#setHealth('failing')
+    else this.#publish()
+    this.#host.probed(member, result)
+  }
+
+  get #isSilent(): boolean {
+    return this.#member.health === 'unresponsive' || this.#member.health === 'dead'
+  }
+
+  get #isQueued(): boolean {
+    return this.#member.entry.alive && this.#core.env.now() < (this.#queued?.until ?? -Infinity)
+  }
+
+  async #checkAfresh(): Promise<void> {
+    const { env } = this.#core
+    const epoch = this.#epoch
+    if (this.checking) await this.checking
+    if (this.#member.hasFailed || epoch !== this.#epoch) return
+    const pauseMs = this.#suspectedAt + SUSPECT_GAP_MS - env.now()
+    if (pauseMs > 0) {
+      const timer = new Timer(env)
+      await new Promise<void>((resolve) => timer.set(pauseMs, (this.#endPause = resolve)))
+      timer.clear()
+    }
+    this.#suspectedAt = env.now()
+    if (epoch === this.#epoch) await this.check()
+  }
+
+  async #investigate(): Promise<void> {
+    const { env } = this.#core
+    const member = this.#member
+    const epoch = this.#epoch
+    if (!isRejection(await this.#measure())) return
+    if (member.hasFailed && !member.watchers.size) return
+    if (!(await this.#host.isAnotherBetter(member)) || epoch !== this.#epoch) return
+    // A host without power turns from silent to unreachable when its neighbours' ARP entries expire.
+    if (this.#isSilent) return this.#declareSilent(env.now())
+    // The first failure may have been the user's network, which is back now. Only one after the control's success counts.
+    if (member.health === 'healthy' && !isRejection(await this.#measure())) return
+    // A gateway that shuts down refuses connections too, so its requests get time to finish.
+    const isGone = member.outcome === 'refused' && (member.isHostLost || member.isSpare) && env.now() - member.heardAt >= DEAD_MS
+    this.#setHealth(isGone && env.now() - member.outcomeSince >= DEAD_MS ? 'dead' : 'failing')
+  }
+
+  #measure(): Promise<ProbeResult | undefined> {
+    const abort = (this.#abort = new AbortController())
+    const lateness = { confirmed: false }
+    void this.#detectSilence(abort.signal).then((confirmed) => (lateness.confirmed = confirmed))
+    return (this.probing = this.#probe.send(abort.signal).then((result) => {
+      this.probing = undefined
+      if (abort.signal.aborted) return undefined
+      abort.abort()
+      if (result.outcome !== 'timeout') this.#queued = undefined
+      else if (this.#isQueued) {
+        this.#member.probedAt = this.#core.env.now()
+        return undefined
+      } else if (!lateness.confirmed && this.#member.health === 'unresponsive') {
+        // The other gateways are silent as well. That time does not count against this one.
+        this.#silentSince = Infinity
+      }
+      this.record(result)
+      return result
+    }))
+  }
+
+  /** Runs beside a probe, until `ended`. @returns whether the probe was late while that of another gateway was not. */
+  async #detectSilence(ended: AbortSignal): Promise<boolean> {
+    const { env, options } = this.#core
+    const member = this.#member
+    if (member.hasFailed && !member.watchers.size) return false
+    const timer = new Timer(env)
+    ended.addEventListener('abort', () => timer.clear())
+    const startedAt = env.now()
+    const lateMs = Math.min(member.latency.lateProbeMs, options.probe.timeoutMs / 2)
+    // Other tabs and response bodies hold connections that this client cannot count, so a timeout raises the question too.
+    const mayQueue = !!env.page && (member.watchers.size >= BROWSER_CONNECTIONS || member.outcome === 'timeout' || !!this.#queued)
+
+    await timer.sleep(lateMs / 2)
+    if (this.#isQueued) return false
+    if (mayQueue && member.watchers.size && member.entry.alive) this.#probe.knock(ended, () => this.#noteQueue())
+    const controlStartedAt = env.now()
+    if (!(await this.#host.doesAnotherRespond(member)) || ended.aborted) return false
+    // The slower the control was, the more time this gateway gets.
+    await timer.sleep(Math.max(mayQueue ? lateMs : lateMs / 2, env.now() - controlStartedAt))
+    if (member.heardAt > startedAt) return false
+    this.#declareSilent(startedAt)
+    return true
+  }
+
+  /** Browsers delay WebSockets after repeated failures, so each reply is trusted for longer than the one before. */
+  #noteQueue(): void {
+    const now = this.#core.env.now()
+    const since = this.#queued?.since ?? now
+    this.#queued = { since, until: now + Math.max(KNOCK_VALID_MS, now - since) }
+    this.heard()
+  }
+
+  #declareSilent(since: number): void {
+    this.#silentSince = Math.min(this.#silentSince, since)
+    const isDead = this.#member.isHostLost || this.#core.env.now() - this.#silentSince >= DEAD_MS
+    this.#setHealth(isDead ? 'dead' : 'unresponsive')
+  }
+
+  #setSuspected(suspected: boolean): void {
+    this.#member.suspected = suspected
+    this.#publish()
+  }
+
+  #setHealth(health: Health): void {
+    const { env, registry } = this.#core
+    const member = this.#member
+    if (health !== 'healthy' && registry.isOffline) return
+    if (health === 'healthy' && member.hasFailed) member.recoveredAt = env.now()
+    member.health = health
+    if (!this.#isSilent) this.#silentSince = Infinity
+    this.#publish()
+    if (health !== 'healthy') for (const notify of [...member.watchers]) notify()
+  }
+
+  #publish(): void {
+    const wasDown = this.#wasDown
+    this.#wasDown = this.#member.isDown
+    this.#member.updateView()
+    this.#core.registry.version++
+    this.#host.changed(this.#member, wasDown)
+  }
+}
+
+export const hasResponse = ({ outcome }: ProbeResult): boolean => outcome !== 'refused' && outcome !== 'timeout'
+
+/** The probe failed in another way than by silence. */
+const isRejection = (result: ProbeResult | undefined): boolean => !!result && result.outcome !== 'ok' && result.outcome !== 'timeout'

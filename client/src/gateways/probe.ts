@@ -1,0 +1,100 @@
+import type { Core } from '../core.js'
+import { dial, pageOrigin } from '../env.js'
+import { within } from '../time.js'
+import { joinUrl } from '../url.js'
+import type { Member, Outcome } from './member.js'
+
+/** Where CORS hides the probe's response, a readable one is requested only this often: each try logs a console error. */
+const OPAQUE_MS = 60_000
+
+export interface ProbeResult {
+  outcome: Outcome
+  ms: number
+  /** Missing if there was no readable response. Browsers report a redirect as 0. */
+  status?: number
+  /** Another tab sent the probe. */
+  fromTab?: boolean
+}
+
+/** Sends the probes of one gateway. */
+export class Probe {
+  readonly #core: Core
+  readonly #member: Member
+  readonly #url: string
+  readonly #onRequest: () => void
+  #method: string
+  #wasReadable = false
+  #opaqueUntil = -Infinity
+
+  /** @param onRequest runs for each HTTP request. A probe can take more than one. */
+  constructor(core: Core, member: Member, onRequest: () => void) {
+    this.#core = core
+    this.#member = member
+    this.#onRequest = onRequest
+    this.#url = joinUrl(member.url, core.options.probe.path)
+    this.#method = core.options.probe.method
+  }
+
+  send(stop: AbortSignal): Promise<ProbeResult> {
+    const { env, options } = this.#core
+    const startedAt = env.now()
+    return within(env, options.probe.timeoutMs, (signal) =>
+      this.#classify(signal).catch(() => ({ outcome: signal.aborted ? 'timeout' : 'refused', ms: env.now() - startedAt })), stop)
+  }
+
+  /**
+   * Opens a WebSocket, which does not queue behind a browser's HTTP/1.1 connections. Any reply shows that the gateway is alive.
+   * Where there is no WebSocket, there is no reply.
+   */
+  knock(stop: AbortSignal, onReply: () => void): void {
+    try {
+      const socket = dial(this.#core.env, this.#url)
+      for (const type of ['open', 'error']) {
+        socket.addEventListener(type, () => {
+          if (!stop.aborted) onReply()
+        })
+      }
+      stop.addEventListener('abort', () => socket.close())
+    } catch {
+      // The probe alone decides.
+    }
+  }
+
+  async #classify(signal: AbortSignal): Promise<ProbeResult> {
+    const { env } = this.#core
+    const { sameOrigin, passesProbes, suspected } = this.#member
+    if (env.now() >= this.#opaqueUntil || !passesProbes || suspected) {
+      try {
+        return await this.#readStatus(signal)
+      } catch (error) {
+        if (signal.aborted || sameOrigin || !pageOrigin(env)) throw error
+        if (!this.#wasReadable) this.#opaqueUntil = env.now() + OPAQUE_MS
+      }
+    }
+    // Browsers report a CORS failure like a refused connection. Only a no-cors request tells them apart.
+    const { ms } = await this.#request({ signal, mode: 'no-cors', method: this.#method === 'HEAD' ? 'HEAD' : 'GET' })
+    return { outcome: this.#wasReadable ? 'error' : 'opaque', ms }
+  }
+
+  async #readStatus(signal: AbortSignal): Promise<ProbeResult> {
+    const { status, ms } = await this.#request({ signal, method: this.#method, redirect: 'manual' })
+    this.#wasReadable = true
+    this.#opaqueUntil = -Infinity
+    if (this.#method !== 'GET' && (status === 405 || status === 501)) {
+      this.#method = 'GET'
+      return this.#readStatus(signal)
+    }
+    if (status === 429 || this.#core.options.probe.expect.includes(status)) return { outcome: 'ok', ms, status }
+    return { outcome: status < 500 ? 'unexpected' : 'error', ms, status }
+  }
+
+  async #request(init: RequestInit): Promise<{ status: number; ms: number }> {
+    const { env } = this.#core
+    const startedAt = env.now()
+    this.#onRequest()
+    // No custom header, which would cost a preflight. Reading the body keeps the connection reusable.
+    const response = await env.fetch(this.#url, { ...init, cache: 'no-store', credentials: 'omit' })
+    await response.arrayBuffer()
+    return { status: response.status, ms: env.now() - startedAt }
+  }
+}

@@ -1,0 +1,189 @@
+import type { Core } from '../core.js'
+import type { Choice } from './choice.js'
+import { GRADE, type Member } from './member.js'
+import { hasResponse, Monitor, type MonitorHost } from './monitor.js'
+import { sortByRank } from './order.js'
+import type { ProbeResult } from './probe.js'
+import { Schedule } from './schedule.js'
+
+/** Gateways probed at a time in a search for one that works. */
+const SEARCH_WIDTH = 2
+/** A failed probe is not repeated for a search within this time. */
+const FRESH_MS = 1000
+
+export interface ProberEvents {
+  /** A probe has ended. */
+  probed(member: Member, result: ProbeResult): void
+  /** The state of a gateway has changed. */
+  changed(member: Member, wasDown: boolean): void
+  /** No probe is in flight any more, so the results can be compared. */
+  settled(): void
+}
+
+/** Owns the monitors, which are the only writers of health. Requests report to it, and that triggers probes. */
+export class Prober {
+  readonly schedule: Schedule
+  readonly #core: Core
+  readonly #choice: Choice
+  readonly #on: ProberEvents
+  readonly #host: MonitorHost
+  readonly #monitors = new WeakMap<Member, Monitor>()
+  /** Increases with each `stop`, which ends the searches in progress. */
+  #epoch = 0
+
+  constructor(core: Core, choice: Choice, on: ProberEvents) {
+    this.#core = core
+    this.#choice = choice
+    this.#on = on
+    const isChecking = (member: Member): boolean => !!this.#monitor(member).checking
+    this.schedule = new Schedule(core, choice, { check: (member) => this.#monitor(member).check(), isChecking })
+    this.#host = {
+      isAnotherBetter: async (member) => {
+        // An unexpected status is probably the same everywhere. It does not justify probing the whole pool.
+        const controls = this.#controls(member, (other) => other.grade > member.grade)
+          .filter((other) => member.grade === 0 || other.outcome === 'ok' || (!other.outcome && isChecking(other)))
+        return !!(await this.#search(controls, ({ outcome }) => GRADE[outcome] > member.grade))
+      },
+      doesAnotherRespond: async (member) =>
+        !!(await this.#search(this.#controls(member, ({ outcome }) => outcome !== 'refused' && outcome !== 'timeout'), hasResponse)),
+      requestSent: () => this.schedule.budget.take(),
+      probed: (member, result) => this.#onProbe(member, result),
+      changed: (member, wasDown) => on.changed(member, wasDown),
+      checked: () => {
+        if (!core.registry.list.some(isChecking)) on.settled()
+        this.schedule.plan()
+      },
+    }
+  }
+
+  /** Cancels all probes. Requests that are late or fail afterwards still trigger new ones. */
+  stop(): void {
+    this.#epoch++
+    this.schedule.pause()
+    for (const member of this.#core.registry.list) this.#monitor(member).cancel()
+  }
+
+  /** Forgets the failures of gateways that nothing has been watching. */
+  reset(): void {
+    for (const member of this.#core.registry.list) if (!member.watchers.size) this.#monitor(member).reset()
+  }
+
+  /** Probes the gateways on which the new pool and this client disagree. */
+  poolChanged(): void {
+    const { list } = this.#core.registry
+    for (const member of list) this.#monitor(member).poolChanged()
+    this.schedule.hurry(list.filter((member) => !member.isSpare && member.entry.alive !== member.passesProbes))
+  }
+
+  /** Counts a request or connection as in flight, until the returned function is called. */
+  watch(member: Member, onTrouble: () => void): () => void {
+    const unwatch = this.schedule.watch(member)
+    member.watchers.add(onTrouble)
+    return () => {
+      unwatch()
+      member.watchers.delete(onTrouble)
+    }
+  }
+
+  requestSucceeded(member: Member, ms: number): void {
+    const contradictsProbe = member.grade === 0 && !(member.lastRequest?.ok && member.lastRequest.at > member.outcomeSince)
+    this.#countRequest(member, true)
+    this.#noteOnline(ms)
+    member.latency.addResponse(ms)
+    // A response can come from the browser's cache, so it is no sign of life unless it took some time.
+    if (ms >= member.latency.lateProbeMs) this.heard(member)
+    if (contradictsProbe) void this.#monitor(member).check()
+  }
+
+  /** Resolves when a probe has shown whether the gateway has failed. */
+  requestFailed(member: Member): Promise<void> {
+    this.#countRequest(member, false)
+    return this.suspect(member)
+  }
+
+  suspect(member: Member): Promise<void> {
+    return this.#monitor(member).suspect()
+  }
+
+  heard(member: Member): void {
+    this.#monitor(member).heard()
+  }
+
+  /** Probes `members` in order until one works. */
+  findWorking(members: readonly Member[]): Promise<Member | undefined> {
+    return this.#search(members.filter((member) => member.grade > 0 || this.#isStale(member)), ({ outcome }) => GRADE[outcome] > 0)
+  }
+
+  /** Takes another tab's probe. A success saves this tab its own probe; a failure is verified. */
+  hear(message: unknown): void {
+    const { url, ok, ms } = Object(message) as Record<string, unknown>
+    const member = this.#core.registry.list.find((one) => one.url === url)
+    if (!member || typeof ms !== 'number' || !(ms >= 0 && ms < 60_000)) return
+    const monitor = this.#monitor(member)
+    if (monitor.checking) return
+    if (ok === true) {
+      if (this.#isStale(member)) monitor.record({ outcome: 'ok', ms, fromTab: true })
+    } else if (!member.failures) void monitor.check()
+  }
+
+  #monitor(member: Member): Monitor {
+    const monitor = this.#monitors.get(member) ?? new Monitor(this.#core, member, this.#host)
+    this.#monitors.set(member, monitor)
+    return monitor
+  }
+
+  #isStale(member: Member): boolean {
+    return this.#core.env.now() - member.probedAt >= FRESH_MS
+  }
+
+  /** The gateways to compare `member` with. When its trouble is new, those that failed earlier get another chance. */
+  #controls(member: Member, isPromising: (other: Member) => boolean): Member[] {
+    const isNew = member.failures <= 1 || member.suspected
+    const others = this.#choice.ranked().filter((other) => other !== member && (isPromising(other) || (isNew && this.#isStale(other))))
+    // A probe in flight costs nothing more. It also keeps a slow network from setting off probes of the whole pool.
+    return sortByRank(others, (other) => [!isPromising(other), !this.#monitor(other).probing])
+  }
+
+  /** Resolves with the first of `members` whose probe is accepted. */
+  async #search(members: readonly Member[], accept: (result: ProbeResult) => boolean): Promise<Member | undefined> {
+    const epoch = this.#epoch
+    const startedAt = this.#core.env.now()
+    const queue = [...members]
+    const work = async (): Promise<Member> => {
+      for (let member = queue.shift(); member && epoch === this.#epoch; member = queue.shift()) {
+        // Searches run side by side when many gateways fail, and share their results.
+        if (member.probedAt > startedAt && member.grade === 0) continue
+        const monitor = this.#monitor(member)
+        void monitor.check()
+        const result = await monitor.probing
+        if (result && accept(result)) {
+          queue.length = 0
+          return member
+        }
+      }
+      throw new Error('no gateway left')
+    }
+    return Promise.any(Array.from({ length: SEARCH_WIDTH }, work)).catch(() => undefined)
+  }
+
+  #countRequest(member: Member, ok: boolean): void {
+    member.lastRequest = { ok, at: this.#core.env.now() }
+    member.countResult(ok)
+  }
+
+  /** Browsers are sometimes wrong about being offline. A round trip that began afterwards proves it. */
+  #noteOnline(ms: number): void {
+    const { env, registry } = this.#core
+    if (env.now() - ms > registry.offlineAt) registry.offlineAt = Infinity
+  }
+
+  #onProbe(member: Member, result: ProbeResult): void {
+    this.schedule.noteProbe(member, result.status)
+    if (hasResponse(result)) this.#noteOnline(result.ms)
+    const peers = this.#core.registry.list.filter((one) => one.passesProbes && one.entry.weight > 0).map(({ latency }) => latency)
+    // A gateway with an open question may have been waiting for this measurement.
+    for (const latency of peers.filter((one) => one === member.latency || one.unsettled))
+      if (latency.compareWith(peers.filter((peer) => peer !== latency))) this.#choice.moveTo()
+    this.#on.probed(member, result)
+  }
+}

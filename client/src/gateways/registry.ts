@@ -1,0 +1,93 @@
+import { pageOrigin } from '../env.js'
+import type { Env, PoolGateway } from '../types.js'
+import { isUnder } from '../url.js'
+import { Member } from './member.js'
+
+/** A gateway that leaves the pool remains a spare this long. After that its address may belong to somebody else. */
+const SPARE_MS = 600_000
+const MEMBERS_MAX = 1000
+/** A successful request outweighs failed probes for this long. */
+const SERVED_MS = 10_000
+
+/** All known gateways: those of the pool in use, then the spares. */
+export class Registry {
+  list: Member[] = []
+  /** Increases with every change that can affect the choice of a gateway. */
+  version = 0
+  /** When the browser reported that it is offline; `Infinity` while it is online. */
+  offlineAt = Infinity
+  /** A gateway has, or had, the origin of the page. */
+  servesPage = false
+  readonly #env: Env
+  readonly #staticUrls: Set<string>
+
+  constructor(env: Env, staticList: readonly PoolGateway[]) {
+    this.#env = env
+    this.#staticUrls = new Set(staticList.map(({ url }) => url))
+    this.use(staticList)
+  }
+
+  get isOffline(): boolean {
+    return this.offlineAt < Infinity
+  }
+
+  /** Whether any gateway is reachable. Requests count for more than probes, and probes for more than the pool. */
+  get isReachable(): boolean {
+    const now = this.#env.now()
+    return this.list.some(({ lastRequest, outcome, outcomeSince, failures, grade, entry }) => {
+      if (lastRequest?.ok && (lastRequest.at > outcomeSince || now - lastRequest.at < SERVED_MS)) return true
+      if (outcome === 'opaque') return !this.list.some((member) => member.lastRequest?.ok === false)
+      return outcome && grade > 0 ? true : entry.alive && failures < 2
+    })
+  }
+
+  /** Takes the gateways of a pool. Known gateways that it lacks become spares; those of the static list never expire. */
+  use(entries: readonly PoolGateway[]): void {
+    const env = this.#env
+    const origin = pageOrigin(env)
+    const absent = new Map(this.list.map((member) => [member.url, member]))
+    this.list = onePerUrl(entries).map((entry) => {
+      const member = absent.get(entry.url) ?? new Member(entry, !!origin && isUnder(entry.url, origin))
+      absent.delete(entry.url)
+      if (member.entry.alive && !entry.alive) member.reportedDownAt = env.now()
+      member.entry = entry
+      member.expiresAt = Infinity
+      return member
+    })
+    for (const member of absent.values()) {
+      if (!member.isSpare && !this.#staticUrls.has(member.url)) member.expiresAt = env.wall() + SPARE_MS
+      member.entry = { ...member.entry, slot: 0, weight: 0, alive: true, state: 'spare' }
+      if (this.list.length < MEMBERS_MAX || member.expiresAt === Infinity) this.list.push(member)
+    }
+    this.servesPage ||= this.list.some(({ sameOrigin }) => sameOrigin)
+    for (const member of this.list) member.updateView()
+    this.version++
+  }
+
+  /** Removes expired spares. @returns the remaining gateways. */
+  prune(): Member[] {
+    const wall = this.#env.wall()
+    if (this.list.some(({ expiresAt }) => expiresAt <= wall)) {
+      this.list = this.list.filter(({ expiresAt }) => expiresAt > wall)
+      this.version++
+    }
+    return this.list
+  }
+
+  /** New requests avoid the gateway for `ms`. */
+  pause(member: Member, ms: number): void {
+    member.pausedUntil = this.#env.now() + ms
+    this.version++
+  }
+}
+
+/** If two nodes advertise one URL, the first entry counts (rule G6). A slot that is served for another owner adds its weight. */
+function onePerUrl(entries: readonly PoolGateway[]): PoolGateway[] {
+  const byUrl = new Map<string, PoolGateway>()
+  for (const entry of entries) {
+    const first = byUrl.get(entry.url)
+    if (!first) byUrl.set(entry.url, entry)
+    else if (first.id === entry.id && first.owner !== entry.owner) byUrl.set(entry.url, { ...first, weight: first.weight + entry.weight })
+  }
+  return [...byUrl.values()]
+}

@@ -1,0 +1,162 @@
+import { Budget } from '../budget.js'
+import type { Core } from '../core.js'
+import { isHidden } from '../env.js'
+import { jitter, Timer } from '../time.js'
+import type { Choice } from './choice.js'
+import type { Member } from './member.js'
+import { sortByRank } from './order.js'
+
+const INTERVAL_MS = 5000
+/** Gateways probed per interval: the one in use, and two alternatives. */
+const SHORTLIST = 3
+/** One of the other gateways is probed after this many intervals. */
+const RARE_INTERVALS = 6
+const IDLE_AFTER_MS = 20_000
+const IDLE_INTERVAL_MS = 60_000
+const THROTTLE_MS = 120_000
+const BACKOFF_MS = 500
+const BACKOFF_MAX_MS = 30_000
+/** The longest back-off while no gateway is reachable. */
+const DEGRADED_BACKOFF_MAX_MS = 3000
+/** A gateway with something in flight is probed after this much silence. */
+const SILENCE_MS = 1800
+const HIDDEN_SILENCE_MS = 30_000
+/** With the default interval, this allows 45 probes in any minute. */
+const BURST = 6
+const PROBES_PER_INTERVAL = 3.2
+
+interface Probes {
+  check(member: Member): unknown
+  isChecking(member: Member): boolean
+}
+
+/** Decides when gateways are probed. Only the probes that investigate a failure can exceed its budget. */
+export class Schedule {
+  readonly budget: Budget
+  readonly #core: Core
+  readonly #choice: Choice
+  readonly #probes: Probes
+  readonly #timer: Timer
+  readonly #baseMs: number
+  /** Gateways to probe as soon as the budget allows. */
+  readonly #urgent = new WeakSet<Member>()
+  readonly #jitter = new WeakMap<Member, number>()
+  #running = false
+  #activeAt = -Infinity
+  #rareAt = -Infinity
+  #throttledUntil = -Infinity
+
+  constructor(core: Core, choice: Choice, probes: Probes) {
+    this.#core = core
+    this.#choice = choice
+    this.#probes = probes
+    this.#timer = new Timer(core.env)
+    this.#baseMs = core.options.probe.intervalMs ?? INTERVAL_MS
+    this.budget = new Budget(core.env, BURST, Math.min(this.#baseMs, INTERVAL_MS) / PROBES_PER_INTERVAL)
+  }
+
+  start(): void {
+    this.#running = true
+    this.#activeAt = this.#rareAt = this.#core.env.now()
+    this.hurry()
+  }
+
+  /** Ends routine probes. Gateways with something in flight are still watched. */
+  pause(): void {
+    this.#running = false
+    this.#timer.clear()
+  }
+
+  hurry(members: readonly Member[] = this.#choice.shortlist(SHORTLIST).slice(0, SHORTLIST)): void {
+    for (const member of members) this.#urgent.add(member)
+    this.plan()
+  }
+
+  /** The application has made a request. */
+  noteActivity(): void {
+    const { env, registry } = this.#core
+    const wasIdle = this.#isIdle
+    this.#activeAt = env.now()
+    if (wasIdle) this.plan()
+    if (this.#running) return
+    // Without routine probes, this is how a failed gateway gets back into use.
+    const overdue = registry.prune().find((member) => !member.passesProbes && env.now() - member.probedAt > BACKOFF_MAX_MS)
+    if (overdue) this.#probes.check(overdue)
+  }
+
+  noteProbe(member: Member, status: number | undefined): void {
+    const { env } = this.#core
+    this.#urgent.delete(member)
+    this.#jitter.set(member, jitter(env, 1, 0.2))
+    if (status === 429) this.#throttledUntil = env.now() + THROTTLE_MS
+  }
+
+  /** Probes a gateway whenever it has been silent for too long, until the returned function is called. */
+  watch(member: Member): () => void {
+    const { env } = this.#core
+    const timer = new Timer(env)
+    const startedAt = env.now()
+    const { lateResponseMs } = member.latency
+    const look = (): void => {
+      const silentMs = env.now() - Math.max(startedAt, member.heardAt, member.probedAt)
+      const allowedMs = this.#allowedSilence(member.probedAt > startedAt + lateResponseMs ? undefined : lateResponseMs)
+      // The budget can delay this probe, but not beyond a default interval.
+      const waitMs = Math.max(allowedMs - silentMs, Math.min(this.budget.msUntil(1), INTERVAL_MS - silentMs))
+      timer.set(waitMs > 0 ? waitMs : lateResponseMs, look)
+      if (waitMs <= 0) this.#probes.check(member)
+    }
+    timer.set(lateResponseMs, look)
+    return () => timer.clear()
+  }
+
+  /** Starts the routine probes that are due, and sets the timer for the next one. */
+  plan(): void {
+    if (!this.#running) return
+    const { env, registry } = this.#core
+    const now = env.now()
+    const shortlist = new Set(this.#choice.shortlist(SHORTLIST))
+    const intervalMs = this.#intervalMs * Math.max(1, shortlist.size / SHORTLIST)
+    const backoffMaxMs = registry.isReachable ? Math.max(BACKOFF_MAX_MS, intervalMs) : DEGRADED_BACKOFF_MAX_MS
+    const rareDueAt = this.#rareAt + RARE_INTERVALS * this.#intervalMs
+    const dueAt = (member: Member): number => {
+      const after = (ms: number): number => member.probedAt + ms * (this.#jitter.get(member) ?? 1)
+      if (this.#urgent.has(member)) return -Infinity
+      if (!member.passesProbes) return after(Math.min(BACKOFF_MS * 2 ** (member.failures - 1), backoffMaxMs))
+      if (!shortlist.has(member)) return rareDueAt
+      return after(member.latency.unsettled ? this.#intervalMs / 2 : intervalMs)
+    }
+    const waiting = registry.prune().filter((member) => !this.#probes.isChecking(member))
+    for (const member of sortByRank(waiting, (one) => [dueAt(one), one.probedAt])) {
+      // One token is left for a late response, unless late responses have kept this gateway waiting for long.
+      const isStarved = member.outcome && now - member.probedAt > RARE_INTERVALS * intervalMs
+      const waitMs = Math.max(dueAt(member) - now, this.budget.msUntil(isStarved ? 1 : 2))
+      if (waitMs > 0) return this.#timer.set(waitMs, () => this.plan())
+      const isRare = dueAt(member) === rareDueAt
+      this.#probes.check(member)
+      if (isRare) {
+        this.#rareAt = now
+        return this.plan()
+      }
+    }
+  }
+
+  /** @param lateMs given until the gateway has been probed once for this request. */
+  #allowedSilence(lateMs: number | undefined): number {
+    if (this.#isThrottled) return lateMs === undefined ? HIDDEN_SILENCE_MS : INTERVAL_MS
+    return lateMs ?? (isHidden(this.#core.env) ? HIDDEN_SILENCE_MS : SILENCE_MS)
+  }
+
+  /** An interval that the application has set applies to an idle page too. */
+  get #isIdle(): boolean {
+    const { env, options } = this.#core
+    return options.probe.intervalMs === undefined && env.now() - this.#activeAt > IDLE_AFTER_MS
+  }
+
+  get #isThrottled(): boolean {
+    return this.#core.env.now() < this.#throttledUntil
+  }
+
+  get #intervalMs(): number {
+    return this.#isIdle || this.#isThrottled ? Math.max(IDLE_INTERVAL_MS, this.#baseMs) : this.#baseMs
+  }
+}

@@ -1,0 +1,158 @@
+import type { Core } from '../core.js'
+import { callEach } from '../emitter.js'
+import type { Choice } from '../gateways/choice.js'
+import type { Member } from '../gateways/member.js'
+import type { Prober } from '../gateways/prober.js'
+import type { Credentials } from '../request/credentials.js'
+import { jitter, Timer } from '../time.js'
+import type { Source, Stream } from '../types.js'
+
+export const CONNECTING = 0
+const OPEN_TIMEOUT_MS = 2000
+const BACKOFF_MS = 200
+const BACKOFF_MAX_MS = 30_000
+/** Only a connection that lasts this long resets the back-off. A server may accept connections and close them at once. */
+const STABLE_MS = 5000
+/** A draining gateway is left at a random moment within this time. */
+const DRAIN_MS = 2000
+
+type Listener = Parameters<Stream['addEventListener']>[1]
+
+export interface LiveContext extends Core {
+  readonly choice: Choice
+  readonly prober: Prober
+  readonly credentials: Credentials
+}
+
+/** A series of connections that looks like one: the listeners carry over from each to the next. */
+export abstract class Connection<T extends Source> implements Stream {
+  protected readonly context: LiveContext
+  protected current: T | undefined
+  protected member: Member | undefined
+  /** The value of `readyState` after `close`. */
+  protected abstract readonly closedState: number
+  readonly #listeners = new Map<string, Set<Listener>>(['open', 'message', 'error', 'close'].map((type) => [type, new Set()]))
+  /** Gateways that have failed since the last successful connection. */
+  readonly #tried = new Set<Member>()
+  readonly #timer: Timer
+  readonly #drainTimer: Timer
+  #subscriptions: (() => void)[] = []
+  #unwatch: (() => void) | undefined
+  #openedAt = Infinity
+  #failures = 0
+  #closed = false
+
+  constructor(context: LiveContext) {
+    this.context = context
+    this.#timer = new Timer(context.env)
+    this.#drainTimer = new Timer(context.env)
+  }
+
+  protected abstract open(member: Member): T
+
+  /** Sees each event of the current connection, after the application's listeners. */
+  protected abstract handle(event: Event): void
+
+  protected get session(): string | undefined {
+    return this.context.choice.sessionOf()
+  }
+
+  get readyState(): number {
+    return this.#closed ? this.closedState : (this.current?.readyState ?? CONNECTING)
+  }
+
+  start(): this {
+    this.#connect()
+    this.#subscriptions = (['pool', 'recovered', 'change'] as const).map((type) => this.context.on(type, () => this.#review()))
+    return this
+  }
+
+  addEventListener(type: string, listener: Listener): void {
+    if (!this.#listeners.has(type)) this.#forward(type)
+    this.#listeners.set(type, (this.#listeners.get(type) ?? new Set<Listener>()).add(listener))
+  }
+
+  removeEventListener(type: string, listener: Listener): void {
+    this.#listeners.get(type)?.delete(listener)
+  }
+
+  close(): void {
+    this.#closed = true
+    for (const unsubscribe of this.#subscriptions) unsubscribe()
+    this.#disconnect()
+  }
+
+  /** Connects again, at another gateway if possible: at once the first time, then with exponential back-off. */
+  protected reconnect(minDelayMs = 0): void {
+    const { env, prober, registry } = this.context
+    const { member } = this
+    if (!member) return
+    if (env.now() - this.#openedAt >= STABLE_MS) this.#failures = 0
+    this.#disconnect()
+    this.#tried.add(member)
+    if (this.#tried.size >= registry.list.length) this.#tried.clear()
+    void prober.suspect(member)
+    const backoffMs = this.#failures ? Math.min(BACKOFF_MS * 2 ** this.#failures, BACKOFF_MAX_MS) : 0
+    this.#failures++
+    this.#timer.set(Math.max(minDelayMs, jitter(env, backoffMs, 0.5)), () => this.#connect())
+  }
+
+  #connect(): void {
+    const { choice, prober } = this.context
+    const member = choice.pick(this.session, this.#tried)
+    // Without a pool, it waits for one.
+    if (!member) return
+    this.current = this.open(member)
+    this.member = member
+    for (const type of this.#listeners.keys()) this.#forward(type)
+    this.#unwatch = prober.watch(member, () => this.#review())
+    this.#timer.set(this.openTimeoutMs, () => this.reconnect())
+  }
+
+  /** On a slow network, each attempt gets more time than the last. */
+  protected get openTimeoutMs(): number {
+    return OPEN_TIMEOUT_MS * 2 ** Math.min(this.#failures, 4)
+  }
+
+  #forward(type: string): void {
+    const { current, member, context: { env, prober } } = this
+    current?.addEventListener(type, (event) => {
+      if (this.current !== current || !member) return
+      if (type !== 'close' && type !== 'error') prober.heard(member)
+      if (type === 'open') {
+        this.#openedAt = env.now()
+        this.#tried.clear()
+        this.#timer.clear()
+      }
+      callEach(this.#listeners.get(type), event)
+      if (this.current === current) this.handle(event)
+    })
+  }
+
+  /** Reacts to a change of the pool or of a gateway's health. */
+  #review(): void {
+    const { env, choice } = this.context
+    const { member } = this
+    if (this.#closed) return
+    if (!member) return this.#connect()
+    const mustLeave = (): boolean => {
+      if (!member.isDown && member.entry.weight > 0) return false
+      const next = choice.pick(this.session, new Set([member]))
+      return !!next && next !== member && !next.isDown && (member.isDown || next.entry.weight > 0)
+    }
+    if (!mustLeave()) return
+    this.#drainTimer.set(member.isDown ? 0 : env.random() * DRAIN_MS, () => {
+      if (mustLeave()) this.reconnect()
+    })
+  }
+
+  #disconnect(): void {
+    const { current } = this
+    this.#timer.clear()
+    this.#drainTimer.clear()
+    this.#unwatch?.()
+    this.#openedAt = Infinity
+    this.member = this.current = undefined
+    current?.close()
+  }
+}

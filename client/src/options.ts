@@ -1,0 +1,130 @@
+import { pageOrigin } from './env.js'
+import type { Env, GlbpOptions, PoolGateway, StaticGateway } from './types.js'
+import { cleanUrl, vetUrl, type UrlRules } from './url.js'
+
+const DAY_MS = 86_400_000
+export const SHARE_MAX = 65_535
+
+type ProbeOptions = NonNullable<GlbpOptions['probe']>
+
+/** The options with their defaults, and with absolute URLs. */
+export interface Settings extends Omit<GlbpOptions, 'probe'> {
+  agents: string[]
+  staticList: PoolGateway[]
+  urlRules: UrlRules
+  probe: Required<Omit<ProbeOptions, 'intervalMs'>> & { intervalMs: number | undefined }
+  sharedSessions: boolean
+  storageKey: string | false
+  /** Where the first release stored the pool. It is only read. */
+  formerStorageKey: string | false
+}
+
+export const whole = (value: unknown, max = Infinity): value is number =>
+  Number.isSafeInteger(value) && (value as number) >= 0 && (value as number) <= max
+
+/** @throws TypeError that names the value, and says what it may be. */
+export type Rule = (value: unknown, name: string) => unknown
+
+export function wrong(name: string, value: unknown, why: string): never {
+  throw new TypeError(`${name}: ${typeof value === 'string' ? JSON.stringify(value) : String(value)} ${why}`)
+}
+
+export const text: Rule = (value, name) => typeof value === 'string' || wrong(name, value, 'is not a string')
+
+const number = (least: number, most = DAY_MS): Rule => (value, name) =>
+  (whole(value, most) && value >= least) || wrong(name, value, `is not a whole number from ${least} to ${most}`)
+
+const word = (...words: unknown[]): Rule => (value, name) =>
+  words.includes(value) || wrong(name, value, `is not one of ${words.join(', ')}`)
+
+const list = (rule: Rule): Rule => (value, name) =>
+  Array.isArray(value) ? value.forEach((item, k) => rule(item, `${name}[${k}]`)) : wrong(name, value, 'is not a list')
+
+/** Checks each value of an object. An undefined one counts as left out. */
+const fields = (ruleOf: (key: string, name: string) => Rule): Rule => (value, name) => {
+  if (Object(value) !== value || Array.isArray(value)) wrong(name, value, 'is not an object')
+  for (const [key, item] of Object.entries(value as object)) {
+    if (item !== undefined) ruleOf(key, name)(item, `${name}.${key}`)
+  }
+}
+
+/** Checks an object's keys and values. */
+export const object = <T>(rules: { [K in keyof Required<T>]: Rule }): Rule => fields((key, name) => {
+  if (Object.hasOwn(rules, key)) return rules[key as keyof T]
+  throw new TypeError(`${name}.${key} is unknown: use ${Object.keys(rules).join(', ')}`)
+})
+
+const url: Rule = (value, name) => {
+  try {
+    // What begins with a slash belongs to the page's origin, which is not known here.
+    vetUrl(String(value).replace(/^\/\//, 'https://').replace(/^\//, 'https://page/'))
+  } catch (error) {
+    throw new TypeError(`${name}: ${(error as Error).message}`)
+  }
+}
+
+const labels = fields(() => text)
+const gateway = object<StaticGateway>({ url, weight: number(0, SHARE_MAX), labels })
+
+export const agents = list(url)
+export const gateways = list((value, name) => {
+  if (typeof value === 'string') return url(value, name)
+  gateway(value, name)
+  url((value as StaticGateway).url, `${name}.url`)
+})
+
+const timeLimit: Rule = (value, name) => value === Infinity || number(1)(value, name)
+
+/** @throws TypeError that names the invalid option and its allowed values. */
+export function checkOptions(options: GlbpOptions): void {
+  const any: Rule = () => true
+  object<GlbpOptions>({
+    agents,
+    gateways,
+    allow: list((value, name) => /^https?:\/\/(\*\.)?[\w.:[\]-]+\/?$/i.test(String(value))
+      || wrong(name, value, 'is not https://host or https://*.host')),
+    loadBalancing: word('weighted', 'round-robin', 'host-dependent', 'best', 'two-choices'),
+    sharedSessions: word(true, false),
+    prefer: labels,
+    stayOn: text,
+    follow: word('poll', 'long-poll', 'events'),
+    probe: object<ProbeOptions>({
+      path: text,
+      intervalMs: number(100),
+      timeoutMs: number(1),
+      expect: list(number(100, 599)),
+      method: word('HEAD', 'GET', 'OPTIONS'),
+    }),
+    idempotencyKey: word(true, false),
+    tries: number(1, 100),
+    tryTimeout: timeLimit,
+    timeout: timeLimit,
+    // A page must not fail because of a server's mistake. A bad pool is ignored when it is read.
+    pool: any,
+    snapshot: any,
+    storageKey: (value, name) => value === false || text(value, name),
+    env: any,
+  })(options, 'glbp: options')
+}
+
+export function resolveOptions(options: GlbpOptions, env: Env): Settings {
+  const { allow, loadBalancing, storageKey } = options
+  const { path = '/health', intervalMs, timeoutMs = 2000, expect = [200], method = 'HEAD' } = options.probe ?? {}
+  const origin = pageOrigin(env)
+  const agentUrls = (options.agents ?? []).map((agent) => cleanUrl(agent, origin))
+  return {
+    ...options,
+    agents: agentUrls,
+    staticList: (options.gateways ?? []).map((given, index) => {
+      const entry: StaticGateway = typeof given === 'string' ? { url: given } : given
+      const { weight = 100 } = entry
+      return { ...entry, slot: index + 1, id: '', url: cleanUrl(entry.url, origin), weight, alive: true, latency: null, state: 'active' }
+    }),
+    urlRules: { allow, secure: env.page?.window?.location.protocol === 'https:' },
+    probe: { path, intervalMs, timeoutMs, expect, method },
+    sharedSessions: options.sharedSessions ?? loadBalancing !== undefined,
+    // Clients of one origin that follow or trust different hosts must not start with each other's pools.
+    storageKey: storageKey !== false && [storageKey ?? `glbp ${agentUrls.join()}`, ...(allow ?? [])].join(' '),
+    formerStorageKey: storageKey ?? `glbp ${(options.agents ?? []).join()}`,
+  }
+}

@@ -1,0 +1,288 @@
+import { Acceptor, compareStamps, holdMs, refreshMs, stampOf } from './accept.js'
+import type { Core } from '../core.js'
+import { parsePool } from './parse.js'
+import { jitter, within } from '../time.js'
+import type { Pool } from '../types.js'
+import type { UrlRules } from '../url.js'
+
+const HEDGE_MS = 150
+const ANSWER_MS = 2000
+const FIRST_RETRY_MS = 1000
+/** So many more agents are asked in doubt: most of them are with the majority. */
+const MORE = 8
+const FAILURES_TO_TELL = 3
+/** `Date` and `Age` are in whole seconds. */
+const ROUNDED_MS = 2000
+const IS_IT_ONE = 'is that the url of an agent\'s pool?'
+
+export interface FollowerEvents {
+  /** How many times slower than a tab alone this one polls. */
+  pace(): number
+  /** The served pools have been compared with the one in use. */
+  accepted(): void
+  /** An agent has served a pool that is not in doubt. */
+  served(pool: Pool): void
+  /** An agent could not be asked. */
+  unreadable(agent: string): void
+  /** Several polls in a row have brought no answer. */
+  lost(): void
+}
+
+/** A pool that an agent served. If it is doubtful, other agents are asked before it is believed. */
+interface Served {
+  pool: Pool
+  doubtful: boolean
+  newer: boolean
+}
+
+/** Keeps up with the pool that the agents publish. */
+export class Follower {
+  readonly #core: Core
+  readonly #on: FollowerEvents
+  readonly #acceptor = new Acceptor()
+  readonly #seeds: readonly string[]
+  readonly #rules: UrlRules
+  /** The time from which an agent that had nothing newer may be asked again. */
+  readonly #notBefore = new Map<string, number>()
+  /** Why an agent gave no pool when it was asked last. */
+  readonly reasons = new Map<string, string>()
+  #preferred: string | undefined
+  #renewedAt = -Infinity
+  #failures = 0
+  #cancel: (() => void) | undefined
+  #abort: AbortController | undefined
+  /** Ends with the latest poll. */
+  #polled: Promise<void> | undefined
+  /** A doubtful pool that was pushed. It waits for the other agents' answers. */
+  #pushed: Served | undefined
+  #running = false
+
+  constructor(core: Core, on: FollowerEvents) {
+    this.#core = core
+    this.#on = on
+    this.#seeds = core.options.agents
+    this.#rules = core.options.urlRules
+    if (core.pool) this.#acceptor.adopt(core.pool, core.env.now())
+  }
+
+  /** The pool in use; undefined before there was one. */
+  get kept(): Pool | undefined {
+    return this.#acceptor.kept
+  }
+
+  get lost(): boolean {
+    return this.#failures >= FAILURES_TO_TELL
+  }
+
+  start(): void {
+    this.#running = true
+    this.poll()
+  }
+
+  stop(): void {
+    this.#running = false
+    this.#cancel?.()
+    this.#abort?.abort()
+    this.#abort = undefined
+  }
+
+  /** Asks now, if some agent may be asked; a poll that is under way goes on. */
+  poll(): void {
+    if (!this.#running || this.#abort) return
+    this.#cancel?.()
+    const abort = (this.#abort = new AbortController())
+    this.#polled = this.#round(abort).then((answered) => {
+      if (this.#abort !== abort) return
+      this.#abort = undefined
+      this.#plan(answered)
+    })
+  }
+
+  /** Polls at once, even agents that had nothing newer; at most once in `gapMs`. @returns when that poll has ended. */
+  renew(gapMs: number): Promise<void> | undefined {
+    const now = this.#core.env.now()
+    if (now - this.#renewedAt >= gapMs) {
+      this.#renewedAt = now
+      this.#notBefore.clear()
+      this.start()
+    }
+    return this.#polled
+  }
+
+  /** A stream or a long poll has brought a pool of `agent`. @returns its stamp, if that is a newer one. */
+  pushed(value: unknown, agent: string): string | undefined {
+    if (!this.#running) return undefined
+    try {
+      const served = this.#read(value, agent)
+      if (!served.doubtful) {
+        this.#take([served])
+        this.plan()
+      } else {
+        this.#pushed = served
+        this.poll()
+      }
+      return served.newer ? stampOf(served.pool) : undefined
+    } catch (error) {
+      this.#core.warnOnce(`${agent}: ${(error as Error).message}`)
+      return undefined
+    }
+  }
+
+  /** Another tab has polled, so this one waits for an interval. */
+  hear(value: unknown): void {
+    if (!this.#running) return
+    try {
+      this.#accept([parsePool(value, this.#rules)])
+      this.plan()
+    } catch {
+      // That tab has told it.
+    }
+  }
+
+  /** The next poll is an interval from now. */
+  plan(): void {
+    if (this.#abort || !this.#running) return
+    this.#cancel?.()
+    this.#plan(true)
+  }
+
+  /** The agents to ask: those of the options, and those that the pool names; the last good one first. */
+  agents(): string[] {
+    const place = (agent: string) => (agent === this.#preferred ? -1 : this.#core.env.random())
+    const places = new Map([...this.#seeds, ...(this.kept?.agents ?? [])].map((agent) => [agent, place(agent)]))
+    return [...places.keys()].sort((a, b) => places.get(a)! - places.get(b)!)
+  }
+
+  #plan(answered: boolean): void {
+    const { env } = this.#core
+    const refresh = refreshMs(this.kept)
+    this.#failures = answered ? 0 : this.#failures + 1
+    if (this.#failures === FAILURES_TO_TELL) this.#core.warnOnce(`no agent answers, ${this.#core.pool ? 'the pool in use stays' : 'and there is no pool'}: ${this.agents().join(', ')}`)
+    const ms = answered ? refresh : Math.min(refresh, FIRST_RETRY_MS * 2 ** (this.#failures - 1))
+    // Never sooner than the interval, so that an agent that had nothing newer is left alone that long.
+    this.#cancel = env.after(jitter(env, ms * this.#on.pace() * 1.125, 1 / 9) + 1, () => this.poll())
+    // It may poll again at once, so it comes last.
+    if (this.#failures === FAILURES_TO_TELL) this.#on.lost()
+  }
+
+  /** One poll: hedged until an agent answers well. If that answer is doubtful, more of them are asked. */
+  async #round(abort: AbortController): Promise<boolean> {
+    const now = this.#core.env.now()
+    const queue = this.agents().filter((agent) => (this.#notBefore.get(agent) ?? 0) <= now)
+    if (!queue.length && !this.#pushed) return true
+    const served: Served[] = []
+    const asked: Promise<unknown>[] = []
+    const ask = (agent: string) => {
+      const answer = this.#ask(agent, abort.signal).then((found) => found && served.push(found))
+      asked.push(answer)
+      return answer
+    }
+    await this.#hedge(queue, ask)
+    if (served.every(({ doubtful }) => doubtful)) {
+      queue.slice(0, MORE).forEach(ask)
+      await Promise.all(asked)
+    } else if (this.#abort === abort) {
+      // The other answers are not needed.
+      abort.abort()
+    }
+    if (this.#pushed) served.push(this.#pushed)
+    this.#pushed = undefined
+    if (!this.#running || !served.length) return false
+    this.#take(served)
+    return true
+  }
+
+  #take(served: readonly Served[]): void {
+    const sure = served.find(({ doubtful }) => !doubtful)
+    if (sure) this.#on.served(sure.pool)
+    this.#accept(served.map(({ pool }) => pool))
+  }
+
+  /** Judges what agents serve now. Only then it is known which gateways there are: a kept pool may be of last week. */
+  #accept(served: readonly Pool[]): void {
+    const pool = this.#acceptor.poll(served, this.#core.env.now())
+    if (pool) this.#core.use(pool)
+    this.#on.accepted()
+  }
+
+  /** Asks the next of `queue` 150 ms after the last one, or when that one failed; ends with a good answer. */
+  #hedge(queue: string[], ask: (agent: string) => Promise<unknown>): Promise<void> {
+    return new Promise((resolve) => {
+      let open = 0
+      let cancel: (() => void) | undefined
+      const next = (): void => {
+        cancel?.()
+        const agent = queue.shift()
+        if (agent === undefined) {
+          if (!open) resolve()
+          return
+        }
+        open++
+        cancel = this.#core.env.after(HEDGE_MS, next)
+        void ask(agent).then((good) => {
+          open--
+          if (!good) return next()
+          cancel?.()
+          resolve()
+        })
+      }
+      next()
+    })
+  }
+
+  async #ask(agent: string, stop: AbortSignal): Promise<Served | undefined> {
+    const { env } = this.#core
+    try {
+      return await within(env, ANSWER_MS, async (signal) => {
+        // With no-cache the browser sends If-None-Match by itself, and gives its kept answer after a 304.
+        const answer = await env.fetch(agent, { cache: 'no-cache', credentials: 'omit', signal })
+        if (!answer.ok) throw new Error(await refusal(answer))
+        const served = this.#read(await answer.json(), agent, ageMs(answer.headers))
+        this.reasons.delete(agent)
+        return served
+      }, stop)
+    } catch (error) {
+      if (stop.aborted) return undefined
+      if (this.#preferred === agent) this.#preferred = undefined
+      const { name, message } = error as Error
+      const reason =
+        name === 'AbortError' ? `no answer in ${ANSWER_MS / 1000} s`
+        : name === 'SyntaxError' ? `its answer is not JSON: ${IS_IT_ONE}`
+        : message
+      this.reasons.set(agent, reason)
+      // An agent that is down needs no words. One that answers wrongly has to be mended.
+      if (name === 'TypeError') this.#on.unreadable(agent)
+      else if (name !== 'AbortError') this.#core.warnOnce(`${agent}: ${reason}`)
+      return undefined
+    }
+  }
+
+  /** @throws Error if `value` is not a pool. */
+  #read(value: unknown, agent: string, age = 0): Served {
+    const { kept } = this
+    const dropped: string[] = []
+    const pool = parsePool(value, this.#rules, dropped)
+    for (const reason of dropped) this.#core.warnOnce(`left out of the pool of ${agent}: ${reason}`)
+    const order = kept ? compareStamps(pool, kept) : 1
+    if (order <= 0) this.#notBefore.set(agent, this.#core.env.now() + refreshMs(pool))
+    const doubtful = age > holdMs(pool) + ROUNDED_MS || !pool.majority || pool.lone || order < 0
+    if (!doubtful) this.#preferred = agent
+    return { pool, doubtful, newer: order > 0 }
+  }
+}
+
+/**
+ * The time since the AVG of a pool was last proved alive. The clocks of the server and of its caches count, not that of the
+ * browser. Unknown is 0.
+ */
+function ageMs(headers: Headers): number {
+  const age = Date.parse(headers.get('Date') ?? '') + 1000 * Number(headers.get('Age')) - Number(headers.get('GLBP-Confirmed') ?? NaN)
+  return age || 0
+}
+
+/** Describes an answer of failure, and a likely cause. */
+async function refusal(answer: Response): Promise<string> {
+  const { error } = Object(await answer.json().catch(() => undefined)) as { error?: unknown }
+  const said = typeof error === 'string' ? ` (${error})` : ''
+  return `it answered ${answer.status}${said}${answer.status === 404 ? `: ${IS_IT_ONE}` : ''}`
+}

@@ -1,0 +1,77 @@
+import type { Core } from '../core.js'
+import type { Env, Pool } from '../types.js'
+import { parsePool } from './parse.js'
+
+const SCHEMA = 1
+const CHARACTERS_MAX = 32_000
+const POOL_MAX_AGE_MS = 7 * 86_400_000
+const LATENCY_MAX_AGE_MS = 300_000
+const CLOCK_SKEW_MS = 60_000
+
+/** The record in localStorage. */
+interface Stored {
+  schema: number
+  /** Unix ms. */
+  at: number
+  pool: Pool
+  /** Milliseconds by URL. */
+  latency?: Record<string, unknown>
+}
+
+export function readItem(env: Env, key: string | false): string | undefined {
+  try {
+    return key === false ? undefined : (env.storage()?.getItem(key) ?? undefined)
+  } catch {
+    return undefined
+  }
+}
+
+export function writeItem(env: Env, key: string | false, text: string): void {
+  try {
+    if (key !== false) env.storage()?.setItem(key, text)
+  } catch {
+    // Storage is forbidden or full. The client works from memory.
+  }
+}
+
+/** Stores the pool for the next page, unless it is too large. */
+export function savePool({ env, options, pool, registry }: Core): void {
+  if (!pool) return
+  const latency = Object.fromEntries(registry.list.flatMap(({ url, latency: { smoothed } }) => (smoothed ? [[url, Math.round(smoothed)]] : [])))
+  const text = JSON.stringify({ schema: SCHEMA, at: env.wall(), pool, latency } satisfies Stored)
+  if (text.length <= CHARACTERS_MAX) writeItem(env, options.storageKey, text)
+}
+
+/** Starts with the pool of the options, or else with the one that an earlier page stored. */
+export function restorePool(core: Core): void {
+  const { env, options } = core
+  const given: unknown = options.pool ?? options.snapshot?.pool
+  if (options.pool ?? options.snapshot) {
+    try {
+      return core.use(parsePool({ term: 0, version: 0, ...(given as object) }, options.urlRules))
+    } catch {
+      env.warn(`options.${options.pool ? 'pool' : 'snapshot'} is not a pool: the agents are asked`)
+    }
+  }
+  const stored = load(core, options.storageKey) ?? load(core, options.formerStorageKey)
+  if (!stored) return
+  core.use(stored.pool)
+  if (env.wall() - stored.at > LATENCY_MAX_AGE_MS) return
+  for (const member of core.registry.list) {
+    const ms = stored.latency?.[member.url]
+    if (typeof ms === 'number' && ms > 0 && ms < 60_000) member.latency.smoothed = ms
+    member.updateView()
+  }
+}
+
+function load({ env, options }: Core, key: string | false): Stored | undefined {
+  try {
+    const stored = JSON.parse(readItem(env, key) ?? '') as Stored
+    const age = env.wall() - stored.at
+    // A time in the future means that a clock was wrong, so the age is unknown.
+    const isUsable = stored.schema === SCHEMA && age >= -CLOCK_SKEW_MS && age < POOL_MAX_AGE_MS
+    return isUsable ? { ...stored, pool: parsePool(stored.pool, options.urlRules) } : undefined
+  } catch {
+    return undefined
+  }
+}

@@ -1,0 +1,134 @@
+import type { Core } from '../core.js'
+import type { Diagnostics } from '../diagnostics.js'
+import { Timer } from '../time.js'
+import type { Attempt } from '../types.js'
+import { refreshMs } from './accept.js'
+import { Follower } from './follow.js'
+import { Push } from './push.js'
+import { savePool } from './storage.js'
+import { Tabs } from './tabs.js'
+
+/** While updates are pushed, polling is a safety net and this many times slower. */
+const PUSH_PACE = 4
+const REFRESH_GAP_MS = 1000
+/** While requests wait at an unresponsive gateway, the pool is polled this often, for this long. */
+const BURST_GAP_MS = 300
+const BURST_MS = 4000
+
+export interface SyncEvents {
+  /** An agent has served a pool, new or not. */
+  confirmed(): void
+  /** Several polls in a row have failed. */
+  lost(): void
+  /** Another tab has probed a gateway. */
+  probe(message: unknown): void
+}
+
+/** Keeps the pool up to date: by polling, by push, and through other tabs. */
+export class PoolSync {
+  /** Between the client's `start` and `stop`. */
+  started = false
+  /** Started, and the page is visible. */
+  awake = false
+  readonly #core: Core
+  readonly #diagnostics: Diagnostics
+  readonly #follower: Follower
+  readonly #push: Push | undefined
+  readonly #tabs: Tabs | undefined
+  readonly #burst: Timer
+
+  constructor(core: Core, diagnostics: Diagnostics, on: SyncEvents) {
+    this.#core = core
+    this.#diagnostics = diagnostics
+    this.#burst = new Timer(core.env)
+    this.#follower = new Follower(core, {
+      pace: () => (this.#tabs?.pace() ?? 1) * (this.#push?.open ? PUSH_PACE : 1),
+      served: (pool) => this.#tabs?.tell({ pool }),
+      accepted: () => on.confirmed(),
+      unreadable: (url) => void diagnostics.agentUnreadable(url),
+      lost: () => on.lost(),
+    })
+    const { follow = 'poll' } = core.options
+    if (follow !== 'poll') this.#push = new Push(core, this.#follower, follow)
+    if (core.env.page) {
+      this.#tabs = new Tabs(core, {
+        probe: (message) => on.probe(message),
+        pool: (value) => this.#follower.hear(value),
+        lead: (leading) => this.#lead(leading),
+      })
+    }
+    core.on('pool', () => {
+      if (!this.awake) this.#follower.stop()
+      savePool(core)
+    })
+  }
+
+  /** No agent has responded for several polls. */
+  get lost(): boolean {
+    return this.#follower.lost
+  }
+
+  start(): void {
+    this.started = true
+    // Even a hidden page needs a first pool.
+    if (!this.#core.pool) this.#follower.start()
+  }
+
+  stop(): void {
+    this.started = false
+    this.sleep()
+  }
+
+  wake(): void {
+    this.awake = true
+    this.#follower.start()
+    if (this.#tabs) this.#tabs.join()
+    else this.#lead(true)
+  }
+
+  sleep(): void {
+    this.awake = false
+    this.#burst.clear()
+    this.#follower.stop()
+    this.#tabs?.leave()
+    this.#push?.stop()
+    savePool(this.#core)
+  }
+
+  /** Polls now, unless that was done within `gapMs`. */
+  async refresh(gapMs = REFRESH_GAP_MS): Promise<void> {
+    if (!this.started) return
+    await this.#follower.renew(gapMs)
+    if (!this.awake && this.#core.pool) this.#follower.stop()
+  }
+
+  /** Polls now, and then rapidly for a short time while `isNeeded`. */
+  refreshWhile(isNeeded: () => boolean, until = this.#core.env.now() + BURST_MS): void {
+    if (!this.started || this.#core.env.now() > until || !isNeeded()) return
+    void this.refresh(BURST_GAP_MS / 2)
+    this.#burst.set(BURST_GAP_MS, () => this.refreshWhile(isNeeded, until))
+  }
+
+  /** A hidden page polls only while it makes requests. */
+  noteActivity(): void {
+    if (!this.awake) void this.refresh(refreshMs(this.#core.pool))
+  }
+
+  shareProbe(probe: { url: string; ok: boolean; ms: number; network: boolean }): void {
+    this.#tabs?.tell({ probe })
+  }
+
+  /** Why there is no pool: the result of the last request to each agent. */
+  failures(): Attempt[] {
+    const pending = this.started ? 'no answer yet' : 'not polled: call start()'
+    return this.#follower.agents().map((url) =>
+      ({ url, ms: 0, error: this.#diagnostics.causeFor(url) ?? this.#follower.reasons.get(url) ?? pending }))
+  }
+
+  /** Only the leading tab receives pushed updates. */
+  #lead(leading: boolean): void {
+    if (this.awake) this.#follower.plan()
+    if (leading && this.awake) this.#push?.start()
+    else this.#push?.stop()
+  }
+}

@@ -1,0 +1,51 @@
+import type { Core } from '../core.js'
+import { pageOrigin } from '../env.js'
+import type { Member } from '../gateways/member.js'
+import { within } from '../time.js'
+import { joinUrl } from '../url.js'
+
+/** A gateway is checked again after this time, since it may have been down or reconfigured. */
+const CHECK_TTL_MS = 60_000
+
+/** Keeps the cookies of a same-origin request that moves to another origin, where `fetch` would drop them. */
+export class Credentials {
+  readonly #core: Core
+  readonly #checks = new WeakMap<Member, { allowed: Promise<boolean>; expiresAt: number }>()
+
+  constructor(core: Core) {
+    this.#core = core
+  }
+
+  /** Whether sending `init` to this gateway turns a same-origin request into a cross-origin one. */
+  leavesOrigin(member: Member, { credentials = 'same-origin' }: RequestInit): boolean {
+    return credentials === 'same-origin' && this.#core.registry.servesPage && !member.sameOrigin
+  }
+
+  /** The options to add to such a request. They are found beforehand, because a write cannot be tried both ways. */
+  async optionsFor(member: Member, url: string): Promise<RequestInit> {
+    const { env } = this.#core
+    let check = this.#checks.get(member)
+    if (!check || check.expiresAt <= env.now()) {
+      check = { allowed: this.#allows(member, url), expiresAt: env.now() + CHECK_TTL_MS }
+      this.#checks.set(member, check)
+    }
+    if (await check.allowed) return { mode: 'cors', credentials: 'include' }
+    this.#core.warnOnce(`requests that move to ${member.url} lose their cookies: it must send "Access-Control-Allow-Credentials: true" `
+      + `and "Access-Control-Allow-Origin: ${pageOrigin(env)}"`, 'credentials')
+    return { mode: 'cors' }
+  }
+
+  /** Only a gateway that is readable without credentials, and not with them, refuses them. */
+  async #allows(member: Member, url: string): Promise<boolean> {
+    const probeUrl = joinUrl(member.url, this.#core.options.probe.path)
+    // The probe's path may have other CORS rules than the API.
+    if (!(await this.#isBlocked(probeUrl, 'include')) || !(await this.#isBlocked(url, 'include'))) return true
+    return this.#isBlocked(url, 'omit')
+  }
+
+  #isBlocked(url: string, credentials: RequestCredentials): Promise<boolean> {
+    const { env, options } = this.#core
+    return within(env, options.probe.timeoutMs, (signal) =>
+      env.fetch(url, { method: 'HEAD', cache: 'no-store', redirect: 'manual', credentials, signal }).then(() => false, () => !signal.aborted))
+  }
+}

@@ -1,0 +1,230 @@
+import type { Budget } from '../budget.js'
+import type { Diagnostics } from '../diagnostics.js'
+import { pageOrigin } from '../env.js'
+import { GlbpError } from '../error.js'
+import type { Choice } from '../gateways/choice.js'
+import type { Member } from '../gateways/member.js'
+import type { PoolSync } from '../pool/sync.js'
+import { Timer } from '../time.js'
+import { joinUrl, pathOf } from '../url.js'
+import { isUpload, type Captured } from './capture.js'
+import { decide, isFailure, isSafe, mayCopy, POLICY, type Action, type Ending, type Progress } from './policy.js'
+import { Transmission, type AttemptContext } from './transmission.js'
+
+export interface ExchangeContext extends AttemptContext {
+  readonly choice: Choice
+  readonly sync: PoolSync
+  readonly diagnostics: Diagnostics
+  readonly retries: Budget
+}
+
+/** Runs the attempts of one request, as `policy.ts` decides. */
+export class Exchange {
+  readonly #context: ExchangeContext
+  readonly #request: Captured
+  readonly #resolve: (response: Response) => void
+  readonly #reject: (error: unknown) => void
+  readonly #startedAt: number
+  readonly #attempts: Transmission[] = []
+  readonly #tried = new Set<Member>()
+  readonly #deadline: Timer
+  /** Delays the next attempt. */
+  readonly #pause: Timer
+  /** The latest attempt that got a response. It is returned if nothing better follows. */
+  #responded: Transmission | undefined
+  #path: string | undefined
+  #copyPlanned = false
+  #conflicts = 0
+  #conflictsEndAt: number | undefined
+  #stopWaiting: (() => void) | undefined
+  #done = false
+
+  constructor(context: ExchangeContext, request: Captured, resolve: (response: Response) => void, reject: (error: unknown) => void) {
+    this.#context = context
+    this.#request = request
+    this.#resolve = resolve
+    this.#reject = reject
+    this.#startedAt = context.env.now()
+    this.#deadline = new Timer(context.env)
+    this.#pause = new Timer(context.env)
+  }
+
+  start(): void {
+    this.#begin().catch(this.#abandon)
+  }
+
+  async #begin(): Promise<void> {
+    const { registry, sync, choice } = this.#context
+    const { init, pendingBody } = this.#request
+    if (init.signal?.aborted) this.#onAbort()
+    else init.signal?.addEventListener('abort', this.#onAbort)
+    const body = pendingBody && (await pendingBody)
+    if (body?.byteLength) init.body = body
+    if (this.#done) return
+    this.#deadline.set(this.#limit('timeout'), () => {
+      for (const { record } of this.#running) record.error = 'timeout'
+      this.#finish()
+    })
+    if (!registry.list.length && sync.started) {
+      await new Promise<void>((resolve) => {
+        this.#stopWaiting = this.#context.on('pool', () => resolve())
+        this.#pause.set(POLICY.poolWaitMs, resolve)
+      })
+    }
+    this.#send(choice.pick(this.#session))
+  }
+
+  get #session(): string | undefined {
+    return this.#context.choice.sessionOf(this.#request.glbp.key, this.#request.init)
+  }
+
+  get #running(): Transmission[] {
+    return this.#attempts.filter(({ running }) => running)
+  }
+
+  get #progress(): Progress {
+    const [running] = this.#running
+    return {
+      kind: this.#request.kind,
+      attempts: this.#attempts.length - this.#conflicts,
+      tries: this.#context.options.tries,
+      pending: running && (running === this.#attempts.at(-1) ? 'copy' : 'original'),
+    }
+  }
+
+  /** A request's own timeout replaces both options, and the options do not apply to uploads. */
+  #limit(option: 'timeout' | 'tryTimeout'): number {
+    const { timeout } = this.#request.glbp
+    if (timeout) return timeout
+    return isUpload(this.#request) ? Infinity : (this.#context.options[option] ?? Infinity)
+  }
+
+  /** Starts an attempt, or finishes if there is no gateway for it. */
+  #send(member: Member | undefined): void {
+    if (this.#done) return
+    if (!member) return this.#finish()
+    const context = this.#context
+    this.#path ??= pathOf(this.#request.target, context.registry.list, pageOrigin(context.env))
+    const previous = this.#attempts.at(-1)?.record
+    const attempt: Transmission = new Transmission(context, member, joinUrl(member.url, this.#path), {
+      troubled: () => this.#planCopy(member),
+      ended: (ending) => this.#onEnd(attempt, ending),
+    })
+    this.#attempts.push(attempt)
+    this.#tried.add(member)
+    attempt.send(this.#request, this.#limit('tryTimeout')).catch(this.#abandon)
+    if (previous && !this.#conflicts)
+      context.emit('failover', { from: previous.url, to: member.url, reason: String(previous.status ?? previous.error ?? 'slow') })
+  }
+
+  #planCopy(member: Member): void {
+    const { kind } = this.#request
+    // A gateway that refuses connections is shutting down or unreachable. Only a read need not wait to learn which.
+    const isStuck = (): boolean => member.health === 'unresponsive' || (kind === 'read' && member.outcome === 'refused')
+    const traits = { session: this.#session !== undefined, upload: isUpload(this.#request) }
+    if (this.#copyPlanned || !isStuck() || !mayCopy(this.#progress, traits)) return
+    this.#copyPlanned = true
+    this.#pause.set(kind === 'keyed' ? POLICY.keyedCopyDelayMs : 0, () => {
+      const other = isStuck() && this.#context.choice.alternative(this.#tried)
+      if (other) this.#send(other)
+      else this.#copyPlanned = false
+    })
+  }
+
+  #onEnd(attempt: Transmission, ending: Ending): void {
+    if (this.#done) return
+    if (ending === 'network') void attempt.verdict?.then(() => this.#context.diagnostics.networkError(attempt.member, this.#request))
+    // The response of a copy was held back for the original. It counts now if the original has failed.
+    const held = this.#responded?.response?.status
+    const useHeld = isFailure(ending) && held !== undefined && !isFailure(held) && !this.#conflicts
+    if (attempt.response && !useHeld) {
+      this.#responded?.discard()
+      this.#responded = attempt
+    }
+    this.#act(decide(useHeld ? held : ending, this.#progress), attempt).catch(this.#abandon)
+  }
+
+  async #act(action: Action, attempt: Transmission): Promise<void> {
+    this.#pause.clear()
+    switch (action) {
+      case 'wait':
+        return
+      case 'finish':
+        return this.#finish()
+      case 'retry':
+        return this.#send(await this.#nextGateway(attempt))
+      case 'retry-if-gateway-failed':
+        return this.#send(await this.#nextProbedGateway())
+      case 'retry-conflict':
+        return this.#send(await this.#gatewayAfterConflict())
+    }
+  }
+
+  async #nextGateway(failed: Transmission): Promise<Member | undefined> {
+    const { env, choice, retries } = this.#context
+    const withinBudget = retries.take()
+    await this.#pause.sleep(env.random() * POLICY.retryJitterMs * Math.min(2 ** (this.#attempts.length - 1), 16))
+    // A session moves only if its gateway has failed. Leaving a failed gateway adds no load, so it needs no budget.
+    if (this.#session !== undefined || !withinBudget) await failed.verdict
+    return withinBudget || failed.member.hasFailed ? choice.pick(this.#session, this.#tried) : undefined
+  }
+
+  /** The last attempt is not spent on a guess: it goes to a gateway that has just responded to a probe. */
+  async #nextProbedGateway(): Promise<Member | undefined> {
+    const { choice, prober, sync } = this.#context
+    for (const { verdict } of this.#attempts) await verdict
+    if (this.#done || [...this.#tried].every((member) => member.passesProbes)) return undefined
+    const search = (): Promise<Member | undefined> => prober.findWorking(choice.ranked().filter((member) => !this.#tried.has(member)))
+    const found = (await search()) ?? (await sync.refresh().then(search))
+    return found && choice.pick(this.#session, this.#tried, found)
+  }
+
+  async #gatewayAfterConflict(): Promise<Member | undefined> {
+    const { env, options } = this.#context
+    this.#conflictsEndAt ??= env.now() + POLICY.conflictMs
+    const leftMs = this.#conflictsEndAt - env.now()
+    if (leftMs <= 0 || this.#attempts.length >= (options.tries ?? Infinity)) return undefined
+    await this.#pause.sleep(Math.min(POLICY.conflictPauseMs * ++this.#conflicts, leftMs))
+    return this.#responded?.member
+  }
+
+  /** Settles with the latest response, or with an error if there was none. */
+  #finish(): void {
+    const { choice, diagnostics } = this.#context
+    const winner = this.#responded
+    this.#cleanUp(winner)
+    if (winner?.response) this.#resolve(winner.response)
+    else this.#reject(this.#error())
+    if (!winner?.response || isFailure(winner.response.status)) diagnostics.requestFailed(this.#request, this.#startedAt)
+    else if (this.#attempts[0]?.verdict && this.#session === undefined) choice.moveTo(winner.member)
+  }
+
+  #error(): GlbpError {
+    const last = this.#attempts.at(-1)
+    if (!last) return new GlbpError('there is no pool yet', this.#context.sync.failures())
+    const outcomeUnknown = this.#request.kind !== 'read' && !isSafe(this.#request.init.method)
+    const message = outcomeUnknown && last.member.health === 'dead'
+      ? 'no gateway answered: the gateway was lost, and the outcome of the request is unknown'
+      : 'no gateway answered'
+    return new GlbpError(message, this.#attempts.map(({ record }) => record), { cause: last.error, outcomeUnknown })
+  }
+
+  readonly #onAbort = (): void => {
+    this.#abandon(this.#request.init.signal?.reason ?? new DOMException('The operation was aborted.', 'AbortError'))
+  }
+
+  readonly #abandon = (reason: unknown): void => {
+    if (this.#done) return
+    this.#reject(reason)
+    this.#cleanUp()
+  }
+
+  #cleanUp(winner?: Transmission): void {
+    this.#done = true
+    this.#deadline.clear()
+    this.#pause.clear()
+    this.#stopWaiting?.()
+    for (const attempt of this.#attempts) if (attempt !== winner) attempt.discard()
+    this.#request.init.signal?.removeEventListener('abort', this.#onAbort)
+  }
+}

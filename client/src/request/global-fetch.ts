@@ -1,0 +1,32 @@
+/** Signals of the requests that clients have sent. A signal survives wrappers that copy `init`. */
+const outgoing = new WeakSet<AbortSignal>()
+/** A client is calling the global `fetch`. This covers wrappers that build a new Request. */
+let sending = false
+
+/**
+ * Sends through the global `fetch` of the moment, so that mocks and tracing that are installed later see the requests.
+ * If that turns out to lead back into the client (`window.fetch = glbp.fetch`), it uses the `fetch` that it found at first.
+ */
+export class GlobalFetch {
+  /** The global `fetch` is known to call this client. */
+  loops = false
+  readonly #original = globalThis.fetch
+
+  readonly send: typeof fetch = async (input, init) => {
+    const send = this.loops ? this.#original : globalThis.fetch
+    if (init?.signal && !this.loops) outgoing.add(init.signal)
+    sending = true
+    try {
+      return send(input, init)
+    } finally {
+      sending = false
+    }
+  }
+
+  /** Whether a call of `glbp.fetch` is a client's own request that has come back. */
+  isEcho(input: unknown, init?: RequestInit): boolean {
+    // Clients send absolute URLs only. A path comes from a wrapper that makes a request of its own.
+    if (typeof input === 'string' && input.startsWith('/')) return false
+    return sending || (!!init?.signal && outgoing.has(init.signal))
+  }
+}

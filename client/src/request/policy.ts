@@ -1,0 +1,73 @@
+// What happens to a request in flight, as pure functions. docs/client.md gives the reasons.
+
+export const POLICY = {
+  /** Statuses with which a proxy reports a failure of the BFF behind it. */
+  retryStatuses: [502, 503, 504],
+  /** Attempts that need no evidence from a probe. */
+  freeAttempts: 2,
+  /** A request that crashes its BFF takes down this many gateways at most. */
+  maxAttempts: 3,
+  /** A keyed write waits this much longer than a read before it is copied, to sit out short stalls. */
+  keyedCopyDelayMs: 600,
+  /** How long a 409 is taken to mean that an earlier attempt with the same key is still running. */
+  conflictMs: 10_000,
+  conflictPauseMs: 500,
+  retryJitterMs: 100,
+  retryAfterMaxMs: 60_000,
+  /** How long a request waits for the first pool. */
+  poolWaitMs: 15_000,
+}
+
+/**
+ * - `read`: changes nothing.
+ * - `keyed`: a write that the gateways apply once per `Idempotency-Key`.
+ * - `idempotent`: may be retried, but a concurrent copy could overwrite a later write.
+ * - `once`: never sent twice.
+ */
+export type Kind = 'read' | 'keyed' | 'idempotent' | 'once'
+
+/** The status of a response, or why there is none. */
+export type Ending = number | 'network' | 'timeout' | 'dead'
+
+export type Action = 'finish' | 'wait' | 'retry' | 'retry-if-gateway-failed' | 'retry-conflict'
+
+export interface Progress {
+  kind: Kind
+  /** Attempts started so far, without those that follow a 409. */
+  attempts: number
+  /** The option `tries`. */
+  tries: number | undefined
+  /** The attempt that is still in flight, if any. */
+  pending: 'original' | 'copy' | undefined
+}
+
+export const isSafe = (method: string): boolean => ['GET', 'HEAD', 'OPTIONS'].includes(method)
+export const isIdempotent = (method: string): boolean => isSafe(method) || ['PUT', 'DELETE'].includes(method)
+export const isFailure = (ending: Ending): boolean => typeof ending !== 'number' || POLICY.retryStatuses.includes(ending)
+const isSuccess = (ending: Ending): boolean => typeof ending === 'number' && ending >= 200 && ending < 300
+const hasAttemptsLeft = ({ attempts, tries = POLICY.maxAttempts }: Progress): boolean => attempts < tries
+
+export function classify(request: { method: string; streams: boolean; hasKey: boolean; retry?: boolean; read?: boolean }): Kind {
+  if (request.streams || request.retry === false) return 'once'
+  if (request.read ?? isSafe(request.method)) return 'read'
+  if (request.hasKey) return 'keyed'
+  return request.retry || isIdempotent(request.method) ? 'idempotent' : 'once'
+}
+
+/** Whether a copy may be sent while the request waits at an unresponsive gateway. */
+export function mayCopy(progress: Progress, { session, upload }: { session: boolean; upload: boolean }): boolean {
+  return (progress.kind === 'read' || progress.kind === 'keyed') && !session && !upload && hasAttemptsLeft(progress)
+}
+
+/** What to do when an attempt has ended. */
+export function decide(ending: Ending, progress: Progress): Action {
+  const { kind, attempts, tries, pending } = progress
+  if (isSuccess(ending)) return 'finish'
+  // The copy's gateway may not know the user, or may have found the write in progress.
+  if (pending === 'original') return 'wait'
+  if (ending === 409 && kind === 'keyed' && attempts > 1) return pending ? 'wait' : 'retry-conflict'
+  if (!isFailure(ending)) return 'finish'
+  if (pending) return 'wait'
+  if (kind === 'once' || !hasAttemptsLeft(progress)) return 'finish'
+  return attempts < (tries ?? POLICY.freeAttempts) ? 'retry' : 'retry-if-gateway-failed'
+}

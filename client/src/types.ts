@@ -1,0 +1,302 @@
+/** Words about a gateway: `{ site: 'fra', version: '2.4.1' }`. */
+export type Labels = Readonly<Record<string, string>>
+
+/** One gateway of a pool, as the agents publish it. */
+export interface PoolGateway {
+  /** Its number for as long as it is in the pool. */
+  slot: number
+  /** The name of its node. */
+  id: string
+  /** The node that owns the slot. It equals `id`, except in pools of the first release. */
+  owner?: string
+  url: string
+  /** Its share of the traffic; 0 while it does not serve. */
+  weight: number
+  alive: boolean
+  /** Milliseconds as the agents measured them; `null` when unknown. */
+  latency: number | null
+  /** `active`, `suspect` (its agent is silent, its url answers), `draining` or `down`. */
+  state: string
+  /** `silent` while its agent is not heard. Together with the state `down`, the host is lost. */
+  agent_state?: string | undefined
+  labels?: Labels | undefined
+}
+
+/** The pool of a group, with the names that it has on the wire. */
+export interface Pool {
+  group: string
+  id: number
+  term: number
+  avg: string
+  version: number
+  standby: string
+  load_balancing: string
+  members: number
+  majority: boolean
+  lone: boolean
+  degraded: boolean
+  refresh_ms: number
+  hold_ms: number
+  gateways: PoolGateway[]
+  agents: string[]
+}
+
+/** A gateway of the static list, used until an agent has answered. */
+export interface StaticGateway {
+  url: string
+  /** Default 100. */
+  weight?: number
+  labels?: Labels
+}
+
+/**
+ * - `weighted`: shares follow weight and latency. A page stays with one gateway; a server draws for each request.
+ * - `round-robin`: requests take turns, with the same shares.
+ * - `host-dependent`: every request belongs to the browser's session.
+ * - `best`: the greatest effective weight per request in flight.
+ * - `two-choices`: the better of two random gateways.
+ */
+export type LoadBalancing = 'weighted' | 'round-robin' | 'host-dependent' | 'best' | 'two-choices'
+/** What this client's probes have found. */
+export type Health = 'healthy' | 'failing' | 'unresponsive' | 'dead'
+export type Status = 'starting' | 'ok' | 'degraded' | 'offline'
+
+/** A gateway as this client sees it. As a text it is its url. */
+export interface Gateway {
+  url: string
+  /** Its number in the pool. */
+  slot: number
+  weight: number
+  alive: boolean
+  /** The smoothed round-trip time of its probes in ms; `null` until one has succeeded. */
+  latency: number | null
+  /** The smoothed share of successful probes and requests, from 0 to 1. Like `inFlight`, it is always current. */
+  successRate: number
+  inFlight: number
+  health: Health
+  /** The pool's word for it; `dead` if its probes say so. */
+  state: string
+  labels: Labels | undefined
+  /** When the last probe ended, in ms since 1970; `null` before the first one. */
+  lastProbe: number | null
+}
+
+/** How a gateway is weighed. */
+export interface Explanation extends Gateway {
+  /** Whether it is among the gateways that share new requests. */
+  eligible: boolean
+  /** Its expected share of pages or requests under `weighted` and `round-robin`, from 0 to 1. */
+  share: number
+  /** weight × 100 / latency, where latency is at least 20 ms. `share` follows it once a large difference persists. */
+  effectiveWeight: number
+  /** The factor by which latency reduces its weight in `share`. It is 1 for the fastest gateways. */
+  latencyFactor: number
+  /** The factor by which a recent failure reduces it. It is 1 on a page that stays with one gateway. */
+  slowStart: number
+}
+
+/** A pool that a server passes to its pages. */
+export interface Snapshot {
+  pool: Pool
+  /** Unix ms. */
+  at: number
+}
+
+export interface Attempt {
+  /** Without user info, query and fragment. */
+  url: string
+  ms: number
+  status?: number
+  error?: string
+}
+
+export interface GlbpEvents {
+  /** Another pool was taken. */
+  pool: Pool
+  /** A gateway was lost, or came back. */
+  change: Gateway
+  /** A probe has ended, whatever it found. */
+  probe: Gateway
+  /** A request goes on at another gateway. */
+  failover: { from: string; to: string; reason: string }
+  /** The last gateway with the page's value of the label `stayOn` is gone. The page goes on with another value. */
+  moved: { from: string; to: string }
+  /** `gateways`, `active` or `status` has changed. */
+  update: undefined
+  degraded: undefined
+  recovered: undefined
+  offline: undefined
+}
+
+// The parts of a browser's types that are used here: a project without the DOM's types can read these.
+
+/** The target of `glbp.fetch`: a path, or one of these. */
+export type Target = string | URL | Request
+
+/** Of localStorage. */
+export interface KeyValues {
+  getItem(key: string): string | null
+  setItem(key: string, value: string): void
+}
+
+/** Of `document` and `window`. */
+export interface Page {
+  document?: EventTarget & { readonly visibilityState: string }
+  window?: EventTarget & {
+    readonly location: { readonly origin: string; readonly protocol: string }
+    readonly navigator?: { readonly onLine: boolean }
+  }
+}
+
+/** Of an EventSource. */
+export interface Stream {
+  readonly readyState: number
+  addEventListener(type: string, listener: (event: Event & { readonly data?: unknown }) => void): void
+  removeEventListener(type: string, listener: (event: Event & { readonly data?: unknown }) => void): void
+  close(): void
+}
+
+/** What the client needs of a stream that it opens. */
+export type Source = Omit<Stream, 'removeEventListener'> & Partial<Stream>
+
+/** Of a WebSocket. */
+export interface Socket extends Stream {
+  send(data: string | ArrayBuffer | ArrayBufferView<ArrayBuffer> | Blob): void
+}
+
+/** Of a BroadcastChannel. */
+export interface Channel {
+  /** Gets an event with `data`. */
+  onmessage: ((event: any) => void) | null
+  postMessage(message: unknown): void
+  close(): void
+}
+
+/** Of navigator.locks. */
+export interface Locks {
+  request(name: string, options: { signal?: AbortSignal }, run: () => Promise<void> | undefined): Promise<unknown>
+}
+
+/** The world outside. Tests give another one. */
+export interface Env {
+  /** Milliseconds, never going back. */
+  now(): number
+  /** Milliseconds since 1970. */
+  wall(): number
+  after(ms: number, run: () => void): () => void
+  random(): number
+  fetch: typeof fetch
+  storage(): KeyValues | undefined
+  /** The source of visibility and network events. A server has none. */
+  page?: Page | undefined
+  warn(text: string): void
+  /** Opens a stream of events. Default: EventSource, if there is one. */
+  events?(url: string, lastEventId?: string): Source
+  /** Opens a socket. Default: WebSocket. */
+  socket?(url: string, protocols?: string | string[]): Socket
+  /** Connects the tabs of a browser. Default: BroadcastChannel, in a page. */
+  channel?(name: string): Channel
+  /** Lets the tabs agree on one of them. Default: navigator.locks, which http pages do not have. */
+  locks?: Locks | undefined
+}
+
+export interface GlbpOptions {
+  /** Urls of the agents' pools: `https://bff-1.example.com/pool/web`. Never dropped. */
+  agents?: readonly string[]
+  /** The static list, used until an agent has answered. */
+  gateways?: readonly (string | StaticGateway)[]
+  /** Origins that a pool may name: `https://bff.example.com`, `https://*.example.com`. Default: any. */
+  allow?: readonly string[]
+  /** Default: the group's method, or `weighted`. */
+  loadBalancing?: LoadBalancing
+  /**
+   * Declares that every gateway knows every session, so that requests with cookies need not stay with one.
+   * Default: true if `loadBalancing` is set. It has no effect with `host-dependent`.
+   */
+  sharedSessions?: boolean
+  /**
+   * Labels of the gateways to ask first: `{ site: 'fra' }`. The others are asked only while none of these serves. Of several
+   * labels the first one counts most.
+   */
+  prefer?: Labels
+  /**
+   * A label, such as `version`. The page stays on the value that it began on while a gateway with that value has weight. Then
+   * the event `moved` tells it.
+   */
+  stayOn?: string
+  /**
+   * How news of the pool arrives. Beside the other two, polling goes on at a quarter of its pace. Default `poll`, which is also
+   * all that pages of http have, except on localhost: browsers give them no locks.
+   */
+  follow?: 'poll' | 'long-poll' | 'events'
+  probe?: {
+    /** Appended to a gateway's url. Default `/health`. */
+    path?: string
+    /** Default: 5000, and 60000 while the client is idle. */
+    intervalMs?: number
+    /** Default 2000. */
+    timeoutMs?: number
+    /** Accepted statuses. Default `[200]`. */
+    expect?: readonly number[]
+    /** Default `HEAD`; GET takes over where it is answered 405 or 501. */
+    method?: 'HEAD' | 'GET' | 'OPTIONS'
+  }
+  /** Sets an `Idempotency-Key` for requests that are not idempotent, so that they may be sent again. */
+  idempotencyKey?: boolean
+  /** Attempts per request. Default: 2, and a third if a gateway has failed. */
+  tries?: number
+  /** Milliseconds for one try, but not of an upload. Default: no limit. */
+  tryTimeout?: number
+  /** Milliseconds for all tries of a request, but not of an upload. Default: no limit. */
+  timeout?: number
+  /** The pool to begin with: that of a server's client, which it handed to the page. */
+  pool?: Pool | undefined
+  /** The same, as `snapshot()` returns it. */
+  snapshot?: Snapshot | undefined
+  /** Key in localStorage; `false` keeps nothing. Default: `glbp` and the agents. */
+  storageKey?: string | false
+  env?: Partial<Env>
+}
+
+/** The options of `glbp.fetch`: fetch's own, and `glbp`. */
+export interface GlbpInit extends RequestInit {
+  glbp?: {
+    /** Allows that a request which is not idempotent is sent again. Default: only with `Idempotency-Key`. */
+    retry?: boolean
+    /** Declares that the request changes nothing, like a GraphQL query sent by POST. It is then treated like a GET. */
+    read?: boolean
+    /** Of a session: all requests with this key go to one gateway. */
+    key?: string
+    /** Milliseconds for this request, or `Infinity`. One try may take all of them. Default: the options `tryTimeout` and `timeout`. */
+    timeout?: number | undefined
+    /** Sends it in fetch's place. */
+    fetch?: typeof fetch
+  }
+}
+
+/** A client. Between `start` and `stop` it follows the pool and probes the gateways. */
+export interface Glbp {
+  /** Calls are counted: it takes as many calls of `stop` to stop. */
+  start(): void
+  stop(): void
+  readonly status: Status
+  /** The agents' pool in use; undefined until there is one. */
+  readonly pool: Pool | undefined
+  /** The same array until a gateway changes. */
+  readonly gateways: Gateway[]
+  /** The page's gateway, or the best one where requests are spread. The same object until it changes. */
+  readonly active: Gateway | undefined
+  /** The gateway for the next request, or for a session. @throws Error if there is no pool yet. */
+  pick(key?: string): Gateway
+  /** `fetch` for a path, with failover. It needs no `this`. */
+  fetch(this: void, input: Target, init?: GlbpInit): Promise<Response>
+  /** A WebSocket that moves when its gateway fails or drains. Each connection fires `open`, so subscribe there. */
+  socket(path: string, protocols?: string | string[]): Promise<Socket>
+  /** The same for an EventSource. It resumes with `Last-Event-ID`. */
+  events(path: string, withCredentials?: boolean): Promise<Stream>
+  /** @returns a function that removes the listener. */
+  on<K extends keyof GlbpEvents>(type: K, listener: (event: GlbpEvents[K]) => void): () => void
+  /** The pool in use, for the option `snapshot` of another client. */
+  snapshot(): Snapshot | undefined
+  explain(): Explanation[]
+}

@@ -1,0 +1,100 @@
+/**
+ * The url in full, without a slash at its end.
+ * @param origin to which `/path` belongs.
+ * @throws TypeError that says what is wrong with it.
+ */
+export function cleanUrl(value: unknown, origin?: string): string {
+  const text = String(value)
+  try {
+    const url = new URL(text, text[0] === '/' ? origin : undefined)
+    if (/^https?:/.test(url.href) && !url.username && !/[?#\\\s]/.test(text)) return url.href.replace(/\/+$/, '')
+  } catch {
+    // It is told below.
+  }
+  throw new TypeError(`glbp: "${bareUrl(text)}" is not a url: write https://host or /path, without user, query and fragment`)
+}
+
+/** `base` and a path that stays below it, whatever number of slashes it begins with. */
+export function joinUrl(base: string, path: string): string {
+  return /^([?#]|$)/.test(path) ? base + path : `${base}/${path.replace(/^[/\\]+/, '')}`
+}
+
+/** For errors and logs: no user info, no query, no fragment. */
+export function bareUrl(url: string): string {
+  return url.replace(/[?#].*$/s, '').replace(/\/\/[^/@]*@/, '//')
+}
+
+const ABSOLUTE = /^([\w+.-]+:|\/\/)/
+
+/** Whether `url` is `base` or lies below it. */
+export const isUnder = (url: string, base: string): boolean => url.startsWith(base) && /^[/?#]?$/.test(url.charAt(base.length))
+
+const basesOf = (gateways: readonly { url: string }[], origin?: string): string[] => [...gateways.map(({ url }) => url), ...(origin ? [origin] : [])]
+
+/** Whether `target` is a URL of neither a gateway nor the page's origin. */
+export function isForeign(target: string, gateways: readonly { url: string }[], origin?: string): boolean {
+  return ABSOLUTE.test(target) && !basesOf(gateways, origin).some((base) => isUnder(target, base))
+}
+
+/**
+ * The part of `target` that is the same at every gateway.
+ * @throws TypeError for a foreign URL.
+ */
+export function pathOf(target: string, gateways: readonly { url: string }[], origin?: string): string {
+  if (!ABSOLUTE.test(target)) return target
+  const bases = basesOf(gateways, origin)
+  const base = bases.find((one) => isUnder(target, one))
+  if (base) return target.slice(base.length)
+  throw new TypeError(`glbp: ${bareUrl(target)} is neither a path nor a url of a gateway (${bases.join(', ')}): give the path alone`)
+}
+
+/** The urls that a pool may name. */
+export interface UrlRules {
+  /** Origins; undefined: any. */
+  allow?: readonly string[] | undefined
+  /** The page came over https, so http is mixed content. */
+  secure?: boolean | undefined
+}
+
+/** Hosts to which browsers let any page go over http. */
+const LOOPBACK = /^(localhost|.*\.localhost|127(\.\d+){3}|\[::1\])$/
+
+export const isMixedContent = ({ protocol, hostname }: URL): boolean => protocol === 'http:' && !LOOPBACK.test(hostname)
+
+const URL_MAX = 2048
+
+const cut = (url: string) => url.replace(/\/+$/, '')
+
+/** Whether `origin` is `rule`, or below the `*.` of it. */
+function allowed(origin: string, rule: string): boolean {
+  // Without a star the whole is both its begin and its end.
+  const [head = '', tail = head] = cut(rule).toLowerCase().split('*')
+  return origin.startsWith(head) && origin.endsWith(tail)
+}
+
+/**
+ * The url without a slash at its end.
+ * @throws Error that says what is wrong with it.
+ */
+export function vetUrl(value: unknown, { allow, secure }: UrlRules = {}): string {
+  const text = String(value)
+  let url: URL | undefined
+  try {
+    url = new URL(text)
+  } catch {
+    // The reason follows below.
+  }
+  const { protocol, origin } = url ?? {}
+  const why =
+    /^([a-z]:|\\)[\\/]/i.test(text) ? 'is a path of Windows'
+    : text.length > URL_MAX ? 'is too long'
+    : !url ? 'is not a url: write https://host'
+    : !/^https?:$/.test(protocol!) ? 'is neither http nor https'
+    : url.username || url.password ? 'carries credentials'
+    : /[?#\\\s]/.test(text) ? 'has a query, fragment or blank'
+    : secure && isMixedContent(url) ? 'is mixed content: write https'
+    : allow && !allow.some((rule) => allowed(origin!, rule)) ? 'is not in `allow`'
+    : ''
+  if (why) throw new Error(`${JSON.stringify(text).replace(/\/\/.*@/, '//')} ${why}`)
+  return cut(url!.href)
+}
