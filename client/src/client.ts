@@ -82,6 +82,7 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
     if (this.#starts++) return
     const { env, registry, sync, prober } = this
     const setOnline = (online: boolean): void => {
+      if (online && registry.isOffline) prober.reset()
       registry.offlineAt = online ? Infinity : env.now()
       if (online && sync.awake) this.#wake()
       this.#publish()
@@ -144,8 +145,9 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
     const global = this.#globalFetch
     const isEcho = global.isEcho(input, init)
     global.loops ||= isEcho || globalThis.fetch === this.fetch
+    if (isEcho) return global.send(input, init)
     // As the global fetch, it also gets the page's requests to third parties.
-    if (isEcho || (global.loops && isForeign(targetOf(input), this.registry.list, pageOrigin(this.env)))) return global.send(input, init)
+    if (global.loops && isForeign(targetOf(input), this.registry.list, pageOrigin(this.env))) return (init?.glbp?.fetch ?? global.send)(input, init)
     const request = capture(this, input, init)
     this.retries.add(RETRIES_PER_REQUEST)
     this.prober.schedule.noteActivity()

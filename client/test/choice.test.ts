@@ -1,9 +1,8 @@
 import fc from 'fast-check'
 import { describe, expect, it, vi } from 'vitest'
-import { createChoice } from '../src/first/choice.js'
-import { defaultEnv } from '../src/first/env.js'
+import { Client } from '../src/client.js'
 import { createGlbp } from '../src/index.js'
-import { Registry, type Health } from '../src/first/health.js'
+import type { Member } from '../src/gateways/member.js'
 import type { GlbpOptions, Pool } from '../src/index.js'
 import { fakePage, pool, World } from './world.js'
 
@@ -12,13 +11,10 @@ const MINUTE = 60_000
 function setUp(from: Pool = pool(), seed = 1, { spread = false, origin = '', ...options }: GlbpOptions & { spread?: boolean; origin?: string } = {}) {
   const world = new World(seed)
   if (origin) world.page = fakePage(origin).page
-  const env = { ...defaultEnv(), ...world.env() }
-  const registry = new Registry(env, [])
-  registry.use(from.gateways)
-  const choice = createChoice(registry, env, { storageKey: 'key', ...options }, () => spread)
+  const { registry, choice } = new Client(world.options({ pool: from, ...(spread && { loadBalancing: 'round-robin' }), ...options }))
   /** The gateway of the next request, and a change of one gateway. */
   const home = () => choice.pick(undefined)!.url
-  const change = (url: string, what: Partial<Health>) => {
+  const change = (url: string, what: Partial<Member>) => {
     Object.assign(registry.list.find((one) => one.url === url)!, what)
     registry.version++
   }
@@ -48,10 +44,10 @@ describe('a page', () => {
     }
     const before = counts()
     for (const url of ['http://g1', 'http://g2', 'http://g3']) {
-      for (const { change } of pages) change(url, { failures: 1 })
+      for (const { change } of pages) change(url, { health: 'failing' })
       expect(counts()[url]).toBeUndefined()
       await pages[0]!.world.pass(3000)
-      for (const { change } of pages) change(url, { failures: 0 })
+      for (const { change } of pages) change(url, { health: 'healthy' })
       await pages[0]!.world.pass(6000)
       expect(counts()[url] ?? 0).toBeLessThan(100)
     }
@@ -78,7 +74,7 @@ describe('a page', () => {
   it('leaves one that asks for a pause', () => {
     const { home, change } = setUp()
     const url = home()
-    change(url, { notBefore: performance.now() + 5000 })
+    change(url, { pausedUntil: performance.now() + 5000 })
     expect(home()).not.toBe(url)
   })
   it('that spreads its requests does so by the weights', () => {
@@ -97,16 +93,16 @@ describe.each([['a key', 'me'], ['the browser\'s session', '']])('the holder of 
     const { world, choice, registry, change } = setUp()
     const url = () => choice.pick(key)!.url
     const first = url()
-    change(first, { failures: 3 })
-    expect(choice.pick(key, new Set([first]))!.url).toBe(first)
+    change(first, { health: 'unresponsive', suspected: true })
+    expect(choice.pick(key, new Set([choice.pick(key)!]))!.url).toBe(first)
     registry.use(pool({ weights: [100, 100, 100].map((weight, k) => (first === `http://g${k + 1}` ? 0 : weight)) }).gateways)
     const second = url()
     expect(second).not.toBe(first)
     registry.use(pool().gateways)
-    change(first, { failures: 0 })
+    change(first, { health: 'healthy', suspected: false })
     await world.pass(10 * MINUTE)
     expect(url()).toBe(second)
-    change(second, { lost: true })
+    change(second, { health: 'dead' })
     expect(url()).not.toBe(second)
   })
 })
@@ -143,7 +139,7 @@ it('properties: there is always a pick; those without weight come after the well
   })
   fc.assert(fc.property(fc.array(one, { minLength: 1, maxLength: 16 }), fc.nat(), (states, seed) => {
     const { home, registry } = setUp(pool({ weights: states.map(({ weight }) => weight) }), seed)
-    registry.list.forEach((health, k) => Object.assign(health, { failures: states[k]!.failures, lost: states[k]!.lost }))
+    registry.list.forEach((health, k) => Object.assign(health, { suspected: states[k]!.failures > 0, health: states[k]!.lost ? 'dead' : 'healthy' }))
     const place = ({ weight, failures, lost }: (typeof states)[0]) => (lost ? 4 : failures ? 2 : 0) + (weight ? 0 : 1)
     const picked = registry.list.findIndex(({ url }) => url === home())
     expect(place(states[picked]!)).toBe(Math.min(...states.map(place)))

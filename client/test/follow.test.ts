@@ -102,7 +102,7 @@ describe('the start', () => {
     const world = new World()
     expect(() => createGlbp({ env: world.env() })).toThrow(/agents/)
     expect(() => createGlbp(world.options()).pick()).toThrow(/no pool yet/)
-    expect(() => createGlbp(world.options({ agents: ['C:\\new\\test'] }))).toThrow(/is not a url/)
+    expect(() => createGlbp(world.options({ agents: ['C:\\new\\test'] }))).toThrow(/agents\[0\].* is a path of Windows/)
   })
 })
 

@@ -52,7 +52,7 @@ describe('wrong CORS is a hint, not a mystery', () => {
     await world.pass(120_000)
     const hints = world.warnings.filter((text) => text.includes('CORS'))
     expect(hints).toEqual([expect.stringMatching(
-      /^http:\/\/g2 is up, but .*"Access-Control-Allow-Origin: https:\/\/shop\.example\.com".*\/health/)])
+      /^http:\/\/g2 fails its probes: either the BFF .* is down, or .*"Access-Control-Allow-Origin: https:\/\/shop\.example\.com".*\/health/)])
   })
   it('is not told of what is down, or once was readable', async () => {
     const world = new World()
@@ -63,12 +63,13 @@ describe('wrong CORS is a hint, not a mystery', () => {
     world.hosts.set('http://g3', forbidding)
     await world.pass(60_000)
     expect(world.warnings.filter((text) => text.includes('CORS'))).toEqual([])
-    expect(world.calls.filter(({ init }) => init.mode === 'no-cors').every(({ origin }) => origin === 'http://g1')).toBe(true)
+    expect(world.warnings).toContain('http://g3 fails its probes: its proxy responds, but the BFF behind it is probably down')
   })
   it('costs nothing on a server, where there is no CORS', async () => {
     const world = new World()
     cluster(world)
     world.hosts.set('http://g1', 'down')
+    world.page = undefined
     glbp = createGlbp(world.options())
     glbp.start()
     await world.pass(60_000)

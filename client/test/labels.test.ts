@@ -123,12 +123,11 @@ describe('stayOn', () => {
     await world.pass(10_000)
     expect(moved).toEqual([{ from: '1', to: '2' }])
   })
-  it('asks no other version beside a gateway that is late', async () => {
+  it('asks no other version beside a gateway that is unresponsive', async () => {
     const slow = { body: 'g1', ms: 1500 }
     const late = async (...names: string[]) => {
       const { world, ask } = await begin(deploy(1, [100, 100], ...names), { stayOn, prefer: { version: '1' } }, new World(4))
-      world.hosts.set('http://g1', ({ path }) => (path === '/api' ? slow : { body: 'g1' }))
-      world.hosts.set('http://g2', ({ path }) => (path === '/api' && names[1] === '1' ? { ...slow, body: 'g2' } : { body: 'g2' }))
+      world.hosts.set(glbp!.pick().url, slow)
       await ask()
       return world.calls.filter(({ path }) => path === '/api').length
     }

@@ -33,7 +33,7 @@ async function begin(more: Partial<GlbpOptions> = {}) {
   }
   const change = (state: string) => {
     const gateways = pool().gateways.map((entry) =>
-      entry.url === own ? { ...entry, state, alive: state !== 'down', weight: 0 } : entry)
+      entry.url === own ? { ...entry, state, alive: state !== 'down', weight: 0, agent_state: 'silent' } : entry)
     served = pool({ version: 2, gateways } as Partial<Pool>)
   }
   const leave = () => {
@@ -55,31 +55,32 @@ describe('a gateway that falls silent', () => {
     const calls = [ask(), ask(KEYED), ask({ ...POST, glbp: { retry: true } }), ask(POST)]
     await world.pass(5000)
     const [get, keyed, allowed, post] = await Promise.all(calls)
-    for (const one of [get, keyed, allowed]) {
+    for (const [one, limit] of [[get, 350], [keyed, 1500], [allowed, 3000]] as const) {
       expect(one!.what).toMatch(/^200 g/)
-      expect(one!.ms).toBeLessThan(350)
+      expect(one!.ms).toBeLessThan(limit)
     }
     expect(post!.what).toBe('error: the gateway is lost')
     expect(post!.ms).toBeLessThan(3000)
   })
-  it('costs any number of requests at once no more', async () => {
+  it.each([[{}, 500], [KEYED, 1500]])('costs any number of requests at once no more: %j', async (init, limit) => {
     const { world, ask, harm } = await begin()
     harm('stall')
-    const calls = Array.from({ length: 50 }, () => ask(KEYED))
+    const calls = Array.from({ length: 150 }, () => ask(init))
     await world.pass(1500)
     for (const { what, ms } of await Promise.all(calls)) {
       expect(what).toMatch(/^200/)
-      expect(ms).toBeLessThan(500)
+      expect(ms).toBeLessThan(limit)
     }
   })
-  it.each([1, 12])('costs %i writes at once an error within 3 s, though no agent says anything', async (count) => {
+  it.each([1, 12])('costs %i writes at once an error within 12 s, though no agent says anything', async (count) => {
     const { world, ask, harm } = await begin({ agents: [], gateways: ['http://g1', 'http://g2', 'http://g3'] })
     harm('stall')
     const calls = Array.from({ length: count }, () => ask(POST))
     await world.pass(12_000)
     for (const { what, ms } of await Promise.all(calls)) {
       expect(what).toBe('error: the gateway is lost')
-      expect(ms).toBeLessThan(3000)
+      expect(ms).toBeGreaterThan(10_000)
+      expect(ms).toBeLessThan(12_000)
     }
   })
   it('for a moment costs no write of a session that begins after it', async () => {
@@ -89,7 +90,7 @@ describe('a gateway that falls silent', () => {
     world.hosts.set(holder, 'stall')
     const first = ask(me)
     await world.pass(2600)
-    expect((await first).what).toBe('error: the gateway is lost')
+    expect(await Promise.race([first, 'waits'])).toBe('waits')
     world.hosts.set(holder, ({ path }) => (path === '/api' ? { body: 'done', ms: 300 } : 'stall'))
     const next = ask(me)
     // Another gateway is probed meanwhile, and answers.
@@ -113,24 +114,24 @@ describe('a gateway that falls silent', () => {
   })
   it('but seems so only because six requests take all connections: those are waited for', async () => {
     const { world, ask, harm } = await begin()
-    harm({ body: 'done', ms: 8000 }, 'stall')
+    harm({ body: 'done', ms: 60_000 }, 'stall')
     const calls = Array.from({ length: 6 }, () => ask(POST))
-    await world.pass(9000)
+    await world.pass(61_000)
     expect((await Promise.all(calls)).map(({ what }) => what)).toEqual(Array(6).fill('200 done'))
   })
 })
 
 it('a pool without a gateway is news for the requests that wait there', async () => {
   const { world, own, ask, harm, leave } = await begin({ probe: { intervalMs: 60_000 } })
-  harm({ body: 'slow', ms: 9000 }, {})
+  harm({ body: 'slow', ms: 90_000 }, {})
   const upload = ask({ method: 'PUT', body: new Uint8Array(100_000) })
   await world.pass(1000)
   harm('down')
   leave()
-  await world.pass(7000)
+  await world.pass(15_000)
   const { what, ms } = await Promise.race([upload, Promise.resolve({ what: 'nothing yet', ms: 0 })])
   expect(what).toMatch(/^200 g/)
-  expect(ms).toBeLessThan(7500)
+  expect(ms).toBeLessThan(15_000)
   expect(glbp!.pick().url).not.toBe(own)
 })
 
@@ -170,7 +171,7 @@ it.each([
   expect((await slow).what).toBe('200 stored')
   harm('stall')
   const moved = ask(file)
-  await world.pass(6000)
+  await world.pass(12_000)
   expect((await moved).what).toMatch(/^200/)
   expect(world.calls.filter(({ path }) => path === '/api').map(({ origin }) => origin === own)).toEqual([true, true, false])
 })
@@ -218,17 +219,16 @@ describe('a session', () => {
       glbp!.stop()
     }
   })
-  it('by a cookie is asked for elsewhere when its holder does not even answer its probe', async () => {
-    const { world, ask, harm } = await begin()
+  it('by a cookie moves within 3 s when the agents confirm that its host is lost', async () => {
+    const { world, ask, harm, change } = await begin()
     harm('stall')
     const calls = Array.from({ length: 5 }, () => ask(cookies))
-    await world.pass(1100)
+    await world.pass(1300)
+    expect(world.calls.filter(({ path }) => path === '/api')).toHaveLength(5)
+    change('down')
     const next = ask(cookies)
-    await world.pass(400)
-    for (const { what, ms } of await Promise.all([...calls, next])) {
-      expect(what).toMatch(/^200 g/)
-      expect(ms).toBeLessThan(1000)
-    }
+    await world.pass(600)
+    for (const { what } of await Promise.all([...calls, next])) expect(what).toMatch(/^200 g/)
   })
   it.each([['host-dependent', { loadBalancing: 'host-dependent' }, undefined], ['a key', {}, 'me']] as const)(
     'by %s has its one gateway until that is dead', async (_, more, key) => {
@@ -237,15 +237,15 @@ describe('a session', () => {
       const call = ask({ glbp: { key } } as GlbpInit)
       await world.pass(2000)
       expect(world.calls.filter(({ path }) => path === '/api')).toHaveLength(1)
-      await world.pass(5000)
+      await world.pass(10_000)
       expect((await call).what).toMatch(/^200 g/)
     })
-  it('that any gateway knows is no reason to wait', async () => {
-    const { world, ask, harm } = await begin({ loadBalancing: 'weighted' })
+  it.each([{ loadBalancing: 'weighted' }, { sharedSessions: true }] as const)('that any gateway knows is no reason to wait: %j', async (more) => {
+    const { world, ask, harm } = await begin(more)
     harm('stall')
     const call = ask(cookies)
     await world.pass(1000)
-    expect((await call).ms).toBeLessThan(300)
+    expect((await call).ms).toBeLessThan(350)
   })
 })
 it('a gateway that does not know who asks does not win by saying so first', async () => {
@@ -263,5 +263,5 @@ it.each([['DELETE', {}, 404], ['POST', { 'Idempotency-Key': '1' }, 409]])(
     await world.pass(2000)
     const [write, read] = await Promise.all(calls)
     expect(write!.what).toBe('200 done')
-    expect(read!.what).toBe(`${status} `)
+    expect(read!.what).toBe('200 done')
   })

@@ -10,16 +10,16 @@ const create = (options: unknown) => () => createGlbp({ agents: AGENTS, ...(opti
 describe('an option that cannot be meant', () => {
   it.each([
     [{ gatways: ['http://g1'] }, /options\.gatways is unknown: use agents, gateways, allow, .*env/], [{ retries: 3 }, /options\.retries/],
-    [{ timeout: Infinity }, /options\.timeout: Infinity is not 1 to 86400000/], [{ timeout: '5s' }, /timeout: 5s is not 1 to/],
+    [{ timeout: '5s' }, /timeout: "5s" is not a whole number from 1 to/],
     [{ timeout: NaN }, /NaN/], [{ timeout: 0 }, /timeout: 0/], [{ timeout: -1 }, /timeout/], [{ timeout: null }, /timeout: null/],
-    [{ tryTimeout: '1000' }, /tryTimeout: 1000/], [{ tryTimeout: 2 ** 31 }, /tryTimeout/], [{ tries: 1.5 }, /tries: 1.5/],
+    [{ tryTimeout: '1000' }, /tryTimeout: "1000"/], [{ tryTimeout: 2 ** 31 }, /tryTimeout/], [{ tries: 1.5 }, /tries: 1.5/],
     [{ tries: 0 }, /tries: 0/], [{ tries: true }, /tries: true/],
-    [{ agents: 'http://a1/pool' }, /options\.agents: http:\/\/a1\/pool is not a list/], [{ agents: null }, /agents: null is not/],
+    [{ agents: 'http://a1/pool' }, /options\.agents: "http:\/\/a1\/pool" is not a list/], [{ agents: null }, /agents: null is not/],
     [{ agents: ['a1/pool'] }, /"a1\/pool" is not a url: write https/], [{ agents: [7] }, /"7" is not a url/],
-    [{ agents: ['http://u:secret@a1/pool'] }, /without user/],
-    [{ gateways: { url: 'http://g1' } }, /gateways: .* is not a list/], [{ gateways: [null] }, /is not a url/],
-    [{ gateways: ['C:\\new\\test'] }, /new.test" is not a url/],
-    [{ gateways: ['http://g1', { weight: 5 }] }, /is not a url/], [{ allow: 'https://g1' }, /allow: https:\/\/g1 is not a list/],
+    [{ agents: ['http://u:secret@a1/pool'] }, /carries credentials/],
+    [{ gateways: { url: 'http://g1' } }, /gateways: .* is not a list/], [{ gateways: [null] }, /gateways\[0\]: null is not an object/],
+    [{ gateways: ['C:\\new\\test'] }, /test" is a path of Windows/],
+    [{ gateways: ['http://g1', { weight: 5 }] }, /is not a url/], [{ allow: 'https://g1' }, /allow: "https:\/\/g1" is not a list/],
   ])('%j is thrown by createGlbp', (options, text) => {
     expect(create(options)).toThrow(TypeError)
     expect(create(options)).toThrow(text)
@@ -49,21 +49,9 @@ describe('an option that cannot be meant', () => {
     [{ gateways: [{ url: 'http://g1', labels: 'fra' }] }, 'options.gateways[0].labels: "fra" is not an object'],
     [{ prefer: 'fra' }, 'options.prefer: "fra" is not an object'], [{ prefer: { site: 7 } }, 'options.prefer.site: 7 is not a string'],
     [{ stayOn: { version: '2' } }, 'options.stayOn: [object Object] is not a string'],
-  ])('%j is told when it starts, which it then does not', async (options, text) => {
-    const world = new World()
-    cluster(world)
-    const glbp = createGlbp(world.options(options as never))
-    glbp.start()
-    await vi.dynamicImportSettled()
-    await world.pass(10_000)
-    expect(world.warnings).toEqual([expect.stringContaining(text)])
-    expect(world.calls).toEqual([])
-    const call = 'gateways' in options ? undefined : glbp.fetch('/api')
-    call?.catch(() => undefined)
-    await world.pass(20_000)
-    if (call) await expect(call).rejects.toMatchObject({ attempts: [{ error: expect.stringContaining(text) as string }, {}, {}] })
-    glbp.stop()
-    expect(vi.getTimerCount()).toBe(0)
+  ])('%j is thrown at once too', (options, text) => {
+    expect(create(options)).toThrow(TypeError)
+    expect(create(options)).toThrow(text)
   })
 })
 

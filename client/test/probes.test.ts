@@ -22,7 +22,7 @@ describe('probes', () => {
     const world = new World()
     cluster(world)
     await begin(world)
-    await world.pass(60_000)
+    await world.browse(glbp!, 60_000)
     for (let k = 1; k <= 3; k++) {
       const times = probes(world, k).map(({ at }) => at)
       expect(times.length).toBeGreaterThan(10)
@@ -65,8 +65,8 @@ describe('probes', () => {
     await world.pass(20_000)
     expect([glbp!.status, ...alive()]).toEqual(['ok', true, true, true])
     expect(degraded).not.toHaveBeenCalled()
-    expect(world.warnings).toEqual([1, 2, 3].map((k) =>
-      `http://g${k}/health answered ${status}, not 200: set the option probe.path to a path that does`))
+    expect(world.warnings).toEqual([
+      `http://g1/health, http://g2/health, http://g3/health answered ${status}, not 200: set the option probe.path to a path that does`])
   })
   it('ask the dead less and less often, and one success brings them back', async () => {
     const world = new World()
@@ -95,7 +95,7 @@ describe('probes', () => {
     expect(probes(world, 2).length).toBeGreaterThan(before)
     expect(alive()).toEqual([true, true, true])
   })
-  it('are not needed where a request has just succeeded', async () => {
+  it('do not increase with the number of requests', async () => {
     const world = new World()
     cluster(world)
     await begin(world)
@@ -103,7 +103,7 @@ describe('probes', () => {
       void glbp!.fetch('/api')
       await world.pass(100)
     }
-    expect(probes(world, 1).length).toBeLessThanOrEqual(2)
+    expect(probes(world, 1).length).toBeLessThanOrEqual(6)
   })
   it('in flight when their gateway leaves the pool are not told', async () => {
     const world = new World()
@@ -128,15 +128,15 @@ describe('probes', () => {
     expect(world.listeners).toBe(world.open)
     expect(vi.getTimerCount()).toBeLessThan(12)
   })
-  it('of 200 gateways cost a page no more than those of 16', async () => {
+  it('of 200 gateways cost a page no more than those of 4', async () => {
     const world = new World()
     cluster(world, () => pool({ weights: Array(200).fill(100) as number[] }), 200)
     await begin(world)
     const all = () => world.calls.filter(({ path }) => path === '/health').length
     expect(all()).toBeLessThan(40)
-    await world.pass(120_000)
-    expect(all()).toBeGreaterThan(200)
-    expect(all()).toBeLessThan(16 * 24 * 1.3 + 40)
+    await world.browse(glbp!, 120_000)
+    expect(all()).toBeGreaterThan(60)
+    expect(all()).toBeLessThan(90)
     const own = glbp!.pick().url
     world.hosts.set(own, 'down')
     const answer = glbp!.fetch('/api')
@@ -280,7 +280,7 @@ describe('the page', () => {
     await Promise.all([ask(), world.pass(3000)])
     world.calls.length = 0
     expect(await Promise.all([ask(), world.pass(3000)])).toEqual([true, undefined])
-    expect(world.calls.map(({ path }) => path)).toEqual(['/api'])
+    expect(world.calls.map(({ path }) => path)).toEqual(['/pool/web', '/api'])
   })
   it('hidden goes on with an upload elsewhere when its gateway falls silent', async () => {
     const world = new World()

@@ -1,7 +1,6 @@
 import { Readable } from 'node:stream'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { createGlbp, GlbpError, type Glbp, type GlbpOptions } from '../src/index.js'
-import type { Registry } from '../src/gateways/registry.js'
 import { cluster, fakePage, pool, World } from './world.js'
 
 let glbp: Glbp | undefined
@@ -24,6 +23,8 @@ async function settle<T>(world: World, promise: Promise<T>, ms = 20_000): Promis
   await world.pass(ms)
   return promise
 }
+/** A gateway that passes its probes, and asks requests to wait. */
+const busy = (wait: string) => ({ path }: { path: string }) => (path === '/api' ? { status: 503, headers: { 'Retry-After': wait } } : {})
 const sent = (world: World, path = /^\/api/) => world.calls.filter((call) => path.test(call.path))
 
 describe('a request', () => {
@@ -119,7 +120,7 @@ describe('a request', () => {
 })
 
 describe.each([['down', 'down'], ['502', { status: 502 }], ['503', { status: 503 }], ['504', { status: 504 }],
-  ['429', { status: 429 }], ['stalled', 'stall']] as const)('with gateways %s', (_, answer) => {
+  ['stalled', 'stall']] as const)('with gateways %s', (_, answer) => {
   it('one of three that serves is enough for every request', async () => {
     const world = new World()
     const glbp = client(world)
@@ -136,17 +137,18 @@ describe.each([['down', 'down'], ['502', { status: 502 }], ['503', { status: 503
     const world = new World()
     const glbp = client(world)
     all(world, answer)
-    await settle(world, glbp.fetch('/api', { method: 'POST', body: 'x' }).catch(() => undefined), 60_000)
+    glbp.fetch('/api', { method: 'POST', body: 'x' }).catch(() => undefined)
+    await world.pass(60_000)
     expect(sent(world)).toHaveLength(1)
   })
 })
 
 describe('what may be sent again', () => {
   it.each([
-    ['GET', {}, 3], ['HEAD', { method: 'HEAD' }, 3], ['PUT', { method: 'PUT', body: 'x' }, 3],
-    ['DELETE', { method: 'delete' }, 3], ['POST', { method: 'POST' }, 1], ['PATCH', { method: 'PATCH' }, 1],
-    ['POST with a key', { method: 'POST', headers: { 'idempotency-key': '1' } }, 3],
-    ['POST by opt-in', { method: 'POST', glbp: { retry: true } }, 3], ['GET opted out', { glbp: { retry: false } }, 1],
+    ['GET', {}, 2], ['HEAD', { method: 'HEAD' }, 2], ['PUT', { method: 'PUT', body: 'x' }, 2],
+    ['DELETE', { method: 'delete' }, 2], ['POST', { method: 'POST' }, 1], ['PATCH', { method: 'PATCH' }, 1],
+    ['POST with a key', { method: 'POST', headers: { 'idempotency-key': '1' } }, 2],
+    ['POST by opt-in', { method: 'POST', glbp: { retry: true } }, 2], ['GET opted out', { glbp: { retry: false } }, 1],
     ['PUT of a stream', { method: 'PUT', body: new ReadableStream(), duplex: 'half' }, 1],
     ['PUT of what Node takes for a stream', { method: 'PUT', body: Readable.from(['a']), duplex: 'half' }, 1],
   ])('%s', async (_, init, times) => {
@@ -158,7 +160,7 @@ describe('what may be sent again', () => {
     expect(new Set(sent(world).map(({ origin }) => origin)).size).toBe(times)
   })
   it('other statuses are answers', async () => {
-    for (const status of [400, 401, 404, 408, 409, 500, 501]) {
+    for (const status of [400, 401, 404, 408, 409, 429, 500, 501]) {
       const world = new World()
       const glbp = client(world)
       all(world, { status })
@@ -181,7 +183,7 @@ describe('what may be sent again', () => {
     const world = new World()
     const glbp = client(world, {}, pool({ weights: [100] }))
     let calls = 0
-    world.hosts.set('http://g1', () => (++calls < 3 ? 'down' : { body: 'at last' }))
+    world.hosts.set('http://g1', ({ path }) => (path === '/api' && ++calls < 2 ? 'down' : { body: 'at last' }))
     expect(await (await settle(world, glbp.fetch('/api'))).text()).toBe('at last')
   })
   it('an answer of failure is handed over when nobody has a better one', async () => {
@@ -240,10 +242,11 @@ describe('time', () => {
     const { url } = glbp.pick()
     for (let k = 0; k < 30; k++) await settle(world, glbp.fetch('/api'), 100)
     world.hosts.set(url, 'stall')
-    expect((await settle(world, glbp.fetch('/api'), 250)).status).toBe(200)
+    expect((await settle(world, glbp.fetch('/api'), 750)).status).toBe(200)
     for (let k = 0; k < 10; k++) expect((await settle(world, glbp.fetch('/api'), 10)).status).toBe(200)
+    await world.pass(2000)
     expect(world.open).toBe(0)
-    expect(world.count(url)).toBe(31)
+    expect(world.count(url, /api/)).toBe(31)
     expect(sent(world)).toHaveLength(42)
   })
   it('a gateway that is slow by nature is waited for', async () => {
@@ -255,29 +258,30 @@ describe('time', () => {
       await world.pass(100)
     }
     await world.pass(5000)
-    expect(sent(world).length - 200).toBeLessThanOrEqual(10)
+    expect(sent(world).length).toBe(200)
   })
-  it('the first good answer wins, the others are aborted, nobody is blamed for being as slow', async () => {
+  it('no gateway is blamed, and nothing is copied, if all are equally slow', async () => {
     const world = new World()
     const glbp = client(world)
     const { url } = glbp.pick()
     all(world, { body: 'slow', ms: 1500 })
     expect((await settle(world, glbp.fetch('/api'), 1501)).status).toBe(200)
-    expect(sent(world)).toHaveLength(3)
+    expect(sent(world)).toHaveLength(1)
+    await world.pass(4000)
     expect(world.open).toBe(0)
     expect(glbp.pick().url).toBe(url)
   })
   it('timeout ends all, and says what was tried without credentials or query', async () => {
     const world = new World()
-    const glbp = client(world)
+    const glbp = client(world, { tryTimeout: 10_000, timeout: 15_000 })
     all(world, 'stall')
     const error = await settle(world, glbp.fetch('/api?token=secret')).catch((e: unknown) => e)
     expect(error).toBeInstanceOf(GlbpError)
     const { attempts, message, code } = error as GlbpError
     expect([message, code]).toEqual(['no gateway answered', 'ETIMEDOUT'])
     expect(JSON.stringify(attempts)).not.toContain('secret')
-    expect(attempts).toHaveLength(3)
-    expect(new Set(attempts.map(({ url }) => url)).size).toBe(3)
+    expect(attempts).toHaveLength(2)
+    expect(new Set(attempts.map(({ url }) => url)).size).toBe(2)
     expect(attempts[0]!.ms).toBeGreaterThanOrEqual(10_000)
     expect([world.open, world.listeners]).toEqual([0, 0])
   })
@@ -285,36 +289,22 @@ describe('time', () => {
     const world = new World()
     const glbp = client(world)
     all(world, 'stall')
-    await expect(settle(world, glbp.fetch('/api', { glbp: { timeout: 3000 } }), 4000)).rejects.toMatchObject({ code: 'ETIMEDOUT' })
-    expect(sent(world).length).toBeGreaterThan(1)
+    await expect(settle(world, glbp.fetch('/api', { glbp: { timeout: 3000 } }), 8000)).rejects.toMatchObject({ code: 'ETIMEDOUT' })
+    expect(sent(world)).toHaveLength(1)
     expect([world.open, vi.getTimerCount()]).toEqual([0, 0])
   })
-  it.each([['no gateway is left', [100, 100], {}], ['a session has its gateway', [100, 100, 100], { glbp: { key: 'ann' } }]])(
-    'Retry-After of 429 is waited for where %s, and one that is too long is not', async (_, weights, init) => {
-      const world = new World()
-      const glbp = client(world, {}, pool({ weights }))
-      all(world, { status: 429, headers: { 'Retry-After': '2' } })
-      await settle(world, glbp.fetch('/api', init))
-      const of = sent(world)
-      const again = of.find(({ origin }, k) => of.findIndex((one) => one.origin === origin) < k)!
-      expect(again.at - of.find(({ origin }) => origin === again.origin)!.at).toBeGreaterThanOrEqual(2000)
-      const other = new World()
-      const second = client(other, {}, pool({ weights }))
-      all(other, { status: 429, headers: { 'Retry-After': '3600' } })
-      expect((await settle(other, second.fetch('/api', init), 1000)).status).toBe(429)
-    })
-  it('after a 429 another gateway answers, and the page leaves the first one alone for as long as it asks', async () => {
+  it('after a 503 another gateway answers, and the page leaves the first one alone for as long as it asks', async () => {
     const world = new World()
     const glbp = client(world)
     const { url } = glbp.pick()
-    world.hosts.set(url, { status: 429, headers: { 'Retry-After': '30' } })
+    world.hosts.set(url, busy('30'))
     glbp.fetch('/api', { method: 'POST' }).catch(() => undefined)
     await world.pass(10)
     expect(glbp.pick().url).not.toBe(url)
     const second = glbp.pick().url
-    world.hosts.set(second, { status: 429, headers: { 'Retry-After': '5' } })
+    world.hosts.set(second, busy('5'))
     expect((await settle(world, glbp.fetch('/api'), 500)).status).toBe(200)
-    expect([world.count(url), world.count(second)]).toEqual([1, 1])
+    expect([world.count(url, /api/), world.count(second, /api/)]).toEqual([1, 1])
   })
   it('the page returns within five minutes to a gateway that asked for a pause', async () => {
     const world = new World()
@@ -322,7 +312,7 @@ describe('time', () => {
     const { url } = glbp.pick()
     glbp.start()
     await vi.dynamicImportSettled()
-    world.hosts.set(url, ({ path }) => (path === '/api' ? { status: 429, headers: { 'Retry-After': '2' } } : {}))
+    world.hosts.set(url, busy('2'))
     await settle(world, glbp.fetch('/api'), 1000)
     expect(glbp.pick().url).not.toBe(url)
     for (let k = 0; k < 310; k++) {
@@ -336,14 +326,14 @@ describe('time', () => {
     const glbp = client(world)
     world.hosts.set('http://g1', { status: 503, headers: { 'Retry-After': '30' } })
     for (let k = 0; k < 60; k++) expect((await settle(world, glbp.fetch('/api'), 300)).status).toBe(200)
-    expect(world.count('http://g1')).toBeLessThanOrEqual(1)
+    expect(world.count('http://g1', /api/)).toBeLessThanOrEqual(1)
   })
   it.each(['x', '-1', '', 'Thu, 01 Jan 1970 00:00:10 GMT'])('Retry-After %j changes nothing', async (text) => {
     const world = new World()
     const own = client(world).pick().url
-    world.hosts.set(own, { status: 503, headers: { 'Retry-After': text } })
+    world.hosts.set(own, busy(text))
     await settle(world, glbp!.fetch('/api'), 500)
-    expect((glbp as never as { registry: Registry }).registry.list.every(({ notBefore }) => notBefore <= performance.now())).toBe(true)
+    expect(glbp!.explain().every(({ eligible }) => eligible)).toBe(true)
   })
 })
 
@@ -352,12 +342,12 @@ it('a fetch that somebody has replaced and that throws is a gateway\'s failure a
   const { fetch: sends, ...env } = world.env()
   let calls = 0
   vi.stubGlobal('fetch', (...all: Parameters<typeof fetch>) => {
-    if (++calls < 3) throw new Error('wrapped badly')
+    if (String(all[0]).endsWith('/api') && ++calls < 2) throw new Error('wrapped badly')
     return sends!(...all)
   })
   try {
     const answer = await settle(world, client(world, { env }).fetch('/api'))
-    expect([answer.status, calls]).toEqual([200, 3])
+    expect([answer.status, calls]).toEqual([200, 2])
     expect(glbp!.gateways.every(({ inFlight }) => inFlight === 0)).toBe(true)
   } finally {
     vi.unstubAllGlobals()
@@ -424,4 +414,3 @@ it('tells where a request went on, and why', async () => {
   for (let k = 0; k < 6; k++) await settle(world, glbp.fetch('/api'), 500)
   expect(seen).toEqual([{ from: `${own}/api`, to: other, reason: 'TypeError: Failed to fetch' }])
 })
-

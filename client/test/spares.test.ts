@@ -41,8 +41,8 @@ describe('a gateway that leaves the pool', () => {
     await use(two)
     const before = asked(3)
     for (let k = 0; k < 50; k++) await ask(20)
-    await world.pass(MINUTE)
-    expect(world.count('http://g3', /^\/api/)).toBe(0)
+    await world.browse(glbp!, MINUTE)
+    expect(world.count('http://g3', /^\/(api|browse)/)).toBe(0)
     expect(asked(3)).toBeGreaterThan(before + 8)
   })
   it('answers when all others fail, at once as soon as that is known', async () => {

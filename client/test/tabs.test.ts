@@ -13,7 +13,7 @@ async function tabs(world: World, count: number, more: Partial<GlbpOptions> = {}
   const made = Array.from({ length: count }, () => {
     const { page, ...rest } = fakePage()
     world.page = page
-    const glbp = createGlbp(world.options(more))
+    const glbp = createGlbp(world.options({ probe: { intervalMs: 5000 }, ...more }))
     open.push(glbp)
     return { glbp, ...rest }
   })
@@ -136,6 +136,7 @@ describe('what another tab says', () => {
     leader.postMessage({ pool: pool({ version: 4 }) })
     await world.pass(1)
     expect(tab!.glbp.pool).toMatchObject({ version: 5 })
+    world.hosts.set('http://g1', { status: 503 })
     for (let k = 0; k < 2; k++) {
       await world.pass(400)
       leader.postMessage({ probe: { url: 'http://g1', ok: false, ms: 2, network: false } })

@@ -57,7 +57,7 @@ describe('useGLBP', () => {
     await world.pass(20_000)
     expect(links).toEqual(['/1.pdf', expect.stringMatching(/^http:\/\/g[123]\/1\.pdf$/)])
     world.hosts.set(links[1]!.slice(0, 9), 'down')
-    await world.pass(20_000)
+    await world.pass(75_000)
     expect(links.at(-1)).toMatch(/^http:\/\/g[123]\/1\.pdf$/)
     expect(links.at(-1)).not.toBe(links[1])
     end()

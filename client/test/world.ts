@@ -1,5 +1,5 @@
 import { vi } from 'vitest'
-import type { Env, GlbpOptions, Labels, Pool } from '../src/types.js'
+import type { Env, Glbp, GlbpOptions, Labels, Pool } from '../src/types.js'
 
 /** How a url answers: an answer, `down` (a network error) or `stall` (no answer at all). */
 export type Answer = { status?: number; body?: unknown; ms?: number; headers?: Record<string, string> } | 'down' | 'stall'
@@ -76,6 +76,14 @@ export class World {
 
   async pass(ms: number): Promise<void> {
     await vi.advanceTimersByTimeAsync(ms)
+  }
+
+  /** Lets time pass while the application makes a request each `gapMs`. */
+  async browse(glbp: Glbp, ms: number, gapMs = 1000): Promise<void> {
+    for (let passed = 0; passed < ms; passed += gapMs) {
+      glbp.fetch('/browse').catch(() => undefined)
+      await this.pass(gapMs)
+    }
   }
 
   #answer(origin: string, path: string, init: RequestInit): Answer {

@@ -214,6 +214,8 @@ export class Choice {
     if (!first) return
     const bestTier = this.#tier(first)
     const credits = new Map(this.#candidates.map(({ member, credit }) => [member, credit]))
+    // Each page starts its round-robin at its own gateway, so that short visits are spread too.
+    if (env.page && !credits.size) credits.set(first, Math.max(...members.map(weightOf)))
     this.#candidates = members
       .filter((member) => compareRanks(this.#tier(member), bestTier) === 0)
       .map((member) => ({ member, weight: weightOf(member) * this.#slowStart(member), credit: credits.get(member) ?? 0 }))
