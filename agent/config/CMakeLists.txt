@@ -3,12 +3,15 @@ add_library(glbp-config STATIC
     changes.c
     config.c
     draft.c
+    jsonc.c
     keyfile.c
     keys.c
     keys_find.c
     keys_print.c
+    keys_schema.c
     memory.c
     mistakes.c
+    normalize.c
     origin.c
     ownaddr.c
     position.c
@@ -21,7 +24,9 @@ add_library(glbp-config STATIC
     rules_group.c
     rules_http.c
     rules_transport.c
+    spelling.c
     syntax.c
     values.c
+    variables.c
 )
 target_link_libraries(glbp-config PUBLIC glbp-base PkgConfig::GNUTLS)

@@ -16,7 +16,7 @@ static const char *load(const char *path, gnutls_datum_t *ret, char *buf, size_t
     if (gnutls_load_file(path, ret) == 0)
         return NULL;
     (void)snprintf(buf, cap, "cannot be read: %s%s", strerror(errno != 0 ? errno : ENOMEM),
-                   errno == EACCES ? ": let the user of the agent read it" : "");
+                   errno == EACCES ? ": make it readable by the agent's user" : "");
     return buf;
 }
 
@@ -38,7 +38,7 @@ static const char *read_times(struct glbp_certificate *certificate)
     int result = gnutls_x509_crt_list_import2(&chain, &n, &certificate->text, GNUTLS_X509_FMT_PEM,
                                               GNUTLS_X509_CRT_LIST_SORT);
     if (result < 0)
-        return "does not hold a certificate in PEM format";
+        return "does not contain a certificate in PEM format";
     certificate->from_ms = (uint64_t)gnutls_x509_crt_get_activation_time(chain[0]) * 1000;
     certificate->until_ms = (uint64_t)gnutls_x509_crt_get_expiration_time(chain[0]) * 1000;
     for (unsigned i = 0; i < n; i++)
@@ -56,10 +56,10 @@ static const char *read_key(struct glbp_certificate *certificate, const gnutls_d
     if (result >= 0)
         return NULL;
     if (result == GNUTLS_E_CERTIFICATE_KEY_MISMATCH)
-        return "does not belong to the certificate: name the key that it was made with";
+        return "does not match the certificate: use the key that the certificate was issued for";
     if (result == GNUTLS_E_DECRYPTION_FAILED)
         return "needs a passphrase: store the key without one";
-    return "does not hold a private key in PEM format";
+    return "does not contain a private key in PEM format";
 }
 
 static const char *fill(struct glbp_certificate *certificate, struct glbp_certificate_error *error)

@@ -106,8 +106,8 @@ void glbp_config_idle(const struct glbp_config *before, const struct glbp_config
         if (core->id == before->groups[i].core.id && !core->preempt &&
             core->priority != before->groups[i].core.priority)
             (void)fprintf(out,
-                          "groups[%zu].priority: counts when the next AVG is elected; set preempt "
-                          "to make it count now\n",
+                          "groups[%zu].priority: takes effect at the next election; enable preempt "
+                          "to apply it now\n",
                           i);
     }
 }

@@ -1,5 +1,5 @@
-/* Text -> JSON (jansson) -> draft (read.c) -> config (rules*.c). One list of mistakes runs through
- * all of it and decides at the end. */
+/* Text -> JSON (jsonc.c) -> canonical JSON (normalize.c) -> draft (read.c) -> config (rules*.c).
+ * All stages add to one list of errors. */
 #include "agent/config/config.h"
 
 #include <errno.h>
@@ -7,105 +7,69 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agent/base/json.h"
 #include "agent/config/draft.h"
+#include "agent/config/jsonc.h"
 #include "agent/config/memory.h"
+#include "agent/config/normalize.h"
 #include "agent/config/read.h"
 #include "agent/config/rules.h"
-#include "agent/config/syntax.h"
 #include "proto/err.h"
 
 #define FILE_MAX (4U << 20)
 
-/* ---- text ---- */
-
-/* jansson says what it expected; a hint says what people did. Its own words stay in front. */
-static void syntax_mistake(struct glbp_mistakes *mistakes, const json_error_t *error)
+/* Fills a new draft from the parsed file; json NULL: the defaults. Returns whether the file has
+ * variables. */
+static bool make_draft(json_t *json, bool expand, struct glbp_mistakes *mistakes,
+                       struct glbp_draft *ret)
 {
-    const char *hint = glbp_syntax_hint(mistakes->text, mistakes->len, error);
-    glbp_mistake_at(mistakes,
-                    (struct glbp_position){
-                        .line = error->line > 0 ? (unsigned)error->line : 1,
-                        .column = error->column > 0 ? (unsigned)error->column : 1,
-                    },
-                    "%s%s", error->text, hint);
+    struct glbp_normalizer normalizer = {.errors = mistakes, .expand = expand};
+    *ret = (struct glbp_draft){.config = glbp_config_new()};
+    mistakes->no_memory |= ret->config == NULL;
+    if (ret->config != NULL && json != NULL) {
+        ret->config->path = glbp_mistakes_copy(mistakes, mistakes->name);
+        ret->config->source = glbp_normalize(&normalizer, json);
+        ret->json = ret->config->source;
+    }
+    if (!mistakes->no_memory)
+        glbp_read(ret, mistakes);
+    if (!mistakes->no_memory)
+        glbp_rules(ret, mistakes);
+    return normalizer.has_variables;
 }
 
-/* A copy in which the lines that begin with // are blank, so that all else keeps its place. No
- * string of JSON goes over a line end, so none of these lines is a part of one. */
-static char *without_comments(const char *text, size_t len)
+/* Version 0.1 had no variables, and a file that was valid then must keep its meaning. So without
+ * expand_env, they are expanded only if the literal reading is invalid. */
+static bool should_expand(const struct glbp_draft *literal, struct glbp_mistakes *mistakes)
 {
-    char *copy = malloc(len + 1);
-    bool comment = false;
-    if (copy == NULL)
-        return NULL;
-    for (size_t i = 0, begin = 0; i < len; i++) {
-        if (text[i] == '\n')
-            comment = false;
-        else if (i == begin)
-            comment = len - i > 1 && text[i] == '/' && text[i + 1] == '/';
-        if (text[i] == '\n' || (i == begin && strchr(" \t", text[i]) != NULL))
-            begin = i + 1;
-        copy[i] = comment && text[i] != '\r' ? ' ' : text[i];
-    }
-    copy[len] = '\0';
-    return copy;
+    if (json_is_boolean(glbp_draft_given(literal->json, NULL, "expand_env")))
+        return literal->expand_env;
+    if (mistakes->n == 0)
+        glbp_notice(mistakes, NULL,
+                    "${...} is not expanded, because this file is also valid with it as literal "
+                    "text: set \"expand_env\" to true or false");
+    return mistakes->n > 0;
 }
 
-/* The parsed text, or NULL and one mistake: behind the first one nothing can be trusted. */
-static json_t *parse(struct glbp_mistakes *mistakes)
-{
-    static const char utf16[] = "is not UTF-8 text (UTF-16?): save the file as UTF-8";
-    const char *nul = memchr(mistakes->text, '\0', mistakes->len);
-    if (mistakes->len == 0) {
-        glbp_mistake(mistakes, NULL, "the file is empty: write {} to use the defaults");
-        return NULL;
-    }
-    /* jansson takes a NUL for white space, and position.c works on strings of C. */
-    if (nul != NULL || (mistakes->len >= 2 && (memcmp(mistakes->text, "\xff\xfe", 2) == 0 ||
-                                               memcmp(mistakes->text, "\xfe\xff", 2) == 0))) {
-        glbp_mistake_at(mistakes,
-                        glbp_position_at(mistakes->text, mistakes->len,
-                                         nul == NULL ? 0 : (size_t)(nul - mistakes->text)),
-                        utf16);
-        return NULL;
-    }
-    json_error_t error;
-    json_t *json = glbp_json_load(mistakes->text, mistakes->len, JSON_REJECT_DUPLICATES, &error);
-    if (json == NULL && error.text[0] == '\0')
-        mistakes->no_memory = true;
-    else if (json == NULL)
-        syntax_mistake(mistakes, &error);
-    return json;
-}
-
-/* ---- the whole ---- */
-
-/* json NULL: the defaults. Takes mistakes along and tells them. */
-static int build(json_t *json, const char *path, struct glbp_mistakes *mistakes, FILE *errors,
+/* json NULL: the defaults. Prints the errors, and returns their number. */
+static int build(json_t *json, struct glbp_mistakes *mistakes, FILE *errors,
                  struct glbp_config **ret)
 {
-    struct glbp_draft draft = {.json = json, .config = glbp_config_new()};
-    if (draft.config == NULL) {
-        mistakes->no_memory = true;
-        return glbp_mistakes_tell(mistakes, errors);
-    }
-    if (path != NULL)
-        draft.config->path = glbp_mistakes_copy(mistakes, path);
-    glbp_read(&draft, mistakes);
-    if (!mistakes->no_memory)
-        glbp_rules(&draft, mistakes);
-    draft.config->notices = mistakes->notices;
-    int n = glbp_mistakes_tell(mistakes, errors);
-    glbp_draft_fini(&draft);
-    if (n > 0) {
+    struct glbp_draft draft;
+    if (make_draft(json, false, mistakes, &draft) && should_expand(&draft, mistakes)) {
+        glbp_draft_fini(&draft);
         glbp_config_unref(draft.config);
-        return n;
+        glbp_mistakes_clear(mistakes);
+        (void)make_draft(json, true, mistakes, &draft);
+    }
+    glbp_draft_fini(&draft);
+    if (draft.config == NULL || mistakes->no_memory || mistakes->n > 0) {
+        glbp_config_unref(draft.config);
+        return glbp_mistakes_tell(mistakes, errors);
     }
     /* The table of keys and the rules are stricter than the core, or one of them is wrong. */
     for (size_t i = 0; i < draft.config->groups_n; i++)
         GLBP_ASSERT(glbp_config_check(&draft.config->groups[i].core) == 0);
-    draft.config->source = json_incref(json);
+    draft.config->notices = mistakes->notices;
     *ret = draft.config;
     return 0;
 }
@@ -113,13 +77,11 @@ static int build(json_t *json, const char *path, struct glbp_mistakes *mistakes,
 int glbp_config_parse(const char *text, size_t len, const char *name, FILE *errors,
                       struct glbp_config **ret)
 {
-    size_t bom = len >= 3 && memcmp(text, "\xef\xbb\xbf", 3) == 0 ? 3 : 0;
-    char *plain = without_comments(text + bom, len - bom);
-    struct glbp_mistakes mistakes = {
-        .name = name, .text = plain, .len = len - bom, .no_memory = plain == NULL};
-    json_t *json = plain != NULL ? parse(&mistakes) : NULL;
-    int n = json != NULL ? build(json, name, &mistakes, errors, ret)
-                         : glbp_mistakes_tell(&mistakes, errors);
+    struct glbp_mistakes mistakes = {.name = name};
+    char *plain;
+    json_t *json = glbp_jsonc_parse(text, len, &mistakes, &plain);
+    int n =
+        json != NULL ? build(json, &mistakes, errors, ret) : glbp_mistakes_tell(&mistakes, errors);
     json_decref(json);
     free(plain);
     return n;
@@ -160,7 +122,7 @@ int glbp_config_load(const char *path, FILE *errors, struct glbp_config **ret)
     char *text = NULL;
     size_t len = 0;
     if (path == NULL)
-        return build(NULL, NULL, &mistakes, errors, ret);
+        return build(NULL, &mistakes, errors, ret);
     int result = read_file(path, &text, &len);
     if (result != 0 || text == NULL) {
         glbp_mistake(&mistakes, NULL, "cannot be read: %s", strerror(result));

@@ -89,7 +89,7 @@ struct glbp_certificate;
 struct glbp_config {
     atomic_uint refs;
     char *path;            /* of the file, NULL built-in defaults */
-    struct json_t *source; /* what it said, likewise */
+    struct json_t *source; /* its content in canonical form, likewise */
     char *notices;         /* lines about deprecated settings and the like; NULL none */
     char node[GLBP_NODE_SIZE];
     char cluster[GLBP_CLUSTER_SIZE];
@@ -193,5 +193,8 @@ int glbp_config_keep_running(const struct glbp_config *running, struct glbp_conf
 
 /* Prints the table of keys: as Markdown for docs/config.md, or as mdoc for the man page. */
 void glbp_config_print_keys(FILE *out, bool mdoc);
+
+/* Prints a JSON Schema of gateway.json. Returns 0, or -1 on failure. */
+int glbp_config_print_schema(FILE *out);
 
 #endif

@@ -56,6 +56,7 @@ struct glbp_gateway_draft { /* of `frontend`: read for its form only */
 struct glbp_draft {
     json_t *json; /* the root; NULL: no file */
     struct glbp_config *config;
+    bool expand_env;
     char *node, *cluster;
     char *listen, *advertise, *multicast_group;
     struct glbp_texts peers, url_allow, hosts, cors, proxies, nameservers, frontend_agents;

@@ -9,7 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#define FORM "does not hold a key of 64 hex digits: make one with glbpctl genkey"
+#define FORM "does not contain a key of 64 hex digits: generate one with glbpctl genkey"
 
 static int hex(char c)
 {
@@ -40,10 +40,10 @@ static const char *read_fd(int fd, uint8_t ret[GLBP_KEY_LEN], char *buf)
     /* Of the open file, not of the path, which may name another one by now. */
     if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode))
         return "is not a regular file";
-    if ((st.st_mode & 077) != 0) {
+    if ((st.st_mode & (S_IWGRP | S_IXGRP | S_IRWXO)) != 0) {
         snprintf(buf, GLBP_KEYFILE_WHY_SIZE,
-                 "is open to other users (mode %04o): set mode 0600, and make a new key if "
-                 "somebody may have read this one",
+                 "is accessible to other users (mode %04o): set mode 0400 or 0440, and replace the "
+                 "key if it may have been read",
                  (unsigned)(st.st_mode & 07777));
         return buf;
     }
@@ -64,7 +64,7 @@ const char *glbp_keyfile_read(const char *path, uint8_t ret[GLBP_KEY_LEN], char 
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (fd < 0) {
         snprintf(buf, GLBP_KEYFILE_WHY_SIZE, "cannot be opened: %s%s", strerror(errno),
-                 errno == EACCES ? ": let the user of the agent own it" : "");
+                 errno == EACCES ? ": make it readable by the agent's user or group" : "");
         return buf;
     }
     const char *why = read_fd(fd, ret, buf);

@@ -1,4 +1,4 @@
-/* Key files: 64 hex digits, readable by their owner only. */
+/* Key files: 64 hex digits, readable by their owner and group only. */
 #ifndef GLBP_KEYFILE_H
 #define GLBP_KEYFILE_H
 

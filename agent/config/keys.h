@@ -24,6 +24,21 @@ enum glbp_key_kind {
     GLBP_KIND_LABELS, /* an object of words; "site=fra,version=2" in the field itself */
 };
 
+/* What the text of a TEXT or TEXTS setting is. That decides which other spellings it has. */
+enum glbp_key_form {
+    GLBP_FORM_VERBATIM,
+    GLBP_FORM_NAME,         /* converted to lower case */
+    GLBP_FORM_ADDRESS,      /* a host, address or network */
+    GLBP_FORM_LISTEN,       /* also ":PORT", "*:PORT", "localhost:PORT", or a port alone */
+    GLBP_FORM_LOCAL_LISTEN, /* the same, but a port alone means loopback */
+    GLBP_FORM_URL,
+    GLBP_FORM_ORIGIN,
+    GLBP_FORM_HEADERS, /* also an object */
+    GLBP_FORM_COMMAND, /* a program and its arguments */
+};
+
+#define GLBP_KEY_PATH_SIZE 64 /* longer than any path of the table */
+
 /* Which struct a value goes into: the object of this kind that is read just now. */
 enum glbp_key_place {
     GLBP_PLACE_DRAFT,
@@ -45,6 +60,7 @@ struct glbp_key_fixed {
 struct glbp_key_row {
     const char *path; /* "groups[].timers.hold_ms" */
     enum glbp_key_kind kind;
+    enum glbp_key_form form;
     enum glbp_key_place place;
     size_t offset, size;    /* of the field; of one element for OBJECTS */
     enum glbp_key_place of; /* OBJECTS: what its elements are */
@@ -52,6 +68,7 @@ struct glbp_key_row {
     uint32_t fallback;        /* of UINT, BOOL, ENUM: the default, or 0 where a rule makes it */
     const char *const *names; /* ENUM: NULL-terminated */
     const char *shown;        /* the default as people read it; NULL: the number or name itself */
+    const char *shorthand;    /* OBJECTS: the member that a string in place of an element sets */
     const char *help;
     bool deprecated; /* accepted with a notice, which is `help` */
     struct {
@@ -63,8 +80,10 @@ struct glbp_key_row {
 extern const struct glbp_key_row glbp_keys[];
 extern const size_t glbp_keys_n;
 
-/* The row of prefix + key, e.g. "groups[]." and "name"; NULL: no such key. */
+/* The row of prefix + key, e.g. "groups[]." and "name", in any case; NULL: no such key. */
 const struct glbp_key_row *glbp_keys_find(const char *prefix, const char *key);
+
+bool glbp_keys_is_list(const struct glbp_key_row *row);
 
 /* The key that was probably meant by an unknown one: a name beside it that differs in a letter or
  * two, or the same name elsewhere. Returns its path below `prefix`, or its whole path; NULL: no

@@ -1,6 +1,7 @@
 /* Looking keys up, and guessing what an unknown one was meant to be. */
 #include <ctype.h>
 #include <string.h>
+#include <strings.h>
 
 #include "agent/config/keys.h"
 
@@ -12,9 +13,15 @@ const struct glbp_key_row *glbp_keys_find(const char *prefix, const char *key)
     size_t len = strlen(prefix);
     for (size_t i = 0; i < glbp_keys_n; i++)
         if (strncmp(glbp_keys[i].path, prefix, len) == 0 &&
-            strcmp(glbp_keys[i].path + len, key) == 0)
+            strcasecmp(glbp_keys[i].path + len, key) == 0)
             return &glbp_keys[i];
     return NULL;
+}
+
+bool glbp_keys_is_list(const struct glbp_key_row *row)
+{
+    return row->kind == GLBP_KIND_OBJECTS || row->kind == GLBP_KIND_TEXTS ||
+           row->kind == GLBP_KIND_URLS || row->kind == GLBP_KIND_UINTS;
 }
 
 /* What counts of a word; returns its length, WORD_MAX if it is longer. */

@@ -19,13 +19,13 @@ static const char *type_name(enum glbp_key_kind kind)
     case GLBP_KIND_PATH:
         return "absolute path";
     case GLBP_KIND_URL:
-        return "url";
+        return "URL";
     case GLBP_KIND_TIME:
         return "time";
     case GLBP_KIND_TEXTS:
         return "array of strings";
     case GLBP_KIND_URLS:
-        return "array of urls";
+        return "array of URLs";
     case GLBP_KIND_LABELS:
         return "object of strings";
     case GLBP_KIND_TEXT:
@@ -68,7 +68,7 @@ static void print_default(FILE *out, const struct glbp_key_row *row)
 
 static void print_markdown(FILE *out)
 {
-    fputs("| key | value | default | what it is |\n| --- | --- | --- | --- |\n", out);
+    fputs("| setting | value | default | description |\n| --- | --- | --- | --- |\n", out);
     for (size_t i = 0; i < glbp_keys_n; i++) {
         fprintf(out, "| `%s` | ", glbp_keys[i].path);
         print_type(out, &glbp_keys[i]);

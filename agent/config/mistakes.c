@@ -192,14 +192,22 @@ int glbp_mistakes_tell(struct glbp_mistakes *mistakes, FILE *out)
         fputs(": ", out);
         print_escaped(out, mistake->text);
         putc('\n', out);
-        free(mistake->text);
     }
     if (mistakes->no_memory)
         fputs("out of memory\n", out);
-    free(mistakes->list);
-    mistakes->list = NULL;
-    mistakes->n = 0;
+    glbp_mistakes_clear(mistakes);
     return n;
+}
+
+void glbp_mistakes_clear(struct glbp_mistakes *mistakes)
+{
+    for (size_t i = 0; i < mistakes->n; i++)
+        free(mistakes->list[i].text);
+    free(mistakes->list);
+    free(mistakes->notices);
+    mistakes->list = NULL;
+    mistakes->notices = NULL;
+    mistakes->n = 0;
 }
 
 char *glbp_mistakes_copy(struct glbp_mistakes *mistakes, const char *text)

@@ -52,4 +52,7 @@ char *glbp_mistakes_copy(struct glbp_mistakes *mistakes, const char *text);
  * not print is escaped. Frees. Returns how many. */
 int glbp_mistakes_tell(struct glbp_mistakes *mistakes, FILE *out);
 
+/* Discards all errors and notices. */
+void glbp_mistakes_clear(struct glbp_mistakes *mistakes);
+
 #endif

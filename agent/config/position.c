@@ -6,6 +6,7 @@
 #include <stdint.h>
 #include <stdio.h>
 #include <string.h>
+#include <strings.h>
 
 /* Never reads at or beyond `end`; on a text that is not JSON the walk just ends early. */
 struct walk {
@@ -65,25 +66,26 @@ static void skip_value(struct walk *walk)
 }
 
 /* token: a string with its quotes. Escapes, which no key of ours needs, are jansson's business. */
-static bool is_key(const char *token, size_t len, const char *key)
+static bool is_key(const char *token, size_t len, const char *key, bool any_case)
 {
+    int (*compare)(const char *, const char *, size_t) = any_case ? strncasecmp : strncmp;
     if (memchr(token, '\\', len) == NULL)
-        return len == strlen(key) + 2 && memcmp(token + 1, key, len - 2) == 0;
+        return len == strlen(key) + 2 && compare(token + 1, key, len - 2) == 0;
     json_t *string = json_loadb(token, len, JSON_DECODE_ANY, NULL);
-    bool same = string != NULL && strcmp(json_string_value(string), key) == 0;
+    bool same = string != NULL && compare(json_string_value(string), key, strlen(key) + 1) == 0;
     json_decref(string);
     return same;
 }
 
 /* From an object to the value of its member; from there on the key is where it began. */
-static bool enter_member(struct walk *walk, const char *key)
+static bool enter_member(struct walk *walk, const char *key, bool any_case)
 {
     if (!take(walk, '{'))
         return false;
     while (walk->at < walk->end && *walk->at == '"') {
         const char *token = walk->at;
         skip_string(walk);
-        if (is_key(token, (size_t)(walk->at - token), key)) {
+        if (is_key(token, (size_t)(walk->at - token), key, any_case)) {
             walk->key = token;
             return take(walk, ':');
         }
@@ -97,7 +99,7 @@ static bool enter_member(struct walk *walk, const char *key)
 static bool enter_element(struct walk *walk, size_t index)
 {
     if (!take(walk, '['))
-        return false;
+        return index == 0; /* a single value in place of a list */
     while (index-- > 0) {
         skip_value(walk);
         if (!take(walk, ','))
@@ -113,13 +115,16 @@ static bool enter(struct walk *walk, const struct glbp_path *path)
         return true;
     if (!enter(walk, path->up))
         return false;
-    struct walk inside = *walk;
-    inside.key = NULL;
-    bool found =
-        path->key != NULL ? enter_member(&inside, path->key) : enter_element(&inside, path->index);
-    if (found)
-        *walk = inside;
-    return found;
+    /* The exact spelling first: labels may differ in case only. */
+    for (int any_case = 0; any_case < 2; any_case++) {
+        struct walk inside = {.at = walk->at, .end = walk->end};
+        if (path->key != NULL ? enter_member(&inside, path->key, any_case)
+                              : enter_element(&inside, path->index)) {
+            *walk = inside;
+            return true;
+        }
+    }
+    return false;
 }
 
 struct glbp_position glbp_position_at(const char *text, size_t len, size_t offset)

@@ -9,8 +9,6 @@
 #include "agent/config/values.h"
 #include "proto/err.h"
 
-#define PREFIX_SIZE 64 /* longer than any path of the table */
-
 struct reader {
     struct glbp_mistakes *mistakes;
     void *base[GLBP_PLACES]; /* the objects that are being filled */
@@ -52,8 +50,10 @@ static void wrong_type(struct reader *reader, const json_t *json, const struct g
                        const char *wanted)
 {
     const char *text = json_string_value(json);
+    if (json_is_null(json) && glbp_mistakes_has(reader->mistakes, path))
+        return; /* reported by normalize.c */
     if (text != NULL)
-        glbp_mistake(reader->mistakes, path, "must be %s, not the string \"%.60s\"", wanted, text);
+        glbp_mistake_text(reader->mistakes, path, text, "is not %s", wanted);
     else
         glbp_mistake(reader->mistakes, path, "must be %s, not %s", wanted, type_name(json));
 }
@@ -65,9 +65,13 @@ static bool take_uint(struct reader *reader, const struct glbp_key_row *row, con
 {
     json_int_t value = json_integer_value(json);
     if (json_is_real(json)) {
-        glbp_mistake(reader->mistakes, path, "must be a whole number in digits");
+        glbp_mistake(reader->mistakes, path, "must be a whole number");
     } else if (!json_is_integer(json)) {
-        wrong_type(reader, json, path, "a number");
+        wrong_type(
+            reader, json, path,
+            json_is_string(json)
+                ? "a whole number: write digits only, without a unit, separator or leading zero"
+                : "a number");
     } else if (value < row->min || value > row->max) {
         glbp_mistake(reader->mistakes, path, "must be %u to %u, not %lld", row->min, row->max,
                      (long long)value);
@@ -206,10 +210,6 @@ static void *take_array(struct reader *reader, const json_t *json, const struct 
                         size_t most, size_t size)
 {
     size_t n = json_array_size(json);
-    if (!json_is_array(json)) {
-        wrong_type(reader, json, path, "an array");
-        return NULL;
-    }
     if (n > most) {
         glbp_mistake(reader->mistakes, path, "has %zu elements; %zu are allowed", n, most);
         return NULL;
@@ -244,7 +244,7 @@ static void read_uints(struct reader *reader, const struct glbp_key_row *row, co
     numbers->items = items;
     if (numbers->n == 0)
         glbp_mistake(reader->mistakes, path,
-                     "is empty, so nothing would match: name a status, or leave the key out");
+                     "is empty, so nothing would match: name a status, or remove the setting");
     for (size_t i = 0; i < numbers->n; i++)
         take_uint(reader, row, json_array_get(json, i), GLBP_AT_INDEX(path, i), &items[i]);
 }
@@ -302,8 +302,8 @@ static void read_objects(struct reader *reader, const struct glbp_key_row *row, 
     list->n = json_array_size(json);
     list->items = items;
     if (list->n < row->min)
-        glbp_mistake(reader->mistakes, path, "is empty: add an element, or leave the key out");
-    char prefix[PREFIX_SIZE];
+        glbp_mistake(reader->mistakes, path, "is empty: add an element, or remove the setting");
+    char prefix[GLBP_KEY_PATH_SIZE];
     snprintf(prefix, sizeof(prefix), "%s[].", row->path);
     for (size_t i = 0; i < list->n; i++) {
         json_t *element = json_array_get(json, i);
@@ -323,7 +323,7 @@ static void read_objects(struct reader *reader, const struct glbp_key_row *row, 
 static void read_value(struct reader *reader, const struct glbp_key_row *row, json_t *json,
                        const struct glbp_path *path)
 {
-    char prefix[PREFIX_SIZE];
+    char prefix[GLBP_KEY_PATH_SIZE];
     if (row->deprecated)
         glbp_notice(reader->mistakes, path, "%s", row->help);
     switch (row->kind) {
@@ -381,11 +381,11 @@ static void unknown_key(struct reader *reader, const char *key, const char *pref
     const char *meant = glbp_keys_suggest(prefix, key);
     if (glbp_keys_find(prefix, key) != NULL) /* as a path */
         glbp_mistake_key(reader->mistakes, path,
-                         "unknown key; nest the objects: { \"log\": { \"level\": ... } }");
+                         "unknown setting; nest the objects: { \"log\": { \"level\": ... } }");
     else if (meant != NULL)
-        glbp_mistake_key(reader->mistakes, path, "unknown key; did you mean \"%s\"?", meant);
+        glbp_mistake_key(reader->mistakes, path, "unknown setting; did you mean \"%s\"?", meant);
     else
-        glbp_mistake_key(reader->mistakes, path, "unknown key");
+        glbp_mistake_key(reader->mistakes, path, "unknown setting");
 }
 
 static void read_object(struct reader *reader, json_t *object, const char *prefix,

@@ -26,10 +26,10 @@ static void settle_windows(struct glbp_key_draft *draft, struct glbp_mistakes *m
                      "must be after send_from, or the key is never used to sign");
     else if (draft->send_from_ms < draft->accept_from_ms)
         glbp_mistake(mistakes, GLBP_AT(path, "send_from"),
-                     "is before accept_from: the others would refuse what this node signs");
+                     "is before accept_from: peers would reject what this node signs");
     else if (draft->send_until_ms > draft->accept_until_ms)
         glbp_mistake(mistakes, GLBP_AT(path, "send_until"),
-                     "is after accept_until: the others would refuse what this node signs");
+                     "is after accept_until: peers would reject what this node signs");
 }
 
 static bool any_mistake(const struct glbp_mistakes *mistakes, const struct glbp_path *path)
@@ -86,7 +86,7 @@ void glbp_rules_auth(struct glbp_draft *draft, struct glbp_mistakes *mistakes)
     if (glbp_draft_given(draft->json, "auth", "mode") != NULL && draft->keys.n == 0 &&
         !glbp_mistakes_has(mistakes, GLBP_AT(auth, "keys")))
         glbp_mistake(mistakes, GLBP_AT(auth, "mode"),
-                     "needs auth.keys: add a key, or leave auth.mode out");
+                     "needs auth.keys: add a key, or remove auth.mode");
     for (size_t i = 0; i < draft->keys.n; i++) {
         const struct glbp_path *path = GLBP_AT_INDEX(GLBP_AT(auth, "keys"), i);
         if (!json_is_object(keys[i].json))

@@ -29,17 +29,17 @@ static void check_keys(const struct glbp_check_draft *draft, const struct glbp_p
     for (size_t i = 0; i < sizeof(http) / sizeof(*http) && !is_http; i++)
         if (given(draft, http[i]))
             glbp_mistake_key(mistakes, GLBP_AT(path, http[i]),
-                             "works for http checks only: leave it out");
+                             "applies to HTTP checks only: remove it");
     for (size_t i = 5; i < sizeof(http) / sizeof(*http) && is_http && !is_https; i++)
         if (given(draft, http[i]))
             glbp_mistake_key(mistakes, GLBP_AT(path, http[i]),
-                             "works for https:// urls only: leave it out");
+                             "applies to https:// URLs only: remove it");
     if (given(draft, "drain") && draft->check.kind != GLBP_CHECK_FILE)
         glbp_mistake_key(mistakes, GLBP_AT(path, "drain"),
-                         "works for file checks only: leave it out");
+                         "applies to file checks only: remove it");
     if (draft->check.drain && given(draft, "decrement"))
         glbp_mistake_key(mistakes, GLBP_AT(path, "decrement"),
-                         "a check either drains or takes weight: leave out drain or decrement");
+                         "a check either drains or lowers the weight: remove drain or decrement");
 }
 
 /* A query is fine here: the url goes to the BFF, not to browsers. */
@@ -48,10 +48,10 @@ static const char *judge_http(const char *url)
     size_t len = strcspn(url, "?");
     for (const char *c = url; *c != '\0'; c++)
         if (*c == ' ' || *c == '#' || (unsigned char)*c > 0x7e)
-            return "holds a character that is not allowed in a url: write it as %XX";
+            return "contains a character that is not allowed in a URL: write it as %XX";
     char bare[GLBP_URL_SIZE];
     if (len >= sizeof(bare))
-        return "is too long for a url: 255 bytes at most before the query";
+        return "is too long for a URL: 255 bytes at most before the query";
     memcpy(bare, url, len);
     bare[len] = '\0';
     return glbp_value_url(bare);
@@ -68,7 +68,7 @@ static void settle_url(struct glbp_check_draft *draft, const struct glbp_path *p
         why = glbp_value_tcp(draft->url);
     else
         why = is_http ? judge_http(draft->url)
-                      : "is not a url to check: begin it with http://, https:// or tcp://";
+                      : "is not a URL to check: begin it with http://, https:// or tcp://";
     if (why != NULL)
         glbp_mistake_text(mistakes, GLBP_AT(path, "url"), draft->url, "%s", why);
 }
@@ -99,7 +99,7 @@ static void settle_target(struct glbp_check_draft *draft, const struct glbp_path
     int targets = given(draft, "url") + given(draft, "file") + given(draft, "exec");
     if (targets > 1)
         glbp_mistake(mistakes, path,
-                     "has more than one of \"url\", \"file\" and \"exec\": make a check for each");
+                     "has more than one of \"url\", \"file\" and \"exec\": use one check for each");
     if (given(draft, "exec")) {
         settle_exec(draft, GLBP_AT(path, "exec"), mistakes);
     } else if (given(draft, "file")) {
@@ -151,7 +151,7 @@ static void settle_http(struct glbp_check_draft *draft, const struct glbp_path *
         check->method = GLBP_METHOD_GET;
     if (check->body != NULL && check->method == GLBP_METHOD_HEAD)
         glbp_mistake(mistakes, GLBP_AT(path, "body"),
-                     "cannot match: an answer to HEAD has no body; set method to GET");
+                     "cannot match: a response to HEAD has no body; set method to GET");
     for (size_t i = 0; i < draft->headers.n; i++)
         if (draft->headers.items[i] != NULL && !is_header(draft->headers.items[i]))
             glbp_mistake(mistakes, GLBP_AT_INDEX(GLBP_AT(path, "headers"), i),

@@ -39,7 +39,7 @@ static void check_clash(const struct glbp_config *config, struct glbp_mistakes *
         return;
     if (glbp_addr_cmp(listen, admin) == 0 || glbp_addr_is_any(listen) || glbp_addr_is_any(admin))
         glbp_mistake(mistakes, GLBP_AT(GLBP_AT(NULL, "http"), "admin_listen"),
-                     "port %u is that of http.listen: choose another", (unsigned)admin->port);
+                     "port %u is also used by http.listen: choose another", (unsigned)admin->port);
 }
 
 /* As in a Host header: a name or an address, with or without a port. */
@@ -99,7 +99,7 @@ static void settle_cors(struct glbp_draft *draft, struct glbp_mistakes *mistakes
         const char *text = draft->cors.items[i];
         const char *why = text == NULL ? NULL : glbp_value_origin_pattern(text);
         if (text != NULL && strcmp(text, "*") == 0)
-            why = "allows every origin: leave the others out";
+            why = "allows every origin: remove the others";
         if (why != NULL)
             glbp_mistake_text(mistakes, GLBP_AT_INDEX(path, i), text, "%s", why);
     }

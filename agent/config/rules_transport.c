@@ -144,8 +144,7 @@ static void settle_peer(struct glbp_draft *draft, struct glbp_mistakes *mistakes
     const char *why = glbp_value_endpoint(text, host, &port);
     if (why != NULL || port == 0) {
         glbp_mistake_text(mistakes, path, text, "%s",
-                          why != NULL ? why
-                                      : "has port 0: name the port of that node, or leave it out");
+                          why != NULL ? why : "has port 0: write that node's port, or none");
         return;
     }
     struct glbp_addr addr;

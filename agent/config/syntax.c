@@ -44,16 +44,16 @@ static const char *token_hint(struct consumed consumed)
 {
     switch (consumed.last) {
     case '/':
-        return ": a comment has a line of its own";
     case '#':
-        return ": a comment begins with //";
+        return ": a comment begins with // or /*";
+    case '$':
+        return ": put a variable in double quotes, even for a number";
     case '\'':
         return ": JSON uses double quotes";
     case '"':
         return ": is a comma or colon missing?";
-    case '}':
-    case ']':
-        return consumed.before_last == ',' ? ": is there an extra comma?" : "";
+    case ',':
+        return strchr("[{,", consumed.before_last) != NULL ? ": is there an extra comma?" : "";
     default:
         return "";
     }
@@ -65,7 +65,7 @@ const char *glbp_syntax_hint(const char *text, size_t len, const json_error_t *e
     if (code == json_error_invalid_utf8)
         return ": save the file as UTF-8";
     if (code == json_error_premature_end_of_input)
-        return ": is the file whole?";
+        return ": is the file truncated?";
     if (code != json_error_invalid_syntax && code != json_error_end_of_input_expected)
         return "";
     size_t at = (size_t)error->position < len ? (size_t)error->position : len;

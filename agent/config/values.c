@@ -12,8 +12,8 @@
 
 const char *glbp_value_plain(const char *text)
 {
-    static const char hint[] = "holds a control character: JSON takes a single backslash for the "
-                               "beginning of an escape; write \\\\ or / instead";
+    static const char hint[] = "contains a control character: in JSON a single backslash starts an "
+                               "escape; write \\\\ or / instead";
     for (; *text != '\0'; text++)
         if ((unsigned char)*text < 0x20 || *text == 0x7f)
             return hint;
@@ -57,17 +57,17 @@ const char *glbp_value_url(const char *text)
     if (why != NULL)
         return why;
     if (host == NULL)
-        return "is not a url: begin it with http:// or https://";
+        return "is not a URL: begin it with http:// or https://";
     if (strlen(text) > GLBP_URL_MAX)
-        return "is too long for a url: 255 bytes at most";
+        return "is too long for a URL: 255 bytes at most";
     if (host[strcspn(host, "/?#@")] == '@')
-        return "holds a user name, which every browser would see: leave it out";
+        return "contains a user name, which every browser would see: remove it";
     if (strpbrk(host, "?#") != NULL)
-        return "has a query or fragment: end the url after the path";
+        return "has a query or fragment: end the URL after the path";
     /* The protocol's own reader has the last word. */
     return glbp_url_allowed(&any, text)
                ? NULL
-               : "is not a url: write http:// or https://, a host, a port up to 65535, a path";
+               : "is not a URL: write http:// or https://, a host, a port up to 65535, a path";
 }
 
 const char *glbp_value_origin(const char *text)
@@ -99,9 +99,9 @@ const char *glbp_value_url_rule(const char *text)
     const struct glbp_group_config any = {.url_allow_n = 0};
     const char *host = after_scheme(text);
     if (host == NULL)
-        return "is not a url pattern: begin it with http:// or https://";
+        return "is not a URL pattern: begin it with http:// or https://";
     if (strlen(text) > GLBP_URL_MAX)
-        return "is too long for a url pattern: 255 bytes at most";
+        return "is too long for a URL pattern: 255 bytes at most";
     if (strchr(host, '/') != NULL)
         return "has a path: end the pattern after the host or port; every path is allowed then";
     char sample[GLBP_URL_SIZE];
@@ -111,8 +111,8 @@ const char *glbp_value_url_rule(const char *text)
         *star = '1';
     return glbp_url_allowed(&any, sample)
                ? NULL
-               : "is not a url pattern: write scheme://host or "
-                 "scheme://host:port, with * in the host or for the port";
+               : "is not a URL pattern: write scheme://host or scheme://host:port, with * in the "
+                 "host or for the port";
 }
 
 const char *glbp_value_tcp(const char *text)
@@ -152,7 +152,7 @@ static int digits(const char **at, int width)
 
 static bool take(const char **at, char c)
 {
-    if (**at != c)
+    if (toupper((unsigned char)**at) != c)
         return false;
     (*at)++;
     return true;
@@ -172,25 +172,40 @@ static int fraction_ms(const char **at)
     return ms;
 }
 
+/* "Z", or an offset from UTC such as "+01:00". */
+static bool take_zone(const char **at, int *ret_offset_s)
+{
+    *ret_offset_s = 0;
+    bool west = take(at, '-');
+    if (!west && !take(at, '+'))
+        return take(at, 'Z');
+    int hours = digits(at, 2);
+    (void)take(at, ':');
+    int minutes = digits(at, 2);
+    *ret_offset_s = (west ? -60 : 60) * (hours * 60 + minutes);
+    return hours >= 0 && hours < 24 && minutes >= 0 && minutes < 60;
+}
+
 const char *glbp_value_time(const char *text, uint64_t *ret_ms)
 {
-    static const char form[] = "is not a time in UTC: write it as 2026-12-31T00:00:00Z";
+    static const char form[] = "is not a time with a time zone: write it as 2026-12-31T00:00:00Z";
     const char *at = text;
     struct tm tm = {0};
     tm.tm_year = digits(&at, 4) - 1900;
     tm.tm_mon = take(&at, '-') ? digits(&at, 2) - 1 : -1;
     tm.tm_mday = take(&at, '-') ? digits(&at, 2) : -1;
-    tm.tm_hour = take(&at, 'T') ? digits(&at, 2) : -1;
+    tm.tm_hour = take(&at, 'T') || take(&at, ' ') ? digits(&at, 2) : -1;
     tm.tm_min = take(&at, ':') ? digits(&at, 2) : -1;
     tm.tm_sec = take(&at, ':') ? digits(&at, 2) : -1;
     int ms = fraction_ms(&at);
-    if (!take(&at, 'Z') || *at != '\0' || ms < 0 || tm.tm_year < 0 || tm.tm_mon < 0 ||
+    int offset_s;
+    if (!take_zone(&at, &offset_s) || *at != '\0' || ms < 0 || tm.tm_year < 0 || tm.tm_mon < 0 ||
         tm.tm_mday < 0 || tm.tm_hour < 0 || tm.tm_min < 0 || tm.tm_sec < 0)
         return form;
     if (tm.tm_year < 100)
         return "is before the year 2000";
     struct tm back = tm;
-    time_t seconds = timegm(&back);
+    time_t seconds = timegm(&back) - offset_s;
     /* timegm() makes the 1st of March of a 30th of February. */
     if (back.tm_mon != tm.tm_mon || back.tm_mday != tm.tm_mday || back.tm_hour != tm.tm_hour ||
         back.tm_min != tm.tm_min || back.tm_sec != tm.tm_sec)
@@ -264,7 +279,7 @@ const char *glbp_value_endpoint(const char *text, char *ret_host, int *ret_port)
     const char *port_text = split(text, &begin, &len);
     int port = -1;
     if (strstr(text, "://") != NULL)
-        return "is a url: write only HOST or HOST:PORT, such as 10.0.0.7";
+        return "is a URL: write only HOST or HOST:PORT, such as 10.0.0.7";
     if (len == 0)
         return "has no host: write HOST or HOST:PORT, such as 10.0.0.7";
     if (len >= GLBP_HOST_SIZE)

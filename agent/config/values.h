@@ -33,7 +33,7 @@ const char *glbp_value_tcp(const char *text);
 /* A group's name: like a node name, but not a number. */
 const char *glbp_value_group_name(const char *text);
 
-/* "2026-12-31T00:00:00Z" or with a fraction, years 2000 to 9999. */
+/* "2026-12-31T00:00:00Z" or with a fraction or an offset, years 2000 to 9999. */
 const char *glbp_value_time(const char *text, uint64_t *ret_ms);
 
 /* "host", "host:port", "[IPv6%zone]:port", "IPv6%zone".

@@ -28,12 +28,13 @@ _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
 static void usage(FILE *out)
 {
     (void)fputs("usage: glbpd [-c FILE] [--check]\n"
-                "       glbpd --print-keys[=mdoc] | --version | --help\n"
+                "       glbpd --print-keys[=mdoc] | --print-schema | --version | --help\n"
                 "\n"
                 "  -c, --config FILE  the config; else " GLBP_CONFIG_PATH
                 ", else built-in defaults\n"
                 "      --check        only checks the config and its key files: exit 0 or 2\n"
                 "      --print-keys   prints the table of config keys as Markdown, or as mdoc\n"
+                "      --print-schema print a JSON Schema of the config, for editors\n"
                 "  -v, --version      prints the version\n"
                 "  -h, --help         prints this\n"
                 "\n"
@@ -54,6 +55,7 @@ static int read_arguments(int argc, char **argv, struct arguments *ret)
         {"config", required_argument, NULL, 'c'},
         {"check", no_argument, NULL, 'k'},
         {"print-keys", optional_argument, NULL, 'p'},
+        {"print-schema", no_argument, NULL, 's'},
         {"version", no_argument, NULL, 'v'},
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0},
@@ -70,6 +72,8 @@ static int read_arguments(int argc, char **argv, struct arguments *ret)
         case 'p':
             glbp_config_print_keys(stdout, optarg != NULL && strcmp(optarg, "mdoc") == 0);
             return EXIT_SUCCESS;
+        case 's':
+            return glbp_config_print_schema(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;
         case 'v':
             (void)puts("glbpd " GLBP_VERSION);
             return EXIT_SUCCESS;

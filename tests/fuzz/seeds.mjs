@@ -40,6 +40,8 @@ put('envelope', 'chain-twice', Buffer.from([5, 2, 0, 5, 1, 0, 4, 0, 4, 1, 3, 255
 // ---- configs ----
 const configs = golden('config', '.json');
 for (const [name, text] of configs) put('config', name, text);
+for (const [i, { text }] of JSON.parse(readFileSync(join(GOLDEN, 'config-forms.json'), 'utf8')).entries())
+  put('config', `form-${i}`, text);
 put('config', 'load', 'load');
 put('config', 'load-file', Buffer.concat([Buffer.from('load\n'), configs[0][1]]));
 const whole = '{"node":"a","cluster":"c","state_dir":"/s","control":"/c","log":{"level":"debug"},'

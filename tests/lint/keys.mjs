@@ -1,6 +1,7 @@
-// The table of config keys in docs/config.md is what `glbpd --print-keys` prints.
-//   node tests/lint/keys.mjs --write    puts it there
-import { spawnSync } from 'node:child_process';
+// The table of config keys in docs/config.md is what `glbpd --print-keys` prints, and
+// docs/gateway.schema.json is what `glbpd --print-schema` prints.
+//   node tests/lint/keys.mjs --write    updates both
+import { execFileSync, spawnSync } from 'node:child_process';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { finish, read, ROOT } from './files.mjs';
@@ -23,3 +24,9 @@ if (process.argv.includes('--write')) writeFileSync(join(ROOT, path), page.repla
 else if (place[2] !== wanted)
   finish([{ path, line: page.slice(0, place.index).split('\n').length,
     text: 'the table of keys is old: node tests/lint/keys.mjs --write' }]);
+
+const schemaPath = 'docs/gateway.schema.json';
+const schema = execFileSync(glbpd, ['--print-schema'], { encoding: 'utf8' });
+if (process.argv.includes('--write')) writeFileSync(join(ROOT, schemaPath), schema);
+else if (read(schemaPath) !== schema)
+  finish([{ path: schemaPath, line: 1, text: 'the schema is out of date: node tests/lint/keys.mjs --write' }]);

@@ -76,6 +76,7 @@ target_link_options(unit-wire PRIVATE -Wl,--wrap=EVP_MAC_fetch -Wl,--wrap=EVP_MA
 target_compile_definitions(unit-wire PRIVATE GLBP_GOLDEN_DIR="${CMAKE_SOURCE_DIR}/tests/golden")
 
 add_executable(unit-config
+    config/forms.c
     config/golden.c
     config/main.c
     config/memory.c

@@ -68,7 +68,7 @@ clusterTest('https speaks TLS 1.2 and 1.3 with strong ciphers only', options, as
     assert.match(openssl(host, ...args).stdout, /Cipher is \(NONE\)/, args.join(' '));
   delete host.config.http.tls;
   host.writeConfig();
-  assert.match(host.ctl('reload').stdout, /http\.tls, to begin or end https: restart the agent/);
+  assert.match(host.ctl('reload').stdout, /http\.tls, to enable or disable HTTPS: restart the agent/);
   assert.equal(speaks(), 'TLSv1.3', 'until the restart');
 });
 
@@ -166,7 +166,7 @@ clusterTest('one that cannot be used leaves the one before in use, with a warnin
     assert.equal(shown(host), before);
     const reload = host.ctl('reload');
     assert.equal(reload.status, 1);
-    assert.match(reload.stderr, /http\.tls\.key: ".*key\.pem" does not belong to the certificate/);
+    assert.match(reload.stderr, /http\.tls\.key: ".*key\.pem" does not match the certificate/);
     await until('another warning', async () => /the last reload was refused/
       .test(await warnings(host)));
     assert.equal(shown(host), before);
@@ -177,7 +177,7 @@ clusterTest('one that cannot be used leaves the one before in use, with a warnin
     const [command, ...args] = host.argv([GLBPD, '-c', host.file]);
     const start = spawnSync(command, args, { encoding: 'utf8', timeout: 5000 });
     assert.equal(start.status, 2);
-    assert.match(start.stderr, /http\.tls\.certificate: ".*cert\.pem" does not hold a certificate/);
+    assert.match(start.stderr, /http\.tls\.certificate: ".*cert\.pem" does not contain a certificate/);
   });
 
 clusterTest('the end of a certificate is told before it comes', options, async (cluster) => {

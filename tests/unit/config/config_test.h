@@ -6,6 +6,7 @@
 #include <stdbool.h>
 
 TCase *config_golden(bool rewrite_files);
+TCase *config_forms(void);
 TCase *config_parts(void);
 TCase *config_whole(void);
 TCase *config_reload(void);

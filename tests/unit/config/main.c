@@ -17,6 +17,7 @@ int main(int argc, char **argv)
     Suite *suite = suite_create("config");
     SRunner *runner = srunner_create(suite);
     suite_add_tcase(suite, config_golden(argc > 1 && strcmp(argv[1], "--rewrite") == 0));
+    suite_add_tcase(suite, config_forms());
     suite_add_tcase(suite, config_parts());
     suite_add_tcase(suite, config_whole());
     suite_add_tcase(suite, config_reload());

@@ -156,8 +156,8 @@ static const struct {
     {"2026-01-01T00:00:60Z", 0},
     {"2026-01-01T00:00:00.Z", 0},
     {"2026-01-01T00:00:00", 0},
-    {"2026-01-01T00:00:00+00:00", 0},
-    {"2026-01-01 00:00:00Z", 0},
+    {"2026-01-01T00:00:00+24:00", 0},
+    {"2026-01-01 00:00:00", 0},
     {"2026-1-1T00:00:00Z", 0},
     {"2026-01-01T00:00:00Z ", 0},
     {"1999-12-31T23:59:59Z", 0},
@@ -303,7 +303,7 @@ START_TEST(key_files)
     }
     for (mode_t mode = 1; mode <= 077; mode++) {
         write_file(path, digits, 64, 0600 | mode);
-        ck_assert_ptr_nonnull(glbp_keyfile_read(path, key, why));
+        ck_assert_int_eq(glbp_keyfile_read(path, key, why) == NULL, mode == S_IRGRP);
         chmod(path, 0600);
     }
     write_file(path, digits, 64, 0600);

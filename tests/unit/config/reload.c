@@ -58,10 +58,9 @@ static const struct {
      "http.limits.connections: restart the agent to change this\n"},
     {"{\"node\":\"a\",\"groups\":[{\"name\":\"z\",\"id\":1,\"max_members\":7},"
      "{\"name\":\"y\",\"id\":3}]}",
-     "group x (id 1): restart the agent to change its name and the rest of its keys\n"
-     "group z (id 1): restart the agent to change max_members\n"
-     "group y (id 2): restart the agent to remove this group\n"
-     "group y (id 3): restart the agent to add this group\n"},
+     "group x (id 1): restart the agent to change its name and its other settings\ngroup z (id 1): "
+     "restart the agent to change max_members\ngroup y (id 2): restart the agent to remove this "
+     "group\ngroup y (id 3): restart the agent to add this group\n"},
     {"{\"node\":\"a\",\"groups\":[{\"name\":\"y\",\"id\":2},{\"name\":\"x\",\"id\":1}]}",
      "the order of groups: restart the agent to change this\n"},
 };
@@ -95,8 +94,8 @@ static const struct {
      "changed: http.cors, http.url\n"},
     {"{\"groups\":[{\"name\":\"x\",\"id\":1},{\"name\":\"y\",\"id\":2,\"priority\":7}]}",
      "{\"groups\":[{\"name\":\"x\",\"id\":1},{\"name\":\"y\",\"id\":2,\"priority\":9}]}",
-     "changed: groups[1].priority\n"
-     "groups[1].priority: counts when the next AVG is elected; set preempt to make it count now\n"},
+     "changed: groups[1].priority\ngroups[1].priority: takes effect at the next election; enable "
+     "preempt to apply it now\n"},
     {"{\"groups\":[{\"name\":\"x\",\"priority\":7,\"preempt\":{\"enabled\":true}}]}",
      "{\"groups\":[{\"name\":\"x\",\"priority\":9,\"preempt\":{\"enabled\":true}}]}",
      "changed: groups[0].priority\n"},

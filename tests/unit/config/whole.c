@@ -54,8 +54,7 @@ START_TEST(texts_that_are_no_json)
     refused("", 0, "gateway.json:1:1: the file is empty: write {} to use the defaults\n");
     refused("\xef\xbb\xbf", 3,
             "gateway.json:1:1: the file is empty: write {} to use the defaults\n");
-    refused("\n \n", 3,
-            "gateway.json:3:1: '[' or '{' expected near end of file: is the file whole?\n");
+    refused("\n \n", 3, "gateway.json:3:1: the file is empty: write {} to use the defaults\n");
     refused("\xff\xfe{\0}\0", 6,
             "gateway.json:1:4: is not UTF-8 text (UTF-16?): save the file as UTF-8\n");
     refused("{\"node\": \"a\",\n \0}", 17,
@@ -63,7 +62,7 @@ START_TEST(texts_that_are_no_json)
     refused("{\"node\": \"Z\xfcrich\"}", 18,
             "gateway.json:1:11: unable to decode byte 0xfc near '\"Z': save the file as UTF-8\n");
     refused("{\r\n  \"node\": \"a\",\r\n  \"nod\": 1\r\n}\r\n", 34,
-            "gateway.json:3:3: nod: unknown key; did you mean \"node\"?\n");
+            "gateway.json:3:3: nod: unknown setting; did you mean \"node\"?\n");
 }
 END_TEST
 
@@ -71,11 +70,11 @@ END_TEST
 START_TEST(keys_that_are_paths)
 {
     refused("{\"log.level\": \"debug\"}", 22,
-            "gateway.json:1:2: log.level: unknown key; nest the objects: "
-            "{ \"log\": { \"level\": ... } }\n");
+            "gateway.json:1:2: log.level: unknown setting; nest the objects: { \"log\": { "
+            "\"level\": ... } }\n");
     refused("{\"groups[].checks\": {\"type\": \"none\"}}", 37,
-            "gateway.json:1:2: groups[].checks: unknown key; nest the objects: "
-            "{ \"log\": { \"level\": ... } }\n");
+            "gateway.json:1:2: groups[].checks: unknown setting; nest the objects: { \"log\": { "
+            "\"level\": ... } }\n");
 }
 END_TEST
 
@@ -359,9 +358,10 @@ START_TEST(printed_keys)
                                        " | "));
     glbp_config_print_keys(out, true);
     fclose(out);
-    ck_assert_ptr_nonnull(strstr(text, ".It Ic groups[].timers.hold_ms\n"
-                                       "silence after which a node is lost; at least 3 x hello_ms "
-                                       "(50..600000;\ndefault: 1000)\n"));
+    ck_assert_ptr_nonnull(strstr(
+        text,
+        ".It Ic groups[].timers.hold_ms\nsilence after which an agent is declared down; at least 3 "
+        "x hello_ms\n(50..600000; default: 1000; 4 x hello_ms if hello_ms is above 333)\n"));
     free(text);
 }
 END_TEST

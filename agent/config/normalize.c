@@ -1,0 +1,194 @@
+/* Each function returns a new reference, or NULL when out of memory. The input is not modified. */
+#include "agent/config/normalize.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#include "agent/config/keys.h"
+#include "agent/config/spelling.h"
+#include "agent/config/variables.h"
+
+static json_t *normalize_object(struct glbp_normalizer *normalizer, json_t *object,
+                                const char *prefix, const struct glbp_path *path);
+
+static void set(struct glbp_normalizer *normalizer, json_t *object, const char *key, json_t *value)
+{
+    normalizer->errors->no_memory |= json_object_set_new(object, key, value) != 0;
+}
+
+static void append(struct glbp_normalizer *normalizer, json_t *array, json_t *value)
+{
+    normalizer->errors->no_memory |= json_array_append_new(array, value) != 0;
+}
+
+/* ---- scalars ---- */
+
+/* A number or boolean as the file spells it, so that version 1.10 does not become 1.1. Heap. */
+static char *source_text(struct glbp_mistakes *errors, const struct glbp_path *path)
+{
+    struct glbp_position at = glbp_position_find(errors->text, errors->len, path, false);
+    char *text = strndup(errors->text + at.offset, at.len);
+    errors->no_memory |= text == NULL;
+    return text;
+}
+
+/* Heap; NULL after an error. The arguments of a command stay literal: a shell may expand them. */
+static char *string_text(struct glbp_normalizer *normalizer, const struct glbp_key_row *row,
+                         const char *text, const struct glbp_path *path)
+{
+    bool is_argument = row->form == GLBP_FORM_COMMAND && path->index > 0;
+    bool has_variable = !is_argument && strstr(text, "${") != NULL;
+    normalizer->has_variables |= has_variable;
+    return has_variable && normalizer->expand
+               ? glbp_variables_expand(text, path, normalizer->errors)
+               : glbp_mistakes_copy(normalizer->errors, text);
+}
+
+/* Elsewhere a boolean is not text: "cluster": false does not name a cluster. */
+static bool is_read_as_text(const struct glbp_key_row *row, const json_t *value)
+{
+    if (json_is_boolean(value))
+        return row->kind == GLBP_KIND_LABELS || row->form == GLBP_FORM_HEADERS ||
+               row->form == GLBP_FORM_COMMAND;
+    if (row->kind == GLBP_KIND_UINT || row->kind == GLBP_KIND_UINTS)
+        return json_is_real(value);
+    return json_is_number(value);
+}
+
+static json_t *normalize_scalar(struct glbp_normalizer *normalizer, const struct glbp_key_row *row,
+                                json_t *value, const struct glbp_path *path)
+{
+    if (!json_is_string(value) && !is_read_as_text(row, value))
+        return json_incref(value);
+    char *text = json_is_string(value)
+                     ? string_text(normalizer, row, json_string_value(value), path)
+                     : source_text(normalizer->errors, path);
+    json_t *result = text != NULL ? glbp_spelling_canonical(row, text) : json_null();
+    free(text);
+    return result;
+}
+
+/* An object whose member names the user chooses: labels or headers. */
+static json_t *normalize_map(struct glbp_normalizer *normalizer, const struct glbp_key_row *row,
+                             json_t *map, const struct glbp_path *path)
+{
+    json_t *result = json_object();
+    const char *name;
+    json_t *value;
+    json_object_foreach(map, name, value)
+    {
+        if (!json_is_null(value))
+            set(normalizer, result, name,
+                normalize_scalar(normalizer, row, value, GLBP_AT(path, name)));
+    }
+    return result;
+}
+
+/* ---- lists ---- */
+
+/* { "Name": "value" } becomes [ "Name: value" ]. */
+static json_t *header_lines(struct glbp_normalizer *normalizer, const struct glbp_key_row *row,
+                            json_t *headers, const struct glbp_path *path)
+{
+    json_t *map = normalize_map(normalizer, row, headers, path);
+    json_t *lines = map != NULL ? json_array() : NULL;
+    const char *name;
+    json_t *value;
+    json_object_foreach(map, name, value)
+    {
+        if (strchr(name, ':') != NULL)
+            glbp_mistake_key(normalizer->errors, GLBP_AT(path, name),
+                             "a header name cannot contain a colon");
+        else if (json_is_string(value))
+            append(normalizer, lines, json_sprintf("%s: %s", name, json_string_value(value)));
+        else if (!json_is_null(value))
+            glbp_mistake(normalizer->errors, GLBP_AT(path, name), "must be a string");
+    }
+    json_decref(map);
+    return lines;
+}
+
+static json_t *normalize_element(struct glbp_normalizer *normalizer, const struct glbp_key_row *row,
+                                 json_t *element, const struct glbp_path *path)
+{
+    if (row->kind != GLBP_KIND_OBJECTS)
+        return normalize_scalar(normalizer, row, element, path);
+    char prefix[GLBP_KEY_PATH_SIZE];
+    (void)snprintf(prefix, sizeof(prefix), "%s[].", row->path);
+    if (row->shorthand == NULL || !json_is_string(element))
+        return normalize_object(normalizer, element, prefix, path);
+    json_t *object = json_object();
+    set(normalizer, object, row->shorthand,
+        normalize_scalar(normalizer, glbp_keys_find(prefix, row->shorthand), element, path));
+    return object;
+}
+
+static json_t *normalize_list(struct glbp_normalizer *normalizer, const struct glbp_key_row *row,
+                              json_t *list, const struct glbp_path *path)
+{
+    if (row->form == GLBP_FORM_HEADERS && json_is_object(list))
+        return header_lines(normalizer, row, list, path);
+    if (json_array_size(list) > row->max)
+        return json_incref(list);
+    bool single = !json_is_array(list);
+    json_t *result = json_array();
+    for (size_t i = 0; i < (single ? 1 : json_array_size(list)); i++)
+        append(normalizer, result,
+               normalize_element(normalizer, row, single ? list : json_array_get(list, i),
+                                 GLBP_AT_INDEX(path, i)));
+    const char *first = json_string_value(json_array_get(result, 0));
+    if (single && row->form == GLBP_FORM_COMMAND && first != NULL && strchr(first, ' ') != NULL)
+        glbp_mistake(normalizer->errors, path,
+                     "is not run by a shell: write [\"/path/to/program\", \"argument\", ...]");
+    return result;
+}
+
+/* ---- objects ---- */
+
+static json_t *normalize_value(struct glbp_normalizer *normalizer, const struct glbp_key_row *row,
+                               json_t *value, const struct glbp_path *path)
+{
+    if (row->kind == GLBP_KIND_OBJECT) {
+        char prefix[GLBP_KEY_PATH_SIZE];
+        (void)snprintf(prefix, sizeof(prefix), "%s.", row->path);
+        return normalize_object(normalizer, value, prefix, path);
+    }
+    if (row->kind == GLBP_KIND_LABELS)
+        return json_is_object(value) ? normalize_map(normalizer, row, value, path)
+                                     : json_incref(value);
+    return glbp_keys_is_list(row) ? normalize_list(normalizer, row, value, path)
+                                  : normalize_scalar(normalizer, row, value, path);
+}
+
+static json_t *normalize_object(struct glbp_normalizer *normalizer, json_t *object,
+                                const char *prefix, const struct glbp_path *path)
+{
+    if (!json_is_object(object))
+        return json_incref(object);
+    json_t *result = json_object();
+    const char *key;
+    json_t *value;
+    json_object_foreach(object, key, value)
+    {
+        const struct glbp_key_row *row = glbp_keys_find(prefix, key);
+        const char *name = row != NULL ? row->path + strlen(prefix) : key;
+        if ((row != NULL && json_is_null(value)) || (path == NULL && strcmp(key, "$schema") == 0))
+            continue;
+        if (row == NULL)
+            set(normalizer, result, key, json_incref(value));
+        else if (json_object_get(result, name) != NULL)
+            glbp_mistake_key(normalizer->errors, GLBP_AT(path, key),
+                             "is set twice, in different letter case: remove one");
+        else
+            set(normalizer, result, name,
+                normalize_value(normalizer, row, value, GLBP_AT(path, key)));
+    }
+    return result;
+}
+
+json_t *glbp_normalize(struct glbp_normalizer *normalizer, json_t *root)
+{
+    json_t *result = normalize_object(normalizer, root, "", NULL);
+    normalizer->errors->no_memory |= result == NULL;
+    return result;
+}

@@ -1,0 +1,126 @@
+/* Alternative ways to write a config. The Vite plugin shares tests/golden/config-forms.json. */
+#include <jansson.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+#include "agent/config/config.h"
+#include "agent/config/values.h"
+#include "tests/unit/config/config_test.h"
+
+static json_t *cases;
+static char errors[4096]; /* of the last parse() */
+
+static struct glbp_config *parse(const char *text)
+{
+    struct glbp_config *config = NULL;
+    FILE *out = fmemopen(errors, sizeof(errors), "w");
+    int errors_n = glbp_config_parse(text, strlen(text), "f", out, &config);
+    fclose(out);
+    ck_assert_msg(errors_n <= 1, "one cause, several errors: %s", errors);
+    return config;
+}
+
+static const char *member(const json_t *object, const char *name)
+{
+    return json_string_value(json_object_get(object, name));
+}
+
+START_TEST(shared_case)
+{
+    json_t *test = json_array_get(cases, (size_t)_i);
+    const char *name = member(test, "name");
+    const char *error = member(test, "error");
+    const char *notice = member(test, "notice");
+    const char *variable;
+    json_t *value;
+    json_object_foreach(json_object_get(test, "env"), variable, value)
+    {
+        setenv(variable, json_string_value(value), 1);
+    }
+    struct glbp_config *config = parse(member(test, "text"));
+    if (error != NULL) {
+        ck_assert_msg(config == NULL && strstr(errors, error) == errors + strlen("f:"), "%s: %s",
+                      name, errors);
+        return;
+    }
+    ck_assert_msg(config != NULL, "%s: %s", name, errors);
+    ck_assert_msg(json_equal(config->source, json_object_get(test, "same_as")), "%s", name);
+    ck_assert_msg(notice == NULL ? config->notices == NULL
+                                 : strstr(config->notices, notice) != NULL,
+                  "%s", name);
+    glbp_config_unref(config);
+}
+END_TEST
+
+START_TEST(hostname_is_always_set)
+{
+    char host[256] = "";
+    ck_assert_int_eq(gethostname(host, sizeof(host) - 1), 0);
+    unsetenv("HOSTNAME");
+    struct glbp_config *config = parse("{\"expand_env\": true, \"state_dir\": \"/${HOSTNAME}\"}");
+    ck_assert_str_eq(config->state_dir + 1, host);
+    glbp_config_unref(config);
+}
+END_TEST
+
+START_TEST(variables_must_be_utf8)
+{
+    setenv("LATIN", "\xfc", 1);
+    ck_assert_ptr_null(parse("{\"node\": \"${LATIN}\"}"));
+    ck_assert_str_eq(errors, "f:1:10: node: environment variable LATIN is not valid UTF-8\n");
+}
+END_TEST
+
+START_TEST(default_hold_follows_a_long_hello)
+{
+    static const unsigned timers[][2] = {{50, 1000}, {333, 1000}, {334, 1336}, {60000, 240000}};
+    char text[80];
+    snprintf(text, sizeof(text), "{\"groups\": {\"timers\": {\"hello_ms\": %u}}}", timers[_i][0]);
+    struct glbp_config *config = parse(text);
+    ck_assert_uint_eq(config->groups[0].core.hold_ms, timers[_i][1]);
+    glbp_config_unref(config);
+}
+END_TEST
+
+START_TEST(wildcard_origin_matches_subdomains_only)
+{
+    static const char *const refused[] = {
+        "https://example.com",        "https://.example.com",       "https://badexample.com",
+        "http://a.example.com",       "https://a.example.com:8443", "https://a.example.com.test",
+        "https://test/a.example.com", "https://*.example.com",      "null"};
+    struct glbp_config *config = parse("{\"http\": {\"cors\": \"https://*.example.com\"}}");
+    ck_assert(glbp_config_allows_origin(config, "https://a.example.com"));
+    ck_assert(glbp_config_allows_origin(config, "https://pr-1.b.example.com"));
+    for (size_t i = 0; i < sizeof(refused) / sizeof(*refused); i++)
+        ck_assert_msg(!glbp_config_allows_origin(config, refused[i]), "%s", refused[i]);
+    glbp_config_unref(config);
+}
+END_TEST
+
+START_TEST(times_accept_an_offset)
+{
+    static const char *const times[] = {"2027-01-01t00:00:00z", "2027-01-01 01:00:00+01:00",
+                                        "2026-12-31T18:30:00-0530"};
+    uint64_t ms = 0;
+    ck_assert_ptr_null(glbp_value_time(times[_i], &ms));
+    ck_assert_uint_eq(ms, UINT64_C(1798761600000));
+}
+END_TEST
+
+TCase *config_forms(void)
+{
+    TCase *tcase = tcase_create("forms");
+    cases = json_load_file(GLBP_GOLDEN_CONFIG "-forms.json", 0, NULL);
+    if (cases == NULL) {
+        fputs("cannot read " GLBP_GOLDEN_CONFIG "-forms.json\n", stderr);
+        exit(1);
+    }
+    tcase_add_loop_test(tcase, shared_case, 0, (int)json_array_size(cases));
+    tcase_add_test(tcase, hostname_is_always_set);
+    tcase_add_test(tcase, variables_must_be_utf8);
+    tcase_add_loop_test(tcase, default_hold_follows_a_long_hello, 0, 4);
+    tcase_add_test(tcase, wildcard_origin_matches_subdomains_only);
+    tcase_add_loop_test(tcase, times_accept_an_offset, 0, 3);
+    return tcase;
+}
