@@ -84,6 +84,7 @@ GROUP_VALUE(lone, row->status.lone)
 GROUP_VALUE(cut_off, row->status.cut_off)
 GROUP_VALUE(duplicate, row->status.duplicate)
 GROUP_VALUE(degraded, (row->table->head.flags & GLBP_HEAD_DEGRADED) != 0)
+GROUP_VALUE(panic, (row->table->head.flags & GLBP_HEAD_PANIC) != 0)
 GROUP_VALUE(weight, row->status.said.weight)
 GROUP_VALUE(weight_max, row->status.said.weight_max)
 GROUP_VALUE(eligible, glbp_says(&row->status.said, GLBP_FLAG_ELIGIBLE))
@@ -119,6 +120,7 @@ static const struct group_metric group_metrics[] = {
     {"glbp_cut_off", "gauge", "1 if sending fails for every peer.", false, cut_off},
     {"glbp_duplicate_name", "gauge", "1 if another node uses this node's name.", false, duplicate},
     {"glbp_degraded", "gauge", "1 if every gateway is down or draining.", false, degraded},
+    {"glbp_panic", "gauge", "1 if panic mode keeps unhealthy gateways in rotation.", false, panic},
     {"glbp_weight", "gauge", "Current weight of the local gateway.", false, weight},
     {"glbp_weight_max", "gauge", "Weight of the local gateway when all health checks pass.", false,
      weight_max},
