@@ -8,6 +8,7 @@ add_library(glbp-http STATIC
     answer.c
     clients.c
     conns.c
+    consul.c
     deadline.c
     exports.c
     http.c

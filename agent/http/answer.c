@@ -2,6 +2,7 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 
 #include "agent/base/clock.h"
@@ -54,6 +55,20 @@ static struct MHD_Response *from_body(const struct glbp_body *body, void (*relea
     return response;
 }
 
+static struct MHD_Response *from_writer(const struct glbp_request *request,
+                                        const struct glbp_answer *answer)
+{
+    struct glbp_body body = {.len = 0};
+    FILE *out = open_memstream(&body.bytes, &body.len);
+    if (out == NULL)
+        return NULL;
+    bool written = answer->write_body(request, out) && ferror(out) == 0;
+    if (fclose(out) == 0 && written && body.bytes != NULL)
+        return from_body(&body, free, body.bytes);
+    free(body.bytes);
+    return NULL;
+}
+
 /* {"error": "…"}, the text escaped and cut where the buffer ends. */
 static struct MHD_Response *from_error(const char *error)
 {
@@ -83,6 +98,8 @@ static struct MHD_Response *make_response(const struct glbp_request *request,
 {
     if (answer->error != NULL)
         return from_error(answer->error);
+    if (answer->write_body != NULL)
+        return from_writer(request, answer);
     if (answer->stream != NULL)
         return glbp_stream_response(answer->stream);
     if (answer->body != NULL && is_kept(answer)) /* by the snapshot, which would never end */
@@ -166,8 +183,11 @@ static void add_headers(struct MHD_Response *response, const struct glbp_request
     add_vary(response, config->http.cors_n > 0 && !answer->admin, answer->vary_accept);
     if (answer->pool != NULL)
         add_pool(response, said);
-    if (answer->index != 0)
+    if (answer->index != 0) { /* Consul's client libraries parse all three */
         add_uint(response, "X-Consul-Index", answer->index);
+        add(response, "X-Consul-KnownLeader", "true");
+        add(response, "X-Consul-LastContact", "0");
+    }
     if (answer->etag != NULL)
         add(response, MHD_HTTP_HEADER_ETAG, answer->etag);
     if (answer->cache != NULL)

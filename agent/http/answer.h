@@ -45,6 +45,8 @@ struct glbp_answer {
     bool fresh;       /* the body must not be old, see fresh.h */
     struct glbp_watch watch;    /* of either: what it waits for; seen is the request's */
     struct glbp_stream *stream; /* instead of a body; taken over when it is sent */
+    /* Instead of a body: renders it when the response is sent. False: out of memory. */
+    bool (*write_body)(const struct glbp_request *request, FILE *out);
     const char *etag;
     const char *cache;
     const char *allow;

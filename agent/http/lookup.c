@@ -1,5 +1,10 @@
 #include "agent/http/lookup.h"
 
+#include <string.h>
+#include <strings.h>
+
+#include "agent/snapshot/trust.h"
+
 /* Anyone can read this error, so it names no group. */
 static const char no_group[] =
     "this agent has no such group: on its host, glbpctl status --brief lists them";
@@ -7,6 +12,14 @@ static const char no_group[] =
 const char *glbp_lookup_argument(const struct glbp_request *request, const char *name)
 {
     return MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND, name);
+}
+
+bool glbp_lookup_flag(const struct glbp_request *request, const char *name)
+{
+    const char *value = NULL;
+    return MHD_lookup_connection_value_n(request->connection, MHD_GET_ARGUMENT_KIND, name,
+                                         strlen(name), &value, NULL) == MHD_YES &&
+           (value == NULL || (strcasecmp(value, "false") != 0 && strcmp(value, "0") != 0));
 }
 
 int glbp_lookup_group(const struct glbp_request *request, const char *name, struct glbp_answer *ret)
@@ -33,4 +46,21 @@ struct glbp_group_doc *glbp_lookup_pool(const struct glbp_request *request, cons
     }
     ret->pool = group->pool;
     return group;
+}
+
+bool glbp_lookup_exportable(const struct glbp_request *request, struct glbp_pool_doc *pool,
+                            struct glbp_answer *ret)
+{
+    static const char *const errors[] = {
+        [GLBP_TRUST_STALE] = "no leader confirms this agent's pool; retry, or use another agent",
+        [GLBP_TRUST_EMPTY] = "this agent has no quorum and knows no healthy gateway; use another",
+        [GLBP_TRUST_PARTIAL] = "this agent has no quorum; use another agent, or omit ?quorum",
+    };
+    enum glbp_trust trust = glbp_pool_trust(pool, request->mono_ms);
+    if (trust == GLBP_TRUST_QUORUM ||
+        (trust == GLBP_TRUST_PARTIAL && !glbp_lookup_flag(request, "quorum")))
+        return true;
+    glbp_answer_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, errors[trust]);
+    ret->retry_after_s = 1;
+    return false;
 }

@@ -9,8 +9,9 @@
 
 #define TYPE "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment"
 
-static void write_endpoints(const struct glbp_table *table, FILE *out)
+static void write_endpoints(const struct glbp_export *pool, FILE *out)
 {
+    const struct glbp_table *table = pool->table;
     const char *before = "\n";
     (void)fprintf(out,
                   "{\"version_info\":\"%" PRIu64 "\",\"type_url\":\"" TYPE "\",\"resources\":["
@@ -20,7 +21,7 @@ static void write_endpoints(const struct glbp_table *table, FILE *out)
     for (size_t i = 0; i < table->n; i++) {
         const struct glbp_gateway *gateway = &table->gateways[i];
         uint32_t weight = glbp_pool_weight(table, gateway);
-        struct glbp_addr addr = glbp_format_address(gateway);
+        struct glbp_addr addr = pool->endpoints[i].addr;
         if (weight == 0)
             continue;
         char text[GLBP_ADDR_TEXT_SIZE];

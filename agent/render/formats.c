@@ -1,14 +1,17 @@
 #include "agent/render/formats.h"
 
+extern const struct glbp_format glbp_format_nginx_addresses;
 extern const struct glbp_format glbp_format_nginx;
 extern const struct glbp_format glbp_format_prometheus;
 extern const struct glbp_format glbp_format_consul_passing;
 extern const struct glbp_format glbp_format_consul;
+extern const struct glbp_format glbp_format_consul_api;
 extern const struct glbp_format glbp_format_envoy;
 
 const struct glbp_format *const glbp_formats[] = {
-    &glbp_format_nginx,  &glbp_format_prometheus, &glbp_format_consul_passing,
-    &glbp_format_consul, &glbp_format_envoy,
+    &glbp_format_nginx_addresses, &glbp_format_nginx,  &glbp_format_prometheus,
+    &glbp_format_consul_passing,  &glbp_format_consul, &glbp_format_consul_api,
+    &glbp_format_envoy,
 };
 
 const size_t glbp_formats_n = sizeof(glbp_formats) / sizeof(glbp_formats[0]);

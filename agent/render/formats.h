@@ -5,13 +5,13 @@
 
 #include <stdio.h>
 
-#include "proto/types.h"
+#include "agent/render/gateway.h"
 
 /* How a client requests a format. agent/http/exports.c implements each style. */
 enum glbp_request_style {
-    GLBP_REQUEST_PLAIN,    /* GET PATH/GROUP */
-    GLBP_REQUEST_BLOCKING, /* the same, with the `index` and `wait` of Consul's blocking queries */
-    GLBP_REQUEST_XDS,      /* POST PATH; a DiscoveryRequest in the body names the group */
+    GLBP_REQUEST_PLAIN,  /* GET PATH/GROUP */
+    GLBP_REQUEST_CONSUL, /* Consul's API, with filters and blocking queries */
+    GLBP_REQUEST_XDS,    /* POST PATH; a DiscoveryRequest in the body names the group */
 };
 
 struct glbp_format {
@@ -19,8 +19,8 @@ struct glbp_format {
     const char *argument; /* a query parameter that must be set; NULL: none */
     enum glbp_request_style style;
     const char *type; /* Content-Type */
-    /* A failure to write shows in `out`. */
-    void (*write)(const struct glbp_table *table, FILE *out);
+    /* A failure to write shows in `out`. NULL: the style renders each response itself. */
+    void (*write)(const struct glbp_export *pool, FILE *out);
 };
 
 /* A request gets the first format that matches. */

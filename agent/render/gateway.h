@@ -1,4 +1,4 @@
-/* A gateway's endpoint, weight and labels, as the export formats and the responders need them. */
+/* A gateway's endpoint and weight, as the export formats and the responders need them. */
 #ifndef GLBP_RENDER_GATEWAY_H
 #define GLBP_RENDER_GATEWAY_H
 
@@ -6,23 +6,29 @@
 
 #include "proto/types.h"
 
-/* The host and port that a url names; without a port, the scheme's own. ret: GLBP_URL_SIZE bytes.
- * Returns true for https. */
-bool glbp_format_endpoint(const char *url, char *ret);
+/* A gateway's URL, parsed. */
+struct glbp_endpoint {
+    bool https;
+    bool named;               /* the host is a name, not an address */
+    char host[GLBP_URL_SIZE]; /* without brackets */
+    struct glbp_addr addr;    /* the URL's address, or the agent's if `named`; the URL's port */
+};
 
-/* The same in two: the host without brackets, and the port. */
-uint16_t glbp_format_host(const char *url, char *ret);
+/* A pool to be exported. */
+struct glbp_export {
+    const struct glbp_table *table;
+    const struct glbp_endpoint *endpoints; /* one per gateway */
+};
 
-/* The address of a gateway: that in its url, or, if it has a name there, that of the agent on the
- * same host. */
-struct glbp_addr glbp_format_address(const struct glbp_gateway *gateway);
+/* The endpoints of all gateways, on the heap. NULL: out of memory. */
+struct glbp_endpoint *glbp_endpoints_new(const struct glbp_table *table);
 
-/* The weight of a gateway, where the heaviest one has `most`. It is 0 only for one that gets
- * nothing. */
+/* Write "HOST:PORT" and "ADDRESS:PORT", with an IPv6 address in brackets. */
+void glbp_format_host_port(const struct glbp_endpoint *endpoint, FILE *out);
+void glbp_format_address_port(const struct glbp_endpoint *endpoint, FILE *out);
+
+/* The gateway's weight, scaled so that the heaviest has `most`. 0 only if it is out of rotation. */
 uint32_t glbp_format_share(const struct glbp_table *table, const struct glbp_gateway *gateway,
                            uint32_t most);
-
-/* The labels of a gateway as the first fields of a JSON object: "PREFIXsite":"fra", for each. */
-void glbp_format_labels(const char *labels, const char *prefix, FILE *out);
 
 #endif

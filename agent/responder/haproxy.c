@@ -1,22 +1,36 @@
-/* The agent-check of HAProxy: a line that names a gateway, "GROUP NODE", and a line that says
- * whether it serves, and with which weight. */
+/* HAProxy's agent check: it sends "GROUP NODE" and receives that gateway's state and weight.
+ *
+ * The words ready, drain and maint set the administrative state, which belongs to HAProxy's
+ * operator. A drain is therefore reported as weight 0, which has the same effect on traffic. */
 #include <stdio.h>
 #include <string.h>
 
 #include "agent/render/gateway.h"
 #include "agent/responder/responder.h"
+#include "agent/snapshot/trust.h"
 #include "proto/group/pool.h"
 
-static void word_gateway(const struct glbp_table *table, const char *node, char *ret, size_t cap)
+/* Without quorum, an agent has current knowledge only of the agents on its own side. */
+static bool is_known(const struct glbp_gateway *gateway, enum glbp_trust trust)
 {
-    const struct glbp_gateway *gateway = glbp_pool_find(table, node);
-    uint32_t percent = gateway != NULL ? glbp_format_share(table, gateway, 100) : 0;
+    return trust == GLBP_TRUST_QUORUM || (gateway != NULL && gateway->agent == GLBP_AGENT_LIVE);
+}
+
+/* Returns the length. With an empty response, HAProxy keeps the server's state. */
+static int report(struct glbp_pool_doc *pool, const char *node, uint64_t mono_ms, char *ret)
+{
+    enum glbp_trust trust = glbp_pool_trust(pool, mono_ms);
+    if (trust == GLBP_TRUST_STALE)
+        return 0;
+    const struct glbp_gateway *gateway = glbp_pool_find(&pool->table, node);
+    if (!is_known(gateway, trust))
+        return 0;
     if (gateway == NULL)
-        (void)snprintf(ret, cap, "down #not in the pool\n");
-    else if (percent > 0)
-        (void)snprintf(ret, cap, "up ready %u%%\n", (unsigned)percent);
-    else
-        (void)snprintf(ret, cap, gateway->state == GLBP_GATEWAY_DRAINING ? "up drain\n" : "down\n");
+        return snprintf(ret, GLBP_ANSWER_MAX, "down #not in the pool\n");
+    unsigned percent = glbp_format_share(&pool->table, gateway, 100);
+    if (percent == 0 && gateway->state != GLBP_GATEWAY_DRAINING)
+        return snprintf(ret, GLBP_ANSWER_MAX, "down\n");
+    return snprintf(ret, GLBP_ANSWER_MAX, "up %u%%\n", percent);
 }
 
 static size_t measure(const uint8_t *bytes, size_t len)
@@ -32,17 +46,15 @@ static size_t answer(const struct glbp_snapshot *snapshot, const struct glbp_que
     char *text = (char *)ret;
     memcpy(line, question->bytes, question->len);
     line[question->len] = '\0';
+    line[strcspn(line, "\r")] = '\0';
     char *node = line + strcspn(line, " ");
     if (*node != '\0')
         *node++ = '\0';
     int group = glbp_snapshot_group(snapshot, line);
     if (group < 0)
-        (void)snprintf(text, GLBP_ANSWER_MAX, "down #this agent does not serve that group\n");
-    else if (snapshot->groups[group].pool == NULL)
-        return 0; /* HAProxy keeps what it knows */
-    else
-        word_gateway(&snapshot->groups[group].pool->table, node, text, GLBP_ANSWER_MAX);
-    return strlen(text);
+        return (size_t)snprintf(text, GLBP_ANSWER_MAX,
+                                "down #this agent does not serve that group\n");
+    return (size_t)report(snapshot->groups[group].pool, node, question->mono_ms, text);
 }
 
 const struct glbp_asks_kind glbp_haproxy = {

@@ -2,6 +2,7 @@
 
 #include <errno.h>
 #include <netinet/in.h>
+#include <netinet/tcp.h>
 #include <poll.h>
 #include <stdalign.h>
 #include <stdlib.h>
@@ -13,10 +14,12 @@
 #include "agent/base/addr.h"
 #include "agent/base/clock.h"
 #include "agent/base/listen.h"
+#include "proto/hash.h"
 
 #define CLIENTS_MAX 64
-#define CLIENT_MS   2000 /* time to send the question */
-#define BURST       64   /* datagrams that are read before connections get their turn */
+#define CLIENT_MS   2000  /* time to send the question */
+#define IDLE_MS     10000 /* between the queries of a persistent connection */
+#define BURST       64    /* datagrams that are read before connections get their turn */
 
 /* Of a network, /24 or /56, more questions a second than this are answered in short. */
 #define CALM_PER_S 200
@@ -24,7 +27,10 @@
 
 struct client {
     int fd;
-    uint64_t until_ms;
+    uint64_t active_ms; /* when it connected, or sent its last query */
+    bool answered;
+    uint8_t *unsent; /* the rest of a response; no query is read until it is sent */
+    size_t unsent_len;
     size_t len;
     uint8_t bytes[GLBP_QUESTION_MAX];
 };
@@ -56,12 +62,10 @@ static bool is_hurried(struct glbp_asks *asks, const struct glbp_addr *from)
 {
     uint64_t second = glbp_clock_mono_ms() / 1000;
     size_t prefix = glbp_addr_is_v4(from) ? 15 : 7;
-    uint32_t hash = 2166136261U;
     if (second != asks->second)
         memset(asks->asked, 0, sizeof(asks->asked));
     asks->second = second;
-    for (size_t i = 0; i < prefix; i++)
-        hash = (hash ^ from->ip[i]) * 16777619U;
+    uint64_t hash = glbp_fnv1a(GLBP_FNV1A_INIT, from->ip, prefix);
     uint16_t *asked = &asks->asked[hash % NETWORKS];
     *asked = *asked < UINT16_MAX ? (uint16_t)(*asked + 1) : *asked;
     return *asked > CALM_PER_S;
@@ -89,7 +93,8 @@ static void answer_datagrams(struct glbp_asks *asks)
         struct glbp_addr addr;
         if (!glbp_addr_from_sockaddr((struct sockaddr *)&from, &addr))
             continue;
-        struct glbp_question question = {bytes, (size_t)n, true, is_hurried(asks, &addr)};
+        struct glbp_question question = {bytes, (size_t)n, true, is_hurried(asks, &addr),
+                                         glbp_clock_mono_ms()};
         uint8_t answered[GLBP_ANSWER_MAX];
         part = (struct iovec){answered, answer(asks, &question, answered)};
         if (part.iov_len > 0)
@@ -102,43 +107,87 @@ static void answer_datagrams(struct glbp_asks *asks)
 static void drop(struct glbp_asks *asks, size_t index)
 {
     (void)close(asks->clients[index].fd);
+    free(asks->clients[index].unsent);
     asks->clients_n--;
     memmove(&asks->clients[index], &asks->clients[index + 1],
             (asks->clients_n - index) * sizeof(asks->clients[0]));
 }
 
+static size_t least_recently_active(const struct glbp_asks *asks)
+{
+    size_t least = 0;
+    for (size_t i = 1; i < asks->clients_n; i++)
+        if (asks->clients[i].active_ms < asks->clients[least].active_ms)
+            least = i;
+    return least;
+}
+
 static void take(struct glbp_asks *asks)
 {
+    const int on = 1;
     int fd = accept4(asks->tcp, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd < 0)
         return;
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
     if (asks->clients_n == CLIENTS_MAX)
-        drop(asks, 0);
-    struct client *client = &asks->clients[asks->clients_n++];
-    client->fd = fd;
-    client->until_ms = glbp_clock_mono_ms() + CLIENT_MS;
-    client->len = 0;
+        drop(asks, least_recently_active(asks));
+    asks->clients[asks->clients_n++] = (struct client){.fd = fd, .active_ms = glbp_clock_mono_ms()};
 }
 
-/* Answers all questions that are here: resolvers write that for IPv4 and that for IPv6 at once.
- * Returns true when the client is done with. */
-static bool serve(struct glbp_asks *asks, struct client *client)
+static bool has_timed_out(const struct client *client, uint64_t now_ms)
+{
+    return now_ms >= client->active_ms + (client->answered ? IDLE_MS : CLIENT_MS);
+}
+
+/* Keeps what the socket does not take. `bytes` may be client->unsent. False: it failed. */
+static bool transmit(struct client *client, const uint8_t *bytes, size_t len)
+{
+    ssize_t n = send(client->fd, bytes, len, MSG_NOSIGNAL);
+    if (n < 0 && errno != EAGAIN && errno != EINTR)
+        return false;
+    size_t sent = n > 0 ? (size_t)n : 0;
+    client->unsent_len = len - sent;
+    if (sent == len)
+        return true;
+    if (client->unsent == NULL)
+        client->unsent = malloc(GLBP_ANSWER_MAX);
+    if (client->unsent == NULL)
+        return false;
+    memmove(client->unsent, bytes + sent, len - sent);
+    return true;
+}
+
+/* False: the client has closed, or it failed. */
+static bool receive(struct client *client)
 {
     ssize_t n =
         recv(client->fd, client->bytes + client->len, sizeof(client->bytes) - client->len, 0);
-    if (n <= 0)
-        return n == 0 || (errno != EAGAIN && errno != EINTR);
-    client->len += (size_t)n;
-    struct glbp_question question = {.bytes = client->bytes};
-    size_t left = client->len;
-    while ((question.len = asks->kind->measure(question.bytes, left)) != 0) {
-        uint8_t answered[GLBP_ANSWER_MAX];
-        size_t len = answer(asks, &question, answered);
-        (void)send(client->fd, answered, len, MSG_NOSIGNAL); /* a new socket has room for it */
-        question.bytes += question.len;
-        left -= question.len;
+    if (n > 0)
+        client->len += (size_t)n;
+    return n > 0 || (n < 0 && (errno == EAGAIN || errno == EINTR));
+}
+
+/* Answers the complete queries in order. Returns whether the connection stays open. */
+static bool serve(struct glbp_asks *asks, struct client *client, uint64_t now_ms)
+{
+    bool open = client->unsent_len > 0 ? transmit(client, client->unsent, client->unsent_len)
+                                       : receive(client);
+    while (open && client->unsent_len == 0) {
+        const struct glbp_question question = {.bytes = client->bytes,
+                                               .len =
+                                                   asks->kind->measure(client->bytes, client->len),
+                                               .mono_ms = now_ms};
+        if (question.len == 0)
+            return client->len < sizeof(client->bytes);
+        uint8_t response[GLBP_ANSWER_MAX];
+        size_t len = answer(asks, &question, response);
+        open = len > 0 && transmit(client, response, len) && asks->kind->persistent;
+        client->len -= question.len;
+        memmove(client->bytes, client->bytes + question.len, client->len);
+        client->active_ms = now_ms;
+        client->answered = true;
     }
-    return left < client->len || left == sizeof(client->bytes);
+    return open;
 }
 
 /* ---- the thread ---- */
@@ -152,14 +201,16 @@ static void *run(void *arg)
     for (;;) {
         size_t n = asks->clients_n;
         for (size_t i = 0; i < n; i++)
-            fds[3 + i] = (struct pollfd){.fd = asks->clients[i].fd, .events = POLLIN};
+            fds[3 + i] =
+                (struct pollfd){.fd = asks->clients[i].fd,
+                                .events = asks->clients[i].unsent_len > 0 ? POLLOUT : POLLIN};
         (void)poll(fds, 3 + n, n > 0 ? CLIENT_MS / 4 : -1);
         if (fds[0].revents != 0)
             return NULL;
         uint64_t now_ms = glbp_clock_mono_ms();
         for (size_t i = n; i-- > 0;)
-            if ((fds[3 + i].revents != 0 && serve(asks, &asks->clients[i])) ||
-                now_ms >= asks->clients[i].until_ms)
+            if ((fds[3 + i].revents != 0 && !serve(asks, &asks->clients[i], now_ms)) ||
+                has_timed_out(&asks->clients[i], now_ms))
                 drop(asks, i);
         if (fds[1].revents != 0)
             take(asks);

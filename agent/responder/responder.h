@@ -1,24 +1,26 @@
-/* Short questions of other programs over TCP, and over UDP: a thread that answers them from the
- * snapshot. It reads one question of each connection. */
+/* TCP and UDP server for DNS and HAProxy agent checks. Each listener has one thread, which reads
+ * the current snapshot. */
 #ifndef GLBP_ASKS_H
 #define GLBP_ASKS_H
 
 #include "agent/snapshot/snapshot.h"
 
 #define GLBP_QUESTION_MAX 600
-#define GLBP_ANSWER_MAX   32768 /* a new socket takes it at once */
+#define GLBP_ANSWER_MAX   (2 + 65535) /* the largest DNS message over TCP */
 
 struct glbp_question {
     const uint8_t *bytes;
     size_t len;
     bool udp;
     bool hurried; /* UDP: many came from this network just now, perhaps in somebody's name */
+    uint64_t mono_ms;
 };
 
 /* What differs between kinds of questions. */
 struct glbp_asks_kind {
     const char *key; /* of the config, for messages */
     bool udp;
+    bool persistent; /* a TCP connection stays open for further queries */
     /* The length of the question at the beginning of these bytes; 0: it is not whole yet. */
     size_t (*measure)(const uint8_t *bytes, size_t len);
     /* Returns the length of the answer, 0: none. */

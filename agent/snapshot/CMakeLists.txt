@@ -4,5 +4,6 @@ add_library(glbp-snapshot STATIC
     pool_doc.c
     snapshot.c
     store.c
+    trust.c
 )
 target_link_libraries(glbp-snapshot PUBLIC glbp-render)

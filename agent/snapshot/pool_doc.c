@@ -123,6 +123,7 @@ void glbp_pool_doc_unref(struct glbp_pool_doc *doc)
     free(doc->entries);
     pthread_mutex_destroy(&doc->late_mutex);
     free(doc->order);
+    free(doc->endpoints);
     for (size_t i = 0; i < glbp_formats_n; i++)
         free(doc->formats[i].bytes);
     if (doc->near.gateways != doc->table.gateways)
@@ -162,14 +163,26 @@ int glbp_pool_doc_place(struct glbp_pool_doc *doc, uint64_t turn)
 
 /* ---- formats ---- */
 
+bool glbp_pool_doc_export(struct glbp_pool_doc *doc, struct glbp_export *ret)
+{
+    pthread_mutex_lock(&doc->late_mutex);
+    if (doc->endpoints == NULL)
+        doc->endpoints = glbp_endpoints_new(&doc->table);
+    bool parsed = doc->endpoints != NULL;
+    if (parsed)
+        *ret = (struct glbp_export){&doc->table, doc->endpoints};
+    pthread_mutex_unlock(&doc->late_mutex);
+    return parsed;
+}
+
 static struct glbp_body write_format(const struct glbp_format *format,
-                                     const struct glbp_table *table)
+                                     const struct glbp_export *pool)
 {
     struct glbp_body body = {.len = 0};
     FILE *out = open_memstream(&body.bytes, &body.len);
     if (out == NULL)
         return body;
-    format->write(table, out);
+    format->write(pool, out);
     bool failed = ferror(out) != 0;
     if (fclose(out) != 0 || failed) {
         free(body.bytes);
@@ -180,10 +193,13 @@ static struct glbp_body write_format(const struct glbp_format *format,
 
 const struct glbp_body *glbp_pool_doc_format(struct glbp_pool_doc *doc, size_t format)
 {
+    struct glbp_export pool;
+    if (!glbp_pool_doc_export(doc, &pool))
+        return NULL;
     struct glbp_body *body = &doc->formats[format];
     pthread_mutex_lock(&doc->late_mutex);
     if (body->bytes == NULL)
-        *body = write_format(glbp_formats[format], &doc->table);
+        *body = write_format(glbp_formats[format], &pool);
     bool made = body->bytes != NULL;
     pthread_mutex_unlock(&doc->late_mutex);
     return made ? body : NULL;

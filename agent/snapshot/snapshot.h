@@ -47,6 +47,7 @@ struct glbp_pool_doc {
     char prefer[GLBP_LABELS_SIZE];
     /* What follows is made by the first request for it: the loop has no time for that. */
     pthread_mutex_t late_mutex;
+    struct glbp_endpoint *endpoints;
     bool order_made;
     size_t order_n;
     uint16_t *order;            /* entries in smooth weighted order */
@@ -122,6 +123,9 @@ void glbp_pool_doc_unref(struct glbp_pool_doc *doc);
 /* The entry that /next serves at place `turn` of the smooth weighted order (round-robin: of the
  * equal one); -1 when nothing is alive. HTTP threads. */
 int glbp_pool_doc_place(struct glbp_pool_doc *doc, uint64_t turn);
+
+/* The pool with its parsed URLs, valid as long as `doc`. False: out of memory. Server threads. */
+bool glbp_pool_doc_export(struct glbp_pool_doc *doc, struct glbp_export *ret);
 
 /* The pool in that format of glbp_formats. NULL: out of memory. HTTP threads. */
 const struct glbp_body *glbp_pool_doc_format(struct glbp_pool_doc *doc, size_t format);

@@ -1,6 +1,8 @@
 /* Target asks: a question of HAProxy or by DNS, and its answer.
  *
- * Input: 0 HAProxy, 1 DNS over TCP, 2 over UDP, 3 over UDP in a hurry; then the question. */
+ * Input: 0 HAProxy, 1 DNS over TCP, 2 over UDP, 3 over UDP in a hurry; plus 4 for dns.cname; then
+ * the question. */
+#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,21 +11,26 @@
 #include "agent/responder/responder.h"
 #include "tests/fuzz/fuzz.h"
 
-static struct glbp_snapshot *make_snapshot(void)
+#define NOW_MS 1000
+
+static struct glbp_snapshot *make_snapshot(bool cname)
 {
     struct glbp_gateway gateways[] = {
         {.node = "bff-1", .slot = 1, .url = "http://10.0.0.1:3000", .weight = 100},
         {.node = "bff-2", .slot = 2, .url = "https://bff-2.example.com/base", .weight = 7},
-        {.node = "bff-3", .slot = 3, .url = "http://[fd00::3]", .state = GLBP_GATEWAY_DOWN},
+        {.node = "bff-3.fra", .slot = 3, .url = "http://[fd00::3]", .state = GLBP_GATEWAY_DOWN},
     };
     struct glbp_table table = {
         .stamp = {.term = 1, .version = 1, .avg = "bff-1"}, .n = 3, .gateways = gateways};
     struct glbp_config *config = NULL;
     FUZZ_REQUIRE(glbp_config_load(NULL, stderr, &config) == 0);
+    config->dns.cname = cname;
+    gateways[0].agent = gateways[1].agent = GLBP_AGENT_LIVE;
     struct glbp_snapshot *snapshot = glbp_snapshot_new(config);
     FUZZ_REQUIRE(snapshot != NULL);
     snapshot->groups[0].pool = glbp_pool_doc_new(&table, 0, "");
     FUZZ_REQUIRE(snapshot->groups[0].pool != NULL);
+    glbp_pool_doc_confirm(snapshot->groups[0].pool, NOW_MS, true);
     return snapshot;
 }
 
@@ -31,8 +38,8 @@ static void check_dns(const uint8_t *answer, size_t len, const struct glbp_quest
 {
     ldns_pkt *packet = NULL;
     size_t prefix = question->udp ? 0 : 2;
-    FUZZ_REQUIRE(len <= (question->udp ? 512 : GLBP_ANSWER_MAX));
     FUZZ_REQUIRE(ldns_wire2pkt(&packet, answer + prefix, len - prefix) == LDNS_STATUS_OK);
+    FUZZ_REQUIRE(!question->udp || len <= (ldns_pkt_edns(packet) ? 1232U : 512U));
     FUZZ_REQUIRE(ldns_pkt_qr(packet));
     FUZZ_REQUIRE(!question->hurried || ldns_pkt_ancount(packet) == 0);
     ldns_pkt_free(packet);
@@ -40,21 +47,22 @@ static void check_dns(const uint8_t *answer, size_t len, const struct glbp_quest
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static struct glbp_snapshot *snapshot;
-    if (snapshot == NULL)
-        snapshot = make_snapshot();
+    static struct glbp_snapshot *snapshots[2];
     if (size < 2 || size > GLBP_QUESTION_MAX)
         return 0;
     unsigned how = data[0] % 4;
+    bool cname = (data[0] & 4) != 0;
+    if (snapshots[cname] == NULL)
+        snapshots[cname] = make_snapshot(cname);
     uint8_t *exact = malloc(size - 1); /* so that a read beyond it is seen */
     FUZZ_REQUIRE(exact != NULL);
     memcpy(exact, data + 1, size - 1);
-    struct glbp_question question = {exact, size - 1, how >= 2, how == 3};
+    struct glbp_question question = {exact, size - 1, how >= 2, how == 3, NOW_MS};
     const struct glbp_asks_kind *kind = how == 0 ? &glbp_haproxy : &glbp_dns;
     if (how < 2)
         question.len = kind->measure(exact, size - 1);
     uint8_t answer[GLBP_ANSWER_MAX];
-    size_t len = question.len > 0 ? kind->answer(snapshot, &question, answer) : 0;
+    size_t len = question.len > 0 ? kind->answer(snapshots[cname], &question, answer) : 0;
     FUZZ_REQUIRE(len <= sizeof(answer));
     if (len > 0 && how == 0)
         FUZZ_REQUIRE(answer[len - 1] == '\n');

@@ -110,6 +110,7 @@ add_executable(unit-state
 target_link_libraries(unit-state PRIVATE glbp-daemon PkgConfig::CHECK)
 
 add_executable(unit-http
+    http/consul_test.c
     http/cors_test.c
     http/crowd_test.c
     http/events_test.c
@@ -128,7 +129,9 @@ add_executable(unit-http
     http/wait_test.c
     render/format_test.c
     render/render_test.c
+    responder/dns_test.c
     snapshot/feed_test.c
+    snapshot/trust_test.c
 )
 target_link_libraries(unit-http PRIVATE glbp-daemon PkgConfig::CHECK)
 target_compile_definitions(unit-http PRIVATE GLBP_GOLDEN_POOL="${CMAKE_SOURCE_DIR}/tests/golden/pool")

@@ -19,6 +19,9 @@ int main(int argc, char **argv)
     srunner_add_suite(runner, route_suite());
     srunner_add_suite(runner, next_suite());
     srunner_add_suite(runner, format_suite());
+    srunner_add_suite(runner, consul_suite());
+    srunner_add_suite(runner, dns_suite());
+    srunner_add_suite(runner, trust_suite());
     srunner_add_suite(runner, cors_suite());
     srunner_add_suite(runner, vet_suite());
     srunner_add_suite(runner, limit_suite());

@@ -142,6 +142,17 @@ void rig_put(struct rig *rig, size_t index, const struct glbp_table *served)
 
 /* ---- client ---- */
 
+uint16_t rig_free_port(void)
+{
+    struct sockaddr_in addr = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+    socklen_t len = sizeof(addr);
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    ck_assert_int_eq(bind(fd, (struct sockaddr *)&addr, len), 0);
+    ck_assert_int_eq(getsockname(fd, (struct sockaddr *)&addr, &len), 0);
+    (void)close(fd);
+    return ntohs(addr.sin_port);
+}
+
 int rig_connect(uint16_t port)
 {
     struct sockaddr_in addr = {

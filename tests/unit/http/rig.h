@@ -49,6 +49,7 @@ struct reply {
     char body[65536];
 };
 
+uint16_t rig_free_port(void);
 int rig_connect(uint16_t port);
 void rig_send(int fd, const char *bytes, size_t len);
 /* One answer; to_head: of a HEAD, which has no body. */
@@ -81,6 +82,9 @@ Suite *negotiate_suite(void);
 Suite *route_suite(void);
 Suite *cors_suite(void);
 Suite *format_suite(void);
+Suite *consul_suite(void);
+Suite *dns_suite(void);
+Suite *trust_suite(void);
 Suite *vet_suite(void);
 Suite *limit_suite(void);
 Suite *crowd_suite(void);

@@ -15,28 +15,18 @@ static struct rig rig;
 static uint16_t port; /* of the agent-check */
 static uint16_t dns_port;
 
-static uint16_t free_port(void)
-{
-    struct sockaddr_in addr = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    socklen_t len = sizeof(addr);
-    int fd = socket(AF_INET, SOCK_STREAM, 0);
-    ck_assert_int_eq(bind(fd, (struct sockaddr *)&addr, len), 0);
-    ck_assert_int_eq(getsockname(fd, (struct sockaddr *)&addr, &len), 0);
-    (void)close(fd);
-    return ntohs(addr.sin_port);
-}
-
 static void setup(void)
 {
     rig_init(&rig);
-    port = free_port();
+    port = rig_free_port();
     rig.config.http.haproxy = (struct glbp_http_listen){rig.config.http.listen.addr, true};
     rig.config.http.haproxy.addr.port = port;
-    dns_port = free_port();
+    dns_port = rig_free_port();
     rig.config.dns.listen = (struct glbp_http_listen){.enabled = true};
     rig.config.dns.listen.addr.port = dns_port; /* on [::] */
     rig_start(&rig);
     struct glbp_table *table = rig_table(17);
+    table->head.hold_ms = GLBP_HOLD_MS_MAX; /* it must not go stale on a busy machine */
     table->gateways[0].weight = 200;
     (void)strcpy(table->gateways[0].labels, "site=fra,on-prem=v\"1.2-b");
     table->gateways[1].weight = 50;
@@ -67,7 +57,25 @@ START_TEST(an_upstream_of_nginx)
            "upstream web {\n"
            "    server bff-1.example.com:443 weight=200; # bff-1: active\n"
            "    server [fd00::2]:3000 weight=50; # bff-2: active\n"
-           "    server bff-3.example.com:443 down; # bff-3: down\n"
+           "    server 10.0.0.13:443 down; # bff-3: down\n"
+           "}\n");
+}
+END_TEST
+
+START_TEST(an_upstream_of_addresses_has_one_scheme)
+{
+    expect("/nginx/web?addresses", "text/plain; charset=utf-8",
+           "upstream web {\n"
+           "    server 10.0.0.11:443 weight=200; # bff-1: active\n"
+           "    # the next server uses another scheme than this upstream\n"
+           "    server [fd00::2]:3000 down; # bff-2: active\n"
+           "    server 10.0.0.13:443 down; # bff-3: down\n"
+           "}\n"
+           "map \"\" $glbp_web_scheme { default https; }\n"
+           "map $upstream_addr $glbp_web_host {\n"
+           "    volatile;\n"
+           "    \"~(?:^| )\\Q10.0.0.11:443\\E$\" \"bff-1.example.com\";\n"
+           "    \"~(?:^| )\\Q[fd00::2]:3000\\E$\" \"fd00::2\";\n"
            "}\n");
 }
 END_TEST
@@ -91,20 +99,23 @@ START_TEST(targets_of_prometheus)
 }
 END_TEST
 
-#define CONSUL(node, address, host, port, url, labels, weight, status, state)                      \
-    "{\"Node\":{\"Node\":\"" node "\",\"Address\":\"" address "\"},"                               \
-    "\"Service\":{\"ID\":\"web\",\"Service\":\"web\",\"Tags\":[],\"Address\":\"" host "\","        \
+#define CONSUL(node, address, host, port, url, tags, labels, weight, status, state)                \
+    "{\"Node\":{\"Node\":\"" node "\",\"Address\":\"" address "\",\"Datacenter\":\"dc1\"},"        \
+    "\"Service\":{\"ID\":\"web\",\"Service\":\"web\",\"Tags\":[" tags "],\"Address\":\"" host      \
+    "\","                                                                                          \
     "\"Port\":" port ",\"Weights\":{\"Passing\":" weight ",\"Warning\":1},"                        \
     "\"Meta\":{" labels "\"url\":\"" url "\"}},"                                                   \
     "\"Checks\":[{\"Node\":\"" node "\",\"CheckID\":\"glbp\",\"Name\":\"glbp\","                   \
     "\"Status\":\"" status "\",\"Output\":\"" state "\",\"ServiceID\":\"web\","                    \
     "\"ServiceName\":\"web\"}]}"
 
+#define HTTPS_TAG "\"traefik.http.services.web.loadbalancer.server.scheme=https\""
 #define CONSUL_SERVING                                                                             \
     "[\n" CONSUL("bff-1", "10.0.0.11", "bff-1.example.com", "443", "https://bff-1.example.com",    \
+                 "\"site=fra\",\"on-prem=v_1.2-b\"," HTTPS_TAG,                                    \
                  "\"site\":\"fra\",\"on_prem\":\"v_1.2-b\",", "200", "passing",                    \
                  "active") ",\n" CONSUL("bff-2", "10.0.0.12", "fd00::2", "3000",                   \
-                                        "http://[fd00::2]:3000/base", "", "50", "passing",         \
+                                        "http://[fd00::2]:3000/base", "", "", "50", "passing",     \
                                         "active")
 
 START_TEST(a_service_of_consul)
@@ -112,9 +123,9 @@ START_TEST(a_service_of_consul)
     expect("/v1/health/service/web?passing", "application/json", CONSUL_SERVING "\n]\n");
     expect("/v1/health/service/web?passing=1", "application/json", CONSUL_SERVING "\n]\n");
     expect("/v1/health/service/web?passing=false", "application/json",
-           CONSUL_SERVING
-           ",\n" CONSUL("bff-3", "10.0.0.13", "bff-3.example.com", "443",
-                        "https://bff-3.example.com", "", "1", "critical", "down") "\n]\n");
+           CONSUL_SERVING ",\n" CONSUL("bff-3", "10.0.0.13", "bff-3.example.com", "443",
+                                       "https://bff-3.example.com", HTTPS_TAG, "", "1", "critical",
+                                       "down") "\n]\n");
 }
 END_TEST
 
@@ -254,8 +265,8 @@ END_TEST
 static const struct {
     const char *line, *answer;
 } checks[] = {
-    {"web bff-1\n", "up ready 100%\n"},
-    {"10 bff-2\n", "up ready 25%\n"},
+    {"web bff-1\n", "up 100%\n"},
+    {"10 bff-2\n", "up 25%\n"},
     {"web bff-3\n", "down\n"},
     {"web bff-4\n", "down #not in the pool\n"},
     {"web\n", "down #not in the pool\n"},
@@ -389,6 +400,7 @@ Suite *format_suite(void)
     TCase *tcase = tcase_create("formats");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_add_test(tcase, an_upstream_of_nginx);
+    tcase_add_test(tcase, an_upstream_of_addresses_has_one_scheme);
     tcase_add_test(tcase, targets_of_prometheus);
     tcase_add_test(tcase, a_service_of_consul);
     tcase_add_test(tcase, a_blocking_query_of_consul);

@@ -1,0 +1,55 @@
+/* Which pools may be exported. tests/system/cluster/exports.test.mjs covers each export. */
+#include "agent/snapshot/trust.h"
+
+#include <string.h>
+
+#include "tests/unit/http/rig.h"
+
+#define NOW_MS 100000
+
+/* One letter per host. Agents: running, lost, stopped. Gateways: healthy, failed. */
+static const struct {
+    const char *agents, *gateways;
+    uint64_t age_ms;
+    enum glbp_trust trust;
+} pools[] = {
+    {"rrr", "hhh", 0, GLBP_TRUST_QUORUM},
+    {"rrl", "fff", 0, GLBP_TRUST_QUORUM},
+    {"rrr", "hhh", 2000, GLBP_TRUST_QUORUM}, /* during an election */
+    {"rrr", "hhh", 2001, GLBP_TRUST_STALE},
+    {"rrr", "hhh", NOW_MS, GLBP_TRUST_STALE}, /* never confirmed */
+    {"r", "h", 0, GLBP_TRUST_PARTIAL},
+    {"rll", "hff", 0, GLBP_TRUST_PARTIAL},
+    {"rss", "fhf", 0, GLBP_TRUST_PARTIAL},
+    {"r", "f", 0, GLBP_TRUST_EMPTY},
+    {"rl", "ff", 0, GLBP_TRUST_EMPTY},
+    {"rll", "fff", 0, GLBP_TRUST_EMPTY},
+    {"", "", 0, GLBP_TRUST_EMPTY},
+};
+
+START_TEST(pools_are_classified)
+{
+    struct glbp_table *table = rig_table(1);
+    table->n = strlen(pools[_i].agents);
+    for (size_t i = 0; i < table->n; i++) {
+        if (pools[_i].agents[i] != 'r')
+            table->gateways[i].agent =
+                pools[_i].agents[i] == 'l' ? GLBP_AGENT_LOST : GLBP_AGENT_LEFT;
+        if (pools[_i].gateways[i] == 'f')
+            table->gateways[i].state = GLBP_GATEWAY_DOWN;
+    }
+    struct glbp_pool_doc *pool = glbp_pool_doc_new(table, 10, "");
+    glbp_pool_doc_confirm(pool, NOW_MS - pools[_i].age_ms, false);
+    ck_assert_int_eq(glbp_pool_trust(pool, NOW_MS), pools[_i].trust);
+    glbp_pool_doc_unref(pool);
+}
+END_TEST
+
+Suite *trust_suite(void)
+{
+    Suite *suite = suite_create("trust");
+    TCase *tcase = tcase_create("trust");
+    tcase_add_loop_test(tcase, pools_are_classified, 0, sizeof(pools) / sizeof(pools[0]));
+    suite_add_tcase(suite, tcase);
+    return suite;
+}
