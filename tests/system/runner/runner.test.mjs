@@ -1,0 +1,76 @@
+// Runs a copy of tests/run on small suites. A runner that hides a failure would make every other test worthless.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+
+/** `files` maps names in tests/suites to their contents. */
+function run(files, argument = 'all') {
+  const dir = mkdtempSync(join(tmpdir(), 'glt-'));
+  try {
+    for (const path of ['tests/run', 'tests/support/runner', 'deploy/lib/packages.sh'])
+      cpSync(path, join(dir, path), { recursive: true });
+    mkdirSync(join(dir, 'tests/suites'));
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, 'tests/suites', name), text);
+    const result = spawnSync(join(dir, 'tests/run'), [argument], { encoding: 'utf8', env: { PATH: process.env.PATH } });
+    return { ...result, total: result.stdout.trimEnd().split('\n').at(-1) };
+  } finally {
+    rmSync(dir, { recursive: true });
+  }
+}
+
+for (const [name, suite] of Object.entries({
+  'a failed check': 'run() { check a false; check b true; }',
+  'an error status after passing tests': 'run() { check a true; return 3; }',
+  'a suite without tests': 'run() { true; }',
+  'a failed prepare step': 'prepare() { false; }; run() { check a true; }',
+  'a missing test program': 'run() { check a true; run_programs dev unit-missing; }',
+  'a failure in the idle lane': 'lane=idle; run() { check a false; }',
+  'a killed suite': 'run() { check a true; kill -KILL $BASHPID; }',
+  'an unknown lane': 'lane=fast; run() { check a true; }',
+})) {
+  test(`${name} fails the run`, () => {
+    const { status, total } = run({ 'bad.sh': suite, 'good.sh': 'run() { check a true; }' });
+    assert.equal(status, 1);
+    assert.match(total, /^[12] passed, 1 failed, 0 skipped$/);
+  });
+}
+
+test('skips and retries of node --test are listed', () => {
+  const { status, stdout, total } = run({
+    'tap.sh': 'run() { node --test --test-reporter=tap tests/suites/sample.mjs; }',
+    'sample.mjs': `import { test } from 'node:test';
+      test('one', (t) => t.skip('no IPv6'));
+      test('two', (t) => t.diagnostic('retried: two: slow'));
+      test('three', () => console.log('# retried: three: slow'));`,
+  });
+  assert.equal(status, 0);
+  assert.equal(total, '2 passed, 0 failed, 1 skipped');
+  for (const line of ['skipped: tap: one: no IPv6', 'retried: tap: two: slow', 'retried: tap: three: slow'])
+    assert.ok(stdout.split('\n').includes(line), stdout);
+});
+
+test('a libcheck test that returned early does not count as passed', () => {
+  const { total } = run({
+    'c.sh': 'run() { echo "# skipped test: disk: needs root"; echo "100%: Checks: 3, Failures: 0, Errors: 0"; }',
+  });
+  assert.equal(total, '2 passed, 0 failed, 1 skipped');
+});
+
+test('lanes run in order, and prepare runs once', () => {
+  const { total } = run({
+    'a.sh': 'lane=last; run() { check a test -e serial -a -e idle; }',
+    'b.sh': 'prepare() { mkdir prepared; }; run() { check b test -e first -a -e prepared; touch serial; }',
+    'c.sh': 'lane=idle; run() { sleep 0.5; check c touch idle; }',
+    'd.sh': 'lane=first; run() { sleep 0.2; check d touch first; }',
+  });
+  assert.equal(total, '4 passed, 0 failed, 0 skipped');
+});
+
+test('an unknown suite is a usage error', () => {
+  const { status, stderr } = run({ 'unit.sh': '' }, 'unti');
+  assert.equal(status, 2);
+  assert.match(stderr, /unknown suite 'unti'/);
+});
