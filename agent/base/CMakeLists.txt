@@ -3,6 +3,7 @@ add_library(glbp-base STATIC
     addresses.c
     clock.c
     holders.c
+    ifaces.c
     job.c
     json.c
     listen.c
@@ -16,5 +17,6 @@ add_library(glbp-base STATIC
     utf8.c
     writer.c
 )
-target_link_libraries(glbp-base PUBLIC glbp-proto PkgConfig::UV PkgConfig::CURL PkgConfig::JANSSON Threads::Threads)
+target_link_libraries(glbp-base PUBLIC glbp-proto PkgConfig::UV PkgConfig::CURL PkgConfig::JANSSON
+    PkgConfig::MNL Threads::Threads)
 target_compile_definitions(glbp-base PUBLIC _GNU_SOURCE)

@@ -31,6 +31,11 @@ bool glbp_addr_needs_scope(const struct glbp_addr *addr)
            (addr->ip[0] == 0xff && (addr->ip[1] & 0x0f) == 0x02);
 }
 
+bool glbp_addr_same_endpoint(const struct glbp_addr *a, const struct glbp_addr *b)
+{
+    return glbp_addr_eq(a, b) && (a->scope == b->scope || a->scope == 0 || b->scope == 0);
+}
+
 bool glbp_addr_within(const struct glbp_addr *addr, const struct glbp_addr *net, unsigned bits)
 {
     size_t bytes = bits / 8;

@@ -18,6 +18,10 @@ bool glbp_addr_is_loopback(const struct glbp_addr *addr);
 /* True for fe80::/10 and ff02::/16, which mean nothing without an interface. */
 bool glbp_addr_needs_scope(const struct glbp_addr *addr);
 
+/* Like glbp_addr_eq(), but false for one link-local address on two links. Scope 0 matches every
+ * link, because an address inside a datagram has no scope. */
+bool glbp_addr_same_endpoint(const struct glbp_addr *a, const struct glbp_addr *b);
+
 /* True if the first `bits` are those of `net`: 96 + n for IPv4. */
 bool glbp_addr_within(const struct glbp_addr *addr, const struct glbp_addr *net, unsigned bits);
 

@@ -1,7 +1,6 @@
 /* The own address is found without asking anybody: the kernel knows which source it would take. */
 #include "agent/config/ownaddr.h"
 
-#include <ifaddrs.h>
 #include <net/if.h>
 #include <netinet/in.h>
 #include <stdio.h>
@@ -18,8 +17,9 @@
 #define IPV6_PREFER_SRC_PUBLIC 2
 #endif
 
-#define BFF_PORT   3000
-#define CHECK_PATH "health"
+#define DISCARD_PORT 9
+#define BFF_PORT     3000
+#define CHECK_PATH   "health"
 
 /* The source address that the kernel would take towards `to`: connecting a UDP socket asks the
  * routing table, and sends nothing. */
@@ -41,88 +41,81 @@ static bool source_towards(const struct glbp_addr *to, struct glbp_addr *ret)
     return found;
 }
 
-static bool source_towards_text(const char *text, uint16_t port, bool v4_only,
-                                struct glbp_addr *ret)
+struct search {
+    const struct glbp_ifaces *ifaces;
+    bool v4_only;
+    struct glbp_addr found;
+    bool on_link; /* the destination of by_route() is in the subnet of `found` */
+};
+
+/* Fails for a name: resolving it would block. */
+static bool by_route(struct search *search, const char *destination)
 {
     struct glbp_addr to;
-    const char *zone = strchr(text, '%');
-    if (!glbp_value_is_address(text, &to) || (v4_only && !glbp_addr_is_v4(&to)))
+    const char *zone = strchr(destination, '%');
+    if (!glbp_value_is_address(destination, &to) || (search->v4_only && !glbp_addr_is_v4(&to)))
         return false;
-    to.port = port;
+    to.port = DISCARD_PORT;
     to.scope = zone == NULL ? 0 : if_nametoindex(zone + 1);
-    return source_towards(&to, ret);
-}
-
-/* Names are skipped: looking them up would wait for a server. */
-static bool towards_peers(const struct glbp_config *config, bool v4_only, struct glbp_addr *ret)
-{
-    for (size_t i = 0; i < config->transport.peers_n; i++) {
-        const struct glbp_peer_config *peer = &config->transport.peers[i];
-        if (source_towards_text(peer->host, peer->port, v4_only, ret))
-            return true;
-    }
-    return false;
-}
-
-/* Addresses of the documentation prefixes: no route but the default one leads there. */
-static bool of_default_route(bool v4_only, struct glbp_addr *ret)
-{
-    return source_towards_text("192.0.2.1", 9, v4_only, ret) ||
-           source_towards_text("2001:db8::1", 9, v4_only, ret);
-}
-
-/* True for an address that leads to this host from elsewhere. */
-static bool is_global(const struct glbp_addr *addr)
-{
-    return !glbp_addr_is_loopback(addr) && !glbp_addr_needs_scope(addr) &&
-           !(glbp_addr_is_v4(addr) && addr->ip[12] == 169 && addr->ip[13] == 254);
-}
-
-/* The first address of an interface that is up: of the one named, or, name NULL, a global one of
- * any. IPv4 goes before IPv6. */
-static bool of_interface(const char *name, bool v4_only, struct glbp_addr *ret)
-{
-    struct ifaddrs *list;
-    bool found = false;
-    if (getifaddrs(&list) != 0)
+    if (!source_towards(&to, &search->found))
         return false;
-    for (struct ifaddrs *at = list; at != NULL; at = at->ifa_next) {
-        struct glbp_addr addr;
-        if (at->ifa_addr == NULL || (at->ifa_flags & IFF_UP) == 0 ||
-            (name != NULL && strcmp(at->ifa_name, name) != 0) ||
-            !glbp_addr_from_sockaddr(at->ifa_addr, &addr) || (name == NULL && !is_global(&addr)) ||
-            (v4_only && !glbp_addr_is_v4(&addr)))
-            continue;
-        if (!found || (glbp_addr_is_v4(&addr) && !glbp_addr_is_v4(ret)))
-            *ret = addr;
-        found = true;
-    }
-    freeifaddrs(list);
-    return found;
+    const struct glbp_iface *source = glbp_ifaces_find(search->ifaces, &search->found);
+    search->on_link = source != NULL;
+    /* An address of this host that is listed as a peer is the operator's choice. */
+    if (source == NULL || glbp_addr_cmp(&to, &search->found) == 0)
+        return true;
+    source = glbp_ifaces_stable(search->ifaces, source);
+    if (source == NULL)
+        return false;
+    search->found = source->addr;
+    search->on_link = glbp_iface_covers(source, &to);
+    return true;
 }
 
-bool glbp_ownaddr_find(const struct glbp_config *config, struct glbp_addr *ret)
+/* name NULL: any interface */
+static bool by_interface(struct search *search, const char *name)
 {
-    const struct glbp_addr *listen = &config->transport.listen;
-    const struct glbp_addr *advertise = &config->transport.advertise;
-    const char *interface = config->transport.multicast_interface;
-    bool v4_only = glbp_addr_is_v4(listen);
-    struct glbp_addr addr;
-    bool found = true;
-    if (config->transport.advertise_set)
-        addr = *advertise;
-    else if (!glbp_addr_is_any(listen))
-        addr = *listen;
-    else
-        found = towards_peers(config, v4_only, &addr) ||
-                (interface != NULL && of_interface(interface, v4_only, &addr)) ||
-                of_default_route(v4_only, &addr) || of_interface(NULL, v4_only, &addr);
-    if (!found)
-        glbp_addr_parse(v4_only ? "127.0.0.1" : "::1", v4_only ? 9 : 3, &addr);
-    addr.port =
-        config->transport.advertise_set && advertise->port != 0 ? advertise->port : listen->port;
-    *ret = addr;
-    return found;
+    const struct glbp_iface *best = glbp_ifaces_best(search->ifaces, name, true);
+    if (best == NULL && !search->v4_only)
+        best = glbp_ifaces_best(search->ifaces, name, false);
+    if (best != NULL)
+        search->found = best->addr;
+    return best != NULL;
+}
+
+static enum glbp_ownaddr_basis choose(struct search *search,
+                                      const struct glbp_transport_config *transport)
+{
+    search->found = transport->advertise_set ? transport->advertise : transport->listen;
+    if (!glbp_addr_is_any(&search->found))
+        return GLBP_OWNADDR_CONFIGURED;
+    for (size_t i = 0; i < transport->peers_n; i++)
+        if (by_route(search, transport->peers[i].host))
+            return search->on_link ? GLBP_OWNADDR_CONFIGURED : GLBP_OWNADDR_ROUTE;
+    if (transport->multicast_interface != NULL &&
+        by_interface(search, transport->multicast_interface))
+        return GLBP_OWNADDR_CONFIGURED;
+    /* Only the default route leads to the documentation prefixes. */
+    if (by_route(search, "192.0.2.1"))
+        return GLBP_OWNADDR_ROUTE;
+    if (by_route(search, "2001:db8::1"))
+        return GLBP_OWNADDR_ROUTE_V6;
+    if (by_interface(search, NULL))
+        return GLBP_OWNADDR_GUESS;
+    (void)glbp_value_is_address(search->v4_only ? "127.0.0.1" : "::1", &search->found);
+    return GLBP_OWNADDR_NONE;
+}
+
+enum glbp_ownaddr_basis glbp_ownaddr_choose(const struct glbp_config *config,
+                                            const struct glbp_ifaces *ifaces, struct glbp_addr *ret)
+{
+    const struct glbp_transport_config *transport = &config->transport;
+    struct search search = {.ifaces = ifaces, .v4_only = glbp_addr_is_v4(&transport->listen)};
+    enum glbp_ownaddr_basis basis = choose(&search, transport);
+    *ret = search.found;
+    if (!transport->advertise_set || ret->port == 0)
+        ret->port = transport->listen.port;
+    return basis;
 }
 
 /* IPv6 in brackets. */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agent/base/addr.h"
 #include "agent/base/clock.h"
 #include "agent/base/log_line.h"
 #include "agent/daemon/inside.h"
@@ -124,7 +125,7 @@ void glbp_agent_heed(struct glbp_agent *agent, const struct glbp_agent_group *gr
     struct glbp_newcomer *place = &agent->newcomers[0];
     for (size_t i = 0; i < GLBP_NEWCOMERS; i++) {
         struct glbp_newcomer *other = &agent->newcomers[i];
-        if (glbp_addr_eq(&other->addr, from)) {
+        if (glbp_addr_same_endpoint(&other->addr, from)) {
             place = other;
             break;
         }
@@ -132,7 +133,7 @@ void glbp_agent_heed(struct glbp_agent *agent, const struct glbp_agent_group *gr
             place = other;
     }
     uint64_t now_ms = glbp_clock_mono_ms();
-    if (!glbp_addr_eq(&place->addr, from) || place->until_ms <= now_ms)
+    if (!glbp_addr_same_endpoint(&place->addr, from) || place->until_ms <= now_ms)
         agent->peers_stale = true;
     place->addr = *from;
     place->until_ms = now_ms + glbp_group_config(group->group)->hold_ms;
@@ -154,11 +155,12 @@ static size_t list_newcomers(struct glbp_agent *agent, uint64_t now_ms, struct g
     return n;
 }
 
-/* A member is sent to as one, and no longer than that. */
+/* A member is sent to as one, and no longer than that. At a link-local address, the newcomer may be
+ * another host. */
 static void forget_newcomer(struct glbp_agent *agent, const struct glbp_addr *addr)
 {
     for (size_t i = 0; i < GLBP_NEWCOMERS; i++)
-        if (glbp_addr_eq(&agent->newcomers[i].addr, addr))
+        if (glbp_addr_eq(&agent->newcomers[i].addr, addr) && !glbp_addr_needs_scope(addr))
             agent->newcomers[i].until_ms = 0;
 }
 

@@ -1,6 +1,5 @@
 add_library(glbp-net STATIC
     copies.c
-    ifaces.c
     net.c
     place.c
     send.c

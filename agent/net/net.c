@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <syslog.h>
 
 #include "agent/base/addr.h"
 #include "agent/base/clock.h"
@@ -154,7 +155,7 @@ static bool is_own(void *ctx, const struct glbp_addr *addr)
 {
     const struct glbp_net *net = ctx;
     const struct glbp_addr *listen = &net->config->transport.listen;
-    if (glbp_addr_eq(addr, &net->place.own) || glbp_addr_eq(addr, listen))
+    if (glbp_addr_same_endpoint(addr, &net->place.own) || glbp_addr_same_endpoint(addr, listen))
         return true;
     if (!glbp_addr_is_any(listen) || addr->port != listen->port)
         return false;
@@ -264,6 +265,11 @@ static void tell(struct glbp_net *net)
     const struct glbp_addr *own = link == GLBP_LINK_DOWN ? NULL : &net->place.own;
     if (net->said && net->said_link == link && (own == NULL || glbp_addr_eq(own, &net->said_own)))
         return;
+    if (own != NULL && net->said_own.port != 0 && !glbp_addr_eq(own, &net->said_own)) {
+        char where[GLBP_NET_WHERE_SIZE];
+        glbp_net_where(net, where);
+        glbp_log(LOG_NOTICE, "CONFIG", "the address of this node is now %s", where);
+    }
     net->said = true;
     net->said_link = link;
     if (own != NULL)
@@ -462,6 +468,7 @@ void glbp_net_reload(struct glbp_net *net, const struct glbp_config *config)
     glbp_config_unref(net->config);
     net->config = glbp_config_ref(config);
     net->lonely = 0;
+    net->memory.basis = GLBP_OWNADDR_GUESS; /* it rested on the old config */
     if (glbp_unicast_configure(&net->unicast, config->transport.peers, config->transport.peers_n) !=
         0)
         glbp_log(3, "MEMORY", "out of memory: the peers stay as they were");

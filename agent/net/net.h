@@ -57,7 +57,8 @@ void glbp_net_free(struct glbp_net *net);
  * accepts again. bytes: 1..GLBP_DATAGRAM_MAX. */
 void glbp_net_send_all(struct glbp_net *net, const uint8_t *bytes, size_t len);
 
-/* Sends to one address. A link-local one without scope means the own interface. */
+/* Sends to one address. A link-local one without scope goes to each link where it is known, or else
+ * to the own interface. */
 void glbp_net_send(struct glbp_net *net, const struct glbp_addr *to, const uint8_t *bytes,
                    size_t len);
 

@@ -99,104 +99,101 @@ static bool use_advertise(struct glbp_place_memory *memory, struct glbp_place *p
     return say_absent(place, advertise);
 }
 
-static bool is_up(const struct glbp_ifaces *ifaces, const struct glbp_addr *addr)
+/* Loopback is not remembered: any real address that comes later replaces it. */
+static bool adopt(struct glbp_place_memory *memory, const struct glbp_iface *iface,
+                  struct glbp_addr *ret)
 {
-    const struct glbp_iface *iface = glbp_ifaces_find(ifaces, addr);
-    return iface != NULL && iface->up;
-}
-
-/* Another address of the interface that held the last one, not a link-local one if there is a
- * choice. */
-static const struct glbp_iface *successor(const struct glbp_place_memory *memory,
-                                          const struct glbp_ifaces *ifaces)
-{
-    bool v4 = glbp_addr_is_v4(&memory->address);
-    const struct glbp_iface *best = NULL;
-    for (size_t i = 0; i < ifaces->n; i++) {
-        const struct glbp_iface *item = &ifaces->items[i];
-        if (strcmp(item->name, memory->interface) != 0 || !item->has_addr ||
-            glbp_addr_is_v4(&item->addr) != v4)
-            continue;
-        if (!glbp_addr_needs_scope(&item->addr))
-            return item;
-        best = item;
-    }
-    return best;
-}
-
-/* Nothing is configured, and nothing was found before. */
-static bool use_found(struct glbp_place_memory *memory, struct glbp_place *place,
-                      const struct glbp_config *config, const struct glbp_ifaces *ifaces,
-                      struct glbp_addr *ret)
-{
-    struct glbp_addr addr;
-    bool found = glbp_ownaddr_find(config, &addr);
-    const struct glbp_iface *iface = glbp_ifaces_find(ifaces, &addr);
-    /* Loopback will do for an agent that nobody told of others. */
-    if (!found && config->transport.multicast_interface != NULL &&
-        find_interface(place, ifaces, config->transport.multicast_interface,
-                       glbp_addr_is_v4(&config->transport.multicast_group)) == NULL)
-        return false;
-    if (!found &&
-        (config->transport.peers_n > 0 || config->transport.multicast_interface != NULL)) {
-        snprintf(place->why, sizeof(place->why), "no interface of this host has an address");
-        return false;
-    }
-    if (iface == NULL)
-        return say_absent(place, &addr);
-    if (!iface->up)
-        return say_down(place, iface);
-    /* Loopback is not remembered: a real address that comes later takes its place. */
-    if (!iface->loopback) {
-        memory->address = addr;
-        memcpy(memory->interface, iface->name, sizeof(memory->interface));
-    }
-    *ret = addr;
+    if (glbp_addr_cmp(&memory->address, &iface->addr) != 0 || iface->grade > memory->grade)
+        memory->grade = iface->grade;
+    memory->address = iface->addr;
+    snprintf(memory->interface, sizeof(memory->interface), "%s",
+             glbp_addr_is_loopback(&iface->addr) ? "" : iface->name);
+    *ret = iface->addr;
     return true;
 }
 
-/* Forgets an interface that is gone once a later one leads to the others. */
-static void follow_rename(struct glbp_place_memory *memory, const struct glbp_config *config,
-                          const struct glbp_ifaces *ifaces)
+/* A virtual IP that stays behind when an interface loses its own address does not replace it. */
+static bool is_leftover(const struct glbp_place_memory *memory, const struct glbp_iface *iface)
 {
-    unsigned newest = 0;
-    bool there = false;
-    for (size_t i = 0; i < ifaces->n; i++) {
-        there = there || strcmp(ifaces->items[i].name, memory->interface) == 0;
-        if (ifaces->items[i].index > newest)
-            newest = ifaces->items[i].index;
-    }
-    if (there) {
-        memory->newest = newest;
-        return;
-    }
-    struct glbp_addr addr;
-    if (memory->interface[0] == '\0' || newest <= memory->newest ||
-        !glbp_ownaddr_find(config, &addr))
-        return;
-    const struct glbp_iface *heir = glbp_ifaces_find(ifaces, &addr);
-    if (heir != NULL && heir->index > memory->newest)
+    return iface->grade == GLBP_GRADE_FLOATING && memory->grade > GLBP_GRADE_FLOATING &&
+           iface->index == if_nametoindex(memory->interface);
+}
+
+/* The address in use, or a better one of its interface. */
+static bool use_remembered(struct glbp_place_memory *memory, struct glbp_place *place,
+                           const struct glbp_ifaces *ifaces, struct glbp_addr *ret)
+{
+    bool v4 = glbp_addr_is_v4(&memory->address);
+    const struct glbp_iface *current = glbp_ifaces_find(ifaces, &memory->address);
+    if (current != NULL)
+        current = glbp_ifaces_stable(ifaces, current);
+    if (current != NULL && current->up && current->grade != GLBP_GRADE_LINK_LOCAL)
+        return adopt(memory, current, ret);
+    const struct glbp_iface *next = glbp_ifaces_best(ifaces, memory->interface, v4);
+    if (next != NULL && !is_leftover(memory, next))
+        return adopt(memory, next, ret);
+    if (find_interface(place, ifaces, memory->interface, v4) != NULL)
+        snprintf(place->why, sizeof(place->why),
+                 "interface %s has only temporary or floating addresses", memory->interface);
+    return false;
+}
+
+/* Loopback will do only for an agent whose config mentions no other hosts. */
+static bool may_use_loopback(struct glbp_place *place, const struct glbp_config *config,
+                             const struct glbp_ifaces *ifaces)
+{
+    const char *name = config->transport.multicast_interface;
+    if (name == NULL && config->transport.peers_n == 0)
+        return true;
+    if (name == NULL || find_interface(place, ifaces, name,
+                                       glbp_addr_is_v4(&config->transport.multicast_group)) != NULL)
+        snprintf(place->why, sizeof(place->why), "no interface of this host has an address");
+    return false;
+}
+
+/* Forgets an interface that is gone once a newer one is chosen: it is back under another name. */
+static void follow_rename(struct glbp_place_memory *memory, const struct glbp_ifaces *ifaces,
+                          const struct glbp_iface *chosen)
+{
+    if (memory->interface[0] != '\0' &&
+        glbp_ifaces_named(ifaces, memory->interface, true) == NULL) {
+        if (chosen == NULL || chosen->index <= memory->newest)
+            return;
         memory->interface[0] = '\0';
+    }
+    for (size_t i = 0; i < ifaces->n; i++)
+        if (ifaces->items[i].index > memory->newest)
+            memory->newest = ifaces->items[i].index;
+}
+
+/* The kernel prefers the newest IPv6 address of a subnet, which is no reason to move. */
+static bool is_as_good(const struct glbp_iface *current, const struct glbp_iface *chosen)
+{
+    return current != NULL && current->index == chosen->index && current->grade >= chosen->grade &&
+           glbp_iface_covers(current, &chosen->addr);
 }
 
 static bool use_automatic(struct glbp_place_memory *memory, struct glbp_place *place,
                           const struct glbp_config *config, const struct glbp_ifaces *ifaces,
                           struct glbp_addr *ret)
 {
-    follow_rename(memory, config, ifaces);
-    if (memory->interface[0] == '\0')
-        return use_found(memory, place, config, ifaces, ret);
-    if (!is_up(ifaces, &memory->address)) {
-        const struct glbp_iface *next = successor(memory, ifaces);
-        if (next == NULL || !next->up) {
-            (void)find_interface(place, ifaces, memory->interface,
-                                 glbp_addr_is_v4(&memory->address)); /* says why */
-            return false;
-        }
-        memory->address = next->addr;
-    }
-    *ret = memory->address;
-    return true;
+    struct glbp_addr addr;
+    enum glbp_ownaddr_basis basis = glbp_ownaddr_choose(config, ifaces, &addr);
+    const struct glbp_iface *chosen = glbp_ifaces_find(ifaces, &addr);
+    const struct glbp_iface *current = glbp_ifaces_find(ifaces, &memory->address);
+    follow_rename(memory, ifaces, chosen);
+    if (memory->interface[0] != '\0' &&
+        (basis <= GLBP_OWNADDR_GUESS || basis < memory->basis || chosen == NULL || !chosen->up ||
+         is_leftover(memory, chosen)))
+        return use_remembered(memory, place, ifaces, ret);
+    if (basis == GLBP_OWNADDR_NONE && !may_use_loopback(place, config, ifaces))
+        return false;
+    if (chosen == NULL)
+        return say_absent(place, &addr);
+    if (!chosen->up)
+        return say_down(place, chosen);
+    memory->basis = basis;
+    return adopt(memory, is_as_good(current, chosen) ? current : chosen, ret);
 }
 
 static bool find_local(struct glbp_place_memory *memory, const struct glbp_config *config,

@@ -4,8 +4,8 @@
 #ifndef GLBP_NET_PLACE_H
 #define GLBP_NET_PLACE_H
 
-#include "agent/config/config.h"
-#include "agent/net/ifaces.h"
+#include "agent/base/ifaces.h"
+#include "agent/config/ownaddr.h"
 
 struct glbp_place {
     bool usable;             /* false: no socket can receive; of the rest only `why` counts */
@@ -19,14 +19,15 @@ struct glbp_place {
     unsigned ttl;
 };
 
-/* What was found before decides what is found now: an address that nobody configured is kept while
- * it is there, and then only exchanged for another one of the same interface. Not for one that
- * stood beside it, which may be a container bridge, and never for loopback: the agent waits until
- * the interface is back. It may come back under another name. Zeroed at first. */
+/* The last automatic choice. A new one replaces it if its basis is at least as strong, and more
+ * than a guess. Otherwise the agent stays on its interface, or waits for it: what is left when a
+ * LAN fails may be a container bridge. Zeroed at first. */
 struct glbp_place_memory {
     char interface[IF_NAMESIZE]; /* "": none yet, or only loopback */
     unsigned newest;             /* highest index of an interface while that one was there */
     struct glbp_addr address;
+    enum glbp_iface_grade grade;
+    enum glbp_ownaddr_basis basis;
     bool advertise_was_here;
 };
 

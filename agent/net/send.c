@@ -21,6 +21,16 @@ static bool has_way_out(struct glbp_net *net, int result)
     return true;
 }
 
+/* For IPv6 the kernel may pick a temporary or floating source address, which peers do not know.
+ * NULL: the kernel chooses. */
+static const struct glbp_addr *source_for(const struct glbp_net *net, const struct glbp_addr *to)
+{
+    if (glbp_addr_is_v4(to) || glbp_addr_needs_scope(to) || net->config->transport.advertise_set)
+        return NULL;
+    const struct glbp_iface *own = glbp_ifaces_find(&net->ifaces, &net->place.own);
+    return own != NULL && glbp_iface_covers(own, to) ? &net->place.own : NULL;
+}
+
 static bool send_unicast(struct glbp_net *net, const struct glbp_addr *to, const uint8_t *bytes,
                          size_t len)
 {
@@ -30,19 +40,30 @@ static bool send_unicast(struct glbp_net *net, const struct glbp_addr *to, const
     if (scoped.scope == 0 && glbp_addr_needs_scope(to))
         scoped.scope = net->place.own.scope != 0 ? net->place.own.scope : net->place.index;
     if (result == 0)
-        result = glbp_udp_send(net->unicast_socks[family], &scoped, bytes, len);
+        result =
+            glbp_udp_send(net->unicast_socks[family], source_for(net, to), &scoped, bytes, len);
     return has_way_out(net, result);
 }
 
 static bool send_multicast(struct glbp_net *net, const uint8_t *bytes, size_t len)
 {
-    return has_way_out(net, glbp_udp_send(net->multicast_sock, &net->place.group, bytes, len));
+    return has_way_out(net,
+                       glbp_udp_send(net->multicast_sock, NULL, &net->place.group, bytes, len));
 }
 
 void glbp_net_send(struct glbp_net *net, const struct glbp_addr *to, const uint8_t *bytes,
                    size_t len)
 {
-    (void)send_unicast(net, to, bytes, len);
+    bool sent = false;
+    bool unscoped = to->scope == 0 && glbp_addr_needs_scope(to);
+    for (size_t i = 0; unscoped && i < net->unicast.set_n; i++) {
+        if (glbp_addr_eq(&net->unicast.set[i].addr, to)) {
+            (void)send_unicast(net, &net->unicast.set[i].addr, bytes, len);
+            sent = true;
+        }
+    }
+    if (!sent)
+        (void)send_unicast(net, to, bytes, len);
 }
 
 void glbp_net_send_all(struct glbp_net *net, const uint8_t *bytes, size_t len)

@@ -208,13 +208,30 @@ bool glbp_udp_read(struct glbp_udp *udp)
     return n < GLBP_UDP_BATCH;
 }
 
-int glbp_udp_send(struct glbp_udp *udp, const struct glbp_addr *to, const uint8_t *bytes,
-                  size_t len)
+int glbp_udp_send(struct glbp_udp *udp, const struct glbp_addr *source, const struct glbp_addr *to,
+                  const uint8_t *bytes, size_t len)
 {
     struct sockaddr_storage sa;
-    socklen_t sa_len = glbp_addr_to_sockaddr(to, &sa);
-    if (sendto(udp->fd, bytes, len, MSG_DONTWAIT | MSG_NOSIGNAL, (struct sockaddr *)&sa, sa_len) <
-        0)
+    struct iovec payload = {.iov_base = (void *)(uintptr_t)bytes, .iov_len = len};
+    struct msghdr message = {.msg_name = &sa,
+                             .msg_namelen = glbp_addr_to_sockaddr(to, &sa),
+                             .msg_iov = &payload,
+                             .msg_iovlen = 1};
+    union {
+        struct cmsghdr header;
+        char bytes[CMSG_SPACE(sizeof(struct in6_pktinfo))];
+    } control = {.bytes = {0}};
+    if (source != NULL) {
+        struct in6_pktinfo info = {.ipi6_ifindex = 0};
+        memcpy(&info.ipi6_addr, source->ip, sizeof(source->ip));
+        control.header.cmsg_len = CMSG_LEN(sizeof(info));
+        control.header.cmsg_level = IPPROTO_IPV6;
+        control.header.cmsg_type = IPV6_PKTINFO;
+        memcpy(CMSG_DATA(&control.header), &info, sizeof(info));
+        message.msg_control = &control;
+        message.msg_controllen = sizeof(control);
+    }
+    if (sendmsg(udp->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) < 0)
         return uv_translate_sys_error(errno);
     return 0;
 }

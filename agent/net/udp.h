@@ -39,9 +39,9 @@ int glbp_udp_open_multicast(uv_loop_t *loop, const struct glbp_addr *group, unsi
 /* Hands out what waits, at most GLBP_UDP_BATCH. Returns true if nothing more waits. */
 bool glbp_udp_read(struct glbp_udp *udp);
 
-/* Never waits. Returns 0 or UV_E*. */
-int glbp_udp_send(struct glbp_udp *udp, const struct glbp_addr *to, const uint8_t *bytes,
-                  size_t len);
+/* Never waits. `source` is an IPv6 address of this host, or NULL. Returns 0 or UV_E*. */
+int glbp_udp_send(struct glbp_udp *udp, const struct glbp_addr *source, const struct glbp_addr *to,
+                  const uint8_t *bytes, size_t len);
 
 /* At once; the memory goes when the loop has run the close callback. NULL is allowed. */
 void glbp_udp_close(struct glbp_udp *udp);

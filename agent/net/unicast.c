@@ -5,6 +5,7 @@
 #include <string.h>
 #include <uv.h>
 
+#include "agent/base/addr.h"
 #include "agent/config/values.h"
 
 struct glbp_unicast_peer {
@@ -135,7 +136,7 @@ static size_t thin_out(struct glbp_destination *set, size_t n, glbp_unicast_is_o
 {
     size_t kept = 0;
     for (size_t i = 0; i < n; i++) {
-        bool again = kept > 0 && glbp_addr_eq(&set[kept - 1].addr, &set[i].addr);
+        bool again = kept > 0 && glbp_addr_same_endpoint(&set[kept - 1].addr, &set[i].addr);
         if (!again && !is_own(ctx, &set[i].addr))
             set[kept++] = set[i];
     }
@@ -146,7 +147,7 @@ static struct glbp_destination *find_in_set(const struct glbp_unicast *unicast,
                                             const struct glbp_addr *addr)
 {
     for (size_t i = 0; i < unicast->set_n; i++) {
-        if (glbp_addr_eq(&unicast->set[i].addr, addr))
+        if (glbp_addr_same_endpoint(&unicast->set[i].addr, addr))
             return &unicast->set[i];
     }
     return NULL;
@@ -173,9 +174,19 @@ static void look_up_zone(struct glbp_unicast_peer *peer)
         peer->addrs[0].scope = if_nametoindex(zone + 1);
 }
 
+/* Members advertise a link-local address without its link, so a link that is known is kept. */
+static bool is_link_of_member(const struct glbp_unicast *unicast, const struct glbp_addr *addr)
+{
+    char name[IF_NAMESIZE];
+    for (size_t i = 0; addr->scope != 0 && i < unicast->learned_n; i++)
+        if (glbp_addr_same_endpoint(&unicast->learned[i], addr))
+            return if_indextoname(addr->scope, name) != NULL;
+    return false;
+}
+
 void glbp_unicast_build(struct glbp_unicast *unicast, glbp_unicast_is_own is_own, void *ctx)
 {
-    size_t most = unicast->learned_n;
+    size_t most = unicast->learned_n + unicast->set_n;
     size_t n = 0;
     for (size_t i = 0; i < unicast->peers_n; i++)
         most += unicast->peers[i].addrs_n;
@@ -191,6 +202,9 @@ void glbp_unicast_build(struct glbp_unicast *unicast, glbp_unicast_is_own is_own
     for (size_t i = 0; i < unicast->learned_n; i++)
         set[n++] =
             (struct glbp_destination){.addr = unicast->learned[i], .believed = unicast->believes};
+    for (size_t i = 0; i < unicast->set_n; i++)
+        if (is_link_of_member(unicast, &unicast->set[i].addr))
+            set[n++] = unicast->set[i];
     qsort(set, n, sizeof(*set), order);
     n = thin_out(set, n, is_own, ctx);
     take_over(unicast, set, n);

@@ -1,6 +1,7 @@
 #include "agent/net/watch.h"
 
 #include <errno.h>
+#include <linux/filter.h>
 #include <linux/netlink.h>
 #include <linux/rtnetlink.h>
 #include <net/if.h>
@@ -67,11 +68,29 @@ static void on_readable(uv_poll_t *poll, int status, int events)
     watch->on_change(watch->ctx, lost || status < 0);
 }
 
+/* A routing daemon may change thousands of routes a second. Only default routes wake the loop; the
+ * periodic check finds the rest. Without the filter, the watch is only noisier. */
+static void ignore_specific_routes(int fd)
+{
+    struct sock_filter code[] = {
+        BPF_STMT(BPF_LD | BPF_H | BPF_ABS, offsetof(struct nlmsghdr, nlmsg_type)),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, htons(RTM_NEWROUTE), 1, 0),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, htons(RTM_DELROUTE), 0, 2),
+        BPF_STMT(BPF_LD | BPF_B | BPF_ABS, NLMSG_LENGTH(offsetof(struct rtmsg, rtm_dst_len))),
+        BPF_JUMP(BPF_JMP | BPF_JEQ | BPF_K, 0, 0, 1),
+        BPF_STMT(BPF_RET | BPF_K, UINT32_MAX), /* accept */
+        BPF_STMT(BPF_RET | BPF_K, 0),          /* drop */
+    };
+    const struct sock_fprog program = {.len = sizeof(code) / sizeof(*code), .filter = code};
+    (void)setsockopt(fd, SOL_SOCKET, SO_ATTACH_FILTER, &program, sizeof(program));
+}
+
 int glbp_watch_init(struct glbp_watch *watch, uv_loop_t *loop, glbp_watch_cb on_change, void *ctx)
 {
     const struct sockaddr_nl addr = {
         .nl_family = AF_NETLINK,
-        .nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR,
+        .nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR | RTMGRP_IPV4_ROUTE |
+                     RTMGRP_IPV6_ROUTE,
     };
     watch->on_change = on_change;
     watch->ctx = ctx;
@@ -79,6 +98,7 @@ int glbp_watch_init(struct glbp_watch *watch, uv_loop_t *loop, glbp_watch_cb on_
     watch->fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
     if (watch->fd < 0)
         return uv_translate_sys_error(errno);
+    ignore_specific_routes(watch->fd);
     int result = bind(watch->fd, (const struct sockaddr *)&addr, sizeof(addr));
     if (result != 0)
         result = uv_translate_sys_error(errno);

@@ -1,4 +1,4 @@
-/* Changes of interfaces and addresses, told by the kernel (rtnetlink). */
+/* Changes of interfaces, addresses and default routes, reported by the kernel (rtnetlink). */
 #ifndef GLBP_NET_WATCH_H
 #define GLBP_NET_WATCH_H
 

@@ -36,6 +36,15 @@ static struct glbp_config *good(const char *text)
     return config;
 }
 
+static bool find_own(const struct glbp_config *config, struct glbp_addr *ret)
+{
+    struct glbp_ifaces ifaces = {0};
+    ck_assert_int_eq(glbp_ifaces_read(&ifaces), 0);
+    bool found = glbp_ownaddr_choose(config, &ifaces, ret) != GLBP_OWNADDR_NONE;
+    glbp_ifaces_fini(&ifaces);
+    return found;
+}
+
 /* ---- texts that are none ---- */
 
 static void refused(const char *text, size_t len, const char *line)
@@ -163,7 +172,7 @@ START_TEST(defaults)
     ck_assert_uint_eq(config->groups[0].witness_timeout_ms, 500);
     ck_assert(config->groups[0].url_default);
     struct glbp_addr own;
-    glbp_ownaddr_find(config, &own);
+    find_own(config, &own);
     char own_text[GLBP_ADDR_TEXT_SIZE];
     glbp_addr_text(&own, own_text);
     char url[64];
@@ -300,21 +309,21 @@ START_TEST(own_address)
     struct glbp_config *config = good("{\"node\":\"a\",\"transport\":{\"listen\":\"127.0.0.9\","
                                       "\"advertise\":\"10.1.2.3:77\"}}");
     struct glbp_addr own;
-    ck_assert(glbp_ownaddr_find(config, &own));
+    ck_assert(find_own(config, &own));
     address_is(&own, "10.1.2.3", 77);
     ck_assert_str_eq(config->groups[0].core.url, "http://10.1.2.3:3000");
     glbp_config_unref(config);
     config = good("{\"node\":\"a\",\"transport\":{\"listen\":\"127.0.0.9\"}}");
-    ck_assert(glbp_ownaddr_find(config, &own));
+    ck_assert(find_own(config, &own));
     address_is(&own, "127.0.0.9", 3222);
     glbp_config_unref(config);
     /* the source address towards the first peer that is an address */
     config = good("{\"node\":\"a\",\"transport\":{\"peers\":[\"b\",\"127.0.0.5\"]}}");
-    ck_assert(glbp_ownaddr_find(config, &own));
+    ck_assert(find_own(config, &own));
     address_is(&own, "127.0.0.1", 3222);
     glbp_config_unref(config);
     config = good("{\"node\":\"a\",\"transport\":{\"multicast\":{\"interface\":\"lo\"}}}");
-    ck_assert(glbp_ownaddr_find(config, &own));
+    ck_assert(find_own(config, &own));
     address_is(&own, "127.0.0.1", 3222);
     glbp_config_unref(config);
     config =
@@ -333,12 +342,12 @@ START_TEST(own_address_without_a_network)
     }
     struct glbp_config *config = good("{\"node\":\"a\"}");
     struct glbp_addr own;
-    ck_assert(!glbp_ownaddr_find(config, &own));
+    ck_assert(!find_own(config, &own));
     address_is(&own, "127.0.0.1", 3222);
     ck_assert_str_eq(config->groups[0].core.url, "http://127.0.0.1:3000");
     glbp_config_unref(config);
     config = good("{\"node\":\"a\",\"transport\":{\"listen\":\"[::]:9\"}}");
-    ck_assert(!glbp_ownaddr_find(config, &own));
+    ck_assert(!find_own(config, &own));
     address_is(&own, "::1", 9);
     glbp_config_unref(config);
 }

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "agent/base/clock.h"
-#include "agent/net/ifaces.h"
+#include "agent/base/ifaces.h"
 #include "tests/unit/net/rig.h"
 
 static void open_loop(void)

@@ -72,6 +72,98 @@ START_TEST(a_short_lived_ipv6_address_is_not_used)
 }
 END_TEST
 
+static void add_two_networks(void)
+{
+    wire_ip("addr add 192.168.5.1/24 dev d0");
+    wire_up("d0");
+    wire_add("d1");
+    wire_ip("addr add 10.9.0.1/24 dev d1");
+    wire_up("d1");
+}
+
+START_TEST(the_address_follows_the_default_route)
+{
+    add_two_networks();
+    wire_start(NULL, NULL);
+    ck_assert(wire_is_up_at("192.168.5.1"));
+    rig_run(100);
+    wire_ip("route add default via 10.9.0.2");
+    rig_until(5000, wire_is_up_at("10.9.0.1"));
+    wire_hear_self();
+    wire_ip("route del default");
+    rig_run(300);
+    ck_assert(wire_is_up_at("10.9.0.1"));
+    wire_ip("route add default via 192.168.5.2");
+    rig_until(5000, wire_is_up_at("192.168.5.1"));
+}
+END_TEST
+
+START_TEST(the_subnet_of_a_peer_outranks_the_default_route)
+{
+    add_two_networks();
+    wire_ip("route add default via 192.168.5.2");
+    wire_ip("link set d1 down");
+    node_init(node, "0.0.0.0");
+    node_peer(node, "10.9.0.2");
+    node_start(node);
+    rig_until(5000, wire_is_up_at("192.168.5.1"));
+    wire_up("d1");
+    rig_until(5000, wire_is_up_at("10.9.0.1"));
+    wire_ip("link set d1 down");
+    rig_until(5000, node->link == GLBP_LINK_DOWN);
+}
+END_TEST
+
+static const struct {
+    const char *own, *prefix, *floating;
+} floating[] = {
+    {"10.9.0.1", "/24", "addr add 10.9.0.100/32 dev d0"},
+    {"10.9.0.1", "/24", "addr add 10.9.0.100/32 dev d0 label d0:vip"},
+    {"fd00::1", "/64 nodad", "addr add fd00::100/128 dev d0 nodad"},
+    {"fd00::1", "/64 nodad", "addr add fd00::100/64 dev d0 nodad preferred_lft 0"},
+};
+
+static void change_own_address(const char *verb, int row)
+{
+    char arguments[80];
+    snprintf(arguments, sizeof(arguments), "addr %s %s%s dev d0", verb, floating[row].own,
+             floating[row].prefix);
+    wire_ip(arguments);
+}
+
+START_TEST(a_floating_address_is_neither_chosen_nor_a_fallback)
+{
+    bool v6 = floating[_i].own[0] == 'f';
+    wire_up("d0");
+    wire_ip(floating[_i].floating);
+    change_own_address("add", _i);
+    wire_ip(v6 ? "-6 route add default dev d0" : "route add default dev d0");
+    node_init(node, "::");
+    node_peer(node, v6 ? "fd00::101" : "10.8.0.1");
+    node_start(node);
+    rig_until(5000, node->links == 1);
+    ck_assert(wire_is_up_at(floating[_i].own));
+    change_own_address("del", _i);
+    rig_until(5000, node->link == GLBP_LINK_DOWN);
+    change_own_address("add", _i);
+    rig_until(5000, wire_is_up_at(floating[_i].own));
+}
+END_TEST
+
+START_TEST(a_temporary_address_is_not_chosen_without_a_route)
+{
+    wire_sysctl("/proc/sys/net/ipv6/conf/d0/use_tempaddr", "2");
+    wire_up("d0");
+    wire_ip("addr add fd00::1:77/64 dev d0 nodad mngtmpaddr valid_lft 3600 preferred_lft 3600");
+    rig_run(100);
+    node_init(node, "::");
+    node_peer(node, "bff-2.test");
+    node_start(node);
+    rig_until(5000, node->links == 1);
+    ck_assert(wire_is_up_at("fd00::1:77"));
+}
+END_TEST
+
 Suite *net_place_suite(void)
 {
     Suite *suite = suite_create("net place");
@@ -82,6 +174,11 @@ Suite *net_place_suite(void)
     add_namespace_test(tcase, an_interface_comes_back_under_another_name);
     add_namespace_test(tcase, two_links_may_have_one_link_local_address);
     add_namespace_test(tcase, a_short_lived_ipv6_address_is_not_used);
+    tcase_add_test(tcase, the_address_follows_the_default_route);
+    tcase_add_test(tcase, the_subnet_of_a_peer_outranks_the_default_route);
+    tcase_add_loop_test(tcase, a_floating_address_is_neither_chosen_nor_a_fallback, 0,
+                        (int)(sizeof(floating) / sizeof(*floating)));
+    tcase_add_test(tcase, a_temporary_address_is_not_chosen_without_a_route);
     suite_add_tcase(suite, tcase);
     return suite;
 }

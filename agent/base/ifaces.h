@@ -1,10 +1,19 @@
 /* The interfaces of this host and their addresses, as they are at one moment. */
-#ifndef GLBP_NET_IFACES_H
-#define GLBP_NET_IFACES_H
+#ifndef GLBP_BASE_IFACES_H
+#define GLBP_BASE_IFACES_H
 
 #include <net/if.h>
 
 #include "proto/types.h"
+
+/* How suitable an address is to identify this host, from worst to best. */
+enum glbp_iface_grade {
+    GLBP_GRADE_UNUSABLE, /* no address; temporary (RFC 8981); tentative or a duplicate */
+    GLBP_GRADE_LINK_LOCAL,
+    GLBP_GRADE_FLOATING, /* like a virtual IP: secondary, deprecated, or a static /32 or /128 */
+    GLBP_GRADE_NO_DAD,   /* added without duplicate detection, as keepalived does for IPv6 */
+    GLBP_GRADE_STABLE,
+};
 
 /* One address of one interface. An interface without any stands once, with has_addr false. */
 struct glbp_iface {
@@ -15,6 +24,7 @@ struct glbp_iface {
     bool has_addr;
     struct glbp_addr addr;
     unsigned prefix; /* bits of addr.ip that are the subnet: 96 + n for IPv4 */
+    enum glbp_iface_grade grade;
 };
 
 /* Zeroed at first. */
@@ -24,7 +34,7 @@ struct glbp_ifaces {
 };
 
 /* Reads them anew, in the kernel's order. Returns 0 or UV_E*; *ifaces stays as it was on failure.
- * One short question to the kernel: may be asked on the protocol loop. */
+ * Only queries the kernel, so it may run on the protocol loop. */
 int glbp_ifaces_read(struct glbp_ifaces *ifaces);
 void glbp_ifaces_fini(struct glbp_ifaces *ifaces);
 
@@ -37,6 +47,16 @@ const struct glbp_iface *glbp_ifaces_find(const struct glbp_ifaces *ifaces,
  * else NULL. */
 const struct glbp_iface *glbp_ifaces_named(const struct glbp_ifaces *ifaces, const char *name,
                                            bool v4);
+
+/* The entry that is up and has the best grade, the first one of equals; NULL if none is usable.
+ *   name  of the interface; NULL: any but loopback, and no link-local address */
+const struct glbp_iface *glbp_ifaces_best(const struct glbp_ifaces *ifaces, const char *name,
+                                          bool v4);
+
+/* The address to publish in place of `entry`: a better one of the same interface and subnet, or
+ * else the entry itself. NULL if neither is usable. */
+const struct glbp_iface *glbp_ifaces_stable(const struct glbp_ifaces *ifaces,
+                                            const struct glbp_iface *entry);
 
 /* True if the address lies in the subnet of that entry. */
 bool glbp_iface_covers(const struct glbp_iface *iface, const struct glbp_addr *addr);

@@ -1,0 +1,69 @@
+// Hosts with several interfaces or addresses.
+import assert from 'node:assert/strict';
+import { join } from 'node:path';
+import { GLBPCTL } from '../../support/cluster/cluster.mjs';
+import { HOLD_MS } from '../../support/cluster/config.mjs';
+import { ip4, ip6 } from '../../support/cluster/net.mjs';
+import { converged, twoAvgs } from '../../support/cluster/predicates.mjs';
+import { now, run } from '../../support/cluster/sh.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
+
+const ip = (host, ...commands) =>
+  run('ip', ['-n', host.cluster.net.namespace(host.i), '-batch', '-'], { input: `${commands.join('\n')}\n` });
+const converge = (cluster) =>
+  cluster.until(now(), converged(cluster.names), { timeout: 20000, stable: 1.5 * HOLD_MS, what: 'one pool' });
+const members = async (host) => (await host.status()).groups[0].members;
+
+clusterTest('a host with a second NIC joins when its LAN comes up late', { n: 2, started: false, patch(config) {
+  delete config.transport;
+  delete config.groups[0].url;
+  delete config.groups[0].checks;
+} }, async (cluster) => {
+  const [first, late] = cluster.hosts;
+  cluster.net.flush(late.i);
+  ip(late, 'link add eth1 type veth peer name eth2', 'addr add 192.168.5.1/24 dev eth1', 'link set eth1 up',
+    'link set eth2 up');
+  for (const host of cluster.hosts) host.startAgent();
+  await cluster.until(now(), twoAvgs(cluster.names), { timeout: 20000, what: 'two leaders' });
+  cluster.net.address(late.i);
+  ip(late, `route add default via ${ip4(254)}`);
+  await converge(cluster);
+  const { gateways } = await first.json('/pool');
+  assert.deepEqual(gateways.map(({ url }) => url).sort(), [1, 2].map((i) => `http://${ip4(i)}:3000`));
+  assert.match(late.agentLog(), /address of this node is now 10.77.0.2 port 3222 on eth0/);
+});
+
+clusterTest('a floating IPv6 address is neither advertised nor used as the source', {
+  n: 2, ipv6: true, started: false, peers: [], patch(config, i) {
+    config.transport.peers = [ip6(3 - i)];
+  } }, async (cluster) => {
+  const [first, second] = cluster.hosts;
+  ip(first, `addr add ${ip6(3)}/128 dev eth0 nodad`);
+  for (const host of cluster.hosts) host.startAgent();
+  await converge(cluster);
+  assert.equal((await members(second))[0].address, `[${ip6(1)}]:3222`);
+});
+
+for (const listed of [true, false])
+  clusterTest(`peers at fe80::1 on two links are both members, ${listed ? 'listed' : 'discovered with a key'}`,
+    { n: 3, ipv6: true, started: false, peers: ['fe80::2%uplink'] }, async (cluster) => {
+      const [hub, ...spokes] = cluster.hosts;
+      const configure = (host, name, address) =>
+        ip(host, `link set ${name} addrgenmode none`, `link set ${name} up`, `addr add ${address}/64 dev ${name} nodad`);
+      for (const spoke of spokes) {
+        ip(hub, `link add link${spoke.i} type veth peer name uplink netns ${cluster.net.namespace(spoke.i)}`);
+        configure(hub, `link${spoke.i}`, 'fe80::2');
+        configure(spoke, 'uplink', 'fe80::1');
+      }
+      hub.config.transport.peers = listed ? ['fe80::1%link2', 'fe80::1%link3'] : ['fe80::1%link2'];
+      hub.config.groups[0].priority = 200;
+      const key = join(cluster.dir, 'key');
+      run(GLBPCTL, ['genkey', key]);
+      for (const host of cluster.hosts) {
+        if (!listed) host.config.auth = { keys: [{ id: 1, file: key }] };
+        host.startAgent();
+      }
+      await converge(cluster);
+      assert.deepEqual((await members(hub)).map((member) => [member.node, member.direct, member.hears_us]),
+        spokes.map(({ name }) => [name, true, true]));
+    });
