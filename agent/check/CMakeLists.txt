@@ -1,4 +1,5 @@
 add_library(glbp-check STATIC
+    advertise.c
     board.c
     check.c
     checks.c

@@ -51,6 +51,8 @@ static struct glbp_health summarize(const struct glbp_board_group *group)
             health.unknown++;
         if (check->judge.verdict != GLBP_VERDICT_DOWN)
             continue;
+        if (check->run.config->kind == GLBP_CHECK_FILE)
+            health.maintenance = true;
         if (check->run.config->drain)
             health.drain = true;
         else
@@ -72,6 +74,7 @@ static struct glbp_health conclude(struct glbp_board_group *group)
         return health;
     health.unknown = 0;
     health.drain = health.drain || group->held.drain;
+    health.maintenance = health.maintenance || group->held.maintenance;
     if (health.decrement < group->held.decrement)
         health.decrement = group->held.decrement;
     return health;
@@ -113,6 +116,8 @@ static void on_run(void *ctx, struct glbp_check *check, bool changed, const char
         .verdict = check->judge.verdict,
         .changed = changed,
         .changes = check->judge.changes,
+        .ok = check->judge.last_ok,
+        .rate_limited = check->run.rate_limited,
         .load = check->load,
     };
     callbacks->on_check(callbacks->ctx, &report);

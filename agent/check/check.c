@@ -33,6 +33,7 @@ static void on_due(uv_timer_t *timer)
     check->begun_ms = glbp_clock_mono_ms();
     check->running = true;
     check->run.load = -1;
+    check->run.rate_limited = false;
     glbp_clock_timer(timer, on_limit, check->run.config->timeout_ms);
     kind_of(check)->start(&check->run);
 }
@@ -75,7 +76,7 @@ static void on_done(struct glbp_run *run, enum glbp_run_result result, uint64_t 
     struct glbp_check *check = (struct glbp_check *)run;
     bool changed = false;
     check->running = false;
-    if (result == GLBP_RUN_GOOD)
+    if (result == GLBP_RUN_GOOD && !run->rate_limited) /* a limiter is faster than the gateway */
         smooth(check, time_us);
     if (result != GLBP_RUN_NONE)
         changed = glbp_judge_take(&check->judge, result == GLBP_RUN_GOOD, run->config->rise,

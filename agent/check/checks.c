@@ -17,8 +17,7 @@ struct order {
     const struct glbp_config *config;
     uint32_t group_id;
     uint32_t timeout_ms;
-    char node[GLBP_NODE_SIZE];
-    char url[GLBP_URL_SIZE];
+    struct glbp_probe probe;
 };
 
 /* Checks thread to protocol thread; what each kind leaves unused is zero. */
@@ -154,7 +153,7 @@ static void on_order(void *ctx, struct glbp_queue_item *item)
         glbp_board_renew(&checks->worker.board, order->group_id);
         break;
     case ORDER_PROBE:
-        glbp_prober_start(&checks->worker.prober, order->group_id, order->node, order->url,
+        glbp_prober_start(&checks->worker.prober, order->group_id, &order->probe,
                           order->timeout_ms);
         break;
     case ORDER_LOOK_UP:
@@ -317,20 +316,16 @@ int glbp_checks_renew(struct glbp_checks *checks, uint32_t group_id)
     return 0;
 }
 
-int glbp_checks_probe(struct glbp_checks *checks, uint32_t group_id, const char *node,
-                      const char *url, uint32_t timeout_ms)
+int glbp_checks_probe(struct glbp_checks *checks, uint32_t group_id, const struct glbp_probe *probe,
+                      uint32_t timeout_ms)
 {
-    struct order *order;
-    if (strlen(node) >= sizeof(order->node) || strlen(url) >= sizeof(order->url))
-        return UV_EINVAL;
-    order = calloc(1, sizeof(*order));
+    struct order *order = calloc(1, sizeof(*order));
     if (order == NULL)
         return UV_ENOMEM;
     order->kind = ORDER_PROBE;
     order->group_id = group_id;
     order->timeout_ms = timeout_ms;
-    memcpy(order->node, node, strlen(node) + 1);
-    memcpy(order->url, url, strlen(url) + 1);
+    order->probe = *probe;
     glbp_queue_push(&checks->orders, &order->item);
     return 0;
 }

@@ -27,8 +27,10 @@ struct glbp_check_report {
     const char *name; /* borrowed for the call */
     const char *text; /* borrowed: "200 in 1.8 ms", "refused", "silent for 2000 ms", ... */
     enum glbp_verdict verdict;
-    bool changed;     /* the verdict or load.taken is another than before: worth a TRACK line */
-    uint64_t changes; /* of the verdict since start, the first one not counted */
+    bool changed;      /* the verdict or load.taken is another than before: worth a TRACK line */
+    uint64_t changes;  /* of the verdict since start, the first one not counted */
+    bool ok;           /* the last run with a result passed */
+    bool rate_limited; /* the response was 429 */
     struct glbp_load load;
 };
 
@@ -69,12 +71,12 @@ int glbp_checks_reload(struct glbp_checks *checks, const struct glbp_config *con
  * group and of unknown checks follows from this. Returns 0 or UV_ENOMEM (nothing changed). */
 int glbp_checks_renew(struct glbp_checks *checks, uint32_t group_id);
 
-/* Asks whether a BFF answers: HEAD on the url as it stands, up to four connections begun 100 ms
- * apart, until one answers or is refused, or timeout_ms (the group's witness_timeout_ms) is over.
- * Starts at once, whatever else hangs; probes of one node may overlap. node, url: copied. Returns 0
- * or UV_ENOMEM (no callback will come: as GLBP_PROBE_NONE). */
-int glbp_checks_probe(struct glbp_checks *checks, uint32_t group_id, const char *node,
-                      const char *url, uint32_t timeout_ms);
+/* Probes a gateway with up to four connections, begun 100 ms apart, until one gets a response or is
+ * refused. timeout_ms is the group's witness_timeout_ms, which the probe may extend. It starts at
+ * once, whatever else hangs. probe: copied. Returns 0 or UV_ENOMEM (no callback will come: as
+ * GLBP_PROBE_NONE). */
+int glbp_checks_probe(struct glbp_checks *checks, uint32_t group_id, const struct glbp_probe *probe,
+                      uint32_t timeout_ms);
 
 /* Looks the names of transport.peers up soon: a datagram came from a host that is not known. May be
  * asked as often as such datagrams come. */

@@ -26,10 +26,10 @@ struct glbp_prober {
 void glbp_prober_init(struct glbp_prober *prober, struct glbp_web *web, glbp_probe_cb on_result,
                       void *ctx);
 
-/* Probes begin at once and may overlap. on_result is called once for each, maybe before this
- * returns. node, url: copied. timeout_ms: >= 1. */
-void glbp_prober_start(struct glbp_prober *prober, uint32_t group_id, const char *node,
-                       const char *url, uint32_t timeout_ms);
+/* Starts a probe at once. on_result is called once, maybe before this returns, or never if the
+ * probe is skipped (see struct glbp_probe). spec: copied. timeout_ms: >= 1. */
+void glbp_prober_start(struct glbp_prober *prober, uint32_t group_id, const struct glbp_probe *spec,
+                       uint32_t timeout_ms);
 
 /* Drops all probes without a result. The loop must run on until their handles are closed. */
 void glbp_prober_fini(struct glbp_prober *prober);

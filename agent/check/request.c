@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "agent/check/load.h"
@@ -20,6 +21,8 @@ struct glbp_request {
     struct glbp_lookup lookup;
     glbp_request_cb on_done;
     void *ctx;
+    int fd;      /* the newest socket; libcurl may have closed it since */
+    ino_t inode; /* of that socket */
     bool in_multi;
     bool shortage;
     bool first_line;
@@ -65,6 +68,13 @@ static void request_free(struct glbp_request *request)
 
 /* ---- What curl asks while it works. ---- */
 
+/* Tells a socket from a later one with the same descriptor. 0: not open. */
+static ino_t inode_of(int fd)
+{
+    struct stat status;
+    return fd >= 0 && fstat(fd, &status) == 0 ? status.st_ino : 0;
+}
+
 /* Makes the socket itself, since curl has one error code for a shortage and a refusal. */
 static curl_socket_t open_socket(void *ctx, curlsocktype purpose, struct curl_sockaddr *addr)
 {
@@ -73,6 +83,8 @@ static curl_socket_t open_socket(void *ctx, curlsocktype purpose, struct curl_so
     (void)purpose;
     if (fd < 0 && glbp_is_shortage(errno))
         request->shortage = true;
+    request->fd = fd;
+    request->inode = inode_of(fd);
     return fd < 0 ? CURL_SOCKET_BAD : fd;
 }
 
@@ -337,6 +349,7 @@ int glbp_request_start(struct glbp_web *web, const struct glbp_request_spec *spe
     if (request == NULL)
         return UV_ENOMEM;
     request->web = web;
+    request->fd = -1;
     request->on_done = on_done;
     request->ctx = ctx;
     request->first_line = spec->first_line;
@@ -377,6 +390,18 @@ const char *glbp_request_shortage(const struct glbp_request *request)
     if (request->lookup.entry != NULL)
         return no_name_server;
     return request->shortage ? "no result: out of memory" : NULL;
+}
+
+/* Asks the socket, since libcurl may report a connection only after the TLS handshake, which a busy
+ * gateway delays. */
+bool glbp_request_is_connected(const struct glbp_request *request)
+{
+    struct sockaddr_storage peer;
+    socklen_t len = sizeof(peer);
+    curl_off_t connect_us = 0;
+    curl_easy_getinfo(request->easy, CURLINFO_CONNECT_TIME_T, &connect_us);
+    return connect_us > 0 || (inode_of(request->fd) == request->inode &&
+                              getpeername(request->fd, (struct sockaddr *)&peer, &len) == 0);
 }
 
 void glbp_request_cancel(struct glbp_request *request)

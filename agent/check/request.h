@@ -58,6 +58,9 @@ int glbp_request_start(struct glbp_web *web, const struct glbp_request_spec *spe
 /* Which shortage it waits for: then the silence says nothing of the other side. NULL: none. */
 const char *glbp_request_shortage(const struct glbp_request *request);
 
+/* True once a connection is established. */
+bool glbp_request_is_connected(const struct glbp_request *request);
+
 /* on_done is not called. NULL is allowed. */
 void glbp_request_cancel(struct glbp_request *request);
 

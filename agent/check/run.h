@@ -20,9 +20,10 @@ struct glbp_run {
     /* The run is over. time_us: how long the gateway took. text: borrowed. */
     void (*done)(struct glbp_run *run, enum glbp_run_result result, uint64_t time_us,
                  const char *text);
-    void *under_way; /* the kind's own; NULL: nothing is, and nothing was at first */
-    bool use_get;    /* HEAD was answered by 405 or 501 */
-    int load;        /* percent, that the gateway reports in this run; -1: it does not */
+    void *under_way;   /* the kind's own; NULL: nothing is, and nothing was at first */
+    bool use_get;      /* the gateway does not support HEAD */
+    bool rate_limited; /* this run got a 429 */
+    int load;          /* percent, that the gateway reports in this run; -1: it does not */
 };
 
 /* The functions of a kind. The first two call done(), at once or later. */

@@ -3,15 +3,29 @@
 #include "agent/check/request.h"
 #include "agent/check/run.h"
 
+#define TOO_MANY_REQUESTS 429
+
 static bool is_expected(const struct glbp_check_config *config, const struct glbp_answer *answer)
 {
     if (config->kind != GLBP_CHECK_HTTP)
         return true; /* tcp: a connection is all that is asked for */
-    for (size_t i = 0; i < config->expect_n; i++) {
-        if (config->expect[i] == answer->status)
-            return answer->body_matches;
-    }
-    return false;
+    if (answer->status == TOO_MANY_REQUESTS)
+        return true; /* otherwise our own checks could use up a quota and empty the pool */
+    bool listed = config->expect_n == 0 && answer->status / 100 == 2;
+    for (size_t i = 0; i < config->expect_n; i++)
+        listed = listed || config->expect[i] == answer->status;
+    return listed && answer->body_matches;
+}
+
+/* Routers, filters and handlers reject HEAD with all kinds of statuses. Only 502 to 504 clearly
+ * refer to the gateway's health. */
+static bool may_reject_head(const struct glbp_check_config *config,
+                            const struct glbp_answer *answer)
+{
+    if (answer->status == 405 || answer->status == 501)
+        return true;
+    return answer->status >= 400 && !is_expected(config, answer) &&
+           (answer->status < 502 || answer->status > 504);
 }
 
 static void start(struct glbp_run *run);
@@ -22,7 +36,7 @@ static void on_answer(void *ctx, const struct glbp_answer *answer)
     bool answered = answer->outcome == GLBP_OUTCOME_ANSWERED;
     run->under_way = NULL;
     if (answered && run->config->method == GLBP_METHOD_HEAD && !run->use_get &&
-        (answer->status == 405 || answer->status == 501)) {
+        may_reject_head(run->config, answer)) {
         run->use_get = true;
         start(run); /* the timeout runs on */
         return;
@@ -31,6 +45,7 @@ static void on_answer(void *ctx, const struct glbp_answer *answer)
         answered && is_expected(run->config, answer) ? GLBP_RUN_GOOD : GLBP_RUN_BAD;
     if (answer->outcome == GLBP_OUTCOME_SHORTAGE)
         result = GLBP_RUN_NONE;
+    run->rate_limited = answered && answer->status == TOO_MANY_REQUESTS;
     run->load = answer->load;
     run->done(run, result, answer->time_us, answer->text);
 }

@@ -29,7 +29,7 @@ struct glbp_check_config {
     bool drain;       /* file: present = drain */
     uint32_t load_ms; /* a load that is reported is averaged for so long, see load.h */
     size_t expect_n;
-    uint32_t *expect; /* HTTP statuses */
+    uint32_t *expect; /* HTTP statuses; none: any 2xx */
     char *body;       /* text that the body must hold; NULL none */
     size_t headers_n;
     char **headers; /* "Name: value" */

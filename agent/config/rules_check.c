@@ -162,13 +162,6 @@ static void settle_http(struct glbp_check_draft *draft, const struct glbp_path *
     check->headers = draft->headers.items;
     check->headers_n = draft->headers.n;
     draft->headers = (struct glbp_texts){0};
-    if (draft->expect.n == 0 && !given(draft, "expect")) {
-        draft->expect.items = malloc(sizeof(*draft->expect.items));
-        mistakes->no_memory |= draft->expect.items == NULL;
-        draft->expect.n = draft->expect.items != NULL;
-        if (draft->expect.n > 0)
-            draft->expect.items[0] = 200;
-    }
     check->expect = draft->expect.items;
     check->expect_n = draft->expect.n;
     draft->expect = (struct glbp_numbers){0};

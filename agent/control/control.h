@@ -39,6 +39,7 @@
     X(GLBP_CONTROL_RESIGN, "resign", true, 2)                                                      \
     X(GLBP_CONTROL_FORGET, "forget", true, 0)                                                      \
     X(GLBP_CONTROL_FORWARD, "forward", false, 2)                                                   \
+    X(GLBP_CONTROL_EVICT, "evict", true, 0)                                                        \
     X(GLBP_CONTROL_RELOAD, "reload", true, 0)                                                      \
     X(GLBP_CONTROL_VERSION, "version", false, 0)
 
@@ -50,7 +51,7 @@ enum glbp_control_command { GLBP_CONTROL_COMMANDS(GLBP_CONTROL_ENUM) };
 struct glbp_control_request {
     enum glbp_control_command command;
     char group[GLBP_GROUP_NAME_SIZE]; /* name or number; "" none given; drain, undrain: or "all" */
-    char node[GLBP_NODE_SIZE];        /* forget: the node that is gone */
+    char node[GLBP_NODE_SIZE];        /* forget, evict: the node that is gone */
     bool weight_auto;                 /* weight: "auto" */
     uint32_t weight;                  /* weight: 0..GLBP_WEIGHT_MAX */
     struct glbp_holders report;       /* forward */

@@ -56,6 +56,11 @@ static bool read_group(const json_t *value, struct glbp_control_line *line, char
     return true;
 }
 
+static bool names_node(enum glbp_control_command command)
+{
+    return command == GLBP_CONTROL_FORGET || command == GLBP_CONTROL_EVICT;
+}
+
 static bool read_node(const json_t *value, struct glbp_control_line *line, char *err)
 {
     const char *name = json_string_value(value);
@@ -123,7 +128,7 @@ static bool read_field(const char *key, const json_t *value, struct glbp_control
         return read_group(value, line, err);
     if (strcmp(key, "weight") == 0 && command == GLBP_CONTROL_WEIGHT)
         return read_weight(value, line, err);
-    if (strcmp(key, "node") == 0 && command == GLBP_CONTROL_FORGET)
+    if (strcmp(key, "node") == 0 && names_node(command))
         return read_node(value, line, err);
     if (strcmp(key, "report") == 0 && command == GLBP_CONTROL_FORWARD)
         return true; /* see read_object() */
@@ -164,8 +169,8 @@ static bool read_object(json_t *object, struct glbp_control_line *line, char *er
         snprintf(err, GLBP_CONTROL_ERROR_SIZE, "weight needs a \"weight\"");
         return false;
     }
-    if (line->request.command == GLBP_CONTROL_FORGET && line->request.node[0] == '\0') {
-        snprintf(err, GLBP_CONTROL_ERROR_SIZE, "forget needs a \"node\"");
+    if (names_node(line->request.command) && line->request.node[0] == '\0') {
+        snprintf(err, GLBP_CONTROL_ERROR_SIZE, "%s needs a \"node\"", word);
         return false;
     }
     return true;

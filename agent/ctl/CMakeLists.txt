@@ -4,6 +4,7 @@ add_library(glbp-ctl STATIC
     doctor.c
     doctor_find.c
     doctor_page.c
+    evict.c
     genkey.c
     notify.c
     show.c

@@ -9,6 +9,7 @@
 #include "agent/config/config.h"
 #include "agent/ctl/client.h"
 #include "agent/ctl/doctor.h"
+#include "agent/ctl/evict.h"
 #include "agent/ctl/genkey.h"
 #include "agent/ctl/notify.h"
 #include "agent/ctl/show.h"
@@ -34,6 +35,7 @@ static const char usage_text[] =
     "  weight GROUP auto           take that back\n"
     "  resign GROUP                give the AVG role to the standby\n"
     "  forget NODE                 take a dead host out of the pool; only where the AVG runs\n"
+    "  evict NODE                  force out a gateway whose agent is gone; works on any host\n"
     "  reload                      read the config again\n"
     "  doctor [URL --origin ORIGIN]  what is wrong with this host; and with the pool at URL,\n"
     "                              for a page of ORIGIN\n"
@@ -213,6 +215,13 @@ static enum glbp_ctl_exit run_forget(const struct command *command,
                   json_pack("{ss, ss}", "cmd", command->name, "node", arguments->words[0]));
 }
 
+static enum glbp_ctl_exit run_evict(const struct command *command,
+                                    const struct arguments *arguments)
+{
+    (void)command;
+    return glbp_ctl_evict(arguments->socket, arguments->words[0]);
+}
+
 static enum glbp_ctl_exit run_drain(const struct command *command,
                                     const struct arguments *arguments)
 {
@@ -331,14 +340,23 @@ static enum glbp_ctl_exit run_version(const struct command *command,
 }
 
 static const struct command commands[] = {
-    {"status", 0, 0, "bj", run_status},  {"pool", 0, 1, "j", run_pool},
-    {"members", 0, 0, "j", run_members}, {"events", 0, 0, "fnj", run_events},
-    {"drain", 1, 1, "w", run_drain},     {"undrain", 1, 1, "w", run_drain},
-    {"doctor", 0, 1, "o", run_doctor},   {"genkey", 1, 1, "", run_genkey},
-    {"forward", 0, 1, "c", run_forward}, {"top", 0, 0, "", run_top},
-    {"notify", 1, 32, "", run_notify},   {"weight", 2, 2, "", run_weight},
-    {"resign", 1, 1, "", run_group},     {"forget", 1, 1, "", run_forget},
-    {"reload", 0, 0, "", run_reload},    {"check-config", 1, 1, "", run_check_config},
+    {"status", 0, 0, "bj", run_status},
+    {"pool", 0, 1, "j", run_pool},
+    {"members", 0, 0, "j", run_members},
+    {"events", 0, 0, "fnj", run_events},
+    {"drain", 1, 1, "w", run_drain},
+    {"undrain", 1, 1, "w", run_drain},
+    {"doctor", 0, 1, "o", run_doctor},
+    {"genkey", 1, 1, "", run_genkey},
+    {"forward", 0, 1, "c", run_forward},
+    {"top", 0, 0, "", run_top},
+    {"notify", 1, 32, "", run_notify},
+    {"weight", 2, 2, "", run_weight},
+    {"resign", 1, 1, "", run_group},
+    {"forget", 1, 1, "", run_forget},
+    {"evict", 1, 1, "", run_evict},
+    {"reload", 0, 0, "", run_reload},
+    {"check-config", 1, 1, "", run_check_config},
     {"version", 0, 0, "", run_version},
 };
 

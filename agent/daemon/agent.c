@@ -64,7 +64,7 @@ static int make_group(struct glbp_agent *agent, size_t index)
     struct glbp_agent_group *group = &agent->groups[index];
     const struct glbp_group_section *section = &agent->config->groups[index];
     struct glbp_group_config core = section->core;
-    glbp_agent_complete(agent->config, &core);
+    glbp_agent_complete(agent->config, section, &core);
     glbp_agent_forwarder_label(group, section, &core);
     struct glbp_now now = glbp_clock_now();
 

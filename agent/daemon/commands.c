@@ -117,7 +117,9 @@ static int forget(struct glbp_agent *agent, const char *node, char *err, size_t 
         glbp_group_status(agent->groups[i].group, &status);
         leads = leads || status.state == GLBP_ACTIVE;
         if (status.state == GLBP_ACTIVE && serves(&agent->groups[i], node))
-            return refuse(err, errcap, "the gateway of %s still serves: stop it first", node);
+            return refuse(err, errcap,
+                          "the gateway of %s still serves: stop it first, or use \"glbpctl evict\"",
+                          node);
         done = glbp_agent_step(agent, &agent->groups[i], &input) == 0 || done;
     }
     if (done)
@@ -126,6 +128,27 @@ static int forget(struct glbp_agent *agent, const char *node, char *err, size_t 
         return refuse(err, errcap, "only the AVG can forget a node: run this on %s",
                       status.avg[0] != '\0' ? status.avg : "the AVG, when there is one");
     return refuse(err, errcap, "%s is alive, or not in the pool: \"glbpctl pool\" lists all", node);
+}
+
+/* Passes the request to the leader of each group that lists the gateway (rule G15). */
+static int evict(struct glbp_agent *agent, const char *node, char *err, size_t errcap)
+{
+    struct glbp_input input = {.kind = GLBP_IN_COMMAND};
+    bool listed = false;
+    bool requested = false;
+    input.as.command.command = GLBP_CMD_EVICT;
+    input.as.command.node = node;
+    for (size_t i = 0; i < agent->groups_n; i++) {
+        struct glbp_agent_group *group = &agent->groups[i];
+        listed = listed || glbp_pool_find(glbp_group_table(group->group), node) != NULL;
+        requested = glbp_agent_step(agent, group, &input) == 0 || requested;
+    }
+    if (requested)
+        return 0;
+    if (listed)
+        return refuse(err, errcap, "the agent of %s is running: use \"glbpctl drain\" on that host",
+                      node);
+    return refuse(err, errcap, "%s is not in any pool: \"glbpctl pool\" lists the gateways", node);
 }
 
 int glbp_agent_command(void *ctx, const struct glbp_control_request *req, json_t **ret_result,
@@ -160,6 +183,8 @@ int glbp_agent_command(void *ctx, const struct glbp_control_request *req, json_t
         return forget(agent, req->node, err, errcap);
     case GLBP_CONTROL_FORWARD:
         return glbp_agent_forwarder_report(agent, req, ret_result, err, errcap);
+    case GLBP_CONTROL_EVICT:
+        return evict(agent, req->node, err, errcap);
     case GLBP_CONTROL_RELOAD:
         return glbp_agent_reload(agent, req->token, err, errcap) == 0 ? GLBP_CONTROL_LATER
                                                                       : GLBP_E_REFUSED;

@@ -5,6 +5,17 @@
 #include "agent/base/clock.h"
 #include "agent/daemon/inside.h"
 
+/* A neighbouring cluster fails our signature and group checks, which is not an error (rule T11).
+ * The tag is unauthenticated here, so it only selects the counter and the log line. */
+static bool is_from_other_cluster(const struct glbp_agent *agent, enum glbp_reject reason,
+                                  const uint8_t *bytes, size_t len)
+{
+    if (reason == GLBP_REJECT_LENGTH || reason == GLBP_REJECT_MAGIC)
+        return false;
+    uint64_t tag = glbp_message_peek_cluster(bytes + GLBP_HEADER_LEN, len - GLBP_HEADER_LEN);
+    return tag != 0 && tag != glbp_name_tag(agent->config->cluster);
+}
+
 static void on_datagram(void *ctx, const uint8_t *bytes, size_t len, const struct glbp_addr *from)
 {
     struct glbp_agent *agent = ctx;
@@ -23,6 +34,8 @@ static void on_datagram(void *ctx, const uint8_t *bytes, size_t len, const struc
     if (reason == GLBP_ACCEPTED && group == NULL)
         reason = GLBP_REJECT_GROUP;
     if (reason != GLBP_ACCEPTED) {
+        if (is_from_other_cluster(agent, reason, bytes, len))
+            reason = GLBP_REJECT_CLUSTER;
         glbp_agent_refused(agent, NULL, reason, from);
         return;
     }

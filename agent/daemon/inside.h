@@ -24,6 +24,7 @@
 struct glbp_track {
     char name[GLBP_TRACK_NAME_SIZE];
     char last[128];
+    uint64_t rate_limited_ms;    /* when it last got a 429; 0 never */
     struct glbp_check_view view; /* its strings are the two above */
 };
 
@@ -127,6 +128,7 @@ struct glbp_agent {
     struct glbp_reject_log reject_log;
     struct glbp_log_limit event_log[GLBP_EVENT_LOG_PLACES];
     struct glbp_log_limit probe_log;
+    bool other_cluster_logged;
     uint64_t probe_failed_ms; /* the last url that could not be asked; 0: the last one was */
 
     struct glbp_warnings warnings, warned; /* at the last look, and at the one before */
@@ -248,7 +250,8 @@ int glbp_agent_keychain(const char *cluster, const struct glbp_config *config,
                         struct glbp_keychain **ret);
 void glbp_agent_keychain_free(struct glbp_keychain *keychain);
 /* Fills what the config file does not say of a group: whether claims prefer a signature. */
-void glbp_agent_complete(const struct glbp_config *config, struct glbp_group_config *core);
+void glbp_agent_complete(const struct glbp_config *config, const struct glbp_group_section *section,
+                         struct glbp_group_config *core);
 /* Another config takes the place of the one in use, which it gives back, and so does `keychain`.
  * What needs a restart is the same in both configs. False: out of memory, and nothing changed. */
 bool glbp_agent_adopt(struct glbp_agent *agent, const struct glbp_config *config,

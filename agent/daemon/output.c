@@ -2,11 +2,13 @@
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
+#include <syslog.h>
 
 #include "agent/base/addr.h"
 #include "agent/base/clock.h"
 #include "agent/base/log_line.h"
 #include "agent/daemon/inside.h"
+#include "proto/group/pool.h"
 
 static void send_with(struct glbp_agent *agent, const struct glbp_send *send, uint32_t key)
 {
@@ -30,7 +32,7 @@ static void send_all(struct glbp_agent *agent, const struct glbp_agent_group *gr
     uint64_t wall_ms = glbp_clock_now().wall_ms;
     for (size_t i = 0; i < agent->out.sends_n; i++) {
         const struct glbp_send *send = &agent->out.sends[i];
-        if (!send->to_all && !glbp_net_is_real(agent->net, &send->to))
+        if (!send->to_all && !send->to_is_proven && !glbp_net_is_real(agent->net, &send->to))
             continue; /* the core asks or answers again */
         uint32_t keys[GLBP_SENDERS_MAX];
         size_t n = glbp_keychain_senders(agent->keychain, wall_ms, newest, send->every_key, keys);
@@ -44,8 +46,8 @@ static void probe_all(struct glbp_agent *agent, const struct glbp_agent_group *g
     const struct glbp_group_config *config = glbp_group_config(group->group);
     for (size_t i = 0; i < agent->out.probes_n; i++) {
         const struct glbp_probe *probe = &agent->out.probes[i];
-        int result = glbp_checks_probe(agent->checks, config->id, probe->node, probe->url,
-                                       group->section->witness_timeout_ms);
+        int result =
+            glbp_checks_probe(agent->checks, config->id, probe, group->section->witness_timeout_ms);
         if (result == 0)
             continue;
         /* As no result: the core asks again. */
@@ -164,6 +166,26 @@ static void forget_newcomer(struct glbp_agent *agent, const struct glbp_addr *ad
             agent->newcomers[i].until_ms = 0;
 }
 
+/* The addresses of a group's members, except those that may be another cluster's by now: after a
+ * goodbye, or once expired (rule T12). Returns how many. */
+static size_t list_members(struct glbp_agent *agent, const struct glbp_group *group,
+                           struct glbp_now now, struct glbp_addr *addrs)
+{
+    size_t n = 0;
+    struct glbp_member_view member;
+    for (size_t i = 0; glbp_group_member(group, now, i, &member); i++) {
+        const struct glbp_gateway *gateway = glbp_pool_find(glbp_group_table(group), member.node);
+        if (!member.resigned && !member.expired) {
+            forget_newcomer(agent, &member.said.addr);
+            addrs[n++] = member.said.addr;
+        }
+        if (gateway != NULL && (gateway->agent == GLBP_AGENT_LIVE ||
+                                (gateway->agent == GLBP_AGENT_LOST && !member.expired)))
+            addrs[n++] = gateway->addr;
+    }
+    return n;
+}
+
 void glbp_agent_learn_peers(struct glbp_agent *agent)
 {
     struct glbp_now now = glbp_clock_now();
@@ -174,22 +196,8 @@ void glbp_agent_learn_peers(struct glbp_agent *agent)
     if (addrs == NULL)
         return; /* the set stays; the next change tries again */
     size_t n = 0;
-    for (size_t i = 0; i < agent->groups_n; i++) {
-        const struct glbp_group *group = agent->groups[i].group;
-        const struct glbp_table *table = glbp_group_table(group);
-        struct glbp_member_view member;
-        /* Not of one that said goodbye: its address may be another cluster's by now. */
-        for (size_t k = 0; glbp_group_member(group, now, k, &member); k++) {
-            if (member.resigned)
-                continue;
-            forget_newcomer(agent, &member.said.addr);
-            addrs[n++] = member.said.addr;
-        }
-        for (size_t k = 0; k < table->n; k++)
-            if (strcmp(table->gateways[k].node, agent->config->node) != 0 &&
-                table->gateways[k].agent != GLBP_AGENT_LEFT)
-                addrs[n++] = table->gateways[k].addr;
-    }
+    for (size_t i = 0; i < agent->groups_n; i++)
+        n += list_members(agent, agent->groups[i].group, now, addrs + n);
     n += list_newcomers(agent, now.mono_ms, addrs + n);
     glbp_net_learn(agent->net, addrs, n);
     free(addrs);
@@ -202,7 +210,8 @@ void glbp_agent_learn_peers(struct glbp_agent *agent)
 static bool is_ordinary(enum glbp_reject reason)
 {
     return reason == GLBP_REJECT_OWN || reason == GLBP_REJECT_UNPROVEN ||
-           reason == GLBP_REJECT_RESIGNED || reason == GLBP_REJECT_KIND;
+           reason == GLBP_REJECT_RESIGNED || reason == GLBP_REJECT_KIND ||
+           reason == GLBP_REJECT_RECIPIENT;
 }
 
 static bool is_auth(enum glbp_reject reason)
@@ -223,6 +232,14 @@ void glbp_agent_refused(struct glbp_agent *agent, const struct glbp_agent_group 
         return;
     char text[GLBP_ADDR_TEXT_SIZE];
     glbp_addr_text(from, text);
+    if (reason == GLBP_REJECT_CLUSTER) {
+        if (!agent->other_cluster_logged)
+            glbp_log(LOG_INFO, "CONFIG",
+                     "ignoring agents whose \"cluster\" setting differs, such as the one at %s",
+                     text);
+        agent->other_cluster_logged = true;
+        return;
+    }
     const char *name = group != NULL ? glbp_group_config(group->group)->name : "";
     glbp_log_limited(&agent->reject_log.limits[reason], glbp_clock_mono_ms(), 4,
                      is_auth(reason) ? "BADAUTH" : "BADPACKET",

@@ -8,6 +8,7 @@
 
 #include <openssl/evp.h>
 
+#include "agent/check/advertise.h"
 #include "agent/config/ownaddr.h"
 #include "agent/daemon/inside.h"
 
@@ -55,9 +56,12 @@ static uint32_t fingerprint(const struct glbp_key *key)
     return ntohl(ret);
 }
 
-void glbp_agent_complete(const struct glbp_config *config, struct glbp_group_config *core)
+void glbp_agent_complete(const struct glbp_config *config, const struct glbp_group_section *section,
+                         struct glbp_group_config *core)
 {
     core->prefer_signed = config->auth.keys_n > 0 && config->auth.mode != GLBP_AUTH_ENFORCE;
+    core->cluster = glbp_name_tag(config->cluster);
+    core->check = glbp_advertise_check(section);
     core->key = 0;
     for (size_t i = 0; i < config->auth.keys_n; i++)
         if (config->auth.keys[i].id > core->key) {
@@ -98,7 +102,7 @@ void glbp_agent_configure_group(struct glbp_agent *agent, struct glbp_agent_grou
 {
     struct glbp_group_config core = section->core;
     struct glbp_input input = {.kind = GLBP_IN_CONFIG};
-    glbp_agent_complete(agent->config, &core);
+    glbp_agent_complete(agent->config, section, &core);
     glbp_agent_forwarder_label(group, section, &core);
     group->section = section;
     input.as.config = &core;

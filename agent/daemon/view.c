@@ -76,6 +76,8 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
     track->view.known = report->verdict != GLBP_VERDICT_UNKNOWN;
     track->view.up = report->verdict == GLBP_VERDICT_UP;
     track->view.last_ms = glbp_clock_mono_ms();
+    if (report->rate_limited)
+        track->rate_limited_ms = track->view.last_ms;
     track->view.changes = report->changes;
     track->view.has_load = report->load.known;
     track->view.load = report->load.percent;

@@ -8,12 +8,13 @@
 #include "agent/config/certificate.h"
 #include "agent/daemon/inside.h"
 
-#define CLOCK_JUMP_MS  2000
-#define CLOCK_CALM_MS  600000 /* so long after a jump the clock is trusted again */
-#define PROBE_FRESH_MS 120000
-#define HTTP_CALM_MS   60000
-#define DYING_MS       10000 /* checks find a dead gateway within this time */
-#define SILENT_PEERS   8     /* named one by one; what is wrong with more is wrong with these */
+#define CLOCK_JUMP_MS   2000
+#define CLOCK_CALM_MS   600000 /* so long after a jump the clock is trusted again */
+#define PROBE_FRESH_MS  120000
+#define HTTP_CALM_MS    60000
+#define RATE_LIMITED_MS 300000 /* outlasts the pause while a fresh quota is used up */
+#define DYING_MS        10000  /* checks find a dead gateway within this time */
+#define SILENT_PEERS    8      /* named one by one; what is wrong with more is wrong with these */
 
 /* ---- the list ---- */
 
@@ -183,6 +184,26 @@ static void look_at_heads(struct glbp_agent *agent)
             warn(agent, "CONFIG",
                  "group %s: node %s calls group %u %s: give it one name everywhere", config->name,
                  status.avg, config->id, table->head.group_name);
+    }
+}
+
+/* Conditions under which a gateway may be in rotation without being healthy. */
+static void look_at_health(struct glbp_agent *agent, const struct glbp_agent_group *group,
+                           uint64_t mono_ms)
+{
+    const char *name = glbp_group_config(group->group)->name;
+    if ((glbp_group_table(group->group)->head.flags & GLBP_HEAD_PANIC) != 0)
+        warn(agent, NULL,
+             "group %s: panic mode keeps unhealthy gateways in rotation; check what they all "
+             "depend on",
+             name);
+    for (size_t i = 0; i < group->tracks_n; i++) {
+        const struct glbp_track *track = &group->tracks[i];
+        if (track->rate_limited_ms != 0 && mono_ms < track->rate_limited_ms + RATE_LIMITED_MS)
+            warn(agent, "TRACK",
+                 "group %s: check %s got 429, which counts as healthy and can hide failures; "
+                 "exempt its path from rate limiting",
+                 name, track->name);
     }
 }
 
@@ -365,6 +386,8 @@ void glbp_agent_look(struct glbp_agent *agent)
         look_at_clients(agent, now.mono_ms);
     look_at_groups(agent, now);
     look_at_heads(agent);
+    for (size_t i = 0; i < agent->groups_n; i++)
+        look_at_health(agent, &agent->groups[i], now.mono_ms);
     for (size_t i = 0; i < agent->groups_n; i++)
         glbp_agent_forwarder_warnings(agent, &agent->groups[i], on_forwarder_warning);
 }

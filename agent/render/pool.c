@@ -104,6 +104,8 @@ json_t *glbp_render_pool(const struct glbp_table *table, uint32_t group_id)
     glbp_fields_bool(&fields, "majority", (head->flags & GLBP_HEAD_MAJORITY) != 0);
     glbp_fields_bool(&fields, "lone", (head->flags & GLBP_HEAD_LONE) != 0);
     glbp_fields_bool(&fields, "degraded", (head->flags & GLBP_HEAD_DEGRADED) != 0);
+    if ((head->flags & GLBP_HEAD_PANIC) != 0)
+        glbp_fields_bool(&fields, "panic", true);
     glbp_fields_uint(&fields, "refresh_ms", head->refresh_ms);
     glbp_fields_uint(&fields, "hold_ms", head->hold_ms);
     glbp_fields_json(&fields, "gateways", render_gateways(table));

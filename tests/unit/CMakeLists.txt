@@ -31,6 +31,7 @@ target_compile_definitions(unit-ctl PRIVATE GLBP_GOLDEN_SHOW="${CMAKE_SOURCE_DIR
 pkg_check_modules(SSL REQUIRED IMPORTED_TARGET libssl)
 add_executable(unit-io
     base/job_test.c
+    check/advertise_test.c
     check/exec_test.c
     check/http_test.c
     check/io_main.c

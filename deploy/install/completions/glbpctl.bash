@@ -16,7 +16,7 @@ _glbpctl() {
         return
     fi
     case $command in
-    '') words='status top pool members events drain undrain weight resign forget reload doctor check-config notify genkey version' ;;
+    '') words='status top pool members events drain undrain weight resign forget evict reload doctor check-config notify genkey version' ;;
     status) words='--brief --json' ;;
     members) words='--json' ;;
     doctor) words='--origin' ;;

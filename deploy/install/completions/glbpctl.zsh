@@ -19,6 +19,7 @@ _glbpctl() {
         'weight:set the share of this gateway'
         'resign:hand the lead to the standby'
         'forget:take a dead host out of the pool'
+        'evict:force out a gateway whose agent is gone'
         'reload:read the config again'
         'doctor:what is wrong, and what to do about it'
         'check-config:show the mistakes in a config'

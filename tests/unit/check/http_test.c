@@ -329,6 +329,37 @@ START_TEST(the_latency_is_smoothed_over_good_answers)
 }
 END_TEST
 
+#define STATUS(code) "HTTP/1.1 " #code " x\r\nContent-Length: 0\r\n\r\n"
+
+static const struct {
+    const char *head, *get;
+    size_t expect_n; /* 1: [200]; 0: the default */
+    enum glbp_verdict verdict;
+} statuses[] = {
+    {STATUS(204), NULL, 0, GLBP_VERDICT_UP},
+    {STATUS(202), NULL, 0, GLBP_VERDICT_UP},
+    {STATUS(204), NULL, 1, GLBP_VERDICT_DOWN},
+    {STATUS(302), NULL, 0, GLBP_VERDICT_DOWN},
+    {STATUS(429), NULL, 0, GLBP_VERDICT_UP},
+    {STATUS(429), NULL, 1, GLBP_VERDICT_UP},
+    {STATUS(404), STATUS(200), 0, GLBP_VERDICT_UP},
+    {STATUS(403), STATUS(204), 0, GLBP_VERDICT_UP},
+    {STATUS(500), STATUS(200), 0, GLBP_VERDICT_UP},
+    {STATUS(404), STATUS(404), 0, GLBP_VERDICT_DOWN},
+    {STATUS(500), STATUS(500), 0, GLBP_VERDICT_DOWN},
+    {STATUS(503), STATUS(200), 0, GLBP_VERDICT_DOWN},
+};
+
+START_TEST(statuses_of_head_and_get_decide_the_verdict)
+{
+    server.head = statuses[_i].head;
+    server.get = statuses[_i].get;
+    rig_add_http(0, "health", server.port)->expect_n = statuses[_i].expect_n;
+    rig_start();
+    rig_until(9000, rig_is("health", statuses[_i].verdict));
+}
+END_TEST
+
 Suite *check_http_suite(void)
 {
     Suite *suite = suite_create("check http");
@@ -352,6 +383,8 @@ Suite *check_http_suite(void)
     tcase_add_test(tcase, a_header_without_end_fails);
     tcase_add_loop_test(tcase, a_body_is_searched_for_the_text, 0,
                         sizeof(bodies) / sizeof(bodies[0]));
+    tcase_add_loop_test(tcase, statuses_of_head_and_get_decide_the_verdict, 0,
+                        sizeof(statuses) / sizeof(statuses[0]));
     tcase_add_test(tcase, options_and_headers);
     tcase_add_test(tcase, the_environment_names_no_proxy);
     tcase_add_test(tcase, the_latency_is_smoothed_over_good_answers);

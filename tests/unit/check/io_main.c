@@ -7,6 +7,7 @@
 int main(void)
 {
     SRunner *runner = srunner_create(check_http_suite());
+    srunner_add_suite(runner, check_advertise_suite());
     srunner_add_suite(runner, check_kinds_suite());
     srunner_add_suite(runner, check_exec_suite());
     srunner_add_suite(runner, check_load_suite());

@@ -180,13 +180,39 @@ START_TEST(a_name_that_hangs_is_no_result)
 }
 END_TEST
 
-START_TEST(what_does_not_fit_is_refused)
+START_TEST(a_slow_response_is_awaited_on_one_connection)
 {
     rig_start();
-    char url[GLBP_URL_SIZE + 1];
-    memset(url, 'x', sizeof(url) - 1);
-    url[sizeof(url) - 1] = '\0';
-    ck_assert_int_eq(glbp_checks_probe(rig.checks, 10, "bff-2", url, 500), UV_EINVAL);
+    server.get = SERVER_OK;
+    server.delay_ms = 700;
+    rig.next_probe = (struct glbp_probe){
+        .use_get = true, .timeout_ms = _i ? 8000 : 0, .grace_ms = _i ? 0 : 8000};
+    probe(rig_url(server.port, "/health"), 500, GLBP_PROBE_ANSWERED);
+    ck_assert_uint_eq(server.gets, 1);
+}
+END_TEST
+
+START_TEST(a_patient_probe_is_late_at_its_timeout_and_does_not_overlap)
+{
+    rig_start();
+    server.head = NULL;
+    rig.next_probe.timeout_ms = 2000;
+    uint64_t begun_ms = rig_now_ms();
+    rig_probe("bff-2", rig_url(server.port, ""), 500);
+    rig_until(9000, server.requests == 1);
+    probe(rig_url(server.port, ""), 500, GLBP_PROBE_LATE);
+    ck_assert_uint_ge(rig_now_ms() - begun_ms, 2000);
+    ck_assert_uint_eq(server.connections, 1);
+}
+END_TEST
+
+START_TEST(a_slow_tls_handshake_gets_the_same_patience)
+{
+    char url[64];
+    snprintf(url, sizeof(url), "https://127.0.0.1:%u/", server.port);
+    rig_start();
+    rig.next_probe.timeout_ms = 1000;
+    ck_assert_uint_ge(probe(url, 500, GLBP_PROBE_LATE), 1000);
 }
 END_TEST
 
@@ -208,7 +234,9 @@ Suite *check_probe_suite(void)
     tcase_add_test(tcase, names_are_looked_up_and_literals_never);
     tcase_add_test(tcase, of_several_addresses_the_one_that_answers_counts);
     tcase_add_test(tcase, a_name_that_hangs_is_no_result);
-    tcase_add_test(tcase, what_does_not_fit_is_refused);
+    tcase_add_loop_test(tcase, a_slow_response_is_awaited_on_one_connection, 0, 2);
+    tcase_add_test(tcase, a_patient_probe_is_late_at_its_timeout_and_does_not_overlap);
+    tcase_add_test(tcase, a_slow_tls_handshake_gets_the_same_patience);
     suite_add_tcase(suite, tcase);
     return suite;
 }

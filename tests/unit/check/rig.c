@@ -361,7 +361,10 @@ unsigned rig_runs(const char *name)
 
 void rig_probe(const char *node, const char *url, uint32_t timeout_ms)
 {
-    ck_assert_int_eq(glbp_checks_probe(rig.checks, 10, node, url, timeout_ms), 0);
+    struct glbp_probe probe = rig.next_probe;
+    snprintf(probe.node, sizeof(probe.node), "%s", node);
+    snprintf(probe.url, sizeof(probe.url), "%s", url);
+    ck_assert_int_eq(glbp_checks_probe(rig.checks, 10, &probe, timeout_ms), 0);
 }
 
 unsigned rig_descriptors(void)

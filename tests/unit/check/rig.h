@@ -41,6 +41,7 @@ struct rig {
     unsigned healths[2]; /* how often told */
     size_t checks_n;
     struct rig_check seen[2 * RIG_CHECKS_MAX];
+    struct glbp_probe next_probe; /* method and timeouts for rig_probe() */
     size_t probes_n;
     struct rig_probe probes[RIG_RECORDS_MAX];
     unsigned resolved;
@@ -108,6 +109,7 @@ void rig_starve_watches(bool shortage);
 unsigned rig_descriptors(void); /* open ones of this process */
 
 Suite *check_http_suite(void);
+Suite *check_advertise_suite(void);
 Suite *check_kinds_suite(void);
 Suite *check_exec_suite(void);
 Suite *check_load_suite(void);

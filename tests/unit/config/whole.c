@@ -190,8 +190,7 @@ START_TEST(defaults)
     ck_assert_uint_eq(check->rise, 2);
     ck_assert_uint_eq(check->fall, 2);
     ck_assert_uint_eq(check->decrement, 100);
-    ck_assert_uint_eq(check->expect_n, 1);
-    ck_assert_uint_eq(check->expect[0], 200);
+    ck_assert_uint_eq(check->expect_n, 0); /* any 2xx */
     ck_assert(check->verify);
     glbp_config_unref(config);
 }

@@ -229,16 +229,16 @@ static const struct {
     {100, "64 81 a1 'k' 91 91 c0", GLBP_ACCEPTED},
     {17, "11 90 | 12 c0", GLBP_ACCEPTED}, /* a slice's */
     {100, "18 c0", GLBP_ACCEPTED},        /* a relay's */
-    {100, "1b c0", GLBP_ACCEPTED},
+    {100, "64 c0", GLBP_ACCEPTED},
     {100, "cd 01 00 c7 01 05 00 | cf ff*8 d9 02 'xx'", GLBP_ACCEPTED},
-    {100, "1b 91*6 90", GLBP_ACCEPTED}, /* the map is the first of eight */
-    {100, "1b 91*7 90", GLBP_REJECT_NESTING},
-    {100, "1b 81 01 81 01 81 01 81 01 81 01 81 01 81 01 80", GLBP_REJECT_NESTING},
+    {100, "64 91*6 90", GLBP_ACCEPTED}, /* the map is the first of eight */
+    {100, "64 91*7 90", GLBP_REJECT_NESTING},
+    {100, "64 81 01 81 01 81 01 81 01 81 01 81 01 81 01 80", GLBP_REJECT_NESTING},
     {10, "0a 93 a3 '::1' 01 91*6 90", GLBP_REJECT_NESTING}, /* in a surplus element */
     {10, "0a 93 a3 '::1' 01 91*5 90", GLBP_ACCEPTED},
-    {100, "1b c1", GLBP_REJECT_TYPE},
-    {100, "1b 9f 00", GLBP_REJECT_COUNT},
-    {100, "1b d9 ff 00", GLBP_REJECT_TRUNCATED},
+    {100, "64 c1", GLBP_REJECT_TYPE},
+    {100, "64 9f 00", GLBP_REJECT_COUNT},
+    {100, "64 d9 ff 00", GLBP_REJECT_TRUNCATED},
 };
 
 START_TEST(each_value_has_its_type_and_range)

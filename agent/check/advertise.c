@@ -1,0 +1,64 @@
+#include "agent/check/advertise.h"
+
+#include <string.h>
+
+#include "agent/base/url.h"
+
+/* How well a check describes the gateway's own health, from worst to best. */
+enum relevance { IRRELEVANT, TIMING_ONLY, OTHER_PORT, SAME_PORT };
+
+/* Peers count a 5xx on a health path as a failure. */
+static bool expects_server_error(const struct glbp_check_config *check)
+{
+    for (size_t i = 0; i < check->expect_n; i++)
+        if (check->expect[i] >= 500)
+            return true;
+    return false;
+}
+
+/* The check's path, relative to the gateway's URL. The query is left out: it may hold a secret, and
+ * datagrams are not encrypted. */
+static void copy_path(const char *base, const char *path, struct glbp_peer_check *ret)
+{
+    size_t base_len = strlen(base);
+    if (base_len > 0 && base[base_len - 1] == '/')
+        base_len--;
+    if (strncmp(path, base, base_len) == 0 && strchr("/?", path[base_len]) != NULL)
+        path += base_len;
+    size_t len = strcspn(path, "?");
+    if (len <= GLBP_HEALTH_PATH_MAX)
+        memcpy(ret->path, path, len);
+}
+
+static enum relevance describe(const struct glbp_group_config *core,
+                               const struct glbp_check_config *check, struct glbp_peer_check *ret)
+{
+    if (check->kind == GLBP_CHECK_FILE || check->decrement + core->weight_lower <= core->weight_max)
+        return IRRELEVANT;
+    *ret = (struct glbp_peer_check){.timeout_ms = check->timeout_ms, .fall = check->fall};
+
+    struct glbp_url gateway;
+    struct glbp_url target;
+    if (check->kind != GLBP_CHECK_HTTP || expects_server_error(check) ||
+        glbp_url_split(core->url, &gateway) != 0 || glbp_url_split(check->target, &target) != 0)
+        return TIMING_ONLY;
+    copy_path(gateway.rest, target.rest, ret);
+    if (!glbp_peer_check_valid(ret, core->url))
+        ret->path[0] = '\0';
+    return target.port == gateway.port ? SAME_PORT : OTHER_PORT;
+}
+
+struct glbp_peer_check glbp_advertise_check(const struct glbp_group_section *section)
+{
+    struct glbp_peer_check best = {.timeout_ms = 0};
+    enum relevance best_relevance = IRRELEVANT;
+    for (size_t i = 0; i < section->checks_n; i++) {
+        struct glbp_peer_check candidate = {.timeout_ms = 0};
+        enum relevance relevance = describe(&section->core, &section->checks[i], &candidate);
+        if (relevance > best_relevance) {
+            best = candidate;
+            best_relevance = relevance;
+        }
+    }
+    return best;
+}

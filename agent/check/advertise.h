@@ -1,0 +1,10 @@
+/* Derives from a group's own checks how peers should probe its gateway (rule G14). Any thread. */
+#ifndef GLBP_ADVERTISE_H
+#define GLBP_ADVERTISE_H
+
+#include "agent/config/config.h"
+
+/* All zero if no check can take the gateway out of rotation by itself. */
+struct glbp_peer_check glbp_advertise_check(const struct glbp_group_section *section);
+
+#endif
