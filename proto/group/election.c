@@ -149,11 +149,11 @@ static const struct glbp_election_row rows[] = {
     {SPEAK,                       GLBP_ON_SETTLE,   may_claim,               GLBP_ACTIVE,   GLBP_WHY_ELECTED,   1, "end of window, highest rank"},
     {STANDBY,                     GLBP_ON_SETTLE,   may_claim,               GLBP_ACTIVE,   GLBP_WHY_AVG_LOST,  1, "no AVG"},
     {ACTIVE,                      GLBP_ON_SETTLE,   beaten,                  GLBP_LISTEN,   GLBP_WHY_BEATEN,    0, "a greater claim"},
-    {ACTIVE,                      GLBP_ON_SETTLE,   drains_with_heir,        GLBP_LISTEN,   GLBP_WHY_DRAINING,  0, "draining, a standby is there"},
+    {ACTIVE,                      GLBP_ON_SETTLE,   drains_with_heir,        GLBP_LISTEN,   GLBP_WHY_DRAINING,  0, "draining, a standby is ready"},
     {ACTIVE,                      GLBP_ON_SETTLE,   preempted,               GLBP_LISTEN,   GLBP_WHY_PREEMPTS,  0, "the standby preempts"},
-    {ACTIVE,                      GLBP_ON_RESIGN,   glbp_election_has_heir,  GLBP_LISTEN,   GLBP_WHY_COMMAND,   0, "a standby is there"},
-    {SPEAK | STANDBY | ACTIVE,    GLBP_ON_STALL,    always,                  GLBP_LISTEN,   GLBP_WHY_STALLED,   0, "stood still for its hold"},
-    {SPEAKING | IN(GLBP_INITIAL), GLBP_ON_SHUTDOWN, always,                  GLBP_DISABLED, GLBP_WHY_SHUTDOWN,  0, "told to end"},
+    {ACTIVE,                      GLBP_ON_RESIGN,   glbp_election_has_heir,  GLBP_LISTEN,   GLBP_WHY_COMMAND,   0, "a standby is ready"},
+    {SPEAK | STANDBY | ACTIVE,    GLBP_ON_STALL,    always,                  GLBP_LISTEN,   GLBP_WHY_STALLED,   0, "stalled for its hold"},
+    {SPEAKING | IN(GLBP_INITIAL), GLBP_ON_SHUTDOWN, always,                  GLBP_DISABLED, GLBP_WHY_SHUTDOWN,  0, "shutting down"},
 };
 /* clang-format on */
 

@@ -2,5 +2,5 @@ add_executable(spec-protocol main.c rig.c claims.c roles.c pool.c gateways.c liv
     tables.c states.c agentless.c weights.c clusters.c door.c)
 target_link_libraries(spec-protocol PRIVATE glbp-proto PkgConfig::CHECK)
 target_compile_definitions(spec-protocol PRIVATE
-    GLBP_STATES_PAGE="${CMAKE_SOURCE_DIR}/proto/README.md")
+    GLBP_STATES_PAGE="${CMAKE_SOURCE_DIR}/docs/protocol.md")
 add_test(NAME spec.protocol COMMAND spec-protocol)

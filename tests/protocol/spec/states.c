@@ -1,4 +1,4 @@
-/* The table of states: docs/protocol.md, "Who leads", and proto/README.md, which has its rows. */
+/* The table of states: docs/protocol.md, "Who leads", and docs/protocol.md, which has its rows. */
 #include <stdio.h>
 #include <string.h>
 
@@ -69,7 +69,7 @@ START_TEST(every_state_and_trigger_is_decided)
 }
 END_TEST
 
-/* One row as it stands in proto/README.md. */
+/* One row as it stands in docs/protocol.md. */
 static void draw_row(const struct glbp_election_row *row, char *ret, size_t cap)
 {
     static const char *const triggers[GLBP_TRIGGERS] = {"", "stall", "resign", "shutdown"};
@@ -86,7 +86,7 @@ static void draw_row(const struct glbp_election_row *row, char *ret, size_t cap)
 
 START_TEST(the_rows_are_drawn_as_they_are)
 {
-    static char page[32768];
+    static char page[65536];
     FILE *file = fopen(GLBP_STATES_PAGE, "r");
     ck_assert_ptr_nonnull(file);
     page[fread(page, 1, sizeof(page) - 1, file)] = '\0';
@@ -96,7 +96,7 @@ START_TEST(the_rows_are_drawn_as_they_are)
     for (size_t i = 0; i < n; i++) {
         char line[512];
         draw_row(&rows[i], line, sizeof(line));
-        ck_assert_msg(strstr(page, line) != NULL, "proto/README.md lacks the line %s", line);
+        ck_assert_msg(strstr(page, line) != NULL, "docs/protocol.md lacks the line %s", line);
     }
 }
 END_TEST
