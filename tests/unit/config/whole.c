@@ -153,7 +153,7 @@ START_TEST(defaults)
     address_is(&config->http.listen.addr, "0.0.0.0", 8080);
     address_is(&config->http.admin_listen.addr, "127.0.0.1", 8081);
     ck_assert_uint_eq(config->http.limits.connections, 10000);
-    ck_assert_uint_eq(config->http.limits.header_bytes, 4096);
+    ck_assert_uint_eq(config->http.limits.header_bytes, 28672);
     ck_assert_uint_eq(config->groups_n, 1);
     ck_assert_str_eq(core->name, "default");
     ck_assert_uint_eq(core->id, 0);
