@@ -5,5 +5,5 @@ add_library(glbp-proto STATIC
     group/sender.c group/spread.c group/stall.c group/step.c group/table.c group/url.c group/verify.c group/weight.c
     group/evict.c group/panic.c group/ramp.c group/seek.c
     wire/bytes.c wire/envelope.c wire/field.c wire/keychain.c wire/message.c wire/mp.c wire/pack.c
-    wire/reject.c wire/replay.c wire/slice.c)
+    wire/reject.c wire/replay.c wire/slice.c wire/table_v1.c)
 target_link_libraries(glbp-proto PUBLIC glbp-flags msgpack::headers PkgConfig::CRYPTO)

@@ -6,6 +6,7 @@
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
+#include <syslog.h>
 
 #include "agent/base/clock.h"
 #include "agent/base/log.h"
@@ -138,7 +139,7 @@ static void forget_ahead(struct glbp_state_store *store, uint64_t wall_ms)
 static void refuse(const char *dir, const uint8_t *bytes, size_t len)
 {
     uint32_t format = glbp_state_format(bytes, len);
-    if (format != 0 && format != GLBP_STATE_FORMAT)
+    if (format > GLBP_STATE_FORMAT)
         glbp_log(4, "STATE",
                  "state file %s/%s has format %u, this version of glbpd reads format %u: starting "
                  "without it",
@@ -172,6 +173,9 @@ static void load(struct glbp_state_store *store, const char *node, uint64_t wall
                  "state file %s/%s was written by node %s, this one is %s: starting without it",
                  store->dir, GLBP_STATE_FILE, store->kept.node, node);
         glbp_state_content_fini(&store->kept);
+    } else if (glbp_state_format(bytes, len) < GLBP_STATE_FORMAT) {
+        glbp_log(LOG_NOTICE, "STATE", "state file %s/%s: migrating from format %u to format %u",
+                 store->dir, GLBP_STATE_FILE, glbp_state_format(bytes, len), GLBP_STATE_FORMAT);
     }
     forget_ahead(store, wall_ms);
     free(bytes);

@@ -11,6 +11,8 @@
 #include <unistd.h>
 
 #include "proto/err.h"
+#include "proto/wire/message.h"
+#include "proto/wire/table_v1.h"
 
 #define MAGIC      "GLBS"
 #define HASH_AT    12U
@@ -165,7 +167,8 @@ uint32_t glbp_state_format(const uint8_t *bytes, size_t len)
 static bool header_holds(const uint8_t *bytes, size_t len)
 {
     struct cursor in = {.at = bytes, .left = len};
-    if (len < HEADER_LEN || glbp_state_format(bytes, len) != GLBP_STATE_FORMAT)
+    uint32_t format = glbp_state_format(bytes, len);
+    if (len < HEADER_LEN || format == 0 || format > GLBP_STATE_FORMAT)
         return false;
     (void)get(&in, 8);
     uint8_t hash[HASH_LEN];
@@ -173,14 +176,31 @@ static bool header_holds(const uint8_t *bytes, size_t len)
            memcmp(hash, bytes + HASH_AT, HASH_LEN) == 0;
 }
 
+/* Stores a format 1 table in the current encoding. Returns 0, GLBP_E_CORRUPT or GLBP_E_FULL. */
+static int migrate_table(const uint8_t *bytes, size_t len, struct glbp_state_record *record)
+{
+    struct glbp_table table = {.gateways = calloc(GLBP_MEMBERS_MAX, sizeof(struct glbp_gateway))};
+    int result = table.gateways != NULL ? glbp_table_read_v1(bytes, len, &table) : GLBP_E_FULL;
+    if (result == 0) {
+        size_t cap = glbp_table_size(table.n);
+        record->table = malloc(cap);
+        result = record->table != NULL ? glbp_table_pack(&table, record->table, cap) : GLBP_E_FULL;
+    }
+    free(table.gateways);
+    if (result < 0)
+        return result;
+    record->table_len = (size_t)result;
+    return 0;
+}
+
 /* Returns 0, GLBP_E_CORRUPT or GLBP_E_FULL. */
-static int decode_record(struct cursor *in, struct glbp_state_content *content)
+static int decode_record(struct cursor *in, uint32_t format, struct glbp_state_content *content)
 {
     uint32_t id = (uint32_t)get(in, 4);
     uint64_t term = get(in, 8);
-    uint64_t drain = get(in, 1);
-    uint64_t weighs = get(in, 1);
-    uint32_t weight = (uint32_t)get(in, 4);
+    uint64_t drain = format > 1 ? get(in, 1) : 0;
+    uint64_t weighs = format > 1 ? get(in, 1) : 0;
+    uint32_t weight = format > 1 ? (uint32_t)get(in, 4) : 0;
     size_t table_len = (size_t)get(in, 4);
     const uint8_t *table = get_bytes(in, table_len);
     if (in->is_short || id > GLBP_GROUP_ID_MAX || term > GLBP_UINT53_MAX || drain > 1 ||
@@ -194,6 +214,8 @@ static int decode_record(struct cursor *in, struct glbp_state_content *content)
         (struct glbp_commands){.drain = drain == 1, .weighs = weighs == 1, .weight = weight};
     if (table_len == 0)
         return 0;
+    if (format == 1)
+        return migrate_table(table, table_len, record);
     record->table = malloc(table_len);
     if (record->table == NULL)
         return GLBP_E_FULL;
@@ -218,7 +240,7 @@ int glbp_state_decode(const uint8_t *bytes, size_t len, struct glbp_state_conten
         goto fail;
     put_bytes((uint8_t *)content.node, node, node_len);
     for (; n > 0; n--) {
-        result = decode_record(&in, &content);
+        result = decode_record(&in, glbp_state_format(bytes, len), &content);
         if (result != 0)
             goto fail;
     }

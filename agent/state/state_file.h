@@ -3,7 +3,9 @@
  * Layout, big-endian: magic "GLBS", format u32, length of the body u32, SHA-256 of all the rest,
  * body: node (u8 length, bytes), incarnation u64, number of groups u32, then per group, ascending
  * by id: id u32, highest term u64, commands (drain u8, weighs u8, weight u32), length u32 and bytes
- * of glbp_table_pack(). */
+ * of glbp_table_pack().
+ *
+ * Format 1 has no commands and an older table encoding. Decoding migrates it. */
 #ifndef GLBP_STATE_FILE_H
 #define GLBP_STATE_FILE_H
 

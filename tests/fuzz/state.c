@@ -1,16 +1,27 @@
 /* Target state: the state file, and the tables in it.
  *
  * Input: 0 raw, or 1 sealed here, so that the reader of the body is on its own; then the file, or
- * its body. */
+ * its body. The same bytes are also read as a table of format 1. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "agent/state/state_file.h"
 #include "proto/wire/message.h"
+#include "proto/wire/table_v1.h"
 #include "tests/fuzz/fuzz.h"
 
 #define HEADER_LEN   44 /* magic, version, length, checksum */
 #define GATEWAYS_CAP 16
+
+static void check_round_trip(struct glbp_table *table)
+{
+    size_t cap = glbp_table_size(table->n);
+    uint8_t *packed = malloc(cap);
+    int n = glbp_table_pack(table, packed, cap);
+    FUZZ_REQUIRE(n > 0);
+    FUZZ_REQUIRE(glbp_table_read(packed, (size_t)n, table->n, table) == 0);
+    free(packed);
+}
 
 static void check_table(const struct glbp_state_record *record)
 {
@@ -23,12 +34,16 @@ static void check_table(const struct glbp_state_record *record)
     FUZZ_REQUIRE(table.n <= GATEWAYS_CAP);
     for (size_t i = 1; i < table.n; i++)
         FUZZ_REQUIRE(strcmp(gateways[i - 1].node, gateways[i].node) < 0);
-    size_t cap = glbp_table_size(table.n);
-    uint8_t *packed = malloc(cap);
-    int n = glbp_table_pack(&table, packed, cap);
-    FUZZ_REQUIRE(n > 0);
-    FUZZ_REQUIRE(glbp_table_read(packed, (size_t)n, GATEWAYS_CAP, &table) == 0);
-    free(packed);
+    check_round_trip(&table);
+}
+
+/* Any table that migrates must be valid in the current encoding. */
+static void check_table_v1(const uint8_t *bytes, size_t len)
+{
+    static struct glbp_gateway gateways[GLBP_MEMBERS_MAX];
+    struct glbp_table table = {.gateways = gateways};
+    if (glbp_table_read_v1(bytes, len, &table) == 0)
+        check_round_trip(&table);
 }
 
 /* What was read is written as the same bytes, but for the order of the groups. */
@@ -63,10 +78,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct glbp_state_content content = {.incarnation = 42};
     uint8_t *bytes = malloc(len + (len == 0));
     memcpy(bytes + (sealed ? HEADER_LEN : 0), in.at, fuzz_left(&in));
+    check_table_v1(in.at, fuzz_left(&in));
     if (sealed)
         FUZZ_REQUIRE(glbp_state_seal(bytes, len) == 0);
     if (glbp_state_decode(bytes, len, &content) == 0) {
-        check_content(&content, len);
+        /* A migrated file may grow. */
+        check_content(&content,
+                      glbp_state_format(bytes, len) == GLBP_STATE_FORMAT ? len : SIZE_MAX);
         glbp_state_content_fini(&content);
     } else {
         FUZZ_REQUIRE(content.incarnation == 42 && content.records == NULL);

@@ -29,7 +29,7 @@ const AGENT_MAY_INCLUDE = {
   base: [],
 };
 // The headers of proto/ that agent/ may include. The rest is internal to the protocol.
-const PROTO_PUBLIC = /^proto\/(\w+|group\/(balance|pool)|wire\/(envelope|message))\.h$/;
+const PROTO_PUBLIC = /^proto\/(\w+|group\/(balance|pool)|wire\/(envelope|message|table_v1))\.h$/;
 const agentFolder = (path) => /^agent\/([^/]+)/.exec(path)?.[1];
 
 // Why a file in this folder of agent/ may not include `target`; undefined if it may.

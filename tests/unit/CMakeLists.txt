@@ -69,6 +69,7 @@ add_executable(unit-wire
     wire/rotation_test.c
     wire/slice_test.c
     wire/table_test.c
+    wire/table_v1_test.c
     wire/types_test.c
 )
 target_link_libraries(unit-wire PRIVATE glbp-proto PkgConfig::CHECK)

@@ -21,6 +21,7 @@ int main(int argc, char **argv)
     srunner_add_suite(runner, refuse_suite());
     srunner_add_suite(runner, slice_suite());
     srunner_add_suite(runner, table_suite());
+    srunner_add_suite(runner, table_v1_suite());
     srunner_add_suite(runner, envelope_suite());
     srunner_add_suite(runner, crypto_suite());
     srunner_add_suite(runner, rotation_suite());

@@ -78,6 +78,7 @@ Suite *message_suite(void);
 Suite *refuse_suite(void);
 Suite *slice_suite(void);
 Suite *table_suite(void);
+Suite *table_v1_suite(void);
 Suite *envelope_suite(void);
 Suite *crypto_suite(void);
 Suite *rotation_suite(void);

@@ -1,0 +1,11 @@
+/* Reads the tables in a state file of format 1 (docs/compatibility.md). */
+#ifndef GLBP_TABLE_V1_H
+#define GLBP_TABLE_V1_H
+
+#include "proto/types.h"
+
+/* Converts such a table. ret->gateways must have room for GLBP_MEMBERS_MAX entries. Returns 0, or
+ * GLBP_E_CORRUPT; *ret is then unspecified. */
+int glbp_table_read_v1(const uint8_t *buf, size_t len, struct glbp_table *ret);
+
+#endif
