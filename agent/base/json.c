@@ -5,6 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agent/base/utf8.h"
+
 static _Thread_local bool lacked; /* since begin() */
 
 static void *allocate(size_t size)
