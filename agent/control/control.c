@@ -155,7 +155,7 @@ static void on_sweep(uv_timer_t *timer)
             continue;
         if (c->state == GLBP_CONNECTION_WAITING)
             glbp_connection_answer_last(
-                c, answer_text(NULL, "no answer within 30 s: the log says how it ends"));
+                c, answer_text(NULL, "no response within 30 s: see the log for the result"));
         else
             glbp_connection_hang_up(c);
     }

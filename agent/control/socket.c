@@ -53,7 +53,7 @@ static int lock_directory(const char *path, char *err, size_t errcap)
     directory_of(path, directory);
     if (mkdir(directory, 0750) != 0 && errno != EEXIST) {
         int error = -errno;
-        snprintf(err, errcap, "%s cannot be made: %s%s", directory, strerror(-error),
+        snprintf(err, errcap, "%s cannot be created: %s%s", directory, strerror(-error),
                  error == -EACCES ? ": run as root, or set control" : "");
         return error;
     }
@@ -145,8 +145,7 @@ static int bind_and_listen(const struct sockaddr_un *address, char *err, size_t 
 fail:
     if (fd >= 0)
         close(fd);
-    snprintf(err, errcap, "%s: no socket can be made there: %s", address->sun_path,
-             strerror(-result));
+    snprintf(err, errcap, "%s: cannot create the socket: %s", address->sun_path, strerror(-result));
     return result;
 }
 

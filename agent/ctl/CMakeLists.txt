@@ -3,10 +3,13 @@ add_library(glbp-ctl STATIC
     client.c
     doctor.c
     doctor_find.c
+    doctor_local.c
     doctor_page.c
+    doctor_status.c
     evict.c
     genkey.c
     notify.c
+    service.c
     show.c
     show_status.c
     top.c

@@ -16,7 +16,7 @@
 #define RELOAD_S   35         /* reads files, and the agent itself gives up after 30 */
 #define LINE_MAX_  (64 << 20) /* a status of 64 groups of 1024 members fits */
 #define CHUNK      65536
-#define NO_ANSWER  "the agent has ended or does not answer"
+#define NO_ANSWER  "the agent has exited or does not respond"
 
 static enum glbp_ctl_exit cannot_connect(const char *path, int error)
 {
@@ -164,7 +164,7 @@ enum glbp_ctl_exit glbp_ctl_client_next(struct glbp_ctl_client *client, json_t *
     client->len -= (size_t)(end + 1 - client->buf);
     memmove(client->buf, end + 1, client->len);
     if (line == NULL)
-        return lost(client, "the answer cannot be read: is this an agent of the same version?");
+        return lost(client, "invalid response: is this an agent of the same version?");
     make_printable(line);
     *ret = line;
     return GLBP_CTL_DONE;

@@ -24,9 +24,8 @@ void glbp_doctor_page(json_t *findings, const char *url, const char *origin);
  *   before, now  its status, twice, some hellos apart */
 void glbp_doctor_host(json_t *findings, const json_t *before, const json_t *now);
 
-/* Reads a config, and tells its mistakes on stderr. The installed one is read as the service reads
- * it: if root asks, the process changes to that user for good. Returns as glbp_config_load(). */
-int glbp_doctor_load(const char *path, struct glbp_config **ret);
+/* Requests the agent's own /pool, and connects to the URLs of its gateways. Blocks. */
+void glbp_doctor_local(json_t *findings, const json_t *status);
 
 /* Prints all findings: GLBP_CTL_REFUSED if there is one.
  *   url, origin  as above; NULL: looks at this host only */

@@ -9,7 +9,7 @@
 void glbp_doctor_busy(const char *whom)
 {
     if (isatty(STDERR_FILENO))
-        fprintf(stderr, "\033[K%s%.60s\r", whom[0] == '\0' ? "" : "asking ", whom);
+        fprintf(stderr, "\033[K%s%.60s\r", whom[0] == '\0' ? "" : "checking ", whom);
 }
 
 void glbp_doctor_find(json_t *findings, const char *where, const char *format, ...)

@@ -1,5 +1,6 @@
 /* The pool as a page sees it: each url is asked as a browser would ask it. */
 #include <curl/curl.h>
+#include <gnutls/x509.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,6 +8,7 @@
 
 #include "agent/base/addr.h"
 #include "agent/base/clock.h"
+#include "agent/base/url.h"
 #include "agent/config/values.h"
 #include "agent/ctl/doctor.h"
 #include "agent/ctl/words.h"
@@ -84,12 +86,6 @@ static long long now_s(void)
     return (long long)(glbp_clock_now().wall_ms / 1000);
 }
 
-static const char *host_of(const char *url)
-{
-    const char *host = strstr(url, "://");
-    return host == NULL ? url : host + 3;
-}
-
 /* Whether the server of this answer is in a private network. */
 static bool is_private(const struct answer *answer)
 {
@@ -109,26 +105,34 @@ static bool is_private(const struct answer *answer)
     return false;
 }
 
-/* Days until the certificate of the server itself ends; enough of them without one. */
+/* Days until the server's certificate expires; CERT_DAYS if there is none. The names of libcurl's
+ * fields vary with its TLS library, so this reads the one that holds the certificate as PEM. */
 static long days_left(const struct answer *answer)
 {
     struct curl_certinfo *chain = NULL;
-    const struct curl_slist *line = NULL;
+    gnutls_x509_crt_t certificate;
     curl_easy_getinfo(answer->easy, CURLINFO_CERTINFO, &chain);
-    if (chain != NULL && chain->num_of_certs > 0)
-        line = chain->certinfo[0];
-    for (; line != NULL; line = line->next) {
-        if (strncmp(line->data, "Expire date:", 12) == 0)
-            return (long)((curl_getdate(line->data + 12, NULL) - now_s()) / DAY_S);
+    if (chain == NULL || chain->num_of_certs == 0 || gnutls_x509_crt_init(&certificate) != 0)
+        return CERT_DAYS;
+    long days = CERT_DAYS;
+    for (const struct curl_slist *field = chain->certinfo[0]; field != NULL; field = field->next) {
+        char *pem = strstr(field->data, "-----BEGIN CERTIFICATE-----");
+        if (pem == NULL)
+            continue;
+        const gnutls_datum_t datum = {(unsigned char *)pem, (unsigned)strlen(pem)};
+        if (gnutls_x509_crt_import(certificate, &datum, GNUTLS_X509_FMT_PEM) == 0)
+            days = (long)((gnutls_x509_crt_get_expiration_time(certificate) - now_s()) / DAY_S);
     }
-    return CERT_DAYS;
+    gnutls_x509_crt_deinit(certificate);
+    return days;
 }
 
 /* "https://bff-1.example.com:443/api" -> "https://bff-1.example.com:443" */
 static void origin_of(const char *url, char *ret)
 {
-    const char *host = host_of(url);
-    snprintf(ret, URL_SIZE, "%.*s", (int)(host + strcspn(host, "/") - url), url);
+    struct glbp_url parts;
+    size_t len = glbp_url_split(url, &parts) == 0 ? (size_t)(parts.rest - url) : strlen(url);
+    snprintf(ret, URL_SIZE, "%.*s", (int)len, url);
 }
 
 static bool may_read(const struct page *page, const char *where, const struct answer *answer)
@@ -144,11 +148,12 @@ static void judge_server(const struct page *page, const char *where, const struc
     time_t date = curl_getdate(header(answer, "Date"), NULL);
     long long off_s = date < 0 ? 0 : (long long)date - now_s();
     if (days < CERT_DAYS)
-        glbp_doctor_find(page->findings, where, "its certificate ends in %ld days: renew it", days);
+        glbp_doctor_find(page->findings, where, "its certificate expires in %ld days: renew it",
+                         days);
     if (llabs(off_s) > CLOCK_S)
         glbp_doctor_find(page->findings, where,
-                         "its clock is %lld s %s that of this host: let NTP set both", llabs(off_s),
-                         off_s < 0 ? "behind" : "ahead of");
+                         "its clock is %lld s %s that of this host: synchronize both with NTP",
+                         llabs(off_s), off_s < 0 ? "behind" : "ahead of");
     if (!page->is_private && is_private(answer))
         glbp_doctor_find(page->findings, where,
                          "it has a private address, which only browsers in its own network reach: "
@@ -164,47 +169,41 @@ static bool judge(const struct page *page, const char *url, struct answer *ret)
     ask(page, url, ret);
     if (strncmp(page->origin, "https:", 6) == 0 && strncmp(url, "http:", 5) == 0)
         glbp_doctor_find(page->findings, where,
-                         "browsers refuse http on a page of https: serve it by https");
+                         "browsers block HTTP requests from an HTTPS page: serve it over HTTPS");
     if (ret->code == CURLE_PEER_FAILED_VERIFICATION) {
-        glbp_doctor_find(page->findings, where, "browsers refuse its certificate (%s): replace it",
+        glbp_doctor_find(page->findings, where, "browsers reject its certificate (%s): replace it",
                          ret->error);
         return false;
     }
     if (ret->code != CURLE_OK) {
-        glbp_doctor_find(page->findings, where,
-                         "it does not answer (%s): correct its url, DNS or firewall", ret->error);
+        glbp_doctor_find(page->findings, where, "no response (%s): check its URL, DNS or firewall",
+                         ret->error);
         return false;
     }
     judge_server(page, where, ret);
     if (may_read(page, where, ret))
         return true;
-    glbp_doctor_find(page->findings, where,
-                     "the page may not read %s: send %s: %s (for an agent: http.cors)",
+    glbp_doctor_find(page->findings, where, "CORS blocks %s: send %s: %s (for an agent: http.cors)",
                      url + strlen(where), ALLOW, page->origin);
     return false;
 }
 
 /* ---- Gateways. ---- */
 
-/* "https://bff-1.example.com:443" -> "example.com", and its length. */
-static const char *domain_of(const char *url, size_t *ret_len)
+/* "bff-1.example.com" -> "example.com" */
+static const char *domain_of(const char *host)
 {
-    const char *host = host_of(url), *end = host + strcspn(host, ":/"), *from = end;
-    for (int dots = 0; from > host; from--) {
-        dots += *(from - 1) == '.';
-        if (dots == 2)
-            break;
-    }
-    *ret_len = (size_t)(end - from);
-    return from;
+    while (strchr(host, '.') != strrchr(host, '.'))
+        host += strcspn(host, ".") + 1;
+    return host;
 }
 
 /* Hosts of different domains share no cookies. */
 static bool share_domain(const char *one, const char *other)
 {
-    size_t len, other_len;
-    const char *domain = domain_of(one, &len), *other_domain = domain_of(other, &other_len);
-    return len == other_len && strncasecmp(domain, other_domain, len) == 0;
+    struct glbp_url a, b;
+    return glbp_url_split(one, &a) == 0 && glbp_url_split(other, &b) == 0 &&
+           strcasecmp(domain_of(a.host), domain_of(b.host)) == 0;
 }
 
 /* Browsers send none where any origin is allowed. */
@@ -218,12 +217,13 @@ static void judge_cookies(const struct page *page, const char *where, const stru
 {
     const char *cookie = header(answer, "Set-Cookie");
     if (!takes_cookies(page, answer))
-        glbp_doctor_find(page->findings, where,
-                         "other gateways take cookies, this one does not: send %s: true and %s: %s",
-                         CREDENTIALS, ALLOW, page->origin);
+        glbp_doctor_find(
+            page->findings, where,
+            "other gateways accept cookies, this one does not: send %s: true and %s: %s",
+            CREDENTIALS, ALLOW, page->origin);
     if (!share_domain(where, page->origin))
         glbp_doctor_find(page->findings, where,
-                         "browsers send it no cookies of the page: put both below one domain");
+                         "browsers do not send it the site's cookies: put both under one domain");
     if (cookie[0] != '\0' && strcasestr(cookie, "domain=") == NULL)
         glbp_doctor_find(page->findings, where,
                          "other gateways do not get its cookie %.*s: set Domain= to the domain "
@@ -240,7 +240,7 @@ static void judge_gateway(const struct page *page, const char *url, const struct
     ask(page, path, &error);
     if (error.code == CURLE_OK && !may_read(page, where, &error))
         glbp_doctor_find(page->findings, where,
-                         "the page may not read its errors: send %s with every status", ALLOW);
+                         "CORS blocks its error responses: send %s with every status", ALLOW);
     forget(&error);
     if (page->cookies)
         judge_cookies(page, where, health);
@@ -280,8 +280,9 @@ void glbp_doctor_page(json_t *findings, const char *url, const char *origin)
     page.is_private = is_private(&answer);
     json_t *pool = json_loads(answer.body, 0, NULL);
     if (answer.code == CURLE_OK && json_array_size(json_object_get(pool, "gateways")) == 0)
-        glbp_doctor_find(findings, url,
-                         "it has no pool with gateways: name GET /pool/GROUP of an agent");
+        glbp_doctor_find(
+            findings, url,
+            "the response is not a pool with gateways: use an agent's /pool/GROUP URL");
     forget(&answer);
     judge_gateways(&page, json_object_get(pool, "gateways"));
     const json_t *agent;

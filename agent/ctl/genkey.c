@@ -46,8 +46,8 @@ enum glbp_ctl_exit glbp_genkey(const char *path)
         return GLBP_CTL_REFUSED;
     }
     close(fd);
-    printf(
-        "%s: a new key. Copy it to all hosts, with its owner and mode, and name it in auth.keys\n",
-        path);
+    printf("%s: key generated. Copy it to all hosts with the same owner and mode, and add it to "
+           "auth.keys\n",
+           path);
     return GLBP_CTL_DONE;
 }

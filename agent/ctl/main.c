@@ -12,6 +12,7 @@
 #include "agent/ctl/evict.h"
 #include "agent/ctl/genkey.h"
 #include "agent/ctl/notify.h"
+#include "agent/ctl/service.h"
 #include "agent/ctl/show.h"
 #include "agent/ctl/top.h"
 #include "agent/ctl/wait.h"
@@ -24,32 +25,33 @@
 static const char usage_text[] =
     "glbpctl [-s SOCKET] COMMAND\n"
     "\n"
-    "  status [--brief | --json]   this node, laid out like `show glbp`\n"
-    "  top                         the same, live\n"
-    "  pool [GROUP] [--json]       the gateways, as browsers see them\n"
-    "  members [--json]            the other nodes, as this one hears them\n"
-    "  events [-f] [-n N] [--json] the last N of at most 1000 events; -f: and new ones\n"
-    "  drain GROUP|all [--wait]    send no traffic here while another gateway serves\n"
-    "  undrain GROUP|all [--wait]  take that back\n"
-    "  weight GROUP N              give this gateway weight N while its checks are up\n"
-    "  weight GROUP auto           take that back\n"
-    "  resign GROUP                give the AVG role to the standby\n"
-    "  forget NODE                 take a dead host out of the pool; only where the AVG runs\n"
-    "  evict NODE                  force out a gateway whose agent is gone; works on any host\n"
-    "  reload                      read the config again\n"
-    "  doctor [URL --origin ORIGIN]  what is wrong with this host; and with the pool at URL,\n"
-    "                              for a page of ORIGIN\n"
-    "  check-config FILE           show the mistakes in a config; needs no agent\n"
-    "  notify [--] PROGRAM [ARG...]  run it when the lead changes, a gateway goes or comes back\n"
-    "  forward [FILE]              run the forwarder for the virtual addresses in the config\n"
+    "  status [--brief | --json]   show this node's state, checks, members and gateways\n"
+    "  top                         show a live view of the cluster\n"
+    "  pool [GROUP] [--json]       list the gateways as clients see them\n"
+    "  members [--json]            list the other agents\n"
+    "  events [-f] [-n N] [--json] print the last N events (at most 1000); -f: follow\n"
+    "  drain GROUP|all [--wait]    take this gateway out of rotation, unless it is the last\n"
+    "  undrain GROUP|all [--wait]  put it back into rotation\n"
+    "  weight GROUP N              set the weight of this gateway while it is healthy\n"
+    "  weight GROUP auto           clear a manual weight\n"
+    "  resign GROUP                hand leadership (the AVG role) to the standby\n"
+    "  forget NODE                 remove a dead host from the pool; run it on the leader\n"
+    "  evict NODE                  force a gateway whose agent is gone out of the pool\n"
+    "  reload                      reload the configuration\n"
+    "  doctor [URL --origin ORIGIN]\n"
+    "                              diagnose this host; also the pool at URL, as a browser would\n"
+    "  check-config FILE           validate a configuration file; needs no agent\n"
+    "  forward [FILE]              run the forwarder for the configured virtual addresses\n"
     "  forward --cleanup           remove its routes and rules, and restore the ARP settings\n"
-    "  genkey FILE                 make a key for auth.keys; needs no agent\n"
-    "  version                     of glbpctl and of the agent\n"
+    "  notify [--] PROGRAM [ARG...]\n"
+    "                              run PROGRAM when the leader or a gateway's state changes\n"
+    "  genkey FILE                 generate a key for auth.keys; needs no agent\n"
+    "  version                     print the versions of glbpctl and the agent\n"
     "\n"
-    "drain and weight last until they are taken back, also over a restart. --wait ends when\n"
-    "every agent and page knows it, or with exit code 1 after 60 s; --wait=N: after N s.\n"
-    "GROUP is a name or number. SOCKET: -s, else $GLBPD_CONTROL, else " DEFAULT_SOCKET ".\n"
-    "Exit codes: 0 done, 1 refused, 2 usage, 3 no agent there.\n";
+    "A drain or manual weight persists across restarts. --wait[=SECONDS] returns once all\n"
+    "agents and clients have the change, or fails after SECONDS (default 60).\n"
+    "GROUP is a name or ID. SOCKET defaults to $GLBPD_CONTROL, then " DEFAULT_SOCKET ".\n"
+    "Exit codes: 0 success, 1 failure, 2 usage error, 3 agent not reachable.\n";
 
 struct arguments {
     const char *socket, *origin;
@@ -244,7 +246,7 @@ static enum glbp_ctl_exit run_weight(const struct command *command,
     } else if (len > 0 && len <= 9 && strspn(word, "0123456789") == len) {
         weight = json_integer(strtol(word, NULL, 10));
     } else {
-        fprintf(stderr, "glbpctl: weight %s: a whole number, or \"auto\"\n", word);
+        fprintf(stderr, "glbpctl: weight %s: expected a whole number, or \"auto\"\n", word);
         return GLBP_CTL_USAGE;
     }
     return change(arguments, json_pack("{ss, ss, so}", "cmd", command->name, "group",
@@ -262,10 +264,10 @@ static enum glbp_ctl_exit run_check_config(const struct command *command,
 {
     struct glbp_config *config = NULL;
     (void)command;
-    if (glbp_doctor_load(arguments->words[0], &config) != 0)
+    if (glbp_service_load_config(arguments->words[0], &config) != 0)
         return GLBP_CTL_REFUSED;
     glbp_config_warn(config, stderr);
-    printf("%s: no mistake; node %s, %zu group%s\n", arguments->words[0], config->node,
+    printf("%s: configuration is valid; node %s, %zu group%s\n", arguments->words[0], config->node,
            config->groups_n, config->groups_n == 1 ? "" : "s");
     glbp_config_unref(config);
     return GLBP_CTL_DONE;
@@ -277,7 +279,7 @@ static enum glbp_ctl_exit run_notify(const struct command *command,
     (void)command;
     if (access(arguments->words[0], X_OK) == 0)
         return glbp_notify(arguments->socket, arguments->words, arguments->words_n);
-    fprintf(stderr, "glbpctl: notify wants the path of a program: %s: %s\n", arguments->words[0],
+    fprintf(stderr, "glbpctl: notify needs the path of a program: %s: %s\n", arguments->words[0],
             strerror(errno));
     return GLBP_CTL_USAGE;
 }
@@ -309,8 +311,7 @@ static enum glbp_ctl_exit run_doctor(const struct command *command,
     (void)command;
     if ((arguments->words_n == 1) == (arguments->origin != NULL))
         return glbp_doctor(arguments->socket, arguments->words[0], arguments->origin);
-    fputs("glbpctl: doctor takes both or none: the url of a pool, and --origin of the page\n",
-          stderr);
+    fputs("glbpctl: doctor needs both or neither: a pool URL and --origin\n", stderr);
     return GLBP_CTL_USAGE;
 }
 
@@ -465,16 +466,16 @@ int main(int argc, char **argv)
         arguments.socket = DEFAULT_SOCKET;
     read_options(argc, argv, &arguments, flags);
     if (arguments.words_n == 0)
-        usage_error("which command?", "");
+        usage_error("missing command", "");
     const struct command *command = find_command(arguments.words[0]);
     if (command == NULL)
         usage_error("no such command: ", arguments.words[0]);
     arguments.words++;
     arguments.words_n--;
     if (arguments.words_n < command->words_min || arguments.words_n > command->words_max)
-        command_error("too few or too many words after ", command->name);
+        command_error("wrong number of arguments after ", command->name);
     if (flags[strspn(flags, command->flags)] != '\0')
-        command_error("an option that does not go with ", command->name);
+        command_error("an option is not valid for ", command->name);
     if (arguments.brief && arguments.json)
         usage_error("--brief or --json, not both", "");
     return (int)command->run(command, &arguments);

@@ -78,8 +78,8 @@ static void draw_group(const struct glbp_show *show, const json_t *group)
     {
         serving += glbp_words_number(gateway, "weight") > 0;
     }
-    fprintf(show->out, "\n%s: %zu of %zu gateways serve\n", glbp_words_text(group, "name"), serving,
-            json_array_size(gateways));
+    fprintf(show->out, "\n%s: %zu of %zu gateways in rotation\n", glbp_words_text(group, "name"),
+            serving, json_array_size(gateways));
     for (i = 0; i < table.columns; i++)
         glbp_words_cell(&table, "%s", heads[i]);
     json_array_foreach(gateways, i, gateway)
@@ -93,7 +93,7 @@ static void draw_status(const struct glbp_show *show, const json_t *status)
 {
     const char *red = show->colour ? "\033[31m" : "", *plain = show->colour ? "\033[0m" : "";
     char up[GLBP_WORDS_SIZE];
-    fprintf(show->out, "%s, glbpd %s, up %s - q ends\n", glbp_words_text(status, "node"),
+    fprintf(show->out, "%s, glbpd %s, up %s - q quits\n", glbp_words_text(status, "node"),
             glbp_words_text(status, "version"),
             glbp_words_ago(glbp_words_number(status, "uptime_ms"), up));
     const json_t *item;

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <unistd.h>
 
 #include "agent/base/clock.h"
@@ -22,6 +23,13 @@ static bool is_named(const json_t *group, const char *word)
 /* What this agent's own pool says of its gateway; NULL: what it should. */
 static const char *missing_here(const json_t *group, const char *node, bool drained)
 {
+    const json_t *age_ms = json_object_get(group, "confirmed_age_ms");
+    if (json_is_null(age_ms) || json_integer_value(age_ms) > glbp_words_number(group, "hold_ms"))
+        return "this agent's pool is out of date";
+    /* In panic mode, a gateway has weight even while it is unhealthy. */
+    if (!drained && json_is_false(json_object_get(group, "eligible")) &&
+        !glbp_words_yes(group, "draining"))
+        return "the gateway is down, see its checks";
     const json_t *gateway;
     size_t i;
     json_array_foreach(json_object_get(group, "gateways"), i, gateway)
@@ -31,9 +39,9 @@ static const char *missing_here(const json_t *group, const char *node, bool drai
         if ((glbp_words_number(gateway, "weight") == 0) == drained)
             return NULL;
         if (glbp_words_is(gateway, "state", "draining"))
-            return drained ? "no other gateway serves, so this one keeps its traffic"
-                           : "the gateway still drains";
-        return drained ? "the pool does not say it yet" : "the gateway is down, see its checks";
+            return drained ? "no other gateway is in rotation, so this one keeps its traffic"
+                           : "the gateway is still draining";
+        return drained ? "the gateway still has weight" : "the gateway is down, see its checks";
     }
     return drained ? NULL : "the gateway is not in the pool yet";
 }
@@ -52,71 +60,136 @@ static const char *with_another_pool(const json_t *group)
     return NULL;
 }
 
-bool glbp_wait_is_over(const json_t *status, const char *word, bool drained, char *ret_why)
+enum condition { UNMET, MET_LOCALLY, MET };
+
+static enum condition evaluate(const json_t *status, const char *word, bool drained, char *ret_why)
 {
+    enum condition condition = MET;
     const json_t *group;
     size_t i;
     json_array_foreach(json_object_get(status, "groups"), i, group)
     {
-        const char *name = glbp_words_text(group, "name"), *why, *node;
         if (!is_named(group, word))
             continue;
-        why = missing_here(group, glbp_words_text(status, "node"), drained);
-        node = with_another_pool(group);
-        if (why == NULL && node == NULL)
-            continue;
-        if (why != NULL)
+        const char *name = glbp_words_text(group, "name");
+        const char *why = missing_here(group, glbp_words_text(status, "node"), drained);
+        const char *node = with_another_pool(group);
+        if (why != NULL) {
             snprintf(ret_why, GLBP_WAIT_WHY_SIZE, "group %s: %s", name, why);
-        else
+            return UNMET;
+        }
+        if (node != NULL) {
             snprintf(ret_why, GLBP_WAIT_WHY_SIZE, "group %s: %s has another pool", name, node);
-        return false;
+            condition = MET_LOCALLY;
+        }
     }
-    return true;
+    return condition;
 }
 
-/* A page waits for up to 1.25 x refresh_ms between two looks at the pool. What it sees may come out
- * of a cache. */
-static json_int_t reading_ms(const json_t *status, const char *word)
+/* The named groups together. */
+struct summary {
+    uint64_t clients_ms; /* until every client has fetched a new pool */
+    uint64_t hold_ms;
+    uint64_t silence_ms; /* the longest of any live member */
+    size_t alive;        /* members */
+    bool minority;
+};
+
+static struct summary summarize(const json_t *status, const char *word)
 {
-    const json_t *group;
-    json_int_t ms = 0;
-    size_t i;
+    struct summary sum = {.clients_ms = CACHED_MS};
+    const json_t *group, *member;
+    size_t i, k;
     json_array_foreach(json_object_get(status, "groups"), i, group)
     {
-        json_int_t refresh_ms = glbp_words_number(group, "refresh_ms");
-        if (is_named(group, word) && refresh_ms * 5 / 4 > ms)
-            ms = refresh_ms * 5 / 4;
+        if (!is_named(group, word))
+            continue;
+        /* Clients add up to a quarter of jitter. */
+        uint64_t refresh_ms = (uint64_t)glbp_words_number(group, "refresh_ms");
+        sum.clients_ms = MAX(sum.clients_ms, refresh_ms * 5 / 4 + CACHED_MS);
+        sum.hold_ms = MAX(sum.hold_ms, (uint64_t)glbp_words_number(group, "hold_ms"));
+        sum.minority |= glbp_words_yes(group, "minority");
+        json_array_foreach(json_object_get(group, "members"), k, member)
+        {
+            if (!glbp_words_yes(member, "alive"))
+                continue;
+            sum.alive++;
+            sum.silence_ms = MAX(sum.silence_ms, (uint64_t)glbp_words_number(member, "age_ms"));
+        }
     }
-    return ms + CACHED_MS;
+    return sum;
+}
+
+/* Any new table makes the stamps differ for a moment, so only a lasting difference counts. After
+ * the loss of a member, the pool may be about to change. */
+static bool is_interrupted(struct glbp_wait *wait, enum condition condition,
+                           const struct summary *sum, uint64_t now_ms)
+{
+    if (condition == UNMET ||
+        (condition == MET_LOCALLY && now_ms - wait->agreed_ms > 2 * sum->hold_ms))
+        return true;
+    if (sum->alive < wait->alive)
+        snprintf(wait->why, sizeof(wait->why), "another agent went down");
+    return sum->alive < wait->alive;
+}
+
+bool glbp_wait_step(struct glbp_wait *wait, const json_t *status, uint64_t now_ms)
+{
+    enum condition condition = evaluate(status, wait->group, wait->drained, wait->why);
+    struct summary sum = summarize(status, wait->group);
+    if (wait->holding) {
+        wait->holding = !is_interrupted(wait, condition, &sum, now_ms);
+    } else if (condition == MET) {
+        wait->holding = true;
+        wait->until_ms = now_ms + sum.clients_ms;
+    }
+    wait->alive = sum.alive;
+    wait->minority = sum.minority;
+    if (condition != MET)
+        return false;
+    wait->agreed_ms = now_ms;
+    /* A host that died just now still counts as alive, so each must be heard from after the end. */
+    return wait->holding && now_ms >= wait->until_ms + sum.silence_ms;
+}
+
+static void print_progress(const struct glbp_wait *wait, uint64_t now_ms)
+{
+    if (wait->holding)
+        printf("all agents have the new pool; waiting %.1f s for clients to fetch it\n",
+               (double)(wait->until_ms - now_ms) / 1000);
+    else
+        printf("interrupted: %s\n", wait->why);
+    fflush(stdout);
 }
 
 enum glbp_ctl_exit glbp_wait(const char *socket, const char *group, bool drained, unsigned limit_s)
 {
     uint64_t begun_ms = glbp_clock_mono_ms();
-    char why[GLBP_WAIT_WHY_SIZE];
-    json_int_t read_ms = 0;
-    for (bool over = false; !over;) {
+    struct glbp_wait wait = {.group = group, .drained = drained};
+    for (;; usleep(POLL_US)) {
         json_t *status = NULL;
         enum glbp_ctl_exit result =
             glbp_ctl_ask(socket, json_pack("{ss}", "cmd", "status"), &status);
         if (result != GLBP_CTL_DONE)
             return result;
-        over = glbp_wait_is_over(status, group, drained, why);
-        read_ms = reading_ms(status, group);
+        uint64_t now_ms = glbp_clock_mono_ms();
+        bool was_holding = wait.holding;
+        bool done = glbp_wait_step(&wait, status, now_ms);
         json_decref(status);
-        if (!over && glbp_clock_mono_ms() - begun_ms >= 1000ULL * limit_s) {
-            fprintf(stderr,
-                    "glbpctl: not so after %u s: %s; the command stands until you take it back\n",
-                    limit_s, why);
+        if (done)
+            break;
+        if (wait.holding != was_holding)
+            print_progress(&wait, now_ms);
+        if (!wait.holding && now_ms - begun_ms >= 1000ULL * limit_s) {
+            fprintf(stderr, "glbpctl: timed out after %u s: %s; the %s stays in effect\n", limit_s,
+                    wait.why, drained ? "drain" : "undrain");
             return GLBP_CTL_REFUSED;
         }
-        if (over) {
-            printf("all agents know it; pages read it within %.1f s\n", (double)read_ms / 1000);
-            fflush(stdout);
-        }
-        usleep(over ? (useconds_t)read_ms * 1000 : POLL_US);
     }
-    printf("all agents and pages know it, after %.1f s\n",
+    if (wait.minority)
+        fputs("glbpctl: warning: most agents are unreachable, and may serve another pool\n",
+              stderr);
+    printf("all agents and clients have the new pool, after %.1f s\n",
            (double)(glbp_clock_mono_ms() - begun_ms) / 1000);
     return GLBP_CTL_DONE;
 }

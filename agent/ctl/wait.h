@@ -1,22 +1,34 @@
-/* drain --wait and undrain --wait: ends when the command has reached every page. */
+/* drain --wait and undrain --wait. */
 #ifndef GLBP_CTL_WAIT_H
 #define GLBP_CTL_WAIT_H
 
 #include <jansson.h>
 #include <stdbool.h>
+#include <stdint.h>
 
 #include "agent/ctl/client.h"
 
 #define GLBP_WAIT_WHY_SIZE 256
 
-/* Whether every live agent shows this host's gateway without traffic (`drained`), or with it.
- *   status  of this agent, see docs/http.md
- *   group   a name, a number, or "all"
- *   ret_why what is missing, if anything is; GLBP_WAIT_WHY_SIZE bytes */
-bool glbp_wait_is_over(const json_t *status, const char *group, bool drained, char *ret_why);
+/* The condition: every live agent lists this host's gateway without weight (`drained`), or with it.
+ * It must hold without a break for as long as clients need to fetch the pool. */
+struct glbp_wait {
+    const char *group; /* a name, an ID, or "all" */
+    bool drained;
+    /* The rest starts as zero. */
+    bool holding;
+    uint64_t until_ms;  /* while holding: when all clients have the pool */
+    uint64_t agreed_ms; /* when all agents last had the same pool */
+    size_t alive;       /* live members at the last step */
+    bool minority;
+    char why[GLBP_WAIT_WHY_SIZE]; /* while not holding: the reason */
+};
 
-/* Asks the agent until that is so, and then gives pages the time to read the pool. Says how long
- * it took, or what is missing after limit_s seconds (GLBP_CTL_REFUSED). */
+/* Takes the agent's next /status. Returns true once the wait has succeeded. */
+bool glbp_wait_step(struct glbp_wait *wait, const json_t *status, uint64_t now_ms);
+
+/* Polls the agent until then. Returns GLBP_CTL_REFUSED if the condition does not hold at any time
+ * after limit_s seconds. */
 enum glbp_ctl_exit glbp_wait(const char *socket, const char *group, bool drained, unsigned limit_s);
 
 #endif

@@ -23,9 +23,11 @@
 /* The last result of one check, for /status. */
 struct glbp_track {
     char name[GLBP_TRACK_NAME_SIZE];
-    char last[128];
+    char last[128], last_failure[128];
+    bool passed;                 /* the last run */
+    uint64_t outage_ms;          /* when the last outage began */
     uint64_t rate_limited_ms;    /* when it last got a 429; 0 never */
-    struct glbp_check_view view; /* its strings are the two above */
+    struct glbp_check_view view; /* its strings are those above */
 };
 
 struct glbp_agent_group {

@@ -10,6 +10,8 @@
 #include "agent/config/certificate.h"
 #include "agent/daemon/inside.h"
 
+#define OUTAGE_MEMORY_MS 300000
+
 /* ---- results of checks ---- */
 
 /* Fresh tracks for the checks of the group's section; what the old ones of the same name show
@@ -32,6 +34,7 @@ static bool renew_group(struct glbp_agent *agent, struct glbp_agent_group *group
         (void)snprintf(tracks[i].name, sizeof(tracks[i].name), "%s", name);
         tracks[i].view.name = tracks[i].name;
         tracks[i].view.last = tracks[i].last;
+        tracks[i].view.last_failure = tracks[i].last_failure;
     }
     free(group->tracks);
     free(agent->check_views[index]);
@@ -62,6 +65,29 @@ static const char *verdict_name(bool known, bool up)
     return !known ? "Unknown" : up ? "Up" : "Down";
 }
 
+/* Counts single runs, because a gateway may restart faster than `fall` runs take. Outages during a
+ * drain are planned. */
+static void count_outages(const struct glbp_agent_group *group, struct glbp_track *track,
+                          const struct glbp_check_report *report)
+{
+    uint64_t now_ms = glbp_clock_mono_ms();
+    bool begins = track->passed && !report->ok;
+    track->passed = report->ok;
+    if (now_ms - track->outage_ms > OUTAGE_MEMORY_MS)
+        track->view.recent_outages = 0;
+    if (!begins)
+        return;
+    struct glbp_group_status status;
+    glbp_group_status(group->group, &status);
+    size_t index = (size_t)(track - group->tracks);
+    if (glbp_says(&status.said, GLBP_FLAG_DRAINING) ||
+        (index < group->section->checks_n && group->section->checks[index].kind == GLBP_CHECK_FILE))
+        return;
+    track->outage_ms = now_ms;
+    track->view.recent_outages++;
+    (void)snprintf(track->last_failure, sizeof(track->last_failure), "%s", report->text);
+}
+
 void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *report)
 {
     struct glbp_agent_group *group = glbp_agent_group_by_id(agent, report->group_id);
@@ -71,6 +97,7 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
             track = &group->tracks[i];
     if (track == NULL)
         return;
+    count_outages(group, track, report);
     bool was_known = track->view.known;
     bool was_up = track->view.up;
     track->view.known = report->verdict != GLBP_VERDICT_UNKNOWN;
@@ -145,6 +172,17 @@ static void view_process(const struct glbp_agent *agent, struct glbp_view *ret)
     ret->process.started_ms = ret->now.wall_ms - (ret->now.mono_ms - agent->started_ms);
 }
 
+static void view_http(const struct glbp_agent *agent, struct glbp_view *ret)
+{
+    const struct glbp_config *config = agent->config;
+    glbp_http_counters(agent->http, &ret->http);
+    ret->listen = config->http.listen.addr;
+    ret->listen.port = glbp_http_port(agent->http, false);
+    ret->admin_listen = config->http.admin_listen.addr;
+    ret->admin_listen.port = glbp_http_port(agent->http, true);
+    ret->host = config->http.hosts_n > 0 ? config->http.hosts[0] : NULL;
+}
+
 void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret)
 {
     memset(ret, 0, sizeof(*ret));
@@ -192,7 +230,7 @@ void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret)
     ret->counters.state_writes = kept.writes;
     ret->counters.state_failures = kept.failures;
     if (agent->http != NULL)
-        glbp_http_counters(agent->http, &ret->http);
+        view_http(agent, ret);
 }
 
 /* ---- the start ---- */

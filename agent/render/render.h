@@ -18,8 +18,10 @@ struct glbp_check_view {
     const char *last; /* the last result: "200 in 1.8 ms", "connection refused"; "" none yet */
     uint64_t last_ms; /* monotonic, of the last result; 0 none yet */
     uint64_t changes; /* of the verdict */
-    bool has_load;    /* the gateway reports its load: … */
-    uint32_t load;    /* … in percent */
+    uint32_t recent_outages;  /* changes from passing to failing, each within 5 min of the next */
+    const char *last_failure; /* the result that began the last one; NULL none */
+    bool has_load;            /* the gateway reports its load: … */
+    uint32_t load;            /* … in percent */
 };
 
 struct glbp_group_view {
@@ -82,6 +84,8 @@ struct glbp_view {
     uint32_t key_id;               /* it signs what this node sends; 0: none does */
     uint64_t key_until_ms;         /* wall clock; then it signs no more */
     uint64_t certificate_until_ms; /* of http.listen, wall clock; 0: it has none */
+    struct glbp_addr listen, admin_listen; /* as bound; port 0: not listening */
+    const char *host;                      /* the first of http.hosts; NULL: any is accepted */
     struct glbp_process_view process;
     size_t groups_n;
     const struct glbp_group_view *groups;

@@ -157,6 +157,9 @@ static json_t *render_checks(const struct glbp_group_view *view, uint64_t mono_m
         glbp_fields_bool(&fields, "up", check->up);
         glbp_fields_text(&fields, "last", check->last);
         glbp_fields_uint(&fields, "changes", check->changes);
+        glbp_fields_uint(&fields, "recent_outages", check->recent_outages);
+        if (check->recent_outages > 0)
+            glbp_fields_text(&fields, "last_failure", check->last_failure);
         glbp_fields_bool(&fields, "known", check->known);
         glbp_fields_json(&fields, "load", number_or_null(check->has_load, check->load));
         glbp_fields_json(&fields, "age_ms",
@@ -316,6 +319,12 @@ static json_t *render_http(const struct glbp_view *view)
     glbp_fields_uint(&fields, "refused_request", http->refused_request);
     glbp_fields_uint(&fields, "expired", http->expired);
     glbp_fields_uint(&fields, "evicted", http->evicted);
+    if (view->listen.port != 0)
+        glbp_fields_json(&fields, "listen", render_address(&view->listen));
+    if (view->admin_listen.port != 0)
+        glbp_fields_json(&fields, "admin_listen", render_address(&view->admin_listen));
+    if (view->host != NULL)
+        glbp_fields_text(&fields, "host", view->host);
     glbp_fields_json(&fields, "certificate_ms",
                      number_or_null(until_ms != 0, since(until_ms, view->now.wall_ms)));
     return glbp_fields_done(&fields);

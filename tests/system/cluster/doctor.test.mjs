@@ -93,17 +93,17 @@ for (const [what, headers] of Object.entries({ 'with cookies': COOKIES,
 // Only agents that lead, or may soon, ask the urls of others.
 const KNOWN_TO_SOME = /^this host: group web: the url of bff-7 does not answer/;
 const PLANTED = {
-  'an expired certificate': /bff-2\S*: browsers refuse its certificate \(.*expired/,
-  'http for a page of https': /^http:\S+: browsers refuse http on a page of https/,
-  'no cookies': /^http:\S+: other gateways take cookies, this one does not/,
-  'another domain': /^http:\S+: browsers send it no cookies of the page/,
+  'an expired certificate': /bff-2\S*: browsers reject its certificate \(.*expired/,
+  'http for a page of https': /^http:\S+: browsers block HTTP requests from an HTTPS page/,
+  'no cookies': /^http:\S+: other gateways accept cookies, this one does not/,
+  'another domain': /^http:\S+: browsers do not send it the site's cookies/,
   'a private address': /bff-4\S*: it has a private address/,
-  'a certificate that ends': /bff-4\S*: its certificate ends in 2 days/,
-  'no CORS': /bff-5\S*: the page may not read \/health/,
-  'no CORS on errors': /bff-6\S*: the page may not read its errors/,
+  'a certificate that ends': /bff-4\S*: its certificate expires in 2 days/,
+  'no CORS': /bff-5\S*: CORS blocks \/health/,
+  'no CORS on errors': /bff-6\S*: CORS blocks its error responses/,
   'a cookie of one host': /bff-6\S*: other gateways do not get its cookie sid:/,
   'a clock that is wrong': /bff-6\S*: its clock is 6\d\d s behind/,
-  'a dead url': /bff-7\S*: it does not answer/,
+  'a dead url': /bff-7\S*: no response/,
   'no keys': /^this host: no keys/,
   'other timers': /^this host: group web: member bff-2 \(its timers differ/,
   'a firewall': /^this host: group web: bff-3 is heard, but does not hear this node/,
@@ -185,7 +185,7 @@ test('glbpctl doctor finds a mistake in the config where no agent runs', () => {
   GLBPCTL, config], { encoding: 'utf8' });
   const wrong = diagnose('{"nod": "bff-1"}');
   assert.match(wrong.stderr, /no agent at \/nowhere[^]*gateway\.json:1:\d+: .*nod/);
-  assert.match(wrong.stdout, /^this host: \/etc\/glbpd\/gateway.json has mistakes/);
+  assert.match(wrong.stdout, /^this host: \/etc\/glbpd\/gateway.json has errors/);
   assert.equal(wrong.status, 1);
   const right = diagnose('{"node": "bff-1", "groups": [{"name": "web", "id": 1, "url": "http://10.0.0.1"}]}');
   assert.deepEqual([right.status, right.stdout], [3, ''], right.stderr);

@@ -192,7 +192,7 @@ clusterTest('the end of a certificate is told before it comes', options, async (
   await until('a warning', async () => /http\.tls: the certificate ends soon/
     .test(await warnings(host)));
   assert.ok(Math.abs(await left() - 10) < 0.1);
-  assert.match(host.ctl('status').stdout, /Certificate ends in 1w2d/);
+  assert.match(host.ctl('status').stdout, /Certificate expires in 1w2d/);
   const { body } = await host.get('/metrics', { port: 8081 });
   const until_s = Number(/^glbp_certificate_until_seconds (\S+)$/m.exec(body)[1]);
   assert.ok(Math.abs(until_s - Date.now() / 1000 - 10 * 86400) < 600);

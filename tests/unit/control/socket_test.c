@@ -210,7 +210,7 @@ START_TEST(paths_that_cannot_be)
     rig.path[0] = '\0';
     refuse(UV_ENAMETOOLONG, "the path has 0 bytes");
     snprintf(rig.path, sizeof(rig.path), "%s/no/such/control.sock", rig.dir);
-    refuse(UV_ENOENT, "cannot be made: No such file or directory");
+    refuse(UV_ENOENT, "cannot be created: No such file or directory");
     memcpy(rig.path, good, sizeof(good));
     finish();
 }

@@ -93,7 +93,7 @@ static const struct {
     int exit;
     const char *says; /* a part of the output */
 } runs[] = {
-    {"--help", 0, "Exit codes: 0 done"},
+    {"--help", 0, "Exit codes: 0 success"},
     {"--version", 0, "glbpctl 0."},
     {"status", 0, ""},
     {"status --json", 0, "\"node\": \"bff-1\""},
@@ -104,7 +104,7 @@ static const struct {
     {"events", 0, ""},
     {"events -n 5", 0, ""},
     {"undrain all", 0, "done"},
-    {"undrain all --wait", 0, "all agents and pages know it, after "},
+    {"undrain all --wait", 0, "all agents and clients have the new pool, after "},
     {"weight web 50", 0, "done"},
     {"weight web auto", 0, "done"},
     {"version", 0, "glbpd - at "},
@@ -113,28 +113,28 @@ static const struct {
     {"resign web", 1, "refused: the command was refused"},
     {"weight web 65536", 1, "refused: \"weight\" must be 0 to 65535, or \"auto\""},
     {"check-config /nowhere/gateway.json", 1, "/nowhere/gateway.json"},
-    {"", 2, "which command?"},
+    {"", 2, "missing command"},
     {"halt", 2, "no such command: halt"},
     {"drain", 2, "after drain:\n  drain GROUP|all [--wait] "},
     {"weight web", 2, "after weight:\n  weight GROUP N "},
-    {"drain web api", 2, "too few or too many words after drain"},
+    {"drain web api", 2, "wrong number of arguments after drain"},
     {"undrain all --wait=0", 2, "--wait takes 1 to 86400, not 0"},
-    {"resign web --wait", 2, "does not go with resign"},
-    {"notify mail", 2, "notify wants the path of a program: mail: No such file"},
-    {"doctor http://127.0.0.1:1/pool", 2, "doctor takes both or none"},
-    {"doctor --origin http://127.0.0.1", 2, "doctor takes both or none"},
+    {"resign web --wait", 2, "is not valid for resign"},
+    {"notify mail", 2, "notify needs the path of a program: mail: No such file"},
+    {"doctor http://127.0.0.1:1/pool", 2, "doctor needs both or neither"},
+    {"doctor --origin http://127.0.0.1", 2, "doctor needs both or neither"},
     {"doctor 127.0.0.1 --origin http://127.0.0.1", 2, "glbpctl: 127.0.0.1 is not "},
     {"doctor http://127.0.0.1:1/pool --origin http://127.0.0.1", 1,
-     "http://127.0.0.1:1: it does not answer"},
-    {"drain -f web", 2, "does not go with drain"},
+     "http://127.0.0.1:1: no response"},
+    {"drain -f web", 2, "is not valid for drain"},
     {"status --brief --json", 2, "not both"},
     {"events -n many", 2, "-n takes 0 to 1000, not many"},
     {"events -n 1001", 2, "-n takes 0 to 1000"},
     {"status --colour", 2, "no such option: --colour"},
     {"weight web -1", 2, "no such option: -1"},
     {"status -s", 2, "a value is missing after -s"},
-    {"weight web heavy", 2, "weight heavy: a whole number"},
-    {"weight web 0x10", 2, "weight 0x10: a whole number"},
+    {"weight web heavy", 2, "weight heavy: expected a whole number"},
+    {"weight web 0x10", 2, "weight 0x10: expected a whole number"},
     {"-s /nowhere/control.sock status", 3, "no agent at /nowhere/control.sock (No such file"},
     {"-s /nowhere/control.sock status", 3,
      "start one:          systemctl start glbpd, or glbpd -c"},
@@ -196,7 +196,7 @@ START_TEST(a_stopped_agent_is_given_up)
     ck_assert_uint_lt(glbp_clock_mono_ms() - begun_ms, 10000);
     ck_assert_int_eq(WEXITSTATUS(status), 3);
     ck_assert(gather(fds[0], NULL));
-    ck_assert_ptr_nonnull(strstr(output, "the agent has ended or does not answer"));
+    ck_assert_ptr_nonnull(strstr(output, "the agent has exited or does not respond"));
     /* A reload may take longer. It is the first or the second request. */
     while (rig.commands < 2)
         rig_run(&rig, 1);
@@ -242,7 +242,7 @@ START_TEST(a_doctor_says_whose_answer_it_awaits)
     ck_assert_int_eq(getsockname(silent, (struct sockaddr *)&addr, &len), 0);
     char url[64], says[128];
     snprintf(url, sizeof(url), "http://127.0.0.1:%d/pool", ntohs(addr.sin_port));
-    snprintf(says, sizeof(says), "asking %s", url);
+    snprintf(says, sizeof(says), "checking %s", url);
     pid_t pid = forkpty(&fd, NULL, NULL, NULL);
     if (pid == 0) {
         execl(GLBPCTL, GLBPCTL, "doctor", url, "--origin", "http://127.0.0.1", NULL);
@@ -251,7 +251,7 @@ START_TEST(a_doctor_says_whose_answer_it_awaits)
     ck_assert_int_gt(pid, 0);
     fcntl(fd, F_SETFL, O_NONBLOCK);
     ck_assert_msg(gather(fd, says), "%s", output);
-    ck_assert_ptr_nonnull(strstr(output, "asking the agent of this host"));
+    ck_assert_ptr_nonnull(strstr(output, "checking the agent of this host"));
     ck_assert_ptr_null(strstr(output, "does not answer"));
     kill(pid, SIGKILL);
     waitpid(pid, NULL, 0);
@@ -336,7 +336,7 @@ START_TEST(check_config_reads_a_file_without_an_agent)
           file);
     fclose(file);
     ck_assert_msg(run(words) == 0, "%s", output);
-    ck_assert_ptr_nonnull(strstr(output, "no mistake; node bff-7, 1 group\n"));
+    ck_assert_ptr_nonnull(strstr(output, "configuration is valid; node bff-7, 1 group\n"));
     file = fopen(path, "w");
     fputs("{\"groups\": [{\"name\": \"web\", \"checks\": [{\"exec\": [\"/nowhere/check\"]}]}]}",
           file);

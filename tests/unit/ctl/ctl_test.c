@@ -166,14 +166,15 @@ static const struct {
     const char *stamp;                   /* of the pool that bff-2 has; this one has 5.bff-2.7 */
     const char *why_drain, *why_undrain; /* NULL: over */
 } waits[] = {
-    {"'weight':0,'state':'draining'", "true", "5.bff-2.7", NULL, "the gateway still drains"},
-    {"'weight':100,'state':'active'", "true", "5.bff-2.7", "the pool does not say it yet", NULL},
+    {"'weight':0,'state':'draining'", "true", "5.bff-2.7", NULL, "the gateway is still draining"},
+    {"'weight':100,'state':'active'", "true", "5.bff-2.7", "the gateway still has weight", NULL},
     {"'weight':0,'state':'draining'", "true", "5.bff-2.6", "bff-2 has another pool",
-     "the gateway still drains"},
-    {"'weight':100,'state':'active'", "true", "5.bff-2.8", "the pool does not say it yet",
+     "the gateway is still draining"},
+    {"'weight':100,'state':'active'", "true", "5.bff-2.8", "the gateway still has weight",
      "bff-2 has another pool"},
-    {"'weight':0,'state':'draining'", "false", "5.bff-2.6", NULL, "the gateway still drains"},
-    {"'weight':100,'state':'draining'", "true", "5.bff-2.7", "no other gateway serves", NULL},
+    {"'weight':0,'state':'draining'", "false", "5.bff-2.6", NULL, "the gateway is still draining"},
+    {"'weight':100,'state':'draining'", "true", "5.bff-2.7", "no other gateway is in rotation",
+     NULL},
     {"'weight':0,'state':'down'", "true", "5.bff-2.7", NULL, "the gateway is down"},
 };
 
@@ -188,16 +189,43 @@ START_TEST(a_command_has_reached_everybody)
     for (char *quote = text; (quote = strchr(quote, '\'')) != NULL;)
         *quote = '"';
     json_t *status = json_loads(text, 0, NULL);
-    char why[GLBP_WAIT_WHY_SIZE];
     for (int drained = 0; drained < 2; drained++) {
         const char *want = drained ? waits[_i].why_drain : waits[_i].why_undrain;
-        ck_assert_int_eq(glbp_wait_is_over(status, drained ? "web" : "10", drained, why),
-                         want == NULL);
+        struct glbp_wait wait = {.group = drained ? "web" : "10", .drained = drained};
+        ck_assert(!glbp_wait_step(&wait, status, 0));
+        ck_assert_int_eq(glbp_wait_step(&wait, status, 2000), want == NULL);
         if (want != NULL)
-            ck_assert_msg(strstr(why, want) != NULL, "%s", why);
+            ck_assert_msg(strstr(wait.why, want) != NULL, "%s", wait.why);
     }
-    ck_assert(!glbp_wait_is_over(status, "all", false, why)); /* api has no gateway yet */
+    struct glbp_wait all = {.group = "all"};
+    ck_assert(!glbp_wait_step(&all, status, 0) && !all.holding); /* api has no gateway yet */
     json_decref(status);
+}
+END_TEST
+
+/* One status a second, and clients need 7 s. The drain succeeds at the last one, not before.
+ * w: this gateway has weight. The peer has another stamp (s), is quiet (q), or is declared down
+ * (d). */
+static const char *const timelines[] = {
+    "........",     "..w........", "..s.s...",          ".......s.",
+    ".sss........", ".......q.",   ".......qddddddddd",
+};
+
+START_TEST(a_drain_must_hold_for_the_whole_wait)
+{
+    struct glbp_wait wait = {.group = "all", .drained = true};
+    for (size_t second = 0; timelines[_i][second] != '\0'; second++) {
+        char event = timelines[_i][second];
+        json_t *peer = json_pack("{sb, ss, si}", "alive", event != 'd', "stamp",
+                                 event == 's' ? "1" : "2", "age_ms", event == 'q' ? 900 : 0);
+        json_t *gateway = json_pack("{ss, si}", "node", "a", "weight", event == 'w');
+        json_t *status =
+            json_pack("{ss, s[{si, si, ss, s[o], s[o]}]}", "node", "a", "groups", "refresh_ms",
+                      4000, "hold_ms", 1000, "stamp", "2", "members", peer, "gateways", gateway);
+        ck_assert_int_eq(glbp_wait_step(&wait, status, 1000 * second),
+                         timelines[_i][second + 1] == '\0');
+        json_decref(status);
+    }
 }
 END_TEST
 
@@ -208,9 +236,9 @@ static const struct {
     {"4", "{'alive':true}", "true", NULL},
     {"4", "{'alive':false,'resigned':true}", "true", NULL},
     {"5", "{'alive':true}", "true",
-     "this host: datagrams of other agents are refused (bad_mac): give all"},
+     "this host: datagrams from other agents are rejected (bad_mac): give all"},
     {"4", "{'node':'bff-2'}", "true", "web: the agent of bff-2 is silent: start it"},
-    {"4", "", "true", "web: no other agent is heard: install glbpd on the other"},
+    {"4", "", "true", "web: no other agent found: install glbpd on the other"},
     {"4", "{'alive':true}", "false,'known':false", NULL},
     {"4", "{'alive':true}", "false",
      "web: the check health is down (503 in 1.0 ms): start the gateway"},
@@ -245,7 +273,7 @@ END_TEST
 #define DOWN   "'members':[{'node':'bff-2'}],'gateways':[{'node':'bff-2','state':'down','weight':0}]"
 #define SERVES "'members':[{'node':'bff-2'}],'gateways':[{'node':'bff-2','weight':100}]"
 #define IS_DOWN                                                                                    \
-    "web: the gateway of bff-2 is down and gets no traffic: see glbpctl status on that host\n"
+    "web: the gateway of bff-2 is down and gets no traffic: run glbpctl doctor on that host\n"
 #define FORGET ", or run glbpctl forget bff-2 if that host is gone for good\n"
 #define IS_SILENT                                                                                  \
     "web: the agent of bff-2 is silent: start it, or open UDP port 3222 between both hosts\n"
@@ -265,9 +293,11 @@ static const struct {
     {"'state':'Active','members':[{'node':'bff-2','resigned':true}],'gateways':[{'node':'bff-2',"
      "'state':'down','agent':'left'}]",
      "web: the gateway of bff-2 is down, and its agent has shut down: start both" FORGET},
+    {"'members':[{'alive':true}],'commanded_weight':0",
+     "web: the weight was set to 0 manually: clear that with glbpctl weight web auto\n"},
     {"'members':[],'duplicate':true", ""},
     {"'members':[{'node':'bff-2','alive':true}],'commanded_drain':true",
-     "web: this gateway drains by command: run glbpctl undrain web to end that\n"},
+     "web: this gateway was drained manually: clear that with glbpctl undrain web\n"},
     {"'members':[{'node':'bff-2','alive':true}],'gateways':[{'node':'bff-1','state':'down'}],"
      "'checks':[{'name':'health','last':'connection refused'}]",
      "web: the check health is down (connection refused): start the gateway, or correct the "
@@ -349,6 +379,8 @@ int main(int argc, char **argv)
     tcase_add_test(tcase, any_json_is_shown_without_harm);
     tcase_add_test(tcase, durations);
     tcase_add_test(tcase, notices_are_for_people);
+    tcase_add_loop_test(tcase, a_drain_must_hold_for_the_whole_wait, 0,
+                        (int)(sizeof(timelines) / sizeof(*timelines)));
     tcase_add_loop_test(tcase, a_doctor_finds_what_is_wrong_with_a_host, 0,
                         (int)(sizeof(hosts) / sizeof(hosts[0])));
     tcase_add_loop_test(tcase, a_doctor_finds_what_is_wrong_with_other_hosts, 0,

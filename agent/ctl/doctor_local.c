@@ -1,0 +1,192 @@
+/* Probes of this host's own services: the agent's /pool, and the gateway at its public URL. */
+#include <curl/curl.h>
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+#include "agent/base/addr.h"
+#include "agent/base/url.h"
+#include "agent/config/values.h"
+#include "agent/ctl/doctor.h"
+#include "agent/ctl/words.h"
+
+#define TIMEOUT_S 3L
+#define TEXT_SIZE 512
+
+static CURL *new_request(const char *url)
+{
+    CURL *easy = curl_easy_init();
+    if (easy == NULL)
+        abort();
+    glbp_doctor_busy(url);
+    curl_easy_setopt(easy, CURLOPT_URL, url);
+    curl_easy_setopt(easy, CURLOPT_PROXY, "");
+    curl_easy_setopt(easy, CURLOPT_TIMEOUT, TIMEOUT_S);
+    return easy;
+}
+
+/* ---- the agent ---- */
+
+struct response {
+    CURLcode code;
+    long status;
+    bool is_pool;
+};
+
+/* The certificate is for the public name, not for the local address, so it is not verified here.
+ *   host  the Host header; NULL: that of the URL */
+static struct response get_pool(const char *url, const char *host)
+{
+    char *body = NULL;
+    size_t len = 0;
+    FILE *out = open_memstream(&body, &len);
+    if (out == NULL)
+        abort();
+    struct curl_slist *headers = NULL;
+    if (host != NULL) {
+        char line[TEXT_SIZE];
+        snprintf(line, sizeof(line), "Host: %s", host);
+        headers = curl_slist_append(NULL, line);
+    }
+    CURL *easy = new_request(url);
+    curl_easy_setopt(easy, CURLOPT_HTTPHEADER, headers);
+    curl_easy_setopt(easy, CURLOPT_WRITEDATA, out);
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
+    struct response response = {.code = curl_easy_perform(easy)};
+    curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &response.status);
+    curl_easy_cleanup(easy);
+    curl_slist_free_all(headers);
+    fclose(out);
+    json_t *pool = json_loadb(body, len, 0, NULL);
+    response.is_pool = json_is_array(json_object_get(pool, "gateways"));
+    json_decref(pool);
+    free(body);
+    return response;
+}
+
+/* Returns false if the agent has no such listener, or is too old to report it. */
+static bool pool_url(const json_t *http, const char *listener, const char *group,
+                     char ret[TEXT_SIZE])
+{
+    struct glbp_addr addr;
+    if (glbp_value_address(glbp_words_text(http, listener), 0, &addr) != NULL ||
+        glbp_addr_needs_scope(&addr))
+        return false;
+    bool tls =
+        strcmp(listener, "listen") == 0 && json_is_integer(json_object_get(http, "certificate_ms"));
+    const char *scheme = tls ? "https" : "http";
+    if (glbp_addr_is_any(&addr)) /* [::] accepts IPv4, too */
+        snprintf(ret, TEXT_SIZE, "%s://127.0.0.1:%u/pool/%s", scheme, addr.port, group);
+    else
+        snprintf(ret, TEXT_SIZE, "%s://%s/pool/%s", scheme, glbp_words_text(http, listener), group);
+    return true;
+}
+
+static void probe_pool(json_t *findings, const json_t *http, const json_t *group)
+{
+    const char *name = glbp_words_text(group, "name");
+    char url[TEXT_SIZE];
+    bool is_public = pool_url(http, "listen", name, url);
+    if (!is_public && !pool_url(http, "admin_listen", name, url))
+        return;
+    struct response response =
+        get_pool(url, is_public ? json_string_value(json_object_get(http, "host")) : NULL);
+    if (response.code != CURLE_OK)
+        glbp_doctor_find(findings, "this host",
+                         "GET %s failed (%s): check this host's firewall and http.limits", url,
+                         curl_easy_strerror(response.code));
+    else if (response.status == 503)
+        glbp_doctor_find(findings, "this host",
+                         "GET %s returned 503: the agent has no pool yet, see glbpctl status", url);
+    else if (response.status != 200 || !response.is_pool)
+        glbp_doctor_find(findings, "this host",
+                         "GET %s returned %ld instead of the pool: see the agent's log, and check "
+                         "that the port is not redirected",
+                         url, response.status);
+}
+
+/* ---- the gateway ---- */
+
+struct connection {
+    CURLcode code;
+    long os_error;
+};
+
+/* Opens a TCP connection and sends nothing. */
+static struct connection try_connect(const char *host, unsigned port)
+{
+    char url[TEXT_SIZE];
+    snprintf(url, sizeof(url), "http://%s:%u", host, port);
+    CURL *easy = new_request(url);
+    curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, 1L);
+    struct connection connection = {.code = curl_easy_perform(easy)};
+    curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &connection.os_error);
+    curl_easy_cleanup(easy);
+    return connection;
+}
+
+static bool is_loopback(const char *endpoint)
+{
+    struct glbp_addr addr;
+    return strcasecmp(endpoint, "localhost") == 0 ||
+           (glbp_value_address(endpoint, 0, &addr) == NULL &&
+            (glbp_addr_is_loopback(&addr) || glbp_addr_is_any(&addr)));
+}
+
+static bool has_remote_member(const json_t *group)
+{
+    const json_t *members = json_object_get(group, "members");
+    for (size_t i = 0; i < json_array_size(members); i++)
+        if (!is_loopback(glbp_words_text(json_array_get(members, i), "address")))
+            return true;
+    return false;
+}
+
+/* Health checks often use loopback, so they pass while nobody else can reach the gateway. A timeout
+ * proves nothing: behind NAT, a host may be unable to reach its own public address. */
+static void probe_gateway(json_t *findings, const json_t *group)
+{
+    const char *name = glbp_words_text(group, "name");
+    const char *text = glbp_words_text(group, "url");
+    struct glbp_url url;
+    if (glbp_url_split(text, &url) != 0)
+        return;
+    if (is_loopback(url.host)) {
+        if (has_remote_member(group))
+            glbp_doctor_find(findings, name,
+                             "the gateway's URL %s only works on this host: set groups[].url to "
+                             "the URL that clients use",
+                             text);
+        return;
+    }
+    struct connection connection = try_connect(url.host, url.port);
+    if (connection.code == CURLE_OK || connection.code == CURLE_OPERATION_TIMEDOUT)
+        return;
+    /* The last attempt rules out a gateway that has started in between. */
+    if (connection.os_error == ECONNREFUSED &&
+        (try_connect("127.0.0.1", url.port).code == CURLE_OK ||
+         try_connect("[::1]", url.port).code == CURLE_OK) &&
+        try_connect(url.host, url.port).code != CURLE_OK)
+        glbp_doctor_find(findings, name,
+                         "the gateway accepts connections on loopback (127.0.0.1 or ::1), but not "
+                         "at %s: bind it to 0.0.0.0 or ::, or correct groups[].url",
+                         text);
+    else if (glbp_words_yes(group, "eligible"))
+        glbp_doctor_find(findings, name,
+                         "the checks pass, but this host cannot connect to %s (%s): correct "
+                         "groups[].url or DNS, or start the server in front of the gateway",
+                         text, curl_easy_strerror(connection.code));
+}
+
+void glbp_doctor_local(json_t *findings, const json_t *status)
+{
+    const json_t *group;
+    size_t i;
+    json_array_foreach(json_object_get(status, "groups"), i, group)
+    {
+        probe_pool(findings, json_object_get(status, "http"), group);
+        probe_gateway(findings, group);
+    }
+}

@@ -1,0 +1,46 @@
+// drain --wait and undrain --wait succeed only if their condition held for the whole wait.
+import assert from 'node:assert/strict';
+import { GLBPCTL } from '../../support/cluster/cluster.mjs';
+import { Process } from '../../support/cluster/process.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
+
+const REFRESH_MS = 2000;
+const CLIENTS_MS = 1.25 * REFRESH_MS + 2000;
+const OPTIONS = { n: 2, patch: (config) => Object.assign(config.groups[0], { refresh_ms: REFRESH_MS }) };
+
+async function untilPrinted(command, text) {
+  for (const end = now() + 20000; !command.text().includes(text); await sleep(20))
+    assert.ok(now() < end, command.text());
+}
+
+/** Returns once the agents agree, and the command only waits for clients. */
+async function startWait(host, verb, limit) {
+  const command = new Process(host.argv([GLBPCTL, '-s', host.config.control, verb, 'all', `--wait=${limit}`]),
+    { log: host.log('ctl') });
+  await untilPrinted(command, 'all agents');
+  return command;
+}
+
+for (const [verb, what, inject, reason] of [
+  ['drain', 'the other gateway drains', (_, other) => other.ctl('drain', 'all'), /no other gateway is in rotation/],
+  ['drain', 'the other host dies', (_, other) => other.crash(), /no other gateway is in rotation|out of date|went down/],
+  ['drain', 'this host loses its link', (host) => host.cluster.net.link(host.i, 'down'), /out of date|went down/],
+  ['undrain', 'the gateway crashes', (host) => host.bff.kill('SIGKILL'), /the gateway is down/],
+])
+  clusterTest(`${verb} --wait fails when ${what} during the wait`, OPTIONS, async ({ hosts }) => {
+    const command = await startWait(hosts[0], verb, 4);
+    inject(...hosts);
+    assert.equal((await command.exited).code, 1, command.text());
+    assert.match(command.text(), reason);
+  });
+
+clusterTest('drain --wait starts over after an interruption', OPTIONS, async ({ hosts: [host, other] }) => {
+  const command = await startWait(host, 'drain', 60);
+  other.ctl('drain', 'all');
+  await untilPrinted(command, 'interrupted');
+  const restored = now();
+  other.ctl('undrain', 'all');
+  assert.equal((await command.exited).code, 0, command.text());
+  assert.ok(now() - restored >= CLIENTS_MS);
+});
