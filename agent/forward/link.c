@@ -98,7 +98,8 @@ static bool open_ndp(struct glbp_interface *link)
            setsockopt(fd, IPPROTO_ICMPV6, ICMP6_FILTER, &filter, sizeof(filter)) == 0 &&
            set_ipv6_option(fd, IPV6_MULTICAST_HOPS, GLBP_NDP_HOP_LIMIT) &&
            set_ipv6_option(fd, IPV6_UNICAST_HOPS, GLBP_NDP_HOP_LIMIT) &&
-           set_ipv6_option(fd, IPV6_MULTICAST_LOOP, 0) && set_ipv6_option(fd, IPV6_RECVHOPLIMIT, 1);
+           set_ipv6_option(fd, IPV6_MULTICAST_LOOP, 0) &&
+           set_ipv6_option(fd, IPV6_RECVHOPLIMIT, 1) && set_ipv6_option(fd, IPV6_FREEBIND, 1);
 }
 
 /* ff02::1:ffXX:XXXX, where solicitations for an address are sent. */
@@ -120,27 +121,50 @@ int glbp_link_watch(struct glbp_interface *link, const struct glbp_addr *addr)
     return result == 0 || errno == EADDRINUSE ? 0 : -errno; /* addresses can share a group */
 }
 
+static ssize_t send_arp(const struct glbp_interface *link, const struct glbp_packet *packet,
+                        struct iovec data)
+{
+    struct sockaddr_ll to = arp_broadcast(link);
+    if (packet->kind == GLBP_PACKET_REPLY)
+        memcpy(to.sll_addr, packet->peer_mac, GLBP_MAC_LEN);
+    return sendto(link->arp_fd, data.iov_base, data.iov_len, 0, (struct sockaddr *)&to, sizeof(to));
+}
+
+/* Advertisements come from the virtual address itself, like the kernel's; ndisc6 expects that. */
+static ssize_t send_ndp(const struct glbp_interface *link, const struct glbp_packet *packet,
+                        struct iovec data)
+{
+    static const struct in6_addr all_nodes = {.s6_addr = {0xff, 0x02, [15] = 0x01}};
+    struct sockaddr_in6 to = {.sin6_family = AF_INET6, .sin6_addr = all_nodes};
+    struct in6_pktinfo from = {.ipi6_ifindex = link->index};
+    if (packet->kind == GLBP_PACKET_PROBE)
+        to.sin6_addr = solicited_node(&packet->addr);
+    else
+        memcpy(&from.ipi6_addr, packet->addr.ip, sizeof(from.ipi6_addr));
+    if (packet->kind == GLBP_PACKET_REPLY)
+        memcpy(&to.sin6_addr, packet->peer.ip, sizeof(to.sin6_addr));
+    _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(from))] = {0};
+    struct msghdr message = {.msg_name = &to,
+                             .msg_namelen = sizeof(to),
+                             .msg_iov = &data,
+                             .msg_iovlen = 1,
+                             .msg_control = control,
+                             .msg_controllen = sizeof(control)};
+    struct cmsghdr *header = CMSG_FIRSTHDR(&message);
+    header->cmsg_level = IPPROTO_IPV6;
+    header->cmsg_type = IPV6_PKTINFO;
+    header->cmsg_len = CMSG_LEN(sizeof(from));
+    memcpy(CMSG_DATA(header), &from, sizeof(from));
+    return sendmsg(link->ndp_fd, &message, 0);
+}
+
 int glbp_link_send(const struct glbp_interface *link, struct glbp_packet packet)
 {
     memcpy(packet.mac, link->mac, GLBP_MAC_LEN);
     uint8_t bytes[GLBP_PACKET_MAX];
-    size_t len = glbp_packet_write(&packet, bytes);
-    ssize_t sent;
-    if (glbp_addr_is_v4(&packet.addr)) {
-        struct sockaddr_ll to = arp_broadcast(link);
-        if (packet.kind == GLBP_PACKET_REPLY)
-            memcpy(to.sll_addr, packet.peer_mac, GLBP_MAC_LEN);
-        sent = sendto(link->arp_fd, bytes, len, 0, (struct sockaddr *)&to, sizeof(to));
-    } else {
-        static const struct in6_addr all_nodes = {.s6_addr = {0xff, 0x02, [15] = 0x01}};
-        struct sockaddr_in6 to = {
-            .sin6_family = AF_INET6, .sin6_addr = all_nodes, .sin6_scope_id = link->index};
-        if (packet.kind == GLBP_PACKET_REPLY)
-            memcpy(&to.sin6_addr, packet.peer.ip, sizeof(to.sin6_addr));
-        else if (packet.kind == GLBP_PACKET_PROBE)
-            to.sin6_addr = solicited_node(&packet.addr);
-        sent = sendto(link->ndp_fd, bytes, len, 0, (struct sockaddr *)&to, sizeof(to));
-    }
+    struct iovec data = {.iov_base = bytes, .iov_len = glbp_packet_write(&packet, bytes)};
+    ssize_t sent = glbp_addr_is_v4(&packet.addr) ? send_arp(link, &packet, data)
+                                                 : send_ndp(link, &packet, data);
     return sent < 0 ? -errno : 0;
 }
 
