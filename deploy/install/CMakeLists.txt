@@ -3,6 +3,7 @@ include(GNUInstallDirs)
 set(GLBP_UNIT_DIR lib/systemd/system CACHE STRING "where systemd looks for units")
 
 configure_file(glbpd.service.in glbpd.service @ONLY)
+configure_file(glbpd-forward.service.in glbpd-forward.service @ONLY)
 configure_file(glbpd-notify.service.in glbpd-notify.service @ONLY)
 add_custom_command(OUTPUT gateway.json.5
     COMMAND glbpd --print-keys=mdoc > keys.mdoc
@@ -14,6 +15,7 @@ add_custom_target(glbpd-manual ALL DEPENDS gateway.json.5)
 install(TARGETS glbpd DESTINATION ${CMAKE_INSTALL_SBINDIR})
 install(TARGETS glbpctl DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/glbpd.service
+    ${CMAKE_CURRENT_BINARY_DIR}/glbpd-forward.service
     ${CMAKE_CURRENT_BINARY_DIR}/glbpd-notify.service DESTINATION ${GLBP_UNIT_DIR})
 install(FILES glbpd.sysusers DESTINATION lib/sysusers.d RENAME glbpd.conf)
 install(FILES gateway.json alerts.yml dashboard.json kubernetes.yml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)

@@ -1,0 +1,138 @@
+#!/bin/bash
+# The tour of `deploy/demo --addresses`: three hosts share three virtual addresses, and plain curl calls one of them.
+#
+#   demo-addresses.sh BIN    BIN: the directory of glbpd and glbpctl
+#
+# It runs in network, mount and PID namespaces of its own, so the machine's network is untouched, and all processes
+# and files disappear when it exits.
+set -uo pipefail
+if [ "${2:-}" != --isolated ]; then
+    isolate=(unshare --net --mount --pid --fork --kill-child --mount-proc)
+    [ "$(id -u)" -eq 0 ] || isolate+=(--map-root-user)
+    "${isolate[@]}" true || { echo "demo: cannot create network namespaces; run this as root" >&2 && exit 1; }
+    exec "${isolate[@]}" "$0" "$1" --isolated
+fi
+
+BIN=$1 dir=/run/demo
+URL=http://10.0.0.101:3000/api/whoami
+export PATH=$PATH:/usr/sbin:/sbin no_proxy='*'
+unset RUNTIME_DIRECTORY
+# shellcheck source=deploy/lib/nodes.sh
+. deploy/lib/nodes.sh
+
+fail() {
+    tail -n 5 "$dir"/bff-*/*.log >&2
+    echo "demo: $*" >&2
+    exit 1
+}
+
+heading() {
+    printf '\n%s== %s%s\n' "$bold" "$*" "$plain"
+}
+
+write_host_config() {
+    mkdir -p "$dir/bff-$1"
+    cat >"$dir/bff-$1/gateway.json" <<JSON
+{
+  "node": "bff-$1",
+  "state_dir": "$dir/bff-$1",
+  "control": "$dir/bff-$1/control.sock",
+  "auth": { "keys": [ { "id": 1, "file": "$dir/key" } ] },
+  "groups": [ { "name": "web", "addresses": [ "10.0.0.101", "10.0.0.102", "10.0.0.103" ] } ]
+}
+JSON
+}
+
+# spawn N NAME COMMAND…: starts a service on host N.
+spawn() {
+    nsenter --net="/run/netns/bff-$1" "${@:3}" >>"$dir/bff-$1/$2.log" 2>&1 </dev/null &
+    echo $! >"$dir/bff-$1/$2.pid"
+    disown
+}
+
+boot() {
+    ip netns add "bff-$1" &&
+        ip link add "port$1" up master lan type veth peer name eth0 address "02:00:00:00:00:0$1" netns "bff-$1" &&
+        printf 'link set lo up\nlink set eth0 up\naddress add 10.0.0.%s/24 dev eth0\n' "$1" |
+        nsenter --net="/run/netns/bff-$1" ip -batch - || return 1
+    spawn "$1" bff node deploy/bff/bff.mjs --name "bff-$1" --host 0.0.0.0 --port 3000
+    spawn "$1" agent "$BIN/glbpd" -c "$dir/bff-$1/gateway.json"
+    spawn "$1" forwarder "$BIN/glbpctl" forward "$dir/bff-$1/gateway.json"
+}
+
+cut_power() {
+    ip link delete "port$1"
+    kill -KILL "$(pid_of bff "$1")" "$(pid_of agent "$1")" "$(pid_of forwarder "$1")"
+    ip netns delete "bff-$1"
+}
+
+holders() {
+    glbpctl "$1" status 2>/dev/null | grep ' held by '
+}
+
+all_at_home() {
+    [ "$(holders 1 | grep -c 'in rotation')" = 3 ]
+}
+
+# The number of the host that answers the URL.
+responder() {
+    curl -sSf -m 10 "$URL" | sed -E 's/.*"node":"bff-(.)".*/\1/'
+}
+
+has_left() {
+    local host
+    host=$(responder) || fail "a request failed"
+    [ "$host" != "$1" ]
+}
+
+show_request() {
+    echo "\$ curl $URL"
+    curl -sSf -m 10 -w ' in %{time_total} s' "$URL" | tr -d '\n' || fail "the request failed"
+    echo
+}
+
+show_drain() {
+    local client
+    heading "draining bff-$1, while one curl sends 40 requests over a single connection"
+    curl -sSfN -m 10 --fail-early --rate 10/s "$URL?[1-40]" >"$dir/responses" &
+    client=$!
+    wait_for 10 test -s "$dir/responses"
+    glbpctl "$1" drain web >/dev/null
+    wait_for 10 has_left "$1" || fail "the address did not move"
+    show_request
+    wait "$client" || fail "the open connection failed"
+    holders "$1"
+    [ "$(grep -o "bff-$1" "$dir/responses" | wc -l)" = 40 ] || fail "the open connection was reset"
+    echo "New connections moved. The open connection stayed on bff-$1, and all 40 requests succeeded."
+    glbpctl "$1" undrain web >/dev/null
+    wait_for 30 all_at_home || fail "the address did not return"
+}
+
+show_power_cut() {
+    heading "bff-$1 loses power"
+    cut_power "$1"
+    show_request
+    holders $(($1 % 3 + 1))
+    heading "bff-$1 boots again"
+    boot "$1" || fail "cannot create the host"
+    wait_for 30 all_at_home || fail "the address did not return"
+    show_request
+    holders "$1"
+}
+
+trap 'exit 130' INT
+mount -t tmpfs tmpfs /run && mkdir "$dir" && (umask 077 && openssl rand -hex 32 >"$dir/key") &&
+    ip link add lan address 02:00:00:00:01:00 up type bridge && ip address add 10.0.0.254/24 dev lan || exit 1
+heading "starting three hosts, each with a gateway, glbpd and glbpctl forward"
+for host in 1 2 3; do
+    write_host_config "$host"
+    boot "$host" || fail "cannot create the hosts"
+done
+grep addresses "$dir/bff-1/gateway.json"
+wait_for 30 all_at_home || fail "the hosts did not take their addresses"
+holders 1
+show_request
+home=$(responder) || fail "a request failed"
+show_drain "$home"
+show_power_cut "$home"
+heading "no request failed; docs/forwarders.md has the setup for real hosts"
