@@ -154,3 +154,12 @@ for (const [name, type] of [['default.glbp', 1], ['default.glbp', 28], ['default
   put('asks', `${name}-${type}-udp`, Buffer.from([2, ...question]));
 }
 put('asks', 'hurried', Buffer.from([3, 0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 4, 103, 108, 98, 112, 0, 0, 1, 0, 1]));
+
+// ---- the forwarder ----
+const fromHex = (text) => Buffer.from(text.replaceAll(' ', ''), 'hex');
+put('arp', 'announcement', fromHex('0001 0800 06 04 0001 020000000001 0a000065 66a3e08900b1 0a000065'));
+put('ndp', 'announcement', fromHex('88000000 20000000 fd000000000000000000000000000101 0201020000000001 fd0166a3e08900b1'));
+put('roster', 'three', JSON.stringify({ node: 'h1', current: true, quorate: true, hosts: [1, 2, 3].map((slot) => (
+  { node: `h${slot}`, label: 'fwd=1', slot, address: `10.0.0.${slot}`, state: slot, has_weight: slot === 1, closing: false })) }));
+put('control', 'forward', JSON.stringify({ cmd: 'forward', group: 'web', report: { warnings: ['text'], addresses: [
+  { address: '10.0.0.101', holder: 'h1', local: true, reason: 'home', since_ms: 1, moves: 0 }] } }));

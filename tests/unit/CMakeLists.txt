@@ -143,3 +143,11 @@ add_executable(unit-next
     wire/packet.c
 )
 target_link_libraries(unit-next PRIVATE glbp-next PkgConfig::CHECK)
+
+add_executable(unit-forward
+    forward/format_test.c
+    forward/hold_test.c
+    forward/main.c
+    forward/plan_test.c
+)
+target_link_libraries(unit-forward PRIVATE glbp-forward PkgConfig::CHECK)

@@ -1,0 +1,41 @@
+// A gateway that knows nothing of glbpd: HTTP/1.1 on port 3000, and HTTP/2 on 3443 if DIR has a certificate.
+// It records every order in DIR/orders, and stops gracefully on SIGTERM.
+//
+//   app.mjs NUMBER DIR
+import { existsSync, openSync, readFileSync, writeSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { createSecureServer } from 'node:http2';
+import { Server } from 'node:net';
+
+const WORK_MS = 20;
+const GRACE_MS = 2000;
+const [number, dir] = process.argv.slice(2);
+const orders = openSync(`${dir}/orders`, 'a');
+const sessions = new Set();
+let stopping = false;
+
+function handle(request, response) {
+  const order = /^\/order\/(.+)/.exec(request.url)?.[1];
+  if (order) writeSync(orders, `${order}\n`);
+  const respond = () => {
+    if (stopping && request.httpVersionMajor === 1) response.setHeader('Connection', 'close');
+    response.writeHead(200, { 'Content-Type': 'text/html', 'Cache-Control': 'no-store' }).end(number);
+  };
+  request.resume().on('end', () => (order ? setTimeout(respond, WORK_MS) : respond()));
+}
+
+const servers = [createServer({ keepAliveTimeout: 60000 }, handle).listen(3000)];
+if (existsSync(`${dir}/tls.crt`)) {
+  const tls = { cert: readFileSync(`${dir}/tls.crt`), key: readFileSync(`${dir}/tls.key`) };
+  servers.push(createSecureServer(tls, handle).listen(3443).on('session', (session) => {
+    sessions.add(session.on('close', () => sessions.delete(session)));
+  }));
+}
+
+process.on('SIGTERM', () => {
+  stopping = true;
+  // http.Server's own close() would drop idle connections that are about to be reused.
+  for (const server of servers) Server.prototype.close.call(server);
+  for (const session of sessions) session.close();
+  setTimeout(() => process.exit(0), GRACE_MS);
+});

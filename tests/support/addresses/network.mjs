@@ -1,0 +1,143 @@
+// A LAN in network namespaces: hosts on a bridge, which is also the router to a client's network.
+import { execFile, spawnSync } from 'node:child_process';
+import readline from 'node:readline';
+import { killAll, Process } from '../cluster/process.mjs';
+import { now } from '../cluster/sh.mjs';
+
+const namespaces = new Set();
+let created = 0;
+
+process.on('exit', () => {
+  killAll();
+  for (const name of namespaces) spawnSync('ip', ['netns', 'delete', name]);
+});
+for (const signal of ['SIGINT', 'SIGTERM']) process.on(signal, () => process.exit(1));
+
+/** Resolves with the exit code and everything that the program printed. */
+function attempt([program, ...args], input = '') {
+  return new Promise((resolve) => {
+    const child = execFile(program, args, { timeout: 60000 },
+      (error, stdout, stderr) => resolve({ code: error ? error.code : 0, output: stdout + stderr }));
+    child.stdin.on('error', () => {}).end(input);
+  });
+}
+
+async function run(argv, input) {
+  const { code, output } = await attempt(argv, input);
+  if (code !== 0) throw new Error(`${argv.join(' ')}: exit code ${code}: ${output}`);
+  return output;
+}
+
+class Namespace {
+  name = `glbf-${process.pid}-${created++}`;
+
+  static async create() {
+    const namespace = new Namespace();
+    namespaces.add(namespace.name);
+    await run(['ip', 'netns', 'add', namespace.name]);
+    await namespace.sysctl('net.ipv6.conf.default.accept_dad=0');
+    await namespace.ip('link set lo up');
+    return namespace;
+  }
+
+  argv(...argv) {
+    return ['nsenter', `--net=/run/netns/${this.name}`, ...argv];
+  }
+
+  run(...argv) {
+    return run(this.argv(...argv));
+  }
+
+  attempt(...argv) {
+    return attempt(this.argv(...argv));
+  }
+
+  ip(...commands) {
+    return run(this.argv('ip', '-batch', '-'), `${commands.join('\n')}\n`);
+  }
+
+  sysctl(...settings) {
+    return this.run('sysctl', '-qw', ...settings);
+  }
+
+  /** Drops the incoming packets that match. Resolves with a function that ends the fault. */
+  async drop(family, match) {
+    const hook = family === 'arp' ? 'input' : 'prerouting';
+    await this.run('nft', `table ${family} fault { chain incoming { type filter hook ${hook} priority -400; ${match} drop; }; }`);
+    return () => this.run('nft', `delete table ${family} fault`);
+  }
+
+  async remove() {
+    if (namespaces.delete(this.name)) await run(['ip', 'netns', 'delete', this.name]);
+  }
+}
+
+const MAC_PREFIX = '02:00:00:00:00:0';
+const hostNumbersIn = (text) => [...text.matchAll(new RegExp(`${MAC_PREFIX}(\\d)`, 'g'))].map((match) => Number(match[1]));
+
+export class Network {
+  #hosts = new Map();
+  /** The router's neighbour cache: address -> { number of the host, since }. */
+  neighbours = new Map();
+
+  async start(log) {
+    [this.router, this.client] = await Promise.all([Namespace.create(), Namespace.create()]);
+    await this.router.sysctl('net.ipv4.ip_forward=1', 'net.ipv6.conf.all.forwarding=1');
+    await this.router.ip('link add lan address 02:00:00:00:01:00 up type bridge',
+      'address add 10.0.0.254/24 dev lan', 'address add fd00::fe/64 dev lan',
+      `link add wan up type veth peer name eth0 netns ${this.client.name}`,
+      'address add 10.9.0.254/24 dev wan', 'address add fd09::fe/64 dev wan');
+    await this.client.ip('link set eth0 up', 'address add 10.9.0.1/24 dev eth0', 'address add fd09::1/64 dev eth0',
+      'route add default via 10.9.0.254', 'route add ::/0 via fd09::fe');
+    this.monitor = new Process(this.router.argv('ip', 'monitor', 'neigh'), { log, talk: true });
+    readline.createInterface({ input: this.monitor.child.stdout }).on('line', (line) => {
+      const [address] = line.split(' ');
+      const [number] = hostNumbersIn(line);
+      if (number && this.neighbours.get(address)?.number !== number) this.neighbours.set(address, { number, since: now() });
+    });
+  }
+
+  /** Host 1 to 9, with a fresh network stack. */
+  async addHost(number) {
+    const host = await Namespace.create();
+    this.#hosts.set(number, host);
+    await this.router.ip(`link add port${number} up master lan type veth peer name eth0 address ${MAC_PREFIX}${number} netns ${host.name}`);
+    await host.ip('link set eth0 up', `address add 10.0.0.${number}/24 dev eth0`, `address add fd00::${number}/64 dev eth0`,
+      'route add default via 10.0.0.254', 'route add ::/0 via fd00::fe');
+    return host;
+  }
+
+  async removeHost(number) {
+    await this.router.ip(`link delete port${number}`);
+    await this.#hosts.get(number).remove();
+  }
+
+  /** state: "down" or "up" for the cable; "nomaster" or "master lan" for a cut that keeps the carrier. */
+  setPort(number, state) {
+    return this.router.ip(`link set port${number} ${state}`);
+  }
+
+  /** Drops the matching IP packets between one host and the others. Resolves with a function that heals the cut. */
+  async partition(number, match = '') {
+    const others = [...this.#hosts.keys()].filter((other) => other !== number);
+    const heals = await Promise.all([...this.#hosts].map(([each, host]) => {
+      const senders = (each === number ? others : [number]).map((sender) => MAC_PREFIX + sender);
+      return host.drop('inet', `ether saddr { ${senders.join()} } ${match}`);
+    }));
+    return () => Promise.all(heals.map((heal) => heal()));
+  }
+
+  /** The numbers of the hosts that answer ARP or a neighbour solicitation for the address. */
+  async responders(address) {
+    const { code, output } = await this.router.attempt(...address.includes(':')
+      ? ['ndisc6', '--multiple', '--numeric', '--retry', '1', '--wait', '1000', address, 'lan']
+      : ['arping', '-b', '-w', '1', '-I', 'lan', address]);
+    if (code === 127) throw new Error(output);
+    return [...new Set(hostNumbersIn(output))].sort();
+  }
+
+  async stop() {
+    this.monitor?.kill('SIGKILL');
+    await Promise.all([this.router, this.client, ...this.#hosts.values()].map((namespace) => namespace?.remove()));
+  }
+}

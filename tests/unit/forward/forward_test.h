@@ -1,0 +1,26 @@
+#ifndef GLBP_FORWARD_TEST_H
+#define GLBP_FORWARD_TEST_H
+
+#include <check.h>
+
+#include "agent/forward/ownership.h"
+
+TCase *forward_plan_tests(void);
+TCase *forward_hold_tests(void);
+TCase *forward_format_tests(void);
+
+struct glbp_addr parse_address(const char *text);
+
+/* A current, quorate roster of n active gateways: bff-1 in slot 1 at 10.0.0.1, and so on. */
+struct glbp_roster healthy_roster(size_t n);
+
+/* 10.0.0.101 and up, then fd00::101 and up. */
+struct glbp_addresses virtual_addresses(size_t v4_n, size_t v6_n);
+
+/* Updates the plan of the roster's host at index `self`. */
+void plan_for(struct glbp_plan *plan, const struct glbp_addresses *addresses,
+              struct glbp_roster *roster, size_t self);
+
+void set_state(struct glbp_roster_host *host, enum glbp_gateway_state state);
+
+#endif
