@@ -38,6 +38,7 @@ static void serve_table(void)
                                    .slot = 1,
                                    .addr = LOOPBACK,
                                    .url = "http://a.example.com",
+                                   .labels = "site=fra,a-b=1",
                                    .weight = 100,
                                    .agent = GLBP_AGENT_LIVE,
                                    .word = GLBP_FLAG_ELIGIBLE};
@@ -46,7 +47,7 @@ static void serve_table(void)
                                         .flags = GLBP_HEAD_MAJORITY,
                                         .load_balancing = GLBP_LB_HOST_DEPENDENT,
                                         .refresh_ms = 5000,
-                                        .hold_ms = 1000},
+                                        .hold_ms = UINT32_MAX /* never stale */},
                                .n = 1,
                                .gateways = &gateway};
     struct glbp_snapshot *before = store->cell.current;

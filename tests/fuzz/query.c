@@ -5,9 +5,14 @@
 #include <string.h>
 #include <strings.h>
 
+#include <jansson.h>
+
+#include "agent/base/utf8.h"
 #include "agent/check/load.h"
 #include "agent/http/negotiate.h"
 #include "agent/http/vet.h"
+#include "agent/http/wait.h"
+#include "agent/render/labels.h"
 #include "tests/fuzz/fuzz.h"
 
 #define TEXT_MAX 4096 /* libmicrohttpd's pool holds no longer one */
@@ -60,10 +65,43 @@ static void check_load(const char *text)
     FUZZ_REQUIRE(percent < 0 || strstr(text, "_utilization=") != NULL || strchr(text, '{') != NULL);
 }
 
+static void check_wait(const char *text)
+{
+    struct glbp_wait wait;
+    char error[256];
+    if (glbp_wait_parse(text, NULL, &wait, error, sizeof(error)))
+        FUZZ_REQUIRE(wait.wait_ms <= GLBP_WAIT_MS_MAX && strspn(text, "0123456789.") > 0);
+}
+
+/* Any labels give valid JSON with unique keys. */
+static void check_labels(char *text)
+{
+    char json[TEXT_MAX] = "{";
+    FILE *out = fmemopen(json, sizeof(json), "a");
+    FUZZ_REQUIRE(out != NULL);
+    text[GLBP_LABELS_MAX] = '\0';
+    glbp_format_labels(text, "", "url", out);
+    (void)fputs("\"url\":0}", out);
+    FUZZ_REQUIRE(fclose(out) == 0);
+    json_t *object = json_loads(json, JSON_REJECT_DUPLICATES, NULL);
+    FUZZ_REQUIRE(object != NULL);
+    json_decref(object);
+}
+
+/* Our validator agrees with jansson's. */
+static void check_utf8(const char *text)
+{
+    json_t *string = json_string(text);
+    while (*text != '\0' && glbp_utf8_length(text) > 0)
+        text += glbp_utf8_length(text);
+    FUZZ_REQUIRE((*text == '\0') == (string != NULL));
+    json_decref(string);
+}
+
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     struct fuzz_bytes in = {data, data + size};
-    uint32_t part = fuzz_below(&in, 5);
+    uint32_t part = fuzz_below(&in, 8);
     size_t len = fuzz_left(&in);
     if (len > TEXT_MAX)
         return 0;
@@ -78,7 +116,13 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         check_accept(text);
     else if (part == 3)
         check_host(text);
-    else
+    else if (part == 4)
         check_load(text);
+    else if (part == 5)
+        check_wait(text);
+    else if (part == 6)
+        check_labels(text);
+    else
+        check_utf8(text);
     return 0;
 }

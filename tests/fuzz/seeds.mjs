@@ -114,6 +114,9 @@ const requests = ['GET /pool HTTP/1.1\r\nHost: a.example.com\r\n\r\n',
   'HEAD /next/10 HTTP/1.0\r\n\r\n', 'OPTIONS * HTTP/1.1\r\nHost: a.example.com:80\r\n\r\n',
   'GET /health HTTP/1.1\r\nHost: a.example.com\r\n\r\nGET /ready HTTP/1.1\r\nHost: a.example.com\r\n\r\n',
   'GET /v1/health/service/web?passing&index=1&wait=1s HTTP/1.1\r\nHost: a.example.com\r\n\r\n',
+  ...['/v1/catalog/services?dc=dc1&stale=', '/v1/catalog/service/web?tag=site%3Dfra&tag=a-b=1', '/v1/catalog/nodes',
+    '/v1/health/state/any?index=2&wait=1m30s', '/v1/agent/self?filter=a', '/nginx/web?addresses&quorum=0']
+    .map((target) => `GET ${target} HTTP/1.1\r\nHost: a.example.com\r\n\r\n`),
   'POST /v3/discovery:endpoints HTTP/1.1\r\nHost: a.example.com\r\nContent-Length: 46\r\n\r\n'
     + '{"resource_names":["web"],"version_info":"17"}',
   'GET http://a.example.com/status HTTP/1.1\r\nHost: x\r\n\r\n',
@@ -131,7 +134,9 @@ const fields = [['/pool/%77eb%00%zz?client=%', '%'],
   ['text/plain', 'application/json, text/plain, */*', 'text/*;q=0.9;x, application/*;q=1.000',
     'text/plain;q=2'],
   ['shop.example.com:80', '[2001:db8::1]:8080', '10.0.0.1:8080', 'localhost', '[::1', '[::1]', ''],
-  ['TEXT cpu_utilization=0.3, mem_utilization=0.8, application_utilization=1e-1', 'TEXT cpu_utilization=x,']];
+  ['TEXT cpu_utilization=0.3, mem_utilization=0.8, application_utilization=1e-1', 'TEXT cpu_utilization=x,',
+    'JSON {"cpu_utilization":0.3,"applicationUtilization":"0.8"}'],
+  ['1m30s', '1.5s', '0'], ['a-b=1,a_b=2,url=3', 'a=,'.repeat(21)], ['größer 数据库 🔥']];
 fields.forEach((list, part) => list.forEach((text, k) =>
   put('query', `part-${part}-${k}`, Buffer.concat([Buffer.from([part]), Buffer.from(text)]))));
 
@@ -147,11 +152,15 @@ for (let k = 0; k < 32; k++)
 put('asks', 'haproxy', '\0default bff-1\n');
 put('asks', 'haproxy-number', '\x000 bff-3\n');
 for (const [name, type] of [['default.glbp', 1], ['default.glbp', 28], ['default.glbp', 33],
-  ['default.glbp', 16], ['default.glbp', 255], ['bff-2.default.glbp', 1], ['glbp', 6], ['a.test', 1]]) {
+  ['default.glbp', 16], ['default.glbp', 255], ['bff-2.default.glbp', 1], ['glbp', 6], ['a.test', 1],
+  ['glbp', 2], ['ns.glbp', 1], ['_http._tcp.default.glbp', 33], ['fra.default.glbp', 1]]) {
   const labels = name.split('.').flatMap((label) => [label.length, ...Buffer.from(label)]);
   const question = [0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, ...labels, 0, 0, type, 0, 1];
   put('asks', `${name}-${type}-tcp`, Buffer.from([1, 0, question.length, ...question]));
   put('asks', `${name}-${type}-udp`, Buffer.from([2, ...question]));
+  const edns = Buffer.from([6, ...question, 0, 0, 41, 16, 0, 0, 0, 128, 0, 0, 0]);
+  edns[12] = 1; // one additional record
+  put('asks', `${name}-${type}-edns-cname`, edns);
 }
 put('asks', 'hurried', Buffer.from([3, 0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 4, 103, 108, 98, 112, 0, 0, 1, 0, 1]));
 
