@@ -1,29 +1,66 @@
-# A gateway, and its agent beside it, on each node that browsers reach. Here a node is reached at
-# https://NODE.example.com, where a web server passes /pool on to port 8080 and the rest to port 3000.
+# One pod per public node: your gateway, its glbpd agent, and nginx, which serves both at
+# https://NODE.example.com. This manifest has not run on a real cluster.
 #
+# Prerequisites:
+# - Replace example.com and the two images from registry.example.com. deploy/Dockerfile builds glbpd's.
+# - NODE.example.com resolves to each node, and the certificate covers these names.
+# - The namespace allows hostNetwork. On the nodes, TCP ports 443, 3000, 8080 and 8081 and UDP port
+#   3222 are free. Open 443 to browsers, and 3222 between the nodes.
+#
+#   kubectl label node NODE... glbpd/gateway=true
 #   kubectl create secret generic glbpd --from-literal=key="$(openssl rand -hex 32)"
+#   kubectl create secret tls gateway-tls --cert=fullchain.pem --key=privkey.pem
 #   kubectl apply -f kubernetes.yml
 #
-# Replace both images, and example.com. deploy/Dockerfile of the sources builds that of glbpd.
+# After renewing the certificate or changing a config: kubectl rollout restart daemonset/gateway
 apiVersion: v1
 kind: ConfigMap
 metadata: { name: glbpd }
 data:
   gateway.json: |
     {
-      "node": "@NODE@",
-      "auth": { "keys": [ { "id": 1, "file": "/tmp/key" } ] },
+      "expand_env": true,
+      "node": "${NODE}",
+      "auth": { "keys": [ { "id": 1, "file": "/etc/glbpd/secret/key" } ] },
       "transport": { "peers": [ "gateways" ] },
-      "http": { "url": "https://@NODE@.example.com", "cors": [ "https://shop.example.com" ] },
+      "http": { "url": "https://${NODE}.example.com", "cors": [ "https://shop.example.com" ] },
       "groups": [ {
         "name": "web",
-        "url": "https://@NODE@.example.com",
-        "checks": [ { "url": "http://127.0.0.1:3000/health" } ],
+        "url": "https://${NODE}.example.com",
+        "checks": [
+          { "name": "gateway", "url": "http://127.0.0.1:3000/health" },
+          { "name": "nginx", "url": "tcp://127.0.0.1:443" }
+        ],
         "leave_on_terminate": true
       } ]
     }
 ---
-# The agents find each other by this name, before they are ready, too.
+apiVersion: v1
+kind: ConfigMap
+metadata: { name: gateway-nginx }
+data:
+  default.conf: |
+    map $http_upgrade $connection_upgrade { default upgrade; "" close; }
+    server {
+        listen 443 ssl;
+        ssl_certificate /etc/gateway-tls/tls.crt;
+        ssl_certificate_key /etc/gateway-tls/tls.key;
+
+        proxy_http_version 1.1;
+        proxy_set_header Host $host;
+        proxy_set_header X-Forwarded-For $remote_addr;
+        proxy_set_header X-Forwarded-Proto https;
+        proxy_set_header Upgrade $http_upgrade;
+        proxy_set_header Connection $connection_upgrade;
+
+        location ~ ^/(pool|events)/web$ {
+            proxy_pass http://127.0.0.1:8080;
+            proxy_read_timeout 75s;  # longer than a long poll
+        }
+        location / { proxy_pass http://127.0.0.1:3000; }
+    }
+---
+# The agents discover each other through this name, even before they are ready.
 apiVersion: v1
 kind: Service
 metadata: { name: gateways }
@@ -38,31 +75,26 @@ kind: DaemonSet
 metadata: { name: gateway }
 spec:
   selector: { matchLabels: { app: gateway } }
-  minReadySeconds: 10 # pages read the pool before the next node is restarted
+  minReadySeconds: 10 # clients refresh the pool before the next pod restarts
   template:
     metadata: { labels: { app: gateway } }
     spec:
+      nodeSelector: { glbpd/gateway: "true" }
+      automountServiceAccountToken: false
       hostNetwork: true
       dnsPolicy: ClusterFirstWithHostNet
       terminationGracePeriodSeconds: 60
-      securityContext: { fsGroup: 3222 } # may read the key
+      securityContext: { fsGroup: 3222 } # this group can read the secrets
       containers:
         - name: gateway
           image: registry.example.com/gateway
           ports: [ { name: http, containerPort: 3000 } ]
           readinessProbe: { httpGet: { path: /health, port: http } }
-          # It goes on to serve until the agent has drained it.
+          # The gateway and nginx keep serving while the agent drains.
           lifecycle: { preStop: { exec: { command: [ sleep, "15" ] } } }
         - name: glbpd
           image: registry.example.com/glbpd
-          # The agent wants a key that nobody else can read, which a volume cannot give it.
-          command:
-            - sh
-            - -c
-            - >-
-              umask 077 && cat /etc/glbpd/secret/key >/tmp/key &&
-              sed "s/@NODE@/$NODE/" /etc/glbpd/config/gateway.json >/tmp/gateway.json &&
-              exec glbpd -c /tmp/gateway.json
+          command: [ glbpd, -c, /etc/glbpd/config/gateway.json ]
           env: [ { name: NODE, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } } ]
           ports:
             - { name: pool, containerPort: 8080 }
@@ -74,6 +106,16 @@ spec:
           volumeMounts:
             - { name: config, mountPath: /etc/glbpd/config }
             - { name: key, mountPath: /etc/glbpd/secret }
+        - name: nginx
+          image: docker.io/library/nginx:stable
+          ports: [ { name: https, containerPort: 443 } ]
+          readinessProbe: { httpGet: { path: /health, port: https, scheme: HTTPS } }
+          lifecycle: { preStop: { exec: { command: [ sleep, "15" ] } } }
+          volumeMounts:
+            - { name: nginx, mountPath: /etc/nginx/conf.d }
+            - { name: tls, mountPath: /etc/gateway-tls }
       volumes:
+        - { name: nginx, configMap: { name: gateway-nginx } }
+        - { name: tls, secret: { secretName: gateway-tls, defaultMode: 0440 } }
         - { name: config, configMap: { name: glbpd } }
         - { name: key, secret: { secretName: glbpd, defaultMode: 0440 } }

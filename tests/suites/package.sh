@@ -1,6 +1,6 @@
 # The Debian package on three systemd hosts: install, upgrade, remove and purge.
 root=yes
-packages=("${BUILD_PACKAGES[@]}" debhelper lintian nodejs node-js-yaml iproute2)
+packages=("${BUILD_PACKAGES[@]}" debhelper lintian nodejs iproute2)
 servers=(prometheus systemd-container)
 
 prepare() {

@@ -1,101 +1,14 @@
 // Load balancers and registries follow the pool, with the configs of docs/tools.md.
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { basename, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { promisify } from 'node:util';
-import { ip4 } from '../../support/cluster/net.mjs';
+import { haproxyServer, startHaproxy, startNginx, Tools } from '../../support/cluster/consumers.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
-import { Process } from '../../support/cluster/process.mjs';
 import { recipe } from '../../support/cluster/recipe.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 
 const FIRST = '10.77.0.1:8080/prometheus'; // the agent that Prometheus asks
-const ON = 4;
-const ENVOY = fileURLToPath(new URL('lib/envoy.mjs', import.meta.url));
+const ENVOY = fileURLToPath(new URL('../../support/cluster/envoy.mjs', import.meta.url));
 process.env.NODE_PATH = fileURLToPath(new URL('../../node_modules', import.meta.url));
-
-class Tools {
-  constructor(cluster) {
-    this.net = cluster.net;
-    this.dir = join(cluster.dir, 'tools');
-    this.running = [];
-    mkdirSync(this.dir);
-  }
-
-  file(name, text) {
-    writeFileSync(join(this.dir, name), text);
-    return join(this.dir, name);
-  }
-
-  start(...argv) {
-    const [program] = argv.filter((word) => word !== 'node');
-    this.running.push(new Process(this.net.argv(ON, argv), { log: this.log(basename(program)) }));
-  }
-
-  log(program) {
-    return join(this.dir, `${program}.log`);
-  }
-
-  /** Whether the last line that this program printed names the gateway of that host. */
-  says(program, { i }) {
-    const lines = readFileSync(this.log(program), 'utf8').split('\n');
-    return lines.length > 1 && lines.at(-2).split(' ').includes(`${ip4(i)}:3000`);
-  }
-
-  /** '' while it is still starting. */
-  async get(url) {
-    const [command, ...args] = this.net.argv(ON, ['curl', '-sf', '-m', '1', url]);
-    return promisify(execFile)(command, args).then(({ stdout }) => stdout, () => '');
-  }
-
-  /** Sends n requests over one connection. Resolves with the status of each: 000 after 3 s. */
-  async load(port, n) {
-    const [command, ...args] = this.net.argv(ON, ['curl', '-s', '-m', '3', '--rate', '100/s',
-      '-o', '/dev/null', '-w', '%{http_code} ', `http://127.0.0.1:${port}/api/who?[1-${n}]`]);
-    return promisify(execFile)(command, args).then(({ stdout }) => stdout, ({ stdout }) => stdout);
-  }
-
-  async stop() {
-    await Promise.all(this.running.reverse().map((process) => process.end()));
-  }
-}
-
-function startHaproxy(tools, nth) {
-  const file = tools.file('haproxy.cfg', `
-defaults
-    mode http
-    timeout client 5s
-    timeout server 5s
-listen stats
-    bind 127.0.0.1:9101
-    stats enable
-    stats uri /
-frontend shop
-    bind 127.0.0.1:9104
-    default_backend web
-${recipe('tools.md', 'HAProxy', [], nth)}`);
-  tools.start('haproxy', '-db', '-f', file);
-}
-
-function startNginx(tools) {
-  const upstream = tools.file('web.conf', 'upstream web { server 127.0.0.1:1 down; }\n');
-  const file = tools.file('nginx.conf', `
-daemon off;
-pid ${tools.dir}/nginx.pid;
-error_log ${tools.dir}/nginx.log;
-events {}
-http {
-    access_log off;
-    include ${upstream};
-    include ${tools.dir}/mistake*;
-    server { listen 127.0.0.1:9102; ${recipe('tools.md', 'nginx', [], 1)} }
-}`);
-  tools.start('nginx', '-c', file);
-  tools.start('sh', tools.file('follow', recipe('tools.md', 'nginx', [['nginx -', `nginx -c ${file} -`]])),
-    upstream);
-}
 
 function startPrometheus(tools, agent) {
   const file = tools.file('prometheus.yml',
@@ -116,12 +29,11 @@ const BARS = { haproxy: 2000, nginx: 2000, prometheus: 7000, consul: 2000, envoy
 /** What each program makes of a gateway: 'up', 'drain', 'down', 'out' for either, or undefined. */
 const LOOKS = {
   async haproxy(tools, { name }) {
-    const row = (await tools.get('http://127.0.0.1:9101/;csv')).split('\n')
-      .find((line) => line.startsWith(`web,${name},`));
-    return row?.split(',')[17].split(' ')[0].toLowerCase();
+    const { state, weight } = await haproxyServer(tools, name);
+    return state === 'up' && weight === 0 ? 'drain' : state;
   },
   nginx(tools, { name }) {
-    const row = readFileSync(join(tools.dir, 'web.conf'), 'utf8').split('\n')
+    const row = tools.read('glbp-web.conf').split('\n')
       .find((line) => line.includes(`# ${name}:`));
     return row && (row.includes(' down;') ? row.match(/draining/) ? 'drain' : 'down' : 'up');
   },
@@ -167,7 +79,7 @@ clusterTest('no request fails behind HAProxy or nginx when a host dies', HOSTS, 
   const loads = (n) => Promise.all([9102, 9104].map((port) => tools.load(port, n)));
   try {
     startHaproxy(tools);
-    startNginx(tools);
+    await startNginx(tools);
     for (const host of cluster.hosts) await agree(tools, host, 'up', { haproxy, nginx });
     await loads(10); // leaves open connections to each host
     cluster.net.cable(cluster.hosts[0].i, 'down');
@@ -209,16 +121,13 @@ clusterTest('HAProxy, nginx, Prometheus, Consul and Envoy follow a drain and a c
   const tools = new Tools(cluster);
   try {
     startHaproxy(tools);
-    startNginx(tools);
+    await startNginx(tools);
     startPrometheus(tools, '10.77.0.1');
     startRegistries(tools);
     for (const host of cluster.hosts) await agree(tools, host, 'up');
-    // Meanwhile nginx refuses its config. The script tries again until it does not.
-    const mistake = tools.file('mistake', 'this is not nginx');
     assert.equal(drained.ctl('drain', 'web').status, 0);
     for (const [name, ms] of Object.entries(await agree(tools, drained, 'drain')))
       within(t, `${name} knows of the drain`, ms, BARS[name]);
-    rmSync(mistake);
     await leaves(tools, drained);
     dead.crash();
     for (const [name, ms] of Object.entries(await agree(tools, dead, 'down')))

@@ -1,0 +1,137 @@
+// Third-party programs that read the pool, run on a spare host with the configs of docs/tools.md.
+import { execFile } from 'node:child_process';
+import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { basename, join } from 'node:path';
+import { nginxTempPaths } from '../nginx.mjs';
+import { makeCertificate } from './certificate.mjs';
+import { ip4 } from './net.mjs';
+import { Process } from './process.mjs';
+import { recipe } from './recipe.mjs';
+import { waitFor } from './sh.mjs';
+import { clusterTest } from './testing.mjs';
+
+export class Tools {
+  constructor(cluster) {
+    this.net = cluster.net;
+    this.on = cluster.net.hosts.at(-1);
+    this.dir = join(cluster.dir, 'tools');
+    this.running = [];
+    mkdirSync(this.dir);
+  }
+
+  file(name, text) {
+    writeFileSync(join(this.dir, name), text);
+    return join(this.dir, name);
+  }
+
+  read(name) {
+    return readFileSync(join(this.dir, name), 'utf8');
+  }
+
+  start(...argv) {
+    this.startOn(this.on, argv);
+  }
+
+  /** The output goes to PROGRAM.log. */
+  startOn(i, argv) {
+    const program = basename(argv.find((word) => word !== 'node'));
+    this.running.push(new Process(this.net.argv(i, argv), { log: join(this.dir, `${program}.log`) }));
+  }
+
+  /** Runs a command to its end and resolves with its output, whatever the exit code. */
+  output(argv, input = '') {
+    const [command, ...args] = this.net.argv(this.on, argv);
+    return new Promise((resolve) => {
+      const { stdin } = execFile(command, args, (_error, stdout) => resolve(stdout));
+      stdin.on('error', () => stdin.destroy()).end(input);
+    });
+  }
+
+  /** Whether the last line that a program printed lists the gateway of that host. */
+  says(program, { i }) {
+    const lines = this.read(`${program}.log`).split('\n');
+    return lines.length > 1 && lines.at(-2).split(' ').includes(`${ip4(i)}:3000`);
+  }
+
+  /** The body, or '' on any failure. */
+  get(url, ...options) {
+    return this.output(['curl', '-sf', '-m', '5', ...options, url]);
+  }
+
+  /** Sends one line over TCP and resolves with the response. */
+  send(address, port, line) {
+    return this.output(['timeout', '5', 'bash', '-c', `exec 3<>/dev/tcp/${address}/${port}; cat >&3; cat <&3`],
+      `${line}\n`);
+  }
+
+  /** Sends n requests over one connection. Resolves with the status of each: 000 after 3 s. */
+  load(port, n) {
+    return this.output(['curl', '-s', '-m', '3', '--rate', '100/s', '-o', '/dev/null', '-w', '%{http_code} ',
+      `http://127.0.0.1:${port}/api/who?[1-${n}]`]);
+  }
+
+  async stop() {
+    await Promise.all(this.running.reverse().map((process) => process.end()));
+  }
+}
+
+/** clusterTest() with three agents and a spare host. run(cluster, tools). */
+export function consumerTest(name, options, run) {
+  clusterTest(name, { n: 3, spare: 1, ...options }, async (cluster) => {
+    const tools = new Tools(cluster);
+    try {
+      await run(cluster, tools);
+    } finally {
+      await tools.stop();
+    }
+  });
+}
+
+/** Ports: 9104 proxies, 9101 has the statistics, 9105 the runtime API. nth: which recipe. */
+export function startHaproxy(tools, nth) {
+  const file = tools.file('haproxy.cfg', `
+global
+    stats socket ipv4@127.0.0.1:9105 level admin
+defaults
+    mode http
+    timeout client 5s
+    timeout server 5s
+listen stats
+    bind 127.0.0.1:9101
+    stats enable
+    stats uri /
+frontend shop
+    bind 127.0.0.1:9104
+    default_backend web
+${recipe('tools.md', 'HAProxy', [], nth)}`);
+  tools.start('haproxy', '-db', '-f', file);
+}
+
+/** A server's state and weight in HAProxy's statistics. */
+export async function haproxyServer(tools, name) {
+  const [columns, ...rows] = (await tools.get('http://127.0.0.1:9101/;csv')).split('\n').map((line) => line.split(','));
+  const field = (column) => rows.find((row) => row[1] === name)?.[columns.indexOf(column)];
+  return { state: field('status')?.split(' ')[0].toLowerCase(), weight: Number(field('uweight')) };
+}
+
+/** Writes NAME.conf, a complete nginx config with this content in its http block. */
+export const nginxConfig = (tools, name, http) => tools.file(`${name}.conf`, `
+daemon off;
+pid ${tools.dir}/${name}.pid;
+error_log ${tools.dir}/${name}.log;
+events {}
+http {
+    access_log off;
+    ${nginxTempPaths(tools.dir)}
+    ${http}
+}`);
+
+/** Proxies on port 9102. The config includes files named extra*. */
+export async function startNginx(tools, trusted = makeCertificate(join(tools.dir, 'ca'), 'ca.test').cert) {
+  const step = (nth, ...changes) => recipe('tools.md', 'nginx', [['/etc/nginx', tools.dir], ...changes], nth);
+  await tools.output(['sh', '-c', step(0)]);
+  const server = step(1, ['listen 80', 'listen 127.0.0.1:9102'], ['/etc/ssl/certs/ca-certificates.crt', trusted]);
+  tools.start('nginx', '-c', nginxConfig(tools, 'nginx', `include ${tools.dir}/extra*;\n${server}`));
+  await waitFor('nginx to proxy', () => tools.get('http://127.0.0.1:9102/api/who'));
+  tools.start('sh', tools.file('follow', step(2)));
+}

@@ -1,0 +1,135 @@
+// The exports during partitions and outages, and next to an operator's own changes.
+import assert from 'node:assert/strict';
+import { readFileSync, rmSync } from 'node:fs';
+import { join } from 'node:path';
+import { isDeepStrictEqual } from 'node:util';
+import { makeCertificate } from '../../support/cluster/certificate.mjs';
+import { consumerTest, haproxyServer, nginxConfig, startHaproxy, startNginx } from '../../support/cluster/consumers.mjs';
+import { ip4 } from '../../support/cluster/net.mjs';
+import { waitFor } from '../../support/cluster/sh.mjs';
+
+const WITHHELD = { nginx: 503, prometheus: 503, consul: 503, envoy: 304, dns: 'SERVFAIL' };
+const listing = (n) => ({ nginx: n, prometheus: n, consul: n, envoy: n, dns: n });
+const count = (text, pattern) => text.split(pattern).length - 1;
+const agentCheck = (tools, host, about) => tools.send(ip4(host.i), 8082, `web ${about.name}`);
+
+function patch(config) {
+  config.dns = { listen: '0.0.0.0:5300' };
+  config.http.haproxy_agent = '0.0.0.0:8082';
+}
+
+/** For each export, the number of gateways in rotation, or the status with which it refuses. */
+async function readExports(tools, host) {
+  const read = async (path, pattern, options) => {
+    const { code, body } = await host.get(path, options);
+    return code === 200 ? count(body, pattern) : code;
+  };
+  const dns = await tools.output(['dig', '-p', '5300', `@${ip4(host.i)}`, 'web.glbp', 'SRV']);
+  return {
+    nginx: await read('/nginx/web', 'weight='),
+    prometheus: await read('/prometheus/web', /weight":"[1-9]/),
+    consul: await read('/v1/health/service/web?passing', 'CheckID'),
+    envoy: await read('/v3/discovery:endpoints', 'port_value', { method: 'POST', body: '{"resource_names":["web"]}' }),
+    dns: dns.includes('NOERROR') ? count(dns, ' 3000 bff-') : /status: (\w+)/.exec(dns)?.[1],
+  };
+}
+
+async function expectExports(tools, host, expected) {
+  let actual;
+  await waitFor('the exports', async () => isDeepStrictEqual(actual = await readExports(tools, host), expected))
+    .catch(() => assert.deepEqual(actual, expected));
+}
+
+const nginxLists = (tools, names) => waitFor(`nginx to list ${names}`, () => isDeepStrictEqual(
+  [...tools.read('glbp-web.conf').matchAll(/weight=\d+; # (.*):/g)].map(([, name]) => name), names));
+
+consumerTest('an isolated agent exports no empty pool, and the last survivor is served', { patch }, async (cluster, tools) => {
+  const [isolated, second, third] = cluster.hosts;
+  await startNginx(tools);
+  cluster.net.partition([[1], [2, 3]], 'all');
+  await expectExports(tools, isolated, listing(1));
+  await nginxLists(tools, ['bff-2', 'bff-3']);
+  assert.equal(await agentCheck(tools, isolated, second), '');
+
+  await isolated.fault({ status: 503 });
+  await expectExports(tools, isolated, WITHHELD);
+  await expectExports(tools, second, listing(2));
+  assert.equal(await agentCheck(tools, isolated, isolated), 'down\n');
+
+  second.crash();
+  third.crash();
+  await isolated.fault({ status: 0 });
+  await expectExports(tools, isolated, listing(1));
+  await nginxLists(tools, ['bff-1']);
+});
+
+consumerTest('a single host is served, but not from its state file', { n: 1, patch }, async (cluster, tools) => {
+  const [host] = cluster.hosts;
+  await expectExports(tools, host, listing(1));
+  assert.equal(await agentCheck(tools, host, host), 'up 100%\n');
+
+  await host.agent.end();
+  host.config.transport.multicast.interface = 'missing0'; // so that no leader is elected
+  host.startAgent();
+  await waitFor('the stored pool', async () => (await host.get('/pool/web')).headers?.['glbp-stale']);
+  await expectExports(tools, host, WITHHELD);
+  assert.equal(await agentCheck(tools, host, host), '');
+});
+
+consumerTest("HAProxy keeps an operator's maint and drain, and the state of a withheld server", { patch }, async (cluster, tools) => {
+  const [first, second, third] = cluster.hosts;
+  const reaches = ({ name }, state, weight) => waitFor(`${name} to be ${state} with weight ${weight}`,
+    async () => isDeepStrictEqual(await haproxyServer(tools, name), { state, weight }));
+  const setState = ({ name }, state) => tools.send('127.0.0.1', 9105, `set server web/${name} state ${state}`);
+  startHaproxy(tools);
+  await reaches(first, 'up', 100);
+  await setState(first, 'maint');
+  await setState(second, 'drain');
+  for (const host of [first, second]) host.ctl('weight', 'web', '50'); // proves that an agent check ran
+  await reaches(first, 'maint', 50);
+  await reaches(second, 'drain', 50);
+  await setState(first, 'ready');
+  await reaches(first, 'up', 50);
+
+  third.ctl('drain', 'web');
+  await reaches(third, 'up', 0);
+  for (let i = 0; i < 6; i++) assert.match(await tools.get('http://127.0.0.1:9104/api/who'), /bff-1/);
+  third.ctl('undrain', 'web');
+  await reaches(third, 'up', 100);
+
+  await third.agent.end();
+  third.config.transport.multicast.interface = 'missing0';
+  third.startAgent();
+  await expectExports(tools, third, WITHHELD);
+  for (const weight of [40, 30, 20]) { // three more rounds of agent checks
+    first.ctl('weight', 'web', String(weight));
+    await reaches(first, 'up', weight);
+  }
+  assert.deepEqual(await haproxyServer(tools, third.name), { state: 'up', weight: 100 });
+});
+
+consumerTest('nginx proxies to HTTPS gateways whose names it cannot resolve', { patch(config) {
+  config.groups[0].url = `https://${config.node}.test:3443`;
+} }, async (cluster, tools) => {
+  const certificates = cluster.hosts.map(({ i, name }) => {
+    // The third certificate is trusted, but for another host.
+    const { cert, key } = makeCertificate(join(tools.dir, name), i === 3 ? 'other.test' : `${name}.test`);
+    tools.startOn(i, ['nginx', '-c', nginxConfig(tools, name,
+      `server { listen 3443 ssl; ssl_certificate ${cert}; ssl_certificate_key ${key}; return 200 $ssl_server_name; }`)]);
+    return readFileSync(cert, 'utf8');
+  });
+  for (const { i } of cluster.hosts) await waitFor('the gateway', () => tools.get(`https://${ip4(i)}:3443`, '-ki'));
+  await startNginx(tools, tools.file('trusted.pem', certificates.join('')));
+  const served = new Set();
+  for (let i = 0; i < 12; i++) served.add(await tools.get('http://127.0.0.1:9102/'));
+  assert.deepEqual(served, new Set(['bff-1.test', 'bff-2.test']));
+
+  // An update that fails the test is not installed, and is retried.
+  const installed = tools.read('glbp-web.conf');
+  const invalid = tools.file('extra', 'no_such_directive;');
+  cluster.hosts[0].ctl('drain', 'web');
+  await waitFor('two failed tests', () => count(tools.read('sh.log'), 'test failed') >= 2);
+  assert.equal(tools.read('glbp-web.conf'), installed);
+  rmSync(invalid);
+  await nginxLists(tools, ['bff-2', 'bff-3']);
+});

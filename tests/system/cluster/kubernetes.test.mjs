@@ -1,0 +1,96 @@
+// deploy/install/kubernetes.yml without Kubernetes: each host runs the containers of one pod.
+import assert from 'node:assert/strict';
+import { randomBytes } from 'node:crypto';
+import { chownSync, copyFileSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { makeCertificate } from '../../support/cluster/certificate.mjs';
+import { GLBPCTL, GLBPD } from '../../support/cluster/cluster.mjs';
+import { consumerTest, nginxConfig } from '../../support/cluster/consumers.mjs';
+import { ip4 } from '../../support/cluster/net.mjs';
+import { run, waitFor } from '../../support/cluster/sh.mjs';
+
+const yaml = createRequire(import.meta.url)('/usr/share/nodejs/js-yaml');
+const text = readFileSync(new URL('../../../deploy/install/kubernetes.yml', import.meta.url), 'utf8');
+const objects = yaml.loadAll(text);
+const service = objects.find(({ kind }) => kind === 'Service');
+const daemonSet = objects.find(({ kind }) => kind === 'DaemonSet').spec;
+const pod = daemonSet.template.spec;
+const [, agent, nginx] = pod.containers;
+const UID = 999;
+
+test("the manifest's selectors, secrets and grace period agree", () => {
+  for (const selector of [service.spec.selector, daemonSet.selector.matchLabels])
+    assert.deepEqual(selector, daemonSet.template.metadata.labels);
+  assert.ok(agent.ports.some(({ containerPort }) => containerPort === service.spec.ports[0].port));
+  for (const { secret } of pod.volumes.filter((volume) => volume.secret))
+    assert.match(text, new RegExp(`kubectl create secret \\w+ ${secret.secretName} `));
+  for (const { lifecycle } of pod.containers)
+    assert.ok(Number(/\d+$/.exec(lifecycle.preStop.exec.command.at(-1))) < pod.terminationGracePeriodSeconds);
+});
+
+/** Writes the volumes below `root`, with the owner and mode that the kubelet gives them. */
+function writeVolumes(root, secrets) {
+  for (const { name, mountPath } of pod.containers.flatMap(({ volumeMounts = [] }) => volumeMounts)) {
+    const { secret, configMap } = pod.volumes.find((volume) => volume.name === name);
+    const files = secret ? secrets[secret.secretName]
+      : objects.find(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === configMap.name).data;
+    mkdirSync(join(root, mountPath), { recursive: true });
+    for (const [file, content] of Object.entries(files)) {
+      // Kubernetes reads 0440 as octal, js-yaml as decimal.
+      writeFileSync(join(root, mountPath, file), content, { mode: parseInt(secret?.defaultMode ?? 644, 8) });
+      chownSync(join(root, mountPath, file), 0, pod.securityContext.fsGroup);
+    }
+  }
+}
+
+/** Returns the prefix for a command that sees the pod's /etc, /run and /var/lib. */
+function createPod(cluster, host, secrets) {
+  const root = join(host.dir, 'pod');
+  writeVolumes(root, secrets);
+  writeFileSync(join(root, 'etc/hosts'), cluster.hosts.map(({ i }) => `${ip4(i)} ${service.metadata.name}\n`).join(''));
+  writeFileSync(join(root, 'etc/host.conf'), 'multi on\n');
+  for (const file of ['/etc/passwd', '/etc/group', '/etc/nsswitch.conf']) copyFileSync(file, join(root, file));
+  run('install', ['-d', '-o', String(UID), join(root, 'run/glbpd'), join(root, 'var/lib/glbpd')]);
+  run('install', ['-D', '-t', join(root, 'run/bin'), GLBPD, GLBPCTL]);
+  return ['unshare', '--mount', 'sh', '-ec',
+    'for dir in etc run var/lib; do mount --bind "$0/$dir" "/$dir"; done; PATH=/run/bin:$PATH exec "$@"', root];
+}
+
+consumerTest('the pods form one pool, serve every URL in it, and drain', { started: false }, async (cluster, tools) => {
+  const { cert, key } = makeCertificate(join(tools.dir, 'tls'), '*.example.com');
+  const secrets = {
+    glbpd: { key: randomBytes(32).toString('hex') },
+    'gateway-tls': { 'tls.crt': readFileSync(cert), 'tls.key': readFileSync(key) },
+  };
+  const unprivileged = ['setpriv', `--reuid=${UID}`, `--regid=${UID}`, `--groups=${pod.securityContext.fsGroup}`];
+  const [inFirstPod] = cluster.hosts.map((host) => {
+    const inPod = createPod(cluster, host, secrets);
+    const config = nginxConfig(tools, host.name, `include ${nginx.volumeMounts[0].mountPath}/*.conf;`);
+    tools.startOn(host.i, [...inPod, 'nginx', '-c', config]);
+    tools.startOn(host.i, [...inPod, ...unprivileged, 'env', `${agent.env[0].name}=${host.name}`, ...agent.command]);
+    return inPod;
+  });
+  const get = (url) => tools.get(url, '--cacert', cert,
+    ...cluster.hosts.flatMap(({ name, i }) => ['--resolve', `${name}.example.com:443:${ip4(i)}`]));
+  const poolWith = (n) => waitFor(`${n} gateways in rotation`, async () => {
+    const pool = JSON.parse(await get('https://bff-2.example.com/pool/web') || '{}');
+    return pool.gateways?.filter(({ weight }) => weight > 0).length === n && pool;
+  }, 30000);
+
+  const { gateways, agents } = await poolWith(3);
+  for (const { id, url } of gateways) assert.match(await get(`${url}/api/who`), new RegExp(id));
+  assert.equal(agents.length, 3);
+  for (const url of agents) await waitFor(url, async () => (await get(url)).includes('"gateways"'));
+  for (const { ports, readinessProbe, livenessProbe = readinessProbe } of pod.containers) {
+    for (const { httpGet: { scheme = 'HTTP', port, path } } of [readinessProbe, livenessProbe]) {
+      const url = `${scheme}://${ip4(1)}:${ports.find(({ name }) => name === port).containerPort}${path}`;
+      await waitFor(url, async () => /^HTTP\S+ 200/.test(await tools.get(url, '-ki')));
+    }
+  }
+
+  const [command, ...args] = cluster.hosts[0].argv([...inFirstPod, ...unprivileged, ...agent.lifecycle.preStop.exec.command]);
+  run(command, args);
+  await poolWith(2);
+});

@@ -1,0 +1,62 @@
+// The zone through a recursive resolver with strict QNAME minimisation.
+import assert from 'node:assert/strict';
+import { consumerTest } from '../../support/cluster/consumers.mjs';
+import { ip6 } from '../../support/cluster/net.mjs';
+import { recipe } from '../../support/cluster/recipe.mjs';
+import { waitFor } from '../../support/cluster/sh.mjs';
+
+/** Resolves with a function that returns the sorted records of a query. */
+async function startUnbound(tools, extra = '') {
+  tools.start('unbound', '-d', '-c', tools.file('unbound.conf', `
+server:
+    username: ""
+    chroot: ""
+    pidfile: ""
+    directory: "${tools.dir}"
+    use-syslog: no
+    cache-max-ttl: 0
+    qname-minimisation-strict: yes
+    use-caps-for-id: yes
+    local-zone: "test" nodefault
+stub-zone:
+    name: "."  # never the real root servers
+    stub-addr: 10.77.0.1@5300
+${recipe('tools.md', 'DNS')}
+${extra}`));
+  const dig = async (...query) => (await tools.output(['dig', '+short', '@127.0.0.1', ...query]))
+    .split('\n').filter(Boolean).sort();
+  await waitFor('unbound', async () => (await dig('glbp', 'NS')).includes('ns.glbp.'));
+  return dig;
+}
+
+consumerTest('unbound resolves a mixed pool, and skips an agent that withholds it', { patch(config, i) {
+  config.dns = { listen: '0.0.0.0:5300' };
+  if (i === 3) config.groups[0].url = `http://[${ip6(i)}]:3000`;
+} }, async (cluster, tools) => {
+  const dig = await startUnbound(tools);
+  const services = (...hosts) => hosts.map((i) => `0 25600 3000 bff-${i}.web.glbp.`);
+  assert.deepEqual(await dig('_http._tcp.web.glbp', 'SRV'), services(1, 2, 3));
+  assert.deepEqual(await dig('ns.glbp'), ['10.77.0.1', '10.77.0.2', '10.77.0.3']);
+  assert.deepEqual(await dig('web.glbp', 'AAAA'), [ip6(3)]);
+  assert.match((await dig('web.glbp', 'A')).join(' '), /^(10\.77\.0\.[12] ?)+$/);
+
+  cluster.net.partition([[1], [2, 3]], 'all');
+  await cluster.hosts[0].fault({ status: 503 });
+  await waitFor('the partition', async () => (await cluster.hosts[0].get('/nginx/web')).code === 503
+    && (await Promise.all(cluster.hosts.slice(1).map((host) => host.get('/nginx/web'))))
+      .every(({ body }) => body.includes('bff-1: down')));
+  for (let i = 0; i < 15; i++) // distinct names, so that none is cached
+    assert.deepEqual(await dig(`_s${i}._tcp.web.glbp`, 'SRV'), services(2, 3));
+});
+
+consumerTest("with dns.cname, unbound returns the address of the URL's host name", { patch(config) {
+  config.dns = { listen: '0.0.0.0:5300', cname: true };
+  config.groups[0].url = `https://${config.node}.shop.test`;
+} }, async (cluster, tools) => {
+  const zone = tools.file('shop.zone', ['shop.test. 60 SOA ns.shop.test. admin.shop.test. 1 60 60 60 60',
+    ...cluster.hosts.map(({ name, i }) => `${name}.shop.test. 60 A 192.0.2.${i}`), ''].join('\n'));
+  const dig = await startUnbound(tools, `auth-zone:\n name: "shop.test"\n zonefile: "${zone}"\n for-downstream: no\n`);
+  assert.match((await dig('web.glbp')).join(' '), /^192\.0\.2\.(\d) bff-\1\.shop\.test\.$/);
+  assert.deepEqual(await dig('bff-2.web.glbp'), ['192.0.2.2', 'bff-2.shop.test.']);
+  assert.deepEqual(await dig('_https._tcp.web.glbp', 'SRV'), [1, 2, 3].map((i) => `0 25600 443 bff-${i}.shop.test.`));
+});

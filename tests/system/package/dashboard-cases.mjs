@@ -1,0 +1,29 @@
+// Prints a test file for `promtool test rules` that evaluates the dashboard's count of silent agents.
+import { readFileSync } from 'node:fs';
+
+const { panels } = JSON.parse(readFileSync('deploy/install/dashboard.json', 'utf8'));
+const expr = panels.find(({ title }) => title === 'Silent agents').targets[0].expr.replaceAll('$group', 'web');
+
+const RUNNING = { up: '1+0x40', metrics: '0+0x40' };
+const DEAD = { up: '1 1 0+0x38', metrics: '0 0 stale' };
+const NO_TARGET = { up: '1 1 stale', metrics: '0 0 stale' };
+const DECLARED_DOWN = { series: 'glbp_member_alive{group="web",node="bff-2"}', values: '0+0x40' };
+
+const scenario = (name, agents, silent, ...otherSeries) => ({
+  name,
+  interval: '1m',
+  input_series: agents.flatMap(({ up, metrics }, i) => [
+    { series: `up{job="edge",instance="${i}"}`, values: up },
+    { series: `glbp_is_avg{job="edge",instance="${i}",group="web"}`, values: metrics },
+  ]).concat(otherSeries),
+  promql_expr_test: [{ expr, eval_time: '30m', exp_samples: [{ labels: '{}', value: silent }] }],
+});
+
+console.log(JSON.stringify({ tests: [
+  scenario('all run', [RUNNING, RUNNING], 0),
+  scenario('one is dead', [RUNNING, DEAD], 1, DECLARED_DOWN),
+  scenario('one is partitioned', [RUNNING, RUNNING], 1, DECLARED_DOWN),
+  scenario('one is decommissioned', [RUNNING, NO_TARGET], 0),
+  scenario('all are dead', [DEAD, DEAD], 2),
+  scenario('service discovery drops all', [NO_TARGET, NO_TARGET], 2),
+] }));
