@@ -10,19 +10,22 @@ _glbpctl() {
         esac
     done
     COMPREPLY=()
-    if [[ ${COMP_WORDS[COMP_CWORD - 1]} == -s || $command == @(check-config|genkey|notify) ]]; then
+    if [[ ${COMP_WORDS[COMP_CWORD - 1]} == -s || $command == @(check-config|genkey|notify) ||
+        ($command == forward && $current != -*) ]]; then
         compopt -o filenames
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
         return
     fi
     case $command in
-    '') words='status top pool members events drain undrain weight resign forget evict reload doctor check-config notify genkey version' ;;
+    '') words='status top pool members events drain undrain weight resign forget evict reload doctor check-config forward notify genkey version' ;;
     status) words='--brief --json' ;;
     members) words='--json' ;;
     doctor) words='--origin' ;;
     events) words='-f -n --json' ;;
     pool) words="--json $(_glbpctl_groups)" ;;
     drain | undrain) words="--wait all $(_glbpctl_groups)" ;;
+    forward) words='--cleanup' ;;
+    forget | evict) words=$(glbpctl members 2>/dev/null | awk 'NR > 1 { print $2 }') ;;
     resign) words=$(_glbpctl_groups) ;;
     weight) [[ ${COMP_WORDS[COMP_CWORD - 1]} == weight ]] && words=$(_glbpctl_groups) || words=auto ;;
     esac

@@ -9,23 +9,24 @@ _glbpctl_groups() {
 _glbpctl() {
     local state line
     local -a commands=(
-        'status:this node, the other nodes and the gateways'
-        'top:the same, live'
-        'pool:the gateways, as browsers see them'
-        'members:the other nodes, as this one hears them'
-        'events:what happened'
-        'drain:send no new requests to this gateway'
-        'undrain:take a drain back'
-        'weight:set the share of this gateway'
-        'resign:hand the lead to the standby'
-        'forget:take a dead host out of the pool'
+        'status:show state, checks, members and gateways'
+        'top:show a live view of the cluster'
+        'pool:list the gateways as clients see them'
+        'members:list the other agents'
+        'events:print recent events'
+        'drain:take this gateway out of rotation'
+        'undrain:put this gateway back into rotation'
+        'weight:set the weight of this gateway'
+        'resign:hand leadership to the standby'
+        'forget:remove a dead host from the pool'
         'evict:force out a gateway whose agent is gone'
-        'reload:read the config again'
-        'doctor:what is wrong, and what to do about it'
-        'check-config:show the mistakes in a config'
-        'notify:run a program when something happens'
-        'genkey:make a key for auth.keys'
-        'version:of glbpctl and of the agent'
+        'reload:reload the configuration'
+        'doctor:diagnose problems'
+        'check-config:validate a configuration file'
+        'forward:run the forwarder for virtual addresses'
+        'notify:run a program on each state change'
+        'genkey:generate a key for auth.keys'
+        'version:print the versions of glbpctl and the agent'
     )
     _arguments '-s[control socket]:socket:_files' '1: :->command' '*:: :->argument'
     case $state in
@@ -34,12 +35,14 @@ _glbpctl() {
         case $words[1] in
         status) _arguments --brief --json ;;
         members) _arguments --json ;;
-        doctor) _arguments '--origin[of the page]:origin: ' '1:url of a pool: ' ;;
+        doctor) _arguments '--origin[origin of the web app]:origin: ' '1:pool URL: ' ;;
         events) _arguments -f '-n:number: ' --json ;;
         pool) _arguments --json '1:group:_glbpctl_groups' ;;
         drain | undrain) _arguments --wait '1:group:_glbpctl_groups all' ;;
         resign) _arguments '1:group:_glbpctl_groups' ;;
         weight) _arguments '1:group:_glbpctl_groups' '2:weight:(auto)' ;;
+        forget | evict) compadd -- ${(f)"$(glbpctl members 2>/dev/null | awk 'NR > 1 { print $2 }')"} ;;
+        forward) _arguments --cleanup '1:configuration file:_files' ;;
         check-config | genkey | notify) _files ;;
         esac
         ;;

@@ -221,7 +221,7 @@ START_TEST(half_open_clients_cost_nothing_and_go)
     }
     ck_assert(rig_gone(&rig, silent));
     ck_assert(rig_gone(&rig, trickle));
-    ck_assert_ptr_nonnull(strstr(rig_line(&rig, reload), "no answer within 30 s"));
+    ck_assert_ptr_nonnull(strstr(rig_line(&rig, reload), "no response within 30 s"));
     ck_assert(rig_gone(&rig, reload));
     glbp_control_answer(rig.control, rig.request.token, NULL, NULL);
     rig_event(&rig, &(struct glbp_event){.node = "bff-9"}, "web", 10);

@@ -222,7 +222,7 @@ START_TEST(events_are_followed_until_the_agent_ends)
     ck_assert(gather(fd, "api Grp 0"));
     glbp_control_close(rig.control, NULL, NULL);
     ck_assert(gather(fd, NULL));
-    ck_assert_ptr_nonnull(strstr(output, "the agent has ended"));
+    ck_assert_ptr_nonnull(strstr(output, "the agent has exited"));
     int status;
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
     ck_assert_int_eq(WEXITSTATUS(status), 3);
