@@ -1,6 +1,7 @@
 // glbpctl doctor names the cause on the host where it runs.
 import assert from 'node:assert/strict';
 import { now, sleep } from '../../support/cluster/sh.mjs';
+import { converged } from '../../support/cluster/predicates.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
 
@@ -46,6 +47,7 @@ clusterTest('doctor finds a crash loop while the gateway is up, but ignores drai
     await crash();
     assert.equal((await host.status()).groups[0].checks[0].recent_outages, 0);
     host.ctl('undrain', 'all');
+    await cluster.until(now(), converged(cluster.names), { timeout: 20000, what: 'the end of the drain' });
     for (let i = 0; i < 3; i++) await crash();
     await diagnosis(host, /the check health is flapping \(\d+ recent outages, last: \w.*crash loop/);
   });
