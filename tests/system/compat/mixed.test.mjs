@@ -1,0 +1,90 @@
+// A signed cluster of the real 97ecadd, built from git history, and the current build.
+import assert from 'node:assert/strict';
+import { execFileSync, spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { GLBPD } from '../../support/cluster/cluster.mjs';
+import { oneAvg, outOfPools, servedBy, shares, weighs, wrongs } from '../../support/cluster/predicates.mjs';
+import { now } from '../../support/cluster/sh.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
+
+const RELEASE = '97ecadd';
+const HERE = fileURLToPath(new URL('.', import.meta.url));
+const MALFORMED = ['magic', 'bad_mac', 'truncated', 'trailing', 'type', 'range', 'order', 'missing', 'count'];
+
+const until = (cluster, what, predicate) => cluster.until(now(), predicate, { timeout: 30000, stable: 300, what });
+
+/** One leader, a standby and the same traffic everywhere. The JSON differs between versions. */
+const agreed = (names) => (world) => oneAvg(names)(world) && servedBy(names, names)(world)
+  && names.every((name) => world.get(name).pool.json.standby !== '' && !world.get(name).pool.stale)
+  && new Set(names.map((name) => shares(world.get(name).pool.json))).size === 1;
+
+async function start(cluster, programs) {
+  const file = join(cluster.dir, 'key');
+  writeFileSync(file, randomBytes(32).toString('hex'), { mode: 0o600 });
+  for (const host of cluster.hosts) {
+    host.config.auth = { keys: [{ id: 1, file }] };
+    host.config.groups[0].priority = 200 - host.i;
+    host.config.groups[0].preempt = { enabled: true, delay_ms: 0 };
+    host.program = programs[host.i - 1];
+    host.startAgent();
+  }
+  await until(cluster, 'the cold start', (world) => agreed(cluster.names)(world) && cluster.avg() === cluster.hosts[0]);
+}
+
+async function failOver(cluster, leader, follower) {
+  await start(cluster, [leader, follower, leader]);
+  const [first, second] = cluster.hosts;
+  for (const [command, weight] of [['weight web 40', 40], ['drain web', 0], ['undrain web', 40]]) {
+    assert.equal(second.ctl(...command.split(' ')).status, 0);
+    await until(cluster, command, weighs(cluster.names, second.name, weight));
+  }
+  const rest = cluster.names.slice(1);
+  first.crash();
+  await until(cluster, 'the failover', (world) => agreed(rest)(world) && outOfPools(rest, first.name)(world)
+    && cluster.avg() === second);
+  for (const host of cluster.others(first)) {
+    const { rejected } = (await host.status()).counters;
+    assert.deepEqual(MALFORMED.filter((reason) => rejected[reason] !== 0), []);
+  }
+}
+
+async function upgradeAndRollBack(cluster, old) {
+  await start(cluster, [old, old, old]);
+  const from = now();
+  for (const program of [GLBPD, old]) {
+    for (const host of cluster.hosts) {
+      host.kill('SIGTERM');
+      assert.equal((await host.agent.exited).code, 0);
+      host.program = program;
+      host.startAgent();
+      await until(cluster, `the restart of ${host.name}`, agreed(cluster.names));
+      assert.doesNotMatch(host.agentLog(), /%GLBP-4-STATE:/);
+    }
+  }
+  const facts = cluster.hosts.map(({ url }) => ({ url, weight: 100, from, to: now() }));
+  assert.deepEqual(wrongs(cluster.timeline, cluster.names, facts), []);
+}
+
+function skipReason() {
+  if (spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: HERE }).status !== 0)
+    return `${RELEASE} is not in this checkout's history`;
+  if (spawnSync('pkg-config', ['--atleast-version=1', 'libmicrohttpd']).status === 0)
+    return `${RELEASE} needs libmicrohttpd 0.9.x`;
+  return false;
+}
+
+const skip = skipReason();
+if (skip) {
+  test(`a cluster mixed with ${RELEASE}`, { skip });
+} else {
+  const old = execFileSync(join(HERE, 'build-release'), [RELEASE], { encoding: 'utf8', stdio: 'pipe' }).trim();
+  const options = { n: 3, started: false };
+  clusterTest(`${RELEASE} leads, and the current build takes over`, options, (cluster) => failOver(cluster, old, GLBPD));
+  clusterTest(`the current build leads, and ${RELEASE} takes over`, options, (cluster) => failOver(cluster, GLBPD, old));
+  clusterTest('a rolling upgrade and rollback keep every gateway in rotation', options,
+    (cluster) => upgradeAndRollBack(cluster, old));
+}

@@ -1,0 +1,120 @@
+// The current build against what earlier releases produced (tests/golden/releases).
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { fileURLToPath } from 'node:url';
+import { GLBPD } from '../../support/cluster/cluster.mjs';
+import { converged } from '../../support/cluster/predicates.mjs';
+import { now } from '../../support/cluster/sh.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
+import { publicNames } from './names.mjs';
+
+const GOLDEN = fileURLToPath(new URL('../../golden/releases', import.meta.url));
+const RELEASES = readdirSync(GOLDEN);
+const fixture = (release, name) => readFileSync(join(GOLDEN, release, name));
+
+// Still in use, but no longer logged at a successful start.
+const ONLY_ON_ERRORS = ['mnemonic CONFIG', 'mnemonic NOSOCKET'];
+
+/** A series may gain labels: selectors written for the old one still match. */
+function covers(current, old) {
+  const parts = (name) => name.split(/[{,}]/);
+  return current === old || (old.includes('{') && parts(old).every((part) => parts(current).includes(part)));
+}
+
+clusterTest('every public name of every release still exists', { n: 3, started: false }, async (cluster) => {
+  const current = [...await publicNames(cluster, GLBPD), ...ONLY_ON_ERRORS];
+  for (const release of RELEASES) {
+    const names = String(fixture(release, 'names.txt')).trimEnd().split('\n');
+    const lost = names.filter((old) => !current.some((name) => covers(name, old)));
+    assert.equal(lost.join('\n'), '', `lost since ${release}:\n${lost.join('\n')}`);
+  }
+});
+
+clusterTest('deprecated outputs follow the current state', { n: 2, patch: ({ groups: [group] }, i) => {
+  Object.assign(group, { max_forwarders: 7, forwarder_preempt_delay_ms: 1234, timers: { redirect_ms: 5678 },
+    weighting: { max: 50 * i } });
+} }, async (cluster) => {
+  const [host] = cluster.others(cluster.avg());
+  const { groups: [group], counters } = await host.status();
+  assert.deepEqual([group.max_forwarders, group.forwarder_preempt_delay_ms, group.redirect_ms], [7, 1234, 5678]);
+  assert.deepEqual(group.forwarders.map((f) => [f.slot, f.owner, f.forwarder, f.weight, f.url]),
+    group.gateways.map((g) => [g.slot, g.node, g.node, g.weight, g.url]));
+  assert.equal(group.url_mismatches, 0);
+  assert.ok(counters.callback_us_max > 0);
+  assert.deepEqual((await host.json('/pool')).gateways.map(({ owner }) => owner), cluster.names);
+
+  const { body } = await host.get('/metrics', { port: 8081 });
+  assert.match(body, /^glbp_members\{group="web"\} 2$/m);
+  assert.match(body, /^glbp_slot_weight\{group="web",slot="\d",owner="bff-1",forwarder="bff-1",state="active"\} 50$/m);
+
+  const before = Date.now();
+  const { headers } = await host.get('/pool');
+  const servedAt = Number(headers['glbp-confirmed']) + Number(headers['glbp-age']);
+  assert.ok(servedAt >= before - 20 && servedAt <= Date.now(), 'GLBP-Age is the time since GLBP-Confirmed');
+  assert.doesNotMatch(host.agentLog(), /FWDSTATECHANGE|CLAIM/, 'former mnemonics appear only at level debug');
+});
+
+/** The total weight of each URL in rotation. c65baf1 split a weight among several slots. */
+function traffic({ gateways }) {
+  const sums = {};
+  for (const { url, weight } of gateways) if (weight > 0) sums[url] = (sums[url] ?? 0) + weight;
+  return sums;
+}
+
+const slots = ({ gateways }) => gateways.map(({ slot, owner, id }) => [slot, owner ?? id]);
+
+/** Starts the agent with timers so long that it serves only what it restored, and stops it again. */
+async function restored(host) {
+  host.config.groups[0].timers = { hello_ms: 60000, hold_ms: 600000 };
+  host.startAgent();
+  while ((await host.get('/status', { port: 8081 })).code !== 200) assert.ok(!host.agent.exit);
+  const result = { pool: await host.json('/pool'), status: await host.status() };
+  host.kill('SIGKILL');
+  await host.agent.exited;
+  delete host.config.groups[0].timers;
+  return result;
+}
+
+for (const release of RELEASES) {
+  test(`the configs of ${release} are valid`, (t) => {
+    const dir = mkdtempSync(join(tmpdir(), 'glbp-compat-'));
+    t.after(() => rmSync(dir, { recursive: true }));
+    for (const key of ['1', '2']) writeFileSync(join(dir, key), randomBytes(32).toString('hex'), { mode: 0o600 });
+    for (const name of readdirSync(join(GOLDEN, release, 'configs'))) {
+      writeFileSync(join(dir, name), String(fixture(release, `configs/${name}`)).replaceAll('/etc/glbpd/keys', dir));
+      const { status, stderr } = spawnSync(GLBPD, ['--check', '-c', join(dir, name)], { encoding: 'utf8' });
+      assert.equal(status, 0, stderr);
+    }
+  });
+
+  clusterTest(`the state file of ${release} is restored`, { n: 1, started: false }, async (cluster) => {
+    const [host] = cluster.hosts;
+    const file = join(host.config.state_dir, 'state');
+    const old = JSON.parse(fixture(release, 'pool.json'));
+    const incarnation = Number(fixture(release, 'incarnation.txt'));
+    mkdirSync(host.config.state_dir);
+    writeFileSync(file, fixture(release, 'state'));
+    // With the clock a day behind the file, only the file can supply the incarnation and the term.
+    host.fakeClock();
+    host.setClock(Math.round((incarnation - Date.now()) / 1000) - 86400);
+
+    for (const start of [1, 2]) {
+      const { pool, status } = await restored(host);
+      assert.equal(status.incarnation, incarnation + start);
+      assert.equal(status.groups[0].term, old.term);
+      assert.equal(status.groups[0].commanded_weight, release === 'c65baf1' ? null : 40);
+      assert.deepEqual({ ...pool, gateways: [] }, { ...pool, ...old, gateways: [] });
+      assert.deepEqual(traffic(pool), traffic(old));
+      assert.deepEqual(slots(pool), slots(old));
+      assert.equal(readFileSync(file).readUInt32BE(4), 2);
+    }
+    host.startAgent();
+    await cluster.until(now(), converged(cluster.names), { timeout: 30000, what: 'the election' });
+    assert.ok((await host.json('/pool')).term > old.term);
+  });
+}
