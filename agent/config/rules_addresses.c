@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "agent/base/addr.h"
+#include "agent/base/url.h"
 #include "agent/config/rules.h"
 
 static bool is_unicast(const struct glbp_addr *addr)
@@ -20,12 +21,11 @@ static bool spells(const char *text, size_t len, const struct glbp_addr *addr)
 
 static bool is_host_of(const char *url, const struct glbp_addr *addr)
 {
-    const char *host = strstr(url, "://");
-    if (host == NULL)
+    struct glbp_url parts;
+    if (glbp_url_split(url, &parts) != 0)
         return false;
-    host += strlen("://");
-    return host[0] == '[' ? spells(host + 1, strcspn(host + 1, "]"), addr)
-                          : spells(host, strcspn(host, ":/"), addr);
+    const char *host = parts.host + (parts.host[0] == '[');
+    return spells(host, strcspn(host, "]"), addr);
 }
 
 /* The setting that uses `addr` to identify a single host, or NULL. */

@@ -42,7 +42,7 @@ static void on_signal(uv_signal_t *signal, int number)
     if (number == SIGHUP) {
         char error[512];
         if (glbp_agent_reload(agent, 0, error, sizeof(error)) != 0)
-            glbp_log(3, "CONFIG", "the reload is refused: %s", error);
+            glbp_log(3, "CONFIG", "reload failed: %s", error);
         return;
     }
     if (agent->stopping)

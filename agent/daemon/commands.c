@@ -30,8 +30,7 @@ static int show_pool(const struct glbp_agent_group *group, json_t **ret_result, 
     const struct glbp_group_config *config = glbp_group_config(group->group);
     const struct glbp_table *table = glbp_group_table(group->group);
     if (table->stamp.term == 0)
-        return refuse(err, errcap,
-                      "group %s has no pool yet: no AVG has sent a usable table so far",
+        return refuse(err, errcap, "group %s has no pool yet: waiting for a leader (AVG)",
                       config->name);
     *ret_result = glbp_render_pool(table, config->id);
     return 0;
@@ -117,8 +116,7 @@ static int forget(struct glbp_agent *agent, const char *node, char *err, size_t 
         glbp_group_status(agent->groups[i].group, &status);
         leads = leads || status.state == GLBP_ACTIVE;
         if (status.state == GLBP_ACTIVE && serves(&agent->groups[i], node))
-            return refuse(err, errcap,
-                          "the gateway of %s still serves: stop it first, or use \"glbpctl evict\"",
+            return refuse(err, errcap, "the gateway of %s is still in rotation: stop it first",
                           node);
         done = glbp_agent_step(agent, &agent->groups[i], &input) == 0 || done;
     }

@@ -77,7 +77,8 @@ static void *run_starter(void *arg)
         bool retry = listener->error[0] != '\0';
         listener->up = listener->start(all, listener) == 0;
         if (listener->up && retry)
-            glbp_log(LOG_NOTICE, "HTTP", "%s: the address is free now, and served", listener->key);
+            glbp_log(LOG_NOTICE, "HTTP", "%s: the address became available; now listening",
+                     listener->key);
     }
     return NULL;
 }

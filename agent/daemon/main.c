@@ -30,16 +30,18 @@ static void usage(FILE *out)
     (void)fputs("usage: glbpd [-c FILE] [--check]\n"
                 "       glbpd --print-keys[=mdoc] | --print-schema | --version | --help\n"
                 "\n"
-                "  -c, --config FILE  the config; else " GLBP_CONFIG_PATH
-                ", else built-in defaults\n"
-                "      --check        only checks the config and its key files: exit 0 or 2\n"
-                "      --print-keys   prints the table of config keys as Markdown, or as mdoc\n"
-                "      --print-schema print a JSON Schema of the config, for editors\n"
-                "  -v, --version      prints the version\n"
-                "  -h, --help         prints this\n"
+                "Load balancing and failover agent for backend-for-frontend (BFF) gateways.\n"
                 "\n"
-                "Exit: 0 ended in order, 1 cannot start (the log says why), 2 mistakes in the\n"
-                "config or on the command line.\n",
+                "  -c, --config FILE  configuration file (default: " GLBP_CONFIG_PATH ";\n"
+                "                     built-in defaults if that does not exist)\n"
+                "      --check        validate the configuration and its key files, then exit\n"
+                "      --print-keys   print all settings as Markdown or mdoc\n"
+                "      --print-schema print a JSON Schema of the config, for editors\n"
+                "  -v, --version      print the version\n"
+                "  -h, --help         print this help\n"
+                "\n"
+                "Exit status: 0 success, 1 startup failed (see the log), 2 invalid\n"
+                "configuration or command line.\n",
                 out);
 }
 

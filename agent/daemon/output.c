@@ -53,7 +53,7 @@ static void probe_all(struct glbp_agent *agent, const struct glbp_agent_group *g
         /* As no result: the core asks again. */
         agent->probe_failed_ms = glbp_clock_mono_ms();
         glbp_log_limited(&agent->probe_log, agent->probe_failed_ms, 4, "TRACK",
-                         "the url %s cannot be asked: %s", probe->url, uv_strerror(result));
+                         "cannot probe %s: %s", probe->url, uv_strerror(result));
     }
 }
 
@@ -69,7 +69,7 @@ static void log_event(struct glbp_agent *agent, const struct glbp_group_config *
         return;
     if (limit->held > 0)
         glbp_log(4, "LOG",
-                 "%s Grp %u %" PRIu64 " lines such as the next one were left out: too many at once",
+                 "%s Grp %u %" PRIu64 " lines like the next one were suppressed by the rate limit",
                  config->name, config->id, limit->held);
     limit->held = 0;
     glbp_log_event(event, config->name, config->id);
@@ -243,6 +243,6 @@ void glbp_agent_refused(struct glbp_agent *agent, const struct glbp_agent_group 
     const char *name = group != NULL ? glbp_group_config(group->group)->name : "";
     glbp_log_limited(&agent->reject_log.limits[reason], glbp_clock_mono_ms(), 4,
                      is_auth(reason) ? "BADAUTH" : "BADPACKET",
-                     "%s%sa datagram from %s port %u is refused: %s", name,
+                     "%s%sa datagram from %s port %u was rejected: %s", name,
                      group != NULL ? ": " : "", text, from->port, glbp_reject_text(reason));
 }

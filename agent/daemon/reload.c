@@ -119,7 +119,7 @@ static void configure(struct glbp_agent *agent, const struct glbp_config *config
     if (!glbp_agent_tracks_renew(agent))
         glbp_log(4, "MEMORY", "out of memory: the results of new checks are not shown");
     if (glbp_checks_reload(agent->checks, agent->config) != 0)
-        glbp_log(4, "MEMORY", "out of memory: the checks stay as they were");
+        glbp_log(4, "MEMORY", "out of memory: keeping the previous checks");
     glbp_config_unref(before);
 }
 
@@ -133,7 +133,7 @@ void glbp_agent_move(struct glbp_agent *agent, const struct glbp_addr *own)
         return;
     }
     glbp_config_unref(moved);
-    glbp_log(4, "MEMORY", "out of memory: the urls keep the address before");
+    glbp_log(4, "MEMORY", "out of memory: the URLs keep the previous address");
 }
 
 bool glbp_agent_adopt(struct glbp_agent *agent, const struct glbp_config *config,
@@ -223,7 +223,7 @@ static void refuse(struct glbp_agent *agent, const char *error)
     (void)snprintf(agent->refused, sizeof(agent->refused), "%.*s", (int)strcspn(error, "\n"),
                    error);
     log_lines(3, error);
-    glbp_log(3, "CONFIG", "the reload is refused: nothing was changed");
+    glbp_log(3, "CONFIG", "reload failed: nothing was changed");
     answer(agent, &agent->reload.now, "", error);
 }
 
@@ -279,7 +279,7 @@ static void on_limit(uv_timer_t *timer)
     reload->again = false;
     char error[512];
     (void)snprintf(error, sizeof(error),
-                   "%s: cannot be read within %d s: does its file system answer?", path_of(agent),
+                   "%s: cannot be read within %d s: check for a hung file system", path_of(agent),
                    READ_LIMIT_MS / 1000);
     answer(agent, &reload->next, "", error);
     refuse(agent, error);

@@ -39,7 +39,7 @@ static void take(struct glbp_agent *agent, struct glbp_certificate *certificate)
         }
     }
     glbp_config_unref(next);
-    glbp_log(4, "MEMORY", "out of memory: the certificate stays as it was until the next look");
+    glbp_log(4, "MEMORY", "out of memory: cannot load the new certificate; will retry");
 }
 
 /* The two files may be replaced one after the other, so only the second failure counts. */

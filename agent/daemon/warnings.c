@@ -3,6 +3,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
+#include <time.h>
 
 #include "agent/base/clock.h"
 #include "agent/config/certificate.h"
@@ -178,7 +179,7 @@ static void look_at_heads(struct glbp_agent *agent)
             head->refresh_ms != config->refresh_ms || head->hold_ms != config->hold_ms)
             warn(agent, "CONFIG",
                  "group %s: load_balancing, refresh_ms or hold_ms differs from that of node %s, "
-                 "which counts: set the same everywhere",
+                 "the leader, whose values apply; use the same values on all hosts",
                  config->name, status.avg);
         if (strcmp(head->group_name, config->name) != 0)
             warn(agent, "CONFIG",
@@ -231,8 +232,8 @@ static void look_at_new_key(struct glbp_agent *agent, struct glbp_now now, uint3
             else if (member.heard && member.said.key == newest &&
                      member.said.fingerprint != glbp_group_config(group)->fingerprint)
                 warn(agent, "CONFIG",
-                     "key %u is not in use yet: %s has other bytes for it; copy one file to all "
-                     "hosts",
+                     "key %u is not in use yet: %s has a different key with that ID; copy the same "
+                     "file to all hosts",
                      (unsigned)newest, member.node);
     }
 }
@@ -259,8 +260,8 @@ static void look_at_peers(struct glbp_agent *agent, struct glbp_now now)
         glbp_addr_text(&peers[i], text);
         if (!is_member(agent, now, &peers[i]))
             warn(agent, "NOSOCKET",
-                 "peer %s port %u has never answered: run glbpd there, name this host as its peer, "
-                 "and allow UDP in the firewalls",
+                 "peer %s port %u has never responded: run glbpd there, list this host in its "
+                 "transport.peers, and allow UDP in the firewalls",
                  text, peers[i].port);
     }
 }
@@ -273,14 +274,16 @@ static void look_at_keys(struct glbp_agent *agent, struct glbp_now now)
         warn(agent, "CONFIG", "no keys: any host that reaches this port can join; set auth.keys");
     else if (agent->config->auth.mode == GLBP_AUTH_PERMISSIVE)
         warn(agent, "CONFIG",
-             "auth.mode is permissive: strangers can join; remove it when all nodes have a key");
+             "auth.mode is permissive: unauthenticated hosts can join; remove it once all nodes "
+             "have a key");
     look_at_new_key(agent, now, keys.send_id);
     if (keys.send_stale)
         warn(agent, "CONFIG",
-             "no key may be sent now: this node signs with the one that was valid last; add a key");
+             "no key is currently valid for signing: using the last valid one; add a key");
     if (keys.accept_stale)
         warn(agent, "CONFIG",
-             "no key is accepted now: the one that was valid last still is; add a key");
+             "no key is currently valid for verifying: still accepting the last valid one; add a "
+             "key");
 }
 
 static void look_at_http(struct glbp_agent *agent)
@@ -293,6 +296,16 @@ static void look_at_http(struct glbp_agent *agent)
     }
 }
 
+#define DATE_SIZE sizeof("2027-03-01")
+
+/* In UTC. */
+static const char *date_text(uint64_t wall_ms, char buf[DATE_SIZE])
+{
+    time_t seconds = (time_t)(wall_ms / 1000);
+    struct tm tm;
+    return gmtime_r(&seconds, &tm) != NULL && strftime(buf, DATE_SIZE, "%F", &tm) > 0 ? buf : "?";
+}
+
 static void look_at_certificate(struct glbp_agent *agent, uint64_t wall_ms)
 {
     const struct glbp_certificate *certificate = agent->config->http.certificate;
@@ -300,15 +313,17 @@ static void look_at_certificate(struct glbp_agent *agent, uint64_t wall_ms)
         return;
     if (agent->renewal.why[0] != '\0')
         warn(agent, "CONFIG", "http.tls: the old certificate stays in use: %s", agent->renewal.why);
+    char date[DATE_SIZE];
     if (wall_ms < certificate->from_ms)
-        warn(agent, "CONFIG", "http.tls: browsers refuse the certificate: it is not valid yet");
-    else if (wall_ms >= certificate->until_ms)
         warn(agent, "CONFIG",
-             "http.tls: browsers refuse the certificate, which has ended: renew %s",
-             certificate->cert_path);
+             "http.tls: certificate is not valid before %s; check this host's clock and %s",
+             date_text(certificate->from_ms, date), certificate->cert_path);
+    else if (wall_ms >= certificate->until_ms)
+        warn(agent, "CONFIG", "http.tls: certificate expired on %s; renew %s",
+             date_text(certificate->until_ms, date), certificate->cert_path);
     else if (glbp_certificate_ends(certificate, wall_ms))
-        warn(agent, "CONFIG", "http.tls: the certificate ends soon, see glbpctl status: renew %s",
-             certificate->cert_path);
+        warn(agent, "CONFIG", "http.tls: certificate expires on %s; renew %s",
+             date_text(certificate->until_ms, date), certificate->cert_path);
 }
 
 static void look_at_clock(struct glbp_agent *agent, struct glbp_now now)
@@ -321,7 +336,8 @@ static void look_at_clock(struct glbp_agent *agent, struct glbp_now now)
     }
     agent->clock.offset_ms = offset_ms;
     if (agent->clock.jump_ms != 0 && now.mono_ms < agent->clock.jumped_ms + CLOCK_CALM_MS)
-        warn(agent, "CLOCK", "the clock of this host jumped by %lld s: check what sets its time",
+        warn(agent, "CLOCK",
+             "the clock of this host jumped by %lld s: check its time synchronisation",
              (long long)(agent->clock.jump_ms + (agent->clock.jump_ms < 0 ? -500 : 500)) / 1000);
 }
 
@@ -340,7 +356,9 @@ static void look_at_clients(struct glbp_agent *agent, uint64_t mono_ms)
             agent->limits[i].at_ms = mono_ms;
         agent->limits[i].n = refused[i];
         if (refused[i] != 0 && mono_ms < agent->limits[i].at_ms + HTTP_CALM_MS)
-            warn(agent, "HTTP", "browsers are refused: %s is reached; raise it, or look who calls",
+            warn(agent, "HTTP",
+                 "HTTP clients are being rejected: %s is reached; raise it, or find the source of "
+                 "the load",
                  limits[i]);
     }
 }
@@ -370,18 +388,19 @@ void glbp_agent_look(struct glbp_agent *agent)
     look_at_certificate(agent, now.wall_ms);
     look_at_clock(agent, now);
     if (agent->refused[0] != '\0')
-        warn(agent, NULL, "the last reload was refused, and a restart would fail: %s",
+        warn(agent, NULL, "the last reload failed, and a restart would fail too: %s",
              agent->refused);
     if (agent->restart_due)
-        warn(agent, "CONFIG", "the config waits for a restart: glbpctl reload says what does");
+        warn(agent, "CONFIG",
+             "some configuration changes need a restart: glbpctl reload lists them");
     struct glbp_state_status kept;
     glbp_state_status(agent->state, &kept);
     if (kept.error != 0)
-        warn(agent, NULL, "the state file cannot be written: %s; free or mount %s",
+        warn(agent, NULL,
+             "the state file cannot be written: %s; check the free space and permissions of %s",
              strerror(kept.error), agent->config->state_dir);
     if (agent->probe_failed_ms != 0 && now.mono_ms < agent->probe_failed_ms + PROBE_FRESH_MS)
-        warn(agent, "TRACK",
-             "the urls of gateways cannot be asked: look at DNS, memory and file descriptors");
+        warn(agent, "TRACK", "cannot probe gateway URLs: check DNS, memory and file descriptors");
     if (agent->http != NULL)
         look_at_clients(agent, now.mono_ms);
     look_at_groups(agent, now);

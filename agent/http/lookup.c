@@ -7,7 +7,7 @@
 
 /* Anyone can read this error, so it names no group. */
 static const char no_group[] =
-    "this agent has no such group: on its host, glbpctl status --brief lists them";
+    "no such group: run glbpctl status --brief on the agent's host to list them";
 
 const char *glbp_lookup_argument(const struct glbp_request *request, const char *name)
 {
@@ -40,7 +40,7 @@ struct glbp_group_doc *glbp_lookup_pool(const struct glbp_request *request, cons
     struct glbp_group_doc *group = &request->snapshot->groups[index];
     if (group->pool == NULL) {
         glbp_answer_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE,
-                          "there is no pool yet: no AVG has sent a usable table so far");
+                          "there is no pool yet: waiting for a leader (AVG)");
         ret->retry_after_s = 1;
         return NULL;
     }

@@ -24,9 +24,8 @@ struct route {
     void (*answer)(const struct glbp_request *request, const char *rest, struct glbp_answer *ret);
 };
 
-static const char no_path[] =
-    "this path does not exist: ask for /pool; operators find /status and /metrics at "
-    "http.admin_listen, by default port 8081 of the host itself";
+static const char no_path[] = "not found: the pool is at /pool; /status and /metrics are on "
+                              "http.admin_listen (default 127.0.0.1:8081)";
 
 /* ---- /pool ---- */
 
@@ -142,7 +141,7 @@ static void answer_next(const struct glbp_request *request, const char *name,
     size_t index = (size_t)(group - request->snapshot->groups);
     int entry = pick(request, group->pool, index);
     if (entry < 0) {
-        glbp_answer_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, "no gateway serves");
+        glbp_answer_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, "no gateway is in rotation");
         ret->retry_after_s = 1;
         return;
     }
@@ -215,14 +214,15 @@ static bool is_unready(const struct glbp_request *request, size_t index, char *r
         return true;
     }
     if (group->pool == NULL) {
-        snprintf(ret, cap, "group %s has no pool yet: no AVG has sent a usable table so far", name);
+        snprintf(ret, cap, "group %s has no pool yet: waiting for a leader (AVG)", name);
         return true;
     }
     uint64_t age_ms = glbp_pool_doc_age_ms(group->pool, request->mono_ms, request->started_ms);
     if (!glbp_pool_doc_is_stale(group->pool, age_ms))
         return false;
-    snprintf(ret, cap, "group %s: no word from AVG %s for %" PRIu64 " ms, hold %" PRIu32 " ms",
-             name, group->pool->stamp.avg, age_ms, group->pool->hold_ms);
+    snprintf(ret, cap,
+             "group %s: no contact with leader %s for %" PRIu64 " ms, hold %" PRIu32 " ms", name,
+             group->pool->stamp.avg, age_ms, group->pool->hold_ms);
     return true;
 }
 
@@ -326,7 +326,7 @@ void glbp_route(struct glbp_request *request, struct glbp_answer *ret)
     bool options = strcmp(request->method, MHD_HTTP_METHOD_OPTIONS) == 0;
     if (is_misdirected(request)) {
         glbp_answer_error(ret, MHD_HTTP_MISDIRECTED_REQUEST,
-                          "this agent does not answer for that Host");
+                          "Host is not allowed: add it to http.hosts");
         return;
     }
     int format = glbp_export_find(request, &rest);

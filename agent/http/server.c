@@ -197,8 +197,7 @@ static bool begin_body(struct glbp_server *server, struct glbp_conn *conn,
         if (conn->body != NULL)
             return true;
     }
-    glbp_answer_error(answer, MHD_HTTP_SERVICE_UNAVAILABLE,
-                      "too many requests with a body are under way");
+    glbp_answer_error(answer, MHD_HTTP_SERVICE_UNAVAILABLE, "too many concurrent POST requests");
     answer->retry_after_s = 1;
     return false;
 }
@@ -263,7 +262,7 @@ static enum glbp_parking park_poll(struct glbp_server *server, const struct glbp
     if (conn->place == GLBP_PLACE_NONE) {
         if (!glbp_conns_take_place(conns, conn, GLBP_PLACE_POLL)) {
             count(&server->context->refused_place);
-            refuse(answer, "too many long polls wait at this agent");
+            refuse(answer, "too many long polls: http.limits.polls is reached");
             return GLBP_PARKING_OVER;
         }
         uint32_t jitter_ms = glbp_random_below((uint32_t)answer->wait_ms / 16 + 1);
@@ -308,7 +307,7 @@ static void begin_stream(struct glbp_server *server, const struct glbp_request *
     }
     if (!glbp_conns_take_place(conns, conn, GLBP_PLACE_STREAM)) {
         count(&server->context->refused_place);
-        refuse(answer, "too many event streams are open at this agent");
+        refuse(answer, "too many event streams: http.limits.streams is reached");
         return;
     }
     answer->stream = glbp_stream_new(conns, conn, &server->context->store->feed, &answer->watch,

@@ -86,7 +86,8 @@ bool glbp_wait_parse(const char *wait, const char *stamp, struct glbp_wait *ret,
     struct glbp_wait parsed = {.has_stamp = stamp != NULL && stamp[0] != '\0'};
     if (wait != NULL && !read_wait(wait, &parsed.wait_ms)) {
         snprintf(error, errcap,
-                 "wait: \"%.32s\" is not a time: write digits and a unit, 30s or 500ms", wait);
+                 "wait: \"%.32s\" is not a duration: use a number and a unit, such as 30s or 500ms",
+                 wait);
         return false;
     }
     if (parsed.has_stamp && !read_stamp(stamp, &parsed.stamp)) {

@@ -50,12 +50,12 @@ static void report(const char *dir, int before, int error)
     if (error == before)
         return;
     if (error == 0)
-        glbp_log(5, "STATE", "state file %s/%s is written again", dir, GLBP_STATE_FILE);
+        glbp_log(5, "STATE", "state file %s/%s is writable again", dir, GLBP_STATE_FILE);
     else
-        glbp_log(4, "STATE",
-                 "state file %s/%s cannot be written: %s; the agent goes on without it, and tries "
-                 "again every %d s",
-                 dir, GLBP_STATE_FILE, strerror(error), RETRY_MS / 1000);
+        glbp_log(
+            4, "STATE",
+            "state file %s/%s cannot be written: %s; continuing without it, retrying every %d s",
+            dir, GLBP_STATE_FILE, strerror(error), RETRY_MS / 1000);
 }
 
 static void lock_again(struct glbp_state_store *store)
@@ -237,8 +237,7 @@ struct glbp_state_store *glbp_state_open(const char *dir, const char *node, uint
     int result = dir == NULL ? 0 : glbp_writer_start(&store->writer, run);
     if (result != 0) {
         glbp_log(4, "STATE",
-                 "the thread that writes the state file cannot start: %s; the agent goes on "
-                 "without the file",
+                 "cannot start the state file's writer thread: %s; state will not persist",
                  strerror(result));
         free(store->dir);
         store->dir = NULL;
@@ -364,8 +363,7 @@ void glbp_state_stop(struct glbp_state_store *store)
     if (store == NULL)
         return;
     if (store->dir != NULL && !glbp_writer_stop(&store->writer)) {
-        glbp_log(4, "STATE",
-                 "state file %s/%s: the disk does not answer, so the last changes are lost",
+        glbp_log(4, "STATE", "state file %s/%s: the write timed out, so the last changes are lost",
                  store->dir, GLBP_STATE_FILE);
         return;
     }

@@ -229,7 +229,7 @@ clusterTest('reload: a group removed goes on, with its checks, and may come back
     const other = { ...web, name: 'other', id: 77 };
     assert.match(reload([other]), /group \w+ \(id \d+\): restart the agent to remove/);
     assert.match(reload([other]), /to remove this group[^]*id 77\): restart the agent to add/);
-    assert.match((await host.status()).warnings.join('\n'), /waits for a restart/);
+    assert.match((await host.status()).warnings.join('\n'), /need a restart/);
     host.bff.kill('SIGKILL');
     await cluster.until(now(), (world) => world.get(host.name).pool.json.degraded,
       { timeout: 5000, what: 'its checks see the BFF fail' });

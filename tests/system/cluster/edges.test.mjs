@@ -132,7 +132,7 @@ clusterTest('a disk that hangs: the agent says so, goes on, and writes when it a
     const cat = spawn('cat', [temp], { stdio: 'ignore' });
     await says(host, 'cannot be written'); // a FIFO is no file: fsync() says so
     rmSync(temp, { force: true });
-    await says(host, 'is written again');
+    await says(host, 'is writable again');
     cat.kill('SIGKILL');
     assert.ok(readFileSync(join(dir, 'state')).subarray(0, 4).equals(Buffer.from('GLBS')));
   });
@@ -150,7 +150,7 @@ clusterTest('a disk that is full: the agent says so once, and writes when there 
   await eventually('the failure is counted', async () =>
     (await host.status()).counters.state_failures > 0);
   rmSync(`/proc/${host.agent.pid}/root${host.config.state_dir}/filler`);
-  await says(host, 'is written again');
+  await says(host, 'is writable again');
   assert.equal(host.agentLog().match(/cannot be written/g).length, 1);
   await eventually('the write is counted', async () =>
     (await host.status()).counters.state_writes > 0);

@@ -82,7 +82,7 @@ clusterTest('a host that made a key of its own keeps the old one in use', { n: 3
     for (const host of cluster.hosts)
       assert.doesNotMatch(host.agentLog(), /is lost/, host.name);
     assert.match((await cluster.hosts[0].status()).warnings.join('\n'),
-      /key 2 is not in use yet: bff-3 has other bytes for it/);
+      /key 2 is not in use yet: bff-3 has a different key with that ID/);
     last.config.auth = auth(last, [1, 2]);
     reload(last);
     await signsWith(cluster, 2);
@@ -92,7 +92,7 @@ clusterTest('a dead host is forgotten at once, and comes back as any other', { n
   async (cluster, t) => {
     const avg = cluster.avg();
     const [dead, other] = cluster.others(avg);
-    assert.match(avg.ctl('forget', dead.name).stderr, /still serves: stop it first/);
+    assert.match(avg.ctl('forget', dead.name).stderr, /still in rotation: stop it first/);
     dead.crash();
     await sleep(2500); // a dead host must stay listed until it is forgotten
     await waitFor('the dead gateway to leave rotation', async () => (await avg.json('/pool')).gateways

@@ -167,7 +167,7 @@ clusterTest('one that cannot be used leaves the one before in use, with a warnin
     const reload = host.ctl('reload');
     assert.equal(reload.status, 1);
     assert.match(reload.stderr, /http\.tls\.key: ".*key\.pem" does not match the certificate/);
-    await until('another warning', async () => /the last reload was refused/
+    await until('another warning', async () => /the last reload failed/
       .test(await warnings(host)));
     assert.equal(shown(host), before);
     copyFileSync(other.key, key);
@@ -189,7 +189,7 @@ clusterTest('the end of a certificate is told before it comes', options, async (
   assert.ok(Math.abs(await left() - 90) < 0.1, 'of a new one');
   assert.doesNotMatch(await warnings(host), /http\.tls/);
   renew(80);
-  await until('a warning', async () => /http\.tls: the certificate ends soon/
+  await until('a warning', async () => /http\.tls: certificate expires on \d{4}-\d\d-\d\d; renew/
     .test(await warnings(host)));
   assert.ok(Math.abs(await left() - 10) < 0.1);
   assert.match(host.ctl('status').stdout, /Certificate expires in 1w2d/);
@@ -199,6 +199,6 @@ clusterTest('the end of a certificate is told before it comes', options, async (
   const end = run('openssl', ['x509', '-in', cert, '-noout', '-enddate']).slice(9);
   assert.equal(until_s, Date.parse(end) / 1000);
   renew(100);
-  await until('another warning', async () => /refuse the certificate, which has ended/
+  await until('another warning', async () => /certificate expired on \d{4}-\d\d-\d\d; renew/
     .test(await warnings(host)));
 });

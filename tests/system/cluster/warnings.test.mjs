@@ -57,15 +57,15 @@ clusterTest('a setting that the AVG decides otherwise is a warning until both ag
     await warns(host, /refresh_ms/, { over: true });
   });
 
-clusterTest('a peer that has never answered is a warning until it does',
+clusterTest('a peer that has never responded is a warning until it does',
   { n: 2, spare: 1, peers: [1, 2, 3].map(ip4) }, async (cluster) => {
     const [host] = cluster.hosts;
-    await warns(host, /peer 10\.77\.0\.3 port 3222 has never answered/);
+    await warns(host, /peer 10\.77\.0\.3 port 3222 has never responded/);
     const { warnings } = await host.status();
-    assert.equal(warnings.filter((text) => /never answered/.test(text)).length, 1, warnings.join());
+    assert.equal(warnings.filter((text) => /never responded/.test(text)).length, 1, warnings.join());
     const late = await cluster.addHost();
     await cluster.revive(late);
-    await warns(host, /never answered/, { over: true });
+    await warns(host, /never responded/, { over: true });
   });
 
 clusterTest('a link that is gone, and a firewall in one direction, are warnings until they end',
@@ -109,7 +109,7 @@ clusterTest('an agent says how it runs, and which urls and browsers it refuses',
       + 'datagrams at 10.77.0.1 port 3222 on eth0.*, pool at \\S+ port 8080, status at 127.0.0.1 port 8081, groups web'));
     const crowd = cluster.tool(3, 'load.mjs', [ip4(host.i), 8080]);
     await crowd.ask({ idle: 30 });
-    await warns(host, /browsers are refused: http.limits.per_address is reached/);
+    await warns(host, /clients are being rejected: http.limits.per_address is reached/);
     host.config.url_allow = [`http://${ip4(host.i)}:*`];
     host.writeConfig();
     assert.equal(host.ctl('reload').status, 0);
@@ -126,12 +126,12 @@ clusterTest('urls that the AVG cannot ask are a warning until it can', { n: 2 },
   const limit = (soft) => run('prlimit', ['--pid', String(host.agent.pid), `--nofile=${soft}:`]);
   limit(3); // every number that is free is beyond it
   other.kill('SIGKILL'); // its gateway lives: the AVG asks the url
-  for (const end = now() + WARNS_MS; !/urls of gateways cannot be asked/.test(host.agentLog());) {
+  for (const end = now() + WARNS_MS; !/cannot probe gateway URLs/.test(host.agentLog());) {
     assert.ok(now() < end, 'the log never says it');
     await sleep(100);
   }
   limit(1024);
-  await warns(host, /urls of gateways/, { over: true });
+  await warns(host, /cannot probe/, { over: true });
 });
 
 // Each datagram is good for an event or two. The limits are one name's, and those of all names together.
@@ -154,5 +154,5 @@ clusterTest('strangers cannot fill the log', { n: 2, spare: 1 }, async (cluster,
     t.diagnostic(`${what}: ${lines} lines after ${DATAGRAMS} datagrams`);
     assert.ok(lines < most, `${what}: ${lines} lines`);
   }
-  assert.match(host.agentLog(), /lines such as the next one were left out/);
+  assert.match(host.agentLog(), /lines like the next one were suppressed/);
 });

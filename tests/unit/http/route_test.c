@@ -45,9 +45,8 @@ START_TEST(no_table_is_503)
         ck_assert_int_eq(reply.status, 503);
         ck_assert_str_eq(rig_field(&reply, "Retry-After"), "1");
         ck_assert_str_eq(rig_field(&reply, "Cache-Control"), "no-store");
-        ck_assert_str_eq(
-            reply.body,
-            "{\"error\":\"there is no pool yet: no AVG has sent a usable table so far\"}\n");
+        ck_assert_str_eq(reply.body,
+                         "{\"error\":\"there is no pool yet: waiting for a leader (AVG)\"}\n");
         ck_assert_ptr_null(rig_field(&reply, "GLBP-Stamp"));
     }
     get("/ready", &reply);
@@ -248,7 +247,7 @@ START_TEST(stale_without_the_loop)
     ck_assert_str_eq(rig_field(&reply, "GLBP-Stale"), "1");
     get("/ready", &reply);
     ck_assert_int_eq(reply.status, 503);
-    ck_assert_ptr_nonnull(strstr(reply.body, "group web: no word from AVG bff-1 for "));
+    ck_assert_ptr_nonnull(strstr(reply.body, "group web: no contact with leader bff-1 for "));
     glbp_store_confirm(rig.store, 0, glbp_clock_mono_ms(), false);
     get("/pool", &reply);
     ck_assert_ptr_null(rig_field(&reply, "GLBP-Stale"));

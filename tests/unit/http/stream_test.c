@@ -50,7 +50,8 @@ START_TEST(places_are_limited_and_given_back)
     ck_assert_int_eq(reply.status, 503);
     ck_assert_str_eq(rig_field(&reply, "Retry-After"), "5");
     ck_assert_str_eq(rig_field(&reply, "Access-Control-Allow-Origin"), "*");
-    ck_assert_str_eq(reply.body, "{\"error\":\"too many event streams are open at this agent\"}\n");
+    ck_assert_str_eq(reply.body,
+                     "{\"error\":\"too many event streams: http.limits.streams is reached\"}\n");
     close(readers[0].fd); /* seen at once, though nothing is sent */
     ck_assert(streams_become(1, 3000));
     reader_open(&readers[0], rig.port, "/events/web", "");

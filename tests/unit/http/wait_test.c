@@ -238,9 +238,8 @@ START_TEST(what_cannot_be_read_is_a_400)
     struct reply reply;
     rig_get(rig.port, "/pool/web?wait=30", "", &reply);
     ck_assert_int_eq(reply.status, 400);
-    ck_assert_str_eq(
-        reply.body,
-        "{\"error\":\"wait: \\\"30\\\" is not a time: write digits and a unit, 30s or 500ms\"}\n");
+    ck_assert_str_eq(reply.body, "{\"error\":\"wait: \\\"30\\\" is not a duration: use a number "
+                                 "and a unit, such as 30s or 500ms\"}\n");
     ck_assert_str_eq(rig_field(&reply, "Access-Control-Allow-Origin"), "*");
     ck_assert_str_eq(rig_field(&reply, "Cache-Control"), "no-store");
     rig_get(rig.port, "/pool/web?wait=3s&stamp=7", "", &reply);
@@ -265,7 +264,8 @@ START_TEST(places_are_limited_and_given_back)
     rig_get(rig.port, "/pool/web?wait=30s&" SAME, "", &reply);
     ck_assert_int_eq(reply.status, 503);
     ck_assert_str_eq(rig_field(&reply, "Retry-After"), "5");
-    ck_assert_str_eq(reply.body, "{\"error\":\"too many long polls wait at this agent\"}\n");
+    ck_assert_str_eq(reply.body,
+                     "{\"error\":\"too many long polls: http.limits.polls is reached\"}\n");
     rig_get(rig.port, "/pool/web?" SAME, "", &reply); /* who does not wait needs no place */
     ck_assert_int_eq(reply.status, 304);
     close(first);

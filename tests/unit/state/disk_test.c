@@ -29,7 +29,7 @@ START_TEST(directory_that_is_none)
     ck_assert_int_eq(mkdir(rig_dir, 0700), 0);
     rig_await(store, 1, 1, 0);
     ck_assert_uint_eq(rig_said("cannot be written: Not a directory"), 1);
-    ck_assert_uint_eq(rig_said("is written again"), 1);
+    ck_assert_uint_eq(rig_said("is writable again"), 1);
     glbp_state_stop(store);
     store = rig_open(WALL_MS);
     ck_assert_uint_eq(glbp_state_term(store, 10), 7);
@@ -111,7 +111,7 @@ START_TEST(hung_disk)
     ck_assert_uint_eq(status.writes, 0);
     glbp_state_stop(store);
     ck_assert_uint_lt(glbp_clock_mono_ms() - begun_ms, 3000);
-    ck_assert_uint_eq(rig_said("the disk does not answer"), 1);
+    ck_assert_uint_eq(rig_said("the write timed out"), 1);
 }
 END_TEST
 

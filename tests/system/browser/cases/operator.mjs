@@ -17,7 +17,7 @@ async function open(context, node) {
       assert.fail(`#${id} does not say ${text}, but: ${await page.locator(`#${id}`).innerText()}`);
     }
   };
-  await says('groups', 'web: 3 of 3 gateways serve');
+  await says('groups', 'web: 3 of 3 gateways in rotation');
   return { page, errors, says };
 }
 
@@ -26,10 +26,10 @@ export const operator = {
     const pool = await (await fetch(world.agents[0])).json();
     const avg = world.nodes.find(({ name }) => name === pool.avg);
     const { page, errors, says } = await open(context, world.nodes.find((node) => node !== avg));
-    await says('groups', `${avg.name} leads`);
+    await says('groups', `Leader: ${avg.name}`);
     await avg.crash();
-    await says('troubles', `No word from ${avg.name}`);
-    await says('groups', 'web: 2 of 3 gateways serve');
+    await says('troubles', `No contact with ${avg.name}`);
+    await says('groups', 'web: 2 of 3 gateways in rotation');
     await says('groups', 'its url does not answer');
     await says('log', `before: ${avg.name}`);
     assert.deepEqual(errors, []);
@@ -44,8 +44,8 @@ export const operator = {
       Object.assign(status.groups[0], { avg: '', standby: '', state: 'Initial' });
       await route.fulfill({ json: { ...status, warnings: ['interface eth0 is down', ...status.warnings] } });
     });
-    await says('troubles', 'No agent leads yet');
-    await says('groups', 'waits');
+    await says('troubles', 'No leader elected yet');
+    await says('groups', 'waiting');
     assert.match(await page.locator('#troubles').innerText(), /^Interface eth0 is down/);
     await page.unrouteAll({ behavior: 'ignoreErrors' });
     assert.deepEqual(errors, []);
@@ -57,10 +57,10 @@ export const operator = {
     const { page, errors, says } = await open(context, node);
     await page.setViewportSize(PHONE);
     node.ctl('drain', 'web');
-    await says('groups', 'by command, until glbpctl undrain web');
+    await says('groups', 'drained manually; clear with glbpctl undrain web');
     assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), 'the page is too wide');
     node.ctl('undrain', 'web');
-    await says('groups', 'web: 3 of 3 gateways serve');
+    await says('groups', 'web: 3 of 3 gateways in rotation');
     assert.deepEqual(errors, []);
     await page.close();
   },
@@ -69,11 +69,11 @@ export const operator = {
     const [node] = world.nodes;
     const { page, errors, says } = await open(context, node);
     for (const { bff } of world.nodes) bff.kill('SIGKILL');
-    await says('troubles', 'No gateway serves');
-    await says('troubles', 'mend what its check says: health: connection refused');
+    await says('troubles', 'No gateway is in rotation');
+    await says('troubles', 'fix the failing health check: health: connection refused');
     assert.match(await page.title(), /^✖ bff-1/);
     await node.agent.end();
-    await says('live', 'This agent does not answer');
+    await says('live', 'This agent is not responding');
     node.startAgent();
     await says('live', 'live');
     assert.deepEqual(errors, []);
