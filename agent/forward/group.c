@@ -119,7 +119,9 @@ static void hear_claim(struct glbp_forward_group *group, size_t index,
                        const struct glbp_packet *claim, uint64_t now_ms)
 {
     struct glbp_forward_address *state = &group->states[index];
-    glbp_hold_hear(&state->hold, &group->plan, index, now_ms);
+    bool wins_tie =
+        claim->reason == GLBP_HOLD_SILENCE && glbp_packet_node(group->roster.node) < claim->node;
+    glbp_hold_hear(&state->hold, &group->plan, index, wins_tie, now_ms);
     record_claim(group, index, claim, now_ms);
     if (claim->reason == GLBP_HOLD_FOREIGN) {
         glbp_packet_sender_text(claim, state->rival);

@@ -117,10 +117,11 @@ void glbp_hold_reset(struct glbp_hold *hold, uint64_t now_ms)
 }
 
 void glbp_hold_hear(struct glbp_hold *hold, const struct glbp_plan *plan, size_t index,
-                    uint64_t now_ms)
+                    bool wins_tie, uint64_t now_ms)
 {
     if (plan->owned[index] == GLBP_HOLD_NONE) {
-        glbp_hold_reset(hold, now_ms); /* rule V5 */
+        if (!wins_tie || hold->reason == GLBP_HOLD_NONE)
+            glbp_hold_reset(hold, now_ms); /* rule V5 */
     } else if (now_ms >= hold->defend_ms) {
         hold->due_ms = now_ms; /* rule V4 */
         hold->defend_ms = now_ms + GLBP_ANNOUNCE_MS;

@@ -44,9 +44,10 @@ enum glbp_hold_action { GLBP_HOLD_WAIT, GLBP_HOLD_PROBE, GLBP_HOLD_ANNOUNCE };
 /* Not held, and the silence starts now. */
 void glbp_hold_reset(struct glbp_hold *hold, uint64_t now_ms);
 
-/* Another host announced address `index`. */
+/* Another host announced address `index`. wins_tie: that host took it after silence, and ranks
+ * below this one. Without it, two hosts that take an address together would both release it. */
 void glbp_hold_hear(struct glbp_hold *hold, const struct glbp_plan *plan, size_t index,
-                    uint64_t now_ms);
+                    bool wins_tie, uint64_t now_ms);
 
 /* Applies the plan to address `index`. caught_up: no received packet is waiting to be read. */
 enum glbp_hold_action glbp_hold_step(struct glbp_hold *hold, const struct glbp_plan *plan,

@@ -27,6 +27,24 @@ static json_t *encode_host(const struct glbp_table *table, const struct glbp_gat
     return glbp_fields_done(&fields);
 }
 
+/* The table's own flag lags by up to two holds (rule G11). In that time, a host that was cut off
+ * would find the other gateways down and take their addresses. */
+static bool hears_majority(const struct glbp_group *group, uint64_t now_ms)
+{
+    const struct glbp_table *table = glbp_group_table(group);
+    size_t agents = 1, silent = 0;
+    struct glbp_member_view member;
+    for (size_t i = 0; glbp_group_member(group, (struct glbp_now){.mono_ms = now_ms}, i, &member);
+         i++) {
+        const struct glbp_gateway *gateway = glbp_pool_find(table, member.node);
+        if (gateway == NULL || gateway->agent == GLBP_AGENT_LEFT)
+            continue;
+        agents++;
+        silent += !member.alive || member.age_ms > member.said.hold_ms / 2;
+    }
+    return 2 * silent <= agents;
+}
+
 json_t *glbp_roster_encode(const struct glbp_group *group, uint64_t now_ms)
 {
     const struct glbp_table *table = glbp_group_table(group);
@@ -44,7 +62,8 @@ json_t *glbp_roster_encode(const struct glbp_group *group, uint64_t now_ms)
     uint64_t confirmed_ms = glbp_group_confirmed_ms(group);
     bool current = confirmed_ms != 0 && now_ms <= confirmed_ms + table->head.hold_ms;
     bool quorate =
-        (table->head.flags & (GLBP_HEAD_MAJORITY | GLBP_HEAD_LONE)) == GLBP_HEAD_MAJORITY;
+        (table->head.flags & (GLBP_HEAD_MAJORITY | GLBP_HEAD_LONE)) == GLBP_HEAD_MAJORITY &&
+        hears_majority(group, now_ms);
     return json_pack("{ss, sb, sb, so}", "node", status.node, "current", current, "quorate",
                      quorate, "hosts", hosts);
 }

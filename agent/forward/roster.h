@@ -23,7 +23,7 @@ struct glbp_roster_host {
 struct glbp_roster {
     char node[GLBP_NODE_SIZE]; /* of this host */
     bool current;              /* the leader confirmed the table within hold_ms */
-    bool quorate;              /* the table is neither lone nor the minority's */
+    bool quorate;              /* the agent is neither lone nor in a minority */
     size_t n;
     struct glbp_roster_host hosts[GLBP_ROSTER_MAX]; /* ascending by slot */
 };

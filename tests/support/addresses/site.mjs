@@ -86,8 +86,8 @@ export class Site {
     return eventually(() => Promise.all(this.hosts.map((host) => host.assertSettled())));
   }
 
-  async startClients(port = 3000) {
-    const argv = this.network.client.argv(process.execPath, CLIENTS, this.kinds.join(), port, ...this.addresses);
+  async startClients({ port = 3000, addresses = this.addresses } = {}) {
+    const argv = this.network.client.argv(process.execPath, CLIENTS, this.kinds.join(), port, ...addresses);
     this.clients = new Talker(argv, { log: join(this.dir, 'clients.log') });
     await this.assertLossless();
   }

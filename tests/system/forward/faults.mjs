@@ -38,6 +38,17 @@ const hostIsDisconnected = (cut, restore) => async (site) => {
   await assertBackToNormal(site);
 };
 
+/** The host still reaches the router, so it must leave the addresses of the others alone. */
+async function isolate(site, host) {
+  const lost = site.addressesAt(host);
+  const heal = await site.network.partition(host.number);
+  await site.vacated(host);
+  await sleep(OUTAGE_MS);
+  await assertRecovers(site, lost);
+  await heal();
+  await assertBackToNormal(site);
+}
+
 async function routerMissesAnnouncements(site, t) {
   const restore = await site.network.router.drop('arp', '');
   const [traffic] = await Promise.all([powerCut(site, t, site.hosts[0], 3000), sleep(2000).then(restore)]);
@@ -169,19 +180,8 @@ export const cases = [
   },
   { name: 'a host is unplugged and returns', run: hostIsDisconnected('down', 'up') },
   { name: 'a host is cut off behind its switch port and returns', run: hostIsDisconnected('nomaster', 'master lan') },
-  {
-    name: 'all IP between one host and the others is cut',
-    async run(site) {
-      const host = site.hosts[0];
-      const lost = site.addressesAt(host);
-      const heal = await site.network.partition(host.number);
-      await site.vacated(host);
-      await sleep(OUTAGE_MS);
-      await assertRecovers(site, lost);
-      await heal();
-      await assertBackToNormal(site);
-    },
-  },
+  { name: 'all IP between the leader and the others is cut', run: async (site) => isolate(site, await site.leader()) },
+  { name: 'all IP between a follower and the others is cut', run: async (site) => isolate(site, site.others(await site.leader())[0]) },
   { name: 'power cut while the router hears no ARP for 2 s', run: routerMissesAnnouncements },
   {
     name: 'power cut while the heir has no agent',

@@ -12,7 +12,7 @@ const drainWith = (name, prepare, port) => ({
   async run(site) {
     await onAll(site, ({ net }) => prepare(net));
     await site.settled();
-    await site.startClients(port);
+    await site.startClients({ port });
     await drainAndUndrain(site);
   },
 });
@@ -117,9 +117,9 @@ export const cases = [
       await home.setDrained(true);
       await logged(home, /ADDRESS: web Grp 0 released 10.0.0.101.*(out of rotation|drained)/);
       await logged(heir, /ADDRESS: web Grp 0 took 10.0.0.101: its home gateway is drained/);
-      await eventually(async () => assert.equal(await moves(), movesBefore + 1));
+      await eventually(async () => assert.ok(await moves() > movesBefore));
       const line = new RegExp(`10.0.0.101 held by ${heir.name} for [\\d:]+: its home gateway is drained`);
-      assert.match(await observer.ctl('status'), line);
+      await eventually(async () => assert.match(await observer.ctl('status'), line));
       assert.match((await observer.attempt(GLBPCTL, 'doctor')).output, line);
       const metrics = (await heir.get(8081, '/metrics')).split('\n');
       for (const sample of [

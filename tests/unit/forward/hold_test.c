@@ -10,7 +10,7 @@ struct host {
     struct glbp_plan plan;
     struct glbp_hold hold;
     bool frozen, agentless, side;
-    bool probes, announces; /* sent in this tick, and delivered in the next */
+    bool probes, announces, by_silence; /* sent in this tick, and delivered in the next */
 };
 
 struct lan {
@@ -33,7 +33,8 @@ static void deliver(struct lan *lan)
                 sim_rng_permille(&lan->rng, lan->loss_permille))
                 continue;
             if (sender->announces)
-                glbp_hold_hear(&host->hold, &host->plan, 0, lan->now_ms);
+                glbp_hold_hear(&host->hold, &host->plan, 0, sender->by_silence && to < from,
+                               lan->now_ms);
             responds[to] |= sender->probes && host->hold.reason != GLBP_HOLD_NONE;
         }
     }
@@ -58,6 +59,8 @@ static unsigned run_for(struct lan *lan, uint64_t duration_ms)
                 glbp_hold_step(&host->hold, &host->plan, 0, true, lan->now_ms);
             host->probes = action == GLBP_HOLD_PROBE;
             host->announces |= action == GLBP_HOLD_ANNOUNCE;
+            if (host->hold.reason != GLBP_HOLD_NONE)
+                host->by_silence = host->hold.reason == GLBP_HOLD_SILENCE;
             announcers |= (unsigned)host->announces << i;
         }
     }
@@ -102,7 +105,7 @@ static void check_convergence(int seed)
         willing |= (unsigned)(!host->frozen && host->plan.willing) << i;
         owners |= (unsigned)(!host->frozen && host->plan.owned[0] != GLBP_HOLD_NONE) << i;
     }
-    run_for(&lan, GLBP_SILENCE_MS + HOSTS_MAX * GLBP_STAGGER_MS);
+    run_for(&lan, GLBP_ANNOUNCE_MS + GLBP_SILENCE_MS + HOSTS_MAX * GLBP_STAGGER_MS);
     unsigned holders = run_for(&lan, GLBP_ANNOUNCE_MS);
     ck_assert_msg(__builtin_popcount(holders) == (willing != 0) && (holders & ~willing) == 0 &&
                       (owners == 0 || holders == owners),
@@ -136,9 +139,9 @@ START_TEST(an_owner_announces_in_a_burst_and_defends_once_a_second)
     expect(&hold, &plan, 100, GLBP_HOLD_ANNOUNCE);
     expect(&hold, &plan, 300, GLBP_HOLD_ANNOUNCE);
     expect(&hold, &plan, 1300, GLBP_HOLD_ANNOUNCE);
-    glbp_hold_hear(&hold, &plan, 0, 1400);
+    glbp_hold_hear(&hold, &plan, 0, false, 1400);
     expect(&hold, &plan, 1400, GLBP_HOLD_ANNOUNCE);
-    glbp_hold_hear(&hold, &plan, 0, 1500);
+    glbp_hold_hear(&hold, &plan, 0, false, 1500);
     expect(&hold, &plan, 2400, GLBP_HOLD_ANNOUNCE);
 }
 END_TEST
@@ -149,7 +152,7 @@ START_TEST(silence_counts_only_after_all_packets_were_read)
     struct glbp_hold hold;
     glbp_hold_reset(&hold, 0);
     ck_assert_int_eq(glbp_hold_step(&hold, &plan, 0, false, 9000), GLBP_HOLD_WAIT);
-    glbp_hold_hear(&hold, &plan, 0, 9000);
+    glbp_hold_hear(&hold, &plan, 0, false, 9000);
     expect(&hold, &plan, 12400, GLBP_HOLD_PROBE);
     expect(&hold, &plan, 12450, GLBP_HOLD_ANNOUNCE);
     ck_assert_int_eq(hold.reason, GLBP_HOLD_SILENCE);
@@ -162,7 +165,7 @@ START_TEST(a_former_owner_holds_until_it_is_replaced_or_has_no_weight)
     struct glbp_hold replaced = {.reason = GLBP_HOLD_DOWN, .due_ms = 1000};
     expect(&replaced, &plan, 1000, GLBP_HOLD_PROBE);
     struct glbp_hold drained = replaced;
-    glbp_hold_hear(&replaced, &plan, 0, 1010);
+    glbp_hold_hear(&replaced, &plan, 0, false, 1010);
     ck_assert_int_eq(replaced.reason, GLBP_HOLD_NONE);
     plan.willing = false;
     ck_assert_int_eq(glbp_hold_step(&drained, &plan, 0, true, 1050), GLBP_HOLD_WAIT);
