@@ -113,6 +113,7 @@ target_link_libraries(unit-state PRIVATE glbp-daemon PkgConfig::CHECK)
 
 add_executable(unit-http
     http/consul_test.c
+    base/url_test.c
     http/cors_test.c
     http/crowd_test.c
     http/events_test.c

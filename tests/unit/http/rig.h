@@ -96,5 +96,6 @@ Suite *wait_suite(void);
 Suite *events_suite(void);
 Suite *stream_suite(void);
 Suite *feed_suite(void);
+Suite *url_suite(void);
 
 #endif
