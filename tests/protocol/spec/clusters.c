@@ -69,7 +69,7 @@ START_TEST(t12_after_the_timeout_a_member_gets_only_seeks)
     lead_with_short_timeout(true);
     wait_with(4000, &b);
     ck_assert(!is_expired("a"));
-    ck_assert_int_eq(rig.seeks, 0);
+    ck_assert_uint_eq(rig.seeks, 0);
     wait_with(2000, &b);
     ck_assert(is_expired("a"));
     ck_assert_uint_eq(rig.sought, id_of(&a));
@@ -93,7 +93,7 @@ START_TEST(t12_unsigned_and_replaced_members_are_not_sought)
     lead_with_short_timeout(_i);
     c = peer_of("c", _i ? 1 : 3);
     wait_with(6000, &b, &c);
-    ck_assert_int_eq(rig.seeks, 0);
+    ck_assert_uint_eq(rig.seeks, 0);
 }
 END_TEST
 
@@ -105,7 +105,7 @@ START_TEST(t12_only_the_process_named_responds_to_a_seek)
     ck_assert_int_eq(hear_message(&a.msg), GLBP_REJECT_UNPROVEN);
     a.msg.ask[0] = glbp_node_id("m", rig.identity.incarnation - 1);
     ck_assert_int_eq(hear_message(&a.msg), GLBP_REJECT_RECIPIENT);
-    ck_assert_int_eq(status().members_n, 0);
+    ck_assert_uint_eq(status().members_n, 0);
 }
 END_TEST
 

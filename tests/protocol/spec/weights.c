@@ -74,7 +74,7 @@ START_TEST(g16_below_the_threshold_unhealthy_gateways_stay_in_rotation)
     report(&b, true);
     ck_assert(!panics());
     ck_assert_uint_eq(weight_of("a"), 0);
-    ck_assert_int_eq(rig.seen[GLBP_EV_PANIC], 2);
+    ck_assert_uint_eq(rig.seen[GLBP_EV_PANIC], 2);
 }
 END_TEST
 
@@ -100,9 +100,9 @@ START_TEST(g16_unhealthy_gateways_are_probed_at_once_and_every_hold)
 {
     lead_at_threshold();
     wait_ms(0);
-    ck_assert_int_eq(rig.probes, 2);
+    ck_assert_uint_eq(rig.probes, 2);
     wait_with(HOLD, &a, &b, &c);
-    ck_assert_int_eq(rig.probes, 4);
+    ck_assert_uint_eq(rig.probes, 4);
 }
 END_TEST
 
