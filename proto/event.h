@@ -15,37 +15,43 @@
  * Of two texts with a | between them the first one is for to != 0. */
 #define GLBP_EVENTS(X)                                                                             \
     X(GLBP_EV_STATE, "STATECHANGE", 6, "state %f -> %g%w term %t")                                 \
-    X(GLBP_EV_AVG, "AVG", 6, "AVG is %n, before: %o")                                              \
-    X(GLBP_EV_RESIGN, "AVG", 5, "gives the AVG role to standby %n%w")                              \
-    X(GLBP_EV_TERM_RAISED, "AVG", 6, "term raised from %b to %t: somebody holds a later table")    \
+    X(GLBP_EV_AVG, "AVG", 6, "AVG is %n, previous leader: %o")                                     \
+    X(GLBP_EV_RESIGN, "AVG", 5, "handing leadership to standby %n%w")                              \
+    X(GLBP_EV_TERM_RAISED, "AVG", 6, "term raised from %b to %t: a member holds a newer table")    \
     X(GLBP_EV_GATEWAY, "GATEWAY", 6, "gateway %n, slot %k: %x -> %y%w")                            \
     X(GLBP_EV_GATEWAY_NEW, "GATEWAY", 6, "gateway %n is new, slot %k: %y%w")                       \
     X(GLBP_EV_GATEWAY_LEFT, "GATEWAY", 5, "gateway %n left the pool%w")                            \
-    X(GLBP_EV_POOL, "POOL", 6, "table %p, gateways that serve: %v")                                \
+    X(GLBP_EV_POOL, "POOL", 6, "table %p, gateways in rotation: %v")                               \
     X(GLBP_EV_MEMBER_JOINED, "MEMBER", 6, "member %n joined from %a")                              \
     X(GLBP_EV_MEMBER_LOST, "MEMBER", 5, "member %n is lost: silent for %s ms, hold %l ms")         \
     X(GLBP_EV_MEMBER_BACK, "MEMBER", 6, "member %n is back")                                       \
     X(GLBP_EV_MEMBER_RESIGNED, "MEMBER", 6, "member %n shut down")                                 \
     X(GLBP_EV_WEIGHT, "WEIGHT", 6,                                                                 \
-      "weight %b -> %v of %l: this gateway serves|weight %b -> %v of %l: this gateway is down")    \
-    X(GLBP_EV_DRAIN, "WEIGHT", 5, "this gateway drains|this gateway no longer drains")             \
+      "weight %b -> %v of %l: this gateway is healthy|weight %b -> %v of %l: this gateway is "     \
+      "down")                                                                                      \
+    X(GLBP_EV_DRAIN, "WEIGHT", 5, "this gateway is draining|this gateway is no longer draining")   \
     X(GLBP_EV_MINORITY, "MINORITY", 4,                                                             \
-      "%v of %l agents are lost: this part is the minority|this part is the majority again")       \
+      "%v of %l agents are lost: this node may be in a minority partition|this node is in the "    \
+      "majority again")                                                                            \
     X(GLBP_EV_ONEWAY, "ONEWAY", 4,                                                                 \
-      "%n is heard, but does not hear this node: check the firewalls|%n hears this node again")    \
+      "%n is heard, but does not hear this node: check firewalls, and max_members on that "        \
+      "node|%n hears this node again")                                                             \
     X(GLBP_EV_URL, "URL", 4,                                                                       \
-      "the url of %n answers this node again|the url of %n does not answer this node, though its " \
-      "agent is well: can browsers reach it?")                                                     \
-    X(GLBP_EV_STALL, "STALL", 4, "this process stood still for %v ms, hold %l ms")                 \
-    X(GLBP_EV_INCARNATION, "DUPNODE", 4, "this node goes on as incarnation %v, before: %b%w")      \
+      "the URL of %n responds again|the URL of %n does not respond as expected, though its "       \
+      "agent reports it healthy: check that clients can reach it")                                 \
+    X(GLBP_EV_STALL, "STALL", 4, "this process stalled for %v ms, hold %l ms")                     \
+    X(GLBP_EV_INCARNATION, "DUPNODE", 4, "switching to incarnation %v from %b%w")                  \
     X(GLBP_EV_DUPLICATE, "DUPNODE", 3,                                                             \
-      "another node is called %n, too, at %a: give each its own name")                             \
-    X(GLBP_EV_DUPLICATE_OVER, "DUPNODE", 5, "the other node called %n, at %a, is silent")          \
+      "duplicate node name %n, also used at %a: give each node its own name")                      \
+    X(GLBP_EV_DUPLICATE_OVER, "DUPNODE", 5, "the other node named %n, at %a, is silent")           \
     X(GLBP_EV_NOSOCKET, "NOSOCKET", 3,                                                             \
-      "nothing can be sent to any peer|no usable socket: this node takes no part")                 \
+      "nothing can be sent to any peer|no usable socket: this node cannot take part in the "       \
+      "cluster")                                                                                   \
     X(GLBP_EV_SOCKET, "NOSOCKET", 5, "the socket is usable")                                       \
-    X(GLBP_EV_CONFIG_DIFFERS, "CONFIG", 4, "member %n%w") \
-    X(GLBP_EV_PANIC, "PANIC", 4, "panic mode: too few gateways are healthy, so unhealthy ones stay in rotation|" "panic mode ended")
+    X(GLBP_EV_CONFIG_DIFFERS, "CONFIG", 4, "member %n%w")                                          \
+    X(GLBP_EV_PANIC, "PANIC", 4,                                                                   \
+      "panic mode: too few gateways are healthy, so unhealthy ones stay in rotation|"              \
+      "panic mode ended")
 
 #define GLBP_EVENT_ENUM(name, mnemonic, severity, text) name,
 enum glbp_event_kind { GLBP_EVENTS(GLBP_EVENT_ENUM) GLBP_EVENT_KINDS };
@@ -59,35 +65,36 @@ enum glbp_event_kind { GLBP_EVENTS(GLBP_EVENT_ENUM) GLBP_EVENT_KINDS };
     X(GLBP_WHY_NO_SOCKET, "no_socket", "no usable socket")                                         \
     X(GLBP_WHY_DUPLICATE, "duplicate", "another node has its name")                                \
     X(GLBP_WHY_NO_AVG, "no_avg", "no AVG heard")                                                   \
-    X(GLBP_WHY_NAMED, "named", "AVG %n names it")                                                  \
+    X(GLBP_WHY_NAMED, "named", "AVG %n named it standby")                                          \
     X(GLBP_WHY_AVG, "avg", "AVG %n leads")                                                         \
     X(GLBP_WHY_ELECTED, "elected", "highest rank")                                                 \
     X(GLBP_WHY_AVG_LOST, "avg_lost", "AVG %n is lost: silent for %s ms, hold %l ms")               \
     X(GLBP_WHY_AVG_RESIGNED, "avg_resigned", "AVG %n shut down")                                   \
-    X(GLBP_WHY_AVG_YIELDED, "avg_yielded", "AVG %n gave up the role")                              \
+    X(GLBP_WHY_AVG_YIELDED, "avg_yielded", "AVG %n stepped down")                                  \
     X(GLBP_WHY_BEATEN, "beaten", "AVG %n has the greater claim")                                   \
     X(GLBP_WHY_PREEMPTS, "preempts", "%n has a higher priority, and preempts")                     \
-    X(GLBP_WHY_DRAINING, "draining", "this node drains")                                           \
+    X(GLBP_WHY_DRAINING, "draining", "this node is draining")                                      \
     X(GLBP_WHY_COMMAND, "command", "by command")                                                   \
-    X(GLBP_WHY_STALLED, "stalled", "stood still for %s ms, hold %l ms")                            \
+    X(GLBP_WHY_STALLED, "stalled", "stalled for %s ms, hold %l ms")                                \
     X(GLBP_WHY_SHUTDOWN, "shutdown", "shutting down")                                              \
-    X(GLBP_WHY_SAID, "said", "its agent says so")                                                  \
+    X(GLBP_WHY_SAID, "said", "reported by its agent")                                              \
     X(GLBP_WHY_SILENT, "silent", "its agent is silent")                                            \
     X(GLBP_WHY_LEFT, "left", "its agent has shut down")                                            \
-    X(GLBP_WHY_RENAMED, "renamed", "%o has its url")                                               \
-    X(GLBP_WHY_NO_VERDICT, "no_verdict", "its checks have no verdict yet")                         \
-    X(GLBP_WHY_NO_ANSWER, "no_answer", "its url does not answer")                                  \
-    X(GLBP_WHY_OLD, "old", "a member knows a later one")                                           \
+    X(GLBP_WHY_RENAMED, "renamed", "%o has the same URL")                                          \
+    X(GLBP_WHY_NO_VERDICT, "no_verdict", "its checks have no result yet")                          \
+    X(GLBP_WHY_NO_ANSWER, "no_answer", "probes of its URL fail")                                   \
+    X(GLBP_WHY_OLD, "old", "a member knows a newer one")                                           \
     X(GLBP_WHY_NOT_OURS, "not_ours", "another process uses its name")                              \
-    X(GLBP_WHY_TIMERS, "timers", "its timers differ from those of this node: set them alike")      \
+    X(GLBP_WHY_TIMERS, "timers", "its timers differ from those of this node: use the same values") \
     X(GLBP_WHY_HEAD, "head",                                                                       \
-      "its load_balancing, refresh_ms or hold_ms differs from that of this node, and counts")      \
-    X(GLBP_WHY_URL, "url", "it has the url of this node: give each gateway its own")               \
+      "its load_balancing, refresh_ms or hold_ms differs from that of this node, and takes "       \
+      "precedence")                                                                                \
+    X(GLBP_WHY_URL, "url", "it has the same URL as this node: give each gateway its own")          \
     X(GLBP_WHY_URL_FORBIDDEN, "url_forbidden",                                                     \
-      "url_allow does not allow its url, so its gateway stays out of the pool")                    \
+      "url_allow rejects its URL, so its gateway stays out of the pool")                           \
     X(GLBP_WHY_MAX_MEMBERS, "max_members",                                                         \
-      "its table has %v members, max_members is %l here: raise it") \
- X(GLBP_WHY_PANIC, "panic", "unhealthy, but kept in rotation by panic mode")
+      "its table has %v members, max_members is %l here: raise it")                                \
+    X(GLBP_WHY_PANIC, "panic", "unhealthy, but kept in rotation by panic mode")
 
 #define GLBP_REASON_ENUM(name, machine, text) name,
 enum glbp_reason { GLBP_REASONS(GLBP_REASON_ENUM) GLBP_REASON_COUNT };

@@ -91,7 +91,7 @@ for (const [what, headers] of Object.entries({ 'with cookies': COOKIES,
   });
 
 // Only agents that lead, or may soon, ask the urls of others.
-const KNOWN_TO_SOME = /^this host: group web: the url of bff-7 does not answer/;
+const KNOWN_TO_SOME = /^this host: group web: the URL of bff-7 does not respond/;
 const PLANTED = {
   'an expired certificate': /bff-2\S*: browsers reject its certificate \(.*expired/,
   'http for a page of https': /^http:\S+: browsers block HTTP requests from an HTTPS page/,

@@ -148,7 +148,7 @@ clusterTest('a node that only follows does not warn of urls that it asked before
   const follower = cluster.hosts[states.findIndex(({ groups }) => groups[0].state === 'Listen')];
   for (const end = now() + 10000; ; await sleep(50)) {
     const { warnings } = await follower.status();
-    if (!warnings.some((text) => text.includes('the url of'))) break;
+    if (!warnings.some((text) => text.includes('the URL of'))) break;
     assert.ok(now() < end, warnings.join());
   }
 });

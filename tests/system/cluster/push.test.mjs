@@ -79,8 +79,8 @@ clusterTest('Last-Event-ID resumes; a restart gives new ids', { n: 1, ...CALM },
     const missed = events.filter(({ event }) => event).map((event) =>
       (event.event === 'pool' ? weightOf(event) : JSON.parse(event.data).text));
     // The pool with 40 was replaced by the one with 50: nobody needs it.
-    assert.deepEqual(missed, ['weight 100 -> 40 of 100: this gateway serves',
-      'weight 40 -> 50 of 100: this gateway serves', '50']);
+    assert.deepEqual(missed, ['weight 100 -> 40 of 100: this gateway is healthy',
+      'weight 40 -> 50 of 100: this gateway is healthy', '50']);
     const last = pools({ events }).at(-1).id;
 
     host.kill('SIGTERM');

@@ -97,9 +97,9 @@ clusterTest('a gateway that died leaves no warning of its url', { n: 3, started:
   }
   dies.bff.kill('SIGKILL');
   leads.kill('SIGTERM');
-  await warns(asks, /the url of bff-1 does not answer/);
-  await warns(asks, /the url of bff-1/, { over: true });
-  assert.doesNotMatch(asks.agentLog(), /the url of bff-1 answers/, 'it was not asked again');
+  await warns(asks, /the URL of bff-1 does not respond/);
+  await warns(asks, /the URL of bff-1/, { over: true });
+  assert.doesNotMatch(asks.agentLog(), /the URL of bff-1 responds/, 'it was not asked again');
 });
 
 clusterTest('an agent says how it runs, and which urls and browsers it refuses',
@@ -113,7 +113,7 @@ clusterTest('an agent says how it runs, and which urls and browsers it refuses',
     host.config.url_allow = [`http://${ip4(host.i)}:*`];
     host.writeConfig();
     assert.equal(host.ctl('reload').status, 0);
-    await warns(host, /member bff-2 \(url_allow does not allow its url/);
+    await warns(host, /member bff-2 \(url_allow rejects its URL/);
     host.config.url_allow.push(other.url);
     host.writeConfig();
     assert.equal(host.ctl('reload').status, 0);

@@ -203,7 +203,7 @@ START_TEST(a_member_at_the_same_url_is_a_warning_until_it_ends)
     ck_assert_int_ge(other, 0);
     if (other == 0)
         agent_run(2);
-    while (!agent_warns("group web: member bff-2 (it has the url of this node"))
+    while (!agent_warns("group web: member bff-2 (it has the same URL as this node"))
         usleep(10000);
     ck_assert_int_eq(kill(other, SIGTERM), 0);
     ck_assert_int_eq(waitpid(other, NULL, 0), other);

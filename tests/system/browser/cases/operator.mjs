@@ -30,8 +30,8 @@ export const operator = {
     await avg.crash();
     await says('troubles', `No contact with ${avg.name}`);
     await says('groups', 'web: 2 of 3 gateways in rotation');
-    await says('groups', 'its url does not answer');
-    await says('log', `before: ${avg.name}`);
+    await says('groups', 'probes of its URL fail');
+    await says('log', `previous leader: ${avg.name}`);
     assert.deepEqual(errors, []);
     await page.close();
   },
