@@ -5,6 +5,7 @@
 #   nodes.sh NODE ACTION      NODE: bff-1 …, of the demo whose folder $GLBP_DEMO is
 #
 #   kill, freeze, fail, slow  the BFF: SIGKILL; SIGSTOP; answers 503; answers after 3 s
+#   lag                       the BFF stays healthy, and responds after 400 ms
 #   drain                     the gateway gets no more requests
 #   off                       SIGKILL of BFF and agent together
 #   restart                   both end in order, and start again
@@ -12,6 +13,7 @@
 # shellcheck disable=SC2154 # dir, BIN and bff_port are the demo's, or in its file of settings
 
 SLOW_MS=3000
+LAG_MS=400
 bold='' plain='' colours=('' '' '' '')
 if [ -t 1 ] && [ -z "${NO_COLOR:-}" ]; then
     # shellcheck disable=SC2034 # bold is the demo's
@@ -132,6 +134,7 @@ do_to_node() {
     freeze) signal_bff STOP "$1" ;;
     fail) set_fault "$1" '{"status": 503}' ;;
     slow) set_fault "$1" "{\"slow_ms\": $SLOW_MS}" ;;
+    lag) set_fault "$1" "{\"slow_ms\": $LAG_MS}" ;;
     drain) glbpctl "$1" drain web >/dev/null ;;
     off) kill_node "$1" ;;
     restart) restart_node "$1" ;;

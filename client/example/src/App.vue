@@ -49,10 +49,10 @@ const isWhole = () => aliveCount.value === names.length
   <header>
     <h1>glbpd</h1>
     <p v-if="pool?.group" class="group">
-      group <b>{{ pool.group }}</b> · AVG <b>{{ pool.avg }}</b> · standby <b>{{ pool.standby || 'none' }}</b>
+      group <b>{{ pool.group }}</b> · leader (AVG) <b>{{ pool.avg }}</b> · standby <b>{{ pool.standby || 'none' }}</b>
       <span class="quiet wide"> · term {{ pool.term }} · version {{ pool.version }}</span>
     </p>
-    <p v-else class="group">no agent has answered yet: the static list is in use</p>
+    <p v-else class="group">no agent has responded yet: the static list is in use</p>
     <span class="badge" :class="status" data-test="status">{{ status }}</span>
   </header>
 
@@ -69,7 +69,7 @@ const isWhole = () => aliveCount.value === names.length
     <p v-if="names.length" class="all">
       <button :disabled="busy" @click="rollingRestart(names, isWhole)">Rolling restart</button>
       <button :disabled="busy" @click="order(names, 'off')">All off</button>
-      <button :disabled="busy" @click="order(names, 'mend')">Mend all</button>
+      <button :disabled="busy" @click="order(names, 'mend')">Restore all</button>
       <span v-if="complaint" class="complaint" role="alert">{{ complaint }}</span>
     </p>
   </section>

@@ -8,7 +8,7 @@ const { card, status } = defineProps<{ card: Card; served: number; best: boolean
 
 const STATES: Record<string, string> = {
   out: 'not in the pool',
-  dead: 'no answer',
+  dead: 'no response',
 }
 // If all fail at once, the client blames no gateway, and does not know whether any is well.
 const blind = computed(() => status === 'degraded' || status === 'offline')
@@ -32,6 +32,13 @@ const latency = computed(() => (card.latency === null ? '–' : `${card.latency 
       <div><dt>latency</dt><dd>{{ latency }}</dd></div>
       <div><dt>served</dt><dd>{{ served }}</dd></div>
     </dl>
+    <div class="share" title="Each page stays with one gateway. Over many pages, the shares follow weight / latency.">
+      <p>
+        <span><b data-test="share">{{ Math.round(100 * card.share) }} %</b> of pages</span>
+        <span v-if="card.share > 0 && card.latencyFactor < 1" class="bad">high latency: weight × {{ card.latencyFactor.toFixed(2) }}</span>
+      </p>
+      <div class="bar" aria-hidden="true"><div :style="{ width: `${100 * card.share}%` }" /></div>
+    </div>
     <menu v-if="controlled">
       <button
         v-for="{ what, label, title } in ACTIONS" :key="what" :title :disabled="busy"

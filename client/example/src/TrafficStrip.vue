@@ -39,7 +39,7 @@ onScopeDispose(() => clearTimeout(timer))
       </label>
     </h2>
     <dl class="counts">
-      <div><dt>answered</dt><dd>{{ counts.done - counts.failed }}</dd></div>
+      <div><dt>succeeded</dt><dd>{{ counts.done - counts.failed }}</dd></div>
       <div :class="{ bad: counts.failed }"><dt>failed</dt><dd data-test="failed">{{ counts.failed }}</dd></div>
       <div><dt>over 2.5 s</dt><dd>{{ counts.slow }}</dd></div>
       <div><dt>slowest</dt><dd>{{ Math.round(counts.slowest) }} ms</dd></div>

@@ -13,6 +13,10 @@ export interface Card {
   weight: number
   latency: number | null
   inFlight: number
+  /** Its expected share of all pages, from 0 to 1. */
+  share: number
+  /** The factor by which latency reduces its weight. */
+  latencyFactor: number
 }
 
 const COLOURS = 6
@@ -55,7 +59,7 @@ export class Cards {
   }
 
   #card(url: string, colour: string): Card {
-    const gateway = this.#glbp.gateways.find((other) => other.url === url)
+    const gateway = this.#glbp.explain().find((other) => other.url === url)
     return {
       url, colour,
       name: this.nameOf(url),
@@ -65,6 +69,8 @@ export class Cards {
       weight: gateway?.weight ?? 0,
       latency: gateway?.latency ?? null,
       inFlight: gateway?.inFlight ?? 0,
+      share: gateway?.share ?? 0,
+      latencyFactor: gateway?.latencyFactor ?? 1,
     }
   }
 }

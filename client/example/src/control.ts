@@ -9,13 +9,14 @@ export interface Action {
 /** The faults that the demo's server can make (deploy/lib/nodes.sh). */
 export const ACTIONS: readonly Action[] = [
   { what: 'kill', label: 'Kill', title: 'kill -9 of the BFF' },
-  { what: 'freeze', label: 'Freeze', title: 'SIGSTOP of the BFF: connections stand, nothing answers' },
-  { what: 'fail', label: '503', title: 'the BFF answers 503' },
-  { what: 'slow', label: 'Slow', title: 'the BFF answers after 3 s' },
+  { what: 'freeze', label: 'Freeze', title: 'SIGSTOP of the BFF: connections stay open without a response' },
+  { what: 'fail', label: '503', title: 'the BFF returns 503' },
+  { what: 'lag', label: '+400 ms', title: 'the BFF stays healthy but responds 400 ms later, so its share drops' },
+  { what: 'slow', label: '+3 s', title: 'the BFF responds after 3 s and fails its health checks' },
   { what: 'drain', label: 'Drain', title: 'glbpctl drain: it gets no more requests' },
   { what: 'off', label: 'Power off', title: 'kill -9 of BFF and agent together' },
 ]
-export const MEND: Action = { what: 'mend', label: 'Mend', title: 'starts what is down, takes every fault away' }
+export const MEND: Action = { what: 'mend', label: 'Restore', title: 'restarts what is down and clears all faults' }
 
 /** The error of the last order, if it failed. */
 export const complaint = ref('')
