@@ -1,8 +1,8 @@
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
-import { tmpdir } from 'node:os'
+import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { build, createServer, type InlineConfig } from 'vite'
-import { afterEach, describe, expect, it } from 'vitest'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import glbp, { configPath, parseFrontend } from '../src/vite/index.js'
 
 const folders: string[] = []
@@ -62,6 +62,32 @@ describe('the config', () => {
     ['{"frontend": {"agent": ["http://a"]}}', /g\.json:1:15: frontend\.agent is unknown: use agents, gateways/],
     ['{"frontend": []}', /frontend: .*not an object/], ['', /g\.json: the file is empty: write .*agents/], ['\uFEFF \n', /is empty/],
   ])('%j says what is wrong', (text, what) => expect(() => parseFrontend(text, 'g.json')).toThrow(what))
+})
+
+describe("the agent's syntax", () => {
+  const forms = JSON.parse(readFileSync(new URL('../../tests/golden/config-forms.json', import.meta.url), 'utf8')) as
+    { name: string; text: string; env?: Record<string, string>; same_as?: { frontend: object }; error?: string }[]
+  afterEach(() => void vi.unstubAllEnvs())
+
+  it.each(forms.filter(({ name }) => name.startsWith('frontend:')))('$name', ({ text, env = {}, same_as: clean, error }) => {
+    for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value)
+    if (error) return expect(() => parseFrontend(text, 'g.json')).toThrow(`g.json:${error.split(' ')[0]} `)
+    const { agents, gateways } = parseFrontend(text, 'g.json')
+    expect({ agents, gateways: gateways.map((url) => (typeof url === 'string' ? { url } : url)) })
+      .toEqual({ agents: [], gateways: [], ...clean!.frontend })
+  })
+  it('needs only the variables in `frontend`, and names one that is unset', () => {
+    vi.stubEnv('HOSTNAME', undefined)
+    const read = (agents: string, more = {}) => parseFrontend(JSON.stringify({ node: '${GLBP_UNSET}', frontend: { agents }, ...more }), 'g.json').agents
+    expect(read('/${HOSTNAME}/$${A}')).toEqual([`/${hostname()}/\${A}`])
+    expect(read('/${A}', { expand_env: false })).toEqual(['/${A}'])
+    expect(() => read('/${GLBP_UNSET}')).toThrow(/GLBP_UNSET is not set/)
+  })
+  it('takes a number as a label unless that would change its text', () => {
+    const read = (label: string) => parseFrontend(`[{"url": "/", "labels": {"v": ${label}}}]`, 'g.json').gateways
+    expect(read('2')).toEqual([{ url: '/', labels: { v: '2' } }])
+    expect(() => read('2.10')).toThrow(/in quotes/)
+  })
 })
 
 describe('the plugin', () => {

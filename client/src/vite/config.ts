@@ -16,9 +16,8 @@ function urlProblem(text: string): string | undefined {
   // A path belongs to the page's origin, which is not known at build time.
   const absolute = /^\/(?!\/)/.test(text) ? `https://page${text}` : text
   if (!URL.canParse(absolute)) return 'is not a URL: write https://host or /path'
-  const { protocol, host, username, password } = new URL(absolute)
+  const { protocol, username, password } = new URL(absolute)
   if (!/^https?:$/.test(protocol)) return 'is neither HTTP nor HTTPS'
-  if (/[${}]/.test(host)) return 'has an invalid host name'
   if (username || password) return 'contains credentials'
   return /[?#\\\s\p{Cc}]/u.test(text) ? 'contains a query, fragment, backslash or space' : undefined
 }
@@ -67,13 +66,7 @@ function readRoot(root: Node): Frontend {
   const section = root.type === 'array' ? root : top?.get('frontend')
   if (!section) throw new ConfigError(root, `there is no "frontend": add ${EXAMPLE}`)
   const expand = top?.get('expand_env')
-  if (expand) return readSection(boolean(expand, 'expand_env') ? expandVariables(section) : section)
-  // As in the agent, text that is valid without expansion keeps the meaning it had in 0.1.
-  try {
-    return readSection(section)
-  } catch {
-    return readSection(expandVariables(section))
-  }
+  return readSection(!expand || boolean(expand, 'expand_env') ? expandVariables(section) : section)
 }
 
 /**

@@ -43,8 +43,6 @@ export default function glbp(options: GlbpPluginOptions = {}): Plugin {
       if (id !== RESOLVED) return undefined
       this.addWatchFile(file)
       const { agents, gateways } = readFrontend(file)
-      const literal = /"[^"]*\$\{[^"]*"/.exec(JSON.stringify([agents, gateways]))
-      if (literal) this.warn(`${file}: ${literal[0]} is used as written: set "expand_env": true to expand variables`)
       return `export const agents = ${JSON.stringify(agents)}\nexport const gateways = ${JSON.stringify(gateways)}\n`
     },
   }

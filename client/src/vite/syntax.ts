@@ -97,7 +97,8 @@ export function expandVariables(node: Node): Node {
   if (node.type !== 'string') return node
   const value = (node.value as string).replace(REFERENCE, (match, name?: string, fallback?: string) => {
     if (match === '$${') return '${'
-    if (!name) throw new ConfigError(node, 'malformed variable: write ${NAME} or ${NAME:-default}, or $${ for a literal ${')
+    if (!name || fallback?.includes('${'))
+      throw new ConfigError(node, 'invalid variable: write ${NAME} or ${NAME:-default}, or $${ for a literal ${')
     const found = variable(name)
     const result = found || (fallback ?? found)
     if (result === undefined) throw new ConfigError(node, `environment variable ${name} is not set: set it, or write \${${name}:-default}`)
