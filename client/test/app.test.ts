@@ -1,4 +1,5 @@
 // @vitest-environment happy-dom
+import axios from 'axios'
 import { expect, it, vi } from 'vitest'
 import type { Glbp } from '../src/index.js'
 import { readme } from './readme.js'
@@ -30,6 +31,8 @@ it.each([[200, '/'], [503, '/'], [401, '/login']])('the README\'s app has one cl
   for (const origin of origins) world.hosts.set(origin, ({ path }) =>
     path === '/pool/web' ? { body: served } : path === '/api/me' ? { status: me } : { body: ['1', '2'] })
   vi.stubGlobal('fetch', world.env().fetch)
+  // The fake network replaces fetch, not XMLHttpRequest.
+  axios.defaults.fetchOptions = {}
   document.body.innerHTML = '<div id="app"></div>'
   await load('main.ts')
   await vi.waitFor(() => expect(document.querySelector('#app')!.innerHTML).toContain('<p>ok 1,2</p>'), 20_000)

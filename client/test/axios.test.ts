@@ -1,131 +1,163 @@
-import axios, { AxiosError } from 'axios'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+// Failover through the axios adapter, on real servers. tests/system/apps compares it with axios's own adapter.
+import { getEventListeners, once } from 'node:events'
+import { createServer, type IncomingMessage, type ServerResponse } from 'node:http'
+import type { AddressInfo } from 'node:net'
+import { Readable } from 'node:stream'
+import { text } from 'node:stream/consumers'
+import axios, { type AxiosError } from 'axios'
+import axiosRetry from 'axios-retry'
+import { describe, expect, it, onTestFinished, vi } from 'vitest'
 import { glbpAdapter } from '../src/axios/index.js'
-import { createGlbp, type Env, type GlbpError } from '../src/index.js'
-import { cluster, pool, World } from './world.js'
+import { createGlbp, type GlbpOptions } from '../src/index.js'
 
-afterEach(() => void vi.useRealTimers())
+type Reply = (response: ServerResponse) => unknown
+const ok: Reply = (response) => response.end('ok')
+const reset: Reply = (response) => response.destroy()
+const hang: Reply = () => undefined
+const unavailable: Reply = (response) => response.writeHead(503).end()
+const endless = (status: number): Reply => (response) => response.writeHead(status).write('part')
+const late = (ms: number, reply: Reply): Reply => (response) => setTimeout(reply, ms, response)
 
-function setUp(config = {}, env: Partial<Env> = {}) {
-  const world = new World()
-  cluster(world)
-  const glbp = createGlbp(world.options({ pool: pool(), env: { ...world.env(), ...env } }))
-  return { world, http: axios.create({ adapter: glbpAdapter(glbp), ...config }) }
-}
-async function settle<T>(world: World, promise: Promise<T>): Promise<T> {
-  promise.catch(() => undefined)
-  // Axios does some of its work in tasks of its own.
-  for (let k = 0; k < 20; k++) {
-    await new Promise((resolve) => setImmediate(resolve))
-    await world.pass(1000)
-  }
-  return promise
-}
-
-describe('the axios adapter', () => {
-  it('sends path, query, headers and body to a gateway', async () => {
-    const { world, http } = setUp()
-    for (let k = 1; k <= 3; k++) world.hosts.set(`http://g${k}`, { body: { ok: 1 } })
-    const answer = await settle(world, http.post('/api/x', { a: 1 }, { params: { q: 'y' }, headers: { 'X-A': 'b' } }))
-    expect(answer.data).toEqual({ ok: 1 })
-    const { path, method, init } = world.calls[0]!
-    expect([path, method, init.body]).toEqual(['/api/x?q=y', 'POST', '{"a":1}'])
-    expect(new Headers(init.headers).get('X-A')).toBe('b')
-    expect(world.calls).toHaveLength(1)
-  })
-  it('has no header that nobody set: a gateway need not allow axios\'s User-Agent', async () => {
-    const { world, http } = setUp()
-    await settle(world, http.get('/x'))
-    await settle(world, http.get('/x', { headers: { 'User-Agent': 'mine' } }))
-    expect(world.calls.map(({ init }) => new Headers(init.headers).get('User-Agent'))).toEqual([null, 'mine'])
-    expect([...new Headers(world.calls[0]!.init.headers).keys()]).toEqual(['accept'])
-  })
-  it('puts a baseURL that is a path before it, once', async () => {
-    const { world, http } = setUp({ baseURL: '/v1' })
-    await settle(world, http.get('/x'))
-    expect(world.calls[0]!.path).toBe('/v1/x')
-  })
-  it('says what is wrong with a baseURL of somebody else, and takes a gateway\'s for its path', async () => {
-    const { world, http } = setUp({ baseURL: 'https://old.example.com/v1' })
-    await expect(settle(world, http.get('/x?token=secret'))).rejects.toMatchObject({
-      message: expect.stringMatching(/^glbp: https:\/\/old\.example\.com\/v1\/x is neither a path nor a url of a gateway .*path alone$/) as string,
+/** Two healthy gateways. `replies` are used in order, whichever gateway gets the request; the last one repeats. */
+async function setUp(replies: Reply[], options: GlbpOptions = {}) {
+  const received: (Pick<IncomingMessage, 'url' | 'headers'> & { body: string; response: ServerResponse })[] = []
+  const gateways = await Promise.all([1, 2].map(async () => {
+    const server = createServer(async (request, response) => {
+      if (request.url === '/health') return ok(response)
+      received.push({ url: request.url, headers: request.headers, body: await text(request).catch(() => ''), response })
+      return (replies[received.length - 1] ?? replies.at(-1))!(response)
     })
-    expect(world.calls).toEqual([])
-    await settle(world, http.get('/x', { baseURL: 'http://g2/v1' }))
-    expect(world.calls.map(({ path }) => path)).toEqual(['/v1/x'])
+    await once(server.listen(0, '127.0.0.1'), 'listening')
+    onTestFinished(() => server.close().closeAllConnections())
+    return `http://127.0.0.1:${(server.address() as AddressInfo).port}`
+  }))
+  const glbp = createGlbp({ gateways, ...options, env: { warn: () => undefined, ...options.env } })
+  return { received, gateways, glbp, http: axios.create({ adapter: glbpAdapter(glbp) }) }
+}
+
+describe('retries', () => {
+  it.each(Object.entries({ reset, unavailable }))('%s: a PUT moves with its path, query and original body', async (_, failure) => {
+    const { http, received } = await setUp([failure, ok])
+    const body = Buffer.from('one')
+    const response = http.put('/x', body, { baseURL: '/v1', params: { a: 1 } })
+    body.write('two')
+    expect((await response).data).toBe('ok')
+    expect(received).toMatchObject([{ url: '/v1/x?a=1', body: 'one' }, { url: '/v1/x?a=1', body: 'one' }])
+    expect(received[0]!.headers.host).not.toBe(received[1]!.headers.host)
   })
-  it('needs one gateway of three', async () => {
-    const { world, http } = setUp()
-    world.hosts.set('http://g1', 'down').set('http://g3', { status: 503 })
-    for (let k = 0; k < 5; k++) expect((await settle(world, http.get('/x'))).data).toBe('g2')
+  it('a POST is sent once, unless config.glbp allows a retry', async () => {
+    const { http, received } = await setUp([reset, reset, ok])
+    await expect(http.post('/x')).rejects.toMatchObject({ cause: { outcomeUnknown: true } })
+    expect(received).toHaveLength(1)
+    expect((await http.post('/x', {}, { glbp: { retry: true } })).data).toBe('ok')
   })
-  it('sends credentials where axios is told to', async () => {
-    const { world, http } = setUp()
-    await settle(world, http.get('/x', { withCredentials: true }))
-    await settle(world, http.get('/x'))
-    expect(world.calls.map(({ init }) => init.credentials)).toEqual(['include', undefined])
+  it('all attempts carry the same generated Idempotency-Key', async () => {
+    const { http, received } = await setUp([reset, ok], { idempotencyKey: true })
+    await http.post('/x')
+    const [first, second] = received.map(({ headers }) => headers['idempotency-key'])
+    expect(first).toBeTruthy()
+    expect(second).toBe(first)
   })
-  it('leaves nothing of a request in axios', async () => {
-    const { world, http } = setUp()
-    const made = vi.spyOn(axios, 'getAdapter')
-    for (const url of ['/x', '/y']) await settle(world, http.get(url, { fetchOptions: { cache: 'no-store' }, glbp: { key: url } }))
-    const adapters = made.mock.results.map(({ value }) => value as unknown).filter((_, k) => made.mock.calls[k]![0] as unknown === 'fetch')
-    expect(adapters).toHaveLength(2)
-    expect(new Set(adapters).size).toBe(1)
-    expect(world.calls.map(({ path, init }) => [path, init.cache])).toEqual([['/x', 'no-store'], ['/y', 'no-store']])
-    made.mockRestore()
+  it('a stream body is sent once', async () => {
+    const { http, received } = await setUp([unavailable, ok])
+    await expect(http.put('/x', Readable.from(['body']))).rejects.toMatchObject({ status: 503 })
+    expect(received).toMatchObject([{ body: 'body' }])
   })
-  it('warns once where axios-retry stands above it', async () => {
-    const { world, http } = setUp()
+  it('a size limit is not a gateway failure', async () => {
+    const { http, received } = await setUp([ok])
+    await expect(http.get('/x', { maxContentLength: 1 })).rejects.toThrow(/maxContentLength/)
+    expect(received).toHaveLength(1)
+  })
+  it('axios-retry gets one warning', async () => {
+    const { http } = await setUp([ok])
     const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
-    http.interceptors.request.use((config) => Object.assign(config, { 'axios-retry': { retries: 3 } }))
-    for (let k = 0; k < 3; k++) await settle(world, http.get('/x'))
+    onTestFinished(() => warn.mockRestore())
+    axiosRetry(http)
+    await Promise.all([http.get('/x'), http.get('/x')])
     expect(warn.mock.calls).toEqual([[expect.stringMatching(/axios-retry/)]])
-    warn.mockRestore()
   })
-  it('a status of failure and an abort are axios\'s errors', async () => {
-    const { world, http } = setUp()
-    for (let k = 1; k <= 3; k++) world.hosts.set(`http://g${k}`, { status: 404 })
-    await expect(settle(world, http.get('/x'))).rejects.toMatchObject({ response: { status: 404 } })
-    const abort = new AbortController()
-    const call = http.get('/x', { signal: abort.signal })
-    abort.abort()
-    await expect(settle(world, call)).rejects.toThrow(axios.CanceledError)
-    for (let k = 1; k <= 3; k++) world.hosts.set(`http://g${k}`, 'down')
-    await expect(settle(world, http.get('/x'))).rejects.toThrow(AxiosError)
+})
+
+describe('errors and timeouts', () => {
+  it("a network error is axios's, with the attempts and the client's code as its cause", async () => {
+    const { http, gateways } = await setUp([reset])
+    const error = (await http.get('/x?token=secret').catch((thrown: unknown) => thrown)) as AxiosError & { attempts: { url: string }[] }
+    expect(error).toMatchObject({ code: 'ECONNRESET', cause: { name: 'GlbpError', code: 'ERR_NETWORK', attempts: error.attempts } })
+    expect(error.attempts.map(({ url }) => url).sort()).toEqual(gateways.map((url) => `${url}/x`).sort())
+    expect(JSON.stringify(error)).toContain('ECONNRESET')
   })
-  it('says no more than that nobody answered, in axios\'s words, and what was tried beside', async () => {
-    const { world, http } = setUp()
-    for (let k = 1; k <= 3; k++) world.hosts.set(`http://g${k}`, 'down')
-    const error: unknown = await settle(world, http.get('/x/1')).catch((e: unknown) => e)
-    expect(error).toMatchObject({ code: 'ERR_NETWORK', message: 'no gateway answered', isAxiosError: true, config: { url: '/x/1' } })
-    expect((error as GlbpError).attempts.map(({ url }) => url).sort()).toEqual(['http://g1/x/1', 'http://g2/x/1', 'http://g3/x/1'])
-    for (let k = 1; k <= 3; k++) world.hosts.set(`http://g${k}`, 'stall')
-    for (const timeout of [0, 1000]) {
-      await expect(settle(world, http.post('/x', {}, { timeout }))).rejects.toMatchObject({
-        code: 'ETIMEDOUT', message: 'no gateway answered', attempts: [{ error: 'timeout' }], config: { timeout },
-      })
-    }
-  })
-  it('a request may take as long as its `timeout` says', async () => {
-    const { world, http } = setUp()
-    for (let k = 1; k <= 3; k++) world.hosts.set(`http://g${k}`, { body: 'report', ms: 16_000 })
-    expect((await settle(world, http.post('/x', {}, { timeout: 18_000 }))).data).toBe('report')
-    await expect(settle(world, http.post('/x', {}))).rejects.toMatchObject({ code: 'ETIMEDOUT' })
-    expect((await settle(world, http.post('/x', {}, { timeout: 1000, glbp: { timeout: 18_000 } }))).data).toBe('report')
-  })
-  it('an answer whose body stalls ends with its `timeout`', async () => {
-    const { http, world } = setUp({}, {
-      fetch: async (_, init) => new Response(new ReadableStream({
-        start: (body) => init!.signal!.addEventListener('abort', () => body.error(init!.signal!.reason)),
-      })),
+  it('`timeout` covers all attempts', async () => {
+    const { http } = await setUp([late(600, unavailable), late(600, ok)])
+    await expect(http.put('/x', {}, { timeout: 1000 })).rejects.toMatchObject({
+      code: 'ECONNABORTED', message: 'timeout of 1000ms exceeded', cause: { code: 'ETIMEDOUT', outcomeUnknown: true },
     })
-    await expect(settle(world, http.get('/x', { timeout: 3000 }))).rejects.toMatchObject({ code: 'ETIMEDOUT' })
   })
-  it('takes `config.glbp`', async () => {
-    const { world, http } = setUp()
-    for (let k = 1; k <= 3; k++) world.hosts.set(`http://g${k}`, 'down')
-    await settle(world, http.post('/x', {}, { glbp: { retry: true } })).catch(() => undefined)
-    expect(world.calls).toHaveLength(3)
+  it('`timeout` covers the wait for a pool', async () => {
+    const glbp = createGlbp({ agents: (await setUp([hang])).gateways })
+    glbp.start()
+    onTestFinished(() => glbp.stop())
+    await expect(axios.get('/x', { adapter: glbpAdapter(glbp), timeout: 50 })).rejects.toThrow('timeout of 50ms exceeded')
+  })
+  it("the client's timeout applies unless the request has its own", async () => {
+    const { http } = await setUp([late(200, ok)], { timeout: 50 })
+    await expect(http.post('/x')).rejects.toMatchObject({ code: 'ECONNABORTED', attempts: [{ error: 'timeout' }] })
+    for (const config of [{ timeout: 60_000 }, { timeout: Infinity }, { timeout: 1, glbp: { timeout: 60_000 } }])
+      expect((await http.post('/x', {}, config)).data).toBe('ok')
+  })
+  it('a body that stalls ends at the timeout', async () => {
+    const { http } = await setUp([endless(200)])
+    await expect(http.get('/x', { timeout: 100 })).rejects.toMatchObject({ isAxiosError: true })
+  })
+  it('an unused stream is closed, and the signal still cancels the one in use', async () => {
+    const { http, received } = await setUp([endless(503), endless(200)])
+    const controller = new AbortController()
+    const { data } = await http.put<Readable>('/x', {}, { responseType: 'stream', signal: controller.signal })
+    await expect.poll(() => received.map(({ response }) => response.closed), { timeout: 20_000 }).toEqual([true, false])
+    const body = text(data)
+    controller.abort()
+    await expect(body).rejects.toThrow(axios.CanceledError)
+  })
+  it('no listener stays on a long-lived signal', async () => {
+    const { http } = await setUp([reset, ok])
+    const { signal } = new AbortController()
+    await http.get('/x', { signal })
+    expect(getEventListeners(signal, 'abort')).toEqual([])
+  })
+})
+
+describe('routing', () => {
+  it("a third party's URL is sent as it is; as baseURL it is an error", async () => {
+    const { http, received, gateways } = await setUp([ok], { idempotencyKey: true })
+    const other = await setUp([unavailable])
+    await expect(http.post(`${other.gateways[0]}/x`)).rejects.toMatchObject({ status: 503 })
+    await expect(http.get('/x', { baseURL: other.gateways[0]! })).rejects.toThrow(/neither a path nor/)
+    expect(other.received.map(({ headers }) => headers['idempotency-key'])).toEqual([undefined])
+    await http.post('/x', {}, { baseURL: `${gateways[0]}/v1` })
+    expect(received).toMatchObject([{ url: '/v1/x' }])
+  })
+  it('works as the global default, and interceptors run once', async () => {
+    const { glbp } = await setUp([reset, ok])
+    const { adapter } = axios.defaults
+    const intercept = vi.fn((config) => config)
+    axios.defaults.adapter = glbpAdapter(glbp)
+    axios.interceptors.request.use(intercept)
+    onTestFinished(() => {
+      axios.defaults.adapter = adapter!
+      axios.interceptors.request.clear()
+    })
+    expect((await axios.get('/x')).data).toBe('ok')
+    expect(intercept).toHaveBeenCalledOnce()
+  })
+  it('wraps the adapter that the app names', async () => {
+    const { glbp } = await setUp([reset, ok])
+    expect((await axios.get('/x', { adapter: glbpAdapter(glbp, { adapter: 'fetch' }) })).request).toBeInstanceOf(Request)
+  })
+  it("uses the client's env.fetch, with credentials and fetchOptions and no extra header", async () => {
+    const send = vi.fn(fetch)
+    const { http } = await setUp([reset, ok], { env: { fetch: send } })
+    expect((await http.get('/x', { withCredentials: true, fetchOptions: { cache: 'no-store' } })).data).toBe('ok')
+    const [, init] = send.mock.calls.find(([url]) => String(url).endsWith('/x'))!
+    expect(init).toMatchObject({ credentials: 'include', cache: 'no-store' })
+    expect([...new Headers(init!.headers).keys()]).toEqual(['accept'])
   })
 })

@@ -1,5 +1,4 @@
 // Runs what README and recipes show: each block that begins with a file's name.
-import { readFileSync } from 'node:fs'
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
 import { Window } from 'happy-dom'
@@ -8,7 +7,7 @@ import { createSSRApp, h, nextTick } from 'vue'
 import { renderToString } from 'vue/server-renderer'
 import { createGlbp, type Glbp } from '../src/index.js'
 import { createGlbpPlugin, useGLBP } from '../src/vue/index.js'
-import { manual, readme } from './readme.js'
+import { readme } from './readme.js'
 import { cluster, pool, World } from './world.js'
 
 const { load, same } = readme()
@@ -44,7 +43,7 @@ afterEach(() => {
 describe('the recipes\'', () => {
   it('session logs in again where its gateway is gone', async () => {
     const { world, served } = setUp()
-    const { ask } = await load<{ ask: (path: string, login: () => Promise<unknown>) => Promise<Response> }>('session.ts')
+    const { request } = await load<{ request: (path: string, login: () => Promise<unknown>) => Promise<Response> }>('session.ts')
     const { glbp } = await same<{ glbp: Glbp }>('http.ts')
     const hosts = ['https://bff-1.example.com', 'https://bff-2.example.com'] as const
     const known = new Set<string>([hosts[0]])
@@ -55,11 +54,11 @@ describe('the recipes\'', () => {
     await vi.dynamicImportSettled()
     await world.pass(1000)
     const login = vi.fn(async () => known.add(hosts[1]))
-    expect(await (await settle(world, ask('/api', login))).text()).toBe(hosts[0])
+    expect(await (await settle(world, request('/api', login))).text()).toBe(hosts[0])
     expect(world.calls.at(-1)!.init.credentials).toBe('include')
     expect(login).not.toHaveBeenCalled()
     world.hosts.set(hosts[0], 'down')
-    expect(await (await settle(world, ask('/api', login))).text()).toBe(hosts[1])
+    expect(await (await settle(world, request('/api', login))).text()).toBe(hosts[1])
     expect(login).toHaveBeenCalledTimes(1)
     glbp.stop()
   })
@@ -83,15 +82,15 @@ describe('the recipes\'', () => {
     versions('1', '1')
     const assign = vi.fn()
     vi.stubGlobal('location', { origin: 'https://bff-1.example.com', assign })
-    const { glbp, renew } = await load<{ glbp: Glbp; renew: (to: { fullPath: string }) => boolean }>('canary.ts')
+    const { glbp, reloadIfOutdated } = await load<{ glbp: Glbp; reloadIfOutdated: (to: { fullPath: string }) => boolean }>('canary.ts')
     glbp.start()
     await vi.dynamicImportSettled()
     await world.pass(1000)
-    expect(renew({ fullPath: '/orders' })).toBe(true)
+    expect(reloadIfOutdated({ fullPath: '/orders' })).toBe(true)
     versions('2', '2')
     served.version++
     await world.pass(10_000)
-    expect(renew({ fullPath: '/orders' })).toBe(false)
+    expect(reloadIfOutdated({ fullPath: '/orders' })).toBe(false)
     expect(assign.mock.calls).toEqual([['/orders']])
     glbp.stop()
   })
@@ -136,34 +135,11 @@ describe('the recipes\'', () => {
     await settle(world, glbp.fetch('/api'))
     expect(world.calls).toMatchObject([{ origin: 'https://bff-1.example.com', path: expect.stringMatching(/^\/bff-[12]\/api$/) as string }])
   })
-  it('page without a build step finds each file that the package imports', () => {
-    const entry = /from '\/glbp-client\/(.*)\.js'/.exec(manual())![1]!
-    const files = new Set([new URL(`../src/${entry}.ts`, import.meta.url).href])
-    for (const file of files) {
-      const code = readFileSync(new URL(file), 'utf8').replace(/^import type .*?'$/gms, '')
-      for (const [, name] of code.matchAll(/\b(?:from|import|import\() ?'(.*?)'/g)) {
-        expect(name).toMatch(/^\.\.?\/.*\.js$/)
-        files.add(new URL(name!.replace(/js$/, 'ts'), file).href)
-      }
-    }
-    expect(files.size).toBeGreaterThan(20)
-  })
   it('fake answers without a network', async () => {
     const { world } = setUp()
     const { fake } = await load<{ fake: Glbp }>('fake.ts')
     expect(await (await settle(world, fake.fetch('/api'))).json()).toEqual(['an order'])
     expect(world.calls).toEqual([])
-  })
-  it('copies share one client', async () => {
-    const { world } = setUp()
-    const [one, other] = [await load<{ glbp: Glbp }>('shared.ts'), await load<{ glbp: Glbp }>('shared.ts')]
-    expect(one).not.toBe(other)
-    expect(one.glbp).toBe(other.glbp)
-    await vi.dynamicImportSettled()
-    await world.pass(1000)
-    expect(world.calls.filter(({ path }) => path === '/health')).toHaveLength(2)
-    one.glbp.stop()
-    one.glbp.stop()
   })
   it('maintenance page is there while nothing answers', async () => {
     const { maintenance } = await load<{ maintenance: (glbp: Glbp, element: { hidden: boolean }) => void }>('maintenance.ts')
@@ -182,19 +158,5 @@ describe('the recipes\'', () => {
     await world.pass(10_000)
     expect(element.hidden).toBe(true)
     glbp.stop()
-  })
-  it('scheduler, before and after, asks the same; only the new one answers when a gateway has died', async () => {
-    const { world } = setUp()
-    const before = await load<{ http: typeof import('axios').default }>('before.ts')
-    const after = await load<{ http: typeof import('axios').default; glbp: Glbp }>('after.ts')
-    // Here axios would take Node's http.
-    before.http.defaults.adapter = 'fetch'
-    const get = async ({ http }: Pick<typeof before, 'http'>) => (await settle(world, http.get<string>('/api'))).data
-    expect([await get(before), await get(after)]).toEqual(['bff-1', 'bff-1'])
-    world.hosts.set('https://bff-1.example.com', 'down')
-    await expect(get(before)).rejects.toThrow()
-    expect(await get(after)).toBe('bff-2')
-    after.glbp.stop()
-    vi.clearAllTimers()
   })
 })

@@ -1,0 +1,190 @@
+import axios, { type AxiosError, type AxiosRequestConfig, type AxiosResponse, type InternalAxiosRequestConfig } from 'axios'
+import { GlbpError, type Attempt, type Glbp } from '../index.js'
+import { isSafe } from '../request/policy.js'
+import { bareUrl, isForeign } from '../url.js'
+import { createError, isGlbpError, isNetworkError, isTimeout, withCause } from './errors.js'
+import { addedKey, copyBody, plainHeaders, toHeaders, toInit, xsrfHeader, type HeaderValues } from './request.js'
+import { bare, transmit, type Outcome, type Transport } from './transport.js'
+
+const TIMER_MAX_MS = 2 ** 31 - 1
+const STATUS_MAX = 599
+
+/** The data of a response with `responseType: 'stream'`: a Node stream or a web stream. */
+interface BodyStream {
+  once?(event: 'close', listener: () => void): unknown
+  destroy?(): unknown
+  cancel?(): Promise<void>
+}
+
+/**
+ * One axios request with all its attempts. The client sees each axios response as a `Response` without a body, and the
+ * one that it returns selects the outcome.
+ */
+export class Call {
+  readonly #config: InternalAxiosRequestConfig
+  readonly #transport: Transport
+  readonly #url: string
+  readonly #headers: HeaderValues
+  readonly #xsrf: HeaderValues
+  readonly #data: unknown
+  /** Milliseconds for all attempts together; 0: no limit. */
+  readonly #timeout: number
+  readonly #startedAt = performance.now()
+  readonly #controller = new AbortController()
+  readonly #attempts: Attempt[] = []
+  readonly #responses = new Map<Response, Outcome>()
+  readonly #inFlight = new Set<Promise<Outcome>>()
+  #lastError: AxiosError | undefined
+  #expired = false
+
+  constructor(config: InternalAxiosRequestConfig, transport: Transport) {
+    this.#config = config
+    this.#transport = transport
+    // The transport appends `params`.
+    this.#url = bare().getUri({ ...config, params: undefined } as AxiosRequestConfig)
+    this.#headers = plainHeaders(config)
+    this.#xsrf = xsrfHeader(this.#url, config)
+    this.#data = copyBody(config.data)
+    const timeout = config.glbp?.timeout ?? Number(config.timeout)
+    this.#timeout = timeout > 0 && timeout <= TIMER_MAX_MS ? timeout : 0
+  }
+
+  async run(glbp: Glbp): Promise<AxiosResponse> {
+    const config = this.#config
+    const stopListening = this.#listenForCancel()
+    // A foreign baseURL is left to the client, which rejects it: it would silently switch off failover for every request.
+    const isThirdParty = this.#url === config.url && isForeign(this.#url, glbp.gateways, globalThis.location?.origin)
+    const outcome = await (isThirdParty ? this.#sendDirectly() : this.#route(glbp))
+    const { response, error } = outcome
+    for (const other of this.#responses.values()) if (other !== outcome) this.#discard(other)
+    // The signal can still cancel a body that the app reads as a stream.
+    const stream = this.#streamOf(outcome)
+    if (stream) stream.once?.('close', stopListening)
+    else stopListening()
+
+    // Interceptors resend `config`, so it has to be the app's, without a gateway in it.
+    if (response) response.config = config
+    if (error?.config) error.config = config
+    if (error) throw config.cancelToken?.reason ?? error
+    return response as AxiosResponse
+  }
+
+  #listenForCancel(): () => void {
+    const { signal, cancelToken } = this.#config
+    const cancel = (): void => this.#controller.abort(new axios.CanceledError())
+    signal?.addEventListener?.('abort', cancel)
+    cancelToken?.subscribe(cancel)
+    return () => {
+      signal?.removeEventListener?.('abort', cancel)
+      cancelToken?.unsubscribe(cancel)
+    }
+  }
+
+  #sendDirectly(): Promise<Outcome> {
+    const config = this.#attemptConfig(this.#url, { signal: this.#controller.signal })
+    return transmit({ ...config, timeout: this.#timeout }, this.#transport)
+  }
+
+  async #route(glbp: Glbp): Promise<Outcome> {
+    const timer = this.#timeout ? setTimeout(() => this.#expire(), this.#timeout) : undefined
+    const hasOwnTimeout = this.#timeout > 0 || Boolean(this.#config.timeout)
+    try {
+      const init = toInit(this.#config, { ...this.#headers, ...this.#xsrf }, this.#data)
+      const chosen = await glbp.fetch(this.#url, {
+        ...init,
+        signal: this.#controller.signal,
+        // The request's own timeout replaces those in the client's options.
+        glbp: { ...init.glbp, ...(hasOwnTimeout && { timeout: Infinity }), fetch: this.#send as typeof fetch },
+      })
+      return this.#responses.get(chosen) as Outcome
+    } catch (error) {
+      return { error: await this.#toAxiosError(error) }
+    } finally {
+      clearTimeout(timer)
+    }
+  }
+
+  /** axios times an attempt in flight by its own rules (in Node, a download may outlast `timeout`). This covers the gaps. */
+  #expire(): void {
+    this.#expired = true
+    if (!this.#inFlight.size) this.#abortWithTimeout()
+  }
+
+  #abortWithTimeout(): void {
+    const { method = 'get', glbp } = this.#config
+    const outcomeUnknown = this.#attempts.length > 0 && !(glbp?.read ?? isSafe(method.toUpperCase()))
+    const error = new GlbpError('the request timed out', this.#attempts, { outcomeUnknown })
+    this.#controller.abort(Object.assign(error, { code: 'ETIMEDOUT' }))
+  }
+
+  readonly #send = async (url: string, init: RequestInit): Promise<Response> => {
+    const sentAt = performance.now()
+    const attempt: Attempt = { url: bareUrl(url), ms: 0 }
+    const pending = transmit(this.#attemptConfig(url, init), this.#transport)
+    this.#attempts.push(attempt)
+    this.#inFlight.add(pending)
+    const outcome = await pending
+    this.#inFlight.delete(pending)
+    attempt.ms = performance.now() - sentAt
+
+    if (outcome.response) {
+      const { status, headers } = outcome.response
+      attempt.status = status
+      const summary = new Response(null, { status: Math.min(status, STATUS_MAX), headers: toHeaders(headers) })
+      this.#responses.set(summary, outcome)
+      return summary
+    }
+    const error = outcome.error as AxiosError
+    const timedOut = isTimeout(error, this.#config)
+    attempt.error = timedOut ? 'timeout' : error.message
+    this.#lastError = error
+    if (timedOut) this.#abortWithTimeout()
+    else if (!init.signal?.aborted && !isNetworkError(error, this.#config)) this.#controller.abort(error)
+    else if (this.#expired) this.#expire()
+    throw new TypeError(error.message)
+  }
+
+  #attemptConfig(url: string, init: RequestInit): AxiosRequestConfig {
+    // A cancelled token reaches the attempt through its signal.
+    const { cancelToken: _, ...config } = this.#config
+    const hasCookies = init.credentials === 'include'
+    const remaining = Math.max(1, Math.ceil(this.#startedAt + this.#timeout - performance.now()))
+    return {
+      ...config,
+      url,
+      data: this.#data,
+      headers: { ...this.#headers, ...addedKey(this.#headers, init), ...(hasCookies && this.#xsrf) },
+      signal: init.signal,
+      timeout: this.#timeout && remaining,
+      ...(hasCookies && { withCredentials: true }),
+    } as AxiosRequestConfig
+  }
+
+  async #toAxiosError(reason: unknown): Promise<AxiosError> {
+    // Aborted attempts end at once, and their errors carry `request`.
+    this.#controller.abort()
+    await Promise.all(this.#inFlight)
+    const config = this.#config
+    const last = this.#lastError
+    if (axios.isCancel(reason)) return (axios.isCancel(last) ? last : reason) as AxiosError
+    if (!isGlbpError(reason)) return last && reason === last ? last : axios.AxiosError.from(reason, undefined, config)
+
+    const matches = reason.code === 'ETIMEDOUT' ? isTimeout : isNetworkError
+    // Apps recognize "sent, but no response" by `error.request`.
+    if (!last || !matches(last, config)) return withCause(createError(reason, config, this.#timeout, last?.request ?? {}), reason)
+    // axios names the time that was left for the last attempt.
+    last.message = last.message.replace(/^timeout of \d+ms/, `timeout of ${this.#timeout}ms`)
+    return withCause(last, reason)
+  }
+
+  #streamOf({ response }: Outcome): BodyStream | undefined {
+    return this.#config.responseType === 'stream' ? (response?.data as BodyStream | undefined) : undefined
+  }
+
+  /** Releases the connection of a response that the app never sees. */
+  #discard(outcome: Outcome): void {
+    const stream = this.#streamOf(outcome)
+    stream?.destroy?.()
+    stream?.cancel?.().catch(() => undefined)
+  }
+}

@@ -1,0 +1,30 @@
+import axios, { type AxiosError, type AxiosRequestConfig, type InternalAxiosRequestConfig } from 'axios'
+import type { GlbpError } from '../index.js'
+
+/** Codes of errors that another gateway would not avoid: a bad option, a size limit, a redirect loop, an abort. */
+const REQUEST_ERROR = /^(ERR_(BAD_|FR_|INVALID_|NOT_SUPPORT|CANCELED)|ECONNABORTED|Z_)/
+
+/** Whether axios's `timeout` expired. The operating system's connect timeout has the same code and another message. */
+export const isTimeout = ({ code, message }: AxiosError, config: AxiosRequestConfig): boolean =>
+  (code === 'ECONNABORTED' || code === 'ETIMEDOUT') && (message === config.timeoutErrorMessage || message.startsWith('timeout '))
+
+export const isNetworkError = (error: AxiosError, config: AxiosRequestConfig): boolean =>
+  axios.isAxiosError(error) && !REQUEST_ERROR.test(error.code ?? '') && !isTimeout(error, config)
+
+/** Another copy of the package may have created the client, so `instanceof` is not enough. */
+export const isGlbpError = (error: unknown): error is GlbpError => Array.isArray((error as Partial<GlbpError> | undefined)?.attempts)
+
+/** The error that axios would throw, for a request that the client gave up on. */
+export function createError(cause: GlbpError, config: InternalAxiosRequestConfig, timeout: number, request: unknown): AxiosError {
+  if (cause.code !== 'ETIMEDOUT') return new axios.AxiosError('Network Error', 'ERR_NETWORK', config, request)
+  const message = config.timeoutErrorMessage ?? (timeout ? `timeout of ${timeout}ms exceeded` : 'timeout exceeded')
+  return new axios.AxiosError(message, config.transitional?.clarifyTimeoutError ? 'ETIMEDOUT' : 'ECONNABORTED', config, request)
+}
+
+/** Inserts the client's error into the chain of causes. */
+export function withCause(error: AxiosError, cause: GlbpError): AxiosError {
+  const hidden = { writable: true, configurable: true, enumerable: false }
+  Object.defineProperty(cause, 'cause', { ...hidden, value: error.cause })
+  Object.defineProperty(error, 'cause', { ...hidden, value: cause })
+  return Object.assign(error, { attempts: cause.attempts })
+}

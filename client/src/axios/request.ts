@@ -1,0 +1,76 @@
+// Translates between axios's config and the RequestInit that the client works with.
+import type { AxiosRequestConfig } from 'axios'
+import type { GlbpInit } from '../index.js'
+import { IDEMPOTENCY_KEY } from '../request/capture.js'
+
+export type HeaderValues = Record<string, unknown>
+
+/** Copies a mutable body, so that every attempt sends what the caller passed. */
+export function copyBody(data: unknown): unknown {
+  if (data instanceof ArrayBuffer) return data.slice(0)
+  // Buffer's own slice() shares its memory.
+  if (data instanceof Uint8Array) return Uint8Array.prototype.slice.call(data)
+  if (typeof FormData === 'undefined' || !(data instanceof FormData)) return data
+  const copy = new FormData()
+  for (const [name, value] of data) copy.append(name, value)
+  return copy
+}
+
+function isStream(data: unknown): boolean {
+  const { pipe, getReader } = Object(data) as { pipe?: unknown; getReader?: unknown }
+  return typeof (pipe ?? getReader) === 'function'
+}
+
+/** axios 1.0 and 1.1 reveal default headers only in toJSON(), which leaves out headers that are switched off. */
+export function plainHeaders({ headers }: AxiosRequestConfig): HeaderValues {
+  return { ...(headers as { toJSON?(): HeaderValues }).toJSON?.(), ...Object.fromEntries(Object.entries(headers ?? {})) }
+}
+
+/** The headers that `Headers` accepts. Whether the others are an error is for axios to decide. */
+export function toHeaders(values: object = {}): Headers {
+  const headers = new Headers()
+  for (const [name, value] of Object.entries(values)) {
+    if (value === undefined || value === null || value === false) continue
+    try {
+      headers.set(name, String(value))
+    } catch {
+      continue
+    }
+  }
+  return headers
+}
+
+/**
+ * The XSRF header that axios sends to the page's own origin. axios omits it once the URL names a gateway, although the
+ * app wrote a path.
+ */
+export function xsrfHeader(url: string, { withXSRFToken, xsrfCookieName, xsrfHeaderName }: AxiosRequestConfig): HeaderValues {
+  if (typeof document === 'undefined' || withXSRFToken !== undefined || !xsrfCookieName || !xsrfHeaderName) return {}
+  try {
+    if (new URL(url, location.href).origin !== location.origin) return {}
+    const token = document.cookie.split('; ').find((cookie) => cookie.startsWith(`${xsrfCookieName}=`))?.slice(xsrfCookieName.length + 1)
+    return token ? { [xsrfHeaderName]: decodeURIComponent(token) } : {}
+  } catch {
+    // A sandboxed frame cannot read cookies.
+    return {}
+  }
+}
+
+/** What the client needs to route a request and to decide whether it may be retried. */
+export function toInit({ method = 'get', withCredentials, glbp }: AxiosRequestConfig, headers: HeaderValues, data: unknown): GlbpInit {
+  // fetch rejects a GET with a body, and axios does not.
+  const hasBody = Boolean(data) && !/^(get|head)$/i.test(method) && !isStream(data)
+  return {
+    method: method.toUpperCase(),
+    headers: toHeaders(headers),
+    ...(hasBody && { body: data as BodyInit }),
+    ...(withCredentials && { credentials: 'include' }),
+    glbp: { ...glbp, ...(isStream(data) && { retry: false }) },
+  }
+}
+
+/** The header that the client's option `idempotencyKey` has added to an attempt. */
+export function addedKey(headers: HeaderValues, init: RequestInit): HeaderValues {
+  const key = new Headers(init.headers).get(IDEMPOTENCY_KEY)
+  return key === null || toHeaders(headers).has(IDEMPOTENCY_KEY) ? {} : { [IDEMPOTENCY_KEY]: key }
+}

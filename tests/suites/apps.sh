@@ -1,0 +1,13 @@
+# The npm package as apps install and use it: axios versions, build tools, and the recipes in Chromium.
+root=yes
+packages=(chromium dbus-x11 libnss3-tools iproute2 openssl git)
+servers=(nginx)
+node_modules=(tests)
+
+prepare() {
+    tests/system/apps/install
+}
+
+run() {
+    tests/system/apps/run --installed
+}

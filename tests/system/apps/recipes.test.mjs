@@ -1,0 +1,192 @@
+// The recipes with the real libraries, and the warnings that the client gives when a recipe is not followed.
+import assert from 'node:assert/strict';
+import { after, test } from 'node:test';
+import { launch } from '../../support/browser/engines.mjs';
+import { until } from '../../support/browser/until.mjs';
+import { library } from './lib/project.mjs';
+import { plainProxy, startShop } from './lib/shop.mjs';
+
+const [express, cors, helmet] = ['express', 'cors', 'helmet'].map((name) => library(name));
+const tab = await launch(process.env.ENGINE);
+after(tab.close);
+
+/** An Express app with just this middleware. */
+const only = (...middleware) => () => express().use(middleware).get('/health', (_request, response) => response.end());
+const openCors = cors({ origin: true, credentials: true });
+
+/** Sends through the page's axios. Returns the data, or else the status or the message of the error. */
+const send = (url, config = {}) => tab.evaluate((request) =>
+  window.app.http(request).then(({ data }) => data, ({ response, message }) => response?.status ?? message), { url, ...config });
+
+const warnings = async (pattern) => (await tab.evaluate(() => window.warnings)).filter((text) => pattern.test(text));
+
+async function warning(pattern) {
+  await until('a warning', async () => (await warnings(pattern)).length)
+    .catch(async () => assert.fail(`no warning matches ${pattern}:\n${(await warnings(/./)).join('\n')}`));
+  return (await warnings(pattern))[0];
+}
+
+async function open(t, options) {
+  const shop = await startShop(t, options);
+  await tab.goto(options.fromGateway ? shop.hosts[0].url : shop.url);
+  return shop;
+}
+
+function login(app) {
+  app.post('/api/login', (request, response) => response.json(request.session.user = 'alice'));
+  app.put('/api/me', (request, response) => response.json(request.session.user));
+}
+
+for (const [where, options] of Object.entries({
+  'its own host, with the nginx recipe': {},
+  'its own host, with a plain nginx': { nginx: plainProxy },
+  'a gateway, without withCredentials': {
+    nginx: plainProxy, fromGateway: true, script: "import { http } from './http.js'; delete http.defaults.withCredentials",
+  },
+})) {
+  test(`Express: session and CSRF token survive a failover; page from ${where}`, async (t) => {
+    const shop = await open(t, { ...options, routes: login });
+    assert.equal(await send('/api/login', { method: 'post' }), 403);
+    await send('/api/csrf');
+    assert.equal(await send('/api/login', { method: 'post' }), 'alice');
+    const survivor = shop.kill(await send('/api/whoami'));
+    assert.equal(await send('/api/me', { method: 'put' }), 'alice');
+    assert.equal(await send('/api/whoami', { method: 'post' }), survivor);
+    assert.deepEqual(await warnings(/Content-Security-Policy|cookies/), []);
+  });
+}
+
+test('Express: the rate limit reaches the app, and probes use none of it', async (t) => {
+  await open(t, { nginx: plainProxy });
+  const result = await tab.evaluate(async () => {
+    const { glbp } = window.app;
+    const responses = [];
+    while (responses.length < 101) responses.push(await glbp.fetch('/api/whoami', { method: 'HEAD', credentials: 'include' }));
+    return [responses.findIndex(({ status }) => status === 429), responses.at(-1).headers.has('Retry-After'), glbp.status];
+  });
+  assert.deepEqual(result, [100, true, 'ok']);
+});
+
+test('nginx: the page can read the 502 of a dead BFF', async (t) => {
+  const { hosts } = await open(t, {});
+  for (const host of hosts) host.kill();
+  assert.equal(await send('/api/whoami', { method: 'post', data: {} }), 502);
+  assert.deepEqual(await warnings(/Access-Control/), []);
+});
+
+test('nginx: one domain fails over without CORS', async (t) => {
+  const shop = await startShop(t, { createApp: only(express.json()), script: "export { glbp as local } from './domain.js'" });
+  await tab.goto(await shop.startOneDomain());
+  const get = () => tab.evaluate(async () => (await window.app.local.fetch('/api/whoami')).json());
+  const survivor = shop.kill(await get());
+  assert.equal(await get(), survivor);
+});
+
+test("warning: helmet's default CSP", async (t) => {
+  const { hosts } = await open(t, { createApp: only(helmet(), openCors), nginx: plainProxy, fromGateway: true });
+  assert.match(await warning(/Content-Security-Policy/), new RegExp(`${hosts[1].url}.*connect-src`));
+  assert.equal(await send('/api/whoami'), 'bff-1');
+  assert.deepEqual(await warnings(/CORS/), []);
+});
+
+test('warning: a dead BFF behind nginx is not blamed on CORS', async (t) => {
+  const shop = await open(t, { nginx: plainProxy });
+  await until('both gateways are probed', () => tab.evaluate(() => window.app.glbp.gateways.every(({ latency }) => latency !== null)));
+  const survivor = shop.kill(await send('/api/whoami'));
+  assert.equal(await send('/api/whoami'), survivor);
+  assert.doesNotMatch(await warning(/BFF.*down/), /CORS/);
+});
+
+test('warning: a header that CORS does not allow', async (t) => {
+  await open(t, { createApp: only(cors({ origin: true, credentials: true, allowedHeaders: 'Content-Type' })), nginx: plainProxy });
+  assert.equal(await send('/api/whoami', { headers: { 'X-Tenant': '1' } }), 'Network Error');
+  assert.match(await warning(/Access-Control-Allow-Headers/), /x-tenant/i);
+});
+
+test('React: the hooks follow a failover without a render loop', async (t) => {
+  const shop = await open(t, { script: `
+    import { createElement, StrictMode } from 'react';
+    import { createRoot } from 'react-dom/client';
+    import { useActiveGateway, useGateways, useStatus } from './hooks.js';
+    const Status = () => [useStatus(), useGateways().filter(({ alive }) => alive).length, useActiveGateway().url].join(' ');
+    createRoot(document.querySelector('main')).render(createElement(StrictMode, null, createElement(Status)));` });
+  const shows = (text) => until(text, async () => (await tab.evaluate(() => document.body.innerText)).startsWith(text));
+  await shows('ok 2');
+  const survivor = shop.kill(await send('/api/whoami'));
+  await send('/api/whoami', { withCredentials: false });
+  await shows(`ok 1 https://${survivor}`);
+  assert.deepEqual(await warnings(/getSnapshot|update depth/), []);
+});
+
+test('GraphQL: a query fails over, and a mutation is sent once', async (t) => {
+  const schema = library('graphql').buildSchema('type Query { host: String } type Mutation { pay: String }');
+  const { createHandler } = library('graphql-http/lib/use/express');
+  let payments = 0;
+  const pay = (_args, { socket }) => {
+    payments++;
+    socket.destroy();
+  };
+  const shop = await open(t, {
+    createApp: only(openCors),
+    routes: (app, { name }) => app.all('/graphql', createHandler({ schema, rootValue: { host: name, pay }, context: ({ raw }) => raw })),
+    script: `import { GraphQLClient } from 'graphql-request';
+      import { graphqlFetch } from './graphql.js';
+      export const client = new GraphQLClient(location.origin + '/graphql', { fetch: graphqlFetch });`,
+  });
+  const request = (text) => tab.evaluate((query) => window.app.client.request(query).catch(({ response }) => response.status), text);
+  assert.deepEqual([await request('mutation { pay }'), payments], [502, 1]);
+  const survivor = shop.kill((await request('{ host }')).host);
+  assert.deepEqual(await request('query Named { host }'), { host: survivor });
+});
+
+test('socket.io: the socket follows the page to another gateway', async (t) => {
+  const { Server } = library('socket.io');
+  const shop = await open(t, {
+    routes(_app, { name, server }) {
+      const io = new Server(server, { cors: { origin: true, credentials: true } });
+      io.on('connection', (socket) => socket.emit('host', name));
+      t.after(() => io.engine.close());
+    },
+    script: "import { connect } from './io.js'; export let host; connect((socket) => socket.on('host', (name) => { host = name; }));",
+  });
+  const host = () => tab.evaluate(() => window.app.host);
+  await until('the socket connects', host);
+  const survivor = shop.kill(await host());
+  await until('the socket moves', async () => (await host()) === survivor);
+});
+
+test('Nuxt: its $fetch (ofetch) fails over', async (t) => {
+  const shop = await open(t, { script: `import { $fetch } from 'ofetch';
+    Object.assign(window, { $fetch, defineNuxtPlugin: (plugin) => plugin() });
+    export const { api } = require('./glbp.js').default.provide;` });
+  const get = () => tab.evaluate(() => window.app.api('/api/whoami'));
+  const survivor = shop.kill(await get());
+  assert.equal(await get(), survivor);
+});
+
+test('uploads: a PUT with progress restarts at another gateway', async (t) => {
+  const shop = await open(t, {
+    createApp: only(openCors, express.raw({ type: '*/*' })),
+    routes: (app, { name }) => app.put('/api/files', ({ body }, response) => response.json([name, body.includes('x'.repeat(70000))])),
+    script: "export * from './upload.js'",
+  });
+  const survivor = shop.kill(await send('/api/whoami'));
+  const result = await tab.evaluate(async () => {
+    const events = [];
+    const file = new File(['x'.repeat(70000)], 'a.txt');
+    const data = await window.app.upload({ action: '/api/files', method: 'put', filename: 'file', file, onProgress: (event) => events.push(event) });
+    return [...data, events.at(-1).percent];
+  });
+  assert.deepEqual(result, [survivor, true, 100]);
+});
+
+test('a hand-written scheduler loses a request that the client completes', async (t) => {
+  // Without the scheduler's timer, the request falls between two heartbeats however slow the machine is.
+  const shop = await open(t, { script: `window.setInterval = () => {};
+    export const before = require('./before.js').http, after = require('./after.js').http;` });
+  const get = () => tab.evaluate(() => Promise.all([window.app.before, window.app.after]
+    .map((http) => http.get('/api/whoami').then(({ status }) => status, ({ status }) => status))));
+  assert.deepEqual(await get(), [200, 200]);
+  shop.kill('bff-1');
+  assert.deepEqual(await get(), [502, 200]);
+});
