@@ -12,6 +12,7 @@
 #include "agent/render/gateway.h"
 #include "agent/render/labels.h"
 #include "proto/group/pool.h"
+#include "proto/hash.h"
 
 #define TAG_SIZE (2 * GLBP_LABELS_SIZE)
 
@@ -72,10 +73,19 @@ static bool is_selected(const struct glbp_consul_selection *selection,
 
 /* ---- fields and entries ---- */
 
+/* A UUID that all agents derive alike. Traefik matches checks to instances by it. */
+static void write_node_id(const char *node, FILE *out)
+{
+    uint64_t hash = glbp_fnv1a(GLBP_FNV1A_INIT, node, strlen(node));
+    (void)fprintf(out, "\"ID\":\"%08" PRIx32 "-0000-8000-8000-%012" PRIx32 "\",",
+                  (uint32_t)(hash >> 32), (uint32_t)hash);
+}
+
 static void write_node_fields(const struct glbp_gateway *gateway, FILE *out)
 {
     char address[GLBP_ADDR_TEXT_SIZE];
     glbp_addr_text(&gateway->addr, address);
+    write_node_id(gateway->node, out);
     (void)fprintf(out, "\"Node\":\"%s\",\"Address\":\"%s\",\"Datacenter\":\"%s\"", gateway->node,
                   address, GLBP_CONSUL_DATACENTER);
 }

@@ -120,8 +120,9 @@ static ldns_pkt_rcode resolve(struct glbp_records *records, uint64_t mono_ms)
     if (!in_zone)
         return LDNS_RCODE_REFUSED;
     enum match match = match_name(records, name, mono_ms);
+    /* The resolver then tries another agent. dnsmasq would pass SERVFAIL on to its client. */
     if (match == MATCH_WITHHELD)
-        return LDNS_RCODE_SERVFAIL; /* the resolver tries another agent */
+        return LDNS_RCODE_REFUSED;
     if (ldns_pkt_ancount(records->response) == 0)
         glbp_records_negative(records);
     if (records->failed)

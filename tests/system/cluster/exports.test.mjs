@@ -8,7 +8,7 @@ import { consumerTest, haproxyServer, nginxConfig, startHaproxy, startNginx } fr
 import { ip4 } from '../../support/cluster/net.mjs';
 import { waitFor } from '../../support/cluster/sh.mjs';
 
-const WITHHELD = { nginx: 503, prometheus: 503, consul: 503, envoy: 304, dns: 'SERVFAIL' };
+const WITHHELD = { nginx: 503, prometheus: 503, consul: 503, envoy: 304, dns: 'REFUSED' };
 const listing = (n) => ({ nginx: n, prometheus: n, consul: n, envoy: n, dns: n });
 const count = (text, pattern) => text.split(pattern).length - 1;
 const agentCheck = (tools, host, about) => tools.send(ip4(host.i), 8082, `web ${about.name}`);
@@ -74,6 +74,21 @@ consumerTest('a single host is served, but not from its state file', { n: 1, pat
   await waitFor('the stored pool', async () => (await host.get('/pool/web')).headers?.['glbp-stale']);
   await expectExports(tools, host, WITHHELD);
   assert.equal(await agentCheck(tools, host, host), '');
+});
+
+consumerTest('no export goes empty in panic mode', { patch(config) {
+  patch(config);
+  config.groups[0].panic_threshold = 50;
+} }, async (cluster, tools) => {
+  for (const host of cluster.hosts) await host.fault({ status: 503 });
+  for (const host of cluster.hosts) {
+    await waitFor('all checks to fail', async () => {
+      const { panic, gateways } = await host.json('/pool/web', 8080);
+      return panic && gateways.every(({ state }) => state !== 'active');
+    });
+    assert.deepEqual(await readExports(tools, host), listing(3));
+    assert.equal(await agentCheck(tools, host, host), 'up 100%\n');
+  }
 });
 
 consumerTest("HAProxy keeps an operator's maint and drain, and the state of a withheld server", { patch }, async (cluster, tools) => {

@@ -29,7 +29,7 @@ ${extra}`));
   return dig;
 }
 
-consumerTest('unbound resolves a mixed pool, and skips an agent that withholds it', { patch(config, i) {
+consumerTest('unbound resolves a mixed pool; it and dnsmasq skip an agent that withholds it', { patch(config, i) {
   config.dns = { listen: '0.0.0.0:5300' };
   if (i === 3) config.groups[0].url = `http://[${ip6(i)}]:3000`;
 } }, async (cluster, tools) => {
@@ -47,6 +47,19 @@ consumerTest('unbound resolves a mixed pool, and skips an agent that withholds i
       .every(({ body }) => body.includes('bff-1: down')));
   for (let i = 0; i < 15; i++) // distinct names, so that none is cached
     assert.deepEqual(await dig(`_s${i}._tcp.web.glbp`, 'SRV'), services(2, 3));
+
+  // dnsmasq queries all servers at once, and returns the first response that it accepts.
+  tools.start('dnsmasq', '--keep-in-foreground', '--port=5353', '--no-resolv', '--pid-file', '--user=root',
+    '--all-servers', `--conf-file=${tools.file('dnsmasq.conf', recipe('tools.md', 'DNS', [], 1))}`);
+  await waitFor('dnsmasq', async () => (await dig('-p', '5353', 'glbp', 'NS')).includes('ns.glbp.'));
+  for (let i = 0; i < 15; i++)
+    assert.deepEqual(await dig('-p', '5353', `_s${i}._tcp.web.glbp`, 'SRV'), services(2, 3));
+
+  // The agent that refused is used again as soon as it is the only one with a pool.
+  cluster.net.partition([[2], [3]], 'all');
+  for (const host of cluster.hosts) await host.fault({ status: host.i === 1 ? 0 : 503 });
+  for (const port of ['53', '5353'])
+    await waitFor('the first agent', async () => (await dig('-p', port, 'web.glbp')).includes('10.77.0.1'), 30000);
 });
 
 consumerTest("with dns.cname, unbound returns the address of the URL's host name", { patch(config) {

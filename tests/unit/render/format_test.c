@@ -99,8 +99,10 @@ START_TEST(targets_of_prometheus)
 }
 END_TEST
 
-#define CONSUL(node, address, host, port, url, tags, labels, weight, status, state)                \
-    "{\"Node\":{\"Node\":\"" node "\",\"Address\":\"" address "\",\"Datacenter\":\"dc1\"},"        \
+/* Node IDs must differ, or Traefik applies the health of one instance to all. */
+#define CONSUL(id, node, address, host, port, url, tags, labels, weight, status, state)            \
+    "{\"Node\":{\"ID\":\"" id "\",\"Node\":\"" node "\",\"Address\":\"" address                    \
+    "\",\"Datacenter\":\"dc1\"},"                                                                  \
     "\"Service\":{\"ID\":\"web\",\"Service\":\"web\",\"Tags\":[" tags "],\"Address\":\"" host      \
     "\","                                                                                          \
     "\"Port\":" port ",\"Weights\":{\"Passing\":" weight ",\"Warning\":1},"                        \
@@ -111,21 +113,22 @@ END_TEST
 
 #define HTTPS_TAG "\"traefik.http.services.web.loadbalancer.server.scheme=https\""
 #define CONSUL_SERVING                                                                             \
-    "[\n" CONSUL("bff-1", "10.0.0.11", "bff-1.example.com", "443", "https://bff-1.example.com",    \
-                 "\"site=fra\",\"on-prem=v_1.2-b\"," HTTPS_TAG,                                    \
-                 "\"site\":\"fra\",\"on_prem\":\"v_1.2-b\",", "200", "passing",                    \
-                 "active") ",\n" CONSUL("bff-2", "10.0.0.12", "fd00::2", "3000",                   \
-                                        "http://[fd00::2]:3000/base", "", "", "50", "passing",     \
-                                        "active")
+    "[\n" CONSUL(                                                                                  \
+        "7260a977-0000-8000-8000-000064ab08a3", "bff-1", "10.0.0.11", "bff-1.example.com", "443",  \
+        "https://bff-1.example.com", "\"site=fra\",\"on-prem=v_1.2-b\"," HTTPS_TAG,                \
+        "\"site\":\"fra\",\"on_prem\":\"v_1.2-b\",", "200", "passing",                             \
+        "active") ",\n" CONSUL("7260aa77-0000-8000-8000-000064ab0a56", "bff-2", "10.0.0.12",       \
+                               "fd00::2", "3000", "http://[fd00::2]:3000/base", "", "", "50",      \
+                               "passing", "active")
 
 START_TEST(a_service_of_consul)
 {
     expect("/v1/health/service/web?passing", "application/json", CONSUL_SERVING "\n]\n");
     expect("/v1/health/service/web?passing=1", "application/json", CONSUL_SERVING "\n]\n");
     expect("/v1/health/service/web?passing=false", "application/json",
-           CONSUL_SERVING ",\n" CONSUL("bff-3", "10.0.0.13", "bff-3.example.com", "443",
-                                       "https://bff-3.example.com", HTTPS_TAG, "", "1", "critical",
-                                       "down") "\n]\n");
+           CONSUL_SERVING ",\n" CONSUL("7260ab77-0000-8000-8000-000064ab0c09", "bff-3", "10.0.0.13",
+                                       "bff-3.example.com", "443", "https://bff-3.example.com",
+                                       HTTPS_TAG, "", "1", "critical", "down") "\n]\n");
 }
 END_TEST
 
@@ -298,7 +301,7 @@ static const struct {
 } names[] = {
     {"\3web\4glbp", 1, 0},
     {"\4none\4glbp", 1, 3},
-    {"\6mobile\4glbp", 1, 2},
+    {"\6mobile\4glbp", 1, 5},
     {"\3web\4test", 1, 5},
     {"\5_http\4_tcp\3web\4glbp", 33, 0},
     {"\2_x", 33, 5},

@@ -136,7 +136,7 @@ static const struct {
     {"ra.web.glbp", LDNS_RR_TYPE_A, LDNS_RCODE_NXDOMAIN, ""},
     {"x._tcp.web.glbp", LDNS_RR_TYPE_SRV, LDNS_RCODE_NXDOMAIN, ""},
     {"automobile.eu.glbp", LDNS_RR_TYPE_A, LDNS_RCODE_NXDOMAIN, ""},
-    {"mobile.eu.glbp", LDNS_RR_TYPE_A, LDNS_RCODE_SERVFAIL, ""},
+    {"mobile.eu.glbp", LDNS_RR_TYPE_A, LDNS_RCODE_REFUSED, ""},
     {"notglbp", LDNS_RR_TYPE_A, LDNS_RCODE_REFUSED, ""},
     {"glbp", LDNS_RR_TYPE_AXFR, LDNS_RCODE_REFUSED, ""},
 };
