@@ -9,7 +9,8 @@ const GAP = '[\\s*/#]+'; // a comment may go on in the next line
 const RULES = new RegExp(
   `\\b[Rr]ules?${GAP}([A-Z]\\d+(?:(?:,|${GAP}(?:and|or|to))${GAP}[A-Z]\\d+)*)`, 'g');
 const SECTION = new RegExp(`(?<!\\bRFC${GAP}\\d+${GAP})\\b[Ss]ections?${GAP}\\d+`, 'g');
-const NAME = /(?<![\w.-])[\w.-]+\.md\b/g;
+// LICENSE.md is a file of a bundled library.
+const NAME = /(?<![\w.-])(?!LICENSE)[\w.-]+\.md\b/g;
 
 const findings = [];
 const rules = new Set();
