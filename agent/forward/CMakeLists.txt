@@ -1,4 +1,5 @@
 add_library(glbp-forward STATIC
+    firewall.c
     follower.c
     forward.c
     group.c

@@ -13,6 +13,7 @@
 
 #include "agent/base/clock.h"
 #include "agent/base/systemd.h"
+#include "agent/forward/firewall.h"
 #include "agent/forward/follower.h"
 #include "agent/forward/group.h"
 #include "agent/forward/preflight.h"
@@ -24,6 +25,7 @@
 struct forwarder {
     struct glbp_host host;
     struct glbp_follower follower;
+    int firewall_fd;
     struct glbp_forward_group *reporting;  /* the group that sent the last request */
     uint64_t renewed_ms;                   /* wall clock, which the rules expire by */
     char error[GLBP_HOLDERS_WARNING_SIZE]; /* of the last renewal, or "" */
@@ -61,6 +63,7 @@ static bool renew(struct forwarder *forwarder)
     forwarder->error[0] = '\0';
     glbp_service_alive();
     bool written = write_rules(forwarder, NULL);
+    (void)glbp_firewall_was_flushed(forwarder->firewall_fd); /* skips our own changes */
     int result = glbp_host_apply(&forwarder->host);
     if (written && result == 0)
         return true;
@@ -138,7 +141,7 @@ static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
 static int run_pass(struct forwarder *forwarder)
 {
     read_agent(forwarder, glbp_clock_mono_ms());
-    if (is_renewal_due(forwarder))
+    if (glbp_firewall_was_flushed(forwarder->firewall_fd) || is_renewal_due(forwarder))
         (void)renew(forwarder);
     /* Taken before reading, so that a stall in between does not count as silence (rule V6). */
     uint64_t now_ms = glbp_clock_mono_ms();
@@ -159,6 +162,7 @@ static bool run_loop(struct forwarder *forwarder, int signal_fd)
         int wait_ms = run_pass(forwarder);
         struct pollfd fds[] = {
             {.fd = signal_fd, .events = POLLIN},
+            {.fd = forwarder->firewall_fd, .events = POLLIN},
             {.fd = link->arp_fd, .events = POLLIN},
             {.fd = link->ndp_fd, .events = POLLIN},
             {.fd = follower->events_fd, .events = POLLIN},
@@ -196,7 +200,12 @@ static bool serve(struct forwarder *forwarder, const struct glbp_addr *own, int 
 {
     if (!glbp_preflight_privileges() || !glbp_host_lock(&forwarder->host))
         return false;
+    forwarder->firewall_fd = glbp_firewall_watch();
+    if (forwarder->firewall_fd < 0)
+        glbp_log(LOG_WARNING, "FORWARD", "cannot watch for firewall reloads: %s", strerror(errno));
     bool ok = start(forwarder, own) && run_loop(forwarder, signal_fd);
+    if (forwarder->firewall_fd >= 0)
+        close(forwarder->firewall_fd);
     glbp_follower_fini(&forwarder->follower);
     glbp_link_close(&forwarder->host.link);
     glbp_host_unlock(&forwarder->host);

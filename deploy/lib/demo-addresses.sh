@@ -62,7 +62,7 @@ boot() {
 
 cut_power() {
     ip link delete "port$1"
-    kill -KILL "$(pid_of bff "$1")" "$(pid_of agent "$1")" "$(pid_of forwarder "$1")"
+    kill -KILL "$(pid_of bff "$1")" "$(pid_of agent "$1")" "$(pid_of forwarder "$1")" 2>/dev/null
     ip netns delete "bff-$1"
 }
 

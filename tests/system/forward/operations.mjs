@@ -2,6 +2,8 @@
 import assert from 'node:assert/strict';
 import { GLBPCTL } from '../../support/addresses/host.mjs';
 import { eventually, ipv4 } from '../../support/addresses/site.mjs';
+import { now } from '../../support/cluster/sh.mjs';
+import { within } from '../../support/cluster/testing.mjs';
 import { assertBackToNormal, drainAndUndrain, logged, warned } from './steps.mjs';
 
 const onAll = (site, action) => Promise.all(site.hosts.map(action));
@@ -35,10 +37,14 @@ export const cases = [
       ct state established,related accept; ct state invalid drop; tcp dport 3000 accept; udp dport 3222 accept; }; }`);
   }),
   {
-    name: 'drain after a firewall reload',
-    async run(site) {
-      await onAll(site, ({ net }) => net.run('nft', 'flush ruleset'));
-      await onAll(site, ({ net }) => eventually(async () => assert.match(await net.run('nft', 'list ruleset'), /dup to/)));
+    name: 'a firewall reload is repaired at once, and a drain after it is lossless',
+    async run(site, t) {
+      for (const { net } of site.hosts) {
+        await net.run('nft', 'flush ruleset');
+        const start = now();
+        await eventually(async () => assert.match(await net.run('nft', 'list ruleset'), /dup to/));
+        within(t, 'the rules are back', now() - start, 700);
+      }
       await drainAndUndrain(site);
     },
   },
@@ -50,6 +56,21 @@ export const cases = [
       await host.setDrained(true);
       await site.vacated(host);
       assert.ok((await site.traffic()).failed.some(({ error }) => error === 'ECONNRESET'));
+    },
+  },
+  {
+    name: 'relayed connections survive renewals of the rules under load',
+    slow: true,
+    async run(site) {
+      const host = site.holderOf('10.0.0.101');
+      const load = site.network.client.run('wrk', '-t1', '-c32', '-d40s', '--timeout', '10s', 'http://10.0.0.101:3000/');
+      const assertConnected = async () => assert.ok((await host.net.run('ss', '-Htn', 'src', '10.0.0.101')).split('\n').length > 32);
+      await eventually(assertConnected);
+      await host.setDrained(true);
+      await site.vacated(host);
+      await assertConnected();
+      assert.doesNotMatch(await load, /errors/);
+      await site.assertLossless();
     },
   },
   {

@@ -1,0 +1,53 @@
+#include "agent/forward/firewall.h"
+
+#include <errno.h>
+#include <libmnl/libmnl.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <string.h>
+#include <unistd.h>
+
+#define READS_MAX 512
+
+int glbp_firewall_watch(void)
+{
+    struct sockaddr_nl address = {.nl_family = AF_NETLINK,
+                                  .nl_groups = 1U << (NFNLGRP_NFTABLES - 1)};
+    int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_NETFILTER);
+    if (fd < 0 || bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0)
+        return fd;
+    close(fd);
+    return -1;
+}
+
+static int on_table_attribute(const struct nlattr *attribute, void *ctx)
+{
+    bool *flushed = ctx;
+    if (mnl_attr_get_type(attribute) == NFTA_TABLE_NAME &&
+        mnl_attr_validate(attribute, MNL_TYPE_NUL_STRING) == 0)
+        *flushed |= strcmp(mnl_attr_get_str(attribute), "glbpd") == 0;
+    return MNL_CB_OK;
+}
+
+static int on_notification(const struct nlmsghdr *message, void *ctx)
+{
+    if (NFNL_MSG_TYPE(message->nlmsg_type) != NFT_MSG_DELTABLE)
+        return MNL_CB_OK;
+    return mnl_attr_parse(message, sizeof(struct nfgenmsg), on_table_attribute, ctx);
+}
+
+bool glbp_firewall_was_flushed(int fd)
+{
+    bool flushed = false;
+    for (int i = 0; i < READS_MAX; i++) {
+        _Alignas(struct nlmsghdr) char bytes[8192];
+        ssize_t len = recv(fd, bytes, sizeof(bytes), 0);
+        if (len >= 0)
+            (void)mnl_cb_run(bytes, (size_t)len, 0, 0, on_notification, &flushed);
+        else if (errno == ENOBUFS)
+            flushed = true;
+        else
+            break;
+    }
+    return flushed;
+}
