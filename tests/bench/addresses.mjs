@@ -1,0 +1,178 @@
+#!/usr/bin/env node
+// Virtual addresses compared with keepalived: three hosts, and unmodified Chromium, curl and Node behind a router.
+// Needs root, a release build, `npm ci` in tests/, and the packages chromium, libfaketime, iputils-arping and wrk.
+//
+//   tests/bench/addresses.mjs [--runs 5] [--rows power,deploy,hellos,throughput,idle] [--systems NAME,…]
+//
+// The systems take turns within each run. Every figure comes with the load average at the end of its runs.
+import { readFileSync } from 'node:fs';
+import { loadavg } from 'node:os';
+import { resolve } from 'node:path';
+import { parseArgs } from 'node:util';
+import { KeepalivedHost } from '../support/addresses/keepalived.mjs';
+import { ipv4, Site } from '../support/addresses/site.mjs';
+import { run, sleep } from '../support/cluster/sh.mjs';
+import { median } from './stats.mjs';
+
+const keepalived = (...config) => ({ HostClass: KeepalivedHost, config });
+const SYSTEMS = {
+  glbpd: {},
+  'glbpd-fast': { config: { groups: [{ name: 'web', addresses: ipv4(3), timers: { hello_ms: 150, hold_ms: 500, witness_timeout_ms: 250 } }] } },
+  'keepalived-default': keepalived(),
+  'keepalived-equal': keepalived('advert_int 0.25'),
+  'keepalived-tuned': keepalived('advert_int 0.25', 'nopreempt', 'garp_master_refresh 1'),
+};
+const CLIENTS = { page: 'open page', reload: 'reload', curl: 'curl', keepalive: 'Node' };
+const IDLE_S = 60;
+
+/** Starts the clients at the address of one host: for glbpd the leader's, whose loss takes longest. */
+async function chooseVictim(site) {
+  const host = site.options.HostClass ? site.holderOf(site.addresses[0]) : await site.leader();
+  const [address] = site.addressesAt(host);
+  await site.startClients({ addresses: [address] });
+  await sleep(1000 + 1000 * Math.random()); // at any phase of the hellos
+  return { host, address };
+}
+
+async function recordLosses(site, record, phase) {
+  const { results, failed, duplicates } = await site.traffic();
+  record(`${phase}: failed`, failed.length, results.length);
+  record(`${phase}: delivered twice`, duplicates, results.length);
+  for (const { kind, error } of failed) console.error(`  ${phase}: ${kind}: ${error.split('\n')[0]}`);
+  return results;
+}
+
+async function power(site, record) {
+  const { host, address } = await chooseVictim(site);
+  const cut = await host.cutPower();
+  await site.vacated(host);
+  record('power cut: the address moves, ms', site.network.neighbours.get(address).since - cut);
+  const results = await recordLosses(site, record, 'power cut');
+  for (const [kind, name] of Object.entries(CLIENTS)) {
+    const own = results.filter((result) => result.kind === kind);
+    record(`power cut, ${name}: failed`, own.filter(({ error }) => error).length, own.length);
+    record(`power cut, ${name}: longest wait, ms`, Math.max(...own.map(({ ms }) => ms)));
+  }
+  await host.boot();
+  await site.settled();
+  await sleep(1500);
+  await recordLosses(site, record, 'the host returns');
+}
+
+async function deploy(site, record) {
+  await chooseVictim(site);
+  await site.rollingDeploy();
+  await recordLosses(site, record, 'rolling deploy');
+}
+
+async function hellos(site, record) {
+  const { host, address } = await chooseVictim(site);
+  const heal = await site.network.partition(host.number, host.hellos);
+  await sleep(5000);
+  record('hellos cut: holders', (await site.network.responders(address)).length);
+  await heal();
+  await site.settled();
+  await sleep(1500);
+  await recordLosses(site, record, 'hellos cut, then healed');
+}
+
+/** Alternates short measurements, so that a change in the machine's load affects all alike. */
+async function throughput(site, record) {
+  const [address] = site.addresses;
+  const host = site.holderOf(address);
+  const rate = async (target) => {
+    const output = await site.network.client.run('wrk', '-t1', '-c16', '-d2s', `http://${target}:3000/`);
+    if (/errors/.test(output)) throw new Error(output);
+    return Number(/Requests\/sec:\s*(\S+)/.exec(output)[1]);
+  };
+  await rate(address); // warms up the gateway
+  for (let round = 0; round < 7; round++) {
+    const own = await rate(`10.0.0.${host.number}`);
+    record("throughput at the host's address, requests/s", own);
+    record('throughput at a virtual address, ratio', await rate(address) / own);
+    if (site.options.HostClass) continue;
+    // The connections stay on the drained host, two hops from the new holder.
+    const [relayed] = await Promise.all([rate(address), sleep(100).then(() => host.setDrained(true))]);
+    record('throughput of relayed connections, ratio', relayed / own);
+    await host.setDrained(false);
+    await site.settled();
+  }
+}
+
+/** CPU time and memory of a process and its children, such as nft. */
+function usage(pid) {
+  const read = (file) => readFileSync(`/proc/${pid}/${file}`, 'utf8');
+  const kilobytes = (field) => Number(new RegExp(`${field}:\\s*(\\d+)`).exec(read('status'))?.[1] ?? 0);
+  const ticks = read('stat').split(') ')[1].split(' ').slice(11, 15).reduce((sum, field) => sum + Number(field), 0);
+  const total = { cpuMs: 10 * ticks, resident: kilobytes('VmRSS'), anonymous: kilobytes('RssAnon') };
+  for (const child of read(`task/${pid}/children`).match(/\d+/g) ?? [])
+    for (const [key, value] of Object.entries(usage(child))) total[key] += value;
+  return total;
+}
+
+async function idle(site, record) {
+  const daemons = site.hosts.flatMap(({ processes }) => Object.entries(processes)).filter(([name]) => name !== 'app');
+  await sleep(2000);
+  const before = daemons.map(([, { pid }]) => usage(pid));
+  await sleep(IDLE_S * 1000);
+  daemons.forEach(([name, { pid }], i) => {
+    const after = usage(pid);
+    record(`idle ${name}: CPU, ms/s`, (after.cpuMs - before[i].cpuMs) / IDLE_S);
+    record(`idle ${name}: resident memory, kB`, after.resident);
+    record(`idle ${name}: anonymous memory, kB`, after.anonymous);
+  });
+}
+
+const ROWS = { power, deploy, hellos, throughput, idle };
+
+function select(list, known) {
+  const names = list?.split(',') ?? Object.keys(known);
+  const unknown = names.find((name) => !Object.hasOwn(known, name));
+  if (unknown === undefined) return names;
+  console.error(`unknown name "${unknown}"; choose from ${Object.keys(known).join(', ')}`);
+  process.exit(2);
+}
+
+/** Counts are summed over the runs. Other figures show the median and the range. */
+function cell(samples) {
+  if (samples.length === 0) return '';
+  const sum = (key) => samples.reduce((total, sample) => total + sample[key], 0);
+  if (samples[0].of !== undefined) return `${sum('value')} of ${sum('of')}`;
+  const values = samples.map(({ value }) => value);
+  const [middle, low, high] = [median(values), Math.min(...values), Math.max(...values)].map((value) => Number(value.toPrecision(3)));
+  return low === high ? middle : `${middle} (${low} to ${high})`;
+}
+
+function measure(row, system, samples) {
+  return Site.with({ ...SYSTEMS[system], clients: Object.keys(CLIENTS), services: [] }, async (site) => {
+    for (const host of site.hosts) host.start(...host.services);
+    await site.settled();
+    // Fills the router's neighbour cache.
+    await site.network.client.run('curl', '-sSf', '--noproxy', '*', ...site.addresses.map((address) => `http://${address}:3000/`));
+    await ROWS[row](site, (figure, value, of) => samples.push({ figure, system, value, of, load: loadavg()[0] }));
+  });
+}
+
+const { values: options } = parseArgs({ options: { runs: { type: 'string', default: '5' }, rows: { type: 'string' }, systems: { type: 'string' } } });
+const [rows, systems] = [select(options.rows, ROWS), select(options.systems, SYSTEMS)];
+run('tests/support/unpack', ['keepalived']);
+process.env.PATH = `${resolve('build/servers/bin')}:${process.env.PATH}`;
+
+console.log(`| figure | ${systems.join(' | ')} | load |\n| --- |${' ---: |'.repeat(systems.length + 1)}`);
+for (const row of rows) {
+  const samples = [];
+  // These two repeat within one run.
+  const runs = ['throughput', 'idle'].includes(row) ? 1 : Number(options.runs);
+  for (let i = 1; i <= runs; i++) {
+    for (const system of systems) {
+      console.error(`${row}, run ${i}: ${system}`);
+      await measure(row, system, samples);
+    }
+  }
+  for (const figure of new Set(samples.map((sample) => sample.figure))) {
+    const own = samples.filter((sample) => sample.figure === figure);
+    const cells = systems.map((system) => cell(own.filter((sample) => sample.system === system)));
+    console.log(`| ${figure} | ${cells.join(' | ')} | ${median(own.map(({ load }) => load)).toFixed(1)} |`);
+  }
+}
+process.exit(0);
