@@ -6,6 +6,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agent/base/json.h"
+#include "agent/ctl/client.h"
 #include "agent/ctl/doctor.h"
 #include "agent/ctl/notify.h"
 #include "agent/ctl/show.h"
@@ -141,6 +143,17 @@ START_TEST(any_json_is_shown_without_harm)
         }
         json_decref(json);
     }
+}
+END_TEST
+
+START_TEST(utf8_stays_readable)
+{
+    char text[] = "数据库 größer\n\033[0m\xc2\x9b\xe6";
+    glbp_ctl_make_printable(text);
+    ck_assert_str_eq(text, "数据库 größer\n?[0m???");
+    json_t *truncated = glbp_json_text("数据\xe5");
+    ck_assert_str_eq(json_string_value(truncated), "数据?");
+    json_decref(truncated);
 }
 END_TEST
 
@@ -378,6 +391,7 @@ int main(int argc, char **argv)
     tcase_add_loop_test(tcase, golden, 0, (int)VIEWS);
     tcase_add_test(tcase, any_json_is_shown_without_harm);
     tcase_add_test(tcase, durations);
+    tcase_add_test(tcase, utf8_stays_readable);
     tcase_add_test(tcase, notices_are_for_people);
     tcase_add_loop_test(tcase, a_drain_must_hold_for_the_whole_wait, 0,
                         (int)(sizeof(timelines) / sizeof(*timelines)));
