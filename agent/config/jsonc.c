@@ -13,6 +13,7 @@
 struct scanner {
     const char *at, *end;
     char *out;
+    const char *line_end; /* CR only in a file without LF */
 };
 
 static bool is_at(const struct scanner *scanner, const char *prefix)
@@ -39,7 +40,7 @@ static void copy_string(struct scanner *scanner)
 static bool blank_comment(struct scanner *scanner)
 {
     bool block = is_at(scanner, "/*");
-    const char *closer = block ? "*/" : "\n";
+    const char *closer = block ? "*/" : scanner->line_end;
     const char *body = scanner->at + 2;
     const char *found = memmem(body, (size_t)(scanner->end - body), closer, strlen(closer));
     if (found == NULL && block)
@@ -102,6 +103,7 @@ json_t *glbp_jsonc_parse(const char *text, size_t len, struct glbp_mistakes *err
         return NULL;
     }
     struct scanner scanner = {.at = text, .end = text + len, .out = plain};
+    scanner.line_end = len > 0 && memchr(text, '\n', len) != NULL ? "\n" : "\r";
     if (is_at(&scanner, UTF8_BOM))
         scanner.at += strlen(UTF8_BOM);
     make_plain(&scanner);

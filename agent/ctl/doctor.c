@@ -4,6 +4,7 @@
 #include <sys/param.h>
 #include <unistd.h>
 
+#include "agent/config/spelling.h"
 #include "agent/config/values.h"
 #include "agent/ctl/addresses.h"
 #include "agent/ctl/service.h"
@@ -70,7 +71,7 @@ static size_t tell(const json_t *findings, size_t from)
     return n;
 }
 
-enum glbp_ctl_exit glbp_doctor(const char *socket, const char *url, const char *origin)
+static enum glbp_ctl_exit diagnose(const char *socket, const char *url, const char *origin)
 {
     const char *mistake = url == NULL ? NULL : glbp_value_url(url);
     const char *which = mistake == NULL ? origin : url;
@@ -93,4 +94,19 @@ enum glbp_ctl_exit glbp_doctor(const char *socket, const char *url, const char *
     if (n == 0 && result == GLBP_CTL_DONE)
         puts("nothing is wrong");
     return n == 0 ? result : GLBP_CTL_REFUSED;
+}
+
+/* --origin has the same spellings as an origin in the config. */
+enum glbp_ctl_exit glbp_doctor(const char *socket, const char *url, const char *origin)
+{
+    char text[2 * GLBP_URL_SIZE];
+    json_t *canonical = NULL;
+    if (origin != NULL) {
+        snprintf(text, sizeof(text), "%s", origin);
+        canonical = glbp_spelling_canonical(glbp_keys_find("http.", "cors"), text);
+    }
+    enum glbp_ctl_exit result =
+        diagnose(socket, url, canonical != NULL ? json_string_value(canonical) : origin);
+    json_decref(canonical);
+    return result;
 }

@@ -94,6 +94,8 @@ static void check_config(const struct glbp_config *config)
 {
     FUZZ_REQUIRE(glbp_node_valid(config->node, strlen(config->node)));
     FUZZ_REQUIRE(config->groups_n >= 1 && config->groups_n <= GLBP_GROUPS_MAX);
+    FUZZ_REQUIRE(glbp_config_allows_origin(config, "https://evil.test/a.example.com") ==
+                 (config->http.cors_n == 0));
     FUZZ_REQUIRE(config->auth.keys_n <= GLBP_KEYS_MAX);
     for (size_t i = 0; i < config->groups_n; i++) {
         const struct glbp_group_section *group = &config->groups[i];
@@ -157,6 +159,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     static bool made;
     if (!made) {
         make_files();
+        setenv("BREAK", "a\n", 1);
+        setenv("LATIN", "\xfc", 1);
+        unsetenv("HOSTNAME");
         atexit(remove_files);
         made = true;
     }

@@ -124,7 +124,7 @@ static const struct {
     {"doctor http://127.0.0.1:1/pool", 2, "doctor needs both or neither"},
     {"doctor --origin http://127.0.0.1", 2, "doctor needs both or neither"},
     {"doctor 127.0.0.1 --origin http://127.0.0.1", 2, "glbpctl: 127.0.0.1 is not "},
-    {"doctor http://127.0.0.1:1/pool --origin http://127.0.0.1", 1,
+    {"doctor http://127.0.0.1:1/pool --origin HTTP://127.0.0.1/", 1,
      "http://127.0.0.1:1: no response"},
     {"drain -f web", 2, "is not valid for drain"},
     {"status --brief --json", 2, "not both"},

@@ -1,0 +1,44 @@
+// Environment variables and deprecated settings, with real programs.
+import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
+import { chmodSync } from 'node:fs';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { GLBPCTL } from '../../support/cluster/cluster.mjs';
+import { converged } from '../../support/cluster/predicates.mjs';
+import { now, run } from '../../support/cluster/sh.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
+
+clusterTest('one file serves two hosts', { n: 2, started: false }, async (cluster) => {
+  const key = join(cluster.dir, 'key');
+  run(GLBPCTL, ['genkey', key]);
+  chmodSync(key, 0o440);
+  const shared = {
+    node: '${HOSTNAME}', state_dir: '${DIR}/state', control: '${DIR}/control',
+    auth: { keys: { id: '1', file: key } },
+    http: { listen: ':8080', cors: 'https://*.example.com/' },
+    groups: { url: 'http://10.77.0.${N}:3000', weighting: { max: '${N}0' }, max_forwarders: 4,
+      checks: { exec: ['/bin/sh', '-c', 'OWN=1; test "${OWN}" = 1'] } },
+  };
+  for (const host of cluster.hosts) {
+    host.config = shared;
+    host.env = { HOSTNAME: host.name.toUpperCase(), DIR: host.dir, N: String(host.i) };
+    host.startAgent();
+  }
+  await cluster.until(now(), converged(cluster.names), { timeout: 20000, what: 'one pool' });
+  const [first] = cluster.hosts;
+  const { headers, body } = await first.get('/pool', { headers: { origin: 'https://shop.example.com' } });
+  assert.equal(headers['access-control-allow-origin'], 'https://shop.example.com');
+  assert.deepEqual(JSON.parse(body).gateways.map(({ id, url, weight }) => [id, url, weight]).sort(),
+    [['bff-1', 'http://10.77.0.1:3000', 10], ['bff-2', 'http://10.77.0.2:3000', 20]]);
+  assert.match(first.agentLog(), /GLBP-5-CONFIG.*max_forwarders: deprecated.*max_members/);
+  assert.match(run(GLBPCTL, ['-s', join(first.dir, 'control'), 'reload']), /^nothing changed\n.*deprecated/);
+});
+
+test('check-config reads the installed file with the variables of the service', () => {
+  const script = 'mount -t tmpfs none /etc && cd /etc && mkdir glbpd default && printf %s "$1" >glbpd/gateway.json'
+    + ' && printf %s "$2" >default/glbpd && exec "$0" check-config /etc/glbpd/gateway.json';
+  const { stdout, stderr } = spawnSync('unshare', ['--mount', 'sh', '-c', script, GLBPCTL,
+    '{"node": "${ROLE}-${N}"}', 'ROLE="bff"\r\n\n N = 7\n#N=8\n'], { encoding: 'utf8' });
+  assert.match(stdout, /configuration is valid; node bff-7,/, stderr);
+});
