@@ -100,7 +100,7 @@ export function readFrontend(file: string): Frontend {
   } catch (error) {
     const { code, message } = error as NodeJS.ErrnoException
     const why = code === 'ENOENT' ? 'there is no such file' : code === 'EISDIR' ? 'that is a folder' : message
-    throw new Error(`${file}: ${why}: name the gateway.json in glbp({ config: '...' }), from Vite's root or in full`)
+    throw new Error(`${file}: ${why}: name the gateway.json in glbp({ config: '...' }), from Vite's root or in full`, { cause: error })
   }
   return parseFrontend(source, file)
 }
