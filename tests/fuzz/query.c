@@ -19,17 +19,15 @@
 
 static const char ETAG[] = "\"1796000000000.bff-1.17-0123456789abcdef\"";
 
-/* A path or query: never longer, and only %XX is changed. */
-static void check_unescape(char *text)
+/* An accepted request target decodes to text without a NUL, which would hide the rest of it. */
+static void check_target(char *text)
 {
     struct glbp_conn conn = {.bad_target = false};
-    size_t before = strlen(text), percents = 0;
-    for (const char *p = text; *p != '\0'; p++)
-        percents += *p == '%';
-    size_t after = glbp_vet_unescape(&conn, text);
-    FUZZ_REQUIRE(after <= before && before - after <= 2 * percents);
-    FUZZ_REQUIRE(text[after] == '\0');
-    FUZZ_REQUIRE(conn.bad_target == (strlen(text) != after));
+    glbp_vet_target(&conn, text, 1U << 20);
+    FUZZ_REQUIRE(conn.parameters <= conn.target_len);
+    size_t decoded_len = MHD_http_unescape(text);
+    FUZZ_REQUIRE(decoded_len <= conn.target_len);
+    FUZZ_REQUIRE(conn.bad_target || strlen(text) == decoded_len);
 }
 
 /* A tag is found only where it stands. */
@@ -109,7 +107,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     memcpy(text, in.at, len);
     text[len] = '\0';
     if (part == 0)
-        check_unescape(text);
+        check_target(text);
     else if (part == 1)
         check_etag(text);
     else if (part == 2)

@@ -150,8 +150,10 @@ void server_open(struct server *server, uv_loop_t *loop)
     struct sockaddr_in addr;
     int len = sizeof(addr);
     memset(server, 0, sizeof(*server));
+    /* Long enough to reach our limit on bytes before libcurl's on the number of headers. */
+    static const char line[] = "x-filler: 012345678901234567\r\n";
     for (size_t i = 0; i < sizeof(junk); i++)
-        junk[i] = "x: y\r\n"[i % 6];
+        junk[i] = line[i % strlen(line)];
     server->loop = loop;
     uv_tcp_init(loop, &server->tcp);
     server->tcp.data = server;

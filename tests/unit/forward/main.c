@@ -35,7 +35,8 @@ struct glbp_addresses virtual_addresses(size_t v4_n, size_t v6_n)
     struct glbp_addresses addresses = {.n = v4_n + v6_n};
     for (size_t i = 0; i < addresses.n; i++) {
         addresses.items[i] = parse_address(i < v4_n ? "10.0.0.101" : "fd00::101");
-        addresses.items[i].ip[15] += (uint8_t)(i < v4_n ? i : i - v4_n);
+        addresses.items[i].ip[15] =
+            (uint8_t)(addresses.items[i].ip[15] + (i < v4_n ? i : i - v4_n));
     }
     return addresses;
 }
