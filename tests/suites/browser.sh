@@ -1,8 +1,8 @@
 # The example app in Chromium while gateways and agents fail.
 root=yes
 builds=(release)
-packages=(chromium fonts-dejavu-core iproute2 nftables openssl curl)
-node_modules=(tests client/example)
+packages=(chromium dbus-x11 fonts-dejavu-core iproute2 nftables openssl curl)
+node_modules=(tests client client/example)
 
 run() {
     local status=0

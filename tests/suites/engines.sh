@@ -1,7 +1,7 @@
 # The client in Chromium, Firefox and WebKit, over HTTPS and HTTP/2.
 root=yes
 builds=(release)
-packages=(chromium firefox-esr webkit2gtk-driver xvfb libnss3-tools fonts-dejavu-core iproute2 nftables openssl)
+packages=(chromium dbus-x11 firefox-esr webkit2gtk-driver xvfb libnss3-tools fonts-dejavu-core iproute2 nftables openssl)
 servers=(nginx)
 node_modules=(tests)
 

@@ -37,14 +37,13 @@ export const starts = {
       `from storage: ${(await tab.page.evaluate(() => window.demo.glbp.pool.gateways.length))} gateways` }));
   },
 
-  async 'start while a file of the page cannot be loaded'({ name, world, context }) {
-    // Browsers before mid-2026 remember that a url failed; a newer one is made to do so.
-    await context.route(/engine-[^?]*$/, (route) => route.abort());
-    const { tabs: [tab] } = await hold(name, { world, context, act: async ([{ page }]) => {
-      await page.waitForFunction(() => window.demo.glbp.gateways.some(({ lastProbe }) => lastProbe), null, { timeout: 10000 });
-      return 'loaded at another url';
+  async 'failover needs no script after the page has loaded'({ name, world, context }) {
+    const scripts = [];
+    await hold(name, { world, context, part: 0.6, act: async ([tab]) => {
+      tab.page.on('request', (request) => request.resourceType() === 'script' && scripts.push(request.url()));
+      (await world.usedBy(tab)).bff.kill('SIGKILL');
     } });
-    assert.ok(tab.warnings.some((text) => /engine\.js cannot be loaded/.test(text)), `no hint: ${tab.warnings.join('\n')}`);
+    assert.deepEqual(scripts, []);
   },
 
   async 'start with nothing but the static list'({ name, world, context }) {
