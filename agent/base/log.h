@@ -20,14 +20,7 @@ uint64_t glbp_log_dropped(void);
 
 /* One line: "TIME %GLBP-<severity>-<mnemonic>: <text>". Non-printing bytes of the text are escaped.
  *
- * The mnemonic names the part that has the problem. The events of a group have theirs in
- * proto/event.h. Those of the agent are:
- *   START      what runs, and where it listens        CLOCK      the wall clock of the host
- *   CONFIG     gateway.json, its keys, a reload       NOSOCKET   UDP sockets, interfaces, peers
- *   STATE      the state file                         BADPACKET  a datagram that is refused
- *   CONTROL    the control socket and its commands    BADAUTH    the same, for its signature
- *   HTTP       the HTTP server                        MEMORY     out of memory
- *   TRACK      checks of the gateway, probes          LOG        lines or events were dropped
+ * The mnemonic names the part that has the problem. docs/logs.md lists them all.
  */
 void glbp_log(int severity, const char *mnemonic, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
