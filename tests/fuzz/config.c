@@ -110,6 +110,19 @@ static void check_config(const struct glbp_config *config)
     }
 }
 
+/* Notices and warnings are whole lines without control characters. */
+static void check_warnings(const struct glbp_config *config)
+{
+    char *text = NULL;
+    size_t len = 0;
+    FILE *out = open_memstream(&text, &len);
+    glbp_config_warn(config, out);
+    fclose(out);
+    for (size_t i = 0; i < len; i++)
+        FUZZ_REQUIRE(text[i] == '\n' || ((unsigned char)text[i] >= 0x20 && i + 1 < len));
+    free(text);
+}
+
 /* NULL: it was refused, and said so. path: load that file (NULL: none); else the text is parsed. */
 static struct glbp_config *take(const char *text, size_t len, bool load, const char *path)
 {
@@ -123,8 +136,10 @@ static struct glbp_config *take(const char *text, size_t len, bool load, const c
     FUZZ_REQUIRE((mistakes == 0) == (config != NULL) && mistakes >= 0);
     check_told(mistakes, told, told_len, load && path != NULL ? path : load ? "" : NAME);
     free(told);
-    if (config != NULL)
+    if (config != NULL) {
         check_config(config);
+        check_warnings(config);
+    }
     return config;
 }
 
@@ -148,6 +163,7 @@ static int restarts(const struct glbp_config *before, const struct glbp_config *
 static void reload(struct glbp_config *running, struct glbp_config *next)
 {
     FUZZ_REQUIRE(restarts(running, running) == 0 && restarts(next, next) == 0);
+    FUZZ_REQUIRE((restarts(running, next) == 0) == (restarts(next, running) == 0));
     FUZZ_REQUIRE(glbp_config_keep_running(running, next) == 0);
     FUZZ_REQUIRE(restarts(running, next) == 0);
     check_config(next);

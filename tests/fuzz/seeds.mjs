@@ -60,7 +60,7 @@ for (const file of ['good', 'spare', 'open', 'short', 'long', 'words', 'dash', '
     + `${file}","send_from":"2026-12-31T00:00:00Z"}]}}`);
 for (const transport of ['"multicast":{"interface":"lo"}', '"advertise":"10.0.0.1:5"',
   '"listen":"[::]:3222","peers":["fe80::1%lo","[::1]"]', '"peers":["127.0.0.1"]',
-  '"listen":"10.0.0.1"', '"multicast":{"group":"ff02::7","ttl":3}'])
+  '"listen":"[fe80::1%absent]"', '"listen":"10.0.0.1"', '"multicast":{"group":"ff02::7","ttl":3}'])
   put('config', `transport-${transport.replace(/\W/g, '')}`, `{"transport":{${transport}}}`);
 put('config', 'domain', '{"dns":{"listen":"0.0.0.0:53","domain":"a b"}}');
 put('config', 'weights', '{"groups":[{"name":"a","id":1,"labels":{"site":"fra","b":"c d"},"prefer":"rack"}]}');
