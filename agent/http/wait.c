@@ -83,13 +83,14 @@ static bool read_stamp(const char *text, struct glbp_stamp *ret)
 bool glbp_wait_parse(const char *wait, const char *stamp, struct glbp_wait *ret, char *error,
                      size_t errcap)
 {
-    struct glbp_wait parsed = {.has_stamp = stamp != NULL && stamp[0] != '\0'};
+    struct glbp_wait parsed = {.wait_ms = 0};
     if (wait != NULL && !read_wait(wait, &parsed.wait_ms)) {
         snprintf(error, errcap,
                  "wait: \"%.32s\" is not a duration: use a number and a unit, such as 30s or 500ms",
                  wait);
         return false;
     }
+    parsed.has_stamp = stamp != NULL && stamp[0] != '\0';
     if (parsed.has_stamp && !read_stamp(stamp, &parsed.stamp)) {
         snprintf(error, errcap,
                  "stamp: \"%.128s\" is not a stamp: write TERM.AVG.VERSION, as in GLBP-Stamp",

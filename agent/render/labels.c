@@ -57,7 +57,7 @@ static bool is_taken(const struct keys *keys, const char *key)
 void glbp_format_labels(const char *labels, const char *prefix, const char *reserved, FILE *out)
 {
     struct keys keys = {.reserved = reserved};
-    struct glbp_label label;
+    struct glbp_label label = {.name = ""};
     for (const char *cursor = labels; glbp_label_next(&cursor, &label); keys.n++) {
         char *key = keys.written[keys.n];
         size_t len = strlen(label.name);

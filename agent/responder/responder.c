@@ -142,6 +142,7 @@ static bool has_timed_out(const struct client *client, uint64_t now_ms)
 /* Keeps what the socket does not take. `bytes` may be client->unsent. False: it failed. */
 static bool transmit(struct client *client, const uint8_t *bytes, size_t len)
 {
+    GLBP_ASSERT(bytes != NULL);
     ssize_t n = send(client->fd, bytes, len, MSG_NOSIGNAL);
     if (n < 0 && errno != EAGAIN && errno != EINTR)
         return false;
