@@ -69,6 +69,29 @@ async function upgradeAndRollBack(cluster, old) {
   assert.deepEqual(wrongs(cluster.timeline, cluster.names, facts), []);
 }
 
+/** The old agent serves the weights of rules that it does not know. */
+async function applyNewRules(cluster, old) {
+  const { names, hosts: [leader, current, outdated] } = cluster;
+  Object.assign(leader.config.groups[0], { panic_threshold: 100, slow_start_ms: 3600000 });
+  await start(cluster, [GLBPD, GLBPD, old]);
+  await current.fault({ status: 503 });
+  await until(cluster, 'panic mode', weighs(names, current.name, 100, 'suspect'));
+  await outdated.fault({ status: 503 });
+  await until(cluster, 'no panic weight from the old agent', weighs(names, outdated.name, 0, 'down'));
+  await outdated.fault({ status: 0 });
+  await until(cluster, 'slow start', weighs(names, outdated.name, 10));
+}
+
+async function evictUnderOldLeader(cluster, old) {
+  const [leader, current, gone] = cluster.hosts;
+  await start(cluster, [old, GLBPD, GLBPD]);
+  gone.kill('SIGTERM');
+  await until(cluster, 'the shutdown', weighs([leader.name, current.name], gone.name, 100, 'suspect'));
+  const { status, stderr } = current.ctl('evict', gone.name);
+  assert.equal(status, 1);
+  assert.match(stderr, /older than 0\.2\.0/);
+}
+
 function skipReason() {
   if (spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: HERE }).status !== 0)
     return `${RELEASE} is not in this checkout's history`;
@@ -85,6 +108,8 @@ if (skip) {
   const options = { n: 3, started: false };
   clusterTest(`${RELEASE} leads, and the current build takes over`, options, (cluster) => failOver(cluster, old, GLBPD));
   clusterTest(`the current build leads, and ${RELEASE} takes over`, options, (cluster) => failOver(cluster, GLBPD, old));
+  clusterTest(`${RELEASE} follows panic mode and slow start`, options, (cluster) => applyNewRules(cluster, old));
+  clusterTest(`evict fails clearly while ${RELEASE} leads`, options, (cluster) => evictUnderOldLeader(cluster, old));
   clusterTest('a rolling upgrade and rollback keep every gateway in rotation', options,
     (cluster) => upgradeAndRollBack(cluster, old));
 }
