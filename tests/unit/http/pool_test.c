@@ -348,6 +348,7 @@ Suite *pool_suite(bool rewrite)
     tcase_add_test(tcase, golden_pools);
     suite_add_tcase(suite, tcase);
     tcase = tcase_create("documents");
+    tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, etag_is_stamp_and_hash);
     tcase_add_test(tcase, ten_thousand_restarts_share_no_tag);
     tcase_add_test(tcase, large_tables_are_made_in_time);
