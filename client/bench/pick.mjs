@@ -18,7 +18,7 @@ function draw() {
 }
 
 const runs = new Map([['a bare weighted draw', draw]])
-for (const loadBalancing of ['weighted', 'round-robin', 'host-dependent']) {
+for (const loadBalancing of ['weighted', 'round-robin', 'host-dependent', 'best', 'two-choices']) {
   const pool = { group: 'web', term: 1, avg: 'bff-1', version: 1, gateways }
   const glbp = createGlbp({ pool, storageKey: false, loadBalancing })
   runs.set(loadBalancing, () => glbp.pick())

@@ -11,6 +11,7 @@ import { LiveEvents } from './live/events.js'
 import { LiveSocket } from './live/socket.js'
 import { checkOptions, resolveOptions, type Settings } from './options.js'
 import { watchPage } from './page.js'
+import { parsePool } from './pool/parse.js'
 import { restorePool } from './pool/storage.js'
 import { PoolSync } from './pool/sync.js'
 import { capture, targetOf } from './request/capture.js'
@@ -147,7 +148,8 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
     global.loops ||= isEcho || globalThis.fetch === this.fetch
     if (isEcho) return global.send(input, init)
     // As the global fetch, it also gets the page's requests to third parties.
-    if (global.loops && isForeign(targetOf(input), this.registry.list, pageOrigin(this.env))) return (init?.glbp?.fetch ?? global.send)(input, init)
+    if (global.isReplaced && isForeign(targetOf(input), this.registry.list, pageOrigin(this.env)))
+      return (init?.glbp?.fetch ?? global.sendOriginal)(input, init)
     const request = capture(this, input, init)
     this.retries.add(RETRIES_PER_REQUEST)
     this.prober.schedule.noteActivity()
@@ -168,7 +170,10 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
   }
 
   snapshot(): Snapshot | undefined {
-    return this.pool && { pool: this.pool, at: this.env.wall() }
+    const gateways = this.options.staticList
+    // The stamp of the static list is below that of any agent.
+    const pool = this.pool ?? (gateways.length ? parsePool({ term: 0, version: 0, gateways }, {}) : undefined)
+    return pool && { pool, at: this.env.wall() }
   }
 
   explain(): Explanation[] {

@@ -280,7 +280,7 @@ describe('the page', () => {
     await Promise.all([ask(), world.pass(3000)])
     world.calls.length = 0
     expect(await Promise.all([ask(), world.pass(3000)])).toEqual([true, undefined])
-    expect(world.calls.map(({ path }) => path)).toEqual(['/pool/web', '/api'])
+    expect(world.calls.map(({ path }) => path)).toEqual(['/api'])
   })
   it('hidden goes on with an upload elsewhere when its gateway falls silent', async () => {
     const world = new World()

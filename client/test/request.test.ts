@@ -42,7 +42,7 @@ describe('a request', () => {
     await settle(world, client(world).fetch(request))
     const { init, method, path } = sent(world)[0]!
     expect([method, path, new Headers(init.headers).get('X-A')]).toEqual(['PUT', '/api/y', '1'])
-    expect(new TextDecoder().decode(init.body as ArrayBuffer)).toBe(body)
+    expect(await new Response(init.body).text()).toBe(body)
     await expect(glbp!.fetch('https://elsewhere.example/x')).rejects.toThrow(/neither a path nor a url of a gateway/)
     await expect(glbp!.fetch('//elsewhere.example/x')).rejects.toThrow(/neither a path nor a url of a gateway/)
     await expect(glbp!.fetch('http://g1.evil.example/x')).rejects.toThrow(/neither a path nor a url of a gateway/)

@@ -53,10 +53,10 @@ export class Latency {
     return this.slowness !== before
   }
 
-  /** The slower of the last two probes, so that one lucky probe does not set the standard. */
+  /** A pessimistic estimate, so that one lucky probe does not set the standard. */
   #levelSince(since: number): number {
     const recent = this.#samples.slice(-2).filter(({ at }) => at >= since)
-    return recent.length ? Math.max(...recent.map(({ ms }) => ms)) : Infinity
+    return recent.length ? Math.max(this.smoothed ?? 0, ...recent.map(({ ms }) => ms)) : Infinity
   }
 
   #slownessFor(probes: number, referenceMs: number): number {

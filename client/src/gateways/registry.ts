@@ -36,7 +36,8 @@ export class Registry {
     const now = this.#env.now()
     return this.list.some(({ lastRequest, outcome, outcomeSince, failures, grade, entry }) => {
       if (lastRequest?.ok && (lastRequest.at > outcomeSince || now - lastRequest.at < SERVED_MS)) return true
-      if (outcome === 'opaque') return !this.list.some((member) => member.lastRequest?.ok === false)
+      // If requests fail where the probe is opaque, CORS blocks more than the probe.
+      if (outcome === 'opaque') return !this.list.some((one) => one.outcome === 'opaque' && !one.suspected && one.lastRequest?.ok === false)
       return outcome && grade > 0 ? true : entry.alive && failures < 2
     })
   }

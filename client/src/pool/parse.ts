@@ -52,6 +52,7 @@ export function parsePool(value: unknown, rules: UrlRules, dropped: string[] = [
     const parsed = read<PoolGateway>(entry!, {
       slot: () => slot,
       id: text,
+      owner: text,
       url,
       weight: () => weight,
       alive: () => alive !== false && state !== 'down',
@@ -60,7 +61,7 @@ export function parsePool(value: unknown, rules: UrlRules, dropped: string[] = [
       agent_state: (one) => text(one) || undefined,
       labels,
     })
-    // Only agents of the first release send an owner. For the others it can be read, but is not serialized.
+    // Where an agent sends no owner, it can be read all the same, but is not serialized.
     return Object.defineProperty(parsed, 'owner', { value: text(owner ?? parsed.id), enumerable: owner !== undefined })
   }
   const pool = read<Pool>((value ?? {}) as Fields, {

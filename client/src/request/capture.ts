@@ -13,8 +13,8 @@ const REQUEST_OPTIONS = [
 export interface Captured {
   target: string
   init: RequestInit & { method: string; headers: Headers }
-  /** The body of a Request object, which can only be read asynchronously. */
-  pendingBody: Promise<ArrayBuffer> | undefined
+  /** The body of a Request object, which can only be read asynchronously. Unlike bytes, a Blob survives a 307 in Node 20. */
+  pendingBody: Promise<Blob> | undefined
   kind: Kind
   glbp: NonNullable<GlbpInit['glbp']>
 }
@@ -43,7 +43,7 @@ export function capture({ env, options }: Core, input: Target, given?: GlbpInit)
   return {
     target: targetOf(input),
     init: { ...init, method, headers, ...(init.body && { body: copyBody(init.body) }) },
-    pendingBody: inheritsBody ? source.arrayBuffer() : undefined,
+    pendingBody: inheritsBody ? source.blob() : undefined,
     kind: classify({ ...glbp, method, streams, hasKey: headers.has(IDEMPOTENCY_KEY) }),
     glbp: { ...glbp },
   }

@@ -59,7 +59,7 @@ export class Exchange {
     if (init.signal?.aborted) this.#onAbort()
     else init.signal?.addEventListener('abort', this.#onAbort)
     const body = pendingBody && (await pendingBody)
-    if (body?.byteLength) init.body = body
+    if (body?.size) init.body = body
     if (this.#done) return
     this.#deadline.set(this.#limit('timeout'), () => {
       for (const { record } of this.#running) record.error = 'timeout'
@@ -173,7 +173,8 @@ export class Exchange {
   async #nextProbedGateway(): Promise<Member | undefined> {
     const { choice, prober, sync } = this.#context
     for (const { verdict } of this.#attempts) await verdict
-    if (this.#done || [...this.#tried].every((member) => member.passesProbes)) return undefined
+    const isOut = ({ health, outcome }: Member): boolean => health !== 'healthy' || outcome === 'refused' || outcome === 'error'
+    if (this.#done || ![...this.#tried].some(isOut)) return undefined
     const search = (): Promise<Member | undefined> => prober.findWorking(choice.ranked().filter((member) => !this.#tried.has(member)))
     const found = (await search()) ?? (await sync.refresh().then(search))
     return found && choice.pick(this.#session, this.#tried, found)

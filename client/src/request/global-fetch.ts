@@ -12,6 +12,8 @@ export class GlobalFetch {
   loops = false
   readonly #original = globalThis.fetch
 
+  readonly sendOriginal: typeof fetch = (input, init) => this.#original.call(undefined, input, init)
+
   readonly send: typeof fetch = async (input, init) => {
     const send = this.loops ? this.#original : globalThis.fetch
     if (init?.signal && !this.loops) outgoing.add(init.signal)
@@ -21,6 +23,11 @@ export class GlobalFetch {
     } finally {
       sending = false
     }
+  }
+
+  /** The global `fetch` may be a wrapper around this client. */
+  get isReplaced(): boolean {
+    return this.loops || globalThis.fetch !== this.#original
   }
 
   /** Whether a call of `glbp.fetch` is a client's own request that has come back. */

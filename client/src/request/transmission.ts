@@ -104,12 +104,19 @@ export class Transmission {
   }
 }
 
+/** Node holds the sources of `AbortSignal.any` weakly, and a timeout signal that is collected never fires. */
+const sources = new WeakMap<AbortSignal, AbortSignal>()
+
 /** A signal that also follows the caller's, which must still abort the body after the response has been returned. */
 function linkSignal(controller: AbortController, caller: AbortSignal | null | undefined): AbortSignal {
   const { signal } = controller
   if (!caller) return signal
   // Safari has AbortSignal.any since 17.4. It is preferred because it leaves no listener on a long-lived signal.
-  if (typeof AbortSignal.any === 'function' && caller instanceof AbortSignal) return AbortSignal.any([caller, signal])
+  if (typeof AbortSignal.any === 'function' && caller instanceof AbortSignal) {
+    const linked = AbortSignal.any([caller, signal])
+    sources.set(linked, caller)
+    return linked
+  }
   const abort = (): void => controller.abort(caller.reason)
   caller.addEventListener('abort', abort, { once: true })
   signal.addEventListener('abort', () => caller.removeEventListener('abort', abort))
