@@ -59,7 +59,7 @@ const url: Rule = (value, name) => {
     // What begins with a slash belongs to the page's origin, which is not known here.
     vetUrl(String(value).replace(/^\/\//, 'https://').replace(/^\//, 'https://page/'))
   } catch (error) {
-    throw new TypeError(`${name}: ${(error as Error).message}`)
+    throw new TypeError(`${name}: ${(error as Error).message}`, { cause: error })
   }
 }
 

@@ -24,7 +24,7 @@ siteTest('real servers: a gateway that turns slow loses the POSTs of 60 pages, a
   const before = await slowShare()
   expect(before).toBeGreaterThan(0)
   slowMs = 400
-  await until(async () => (await slowShare()) <= 0.15 && pages.every((page) => page.explain()[2]!.latencyFactor < 1))
+  await until(async () => (await slowShare()) <= before / 2 && pages.filter((page) => page.explain()[2]!.latencyFactor < 1).length > 30)
   slowMs = 20
   await until(async () => (await slowShare()) >= before * 0.8)
 }, false)

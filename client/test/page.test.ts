@@ -77,3 +77,31 @@ it('a worker resolves paths against its origin, and stays with one gateway', () 
   const glbp = createGlbp({ gateways: ['/one', '/two'], sharedSessions: true })
   expect([...new Set(Array.from({ length: 30 }, () => glbp.pick().url))]).toEqual([expect.stringMatching(/^http:\/\/page\//)])
 })
+
+it('a silent gateway is found although timers fire only once a second', async () => {
+  const world = new World()
+  cluster(world)
+  const after = (ms: number, run: () => void) => {
+    const timer = setTimeout(run, Math.ceil((Date.now() + ms + 1) / 1000) * 1000 - Date.now())
+    return () => clearTimeout(timer)
+  }
+  const glbp = createGlbp({ pool: pool(), env: { ...world.env(), after } })
+  world.hosts.set(glbp.pick().url, 'stall')
+  const done = vi.fn()
+  for (const method of ['GET', 'PUT']) void glbp.fetch('/api', { method }).then(done)
+  await world.pass(20_000)
+  expect(done).toHaveBeenCalledTimes(2)
+})
+
+it('a minute in which the page was frozen does not make a late gateway dead', async () => {
+  const world = new World()
+  cluster(world)
+  let frozenMs = 0
+  const glbp = createGlbp({ pool: pool(), env: { ...world.env(), now: () => performance.now() + frozenMs } })
+  world.hosts.set(glbp.pick().url, { ms: 1500 })
+  const response = glbp.fetch('/api', { method: 'POST' })
+  await world.pass(150)
+  frozenMs = 60_000
+  await world.pass(2000)
+  expect((await response).status).toBe(200)
+})

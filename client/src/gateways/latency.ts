@@ -3,7 +3,7 @@ export const FLOOR_MS = 20
 /** A difference must show in this many consecutive probes. */
 const WINDOW = 3
 /** A difference is large from this ratio on, and is over at `SIMILAR`. The gap between them prevents flapping. */
-const LARGE = 1.75
+const LARGE = 2
 const SIMILAR = 1.3
 const DECAY = 0.4
 const RESPONSE_TIMES = 16

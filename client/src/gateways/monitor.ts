@@ -8,6 +8,8 @@ import { Probe, type ProbeResult } from './probe.js'
 const DEAD_MS = 10_000
 /** Browsers open this many HTTP/1.1 connections per host. Further requests queue, and so do probes. */
 const BROWSER_CONNECTIONS = 6
+/** The last wait for a late probe takes several timers. After a stall of this thread, responses are read between them. */
+const WAIT_STEPS = 4
 const KNOCK_VALID_MS = 5000
 /** Failed requests trigger a probe at most this often. */
 const SUSPECT_GAP_MS = 250
@@ -158,47 +160,53 @@ export class Monitor {
 
   #measure(): Promise<ProbeResult | undefined> {
     const abort = (this.#abort = new AbortController())
-    const lateness = { confirmed: false }
-    void this.#detectSilence(abort.signal).then((confirmed) => (lateness.confirmed = confirmed))
-    return (this.probing = this.#probe.send(abort.signal).then((result) => {
+    this.probing = this.#probe.send(abort.signal).then((result) => {
       this.probing = undefined
       if (abort.signal.aborted) return undefined
       abort.abort()
-      if (result.outcome !== 'timeout') this.#queued = undefined
-      else if (this.#isQueued) {
+      if (result.outcome === 'timeout' && this.#isQueued) {
         this.#member.probedAt = this.#core.env.now()
         return undefined
-      } else if (!lateness.confirmed && this.#member.health === 'unresponsive') {
-        // The other gateways are silent as well. That time does not count against this one.
-        this.#silentSince = Infinity
       }
+      this.#queued = undefined
       this.record(result)
       return result
-    }))
+    })
+    void this.#detectSilence(this.probing, abort.signal)
+    return this.probing
   }
 
-  /** Runs beside a probe, until `ended`. @returns whether the probe was late while that of another gateway was not. */
-  async #detectSilence(ended: AbortSignal): Promise<boolean> {
-    const { env, options } = this.#core
+  /** Runs beside a probe. The gateway is silent if that is late while the probe of another gateway is not. */
+  async #detectSilence(probing: Promise<ProbeResult | undefined>, ended: AbortSignal): Promise<void> {
+    const { env, options: { probe: { timeoutMs } } } = this.#core
     const member = this.#member
-    if (member.hasFailed && !member.watchers.size) return false
-    const timer = new Timer(env)
-    ended.addEventListener('abort', () => timer.clear())
+    if (member.hasFailed && !member.watchers.size) return
     const startedAt = env.now()
-    const lateMs = Math.min(member.latency.lateProbeMs, options.probe.timeoutMs / 2)
+    const lateMs = Math.min(member.latency.lateProbeMs, timeoutMs / 2)
     // Other tabs and response bodies hold connections that this client cannot count, so a timeout raises the question too.
     const mayQueue = !!env.page && (member.watchers.size >= BROWSER_CONNECTIONS || member.outcome === 'timeout' || !!this.#queued)
+    // A timeout cuts the wait short. It comes first where timers are throttled, as in a hidden tab.
+    const staysSilent = async (ms: number): Promise<boolean> => {
+      const timer = new Timer(env)
+      const silent = await Promise.race([timer.sleep(ms).then(() => true), probing.then((result) => result?.outcome === 'timeout')])
+      timer.clear()
+      return silent && member.heardAt <= startedAt && !this.#isQueued
+    }
 
-    await timer.sleep(lateMs / 2)
-    if (this.#isQueued) return false
-    if (mayQueue && member.watchers.size && member.entry.alive) this.#probe.knock(ended, () => this.#noteQueue())
+    if (!(await staysSilent(lateMs / 2))) return
+    if (mayQueue && member.watchers.size && member.entry.alive && !ended.aborted) this.#probe.knock(ended, () => this.#noteQueue())
     const controlStartedAt = env.now()
-    if (!(await this.#host.doesAnotherRespond(member)) || ended.aborted) return false
-    // The slower the control was, the more time this gateway gets.
-    await timer.sleep(Math.max(mayQueue ? lateMs : lateMs / 2, env.now() - controlStartedAt))
-    if (member.heardAt > startedAt) return false
-    this.#declareSilent(startedAt)
-    return true
+    const responded = await this.#host.doesAnotherRespond(member)
+    const controlMs = env.now() - controlStartedAt
+    if (!responded || controlMs > timeoutMs / 2) {
+      // The others are late as well, so this time does not count against the gateway.
+      this.#silentSince = Infinity
+      return
+    }
+    const waitMs = Math.max(mayQueue ? lateMs : lateMs / 2, controlMs)
+    for (let step = 0; step < WAIT_STEPS; step++) if (!(await staysSilent(waitMs / WAIT_STEPS))) return
+    // Time in which this page was frozen does not count either.
+    this.#declareSilent(Math.max(startedAt, env.now() - timeoutMs))
   }
 
   /** Browsers delay WebSockets after repeated failures, so each reply is trusted for longer than the one before. */
