@@ -38,7 +38,9 @@ export class Latency {
 
   /** The time after which a probe is late. It allows for a new TCP and TLS connection. */
   get lateProbeMs(): number {
-    return this.#samples.length ? Math.max(200, 4 * Math.min(...this.#samples.map(({ ms }) => ms))) : 600
+    // The first probes include the handshakes. Until there are more, responses bound the round trip too.
+    const times = [...this.#samples.map(({ ms }) => ms), ...(this.#samples.length < WINDOW ? this.#responseTimes : [])]
+    return times.length ? Math.max(200, 4 * Math.min(...times)) : 600
   }
 
   /** Updates `slowness`. @returns whether it has changed. */
