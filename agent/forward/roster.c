@@ -19,7 +19,9 @@ static json_t *encode_host(const struct glbp_table *table, const struct glbp_gat
     glbp_fields_text(&fields, "label", text);
     glbp_fields_uint(&fields, "slot", gateway->slot);
     glbp_fields_text(&fields, "address", address);
-    glbp_fields_uint(&fields, "state", gateway->state);
+    /* A live agent vouches for its label, so its gateway may rejoin the ring, as in panic mode. */
+    bool vouched = gateway->state == GLBP_GATEWAY_SUSPECT && gateway->agent == GLBP_AGENT_LIVE;
+    glbp_fields_uint(&fields, "state", vouched ? GLBP_GATEWAY_ACTIVE : gateway->state);
     glbp_fields_bool(&fields, "has_weight", glbp_pool_weight(table, gateway) > 0);
     glbp_fields_bool(&fields, "closing",
                      gateway->agent == GLBP_AGENT_LIVE &&
