@@ -9,6 +9,7 @@ import { readFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
+import { childrenOf } from '../support/addresses/host.mjs';
 import { KeepalivedHost } from '../support/addresses/keepalived.mjs';
 import { ipv4, Site } from '../support/addresses/site.mjs';
 import { run, sleep } from '../support/cluster/sh.mjs';
@@ -99,13 +100,18 @@ async function throughput(site, record) {
   }
 }
 
-/** CPU time and memory of a process and its children, such as nft. */
+/** Memory of a process, and its CPU time including that of finished children, such as nft. */
 function usage(pid) {
   const read = (file) => readFileSync(`/proc/${pid}/${file}`, 'utf8');
   const kilobytes = (field) => Number(new RegExp(`${field}:\\s*(\\d+)`).exec(read('status'))?.[1] ?? 0);
   const ticks = read('stat').split(') ')[1].split(' ').slice(11, 15).reduce((sum, field) => sum + Number(field), 0);
-  const total = { cpuMs: 10 * ticks, resident: kilobytes('VmRSS'), anonymous: kilobytes('RssAnon') };
-  for (const child of read(`task/${pid}/children`).match(/\d+/g) ?? [])
+  return { cpuMs: 10 * ticks, resident: kilobytes('VmRSS'), anonymous: kilobytes('RssAnon') };
+}
+
+/** keepalived does its work in a child that keeps running. */
+function daemonUsage(name, pid) {
+  const total = usage(pid);
+  for (const child of name === 'keepalived' ? childrenOf(pid) : [])
     for (const [key, value] of Object.entries(usage(child))) total[key] += value;
   return total;
 }
@@ -113,10 +119,10 @@ function usage(pid) {
 async function idle(site, record) {
   const daemons = site.hosts.flatMap(({ processes }) => Object.entries(processes)).filter(([name]) => name !== 'app');
   await sleep(2000);
-  const before = daemons.map(([, { pid }]) => usage(pid));
+  const before = daemons.map(([name, { pid }]) => daemonUsage(name, pid));
   await sleep(IDLE_S * 1000);
   daemons.forEach(([name, { pid }], i) => {
-    const after = usage(pid);
+    const after = daemonUsage(name, pid);
     record(`idle ${name}: CPU, ms/s`, (after.cpuMs - before[i].cpuMs) / IDLE_S);
     record(`idle ${name}: resident memory, kB`, after.resident);
     record(`idle ${name}: anonymous memory, kB`, after.anonymous);

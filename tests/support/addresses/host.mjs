@@ -13,6 +13,8 @@ const GLBPD = resolve(process.env.GLBPD ?? 'build/release/bin/glbpd');
 export const GLBPCTL = join(dirname(GLBPD), 'glbpctl');
 const APP = fileURLToPath(new URL('app.mjs', import.meta.url));
 
+export const childrenOf = (pid) => (readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []).map(Number);
+
 /** A prefix that runs a program with only these capabilities. */
 export const withCapabilities = (...names) =>
   ['setpriv', '--inh-caps=-all', `--bounding-set=${['-all', ...names.map((name) => `+${name}`)].join()}`];
