@@ -28,6 +28,9 @@ read(PAGE).split('\n').forEach((line, k) => {
     add(`${rule} has no mutant: write one in ${MUTANTS}`);
 });
 
+// The forwarder's rules can be cited, too. They are tested outside tests/protocol.
+for (const [, rule] of read('docs/forwarders.md').matchAll(/^\*\*(V\d+)\.\*\*/gm)) rules.add(rule);
+
 const texts = files((path) => path !== 'tests/lint/rules.mjs'
   && !/\.(png|bin)$|(^|\/)(LICENSE|package-lock\.json)$/.test(path));
 const pages = new Set(texts.map((path) => basename(path)));
