@@ -5,7 +5,7 @@
 #   nodes.sh NODE ACTION      NODE: bff-1 …, of the demo whose folder $GLBP_DEMO is
 #
 #   kill, freeze, fail, slow  the BFF: SIGKILL; SIGSTOP; answers 503; answers after 3 s
-#   lag                       the BFF stays healthy, and responds after 400 ms
+#   lag                       the BFF stays healthy, and responds after 250 ms
 #   drain                     the gateway gets no more requests
 #   off                       SIGKILL of BFF and agent together
 #   restart                   both end in order, and start again
@@ -13,7 +13,7 @@
 # shellcheck disable=SC2154 # dir, BIN and bff_port are the demo's, or in its file of settings
 
 SLOW_MS=3000
-LAG_MS=400
+LAG_MS=250 # the page's 20 requests a second still fit into a browser's six connections
 bold='' plain='' colours=('' '' '' '')
 if [ -t 1 ] && [ -z "${NO_COLOR:-}" ]; then
     # shellcheck disable=SC2034 # bold is the demo's

@@ -11,7 +11,7 @@ export const ACTIONS: readonly Action[] = [
   { what: 'kill', label: 'Kill', title: 'kill -9 of the BFF' },
   { what: 'freeze', label: 'Freeze', title: 'SIGSTOP of the BFF: connections stay open without a response' },
   { what: 'fail', label: '503', title: 'the BFF returns 503' },
-  { what: 'lag', label: '+400 ms', title: 'the BFF stays healthy but responds 400 ms later, so its share drops' },
+  { what: 'lag', label: '+250 ms', title: 'the BFF stays healthy but responds 250 ms later, so its share drops' },
   { what: 'slow', label: '+3 s', title: 'the BFF responds after 3 s and fails its health checks' },
   { what: 'drain', label: 'Drain', title: 'glbpctl drain: it gets no more requests' },
   { what: 'off', label: 'Power off', title: 'kill -9 of BFF and agent together' },
