@@ -1,6 +1,7 @@
 # The npm package: types, Vitest, bundle size and packaging.
 lane=first
 builds=(asan-ubsan)
+packages=(openssl)
 node_modules=(client)
 
 run() {
