@@ -110,9 +110,11 @@ static bool read_parameters(const struct glbp_request *request, struct query *qu
                                                     &wait, ret->error_buf, sizeof(ret->error_buf)))
         query->error = ret->error_buf;
     query->wait_ms = wait.wait_ms > 0 ? wait.wait_ms : GLBP_WAIT_MS_MAX;
-    if (query->error != NULL)
-        glbp_answer_error(ret, MHD_HTTP_BAD_REQUEST, query->error);
-    return query->error == NULL;
+    if (query->error == NULL)
+        return true;
+    glbp_answer_error(ret, MHD_HTTP_BAD_REQUEST, query->error);
+    ret->close = true;
+    return false;
 }
 
 /* ---- selecting pools ---- */
