@@ -13,7 +13,8 @@ const FROM_GIT = join(ROOT, 'build/apps/git');
 const gateway = await listen(echo);
 // Nothing listens at the first URL, and its weight makes it the first choice.
 const GATEWAYS = JSON.stringify([{ url: 'http://127.0.0.2:3999', weight: 65535 }, { url: gateway.url, weight: 1 }]);
-const CLIENT = `createGlbp({ gateways: ${GATEWAYS} })`;
+// The warning about that gateway can come after the response, and Jest fails a test that logs after it has ended.
+const CLIENT = `createGlbp({ gateways: ${GATEWAYS}, env: { warn() {} } })`;
 const REQUIRE = `const axios = require('axios'), { createGlbp } = require('glbp-client'), { glbpAdapter } = require('glbp-client/axios');`;
 const IMPORT = `import axios from 'axios'; import { createGlbp } from 'glbp-client'; import { glbpAdapter } from 'glbp-client/axios';`;
 const GET = `axios.create({ adapter: glbpAdapter(${CLIENT}) }).get('/echo')`;
