@@ -169,6 +169,8 @@ static bool run_loop(struct forwarder *forwarder, int signal_fd)
             {.fd = follower->waiting ? follower->requests_fd : -1, .events = POLLIN},
         };
         if (poll(fds, sizeof(fds) / sizeof(*fds), wait_ms) > 0 && fds[0].revents != 0) {
+            for (size_t i = 0; i < forwarder->groups_n; i++)
+                glbp_forward_group_stop(&forwarder->groups[i]);
             glbp_log(LOG_NOTICE, "FORWARD",
                      "stopped; the routes stay until glbpctl forward --cleanup removes them");
             return true;

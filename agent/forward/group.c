@@ -218,6 +218,13 @@ uint64_t glbp_forward_group_step(struct glbp_forward_group *group, bool caught_u
     return next_ms;
 }
 
+void glbp_forward_group_stop(const struct glbp_forward_group *group)
+{
+    for (size_t i = 0; i < group->addresses.n; i++)
+        if (group->states[i].hold.reason != GLBP_HOLD_NONE)
+            (void)glbp_link_send(group->link, own_packet(group, i, GLBP_PACKET_CLAIM));
+}
+
 static void collect_warnings(struct glbp_forward_group *group, uint64_t now_ms)
 {
     if (group->differing[0] != '\0')

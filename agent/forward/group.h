@@ -53,6 +53,9 @@ void glbp_forward_group_hear(struct glbp_forward_group *group, const struct glbp
 /* Takes, announces and releases addresses. Returns when the next step is due. */
 uint64_t glbp_forward_group_step(struct glbp_forward_group *group, bool caught_up, uint64_t now_ms);
 
+/* Announces the held addresses before exiting, so that a restart has the full 3 s of rule V6. */
+void glbp_forward_group_stop(const struct glbp_forward_group *group);
+
 /* The request that reports to the agent. host_error: a further warning, or "". */
 json_t *glbp_forward_group_report(struct glbp_forward_group *group, const char *host_error,
                                   uint64_t now_ms);
