@@ -86,6 +86,17 @@ describe('on a simulated clock', () => {
     }
   })
 
+  it('a page leaves a gateway where its requests fill all connections, so that probes time out', async () => {
+    const { world, pages: [page], run } = setUp(1, [20, 20, 20])
+    await run(10)
+    const home = page!.pick().url
+    world.hosts.set(home, ({ path }) => (path === '/health' ? 'stall' : { ms: 60_000 }))
+    for (let k = 0; k < 6; k++) void page!.fetch('/order', { method: 'POST' })
+    await run(20)
+    expect(page!.pick().url).not.toBe(home)
+    expect(world.warnings).toEqual([])
+  })
+
   it('sessions and keys do not move for latency', async () => {
     const { pages, run } = setUp(12, [20, 20, 400], { loadBalancing: 'host-dependent' })
     const before = homes(pages)

@@ -23,6 +23,7 @@ export class Latency {
 
   addProbe(ms: number, at: number): void {
     this.smoothed = this.smoothed === null ? ms : this.smoothed + DECAY * (ms - this.smoothed)
+    this.unsettled = true
     this.#samples = [...this.#samples, { ms: Math.max(ms, FLOOR_MS), at }].slice(-WINDOW)
   }
 

@@ -165,7 +165,9 @@ export class Monitor {
       if (abort.signal.aborted) return undefined
       abort.abort()
       if (result.outcome === 'timeout' && this.#isQueued) {
+        // The gateway is alive, but a new request would wait just as long.
         this.#member.probedAt = this.#core.env.now()
+        this.#member.latency.addProbe(result.ms, this.#member.probedAt)
         return undefined
       }
       this.#queued = undefined

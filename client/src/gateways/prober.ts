@@ -182,7 +182,7 @@ export class Prober {
     if (hasResponse(result)) this.#noteOnline(result.ms)
     const peers = this.#core.registry.list.filter((one) => one.passesProbes && one.entry.weight > 0).map(({ latency }) => latency)
     // A gateway with an open question may have been waiting for this measurement.
-    for (const latency of peers.filter((one) => one === member.latency || one.unsettled))
+    for (const latency of peers.filter(({ unsettled }) => unsettled))
       if (latency.compareWith(peers.filter((peer) => peer !== latency))) this.#choice.moveTo()
     this.#on.probed(member, result)
   }

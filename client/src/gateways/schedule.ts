@@ -123,7 +123,7 @@ export class Schedule {
       if (this.#urgent.has(member)) return -Infinity
       if (!member.passesProbes) return after(Math.min(BACKOFF_MS * 2 ** (member.failures - 1), backoffMaxMs))
       if (!shortlist.has(member)) return rareDueAt
-      return after(member.latency.unsettled ? this.#intervalMs / 2 : intervalMs)
+      return after(member.latency.unsettled && member.entry.weight > 0 ? this.#intervalMs / 2 : intervalMs)
     }
     const waiting = registry.prune().filter((member) => !this.#probes.isChecking(member))
     for (const member of sortByRank(waiting, (one) => [dueAt(one), one.probedAt])) {
