@@ -233,11 +233,3 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
     if (status !== before.status || gateways !== before.gateways || active !== before.active) this.emit('update', undefined)
   }
 }
-
-/**
- * Creates a client. It follows the pool from `start` on; `pick` and `fetch` work at once with the gateways that are known.
- * @throws TypeError that names the invalid option.
- */
-export function createGlbp(options: GlbpOptions): Glbp {
-  return new Client(options)
-}

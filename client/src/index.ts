@@ -1,6 +1,16 @@
-export { createGlbp } from './client.js'
+import { Client } from './client.js'
+import type { Glbp, GlbpOptions } from './types.js'
+
 export { GlbpError } from './error.js'
 export type {
   Attempt, Env, Explanation, Gateway, Glbp, GlbpEvents, GlbpInit, GlbpOptions, Health, Labels, LoadBalancing, Pool, PoolGateway,
   Snapshot, Socket, StaticGateway, Status, Stream, Target,
 } from './types.js'
+
+/**
+ * Creates a client. It follows the pool from `start` on; `pick` and `fetch` work at once with the gateways that are known.
+ * @throws TypeError that names the invalid option.
+ */
+export function createGlbp(options: GlbpOptions): Glbp {
+  return new Client(options)
+}
