@@ -45,17 +45,19 @@ const CLIENTS = {
   },
   fresh: (host) => () => post(host, false),
   curl: (host) => () => curl(host),
-  async page(host) {
+  async page(host, { heartbeat = false } = {}) {
     const page = await openPage(host);
+    if (heartbeat) await page.evaluate(() => setInterval(() => fetch(`/health?${Date.now()}`), 250));
     const order = async ([path, ms]) => (await fetch(path, { method: 'POST', signal: AbortSignal.timeout(ms) })).text();
     return () => page.evaluate(order, [orderPath(), TIMEOUT_MS]);
   },
+  pageWithHeartbeat: (host) => CLIENTS.page(host, { heartbeat: true }),
   async reload(host) {
     const page = await openPage(host);
     return async () => (await page.reload({ timeout: TIMEOUT_MS })).text();
   },
 };
-const PAUSES_MS = { keepalive: 20, fresh: 80, curl: 200, page: 20, reload: 500 };
+const PAUSES_MS = { keepalive: 20, fresh: 80, curl: 200, page: 20, pageWithHeartbeat: 20, reload: 500 };
 
 const results = [];
 const loops = [];

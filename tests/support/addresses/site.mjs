@@ -39,7 +39,7 @@ export class Site {
     const { hosts = 3, addresses = ipv4(hosts), clients = ['keepalive', 'fresh'], HostClass = Host } = options;
     Object.assign(this, { options, addresses, kinds: clients });
     writeFileSync(join(this.dir, 'key'), randomBytes(32).toString('hex'), { mode: 0o600 });
-    if (clients.includes('page')) makeCertificate(join(this.dir, 'tls'), 'shop.test');
+    if (clients.some((kind) => /^page|^reload/.test(kind))) makeCertificate(join(this.dir, 'tls'), 'shop.test');
     this.hosts = Array.from({ length: hosts }, (_, i) => new HostClass(this, i + 1));
   }
 

@@ -64,16 +64,15 @@ async function gatewayHangs(site, t) {
   return assertRecovers(site, lost);
 }
 
-/** Requests that a dead gateway has already accepted may time out. No other request of the page may fail. */
+/** The heartbeat draws the reset, after which Chromium retries the requests that were waiting. */
 const inChromium = (name, fault) => ({
   name: `Chromium: ${name}`,
   slow: true,
-  clients: ['page'],
+  clients: ['pageWithHeartbeat'],
   async run(site, t) {
     const { results, failed } = await fault(site, t);
-    t.diagnostic(`longest wait: ${Math.round(Math.max(...results.map(({ ms }) => ms)))} ms; ${failed.length} failed`);
-    assert.deepEqual(failed.filter(({ error }) => !/timed out/.test(error)), []);
-    assert.ok(failed.length <= 1);
+    t.diagnostic(`longest wait: ${Math.round(Math.max(...results.map(({ ms }) => ms)))} ms`);
+    assert.deepEqual(failed, []);
   },
 });
 

@@ -83,17 +83,19 @@ export const cases = [
   },
   {
     name: 'restarting each agent and forwarder moves nothing',
-    async run(site) {
+    async run(site, t) {
       const routerView = () => site.addresses.map((address) => site.network.neighbours.get(address));
-      const before = routerView();
       for (const host of site.hosts) {
+        const [before, start] = [routerView(), now()];
         await host.restart('forwarder');
         await logged(host, /stopped.*took/s);
+        const overdue = now() - start >= 3000; // the address then has to move (rule V6)
         await host.restart('agent');
         await site.settled();
+        if (overdue) t.diagnostic(`skipped: the check for moves: restarting the forwarder of ${host.name} took over 3 s`);
+        else assert.deepEqual(routerView(), before);
       }
       await assertBackToNormal(site);
-      assert.deepEqual(routerView(), before);
     },
   },
   {
