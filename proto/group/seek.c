@@ -1,4 +1,6 @@
-/* Long-lost members (rule T12). Such a member may be behind a partition, or its address may have been given to a host of another cluster. A hello would invite either to join. A seek names the process that it is meant for, and any other ignores it. */
+/* Long-lost members (rule T12). Such a member may be behind a partition, or its address may have
+ * been given to a host of another cluster. A hello would invite either to join. A seek names the
+ * process that it is meant for, and any other ignores it. */
 #include "proto/group/group.h"
 
 /* Without signatures nothing needs to expire: the other host rejects unknown sources (rule T4). */
@@ -32,7 +34,8 @@ static void send_seek(struct glbp_group *group, const struct glbp_member *member
     send->to_is_proven = true;
     send->to = member->said.addr;
     send->every_key = group->me.newest_key == GLBP_KEY_ANY;
-    glbp_self_commit(group, send, glbp_message_pack(&group->msg, send->payload, sizeof(send->payload)));
+    glbp_self_commit(group, send,
+                     glbp_message_pack(&group->msg, send->payload, sizeof(send->payload)));
 }
 
 void glbp_seek_settle(struct glbp_group *group)
@@ -41,7 +44,8 @@ void glbp_seek_settle(struct glbp_group *group)
     size_t n = group->members.n;
     if (group->now.mono_ms < seek->due_ms)
         return;
-    seek->due_ms = group->now.mono_ms + group->config.hello_ms / 2; /* skips extra hellos */
+    /* The shortest regular interval, so that extra hellos cause no extra seeks. */
+    seek->due_ms = group->now.mono_ms + group->config.hello_ms * 9 / 10;
     for (size_t i = 0; i < n; i++)
         expire(group, &group->members.all[i]);
     for (size_t tried = 0; tried < n; tried++) {

@@ -254,6 +254,17 @@ void peace_watch(struct run *run)
     run_call_at(run, world->now_ms + run->setup.hello_ms / 2, CALL_WATCH, 0);
 }
 
+/* Rule T12: such a host sends one seek per hello interval. */
+static bool seeks(const struct sim_host *host)
+{
+    struct glbp_member_view view;
+    for (size_t i = 0; host->group && glbp_group_member(host->group, sim_host_now(host), i, &view);
+         i++)
+        if (view.expired)
+            return true;
+    return false;
+}
+
 /* No war: in peace nobody says much more than its hellos. */
 static void check_rates(struct run *run)
 {
@@ -281,9 +292,10 @@ static void check_rates(struct run *run)
     for (size_t i = 0; i < world->hosts_n; i++) {
         uint64_t sent = world->hosts[i].sent - run->sent[i];
         uint64_t due = length_ms / world->hosts[i].config.hello_ms + 1;
+        uint64_t seeks_due = seeks(&world->hosts[i]) ? due : 0;
         if (run->shape == SHAPE_PATTERN) /* what others say of themselves goes over it */
             due *= world->hosts_n;
-        if (sent > 3 * due + 20 + tables * (10 + 6 * slices))
+        if (sent > 3 * due + seeks_due + 20 + tables * (10 + 6 * slices))
             sim_fail(world,
                      "war: %s sent %" PRIu64 " datagrams in %" PRIu64 " ms of peace, %" PRIu64
                      " hellos were due, %" PRIu64 " tables made",
