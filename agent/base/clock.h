@@ -24,4 +24,7 @@ void glbp_clock_timer(uv_timer_t *timer, uv_timer_cb callback, uint64_t wait_ms)
 /* CPU time of the calling thread, us: for the bound on callbacks of the loop. */
 uint64_t glbp_clock_thread_cpu_us(void);
 
+/* Monotonic microseconds, for short intervals. Makes no system call. */
+uint64_t glbp_clock_mono_us(void);
+
 #endif

@@ -19,7 +19,7 @@
 
 uint64_t glbp_agent_callback_begins(void)
 {
-    return GLBP_CALLBACK_US_MAX > 0 ? glbp_clock_thread_cpu_us() : uv_hrtime() / 1000;
+    return GLBP_CALLBACK_US_MAX > 0 ? glbp_clock_thread_cpu_us() : glbp_clock_mono_us();
 }
 
 /* No callback takes more of the loop than 10 ms of its own CPU time (ARCHITECTURE.md, Threads), nor
