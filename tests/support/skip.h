@@ -27,14 +27,20 @@ static inline bool can_create_namespaces(void)
     return child > 0 && waitpid(child, &status, 0) == child && status == 0;
 }
 
-/* tcase_add_test() for a test whose body or fixture creates a network or mount namespace. */
-static inline void add_namespace_test(TCase *tcase, const TTest *test)
+/* tcase_add_loop_test() for a test whose body or fixture creates a network or mount namespace. */
+static inline void add_namespace_loop_test(TCase *tcase, const TTest *test, int from, int to)
 {
     if (can_create_namespaces())
-        tcase_add_test(tcase, test);
+        tcase_add_loop_test(tcase, test, from, to);
     else
-        printf("# skipped: %s: creating a namespace needs root\n", test->name);
+        for (int i = from; i < to; i++)
+            printf("# skipped: %s: creating a namespace needs root\n", test->name);
     fflush(stdout);
+}
+
+static inline void add_namespace_test(TCase *tcase, const TTest *test)
+{
+    add_namespace_loop_test(tcase, test, 0, 1);
 }
 
 #endif

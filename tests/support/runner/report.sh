@@ -30,7 +30,7 @@ show_failures() {
     if [ "$(wc -l <"$1")" -le 200 ]; then
         cat "$1"
     else
-        grep -anE -A 30 '^ *not ok|:[0-9]+:[FE]:|^ ?FAIL|Sanitizer' "$1" | head -200
+        grep -anE -A 30 '^ *not ok|:[0-9]+:[FES]:|^ ?FAIL|Sanitizer' "$1" | head -200
         echo "---- last lines"
         tail -40 "$1"
     fi

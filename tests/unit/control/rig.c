@@ -101,6 +101,7 @@ void rig_open(struct rig *rig, uint64_t idle_ms)
     memset(rig, 0, sizeof(*rig));
     snprintf(rig->dir, sizeof(rig->dir), "/tmp/glbp-control-XXXXXX");
     ck_assert_ptr_nonnull(mkdtemp(rig->dir));
+    ck_assert_int_eq(chmod(rig->dir, 0700), 0); /* whatever umask the test has set */
     snprintf(rig->path, sizeof(rig->path), "%s/run/control.sock", rig->dir);
     ck_assert_int_eq(uv_loop_init(&rig->loop), 0);
     ck_assert_msg(rig_try(rig, idle_ms) == 0, "%s", rig->err);

@@ -4,8 +4,10 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/resource.h>
 #include <unistd.h>
 
+#include "tests/support/skip.h"
 #include "tests/unit/http/rig.h"
 
 static struct rig rig;
@@ -92,6 +94,10 @@ static long nice_of(const char *task)
 /* Field 19 of stat: all threads but this one are at 5, and take no signal. */
 START_TEST(threads_are_nice)
 {
+    if (getpriority(PRIO_PROCESS, 0) > 5 && geteuid() != 0) {
+        report_skip("the tests run at a nice value above 5, which only root can lower");
+        return;
+    }
     unsigned nice = 0;
     unsigned n = 0;
     start();

@@ -170,15 +170,21 @@ static void wait_until_none_is_open(void)
 
 START_TEST(ten_thousand_resets)
 {
+    unsigned files = rig_files();
     for (int i = 0; i < 2000; i++)
         reset_one(i);
     wait_until_none_is_open();
-    unsigned files = rig_files();
     uint64_t before_kb = rss_kb();
     for (int i = 0; i < 10000; i++)
         reset_one(i);
     wait_until_none_is_open();
-    ck_assert_uint_eq(rig_files(), files);
+    /* The server may still be accepting and closing connections from its backlog. */
+    unsigned open_files = rig_files();
+    for (uint64_t end_ms = rig_now_ms() + 10000; open_files != files && rig_now_ms() < end_ms;) {
+        usleep(1000);
+        open_files = rig_files();
+    }
+    ck_assert_uint_eq(open_files, files);
     ck_assert_uint_lt(rss_kb(), before_kb + GROWTH_KB);
     struct reply reply;
     rig_get(rig.port, "/pool", "", &reply);

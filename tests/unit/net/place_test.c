@@ -174,11 +174,11 @@ Suite *net_place_suite(void)
     add_namespace_test(tcase, an_interface_comes_back_under_another_name);
     add_namespace_test(tcase, two_links_may_have_one_link_local_address);
     add_namespace_test(tcase, a_short_lived_ipv6_address_is_not_used);
-    tcase_add_test(tcase, the_address_follows_the_default_route);
-    tcase_add_test(tcase, the_subnet_of_a_peer_outranks_the_default_route);
-    tcase_add_loop_test(tcase, a_floating_address_is_neither_chosen_nor_a_fallback, 0,
-                        (int)(sizeof(floating) / sizeof(*floating)));
-    tcase_add_test(tcase, a_temporary_address_is_not_chosen_without_a_route);
+    add_namespace_test(tcase, the_address_follows_the_default_route);
+    add_namespace_test(tcase, the_subnet_of_a_peer_outranks_the_default_route);
+    add_namespace_loop_test(tcase, a_floating_address_is_neither_chosen_nor_a_fallback, 0,
+                            (int)(sizeof(floating) / sizeof(*floating)));
+    add_namespace_test(tcase, a_temporary_address_is_not_chosen_without_a_route);
     suite_add_tcase(suite, tcase);
     return suite;
 }
