@@ -45,7 +45,5 @@ uint64_t glbp_clock_thread_cpu_us(void)
 
 uint64_t glbp_clock_mono_us(void)
 {
-    struct timespec now;
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+    return read_ns(CLOCK_MONOTONIC) / 1000;
 }

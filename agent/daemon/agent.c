@@ -1,5 +1,6 @@
 #include "agent/daemon/agent.h"
 
+#include <errno.h>
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
@@ -147,7 +148,8 @@ static int start_faces(struct glbp_agent *agent)
     glbp_store_publish(agent->store, &view);
     int result = glbp_listeners_start(agent->store, agent->started_ms, &agent->listeners);
     if (result != 0) {
-        glbp_log(3, "HTTP", "cannot start the HTTP server: %s", strerror(result));
+        glbp_log(3, "HTTP", "cannot start the HTTP server: %s",
+                 result == ENOMEM ? "out of memory" : strerror(result));
         return -1;
     }
     agent->http = glbp_listeners_http(agent->listeners);
