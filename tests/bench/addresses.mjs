@@ -9,9 +9,8 @@ import { readFileSync } from 'node:fs';
 import { loadavg } from 'node:os';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
-import { childrenOf } from '../support/addresses/host.mjs';
 import { KeepalivedHost } from '../support/addresses/keepalived.mjs';
-import { ipv4, Site } from '../support/addresses/site.mjs';
+import { eventually, ipv4, Site } from '../support/addresses/site.mjs';
 import { run, sleep } from '../support/cluster/sh.mjs';
 import { median } from './stats.mjs';
 
@@ -54,7 +53,10 @@ async function power(site, record) {
     record(`power cut, ${name}: failed`, own.filter(({ error }) => error).length, own.length);
     record(`power cut, ${name}: longest wait, ms`, Math.max(...own.map(({ ms }) => ms)));
   }
-  await host.boot();
+  // The gateway starts first, so that keepalived needs no health check to wait for it.
+  await host.boot(['app']);
+  await eventually(() => host.get(3000, '/health'));
+  host.start(...host.services.filter((service) => service !== 'app'));
   await site.settled();
   await sleep(1500);
   await recordLosses(site, record, 'the host returns');
@@ -111,7 +113,7 @@ function usage(pid) {
 /** keepalived does its work in a child that keeps running. */
 function daemonUsage(name, pid) {
   const total = usage(pid);
-  for (const child of name === 'keepalived' ? childrenOf(pid) : [])
+  for (const child of name === 'keepalived' ? readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) : [])
     for (const [key, value] of Object.entries(usage(child))) total[key] += value;
   return total;
 }

@@ -7,13 +7,10 @@ import { dirname, join, resolve } from 'node:path';
 import readline from 'node:readline';
 import { fileURLToPath } from 'node:url';
 import { Process } from '../cluster/process.mjs';
-import { now } from '../cluster/sh.mjs';
 
 const GLBPD = resolve(process.env.GLBPD ?? 'build/release/bin/glbpd');
 export const GLBPCTL = join(dirname(GLBPD), 'glbpctl');
 const APP = fileURLToPath(new URL('app.mjs', import.meta.url));
-
-export const childrenOf = (pid) => (readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? []).map(Number);
 
 /** A prefix that runs a program with only these capabilities. */
 export const withCapabilities = (...names) =>
@@ -81,9 +78,7 @@ export class Host {
 
   /** No packet leaves the host afterwards, not even a reset. Resolves with the time of the cut. */
   async cutPower() {
-    for (const running of Object.values(this.processes)) running.kill('SIGSTOP');
-    const time = now();
-    await this.site.network.setPort(this.number, 'down');
+    const time = await this.site.network.unplug(this.number);
     await Promise.all(Object.keys(this.processes).map((service) => this.stop(service, 'SIGKILL')));
     await this.site.network.removeHost(this.number);
     return time;

@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { childrenOf, Host } from './host.mjs';
+import { Host } from './host.mjs';
 
 export class KeepalivedHost extends Host {
   services = ['app', 'keepalived'];
@@ -42,14 +42,6 @@ export class KeepalivedHost extends Host {
     for (const stale of [main, vrrp]) rmSync(stale, { force: true });
     return ['keepalived', '--dont-fork', '--log-console', '--no-syslog', '--vrrp', '--use-file', join(this.dir, 'keepalived.conf'),
       '--pid', main, '--vrrp_pid', vrrp];
-  }
-
-  /** The VRRP process is a child, and must fall silent at the same moment. */
-  cutPower() {
-    const { keepalived } = this.processes;
-    keepalived.kill('SIGSTOP');
-    for (const pid of childrenOf(keepalived.pid)) process.kill(pid, 'SIGKILL');
-    return super.cutPower();
   }
 
   setDrained(drained) {

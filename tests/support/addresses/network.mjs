@@ -89,6 +89,7 @@ export class Network {
       'address add 10.9.0.254/24 dev wan', 'address add fd09::fe/64 dev wan');
     await this.client.ip('link set eth0 up', 'address add 10.9.0.1/24 dev eth0', 'address add fd09::1/64 dev eth0',
       'route add default via 10.9.0.254', 'route add ::/0 via fd09::fe');
+    this.console = new Process(this.router.argv('ip', '-force', '-batch', '-'), { log, talk: true });
     this.monitor = new Process(this.router.argv('ip', 'monitor', 'neigh'), { log, talk: true });
     readline.createInterface({ input: this.monitor.child.stdout }).on('line', (line) => {
       const [address] = line.split(' ');
@@ -117,6 +118,14 @@ export class Network {
     return this.router.ip(`link set port${number} ${state}`);
   }
 
+  /** Resolves with the time of the cut. An `ip` that is already running makes that time accurate. */
+  async unplug(number) {
+    const time = now();
+    this.console.child.stdin.write(`link set port${number} down\n`);
+    await this.setPort(number, 'down');
+    return time;
+  }
+
   /** Drops the matching IP packets between one host and the others. Resolves with a function that heals the cut. */
   async partition(number, match = '') {
     const others = [...this.#hosts.keys()].filter((other) => other !== number);
@@ -137,6 +146,7 @@ export class Network {
   }
 
   async stop() {
+    this.console?.kill('SIGKILL');
     this.monitor?.kill('SIGKILL');
     await Promise.all([this.router, this.client, ...this.#hosts.values()].map((namespace) => namespace?.remove()));
   }
