@@ -39,6 +39,6 @@ clusterTest('an agent at rest wakes for datagrams and checks, and takes little m
       t.diagnostic(`${more('wakes').toFixed(1)} wake-ups a second, allowed ${allowed.toFixed(1)}; ${
         Math.round(more('cpu_ms') * 60)} ms of CPU a minute; ${use.anonymous_kb} KB of anonymous memory`);
       assert.ok(more('wakes') <= 1.5 * allowed, 'it wakes for nothing');
-      assert.ok(use.anonymous_kb <= 4096, `${use.anonymous_kb} KB of anonymous memory`);
+      assert.ok(use.anonymous_kb <= 3072, `${use.anonymous_kb} KB of anonymous memory`);
     });
   });

@@ -227,7 +227,7 @@ END_TEST
 START_TEST(stale_without_the_loop)
 {
     struct glbp_table *table = rig_table(17);
-    table->head.hold_ms = 150;
+    table->head.hold_ms = 1500;
     rig_put(&rig, 0, table);
     rig_put(&rig, 1, rig_table(1));
     glbp_store_confirm(rig.store, 0, glbp_clock_mono_ms(), true);
@@ -236,12 +236,12 @@ START_TEST(stale_without_the_loop)
     ck_assert_ptr_null(rig_field(&reply, "GLBP-Stale"));
     get("/ready", &reply);
     ck_assert_int_eq(reply.status, 200);
-    rig_sleep_ms(200);
+    rig_sleep_ms(1550);
     static const char *const fields[] = {"", "If-None-Match: *\r\n"};
     for (size_t i = 0; i < 2; i++) {
         rig_get(rig.port, "/pool", fields[i], &reply);
         ck_assert_str_eq(rig_field(&reply, "GLBP-Stale"), "1");
-        ck_assert_int_ge(age_ms(&reply), 200);
+        ck_assert_int_ge(age_ms(&reply), 1550);
     }
     get("/next/web", &reply);
     ck_assert_str_eq(rig_field(&reply, "GLBP-Stale"), "1");
