@@ -95,8 +95,7 @@ static struct line *line_new(int severity, const char *text, size_t len)
 static struct line *dropped_line(uint64_t dropped)
 {
     char text[80];
-    snprintf(text, sizeof(text), "%" PRIu64 " lines were dropped: stderr did not take them",
-             dropped);
+    snprintf(text, sizeof(text), "%" PRIu64 " lines were dropped: stderr was blocked", dropped);
     char buf[GLBP_LOG_LINE_SIZE];
     size_t len = glbp_log_line(glbp_clock_now().wall_ms, 4, "LOG", text, sink.json, buf);
     return line_new(4, buf, len);

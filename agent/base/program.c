@@ -57,7 +57,7 @@ static const char *why_not(const char *path, int error)
     if (there && error == EACCES && (st.st_mode & 0111) == 0)
         return "it is not executable: chmod +x";
     if (there && error == ENOENT)
-        return "the interpreter in its first line is not there";
+        return "the interpreter in its first line does not exist";
     if (error == ENOEXEC)
         return "it is neither a binary of this machine nor a script that begins with #!";
     return strerrordesc_np(error);
@@ -108,9 +108,9 @@ static const char *watch(int process, int out, uint32_t limit_ms, struct output 
         else
             fds[0].fd = -1;
         if (output->total > GLBP_PROGRAM_OUTPUT_MAX)
-            return "its output does not end";
+            return "too much output";
     }
-    return "it did not end in time";
+    return "timed out";
 }
 
 /* ---- the end ---- */
@@ -143,7 +143,7 @@ static void say(char *text, int status, const char *killed, struct output *outpu
     if (killed != NULL)
         snprintf(text, GLBP_PROGRAM_TEXT_SIZE, "killed: %s", killed);
     else if (WIFSIGNALED(status))
-        snprintf(text, GLBP_PROGRAM_TEXT_SIZE, "ended by signal %d", WTERMSIG(status));
+        snprintf(text, GLBP_PROGRAM_TEXT_SIZE, "terminated by signal %d", WTERMSIG(status));
     else
         snprintf(text, GLBP_PROGRAM_TEXT_SIZE, "exit code %d%s%s", WEXITSTATUS(status),
                  output->line[0] != '\0' ? ": " : "", output->line);

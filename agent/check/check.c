@@ -64,7 +64,7 @@ static void tell(struct glbp_check *check, bool changed, const char *text)
     if (load >= 0)
         len += snprintf(more + len, sizeof(more) - (size_t)len, ", load %d %%", load);
     if (load >= 0 && check->load.taken > 0)
-        snprintf(more + len, sizeof(more) - (size_t)len, ": takes %u %% of the weight",
+        snprintf(more + len, sizeof(more) - (size_t)len, ": weight reduced by %u %%",
                  (unsigned)check->load.taken);
     check->on_run(check->ctx, check, changed, more);
 }

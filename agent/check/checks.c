@@ -147,7 +147,7 @@ static void on_order(void *ctx, struct glbp_queue_item *item)
     switch (order->kind) {
     case ORDER_CONFIG:
         if (glbp_worker_apply(&checks->worker, order->config) != 0)
-            glbp_log(3, "MEMORY", "out of memory: the checks stay as they were");
+            glbp_log(3, "MEMORY", "out of memory: keeping the previous checks");
         break;
     case ORDER_RENEW:
         glbp_board_renew(&checks->worker.board, order->group_id);

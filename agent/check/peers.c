@@ -30,13 +30,13 @@ static void on_answer(struct glbp_lookup *lookup, int error, const struct glbp_a
     /* Said when it begins and when it ends, not each time: a name may be gone for days. */
     if (error == 0) {
         if (name->retry_ms > 0)
-            glbp_log(5, "NOSOCKET", "peer %s has an address again", name->host);
+            glbp_log(5, "NOSOCKET", "peer %s resolves again", name->host);
         name->retry_ms = 0;
         callbacks->on_resolved(callbacks->ctx, name->host, addrs, n);
     } else {
         if (name->retry_ms == 0)
-            glbp_log(4, "NOSOCKET", "the address of peer %s cannot be looked up: %s; trying again",
-                     name->host, gai_strerror(error));
+            glbp_log(4, "NOSOCKET", "cannot resolve peer %s: %s; retrying", name->host,
+                     gai_strerror(error));
         name->retry_ms = name->retry_ms == 0 ? GLBP_RESOLVE_RETRY_MS : 2 * name->retry_ms;
         if (name->retry_ms > GLBP_RESOLVE_MS)
             name->retry_ms = GLBP_RESOLVE_MS;

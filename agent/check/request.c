@@ -147,7 +147,7 @@ static void set_text(struct glbp_answer *answer, const struct glbp_request *requ
         else
             snprintf(text, cap, "%u in %u.%u ms%s", (unsigned)answer->status, tenths / 10,
                      tenths % 10,
-                     answer->body_matches ? "" : ", but the body does not hold the text");
+                     answer->body_matches ? "" : ", but the body lacks the expected text");
         return;
     case GLBP_OUTCOME_REFUSED:
         snprintf(text, cap, "connection refused");
@@ -159,11 +159,11 @@ static void set_text(struct glbp_answer *answer, const struct glbp_request *requ
         break;
     }
     if (request->header_len > GLBP_HEADERS_MAX)
-        snprintf(text, cap, "the header does not end");
+        snprintf(text, cap, "response header too large");
     else if (code == CURLE_COULDNT_CONNECT && error != 0)
         snprintf(text, cap, "%s", strerror(error));
     else if (code == CURLE_GOT_NOTHING || code == CURLE_RECV_ERROR)
-        snprintf(text, cap, "closed without an answer");
+        snprintf(text, cap, "closed without a response");
     else
         snprintf(text, cap, "%.150s",
                  request->error[0] != 0 ? request->error : curl_easy_strerror(code));
@@ -315,7 +315,7 @@ static int connect_now(struct glbp_request *request)
     return result;
 }
 
-static const char no_name_server[] = "no result: no name server answers";
+static const char no_name_server[] = "no result: DNS is unavailable";
 
 /* Why nobody knows whether there is such a name; NULL: there is none. */
 static const char *shortage_of(int error)

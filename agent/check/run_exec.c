@@ -93,8 +93,8 @@ static void expire(struct glbp_run *run)
     exec->late = true;
     exec->awaited = false;
     run->done(run, GLBP_RUN_BAD, 0,
-              stuck ? "killed, but it does not end: it waits for a disk or a device"
-                    : "killed: it did not end in time");
+              stuck ? "killed, but still running: blocked on a disk or device"
+                    : "killed: timed out");
 }
 
 static void drop(struct glbp_run *run)

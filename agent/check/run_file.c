@@ -5,7 +5,7 @@
 
 #include "agent/check/run.h"
 
-static const char hangs[] = "no result: the file system does not answer";
+static const char hangs[] = "no result: the file system does not respond";
 
 struct stat_job {
     struct glbp_job job;

@@ -82,7 +82,7 @@ static void expire(struct glbp_run *run)
     const char *shortage = glbp_request_shortage(run->under_way);
     drop(run);
     char text[64];
-    snprintf(text, sizeof(text), "no answer within %u ms", (unsigned)run->config->timeout_ms);
+    snprintf(text, sizeof(text), "no response within %u ms", (unsigned)run->config->timeout_ms);
     run->done(run, shortage != NULL ? GLBP_RUN_NONE : GLBP_RUN_BAD, 0,
               shortage != NULL ? shortage : text);
 }

@@ -247,7 +247,7 @@ static void settle_again(struct glbp_net *net)
     int result = settle(net);
     if (result == 0 || is_passing(result))
         return;
-    snprintf(text, sizeof(text), "no socket can be opened: %s; trying again", uv_strerror(result));
+    snprintf(text, sizeof(text), "no socket can be opened: %s; retrying", uv_strerror(result));
     say_why(net, text);
 }
 
@@ -471,7 +471,7 @@ void glbp_net_reload(struct glbp_net *net, const struct glbp_config *config)
     net->memory.basis = GLBP_OWNADDR_GUESS; /* it rested on the old config */
     if (glbp_unicast_configure(&net->unicast, config->transport.peers, config->transport.peers_n) !=
         0)
-        glbp_log(3, "MEMORY", "out of memory: the peers stay as they were");
+        glbp_log(3, "MEMORY", "out of memory: keeping the previous peers");
     build_unicast(net);
     /* The place is looked at from the loop, so that on_link() meets no caller halfway. */
     look_in(net, 0);

@@ -26,7 +26,7 @@ clusterTest('a program takes its gateway out, and says why', { n: 3, patch(confi
   assert.equal(await last(), 'exit code 0: DISK OK - 4 GB free');
 
   for (const [text, reason] of [['DISK CRITICAL', 'exit code 2: DISK CRITICAL'],
-    ['hang', 'killed: it did not end in time']]) {
+    ['hang', 'killed: timed out']]) {
     const failed = now();
     writeFileSync(says, `${text}\n`);
     await cluster.until(failed, outOfPools(names, host.name), { timeout: 10000, what: `${text}: no traffic` });
@@ -53,8 +53,8 @@ clusterTest('a gateway that reports a high load gets less, but never nothing', {
     await until(weighs(names, host.name, weight, 'active'), `a weight of ${weight}`);
   const { groups: [group] } = await host.status();
   assert.equal(group.checks[0].load, 95);
-  assert.match(host.ctl('status').stdout, /Weighting 20 .*\n.* 200 in .* ms, load 95 %: takes 80 % of the weight/);
-  assert.match(host.ctl('events').stdout, /check health: 200 in .* ms, load 95 %: takes 20 % of the weight/);
+  assert.match(host.ctl('status').stdout, /Weighting 20 .*\n.* 200 in .* ms, load 95 %: weight reduced by 80 %/);
+  assert.match(host.ctl('events').stdout, /check health: 200 in .* ms, load 95 %: weight reduced by 20 %/);
   assert.match((await host.get('/metrics', { port: 8081 })).body,
     /^glbp_load_ratio\{group="web",check="health"\} 0\.95$/m);
 

@@ -12,7 +12,7 @@
 #include "agent/base/program.h"
 #include "tests/unit/check/rig.h"
 
-#define ENDLESS "it did not end in time"
+#define ENDLESS "timed out"
 
 static char dir[] = "/tmp/glbp-exec-XXXXXX";
 static char path[64];
@@ -80,10 +80,10 @@ static const struct {
     {"echo; echo DISK CRITICAL; exit 2", GLBP_VERDICT_DOWN, "exit code 2: DISK CRITICAL"},
     {"echo no such thing >&2; exit 3", GLBP_VERDICT_DOWN, "exit code 3: no such thing"},
     {"printf 'a\\tb\\033[2J'", GLBP_VERDICT_UP, "exit code 0: a b [2J"},
-    {"kill -SEGV $$", GLBP_VERDICT_DOWN, "ended by signal 11"},
+    {"kill -SEGV $$", GLBP_VERDICT_DOWN, "terminated by signal 11"},
     /* The agent ignores it, and its threads take no signal. */
-    {"kill -PIPE $$; echo alive", GLBP_VERDICT_DOWN, "ended by signal 13"},
-    {"yes", GLBP_VERDICT_DOWN, "killed: its output does not end"},
+    {"kill -PIPE $$; echo alive", GLBP_VERDICT_DOWN, "terminated by signal 13"},
+    {"yes", GLBP_VERDICT_DOWN, "killed: too much output"},
     {"trap '' TERM; while :; do sleep 1; done", GLBP_VERDICT_DOWN, "killed: " ENDLESS},
     {"[ ! -e /proc/self/fd/77 ]", GLBP_VERDICT_UP, "exit code 0"},
     {"read x; [ $? = 1 ]", GLBP_VERDICT_UP, "exit code 0"},
@@ -121,7 +121,7 @@ static const struct {
     {NULL, 0, "cannot be started: No such file or directory"},
     {"#!/bin/sh\n", 0644, "cannot be started: it is not executable: chmod +x"},
     {"#!/no/such/shell\n", 0755,
-     "cannot be started: the interpreter in its first line is not there"},
+     "cannot be started: the interpreter in its first line does not exist"},
     {"exit 0\n", 0755,
      "cannot be started: it is neither a binary of this machine nor a script that begins with #!"},
 };
@@ -210,7 +210,7 @@ START_TEST(a_program_that_cannot_be_killed_is_not_started_twice)
     add(RIG_HANGING_PATH)->timeout_ms = 100; /* the thread hangs on its way to the end */
     rig_start();
     rig_until(9000, rig_is("x", GLBP_VERDICT_DOWN));
-    rig_until(9000, strstr(rig_check("x")->text, "but it does not end") != NULL);
+    rig_until(9000, strstr(rig_check("x")->text, "but still running") != NULL);
     rig_until(9000, rig_runs("x") >= 6);
     ck_assert_uint_eq(rig_stats(), 1);
     rig_unhang();

@@ -197,7 +197,7 @@ START_TEST(a_silent_bff_fails_at_the_time_out)
     rig_until(9000, rig_runs("health") == 1);
     ck_assert_uint_ge(rig_now_ms() - begun_ms, 300);
     ck_assert_uint_le(rig_now_ms() - begun_ms, 300 + 3 * 100);
-    ck_assert_str_eq(rig_check("health")->text, "no answer within 300 ms");
+    ck_assert_str_eq(rig_check("health")->text, "no response within 300 ms");
     rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN));
     /* The run that was due at 50 ms waited; the third may just have begun. */
     ck_assert_uint_le(server.connections, 3);
@@ -225,7 +225,7 @@ START_TEST(a_bff_that_hangs_up_fails)
     rig_add_http(0, "health", server.port);
     rig_start();
     rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN));
-    ck_assert_str_eq(rig_check("health")->text, "closed without an answer");
+    ck_assert_str_eq(rig_check("health")->text, "closed without a response");
 }
 END_TEST
 
@@ -250,7 +250,7 @@ START_TEST(a_header_without_end_fails)
     rig_add_http(0, "health", server.port)->timeout_ms = 9000;
     rig_start();
     rig_until(8000, rig_is("health", GLBP_VERDICT_DOWN));
-    ck_assert_str_eq(rig_check("health")->text, "the header does not end");
+    ck_assert_str_eq(rig_check("health")->text, "response header too large");
 }
 END_TEST
 
@@ -277,7 +277,7 @@ START_TEST(a_body_is_searched_for_the_text)
     rig_until(9000, rig_is("health", bodies[_i].up ? GLBP_VERDICT_UP : GLBP_VERDICT_DOWN));
     if (!bodies[_i].up && strstr(server.get, "200") != NULL)
         ck_assert_ptr_nonnull(
-            strstr(rig_check("health")->text, ", but the body does not hold the text"));
+            strstr(rig_check("health")->text, ", but the body lacks the expected text"));
 }
 END_TEST
 

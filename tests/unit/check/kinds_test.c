@@ -72,7 +72,7 @@ START_TEST(without_a_name_server_there_is_no_result)
     rig_start();
     rig_until(9000, rig.checks_n == 1 && rig_check("redis")->runs >= 4);
     ck_assert(rig_is("redis", GLBP_VERDICT_UNKNOWN));
-    ck_assert_str_eq(rig_check("redis")->text, "no result: no name server answers");
+    ck_assert_str_eq(rig_check("redis")->text, "no result: DNS is unavailable");
     rig_unhang();
     rig_until(9000, rig_is("redis", GLBP_VERDICT_DOWN));
 }

@@ -149,7 +149,7 @@ START_TEST(a_check_brings_the_load)
                   "Content-Length: 0\r\n\r\n";
     rig_add_http(0, "health", server.port)->load_ms = 100;
     rig_start();
-    rig_until(9000, strstr(rig_check("health")->text, ", load 91 %: takes 80 % of the weight"));
+    rig_until(9000, strstr(rig_check("health")->text, ", load 91 %: weight reduced by 80 %"));
     ck_assert(rig_is("health", GLBP_VERDICT_UP));
     server.head = "HTTP/1.1 200 OK\r\nendpoint-load-metrics-json: {\"cpu_utilization\": 0.95}\r\n"
                   "Content-Length: 0\r\n\r\n";

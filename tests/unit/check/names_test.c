@@ -41,11 +41,10 @@ START_TEST(a_name_that_fails_is_tried_again_soon)
     rig_until(9000, rig_lookups().begun == 2); /* a second later */
     ck_assert_uint_eq(rig.resolved, 0);
     ck_assert_uint_eq(rig_logged_n(), 1); /* and said once */
-    ck_assert_ptr_nonnull(
-        strstr(rig_logged(), "the address of peer late.test cannot be looked up"));
+    ck_assert_ptr_nonnull(strstr(rig_logged(), "cannot resolve peer late.test"));
     rig_unhang();
     rig_until(4000, rig.resolved == 1);
-    ck_assert_ptr_nonnull(strstr(rig_logged(), "peer late.test has an address again"));
+    ck_assert_ptr_nonnull(strstr(rig_logged(), "peer late.test resolves again"));
 }
 END_TEST
 

@@ -232,12 +232,12 @@ START_TEST(a_file_system_that_hangs_does_not_follow_to_a_url)
     rig_start();
     rig_until(9000, rig_stats() == 1);
     if (_i == 1)
-        rig_until(9000, strstr(rig_check("x")->text, "file system does not answer") != NULL);
+        rig_until(9000, strstr(rig_check("x")->text, "file system does not respond") != NULL);
     server.head = NULL;
     only("x", GLBP_CHECK_HTTP, rig_url(server.port, ""))->timeout_ms = 100;
     reload();
     rig_until(9000, rig_is("x", GLBP_VERDICT_DOWN));
-    ck_assert_str_eq(rig_check("x")->text, "no answer within 100 ms");
+    ck_assert_str_eq(rig_check("x")->text, "no response within 100 ms");
     rig_until(9000, server.connections >= 8 && server.open <= 1);
     server.head = SERVER_OK_HEAD;
     rig_until(9000, rig_is("x", GLBP_VERDICT_UP));
