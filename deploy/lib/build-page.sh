@@ -22,11 +22,11 @@ quietly() {
 command -v npm >/dev/null || { echo "npm is not installed" >&2; exit 1; }
 mkdir -p build
 exec 9>build/page.lock && flock 9
-use_modern_node || { echo "Node 20.19 or newer was not to be had from the npm registry" >&2; exit 1; }
+use_modern_node || { echo "cannot install Node 20.19 or newer from the npm registry" >&2; exit 1; }
 cd client/example || exit 1
 # npm writes that file last: what is older than the lock file is not whole, or of another one.
 if [ ! node_modules/.package-lock.json -nt package-lock.json ]; then
-    echo "taking the page's packages from the npm registry" >&2
+    echo "installing the page's packages from the npm registry" >&2
     quietly timeout --foreground 300 npm ci --no-audit --no-fund --fetch-retries 1 --fetch-timeout 30000 ||
         { echo "npm ci failed in client/example: is the npm registry reachable?" >&2; exit 1; }
 fi

@@ -89,8 +89,8 @@ async function request() {
 
 function say() {
   const gateways = Object.entries(counts.gateways).sort().map(([node, n]) => `${node} ${n}`);
-  console.log(`client: ${counts.requests} requests: ${gateways.join(', ') || 'none answered'}; `
-    + `${counts.failed} tries failed, ${counts.lost} requests lost`);
+  console.log(`client: ${counts.requests} requests: ${gateways.join(', ') || 'no responses'}; `
+    + `${counts.failed} attempts failed, ${counts.lost} requests lost`);
 }
 
 function report() {

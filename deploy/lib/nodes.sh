@@ -98,13 +98,13 @@ kill_node() {
 
 start_node() {
     start_bff "$1"
-    wait_for 10 bff_answers "$1" || { echo "the BFF of bff-$1 does not answer" >&2 && return 1; }
+    wait_for 10 bff_answers "$1" || { echo "the BFF of bff-$1 does not respond" >&2 && return 1; }
     start_agent "$1"
 }
 
 # signal_bff SIGNAL N
 signal_bff() {
-    kill "-$1" "$(pid_of bff "$2")" 2>/dev/null || { echo "the BFF of bff-$2 does not run" >&2 && return 1; }
+    kill "-$1" "$(pid_of bff "$2")" 2>/dev/null || { echo "the BFF of bff-$2 is not running" >&2 && return 1; }
 }
 
 # set_fault N JSON
@@ -124,7 +124,7 @@ mend_node() {
     wait_for 10 set_fault "$1" '{"status": 0, "slow_ms": 0}' 2>/dev/null
     start_node "$1" || return 1
     # A drain outlives the agent that was told of it.
-    wait_for 10 glbpctl "$1" undrain web >/dev/null 2>&1 || { echo "the agent of bff-$1 does not answer" >&2 && return 1; }
+    wait_for 10 glbpctl "$1" undrain web >/dev/null 2>&1 || { echo "the agent of bff-$1 does not respond" >&2 && return 1; }
 }
 
 # do_to_node N ACTION
