@@ -1,7 +1,7 @@
 // With default limits, the agent accepts the requests of real clients that a default nginx accepts.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Process } from '../../support/cluster/process.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
@@ -39,17 +39,34 @@ function get(host, url, { headers = [], query = '', args = [] }) {
   return spawnSync(command, rest, { encoding: 'utf8' }).stdout;
 }
 
-clusterTest('requests that nginx accepts are served', { n: 1 }, async ({ hosts: [host], dir }) => {
-  const file = join(dir, 'nginx.conf');
-  writeFileSync(file, `daemon off; master_process off; pid ${dir}/nginx.pid; events {}
-    http { access_log off; ${nginxTempPaths(dir)} server { listen ${NGINX_PORT}; return 200 '{"gateways"}'; } }`);
+/** Runs `use` while nginx serves these directives on the host. */
+async function withNginx(host, directives, use) {
+  const file = join(host.dir, 'nginx.conf');
+  writeFileSync(file, `daemon off; master_process off; pid ${file}.pid; events {}
+    http { access_log off; ${nginxTempPaths(host.dir)} server { listen ${NGINX_PORT}; ${directives} } }`);
   const nginx = new Process(host.argv(['nginx', '-e', 'stderr', '-c', file]), { log: host.log('nginx') });
   try {
     while ((await host.get('/', { port: NGINX_PORT })).code !== 200) assert.ok(!nginx.exit, nginx.text());
-    for (const [name, request] of Object.entries(REQUESTS))
-      for (const target of [`${NGINX_PORT}/`, '8080/pool', '8080/events/web'])
-        assert.match(get(host, `http://127.0.0.1:${target}`, request), /"gateways"/, `${name} at ${target}`);
+    use();
   } finally {
     await nginx.end();
   }
+}
+
+clusterTest('requests that nginx accepts are served', { n: 1 }, async ({ hosts: [host] }) => {
+  await withNginx(host, `return 200 '{"gateways"}';`, () => {
+    for (const [name, request] of Object.entries(REQUESTS))
+      for (const target of [`${NGINX_PORT}/`, '8080/pool', '8080/events/web'])
+        assert.match(get(host, `http://127.0.0.1:${target}`, request), /"gateways"/, `${name} at ${target}`);
+  });
 });
+
+clusterTest('the nginx block of the README publishes the pool and leaves other routes alone', { n: 1 },
+  async ({ hosts: [host] }) => {
+    const [, block] = /```nginx\n(.*?)```/s.exec(readFileSync(new URL('../../../README.md', import.meta.url), 'utf8'));
+    const body = (path) => get(host, `http://127.0.0.1:${NGINX_PORT}${path}`, {});
+    await withNginx(host, `${block} location / { return 200 '{"app"}'; }`, () => {
+      for (const path of ['/pool', '/pool/web?wait=1s', '/events/web']) assert.match(body(path), /"gateways"/, path);
+      for (const path of ['/pools', '/pool/7', '/events', '/events/7']) assert.match(body(path), /"app"/, path);
+    });
+  });
