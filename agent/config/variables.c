@@ -48,8 +48,9 @@ static const char *expand_one(const char *text, FILE *out, const struct glbp_pat
         (void)fwrite(fallback, 1, (size_t)(close - fallback), out);
     else if (value == NULL)
         glbp_mistake(errors, path,
-                     "environment variable %s is not set: set it, or write ${%s:-default}", name,
-                     name);
+                     "environment variable %s is not set: set it (with systemd, in "
+                     "/etc/default/glbpd) and restart, or write ${%s:-default}",
+                     name, name);
     else if (glbp_value_plain(value) != NULL)
         glbp_mistake(errors, path,
                      "environment variable %s contains a line break or another control character",

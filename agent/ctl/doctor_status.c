@@ -82,6 +82,12 @@ static void check_gateways(json_t *findings, const json_t *group, const char *se
         const char *node = glbp_words_text(gateway, "node");
         bool local = strcmp(node, self) == 0;
         char forget[FORGET_SIZE];
+        if (!local && glbp_words_is(gateway, "state", "suspect") &&
+            glbp_words_is(gateway, "agent", "left"))
+            glbp_doctor_find(findings, name,
+                             "the agent of %s has shut down, but its gateway still gets traffic: "
+                             "start glbpd there, or run glbpctl evict %s",
+                             node, node);
         if (!glbp_words_is(gateway, "state", "down") || (local && explained))
             continue;
         if (local)

@@ -1,4 +1,5 @@
 /* glbpctl: shows what a running glbpd knows, and passes on what the operator commands. */
+#include <ctype.h>
 #include <errno.h>
 #include <getopt.h>
 #include <inttypes.h>
@@ -76,6 +77,17 @@ _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
     abort();
 }
 
+/* The first argument as a node or group name, or NULL if there is none. Converts it to lower case
+ * in place, because the agent does that to names in its configuration. */
+static const char *name_argument(const struct arguments *arguments)
+{
+    if (arguments->words_n == 0)
+        return NULL;
+    for (char *at = arguments->words[0]; *at != '\0'; at++)
+        *at = (char)tolower((unsigned char)*at);
+    return arguments->words[0];
+}
+
 static struct glbp_show show_on_stdout(void)
 {
     const char *no_color = getenv("NO_COLOR"), *term = getenv("TERM");
@@ -131,10 +143,9 @@ static enum glbp_ctl_exit run_pool(const struct command *command, const struct a
     enum glbp_ctl_exit result =
         glbp_ctl_ask(arguments->socket, json_pack("{ss}", "cmd", "status"), &status);
     if (result == GLBP_CTL_DONE)
-        result = glbp_ctl_ask(arguments->socket,
-                              json_pack("{ss, ss*}", "cmd", command->name, "group",
-                                        arguments->words_n > 0 ? arguments->words[0] : NULL),
-                              &pool);
+        result = glbp_ctl_ask(
+            arguments->socket,
+            json_pack("{ss, ss*}", "cmd", command->name, "group", name_argument(arguments)), &pool);
     json_array_foreach(json_object_get(status, "groups"), i, group)
     {
         if (json_equal(json_object_get(group, "id"), json_object_get(pool, "id")))
@@ -207,21 +218,21 @@ static enum glbp_ctl_exit run_group(const struct command *command,
                                     const struct arguments *arguments)
 {
     return change(arguments,
-                  json_pack("{ss, ss}", "cmd", command->name, "group", arguments->words[0]));
+                  json_pack("{ss, ss}", "cmd", command->name, "group", name_argument(arguments)));
 }
 
 static enum glbp_ctl_exit run_forget(const struct command *command,
                                      const struct arguments *arguments)
 {
     return change(arguments,
-                  json_pack("{ss, ss}", "cmd", command->name, "node", arguments->words[0]));
+                  json_pack("{ss, ss}", "cmd", command->name, "node", name_argument(arguments)));
 }
 
 static enum glbp_ctl_exit run_evict(const struct command *command,
                                     const struct arguments *arguments)
 {
     (void)command;
-    return glbp_ctl_evict(arguments->socket, arguments->words[0]);
+    return glbp_ctl_evict(arguments->socket, name_argument(arguments));
 }
 
 static enum glbp_ctl_exit run_drain(const struct command *command,
@@ -232,7 +243,8 @@ static enum glbp_ctl_exit run_drain(const struct command *command,
     if (result != GLBP_CTL_DONE || arguments->wait_s == 0)
         return result;
     fflush(stdout);
-    return glbp_wait(arguments->socket, arguments->words[0], drained, (unsigned)arguments->wait_s);
+    return glbp_wait(arguments->socket, name_argument(arguments), drained,
+                     (unsigned)arguments->wait_s);
 }
 
 static enum glbp_ctl_exit run_weight(const struct command *command,
@@ -250,7 +262,7 @@ static enum glbp_ctl_exit run_weight(const struct command *command,
         return GLBP_CTL_USAGE;
     }
     return change(arguments, json_pack("{ss, ss, so}", "cmd", command->name, "group",
-                                       arguments->words[0], "weight", weight));
+                                       name_argument(arguments), "weight", weight));
 }
 
 static enum glbp_ctl_exit run_reload(const struct command *command,

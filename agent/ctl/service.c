@@ -6,6 +6,7 @@
 #include <pwd.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 #include "agent/ctl/genkey.h"
@@ -51,9 +52,17 @@ static void become_service_user(void)
                 strerror(errno));
 }
 
+static bool is_installed_config(const char *path)
+{
+    struct stat given, installed;
+    return stat(path, &given) == 0 && stat(GLBP_CONFIG_PATH, &installed) == 0 &&
+           given.st_dev == installed.st_dev && given.st_ino == installed.st_ino;
+}
+
 int glbp_service_load_config(const char *path, struct glbp_config **ret)
 {
-    if (strcmp(path, GLBP_CONFIG_PATH) == 0) {
+    if (is_installed_config(path)) {
+        path = GLBP_CONFIG_PATH; /* the service's user may not reach it by the other path */
         glbp_service_load_environment(ENVIRONMENT_FILE);
         become_service_user();
     }

@@ -388,8 +388,7 @@ void glbp_agent_look(struct glbp_agent *agent)
     look_at_certificate(agent, now.wall_ms);
     look_at_clock(agent, now);
     if (agent->refused[0] != '\0')
-        warn(agent, NULL, "the last reload failed, and a restart would fail too: %s",
-             agent->refused);
+        warn(agent, NULL, "the last reload failed, and a restart may fail too: %s", agent->refused);
     if (agent->restart_due)
         warn(agent, "CONFIG",
              "some configuration changes need a restart: glbpctl reload lists them");

@@ -35,10 +35,21 @@ clusterTest('one file serves two hosts', { n: 2, started: false }, async (cluste
   assert.match(run(GLBPCTL, ['-s', join(first.dir, 'control'), 'reload']), /^nothing changed\n.*deprecated/);
 });
 
-test('check-config reads the installed file with the variables of the service', () => {
+/** Runs check-config in a private /etc, whose gateway.json uses ROLE and N. */
+function checkInstalled(path, variables) {
   const script = 'mount -t tmpfs none /etc && cd /etc && mkdir glbpd default && printf %s "$1" >glbpd/gateway.json'
-    + ' && printf %s "$2" >default/glbpd && exec "$0" check-config /etc/glbpd/gateway.json';
-  const { stdout, stderr } = spawnSync('unshare', ['--mount', 'sh', '-c', script, GLBPCTL,
-    '{"node": "${ROLE}-${N}"}', 'ROLE="bff"\r\n\n N = 7\n#N=8\n'], { encoding: 'utf8' });
-  assert.match(stdout, /configuration is valid; node bff-7,/, stderr);
+    + ' && ln -s glbpd/gateway.json link && printf %s "$2" >default/glbpd && exec "$0" check-config "$3"';
+  return spawnSync('unshare', ['--mount', 'sh', '-c', script, GLBPCTL, '{"node": "${ROLE}-${N}"}', variables, path],
+    { encoding: 'utf8' });
+}
+
+test('check-config reads the installed file with the variables of the service, by any path', () => {
+  for (const path of ['/etc/glbpd/gateway.json', 'glbpd/gateway.json', 'link']) {
+    const { stdout, stderr } = checkInstalled(path, 'ROLE="bff"\r\n\n N = 7\n#N=8\n');
+    assert.match(stdout, /configuration is valid; node bff-7,/, stderr);
+  }
+});
+
+test('the error for an unset variable says where to set it, and to restart', () => {
+  assert.match(checkInstalled('/etc/glbpd/gateway.json', 'N=7').stderr, /ROLE is not set: .*\/etc\/default\/glbpd.* restart/);
 });

@@ -98,6 +98,15 @@ clusterTest('glbpctl evict removes a gateway from any host', { n: 3 }, async (cl
   }
 });
 
+clusterTest('glbpctl accepts node and group names in any case', { n: 2 }, async (cluster) => {
+  const [host, other] = cluster.hosts;
+  for (const words of [['pool', 'Web'], ['weight', 'WEB', '50'], ['drain', 'Web'], ['undrain', 'ALL']]) {
+    const { status, stderr } = host.ctl(...words);
+    assert.equal(status, 0, stderr);
+  }
+  assert.match(host.ctl('evict', other.name.toUpperCase()).stderr, new RegExp(`the agent of ${other.name} is running`));
+});
+
 clusterTest('panic mode spreads traffic when a shared database fails', { n: 5, started: false },
   async (cluster) => {
     const { names, hosts } = cluster;

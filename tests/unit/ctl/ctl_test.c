@@ -306,6 +306,10 @@ static const struct {
     {"'state':'Active','members':[{'node':'bff-2','resigned':true}],'gateways':[{'node':'bff-2',"
      "'state':'down','agent':'left'}]",
      "web: the gateway of bff-2 is down, and its agent has shut down: start both" FORGET},
+    {"'members':[{'node':'bff-2','resigned':true}],'gateways':[{'node':'bff-2',"
+     "'state':'suspect','agent':'left','weight':100}]",
+     "web: the agent of bff-2 has shut down, but its gateway still gets traffic: start glbpd "
+     "there, or run glbpctl evict bff-2\n"},
     {"'members':[{'alive':true}],'commanded_weight':0",
      "web: the weight was set to 0 manually: clear that with glbpctl weight web auto\n"},
     {"'members':[],'duplicate':true", ""},

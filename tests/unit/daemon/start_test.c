@@ -125,7 +125,7 @@ START_TEST(a_refused_config_is_a_warning_until_one_is_taken)
     agent_await();
     ck_assert(!agent_warns("refused"));
     reload_with("{\"nod\":1}");
-    while (!agent_warns("the last reload failed, and a restart would fail too:"))
+    while (!agent_warns("the last reload failed, and a restart may fail too:"))
         usleep(10000);
     ck_assert(agent_warns("nod"));
     reload_with(good);
