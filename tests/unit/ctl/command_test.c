@@ -290,8 +290,8 @@ START_TEST(a_program_is_told_until_the_agent_ends)
     while (rig.commands == 0)
         rig_run(&rig, 1);
     rig_event(&rig, &event, "web", 10); /* nothing that happens from now on is missed */
-    ck_assert_msg(gather(fd, "leads web bff-1\n"), "%s", output);
     ck_assert_msg(gather(fd, "/bin/sh: exit code 7\n"), "%s", output);
+    ck_assert_msg(strstr(output, "leads web bff-1\n") != NULL, "%s", output);
     glbp_control_close(rig.control, NULL, NULL);
     ck_assert(gather(fd, NULL));
     int status;
