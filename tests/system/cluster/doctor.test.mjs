@@ -113,7 +113,7 @@ clusterTest('glbpctl doctor finds each planted mistake, and nothing else', { n: 
   period: 100, patch(config, i) {
     patch(config, i);
     delete config.http.url;
-    if (i === 2) config.groups[0].timers.hold_ms = 1500;
+    if (i === 2) config.groups[0].timers.hello_ms = 300; // another hold_ms adds a finding if this host leads
     if (i === 3) config.groups[0].url = `http://${outside(i)}:3000`;
   } }, async (cluster) => {
   const world = worldOf(cluster);
