@@ -3,6 +3,7 @@ add_library(glbp-daemon STATIC
     commands.c
     deprecated.c
     forwarder.c
+    forwarder_input.c
     input.c
     listeners.c
     output.c

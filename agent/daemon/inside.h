@@ -227,21 +227,27 @@ int glbp_agent_command(void *ctx, const struct glbp_control_request *req, json_t
                        char *err, size_t errcap);
 
 /* ---- forwarder.c ---- */
+#define GLBP_REPORT_TTL_MS 4000
+/* Updates group->forwarder.has_route. */
+void glbp_agent_forwarder_look_up(struct glbp_agent_group *group,
+                                  const struct glbp_addresses *addresses);
 /* Appends the label "fwd" to core->labels if this host accepts the section's addresses. */
 void glbp_agent_forwarder_label(struct glbp_agent_group *group,
                                 const struct glbp_group_section *section,
                                 struct glbp_group_config *core);
-/* Adds or removes that label where the route has changed. */
-void glbp_agent_forwarder_refresh(struct glbp_agent *agent);
-/* The control command "forward": stores the report, and responds with the roster. */
-int glbp_agent_forwarder_report(struct glbp_agent *agent, const struct glbp_control_request *req,
-                                json_t **ret_result, char *err, size_t errcap);
 /* The current report, or NULL if no forwarder is running. */
 const struct glbp_holders *glbp_agent_forwarder_holders(const struct glbp_agent_group *group);
 typedef void glbp_forwarder_warning_fn(struct glbp_agent *agent,
                                        const struct glbp_agent_group *group, const char *text);
 void glbp_agent_forwarder_warnings(struct glbp_agent *agent, const struct glbp_agent_group *group,
                                    glbp_forwarder_warning_fn *warn);
+
+/* ---- forwarder_input.c ---- */
+/* Adds or removes the label where the route has changed. */
+void glbp_agent_forwarder_refresh(struct glbp_agent *agent);
+/* The control command "forward": stores the report, and responds with the roster. */
+int glbp_agent_forwarder_report(struct glbp_agent *agent, const struct glbp_control_request *req,
+                                json_t **ret_result, char *err, size_t errcap);
 
 /* ---- reload.c ---- */
 /* Applies a section of the current config to its group. */
