@@ -1,6 +1,8 @@
-/* Panic mode (rule G16). When most checks fail at once, the cause is probably shared, and the few gateways that still pass could not carry all the traffic.
+/* Panic mode (rule G16). When most checks fail at once, the cause is probably shared, and the few
+ * gateways that still pass could not carry all the traffic.
  *
- * The result is written into states and weights, so that agents, exports and clients follow it without knowing the rule. */
+ * The result is written into states and weights, so that agents, exports and clients follow it
+ * without knowing the rule. */
 #include "proto/group/group.h"
 
 /* The weight that an unhealthy gateway would get in panic mode; 0 if it stays out. */

@@ -15,8 +15,8 @@ struct glbp_probing {
     bool dead;            /* it refused, or failed twice in a row, and did not answer since */
     bool failed;          /* it was, since its agent had a verdict last */
     bool told;            /* a warning said that it does not answer */
-    bool closed; /* the last probe found nothing there that could take requests */
-    bool outlived; /* it responded after its agent fell silent */
+    bool closed;          /* the last probe found nothing there that could take requests */
+    bool outlived;        /* it responded after its agent fell silent */
     uint32_t failed_row;  /* failed in a row */
     uint32_t status;      /* of its last answer while its agent spoke for it; 0 none */
     uint64_t answered_ms; /* … when that was */
@@ -35,7 +35,7 @@ struct glbp_claim {
 
 /* Slow start of a gateway; ramp.c. */
 struct glbp_ramp {
-    uint8_t step; /* 1..GLBP_RAMP_STEPS - 1; 0: not in slow start */
+    uint8_t step;      /* 1..GLBP_RAMP_STEPS - 1; 0: not in slow start */
     uint64_t since_ms; /* when this step began; 0: it has not */
 };
 
@@ -72,7 +72,7 @@ struct glbp_member {
     uint64_t next_ask_ms;
     struct glbp_probing probing;
     struct glbp_ramp ramp;
-    bool expired; /* silent for timeout_ms; seek.c */
+    bool expired;     /* silent for timeout_ms; seek.c */
     bool oneway_told; /* warnings that stand */
     bool differs_told;
     bool twin_told;

@@ -7,9 +7,9 @@
 
 #include "proto/text.h"
 
-#define CALM_MS 60000 /* from one question to the next while all is well */
-#define FALL 2 /* consecutive failures that count, unless the gateway's check says otherwise */
-#define GRACE_LATENCIES 4
+#define CALM_MS           60000 /* from one question to the next while all is well */
+#define FALL              2 /* consecutive failures that count, unless the gateway's check says otherwise */
+#define GRACE_LATENCIES   4
 #define TOO_MANY_REQUESTS 429
 
 /* How long a member may be silent before its url is asked instead: two questions to its agent are
@@ -80,8 +80,10 @@ static uint64_t settle_member(struct glbp_group *group, struct glbp_member *memb
         probing->asked_ms = doubted ? 0 : probing->asked_ms;
     }
     forgive(member);
-    bool reserve = group->config.panic_threshold > 0 && member->said.panic_weight > 0; /* rule G16 */
-    if (!member->url_allowed || (!member->alive && member->slot == 0) || (member->self && !doubted && !reserve))
+    bool reserve =
+        group->config.panic_threshold > 0 && member->said.panic_weight > 0; /* rule G16 */
+    if (!member->url_allowed || (!member->alive && member->slot == 0) ||
+        (member->self && !doubted && !reserve))
         return GLBP_NEVER_MS;
     bool undecided = probing->failed_row == 1 || (probing->failed_row > 1 && !probing->dead);
     uint64_t calm_ms = reserve ? group->config.hold_ms : CALM_MS;
@@ -145,21 +147,25 @@ static bool has_health_path(const struct glbp_member *member)
     return member->said.check.path[0] != '\0';
 }
 
-/* The public URL may hide the health path or demand a login. So any status passes that it also returned while the agent vouched for the gateway, except a server error. */
+/* The public URL may hide the health path or demand a login. So any status passes that it also
+ * returned while the agent vouched for the gateway, except a server error. */
 static bool passes(const struct glbp_member *member, uint32_t status, bool doubted)
 {
     uint32_t usual = member->probing.status;
     if (is_gone(status) || (has_health_path(member) && status >= 500))
         return false;
-    if (status == TOO_MANY_REQUESTS || (has_health_path(member) && status / 100 == 2 && usual / 100 == 2))
+    if (status == TOO_MANY_REQUESTS ||
+        (has_health_path(member) && status / 100 == 2 && usual / 100 == 2))
         return true;
     return usual == 0 || usual == status || !doubted;
 }
 
 /* Nothing listens there, or behind the proxy. On a health path, 503 comes from the gateway. */
-static bool is_closed(const struct glbp_member *member, enum glbp_probe_result result, uint32_t status)
+static bool is_closed(const struct glbp_member *member, enum glbp_probe_result result,
+                      uint32_t status)
 {
-    return result == GLBP_PROBE_REFUSED || (is_gone(status) && !(status == 503 && has_health_path(member)));
+    return result == GLBP_PROBE_REFUSED ||
+           (is_gone(status) && !(status == 503 && has_health_path(member)));
 }
 
 static void count_success(struct glbp_group *group, struct glbp_member *member, uint32_t status)
@@ -177,7 +183,8 @@ static void count_success(struct glbp_group *group, struct glbp_member *member, 
         tell(group, member, true);
 }
 
-static void count_failure(struct glbp_group *group, struct glbp_member *member, enum glbp_probe_result result, uint32_t status)
+static void count_failure(struct glbp_group *group, struct glbp_member *member,
+                          enum glbp_probe_result result, uint32_t status)
 {
     struct glbp_probing *probing = &member->probing;
     bool doubted = is_doubted(group, member);
@@ -210,15 +217,19 @@ void glbp_probe_answer(struct glbp_group *group, const char *node, enum glbp_pro
     probing->outlived = probing->outlived || result == GLBP_PROBE_ANSWERED;
     /* While the agent is heard, a failure to connect may be this node's own problem. */
     probing->closed = is_closed(member, result, status) || (result == GLBP_PROBE_FAILED && doubted);
-    if (probing->dead != before.dead || (probing->closed != before.closed && member->said.panic_weight > 0))
+    if (probing->dead != before.dead ||
+        (probing->closed != before.closed && member->said.panic_weight > 0))
         glbp_due_change(group);
 }
 
-/* Agent and gateway fell silent together, without a goodbye. The kernel of a frozen host, or a proxy in front of a lost one, still accepts connections; waiting would only delay the failover. */
+/* Agent and gateway fell silent together, without a goodbye. The kernel of a frozen host, or a
+ * proxy in front of a lost one, still accepts connections; waiting would only delay the failover.
+ */
 static bool may_be_frozen(const struct glbp_member *member)
 {
     const struct glbp_probing *probing = &member->probing;
-    return probing->doubted && !probing->outlived && !probing->dead && member->heard_hello && !member->resigned && !begins(member);
+    return probing->doubted && !probing->outlived && !probing->dead && member->heard_hello &&
+           !member->resigned && !begins(member);
 }
 
 /* Rule G14. */
@@ -251,7 +262,7 @@ bool glbp_probe_emit(struct glbp_group *group)
         if (out->probes_n == GLBP_OUT_PROBES)
             return true;
         member->probing.wanted = false;
-describe(member, &out->probes[out->probes_n++]);
+        describe(member, &out->probes[out->probes_n++]);
     }
     group->probes.wanted = false;
     return false;

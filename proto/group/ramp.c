@@ -1,14 +1,18 @@
-/* Slow start (rule G17). The AVG applies it, because only the AVG can tell a gateway that comes back from an agent that restarts. The progress is part of the table, so the next AVG resumes it. */
+/* Slow start (rule G17). The AVG applies it, because only the AVG can tell a gateway that comes
+ * back from an agent that restarts. The progress is part of the table, so the next AVG resumes it.
+ */
 #include "proto/group/group.h"
 
 #include <string.h>
 
-/* The gateway is known to get no traffic. Being `down` for want of a first result does not count: that is how an agent restart looks. */
+/* The gateway is known to get no traffic. Being `down` for want of a first result does not count:
+ * that is how an agent restart looks. */
 static bool is_cold(const struct glbp_member *member, const struct glbp_gateway *gateway)
 {
     if (gateway->state != GLBP_GATEWAY_DOWN)
         return gateway->state == GLBP_GATEWAY_DRAINING;
-    return member->probing.failed || !glbp_says(&member->said, GLBP_FLAG_ELIGIBLE | GLBP_FLAG_UNSURE);
+    return member->probing.failed ||
+           !glbp_says(&member->said, GLBP_FLAG_ELIGIBLE | GLBP_FLAG_UNSURE);
 }
 
 /* Gateways that an AVG finds during its first hold were probably running before it. */
@@ -45,7 +49,8 @@ static uint64_t apply_one(struct glbp_group *group, struct glbp_gateway *gateway
     else if (is_cold(member, gateway) || is_new(group, gateway))
         *ramp = (struct glbp_ramp){.step = 1};
 
-    bool in_rotation = gateway->state == GLBP_GATEWAY_ACTIVE || gateway->state == GLBP_GATEWAY_SUSPECT;
+    bool in_rotation =
+        gateway->state == GLBP_GATEWAY_ACTIVE || gateway->state == GLBP_GATEWAY_SUSPECT;
     uint64_t due_ms = in_rotation ? advance(group, ramp) : GLBP_NEVER_MS;
     gateway->ramp_step = ramp->step;
     gateway->full_weight = ramp->step == 0 ? 0 : gateway->weight;

@@ -23,7 +23,8 @@ void glbp_pack_stamp(msgpack_packer *packer, const struct glbp_stamp *stamp);
 void glbp_pack_head(msgpack_packer *packer, const struct glbp_head *head);
 void glbp_pack_check(msgpack_packer *packer, const struct glbp_peer_check *check);
 
-/* The map's header for `fields` pairs, and the first five, which every kind has. The cluster tag, if there is one, is added on top. */
+/* The map's header for `fields` pairs, and the first five, which every kind has. The cluster tag,
+ * if there is one, is added on top. */
 void glbp_pack_begin(msgpack_packer *packer, uint32_t fields, const struct glbp_message *msg);
 
 #endif
