@@ -46,6 +46,19 @@ static const char *missing_here(const json_t *group, const char *node, bool drai
     return drained ? NULL : "the gateway is not in the pool yet";
 }
 
+/* A drained host keeps its virtual addresses while no gateway in rotation has a forwarder. */
+static bool holds_address(const json_t *group)
+{
+    const json_t *address;
+    size_t i;
+    json_array_foreach(json_object_get(group, "addresses"), i, address)
+    {
+        if (glbp_words_yes(address, "local"))
+            return true;
+    }
+    return false;
+}
+
 /* Agents with equal stamps have equal pools. */
 static const char *with_another_pool(const json_t *group)
 {
@@ -73,6 +86,8 @@ static enum condition evaluate(const json_t *status, const char *word, bool drai
             continue;
         const char *name = glbp_words_text(group, "name");
         const char *why = missing_here(group, glbp_words_text(status, "node"), drained);
+        if (why == NULL && drained && holds_address(group))
+            why = "this host still holds a virtual address, check the other hosts' forwarders";
         const char *node = with_another_pool(group);
         if (why != NULL) {
             snprintf(ret_why, GLBP_WAIT_WHY_SIZE, "group %s: %s", name, why);

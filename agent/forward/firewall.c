@@ -36,7 +36,7 @@ static int on_notification(const struct nlmsghdr *message, void *ctx)
     return mnl_attr_parse(message, sizeof(struct nfgenmsg), on_table_attribute, ctx);
 }
 
-bool glbp_firewall_was_flushed(int fd)
+bool glbp_firewall_was_flushed(int fd, bool if_lost)
 {
     bool flushed = false;
     for (int i = 0; i < READS_MAX; i++) {
@@ -45,7 +45,7 @@ bool glbp_firewall_was_flushed(int fd)
         if (len >= 0)
             (void)mnl_cb_run(bytes, (size_t)len, 0, 0, on_notification, &flushed);
         else if (errno == ENOBUFS)
-            flushed = true;
+            flushed |= if_lost;
         else
             break;
     }

@@ -8,7 +8,8 @@
 /* A descriptor that becomes readable when the ruleset changes, or -1 with errno set. */
 int glbp_firewall_watch(void);
 
-/* Consumes the notifications. True if a table of the forwarder was deleted, or some were lost. */
-bool glbp_firewall_was_flushed(int fd);
+/* Consumes the notifications. True if a table of the forwarder was deleted. if_lost: whether
+ * lost notifications count as a deletion. */
+bool glbp_firewall_was_flushed(int fd, bool if_lost);
 
 #endif

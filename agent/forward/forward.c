@@ -26,6 +26,7 @@ struct forwarder {
     struct glbp_host host;
     struct glbp_follower follower;
     int firewall_fd;
+    bool flushed;                          /* the tables were deleted since they were written */
     struct glbp_forward_group *reporting;  /* the group that sent the last request */
     uint64_t renewed_ms;                   /* wall clock, which the rules expire by */
     char error[GLBP_HOLDERS_WARNING_SIZE]; /* of the last renewal, or "" */
@@ -55,6 +56,21 @@ static bool write_rules(struct forwarder *forwarder, const struct glbp_ring *tri
     return false;
 }
 
+/* Other hosts relay to the agent's address, which may have been chosen again since startup. */
+static void follow_agent_address(struct forwarder *forwarder)
+{
+    const struct glbp_forward_group *group = &forwarder->groups[0];
+    for (size_t i = 0; group->plan.current && i < group->roster.n; i++) {
+        const struct glbp_roster_host *entry = &group->roster.hosts[i];
+        if (strcmp(entry->node, group->roster.node) == 0 &&
+            !glbp_host_readdress(&forwarder->host, &entry->addr))
+            (void)snprintf(forwarder->error, sizeof(forwarder->error),
+                           "the agent's address is not on %s, so relayed connections are lost; set "
+                           "transport.advertise",
+                           forwarder->host.link.name);
+    }
+}
+
 /* Rule V10. */
 static bool renew(struct forwarder *forwarder)
 {
@@ -62,8 +78,10 @@ static bool renew(struct forwarder *forwarder)
     forwarder->renewed_ms = now.wall_ms;
     forwarder->error[0] = '\0';
     glbp_service_alive();
+    follow_agent_address(forwarder);
     bool written = write_rules(forwarder, NULL);
-    (void)glbp_firewall_was_flushed(forwarder->firewall_fd); /* skips our own changes */
+    /* Our own changes may overflow the socket, but they delete no table. */
+    forwarder->flushed = glbp_firewall_was_flushed(forwarder->firewall_fd, false);
     int result = glbp_host_apply(&forwarder->host);
     if (written && result == 0)
         return true;
@@ -141,12 +159,13 @@ static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
 static int run_pass(struct forwarder *forwarder)
 {
     read_agent(forwarder, glbp_clock_mono_ms());
-    if (glbp_firewall_was_flushed(forwarder->firewall_fd) || is_renewal_due(forwarder))
+    forwarder->flushed |= glbp_firewall_was_flushed(forwarder->firewall_fd, true);
+    if (forwarder->flushed || is_renewal_due(forwarder))
         (void)renew(forwarder);
     /* Taken before reading, so that a stall in between does not count as silence (rule V6). */
     uint64_t now_ms = glbp_clock_mono_ms();
     bool caught_up = glbp_link_receive(&forwarder->host.link, on_packet, forwarder);
-    uint64_t next_ms = GLBP_NEVER_MS;
+    uint64_t next_ms = forwarder->flushed ? now_ms : GLBP_NEVER_MS;
     for (size_t i = 0; i < forwarder->groups_n; i++)
         next_ms =
             earlier(next_ms, glbp_forward_group_step(&forwarder->groups[i], caught_up, now_ms));

@@ -105,6 +105,7 @@ static int write_undo(const struct glbp_host *host, const struct undo *undo)
 {
     char hop[GLBP_ADDR_TEXT_SIZE];
     glbp_addr_text(&undo->hop, hop);
+    (void)lseek(host->undo_fd, 0, SEEK_SET);
     int len =
         dprintf(host->undo_fd, "{\"interface\": %d, \"%s\": %d, \"%s\": %d, \"hop\": \"%s\"}\n",
                 undo->interface, sysctls[0].name, undo->original[0], sysctls[1].name,
@@ -164,6 +165,20 @@ bool glbp_host_prepare(const struct glbp_host *host)
     return succeeded(glbp_netlink_prune_routes(host->addresses, host->addresses_n),
                      "remove old routes") &&
            revert(&obsolete) && succeeded(write_undo(host, &undo), "write the undo file");
+}
+
+bool glbp_host_readdress(struct glbp_host *host, const struct glbp_addr *own)
+{
+    if (glbp_addr_cmp(own, &host->link.own) == 0)
+        return true;
+    struct glbp_interface found;
+    bool same_interface = glbp_link_open(&found, own) == 0 && found.index == host->link.index;
+    glbp_link_close(&found);
+    if (same_interface) {
+        host->link.own = *own;
+        (void)glbp_host_prepare(host);
+    }
+    return same_interface;
 }
 
 int glbp_host_apply(const struct glbp_host *host)

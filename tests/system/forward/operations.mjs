@@ -1,10 +1,12 @@
 // Planned changes, which must lose no request, and what operators see of them.
 import assert from 'node:assert/strict';
+import { existsSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { GLBPCTL } from '../../support/addresses/host.mjs';
-import { eventually, ipv4 } from '../../support/addresses/site.mjs';
+import { eventually, ipv4, ipv6 } from '../../support/addresses/site.mjs';
 import { now } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
-import { assertBackToNormal, drainAndUndrain, logged, warned } from './steps.mjs';
+import { assertBackToNormal, drainAndUndrain, gatewayIs, logged, warned } from './steps.mjs';
 
 const onAll = (site, action) => Promise.all(site.hosts.map(action));
 
@@ -46,6 +48,73 @@ export const cases = [
         within(t, 'the rules are back', now() - start, 700);
       }
       await drainAndUndrain(site);
+    },
+  },
+  {
+    name: 'a firewall reload during a renewal is repaired at once',
+    hosts: 1,
+    services: [],
+    async run({ hosts: [host] }) {
+      // The real nft, followed once by a flush before the forwarder sees it exit.
+      writeFileSync(join(host.dir, 'nft'), `#!/bin/sh
+        PATH='${process.env.PATH}'
+        nft "$@" || exit
+        [ "$1" = --check ] || [ -e "$0.flushed" ] || { nft flush ruleset && touch "$0.flushed"; }
+      `, { mode: 0o755 });
+      const command = host.command('forwarder');
+      host.command = () => ['env', `PATH=${host.dir}:${process.env.PATH}`, ...command];
+      host.start('forwarder');
+      await eventually(() => assert.ok(existsSync(join(host.dir, 'nft.flushed'))));
+      const beforeNextRenewalMs = 4000;
+      await eventually(async () => assert.match(await host.net.run('nft', 'list ruleset'), /glbpd/), beforeNextRenewalMs);
+    },
+  },
+  {
+    name: 'drain --wait fails until another host can take the addresses',
+    hosts: 2,
+    services: ['app', 'agent'],
+    async run({ hosts: [host, other] }) {
+      host.start('forwarder');
+      await logged(host, /took 10.0.0.101/);
+      await gatewayIs(host, other, 'active');
+      await host.setDrained(true);
+      await gatewayIs(host, host, 'draining');
+      const { code, output } = await host.attempt(GLBPCTL, 'drain', 'all', '--wait=2');
+      assert.equal(code, 1, output);
+      assert.match(output, /still holds a virtual address/);
+      other.start('forwarder');
+      await host.ctl('drain', 'all', '--wait');
+    },
+  },
+  {
+    name: 'the agent gets a new address, and relaying still works',
+    hosts: 2,
+    addresses: ipv6(2),
+    services: ['app', 'forwarder', 'agent'],
+    async run(site) {
+      const [host, other] = site.hosts;
+      await site.settled();
+      await host.net.sysctl('net.ipv4.conf.eth0.promote_secondaries=1');
+      await host.net.ip('address add 10.0.0.9/24 dev eth0', 'address delete 10.0.0.1/24 dev eth0');
+      await eventually(async () => assert.match(await other.net.run('nft', 'list ruleset'), /dup to fe80::3222:a00:9 /));
+      await eventually(async () => assert.match(await host.net.ip('address show'), /fe80::3222:a00:9/), 15000);
+      await site.settled();
+      await site.startClients();
+      await drainAndUndrain(site, host);
+      assert.equal(await host.stop('forwarder'), 0);
+      await host.attempt(GLBPCTL, 'forward', '--cleanup');
+      assert.doesNotMatch(await host.net.ip('address show'), /fe80::3222:/);
+    },
+  },
+  {
+    name: 'the agent moves to another interface, and the forwarder warns',
+    hosts: 1,
+    services: ['app', 'forwarder', 'agent'],
+    async run({ hosts: [host] }) {
+      await logged(host, /took 10.0.0.101/);
+      await host.net.ip('link add eth1 up type veth peer name eth2', 'link set eth2 up',
+        'address add 10.1.0.1/24 dev eth1', 'route replace default dev eth1');
+      await warned(host, /the agent's address is not on eth0/);
     },
   },
   {
