@@ -22,6 +22,8 @@ export class Choice {
   /** The page's value of the label `stayOn`. */
   #label: string | undefined
   #usesCookies = false
+  /** This page has used the browser's session at a gateway of another origin. */
+  #leftOrigin = false
 
   // Cached by #update.
   #ranked: Member[] = []
@@ -61,7 +63,11 @@ export class Choice {
    * @returns undefined only if no gateway is known.
    */
   pick(session?: string, tried?: ReadonlySet<Member>, proven?: Member): Member | undefined {
-    if (session !== undefined) return this.#sessions.holder(session) ?? this.#assign(session)
+    if (session !== undefined) {
+      const holder = this.#holder(session) ?? this.#assign(session)
+      if (session === BROWSER_SESSION && holder) this.#leftOrigin = !holder.sameOrigin
+      return holder
+    }
     this.#update()
     const method = this.#method
     if (!tried?.size) return method ? method(this.#candidates, this.#core.env)?.member : this.#current
@@ -81,7 +87,7 @@ export class Choice {
   get active(): Member | undefined {
     this.#update()
     const session = this.sessionOf()
-    if (session !== undefined) return this.#sessions.holder(session) ?? this.#current
+    if (session !== undefined) return this.#holder(session) ?? this.#current
     if (!this.#method) return this.#current
     return sortByRank(this.#candidates, ({ member }) => [-effectiveWeight(member)])[0]?.member
   }
@@ -191,6 +197,17 @@ export class Choice {
       !member.sameOrigin,
       rendezvous(key + member.url, member.entry.weight),
     ])
+  }
+
+  /**
+   * A page starts at the gateway that served it, wherever earlier pages have failed over to. Form logins and OAuth redirects
+   * set their cookies there, so the user could otherwise never log in again.
+   */
+  #holder(session: string): Member | undefined {
+    const holder = this.#sessions.holder(session)
+    if (session !== BROWSER_SESSION || !holder || holder.sameOrigin || this.#leftOrigin) return holder
+    const isPreferred = (member: Member): boolean => compareRanks(this.#labelMismatches(member), this.#labelMismatches(holder)) <= 0
+    return this.#core.registry.list.find((member) => member.sameOrigin && this.#sessions.canHold(member) && isPreferred(member)) ?? holder
   }
 
   #assign(session: string): Member | undefined {
