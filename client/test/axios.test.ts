@@ -35,6 +35,12 @@ async function setUp(replies: Reply[], options: GlbpOptions = {}) {
   return { received, gateways, glbp, http: axios.create({ adapter: glbpAdapter(glbp) }) }
 }
 
+it('a request without a URL goes to the root', async () => {
+  const { http, received } = await setUp([ok])
+  await http.request({ params: { a: 1 } })
+  expect(received).toMatchObject([{ url: '/?a=1' }])
+})
+
 describe('retries', () => {
   it.each(Object.entries({ reset, unavailable }))('%s: a PUT moves with its path, query and original body', async (_, failure) => {
     const { http, received } = await setUp([failure, ok])

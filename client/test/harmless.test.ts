@@ -1,4 +1,5 @@
 // With healthy gateways, the client must do what fetch does. All servers here are real.
+import { Readable } from 'node:stream'
 import { setFlagsFromString } from 'node:v8'
 import { runInNewContext } from 'node:vm'
 import { describe, vi } from 'vitest'
@@ -130,6 +131,17 @@ siteTest('a network failure is a TypeError with its cause', async (site, expect)
   const error = await site.client().fetch('/api').catch((reason: unknown) => reason)
   expect(error).toBeInstanceOf(TypeError)
   expect(error).toMatchObject({ name: 'GlbpError', code: 'ERR_NETWORK', outcomeUnknown: false, cause: expect.any(TypeError) })
+})
+
+siteTest('inherited options count', async (site, expect) => {
+  await site.gateways(2, echo)
+  expect(await text(site.client().fetch('/api', Object.create({ method: 'POST', body: 'inherited' })))).toBe('inherited')
+})
+
+siteTest('a retry works with a fetch whose bodies are Node streams', async (site, expect) => {
+  await site.gateways(2, ({ response }) => response.writeHead(site.calls.length > 1 ? 200 : 503).end())
+  const nodeFetch: typeof fetch = async (url, init) => Object.defineProperty(await fetch(url, init), 'body', { value: Readable.from([]) })
+  expect((await site.client().fetch('/api', { glbp: { fetch: nodeFetch } })).status).toBe(200)
 })
 
 describe('with changed globals', () => {

@@ -41,7 +41,7 @@ export class Call {
     this.#config = config
     this.#transport = transport
     // The transport appends `params`.
-    this.#url = bare().getUri({ ...config, params: undefined } as AxiosRequestConfig)
+    this.#url = bare().getUri({ ...config, url: config.url ?? '', params: undefined } as AxiosRequestConfig)
     this.#headers = plainHeaders(config)
     this.#xsrf = xsrfHeader(this.#url, config)
     this.#data = copyBody(config.data)

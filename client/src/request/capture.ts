@@ -28,7 +28,7 @@ export const targetOf = (input: Target): string => (isRequest(input) ? input.url
 
 /** @throws TypeError for arguments that `fetch` would reject. */
 export function capture({ env, options }: Core, input: Target, given?: GlbpInit): Captured {
-  const { glbp = {}, ...overrides }: GlbpInit = given && isRequest(given as Target) ? optionsOf(given as Request) : { ...given }
+  const { glbp = {}, ...overrides }: GlbpInit = given && isRequest(given as Target) ? optionsOf(given as Request) : copyInit(given)
   const init = isRequest(input) ? optionsOf(input, overrides) : overrides
   if (init.signal && typeof init.signal.addEventListener !== 'function') throw new TypeError('glbp: signal is not an AbortSignal')
   const streams = isStream(init.body)
@@ -47,6 +47,13 @@ export function capture({ env, options }: Core, input: Target, given?: GlbpInit)
     kind: classify({ ...glbp, method, streams, hasKey: headers.has(IDEMPOTENCY_KEY) }),
     glbp: { ...glbp },
   }
+}
+
+/** `fetch` also reads inherited properties and getters, which a spread leaves out. */
+function copyInit(given: GlbpInit | undefined): GlbpInit {
+  const source = Object(given) as Record<string, unknown>
+  const names = [...REQUEST_OPTIONS, 'body', 'duplex', 'priority', 'glbp'].filter((name) => name in source)
+  return { ...given, ...Object.fromEntries(names.map((name) => [name, source[name]])) }
 }
 
 function optionsOf(request: Request, overrides: RequestInit = {}): RequestInit {

@@ -69,7 +69,8 @@ export class Transmission {
   /** Frees the connection of an attempt whose result is not needed. */
   discard(): void {
     this.#stop()
-    this.response?.body?.cancel().catch(() => undefined)
+    // With node-fetch the body is a Node stream, which the abort alone ends.
+    this.response?.body?.cancel?.().catch(() => undefined)
     this.#controller.abort()
   }
 
