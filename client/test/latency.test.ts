@@ -97,6 +97,17 @@ describe('on a simulated clock', () => {
     expect(world.warnings).toEqual([])
   })
 
+  it('without routine probes, a client still gives a recovered gateway its share back', async () => {
+    const latencies = [20, 20, 400]
+    const { world, pages: [page] } = setUp(1, latencies, { loadBalancing: 'round-robin' })
+    await world.browse(page!, 30_000)
+    page!.stop()
+    expect(page!.explain()[2]!.share).toBeLessThan(0.1)
+    latencies[2] = 20
+    await world.browse(page!, 20_000)
+    expect(page!.explain()[2]!.share).toBeCloseTo(1 / 3)
+  })
+
   it('sessions and keys do not move for latency', async () => {
     const { pages, run } = setUp(12, [20, 20, 400], { loadBalancing: 'host-dependent' })
     const before = homes(pages)

@@ -1,6 +1,6 @@
 import { afterEach, expect, it, vi } from 'vitest'
 import { createGlbp } from '../src/index.js'
-import { siteTest, sleep } from './support/servers.js'
+import { seeded, siteTest, sleep } from './support/servers.js'
 import { fakePage, World, type Handler } from './world.js'
 
 const MINUTE = 60_000
@@ -48,6 +48,21 @@ it.each<[string, Handler]>([
   expect((await response).status).toBe(200)
   expect(degraded).not.toHaveBeenCalled()
 })
+
+// With heavy jitter some probes are late, and their controls may exceed the budget.
+it.each([[2, 700, 700, 45], [20, 700, 700, 45], [20, 1500, 1500, 45], [20, 100, 900, 55]])(
+  '%i gateways with round trips of %i to %i ms: late probes do not keep triggering each other', async (count, least, most, limit) => {
+    const random = seeded(1)
+    const { world, glbp, peak } = setUp(count, () => ({ ms: Math.round(least + random() * (most - least)) }))
+    await world.browse(glbp, MINUTE)
+    world.calls.length = 0
+    await world.browse(glbp, 2 * MINUTE)
+    expect(peak()).toBeLessThanOrEqual(limit)
+    await world.pass(MINUTE)
+    world.calls.length = 0
+    await world.pass(5 * MINUTE)
+    expect(peak()).toBeLessThanOrEqual(15)
+  })
 
 it('a 429 slows probing down and counts as alive', async () => {
   const { world, glbp, peak } = setUp(3, ({ path }) => (path === '/health' ? { status: 429 } : {}))

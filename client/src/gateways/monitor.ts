@@ -55,9 +55,12 @@ export class Monitor {
     this.#probe = new Probe(core, member, () => host.requestSent())
   }
 
-  /** Probes the gateway, unless that is under way. Resolves when its health is up to date. */
-  check(): Promise<void> {
-    return (this.checking ??= this.#investigate().then(() => {
+  /**
+   * Probes the gateway, unless that is under way. Resolves when its health is up to date.
+   * @param isControl the probe is for comparison with another gateway.
+   */
+  check(isControl = false): Promise<void> {
+    return (this.checking ??= this.#investigate(isControl).then(() => {
       this.checking = undefined
       if (this.#member.health === 'unresponsive' && this.#member.outcome === 'timeout' && this.#member.watchers.size) void this.check()
       this.#host.checked()
@@ -142,11 +145,11 @@ export class Monitor {
     if (epoch === this.#epoch) await this.check()
   }
 
-  async #investigate(): Promise<void> {
+  async #investigate(isControl: boolean): Promise<void> {
     const { env } = this.#core
     const member = this.#member
     const epoch = this.#epoch
-    if (!isRejection(await this.#measure())) return
+    if (!isRejection(await this.#measure(isControl))) return
     if (member.hasFailed && !member.watchers.size) return
     if (!(await this.#host.isAnotherBetter(member)) || epoch !== this.#epoch) return
     // A host without power turns from silent to unreachable when its neighbours' ARP entries expire.
@@ -158,7 +161,7 @@ export class Monitor {
     this.#setHealth(isGone && env.now() - member.outcomeSince >= DEAD_MS ? 'dead' : 'failing')
   }
 
-  #measure(): Promise<ProbeResult | undefined> {
+  #measure(isControl = false): Promise<ProbeResult | undefined> {
     const abort = (this.#abort = new AbortController())
     this.probing = this.#probe.send(abort.signal).then((result) => {
       this.probing = undefined
@@ -174,12 +177,12 @@ export class Monitor {
       this.record(result)
       return result
     })
-    void this.#detectSilence(this.probing, abort.signal)
+    void this.#detectSilence(this.probing, abort.signal, isControl)
     return this.probing
   }
 
   /** Runs beside a probe. The gateway is silent if that is late while the probe of another gateway is not. */
-  async #detectSilence(probing: Promise<ProbeResult | undefined>, ended: AbortSignal): Promise<void> {
+  async #detectSilence(probing: Promise<ProbeResult | undefined>, ended: AbortSignal, isControl: boolean): Promise<void> {
     const { env, options: { probe: { timeoutMs } } } = this.#core
     const member = this.#member
     if (member.hasFailed && !member.watchers.size) return
@@ -195,7 +198,10 @@ export class Monitor {
       return silent && member.heardAt <= startedAt && !this.#isQueued
     }
 
-    if (!(await staysSilent(lateMs / 2))) return
+    // A knock has to be sent before the probe times out, however long the usual round trip is.
+    if (!(await staysSilent((mayQueue ? lateMs : member.latency.lateProbeMs) / 2))) return
+    // On a slow network, controls for controls would never end.
+    if (isControl && !member.watchers.size) return
     if (mayQueue && member.watchers.size && member.entry.alive && !ended.aborted) this.#probe.knock(ended, () => this.#noteQueue())
     const controlStartedAt = env.now()
     const responded = await this.#host.doesAnotherRespond(member)

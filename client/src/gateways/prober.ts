@@ -154,7 +154,7 @@ export class Prober {
         // Searches run side by side when many gateways fail, and share their results.
         if (member.probedAt > startedAt && member.grade === 0) continue
         const monitor = this.#monitor(member)
-        void monitor.check()
+        void monitor.check(true)
         const result = await monitor.probing
         if (result && accept(result)) {
           queue.length = 0

@@ -82,6 +82,12 @@ export class Schedule {
     // Without routine probes, this is how a failed gateway gets back into use.
     const overdue = registry.prune().find((member) => !member.passesProbes && env.now() - member.probedAt > BACKOFF_MAX_MS)
     if (overdue) this.#probes.check(overdue)
+    // A slow gateway regains its share only by comparison with a fast one.
+    const slow = registry.list.find((member) => member.passesProbes && member.latency.slowness > 1 && env.now() - member.probedAt >= this.#intervalMs)
+    if (!slow || this.budget.msUntil(2) > 0) return
+    this.#probes.check(slow)
+    const fast = this.#choice.ranked().find(({ latency }) => latency.slowness === 1)
+    if (fast) this.#probes.check(fast)
   }
 
   noteProbe(member: Member, status: number | undefined): void {
