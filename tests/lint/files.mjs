@@ -4,7 +4,7 @@ import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
 export const ROOT = resolve(dirname(fileURLToPath(import.meta.url)), '../..');
-const SKIP = new Set(['.git', 'build', 'node_modules', 'corpus', 'seeds']);
+const SKIP = new Set(['.git', 'build', 'dist', 'node_modules', 'corpus', 'seeds']);
 
 /** Paths below `dir` (relative to the root) for which keep(path) is true, in order of name. */
 export function files(keep, dir = '.') {
