@@ -59,6 +59,21 @@ static bool holds_address(const json_t *group)
     return false;
 }
 
+/* In panic mode, the gateways that take over its traffic may all be unhealthy. */
+static bool is_last_healthy(const json_t *group)
+{
+    if (!glbp_words_yes(group, "panic") || !glbp_words_yes(group, "eligible"))
+        return false;
+    const json_t *gateway;
+    size_t i;
+    json_array_foreach(json_object_get(group, "gateways"), i, gateway)
+    {
+        if (glbp_words_is(gateway, "state", "active"))
+            return false;
+    }
+    return true;
+}
+
 /* Agents with equal stamps have equal pools. */
 static const char *with_another_pool(const json_t *group)
 {
@@ -88,6 +103,8 @@ static enum condition evaluate(const json_t *status, const char *word, bool drai
         const char *why = missing_here(group, glbp_words_text(status, "node"), drained);
         if (why == NULL && drained && holds_address(group))
             why = "this host still holds a virtual address, check the other hosts' forwarders";
+        if (why == NULL && drained && is_last_healthy(group))
+            why = "panic mode is on, and no other gateway is known to be healthy";
         const char *node = with_another_pool(group);
         if (why != NULL) {
             snprintf(ret_why, GLBP_WAIT_WHY_SIZE, "group %s: %s", name, why);

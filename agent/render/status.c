@@ -229,6 +229,7 @@ static void add_state(struct glbp_fields *fields, const struct glbp_view *view,
     glbp_fields_uint(fields, "term", status->term);
     glbp_fields_uint(fields, "table_version", table->stamp.version);
     glbp_fields_bool(fields, "minority", status->minority);
+    glbp_fields_bool(fields, "panic", (table->head.flags & GLBP_HEAD_PANIC) != 0);
     glbp_fields_uint(fields, "hello_ms", config->hello_ms);
     glbp_fields_uint(fields, "hold_ms", config->hold_ms);
     glbp_fields_uint(fields, "weight", status->said.weight);

@@ -121,6 +121,11 @@ clusterTest('panic mode spreads traffic when a shared database fails', { n: 5, s
     await warns(last, /panic mode/);
     assert.match(last.agentLog(), /%GLBP-4-PANIC/);
 
+    const drain = last.ctl('drain', 'all', '--wait=3');
+    assert.equal(drain.status, 1);
+    assert.match(drain.stderr, /no other gateway/);
+    assert.equal(last.ctl('undrain', 'all').status, 0);
+
     await respond(last, UNHEALTHY);
     await until(cluster, 'all kept in rotation', allHave(hosts, 100, 'suspect'));
     assert.equal((await last.json('/v1/health/service/web?passing')).length, 5);
