@@ -23,7 +23,7 @@ export async function eventually(check, timeoutMs = 30000) {
     try {
       return await check();
     } catch (error) {
-      if (now() > deadline) throw error;
+      if (now() > deadline) throw Object.assign(error, { missedTimeLimit: true });
     }
     await sleep(100);
   }

@@ -12,8 +12,9 @@ describe('virtual addresses', { concurrency: 4 }, () => {
     if (!only.test(name) || (slow && !process.env.GLBP_SLOW)) continue;
     test(name, { timeout: 300000 }, async (t) => {
       const attempt = () => Site.with(options, (site) => run(site, t));
-      // A machine that stalls for a second makes healthy hosts look dead. The summary lists every retry.
+      // A busy machine may miss a time limit once. A lost request is never retried.
       await attempt().catch((error) => {
+        if (!error.missedTimeLimit) throw error;
         t.diagnostic(`retried: ${name}: ${error.message.replace(/\s+/g, ' ')}`);
         return attempt();
       });
