@@ -93,7 +93,7 @@ static void clear_section(ldns_pkt *packet, ldns_pkt_section section, ldns_rr_li
     ldns_pkt_set_section_count(packet, section, 0);
 }
 
-/* Additional records are optional (RFC 2181, section 9), so they are dropped first. A truncated
+/* Additional records are optional (RFC 2181), so they are dropped first. A truncated
  * response has no records: a client might mistake a part of the pool for all of it. */
 static size_t encode_to_fit(ldns_pkt *response, size_t max, uint8_t *ret)
 {
