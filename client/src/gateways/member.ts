@@ -48,6 +48,8 @@ export class Member {
   lastProbe: number | null = null
   /** A request has failed, and the probe that follows has not ended. */
   suspected = false
+  /** The latest request failed, and the probe that followed was opaque. */
+  corsBlocked = false
   recoveredAt = -Infinity
   /** The latest response or message of any kind. */
   heardAt = -Infinity

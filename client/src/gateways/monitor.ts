@@ -72,6 +72,7 @@ export class Monitor {
     this.#setSuspected(true)
     return (this.#suspicion ??= this.#checkAfresh().then(() => {
       this.#suspicion = undefined
+      this.#member.corsBlocked = this.#member.outcome === 'opaque' && this.#member.lastRequest?.ok === false
       this.#setSuspected(false)
     }))
   }

@@ -88,6 +88,7 @@ export class Prober {
   requestSucceeded(member: Member, ms: number): void {
     const contradictsProbe = member.grade === 0 && !(member.lastRequest?.ok && member.lastRequest.at > member.outcomeSince)
     this.#countRequest(member, true)
+    member.corsBlocked = false
     this.#noteOnline(ms)
     member.latency.addResponse(ms)
     // A response can come from the browser's cache, so it is no sign of life unless it took some time.

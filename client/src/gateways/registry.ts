@@ -37,7 +37,7 @@ export class Registry {
     return this.list.some(({ lastRequest, outcome, outcomeSince, failures, grade, entry }) => {
       if (lastRequest?.ok && (lastRequest.at > outcomeSince || now - lastRequest.at < SERVED_MS)) return true
       // If requests fail where the probe is opaque, CORS blocks more than the probe.
-      if (outcome === 'opaque') return !this.list.some((one) => one.outcome === 'opaque' && !one.suspected && one.lastRequest?.ok === false)
+      if (outcome === 'opaque') return !this.list.some((one) => one.outcome === 'opaque' && one.corsBlocked)
       return outcome && grade > 0 ? true : entry.alive && failures < 2
     })
   }

@@ -128,6 +128,13 @@ export const pages = {
     const { requests, tabs: [tab] } = await measure(name, { world, context, part: 0.6, excuse: () => true,
       act: async ([page]) => {
         await inTime('the banner', 5000, page.banner().filter({ hasText: 'CORS' }).waitFor());
+        const { sent } = await page.page.evaluate(() => {
+          window.recoveries = 0;
+          window.demo.glbp.on('recovered', () => window.recoveries++);
+          return { ...window.demo.traffic.counts };
+        });
+        await page.page.waitForFunction((count) => window.demo.traffic.counts.done > count, sent + 20);
+        assert.equal(await page.page.evaluate(() => window.recoveries), 0, 'the status flaps');
         return 'the page says CORS';
       } });
     assert.deepEqual(served(requests), {}, 'an answer was read without CORS');
