@@ -1,3 +1,4 @@
+/* Line framing and flow control for one control connection. */
 #include "agent/control/connection.h"
 
 #include <stdlib.h>
@@ -116,7 +117,7 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
         size_t cap = need > 2 * connection->line_cap ? need : 2 * connection->line_cap;
         char *line = realloc(connection->line, cap);
         if (line == NULL) {
-            *buf = uv_buf_init(NULL, 0); /* on_read() is then told UV_ENOBUFS */
+            *buf = uv_buf_init(NULL, 0); /* on_read() then receives UV_ENOBUFS */
             return;
         }
         connection->line = line;
@@ -128,7 +129,7 @@ static void on_alloc(uv_handle_t *handle, size_t suggested, uv_buf_t *buf)
 static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
 {
     struct glbp_connection *connection = stream->data;
-    (void)buf; /* it is the tail of `line` */
+    (void)buf; /* points into connection->line */
     if (nread < 0) {
         glbp_connection_hang_up(connection);
     } else if (nread > 0) {

@@ -1,61 +1,71 @@
-/* One connection of the control socket: lines in, lines out, limits. It takes one request at a
- * time: while an answer is due it does not read, so that what a peer can make us hold is one line
- * and one answer. */
+/*
+ * One connection to the control socket. It handles one request at a time and does not read while a
+ * response is pending, so a peer can make the agent buffer only one request and one response.
+ */
 #ifndef GLBP_CONTROL_CONNECTION_H
 #define GLBP_CONTROL_CONNECTION_H
 
 #include "agent/control/control.h"
 
 enum glbp_connection_state {
-    GLBP_CONNECTION_READING,    /* a request, or the rest of one, is awaited */
-    GLBP_CONNECTION_WAITING,    /* the command said GLBP_CONTROL_LATER */
-    GLBP_CONNECTION_WRITING,    /* an answer is on its way; the next request waits for its end */
+    GLBP_CONNECTION_READING,    /* waiting for a complete request */
+    GLBP_CONNECTION_WAITING,    /* the command returned GLBP_CONTROL_LATER */
+    GLBP_CONNECTION_WRITING,    /* sending a response; the next request waits */
     GLBP_CONNECTION_HANGING_UP, /* uv_close() was called */
 };
 
 struct glbp_connection;
 
-/* Deals with one request of `len` bytes, without its newline, borrowed: it must end with one of
- * glbp_connection_answer(), _wait() and _hang_up(). */
+/*
+ * Handles one request line of `len` bytes, without its newline. `text` is borrowed. The callback
+ * must call glbp_connection_answer(), glbp_connection_wait() or glbp_connection_hang_up().
+ */
 typedef void glbp_connection_line_fn(struct glbp_connection *connection, const char *text,
                                      size_t len);
 
-/* Zeroed, then the first five set by the owner, then _init(), uv_accept() and _start(). */
+/*
+ * The owner zeroes this, sets the first five fields, and then calls glbp_connection_init(),
+ * uv_accept() and glbp_connection_start().
+ */
 struct glbp_connection {
     void *owner;
     glbp_connection_line_fn *on_line;
-    void (*on_closed)(struct glbp_connection *connection); /* unlinks it; it is freed after that */
+    void (*on_closed)(struct glbp_connection *connection); /* called just before it is freed */
     uint64_t idle_ms;
     struct glbp_connection *next;
 
     uv_pipe_t pipe;
     enum glbp_connection_state state;
-    bool follows;                        /* gets every event; sends nothing more */
-    struct glbp_control_request request; /* the one in work; its peer is set by _start() */
-    bool last_words;                     /* hang up once the answer is written */
+    bool follows;                        /* subscribed to events; may send no more requests */
+    struct glbp_control_request request; /* the current request, and the peer's credentials */
+    bool last_words;                     /* close once the response is written */
     uint64_t deadline_ms;                /* monotonic */
-    char *line;                          /* bytes read and not yet used, heap */
+    char *line;                          /* heap buffer of unprocessed input */
     size_t line_len, line_cap;
 };
 
-/* `connection` is on the heap; it is freed once hung up. */
+/* `connection` must be on the heap. It frees itself when it has closed. */
 void glbp_connection_init(struct glbp_connection *connection, uv_loop_t *loop);
 
-/* Learns the peer and reads. */
+/* Records the peer's credentials and starts reading. */
 void glbp_connection_start(struct glbp_connection *connection);
 
-/* Sends the answer to the request in work. text: one line of JSON without its newline, heap, taken
- * over; NULL: it could not be made, and the connection ends. */
+/*
+ * Sends the response to the current request. Takes ownership of `text`, one line of JSON without a
+ * newline. NULL (the caller ran out of memory) closes the connection.
+ */
 void glbp_connection_answer(struct glbp_connection *connection, char *text);
 
-/* Likewise, and ends the connection. */
+/* Like glbp_connection_answer(), but closes the connection afterwards. */
 void glbp_connection_answer_last(struct glbp_connection *connection, char *text);
 
-/* The answer to the request in work comes later. */
+/* Defers the response to the current request. */
 void glbp_connection_wait(struct glbp_connection *connection);
 
-/* Sends a line that answers nothing: an event to a follower. text: as above. Returns false, and
- * hangs up, if more than GLBP_CONTROL_QUEUE_MAX bytes are unsent. */
+/*
+ * Sends an event line to a subscriber, taking ownership of `text`. If more than
+ * GLBP_CONTROL_QUEUE_MAX bytes are unsent, closes the connection and returns false.
+ */
 bool glbp_connection_push(struct glbp_connection *connection, char *text);
 
 void glbp_connection_hang_up(struct glbp_connection *connection);

@@ -1,3 +1,4 @@
+/* Accepts control connections, dispatches their commands and enforces their timeouts. */
 #include "agent/control/control.h"
 
 #include <stdio.h>
@@ -14,21 +15,21 @@
 #include "agent/control/socket.h"
 #include "proto/err.h"
 
-#define SWEEPS 4 /* looks at the deadlines within one idle time */
+#define SWEEPS 4 /* deadline checks per idle timeout */
 
 struct glbp_control {
     uv_pipe_t server;
-    uv_timer_t sweeper; /* runs while there are connections, or a newcomer waits */
+    uv_timer_t sweeper; /* runs while there are connections or an accept is pending */
     struct glbp_control_options options;
     char *path;
     struct glbp_control_socket listener;
     struct glbp_control_ring ring;
     struct glbp_connection *connections;
     unsigned connections_n;
-    bool newcomer_waits; /* for memory: libuv listens no more until it is accepted */
+    bool newcomer_waits; /* out of memory; libuv stops listening until the accept is retried */
     uint64_t last_token;
     bool closing;
-    unsigned handles_n; /* not closed yet */
+    unsigned handles_n; /* libuv handles still open */
     void (*closed)(void *ctx);
     void *closed_ctx;
 };
@@ -64,7 +65,7 @@ static void on_connection_closed(struct glbp_connection *connection)
     handle_is_closed(control);
 }
 
-/* The text of an answer, heap; error NULL: done. Takes the reference of result over. */
+/* Encodes a response on the heap: a success if `error` is NULL. Takes the reference to `result`. */
 static char *answer_text(json_t *result, const char *error)
 {
     json_t *answer;
@@ -79,7 +80,7 @@ static char *answer_text(json_t *result, const char *error)
     return text;
 }
 
-/* Of an outcome of several lines (the mistakes of a config) the first stands for all. */
+/* Logs a command that changes state. Of a list of config errors, only the first line is logged. */
 static void log_command(const struct glbp_control_request *request, const char *outcome)
 {
     char weight[16] = "";
@@ -127,7 +128,8 @@ static void on_line(struct glbp_connection *connection, const char *text, size_t
 {
     struct glbp_control *control = connection->owner;
     char err[GLBP_CONTROL_ERROR_SIZE];
-    struct glbp_control_line line = {.request = connection->request}; /* the peer stays the same */
+    /* Keeps the peer's credentials. */
+    struct glbp_control_line line = {.request = connection->request};
     if (!glbp_control_line_parse(text, len, &line, err)) {
         glbp_connection_answer(connection, answer_text(NULL, err));
         return;

@@ -1,13 +1,14 @@
-/* The control socket (docs/http.md, Control socket): a Unix stream socket on the protocol loop,
- * JSON lines.
+/*
+ * The control socket (docs/http.md, Control socket): JSON lines over a Unix stream socket.
  *
  *   -> {"cmd": "weight", "group": "web", "weight": 50}
  *   <- {"ok": true, "result": {…}}      or      {"ok": false, "error": "why"}
  *
- * The socket's mode decides who may command: its directory is made 0750 if it is missing, the
- * socket is 0660 from birth. This module knows framing, limits and the ring of kept events; what a
- * command does is the caller's callback. Everything here runs on the loop's thread and never
- * blocks it. The process must ignore SIGPIPE. */
+ * File permissions control access: the socket is created with mode 0660, and a missing directory
+ * with 0750. This module handles framing, limits and the event history; the caller's callback
+ * executes the commands. Everything runs on the protocol thread without blocking it. The process
+ * must ignore SIGPIPE.
+ */
 #ifndef GLBP_CONTROL_H
 #define GLBP_CONTROL_H
 
@@ -18,21 +19,23 @@
 #include "agent/base/holders.h"
 #include "proto/event.h"
 
-#define GLBP_CONTROL_CONNECTIONS 32        /* one more is told so and closed */
-#define GLBP_CONTROL_FOLLOWERS   24        /* of those: the rest is for commands */
-#define GLBP_CONTROL_LINE_MAX    65536     /* bytes of a request; a longer one is an error */
-#define GLBP_CONTROL_QUEUE_MAX   (1 << 21) /* unsent bytes; a follower that lags is dropped */
-#define GLBP_CONTROL_EVENTS      1000      /* events kept */
-#define GLBP_CONTROL_IDLE_MS     30000     /* to send a request, or to take an answer */
-#define GLBP_CONTROL_ERROR_SIZE  512       /* bytes of an error text with its NUL */
+#define GLBP_CONTROL_CONNECTIONS 32        /* further connections get an error */
+#define GLBP_CONTROL_FOLLOWERS   24        /* event subscribers; leaves room for commands */
+#define GLBP_CONTROL_LINE_MAX    65536     /* bytes per request */
+#define GLBP_CONTROL_QUEUE_MAX   (1 << 21) /* unsent bytes before a subscriber is dropped */
+#define GLBP_CONTROL_EVENTS      1000      /* length of the event history */
+#define GLBP_CONTROL_IDLE_MS     30000     /* timeout for each request and response */
+#define GLBP_CONTROL_ERROR_SIZE  512       /* bytes of an error message, with its NUL */
 
-/* constant, word of "cmd", whether it changes anything (and is logged with the peer's uid and pid),
- * whether it names a group: 0 never, 1 it may, 2 it must */
+/*
+ * Columns: the constant; the value of "cmd"; whether the command changes state, and is therefore
+ * logged with the peer's uid and pid; and "group": 0 not allowed, 1 optional, 2 required.
+ */
 #define GLBP_CONTROL_COMMANDS(X)                                                                   \
     X(GLBP_CONTROL_STATUS, "status", false, 0)                                                     \
     X(GLBP_CONTROL_POOL, "pool", false, 1)                                                         \
     X(GLBP_CONTROL_MEMBERS, "members", false, 0)                                                   \
-    X(GLBP_CONTROL_FOLLOW, "events", false, 0) /* answered here, never by the callback */          \
+    X(GLBP_CONTROL_FOLLOW, "events", false, 0) /* handled here, not by the callback */             \
     X(GLBP_CONTROL_DRAIN, "drain", true, 2)                                                        \
     X(GLBP_CONTROL_UNDRAIN, "undrain", true, 2)                                                    \
     X(GLBP_CONTROL_WEIGHT, "weight", true, 2)                                                      \
@@ -47,36 +50,38 @@
 enum glbp_control_command { GLBP_CONTROL_COMMANDS(GLBP_CONTROL_ENUM) };
 #undef GLBP_CONTROL_ENUM
 
-/* One request, its shape checked. Whether such a group exists is the callback's to know. */
+/* A well-formed request. The callback must still check that the group exists. */
 struct glbp_control_request {
     enum glbp_control_command command;
-    char group[GLBP_GROUP_NAME_SIZE]; /* name or number; "" none given; drain, undrain: or "all" */
-    char node[GLBP_NODE_SIZE];        /* forget, evict: the node that is gone */
-    bool weight_auto;                 /* weight: "auto" */
-    uint32_t weight;                  /* weight: 0..GLBP_WEIGHT_MAX */
-    struct glbp_holders report;       /* forward */
-    uint64_t token;                   /* names this request for glbp_control_answer() */
-    uid_t uid;                        /* of the peer, as the kernel says, likewise below */
+    char group[GLBP_GROUP_NAME_SIZE]; /* name, ID or ""; drain and undrain also take "all" */
+    char node[GLBP_NODE_SIZE];        /* for forget and evict */
+    bool weight_auto;                 /* for weight: the value was "auto" */
+    uint32_t weight;                  /* for weight: 0..GLBP_WEIGHT_MAX */
+    struct glbp_holders report;       /* for forward */
+    uint64_t token;                   /* identifies the request to glbp_control_answer() */
+    uid_t uid;                        /* uid, gid and pid are the peer's (SO_PEERCRED) */
     gid_t gid;
     pid_t pid;
 };
 
-#define GLBP_CONTROL_LATER 1 /* the callback's "glbp_control_answer() will follow" */
+#define GLBP_CONTROL_LATER 1 /* the callback will respond with glbp_control_answer() */
 
-/* Carries a command out.
+/*
+ * Executes a command. `req` is borrowed for the call. Returns 0, GLBP_CONTROL_LATER, or a negative
+ * error with the reason in `err`: one line of UTF-8 without a full stop.
  *
- * status, members: the object of `/status`. pool: the object of `/pool`. version: an object with
- * "version" and "node". The others: NULL, or an object with more to say; a "text" in it is printed.
- *
- * req         borrowed for the call
- * ret_result  a new reference, taken over; NULL (as preset) stands for {}
- * err         why it was refused, one line of UTF-8 without a full stop; errcap bytes
- * Returns 0, GLBP_CONTROL_LATER, or a negative error (err says why; *ret_result is ignored). */
+ * On success the callback may store a new reference in *ret_result, which this module then owns.
+ * Leaving it NULL means {}. The results are:
+ *   status, members  the object of `/status`
+ *   pool             the object of `/pool`
+ *   version          an object with "version" and "node"
+ *   others           an optional object, whose "text" glbpctl prints
+ */
 typedef int glbp_control_fn(void *ctx, const struct glbp_control_request *req, json_t **ret_result,
                             char *err, size_t errcap);
 
 struct glbp_control_options {
-    const char *path;         /* of the socket, copied */
+    const char *path;         /* socket path; copied */
     glbp_control_fn *command; /* not NULL */
     void *ctx;
     uint64_t idle_ms; /* 0: GLBP_CONTROL_IDLE_MS */
@@ -84,29 +89,36 @@ struct glbp_control_options {
 
 struct glbp_control;
 
-/* Opens the socket and serves it on `loop`.
+/*
+ * Opens the socket and serves it on `loop`. A stale socket file (one with no listener) is replaced.
  *
- * A stale socket file (nobody listens) is replaced. Refused with a text for the operator in err
- * (errcap bytes): a live agent at the path, a symbolic link or any other file there, a path longer
- * than 107 bytes, a missing parent of its directory.
- * Returns 0 or a negative UV_E*. */
+ * Returns 0, or a negative UV_E* with a message for the operator in `err`. It fails if a running
+ * agent, a symbolic link or another file is at the path, if the path exceeds 107 bytes, or if the
+ * parent of its directory is missing.
+ */
 int glbp_control_new(uv_loop_t *loop, const struct glbp_control_options *options, char *err,
                      size_t errcap, struct glbp_control **ret);
 
-/* Answers a request for which the callback returned GLBP_CONTROL_LATER. error NULL: done, with
- * `result` (reference taken over, NULL stands for {}); else refused, why (one or more lines). A
- * token whose connection is gone, or was answered, is ignored. Never to be called from within the
- * callback. */
+/*
+ * Completes a request for which the callback returned GLBP_CONTROL_LATER. If `error` is NULL the
+ * request succeeds with `result` (NULL means {}); otherwise it fails with that message, which may
+ * have several lines. Takes the reference to `result`. Ignores the token of a closed connection or
+ * a completed request. Must not be called from the callback.
+ */
 void glbp_control_answer(struct glbp_control *control, uint64_t token, json_t *result,
                          const char *error);
 
-/* Keeps what happened for `glbpctl events` and sends it to those that follow. line: as the log's
- * JSON has it (agent/base/log_line.h), borrowed for the call. */
+/*
+ * Adds an event to the history for `glbpctl events` and sends it to subscribers. `line` is a JSON
+ * log line (agent/base/log_line.h), and is copied.
+ */
 void glbp_control_event(struct glbp_control *control, const char *line);
 
-/* Removes the socket file, if it is still this one, and closes everything; open answers are lost.
- * `closed` (NULL: nobody) is called from the loop once the last handle is closed and `control` is
- * freed. No other function may be called after this one. */
+/*
+ * Closes all connections, dropping pending responses, and removes the socket file unless it has
+ * been replaced. The loop calls `closed` (may be NULL) once `control` is freed. The caller must not
+ * use `control` again.
+ */
 void glbp_control_close(struct glbp_control *control, void (*closed)(void *ctx), void *ctx);
 
 #endif

@@ -1,3 +1,4 @@
+/* Checks the fields of a control request against what its command accepts. */
 #include "agent/control/request.h"
 
 #include <stdio.h>
@@ -131,7 +132,7 @@ static bool read_field(const char *key, const json_t *value, struct glbp_control
     if (strcmp(key, "node") == 0 && names_node(command))
         return read_node(value, line, err);
     if (strcmp(key, "report") == 0 && command == GLBP_CONTROL_FORWARD)
-        return true; /* see read_object() */
+        return true; /* read_object() decodes it */
     if (strcmp(key, "last") == 0 && command == GLBP_CONTROL_FOLLOW)
         return read_last(value, line, err);
     if (strcmp(key, "follow") == 0 && command == GLBP_CONTROL_FOLLOW)

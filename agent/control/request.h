@@ -1,4 +1,4 @@
-/* One line of the control socket, read and checked. */
+/* Parses and validates one request line of the control socket. */
 #ifndef GLBP_CONTROL_REQUEST_H
 #define GLBP_CONTROL_REQUEST_H
 
@@ -7,17 +7,19 @@
 #include "agent/control/control.h"
 
 struct glbp_control_line {
-    struct glbp_control_request request; /* uid, gid, pid: the caller's, kept; token: 0 */
-    size_t last;                         /* events: how many of the kept ones */
-    bool follow;                         /* events: stay and get the new ones */
+    struct glbp_control_request request; /* parsing preserves uid, gid and pid, and zeroes token */
+    size_t last;                         /* for events: how many past events to send */
+    bool follow;                         /* for events: subscribe to new ones */
 };
 
-/* Reads `len` bytes, without the newline. Returns true; or false with what is wrong in err
- * (GLBP_CONTROL_ERROR_SIZE bytes), *ret then untouched. */
+/*
+ * Parses `len` bytes, without the newline. On failure returns false, writes the reason to `err`
+ * (GLBP_CONTROL_ERROR_SIZE bytes) and leaves *ret unchanged.
+ */
 bool glbp_control_line_parse(const char *text, size_t len, struct glbp_control_line *ret,
                              char *err);
 
-/* The word of a command, and whether it changes anything. */
+/* The name of a command, and whether it changes state. */
 const char *glbp_control_word(enum glbp_control_command command);
 bool glbp_control_changes(enum glbp_control_command command);
 

@@ -1,3 +1,4 @@
+/* A ring buffer of event lines. */
 #include "agent/control/ring.h"
 
 #include <stdlib.h>

@@ -1,22 +1,26 @@
-/* The last events and changes of checks, each as one line of JSON: what `glbpctl events` prints. */
+/* The history behind `glbpctl events`: recent events and check transitions, as JSON lines. */
 #ifndef GLBP_CONTROL_RING_H
 #define GLBP_CONTROL_RING_H
 
 #include "agent/control/control.h"
 
-/* Zeroed at first. */
+/* A zeroed ring is empty. */
 struct glbp_control_ring {
     char *lines[GLBP_CONTROL_EVENTS]; /* lines[next] is the oldest once the ring is full */
     size_t next;
     size_t count;
 };
 
-/* Keeps a copy of one more line; the oldest gives way. Returns the copy, borrowed until the next
- * call, or NULL if there was out of memory for it. */
+/*
+ * Appends a copy of `line`, dropping the oldest line if the ring is full. Returns the copy, which
+ * is valid until the next call, or NULL if out of memory.
+ */
 const char *glbp_control_ring_add(struct glbp_control_ring *ring, const char *line);
 
-/* The answer that holds the last `last` events, or as many as are kept, oldest first. Heap; NULL if
- * there is out of memory. */
+/*
+ * Builds a response with up to `last` of the newest events, oldest first. The caller frees it.
+ * Returns NULL if out of memory.
+ */
 char *glbp_control_ring_answer(const struct glbp_control_ring *ring, size_t last);
 
 void glbp_control_ring_fini(struct glbp_control_ring *ring);

@@ -1,3 +1,4 @@
+/* Binds the control socket without disturbing another agent or an unrelated file. */
 #include "agent/control/socket.h"
 
 #include <errno.h>
@@ -32,8 +33,10 @@ static void directory_of(const char *path, char *ret)
     ret[len] = '\0';
 }
 
-/* An agent that starts has it for some milliseconds; in a directory that everybody may open,
- * anybody may keep it, and must not hold the start up. */
+/*
+ * Locks `fd` with a timeout. A starting agent holds the lock for milliseconds, but any user can
+ * lock a world-readable directory indefinitely, and that must not hang startup.
+ */
 static int lock_within(int fd, unsigned patience_ms)
 {
     const struct timespec step = {.tv_nsec = 10 * 1000000};
@@ -45,8 +48,11 @@ static int lock_within(int fd, unsigned patience_ms)
     return 0;
 }
 
-/* Opens the directory, which is made first if it is missing, and takes its lock: two agents that
- * start at once must not both find the same stale file and remove each other's socket. */
+/*
+ * Opens and locks the socket's directory, creating it if needed. Without the lock, two agents that
+ * start together could find the same stale file and remove each other's socket. Returns the
+ * descriptor or a negative errno.
+ */
 static int lock_directory(const char *path, char *err, size_t errcap)
 {
     char directory[sizeof(((struct sockaddr_un *)NULL)->sun_path)];
@@ -70,7 +76,7 @@ static int lock_directory(const char *path, char *err, size_t errcap)
     return error;
 }
 
-/* Whether somebody listens at the address: 0 nobody does, UV_EADDRINUSE an agent, else an error. */
+/* Returns 0 if nothing listens at `address`, UV_EADDRINUSE if something does, or another error. */
 static int probe(const struct sockaddr_un *address)
 {
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
@@ -78,13 +84,13 @@ static int probe(const struct sockaddr_un *address)
         return -errno;
     int error = connect(fd, (const struct sockaddr *)address, sizeof(*address)) == 0 ? 0 : errno;
     close(fd);
-    /* EAGAIN: its backlog is full, so it is alive. */
+    /* EAGAIN means that there is a listener, and its backlog is full. */
     if (error == 0 || error == EAGAIN)
         return UV_EADDRINUSE;
     return error == ECONNREFUSED || error == ENOENT ? 0 : -error;
 }
 
-/* Takes a stale socket file away; anything else at the path is left alone and refused. */
+/* Removes a stale socket file. Anything else at the path is an error, and is left alone. */
 static int clear_path(const struct sockaddr_un *address, char *err, size_t errcap)
 {
     const char *path = address->sun_path;
@@ -165,8 +171,10 @@ int glbp_control_socket_open(const char *path, char *err, size_t errcap,
     int lock = lock_directory(path, err, errcap);
     int result = lock < 0 ? lock : clear_path(&address, err, errcap);
     if (result == 0) {
-        /* bind() makes the file with 0777 less the umask: a chmod afterwards would come too late
-         * for a client that connects in between. */
+        /*
+         * bind() creates the file with 0777 minus the umask. A later chmod() would let an
+         * unauthorized client connect in between.
+         */
         umask(0117);
         result = bind_and_listen(&address, err, errcap, ret);
     }

@@ -1,4 +1,4 @@
-/* The socket file of the control socket: made, checked, removed. */
+/* Creates and removes the control socket's file. */
 #ifndef GLBP_CONTROL_SOCKET_H
 #define GLBP_CONTROL_SOCKET_H
 
@@ -12,14 +12,15 @@ struct glbp_control_socket {
     ino_t ino;
 };
 
-/* Makes the directory of `path` (mode 0750) if only its last part is missing, replaces a stale
- * socket file, binds (mode 0660 from birth) and listens. The process's umask is changed meanwhile
- * and put back. err (errcap bytes): what is in the way and what to do, one line.
- * Returns 0 or a negative UV_E*. Blocks on the file system: before the loop runs. */
+/*
+ * Listens at `path` with mode 0660, replacing a stale socket file. Creates the directory (mode
+ * 0750), but not its parents. Returns 0, or a negative UV_E* with the problem and its remedy in
+ * `err`. Call it before the loop runs: it blocks on the file system and briefly changes the umask.
+ */
 int glbp_control_socket_open(const char *path, char *err, size_t errcap,
                              struct glbp_control_socket *ret);
 
-/* Removes the file at `path` if it still is that socket. Does not close the descriptor. */
+/* Removes the file at `path` if it is still this socket. Does not close the descriptor. */
 void glbp_control_socket_remove(const char *path, const struct glbp_control_socket *listener);
 
 #endif

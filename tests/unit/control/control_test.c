@@ -1,4 +1,4 @@
-/* Requests and answers, events, answers that come later, who asked. */
+/* Tests control requests, deferred responses, events and the logging of commands. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -34,7 +34,7 @@ static const struct {
     {"{\"cmd\":\"weight\",\"group\":\"web\",\"weight\":50}", "{\"ok\":true,\"result\":{}}"},
     {"{\"cmd\":\"weight\",\"group\":\"web\",\"weight\":\"auto\"}", "{\"ok\":true,\"result\":{}}"},
     {"{\"cmd\":\"events\"}", "{\"ok\":true,\"result\":{\"events\":[]}}"},
-    /* what is wrong with a request is said, and the connection goes on */
+    /* An invalid request gets an error, and the connection stays open. */
     {"", "{\"ok\":false,\"error\":\"not JSON: '[' or '{' expected near end of file\"}"},
     {"{\"cmd\":\"status\"", "{\"ok\":false,\"error\":\"not JSON: '}' expected near end of file\"}"},
     {"[\"status\"]",
@@ -102,7 +102,7 @@ START_TEST(bytes_that_are_no_utf8_are_answered_in_utf8)
     json_t *json = json_loads(answer, 0, NULL);
     ck_assert_msg(json != NULL && json_is_false(json_object_get(json, "ok")), "%s", answer);
     json_decref(json);
-    /* an error is cut at 64 bytes of the word, here in the middle of an é */
+    /* The error message truncates the command at 64 bytes, here in the middle of an é. */
     answer = rig_ask(&rig, fd,
                      "{\"cmd\":\"0123456789012345678901234567890123456789012345678901234567890"
                      "12\xc3\xa9\"}");
@@ -202,7 +202,7 @@ START_TEST(a_follower_gets_what_happens)
     happen(1);
     rig_send(&rig, first, "{\"cmd\":\"events\",\"follow\":true,\"last\":0}\n");
     rig_send(&rig, second, "{\"cmd\":\"events\",\"follow\":true}\n");
-    happen(2); /* while the first answers may still be on their way */
+    happen(2); /* the initial responses may still be unsent */
     ck_assert_str_eq(rig_line(&rig, first), "{\"ok\":true,\"result\":{\"events\":[]}}");
     ck_assert_ptr_nonnull(strstr(rig_line(&rig, second), "\"node\":\"bff-1\""));
     for (int i = 2; i <= 50; i++) {
@@ -215,10 +215,10 @@ START_TEST(a_follower_gets_what_happens)
         if (i < 50)
             happen((uint64_t)i + 1);
     }
-    rig_send(&rig, first, "{\"cmd\":\"status\"}\n"); /* a follower has nothing more to say */
+    rig_send(&rig, first, "{\"cmd\":\"status\"}\n"); /* a subscriber must not send requests */
     ck_assert(rig_gone(&rig, first));
     close(second);
-    happen(51); /* to one who has just left */
+    happen(51); /* sent to a subscriber that has just disconnected */
     rig_run(&rig, 5);
     happen(52);
 }
@@ -233,11 +233,11 @@ START_TEST(an_answer_may_come_later)
     ck_assert_int_eq(rig.request.command, GLBP_CONTROL_RELOAD);
     ck_assert_ptr_nonnull(strstr(rig_logged(), "command reload by uid"));
     ck_assert_str_eq(rig_ask(&rig, other, "{\"cmd\":\"status\"}"), dialogue[0].answer);
-    ck_assert_uint_eq(rig.commands, 2); /* the second request of fd waits for its turn */
+    ck_assert_uint_eq(rig.commands, 2); /* the second request on fd is still queued */
 
-    glbp_control_answer(rig.control, token + 7, json_object(), NULL); /* nobody's */
+    glbp_control_answer(rig.control, token + 7, json_object(), NULL); /* unknown token */
     glbp_control_answer(rig.control, token, NULL, "gateway.json has 2 mistakes");
-    glbp_control_answer(rig.control, token, json_object(), NULL); /* once is enough */
+    glbp_control_answer(rig.control, token, json_object(), NULL); /* already completed */
     ck_assert_str_eq(rig_line(&rig, fd),
                      "{\"ok\":false,\"error\":\"gateway.json has 2 mistakes\"}");
     ck_assert_str_eq(rig_line(&rig, fd), dialogue[0].answer);
@@ -250,12 +250,12 @@ START_TEST(an_answer_may_come_later)
 
     rig_send(&rig, fd, "{\"cmd\":\"reload\"}\n");
     rig_run(&rig, 5);
-    close(fd); /* who asked does not wait for it */
+    close(fd); /* the client disconnects before the response */
     rig_run(&rig, 5);
     glbp_control_answer(rig.control, rig.request.token, json_object(), NULL);
     rig_run(&rig, 5);
     ck_assert_str_eq(rig_ask(&rig, other, "{\"cmd\":\"status\"}"), dialogue[0].answer);
-    rig_send(&rig, other, "{\"cmd\":\"reload\"}\n"); /* and close with an answer open */
+    rig_send(&rig, other, "{\"cmd\":\"reload\"}\n"); /* still pending at teardown */
     rig_run(&rig, 5);
     close(other);
 }

@@ -1,5 +1,4 @@
-/* What a peer that means ill, or is slow, can make the agent do: little.
- */
+/* Tests that slow or misbehaving control clients use only bounded resources. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -46,7 +45,7 @@ static char *repeated(char c, size_t n, const char *end)
     return text;
 }
 
-/* A few bytes more than the limit may pass before the answer: reading goes in pieces. */
+/* Sends until the agent closes. It reads in chunks, so it may accept a little over the limit. */
 static void send_until_refused(int fd, const char *text)
 {
     size_t len = strlen(text), sent = 0;
@@ -122,7 +121,7 @@ END_TEST
 START_TEST(who_does_not_read_is_not_read_either)
 {
     int fd = rig_connect(&rig), other = rig_connect(&rig);
-    const char *request = "{\"cmd\":\"pool\"}\n"; /* 100 kB each */
+    const char *request = "{\"cmd\":\"pool\"}\n"; /* each response is 100 kB */
     long before_kb = resident_kb();
     for (int i = 0; i < 10000; i++) {
         if (send(fd, request, strlen(request), MSG_NOSIGNAL) < 0)
@@ -130,7 +129,7 @@ START_TEST(who_does_not_read_is_not_read_either)
         uv_run(&rig.loop, UV_RUN_NOWAIT);
     }
     rig_run(&rig, 20);
-    /* The socket's buffers hold two or three answers; then no request is carried out any more. */
+    /* The socket buffers hold two or three responses. After that, no request is executed. */
     ck_assert_uint_lt(rig.commands, 10);
     ck_assert_int_lt(resident_kb() - before_kb, 4096);
     ck_assert_str_eq(rig_ask(&rig, other, STATUS), NODE);
@@ -213,7 +212,7 @@ START_TEST(half_open_clients_cost_nothing_and_go)
     rig_send(&rig, reload, "{\"cmd\":\"reload\"}\n");
     rig_send(&rig, half, "{\"cmd\":");
     shutdown(half, SHUT_WR);
-    ck_assert(rig_gone(&rig, half)); /* at once: nothing more can come */
+    ck_assert(rig_gone(&rig, half)); /* closed without waiting for the timeout */
     for (int i = 0; i < 20; i++) {
         if (send(trickle, "x", 1, MSG_NOSIGNAL) < 0)
             break;

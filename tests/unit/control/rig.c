@@ -1,3 +1,4 @@
+/* The control socket fixture, and main() of unit-control. */
 #include "tests/unit/control/rig.h"
 
 #include <errno.h>
@@ -21,7 +22,7 @@
 static char logged[1024];
 static mode_t mode_at_bind;
 
-/* The linker puts these in the place of the real ones (--wrap). */
+/* The linker substitutes these for the real functions (--wrap). */
 int __real_bind(int fd, const struct sockaddr *address, socklen_t len);
 int __wrap_bind(int fd, const struct sockaddr *address, socklen_t len);
 void __wrap_glbp_log(int severity, const char *mnemonic, const char *format, ...);
@@ -171,7 +172,7 @@ void rig_send(struct rig *rig, int fd, const char *text)
     }
 }
 
-/* Looks first, so that what follows the newline stays in the socket. */
+/* Peeks before reading, so that bytes after the newline stay in the socket. */
 const char *rig_line(struct rig *rig, int fd)
 {
     static char line[1 << 20];

@@ -1,4 +1,4 @@
-/* The socket file: its mode, and what may stand at its path. */
+/* Tests the socket file's permissions, and the handling of existing files at its path. */
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -52,12 +52,12 @@ START_TEST(modes_whatever_the_umask)
 
     mode_t before = umask(umasks[_i]);
     rig_open(&rig, 0);
-    ck_assert_uint_eq(umask(before), umasks[_i]); /* put back */
+    ck_assert_uint_eq(umask(before), umasks[_i]); /* the umask was restored */
     char run[128];
     snprintf(run, sizeof(run), "%s/run", rig.dir);
     ck_assert_uint_eq(mode_of(run), 0750);
     ck_assert_uint_eq(mode_of(rig.path), 0660);
-    ck_assert_uint_eq(rig_mode_at_bind(), 0660); /* from birth */
+    ck_assert_uint_eq(rig_mode_at_bind(), 0660); /* not set by a later chmod() */
     close_socket();
     ck_assert(!exists(rig.path));
     finish();
@@ -158,12 +158,12 @@ START_TEST(a_symbolic_link_is_refused)
     char target[128];
     snprintf(target, sizeof(target), "%s/run/target", rig.dir);
     ck_assert_int_eq(symlink(target, rig.path), 0);
-    refuse(UV_EEXIST, "is a symbolic link"); /* to nothing: bind() must not make the target */
+    refuse(UV_EEXIST, "is a symbolic link"); /* dangling: its target must not be created */
     ck_assert(!exists(target));
     int fd = open(target, O_CREAT | O_WRONLY | O_CLOEXEC, 0600);
     ck_assert_int_ge(fd, 0);
     close(fd);
-    refuse(UV_EEXIST, "is a symbolic link"); /* to a file, which must stay */
+    refuse(UV_EEXIST, "is a symbolic link"); /* the target must survive */
     ck_assert(exists(target));
     ck_assert(exists(rig.path));
     unlink(target);
@@ -188,7 +188,7 @@ START_TEST(a_socket_of_somebody_else_is_not_removed_at_the_end)
 {
     rig_open(&rig, 0);
     struct glbp_control *first = rig.control;
-    ck_assert_int_eq(unlink(rig.path), 0); /* somebody tidied up, another agent started */
+    ck_assert_int_eq(unlink(rig.path), 0); /* the file is deleted, and another agent starts */
     ck_assert_int_eq(rig_try(&rig, 0), 0);
     glbp_control_close(first, NULL, NULL);
     ck_assert(exists(rig.path));
