@@ -1,6 +1,8 @@
-/* Two copies: `kept` is the file as it was read, for the start; `next` is what the file should say,
- * and the only thing that the loop and the writer share. A put changes `next` and goes; the writer
- * encodes it under the lock and writes without. */
+/*
+ * The state store and its writer thread. `kept` is the file as loaded at startup. `next` is the
+ * content to write: the protocol thread updates it, and the writer encodes it under the lock and
+ * writes it with the lock released.
+ */
 #include "agent/state/state.h"
 
 #include <errno.h>
@@ -16,10 +18,10 @@
 #include "proto/wire/message.h"
 
 #define FIRST_MS 500
-#define RETRY_MS 5000 /* after a write that failed */
-#define PACE_MS  100  /* after one that did not: a flapping group must not wear out the disk */
+#define RETRY_MS 5000 /* pause after a failed write */
+#define PACE_MS  100  /* pause after a success, so that flapping does not wear out the disk */
 
-/* What was put last for a group, to tell a put that changes nothing. The loop's own. */
+/* A group's last queued state, used to skip redundant updates. Protocol thread only. */
 struct last_put {
     bool any;
     uint32_t id;
@@ -29,12 +31,12 @@ struct last_put {
 };
 
 struct glbp_state_store {
-    char *dir; /* NULL: nothing is kept, no thread */
+    char *dir; /* NULL: no persistence and no thread */
     uint64_t incarnation;
-    struct glbp_state_content kept; /* as read, never changed */
+    struct glbp_state_content kept; /* constant after startup */
     struct last_put last[GLBP_GROUPS_MAX];
 
-    struct glbp_writer writer; /* its lock is for all below */
+    struct glbp_writer writer; /* its lock protects the fields below */
     struct glbp_state_content next;
     bool dirty;
     uint64_t due_ms; /* the earliest time of the next write */
@@ -43,8 +45,10 @@ struct glbp_state_store {
 
 /* ---- the writer thread ---- */
 
-/* One line per change of what is wrong. Never under the lock: the log may write by itself before
- * its own thread runs. */
+/*
+ * Logs a change of the write error. Call it without the lock, because logging is synchronous until
+ * the log's thread runs.
+ */
 static void report(const char *dir, int before, int error)
 {
     if (error == before)
@@ -64,8 +68,10 @@ static void lock_again(struct glbp_state_store *store)
     glbp_writer_go_on(&store->writer);
 }
 
-/* Called and left with the lock; gives it up while the disk works. The checksum is made under it,
- * so that this thread is not inside libcrypto when the process ends. */
+/*
+ * Writes `next` to disk. Called with the lock held, and releases it during I/O. The checksum is
+ * computed under the lock so that this thread is never inside libcrypto when the process exits.
+ */
 static void write_next(struct glbp_state_store *store)
 {
     size_t len = 0;
@@ -96,7 +102,7 @@ static void run(struct glbp_writer *writer)
 {
     struct glbp_state_store *store =
         (struct glbp_state_store *)((char *)writer - offsetof(struct glbp_state_store, writer));
-    bool last = false; /* the end is there: one more try, then no more */
+    bool last = false; /* stopping: make one final attempt */
     while (!last) {
         uint64_t now_ms = glbp_clock_mono_ms();
         last = writer->state != GLBP_WRITER_RUNS;
@@ -114,7 +120,7 @@ static void run(struct glbp_writer *writer)
 
 /* ---- reading ---- */
 
-/* Rule T9: a time so far ahead is a mistake, and would be the greatest for ever. */
+/* Discards an incarnation or term far in the future, which nothing could supersede (rule T9). */
 static void forget_ahead(struct glbp_state_store *store, uint64_t wall_ms)
 {
     struct glbp_state_content *kept = &store->kept;
@@ -135,7 +141,7 @@ static void forget_ahead(struct glbp_state_store *store, uint64_t wall_ms)
                  store->dir, GLBP_STATE_FILE);
 }
 
-/* Says why bytes that cannot be decoded are not used. */
+/* Logs why the file could not be decoded. */
 static void refuse(const char *dir, const uint8_t *bytes, size_t len)
 {
     uint32_t format = glbp_state_format(bytes, len);
@@ -149,8 +155,7 @@ static void refuse(const char *dir, const uint8_t *bytes, size_t len)
                  GLBP_STATE_FILE);
 }
 
-/* The protocol holds without the file, so nothing that is wrong with it keeps the agent from
- * starting. */
+/* Loads the file. No error prevents startup, because the protocol works without it. */
 static void load(struct glbp_state_store *store, const char *node, uint64_t wall_ms)
 {
     uint8_t *bytes = NULL;
@@ -181,7 +186,7 @@ static void load(struct glbp_state_store *store, const char *node, uint64_t wall
     free(bytes);
 }
 
-/* The records that were read are kept in the next file until a put replaces them. */
+/* Copies the loaded records to `next`, so that they stay in the file until they are updated. */
 static void begin_next(struct glbp_state_store *store, const char *node)
 {
     struct glbp_state_content *next = &store->next;
@@ -203,8 +208,10 @@ static void begin_next(struct glbp_state_store *store, const char *node)
     }
 }
 
-/* A life that speaks before its incarnation is kept may die before it is, and the next one be taken
- * for it. A disk that hangs delays the start, and no more. */
+/*
+ * Waits for the new incarnation to reach the disk. If the agent advertised it first and then
+ * crashed, the next process could reuse it. A hung disk delays startup by FIRST_MS at most.
+ */
 static void wait_for_first(struct glbp_state_store *store)
 {
     struct timespec until = glbp_clock_deadline(FIRST_MS);
@@ -280,7 +287,7 @@ bool glbp_state_table(const struct glbp_state_store *store, uint32_t group_id, s
 
 /* ---- writing ---- */
 
-/* What was put last for a group; its place, if nothing was; NULL: all places are taken. */
+/* Returns the group's entry in store->last, a free entry if it has none, or NULL if full. */
 static struct last_put *last_of(struct glbp_state_store *store, uint32_t group_id)
 {
     for (size_t i = 0; i < GLBP_GROUPS_MAX; i++)
@@ -296,7 +303,7 @@ static bool is_same(const struct last_put *a, const struct last_put *b)
            a->commands.weight == b->commands.weight && glbp_stamp_cmp(&a->stamp, &b->stamp) == 0;
 }
 
-/* The table as heap bytes; NULL: there is none, or out of memory (the old one stays then). */
+/* Encodes the table on the heap. Returns NULL if there is no table or no memory. */
 static uint8_t *pack(const struct glbp_table *table, size_t *ret_len)
 {
     size_t cap = glbp_table_size(table->n);
@@ -324,7 +331,7 @@ void glbp_state_put(struct glbp_state_store *store, uint32_t group_id,
         return;
     uint8_t *bytes = pack(table, &len);
     pthread_mutex_lock(&store->writer.lock);
-    /* One file for all groups: the next life must be above each of them. */
+    /* The next process needs an incarnation above that of every group. */
     if (store->next.incarnation < put.incarnation)
         store->next.incarnation = put.incarnation;
     struct glbp_state_record *record = glbp_state_record_get(&store->next, group_id);
@@ -342,8 +349,8 @@ void glbp_state_put(struct glbp_state_store *store, uint32_t group_id,
     store->dirty = true;
     pthread_cond_signal(&store->writer.wake);
     pthread_mutex_unlock(&store->writer.lock);
-    free(bytes);               /* the table before, outside of the lock */
-    if (taken && last != NULL) /* else, out of memory, it is put again */
+    free(bytes);               /* the old table, freed outside the lock */
+    if (taken && last != NULL) /* after an allocation failure, the next call retries */
         *last = put;
 }
 

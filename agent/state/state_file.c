@@ -1,5 +1,7 @@
-/* The checksum finds what a crash, a full disk or a stranger left; behind it the body is read as if
- * it were hostile all the same: every length is held against what is left. */
+/*
+ * Encodes, decodes, reads and writes the state file. The checksum detects damage from a crash, a
+ * full disk or another program. The body is still treated as untrusted: every length is checked.
+ */
 #include "agent/state/state_file.h"
 
 #include <errno.h>
@@ -18,13 +20,13 @@
 #define HASH_AT    12U
 #define HASH_LEN   32U
 #define HEADER_LEN (HASH_AT + HASH_LEN)
-#define RECORD_LEN (4U + 8U + 6U + 4U) /* and the table */
-#define FILE_MAX   (256U << 20)        /* more than 64 groups of 1024 members */
+#define RECORD_LEN (4U + 8U + 6U + 4U) /* excluding the table */
+#define FILE_MAX   (256U << 20)        /* enough for 64 groups of 1024 members */
 #define TEMP_FILE  GLBP_STATE_FILE ".tmp"
 
 /* ---- content ---- */
 
-/* Where the record is, or would be: groups are 64 at most, a walk is enough. */
+/* The index at which the record is or belongs. With 64 groups, a linear search is enough. */
 static size_t lower_bound(const struct glbp_state_content *content, uint32_t id)
 {
     size_t i = 0;
@@ -80,7 +82,7 @@ static uint8_t *put_bytes(uint8_t *at, const void *bytes, size_t len)
     return at + len;
 }
 
-/* What is left to read. After a read beyond the end it is short for ever, and reads give 0. */
+/* The unread input. Reading past the end sets is_short, and all later reads return 0. */
 struct cursor {
     const uint8_t *at;
     size_t left;
@@ -137,7 +139,7 @@ uint8_t *glbp_state_encode(const struct glbp_state_content *content, size_t *ret
     return bytes;
 }
 
-/* SHA-256 over all but its own place. */
+/* SHA-256 of the whole file except the checksum field. */
 static int checksum(const uint8_t *bytes, size_t len, uint8_t ret[HASH_LEN])
 {
     EVP_MD_CTX *context = EVP_MD_CTX_new();
@@ -235,7 +237,7 @@ int glbp_state_decode(const uint8_t *bytes, size_t len, struct glbp_state_conten
     const uint8_t *node = get_bytes(&in, node_len);
     content.incarnation = get(&in, 8);
     uint64_t n = get(&in, 4);
-    /* The next life takes this incarnation + 1. */
+    /* The next process uses incarnation + 1, which must be in range too. */
     if (in.is_short || node_len > GLBP_NODE_MAX || content.incarnation >= GLBP_UINT53_MAX)
         goto fail;
     put_bytes((uint8_t *)content.node, node, node_len);
@@ -264,14 +266,14 @@ static int read_all(int fd, uint8_t *bytes, size_t len)
         if (n < 0 && errno == EINTR)
             continue;
         if (n <= 0)
-            return n < 0 ? errno : EIO; /* shorter than it was a moment ago */
+            return n < 0 ? errno : EIO; /* the file shrank */
         bytes += n;
         len -= (size_t)n;
     }
     return 0;
 }
 
-/* The size is asked once: a file that grows or shrinks meanwhile is damaged. */
+/* Reads the size that fstat() reports. A concurrent change shows up as an error or as damage. */
 static int read_fd(int fd, uint8_t **ret, size_t *ret_len)
 {
     struct stat st;
@@ -279,7 +281,7 @@ static int read_fd(int fd, uint8_t **ret, size_t *ret_len)
         return errno;
     if (!S_ISREG(st.st_mode) || st.st_size > FILE_MAX)
         return EFBIG;
-    uint8_t *bytes = malloc((size_t)st.st_size + 1); /* never 0 bytes */
+    uint8_t *bytes = malloc((size_t)st.st_size + 1); /* avoids malloc(0) */
     if (bytes == NULL)
         return ENOMEM;
     int result = read_all(fd, bytes, (size_t)st.st_size);
@@ -301,7 +303,7 @@ int glbp_state_file_read(const char *dir, uint8_t **ret, size_t *ret_len)
 {
     int dir_fd = open_dir(dir);
     int fd = -1;
-    if (dir_fd >= 0) /* O_NONBLOCK: a FIFO of that name shall not hold the start */
+    if (dir_fd >= 0) /* O_NONBLOCK: a FIFO at this path must not hang startup */
         fd = openat(dir_fd, GLBP_STATE_FILE, O_RDONLY | O_NOFOLLOW | O_NONBLOCK | O_CLOEXEC);
     int result = fd < 0 ? errno : read_fd(fd, ret, ret_len);
     if (fd >= 0)
@@ -325,7 +327,7 @@ static int write_all(int fd, const uint8_t *bytes, size_t len)
     return fsync(fd) == 0 ? 0 : errno;
 }
 
-/* In the same directory, so that the rename is one step of one filesystem. */
+/* The temporary file is in the same directory, so that the rename is atomic. */
 static int write_temp(int dir_fd, const uint8_t *bytes, size_t len)
 {
     int fd = openat(dir_fd, TEMP_FILE, O_WRONLY | O_CREAT | O_TRUNC | O_NOFOLLOW | O_CLOEXEC, 0600);
@@ -349,7 +351,7 @@ int glbp_state_file_write(const char *dir, const uint8_t *bytes, size_t len)
         result = errno;
     if (result != 0)
         unlinkat(dir_fd, TEMP_FILE, 0);
-    /* EINVAL: a filesystem that knows no fsync of a directory; the rename stands. */
+    /* EINVAL: the file system cannot sync a directory, but the rename succeeded. */
     else if (fsync(dir_fd) != 0 && errno != EINVAL)
         result = errno;
     close(dir_fd);

@@ -1,4 +1,4 @@
-/* Every way in which a disk can let the state file down. */
+/* Tests the state store on failing, full, read-only and hung disks. */
 #include <errno.h>
 #include <fcntl.h>
 #include <sched.h>
@@ -16,7 +16,7 @@
 
 #define WALL_MS STATE_WALL_MS
 
-/* Told once, tried again, told once that it works; the last put is what stands there then. */
+/* The failure and the recovery are each logged once, and the retry writes the latest state. */
 START_TEST(directory_that_is_none)
 {
     ck_assert_int_eq(rmdir(rig_dir), 0);
@@ -37,7 +37,7 @@ START_TEST(directory_that_is_none)
 }
 END_TEST
 
-/* Whatever the write fails with, what stood there before stands there after. */
+/* Asserts that writes fail with `error`, are logged once and leave no temporary file. */
 static void check_full(int error)
 {
     rig_catch_log();
@@ -68,7 +68,7 @@ static void keep_old_file(void)
     glbp_state_stop(store);
 }
 
-/* A real full disk, and a read-only one: in a mount namespace of this process. */
+/* Uses a real tmpfs in a private mount namespace. */
 START_TEST(full_and_read_only_disk)
 {
     char block[4096] = {1};
@@ -94,8 +94,10 @@ START_TEST(full_and_read_only_disk)
 }
 END_TEST
 
-/* A disk that never answers (a FIFO without a reader stands for it) delays neither a put, nor a
- * look at the status, nor, for more than a second, the end. */
+/*
+ * A FIFO without a reader simulates a hung disk. Updates and status queries must not block, and
+ * stopping may take only a second.
+ */
 START_TEST(hung_disk)
 {
     keep_old_file();
@@ -115,7 +117,7 @@ START_TEST(hung_disk)
 }
 END_TEST
 
-/* ---- a thread that comes too late ---- */
+/* ---- an abandoned writer thread ---- */
 
 static pthread_key_t at_end;
 static atomic_bool has_ended;
@@ -134,7 +136,7 @@ static void write_slowly(struct glbp_writer *writer)
     pthread_mutex_lock(&writer->lock);
 }
 
-/* The agent has ended without it: libraries clean up behind a thread that ends, and are gone. */
+/* A thread's exit runs library destructors, which is unsafe once the process is shutting down. */
 START_TEST(late_thread_never_ends)
 {
     static struct glbp_writer writer = {.lock = PTHREAD_MUTEX_INITIALIZER};
@@ -146,7 +148,7 @@ START_TEST(late_thread_never_ends)
 }
 END_TEST
 
-/* A thousand puts are a few writes, and the newest stands there; equal ones are none. */
+/* A thousand updates cause a few writes, ending with the newest. Identical updates cause none. */
 START_TEST(newest_wins)
 {
     struct glbp_state_store *store = rig_open(WALL_MS);

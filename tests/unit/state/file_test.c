@@ -1,4 +1,4 @@
-/* The bytes of the state file: damaged, impossible, cut short while they are written. */
+/* Tests the state file's format against corruption, invalid values and short writes. */
 #include <errno.h>
 #include <signal.h>
 #include <stdio.h>
@@ -32,7 +32,7 @@ uint8_t *state_sealed(size_t *ret_len)
 static int decode(const uint8_t *bytes, size_t len)
 {
     struct glbp_state_content content = {.incarnation = 42};
-    uint8_t *copy = malloc(len + (len == 0)); /* so that a sanitizer sees the end */
+    uint8_t *copy = malloc(len + (len == 0)); /* exact size, so that ASan detects overreads */
     memcpy(copy, bytes, len);
     int result = glbp_state_decode(copy, len, &content);
     free(copy);
@@ -84,7 +84,7 @@ START_TEST(every_bit_flipped)
 }
 END_TEST
 
-/* Bodies with a checksum that holds: the reader of the body is on its own. */
+/* Each damaged body gets a valid checksum, so only the decoder's own checks protect it. */
 START_TEST(sealed_nonsense)
 {
     size_t len;
@@ -112,7 +112,7 @@ START_TEST(impossible_values)
     struct glbp_state_content content = {.node = "bff-1", .incarnation = GLBP_UINT53_MAX};
     size_t len;
     uint8_t *bytes = glbp_state_encode(&content, &len);
-    /* the next life would take one that no datagram can carry */
+    /* The next incarnation would not fit in a datagram. */
     ck_assert_int_eq(glbp_state_seal(bytes, len), 0);
     ck_assert_int_eq(decode(bytes, len), GLBP_E_CORRUPT);
     free(bytes);

@@ -1,3 +1,4 @@
+/* The fixture of the state tests. */
 #include "tests/unit/state/state_test.h"
 
 #include <fcntl.h>
@@ -32,7 +33,6 @@ void rig_remove_dir(void)
     memcpy(rig_dir, DIR_TEMPLATE, sizeof(rig_dir));
 }
 
-/* The log goes to a file from here on; rig_said() counts a word in it. */
 void rig_catch_log(void)
 {
     int fd = open(log_path, O_RDWR | O_CREAT | O_TRUNC | O_APPEND, 0600);
@@ -53,7 +53,7 @@ size_t rig_said(const char *word)
     return n;
 }
 
-/* ---- a table to keep ---- */
+/* ---- a store and a sample table ---- */
 
 static struct glbp_gateway gateways[2];
 
@@ -102,7 +102,6 @@ uint64_t rig_kept_version(const struct glbp_state_store *store, uint32_t group)
     return glbp_state_table(store, group, 8, &got) ? got.stamp.version : 0;
 }
 
-/* Waits for so many writes and failures. */
 void rig_await(struct glbp_state_store *store, uint64_t writes, uint64_t failures, int error)
 {
     struct glbp_state_status status;

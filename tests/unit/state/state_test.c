@@ -1,4 +1,4 @@
-/* The state file: what it brings back, and what is not used. */
+/* Tests what the state store restores after a restart, and what it ignores. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -17,7 +17,7 @@ _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
     abort();
 }
 
-/* ---- what comes back ---- */
+/* ---- restored state ---- */
 
 START_TEST(first_start)
 {
@@ -67,7 +67,7 @@ START_TEST(next_life)
     ck_assert_uint_eq(rig_said("\n"), 0);
     ck_assert(!glbp_state_table(store, 10, 1, &got)); /* max_members was lowered */
     ck_assert_uint_eq(rig_said("the table of group 10 is not used"), 1);
-    /* what no put replaced lives on */
+    /* Groups that are not updated stay in the file. */
     rig_put(store, 10, 20, 1);
     glbp_state_stop(store);
     store = rig_open(WALL_MS + 100000);
@@ -79,14 +79,14 @@ START_TEST(next_life)
 }
 END_TEST
 
-/* Killed as soon as it may speak, while the clock stands: the next life is another one. */
+/* An agent killed right after startup gets a new incarnation, even if the clock has not moved. */
 START_TEST(an_incarnation_is_kept_before_it_is_used)
 {
     uint64_t begun_ms = glbp_clock_mono_ms();
     struct glbp_state_store *first = rig_open(WALL_MS), *next;
     struct glbp_state_status status;
     glbp_state_status(first, &status);
-    if (status.writes == 0) /* a busy disk is not waited for any longer */
+    if (status.writes == 0) /* the wait for a busy disk timed out */
         ck_assert_uint_ge(glbp_clock_mono_ms() - begun_ms, 500);
     while (status.writes == 0) {
         usleep(1000);
@@ -107,7 +107,7 @@ static void command(struct glbp_state_store *store, struct glbp_commands command
     glbp_state_put(store, 10, &status, &made);
 }
 
-/* Rule G3: a command alone has the file written, and counts until it is taken back. */
+/* A command alone triggers a write, and persists until it is cleared (rule G3). */
 START_TEST(g3_commands_outlive_a_restart)
 {
     struct glbp_state_store *store = rig_open(WALL_MS);
@@ -119,7 +119,7 @@ START_TEST(g3_commands_outlive_a_restart)
     rig_await(store, 4, 0, 0);
     command(store, (struct glbp_commands){.drain = true, .weighs = true, .weight = 41});
     glbp_state_stop(store);
-    for (int life = 0; life < 2; life++) { /* the second one begins without a put of the first */
+    for (int life = 0; life < 2; life++) { /* also survives a run without any update */
         store = rig_open(WALL_MS);
         ck_assert(glbp_state_commands(store, 10).drain);
         ck_assert(glbp_state_commands(store, 10).weighs);
@@ -136,7 +136,7 @@ START_TEST(g3_commands_outlive_a_restart)
 }
 END_TEST
 
-/* Rule T9: what a broken clock left is not used, and does not stay in the file. */
+/* Times from a broken clock are ignored and removed from the file (rule T9). */
 START_TEST(t9_times_too_far_ahead_are_not_used)
 {
     const uint64_t most = WALL_MS + GLBP_AHEAD_MAX_MS;
@@ -228,7 +228,7 @@ static void write_state(const void *bytes, size_t len)
     close(fd);
 }
 
-/* Survived with one line, and the file is whole again afterwards. */
+/* Damage is logged once, and the file is valid again afterwards. */
 START_TEST(damaged_file)
 {
     static const size_t cuts[] = {0, 3, 11, 43, 44, 60};
@@ -247,7 +247,7 @@ START_TEST(damaged_file)
     rig_catch_log();
     struct glbp_state_store *store = rig_open(WALL_MS);
     ck_assert_uint_eq(glbp_state_incarnation(store), WALL_MS);
-    ck_assert_uint_eq(rig_said("\n"), _i == 6 ? 2 : 1); /* no directory is written over */
+    ck_assert_uint_eq(rig_said("\n"), _i == 6 ? 2 : 1); /* writing over a directory fails too */
     ck_assert_uint_eq(rig_said("%GLBP-4-STATE: state file"), _i == 6 ? 2 : 1);
     glbp_state_stop(store);
     rmdir(rig_file_path);
@@ -259,7 +259,7 @@ START_TEST(damaged_file)
 }
 END_TEST
 
-/* A whole file of another version of glbpd: told as that, not as damage. */
+/* A file from a newer glbpd is reported as such, not as damaged. */
 START_TEST(another_format)
 {
     size_t len;

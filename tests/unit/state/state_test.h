@@ -1,5 +1,4 @@
-/* The three parts of unit-state, and what they share: a directory, a log that is read back, a table
- * to keep. */
+/* What the state tests share: a temporary directory, a captured log and a sample table. */
 #ifndef GLBP_STATE_TEST_H
 #define GLBP_STATE_TEST_H
 
@@ -10,40 +9,39 @@
 
 #define STATE_WALL_MS UINT64_C(1796000000000)
 
-/* ---- a directory of its own for each test ---- */
+/* ---- a temporary directory per test ---- */
 
 extern char rig_dir[];
-extern char rig_file_path[64]; /* of the state file in it */
-extern char rig_temp_path[64]; /* of the one that is being written */
+extern char rig_file_path[64]; /* the state file */
+extern char rig_temp_path[64]; /* its temporary file */
 void rig_make_dir(void);
 void rig_remove_dir(void);
 
-/* The log goes to a file from here on; rig_said() counts a word in it. */
+/* Redirects the log to a file, in which rig_said() counts the occurrences of a string. */
 void rig_catch_log(void);
 size_t rig_said(const char *word);
 
-/* ---- a store in it ---- */
+/* ---- a store in that directory ---- */
 
-/* Of node bff-1. */
+/* Opens the store as node bff-1. */
 struct glbp_state_store *rig_open(uint64_t wall_ms);
 
-/* Two gateways; the next call overwrites them. */
+/* A table with two gateways in static storage, which the next call overwrites. */
 struct glbp_table rig_table(uint64_t term, uint64_t version);
 void rig_put(struct glbp_state_store *store, uint32_t group, uint64_t term, uint64_t version);
 
-/* Room for 8 gateways. */
+/* An empty table with room for 8 gateways. */
 struct glbp_table rig_storage(void);
 
-/* Of the table that was kept; 0 none. */
+/* The version of the table that the store loaded, or 0. */
 uint64_t rig_kept_version(const struct glbp_state_store *store, uint32_t group);
 
-/* Waits for so many writes and failures, and for this error. */
+/* Waits until both counters reach the given values and the last write's errno is `error`. */
 void rig_await(struct glbp_state_store *store, uint64_t writes, uint64_t failures, int error);
 
-/* A good file of node bff-1 with that incarnation; heap. */
+/* A valid state file of node bff-1 with incarnation STATE_WALL_MS. The caller frees it. */
 uint8_t *state_sealed(size_t *ret_len);
 
-/* Disks; the bytes and the file, without the store. */
 TCase *state_disk_tests(void);
 TCase *state_file_tests(void);
 
