@@ -1,18 +1,18 @@
-/* Typed events: what the log prints, a simulation traces and /events streams, in one wording. The
- * core fills them; glbp_event_text() words them. */
+/* Events: the state changes that a group reports. The log, the simulator's trace and /events all
+ * format them with glbp_event_text(). */
 #ifndef GLBP_EVENT_H
 #define GLBP_EVENT_H
 
 #include "proto/types.h"
 
-/* The constant; the mnemonic of its log line; the severity as in syslog (3 error, 4 warning,
- * 5 notice, 6 info, 7 debug); the text. In texts, fields of the event stand for:
+/* Each row has the constant, the log mnemonic, the syslog severity (3 error, 4 warning, 5 notice, 6
+ * info, 7 debug) and the message. A message may refer to fields of the event:
  *   %n node        %o other        %k slot       %a addr       %p stamp
  *   %t term        %v value        %b before     %s silent_ms  %l limit_ms
  *   %f %g          from and to, as states of a node
  *   %x %y          from and to, as states of a gateway
  *   %w             the reason in parentheses, if there is one
- * Of two texts with a | between them the first one is for to != 0. */
+ * A message of the form "A|B" prints A if to != 0, and B otherwise. */
 #define GLBP_EVENTS(X)                                                                             \
     X(GLBP_EV_STATE, "STATECHANGE", 6, "state %f -> %g%w term %t")                                 \
     X(GLBP_EV_AVG, "AVG", 6, "AVG is %n, previous leader: %o")                                     \
@@ -57,7 +57,7 @@
 enum glbp_event_kind { GLBP_EVENTS(GLBP_EVENT_ENUM) GLBP_EVENT_KINDS };
 #undef GLBP_EVENT_ENUM
 
-/* Why: the constant, its name for programs, its text. */
+/* Reasons for events. Each row has the constant, the machine-readable name and the message. */
 #define GLBP_REASONS(X)                                                                            \
     X(GLBP_WHY_NONE, "none", "")                                                                   \
     X(GLBP_WHY_STARTED, "started", "started")                                                      \
@@ -105,7 +105,7 @@ struct glbp_event {
     enum glbp_reason reason;
     struct glbp_now at;
     uint32_t slot;
-    uint8_t from, to; /* states, or as the texts say */
+    uint8_t from, to; /* old and new state; in an "A|B" message, `to` selects the variant */
     char node[GLBP_NODE_SIZE];
     char other[GLBP_NODE_SIZE];
     struct glbp_addr addr;
@@ -118,15 +118,16 @@ struct glbp_event {
 const char *glbp_event_mnemonic(enum glbp_event_kind kind);
 int glbp_event_severity(enum glbp_event_kind kind);
 
-/* The reason's name for programs, "avg_lost"; "?" for a number that is none. */
+/* The machine-readable name, such as "avg_lost"; "?" for an unknown value. */
 const char *glbp_reason_name(enum glbp_reason reason);
 
-/* Words the event's reason alone: "AVG bff-1 is lost: silent for 1003 ms, hold 1000 ms"; "" for
- * GLBP_WHY_NONE. Always NUL-terminated, cut at cap. Returns the length written. */
+/* Formats only the event's reason, such as "AVG bff-1 is lost: silent for 1003 ms, hold 1000 ms",
+ * or "" for GLBP_WHY_NONE. The text is NUL-terminated and truncated to fit. Returns its length. */
 size_t glbp_event_why(const struct glbp_event *event, char *buf, size_t cap);
 
-/* Words the event, without time, mnemonic and group. Remote strings are node names, which need no
- * escape. Always NUL-terminated, cut at cap. Returns the length written. */
+/* Formats the event's message, without time, mnemonic or group. The only strings from other hosts
+ * are node names, which need no escaping. The text is NUL-terminated and truncated to fit. Returns
+ * its length. */
 #define GLBP_EVENT_TEXT_SIZE 512
 size_t glbp_event_text(const struct glbp_event *event, char *buf, size_t cap);
 
