@@ -6,7 +6,7 @@
 # The agent is process 1 and does not run as root. On SIGTERM (docker stop) it says goodbye and ends.
 FROM debian:bookworm-slim AS build
 RUN apt-get update && apt-get install -y --no-install-recommends \
-        build-essential cmake ninja-build pkg-config libuv1-dev libmsgpack-dev libmnl-dev \
+        build-essential cmake ninja-build pkg-config libuv1-dev libmsgpack-dev libmnl-dev node-llhttp \
         libcurl4-openssl-dev libmicrohttpd-dev libgnutls28-dev libjansson-dev libldns-dev libssl-dev \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /src

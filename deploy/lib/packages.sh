@@ -7,6 +7,12 @@ BUILD_PACKAGES=(
     build-essential cmake ninja-build pkgconf libcurl4-openssl-dev libgnutls28-dev libjansson-dev libldns-dev
     libmicrohttpd-dev libmnl-dev libmsgpack-dev libssl-dev libuv1-dev
 )
+# Debian 12 has no llhttp library, but ships its C sources.
+if grep -qsE '^(12|bookworm)' /etc/debian_version; then
+    BUILD_PACKAGES+=(node-llhttp)
+else
+    BUILD_PACKAGES+=(libllhttp-dev)
+fi
 
 apt_get() {
     DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=600 -o Acquire::Retries=3 "$@"

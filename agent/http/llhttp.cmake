@@ -1,0 +1,43 @@
+# Defines the target glbp-llhttp, from the first of:
+#   1. the C sources in GLBP_LLHTTP_DIR
+#   2. the system's library
+#   3. the C sources of Debian 12's node-llhttp
+set(GLBP_LLHTTP_DIR "" CACHE PATH "An unpacked llhttp release, to compile instead of the system's library")
+
+if(NOT GLBP_LLHTTP_DIR)
+    pkg_check_modules(LLHTTP QUIET IMPORTED_TARGET libllhttp>=8.1)
+    if(LLHTTP_FOUND)
+        message(STATUS "llhttp ${LLHTTP_VERSION}: system library")
+        add_library(glbp-llhttp INTERFACE)
+        target_link_libraries(glbp-llhttp INTERFACE PkgConfig::LLHTTP)
+        return()
+    endif()
+    set(llhttp_paths /usr/share/llhttp /usr/share/include/llhttp)
+else()
+    set(llhttp_paths ${GLBP_LLHTTP_DIR} ${GLBP_LLHTTP_DIR}/src ${GLBP_LLHTTP_DIR}/include)
+endif()
+
+find_path(llhttp_sources llhttp.c PATHS ${llhttp_paths} NO_CACHE NO_DEFAULT_PATH CMAKE_FIND_ROOT_PATH_BOTH)
+find_path(llhttp_include llhttp.h PATHS ${llhttp_paths} NO_CACHE NO_DEFAULT_PATH CMAKE_FIND_ROOT_PATH_BOTH)
+set(llhttp_version 0)
+if(llhttp_sources AND llhttp_include)
+    file(STRINGS ${llhttp_include}/llhttp.h llhttp_version REGEX "^#define LLHTTP_VERSION_(MAJOR|MINOR|PATCH) ")
+    string(REGEX MATCHALL "[0-9]+" llhttp_version "${llhttp_version}")
+    list(JOIN llhttp_version . llhttp_version)
+endif()
+if(llhttp_version VERSION_LESS 8.1)
+    list(JOIN llhttp_paths ", " llhttp_paths)
+    message(FATAL_ERROR "llhttp 8.1 or later was not found. Looked for llhttp.c and llhttp.h in ${llhttp_paths}.\n"
+        "  Debian 13: apt-get install libllhttp-dev\n"
+        "  Debian 12: apt-get install node-llhttp\n"
+        "  Others: install llhttp's development package, or unpack a release/v* tag of\n"
+        "  https://github.com/nodejs/llhttp and pass -DGLBP_LLHTTP_DIR=FOLDER")
+endif()
+
+message(STATUS "llhttp ${llhttp_version}: sources in ${llhttp_sources}")
+add_library(glbp-llhttp STATIC ${llhttp_sources}/api.c ${llhttp_sources}/http.c ${llhttp_sources}/llhttp.c)
+target_include_directories(glbp-llhttp SYSTEM PUBLIC ${llhttp_include})
+# It gets our hardening and sanitizers, but not our warnings. Strict mode is the only mode from version 9 on.
+target_link_libraries(glbp-llhttp PRIVATE glbp-flags)
+target_compile_options(glbp-llhttp PRIVATE -w)
+target_compile_definitions(glbp-llhttp PUBLIC LLHTTP_STRICT_MODE=1)
