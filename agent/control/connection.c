@@ -12,7 +12,7 @@
 struct write {
     uv_write_t req;
     struct glbp_connection *connection;
-    bool is_answer;
+    bool is_response;
     char *text;
 };
 
@@ -26,11 +26,11 @@ static void on_closed(uv_handle_t *handle)
     free(connection);
 }
 
-void glbp_connection_hang_up(struct glbp_connection *connection)
+void glbp_connection_close(struct glbp_connection *connection)
 {
-    if (connection->state == GLBP_CONNECTION_HANGING_UP)
+    if (connection->state == GLBP_CONNECTION_CLOSING)
         return;
-    connection->state = GLBP_CONNECTION_HANGING_UP;
+    connection->state = GLBP_CONNECTION_CLOSING;
     uv_close((uv_handle_t *)&connection->pipe, on_closed);
 }
 
@@ -44,27 +44,27 @@ static void on_written(uv_write_t *req, int status)
 {
     struct write *write = (struct write *)req;
     struct glbp_connection *connection = write->connection;
-    bool is_answer = write->is_answer;
+    bool is_response = write->is_response;
     free(write->text);
     free(write);
-    if (connection->state == GLBP_CONNECTION_HANGING_UP)
+    if (connection->state == GLBP_CONNECTION_CLOSING)
         return;
-    if (status != 0 || (is_answer && connection->last_words)) {
-        glbp_connection_hang_up(connection);
-    } else if (is_answer) {
+    if (status != 0 || (is_response && connection->close_after_response)) {
+        glbp_connection_close(connection);
+    } else if (is_response) {
         enter(connection, GLBP_CONNECTION_READING);
         take_next_line(connection);
     }
 }
 
-static void send_line(struct glbp_connection *connection, char *text, bool is_answer)
+static void send_line(struct glbp_connection *connection, char *text, bool is_response)
 {
     static char newline[] = "\n";
     struct write *write = text == NULL ? NULL : malloc(sizeof(*write));
     if (write == NULL)
         goto fail;
     write->connection = connection;
-    write->is_answer = is_answer;
+    write->is_response = is_response;
     write->text = text;
     uv_buf_t bufs[2];
     bufs[0] = uv_buf_init(text, (unsigned)strlen(text));
@@ -76,22 +76,22 @@ static void send_line(struct glbp_connection *connection, char *text, bool is_an
 fail:
     free(write);
     free(text);
-    glbp_connection_hang_up(connection);
+    glbp_connection_close(connection);
 }
 
-void glbp_connection_answer(struct glbp_connection *connection, char *text)
+void glbp_connection_respond(struct glbp_connection *connection, char *text)
 {
     enter(connection, GLBP_CONNECTION_WRITING);
     send_line(connection, text, true);
 }
 
-void glbp_connection_answer_last(struct glbp_connection *connection, char *text)
+void glbp_connection_respond_and_close(struct glbp_connection *connection, char *text)
 {
-    connection->last_words = true;
-    glbp_connection_answer(connection, text);
+    connection->close_after_response = true;
+    glbp_connection_respond(connection, text);
 }
 
-void glbp_connection_wait(struct glbp_connection *connection)
+void glbp_connection_defer(struct glbp_connection *connection)
 {
     enter(connection, GLBP_CONNECTION_WAITING);
 }
@@ -101,7 +101,7 @@ bool glbp_connection_push(struct glbp_connection *connection, char *text)
     const uv_stream_t *stream = (const uv_stream_t *)&connection->pipe;
     if (uv_stream_get_write_queue_size(stream) > GLBP_CONTROL_QUEUE_MAX) {
         free(text);
-        glbp_connection_hang_up(connection);
+        glbp_connection_close(connection);
         return false;
     }
     send_line(connection, text, false);
@@ -131,7 +131,7 @@ static void on_read(uv_stream_t *stream, ssize_t nread, const uv_buf_t *buf)
     struct glbp_connection *connection = stream->data;
     (void)buf; /* points into connection->line */
     if (nread < 0) {
-        glbp_connection_hang_up(connection);
+        glbp_connection_close(connection);
     } else if (nread > 0) {
         connection->line_len += (size_t)nread;
         take_next_line(connection);
@@ -156,21 +156,21 @@ static void take_next_line(struct glbp_connection *connection)
         end = memchr(connection->line, '\n', len);
     if (end != NULL)
         len = (size_t)(end - connection->line);
-    if (len > 0 && connection->follows) {
-        glbp_connection_hang_up(connection);
+    if (len > 0 && connection->subscribed) {
+        glbp_connection_close(connection);
     } else if (len > GLBP_CONTROL_LINE_MAX) {
         uv_read_stop(stream);
-        glbp_connection_answer_last(
+        glbp_connection_respond_and_close(
             connection,
             strdup("{\"ok\":false,\"error\":\"the request is longer than 65536 bytes\"}"));
     } else if (end != NULL) {
         use_line(connection, len);
     } else {
-        if (connection->follows)
+        if (connection->subscribed)
             connection->deadline_ms = UINT64_MAX;
         int result = uv_read_start(stream, on_alloc, on_read);
         if (result != 0 && result != UV_EALREADY)
-            glbp_connection_hang_up(connection);
+            glbp_connection_close(connection);
     }
 }
 

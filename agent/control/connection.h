@@ -8,17 +8,17 @@
 #include "agent/control/control.h"
 
 enum glbp_connection_state {
-    GLBP_CONNECTION_READING,    /* waiting for a complete request */
-    GLBP_CONNECTION_WAITING,    /* the command returned GLBP_CONTROL_LATER */
-    GLBP_CONNECTION_WRITING,    /* sending a response; the next request waits */
-    GLBP_CONNECTION_HANGING_UP, /* uv_close() was called */
+    GLBP_CONNECTION_READING, /* waiting for a complete request */
+    GLBP_CONNECTION_WAITING, /* the command returned GLBP_CONTROL_LATER */
+    GLBP_CONNECTION_WRITING, /* sending a response; the next request waits */
+    GLBP_CONNECTION_CLOSING, /* uv_close() was called */
 };
 
 struct glbp_connection;
 
 /*
  * Handles one request line of `len` bytes, without its newline. `text` is borrowed. The callback
- * must call glbp_connection_answer(), glbp_connection_wait() or glbp_connection_hang_up().
+ * must call glbp_connection_respond(), glbp_connection_defer() or glbp_connection_close().
  */
 typedef void glbp_connection_line_fn(struct glbp_connection *connection, const char *text,
                                      size_t len);
@@ -36,9 +36,9 @@ struct glbp_connection {
 
     uv_pipe_t pipe;
     enum glbp_connection_state state;
-    bool follows;                        /* subscribed to events; may send no more requests */
+    bool subscribed;                     /* subscribed to events; may send no more requests */
     struct glbp_control_request request; /* the current request, and the peer's credentials */
-    bool last_words;                     /* close once the response is written */
+    bool close_after_response;           /* close once the response is written */
     uint64_t deadline_ms;                /* monotonic */
     char *line;                          /* heap buffer of unprocessed input */
     size_t line_len, line_cap;
@@ -54,13 +54,13 @@ void glbp_connection_start(struct glbp_connection *connection);
  * Sends the response to the current request. Takes ownership of `text`, one line of JSON without a
  * newline. NULL (the caller ran out of memory) closes the connection.
  */
-void glbp_connection_answer(struct glbp_connection *connection, char *text);
+void glbp_connection_respond(struct glbp_connection *connection, char *text);
 
-/* Like glbp_connection_answer(), but closes the connection afterwards. */
-void glbp_connection_answer_last(struct glbp_connection *connection, char *text);
+/* Like glbp_connection_respond(), but closes the connection afterwards. */
+void glbp_connection_respond_and_close(struct glbp_connection *connection, char *text);
 
 /* Defers the response to the current request. */
-void glbp_connection_wait(struct glbp_connection *connection);
+void glbp_connection_defer(struct glbp_connection *connection);
 
 /*
  * Sends an event line to a subscriber, taking ownership of `text`. If more than
@@ -68,6 +68,6 @@ void glbp_connection_wait(struct glbp_connection *connection);
  */
 bool glbp_connection_push(struct glbp_connection *connection, char *text);
 
-void glbp_connection_hang_up(struct glbp_connection *connection);
+void glbp_connection_close(struct glbp_connection *connection);
 
 #endif

@@ -26,7 +26,7 @@ struct glbp_control {
     struct glbp_control_ring ring;
     struct glbp_connection *connections;
     unsigned connections_n;
-    bool newcomer_waits; /* out of memory; libuv stops listening until the accept is retried */
+    bool accept_pending; /* out of memory; libuv stops listening until the accept is retried */
     uint64_t last_token;
     bool closing;
     unsigned handles_n; /* libuv handles still open */
@@ -60,23 +60,24 @@ static void on_connection_closed(struct glbp_connection *connection)
     while (*link != connection)
         link = &(*link)->next;
     *link = connection->next;
-    if (--control->connections_n == 0 && !control->closing && !control->newcomer_waits)
+    if (--control->connections_n == 0 && !control->closing && !control->accept_pending)
         uv_timer_stop(&control->sweeper);
     handle_is_closed(control);
 }
 
 /* Encodes a response on the heap: a success if `error` is NULL. Takes the reference to `result`. */
-static char *answer_text(json_t *result, const char *error)
+static char *encode_response(json_t *result, const char *error)
 {
-    json_t *answer;
+    json_t *response;
     if (error != NULL) {
         json_decref(result);
-        answer = json_pack("{sb, so}", "ok", 0, "error", glbp_json_text(error));
+        response = json_pack("{sb, so}", "ok", 0, "error", glbp_json_text(error));
     } else {
-        answer = json_pack("{sb, so}", "ok", 1, "result", result == NULL ? json_object() : result);
+        response =
+            json_pack("{sb, so}", "ok", 1, "result", result == NULL ? json_object() : result);
     }
-    char *text = glbp_json_dump(answer);
-    json_decref(answer);
+    char *text = glbp_json_dump(response);
+    json_decref(response);
     return text;
 }
 
@@ -84,7 +85,7 @@ static char *answer_text(json_t *result, const char *error)
 static void log_command(const struct glbp_control_request *request, const char *outcome)
 {
     char weight[16] = "";
-    if (!glbp_control_changes(request->command))
+    if (!glbp_control_changes_state(request->command))
         return;
     if (request->command == GLBP_CONTROL_WEIGHT && request->weight_auto)
         snprintf(weight, sizeof(weight), " auto");
@@ -92,35 +93,37 @@ static void log_command(const struct glbp_control_request *request, const char *
         snprintf(weight, sizeof(weight), " %u", (unsigned)request->weight);
     const char *subject = request->node[0] != '\0' ? request->node : request->group;
     glbp_log(5, "CONTROL", "command %s%s%s%s by uid %u pid %d: %.*s",
-             glbp_control_word(request->command), subject[0] == '\0' ? "" : " ", subject, weight,
-             (unsigned)request->uid, (int)request->pid, (int)strcspn(outcome, "\n"), outcome);
+             glbp_control_command_name(request->command), subject[0] == '\0' ? "" : " ", subject,
+             weight, (unsigned)request->uid, (int)request->pid, (int)strcspn(outcome, "\n"),
+             outcome);
 }
 
-static void carry_out(struct glbp_connection *connection)
+static void execute(struct glbp_connection *connection)
 {
     struct glbp_control *control = connection->owner;
     struct glbp_control_request *request = &connection->request;
     char err[GLBP_CONTROL_ERROR_SIZE] = "";
-    json_t *answer = NULL;
+    json_t *response = NULL;
     request->token = ++control->last_token;
-    int result = control->options.command(control->options.ctx, request, &answer, err, sizeof(err));
+    int result =
+        control->options.command(control->options.ctx, request, &response, err, sizeof(err));
     if (result == GLBP_CONTROL_LATER) {
         log_command(request, "begun");
-        glbp_connection_wait(connection);
+        glbp_connection_defer(connection);
         return;
     }
     if (result != 0 && err[0] == '\0')
         snprintf(err, sizeof(err), "%s", glbp_strerror(result));
     log_command(request, result == 0 ? "done" : err);
-    glbp_connection_answer(connection,
-                           result == 0 ? answer_text(answer, NULL) : answer_text(NULL, err));
+    glbp_connection_respond(connection, result == 0 ? encode_response(response, NULL)
+                                                    : encode_response(NULL, err));
 }
 
-static unsigned count_followers(const struct glbp_control *control)
+static unsigned count_subscribers(const struct glbp_control *control)
 {
     unsigned n = 0;
     for (const struct glbp_connection *c = control->connections; c != NULL; c = c->next)
-        n += c->follows;
+        n += c->subscribed;
     return n;
 }
 
@@ -131,18 +134,19 @@ static void on_line(struct glbp_connection *connection, const char *text, size_t
     /* Keeps the peer's credentials. */
     struct glbp_control_line line = {.request = connection->request};
     if (!glbp_control_line_parse(text, len, &line, err)) {
-        glbp_connection_answer(connection, answer_text(NULL, err));
+        glbp_connection_respond(connection, encode_response(NULL, err));
         return;
     }
     connection->request = line.request;
-    if (line.follow && count_followers(control) >= GLBP_CONTROL_FOLLOWERS) {
-        glbp_connection_answer(
-            connection, answer_text(NULL, "24 connections follow the events already: close one"));
+    if (line.follow && count_subscribers(control) >= GLBP_CONTROL_SUBSCRIBERS) {
+        glbp_connection_respond(
+            connection,
+            encode_response(NULL, "24 connections follow the events already: close one"));
     } else if (line.request.command == GLBP_CONTROL_FOLLOW) {
-        connection->follows = line.follow;
-        glbp_connection_answer(connection, glbp_control_ring_answer(&control->ring, line.last));
+        connection->subscribed = line.follow;
+        glbp_connection_respond(connection, glbp_control_ring_response(&control->ring, line.last));
     } else {
-        carry_out(connection);
+        execute(connection);
     }
 }
 
@@ -156,22 +160,22 @@ static void on_sweep(uv_timer_t *timer)
         if (c->deadline_ms > now_ms)
             continue;
         if (c->state == GLBP_CONNECTION_WAITING)
-            glbp_connection_answer_last(
-                c, answer_text(NULL, "no response within 30 s: see the log for the result"));
+            glbp_connection_respond_and_close(
+                c, encode_response(NULL, "no response within 30 s: see the log for the result"));
         else
-            glbp_connection_hang_up(c);
+            glbp_connection_close(c);
     }
-    if (control->newcomer_waits)
+    if (control->accept_pending)
         on_connection((uv_stream_t *)&control->server, 0);
 }
 
-static void refuse_newcomer(struct glbp_connection *connection)
+static void reject_connection(struct glbp_connection *connection)
 {
     static char text[] =
         "{\"ok\":false,\"error\":\"32 control connections are open: close one\"}\n";
     uv_buf_t buf = uv_buf_init(text, sizeof(text) - 1);
     uv_try_write((uv_stream_t *)&connection->pipe, &buf, 1);
-    glbp_connection_hang_up(connection);
+    glbp_connection_close(connection);
 }
 
 static void on_connection(uv_stream_t *server, int status)
@@ -183,7 +187,7 @@ static void on_connection(uv_stream_t *server, int status)
     if (!uv_is_active((const uv_handle_t *)&control->sweeper))
         uv_timer_start(&control->sweeper, on_sweep, sweep_ms, sweep_ms);
     struct glbp_connection *connection = calloc(1, sizeof(*connection));
-    control->newcomer_waits = connection == NULL;
+    control->accept_pending = connection == NULL;
     if (connection == NULL)
         return;
     connection->owner = control;
@@ -196,9 +200,9 @@ static void on_connection(uv_stream_t *server, int status)
     control->handles_n++;
     glbp_connection_init(connection, server->loop);
     if (uv_accept(server, (uv_stream_t *)&connection->pipe) != 0) {
-        glbp_connection_hang_up(connection);
+        glbp_connection_close(connection);
     } else if (control->connections_n > GLBP_CONTROL_CONNECTIONS) {
-        refuse_newcomer(connection);
+        reject_connection(connection);
     } else {
         glbp_connection_start(connection);
     }
@@ -248,13 +252,13 @@ fail:
     return result;
 }
 
-void glbp_control_answer(struct glbp_control *control, uint64_t token, json_t *result,
-                         const char *error)
+void glbp_control_respond(struct glbp_control *control, uint64_t token, json_t *result,
+                          const char *error)
 {
     for (struct glbp_connection *c = control->connections; c != NULL; c = c->next) {
         if (c->state == GLBP_CONNECTION_WAITING && c->request.token == token) {
             log_command(&c->request, error == NULL ? "done" : error);
-            glbp_connection_answer(c, answer_text(result, error));
+            glbp_connection_respond(c, encode_response(result, error));
             return;
         }
     }
@@ -263,11 +267,11 @@ void glbp_control_answer(struct glbp_control *control, uint64_t token, json_t *r
 
 void glbp_control_event(struct glbp_control *control, const char *line)
 {
-    const char *kept = glbp_control_ring_add(&control->ring, line);
-    for (struct glbp_connection *c = control->connections; c != NULL && kept != NULL; c = c->next) {
-        if (!c->follows || c->state == GLBP_CONNECTION_HANGING_UP)
+    const char *copy = glbp_control_ring_add(&control->ring, line);
+    for (struct glbp_connection *c = control->connections; c != NULL && copy != NULL; c = c->next) {
+        if (!c->subscribed || c->state == GLBP_CONNECTION_CLOSING)
             continue;
-        if (!glbp_connection_push(c, strdup(kept)))
+        if (!glbp_connection_push(c, strdup(copy)))
             glbp_log(5, "CONTROL",
                      "uid %u pid %d follows the events but does not read: disconnected",
                      (unsigned)c->request.uid, (int)c->request.pid);
@@ -282,7 +286,7 @@ void glbp_control_close(struct glbp_control *control, void (*closed)(void *ctx),
     control->closed_ctx = ctx;
     glbp_control_socket_remove(control->path, &control->listener);
     for (struct glbp_connection *c = control->connections; c != NULL; c = c->next)
-        glbp_connection_hang_up(c);
+        glbp_connection_close(c);
     uv_close((uv_handle_t *)&control->sweeper, on_handle_closed);
     uv_close((uv_handle_t *)&control->server, on_handle_closed);
 }

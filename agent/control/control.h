@@ -20,7 +20,7 @@
 #include "proto/event.h"
 
 #define GLBP_CONTROL_CONNECTIONS 32        /* further connections get an error */
-#define GLBP_CONTROL_FOLLOWERS   24        /* event subscribers; leaves room for commands */
+#define GLBP_CONTROL_SUBSCRIBERS 24        /* event subscribers; leaves room for commands */
 #define GLBP_CONTROL_LINE_MAX    65536     /* bytes per request */
 #define GLBP_CONTROL_QUEUE_MAX   (1 << 21) /* unsent bytes before a subscriber is dropped */
 #define GLBP_CONTROL_EVENTS      1000      /* length of the event history */
@@ -58,13 +58,13 @@ struct glbp_control_request {
     bool weight_auto;                 /* for weight: the value was "auto" */
     uint32_t weight;                  /* for weight: 0..GLBP_WEIGHT_MAX */
     struct glbp_holders report;       /* for forward */
-    uint64_t token;                   /* identifies the request to glbp_control_answer() */
+    uint64_t token;                   /* identifies the request to glbp_control_respond() */
     uid_t uid;                        /* uid, gid and pid are the peer's (SO_PEERCRED) */
     gid_t gid;
     pid_t pid;
 };
 
-#define GLBP_CONTROL_LATER 1 /* the callback will respond with glbp_control_answer() */
+#define GLBP_CONTROL_LATER 1 /* the callback will respond with glbp_control_respond() */
 
 /*
  * Executes a command. `req` is borrowed for the call. Returns 0, GLBP_CONTROL_LATER, or a negative
@@ -105,8 +105,8 @@ int glbp_control_new(uv_loop_t *loop, const struct glbp_control_options *options
  * have several lines. Takes the reference to `result`. Ignores the token of a closed connection or
  * a completed request. Must not be called from the callback.
  */
-void glbp_control_answer(struct glbp_control *control, uint64_t token, json_t *result,
-                         const char *error);
+void glbp_control_respond(struct glbp_control *control, uint64_t token, json_t *result,
+                          const char *error);
 
 /*
  * Adds an event to the history for `glbpctl events` and sends it to subscribers. `line` is a JSON

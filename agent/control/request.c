@@ -7,7 +7,7 @@
 #include "agent/base/json.h"
 #include "proto/err.h"
 
-enum group_use { GROUP_NEVER = 0, GROUP_MAY = 1, GROUP_MUST = 2 };
+enum group_use { GROUP_NEVER = 0, GROUP_OPTIONAL = 1, GROUP_REQUIRED = 2 };
 
 struct command {
     const char *word;
@@ -21,13 +21,13 @@ static const struct command commands[] = {GLBP_CONTROL_COMMANDS(COMMAND_ROW)};
 #undef COMMAND_ROW
 #define COMMANDS (sizeof(commands) / sizeof(commands[0]))
 
-const char *glbp_control_word(enum glbp_control_command command)
+const char *glbp_control_command_name(enum glbp_control_command command)
 {
     GLBP_ASSERT((size_t)command < COMMANDS);
     return commands[command].word;
 }
 
-bool glbp_control_changes(enum glbp_control_command command)
+bool glbp_control_changes_state(enum glbp_control_command command)
 {
     GLBP_ASSERT((size_t)command < COMMANDS);
     return commands[command].changes;
@@ -57,7 +57,7 @@ static bool read_group(const json_t *value, struct glbp_control_line *line, char
     return true;
 }
 
-static bool names_node(enum glbp_control_command command)
+static bool takes_node(enum glbp_control_command command)
 {
     return command == GLBP_CONTROL_FORGET || command == GLBP_CONTROL_EVICT;
 }
@@ -129,7 +129,7 @@ static bool read_field(const char *key, const json_t *value, struct glbp_control
         return read_group(value, line, err);
     if (strcmp(key, "weight") == 0 && command == GLBP_CONTROL_WEIGHT)
         return read_weight(value, line, err);
-    if (strcmp(key, "node") == 0 && names_node(command))
+    if (strcmp(key, "node") == 0 && takes_node(command))
         return read_node(value, line, err);
     if (strcmp(key, "report") == 0 && command == GLBP_CONTROL_FORWARD)
         return true; /* read_object() decodes it */
@@ -160,7 +160,7 @@ static bool read_object(json_t *object, struct glbp_control_line *line, char *er
         if (!read_field(key, value, line, err))
             return false;
     }
-    if (commands[line->request.command].group == GROUP_MUST && line->request.group[0] == '\0') {
+    if (commands[line->request.command].group == GROUP_REQUIRED && line->request.group[0] == '\0') {
         snprintf(err, GLBP_CONTROL_ERROR_SIZE, "%s needs a \"group\"", word);
         return false;
     }
@@ -170,7 +170,7 @@ static bool read_object(json_t *object, struct glbp_control_line *line, char *er
         snprintf(err, GLBP_CONTROL_ERROR_SIZE, "weight needs a \"weight\"");
         return false;
     }
-    if (names_node(line->request.command) && line->request.node[0] == '\0') {
+    if (takes_node(line->request.command) && line->request.node[0] == '\0') {
         snprintf(err, GLBP_CONTROL_ERROR_SIZE, "%s needs a \"node\"", word);
         return false;
     }

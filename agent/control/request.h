@@ -20,7 +20,7 @@ bool glbp_control_line_parse(const char *text, size_t len, struct glbp_control_l
                              char *err);
 
 /* The name of a command, and whether it changes state. */
-const char *glbp_control_word(enum glbp_control_command command);
-bool glbp_control_changes(enum glbp_control_command command);
+const char *glbp_control_command_name(enum glbp_control_command command);
+bool glbp_control_changes_state(enum glbp_control_command command);
 
 #endif

@@ -9,18 +9,18 @@
 
 const char *glbp_control_ring_add(struct glbp_control_ring *ring, const char *line)
 {
-    char *kept = strdup(line);
-    if (kept == NULL)
+    char *copy = strdup(line);
+    if (copy == NULL)
         return NULL;
     free(ring->lines[ring->next]);
-    ring->lines[ring->next] = kept;
+    ring->lines[ring->next] = copy;
     ring->next = (ring->next + 1) % GLBP_CONTROL_EVENTS;
     if (ring->count < GLBP_CONTROL_EVENTS)
         ring->count++;
-    return kept;
+    return copy;
 }
 
-char *glbp_control_ring_answer(const struct glbp_control_ring *ring, size_t last)
+char *glbp_control_ring_response(const struct glbp_control_ring *ring, size_t last)
 {
     size_t n = last < ring->count ? last : ring->count;
     size_t first = ring->next + GLBP_CONTROL_EVENTS - n;

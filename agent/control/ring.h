@@ -21,7 +21,7 @@ const char *glbp_control_ring_add(struct glbp_control_ring *ring, const char *li
  * Builds a response with up to `last` of the newest events, oldest first. The caller frees it.
  * Returns NULL if out of memory.
  */
-char *glbp_control_ring_answer(const struct glbp_control_ring *ring, size_t last);
+char *glbp_control_ring_response(const struct glbp_control_ring *ring, size_t last);
 
 void glbp_control_ring_fini(struct glbp_control_ring *ring);
 

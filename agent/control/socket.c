@@ -37,11 +37,11 @@ static void directory_of(const char *path, char *ret)
  * Locks `fd` with a timeout. A starting agent holds the lock for milliseconds, but any user can
  * lock a world-readable directory indefinitely, and that must not hang startup.
  */
-static int lock_within(int fd, unsigned patience_ms)
+static int lock_within(int fd, unsigned timeout_ms)
 {
     const struct timespec step = {.tv_nsec = 10 * 1000000};
     for (unsigned waited_ms = 0; flock(fd, LOCK_EX | LOCK_NB) != 0; waited_ms += 10) {
-        if (errno != EWOULDBLOCK || waited_ms >= patience_ms)
+        if (errno != EWOULDBLOCK || waited_ms >= timeout_ms)
             return -errno;
         (void)nanosleep(&step, NULL);
     }

@@ -212,7 +212,7 @@ static void answer(struct glbp_agent *agent, struct glbp_reload_waiters *waiters
 {
     for (size_t i = 0; i < waiters->n; i++) {
         json_t *result = error == NULL && *text != '\0' ? json_pack("{s:s}", "text", text) : NULL;
-        glbp_control_answer(agent->control, waiters->tokens[i], result, error);
+        glbp_control_respond(agent->control, waiters->tokens[i], result, error);
     }
     waiters->n = 0;
 }

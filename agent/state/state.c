@@ -1,5 +1,5 @@
 /*
- * The state store and its writer thread. `kept` is the file as loaded at startup. `next` is the
+ * The state store and its writer thread. `loaded` is the file as loaded at startup. `next` is the
  * content to write: the protocol thread updates it, and the writer encodes it under the lock and
  * writes it with the lock released.
  */
@@ -17,9 +17,9 @@
 #include "proto/err.h"
 #include "proto/wire/message.h"
 
-#define FIRST_MS 500
-#define RETRY_MS 5000 /* pause after a failed write */
-#define PACE_MS  100  /* pause after a success, so that flapping does not wear out the disk */
+#define FIRST_WRITE_MS 500
+#define RETRY_MS       5000 /* pause after a failed write */
+#define PACE_MS        100  /* pause after a success, so that flapping does not wear out the disk */
 
 /* A group's last queued state, used to skip redundant updates. Protocol thread only. */
 struct last_put {
@@ -33,7 +33,7 @@ struct last_put {
 struct glbp_state_store {
     char *dir; /* NULL: no persistence and no thread */
     uint64_t incarnation;
-    struct glbp_state_content kept; /* constant after startup */
+    struct glbp_state_content loaded; /* constant after startup */
     struct last_put last[GLBP_GROUPS_MAX];
 
     struct glbp_writer writer; /* its lock protects the fields below */
@@ -121,17 +121,17 @@ static void run(struct glbp_writer *writer)
 /* ---- reading ---- */
 
 /* Discards an incarnation or term far in the future, which nothing could supersede (rule T9). */
-static void forget_ahead(struct glbp_state_store *store, uint64_t wall_ms)
+static void discard_future_times(struct glbp_state_store *store, uint64_t wall_ms)
 {
-    struct glbp_state_content *kept = &store->kept;
-    uint64_t most = wall_ms + GLBP_AHEAD_MAX_MS;
-    bool ahead = kept->incarnation > most;
+    struct glbp_state_content *loaded = &store->loaded;
+    uint64_t limit = wall_ms + GLBP_AHEAD_MAX_MS;
+    bool ahead = loaded->incarnation > limit;
     if (ahead)
-        kept->incarnation = 0;
-    for (size_t i = 0; i < kept->records_n; i++) {
-        if (kept->records[i].term <= most)
+        loaded->incarnation = 0;
+    for (size_t i = 0; i < loaded->records_n; i++) {
+        if (loaded->records[i].term <= limit)
             continue;
-        kept->records[i].term = 0;
+        loaded->records[i].term = 0;
         ahead = true;
     }
     if (ahead)
@@ -142,7 +142,7 @@ static void forget_ahead(struct glbp_state_store *store, uint64_t wall_ms)
 }
 
 /* Logs why the file could not be decoded. */
-static void refuse(const char *dir, const uint8_t *bytes, size_t len)
+static void log_undecodable(const char *dir, const uint8_t *bytes, size_t len)
 {
     uint32_t format = glbp_state_format(bytes, len);
     if (format > GLBP_STATE_FORMAT)
@@ -171,18 +171,18 @@ static void load(struct glbp_state_store *store, const char *node, uint64_t wall
                  GLBP_STATE_FILE, strerror(result));
         return;
     }
-    if (glbp_state_decode(bytes, len, &store->kept) != 0) {
-        refuse(store->dir, bytes, len);
-    } else if (strcmp(store->kept.node, node) != 0) {
+    if (glbp_state_decode(bytes, len, &store->loaded) != 0) {
+        log_undecodable(store->dir, bytes, len);
+    } else if (strcmp(store->loaded.node, node) != 0) {
         glbp_log(4, "STATE",
                  "state file %s/%s was written by node %s, this one is %s: starting without it",
-                 store->dir, GLBP_STATE_FILE, store->kept.node, node);
-        glbp_state_content_fini(&store->kept);
+                 store->dir, GLBP_STATE_FILE, store->loaded.node, node);
+        glbp_state_content_fini(&store->loaded);
     } else if (glbp_state_format(bytes, len) < GLBP_STATE_FORMAT) {
         glbp_log(LOG_NOTICE, "STATE", "state file %s/%s: migrating from format %u to format %u",
                  store->dir, GLBP_STATE_FILE, glbp_state_format(bytes, len), GLBP_STATE_FORMAT);
     }
-    forget_ahead(store, wall_ms);
+    discard_future_times(store, wall_ms);
     free(bytes);
 }
 
@@ -193,8 +193,8 @@ static void begin_next(struct glbp_state_store *store, const char *node)
     GLBP_ASSERT(strlen(node) <= GLBP_NODE_MAX);
     memcpy(next->node, node, strlen(node) + 1);
     next->incarnation = store->incarnation;
-    for (size_t i = 0; i < store->kept.records_n; i++) {
-        const struct glbp_state_record *from = &store->kept.records[i];
+    for (size_t i = 0; i < store->loaded.records_n; i++) {
+        const struct glbp_state_record *from = &store->loaded.records[i];
         struct glbp_state_record *to = glbp_state_record_get(next, from->id);
         if (to == NULL)
             continue;
@@ -210,11 +210,11 @@ static void begin_next(struct glbp_state_store *store, const char *node)
 
 /*
  * Waits for the new incarnation to reach the disk. If the agent advertised it first and then
- * crashed, the next process could reuse it. A hung disk delays startup by FIRST_MS at most.
+ * crashed, the next process could reuse it. A hung disk delays startup by FIRST_WRITE_MS at most.
  */
-static void wait_for_first(struct glbp_state_store *store)
+static void wait_for_first_write(struct glbp_state_store *store)
 {
-    struct timespec until = glbp_clock_deadline(FIRST_MS);
+    struct timespec until = glbp_clock_deadline(FIRST_WRITE_MS);
     int result = 0;
     pthread_mutex_lock(&store->writer.lock);
     while (result == 0 && store->status.writes + store->status.failures == 0)
@@ -235,7 +235,7 @@ struct glbp_state_store *glbp_state_open(const char *dir, const char *node, uint
         }
         load(store, node, wall_ms);
     }
-    store->incarnation = store->kept.incarnation + 1;
+    store->incarnation = store->loaded.incarnation + 1;
     if (store->incarnation < wall_ms)
         store->incarnation = wall_ms;
     begin_next(store, node);
@@ -250,7 +250,7 @@ struct glbp_state_store *glbp_state_open(const char *dir, const char *node, uint
         store->dir = NULL;
     }
     if (store->dir != NULL)
-        wait_for_first(store);
+        wait_for_first_write(store);
     return store;
 }
 
@@ -261,13 +261,13 @@ uint64_t glbp_state_incarnation(const struct glbp_state_store *store)
 
 uint64_t glbp_state_term(const struct glbp_state_store *store, uint32_t group_id)
 {
-    const struct glbp_state_record *record = glbp_state_record_find(&store->kept, group_id);
+    const struct glbp_state_record *record = glbp_state_record_find(&store->loaded, group_id);
     return record == NULL ? 0 : record->term;
 }
 
 struct glbp_commands glbp_state_commands(const struct glbp_state_store *store, uint32_t group_id)
 {
-    const struct glbp_state_record *record = glbp_state_record_find(&store->kept, group_id);
+    const struct glbp_state_record *record = glbp_state_record_find(&store->loaded, group_id);
     const struct glbp_commands none = {0};
     return record == NULL ? none : record->commands;
 }
@@ -275,7 +275,7 @@ struct glbp_commands glbp_state_commands(const struct glbp_state_store *store, u
 bool glbp_state_table(const struct glbp_state_store *store, uint32_t group_id, size_t cap,
                       struct glbp_table *ret)
 {
-    const struct glbp_state_record *record = glbp_state_record_find(&store->kept, group_id);
+    const struct glbp_state_record *record = glbp_state_record_find(&store->loaded, group_id);
     if (record == NULL || record->table == NULL)
         return false;
     int result = glbp_table_read(record->table, record->table_len, cap, ret);
@@ -375,7 +375,7 @@ void glbp_state_stop(struct glbp_state_store *store)
         return;
     }
     pthread_mutex_destroy(&store->writer.lock);
-    glbp_state_content_fini(&store->kept);
+    glbp_state_content_fini(&store->loaded);
     glbp_state_content_fini(&store->next);
     free(store->dir);
     free(store);

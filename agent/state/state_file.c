@@ -166,7 +166,7 @@ uint32_t glbp_state_format(const uint8_t *bytes, size_t len)
     return magic != NULL && memcmp(magic, MAGIC, 4) == 0 ? (uint32_t)get(&in, 4) : 0;
 }
 
-static bool header_holds(const uint8_t *bytes, size_t len)
+static bool header_is_valid(const uint8_t *bytes, size_t len)
 {
     struct cursor in = {.at = bytes, .left = len};
     uint32_t format = glbp_state_format(bytes, len);
@@ -230,7 +230,7 @@ int glbp_state_decode(const uint8_t *bytes, size_t len, struct glbp_state_conten
 {
     struct glbp_state_content content = {.node = ""};
     int result = GLBP_E_CORRUPT;
-    if (!header_holds(bytes, len))
+    if (!header_is_valid(bytes, len))
         return GLBP_E_CORRUPT;
     struct cursor in = (struct cursor){.at = bytes + HEADER_LEN, .left = len - HEADER_LEN};
     size_t node_len = (size_t)get(&in, 1);

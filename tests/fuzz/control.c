@@ -11,11 +11,11 @@ static void check_request(const struct glbp_control_line *line)
     const struct glbp_control_request *request = &line->request;
     FUZZ_REQUIRE(request->uid == CALLER && request->gid == CALLER && request->pid == CALLER);
     FUZZ_REQUIRE(request->token == 0);
-    FUZZ_REQUIRE(glbp_control_word(request->command)[0] != '\0');
+    FUZZ_REQUIRE(glbp_control_command_name(request->command)[0] != '\0');
     FUZZ_REQUIRE(memchr(request->group, '\0', sizeof(request->group)) != NULL);
     FUZZ_REQUIRE(request->weight <= GLBP_WEIGHT_MAX && line->last <= GLBP_CONTROL_EVENTS);
     /* whatever changes a group says which */
-    if (glbp_control_changes(request->command) && request->command != GLBP_CONTROL_RELOAD)
+    if (glbp_control_changes_state(request->command) && request->command != GLBP_CONTROL_RELOAD)
         FUZZ_REQUIRE(request->group[0] != '\0');
 }
 

@@ -21,7 +21,7 @@ static void close_rig(void)
 }
 
 static const struct {
-    const char *request, *answer;
+    const char *request, *response;
 } dialogue[] = {
     {"{\"cmd\":\"status\"}", "{\"ok\":true,\"result\":{\"node\":\"bff-1\"}}"},
     {" { \"cmd\" : \"status\" } ", "{\"ok\":true,\"result\":{\"node\":\"bff-1\"}}"},
@@ -68,52 +68,53 @@ static const struct {
      "{\"ok\":false,\"error\":\"\\\"follow\\\" must be true or false\"}"},
 };
 
-START_TEST(requests_and_their_answers)
+START_TEST(each_request_gets_expected_response)
 {
     int fd = rig_connect(&rig);
     for (size_t i = 0; i < sizeof(dialogue) / sizeof(dialogue[0]); i++)
-        ck_assert_str_eq(rig_ask(&rig, fd, dialogue[i].request), dialogue[i].answer);
+        ck_assert_str_eq(rig_request(&rig, fd, dialogue[i].request), dialogue[i].response);
     ck_assert_uint_eq(rig.commands, 9);
     close(fd);
 }
 END_TEST
 
-START_TEST(a_request_reaches_the_call_back_whole)
+START_TEST(callback_receives_all_request_fields)
 {
     int fd = rig_connect(&rig);
-    rig_ask(&rig, fd, "{\"weight\":65535,\"group\":\"web\",\"cmd\":\"weight\"}");
+    rig_request(&rig, fd, "{\"weight\":65535,\"group\":\"web\",\"cmd\":\"weight\"}");
     ck_assert_int_eq(rig.request.command, GLBP_CONTROL_WEIGHT);
     ck_assert_str_eq(rig.request.group, "web");
     ck_assert_uint_eq(rig.request.weight, 65535);
     ck_assert(!rig.request.weight_auto);
-    rig_ask(&rig, fd, "{\"cmd\":\"weight\",\"group\":\"web\",\"weight\":\"auto\"}");
+    rig_request(&rig, fd, "{\"cmd\":\"weight\",\"group\":\"web\",\"weight\":\"auto\"}");
     ck_assert(rig.request.weight_auto);
-    rig_ask(&rig, fd, "{\"cmd\":\"pool\"}");
+    rig_request(&rig, fd, "{\"cmd\":\"pool\"}");
     ck_assert_str_eq(rig.request.group, "");
     ck_assert(!rig.request.weight_auto);
     close(fd);
 }
 END_TEST
 
-START_TEST(bytes_that_are_no_utf8_are_answered_in_utf8)
+START_TEST(response_to_invalid_utf8_is_valid_utf8)
 {
     int fd = rig_connect(&rig);
-    const char *answer = rig_ask(&rig, fd, "{\"cmd\":\"st\xff\xfe\"}");
-    json_t *json = json_loads(answer, 0, NULL);
-    ck_assert_msg(json != NULL && json_is_false(json_object_get(json, "ok")), "%s", answer);
+    const char *response = rig_request(&rig, fd, "{\"cmd\":\"st\xff\xfe\"}");
+    json_t *json = json_loads(response, 0, NULL);
+    ck_assert_msg(json != NULL && json_is_false(json_object_get(json, "ok")), "%s", response);
     json_decref(json);
     /* The error message truncates the command at 64 bytes, here in the middle of an é. */
-    answer = rig_ask(&rig, fd,
-                     "{\"cmd\":\"0123456789012345678901234567890123456789012345678901234567890"
-                     "12\xc3\xa9\"}");
-    json = json_loads(answer, 0, NULL);
-    ck_assert_msg(json != NULL && json_is_false(json_object_get(json, "ok")), "%s", answer);
+    response =
+        rig_request(&rig, fd,
+                    "{\"cmd\":\"0123456789012345678901234567890123456789012345678901234567890"
+                    "12\xc3\xa9\"}");
+    json = json_loads(response, 0, NULL);
+    ck_assert_msg(json != NULL && json_is_false(json_object_get(json, "ok")), "%s", response);
     json_decref(json);
     close(fd);
 }
 END_TEST
 
-START_TEST(lines_in_pieces_and_many_in_one)
+START_TEST(fragmented_and_pipelined_requests_are_served)
 {
     int fd = rig_connect(&rig);
     const char *request = "{\"cmd\":\"status\"}\n";
@@ -123,13 +124,13 @@ START_TEST(lines_in_pieces_and_many_in_one)
         rig_send(&rig, fd, byte);
         rig_run(&rig, 1);
     }
-    ck_assert_str_eq(rig_line(&rig, fd), dialogue[0].answer);
+    ck_assert_str_eq(rig_line(&rig, fd), dialogue[0].response);
     rig_send(&rig, fd, "{\"cmd\":\"status\"}\nnonsense\n{\"cmd\":\"status\"}\n{\"cmd\":\"sta");
-    ck_assert_str_eq(rig_line(&rig, fd), dialogue[0].answer);
+    ck_assert_str_eq(rig_line(&rig, fd), dialogue[0].response);
     ck_assert_ptr_nonnull(strstr(rig_line(&rig, fd), "not JSON"));
-    ck_assert_str_eq(rig_line(&rig, fd), dialogue[0].answer);
+    ck_assert_str_eq(rig_line(&rig, fd), dialogue[0].response);
     rig_send(&rig, fd, "tus\"}\n");
-    ck_assert_str_eq(rig_line(&rig, fd), dialogue[0].answer);
+    ck_assert_str_eq(rig_line(&rig, fd), dialogue[0].response);
     ck_assert_uint_eq(rig.commands, 4);
     close(fd);
 }
@@ -138,9 +139,9 @@ END_TEST
 START_TEST(changing_commands_are_logged_with_the_peer)
 {
     int fd = rig_connect(&rig);
-    rig_ask(&rig, fd, "{\"cmd\":\"status\"}");
+    rig_request(&rig, fd, "{\"cmd\":\"status\"}");
     ck_assert_str_eq(rig_logged(), "");
-    rig_ask(&rig, fd, "{\"cmd\":\"weight\",\"group\":\"web\",\"weight\":50}");
+    rig_request(&rig, fd, "{\"cmd\":\"weight\",\"group\":\"web\",\"weight\":50}");
     ck_assert_uint_eq(rig.request.uid, getuid());
     ck_assert_uint_eq(rig.request.gid, getgid());
     ck_assert_int_eq(rig.request.pid, getpid());
@@ -148,7 +149,7 @@ START_TEST(changing_commands_are_logged_with_the_peer)
     snprintf(want, sizeof(want), "5 CONTROL command weight web 50 by uid %u pid %d: done", getuid(),
              getpid());
     ck_assert_str_eq(rig_logged(), want);
-    rig_ask(&rig, fd, "{\"cmd\":\"drain\",\"group\":\"shop\"}");
+    rig_request(&rig, fd, "{\"cmd\":\"drain\",\"group\":\"shop\"}");
     snprintf(want, sizeof(want), "5 CONTROL command drain shop by uid %u pid %d: no group \"shop\"",
              getuid(), getpid());
     ck_assert_str_eq(rig_logged(), want);
@@ -156,7 +157,7 @@ START_TEST(changing_commands_are_logged_with_the_peer)
 }
 END_TEST
 
-static void happen(uint64_t number)
+static void publish_event(uint64_t number)
 {
     struct glbp_event event = {.kind = GLBP_EV_MEMBER_BACK, .at = {.wall_ms = 1000 + number}};
     snprintf(event.node, sizeof(event.node), "bff-%u", (unsigned)number);
@@ -174,16 +175,16 @@ START_TEST(the_last_events_are_kept_in_order)
 {
     int fd = rig_connect(&rig);
     for (uint64_t i = 1; i <= GLBP_CONTROL_EVENTS + 500; i++)
-        happen(i);
-    json_t *answer = json_loads(rig_ask(&rig, fd, "{\"cmd\":\"events\"}"), 0, NULL);
-    json_t *events = json_object_get(json_object_get(answer, "result"), "events");
+        publish_event(i);
+    json_t *response = json_loads(rig_request(&rig, fd, "{\"cmd\":\"events\"}"), 0, NULL);
+    json_t *events = json_object_get(json_object_get(response, "result"), "events");
     ck_assert_uint_eq(json_array_size(events), GLBP_CONTROL_EVENTS);
     for (size_t i = 0; i < GLBP_CONTROL_EVENTS; i++)
         ck_assert_int_eq(number_of(json_array_get(events, i)), (int)i + 501);
-    json_decref(answer);
+    json_decref(response);
 
-    answer = json_loads(rig_ask(&rig, fd, "{\"cmd\":\"events\",\"last\":2}"), 0, NULL);
-    events = json_object_get(json_object_get(answer, "result"), "events");
+    response = json_loads(rig_request(&rig, fd, "{\"cmd\":\"events\",\"last\":2}"), 0, NULL);
+    events = json_object_get(json_object_get(response, "result"), "events");
     ck_assert_uint_eq(json_array_size(events), 2);
     ck_assert_int_eq(number_of(json_array_get(events, 0)), GLBP_CONTROL_EVENTS + 499);
     ck_assert_str_eq(json_string_value(json_object_get(json_array_get(events, 1), "mnemonic")),
@@ -191,18 +192,18 @@ START_TEST(the_last_events_are_kept_in_order)
     ck_assert_str_eq(json_string_value(json_object_get(json_array_get(events, 1), "time")),
                      "1970-01-01T00:00:02.500Z");
     ck_assert_str_eq(json_string_value(json_object_get(json_array_get(events, 1), "group")), "web");
-    json_decref(answer);
+    json_decref(response);
     close(fd);
 }
 END_TEST
 
-START_TEST(a_follower_gets_what_happens)
+START_TEST(subscribers_receive_new_events)
 {
     int first = rig_connect(&rig), second = rig_connect(&rig);
-    happen(1);
+    publish_event(1);
     rig_send(&rig, first, "{\"cmd\":\"events\",\"follow\":true,\"last\":0}\n");
     rig_send(&rig, second, "{\"cmd\":\"events\",\"follow\":true}\n");
-    happen(2); /* the initial responses may still be unsent */
+    publish_event(2); /* the initial responses may still be unsent */
     ck_assert_str_eq(rig_line(&rig, first), "{\"ok\":true,\"result\":{\"events\":[]}}");
     ck_assert_ptr_nonnull(strstr(rig_line(&rig, second), "\"node\":\"bff-1\""));
     for (int i = 2; i <= 50; i++) {
@@ -213,18 +214,18 @@ START_TEST(a_follower_gets_what_happens)
             json_decref(event);
         }
         if (i < 50)
-            happen((uint64_t)i + 1);
+            publish_event((uint64_t)i + 1);
     }
     rig_send(&rig, first, "{\"cmd\":\"status\"}\n"); /* a subscriber must not send requests */
-    ck_assert(rig_gone(&rig, first));
+    ck_assert(rig_wait_closed(&rig, first));
     close(second);
-    happen(51); /* sent to a subscriber that has just disconnected */
+    publish_event(51); /* sent to a subscriber that has just disconnected */
     rig_run(&rig, 5);
-    happen(52);
+    publish_event(52);
 }
 END_TEST
 
-START_TEST(an_answer_may_come_later)
+START_TEST(response_can_be_deferred)
 {
     int fd = rig_connect(&rig), other = rig_connect(&rig);
     rig_send(&rig, fd, "{\"cmd\":\"reload\"}\n{\"cmd\":\"status\"}\n");
@@ -232,29 +233,29 @@ START_TEST(an_answer_may_come_later)
     uint64_t token = rig.request.token;
     ck_assert_int_eq(rig.request.command, GLBP_CONTROL_RELOAD);
     ck_assert_ptr_nonnull(strstr(rig_logged(), "command reload by uid"));
-    ck_assert_str_eq(rig_ask(&rig, other, "{\"cmd\":\"status\"}"), dialogue[0].answer);
+    ck_assert_str_eq(rig_request(&rig, other, "{\"cmd\":\"status\"}"), dialogue[0].response);
     ck_assert_uint_eq(rig.commands, 2); /* the second request on fd is still queued */
 
-    glbp_control_answer(rig.control, token + 7, json_object(), NULL); /* unknown token */
-    glbp_control_answer(rig.control, token, NULL, "gateway.json has 2 mistakes");
-    glbp_control_answer(rig.control, token, json_object(), NULL); /* already completed */
+    glbp_control_respond(rig.control, token + 7, json_object(), NULL); /* unknown token */
+    glbp_control_respond(rig.control, token, NULL, "gateway.json has 2 mistakes");
+    glbp_control_respond(rig.control, token, json_object(), NULL); /* already completed */
     ck_assert_str_eq(rig_line(&rig, fd),
                      "{\"ok\":false,\"error\":\"gateway.json has 2 mistakes\"}");
-    ck_assert_str_eq(rig_line(&rig, fd), dialogue[0].answer);
+    ck_assert_str_eq(rig_line(&rig, fd), dialogue[0].response);
     ck_assert_ptr_nonnull(strstr(rig_logged(), "gateway.json has 2 mistakes"));
 
     rig_send(&rig, fd, "{\"cmd\":\"reload\"}\n");
     rig_run(&rig, 5);
-    glbp_control_answer(rig.control, rig.request.token, json_pack("{ss}", "text", "same"), NULL);
+    glbp_control_respond(rig.control, rig.request.token, json_pack("{ss}", "text", "same"), NULL);
     ck_assert_str_eq(rig_line(&rig, fd), "{\"ok\":true,\"result\":{\"text\":\"same\"}}");
 
     rig_send(&rig, fd, "{\"cmd\":\"reload\"}\n");
     rig_run(&rig, 5);
     close(fd); /* the client disconnects before the response */
     rig_run(&rig, 5);
-    glbp_control_answer(rig.control, rig.request.token, json_object(), NULL);
+    glbp_control_respond(rig.control, rig.request.token, json_object(), NULL);
     rig_run(&rig, 5);
-    ck_assert_str_eq(rig_ask(&rig, other, "{\"cmd\":\"status\"}"), dialogue[0].answer);
+    ck_assert_str_eq(rig_request(&rig, other, "{\"cmd\":\"status\"}"), dialogue[0].response);
     rig_send(&rig, other, "{\"cmd\":\"reload\"}\n"); /* still pending at teardown */
     rig_run(&rig, 5);
     close(other);
@@ -266,14 +267,14 @@ Suite *control_suite(void)
     Suite *suite = suite_create("control");
     TCase *tcase = tcase_create("requests");
     tcase_add_checked_fixture(tcase, open_rig, close_rig);
-    tcase_add_test(tcase, requests_and_their_answers);
-    tcase_add_test(tcase, a_request_reaches_the_call_back_whole);
-    tcase_add_test(tcase, bytes_that_are_no_utf8_are_answered_in_utf8);
-    tcase_add_test(tcase, lines_in_pieces_and_many_in_one);
+    tcase_add_test(tcase, each_request_gets_expected_response);
+    tcase_add_test(tcase, callback_receives_all_request_fields);
+    tcase_add_test(tcase, response_to_invalid_utf8_is_valid_utf8);
+    tcase_add_test(tcase, fragmented_and_pipelined_requests_are_served);
     tcase_add_test(tcase, changing_commands_are_logged_with_the_peer);
     tcase_add_test(tcase, the_last_events_are_kept_in_order);
-    tcase_add_test(tcase, a_follower_gets_what_happens);
-    tcase_add_test(tcase, an_answer_may_come_later);
+    tcase_add_test(tcase, subscribers_receive_new_events);
+    tcase_add_test(tcase, response_can_be_deferred);
     suite_add_tcase(suite, tcase);
     return suite;
 }

@@ -17,7 +17,7 @@ static void open_rig(void)
     rig_open(&rig, 0);
 }
 
-static void open_impatient_rig(void)
+static void open_with_short_timeout(void)
 {
     rig_open(&rig, 200);
 }
@@ -58,7 +58,7 @@ static void send_until_refused(int fd, const char *text)
     }
 }
 
-START_TEST(a_line_beyond_the_limit_ends_the_connection)
+START_TEST(oversized_line_closes_connection)
 {
     char *text = repeated('x', 1 << 23, "");
     int fd = rig_connect(&rig), other = rig_connect(&rig);
@@ -66,8 +66,8 @@ START_TEST(a_line_beyond_the_limit_ends_the_connection)
     send_until_refused(fd, text);
     ck_assert_str_eq(rig_line(&rig, fd),
                      "{\"ok\":false,\"error\":\"the request is longer than 65536 bytes\"}");
-    ck_assert(rig_gone(&rig, fd));
-    ck_assert_str_eq(rig_ask(&rig, other, STATUS), NODE);
+    ck_assert(rig_wait_closed(&rig, fd));
+    ck_assert_str_eq(rig_request(&rig, other, STATUS), NODE);
     ck_assert_int_lt(resident_kb() - before_kb, 4096);
     free(text);
     close(other);
@@ -78,8 +78,8 @@ START_TEST(a_line_at_the_limit_is_read)
 {
     char *text = repeated(' ', GLBP_CONTROL_LINE_MAX - strlen(STATUS), STATUS);
     int fd = rig_connect(&rig);
-    ck_assert_str_eq(rig_ask(&rig, fd, text), NODE);
-    ck_assert_str_eq(rig_ask(&rig, fd, text), NODE);
+    ck_assert_str_eq(rig_request(&rig, fd, text), NODE);
+    ck_assert_str_eq(rig_request(&rig, fd, text), NODE);
     free(text);
     close(fd);
 }
@@ -89,17 +89,17 @@ START_TEST(deep_nesting_is_a_clean_error)
 {
     char *shallow = repeated('[', 60000, ""), *deep = repeated('[', 100000, "\n");
     int fd = rig_connect(&rig);
-    ck_assert_ptr_nonnull(strstr(rig_ask(&rig, fd, shallow), "maximum parsing depth reached"));
-    ck_assert_str_eq(rig_ask(&rig, fd, STATUS), NODE);
+    ck_assert_ptr_nonnull(strstr(rig_request(&rig, fd, shallow), "maximum parsing depth reached"));
+    ck_assert_str_eq(rig_request(&rig, fd, STATUS), NODE);
     send_until_refused(fd, deep);
     ck_assert_ptr_nonnull(strstr(rig_line(&rig, fd), "longer than 65536"));
-    ck_assert(rig_gone(&rig, fd));
+    ck_assert(rig_wait_closed(&rig, fd));
     free(shallow);
     free(deep);
 }
 END_TEST
 
-START_TEST(noise_gets_one_answer_a_line)
+START_TEST(random_input_gets_one_error_per_line)
 {
     static const char alphabet[] = "{}[]\",: cmdstaugp0159\\u\xff\x80\x01";
     int fd = rig_connect(&rig);
@@ -109,16 +109,16 @@ START_TEST(noise_gets_one_answer_a_line)
         random = random * 1664525U + 1013904223U;
         for (unsigned k = 0; k < (random >> 16) % 60; k++)
             line[k] = alphabet[(random >> (k % 16)) * (k + 7) % (sizeof(alphabet) - 1)];
-        json_t *answer = json_loads(rig_ask(&rig, fd, line), 0, NULL);
-        ck_assert(json_is_false(json_object_get(answer, "ok")));
-        json_decref(answer);
+        json_t *response = json_loads(rig_request(&rig, fd, line), 0, NULL);
+        ck_assert(json_is_false(json_object_get(response, "ok")));
+        json_decref(response);
     }
     ck_assert_uint_eq(rig.commands, 0);
     close(fd);
 }
 END_TEST
 
-START_TEST(who_does_not_read_is_not_read_either)
+START_TEST(unread_responses_stop_request_processing)
 {
     int fd = rig_connect(&rig), other = rig_connect(&rig);
     const char *request = "{\"cmd\":\"pool\"}\n"; /* each response is 100 kB */
@@ -132,19 +132,19 @@ START_TEST(who_does_not_read_is_not_read_either)
     /* The socket buffers hold two or three responses. After that, no request is executed. */
     ck_assert_uint_lt(rig.commands, 10);
     ck_assert_int_lt(resident_kb() - before_kb, 4096);
-    ck_assert_str_eq(rig_ask(&rig, other, STATUS), NODE);
+    ck_assert_str_eq(rig_request(&rig, other, STATUS), NODE);
     close(fd);
     close(other);
 }
 END_TEST
 
-START_TEST(a_follower_that_does_not_read_is_dropped)
+START_TEST(stalled_subscriber_is_dropped)
 {
     struct glbp_event event = {.kind = GLBP_EV_MEMBER_BACK, .node = "bff-2"};
     int slow = rig_connect(&rig), quick = rig_connect(&rig);
     unsigned sent = 0, got = 0;
     rig_send(&rig, slow, "{\"cmd\":\"events\",\"follow\":true}\n");
-    rig_ask(&rig, quick, "{\"cmd\":\"events\",\"follow\":true}");
+    rig_request(&rig, quick, "{\"cmd\":\"events\",\"follow\":true}");
     while (strstr(rig_logged(), "disconnected") == NULL) {
         ck_assert_uint_lt(++sent, 100000);
         rig_event(&rig, &event, "web", 10);
@@ -155,33 +155,33 @@ START_TEST(a_follower_that_does_not_read_is_dropped)
     }
     for (; got < sent; got++)
         rig_line(&rig, quick);
-    ck_assert(rig_gone(&rig, slow));
+    ck_assert(rig_wait_closed(&rig, slow));
     rig_event(&rig, &event, "web", 10);
     ck_assert_ptr_nonnull(strstr(rig_line(&rig, quick), "bff-2"));
     close(quick);
 }
 END_TEST
 
-START_TEST(followers_leave_room_for_commands)
+START_TEST(subscribers_leave_room_for_commands)
 {
     static const char follow[] = "{\"cmd\":\"events\",\"follow\":true}";
     int fds[GLBP_CONTROL_CONNECTIONS];
     for (int i = 0; i < GLBP_CONTROL_CONNECTIONS; i++) {
         fds[i] = rig_connect(&rig);
-        if (i < GLBP_CONTROL_FOLLOWERS)
-            ck_assert_ptr_nonnull(strstr(rig_ask(&rig, fds[i], follow), "\"ok\":true"));
+        if (i < GLBP_CONTROL_SUBSCRIBERS)
+            ck_assert_ptr_nonnull(strstr(rig_request(&rig, fds[i], follow), "\"ok\":true"));
         else if (i < GLBP_CONTROL_CONNECTIONS - 1)
-            ck_assert_str_eq(rig_ask(&rig, fds[i], follow),
+            ck_assert_str_eq(rig_request(&rig, fds[i], follow),
                              "{\"ok\":false,\"error\":\"24 connections follow the events already: "
                              "close one\"}");
     }
-    ck_assert_str_eq(rig_ask(&rig, fds[GLBP_CONTROL_CONNECTIONS - 1], STATUS), NODE);
+    ck_assert_str_eq(rig_request(&rig, fds[GLBP_CONTROL_CONNECTIONS - 1], STATUS), NODE);
     for (int i = 0; i < GLBP_CONTROL_CONNECTIONS; i++)
         close(fds[i]);
 }
 END_TEST
 
-START_TEST(forty_connections)
+START_TEST(connections_above_limit_are_rejected)
 {
     int fds[40];
     for (int i = 0; i < 40; i++) {
@@ -191,42 +191,42 @@ START_TEST(forty_connections)
     for (int i = 32; i < 40; i++) {
         ck_assert_str_eq(rig_line(&rig, fds[i]),
                          "{\"ok\":false,\"error\":\"32 control connections are open: close one\"}");
-        ck_assert(rig_gone(&rig, fds[i]));
+        ck_assert(rig_wait_closed(&rig, fds[i]));
     }
     for (int i = 0; i < 32; i++)
-        ck_assert_str_eq(rig_ask(&rig, fds[i], STATUS), NODE);
+        ck_assert_str_eq(rig_request(&rig, fds[i], STATUS), NODE);
     close(fds[0]);
     rig_run(&rig, 5);
     fds[0] = rig_connect(&rig);
-    ck_assert_str_eq(rig_ask(&rig, fds[0], STATUS), NODE);
+    ck_assert_str_eq(rig_request(&rig, fds[0], STATUS), NODE);
     for (int i = 0; i < 32; i++)
         close(fds[i]);
 }
 END_TEST
 
-START_TEST(half_open_clients_cost_nothing_and_go)
+START_TEST(idle_connections_time_out_except_subscribers)
 {
     int silent = rig_connect(&rig), trickle = rig_connect(&rig), half = rig_connect(&rig);
     int follower = rig_connect(&rig), reload = rig_connect(&rig);
-    rig_ask(&rig, follower, "{\"cmd\":\"events\",\"follow\":true}");
+    rig_request(&rig, follower, "{\"cmd\":\"events\",\"follow\":true}");
     rig_send(&rig, reload, "{\"cmd\":\"reload\"}\n");
     rig_send(&rig, half, "{\"cmd\":");
     shutdown(half, SHUT_WR);
-    ck_assert(rig_gone(&rig, half)); /* closed without waiting for the timeout */
+    ck_assert(rig_wait_closed(&rig, half)); /* closed without waiting for the timeout */
     for (int i = 0; i < 20; i++) {
         if (send(trickle, "x", 1, MSG_NOSIGNAL) < 0)
             break;
         rig_run(&rig, 25);
     }
-    ck_assert(rig_gone(&rig, silent));
-    ck_assert(rig_gone(&rig, trickle));
+    ck_assert(rig_wait_closed(&rig, silent));
+    ck_assert(rig_wait_closed(&rig, trickle));
     ck_assert_ptr_nonnull(strstr(rig_line(&rig, reload), "no response within 30 s"));
-    ck_assert(rig_gone(&rig, reload));
-    glbp_control_answer(rig.control, rig.request.token, NULL, NULL);
+    ck_assert(rig_wait_closed(&rig, reload));
+    glbp_control_respond(rig.control, rig.request.token, NULL, NULL);
     rig_event(&rig, &(struct glbp_event){.node = "bff-9"}, "web", 10);
     ck_assert_ptr_nonnull(strstr(rig_line(&rig, follower), "\"group\":\"web\""));
     int worker = rig_connect(&rig);
-    ck_assert_str_eq(rig_ask(&rig, worker, STATUS), NODE);
+    ck_assert_str_eq(rig_request(&rig, worker, STATUS), NODE);
     close(worker);
     close(follower);
 }
@@ -246,7 +246,7 @@ START_TEST(clients_that_disconnect_early_free_their_slots)
     int fds[GLBP_CONTROL_CONNECTIONS];
     for (int i = 0; i < GLBP_CONTROL_CONNECTIONS; i++) {
         fds[i] = rig_connect(&rig);
-        ck_assert_str_eq(rig_ask(&rig, fds[i], STATUS), NODE);
+        ck_assert_str_eq(rig_request(&rig, fds[i], STATUS), NODE);
     }
     for (int i = 0; i < GLBP_CONTROL_CONNECTIONS; i++)
         close(fds[i]);
@@ -257,21 +257,21 @@ Suite *control_limits_suite(void)
 {
     Suite *suite = suite_create("control limits");
     TCase *tcase = tcase_create("limits");
-    TCase *impatient = tcase_create("idle 200 ms");
+    TCase *short_timeout = tcase_create("idle 200 ms");
     tcase_set_timeout(tcase, 30);
     tcase_add_checked_fixture(tcase, open_rig, close_rig);
-    tcase_add_test(tcase, a_line_beyond_the_limit_ends_the_connection);
+    tcase_add_test(tcase, oversized_line_closes_connection);
     tcase_add_test(tcase, a_line_at_the_limit_is_read);
     tcase_add_test(tcase, deep_nesting_is_a_clean_error);
-    tcase_add_test(tcase, noise_gets_one_answer_a_line);
-    tcase_add_test(tcase, who_does_not_read_is_not_read_either);
-    tcase_add_test(tcase, a_follower_that_does_not_read_is_dropped);
-    tcase_add_test(tcase, forty_connections);
-    tcase_add_test(tcase, followers_leave_room_for_commands);
+    tcase_add_test(tcase, random_input_gets_one_error_per_line);
+    tcase_add_test(tcase, unread_responses_stop_request_processing);
+    tcase_add_test(tcase, stalled_subscriber_is_dropped);
+    tcase_add_test(tcase, connections_above_limit_are_rejected);
+    tcase_add_test(tcase, subscribers_leave_room_for_commands);
     tcase_add_test(tcase, clients_that_disconnect_early_free_their_slots);
     suite_add_tcase(suite, tcase);
-    tcase_add_checked_fixture(impatient, open_impatient_rig, close_rig);
-    tcase_add_test(impatient, half_open_clients_cost_nothing_and_go);
-    suite_add_tcase(suite, impatient);
+    tcase_add_checked_fixture(short_timeout, open_with_short_timeout, close_rig);
+    tcase_add_test(short_timeout, idle_connections_time_out_except_subscribers);
+    suite_add_tcase(suite, short_timeout);
     return suite;
 }

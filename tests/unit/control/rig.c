@@ -16,8 +16,8 @@
 #include "agent/base/log_line.h"
 #include "proto/err.h"
 
-#define PATIENCE_MS 5000
-#define BIG         100000
+#define TIMEOUT_MS 5000
+#define BIG        100000
 
 static char logged[1024];
 static mode_t mode_at_bind;
@@ -86,7 +86,7 @@ static int command(void *ctx, const struct glbp_control_request *req, json_t **r
     return 0;
 }
 
-int rig_try(struct rig *rig, uint64_t idle_ms)
+int rig_try_open(struct rig *rig, uint64_t idle_ms)
 {
     struct glbp_control_options options = {
         .path = rig->path, .command = command, .ctx = rig, .idle_ms = idle_ms};
@@ -105,7 +105,7 @@ void rig_open(struct rig *rig, uint64_t idle_ms)
     ck_assert_int_eq(chmod(rig->dir, 0700), 0); /* whatever umask the test has set */
     snprintf(rig->path, sizeof(rig->path), "%s/run/control.sock", rig->dir);
     ck_assert_int_eq(uv_loop_init(&rig->loop), 0);
-    ck_assert_msg(rig_try(rig, idle_ms) == 0, "%s", rig->err);
+    ck_assert_msg(rig_try_open(rig, idle_ms) == 0, "%s", rig->err);
 }
 
 static void on_closed(void *ctx)
@@ -158,7 +158,7 @@ int rig_connect(struct rig *rig)
 
 void rig_send(struct rig *rig, int fd, const char *text)
 {
-    uint64_t end_ms = now_ms(rig) + PATIENCE_MS;
+    uint64_t end_ms = now_ms(rig) + TIMEOUT_MS;
     size_t len = strlen(text);
     while (len > 0) {
         ssize_t n = send(fd, text, len, MSG_NOSIGNAL);
@@ -176,7 +176,7 @@ void rig_send(struct rig *rig, int fd, const char *text)
 const char *rig_line(struct rig *rig, int fd)
 {
     static char line[1 << 20];
-    uint64_t end_ms = now_ms(rig) + PATIENCE_MS;
+    uint64_t end_ms = now_ms(rig) + TIMEOUT_MS;
     size_t len = 0;
     for (;;) {
         ssize_t n = recv(fd, line + len, sizeof(line) - len, MSG_PEEK);
@@ -200,17 +200,17 @@ const char *rig_line(struct rig *rig, int fd)
     }
 }
 
-const char *rig_ask(struct rig *rig, int fd, const char *request)
+const char *rig_request(struct rig *rig, int fd, const char *request)
 {
     rig_send(rig, fd, request);
     rig_send(rig, fd, "\n");
     return rig_line(rig, fd);
 }
 
-bool rig_gone(struct rig *rig, int fd)
+bool rig_wait_closed(struct rig *rig, int fd)
 {
     static char sink[65536];
-    uint64_t end_ms = now_ms(rig) + PATIENCE_MS;
+    uint64_t end_ms = now_ms(rig) + TIMEOUT_MS;
     while (now_ms(rig) < end_ms) {
         ssize_t n = recv(fd, sink, sizeof(sink), 0);
         if (n == 0 || (n < 0 && errno == ECONNRESET)) {

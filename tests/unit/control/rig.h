@@ -1,6 +1,6 @@
 /*
  * Test fixture: a control socket on its own loop, with non-blocking clients. rig_line() and
- * rig_gone() run the loop for up to 5 s while they wait.
+ * rig_wait_closed() run the loop for up to 5 s while they wait.
  */
 #ifndef GLBP_CONTROL_RIG_H
 #define GLBP_CONTROL_RIG_H
@@ -32,17 +32,17 @@ struct rig {
  */
 
 void rig_open(struct rig *rig, uint64_t idle_ms);
-int rig_try(struct rig *rig, uint64_t idle_ms); /* the result of glbp_control_new() */
-void rig_close(struct rig *rig);                /* asserts that no handle stays open */
-void rig_remove(struct rig *rig);               /* removes the directory */
+int rig_try_open(struct rig *rig, uint64_t idle_ms); /* the result of glbp_control_new() */
+void rig_close(struct rig *rig);                     /* asserts that no handle stays open */
+void rig_remove(struct rig *rig);                    /* removes the directory */
 
 int rig_connect(struct rig *rig);
 void rig_send(struct rig *rig, int fd, const char *text); /* runs the loop until all is sent */
 const char *rig_line(struct rig *rig, int fd);            /* valid until the next call */
-const char *rig_ask(struct rig *rig, int fd, const char *request);
+const char *rig_request(struct rig *rig, int fd, const char *request);
 /* Publishes an event, as the agent would. */
 void rig_event(struct rig *rig, const struct glbp_event *event, const char *group, uint32_t id);
-bool rig_gone(struct rig *rig, int fd); /* discards input until the agent closes */
+bool rig_wait_closed(struct rig *rig, int fd); /* discards input until the agent closes */
 void rig_run(struct rig *rig, unsigned ms);
 
 /* The last log line, or "". */

@@ -39,14 +39,14 @@ static void finish(void)
     rig_remove(&rig);
 }
 
-static void refuse(int error, const char *why)
+static void assert_open_fails(int error, const char *why)
 {
-    ck_assert_int_eq(rig_try(&rig, 0), error);
+    ck_assert_int_eq(rig_try_open(&rig, 0), error);
     ck_assert_ptr_null(rig.control);
     ck_assert_msg(strstr(rig.err, why) != NULL, "%s", rig.err);
 }
 
-START_TEST(modes_whatever_the_umask)
+START_TEST(permissions_do_not_depend_on_umask)
 {
     static const mode_t umasks[] = {0000, 0022, 0077, 0177};
 
@@ -64,21 +64,21 @@ START_TEST(modes_whatever_the_umask)
 }
 END_TEST
 
-START_TEST(a_directory_that_is_there_is_left_as_it_is)
+START_TEST(existing_directory_keeps_its_mode)
 {
     rig_open(&rig, 0);
     close_socket();
     char run[128];
     snprintf(run, sizeof(run), "%s/run", rig.dir);
     ck_assert_int_eq(chmod(run, 0700), 0);
-    ck_assert_int_eq(rig_try(&rig, 0), 0);
+    ck_assert_int_eq(rig_try_open(&rig, 0), 0);
     ck_assert_uint_eq(mode_of(run), 0700);
     close_socket();
     finish();
 }
 END_TEST
 
-START_TEST(a_lock_that_somebody_keeps_holds_no_start_up)
+START_TEST(locked_directory_does_not_hang_startup)
 {
     rig_open(&rig, 0);
     close_socket();
@@ -86,9 +86,9 @@ START_TEST(a_lock_that_somebody_keeps_holds_no_start_up)
     snprintf(run, sizeof(run), "%s/run", rig.dir);
     int fd = open(run, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     ck_assert_int_eq(flock(fd, LOCK_EX), 0);
-    refuse(-EWOULDBLOCK, "another process holds its lock");
+    assert_open_fails(-EWOULDBLOCK, "another process holds its lock");
     close(fd);
-    ck_assert_int_eq(rig_try(&rig, 0), 0);
+    ck_assert_int_eq(rig_try_open(&rig, 0), 0);
     close_socket();
     finish();
 }
@@ -105,9 +105,9 @@ START_TEST(a_stale_socket_is_replaced)
     ck_assert_int_eq(listen(dead, 1), 0);
     close(dead); /* as after kill -9 */
     ck_assert(exists(rig.path));
-    ck_assert_int_eq(rig_try(&rig, 0), 0);
+    ck_assert_int_eq(rig_try_open(&rig, 0), 0);
     fd = rig_connect(&rig);
-    ck_assert_ptr_nonnull(strstr(rig_ask(&rig, fd, "{\"cmd\":\"status\"}"), "bff-1"));
+    ck_assert_ptr_nonnull(strstr(rig_request(&rig, fd, "{\"cmd\":\"status\"}"), "bff-1"));
     close(fd);
     ck_assert_uint_eq(mode_of(rig.path), 0660);
     close_socket();
@@ -119,10 +119,10 @@ START_TEST(a_live_agent_is_left_alone)
 {
     rig_open(&rig, 0);
     struct glbp_control *first = rig.control;
-    refuse(UV_EADDRINUSE, "another agent uses this socket");
+    assert_open_fails(UV_EADDRINUSE, "another agent uses this socket");
     rig.control = first;
     int fd = rig_connect(&rig);
-    ck_assert_ptr_nonnull(strstr(rig_ask(&rig, fd, "{\"cmd\":\"status\"}"), "bff-1"));
+    ck_assert_ptr_nonnull(strstr(rig_request(&rig, fd, "{\"cmd\":\"status\"}"), "bff-1"));
     close(fd);
     close_socket();
     finish();
@@ -143,7 +143,7 @@ START_TEST(a_live_agent_with_a_full_backlog_is_left_alone)
         if (connect(waiting[i], (struct sockaddr *)&address, sizeof(address)) != 0)
             ck_assert_int_eq(errno, EAGAIN);
     }
-    refuse(UV_EADDRINUSE, "another agent uses this socket");
+    assert_open_fails(UV_EADDRINUSE, "another agent uses this socket");
     for (int i = 0; i < 8; i++)
         close(waiting[i]);
     close(busy);
@@ -158,12 +158,13 @@ START_TEST(a_symbolic_link_is_refused)
     char target[128];
     snprintf(target, sizeof(target), "%s/run/target", rig.dir);
     ck_assert_int_eq(symlink(target, rig.path), 0);
-    refuse(UV_EEXIST, "is a symbolic link"); /* dangling: its target must not be created */
+    assert_open_fails(UV_EEXIST,
+                      "is a symbolic link"); /* dangling: its target must not be created */
     ck_assert(!exists(target));
     int fd = open(target, O_CREAT | O_WRONLY | O_CLOEXEC, 0600);
     ck_assert_int_ge(fd, 0);
     close(fd);
-    refuse(UV_EEXIST, "is a symbolic link"); /* the target must survive */
+    assert_open_fails(UV_EEXIST, "is a symbolic link"); /* the target must survive */
     ck_assert(exists(target));
     ck_assert(exists(rig.path));
     unlink(target);
@@ -178,18 +179,18 @@ START_TEST(a_plain_file_is_refused)
     int fd = open(rig.path, O_CREAT | O_WRONLY | O_CLOEXEC, 0600);
     ck_assert_int_ge(fd, 0);
     close(fd);
-    refuse(UV_EEXIST, "is not a socket");
+    assert_open_fails(UV_EEXIST, "is not a socket");
     ck_assert(exists(rig.path));
     finish();
 }
 END_TEST
 
-START_TEST(a_socket_of_somebody_else_is_not_removed_at_the_end)
+START_TEST(close_keeps_socket_of_another_agent)
 {
     rig_open(&rig, 0);
     struct glbp_control *first = rig.control;
     ck_assert_int_eq(unlink(rig.path), 0); /* the file is deleted, and another agent starts */
-    ck_assert_int_eq(rig_try(&rig, 0), 0);
+    ck_assert_int_eq(rig_try_open(&rig, 0), 0);
     glbp_control_close(first, NULL, NULL);
     ck_assert(exists(rig.path));
     close_socket();
@@ -198,7 +199,7 @@ START_TEST(a_socket_of_somebody_else_is_not_removed_at_the_end)
 }
 END_TEST
 
-START_TEST(paths_that_cannot_be)
+START_TEST(invalid_paths_are_rejected)
 {
     char good[sizeof(rig.path)];
     rig_open(&rig, 0);
@@ -206,11 +207,11 @@ START_TEST(paths_that_cannot_be)
     memcpy(good, rig.path, sizeof(good));
     memset(rig.path, 'x', 108);
     rig.path[108] = '\0';
-    refuse(UV_ENAMETOOLONG, "the path has 108 bytes, a Unix socket allows 1 to 107");
+    assert_open_fails(UV_ENAMETOOLONG, "the path has 108 bytes, a Unix socket allows 1 to 107");
     rig.path[0] = '\0';
-    refuse(UV_ENAMETOOLONG, "the path has 0 bytes");
+    assert_open_fails(UV_ENAMETOOLONG, "the path has 0 bytes");
     snprintf(rig.path, sizeof(rig.path), "%s/no/such/control.sock", rig.dir);
-    refuse(UV_ENOENT, "cannot be created: No such file or directory");
+    assert_open_fails(UV_ENOENT, "cannot be created: No such file or directory");
     memcpy(rig.path, good, sizeof(good));
     finish();
 }
@@ -220,16 +221,16 @@ Suite *control_socket_suite(void)
 {
     Suite *suite = suite_create("control socket file");
     TCase *tcase = tcase_create("file");
-    tcase_add_loop_test(tcase, modes_whatever_the_umask, 0, 4);
-    tcase_add_test(tcase, a_directory_that_is_there_is_left_as_it_is);
-    tcase_add_test(tcase, a_lock_that_somebody_keeps_holds_no_start_up);
+    tcase_add_loop_test(tcase, permissions_do_not_depend_on_umask, 0, 4);
+    tcase_add_test(tcase, existing_directory_keeps_its_mode);
+    tcase_add_test(tcase, locked_directory_does_not_hang_startup);
     tcase_add_test(tcase, a_stale_socket_is_replaced);
     tcase_add_test(tcase, a_live_agent_is_left_alone);
     tcase_add_test(tcase, a_live_agent_with_a_full_backlog_is_left_alone);
     tcase_add_test(tcase, a_symbolic_link_is_refused);
     tcase_add_test(tcase, a_plain_file_is_refused);
-    tcase_add_test(tcase, a_socket_of_somebody_else_is_not_removed_at_the_end);
-    tcase_add_test(tcase, paths_that_cannot_be);
+    tcase_add_test(tcase, close_keeps_socket_of_another_agent);
+    tcase_add_test(tcase, invalid_paths_are_rejected);
     suite_add_tcase(suite, tcase);
     return suite;
 }

@@ -15,8 +15,8 @@
 #include "agent/config/keyfile.h"
 #include "tests/unit/control/rig.h"
 
-#define WORDS_MAX   8
-#define PATIENCE_MS 10000
+#define WORDS_MAX  8
+#define TIMEOUT_MS 10000
 
 static struct rig rig;
 static char output[65536]; /* of the last run: stdout and stderr */
@@ -66,7 +66,7 @@ static bool gather(int fd, const char *until)
 {
     size_t len = 0;
     memset(output, 0, sizeof(output));
-    for (int waited_ms = 0; waited_ms < PATIENCE_MS; waited_ms++) {
+    for (int waited_ms = 0; waited_ms < TIMEOUT_MS; waited_ms++) {
         ssize_t n = read(fd, output + len, sizeof(output) - 1 - len);
         if (n > 0)
             len += (size_t)n;
@@ -175,7 +175,7 @@ START_TEST(a_reload_that_takes_its_time)
     rig_run(&rig, 20);
     int status;
     ck_assert_int_eq(waitpid(pid, &status, WNOHANG), 0);
-    glbp_control_answer(rig.control, rig.request.token, NULL, "g.json:1:2: no\ng.json:3:4: nor\n");
+    glbp_control_respond(rig.control, rig.request.token, NULL, "g.json:1:2: no\ng.json:3:4: nor\n");
     ck_assert(gather(fd, NULL));
     ck_assert_str_eq(output, "glbpctl: refused: g.json:1:2: no\ng.json:3:4: nor\n");
     ck_assert_ptr_nonnull(strstr(rig_logged(), ": g.json:1:2: no"));
@@ -200,8 +200,8 @@ START_TEST(a_stopped_agent_is_given_up)
     /* A reload may take longer. It is the first or the second request. */
     while (rig.commands < 2)
         rig_run(&rig, 1);
-    glbp_control_answer(rig.control, 1, NULL, NULL);
-    glbp_control_answer(rig.control, 2, NULL, NULL);
+    glbp_control_respond(rig.control, 1, NULL, NULL);
+    glbp_control_respond(rig.control, 2, NULL, NULL);
     ck_assert(gather(fds[1], NULL));
     ck_assert_str_eq(output, "done\n");
     ck_assert_int_eq(waitpid(pids[1], &status, 0), pids[1]);
@@ -227,7 +227,7 @@ START_TEST(events_are_followed_until_the_agent_ends)
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
     ck_assert_int_eq(WEXITSTATUS(status), 3);
     close(fd);
-    ck_assert_int_eq(rig_try(&rig, 0), 0); /* for close_rig() */
+    ck_assert_int_eq(rig_try_open(&rig, 0), 0); /* for close_rig() */
 }
 END_TEST
 
@@ -298,7 +298,7 @@ START_TEST(a_program_is_told_until_the_agent_ends)
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
     ck_assert_int_eq(WEXITSTATUS(status), 3);
     close(fd);
-    ck_assert_int_eq(rig_try(&rig, 0), 0); /* for close_rig() */
+    ck_assert_int_eq(rig_try_open(&rig, 0), 0); /* for close_rig() */
 }
 END_TEST
 

@@ -17,19 +17,19 @@
 #define WALL_MS STATE_WALL_MS
 
 /* The failure and the recovery are each logged once, and the retry writes the latest state. */
-START_TEST(directory_that_is_none)
+START_TEST(write_is_retried_until_directory_is_usable)
 {
     ck_assert_int_eq(rmdir(rig_dir), 0);
     close(open(rig_dir, O_CREAT | O_WRONLY, 0600));
-    rig_catch_log();
+    rig_capture_log();
     struct glbp_state_store *store = rig_open(WALL_MS);
     rig_await(store, 0, 1, ENOTDIR);
     rig_put(store, 10, 7, 3);
     unlink(rig_dir);
     ck_assert_int_eq(mkdir(rig_dir, 0700), 0);
     rig_await(store, 1, 1, 0);
-    ck_assert_uint_eq(rig_said("cannot be written: Not a directory"), 1);
-    ck_assert_uint_eq(rig_said("is writable again"), 1);
+    ck_assert_uint_eq(rig_log_count("cannot be written: Not a directory"), 1);
+    ck_assert_uint_eq(rig_log_count("is writable again"), 1);
     glbp_state_stop(store);
     store = rig_open(WALL_MS);
     ck_assert_uint_eq(glbp_state_term(store, 10), 7);
@@ -38,9 +38,9 @@ START_TEST(directory_that_is_none)
 END_TEST
 
 /* Asserts that writes fail with `error`, are logged once and leave no temporary file. */
-static void check_full(int error)
+static void assert_write_fails(int error)
 {
-    rig_catch_log();
+    rig_capture_log();
     struct glbp_state_store *store = rig_open(WALL_MS + 10);
     rig_await(store, 0, 1, error);
     rig_put(store, 10, 9, 9);
@@ -48,7 +48,7 @@ static void check_full(int error)
     glbp_state_status(store, &status);
     ck_assert_uint_eq(status.writes, 0);
     glbp_state_stop(store);
-    ck_assert_uint_eq(rig_said("cannot be written"), 1);
+    ck_assert_uint_eq(rig_log_count("cannot be written"), 1);
     ck_assert_int_ne(access(rig_temp_path, F_OK), 0);
 }
 
@@ -57,11 +57,11 @@ static void check_old_file(void)
     struct glbp_state_store *store = rig_open(WALL_MS);
     ck_assert_uint_eq(glbp_state_incarnation(store), WALL_MS + 1);
     ck_assert_uint_eq(glbp_state_term(store, 10), 7);
-    ck_assert_uint_eq(rig_kept_version(store, 10), 3);
+    ck_assert_uint_eq(rig_loaded_version(store, 10), 3);
     glbp_state_stop(store);
 }
 
-static void keep_old_file(void)
+static void write_old_file(void)
 {
     struct glbp_state_store *store = rig_open(WALL_MS);
     rig_put(store, 10, 7, 3);
@@ -69,7 +69,7 @@ static void keep_old_file(void)
 }
 
 /* Uses a real tmpfs in a private mount namespace. */
-START_TEST(full_and_read_only_disk)
+START_TEST(full_or_read_only_disk_keeps_old_file)
 {
     char block[4096] = {1};
     if (unshare(CLONE_NEWNS) != 0 || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
@@ -77,17 +77,17 @@ START_TEST(full_and_read_only_disk)
         report_skip("mounting a file system needs root");
         return;
     }
-    keep_old_file();
+    write_old_file();
     char filler[128];
     snprintf(filler, sizeof(filler), "%s/filler", rig_dir);
     int fd = open(filler, O_WRONLY | O_CREAT, 0600);
     while (write(fd, block, sizeof(block)) > 0)
         ;
     close(fd);
-    check_full(ENOSPC);
+    assert_write_fails(ENOSPC);
     unlink(filler);
     ck_assert_int_eq(mount("none", rig_dir, NULL, MS_REMOUNT | MS_RDONLY, NULL), 0);
-    check_full(EROFS);
+    assert_write_fails(EROFS);
     ck_assert_int_eq(mount("none", rig_dir, NULL, MS_REMOUNT, NULL), 0);
     check_old_file();
     ck_assert_int_eq(umount2(rig_dir, MNT_DETACH), 0);
@@ -98,11 +98,11 @@ END_TEST
  * A FIFO without a reader simulates a hung disk. Updates and status queries must not block, and
  * stopping may take only a second.
  */
-START_TEST(hung_disk)
+START_TEST(hung_disk_does_not_block_caller)
 {
-    keep_old_file();
+    write_old_file();
     ck_assert_int_eq(mkfifo(rig_temp_path, 0600), 0);
-    rig_catch_log();
+    rig_capture_log();
     uint64_t begun_ms = glbp_clock_mono_ms();
     struct glbp_state_store *store = rig_open(WALL_MS + 10);
     usleep(100000);
@@ -113,7 +113,7 @@ START_TEST(hung_disk)
     ck_assert_uint_eq(status.writes, 0);
     glbp_state_stop(store);
     ck_assert_uint_lt(glbp_clock_mono_ms() - begun_ms, 3000);
-    ck_assert_uint_eq(rig_said("the write timed out"), 1);
+    ck_assert_uint_eq(rig_log_count("the write timed out"), 1);
 }
 END_TEST
 
@@ -137,7 +137,7 @@ static void write_slowly(struct glbp_writer *writer)
 }
 
 /* A thread's exit runs library destructors, which is unsafe once the process is shutting down. */
-START_TEST(late_thread_never_ends)
+START_TEST(abandoned_writer_thread_never_exits)
 {
     static struct glbp_writer writer = {.lock = PTHREAD_MUTEX_INITIALIZER};
     ck_assert_int_eq(pthread_key_create(&at_end, on_end), 0);
@@ -149,7 +149,7 @@ START_TEST(late_thread_never_ends)
 END_TEST
 
 /* A thousand updates cause a few writes, ending with the newest. Identical updates cause none. */
-START_TEST(newest_wins)
+START_TEST(updates_are_coalesced)
 {
     struct glbp_state_store *store = rig_open(WALL_MS);
     for (uint64_t version = 1; version <= 1000; version++)
@@ -167,7 +167,7 @@ START_TEST(newest_wins)
     ck_assert_uint_eq(later.writes, status.writes);
     glbp_state_stop(store);
     store = rig_open(WALL_MS);
-    ck_assert_uint_eq(rig_kept_version(store, 10), 1000);
+    ck_assert_uint_eq(rig_loaded_version(store, 10), 1000);
     glbp_state_stop(store);
 }
 END_TEST
@@ -177,10 +177,10 @@ TCase *state_disk_tests(void)
     TCase *tcase = tcase_create("disk");
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, rig_make_dir, rig_remove_dir);
-    tcase_add_test(tcase, directory_that_is_none);
-    tcase_add_test(tcase, full_and_read_only_disk);
-    tcase_add_test(tcase, hung_disk);
-    tcase_add_test(tcase, late_thread_never_ends);
-    tcase_add_test(tcase, newest_wins);
+    tcase_add_test(tcase, write_is_retried_until_directory_is_usable);
+    tcase_add_test(tcase, full_or_read_only_disk_keeps_old_file);
+    tcase_add_test(tcase, hung_disk_does_not_block_caller);
+    tcase_add_test(tcase, abandoned_writer_thread_never_exits);
+    tcase_add_test(tcase, updates_are_coalesced);
     return tcase;
 }

@@ -43,7 +43,7 @@ static int decode(const uint8_t *bytes, size_t len)
     return result;
 }
 
-START_TEST(order_of_records)
+START_TEST(records_are_sorted_by_id)
 {
     struct glbp_state_content content;
     size_t len;
@@ -60,7 +60,7 @@ START_TEST(order_of_records)
 }
 END_TEST
 
-START_TEST(torn_at_every_byte)
+START_TEST(every_truncation_is_detected)
 {
     size_t len;
     uint8_t *bytes = state_sealed(&len);
@@ -71,7 +71,7 @@ START_TEST(torn_at_every_byte)
 }
 END_TEST
 
-START_TEST(every_bit_flipped)
+START_TEST(every_bit_flip_is_detected)
 {
     size_t len;
     uint8_t *bytes = state_sealed(&len);
@@ -85,7 +85,7 @@ START_TEST(every_bit_flipped)
 END_TEST
 
 /* Each damaged body gets a valid checksum, so only the decoder's own checks protect it. */
-START_TEST(sealed_nonsense)
+START_TEST(damaged_body_with_valid_checksum_is_safe)
 {
     size_t len;
     uint8_t *bytes = state_sealed(&len);
@@ -107,7 +107,7 @@ START_TEST(sealed_nonsense)
 }
 END_TEST
 
-START_TEST(impossible_values)
+START_TEST(out_of_range_values_are_rejected)
 {
     struct glbp_state_content content = {.node = "bff-1", .incarnation = GLBP_UINT53_MAX};
     size_t len;
@@ -127,7 +127,7 @@ START_TEST(impossible_values)
 END_TEST
 
 /* A file size limit cuts a write short at any byte, as a full disk does. */
-START_TEST(short_writes)
+START_TEST(short_write_keeps_old_file)
 {
     struct glbp_state_content content = {.node = "bff-1", .incarnation = WALL_MS + 10};
     struct rlimit limit = {.rlim_max = RLIM_INFINITY};
@@ -170,11 +170,11 @@ TCase *state_file_tests(void)
 {
     TCase *tcase = tcase_create("file");
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, order_of_records);
-    tcase_add_test(tcase, torn_at_every_byte);
-    tcase_add_test(tcase, every_bit_flipped);
-    tcase_add_test(tcase, sealed_nonsense);
-    tcase_add_test(tcase, impossible_values);
-    tcase_add_test(tcase, short_writes);
+    tcase_add_test(tcase, records_are_sorted_by_id);
+    tcase_add_test(tcase, every_truncation_is_detected);
+    tcase_add_test(tcase, every_bit_flip_is_detected);
+    tcase_add_test(tcase, damaged_body_with_valid_checksum_is_safe);
+    tcase_add_test(tcase, out_of_range_values_are_rejected);
+    tcase_add_test(tcase, short_write_keeps_old_file);
     return tcase;
 }

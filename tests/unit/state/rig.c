@@ -33,14 +33,14 @@ void rig_remove_dir(void)
     memcpy(rig_dir, DIR_TEMPLATE, sizeof(rig_dir));
 }
 
-void rig_catch_log(void)
+void rig_capture_log(void)
 {
     int fd = open(log_path, O_RDWR | O_CREAT | O_TRUNC | O_APPEND, 0600);
     ck_assert_int_eq(dup2(fd, STDERR_FILENO), STDERR_FILENO);
     close(fd);
 }
 
-size_t rig_said(const char *word)
+size_t rig_log_count(const char *word)
 {
     char text[8192] = "";
     FILE *in = fopen(log_path, "r");
@@ -59,7 +59,7 @@ static struct glbp_gateway gateways[2];
 
 struct glbp_table rig_table(uint64_t term, uint64_t version)
 {
-    struct glbp_table made = {
+    struct glbp_table table = {
         .stamp = {.term = term, .version = version, .avg = "bff-1"},
         .head = {.group_name = "web", .standby = "bff-2", .refresh_ms = 5000, .hold_ms = 1000},
         .n = 2,
@@ -72,7 +72,7 @@ struct glbp_table rig_table(uint64_t term, uint64_t version)
         glbp_addr_parse("10.0.0.1", 8, &gateways[i].addr);
         gateways[i].addr.port = 3222;
     }
-    return made;
+    return table;
 }
 
 static struct glbp_gateway got_gateways[8];
@@ -92,11 +92,11 @@ struct glbp_state_store *rig_open(uint64_t wall_ms)
 void rig_put(struct glbp_state_store *store, uint32_t group, uint64_t term, uint64_t version)
 {
     const struct glbp_group_status status = {.incarnation = WALL_MS, .term = term};
-    struct glbp_table made = rig_table(term, version);
-    glbp_state_put(store, group, &status, &made);
+    struct glbp_table table = rig_table(term, version);
+    glbp_state_put(store, group, &status, &table);
 }
 
-uint64_t rig_kept_version(const struct glbp_state_store *store, uint32_t group)
+uint64_t rig_loaded_version(const struct glbp_state_store *store, uint32_t group)
 {
     struct glbp_table got = rig_storage();
     return glbp_state_table(store, group, 8, &got) ? got.stamp.version : 0;

@@ -19,23 +19,23 @@ _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
 
 /* ---- restored state ---- */
 
-START_TEST(first_start)
+START_TEST(first_start_creates_file)
 {
     struct glbp_table got = rig_storage();
-    rig_catch_log();
+    rig_capture_log();
     struct glbp_state_store *store = rig_open(WALL_MS);
     ck_assert_uint_eq(glbp_state_incarnation(store), WALL_MS);
     ck_assert_uint_eq(glbp_state_term(store, 10), 0);
     ck_assert(!glbp_state_table(store, 10, 8, &got));
     glbp_state_stop(store);
-    ck_assert_uint_eq(rig_said("\n"), 1);
-    ck_assert_uint_eq(rig_said("%GLBP-5-STATE: there is no state file"), 1);
+    ck_assert_uint_eq(rig_log_count("\n"), 1);
+    ck_assert_uint_eq(rig_log_count("%GLBP-5-STATE: there is no state file"), 1);
     ck_assert_int_eq(access(rig_file_path, F_OK), 0);
     ck_assert_int_ne(access(rig_temp_path, F_OK), 0);
 }
 END_TEST
 
-START_TEST(next_life)
+START_TEST(restart_restores_terms_and_tables)
 {
     struct glbp_state_store *store = rig_open(WALL_MS);
     const struct glbp_group_status no_table = {.incarnation = WALL_MS + 5, .term = 9};
@@ -49,7 +49,7 @@ START_TEST(next_life)
     ck_assert_int_eq(stat(rig_file_path, &st), 0);
     ck_assert_uint_eq(st.st_mode & 0777, 0600);
 
-    rig_catch_log();
+    rig_capture_log();
     store = rig_open(WALL_MS - 3600000); /* the clock went back */
     ck_assert_uint_eq(glbp_state_incarnation(store), WALL_MS + 6);
     ck_assert_uint_eq(glbp_state_term(store, 10), 7);
@@ -62,25 +62,25 @@ START_TEST(next_life)
     ck_assert_uint_eq(got.n, 2);
     ck_assert_str_eq(got.gateways[1].node, "bff-2");
     ck_assert_uint_eq(got.gateways[1].slot, 2);
-    ck_assert_uint_eq(rig_kept_version(store, 11), 4);
+    ck_assert_uint_eq(rig_loaded_version(store, 11), 4);
     ck_assert(!glbp_state_table(store, 12, 8, &got));
-    ck_assert_uint_eq(rig_said("\n"), 0);
+    ck_assert_uint_eq(rig_log_count("\n"), 0);
     ck_assert(!glbp_state_table(store, 10, 1, &got)); /* max_members was lowered */
-    ck_assert_uint_eq(rig_said("the table of group 10 is not used"), 1);
+    ck_assert_uint_eq(rig_log_count("the table of group 10 is not used"), 1);
     /* Groups that are not updated stay in the file. */
     rig_put(store, 10, 20, 1);
     glbp_state_stop(store);
     store = rig_open(WALL_MS + 100000);
     ck_assert_uint_eq(glbp_state_incarnation(store), WALL_MS + 100000);
     ck_assert_uint_eq(glbp_state_term(store, 10), 20);
-    ck_assert_uint_eq(rig_kept_version(store, 11), 4);
+    ck_assert_uint_eq(rig_loaded_version(store, 11), 4);
     ck_assert_uint_eq(glbp_state_term(store, 12), 9);
     glbp_state_stop(store);
 }
 END_TEST
 
 /* An agent killed right after startup gets a new incarnation, even if the clock has not moved. */
-START_TEST(an_incarnation_is_kept_before_it_is_used)
+START_TEST(incarnation_is_persisted_before_use)
 {
     uint64_t begun_ms = glbp_clock_mono_ms();
     struct glbp_state_store *first = rig_open(WALL_MS), *next;
@@ -103,8 +103,8 @@ static void command(struct glbp_state_store *store, struct glbp_commands command
 {
     const struct glbp_group_status status = {
         .incarnation = WALL_MS, .term = 7, .commands = commands};
-    struct glbp_table made = rig_table(7, 3);
-    glbp_state_put(store, 10, &status, &made);
+    struct glbp_table table = rig_table(7, 3);
+    glbp_state_put(store, 10, &status, &table);
 }
 
 /* A command alone triggers a write, and persists until it is cleared (rule G3). */
@@ -119,7 +119,7 @@ START_TEST(g3_commands_outlive_a_restart)
     rig_await(store, 4, 0, 0);
     command(store, (struct glbp_commands){.drain = true, .weighs = true, .weight = 41});
     glbp_state_stop(store);
-    for (int life = 0; life < 2; life++) { /* also survives a run without any update */
+    for (int restart = 0; restart < 2; restart++) { /* also survives a run without any update */
         store = rig_open(WALL_MS);
         ck_assert(glbp_state_commands(store, 10).drain);
         ck_assert(glbp_state_commands(store, 10).weighs);
@@ -139,30 +139,30 @@ END_TEST
 /* Times from a broken clock are ignored and removed from the file (rule T9). */
 START_TEST(t9_times_too_far_ahead_are_not_used)
 {
-    const uint64_t most = WALL_MS + GLBP_AHEAD_MAX_MS;
-    const struct glbp_group_status status = {.incarnation = most + 1, .term = most + 1};
-    struct glbp_table made = rig_table(7, 3);
+    const uint64_t limit = WALL_MS + GLBP_AHEAD_MAX_MS;
+    const struct glbp_group_status status = {.incarnation = limit + 1, .term = limit + 1};
+    struct glbp_table table = rig_table(7, 3);
     struct glbp_state_store *store = rig_open(WALL_MS);
-    rig_put(store, 10, most, 3);
-    glbp_state_put(store, 11, &status, &made);
+    rig_put(store, 10, limit, 3);
+    glbp_state_put(store, 11, &status, &table);
     glbp_state_stop(store);
-    rig_catch_log();
+    rig_capture_log();
     store = rig_open(WALL_MS);
     ck_assert_uint_eq(glbp_state_incarnation(store), WALL_MS);
-    ck_assert_uint_eq(glbp_state_term(store, 10), most);
+    ck_assert_uint_eq(glbp_state_term(store, 10), limit);
     ck_assert_uint_eq(glbp_state_term(store, 11), 0);
-    ck_assert_uint_eq(rig_kept_version(store, 11), 3);
-    ck_assert_uint_eq(rig_said("more than 100 years ahead of the clock"), 1);
+    ck_assert_uint_eq(rig_loaded_version(store, 11), 3);
+    ck_assert_uint_eq(rig_log_count("more than 100 years ahead of the clock"), 1);
     rig_put(store, 11, 8, 4);
     glbp_state_stop(store);
     store = rig_open(WALL_MS);
     ck_assert_uint_eq(glbp_state_term(store, 11), 8);
-    ck_assert_uint_eq(rig_said("\n"), 1);
+    ck_assert_uint_eq(rig_log_count("\n"), 1);
     glbp_state_stop(store);
 }
 END_TEST
 
-START_TEST(a_term_never_goes_back)
+START_TEST(term_never_decreases)
 {
     struct glbp_state_store *store = rig_open(WALL_MS);
     rig_put(store, 10, 7, 3);
@@ -174,7 +174,7 @@ START_TEST(a_term_never_goes_back)
 }
 END_TEST
 
-START_TEST(no_directory_wanted)
+START_TEST(store_works_without_directory)
 {
     struct glbp_state_store *store = glbp_state_open(NULL, "bff-1", WALL_MS);
     struct glbp_state_status status = {.error = 1};
@@ -187,22 +187,22 @@ START_TEST(no_directory_wanted)
 }
 END_TEST
 
-START_TEST(file_of_another_node)
+START_TEST(file_of_another_node_is_ignored)
 {
     struct glbp_state_store *store = rig_open(WALL_MS);
     rig_put(store, 10, 7, 3);
     glbp_state_stop(store);
-    rig_catch_log();
+    rig_capture_log();
     store = glbp_state_open(rig_dir, "bff-2", 5);
     ck_assert_uint_eq(glbp_state_incarnation(store), 5);
     ck_assert_uint_eq(glbp_state_term(store, 10), 0);
-    ck_assert_uint_eq(rig_said("\n"), 1);
-    ck_assert_uint_eq(rig_said("was written by node bff-1, this one is bff-2"), 1);
+    ck_assert_uint_eq(rig_log_count("\n"), 1);
+    ck_assert_uint_eq(rig_log_count("was written by node bff-1, this one is bff-2"), 1);
     glbp_state_stop(store);
 }
 END_TEST
 
-START_TEST(missing_directory_is_made)
+START_TEST(missing_directory_is_created)
 {
     char inner[64];
     snprintf(inner, sizeof(inner), "%s/inner", rig_dir);
@@ -229,7 +229,7 @@ static void write_state(const void *bytes, size_t len)
 }
 
 /* Damage is logged once, and the file is valid again afterwards. */
-START_TEST(damaged_file)
+START_TEST(damaged_file_is_replaced)
 {
     static const size_t cuts[] = {0, 3, 11, 43, 44, 60};
     size_t len;
@@ -244,11 +244,12 @@ START_TEST(damaged_file)
         ck_assert_int_eq(mkfifo(rig_file_path, 0600), 0);
     }
     free(bytes);
-    rig_catch_log();
+    rig_capture_log();
     struct glbp_state_store *store = rig_open(WALL_MS);
     ck_assert_uint_eq(glbp_state_incarnation(store), WALL_MS);
-    ck_assert_uint_eq(rig_said("\n"), _i == 6 ? 2 : 1); /* writing over a directory fails too */
-    ck_assert_uint_eq(rig_said("%GLBP-4-STATE: state file"), _i == 6 ? 2 : 1);
+    ck_assert_uint_eq(rig_log_count("\n"),
+                      _i == 6 ? 2 : 1); /* writing over a directory fails too */
+    ck_assert_uint_eq(rig_log_count("%GLBP-4-STATE: state file"), _i == 6 ? 2 : 1);
     glbp_state_stop(store);
     rmdir(rig_file_path);
     if (_i == 6)
@@ -260,17 +261,17 @@ START_TEST(damaged_file)
 END_TEST
 
 /* A file from a newer glbpd is reported as such, not as damaged. */
-START_TEST(another_format)
+START_TEST(newer_format_is_reported)
 {
     size_t len;
     uint8_t *bytes = state_sealed(&len);
     bytes[7]++;
     write_state(bytes, len);
     free(bytes);
-    rig_catch_log();
+    rig_capture_log();
     glbp_state_stop(rig_open(WALL_MS));
-    ck_assert_uint_eq(rig_said("\n"), 1);
-    ck_assert_uint_eq(rig_said("has format 3, this version of glbpd reads format 2"), 1);
+    ck_assert_uint_eq(rig_log_count("\n"), 1);
+    ck_assert_uint_eq(rig_log_count("has format 3, this version of glbpd reads format 2"), 1);
 }
 END_TEST
 
@@ -281,17 +282,17 @@ int main(void)
     SRunner *runner = srunner_create(suite);
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, rig_make_dir, rig_remove_dir);
-    tcase_add_test(tcase, first_start);
-    tcase_add_test(tcase, next_life);
-    tcase_add_test(tcase, an_incarnation_is_kept_before_it_is_used);
+    tcase_add_test(tcase, first_start_creates_file);
+    tcase_add_test(tcase, restart_restores_terms_and_tables);
+    tcase_add_test(tcase, incarnation_is_persisted_before_use);
     tcase_add_test(tcase, g3_commands_outlive_a_restart);
     tcase_add_test(tcase, t9_times_too_far_ahead_are_not_used);
-    tcase_add_test(tcase, a_term_never_goes_back);
-    tcase_add_test(tcase, no_directory_wanted);
-    tcase_add_test(tcase, file_of_another_node);
-    tcase_add_test(tcase, missing_directory_is_made);
-    tcase_add_loop_test(tcase, damaged_file, 0, 8);
-    tcase_add_test(tcase, another_format);
+    tcase_add_test(tcase, term_never_decreases);
+    tcase_add_test(tcase, store_works_without_directory);
+    tcase_add_test(tcase, file_of_another_node_is_ignored);
+    tcase_add_test(tcase, missing_directory_is_created);
+    tcase_add_loop_test(tcase, damaged_file_is_replaced, 0, 8);
+    tcase_add_test(tcase, newer_format_is_reported);
     suite_add_tcase(suite, tcase);
     suite_add_tcase(suite, state_disk_tests());
     suite_add_tcase(suite, state_file_tests());

@@ -17,9 +17,9 @@ extern char rig_temp_path[64]; /* its temporary file */
 void rig_make_dir(void);
 void rig_remove_dir(void);
 
-/* Redirects the log to a file, in which rig_said() counts the occurrences of a string. */
-void rig_catch_log(void);
-size_t rig_said(const char *word);
+/* Redirects the log to a file, in which rig_log_count() counts the occurrences of a string. */
+void rig_capture_log(void);
+size_t rig_log_count(const char *word);
 
 /* ---- a store in that directory ---- */
 
@@ -34,7 +34,7 @@ void rig_put(struct glbp_state_store *store, uint32_t group, uint64_t term, uint
 struct glbp_table rig_storage(void);
 
 /* The version of the table that the store loaded, or 0. */
-uint64_t rig_kept_version(const struct glbp_state_store *store, uint32_t group);
+uint64_t rig_loaded_version(const struct glbp_state_store *store, uint32_t group);
 
 /* Waits until both counters reach the given values and the last write's errno is `error`. */
 void rig_await(struct glbp_state_store *store, uint64_t writes, uint64_t failures, int error);
