@@ -1,11 +1,11 @@
 add_library(glbp-check STATIC
     advertise.c
-    board.c
+    health.c
     check.c
     checks.c
-    judge.c
+    rise_fall.c
     load.c
-    names.c
+    resolver.c
     peers.c
     probe.c
     request.c
@@ -13,7 +13,7 @@ add_library(glbp-check STATIC
     run_file.c
     run_web.c
     target.c
-    web.c
+    curl_loop.c
     worker.c
 )
 target_link_libraries(glbp-check PUBLIC glbp-config)

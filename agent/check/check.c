@@ -41,7 +41,7 @@ static void on_due(uv_timer_t *timer)
 static void plan_next(struct glbp_check *check)
 {
     const struct glbp_check_config *config = check->run.config;
-    bool fast = glbp_judge_is_open(&check->judge);
+    bool fast = glbp_rise_fall_is_unsettled(&check->judge);
     uint64_t due_ms = check->begun_ms + (fast ? config->fast_interval_ms : config->interval_ms);
     uint64_t now_ms = glbp_clock_mono_ms();
     glbp_clock_timer(&check->timer, on_due, due_ms > now_ms ? due_ms - now_ms : 0);
@@ -79,14 +79,14 @@ static void on_done(struct glbp_run *run, enum glbp_run_result result, uint64_t 
     if (result == GLBP_RUN_GOOD && !run->rate_limited) /* a limiter is faster than the gateway */
         smooth(check, time_us);
     if (result != GLBP_RUN_NONE)
-        changed = glbp_judge_take(&check->judge, result == GLBP_RUN_GOOD, run->config->rise,
-                                  run->config->fall);
+        changed = glbp_rise_fall_record(&check->judge, result == GLBP_RUN_GOOD, run->config->rise,
+                                        run->config->fall);
     changed |= glbp_load_take(&check->load, run->load, check->begun_ms, run->config->load_ms);
     plan_next(check);
     tell(check, changed, text);
 }
 
-struct glbp_check *glbp_check_new(struct glbp_web *web, struct glbp_jobs *jobs,
+struct glbp_check *glbp_check_new(struct glbp_curl_loop *web, struct glbp_jobs *jobs,
                                   const struct glbp_check_config *config, glbp_check_cb on_run,
                                   void *ctx)
 {

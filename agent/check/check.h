@@ -4,8 +4,8 @@
 #ifndef GLBP_CHECK_H
 #define GLBP_CHECK_H
 
-#include "agent/check/judge.h"
 #include "agent/check/load.h"
+#include "agent/check/rise_fall.h"
 #include "agent/check/run.h"
 
 struct glbp_check;
@@ -20,7 +20,7 @@ struct glbp_check {
     uv_timer_t timer;    /* the timeout of a run, or the next run */
     glbp_check_cb on_run;
     void *ctx;
-    struct glbp_judge judge;
+    struct glbp_rise_fall judge;
     struct glbp_load load;
     uint32_t latency_us; /* smoothed over the good runs; 0: none yet */
     uint64_t begun_ms;
@@ -28,7 +28,7 @@ struct glbp_check {
 
 /* Starts it. config: borrowed until glbp_check_configure() or glbp_check_free(). NULL: out of
  * memory. */
-struct glbp_check *glbp_check_new(struct glbp_web *web, struct glbp_jobs *jobs,
+struct glbp_check *glbp_check_new(struct glbp_curl_loop *web, struct glbp_jobs *jobs,
                                   const struct glbp_check_config *config, glbp_check_cb on_run,
                                   void *ctx);
 

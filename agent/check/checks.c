@@ -150,7 +150,7 @@ static void on_order(void *ctx, struct glbp_queue_item *item)
             glbp_log(3, "MEMORY", "out of memory: keeping the previous checks");
         break;
     case ORDER_RENEW:
-        glbp_board_renew(&checks->worker.board, order->group_id);
+        glbp_health_monitor_renew(&checks->worker.board, order->group_id);
         break;
     case ORDER_PROBE:
         glbp_prober_start(&checks->worker.prober, order->group_id, &order->probe,

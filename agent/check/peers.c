@@ -50,11 +50,11 @@ static void on_due(uv_timer_t *timer)
     struct glbp_peer_name *name = timer->data;
     name->begun_ms = glbp_clock_mono_ms();
     /* Out of threads: this says nothing of the name. */
-    if (glbp_names_lookup(name->peers->names, name->host, &name->lookup, on_answer) != 0)
+    if (glbp_resolver_lookup(name->peers->names, name->host, &name->lookup, on_answer) != 0)
         uv_timer_start(timer, on_due, GLBP_RESOLVE_RETRY_MS, 0);
 }
 
-void glbp_peers_init(struct glbp_peers *peers, uv_loop_t *loop, struct glbp_names *names,
+void glbp_peers_init(struct glbp_peers *peers, uv_loop_t *loop, struct glbp_resolver *names,
                      const struct glbp_checks_callbacks *callbacks)
 {
     peers->loop = loop;

@@ -5,7 +5,7 @@
 #define GLBP_PEERS_H
 
 #include "agent/check/checks.h"
-#include "agent/check/names.h"
+#include "agent/check/resolver.h"
 
 #define GLBP_RESOLVE_MS       30000
 #define GLBP_RESOLVE_RETRY_MS 1000 /* doubled with each failure, up to GLBP_RESOLVE_MS */
@@ -15,12 +15,12 @@ struct glbp_peer_name;
 
 struct glbp_peers {
     uv_loop_t *loop;
-    struct glbp_names *names;
+    struct glbp_resolver *names;
     const struct glbp_checks_callbacks *callbacks; /* on_resolved, set */
     struct glbp_peer_name *first;
 };
 
-void glbp_peers_init(struct glbp_peers *peers, uv_loop_t *loop, struct glbp_names *names,
+void glbp_peers_init(struct glbp_peers *peers, uv_loop_t *loop, struct glbp_resolver *names,
                      const struct glbp_checks_callbacks *callbacks);
 
 /* Makes these the names. A name that stays keeps its clock; its last answer is told again by the

@@ -17,14 +17,14 @@ typedef void (*glbp_probe_cb)(void *ctx, uint32_t group_id, const char *node,
                               enum glbp_probe_result result, uint32_t status);
 
 struct glbp_prober {
-    struct glbp_web *web;
+    struct glbp_curl_loop *web;
     glbp_probe_cb on_result;
     void *ctx;
     struct glbp_prober_probe *probes; /* under way */
 };
 
-void glbp_prober_init(struct glbp_prober *prober, struct glbp_web *web, glbp_probe_cb on_result,
-                      void *ctx);
+void glbp_prober_init(struct glbp_prober *prober, struct glbp_curl_loop *web,
+                      glbp_probe_cb on_result, void *ctx);
 
 /* Starts a probe at once. on_result is called once, maybe before this returns, or never if the
  * probe is skipped (see struct glbp_probe). spec: copied. timeout_ms: >= 1. */

@@ -13,7 +13,7 @@
 #include "agent/check/target.h"
 
 struct glbp_request {
-    struct glbp_web *web;
+    struct glbp_curl_loop *web;
     CURL *easy;
     struct curl_slist *headers;
     struct curl_slist *resolve;
@@ -56,7 +56,7 @@ static void request_free(struct glbp_request *request)
         return;
     glbp_lookup_cancel(&request->lookup);
     if (request->in_multi)
-        glbp_web_remove(request->web, request->easy);
+        glbp_curl_loop_remove(request->web, request->easy);
     curl_easy_cleanup(request->easy);
     curl_slist_free_all(request->headers);
     curl_slist_free_all(request->resolve);
@@ -310,7 +310,7 @@ static int set_spec(struct glbp_request *request, const struct glbp_request_spec
 
 static int connect_now(struct glbp_request *request)
 {
-    int result = glbp_web_add(request->web, request->easy);
+    int result = glbp_curl_loop_add(request->web, request->easy);
     request->in_multi = result == 0;
     return result;
 }
@@ -341,7 +341,7 @@ static void on_name(struct glbp_lookup *lookup, int error, const struct glbp_add
         fail(request, GLBP_OUTCOME_SHORTAGE, "no result: out of memory");
 }
 
-int glbp_request_start(struct glbp_web *web, const struct glbp_request_spec *spec,
+int glbp_request_start(struct glbp_curl_loop *web, const struct glbp_request_spec *spec,
                        glbp_request_cb on_done, void *ctx, struct glbp_request **ret)
 {
     struct glbp_request *request = calloc(1, sizeof(*request));
@@ -372,7 +372,7 @@ int glbp_request_start(struct glbp_web *web, const struct glbp_request_spec *spe
         goto err;
     request->lookup.data = request;
     if (request->target.needs_lookup && spec->unix_path == NULL)
-        result = glbp_names_lookup(web->names, request->target.host, &request->lookup, on_name);
+        result = glbp_resolver_lookup(web->names, request->target.host, &request->lookup, on_name);
     else
         result = connect_now(request);
     if (result != 0)
@@ -409,7 +409,7 @@ void glbp_request_cancel(struct glbp_request *request)
     request_free(request);
 }
 
-void glbp_request_setup(struct glbp_web *web)
+void glbp_request_setup(struct glbp_curl_loop *web)
 {
     web->on_done = on_transfer_done;
     web->on_shortage = on_transfer_shortage;

@@ -4,7 +4,7 @@
 #ifndef GLBP_REQUEST_H
 #define GLBP_REQUEST_H
 
-#include "agent/check/web.h"
+#include "agent/check/curl_loop.h"
 #include "agent/config/config.h"
 
 /* Bytes of a body that are read; a longer one is cut off there. A longer header is a failure. */
@@ -48,11 +48,11 @@ struct glbp_answer {
 typedef void (*glbp_request_cb)(void *ctx, const struct glbp_answer *answer);
 
 /* Once a web, before the first request. */
-void glbp_request_setup(struct glbp_web *web);
+void glbp_request_setup(struct glbp_curl_loop *web);
 
 /* There is no timeout here: the caller cancels. Returns 0 and calls on_done later, or UV_E* for
  * a shortage here. */
-int glbp_request_start(struct glbp_web *web, const struct glbp_request_spec *spec,
+int glbp_request_start(struct glbp_curl_loop *web, const struct glbp_request_spec *spec,
                        glbp_request_cb on_done, void *ctx, struct glbp_request **ret);
 
 /* Which shortage it waits for: then the silence says nothing of the other side. NULL: none. */

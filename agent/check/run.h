@@ -4,7 +4,7 @@
 #define GLBP_RUN_H
 
 #include "agent/base/job.h"
-#include "agent/check/web.h"
+#include "agent/check/curl_loop.h"
 #include "agent/config/config.h"
 
 enum glbp_run_result {
@@ -14,7 +14,7 @@ enum glbp_run_result {
 };
 
 struct glbp_run {
-    struct glbp_web *web;
+    struct glbp_curl_loop *web;
     struct glbp_jobs *jobs;
     const struct glbp_check_config *config;
     /* The run is over. time_us: how long the gateway took. text: borrowed. */

@@ -4,7 +4,7 @@
 
 #include <curl/curl.h>
 
-#include "agent/check/names.h"
+#include "agent/check/resolver.h"
 
 struct glbp_target {
     char *url;                 /* for curl */

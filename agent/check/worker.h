@@ -3,16 +3,16 @@
 #ifndef GLBP_WORKER_H
 #define GLBP_WORKER_H
 
-#include "agent/check/board.h"
+#include "agent/check/health.h"
 #include "agent/check/peers.h"
 #include "agent/check/probe.h"
 
 struct glbp_worker {
     uv_loop_t loop;
     struct glbp_jobs *jobs;
-    struct glbp_names names;
-    struct glbp_web web;
-    struct glbp_board board;
+    struct glbp_resolver names;
+    struct glbp_curl_loop web;
+    struct glbp_health_monitor board;
     struct glbp_prober prober;
     struct glbp_peers peers;
     struct glbp_checks_callbacks callbacks;

@@ -19,14 +19,14 @@
 
 /* Fills a new draft from the parsed file; json NULL: the defaults. Returns whether the file has
  * variables. */
-static bool make_draft(json_t *json, bool expand, struct glbp_mistakes *mistakes,
+static bool make_draft(json_t *json, bool expand, struct glbp_errors *mistakes,
                        struct glbp_draft *ret)
 {
     struct glbp_normalizer normalizer = {.errors = mistakes, .expand = expand};
     *ret = (struct glbp_draft){.config = glbp_config_new()};
     mistakes->no_memory |= ret->config == NULL;
     if (ret->config != NULL && json != NULL) {
-        ret->config->path = glbp_mistakes_copy(mistakes, mistakes->name);
+        ret->config->path = glbp_errors_copy(mistakes, mistakes->name);
         ret->config->source = glbp_normalize(&normalizer, json);
         ret->json = ret->config->source;
     }
@@ -39,7 +39,7 @@ static bool make_draft(json_t *json, bool expand, struct glbp_mistakes *mistakes
 
 /* Version 0.1 had no variables, and a file that was valid then must keep its meaning. So without
  * expand_env, they are expanded only if the literal reading is invalid. */
-static bool should_expand(const struct glbp_draft *literal, struct glbp_mistakes *mistakes)
+static bool should_expand(const struct glbp_draft *literal, struct glbp_errors *mistakes)
 {
     if (json_is_boolean(glbp_draft_given(literal->json, NULL, "expand_env")))
         return literal->expand_env;
@@ -51,20 +51,19 @@ static bool should_expand(const struct glbp_draft *literal, struct glbp_mistakes
 }
 
 /* json NULL: the defaults. Prints the errors, and returns their number. */
-static int build(json_t *json, struct glbp_mistakes *mistakes, FILE *errors,
-                 struct glbp_config **ret)
+static int build(json_t *json, struct glbp_errors *mistakes, FILE *errors, struct glbp_config **ret)
 {
     struct glbp_draft draft;
     if (make_draft(json, false, mistakes, &draft) && should_expand(&draft, mistakes)) {
         glbp_draft_fini(&draft);
         glbp_config_unref(draft.config);
-        glbp_mistakes_clear(mistakes);
+        glbp_errors_clear(mistakes);
         (void)make_draft(json, true, mistakes, &draft);
     }
     glbp_draft_fini(&draft);
     if (draft.config == NULL || mistakes->no_memory || mistakes->n > 0) {
         glbp_config_unref(draft.config);
-        return glbp_mistakes_tell(mistakes, errors);
+        return glbp_errors_report(mistakes, errors);
     }
     /* The table of keys and the rules are stricter than the core, or one of them is wrong. */
     for (size_t i = 0; i < draft.config->groups_n; i++)
@@ -77,11 +76,11 @@ static int build(json_t *json, struct glbp_mistakes *mistakes, FILE *errors,
 int glbp_config_parse(const char *text, size_t len, const char *name, FILE *errors,
                       struct glbp_config **ret)
 {
-    struct glbp_mistakes mistakes = {.name = name};
+    struct glbp_errors mistakes = {.name = name};
     char *plain;
     json_t *json = glbp_jsonc_parse(text, len, &mistakes, &plain);
     int n =
-        json != NULL ? build(json, &mistakes, errors, ret) : glbp_mistakes_tell(&mistakes, errors);
+        json != NULL ? build(json, &mistakes, errors, ret) : glbp_errors_report(&mistakes, errors);
     json_decref(json);
     free(plain);
     return n;
@@ -118,15 +117,15 @@ fail:
 
 int glbp_config_load(const char *path, FILE *errors, struct glbp_config **ret)
 {
-    struct glbp_mistakes mistakes = {.name = path == NULL ? "built-in defaults" : path};
+    struct glbp_errors mistakes = {.name = path == NULL ? "built-in defaults" : path};
     char *text = NULL;
     size_t len = 0;
     if (path == NULL)
         return build(NULL, &mistakes, errors, ret);
     int result = read_file(path, &text, &len);
     if (result != 0 || text == NULL) {
-        glbp_mistake(&mistakes, NULL, "cannot be read: %s", strerror(result));
-        return glbp_mistakes_tell(&mistakes, errors);
+        glbp_errors_add(&mistakes, NULL, "cannot be read: %s", strerror(result));
+        return glbp_errors_report(&mistakes, errors);
     }
     result = glbp_config_parse(text, len, path, errors, ret);
     free(text);

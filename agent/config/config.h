@@ -1,7 +1,7 @@
 /* gateway.json, read, checked and filled with defaults.
  *
- * One table in keys.c gives every key its name, type, range, default and help. The reader goes by
- * it, and docs/config.md shows it. All strings are owned by the config. A config that is in use
+ * One table in settings.c gives every key its name, type, range, default and help. The reader goes
+ * by it, and docs/config.md shows it. All strings are owned by the config. A config that is in use
  * never changes: another one takes its place. So all threads read it, and each part of the agent
  * holds a reference to the one that it works by. */
 #ifndef GLBP_CONFIG_H
@@ -59,7 +59,7 @@ struct glbp_peer_config {
     uint16_t port;
 };
 
-struct glbp_transport_config { /* begins with listen, see keys.c */
+struct glbp_transport_config { /* begins with listen, see settings.c */
     struct glbp_addr listen;   /* port 3222 by default */
     bool advertise_set;
     struct glbp_addr advertise; /* port 0: the listen port */

@@ -1,12 +1,12 @@
 /* What the file says, value by value in range, before the rules between keys have made a
- * struct glbp_config of it. Filled by read.c from the table of keys.c; finished by rules*.c. */
+ * struct glbp_config of it. Filled by read.c from the table of settings.c; finished by rules*.c. */
 #ifndef GLBP_DRAFT_H
 #define GLBP_DRAFT_H
 
 #include <jansson.h>
 
 #include "agent/config/config.h"
-#include "agent/config/mistakes.h"
+#include "agent/config/errors.h"
 
 struct glbp_texts { /* a list of strings; all heap */
     size_t n;

@@ -77,24 +77,23 @@ static void make_plain(struct scanner *scanner)
     }
 }
 
-static json_t *parse_plain(struct glbp_mistakes *errors)
+static json_t *parse_plain(struct glbp_errors *errors)
 {
     json_error_t error;
     json_t *json = glbp_json_load(errors->text, errors->len, JSON_REJECT_DUPLICATES, &error);
     if (json == NULL && error.text[0] == '\0')
         errors->no_memory = true;
     else if (json == NULL)
-        glbp_mistake_at(errors,
-                        (struct glbp_position){
-                            .line = error.line > 0 ? (unsigned)error.line : 1,
-                            .column = error.column > 0 ? (unsigned)error.column : 1,
-                        },
-                        "%s%s", error.text, glbp_syntax_hint(errors->text, errors->len, &error));
+        glbp_errors_add_at(errors,
+                           (struct glbp_position){
+                               .line = error.line > 0 ? (unsigned)error.line : 1,
+                               .column = error.column > 0 ? (unsigned)error.column : 1,
+                           },
+                           "%s%s", error.text, glbp_syntax_hint(errors->text, errors->len, &error));
     return json;
 }
 
-json_t *glbp_jsonc_parse(const char *text, size_t len, struct glbp_mistakes *errors,
-                         char **ret_plain)
+json_t *glbp_jsonc_parse(const char *text, size_t len, struct glbp_errors *errors, char **ret_plain)
 {
     char *plain = calloc(len + 1, 1);
     *ret_plain = plain;
@@ -111,11 +110,11 @@ json_t *glbp_jsonc_parse(const char *text, size_t len, struct glbp_mistakes *err
     errors->len = (size_t)(scanner.out - plain);
     struct glbp_position stop = glbp_position_at(plain, errors->len, strlen(plain));
     if (stop.offset < errors->len) /* a NUL byte */
-        glbp_mistake_at(errors, stop, "is not UTF-8 text (UTF-16?): save the file as UTF-8");
+        glbp_errors_add_at(errors, stop, "is not UTF-8 text (UTF-16?): save the file as UTF-8");
     else if (scanner.at < scanner.end)
-        glbp_mistake_at(errors, stop, "unterminated comment: close it with */");
+        glbp_errors_add_at(errors, stop, "unterminated comment: close it with */");
     else if (plain[strspn(plain, SPACE)] == '\0')
-        glbp_mistake(errors, NULL, "the file is empty: write {} to use the defaults");
+        glbp_errors_add(errors, NULL, "the file is empty: write {} to use the defaults");
     else
         return parse_plain(errors);
     return NULL;

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/config/keys.h"
+#include "agent/config/settings.h"
 #include "agent/config/spelling.h"
 #include "agent/config/variables.h"
 
@@ -24,7 +24,7 @@ static void append(struct glbp_normalizer *normalizer, json_t *array, json_t *va
 /* ---- scalars ---- */
 
 /* A number or boolean as the file spells it, so that version 1.10 does not become 1.1. Heap. */
-static char *source_text(struct glbp_mistakes *errors, const struct glbp_path *path)
+static char *source_text(struct glbp_errors *errors, const struct glbp_path *path)
 {
     struct glbp_position at = glbp_position_find(errors->text, errors->len, path, false);
     char *text = strndup(errors->text + at.offset, at.len);
@@ -33,7 +33,7 @@ static char *source_text(struct glbp_mistakes *errors, const struct glbp_path *p
 }
 
 /* Heap; NULL after an error. The arguments of a command stay literal: a shell may expand them. */
-static char *string_text(struct glbp_normalizer *normalizer, const struct glbp_key_row *row,
+static char *string_text(struct glbp_normalizer *normalizer, const struct glbp_setting *row,
                          const char *text, const struct glbp_path *path)
 {
     bool is_argument = row->form == GLBP_FORM_COMMAND && path->index > 0;
@@ -41,11 +41,11 @@ static char *string_text(struct glbp_normalizer *normalizer, const struct glbp_k
     normalizer->has_variables |= has_variable;
     return has_variable && normalizer->expand
                ? glbp_variables_expand(text, path, normalizer->errors)
-               : glbp_mistakes_copy(normalizer->errors, text);
+               : glbp_errors_copy(normalizer->errors, text);
 }
 
 /* Elsewhere a boolean is not text: "cluster": false does not name a cluster. */
-static bool is_read_as_text(const struct glbp_key_row *row, const json_t *value)
+static bool is_read_as_text(const struct glbp_setting *row, const json_t *value)
 {
     if (json_is_boolean(value))
         return row->kind == GLBP_KIND_LABELS || row->form == GLBP_FORM_HEADERS ||
@@ -55,7 +55,7 @@ static bool is_read_as_text(const struct glbp_key_row *row, const json_t *value)
     return json_is_number(value);
 }
 
-static json_t *normalize_scalar(struct glbp_normalizer *normalizer, const struct glbp_key_row *row,
+static json_t *normalize_scalar(struct glbp_normalizer *normalizer, const struct glbp_setting *row,
                                 json_t *value, const struct glbp_path *path)
 {
     if (!json_is_string(value) && !is_read_as_text(row, value))
@@ -69,7 +69,7 @@ static json_t *normalize_scalar(struct glbp_normalizer *normalizer, const struct
 }
 
 /* An object whose member names the user chooses: labels or headers. */
-static json_t *normalize_map(struct glbp_normalizer *normalizer, const struct glbp_key_row *row,
+static json_t *normalize_map(struct glbp_normalizer *normalizer, const struct glbp_setting *row,
                              json_t *map, const struct glbp_path *path)
 {
     json_t *result = json_object();
@@ -87,7 +87,7 @@ static json_t *normalize_map(struct glbp_normalizer *normalizer, const struct gl
 /* ---- lists ---- */
 
 /* { "Name": "value" } becomes [ "Name: value" ]. */
-static json_t *header_lines(struct glbp_normalizer *normalizer, const struct glbp_key_row *row,
+static json_t *header_lines(struct glbp_normalizer *normalizer, const struct glbp_setting *row,
                             json_t *headers, const struct glbp_path *path)
 {
     json_t *map = normalize_map(normalizer, row, headers, path);
@@ -97,33 +97,33 @@ static json_t *header_lines(struct glbp_normalizer *normalizer, const struct glb
     json_object_foreach(map, name, value)
     {
         if (strchr(name, ':') != NULL)
-            glbp_mistake_key(normalizer->errors, GLBP_AT(path, name),
-                             "a header name cannot contain a colon");
+            glbp_errors_add_key(normalizer->errors, GLBP_AT(path, name),
+                                "a header name cannot contain a colon");
         else if (json_is_string(value))
             append(normalizer, lines, json_sprintf("%s: %s", name, json_string_value(value)));
         else if (!json_is_null(value))
-            glbp_mistake(normalizer->errors, GLBP_AT(path, name), "must be a string");
+            glbp_errors_add(normalizer->errors, GLBP_AT(path, name), "must be a string");
     }
     json_decref(map);
     return lines;
 }
 
-static json_t *normalize_element(struct glbp_normalizer *normalizer, const struct glbp_key_row *row,
+static json_t *normalize_element(struct glbp_normalizer *normalizer, const struct glbp_setting *row,
                                  json_t *element, const struct glbp_path *path)
 {
     if (row->kind != GLBP_KIND_OBJECTS)
         return normalize_scalar(normalizer, row, element, path);
-    char prefix[GLBP_KEY_PATH_SIZE];
+    char prefix[GLBP_SETTING_PATH_SIZE];
     (void)snprintf(prefix, sizeof(prefix), "%s[].", row->path);
     if (row->shorthand == NULL || !json_is_string(element))
         return normalize_object(normalizer, element, prefix, path);
     json_t *object = json_object();
     set(normalizer, object, row->shorthand,
-        normalize_scalar(normalizer, glbp_keys_find(prefix, row->shorthand), element, path));
+        normalize_scalar(normalizer, glbp_settings_find(prefix, row->shorthand), element, path));
     return object;
 }
 
-static json_t *normalize_list(struct glbp_normalizer *normalizer, const struct glbp_key_row *row,
+static json_t *normalize_list(struct glbp_normalizer *normalizer, const struct glbp_setting *row,
                               json_t *list, const struct glbp_path *path)
 {
     if (row->form == GLBP_FORM_HEADERS && json_is_object(list))
@@ -138,26 +138,26 @@ static json_t *normalize_list(struct glbp_normalizer *normalizer, const struct g
                                  GLBP_AT_INDEX(path, i)));
     const char *first = json_string_value(json_array_get(result, 0));
     if (single && row->form == GLBP_FORM_COMMAND && first != NULL && strchr(first, ' ') != NULL)
-        glbp_mistake(normalizer->errors, path,
-                     "is not run by a shell: write [\"/path/to/program\", \"argument\", ...]");
+        glbp_errors_add(normalizer->errors, path,
+                        "is not run by a shell: write [\"/path/to/program\", \"argument\", ...]");
     return result;
 }
 
 /* ---- objects ---- */
 
-static json_t *normalize_value(struct glbp_normalizer *normalizer, const struct glbp_key_row *row,
+static json_t *normalize_value(struct glbp_normalizer *normalizer, const struct glbp_setting *row,
                                json_t *value, const struct glbp_path *path)
 {
     if (row->kind == GLBP_KIND_OBJECT) {
-        char prefix[GLBP_KEY_PATH_SIZE];
+        char prefix[GLBP_SETTING_PATH_SIZE];
         (void)snprintf(prefix, sizeof(prefix), "%s.", row->path);
         return normalize_object(normalizer, value, prefix, path);
     }
     if (row->kind == GLBP_KIND_LABELS)
         return json_is_object(value) ? normalize_map(normalizer, row, value, path)
                                      : json_incref(value);
-    return glbp_keys_is_list(row) ? normalize_list(normalizer, row, value, path)
-                                  : normalize_scalar(normalizer, row, value, path);
+    return glbp_settings_is_list(row) ? normalize_list(normalizer, row, value, path)
+                                      : normalize_scalar(normalizer, row, value, path);
 }
 
 static json_t *normalize_object(struct glbp_normalizer *normalizer, json_t *object,
@@ -170,15 +170,15 @@ static json_t *normalize_object(struct glbp_normalizer *normalizer, json_t *obje
     json_t *value;
     json_object_foreach(object, key, value)
     {
-        const struct glbp_key_row *row = glbp_keys_find(prefix, key);
+        const struct glbp_setting *row = glbp_settings_find(prefix, key);
         const char *name = row != NULL ? row->path + strlen(prefix) : key;
         if ((row != NULL && json_is_null(value)) || (path == NULL && strcmp(key, "$schema") == 0))
             continue;
         if (row == NULL)
             set(normalizer, result, key, json_incref(value));
         else if (json_object_get(result, name) != NULL)
-            glbp_mistake_key(normalizer->errors, GLBP_AT(path, key),
-                             "is set twice, in different letter case: remove one");
+            glbp_errors_add_key(normalizer->errors, GLBP_AT(path, key),
+                                "is set twice, in different letter case: remove one");
         else
             set(normalizer, result, name,
                 normalize_value(normalizer, row, value, GLBP_AT(path, key)));

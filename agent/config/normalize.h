@@ -5,10 +5,10 @@
 
 #include <jansson.h>
 
-#include "agent/config/mistakes.h"
+#include "agent/config/errors.h"
 
 struct glbp_normalizer {
-    struct glbp_mistakes *errors;
+    struct glbp_errors *errors;
     bool expand;        /* replace ${NAME}; else it is literal text */
     bool has_variables; /* result: `expand` makes a difference for this file */
 };

@@ -5,19 +5,19 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/config/keys.h"
+#include "agent/config/settings.h"
 #include "agent/config/values.h"
 #include "proto/err.h"
 
 struct reader {
-    struct glbp_mistakes *mistakes;
-    void *base[GLBP_PLACES]; /* the objects that are being filled */
+    struct glbp_errors *mistakes;
+    void *base[GLBP_SCOPES]; /* the objects that are being filled */
 };
 
 static void read_object(struct reader *reader, json_t *object, const char *prefix,
                         const struct glbp_path *path);
 
-static void *field(const struct reader *reader, const struct glbp_key_row *row)
+static void *field(const struct reader *reader, const struct glbp_setting *row)
 {
     return (char *)reader->base[row->place] + row->offset;
 }
@@ -50,22 +50,22 @@ static void wrong_type(struct reader *reader, const json_t *json, const struct g
                        const char *wanted)
 {
     const char *text = json_string_value(json);
-    if (json_is_null(json) && glbp_mistakes_has(reader->mistakes, path))
+    if (json_is_null(json) && glbp_errors_has(reader->mistakes, path))
         return; /* reported by normalize.c */
     if (text != NULL)
-        glbp_mistake_text(reader->mistakes, path, text, "is not %s", wanted);
+        glbp_errors_add_text(reader->mistakes, path, text, "is not %s", wanted);
     else
-        glbp_mistake(reader->mistakes, path, "must be %s, not %s", wanted, type_name(json));
+        glbp_errors_add(reader->mistakes, path, "must be %s, not %s", wanted, type_name(json));
 }
 
 /* ---- one value ---- */
 
-static bool take_uint(struct reader *reader, const struct glbp_key_row *row, const json_t *json,
+static bool take_uint(struct reader *reader, const struct glbp_setting *row, const json_t *json,
                       const struct glbp_path *path, uint32_t *ret)
 {
     json_int_t value = json_integer_value(json);
     if (json_is_real(json)) {
-        glbp_mistake(reader->mistakes, path, "must be a whole number");
+        glbp_errors_add(reader->mistakes, path, "must be a whole number");
     } else if (!json_is_integer(json)) {
         wrong_type(
             reader, json, path,
@@ -73,8 +73,8 @@ static bool take_uint(struct reader *reader, const struct glbp_key_row *row, con
                 ? "a whole number: write digits only, without a unit, separator or leading zero"
                 : "a number");
     } else if (value < row->min || value > row->max) {
-        glbp_mistake(reader->mistakes, path, "must be %u to %u, not %lld", row->min, row->max,
-                     (long long)value);
+        glbp_errors_add(reader->mistakes, path, "must be %u to %u, not %lld", row->min, row->max,
+                        (long long)value);
     } else {
         *ret = (uint32_t)value;
         return true;
@@ -92,7 +92,7 @@ static void store(void *to, size_t size, uint32_t value)
         memcpy(to, &value, sizeof(value)); /* uint32_t, int or an enum */
 }
 
-static void read_uint(struct reader *reader, const struct glbp_key_row *row, const json_t *json,
+static void read_uint(struct reader *reader, const struct glbp_setting *row, const json_t *json,
                       const struct glbp_path *path)
 {
     uint32_t value;
@@ -100,7 +100,7 @@ static void read_uint(struct reader *reader, const struct glbp_key_row *row, con
         store(field(reader, row), row->size, value);
 }
 
-static void read_bool(struct reader *reader, const struct glbp_key_row *row, const json_t *json,
+static void read_bool(struct reader *reader, const struct glbp_setting *row, const json_t *json,
                       const struct glbp_path *path)
 {
     if (json_is_boolean(json))
@@ -110,7 +110,7 @@ static void read_bool(struct reader *reader, const struct glbp_key_row *row, con
 }
 
 /* Lists what there is; one letter off is a guess worth telling. */
-static void wrong_name(struct reader *reader, const struct glbp_key_row *row, const char *text,
+static void wrong_name(struct reader *reader, const struct glbp_setting *row, const char *text,
                        const struct glbp_path *path)
 {
     const char *meant = NULL;
@@ -118,17 +118,17 @@ static void wrong_name(struct reader *reader, const struct glbp_key_row *row, co
     for (const char *const *name = row->names; *name != NULL; name++) {
         snprintf(list + strlen(list), sizeof(list) - strlen(list), "%s%s",
                  name == row->names ? "" : ", ", *name);
-        if (glbp_keys_distance(*name, text) <= 1)
+        if (glbp_settings_distance(*name, text) <= 1)
             meant = *name;
     }
     if (meant != NULL)
-        glbp_mistake_text(reader->mistakes, path, text, "is not one of %s; did you mean \"%s\"?",
-                          list, meant);
+        glbp_errors_add_text(reader->mistakes, path, text, "is not one of %s; did you mean \"%s\"?",
+                             list, meant);
     else
-        glbp_mistake_text(reader->mistakes, path, text, "is not one of %s", list);
+        glbp_errors_add_text(reader->mistakes, path, text, "is not one of %s", list);
 }
 
-static void read_enum(struct reader *reader, const struct glbp_key_row *row, const json_t *json,
+static void read_enum(struct reader *reader, const struct glbp_setting *row, const json_t *json,
                       const struct glbp_path *path)
 {
     const char *text = json_string_value(json);
@@ -151,7 +151,7 @@ static void read_enum(struct reader *reader, const struct glbp_key_row *row, con
 }
 
 /* The form of a text of this kind: NULL, or what is wrong. */
-static const char *judge(const struct glbp_key_row *row, const char *text)
+static const char *judge(const struct glbp_setting *row, const char *text)
 {
     size_t len = strlen(text);
     if (len < row->min)
@@ -166,7 +166,7 @@ static const char *judge(const struct glbp_key_row *row, const char *text)
 }
 
 /* Returns the copy, or NULL. */
-static char *take_text(struct reader *reader, const struct glbp_key_row *row, const json_t *json,
+static char *take_text(struct reader *reader, const struct glbp_setting *row, const json_t *json,
                        const struct glbp_path *path)
 {
     const char *text = json_string_value(json);
@@ -176,7 +176,7 @@ static char *take_text(struct reader *reader, const struct glbp_key_row *row, co
     }
     const char *why = judge(row, text);
     if (why != NULL) {
-        glbp_mistake_text(reader->mistakes, path, text, "%s", why);
+        glbp_errors_add_text(reader->mistakes, path, text, "%s", why);
         return NULL;
     }
     char *copy = strdup(text);
@@ -184,13 +184,13 @@ static char *take_text(struct reader *reader, const struct glbp_key_row *row, co
     return copy;
 }
 
-static void read_text(struct reader *reader, const struct glbp_key_row *row, const json_t *json,
+static void read_text(struct reader *reader, const struct glbp_setting *row, const json_t *json,
                       const struct glbp_path *path)
 {
     *(char **)field(reader, row) = take_text(reader, row, json, path);
 }
 
-static void read_time(struct reader *reader, const struct glbp_key_row *row, const json_t *json,
+static void read_time(struct reader *reader, const struct glbp_setting *row, const json_t *json,
                       const struct glbp_path *path)
 {
     const char *text = json_string_value(json);
@@ -200,7 +200,7 @@ static void read_time(struct reader *reader, const struct glbp_key_row *row, con
     }
     const char *why = glbp_value_time(text, (uint64_t *)field(reader, row));
     if (why != NULL)
-        glbp_mistake_text(reader->mistakes, path, text, "%s", why);
+        glbp_errors_add_text(reader->mistakes, path, text, "%s", why);
 }
 
 /* ---- arrays ---- */
@@ -211,7 +211,7 @@ static void *take_array(struct reader *reader, const json_t *json, const struct 
 {
     size_t n = json_array_size(json);
     if (n > most) {
-        glbp_mistake(reader->mistakes, path, "has %zu elements; %zu are allowed", n, most);
+        glbp_errors_add(reader->mistakes, path, "has %zu elements; %zu are allowed", n, most);
         return NULL;
     }
     void *items = calloc(n + 1, size);
@@ -220,7 +220,7 @@ static void *take_array(struct reader *reader, const json_t *json, const struct 
 }
 
 /* A bad element stays NULL: the rules go past it. */
-static void read_texts(struct reader *reader, const struct glbp_key_row *row, const json_t *json,
+static void read_texts(struct reader *reader, const struct glbp_setting *row, const json_t *json,
                        const struct glbp_path *path)
 {
     struct glbp_texts *texts = field(reader, row);
@@ -233,7 +233,7 @@ static void read_texts(struct reader *reader, const struct glbp_key_row *row, co
         items[i] = take_text(reader, row, json_array_get(json, i), GLBP_AT_INDEX(path, i));
 }
 
-static void read_uints(struct reader *reader, const struct glbp_key_row *row, const json_t *json,
+static void read_uints(struct reader *reader, const struct glbp_setting *row, const json_t *json,
                        const struct glbp_path *path)
 {
     struct glbp_numbers *numbers = field(reader, row);
@@ -243,14 +243,14 @@ static void read_uints(struct reader *reader, const struct glbp_key_row *row, co
     numbers->n = json_array_size(json);
     numbers->items = items;
     if (numbers->n == 0)
-        glbp_mistake(reader->mistakes, path,
-                     "is empty, so nothing would match: name a status, or remove the setting");
+        glbp_errors_add(reader->mistakes, path,
+                        "is empty, so nothing would match: name a status, or remove the setting");
     for (size_t i = 0; i < numbers->n; i++)
         take_uint(reader, row, json_array_get(json, i), GLBP_AT_INDEX(path, i), &items[i]);
 }
 
 /* What does not fit is a mistake, and left out. */
-static void read_labels(struct reader *reader, const struct glbp_key_row *row, json_t *json,
+static void read_labels(struct reader *reader, const struct glbp_setting *row, json_t *json,
                         const struct glbp_path *path)
 {
     char *labels = field(reader, row);
@@ -265,23 +265,23 @@ static void read_labels(struct reader *reader, const struct glbp_key_row *row, j
         if (word == NULL)
             wrong_type(reader, value, GLBP_AT(path, key), "a string");
         else if (!glbp_value_is_word(key) || !glbp_value_is_word(word))
-            glbp_mistake(reader->mistakes, GLBP_AT(path, key),
-                         "a label and its value must be made of letters, digits and . _ -");
+            glbp_errors_add(reader->mistakes, GLBP_AT(path, key),
+                            "a label and its value must be made of letters, digits and . _ -");
         else if (used + strlen(key) + strlen(word) + 2 > row->max)
-            glbp_mistake(reader->mistakes, path,
-                         "is too long: \"key=value,\" of all labels must "
-                         "have at most %u characters",
-                         row->max);
+            glbp_errors_add(reader->mistakes, path,
+                            "is too long: \"key=value,\" of all labels must "
+                            "have at most %u characters",
+                            row->max);
         else
             (void)snprintf(labels + used, row->max + 1 - used, "%s%s=%s", used > 0 ? "," : "", key,
                            word);
     }
 }
 
-static void set_defaults(struct reader *reader, enum glbp_key_place place)
+static void set_defaults(struct reader *reader, enum glbp_setting_scope place)
 {
-    for (size_t i = 0; i < glbp_keys_n; i++) {
-        const struct glbp_key_row *row = &glbp_keys[i];
+    for (size_t i = 0; i < glbp_settings_n; i++) {
+        const struct glbp_setting *row = &glbp_settings[i];
         if (row->place != place)
             continue;
         if (row->kind == GLBP_KIND_UINT || row->kind == GLBP_KIND_BOOL ||
@@ -292,7 +292,7 @@ static void set_defaults(struct reader *reader, enum glbp_key_place place)
 
 /* Each element has room of its own, is set to its defaults and then read like any object. Lists in
  * lists work, since what is being filled is looked up by place. */
-static void read_objects(struct reader *reader, const struct glbp_key_row *row, json_t *json,
+static void read_objects(struct reader *reader, const struct glbp_setting *row, json_t *json,
                          const struct glbp_path *path)
 {
     struct glbp_list *list = field(reader, row);
@@ -302,8 +302,8 @@ static void read_objects(struct reader *reader, const struct glbp_key_row *row, 
     list->n = json_array_size(json);
     list->items = items;
     if (list->n < row->min)
-        glbp_mistake(reader->mistakes, path, "is empty: add an element, or remove the setting");
-    char prefix[GLBP_KEY_PATH_SIZE];
+        glbp_errors_add(reader->mistakes, path, "is empty: add an element, or remove the setting");
+    char prefix[GLBP_SETTING_PATH_SIZE];
     snprintf(prefix, sizeof(prefix), "%s[].", row->path);
     for (size_t i = 0; i < list->n; i++) {
         json_t *element = json_array_get(json, i);
@@ -320,10 +320,10 @@ static void read_objects(struct reader *reader, const struct glbp_key_row *row, 
 
 /* ---- objects ---- */
 
-static void read_value(struct reader *reader, const struct glbp_key_row *row, json_t *json,
+static void read_value(struct reader *reader, const struct glbp_setting *row, json_t *json,
                        const struct glbp_path *path)
 {
-    char prefix[GLBP_KEY_PATH_SIZE];
+    char prefix[GLBP_SETTING_PATH_SIZE];
     if (row->deprecated)
         glbp_notice(reader->mistakes, path, "%s", row->help);
     switch (row->kind) {
@@ -378,14 +378,14 @@ static bool is_path(const char *key)
 static void unknown_key(struct reader *reader, const char *key, const char *prefix,
                         const struct glbp_path *path)
 {
-    const char *meant = glbp_keys_suggest(prefix, key);
-    if (glbp_keys_find(prefix, key) != NULL) /* as a path */
-        glbp_mistake_key(reader->mistakes, path,
-                         "unknown setting; nest the objects: { \"log\": { \"level\": ... } }");
+    const char *meant = glbp_settings_suggest(prefix, key);
+    if (glbp_settings_find(prefix, key) != NULL) /* as a path */
+        glbp_errors_add_key(reader->mistakes, path,
+                            "unknown setting; nest the objects: { \"log\": { \"level\": ... } }");
     else if (meant != NULL)
-        glbp_mistake_key(reader->mistakes, path, "unknown setting; did you mean \"%s\"?", meant);
+        glbp_errors_add_key(reader->mistakes, path, "unknown setting; did you mean \"%s\"?", meant);
     else
-        glbp_mistake_key(reader->mistakes, path, "unknown setting");
+        glbp_errors_add_key(reader->mistakes, path, "unknown setting");
 }
 
 static void read_object(struct reader *reader, json_t *object, const char *prefix,
@@ -395,7 +395,7 @@ static void read_object(struct reader *reader, json_t *object, const char *prefi
     json_t *value;
     json_object_foreach(object, key, value)
     {
-        const struct glbp_key_row *row = is_path(key) ? NULL : glbp_keys_find(prefix, key);
+        const struct glbp_setting *row = is_path(key) ? NULL : glbp_settings_find(prefix, key);
         const struct glbp_path *at = GLBP_AT(path, key);
         if (row == NULL)
             unknown_key(reader, key, prefix, at);
@@ -405,8 +405,8 @@ static void read_object(struct reader *reader, json_t *object, const char *prefi
 }
 
 /* What stands for a list that is left out: one element, all defaults. */
-static void one_default(struct reader *reader, struct glbp_list *list, enum glbp_key_place place,
-                        size_t size)
+static void one_default(struct reader *reader, struct glbp_list *list,
+                        enum glbp_setting_scope place, size_t size)
 {
     list->items = calloc(1, size);
     list->n = list->items != NULL;
@@ -420,21 +420,21 @@ static void add_defaults(struct reader *reader, struct glbp_draft *draft)
 {
     struct glbp_group_draft *groups;
     if (glbp_draft_given(draft->json, NULL, "groups") == NULL)
-        one_default(reader, &draft->groups, GLBP_PLACE_GROUP, sizeof(*groups));
+        one_default(reader, &draft->groups, GLBP_SCOPE_GROUP, sizeof(*groups));
     groups = draft->groups.items;
     for (size_t i = 0; i < draft->groups.n; i++)
         if (glbp_draft_given(groups[i].json, NULL, "checks") == NULL)
-            one_default(reader, &groups[i].checks, GLBP_PLACE_CHECK,
+            one_default(reader, &groups[i].checks, GLBP_SCOPE_CHECK,
                         sizeof(struct glbp_check_draft));
 }
 
-void glbp_read(struct glbp_draft *draft, struct glbp_mistakes *mistakes)
+void glbp_read(struct glbp_draft *draft, struct glbp_errors *mistakes)
 {
     struct reader reader = {.mistakes = mistakes};
-    reader.base[GLBP_PLACE_DRAFT] = draft;
-    reader.base[GLBP_PLACE_CONFIG] = draft->config;
-    set_defaults(&reader, GLBP_PLACE_DRAFT);
-    set_defaults(&reader, GLBP_PLACE_CONFIG);
+    reader.base[GLBP_SCOPE_DRAFT] = draft;
+    reader.base[GLBP_SCOPE_CONFIG] = draft->config;
+    set_defaults(&reader, GLBP_SCOPE_DRAFT);
+    set_defaults(&reader, GLBP_SCOPE_CONFIG);
     if (json_is_object(draft->json))
         read_object(&reader, draft->json, "", NULL);
     else if (draft->json != NULL)

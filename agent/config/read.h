@@ -7,6 +7,6 @@
 
 /* draft->json is read into *draft and *draft->config, both zeroed but for these pointers; NULL: the
  * defaults only. */
-void glbp_read(struct glbp_draft *draft, struct glbp_mistakes *mistakes);
+void glbp_read(struct glbp_draft *draft, struct glbp_errors *mistakes);
 
 #endif

@@ -11,15 +11,15 @@
 #define CONTROL   "/run/glbpd/control.sock"
 
 /* The host name as people type it may have capitals, a node name has none. */
-static void settle_node(struct glbp_draft *draft, struct glbp_mistakes *mistakes)
+static void settle_node(struct glbp_draft *draft, struct glbp_errors *mistakes)
 {
     const struct glbp_path *path = GLBP_AT(NULL, "node");
     char host[256] = "";
     const char *node = draft->node;
     if (glbp_draft_given(draft->json, NULL, "node") != NULL) {
         if (node != NULL && !glbp_node_valid(node, strlen(node)))
-            glbp_mistake_text(mistakes, path, node,
-                              "is not a node name: use 1 to 63 of a-z 0-9 . _ -");
+            glbp_errors_add_text(mistakes, path, node,
+                                 "is not a node name: use 1 to 63 of a-z 0-9 . _ -");
     } else {
         if (gethostname(host, sizeof(host) - 1) != 0)
             host[0] = '\0';
@@ -27,20 +27,21 @@ static void settle_node(struct glbp_draft *draft, struct glbp_mistakes *mistakes
             *c = (char)tolower((unsigned char)*c);
         node = host;
         if (!glbp_node_valid(node, strlen(node)))
-            glbp_mistake(mistakes, path,
-                         "the host name \"%s\" is not a node name (1 to 63 of a-z 0-9 . _ -): set "
-                         "\"node\"",
-                         node);
+            glbp_errors_add(
+                mistakes, path,
+                "the host name \"%s\" is not a node name (1 to 63 of a-z 0-9 . _ -): set "
+                "\"node\"",
+                node);
     }
     if (node != NULL && strlen(node) <= GLBP_NODE_MAX)
         memcpy(draft->config->node, node, strlen(node) + 1);
 }
 
 /* NULL becomes the default, "" nothing. */
-static void settle_path(char **path, const char *fallback, struct glbp_mistakes *mistakes)
+static void settle_path(char **path, const char *fallback, struct glbp_errors *mistakes)
 {
     if (*path == NULL) {
-        *path = glbp_mistakes_copy(mistakes, fallback);
+        *path = glbp_errors_copy(mistakes, fallback);
     } else if ((*path)[0] == '\0') {
         free(*path);
         *path = NULL;
@@ -48,17 +49,17 @@ static void settle_path(char **path, const char *fallback, struct glbp_mistakes 
 }
 
 /* `frontend` is the browser's: its form was read, and a gateway without url is of no use to it. */
-static void check_frontend(const struct glbp_draft *draft, struct glbp_mistakes *mistakes)
+static void check_frontend(const struct glbp_draft *draft, struct glbp_errors *mistakes)
 {
     const struct glbp_gateway_draft *gateways = draft->frontend_gateways.items;
     const struct glbp_path *path = GLBP_AT(GLBP_AT(NULL, "frontend"), "gateways");
     for (size_t i = 0; i < draft->frontend_gateways.n; i++)
         if (json_is_object(gateways[i].json) &&
             glbp_draft_given(gateways[i].json, NULL, "url") == NULL)
-            glbp_mistake(mistakes, GLBP_AT_INDEX(path, i), "has no \"url\": add it");
+            glbp_errors_add(mistakes, GLBP_AT_INDEX(path, i), "has no \"url\": add it");
 }
 
-void glbp_rules(struct glbp_draft *draft, struct glbp_mistakes *mistakes)
+void glbp_rules(struct glbp_draft *draft, struct glbp_errors *mistakes)
 {
     struct glbp_config *config = draft->config;
     settle_node(draft, mistakes);

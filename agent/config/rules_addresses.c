@@ -56,44 +56,47 @@ static bool is_listed(const struct glbp_config *config, const struct glbp_addr *
 
 static void add_address(const struct glbp_config *config, struct glbp_addresses *list,
                         const char *text, const struct glbp_path *path,
-                        struct glbp_mistakes *mistakes)
+                        struct glbp_errors *mistakes)
 {
     struct glbp_addr addr;
     if (!glbp_addr_parse(text, strlen(text), &addr))
-        glbp_mistake_text(mistakes, path, text,
-                          "is not an IP address: write it like 10.0.0.101 or fd00::101, without a "
-                          "prefix length or port");
+        glbp_errors_add_text(
+            mistakes, path, text,
+            "is not an IP address: write it like 10.0.0.101 or fd00::101, without a "
+            "prefix length or port");
     else if (!is_unicast(&addr))
-        glbp_mistake_text(mistakes, path, text,
-                          "cannot be a virtual address: choose an unused one in the hosts' subnet");
+        glbp_errors_add_text(
+            mistakes, path, text,
+            "cannot be a virtual address: choose an unused one in the hosts' subnet");
     else if (is_listed(config, &addr))
-        glbp_mistake_text(mistakes, path, text, "is listed twice: remove one of them");
+        glbp_errors_add_text(mistakes, path, text, "is listed twice: remove one of them");
     else if (find_use(config, &addr) != NULL)
-        glbp_mistake_text(mistakes, path, text,
-                          "is also used in %s, which needs the fixed address of a single host",
-                          find_use(config, &addr));
+        glbp_errors_add_text(mistakes, path, text,
+                             "is also used in %s, which needs the fixed address of a single host",
+                             find_use(config, &addr));
     else if (glbp_addresses_count(list, glbp_addr_is_v4(&addr)) == GLBP_ADDRESSES_PER_FAMILY)
-        glbp_mistake_text(mistakes, path, text, "exceeds the limit of %d addresses per IP version",
-                          GLBP_ADDRESSES_PER_FAMILY);
+        glbp_errors_add_text(mistakes, path, text,
+                             "exceeds the limit of %d addresses per IP version",
+                             GLBP_ADDRESSES_PER_FAMILY);
     else
         list->items[list->n++] = addr;
 }
 
 /* The agent appends a label of its own (rule V2). */
 static void check_labels(const char *labels, const struct glbp_path *path,
-                         struct glbp_mistakes *mistakes)
+                         struct glbp_errors *mistakes)
 {
     const size_t room = GLBP_LABELS_MAX - GLBP_ADDRESSES_LABEL_SIZE;
     if (glbp_addresses_find_label(labels) != NULL)
-        glbp_mistake(mistakes, path,
-                     "the label \"fwd\" is reserved in a group with addresses: rename it");
+        glbp_errors_add(mistakes, path,
+                        "the label \"fwd\" is reserved in a group with addresses: rename it");
     else if (strlen(labels) > room)
-        glbp_mistake(mistakes, path,
-                     "is too long: a group with addresses has room for %zu characters of labels",
-                     room);
+        glbp_errors_add(mistakes, path,
+                        "is too long: a group with addresses has room for %zu characters of labels",
+                        room);
 }
 
-void glbp_rules_addresses(struct glbp_draft *draft, struct glbp_mistakes *mistakes)
+void glbp_rules_addresses(struct glbp_draft *draft, struct glbp_errors *mistakes)
 {
     const struct glbp_group_draft *groups = draft->groups.items;
     for (size_t i = 0; i < draft->config->groups_n; i++) {

@@ -20,7 +20,7 @@ static bool given(const struct glbp_check_draft *draft, const char *key)
 /* Keys that say nothing about a check of this kind are mistakes: they were meant to do something.
  */
 static void check_keys(const struct glbp_check_draft *draft, const struct glbp_path *path,
-                       struct glbp_mistakes *mistakes)
+                       struct glbp_errors *mistakes)
 {
     static const char *const http[] = {"method", "expect", "body",  "headers",
                                        "unix",   "ca",     "verify"};
@@ -28,18 +28,19 @@ static void check_keys(const struct glbp_check_draft *draft, const struct glbp_p
     bool is_https = is_http && draft->url != NULL && strncmp(draft->url, "https:", 6) == 0;
     for (size_t i = 0; i < sizeof(http) / sizeof(*http) && !is_http; i++)
         if (given(draft, http[i]))
-            glbp_mistake_key(mistakes, GLBP_AT(path, http[i]),
-                             "applies to HTTP checks only: remove it");
+            glbp_errors_add_key(mistakes, GLBP_AT(path, http[i]),
+                                "applies to HTTP checks only: remove it");
     for (size_t i = 5; i < sizeof(http) / sizeof(*http) && is_http && !is_https; i++)
         if (given(draft, http[i]))
-            glbp_mistake_key(mistakes, GLBP_AT(path, http[i]),
-                             "applies to https:// URLs only: remove it");
+            glbp_errors_add_key(mistakes, GLBP_AT(path, http[i]),
+                                "applies to https:// URLs only: remove it");
     if (given(draft, "drain") && draft->check.kind != GLBP_CHECK_FILE)
-        glbp_mistake_key(mistakes, GLBP_AT(path, "drain"),
-                         "applies to file checks only: remove it");
+        glbp_errors_add_key(mistakes, GLBP_AT(path, "drain"),
+                            "applies to file checks only: remove it");
     if (draft->check.drain && given(draft, "decrement"))
-        glbp_mistake_key(mistakes, GLBP_AT(path, "decrement"),
-                         "a check either drains or lowers the weight: remove drain or decrement");
+        glbp_errors_add_key(
+            mistakes, GLBP_AT(path, "decrement"),
+            "a check either drains or lowers the weight: remove drain or decrement");
 }
 
 /* A query is fine here: the url goes to the BFF, not to browsers. */
@@ -58,7 +59,7 @@ static const char *judge_http(const char *url)
 }
 
 static void settle_url(struct glbp_check_draft *draft, const struct glbp_path *path,
-                       struct glbp_mistakes *mistakes)
+                       struct glbp_errors *mistakes)
 {
     bool is_tcp = strncmp(draft->url, "tcp:", 4) == 0;
     bool is_http = strncmp(draft->url, "http:", 5) == 0 || strncmp(draft->url, "https:", 6) == 0;
@@ -70,22 +71,22 @@ static void settle_url(struct glbp_check_draft *draft, const struct glbp_path *p
         why = is_http ? judge_http(draft->url)
                       : "is not a URL to check: begin it with http://, https:// or tcp://";
     if (why != NULL)
-        glbp_mistake_text(mistakes, GLBP_AT(path, "url"), draft->url, "%s", why);
+        glbp_errors_add_text(mistakes, GLBP_AT(path, "url"), draft->url, "%s", why);
 }
 
 static void settle_exec(struct glbp_check_draft *draft, const struct glbp_path *path,
-                        struct glbp_mistakes *mistakes)
+                        struct glbp_errors *mistakes)
 {
     struct glbp_check_config *check = &draft->check;
     const char *program = draft->exec.n > 0 ? draft->exec.items[0] : NULL;
     const char *why = program != NULL ? glbp_value_path(program, PATH_MAX - 1) : NULL;
     check->kind = GLBP_CHECK_EXEC;
-    if (draft->exec.n == 0 && !glbp_mistakes_has(mistakes, path))
-        glbp_mistake(mistakes, path, "is empty: begin it with the path of a program");
+    if (draft->exec.n == 0 && !glbp_errors_has(mistakes, path))
+        glbp_errors_add(mistakes, path, "is empty: begin it with the path of a program");
     if (why != NULL)
-        glbp_mistake_text(mistakes, GLBP_AT_INDEX(path, 0), program, "%s", why);
+        glbp_errors_add_text(mistakes, GLBP_AT_INDEX(path, 0), program, "%s", why);
     if (program != NULL)
-        check->target = glbp_mistakes_copy(mistakes, program);
+        check->target = glbp_errors_copy(mistakes, program);
     check->argv = draft->exec.items;
     check->argv_n = draft->exec.n;
     draft->exec = (struct glbp_texts){0};
@@ -93,13 +94,14 @@ static void settle_exec(struct glbp_check_draft *draft, const struct glbp_path *
 
 /* Says which kind it is, and moves the target. */
 static void settle_target(struct glbp_check_draft *draft, const struct glbp_path *path,
-                          struct glbp_mistakes *mistakes)
+                          struct glbp_errors *mistakes)
 {
     struct glbp_check_config *check = &draft->check;
     int targets = given(draft, "url") + given(draft, "file") + given(draft, "exec");
     if (targets > 1)
-        glbp_mistake(mistakes, path,
-                     "has more than one of \"url\", \"file\" and \"exec\": use one check for each");
+        glbp_errors_add(
+            mistakes, path,
+            "has more than one of \"url\", \"file\" and \"exec\": use one check for each");
     if (given(draft, "exec")) {
         settle_exec(draft, GLBP_AT(path, "exec"), mistakes);
     } else if (given(draft, "file")) {
@@ -108,17 +110,17 @@ static void settle_target(struct glbp_check_draft *draft, const struct glbp_path
         draft->file = NULL;
     } else if (draft->url != NULL) {
         settle_url(draft, path, mistakes);
-        check->target = glbp_mistakes_copy(mistakes, draft->url);
+        check->target = glbp_errors_copy(mistakes, draft->url);
     } else if (draft->json == NULL) { /* no checks given: the default one, see ownaddr.h */
-        check->target = glbp_mistakes_copy(mistakes, "");
+        check->target = glbp_errors_copy(mistakes, "");
     } else if (targets == 0) {
-        glbp_mistake(mistakes, path, "has no \"url\", \"file\" or \"exec\": add one");
+        glbp_errors_add(mistakes, path, "has no \"url\", \"file\" or \"exec\": add one");
     }
 }
 
 /* A timeout may exceed the interval (the next run waits); the fast interval must not. */
 static void settle_times(struct glbp_check_draft *draft, const struct glbp_path *path,
-                         struct glbp_mistakes *mistakes)
+                         struct glbp_errors *mistakes)
 {
     struct glbp_check_config *check = &draft->check;
     if (check->timeout_ms == 0)
@@ -127,10 +129,10 @@ static void settle_times(struct glbp_check_draft *draft, const struct glbp_path 
     if (check->fast_interval_ms == 0)
         check->fast_interval_ms = check->interval_ms / 4;
     else if (check->fast_interval_ms > check->interval_ms &&
-             !glbp_mistakes_has(mistakes, GLBP_AT(path, "interval_ms")))
-        glbp_mistake(mistakes, GLBP_AT(path, "fast_interval_ms"),
-                     "must be at most interval_ms (%" PRIu32 "), not %" PRIu32, check->interval_ms,
-                     check->fast_interval_ms);
+             !glbp_errors_has(mistakes, GLBP_AT(path, "interval_ms")))
+        glbp_errors_add(mistakes, GLBP_AT(path, "fast_interval_ms"),
+                        "must be at most interval_ms (%" PRIu32 "), not %" PRIu32,
+                        check->interval_ms, check->fast_interval_ms);
 }
 
 /* "Name:" of a header; what follows is the BFF's business, line breaks were refused before. */
@@ -144,21 +146,21 @@ static bool is_header(const char *text)
 
 /* Also fills the fields that a check of another kind never reads. */
 static void settle_http(struct glbp_check_draft *draft, const struct glbp_path *path,
-                        struct glbp_mistakes *mistakes)
+                        struct glbp_errors *mistakes)
 {
     struct glbp_check_config *check = &draft->check;
     if (check->body != NULL && !given(draft, "method"))
         check->method = GLBP_METHOD_GET;
     if (check->body != NULL && check->method == GLBP_METHOD_HEAD)
-        glbp_mistake(mistakes, GLBP_AT(path, "body"),
-                     "cannot match: a response to HEAD has no body; set method to GET");
+        glbp_errors_add(mistakes, GLBP_AT(path, "body"),
+                        "cannot match: a response to HEAD has no body; set method to GET");
     for (size_t i = 0; i < draft->headers.n; i++)
         if (draft->headers.items[i] != NULL && !is_header(draft->headers.items[i]))
-            glbp_mistake(mistakes, GLBP_AT_INDEX(GLBP_AT(path, "headers"), i),
-                         "is not a header: write \"Name: value\""); /* it may hold a secret */
+            glbp_errors_add(mistakes, GLBP_AT_INDEX(GLBP_AT(path, "headers"), i),
+                            "is not a header: write \"Name: value\""); /* it may hold a secret */
     if (check->ca != NULL && access(check->ca, R_OK) != 0)
-        glbp_mistake_text(mistakes, GLBP_AT(path, "ca"), check->ca, "cannot be read: %s",
-                          strerror(errno));
+        glbp_errors_add_text(mistakes, GLBP_AT(path, "ca"), check->ca, "cannot be read: %s",
+                             strerror(errno));
     check->headers = draft->headers.items;
     check->headers_n = draft->headers.n;
     draft->headers = (struct glbp_texts){0};
@@ -169,11 +171,11 @@ static void settle_http(struct glbp_check_draft *draft, const struct glbp_path *
 
 /* A name is what a check's state hangs on over a reload, so two of one name would share it. */
 static void settle_name(struct glbp_check_draft *drafts, size_t i, const struct glbp_path *path,
-                        struct glbp_mistakes *mistakes)
+                        struct glbp_errors *mistakes)
 {
     struct glbp_check_config *check = &drafts[i].check;
     if (check->name == NULL && drafts[i].json == NULL)
-        check->name = glbp_mistakes_copy(mistakes, "health");
+        check->name = glbp_errors_copy(mistakes, "health");
     else if (check->name == NULL && asprintf(&check->name, "check%zu", i + 1) < 0) {
         check->name = NULL;
         mistakes->no_memory = true;
@@ -181,15 +183,15 @@ static void settle_name(struct glbp_check_draft *drafts, size_t i, const struct 
     for (size_t j = 0; j < i; j++) {
         if (check->name != NULL && drafts[j].check.name != NULL &&
             strcmp(check->name, drafts[j].check.name) == 0) {
-            glbp_mistake_text(mistakes, GLBP_AT(path, "name"), check->name,
-                              "is the name of checks[%zu], too: give each check its own", j);
+            glbp_errors_add_text(mistakes, GLBP_AT(path, "name"), check->name,
+                                 "is the name of checks[%zu], too: give each check its own", j);
             return;
         }
     }
 }
 
 static void settle_check(struct glbp_group_draft *group, size_t i, const struct glbp_path *path,
-                         struct glbp_mistakes *mistakes)
+                         struct glbp_errors *mistakes)
 {
     struct glbp_check_draft *drafts = group->checks.items;
     struct glbp_check_draft *draft = &drafts[i];
@@ -208,7 +210,7 @@ static void settle_check(struct glbp_group_draft *group, size_t i, const struct 
 }
 
 void glbp_rules_checks(struct glbp_group_draft *group, const struct glbp_path *path,
-                       struct glbp_mistakes *mistakes)
+                       struct glbp_errors *mistakes)
 {
     struct glbp_check_draft *drafts = group->checks.items;
     struct glbp_group_section *section = &group->section;

@@ -20,14 +20,14 @@ static bool is_multicast(const struct glbp_addr *addr)
 
 /* Returns false, and tells why, if text is not an address; says nothing of NULL, which was wrong
  * already. */
-static bool take_address(struct glbp_mistakes *mistakes, const char *text, uint16_t port,
+static bool take_address(struct glbp_errors *mistakes, const char *text, uint16_t port,
                          const struct glbp_path *path, struct glbp_addr *ret)
 {
     if (text == NULL)
         return false;
     const char *why = glbp_value_address(text, port, ret);
     if (why != NULL)
-        glbp_mistake_text(mistakes, path, text, "%s", why);
+        glbp_errors_add_text(mistakes, path, text, "%s", why);
     return why == NULL;
 }
 
@@ -52,7 +52,7 @@ static const char *default_listen(const struct glbp_draft *draft)
     return LISTEN_V4;
 }
 
-static void settle_listen(struct glbp_draft *draft, struct glbp_mistakes *mistakes,
+static void settle_listen(struct glbp_draft *draft, struct glbp_errors *mistakes,
                           const struct glbp_path *transport)
 {
     const struct glbp_path *path = GLBP_AT(transport, "listen");
@@ -62,28 +62,28 @@ static void settle_listen(struct glbp_draft *draft, struct glbp_mistakes *mistak
     if (!given || !take_address(mistakes, draft->listen, PORT, path, listen))
         return;
     if (listen->port == 0)
-        glbp_mistake(mistakes, path, "must name a port that the other nodes know, such as %d",
-                     PORT);
+        glbp_errors_add(mistakes, path, "must name a port that the other nodes know, such as %d",
+                        PORT);
     if (is_multicast(listen))
-        glbp_mistake_text(mistakes, path, draft->listen,
-                          "is a multicast address: set transport.multicast.group instead");
+        glbp_errors_add_text(mistakes, path, draft->listen,
+                             "is a multicast address: set transport.multicast.group instead");
 }
 
 /* A socket of `listen` reaches addresses of its own family, and IPv4 through [::]. */
-static void check_reach(struct glbp_mistakes *mistakes, const struct glbp_config *config,
+static void check_reach(struct glbp_errors *mistakes, const struct glbp_config *config,
                         const struct glbp_addr *addr, const struct glbp_path *path)
 {
     const struct glbp_addr *listen = &config->transport.listen;
     bool both = !glbp_addr_is_v4(listen) && glbp_addr_is_any(listen);
     if (both || glbp_addr_is_v4(listen) == glbp_addr_is_v4(addr) ||
-        glbp_mistakes_has(mistakes, GLBP_AT(GLBP_AT(NULL, "transport"), "listen")))
+        glbp_errors_has(mistakes, GLBP_AT(GLBP_AT(NULL, "transport"), "listen")))
         return;
-    glbp_mistake(mistakes, path,
-                 "is %s, but transport.listen is not: set that to [::]:3222, which does both",
-                 glbp_addr_is_v4(addr) ? "IPv4" : "IPv6");
+    glbp_errors_add(mistakes, path,
+                    "is %s, but transport.listen is not: set that to [::]:3222, which does both",
+                    glbp_addr_is_v4(addr) ? "IPv4" : "IPv6");
 }
 
-static void settle_advertise(struct glbp_draft *draft, struct glbp_mistakes *mistakes,
+static void settle_advertise(struct glbp_draft *draft, struct glbp_errors *mistakes,
                              const struct glbp_path *transport)
 {
     const struct glbp_path *path = GLBP_AT(transport, "advertise");
@@ -93,8 +93,8 @@ static void settle_advertise(struct glbp_draft *draft, struct glbp_mistakes *mis
         return;
     config->transport.advertise_set = true;
     if (glbp_addr_is_any(advertise) || is_multicast(advertise))
-        glbp_mistake_text(mistakes, path, draft->advertise,
-                          "is not an address at which other nodes reach this one");
+        glbp_errors_add_text(mistakes, path, draft->advertise,
+                             "is not an address at which other nodes reach this one");
     else
         check_reach(mistakes, config, advertise, path);
 }
@@ -102,7 +102,7 @@ static void settle_advertise(struct glbp_draft *draft, struct glbp_mistakes *mis
 /* On when it is given, or when neither it nor `peers` is: an empty list of peers does not turn it
  * on.
  */
-static void settle_multicast(struct glbp_draft *draft, struct glbp_mistakes *mistakes,
+static void settle_multicast(struct glbp_draft *draft, struct glbp_errors *mistakes,
                              const struct glbp_path *transport)
 {
     const struct glbp_path *path = GLBP_AT(GLBP_AT(transport, "multicast"), "group");
@@ -113,28 +113,28 @@ static void settle_multicast(struct glbp_draft *draft, struct glbp_mistakes *mis
     config->transport.multicast =
         given != NULL || glbp_draft_given(draft->json, "transport", "peers") == NULL;
     if (interface != NULL && interface[strcspn(interface, " /")] != '\0')
-        glbp_mistake_text(mistakes, GLBP_AT(GLBP_AT(transport, "multicast"), "interface"),
-                          interface, "is not the name of an interface");
+        glbp_errors_add_text(mistakes, GLBP_AT(GLBP_AT(transport, "multicast"), "interface"),
+                             interface, "is not the name of an interface");
     if (glbp_draft_given(given, NULL, "group") == NULL) {
         glbp_value_address(glbp_addr_is_v4(&config->transport.listen) ? GROUP_V4 : GROUP_V6, 0,
                            group);
     } else if (take_address(mistakes, draft->multicast_group, 0, path, group)) {
         if (!is_multicast(group))
-            glbp_mistake_text(mistakes, path, draft->multicast_group,
-                              "is not a multicast address (IPv4 224.0.0.0/4, "
-                              "IPv6 ff00::/8)");
+            glbp_errors_add_text(mistakes, path, draft->multicast_group,
+                                 "is not a multicast address (IPv4 224.0.0.0/4, "
+                                 "IPv6 ff00::/8)");
         else if (group->port != 0)
-            glbp_mistake(mistakes, path, "must have no port: that of transport.listen is used");
+            glbp_errors_add(mistakes, path, "must have no port: that of transport.listen is used");
         else if (glbp_addr_is_v4(group) != glbp_addr_is_v4(&config->transport.listen))
-            glbp_mistake(mistakes, path,
-                         "is %s, but transport.listen is not: use one family for both",
-                         glbp_addr_is_v4(group) ? "IPv4" : "IPv6");
+            glbp_errors_add(mistakes, path,
+                            "is %s, but transport.listen is not: use one family for both",
+                            glbp_addr_is_v4(group) ? "IPv4" : "IPv6");
     }
     group->port = config->transport.listen.port;
 }
 
 /* The port of a peer that gives none is our own: a cluster on another port says so once a node. */
-static void settle_peer(struct glbp_draft *draft, struct glbp_mistakes *mistakes,
+static void settle_peer(struct glbp_draft *draft, struct glbp_errors *mistakes,
                         const struct glbp_path *path, const char *text)
 {
     struct glbp_config *config = draft->config;
@@ -143,24 +143,24 @@ static void settle_peer(struct glbp_draft *draft, struct glbp_mistakes *mistakes
     int port;
     const char *why = glbp_value_endpoint(text, host, &port);
     if (why != NULL || port == 0) {
-        glbp_mistake_text(mistakes, path, text, "%s",
-                          why != NULL ? why : "has port 0: write that node's port, or none");
+        glbp_errors_add_text(mistakes, path, text, "%s",
+                             why != NULL ? why : "has port 0: write that node's port, or none");
         return;
     }
     struct glbp_addr addr;
     if (glbp_value_is_address(host, &addr)) {
         if (glbp_addr_is_any(&addr) || is_multicast(&addr))
-            glbp_mistake_text(mistakes, path, text, "is not the address of another node");
+            glbp_errors_add_text(mistakes, path, text, "is not the address of another node");
         else
             check_reach(mistakes, config, &addr, path);
     }
-    peer->host = glbp_mistakes_copy(mistakes, host);
+    peer->host = glbp_errors_copy(mistakes, host);
     peer->port = port < 0 ? config->transport.listen.port : (uint16_t)port;
     if (peer->host != NULL)
         config->transport.peers_n++;
 }
 
-static void settle_peers(struct glbp_draft *draft, struct glbp_mistakes *mistakes,
+static void settle_peers(struct glbp_draft *draft, struct glbp_errors *mistakes,
                          const struct glbp_path *transport)
 {
     const struct glbp_path *path = GLBP_AT(transport, "peers");
@@ -175,7 +175,7 @@ static void settle_peers(struct glbp_draft *draft, struct glbp_mistakes *mistake
             settle_peer(draft, mistakes, GLBP_AT_INDEX(path, i), draft->peers.items[i]);
 }
 
-void glbp_rules_transport(struct glbp_draft *draft, struct glbp_mistakes *mistakes)
+void glbp_rules_transport(struct glbp_draft *draft, struct glbp_errors *mistakes)
 {
     const struct glbp_path *transport = GLBP_AT(NULL, "transport");
     settle_listen(draft, mistakes, transport);

@@ -102,7 +102,7 @@ static json_t *as_listen(const char *text, const char *default_host)
     return json_string_nocheck(full);
 }
 
-static json_t *as_text(enum glbp_key_form form, char *text)
+static json_t *as_text(enum glbp_setting_form form, char *text)
 {
     switch (form) {
     case GLBP_FORM_NAME:
@@ -126,7 +126,7 @@ static json_t *as_text(enum glbp_key_form form, char *text)
     }
 }
 
-json_t *glbp_spelling_canonical(const struct glbp_key_row *row, char *text)
+json_t *glbp_spelling_canonical(const struct glbp_setting *row, char *text)
 {
     if (row->kind == GLBP_KIND_UINT || row->kind == GLBP_KIND_UINTS)
         return as_integer(trim(text));

@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-#include "agent/config/keys.h"
+#include "agent/config/settings.h"
 
 /* The words for false and true, alternating; NULL-terminated. */
 extern const char *const glbp_spelling_booleans[];
@@ -12,6 +12,6 @@ extern const char *const glbp_spelling_booleans[];
 /* The canonical JSON value of `text` for a setting, or for an element of it. Text that is invalid
  * or ambiguous stays a string, for the reader to report. `text` is modified. NULL: out of memory.
  */
-json_t *glbp_spelling_canonical(const struct glbp_key_row *row, char *text);
+json_t *glbp_spelling_canonical(const struct glbp_setting *row, char *text);
 
 #endif

@@ -29,13 +29,13 @@ static bool is_utf8(const char *text)
 
 /* `text` follows "${". Returns the text after the closing brace, or NULL for a syntax error. */
 static const char *expand_one(const char *text, FILE *out, const struct glbp_path *path,
-                              struct glbp_mistakes *errors)
+                              struct glbp_errors *errors)
 {
     size_t len = strspn(text, NAME_CHARS);
     const char *fallback = strncmp(text + len, ":-", 2) == 0 ? text + len + 2 : NULL;
     const char *close = fallback != NULL ? fallback + strcspn(fallback, "{}") : text + len;
     if (len == 0 || len >= NAME_SIZE || isdigit((unsigned char)text[0]) || *close != '}') {
-        glbp_mistake(
+        glbp_errors_add(
             errors, path,
             "invalid variable: write ${NAME} or ${NAME:-default}, or $${ for a literal ${");
         return NULL;
@@ -47,23 +47,23 @@ static const char *expand_one(const char *text, FILE *out, const struct glbp_pat
     if (fallback != NULL && (value == NULL || value[0] == '\0'))
         (void)fwrite(fallback, 1, (size_t)(close - fallback), out);
     else if (value == NULL)
-        glbp_mistake(errors, path,
-                     "environment variable %s is not set: set it (with systemd, in "
-                     "/etc/default/glbpd) and restart, or write ${%s:-default}",
-                     name, name);
+        glbp_errors_add(errors, path,
+                        "environment variable %s is not set: set it (with systemd, in "
+                        "/etc/default/glbpd) and restart, or write ${%s:-default}",
+                        name, name);
     else if (glbp_value_plain(value) != NULL)
-        glbp_mistake(errors, path,
-                     "environment variable %s contains a line break or another control character",
-                     name);
+        glbp_errors_add(
+            errors, path,
+            "environment variable %s contains a line break or another control character", name);
     else if (!is_utf8(value))
-        glbp_mistake(errors, path, "environment variable %s is not valid UTF-8", name);
+        glbp_errors_add(errors, path, "environment variable %s is not valid UTF-8", name);
     else
         (void)fputs(value, out);
     return close + 1;
 }
 
 char *glbp_variables_expand(const char *text, const struct glbp_path *path,
-                            struct glbp_mistakes *errors)
+                            struct glbp_errors *errors)
 {
     size_t errors_before = errors->n;
     char *result = NULL;

@@ -2,7 +2,7 @@ add_library(glbp-ctl STATIC
     addresses.c
     client.c
     doctor.c
-    doctor_find.c
+    findings.c
     doctor_local.c
     doctor_page.c
     doctor_status.c
@@ -14,7 +14,7 @@ add_library(glbp-ctl STATIC
     show_status.c
     top.c
     wait.c
-    words.c
+    format.c
 )
 target_link_libraries(glbp-ctl PUBLIC glbp-config glbp-forward)
 

@@ -4,7 +4,7 @@
 
 #include "agent/base/addr.h"
 #include "agent/ctl/doctor.h"
-#include "agent/ctl/words.h"
+#include "agent/ctl/format.h"
 #include "agent/forward/netlink.h"
 #include "agent/forward/preflight.h"
 #include "agent/forward/ruleset.h"
@@ -19,14 +19,14 @@ static void print_addresses(FILE *out, const char *indent, const json_t *status,
     json_array_foreach(json_object_get(group, "addresses"), i, entry)
     {
         json_int_t age_ms =
-            glbp_words_number(status, "as_of_ms") - glbp_words_number(entry, "since_ms");
-        char age[GLBP_WORDS_SIZE];
-        fprintf(out, "%s%s", indent, glbp_words_text(entry, "address"));
+            glbp_fmt_number(status, "as_of_ms") - glbp_fmt_number(entry, "since_ms");
+        char age[GLBP_FMT_SIZE];
+        fprintf(out, "%s%s", indent, glbp_fmt_text(entry, "address"));
         if (json_string_length(json_object_get(entry, "holder")) > 0)
-            fprintf(out, " held by %s%s for %s", glbp_words_text(entry, "holder"),
-                    glbp_words_yes(entry, "local") ? " (local)" : "",
-                    glbp_words_ago(age_ms > 0 ? age_ms : 0, age));
-        fprintf(out, ": %s\n", glbp_words_text(entry, "cause"));
+            fprintf(out, " held by %s%s for %s", glbp_fmt_text(entry, "holder"),
+                    glbp_fmt_yes(entry, "local") ? " (local)" : "",
+                    glbp_fmt_ago(age_ms > 0 ? age_ms : 0, age));
+        fprintf(out, ": %s\n", glbp_fmt_text(entry, "cause"));
     }
 }
 
@@ -39,15 +39,15 @@ void glbp_ctl_show_addresses(FILE *out, const json_t *status, const json_t *grou
 
 static void check_holder(json_t *findings, const json_t *entry)
 {
-    const char *address = glbp_words_text(entry, "address");
-    if (glbp_words_is(entry, "reason", glbp_hold_reason_name(GLBP_HOLD_NONE)))
+    const char *address = glbp_fmt_text(entry, "address");
+    if (glbp_fmt_is(entry, "reason", glbp_hold_reason_name(GLBP_HOLD_NONE)))
         glbp_doctor_find(findings, address,
                          "no host holds this address; start glbpd-forward on the healthy hosts");
-    else if (glbp_words_is(entry, "reason", glbp_hold_reason_name(GLBP_HOLD_SILENCE)))
+    else if (glbp_fmt_is(entry, "reason", glbp_hold_reason_name(GLBP_HOLD_SILENCE)))
         glbp_doctor_find(findings, address,
                          "%s took this address because no owner announced it; check that glbpd and "
                          "glbpd-forward run on every host",
-                         glbp_words_text(entry, "holder"));
+                         glbp_fmt_text(entry, "holder"));
 }
 
 /* Only a privileged user can read the ruleset. */
@@ -55,10 +55,10 @@ static void check_rules(json_t *findings, const json_t *group, bool v4)
 {
     char why[GLBP_RULESET_ERROR_SIZE];
     if (glbp_preflight_has_capability(CAP_NET_ADMIN) &&
-        !glbp_ruleset_exists((uint32_t)glbp_words_number(group, "id"), v4, why))
+        !glbp_ruleset_exists((uint32_t)glbp_fmt_number(group, "id"), v4, why))
         glbp_doctor_find(findings, "this host",
                          "the %s nftables rules of group %s are missing (%s); " ADVICE,
-                         v4 ? "IPv4" : "IPv6", glbp_words_text(group, "name"), why);
+                         v4 ? "IPv4" : "IPv6", glbp_fmt_text(group, "name"), why);
 }
 
 static void check_group(json_t *findings, const json_t *group)
@@ -68,7 +68,7 @@ static void check_group(json_t *findings, const json_t *group)
     size_t i;
     json_array_foreach(json_object_get(group, "addresses"), i, entry)
     {
-        const char *address = glbp_words_text(entry, "address");
+        const char *address = glbp_fmt_text(entry, "address");
         struct glbp_addr addr;
         if (!glbp_addr_parse(address, strlen(address), &addr))
             continue;
@@ -91,7 +91,7 @@ void glbp_ctl_check_addresses(json_t *findings, const json_t *status)
     glbp_doctor_busy("");
     json_array_foreach(json_object_get(status, "groups"), i, group)
     {
-        if (glbp_words_yes(group, "forwarder"))
+        if (glbp_fmt_yes(group, "forwarder"))
             print_addresses(stdout, "", status, group);
         check_group(findings, group);
     }

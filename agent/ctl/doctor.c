@@ -7,8 +7,8 @@
 #include "agent/config/spelling.h"
 #include "agent/config/values.h"
 #include "agent/ctl/addresses.h"
+#include "agent/ctl/format.h"
 #include "agent/ctl/service.h"
-#include "agent/ctl/words.h"
 
 #define SAMPLE_MIN_MS 1000
 #define SAMPLE_MAX_MS 15000
@@ -19,7 +19,7 @@ static useconds_t sample_us(const json_t *status)
     json_int_t ms = SAMPLE_MIN_MS;
     const json_t *groups = json_object_get(status, "groups");
     for (size_t i = 0; i < json_array_size(groups); i++)
-        ms = MAX(ms, glbp_words_number(json_array_get(groups, i), "hello_ms") * 5 / 4);
+        ms = MAX(ms, glbp_fmt_number(json_array_get(groups, i), "hello_ms") * 5 / 4);
     return (useconds_t)MIN(ms, SAMPLE_MAX_MS) * 1000;
 }
 
@@ -103,7 +103,7 @@ enum glbp_ctl_exit glbp_doctor(const char *socket, const char *url, const char *
     json_t *canonical = NULL;
     if (origin != NULL) {
         snprintf(text, sizeof(text), "%s", origin);
-        canonical = glbp_spelling_canonical(glbp_keys_find("http.", "cors"), text);
+        canonical = glbp_spelling_canonical(glbp_settings_find("http.", "cors"), text);
     }
     enum glbp_ctl_exit result =
         diagnose(socket, url, canonical != NULL ? json_string_value(canonical) : origin);

@@ -9,7 +9,7 @@
 #include "agent/base/url.h"
 #include "agent/config/values.h"
 #include "agent/ctl/doctor.h"
-#include "agent/ctl/words.h"
+#include "agent/ctl/format.h"
 
 #define TIMEOUT_S 3L
 #define TEXT_SIZE 512
@@ -71,7 +71,7 @@ static bool pool_url(const json_t *http, const char *listener, const char *group
                      char ret[TEXT_SIZE])
 {
     struct glbp_addr addr;
-    if (glbp_value_address(glbp_words_text(http, listener), 0, &addr) != NULL ||
+    if (glbp_value_address(glbp_fmt_text(http, listener), 0, &addr) != NULL ||
         glbp_addr_needs_scope(&addr))
         return false;
     bool tls =
@@ -80,13 +80,13 @@ static bool pool_url(const json_t *http, const char *listener, const char *group
     if (glbp_addr_is_any(&addr)) /* [::] accepts IPv4, too */
         snprintf(ret, TEXT_SIZE, "%s://127.0.0.1:%u/pool/%s", scheme, addr.port, group);
     else
-        snprintf(ret, TEXT_SIZE, "%s://%s/pool/%s", scheme, glbp_words_text(http, listener), group);
+        snprintf(ret, TEXT_SIZE, "%s://%s/pool/%s", scheme, glbp_fmt_text(http, listener), group);
     return true;
 }
 
 static void probe_pool(json_t *findings, const json_t *http, const json_t *group)
 {
-    const char *name = glbp_words_text(group, "name");
+    const char *name = glbp_fmt_text(group, "name");
     char url[TEXT_SIZE];
     bool is_public = pool_url(http, "listen", name, url);
     if (!is_public && !pool_url(http, "admin_listen", name, url))
@@ -139,7 +139,7 @@ static bool has_remote_member(const json_t *group)
 {
     const json_t *members = json_object_get(group, "members");
     for (size_t i = 0; i < json_array_size(members); i++)
-        if (!is_loopback(glbp_words_text(json_array_get(members, i), "address")))
+        if (!is_loopback(glbp_fmt_text(json_array_get(members, i), "address")))
             return true;
     return false;
 }
@@ -148,8 +148,8 @@ static bool has_remote_member(const json_t *group)
  * proves nothing: behind NAT, a host may be unable to reach its own public address. */
 static void probe_gateway(json_t *findings, const json_t *group)
 {
-    const char *name = glbp_words_text(group, "name");
-    const char *text = glbp_words_text(group, "url");
+    const char *name = glbp_fmt_text(group, "name");
+    const char *text = glbp_fmt_text(group, "url");
     struct glbp_url url;
     if (glbp_url_split(text, &url) != 0)
         return;
@@ -173,7 +173,7 @@ static void probe_gateway(json_t *findings, const json_t *group)
                          "the gateway accepts connections on loopback (127.0.0.1 or ::1), but not "
                          "at %s: bind it to 0.0.0.0 or ::, or correct groups[].url",
                          text);
-    else if (glbp_words_yes(group, "eligible"))
+    else if (glbp_fmt_yes(group, "eligible"))
         glbp_doctor_find(findings, name,
                          "the checks pass, but this host cannot connect to %s (%s): correct "
                          "groups[].url or DNS, or start the server in front of the gateway",

@@ -11,7 +11,7 @@
 #include "agent/base/url.h"
 #include "agent/config/values.h"
 #include "agent/ctl/doctor.h"
-#include "agent/ctl/words.h"
+#include "agent/ctl/format.h"
 
 #define ANSWER_S    5L
 #define URL_SIZE    1024
@@ -257,7 +257,7 @@ static void judge_gateways(struct page *page, const json_t *gateways)
     json_array_foreach(gateways, i, gateway)
     {
         char url[URL_SIZE + 8];
-        snprintf(url, sizeof(url), "%s/health", glbp_words_text(gateway, "url"));
+        snprintf(url, sizeof(url), "%s/health", glbp_fmt_text(gateway, "url"));
         readable[i] = judge(page, url, &answers[i]);
         if (readable[i] && n > 1)
             page->cookies |= takes_cookies(page, &answers[i]);
@@ -265,7 +265,7 @@ static void judge_gateways(struct page *page, const json_t *gateways)
     json_array_foreach(gateways, i, gateway)
     {
         if (readable[i])
-            judge_gateway(page, glbp_words_text(gateway, "url"), &answers[i]);
+            judge_gateway(page, glbp_fmt_text(gateway, "url"), &answers[i]);
         forget(&answers[i]);
     }
     free(answers);
@@ -289,7 +289,7 @@ void glbp_doctor_page(json_t *findings, const char *url, const char *origin)
     size_t i;
     json_array_foreach(json_object_get(pool, "agents"), i, agent)
     {
-        (void)judge(&page, glbp_words_item(agent), &answer);
+        (void)judge(&page, glbp_fmt_item(agent), &answer);
         forget(&answer);
     }
     json_decref(pool);

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "agent/ctl/doctor.h"
-#include "agent/ctl/words.h"
+#include "agent/ctl/format.h"
 
 #define FORGET_SIZE      512
 #define FLAPPING_OUTAGES 3
@@ -11,8 +11,8 @@
 
 static bool is_rising(const json_t *before, const json_t *now, const char *reason)
 {
-    return glbp_words_number(json_object_get(now, "rejected"), reason) >
-           glbp_words_number(json_object_get(before, "rejected"), reason);
+    return glbp_fmt_number(json_object_get(now, "rejected"), reason) >
+           glbp_fmt_number(json_object_get(before, "rejected"), reason);
 }
 
 /* Returns whether datagrams arrive but are rejected, so that the network is not to blame.
@@ -52,12 +52,12 @@ static bool may_forget(const json_t *group, const char *node)
 {
     const json_t *gateway;
     size_t i;
-    if (!glbp_words_is(group, "state", "Active") || glbp_words_yes(group, "minority"))
+    if (!glbp_fmt_is(group, "state", "Active") || glbp_fmt_yes(group, "minority"))
         return false;
     json_array_foreach(json_object_get(group, "gateways"), i, gateway)
     {
-        if (glbp_words_is(gateway, "node", node))
-            return glbp_words_number(gateway, "weight") == 0;
+        if (glbp_fmt_is(gateway, "node", node))
+            return glbp_fmt_number(gateway, "weight") == 0;
     }
     return false;
 }
@@ -74,27 +74,27 @@ static const char *or_forget(const json_t *group, const char *node, char ret[FOR
 /* explained: a local check fails, which is reported instead */
 static void check_gateways(json_t *findings, const json_t *group, const char *self, bool explained)
 {
-    const char *name = glbp_words_text(group, "name");
+    const char *name = glbp_fmt_text(group, "name");
     const json_t *gateway;
     size_t i;
     json_array_foreach(json_object_get(group, "gateways"), i, gateway)
     {
-        const char *node = glbp_words_text(gateway, "node");
+        const char *node = glbp_fmt_text(gateway, "node");
         bool local = strcmp(node, self) == 0;
         char forget[FORGET_SIZE];
-        if (!local && glbp_words_is(gateway, "state", "suspect") &&
-            glbp_words_is(gateway, "agent", "left"))
+        if (!local && glbp_fmt_is(gateway, "state", "suspect") &&
+            glbp_fmt_is(gateway, "agent", "left"))
             glbp_doctor_find(findings, name,
                              "the agent of %s has shut down, but its gateway still gets traffic: "
                              "start glbpd there, or run glbpctl evict %s",
                              node, node);
-        if (!glbp_words_is(gateway, "state", "down") || (local && explained))
+        if (!glbp_fmt_is(gateway, "state", "down") || (local && explained))
             continue;
         if (local)
             glbp_doctor_find(findings, name,
                              "this gateway is down although no check fails: see its weight and "
                              "state in glbpctl status, and the cause in glbpctl events");
-        else if (glbp_words_is(gateway, "agent", "left"))
+        else if (glbp_fmt_is(gateway, "agent", "left"))
             glbp_doctor_find(findings, name,
                              "the gateway of %s is down, and its agent has shut down: start both%s",
                              node, or_forget(group, node, forget));
@@ -110,12 +110,12 @@ static void check_gateways(json_t *findings, const json_t *group, const char *se
 static bool is_alone(const json_t *group)
 {
     return json_array_size(json_object_get(group, "members")) == 0 &&
-           !glbp_words_yes(group, "duplicate");
+           !glbp_fmt_yes(group, "duplicate");
 }
 
 static void check_members(json_t *findings, const json_t *group, bool rejecting)
 {
-    const char *name = glbp_words_text(group, "name");
+    const char *name = glbp_fmt_text(group, "name");
     if (is_alone(group) && !rejecting)
         glbp_doctor_find(findings, name,
                          "no other agent found: install glbpd on the other hosts and allow UDP "
@@ -125,10 +125,10 @@ static void check_members(json_t *findings, const json_t *group, bool rejecting)
     size_t i;
     json_array_foreach(json_object_get(group, "members"), i, member)
     {
-        const char *node = glbp_words_text(member, "node");
-        const char *port = strrchr(glbp_words_text(member, "address"), ':');
+        const char *node = glbp_fmt_text(member, "node");
+        const char *port = strrchr(glbp_fmt_text(member, "address"), ':');
         char forget[FORGET_SIZE];
-        if (!glbp_words_yes(member, "alive") && !glbp_words_yes(member, "resigned"))
+        if (!glbp_fmt_yes(member, "alive") && !glbp_fmt_yes(member, "resigned"))
             glbp_doctor_find(findings, name,
                              "the agent of %s is silent: start it, or open UDP port %s between "
                              "both hosts%s",
@@ -140,36 +140,35 @@ static void check_members(json_t *findings, const json_t *group, bool rejecting)
 /* Returns whether a check is down, or has no verdict yet. */
 static bool check_health(json_t *findings, const json_t *group)
 {
-    const char *name = glbp_words_text(group, "name");
+    const char *name = glbp_fmt_text(group, "name");
     bool down = false;
     const json_t *check;
     size_t i;
     json_array_foreach(json_object_get(group, "checks"), i, check)
     {
-        if (glbp_words_number(check, "recent_outages") >= FLAPPING_OUTAGES)
+        if (glbp_fmt_number(check, "recent_outages") >= FLAPPING_OUTAGES)
             glbp_doctor_find(
                 findings, name,
                 "the check %s is flapping (%lld recent outages, last: %s): the gateway "
                 "may be in a crash loop, see its log",
-                glbp_words_text(check, "name"),
-                (long long)glbp_words_number(check, "recent_outages"),
-                glbp_words_text(check, "last_failure"));
-        if (glbp_words_yes(check, "up"))
+                glbp_fmt_text(check, "name"), (long long)glbp_fmt_number(check, "recent_outages"),
+                glbp_fmt_text(check, "last_failure"));
+        if (glbp_fmt_yes(check, "up"))
             continue;
         down = true;
         if (!json_is_false(json_object_get(check, "known")))
             glbp_doctor_find(findings, name,
                              "the check %s is down (%s): start the gateway, or correct the check",
-                             glbp_words_text(check, "name"), glbp_words_text(check, "last"));
+                             glbp_fmt_text(check, "name"), glbp_fmt_text(check, "last"));
     }
     return down;
 }
 
 static void check_overrides(json_t *findings, const json_t *group)
 {
-    const char *name = glbp_words_text(group, "name");
+    const char *name = glbp_fmt_text(group, "name");
     const json_t *weight = json_object_get(group, "commanded_weight");
-    if (glbp_words_yes(group, "commanded_drain"))
+    if (glbp_fmt_yes(group, "commanded_drain"))
         glbp_doctor_find(findings, name,
                          "this gateway was drained manually: clear that with glbpctl undrain %s",
                          name);
@@ -183,10 +182,10 @@ static bool check_capacity(json_t *findings, const json_t *before, const json_t 
 {
     if (!is_rising(before, group, "members_full") && !is_rising(before, group, "table_size"))
         return false;
-    glbp_doctor_find(findings, glbp_words_text(group, "name"),
+    glbp_doctor_find(findings, glbp_fmt_text(group, "name"),
                      "there are more agents than max_members (%lld) allows: raise it on every host "
                      "and restart the agents",
-                     (long long)glbp_words_number(group, "max_members"));
+                     (long long)glbp_fmt_number(group, "max_members"));
     return true;
 }
 
@@ -205,8 +204,8 @@ void glbp_doctor_host(json_t *findings, const json_t *before, const json_t *now)
     /* Agents without room for a node ignore it, which looks like a firewall between them. */
     json_array_foreach(json_object_get(now, "warnings"), i, item)
     {
-        if (!full || strstr(glbp_words_item(item), "firewalls") == NULL)
-            glbp_doctor_find(findings, "this host", "%s", glbp_words_item(item));
+        if (!full || strstr(glbp_fmt_item(item), "firewalls") == NULL)
+            glbp_doctor_find(findings, "this host", "%s", glbp_fmt_item(item));
     }
     bool rejecting = check_rejections(findings, before, now, alone);
     json_array_foreach(groups, i, item)
@@ -214,6 +213,6 @@ void glbp_doctor_host(json_t *findings, const json_t *before, const json_t *now)
         check_overrides(findings, item);
         if (!full)
             check_members(findings, item, rejecting);
-        check_gateways(findings, item, glbp_words_text(now, "node"), check_health(findings, item));
+        check_gateways(findings, item, glbp_fmt_text(now, "node"), check_health(findings, item));
     }
 }

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "agent/base/clock.h"
-#include "agent/ctl/words.h"
+#include "agent/ctl/format.h"
 
 #define POLL_US  50000
 #define LIMIT_MS 5000
@@ -17,7 +17,7 @@ static const json_t *group_listing(const json_t *status, const char *node)
         const json_t *group = json_array_get(groups, i);
         const json_t *gateways = json_object_get(group, "gateways");
         for (size_t k = 0; k < json_array_size(gateways); k++) {
-            if (glbp_words_is(json_array_get(gateways, k), "node", node))
+            if (glbp_fmt_is(json_array_get(gateways, k), "node", node))
                 return group;
         }
     }
@@ -38,7 +38,7 @@ static enum glbp_ctl_exit await_removal(const char *socket, const char *node)
                     "glbpctl: group %s still lists %s. Either its agent is running there, or the "
                     "leader (%s) is unreachable or older than 0.2.0; move leadership with "
                     "\"glbpctl resign\" and retry\n",
-                    glbp_words_text(group, "name"), node, glbp_words_text(group, "avg"));
+                    glbp_fmt_text(group, "name"), node, glbp_fmt_text(group, "avg"));
             result = GLBP_CTL_REFUSED;
         }
         json_decref(status);

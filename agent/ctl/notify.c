@@ -7,7 +7,7 @@
 #include <string.h>
 
 #include "agent/base/program.h"
-#include "agent/ctl/words.h"
+#include "agent/ctl/format.h"
 
 #define LIMIT_MS 30000
 
@@ -25,7 +25,7 @@ static json_t *known(json_t *groups, const char *name)
 
 static const char *of_state(json_t *group, const json_t *event)
 {
-    bool led = glbp_words_yes(group, "leads"), leads = glbp_words_is(event, "to", "Active");
+    bool led = glbp_fmt_yes(group, "leads"), leads = glbp_fmt_is(event, "to", "Active");
     (void)json_object_set_new(group, "leads", json_boolean(leads));
     return led == leads ? NULL : leads ? "leads" : "follows";
 }
@@ -33,31 +33,31 @@ static const char *of_state(json_t *group, const json_t *event)
 static const char *of_pool(json_t *group, const json_t *event)
 {
     const json_t *before = json_object_get(group, "serving");
-    json_int_t serving = glbp_words_number(event, "value");
+    json_int_t serving = glbp_fmt_number(event, "value");
     bool changed = before != NULL && (json_integer_value(before) == 0) != (serving == 0);
     (void)json_object_set_new(group, "serving", json_integer(serving));
-    return !changed || !glbp_words_yes(group, "leads") ? NULL
-           : serving == 0                              ? "degraded"
-                                                       : "restored";
+    return !changed || !glbp_fmt_yes(group, "leads") ? NULL
+           : serving == 0                            ? "degraded"
+                                                     : "restored";
 }
 
 static bool serves(const json_t *event, const char *key)
 {
-    return glbp_words_is(event, key, "active") || glbp_words_is(event, key, "suspect");
+    return glbp_fmt_is(event, key, "active") || glbp_fmt_is(event, key, "suspect");
 }
 
 static const char *of_gateway(const json_t *group, const json_t *event)
 {
-    bool before = !glbp_words_is(event, "event", "gateway_new") && serves(event, "from");
-    if (!glbp_words_yes(group, "leads") || before == serves(event, "to"))
+    bool before = !glbp_fmt_is(event, "event", "gateway_new") && serves(event, "from");
+    if (!glbp_fmt_yes(group, "leads") || before == serves(event, "to"))
         return NULL;
     return before ? "out" : "in";
 }
 
 bool glbp_notify_of(json_t *groups, const json_t *event, struct glbp_notice *ret)
 {
-    const char *kind = glbp_words_text(event, "event");
-    json_t *group = known(groups, glbp_words_text(event, "group"));
+    const char *kind = glbp_fmt_text(event, "event");
+    json_t *group = known(groups, glbp_fmt_text(event, "group"));
     const char *what = strcmp(kind, "state") == 0         ? of_state(group, event)
                        : strcmp(kind, "pool") == 0        ? of_pool(group, event)
                        : strncmp(kind, "gateway", 7) == 0 ? of_gateway(group, event)
@@ -65,9 +65,9 @@ bool glbp_notify_of(json_t *groups, const json_t *event, struct glbp_notice *ret
     if (what == NULL)
         return false;
     ret->what = what;
-    ret->group = glbp_words_text(event, "group");
+    ret->group = glbp_fmt_text(event, "group");
     /* A state has the node of its reason there. */
-    ret->node = strcmp(kind, "state") == 0 ? "-" : glbp_words_text(event, "node");
+    ret->node = strcmp(kind, "state") == 0 ? "-" : glbp_fmt_text(event, "node");
     return true;
 }
 
@@ -77,14 +77,14 @@ json_t *glbp_notify_learn(const json_t *status)
     size_t i, k;
     json_array_foreach(json_object_get(status, "groups"), i, group)
     {
-        json_t *gateway, *learned = known(groups, glbp_words_text(group, "name"));
+        json_t *gateway, *learned = known(groups, glbp_fmt_text(group, "name"));
         json_int_t serving = 0;
         json_array_foreach(json_object_get(group, "gateways"), k, gateway)
         {
-            serving += glbp_words_number(gateway, "weight") > 0;
+            serving += glbp_fmt_number(gateway, "weight") > 0;
         }
         (void)json_object_set_new(learned, "leads",
-                                  json_boolean(glbp_words_is(group, "state", "Active")));
+                                  json_boolean(glbp_fmt_is(group, "state", "Active")));
         (void)json_object_set_new(learned, "serving", json_integer(serving));
     }
     return groups;
@@ -171,7 +171,7 @@ enum glbp_ctl_exit glbp_notify(const char *socket, char *const *argv, int argc)
            (result = glbp_ctl_client_next(&client, &event)) == GLBP_CTL_DONE) {
         if (glbp_notify_of(groups, event, &notice)) {
             if (strcmp(notice.node, "-") == 0)
-                notice.node = glbp_words_text(status, "node");
+                notice.node = glbp_fmt_text(status, "node");
             tell(argv, argc, &notice);
         }
         json_decref(event);

@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 #include "agent/base/utf8.h"
-#include "agent/ctl/words.h"
+#include "agent/ctl/format.h"
 
 #define EVERY_MS 500
 #define CTRL_C   '\003'
@@ -22,7 +22,7 @@ static const json_t *member_named(const json_t *group, const char *node)
     size_t i;
     json_array_foreach(json_object_get(group, "members"), i, member)
     {
-        if (glbp_words_is(member, "node", node))
+        if (glbp_fmt_is(member, "node", node))
             return member;
     }
     return NULL;
@@ -30,41 +30,40 @@ static const json_t *member_named(const json_t *group, const char *node)
 
 static const char *role_of(const json_t *group, const char *node, const json_t *member)
 {
-    if (glbp_words_is(group, "avg", node))
+    if (glbp_fmt_is(group, "avg", node))
         return "leads";
-    if (member != NULL && !glbp_words_yes(member, "alive"))
-        return glbp_words_yes(member, "resigned") ? "shut down" : "lost";
-    return glbp_words_is(group, "standby", node) ? "stands by" : "follows";
+    if (member != NULL && !glbp_fmt_yes(member, "alive"))
+        return glbp_fmt_yes(member, "resigned") ? "shut down" : "lost";
+    return glbp_fmt_is(group, "standby", node) ? "stands by" : "follows";
 }
 
-static void heard_cell(struct glbp_words_table *table, const json_t *member)
+static void heard_cell(struct glbp_fmt_table *table, const json_t *member)
 {
-    json_int_t age_ms = glbp_words_number(member, "age_ms");
-    char ago[GLBP_WORDS_SIZE];
+    json_int_t age_ms = glbp_fmt_number(member, "age_ms");
+    char ago[GLBP_FMT_SIZE];
     if (member == NULL)
-        glbp_words_cell(table, "this host");
+        glbp_fmt_cell(table, "this host");
     else if (!json_is_integer(json_object_get(member, "age_ms")))
-        glbp_words_cell(table, "never");
+        glbp_fmt_cell(table, "never");
     else if (age_ms < 10000)
-        glbp_words_cell(table, "%lld ms ago", (long long)age_ms);
+        glbp_fmt_cell(table, "%lld ms ago", (long long)age_ms);
     else
-        glbp_words_cell(table, "%s ago", glbp_words_ago(age_ms, ago));
+        glbp_fmt_cell(table, "%s ago", glbp_fmt_ago(age_ms, ago));
 }
 
-static void gateway_cells(struct glbp_words_table *table, const json_t *group,
-                          const json_t *gateway)
+static void gateway_cells(struct glbp_fmt_table *table, const json_t *group, const json_t *gateway)
 {
-    const char *node = glbp_words_text(gateway, "node");
+    const char *node = glbp_fmt_text(gateway, "node");
     const json_t *member = member_named(group, node);
-    json_int_t latency_us = glbp_words_number(gateway, "latency_us");
-    glbp_words_cell(table, "%s", node);
-    glbp_words_cell(table, "%s", glbp_words_text(gateway, "state"));
-    glbp_words_cell(table, "%lld", (long long)glbp_words_number(gateway, "weight"));
+    json_int_t latency_us = glbp_fmt_number(gateway, "latency_us");
+    glbp_fmt_cell(table, "%s", node);
+    glbp_fmt_cell(table, "%s", glbp_fmt_text(gateway, "state"));
+    glbp_fmt_cell(table, "%lld", (long long)glbp_fmt_number(gateway, "weight"));
     if (latency_us > 0)
-        glbp_words_cell(table, "%.1f ms", (double)latency_us / 1000);
+        glbp_fmt_cell(table, "%.1f ms", (double)latency_us / 1000);
     else
-        glbp_words_cell(table, "-");
-    glbp_words_cell(table, "%s", role_of(group, node, member));
+        glbp_fmt_cell(table, "-");
+    glbp_fmt_cell(table, "%s", role_of(group, node, member));
     heard_cell(table, member);
 }
 
@@ -72,35 +71,35 @@ static void draw_group(const struct glbp_show *show, const json_t *group)
 {
     static const char *const heads[] = {"Gateway", "State", "Weight", "Latency", "Agent", "Heard"};
     const json_t *gateways = json_object_get(group, "gateways"), *gateway;
-    struct glbp_words_table table = {.columns = sizeof(heads) / sizeof(heads[0])};
+    struct glbp_fmt_table table = {.columns = sizeof(heads) / sizeof(heads[0])};
     size_t i, serving = 0;
     json_array_foreach(gateways, i, gateway)
     {
-        serving += glbp_words_number(gateway, "weight") > 0;
+        serving += glbp_fmt_number(gateway, "weight") > 0;
     }
-    fprintf(show->out, "\n%s: %zu of %zu gateways in rotation\n", glbp_words_text(group, "name"),
+    fprintf(show->out, "\n%s: %zu of %zu gateways in rotation\n", glbp_fmt_text(group, "name"),
             serving, json_array_size(gateways));
     for (i = 0; i < table.columns; i++)
-        glbp_words_cell(&table, "%s", heads[i]);
+        glbp_fmt_cell(&table, "%s", heads[i]);
     json_array_foreach(gateways, i, gateway)
     {
         gateway_cells(&table, group, gateway);
     }
-    glbp_words_print(show, &table);
+    glbp_fmt_print(show, &table);
 }
 
 static void draw_status(const struct glbp_show *show, const json_t *status)
 {
     const char *red = show->colour ? "\033[31m" : "", *plain = show->colour ? "\033[0m" : "";
-    char up[GLBP_WORDS_SIZE];
-    fprintf(show->out, "%s, glbpd %s, up %s - q quits\n", glbp_words_text(status, "node"),
-            glbp_words_text(status, "version"),
-            glbp_words_ago(glbp_words_number(status, "uptime_ms"), up));
+    char up[GLBP_FMT_SIZE];
+    fprintf(show->out, "%s, glbpd %s, up %s - q quits\n", glbp_fmt_text(status, "node"),
+            glbp_fmt_text(status, "version"),
+            glbp_fmt_ago(glbp_fmt_number(status, "uptime_ms"), up));
     const json_t *item;
     size_t i;
     json_array_foreach(json_object_get(status, "warnings"), i, item)
     {
-        fprintf(show->out, "%s%s%s\n", red, glbp_words_item(item), plain);
+        fprintf(show->out, "%s%s%s\n", red, glbp_fmt_item(item), plain);
     }
     json_array_foreach(json_object_get(status, "groups"), i, item)
     {
@@ -163,9 +162,9 @@ void glbp_top_draw(const struct glbp_show *show, const json_t *status, const jso
         char line[1024];
         /* Of the time, what a clock shows: 2026-12-17T13:27:32.123Z */
         snprintf(line, sizeof(line), "%.8s %s: %s\n",
-                 glbp_words_text(event, "time") +
-                     (strlen(glbp_words_text(event, "time")) > 11 ? 11 : 0),
-                 glbp_words_text(event, "group"), glbp_words_text(event, "text"));
+                 glbp_fmt_text(event, "time") +
+                     (strlen(glbp_fmt_text(event, "time")) > 11 ? 11 : 0),
+                 glbp_fmt_text(event, "group"), glbp_fmt_text(event, "text"));
         put_lines(show->out, line, 1, columns, false);
     }
     fputs("\033[K\033[J", show->out);

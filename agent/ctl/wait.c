@@ -8,37 +8,37 @@
 #include <unistd.h>
 
 #include "agent/base/clock.h"
-#include "agent/ctl/words.h"
+#include "agent/ctl/format.h"
 
 #define POLL_US   100000
 #define CACHED_MS 2000 /* so long caches serve a pool, see docs/http.md */
 
 static bool is_named(const json_t *group, const char *word)
 {
-    char id[GLBP_WORDS_SIZE];
-    snprintf(id, sizeof(id), "%" JSON_INTEGER_FORMAT, glbp_words_number(group, "id"));
-    return strcmp(word, "all") == 0 || glbp_words_is(group, "name", word) || strcmp(word, id) == 0;
+    char id[GLBP_FMT_SIZE];
+    snprintf(id, sizeof(id), "%" JSON_INTEGER_FORMAT, glbp_fmt_number(group, "id"));
+    return strcmp(word, "all") == 0 || glbp_fmt_is(group, "name", word) || strcmp(word, id) == 0;
 }
 
 /* What this agent's own pool says of its gateway; NULL: what it should. */
 static const char *missing_here(const json_t *group, const char *node, bool drained)
 {
     const json_t *age_ms = json_object_get(group, "confirmed_age_ms");
-    if (json_is_null(age_ms) || json_integer_value(age_ms) > glbp_words_number(group, "hold_ms"))
+    if (json_is_null(age_ms) || json_integer_value(age_ms) > glbp_fmt_number(group, "hold_ms"))
         return "this agent's pool is out of date";
     /* In panic mode, a gateway has weight even while it is unhealthy. */
     if (!drained && json_is_false(json_object_get(group, "eligible")) &&
-        !glbp_words_yes(group, "draining"))
+        !glbp_fmt_yes(group, "draining"))
         return "the gateway is down, see its checks";
     const json_t *gateway;
     size_t i;
     json_array_foreach(json_object_get(group, "gateways"), i, gateway)
     {
-        if (!glbp_words_is(gateway, "node", node))
+        if (!glbp_fmt_is(gateway, "node", node))
             continue;
-        if ((glbp_words_number(gateway, "weight") == 0) == drained)
+        if ((glbp_fmt_number(gateway, "weight") == 0) == drained)
             return NULL;
-        if (glbp_words_is(gateway, "state", "draining"))
+        if (glbp_fmt_is(gateway, "state", "draining"))
             return drained ? "no other gateway is in rotation, so this one keeps its traffic"
                            : "the gateway is still draining";
         return drained ? "the gateway still has weight" : "the gateway is down, see its checks";
@@ -53,7 +53,7 @@ static bool holds_address(const json_t *group)
     size_t i;
     json_array_foreach(json_object_get(group, "addresses"), i, address)
     {
-        if (glbp_words_yes(address, "local"))
+        if (glbp_fmt_yes(address, "local"))
             return true;
     }
     return false;
@@ -62,13 +62,13 @@ static bool holds_address(const json_t *group)
 /* In panic mode, the gateways that take over its traffic may all be unhealthy. */
 static bool is_last_healthy(const json_t *group)
 {
-    if (!glbp_words_yes(group, "panic") || !glbp_words_yes(group, "eligible"))
+    if (!glbp_fmt_yes(group, "panic") || !glbp_fmt_yes(group, "eligible"))
         return false;
     const json_t *gateway;
     size_t i;
     json_array_foreach(json_object_get(group, "gateways"), i, gateway)
     {
-        if (glbp_words_is(gateway, "state", "active"))
+        if (glbp_fmt_is(gateway, "state", "active"))
             return false;
     }
     return true;
@@ -81,9 +81,9 @@ static const char *with_another_pool(const json_t *group)
     size_t i;
     json_array_foreach(json_object_get(group, "members"), i, member)
     {
-        if (glbp_words_yes(member, "alive") &&
-            !glbp_words_is(member, "stamp", glbp_words_text(group, "stamp")))
-            return glbp_words_text(member, "node");
+        if (glbp_fmt_yes(member, "alive") &&
+            !glbp_fmt_is(member, "stamp", glbp_fmt_text(group, "stamp")))
+            return glbp_fmt_text(member, "node");
     }
     return NULL;
 }
@@ -99,8 +99,8 @@ static enum condition evaluate(const json_t *status, const char *word, bool drai
     {
         if (!is_named(group, word))
             continue;
-        const char *name = glbp_words_text(group, "name");
-        const char *why = missing_here(group, glbp_words_text(status, "node"), drained);
+        const char *name = glbp_fmt_text(group, "name");
+        const char *why = missing_here(group, glbp_fmt_text(status, "node"), drained);
         if (why == NULL && drained && holds_address(group))
             why = "this host still holds a virtual address, check the other hosts' forwarders";
         if (why == NULL && drained && is_last_healthy(group))
@@ -137,16 +137,16 @@ static struct summary summarize(const json_t *status, const char *word)
         if (!is_named(group, word))
             continue;
         /* Clients add up to a quarter of jitter. */
-        uint64_t refresh_ms = (uint64_t)glbp_words_number(group, "refresh_ms");
+        uint64_t refresh_ms = (uint64_t)glbp_fmt_number(group, "refresh_ms");
         sum.clients_ms = MAX(sum.clients_ms, refresh_ms * 5 / 4 + CACHED_MS);
-        sum.hold_ms = MAX(sum.hold_ms, (uint64_t)glbp_words_number(group, "hold_ms"));
-        sum.minority |= glbp_words_yes(group, "minority");
+        sum.hold_ms = MAX(sum.hold_ms, (uint64_t)glbp_fmt_number(group, "hold_ms"));
+        sum.minority |= glbp_fmt_yes(group, "minority");
         json_array_foreach(json_object_get(group, "members"), k, member)
         {
-            if (!glbp_words_yes(member, "alive"))
+            if (!glbp_fmt_yes(member, "alive"))
                 continue;
             sum.alive++;
-            sum.silence_ms = MAX(sum.silence_ms, (uint64_t)glbp_words_number(member, "age_ms"));
+            sum.silence_ms = MAX(sum.silence_ms, (uint64_t)glbp_fmt_number(member, "age_ms"));
         }
     }
     return sum;

@@ -17,9 +17,9 @@ struct listener {
     struct glbp_http_listen listen;
     int (*start)(struct glbp_listeners *all, struct listener *listener);
     void (*stop)(struct glbp_listeners *all, struct listener *listener);
-    bool admin;                        /* HTTP only */
-    const struct glbp_asks_kind *kind; /* responders only */
-    struct glbp_asks *responder;
+    bool admin;                             /* HTTP only */
+    const struct glbp_responder_kind *kind; /* responders only */
+    struct glbp_responder *responder;
     bool up;
     char error[256]; /* of the last failed start */
 };
@@ -44,14 +44,14 @@ static void stop_http(struct glbp_listeners *all, struct listener *listener)
 
 static int start_responder(struct glbp_listeners *all, struct listener *listener)
 {
-    return glbp_asks_start(listener->kind, &all->store->cell, &listener->listen.addr,
-                           listener->error, sizeof(listener->error), &listener->responder);
+    return glbp_responder_start(listener->kind, &all->store->cell, &listener->listen.addr,
+                                listener->error, sizeof(listener->error), &listener->responder);
 }
 
 static void stop_responder(struct glbp_listeners *all, struct listener *listener)
 {
     (void)all;
-    glbp_asks_stop(listener->responder);
+    glbp_responder_stop(listener->responder);
 }
 
 static bool is_down(const struct listener *listener)

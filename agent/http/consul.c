@@ -6,7 +6,7 @@
 #include "agent/http/lookup.h"
 #include "agent/http/wait.h"
 #include "agent/render/consul.h"
-#include "agent/snapshot/trust.h"
+#include "agent/snapshot/export_policy.h"
 
 enum scope {
     SCOPE_AGENT,   /* no pool */
@@ -154,8 +154,8 @@ static bool select_catalog(const struct glbp_request *request, struct query *que
     size_t omitted = 0;
     for (size_t i = 0; i < snapshot->groups_n; i++) {
         struct glbp_pool_doc *pool = snapshot->groups[i].pool;
-        if (glbp_pool_trust(pool, request->mono_ms) == GLBP_TRUST_EMPTY && pool->table.n <= 1 &&
-            omitted + 1 < snapshot->groups_n)
+        if (glbp_pool_export_level(pool, request->mono_ms) == GLBP_EXPORT_EMPTY &&
+            pool->table.n <= 1 && omitted + 1 < snapshot->groups_n)
             omitted++;
         else if (!select_pool(request, pool, query, ret))
             return false;

@@ -3,7 +3,7 @@
 #include <string.h>
 #include <strings.h>
 
-#include "agent/snapshot/trust.h"
+#include "agent/snapshot/export_policy.h"
 
 /* Anyone can read this error, so it names no group. */
 static const char no_group[] =
@@ -52,13 +52,13 @@ bool glbp_lookup_exportable(const struct glbp_request *request, struct glbp_pool
                             struct glbp_answer *ret)
 {
     static const char *const errors[] = {
-        [GLBP_TRUST_STALE] = "no leader confirms this agent's pool; retry, or use another agent",
-        [GLBP_TRUST_EMPTY] = "this agent has no quorum and knows no healthy gateway; use another",
-        [GLBP_TRUST_PARTIAL] = "this agent has no quorum; use another agent, or omit ?quorum",
+        [GLBP_EXPORT_STALE] = "no leader confirms this agent's pool; retry, or use another agent",
+        [GLBP_EXPORT_EMPTY] = "this agent has no quorum and knows no healthy gateway; use another",
+        [GLBP_EXPORT_PARTIAL] = "this agent has no quorum; use another agent, or omit ?quorum",
     };
-    enum glbp_trust trust = glbp_pool_trust(pool, request->mono_ms);
-    if (trust == GLBP_TRUST_QUORUM ||
-        (trust == GLBP_TRUST_PARTIAL && !glbp_lookup_flag(request, "quorum")))
+    enum glbp_export_level trust = glbp_pool_export_level(pool, request->mono_ms);
+    if (trust == GLBP_EXPORT_QUORUM ||
+        (trust == GLBP_EXPORT_PARTIAL && !glbp_lookup_flag(request, "quorum")))
         return true;
     glbp_answer_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, errors[trust]);
     ret->retry_after_s = 1;

@@ -1,7 +1,7 @@
 add_library(glbp-net STATIC
-    copies.c
+    dedup.c
     net.c
-    place.c
+    local_address.c
     send.c
     udp.c
     unicast.c

@@ -4,9 +4,9 @@
 #define GLBP_NET_INSIDE_H
 
 #include "agent/base/log.h"
-#include "agent/net/copies.h"
+#include "agent/net/dedup.h"
+#include "agent/net/local_address.h"
 #include "agent/net/net.h"
-#include "agent/net/place.h"
 #include "agent/net/udp.h"
 #include "agent/net/unicast.h"
 #include "agent/net/watch.h"
@@ -25,17 +25,17 @@ struct glbp_net {
     bool stopped;
 
     struct glbp_ifaces ifaces;
-    struct glbp_place_memory memory;
-    struct glbp_place place;                          /* what the sockets were opened for */
-    bool open;                                        /* they are */
-    uint64_t gone_since_ms;                           /* the place is, though they are open */
-    bool must_reopen;                                 /* they may have lost their membership */
-    char why[sizeof((struct glbp_place *)NULL)->why]; /* said last, "" none */
+    struct glbp_local_address_memory memory;
+    struct glbp_local_address place; /* what the sockets were opened for */
+    bool open;                       /* they are */
+    uint64_t gone_since_ms;          /* the place is, though they are open */
+    bool must_reopen;                /* they may have lost their membership */
+    char why[sizeof((struct glbp_local_address *)NULL)->why]; /* said last, "" none */
     struct glbp_udp *unicast_socks[GLBP_FAMILIES];
     bool tried[GLBP_FAMILIES]; /* since the last opening */
     struct glbp_udp *multicast_sock;
     struct glbp_unicast unicast;
-    struct glbp_copies copies;
+    struct glbp_dedup copies;
 
     bool said; /* the link was told at least once */
     enum glbp_link said_link;

@@ -41,7 +41,8 @@ static void take(struct glbp_net *net, const uint8_t *bytes, size_t len,
 {
     net->counters.received++;
     glbp_unicast_heard(&net->unicast, from, multicast, glbp_clock_mono_ms());
-    if (net->multicast_sock == NULL || !glbp_copies_second(&net->copies, bytes, len, multicast))
+    if (net->multicast_sock == NULL ||
+        !glbp_dedup_is_duplicate(&net->copies, bytes, len, multicast))
         net->callbacks.on_datagram(net->callbacks.ctx, bytes, len, from);
 }
 
@@ -117,7 +118,7 @@ int glbp_net_open_unicast(struct glbp_net *net, enum glbp_family family)
  * start, and then shared for this one bind. */
 static int open_multicast(struct glbp_net *net)
 {
-    const struct glbp_place *place = &net->place;
+    const struct glbp_local_address *place = &net->place;
     struct glbp_udp *beside = net->unicast_socks[glbp_net_family(&place->group)];
     int result = beside == NULL ? 0 : glbp_udp_share_port(beside, true);
     if (result == 0)
@@ -132,7 +133,7 @@ static int open_multicast(struct glbp_net *net)
 /* Opens what net->place asks for, all of it or nothing. */
 static int open_sockets(struct glbp_net *net)
 {
-    const struct glbp_place *place = &net->place;
+    const struct glbp_local_address *place = &net->place;
     int result = glbp_net_open_unicast(net, glbp_net_family(&place->listen));
     /* "::" hears IPv4 too, as everywhere; a kernel without it is fine. */
     if (result == 0 && glbp_net_family(&place->listen) == GLBP_V6)
@@ -214,13 +215,13 @@ static int settle(struct glbp_net *net)
     int result = glbp_ifaces_read(&net->ifaces);
     if (result != 0)
         return result;
-    struct glbp_place place;
-    glbp_place_find(&net->memory, net->config, &net->ifaces, &place);
+    struct glbp_local_address place;
+    glbp_local_address_find(&net->memory, net->config, &net->ifaces, &place);
     if (net->open && !place.usable && is_brief(net))
         return 0;
     net->gone_since_ms = 0;
     /* What is open and still right is left alone: datagrams that wait in it are not lost. */
-    bool moved = !glbp_place_eq(&net->place, &place);
+    bool moved = !glbp_local_address_eq(&net->place, &place);
     if (net->open && (moved || net->must_reopen)) {
         close_sockets(net);
         net->counters.reopened++;

@@ -137,5 +137,5 @@ static size_t answer(const struct glbp_snapshot *snapshot, const struct glbp_que
     return len + prefix;
 }
 
-const struct glbp_asks_kind glbp_dns = {
+const struct glbp_responder_kind glbp_dns = {
     .key = "dns.listen", .udp = true, .persistent = true, .measure = measure, .answer = answer};

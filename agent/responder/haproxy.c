@@ -7,20 +7,20 @@
 
 #include "agent/render/gateway.h"
 #include "agent/responder/responder.h"
-#include "agent/snapshot/trust.h"
+#include "agent/snapshot/export_policy.h"
 #include "proto/group/pool.h"
 
 /* Without quorum, an agent has current knowledge only of the agents on its own side. */
-static bool is_known(const struct glbp_gateway *gateway, enum glbp_trust trust)
+static bool is_known(const struct glbp_gateway *gateway, enum glbp_export_level trust)
 {
-    return trust == GLBP_TRUST_QUORUM || (gateway != NULL && gateway->agent == GLBP_AGENT_LIVE);
+    return trust == GLBP_EXPORT_QUORUM || (gateway != NULL && gateway->agent == GLBP_AGENT_LIVE);
 }
 
 /* Returns the length. With an empty response, HAProxy keeps the server's state. */
 static int report(struct glbp_pool_doc *pool, const char *node, uint64_t mono_ms, char *ret)
 {
-    enum glbp_trust trust = glbp_pool_trust(pool, mono_ms);
-    if (trust == GLBP_TRUST_STALE)
+    enum glbp_export_level trust = glbp_pool_export_level(pool, mono_ms);
+    if (trust == GLBP_EXPORT_STALE)
         return 0;
     const struct glbp_gateway *gateway = glbp_pool_find(&pool->table, node);
     if (!is_known(gateway, trust))
@@ -57,5 +57,5 @@ static size_t answer(const struct glbp_snapshot *snapshot, const struct glbp_que
     return (size_t)report(snapshot->groups[group].pool, node, question->mono_ms, text);
 }
 
-const struct glbp_asks_kind glbp_haproxy = {
+const struct glbp_responder_kind glbp_haproxy = {
     .key = "http.haproxy_agent", .measure = measure, .answer = answer};

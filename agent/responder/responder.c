@@ -35,8 +35,8 @@ struct client {
     uint8_t bytes[GLBP_QUESTION_MAX];
 };
 
-struct glbp_asks {
-    const struct glbp_asks_kind *kind;
+struct glbp_responder {
+    const struct glbp_responder_kind *kind;
     struct glbp_snapshot_cell *cell;
     pthread_t thread;
     int end; /* an eventfd */
@@ -47,7 +47,8 @@ struct glbp_asks {
     uint16_t asked[NETWORKS];
 };
 
-static size_t answer(struct glbp_asks *asks, const struct glbp_question *question, uint8_t *ret)
+static size_t answer(struct glbp_responder *asks, const struct glbp_question *question,
+                     uint8_t *ret)
 {
     struct glbp_snapshot *snapshot = glbp_snapshot_get(asks->cell);
     size_t len = asks->kind->answer(snapshot, question, ret);
@@ -58,7 +59,7 @@ static size_t answer(struct glbp_asks *asks, const struct glbp_question *questio
 /* ---- UDP ---- */
 
 /* Networks that share a place share the count: an honest one asks again over TCP. */
-static bool is_hurried(struct glbp_asks *asks, const struct glbp_addr *from)
+static bool is_hurried(struct glbp_responder *asks, const struct glbp_addr *from)
 {
     uint64_t second = glbp_clock_mono_ms() / 1000;
     size_t prefix = glbp_addr_is_v4(from) ? 15 : 7;
@@ -73,7 +74,7 @@ static bool is_hurried(struct glbp_asks *asks, const struct glbp_addr *from)
 
 /* The answer comes from the address that was asked: what the kernel says of it goes back as it is.
  * To an IPv6 socket it says the address of an IPv4 datagram in both ways. */
-static void answer_datagrams(struct glbp_asks *asks)
+static void answer_datagrams(struct glbp_responder *asks)
 {
     for (int i = 0; i < BURST; i++) {
         uint8_t bytes[GLBP_QUESTION_MAX];
@@ -104,7 +105,7 @@ static void answer_datagrams(struct glbp_asks *asks)
 
 /* ---- TCP ---- */
 
-static void drop(struct glbp_asks *asks, size_t index)
+static void drop(struct glbp_responder *asks, size_t index)
 {
     (void)close(asks->clients[index].fd);
     free(asks->clients[index].unsent);
@@ -113,7 +114,7 @@ static void drop(struct glbp_asks *asks, size_t index)
             (asks->clients_n - index) * sizeof(asks->clients[0]));
 }
 
-static size_t least_recently_active(const struct glbp_asks *asks)
+static size_t least_recently_active(const struct glbp_responder *asks)
 {
     size_t least = 0;
     for (size_t i = 1; i < asks->clients_n; i++)
@@ -122,7 +123,7 @@ static size_t least_recently_active(const struct glbp_asks *asks)
     return least;
 }
 
-static void take(struct glbp_asks *asks)
+static void take(struct glbp_responder *asks)
 {
     const int on = 1;
     int fd = accept4(asks->tcp, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
@@ -169,7 +170,7 @@ static bool receive(struct client *client)
 }
 
 /* Answers the complete queries in order. Returns whether the connection stays open. */
-static bool serve(struct glbp_asks *asks, struct client *client, uint64_t now_ms)
+static bool serve(struct glbp_responder *asks, struct client *client, uint64_t now_ms)
 {
     bool open = client->unsent_len > 0 ? transmit(client, client->unsent, client->unsent_len)
                                        : receive(client);
@@ -195,7 +196,7 @@ static bool serve(struct glbp_asks *asks, struct client *client, uint64_t now_ms
 
 static void *run(void *arg)
 {
-    struct glbp_asks *asks = arg;
+    struct glbp_responder *asks = arg;
     struct pollfd fds[3 + CLIENTS_MAX] = {{.fd = asks->end, .events = POLLIN},
                                           {.fd = asks->tcp, .events = POLLIN},
                                           {.fd = asks->udp, .events = POLLIN}}; /* -1: none */
@@ -222,7 +223,7 @@ static void *run(void *arg)
 
 /* ---- start and stop ---- */
 
-static void close_all(struct glbp_asks *asks)
+static void close_all(struct glbp_responder *asks)
 {
     const int fds[] = {asks->end, asks->tcp, asks->udp};
     while (asks->clients_n > 0)
@@ -233,13 +234,13 @@ static void close_all(struct glbp_asks *asks)
     free(asks);
 }
 
-int glbp_asks_start(const struct glbp_asks_kind *kind, struct glbp_snapshot_cell *cell,
-                    const struct glbp_addr *listen, char *error, size_t errcap,
-                    struct glbp_asks **ret)
+int glbp_responder_start(const struct glbp_responder_kind *kind, struct glbp_snapshot_cell *cell,
+                         const struct glbp_addr *listen, char *error, size_t errcap,
+                         struct glbp_responder **ret)
 {
     const int on = 1;
     struct glbp_addr at = *listen;
-    struct glbp_asks *asks = calloc(1, sizeof(*asks));
+    struct glbp_responder *asks = calloc(1, sizeof(*asks));
     (void)snprintf(error, errcap, "%s: out of memory", kind->key);
     if (asks == NULL)
         return -1;
@@ -261,7 +262,7 @@ int glbp_asks_start(const struct glbp_asks_kind *kind, struct glbp_snapshot_cell
     return 0;
 }
 
-void glbp_asks_stop(struct glbp_asks *asks)
+void glbp_responder_stop(struct glbp_responder *asks)
 {
     if (asks == NULL)
         return;

@@ -1,7 +1,7 @@
 /* TCP and UDP server for DNS and HAProxy agent checks. Each listener has one thread, which reads
  * the current snapshot. */
-#ifndef GLBP_ASKS_H
-#define GLBP_ASKS_H
+#ifndef GLBP_RESPONDER_H
+#define GLBP_RESPONDER_H
 
 #include "agent/snapshot/snapshot.h"
 
@@ -17,7 +17,7 @@ struct glbp_question {
 };
 
 /* What differs between kinds of questions. */
-struct glbp_asks_kind {
+struct glbp_responder_kind {
     const char *key; /* of the config, for messages */
     bool udp;
     bool persistent; /* a TCP connection stays open for further queries */
@@ -28,17 +28,17 @@ struct glbp_asks_kind {
                      uint8_t ret[GLBP_ANSWER_MAX]);
 };
 
-extern const struct glbp_asks_kind glbp_haproxy, glbp_dns;
+extern const struct glbp_responder_kind glbp_haproxy, glbp_dns;
 
-struct glbp_asks;
+struct glbp_responder;
 
-/* Listens and answers. cell: borrowed until glbp_asks_stop(). error: why it failed and what to do.
- * Returns 0 or -1. */
-int glbp_asks_start(const struct glbp_asks_kind *kind, struct glbp_snapshot_cell *cell,
-                    const struct glbp_addr *listen, char *error, size_t errcap,
-                    struct glbp_asks **ret);
+/* Listens and answers. cell: borrowed until glbp_responder_stop(). error: why it failed and what to
+ * do. Returns 0 or -1. */
+int glbp_responder_start(const struct glbp_responder_kind *kind, struct glbp_snapshot_cell *cell,
+                         const struct glbp_addr *listen, char *error, size_t errcap,
+                         struct glbp_responder **ret);
 
 /* NULL is allowed. */
-void glbp_asks_stop(struct glbp_asks *asks);
+void glbp_responder_stop(struct glbp_responder *asks);
 
 #endif

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "agent/responder/records.h"
-#include "agent/snapshot/trust.h"
+#include "agent/snapshot/export_policy.h"
 #include "proto/group/pool.h"
 
 #define NAME_SIZE (4 * LDNS_MAX_DOMAINLEN + 1) /* every byte may be escaped as \DDD */
@@ -64,9 +64,9 @@ static enum match match_group(struct glbp_records *records, size_t index, const 
     char prefix[NAME_SIZE];
     if (!strip(name, group, prefix))
         return is_within(group, name) ? MATCH_NON_TERMINAL : MATCH_NONE;
-    enum glbp_trust trust = glbp_pool_trust(pool, mono_ms);
+    enum glbp_export_level trust = glbp_pool_export_level(pool, mono_ms);
     struct glbp_export exported;
-    if (trust < GLBP_TRUST_PARTIAL || !glbp_pool_doc_export(pool, &exported))
+    if (trust < GLBP_EXPORT_PARTIAL || !glbp_pool_doc_export(pool, &exported))
         return MATCH_WITHHELD;
     records->endpoints = exported.endpoints;
     const struct glbp_gateway *gateway = glbp_pool_find(&pool->table, prefix);
@@ -79,7 +79,7 @@ static enum match match_group(struct glbp_records *records, size_t index, const 
     else if (count_service_labels(prefix) == 1 || has_node_below(&pool->table, prefix))
         return MATCH_NON_TERMINAL;
     else /* without quorum, other agents may know this node */
-        return trust == GLBP_TRUST_QUORUM ? MATCH_NONE : MATCH_WITHHELD;
+        return trust == GLBP_EXPORT_QUORUM ? MATCH_NONE : MATCH_WITHHELD;
     return MATCH_FOUND;
 }
 
@@ -100,7 +100,7 @@ static enum match match_name(struct glbp_records *records, const char *name, uin
         snapshot->config->dns.nameservers_n == 0 && strcmp(name, GLBP_DNS_NS_LABEL) == 0;
     if (!is_nameserver || best >= MATCH_WITHHELD)
         return best;
-    if (glbp_pool_trust(snapshot->groups[0].pool, mono_ms) == GLBP_TRUST_STALE)
+    if (glbp_pool_export_level(snapshot->groups[0].pool, mono_ms) == GLBP_EXPORT_STALE)
         return MATCH_WITHHELD;
     glbp_records_nameserver(records);
     return MATCH_FOUND;

@@ -4,6 +4,6 @@ add_library(glbp-snapshot STATIC
     pool_doc.c
     snapshot.c
     store.c
-    trust.c
+    export_policy.c
 )
 target_link_libraries(glbp-snapshot PUBLIC glbp-render)

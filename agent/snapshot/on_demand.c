@@ -5,9 +5,9 @@
 #define FRESH_MS 100 /* so old may an answer be */
 #define WAIT_MS  100
 
-void glbp_fresh_init(struct glbp_fresh *fresh)
+void glbp_on_demand_init(struct glbp_on_demand *fresh)
 {
-    *fresh = (struct glbp_fresh){.wake = NULL};
+    *fresh = (struct glbp_on_demand){.wake = NULL};
     pthread_condattr_t monotonic;
     pthread_condattr_init(&monotonic);
     pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
@@ -16,13 +16,13 @@ void glbp_fresh_init(struct glbp_fresh *fresh)
     pthread_condattr_destroy(&monotonic);
 }
 
-void glbp_fresh_fini(struct glbp_fresh *fresh)
+void glbp_on_demand_fini(struct glbp_on_demand *fresh)
 {
     pthread_cond_destroy(&fresh->news);
     pthread_mutex_destroy(&fresh->mutex);
 }
 
-bool glbp_fresh_wait(struct glbp_fresh *fresh, uint64_t mono_ms)
+bool glbp_on_demand_wait(struct glbp_on_demand *fresh, uint64_t mono_ms)
 {
     struct timespec until = glbp_clock_deadline(WAIT_MS);
     int error = 0;
@@ -40,7 +40,7 @@ bool glbp_fresh_wait(struct glbp_fresh *fresh, uint64_t mono_ms)
     return published;
 }
 
-bool glbp_fresh_is_due(struct glbp_fresh *fresh)
+bool glbp_on_demand_is_due(struct glbp_on_demand *fresh)
 {
     pthread_mutex_lock(&fresh->mutex);
     bool due = fresh->asked || fresh->wake == NULL;
@@ -50,7 +50,7 @@ bool glbp_fresh_is_due(struct glbp_fresh *fresh)
     return due;
 }
 
-void glbp_fresh_published(struct glbp_fresh *fresh, uint64_t mono_ms)
+void glbp_on_demand_published(struct glbp_on_demand *fresh, uint64_t mono_ms)
 {
     pthread_mutex_lock(&fresh->mutex);
     fresh->published_ms = mono_ms;

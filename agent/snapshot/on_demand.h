@@ -2,14 +2,14 @@
  * each change: with many groups and checks, that alone would fill the loop. The request wakes the
  * protocol thread and waits until that has published. It waits for a moment only, and for a loop
  * that stands still just once; then what there is goes out. */
-#ifndef GLBP_FRESH_H
-#define GLBP_FRESH_H
+#ifndef GLBP_SNAPSHOT_ON_DEMAND_H
+#define GLBP_SNAPSHOT_ON_DEMAND_H
 
 #include <pthread.h>
 #include <stdbool.h>
 #include <stdint.h>
 
-struct glbp_fresh {
+struct glbp_on_demand {
     pthread_mutex_t mutex; /* guards what follows */
     pthread_cond_t news;
     void (*wake)(void *ctx); /* NULL: nobody publishes on demand */
@@ -21,15 +21,15 @@ struct glbp_fresh {
     bool hung;
 };
 
-void glbp_fresh_init(struct glbp_fresh *fresh);
-void glbp_fresh_fini(struct glbp_fresh *fresh);
+void glbp_on_demand_init(struct glbp_on_demand *fresh);
+void glbp_on_demand_fini(struct glbp_on_demand *fresh);
 
 /* HTTP threads. Returns true if something was published that was not there before. */
-bool glbp_fresh_wait(struct glbp_fresh *fresh, uint64_t mono_ms);
+bool glbp_on_demand_wait(struct glbp_on_demand *fresh, uint64_t mono_ms);
 
 /* Protocol thread, as it publishes: must it render them, too? */
-bool glbp_fresh_is_due(struct glbp_fresh *fresh);
+bool glbp_on_demand_is_due(struct glbp_on_demand *fresh);
 /* It has. */
-void glbp_fresh_published(struct glbp_fresh *fresh, uint64_t mono_ms);
+void glbp_on_demand_published(struct glbp_on_demand *fresh, uint64_t mono_ms);
 
 #endif

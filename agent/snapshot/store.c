@@ -12,7 +12,7 @@ struct glbp_store *glbp_store_new(const struct glbp_config *config)
         return NULL;
     }
     glbp_snapshot_cell_init(&store->cell, first);
-    glbp_fresh_init(&store->fresh);
+    glbp_on_demand_init(&store->fresh);
     return store;
 }
 
@@ -22,7 +22,7 @@ void glbp_store_free(struct glbp_store *store)
         return;
     glbp_feed_fini(&store->feed);
     glbp_snapshot_cell_fini(&store->cell);
-    glbp_fresh_fini(&store->fresh);
+    glbp_on_demand_fini(&store->fresh);
     free(store);
 }
 
@@ -69,14 +69,14 @@ int glbp_store_reconfigure(struct glbp_store *store, const struct glbp_config *c
 
 void glbp_store_publish(struct glbp_store *store, const struct glbp_view *view)
 {
-    bool whole = glbp_fresh_is_due(&store->fresh);
+    bool whole = glbp_on_demand_is_due(&store->fresh);
     struct glbp_snapshot *snapshot = glbp_snapshot_of(view, whole, store->cell.current);
     glbp_feed_begin(&store->feed, view->incarnation);
     /* Without memory the one before stays. */
     if (snapshot != NULL)
         glbp_store_put(store, snapshot);
     if (whole)
-        glbp_fresh_published(&store->fresh, view->now.mono_ms);
+        glbp_on_demand_published(&store->fresh, view->now.mono_ms);
 }
 
 void glbp_store_append(struct glbp_store *store, size_t index, enum glbp_topic topic,
@@ -110,7 +110,7 @@ void glbp_store_confirm(struct glbp_store *store, size_t index, uint64_t confirm
 
 void glbp_store_on_wanted(struct glbp_store *store, void (*wake)(void *ctx), void *ctx)
 {
-    struct glbp_fresh *fresh = &store->fresh;
+    struct glbp_on_demand *fresh = &store->fresh;
     pthread_mutex_lock(&fresh->mutex);
     fresh->wake = wake;
     fresh->ctx = ctx;

@@ -13,7 +13,7 @@
 struct glbp_store {
     struct glbp_snapshot_cell cell;
     struct glbp_feed feed;
-    struct glbp_fresh fresh;
+    struct glbp_on_demand fresh;
     void (*wake)(void *ctx); /* see glbp_store_on_update() */
     void *wake_ctx;
 };

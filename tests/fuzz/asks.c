@@ -58,7 +58,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     FUZZ_REQUIRE(exact != NULL);
     memcpy(exact, data + 1, size - 1);
     struct glbp_question question = {exact, size - 1, how >= 2, how == 3, NOW_MS};
-    const struct glbp_asks_kind *kind = how == 0 ? &glbp_haproxy : &glbp_dns;
+    const struct glbp_responder_kind *kind = how == 0 ? &glbp_haproxy : &glbp_dns;
     if (how < 2)
         question.len = kind->measure(exact, size - 1);
     uint8_t answer[GLBP_ANSWER_MAX];

@@ -37,7 +37,7 @@ add_executable(unit-io
     check/io_main.c
     check/kinds_test.c
     check/load_test.c
-    check/names_test.c
+    check/resolver_test.c
     check/probe_test.c
     check/reload_test.c
     check/rig.c
@@ -46,7 +46,7 @@ add_executable(unit-io
     check/worker_test.c
     net/link_test.c
     net/net_test.c
-    net/place_test.c
+    net/local_address_test.c
     net/rig.c
     net/unicast_test.c
     net/wire.c
@@ -134,7 +134,7 @@ add_executable(unit-http
     render/render_test.c
     responder/dns_test.c
     snapshot/feed_test.c
-    snapshot/trust_test.c
+    snapshot/export_policy_test.c
 )
 target_link_libraries(unit-http PRIVATE glbp-daemon PkgConfig::CHECK)
 target_compile_definitions(unit-http PRIVATE GLBP_GOLDEN_POOL="${CMAKE_SOURCE_DIR}/tests/golden/pool")

@@ -5,7 +5,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
-#include "agent/check/judge.h"
+#include "agent/check/rise_fall.h"
 #include "tests/unit/check/rig.h"
 
 static char dir[] = "/tmp/glbp-check-XXXXXX";
@@ -250,38 +250,38 @@ END_TEST
 
 START_TEST(rise_and_fall)
 {
-    struct glbp_judge judge = {0};
+    struct glbp_rise_fall judge = {0};
     const unsigned rise = 3;
     const unsigned fall = 2;
-    ck_assert(glbp_judge_is_open(&judge));
-    ck_assert(!glbp_judge_take(&judge, true, rise, fall));
-    ck_assert(!glbp_judge_take(&judge, true, rise, fall));
-    ck_assert(!glbp_judge_take(&judge, false, rise, fall)); /* in a row, that is */
-    ck_assert(!glbp_judge_take(&judge, true, rise, fall));
-    ck_assert(!glbp_judge_take(&judge, true, rise, fall));
+    ck_assert(glbp_rise_fall_is_unsettled(&judge));
+    ck_assert(!glbp_rise_fall_record(&judge, true, rise, fall));
+    ck_assert(!glbp_rise_fall_record(&judge, true, rise, fall));
+    ck_assert(!glbp_rise_fall_record(&judge, false, rise, fall)); /* in a row, that is */
+    ck_assert(!glbp_rise_fall_record(&judge, true, rise, fall));
+    ck_assert(!glbp_rise_fall_record(&judge, true, rise, fall));
     ck_assert_int_eq(judge.verdict, GLBP_VERDICT_UNKNOWN);
-    ck_assert(glbp_judge_take(&judge, true, rise, fall));
+    ck_assert(glbp_rise_fall_record(&judge, true, rise, fall));
     ck_assert_int_eq(judge.verdict, GLBP_VERDICT_UP);
     ck_assert_uint_eq(judge.changes, 0);
-    ck_assert(!glbp_judge_is_open(&judge));
-    ck_assert(!glbp_judge_take(&judge, false, rise, fall));
-    ck_assert(glbp_judge_is_open(&judge));
-    ck_assert(glbp_judge_take(&judge, false, rise, fall));
+    ck_assert(!glbp_rise_fall_is_unsettled(&judge));
+    ck_assert(!glbp_rise_fall_record(&judge, false, rise, fall));
+    ck_assert(glbp_rise_fall_is_unsettled(&judge));
+    ck_assert(glbp_rise_fall_record(&judge, false, rise, fall));
     ck_assert_uint_eq(judge.changes, 1);
-    ck_assert(!glbp_judge_take(&judge, false, rise, fall));
-    ck_assert(!glbp_judge_is_open(&judge));
+    ck_assert(!glbp_rise_fall_record(&judge, false, rise, fall));
+    ck_assert(!glbp_rise_fall_is_unsettled(&judge));
 }
 END_TEST
 
 START_TEST(an_alternating_bff_changes_nothing)
 {
-    struct glbp_judge judge = {0};
+    struct glbp_rise_fall judge = {0};
     for (int i = 0; i < 3600; i++)
-        ck_assert(!glbp_judge_take(&judge, i % 2 == 0, 2, 2));
+        ck_assert(!glbp_rise_fall_record(&judge, i % 2 == 0, 2, 2));
     ck_assert_int_eq(judge.verdict, GLBP_VERDICT_UNKNOWN);
-    ck_assert(glbp_judge_take(&judge, false, 2, 2));
+    ck_assert(glbp_rise_fall_record(&judge, false, 2, 2));
     for (int i = 0; i < 3600; i++)
-        ck_assert(!glbp_judge_take(&judge, i % 2 == 0, 2, 2));
+        ck_assert(!glbp_rise_fall_record(&judge, i % 2 == 0, 2, 2));
     ck_assert_uint_eq(judge.changes, 0);
 }
 END_TEST

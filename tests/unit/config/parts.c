@@ -7,8 +7,8 @@
 #include <unistd.h>
 
 #include "agent/config/keyfile.h"
-#include "agent/config/keys.h"
 #include "agent/config/position.h"
+#include "agent/config/settings.h"
 #include "agent/config/values.h"
 #include "tests/unit/config/config_test.h"
 
@@ -87,28 +87,28 @@ END_TEST
 
 START_TEST(distance)
 {
-    ck_assert_uint_eq(glbp_keys_distance("hold_ms", "hold_ms"), 0);
-    ck_assert_uint_eq(glbp_keys_distance("hold_ms", "holdMs"), 0);
-    ck_assert_uint_eq(glbp_keys_distance("hello", "helo"), 1);
-    ck_assert_uint_eq(glbp_keys_distance("hello", "hlelo"), 1);
-    ck_assert_uint_eq(glbp_keys_distance("hello", "jello"), 1);
-    ck_assert_uint_eq(glbp_keys_distance("kitten", "sitting"), 3);
-    ck_assert_uint_eq(glbp_keys_distance("", "abc"), 3);
-    ck_assert_uint_eq(glbp_keys_distance("", ""), 0);
+    ck_assert_uint_eq(glbp_settings_distance("hold_ms", "hold_ms"), 0);
+    ck_assert_uint_eq(glbp_settings_distance("hold_ms", "holdMs"), 0);
+    ck_assert_uint_eq(glbp_settings_distance("hello", "helo"), 1);
+    ck_assert_uint_eq(glbp_settings_distance("hello", "hlelo"), 1);
+    ck_assert_uint_eq(glbp_settings_distance("hello", "jello"), 1);
+    ck_assert_uint_eq(glbp_settings_distance("kitten", "sitting"), 3);
+    ck_assert_uint_eq(glbp_settings_distance("", "abc"), 3);
+    ck_assert_uint_eq(glbp_settings_distance("", ""), 0);
 }
 END_TEST
 
 START_TEST(suggestions)
 {
     char longest[5000];
-    ck_assert_str_eq(glbp_keys_suggest("", "nod"), "node");
-    ck_assert_str_eq(glbp_keys_suggest("", "Node"), "node");
-    ck_assert_str_eq(glbp_keys_suggest("groups[].timers.", "helo_ms"), "hello_ms");
-    ck_assert_str_eq(glbp_keys_suggest("groups[].", "hold_ms"), "groups[].timers.hold_ms");
-    ck_assert_ptr_null(glbp_keys_suggest("", "frobnicate"));
+    ck_assert_str_eq(glbp_settings_suggest("", "nod"), "node");
+    ck_assert_str_eq(glbp_settings_suggest("", "Node"), "node");
+    ck_assert_str_eq(glbp_settings_suggest("groups[].timers.", "helo_ms"), "hello_ms");
+    ck_assert_str_eq(glbp_settings_suggest("groups[].", "hold_ms"), "groups[].timers.hold_ms");
+    ck_assert_ptr_null(glbp_settings_suggest("", "frobnicate"));
     memset(longest, 'a', sizeof(longest) - 1);
     longest[sizeof(longest) - 1] = '\0';
-    ck_assert_ptr_null(glbp_keys_suggest("groups[].timers.", longest));
+    ck_assert_ptr_null(glbp_settings_suggest("groups[].timers.", longest));
 }
 END_TEST
 
@@ -116,11 +116,11 @@ END_TEST
  * every default must be in its range. */
 START_TEST(the_table_is_whole)
 {
-    for (size_t i = 0; i < glbp_keys_n; i++) {
-        const struct glbp_key_row *row = &glbp_keys[i];
+    for (size_t i = 0; i < glbp_settings_n; i++) {
+        const struct glbp_setting *row = &glbp_settings[i];
         const char *dot = strrchr(row->path, '.');
         ck_assert_ptr_nonnull(row->help);
-        ck_assert_ptr_eq(glbp_keys_find("", row->path), row);
+        ck_assert_ptr_eq(glbp_settings_find("", row->path), row);
         if (row->kind == GLBP_KIND_UINT && row->shown == NULL) {
             ck_assert_uint_ge(row->fallback, row->min);
             ck_assert_uint_le(row->fallback, row->max);
@@ -131,7 +131,7 @@ START_TEST(the_table_is_whole)
         snprintf(parent, sizeof(parent), "%.*s", (int)(dot - row->path), row->path);
         if (strcmp(parent + strlen(parent) - 2, "[]") == 0)
             parent[strlen(parent) - 2] = '\0';
-        ck_assert_msg(glbp_keys_find("", parent) != NULL, "%s: no row %s", row->path, parent);
+        ck_assert_msg(glbp_settings_find("", parent) != NULL, "%s: no row %s", row->path, parent);
     }
 }
 END_TEST

@@ -9,11 +9,11 @@
 #include "agent/base/json.h"
 #include "agent/ctl/client.h"
 #include "agent/ctl/doctor.h"
+#include "agent/ctl/format.h"
 #include "agent/ctl/notify.h"
 #include "agent/ctl/show.h"
 #include "agent/ctl/top.h"
 #include "agent/ctl/wait.h"
-#include "agent/ctl/words.h"
 #include "proto/err.h"
 
 _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
@@ -159,17 +159,17 @@ END_TEST
 
 START_TEST(durations)
 {
-    char text[GLBP_WORDS_SIZE];
-    ck_assert_str_eq(glbp_words_seconds(3000, text), "3 sec");
-    ck_assert_str_eq(glbp_words_seconds(350, text), "350 msec");
-    ck_assert_str_eq(glbp_words_seconds(0, text), "0 sec");
-    ck_assert_str_eq(glbp_words_left(-5, text), "0.000 sec");
-    ck_assert_str_eq(glbp_words_left(3288, text), "3.288 sec");
-    ck_assert_str_eq(glbp_words_ago(0, text), "00:00:00");
-    ck_assert_str_eq(glbp_words_ago(-1, text), "00:00:00");
-    ck_assert_str_eq(glbp_words_ago(86399999, text), "23:59:59");
-    ck_assert_str_eq(glbp_words_ago(86400000 + 2 * 3600000, text), "1d02h");
-    ck_assert_str_eq(glbp_words_ago((json_int_t)25 * 86400000, text), "3w4d");
+    char text[GLBP_FMT_SIZE];
+    ck_assert_str_eq(glbp_fmt_seconds(3000, text), "3 sec");
+    ck_assert_str_eq(glbp_fmt_seconds(350, text), "350 msec");
+    ck_assert_str_eq(glbp_fmt_seconds(0, text), "0 sec");
+    ck_assert_str_eq(glbp_fmt_left(-5, text), "0.000 sec");
+    ck_assert_str_eq(glbp_fmt_left(3288, text), "3.288 sec");
+    ck_assert_str_eq(glbp_fmt_ago(0, text), "00:00:00");
+    ck_assert_str_eq(glbp_fmt_ago(-1, text), "00:00:00");
+    ck_assert_str_eq(glbp_fmt_ago(86399999, text), "23:59:59");
+    ck_assert_str_eq(glbp_fmt_ago(86400000 + 2 * 3600000, text), "1d02h");
+    ck_assert_str_eq(glbp_fmt_ago((json_int_t)25 * 86400000, text), "3w4d");
 }
 END_TEST
 

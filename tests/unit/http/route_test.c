@@ -399,7 +399,7 @@ static void count_wake(void *ctx)
 
 static void publish_at_once(void *ctx)
 {
-    struct glbp_fresh *fresh = ctx;
+    struct glbp_on_demand *fresh = ctx;
     count_wake(NULL);
     fresh->published_ms = glbp_clock_mono_ms(); /* its lock is held */
     fresh->published_n++;

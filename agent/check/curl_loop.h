@@ -1,16 +1,16 @@
 /* libcurl's multi interface on a libuv loop: curl says which descriptors and which timeout it
  * waits for, the loop says what became of them. On the checks thread. */
-#ifndef GLBP_WEB_H
-#define GLBP_WEB_H
+#ifndef GLBP_CHECK_CURL_LOOP_H
+#define GLBP_CHECK_CURL_LOOP_H
 
 #include <curl/curl.h>
 #include <uv.h>
 
-#include "agent/check/names.h"
+#include "agent/check/resolver.h"
 
-struct glbp_web {
+struct glbp_curl_loop {
     uv_loop_t *loop;
-    struct glbp_names *names;
+    struct glbp_resolver *names;
     CURLM *multi;
     uv_timer_t timer;
     /* A transfer ended; `easy` is out of the multi handle, and the callback frees it. */
@@ -20,15 +20,15 @@ struct glbp_web {
 };
 
 /* Returns 0 or UV_ENOMEM. on_done and on_shortage are set by glbp_request_setup(). */
-int glbp_web_init(struct glbp_web *web, uv_loop_t *loop, struct glbp_names *names);
+int glbp_curl_loop_init(struct glbp_curl_loop *web, uv_loop_t *loop, struct glbp_resolver *names);
 
 /* All transfers must be out. The storage may go when the loop has run the close callbacks. */
-void glbp_web_fini(struct glbp_web *web);
+void glbp_curl_loop_fini(struct glbp_curl_loop *web);
 
 /* Returns 0 or UV_ENOMEM. */
-int glbp_web_add(struct glbp_web *web, CURL *easy);
+int glbp_curl_loop_add(struct glbp_curl_loop *web, CURL *easy);
 
 /* Takes a transfer out before its end. */
-void glbp_web_remove(struct glbp_web *web, CURL *easy);
+void glbp_curl_loop_remove(struct glbp_curl_loop *web, CURL *easy);
 
 #endif

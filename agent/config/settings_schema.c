@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "agent/config/config.h"
-#include "agent/config/keys.h"
+#include "agent/config/settings.h"
 #include "agent/config/spelling.h"
 
 /* A string with a variable may stand for any scalar. */
@@ -32,7 +32,7 @@ static json_t *any_case(const char *const *words)
     return json_string(pattern);
 }
 
-static json_t *enum_schema(const struct glbp_key_row *row)
+static json_t *enum_schema(const struct glbp_setting *row)
 {
     json_t *names = json_array();
     for (const char *const *name = row->names; *name != NULL; name++)
@@ -52,7 +52,7 @@ static json_t *map_schema(void)
                      "type", "string", "number", "boolean", "null");
 }
 
-static json_t *scalar_schema(const struct glbp_key_row *row)
+static json_t *scalar_schema(const struct glbp_setting *row)
 {
     if (row->kind == GLBP_KIND_UINT || row->kind == GLBP_KIND_UINTS)
         return json_pack("{s[sss], sI, sI, ss}", "type", "integer", "string", "null", "minimum",
@@ -73,7 +73,7 @@ static json_t *scalar_schema(const struct glbp_key_row *row)
 }
 
 /* A list, or a single element in its place. */
-static json_t *list_schema(const struct glbp_key_row *row, json_t *element)
+static json_t *list_schema(const struct glbp_setting *row, json_t *element)
 {
     json_t *array = json_pack("{ss, sO}", "type", "array", "items", element);
     if (row->kind != GLBP_KIND_UINTS)
@@ -83,16 +83,16 @@ static json_t *list_schema(const struct glbp_key_row *row, json_t *element)
 }
 
 /* The name under "definitions" of the elements of a list of objects. */
-static const char *definition_name(const struct glbp_key_row *row)
+static const char *definition_name(const struct glbp_setting *row)
 {
     const char *dot = strrchr(row->path, '.');
     return dot != NULL ? dot + 1 : row->path;
 }
 
-static json_t *value_schema(const struct glbp_key_row *row)
+static json_t *value_schema(const struct glbp_setting *row)
 {
     if (row->kind == GLBP_KIND_OBJECT) {
-        char prefix[GLBP_KEY_PATH_SIZE];
+        char prefix[GLBP_SETTING_PATH_SIZE];
         (void)snprintf(prefix, sizeof(prefix), "%s.", row->path);
         return object_schema(prefix);
     }
@@ -100,15 +100,15 @@ static json_t *value_schema(const struct glbp_key_row *row)
         return list_schema(row, json_pack("{ss+}", "$ref", "#/definitions/", definition_name(row)));
     if (row->kind == GLBP_KIND_LABELS)
         return map_schema();
-    return glbp_keys_is_list(row) ? list_schema(row, scalar_schema(row)) : scalar_schema(row);
+    return glbp_settings_is_list(row) ? list_schema(row, scalar_schema(row)) : scalar_schema(row);
 }
 
-static bool is_required(const struct glbp_key_row *row)
+static bool is_required(const struct glbp_setting *row)
 {
     return row->shown != NULL && strcmp(row->shown, "required") == 0;
 }
 
-static json_t *setting_schema(const struct glbp_key_row *row)
+static json_t *setting_schema(const struct glbp_setting *row)
 {
     json_t *schema = json_pack("{so}", "description",
                                row->shown == NULL || is_required(row)
@@ -132,8 +132,8 @@ static json_t *object_schema(const char *prefix)
 {
     json_t *properties = json_object();
     json_t *required = json_array();
-    for (size_t i = 0; i < glbp_keys_n; i++) {
-        const struct glbp_key_row *row = &glbp_keys[i];
+    for (size_t i = 0; i < glbp_settings_n; i++) {
+        const struct glbp_setting *row = &glbp_settings[i];
         if (strncmp(row->path, prefix, strlen(prefix)) != 0)
             continue;
         const char *name = row->path + strlen(prefix);
@@ -150,11 +150,11 @@ static json_t *object_schema(const char *prefix)
 static json_t *definitions(void)
 {
     json_t *all = json_object();
-    for (size_t i = 0; i < glbp_keys_n; i++) {
-        const struct glbp_key_row *row = &glbp_keys[i];
+    for (size_t i = 0; i < glbp_settings_n; i++) {
+        const struct glbp_setting *row = &glbp_settings[i];
         if (row->kind != GLBP_KIND_OBJECTS)
             continue;
-        char prefix[GLBP_KEY_PATH_SIZE];
+        char prefix[GLBP_SETTING_PATH_SIZE];
         (void)snprintf(prefix, sizeof(prefix), "%s[].", row->path);
         json_t *schema = object_schema(prefix);
         if (row->shorthand != NULL)

@@ -4,10 +4,10 @@
 #include <string.h>
 
 #include "agent/config/config.h"
-#include "agent/config/keys.h"
+#include "agent/config/settings.h"
 
 /* What a reader of the table must write there. */
-static const char *type_name(enum glbp_key_kind kind)
+static const char *type_name(enum glbp_setting_kind kind)
 {
     switch (kind) {
     case GLBP_KIND_OBJECT:
@@ -38,7 +38,7 @@ static const char *type_name(enum glbp_key_kind kind)
     }
 }
 
-static void print_type(FILE *out, const struct glbp_key_row *row)
+static void print_type(FILE *out, const struct glbp_setting *row)
 {
     const char *plural = row->kind == GLBP_KIND_UINTS ? "array of " : "";
     if (row->kind == GLBP_KIND_UINT || row->kind == GLBP_KIND_UINTS) {
@@ -54,7 +54,7 @@ static void print_type(FILE *out, const struct glbp_key_row *row)
 }
 
 /* In words where they are given, else the number itself. */
-static void print_default(FILE *out, const struct glbp_key_row *row)
+static void print_default(FILE *out, const struct glbp_setting *row)
 {
     if (row->shown != NULL)
         fputs(row->shown, out);
@@ -69,12 +69,12 @@ static void print_default(FILE *out, const struct glbp_key_row *row)
 static void print_markdown(FILE *out)
 {
     fputs("| setting | value | default | description |\n| --- | --- | --- | --- |\n", out);
-    for (size_t i = 0; i < glbp_keys_n; i++) {
-        fprintf(out, "| `%s` | ", glbp_keys[i].path);
-        print_type(out, &glbp_keys[i]);
+    for (size_t i = 0; i < glbp_settings_n; i++) {
+        fprintf(out, "| `%s` | ", glbp_settings[i].path);
+        print_type(out, &glbp_settings[i]);
         fputs(" | ", out);
-        print_default(out, &glbp_keys[i]);
-        fprintf(out, " | %s |\n", glbp_keys[i].help);
+        print_default(out, &glbp_settings[i]);
+        fprintf(out, " | %s |\n", glbp_settings[i].help);
     }
 }
 
@@ -103,7 +103,7 @@ static void print_wrapped(FILE *out, const char *text)
     fputc('\n', out);
 }
 
-static void print_mdoc_row(FILE *out, const struct glbp_key_row *row)
+static void print_mdoc_row(FILE *out, const struct glbp_setting *row)
 {
     char *text = NULL;
     size_t len;
@@ -128,8 +128,8 @@ static void print_mdoc_row(FILE *out, const struct glbp_key_row *row)
 static void print_mdoc(FILE *out)
 {
     fputs(".Bl -tag -width Ds\n", out);
-    for (size_t i = 0; i < glbp_keys_n; i++)
-        print_mdoc_row(out, &glbp_keys[i]);
+    for (size_t i = 0; i < glbp_settings_n; i++)
+        print_mdoc_row(out, &glbp_settings[i]);
     fputs(".El\n", out);
 }
 

@@ -1,13 +1,13 @@
 /* Where this agent lives on the network at this moment: the address that it advertises, the
  * interface that it hears multicasts on, what its sockets are to be bound to. Found anew after each
  * change of the interfaces; sockets are opened again when it differs. */
-#ifndef GLBP_NET_PLACE_H
-#define GLBP_NET_PLACE_H
+#ifndef GLBP_NET_LOCAL_ADDRESS_H
+#define GLBP_NET_LOCAL_ADDRESS_H
 
 #include "agent/base/ifaces.h"
 #include "agent/config/ownaddr.h"
 
-struct glbp_place {
+struct glbp_local_address {
     bool usable;             /* false: no socket can receive; of the rest only `why` counts */
     char why[128];           /* "interface eth0 is down", ... */
     struct glbp_addr own;    /* to be advertised */
@@ -22,7 +22,7 @@ struct glbp_place {
 /* The last automatic choice. A new one replaces it if its basis is at least as strong, and more
  * than a guess. Otherwise the agent stays on its interface, or waits for it: what is left when a
  * LAN fails may be a container bridge. Zeroed at first. */
-struct glbp_place_memory {
+struct glbp_local_address_memory {
     char interface[IF_NAMESIZE]; /* "": none yet, or only loopback */
     unsigned newest;             /* highest index of an interface while that one was there */
     struct glbp_addr address;
@@ -31,10 +31,11 @@ struct glbp_place_memory {
     bool advertise_was_here;
 };
 
-void glbp_place_find(struct glbp_place_memory *memory, const struct glbp_config *config,
-                     const struct glbp_ifaces *ifaces, struct glbp_place *ret);
+void glbp_local_address_find(struct glbp_local_address_memory *memory,
+                             const struct glbp_config *config, const struct glbp_ifaces *ifaces,
+                             struct glbp_local_address *ret);
 
 /* True if the same sockets serve both; `why` takes no part. */
-bool glbp_place_eq(const struct glbp_place *a, const struct glbp_place *b);
+bool glbp_local_address_eq(const struct glbp_local_address *a, const struct glbp_local_address *b);
 
 #endif

@@ -1,6 +1,6 @@
 /* Positions are found when a mistake is made, not when it is told: the path lives on the
  * stack of the function that found it. */
-#include "agent/config/mistakes.h"
+#include "agent/config/errors.h"
 
 #include <stdarg.h>
 #include <stdint.h>
@@ -13,7 +13,7 @@
 #define QUOTE_SIZE  (SHOWN_MAX + 16)
 #define SECRET_MIN  32 /* hex digits in a row that may be a key */
 
-struct glbp_mistake {
+struct glbp_errors_entry {
     struct glbp_position position;
     bool on_key;
     size_t number; /* the order in which they were found, where positions are equal */
@@ -21,10 +21,10 @@ struct glbp_mistake {
 };
 
 /* Words it and keeps it. Without memory the run fails all the same, and says why. */
-static void add(struct glbp_mistakes *mistakes, struct glbp_position position, bool on_key,
+static void add(struct glbp_errors *mistakes, struct glbp_position position, bool on_key,
                 const char *before, const char *format, va_list args)
 {
-    struct glbp_mistake *grown =
+    struct glbp_errors_entry *grown =
         reallocarray(mistakes->list, mistakes->n + 1, sizeof(*mistakes->list));
     char *what = NULL;
     char *text = NULL;
@@ -40,12 +40,12 @@ static void add(struct glbp_mistakes *mistakes, struct glbp_position position, b
         free(text);
         return;
     }
-    grown[mistakes->n] = (struct glbp_mistake){
+    grown[mistakes->n] = (struct glbp_errors_entry){
         .position = position, .on_key = on_key, .number = mistakes->n, .text = text};
     mistakes->n++;
 }
 
-static struct glbp_position find(const struct glbp_mistakes *mistakes, const struct glbp_path *path,
+static struct glbp_position find(const struct glbp_errors *mistakes, const struct glbp_path *path,
                                  bool on_key)
 {
     if (mistakes->text == NULL)
@@ -61,8 +61,8 @@ static void front(const struct glbp_path *path, char ret[PATH_SIZE])
         memcpy(ret + strlen(ret), ": ", 3);
 }
 
-void glbp_mistake(struct glbp_mistakes *mistakes, const struct glbp_path *path, const char *format,
-                  ...)
+void glbp_errors_add(struct glbp_errors *mistakes, const struct glbp_path *path, const char *format,
+                     ...)
 {
     char text[PATH_SIZE];
     front(path, text);
@@ -90,8 +90,8 @@ static void quote(const char *text, char ret[QUOTE_SIZE])
     snprintf(ret, QUOTE_SIZE, "\"%.*s%s\"", (int)cut, text, cut < len ? "..." : "");
 }
 
-void glbp_mistake_text(struct glbp_mistakes *mistakes, const struct glbp_path *path,
-                       const char *text, const char *format, ...)
+void glbp_errors_add_text(struct glbp_errors *mistakes, const struct glbp_path *path,
+                          const char *text, const char *format, ...)
 {
     char where[PATH_SIZE + QUOTE_SIZE];
     front(path, where);
@@ -104,8 +104,8 @@ void glbp_mistake_text(struct glbp_mistakes *mistakes, const struct glbp_path *p
     va_end(args);
 }
 
-void glbp_mistake_key(struct glbp_mistakes *mistakes, const struct glbp_path *path,
-                      const char *format, ...)
+void glbp_errors_add_key(struct glbp_errors *mistakes, const struct glbp_path *path,
+                         const char *format, ...)
 {
     char text[PATH_SIZE];
     front(path, text);
@@ -115,8 +115,8 @@ void glbp_mistake_key(struct glbp_mistakes *mistakes, const struct glbp_path *pa
     va_end(args);
 }
 
-void glbp_mistake_at(struct glbp_mistakes *mistakes, struct glbp_position position,
-                     const char *format, ...)
+void glbp_errors_add_at(struct glbp_errors *mistakes, struct glbp_position position,
+                        const char *format, ...)
 {
     va_list args;
     va_start(args, format);
@@ -124,7 +124,7 @@ void glbp_mistake_at(struct glbp_mistakes *mistakes, struct glbp_position positi
     va_end(args);
 }
 
-void glbp_notice(struct glbp_mistakes *mistakes, const struct glbp_path *path, const char *format,
+void glbp_notice(struct glbp_errors *mistakes, const struct glbp_path *path, const char *format,
                  ...)
 {
     char where[PATH_SIZE];
@@ -145,7 +145,7 @@ void glbp_notice(struct glbp_mistakes *mistakes, const struct glbp_path *path, c
     mistakes->notices = longer;
 }
 
-bool glbp_mistakes_has(const struct glbp_mistakes *mistakes, const struct glbp_path *path)
+bool glbp_errors_has(const struct glbp_errors *mistakes, const struct glbp_path *path)
 {
     size_t offset = find(mistakes, path, false).offset;
     for (size_t i = 0; i < mistakes->n; i++)
@@ -157,8 +157,8 @@ bool glbp_mistakes_has(const struct glbp_mistakes *mistakes, const struct glbp_p
 /* As the file goes; what stands at one place in the order in which it was found. */
 static int by_position(const void *a, const void *b)
 {
-    const struct glbp_mistake *one = a;
-    const struct glbp_mistake *other = b;
+    const struct glbp_errors_entry *one = a;
+    const struct glbp_errors_entry *other = b;
     if (one->position.line != other->position.line)
         return one->position.line < other->position.line ? -1 : 1;
     if (one->position.column != other->position.column)
@@ -179,13 +179,13 @@ static void print_escaped(FILE *out, const char *text)
     }
 }
 
-int glbp_mistakes_tell(struct glbp_mistakes *mistakes, FILE *out)
+int glbp_errors_report(struct glbp_errors *mistakes, FILE *out)
 {
     int n = (int)mistakes->n + mistakes->no_memory;
     if (mistakes->n > 0)
         qsort(mistakes->list, mistakes->n, sizeof(*mistakes->list), by_position);
     for (size_t i = 0; i < mistakes->n; i++) {
-        const struct glbp_mistake *mistake = &mistakes->list[i];
+        const struct glbp_errors_entry *mistake = &mistakes->list[i];
         print_escaped(out, mistakes->name);
         if (mistake->position.line > 0)
             fprintf(out, ":%u:%u", mistake->position.line, mistake->position.column);
@@ -195,11 +195,11 @@ int glbp_mistakes_tell(struct glbp_mistakes *mistakes, FILE *out)
     }
     if (mistakes->no_memory)
         fputs("out of memory\n", out);
-    glbp_mistakes_clear(mistakes);
+    glbp_errors_clear(mistakes);
     return n;
 }
 
-void glbp_mistakes_clear(struct glbp_mistakes *mistakes)
+void glbp_errors_clear(struct glbp_errors *mistakes)
 {
     for (size_t i = 0; i < mistakes->n; i++)
         free(mistakes->list[i].text);
@@ -210,7 +210,7 @@ void glbp_mistakes_clear(struct glbp_mistakes *mistakes)
     mistakes->n = 0;
 }
 
-char *glbp_mistakes_copy(struct glbp_mistakes *mistakes, const char *text)
+char *glbp_errors_copy(struct glbp_errors *mistakes, const char *text)
 {
     char *copy = strdup(text);
     mistakes->no_memory |= copy == NULL;

@@ -1,4 +1,4 @@
-#include "agent/net/copies.h"
+#include "agent/net/dedup.h"
 
 #include <string.h>
 
@@ -18,11 +18,11 @@ static uint64_t hash_of(const uint8_t *bytes, size_t len)
     return hash;
 }
 
-bool glbp_copies_second(struct glbp_copies *copies, const uint8_t *bytes, size_t len,
-                        bool multicast)
+bool glbp_dedup_is_duplicate(struct glbp_dedup *copies, const uint8_t *bytes, size_t len,
+                             bool multicast)
 {
     uint64_t hash = hash_of(bytes, len);
-    for (size_t i = 0; i < GLBP_COPIES; i++) {
+    for (size_t i = 0; i < GLBP_DEDUP_ENTRIES; i++) {
         if (copies->last[i].hash == hash && copies->last[i].multicast != multicast) {
             copies->last[i].hash = 0; /* a third one is a replay */
             return true;
@@ -30,6 +30,6 @@ bool glbp_copies_second(struct glbp_copies *copies, const uint8_t *bytes, size_t
     }
     copies->last[copies->next].hash = hash;
     copies->last[copies->next].multicast = multicast;
-    copies->next = (copies->next + 1) % GLBP_COPIES;
+    copies->next = (copies->next + 1) % GLBP_DEDUP_ENTRIES;
     return false;
 }

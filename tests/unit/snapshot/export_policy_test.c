@@ -1,5 +1,5 @@
 /* Which pools may be exported. tests/system/cluster/exports.test.mjs covers each export. */
-#include "agent/snapshot/trust.h"
+#include "agent/snapshot/export_policy.h"
 
 #include <string.h>
 
@@ -11,20 +11,20 @@
 static const struct {
     const char *agents, *gateways;
     uint64_t age_ms;
-    enum glbp_trust trust;
+    enum glbp_export_level trust;
 } pools[] = {
-    {"rrr", "hhh", 0, GLBP_TRUST_QUORUM},
-    {"rrl", "fff", 0, GLBP_TRUST_QUORUM},
-    {"rrr", "hhh", 2000, GLBP_TRUST_QUORUM}, /* during an election */
-    {"rrr", "hhh", 2001, GLBP_TRUST_STALE},
-    {"rrr", "hhh", NOW_MS, GLBP_TRUST_STALE}, /* never confirmed */
-    {"r", "h", 0, GLBP_TRUST_PARTIAL},
-    {"rll", "hff", 0, GLBP_TRUST_PARTIAL},
-    {"rss", "fhf", 0, GLBP_TRUST_PARTIAL},
-    {"r", "f", 0, GLBP_TRUST_EMPTY},
-    {"rl", "ff", 0, GLBP_TRUST_EMPTY},
-    {"rll", "fff", 0, GLBP_TRUST_EMPTY},
-    {"", "", 0, GLBP_TRUST_EMPTY},
+    {"rrr", "hhh", 0, GLBP_EXPORT_QUORUM},
+    {"rrl", "fff", 0, GLBP_EXPORT_QUORUM},
+    {"rrr", "hhh", 2000, GLBP_EXPORT_QUORUM}, /* during an election */
+    {"rrr", "hhh", 2001, GLBP_EXPORT_STALE},
+    {"rrr", "hhh", NOW_MS, GLBP_EXPORT_STALE}, /* never confirmed */
+    {"r", "h", 0, GLBP_EXPORT_PARTIAL},
+    {"rll", "hff", 0, GLBP_EXPORT_PARTIAL},
+    {"rss", "fhf", 0, GLBP_EXPORT_PARTIAL},
+    {"r", "f", 0, GLBP_EXPORT_EMPTY},
+    {"rl", "ff", 0, GLBP_EXPORT_EMPTY},
+    {"rll", "fff", 0, GLBP_EXPORT_EMPTY},
+    {"", "", 0, GLBP_EXPORT_EMPTY},
 };
 
 START_TEST(pools_are_classified)
@@ -40,7 +40,7 @@ START_TEST(pools_are_classified)
     }
     struct glbp_pool_doc *pool = glbp_pool_doc_new(table, 10, "");
     glbp_pool_doc_confirm(pool, NOW_MS - pools[_i].age_ms, false);
-    ck_assert_int_eq(glbp_pool_trust(pool, NOW_MS), pools[_i].trust);
+    ck_assert_int_eq(glbp_pool_export_level(pool, NOW_MS), pools[_i].trust);
     glbp_pool_doc_unref(pool);
 }
 END_TEST

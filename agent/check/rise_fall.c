@@ -1,6 +1,6 @@
-#include "agent/check/judge.h"
+#include "agent/check/rise_fall.h"
 
-bool glbp_judge_take(struct glbp_judge *judge, bool ok, uint32_t rise, uint32_t fall)
+bool glbp_rise_fall_record(struct glbp_rise_fall *judge, bool ok, uint32_t rise, uint32_t fall)
 {
     enum glbp_verdict verdict = ok ? GLBP_VERDICT_UP : GLBP_VERDICT_DOWN;
     if (ok != judge->last_ok)
@@ -18,7 +18,7 @@ bool glbp_judge_take(struct glbp_judge *judge, bool ok, uint32_t rise, uint32_t 
     return true;
 }
 
-bool glbp_judge_is_open(const struct glbp_judge *judge)
+bool glbp_rise_fall_is_unsettled(const struct glbp_rise_fall *judge)
 {
     switch (judge->verdict) {
     case GLBP_VERDICT_UP:

@@ -1,4 +1,4 @@
-#include "agent/check/names.h"
+#include "agent/check/resolver.h"
 
 #include <netdb.h>
 #include <stdlib.h>
@@ -7,31 +7,31 @@
 #include "agent/base/addr.h"
 #include "proto/err.h"
 
-struct glbp_names_entry {
-    struct glbp_names_entry *next;
-    struct glbp_names *names;
+struct glbp_resolver_entry {
+    struct glbp_resolver_entry *next;
+    struct glbp_resolver *names;
     struct glbp_lookup *waiting;
     char host[GLBP_NAME_SIZE];
 };
 
 struct lookup_job {
     struct glbp_job job;
-    struct glbp_names_entry *entry; /* not touched by the thread */
+    struct glbp_resolver_entry *entry; /* not touched by the thread */
     char host[GLBP_NAME_SIZE];
     int error;
     size_t n;
     struct glbp_addr addrs[GLBP_NAME_ADDRS_MAX];
 };
 
-void glbp_names_init(struct glbp_names *names, struct glbp_jobs *jobs)
+void glbp_resolver_init(struct glbp_resolver *names, struct glbp_jobs *jobs)
 {
     names->jobs = jobs;
     names->entries = NULL;
 }
 
-void glbp_names_fini(struct glbp_names *names)
+void glbp_resolver_fini(struct glbp_resolver *names)
 {
-    struct glbp_names_entry *entry;
+    struct glbp_resolver_entry *entry;
     while ((entry = names->entries) != NULL) {
         names->entries = entry->next;
         free(entry);
@@ -66,9 +66,9 @@ static void work(struct glbp_job *job)
         lookup->error = EAI_NODATA;
 }
 
-static void unlink_entry(struct glbp_names_entry *entry)
+static void unlink_entry(struct glbp_resolver_entry *entry)
 {
-    struct glbp_names_entry **at = &entry->names->entries;
+    struct glbp_resolver_entry **at = &entry->names->entries;
     while (*at != entry)
         at = &(*at)->next;
     *at = entry->next;
@@ -77,7 +77,7 @@ static void unlink_entry(struct glbp_names_entry *entry)
 static void done(struct glbp_job *job)
 {
     struct lookup_job *lookup = (struct lookup_job *)job;
-    struct glbp_names_entry *entry = lookup->entry;
+    struct glbp_resolver_entry *entry = lookup->entry;
     /* A waiter that asks again from its callback starts a lookup of its own. */
     unlink_entry(entry);
     struct glbp_lookup *waiter;
@@ -90,18 +90,18 @@ static void done(struct glbp_job *job)
     free(lookup);
 }
 
-static struct glbp_names_entry *find(struct glbp_names *names, const char *host)
+static struct glbp_resolver_entry *find(struct glbp_resolver *names, const char *host)
 {
-    for (struct glbp_names_entry *entry = names->entries; entry != NULL; entry = entry->next) {
+    for (struct glbp_resolver_entry *entry = names->entries; entry != NULL; entry = entry->next) {
         if (strcmp(entry->host, host) == 0)
             return entry;
     }
     return NULL;
 }
 
-static int begin(struct glbp_names *names, const char *host, struct glbp_names_entry **ret)
+static int begin(struct glbp_resolver *names, const char *host, struct glbp_resolver_entry **ret)
 {
-    struct glbp_names_entry *entry = calloc(1, sizeof(*entry));
+    struct glbp_resolver_entry *entry = calloc(1, sizeof(*entry));
     struct lookup_job *lookup = calloc(1, sizeof(*lookup));
     int result = UV_ENOMEM;
     if (entry == NULL || lookup == NULL)
@@ -126,10 +126,10 @@ err:
     return result;
 }
 
-int glbp_names_lookup(struct glbp_names *names, const char *host, struct glbp_lookup *lookup,
-                      glbp_lookup_cb on_done)
+int glbp_resolver_lookup(struct glbp_resolver *names, const char *host, struct glbp_lookup *lookup,
+                         glbp_lookup_cb on_done)
 {
-    struct glbp_names_entry *entry = find(names, host);
+    struct glbp_resolver_entry *entry = find(names, host);
     GLBP_ASSERT(lookup->entry == NULL);
     if (strlen(host) >= GLBP_NAME_SIZE)
         return UV_ENAMETOOLONG;

@@ -1,4 +1,4 @@
-#include "agent/net/place.h"
+#include "agent/net/local_address.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -23,13 +23,13 @@ static bool can_bind(const struct glbp_addr *addr)
     return bound;
 }
 
-static bool say_down(struct glbp_place *place, const struct glbp_iface *iface)
+static bool say_down(struct glbp_local_address *place, const struct glbp_iface *iface)
 {
     snprintf(place->why, sizeof(place->why), "interface %s is down", iface->name);
     return false;
 }
 
-static bool say_absent(struct glbp_place *place, const struct glbp_addr *addr)
+static bool say_absent(struct glbp_local_address *place, const struct glbp_addr *addr)
 {
     char text[GLBP_ADDR_TEXT_SIZE];
     glbp_addr_text(addr, text);
@@ -38,7 +38,7 @@ static bool say_absent(struct glbp_place *place, const struct glbp_addr *addr)
 }
 
 /* The interface of that name; NULL, and why, if no socket can live there. */
-static const struct glbp_iface *find_interface(struct glbp_place *place,
+static const struct glbp_iface *find_interface(struct glbp_local_address *place,
                                                const struct glbp_ifaces *ifaces, const char *name,
                                                bool v4)
 {
@@ -61,7 +61,7 @@ static const struct glbp_iface *find_interface(struct glbp_place *place,
 
 /* ---- The local address; each returns true with *ret, or false with place->why. ---- */
 
-static bool use_listen(struct glbp_place *place, const struct glbp_ifaces *ifaces,
+static bool use_listen(struct glbp_local_address *place, const struct glbp_ifaces *ifaces,
                        const struct glbp_addr *listen, struct glbp_addr *ret)
 {
     const struct glbp_iface *iface = glbp_ifaces_find(ifaces, listen);
@@ -75,9 +75,9 @@ static bool use_listen(struct glbp_place *place, const struct glbp_ifaces *iface
 
 /* An advertised address that was never seen here is one that leads here by translation; any way out
  * will do. */
-static bool use_advertise(struct glbp_place_memory *memory, struct glbp_place *place,
-                          const struct glbp_ifaces *ifaces, const struct glbp_addr *advertise,
-                          struct glbp_addr *ret)
+static bool use_advertise(struct glbp_local_address_memory *memory,
+                          struct glbp_local_address *place, const struct glbp_ifaces *ifaces,
+                          const struct glbp_addr *advertise, struct glbp_addr *ret)
 {
     const struct glbp_iface *iface = glbp_ifaces_find(ifaces, advertise);
     if (iface != NULL) {
@@ -100,7 +100,7 @@ static bool use_advertise(struct glbp_place_memory *memory, struct glbp_place *p
 }
 
 /* Loopback is not remembered: any real address that comes later replaces it. */
-static bool adopt(struct glbp_place_memory *memory, const struct glbp_iface *iface,
+static bool adopt(struct glbp_local_address_memory *memory, const struct glbp_iface *iface,
                   struct glbp_addr *ret)
 {
     if (glbp_addr_cmp(&memory->address, &iface->addr) != 0 || iface->grade > memory->grade)
@@ -113,15 +113,17 @@ static bool adopt(struct glbp_place_memory *memory, const struct glbp_iface *ifa
 }
 
 /* A virtual IP that stays behind when an interface loses its own address does not replace it. */
-static bool is_leftover(const struct glbp_place_memory *memory, const struct glbp_iface *iface)
+static bool is_leftover(const struct glbp_local_address_memory *memory,
+                        const struct glbp_iface *iface)
 {
     return iface->grade == GLBP_GRADE_FLOATING && memory->grade > GLBP_GRADE_FLOATING &&
            iface->index == if_nametoindex(memory->interface);
 }
 
 /* The address in use, or a better one of its interface. */
-static bool use_remembered(struct glbp_place_memory *memory, struct glbp_place *place,
-                           const struct glbp_ifaces *ifaces, struct glbp_addr *ret)
+static bool use_remembered(struct glbp_local_address_memory *memory,
+                           struct glbp_local_address *place, const struct glbp_ifaces *ifaces,
+                           struct glbp_addr *ret)
 {
     bool v4 = glbp_addr_is_v4(&memory->address);
     const struct glbp_iface *current = glbp_ifaces_find(ifaces, &memory->address);
@@ -139,7 +141,7 @@ static bool use_remembered(struct glbp_place_memory *memory, struct glbp_place *
 }
 
 /* Loopback will do only for an agent whose config mentions no other hosts. */
-static bool may_use_loopback(struct glbp_place *place, const struct glbp_config *config,
+static bool may_use_loopback(struct glbp_local_address *place, const struct glbp_config *config,
                              const struct glbp_ifaces *ifaces)
 {
     const char *name = config->transport.multicast_interface;
@@ -152,8 +154,8 @@ static bool may_use_loopback(struct glbp_place *place, const struct glbp_config 
 }
 
 /* Forgets an interface that is gone once a newer one is chosen: it is back under another name. */
-static void follow_rename(struct glbp_place_memory *memory, const struct glbp_ifaces *ifaces,
-                          const struct glbp_iface *chosen)
+static void follow_rename(struct glbp_local_address_memory *memory,
+                          const struct glbp_ifaces *ifaces, const struct glbp_iface *chosen)
 {
     if (memory->interface[0] != '\0' &&
         glbp_ifaces_named(ifaces, memory->interface, true) == NULL) {
@@ -173,9 +175,9 @@ static bool is_as_good(const struct glbp_iface *current, const struct glbp_iface
            glbp_iface_covers(current, &chosen->addr);
 }
 
-static bool use_automatic(struct glbp_place_memory *memory, struct glbp_place *place,
-                          const struct glbp_config *config, const struct glbp_ifaces *ifaces,
-                          struct glbp_addr *ret)
+static bool use_automatic(struct glbp_local_address_memory *memory,
+                          struct glbp_local_address *place, const struct glbp_config *config,
+                          const struct glbp_ifaces *ifaces, struct glbp_addr *ret)
 {
     struct glbp_addr addr;
     enum glbp_ownaddr_basis basis = glbp_ownaddr_choose(config, ifaces, &addr);
@@ -196,8 +198,8 @@ static bool use_automatic(struct glbp_place_memory *memory, struct glbp_place *p
     return adopt(memory, is_as_good(current, chosen) ? current : chosen, ret);
 }
 
-static bool find_local(struct glbp_place_memory *memory, const struct glbp_config *config,
-                       const struct glbp_ifaces *ifaces, struct glbp_place *place,
+static bool find_local(struct glbp_local_address_memory *memory, const struct glbp_config *config,
+                       const struct glbp_ifaces *ifaces, struct glbp_local_address *place,
                        struct glbp_addr *ret)
 {
     if (!glbp_addr_is_any(&config->transport.listen))
@@ -210,7 +212,7 @@ static bool find_local(struct glbp_place_memory *memory, const struct glbp_confi
 /* ---- Multicast. ---- */
 
 static bool find_multicast(const struct glbp_config *config, const struct glbp_ifaces *ifaces,
-                           const struct glbp_addr *local, struct glbp_place *place)
+                           const struct glbp_addr *local, struct glbp_local_address *place)
 {
     bool v4 = glbp_addr_is_v4(&config->transport.multicast_group);
     const struct glbp_iface *holder = glbp_ifaces_find(ifaces, local);
@@ -236,8 +238,9 @@ static bool find_multicast(const struct glbp_config *config, const struct glbp_i
     return true;
 }
 
-void glbp_place_find(struct glbp_place_memory *memory, const struct glbp_config *config,
-                     const struct glbp_ifaces *ifaces, struct glbp_place *ret)
+void glbp_local_address_find(struct glbp_local_address_memory *memory,
+                             const struct glbp_config *config, const struct glbp_ifaces *ifaces,
+                             struct glbp_local_address *ret)
 {
     memset(ret, 0, sizeof(*ret));
     struct glbp_addr local;
@@ -257,7 +260,7 @@ static bool same_addr(const struct glbp_addr *a, const struct glbp_addr *b)
     return glbp_addr_eq(a, b) && a->scope == b->scope;
 }
 
-bool glbp_place_eq(const struct glbp_place *a, const struct glbp_place *b)
+bool glbp_local_address_eq(const struct glbp_local_address *a, const struct glbp_local_address *b)
 {
     if (a->usable != b->usable || a->multicast != b->multicast || !same_addr(&a->own, &b->own) ||
         !same_addr(&a->listen, &b->listen))

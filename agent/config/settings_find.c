@@ -3,22 +3,22 @@
 #include <string.h>
 #include <strings.h>
 
-#include "agent/config/keys.h"
+#include "agent/config/settings.h"
 
 #define WORD_MAX 40 /* longer than any key */
 #define FAR_MAX  4  /* further off it is another word */
 
-const struct glbp_key_row *glbp_keys_find(const char *prefix, const char *key)
+const struct glbp_setting *glbp_settings_find(const char *prefix, const char *key)
 {
     size_t len = strlen(prefix);
-    for (size_t i = 0; i < glbp_keys_n; i++)
-        if (strncmp(glbp_keys[i].path, prefix, len) == 0 &&
-            strcasecmp(glbp_keys[i].path + len, key) == 0)
-            return &glbp_keys[i];
+    for (size_t i = 0; i < glbp_settings_n; i++)
+        if (strncmp(glbp_settings[i].path, prefix, len) == 0 &&
+            strcasecmp(glbp_settings[i].path + len, key) == 0)
+            return &glbp_settings[i];
     return NULL;
 }
 
-bool glbp_keys_is_list(const struct glbp_key_row *row)
+bool glbp_settings_is_list(const struct glbp_setting *row)
 {
     return row->kind == GLBP_KIND_OBJECTS || row->kind == GLBP_KIND_TEXTS ||
            row->kind == GLBP_KIND_URLS || row->kind == GLBP_KIND_UINTS;
@@ -41,7 +41,7 @@ static size_t min3(size_t a, size_t b, size_t c)
 }
 
 /* Optimal string alignment: Levenshtein's rows, and a third one for neighbours swapped. */
-size_t glbp_keys_distance(const char *a, const char *b)
+size_t glbp_settings_distance(const char *a, const char *b)
 {
     char x[WORD_MAX];
     char y[WORD_MAX];
@@ -74,25 +74,25 @@ static const char *leaf(const char *path)
     return dot == NULL ? path : dot + 1;
 }
 
-const char *glbp_keys_suggest(const char *prefix, const char *key)
+const char *glbp_settings_suggest(const char *prefix, const char *key)
 {
     size_t prefix_len = strlen(prefix);
     size_t least = strlen(key) / 3 + 1;
     const char *best = NULL;
     if (least > FAR_MAX)
         least = FAR_MAX;
-    for (size_t i = 0; i < glbp_keys_n; i++) {
-        const char *path = glbp_keys[i].path;
+    for (size_t i = 0; i < glbp_settings_n; i++) {
+        const char *path = glbp_settings[i].path;
         if (strncmp(path, prefix, prefix_len) != 0 || strchr(path + prefix_len, '.') != NULL)
             continue;
-        size_t distance = glbp_keys_distance(path + prefix_len, key);
+        size_t distance = glbp_settings_distance(path + prefix_len, key);
         if (distance < least || (distance == least && best == NULL)) {
             least = distance;
             best = path + prefix_len;
         }
     }
-    for (size_t i = 0; best == NULL && i < glbp_keys_n; i++)
-        if (glbp_keys_distance(leaf(glbp_keys[i].path), key) == 0)
-            best = glbp_keys[i].path;
+    for (size_t i = 0; best == NULL && i < glbp_settings_n; i++)
+        if (glbp_settings_distance(leaf(glbp_settings[i].path), key) == 0)
+            best = glbp_settings[i].path;
     return best;
 }

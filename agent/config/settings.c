@@ -1,6 +1,6 @@
 /* Every key of gateway.json, in the order in which people read them: an object's own row stands
  * before those of its members. `fallback` 0 with text in `shown` is a default that a rule makes. */
-#include "agent/config/keys.h"
+#include "agent/config/settings.h"
 
 #include <string.h>
 
@@ -15,13 +15,13 @@ static const char *const balancings[] = {"weighted", "round-robin", "host-depend
 #define FIELD(in, type, member)                                                                    \
     .place = (in), .offset = offsetof(struct type, member),                                        \
     .size = sizeof(((struct type *)NULL)->member)
-#define DRAFT(member)   FIELD(GLBP_PLACE_DRAFT, glbp_draft, member)
-#define CONFIG(member)  FIELD(GLBP_PLACE_CONFIG, glbp_config, member)
-#define KEY(member)     FIELD(GLBP_PLACE_KEY, glbp_key_draft, member)
-#define GROUP(member)   FIELD(GLBP_PLACE_GROUP, glbp_group_draft, member)
+#define DRAFT(member)   FIELD(GLBP_SCOPE_DRAFT, glbp_draft, member)
+#define CONFIG(member)  FIELD(GLBP_SCOPE_CONFIG, glbp_config, member)
+#define KEY(member)     FIELD(GLBP_SCOPE_KEY, glbp_key_draft, member)
+#define GROUP(member)   FIELD(GLBP_SCOPE_GROUP, glbp_group_draft, member)
 #define CORE(member)    GROUP(section.core.member)
-#define CHECK(member)   FIELD(GLBP_PLACE_CHECK, glbp_check_draft, member)
-#define GATEWAY(member) FIELD(GLBP_PLACE_GATEWAY, glbp_gateway_draft, member)
+#define CHECK(member)   FIELD(GLBP_SCOPE_CHECK, glbp_check_draft, member)
+#define GATEWAY(member) FIELD(GLBP_SCOPE_GATEWAY, glbp_gateway_draft, member)
 
 #define DEPRECATED(member) GROUP(section.deprecated.member), .deprecated = true
 
@@ -80,7 +80,7 @@ static bool same_presence(const void *a, const void *b)
 }
 
 /* clang-format off: a row is what it is about, and then what it says. */
-const struct glbp_key_row glbp_keys[] = {
+const struct glbp_setting glbp_settings[] = {
     {"node", TEXT(1, GLBP_NODE_MAX), DRAFT(node), SHOWN("host name in lower case"), FIXED(node),
      FORM(NAME), .help = "node name, unique in the cluster: 1 to 63 of a-z 0-9 . _ -"},
     {"cluster", TEXT(0, GLBP_CLUSTER_MAX), DRAFT(cluster), SHOWN("empty"), FIXED(cluster),
@@ -93,19 +93,19 @@ const struct glbp_key_row glbp_keys[] = {
     {"expand_env", BOOL(0), DRAFT(expand_env), SHOWN("true if the file is invalid without it"),
      .help = "replace ${NAME} in strings with environment variables"},
 
-    {"log", OBJECT(GLBP_PLACE_CONFIG), .help = "logging to stderr"},
+    {"log", OBJECT(GLBP_SCOPE_CONFIG), .help = "logging to stderr"},
     {"log.level", ENUM(log_levels, 3, 6), CONFIG(log_level),
      .help = "lowest severity that is logged"},
     {"log.format", ENUM(log_formats, 0, 0), CONFIG(log_json),
      .help = "plain text, or one JSON object per line"},
 
-    {"transport", OBJECT(GLBP_PLACE_DRAFT), .help = "UDP traffic between agents"},
+    {"transport", OBJECT(GLBP_SCOPE_DRAFT), .help = "UDP traffic between agents"},
     {"transport.listen", TEXT(1, ENDPOINT_MAX), DRAFT(listen), SHOWN("0.0.0.0:3222"),
      FIXED_AS(same_addr, transport), .fixed.shown = "transport.listen and the rest of transport",
      FORM(LISTEN), .help = "UDP address and port; the default is [::]:3222 when peers are IPv6"},
     {"transport.advertise", TEXT(1, ENDPOINT_MAX), DRAFT(advertise), SHOWN("chosen automatically"),
      FORM(ADDRESS), .help = "address at which other nodes reach this one, with or without a port"},
-    {"transport.multicast", OBJECT(GLBP_PLACE_CONFIG), SHOWN("on when peers is absent"),
+    {"transport.multicast", OBJECT(GLBP_SCOPE_CONFIG), SHOWN("on when peers is absent"),
      .help = "peer discovery by multicast"},
     {"transport.multicast.group", TEXT(1, ENDPOINT_MAX), DRAFT(multicast_group),
      SHOWN("239.255.32.22, or ff02::3222"), FORM(ADDRESS), .help = "multicast address"},
@@ -117,11 +117,11 @@ const struct glbp_key_row glbp_keys[] = {
      .help = "other agents: host, host:port or [IPv6%interface]:port; with keys, one reachable "
              "peer is enough to discover the rest"},
 
-    {"auth", OBJECT(GLBP_PLACE_CONFIG), .help = "authentication of datagrams"},
+    {"auth", OBJECT(GLBP_SCOPE_CONFIG), .help = "authentication of datagrams"},
     {"auth.mode", ENUM(auth_modes, 0, 0), CONFIG(auth.mode),
      .renamed = {"receive-only", "permissive"},
      .help = "enforce: accept signed datagrams only; permissive: unsigned ones, too"},
-    {"auth.keys", OBJECTS(GLBP_PLACE_DRAFT, glbp_draft, keys, GLBP_PLACE_KEY, glbp_key_draft),
+    {"auth.keys", OBJECTS(GLBP_SCOPE_DRAFT, glbp_draft, keys, GLBP_SCOPE_KEY, glbp_key_draft),
      .max = GLBP_KEYS_MAX, SHOWN("none"),
      .help = "signing keys; without one, any host that reaches the UDP port can join"},
     {"auth.keys[].id", UINT(1, UINT32_MAX, 0), KEY(id), SHOWN("required"),
@@ -142,7 +142,7 @@ const struct glbp_key_row glbp_keys[] = {
      .help = "URLs allowed in a pool, as scheme://host:port; * matches any part of the host, or "
              "any port; no port means the default port"},
 
-    {"http", OBJECT(GLBP_PLACE_CONFIG), .help = "the HTTP server"},
+    {"http", OBJECT(GLBP_SCOPE_CONFIG), .help = "the HTTP server"},
     {"http.listen", TEXT(0, ENDPOINT_MAX), DRAFT(http_listen), SHOWN("0.0.0.0:8080"),
      FIXED_AS(same_listen, http.listen), FORM(LISTEN),
      .help = "public address, for GET /pool; \"\": none"},
@@ -164,7 +164,7 @@ const struct glbp_key_row glbp_keys[] = {
     {"http.trusted_proxies", TEXTS(GLBP_PROXIES_MAX), DRAFT(proxies), SHOWN("127.0.0.0/8, ::1"),
      FORM(ADDRESS),
      .help = "reverse proxies whose X-Forwarded-For is trusted, as 10.0.0.7 or 10.0.0.0/8"},
-    {"http.tls", OBJECT(GLBP_PLACE_DRAFT), SHOWN("none"), FIXED_AS(same_presence, http.certificate),
+    {"http.tls", OBJECT(GLBP_SCOPE_DRAFT), SHOWN("none"), FIXED_AS(same_presence, http.certificate),
      .fixed.shown = "http.tls, to enable or disable HTTPS", .help = "HTTPS on http.listen"},
     {"http.tls.certificate", PATH(1, PATH_MAX_), DRAFT(tls_certificate), SHOWN("required"),
      .help = "PEM file with the certificate chain, server first; reloaded when it changes"},
@@ -173,7 +173,7 @@ const struct glbp_key_row glbp_keys[] = {
     {"http.haproxy_agent", TEXT(0, ENDPOINT_MAX), DRAFT(haproxy), SHOWN("none"),
      FIXED_AS(same_listen, http.haproxy), FORM(LISTEN),
      .help = "address for the agent-check of HAProxy, such as 0.0.0.0:8082"},
-    {"http.limits", OBJECT(GLBP_PLACE_CONFIG), .help = "limits on clients"},
+    {"http.limits", OBJECT(GLBP_SCOPE_CONFIG), .help = "limits on clients"},
     {"http.limits.connections", UINT(1, 1000000, 10000), CONFIG(http.limits.connections),
      FIXED(http.limits.connections), .help = "open connections"},
     {"http.limits.per_address", UINT(1, 1000000, 1000), CONFIG(http.limits.per_address),
@@ -191,7 +191,7 @@ const struct glbp_key_row glbp_keys[] = {
     {"http.limits.header_bytes", UINT(1024, 65536, 28672), CONFIG(http.limits.header_bytes),
      FIXED(http.limits.header_bytes), .help = "maximum size of a request header"},
 
-    {"dns", OBJECT(GLBP_PLACE_CONFIG), .help = "DNS server for the pool"},
+    {"dns", OBJECT(GLBP_SCOPE_CONFIG), .help = "DNS server for the pool"},
     {"dns.listen", TEXT(0, ENDPOINT_MAX), DRAFT(dns_listen), SHOWN("none"),
      FIXED_AS(same_listen, dns.listen), FORM(LISTEN),
      .help = "address for DNS queries over UDP and TCP, such as 0.0.0.0:5300"},
@@ -203,7 +203,7 @@ const struct glbp_key_row glbp_keys[] = {
     {"dns.nameservers", TEXTS(8), DRAFT(nameservers), SHOWN("ns.DOMAIN"),
      .help = "host names for the NS records, if a parent zone delegates the domain"},
 
-    {"groups", OBJECTS(GLBP_PLACE_DRAFT, glbp_draft, groups, GLBP_PLACE_GROUP, glbp_group_draft),
+    {"groups", OBJECTS(GLBP_SCOPE_DRAFT, glbp_draft, groups, GLBP_SCOPE_GROUP, glbp_group_draft),
      .min = 1, .max = GLBP_GROUPS_MAX, SHOWN("one, named default"),
      .help = "services whose gateways this host runs"},
     {"groups[].name", TEXT(1, GLBP_GROUP_NAME_MAX), GROUP(name), SHOWN("default"), FORM(NAME),
@@ -224,12 +224,12 @@ const struct glbp_key_row glbp_keys[] = {
              "host's value, while one is healthy"},
     {"groups[].priority", UINT(1, 255, 100), CORE(priority),
      .help = "election priority; the highest becomes the leader (AVG)"},
-    {"groups[].preempt", OBJECT(GLBP_PLACE_GROUP),
+    {"groups[].preempt", OBJECT(GLBP_SCOPE_GROUP),
      .help = "taking over from a leader with a lower priority"},
     {"groups[].preempt.enabled", BOOL(0), CORE(preempt), .help = "whether this node preempts"},
     {"groups[].preempt.delay_ms", UINT(0, HOUR_MS, 0), CORE(preempt_delay_ms),
      .help = "how long this node must be ready before it preempts"},
-    {"groups[].timers", OBJECT(GLBP_PLACE_GROUP),
+    {"groups[].timers", OBJECT(GLBP_SCOPE_GROUP),
      .help = "protocol timers; use the same values on every node"},
     {"groups[].timers.hello_ms", UINT(GLBP_HELLO_MS_MIN, GLBP_HELLO_MS_MAX, 250), CORE(hello_ms),
      .help = "interval between hellos"},
@@ -241,7 +241,7 @@ const struct glbp_key_row glbp_keys[] = {
     {"groups[].timers.witness_timeout_ms", UINT(10, 60000, 500), GROUP(section.witness_timeout_ms),
      .help = "connect timeout for probing the gateway of another node, and the minimum response "
              "timeout"},
-    {"groups[].weighting", OBJECT(GLBP_PLACE_GROUP),
+    {"groups[].weighting", OBJECT(GLBP_SCOPE_GROUP),
      .help = "share of the traffic that this gateway gets"},
     {"groups[].weighting.max", UINT(1, GLBP_WEIGHT_MAX, 100), CORE(weight_max),
      .help = "weight while all checks are up"},
@@ -268,7 +268,7 @@ const struct glbp_key_row glbp_keys[] = {
      .help = "interval at which clients fetch the pool"},
 
     {"groups[].checks",
-     OBJECTS(GLBP_PLACE_GROUP, glbp_group_draft, checks, GLBP_PLACE_CHECK, glbp_check_draft),
+     OBJECTS(GLBP_SCOPE_GROUP, glbp_group_draft, checks, GLBP_SCOPE_CHECK, glbp_check_draft),
      .max = 64, SHOWN("one: HEAD URL/health"), .shorthand = "url",
      .help = "health checks of the local gateway; each failing check lowers its weight"},
     {"groups[].checks[].name", TEXT(1, 63), CHECK(check.name), SHOWN("check1, check2, ..."),
@@ -311,12 +311,12 @@ const struct glbp_key_row glbp_keys[] = {
     {"groups[].checks[].verify", BOOL(1), CHECK(check.verify),
      .help = "HTTPS only: verify the certificate"},
 
-    {"frontend", OBJECT(GLBP_PLACE_DRAFT),
+    {"frontend", OBJECT(GLBP_SCOPE_DRAFT),
      .help = "settings for the Vite plugin of glbp-client; the agent only validates them"},
     {"frontend.agents", .kind = GLBP_KIND_URLS, .max = GLBP_MEMBERS_MAX, DRAFT(frontend_agents),
      SHOWN("none"), .help = "pool URLs"},
     {"frontend.gateways",
-     OBJECTS(GLBP_PLACE_DRAFT, glbp_draft, frontend_gateways, GLBP_PLACE_GATEWAY,
+     OBJECTS(GLBP_SCOPE_DRAFT, glbp_draft, frontend_gateways, GLBP_SCOPE_GATEWAY,
              glbp_gateway_draft),
      .max = GLBP_MEMBERS_MAX, SHOWN("none"), .shorthand = "url",
      .help = "fallback gateways, used while no agent is reachable"},
@@ -337,4 +337,4 @@ const struct glbp_key_row glbp_keys[] = {
 };
 /* clang-format on */
 
-const size_t glbp_keys_n = sizeof(glbp_keys) / sizeof(*glbp_keys);
+const size_t glbp_settings_n = sizeof(glbp_settings) / sizeof(*glbp_settings);

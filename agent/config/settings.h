@@ -1,13 +1,13 @@
 /* The table of keys of gateway.json: what may stand there, and what it means. The reader walks a
  * file along it; the table in docs/config.md is printed from it. */
-#ifndef GLBP_KEYS_H
-#define GLBP_KEYS_H
+#ifndef GLBP_CONFIG_SETTINGS_H
+#define GLBP_CONFIG_SETTINGS_H
 
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
-enum glbp_key_kind {
+enum glbp_setting_kind {
     GLBP_KIND_OBJECT,
     GLBP_KIND_OBJECTS, /* an array of them: `min`..`max` elements of `size` bytes */
     GLBP_KIND_UINT,    /* uint32_t `min`..`max` */
@@ -25,7 +25,7 @@ enum glbp_key_kind {
 };
 
 /* What the text of a TEXT or TEXTS setting is. That decides which other spellings it has. */
-enum glbp_key_form {
+enum glbp_setting_form {
     GLBP_FORM_VERBATIM,
     GLBP_FORM_NAME,         /* converted to lower case */
     GLBP_FORM_ADDRESS,      /* a host, address or network */
@@ -37,33 +37,33 @@ enum glbp_key_form {
     GLBP_FORM_COMMAND, /* a program and its arguments */
 };
 
-#define GLBP_KEY_PATH_SIZE 64 /* longer than any path of the table */
+#define GLBP_SETTING_PATH_SIZE 64 /* longer than any path of the table */
 
 /* Which struct a value goes into: the object of this kind that is read just now. */
-enum glbp_key_place {
-    GLBP_PLACE_DRAFT,
-    GLBP_PLACE_CONFIG,
-    GLBP_PLACE_KEY,
-    GLBP_PLACE_GROUP,
-    GLBP_PLACE_CHECK,
-    GLBP_PLACE_GATEWAY,
-    GLBP_PLACES,
+enum glbp_setting_scope {
+    GLBP_SCOPE_DRAFT,
+    GLBP_SCOPE_CONFIG,
+    GLBP_SCOPE_KEY,
+    GLBP_SCOPE_GROUP,
+    GLBP_SCOPE_CHECK,
+    GLBP_SCOPE_GATEWAY,
+    GLBP_SCOPES,
 };
 
 /* The part of struct glbp_config that a reload leaves as it is: only a restart changes it. */
-struct glbp_key_fixed {
+struct glbp_setting_fixed {
     size_t offset, size;
     bool (*same)(const void *a, const void *b); /* NULL: bytes are compared */
     const char *shown;                          /* what is fixed; NULL: the key */
 };
 
-struct glbp_key_row {
+struct glbp_setting {
     const char *path; /* "groups[].timers.hold_ms" */
-    enum glbp_key_kind kind;
-    enum glbp_key_form form;
-    enum glbp_key_place place;
-    size_t offset, size;    /* of the field; of one element for OBJECTS */
-    enum glbp_key_place of; /* OBJECTS: what its elements are */
+    enum glbp_setting_kind kind;
+    enum glbp_setting_form form;
+    enum glbp_setting_scope place;
+    size_t offset, size;        /* of the field; of one element for OBJECTS */
+    enum glbp_setting_scope of; /* OBJECTS: what its elements are */
     uint32_t min, max;
     uint32_t fallback;        /* of UINT, BOOL, ENUM: the default, or 0 where a rule makes it */
     const char *const *names; /* ENUM: NULL-terminated */
@@ -74,23 +74,23 @@ struct glbp_key_row {
     struct {
         const char *from, *to;
     } renamed; /* ENUM: a deprecated name and its replacement */
-    struct glbp_key_fixed fixed;
+    struct glbp_setting_fixed fixed;
 };
 
-extern const struct glbp_key_row glbp_keys[];
-extern const size_t glbp_keys_n;
+extern const struct glbp_setting glbp_settings[];
+extern const size_t glbp_settings_n;
 
 /* The row of prefix + key, e.g. "groups[]." and "name", in any case; NULL: no such key. */
-const struct glbp_key_row *glbp_keys_find(const char *prefix, const char *key);
+const struct glbp_setting *glbp_settings_find(const char *prefix, const char *key);
 
-bool glbp_keys_is_list(const struct glbp_key_row *row);
+bool glbp_settings_is_list(const struct glbp_setting *row);
 
 /* The key that was probably meant by an unknown one: a name beside it that differs in a letter or
  * two, or the same name elsewhere. Returns its path below `prefix`, or its whole path; NULL: no
  * idea. */
-const char *glbp_keys_suggest(const char *prefix, const char *key);
+const char *glbp_settings_suggest(const char *prefix, const char *key);
 
 /* Letters to add, drop, change or swap between two words; case, '_' and '-' do not count. */
-size_t glbp_keys_distance(const char *a, const char *b);
+size_t glbp_settings_distance(const char *a, const char *b);
 
 #endif

@@ -4,7 +4,7 @@
 #include <unistd.h>
 
 #include "agent/ctl/doctor.h"
-#include "agent/ctl/words.h"
+#include "agent/ctl/format.h"
 
 void glbp_doctor_busy(const char *whom)
 {

@@ -1,4 +1,4 @@
-#include "agent/check/web.h"
+#include "agent/check/curl_loop.h"
 
 #include <stdlib.h>
 
@@ -6,7 +6,7 @@
 
 /* Hands out what has ended. A callback may start and cancel transfers: curl keeps its list right.
  */
-static void reap(struct glbp_web *web)
+static void reap(struct glbp_curl_loop *web)
 {
     CURLMsg *msg;
     int left;
@@ -22,7 +22,7 @@ static void reap(struct glbp_web *web)
 
 static void on_poll(uv_poll_t *poll, int status, int events)
 {
-    struct glbp_web *web = poll->data;
+    struct glbp_curl_loop *web = poll->data;
     int flags = 0;
     /* curl asks the socket itself what is wrong with it. */
     if (status < 0)
@@ -41,7 +41,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
 
 static void on_timer(uv_timer_t *timer)
 {
-    struct glbp_web *web = timer->data;
+    struct glbp_curl_loop *web = timer->data;
     int running;
     curl_multi_socket_action(web->multi, CURL_SOCKET_TIMEOUT, 0, &running);
     reap(web);
@@ -52,7 +52,7 @@ static void on_poll_closed(uv_handle_t *handle)
     free(handle);
 }
 
-static uv_poll_t *watch(struct glbp_web *web, curl_socket_t fd)
+static uv_poll_t *watch(struct glbp_curl_loop *web, curl_socket_t fd)
 {
     uv_poll_t *poll = malloc(sizeof(*poll));
     if (poll == NULL)
@@ -68,7 +68,7 @@ static uv_poll_t *watch(struct glbp_web *web, curl_socket_t fd)
 
 static int on_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *socket_ctx)
 {
-    struct glbp_web *web = ctx;
+    struct glbp_curl_loop *web = ctx;
     uv_poll_t *poll = socket_ctx;
     int events = 0;
     if (what == CURL_POLL_REMOVE) {
@@ -97,7 +97,7 @@ static int on_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *so
 
 static int on_timeout(CURLM *multi, long timeout_ms, void *ctx)
 {
-    struct glbp_web *web = ctx;
+    struct glbp_curl_loop *web = ctx;
     /* Only remembered: curl must not be called from its own callback. */
     (void)multi;
     if (timeout_ms < 0) {
@@ -108,7 +108,7 @@ static int on_timeout(CURLM *multi, long timeout_ms, void *ctx)
     return 0;
 }
 
-int glbp_web_init(struct glbp_web *web, uv_loop_t *loop, struct glbp_names *names)
+int glbp_curl_loop_init(struct glbp_curl_loop *web, uv_loop_t *loop, struct glbp_resolver *names)
 {
     web->loop = loop;
     web->names = names;
@@ -124,19 +124,19 @@ int glbp_web_init(struct glbp_web *web, uv_loop_t *loop, struct glbp_names *name
     return 0;
 }
 
-void glbp_web_fini(struct glbp_web *web)
+void glbp_curl_loop_fini(struct glbp_curl_loop *web)
 {
     /* Closes what curl still holds, which asks for timeouts and descriptors for the last time. */
     curl_multi_cleanup(web->multi);
     uv_close((uv_handle_t *)&web->timer, NULL);
 }
 
-int glbp_web_add(struct glbp_web *web, CURL *easy)
+int glbp_curl_loop_add(struct glbp_curl_loop *web, CURL *easy)
 {
     return curl_multi_add_handle(web->multi, easy) == CURLM_OK ? 0 : UV_ENOMEM;
 }
 
-void glbp_web_remove(struct glbp_web *web, CURL *easy)
+void glbp_curl_loop_remove(struct glbp_curl_loop *web, CURL *easy)
 {
     curl_multi_remove_handle(web->multi, easy);
 }

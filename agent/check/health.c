@@ -1,10 +1,10 @@
-#include "agent/check/board.h"
+#include "agent/check/health.h"
 
 #include <stdlib.h>
 #include <string.h>
 
-struct glbp_board_group {
-    struct glbp_board *board;
+struct glbp_health_monitor_group {
+    struct glbp_health_monitor *board;
     uint32_t id;
     bool told; /* the health was, and need not be told again */
     struct glbp_health health;
@@ -14,8 +14,8 @@ struct glbp_board_group {
     struct glbp_check **checks;
 };
 
-void glbp_board_init(struct glbp_board *board, struct glbp_web *web, struct glbp_jobs *jobs,
-                     const struct glbp_checks_callbacks *callbacks)
+void glbp_health_monitor_init(struct glbp_health_monitor *board, struct glbp_curl_loop *web,
+                              struct glbp_jobs *jobs, const struct glbp_checks_callbacks *callbacks)
 {
     board->web = web;
     board->jobs = jobs;
@@ -26,7 +26,7 @@ void glbp_board_init(struct glbp_board *board, struct glbp_web *web, struct glbp
 }
 
 /* The latency of a BFF is that of its first http check; of its first tcp check if it has none. */
-static uint32_t latency_of(const struct glbp_board_group *group)
+static uint32_t latency_of(const struct glbp_health_monitor_group *group)
 {
     static const enum glbp_check_kind kinds[] = {GLBP_CHECK_HTTP, GLBP_CHECK_TCP};
     for (size_t k = 0; k < sizeof(kinds) / sizeof(kinds[0]); k++) {
@@ -38,7 +38,7 @@ static uint32_t latency_of(const struct glbp_board_group *group)
     return 0;
 }
 
-static struct glbp_health summarize(const struct glbp_board_group *group)
+static struct glbp_health summarize(const struct glbp_health_monitor_group *group)
 {
     struct glbp_health health = {.latency_us = latency_of(group)};
     for (size_t i = 0; i < group->checks_n; i++) {
@@ -62,7 +62,7 @@ static struct glbp_health summarize(const struct glbp_board_group *group)
 }
 
 /* Unknown withholds only the first eligibility: a reload takes no host out that serves. */
-static struct glbp_health conclude(struct glbp_board_group *group)
+static struct glbp_health conclude(struct glbp_health_monitor_group *group)
 {
     static const struct glbp_health nothing = {.decrement = 0};
     struct glbp_health health = summarize(group);
@@ -80,14 +80,14 @@ static struct glbp_health conclude(struct glbp_board_group *group)
     return health;
 }
 
-static void renew(struct glbp_board_group *group)
+static void renew(struct glbp_health_monitor_group *group)
 {
     group->judged = false;
     for (size_t i = 0; i < group->checks_n; i++)
         glbp_check_renew(group->checks[i]);
 }
 
-static void tell_health(struct glbp_board_group *group)
+static void tell_health(struct glbp_health_monitor_group *group)
 {
     const struct glbp_checks_callbacks *callbacks = group->board->callbacks;
     struct glbp_health health = conclude(group);
@@ -107,7 +107,7 @@ static void tell_health(struct glbp_board_group *group)
 
 static void on_run(void *ctx, struct glbp_check *check, bool changed, const char *text)
 {
-    struct glbp_board_group *group = ctx;
+    struct glbp_health_monitor_group *group = ctx;
     const struct glbp_checks_callbacks *callbacks = group->board->callbacks;
     const struct glbp_check_report report = {
         .group_id = group->id,
@@ -125,7 +125,7 @@ static void on_run(void *ctx, struct glbp_check *check, bool changed, const char
     tell_health(group);
 }
 
-static struct glbp_board_group *find_group(struct glbp_board *board, uint32_t id)
+static struct glbp_health_monitor_group *find_group(struct glbp_health_monitor *board, uint32_t id)
 {
     for (size_t i = 0; i < board->groups_n; i++) {
         if (board->groups[i].id == id)
@@ -135,7 +135,7 @@ static struct glbp_board_group *find_group(struct glbp_board *board, uint32_t id
 }
 
 /* Where the check of that name stands, or NULL. */
-static struct glbp_check **find_check(struct glbp_board_group *group, const char *name)
+static struct glbp_check **find_check(struct glbp_health_monitor_group *group, const char *name)
 {
     for (size_t i = 0; group != NULL && i < group->checks_n; i++) {
         if (group->checks[i] != NULL && strcmp(group->checks[i]->run.config->name, name) == 0)
@@ -144,7 +144,7 @@ static struct glbp_check **find_check(struct glbp_board_group *group, const char
     return NULL;
 }
 
-static void free_groups(struct glbp_board_group *groups, size_t n)
+static void free_groups(struct glbp_health_monitor_group *groups, size_t n)
 {
     for (size_t i = 0; groups != NULL && i < n; i++) {
         for (size_t j = 0; j < groups[i].checks_n; j++) {
@@ -157,10 +157,10 @@ static void free_groups(struct glbp_board_group *groups, size_t n)
 }
 
 /* The room for the checks of a config, with nothing in it. */
-static struct glbp_board_group *make_groups(struct glbp_board *board,
-                                            const struct glbp_config *config)
+static struct glbp_health_monitor_group *make_groups(struct glbp_health_monitor *board,
+                                                     const struct glbp_config *config)
 {
-    struct glbp_board_group *groups = calloc(config->groups_n, sizeof(*groups));
+    struct glbp_health_monitor_group *groups = calloc(config->groups_n, sizeof(*groups));
     if (groups == NULL)
         return NULL;
     for (size_t i = 0; i < config->groups_n; i++) {
@@ -177,10 +177,10 @@ static struct glbp_board_group *make_groups(struct glbp_board *board,
 }
 
 /* New checks for what the board does not have yet. Returns false when out of memory. */
-static bool fill_new(struct glbp_board *board, struct glbp_board_group *group,
+static bool fill_new(struct glbp_health_monitor *board, struct glbp_health_monitor_group *group,
                      const struct glbp_group_section *section)
 {
-    struct glbp_board_group *before = find_group(board, group->id);
+    struct glbp_health_monitor_group *before = find_group(board, group->id);
     for (size_t i = 0; i < section->checks_n; i++) {
         const struct glbp_check_config *config = &section->checks[i];
         if (find_check(before, config->name) != NULL)
@@ -193,7 +193,7 @@ static bool fill_new(struct glbp_board *board, struct glbp_board_group *group,
 }
 
 /* Whether a check that is down is left there. */
-static bool leaves_down(const struct glbp_board_group *before)
+static bool leaves_down(const struct glbp_health_monitor_group *before)
 {
     for (size_t i = 0; i < before->checks_n; i++) {
         if (before->checks[i] != NULL && before->checks[i]->judge.verdict == GLBP_VERDICT_DOWN)
@@ -203,10 +203,10 @@ static bool leaves_down(const struct glbp_board_group *before)
 }
 
 /* Moves the known ones over, with their new config. Cannot fail. */
-static void move_known(struct glbp_board *board, struct glbp_board_group *group,
+static void move_known(struct glbp_health_monitor *board, struct glbp_health_monitor_group *group,
                        const struct glbp_group_section *section)
 {
-    struct glbp_board_group *before = find_group(board, group->id);
+    struct glbp_health_monitor_group *before = find_group(board, group->id);
     if (before == NULL)
         return;
     group->told = before->told;
@@ -223,9 +223,9 @@ static void move_known(struct glbp_board *board, struct glbp_board_group *group,
     group->held = leaves_down(before) ? before->health : before->held;
 }
 
-int glbp_board_apply(struct glbp_board *board, const struct glbp_config *config)
+int glbp_health_monitor_apply(struct glbp_health_monitor *board, const struct glbp_config *config)
 {
-    struct glbp_board_group *groups = make_groups(board, config);
+    struct glbp_health_monitor_group *groups = make_groups(board, config);
     if (groups == NULL)
         return UV_ENOMEM;
     /* First all that can fail, which touches nothing that runs; then all that cannot. */
@@ -247,9 +247,9 @@ int glbp_board_apply(struct glbp_board *board, const struct glbp_config *config)
     return 0;
 }
 
-void glbp_board_renew(struct glbp_board *board, uint32_t group_id)
+void glbp_health_monitor_renew(struct glbp_health_monitor *board, uint32_t group_id)
 {
-    struct glbp_board_group *group = find_group(board, group_id);
+    struct glbp_health_monitor_group *group = find_group(board, group_id);
     if (group == NULL)
         return;
     renew(group);
@@ -257,7 +257,7 @@ void glbp_board_renew(struct glbp_board *board, uint32_t group_id)
     tell_health(group);
 }
 
-void glbp_board_fini(struct glbp_board *board)
+void glbp_health_monitor_fini(struct glbp_health_monitor *board)
 {
     free_groups(board->groups, board->groups_n);
     glbp_config_unref(board->config);

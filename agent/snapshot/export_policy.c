@@ -1,4 +1,4 @@
-#include "agent/snapshot/trust.h"
+#include "agent/snapshot/export_policy.h"
 
 #include "proto/group/pool.h"
 
@@ -24,14 +24,14 @@ static bool has_quorum(const struct glbp_table *table)
     return (table->head.flags & GLBP_HEAD_LONE) == 0 && live > 1 && live > lost;
 }
 
-enum glbp_trust glbp_pool_trust(struct glbp_pool_doc *pool, uint64_t mono_ms)
+enum glbp_export_level glbp_pool_export_level(struct glbp_pool_doc *pool, uint64_t mono_ms)
 {
     if (pool == NULL || !is_current(pool, mono_ms))
-        return GLBP_TRUST_STALE;
+        return GLBP_EXPORT_STALE;
     if (has_quorum(&pool->table))
-        return GLBP_TRUST_QUORUM;
+        return GLBP_EXPORT_QUORUM;
     for (size_t i = 0; i < pool->table.n; i++)
         if (glbp_pool_weight(&pool->table, &pool->table.gateways[i]) > 0)
-            return GLBP_TRUST_PARTIAL;
-    return GLBP_TRUST_EMPTY;
+            return GLBP_EXPORT_PARTIAL;
+    return GLBP_EXPORT_EMPTY;
 }
