@@ -1,3 +1,4 @@
+/* The messages of the library's error codes. */
 #include "proto/err.h"
 
 const char *glbp_strerror(int error)

@@ -1,8 +1,8 @@
-/* Results and asserts of the library.
+/* Error codes and assertions. A function that can fail returns 0 or a negative GLBP_E_*, and leaves
+ * its outputs unchanged on failure.
  *
- * A function that can fail returns 0 or one negative GLBP_E_*; its outputs are untouched on
- * failure. GLBP_ASSERT is for mistakes of the programmer only, never for input, and stays on in
- * release. The program that embeds the library defines glbp_assert_failed(); it must not return. */
+ * GLBP_ASSERT catches bugs, never bad input, and stays on in release builds. The program that
+ * embeds the library defines glbp_assert_failed(), which must not return. */
 #ifndef GLBP_ERR_H
 #define GLBP_ERR_H
 
@@ -19,7 +19,8 @@
 enum glbp_error { GLBP_ERRORS(GLBP_ERROR_ENUM) };
 #undef GLBP_ERROR_ENUM
 
-/* The text of an error; "ok" for 0, "unknown error" for a number that is none. Static storage. */
+/* The message for an error code, in static storage: "ok" for 0, "unknown error" if there is
+ * none. */
 const char *glbp_strerror(int error);
 
 _Noreturn void glbp_assert_failed(const char *what, const char *file, int line);

@@ -1,3 +1,4 @@
+/* Looks up the properties of events, and expands the message templates of event.h. */
 #include "proto/event.h"
 
 #include <string.h>
@@ -29,7 +30,7 @@ const char *glbp_reason_name(enum glbp_reason reason)
     return (unsigned)reason < GLBP_REASON_COUNT ? names[reason] : "?";
 }
 
-/* ---- wording ---- */
+/* ---- formatting ---- */
 
 static void put_addr(struct glbp_text *text, const struct glbp_addr *addr)
 {
@@ -96,7 +97,8 @@ static const char *why_text(const struct glbp_event *event)
     return texts[event->reason];
 }
 
-/* `at` up to its end or a bar, with the fields of the event; `why` stands for %w. */
+/* Appends the template `at`, up to its end or a '|', with the event's fields filled in. `why`
+ * replaces %w. */
 static void put(struct glbp_text *text, const char *at, const struct glbp_event *event,
                 const char *why)
 {

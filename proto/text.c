@@ -1,3 +1,4 @@
+/* A bounded string builder that needs no stdio. */
 #include "proto/text.h"
 
 #include <string.h>
@@ -36,7 +37,7 @@ void glbp_text_str(struct glbp_text *text, const char *str)
 
 void glbp_text_uint(struct glbp_text *text, uint64_t value)
 {
-    char digits[20]; /* 2^64 - 1 has as many */
+    char digits[20]; /* enough for 2^64 - 1 */
     size_t at = sizeof(digits);
     do {
         digits[--at] = (char)('0' + value % 10);

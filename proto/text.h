@@ -1,5 +1,5 @@
-/* Builds a text in a caller's buffer without stdio: always NUL-terminated, cut where the buffer
- * ends.
+/* Builds a string in the caller's buffer without stdio. The string is always NUL-terminated, and
+ * truncated to fit.
  *
  *     char buf[64];
  *     struct glbp_text text;
@@ -7,8 +7,7 @@
  *     glbp_text_str(&text, "silent for ");
  *     glbp_text_uint(&text, silent_ms);
  *     glbp_text_str(&text, " ms");
- *     return text.len;
- */
+ *     return text.len; */
 #ifndef GLBP_TEXT_H
 #define GLBP_TEXT_H
 
@@ -21,11 +20,10 @@ struct glbp_text {
     size_t len; /* bytes written, without the NUL; below cap */
 };
 
-/* Starts an empty text. buf: cap bytes, borrowed as long as the text is built; cap is above 0. */
+/* Starts an empty string in `buf`, which has cap > 0 bytes and must outlive *text. */
 void glbp_text_init(struct glbp_text *text, char *buf, size_t cap);
 
-/* Each appends as much as fits. str is NUL-terminated; bytes are `len` characters, copied as they
- * stand; uint is decimal; hex is lower case without leading zeros. */
+/* Each appends as much as fits. Nothing is escaped, and numbers are decimal. */
 void glbp_text_char(struct glbp_text *text, char c);
 void glbp_text_str(struct glbp_text *text, const char *str);
 void glbp_text_bytes(struct glbp_text *text, const char *bytes, size_t len);

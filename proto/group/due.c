@@ -1,4 +1,4 @@
-/* When hellos are due (rules L1 and L5), and what else the next step has to look at. */
+/* Schedules hellos (rules L1 and L5), and flags the work that a change of members causes. */
 #include "proto/group/group.h"
 
 #define HELLO_SPACING_MS 10
@@ -65,7 +65,7 @@ uint64_t glbp_due_hello_ms(const struct glbp_group *group)
     return at_ms;
 }
 
-/* A hello was said: when is the next one? */
+/* Schedules the next hello after one was sent, with 10% jitter. */
 static void plan_hello(struct glbp_group *group)
 {
     struct glbp_due *due = &group->due;

@@ -1,12 +1,14 @@
-/* The states of a node as one table of rows (rules C6 to C8, L6). Guards are pure. Of the rows of a
- * state and trigger the first one whose guard holds fires; glbp_election_run() repeats that until
- * none does. A row with `tick` acts on what is missing: only on a tick, since only then was the
- * socket drained; between ticks it is passed over, and a tick is due at once. */
+/* The election state machine, as a table of transitions (rules C6 to C8, L6).
+ *
+ * The first row whose state, trigger and guard match fires, and glbp_election_run() repeats that
+ * until none does. Guards have no side effects. A row marked `tick` depends on silence, so it fires
+ * only on a tick, when all pending datagrams have been read. Between ticks it is skipped, and a
+ * tick becomes due at once. */
 #include "proto/group/election.h"
 
 #include <string.h>
 
-/* ---- what the guards ask ---- */
+/* ---- guards ---- */
 
 static uint64_t window_ms(const struct glbp_group *group)
 {
@@ -39,7 +41,7 @@ static bool usable(struct glbp_group *group)
     return group->link != GLBP_LINK_DOWN && !group->senders.namesake.present;
 }
 
-/* Whose claim is the greatest; "" nobody's. */
+/* The name of the node with the greatest claim; "" if there is none. */
 static const char *leader(const struct glbp_group *group)
 {
     return group->claims.present ? group->claims.avg : "";
@@ -50,7 +52,7 @@ static bool beaten(struct glbp_group *group)
     return strcmp(leader(group), group->me.node) != 0;
 }
 
-/* The AVG's table names this node as the one that takes over. */
+/* True if the leader's table names this node as the standby. */
 static bool named(struct glbp_group *group)
 {
     return group->claims.present && !group->gather.kept &&
@@ -63,7 +65,7 @@ static bool follows(struct glbp_group *group)
     return group->claims.present && !named(group);
 }
 
-/* When it has listened for a whole window without a claim. */
+/* When this node will have listened for a whole window without hearing a claim. */
 static uint64_t listened_ms(const struct glbp_group *group)
 {
     uint64_t since_ms = group->role.listen_ms;
@@ -77,7 +79,7 @@ static bool no_avg(struct glbp_group *group)
     return !group->claims.present && group->now.mono_ms >= listened_ms(group);
 }
 
-/* None of those that hear this node, and follow nobody either, ranks higher. */
+/* True if no neighbour in Speak outranks this node. */
 static bool ranks_first(struct glbp_group *group)
 {
     const struct glbp_member *self = glbp_member_self(group);
@@ -90,7 +92,7 @@ static bool ranks_first(struct glbp_group *group)
     return true;
 }
 
-/* Would claim, but for a greater table that it may have to ask for first. */
+/* True if this node should claim leadership, once it has fetched any newer table. */
 static bool wants_claim(struct glbp_group *group)
 {
     if (group->claims.present)
@@ -129,7 +131,7 @@ static bool preempted(struct glbp_group *group)
     return member != NULL && glbp_member_preempts(group, member);
 }
 
-/* ---- the table ---- */
+/* ---- the transition table ---- */
 
 #define IN(state) (1U << (state))
 #define SPEAK     IN(GLBP_SPEAK)
@@ -163,7 +165,7 @@ const struct glbp_election_row *glbp_election_rows(size_t *ret_n)
     return rows;
 }
 
-/* Where a state may go at all: what the rows say, and Disabled -> Initial at the start. */
+/* True if a row leads from `from` to `to`. Disabled -> Initial, at startup, needs no row. */
 static bool allowed(enum glbp_state from, enum glbp_state to)
 {
     if (from == GLBP_DISABLED)
@@ -174,9 +176,9 @@ static bool allowed(enum glbp_state from, enum glbp_state to)
     return false;
 }
 
-/* ---- moving ---- */
+/* ---- firing a transition ---- */
 
-/* Why there is no AVG any more, from what is known of the last one. */
+/* Adds to the event how the previous leader went: it fell silent, shut down or stepped down. */
 static void explain_loss(struct glbp_group *group, struct glbp_event *event)
 {
     const struct glbp_member *avg = glbp_member_find(group, group->claims.avg);
@@ -235,7 +237,8 @@ static void give_up(struct glbp_group *group, enum glbp_reason why)
     struct glbp_event *event = glbp_emit(group, GLBP_EV_RESIGN);
     event->reason = why;
     memcpy(event->node, group->table.head.standby, sizeof(event->node));
-    group->role.preempt_ms = group->now.mono_ms + group->config.hold_ms; /* not to have it back */
+    /* Do not take leadership straight back by preempting (rule C8). */
+    group->role.preempt_ms = group->now.mono_ms + group->config.hold_ms;
     glbp_due_repeats(group, 2, 10);
 }
 
@@ -291,14 +294,14 @@ bool glbp_election_run(struct glbp_group *group, enum glbp_trigger trigger)
         if (row != NULL) {
             move(group, row);
             moves++;
-            GLBP_ASSERT(moves < 2 * GLBP_STATES); /* no circle of rows without time going by */
+            GLBP_ASSERT(moves < 2 * GLBP_STATES); /* the transitions must not form a cycle */
         }
         again = row != NULL && trigger == GLBP_ON_SETTLE;
     }
     return moves > 0;
 }
 
-/* ---- when time alone may fire a row ---- */
+/* ---- deadlines ---- */
 
 static void sooner(uint64_t now_ms, uint64_t at_ms, uint64_t *due_ms)
 {
@@ -306,7 +309,7 @@ static void sooner(uint64_t now_ms, uint64_t at_ms, uint64_t *due_ms)
         *due_ms = at_ms;
 }
 
-/* When the greatest claim is too old, unless there is news of it. */
+/* When the leader's claim expires, unless it is announced again. */
 static uint64_t claim_ends_ms(struct glbp_group *group)
 {
     const struct glbp_member *avg = glbp_member_find(group, group->claims.avg);

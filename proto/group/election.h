@@ -1,4 +1,4 @@
-/* The rows of the table of states, for those that run, test or draw them. */
+/* The transition table of the election state machine, shared with core.c and the tests. */
 #ifndef GLBP_ELECTION_H
 #define GLBP_ELECTION_H
 
@@ -7,21 +7,20 @@
 struct glbp_election_row {
     unsigned from; /* set of states: bit 1 << enum glbp_state */
     enum glbp_trigger trigger;
-    bool (*guard)(struct glbp_group *group); /* pure */
+    bool (*guard)(struct glbp_group *group); /* has no side effects */
     enum glbp_state to;
     enum glbp_reason why;
-    bool on_tick;     /* acts on what is missing: only once the socket was drained */
-    const char *when; /* the guard in words, for the drawn table */
+    bool on_tick;     /* depends on silence, so it fires only after all datagrams were read */
+    const char *when; /* the guard as docs/protocol.md describes it */
 };
 
 const struct glbp_election_row *glbp_election_rows(size_t *ret_n);
 
-/* The one place that changes the state: checks that the table allows it, emits STATECHANGE, and a
- * hello is due at once. */
+/* The only function that changes the state. Asserts that the transition is allowed, emits
+ * GLBP_EV_STATE, and schedules a hello. */
 void glbp_election_set_state(struct glbp_group *group, enum glbp_state to, enum glbp_reason why);
 
-/* Listens anew, for a whole window, and solicits: on the way into Listen, and there after a stall.
- */
+/* Starts a full Listen window and solicits hellos. Called on entering Listen, and after a stall. */
 void glbp_election_listen(struct glbp_group *group);
 
 #endif

@@ -1,5 +1,5 @@
-/* Removes a gateway that has no agent, whatever its URL answers: on an operator's request from any
- * node (rule G15), or because its agent now runs in another cluster (rule T11). */
+/* Removes a gateway that has no agent, even if it passes its probes: on an operator's request from
+ * any node (rule G15), or because its agent now runs in another cluster (rule T11). */
 #include "proto/group/group.h"
 
 #include <string.h>

@@ -1,11 +1,11 @@
-/* Before a claim the greatest table that a live member holds is asked for (rule C10). */
+/* Before this node claims leadership, fetches the newest table that a live member has, so that
+ * gateways keep their slots (rule C10). */
 #include "proto/group/group.h"
 
 #define EVERY_MS 100
 
-/* Of two that hold the same table the one heard last may be dead already: then it is the other's
- * turn.
- */
+/* True if `a` should get the next request rather than `b`, which has the same table. Prefers the
+ * one heard last, but not twice in a row, because it may have died since. */
 static bool is_next(const struct glbp_group *group, const struct glbp_member *a,
                     const struct glbp_member *b)
 {
@@ -14,7 +14,7 @@ static bool is_next(const struct glbp_group *group, const struct glbp_member *a,
     return a->direct_ms > b->direct_ms;
 }
 
-/* The live member that holds the greatest stamp, if that is above ours. */
+/* The live member with the newest table, or NULL if none is newer than this node's. */
 static const struct glbp_member *ahead(const struct glbp_group *group)
 {
     const struct glbp_member *best = NULL;

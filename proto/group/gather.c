@@ -1,4 +1,4 @@
-/* Tables on their way in (rules R3 to R5): slices are gathered, and a table is applied whole. */
+/* Receives tables (rules R3 to R5): reassembles the slices, and applies only complete tables. */
 #include "proto/group/group.h"
 
 #include <string.h>
@@ -9,15 +9,15 @@ static void gather_drop(struct glbp_group *group)
     group->gather.have = 0;
 }
 
-/* True if a table of that AVG may be applied now. */
+/* True if this node follows the leader `avg`, and may therefore apply its tables. */
 static bool of_followed(const struct glbp_group *group, const char *avg)
 {
     return group->role.state != GLBP_ACTIVE && group->claims.present &&
            strcmp(avg, group->claims.avg) == 0;
 }
 
-/* Told once a claim: the AVG's table has no room here, so this node serves an old one until its
- * config allows more. */
+/* Warns, once per claim, that the leader's table exceeds max_members. This node serves an old table
+ * until the setting is raised. */
 static void tell_too_large(struct glbp_group *group)
 {
     const struct glbp_claims *claims = &group->claims;
@@ -68,8 +68,7 @@ static void gather_put(struct glbp_gather *gather, size_t index, const struct gl
     gather->have++;
 }
 
-/* All are there: checks what one slice alone could not, that they ascend across slices, and that
- * each has a number of its own. */
+/* Validates what a single slice cannot show: names ascend across slices, and slots are unique. */
 static bool is_sound(const struct glbp_table *table)
 {
     bool taken[GLBP_MEMBERS_MAX + 1] = {false};
@@ -83,7 +82,7 @@ static bool is_sound(const struct glbp_table *table)
     return true;
 }
 
-/* A member that this node does not hear is what the table says. */
+/* Copies a table entry into the record of a member that this node does not hear. */
 static void take_gateway(struct glbp_group *group, struct glbp_member *member,
                          const struct glbp_gateway *gateway)
 {
@@ -119,14 +118,14 @@ void glbp_gather_adopt_members(struct glbp_group *group)
                                         member->said_ms + member->said.hold_ms > group->now.mono_ms;
         bool dead =
             gateway->state == GLBP_GATEWAY_DOWN && (gateway->word & GLBP_FLAG_ELIGIBLE) != 0;
-        if (!heard) /* … or this node itself, while it remembers its last life */
+        if (!heard) /* includes this node itself, when it restores the state file */
             take_gateway(group, member, gateway);
         if (!heard || !dead)
             glbp_probe_learn(member, dead);
     }
 }
 
-/* Once an AVG: what it decides for all is not what our own config says. */
+/* Warns, once per term, if the settings that the leader imposes differ from the local ones. */
 static void tell_differing(struct glbp_group *group, const struct glbp_stamp *before)
 {
     const struct glbp_head *head = &group->table.head;
@@ -154,7 +153,7 @@ static void apply(struct glbp_group *group)
     glbp_due_hello_spread(group);
 }
 
-/* Applies what is gathered once it is whole and its AVG is the one followed. */
+/* Applies the reassembled table once it is complete and its source is acceptable (rule R3). */
 static void try_apply(struct glbp_group *group)
 {
     struct glbp_gather *gather = &group->gather;
@@ -198,7 +197,7 @@ void glbp_gather_slice(struct glbp_group *group)
     try_apply(group);
 }
 
-/* ---- a newer table that did not come ---- */
+/* ---- requesting a missed table ---- */
 
 static uint64_t patience_ms(const struct glbp_group *group)
 {
@@ -227,11 +226,12 @@ void glbp_gather_hear(struct glbp_group *group, const struct glbp_member *member
         gather->ask_ms = group->now.mono_ms + patience_ms(group);
         gather->holder = 0;
     }
-    if (member->said.state != GLBP_ACTIVE) /* the AVG sends it again by itself */
+    if (member->said.state != GLBP_ACTIVE) /* the leader resends unprompted (rule R2) */
         gather->holder = member->id;
 }
 
-/* Rule R4: one is asked, the one heard last; another one only after as long again. */
+/* Requests the table from the follower last heard to have it, and waits before the next request
+ * (rule R4). */
 static void ask(struct glbp_group *group)
 {
     struct glbp_gather *gather = &group->gather;
@@ -249,7 +249,7 @@ void glbp_gather_settle(struct glbp_group *group)
     try_apply(group);
     if (gather->total != 0 && !gather->followed &&
         group->now.mono_ms > gather->begun_ms + group->config.hello_ms)
-        gather_drop(group); /* slices that overtook a claim that never came */
+        gather_drop(group); /* the slices' leader has not become this node's leader in time */
     ask(group);
 }
 

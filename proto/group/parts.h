@@ -1,110 +1,114 @@
-/* What one group remembers, in parts. Each part is written by one file, named beside it; the others
- * read it. */
+/* The parts of struct glbp_group. Each part is written by one file and only read by the others. Its
+ * comment names that file after a semicolon, which tests/lint/parts.mjs relies on.
+ *
+ * Points in time are in monotonic milliseconds. */
 #ifndef GLBP_PARTS_H
 #define GLBP_PARTS_H
 
 #include "proto/core.h"
 #include "proto/wire/replay.h"
 
-/* ---- one member ---- */
+/* ---- members ---- */
 
-/* What the url of a gateway says; probe.c. */
+/* The state of the probes of one gateway's URL; probe.c. */
 struct glbp_probing {
-    bool wanted;          /* a question is due as soon as the output has room */
-    bool doubted;         /* the agent does not speak for its gateway: what follows counts */
-    bool dead;            /* it refused, or failed twice in a row, and did not answer since */
-    bool failed;          /* it was, since its agent had a verdict last */
-    bool told;            /* a warning said that it does not answer */
+    bool wanted;          /* a probe is due, and waits for room in the output */
+    bool doubted;         /* its agent is silent or has no check results, so probes decide */
+    bool dead;            /* a probe was refused or too many failed, and none has passed since */
+    bool failed;          /* probes marked it down, and its agent has not reported since */
+    bool told;            /* a warning about the unresponsive URL is in effect */
     bool closed;          /* the last probe found nothing there that could take requests */
     bool outlived;        /* it responded after its agent fell silent */
-    uint32_t failed_row;  /* failed in a row */
-    uint32_t status;      /* of its last answer while its agent spoke for it; 0 none */
-    uint64_t answered_ms; /* … when that was */
-    uint64_t asked_ms;    /* 0 never */
+    uint32_t failed_row;  /* consecutive failed probes */
+    uint32_t status;      /* usual HTTP status, seen while reported healthy; 0 unknown */
+    uint64_t answered_ms; /* last passed probe while its agent was reporting; 0 never */
+    uint64_t asked_ms;    /* when the last probe started; 0 makes the next one due at once */
 };
 
-/* A node's latest word on whether it leads; claim.c. */
+/* A node's latest announcement of whether it leads; claim.c. */
 struct glbp_claim {
-    uint64_t incarnation, seq; /* of its hello that said so */
-    uint64_t since;            /* the term with which it began to lead; 0: it does not */
+    uint64_t incarnation, seq; /* of the hello with the announcement */
+    uint64_t since;            /* its starting term as leader; 0: it does not lead */
     uint32_t followers;
-    bool is_signed;   /* the node that passed it on signs */
-    uint64_t via;     /* the id of that node: the way back to this AVG */
-    uint64_t news_ms; /* when it said so, as far as this node knows */
+    bool is_signed;   /* the claim arrived in a signed hello (rule C4) */
+    uint64_t via;     /* id of the node that delivered it: the next hop to the leader */
+    uint64_t news_ms; /* when it was announced, as far as this node knows */
 };
 
 /* Slow start of a gateway; ramp.c. */
 struct glbp_ramp {
     uint8_t step;      /* 1..GLBP_RAMP_STEPS - 1; 0: not in slow start */
-    uint64_t since_ms; /* when this step began; 0: it has not */
+    uint64_t since_ms; /* when the current step began; 0 not yet */
 };
 
 /* One node of the group, this one included (`self`). */
 struct glbp_member {
     char node[GLBP_NODE_SIZE];
     bool self;
-    bool heard_hello; /* a hello of it was applied in this life: else the table told of it */
-    bool settled;     /* more than one of this incarnation was: it may enter the table (rule G1) */
+    bool heard_hello; /* a hello was applied; otherwise known only from a table or claim */
+    bool settled;     /* this incarnation sent two hellos, so it may be listed (rule G1) */
     bool alive;       /* rule L4; always true for self */
     bool resigned;
-    bool leaves;   /* … and its gateway ended with it */
-    bool believed; /* it proved to be no recording since it was last lost (rule T3) */
+    bool leaves;   /* its gateway is gone too: leave_on_terminate or `glbpctl forget` */
+    bool believed; /* it has proved not to be a replay since it was last lost (rule T3) */
     bool is_signed;
     uint64_t incarnation;
     uint64_t id;                         /* glbp_node_id() */
-    struct glbp_report said;             /* its latest word */
+    struct glbp_report said;             /* its last reported state */
     bool url_allowed, agent_url_allowed; /* by url_allow */
-    bool follows_us;                     /* the last AVG that it named is this node */
-    uint64_t counts_ms;                  /* … but counts as a follower from then on */
-    uint64_t met_ms;                     /* since when it is heard without a gap of a hold */
-    uint64_t hears_ms;                   /* it heard this node last, as its hellos say; 0 never */
-    struct glbp_claim claim;             /* by itself or through others */
-    uint64_t alive_ms;                   /* the last proof of life dates from here; 0 never */
-    uint64_t direct_ms;                  /* last fresh datagram from itself; 0 never */
-    uint64_t said_ms;    /* its latest word was heard, from itself or through others */
-    uint64_t said_seq;   /* … with this seq */
-    uint64_t direct_seq; /* highest seq heard from itself */
-    uint64_t known_seq;  /* highest seq known, directly or by report */
-    uint64_t lost_ms;    /* when it was lost; 0 alive */
-    bool spared;         /* … but its gateway is among the last that serve (rule G7) */
+    bool follows_us;                     /* the last leader that it named is this node */
+    uint64_t counts_ms;                  /* when it starts to count as a follower (rule C1) */
+    uint64_t met_ms;                     /* since when it is heard with no gap of a hold */
+    uint64_t hears_ms;                   /* when it last heard this node; 0 never */
+    struct glbp_claim claim;             /* heard directly, or repeated by others */
+    uint64_t alive_ms;                   /* last proof of life; 0 never */
+    uint64_t direct_ms;                  /* last fresh datagram from it; 0 never */
+    uint64_t said_ms;                    /* when its last hello, direct or relayed, arrived */
+    uint64_t said_seq;                   /* seq of that hello */
+    uint64_t direct_seq;                 /* highest seq received from it directly */
+    uint64_t known_seq;                  /* highest seq received, or listed by others */
+    uint64_t lost_ms;                    /* start of its removal timeout; 0 while alive */
+    bool spared; /* exempt from that timeout: too many agents are gone (rule G7) */
     uint64_t max_gap_ms;
-    uint32_t asks; /* since it was last heard directly */
+    uint32_t asks; /* queries since it was last heard directly (rule L3) */
     uint64_t next_ask_ms;
     struct glbp_probing probing;
     struct glbp_ramp ramp;
-    bool expired;     /* silent for timeout_ms; seek.c */
-    bool oneway_told; /* warnings that stand */
+    bool expired; /* silent for timeout_ms; seek.c */
+    /* Warnings in effect, so that each is logged once: a one-way link, different timers, and the
+     * same URL as this node. */
+    bool oneway_told;
     bool differs_told;
     bool twin_told;
-    uint32_t slot; /* in the table held; 0: it is not there */
+    uint32_t slot; /* its slot in the current table; 0 unlisted */
 };
 
-/* Kept ascending by name; member.c. */
+/* All member records, sorted by name; member.c. */
 struct glbp_members {
     size_t n;                /* self included */
-    struct glbp_member *all; /* max_members */
-    uint64_t *ids;           /* of each, for a fast search */
+    struct glbp_member *all; /* capacity: max_members */
+    uint64_t *ids;           /* copy of all[i].id, for fast searches */
     size_t self_at;          /* index of this node's own record */
-    size_t found_at;         /* … and of the one found last */
+    size_t found_at;         /* index of the last lookup's result */
 };
 
-/* When the members are looked at next; liveness.c. */
+/* The cached deadline of failure detection; liveness.c. */
 struct glbp_liveness {
     uint64_t due_ms;
-    uint64_t looked_ms; /* when that was found */
+    uint64_t looked_ms; /* when due_ms was computed */
 };
 
-/* When their urls are asked next; probe.c. */
+/* The probe schedule; probe.c. */
 struct glbp_probes {
     uint64_t due_ms;
-    bool wanted; /* some question waits for room in the output */
+    bool wanted; /* a probe waits for room in the output */
 };
 
 /* ---- this node ---- */
 
 #define GLBP_SEQ_MARKS 24
 
-/* Its name in datagrams; self.c. */
+/* This node's identity as a sender; self.c. */
 struct glbp_self {
     char node[GLBP_NODE_SIZE];
     uint64_t incarnation;
@@ -112,25 +116,27 @@ struct glbp_self {
     uint64_t seq; /* of the next datagram */
     struct {
         uint64_t mono_ms, seq;
-    } marks[GLBP_SEQ_MARKS]; /* ring: which seq was sent when */
+    } marks[GLBP_SEQ_MARKS]; /* ring buffer of send times, for rule T3 */
     size_t mark;
     uint64_t sent;
-    uint32_t newest_key; /* rule T10 */
-    uint64_t keyed_ms;   /* since when all nodes have a key; 0: one has none */
+    uint32_t newest_key; /* see glbp_group_newest_key() (rule T10) */
+    uint64_t keyed_ms;   /* since when every node has a key; 0 while one has none */
 };
 
-/* Its gateway; weight.c. */
+/* The inputs to the local gateway's weight; weight.c. */
 struct glbp_weighting {
-    bool due; /* health, commands or config are news */
+    bool due; /* health, commands or configuration changed */
     struct glbp_health health;
-    bool health_known; /* a GLBP_IN_HEALTH came */
-    bool below;        /* fell below `lower` and is not yet at `upper` again */
+    bool health_known; /* a GLBP_IN_HEALTH has arrived */
+    bool below;        /* the weight fell below `lower`, and has not reached `upper` since */
     struct glbp_commands commands;
 };
 
-/* What hellos said last; hello.c. */
+/* State carried from one hello to the next; hello.c. */
 struct glbp_hello {
-    uint64_t term;                    /* of the table held then: its slices may go out */
+    /* The table's term as of the last hello. A leader sends no slices of a term before a hello has
+     * announced it. */
+    uint64_t term;
     size_t heard_from, unproven_from; /* where the lists of the next hello begin */
 };
 
@@ -146,66 +152,66 @@ struct glbp_seek {
     uint64_t due_ms;
 };
 
-/* When the process stood still; stall.c. */
+/* Stalls of this process; stall.c. */
 struct glbp_stall {
-    uint64_t step_ms;  /* the last step; 0 none yet */
-    uint64_t begun_ms; /* the stall whose backlog is being drained; 0 none */
+    uint64_t step_ms;  /* time of the last step; 0 none yet */
+    uint64_t begun_ms; /* start of the stall whose backlog is being read; 0 none */
     uint64_t n, ms_max;
 };
 
-/* What is due when; due.c. */
+/* Pending work and the hello schedule; due.c. */
 struct glbp_due {
-    bool members;       /* what the world is shown of them changed */
-    bool table, probes; /* … and so may what depends on them */
-    uint64_t hello_ms;  /* the regular hello */
-    uint64_t soon_ms;   /* an early one; GLBP_NEVER_MS none */
-    uint64_t said_ms;   /* the last one was sent; 0 never */
-    uint32_t solicits;  /* hellos that ask everybody for one, still to come */
-    uint32_t repeats;   /* of a goodbye or of an empty `follows`, still to come */
+    bool members;       /* report members_changed in the output */
+    bool table, probes; /* recompute the table; reschedule the probes */
+    uint64_t hello_ms;  /* the next regular hello */
+    uint64_t soon_ms;   /* the next extra hello; GLBP_NEVER_MS none */
+    uint64_t said_ms;   /* when the last hello was sent; 0 never */
+    uint32_t solicits;  /* soliciting hellos still to send (rule L5) */
+    uint32_t repeats;   /* goodbyes or handover hellos still to send */
     uint64_t repeat_ms;
-    uint64_t want_id; /* the node asked for its table in the next hello; 0 none */
+    uint64_t want_id; /* the next hello requests this node's table; 0 none */
 };
 
-/* After a command to end; core.c. */
+/* The progress of a shutdown; core.c. */
 struct glbp_ending {
     bool on;
-    bool waits;     /* it led, and somebody could take over … */
-    bool succeeded; /* … and did */
+    bool waits;     /* this node led and had a ready standby, so it waits for a successor */
+    bool succeeded; /* another node now leads */
     uint64_t since_ms;
 };
 
-/* ---- who leads ---- */
+/* ---- leadership ---- */
 
-/* The state of this node; election.c. */
+/* This node's election state; election.c. */
 struct glbp_role {
     enum glbp_state state;
     uint64_t since_ms;
     uint64_t changes;
     struct glbp_event reason; /* the last GLBP_EV_STATE */
-    uint64_t listen_ms;       /* entered Listen */
-    uint64_t preempt_ms;      /* it does not ask for the AVG role before (rule C8) */
-    bool tick_wanted;         /* a row would fire that fires on a tick only */
+    uint64_t listen_ms;       /* start of the current Listen window */
+    uint64_t preempt_ms;      /* it does not preempt before this time (rule C8) */
+    bool tick_wanted;         /* a transition is ready, but may fire only on a tick */
 };
 
-/* The AVG followed, this node included; claim.c. */
+/* The leader that this node follows, possibly itself; claim.c. */
 struct glbp_claims {
     uint64_t term;            /* highest seen */
-    bool present;             /* there is a live claim: */
-    char avg[GLBP_NODE_SIZE]; /* the greatest one's; the last one's while there is none */
+    bool present;             /* there is a live claim */
+    char avg[GLBP_NODE_SIZE]; /* the leader, or the previous one while there is none */
     struct glbp_claim greatest;
-    uint64_t ended_ms;    /* when the last claim did */
-    bool met;             /* a hello was believed since the start */
-    uint64_t answered_ms; /* another AVG was answered last */
+    uint64_t ended_ms;    /* when the last claim expired or was dropped */
+    bool met;             /* a hello has been accepted since this process started */
+    uint64_t answered_ms; /* when this node last responded to a rival leader */
 };
 
-/* A greater table is asked for before the claim; fetch.c. */
+/* The request for a newer table before a claim (rule C10); fetch.c. */
 struct glbp_fetch {
     bool on;
     uint64_t until_ms, next_ms;
-    uint64_t id; /* of the node asked */
+    uint64_t id; /* of the node that got the last request */
 };
 
-/* ---- who is believed; sender.c ---- */
+/* ---- authentication; sender.c ---- */
 
 /* Replay state of one sender name. Outlives the member (rule T5). */
 struct glbp_sender {
@@ -216,24 +222,24 @@ struct glbp_sender {
     bool any_hello;
     bool resigned;
     bool is_signed;
-    uint64_t used_ms; /* last accepted datagram, for forgetting the oldest */
+    uint64_t used_ms; /* last accepted datagram; the least recent sender is discarded first */
 };
 
-/* A signed sender that is heard but not yet believed. */
+/* A signed sender that has not yet proved that it is no replay (rule T3). */
 struct glbp_unproven {
-    char node[GLBP_NODE_SIZE]; /* "" free */
+    char node[GLBP_NODE_SIZE]; /* "" if the entry is free */
     uint64_t incarnation;
     uint64_t id;
     uint64_t seq;
     uint64_t heard_ms;
-    uint64_t vouched_seq;      /* a believed member lists it in `heard` at this seq … */
-    uint64_t vouched_until_ms; /* … which counts until then */
+    uint64_t vouched_seq;      /* the seq with which a trusted member listed it in `heard` */
+    uint64_t vouched_until_ms; /* when that listing expires */
 };
 #define GLBP_UNPROVEN_MAX 64
 
-/* Another node that uses our name (rule T7). */
+/* Another node that uses this node's name (rule T7). */
 struct glbp_namesake {
-    bool present; /* this node gives way to it */
+    bool present; /* this node has withdrawn in its favour */
     uint64_t incarnation;
     uint64_t seq;
     uint64_t heard_ms;
@@ -245,54 +251,54 @@ struct glbp_namesake {
 
 struct glbp_senders {
     size_t n;
-    struct glbp_sender *all; /* 4 x max_members, ascending by name */
-    size_t found_at;         /* index of the one found last */
-    uint64_t forgotten;      /* greatest incarnation forgotten */
+    struct glbp_sender *all; /* capacity: 4 x max_members; sorted by name */
+    size_t found_at;         /* index of the last lookup's result */
+    uint64_t forgotten;      /* greatest incarnation of any discarded sender (rule T5) */
     struct glbp_unproven unproven[GLBP_UNPROVEN_MAX];
     size_t unproven_n;
-    struct glbp_echo echo; /* of the next hello */
-    uint64_t echo_ms;      /* when the last one was made */
+    struct glbp_echo echo; /* to send in the next hello (rule T6) */
+    uint64_t echo_ms;      /* when the last echo was queued */
     struct glbp_namesake namesake;
 };
 
 /* ---- tables ---- */
 
-/* What the AVG decides; table.c, as the table held itself. */
+/* The leader's work on the next table; table.c, which also writes the current table. */
 struct glbp_decision {
     struct glbp_table draft; /* what would be published now */
-    uint64_t due_ms;         /* the earliest time at which it changes by itself */
-    uint64_t weight_ms[2];   /* when the last two versions for weight alone were made */
+    uint64_t due_ms;         /* when a timer next requires recomputing it */
+    uint64_t weight_ms[2];   /* times of the last two weight-only versions (rule R1) */
 };
 
-/* Slices on their way out: to all, or to one node that asked. */
+/* The progress of sending a table in slices, to all nodes or to one that requested it. */
 struct glbp_slice_job {
     bool busy;
     struct glbp_addr to;
-    struct glbp_stamp stamp; /* of the table being sent; a new table restarts the job to all */
-    size_t next;             /* entry */
+    struct glbp_stamp stamp; /* of the table being sent; a newer table restarts the job */
+    size_t next;             /* index of the next entry to send */
 };
-#define GLBP_SLICE_JOBS 9 /* [0] is to all */
+#define GLBP_SLICE_JOBS 9 /* job 0 sends to all nodes */
 
-/* Tables on their way out; spread.c. */
+/* Outgoing tables; spread.c. */
 struct glbp_spread {
     struct glbp_slice_job jobs[GLBP_SLICE_JOBS];
-    uint32_t repeats; /* of the slices to all: 0..4 done */
-    uint64_t next_ms; /* GLBP_NEVER_MS none */
+    uint32_t repeats; /* resends of the current table, which select the next delay (rule R2) */
+    uint64_t next_ms; /* earliest time of the next resend; GLBP_NEVER_MS none */
 };
 
-/* Tables on their way in; gather.c. */
+/* Incoming tables; gather.c. */
 struct glbp_gather {
-    struct glbp_table table; /* the slices of one stamp */
-    bool followed;           /* of the AVG followed, or asked for before a claim */
+    struct glbp_table table; /* the table being reassembled */
+    bool followed;           /* it is the leader's, or was fetched before a claim */
     uint64_t begun_ms;
     size_t total, have;
-    uint8_t *got;             /* one byte a gateway: seen */
-    uint64_t too_large;       /* of the claim whose table was told not to fit here; 0 none */
-    bool kept;                /* the table held is from the state file; nobody alive holds it */
-    struct glbp_stamp newest; /* a table of the AVG followed that was not held yet: … */
-    uint64_t newest_ms;       /* … when this node learned of it, */
-    uint64_t holder;          /* … the id of a member that holds it, 0 none known, */
-    uint64_t ask_ms;          /* … and when that one is asked */
+    uint8_t *got;       /* per entry: 1 once it has arrived */
+    uint64_t too_large; /* starting term of the leader last logged as exceeding max_members */
+    bool kept;          /* the current table is from the state file, and no member reports it */
+    struct glbp_stamp newest; /* a table of the leader that this node found it lacks */
+    uint64_t newest_ms;       /* when this node learned of `newest` */
+    uint64_t holder;          /* id of a follower that has a newer table; 0 unknown */
+    uint64_t ask_ms;          /* when to request the table from `holder` (rule R4) */
 };
 
 #endif

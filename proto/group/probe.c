@@ -1,33 +1,34 @@
-/* What the urls of the gateways say (rules G4 and G5). The AVG asks them, and nodes that may soon
- * lead: once a minute while the agent speaks for its gateway, once per hello while it does not.
- * Nobody else looks at the address that browsers use. */
+/* Schedules probes of the gateways' public URLs, and evaluates the results (rules G4 and G5).
+ * Nothing else tests the address that clients use.
+ *
+ * The leader probes, and so do nodes that may soon lead: once a minute while a gateway's agent
+ * reports on it, and once per hello while it does not. */
 #include "proto/group/group.h"
 
 #include <string.h>
 
 #include "proto/text.h"
 
-#define CALM_MS           60000 /* from one question to the next while all is well */
-#define FALL              2 /* consecutive failures that count, unless the gateway's check says otherwise */
+#define CALM_MS           60000 /* between probes while the agent reports */
+#define FALL              2     /* consecutive failures that take a gateway down, by default */
 #define GRACE_LATENCIES   4
 #define TOO_MANY_REQUESTS 429
 
-/* How long a member may be silent before its url is asked instead: two questions to its agent are
- * unanswered then. */
+/* How long a member may be silent before probes take over. By then its agent has missed two
+ * queries. */
 static uint64_t doubt_ms(const struct glbp_member *member)
 {
     return glbp_member_patience_ms(member) + member->said.hold_ms / 6;
 }
 
-/* The agent does not say whether the gateway serves: it is silent, or its checks have no verdict
- * yet. */
+/* True if no agent currently reports on the gateway: it is silent, or has no check results yet. */
 static bool is_doubted(const struct glbp_group *group, const struct glbp_member *member)
 {
     return !member->alive || glbp_says(&member->said, GLBP_FLAG_UNSURE) ||
            (!member->self && glbp_member_silent_ms(group, member) >= doubt_ms(member));
 }
 
-/* Its agent just began, and will soon know better than its url. */
+/* True if the agent has just started. Its checks will soon give a better result than probes. */
 static bool begins(const struct glbp_member *member)
 {
     return member->alive && glbp_says(&member->said, GLBP_FLAG_UNSURE);
@@ -37,14 +38,14 @@ static bool begins(const struct glbp_member *member)
 bool glbp_probe_denies(const struct glbp_group *group, const struct glbp_member *member)
 {
     const struct glbp_probing *probing = &member->probing;
-    if (!member->alive) /* what it said in good times is no answer now */
+    if (!member->alive) /* probes from before the agent fell silent do not count */
         return probing->dead && probing->doubted;
-    /* A host that boots may answer before it is ready: once its url failed, only its agent can say
-     * that it serves. */
+    /* A booting host may respond before it is ready. So once probes have failed, only the new
+     * agent's checks can restore the gateway. */
     if (begins(member))
         return probing->failed || (probing->dead && probing->doubted);
-    /* A url that did not answer this node lately may be out of its reach only: it does not count
-     * before the agent is lost. */
+    /* A URL that has not responded recently may be unreachable from this node only. Its failures do
+     * not count until the agent is lost. */
     return probing->dead && probing->doubted && is_doubted(group, member) &&
            probing->answered_ms != 0 && group->judge_ms < probing->answered_ms + 2 * CALM_MS;
 }
@@ -61,19 +62,20 @@ void glbp_probe_learn(struct glbp_member *member, bool dead)
     probing->dead = probing->doubted = probing->failed = dead;
 }
 
-/* A gateway that serves without its agent goes on when that is back. */
+/* Clears `failed` once a gateway has recovered without an agent, so that it stays in rotation when
+ * an agent starts. */
 static void forgive(struct glbp_member *member)
 {
     member->probing.failed = member->probing.failed && (member->probing.dead || begins(member));
 }
 
-/* Asks if it is time to. Returns when it is again. */
+/* Queues a probe of the member if one is due. Returns when to check again. */
 static uint64_t settle_member(struct glbp_group *group, struct glbp_member *member)
 {
     struct glbp_probing *probing = &member->probing;
     bool doubted = is_doubted(group, member);
     if (doubted != probing->doubted) {
-        glbp_probe_learn(member, false); /* what was said in good times is no answer now */
+        glbp_probe_learn(member, false); /* results from before this change do not count */
         probing->doubted = doubted;
         probing->outlived = false;
         probing->failed_row = 0;
@@ -127,7 +129,7 @@ uint64_t glbp_probe_deadline_ms(const struct glbp_group *group)
     return group->due.probes ? group->now.mono_ms : group->probes.due_ms;
 }
 
-/* Whether browsers may not reach a gateway whose agent says that it serves. */
+/* Raises or clears the warning that clients may be unable to reach a gateway reported healthy. */
 static void tell(struct glbp_group *group, struct glbp_member *member, bool answers)
 {
     member->probing.told = !answers;
@@ -136,7 +138,7 @@ static void tell(struct glbp_group *group, struct glbp_member *member, bool answ
     event->to = answers;
 }
 
-/* A proxy says so of a gateway that is gone. */
+/* True for the statuses with which a proxy reports a missing upstream. */
 static bool is_gone(uint32_t status)
 {
     return status >= 502 && status <= 504;
@@ -198,7 +200,7 @@ static void count_failure(struct glbp_group *group, struct glbp_member *member,
             glbp_says(&member->said, GLBP_FLAG_ELIGIBLE))
             tell(group, member, false);
     }
-    group->probes.due_ms = 0; /* the next question may be due sooner */
+    group->probes.due_ms = 0; /* the next probe may now be due sooner */
 }
 
 void glbp_probe_answer(struct glbp_group *group, const char *node, enum glbp_probe_result result,
@@ -232,7 +234,7 @@ static bool may_be_frozen(const struct glbp_member *member)
            !member->resigned && !begins(member);
 }
 
-/* Rule G14. */
+/* Builds the probe request from the check that the member advertises (rule G14). */
 static void describe(const struct glbp_member *member, struct glbp_probe *ret)
 {
     const struct glbp_report *said = &member->said;

@@ -1,6 +1,5 @@
-/* Slow start (rule G17). The AVG applies it, because only the AVG can tell a gateway that comes
- * back from an agent that restarts. The progress is part of the table, so the next AVG resumes it.
- */
+/* Slow start (rule G17). Only the leader can tell a returning gateway from a restarting agent, so
+ * the leader applies it. The progress is part of the table, and the next leader resumes there. */
 #include "proto/group/group.h"
 
 #include <string.h>
@@ -15,7 +14,7 @@ static bool is_cold(const struct glbp_member *member, const struct glbp_gateway 
            !glbp_says(&member->said, GLBP_FLAG_ELIGIBLE | GLBP_FLAG_UNSURE);
 }
 
-/* Gateways that an AVG finds during its first hold were probably running before it. */
+/* Gateways that a leader finds during its first hold were probably running already. */
 static bool is_new(const struct glbp_group *group, const struct glbp_gateway *gateway)
 {
     if (group->now.mono_ms < group->role.since_ms + group->config.hold_ms ||

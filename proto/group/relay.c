@@ -1,9 +1,9 @@
-/* Hellos on their way to an AVG that does not hear their sender (rule G10). */
+/* Forwards hellos, hop by hop, to a leader that does not hear their sender (rule G10). */
 #include "proto/group/group.h"
 
-#define HOPS_MAX 16 /* ways that change may be a circle for a moment */
+#define HOPS_MAX 16 /* routes may loop briefly while they change */
 
-/* The AVG, if the two hear each other; else the neighbour through which this node knows of it. */
+/* The leader if it is a neighbour, otherwise the neighbour that delivered its claim, or NULL. */
 static const struct glbp_member *next_hop(struct glbp_group *group)
 {
     const struct glbp_member *avg = glbp_member_find(group, group->claims.avg);
@@ -21,7 +21,7 @@ void glbp_relay_pass_on(struct glbp_group *group)
     const struct glbp_member *to = msg->hops < HOPS_MAX ? next_hop(group) : NULL;
     struct glbp_send *send = to != NULL ? glbp_self_reserve(group, GLBP_RELAY) : NULL;
     if (send == NULL)
-        return; /* the next hello brings another */
+        return; /* no retry: the next hello is relayed too */
     int len = glbp_relay_pack(msg, send->payload, sizeof(send->payload));
     if (len < 0)
         return;

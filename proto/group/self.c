@@ -1,4 +1,4 @@
-/* This node's name in datagrams: its incarnation, and a seq for each of them. */
+/* This node as a sender: its incarnation, the seq of each datagram, and its signing key. */
 #include "proto/group/group.h"
 
 #include <string.h>
@@ -8,7 +8,7 @@ void glbp_self_begin(struct glbp_group *group, uint64_t incarnation)
     struct glbp_self *me = &group->me;
     me->incarnation = incarnation;
     me->id = glbp_node_id(me->node, incarnation);
-    me->seq = 1; /* 0 stands for none */
+    me->seq = 1; /* 0 means none */
     memset(me->marks, 0, sizeof(me->marks));
     glbp_member_identify(group, glbp_member_self(group), incarnation);
 }
@@ -30,7 +30,7 @@ void glbp_self_disown(struct glbp_group *group, uint64_t seq)
         glbp_self_go_on(group, group->me.incarnation, GLBP_WHY_NOT_OURS);
 }
 
-/* Notes which seq is sent now, for the proof of freshness. */
+/* Records when the current seq is sent, at most eight times per hold (rule T3). */
 static void mark(struct glbp_group *group)
 {
     struct glbp_self *me = &group->me;
@@ -70,7 +70,7 @@ void glbp_self_choose_key(struct glbp_group *group)
         alone = alone && !member->alive;
         uint32_t key = member->said.key;
         if (key == group->config.key && member->said.fingerprint != group->config.fingerprint)
-            key--; /* another key under the same number */
+            key--; /* a different key with the same id */
         if (key < newest && !(keyed && key == 0))
             newest = key;
     }

@@ -1,5 +1,5 @@
-/* Which senders are believed (rules T1 to T7): order and replay, freshness, and two nodes with one
- * name. A refusal changes nothing but what the next hello lists in `echo` and `unproven`. */
+/* Decides which senders to trust (rules T1 to T7): ordering, replay protection and duplicate names.
+ * Rejected senders are notified through `echo` and `unproven` in the next hello. */
 #include "proto/group/group.h"
 
 #include <string.h>
@@ -11,7 +11,7 @@ static size_t lower_bound(const struct glbp_group *group, const char *node)
 
 static struct glbp_sender *find(struct glbp_group *group, const char *node)
 {
-    size_t at = group->senders.found_at; /* asked for twice in a row, mostly */
+    size_t at = group->senders.found_at; /* most names are looked up twice in a row */
     if (at >= group->senders.n || strcmp(group->senders.all[at].node, node) != 0)
         at = lower_bound(group, node);
     if (at >= group->senders.n || strcmp(group->senders.all[at].node, node) != 0)
@@ -20,8 +20,8 @@ static struct glbp_sender *find(struct glbp_group *group, const char *node)
     return &group->senders.all[at];
 }
 
-/* Forgets the sender that was silent for the longest time. Its incarnation raises the floor, so
- * that no recording of a forgotten name is ever taken for a newcomer. */
+/* Discards the sender that has been silent longest. Unknown names must then exceed its incarnation,
+ * so that a replay of it cannot pass for a new node (rule T5). */
 static void forget_oldest(struct glbp_group *group)
 {
     size_t oldest = 0;
@@ -49,8 +49,8 @@ static struct glbp_sender *add(struct glbp_group *group, const char *node)
     return sender;
 }
 
-/* Tells the sender of group->msg that a later incarnation of its name is held: once per hello,
- * since a recording must not make this node talk. */
+/* Notifies the sender of group->msg of the incarnation that it must exceed (rule T6). At most once
+ * per hello_ms, so that replays cannot make this node flood the network. */
 static void echo(struct glbp_group *group, uint64_t held)
 {
     const struct glbp_message *msg = &group->msg;
@@ -71,7 +71,7 @@ void glbp_sender_take_echo(struct glbp_group *group, struct glbp_echo *ret)
     group->senders.echo.present = false;
 }
 
-/* ---- freshness ---- */
+/* ---- proof that a sender is not a replay (rule T3) ---- */
 
 static struct glbp_unproven *unproven_find(struct glbp_group *group, uint64_t id)
 {
@@ -83,8 +83,8 @@ static struct glbp_unproven *unproven_find(struct glbp_group *group, uint64_t id
     return NULL;
 }
 
-/* Lists the sender of group->msg as heard but not believed; the place of the one heard longest ago
- * is taken when there is no free one. */
+/* Lists the sender of group->msg as heard but not yet trusted. If the list is full, replaces the
+ * entry heard least recently. */
 static void unproven_note(struct glbp_group *group)
 {
     const struct glbp_message *msg = &group->msg;
@@ -149,7 +149,7 @@ bool glbp_sender_is_downgrade(const struct glbp_group *group, bool signs, bool i
     return signs && !is_signed && group->me.newest_key != 0;
 }
 
-/* Whether the sender's known state lets group->msg through. `member` NULL: not known as one. */
+/* Checks group->msg against a known sender's replay state. `member` is NULL if it has no record. */
 static enum glbp_reject check_known(struct glbp_group *group, const struct glbp_sender *sender,
                                     const struct glbp_member *member, bool is_signed)
 {
@@ -161,20 +161,20 @@ static enum glbp_reject check_known(struct glbp_group *group, const struct glbp_
     if (lives && glbp_sender_is_downgrade(group, sender->is_signed, is_signed))
         return GLBP_REJECT_DOWNGRADE;
     if (msg->incarnation < sender->incarnation) {
-        /* A second living node of that name gets no echo: with it the two would outbid each other.
-         */
+        /* A second live node with that name gets no echo, or the two would keep outbidding each
+         * other. */
         if (!(lives && moved))
             echo(group, sender->incarnation);
         return GLBP_REJECT_OLD_INCARNATION;
     }
     if (msg->incarnation > sender->incarnation) {
         if (msg->kind != GLBP_HELLO)
-            return GLBP_REJECT_UNPROVEN; /* begins nothing: it carries too little to be judged by */
+            return GLBP_REJECT_UNPROVEN; /* only a hello has enough data to start an incarnation */
         bool heard = lives && member->direct_ms + member->said.hold_ms > group->now.mono_ms;
         return heard && moved ? GLBP_REJECT_DUPLICATE_NAME : GLBP_ACCEPTED;
     }
     if (sender->resigned) {
-        if (msg->kind == GLBP_HELLO && msg->seq > sender->window.highest) /* it lives */
+        if (msg->kind == GLBP_HELLO && msg->seq > sender->window.highest) /* it is still running */
             echo(group, sender->incarnation);
         return GLBP_REJECT_RESIGNED;
     }
@@ -230,7 +230,7 @@ struct glbp_sender *glbp_sender_take(struct glbp_group *group, bool is_signed)
     return sender;
 }
 
-/* ---- two nodes, one name ---- */
+/* ---- duplicate names (rule T7) ---- */
 
 enum glbp_reject glbp_namesake_hear(struct glbp_group *group, bool is_signed)
 {
@@ -242,7 +242,7 @@ enum glbp_reject glbp_namesake_hear(struct glbp_group *group, bool is_signed)
     }
     if (msg->kind != GLBP_HELLO ||
         glbp_addr_eq(&msg->said.addr, &glbp_member_self(group)->said.addr))
-        return GLBP_REJECT_OWN; /* an earlier life of this very node, delayed or recorded */
+        return GLBP_REJECT_OWN; /* delayed or replayed from an earlier process of this node */
 
     if (other->incarnation != msg->incarnation) {
         memset(other, 0, sizeof(*other));

@@ -1,8 +1,8 @@
-/* Tables on their way out (rules R1, R2): to all, again while a member is behind, or to one that
- * asked. */
+/* Sends tables in slices (rules R1, R2): to all nodes, again while a follower is behind, and to
+ * single nodes on request. */
 #include "proto/group/group.h"
 
-/* From one sending of a table to the next while a live member is behind; then with every hello. */
+/* The delays between resends while a follower is behind. After these, the delay is hello_ms. */
 static const uint64_t repeat_gaps_ms[] = {100, 100, 200, 400};
 #define REPEATS (sizeof(repeat_gaps_ms) / sizeof(repeat_gaps_ms[0]))
 
@@ -26,12 +26,12 @@ void glbp_spread_to(struct glbp_group *group, const struct glbp_addr *to)
     for (size_t i = 1; i < GLBP_SLICE_JOBS; i++) {
         struct glbp_slice_job *job = &group->spread.jobs[i];
         if (job->busy && glbp_addr_eq(&job->to, to))
-            return; /* under way */
+            return; /* already in progress */
         if (!job->busy)
             free = job;
     }
     if (free == NULL)
-        return; /* it asks again */
+        return; /* the member will repeat its request */
     begin_job(group, free);
     free->to = *to;
 }
@@ -40,7 +40,7 @@ void glbp_spread_to(struct glbp_group *group, const struct glbp_addr *to)
 static bool run_job(struct glbp_group *group, struct glbp_slice_job *job)
 {
     if (glbp_stamp_cmp(&job->stamp, &group->table.stamp) != 0)
-        begin_job(group, job); /* a newer table came: what is half sent is of no use */
+        begin_job(group, job); /* the table changed, so the slices sent so far are useless */
     while (job->next < group->table.n) {
         struct glbp_send *send = glbp_self_reserve(group, GLBP_SLICE);
         if (send == NULL)
@@ -64,14 +64,14 @@ bool glbp_spread_emit(struct glbp_group *group)
     if (group->role.state < GLBP_LISTEN)
         return false;
     if (group->role.state == GLBP_ACTIVE && group->hello.term != group->table.stamp.term)
-        return false; /* first a hello has to say whose the new term is */
+        return false; /* a hello must announce the new term first */
     for (size_t i = 0; i < GLBP_SLICE_JOBS; i++)
         if (group->spread.jobs[i].busy && run_job(group, &group->spread.jobs[i]))
             return true;
     return false;
 }
 
-/* A live member that hears us, follows us and holds an older table. */
+/* True if a neighbour that follows this node has an older table. */
 static bool somebody_behind(const struct glbp_group *group)
 {
     for (size_t i = 0; i < group->members.n; i++) {
@@ -83,8 +83,8 @@ static bool somebody_behind(const struct glbp_group *group)
     return false;
 }
 
-/* A new version goes out at once; and again, with a hello, while somebody is behind. A member that
- * falls behind later says so itself: no timer looks for it. */
+/* Sends a new version at once, and resends it with a hello while a follower is behind. No timer
+ * runs once all are up to date: a follower that falls behind later shows that in its hello. */
 void glbp_spread_settle(struct glbp_group *group)
 {
     struct glbp_spread *spread = &group->spread;

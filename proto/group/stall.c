@@ -1,5 +1,5 @@
-/* When the process itself stood still (rule L6): whatever waited in the socket is as old as that.
- */
+/* Detects that this process stalled (rule L6). Datagrams that queued up meanwhile are treated as if
+ * they had arrived when the stall began. */
 #include "proto/group/group.h"
 
 bool glbp_stall_notice(struct glbp_group *group)

@@ -1,4 +1,4 @@
-/* What any part may need in a step: events, chance, and numbers that only rise. */
+/* Helpers for all parts of a group: events, random numbers, and new terms and incarnations. */
 #include "proto/group/group.h"
 
 #include <string.h>
@@ -9,7 +9,7 @@ struct glbp_event *glbp_emit(struct glbp_group *group, enum glbp_event_kind kind
     struct glbp_event *event = &group->spare;
     if (out != NULL && out->events_n < GLBP_OUT_EVENTS)
         event = &out->events[out->events_n++];
-    else if (out != NULL) /* while the group is made nobody listens */
+    else if (out != NULL) /* there is no output during glbp_group_init() */
         out->events_dropped++;
     memset(event, 0, sizeof(*event));
     event->kind = kind;

@@ -1,17 +1,17 @@
-/* Which urls may enter a table (rule G13). A url ends up in browsers, so it is read as
- * strictly as possible: no two readers may differ about which host it names. */
+/* Decides which URLs may enter a table (rule G13). URLs reach browsers, so parsing is strict: no
+ * two parsers may disagree about the host. */
 #include "proto/group/group.h"
 
 #include <string.h>
 
-/* Parts of a url or of a rule, borrowed from its text. */
+/* The components of a URL or a url_allow pattern. They point into its text. */
 struct parts {
     bool tls;
     const char *host;
     size_t host_len;
-    const char *port; /* "" with port_len 0: the scheme's own */
+    const char *port; /* empty for the scheme's default */
     size_t port_len;
-    const char *rest; /* from the path on */
+    const char *rest; /* the path and anything after it */
 };
 
 static bool is_digit(char c)
@@ -31,7 +31,7 @@ static bool is_host_char(char c, bool bracketed, bool wild)
            (!bracketed && (c == '-' || c == '_')) || (bracketed && c == ':') || (wild && c == '*');
 }
 
-/* Visible ASCII but for what RFC 3986 leaves out, and for query and fragment. */
+/* Visible ASCII, except what RFC 3986 forbids and what starts a query or fragment. */
 static bool is_path_char(char c)
 {
     return c > ' ' && c < 0x7f && strchr("?#\"<>\\^`{|}", c) == NULL;
@@ -51,7 +51,8 @@ static bool is_ipv6(const char *text, size_t len)
     return memchr(text, ':', len) != NULL && glbp_addr_parse(text, len, &addr);
 }
 
-/* A name, an IPv4 address or a bracketed IPv6 address; the brackets belong to it. */
+/* Reads a name, an IPv4 address, or an IPv6 address with its brackets. `wild` also allows `*`.
+ * Returns the remaining text, or NULL on error. */
 static const char *read_host(const char *text, bool wild, struct parts *parts)
 {
     bool bracketed = *text == '[';
@@ -68,7 +69,7 @@ static const char *read_host(const char *text, bool wild, struct parts *parts)
     return at;
 }
 
-/* ":1" to ":65535", ":*" in a rule, or nothing. */
+/* Reads an optional port: ":1" to ":65535", or ":*" in a pattern. */
 static const char *read_port(const char *text, bool wild, struct parts *parts)
 {
     parts->port = "";
@@ -103,7 +104,7 @@ static bool read_parts(const char *text, bool wild, struct parts *parts)
     return true;
 }
 
-/* A rule of numbers, like 10.0.0.*, means addresses: 10.0.0.example.com must not slip through. */
+/* A numeric pattern such as 10.0.0.* must match only addresses, never 10.0.0.example.com. */
 static bool is_numeric(const struct parts *rule)
 {
     bool digits = false;
@@ -115,8 +116,8 @@ static bool is_numeric(const struct parts *rule)
     return digits;
 }
 
-/* `*` stands for any run of characters. On a mismatch the last star takes one more: no recursion,
- * and at most len(pattern) x len(host) steps. */
+/* `*` matches any run of characters. On a mismatch, the last star consumes one more. That needs no
+ * recursion, and at most len(pattern) x len(host) steps. */
 static bool host_matches(const struct parts *rule, const struct parts *url)
 {
     struct glbp_addr addr;
@@ -124,8 +125,8 @@ static bool host_matches(const struct parts *rule, const struct parts *url)
         return false;
     size_t p = 0;
     size_t h = 0;
-    size_t star = 0;  /* place behind the last star … */
-    size_t taken = 0; /* … and of the host where its run ends */
+    size_t star = 0;  /* index in the pattern after the last star */
+    size_t taken = 0; /* index in the host after what that star matched */
     bool starred = false;
     while (h < url->host_len) {
         if (p < rule->host_len && rule->host[p] == '*') {

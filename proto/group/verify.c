@@ -1,4 +1,4 @@
-/* What must hold between two steps. Debug builds look after each of them; the tests run those. */
+/* Asserts a group's invariants. Debug builds, which the tests use, do so after every step. */
 #include "proto/group/group.h"
 
 #include <string.h>
@@ -30,7 +30,7 @@ static void verify_senders(const struct glbp_senders *senders)
     GLBP_ASSERT(unproven == senders->unproven_n);
 }
 
-/* Rule G1: one entry, one number. */
+/* Entries are sorted by name, and each has its own slot (rule G1). */
 static void verify_table(const struct glbp_table *table)
 {
     bool taken[GLBP_MEMBERS_MAX + 1] = {false};
@@ -42,7 +42,7 @@ static void verify_table(const struct glbp_table *table)
     }
 }
 
-/* An AVG follows itself, and its table is its own; a standby follows an AVG that named it. */
+/* A leader follows itself and has its own table. No table's term exceeds the highest seen. */
 static void verify_role(const struct glbp_group *group)
 {
     const struct glbp_claims *claims = &group->claims;
