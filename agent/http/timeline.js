@@ -1,0 +1,202 @@
+// The status page's timeline: one lane per gateway. The build inlines this file into page.html.
+/* global el, ms, time, show */
+/* exported timelineView */
+
+/**
+ * @typedef {{ at: number, event?: string, text: string, node?: string, other?: string, reason?: string,
+ *   from?: string | number, to?: string | number, check?: string, up?: boolean }} AgentEvent
+ * @typedef {{ name: string, avg: string, gateways: { node: string, state: string }[],
+ *   members: { node: string, alive: boolean, resigned: boolean }[] }} Group
+ * @typedef {'role' | 'state' | 'contact' | 'mark'} Track
+ * @typedef {{ node: string, track: Track, kind: string, from: number, to?: number, cause: string }} Span
+ * @typedef {{ from: number, to: number }} Range
+ */
+
+const SPAN_NAMES = {
+  leader: 'leader', rival: 'second leader', active: 'healthy', suspect: 'suspect', draining: 'draining', down: 'down',
+  removed: 'not in the pool', lost: 'agent silent', stopped: 'agent shut down', oneway: 'one-way link', mark: 'event',
+}
+const BEFORE_EVENTS = 'since before the first event'
+const MARKED_EVENTS = ['command', 'start', 'unclean_exit', 'stall', 'member_back', 'member_restarted', 'peer_weight', 'url']
+/** An event explains a change if it is at most this far from it. */
+const CAUSE_MS = 3000
+const ZOOM_FACTOR = 4
+
+/** @type {(event: AgentEvent) => string} The text in the event's outer parentheses. */
+const causeIn = ({ text }) => /\((.*)\)/.exec(text)?.[1] ?? ''
+
+/** Replays a group's events into spans. Each track of a node has at most one open span. */
+class Lanes {
+  /** @param {Group} group @param {AgentEvent[]} events oldest first @param {string} self this agent's node */
+  constructor(group, events, self) {
+    Object.assign(this, { group, events, self })
+    /** @type {Span[]} */
+    this.spans = []
+    this.seed()
+    for (const event of events) this.apply(event)
+  }
+
+  /** @type {(node: string, track: Track) => Span | undefined} */
+  open(node, track) {
+    return this.spans.findLast((span) => span.node === node && span.track === track && span.to == null)
+  }
+
+  /** @type {(node: string, track: Track, at: number, kind?: string) => void} With `kind`, closes only a span of that kind. */
+  close(node, track, at, kind) {
+    const span = this.open(node, track)
+    if (span && (!kind || span.kind === kind)) span.to = at
+  }
+
+  /** @type {(node: string, track: Track, kind: string, at: number, cause: string) => void} */
+  begin(node, track, kind, at, cause) {
+    this.close(node, track, at)
+    this.spans.push({ node, track, kind, from: at, cause })
+  }
+
+  /** The state at the first event is what the first change started from or, without a change, the current state. */
+  seed() {
+    const { group, events } = this
+    const first = (pattern, node) => events.find((event) => pattern.test(event.event) && (!node || event.node === node))
+    const seed = (node, track, kind) => node && kind && this.begin(node, track, kind, events[0].at, BEFORE_EVENTS)
+    const election = first(/^avg$/)
+    seed(election ? election.other : group.avg, 'role', 'leader')
+    for (const node of new Set([...group.gateways, ...events].map(({ node }) => node))) {
+      const change = first(/^gateway/, node)
+      if (!change) seed(node, 'state', group.gateways.find((gateway) => gateway.node === node)?.state)
+      else if (change.event === 'gateway') seed(node, 'state', change.from)
+    }
+    for (const { node, alive, resigned } of group.members) {
+      const change = first(/^member/, node)
+      if (change ? change.event === 'member_back' : !alive) seed(node, 'contact', resigned ? 'stopped' : 'lost')
+    }
+  }
+
+  /** @type {(change: AgentEvent, matches: (event: AgentEvent) => unknown) => AgentEvent | undefined} */
+  nearest({ at }, matches) {
+    const distance = (event) => Math.abs(event.at - at)
+    return this.events.filter((event) => distance(event) <= CAUSE_MS && matches(event)).sort((a, b) => distance(a) - distance(b))[0]
+  }
+
+  /** @type {(change: AgentEvent) => string} */
+  leaderCause(change) {
+    const { node, other } = change
+    const own = [node, other].includes(this.self) &&
+      this.nearest(change, ({ event, from, to }) => event === 'state' && (node === this.self ? to : from) === 'Active')
+    if (own && own.reason !== 'elected') return causeIn(own)
+    if (!other || other === node) return 'elected'
+    const trigger = this.nearest(change, (event) => event.node === other &&
+      (/^(member_(lost|resigned|restarted)|oneway)$/.test(event.event) || event.to === 'draining'))
+    return `took over from ${other}${trigger ? `: ${trigger.text}` : ''}`
+  }
+
+  /** @type {(change: AgentEvent) => string} Only the local gateway's checks and commands are known in detail. */
+  stateCause(change) {
+    const { node, from, to, reason } = change
+    if (reason && reason !== 'said') return causeIn(change)
+    const drains = to !== 'down' && [from, to].includes('draining')
+    const local = node === this.self && this.nearest(change, (event) => event.check
+      ? event.up === (to === 'active') : (drains ? /^command (un)?drain/ : /^command weight/).test(event.text))
+    if (local) return local.text
+    if (drains) return to === 'draining' ? 'drained on its host' : 'its drain ended'
+    if (change.event === 'gateway_new') return 'joined the pool'
+    return `its agent reports it ${to === 'down' ? 'unhealthy' : 'healthy'}`
+  }
+
+  /** @type {(event: AgentEvent) => void} */
+  apply(event) {
+    const { at, text, node = this.self, reason } = event
+    const warning = { rival: ['role', 'rival'], indirect: ['contact', 'oneway'] }[reason]
+    if (MARKED_EVENTS.includes(event.event)) this.spans.push({ node, track: 'mark', kind: 'mark', from: at, to: at, cause: text })
+    switch (event.event) {
+      case 'avg':
+        this.close(event.other, 'role', at, 'leader')
+        return this.begin(node, 'role', 'leader', at, this.leaderCause(event))
+      case 'state':
+        return event.from === 'Active' ? this.close(this.self, 'role', at) : undefined
+      case 'gateway':
+      case 'gateway_new':
+        return this.begin(node, 'state', event.to, at, this.stateCause(event))
+      case 'gateway_left':
+        return this.begin(node, 'state', 'removed', at, causeIn(event))
+      case 'member_lost':
+      case 'member_resigned':
+        this.close(node, 'role', at)
+        return this.begin(node, 'contact', event.event === 'member_lost' ? 'lost' : 'stopped', at, text)
+      case 'member_back':
+      case 'member_joined':
+        return this.close(node, 'contact', at)
+      case 'oneway':
+        return event.to ? this.begin(node, 'contact', 'oneway', at, text) : this.close(node, 'contact', at, 'oneway')
+      case 'warning':
+        return warning && this.begin(node, ...warning, at, text)
+      case 'warning_cleared':
+        return warning && this.close(node, warning[0], at, warning[1])
+    }
+  }
+}
+
+// ---- Drawing ------------------------------------------------------------------------------------
+
+/** @type {Map<string, { selected?: string, zoom: number }>} What the user chose, by group name. */
+const choices = new Map()
+
+/** @type {(span: Span) => string} */
+const spanKey = ({ node, kind, from }) => `${node} ${kind} ${from}`
+
+/** @type {(span: Span, now: number) => string} */
+function describeSpan({ node, kind, from, to, cause }, now) {
+  if (kind === 'mark') return `${node} at ${time(from)}: ${cause}`
+  return `${node} ${SPAN_NAMES[kind]} from ${time(from)}, for ${ms((to ?? now) - from)}${to == null ? ' so far' : ''}: ${cause}`
+}
+
+/** @type {(all: Range, zoom: number, focus: number) => Range} The part of `all` around `focus`. */
+function zoomed(all, zoom, focus) {
+  const length = (all.to - all.from) / ZOOM_FACTOR ** zoom
+  const from = Math.max(all.from, Math.min(focus - length / 2, all.to - length))
+  return { from, to: from + length }
+}
+
+/** @type {(span: Span, range: Range, now: number, selected: boolean) => HTMLElement | null} */
+function spanView(span, range, now, selected) {
+  const percent = (at) => 100 * (at - range.from) / (range.to - range.from)
+  const [left, right] = [Math.max(percent(span.from), 0), Math.min(percent(span.to ?? now), 100)]
+  if (right < left) return null
+  const title = describeSpan(span, now)
+  // Short spans have a minimum width, and lie above long ones so that they stay visible.
+  const style = `left:${left.toFixed(2)}%;width:${(right - left).toFixed(2)}%;z-index:${101 - Math.round(right - left)}`
+  return el('button', { class: `${span.track} ${span.kind}`, style, title, 'aria-label': title, 'aria-pressed': selected, 'data-span': spanKey(span) },
+    right - left > 8 && `${SPAN_NAMES[span.kind]}: ${span.cause}`)
+}
+
+/** @type {(group: Group, events: AgentEvent[], self: string, statusTime: number) => HTMLElement} */
+function timelineView(group, events, self, statusTime) {
+  if (events.length === 0) return el('section', {}, el('h3', {}, 'Timeline'), el('small', {}, 'The agent keeps no events of this group.'))
+  const { spans } = new Lanes(group, events, self)
+  const times = [statusTime, ...events.map(({ at }) => at)] // unordered if the clock was set back
+  const now = Math.max(...times) + 1
+  const { selected, zoom = 0 } = choices.get(group.name) ?? {}
+  const chosen = spans.find((span) => spanKey(span) === selected)
+  const range = zoomed({ from: Math.min(...times), to: now }, zoom, chosen?.from ?? now)
+  const lane = (node) => [el('b', {}, node),
+    el('div', { class: `lane${range.from <= events[0].at ? ' begins' : ''}`, role: 'group', 'aria-label': node },
+      spans.filter((span) => span.node === node).map((span) => spanView(span, range, now, span === chosen)))]
+  const zoomButton = (text, level, enabled) => el('button', { 'data-zoom': level, disabled: enabled ? null : '' }, text)
+  const started = events.some(({ event }) => event === 'start')
+  return el('section', { class: 'timeline', 'data-group': group.name },
+    el('header', {}, el('h3', {}, `Timeline, as seen by ${self}`),
+      el('span', {}, zoomButton('Zoom in', zoom + 1, range.to - range.from > 1000), ' ', zoomButton('Zoom out', zoom - 1, zoom > 0))),
+    el('small', {}, `Events begin at the dashed line, ${time(events[0].at)}${started ? ', when this agent started' : '; older ones are only in the log'}.`),
+    el('div', { class: 'lanes' }, [...new Set(spans.map(({ node }) => node))].sort().flatMap(lane),
+      el('div', { class: 'axis' }, [0, .5, 1].map((part) => el('small', {}, time(range.from + part * (range.to - range.from)))))),
+    el('ul', { class: 'legend' }, Object.entries(SPAN_NAMES).filter(([kind]) => spans.some((span) => span.kind === kind))
+      .map(([kind, name]) => el('li', {}, el('i', { class: kind }), name))),
+    el('p', { class: chosen ? 'detail' : 'detail dim' }, chosen ? describeSpan(chosen, now) : 'Select a bar to see its cause, or to zoom in on it.'))
+}
+
+document.addEventListener('click', ({ target }) => {
+  const name = target.closest('.timeline')?.dataset.group
+  if (name == null || target.nodeName !== 'BUTTON') return
+  const before = choices.get(name)
+  choices.set(name, { selected: target.dataset.span ?? before?.selected, zoom: Number(target.dataset.zoom ?? before?.zoom ?? 0) })
+  show()
+})
