@@ -1,3 +1,4 @@
+/* Chooses the check that best describes the gateway, and derives the peers' probe from it. */
 #include "agent/check/advertise.h"
 
 #include <string.h>

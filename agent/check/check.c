@@ -1,3 +1,4 @@
+/* Schedules the runs of one check and evaluates their results. */
 #include "agent/check/check.h"
 
 #include <stdio.h>
@@ -55,7 +56,7 @@ static void smooth(struct glbp_check *check, uint64_t sample_us)
     check->latency_us = latency > 0 ? (uint32_t)latency : 1;
 }
 
-/* Adds to the text what the gateway reports of its load, and what follows from that. */
+/* Reports a run to the owner, appending the gateway's load and any weight reduction to `text`. */
 static void tell(struct glbp_check *check, bool changed, const char *text)
 {
     char more[256];
@@ -69,7 +70,6 @@ static void tell(struct glbp_check *check, bool changed, const char *text)
     check->on_run(check->ctx, check, changed, more);
 }
 
-/* What the run gave counts, unless it gave nothing. */
 static void on_done(struct glbp_run *run, enum glbp_run_result result, uint64_t time_us,
                     const char *text)
 {
@@ -124,8 +124,10 @@ static bool same_statuses(const struct glbp_check_config *a, const struct glbp_c
     return a->expect_n == b->expect_n && (bytes == 0 || memcmp(a->expect, b->expect, bytes) == 0);
 }
 
-/* Whether a run of one check is as good as a run of the other: what it asks, of whom, how long it
- * waits and what it takes for a success. When to run and what follows may differ. */
+/*
+ * Whether both configs have the same request, timeout and success criteria, so that their results
+ * are interchangeable. Intervals, thresholds and penalties may differ.
+ */
 static bool asks_same(const struct glbp_check_config *a, const struct glbp_check_config *b)
 {
     return a->kind == b->kind && a->method == b->method && a->timeout_ms == b->timeout_ms &&
@@ -143,7 +145,7 @@ void glbp_check_configure(struct glbp_check *check, const struct glbp_check_conf
         kind_of(check)->drop(&check->run);
         check->running = false;
         check->judge.streak = 0;
-        check->run.use_get = false; /* the url may lead to another server now */
+        check->run.use_get = false; /* the new target may support HEAD */
     }
     check->run.config = config;
     check->ctx = ctx;

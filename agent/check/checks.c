@@ -1,3 +1,4 @@
+/* Starts and stops the checks thread, and passes messages between it and the protocol thread. */
 #include "agent/check/checks.h"
 
 #include <pthread.h>
@@ -10,7 +11,7 @@
 #include "agent/base/queue.h"
 #include "agent/check/worker.h"
 
-/* Protocol thread to checks thread. */
+/* A message from the protocol thread to the checks thread. */
 struct order {
     struct glbp_queue_item item;
     enum { ORDER_CONFIG, ORDER_RENEW, ORDER_PROBE, ORDER_LOOK_UP } kind;
@@ -20,37 +21,39 @@ struct order {
     struct glbp_probe probe;
 };
 
-/* Checks thread to protocol thread; what each kind leaves unused is zero. */
+/* A message from the checks thread to the protocol thread. Unused fields are zero. */
 struct news {
     struct glbp_queue_item item;
     enum { NEWS_HEALTH, NEWS_REPORT, NEWS_PROBE, NEWS_NAME } kind;
     uint32_t group_id;
     struct glbp_health health;
     bool urgent;
-    struct glbp_check_report report; /* name and text lie in `bytes` */
+    struct glbp_check_report report; /* its name and text point into `bytes` */
     enum glbp_probe_result result;
     uint32_t status;
     size_t addrs_n;
     struct glbp_addr *addrs;
-    char bytes[]; /* the node, host or check, NUL; then the text, NUL */
+    char bytes[]; /* two strings: the node, host or check name, then the text */
 };
 
 struct glbp_checks {
-    struct glbp_worker worker; /* the checks thread's alone once that runs */
+    struct glbp_worker worker; /* owned by the checks thread once that runs */
     struct glbp_queue orders;  /* on the worker's loop */
     struct glbp_queue news;    /* on the owner's loop */
-    uv_prepare_t pass;         /* likewise: takes what did not wake it */
+    uv_prepare_t pass;         /* on the owner's loop; collects non-urgent updates */
     struct glbp_checks_callbacks callbacks;
-    struct glbp_queue_item stop; /* the last order; here, so that it needs out of memory */
-    uint64_t look_up_ms;         /* when names may be asked for again */
+    struct glbp_queue_item stop; /* the final command; embedded, so that stopping cannot fail */
+    uint64_t look_up_ms;         /* earliest time of the next lookup request */
     uv_thread_t thread;
     bool stopped;
 };
 
 /* ---- On the checks thread. ---- */
 
-/* Out of memory the news is lost; checks and lookups come again, and the core takes a missing
- * result for none. */
+/*
+ * Returns NULL if out of memory, and the update is then lost. Checks and lookups repeat, and the
+ * protocol treats a missing probe result as inconclusive.
+ */
 static struct news *make_news(const char *name, const char *text)
 {
     size_t name_size = strlen(name) + 1;
@@ -63,7 +66,7 @@ static struct news *make_news(const char *name, const char *text)
     return news;
 }
 
-/* What changes nothing waits until the loop turns anyway: it is not woken for each check. */
+/* A non-urgent update waits for the loop's next pass, to avoid a wakeup for every check run. */
 static void send_news(struct glbp_checks *checks, struct news *news, bool urgent)
 {
     if (urgent)
@@ -166,7 +169,7 @@ static void on_order(void *ctx, struct glbp_queue_item *item)
 static void run(void *arg)
 {
     struct glbp_checks *checks = arg;
-    /* The loop ends when the last order has closed the last handle. */
+    /* uv_run() returns once the stop command has closed all handles. */
     pthread_setname_np(pthread_self(), "glbp-checks");
     uv_run(&checks->worker.loop, UV_RUN_DEFAULT);
     glbp_worker_fini(&checks->worker);
@@ -213,9 +216,11 @@ static void on_pass(uv_prepare_t *pass)
     glbp_queue_take(&checks->news);
 }
 
-/* Signals are the main loop's: neither this thread nor those that it starts take any, which also
- * keeps a closed connection from killing the process (SIGPIPE; curl writes without MSG_NOSIGNAL
- * under TLS). */
+/*
+ * Starts the thread with all signals blocked; its job threads inherit that. The main loop handles
+ * signals. This also blocks SIGPIPE, which libcurl can cause because it writes TLS without
+ * MSG_NOSIGNAL.
+ */
 static int start_thread(struct glbp_checks *checks)
 {
     sigset_t all;
@@ -337,7 +342,7 @@ void glbp_checks_look_up(struct glbp_checks *checks)
         return;
     struct order *order = calloc(1, sizeof(*order));
     if (order == NULL)
-        return; /* the next such datagram asks again */
+        return; /* the next datagram from an unknown host retries */
     checks->look_up_ms = now_ms + GLBP_RESOLVE_AGAIN_MS / 2;
     order->kind = ORDER_LOOK_UP;
     glbp_queue_push(&checks->orders, &order->item);
@@ -349,6 +354,6 @@ void glbp_checks_stop(struct glbp_checks *checks)
         return;
     glbp_queue_push(&checks->orders, &checks->stop);
     uv_thread_join(&checks->thread);
-    checks->stopped = true; /* what the thread said last is thrown away */
+    checks->stopped = true; /* updates that are still queued are discarded */
     uv_close((uv_handle_t *)&checks->pass, on_pass_closed);
 }

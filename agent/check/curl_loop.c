@@ -1,11 +1,11 @@
+/* Maps libcurl's socket and timer callbacks to libuv handles. */
 #include "agent/check/curl_loop.h"
 
 #include <stdlib.h>
 
 #include "agent/base/clock.h"
 
-/* Hands out what has ended. A callback may start and cancel transfers: curl keeps its list right.
- */
+/* Reports finished transfers. The callback may safely start and cancel others. */
 static void reap(struct glbp_curl_loop *web)
 {
     CURLMsg *msg;
@@ -24,7 +24,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
 {
     struct glbp_curl_loop *web = poll->data;
     int flags = 0;
-    /* curl asks the socket itself what is wrong with it. */
+    /* libcurl reads the error from the socket itself. */
     if (status < 0)
         flags = CURL_CSELECT_ERR;
     if ((events & UV_READABLE) != 0)
@@ -81,8 +81,10 @@ static int on_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *so
     }
     if (poll == NULL)
         poll = watch(web, fd);
-    /* An error returned here would end every transfer of the handle; this one waits for its
-     * timeout, after which the caller asks glbp_request_shortage(). */
+    /*
+     * Returning an error would abort every transfer. Instead this one times out, and its caller
+     * learns the reason from glbp_request_shortage().
+     */
     if (poll == NULL) {
         web->on_shortage(easy);
         return 0;
@@ -98,7 +100,7 @@ static int on_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *so
 static int on_timeout(CURLM *multi, long timeout_ms, void *ctx)
 {
     struct glbp_curl_loop *web = ctx;
-    /* Only remembered: curl must not be called from its own callback. */
+    /* Even a zero timeout uses the timer: libcurl must not be called from its own callback. */
     (void)multi;
     if (timeout_ms < 0) {
         uv_timer_stop(&web->timer);
@@ -126,7 +128,7 @@ int glbp_curl_loop_init(struct glbp_curl_loop *web, uv_loop_t *loop, struct glbp
 
 void glbp_curl_loop_fini(struct glbp_curl_loop *web)
 {
-    /* Closes what curl still holds, which asks for timeouts and descriptors for the last time. */
+    /* This may still call on_timeout() and on_socket(), so close the timer afterwards. */
     curl_multi_cleanup(web->multi);
     uv_close((uv_handle_t *)&web->timer, NULL);
 }

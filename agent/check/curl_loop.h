@@ -1,5 +1,4 @@
-/* libcurl's multi interface on a libuv loop: curl says which descriptors and which timeout it
- * waits for, the loop says what became of them. On the checks thread. */
+/* Drives libcurl's multi interface from a libuv loop. Checks thread only. */
 #ifndef GLBP_CHECK_CURL_LOOP_H
 #define GLBP_CHECK_CURL_LOOP_H
 
@@ -13,22 +12,22 @@ struct glbp_curl_loop {
     struct glbp_resolver *names;
     CURLM *multi;
     uv_timer_t timer;
-    /* A transfer ended; `easy` is out of the multi handle, and the callback frees it. */
+    /* A transfer finished. `easy` has left the multi handle, and the callback must free it. */
     void (*on_done)(CURL *easy, CURLcode code);
-    /* The loop cannot watch a descriptor of this transfer (memory), which goes on in silence. */
+    /* There was no memory to poll this transfer's socket, so it may stall until cancelled. */
     void (*on_shortage)(CURL *easy);
 };
 
 /* Returns 0 or UV_ENOMEM. on_done and on_shortage are set by glbp_request_setup(). */
 int glbp_curl_loop_init(struct glbp_curl_loop *web, uv_loop_t *loop, struct glbp_resolver *names);
 
-/* All transfers must be out. The storage may go when the loop has run the close callbacks. */
+/* Remove all transfers first. Keep the struct until the loop has run the close callbacks. */
 void glbp_curl_loop_fini(struct glbp_curl_loop *web);
 
 /* Returns 0 or UV_ENOMEM. */
 int glbp_curl_loop_add(struct glbp_curl_loop *web, CURL *easy);
 
-/* Takes a transfer out before its end. */
+/* Aborts a transfer in progress. */
 void glbp_curl_loop_remove(struct glbp_curl_loop *web, CURL *easy);
 
 #endif

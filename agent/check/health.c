@@ -1,3 +1,4 @@
+/* Combines check verdicts per group, and carries checks over a reload. */
 #include "agent/check/health.h"
 
 #include <stdlib.h>
@@ -6,10 +7,10 @@
 struct glbp_health_monitor_group {
     struct glbp_health_monitor *board;
     uint32_t id;
-    bool told; /* the health was, and need not be told again */
+    bool told; /* `health` has been reported */
     struct glbp_health health;
-    bool judged;             /* there was a time when no check was unknown */
-    struct glbp_health held; /* no better than this while one is unknown again */
+    bool judged;             /* all checks have had a verdict since the start or the last renewal */
+    struct glbp_health held; /* the best health to report while an added check has no verdict */
     size_t checks_n;
     struct glbp_check **checks;
 };
@@ -25,7 +26,7 @@ void glbp_health_monitor_init(struct glbp_health_monitor *board, struct glbp_cur
     board->groups = NULL;
 }
 
-/* The latency of a BFF is that of its first http check; of its first tcp check if it has none. */
+/* A gateway's latency is that of its first HTTP check, or else its first TCP check. */
 static uint32_t latency_of(const struct glbp_health_monitor_group *group)
 {
     static const enum glbp_check_kind kinds[] = {GLBP_CHECK_HTTP, GLBP_CHECK_TCP};
@@ -61,7 +62,10 @@ static struct glbp_health summarize(const struct glbp_health_monitor_group *grou
     return health;
 }
 
-/* Unknown withholds only the first eligibility: a reload takes no host out that serves. */
+/*
+ * The health to report. Unknown checks delay only the first entry into rotation, so that a reload
+ * never removes a healthy gateway.
+ */
 static struct glbp_health conclude(struct glbp_health_monitor_group *group)
 {
     static const struct glbp_health nothing = {.decrement = 0};
@@ -121,7 +125,7 @@ static void on_run(void *ctx, struct glbp_check *check, bool changed, const char
         .load = check->load,
     };
     callbacks->on_check(callbacks->ctx, &report);
-    group->told &= !changed; /* with the same health, the load may take more or less */
+    group->told &= !changed; /* forces a report, as only shed_percent may differ */
     tell_health(group);
 }
 
@@ -134,7 +138,7 @@ static struct glbp_health_monitor_group *find_group(struct glbp_health_monitor *
     return NULL;
 }
 
-/* Where the check of that name stands, or NULL. */
+/* Returns the array element that holds the named check, or NULL. `group` may be NULL. */
 static struct glbp_check **find_check(struct glbp_health_monitor_group *group, const char *name)
 {
     for (size_t i = 0; group != NULL && i < group->checks_n; i++) {
@@ -156,7 +160,7 @@ static void free_groups(struct glbp_health_monitor_group *groups, size_t n)
     free(groups);
 }
 
-/* The room for the checks of a config, with nothing in it. */
+/* Allocates the groups of a config, with every check pointer NULL. */
 static struct glbp_health_monitor_group *make_groups(struct glbp_health_monitor *board,
                                                      const struct glbp_config *config)
 {
@@ -176,7 +180,7 @@ static struct glbp_health_monitor_group *make_groups(struct glbp_health_monitor 
     return groups;
 }
 
-/* New checks for what the board does not have yet. Returns false when out of memory. */
+/* Creates the checks that do not exist yet. Returns false if out of memory. */
 static bool fill_new(struct glbp_health_monitor *board, struct glbp_health_monitor_group *group,
                      const struct glbp_group_section *section)
 {
@@ -192,7 +196,7 @@ static bool fill_new(struct glbp_health_monitor *board, struct glbp_health_monit
     return true;
 }
 
-/* Whether a check that is down is left there. */
+/* Whether one of the checks that remain in the old group, and will be removed, is down. */
 static bool leaves_down(const struct glbp_health_monitor_group *before)
 {
     for (size_t i = 0; i < before->checks_n; i++) {
@@ -202,7 +206,7 @@ static bool leaves_down(const struct glbp_health_monitor_group *before)
     return false;
 }
 
-/* Moves the known ones over, with their new config. Cannot fail. */
+/* Moves existing checks to the new group and reconfigures them. Cannot fail. */
 static void move_known(struct glbp_health_monitor *board, struct glbp_health_monitor_group *group,
                        const struct glbp_group_section *section)
 {
@@ -228,7 +232,7 @@ int glbp_health_monitor_apply(struct glbp_health_monitor *board, const struct gl
     struct glbp_health_monitor_group *groups = make_groups(board, config);
     if (groups == NULL)
         return UV_ENOMEM;
-    /* First all that can fail, which touches nothing that runs; then all that cannot. */
+    /* Allocate everything first, so that a failure leaves the running checks untouched. */
     for (size_t i = 0; i < config->groups_n; i++) {
         if (!fill_new(board, &groups[i], &config->groups[i])) {
             free_groups(groups, config->groups_n);
@@ -237,7 +241,7 @@ int glbp_health_monitor_apply(struct glbp_health_monitor *board, const struct gl
     }
     for (size_t i = 0; i < config->groups_n; i++)
         move_known(board, &groups[i], &config->groups[i]);
-    free_groups(board->groups, board->groups_n); /* with the checks that nobody wants any more */
+    free_groups(board->groups, board->groups_n); /* also frees the removed checks */
     glbp_config_unref(board->config);
     board->config = glbp_config_ref(config);
     board->groups = groups;
@@ -253,7 +257,7 @@ void glbp_health_monitor_renew(struct glbp_health_monitor *board, uint32_t group
     if (group == NULL)
         return;
     renew(group);
-    group->told = false; /* the agent waits for an answer, even the same one */
+    group->told = false; /* the protocol thread waits for a report, even an unchanged one */
     tell_health(group);
 }
 

@@ -1,5 +1,7 @@
-/* All checks of all groups, and what they say together of each group's BFF (rule
- * G12). On the checks thread. */
+/*
+ * Owns the checks of all groups, and combines their verdicts into the health of each group's
+ * gateway (rule G12). Checks thread only.
+ */
 #ifndef GLBP_CHECK_HEALTH_H
 #define GLBP_CHECK_HEALTH_H
 
@@ -11,8 +13,8 @@ struct glbp_health_monitor_group;
 struct glbp_health_monitor {
     struct glbp_curl_loop *web;
     struct glbp_jobs *jobs;
-    const struct glbp_checks_callbacks *callbacks; /* on_health and on_check, both set */
-    const struct glbp_config *config;              /* what the checks go by; NULL: none yet */
+    const struct glbp_checks_callbacks *callbacks; /* on_health and on_check must be set */
+    const struct glbp_config *config; /* a counted reference; NULL until one is applied */
     size_t groups_n;
     struct glbp_health_monitor_group *groups;
 };
@@ -21,22 +23,24 @@ void glbp_health_monitor_init(struct glbp_health_monitor *board, struct glbp_cur
                               struct glbp_jobs *jobs,
                               const struct glbp_checks_callbacks *callbacks);
 
-/* Makes the checks those of the config; one of the same group id and name goes on with its state.
- * Tells the health of each group that is new or whose health is another now. Returns 0, or
- * UV_ENOMEM (nothing changed).
+/*
+ * Replaces the checks with those of `config`. A check with the same group ID and name keeps its
+ * state. Reports the health of each new or changed group. Returns 0, or UV_ENOMEM with nothing
+ * changed.
  *
- * A check without a verdict is told as unknown only until every check of its group has had one.
- * What joins a group later counts for nothing until its own verdict; but what a check that was down
- * and is gone had left of the group is not made better meanwhile, since it may be the same under
- * another name. */
+ * Checks are reported as unknown only until all checks of the group have had a verdict. A check
+ * added later is ignored until its first verdict. Meanwhile the penalty of a removed, failing check
+ * still applies, because the new check may be the same one renamed.
+ */
 int glbp_health_monitor_apply(struct glbp_health_monitor *board, const struct glbp_config *config);
 
-/* Takes back what the group's checks said, and makes them look again: a gateway that drained may
- * have been restarted since they looked, and may not be up yet. The end of a file that drained it
- * does the same. */
+/*
+ * Discards the group's verdicts and reruns its checks. Used when a drain is cleared, because the
+ * gateway may have been restarted and not be up yet. Removing a drain file has the same effect.
+ */
 void glbp_health_monitor_renew(struct glbp_health_monitor *board, uint32_t group_id);
 
-/* Stops every check. The loop must run on until their handles are closed. */
+/* Stops every check. The loop must keep running until their handles are closed. */
 void glbp_health_monitor_fini(struct glbp_health_monitor *board);
 
 #endif

@@ -1,3 +1,4 @@
+/* Parses load reports, and adjusts the weight reduction once per period. */
 #include "agent/check/load.h"
 
 #include <math.h>
@@ -9,7 +10,7 @@
 #define HIGH 80
 #define LOW  60
 
-/* Percent of the weight that each step leaves: four fifths of the one before. */
+/* The percentage of the weight that remains at each step: four fifths of the previous one. */
 static const uint8_t left[] = {100, 80, 64, 51, 41, 33, 26, 20};
 
 /* A utilization above 1 means overload. Returns -1 for an invalid one. */

@@ -1,22 +1,24 @@
-/* The load that a gateway reports with its health, and the weight that it gives up for it. Pure.
+/*
+ * Reduces a gateway's weight according to the load that it reports in health check responses.
  *
- * Above 80 % it gives up a fifth of its weight in each period, and below 60 % it takes a fifth
- * back. A fifth less traffic is a fifth less load: no step leads to the one back, whatever the
- * gateway can bear. A gateway that has nothing but a fifth left keeps that, so that all serve when
- * all are full. */
+ * Each period above 80 % load removes a fifth of the current weight, and each period below 60 %
+ * undoes one such step. A step changes the load by a fifth at most, which is less than the gap
+ * between the thresholds, so the weight does not oscillate. It never falls below 20 %, so all
+ * gateways stay in rotation when all are overloaded.
+ */
 #ifndef GLBP_LOAD_H
 #define GLBP_LOAD_H
 
 #include <stdbool.h>
 #include <stdint.h>
 
-/* Zeroed at first: nothing was reported. */
+/* A zeroed struct means that no load has been reported. */
 struct glbp_load {
     bool known;
     uint32_t percent;  /* the average of the last period */
-    uint32_t taken;    /* percent of the weight */
-    uint64_t begun_ms; /* of this period; 0: there was none */
-    uint32_t sum, n;   /* of what was reported in it */
+    uint32_t taken;    /* the weight reduction, in percent */
+    uint64_t begun_ms; /* start of the current period; 0 before the first */
+    uint32_t sum, n;   /* sum and count of this period's samples */
     uint32_t step;
 };
 
@@ -25,7 +27,7 @@ struct glbp_load {
  * -1 if the report has neither value. */
 int glbp_load_read(const char *text);
 
-/* Takes what one run of a check brought; -1: nothing. Returns true if `taken` is another now. */
+/* Records the load from one run, or -1 if it had none. Returns true if `taken` changed. */
 bool glbp_load_take(struct glbp_load *load, int percent, uint64_t now_ms, uint32_t period_ms);
 
 #endif

@@ -1,3 +1,4 @@
+/* Schedules the lookups of peer names, with backoff after failures. */
 #include "agent/check/peers.h"
 
 #include <netdb.h>
@@ -9,13 +10,13 @@
 #include "agent/config/values.h"
 
 struct glbp_peer_name {
-    uv_timer_t timer; /* the next lookup; stopped while one is under way */
+    uv_timer_t timer; /* starts the next lookup; stopped during a lookup */
     struct glbp_peer_name *next;
     struct glbp_peers *peers;
     struct glbp_lookup lookup;
-    bool kept; /* while a new list is applied */
+    bool kept; /* mark for sweep() */
     uint64_t retry_ms;
-    uint64_t begun_ms; /* the last lookup */
+    uint64_t begun_ms; /* start of the last lookup */
     char host[];
 };
 
@@ -27,7 +28,7 @@ static void on_answer(struct glbp_lookup *lookup, int error, const struct glbp_a
     struct glbp_peer_name *name = lookup->data;
     const struct glbp_checks_callbacks *callbacks = name->peers->callbacks;
     uint64_t wait_ms = GLBP_RESOLVE_MS;
-    /* Said when it begins and when it ends, not each time: a name may be gone for days. */
+    /* Log only the first failure and the recovery, because a name may be missing for days. */
     if (error == 0) {
         if (name->retry_ms > 0)
             glbp_log(5, "NOSOCKET", "peer %s resolves again", name->host);
@@ -49,7 +50,7 @@ static void on_due(uv_timer_t *timer)
 {
     struct glbp_peer_name *name = timer->data;
     name->begun_ms = glbp_clock_mono_ms();
-    /* Out of threads: this says nothing of the name. */
+    /* A lack of threads or memory is not a lookup failure, so retry without logging. */
     if (glbp_resolver_lookup(name->peers->names, name->host, &name->lookup, on_answer) != 0)
         uv_timer_start(timer, on_due, GLBP_RESOLVE_RETRY_MS, 0);
 }

@@ -1,13 +1,17 @@
-/* Does the url of a gateway answer, and with which status? (Rules G4, G5; the core judges it.) On
- * the checks thread. */
+/*
+ * Probes gateway URLs and reports the status, which proto/ evaluates (rules G4, G5). Checks thread
+ * only.
+ */
 #ifndef GLBP_PROBE_H
 #define GLBP_PROBE_H
 
 #include "agent/check/request.h"
 #include "proto/core.h"
 
-/* Connections of one probe, and the time between their starts: against a lost SYN, which the kernel
- * repeats only after a second. */
+/*
+ * Connections per probe, and the delay between them. They cover for a lost SYN, which the kernel
+ * retransmits only after a second.
+ */
 #define GLBP_PROBE_TRIES   4
 #define GLBP_PROBE_STEP_MS 100
 
@@ -20,7 +24,7 @@ struct glbp_prober {
     struct glbp_curl_loop *web;
     glbp_probe_cb on_result;
     void *ctx;
-    struct glbp_prober_probe *probes; /* under way */
+    struct glbp_prober_probe *probes; /* in progress */
 };
 
 void glbp_prober_init(struct glbp_prober *prober, struct glbp_curl_loop *web,
@@ -31,7 +35,9 @@ void glbp_prober_init(struct glbp_prober *prober, struct glbp_curl_loop *web,
 void glbp_prober_start(struct glbp_prober *prober, uint32_t group_id, const struct glbp_probe *spec,
                        uint32_t timeout_ms);
 
-/* Drops all probes without a result. The loop must run on until their handles are closed. */
+/*
+ * Cancels all probes without callbacks. The loop must keep running until their handles are closed.
+ */
 void glbp_prober_fini(struct glbp_prober *prober);
 
 #endif

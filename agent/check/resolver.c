@@ -1,3 +1,4 @@
+/* Runs getaddrinfo() as a job, once per name, and delivers the result to all waiters. */
 #include "agent/check/resolver.h"
 
 #include <netdb.h>
@@ -16,7 +17,7 @@ struct glbp_resolver_entry {
 
 struct lookup_job {
     struct glbp_job job;
-    struct glbp_resolver_entry *entry; /* not touched by the thread */
+    struct glbp_resolver_entry *entry; /* not used by the job's thread */
     char host[GLBP_NAME_SIZE];
     int error;
     size_t n;
@@ -53,7 +54,7 @@ static void add_addr(struct lookup_job *lookup, const struct sockaddr *sa)
 static void work(struct glbp_job *job)
 {
     struct lookup_job *lookup = (struct lookup_job *)job;
-    /* One socket type, or each address comes three times. */
+    /* Without a socket type, each address is returned three times. */
     const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_DGRAM};
     struct addrinfo *found = NULL;
     lookup->error = getaddrinfo(lookup->host, NULL, &hints, &found);
@@ -78,7 +79,7 @@ static void done(struct glbp_job *job)
 {
     struct lookup_job *lookup = (struct lookup_job *)job;
     struct glbp_resolver_entry *entry = lookup->entry;
-    /* A waiter that asks again from its callback starts a lookup of its own. */
+    /* Unlink first, so that a lookup from a callback starts a new query. */
     unlink_entry(entry);
     struct glbp_lookup *waiter;
     while ((waiter = entry->waiting) != NULL) {
@@ -133,7 +134,7 @@ int glbp_resolver_lookup(struct glbp_resolver *names, const char *host, struct g
     GLBP_ASSERT(lookup->entry == NULL);
     if (strlen(host) >= GLBP_NAME_SIZE)
         return UV_ENAMETOOLONG;
-    /* Waiters that gave up leave the entry behind, so that a name that hangs is not asked again. */
+    /* An entry outlives its cancelled waiters, so a hanging name uses only one thread. */
     if (entry == NULL) {
         int result = begin(names, host, &entry);
         if (result != 0)

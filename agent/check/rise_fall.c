@@ -1,3 +1,4 @@
+/* Counts consecutive check results. */
 #include "agent/check/rise_fall.h"
 
 bool glbp_rise_fall_record(struct glbp_rise_fall *judge, bool ok, uint32_t rise, uint32_t fall)
@@ -6,12 +7,12 @@ bool glbp_rise_fall_record(struct glbp_rise_fall *judge, bool ok, uint32_t rise,
     if (ok != judge->last_ok)
         judge->streak = 0;
     judge->last_ok = ok;
-    /* Years of one result must not wrap into a change. */
+    /* Saturates, because a streak can last for years. */
     if (judge->streak < UINT32_MAX)
         judge->streak++;
     if (verdict == judge->verdict || judge->streak < (ok ? rise : fall))
         return false;
-    /* The first verdict is a beginning, no change. */
+    /* The first verdict does not count as a change. */
     if (judge->verdict != GLBP_VERDICT_UNKNOWN)
         judge->changes++;
     judge->verdict = verdict;

@@ -1,23 +1,27 @@
-/* Rise and fall: what a row of results makes of a check. Pure. */
+/* Turns consecutive check results into a verdict, using the `rise` and `fall` thresholds. */
 #ifndef GLBP_CHECK_RISE_FALL_H
 #define GLBP_CHECK_RISE_FALL_H
 
 #include "agent/check/checks.h"
 
-/* Zeroed at first: unknown. */
+/* A zeroed struct has an unknown verdict. */
 struct glbp_rise_fall {
     enum glbp_verdict verdict;
     bool last_ok;
-    uint32_t streak; /* results in a row like the last one, capped */
+    uint32_t streak; /* consecutive results equal to last_ok */
     uint64_t changes;
 };
 
-/* Takes one result: `rise` good ones in a row make it up, `fall` bad ones down (both >= 1). Returns
- * true if the verdict is another than before. */
+/*
+ * Records a result. `rise` consecutive successes set the verdict to up, and `fall` failures to down
+ * (both >= 1). Returns true if the verdict changed.
+ */
 bool glbp_rise_fall_record(struct glbp_rise_fall *judge, bool ok, uint32_t rise, uint32_t fall);
 
-/* True while the verdict is open: unknown yet, or the last result speaks against it. Such a check
- * runs at its fast interval. */
+/*
+ * True if the verdict is unknown or the last result contradicts it. The check then runs at its fast
+ * interval.
+ */
 bool glbp_rise_fall_is_unsettled(const struct glbp_rise_fall *judge);
 
 #endif

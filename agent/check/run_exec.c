@@ -1,3 +1,4 @@
+/* The exec check: runs a program as a job and evaluates its exit code. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -8,14 +9,14 @@
 
 struct exec_job {
     struct glbp_job job;
-    struct glbp_run *run; /* NULL: it was dropped */
-    bool late;            /* the run that started it is over, and the program is being killed */
-    bool awaited;         /* the next run begins when this program has ended */
+    struct glbp_run *run; /* NULL once cancelled */
+    bool late;            /* its run timed out, and the program is being killed */
+    bool awaited;         /* the next run is waiting for this program to exit */
     uint32_t timeout_ms;
     struct glbp_program program;
     int result;
     char text[GLBP_PROGRAM_TEXT_SIZE];
-    char *argv[]; /* and behind it, what its elements point to */
+    char *argv[]; /* followed by the strings themselves */
 };
 
 static void work(struct glbp_job *job)
@@ -47,7 +48,7 @@ static void on_done(struct glbp_job *job)
     free(exec);
 }
 
-/* The config may be gone before the program is. */
+/* Copies the arguments into the job, because a reload may free the config while it runs. */
 static struct exec_job *make_job(const struct glbp_check_config *config)
 {
     size_t size = sizeof(struct exec_job) + (config->argv_n + 1) * sizeof(char *);
@@ -85,7 +86,7 @@ static void start(struct glbp_run *run)
     run->done(run, GLBP_RUN_NONE, 0, "no result: out of memory or threads");
 }
 
-/* The program is killed by its own thread, which the kernel may keep waiting. */
+/* The job's thread kills the program, but a process blocked in the kernel may not exit. */
 static void expire(struct glbp_run *run)
 {
     struct exec_job *exec = run->under_way;

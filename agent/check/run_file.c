@@ -1,3 +1,4 @@
+/* The file check: fails while a file exists. stat() runs as a job, because it can hang. */
 #include <errno.h>
 #include <stdlib.h>
 #include <string.h>
@@ -9,9 +10,9 @@ static const char hangs[] = "no result: the file system does not respond";
 
 struct stat_job {
     struct glbp_job job;
-    struct glbp_run *run; /* NULL: it was dropped */
-    bool late;            /* the run that asked is over; what it would have said is old */
-    int error;            /* 0: it is there */
+    struct glbp_run *run; /* NULL once cancelled */
+    bool late;            /* its run timed out, so the result is stale */
+    int error;            /* errno of stat(); 0 if the file exists */
     char path[];
 };
 
@@ -39,12 +40,12 @@ static void on_done(struct glbp_job *job)
     else if (error == ENOENT || error == ENOTDIR)
         run->done(run, GLBP_RUN_GOOD, 0, "absent");
     else
-        run->done(run, GLBP_RUN_NONE, 0, strerror(error)); /* neither there nor not there */
+        run->done(run, GLBP_RUN_NONE, 0, strerror(error));
 }
 
 static void start(struct glbp_run *run)
 {
-    /* The thread of an earlier run still hangs there; one is enough. */
+    /* An earlier stat() still hangs. Do not tie up another thread. */
     if (run->under_way != NULL) {
         run->done(run, GLBP_RUN_NONE, 0, hangs);
         return;
@@ -65,7 +66,7 @@ static void start(struct glbp_run *run)
     run->done(run, GLBP_RUN_NONE, 0, "no result: out of memory or threads");
 }
 
-/* A file system that hangs says neither that the file is there nor that it is not. */
+/* A hung file system is inconclusive. */
 static void expire(struct glbp_run *run)
 {
     struct stat_job *stat_job = run->under_way;
@@ -73,7 +74,7 @@ static void expire(struct glbp_run *run)
     run->done(run, GLBP_RUN_NONE, 0, hangs);
 }
 
-/* A thread that hangs in stat() is left behind. */
+/* Abandons a thread that hangs in stat(). */
 static void drop(struct glbp_run *run)
 {
     struct stat_job *stat_job = run->under_way;

@@ -1,3 +1,4 @@
+/* The HTTP and TCP checks, including the fallback from HEAD to GET. */
 #include <stdio.h>
 
 #include "agent/check/request.h"
@@ -8,7 +9,7 @@
 static bool is_expected(const struct glbp_check_config *config, const struct glbp_answer *answer)
 {
     if (config->kind != GLBP_CHECK_HTTP)
-        return true; /* tcp: a connection is all that is asked for */
+        return true; /* a TCP check needs only a connection */
     if (answer->status == TOO_MANY_REQUESTS)
         return true; /* otherwise our own checks could use up a quota and empty the pool */
     bool listed = config->expect_n == 0 && answer->status / 100 == 2;
@@ -38,7 +39,7 @@ static void on_answer(void *ctx, const struct glbp_answer *answer)
     if (answered && run->config->method == GLBP_METHOD_HEAD && !run->use_get &&
         may_reject_head(run->config, answer)) {
         run->use_get = true;
-        start(run); /* the timeout runs on */
+        start(run); /* within the same timeout */
         return;
     }
     enum glbp_run_result result =

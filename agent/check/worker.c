@@ -1,3 +1,4 @@
+/* Creates, reconfigures and shuts down the parts of the checks thread. */
 #include "agent/check/worker.h"
 
 #include "proto/err.h"
@@ -40,7 +41,7 @@ int glbp_worker_apply(struct glbp_worker *worker, const struct glbp_config *conf
 
 void glbp_worker_close(struct glbp_worker *worker)
 {
-    /* What waits for an answer goes before what gives it. */
+    /* Close each part before the parts that it depends on. */
     glbp_peers_fini(&worker->peers);
     glbp_prober_fini(&worker->prober);
     glbp_health_monitor_fini(&worker->board);

@@ -1,5 +1,7 @@
-/* What the checks thread runs: one loop with the checks, the probes and the lookups on it. Made
- * and taken apart by checks.c; everything between init and fini is for the checks thread. */
+/*
+ * The state of the checks thread: one loop with its checks, probes and lookups. checks.c creates
+ * and destroys it. In between, only the checks thread may use it.
+ */
 #ifndef GLBP_WORKER_H
 #define GLBP_WORKER_H
 
@@ -18,17 +20,19 @@ struct glbp_worker {
     struct glbp_checks_callbacks callbacks;
 };
 
-/* callbacks: copied, all set; made on the thread that runs the loop. Returns 0 or UV_E*. */
+/* All callbacks must be set. They are copied, and run on the worker's loop. Returns 0 or UV_E*. */
 int glbp_worker_init(struct glbp_worker *worker, const struct glbp_checks_callbacks *callbacks);
 
-/* Another config; takes a reference. Returns 0 or UV_ENOMEM
- * (the checks are as they were; the names are the old ones or the new). */
+/*
+ * Applies a config and takes a reference to it. Returns 0 or UV_ENOMEM. After an error the checks
+ * are unchanged, but the peer names may already be the new ones.
+ */
 int glbp_worker_apply(struct glbp_worker *worker, const struct glbp_config *config);
 
 /* Stops everything; the loop ends when the last handle is closed. */
 void glbp_worker_close(struct glbp_worker *worker);
 
-/* After the loop has ended. */
+/* Call after the loop has returned. */
 void glbp_worker_fini(struct glbp_worker *worker);
 
 #endif

@@ -1,4 +1,4 @@
-/* Which health path and patience an agent advertises to its peers, given its config. */
+/* Tests which health path, timeout and `fall` an agent advertises to its peers. */
 #include <stdio.h>
 #include <string.h>
 

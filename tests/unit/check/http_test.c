@@ -1,4 +1,4 @@
-/* http checks: methods, statuses, bodies, redirects, silence, and the environment left alone. */
+/* Tests HTTP checks: methods, statuses, bodies, redirects, timeouts and proxy variables. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -37,7 +37,7 @@ START_TEST(a_bff_is_up_after_rise_good_answers)
     rig_until(9000, rig.health[0].unknown == 0);
     rig_until(9000, rig.health[0].latency_us > 0);
     ck_assert_int_eq(strncmp(rig_check("health")->text, "200 in ", 7), 0);
-    ck_assert_uint_eq(rig_check("health")->changes, 0); /* the first verdict is no change */
+    ck_assert_uint_eq(rig_check("health")->changes, 0); /* the first verdict is not counted */
     ck_assert_uint_eq(rig_check("health")->changes_told, 1);
     ck_assert_uint_eq(server.heads, 2);
     ck_assert_ptr_nonnull(strstr(server.request, "HEAD /health HTTP/1.1\r\n"));
@@ -73,7 +73,7 @@ START_TEST(a_bff_that_fails_goes_down_after_fall_and_comes_back_after_rise)
     runs = rig_runs("health");
     rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN));
     ck_assert_uint_ge(rig_runs("health"), runs + 3);
-    ck_assert_uint_le(rig_runs("health"), runs + 4); /* one may have been under way */
+    ck_assert_uint_le(rig_runs("health"), runs + 4); /* one may have been in progress */
     ck_assert_int_eq(strncmp(rig_check("health")->text, "503 in ", 7), 0);
     ck_assert_uint_eq(rig_check("health")->changes, 1);
     rig_until(9000, rig.health[0].decrement == 10);
@@ -109,12 +109,11 @@ START_TEST(every_run_makes_a_connection_of_its_own)
     rig_start();
     rig_until(9000, rig_runs("health") >= 6);
     ck_assert_uint_eq(server.connections, server.requests);
-    ck_assert_uint_le(server.open, 1); /* none is kept for later */
+    ck_assert_uint_le(server.open, 1); /* no keep-alive */
 }
 END_TEST
 
-/* Elsewhere is a port of its own: one connection there would be the proof of a redirect followed.
- */
+/* Redirects to a second server, whose connection count shows whether the redirect is followed. */
 static void redirect_to(const char *line, struct server *elsewhere)
 {
     static char text[256];
@@ -199,7 +198,7 @@ START_TEST(a_silent_bff_fails_at_the_time_out)
     ck_assert_uint_le(rig_now_ms() - begun_ms, 300 + 3 * 100);
     ck_assert_str_eq(rig_check("health")->text, "no response within 300 ms");
     rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN));
-    /* The run that was due at 50 ms waited; the third may just have begun. */
+    /* Runs did not overlap: two have finished, and the third may have started. */
     ck_assert_uint_le(server.connections, 3);
 }
 END_TEST
@@ -238,7 +237,7 @@ START_TEST(a_body_without_end_is_cut_off)
     rig_start();
     rig_until(9000, rig_is("health", GLBP_VERDICT_UP));
     rig_until(9000, server.open == 0);
-    /* What the kernel's buffers took on loopback comes on top of the 64 KiB that were read. */
+    /* The bound allows for socket buffers, in addition to the 64 KiB that were read. */
     ck_assert_uint_lt(server.sent / server.connections, 16U * 1024 * 1024);
 }
 END_TEST
@@ -323,7 +322,7 @@ START_TEST(the_latency_is_smoothed_over_good_answers)
     ck_assert_uint_lt(rig.health[0].latency_us, 200000);
     server.delay_ms = 400;
     runs = rig_runs("health");
-    rig_until(9000, rig_runs("health") == runs + 2); /* the first may have been under way */
+    rig_until(9000, rig_runs("health") == runs + 2); /* one may have been in progress */
     rig_until(9000, rig.health[0].latency_us > 400000 / 8 - 1000);
     ck_assert_uint_lt(rig.health[0].latency_us, 400000); /* each sample counts for 1/8 */
 }

@@ -1,5 +1,7 @@
-/* agent/net, agent/check, agent/base/job and agent/base/queue, with real sockets on loopback and,
- * as root, in network namespaces of their own. */
+/*
+ * main() of unit-io, which tests agent/net, agent/check, jobs and queues. It uses real sockets on
+ * loopback and, as root, in private network namespaces.
+ */
 #include <stdlib.h>
 
 #include "tests/unit/check/rig.h"

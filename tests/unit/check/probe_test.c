@@ -1,4 +1,4 @@
-/* Probes of the urls of gateways (rules G4, G5), and names that hang. */
+/* Tests probes of gateway URLs (rules G4, G5), including lookups that hang. */
 #include <stdio.h>
 #include <string.h>
 
@@ -19,7 +19,7 @@ static void close_both(void)
     rig_close();
 }
 
-/* One probe of a url; returns how long it took. */
+/* Probes `url` and asserts the result. Returns the duration in milliseconds. */
 static uint64_t probe(const char *url, uint32_t timeout_ms, enum glbp_probe_result want)
 {
     uint64_t begun_ms = rig_now_ms();
@@ -41,11 +41,11 @@ static const struct {
     {405, SERVER_405},
     {301, "HTTP/1.1 301 Moved\r\nLocation: http://127.0.0.1:1/\r\nContent-Length: 0\r\n\r\n"},
     {404, "HTTP/1.0 404 x\r\n\r\n"},
-    {200, "HTTP/1.1 200 OK\r\n"}, /* a status line is an answer, though the header never ends */
+    {200, "HTTP/1.1 200 OK\r\n"}, /* the status line is enough, though the header never ends */
     {100, "HTTP/1.1 100 Continue\r\n"},
 };
 
-/* The core judges it (rule G4): each status is passed on. */
+/* Every status is reported, because proto/ evaluates it (rule G4). */
 START_TEST(any_status_line_is_an_answer)
 {
     rig_start();
@@ -69,7 +69,7 @@ START_TEST(refused_comes_back_at_once_while_others_hang)
     ck_assert_uint_lt(probe(rig_url(nobody, ""), 3000, GLBP_PROBE_REFUSED), 1500);
     ck_assert_uint_eq(rig.probes_n, 1);
     rig_until(20000, rig.probes_n == 81);
-    ck_assert_uint_eq(rig_lookups().running_max, 1); /* one lookup a name */
+    ck_assert_uint_eq(rig_lookups().running_max, 1); /* the probes share one lookup */
     for (size_t i = 1; i < rig.probes_n; i++)
         ck_assert_int_eq(rig.probes[i].result, strcmp(rig.probes[i].node, "bff-4") == 0
                                                    ? GLBP_PROBE_NONE
@@ -118,7 +118,7 @@ START_TEST(hanging_up_is_no_answer)
     server.hang_up = true;
     rig_start();
     ck_assert_uint_ge(probe(rig_url(server.port, ""), 2000, GLBP_PROBE_FAILED), 300);
-    ck_assert_uint_eq(server.connections, 4); /* all four were tried, and no longer waited */
+    ck_assert_uint_eq(server.connections, 4); /* every attempt was made */
 }
 END_TEST
 
@@ -160,7 +160,7 @@ END_TEST
 
 START_TEST(of_several_addresses_the_one_that_answers_counts)
 {
-    rig_start(); /* two.test: nobody listens at 127.0.0.3 and 127.0.0.2 */
+    rig_start(); /* nothing listens at either address of two.test */
     char url[64];
     snprintf(url, sizeof(url), "http://two.test:%u/", server.port);
     (void)probe(url, 2000, GLBP_PROBE_REFUSED);

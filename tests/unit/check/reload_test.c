@@ -1,4 +1,4 @@
-/* Another config while checks run: state stays with group and name. */
+/* Tests reloads while checks run. A check keeps its state by group and name. */
 #include <string.h>
 
 #include "tests/unit/check/rig.h"
@@ -23,7 +23,7 @@ static void reload(void)
     rig_reload();
 }
 
-/* One check in the place of all, to be reloaded. */
+/* Replaces all checks of group 0 with one. Takes effect at the next reload. */
 static struct glbp_check_config *only(const char *name, enum glbp_check_kind kind,
                                       const char *target)
 {
@@ -45,7 +45,7 @@ START_TEST(a_reload_that_changes_nothing_tells_nothing)
     rig_run(200);
     ck_assert_uint_eq(rig.healths[0], healths);
     ck_assert_uint_eq(rig_check("health")->changes_told, 1);
-    ck_assert_uint_eq(rig_runs("health"), 2); /* nor does the next run come sooner */
+    ck_assert_uint_eq(rig_runs("health"), 2); /* the schedule is unchanged too */
 }
 END_TEST
 
@@ -58,7 +58,7 @@ START_TEST(a_check_keeps_its_verdict_by_name_and_takes_new_values)
     rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN) && rig_is("other", GLBP_VERDICT_UP));
     rig_until(9000, rig.health[0].decrement == 10);
 
-    /* Another order, another decrement. */
+    /* Swap the checks, and change a decrement. */
     struct glbp_check_config first = rig.check_configs[0][0];
     rig.check_configs[0][0] = rig.check_configs[0][1];
     rig.check_configs[0][1] = first;
@@ -145,13 +145,13 @@ START_TEST(a_reload_before_the_first_verdicts_still_waits_for_them)
     reload();
     rig_until(9000, rig.health[0].unknown == 2);
     rig_until(9000, rig_is("more", GLBP_VERDICT_UP));
-    rig_until(9000, rig.health[0].unknown == 1); /* health is silent still */
+    rig_until(9000, rig.health[0].unknown == 1); /* "health" still gets no response */
     server.head = SERVER_OK_HEAD;
     rig_until(9000, rig.health[0].unknown == 0);
 }
 END_TEST
 
-/* Another name alone makes no BFF whole, and ends no drain. */
+/* Renaming a failing check neither restores the weight nor clears a drain. */
 START_TEST(a_check_that_is_down_is_renamed)
 {
     server.head = SERVER_503;
@@ -178,7 +178,7 @@ START_TEST(another_url_keeps_the_verdict_until_it_has_its_own)
     rig_add_http(0, "health", server.port);
     rig_start();
     rig_until(9000, rig_is("health", GLBP_VERDICT_UP));
-    rig.check_configs[0][0].fast_interval_ms = 60000; /* one failure, and no more */
+    rig.check_configs[0][0].fast_interval_ms = 60000; /* allows exactly one failure */
     reload();
     server.head = SERVER_503;
     rig_until(9000, strncmp(rig_check("health")->text, "503", 3) == 0);
@@ -191,12 +191,11 @@ START_TEST(another_url_keeps_the_verdict_until_it_has_its_own)
     check->fall = 3;
     reload();
     rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN));
-    ck_assert_uint_ge(second.heads, 3); /* the old one's failure was not the new one's */
+    ck_assert_uint_ge(second.heads, 3); /* the old URL's failure did not count */
     server_close(&second);
 }
 END_TEST
 
-/* A run that asks what nobody wants to know any more. */
 START_TEST(a_run_under_way_goes_with_its_question)
 {
     server.head = NULL;
@@ -225,7 +224,7 @@ START_TEST(a_run_under_way_survives_other_decrements)
 }
 END_TEST
 
-/* The stat() hangs: in time still, and beyond its timeout. */
+/* The reload comes before (case 0) or after (case 1) the hanging stat() times out. */
 START_TEST(a_file_system_that_hangs_does_not_follow_to_a_url)
 {
     rig_add(0, "x", GLBP_CHECK_FILE, RIG_HANGING_PATH)->timeout_ms = _i == 0 ? 60000 : 100;

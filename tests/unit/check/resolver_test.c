@@ -1,4 +1,4 @@
-/* Names of peers, looked up again and again; and the queue that everything travels in. */
+/* Tests the periodic lookup of peer names, and the queue between threads. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -40,7 +40,7 @@ START_TEST(a_name_that_fails_is_tried_again_soon)
     rig_start();
     rig_until(9000, rig_lookups().begun == 2); /* a second later */
     ck_assert_uint_eq(rig.resolved, 0);
-    ck_assert_uint_eq(rig_logged_n(), 1); /* and said once */
+    ck_assert_uint_eq(rig_logged_n(), 1); /* logged only once */
     ck_assert_ptr_nonnull(strstr(rig_logged(), "cannot resolve peer late.test"));
     rig_unhang();
     rig_until(4000, rig.resolved == 1);
@@ -72,7 +72,7 @@ START_TEST(a_stranger_causes_a_lookup_but_not_many)
         glbp_checks_look_up(rig.checks);
         rig_run(10);
     }
-    rig_until(9000, rig.resolved == 2); /* two seconds after the first one, not thirty */
+    rig_until(9000, rig.resolved == 2); /* after 2 s instead of 30 */
     ck_assert_uint_eq(rig_lookups().begun, 2);
 }
 END_TEST
@@ -136,7 +136,7 @@ START_TEST(two_threads_push_and_nothing_is_lost)
     rig_until(20000, taken >= ITEMS);
     for (int i = 0; i < 2; i++)
         uv_thread_join(&threads[i]);
-    glbp_queue_close(&queue, NULL); /* hands out what is left */
+    glbp_queue_close(&queue, NULL); /* delivers the remaining items */
     ck_assert_uint_eq(taken, 2 * ITEMS);
 }
 END_TEST
@@ -150,7 +150,7 @@ START_TEST(what_is_not_urgent_does_not_wake_the_loop)
         uv_run(&rig.loop, UV_RUN_NOWAIT);
         ck_assert_uint_eq(taken, 0);
         number->n = i;
-        glbp_queue_push_later(&queue, &number->item); /* many are urgent */
+        glbp_queue_push_later(&queue, &number->item); /* the 64th wakes the loop */
     }
     uv_run(&rig.loop, UV_RUN_ONCE);
     ck_assert_uint_eq(taken, 64);

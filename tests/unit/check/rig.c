@@ -1,3 +1,4 @@
+/* The fixture of the check tests, with a resolver and a stat() that hang on demand. */
 #include "tests/unit/check/rig.h"
 
 #include <dirent.h>
@@ -18,7 +19,7 @@
 
 struct rig rig;
 
-/* ---- What the linker puts in the place of the real ones (--wrap). ---- */
+/* ---- Replacements for library functions (--wrap) ---- */
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t unhung = PTHREAD_COND_INITIALIZER;
@@ -171,7 +172,7 @@ _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
     abort();
 }
 
-/* ---- What is told. ---- */
+/* ---- Callbacks of the checks thread ---- */
 
 static size_t index_of(uint32_t group_id)
 {
@@ -234,11 +235,11 @@ static void on_resolved(void *ctx, const char *host, const struct glbp_addr *add
     rig.resolved++;
 }
 
-/* ---- The rig. ---- */
+/* ---- Setup and accessors ---- */
 
 static void on_beat(uv_timer_t *timer)
 {
-    (void)timer; /* only lets rig_until() look at its condition */
+    (void)timer; /* only wakes rig_until() to test its condition */
 }
 
 void rig_open(void)
@@ -286,11 +287,11 @@ void rig_close(void)
 {
     uint64_t begun_ms = rig_now_ms();
     glbp_checks_stop(rig.checks);
-    ck_assert_uint_lt(rig_now_ms() - begun_ms, 3000); /* no lookup or probe holds it up */
+    ck_assert_uint_lt(rig_now_ms() - begun_ms, 3000); /* lookups and probes do not delay it */
     uv_close((uv_handle_t *)&rig.beat, NULL);
     uv_run(&rig.loop, UV_RUN_DEFAULT);
     ck_assert_int_eq(uv_loop_close(&rig.loop), 0);
-    rig_unhang(); /* threads that were left behind end, and free what they hold */
+    rig_unhang(); /* lets abandoned threads exit and free their memory */
     while (rig_lookups().running + rig_stats() > 0)
         uv_sleep(1);
 }

@@ -1,5 +1,7 @@
-/* The checks thread with a config made by hand, everything that it tells recorded, and a loop that
- * runs until something has come. One rig a test: libcheck gives each test a process of its own. */
+/*
+ * Test fixture: runs the checks thread with a config built in code, and records its callbacks. The
+ * fixture is global, because libcheck runs each test in its own process.
+ */
 #ifndef GLBP_CHECK_RIG_H
 #define GLBP_CHECK_RIG_H
 
@@ -11,7 +13,7 @@
 #define RIG_CHECKS_MAX  8
 #define RIG_RECORDS_MAX 4096
 
-struct rig_check { /* the state of one check as told last */
+struct rig_check { /* the last reported state of a check */
     char name[64];
     unsigned runs, changes_told;
     uint64_t changes;
@@ -33,12 +35,12 @@ struct rig {
     struct glbp_checks *checks;
 
     struct glbp_config config;
-    struct glbp_group_section groups[2]; /* ids 10 and 11; one is used unless config says two */
+    struct glbp_group_section groups[2]; /* IDs 10 and 11; config.groups_n is 1 by default */
     struct glbp_check_config check_configs[2][RIG_CHECKS_MAX];
     uint32_t expect_200;
 
     struct glbp_health health[2];
-    unsigned healths[2]; /* how often told */
+    unsigned healths[2]; /* calls of on_health */
     size_t checks_n;
     struct rig_check seen[2 * RIG_CHECKS_MAX];
     struct glbp_probe next_probe; /* method and timeouts for rig_probe() */
@@ -52,12 +54,12 @@ struct rig {
 
 extern struct rig rig;
 
-void rig_open(void);  /* the loop; a config without checks and peers */
-void rig_start(void); /* the thread */
-void rig_close(void); /* stops it, and proves that nothing is left in the loop */
+void rig_open(void);  /* creates the loop and an empty config */
+void rig_start(void); /* starts the checks thread */
+void rig_close(void); /* stops it, and asserts that no handle stays open */
 
-/* rig.config as it is now: a test may change that while the thread runs. */
-const struct glbp_config *rig_config(void); /* glbp_config_unref() */
+/* Copies the fixture's config, so that a test can change the original while the thread runs. */
+const struct glbp_config *rig_config(void); /* release with glbp_config_unref() */
 void rig_reload(void);
 
 /* Adds a check to group 0 or 1: interval 200, fast 50, timeout 1000, rise 2, fall 2, decrement 10,
@@ -79,34 +81,40 @@ struct glbp_check_config *rig_add_http(size_t group, const char *name, uint16_t 
 void rig_run(unsigned ms);
 uint64_t rig_now_ms(void);
 
-const struct rig_check *rig_check(const char *name);      /* zero if nothing was told yet */
-bool rig_is(const char *name, enum glbp_verdict verdict); /* the group's health comes after it */
+const struct rig_check *rig_check(const char *name);      /* all zero before its first report */
+bool rig_is(const char *name, enum glbp_verdict verdict); /* the group's health is reported later */
 unsigned rig_runs(const char *name);
 
-const char *rig_url(uint16_t port, const char *path); /* of 127.0.0.1; static, four at a time */
+/* On 127.0.0.1; uses four static buffers in turn. */
+const char *rig_url(uint16_t port, const char *path);
 void rig_probe(const char *node, const char *url, uint32_t timeout_ms);
 
-/* The last line that was logged, "" none; how many there were. */
+/* The last log line (or ""), and the number of lines. */
 const char *rig_logged(void);
 unsigned rig_logged_n(void);
 
-/* Lookups, which the rig answers itself: "bff.test" is 127.0.0.1; "two.test" 127.0.0.3 and
- * 127.0.0.2; "no.test" does not exist; "hang.test" hangs until rig_unhang(); "late.test" does not
- * exist until rig_unhang(). Whoever asks for anything else fails the test. */
+/*
+ * Counters of the fixture's resolver, which fails the test for any name but these:
+ *   bff.test   127.0.0.1
+ *   two.test   127.0.0.3 and 127.0.0.2
+ *   no.test    does not exist
+ *   hang.test  hangs until rig_unhang()
+ *   late.test  fails with EAI_AGAIN until rig_unhang()
+ */
 struct rig_lookups {
     unsigned begun, running, running_max;
 };
 struct rig_lookups rig_lookups(void);
 void rig_unhang(void);
 
-/* A stat() of this path hangs until rig_unhang(), then says that nothing is there. */
+/* stat() of this path hangs until rig_unhang(), then fails with ENOENT. */
 #define RIG_HANGING_PATH "/hanging"
-unsigned rig_stats(void); /* how many do */
+unsigned rig_stats(void); /* calls that are hanging now */
 
-/* While set, the loop can watch no descriptor of a request: out of memory. */
+/* While enabled, uv_poll_init_socket() fails with UV_ENOMEM. */
 void rig_starve_watches(bool shortage);
 
-unsigned rig_descriptors(void); /* open ones of this process */
+unsigned rig_descriptors(void); /* counts this process's open descriptors */
 
 Suite *check_http_suite(void);
 Suite *check_advertise_suite(void);

@@ -1,3 +1,4 @@
+/* The scripted HTTP server of the check tests. */
 #include "tests/unit/check/server.h"
 
 #include <check.h>
@@ -17,13 +18,13 @@ struct connection {
     uv_timer_t timer;
     uv_write_t write;
     struct server *server;
-    unsigned number; /* 1: the server's first */
+    unsigned number; /* counts from 1 */
     unsigned handles;
     char in[4096];
     size_t in_len;
 };
 
-static char junk[8190]; /* lines of a header, or whatever it is taken for */
+static char junk[8190]; /* header lines, also used as an endless body */
 
 static void on_closed(uv_handle_t *handle)
 {
@@ -123,7 +124,7 @@ static void on_connection(uv_stream_t *listener, int status)
 {
     struct server *server = listener->data;
     if (status == UV_EMFILE)
-        return; /* a test that leaves nobody a descriptor leaves none here either */
+        return; /* expected in the tests of descriptor exhaustion */
     ck_assert_int_eq(status, 0);
     struct connection *connection = calloc(1, sizeof(*connection));
     if (listener->type == UV_NAMED_PIPE)
@@ -146,7 +147,7 @@ static void on_connection(uv_stream_t *listener, int status)
 
 void server_open(struct server *server, uv_loop_t *loop)
 {
-    signal(SIGPIPE, SIG_IGN); /* of the server; the checks thread takes care of itself */
+    signal(SIGPIPE, SIG_IGN); /* for the server; the checks thread blocks it itself */
     struct sockaddr_in addr;
     int len = sizeof(addr);
     memset(server, 0, sizeof(*server));

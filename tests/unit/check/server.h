@@ -1,4 +1,4 @@
-/* A small HTTP server in the test's own loop, that answers as it is told. */
+/* A small HTTP server on the test's loop, with scripted responses. */
 #ifndef GLBP_CHECK_SERVER_H
 #define GLBP_CHECK_SERVER_H
 
@@ -14,24 +14,26 @@ struct server {
     uv_pipe_t pipe;
     uint16_t port;
 
-    /* How it answers, to be changed at any time. Text is sent as it stands; NULL: nothing is said
-     * and the connection stays open. */
+    /*
+     * Raw responses by method, which a test may change at any time. With NULL, the connection stays
+     * open without a response.
+     */
     const char *head, *get, *options;
     unsigned delay_ms;
-    bool hang_up;    /* closes without a word */
-    unsigned mute_n; /* the first connections get nothing */
-    bool endless;    /* after the answer come bytes without end: header lines */
+    bool hang_up;    /* close without a response */
+    unsigned mute_n; /* ignore this many initial connections */
+    bool endless;    /* send header lines forever after the response */
 
-    /* What came. */
+    /* What the server has observed. */
     unsigned connections, requests, heads, gets;
     unsigned open;      /* connections right now */
-    size_t sent;        /* bytes of endless bodies that were taken */
+    size_t sent;        /* bytes written in endless mode */
     char request[4096]; /* the last one */
 };
 
-/* Listens on 127.0.0.1, on a port of its own; the rest is zero. */
+/* Zeroes `server` and listens on an ephemeral port of 127.0.0.1. */
 void server_open(struct server *server, uv_loop_t *loop);
-/* The same on a unix socket. */
+/* Like server_open(), on a Unix socket. */
 void server_open_unix(struct server *server, uv_loop_t *loop, const char *path);
 void server_close(struct server *server);
 

@@ -1,5 +1,7 @@
-/* https: a check believes the certificates it is told to, a probe any. The server is one thread
- * with a certificate of its own making for "bff.test". */
+/*
+ * Tests HTTPS: checks verify certificates as configured, and probes accept any. The server is one
+ * thread with a self-signed certificate for "bff.test".
+ */
 #include <netinet/in.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
@@ -51,7 +53,7 @@ static void make_context(void)
     EVP_PKEY_free(key);
 }
 
-/* One connection after the other, until the listener is shut. */
+/* Serves one connection at a time until the listener is shut down. */
 static void serve(void *arg)
 {
     static const char text[] = SERVER_OK_HEAD;
@@ -80,7 +82,7 @@ static void open_tls(void)
     ck_assert_int_eq(listen(listener, 16), 0);
     ck_assert_int_eq(getsockname(listener, (struct sockaddr *)&addr, &len), 0);
     port = ntohs(addr.sin_port);
-    signal(SIGPIPE, SIG_IGN); /* of the server here; the checks thread takes care of itself */
+    signal(SIGPIPE, SIG_IGN); /* for the server; the checks thread blocks it itself */
     ck_assert_int_eq(uv_thread_create(&thread, serve, NULL), 0);
 }
 
@@ -139,7 +141,7 @@ START_TEST(a_check_believes_what_it_is_told_to)
     rig_add(0, "wrong name", GLBP_CHECK_HTTP, by_address)->ca = ca_path;
     rig_add(0, "any", GLBP_CHECK_HTTP, by_address)->verify = false;
     for (size_t i = 0; i < rig.groups[0].checks_n; i++)
-        rig.groups[0].checks[i].timeout_ms = 9000; /* the system's list of authorities is long */
+        rig.groups[0].checks[i].timeout_ms = 9000; /* loading the system's CA bundle is slow */
     rig_start();
     rig_until(20000, rig.healths[0] > 0 && rig.health[0].unknown == 0);
     ck_assert(rig_is("unknown", GLBP_VERDICT_DOWN));

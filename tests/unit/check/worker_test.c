@@ -1,9 +1,9 @@
-/* Memory that runs out while a config is applied, on the test's own thread. */
+/* Tests allocation failures while a config is applied. The worker runs on the test's thread. */
 #include "agent/check/worker.h"
 #include "tests/support/nomem/nomem.h"
 #include "tests/unit/check/rig.h"
 
-static unsigned told; /* healths */
+static unsigned told; /* calls of on_health */
 
 static void on_health(void *ctx, uint32_t group_id, const struct glbp_health *health, bool urgent)
 {
@@ -38,7 +38,7 @@ static void on_resolved(void *ctx, const char *host, const struct glbp_addr *add
     (void)n;
 }
 
-/* Applies the rig's config with the n-th allocation failing; 0: none. */
+/* Applies the fixture's config, failing the n-th allocation (none if 0). */
 static int apply(struct glbp_worker *worker, long n)
 {
     const struct glbp_config *config = rig_config();
@@ -77,7 +77,7 @@ START_TEST(without_memory_the_checks_stay_as_they_were)
         ck_assert_uint_eq(told, 0);
         n++;
     }
-    ck_assert_int_gt(n, 5); /* a group's room, its checks, two names */
+    ck_assert_int_gt(n, 5); /* the groups, their checks and two names all allocate */
     ck_assert_uint_eq(told, 2);
     end(&worker);
 }
