@@ -1,3 +1,4 @@
+/* The bounded output buffer that the encoders write to. */
 #include "proto/wire/bytes.h"
 
 #include <string.h>
@@ -14,7 +15,7 @@ int glbp_sink_write(void *sink, const char *bytes, size_t len)
 {
     struct glbp_sink *to = sink;
 
-    /* a later, shorter value must not close up to a value that is missing */
+    /* Stay full, or a later, shorter value would take the place of the one that did not fit. */
     if (to->full || len > to->cap - to->len) {
         to->full = true;
         return -1;

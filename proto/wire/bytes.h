@@ -1,5 +1,4 @@
-/* Bounded reading and writing of bytes: a cursor that never passes the end of what it reads, and a
- * sink that never passes the end of the caller's buffer. */
+/* Bounds-checked access to bytes: a cursor for reading, and a sink for writing. */
 #ifndef GLBP_BYTES_H
 #define GLBP_BYTES_H
 
@@ -7,7 +6,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Reads. The bytes are borrowed. */
+/* A read position in borrowed bytes. */
 struct glbp_cursor {
     const uint8_t *at;
     const uint8_t *end;
@@ -18,8 +17,8 @@ static inline size_t glbp_cursor_left(const struct glbp_cursor *cursor)
     return (size_t)(cursor->end - cursor->at);
 }
 
-/* Takes the next `len` bytes off. Returns NULL, and takes nothing, if fewer remain. `len` is as
- * wide as any length on the wire, so that none is cut before it is compared. */
+/* Consumes `len` bytes and returns their start. Returns NULL, consuming nothing, if fewer remain.
+ * `len` has 64 bits so that no length from the wire is truncated before the check. */
 static inline const uint8_t *glbp_cursor_take(struct glbp_cursor *cursor, uint64_t len)
 {
     const uint8_t *at = cursor->at;
@@ -40,7 +39,7 @@ static inline uint64_t glbp_be_load(const uint8_t *bytes, size_t n)
     return value;
 }
 
-/* The same for eight bytes; compilers make one load of it. */
+/* Big-endian number of eight bytes, written so that compilers emit a single load. */
 static inline uint64_t glbp_be_load64(const uint8_t *bytes)
 {
     return (uint64_t)bytes[0] << 56 | (uint64_t)bytes[1] << 48 | (uint64_t)bytes[2] << 40 |
@@ -48,7 +47,7 @@ static inline uint64_t glbp_be_load64(const uint8_t *bytes)
            (uint64_t)bytes[6] << 8 | bytes[7];
 }
 
-/* Writes. The buffer is borrowed. Once something did not fit, nothing more is written. */
+/* A write position in a borrowed buffer. After one write does not fit, all later ones fail. */
 struct glbp_sink {
     uint8_t *buf;
     size_t cap;
@@ -58,8 +57,8 @@ struct glbp_sink {
 
 void glbp_sink_init(struct glbp_sink *sink, uint8_t *buf, size_t cap);
 
-/* Appends `len` bytes, all or none. `sink` is a struct glbp_sink: the form is that of msgpack-c's
- * write callback. Returns 0, or -1 if they do not fit. */
+/* Appends `len` bytes, all or none. `sink` is a struct glbp_sink; the signature is that of
+ * msgpack-c's write callback. Returns 0, or -1 if they do not fit. */
 int glbp_sink_write(void *sink, const char *bytes, size_t len);
 
 #endif

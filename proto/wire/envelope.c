@@ -1,3 +1,4 @@
+/* Writes and verifies the header of a datagram: magic, key id and MAC. */
 #include "proto/wire/envelope.h"
 
 #include <string.h>
@@ -12,7 +13,7 @@ _Static_assert(GLBP_MAC_AT + GLBP_MAC_LEN == GLBP_HEADER_LEN, "the MAC ends the 
 
 static bool equal(const uint8_t *a, const uint8_t *b, size_t len)
 {
-    volatile uint8_t difference = 0; /* volatile: no way out before the last byte */
+    volatile uint8_t difference = 0; /* constant time: volatile prevents an early exit */
 
     for (size_t i = 0; i < len; i++)
         difference = (uint8_t)(difference | (a[i] ^ b[i]));
@@ -38,7 +39,7 @@ int glbp_envelope_seal(const struct glbp_keychain *chain, uint32_t id, uint8_t *
     return (int)len;
 }
 
-/* Key id 0. The MAC must be zero then: a header has no bit that means nothing. */
+/* With key id 0 the MAC must be all zeros, so that every bit of a header is checked. */
 static enum glbp_reject open_unsigned(const struct glbp_keychain *chain, const uint8_t *datagram)
 {
     static const uint8_t zero[GLBP_MAC_LEN];
@@ -48,7 +49,7 @@ static enum glbp_reject open_unsigned(const struct glbp_keychain *chain, const u
     return equal(datagram + GLBP_MAC_AT, zero, sizeof zero) ? GLBP_ACCEPTED : GLBP_REJECT_BAD_MAC;
 }
 
-/* The MAC is checked before a byte of the payload is looked at. */
+/* Verifies the MAC before any of the payload is parsed. */
 static enum glbp_reject open_signed(struct glbp_keychain *chain, uint64_t wall_ms, uint32_t id,
                                     const uint8_t *datagram, size_t len)
 {
@@ -57,7 +58,7 @@ static enum glbp_reject open_signed(struct glbp_keychain *chain, uint64_t wall_m
     if (reason != GLBP_ACCEPTED)
         return reason;
     uint8_t mac[GLBP_MAC_LEN];
-    /* a MAC that libcrypto cannot make is none that holds */
+    /* A failure in libcrypto rejects the datagram too. */
     if (glbp_keychain_mac(chain, key, datagram, len, mac) != 0 ||
         !equal(datagram + GLBP_MAC_AT, mac, sizeof mac))
         return GLBP_REJECT_BAD_MAC;
@@ -67,7 +68,7 @@ static enum glbp_reject open_signed(struct glbp_keychain *chain, uint64_t wall_m
 enum glbp_reject glbp_envelope_open(struct glbp_keychain *chain, uint64_t wall_ms,
                                     const uint8_t *datagram, size_t len, bool *ret_signed)
 {
-    /* cheapest first: a flood of rubbish costs no MAC */
+    /* Cheapest checks first, so that a flood of garbage costs no MAC computations. */
     if (len < GLBP_HEADER_LEN || len > GLBP_DATAGRAM_MAX)
         return GLBP_REJECT_LENGTH;
     if (memcmp(datagram, MAGIC, sizeof MAGIC) != 0)

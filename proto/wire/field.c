@@ -1,3 +1,4 @@
+/* Decodes and validates the values that several keys share, such as names, URLs and stamps. */
 #include "proto/wire/field.h"
 
 #include <string.h>
@@ -5,7 +6,7 @@
 _Static_assert(sizeof((struct glbp_head *)0)->group_name == GLBP_NODE_SIZE,
                "names of groups and nodes are read alike");
 
-/* By its length: the caller's buffer has room for the most that glbp_mp_str() was asked for. */
+/* `ret` has room, because the caller passed its capacity to glbp_mp_str(). */
 static void copy(char *ret, const char *str, size_t len)
 {
     memcpy(ret, str, len);
@@ -31,8 +32,8 @@ void glbp_field_read_name(struct glbp_mp *mp, char *ret)
         glbp_mp_fail(mp, GLBP_REJECT_RANGE);
 }
 
-/* Eight at a time, the last ones with '!' behind them: in a byte below 0x21, of 0x7f or above 0x7f
- * one of the three sets the top bit; a borrow or carry comes from such a byte only. */
+/* True if all bytes are in 0x21..0x7e. Tests eight at a time, padded with '!'. For any other byte,
+ * one of the three terms sets its top bit, and only such a byte causes a borrow or carry. */
 static bool is_visible(const char *text, size_t len)
 {
     const uint64_t each = UINT64_C(0x0101010101010101);
@@ -50,8 +51,8 @@ static bool is_visible(const char *text, size_t len)
     return (bad & 0x80 * each) == 0;
 }
 
-/* No blank, control character or byte of a multibyte character: it goes into logs, JSON and headers
- * as it stands. */
+/* Reads a string without spaces, control or non-ASCII characters, because it ends up in logs, JSON
+ * and HTTP headers. */
 static void read_visible(struct glbp_mp *mp, size_t least, size_t most, char *ret)
 {
     const char *text;
@@ -61,7 +62,7 @@ static void read_visible(struct glbp_mp *mp, size_t least, size_t most, char *re
     copy(ret, text, len);
 }
 
-/* What url_allow says of it is for proto/group. */
+/* proto/group parses the URL and applies url_allow. */
 void glbp_field_read_url(struct glbp_mp *mp, size_t least, char *ret)
 {
     read_visible(mp, least, GLBP_URL_MAX, ret);
@@ -82,7 +83,7 @@ void glbp_field_read_check(struct glbp_mp *mp, const char *url, struct glbp_peer
     glbp_mp_close(mp, n - 3);
     if (!glbp_peer_check_valid(ret, url))
         glbp_mp_fail(mp, GLBP_REJECT_RANGE);
-    if (ret->timeout_ms == 0) /* "no check" has one form only */
+    if (ret->timeout_ms == 0) /* normalise "no check", so that it compares equal */
         memset(ret, 0, sizeof(*ret));
 }
 
@@ -104,7 +105,7 @@ void glbp_field_read_stamp(struct glbp_mp *mp, struct glbp_stamp *ret)
     glbp_field_read_optional_name(mp, ret->avg);
     ret->version = glbp_mp_uint(mp, 0, GLBP_UINT53_MAX);
     glbp_mp_close(mp, n - 3);
-    /* one form only, so that stamps of no table compare equal; and a table is of somebody */
+    /* Normalise "no table", so that it compares equal. A real table must name its leader. */
     if (ret->term == 0) {
         ret->avg[0] = '\0';
         ret->version = 0;
@@ -117,8 +118,8 @@ void glbp_field_read_head(struct glbp_mp *mp, struct glbp_head *ret)
 {
     uint32_t n = glbp_mp_array(mp, 6);
 
-    /* flags and times as they come, unknown bits too: equal stamps must give equal bytes of the
-     * pool on every member, whatever its version */
+    /* Keep flags and times as received, unknown bits included: equal stamps must give identical
+     * pools on every node, whatever its version. */
     glbp_field_read_name(mp, ret->group_name);
     glbp_field_read_optional_name(mp, ret->standby);
     ret->flags = (uint32_t)glbp_mp_uint(mp, 0, UINT8_MAX);

@@ -1,3 +1,4 @@
+/* Holds the signing keys, selects among them by id and time, and computes MACs. */
 #include "proto/wire/keychain.h"
 
 #include <string.h>
@@ -5,8 +6,8 @@
 #include <openssl/core.h>
 #include <openssl/core_names.h>
 
-/* Windows are in wall-clock time, the only use of it here: a host whose clock is wrong
- * must not be cut off by them, hence choose() and goes_on(). */
+/* Windows are in wall clock time. A wrong clock must not cut a host off, so choose() and goes_on()
+ * fall back to a key outside its window. */
 static bool in_window(const struct glbp_key_window *window, uint64_t wall_ms)
 {
     return window->from_ms <= wall_ms && wall_ms < window->until_ms;
@@ -17,8 +18,8 @@ static const struct glbp_key_window *window_of(const struct glbp_chain_key *key,
     return send ? &key->send : &key->accept;
 }
 
-/* True if `a` was valid more lately than `b`. What has ended beats what has not begun, which counts
- * at all only on a host whose clock is far behind; of that, what begins first. */
+/* True if `a` is the better fallback. The window that ended last is best. If none has ended, as on
+ * a host whose clock is far behind, the one that starts first is. */
 static bool later(const struct glbp_key_window *a, const struct glbp_key_window *b,
                   uint64_t wall_ms)
 {
@@ -29,8 +30,8 @@ static bool later(const struct glbp_key_window *a, const struct glbp_key_window 
     return a_ended ? a->until_ms > b->until_ms : a->from_ms < b->from_ms;
 }
 
-/* Of the keys in their windows, the highest id up to `newest`, or the lowest; else the one that was
- * valid last, and *ret_stale. NULL if the chain is empty. */
+/* Of the keys in their windows, returns the highest id up to `newest`, or else the lowest. If there
+ * is none, returns the best fallback and sets *ret_stale. NULL if the chain is empty. */
 static const struct glbp_chain_key *choose(const struct glbp_keychain *chain, bool send,
                                            uint64_t wall_ms, uint32_t newest, bool *ret_stale)
 {
@@ -52,7 +53,7 @@ size_t glbp_keychain_size(void)
     return sizeof(struct glbp_keychain);
 }
 
-/* A context holds the key ready for use: a MAC costs no key schedule. */
+/* Each key gets its own context, so that the key is not set up again for every datagram. */
 static EVP_MAC_CTX *mac_new(EVP_MAC *hmac, const uint8_t *bytes)
 {
     char digest[] = "SHA256";
@@ -83,7 +84,6 @@ static bool keys_valid(const struct glbp_key *keys, size_t n)
     return true;
 }
 
-/* Puts a key in its place by id. */
 static int insert(struct glbp_keychain *chain, EVP_MAC *hmac, const struct glbp_key *key)
 {
     EVP_MAC_CTX *mac = mac_new(hmac, key->bytes);
@@ -91,7 +91,7 @@ static int insert(struct glbp_keychain *chain, EVP_MAC *hmac, const struct glbp_
 
     if (mac == NULL)
         return GLBP_E_CRYPTO;
-    /* ascending, so that the first that is valid has the lowest id */
+    /* choose() relies on ascending ids. */
     for (; at > 0 && chain->keys[at - 1].id > key->id; at--)
         chain->keys[at] = chain->keys[at - 1];
     chain->keys[at] = (struct glbp_chain_key){
@@ -113,7 +113,7 @@ static int insert_all(struct glbp_keychain *chain, const struct glbp_key *keys, 
         return GLBP_E_CRYPTO;
     for (size_t i = 0; i < n && result == 0; i++)
         result = insert(chain, hmac, &keys[i]);
-    EVP_MAC_free(hmac); /* each context holds on to it */
+    EVP_MAC_free(hmac); /* each context keeps its own reference */
     return result;
 }
 
@@ -122,7 +122,7 @@ int glbp_keychain_init(void *mem, const char *cluster, enum glbp_auth_mode mode,
 {
     struct glbp_keychain *chain = mem;
 
-    /* an empty window is a mistake of the config: the key would never be used */
+    /* An empty window is a configuration error: the key would never be used. */
     if (n > GLBP_KEYS_MAX || strlen(cluster) > GLBP_CLUSTER_MAX || !keys_valid(keys, n))
         return GLBP_E_ARG;
     memset(chain, 0, sizeof *chain);
@@ -146,7 +146,7 @@ void glbp_keychain_fini(struct glbp_keychain *chain)
     memset(chain, 0, sizeof *chain);
 }
 
-/* Another node has no key yet. */
+/* True without keys, or in permissive mode while another node has none (rule T10). */
 static bool sends_unsigned(const struct glbp_keychain *chain, uint32_t newest)
 {
     return chain->n == 0 || (newest == 0 && chain->mode == GLBP_AUTH_PERMISSIVE);
@@ -186,8 +186,8 @@ const struct glbp_chain_key *glbp_keychain_key(const struct glbp_keychain *chain
     return NULL;
 }
 
-/* True if the key goes on being used for want of one in its window. Nothing is refused that a node
- * with the same chain would send. */
+/* True if the key stays in use because none is in its window. The fallback for sending counts too,
+ * so that whatever a node with the same chain sends is accepted. */
 static bool goes_on(const struct glbp_keychain *chain, const struct glbp_chain_key *key,
                     uint64_t wall_ms)
 {
@@ -212,7 +212,7 @@ int glbp_keychain_mac(const struct glbp_keychain *chain, const struct glbp_chain
                       const uint8_t *datagram, size_t len, uint8_t ret[GLBP_MAC_LEN])
 {
     size_t made = 0;
-    /* without a key: the one that it has, from the start */
+    /* With a NULL key, EVP_MAC_init() restarts the context with the key that it has. */
     if (EVP_MAC_init(key->mac, NULL, 0, NULL) != 1 ||
         EVP_MAC_update(key->mac, (const uint8_t *)chain->label, chain->label_len) != 1 ||
         EVP_MAC_update(key->mac, datagram, GLBP_MAC_AT) != 1 ||

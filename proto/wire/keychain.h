@@ -1,4 +1,4 @@
-/* The inside of a key chain, shared with envelope.c. */
+/* The internals of a key chain, shared with envelope.c. */
 #ifndef GLBP_KEYCHAIN_H
 #define GLBP_KEYCHAIN_H
 
@@ -6,7 +6,7 @@
 
 #include "proto/wire/envelope.h"
 
-#define GLBP_MAC_AT  8 /* in the header, behind magic and key id */
+#define GLBP_MAC_AT  8 /* offset in the header, after magic and key id */
 #define GLBP_MAC_LEN 32
 
 /* Wall-clock ms; `until` is excluded. */
@@ -14,7 +14,7 @@ struct glbp_key_window {
     uint64_t from_ms, until_ms;
 };
 
-/* The key's bytes are in `mac` only: libcrypto overwrites them when it is freed. */
+/* The secret is stored only in `mac`, which libcrypto erases when it is freed. */
 struct glbp_chain_key {
     uint32_t id;
     struct glbp_key_window accept, send;
@@ -29,11 +29,11 @@ struct glbp_keychain {
     struct glbp_chain_key keys[GLBP_KEYS_MAX]; /* ascending by id */
 };
 
-/* NULL: it is not there. */
+/* The key with this id, regardless of its windows, or NULL. */
 const struct glbp_chain_key *glbp_keychain_key(const struct glbp_keychain *chain, uint32_t id);
 
-/* Finds a key by its id. GLBP_REJECT_KEY_UNKNOWN, or GLBP_REJECT_KEY_TIME if it is not in its
- * window and does not go on being used for want of one that is. */
+/* Finds the key for a received datagram. Returns GLBP_ACCEPTED, GLBP_REJECT_KEY_UNKNOWN, or
+ * GLBP_REJECT_KEY_TIME if the key is outside its accept window and is not the fallback. */
 enum glbp_reject glbp_keychain_find(const struct glbp_keychain *chain, uint64_t wall_ms,
                                     uint32_t id, const struct glbp_chain_key **ret);
 

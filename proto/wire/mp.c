@@ -1,9 +1,10 @@
+/* A MessagePack reader for untrusted input; see mp.h. */
 #include "proto/wire/mp.h"
 
-/* What a tag announces. */
+/* The type of a value, as given by its first byte, the tag. */
 enum type {
-    INVALID, /* also after a fault */
-    PLAIN,   /* nil, bool, float: `bytes` of it follow, and are of no interest */
+    INVALID, /* also returned after an error */
+    PLAIN,   /* nil, bool or float; only ever skipped */
     UINT,
     INT,
     STR,
@@ -12,8 +13,8 @@ enum type {
     MAP,
 };
 
-/* The tags 0xc0 to 0xdf: a big-endian number of `bytes` bytes follows (the value, or the length or
- * count), and then, for a blob, `extra` bytes more than the number says. */
+/* The tags 0xc0 to 0xdf. Each is followed by a big-endian value, length or count of `bytes` bytes.
+ * A blob's body is `extra` bytes longer than that length. */
 static const struct tag {
     uint8_t type, bytes, extra;
 } TAGS[32] = {
@@ -51,7 +52,7 @@ void glbp_mp_fail(struct glbp_mp *mp, enum glbp_reject error)
     mp->in.at = mp->in.end;
 }
 
-/* Reads a tag and the number behind it. A fault gives INVALID. */
+/* Reads a tag and the number after it. The type is INVALID on error. */
 static inline struct head read_head(struct glbp_mp *mp)
 {
     struct head head = {INVALID, false, 0};
@@ -85,7 +86,7 @@ static inline struct head read_head(struct glbp_mp *mp)
     return head;
 }
 
-/* Enters an array or map: each of its elements takes `least` bytes or more. */
+/* Enters an array or map whose elements take at least `least` bytes each. Returns their number. */
 static uint32_t open(struct glbp_mp *mp, const struct head *head, unsigned least)
 {
     if (mp->depth == GLBP_MP_DEPTH_MAX)
@@ -112,8 +113,8 @@ static uint64_t read_any(struct glbp_mp *mp, uint64_t min, uint64_t max)
 uint64_t glbp_mp_uint_wide(struct glbp_mp *mp, uint64_t min, uint64_t max)
 {
     const uint8_t *at = mp->in.at;
-    /* uint 8 to 64 with as many bytes behind the tag as the widest has: the usual case, without a
-     * branch for each width */
+    /* Fast path for uint 8 to 64: with eight bytes left after the tag, one load serves every
+     * width. */
     if (glbp_cursor_left(&mp->in) < 9 || (*at & 0xfc) != 0xcc)
         return read_any(mp, min, max);
     unsigned bytes = 1U << (*at & 3);
@@ -171,7 +172,7 @@ void glbp_mp_close(struct glbp_mp *mp, uint32_t surplus)
         mp->depth--;
 }
 
-/* Calls itself, through glbp_mp_close(), as deep as GLBP_MP_DEPTH_MAX at most. */
+/* Recurses through glbp_mp_close(), at most GLBP_MP_DEPTH_MAX deep. */
 void glbp_mp_skip(struct glbp_mp *mp)
 {
     struct head head = read_head(mp);

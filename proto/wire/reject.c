@@ -1,3 +1,4 @@
+/* Looks up the counter name and log message of a rejection reason. */
 #include "proto/wire/reject.h"
 
 const char *glbp_reject_name(enum glbp_reject reason)

@@ -1,11 +1,10 @@
-/* Why a datagram was refused. Each reason has one counter, named as here in
- * /status and /metrics. A refused datagram changes nothing else. */
+/* The reasons for rejecting a datagram. Each has a counter of that name in /status and /metrics. */
 #ifndef GLBP_REJECT_H
 #define GLBP_REJECT_H
 
 #include "proto/err.h"
 
-/* name of the constant, name of the counter, text for the log */
+/* Each row has the constant, the counter's name and the log message. */
 #define GLBP_REJECTS(X)                                                                            \
     X(GLBP_REJECT_LENGTH, "length", "shorter than a header or longer than 1232 bytes")             \
     X(GLBP_REJECT_MAGIC, "magic", "not a GLB2 datagram")                                           \
@@ -44,7 +43,7 @@
 enum glbp_reject { GLBP_ACCEPTED = 0, GLBP_REJECTS(GLBP_REJECT_ENUM) GLBP_REJECT_COUNT_ };
 #undef GLBP_REJECT_ENUM
 
-/* Counter name and log text of a reason; "?" for a number that is none. Static storage. */
+/* A reason's counter name and log message, in static storage; "?" for an unknown value. */
 const char *glbp_reject_name(enum glbp_reject reason);
 const char *glbp_reject_text(enum glbp_reject reason);
 

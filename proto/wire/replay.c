@@ -1,3 +1,4 @@
+/* A sliding window that accepts each sequence number at most once (rule T1). */
 #include "proto/wire/replay.h"
 
 #include "proto/err.h"
@@ -6,7 +7,7 @@
 
 bool glbp_window_fresh(const struct glbp_window *window, uint64_t seq)
 {
-    /* whatever comes first is taken: a sender that was heard before has its window still */
+    /* An empty window accepts any seq. That is safe because a known sender keeps its window. */
     if (window->bits == 0 || seq > window->highest)
         return true;
     uint64_t behind = window->highest - seq;
@@ -22,7 +23,7 @@ void glbp_window_take(struct glbp_window *window, uint64_t seq)
     } else if (seq > window->highest) {
         uint64_t ahead = seq - window->highest;
 
-        /* a shift by 64 or more is undefined in C, and here means that nothing is left */
+        /* A shift by 64 or more is undefined in C; such a jump clears the window. */
         window->bits = (ahead < WINDOW ? window->bits << ahead : 0) | 1;
         window->highest = seq;
     } else {

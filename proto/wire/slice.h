@@ -1,13 +1,12 @@
-/* Key 18 inside a message; the public half is in message.h. Inside of
- * proto/wire only. */
+/* Decodes key 18, the body of a slice. Internal to proto/wire; message.h has the public part. */
 #ifndef GLBP_SLICE_H
 #define GLBP_SLICE_H
 
 #include "proto/wire/message.h"
 #include "proto/wire/mp.h"
 
-/* [total, first, head, [entry …]] into ret->total, first, head, entries. Each entry is checked,
- * and that they ascend by name. */
+/* Reads [total, first, head, [entry, …]] into those fields of *ret. Validates each entry, and that
+ * the names ascend. */
 void glbp_slice_read(struct glbp_mp *mp, struct glbp_message *ret);
 
 #endif
