@@ -1,5 +1,7 @@
-/* What a new file says otherwise than the one before, by the names of its keys. Values are not
- * told: a header of a check may hold a password. */
+/*
+ * Lists the settings that a reload changed. Values are never printed, because a check's header may
+ * contain a password.
+ */
 #include <jansson.h>
 #include <string.h>
 
@@ -8,7 +10,7 @@
 #include "proto/err.h"
 
 #define PATH_SIZE   256
-#define CHANGES_MAX 20 /* that are named */
+#define CHANGES_MAX 20 /* further changes are only counted */
 
 struct changes {
     FILE *out;
@@ -45,8 +47,10 @@ static void compare_objects(struct changes *changes, const char *path, const jso
     }
 }
 
-/* Arrays of objects of one length are looked into; of another one, or of values, they changed as a
- * whole. */
+/*
+ * Descends into objects, and into equally long arrays of objects. Any other difference is reported
+ * for the value as a whole.
+ */
 static void compare(struct changes *changes, const char *path, const json_t *before,
                     const json_t *after)
 {

@@ -1,5 +1,7 @@
-/* Text -> JSON (jsonc.c) -> canonical JSON (normalize.c) -> draft (read.c) -> config (rules*.c).
- * All stages add to one list of errors. */
+/*
+ * Loads a config in stages: text -> JSON (jsonc.c) -> canonical JSON (normalize.c) -> draft
+ * (read.c) -> config (rules*.c). All stages add to one list of errors.
+ */
 #include "agent/config/config.h"
 
 #include <errno.h>
@@ -50,7 +52,7 @@ static bool should_expand(const struct glbp_draft *literal, struct glbp_errors *
     return mistakes->n > 0;
 }
 
-/* json NULL: the defaults. Prints the errors, and returns their number. */
+/* Builds a config from `json` (NULL: the defaults). Prints the errors and returns their number. */
 static int build(json_t *json, struct glbp_errors *mistakes, FILE *errors, struct glbp_config **ret)
 {
     struct glbp_draft draft;
@@ -65,7 +67,7 @@ static int build(json_t *json, struct glbp_errors *mistakes, FILE *errors, struc
         glbp_config_unref(draft.config);
         return glbp_errors_report(mistakes, errors);
     }
-    /* The table of keys and the rules are stricter than the core, or one of them is wrong. */
+    /* Validation here must be at least as strict as the protocol's. */
     for (size_t i = 0; i < draft.config->groups_n; i++)
         GLBP_ASSERT(glbp_config_check(&draft.config->groups[i].core) == 0);
     draft.config->notices = mistakes->notices;

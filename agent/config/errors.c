@@ -1,5 +1,7 @@
-/* Positions are found when a mistake is made, not when it is told: the path lives on the
- * stack of the function that found it. */
+/*
+ * Formats and sorts config errors. Each position is resolved when the error is added, because its
+ * path lives on the caller's stack.
+ */
 #include "agent/config/errors.h"
 
 #include <stdarg.h>
@@ -9,18 +11,18 @@
 
 #define PATH_SIZE   200
 #define NOTICE_SIZE 256
-#define SHOWN_MAX   60 /* bytes of a text that are shown */
+#define SHOWN_MAX   60 /* longer values are truncated */
 #define QUOTE_SIZE  (SHOWN_MAX + 16)
-#define SECRET_MIN  32 /* hex digits in a row that may be a key */
+#define SECRET_MIN  32 /* this many leading hex digits may be a key */
 
 struct glbp_errors_entry {
     struct glbp_position position;
     bool on_key;
-    size_t number; /* the order in which they were found, where positions are equal */
+    size_t number; /* insertion order, the tie-breaker for sorting */
     char *text;
 };
 
-/* Words it and keeps it. Without memory the run fails all the same, and says why. */
+/* Formats and stores an error. If that fails it sets no_memory, so the config is still rejected. */
 static void add(struct glbp_errors *mistakes, struct glbp_position position, bool on_key,
                 const char *before, const char *format, va_list args)
 {
@@ -53,7 +55,7 @@ static struct glbp_position find(const struct glbp_errors *mistakes, const struc
     return glbp_position_find(mistakes->text, mistakes->len, path, on_key);
 }
 
-/* "groups[0].id: "; "" for the whole file. */
+/* The prefix of a message: "groups[0].id: ", or "" for the whole file. */
 static void front(const struct glbp_path *path, char ret[PATH_SIZE])
 {
     glbp_path_text(path, ret, PATH_SIZE - 2);
@@ -72,7 +74,7 @@ void glbp_errors_add(struct glbp_errors *mistakes, const struct glbp_path *path,
     va_end(args);
 }
 
-/* text in quotes, as far as people should see it. */
+/* Quotes `text` for a message, masking secrets and truncating it. */
 static void quote(const char *text, char ret[QUOTE_SIZE])
 {
     const char *host = strstr(text, "://");
@@ -85,7 +87,7 @@ static void quote(const char *text, char ret[QUOTE_SIZE])
     }
     if (len > SHOWN_MAX)
         cut = SHOWN_MAX;
-    while (cut > 0 && cut < len && ((uint8_t)text[cut] & 0xc0) == 0x80) /* not inside UTF-8 */
+    while (cut > 0 && cut < len && ((uint8_t)text[cut] & 0xc0) == 0x80) /* keep characters whole */
         cut--;
     snprintf(ret, QUOTE_SIZE, "\"%.*s%s\"", (int)cut, text, cut < len ? "..." : "");
 }
@@ -154,7 +156,6 @@ bool glbp_errors_has(const struct glbp_errors *mistakes, const struct glbp_path 
     return false;
 }
 
-/* As the file goes; what stands at one place in the order in which it was found. */
 static int by_position(const void *a, const void *b)
 {
     const struct glbp_errors_entry *one = a;
@@ -166,7 +167,7 @@ static int by_position(const void *a, const void *b)
     return one->number < other->number ? -1 : 1;
 }
 
-/* UTF-8 passes (jansson vouches for it), but for the C1 controls, which begin with C2. */
+/* Escapes control characters, including C1 (0xc2 0x80 to 0x9f). Jansson has validated the UTF-8. */
 static void print_escaped(FILE *out, const char *text)
 {
     for (const uint8_t *c = (const uint8_t *)text; *c != '\0'; c++) {

@@ -1,4 +1,4 @@
-/* The mistakes of one run over gateway.json: gathered, and told at the end in the file's order. */
+/* Collects the errors in gateway.json, and prints them in file order. */
 #ifndef GLBP_CONFIG_ERRORS_H
 #define GLBP_CONFIG_ERRORS_H
 
@@ -9,31 +9,32 @@
 struct glbp_errors_entry;
 
 struct glbp_errors {
-    const char *name; /* of the file, borrowed */
+    const char *name; /* the file's name; borrowed */
     const char *text; /* borrowed; NULL: no file, so no positions */
     size_t len;
-    bool no_memory; /* something ran out of it; told as a mistake of its own */
+    bool no_memory; /* an allocation failed; reported as one more error */
     size_t n;
     struct glbp_errors_entry *list;
-    char *notices; /* heap, one per line; NULL none */
+    char *notices; /* on the heap, one per line, or NULL */
 };
 
-/* The value at `path` is wrong, and why: "must be 1 to 255, not 0". NULL: the whole file.
- */
+/* Adds an error about the value at `path` (NULL: the whole file): "must be 1 to 255, not 0". */
 void glbp_errors_add(struct glbp_errors *mistakes, const struct glbp_path *path, const char *format,
                      ...) __attribute__((format(printf, 3, 4)));
 
-/* The same, after the text that stands there in quotes: "\"10.0.0.300\" is not an IPv4 address". It
- * is cut where it is long; a password in a url, and what may be a key, are not shown. */
+/*
+ * Adds an error that begins with the quoted `text`: "\"10.0.0.300\" is not an IPv4 address". Long
+ * text is truncated. Credentials in a URL, and anything that looks like a key, are masked.
+ */
 void glbp_errors_add_text(struct glbp_errors *mistakes, const struct glbp_path *path,
                           const char *text, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
-/* The same for a key that should not be there. */
+/* Adds an error that points at a setting's name instead of its value. */
 void glbp_errors_add_key(struct glbp_errors *mistakes, const struct glbp_path *path,
                          const char *format, ...) __attribute__((format(printf, 3, 4)));
 
-/* The same at a place that jansson names. */
+/* Adds an error at an explicit position, such as that of a syntax error. */
 void glbp_errors_add_at(struct glbp_errors *mistakes, struct glbp_position position,
                         const char *format, ...) __attribute__((format(printf, 3, 4)));
 
@@ -41,15 +42,16 @@ void glbp_errors_add_at(struct glbp_errors *mistakes, struct glbp_position posit
 void glbp_notice(struct glbp_errors *mistakes, const struct glbp_path *path, const char *format,
                  ...) __attribute__((format(printf, 3, 4)));
 
-/* True if a mistake stands at the value of this path already: what depends on the value is not
- * checked then. */
+/* Whether the value at `path` already has an error. Rules use this to avoid follow-up errors. */
 bool glbp_errors_has(const struct glbp_errors *mistakes, const struct glbp_path *path);
 
-/* The heap's copy of a text; NULL, and the run fails, when out of memory. */
+/* strdup() that sets no_memory if it fails. */
 char *glbp_errors_copy(struct glbp_errors *mistakes, const char *text);
 
-/* Prints "gateway.json:12:7: groups[0].timers.hold_ms: ...", a line each, by position; what does
- * not print is escaped. Frees. Returns how many. */
+/*
+ * Prints one line per error in file order, with control characters escaped: "gateway.json:12:7:
+ * groups[0].timers.hold_ms: ...". Clears the list and returns the number of errors.
+ */
 int glbp_errors_report(struct glbp_errors *mistakes, FILE *out);
 
 /* Discards all errors and notices. */

@@ -1,5 +1,7 @@
-/* The bytes of a key pass through two buffers on the stack, both cleansed; stdio would leave them
- * in a third one. What is told of a bad file never holds a byte of it. */
+/*
+ * Reads key files. It avoids stdio, whose buffer would keep a copy of the key, and wipes its own
+ * buffers. Error messages never quote the file's content.
+ */
 #include "agent/config/keyfile.h"
 
 #include <errno.h>
@@ -18,7 +20,7 @@ static int hex(char c)
     return c == '\0' || at == NULL ? -1 : (int)(at - digits);
 }
 
-/* 64 digits, then white space at most. */
+/* Accepts 64 hex digits, followed only by white space. */
 static bool parse(const char *text, size_t len, uint8_t ret[GLBP_KEY_LEN])
 {
     for (size_t i = 2UL * GLBP_KEY_LEN; i < len; i++)
@@ -37,7 +39,7 @@ static bool parse(const char *text, size_t len, uint8_t ret[GLBP_KEY_LEN])
 static const char *read_fd(int fd, uint8_t ret[GLBP_KEY_LEN], char *buf)
 {
     struct stat st;
-    /* Of the open file, not of the path, which may name another one by now. */
+    /* Check the open file, because the path may have been replaced. */
     if (fstat(fd, &st) != 0 || !S_ISREG(st.st_mode))
         return "is not a regular file";
     if ((st.st_mode & (S_IWGRP | S_IXGRP | S_IRWXO)) != 0) {
@@ -60,7 +62,7 @@ static const char *read_fd(int fd, uint8_t ret[GLBP_KEY_LEN], char *buf)
 
 const char *glbp_keyfile_read(const char *path, uint8_t ret[GLBP_KEY_LEN], char *buf)
 {
-    /* O_NONBLOCK: a FIFO of that name is told as what it is, not waited for. */
+    /* O_NONBLOCK: a FIFO must be rejected without blocking. */
     int fd = open(path, O_RDONLY | O_CLOEXEC | O_NONBLOCK | O_NOCTTY);
     if (fd < 0) {
         snprintf(buf, GLBP_KEYFILE_WHY_SIZE, "cannot be opened: %s%s", strerror(errno),

@@ -4,9 +4,11 @@
 
 #include "proto/wire/envelope.h"
 
-/* Reads a key into ret. Nothing of the file stays behind in memory but there.
- * Returns NULL, or what is wrong and what to do, in words that follow the path: "cannot be ...".
- *   buf  of GLBP_KEYFILE_WHY_SIZE bytes, may hold the words */
+/*
+ * Reads a key into `ret`, leaving no other copy in memory. Returns NULL, or an error message that
+ * continues the file's path: "cannot be opened: ...". The message may be stored in `buf`, which has
+ * GLBP_KEYFILE_WHY_SIZE bytes.
+ */
 #define GLBP_KEYFILE_WHY_SIZE 160
 const char *glbp_keyfile_read(const char *path, uint8_t ret[GLBP_KEY_LEN], char *buf);
 

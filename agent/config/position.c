@@ -1,5 +1,7 @@
-/* A walk over JSON that is known to be well-formed: it need not understand values, only skip them.
- * Recursion is as deep as the path, so a handful; nesting of the text is a counter. */
+/*
+ * Scans well-formed JSON for a path, skipping values without parsing them. Recursion depth depends
+ * on the path, not on the nesting of the text.
+ */
 #include "agent/config/position.h"
 
 #include <jansson.h>
@@ -8,10 +10,10 @@
 #include <string.h>
 #include <strings.h>
 
-/* Never reads at or beyond `end`; on a text that is not JSON the walk just ends early. */
+/* The scan position. It never passes `end`, even in invalid JSON. */
 struct walk {
     const char *at, *end;
-    const char *key; /* of the member entered last; NULL none */
+    const char *key; /* name of the last member entered, or NULL */
 };
 
 static void skip_space(struct walk *walk)
@@ -20,7 +22,7 @@ static void skip_space(struct walk *walk)
         walk->at++;
 }
 
-/* Over one sign of punctuation and the blanks around it. */
+/* Consumes the character `c`, if it is next, and the white space around it. */
 static bool take(struct walk *walk, char c)
 {
     skip_space(walk);
@@ -40,7 +42,7 @@ static void skip_string(struct walk *walk)
         walk->at++;
 }
 
-/* Over one value, whatever it is: brackets count, strings hide theirs. */
+/* Skips one value by counting the brackets outside strings. */
 static void skip_value(struct walk *walk)
 {
     size_t depth = 0;
@@ -65,7 +67,7 @@ static void skip_value(struct walk *walk)
     } while (depth > 0);
 }
 
-/* token: a string with its quotes. Escapes, which no key of ours needs, are jansson's business. */
+/* Compares `token`, a string with its quotes, to `key`. Jansson decodes any escapes. */
 static bool is_key(const char *token, size_t len, const char *key, bool any_case)
 {
     int (*compare)(const char *, const char *, size_t) = any_case ? strncasecmp : strncmp;
@@ -77,7 +79,7 @@ static bool is_key(const char *token, size_t len, const char *key, bool any_case
     return same;
 }
 
-/* From an object to the value of its member; from there on the key is where it began. */
+/* Advances from an object to the value of one member, and records where its name begins. */
 static bool enter_member(struct walk *walk, const char *key, bool any_case)
 {
     if (!take(walk, '{'))
@@ -108,7 +110,10 @@ static bool enter_element(struct walk *walk, size_t index)
     return true;
 }
 
-/* Walks to the value; false, and as far as the path leads, if it is not there. */
+/*
+ * Advances to the value at `path`. If it is absent, stops at its nearest ancestor and returns
+ * false.
+ */
 static bool enter(struct walk *walk, const struct glbp_path *path)
 {
     if (path == NULL)
@@ -134,7 +139,7 @@ struct glbp_position glbp_position_at(const char *text, size_t len, size_t offse
         if (text[i] == '\n') {
             position.line++;
             position.column = 1;
-        } else if (((uint8_t)text[i] & 0xc0) != 0x80) { /* not inside a character of UTF-8 */
+        } else if (((uint8_t)text[i] & 0xc0) != 0x80) { /* not a UTF-8 continuation byte */
             position.column++;
         }
     }

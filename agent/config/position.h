@@ -1,13 +1,17 @@
-/* Where a value of gateway.json stands. jansson keeps no positions, so the text that it accepted is
- * walked along the path once more, for each mistake that is told. */
+/*
+ * Finds the line and column of a value in gateway.json. Jansson records no positions, so the text
+ * is scanned again for each error.
+ */
 #ifndef GLBP_POSITION_H
 #define GLBP_POSITION_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* A step from a value to one inside it; NULL is the whole document. Made on the stack, from the
- * inside out: GLBP_AT(GLBP_AT_INDEX(GLBP_AT(NULL, "groups"), 0), "name"). */
+/*
+ * The path of a value, linked from child to parent; NULL is the whole document. Built on the stack:
+ * GLBP_AT(GLBP_AT_INDEX(GLBP_AT(NULL, "groups"), 0), "name").
+ */
 struct glbp_path {
     const struct glbp_path *up;
     const char *key; /* member of an object; NULL: element of an array */
@@ -16,7 +20,7 @@ struct glbp_path {
 #define GLBP_AT(up_, key_)         (&(const struct glbp_path){.up = (up_), .key = (key_)})
 #define GLBP_AT_INDEX(up_, index_) (&(const struct glbp_path){.up = (up_), .index = (index_)})
 
-/* "groups[0].timers.hold_ms", cut at cap; "" for NULL. */
+/* Formats a path as "groups[0].timers.hold_ms", truncated to `cap` bytes. NULL gives "". */
 void glbp_path_text(const struct glbp_path *path, char *ret, size_t cap);
 
 struct glbp_position {
@@ -24,9 +28,10 @@ struct glbp_position {
     size_t offset, len;    /* of the value, or the key, in bytes */
 };
 
-/* Finds a value, or with on_key the name in front of it. What is not there (a default) stands where
- * the nearest value around it does.
- *   text  accepted by json_loadb(), so without mistakes of form */
+/*
+ * Locates the value at `path`, or its name if `on_key` is set. An absent value gets the position of
+ * its nearest ancestor. `text` should be valid JSON.
+ */
 struct glbp_position glbp_position_find(const char *text, size_t len, const struct glbp_path *path,
                                         bool on_key);
 

@@ -1,12 +1,16 @@
-/* Reads a parsed gateway.json along the table of keys: types, ranges and forms, one value at a
- * time. What a mistake leaves behind is the default, so that the rules may run all the same. */
+/*
+ * Validates each value of gateway.json against the table of settings, and stores it. An invalid
+ * value leaves its default in place, so that the rules can still run.
+ */
 #ifndef GLBP_READ_H
 #define GLBP_READ_H
 
 #include "agent/config/draft.h"
 
-/* draft->json is read into *draft and *draft->config, both zeroed but for these pointers; NULL: the
- * defaults only. */
+/*
+ * Reads draft->json (NULL: only defaults) into *draft and *draft->config. Apart from those two
+ * pointers, both must be zeroed.
+ */
 void glbp_read(struct glbp_draft *draft, struct glbp_errors *mistakes);
 
 #endif

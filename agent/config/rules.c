@@ -1,5 +1,4 @@
-/* The order matters once: the default url of a group is made from the own address, which transport
- * settles. */
+/* Applies the rules for top-level settings, then those of each section. */
 #include "agent/config/rules.h"
 
 #include <ctype.h>
@@ -10,7 +9,7 @@
 #define STATE_DIR "/var/lib/glbpd"
 #define CONTROL   "/run/glbpd/control.sock"
 
-/* The host name as people type it may have capitals, a node name has none. */
+/* Validates the node name, which defaults to the host name in lower case. */
 static void settle_node(struct glbp_draft *draft, struct glbp_errors *mistakes)
 {
     const struct glbp_path *path = GLBP_AT(NULL, "node");
@@ -37,7 +36,7 @@ static void settle_node(struct glbp_draft *draft, struct glbp_errors *mistakes)
         memcpy(draft->config->node, node, strlen(node) + 1);
 }
 
-/* NULL becomes the default, "" nothing. */
+/* Replaces NULL (not set) with the default, and "" (disabled) with NULL. */
 static void settle_path(char **path, const char *fallback, struct glbp_errors *mistakes)
 {
     if (*path == NULL) {
@@ -48,7 +47,7 @@ static void settle_path(char **path, const char *fallback, struct glbp_errors *m
     }
 }
 
-/* `frontend` is the browser's: its form was read, and a gateway without url is of no use to it. */
+/* Only the Vite plugin uses `frontend`, and it needs a URL for each gateway. */
 static void check_frontend(const struct glbp_draft *draft, struct glbp_errors *mistakes)
 {
     const struct glbp_gateway_draft *gateways = draft->frontend_gateways.items;

@@ -1,12 +1,16 @@
-/* The key chain. A chain that would cut nodes off by and by is a mistake
- * today: nobody looks at it on the day on which a window closes. */
+/*
+ * Rules for `auth`. Validity periods that would isolate a node later are rejected now, because
+ * nobody will be watching when a key expires.
+ */
 #include <inttypes.h>
 
 #include "agent/config/keyfile.h"
 #include "agent/config/rules.h"
 
-/* A side that is not given is that of `accept`, or open. A key must not be sent when the others no
- * longer accept it. */
+/*
+ * The accept period defaults to unbounded, and the send period to the accept period. A node must
+ * not sign with a key that its peers do not accept.
+ */
 static void settle_windows(struct glbp_key_draft *draft, struct glbp_errors *mistakes,
                            const struct glbp_path *path)
 {
@@ -41,7 +45,7 @@ static bool any_mistake(const struct glbp_errors *mistakes, const struct glbp_pa
     return false;
 }
 
-/* The id names the key in a datagram: two of one number would be a matter of luck. */
+/* Datagrams identify their key by ID, so IDs must be unique. */
 static void check_id(const struct glbp_key_draft *drafts, size_t i, struct glbp_errors *mistakes,
                      const struct glbp_path *path)
 {
@@ -57,7 +61,7 @@ static void check_id(const struct glbp_key_draft *drafts, size_t i, struct glbp_
     }
 }
 
-/* Bytes go from the file straight into the config, which is the only place that is locked. */
+/* Reads the key directly into the config, whose memory is locked. */
 static void settle_key(struct glbp_key_draft *draft, struct glbp_errors *mistakes,
                        const struct glbp_path *path, struct glbp_key *ret)
 {

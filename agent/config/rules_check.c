@@ -1,4 +1,4 @@
-/* Checks of the local BFF: which kind one is follows from its url or file. */
+/* Rules for groups[].checks. A check's kind follows from its `url`, `file` or `exec`. */
 #include <ctype.h>
 #include <errno.h>
 #include <inttypes.h>
@@ -17,8 +17,7 @@ static bool given(const struct glbp_check_draft *draft, const char *key)
     return glbp_draft_given(draft->json, NULL, key) != NULL;
 }
 
-/* Keys that say nothing about a check of this kind are mistakes: they were meant to do something.
- */
+/* Rejects settings that do not apply to this kind of check, as the user expects them to work. */
 static void check_keys(const struct glbp_check_draft *draft, const struct glbp_path *path,
                        struct glbp_errors *mistakes)
 {
@@ -43,7 +42,7 @@ static void check_keys(const struct glbp_check_draft *draft, const struct glbp_p
             "a check either drains or lowers the weight: remove drain or decrement");
 }
 
-/* A query is fine here: the url goes to the BFF, not to browsers. */
+/* Validates a check's URL. Unlike a published URL, it may have a query. */
 static const char *judge_http(const char *url)
 {
     size_t len = strcspn(url, "?");
@@ -92,7 +91,7 @@ static void settle_exec(struct glbp_check_draft *draft, const struct glbp_path *
     draft->exec = (struct glbp_texts){0};
 }
 
-/* Says which kind it is, and moves the target. */
+/* Sets the check's kind and target. */
 static void settle_target(struct glbp_check_draft *draft, const struct glbp_path *path,
                           struct glbp_errors *mistakes)
 {
@@ -111,7 +110,7 @@ static void settle_target(struct glbp_check_draft *draft, const struct glbp_path
     } else if (draft->url != NULL) {
         settle_url(draft, path, mistakes);
         check->target = glbp_errors_copy(mistakes, draft->url);
-    } else if (draft->json == NULL) { /* no checks given: the default one, see ownaddr.h */
+    } else if (draft->json == NULL) { /* the default check; glbp_ownaddr_apply() sets its URL */
         check->target = glbp_errors_copy(mistakes, "");
     } else if (targets == 0) {
         glbp_errors_add(mistakes, path, "has no \"url\", \"file\" or \"exec\": add one");
@@ -135,7 +134,7 @@ static void settle_times(struct glbp_check_draft *draft, const struct glbp_path 
                         check->interval_ms, check->fast_interval_ms);
 }
 
-/* "Name:" of a header; what follows is the BFF's business, line breaks were refused before. */
+/* Validates only the "Name:" part. The reader has already rejected line breaks. */
 static bool is_header(const char *text)
 {
     size_t len = 0;
@@ -144,7 +143,7 @@ static bool is_header(const char *text)
     return len > 0 && text[len] == ':';
 }
 
-/* Also fills the fields that a check of another kind never reads. */
+/* Runs for every kind of check; the others ignore these fields. */
 static void settle_http(struct glbp_check_draft *draft, const struct glbp_path *path,
                         struct glbp_errors *mistakes)
 {
@@ -157,7 +156,8 @@ static void settle_http(struct glbp_check_draft *draft, const struct glbp_path *
     for (size_t i = 0; i < draft->headers.n; i++)
         if (draft->headers.items[i] != NULL && !is_header(draft->headers.items[i]))
             glbp_errors_add(mistakes, GLBP_AT_INDEX(GLBP_AT(path, "headers"), i),
-                            "is not a header: write \"Name: value\""); /* it may hold a secret */
+                            /* May be secret: not quoted. */
+                            "is not a header: write \"Name: value\"");
     if (check->ca != NULL && access(check->ca, R_OK) != 0)
         glbp_errors_add_text(mistakes, GLBP_AT(path, "ca"), check->ca, "cannot be read: %s",
                              strerror(errno));
@@ -169,7 +169,7 @@ static void settle_http(struct glbp_check_draft *draft, const struct glbp_path *
     draft->expect = (struct glbp_numbers){0};
 }
 
-/* A name is what a check's state hangs on over a reload, so two of one name would share it. */
+/* Names must be unique, because a reload matches checks by name. */
 static void settle_name(struct glbp_check_draft *drafts, size_t i, const struct glbp_path *path,
                         struct glbp_errors *mistakes)
 {
@@ -201,7 +201,7 @@ static void settle_check(struct glbp_group_draft *group, size_t i, const struct 
         check_keys(draft, path, mistakes);
     settle_times(draft, path, mistakes);
     settle_http(draft, path, mistakes);
-    /* By then, pages have followed what the load before changed. */
+    /* Two refresh intervals let clients follow the previous weight change. */
     draft->check.load_ms = 2 * group->section.core.refresh_ms;
     if (draft->check.drain)
         draft->check.decrement = 0;

@@ -1,5 +1,7 @@
-/* Datagrams. One socket has one family, so everything that it must reach is
- * held against it here, where a name can still be put to the mistake. */
+/*
+ * Rules for `transport`. Every destination must be reachable from the socket's address family. That
+ * is checked here, where the error can name the setting.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -18,8 +20,10 @@ static bool is_multicast(const struct glbp_addr *addr)
     return glbp_addr_is_v4(addr) ? (addr->ip[12] & 0xf0) == 0xe0 : addr->ip[0] == 0xff;
 }
 
-/* Returns false, and tells why, if text is not an address; says nothing of NULL, which was wrong
- * already. */
+/*
+ * Parses an address, or reports an error and returns false. A NULL `text` (absent or already
+ * reported) returns false silently.
+ */
 static bool take_address(struct glbp_errors *mistakes, const char *text, uint16_t port,
                          const struct glbp_path *path, struct glbp_addr *ret)
 {
@@ -31,7 +35,7 @@ static bool take_address(struct glbp_errors *mistakes, const char *text, uint16_
     return why == NULL;
 }
 
-/* The text is an IPv6 address, with or without port. */
+/* Whether `text` is an IPv6 address, with or without a port. */
 static bool is_v6(const char *text)
 {
     char host[GLBP_HOST_SIZE];
@@ -41,7 +45,7 @@ static bool is_v6(const char *text)
            glbp_value_is_address(host, &addr) && !glbp_addr_is_v4(&addr);
 }
 
-/* Without `listen` the family is that of what it has to reach. */
+/* `listen` defaults to IPv6 if any other configured address is IPv6. */
 static const char *default_listen(const struct glbp_draft *draft)
 {
     if (is_v6(draft->advertise) || is_v6(draft->multicast_group))
@@ -69,7 +73,7 @@ static void settle_listen(struct glbp_draft *draft, struct glbp_errors *mistakes
                              "is a multicast address: set transport.multicast.group instead");
 }
 
-/* A socket of `listen` reaches addresses of its own family, and IPv4 through [::]. */
+/* The socket reaches only its own address family, except that [::] reaches both. */
 static void check_reach(struct glbp_errors *mistakes, const struct glbp_config *config,
                         const struct glbp_addr *addr, const struct glbp_path *path)
 {
@@ -99,9 +103,7 @@ static void settle_advertise(struct glbp_draft *draft, struct glbp_errors *mista
         check_reach(mistakes, config, advertise, path);
 }
 
-/* On when it is given, or when neither it nor `peers` is: an empty list of peers does not turn it
- * on.
- */
+/* Multicast is on if it is configured or if `peers` is absent. An empty `peers` is not absent. */
 static void settle_multicast(struct glbp_draft *draft, struct glbp_errors *mistakes,
                              const struct glbp_path *transport)
 {
@@ -133,7 +135,7 @@ static void settle_multicast(struct glbp_draft *draft, struct glbp_errors *mista
     group->port = config->transport.listen.port;
 }
 
-/* The port of a peer that gives none is our own: a cluster on another port says so once a node. */
+/* A peer's port defaults to the listen port, so a custom port needs to be set only once. */
 static void settle_peer(struct glbp_draft *draft, struct glbp_errors *mistakes,
                         const struct glbp_path *path, const char *text)
 {

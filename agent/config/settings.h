@@ -1,5 +1,7 @@
-/* The table of keys of gateway.json: what may stand there, and what it means. The reader walks a
- * file along it; the table in docs/config.md is printed from it. */
+/*
+ * The table of settings in gateway.json. It drives the reader, and generates the JSON Schema and
+ * the reference in docs/config.md.
+ */
 #ifndef GLBP_CONFIG_SETTINGS_H
 #define GLBP_CONFIG_SETTINGS_H
 
@@ -9,22 +11,22 @@
 
 enum glbp_setting_kind {
     GLBP_KIND_OBJECT,
-    GLBP_KIND_OBJECTS, /* an array of them: `min`..`max` elements of `size` bytes */
+    GLBP_KIND_OBJECTS, /* an array of `min`..`max` objects of `size` bytes */
     GLBP_KIND_UINT,    /* uint32_t `min`..`max` */
     GLBP_KIND_BOOL,
-    GLBP_KIND_ENUM,   /* one of `names`, stored as its number there + `min` */
+    GLBP_KIND_ENUM,   /* one of `names`, stored as its index + `min` */
     GLBP_KIND_TEXT,   /* `min`..`max` bytes, no control characters; heap */
-    GLBP_KIND_MATCH,  /* the same with control characters: sought in a body */
-    GLBP_KIND_PATH,   /* absolute, at most `max` bytes; "" if `min` is 0; heap */
-    GLBP_KIND_URL,    /* http or https, see glbp_value_url(); heap */
-    GLBP_KIND_TIME,   /* RFC 3339 in UTC; uint64_t ms since 1970 */
-    GLBP_KIND_TEXTS,  /* an array of at most `max` texts */
-    GLBP_KIND_URLS,   /* an array of at most `max` urls */
+    GLBP_KIND_MATCH,  /* like TEXT, but allows control characters */
+    GLBP_KIND_PATH,   /* absolute, at most `max` bytes; may be "" if `min` is 0; heap */
+    GLBP_KIND_URL,    /* HTTP or HTTPS, see glbp_value_url(); heap */
+    GLBP_KIND_TIME,   /* RFC 3339, stored as uint64_t ms since 1970 */
+    GLBP_KIND_TEXTS,  /* an array of at most `max` strings */
+    GLBP_KIND_URLS,   /* an array of at most `max` URLs */
     GLBP_KIND_UINTS,  /* an array of numbers `min`..`max` */
-    GLBP_KIND_LABELS, /* an object of words; "site=fra,version=2" in the field itself */
+    GLBP_KIND_LABELS, /* an object of strings, stored inline as "site=fra,version=2" */
 };
 
-/* What the text of a TEXT or TEXTS setting is. That decides which other spellings it has. */
+/* The meaning of a TEXT or TEXTS value, which determines its alternative spellings. */
 enum glbp_setting_form {
     GLBP_FORM_VERBATIM,
     GLBP_FORM_NAME,         /* converted to lower case */
@@ -39,7 +41,7 @@ enum glbp_setting_form {
 
 #define GLBP_SETTING_PATH_SIZE 64 /* longer than any path of the table */
 
-/* Which struct a value goes into: the object of this kind that is read just now. */
+/* The struct that stores a value. For lists, it is the element currently being read. */
 enum glbp_setting_scope {
     GLBP_SCOPE_DRAFT,
     GLBP_SCOPE_CONFIG,
@@ -50,11 +52,11 @@ enum glbp_setting_scope {
     GLBP_SCOPES,
 };
 
-/* The part of struct glbp_config that a reload leaves as it is: only a restart changes it. */
+/* For a setting that needs a restart: the part of glbp_config that a reload preserves. */
 struct glbp_setting_fixed {
     size_t offset, size;
     bool (*same)(const void *a, const void *b); /* NULL: bytes are compared */
-    const char *shown;                          /* what is fixed; NULL: the key */
+    const char *shown;                          /* its name in messages; NULL: the setting's path */
 };
 
 struct glbp_setting {
@@ -63,11 +65,11 @@ struct glbp_setting {
     enum glbp_setting_form form;
     enum glbp_setting_scope place;
     size_t offset, size;        /* of the field; of one element for OBJECTS */
-    enum glbp_setting_scope of; /* OBJECTS: what its elements are */
+    enum glbp_setting_scope of; /* OBJECTS: the scope of its elements */
     uint32_t min, max;
-    uint32_t fallback;        /* of UINT, BOOL, ENUM: the default, or 0 where a rule makes it */
+    uint32_t fallback;        /* UINT, BOOL, ENUM: the default, or 0 if a rule computes it */
     const char *const *names; /* ENUM: NULL-terminated */
-    const char *shown;        /* the default as people read it; NULL: the number or name itself */
+    const char *shown;        /* the default as documented; NULL: print `fallback` */
     const char *shorthand;    /* OBJECTS: the member that a string in place of an element sets */
     const char *help;
     bool deprecated; /* accepted with a notice, which is `help` */
@@ -80,17 +82,18 @@ struct glbp_setting {
 extern const struct glbp_setting glbp_settings[];
 extern const size_t glbp_settings_n;
 
-/* The row of prefix + key, e.g. "groups[]." and "name", in any case; NULL: no such key. */
+/* Finds the row of prefix + key, such as "groups[]." + "name", ignoring case. NULL if unknown. */
 const struct glbp_setting *glbp_settings_find(const char *prefix, const char *key);
 
 bool glbp_settings_is_list(const struct glbp_setting *row);
 
-/* The key that was probably meant by an unknown one: a name beside it that differs in a letter or
- * two, or the same name elsewhere. Returns its path below `prefix`, or its whole path; NULL: no
- * idea. */
+/*
+ * Suggests a setting for an unknown name: a similarly spelt sibling (returned relative to
+ * `prefix`), or the same name in another object (returned as a full path). NULL if there is none.
+ */
 const char *glbp_settings_suggest(const char *prefix, const char *key);
 
-/* Letters to add, drop, change or swap between two words; case, '_' and '-' do not count. */
+/* The edit distance between two names, counting a swap as one. Ignores case and punctuation. */
 size_t glbp_settings_distance(const char *a, const char *b);
 
 #endif

@@ -1,12 +1,12 @@
-/* Looking keys up, and guessing what an unknown one was meant to be. */
+/* Looks up settings, and suggests corrections for unknown ones. */
 #include <ctype.h>
 #include <string.h>
 #include <strings.h>
 
 #include "agent/config/settings.h"
 
-#define WORD_MAX 40 /* longer than any key */
-#define FAR_MAX  4  /* further off it is another word */
+#define WORD_MAX 40 /* longer than any setting's name */
+#define FAR_MAX  4  /* the largest edit distance of a suggestion */
 
 const struct glbp_setting *glbp_settings_find(const char *prefix, const char *key)
 {
@@ -24,7 +24,7 @@ bool glbp_settings_is_list(const struct glbp_setting *row)
            row->kind == GLBP_KIND_URLS || row->kind == GLBP_KIND_UINTS;
 }
 
-/* What counts of a word; returns its length, WORD_MAX if it is longer. */
+/* Copies up to WORD_MAX letters and digits in lower case, and returns their number. */
 static size_t fold(const char *word, char ret[WORD_MAX])
 {
     size_t len = 0;
@@ -40,7 +40,7 @@ static size_t min3(size_t a, size_t b, size_t c)
     return least < c ? least : c;
 }
 
-/* Optimal string alignment: Levenshtein's rows, and a third one for neighbours swapped. */
+/* Optimal string alignment: Levenshtein distance, with a third row for transpositions. */
 size_t glbp_settings_distance(const char *a, const char *b)
 {
     char x[WORD_MAX];

@@ -1,4 +1,4 @@
-/* The table of keys for people. */
+/* Prints the reference of settings as Markdown or mdoc. */
 #include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
@@ -6,7 +6,6 @@
 #include "agent/config/config.h"
 #include "agent/config/settings.h"
 
-/* What a reader of the table must write there. */
 static const char *type_name(enum glbp_setting_kind kind)
 {
     switch (kind) {
@@ -53,7 +52,6 @@ static void print_type(FILE *out, const struct glbp_setting *row)
         fprintf(out, "%s%s", name == row->names ? "" : ", ", *name);
 }
 
-/* In words where they are given, else the number itself. */
 static void print_default(FILE *out, const struct glbp_setting *row)
 {
     if (row->shown != NULL)
@@ -80,8 +78,10 @@ static void print_markdown(FILE *out)
 
 #define MAN_LINE 78
 
-/* Fills lines of a man page with the words of `text`. A sentence ends its line, as mdoc wants it,
- * and \& keeps a word that begins a line with a dot from being taken for a macro. */
+/*
+ * Wraps `text` for a man page. mdoc requires a line break after each sentence, and \& keeps a
+ * leading dot from being read as a macro.
+ */
 static void print_wrapped(FILE *out, const char *text)
 {
     size_t column = 0;

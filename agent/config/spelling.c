@@ -1,3 +1,4 @@
+/* Converts the alternative spellings of a value to its canonical form. */
 #include "agent/config/spelling.h"
 
 #include <ctype.h>
@@ -76,7 +77,7 @@ static json_t *as_url(char *text)
     return json_string_nocheck(text);
 }
 
-/* As browsers send it: in lower case, without a slash or the default port. */
+/* Normalizes an origin as browsers do: lower case, without a slash or the default port. */
 static json_t *as_origin(char *text)
 {
     lower_case(text, strlen(text));
@@ -85,7 +86,7 @@ static json_t *as_origin(char *text)
     return json_string_nocheck(text);
 }
 
-/* default_host: for a port without a colon */
+/* Expands the short forms of a listen address. A bare port gets `default_host`. */
 static json_t *as_listen(const char *text, const char *default_host)
 {
     char full[GLBP_HOST_SIZE];

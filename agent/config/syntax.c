@@ -1,3 +1,4 @@
+/* Guesses the cause of a JSON syntax error from the text before it. */
 #include "agent/config/syntax.h"
 
 #include <ctype.h>

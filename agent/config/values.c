@@ -1,5 +1,7 @@
-/* Each judge says what is wrong in words that go on from the text. The strictest reader of urls is
- * the protocol's own; the rest here finds the words for what it would refuse. */
+/*
+ * Validators for string values. The protocol's parser decides whether a URL is valid; the checks
+ * here only give more specific messages.
+ */
 #include "agent/config/values.h"
 
 #include <ctype.h>
@@ -39,9 +41,9 @@ const char *glbp_value_path(const char *text, size_t max)
     return strlen(text) > max ? "is too long for a path" : NULL;
 }
 
-/* ---- urls ---- */
+/* ---- URLs ---- */
 
-/* Schemes are lower case, as the protocol reads them. */
+/* The text after the scheme, or NULL. The protocol accepts only lower-case schemes. */
 static const char *after_scheme(const char *text)
 {
     if (strncmp(text, "http://", 7) == 0)
@@ -64,7 +66,6 @@ const char *glbp_value_url(const char *text)
         return "contains a user name, which every browser would see: remove it";
     if (strpbrk(host, "?#") != NULL)
         return "has a query or fragment: end the URL after the path";
-    /* The protocol's own reader has the last word. */
     return glbp_url_allowed(&any, text)
                ? NULL
                : "is not a URL: write http:// or https://, a host, a port up to 65535, a path";
@@ -106,7 +107,7 @@ const char *glbp_value_url_rule(const char *text)
         return "has a path: end the pattern after the host or port; every path is allowed then";
     char sample[GLBP_URL_SIZE];
     memcpy(sample, text, strlen(text) + 1);
-    /* With a digit for each star a pattern is a url, whether the star is in a host or a port. */
+    /* Replacing each star with a digit gives a URL, whether the star is in the host or the port. */
     for (char *star = strchr(sample, '*'); star != NULL; star = strchr(star, '*'))
         *star = '1';
     return glbp_url_allowed(&any, sample)
@@ -138,7 +139,7 @@ const char *glbp_value_group_name(const char *text)
 
 /* ---- time ---- */
 
-/* A number of `width` digits at *at, which moves on; -1 if there is none. */
+/* Consumes `width` digits at *at and returns their value, or -1. */
 static int digits(const char **at, int width)
 {
     int value = 0;
@@ -158,7 +159,7 @@ static bool take(const char **at, char c)
     return true;
 }
 
-/* A fraction of any length, in ms; -1 if it is none. */
+/* Consumes an optional fraction of a second. Returns milliseconds, or -1 if it is malformed. */
 static int fraction_ms(const char **at)
 {
     int ms = 0;
@@ -206,7 +207,7 @@ const char *glbp_value_time(const char *text, uint64_t *ret_ms)
         return "is before the year 2000";
     struct tm back = tm;
     time_t seconds = timegm(&back) - offset_s;
-    /* timegm() makes the 1st of March of a 30th of February. */
+    /* timegm() normalizes invalid dates such as 30 February. */
     if (back.tm_mon != tm.tm_mon || back.tm_mday != tm.tm_mday || back.tm_hour != tm.tm_hour ||
         back.tm_min != tm.tm_min || back.tm_sec != tm.tm_sec)
         return "is not a time: there is no such day or hour";
@@ -225,7 +226,7 @@ bool glbp_value_is_address(const char *host, struct glbp_addr *ret)
     return glbp_addr_parse(host, len, ret);
 }
 
-/* A host of digits and dots was meant as an address, one with colons as IPv6: neither is a name. */
+/* Validates a host. One with only digits and dots, or with a colon, must be a valid address. */
 static const char *host_mistake(const char *host)
 {
     struct glbp_addr addr;
@@ -243,7 +244,7 @@ static const char *host_mistake(const char *host)
     return strlen(host) > 253 ? "is too long for a host name" : NULL;
 }
 
-/* Digits only: strtoul() alone would take signs and blanks. */
+/* Accepts only digits; strtoul() alone would allow signs and spaces. */
 static bool read_port(const char *text, int *ret)
 {
     unsigned long port = strtoul(text, NULL, 10);
@@ -254,7 +255,7 @@ static bool read_port(const char *text, int *ret)
     return true;
 }
 
-/* Where the port begins, behind its colon; NULL: there is none. *ret_host_len: of the host. */
+/* Finds the host in `text`. Returns the start of the port, or NULL if there is none. */
 static const char *split(const char *text, const char **ret_host, size_t *ret_host_len)
 {
     const char *colon = strrchr(text, ':');

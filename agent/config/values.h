@@ -1,11 +1,14 @@
-/* The forms of text in gateway.json. A function that judges returns NULL for a good text, else what
- * is wrong with it in words that follow the text itself: "is not ...". Static storage. */
+/*
+ * Validates and parses the string values of gateway.json. Functions that return a string return
+ * NULL for valid text, or else a static error message that continues the quoted value: "is not
+ * ...".
+ */
 #ifndef GLBP_VALUES_H
 #define GLBP_VALUES_H
 
 #include "proto/types.h"
 
-/* A control character, which a path or url got from a single backslash. */
+/* Rejects control characters, which usually come from an unescaped backslash. */
 const char *glbp_value_plain(const char *text);
 
 /* True for one or more letters, digits, '.', '_' and '-'. */
@@ -14,11 +17,10 @@ bool glbp_value_is_word(const char *text);
 /* An absolute path of at most max bytes. */
 const char *glbp_value_path(const char *text, size_t max);
 
-/* http or https, host, optional port and path; no user info, query or fragment.
- */
+/* An HTTP or HTTPS URL with an optional port and path, but no user info, query or fragment. */
 const char *glbp_value_url(const char *text);
 
-/* The same without a path: what a browser sends as Origin. */
+/* A URL without a path, as in a browser's Origin header. */
 const char *glbp_value_origin(const char *text);
 
 /* An origin whose host may begin with "*.", for all subdomains. */
@@ -36,17 +38,20 @@ const char *glbp_value_group_name(const char *text);
 /* "2026-12-31T00:00:00Z" or with a fraction or an offset, years 2000 to 9999. */
 const char *glbp_value_time(const char *text, uint64_t *ret_ms);
 
-/* "host", "host:port", "[IPv6%zone]:port", "IPv6%zone".
- *   ret_host  without brackets, zone included; GLBP_HOST_SIZE bytes
- *   ret_port  -1 where none is given */
+/*
+ * Parses "host", "host:port", "[IPv6%zone]:port" or "IPv6%zone". `ret_host` (GLBP_HOST_SIZE bytes)
+ * gets the host with its zone, without brackets. *ret_port is -1 if there is no port.
+ */
 #define GLBP_HOST_SIZE 280
 const char *glbp_value_endpoint(const char *text, char *ret_host, int *ret_port);
 
-/* The same with an address in place of the host, its zone looked up among the interfaces. The port
- * is `port` where none is given. */
+/*
+ * Like glbp_value_endpoint(), but the host must be an IP address, and its zone an existing
+ * interface. `port` is the default port.
+ */
 const char *glbp_value_address(const char *text, uint16_t port, struct glbp_addr *ret);
 
-/* "10.0.0.7", "10.0.0.0/8" or "fd00::/8"; *ret_bits counts from the first bit of IPv6. */
+/* Parses "10.0.0.7", "10.0.0.0/8" or "fd00::/8". For IPv4, *ret_bits is 96 + the prefix length. */
 const char *glbp_value_prefix(const char *text, struct glbp_addr *ret, unsigned *ret_bits);
 
 /* True if `host` is an address, with or without a zone; *ret then holds it, port and scope 0. */

@@ -1,5 +1,7 @@
-/* tests/golden/config: NN-name.json and, beside it, what glbp_config_parse() says of it. Line and
- * column are part of it. Key files stand at @KEYS@, a directory that this test makes. */
+/*
+ * Compares the messages for each tests/golden/config/NN-name.json, including their positions, with
+ * NN-name.txt. @KEYS@ stands for a directory of key files that the test creates.
+ */
 #include <dirent.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +13,7 @@
 #include "tests/unit/config/config_test.h"
 
 #define KEYS     "@KEYS@"
-#define KEYS_DIR "/tmp/glbp-keys" /* the process id follows, in seven digits: columns count */
+#define KEYS_DIR "/tmp/glbp-keys" /* plus a PID of fixed width, so that columns are stable */
 
 static bool rewrite;
 static char keys_dir[64];
@@ -87,7 +89,7 @@ static char *replace(const char *text, const char *from, const char *to)
     return result;
 }
 
-/* What is said of a file, with "accepted" or the number of mistakes below. */
+/* The messages for a file, followed by "accepted" or the error count. The caller frees them. */
 static char *judge(const char *path)
 {
     size_t len;

@@ -1,4 +1,4 @@
-/* unit-config [--rewrite]: gateway.json. */
+/* main() of unit-config. --rewrite regenerates the golden files. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>

@@ -1,4 +1,4 @@
-/* Memory that lacks, and memory that holds keys. */
+/* Tests allocation failures, deep copies and the protection of keys in memory. */
 #include <fcntl.h>
 #include <inttypes.h>
 #include <stdio.h>
@@ -11,7 +11,7 @@
 #include "tests/unit/config/config_test.h"
 
 static const char *const texts[] = {
-    /* a good one, and one with mistakes */
+    /* A valid config, and one with errors. */
     "{\"node\":\"a\",\"state_dir\":\"/s\",\"control\":\"/"
     "c\",\"transport\":{\"peers\":[\"b\",\"c:5\"],"
     "\"multicast\":{\"interface\":\"eth0\"}},\"url_allow\":[\"http://*:*\"],\"http\":{\"url\":"
@@ -24,7 +24,7 @@ static const char *const texts[] = {
     "\"file\":\"/nowhere/key\"}]},\"groups\":[{\"id\":-1,\"checks\":[{\"url\":\"x\"}]}]}",
 };
 
-/* Every allocation fails once: told, refused, nothing leaks (the sanitizer looks). */
+/* Fails each allocation in turn. The config must be rejected, and ASan detects any leak. */
 START_TEST(no_memory)
 {
     const char *text = texts[_i];
@@ -49,7 +49,7 @@ START_TEST(no_memory)
 }
 END_TEST
 
-/* Out of memory there is no copy; and a copy needs nothing of the config that it was made of. */
+/* A copy either fails cleanly or outlives its original. */
 START_TEST(a_copy_stands_alone)
 {
     struct glbp_config *config = NULL;
@@ -72,7 +72,7 @@ START_TEST(a_copy_stands_alone)
 }
 END_TEST
 
-/* The line of flags that /proc/self/smaps has for the mapping of `address`. */
+/* The VmFlags line in /proc/self/smaps for the mapping that contains `address`. */
 static void mapping_flags(const void *address, char *ret, size_t cap)
 {
     FILE *in = fopen("/proc/self/smaps", "r");
@@ -108,7 +108,7 @@ START_TEST(keys_are_kept_out_of_swap_and_core_files)
     char flags[512];
     mapping_flags(keys, flags, sizeof(flags));
     ck_assert_msg(strstr(flags, " dd") != NULL, "%s", flags); /* not dumped */
-#ifndef __SANITIZE_ADDRESS__                                  /* which makes mlock() do nothing */
+#ifndef __SANITIZE_ADDRESS__                                  /* ASan turns mlock() into a no-op */
     ck_assert_msg(strstr(flags, " lo") != NULL, "%s", flags); /* locked */
 #endif
     glbp_config_unref(config);

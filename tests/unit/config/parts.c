@@ -1,4 +1,4 @@
-/* The small parts of agent/config: positions, forms of text, guesses, key files. */
+/* Tests the helpers of agent/config: positions, suggestions, value parsers and key files. */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -38,7 +38,7 @@ START_TEST(positions)
     at(GLBP_AT(GLBP_AT_INDEX(b, 1), "c"), false, 2, 25);
     at(GLBP_AT(GLBP_AT_INDEX(b, 1), "c"), true, 2, 20);
     at(GLBP_AT_INDEX(GLBP_AT_INDEX(b, 2), 1), false, 2, 41);
-    /* columns count characters, not bytes; keys are compared as jansson reads them */
+    /* Columns count characters, not bytes, and escapes in names are decoded. */
     at(GLBP_AT(NULL, "é"), false, 3, 8);
     at(GLBP_AT(NULL, "node"), true, 3, 11);
 }
@@ -56,12 +56,12 @@ START_TEST(position_of_what_is_not_there_is_around_it)
 }
 END_TEST
 
-/* A text cut anywhere is no JSON, but it must not lead the walk out of it. */
+/* Truncated text is invalid JSON, but must not cause an overread. */
 START_TEST(position_never_reads_beyond_the_text)
 {
     const struct glbp_path *path = GLBP_AT(GLBP_AT_INDEX(GLBP_AT(GLBP_AT(NULL, "a"), "b"), 1), "c");
     for (size_t len = 0; len < strlen(text); len++) {
-        char *cut = malloc(len > 0 ? len : 1); /* so that a sanitizer sees the end */
+        char *cut = malloc(len > 0 ? len : 1); /* exact size, so that ASan detects overreads */
         ck_assert_ptr_nonnull(cut);
         memcpy(cut, text, len);
         glbp_position_find(cut, len, path, false);
@@ -83,7 +83,7 @@ START_TEST(path_text)
 }
 END_TEST
 
-/* ---- keys ---- */
+/* ---- settings ---- */
 
 START_TEST(distance)
 {
@@ -112,8 +112,7 @@ START_TEST(suggestions)
 }
 END_TEST
 
-/* The reader walks by prefixes: an object's row must stand before what is in it is looked up, and
- * every default must be in its range. */
+/* Every setting has help text, a unique path, a default in range and a row for its parent. */
 START_TEST(the_table_is_whole)
 {
     for (size_t i = 0; i < glbp_settings_n; i++) {
@@ -140,7 +139,7 @@ END_TEST
 
 static const struct {
     const char *text;
-    uint64_t ms; /* 0: refused */
+    uint64_t ms; /* 0: invalid */
 } times[] = {
     {"2000-01-01T00:00:00Z", 946684800000},
     {"2026-12-31T23:59:59Z", 1798761599000},
@@ -175,7 +174,7 @@ START_TEST(time_values)
 END_TEST
 
 static const struct {
-    const char *text, *host; /* host NULL: refused */
+    const char *text, *host; /* host NULL: invalid */
     int port;
 } endpoints[] = {
     {"10.0.0.12", "10.0.0.12", -1},
@@ -189,7 +188,7 @@ static const struct {
     {"[fe80::1%eth0]:3222", "fe80::1%eth0", 3222},
     {"fe80::1%eth0", "fe80::1%eth0", -1},
     {"[::]:3222", "::", 3222},
-    {"fd00::12:3222", "fd00::12:3222", -1}, /* an address, too: who means a port writes brackets */
+    {"fd00::12:3222", "fd00::12:3222", -1}, /* a valid address; a port needs brackets */
     {"10.0.0.12%eth0", NULL, 0},
     {"fe80::1%", NULL, 0},
     {"[fd00::12", NULL, 0},
@@ -310,7 +309,7 @@ START_TEST(key_files)
     ck_assert_ptr_null(glbp_keyfile_read(path, key, why));
     unlink(path);
     ck_assert_int_eq(mkfifo(path, 0600), 0);
-    ck_assert_ptr_nonnull(glbp_keyfile_read(path, key, why)); /* and does not wait for a writer */
+    ck_assert_ptr_nonnull(glbp_keyfile_read(path, key, why)); /* without waiting for a writer */
     unlink(path);
 }
 END_TEST

@@ -1,4 +1,4 @@
-/* A reload: what needs a restart is named and goes on as it runs. */
+/* Tests that a reload reports changes, and preserves the settings that need a restart. */
 #include <stdio.h>
 #include <string.h>
 
@@ -14,7 +14,7 @@ static struct glbp_config *good(const char *text)
     return config;
 }
 
-/* What runs once `after` was read by an agent that runs `before`. */
+/* The effective config after an agent that runs `before` reloads `after`. */
 static struct glbp_config *reloaded(const char *before, const char *after)
 {
     struct glbp_config *running = good(before);
@@ -32,10 +32,10 @@ static void address_is(const struct glbp_addr *addr, const char *text, uint16_t 
     ck_assert_uint_eq(addr->port, port);
 }
 
-/* ---- what is named ---- */
+/* ---- changes that need a restart ---- */
 
 static const struct {
-    const char *after; /* in place of BEFORE */
+    const char *after; /* compared with the first row */
     const char *says;
 } reloads[] = {
     {"{\"node\":\"a\",\"groups\":[{\"name\":\"x\",\"id\":1},{\"name\":\"y\",\"id\":2}]}", ""},
@@ -116,9 +116,9 @@ START_TEST(what_changed_and_what_has_no_effect)
 }
 END_TEST
 
-/* ---- what goes on as it runs ---- */
+/* ---- preserved settings ---- */
 
-/* The port of the group and of peers that give none was made from the new `listen`. */
+/* The multicast port and the peers' default port depend on `listen`, so they must stay too. */
 START_TEST(another_listen_leaves_all_of_transport_as_it_is)
 {
     struct glbp_config *config =
@@ -139,7 +139,7 @@ START_TEST(another_listen_leaves_all_of_transport_as_it_is)
 }
 END_TEST
 
-/* Without `listen` one IPv6 peer makes it [::], and the group ff02::3222 with it. */
+/* An IPv6 peer changes the default `listen` to [::], and the default group to ff02::3222. */
 START_TEST(a_listen_of_another_family_leaves_all_of_transport_as_it_is)
 {
     struct glbp_config *config = reloaded(
@@ -164,12 +164,12 @@ START_TEST(the_same_listen_takes_the_new_transport)
 }
 END_TEST
 
-/* ---- the own address, and what is made from it ---- */
+/* ---- the node's address, and defaults derived from it ---- */
 
 #define AT_9 "\"node\":\"a\",\"transport\":{\"listen\":\"127.0.0.9\"}"
 
 static const struct {
-    const char *group; /* of the file */
+    const char *group; /* JSON */
     const char *url, *target;
 } owns[] = {
     {"{}", "http://10.1.2.3:3000", "http://10.1.2.3:3000/health"},
@@ -193,8 +193,10 @@ START_TEST(another_own_address_moves_what_no_key_says)
 }
 END_TEST
 
-/* The file's guess at the own address does not count against what the sockets have, and a url that
- * is taken out of it does not stay. */
+/*
+ * The running address overrides the one chosen while parsing. A URL that was removed from the file
+ * reverts to its default.
+ */
 START_TEST(a_reload_keeps_the_own_address)
 {
     struct glbp_config *running = good("{" AT_9 ",\"groups\":[{\"url\":\"http://old\"}]}");
@@ -212,7 +214,7 @@ START_TEST(a_reload_keeps_the_own_address)
 }
 END_TEST
 
-/* A url may be as long as it can be: the target of its check still has room. */
+/* The default check's URL may exceed GLBP_URL_MAX. */
 START_TEST(the_longest_url_has_a_default_check)
 {
     char url[GLBP_URL_SIZE] = "http://a/";

@@ -1,4 +1,4 @@
-/* What becomes of a good file: values, defaults, own address; texts that are no files. */
+/* Tests the loading of whole files: malformed input, values, defaults and the node's address. */
 #include <sched.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -11,7 +11,7 @@
 #include "tests/support/skip.h"
 #include "tests/unit/config/config_test.h"
 
-static char said[4096]; /* by the last parse() */
+static char said[4096]; /* from the last parse() */
 
 static struct glbp_config *parse_bytes(const char *text, size_t len)
 {
@@ -45,7 +45,7 @@ static bool find_own(const struct glbp_config *config, struct glbp_addr *ret)
     return found;
 }
 
-/* ---- texts that are none ---- */
+/* ---- malformed input ---- */
 
 static void refused(const char *text, size_t len, const char *line)
 {
@@ -75,7 +75,7 @@ START_TEST(texts_that_are_no_json)
 }
 END_TEST
 
-/* The table of keys has paths; a file has objects. */
+/* The reference lists dotted paths, but a file must nest objects. */
 START_TEST(keys_that_are_paths)
 {
     refused("{\"log.level\": \"debug\"}", 22,
@@ -100,7 +100,7 @@ START_TEST(files_that_cannot_be_read)
 }
 END_TEST
 
-/* A good file cut anywhere, or with any byte replaced: refused or accepted, and nothing leaks. */
+/* Truncates a valid file at every byte, and replaces every byte. Nothing may crash or leak. */
 START_TEST(damaged_texts)
 {
     static const char text[] =
@@ -296,7 +296,7 @@ START_TEST(multicast_is_on_when_neither_it_nor_peers_is_given)
     config = good("{\"node\":\"a\",\"transport\":{\"peers\":[\"b\"],\"multicast\":{}}}");
     ck_assert(config->transport.multicast);
     glbp_config_unref(config);
-    /* IPv6 peers want an IPv6 socket, unless another is asked for */
+    /* An IPv6 peer changes the default listen address. */
     config = good("{\"node\":\"a\",\"transport\":{\"peers\":[\"b\",\"fd00::2\"]}}");
     address_is(&config->transport.listen, "::", 3222);
     glbp_config_unref(config);
@@ -332,7 +332,7 @@ START_TEST(own_address)
 }
 END_TEST
 
-/* A host without a network: loopback, so that a single agent can be tried. */
+/* Falls back to loopback, so that a single agent can run without a network. */
 START_TEST(own_address_without_a_network)
 {
     if (unshare(CLONE_NEWNET) != 0) {
@@ -352,7 +352,7 @@ START_TEST(own_address_without_a_network)
 }
 END_TEST
 
-/* ---- the table of keys ---- */
+/* ---- the reference of settings ---- */
 
 START_TEST(printed_keys)
 {
