@@ -9,6 +9,7 @@ add_library(glbp-base STATIC
     listen.c
     log.c
     log_line.c
+    name.c
     program.c
     queue.c
     systemd.c

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "agent/base/json.h"
+#include "agent/base/name.h"
 #include "proto/err.h"
 
 enum group_use { GROUP_NEVER = 0, GROUP_OPTIONAL = 1, GROUP_REQUIRED = 2 };
@@ -54,6 +55,7 @@ static bool read_group(const json_t *value, struct glbp_control_line *line, char
         return false;
     }
     memcpy(line->request.group, name, json_string_length(value) + 1);
+    glbp_name_normalize(line->request.group);
     return true;
 }
 
@@ -64,13 +66,14 @@ static bool takes_node(enum glbp_control_command command)
 
 static bool read_node(const json_t *value, struct glbp_control_line *line, char *err)
 {
-    const char *name = json_string_value(value);
-    if (name == NULL || !glbp_node_valid(name, json_string_length(value))) {
+    char *node = line->request.node;
+    size_t len = json_string_length(value);
+    snprintf(node, GLBP_NODE_SIZE, "%s", len > 0 ? json_string_value(value) : "");
+    if (strlen(node) != len || !glbp_node_valid(glbp_name_normalize(node), len)) {
         snprintf(err, GLBP_CONTROL_ERROR_SIZE,
                  "\"node\" must be the name of a node: 1 to %d of a-z 0-9 . _ -", GLBP_NODE_MAX);
         return false;
     }
-    memcpy(line->request.node, name, json_string_length(value) + 1);
     return true;
 }
 

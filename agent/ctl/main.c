@@ -1,5 +1,4 @@
 /* glbpctl: shows what a running glbpd knows, and passes on what the operator commands. */
-#include <ctype.h>
 #include <errno.h>
 #include <getopt.h>
 #include <inttypes.h>
@@ -7,6 +6,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agent/base/name.h"
 #include "agent/config/config.h"
 #include "agent/ctl/client.h"
 #include "agent/ctl/doctor.h"
@@ -77,15 +77,10 @@ _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
     abort();
 }
 
-/* The first argument as a node or group name, or NULL if there is none. Converts it to lower case
- * in place, because the agent does that to names in its configuration. */
+/* The first argument as a node or group name, or NULL if there is none. */
 static const char *name_argument(const struct arguments *arguments)
 {
-    if (arguments->words_n == 0)
-        return NULL;
-    for (char *at = arguments->words[0]; *at != '\0'; at++)
-        *at = (char)tolower((unsigned char)*at);
-    return arguments->words[0];
+    return arguments->words_n > 0 ? glbp_name_normalize(arguments->words[0]) : NULL;
 }
 
 static struct glbp_show show_on_stdout(void)

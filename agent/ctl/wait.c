@@ -8,6 +8,7 @@
 #include <unistd.h>
 
 #include "agent/base/clock.h"
+#include "agent/base/name.h"
 #include "agent/ctl/format.h"
 
 #define POLL_US   100000
@@ -15,9 +16,9 @@
 
 static bool is_named(const json_t *group, const char *word)
 {
-    char id[GLBP_FMT_SIZE];
-    snprintf(id, sizeof(id), "%" JSON_INTEGER_FORMAT, glbp_fmt_number(group, "id"));
-    return strcmp(word, "all") == 0 || glbp_fmt_is(group, "name", word) || strcmp(word, id) == 0;
+    return strcmp(word, "all") == 0 ||
+           glbp_name_matches_group(word, glbp_fmt_text(group, "name"),
+                                   (uint32_t)glbp_fmt_number(group, "id"));
 }
 
 /* What this agent's own pool says of its gateway; NULL: what it should. */

@@ -1,9 +1,7 @@
 /* The steps of the groups: when one is due, and what follows from it. The only caller of
  * glbp_group_step(). */
-#include <stdlib.h>
-#include <string.h>
-
 #include "agent/base/clock.h"
+#include "agent/base/name.h"
 #include "agent/daemon/inside.h"
 
 /* Before a tick the socket is drained (rules L1, L6). A flood must not put the tick off
@@ -80,14 +78,12 @@ struct glbp_agent_group *glbp_agent_group_by_id(struct glbp_agent *agent, uint32
 
 struct glbp_agent_group *glbp_agent_group_by_word(struct glbp_agent *agent, const char *word)
 {
-    for (size_t i = 0; i < agent->groups_n; i++)
-        if (strcmp(glbp_group_config(agent->groups[i].group)->name, word) == 0)
+    for (size_t i = 0; i < agent->groups_n; i++) {
+        const struct glbp_group_config *config = glbp_group_config(agent->groups[i].group);
+        if (glbp_name_matches_group(word, config->name, config->id))
             return &agent->groups[i];
-    char *end;
-    unsigned long id = strtoul(word, &end, 10);
-    if (*word < '0' || *word > '9' || *end != '\0' || id > GLBP_GROUP_ID_MAX)
-        return NULL;
-    return glbp_agent_group_by_id(agent, (uint32_t)id);
+    }
+    return NULL;
 }
 
 static void on_deadline(uv_timer_t *timer)

@@ -25,8 +25,22 @@ static void answer_plain(const struct glbp_request *request, size_t which, const
     ret->cache = GLBP_NO_STORE;
 }
 
-/* Envoy requests one cluster at a time, and rejects a response with another name, so a group's
- * number does not work here. It keeps its endpoints on 304, which therefore replaces 503. */
+static bool write_as_requested(const struct glbp_request *request, FILE *out)
+{
+    json_t *body = json_loadb(request->body, request->body_len, 0, NULL);
+    const char *name =
+        json_string_value(json_array_get(json_object_get(body, "resource_names"), 0));
+    int group = name != NULL ? glbp_snapshot_group(request->snapshot, name) : -1;
+    struct glbp_export pool;
+    bool found = group >= 0 && glbp_pool_doc_export(request->snapshot->groups[group].pool, &pool);
+    if (found)
+        glbp_envoy_write(&pool, name, out);
+    json_decref(body);
+    return found;
+}
+
+/* Envoy requests one cluster at a time, and rejects a response that spells its name differently.
+ * It keeps its endpoints on 304, which therefore replaces 503. */
 static void answer_discovery(const struct glbp_request *request, size_t which, const json_t *body,
                              struct glbp_answer *ret)
 {
@@ -42,11 +56,12 @@ static void answer_discovery(const struct glbp_request *request, size_t which, c
     }
     int group = glbp_snapshot_group(request->snapshot, name);
     const struct glbp_pool_doc *pool = group >= 0 ? request->snapshot->groups[group].pool : NULL;
-    if (pool != NULL && strcmp(name, pool->table.head.group_name) != 0) {
-        glbp_answer_error(ret, MHD_HTTP_NOT_FOUND, "this agent has no group of that name");
-        return;
-    }
     answer_plain(request, which, name, ret);
+    if (pool != NULL && ret->status == MHD_HTTP_OK &&
+        strcmp(name, pool->table.head.group_name) != 0) {
+        ret->body = NULL;
+        ret->write_body = write_as_requested;
+    }
     bool unchanged = pool != NULL && version != NULL &&
                      strtoull(version, NULL, 10) == glbp_format_index(&pool->stamp);
     if (unchanged || ret->status == MHD_HTTP_SERVICE_UNAVAILABLE)

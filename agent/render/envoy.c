@@ -9,7 +9,7 @@
 
 #define TYPE "type.googleapis.com/envoy.config.endpoint.v3.ClusterLoadAssignment"
 
-static void write_endpoints(const struct glbp_export *pool, FILE *out)
+void glbp_envoy_write(const struct glbp_export *pool, const char *cluster, FILE *out)
 {
     const struct glbp_table *table = pool->table;
     const char *before = "\n";
@@ -17,7 +17,7 @@ static void write_endpoints(const struct glbp_export *pool, FILE *out)
                   "{\"version_info\":\"%" PRIu64 "\",\"type_url\":\"" TYPE "\",\"resources\":["
                   "{\"@type\":\"" TYPE "\",\"cluster_name\":\"%s\","
                   "\"endpoints\":[{\"lb_endpoints\":[",
-                  glbp_format_index(&table->stamp), table->head.group_name);
+                  glbp_format_index(&table->stamp), cluster);
     for (size_t i = 0; i < table->n; i++) {
         const struct glbp_gateway *gateway = &table->gateways[i];
         uint32_t weight = glbp_pool_weight(table, gateway);
@@ -33,6 +33,11 @@ static void write_endpoints(const struct glbp_export *pool, FILE *out)
         before = ",\n";
     }
     (void)fprintf(out, "\n]}]}]}\n");
+}
+
+static void write_endpoints(const struct glbp_export *pool, FILE *out)
+{
+    glbp_envoy_write(pool, pool->table->head.group_name, out);
 }
 
 const struct glbp_format glbp_format_envoy = {

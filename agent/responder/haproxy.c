@@ -5,6 +5,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agent/base/name.h"
 #include "agent/render/gateway.h"
 #include "agent/responder/responder.h"
 #include "agent/snapshot/export_policy.h"
@@ -54,7 +55,8 @@ static size_t answer(const struct glbp_snapshot *snapshot, const struct glbp_que
     if (group < 0)
         return (size_t)snprintf(text, GLBP_ANSWER_MAX,
                                 "down #this agent does not serve that group\n");
-    return (size_t)report(snapshot->groups[group].pool, node, question->mono_ms, text);
+    return (size_t)report(snapshot->groups[group].pool, glbp_name_normalize(node),
+                          question->mono_ms, text);
 }
 
 const struct glbp_responder_kind glbp_haproxy = {

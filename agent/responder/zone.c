@@ -4,10 +4,10 @@
  * get NXDOMAIN, which tells a resolver that nothing below it exists either (RFC 8020). */
 #include "agent/responder/zone.h"
 
-#include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
 
+#include "agent/base/name.h"
 #include "agent/responder/records.h"
 #include "agent/snapshot/export_policy.h"
 #include "proto/group/pool.h"
@@ -112,8 +112,7 @@ static ldns_pkt_rcode resolve(struct glbp_records *records, uint64_t mono_ms)
     if (absolute == NULL)
         return LDNS_RCODE_SERVFAIL;
     absolute[strlen(absolute) - 1] = '\0';
-    for (char *c = absolute; *c != '\0'; c++)
-        *c = (char)tolower((unsigned char)*c);
+    glbp_name_normalize(absolute);
     char name[NAME_SIZE];
     bool in_zone = strip(absolute, records->domain, name);
     free(absolute);

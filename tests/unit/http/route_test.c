@@ -111,7 +111,7 @@ START_TEST(no_such_path_or_group_is_404)
                                         "/POOL",
                                         "/events",
                                         "http://bff-1.example.com",
-                                        "/pool/0010"};
+                                        "/pool/4294967306"};
     rig_put(&rig, 0, rig_table(17));
     struct reply reply;
     for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {

@@ -192,7 +192,7 @@ static const struct {
     {"{\"resource_names\":[\"web\"],\"version_info\":\"1796000000000017\"}", 304},
     {"{\"resource_names\":[\"web\"],\"version_info\":\"1796000000000018\"}", 200},
     {"{\"resource_names\":[\"mobile\"]}", 304}, /* it has no pool yet */
-    {"{\"resource_names\":[\"10\"]}", 404},     /* web's number: Envoy would refuse web */
+    {"{\"resource_names\":[\"10\"]}", 200},     /* the ID of web */
     {"{\"resource_names\":[\"none\"]}", 404},
     {"{\"resource_names\":[\"web\",\"mobile\"]}", 400},
     {"{\"resource_names\":[\"\"]}", 400},
