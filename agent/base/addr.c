@@ -1,10 +1,11 @@
+/* Operations on addresses, all of which are stored in IPv6 form. */
 #include "agent/base/addr.h"
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
 #include <string.h>
 
-/* IPv4 in IPv6, RFC 4291 section 2.5.5.2. */
+/* The prefix of IPv4-mapped addresses, RFC 4291 section 2.5.5.2. */
 static const uint8_t v4_prefix[12] = {[10] = 0xff, [11] = 0xff};
 
 bool glbp_addr_is_v4(const struct glbp_addr *addr)
@@ -66,7 +67,7 @@ socklen_t glbp_addr_to_sockaddr(const struct glbp_addr *addr, struct sockaddr_st
 
 bool glbp_addr_from_sockaddr(const struct sockaddr *sa, struct glbp_addr *ret)
 {
-    /* Copied out, since the caller's bytes need not lie at the right boundary. */
+    /* Copy instead of casting, because `sa` may be misaligned. */
     if (sa->sa_family == AF_INET) {
         struct sockaddr_in in;
         memcpy(&in, sa, sizeof(in));

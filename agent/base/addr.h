@@ -1,4 +1,4 @@
-/* Addresses of the protocol as the socket calls want them, and back. */
+/* Classifies IP addresses, and converts between struct glbp_addr and socket addresses. */
 #ifndef GLBP_ADDR_H
 #define GLBP_ADDR_H
 
@@ -6,7 +6,7 @@
 
 #include "proto/types.h"
 
-/* True for ::ffff:a.b.c.d, which is how IPv4 stands in a struct glbp_addr. */
+/* True for ::ffff:a.b.c.d, which is how struct glbp_addr stores IPv4. */
 bool glbp_addr_is_v4(const struct glbp_addr *addr);
 
 /* True for 0.0.0.0 and ::. */
@@ -22,13 +22,13 @@ bool glbp_addr_needs_scope(const struct glbp_addr *addr);
  * link, because an address inside a datagram has no scope. */
 bool glbp_addr_same_endpoint(const struct glbp_addr *a, const struct glbp_addr *b);
 
-/* True if the first `bits` are those of `net`: 96 + n for IPv4. */
+/* True if `addr` and `net` share their first `bits` bits. An IPv4 /n has 96 + n bits. */
 bool glbp_addr_within(const struct glbp_addr *addr, const struct glbp_addr *net, unsigned bits);
 
-/* Fills *ret for the address' own family; returns its length. */
+/* Converts to a sockaddr_in or sockaddr_in6, and returns its length. */
 socklen_t glbp_addr_to_sockaddr(const struct glbp_addr *addr, struct sockaddr_storage *ret);
 
-/* Returns false, and leaves *ret untouched, for another family than IPv4 and IPv6. */
+/* Returns false, leaving *ret unchanged, unless the family is IPv4 or IPv6. */
 bool glbp_addr_from_sockaddr(const struct sockaddr *sa, struct glbp_addr *ret);
 
 #endif

@@ -1,3 +1,4 @@
+/* Wraps clock_gettime(). */
 #include "agent/base/clock.h"
 
 #include "proto/err.h"
@@ -5,7 +6,7 @@
 static uint64_t read_ns(clockid_t clock)
 {
     struct timespec at;
-    /* Fails for an unknown clock only: these exist in every kernel that runs us. */
+    /* This fails only for an unknown clock, and every supported kernel has ours. */
     GLBP_ASSERT(clock_gettime(clock, &at) == 0);
     if (at.tv_sec < 0)
         return 0; /* a wall clock before 1970 */

@@ -1,3 +1,4 @@
+/* Converts the forwarder's report to and from JSON. */
 #include "agent/base/holders.h"
 
 #include <stdarg.h>

@@ -49,7 +49,7 @@ void glbp_holders_warn(struct glbp_holders *holders, const char *format, ...)
 /* The array of addresses, as in /status. A new reference, or NULL when out of memory. */
 json_t *glbp_holders_list(const struct glbp_holders *holders);
 
-/* The whole report, for the control socket. Likewise. */
+/* Converts the whole report for the control socket. Encoding returns NULL when out of memory. */
 json_t *glbp_holders_encode(const struct glbp_holders *holders);
 bool glbp_holders_decode(const json_t *json, struct glbp_holders *ret);
 

@@ -1,26 +1,29 @@
+/* Starts a detached thread per job, and keeps one idle thread for reuse. */
 #include "agent/base/job.h"
 
 #include <pthread.h>
 #include <signal.h>
 #include <stdlib.h>
 
-/* Enough for the resolver's buffers, and for JSON as deep as jansson reads it, which takes half of
- * it; thousands of stuck threads are not wanted anyway. */
+/*
+ * Enough for the resolver, and twice what Jansson needs at its maximum nesting depth. Kept small
+ * because stuck threads can accumulate.
+ */
 #define STACK_BYTES (512U * 1024)
 
-/* A thread that has done its job waits so long for another: a file is looked at every second. */
+/* How long an idle thread waits for another job. File checks start one every second. */
 #define IDLE_MS 15000
 
-/* Outlives the loop: the last of the loop's handle and the running jobs frees it. */
+/* May outlive the loop. The queue and each thread hold a reference. */
 struct glbp_jobs {
     struct glbp_queue queue;
     void (*drop)(struct glbp_job *job);
-    uv_mutex_t mutex; /* guards what follows, and every push, so that none meets a closed queue */
+    uv_mutex_t mutex; /* guards the fields below, and keeps pushes from racing with close */
     bool open;
     unsigned refs;
-    uv_cond_t call;         /* the idle thread: there is a job, or the end */
-    bool idle;              /* there is one */
-    struct glbp_job *ready; /* what it is to do */
+    uv_cond_t call;         /* wakes the idle thread for a job or for shutdown */
+    bool idle;              /* a thread is waiting on `call` */
+    struct glbp_job *ready; /* the job for the idle thread */
 };
 
 static void unref(struct glbp_jobs *jobs)
@@ -39,7 +42,7 @@ static void on_item(void *ctx, struct glbp_queue_item *item)
 {
     struct glbp_jobs *jobs = ctx;
     struct glbp_job *job = (struct glbp_job *)item;
-    /* Closing hands out what still waits; read without the lock, since only this thread closes. */
+    /* Closing flushes the queue. No lock is needed, because only this thread writes `open`. */
     if (jobs->open)
         job->done(job);
     else
@@ -82,11 +85,11 @@ err:
     return result;
 }
 
-/* With the lock. Returns NULL when the thread is to end. */
+/* Waits for another job, with the lock held. Returns NULL if the thread should exit. */
 static struct glbp_job *next_job(struct glbp_jobs *jobs)
 {
     if (jobs->idle || !jobs->open)
-        return NULL; /* one is enough */
+        return NULL; /* at most one thread stays idle */
     jobs->idle = true;
     while (jobs->open && jobs->ready == NULL &&
            uv_cond_timedwait(&jobs->call, &jobs->mutex, IDLE_MS * UINT64_C(1000000)) == 0)
@@ -102,7 +105,7 @@ static void *run(void *arg)
     struct glbp_job *job = arg;
     struct glbp_jobs *jobs = job->jobs;
     while (job != NULL) {
-        /* As long as this takes, nobody waits for it: the loop may have ended meanwhile. */
+        /* This may block indefinitely, and the loop may be gone when it returns. */
         job->work(job);
         uv_mutex_lock(&jobs->mutex);
         if (jobs->open)
@@ -125,7 +128,7 @@ static bool hand_over(struct glbp_jobs *jobs, struct glbp_job *job)
         jobs->ready = job;
         uv_cond_signal(&jobs->call);
     } else {
-        jobs->refs++; /* of the thread to come */
+        jobs->refs++; /* for the thread that the caller starts */
     }
     uv_mutex_unlock(&jobs->mutex);
     return taken;
@@ -141,7 +144,7 @@ int glbp_jobs_run(struct glbp_jobs *jobs, struct glbp_job *job)
     if (result == 0) {
         pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
         pthread_attr_setstacksize(&attr, STACK_BYTES);
-        sigset_t all; /* signals are the loop's */
+        sigset_t all; /* only the main loop handles signals */
         sigfillset(&all);
         pthread_attr_setsigmask_np(&attr, &all);
         pthread_t thread;

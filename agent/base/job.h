@@ -1,6 +1,8 @@
-/* A blocking call (a name lookup, a stat, a file read) in a thread of its own: one that hangs,
- * hangs alone and can be abandoned. Not uv_queue_work(): libuv's pool of four is shared by the
- * whole process, and four stuck lookups would stop it. */
+/*
+ * Runs a blocking call (a name lookup, stat() or file read) on its own thread, which can be
+ * abandoned if it hangs. uv_queue_work() is unsuitable: libuv has four threads for the whole
+ * process, so four stuck lookups would exhaust them.
+ */
 #ifndef GLBP_JOB_H
 #define GLBP_JOB_H
 
@@ -10,26 +12,30 @@
 
 struct glbp_jobs;
 
-/* The first member of what the call needs and gives: heap. Nobody but work() touches it until
- * done() is called with it. */
+/*
+ * Embed this as the first member of a heap struct with the call's arguments and results. Only
+ * work() may use those until done() is called.
+ */
 struct glbp_job {
     struct glbp_queue_item item;
     struct glbp_jobs *jobs;
-    void (*work)(struct glbp_job *job); /* in the thread */
-    void (*done)(struct glbp_job *job); /* on the loop's thread; frees the job */
+    void (*work)(struct glbp_job *job); /* runs on the job's thread */
+    void (*done)(struct glbp_job *job); /* runs on the loop, and must free the job */
 };
 
-/* Jobs whose done() is called on `loop`.
- *   drop  frees a job whose done() will not be called, on whichever thread; NULL: free()
- *   ret   heap, glbp_jobs_close()
- * Returns 0 or UV_E*. */
+/*
+ * Creates a job runner that calls done() on `loop`. `drop` (NULL means free()) releases abandoned
+ * jobs, and may run on any thread. Returns 0 or UV_E*. Release *ret with glbp_jobs_close().
+ */
 int glbp_jobs_new(uv_loop_t *loop, void (*drop)(struct glbp_job *job), struct glbp_jobs **ret);
 
-/* Starts a job whose work and done are set. Returns 0, or UV_E* (the job stays the caller's). */
+/* Starts a job with `work` and `done` set. Returns 0, or UV_E* if the caller still owns it. */
 int glbp_jobs_run(struct glbp_jobs *jobs, struct glbp_job *job);
 
-/* done() of no job is called from here on; what still runs is dropped when it ends, whenever that
- * is. On the loop's thread. */
+/*
+ * Abandons all jobs: done() is no longer called, and running jobs are dropped when they finish.
+ * Call it on the loop's thread.
+ */
 void glbp_jobs_close(struct glbp_jobs *jobs);
 
 #endif

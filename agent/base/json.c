@@ -1,3 +1,4 @@
+/* Detects Jansson's allocation failures through a custom allocator. */
 #include "agent/base/json.h"
 
 #include <pthread.h>
@@ -7,7 +8,7 @@
 
 #include "agent/base/utf8.h"
 
-static _Thread_local bool lacked; /* since begin() */
+static _Thread_local bool lacked; /* an allocation has failed since begin() */
 
 static void *allocate(size_t size)
 {
@@ -59,7 +60,7 @@ void glbp_fields_init(struct glbp_fields *fields)
 
 void glbp_fields_json(struct glbp_fields *fields, const char *key, json_t *json)
 {
-    /* Takes `json` over whatever happens, and refuses NULL for either. */
+    /* This takes the reference even on failure, and rejects a NULL object or value. */
     if (json_object_set_new(fields->object, key, json) != 0)
         fields->failed = true;
 }

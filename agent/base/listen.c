@@ -1,3 +1,4 @@
+/* Binds server sockets, explains failures, and manages RLIMIT_NOFILE. */
 #include "agent/base/listen.h"
 
 #include <dirent.h>
@@ -13,11 +14,13 @@
 
 #define BACKLOG 1024
 
-/* What the kernel holds of answers for a client that does not read; a fixed size in place of one
- * that grows to megabytes. Accepted sockets inherit it. */
+/*
+ * Bounds the kernel memory of a client that does not read; autotuning would allow megabytes.
+ * Accepted sockets inherit the size.
+ */
 #define SEND_BUFFER 32768
 
-/* Kept free for datagrams, the control socket, checks, probes and the state file. */
+/* Descriptors reserved for UDP, the control socket, checks, probes and the state file. */
 #define RESERVE_MIN 16
 #define RESERVE_MAX 128
 
@@ -58,7 +61,7 @@ int glbp_listen(const struct glbp_addr *addr, int type, const char *key, char *e
     int fd = socket(bound.ss_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0)
         goto fail;
-    /* A restart does not wait for the connections of the last life to leave TIME_WAIT. */
+    /* Allows a restart while the previous process's connections are in TIME_WAIT. */
     if (type == SOCK_STREAM)
         (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &send_buffer, sizeof(send_buffer));
@@ -80,7 +83,7 @@ fail:
 
 /* ---- descriptors ---- */
 
-/* Those of the directory itself and of "." and ".." are counted too: three to spare. */
+/* Counts open descriptors. The directory's own, "." and ".." add a margin of three. */
 static unsigned count_open(void)
 {
     unsigned n = 0;
@@ -106,8 +109,10 @@ unsigned glbp_listen_descriptors(unsigned wanted)
     struct rlimit limit;
     if (getrlimit(RLIMIT_NOFILE, &limit) != 0)
         return wanted;
-    /* Raised no further than needed: nothing else of the agent wants a high limit, and select() in
-     * some library may fear one. */
+    /*
+     * Raise it only as far as needed, because a library that uses select() breaks on high
+     * descriptors.
+     */
     unsigned used = count_open();
     rlim_t needed = (rlim_t)wanted + used + RESERVE_MAX;
     if (limit.rlim_cur < needed) {

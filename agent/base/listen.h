@@ -1,4 +1,4 @@
-/* A listening socket, and descriptors for what it accepts. */
+/* Opens listening sockets, and budgets file descriptors for their connections. */
 #ifndef GLBP_LISTEN_H
 #define GLBP_LISTEN_H
 
@@ -6,14 +6,18 @@
 
 #include "proto/types.h"
 
-/* Opens a non-blocking socket at `addr`, SOCK_STREAM or SOCK_DGRAM; [::] takes IPv4 too. ret_port:
- * the port bound. error: why not and what to do, one line that begins with `key`.
- * Returns the descriptor or -1. */
+/*
+ * Opens a non-blocking SOCK_STREAM or SOCK_DGRAM socket at `addr`; [::] also accepts IPv4. Returns
+ * the descriptor and stores the bound port. On failure returns -1 and writes the cause and remedy
+ * to `error`, prefixed with the setting's name `key`.
+ */
 int glbp_listen(const struct glbp_addr *addr, int type, const char *key, char *error, size_t errcap,
                 uint16_t *ret_port);
 
-/* How many descriptors may be used for connections: raises the soft limit as far as `wanted` and
- * what is open now and a reserve need. Returns what is left for connections, at most wanted. */
+/*
+ * Raises the soft descriptor limit to cover `wanted` connections, the open descriptors and a
+ * reserve. Returns how many connections fit, at most `wanted`.
+ */
 unsigned glbp_listen_descriptors(unsigned wanted);
 
 #endif

@@ -1,5 +1,7 @@
-/* Runs a program: without a shell, in a process group of its own, with nothing open but 0 to 2.
- * When it ends, so does all that it started. */
+/*
+ * Runs a program without a shell, in its own process group, with only descriptors 0 to 2 open. When
+ * it exits, the rest of the group is killed.
+ */
 #ifndef GLBP_PROGRAM_H
 #define GLBP_PROGRAM_H
 
@@ -11,26 +13,33 @@
 #define GLBP_PROGRAM_TEXT_SIZE  128
 #define GLBP_PROGRAM_OUTPUT_MAX (64U * 1024) /* bytes; a program that writes more is killed */
 
-/* Zeroed at first. */
+/* Zero it before use. */
 struct glbp_program {
     pthread_mutex_t lock; /* guards the rest */
-    pid_t pid;            /* 0: it does not run */
+    pid_t pid;            /* 0 while it is not running */
     bool unwanted;
 };
 
-/* Runs it to its end, or kills it after limit_ms. Blocks, longer than that if the kernel does.
- *   argv      begins with the path; NULL at the end
- *   hears     the first line of its output goes into ret_text; else all of it goes where ours does
- *   ret_text  "exit code 2: DISK CRITICAL"; GLBP_PROGRAM_TEXT_SIZE bytes
- * Returns 0 if its exit code was 0, 1 if it failed, -errno if it did not run. */
+/*
+ * Runs a program and waits for it, killing it after `limit_ms`. This blocks longer if the process
+ * is stuck in the kernel.
+ *
+ *   argv      NULL-terminated, beginning with the path
+ *   hears     capture the first line of output; otherwise stdout and stderr are inherited
+ *   ret_text  GLBP_PROGRAM_TEXT_SIZE bytes: "exit code 2: DISK CRITICAL"
+ *
+ * Returns 0 for exit code 0, 1 if the program failed, or -errno if it could not be run.
+ */
 int glbp_program_run(struct glbp_program *program, char *const *argv, uint32_t limit_ms, bool hears,
                      char *ret_text);
 
-/* Waits for what programs left behind: it is ours if the agent is process 1, as in a container. Now
- * and then, on the main thread. */
+/*
+ * Reaps orphans, which the agent inherits when it is PID 1 of a container. Call it periodically on
+ * the main thread.
+ */
 void glbp_program_reap(void);
 
-/* Kills it with all that it started, now or as soon as it starts. Any thread. */
+/* Kills the program's process group, now or as soon as it starts. Any thread. */
 void glbp_program_kill(struct glbp_program *program);
 
 #endif

@@ -1,3 +1,4 @@
+/* The queue is a linked list under a mutex, with a uv_async_t for wakeups. */
 #include "agent/base/queue.h"
 
 #include <stdbool.h>
@@ -18,7 +19,7 @@ static struct glbp_queue_item *pop(struct glbp_queue *queue)
     return item;
 }
 
-/* One at a time, so that a callback that closes the queue finds the rest in order. */
+/* Pops one message at a time, so that order is preserved if a callback closes the queue. */
 void glbp_queue_take(struct glbp_queue *queue)
 {
     struct glbp_queue_item *item;
@@ -63,8 +64,10 @@ static void push(struct glbp_queue *queue, struct glbp_queue_item *item, bool ur
     uv_mutex_lock(&queue->mutex);
     *queue->last = item;
     queue->last = &item->next;
-    /* Under the lock: the item may be the one that ends the loop, and the loop must not end before
-     * it was woken. */
+    /*
+     * Wake under the lock. Otherwise the receiver could take this message and close the handle
+     * before uv_async_send() runs.
+     */
     if (urgent || ++queue->later == LATER_MAX) {
         queue->later = 0;
         uv_async_send(&queue->wake);

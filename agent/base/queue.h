@@ -1,5 +1,4 @@
-/* Messages to the thread of a loop, from any thread: a list under a mutex, and a uv_async that
- * wakes the loop. In the order in which they were pushed; none is lost, dropped or coalesced. */
+/* A message queue from any thread to a libuv loop. Every message is delivered, in order. */
 #ifndef GLBP_QUEUE_H
 #define GLBP_QUEUE_H
 
@@ -10,7 +9,7 @@ struct glbp_queue_item {
     struct glbp_queue_item *next;
 };
 
-/* Takes over the message. */
+/* Receives a message, and owns it from then on. */
 typedef void (*glbp_queue_cb)(void *ctx, struct glbp_queue_item *item);
 
 struct glbp_queue {
@@ -18,7 +17,7 @@ struct glbp_queue {
     uv_async_t wake;
     struct glbp_queue_item *first;
     struct glbp_queue_item **last;
-    unsigned later; /* not urgent ones since the loop was woken */
+    unsigned later; /* non-urgent pushes since the last wakeup */
     glbp_queue_cb on_item;
     void *ctx;
     uv_close_cb on_closed;
@@ -28,18 +27,22 @@ struct glbp_queue {
  * alive until it is closed. Returns 0 or UV_E*. */
 int glbp_queue_init(struct glbp_queue *queue, uv_loop_t *loop, glbp_queue_cb on_item, void *ctx);
 
-/* Any thread, until glbp_queue_close() is called; all that push must have ended before that.
- * message: heap or whatever on_item expects; owned by the queue from here on. */
+/*
+ * Takes ownership of a message and wakes the loop. Any thread, but all pushes must finish before
+ * glbp_queue_close().
+ */
 void glbp_queue_push(struct glbp_queue *queue, struct glbp_queue_item *item);
 
-/* The same for what is not urgent: it does not wake the loop, unless many wait already. */
+/* Like glbp_queue_push(), but only every 64th non-urgent message wakes the loop. */
 void glbp_queue_push_later(struct glbp_queue *queue, struct glbp_queue_item *item);
 
-/* Hands out what waits. On the loop's thread. */
+/* Delivers the queued messages now. Call it on the loop's thread. */
 void glbp_queue_take(struct glbp_queue *queue);
 
-/* On the loop's thread, not twice. Messages that still wait go to on_item first. The storage may
- * go once on_closed (NULL allowed) was called with a handle whose data is the queue. */
+/*
+ * Delivers the remaining messages and closes the queue. Call it once, on the loop's thread. The
+ * queue may be freed in `on_closed` (may be NULL), whose handle->data points to it.
+ */
 void glbp_queue_close(struct glbp_queue *queue, uv_close_cb on_closed);
 
 #endif

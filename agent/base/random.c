@@ -1,3 +1,4 @@
+/* Wraps getrandom(), with the clock as a fallback. */
 #include "agent/base/random.h"
 
 #include <sys/random.h>

@@ -1,3 +1,4 @@
+/* Implements the notification protocol without libsystemd. */
 #include "agent/base/systemd.h"
 
 #include <stddef.h>
@@ -7,7 +8,7 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-/* Waits for nobody: a line that does not fit into the socket is lost, the next one comes soon. */
+/* Never blocks. If the socket is full, the message is lost. */
 static void tell(const char *line)
 {
     const char *path = getenv("NOTIFY_SOCKET");

@@ -1,12 +1,11 @@
-/* What the agent tells systemd (sd_notify(3)): a line to the socket in $NOTIFY_SOCKET. Without that
- * variable, nothing here does anything. */
+/* Notifies systemd of the service's state (sd_notify(3)). Does nothing without $NOTIFY_SOCKET. */
 #ifndef GLBP_SERVICE_H
 #define GLBP_SERVICE_H
 
 void glbp_service_ready(void);
 void glbp_service_stopping(void);
 
-/* Feeds the watchdog. From the loop of the protocol only: a loop that hangs must not look alive. */
+/* Resets the watchdog. Call it only from the protocol loop, so that a hung loop is detected. */
 void glbp_service_alive(void);
 
 #endif

@@ -1,3 +1,4 @@
+/* Splits URLs with libcurl's URL API. */
 #include "agent/base/url.h"
 
 #include <curl/curl.h>

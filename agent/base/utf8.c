@@ -1,3 +1,4 @@
+/* Decodes and classifies UTF-8 characters. */
 #include "agent/base/utf8.h"
 
 #include <stdbool.h>

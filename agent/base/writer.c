@@ -1,3 +1,4 @@
+/* Starts and stops writer threads. */
 #include "agent/base/writer.h"
 
 #include <errno.h>
@@ -22,7 +23,7 @@ static void *run(void *arg)
 
 int glbp_writer_start(struct glbp_writer *writer, void (*function)(struct glbp_writer *writer))
 {
-    pthread_condattr_t monotonic; /* the wall clock may jump while somebody waits */
+    pthread_condattr_t monotonic; /* timeouts must survive a step of the wall clock */
     pthread_condattr_init(&monotonic);
     pthread_condattr_setclock(&monotonic, CLOCK_MONOTONIC);
     pthread_cond_init(&writer->wake, &monotonic);
@@ -30,7 +31,7 @@ int glbp_writer_start(struct glbp_writer *writer, void (*function)(struct glbp_w
     pthread_condattr_destroy(&monotonic);
     writer->run = function;
     writer->state = GLBP_WRITER_RUNS;
-    sigset_t all; /* signals are the loop's; a closed pipe shall be EPIPE */
+    sigset_t all; /* the main loop handles signals; a closed pipe gives EPIPE */
     sigfillset(&all);
     sigset_t before;
     pthread_sigmask(SIG_SETMASK, &all, &before);

@@ -1,5 +1,7 @@
-/* A thread that writes to what may hang: a disk, a pipe. Nobody else ever waits for that, but for
- * the end, and there 1 s at most. */
+/*
+ * A thread for writes that may hang, such as to a disk or pipe. Other threads wait for it only with
+ * a timeout: 1 s at shutdown.
+ */
 #ifndef GLBP_WRITER_H
 #define GLBP_WRITER_H
 
@@ -7,32 +9,35 @@
 #include <stdbool.h>
 
 enum glbp_writer_state {
-    GLBP_WRITER_NONE, /* there is no thread: not yet, or it has ended */
+    GLBP_WRITER_NONE, /* not started, or exited */
     GLBP_WRITER_RUNS,
-    GLBP_WRITER_STOPS, /* it is to end as soon as nothing is left to write */
-    GLBP_WRITER_HANGS, /* it did not end in time, and keeps all that it uses */
+    GLBP_WRITER_STOPS, /* should exit once everything is written */
+    GLBP_WRITER_HANGS, /* abandoned at shutdown; its data must not be freed */
 };
 
-/* Zero at first, but for the lock. */
+/* Zero it and initialize the lock before use. */
 struct glbp_writer {
-    pthread_mutex_t lock; /* for all that the thread shares with others */
+    pthread_mutex_t lock; /* guards all data shared with the thread */
     enum glbp_writer_state state;
-    pthread_cond_t wake; /* for the thread: there is something to write, or `state` changed */
-    pthread_cond_t idle; /* for those that wait for the thread */
+    pthread_cond_t wake; /* signals the thread that there is work or a new state */
+    pthread_cond_t idle; /* signalled by the thread when it makes progress */
     void (*run)(struct glbp_writer *writer);
     pthread_t thread;
 };
 
-/* function() is the thread. It is called and returns with the lock, which it gives up to write.
- * Returns 0 or an errno. */
+/*
+ * Runs `function` on a new thread. It is entered and must return with the lock held, and should
+ * release it during I/O. Returns 0 or an errno.
+ */
 int glbp_writer_start(struct glbp_writer *writer, void (*function)(struct glbp_writer *writer));
 
-/* Returns false if the thread hangs. */
+/* Stops and joins the thread. After 1 s, abandons it and returns false. */
 bool glbp_writer_stop(struct glbp_writer *writer);
 
-/* The thread calls this with the lock, each time that it was without it. If the agent ended without
- * waiting for the thread, the process and its libraries are ending, too. The thread may neither use
- * them nor end any more, and sleeps for ever. */
+/*
+ * The thread calls this whenever it has reacquired the lock. If it was abandoned, it sleeps
+ * forever: the process is shutting down, so both library calls and thread exit are unsafe.
+ */
 void glbp_writer_go_on(struct glbp_writer *writer);
 
 #endif

@@ -1,5 +1,4 @@
-/* A blocking call in a thread of its own: done on the loop, or dropped when nobody waits any more.
- */
+/* Tests that a job completes on the loop, or is dropped once the runner is closed. */
 #include <stdatomic.h>
 #include <stdlib.h>
 
@@ -60,7 +59,7 @@ START_TEST(a_job_is_done_on_the_loop)
 }
 END_TEST
 
-/* The loop ends while the call still hangs; what it has then is dropped, once it ends. */
+/* The loop exits while the job hangs, and the job is dropped when it finishes. */
 START_TEST(a_job_that_hangs_holds_no_loop_up)
 {
     glbp_jobs_close(begin());
@@ -76,7 +75,7 @@ START_TEST(a_job_that_hangs_holds_no_loop_up)
 }
 END_TEST
 
-/* It ended, but the loop had no time to say so. */
+/* The job has finished, but its result is still queued. */
 START_TEST(a_job_that_waits_to_be_done_is_dropped)
 {
     struct glbp_jobs *jobs = begin();
@@ -112,7 +111,7 @@ static void begin_again(struct glbp_job *job)
         free(job);
         return;
     }
-    uv_sleep(5); /* as between two looks at a file */
+    uv_sleep(5); /* lets the thread become idle */
     ck_assert_int_eq(glbp_jobs_run(job->jobs, job), 0);
 }
 

@@ -1,4 +1,4 @@
-/* The log: wording, levels, and that nothing it meets ever holds up its caller. */
+/* Tests log formats and levels, and that logging never blocks the caller. */
 #include <check.h>
 #include <fcntl.h>
 #include <inttypes.h>
@@ -23,7 +23,7 @@ _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
     abort();
 }
 
-/* ---- wording ---- */
+/* ---- formatting ---- */
 
 START_TEST(text_line)
 {
@@ -33,7 +33,7 @@ START_TEST(text_line)
     ck_assert_uint_eq(len, strlen(line));
     glbp_log_line(0, 3, "X", "", false, line);
     ck_assert_str_eq(line, "1970-01-01T00:00:00.000Z %GLBP-3-X: ");
-    glbp_log_line(UINT64_MAX, 3, "X", "", false, line); /* no year that a clock can say: no crash */
+    glbp_log_line(UINT64_MAX, 3, "X", "", false, line); /* an absurd time must not crash */
 }
 END_TEST
 
@@ -58,7 +58,7 @@ START_TEST(only_printable_utf8_is_kept)
 }
 END_TEST
 
-/* However long and hostile a text is, it is one line of JSON, cut and marked. */
+/* Any oversized text gives one line of valid JSON, truncated with an ellipsis. */
 START_TEST(longest_line)
 {
     char text[5000];
@@ -146,12 +146,12 @@ START_TEST(event_as_json)
                       GLBP_UINT53_MAX);
     ck_assert_ptr_null(json_object_get(json, "silent_ms"));
     json_decref(json);
-    full.from = GLBP_GATEWAY_DRAINING; /* somebody is about to restart it */
+    full.from = GLBP_GATEWAY_DRAINING; /* a planned restart is not a warning */
     ck_assert_int_eq(glbp_log_line_severity(&full), 6);
 }
 END_TEST
 
-/* Every kind, with every number of its states, makes a line. */
+/* Every kind and reason gives valid JSON, even with states out of range. */
 START_TEST(every_event)
 {
     for (int kind = 0; kind < GLBP_EVENT_KINDS; kind++) {
@@ -173,7 +173,7 @@ END_TEST
 
 /* ---- the writer ---- */
 
-static int ends[2]; /* of the pipe that stands for stderr */
+static int ends[2]; /* the pipe that replaces stderr */
 
 static void catch_stderr(void)
 {
@@ -182,7 +182,7 @@ static void catch_stderr(void)
     close(ends[1]);
 }
 
-/* All that comes until the writers are gone; a heap string. */
+/* Reads until EOF, and returns a string for the caller to free. */
 static void *read_pipe(void *arg)
 {
     char *text = NULL;
@@ -210,7 +210,7 @@ START_TEST(levels)
 {
     struct glbp_event debug = event(GLBP_EV_STATE); /* severity 6 */
     catch_stderr();
-    glbp_log(6, "CONFIG", "before %d", 1); /* without a thread: written at once */
+    glbp_log(6, "CONFIG", "before %d", 1); /* no thread yet, so written directly */
     ck_assert_int_eq(glbp_log_start(5, false), 0);
     glbp_log(5, "CONFIG", "notice");
     glbp_log(6, "CONFIG", "quiet");
@@ -219,7 +219,7 @@ START_TEST(levels)
     glbp_log_event(&debug, "web", 1);
     glbp_log_stop();
     glbp_log(6, "CONFIG", "after");
-    ck_assert_int_eq(glbp_log_start(6, false), 0); /* and again */
+    ck_assert_int_eq(glbp_log_start(6, false), 0); /* the log can be restarted */
     glbp_log(6, "CONFIG", "again");
     glbp_log_stop();
     close(STDERR_FILENO);
@@ -265,7 +265,7 @@ static void log_lines(int from, int n)
         glbp_log(6, "POOL", "line %d of a text that fills a pipe soon %060d", i, i);
 }
 
-/* The first is told, those within 10 s are counted, and the next one says how many. */
+/* Repeats within 10 s are suppressed, and the next line reports their number. */
 START_TEST(one_line_a_cause)
 {
     struct glbp_log_limit limit = {0};
@@ -288,7 +288,7 @@ START_TEST(one_line_a_cause)
 }
 END_TEST
 
-/* Nobody reads: the caller goes on, and what was dropped is counted to the last line. */
+/* With stderr blocked, the caller continues, and every line is either written or counted. */
 START_TEST(blocked_pipe)
 {
     catch_stderr();
@@ -313,7 +313,7 @@ START_TEST(blocked_pipe)
 }
 END_TEST
 
-/* Nobody ever reads: stopping takes a second at most, and nothing blocks later. */
+/* With stderr blocked forever, stopping times out and later calls do not block. */
 START_TEST(pipe_blocked_for_ever)
 {
     uint64_t begun_ms = glbp_clock_mono_ms();
