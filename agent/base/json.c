@@ -8,12 +8,12 @@
 
 #include "agent/base/utf8.h"
 
-static _Thread_local bool lacked; /* an allocation has failed since begin() */
+static _Thread_local bool allocation_failed; /* an allocation has failed since begin() */
 
 static void *allocate(size_t size)
 {
     void *memory = malloc(size);
-    lacked = lacked || memory == NULL;
+    allocation_failed = allocation_failed || memory == NULL;
     return memory;
 }
 
@@ -26,14 +26,14 @@ static void begin(void)
 {
     static pthread_once_t once = PTHREAD_ONCE_INIT;
     (void)pthread_once(&once, set_allocator);
-    lacked = false;
+    allocation_failed = false;
 }
 
 json_t *glbp_json_load(const char *text, size_t len, size_t flags, json_error_t *error)
 {
     begin();
     json_t *json = json_loadb(text, len, flags, error);
-    if (!lacked)
+    if (!allocation_failed)
         return json;
     json_decref(json);
     error->text[0] = '\0';
@@ -46,7 +46,7 @@ char *glbp_json_dump(const json_t *json)
         return NULL;
     begin();
     char *text = json_dumps(json, JSON_COMPACT);
-    if (!lacked)
+    if (!allocation_failed)
         return text;
     free(text);
     return NULL;

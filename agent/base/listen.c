@@ -24,7 +24,7 @@
 #define RESERVE_MIN 16
 #define RESERVE_MAX 128
 
-static const char *what_to_do(int error)
+static const char *remedy_for(int error)
 {
     switch (error) {
     case EADDRINUSE:
@@ -46,7 +46,7 @@ static void explain(const struct glbp_addr *addr, const char *key, int error, ch
     char ip[GLBP_ADDR_TEXT_SIZE];
     glbp_addr_text(addr, ip);
     const char *format = strchr(ip, ':') != NULL ? "%s: [%s]:%u: %s; %s" : "%s: %s:%u: %s; %s";
-    snprintf(text, cap, format, key, ip, addr->port, strerror(error), what_to_do(error));
+    snprintf(text, cap, format, key, ip, addr->port, strerror(error), remedy_for(error));
 }
 
 int glbp_listen(const struct glbp_addr *addr, int type, const char *key, char *error, size_t errcap,
@@ -121,7 +121,7 @@ unsigned glbp_listen_descriptors(unsigned wanted)
         if (setrlimit(RLIMIT_NOFILE, &raised) == 0)
             limit = raised;
     }
-    rlim_t kept = (rlim_t)used + reserve_of(limit.rlim_cur);
-    rlim_t left = limit.rlim_cur > kept ? limit.rlim_cur - kept : 0;
+    rlim_t reserved = (rlim_t)used + reserve_of(limit.rlim_cur);
+    rlim_t left = limit.rlim_cur > reserved ? limit.rlim_cur - reserved : 0;
     return left < wanted ? (unsigned)left : wanted;
 }

@@ -25,7 +25,7 @@ struct glbp_program {
  * is stuck in the kernel.
  *
  *   argv      NULL-terminated, beginning with the path
- *   hears     capture the first line of output; otherwise stdout and stderr are inherited
+ *   capture   capture the first line of output; otherwise stdout and stderr are inherited
  *   ret_text  GLBP_PROGRAM_TEXT_SIZE bytes: "exit code 2: DISK CRITICAL"
  *
  * Returns 0 for exit code 0, 1 if the program failed, or -errno if it could not be run.

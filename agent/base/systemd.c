@@ -9,7 +9,7 @@
 #include <unistd.h>
 
 /* Never blocks. If the socket is full, the message is lost. */
-static void tell(const char *line)
+static void notify(const char *line)
 {
     const char *path = getenv("NOTIFY_SOCKET");
     struct sockaddr_un to = {.sun_family = AF_UNIX};
@@ -29,15 +29,15 @@ static void tell(const char *line)
 
 void glbp_service_ready(void)
 {
-    tell("READY=1");
+    notify("READY=1");
 }
 
 void glbp_service_stopping(void)
 {
-    tell("STOPPING=1");
+    notify("STOPPING=1");
 }
 
 void glbp_service_alive(void)
 {
-    tell("WATCHDOG=1");
+    notify("WATCHDOG=1");
 }

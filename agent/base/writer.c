@@ -47,9 +47,9 @@ bool glbp_writer_stop(struct glbp_writer *writer)
     struct timespec until = glbp_clock_deadline(STOP_MS);
     int error = 0;
     pthread_mutex_lock(&writer->lock);
-    writer->state = GLBP_WRITER_STOPS;
+    writer->state = GLBP_WRITER_STOPPING;
     pthread_cond_signal(&writer->wake);
-    while (writer->state == GLBP_WRITER_STOPS && error != ETIMEDOUT)
+    while (writer->state == GLBP_WRITER_STOPPING && error != ETIMEDOUT)
         error = pthread_cond_timedwait(&writer->idle, &writer->lock, &until);
     bool ended = writer->state == GLBP_WRITER_NONE;
     if (!ended)

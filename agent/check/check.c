@@ -22,7 +22,7 @@ static const struct glbp_run_kind *kind_of(const struct glbp_check *check)
     return kinds[check->run.config->kind];
 }
 
-static void on_limit(uv_timer_t *timer)
+static void on_timeout(uv_timer_t *timer)
 {
     struct glbp_check *check = timer->data;
     kind_of(check)->expire(&check->run);
@@ -35,14 +35,14 @@ static void on_due(uv_timer_t *timer)
     check->running = true;
     check->run.load = -1;
     check->run.rate_limited = false;
-    glbp_clock_timer(timer, on_limit, check->run.config->timeout_ms);
+    glbp_clock_timer(timer, on_timeout, check->run.config->timeout_ms);
     kind_of(check)->start(&check->run);
 }
 
-static void plan_next(struct glbp_check *check)
+static void schedule_next(struct glbp_check *check)
 {
     const struct glbp_check_config *config = check->run.config;
-    bool fast = glbp_rise_fall_is_unsettled(&check->judge);
+    bool fast = glbp_rise_fall_is_unsettled(&check->rise_fall);
     uint64_t due_ms = check->begun_ms + (fast ? config->fast_interval_ms : config->interval_ms);
     uint64_t now_ms = glbp_clock_mono_ms();
     glbp_clock_timer(&check->timer, on_due, due_ms > now_ms ? due_ms - now_ms : 0);
@@ -57,7 +57,7 @@ static void smooth(struct glbp_check *check, uint64_t sample_us)
 }
 
 /* Reports a run to the owner, appending the gateway's load and any weight reduction to `text`. */
-static void tell(struct glbp_check *check, bool changed, const char *text)
+static void report_run(struct glbp_check *check, bool changed, const char *text)
 {
     char more[256];
     int load = check->run.load;
@@ -79,11 +79,11 @@ static void on_done(struct glbp_run *run, enum glbp_run_result result, uint64_t 
     if (result == GLBP_RUN_GOOD && !run->rate_limited) /* a limiter is faster than the gateway */
         smooth(check, time_us);
     if (result != GLBP_RUN_NONE)
-        changed = glbp_rise_fall_record(&check->judge, result == GLBP_RUN_GOOD, run->config->rise,
-                                        run->config->fall);
+        changed = glbp_rise_fall_record(&check->rise_fall, result == GLBP_RUN_GOOD,
+                                        run->config->rise, run->config->fall);
     changed |= glbp_load_take(&check->load, run->load, check->begun_ms, run->config->load_ms);
-    plan_next(check);
-    tell(check, changed, text);
+    schedule_next(check);
+    report_run(check, changed, text);
 }
 
 struct glbp_check *glbp_check_new(struct glbp_curl_loop *web, struct glbp_jobs *jobs,
@@ -128,7 +128,7 @@ static bool same_statuses(const struct glbp_check_config *a, const struct glbp_c
  * Whether both configs have the same request, timeout and success criteria, so that their results
  * are interchangeable. Intervals, thresholds and penalties may differ.
  */
-static bool asks_same(const struct glbp_check_config *a, const struct glbp_check_config *b)
+static bool is_same_request(const struct glbp_check_config *a, const struct glbp_check_config *b)
 {
     return a->kind == b->kind && a->method == b->method && a->timeout_ms == b->timeout_ms &&
            a->verify == b->verify && same_text(a->target, b->target) &&
@@ -141,24 +141,24 @@ static bool asks_same(const struct glbp_check_config *a, const struct glbp_check
 void glbp_check_configure(struct glbp_check *check, const struct glbp_check_config *config,
                           void *ctx)
 {
-    if (!asks_same(check->run.config, config)) {
+    if (!is_same_request(check->run.config, config)) {
         kind_of(check)->drop(&check->run);
         check->running = false;
-        check->judge.streak = 0;
+        check->rise_fall.streak = 0;
         check->run.use_get = false; /* the new target may support HEAD */
     }
     check->run.config = config;
     check->ctx = ctx;
     if (!check->running)
-        plan_next(check);
+        schedule_next(check);
 }
 
-void glbp_check_renew(struct glbp_check *check)
+void glbp_check_rerun(struct glbp_check *check)
 {
     kind_of(check)->drop(&check->run);
     check->running = false;
-    check->judge.verdict = GLBP_VERDICT_UNKNOWN;
-    check->judge.streak = 0;
+    check->rise_fall.verdict = GLBP_VERDICT_UNKNOWN;
+    check->rise_fall.streak = 0;
     glbp_clock_timer(&check->timer, on_due, 0);
 }
 

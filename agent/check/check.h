@@ -25,7 +25,7 @@ struct glbp_check {
     uv_timer_t timer;    /* the current run's timeout, or the start of the next run */
     glbp_check_cb on_run;
     void *ctx;
-    struct glbp_rise_fall judge;
+    struct glbp_rise_fall rise_fall;
     struct glbp_load load;
     uint32_t latency_us; /* moving average of successful runs; 0 before the first */
     uint64_t begun_ms;
@@ -47,7 +47,7 @@ void glbp_check_configure(struct glbp_check *check, const struct glbp_check_conf
                           void *ctx);
 
 /* Discards the verdict and starts a new run immediately. */
-void glbp_check_renew(struct glbp_check *check);
+void glbp_check_rerun(struct glbp_check *check);
 
 /* Stops the check. It is freed when the loop runs its close callback. */
 void glbp_check_free(struct glbp_check *check);

@@ -7,10 +7,10 @@
 struct glbp_health_monitor_group {
     struct glbp_health_monitor *board;
     uint32_t id;
-    bool told; /* `health` has been reported */
+    bool reported; /* `health` has been reported */
     struct glbp_health health;
-    bool judged;             /* all checks have had a verdict since the start or the last renewal */
-    struct glbp_health held; /* the best health to report while an added check has no verdict */
+    bool had_verdicts; /* all checks have had a verdict since the start or the last renewal */
+    struct glbp_health ceiling; /* the best health to report while an added check has no verdict */
     size_t checks_n;
     struct glbp_check **checks;
 };
@@ -48,9 +48,9 @@ static struct glbp_health summarize(const struct glbp_health_monitor_group *grou
         uint32_t decrement = check->run.config->decrement;
         if (check->load.taken > health.shed_percent)
             health.shed_percent = check->load.taken;
-        if (check->judge.verdict == GLBP_VERDICT_UNKNOWN)
+        if (check->rise_fall.verdict == GLBP_VERDICT_UNKNOWN)
             health.unknown++;
-        if (check->judge.verdict != GLBP_VERDICT_DOWN)
+        if (check->rise_fall.verdict != GLBP_VERDICT_DOWN)
             continue;
         if (check->run.config->kind == GLBP_CHECK_FILE)
             health.maintenance = true;
@@ -71,40 +71,40 @@ static struct glbp_health conclude(struct glbp_health_monitor_group *group)
     static const struct glbp_health nothing = {.decrement = 0};
     struct glbp_health health = summarize(group);
     if (health.unknown == 0) {
-        group->judged = true;
-        group->held = nothing;
+        group->had_verdicts = true;
+        group->ceiling = nothing;
     }
-    if (!group->judged)
+    if (!group->had_verdicts)
         return health;
     health.unknown = 0;
-    health.drain = health.drain || group->held.drain;
-    health.maintenance = health.maintenance || group->held.maintenance;
-    if (health.decrement < group->held.decrement)
-        health.decrement = group->held.decrement;
+    health.drain = health.drain || group->ceiling.drain;
+    health.maintenance = health.maintenance || group->ceiling.maintenance;
+    if (health.decrement < group->ceiling.decrement)
+        health.decrement = group->ceiling.decrement;
     return health;
 }
 
-static void renew(struct glbp_health_monitor_group *group)
+static void rerun(struct glbp_health_monitor_group *group)
 {
-    group->judged = false;
+    group->had_verdicts = false;
     for (size_t i = 0; i < group->checks_n; i++)
-        glbp_check_renew(group->checks[i]);
+        glbp_check_rerun(group->checks[i]);
 }
 
-static void tell_health(struct glbp_health_monitor_group *group)
+static void report_health(struct glbp_health_monitor_group *group)
 {
     const struct glbp_checks_callbacks *callbacks = group->board->callbacks;
     struct glbp_health health = conclude(group);
     if (group->health.drain && !health.drain && health.unknown == 0) {
-        renew(group);
+        rerun(group);
         health = conclude(group);
     }
-    bool urgent = !group->told || health.decrement != group->health.decrement ||
+    bool urgent = !group->reported || health.decrement != group->health.decrement ||
                   health.unknown != group->health.unknown || health.drain != group->health.drain;
 
     if (!urgent && health.latency_us == group->health.latency_us)
         return;
-    group->told = true;
+    group->reported = true;
     group->health = health;
     callbacks->on_health(callbacks->ctx, group->id, &health, urgent);
 }
@@ -117,16 +117,16 @@ static void on_run(void *ctx, struct glbp_check *check, bool changed, const char
         .group_id = group->id,
         .name = check->run.config->name,
         .text = text,
-        .verdict = check->judge.verdict,
+        .verdict = check->rise_fall.verdict,
         .changed = changed,
-        .changes = check->judge.changes,
-        .ok = check->judge.last_ok,
+        .changes = check->rise_fall.changes,
+        .ok = check->rise_fall.last_ok,
         .rate_limited = check->run.rate_limited,
         .load = check->load,
     };
     callbacks->on_check(callbacks->ctx, &report);
-    group->told &= !changed; /* forces a report, as only shed_percent may differ */
-    tell_health(group);
+    group->reported &= !changed; /* forces a report, as only shed_percent may differ */
+    report_health(group);
 }
 
 static struct glbp_health_monitor_group *find_group(struct glbp_health_monitor *board, uint32_t id)
@@ -197,10 +197,10 @@ static bool fill_new(struct glbp_health_monitor *board, struct glbp_health_monit
 }
 
 /* Whether one of the checks that remain in the old group, and will be removed, is down. */
-static bool leaves_down(const struct glbp_health_monitor_group *before)
+static bool removes_failing_check(const struct glbp_health_monitor_group *before)
 {
     for (size_t i = 0; i < before->checks_n; i++) {
-        if (before->checks[i] != NULL && before->checks[i]->judge.verdict == GLBP_VERDICT_DOWN)
+        if (before->checks[i] != NULL && before->checks[i]->rise_fall.verdict == GLBP_VERDICT_DOWN)
             return true;
     }
     return false;
@@ -213,9 +213,9 @@ static void move_known(struct glbp_health_monitor *board, struct glbp_health_mon
     struct glbp_health_monitor_group *before = find_group(board, group->id);
     if (before == NULL)
         return;
-    group->told = before->told;
+    group->reported = before->reported;
     group->health = before->health;
-    group->judged = before->judged;
+    group->had_verdicts = before->had_verdicts;
     for (size_t i = 0; i < section->checks_n; i++) {
         if (group->checks[i] != NULL)
             continue;
@@ -224,7 +224,7 @@ static void move_known(struct glbp_health_monitor *board, struct glbp_health_mon
         *known = NULL;
         glbp_check_configure(group->checks[i], &section->checks[i], group);
     }
-    group->held = leaves_down(before) ? before->health : before->held;
+    group->ceiling = removes_failing_check(before) ? before->health : before->ceiling;
 }
 
 int glbp_health_monitor_apply(struct glbp_health_monitor *board, const struct glbp_config *config)
@@ -247,7 +247,7 @@ int glbp_health_monitor_apply(struct glbp_health_monitor *board, const struct gl
     board->groups = groups;
     board->groups_n = config->groups_n;
     for (size_t i = 0; i < board->groups_n; i++)
-        tell_health(&board->groups[i]);
+        report_health(&board->groups[i]);
     return 0;
 }
 
@@ -256,9 +256,9 @@ void glbp_health_monitor_renew(struct glbp_health_monitor *board, uint32_t group
     struct glbp_health_monitor_group *group = find_group(board, group_id);
     if (group == NULL)
         return;
-    renew(group);
-    group->told = false; /* the protocol thread waits for a report, even an unchanged one */
-    tell_health(group);
+    rerun(group);
+    group->reported = false; /* the protocol thread waits for a report, even an unchanged one */
+    report_health(group);
 }
 
 void glbp_health_monitor_fini(struct glbp_health_monitor *board)

@@ -22,8 +22,8 @@ struct glbp_peer_name {
 
 static void on_due(uv_timer_t *timer);
 
-static void on_answer(struct glbp_lookup *lookup, int error, const struct glbp_addr *addrs,
-                      size_t n)
+static void on_resolved(struct glbp_lookup *lookup, int error, const struct glbp_addr *addrs,
+                        size_t n)
 {
     struct glbp_peer_name *name = lookup->data;
     const struct glbp_checks_callbacks *callbacks = name->peers->callbacks;
@@ -51,7 +51,7 @@ static void on_due(uv_timer_t *timer)
     struct glbp_peer_name *name = timer->data;
     name->begun_ms = glbp_clock_mono_ms();
     /* A lack of threads or memory is not a lookup failure, so retry without logging. */
-    if (glbp_resolver_lookup(name->peers->names, name->host, &name->lookup, on_answer) != 0)
+    if (glbp_resolver_lookup(name->peers->names, name->host, &name->lookup, on_resolved) != 0)
         uv_timer_start(timer, on_due, GLBP_RESOLVE_RETRY_MS, 0);
 }
 

@@ -34,19 +34,19 @@ enum glbp_outcome {
     GLBP_OUTCOME_SHORTAGE, /* inconclusive: this host lacks descriptors, memory or DNS */
 };
 
-#define GLBP_ANSWER_TEXT_SIZE 160
+#define GLBP_REQUEST_TEXT_SIZE 160
 
 struct glbp_answer {
     enum glbp_outcome outcome;
-    uint32_t status;                  /* HTTP status, or 0 */
-    bool body_matches;                /* also true if no text was specified */
-    int load;                         /* the server's reported load in percent, or -1 */
-    uint64_t time_us;                 /* duration, excluding the name lookup */
-    char text[GLBP_ANSWER_TEXT_SIZE]; /* "200 in 1.8 ms", "connection refused", ... */
+    uint32_t status;                   /* HTTP status, or 0 */
+    bool body_matches;                 /* also true if no text was specified */
+    int load;                          /* the server's reported load in percent, or -1 */
+    uint64_t time_us;                  /* duration, excluding the name lookup */
+    char text[GLBP_REQUEST_TEXT_SIZE]; /* "200 in 1.8 ms", "connection refused", ... */
 };
 
 /* Called after the request is freed, with a borrowed result. May start and cancel requests. */
-typedef void (*glbp_request_cb)(void *ctx, const struct glbp_answer *answer);
+typedef void (*glbp_request_cb)(void *ctx, const struct glbp_answer *response);
 
 /* Installs this module's callbacks. Call it once, before the first request. */
 void glbp_request_setup(struct glbp_curl_loop *web);

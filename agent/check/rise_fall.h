@@ -16,12 +16,12 @@ struct glbp_rise_fall {
  * Records a result. `rise` consecutive successes set the verdict to up, and `fall` failures to down
  * (both >= 1). Returns true if the verdict changed.
  */
-bool glbp_rise_fall_record(struct glbp_rise_fall *judge, bool ok, uint32_t rise, uint32_t fall);
+bool glbp_rise_fall_record(struct glbp_rise_fall *rise_fall, bool ok, uint32_t rise, uint32_t fall);
 
 /*
  * True if the verdict is unknown or the last result contradicts it. The check then runs at its fast
  * interval.
  */
-bool glbp_rise_fall_is_unsettled(const struct glbp_rise_fall *judge);
+bool glbp_rise_fall_is_unsettled(const struct glbp_rise_fall *rise_fall);
 
 #endif

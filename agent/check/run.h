@@ -22,7 +22,7 @@ struct glbp_run {
     /* Reports the result. `time_us` is the gateway's response time; `text` is borrowed. */
     void (*done)(struct glbp_run *run, enum glbp_run_result result, uint64_t time_us,
                  const char *text);
-    void *under_way;   /* the kind's request or job in progress, or NULL */
+    void *in_progress; /* the kind's request or job in progress, or NULL */
     bool use_get;      /* the gateway does not support HEAD */
     bool rate_limited; /* this run got a 429 */
     int load;          /* the load reported in this run, in percent, or -1 */

@@ -25,7 +25,7 @@ static void work(struct glbp_job *job)
     exec->result = glbp_program_run(&exec->program, exec->argv, exec->timeout_ms, true, exec->text);
 }
 
-static void judge(struct glbp_run *run, int result, const char *text)
+static void report_exit(struct glbp_run *run, int result, const char *text)
 {
     if (result == -EAGAIN || glbp_is_shortage(-result))
         run->done(run, GLBP_RUN_NONE, 0, "no result: out of memory, processes or file descriptors");
@@ -40,11 +40,11 @@ static void on_done(struct glbp_job *job)
     struct exec_job *exec = (struct exec_job *)job;
     struct glbp_run *run = exec->run;
     if (run != NULL)
-        run->under_way = NULL;
+        run->in_progress = NULL;
     if (run != NULL && exec->awaited)
         start(run);
     else if (run != NULL && !exec->late)
-        judge(run, exec->result, exec->text);
+        report_exit(run, exec->result, exec->text);
     free(exec);
 }
 
@@ -71,7 +71,7 @@ static struct exec_job *make_job(const struct glbp_check_config *config)
 
 static void start(struct glbp_run *run)
 {
-    struct exec_job *before = run->under_way;
+    struct exec_job *before = run->in_progress;
     if (before != NULL) {
         before->awaited = true;
         return;
@@ -79,7 +79,7 @@ static void start(struct glbp_run *run)
     struct exec_job *exec = make_job(run->config);
     if (exec != NULL && glbp_jobs_run(run->jobs, &exec->job) == 0) {
         exec->run = run;
-        run->under_way = exec;
+        run->in_progress = exec;
         return;
     }
     free(exec);
@@ -89,7 +89,7 @@ static void start(struct glbp_run *run)
 /* The job's thread kills the program, but a process blocked in the kernel may not exit. */
 static void expire(struct glbp_run *run)
 {
-    struct exec_job *exec = run->under_way;
+    struct exec_job *exec = run->in_progress;
     bool stuck = exec->awaited;
     exec->late = true;
     exec->awaited = false;
@@ -100,12 +100,12 @@ static void expire(struct glbp_run *run)
 
 static void drop(struct glbp_run *run)
 {
-    struct exec_job *exec = run->under_way;
+    struct exec_job *exec = run->in_progress;
     if (exec != NULL) {
         exec->run = NULL;
         glbp_program_kill(&exec->program);
     }
-    run->under_way = NULL;
+    run->in_progress = NULL;
 }
 
 const struct glbp_run_kind glbp_run_exec = {start, expire, drop};

@@ -32,7 +32,7 @@ static void on_done(struct glbp_job *job)
     free(stat_job);
     if (run == NULL)
         return;
-    run->under_way = NULL;
+    run->in_progress = NULL;
     if (late)
         return;
     if (error == 0)
@@ -46,7 +46,7 @@ static void on_done(struct glbp_job *job)
 static void start(struct glbp_run *run)
 {
     /* An earlier stat() still hangs. Do not tie up another thread. */
-    if (run->under_way != NULL) {
+    if (run->in_progress != NULL) {
         run->done(run, GLBP_RUN_NONE, 0, hangs);
         return;
     }
@@ -58,7 +58,7 @@ static void start(struct glbp_run *run)
         stat_job->run = run;
         memcpy(stat_job->path, run->config->target, size);
         if (glbp_jobs_run(run->jobs, &stat_job->job) == 0) {
-            run->under_way = stat_job;
+            run->in_progress = stat_job;
             return;
         }
     }
@@ -69,7 +69,7 @@ static void start(struct glbp_run *run)
 /* A hung file system is inconclusive. */
 static void expire(struct glbp_run *run)
 {
-    struct stat_job *stat_job = run->under_way;
+    struct stat_job *stat_job = run->in_progress;
     stat_job->late = true;
     run->done(run, GLBP_RUN_NONE, 0, hangs);
 }
@@ -77,10 +77,10 @@ static void expire(struct glbp_run *run)
 /* Abandons a thread that hangs in stat(). */
 static void drop(struct glbp_run *run)
 {
-    struct stat_job *stat_job = run->under_way;
+    struct stat_job *stat_job = run->in_progress;
     if (stat_job != NULL)
         stat_job->run = NULL;
-    run->under_way = NULL;
+    run->in_progress = NULL;
 }
 
 const struct glbp_run_kind glbp_run_file = {start, expire, drop};

@@ -6,49 +6,49 @@
 
 #define TOO_MANY_REQUESTS 429
 
-static bool is_expected(const struct glbp_check_config *config, const struct glbp_answer *answer)
+static bool is_expected(const struct glbp_check_config *config, const struct glbp_answer *response)
 {
     if (config->kind != GLBP_CHECK_HTTP)
         return true; /* a TCP check needs only a connection */
-    if (answer->status == TOO_MANY_REQUESTS)
+    if (response->status == TOO_MANY_REQUESTS)
         return true; /* otherwise our own checks could use up a quota and empty the pool */
-    bool listed = config->expect_n == 0 && answer->status / 100 == 2;
+    bool listed = config->expect_n == 0 && response->status / 100 == 2;
     for (size_t i = 0; i < config->expect_n; i++)
-        listed = listed || config->expect[i] == answer->status;
-    return listed && answer->body_matches;
+        listed = listed || config->expect[i] == response->status;
+    return listed && response->body_matches;
 }
 
 /* Routers, filters and handlers reject HEAD with all kinds of statuses. Only 502 to 504 clearly
  * refer to the gateway's health. */
 static bool may_reject_head(const struct glbp_check_config *config,
-                            const struct glbp_answer *answer)
+                            const struct glbp_answer *response)
 {
-    if (answer->status == 405 || answer->status == 501)
+    if (response->status == 405 || response->status == 501)
         return true;
-    return answer->status >= 400 && !is_expected(config, answer) &&
-           (answer->status < 502 || answer->status > 504);
+    return response->status >= 400 && !is_expected(config, response) &&
+           (response->status < 502 || response->status > 504);
 }
 
 static void start(struct glbp_run *run);
 
-static void on_answer(void *ctx, const struct glbp_answer *answer)
+static void on_response(void *ctx, const struct glbp_answer *response)
 {
     struct glbp_run *run = ctx;
-    bool answered = answer->outcome == GLBP_OUTCOME_ANSWERED;
-    run->under_way = NULL;
+    bool answered = response->outcome == GLBP_OUTCOME_ANSWERED;
+    run->in_progress = NULL;
     if (answered && run->config->method == GLBP_METHOD_HEAD && !run->use_get &&
-        may_reject_head(run->config, answer)) {
+        may_reject_head(run->config, response)) {
         run->use_get = true;
         start(run); /* within the same timeout */
         return;
     }
     enum glbp_run_result result =
-        answered && is_expected(run->config, answer) ? GLBP_RUN_GOOD : GLBP_RUN_BAD;
-    if (answer->outcome == GLBP_OUTCOME_SHORTAGE)
+        answered && is_expected(run->config, response) ? GLBP_RUN_GOOD : GLBP_RUN_BAD;
+    if (response->outcome == GLBP_OUTCOME_SHORTAGE)
         result = GLBP_RUN_NONE;
-    run->rate_limited = answered && answer->status == TOO_MANY_REQUESTS;
-    run->load = answer->load;
-    run->done(run, result, answer->time_us, answer->text);
+    run->rate_limited = answered && response->status == TOO_MANY_REQUESTS;
+    run->load = response->load;
+    run->done(run, result, response->time_us, response->text);
 }
 
 static void start(struct glbp_run *run)
@@ -66,21 +66,21 @@ static void start(struct glbp_run *run)
         .verify = config->verify,
     };
     struct glbp_request *request;
-    if (glbp_request_start(run->web, &spec, on_answer, run, &request) == 0)
-        run->under_way = request;
+    if (glbp_request_start(run->web, &spec, on_response, run, &request) == 0)
+        run->in_progress = request;
     else
         run->done(run, GLBP_RUN_NONE, 0, "no result: out of memory");
 }
 
 static void drop(struct glbp_run *run)
 {
-    glbp_request_cancel(run->under_way);
-    run->under_way = NULL;
+    glbp_request_cancel(run->in_progress);
+    run->in_progress = NULL;
 }
 
 static void expire(struct glbp_run *run)
 {
-    const char *shortage = glbp_request_shortage(run->under_way);
+    const char *shortage = glbp_request_shortage(run->in_progress);
     drop(run);
     char text[64];
     snprintf(text, sizeof(text), "no response within %u ms", (unsigned)run->config->timeout_ms);

@@ -17,7 +17,7 @@ struct changes {
     int n;
 };
 
-static void tell(struct changes *changes, const char *path)
+static void add_change(struct changes *changes, const char *path)
 {
     changes->n++;
     if (changes->n <= CHANGES_MAX)
@@ -31,19 +31,19 @@ static void compare_objects(struct changes *changes, const char *path, const jso
                             const json_t *after)
 {
     const char *dot = path[0] != '\0' ? "." : "";
-    char below[PATH_SIZE];
+    char child[PATH_SIZE];
     const char *key;
     json_t *value;
     json_object_foreach((json_t *)(uintptr_t)after, key, value)
     {
-        (void)snprintf(below, sizeof(below), "%s%s%s", path, dot, key);
-        compare(changes, below, json_object_get(before, key), value);
+        (void)snprintf(child, sizeof(child), "%s%s%s", path, dot, key);
+        compare(changes, child, json_object_get(before, key), value);
     }
     json_object_foreach((json_t *)(uintptr_t)before, key, value)
     {
-        (void)snprintf(below, sizeof(below), "%s%s%s", path, dot, key);
+        (void)snprintf(child, sizeof(child), "%s%s%s", path, dot, key);
         if (json_object_get(after, key) == NULL)
-            tell(changes, below);
+            add_change(changes, child);
     }
 }
 
@@ -63,13 +63,13 @@ static void compare(struct changes *changes, const char *path, const json_t *bef
     if (!json_is_array(before) || !json_is_array(after) ||
         json_array_size(before) != json_array_size(after) ||
         !json_is_object(json_array_get(after, 0))) {
-        tell(changes, path);
+        add_change(changes, path);
         return;
     }
-    char below[PATH_SIZE];
+    char child[PATH_SIZE];
     for (size_t i = 0; i < json_array_size(after); i++) {
-        (void)snprintf(below, sizeof(below), "%s[%zu]", path, i);
-        compare(changes, below, json_array_get(before, i), json_array_get(after, i));
+        (void)snprintf(child, sizeof(child), "%s[%zu]", path, i);
+        compare(changes, child, json_array_get(before, i), json_array_get(after, i));
     }
 }
 
@@ -94,9 +94,9 @@ int glbp_config_changes(const struct glbp_config *before, const struct glbp_conf
             after->source != NULL ? after->source : none);
     json_decref(none);
     if (changes.n == 0 && !same_keys(before, after))
-        tell(&changes, "the content of a key file");
+        add_change(&changes, "the content of a key file");
     if (changes.n == 0 && !glbp_certificate_same(before->http.certificate, after->http.certificate))
-        tell(&changes, "the certificate");
+        add_change(&changes, "the certificate");
     if (changes.n > CHANGES_MAX)
         (void)fprintf(out, " and %d more", changes.n - CHANGES_MAX);
     (void)fputs(changes.n == 0 ? "nothing changed\n" : "\n", out);

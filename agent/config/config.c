@@ -21,56 +21,57 @@
 
 /* Fills a new draft from the parsed file; json NULL: the defaults. Returns whether the file has
  * variables. */
-static bool make_draft(json_t *json, bool expand, struct glbp_errors *mistakes,
+static bool make_draft(json_t *json, bool expand, struct glbp_errors *collected,
                        struct glbp_draft *ret)
 {
-    struct glbp_normalizer normalizer = {.errors = mistakes, .expand = expand};
+    struct glbp_normalizer normalizer = {.errors = collected, .expand = expand};
     *ret = (struct glbp_draft){.config = glbp_config_new()};
-    mistakes->no_memory |= ret->config == NULL;
+    collected->no_memory |= ret->config == NULL;
     if (ret->config != NULL && json != NULL) {
-        ret->config->path = glbp_errors_copy(mistakes, mistakes->name);
+        ret->config->path = glbp_errors_copy(collected, collected->name);
         ret->config->source = glbp_normalize(&normalizer, json);
         ret->json = ret->config->source;
     }
-    if (!mistakes->no_memory)
-        glbp_read(ret, mistakes);
-    if (!mistakes->no_memory)
-        glbp_rules(ret, mistakes);
+    if (!collected->no_memory)
+        glbp_read(ret, collected);
+    if (!collected->no_memory)
+        glbp_rules(ret, collected);
     return normalizer.has_variables;
 }
 
 /* Version 0.1 had no variables, and a file that was valid then must keep its meaning. So without
  * expand_env, they are expanded only if the literal reading is invalid. */
-static bool should_expand(const struct glbp_draft *literal, struct glbp_errors *mistakes)
+static bool should_expand(const struct glbp_draft *literal, struct glbp_errors *collected)
 {
     if (json_is_boolean(glbp_draft_given(literal->json, NULL, "expand_env")))
         return literal->expand_env;
-    if (mistakes->n == 0)
-        glbp_notice(mistakes, NULL,
+    if (collected->n == 0)
+        glbp_notice(collected, NULL,
                     "${...} is not expanded, because this file is also valid with it as literal "
                     "text: set \"expand_env\" to true or false");
-    return mistakes->n > 0;
+    return collected->n > 0;
 }
 
 /* Builds a config from `json` (NULL: the defaults). Prints the errors and returns their number. */
-static int build(json_t *json, struct glbp_errors *mistakes, FILE *errors, struct glbp_config **ret)
+static int build(json_t *json, struct glbp_errors *collected, FILE *errors,
+                 struct glbp_config **ret)
 {
     struct glbp_draft draft;
-    if (make_draft(json, false, mistakes, &draft) && should_expand(&draft, mistakes)) {
+    if (make_draft(json, false, collected, &draft) && should_expand(&draft, collected)) {
         glbp_draft_fini(&draft);
         glbp_config_unref(draft.config);
-        glbp_errors_clear(mistakes);
-        (void)make_draft(json, true, mistakes, &draft);
+        glbp_errors_clear(collected);
+        (void)make_draft(json, true, collected, &draft);
     }
     glbp_draft_fini(&draft);
-    if (draft.config == NULL || mistakes->no_memory || mistakes->n > 0) {
+    if (draft.config == NULL || collected->no_memory || collected->n > 0) {
         glbp_config_unref(draft.config);
-        return glbp_errors_report(mistakes, errors);
+        return glbp_errors_report(collected, errors);
     }
     /* Validation here must be at least as strict as the protocol's. */
     for (size_t i = 0; i < draft.config->groups_n; i++)
         GLBP_ASSERT(glbp_config_check(&draft.config->groups[i].core) == 0);
-    draft.config->notices = mistakes->notices;
+    draft.config->notices = collected->notices;
     *ret = draft.config;
     return 0;
 }
@@ -78,11 +79,11 @@ static int build(json_t *json, struct glbp_errors *mistakes, FILE *errors, struc
 int glbp_config_parse(const char *text, size_t len, const char *name, FILE *errors,
                       struct glbp_config **ret)
 {
-    struct glbp_errors mistakes = {.name = name};
+    struct glbp_errors collected = {.name = name};
     char *plain;
-    json_t *json = glbp_jsonc_parse(text, len, &mistakes, &plain);
-    int n =
-        json != NULL ? build(json, &mistakes, errors, ret) : glbp_errors_report(&mistakes, errors);
+    json_t *json = glbp_jsonc_parse(text, len, &collected, &plain);
+    int n = json != NULL ? build(json, &collected, errors, ret)
+                         : glbp_errors_report(&collected, errors);
     json_decref(json);
     free(plain);
     return n;
@@ -119,15 +120,15 @@ fail:
 
 int glbp_config_load(const char *path, FILE *errors, struct glbp_config **ret)
 {
-    struct glbp_errors mistakes = {.name = path == NULL ? "built-in defaults" : path};
+    struct glbp_errors collected = {.name = path == NULL ? "built-in defaults" : path};
     char *text = NULL;
     size_t len = 0;
     if (path == NULL)
-        return build(NULL, &mistakes, errors, ret);
+        return build(NULL, &collected, errors, ret);
     int result = read_file(path, &text, &len);
     if (result != 0 || text == NULL) {
-        glbp_errors_add(&mistakes, NULL, "cannot be read: %s", strerror(result));
-        return glbp_errors_report(&mistakes, errors);
+        glbp_errors_add(&collected, NULL, "cannot be read: %s", strerror(result));
+        return glbp_errors_report(&collected, errors);
     }
     result = glbp_config_parse(text, len, path, errors, ret);
     free(text);

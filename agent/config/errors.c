@@ -23,54 +23,54 @@ struct glbp_errors_entry {
 };
 
 /* Formats and stores an error. If that fails it sets no_memory, so the config is still rejected. */
-static void add(struct glbp_errors *mistakes, struct glbp_position position, bool on_key,
+static void add(struct glbp_errors *errors, struct glbp_position position, bool on_key,
                 const char *before, const char *format, va_list args)
 {
     struct glbp_errors_entry *grown =
-        reallocarray(mistakes->list, mistakes->n + 1, sizeof(*mistakes->list));
+        reallocarray(errors->list, errors->n + 1, sizeof(*errors->list));
     char *what = NULL;
     char *text = NULL;
     if (grown != NULL)
-        mistakes->list = grown;
+        errors->list = grown;
     if (vasprintf(&what, format, args) < 0)
         what = NULL;
     if (what != NULL && asprintf(&text, "%s%s", before, what) < 0)
         text = NULL;
     free(what);
     if (grown == NULL || text == NULL) {
-        mistakes->no_memory = true;
+        errors->no_memory = true;
         free(text);
         return;
     }
-    grown[mistakes->n] = (struct glbp_errors_entry){
-        .position = position, .on_key = on_key, .number = mistakes->n, .text = text};
-    mistakes->n++;
+    grown[errors->n] = (struct glbp_errors_entry){
+        .position = position, .on_key = on_key, .number = errors->n, .text = text};
+    errors->n++;
 }
 
-static struct glbp_position find(const struct glbp_errors *mistakes, const struct glbp_path *path,
+static struct glbp_position find(const struct glbp_errors *errors, const struct glbp_path *path,
                                  bool on_key)
 {
-    if (mistakes->text == NULL)
+    if (errors->text == NULL)
         return (struct glbp_position){0};
-    return glbp_position_find(mistakes->text, mistakes->len, path, on_key);
+    return glbp_position_find(errors->text, errors->len, path, on_key);
 }
 
 /* The prefix of a message: "groups[0].id: ", or "" for the whole file. */
-static void front(const struct glbp_path *path, char ret[PATH_SIZE])
+static void format_prefix(const struct glbp_path *path, char ret[PATH_SIZE])
 {
     glbp_path_text(path, ret, PATH_SIZE - 2);
     if (ret[0] != '\0')
         memcpy(ret + strlen(ret), ": ", 3);
 }
 
-void glbp_errors_add(struct glbp_errors *mistakes, const struct glbp_path *path, const char *format,
+void glbp_errors_add(struct glbp_errors *errors, const struct glbp_path *path, const char *format,
                      ...)
 {
     char text[PATH_SIZE];
-    front(path, text);
+    format_prefix(path, text);
     va_list args;
     va_start(args, format);
-    add(mistakes, find(mistakes, path, false), false, text, format, args);
+    add(errors, find(errors, path, false), false, text, format, args);
     va_end(args);
 }
 
@@ -92,66 +92,65 @@ static void quote(const char *text, char ret[QUOTE_SIZE])
     snprintf(ret, QUOTE_SIZE, "\"%.*s%s\"", (int)cut, text, cut < len ? "..." : "");
 }
 
-void glbp_errors_add_text(struct glbp_errors *mistakes, const struct glbp_path *path,
+void glbp_errors_add_text(struct glbp_errors *errors, const struct glbp_path *path,
                           const char *text, const char *format, ...)
 {
     char where[PATH_SIZE + QUOTE_SIZE];
-    front(path, where);
+    format_prefix(path, where);
     char quoted[QUOTE_SIZE];
     quote(text, quoted);
     snprintf(where + strlen(where), sizeof(where) - strlen(where), "%s ", quoted);
     va_list args;
     va_start(args, format);
-    add(mistakes, find(mistakes, path, false), false, where, format, args);
+    add(errors, find(errors, path, false), false, where, format, args);
     va_end(args);
 }
 
-void glbp_errors_add_key(struct glbp_errors *mistakes, const struct glbp_path *path,
+void glbp_errors_add_key(struct glbp_errors *errors, const struct glbp_path *path,
                          const char *format, ...)
 {
     char text[PATH_SIZE];
-    front(path, text);
+    format_prefix(path, text);
     va_list args;
     va_start(args, format);
-    add(mistakes, find(mistakes, path, true), true, text, format, args);
+    add(errors, find(errors, path, true), true, text, format, args);
     va_end(args);
 }
 
-void glbp_errors_add_at(struct glbp_errors *mistakes, struct glbp_position position,
+void glbp_errors_add_at(struct glbp_errors *errors, struct glbp_position position,
                         const char *format, ...)
 {
     va_list args;
     va_start(args, format);
-    add(mistakes, position, false, "", format, args);
+    add(errors, position, false, "", format, args);
     va_end(args);
 }
 
-void glbp_notice(struct glbp_errors *mistakes, const struct glbp_path *path, const char *format,
-                 ...)
+void glbp_notice(struct glbp_errors *errors, const struct glbp_path *path, const char *format, ...)
 {
     char where[PATH_SIZE];
-    front(path, where);
+    format_prefix(path, where);
     char what[NOTICE_SIZE];
     va_list args;
     va_start(args, format);
     (void)vsnprintf(what, sizeof(what), format, args);
     va_end(args);
-    struct glbp_position position = find(mistakes, path, true);
+    struct glbp_position position = find(errors, path, true);
     char *longer;
-    if (asprintf(&longer, "%s%s:%u:%u: %s%s\n", mistakes->notices != NULL ? mistakes->notices : "",
-                 mistakes->name, position.line, position.column, where, what) < 0) {
-        mistakes->no_memory = true;
+    if (asprintf(&longer, "%s%s:%u:%u: %s%s\n", errors->notices != NULL ? errors->notices : "",
+                 errors->name, position.line, position.column, where, what) < 0) {
+        errors->no_memory = true;
         return;
     }
-    free(mistakes->notices);
-    mistakes->notices = longer;
+    free(errors->notices);
+    errors->notices = longer;
 }
 
-bool glbp_errors_has(const struct glbp_errors *mistakes, const struct glbp_path *path)
+bool glbp_errors_has(const struct glbp_errors *errors, const struct glbp_path *path)
 {
-    size_t offset = find(mistakes, path, false).offset;
-    for (size_t i = 0; i < mistakes->n; i++)
-        if (!mistakes->list[i].on_key && mistakes->list[i].position.offset == offset)
+    size_t offset = find(errors, path, false).offset;
+    for (size_t i = 0; i < errors->n; i++)
+        if (!errors->list[i].on_key && errors->list[i].position.offset == offset)
             return true;
     return false;
 }
@@ -180,40 +179,40 @@ static void print_escaped(FILE *out, const char *text)
     }
 }
 
-int glbp_errors_report(struct glbp_errors *mistakes, FILE *out)
+int glbp_errors_report(struct glbp_errors *errors, FILE *out)
 {
-    int n = (int)mistakes->n + mistakes->no_memory;
-    if (mistakes->n > 0)
-        qsort(mistakes->list, mistakes->n, sizeof(*mistakes->list), by_position);
-    for (size_t i = 0; i < mistakes->n; i++) {
-        const struct glbp_errors_entry *mistake = &mistakes->list[i];
-        print_escaped(out, mistakes->name);
-        if (mistake->position.line > 0)
-            fprintf(out, ":%u:%u", mistake->position.line, mistake->position.column);
+    int n = (int)errors->n + errors->no_memory;
+    if (errors->n > 0)
+        qsort(errors->list, errors->n, sizeof(*errors->list), by_position);
+    for (size_t i = 0; i < errors->n; i++) {
+        const struct glbp_errors_entry *entry = &errors->list[i];
+        print_escaped(out, errors->name);
+        if (entry->position.line > 0)
+            fprintf(out, ":%u:%u", entry->position.line, entry->position.column);
         fputs(": ", out);
-        print_escaped(out, mistake->text);
+        print_escaped(out, entry->text);
         putc('\n', out);
     }
-    if (mistakes->no_memory)
+    if (errors->no_memory)
         fputs("out of memory\n", out);
-    glbp_errors_clear(mistakes);
+    glbp_errors_clear(errors);
     return n;
 }
 
-void glbp_errors_clear(struct glbp_errors *mistakes)
+void glbp_errors_clear(struct glbp_errors *errors)
 {
-    for (size_t i = 0; i < mistakes->n; i++)
-        free(mistakes->list[i].text);
-    free(mistakes->list);
-    free(mistakes->notices);
-    mistakes->list = NULL;
-    mistakes->notices = NULL;
-    mistakes->n = 0;
+    for (size_t i = 0; i < errors->n; i++)
+        free(errors->list[i].text);
+    free(errors->list);
+    free(errors->notices);
+    errors->list = NULL;
+    errors->notices = NULL;
+    errors->n = 0;
 }
 
-char *glbp_errors_copy(struct glbp_errors *mistakes, const char *text)
+char *glbp_errors_copy(struct glbp_errors *errors, const char *text)
 {
     char *copy = strdup(text);
-    mistakes->no_memory |= copy == NULL;
+    errors->no_memory |= copy == NULL;
     return copy;
 }

@@ -19,42 +19,42 @@ struct glbp_errors {
 };
 
 /* Adds an error about the value at `path` (NULL: the whole file): "must be 1 to 255, not 0". */
-void glbp_errors_add(struct glbp_errors *mistakes, const struct glbp_path *path, const char *format,
+void glbp_errors_add(struct glbp_errors *errors, const struct glbp_path *path, const char *format,
                      ...) __attribute__((format(printf, 3, 4)));
 
 /*
  * Adds an error that begins with the quoted `text`: "\"10.0.0.300\" is not an IPv4 address". Long
  * text is truncated. Credentials in a URL, and anything that looks like a key, are masked.
  */
-void glbp_errors_add_text(struct glbp_errors *mistakes, const struct glbp_path *path,
+void glbp_errors_add_text(struct glbp_errors *errors, const struct glbp_path *path,
                           const char *text, const char *format, ...)
     __attribute__((format(printf, 4, 5)));
 
 /* Adds an error that points at a setting's name instead of its value. */
-void glbp_errors_add_key(struct glbp_errors *mistakes, const struct glbp_path *path,
+void glbp_errors_add_key(struct glbp_errors *errors, const struct glbp_path *path,
                          const char *format, ...) __attribute__((format(printf, 3, 4)));
 
 /* Adds an error at an explicit position, such as that of a syntax error. */
-void glbp_errors_add_at(struct glbp_errors *mistakes, struct glbp_position position,
+void glbp_errors_add_at(struct glbp_errors *errors, struct glbp_position position,
                         const char *format, ...) __attribute__((format(printf, 3, 4)));
 
 /* Adds a notice about the setting at `path`, which does not make the file invalid. */
-void glbp_notice(struct glbp_errors *mistakes, const struct glbp_path *path, const char *format,
-                 ...) __attribute__((format(printf, 3, 4)));
+void glbp_notice(struct glbp_errors *errors, const struct glbp_path *path, const char *format, ...)
+    __attribute__((format(printf, 3, 4)));
 
 /* Whether the value at `path` already has an error. Rules use this to avoid follow-up errors. */
-bool glbp_errors_has(const struct glbp_errors *mistakes, const struct glbp_path *path);
+bool glbp_errors_has(const struct glbp_errors *errors, const struct glbp_path *path);
 
 /* strdup() that sets no_memory if it fails. */
-char *glbp_errors_copy(struct glbp_errors *mistakes, const char *text);
+char *glbp_errors_copy(struct glbp_errors *errors, const char *text);
 
 /*
  * Prints one line per error in file order, with control characters escaped: "gateway.json:12:7:
  * groups[0].timers.hold_ms: ...". Clears the list and returns the number of errors.
  */
-int glbp_errors_report(struct glbp_errors *mistakes, FILE *out);
+int glbp_errors_report(struct glbp_errors *errors, FILE *out);
 
 /* Discards all errors and notices. */
-void glbp_errors_clear(struct glbp_errors *mistakes);
+void glbp_errors_clear(struct glbp_errors *errors);
 
 #endif

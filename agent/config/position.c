@@ -11,58 +11,58 @@
 #include <strings.h>
 
 /* The scan position. It never passes `end`, even in invalid JSON. */
-struct walk {
+struct scan {
     const char *at, *end;
     const char *key; /* name of the last member entered, or NULL */
 };
 
-static void skip_space(struct walk *walk)
+static void skip_space(struct scan *scan)
 {
-    while (walk->at < walk->end && strchr(" \t\r\n", *walk->at) != NULL)
-        walk->at++;
+    while (scan->at < scan->end && strchr(" \t\r\n", *scan->at) != NULL)
+        scan->at++;
 }
 
 /* Consumes the character `c`, if it is next, and the white space around it. */
-static bool take(struct walk *walk, char c)
+static bool take(struct scan *scan, char c)
 {
-    skip_space(walk);
-    if (walk->at == walk->end || *walk->at != c)
+    skip_space(scan);
+    if (scan->at == scan->end || *scan->at != c)
         return false;
-    walk->at++;
-    skip_space(walk);
+    scan->at++;
+    skip_space(scan);
     return true;
 }
 
-static void skip_string(struct walk *walk)
+static void skip_string(struct scan *scan)
 {
-    walk->at++;
-    while (walk->at < walk->end && *walk->at != '"')
-        walk->at += *walk->at == '\\' && walk->end - walk->at > 1 ? 2 : 1;
-    if (walk->at < walk->end)
-        walk->at++;
+    scan->at++;
+    while (scan->at < scan->end && *scan->at != '"')
+        scan->at += *scan->at == '\\' && scan->end - scan->at > 1 ? 2 : 1;
+    if (scan->at < scan->end)
+        scan->at++;
 }
 
 /* Skips one value by counting the brackets outside strings. */
-static void skip_value(struct walk *walk)
+static void skip_value(struct scan *scan)
 {
     size_t depth = 0;
     do {
-        skip_space(walk);
-        if (walk->at == walk->end)
+        skip_space(scan);
+        if (scan->at == scan->end)
             return;
-        if (*walk->at == '"') {
-            skip_string(walk);
-        } else if (strchr("[{", *walk->at) != NULL) {
+        if (*scan->at == '"') {
+            skip_string(scan);
+        } else if (strchr("[{", *scan->at) != NULL) {
             depth++;
-            walk->at++;
-        } else if (strchr("]}", *walk->at) != NULL) {
+            scan->at++;
+        } else if (strchr("]}", *scan->at) != NULL) {
             depth--;
-            walk->at++;
-        } else if (strchr(",:", *walk->at) != NULL) {
-            walk->at++;
+            scan->at++;
+        } else if (strchr(",:", *scan->at) != NULL) {
+            scan->at++;
         } else {
-            while (walk->at < walk->end && strchr(" \t\r\n,:]}", *walk->at) == NULL)
-                walk->at++;
+            while (scan->at < scan->end && strchr(" \t\r\n,:]}", *scan->at) == NULL)
+                scan->at++;
         }
     } while (depth > 0);
 }
@@ -80,31 +80,31 @@ static bool is_key(const char *token, size_t len, const char *key, bool any_case
 }
 
 /* Advances from an object to the value of one member, and records where its name begins. */
-static bool enter_member(struct walk *walk, const char *key, bool any_case)
+static bool enter_member(struct scan *scan, const char *key, bool any_case)
 {
-    if (!take(walk, '{'))
+    if (!take(scan, '{'))
         return false;
-    while (walk->at < walk->end && *walk->at == '"') {
-        const char *token = walk->at;
-        skip_string(walk);
-        if (is_key(token, (size_t)(walk->at - token), key, any_case)) {
-            walk->key = token;
-            return take(walk, ':');
+    while (scan->at < scan->end && *scan->at == '"') {
+        const char *token = scan->at;
+        skip_string(scan);
+        if (is_key(token, (size_t)(scan->at - token), key, any_case)) {
+            scan->key = token;
+            return take(scan, ':');
         }
-        take(walk, ':');
-        skip_value(walk);
-        take(walk, ',');
+        take(scan, ':');
+        skip_value(scan);
+        take(scan, ',');
     }
     return false;
 }
 
-static bool enter_element(struct walk *walk, size_t index)
+static bool enter_element(struct scan *scan, size_t index)
 {
-    if (!take(walk, '['))
+    if (!take(scan, '['))
         return index == 0; /* a single value in place of a list */
     while (index-- > 0) {
-        skip_value(walk);
-        if (!take(walk, ','))
+        skip_value(scan);
+        if (!take(scan, ','))
             return false;
     }
     return true;
@@ -114,18 +114,18 @@ static bool enter_element(struct walk *walk, size_t index)
  * Advances to the value at `path`. If it is absent, stops at its nearest ancestor and returns
  * false.
  */
-static bool enter(struct walk *walk, const struct glbp_path *path)
+static bool enter(struct scan *scan, const struct glbp_path *path)
 {
     if (path == NULL)
         return true;
-    if (!enter(walk, path->up))
+    if (!enter(scan, path->up))
         return false;
     /* The exact spelling first: labels may differ in case only. */
     for (int any_case = 0; any_case < 2; any_case++) {
-        struct walk inside = {.at = walk->at, .end = walk->end};
+        struct scan inside = {.at = scan->at, .end = scan->end};
         if (path->key != NULL ? enter_member(&inside, path->key, any_case)
                               : enter_element(&inside, path->index)) {
-            *walk = inside;
+            *scan = inside;
             return true;
         }
     }
@@ -149,14 +149,14 @@ struct glbp_position glbp_position_at(const char *text, size_t len, size_t offse
 struct glbp_position glbp_position_find(const char *text, size_t len, const struct glbp_path *path,
                                         bool on_key)
 {
-    struct walk walk = {.at = text, .end = text + len};
-    skip_space(&walk);
-    if (enter(&walk, path) && on_key && walk.key != NULL)
-        walk.at = walk.key;
-    const char *begin = walk.at;
-    skip_value(&walk);
+    struct scan scan = {.at = text, .end = text + len};
+    skip_space(&scan);
+    if (enter(&scan, path) && on_key && scan.key != NULL)
+        scan.at = scan.key;
+    const char *begin = scan.at;
+    skip_value(&scan);
     struct glbp_position position = glbp_position_at(text, len, (size_t)(begin - text));
-    position.len = (size_t)(walk.at - begin);
+    position.len = (size_t)(scan.at - begin);
     return position;
 }
 

@@ -11,6 +11,6 @@
  * Reads draft->json (NULL: only defaults) into *draft and *draft->config. Apart from those two
  * pointers, both must be zeroed.
  */
-void glbp_read(struct glbp_draft *draft, struct glbp_errors *mistakes);
+void glbp_read(struct glbp_draft *draft, struct glbp_errors *errors);
 
 #endif

@@ -10,14 +10,14 @@
 #define CONTROL   "/run/glbpd/control.sock"
 
 /* Validates the node name, which defaults to the host name in lower case. */
-static void settle_node(struct glbp_draft *draft, struct glbp_errors *mistakes)
+static void finalize_node(struct glbp_draft *draft, struct glbp_errors *errors)
 {
     const struct glbp_path *path = GLBP_AT(NULL, "node");
     char host[256] = "";
     const char *node = draft->node;
     if (glbp_draft_given(draft->json, NULL, "node") != NULL) {
         if (node != NULL && !glbp_node_valid(node, strlen(node)))
-            glbp_errors_add_text(mistakes, path, node,
+            glbp_errors_add_text(errors, path, node,
                                  "is not a node name: use 1 to 63 of a-z 0-9 . _ -");
     } else {
         if (gethostname(host, sizeof(host) - 1) != 0)
@@ -27,7 +27,7 @@ static void settle_node(struct glbp_draft *draft, struct glbp_errors *mistakes)
         node = host;
         if (!glbp_node_valid(node, strlen(node)))
             glbp_errors_add(
-                mistakes, path,
+                errors, path,
                 "the host name \"%s\" is not a node name (1 to 63 of a-z 0-9 . _ -): set "
                 "\"node\"",
                 node);
@@ -37,10 +37,10 @@ static void settle_node(struct glbp_draft *draft, struct glbp_errors *mistakes)
 }
 
 /* Replaces NULL (not set) with the default, and "" (disabled) with NULL. */
-static void settle_path(char **path, const char *fallback, struct glbp_errors *mistakes)
+static void finalize_path(char **path, const char *fallback, struct glbp_errors *errors)
 {
     if (*path == NULL) {
-        *path = glbp_errors_copy(mistakes, fallback);
+        *path = glbp_errors_copy(errors, fallback);
     } else if ((*path)[0] == '\0') {
         free(*path);
         *path = NULL;
@@ -48,28 +48,28 @@ static void settle_path(char **path, const char *fallback, struct glbp_errors *m
 }
 
 /* Only the Vite plugin uses `frontend`, and it needs a URL for each gateway. */
-static void check_frontend(const struct glbp_draft *draft, struct glbp_errors *mistakes)
+static void check_frontend(const struct glbp_draft *draft, struct glbp_errors *errors)
 {
     const struct glbp_gateway_draft *gateways = draft->frontend_gateways.items;
     const struct glbp_path *path = GLBP_AT(GLBP_AT(NULL, "frontend"), "gateways");
     for (size_t i = 0; i < draft->frontend_gateways.n; i++)
         if (json_is_object(gateways[i].json) &&
             glbp_draft_given(gateways[i].json, NULL, "url") == NULL)
-            glbp_errors_add(mistakes, GLBP_AT_INDEX(path, i), "has no \"url\": add it");
+            glbp_errors_add(errors, GLBP_AT_INDEX(path, i), "has no \"url\": add it");
 }
 
-void glbp_rules(struct glbp_draft *draft, struct glbp_errors *mistakes)
+void glbp_rules(struct glbp_draft *draft, struct glbp_errors *errors)
 {
     struct glbp_config *config = draft->config;
-    settle_node(draft, mistakes);
+    finalize_node(draft, errors);
     if (draft->cluster != NULL)
         memcpy(config->cluster, draft->cluster, strlen(draft->cluster) + 1);
-    settle_path(&config->state_dir, STATE_DIR, mistakes);
-    settle_path(&config->control, CONTROL, mistakes);
-    glbp_rules_transport(draft, mistakes);
-    glbp_rules_auth(draft, mistakes);
-    glbp_rules_http(draft, mistakes);
-    glbp_rules_groups(draft, mistakes);
-    glbp_rules_addresses(draft, mistakes);
-    check_frontend(draft, mistakes);
+    finalize_path(&config->state_dir, STATE_DIR, errors);
+    finalize_path(&config->control, CONTROL, errors);
+    glbp_rules_transport(draft, errors);
+    glbp_rules_auth(draft, errors);
+    glbp_rules_http(draft, errors);
+    glbp_rules_groups(draft, errors);
+    glbp_rules_addresses(draft, errors);
+    check_frontend(draft, errors);
 }

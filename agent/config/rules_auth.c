@@ -11,8 +11,8 @@
  * The accept period defaults to unbounded, and the send period to the accept period. A node must
  * not sign with a key that its peers do not accept.
  */
-static void settle_windows(struct glbp_key_draft *draft, struct glbp_errors *mistakes,
-                           const struct glbp_path *path)
+static void finalize_windows(struct glbp_key_draft *draft, struct glbp_errors *errors,
+                             const struct glbp_path *path)
 {
     if (draft->accept_until_ms == 0)
         draft->accept_until_ms = UINT64_MAX;
@@ -21,39 +21,39 @@ static void settle_windows(struct glbp_key_draft *draft, struct glbp_errors *mis
     if (draft->send_until_ms == 0)
         draft->send_until_ms = draft->accept_until_ms;
     if (draft->accept_from_ms >= draft->accept_until_ms)
-        glbp_errors_add(mistakes, GLBP_AT(path, "accept_until"), "must be after accept_from");
+        glbp_errors_add(errors, GLBP_AT(path, "accept_until"), "must be after accept_from");
     else if (draft->send_from_ms >= draft->send_until_ms)
-        glbp_errors_add(mistakes,
+        glbp_errors_add(errors,
                         GLBP_AT(path, glbp_draft_given(draft->json, NULL, "send_until") != NULL
                                           ? "send_until"
                                           : "send_from"),
                         "must be after send_from, or the key is never used to sign");
     else if (draft->send_from_ms < draft->accept_from_ms)
-        glbp_errors_add(mistakes, GLBP_AT(path, "send_from"),
+        glbp_errors_add(errors, GLBP_AT(path, "send_from"),
                         "is before accept_from: peers would reject what this node signs");
     else if (draft->send_until_ms > draft->accept_until_ms)
-        glbp_errors_add(mistakes, GLBP_AT(path, "send_until"),
+        glbp_errors_add(errors, GLBP_AT(path, "send_until"),
                         "is after accept_until: peers would reject what this node signs");
 }
 
-static bool any_mistake(const struct glbp_errors *mistakes, const struct glbp_path *path)
+static bool has_time_error(const struct glbp_errors *errors, const struct glbp_path *path)
 {
     static const char *const keys[] = {"accept_from", "accept_until", "send_from", "send_until"};
     for (size_t i = 0; i < sizeof(keys) / sizeof(*keys); i++)
-        if (glbp_errors_has(mistakes, GLBP_AT(path, keys[i])))
+        if (glbp_errors_has(errors, GLBP_AT(path, keys[i])))
             return true;
     return false;
 }
 
 /* Datagrams identify their key by ID, so IDs must be unique. */
-static void check_id(const struct glbp_key_draft *drafts, size_t i, struct glbp_errors *mistakes,
+static void check_id(const struct glbp_key_draft *drafts, size_t i, struct glbp_errors *errors,
                      const struct glbp_path *path)
 {
     if (glbp_draft_given(drafts[i].json, NULL, "id") == NULL)
-        glbp_errors_add(mistakes, path, "has no \"id\": add it");
+        glbp_errors_add(errors, path, "has no \"id\": add it");
     for (size_t j = 0; j < i && drafts[i].id != 0; j++) {
         if (drafts[j].id == drafts[i].id) {
-            glbp_errors_add(mistakes, GLBP_AT(path, "id"),
+            glbp_errors_add(errors, GLBP_AT(path, "id"),
                             "%" PRIu32 " is the id of auth.keys[%zu], too: give each key its own",
                             drafts[i].id, j);
             return;
@@ -62,19 +62,19 @@ static void check_id(const struct glbp_key_draft *drafts, size_t i, struct glbp_
 }
 
 /* Reads the key directly into the config, whose memory is locked. */
-static void settle_key(struct glbp_key_draft *draft, struct glbp_errors *mistakes,
-                       const struct glbp_path *path, struct glbp_key *ret)
+static void finalize_key(struct glbp_key_draft *draft, struct glbp_errors *errors,
+                         const struct glbp_path *path, struct glbp_key *ret)
 {
     const char *why = NULL;
-    if (!any_mistake(mistakes, path))
-        settle_windows(draft, mistakes, path);
+    if (!has_time_error(errors, path))
+        finalize_windows(draft, errors, path);
     char buf[GLBP_KEYFILE_WHY_SIZE];
     if (draft->file != NULL)
         why = glbp_keyfile_read(draft->file, ret->bytes, buf);
     else if (glbp_draft_given(draft->json, NULL, "file") == NULL)
-        glbp_errors_add(mistakes, path, "has no \"file\": add it");
+        glbp_errors_add(errors, path, "has no \"file\": add it");
     if (why != NULL)
-        glbp_errors_add_text(mistakes, GLBP_AT(path, "file"), draft->file, "%s", why);
+        glbp_errors_add_text(errors, GLBP_AT(path, "file"), draft->file, "%s", why);
     ret->id = draft->id;
     ret->accept_from_ms = draft->accept_from_ms;
     ret->accept_until_ms = draft->accept_until_ms;
@@ -82,21 +82,21 @@ static void settle_key(struct glbp_key_draft *draft, struct glbp_errors *mistake
     ret->send_until_ms = draft->send_until_ms;
 }
 
-void glbp_rules_auth(struct glbp_draft *draft, struct glbp_errors *mistakes)
+void glbp_rules_auth(struct glbp_draft *draft, struct glbp_errors *errors)
 {
     const struct glbp_path *auth = GLBP_AT(NULL, "auth");
     struct glbp_key_draft *keys = draft->keys.items;
     struct glbp_config *config = draft->config;
     if (glbp_draft_given(draft->json, "auth", "mode") != NULL && draft->keys.n == 0 &&
-        !glbp_errors_has(mistakes, GLBP_AT(auth, "keys")))
-        glbp_errors_add(mistakes, GLBP_AT(auth, "mode"),
+        !glbp_errors_has(errors, GLBP_AT(auth, "keys")))
+        glbp_errors_add(errors, GLBP_AT(auth, "mode"),
                         "needs auth.keys: add a key, or remove auth.mode");
     for (size_t i = 0; i < draft->keys.n; i++) {
         const struct glbp_path *path = GLBP_AT_INDEX(GLBP_AT(auth, "keys"), i);
         if (!json_is_object(keys[i].json))
             continue;
-        check_id(keys, i, mistakes, path);
-        settle_key(&keys[i], mistakes, path, &config->auth.keys[i]);
+        check_id(keys, i, errors, path);
+        finalize_key(&keys[i], errors, path, &config->auth.keys[i]);
     }
     config->auth.keys_n = draft->keys.n;
 }

@@ -18,8 +18,8 @@ static bool given(const struct glbp_check_draft *draft, const char *key)
 }
 
 /* Rejects settings that do not apply to this kind of check, as the user expects them to work. */
-static void check_keys(const struct glbp_check_draft *draft, const struct glbp_path *path,
-                       struct glbp_errors *mistakes)
+static void reject_inapplicable_settings(const struct glbp_check_draft *draft,
+                                         const struct glbp_path *path, struct glbp_errors *errors)
 {
     static const char *const http[] = {"method", "expect", "body",  "headers",
                                        "unix",   "ca",     "verify"};
@@ -27,23 +27,23 @@ static void check_keys(const struct glbp_check_draft *draft, const struct glbp_p
     bool is_https = is_http && draft->url != NULL && strncmp(draft->url, "https:", 6) == 0;
     for (size_t i = 0; i < sizeof(http) / sizeof(*http) && !is_http; i++)
         if (given(draft, http[i]))
-            glbp_errors_add_key(mistakes, GLBP_AT(path, http[i]),
+            glbp_errors_add_key(errors, GLBP_AT(path, http[i]),
                                 "applies to HTTP checks only: remove it");
     for (size_t i = 5; i < sizeof(http) / sizeof(*http) && is_http && !is_https; i++)
         if (given(draft, http[i]))
-            glbp_errors_add_key(mistakes, GLBP_AT(path, http[i]),
+            glbp_errors_add_key(errors, GLBP_AT(path, http[i]),
                                 "applies to https:// URLs only: remove it");
     if (given(draft, "drain") && draft->check.kind != GLBP_CHECK_FILE)
-        glbp_errors_add_key(mistakes, GLBP_AT(path, "drain"),
+        glbp_errors_add_key(errors, GLBP_AT(path, "drain"),
                             "applies to file checks only: remove it");
     if (draft->check.drain && given(draft, "decrement"))
         glbp_errors_add_key(
-            mistakes, GLBP_AT(path, "decrement"),
+            errors, GLBP_AT(path, "decrement"),
             "a check either drains or lowers the weight: remove drain or decrement");
 }
 
 /* Validates a check's URL. Unlike a published URL, it may have a query. */
-static const char *judge_http(const char *url)
+static const char *validate_http_url(const char *url)
 {
     size_t len = strcspn(url, "?");
     for (const char *c = url; *c != '\0'; c++)
@@ -57,8 +57,8 @@ static const char *judge_http(const char *url)
     return glbp_value_url(bare);
 }
 
-static void settle_url(struct glbp_check_draft *draft, const struct glbp_path *path,
-                       struct glbp_errors *mistakes)
+static void finalize_url(struct glbp_check_draft *draft, const struct glbp_path *path,
+                         struct glbp_errors *errors)
 {
     bool is_tcp = strncmp(draft->url, "tcp:", 4) == 0;
     bool is_http = strncmp(draft->url, "http:", 5) == 0 || strncmp(draft->url, "https:", 6) == 0;
@@ -67,59 +67,59 @@ static void settle_url(struct glbp_check_draft *draft, const struct glbp_path *p
     if (is_tcp)
         why = glbp_value_tcp(draft->url);
     else
-        why = is_http ? judge_http(draft->url)
+        why = is_http ? validate_http_url(draft->url)
                       : "is not a URL to check: begin it with http://, https:// or tcp://";
     if (why != NULL)
-        glbp_errors_add_text(mistakes, GLBP_AT(path, "url"), draft->url, "%s", why);
+        glbp_errors_add_text(errors, GLBP_AT(path, "url"), draft->url, "%s", why);
 }
 
-static void settle_exec(struct glbp_check_draft *draft, const struct glbp_path *path,
-                        struct glbp_errors *mistakes)
+static void finalize_exec(struct glbp_check_draft *draft, const struct glbp_path *path,
+                          struct glbp_errors *errors)
 {
     struct glbp_check_config *check = &draft->check;
     const char *program = draft->exec.n > 0 ? draft->exec.items[0] : NULL;
     const char *why = program != NULL ? glbp_value_path(program, PATH_MAX - 1) : NULL;
     check->kind = GLBP_CHECK_EXEC;
-    if (draft->exec.n == 0 && !glbp_errors_has(mistakes, path))
-        glbp_errors_add(mistakes, path, "is empty: begin it with the path of a program");
+    if (draft->exec.n == 0 && !glbp_errors_has(errors, path))
+        glbp_errors_add(errors, path, "is empty: begin it with the path of a program");
     if (why != NULL)
-        glbp_errors_add_text(mistakes, GLBP_AT_INDEX(path, 0), program, "%s", why);
+        glbp_errors_add_text(errors, GLBP_AT_INDEX(path, 0), program, "%s", why);
     if (program != NULL)
-        check->target = glbp_errors_copy(mistakes, program);
+        check->target = glbp_errors_copy(errors, program);
     check->argv = draft->exec.items;
     check->argv_n = draft->exec.n;
     draft->exec = (struct glbp_texts){0};
 }
 
 /* Sets the check's kind and target. */
-static void settle_target(struct glbp_check_draft *draft, const struct glbp_path *path,
-                          struct glbp_errors *mistakes)
+static void finalize_target(struct glbp_check_draft *draft, const struct glbp_path *path,
+                            struct glbp_errors *errors)
 {
     struct glbp_check_config *check = &draft->check;
     int targets = given(draft, "url") + given(draft, "file") + given(draft, "exec");
     if (targets > 1)
         glbp_errors_add(
-            mistakes, path,
+            errors, path,
             "has more than one of \"url\", \"file\" and \"exec\": use one check for each");
     if (given(draft, "exec")) {
-        settle_exec(draft, GLBP_AT(path, "exec"), mistakes);
+        finalize_exec(draft, GLBP_AT(path, "exec"), errors);
     } else if (given(draft, "file")) {
         check->kind = GLBP_CHECK_FILE;
         check->target = draft->file;
         draft->file = NULL;
     } else if (draft->url != NULL) {
-        settle_url(draft, path, mistakes);
-        check->target = glbp_errors_copy(mistakes, draft->url);
+        finalize_url(draft, path, errors);
+        check->target = glbp_errors_copy(errors, draft->url);
     } else if (draft->json == NULL) { /* the default check; glbp_ownaddr_apply() sets its URL */
-        check->target = glbp_errors_copy(mistakes, "");
+        check->target = glbp_errors_copy(errors, "");
     } else if (targets == 0) {
-        glbp_errors_add(mistakes, path, "has no \"url\", \"file\" or \"exec\": add one");
+        glbp_errors_add(errors, path, "has no \"url\", \"file\" or \"exec\": add one");
     }
 }
 
 /* A timeout may exceed the interval (the next run waits); the fast interval must not. */
-static void settle_times(struct glbp_check_draft *draft, const struct glbp_path *path,
-                         struct glbp_errors *mistakes)
+static void finalize_times(struct glbp_check_draft *draft, const struct glbp_path *path,
+                           struct glbp_errors *errors)
 {
     struct glbp_check_config *check = &draft->check;
     if (check->timeout_ms == 0)
@@ -128,8 +128,8 @@ static void settle_times(struct glbp_check_draft *draft, const struct glbp_path 
     if (check->fast_interval_ms == 0)
         check->fast_interval_ms = check->interval_ms / 4;
     else if (check->fast_interval_ms > check->interval_ms &&
-             !glbp_errors_has(mistakes, GLBP_AT(path, "interval_ms")))
-        glbp_errors_add(mistakes, GLBP_AT(path, "fast_interval_ms"),
+             !glbp_errors_has(errors, GLBP_AT(path, "interval_ms")))
+        glbp_errors_add(errors, GLBP_AT(path, "fast_interval_ms"),
                         "must be at most interval_ms (%" PRIu32 "), not %" PRIu32,
                         check->interval_ms, check->fast_interval_ms);
 }
@@ -144,22 +144,22 @@ static bool is_header(const char *text)
 }
 
 /* Runs for every kind of check; the others ignore these fields. */
-static void settle_http(struct glbp_check_draft *draft, const struct glbp_path *path,
-                        struct glbp_errors *mistakes)
+static void finalize_http(struct glbp_check_draft *draft, const struct glbp_path *path,
+                          struct glbp_errors *errors)
 {
     struct glbp_check_config *check = &draft->check;
     if (check->body != NULL && !given(draft, "method"))
         check->method = GLBP_METHOD_GET;
     if (check->body != NULL && check->method == GLBP_METHOD_HEAD)
-        glbp_errors_add(mistakes, GLBP_AT(path, "body"),
+        glbp_errors_add(errors, GLBP_AT(path, "body"),
                         "cannot match: a response to HEAD has no body; set method to GET");
     for (size_t i = 0; i < draft->headers.n; i++)
         if (draft->headers.items[i] != NULL && !is_header(draft->headers.items[i]))
-            glbp_errors_add(mistakes, GLBP_AT_INDEX(GLBP_AT(path, "headers"), i),
+            glbp_errors_add(errors, GLBP_AT_INDEX(GLBP_AT(path, "headers"), i),
                             /* May be secret: not quoted. */
                             "is not a header: write \"Name: value\"");
     if (check->ca != NULL && access(check->ca, R_OK) != 0)
-        glbp_errors_add_text(mistakes, GLBP_AT(path, "ca"), check->ca, "cannot be read: %s",
+        glbp_errors_add_text(errors, GLBP_AT(path, "ca"), check->ca, "cannot be read: %s",
                              strerror(errno));
     check->headers = draft->headers.items;
     check->headers_n = draft->headers.n;
@@ -170,37 +170,37 @@ static void settle_http(struct glbp_check_draft *draft, const struct glbp_path *
 }
 
 /* Names must be unique, because a reload matches checks by name. */
-static void settle_name(struct glbp_check_draft *drafts, size_t i, const struct glbp_path *path,
-                        struct glbp_errors *mistakes)
+static void finalize_name(struct glbp_check_draft *drafts, size_t i, const struct glbp_path *path,
+                          struct glbp_errors *errors)
 {
     struct glbp_check_config *check = &drafts[i].check;
     if (check->name == NULL && drafts[i].json == NULL)
-        check->name = glbp_errors_copy(mistakes, "health");
+        check->name = glbp_errors_copy(errors, "health");
     else if (check->name == NULL && asprintf(&check->name, "check%zu", i + 1) < 0) {
         check->name = NULL;
-        mistakes->no_memory = true;
+        errors->no_memory = true;
     }
     for (size_t j = 0; j < i; j++) {
         if (check->name != NULL && drafts[j].check.name != NULL &&
             strcmp(check->name, drafts[j].check.name) == 0) {
-            glbp_errors_add_text(mistakes, GLBP_AT(path, "name"), check->name,
+            glbp_errors_add_text(errors, GLBP_AT(path, "name"), check->name,
                                  "is the name of checks[%zu], too: give each check its own", j);
             return;
         }
     }
 }
 
-static void settle_check(struct glbp_group_draft *group, size_t i, const struct glbp_path *path,
-                         struct glbp_errors *mistakes)
+static void finalize_check(struct glbp_group_draft *group, size_t i, const struct glbp_path *path,
+                           struct glbp_errors *errors)
 {
     struct glbp_check_draft *drafts = group->checks.items;
     struct glbp_check_draft *draft = &drafts[i];
-    settle_name(drafts, i, path, mistakes);
-    settle_target(draft, path, mistakes);
+    finalize_name(drafts, i, path, errors);
+    finalize_target(draft, path, errors);
     if (draft->check.target != NULL)
-        check_keys(draft, path, mistakes);
-    settle_times(draft, path, mistakes);
-    settle_http(draft, path, mistakes);
+        reject_inapplicable_settings(draft, path, errors);
+    finalize_times(draft, path, errors);
+    finalize_http(draft, path, errors);
     /* Two refresh intervals let clients follow the previous weight change. */
     draft->check.load_ms = 2 * group->section.core.refresh_ms;
     if (draft->check.drain)
@@ -210,16 +210,16 @@ static void settle_check(struct glbp_group_draft *group, size_t i, const struct 
 }
 
 void glbp_rules_checks(struct glbp_group_draft *group, const struct glbp_path *path,
-                       struct glbp_errors *mistakes)
+                       struct glbp_errors *errors)
 {
     struct glbp_check_draft *drafts = group->checks.items;
     struct glbp_group_section *section = &group->section;
     for (size_t i = 0; i < group->checks.n; i++)
         if (drafts[i].json == NULL || json_is_object(drafts[i].json))
-            settle_check(group, i, GLBP_AT_INDEX(GLBP_AT(path, "checks"), i), mistakes);
+            finalize_check(group, i, GLBP_AT_INDEX(GLBP_AT(path, "checks"), i), errors);
     section->checks = calloc(group->checks.n + 1, sizeof(*section->checks));
     if (section->checks == NULL) {
-        mistakes->no_memory = true;
+        errors->no_memory = true;
         return;
     }
     section->checks_n = group->checks.n;

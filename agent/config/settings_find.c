@@ -5,8 +5,8 @@
 
 #include "agent/config/settings.h"
 
-#define WORD_MAX 40 /* longer than any setting's name */
-#define FAR_MAX  4  /* the largest edit distance of a suggestion */
+#define WORD_MAX     40 /* longer than any setting's name */
+#define DISTANCE_MAX 4  /* the largest edit distance of a suggestion */
 
 const struct glbp_setting *glbp_settings_find(const char *prefix, const char *key)
 {
@@ -79,8 +79,8 @@ const char *glbp_settings_suggest(const char *prefix, const char *key)
     size_t prefix_len = strlen(prefix);
     size_t least = strlen(key) / 3 + 1;
     const char *best = NULL;
-    if (least > FAR_MAX)
-        least = FAR_MAX;
+    if (least > DISTANCE_MAX)
+        least = DISTANCE_MAX;
     for (size_t i = 0; i < glbp_settings_n; i++) {
         const char *path = glbp_settings[i].path;
         if (strncmp(path, prefix, prefix_len) != 0 || strchr(path + prefix_len, '.') != NULL)

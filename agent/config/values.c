@@ -227,7 +227,7 @@ bool glbp_value_is_address(const char *host, struct glbp_addr *ret)
 }
 
 /* Validates a host. One with only digits and dots, or with a colon, must be a valid address. */
-static const char *host_mistake(const char *host)
+static const char *validate_host(const char *host)
 {
     struct glbp_addr addr;
     if (glbp_value_is_address(host, &addr))
@@ -288,7 +288,7 @@ const char *glbp_value_endpoint(const char *text, char *ret_host, int *ret_port)
     char host[GLBP_HOST_SIZE];
     memcpy(host, begin, len);
     host[len] = '\0';
-    const char *why = host_mistake(host);
+    const char *why = validate_host(host);
     if (why != NULL)
         return why;
     if (port_text != NULL && !read_port(port_text, &port))
@@ -329,14 +329,14 @@ const char *glbp_value_prefix(const char *text, struct glbp_addr *ret, unsigned 
     const char *digits = text[len] == '/' ? text + len + 1 : NULL;
     if (!glbp_addr_parse(text, len, ret))
         return wrong;
-    unsigned most = memchr(text, ':', len) == NULL ? 32 : 128;
-    unsigned long bits = most;
+    unsigned max_bits = memchr(text, ':', len) == NULL ? 32 : 128;
+    unsigned long bits = max_bits;
     if (digits != NULL) {
         size_t n = strspn(digits, "0123456789");
         bits = strtoul(digits, NULL, 10);
-        if (n == 0 || n > 3 || digits[n] != '\0' || bits > most)
+        if (n == 0 || n > 3 || digits[n] != '\0' || bits > max_bits)
             return wrong;
     }
-    *ret_bits = 128 - most + (unsigned)bits;
+    *ret_bits = 128 - max_bits + (unsigned)bits;
     return NULL;
 }

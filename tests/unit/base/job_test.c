@@ -45,7 +45,7 @@ static struct glbp_jobs *begin(void)
     return jobs;
 }
 
-START_TEST(a_job_is_done_on_the_loop)
+START_TEST(job_completes_on_loop_thread)
 {
     uv_thread_t self = uv_thread_self();
     begin();
@@ -60,7 +60,7 @@ START_TEST(a_job_is_done_on_the_loop)
 END_TEST
 
 /* The loop exits while the job hangs, and the job is dropped when it finishes. */
-START_TEST(a_job_that_hangs_holds_no_loop_up)
+START_TEST(hanging_job_does_not_block_loop_exit)
 {
     glbp_jobs_close(begin());
     uv_run(&loop, UV_RUN_DEFAULT);
@@ -76,7 +76,7 @@ START_TEST(a_job_that_hangs_holds_no_loop_up)
 END_TEST
 
 /* The job has finished, but its result is still queued. */
-START_TEST(a_job_that_waits_to_be_done_is_dropped)
+START_TEST(undelivered_job_is_dropped_on_close)
 {
     struct glbp_jobs *jobs = begin();
     uv_sem_post(&gate);
@@ -93,9 +93,9 @@ START_TEST(a_job_that_waits_to_be_done_is_dropped)
 }
 END_TEST
 
-#define IN_A_ROW 20
+#define JOBS 20
 
-static uv_thread_t worked_on[IN_A_ROW];
+static uv_thread_t worked_on[JOBS];
 static int done_n;
 
 static void note_thread(struct glbp_job *job)
@@ -106,7 +106,7 @@ static void note_thread(struct glbp_job *job)
 
 static void begin_again(struct glbp_job *job)
 {
-    if (++done_n == IN_A_ROW) {
+    if (++done_n == JOBS) {
         glbp_jobs_close(job->jobs);
         free(job);
         return;
@@ -115,7 +115,7 @@ static void begin_again(struct glbp_job *job)
     ck_assert_int_eq(glbp_jobs_run(job->jobs, job), 0);
 }
 
-START_TEST(a_thread_does_one_job_after_the_other)
+START_TEST(idle_thread_is_reused)
 {
     struct glbp_job *job = calloc(1, sizeof(*job));
     int again = 0;
@@ -127,9 +127,9 @@ START_TEST(a_thread_does_one_job_after_the_other)
     ck_assert_int_eq(glbp_jobs_run(jobs, job), 0);
     uv_run(&loop, UV_RUN_DEFAULT);
     ck_assert_int_eq(uv_loop_close(&loop), 0);
-    for (int i = 1; i < IN_A_ROW; i++)
+    for (int i = 1; i < JOBS; i++)
         again += uv_thread_equal(&worked_on[i - 1], &worked_on[i]) != 0;
-    ck_assert_int_gt(again, IN_A_ROW / 2);
+    ck_assert_int_gt(again, JOBS / 2);
 }
 END_TEST
 
@@ -138,10 +138,10 @@ Suite *job_suite(void)
     Suite *suite = suite_create("job");
     TCase *tcase = tcase_create("job");
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, a_job_is_done_on_the_loop);
-    tcase_add_test(tcase, a_job_that_hangs_holds_no_loop_up);
-    tcase_add_test(tcase, a_job_that_waits_to_be_done_is_dropped);
-    tcase_add_test(tcase, a_thread_does_one_job_after_the_other);
+    tcase_add_test(tcase, job_completes_on_loop_thread);
+    tcase_add_test(tcase, hanging_job_does_not_block_loop_exit);
+    tcase_add_test(tcase, undelivered_job_is_dropped_on_close);
+    tcase_add_test(tcase, idle_thread_is_reused);
     suite_add_tcase(suite, tcase);
     return suite;
 }

@@ -25,7 +25,7 @@ _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
 
 /* ---- formatting ---- */
 
-START_TEST(text_line)
+START_TEST(text_line_is_formatted_and_escaped)
 {
     char line[GLBP_LOG_LINE_SIZE];
     size_t len = glbp_log_line(WALL_MS, 4, "CONFIG", "a\nb \x1b[31m \\ \x80", false, line);
@@ -59,7 +59,7 @@ START_TEST(only_printable_utf8_is_kept)
 END_TEST
 
 /* Any oversized text gives one line of valid JSON, truncated with an ellipsis. */
-START_TEST(longest_line)
+START_TEST(long_text_is_truncated)
 {
     char text[5000];
     char line[GLBP_LOG_LINE_SIZE];
@@ -70,8 +70,8 @@ START_TEST(longest_line)
                           sizeof(line) - 1);
         json_t *json = json_loads(line, JSON_REJECT_DUPLICATES, NULL);
         ck_assert_ptr_nonnull(json);
-        const char *said = json_string_value(json_object_get(json, "text"));
-        ck_assert_str_eq(said + strlen(said) - 3, "...");
+        const char *message = json_string_value(json_object_get(json, "text"));
+        ck_assert_str_eq(message + strlen(message) - 3, "...");
         ck_assert_ptr_null(strpbrk(line, "\n\x1b"));
         json_decref(json);
     }
@@ -152,7 +152,7 @@ START_TEST(event_as_json)
 END_TEST
 
 /* Every kind and reason gives valid JSON, even with states out of range. */
-START_TEST(every_event)
+START_TEST(every_event_gives_valid_json)
 {
     for (int kind = 0; kind < GLBP_EVENT_KINDS; kind++) {
         for (int reason = 0; reason < GLBP_REASON_COUNT; reason++) {
@@ -206,7 +206,7 @@ static size_t count(const char *text, const char *word)
     return n;
 }
 
-START_TEST(levels)
+START_TEST(level_filters_lines)
 {
     struct glbp_event debug = event(GLBP_EV_STATE); /* severity 6 */
     catch_stderr();
@@ -235,7 +235,7 @@ START_TEST(levels)
 }
 END_TEST
 
-START_TEST(journald)
+START_TEST(priority_prefix_is_only_for_journal)
 {
     catch_stderr();
     struct stat st;
@@ -266,7 +266,7 @@ static void log_lines(int from, int n)
 }
 
 /* Repeats within 10 s are suppressed, and the next line reports their number. */
-START_TEST(one_line_a_cause)
+START_TEST(repeated_lines_are_rate_limited)
 {
     struct glbp_log_limit limit = {0};
     catch_stderr();
@@ -289,7 +289,7 @@ START_TEST(one_line_a_cause)
 END_TEST
 
 /* With stderr blocked, the caller continues, and every line is either written or counted. */
-START_TEST(blocked_pipe)
+START_TEST(blocked_stderr_drops_and_counts_lines)
 {
     catch_stderr();
     ck_assert_int_eq(glbp_log_start(6, false), 0);
@@ -314,7 +314,7 @@ START_TEST(blocked_pipe)
 END_TEST
 
 /* With stderr blocked forever, stopping times out and later calls do not block. */
-START_TEST(pipe_blocked_for_ever)
+START_TEST(stop_times_out_on_blocked_stderr)
 {
     uint64_t begun_ms = glbp_clock_mono_ms();
     catch_stderr();
@@ -327,7 +327,7 @@ START_TEST(pipe_blocked_for_ever)
 }
 END_TEST
 
-START_TEST(reader_gone)
+START_TEST(closed_pipe_does_not_kill_process)
 {
     catch_stderr();
     close(ends[0]);
@@ -337,7 +337,7 @@ START_TEST(reader_gone)
 }
 END_TEST
 
-START_TEST(shared_non_blocking_pipe)
+START_TEST(non_blocking_pipe_loses_no_lines)
 {
     catch_stderr();
     ck_assert_int_eq(fcntl(STDERR_FILENO, F_SETFL, O_NONBLOCK), 0);
@@ -360,7 +360,7 @@ static void *log_many(void *arg)
     return NULL;
 }
 
-START_TEST(many_threads)
+START_TEST(concurrent_lines_stay_intact)
 {
     int from[4] = {10000, 20000, 30000, 40000};
     static bool seen[50000];
@@ -394,21 +394,21 @@ int main(void)
     TCase *tcase = tcase_create("log");
     SRunner *runner = srunner_create(suite);
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, text_line);
+    tcase_add_test(tcase, text_line_is_formatted_and_escaped);
     tcase_add_loop_test(tcase, only_printable_utf8_is_kept, 0,
                         sizeof(encodings) / sizeof(encodings[0]));
-    tcase_add_test(tcase, longest_line);
+    tcase_add_test(tcase, long_text_is_truncated);
     tcase_add_test(tcase, event_as_text);
     tcase_add_test(tcase, event_as_json);
-    tcase_add_test(tcase, every_event);
-    tcase_add_test(tcase, one_line_a_cause);
-    tcase_add_test(tcase, levels);
-    tcase_add_test(tcase, journald);
-    tcase_add_test(tcase, blocked_pipe);
-    tcase_add_test(tcase, pipe_blocked_for_ever);
-    tcase_add_test(tcase, reader_gone);
-    tcase_add_test(tcase, shared_non_blocking_pipe);
-    tcase_add_test(tcase, many_threads);
+    tcase_add_test(tcase, every_event_gives_valid_json);
+    tcase_add_test(tcase, repeated_lines_are_rate_limited);
+    tcase_add_test(tcase, level_filters_lines);
+    tcase_add_test(tcase, priority_prefix_is_only_for_journal);
+    tcase_add_test(tcase, blocked_stderr_drops_and_counts_lines);
+    tcase_add_test(tcase, stop_times_out_on_blocked_stderr);
+    tcase_add_test(tcase, closed_pipe_does_not_kill_process);
+    tcase_add_test(tcase, non_blocking_pipe_loses_no_lines);
+    tcase_add_test(tcase, concurrent_lines_stay_intact);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);

@@ -23,7 +23,7 @@ static void close_both(void)
     rig_close();
 }
 
-START_TEST(a_bff_is_up_after_rise_good_answers)
+START_TEST(gateway_is_up_after_rise_successes)
 {
     rig_add_http(0, "health", server.port);
     rig_start();
@@ -44,7 +44,7 @@ START_TEST(a_bff_is_up_after_rise_good_answers)
 }
 END_TEST
 
-START_TEST(a_bff_that_is_down_at_the_start_never_was_eligible)
+START_TEST(gateway_down_at_startup_is_never_healthy)
 {
     char url[64];
     snprintf(url, sizeof(url), "http://127.0.0.1:%u/health", server_free_port());
@@ -62,7 +62,7 @@ START_TEST(a_bff_that_is_down_at_the_start_never_was_eligible)
 }
 END_TEST
 
-START_TEST(a_bff_that_fails_goes_down_after_fall_and_comes_back_after_rise)
+START_TEST(verdict_follows_fall_and_rise)
 {
     struct glbp_check_config *config = rig_add_http(0, "health", server.port);
     unsigned runs;
@@ -84,7 +84,7 @@ START_TEST(a_bff_that_fails_goes_down_after_fall_and_comes_back_after_rise)
 }
 END_TEST
 
-START_TEST(a_check_settled_runs_at_its_interval_and_a_changing_one_fast)
+START_TEST(fast_interval_applies_only_while_unsettled)
 {
     struct glbp_check_config *config = rig_add_http(0, "health", server.port);
     unsigned runs;
@@ -103,7 +103,7 @@ START_TEST(a_check_settled_runs_at_its_interval_and_a_changing_one_fast)
 }
 END_TEST
 
-START_TEST(every_run_makes_a_connection_of_its_own)
+START_TEST(every_run_uses_new_connection)
 {
     rig_add_http(0, "health", server.port)->interval_ms = 100;
     rig_start();
@@ -139,7 +139,7 @@ START_TEST(no_redirect_is_followed)
 }
 END_TEST
 
-START_TEST(a_redirect_may_be_what_is_expected)
+START_TEST(redirect_status_can_be_expected)
 {
     static uint32_t expect[] = {200, 301};
     struct glbp_check_config *config = rig_add_http(0, "health", server.port);
@@ -154,7 +154,7 @@ START_TEST(a_redirect_may_be_what_is_expected)
 }
 END_TEST
 
-START_TEST(a_redirect_to_a_file_is_not_followed_either)
+START_TEST(redirect_to_file_is_not_followed)
 {
     server.head = "HTTP/1.1 302 Found\r\nLocation: file:///etc/passwd\r\nContent-Length: 0\r\n\r\n";
     rig_add_http(0, "health", server.port);
@@ -177,7 +177,7 @@ START_TEST(head_falls_back_to_get_and_remembers_it)
 }
 END_TEST
 
-START_TEST(head_ends_with_the_header_whatever_length_it_promises)
+START_TEST(head_ignores_content_length)
 {
     rig_add_http(0, "health", server.port)->timeout_ms = 5000;
     server.head = "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n";
@@ -186,7 +186,7 @@ START_TEST(head_ends_with_the_header_whatever_length_it_promises)
 }
 END_TEST
 
-START_TEST(a_silent_bff_fails_at_the_time_out)
+START_TEST(unresponsive_gateway_fails_at_timeout)
 {
     struct glbp_check_config *config = rig_add_http(0, "health", server.port);
     config->timeout_ms = 300;
@@ -203,7 +203,7 @@ START_TEST(a_silent_bff_fails_at_the_time_out)
 }
 END_TEST
 
-START_TEST(many_silences_leak_nothing)
+START_TEST(timeouts_leak_no_descriptors)
 {
     struct glbp_check_config *config = rig_add_http(0, "health", server.port);
     unsigned before;
@@ -218,7 +218,7 @@ START_TEST(many_silences_leak_nothing)
 }
 END_TEST
 
-START_TEST(a_bff_that_hangs_up_fails)
+START_TEST(close_without_response_fails)
 {
     server.hang_up = true;
     rig_add_http(0, "health", server.port);
@@ -228,7 +228,7 @@ START_TEST(a_bff_that_hangs_up_fails)
 }
 END_TEST
 
-START_TEST(a_body_without_end_is_cut_off)
+START_TEST(endless_body_is_truncated)
 {
     struct glbp_check_config *config = rig_add_http(0, "health", server.port);
     config->method = GLBP_METHOD_GET;
@@ -242,7 +242,7 @@ START_TEST(a_body_without_end_is_cut_off)
 }
 END_TEST
 
-START_TEST(a_header_without_end_fails)
+START_TEST(endless_header_fails)
 {
     server.head = "HTTP/1.1 200 OK\r\n";
     server.endless = true;
@@ -280,7 +280,7 @@ START_TEST(a_body_is_searched_for_the_text)
 }
 END_TEST
 
-START_TEST(options_and_headers)
+START_TEST(options_method_and_headers_are_sent)
 {
     static char first[] = "Host: shop.example.com";
     static char second[] = "Authorization: Bearer x";
@@ -298,7 +298,7 @@ START_TEST(options_and_headers)
 }
 END_TEST
 
-START_TEST(the_environment_names_no_proxy)
+START_TEST(proxy_variables_are_ignored)
 {
     struct server proxy;
     server_open(&proxy, &rig.loop);
@@ -313,7 +313,7 @@ START_TEST(the_environment_names_no_proxy)
 }
 END_TEST
 
-START_TEST(the_latency_is_smoothed_over_good_answers)
+START_TEST(latency_is_moving_average)
 {
     unsigned runs;
     rig_add_http(0, "health", server.port)->interval_ms = 50;
@@ -365,28 +365,28 @@ Suite *check_http_suite(void)
     TCase *tcase = tcase_create("http");
     tcase_add_checked_fixture(tcase, open_both, close_both);
     tcase_set_timeout(tcase, 300);
-    tcase_add_test(tcase, a_bff_is_up_after_rise_good_answers);
-    tcase_add_test(tcase, a_bff_that_is_down_at_the_start_never_was_eligible);
-    tcase_add_test(tcase, a_bff_that_fails_goes_down_after_fall_and_comes_back_after_rise);
-    tcase_add_test(tcase, a_check_settled_runs_at_its_interval_and_a_changing_one_fast);
-    tcase_add_test(tcase, every_run_makes_a_connection_of_its_own);
+    tcase_add_test(tcase, gateway_is_up_after_rise_successes);
+    tcase_add_test(tcase, gateway_down_at_startup_is_never_healthy);
+    tcase_add_test(tcase, verdict_follows_fall_and_rise);
+    tcase_add_test(tcase, fast_interval_applies_only_while_unsettled);
+    tcase_add_test(tcase, every_run_uses_new_connection);
     tcase_add_loop_test(tcase, no_redirect_is_followed, 0, 4);
-    tcase_add_test(tcase, a_redirect_may_be_what_is_expected);
-    tcase_add_test(tcase, a_redirect_to_a_file_is_not_followed_either);
+    tcase_add_test(tcase, redirect_status_can_be_expected);
+    tcase_add_test(tcase, redirect_to_file_is_not_followed);
     tcase_add_loop_test(tcase, head_falls_back_to_get_and_remembers_it, 0, 2);
-    tcase_add_test(tcase, head_ends_with_the_header_whatever_length_it_promises);
-    tcase_add_test(tcase, a_silent_bff_fails_at_the_time_out);
-    tcase_add_test(tcase, many_silences_leak_nothing);
-    tcase_add_test(tcase, a_bff_that_hangs_up_fails);
-    tcase_add_test(tcase, a_body_without_end_is_cut_off);
-    tcase_add_test(tcase, a_header_without_end_fails);
+    tcase_add_test(tcase, head_ignores_content_length);
+    tcase_add_test(tcase, unresponsive_gateway_fails_at_timeout);
+    tcase_add_test(tcase, timeouts_leak_no_descriptors);
+    tcase_add_test(tcase, close_without_response_fails);
+    tcase_add_test(tcase, endless_body_is_truncated);
+    tcase_add_test(tcase, endless_header_fails);
     tcase_add_loop_test(tcase, a_body_is_searched_for_the_text, 0,
                         sizeof(bodies) / sizeof(bodies[0]));
     tcase_add_loop_test(tcase, statuses_of_head_and_get_decide_the_verdict, 0,
                         sizeof(statuses) / sizeof(statuses[0]));
-    tcase_add_test(tcase, options_and_headers);
-    tcase_add_test(tcase, the_environment_names_no_proxy);
-    tcase_add_test(tcase, the_latency_is_smoothed_over_good_answers);
+    tcase_add_test(tcase, options_method_and_headers_are_sent);
+    tcase_add_test(tcase, proxy_variables_are_ignored);
+    tcase_add_test(tcase, latency_is_moving_average);
     suite_add_tcase(suite, tcase);
     return suite;
 }

@@ -24,14 +24,14 @@ static void reload(void)
 }
 
 /* Replaces all checks of group 0 with one. Takes effect at the next reload. */
-static struct glbp_check_config *only(const char *name, enum glbp_check_kind kind,
-                                      const char *target)
+static struct glbp_check_config *replace_checks(const char *name, enum glbp_check_kind kind,
+                                                const char *target)
 {
     rig.groups[0].checks_n = 0;
     return rig_add(0, name, kind, target);
 }
 
-START_TEST(a_reload_that_changes_nothing_tells_nothing)
+START_TEST(unchanged_reload_reports_nothing)
 {
     unsigned healths;
     rig_add_http(0, "health", server.port)->interval_ms = 5000;
@@ -74,14 +74,14 @@ START_TEST(a_check_keeps_its_verdict_by_name_and_takes_new_values)
 }
 END_TEST
 
-START_TEST(checks_come_and_go)
+START_TEST(reload_adds_and_removes_checks)
 {
     unsigned runs;
     rig_add_http(0, "old", server.port)->interval_ms = 50;
     rig_add(0, "stays", GLBP_CHECK_FILE, "/nowhere/at/all");
     rig_start();
     rig_until(9000, rig_is("old", GLBP_VERDICT_UP) && rig_is("stays", GLBP_VERDICT_UP));
-    only("new", GLBP_CHECK_HTTP, rig_url(server.port, ""));
+    replace_checks("new", GLBP_CHECK_HTTP, rig_url(server.port, ""));
     rig_add(0, "stays", GLBP_CHECK_FILE, "/nowhere/at/all");
     reload();
     rig_until(9000, rig_runs("new") > 0);
@@ -96,7 +96,7 @@ START_TEST(checks_come_and_go)
 }
 END_TEST
 
-START_TEST(a_check_that_joins_a_judged_group_counts_from_its_verdict_on)
+START_TEST(added_check_counts_from_first_verdict)
 {
     rig_add_http(0, "health", server.port);
     rig_start();
@@ -111,7 +111,7 @@ START_TEST(a_check_that_joins_a_judged_group_counts_from_its_verdict_on)
 }
 END_TEST
 
-START_TEST(new_verdicts_asked_for_before_the_first_ones_are_told)
+START_TEST(renewal_before_first_verdict_is_acknowledged)
 {
     server.head = NULL;
     rig_add_http(0, "health", server.port);
@@ -124,7 +124,7 @@ START_TEST(new_verdicts_asked_for_before_the_first_ones_are_told)
 }
 END_TEST
 
-START_TEST(a_check_that_joins_a_group_without_any_withholds_nothing)
+START_TEST(adding_first_check_keeps_gateway_in_rotation)
 {
     rig_start();
     rig_until(9000, rig.healths[0] == 1);
@@ -152,7 +152,7 @@ START_TEST(a_reload_before_the_first_verdicts_still_waits_for_them)
 END_TEST
 
 /* Renaming a failing check neither restores the weight nor clears a drain. */
-START_TEST(a_check_that_is_down_is_renamed)
+START_TEST(renamed_failing_check_keeps_penalty)
 {
     server.head = SERVER_503;
     rig_add_http(0, "health", server.port);
@@ -160,7 +160,7 @@ START_TEST(a_check_that_is_down_is_renamed)
     rig_start();
     rig_until(9000, rig.health[0].decrement == 10 && rig.health[0].drain);
     server.head = SERVER_OK_HEAD;
-    only("renamed", GLBP_CHECK_HTTP, rig_url(server.port, "/health"))->rise = 4;
+    replace_checks("renamed", GLBP_CHECK_HTTP, rig_url(server.port, "/health"))->rise = 4;
     rig_add(0, "stop", GLBP_CHECK_FILE, "/")->drain = true;
     reload();
     reload();
@@ -173,7 +173,7 @@ START_TEST(a_check_that_is_down_is_renamed)
 }
 END_TEST
 
-START_TEST(another_url_keeps_the_verdict_until_it_has_its_own)
+START_TEST(changed_url_keeps_verdict_but_resets_streak)
 {
     rig_add_http(0, "health", server.port);
     rig_start();
@@ -187,7 +187,7 @@ START_TEST(another_url_keeps_the_verdict_until_it_has_its_own)
     server_open(&second, &rig.loop);
     second.head = SERVER_503;
     struct glbp_check_config *check =
-        only("health", GLBP_CHECK_HTTP, rig_url(second.port, "/health"));
+        replace_checks("health", GLBP_CHECK_HTTP, rig_url(second.port, "/health"));
     check->fall = 3;
     reload();
     rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN));
@@ -196,13 +196,13 @@ START_TEST(another_url_keeps_the_verdict_until_it_has_its_own)
 }
 END_TEST
 
-START_TEST(a_run_under_way_goes_with_its_question)
+START_TEST(changed_target_cancels_current_run)
 {
     server.head = NULL;
     rig_add_http(0, "x", server.port)->timeout_ms = 60000;
     rig_start();
     rig_until(9000, server.requests == 1);
-    only("x", GLBP_CHECK_FILE, "/nowhere/at/all");
+    replace_checks("x", GLBP_CHECK_FILE, "/nowhere/at/all");
     reload();
     rig_until(9000, rig_is("x", GLBP_VERDICT_UP));
     ck_assert_str_eq(rig_check("x")->text, "absent");
@@ -210,7 +210,7 @@ START_TEST(a_run_under_way_goes_with_its_question)
 }
 END_TEST
 
-START_TEST(a_run_under_way_survives_other_decrements)
+START_TEST(changed_decrement_keeps_current_run)
 {
     server.delay_ms = 300;
     rig_add_http(0, "health", server.port)->interval_ms = 60000;
@@ -225,7 +225,7 @@ START_TEST(a_run_under_way_survives_other_decrements)
 END_TEST
 
 /* The reload comes before (case 0) or after (case 1) the hanging stat() times out. */
-START_TEST(a_file_system_that_hangs_does_not_follow_to_a_url)
+START_TEST(hung_file_check_can_become_http_check)
 {
     rig_add(0, "x", GLBP_CHECK_FILE, RIG_HANGING_PATH)->timeout_ms = _i == 0 ? 60000 : 100;
     rig_start();
@@ -233,7 +233,7 @@ START_TEST(a_file_system_that_hangs_does_not_follow_to_a_url)
     if (_i == 1)
         rig_until(9000, strstr(rig_check("x")->text, "file system does not respond") != NULL);
     server.head = NULL;
-    only("x", GLBP_CHECK_HTTP, rig_url(server.port, ""))->timeout_ms = 100;
+    replace_checks("x", GLBP_CHECK_HTTP, rig_url(server.port, ""))->timeout_ms = 100;
     reload();
     rig_until(9000, rig_is("x", GLBP_VERDICT_DOWN));
     ck_assert_str_eq(rig_check("x")->text, "no response within 100 ms");
@@ -247,7 +247,7 @@ START_TEST(a_file_system_that_hangs_does_not_follow_to_a_url)
 }
 END_TEST
 
-START_TEST(one_thread_hangs_for_a_file_however_often_it_is_reloaded)
+START_TEST(hung_file_check_uses_one_thread_across_reloads)
 {
     rig_add(0, "x", GLBP_CHECK_FILE, RIG_HANGING_PATH)->timeout_ms = 50;
     rig_start();
@@ -263,7 +263,7 @@ START_TEST(one_thread_hangs_for_a_file_however_often_it_is_reloaded)
 }
 END_TEST
 
-START_TEST(a_silent_bff_is_found_in_a_storm_of_reloads)
+START_TEST(frequent_reloads_do_not_hide_timeout)
 {
     rig_add_http(0, "health", server.port)->timeout_ms = 200;
     server.head = NULL;
@@ -302,20 +302,20 @@ Suite *check_reload_suite(void)
     TCase *tcase = tcase_create("reload");
     tcase_add_checked_fixture(tcase, open_both, close_both);
     tcase_set_timeout(tcase, 30);
-    tcase_add_test(tcase, a_reload_that_changes_nothing_tells_nothing);
+    tcase_add_test(tcase, unchanged_reload_reports_nothing);
     tcase_add_test(tcase, a_check_keeps_its_verdict_by_name_and_takes_new_values);
-    tcase_add_test(tcase, checks_come_and_go);
-    tcase_add_test(tcase, a_check_that_joins_a_judged_group_counts_from_its_verdict_on);
-    tcase_add_test(tcase, new_verdicts_asked_for_before_the_first_ones_are_told);
-    tcase_add_test(tcase, a_check_that_joins_a_group_without_any_withholds_nothing);
+    tcase_add_test(tcase, reload_adds_and_removes_checks);
+    tcase_add_test(tcase, added_check_counts_from_first_verdict);
+    tcase_add_test(tcase, renewal_before_first_verdict_is_acknowledged);
+    tcase_add_test(tcase, adding_first_check_keeps_gateway_in_rotation);
     tcase_add_test(tcase, a_reload_before_the_first_verdicts_still_waits_for_them);
-    tcase_add_test(tcase, a_check_that_is_down_is_renamed);
-    tcase_add_test(tcase, another_url_keeps_the_verdict_until_it_has_its_own);
-    tcase_add_test(tcase, a_run_under_way_goes_with_its_question);
-    tcase_add_test(tcase, a_run_under_way_survives_other_decrements);
-    tcase_add_loop_test(tcase, a_file_system_that_hangs_does_not_follow_to_a_url, 0, 2);
-    tcase_add_test(tcase, one_thread_hangs_for_a_file_however_often_it_is_reloaded);
-    tcase_add_test(tcase, a_silent_bff_is_found_in_a_storm_of_reloads);
+    tcase_add_test(tcase, renamed_failing_check_keeps_penalty);
+    tcase_add_test(tcase, changed_url_keeps_verdict_but_resets_streak);
+    tcase_add_test(tcase, changed_target_cancels_current_run);
+    tcase_add_test(tcase, changed_decrement_keeps_current_run);
+    tcase_add_loop_test(tcase, hung_file_check_can_become_http_check, 0, 2);
+    tcase_add_test(tcase, hung_file_check_uses_one_thread_across_reloads);
+    tcase_add_test(tcase, frequent_reloads_do_not_hide_timeout);
     tcase_add_test(tcase, stop_cancels_pending_probes);
     suite_add_tcase(suite, tcase);
     return suite;

@@ -17,7 +17,7 @@ static void set_peers(size_t n, const char *const *hosts)
     rig.config.transport.peers_n = n;
 }
 
-START_TEST(a_name_is_told_with_all_its_addresses)
+START_TEST(all_addresses_of_name_are_reported)
 {
     static const char *const hosts[] = {"two.test", "127.0.0.9", "fe80::1%lo"};
     set_peers(3, hosts);
@@ -33,7 +33,7 @@ START_TEST(a_name_is_told_with_all_its_addresses)
 }
 END_TEST
 
-START_TEST(a_name_that_fails_is_tried_again_soon)
+START_TEST(failed_lookup_is_retried_soon)
 {
     static const char *const hosts[] = {"late.test"};
     set_peers(1, hosts);
@@ -48,7 +48,7 @@ START_TEST(a_name_that_fails_is_tried_again_soon)
 }
 END_TEST
 
-START_TEST(a_name_that_hangs_holds_up_no_other)
+START_TEST(hanging_lookup_does_not_block_others)
 {
     static const char *const hosts[] = {"hang.test", "bff.test"};
     set_peers(2, hosts);
@@ -61,7 +61,7 @@ START_TEST(a_name_that_hangs_holds_up_no_other)
 }
 END_TEST
 
-START_TEST(a_stranger_causes_a_lookup_but_not_many)
+START_TEST(lookups_for_unknown_senders_are_rate_limited)
 {
     static const char *const hosts[] = {"two.test"};
     set_peers(1, hosts);
@@ -77,7 +77,7 @@ START_TEST(a_stranger_causes_a_lookup_but_not_many)
 }
 END_TEST
 
-START_TEST(a_reload_brings_new_names_and_leaves_known_ones)
+START_TEST(reload_resolves_only_new_names)
 {
     static const char *const before[] = {"bff.test"};
     static const char *const after[] = {"bff.test", "two.test", "two.test"};
@@ -141,7 +141,7 @@ START_TEST(two_threads_push_and_nothing_is_lost)
 }
 END_TEST
 
-START_TEST(what_is_not_urgent_does_not_wake_the_loop)
+START_TEST(non_urgent_items_do_not_wake_loop)
 {
     uv_timer_stop(&rig.beat);
     ck_assert_int_eq(glbp_queue_init(&queue, &rig.loop, on_item, &taken), 0);
@@ -164,13 +164,13 @@ Suite *check_names_suite(void)
     TCase *tcase = tcase_create("names");
     tcase_add_checked_fixture(tcase, rig_open, rig_close);
     tcase_set_timeout(tcase, 30);
-    tcase_add_test(tcase, a_name_is_told_with_all_its_addresses);
-    tcase_add_test(tcase, a_name_that_fails_is_tried_again_soon);
-    tcase_add_test(tcase, a_name_that_hangs_holds_up_no_other);
-    tcase_add_test(tcase, a_stranger_causes_a_lookup_but_not_many);
-    tcase_add_test(tcase, a_reload_brings_new_names_and_leaves_known_ones);
+    tcase_add_test(tcase, all_addresses_of_name_are_reported);
+    tcase_add_test(tcase, failed_lookup_is_retried_soon);
+    tcase_add_test(tcase, hanging_lookup_does_not_block_others);
+    tcase_add_test(tcase, lookups_for_unknown_senders_are_rate_limited);
+    tcase_add_test(tcase, reload_resolves_only_new_names);
     tcase_add_test(tcase, two_threads_push_and_nothing_is_lost);
-    tcase_add_test(tcase, what_is_not_urgent_does_not_wake_the_loop);
+    tcase_add_test(tcase, non_urgent_items_do_not_wake_loop);
     suite_add_tcase(suite, tcase);
     return suite;
 }

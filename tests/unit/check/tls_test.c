@@ -103,7 +103,7 @@ static const char *url(const char *host)
     return text;
 }
 
-START_TEST(a_probe_asks_for_no_certificate)
+START_TEST(probe_accepts_any_certificate)
 {
     rig_start();
     rig_probe("bff-2", url("127.0.0.1"), 2000);
@@ -115,7 +115,7 @@ START_TEST(a_probe_asks_for_no_certificate)
 }
 END_TEST
 
-START_TEST(tls_towards_plain_http_is_no_answer)
+START_TEST(tls_to_plain_http_fails)
 {
     struct server server;
     server_open(&server, &rig.loop);
@@ -130,7 +130,7 @@ START_TEST(tls_towards_plain_http_is_no_answer)
 }
 END_TEST
 
-START_TEST(a_check_believes_what_it_is_told_to)
+START_TEST(check_honours_ca_and_verify)
 {
     char by_name[64];
     snprintf(by_name, sizeof(by_name), "%s", url("bff.test"));
@@ -159,9 +159,9 @@ Suite *check_tls_suite(void)
     TCase *tcase = tcase_create("tls");
     tcase_add_checked_fixture(tcase, open_tls, close_tls);
     tcase_set_timeout(tcase, 30);
-    tcase_add_test(tcase, a_probe_asks_for_no_certificate);
-    tcase_add_test(tcase, tls_towards_plain_http_is_no_answer);
-    tcase_add_test(tcase, a_check_believes_what_it_is_told_to);
+    tcase_add_test(tcase, probe_accepts_any_certificate);
+    tcase_add_test(tcase, tls_to_plain_http_fails);
+    tcase_add_test(tcase, check_honours_ca_and_verify);
     suite_add_tcase(suite, tcase);
     return suite;
 }

@@ -90,14 +90,14 @@ static char *replace(const char *text, const char *from, const char *to)
 }
 
 /* The messages for a file, followed by "accepted" or the error count. The caller frees them. */
-static char *judge(const char *path)
+static char *messages_for(const char *path)
 {
     size_t len;
     char *raw = slurp(path, &len);
     char *text = replace(raw, KEYS, keys_dir);
     struct glbp_config *config = NULL;
-    char *said = NULL;
-    FILE *out = open_memstream(&said, &len);
+    char *messages = NULL;
+    FILE *out = open_memstream(&messages, &len);
     int n = glbp_config_parse(text, strlen(text), "gateway.json", out, &config);
     ck_assert_int_eq(n == 0, config != NULL);
     if (n == 0)
@@ -106,8 +106,8 @@ static char *judge(const char *path)
         fprintf(out, "%d mistake%s\n", n, n == 1 ? "" : "s");
     fclose(out);
     glbp_config_unref(config);
-    char *shown = replace(said, keys_dir, KEYS);
-    free(said);
+    char *shown = replace(messages, keys_dir, KEYS);
+    free(messages);
     free(text);
     free(raw);
     return shown;
@@ -119,19 +119,19 @@ static void check_file(const char *name)
     snprintf(json, sizeof(json), "%s/%s", GLBP_GOLDEN_CONFIG, name);
     char txt[512];
     snprintf(txt, sizeof(txt), "%s/%.*s.txt", GLBP_GOLDEN_CONFIG, (int)strlen(name) - 5, name);
-    char *said = judge(json);
+    char *messages = messages_for(json);
     if (rewrite) {
         FILE *file = fopen(txt, "w");
         ck_assert_ptr_nonnull(file);
-        fputs(said, file);
+        fputs(messages, file);
         fclose(file);
     }
     size_t len;
     char *expected = slurp(txt, &len);
-    ck_assert_msg(strcmp(said, expected) == 0, "%s\n--- says\n%s--- should say (%s)\n%s", name,
-                  said, txt, expected);
+    ck_assert_msg(strcmp(messages, expected) == 0, "%s\n--- says\n%s--- should say (%s)\n%s", name,
+                  messages, txt, expected);
     free(expected);
-    free(said);
+    free(messages);
 }
 
 START_TEST(golden)

@@ -25,24 +25,24 @@ static const char *const texts[] = {
 };
 
 /* Fails each allocation in turn. The config must be rejected, and ASan detects any leak. */
-START_TEST(no_memory)
+START_TEST(every_allocation_failure_is_reported)
 {
     const char *text = texts[_i];
     long n = 0;
     bool failed = true;
     for (; failed; n++) {
         struct glbp_config *config = NULL;
-        char said[4096] = "";
-        FILE *out = fmemopen(said, sizeof(said), "w");
+        char messages[4096] = "";
+        FILE *out = fmemopen(messages, sizeof(messages), "w");
         atomic_store(nomem_left, n + 1);
-        int mistakes = glbp_config_parse(text, strlen(text), "gateway.json", out, &config);
+        int errors_n = glbp_config_parse(text, strlen(text), "gateway.json", out, &config);
         failed = atomic_exchange(nomem_left, 0) == 0;
         fclose(out);
-        ck_assert_int_eq(mistakes == 0, config != NULL);
+        ck_assert_int_eq(errors_n == 0, config != NULL);
         if (failed && _i == 0)
-            ck_assert_int_gt(mistakes, 0);
+            ck_assert_int_gt(errors_n, 0);
         if (failed)
-            ck_assert_ptr_nonnull(strstr(said, "out of memory\n"));
+            ck_assert_ptr_nonnull(strstr(messages, "out of memory\n"));
         glbp_config_unref(config);
     }
     ck_assert_int_gt(n, 20);
@@ -50,7 +50,7 @@ START_TEST(no_memory)
 END_TEST
 
 /* A copy either fails cleanly or outlives its original. */
-START_TEST(a_copy_stands_alone)
+START_TEST(copy_is_independent_of_original)
 {
     struct glbp_config *config = NULL;
     struct glbp_config *copy = NULL;
@@ -122,8 +122,9 @@ TCase *config_memory(void)
 {
     TCase *tcase = tcase_create("memory");
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, a_copy_stands_alone);
-    tcase_add_loop_test(tcase, no_memory, 0, sizeof(texts) / sizeof(*texts));
+    tcase_add_test(tcase, copy_is_independent_of_original);
+    tcase_add_loop_test(tcase, every_allocation_failure_is_reported, 0,
+                        sizeof(texts) / sizeof(*texts));
     tcase_add_test(tcase, keys_are_kept_out_of_swap_and_core_files);
     return tcase;
 }

@@ -27,7 +27,7 @@ static void at(const struct glbp_path *path, bool on_key, unsigned line, unsigne
     ck_assert_uint_eq(found.column, column);
 }
 
-START_TEST(positions)
+START_TEST(values_and_names_are_located)
 {
     const struct glbp_path *b = GLBP_AT(GLBP_AT(NULL, "a"), "b");
     at(NULL, false, 1, 1);
@@ -44,7 +44,7 @@ START_TEST(positions)
 }
 END_TEST
 
-START_TEST(position_of_what_is_not_there_is_around_it)
+START_TEST(absent_value_has_position_of_ancestor)
 {
     const struct glbp_path *b = GLBP_AT(GLBP_AT(NULL, "a"), "b");
     at(GLBP_AT(NULL, "x"), false, 1, 1);
@@ -85,7 +85,7 @@ END_TEST
 
 /* ---- settings ---- */
 
-START_TEST(distance)
+START_TEST(edit_distance)
 {
     ck_assert_uint_eq(glbp_settings_distance("hold_ms", "hold_ms"), 0);
     ck_assert_uint_eq(glbp_settings_distance("hold_ms", "holdMs"), 0);
@@ -113,7 +113,7 @@ START_TEST(suggestions)
 END_TEST
 
 /* Every setting has help text, a unique path, a default in range and a row for its parent. */
-START_TEST(the_table_is_whole)
+START_TEST(settings_table_is_consistent)
 {
     for (size_t i = 0; i < glbp_settings_n; i++) {
         const struct glbp_setting *row = &glbp_settings[i];
@@ -241,7 +241,7 @@ END_TEST
 
 static const struct {
     const char *text;
-    bool good;
+    bool valid;
 } rules[] = {
     {"https://*.example.com", true},
     {"http://10.0.0.*:*", true},
@@ -263,7 +263,7 @@ static const struct {
 START_TEST(url_rule_values)
 {
     const char *why = glbp_value_url_rule(rules[_i].text);
-    ck_assert_msg((why == NULL) == rules[_i].good, "\"%s\": %s", rules[_i].text, why);
+    ck_assert_msg((why == NULL) == rules[_i].valid, "\"%s\": %s", rules[_i].text, why);
 }
 END_TEST
 
@@ -317,13 +317,13 @@ END_TEST
 TCase *config_parts(void)
 {
     TCase *tcase = tcase_create("parts");
-    tcase_add_test(tcase, positions);
-    tcase_add_test(tcase, position_of_what_is_not_there_is_around_it);
+    tcase_add_test(tcase, values_and_names_are_located);
+    tcase_add_test(tcase, absent_value_has_position_of_ancestor);
     tcase_add_test(tcase, position_never_reads_beyond_the_text);
     tcase_add_test(tcase, path_text);
-    tcase_add_test(tcase, distance);
+    tcase_add_test(tcase, edit_distance);
     tcase_add_test(tcase, suggestions);
-    tcase_add_test(tcase, the_table_is_whole);
+    tcase_add_test(tcase, settings_table_is_consistent);
     tcase_add_loop_test(tcase, time_values, 0, sizeof(times) / sizeof(*times));
     tcase_add_loop_test(tcase, endpoint_values, 0, sizeof(endpoints) / sizeof(*endpoints));
     tcase_add_test(tcase, address_values);

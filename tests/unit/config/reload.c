@@ -7,7 +7,7 @@
 #include "agent/config/ownaddr.h"
 #include "tests/unit/config/config_test.h"
 
-static struct glbp_config *good(const char *text)
+static struct glbp_config *valid(const char *text)
 {
     struct glbp_config *config = NULL;
     ck_assert_int_eq(glbp_config_parse(text, strlen(text), "gateway.json", stderr, &config), 0);
@@ -17,14 +17,14 @@ static struct glbp_config *good(const char *text)
 /* The effective config after an agent that runs `before` reloads `after`. */
 static struct glbp_config *reloaded(const char *before, const char *after)
 {
-    struct glbp_config *running = good(before);
-    struct glbp_config *next = good(after);
+    struct glbp_config *running = valid(before);
+    struct glbp_config *next = valid(after);
     ck_assert_int_eq(glbp_config_keep_running(running, next), 0);
     glbp_config_unref(running);
     return next;
 }
 
-static void address_is(const struct glbp_addr *addr, const char *text, uint16_t port)
+static void assert_address(const struct glbp_addr *addr, const char *text, uint16_t port)
 {
     char buf[GLBP_ADDR_TEXT_SIZE];
     glbp_addr_text(addr, buf);
@@ -36,7 +36,7 @@ static void address_is(const struct glbp_addr *addr, const char *text, uint16_t 
 
 static const struct {
     const char *after; /* compared with the first row */
-    const char *says;
+    const char *expected;
 } reloads[] = {
     {"{\"node\":\"a\",\"groups\":[{\"name\":\"x\",\"id\":1},{\"name\":\"y\",\"id\":2}]}", ""},
     {"{\"node\":\"a\",\"log\":{\"level\":\"debug\"},\"http\":{\"cors\":[\"http://b\"]},"
@@ -65,19 +65,19 @@ static const struct {
      "the order of groups: restart the agent to change this\n"},
 };
 
-START_TEST(what_needs_a_restart)
+START_TEST(changes_that_need_restart_are_listed)
 {
-    char said[4096] = "";
-    struct glbp_config *before = good(reloads[0].after);
-    struct glbp_config *after = good(reloads[_i].after);
-    FILE *out = fmemopen(said, sizeof(said), "w");
-    const char *line = reloads[_i].says;
+    char messages[4096] = "";
+    struct glbp_config *before = valid(reloads[0].after);
+    struct glbp_config *after = valid(reloads[_i].after);
+    FILE *out = fmemopen(messages, sizeof(messages), "w");
+    const char *line = reloads[_i].expected;
     int n = 0;
     for (; (line = strchr(line, '\n')) != NULL; line++)
         n++;
     ck_assert_int_eq(glbp_config_needs_restart(before, after, out), n);
     fclose(out);
-    ck_assert_str_eq(said, reloads[_i].says);
+    ck_assert_str_eq(messages, reloads[_i].expected);
     glbp_config_unref(before);
     glbp_config_unref(after);
 }
@@ -86,7 +86,7 @@ END_TEST
 /* ---- what changed ---- */
 
 static const struct {
-    const char *before, *after, *says;
+    const char *before, *after, *expected;
 } changes[] = {
     {"{}", "{}", "nothing changed\n"},
     {"{\"node\":\"a\"}", "{\"node\":\"a\",\"log\":{\"level\":\"debug\"}}", "changed: log\n"},
@@ -101,16 +101,16 @@ static const struct {
      "changed: groups[0].priority\n"},
 };
 
-START_TEST(what_changed_and_what_has_no_effect)
+START_TEST(changed_and_deferred_settings_are_listed)
 {
-    char said[4096] = "";
-    struct glbp_config *before = good(changes[_i].before);
-    struct glbp_config *after = good(changes[_i].after);
-    FILE *out = fmemopen(said, sizeof(said), "w");
+    char messages[4096] = "";
+    struct glbp_config *before = valid(changes[_i].before);
+    struct glbp_config *after = valid(changes[_i].after);
+    FILE *out = fmemopen(messages, sizeof(messages), "w");
     (void)glbp_config_changes(before, after, out);
     glbp_config_idle(before, after, out);
     fclose(out);
-    ck_assert_str_eq(said, changes[_i].says);
+    ck_assert_str_eq(messages, changes[_i].expected);
     glbp_config_unref(before);
     glbp_config_unref(after);
 }
@@ -119,7 +119,7 @@ END_TEST
 /* ---- preserved settings ---- */
 
 /* The multicast port and the peers' default port depend on `listen`, so they must stay too. */
-START_TEST(another_listen_leaves_all_of_transport_as_it_is)
+START_TEST(changed_listen_preserves_transport)
 {
     struct glbp_config *config =
         reloaded("{\"node\":\"a\",\"transport\":{\"listen\":\"127.0.0.9\",\"peers\":[\"b\"],"
@@ -127,8 +127,8 @@ START_TEST(another_listen_leaves_all_of_transport_as_it_is)
                  "{\"node\":\"a\",\"transport\":{\"listen\":\"127.0.0.9:3333\","
                  "\"advertise\":\"127.0.0.8\",\"peers\":[\"b\",\"c\"],"
                  "\"multicast\":{\"ttl\":9}}}");
-    address_is(&config->transport.listen, "127.0.0.9", 3222);
-    address_is(&config->transport.multicast_group, "239.255.32.22", 3222);
+    assert_address(&config->transport.listen, "127.0.0.9", 3222);
+    assert_address(&config->transport.multicast_group, "239.255.32.22", 3222);
     ck_assert_str_eq(config->transport.multicast_interface, "eth7");
     ck_assert_uint_eq(config->transport.multicast_ttl, 1);
     ck_assert_uint_eq(config->transport.peers_n, 1);
@@ -140,19 +140,19 @@ START_TEST(another_listen_leaves_all_of_transport_as_it_is)
 END_TEST
 
 /* An IPv6 peer changes the default `listen` to [::], and the default group to ff02::3222. */
-START_TEST(a_listen_of_another_family_leaves_all_of_transport_as_it_is)
+START_TEST(changed_default_listen_preserves_transport)
 {
     struct glbp_config *config = reloaded(
         "{\"node\":\"a\",\"transport\":{\"peers\":[\"10.0.0.2\"],\"multicast\":{}}}",
         "{\"node\":\"a\",\"transport\":{\"peers\":[\"10.0.0.2\",\"fd00::2\"],\"multicast\":{}}}");
-    address_is(&config->transport.listen, "0.0.0.0", 3222);
-    address_is(&config->transport.multicast_group, "239.255.32.22", 3222);
+    assert_address(&config->transport.listen, "0.0.0.0", 3222);
+    assert_address(&config->transport.multicast_group, "239.255.32.22", 3222);
     ck_assert_uint_eq(config->transport.peers_n, 1);
     glbp_config_unref(config);
 }
 END_TEST
 
-START_TEST(the_same_listen_takes_the_new_transport)
+START_TEST(unchanged_listen_applies_new_transport)
 {
     struct glbp_config *config = reloaded(
         "{\"node\":\"a\",\"transport\":{\"listen\":\"127.0.0.9\",\"peers\":[\"b\"]}}",
@@ -171,24 +171,24 @@ END_TEST
 static const struct {
     const char *group; /* JSON */
     const char *url, *target;
-} owns[] = {
+} derived[] = {
     {"{}", "http://10.1.2.3:3000", "http://10.1.2.3:3000/health"},
     {"{\"checks\":[{\"url\":\"http://b/x\"}]}", "http://10.1.2.3:3000", "http://b/x"},
     {"{\"url\":\"http://a/app/\"}", "http://a/app/", "http://a/app/health"},
     {"{\"url\":\"http://a\",\"checks\":[{\"file\":\"/f\"}]}", "http://a", "/f"},
 };
 
-START_TEST(another_own_address_moves_what_no_key_says)
+START_TEST(new_node_address_changes_only_defaults)
 {
     char text[256];
     struct glbp_addr own = {0};
-    snprintf(text, sizeof(text), "{" AT_9 ",\"groups\":[%s]}", owns[_i].group);
-    struct glbp_config *config = good(text);
+    snprintf(text, sizeof(text), "{" AT_9 ",\"groups\":[%s]}", derived[_i].group);
+    struct glbp_config *config = valid(text);
     ck_assert(glbp_addr_parse("10.1.2.3", 8, &own));
     own.port = 3222;
     ck_assert(glbp_ownaddr_apply(config, &own));
-    ck_assert_str_eq(config->groups[0].core.url, owns[_i].url);
-    ck_assert_str_eq(config->groups[0].checks[0].target, owns[_i].target);
+    ck_assert_str_eq(config->groups[0].core.url, derived[_i].url);
+    ck_assert_str_eq(config->groups[0].checks[0].target, derived[_i].target);
     glbp_config_unref(config);
 }
 END_TEST
@@ -197,10 +197,10 @@ END_TEST
  * The running address overrides the one chosen while parsing. A URL that was removed from the file
  * reverts to its default.
  */
-START_TEST(a_reload_keeps_the_own_address)
+START_TEST(reload_keeps_node_address)
 {
-    struct glbp_config *running = good("{" AT_9 ",\"groups\":[{\"url\":\"http://old\"}]}");
-    struct glbp_config *next = good("{" AT_9 "}");
+    struct glbp_config *running = valid("{" AT_9 ",\"groups\":[{\"url\":\"http://old\"}]}");
+    struct glbp_config *next = valid("{" AT_9 "}");
     struct glbp_addr own = {0};
     ck_assert(glbp_addr_parse("fd00::7", 7, &own));
     glbp_ownaddr_apply(running, &own);
@@ -221,7 +221,7 @@ START_TEST(the_longest_url_has_a_default_check)
     memset(url + strlen(url), 'x', GLBP_URL_MAX - strlen(url));
     char text[512];
     snprintf(text, sizeof(text), "{" AT_9 ",\"groups\":[{\"url\":\"%s\"}]}", url);
-    struct glbp_config *config = good(text);
+    struct glbp_config *config = valid(text);
     const char *target = config->groups[0].checks[0].target;
     ck_assert_uint_eq(strlen(target), GLBP_URL_MAX + strlen("/health"));
     ck_assert_str_eq(target + GLBP_URL_MAX, "/health");
@@ -232,15 +232,16 @@ END_TEST
 TCase *config_reload(void)
 {
     TCase *tcase = tcase_create("reload");
-    tcase_add_loop_test(tcase, what_needs_a_restart, 0, sizeof(reloads) / sizeof(*reloads));
-    tcase_add_loop_test(tcase, what_changed_and_what_has_no_effect, 0,
+    tcase_add_loop_test(tcase, changes_that_need_restart_are_listed, 0,
+                        sizeof(reloads) / sizeof(*reloads));
+    tcase_add_loop_test(tcase, changed_and_deferred_settings_are_listed, 0,
                         sizeof(changes) / sizeof(*changes));
-    tcase_add_test(tcase, another_listen_leaves_all_of_transport_as_it_is);
-    tcase_add_test(tcase, a_listen_of_another_family_leaves_all_of_transport_as_it_is);
-    tcase_add_test(tcase, the_same_listen_takes_the_new_transport);
-    tcase_add_loop_test(tcase, another_own_address_moves_what_no_key_says, 0,
-                        sizeof(owns) / sizeof(*owns));
-    tcase_add_test(tcase, a_reload_keeps_the_own_address);
+    tcase_add_test(tcase, changed_listen_preserves_transport);
+    tcase_add_test(tcase, changed_default_listen_preserves_transport);
+    tcase_add_test(tcase, unchanged_listen_applies_new_transport);
+    tcase_add_loop_test(tcase, new_node_address_changes_only_defaults, 0,
+                        sizeof(derived) / sizeof(*derived));
+    tcase_add_test(tcase, reload_keeps_node_address);
     tcase_add_test(tcase, the_longest_url_has_a_default_check);
     return tcase;
 }

@@ -11,13 +11,13 @@
 #include "tests/support/skip.h"
 #include "tests/unit/config/config_test.h"
 
-static char said[4096]; /* from the last parse() */
+static char messages[4096]; /* from the last parse() */
 
 static struct glbp_config *parse_bytes(const char *text, size_t len)
 {
     struct glbp_config *config = NULL;
-    FILE *out = fmemopen(said, sizeof(said), "w");
-    said[0] = '\0';
+    FILE *out = fmemopen(messages, sizeof(messages), "w");
+    messages[0] = '\0';
     int n = glbp_config_parse(text, len, "gateway.json", out, &config);
     fclose(out);
     ck_assert_int_eq(n == 0, config != NULL);
@@ -29,10 +29,10 @@ static struct glbp_config *parse(const char *text)
     return parse_bytes(text, strlen(text));
 }
 
-static struct glbp_config *good(const char *text)
+static struct glbp_config *valid(const char *text)
 {
     struct glbp_config *config = parse(text);
-    ck_assert_msg(config != NULL, "%s", said);
+    ck_assert_msg(config != NULL, "%s", messages);
     return config;
 }
 
@@ -50,10 +50,10 @@ static bool find_own(const struct glbp_config *config, struct glbp_addr *ret)
 static void refused(const char *text, size_t len, const char *line)
 {
     ck_assert_ptr_null(parse_bytes(text, len));
-    ck_assert_str_eq(said, line);
+    ck_assert_str_eq(messages, line);
 }
 
-START_TEST(texts_that_are_no_json)
+START_TEST(invalid_json_is_reported_with_position)
 {
     char *deep = malloc(100000);
     ck_assert_ptr_nonnull(deep);
@@ -76,7 +76,7 @@ START_TEST(texts_that_are_no_json)
 END_TEST
 
 /* The reference lists dotted paths, but a file must nest objects. */
-START_TEST(keys_that_are_paths)
+START_TEST(dotted_setting_names_are_rejected)
 {
     refused("{\"log.level\": \"debug\"}", 22,
             "gateway.json:1:2: log.level: unknown setting; nest the objects: { \"log\": { "
@@ -87,21 +87,21 @@ START_TEST(keys_that_are_paths)
 }
 END_TEST
 
-START_TEST(files_that_cannot_be_read)
+START_TEST(unreadable_files_are_reported)
 {
     struct glbp_config *config = NULL;
-    FILE *out = fmemopen(said, sizeof(said), "w");
+    FILE *out = fmemopen(messages, sizeof(messages), "w");
     ck_assert_int_eq(glbp_config_load("/nowhere/gateway.json", out, &config), 1);
     ck_assert_int_eq(glbp_config_load("/tmp", out, &config), 1);
     fclose(out);
-    ck_assert_str_eq(said, "/nowhere/gateway.json: cannot be read: No such file or directory\n"
-                           "/tmp: cannot be read: Is a directory\n");
+    ck_assert_str_eq(messages, "/nowhere/gateway.json: cannot be read: No such file or directory\n"
+                               "/tmp: cannot be read: Is a directory\n");
     ck_assert_ptr_null(config);
 }
 END_TEST
 
 /* Truncates a valid file at every byte, and replaces every byte. Nothing may crash or leak. */
-START_TEST(damaged_texts)
+START_TEST(damaged_files_are_parsed_safely)
 {
     static const char text[] =
         "{\"node\":\"a\",\"transport\":{\"peers\":[\"10.0.0.1\"]},\"http\":{\"hosts\":[\"a\"]},"
@@ -124,7 +124,7 @@ END_TEST
 
 /* ---- values ---- */
 
-static void address_is(const struct glbp_addr *addr, const char *text, uint16_t port)
+static void assert_address(const struct glbp_addr *addr, const char *text, uint16_t port)
 {
     char buf[GLBP_ADDR_TEXT_SIZE];
     glbp_addr_text(addr, buf);
@@ -132,9 +132,9 @@ static void address_is(const struct glbp_addr *addr, const char *text, uint16_t 
     ck_assert_uint_eq(addr->port, port);
 }
 
-START_TEST(defaults)
+START_TEST(omitted_settings_get_defaults)
 {
-    struct glbp_config *config = good("{\"node\": \"bff-1\"}");
+    struct glbp_config *config = valid("{\"node\": \"bff-1\"}");
     const struct glbp_group_config *core = &config->groups[0].core;
     const struct glbp_check_config *check = &config->groups[0].checks[0];
     ck_assert_str_eq(config->path, "gateway.json");
@@ -142,16 +142,16 @@ START_TEST(defaults)
     ck_assert_str_eq(config->control, "/run/glbpd/control.sock");
     ck_assert_int_eq(config->log_level, 6);
     ck_assert(!config->log_json);
-    address_is(&config->transport.listen, "0.0.0.0", 3222);
+    assert_address(&config->transport.listen, "0.0.0.0", 3222);
     ck_assert(!config->transport.advertise_set);
     ck_assert(config->transport.multicast);
-    address_is(&config->transport.multicast_group, "239.255.32.22", 3222);
+    assert_address(&config->transport.multicast_group, "239.255.32.22", 3222);
     ck_assert_uint_eq(config->transport.multicast_ttl, 1);
     ck_assert_uint_eq(config->transport.peers_n, 0);
     ck_assert_uint_eq(config->auth.keys_n, 0);
     ck_assert(config->http.listen.enabled && config->http.admin_listen.enabled);
-    address_is(&config->http.listen.addr, "0.0.0.0", 8080);
-    address_is(&config->http.admin_listen.addr, "127.0.0.1", 8081);
+    assert_address(&config->http.listen.addr, "0.0.0.0", 8080);
+    assert_address(&config->http.admin_listen.addr, "127.0.0.1", 8081);
     ck_assert_uint_eq(config->http.limits.connections, 10000);
     ck_assert_uint_eq(config->http.limits.header_bytes, 28672);
     ck_assert_uint_eq(config->groups_n, 1);
@@ -196,17 +196,17 @@ START_TEST(defaults)
 }
 END_TEST
 
-START_TEST(no_file_at_all)
+START_TEST(defaults_load_without_file)
 {
     struct glbp_config *config = NULL;
-    FILE *out = fmemopen(said, sizeof(said), "w");
+    FILE *out = fmemopen(messages, sizeof(messages), "w");
     char host[256] = "";
-    said[0] = '\0';
+    messages[0] = '\0';
     int n = glbp_config_load(NULL, out, &config);
     fclose(out);
     gethostname(host, sizeof(host) - 1);
     if (n > 0) { /* a host without a usable name */
-        ck_assert_ptr_nonnull(strstr(said, "built-in defaults: node: the host name"));
+        ck_assert_ptr_nonnull(strstr(messages, "built-in defaults: node: the host name"));
         report_skip("the host name is not a valid node name");
         return;
     }
@@ -217,9 +217,9 @@ START_TEST(no_file_at_all)
 }
 END_TEST
 
-START_TEST(values)
+START_TEST(explicit_values_are_stored)
 {
-    struct glbp_config *config = good(
+    struct glbp_config *config = valid(
         "{\"node\": \"bff-1\", \"cluster\": \"shop\", \"state_dir\": \"\", \"control\": \"\","
         " \"log\": {\"level\": \"warning\", \"format\": \"json\"},"
         " \"transport\": {\"listen\": \"[::]:4000\", \"advertise\": \"fd00::1\","
@@ -249,9 +249,9 @@ START_TEST(values)
     ck_assert_ptr_null(config->control);
     ck_assert_int_eq(config->log_level, 4);
     ck_assert(config->log_json);
-    address_is(&config->transport.advertise, "fd00::1", 0);
+    assert_address(&config->transport.advertise, "fd00::1", 0);
     ck_assert(config->transport.advertise_set && config->transport.multicast);
-    address_is(&config->transport.multicast_group, "ff02::3222", 4000);
+    assert_address(&config->transport.multicast_group, "ff02::3222", 4000);
     ck_assert_str_eq(config->transport.multicast_interface, "eth7");
     ck_assert_uint_eq(config->transport.peers_n, 3);
     ck_assert_uint_eq(config->transport.peers[0].port, 4000);
@@ -290,71 +290,71 @@ END_TEST
 
 START_TEST(multicast_is_on_when_neither_it_nor_peers_is_given)
 {
-    struct glbp_config *config = good("{\"node\":\"a\",\"transport\":{\"peers\":[]}}");
+    struct glbp_config *config = valid("{\"node\":\"a\",\"transport\":{\"peers\":[]}}");
     ck_assert(!config->transport.multicast);
     glbp_config_unref(config);
-    config = good("{\"node\":\"a\",\"transport\":{\"peers\":[\"b\"],\"multicast\":{}}}");
+    config = valid("{\"node\":\"a\",\"transport\":{\"peers\":[\"b\"],\"multicast\":{}}}");
     ck_assert(config->transport.multicast);
     glbp_config_unref(config);
     /* An IPv6 peer changes the default listen address. */
-    config = good("{\"node\":\"a\",\"transport\":{\"peers\":[\"b\",\"fd00::2\"]}}");
-    address_is(&config->transport.listen, "::", 3222);
+    config = valid("{\"node\":\"a\",\"transport\":{\"peers\":[\"b\",\"fd00::2\"]}}");
+    assert_address(&config->transport.listen, "::", 3222);
     glbp_config_unref(config);
 }
 END_TEST
 
-START_TEST(own_address)
+START_TEST(node_address_follows_transport)
 {
-    struct glbp_config *config = good("{\"node\":\"a\",\"transport\":{\"listen\":\"127.0.0.9\","
-                                      "\"advertise\":\"10.1.2.3:77\"}}");
+    struct glbp_config *config = valid("{\"node\":\"a\",\"transport\":{\"listen\":\"127.0.0.9\","
+                                       "\"advertise\":\"10.1.2.3:77\"}}");
     struct glbp_addr own;
     ck_assert(find_own(config, &own));
-    address_is(&own, "10.1.2.3", 77);
+    assert_address(&own, "10.1.2.3", 77);
     ck_assert_str_eq(config->groups[0].core.url, "http://10.1.2.3:3000");
     glbp_config_unref(config);
-    config = good("{\"node\":\"a\",\"transport\":{\"listen\":\"127.0.0.9\"}}");
+    config = valid("{\"node\":\"a\",\"transport\":{\"listen\":\"127.0.0.9\"}}");
     ck_assert(find_own(config, &own));
-    address_is(&own, "127.0.0.9", 3222);
+    assert_address(&own, "127.0.0.9", 3222);
     glbp_config_unref(config);
     /* the source address towards the first peer that is an address */
-    config = good("{\"node\":\"a\",\"transport\":{\"peers\":[\"b\",\"127.0.0.5\"]}}");
+    config = valid("{\"node\":\"a\",\"transport\":{\"peers\":[\"b\",\"127.0.0.5\"]}}");
     ck_assert(find_own(config, &own));
-    address_is(&own, "127.0.0.1", 3222);
+    assert_address(&own, "127.0.0.1", 3222);
     glbp_config_unref(config);
-    config = good("{\"node\":\"a\",\"transport\":{\"multicast\":{\"interface\":\"lo\"}}}");
+    config = valid("{\"node\":\"a\",\"transport\":{\"multicast\":{\"interface\":\"lo\"}}}");
     ck_assert(find_own(config, &own));
-    address_is(&own, "127.0.0.1", 3222);
+    assert_address(&own, "127.0.0.1", 3222);
     glbp_config_unref(config);
     config =
-        good("{\"node\":\"a\",\"transport\":{\"listen\":\"[::]:1\",\"advertise\":\"fd00::1\"}}");
+        valid("{\"node\":\"a\",\"transport\":{\"listen\":\"[::]:1\",\"advertise\":\"fd00::1\"}}");
     ck_assert_str_eq(config->groups[0].core.url, "http://[fd00::1]:3000");
     glbp_config_unref(config);
 }
 END_TEST
 
 /* Falls back to loopback, so that a single agent can run without a network. */
-START_TEST(own_address_without_a_network)
+START_TEST(node_address_without_network_is_loopback)
 {
     if (unshare(CLONE_NEWNET) != 0) {
         report_skip("creating a namespace needs root");
         return;
     }
-    struct glbp_config *config = good("{\"node\":\"a\"}");
+    struct glbp_config *config = valid("{\"node\":\"a\"}");
     struct glbp_addr own;
     ck_assert(!find_own(config, &own));
-    address_is(&own, "127.0.0.1", 3222);
+    assert_address(&own, "127.0.0.1", 3222);
     ck_assert_str_eq(config->groups[0].core.url, "http://127.0.0.1:3000");
     glbp_config_unref(config);
-    config = good("{\"node\":\"a\",\"transport\":{\"listen\":\"[::]:9\"}}");
+    config = valid("{\"node\":\"a\",\"transport\":{\"listen\":\"[::]:9\"}}");
     ck_assert(!find_own(config, &own));
-    address_is(&own, "::1", 9);
+    assert_address(&own, "::1", 9);
     glbp_config_unref(config);
 }
 END_TEST
 
 /* ---- the reference of settings ---- */
 
-START_TEST(printed_keys)
+START_TEST(settings_reference_is_printed)
 {
     char *text = NULL;
     size_t len;
@@ -378,16 +378,16 @@ TCase *config_whole(void)
 {
     TCase *tcase = tcase_create("whole");
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, texts_that_are_no_json);
-    tcase_add_test(tcase, keys_that_are_paths);
-    tcase_add_test(tcase, files_that_cannot_be_read);
-    tcase_add_test(tcase, damaged_texts);
-    tcase_add_test(tcase, defaults);
-    tcase_add_test(tcase, no_file_at_all);
-    tcase_add_test(tcase, values);
+    tcase_add_test(tcase, invalid_json_is_reported_with_position);
+    tcase_add_test(tcase, dotted_setting_names_are_rejected);
+    tcase_add_test(tcase, unreadable_files_are_reported);
+    tcase_add_test(tcase, damaged_files_are_parsed_safely);
+    tcase_add_test(tcase, omitted_settings_get_defaults);
+    tcase_add_test(tcase, defaults_load_without_file);
+    tcase_add_test(tcase, explicit_values_are_stored);
     tcase_add_test(tcase, multicast_is_on_when_neither_it_nor_peers_is_given);
-    tcase_add_test(tcase, own_address);
-    tcase_add_test(tcase, own_address_without_a_network);
-    tcase_add_test(tcase, printed_keys);
+    tcase_add_test(tcase, node_address_follows_transport);
+    tcase_add_test(tcase, node_address_without_network_is_loopback);
+    tcase_add_test(tcase, settings_reference_is_printed);
     return tcase;
 }
