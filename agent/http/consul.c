@@ -96,8 +96,8 @@ static enum MHD_Result read_parameter(void *cls, enum MHD_ValueKind kind, const 
     return MHD_YES;
 }
 
-static bool read_parameters(const struct glbp_request *request, struct query *query,
-                            struct glbp_answer *ret)
+static bool read_parameters(const struct glbp_http_request *request, struct query *query,
+                            struct glbp_http_response *ret)
 {
     (void)MHD_get_connection_values(request->connection, MHD_GET_ARGUMENT_KIND, read_parameter,
                                     query);
@@ -105,34 +105,34 @@ static bool read_parameters(const struct glbp_request *request, struct query *qu
     query->selection.status = passing ? "passing" : query->endpoint->status;
     if (!query->endpoint->filters && (passing || query->selection.tags_n > 0))
         query->error = "tag and passing apply to one service; use /v1/health/service/GROUP";
-    struct glbp_wait wait = {.wait_ms = 0};
+    struct glbp_http_wait wait = {.wait_ms = 0};
     if (query->client_index > 0 && !glbp_wait_parse(glbp_lookup_argument(request, "wait"), NULL,
                                                     &wait, ret->error_buf, sizeof(ret->error_buf)))
         query->error = ret->error_buf;
     query->wait_ms = wait.wait_ms > 0 ? wait.wait_ms : GLBP_WAIT_MS_MAX;
     if (query->error == NULL)
         return true;
-    glbp_answer_error(ret, MHD_HTTP_BAD_REQUEST, query->error);
+    glbp_response_error(ret, MHD_HTTP_BAD_REQUEST, query->error);
     ret->close = true;
     return false;
 }
 
 /* ---- selecting pools ---- */
 
-static bool select_pool(const struct glbp_request *request, struct glbp_pool_doc *pool,
-                        struct query *query, struct glbp_answer *ret)
+static bool select_pool(const struct glbp_http_request *request, struct glbp_pool_doc *pool,
+                        struct query *query, struct glbp_http_response *ret)
 {
     if (!glbp_lookup_exportable(request, pool, ret))
         return false;
     if (glbp_pool_doc_export(pool, &query->selection.pools[query->selection.pools_n++]))
         return true;
-    glbp_answer_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory");
+    glbp_response_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory");
     return false;
 }
 
 /* An unknown service has no instances. */
-static bool select_service(const struct glbp_request *request, struct query *query,
-                           struct glbp_answer *ret)
+static bool select_service(const struct glbp_http_request *request, struct query *query,
+                           struct glbp_http_response *ret)
 {
     const char *name = request->path + strlen(query->endpoint->path);
     query->group = glbp_snapshot_group(request->snapshot, name);
@@ -147,8 +147,8 @@ static bool select_service(const struct glbp_request *request, struct query *que
 
 /* A client deletes a service that the catalog omits, so one withheld pool withholds the catalog.
  * The exception is a group that only this host serves: its failure must not hide the others. */
-static bool select_catalog(const struct glbp_request *request, struct query *query,
-                           struct glbp_answer *ret)
+static bool select_catalog(const struct glbp_http_request *request, struct query *query,
+                           struct glbp_http_response *ret)
 {
     const struct glbp_snapshot *snapshot = request->snapshot;
     size_t omitted = 0;
@@ -166,16 +166,16 @@ static bool select_catalog(const struct glbp_request *request, struct query *que
 }
 
 /* False: *ret holds the error response. */
-static bool evaluate(const struct glbp_request *request, struct query *query,
-                     struct glbp_answer *ret)
+static bool evaluate(const struct glbp_http_request *request, struct query *query,
+                     struct glbp_http_response *ret)
 {
     *query = (struct query){.endpoint = find_endpoint(request->path),
                             .selection.node = request->snapshot->config->node,
                             .group = -1,
                             .index = 1};
     if (query->endpoint == NULL) {
-        glbp_answer_error(ret, MHD_HTTP_NOT_FOUND,
-                          "glbpd does not implement this Consul endpoint; see docs/tools.md");
+        glbp_response_error(ret, MHD_HTTP_NOT_FOUND,
+                            "glbpd does not implement this Consul endpoint; see docs/tools.md");
         return false;
     }
     if (!read_parameters(request, query, ret))
@@ -188,14 +188,15 @@ static bool evaluate(const struct glbp_request *request, struct query *query,
 /* ---- responding ---- */
 
 /* Runs only when the response is sent, so a blocking query holds no body while it waits. */
-static bool write_body(const struct glbp_request *request, FILE *out)
+static bool write_body(const struct glbp_http_request *request, FILE *out)
 {
     struct query query;
-    struct glbp_answer unused = {.status = 0};
+    struct glbp_http_response unused = {.status = 0};
     return evaluate(request, &query, &unused) && query.endpoint->write(&query.selection, out);
 }
 
-void glbp_consul_answer(const struct glbp_request *request, size_t format, struct glbp_answer *ret)
+void glbp_consul_serve(const struct glbp_http_request *request, size_t format,
+                       struct glbp_http_response *ret)
 {
     struct query query;
     if (!evaluate(request, &query, ret))

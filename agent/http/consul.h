@@ -2,9 +2,10 @@
 #ifndef GLBP_HTTP_CONSUL_H
 #define GLBP_HTTP_CONSUL_H
 
-#include "agent/http/answer.h"
+#include "agent/http/response.h"
 
 /* format: the index in glbp_formats that matched the request. */
-void glbp_consul_answer(const struct glbp_request *request, size_t format, struct glbp_answer *ret);
+void glbp_consul_serve(const struct glbp_http_request *request, size_t format,
+                       struct glbp_http_response *ret);
 
 #endif

@@ -9,15 +9,15 @@
 
 /* ---- request styles ---- */
 
-static void answer_plain(const struct glbp_request *request, size_t which, const char *name,
-                         struct glbp_answer *ret)
+static void serve_plain(const struct glbp_http_request *request, size_t which, const char *name,
+                        struct glbp_http_response *ret)
 {
     const struct glbp_group_doc *group = glbp_lookup_pool(request, name, ret);
     if (group == NULL || !glbp_lookup_exportable(request, group->pool, ret))
         return;
     ret->body = glbp_pool_doc_format(group->pool, which);
     if (ret->body == NULL) {
-        glbp_answer_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory");
+        glbp_response_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory");
         return;
     }
     ret->status = MHD_HTTP_OK;
@@ -25,7 +25,7 @@ static void answer_plain(const struct glbp_request *request, size_t which, const
     ret->cache = GLBP_NO_STORE;
 }
 
-static bool write_as_requested(const struct glbp_request *request, FILE *out)
+static bool write_as_requested(const struct glbp_http_request *request, FILE *out)
 {
     json_t *body = json_loadb(request->body, request->body_len, 0, NULL);
     const char *name =
@@ -41,22 +41,23 @@ static bool write_as_requested(const struct glbp_request *request, FILE *out)
 
 /* Envoy requests one cluster at a time, and rejects a response that spells its name differently.
  * It keeps its endpoints on 304, which therefore replaces 503. */
-static void answer_discovery(const struct glbp_request *request, size_t which, const json_t *body,
-                             struct glbp_answer *ret)
+static void serve_discovery(const struct glbp_http_request *request, size_t which,
+                            const json_t *body, struct glbp_http_response *ret)
 {
     const json_t *names = json_object_get(body, "resource_names");
     const char *name = json_string_value(json_array_get(names, 0));
     const char *version = json_string_value(json_object_get(body, "version_info"));
     if (json_array_size(names) != 1 || name == NULL || name[0] == '\0') {
-        glbp_answer_error(ret, MHD_HTTP_BAD_REQUEST,
-                          "invalid request: POST a DiscoveryRequest as JSON, with the name of one "
-                          "group in resource_names");
+        glbp_response_error(
+            ret, MHD_HTTP_BAD_REQUEST,
+            "invalid request: POST a DiscoveryRequest as JSON, with the name of one "
+            "group in resource_names");
         ret->close = true;
         return;
     }
     int group = glbp_snapshot_group(request->snapshot, name);
     const struct glbp_pool_doc *pool = group >= 0 ? request->snapshot->groups[group].pool : NULL;
-    answer_plain(request, which, name, ret);
+    serve_plain(request, which, name, ret);
     if (pool != NULL && ret->status == MHD_HTTP_OK &&
         strcmp(name, pool->table.head.group_name) != 0) {
         ret->body = NULL;
@@ -65,39 +66,40 @@ static void answer_discovery(const struct glbp_request *request, size_t which, c
     bool unchanged = pool != NULL && version != NULL &&
                      strtoull(version, NULL, 10) == glbp_format_index(&pool->stamp);
     if (unchanged || ret->status == MHD_HTTP_SERVICE_UNAVAILABLE)
-        *ret = (struct glbp_answer){.status = MHD_HTTP_NOT_MODIFIED,
-                                    .cache = GLBP_NO_STORE,
-                                    .pool = ret->pool,
-                                    .close = ret->close};
+        *ret = (struct glbp_http_response){.status = MHD_HTTP_NOT_MODIFIED,
+                                           .cache = GLBP_NO_STORE,
+                                           .pool = ret->pool,
+                                           .close = ret->close};
 }
 
-static void answer_xds(const struct glbp_request *request, size_t which, struct glbp_answer *ret)
+static void serve_xds(const struct glbp_http_request *request, size_t which,
+                      struct glbp_http_response *ret)
 {
     json_t *body =
         request->body_len > 0 ? json_loadb(request->body, request->body_len, 0, NULL) : NULL;
-    answer_discovery(request, which, body, ret);
+    serve_discovery(request, which, body, ret);
     json_decref(body);
 }
 
-void glbp_export_answer(const struct glbp_request *request, size_t which, const char *name,
-                        struct glbp_answer *ret)
+void glbp_export_serve(const struct glbp_http_request *request, size_t which, const char *name,
+                       struct glbp_http_response *ret)
 {
     switch (glbp_formats[which]->style) {
     case GLBP_REQUEST_PLAIN:
-        answer_plain(request, which, name, ret);
+        serve_plain(request, which, name, ret);
         break;
     case GLBP_REQUEST_CONSUL:
-        glbp_consul_answer(request, which, ret);
+        glbp_consul_serve(request, which, ret);
         break;
     case GLBP_REQUEST_XDS:
-        answer_xds(request, which, ret);
+        serve_xds(request, which, ret);
         break;
     }
 }
 
 /* ---- paths ---- */
 
-int glbp_export_find(const struct glbp_request *request, const char **ret_rest)
+int glbp_export_find(const struct glbp_http_request *request, const char **ret_rest)
 {
     for (size_t i = 0; i < glbp_formats_n; i++) {
         const struct glbp_format *format = glbp_formats[i];

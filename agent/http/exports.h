@@ -2,17 +2,17 @@
 #ifndef GLBP_HTTP_EXPORTS_H
 #define GLBP_HTTP_EXPORTS_H
 
-#include "agent/http/answer.h"
+#include "agent/http/response.h"
 
 /* The largest request body. Envoy lists all of its extensions there, which takes about 100 kB. */
 #define GLBP_EXPORT_BODY_MAX (256 * 1024)
 
 /* The requested format's index in glbp_formats, or -1. ret_rest: the group in the path, or "". */
-int glbp_export_find(const struct glbp_request *request, const char **ret_rest);
+int glbp_export_find(const struct glbp_http_request *request, const char **ret_rest);
 
 /* Responds with format `which` of the group `name`. */
-void glbp_export_answer(const struct glbp_request *request, size_t which, const char *name,
-                        struct glbp_answer *ret);
+void glbp_export_serve(const struct glbp_http_request *request, size_t which, const char *name,
+                       struct glbp_http_response *ret);
 
 /* True if clients POST to this path. */
 bool glbp_export_takes_body(const char *path);

@@ -9,12 +9,12 @@
 static const char no_group[] =
     "no such group: run glbpctl status --brief on the agent's host to list them";
 
-const char *glbp_lookup_argument(const struct glbp_request *request, const char *name)
+const char *glbp_lookup_argument(const struct glbp_http_request *request, const char *name)
 {
     return MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND, name);
 }
 
-bool glbp_lookup_flag(const struct glbp_request *request, const char *name)
+bool glbp_lookup_flag(const struct glbp_http_request *request, const char *name)
 {
     const char *value = NULL;
     return MHD_lookup_connection_value_n(request->connection, MHD_GET_ARGUMENT_KIND, name,
@@ -22,25 +22,26 @@ bool glbp_lookup_flag(const struct glbp_request *request, const char *name)
            (value == NULL || (strcasecmp(value, "false") != 0 && strcmp(value, "0") != 0));
 }
 
-int glbp_lookup_group(const struct glbp_request *request, const char *name, struct glbp_answer *ret)
+int glbp_lookup_group(const struct glbp_http_request *request, const char *name,
+                      struct glbp_http_response *ret)
 {
     int index = name[0] != '\0' ? glbp_snapshot_group(request->snapshot, name) : 0;
     if (index >= 0 && (size_t)index < request->snapshot->groups_n)
         return index;
-    glbp_answer_error(ret, MHD_HTTP_NOT_FOUND, no_group);
+    glbp_response_error(ret, MHD_HTTP_NOT_FOUND, no_group);
     return -1;
 }
 
-struct glbp_group_doc *glbp_lookup_pool(const struct glbp_request *request, const char *name,
-                                        struct glbp_answer *ret)
+struct glbp_group_doc *glbp_lookup_pool(const struct glbp_http_request *request, const char *name,
+                                        struct glbp_http_response *ret)
 {
     int index = glbp_lookup_group(request, name, ret);
     if (index < 0)
         return NULL;
     struct glbp_group_doc *group = &request->snapshot->groups[index];
     if (group->pool == NULL) {
-        glbp_answer_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE,
-                          "there is no pool yet: waiting for a leader (AVG)");
+        glbp_response_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE,
+                            "there is no pool yet: waiting for a leader (AVG)");
         ret->retry_after_s = 1;
         return NULL;
     }
@@ -48,8 +49,8 @@ struct glbp_group_doc *glbp_lookup_pool(const struct glbp_request *request, cons
     return group;
 }
 
-bool glbp_lookup_exportable(const struct glbp_request *request, struct glbp_pool_doc *pool,
-                            struct glbp_answer *ret)
+bool glbp_lookup_exportable(const struct glbp_http_request *request, struct glbp_pool_doc *pool,
+                            struct glbp_http_response *ret)
 {
     static const char *const errors[] = {
         [GLBP_EXPORT_STALE] = "no leader confirms this agent's pool; retry, or use another agent",
@@ -60,7 +61,7 @@ bool glbp_lookup_exportable(const struct glbp_request *request, struct glbp_pool
     if (trust == GLBP_EXPORT_QUORUM ||
         (trust == GLBP_EXPORT_PARTIAL && !glbp_lookup_flag(request, "quorum")))
         return true;
-    glbp_answer_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, errors[trust]);
+    glbp_response_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, errors[trust]);
     ret->retry_after_s = 1;
     return false;
 }

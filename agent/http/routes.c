@@ -21,7 +21,8 @@
 struct route {
     const char *path;
     bool admin; /* on the public address only with admin_on_public */
-    void (*answer)(const struct glbp_request *request, const char *rest, struct glbp_answer *ret);
+    void (*serve)(const struct glbp_http_request *request, const char *rest,
+                  struct glbp_http_response *ret);
 };
 
 static const char no_path[] = "not found: the pool is at /pool; /status and /metrics are on "
@@ -48,17 +49,17 @@ static enum MHD_Result on_field(void *cls, enum MHD_ValueKind kind, const char *
 
 /* A long poll is answered at once when the client has another pool than this one. By its stamp, or
  * by If-None-Match, which a browser adds itself: with a stamp that only chooses the 304. */
-static void answer_pool(const struct glbp_request *request, const char *name,
-                        struct glbp_answer *ret)
+static void serve_pool(const struct glbp_http_request *request, const char *name,
+                       struct glbp_http_response *ret)
 {
     struct glbp_group_doc *group = glbp_lookup_pool(request, name, ret);
     if (group == NULL)
         return;
-    struct glbp_wait wait;
+    struct glbp_http_wait wait;
     if (!glbp_wait_parse(glbp_lookup_argument(request, "wait"),
                          glbp_lookup_argument(request, "stamp"), &wait, ret->error_buf,
                          sizeof(ret->error_buf))) {
-        glbp_answer_error(ret, MHD_HTTP_BAD_REQUEST, ret->error_buf);
+        glbp_response_error(ret, MHD_HTTP_BAD_REQUEST, ret->error_buf);
         return;
     }
     struct etag_search search = {.etag = group->pool->etag};
@@ -85,8 +86,8 @@ static void answer_pool(const struct glbp_request *request, const char *name,
 
 /* On the public address pools only, unless the operator shows the rest there too. What only the
  * admin address shows no other origin may read. A stream may begin before there is a table. */
-static void answer_events(const struct glbp_request *request, const char *name,
-                          struct glbp_answer *ret)
+static void serve_events(const struct glbp_http_request *request, const char *name,
+                         struct glbp_http_response *ret)
 {
     const struct glbp_snapshot *snapshot = request->snapshot;
     int index = name[0] != '\0' ? glbp_lookup_group(request, name, ret) : -1;
@@ -107,7 +108,7 @@ static void answer_events(const struct glbp_request *request, const char *name,
 
 /* The entry for the client's `client`, else for its address (16 bytes, IPv4 as ::ffff:a.b.c.d, so
  * that every agent hashes the same). */
-static int pick_by_client(const struct glbp_request *request, const struct glbp_pool_doc *pool)
+static int pick_by_client(const struct glbp_http_request *request, const struct glbp_pool_doc *pool)
 {
     const char *key = NULL;
     size_t len = 0;
@@ -119,7 +120,8 @@ static int pick_by_client(const struct glbp_request *request, const struct glbp_
     return glbp_balance_rendezvous(&pool->near, client.ip, sizeof(client.ip));
 }
 
-static int pick(const struct glbp_request *request, struct glbp_pool_doc *pool, size_t group_index)
+static int pick(const struct glbp_http_request *request, struct glbp_pool_doc *pool,
+                size_t group_index)
 {
     if (pool->load_balancing == GLBP_LB_HOST_DEPENDENT)
         return pick_by_client(request, pool);
@@ -130,8 +132,8 @@ static int pick(const struct glbp_request *request, struct glbp_pool_doc *pool, 
     return glbp_pool_doc_place(pool, turn);
 }
 
-static void answer_next(const struct glbp_request *request, const char *name,
-                        struct glbp_answer *ret)
+static void serve_next(const struct glbp_http_request *request, const char *name,
+                       struct glbp_http_response *ret)
 {
     struct glbp_group_doc *group = glbp_lookup_pool(request, name, ret);
     ret->cache = GLBP_NO_STORE;
@@ -141,7 +143,7 @@ static void answer_next(const struct glbp_request *request, const char *name,
     size_t index = (size_t)(group - request->snapshot->groups);
     int entry = pick(request, group->pool, index);
     if (entry < 0) {
-        glbp_answer_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, "no gateway is in rotation");
+        glbp_response_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, "no gateway is in rotation");
         ret->retry_after_s = 1;
         return;
     }
@@ -156,11 +158,11 @@ static void answer_next(const struct glbp_request *request, const char *name,
 
 /* ---- /status, /metrics, /health, /ready ---- */
 
-static void answer_doc(const struct glbp_doc *doc, const char *type, struct glbp_answer *ret)
+static void serve_doc(const struct glbp_doc *doc, const char *type, struct glbp_http_response *ret)
 {
     ret->fresh = true;
     if (doc == NULL) {
-        glbp_answer_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, "the agent is still starting");
+        glbp_response_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, "the agent is still starting");
         ret->retry_after_s = 1;
         return;
     }
@@ -170,21 +172,22 @@ static void answer_doc(const struct glbp_doc *doc, const char *type, struct glbp
     ret->cache = GLBP_NO_STORE;
 }
 
-static void answer_status(const struct glbp_request *request, const char *rest,
-                          struct glbp_answer *ret)
+static void serve_status(const struct glbp_http_request *request, const char *rest,
+                         struct glbp_http_response *ret)
 {
     (void)rest;
-    answer_doc(request->snapshot->status, GLBP_TYPE_JSON, ret);
+    serve_doc(request->snapshot->status, GLBP_TYPE_JSON, ret);
 }
 
-static void answer_metrics(const struct glbp_request *request, const char *rest,
-                           struct glbp_answer *ret)
+static void serve_metrics(const struct glbp_http_request *request, const char *rest,
+                          struct glbp_http_response *ret)
 {
     (void)rest;
-    answer_doc(request->snapshot->metrics, "text/plain; version=0.0.4; charset=utf-8", ret);
+    serve_doc(request->snapshot->metrics, "text/plain; version=0.0.4; charset=utf-8", ret);
 }
 
-static void answer_fixed(const struct glbp_body *body, const char *type, struct glbp_answer *ret)
+static void serve_fixed(const struct glbp_body *body, const char *type,
+                        struct glbp_http_response *ret)
 {
     ret->status = MHD_HTTP_OK;
     ret->type = type;
@@ -193,18 +196,18 @@ static void answer_fixed(const struct glbp_body *body, const char *type, struct 
 }
 
 /* The agent lives: that a thread of it answers is all there is to prove. */
-static void answer_health(const struct glbp_request *request, const char *rest,
-                          struct glbp_answer *ret)
+static void serve_health(const struct glbp_http_request *request, const char *rest,
+                         struct glbp_http_response *ret)
 {
     static char text[] = "{\"status\":\"ok\"}\n";
     static const struct glbp_body body = {sizeof(text) - 1, text};
     (void)request;
     (void)rest;
-    answer_fixed(&body, GLBP_TYPE_JSON, ret);
+    serve_fixed(&body, GLBP_TYPE_JSON, ret);
 }
 
 /* Why this group has no live table to serve: writes it and returns true. */
-static bool is_unready(const struct glbp_request *request, size_t index, char *ret, size_t cap)
+static bool is_unready(const struct glbp_http_request *request, size_t index, char *ret, size_t cap)
 {
     const struct glbp_group_doc *group = &request->snapshot->groups[index];
     const char *name = request->snapshot->config->groups[index].core.name;
@@ -229,48 +232,49 @@ static bool is_unready(const struct glbp_request *request, size_t index, char *r
 /* Every group must have a live table: a client that is sent here may ask for any. Warnings change
  * no status: a load balancer would else take out all agents at once. They name hosts and holes, so
  * only the operator reads them. */
-static void answer_ready(const struct glbp_request *request, const char *rest,
-                         struct glbp_answer *ret)
+static void serve_ready(const struct glbp_http_request *request, const char *rest,
+                        struct glbp_http_response *ret)
 {
     static char text[] = "{\"ready\":true}\n";
     static const struct glbp_body body = {sizeof(text) - 1, text};
     (void)rest;
     for (size_t i = 0; i < request->snapshot->groups_n; i++) {
         if (is_unready(request, i, ret->error_buf, sizeof(ret->error_buf))) {
-            glbp_answer_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, ret->error_buf);
+            glbp_response_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, ret->error_buf);
             ret->retry_after_s = 1;
             return;
         }
     }
-    answer_fixed(&body, GLBP_TYPE_JSON, ret);
+    serve_fixed(&body, GLBP_TYPE_JSON, ret);
     if (request->admin) {
         ret->admin = true;
-        answer_doc(request->snapshot->ready, GLBP_TYPE_JSON, ret);
+        serve_doc(request->snapshot->ready, GLBP_TYPE_JSON, ret);
     }
 }
 
 /* ---- / ---- */
 
-static void answer_page(const struct glbp_request *request, const char *rest,
-                        struct glbp_answer *ret)
+static void serve_page(const struct glbp_http_request *request, const char *rest,
+                       struct glbp_http_response *ret)
 {
     (void)request;
     (void)rest;
-    answer_fixed(&glbp_page, "text/html; charset=utf-8", ret);
+    serve_fixed(&glbp_page, "text/html; charset=utf-8", ret);
 }
 
 /* ---- the table ---- */
 
 static const struct route routes[] = {
-    {"/pool", false, answer_pool},      {"/pool/", false, answer_pool},
-    {"/next/", false, answer_next},     {"/health", false, answer_health},
-    {"/ready", false, answer_ready},    {"/status", true, answer_status},
-    {"/metrics", true, answer_metrics}, {"/events", true, answer_events},
-    {"/events/", false, answer_events}, {"/", true, answer_page},
+    {"/pool", false, serve_pool},      {"/pool/", false, serve_pool},
+    {"/next/", false, serve_next},     {"/health", false, serve_health},
+    {"/ready", false, serve_ready},    {"/status", true, serve_status},
+    {"/metrics", true, serve_metrics}, {"/events", true, serve_events},
+    {"/events/", false, serve_events}, {"/", true, serve_page},
 };
 
 /* NULL: no such path on this address. */
-static const struct route *find_route(const struct glbp_request *request, const char **ret_rest)
+static const struct route *find_route(const struct glbp_http_request *request,
+                                      const char **ret_rest)
 {
     bool admin = request->admin || request->snapshot->config->http.admin_on_public;
     for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++) {
@@ -287,7 +291,7 @@ static const struct route *find_route(const struct glbp_request *request, const 
 }
 
 /* A proxy's form, "http://host/path": the host that counts is the one in it (RFC 9112, 3.2.2). */
-static void split_absolute(struct glbp_request *request)
+static void split_absolute(struct glbp_http_request *request)
 {
     struct glbp_url url;
     if (request->path[0] == '/' || glbp_url_split(request->path, &url) != 0)
@@ -300,7 +304,7 @@ static void split_absolute(struct glbp_request *request)
 /* A name that is not ours was pointed here (DNS rebinding), or a proxy mixed hosts up. The admin
  * address may always be called by its address. One of this host alone has no other name: any page
  * in the browser of an operator could read it by one. */
-static bool is_misdirected(const struct glbp_request *request)
+static bool is_misdirected(const struct glbp_http_request *request)
 {
     const struct glbp_config *config = request->snapshot->config;
     bool local = request->admin && (request->host == NULL || glbp_host_is_local(request->host));
@@ -312,35 +316,35 @@ static bool is_misdirected(const struct glbp_request *request)
 
 /* A preflight is not asked for by anything that this agent's clients send (no header of their own),
  * but who adds one shall not fail. */
-static void answer_options(struct glbp_answer *ret)
+static void serve_options(struct glbp_http_response *ret)
 {
     ret->status = MHD_HTTP_NO_CONTENT;
     ret->allow = GLBP_METHODS;
     ret->preflight = true;
 }
 
-void glbp_route(struct glbp_request *request, struct glbp_answer *ret)
+void glbp_route(struct glbp_http_request *request, struct glbp_http_response *ret)
 {
     const char *rest = "";
     split_absolute(request);
     bool options = strcmp(request->method, MHD_HTTP_METHOD_OPTIONS) == 0;
     if (is_misdirected(request)) {
-        glbp_answer_error(ret, MHD_HTTP_MISDIRECTED_REQUEST,
-                          "Host is not allowed: add it to http.hosts");
+        glbp_response_error(ret, MHD_HTTP_MISDIRECTED_REQUEST,
+                            "Host is not allowed: add it to http.hosts");
         return;
     }
     int format = glbp_export_find(request, &rest);
     if (format >= 0 && !options) {
-        glbp_export_answer(request, (size_t)format, rest, ret);
+        glbp_export_serve(request, (size_t)format, rest, ret);
         return;
     }
     const struct route *route = find_route(request, &rest);
     if (route != NULL)
         ret->admin = route->admin;
     if (options && (route != NULL || format >= 0 || strcmp(request->path, "*") == 0))
-        answer_options(ret);
+        serve_options(ret);
     else if (route == NULL)
-        glbp_answer_error(ret, MHD_HTTP_NOT_FOUND, no_path);
+        glbp_response_error(ret, MHD_HTTP_NOT_FOUND, no_path);
     else
-        route->answer(request, rest, ret);
+        route->serve(request, rest, ret);
 }

@@ -44,7 +44,7 @@ static void limit_socket(int fd, uint64_t send_ms)
 }
 
 struct glbp_stream *glbp_stream_new(struct glbp_conns *conns, struct glbp_conn *conn,
-                                    struct glbp_feed *feed, const struct glbp_watch *watch,
+                                    struct glbp_feed *feed, const struct glbp_feed_watch *watch,
                                     const char *last_id, uint64_t mono_ms)
 {
     struct glbp_stream *stream = calloc(1, sizeof(*stream));

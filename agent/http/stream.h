@@ -14,7 +14,7 @@ struct glbp_stream;
  * last_id  Last-Event-ID; NULL: none was sent
  * NULL: out of memory. The thread that serves conn, likewise below. */
 struct glbp_stream *glbp_stream_new(struct glbp_conns *conns, struct glbp_conn *conn,
-                                    struct glbp_feed *feed, const struct glbp_watch *watch,
+                                    struct glbp_feed *feed, const struct glbp_feed_watch *watch,
                                     const char *last_id, uint64_t mono_ms);
 
 /* The body, of unknown length. Takes `stream` over, in any case. NULL: out of memory. */

@@ -80,10 +80,10 @@ static bool read_stamp(const char *text, struct glbp_stamp *ret)
     return true;
 }
 
-bool glbp_wait_parse(const char *wait, const char *stamp, struct glbp_wait *ret, char *error,
+bool glbp_wait_parse(const char *wait, const char *stamp, struct glbp_http_wait *ret, char *error,
                      size_t errcap)
 {
-    struct glbp_wait parsed = {.wait_ms = 0};
+    struct glbp_http_wait parsed = {.wait_ms = 0};
     if (wait != NULL && !read_wait(wait, &parsed.wait_ms)) {
         snprintf(error, errcap,
                  "wait: \"%.32s\" is not a duration: use a number and a unit, such as 30s or 500ms",

@@ -9,7 +9,7 @@
 
 #define GLBP_WAIT_MS_MAX 60000
 
-struct glbp_wait {
+struct glbp_http_wait {
     uint64_t wait_ms; /* 0: none */
     bool has_stamp;
     struct glbp_stamp stamp; /* the one that the client has */
@@ -21,7 +21,7 @@ struct glbp_wait {
  * stamp  TERM ends at the first dot, VERSION begins after the last; "" of a client that has none
  * error  what is wrong and how to write it, one line; errcap bytes
  * Returns false if either cannot be read; *ret is then untouched. */
-bool glbp_wait_parse(const char *wait, const char *stamp, struct glbp_wait *ret, char *error,
+bool glbp_wait_parse(const char *wait, const char *stamp, struct glbp_http_wait *ret, char *error,
                      size_t errcap);
 
 #endif

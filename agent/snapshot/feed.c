@@ -159,7 +159,7 @@ uint64_t glbp_feed_number(const struct glbp_feed *feed)
     return atomic_load(&feed->number);
 }
 
-bool glbp_feed_is_news(const struct glbp_feed *feed, const struct glbp_watch *watch)
+bool glbp_feed_has_update(const struct glbp_feed *feed, const struct glbp_feed_watch *watch)
 {
     if (watch->group == GLBP_WATCH_ALL)
         return glbp_feed_number(feed) > watch->seen;
@@ -197,7 +197,7 @@ static void begin_anew(struct glbp_feed *feed, struct glbp_feed_cursor *cursor)
     cursor->watch.seen = glbp_feed_number(feed);
 }
 
-void glbp_feed_cursor_init(struct glbp_feed *feed, const struct glbp_watch *watch,
+void glbp_feed_cursor_init(struct glbp_feed *feed, const struct glbp_feed_watch *watch,
                            const char *last_id, struct glbp_feed_cursor *ret)
 {
     uint64_t incarnation = 0;
@@ -228,7 +228,7 @@ static struct glbp_feed_item *next_current(struct glbp_feed *feed, struct glbp_f
 }
 
 /* The next entry behind `seen`; NULL: none. */
-static struct glbp_feed_item *next_entry(struct glbp_feed *feed, struct glbp_watch *watch)
+static struct glbp_feed_item *next_entry(struct glbp_feed *feed, struct glbp_feed_watch *watch)
 {
     for (uint64_t last = glbp_feed_number(feed); watch->seen < last;) {
         uint64_t number = ++watch->seen;

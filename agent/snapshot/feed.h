@@ -59,7 +59,7 @@ struct glbp_feed {
 #define GLBP_WATCH_ALL ((size_t)-1)
 
 /* What somebody waits for: anything with a number above `seen`. */
-struct glbp_watch {
+struct glbp_feed_watch {
     size_t group;    /* or GLBP_WATCH_ALL, then with pools_only false */
     bool pools_only; /* no other topic */
     uint64_t seen;
@@ -67,7 +67,7 @@ struct glbp_watch {
 
 /* Where a stream stands. */
 struct glbp_feed_cursor {
-    struct glbp_watch watch;
+    struct glbp_feed_watch watch;
     size_t pools_ahead; /* groups, the last ones, whose current pool may have to come first */
 };
 
@@ -95,11 +95,11 @@ enum glbp_topic glbp_feed_topic(enum glbp_event_kind kind);
 uint64_t glbp_feed_number(const struct glbp_feed *feed);
 
 /* True if something that `watch` waits for is there. */
-bool glbp_feed_is_news(const struct glbp_feed *feed, const struct glbp_watch *watch);
+bool glbp_feed_has_update(const struct glbp_feed *feed, const struct glbp_feed_watch *watch);
 
 /* A cursor that resumes behind `last_id` ("INCARNATION-N"), if what came after it is still kept;
  * else (NULL too) one that begins with the current pools. watch->seen is ignored. */
-void glbp_feed_cursor_init(struct glbp_feed *feed, const struct glbp_watch *watch,
+void glbp_feed_cursor_init(struct glbp_feed *feed, const struct glbp_feed_watch *watch,
                            const char *last_id, struct glbp_feed_cursor *ret);
 
 /* The next item, with a reference for the caller, and its number. A reader that fell out of what is

@@ -10,7 +10,7 @@
 #include "agent/base/utf8.h"
 #include "agent/check/load.h"
 #include "agent/http/negotiate.h"
-#include "agent/http/vet.h"
+#include "agent/http/validate.h"
 #include "agent/http/wait.h"
 #include "agent/render/labels.h"
 #include "tests/fuzz/fuzz.h"
@@ -23,7 +23,7 @@ static const char ETAG[] = "\"1796000000000.bff-1.17-0123456789abcdef\"";
 static void check_target(char *text)
 {
     struct glbp_conn conn = {.bad_target = false};
-    glbp_vet_target(&conn, text, 1U << 20);
+    glbp_validate_target(&conn, text, 1U << 20);
     FUZZ_REQUIRE(conn.parameters <= conn.target_len);
     size_t decoded_len = MHD_http_unescape(text);
     FUZZ_REQUIRE(decoded_len <= conn.target_len);
@@ -65,7 +65,7 @@ static void check_load(const char *text)
 
 static void check_wait(const char *text)
 {
-    struct glbp_wait wait;
+    struct glbp_http_wait wait;
     char error[256];
     if (glbp_wait_parse(text, NULL, &wait, error, sizeof(error)))
         FUZZ_REQUIRE(wait.wait_ms <= GLBP_WAIT_MS_MAX && strspn(text, "0123456789.") > 0);

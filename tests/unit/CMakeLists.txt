@@ -128,7 +128,7 @@ add_executable(unit-http
     http/rig.c
     http/route_test.c
     http/stream_test.c
-    http/vet_test.c
+    http/validate_test.c
     http/wait_test.c
     render/format_test.c
     render/render_test.c

@@ -23,7 +23,7 @@ int main(int argc, char **argv)
     srunner_add_suite(runner, dns_suite());
     srunner_add_suite(runner, trust_suite());
     srunner_add_suite(runner, cors_suite());
-    srunner_add_suite(runner, vet_suite());
+    srunner_add_suite(runner, validate_suite());
     srunner_add_suite(runner, limit_suite());
     srunner_add_suite(runner, crowd_suite());
     srunner_add_suite(runner, life_suite());

@@ -85,7 +85,7 @@ Suite *format_suite(void);
 Suite *consul_suite(void);
 Suite *dns_suite(void);
 Suite *trust_suite(void);
-Suite *vet_suite(void);
+Suite *validate_suite(void);
 Suite *limit_suite(void);
 Suite *crowd_suite(void);
 Suite *load_suite(void);

@@ -26,7 +26,7 @@ static void put_check(size_t group, const char *line)
 
 static struct glbp_feed_cursor cursor_of(size_t group, bool pools_only, const char *last_id)
 {
-    const struct glbp_watch watch = {.group = group, .pools_only = pools_only};
+    const struct glbp_feed_watch watch = {.group = group, .pools_only = pools_only};
     struct glbp_feed_cursor cursor;
     glbp_feed_cursor_init(&feed, &watch, last_id, &cursor);
     return cursor;
@@ -47,7 +47,7 @@ static const char *drain(struct glbp_feed_cursor *cursor)
                                 (unsigned long)number, (int)strcspn(data, "\n"), data);
         glbp_feed_item_unref(item);
     }
-    ck_assert(!glbp_feed_is_news(&feed, &cursor->watch));
+    ck_assert(!glbp_feed_has_update(&feed, &cursor->watch));
     return text;
 }
 
@@ -84,10 +84,10 @@ START_TEST(waits_for_its_beginning)
     struct glbp_feed_item *item;
     uint64_t number;
     ck_assert(!glbp_feed_next(&feed, &cursor, &item, &number));
-    ck_assert(!glbp_feed_is_news(&feed, &cursor.watch));
+    ck_assert(!glbp_feed_has_update(&feed, &cursor.watch));
     glbp_feed_begin(&feed, LIFE);
     put_pool(0, "A");
-    ck_assert(glbp_feed_is_news(&feed, &cursor.watch));
+    ck_assert(glbp_feed_has_update(&feed, &cursor.watch));
     ck_assert_str_eq(drain(&cursor), "2:A");
     glbp_feed_begin(&feed, LIFE + 1); /* only the first counts */
     ck_assert_uint_eq(feed.incarnation, LIFE);
@@ -109,8 +109,8 @@ START_TEST(each_sees_what_it_watches)
     ck_assert_str_eq(drain(&pools), "2:A");
     put_check(0, "c");
     put_check(1, "d");
-    ck_assert(glbp_feed_is_news(&feed, &group.watch));
-    ck_assert(!glbp_feed_is_news(&feed, &pools.watch));
+    ck_assert(glbp_feed_has_update(&feed, &group.watch));
+    ck_assert(!glbp_feed_has_update(&feed, &pools.watch));
     ck_assert_str_eq(drain(&pools), "");
     put_pool(0, "A2");
     ck_assert_str_eq(drain(&all), "3:c 4:d 5:A2");

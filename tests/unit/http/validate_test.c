@@ -401,9 +401,9 @@ START_TEST(mutated)
 }
 END_TEST
 
-Suite *vet_suite(void)
+Suite *validate_suite(void)
 {
-    Suite *suite = suite_create("vet");
+    Suite *suite = suite_create("validate");
     TCase *tcase = tcase_create("raw");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_set_timeout(tcase, 120);

@@ -1,6 +1,6 @@
 /* One request and its answer: status, body, and its headers (docs/http.md, Headers). */
-#ifndef GLBP_ANSWER_H
-#define GLBP_ANSWER_H
+#ifndef GLBP_HTTP_RESPONSE_H
+#define GLBP_HTTP_RESPONSE_H
 
 #include <microhttpd.h>
 
@@ -17,7 +17,7 @@
 #define GLBP_ERROR_SIZE  640
 
 /* A request as routes see it. Everything is borrowed for the call. */
-struct glbp_request {
+struct glbp_http_request {
     struct MHD_Connection *connection;
     struct glbp_snapshot *snapshot;
     const char *method;
@@ -35,7 +35,7 @@ struct glbp_request {
     char host_buf[GLBP_URL_SIZE + 6]; /* storage for a host that stood in the target */
 };
 
-struct glbp_answer {
+struct glbp_http_response {
     unsigned status;
     const char *type;             /* NULL: no body */
     const struct glbp_body *body; /* of the request's snapshot, which is kept until it is sent */
@@ -43,10 +43,10 @@ struct glbp_answer {
     uint64_t wait_ms; /* of a long poll: this answer is for when so much time is over; 0: now */
     bool events;      /* a stream of them */
     bool fresh;       /* the body must not be old, see fresh.h */
-    struct glbp_watch watch;    /* of either: what it waits for; seen is the request's */
-    struct glbp_stream *stream; /* instead of a body; taken over when it is sent */
+    struct glbp_feed_watch watch; /* of either: what it waits for; seen is the request's */
+    struct glbp_stream *stream;   /* instead of a body; taken over when it is sent */
     /* Instead of a body: renders it when the response is sent. False: out of memory. */
-    bool (*write_body)(const struct glbp_request *request, FILE *out);
+    bool (*write_body)(const struct glbp_http_request *request, FILE *out);
     const char *etag;
     const char *cache;
     const char *allow;
@@ -62,10 +62,10 @@ struct glbp_answer {
 };
 
 /* Fills *ret with an error that is not stored by anybody. */
-void glbp_answer_error(struct glbp_answer *ret, unsigned status, const char *error);
+void glbp_response_error(struct glbp_http_response *ret, unsigned status, const char *error);
 
 /* Queues the answer. The body is not copied. */
-enum MHD_Result glbp_answer_send(const struct glbp_request *request,
-                                 const struct glbp_answer *answer);
+enum MHD_Result glbp_response_send(const struct glbp_http_request *request,
+                                   const struct glbp_http_response *answer);
 
 #endif

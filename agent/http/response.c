@@ -1,4 +1,4 @@
-#include "agent/http/answer.h"
+#include "agent/http/response.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -9,7 +9,7 @@
 
 #define PREFLIGHT_AGE_S "600"
 
-void glbp_answer_error(struct glbp_answer *ret, unsigned status, const char *error)
+void glbp_response_error(struct glbp_http_response *ret, unsigned status, const char *error)
 {
     ret->status = status;
     ret->error = error;
@@ -55,8 +55,8 @@ static struct MHD_Response *from_body(const struct glbp_body *body, void (*relea
     return response;
 }
 
-static struct MHD_Response *from_writer(const struct glbp_request *request,
-                                        const struct glbp_answer *answer)
+static struct MHD_Response *from_writer(const struct glbp_http_request *request,
+                                        const struct glbp_http_response *answer)
 {
     struct glbp_body body = {.len = 0};
     FILE *out = open_memstream(&body.bytes, &body.len);
@@ -87,14 +87,14 @@ static struct MHD_Response *from_error(const char *error)
 }
 
 /* Those of GET /pool are, unless the agent stops. */
-static bool is_kept(const struct glbp_answer *answer)
+static bool is_kept(const struct glbp_http_response *answer)
 {
     return answer->etag != NULL && !answer->close;
 }
 
 /* A 204 and a 304 have neither body nor error. */
-static struct MHD_Response *make_response(const struct glbp_request *request,
-                                          const struct glbp_answer *answer)
+static struct MHD_Response *make_response(const struct glbp_http_request *request,
+                                          const struct glbp_http_response *answer)
 {
     if (answer->error != NULL)
         return from_error(answer->error);
@@ -112,7 +112,7 @@ static struct MHD_Response *make_response(const struct glbp_request *request,
 /* ---- the headers ---- */
 
 /* The value of Access-Control-Allow-Origin; "" if this origin may not read the response. */
-static const char *allowed_origin(const struct glbp_request *request)
+static const char *allowed_origin(const struct glbp_http_request *request)
 {
     const struct glbp_config *config = request->snapshot->config;
     if (config->http.cors_n == 0)
@@ -164,8 +164,9 @@ static void add_pool(struct MHD_Response *response, const struct glbp_kept_answe
         add(response, "GLBP-Stale", "1");
 }
 
-static void add_headers(struct MHD_Response *response, const struct glbp_request *request,
-                        const struct glbp_answer *answer, const struct glbp_kept_answer *said)
+static void add_headers(struct MHD_Response *response, const struct glbp_http_request *request,
+                        const struct glbp_http_response *answer,
+                        const struct glbp_kept_answer *said)
 {
     const struct glbp_config *config = request->snapshot->config;
     if (answer->error != NULL)
@@ -204,8 +205,8 @@ static void add_headers(struct MHD_Response *response, const struct glbp_request
 
 /* What the headers say that is not the same for all requests of a snapshot. The age is computed
  * now, not when the snapshot was made: see glbp_pool_doc_age_ms(). */
-static struct glbp_kept_answer say(const struct glbp_request *request,
-                                   const struct glbp_answer *answer)
+static struct glbp_kept_answer say(const struct glbp_http_request *request,
+                                   const struct glbp_http_response *answer)
 {
     struct glbp_kept_answer said = {.pool = answer->pool};
     const char *origin = allowed_origin(request);
@@ -220,8 +221,8 @@ static struct glbp_kept_answer say(const struct glbp_request *request,
     return said;
 }
 
-static struct MHD_Response *make(const struct glbp_request *request,
-                                 const struct glbp_answer *answer,
+static struct MHD_Response *make(const struct glbp_http_request *request,
+                                 const struct glbp_http_response *answer,
                                  const struct glbp_kept_answer *said)
 {
     struct MHD_Response *response = make_response(request, answer);
@@ -248,8 +249,9 @@ static void destroy_response(void *response)
 
 /* Headers are half of the work for a pool, and a busy agent says the same again and again. So the
  * last answer is sent again while it is true. */
-static enum MHD_Result send_kept(const struct glbp_request *request,
-                                 const struct glbp_answer *answer, struct glbp_kept_answer *said)
+static enum MHD_Result send_kept(const struct glbp_http_request *request,
+                                 const struct glbp_http_response *answer,
+                                 struct glbp_kept_answer *said)
 {
     struct glbp_snapshot *snapshot = request->snapshot;
     struct glbp_kept_answer *kept = &snapshot->kept[answer->status == MHD_HTTP_NOT_MODIFIED];
@@ -268,8 +270,8 @@ static enum MHD_Result send_kept(const struct glbp_request *request,
     return result;
 }
 
-enum MHD_Result glbp_answer_send(const struct glbp_request *request,
-                                 const struct glbp_answer *answer)
+enum MHD_Result glbp_response_send(const struct glbp_http_request *request,
+                                   const struct glbp_http_response *answer)
 {
     struct glbp_kept_answer said = say(request, answer);
     if (is_kept(answer))

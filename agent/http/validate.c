@@ -1,4 +1,4 @@
-#include "agent/http/vet.h"
+#include "agent/http/validate.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -63,7 +63,7 @@ static const struct glbp_refusal refusals[] = {
 
 /* Twice the limit, because the header may be all cookies. That allowance alone does not justify
  * slower connections, though. */
-size_t glbp_vet_memory(size_t header_max)
+size_t glbp_validate_memory(size_t header_max)
 {
     size_t least = header_max + SPARE_MEMORY;
     size_t ample = least + header_max;
@@ -73,12 +73,12 @@ size_t glbp_vet_memory(size_t header_max)
 /* Query parameters may take up to a quarter. */
 static size_t parameters_max(size_t header_max)
 {
-    return glbp_vet_memory(header_max) / 4 / RECORD_MEMORY;
+    return glbp_validate_memory(header_max) / 4 / RECORD_MEMORY;
 }
 
 /* ---- the target ---- */
 
-void glbp_vet_target(struct glbp_conn *conn, const char *target, size_t header_max)
+void glbp_validate_target(struct glbp_conn *conn, const char *target, size_t header_max)
 {
     conn->target_len = strlen(target);
     conn->bad_target = strstr(target, "%00") != NULL;
@@ -178,8 +178,8 @@ static const struct glbp_refusal *judge(const struct walk *walk, bool posts, con
                                                                    : NULL;
 }
 
-const struct glbp_refusal *glbp_vet(struct glbp_conn *conn, const char *method, const char *path,
-                                    const char *version, size_t header_max)
+const struct glbp_refusal *glbp_validate(struct glbp_conn *conn, const char *method,
+                                         const char *path, const char *version, size_t header_max)
 {
     const union MHD_ConnectionInfo *info =
         MHD_get_connection_info(conn->mhd, MHD_CONNECTION_INFO_REQUEST_HEADER_SIZE);
@@ -190,7 +190,8 @@ const struct glbp_refusal *glbp_vet(struct glbp_conn *conn, const char *method, 
         return &refusals[PARAMETERS];
     struct walk walk = {.memory = conn->parameters * RECORD_MEMORY};
     MHD_get_connection_values_n(conn->mhd, MHD_HEADER_KIND | MHD_COOKIE_KIND, on_field, &walk);
-    if (size > header_max || size + walk.memory + RESPONSE_MEMORY > glbp_vet_memory(header_max))
+    if (size > header_max ||
+        size + walk.memory + RESPONSE_MEMORY > glbp_validate_memory(header_max))
         return &refusals[TOO_LARGE];
     if (glbp_mhd_legacy_misparsed(conn->mhd, method, conn->target_len, version, size))
         return &refusals[MISPARSED];
