@@ -349,8 +349,9 @@ static void look_at_clients(struct glbp_agent *agent, uint64_t mono_ms)
         "http.limits.streams or http.limits.polls"};
     struct glbp_http_counters http;
     glbp_http_counters(agent->http, &http);
-    const uint64_t refused[GLBP_HTTP_LIMITS] = {http.refused_full, http.refused_address,
-                                                http.refused_place};
+    const uint64_t refused[GLBP_HTTP_LIMITS] = {http.values[GLBP_HTTP_REFUSED_FULL],
+                                                http.values[GLBP_HTTP_REFUSED_ADDRESS],
+                                                http.values[GLBP_HTTP_REFUSED_QUOTA]};
     for (size_t i = 0; i < GLBP_HTTP_LIMITS; i++) {
         if (refused[i] != agent->limits[i].n)
             agent->limits[i].at_ms = mono_ms;

@@ -5,6 +5,7 @@ add_library(glbp-render STATIC
     envoy.c
     formats.c
     gateway.c
+    http_counters.c
     labels.c
     metrics.c
     nginx.c

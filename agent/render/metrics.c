@@ -410,31 +410,13 @@ static void put_agent(FILE *out, const struct glbp_view *view)
 
 static void put_http(FILE *out, const struct glbp_http_counters *http)
 {
-    put_plain(out, "glbp_http_requests_total", "counter", "HTTP requests.", http->requests);
-    put_head(out, "glbp_http_responses_total", "counter", "HTTP responses, by status class.");
-    for (unsigned i = 2; i < 6; i++) {
-        fprintf(out, "glbp_http_responses_total{class=\"%uxx\"}", i);
-        put_value(out, http->responses[i]);
+    for (size_t i = 0; i < GLBP_HTTP_COUNTERS; i++) {
+        const struct glbp_http_counter_names *names = &glbp_http_counter_names[i];
+        if (names->help != NULL)
+            put_head(out, names->metric, names->type, names->help);
+        fprintf(out, "%s%s", names->metric, names->labels);
+        put_value(out, http->values[i]);
     }
-    put_plain(out, "glbp_http_connections", "gauge", "Open HTTP connections.", http->connections);
-    put_plain(out, "glbp_http_streams", "gauge", "Open event streams.", http->streams);
-    put_plain(out, "glbp_http_polls", "gauge", "Waiting long polls.", http->polls);
-    put_plain(out, "glbp_http_accepted_total", "counter", "HTTP connections accepted.",
-              http->accepted);
-    put_plain(out, "glbp_http_refused_full_total", "counter",
-              "Connections rejected by http.limits.connections.", http->refused_full);
-    put_plain(out, "glbp_http_refused_request_total", "counter",
-              "Requests rejected as malformed or too large.", http->refused_request);
-    put_plain(out, "glbp_http_refused_address_total", "counter",
-              "Connections and requests rejected by http.limits.per_address.",
-              http->refused_address);
-    put_plain(out, "glbp_http_refused_place_total", "counter",
-              "Requests rejected by http.limits.polls or http.limits.streams.",
-              http->refused_place);
-    put_plain(out, "glbp_http_expired_total", "counter",
-              "HTTP connections closed by a timeout or by eviction.", http->expired);
-    put_plain(out, "glbp_http_evicted_total", "counter",
-              "Idle HTTP connections evicted near the connection limit.", http->evicted);
 }
 
 char *glbp_render_metrics(const struct glbp_view *view, size_t *ret_len)

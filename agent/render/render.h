@@ -9,6 +9,7 @@
 
 #include "agent/base/holders.h"
 #include "agent/config/config.h"
+#include "agent/render/http_counters.h"
 
 /* One check of the local BFF as it stands. Strings are borrowed. */
 struct glbp_check_view {
@@ -31,22 +32,6 @@ struct glbp_group_view {
     const struct glbp_check_view *checks;
     uint64_t url_mismatches;            /* deprecated */
     const struct glbp_holders *holders; /* NULL: no forwarder is running */
-};
-
-/* What HTTP counts; since start. */
-struct glbp_http_counters {
-    uint64_t requests;
-    uint64_t responses[6]; /* by the first digit of the status; [0] unused */
-    uint64_t connections;  /* open now */
-    uint64_t streams;      /* of those, event streams … */
-    uint64_t polls;        /* … and long polls that wait */
-    uint64_t accepted;
-    uint64_t refused_full;    /* connections over the caps */
-    uint64_t refused_address; /* connections and requests of clients that have too many */
-    uint64_t refused_place;   /* long polls and streams over the caps */
-    uint64_t refused_request; /* requests that vetting refused */
-    uint64_t expired;         /* connections closed at their deadline … */
-    uint64_t evicted;         /* … or earlier, to make room */
 };
 
 /* What is counted before a datagram reaches a group, and by the loop; since start. */

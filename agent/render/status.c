@@ -309,17 +309,9 @@ static json_t *render_http(const struct glbp_view *view)
     uint64_t until_ms = view->certificate_until_ms;
     struct glbp_fields fields;
     glbp_fields_init(&fields);
-    glbp_fields_uint(&fields, "requests", http->requests);
-    glbp_fields_uint(&fields, "connections", http->connections);
-    glbp_fields_uint(&fields, "streams", http->streams);
-    glbp_fields_uint(&fields, "polls", http->polls);
-    glbp_fields_uint(&fields, "accepted", http->accepted);
-    glbp_fields_uint(&fields, "refused_full", http->refused_full);
-    glbp_fields_uint(&fields, "refused_address", http->refused_address);
-    glbp_fields_uint(&fields, "refused_place", http->refused_place);
-    glbp_fields_uint(&fields, "refused_request", http->refused_request);
-    glbp_fields_uint(&fields, "expired", http->expired);
-    glbp_fields_uint(&fields, "evicted", http->evicted);
+    for (size_t i = 0; i < GLBP_HTTP_COUNTERS; i++)
+        if (glbp_http_counter_names[i].field != NULL)
+            glbp_fields_uint(&fields, glbp_http_counter_names[i].field, http->values[i]);
     if (view->listen.port != 0)
         glbp_fields_json(&fields, "listen", render_address(&view->listen));
     if (view->admin_listen.port != 0)

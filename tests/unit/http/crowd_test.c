@@ -21,7 +21,8 @@ static int poll_as(const char *fields)
     struct glbp_http_counters now;
     do
         glbp_http_counters(rig.http, &now);
-    while (now.polls == before.polls && now.refused_address == before.refused_address);
+    while (now.values[GLBP_HTTP_POLLS] == before.values[GLBP_HTTP_POLLS] &&
+           now.values[GLBP_HTTP_REFUSED_ADDRESS] == before.values[GLBP_HTTP_REFUSED_ADDRESS]);
     return fd;
 }
 
@@ -47,7 +48,7 @@ START_TEST(idle_connections_make_room)
     }
     struct glbp_http_counters counters;
     glbp_http_counters(rig.http, &counters);
-    ck_assert_uint_ge(counters.evicted, N - CAP);
+    ck_assert_uint_ge(counters.values[GLBP_HTTP_EVICTED], N - CAP);
     ck_assert(rig_is_closed(fds[0]));
     for (int i = 0; i < N; i++)
         close(fds[i]);
@@ -84,7 +85,7 @@ START_TEST(clients_behind_a_proxy)
         fds[i] = poll_as(""); /* the proxy itself */
     struct glbp_http_counters counters;
     glbp_http_counters(rig.http, &counters);
-    ck_assert_uint_eq(counters.refused_address, 1);
+    ck_assert_uint_eq(counters.values[GLBP_HTTP_REFUSED_ADDRESS], 1);
     close(fds[0]);
     ck_assert(rig_becomes_open(&rig, 3 * CAP - 1));
     rig_get(rig.port, "/pool", same[0], &reply);

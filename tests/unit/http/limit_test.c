@@ -126,7 +126,7 @@ static uint64_t expired(void)
 {
     struct glbp_http_counters counters;
     glbp_http_counters(rig.http, &counters);
-    return counters.expired;
+    return counters.values[GLBP_HTTP_EXPIRED];
 }
 
 /* Thousands of answers: the kernel's buffers fill, one answer is stuck in the middle. Fifty:

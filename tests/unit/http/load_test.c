@@ -164,8 +164,8 @@ static void wait_until_none_is_open(void)
     do {
         rig_sleep_ms(20);
         glbp_http_counters(rig.http, &counters);
-    } while (counters.connections > 0 && rig_now_ms() - begun_ms < 10000);
-    ck_assert_uint_eq(counters.connections, 0);
+    } while (counters.values[GLBP_HTTP_CONNECTIONS] > 0 && rig_now_ms() - begun_ms < 10000);
+    ck_assert_uint_eq(counters.values[GLBP_HTTP_CONNECTIONS], 0);
 }
 
 START_TEST(ten_thousand_resets)

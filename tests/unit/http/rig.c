@@ -305,7 +305,7 @@ uint64_t rig_open_now(const struct rig *rig)
 {
     struct glbp_http_counters counters;
     glbp_http_counters(rig->http, &counters);
-    return counters.connections;
+    return counters.values[GLBP_HTTP_CONNECTIONS];
 }
 
 bool rig_becomes_open(const struct rig *rig, uint64_t n)

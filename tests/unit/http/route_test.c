@@ -439,11 +439,11 @@ START_TEST(counters_count)
     rig_request(rig.port, "GET", "/pool", "Content-Length: 262145\r\n", &reply);
     struct glbp_http_counters counters;
     glbp_http_counters(rig.http, &counters);
-    ck_assert_uint_eq(counters.requests, 5);
-    ck_assert_uint_eq(counters.responses[2], 3);
-    ck_assert_uint_eq(counters.responses[4], 2);
-    ck_assert_uint_eq(counters.accepted, 5);
-    ck_assert_uint_eq(counters.refused_request, 1);
+    ck_assert_uint_eq(counters.values[GLBP_HTTP_REQUESTS], 5);
+    ck_assert_uint_eq(counters.values[GLBP_HTTP_RESPONSES_2XX], 3);
+    ck_assert_uint_eq(counters.values[GLBP_HTTP_RESPONSES_4XX], 2);
+    ck_assert_uint_eq(counters.values[GLBP_HTTP_ACCEPTED], 5);
+    ck_assert_uint_eq(counters.values[GLBP_HTTP_REFUSED_REQUEST], 1);
 }
 END_TEST
 

@@ -145,8 +145,8 @@ static struct glbp_view view_of(size_t index)
     };
     view.counters.sent = 42;
     view.counters.rejected[GLBP_REJECT_BAD_MAC] = 3;
-    view.http.requests = 7;
-    view.http.responses[2] = 6;
+    view.http.values[GLBP_HTTP_REQUESTS] = 7;
+    view.http.values[GLBP_HTTP_RESPONSES_2XX] = 6;
     return view;
 }
 
