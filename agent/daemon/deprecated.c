@@ -65,8 +65,8 @@ void glbp_agent_count_url_mismatches(struct glbp_agent_group *group)
     struct glbp_member_view member;
     for (size_t i = 0; glbp_group_member(group->group, now, i, &member); i++) {
         const struct glbp_gateway *gateway = glbp_pool_find(table, member.node);
-        if (member.alive && member.heard && member.said.url[0] != '\0' && gateway != NULL &&
-            gateway->agent == GLBP_AGENT_LIVE && strcmp(gateway->url, member.said.url) != 0)
+        if (member.alive && member.heard && member.report.url[0] != '\0' && gateway != NULL &&
+            gateway->agent == GLBP_AGENT_LIVE && strcmp(gateway->url, member.report.url) != 0)
             group->url_mismatches++;
     }
 }

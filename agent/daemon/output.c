@@ -176,8 +176,8 @@ static size_t list_members(struct glbp_agent *agent, const struct glbp_group *gr
     for (size_t i = 0; glbp_group_member(group, now, i, &member); i++) {
         const struct glbp_gateway *gateway = glbp_pool_find(glbp_group_table(group), member.node);
         if (!member.resigned && !member.expired) {
-            forget_newcomer(agent, &member.said.addr);
-            addrs[n++] = member.said.addr;
+            forget_newcomer(agent, &member.report.addr);
+            addrs[n++] = member.report.addr;
         }
         if (gateway != NULL && (gateway->agent == GLBP_AGENT_LIVE ||
                                 (gateway->agent == GLBP_AGENT_LOST && !member.expired)))

@@ -80,7 +80,7 @@ static void count_outages(const struct glbp_agent_group *group, struct glbp_trac
     struct glbp_group_status status;
     glbp_group_status(group->group, &status);
     size_t index = (size_t)(track - group->tracks);
-    if (glbp_says(&status.said, GLBP_FLAG_DRAINING) ||
+    if (glbp_has_flag(&status.report, GLBP_FLAG_DRAINING) ||
         (index < group->section->checks_n && group->section->checks[index].kind == GLBP_CHECK_FILE))
         return;
     track->outage_ms = now_ms;

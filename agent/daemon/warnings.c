@@ -96,16 +96,17 @@ static bool still_differs(const struct glbp_group *group, const struct glbp_even
 {
     const struct glbp_group_config *config = glbp_group_config(group);
     if (event->reason == GLBP_WHY_TIMERS)
-        return member->said.hello_ms != config->hello_ms || member->said.hold_ms != config->hold_ms;
+        return member->report.hello_ms != config->hello_ms ||
+               member->report.hold_ms != config->hold_ms;
     if (event->reason == GLBP_WHY_URL)
-        return strcmp(member->said.url, config->url) == 0;
+        return strcmp(member->report.url, config->url) == 0;
     if (event->reason == GLBP_WHY_URL_FORBIDDEN)
-        return !glbp_url_allowed(config, member->said.url);
+        return !glbp_url_allowed(config, member->report.url);
     struct glbp_group_status status;
     glbp_group_status(group, &status);
     /* The table that has no room here never arrives. Other settings: see look_at_heads(). */
     return event->reason == GLBP_WHY_MAX_MEMBERS && strcmp(status.avg, event->node) == 0 &&
-           glbp_stamp_cmp(&glbp_group_table(group)->stamp, &member->said.stamp) != 0;
+           glbp_stamp_cmp(&glbp_group_table(group)->stamp, &member->report.stamp) != 0;
 }
 
 /* A gateway died, and its url was asked before its checks knew: the url itself is well. It is asked
@@ -113,7 +114,8 @@ static bool still_differs(const struct glbp_group *group, const struct glbp_even
 static bool had_died(const struct glbp_trouble *trouble, const struct glbp_member_view *member,
                      struct glbp_now now)
 {
-    return trouble->event.kind == GLBP_EV_URL && !glbp_says(&member->said, GLBP_FLAG_ELIGIBLE) &&
+    return trouble->event.kind == GLBP_EV_URL &&
+           !glbp_has_flag(&member->report, GLBP_FLAG_HEALTHY) &&
            now.mono_ms < trouble->at_ms + DYING_MS;
 }
 
@@ -226,11 +228,11 @@ static void look_at_new_key(struct glbp_agent *agent, struct glbp_now now, uint3
     for (size_t g = 0; g < agent->groups_n; g++) {
         const struct glbp_group *group = agent->groups[g].group;
         for (size_t i = 0; glbp_group_member(group, now, i, &member); i++)
-            if (member.heard && member.said.key < newest)
+            if (member.heard && member.report.key < newest)
                 warn(agent, "CONFIG", "key %u is not in use yet: %s does not have it; add it there",
                      (unsigned)newest, member.node);
-            else if (member.heard && member.said.key == newest &&
-                     member.said.fingerprint != glbp_group_config(group)->fingerprint)
+            else if (member.heard && member.report.key == newest &&
+                     member.report.fingerprint != glbp_group_config(group)->fingerprint)
                 warn(agent, "CONFIG",
                      "key %u is not in use yet: %s has a different key with that ID; copy the same "
                      "file to all hosts",
@@ -246,7 +248,7 @@ static bool is_member(const struct glbp_agent *agent, struct glbp_now now,
     struct glbp_member_view member;
     for (size_t i = 0; i < agent->groups_n; i++)
         for (size_t k = 0; glbp_group_member(agent->groups[i].group, now, k, &member); k++)
-            if (member.direct && glbp_addr_eq(&member.said.addr, addr))
+            if (member.direct && glbp_addr_eq(&member.report.addr, addr))
                 return true;
     return false;
 }

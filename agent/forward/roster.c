@@ -25,7 +25,7 @@ static json_t *encode_host(const struct glbp_table *table, const struct glbp_gat
     glbp_fields_bool(&fields, "has_weight", glbp_pool_weight(table, gateway) > 0);
     glbp_fields_bool(&fields, "closing",
                      gateway->agent == GLBP_AGENT_LIVE &&
-                         (gateway->word & GLBP_FLAG_DRAINING) != 0);
+                         (gateway->reported_flags & GLBP_FLAG_DRAINING) != 0);
     return glbp_fields_done(&fields);
 }
 
@@ -42,7 +42,7 @@ static bool hears_majority(const struct glbp_group *group, uint64_t now_ms)
         if (gateway == NULL || gateway->agent == GLBP_AGENT_LEFT)
             continue;
         agents++;
-        silent += !member.alive || member.age_ms > member.said.hold_ms / 2;
+        silent += !member.alive || member.age_ms > member.report.hold_ms / 2;
     }
     return 2 * silent <= agents;
 }

@@ -85,10 +85,10 @@ GROUP_VALUE(cut_off, row->status.cut_off)
 GROUP_VALUE(duplicate, row->status.duplicate)
 GROUP_VALUE(degraded, (row->table->head.flags & GLBP_HEAD_DEGRADED) != 0)
 GROUP_VALUE(panic, (row->table->head.flags & GLBP_HEAD_PANIC) != 0)
-GROUP_VALUE(weight, row->status.said.weight)
-GROUP_VALUE(weight_max, row->status.said.weight_max)
-GROUP_VALUE(eligible, glbp_says(&row->status.said, GLBP_FLAG_ELIGIBLE))
-GROUP_VALUE(draining, glbp_says(&row->status.said, GLBP_FLAG_DRAINING))
+GROUP_VALUE(weight, row->status.report.weight)
+GROUP_VALUE(weight_max, row->status.report.weight_max)
+GROUP_VALUE(eligible, glbp_has_flag(&row->status.report, GLBP_FLAG_HEALTHY))
+GROUP_VALUE(draining, glbp_has_flag(&row->status.report, GLBP_FLAG_DRAINING))
 GROUP_VALUE(gateways, row->table->n)
 GROUP_VALUE(sent, row->status.sent)
 GROUP_VALUE(received, row->status.received)
@@ -177,8 +177,8 @@ static void put_latency(FILE *out, const struct glbp_view *view)
         make_row(view, i, &row);
         fputs("glbp_latency_seconds{", out);
         put_label(out, "group", row.config->name, "}");
-        fprintf(out, " %" PRIu32 ".%06" PRIu32 "\n", row.status.said.latency_us / 1000000,
-                row.status.said.latency_us % 1000000);
+        fprintf(out, " %" PRIu32 ".%06" PRIu32 "\n", row.status.report.latency_us / 1000000,
+                row.status.report.latency_us % 1000000);
     }
 }
 

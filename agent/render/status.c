@@ -56,29 +56,29 @@ static json_t *render_member(const struct glbp_member_view *member)
     struct glbp_fields fields;
     glbp_fields_init(&fields);
     glbp_fields_text(&fields, "node", member->node);
-    glbp_fields_json(&fields, "address", render_address(&member->said.addr));
-    glbp_fields_text(&fields, "state", glbp_state_name(member->said.state));
+    glbp_fields_json(&fields, "address", render_address(&member->report.addr));
+    glbp_fields_text(&fields, "state", glbp_state_name(member->report.state));
     glbp_fields_bool(&fields, "alive", member->alive);
     glbp_fields_bool(&fields, "heard", member->heard);
     glbp_fields_bool(&fields, "direct", member->direct);
     glbp_fields_json(&fields, "age_ms", number_or_null(member->heard, member->age_ms));
     glbp_fields_uint(&fields, "max_gap_ms", member->max_gap_ms);
-    glbp_fields_uint(&fields, "weight", member->said.weight);
-    glbp_fields_json(&fields, "stamp", render_stamp(&member->said.stamp));
-    glbp_fields_uint(&fields, "weight_max", member->said.weight_max);
-    glbp_fields_uint(&fields, "priority", member->said.priority);
+    glbp_fields_uint(&fields, "weight", member->report.weight);
+    glbp_fields_json(&fields, "stamp", render_stamp(&member->report.stamp));
+    glbp_fields_uint(&fields, "weight_max", member->report.weight_max);
+    glbp_fields_uint(&fields, "priority", member->report.priority);
     glbp_fields_uint(&fields, "incarnation", member->incarnation);
-    glbp_fields_bool(&fields, "eligible", glbp_says(&member->said, GLBP_FLAG_ELIGIBLE));
-    glbp_fields_bool(&fields, "draining", glbp_says(&member->said, GLBP_FLAG_DRAINING));
+    glbp_fields_bool(&fields, "eligible", glbp_has_flag(&member->report, GLBP_FLAG_HEALTHY));
+    glbp_fields_bool(&fields, "draining", glbp_has_flag(&member->report, GLBP_FLAG_DRAINING));
     glbp_fields_bool(&fields, "resigned", member->resigned);
     glbp_fields_bool(&fields, "hears_us", member->hears_us);
     glbp_fields_bool(&fields, "signed", member->is_signed);
-    glbp_fields_uint(&fields, "newest_key", member->said.key);
-    glbp_fields_text(&fields, "version", member->said.version);
-    glbp_fields_uint(&fields, "hello_ms", member->said.hello_ms);
-    glbp_fields_uint(&fields, "hold_ms", member->said.hold_ms);
-    glbp_fields_uint(&fields, "latency_us", member->said.latency_us);
-    glbp_fields_text(&fields, "url", member->said.url);
+    glbp_fields_uint(&fields, "newest_key", member->report.key);
+    glbp_fields_text(&fields, "version", member->report.version);
+    glbp_fields_uint(&fields, "hello_ms", member->report.hello_ms);
+    glbp_fields_uint(&fields, "hold_ms", member->report.hold_ms);
+    glbp_fields_uint(&fields, "latency_us", member->report.latency_us);
+    glbp_fields_text(&fields, "url", member->report.url);
     return glbp_fields_done(&fields);
 }
 
@@ -232,13 +232,13 @@ static void add_state(struct glbp_fields *fields, const struct glbp_view *view,
     glbp_fields_bool(fields, "panic", (table->head.flags & GLBP_HEAD_PANIC) != 0);
     glbp_fields_uint(fields, "hello_ms", config->hello_ms);
     glbp_fields_uint(fields, "hold_ms", config->hold_ms);
-    glbp_fields_uint(fields, "weight", status->said.weight);
-    glbp_fields_uint(fields, "weight_max", status->said.weight_max);
-    glbp_fields_bool(fields, "eligible", glbp_says(&status->said, GLBP_FLAG_ELIGIBLE));
-    glbp_fields_bool(fields, "draining", glbp_says(&status->said, GLBP_FLAG_DRAINING));
+    glbp_fields_uint(fields, "weight", status->report.weight);
+    glbp_fields_uint(fields, "weight_max", status->report.weight_max);
+    glbp_fields_bool(fields, "eligible", glbp_has_flag(&status->report, GLBP_FLAG_HEALTHY));
+    glbp_fields_bool(fields, "draining", glbp_has_flag(&status->report, GLBP_FLAG_DRAINING));
     glbp_fields_bool(fields, "commanded_drain", status->commands.drain);
     glbp_fields_json(fields, "commanded_weight",
-                     number_or_null(status->commands.weighs, status->commands.weight));
+                     number_or_null(status->commands.has_weight, status->commands.weight));
 }
 
 static json_t *render_group(const struct glbp_view *view, const struct glbp_group_view *group_view)
@@ -265,7 +265,7 @@ static json_t *render_group(const struct glbp_view *view, const struct glbp_grou
     glbp_fields_bool(&fields, "lone", status.lone);
     glbp_fields_bool(&fields, "cut_off", status.cut_off);
     glbp_fields_bool(&fields, "duplicate", status.duplicate);
-    glbp_fields_uint(&fields, "latency_us", status.said.latency_us);
+    glbp_fields_uint(&fields, "latency_us", status.report.latency_us);
     add_config(&fields, glbp_group_config(group));
     glbp_fields_uint(&fields, "sent", status.sent);
     glbp_fields_uint(&fields, "received", status.received);

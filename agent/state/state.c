@@ -299,7 +299,8 @@ static struct last_put *last_of(struct glbp_state_store *store, uint32_t group_i
 static bool is_same(const struct last_put *a, const struct last_put *b)
 {
     return a->any && a->incarnation == b->incarnation && a->term == b->term &&
-           a->commands.drain == b->commands.drain && a->commands.weighs == b->commands.weighs &&
+           a->commands.drain == b->commands.drain &&
+           a->commands.has_weight == b->commands.has_weight &&
            a->commands.weight == b->commands.weight && glbp_stamp_cmp(&a->stamp, &b->stamp) == 0;
 }
 

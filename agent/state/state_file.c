@@ -129,7 +129,7 @@ uint8_t *glbp_state_encode(const struct glbp_state_content *content, size_t *ret
         at = put(at, record->id, 4);
         at = put(at, record->term, 8);
         at = put(at, record->commands.drain, 1);
-        at = put(at, record->commands.weighs, 1);
+        at = put(at, record->commands.has_weight, 1);
         at = put(at, record->commands.weight, 4);
         at = put(at, record->table_len, 4);
         at = put_bytes(at, record->table, record->table_len);
@@ -201,19 +201,19 @@ static int decode_record(struct cursor *in, uint32_t format, struct glbp_state_c
     uint32_t id = (uint32_t)get(in, 4);
     uint64_t term = get(in, 8);
     uint64_t drain = format > 1 ? get(in, 1) : 0;
-    uint64_t weighs = format > 1 ? get(in, 1) : 0;
+    uint64_t has_weight = format > 1 ? get(in, 1) : 0;
     uint32_t weight = format > 1 ? (uint32_t)get(in, 4) : 0;
     size_t table_len = (size_t)get(in, 4);
     const uint8_t *table = get_bytes(in, table_len);
     if (in->is_short || id > GLBP_GROUP_ID_MAX || term > GLBP_UINT53_MAX || drain > 1 ||
-        weighs > 1 || weight > GLBP_WEIGHT_MAX || glbp_state_record_find(content, id) != NULL)
+        has_weight > 1 || weight > GLBP_WEIGHT_MAX || glbp_state_record_find(content, id) != NULL)
         return GLBP_E_CORRUPT;
     struct glbp_state_record *record = glbp_state_record_get(content, id);
     if (record == NULL)
         return GLBP_E_FULL;
     record->term = term;
-    record->commands =
-        (struct glbp_commands){.drain = drain == 1, .weighs = weighs == 1, .weight = weight};
+    record->commands = (struct glbp_commands){
+        .drain = drain == 1, .has_weight = has_weight == 1, .weight = weight};
     if (table_len == 0)
         return 0;
     if (format == 1)

@@ -9,8 +9,8 @@ void glbp_due_hello(struct glbp_group *group, uint64_t delay_ms)
 {
     struct glbp_due *due = &group->due;
     uint64_t at_ms = group->now.mono_ms + delay_ms;
-    if (due->said_ms != 0 && at_ms < due->said_ms + HELLO_SPACING_MS)
-        at_ms = due->said_ms + HELLO_SPACING_MS;
+    if (due->sent_ms != 0 && at_ms < due->sent_ms + HELLO_SPACING_MS)
+        at_ms = due->sent_ms + HELLO_SPACING_MS;
     if (at_ms < due->soon_ms)
         due->soon_ms = at_ms;
 }
@@ -60,7 +60,7 @@ uint64_t glbp_due_hello_ms(const struct glbp_group *group)
     uint64_t at_ms = GLBP_NEVER_MS;
     if (speaks)
         at_ms = due->soon_ms < due->hello_ms ? due->soon_ms : due->hello_ms;
-    if ((speaks || group->ending.on) && due->repeats > 0 && due->repeat_ms < at_ms)
+    if ((speaks || group->shutdown.on) && due->repeats > 0 && due->repeat_ms < at_ms)
         at_ms = due->repeat_ms;
     return at_ms;
 }
@@ -71,14 +71,14 @@ static void plan_hello(struct glbp_group *group)
     struct glbp_due *due = &group->due;
     uint64_t now_ms = group->now.mono_ms;
     uint64_t hello_ms = group->config.hello_ms;
-    due->said_ms = now_ms;
+    due->sent_ms = now_ms;
     due->soon_ms = GLBP_NEVER_MS;
     due->hello_ms = now_ms + hello_ms - hello_ms / 10 + glbp_group_random(group, hello_ms / 5 + 1);
     if (due->solicits > 0 && --due->solicits > 0)
         due->soon_ms = now_ms + SOLICIT_GAP_MS;
 }
 
-void glbp_due_said(struct glbp_group *group)
+void glbp_due_sent(struct glbp_group *group)
 {
     struct glbp_due *due = &group->due;
     uint64_t now_ms = group->now.mono_ms;
@@ -87,6 +87,6 @@ void glbp_due_said(struct glbp_group *group)
         due->repeat_ms = now_ms + (due->repeats == 2 ? 10 : 20);
     }
     due->want_id = 0;
-    if (!group->ending.on)
+    if (!group->shutdown.on)
         plan_hello(group);
 }

@@ -17,7 +17,7 @@ static uint64_t window_ms(const struct glbp_group *group)
 
 static bool draining(const struct glbp_member *member)
 {
-    return glbp_says(&member->said, GLBP_FLAG_DRAINING);
+    return glbp_has_flag(&member->report, GLBP_FLAG_DRAINING);
 }
 
 static bool always(struct glbp_group *group)
@@ -33,12 +33,12 @@ static bool no_socket(struct glbp_group *group)
 
 static bool duplicate(struct glbp_group *group)
 {
-    return group->senders.namesake.present;
+    return group->senders.duplicate.present;
 }
 
 static bool usable(struct glbp_group *group)
 {
-    return group->link != GLBP_LINK_DOWN && !group->senders.namesake.present;
+    return group->link != GLBP_LINK_DOWN && !group->senders.duplicate.present;
 }
 
 /* The name of the node with the greatest claim; "" if there is none. */
@@ -55,7 +55,7 @@ static bool beaten(struct glbp_group *group)
 /* True if the leader's table names this node as the standby. */
 static bool named(struct glbp_group *group)
 {
-    return group->claims.present && !group->gather.kept &&
+    return group->claims.present && !group->gather.restored &&
            strcmp(group->table.stamp.avg, group->claims.avg) == 0 &&
            strcmp(group->table.head.standby, group->me.node) == 0;
 }
@@ -85,7 +85,7 @@ static bool ranks_first(struct glbp_group *group)
     const struct glbp_member *self = glbp_member_self(group);
     for (size_t i = 0; i < group->members.n; i++) {
         const struct glbp_member *member = &group->members.all[i];
-        if (member->said.state == GLBP_SPEAK && member->alive && !member->self &&
+        if (member->report.state == GLBP_SPEAK && member->alive && !member->self &&
             glbp_member_is_neighbour(group, member) && glbp_rank_cmp(member, self) > 0)
             return false;
     }
@@ -107,27 +107,27 @@ static bool may_claim(struct glbp_group *group)
     return wants_claim(group) && glbp_fetch_done(group);
 }
 
-static const struct glbp_member *heir(struct glbp_group *group)
+static const struct glbp_member *ready_standby(struct glbp_group *group)
 {
     const struct glbp_member *member = glbp_member_find(group, group->table.head.standby);
     bool ready = member != NULL && !member->self && member->alive &&
-                 member->said.state == GLBP_STANDBY && !draining(member);
+                 member->report.state == GLBP_STANDBY && !draining(member);
     return ready ? member : NULL;
 }
 
-bool glbp_election_has_heir(struct glbp_group *group)
+bool glbp_election_can_yield(struct glbp_group *group)
 {
-    return heir(group) != NULL;
+    return ready_standby(group) != NULL;
 }
 
-static bool drains_with_heir(struct glbp_group *group)
+static bool drains_with_standby(struct glbp_group *group)
 {
-    return draining(glbp_member_self(group)) && heir(group) != NULL;
+    return draining(glbp_member_self(group)) && ready_standby(group) != NULL;
 }
 
 static bool preempted(struct glbp_group *group)
 {
-    const struct glbp_member *member = heir(group);
+    const struct glbp_member *member = ready_standby(group);
     return member != NULL && glbp_member_preempts(group, member);
 }
 
@@ -151,9 +151,9 @@ static const struct glbp_election_row rows[] = {
     {SPEAK,                       GLBP_ON_SETTLE,   may_claim,               GLBP_ACTIVE,   GLBP_WHY_ELECTED,   1, "end of window, highest rank"},
     {STANDBY,                     GLBP_ON_SETTLE,   may_claim,               GLBP_ACTIVE,   GLBP_WHY_AVG_LOST,  1, "no AVG"},
     {ACTIVE,                      GLBP_ON_SETTLE,   beaten,                  GLBP_LISTEN,   GLBP_WHY_BEATEN,    0, "a greater claim"},
-    {ACTIVE,                      GLBP_ON_SETTLE,   drains_with_heir,        GLBP_LISTEN,   GLBP_WHY_DRAINING,  0, "draining, a standby is ready"},
+    {ACTIVE,                      GLBP_ON_SETTLE,   drains_with_standby,     GLBP_LISTEN,   GLBP_WHY_DRAINING,  0, "draining, a standby is ready"},
     {ACTIVE,                      GLBP_ON_SETTLE,   preempted,               GLBP_LISTEN,   GLBP_WHY_PREEMPTS,  0, "the standby preempts"},
-    {ACTIVE,                      GLBP_ON_RESIGN,   glbp_election_has_heir,  GLBP_LISTEN,   GLBP_WHY_COMMAND,   0, "a standby is ready"},
+    {ACTIVE,                      GLBP_ON_RESIGN,   glbp_election_can_yield, GLBP_LISTEN,   GLBP_WHY_COMMAND,   0, "a standby is ready"},
     {SPEAK | STANDBY | ACTIVE,    GLBP_ON_STALL,    always,                  GLBP_LISTEN,   GLBP_WHY_STALLED,   0, "stalled for its hold"},
     {SPEAKING | IN(GLBP_INITIAL), GLBP_ON_SHUTDOWN, always,                  GLBP_DISABLED, GLBP_WHY_SHUTDOWN,  0, "shutting down"},
 };
@@ -184,8 +184,8 @@ static void explain_loss(struct glbp_group *group, struct glbp_event *event)
     const struct glbp_member *avg = glbp_member_find(group, group->claims.avg);
     if (avg == NULL)
         return;
-    event->silent_ms = group->judge_ms - avg->claim.news_ms;
-    event->limit_ms = avg->said.hold_ms;
+    event->silent_ms = group->tick_ms - avg->claim.announced_ms;
+    event->limit_ms = avg->report.hold_ms;
     if (avg->resigned)
         event->reason = GLBP_WHY_AVG_RESIGNED;
     else if (avg->claim.since == 0)
@@ -223,7 +223,7 @@ void glbp_election_set_state(struct glbp_group *group, enum glbp_state to, enum 
     group->role.state = to;
     group->role.since_ms = group->now.mono_ms;
     group->role.changes++;
-    glbp_member_self(group)->said.state = to;
+    glbp_member_self(group)->report.state = to;
     glbp_fetch_settle(group, false);
     if (to != GLBP_ACTIVE)
         glbp_claim_end(group);
@@ -232,7 +232,7 @@ void glbp_election_set_state(struct glbp_group *group, enum glbp_state to, enum 
         glbp_due_hello(group, 0);
 }
 
-static void give_up(struct glbp_group *group, enum glbp_reason why)
+static void hand_over(struct glbp_group *group, enum glbp_reason why)
 {
     struct glbp_event *event = glbp_emit(group, GLBP_EV_RESIGN);
     event->reason = why;
@@ -253,7 +253,7 @@ static void move(struct glbp_group *group, const struct glbp_election_row *row)
     enum glbp_state from = group->role.state;
     if (row->why == GLBP_WHY_COMMAND || row->why == GLBP_WHY_DRAINING ||
         row->why == GLBP_WHY_PREEMPTS)
-        give_up(group, row->why);
+        hand_over(group, row->why);
     if (row->to == GLBP_ACTIVE) {
         glbp_claim_begin(group);
         glbp_table_adopt(group, group->claims.term);
@@ -270,7 +270,7 @@ static void move(struct glbp_group *group, const struct glbp_election_row *row)
 static const struct glbp_election_row *firing_row(struct glbp_group *group,
                                                   enum glbp_trigger trigger)
 {
-    bool tick = group->judge_ms == group->now.mono_ms;
+    bool tick = group->tick_ms == group->now.mono_ms;
     for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++) {
         const struct glbp_election_row *row = &rows[i];
         if ((row->from & IN(group->role.state)) == 0 || row->trigger != trigger ||
@@ -310,18 +310,18 @@ static void sooner(uint64_t now_ms, uint64_t at_ms, uint64_t *due_ms)
 }
 
 /* When the leader's claim expires, unless it is announced again. */
-static uint64_t claim_ends_ms(struct glbp_group *group)
+static uint64_t claim_expiry_ms(struct glbp_group *group)
 {
     const struct glbp_member *avg = glbp_member_find(group, group->claims.avg);
     bool lives = group->claims.present && avg != NULL && !avg->self;
-    return lives ? avg->claim.news_ms + avg->said.hold_ms : GLBP_NEVER_MS;
+    return lives ? avg->claim.announced_ms + avg->report.hold_ms : GLBP_NEVER_MS;
 }
 
 uint64_t glbp_election_deadline_ms(struct glbp_group *group)
 {
     uint64_t due_ms = group->role.tick_wanted ? group->now.mono_ms : GLBP_NEVER_MS;
     uint64_t now_ms = group->now.mono_ms;
-    sooner(now_ms, claim_ends_ms(group), &due_ms);
+    sooner(now_ms, claim_expiry_ms(group), &due_ms);
     if (group->role.state == GLBP_LISTEN)
         sooner(now_ms, listened_ms(group), &due_ms);
     if (group->role.state == GLBP_SPEAK)

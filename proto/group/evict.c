@@ -48,14 +48,14 @@ void glbp_evict_settle(struct glbp_group *group)
 
 void glbp_evict_hear(struct glbp_group *group)
 {
-    if (group->msg.said.evict != 0)
-        evict(group, group->msg.said.evict);
+    if (group->msg.report.evict != 0)
+        evict(group, group->msg.report.evict);
 }
 
 /* Two clusters may use the same node names, so the URL has to match as well. */
 void glbp_evict_foreign(struct glbp_group *group)
 {
     const struct glbp_gateway *gateway = glbp_pool_find(&group->table, group->msg.node);
-    if (gateway != NULL && strcmp(gateway->url, group->msg.said.url) == 0)
+    if (gateway != NULL && strcmp(gateway->url, group->msg.report.url) == 0)
         evict(group, glbp_name_tag(gateway->node));
 }

@@ -23,7 +23,7 @@ static const struct glbp_member *ahead(const struct glbp_group *group)
         if (member->self || !member->heard_hello || !member->alive)
             continue;
         int order =
-            glbp_stamp_cmp(&member->said.stamp, best ? &best->said.stamp : &group->table.stamp);
+            glbp_stamp_cmp(&member->report.stamp, best ? &best->report.stamp : &group->table.stamp);
         if (order > 0 || (order == 0 && best && is_next(group, member, best)))
             best = member;
     }

@@ -10,7 +10,7 @@ static void gather_drop(struct glbp_group *group)
 }
 
 /* True if this node follows the leader `avg`, and may therefore apply its tables. */
-static bool of_followed(const struct glbp_group *group, const char *avg)
+static bool is_followed(const struct glbp_group *group, const char *avg)
 {
     return group->role.state != GLBP_ACTIVE && group->claims.present &&
            strcmp(avg, group->claims.avg) == 0;
@@ -18,10 +18,10 @@ static bool of_followed(const struct glbp_group *group, const char *avg)
 
 /* Warns, once per claim, that the leader's table exceeds max_members. This node serves an old table
  * until the setting is raised. */
-static void tell_too_large(struct glbp_group *group)
+static void warn_too_large(struct glbp_group *group)
 {
     const struct glbp_claims *claims = &group->claims;
-    if (!of_followed(group, group->msg.said.stamp.avg) ||
+    if (!is_followed(group, group->msg.report.stamp.avg) ||
         group->gather.too_large == claims->greatest.since)
         return;
     group->gather.too_large = claims->greatest.since;
@@ -42,14 +42,14 @@ enum glbp_reject glbp_gather_check(struct glbp_group *group)
             return GLBP_REJECT_URL;
     if (group->msg.total <= group->config.max_members)
         return GLBP_ACCEPTED;
-    tell_too_large(group);
+    warn_too_large(group);
     return GLBP_REJECT_TABLE_SIZE;
 }
 
 static void gather_begin(struct glbp_group *group, bool followed)
 {
     struct glbp_gather *gather = &group->gather;
-    gather->table.stamp = group->msg.said.stamp;
+    gather->table.stamp = group->msg.report.stamp;
     gather->table.head = group->msg.head;
     gather->table.n = group->msg.total;
     gather->total = group->msg.total;
@@ -69,7 +69,7 @@ static void gather_put(struct glbp_gather *gather, size_t index, const struct gl
 }
 
 /* Validates what a single slice cannot show: names ascend across slices, and slots are unique. */
-static bool is_sound(const struct glbp_table *table)
+static bool is_valid(const struct glbp_table *table)
 {
     bool taken[GLBP_MEMBERS_MAX + 1] = {false};
     for (size_t i = 0; i < table->n; i++) {
@@ -83,23 +83,23 @@ static bool is_sound(const struct glbp_table *table)
 }
 
 /* Copies a table entry into the record of a member that this node does not hear. */
-static void take_gateway(struct glbp_group *group, struct glbp_member *member,
-                         const struct glbp_gateway *gateway)
+static void adopt_entry(struct glbp_group *group, struct glbp_member *member,
+                        const struct glbp_gateway *gateway)
 {
-    member->said.flags = gateway->word;
-    member->said.weight = gateway->ramp_step != 0 ? gateway->full_weight : gateway->weight;
+    member->report.flags = gateway->reported_flags;
+    member->report.weight = gateway->ramp_step != 0 ? gateway->full_weight : gateway->weight;
     if (glbp_pool_is_reserve(gateway))
-        member->said.panic_weight = gateway->weight;
+        member->report.panic_weight = gateway->weight;
     if (member->heard_hello)
         return;
     member->resigned = gateway->agent == GLBP_AGENT_LEFT;
-    member->said.addr = gateway->addr;
-    member->said.check = gateway->check;
-    member->said.hold_ms = group->table.head.hold_ms;
-    memcpy(member->said.url, gateway->url, sizeof(member->said.url));
-    memcpy(member->said.agent_url, gateway->agent_url, sizeof(member->said.agent_url));
-    memcpy(member->said.labels, gateway->labels, sizeof(member->said.labels));
-    glbp_url_judge(group, member); /* a table from the state file may be older than url_allow */
+    member->report.addr = gateway->addr;
+    member->report.check = gateway->check;
+    member->report.hold_ms = group->table.head.hold_ms;
+    memcpy(member->report.url, gateway->url, sizeof(member->report.url));
+    memcpy(member->report.agent_url, gateway->agent_url, sizeof(member->report.agent_url));
+    memcpy(member->report.labels, gateway->labels, sizeof(member->report.labels));
+    glbp_url_validate(group, member); /* a table from the state file may be older than url_allow */
 }
 
 void glbp_gather_adopt_members(struct glbp_group *group)
@@ -113,20 +113,21 @@ void glbp_gather_adopt_members(struct glbp_group *group)
             continue;
         member->slot = gateway->slot;
         glbp_ramp_learn(member, gateway);
-        bool heard = member->self ? group->role.state != GLBP_DISABLED
-                                  : member->said_ms != 0 &&
-                                        member->said_ms + member->said.hold_ms > group->now.mono_ms;
-        bool dead =
-            gateway->state == GLBP_GATEWAY_DOWN && (gateway->word & GLBP_FLAG_ELIGIBLE) != 0;
+        bool heard = member->self
+                         ? group->role.state != GLBP_DISABLED
+                         : member->report_ms != 0 &&
+                               member->report_ms + member->report.hold_ms > group->now.mono_ms;
+        bool dead = gateway->state == GLBP_GATEWAY_DOWN &&
+                    (gateway->reported_flags & GLBP_FLAG_HEALTHY) != 0;
         if (!heard) /* includes this node itself, when it restores the state file */
-            take_gateway(group, member, gateway);
+            adopt_entry(group, member, gateway);
         if (!heard || !dead)
             glbp_probe_learn(member, dead);
     }
 }
 
 /* Warns, once per term, if the settings that the leader imposes differ from the local ones. */
-static void tell_differing(struct glbp_group *group, const struct glbp_stamp *before)
+static void warn_mismatch(struct glbp_group *group, const struct glbp_stamp *before)
 {
     const struct glbp_head *head = &group->table.head;
     bool differs = head->load_balancing != group->config.load_balancing ||
@@ -144,12 +145,12 @@ static void apply(struct glbp_group *group)
     struct glbp_gather *gather = &group->gather;
     struct glbp_stamp before = group->table.stamp;
     glbp_table_take(group, &gather->table);
-    gather->kept = false;
+    gather->restored = false;
     gather_drop(group);
     glbp_claim_see_term(group, group->table.stamp.term);
     glbp_gather_adopt_members(group);
     glbp_member_forget(group);
-    tell_differing(group, &before);
+    warn_mismatch(group, &before);
     glbp_due_hello_spread(group);
 }
 
@@ -158,10 +159,10 @@ static void try_apply(struct glbp_group *group)
 {
     struct glbp_gather *gather = &group->gather;
     if (gather->total == 0 || gather->have < gather->total ||
-        !(gather->followed || of_followed(group, gather->table.stamp.avg)))
+        !(gather->followed || is_followed(group, gather->table.stamp.avg)))
         return;
     bool greater = glbp_stamp_cmp(&gather->table.stamp, &group->table.stamp) > 0;
-    if (group->role.state == GLBP_ACTIVE || !greater || !is_sound(&gather->table))
+    if (group->role.state == GLBP_ACTIVE || !greater || !is_valid(&gather->table))
         gather_drop(group);
     else
         apply(group);
@@ -171,16 +172,16 @@ void glbp_gather_slice(struct glbp_group *group)
 {
     const struct glbp_message *msg = &group->msg;
     struct glbp_gather *gather = &group->gather;
-    int order = glbp_stamp_cmp(&msg->said.stamp, &group->table.stamp);
+    int order = glbp_stamp_cmp(&msg->report.stamp, &group->table.stamp);
     if (order <= 0 || group->role.state == GLBP_ACTIVE)
         return;
 
-    bool followed =
-        of_followed(group, msg->said.stamp.avg) || (group->fetch.on && msg->id == group->fetch.id);
-    bool same = gather->total != 0 && glbp_stamp_cmp(&msg->said.stamp, &gather->table.stamp) == 0;
+    bool followed = is_followed(group, msg->report.stamp.avg) ||
+                    (group->fetch.on && msg->id == group->fetch.id);
+    bool same = gather->total != 0 && glbp_stamp_cmp(&msg->report.stamp, &gather->table.stamp) == 0;
     if (!same) {
         bool newer =
-            gather->total == 0 || glbp_stamp_cmp(&msg->said.stamp, &gather->table.stamp) > 0;
+            gather->total == 0 || glbp_stamp_cmp(&msg->report.stamp, &gather->table.stamp) > 0;
         if (gather->total != 0 && (gather->followed ? !(followed && newer) : !(followed || newer)))
             return;
         gather_begin(group, followed);
@@ -199,7 +200,7 @@ void glbp_gather_slice(struct glbp_group *group)
 
 /* ---- requesting a missed table ---- */
 
-static uint64_t patience_ms(const struct glbp_group *group)
+static uint64_t request_delay_ms(const struct glbp_group *group)
 {
     return (uint64_t)group->config.hello_ms * 12 / 10;
 }
@@ -215,30 +216,30 @@ uint64_t glbp_gather_outdated_ms(const struct glbp_group *group)
 void glbp_gather_hear(struct glbp_group *group, const struct glbp_member *member)
 {
     struct glbp_gather *gather = &group->gather;
-    const struct glbp_stamp *stamp = &member->said.stamp;
-    gather->kept = gather->kept && glbp_stamp_cmp(stamp, &group->table.stamp) != 0;
+    const struct glbp_stamp *stamp = &member->report.stamp;
+    gather->restored = gather->restored && glbp_stamp_cmp(stamp, &group->table.stamp) != 0;
     if (!group->claims.present || strcmp(stamp->avg, group->claims.avg) != 0 ||
         glbp_stamp_cmp(stamp, &group->table.stamp) <= 0)
         return;
     if (glbp_gather_outdated_ms(group) == GLBP_NEVER_MS) {
         gather->newest = *stamp;
         gather->newest_ms = group->now.mono_ms;
-        gather->ask_ms = group->now.mono_ms + patience_ms(group);
+        gather->ask_ms = group->now.mono_ms + request_delay_ms(group);
         gather->holder = 0;
     }
-    if (member->said.state != GLBP_ACTIVE) /* the leader resends unprompted (rule R2) */
+    if (member->report.state != GLBP_ACTIVE) /* the leader resends unprompted (rule R2) */
         gather->holder = member->id;
 }
 
 /* Requests the table from the follower last heard to have it, and waits before the next request
  * (rule R4). */
-static void ask(struct glbp_group *group)
+static void request_table(struct glbp_group *group)
 {
     struct glbp_gather *gather = &group->gather;
     if (group->role.state == GLBP_ACTIVE || glbp_gather_outdated_ms(group) == GLBP_NEVER_MS ||
         group->now.mono_ms < gather->ask_ms)
         return;
-    gather->ask_ms = group->now.mono_ms + patience_ms(group);
+    gather->ask_ms = group->now.mono_ms + request_delay_ms(group);
     if (gather->holder != 0 && group->due.want_id == 0)
         glbp_due_want_table(group, gather->holder);
 }
@@ -250,7 +251,7 @@ void glbp_gather_settle(struct glbp_group *group)
     if (gather->total != 0 && !gather->followed &&
         group->now.mono_ms > gather->begun_ms + group->config.hello_ms)
         gather_drop(group); /* the slices' leader has not become this node's leader in time */
-    ask(group);
+    request_table(group);
 }
 
 uint64_t glbp_gather_deadline_ms(const struct glbp_group *group)

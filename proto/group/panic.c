@@ -9,9 +9,10 @@
 static uint32_t reserve_weight(struct glbp_group *group, const struct glbp_gateway *gateway)
 {
     const struct glbp_member *member = glbp_member_find(group, gateway->node);
-    if (glbp_says(&member->said, GLBP_FLAG_ELIGIBLE | GLBP_FLAG_DRAINING) || member->probing.closed)
+    if (glbp_has_flag(&member->report, GLBP_FLAG_HEALTHY | GLBP_FLAG_DRAINING) ||
+        member->probing.closed)
         return 0;
-    return member->said.panic_weight;
+    return member->report.panic_weight;
 }
 
 /* A healthy gateway that drains counts as healthy, so that draining it cannot cause a panic. */

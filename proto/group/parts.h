@@ -12,17 +12,17 @@
 
 /* The state of the probes of one gateway's URL; probe.c. */
 struct glbp_probing {
-    bool wanted;          /* a probe is due, and waits for room in the output */
-    bool doubted;         /* its agent is silent or has no check results, so probes decide */
-    bool dead;            /* a probe was refused or too many failed, and none has passed since */
-    bool failed;          /* probes marked it down, and its agent has not reported since */
-    bool told;            /* a warning about the unresponsive URL is in effect */
-    bool closed;          /* the last probe found nothing there that could take requests */
-    bool outlived;        /* it responded after its agent fell silent */
-    uint32_t failed_row;  /* consecutive failed probes */
-    uint32_t status;      /* usual HTTP status, seen while reported healthy; 0 unknown */
-    uint64_t answered_ms; /* last passed probe while its agent was reporting; 0 never */
-    uint64_t asked_ms;    /* when the last probe started; 0 makes the next one due at once */
+    bool wanted;           /* a probe is due, and waits for room in the output */
+    bool unconfirmed;      /* its agent is silent or has no check results, so probes decide */
+    bool dead;             /* a probe was refused or too many failed, and none has passed since */
+    bool failed;           /* probes marked it down, and its agent has not reported since */
+    bool warned;           /* a warning about the unresponsive URL is in effect */
+    bool closed;           /* the last probe found nothing there that could take requests */
+    bool outlived;         /* it responded after its agent fell silent */
+    uint32_t failures;     /* consecutive failed probes */
+    uint32_t status;       /* usual HTTP status, seen while reported healthy; 0 unknown */
+    uint64_t responded_ms; /* last passed probe while its agent was reporting; 0 never */
+    uint64_t probed_ms;    /* when the last probe started; 0 makes the next one due at once */
 };
 
 /* A node's latest announcement of whether it leads; claim.c. */
@@ -30,9 +30,9 @@ struct glbp_claim {
     uint64_t incarnation, seq; /* of the hello with the announcement */
     uint64_t since;            /* its starting term as leader; 0: it does not lead */
     uint32_t followers;
-    bool is_signed;   /* the claim arrived in a signed hello (rule C4) */
-    uint64_t via;     /* id of the node that delivered it: the next hop to the leader */
-    uint64_t news_ms; /* when it was announced, as far as this node knows */
+    bool is_signed;        /* the claim arrived in a signed hello (rule C4) */
+    uint64_t via;          /* id of the node that delivered it: the next hop to the leader */
+    uint64_t announced_ms; /* when it was announced, as far as this node knows */
 };
 
 /* Slow start of a gateway; ramp.c. */
@@ -49,12 +49,12 @@ struct glbp_member {
     bool settled;     /* this incarnation sent two hellos, so it may be listed (rule G1) */
     bool alive;       /* rule L4; always true for self */
     bool resigned;
-    bool leaves;   /* its gateway is gone too: leave_on_terminate or `glbpctl forget` */
-    bool believed; /* it has proved not to be a replay since it was last lost (rule T3) */
+    bool leaves;  /* its gateway is gone too: leave_on_terminate or `glbpctl forget` */
+    bool trusted; /* it has proved not to be a replay since it was last lost (rule T3) */
     bool is_signed;
     uint64_t incarnation;
     uint64_t id;                         /* glbp_node_id() */
-    struct glbp_report said;             /* its last reported state */
+    struct glbp_report report;           /* its last reported state */
     bool url_allowed, agent_url_allowed; /* by url_allow */
     bool follows_us;                     /* the last leader that it named is this node */
     uint64_t counts_ms;                  /* when it starts to count as a follower (rule C1) */
@@ -63,23 +63,23 @@ struct glbp_member {
     struct glbp_claim claim;             /* heard directly, or repeated by others */
     uint64_t alive_ms;                   /* last proof of life; 0 never */
     uint64_t direct_ms;                  /* last fresh datagram from it; 0 never */
-    uint64_t said_ms;                    /* when its last hello, direct or relayed, arrived */
-    uint64_t said_seq;                   /* seq of that hello */
+    uint64_t report_ms;                  /* when its last hello, direct or relayed, arrived */
+    uint64_t report_seq;                 /* seq of that hello */
     uint64_t direct_seq;                 /* highest seq received from it directly */
     uint64_t known_seq;                  /* highest seq received, or listed by others */
     uint64_t lost_ms;                    /* start of its removal timeout; 0 while alive */
     bool spared; /* exempt from that timeout: too many agents are gone (rule G7) */
     uint64_t max_gap_ms;
-    uint32_t asks; /* queries since it was last heard directly (rule L3) */
-    uint64_t next_ask_ms;
+    uint32_t queries; /* queries since it was last heard directly (rule L3) */
+    uint64_t next_query_ms;
     struct glbp_probing probing;
     struct glbp_ramp ramp;
     bool expired; /* silent for timeout_ms; seek.c */
     /* Warnings in effect, so that each is logged once: a one-way link, different timers, and the
      * same URL as this node. */
-    bool oneway_told;
-    bool differs_told;
-    bool twin_told;
+    bool oneway_warned;
+    bool timers_warned;
+    bool same_url_warned;
     uint32_t slot; /* its slot in the current table; 0 unlisted */
 };
 
@@ -95,7 +95,7 @@ struct glbp_members {
 /* The cached deadline of failure detection; liveness.c. */
 struct glbp_liveness {
     uint64_t due_ms;
-    uint64_t looked_ms; /* when due_ms was computed */
+    uint64_t computed_ms; /* when due_ms was computed */
 };
 
 /* The probe schedule; probe.c. */
@@ -165,7 +165,7 @@ struct glbp_due {
     bool table, probes; /* recompute the table; reschedule the probes */
     uint64_t hello_ms;  /* the next regular hello */
     uint64_t soon_ms;   /* the next extra hello; GLBP_NEVER_MS none */
-    uint64_t said_ms;   /* when the last hello was sent; 0 never */
+    uint64_t sent_ms;   /* when the last hello was sent; 0 never */
     uint32_t solicits;  /* soliciting hellos still to send (rule L5) */
     uint32_t repeats;   /* goodbyes or handover hellos still to send */
     uint64_t repeat_ms;
@@ -173,7 +173,7 @@ struct glbp_due {
 };
 
 /* The progress of a shutdown; core.c. */
-struct glbp_ending {
+struct glbp_shutdown {
     bool on;
     bool waits;     /* this node led and had a ready standby, so it waits for a successor */
     bool succeeded; /* another node now leads */
@@ -199,9 +199,9 @@ struct glbp_claims {
     bool present;             /* there is a live claim */
     char avg[GLBP_NODE_SIZE]; /* the leader, or the previous one while there is none */
     struct glbp_claim greatest;
-    uint64_t ended_ms;    /* when the last claim expired or was dropped */
-    bool met;             /* a hello has been accepted since this process started */
-    uint64_t answered_ms; /* when this node last responded to a rival leader */
+    uint64_t ended_ms;     /* when the last claim expired or was dropped */
+    bool met;              /* a hello has been accepted since this process started */
+    uint64_t responded_ms; /* when this node last responded to a rival leader */
 };
 
 /* The request for a newer table before a claim (rule C10); fetch.c. */
@@ -238,7 +238,7 @@ struct glbp_unproven {
 #define GLBP_UNPROVEN_MAX 64
 
 /* Another node that uses this node's name (rule T7). */
-struct glbp_namesake {
+struct glbp_duplicate {
     bool present; /* this node has withdrawn in its favour */
     uint64_t incarnation;
     uint64_t seq;
@@ -258,7 +258,7 @@ struct glbp_senders {
     size_t unproven_n;
     struct glbp_echo echo; /* to send in the next hello (rule T6) */
     uint64_t echo_ms;      /* when the last echo was queued */
-    struct glbp_namesake namesake;
+    struct glbp_duplicate duplicate;
 };
 
 /* ---- tables ---- */
@@ -294,7 +294,7 @@ struct glbp_gather {
     size_t total, have;
     uint8_t *got;       /* per entry: 1 once it has arrived */
     uint64_t too_large; /* starting term of the leader last logged as exceeding max_members */
-    bool kept;          /* the current table is from the state file, and no member reports it */
+    bool restored;      /* the current table is from the state file, and no member reports it */
     struct glbp_stamp newest; /* a table of the leader that this node found it lacks */
     uint64_t newest_ms;       /* when this node learned of `newest` */
     uint64_t holder;          /* id of a follower that has a newer table; 0 unknown */

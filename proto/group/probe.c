@@ -9,48 +9,48 @@
 
 #include "proto/text.h"
 
-#define CALM_MS           60000 /* between probes while the agent reports */
+#define IDLE_MS           60000 /* between probes while the agent reports */
 #define FALL              2     /* consecutive failures that take a gateway down, by default */
 #define GRACE_LATENCIES   4
 #define TOO_MANY_REQUESTS 429
 
 /* How long a member may be silent before probes take over. By then its agent has missed two
  * queries. */
-static uint64_t doubt_ms(const struct glbp_member *member)
+static uint64_t silence_limit_ms(const struct glbp_member *member)
 {
-    return glbp_member_patience_ms(member) + member->said.hold_ms / 6;
+    return glbp_member_overdue_ms(member) + member->report.hold_ms / 6;
 }
 
 /* True if no agent currently reports on the gateway: it is silent, or has no check results yet. */
-static bool is_doubted(const struct glbp_group *group, const struct glbp_member *member)
+static bool is_unconfirmed(const struct glbp_group *group, const struct glbp_member *member)
 {
-    return !member->alive || glbp_says(&member->said, GLBP_FLAG_UNSURE) ||
-           (!member->self && glbp_member_silent_ms(group, member) >= doubt_ms(member));
+    return !member->alive || glbp_has_flag(&member->report, GLBP_FLAG_UNCHECKED) ||
+           (!member->self && glbp_member_silent_ms(group, member) >= silence_limit_ms(member));
 }
 
 /* True if the agent has just started. Its checks will soon give a better result than probes. */
-static bool begins(const struct glbp_member *member)
+static bool is_starting(const struct glbp_member *member)
 {
-    return member->alive && glbp_says(&member->said, GLBP_FLAG_UNSURE);
+    return member->alive && glbp_has_flag(&member->report, GLBP_FLAG_UNCHECKED);
 }
 
 /* Rule G4. */
-bool glbp_probe_denies(const struct glbp_group *group, const struct glbp_member *member)
+bool glbp_probe_marks_down(const struct glbp_group *group, const struct glbp_member *member)
 {
     const struct glbp_probing *probing = &member->probing;
     if (!member->alive) /* probes from before the agent fell silent do not count */
-        return probing->dead && probing->doubted;
+        return probing->dead && probing->unconfirmed;
     /* A booting host may respond before it is ready. So once probes have failed, only the new
      * agent's checks can restore the gateway. */
-    if (begins(member))
-        return probing->failed || (probing->dead && probing->doubted);
+    if (is_starting(member))
+        return probing->failed || (probing->dead && probing->unconfirmed);
     /* A URL that has not responded recently may be unreachable from this node only. Its failures do
      * not count until the agent is lost. */
-    return probing->dead && probing->doubted && is_doubted(group, member) &&
-           probing->answered_ms != 0 && group->judge_ms < probing->answered_ms + 2 * CALM_MS;
+    return probing->dead && probing->unconfirmed && is_unconfirmed(group, member) &&
+           probing->responded_ms != 0 && group->tick_ms < probing->responded_ms + 2 * IDLE_MS;
 }
 
-static bool asks(const struct glbp_group *group)
+static bool is_prober(const struct glbp_group *group)
 {
     return group->role.state == GLBP_ACTIVE || group->role.state == GLBP_STANDBY ||
            group->role.state == GLBP_SPEAK;
@@ -59,51 +59,52 @@ static bool asks(const struct glbp_group *group)
 void glbp_probe_learn(struct glbp_member *member, bool dead)
 {
     struct glbp_probing *probing = &member->probing;
-    probing->dead = probing->doubted = probing->failed = dead;
+    probing->dead = probing->unconfirmed = probing->failed = dead;
 }
 
 /* Clears `failed` once a gateway has recovered without an agent, so that it stays in rotation when
  * an agent starts. */
-static void forgive(struct glbp_member *member)
+static void clear_if_recovered(struct glbp_member *member)
 {
-    member->probing.failed = member->probing.failed && (member->probing.dead || begins(member));
+    member->probing.failed =
+        member->probing.failed && (member->probing.dead || is_starting(member));
 }
 
 /* Queues a probe of the member if one is due. Returns when to check again. */
 static uint64_t settle_member(struct glbp_group *group, struct glbp_member *member)
 {
     struct glbp_probing *probing = &member->probing;
-    bool doubted = is_doubted(group, member);
-    if (doubted != probing->doubted) {
+    bool unconfirmed = is_unconfirmed(group, member);
+    if (unconfirmed != probing->unconfirmed) {
         glbp_probe_learn(member, false); /* results from before this change do not count */
-        probing->doubted = doubted;
+        probing->unconfirmed = unconfirmed;
         probing->outlived = false;
-        probing->failed_row = 0;
-        probing->asked_ms = doubted ? 0 : probing->asked_ms;
+        probing->failures = 0;
+        probing->probed_ms = unconfirmed ? 0 : probing->probed_ms;
     }
-    forgive(member);
+    clear_if_recovered(member);
     bool reserve =
-        group->config.panic_threshold > 0 && member->said.panic_weight > 0; /* rule G16 */
+        group->config.panic_threshold > 0 && member->report.panic_weight > 0; /* rule G16 */
     if (!member->url_allowed || (!member->alive && member->slot == 0) ||
-        (member->self && !doubted && !reserve))
+        (member->self && !unconfirmed && !reserve))
         return GLBP_NEVER_MS;
-    bool undecided = probing->failed_row == 1 || (probing->failed_row > 1 && !probing->dead);
-    uint64_t calm_ms = reserve ? group->config.hold_ms : CALM_MS;
-    uint64_t every_ms = doubted || undecided ? group->config.hello_ms : calm_ms;
-    uint64_t due_ms = probing->asked_ms == 0 ? 0 : probing->asked_ms + every_ms;
-    if (due_ms <= group->judge_ms) {
+    bool undecided = probing->failures == 1 || (probing->failures > 1 && !probing->dead);
+    uint64_t idle_ms = reserve ? group->config.hold_ms : IDLE_MS;
+    uint64_t every_ms = unconfirmed || undecided ? group->config.hello_ms : idle_ms;
+    uint64_t due_ms = probing->probed_ms == 0 ? 0 : probing->probed_ms + every_ms;
+    if (due_ms <= group->tick_ms) {
         probing->wanted = group->probes.wanted = true;
-        probing->asked_ms = group->judge_ms;
-        due_ms = group->judge_ms + every_ms;
+        probing->probed_ms = group->tick_ms;
+        due_ms = group->tick_ms + every_ms;
     }
-    uint64_t doubted_ms = member->alive_ms + doubt_ms(member);
-    return !member->self && !doubted && doubted_ms < due_ms ? doubted_ms : due_ms;
+    uint64_t silent_at_ms = member->alive_ms + silence_limit_ms(member);
+    return !member->self && !unconfirmed && silent_at_ms < due_ms ? silent_at_ms : due_ms;
 }
 
 void glbp_probe_settle(struct glbp_group *group)
 {
     struct glbp_probes *probes = &group->probes;
-    if (!asks(group))
+    if (!is_prober(group))
         return;
     (void)glbp_due_take(&group->due.probes);
     probes->due_ms = GLBP_NEVER_MS;
@@ -114,28 +115,28 @@ void glbp_probe_settle(struct glbp_group *group)
     }
 }
 
-void glbp_probe_doubt_all(struct glbp_group *group)
+void glbp_probe_require_all(struct glbp_group *group)
 {
     for (size_t i = 0; i < group->members.n; i++) {
         struct glbp_probing *probing = &group->members.all[i].probing;
-        probing->dead = probing->doubted = true;
+        probing->dead = probing->unconfirmed = true;
     }
 }
 
 uint64_t glbp_probe_deadline_ms(const struct glbp_group *group)
 {
-    if (!asks(group))
+    if (!is_prober(group))
         return GLBP_NEVER_MS;
     return group->due.probes ? group->now.mono_ms : group->probes.due_ms;
 }
 
 /* Raises or clears the warning that clients may be unable to reach a gateway reported healthy. */
-static void tell(struct glbp_group *group, struct glbp_member *member, bool answers)
+static void warn_url(struct glbp_group *group, struct glbp_member *member, bool responds)
 {
-    member->probing.told = !answers;
+    member->probing.warned = !responds;
     struct glbp_event *event = glbp_emit(group, GLBP_EV_URL);
     memcpy(event->node, member->node, sizeof(event->node));
-    event->to = answers;
+    event->to = responds;
 }
 
 /* True for the statuses with which a proxy reports a missing upstream. */
@@ -146,12 +147,12 @@ static bool is_gone(uint32_t status)
 
 static bool has_health_path(const struct glbp_member *member)
 {
-    return member->said.check.path[0] != '\0';
+    return member->report.check.path[0] != '\0';
 }
 
 /* The public URL may hide the health path or demand a login. So any status passes that it also
  * returned while the agent vouched for the gateway, except a server error. */
-static bool passes(const struct glbp_member *member, uint32_t status, bool doubted)
+static bool passes(const struct glbp_member *member, uint32_t status, bool unconfirmed)
 {
     uint32_t usual = member->probing.status;
     if (is_gone(status) || (has_health_path(member) && status >= 500))
@@ -159,7 +160,7 @@ static bool passes(const struct glbp_member *member, uint32_t status, bool doubt
     if (status == TOO_MANY_REQUESTS ||
         (has_health_path(member) && status / 100 == 2 && usual / 100 == 2))
         return true;
-    return usual == 0 || usual == status || !doubted;
+    return usual == 0 || usual == status || !unconfirmed;
 }
 
 /* Nothing listens there, or behind the proxy. On a health path, 503 comes from the gateway. */
@@ -173,37 +174,37 @@ static bool is_closed(const struct glbp_member *member, enum glbp_probe_result r
 static void count_success(struct glbp_group *group, struct glbp_member *member, uint32_t status)
 {
     struct glbp_probing *probing = &member->probing;
-    probing->failed_row = 0;
+    probing->failures = 0;
     probing->dead = false;
-    forgive(member);
-    if (!is_doubted(group, member)) {
-        if (status != TOO_MANY_REQUESTS && glbp_says(&member->said, GLBP_FLAG_ELIGIBLE))
+    clear_if_recovered(member);
+    if (!is_unconfirmed(group, member)) {
+        if (status != TOO_MANY_REQUESTS && glbp_has_flag(&member->report, GLBP_FLAG_HEALTHY))
             probing->status = status;
-        probing->answered_ms = group->now.mono_ms;
+        probing->responded_ms = group->now.mono_ms;
     }
-    if (probing->told)
-        tell(group, member, true);
+    if (probing->warned)
+        warn_url(group, member, true);
 }
 
 static void count_failure(struct glbp_group *group, struct glbp_member *member,
                           enum glbp_probe_result result, uint32_t status)
 {
     struct glbp_probing *probing = &member->probing;
-    bool doubted = is_doubted(group, member);
-    bool by_check = result != GLBP_PROBE_FAILED && member->said.check.timeout_ms != 0;
-    uint32_t fall = by_check ? member->said.check.fall : FALL;
-    probing->failed_row++;
-    if (probing->failed_row >= fall || is_closed(member, result, status)) {
+    bool unconfirmed = is_unconfirmed(group, member);
+    bool by_check = result != GLBP_PROBE_FAILED && member->report.check.timeout_ms != 0;
+    uint32_t fall = by_check ? member->report.check.fall : FALL;
+    probing->failures++;
+    if (probing->failures >= fall || is_closed(member, result, status)) {
         probing->dead = true;
-        probing->failed = probing->failed || doubted;
-        if (!probing->told && !doubted && !probing->doubted &&
-            glbp_says(&member->said, GLBP_FLAG_ELIGIBLE))
-            tell(group, member, false);
+        probing->failed = probing->failed || unconfirmed;
+        if (!probing->warned && !unconfirmed && !probing->unconfirmed &&
+            glbp_has_flag(&member->report, GLBP_FLAG_HEALTHY))
+            warn_url(group, member, false);
     }
     group->probes.due_ms = 0; /* the next probe may now be due sooner */
 }
 
-void glbp_probe_answer(struct glbp_group *group, const char *node, enum glbp_probe_result result,
+void glbp_probe_record(struct glbp_group *group, const char *node, enum glbp_probe_result result,
                        uint32_t status)
 {
     struct glbp_member *member = glbp_member_find(group, node);
@@ -211,16 +212,17 @@ void glbp_probe_answer(struct glbp_group *group, const char *node, enum glbp_pro
         return;
     struct glbp_probing *probing = &member->probing;
     struct glbp_probing before = *probing;
-    bool doubted = is_doubted(group, member);
-    if (result == GLBP_PROBE_ANSWERED && passes(member, status, doubted))
+    bool unconfirmed = is_unconfirmed(group, member);
+    if (result == GLBP_PROBE_ANSWERED && passes(member, status, unconfirmed))
         count_success(group, member, status);
     else
         count_failure(group, member, result, status);
     probing->outlived = probing->outlived || result == GLBP_PROBE_ANSWERED;
     /* While the agent is heard, a failure to connect may be this node's own problem. */
-    probing->closed = is_closed(member, result, status) || (result == GLBP_PROBE_FAILED && doubted);
+    probing->closed =
+        is_closed(member, result, status) || (result == GLBP_PROBE_FAILED && unconfirmed);
     if (probing->dead != before.dead ||
-        (probing->closed != before.closed && member->said.panic_weight > 0))
+        (probing->closed != before.closed && member->report.panic_weight > 0))
         glbp_due_change(group);
 }
 
@@ -230,25 +232,25 @@ void glbp_probe_answer(struct glbp_group *group, const char *node, enum glbp_pro
 static bool may_be_frozen(const struct glbp_member *member)
 {
     const struct glbp_probing *probing = &member->probing;
-    return probing->doubted && !probing->outlived && !probing->dead && member->heard_hello &&
-           !member->resigned && !begins(member);
+    return probing->unconfirmed && !probing->outlived && !probing->dead && member->heard_hello &&
+           !member->resigned && !is_starting(member);
 }
 
 /* Builds the probe request from the check that the member advertises (rule G14). */
-static void describe(const struct glbp_member *member, struct glbp_probe *ret)
+static void build_probe(const struct glbp_member *member, struct glbp_probe *ret)
 {
-    const struct glbp_report *said = &member->said;
+    const struct glbp_report *report = &member->report;
     struct glbp_text url;
     memcpy(ret->node, member->node, sizeof(ret->node));
     glbp_text_init(&url, ret->url, sizeof(ret->url));
-    glbp_text_str(&url, said->url);
+    glbp_text_str(&url, report->url);
     ret->use_get = has_health_path(member);
     if (ret->use_get)
-        glbp_text_str(&url, said->check.path + (ret->url[url.len - 1] == '/'));
+        glbp_text_str(&url, report->check.path + (ret->url[url.len - 1] == '/'));
     ret->grace_ms = 0;
-    ret->timeout_ms = said->check.timeout_ms;
+    ret->timeout_ms = report->check.timeout_ms;
     if (may_be_frozen(member)) {
-        uint32_t grace_ms = said->latency_us / 1000 * GRACE_LATENCIES;
+        uint32_t grace_ms = report->latency_us / 1000 * GRACE_LATENCIES;
         ret->grace_ms = grace_ms < ret->timeout_ms ? grace_ms : ret->timeout_ms;
         ret->timeout_ms = 0;
     }
@@ -264,7 +266,7 @@ bool glbp_probe_emit(struct glbp_group *group)
         if (out->probes_n == GLBP_OUT_PROBES)
             return true;
         member->probing.wanted = false;
-        describe(member, &out->probes[out->probes_n++]);
+        build_probe(member, &out->probes[out->probes_n++]);
     }
     group->probes.wanted = false;
     return false;

@@ -11,7 +11,7 @@ static bool is_cold(const struct glbp_member *member, const struct glbp_gateway 
     if (gateway->state != GLBP_GATEWAY_DOWN)
         return gateway->state == GLBP_GATEWAY_DRAINING;
     return member->probing.failed ||
-           !glbp_says(&member->said, GLBP_FLAG_ELIGIBLE | GLBP_FLAG_UNSURE);
+           !glbp_has_flag(&member->report, GLBP_FLAG_HEALTHY | GLBP_FLAG_UNCHECKED);
 }
 
 /* Gateways that a leader finds during its first hold were probably running already. */

@@ -15,7 +15,7 @@ static const struct glbp_member *next_hop(struct glbp_group *group)
     return via != NULL && !via->self && glbp_member_is_neighbour(group, via) ? via : NULL;
 }
 
-void glbp_relay_pass_on(struct glbp_group *group)
+void glbp_relay_forward(struct glbp_group *group)
 {
     struct glbp_message *msg = &group->msg;
     const struct glbp_member *to = msg->hops < HOPS_MAX ? next_hop(group) : NULL;
@@ -26,7 +26,7 @@ void glbp_relay_pass_on(struct glbp_group *group)
     if (len < 0)
         return;
     send->to_all = false;
-    send->to = to->said.addr;
+    send->to = to->report.addr;
     glbp_self_commit(group, send, len);
 }
 
@@ -47,5 +47,5 @@ void glbp_relay_begin(struct glbp_group *group)
     msg->relayed = hello;
     msg->relayed_len = (size_t)len;
     msg->hops = 0;
-    glbp_relay_pass_on(group);
+    glbp_relay_forward(group);
 }

@@ -17,7 +17,7 @@ static bool is_replaced(const struct glbp_group *group, const struct glbp_member
 {
     for (size_t i = 0; i < group->members.n; i++) {
         const struct glbp_member *other = &group->members.all[i];
-        if (other->alive && glbp_addr_eq(&other->said.addr, &member->said.addr))
+        if (other->alive && glbp_addr_eq(&other->report.addr, &member->report.addr))
             return true;
     }
     return false;
@@ -32,7 +32,7 @@ static void send_seek(struct glbp_group *group, const struct glbp_member *member
     group->msg.ask_n = 1;
     send->to_all = false;
     send->to_is_proven = true;
-    send->to = member->said.addr;
+    send->to = member->report.addr;
     send->every_key = group->me.newest_key == GLBP_KEY_ANY;
     glbp_self_commit(group, send,
                      glbp_message_pack(&group->msg, send->payload, sizeof(send->payload)));

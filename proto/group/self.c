@@ -13,7 +13,7 @@ void glbp_self_begin(struct glbp_group *group, uint64_t incarnation)
     glbp_member_identify(group, glbp_member_self(group), incarnation);
 }
 
-void glbp_self_go_on(struct glbp_group *group, uint64_t than, enum glbp_reason why)
+void glbp_self_renew(struct glbp_group *group, uint64_t than, enum glbp_reason why)
 {
     struct glbp_event *event = glbp_emit(group, GLBP_EV_INCARNATION);
     event->before = group->me.incarnation;
@@ -27,7 +27,7 @@ void glbp_self_go_on(struct glbp_group *group, uint64_t than, enum glbp_reason w
 void glbp_self_disown(struct glbp_group *group, uint64_t seq)
 {
     if (seq >= group->me.seq)
-        glbp_self_go_on(group, group->me.incarnation, GLBP_WHY_NOT_OURS);
+        glbp_self_renew(group, group->me.incarnation, GLBP_WHY_NOT_OURS);
 }
 
 /* Records when the current seq is sent, at most eight times per hold (rule T3). */
@@ -44,7 +44,7 @@ static void mark(struct glbp_group *group)
     me->mark = (me->mark + 1) % GLBP_SEQ_MARKS;
 }
 
-bool glbp_self_sent_lately(const struct glbp_group *group, uint64_t seq)
+bool glbp_self_sent_recently(const struct glbp_group *group, uint64_t seq)
 {
     const struct glbp_self *me = &group->me;
     uint64_t window_ms = 2 * (uint64_t)group->config.hold_ms;
@@ -68,8 +68,8 @@ void glbp_self_choose_key(struct glbp_group *group)
         if (member->self || !member->heard_hello || (!member->alive && member->slot == 0))
             continue;
         alone = alone && !member->alive;
-        uint32_t key = member->said.key;
-        if (key == group->config.key && member->said.fingerprint != group->config.fingerprint)
+        uint32_t key = member->report.key;
+        if (key == group->config.key && member->report.fingerprint != group->config.fingerprint)
             key--; /* a different key with the same id */
         if (key < newest && !(keyed && key == 0))
             newest = key;

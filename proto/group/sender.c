@@ -105,7 +105,7 @@ static void unproven_note(struct glbp_group *group)
     if (msg->seq > entry->seq)
         entry->seq = msg->seq;
     entry->heard_ms = group->now.mono_ms;
-    if (msg->kind == GLBP_HELLO && glbp_says(&msg->said, GLBP_FLAG_SOLICIT))
+    if (msg->kind == GLBP_HELLO && glbp_has_flag(&msg->report, GLBP_FLAG_SOLICIT))
         glbp_due_hello(group, 0);
 }
 
@@ -121,7 +121,7 @@ void glbp_sender_vouch(struct glbp_group *group, const struct glbp_seen *seen, u
 static bool lists_recent(const struct glbp_group *group, const struct glbp_seen *seen, size_t n)
 {
     for (size_t i = 0; i < n; i++)
-        if (seen[i].id == group->me.id && glbp_self_sent_lately(group, seen[i].seq))
+        if (seen[i].id == group->me.id && glbp_self_sent_recently(group, seen[i].seq))
             return true;
     return false;
 }
@@ -156,7 +156,7 @@ static enum glbp_reject check_known(struct glbp_group *group, const struct glbp_
     const struct glbp_message *msg = &group->msg;
     bool lives = member != NULL && member->alive;
     bool moved = member != NULL && msg->kind == GLBP_HELLO &&
-                 !glbp_addr_eq(&member->said.addr, &msg->said.addr);
+                 !glbp_addr_eq(&member->report.addr, &msg->report.addr);
 
     if (lives && glbp_sender_is_downgrade(group, sender->is_signed, is_signed))
         return GLBP_REJECT_DOWNGRADE;
@@ -170,7 +170,7 @@ static enum glbp_reject check_known(struct glbp_group *group, const struct glbp_
     if (msg->incarnation > sender->incarnation) {
         if (msg->kind != GLBP_HELLO)
             return GLBP_REJECT_UNPROVEN; /* only a hello has enough data to start an incarnation */
-        bool heard = lives && member->direct_ms + member->said.hold_ms > group->now.mono_ms;
+        bool heard = lives && member->direct_ms + member->report.hold_ms > group->now.mono_ms;
         return heard && moved ? GLBP_REJECT_DUPLICATE_NAME : GLBP_ACCEPTED;
     }
     if (sender->resigned) {
@@ -198,15 +198,15 @@ enum glbp_reject glbp_sender_check(struct glbp_group *group, bool is_signed)
         return GLBP_REJECT_UNPROVEN;
     }
 
-    bool believed = sender != NULL && sender->incarnation == msg->incarnation && member != NULL &&
-                    member->incarnation == msg->incarnation && member->believed;
-    if (!is_signed || believed || is_proven(group))
+    bool trusted = sender != NULL && sender->incarnation == msg->incarnation && member != NULL &&
+                   member->incarnation == msg->incarnation && member->trusted;
+    if (!is_signed || trusted || is_proven(group))
         return GLBP_ACCEPTED;
     unproven_note(group);
     return GLBP_REJECT_UNPROVEN;
 }
 
-struct glbp_sender *glbp_sender_take(struct glbp_group *group, bool is_signed)
+struct glbp_sender *glbp_sender_accept(struct glbp_group *group, bool is_signed)
 {
     const struct glbp_message *msg = &group->msg;
     struct glbp_sender *sender = find(group, msg->node);
@@ -232,16 +232,16 @@ struct glbp_sender *glbp_sender_take(struct glbp_group *group, bool is_signed)
 
 /* ---- duplicate names (rule T7) ---- */
 
-enum glbp_reject glbp_namesake_hear(struct glbp_group *group, bool is_signed)
+enum glbp_reject glbp_duplicate_hear(struct glbp_group *group, bool is_signed)
 {
     const struct glbp_message *msg = &group->msg;
-    struct glbp_namesake *other = &group->senders.namesake;
+    struct glbp_duplicate *other = &group->senders.duplicate;
     if (msg->incarnation == group->me.incarnation) {
         glbp_self_disown(group, msg->seq);
         return GLBP_REJECT_OWN;
     }
     if (msg->kind != GLBP_HELLO ||
-        glbp_addr_eq(&msg->said.addr, &glbp_member_self(group)->said.addr))
+        glbp_addr_eq(&msg->report.addr, &glbp_member_self(group)->report.addr))
         return GLBP_REJECT_OWN; /* delayed or replayed from an earlier process of this node */
 
     if (other->incarnation != msg->incarnation) {
@@ -254,33 +254,33 @@ enum glbp_reject glbp_namesake_hear(struct glbp_group *group, bool is_signed)
     } else {
         return GLBP_REJECT_DUPLICATE_NAME;
     }
-    other->addr = msg->said.addr;
-    other->hold_ms = msg->said.hold_ms;
+    other->addr = msg->report.addr;
+    other->hold_ms = msg->report.hold_ms;
     other->proven = other->proven || !is_signed || is_proven(group);
     if (!other->proven) {
         unproven_note(group);
         return GLBP_REJECT_DUPLICATE_NAME;
     }
     other->heard_ms = group->now.mono_ms;
-    if (!group->senders.namesake.present && other->advances > 0 &&
+    if (!group->senders.duplicate.present && other->advances > 0 &&
         msg->incarnation < group->me.incarnation) {
-        group->senders.namesake.present = true;
+        group->senders.duplicate.present = true;
         struct glbp_event *event = glbp_emit(group, GLBP_EV_DUPLICATE);
         memcpy(event->node, group->me.node, sizeof(event->node));
-        event->addr = msg->said.addr;
+        event->addr = msg->report.addr;
     }
     return GLBP_REJECT_DUPLICATE_NAME;
 }
 
-uint64_t glbp_namesake_settle(struct glbp_group *group)
+uint64_t glbp_duplicate_settle(struct glbp_group *group)
 {
-    struct glbp_namesake *other = &group->senders.namesake;
-    if (!group->senders.namesake.present)
+    struct glbp_duplicate *other = &group->senders.duplicate;
+    if (!group->senders.duplicate.present)
         return GLBP_NEVER_MS;
     uint64_t silent_at_ms = other->heard_ms + other->hold_ms;
-    if (group->judge_ms < silent_at_ms)
+    if (group->tick_ms < silent_at_ms)
         return silent_at_ms;
-    group->senders.namesake.present = false;
+    group->senders.duplicate.present = false;
     struct glbp_event *event = glbp_emit(group, GLBP_EV_DUPLICATE_OVER);
     memcpy(event->node, group->me.node, sizeof(event->node));
     event->addr = other->addr;

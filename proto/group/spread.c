@@ -45,8 +45,8 @@ static bool run_job(struct glbp_group *group, struct glbp_slice_job *job)
         struct glbp_send *send = glbp_self_reserve(group, GLBP_SLICE);
         if (send == NULL)
             return true;
-        group->msg.said.addr = glbp_member_self(group)->said.addr;
-        group->msg.said.term = group->claims.term;
+        group->msg.report.addr = glbp_member_self(group)->report.addr;
+        group->msg.report.term = group->claims.term;
         size_t next = job->next;
         int len = glbp_slice_pack(&group->msg, &group->table, job->next, send->payload,
                                   sizeof(send->payload), &next);
@@ -77,7 +77,7 @@ static bool somebody_behind(const struct glbp_group *group)
     for (size_t i = 0; i < group->members.n; i++) {
         const struct glbp_member *member = &group->members.all[i];
         if (member->alive && member->follows_us && glbp_member_is_neighbour(group, member) &&
-            glbp_stamp_cmp(&member->said.stamp, &group->table.stamp) < 0)
+            glbp_stamp_cmp(&member->report.stamp, &group->table.stamp) < 0)
             return true;
     }
     return false;

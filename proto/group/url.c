@@ -178,10 +178,10 @@ bool glbp_url_allowed(const struct glbp_group_config *config, const char *url)
     return config->url_allow_n == 0;
 }
 
-void glbp_url_judge(struct glbp_group *group, struct glbp_member *member)
+void glbp_url_validate(struct glbp_group *group, struct glbp_member *member)
 {
-    bool allowed = glbp_url_allowed(&group->config, member->said.url);
-    member->agent_url_allowed = glbp_url_allowed(&group->config, member->said.agent_url);
+    bool allowed = glbp_url_allowed(&group->config, member->report.url);
+    member->agent_url_allowed = glbp_url_allowed(&group->config, member->report.agent_url);
     if (!allowed && (member->url_allowed || !member->heard_hello)) {
         struct glbp_event *event = glbp_emit(group, GLBP_EV_CONFIG_DIFFERS);
         memcpy(event->node, member->node, sizeof(event->node));

@@ -6,8 +6,8 @@
 #include <openssl/core.h>
 #include <openssl/core_names.h>
 
-/* Windows are in wall clock time. A wrong clock must not cut a host off, so choose() and goes_on()
- * fall back to a key outside its window. */
+/* Windows are in wall clock time. A wrong clock must not cut a host off, so choose() and
+ * is_fallback() fall back to a key outside its window. */
 static bool in_window(const struct glbp_key_window *window, uint64_t wall_ms)
 {
     return window->from_ms <= wall_ms && wall_ms < window->until_ms;
@@ -20,8 +20,8 @@ static const struct glbp_key_window *window_of(const struct glbp_chain_key *key,
 
 /* True if `a` is the better fallback. The window that ended last is best. If none has ended, as on
  * a host whose clock is far behind, the one that starts first is. */
-static bool later(const struct glbp_key_window *a, const struct glbp_key_window *b,
-                  uint64_t wall_ms)
+static bool is_better_fallback(const struct glbp_key_window *a, const struct glbp_key_window *b,
+                               uint64_t wall_ms)
 {
     bool a_ended = a->until_ms <= wall_ms, b_ended = b->until_ms <= wall_ms;
 
@@ -41,7 +41,8 @@ static const struct glbp_chain_key *choose(const struct glbp_keychain *chain, bo
         const struct glbp_chain_key *key = &chain->keys[i];
         if (in_window(window_of(key, send), wall_ms) && (best == NULL || key->id <= newest))
             best = key;
-        if (last == NULL || later(window_of(key, send), window_of(last, send), wall_ms))
+        if (last == NULL ||
+            is_better_fallback(window_of(key, send), window_of(last, send), wall_ms))
             last = key;
     }
     *ret_stale = best == NULL && last != NULL;
@@ -188,8 +189,8 @@ const struct glbp_chain_key *glbp_keychain_key(const struct glbp_keychain *chain
 
 /* True if the key stays in use because none is in its window. The fallback for sending counts too,
  * so that whatever a node with the same chain sends is accepted. */
-static bool goes_on(const struct glbp_keychain *chain, const struct glbp_chain_key *key,
-                    uint64_t wall_ms)
+static bool is_fallback(const struct glbp_keychain *chain, const struct glbp_chain_key *key,
+                        uint64_t wall_ms)
 {
     bool stale;
     return (choose(chain, false, wall_ms, 0, &stale) == key && stale) ||
@@ -202,7 +203,7 @@ enum glbp_reject glbp_keychain_find(const struct glbp_keychain *chain, uint64_t 
     const struct glbp_chain_key *key = glbp_keychain_key(chain, id);
     if (key == NULL)
         return GLBP_REJECT_KEY_UNKNOWN;
-    if (!in_window(&key->accept, wall_ms) && !goes_on(chain, key, wall_ms))
+    if (!in_window(&key->accept, wall_ms) && !is_fallback(chain, key, wall_ms))
         return GLBP_REJECT_KEY_TIME;
     *ret = key;
     return GLBP_ACCEPTED;
@@ -211,13 +212,13 @@ enum glbp_reject glbp_keychain_find(const struct glbp_keychain *chain, uint64_t 
 int glbp_keychain_mac(const struct glbp_keychain *chain, const struct glbp_chain_key *key,
                       const uint8_t *datagram, size_t len, uint8_t ret[GLBP_MAC_LEN])
 {
-    size_t made = 0;
+    size_t mac_len = 0;
     /* With a NULL key, EVP_MAC_init() restarts the context with the key that it has. */
     if (EVP_MAC_init(key->mac, NULL, 0, NULL) != 1 ||
         EVP_MAC_update(key->mac, (const uint8_t *)chain->label, chain->label_len) != 1 ||
         EVP_MAC_update(key->mac, datagram, GLBP_MAC_AT) != 1 ||
         EVP_MAC_update(key->mac, datagram + GLBP_HEADER_LEN, len - GLBP_HEADER_LEN) != 1 ||
-        EVP_MAC_final(key->mac, ret, &made, GLBP_MAC_LEN) != 1 || made != GLBP_MAC_LEN)
+        EVP_MAC_final(key->mac, ret, &mac_len, GLBP_MAC_LEN) != 1 || mac_len != GLBP_MAC_LEN)
         return GLBP_E_CRYPTO;
     return 0;
 }

@@ -30,7 +30,7 @@ static const struct tag {
     {ARRAY, 2, 0}, {ARRAY, 4, 0},   {MAP, 2, 0},   {MAP, 4, 0},   /* array, map 16, 32 */
 };
 
-struct head {
+struct value_head {
     enum type type;
     bool negative; /* INT only */
     uint64_t n;    /* the value; the length of a str or blob; the count of an array or map */
@@ -53,9 +53,9 @@ void glbp_mp_fail(struct glbp_mp *mp, enum glbp_reject error)
 }
 
 /* Reads a tag and the number after it. The type is INVALID on error. */
-static inline struct head read_head(struct glbp_mp *mp)
+static inline struct value_head read_head(struct glbp_mp *mp)
 {
-    struct head head = {INVALID, false, 0};
+    struct value_head head = {INVALID, false, 0};
     const uint8_t *at = glbp_cursor_take(&mp->in, 1);
     if (at == NULL) {
         glbp_mp_fail(mp, GLBP_REJECT_TRUNCATED);
@@ -63,15 +63,15 @@ static inline struct head read_head(struct glbp_mp *mp)
     }
     uint8_t tag = *at;
     if (tag < 0x80)
-        return (struct head){UINT, false, tag};
+        return (struct value_head){UINT, false, tag};
     if (tag < 0x90)
-        return (struct head){MAP, false, tag & 0x0f};
+        return (struct value_head){MAP, false, tag & 0x0f};
     if (tag < 0xa0)
-        return (struct head){ARRAY, false, tag & 0x0f};
+        return (struct value_head){ARRAY, false, tag & 0x0f};
     if (tag < 0xc0)
-        return (struct head){STR, false, tag & 0x1f};
+        return (struct value_head){STR, false, tag & 0x1f};
     if (tag >= 0xe0)
-        return (struct head){INT, true, 0};
+        return (struct value_head){INT, true, 0};
     const struct tag *row = &TAGS[tag - 0xc0];
     at = glbp_cursor_take(&mp->in, row->bytes);
     if (at == NULL) {
@@ -87,7 +87,7 @@ static inline struct head read_head(struct glbp_mp *mp)
 }
 
 /* Enters an array or map whose elements take at least `least` bytes each. Returns their number. */
-static uint32_t open(struct glbp_mp *mp, const struct head *head, unsigned least)
+static uint32_t open(struct glbp_mp *mp, const struct value_head *head, unsigned least)
 {
     if (mp->depth == GLBP_MP_DEPTH_MAX)
         glbp_mp_fail(mp, GLBP_REJECT_NESTING);
@@ -101,7 +101,7 @@ static uint32_t open(struct glbp_mp *mp, const struct head *head, unsigned least
 
 static uint64_t read_any(struct glbp_mp *mp, uint64_t min, uint64_t max)
 {
-    struct head head = read_head(mp);
+    struct value_head head = read_head(mp);
 
     if (head.type != UINT && head.type != INT)
         glbp_mp_fail(mp, GLBP_REJECT_TYPE);
@@ -127,7 +127,7 @@ uint64_t glbp_mp_uint_wide(struct glbp_mp *mp, uint64_t min, uint64_t max)
 
 size_t glbp_mp_str(struct glbp_mp *mp, size_t max, const char **ret)
 {
-    struct head head = read_head(mp);
+    struct value_head head = read_head(mp);
     const uint8_t *bytes = NULL;
 
     if (head.type != STR)
@@ -146,7 +146,7 @@ size_t glbp_mp_str(struct glbp_mp *mp, size_t max, const char **ret)
 
 uint32_t glbp_mp_array(struct glbp_mp *mp, uint32_t min)
 {
-    struct head head = read_head(mp);
+    struct value_head head = read_head(mp);
     if (head.type != ARRAY)
         glbp_mp_fail(mp, GLBP_REJECT_TYPE);
     uint32_t n = open(mp, &head, 1);
@@ -157,7 +157,7 @@ uint32_t glbp_mp_array(struct glbp_mp *mp, uint32_t min)
 
 uint32_t glbp_mp_map(struct glbp_mp *mp)
 {
-    struct head head = read_head(mp);
+    struct value_head head = read_head(mp);
 
     if (head.type != MAP)
         glbp_mp_fail(mp, GLBP_REJECT_TYPE);
@@ -175,7 +175,7 @@ void glbp_mp_close(struct glbp_mp *mp, uint32_t surplus)
 /* Recurses through glbp_mp_close(), at most GLBP_MP_DEPTH_MAX deep. */
 void glbp_mp_skip(struct glbp_mp *mp)
 {
-    struct head head = read_head(mp);
+    struct value_head head = read_head(mp);
 
     switch (head.type) {
     case INVALID:

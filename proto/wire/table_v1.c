@@ -62,9 +62,9 @@ static void read_slot(struct glbp_mp *mp, uint32_t slot, bool *taken, struct glb
         return;
     forwarder->state = state;
     forwarder->latency_us = latency_us;
-    forwarder->word = GLBP_FLAG_ELIGIBLE;
+    forwarder->reported_flags = GLBP_FLAG_HEALTHY;
     if (state == GLBP_GATEWAY_DRAINING)
-        forwarder->word |= GLBP_FLAG_DRAINING;
+        forwarder->reported_flags |= GLBP_FLAG_DRAINING;
 }
 
 /* Members beyond max_forwarders owned no slot. */

@@ -55,11 +55,12 @@ static void say(struct glbp_message *msg, unsigned i, uint64_t seq)
     struct glbp_group_status status;
     glbp_group_status(group, &status);
     (void)snprintf(msg->node, sizeof(msg->node), "n%04u", i);
-    (void)snprintf(msg->said.url, sizeof(msg->said.url), "http://n%04u:3000", i);
+    (void)snprintf(msg->report.url, sizeof(msg->report.url), "http://n%04u:3000", i);
     msg->incarnation = 5;
     msg->seq = seq;
-    msg->said.addr = (struct glbp_addr){.ip = {10, 0, (uint8_t)(i >> 8), (uint8_t)i}, .port = 3222};
-    msg->said.stamp = glbp_group_table(group)->stamp;
+    msg->report.addr =
+        (struct glbp_addr){.ip = {10, 0, (uint8_t)(i >> 8), (uint8_t)i}, .port = 3222};
+    msg->report.stamp = glbp_group_table(group)->stamp;
     msg->heard_n = 1;
     msg->heard[0] =
         (struct glbp_seen){glbp_node_id(status.node, status.incarnation), status.sent - 1, 0};
@@ -94,13 +95,13 @@ static void run(uint32_t n, unsigned rounds)
     up.as.link.addr = (struct glbp_addr){.ip = {9}, .port = 3222};
     step(&up);
     pass_ms(now.mono_ms + 600);
-    msg.said = (struct glbp_report){.state = GLBP_LISTEN,
-                                    .priority = 100,
-                                    .hello_ms = 250,
-                                    .hold_ms = 1000,
-                                    .flags = GLBP_FLAG_ELIGIBLE,
-                                    .weight = 100,
-                                    .weight_max = 100};
+    msg.report = (struct glbp_report){.state = GLBP_LISTEN,
+                                      .priority = 100,
+                                      .hello_ms = 250,
+                                      .hold_ms = 1000,
+                                      .flags = GLBP_FLAG_HEALTHY,
+                                      .weight = 100,
+                                      .weight_max = 100};
     double spent_us = 0;
     for (unsigned round = 0; round < rounds + 20; round++) {
         double begin_us = clock_us();

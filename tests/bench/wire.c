@@ -55,20 +55,20 @@ static void fill_hello(struct glbp_message *msg)
     strcpy(msg->node, "bff-1");
     msg->incarnation = UINT64_C(1796000000000);
     msg->seq = 123456;
-    msg->said = (struct glbp_report){.state = GLBP_ACTIVE,
-                                     .priority = 100,
-                                     .hello_ms = 250,
-                                     .hold_ms = 1000,
-                                     .flags = GLBP_FLAG_ELIGIBLE,
-                                     .term = since,
-                                     .stamp = {.term = since, .avg = "bff-1", .version = 17},
-                                     .url = "https://bff-1.shop.example.com",
-                                     .agent_url = "https://bff-1.shop.example.com/pool/web",
-                                     .weight = 100,
-                                     .weight_max = 100,
-                                     .latency_us = 1500};
-    check(glbp_addr_parse("10.0.0.11", 9, &msg->said.addr), "the address");
-    msg->said.addr.port = 3222;
+    msg->report = (struct glbp_report){.state = GLBP_ACTIVE,
+                                       .priority = 100,
+                                       .hello_ms = 250,
+                                       .hold_ms = 1000,
+                                       .flags = GLBP_FLAG_HEALTHY,
+                                       .term = since,
+                                       .stamp = {.term = since, .avg = "bff-1", .version = 17},
+                                       .url = "https://bff-1.shop.example.com",
+                                       .agent_url = "https://bff-1.shop.example.com/pool/web",
+                                       .weight = 100,
+                                       .weight_max = 100,
+                                       .latency_us = 1500};
+    check(glbp_addr_parse("10.0.0.11", 9, &msg->report.addr), "the address");
+    msg->report.addr.port = 3222;
     msg->follows = (struct glbp_claim_ref){.present = true,
                                            .node = "bff-1",
                                            .incarnation = msg->incarnation,
@@ -82,17 +82,17 @@ static void fill_hello(struct glbp_message *msg)
 
 static void fill_table(struct rig *rig)
 {
-    rig->table.stamp = rig->hello.said.stamp;
+    rig->table.stamp = rig->hello.report.stamp;
     strcpy(rig->table.head.group_name, "web");
     rig->table.gateways = rig->gateways;
     rig->table.n = NODES;
     for (unsigned i = 0; i < NODES; i++) {
         rig->gateways[i] = (struct glbp_gateway){.slot = i + 1,
-                                                 .addr = rig->hello.said.addr,
+                                                 .addr = rig->hello.report.addr,
                                                  .url = "https://bff-1.shop.example.com",
                                                  .weight = 100,
                                                  .agent = GLBP_AGENT_LIVE,
-                                                 .word = GLBP_FLAG_ELIGIBLE};
+                                                 .reported_flags = GLBP_FLAG_HEALTHY};
         snprintf(rig->gateways[i].node, sizeof(rig->gateways[i].node), "bff-%u", i);
     }
 }

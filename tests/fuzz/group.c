@@ -62,7 +62,7 @@ static void begin(struct fuzz_world *world)
         world->peers[i].incarnation = i == OWN_PEER ? WALL_MS - 5 : WALL_MS - 1000;
     snprintf(identity.node, sizeof(identity.node), "%s", fuzz_peer_name(OWN_PEER));
     identity.commands =
-        (struct glbp_commands){.drain = kept == 2, .weighs = kept == 3, .weight = 9};
+        (struct glbp_commands){.drain = kept == 2, .has_weight = kept == 3, .weight = 9};
     struct glbp_table table;
     if (kept > 0) {
         table = fuzz_peer_table(world);

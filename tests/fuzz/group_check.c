@@ -43,7 +43,7 @@ static uint64_t content(const struct glbp_table *table)
         sum = hash(sum, &gateway->latency_us, sizeof(gateway->latency_us));
         sum = hash(sum, &gateway->agent, 1);
         sum = hash(sum, &gateway->state, 1);
-        sum = hash(sum, &gateway->word, 1);
+        sum = hash(sum, &gateway->reported_flags, 1);
     }
     return sum;
 }
@@ -128,9 +128,9 @@ static void check_members(struct fuzz_world *world, const struct glbp_group_stat
     size_t n = 0;
     for (; glbp_group_member(world->group, world->now, n, &view); n++) {
         FUZZ_REQUIRE(strcmp(last.node, view.node) < 0);
-        FUZZ_REQUIRE((unsigned)view.said.state < GLBP_STATES);
-        FUZZ_REQUIRE(view.said.term <= world->latest_ms + GLBP_AHEAD_MAX_MS);
-        FUZZ_REQUIRE(view.said.stamp.term <= world->latest_ms + GLBP_AHEAD_MAX_MS);
+        FUZZ_REQUIRE((unsigned)view.report.state < GLBP_STATES);
+        FUZZ_REQUIRE(view.report.term <= world->latest_ms + GLBP_AHEAD_MAX_MS);
+        FUZZ_REQUIRE(view.report.stamp.term <= world->latest_ms + GLBP_AHEAD_MAX_MS);
         last = view;
     }
     FUZZ_REQUIRE(n == status->members_n && n < world->config.max_members);
@@ -182,8 +182,8 @@ int fuzz_step(struct fuzz_world *world, struct glbp_input *in)
     FUZZ_REQUIRE((unsigned)status.state < GLBP_STATES);
     FUZZ_REQUIRE(status.incarnation >= before.status.incarnation);
     FUZZ_REQUIRE(status.term >= before.status.term && status.term <= GLBP_UINT53_MAX);
-    FUZZ_REQUIRE(status.said.weight <= status.said.weight_max ||
-                 glbp_says(&status.said, GLBP_FLAG_UNSURE)); /* that of its last life */
+    FUZZ_REQUIRE(status.report.weight <= status.report.weight_max ||
+                 glbp_has_flag(&status.report, GLBP_FLAG_UNCHECKED)); /* that of its last life */
     int order = glbp_stamp_cmp(&before.stamp, &table->stamp);
     FUZZ_REQUIRE(order <= 0); /* the stamp on a node never goes back … */
     FUZZ_REQUIRE(order != 0 || before.content == content(table)); /* … and names one table */

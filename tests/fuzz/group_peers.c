@@ -121,7 +121,7 @@ static void draw_follows(struct fuzz_world *world, struct glbp_message *msg)
     follows->since = lie == 1 ? GLBP_UINT53_MAX : draw_term(world);
     follows->followers = lie == 2 ? GLBP_MEMBERS_MAX : fuzz_below(&world->in, PEERS);
     follows->age_ms = lie == 3 ? UINT32_MAX : 10 * fuzz_u8(&world->in);
-    if (whose >= 128 && msg->said.state == GLBP_ACTIVE) { /* as an honest AVG does */
+    if (whose >= 128 && msg->report.state == GLBP_ACTIVE) { /* as an honest AVG does */
         memcpy(follows->node, msg->node, sizeof(follows->node));
         follows->incarnation = msg->incarnation;
         follows->seq = msg->seq;
@@ -145,7 +145,7 @@ static void say_of_others(struct fuzz_world *world, struct glbp_message *msg)
         msg->ask[msg->ask_n++] = id_of(world, OWN_PEER);
     if (more & 4)
         msg->ask[msg->ask_n++] = id_of(world, fuzz_u8(&world->in));
-    if (more & 8 || msg->said.state == GLBP_ACTIVE)
+    if (more & 8 || msg->report.state == GLBP_ACTIVE)
         draw_follows(world, msg);
     if (more & 16) {
         msg->echo.present = true;
@@ -161,22 +161,22 @@ static void fill_hello(struct fuzz_world *world, uint32_t peer, struct glbp_mess
     static const uint32_t hello_ms[] = {250, 250, 100, 50, 60000, 333};
     static const uint32_t hold_ms[] = {1000, 1000, 350, 150, 600000, 999};
     static const uint32_t priority[] = {100, 100, 1, 255, 99, 101};
-    struct glbp_report *said = &msg->said;
+    struct glbp_report *report = &msg->report;
     uint32_t timers = fuzz_below(&world->in, 6);
-    said->state = (enum glbp_state)fuzz_below(&world->in, GLBP_STATES);
-    said->priority = priority[fuzz_below(&world->in, 6)];
-    said->hello_ms = hello_ms[timers];
-    said->hold_ms = hold_ms[timers];
-    said->flags = fuzz_u8(&world->in);
-    said->addr = fuzz_peer_addr(world, peer);
-    said->term = draw_term(world);
-    said->stamp = draw_stamp(world);
-    url_into(world, peer, said->url);
+    report->state = (enum glbp_state)fuzz_below(&world->in, GLBP_STATES);
+    report->priority = priority[fuzz_below(&world->in, 6)];
+    report->hello_ms = hello_ms[timers];
+    report->hold_ms = hold_ms[timers];
+    report->flags = fuzz_u8(&world->in);
+    report->addr = fuzz_peer_addr(world, peer);
+    report->term = draw_term(world);
+    report->stamp = draw_stamp(world);
+    url_into(world, peer, report->url);
     if (fuzz_below(&world->in, 4) == 0)
-        url_into(world, peer, said->agent_url);
-    said->weight = fuzz_u8(&world->in);
-    said->weight_max = fuzz_u8(&world->in);
-    said->latency_us = fuzz_u16(&world->in);
+        url_into(world, peer, report->agent_url);
+    report->weight = fuzz_u8(&world->in);
+    report->weight_max = fuzz_u8(&world->in);
+    report->latency_us = fuzz_u16(&world->in);
 }
 
 struct glbp_table fuzz_peer_table(struct fuzz_world *world)
@@ -202,7 +202,7 @@ struct glbp_table fuzz_peer_table(struct fuzz_world *world)
         gateway->weight = fuzz_u8(&world->in);
         gateway->agent = how % 3;
         gateway->state = how / 3 % 4;
-        gateway->word = fuzz_u8(&world->in);
+        gateway->reported_flags = fuzz_u8(&world->in);
         table.n++;
     }
     return table;
@@ -215,8 +215,8 @@ static int pack_slice(struct fuzz_world *world, uint32_t peer, struct glbp_messa
     struct glbp_table table = fuzz_peer_table(world);
     size_t cap = fuzz_below(&world->in, 4) == 0 ? 400 : GLBP_PAYLOAD_MAX, next;
     size_t first = fuzz_below(&world->in, 4) == 0 ? fuzz_below(&world->in, 16) : 0;
-    msg->said.addr = fuzz_peer_addr(world, peer);
-    msg->said.term = draw_term(world);
+    msg->report.addr = fuzz_peer_addr(world, peer);
+    msg->report.term = draw_term(world);
     table.stamp = draw_stamp(world);
     return glbp_slice_pack(msg, &table, first < table.n ? first : table.n, payload, cap, &next);
 }
@@ -247,9 +247,9 @@ static int pack_relay(struct fuzz_world *world, struct glbp_message *msg, uint8_
 {
     static struct glbp_message hello;
     uint8_t relayed[GLBP_PAYLOAD_MAX], how = fuzz_u8(&world->in);
-    begin_message(world, how == 0 ? GLBP_RESIGN : GLBP_HELLO, how, &hello);
+    begin_message(world, how == 0 ? GLBP_GOODBYE : GLBP_HELLO, how, &hello);
     fill_hello(world, (uint32_t)(hello.node[0] - 'a'), &hello);
-    if (hello.said.state == GLBP_ACTIVE)
+    if (hello.report.state == GLBP_ACTIVE)
         draw_follows(world, &hello);
     int n = glbp_message_pack(&hello, relayed, sizeof(relayed));
     FUZZ_REQUIRE(n > 0);
@@ -262,10 +262,10 @@ static int pack_relay(struct fuzz_world *world, struct glbp_message *msg, uint8_
 size_t fuzz_peer_datagram(struct fuzz_world *world, uint8_t *payload)
 {
     static struct glbp_message msg;
-    static const enum glbp_kind kinds[] = {GLBP_HELLO, GLBP_HELLO, GLBP_HELLO,  GLBP_HELLO,
-                                           GLBP_HELLO, GLBP_HELLO, GLBP_HELLO,  GLBP_HELLO,
-                                           GLBP_HELLO, GLBP_SLICE, GLBP_SLICE,  GLBP_SLICE,
-                                           GLBP_RELAY, GLBP_RELAY, GLBP_RESIGN, GLBP_RESIGN};
+    static const enum glbp_kind kinds[] = {GLBP_HELLO, GLBP_HELLO, GLBP_HELLO,   GLBP_HELLO,
+                                           GLBP_HELLO, GLBP_HELLO, GLBP_HELLO,   GLBP_HELLO,
+                                           GLBP_HELLO, GLBP_SLICE, GLBP_SLICE,   GLBP_SLICE,
+                                           GLBP_RELAY, GLBP_RELAY, GLBP_GOODBYE, GLBP_GOODBYE};
     uint8_t how = fuzz_u8(&world->in);
     begin_message(world, kinds[fuzz_below(&world->in, 16)], how, &msg);
     uint32_t peer = (uint32_t)(msg.node[0] - 'a');

@@ -41,7 +41,7 @@ static void serve_table(void)
                                    .labels = "site=fra,a-b=1",
                                    .weight = 100,
                                    .agent = GLBP_AGENT_LIVE,
-                                   .word = GLBP_FLAG_ELIGIBLE};
+                                   .reported_flags = GLBP_FLAG_HEALTHY};
     struct glbp_table table = {.stamp = {.term = 1, .version = 1, .avg = "a"},
                                .head = {.group_name = "web",
                                         .flags = GLBP_HEAD_MAJORITY,

@@ -59,8 +59,10 @@ static size_t same_blob(const struct glbp_table *a, const struct glbp_table *b)
  */
 static void check_table(void)
 {
-    struct glbp_table table = {.stamp = msg.said.stamp, .head = msg.head, .gateways = gateways[0]};
-    struct glbp_table other = {.stamp = msg.said.stamp, .head = msg.head, .gateways = gateways[1]};
+    struct glbp_table table = {
+        .stamp = msg.report.stamp, .head = msg.head, .gateways = gateways[0]};
+    struct glbp_table other = {
+        .stamp = msg.report.stamp, .head = msg.head, .gateways = gateways[1]};
     size_t next = 0;
     add_entries(&table, msg.entries);
     uint8_t payload[GLBP_PAYLOAD_MAX];

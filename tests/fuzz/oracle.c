@@ -116,7 +116,7 @@ static void same_gateway(struct reading *in, const msgpack_object *object,
     FUZZ_REQUIRE(number(&twelve[6]) == gateway->weight);
     FUZZ_REQUIRE(number(&twelve[7]) == gateway->latency_us);
     FUZZ_REQUIRE(number(&twelve[8]) == gateway->agent && number(&twelve[9]) == gateway->state);
-    FUZZ_REQUIRE(number(&twelve[10]) == gateway->word);
+    FUZZ_REQUIRE(number(&twelve[10]) == gateway->reported_flags);
     same_text(&twelve[11], gateway->labels);
     if (object->via.array.size < 14)
         return;
@@ -226,20 +226,20 @@ static void same_optional(struct reading *in, uint64_t key, uint64_t value)
     in->exact = in->exact && (value != 0 || find(in, key) == NULL);
 }
 
-static void same_report(struct reading *in, const struct glbp_report *said)
+static void same_report(struct reading *in, const struct glbp_report *report)
 {
     const msgpack_object *weight = elements(in, find(in, 15), 2);
-    same_number(in, 6, said->state);
-    same_number(in, 7, said->priority);
-    same_number(in, 8, said->hello_ms);
-    same_number(in, 9, said->hold_ms);
-    same_number(in, 11, said->flags);
-    same_text(find(in, 14), said->url);
-    FUZZ_REQUIRE(number(&weight[0]) == said->weight && number(&weight[1]) == said->weight_max);
-    same_number(in, 16, said->latency_us);
-    same_check(in, find(in, 27), &said->check);
-    same_optional(in, 28, said->panic_weight);
-    same_optional(in, 29, said->evict);
+    same_number(in, 6, report->state);
+    same_number(in, 7, report->priority);
+    same_number(in, 8, report->hello_ms);
+    same_number(in, 9, report->hold_ms);
+    same_number(in, 11, report->flags);
+    same_text(find(in, 14), report->url);
+    FUZZ_REQUIRE(number(&weight[0]) == report->weight && number(&weight[1]) == report->weight_max);
+    same_number(in, 16, report->latency_us);
+    same_check(in, find(in, 27), &report->check);
+    same_optional(in, 28, report->panic_weight);
+    same_optional(in, 29, report->evict);
 }
 
 static void same_follows(struct reading *in, const struct glbp_claim_ref *follows)
@@ -264,17 +264,17 @@ static void same_ask(struct reading *in, const struct glbp_message *msg)
     in->exact = in->exact && (object == NULL || msg->ask_n > 0 || msg->kind == GLBP_SEEK);
 }
 
-static void same_program(struct reading *in, const struct glbp_report *said)
+static void same_program(struct reading *in, const struct glbp_report *report)
 {
     const msgpack_object *object = find(in, 25);
     if (object == NULL) {
-        FUZZ_REQUIRE(said->version[0] == '\0' && said->key == 0);
+        FUZZ_REQUIRE(report->version[0] == '\0' && report->key == 0);
         return;
     }
     const msgpack_object *three = elements(in, object, 3);
-    same_text(&three[0], said->version);
-    FUZZ_REQUIRE(number(&three[1]) == said->key && number(&three[2]) == said->fingerprint);
-    in->exact = in->exact && said->version[0] != '\0';
+    same_text(&three[0], report->version);
+    FUZZ_REQUIRE(number(&three[1]) == report->key && number(&three[2]) == report->fingerprint);
+    in->exact = in->exact && report->version[0] != '\0';
 }
 
 static void same_others(struct reading *in, const struct glbp_message *msg)
@@ -297,14 +297,14 @@ static void same_others(struct reading *in, const struct glbp_message *msg)
         FUZZ_REQUIRE(number(&three[2]) == msg->echo.held);
     }
     if (agent_url != NULL)
-        same_text(agent_url, msg->said.agent_url);
-    FUZZ_REQUIRE(agent_url != NULL || msg->said.agent_url[0] == '\0');
+        same_text(agent_url, msg->report.agent_url);
+    FUZZ_REQUIRE(agent_url != NULL || msg->report.agent_url[0] == '\0');
     if (labels != NULL)
-        same_text(labels, msg->said.labels);
-    FUZZ_REQUIRE(labels != NULL || msg->said.labels[0] == '\0');
+        same_text(labels, msg->report.labels);
+    FUZZ_REQUIRE(labels != NULL || msg->report.labels[0] == '\0');
     in->exact = in->exact && (unproven == NULL || msg->unproven_n > 0) &&
-                (labels == NULL || msg->said.labels[0] != '\0') &&
-                (agent_url == NULL || msg->said.agent_url[0] != '\0');
+                (labels == NULL || msg->report.labels[0] != '\0') &&
+                (agent_url == NULL || msg->report.agent_url[0] != '\0');
 }
 
 static void same_relayed(struct reading *in, const struct glbp_message *msg)
@@ -326,21 +326,21 @@ static void same_message(struct reading *in, const struct glbp_message *msg)
     check_keys(in, msg->kind);
     if (msg->kind == GLBP_SEEK)
         same_ask(in, msg);
-    if (msg->kind == GLBP_RESIGN)
-        same_number(in, 11, msg->said.flags);
+    if (msg->kind == GLBP_GOODBYE)
+        same_number(in, 11, msg->report.flags);
     if (msg->kind == GLBP_RELAY)
         same_relayed(in, msg);
     if (msg->kind != GLBP_HELLO && msg->kind != GLBP_SLICE)
         return;
-    same_addr(in, elements(in, find(in, 10), 2), &msg->said.addr);
-    same_number(in, 12, msg->said.term);
-    same_stamp(in, find(in, 13), &msg->said.stamp);
+    same_addr(in, elements(in, find(in, 10), 2), &msg->report.addr);
+    same_number(in, 12, msg->report.term);
+    same_stamp(in, find(in, 13), &msg->report.stamp);
     if (msg->kind == GLBP_SLICE) {
         same_slice(in, find(in, 18), msg);
         return;
     }
-    same_report(in, &msg->said);
-    same_program(in, &msg->said);
+    same_report(in, &msg->report);
+    same_program(in, &msg->report);
     same_others(in, msg);
 }
 

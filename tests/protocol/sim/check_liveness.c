@@ -107,14 +107,14 @@ void sim_check_truth(struct sim_check *check, const uint8_t *in)
         if (avg != &world->hosts[i] && sim_check_sees(avg, world->hosts[i].node, &view) &&
             view.incarnation > status.incarnation)
             continue; /* lost state and clock, and hears nobody that could tell it */
-        if (!glbp_says(&status.said, GLBP_FLAG_ELIGIBLE))
+        if (!glbp_has_flag(&status.report, GLBP_FLAG_HEALTHY))
             is = GLBP_GATEWAY_DOWN;
-        else if (glbp_says(&status.said, GLBP_FLAG_DRAINING))
+        else if (glbp_has_flag(&status.report, GLBP_FLAG_DRAINING))
             is = GLBP_GATEWAY_DRAINING;
-        uint32_t weight = status.said.weight;
+        uint32_t weight = status.report.weight;
         if (is == GLBP_GATEWAY_DOWN && gateway && glbp_pool_is_reserve(gateway)) {
             is = GLBP_GATEWAY_SUSPECT;
-            weight = status.said.panic_weight;
+            weight = status.report.panic_weight;
         }
         if (!gateway || gateway->state != is || gateway->weight != weight)
             sim_fail(world, "the pool says of %s: %s, weight %u; it is %s, weight %u",
@@ -137,7 +137,7 @@ void sim_check_preempted(struct sim_check *check, const uint8_t *in)
         if (!counts(check, in, i) || !config->preempt || config->priority <= avg->config.priority)
             continue;
         sim_host_status(&world->hosts[i], &status);
-        if (!glbp_says(&status.said, GLBP_FLAG_DRAINING))
+        if (!glbp_has_flag(&status.report, GLBP_FLAG_DRAINING))
             sim_fail(world, "%s preempts and ranks above %s, but does not lead",
                      world->hosts[i].label, avg->label);
     }
@@ -191,8 +191,8 @@ void sim_check_removed(struct sim_check *check, uint64_t since_ms)
         struct glbp_group_status status;
         sim_host_status(avg, &status);
         const struct glbp_table *table = glbp_group_table(avg->group);
-        for (size_t k = 0; glbp_says(&status.said, GLBP_FLAG_ELIGIBLE) &&
-                           !glbp_says(&status.said, GLBP_FLAG_DRAINING) && k < table->n;
+        for (size_t k = 0; glbp_has_flag(&status.report, GLBP_FLAG_HEALTHY) &&
+                           !glbp_has_flag(&status.report, GLBP_FLAG_DRAINING) && k < table->n;
              k++) {
             const struct sim_host *owner = sim_check_host_named(check, table->gateways[k].node);
             if (owner && !owner->group && check->hosts[owner->index].ended_ms <= since_ms &&

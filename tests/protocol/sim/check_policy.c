@@ -9,8 +9,8 @@ static bool is_available(struct sim_check *check, struct sim_host *avg,
 {
     const struct sim_host *host = sim_check_host_named(check, gateway->node);
     struct glbp_member_view view;
-    return host && gateway->word == 0 && sim_check_sees(avg, gateway->node, &view) && view.alive &&
-           view.said.panic_weight > 0 &&
+    return host && gateway->reported_flags == 0 && sim_check_sees(avg, gateway->node, &view) &&
+           view.alive && view.report.panic_weight > 0 &&
            check->hosts[avg->index].evidence[host->index].failed_row == 0;
 }
 
@@ -24,7 +24,7 @@ static void check_panic(struct sim_check *check, struct sim_host *avg,
             left_out += is_available(check, avg, gateway);
         else if (!glbp_pool_is_reserve(gateway))
             healthy++;
-        else if ((gateway->word & GLBP_FLAG_DRAINING) != 0 || gateway->weight == 0)
+        else if ((gateway->reported_flags & GLBP_FLAG_DRAINING) != 0 || gateway->weight == 0)
             sim_fail(check->world, "G16: %s keeps %s, which was taken out", avg->label,
                      gateway->node);
         else
@@ -42,7 +42,7 @@ static bool is_ramp_right(const struct sim_host *avg, const struct glbp_gateway 
     if (avg->config.slow_start_ms == 0)
         return gateway->ramp_step == 0;
     if (gateway->state == GLBP_GATEWAY_DOWN)
-        return gateway->word != 0 || gateway->ramp_step == 1;
+        return gateway->reported_flags != 0 || gateway->ramp_step == 1;
     if (gateway->state == GLBP_GATEWAY_DRAINING)
         return gateway->ramp_step == 1;
     uint32_t exact = gateway->full_weight * gateway->ramp_step;

@@ -78,16 +78,17 @@ static bool may_be_down(struct sim_check *check, struct sim_host *avg, const cha
     struct glbp_group_status status;
     if (strcmp(node, avg->node) == 0) {
         sim_host_status(avg, &status);
-        return !glbp_says(&status.said, GLBP_FLAG_ELIGIBLE) ||
-               glbp_says(&status.said, GLBP_FLAG_UNSURE); /* its own url has yet to answer */
+        return !glbp_has_flag(&status.report, GLBP_FLAG_HEALTHY) ||
+               glbp_has_flag(&status.report,
+                             GLBP_FLAG_UNCHECKED); /* its own url has yet to answer */
     }
     struct glbp_member_view view;
-    if (!sim_check_sees(avg, node, &view) || !glbp_says(&view.said, GLBP_FLAG_ELIGIBLE) ||
+    if (!sim_check_sees(avg, node, &view) || !glbp_has_flag(&view.report, GLBP_FLAG_HEALTHY) ||
         view.incarnation == 0)
         return true;
     if (evidence && !evidence->answered)
         return true; /* known by a state file alone: its url has yet to answer */
-    if (evidence && evidence->failed && glbp_says(&view.said, GLBP_FLAG_UNSURE))
+    if (evidence && evidence->failed && glbp_has_flag(&view.report, GLBP_FLAG_UNCHECKED))
         return true; /* only its agent can say that it serves again */
     return evidence && (evidence->refused || evidence->failed_row >= 2 ||
                         evidence->told_ms > check->world->now_ms - avg->config.hold_ms);
@@ -164,9 +165,10 @@ static int judge(const struct sim_check *check, const struct sim_host *avg,
     struct glbp_group_status status;
     sim_host_status(host, &status);
     if (host->group && !host->stalled && !host->leaving &&
-        !glbp_says(&status.said, GLBP_FLAG_UNSURE))
-        return glbp_says(&status.said, GLBP_FLAG_ELIGIBLE) &&
-                       !glbp_says(&status.said, GLBP_FLAG_DRAINING) && status.said.weight > 0
+        !glbp_has_flag(&status.report, GLBP_FLAG_UNCHECKED))
+        return glbp_has_flag(&status.report, GLBP_FLAG_HEALTHY) &&
+                       !glbp_has_flag(&status.report, GLBP_FLAG_DRAINING) &&
+                       status.report.weight > 0
                    ? 1
                    : -1;
     if (check->hosts[avg->index].evidence[host->index].failed || is_hidden(check, host) ||
@@ -174,7 +176,7 @@ static int judge(const struct sim_check *check, const struct sim_host *avg,
                 host->config.timeout_ms <=
             check->world->now_ms + SIM_SHUTDOWN_MS)
         return 0; /* or forgotten by now */
-    if (host->stalled && !glbp_says(&status.said, GLBP_FLAG_ELIGIBLE))
+    if (host->stalled && !glbp_has_flag(&status.report, GLBP_FLAG_HEALTHY))
         return 0; /* its last word, perhaps since the last look here */
     return !answers ? -1 : seen->served ? 1 : 0;
 }

@@ -101,7 +101,7 @@ static void rewrite(void *ctx, const struct sim_host *to, struct glbp_message *m
         if (msg->heard[i].id != own)
             msg->heard[i].seq = 0; /* below all that is known: listed, but no proof */
     }
-    if (msg->follows.present && msg->said.state != GLBP_ACTIVE)
+    if (msg->follows.present && msg->report.state != GLBP_ACTIVE)
         msg->follows.age_ms = UINT32_MAX;
 }
 

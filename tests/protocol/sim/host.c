@@ -102,7 +102,7 @@ static void learn(struct sim_host *host)
     for (size_t i = 0; glbp_group_member(host->group, sim_host_now(host), i, &view); i++) {
         const struct glbp_gateway *gateway = glbp_pool_find(table, view.node);
         if (!view.expired)
-            reach(host, &view.said.addr);
+            reach(host, &view.report.addr);
         if (gateway && (!view.expired || gateway->agent == GLBP_AGENT_LIVE))
             reach(host, &gateway->addr);
     }

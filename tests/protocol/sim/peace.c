@@ -199,7 +199,8 @@ void peace_settle(struct run *run)
 
     if (run->major)
         sim_host_status(run->major, &status);
-    if (run->major && status.state != GLBP_ACTIVE && !glbp_says(&status.said, GLBP_FLAG_DRAINING))
+    if (run->major && status.state != GLBP_ACTIVE &&
+        !glbp_has_flag(&status.report, GLBP_FLAG_DRAINING))
         sim_fail(run->world, "%s led the only part with a majority, but lost the heal",
                  run->major->label);
     run->check.settled = run->shape != SHAPE_PATTERN;
@@ -220,7 +221,7 @@ static void watch_followers(struct run *run, uint64_t bound_ms)
         struct glbp_group_status status = {.follows = true};
         if (sim_check_counts(&run->check, i))
             sim_host_status(&world->hosts[i], &status);
-        if (status.follows || status.duplicate || glbp_says(&status.said, GLBP_FLAG_DRAINING))
+        if (status.follows || status.duplicate || glbp_has_flag(&status.report, GLBP_FLAG_DRAINING))
             run->none_ms[i] = 0;
         else if (run->none_ms[i] == 0)
             run->none_ms[i] = world->now_ms;

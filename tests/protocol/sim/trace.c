@@ -60,14 +60,14 @@ static void put_seen(struct line *line, const struct sim_world *world, const cha
 static void put_hello(struct line *line, const struct sim_world *world,
                       const struct glbp_message *msg)
 {
-    put(line, " %s", glbp_state_name(msg->said.state));
-    put_flags(line, msg->said.flags);
+    put(line, " %s", glbp_state_name(msg->report.state));
+    put_flags(line, msg->report.flags);
     if (msg->follows.present) {
         put(line, " follows %s:%" PRIu64 "#%" PRIu64 "/%u", msg->follows.node, msg->follows.since,
             msg->follows.seq, msg->follows.followers);
     }
-    put(line, " term %" PRIu64 " stamp %" PRIu64 ".%s.%" PRIu64, msg->said.term,
-        msg->said.stamp.term, msg->said.stamp.avg, msg->said.stamp.version);
+    put(line, " term %" PRIu64 " stamp %" PRIu64 ".%s.%" PRIu64, msg->report.term,
+        msg->report.stamp.term, msg->report.stamp.avg, msg->report.stamp.version);
     put_seen(line, world, "heard", msg->heard, msg->heard_n);
     if (msg->ask_n > 0)
         put(line, " ask");
@@ -96,8 +96,8 @@ void sim_trace_payload(const struct sim_world *world, const uint8_t *payload, si
         put_hello(&line, world, &msg);
     else if (msg.kind == GLBP_SLICE)
         put(&line, " stamp %" PRIu64 ".%s.%" PRIu64 " entries %u.. of %u (%zu here)",
-            msg.said.stamp.term, msg.said.stamp.avg, msg.said.stamp.version, msg.first, msg.total,
-            msg.entries.n);
+            msg.report.stamp.term, msg.report.stamp.avg, msg.report.stamp.version, msg.first,
+            msg.total, msg.entries.n);
     else if (msg.kind == GLBP_RELAY && glbp_message_read(msg.relayed, msg.relayed_len, &msg) == 0)
         put(&line, " of %s seq %" PRIu64, msg.node, msg.seq);
 }

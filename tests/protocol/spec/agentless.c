@@ -7,7 +7,7 @@ static const struct glbp_peer_check CHECK = {"/health", 2000, 3};
 
 static void stop_agent_with_check(void)
 {
-    a.msg.said.check = CHECK;
+    a.msg.report.check = CHECK;
     lead_with(&a);
     say_goodbye(&a);
     wait_ms(0);
@@ -36,7 +36,7 @@ START_TEST(g14_the_check_is_advertised)
     rig.config.check = CHECK;
     ck_assert_int_eq(reconfigure(), 0);
     wait_hello();
-    ck_assert(glbp_peer_check_eq(&rig.hello.said.check, &CHECK));
+    ck_assert(glbp_peer_check_eq(&rig.hello.report.check, &CHECK));
 }
 END_TEST
 
@@ -61,7 +61,7 @@ END_TEST
 START_TEST(g14_a_changed_check_is_published_and_probed)
 {
     lead_with(&a);
-    a.msg.said.check = CHECK;
+    a.msg.report.check = CHECK;
     wait_with(1, &a);
     ck_assert(glbp_peer_check_eq(&gateway("a")->check, &CHECK));
     ck_assert_str_eq(rig.probe.url, "http://10.0.0.1:3000/health");
@@ -84,7 +84,7 @@ END_TEST
 
 START_TEST(g14_a_server_error_never_becomes_the_usual_status)
 {
-    a.msg.said.check = CHECK;
+    a.msg.report.check = CHECK;
     lead_with(&a);
     answer("a", GLBP_PROBE_ANSWERED, 500);
     say_goodbye(&a);
@@ -97,7 +97,7 @@ END_TEST
 
 START_TEST(g14_a_hidden_or_rate_limited_path_is_no_failure)
 {
-    a.msg.said.check = CHECK;
+    a.msg.report.check = CHECK;
     lead_with(&a);
     answer("a", GLBP_PROBE_ANSWERED, 403);
     answer("a", GLBP_PROBE_ANSWERED, 429);
@@ -123,8 +123,8 @@ END_TEST
 
 START_TEST(g14_after_sudden_silence_patience_begins_with_the_first_response)
 {
-    a.msg.said.check = CHECK;
-    a.msg.said.latency_us = 300000;
+    a.msg.report.check = CHECK;
+    a.msg.report.latency_us = 300000;
     lead_with(&a);
     wait_ms(HOLD);
     ck_assert_int_eq(rig.probe.timeout_ms, 0);
@@ -139,10 +139,10 @@ START_TEST(g14_an_invalid_check_is_rejected)
 {
     static const struct glbp_peer_check invalid[] = {
         {".other.test/", 1, 1}, {"/", 60001, 1}, {"/", 1, 101}, {"/too-long", 1, 1}};
-    size_t len = strlen(a.msg.said.url);
+    size_t len = strlen(a.msg.report.url);
     if (_i == 3)
-        memset(a.msg.said.url + len, '/', GLBP_URL_MAX - len);
-    a.msg.said.check = invalid[_i];
+        memset(a.msg.report.url + len, '/', GLBP_URL_MAX - len);
+    a.msg.report.check = invalid[_i];
     ck_assert_int_eq(say(&a), GLBP_REJECT_RANGE);
 }
 END_TEST
@@ -164,7 +164,7 @@ START_TEST(g15_the_leader_carries_out_the_request_of_a_member)
 {
     lead_with(&a, &b, &c);
     say_goodbye(&c);
-    b.msg.said.evict = glbp_name_tag("a");
+    b.msg.report.evict = glbp_name_tag("a");
     say(&b);
     ck_assert_uint_eq(weight_of("a"), 100); /* its agent is alive */
     say_goodbye(&a);
@@ -179,12 +179,12 @@ START_TEST(g15_a_request_is_repeated_until_it_is_done_or_expires)
     struct glbp_table table = follow_with_agentless_gateway();
     ck_assert_int_eq(evict("n0"), 0);
     wait_with(HOLD, &a);
-    ck_assert_uint_eq(rig.hello.said.evict, glbp_name_tag("n0"));
+    ck_assert_uint_eq(rig.hello.report.evict, glbp_name_tag("n0"));
     table = table_of("a", WALL + 1, table.stamp.version + 1, 1);
     if (_i == 0)
         say_table(&a, &table);
     wait_with(_i == 0 ? HOLD : 3 * HOLD, &a);
-    ck_assert_uint_eq(rig.hello.said.evict, 0);
+    ck_assert_uint_eq(rig.hello.report.evict, 0);
 }
 END_TEST
 

@@ -33,11 +33,11 @@ START_TEST(t1_a_hello_that_was_overtaken_says_nothing)
     a.msg.seq = 100;
     (void)say(&a);
     wait_ms(HOLD / 2);
-    a.msg.said.priority = 200;
+    a.msg.report.priority = 200;
     ck_assert_int_eq(say_as(&a, 99), GLBP_ACCEPTED);
     struct glbp_member_view view;
     ck_assert(view_of("a", &view));
-    ck_assert_uint_eq(view.said.priority, 100);
+    ck_assert_uint_eq(view.report.priority, 100);
     ck_assert_uint_eq(view.age_ms, HOLD / 2); /* and proves no life */
 }
 END_TEST
@@ -74,7 +74,7 @@ START_TEST(t3_a_signed_stranger_is_believed_once_it_is_proved)
 {
     rig.is_signed = true;
     a.hears_m = false;
-    a.msg.said.flags |= GLBP_FLAG_SOLICIT;
+    a.msg.report.flags |= GLBP_FLAG_SOLICIT;
     wait_ms(HOLD);
     forget();
     ck_assert_int_eq(say(&a), GLBP_REJECT_UNPROVEN);
@@ -141,7 +141,7 @@ END_TEST
 START_TEST(t5_the_memory_of_seqs_outlives_the_member)
 {
     (void)say(&a);
-    a.msg.said.flags |= GLBP_FLAG_LEAVES;
+    a.msg.report.flags |= GLBP_FLAG_LEAVES;
     (void)say_goodbye(&a);
     wait_with(3 * HOLD, &b);
     struct glbp_member_view view;
@@ -265,8 +265,8 @@ END_TEST
 START_TEST(t9_a_number_100_years_ahead_is_refused)
 {
     const uint64_t most = WALL + GLBP_AHEAD_MAX_MS;
-    uint64_t *ahead[] = {&a.msg.incarnation, &a.msg.said.term, &a.msg.said.stamp.term};
-    (void)strcpy(a.msg.said.stamp.avg, "a");
+    uint64_t *ahead[] = {&a.msg.incarnation, &a.msg.report.term, &a.msg.report.stamp.term};
+    (void)strcpy(a.msg.report.stamp.avg, "a");
     *ahead[_i] = most + 1000;
     ck_assert_int_eq(say(&a), GLBP_REJECT_FUTURE);
     ck_assert_uint_lt(status().term, WALL);
@@ -291,8 +291,8 @@ END_TEST
 
 START_TEST(t9_a_long_hold_counts_four_times_the_own_at_most)
 {
-    a.msg.said.hello_ms = 60000;
-    a.msg.said.hold_ms = 600000;
+    a.msg.report.hello_ms = 60000;
+    a.msg.report.hold_ms = 600000;
     (void)say(&a);
     wait_ms(4 * HOLD);
     ck_assert(!is_alive("a"));
@@ -302,7 +302,7 @@ END_TEST
 START_TEST(t9_a_long_hold_of_a_namesake_neither)
 {
     struct peer other = peer_of("m", 7);
-    other.msg.said.hold_ms = 600000;
+    other.msg.report.hold_ms = 600000;
     (void)say(&other);
     (void)say(&other);
     wait_ms(0);
@@ -314,7 +314,7 @@ END_TEST
 
 START_TEST(t9_other_timers_are_told)
 {
-    a.msg.said.hold_ms = 2 * HOLD;
+    a.msg.report.hold_ms = 2 * HOLD;
     (void)say(&a);
     (void)say(&a);
     ck_assert_uint_eq(rig.seen[GLBP_EV_CONFIG_DIFFERS], 1);

@@ -92,7 +92,7 @@ START_TEST(c3_a_claim_of_one_that_is_no_neighbour_does_not_count)
     leads(&a, WALL, 1);
     leads(&c, WALL, 7);
     c.hears_m = false;
-    c.msg.said.term = WALL + 99999;
+    c.msg.report.term = WALL + 99999;
     hears(&c, &b, 0);
     wait_with(2 * HELLO, &a, &c);
     ck_assert_str_eq(avg(), "a");
@@ -177,7 +177,7 @@ END_TEST
 
 START_TEST(c5_a_claim_ends_with_the_hold_of_its_avg)
 {
-    a.msg.said.hold_ms = 2 * HOLD;
+    a.msg.report.hold_ms = 2 * HOLD;
     leads(&a, WALL, 1);
     (void)say(&a);
     wait_ms(2 * HOLD - 1);
@@ -206,7 +206,7 @@ START_TEST(c5_a_claim_ends_when_its_avg_says_so)
     ck_assert_str_eq(avg(), "a");
     if (_i == 0) {
         a.msg.follows.present = false;
-        a.msg.said.state = GLBP_LISTEN;
+        a.msg.report.state = GLBP_LISTEN;
         (void)say(&a);
     } else if (_i == 1) {
         a.hears_m = false; /* and lists nobody else */
@@ -226,7 +226,7 @@ START_TEST(c9_a_claim_begins_above_all_terms_and_the_clock)
 {
     wait_ms(3 * HELLO);
     ck_assert_uint_ge(held()->stamp.term, WALL);
-    b.msg.said.term = WALL + 900000;
+    b.msg.report.term = WALL + 900000;
     restart();
     (void)say(&b);
     wait_ms(3 * HELLO);
@@ -241,7 +241,7 @@ START_TEST(c9_an_avg_goes_above_the_term_of_a_follower)
     uint64_t since = rig.hello.follows.since;
     b.follows_m = false;
     follows(&b, &(struct peer){.msg = rig.hello});
-    b.msg.said.term = WALL + 900000;
+    b.msg.report.term = WALL + 900000;
     (void)say(&b);
     ck_assert_uint_gt(held()->stamp.term, WALL + 900000);
     wait_hello();
@@ -259,7 +259,7 @@ START_TEST(c9_a_follower_with_a_table_of_the_same_term_reports_a_greater_one)
     leads(&a, WALL, 1);
     (void)say(&a);
     wait_hello();
-    ck_assert_uint_eq(rig.hello.said.term, WALL + 1);
+    ck_assert_uint_eq(rig.hello.report.term, WALL + 1);
 }
 END_TEST
 
@@ -268,12 +268,12 @@ START_TEST(c10_a_greater_table_is_asked_for_before_a_claim)
     stand_by(&a);
     struct glbp_table table = table_of("a", WALL + 1, 7, 3);
     follows(&b, &a);
-    b.msg.said.stamp = table.stamp;
+    b.msg.report.stamp = table.stamp;
     (void)say(&b);
     (void)say_goodbye(&a);
     wait_ms(10);
     ck_assert_int_eq(state(), GLBP_STANDBY);
-    ck_assert(rig.hello.said.flags & GLBP_FLAG_WANT_TABLE);
+    ck_assert(rig.hello.report.flags & GLBP_FLAG_WANT_TABLE);
     ck_assert(asks(&b));
     if (_i == 0) {
         say_table(&b, &table);
@@ -294,14 +294,14 @@ START_TEST(c10_another_one_is_asked_when_the_first_does_not_answer)
     rig.config.hello_ms = 1000; /* so that b says nothing meanwhile */
     rig.config.hold_ms = 3000;
     restart();
-    b.msg.said.stamp = c.msg.said.stamp = table_of("z", WALL, 7, 0).stamp;
+    b.msg.report.stamp = c.msg.report.stamp = table_of("z", WALL, 7, 0).stamp;
     wait_ms(1990);
     (void)say(&b);
     wait_ms(5);
     (void)say(&c);
     for (int ms = 0; ms < 500; ms++) {
         wait_ms(1);
-        asked = asked || (asks(&b) && glbp_says(&rig.hello.said, GLBP_FLAG_WANT_TABLE));
+        asked = asked || (asks(&b) && glbp_has_flag(&rig.hello.report, GLBP_FLAG_WANT_TABLE));
     }
     ck_assert(asked);
 }

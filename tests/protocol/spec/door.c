@@ -89,7 +89,7 @@ START_TEST(an_input_that_is_none_is_refused)
     ck_assert_int_eq(glbp_group_step(rig.group, &in, &rig.out), GLBP_E_ARG);
     ck_assert_int_eq(command((enum glbp_command)99, 0), GLBP_E_ARG);
     ck_assert_int_eq(command(GLBP_CMD_WEIGHT, rig.config.weight_max + 1), GLBP_E_ARG);
-    ck_assert_uint_eq(status().said.weight, rig.config.weight_max);
+    ck_assert_uint_eq(status().report.weight, rig.config.weight_max);
 }
 END_TEST
 
@@ -100,7 +100,7 @@ START_TEST(a_refused_datagram_changes_its_counter_only)
     struct glbp_group_status before = status();
     struct glbp_member_view view[2];
     ck_assert(view_of("a", &view[0]));
-    a.msg.said.priority = 255;
+    a.msg.report.priority = 255;
     a.msg.seq--;
     ck_assert_int_eq(say(&a), GLBP_REJECT_REPLAY);
     b.msg.group = 11;
@@ -171,7 +171,7 @@ END_TEST
 START_TEST(a_shutdown_is_done_when_its_role_is_taken)
 {
     lead_with(&a);
-    a.msg.said.state = GLBP_STANDBY;
+    a.msg.report.state = GLBP_STANDBY;
     (void)say(&a);
     ck_assert_int_eq(command(GLBP_CMD_SHUTDOWN, 0), 0);
     ck_assert_int_eq(state(), GLBP_DISABLED);

@@ -9,7 +9,7 @@ START_TEST(g3_the_word_of_an_agent_counts_more_than_its_url)
     answer("b", GLBP_PROBE_REFUSED, 0);
     answer("b", GLBP_PROBE_REFUSED, 0);
     ck_assert_int_eq(state_of("b"), GLBP_GATEWAY_ACTIVE);
-    b.msg.said.weight = 30;
+    b.msg.report.weight = 30;
     (void)say_relay(&c, &b, 0); /* c is no member yet, and b says it through others */
     (void)say(&c);
     ck_assert_uint_eq(weight_of("b"), 100);
@@ -24,14 +24,14 @@ START_TEST(g3_commands_are_kept_over_a_restart)
     ck_assert_int_eq(command(GLBP_CMD_WEIGHT, 40), 0);
     rig.identity.commands = status().commands;
     restart();
-    ck_assert(glbp_says(&rig.hello.said, GLBP_FLAG_DRAINING));
-    ck_assert_uint_eq(rig.hello.said.weight, 40);
+    ck_assert(glbp_has_flag(&rig.hello.report, GLBP_FLAG_DRAINING));
+    ck_assert_uint_eq(rig.hello.report.weight, 40);
     ck_assert_int_eq(command(GLBP_CMD_UNDRAIN, 0), 0);
     ck_assert_int_eq(command(GLBP_CMD_WEIGHT_AUTO, 0), 0);
     rig.identity.commands = status().commands;
     restart();
-    ck_assert(!glbp_says(&rig.hello.said, GLBP_FLAG_DRAINING));
-    ck_assert_uint_eq(rig.hello.said.weight, 100);
+    ck_assert(!glbp_has_flag(&rig.hello.report, GLBP_FLAG_DRAINING));
+    ck_assert_uint_eq(rig.hello.report.weight, 100);
 }
 END_TEST
 
@@ -45,8 +45,8 @@ static void fall_silent(int how)
         (void)say_goodbye(&b);
     } else {
         b.msg.incarnation++;
-        b.msg.said.flags = GLBP_FLAG_UNSURE;
-        b.msg.said.weight = 0;
+        b.msg.report.flags = GLBP_FLAG_UNCHECKED;
+        b.msg.report.weight = 0;
         (void)say(&b);
     }
     wait_ms(0); /* its url is asked */
@@ -55,7 +55,7 @@ static void fall_silent(int how)
 
 START_TEST(g4_the_last_word_of_a_silent_agent_stays_in_force)
 {
-    b.msg.said.weight = 60;
+    b.msg.report.weight = 60;
     lead_with(&b, &c);
     fall_silent(_i);
     ck_assert_int_eq(state_of("b"), GLBP_GATEWAY_SUSPECT);
@@ -86,7 +86,7 @@ END_TEST
 
 START_TEST(g4_a_gateway_that_was_down_stays_down)
 {
-    b.msg.said.flags = 0;
+    b.msg.report.flags = 0;
     lead_with(&b, &c);
     fall_silent(_i);
     answer("b", GLBP_PROBE_ANSWERED, 200);
@@ -126,7 +126,7 @@ START_TEST(g4_after_a_failure_a_new_agent_has_to_speak_for_its_gateway)
     answer("b", GLBP_PROBE_REFUSED, 0);
     answer("b", GLBP_PROBE_ANSWERED, 200);
     ck_assert_int_eq(state_of("b"), GLBP_GATEWAY_DOWN);
-    b.msg.said.flags = GLBP_FLAG_ELIGIBLE;
+    b.msg.report.flags = GLBP_FLAG_HEALTHY;
     (void)say(&b);
     ck_assert_int_eq(state_of("b"), GLBP_GATEWAY_ACTIVE);
 }
@@ -144,7 +144,7 @@ START_TEST(g5_avg_and_standby_ask_once_a_minute_or_once_per_hello)
     wait_with(60000, &b);
     ck_assert_uint_eq(rig.probes, 1);
     ck_assert_str_eq(rig.probe.node, "b");
-    ck_assert_str_eq(rig.probe.url, b.msg.said.url);
+    ck_assert_str_eq(rig.probe.url, b.msg.report.url);
     forget();
     if (_i == 0)
         (void)say_goodbye(&b);
@@ -228,7 +228,7 @@ START_TEST(g9_a_goodbye_says_whether_the_gateway_leaves)
     struct glbp_message msg;
     const struct glbp_send *send = &rig.out.sends[0];
     ck_assert_int_eq(glbp_message_read(send->payload, send->len, &msg), GLBP_ACCEPTED);
-    ck_assert_int_eq(glbp_says(&msg.said, GLBP_FLAG_LEAVES), _i == 1);
+    ck_assert_int_eq(glbp_has_flag(&msg.report, GLBP_FLAG_LEAVES), _i == 1);
 }
 END_TEST
 
@@ -243,10 +243,10 @@ START_TEST(g10_a_node_that_its_avg_does_not_hear_speaks_through_others)
     forget();
     wait_hello();
     ck_assert_uint_eq(rig.relays, 1);
-    ck_assert(glbp_addr_eq(&rig.relayed_to, &b.msg.said.addr));
+    ck_assert(glbp_addr_eq(&rig.relayed_to, &b.msg.report.addr));
     ck_assert_uint_eq(rig.hops, 0);
     ck_assert_str_eq(rig.relayed.node, "m");
-    ck_assert_uint_eq(rig.relayed.said.weight, 100);
+    ck_assert_uint_eq(rig.relayed.report.weight, 100);
 }
 END_TEST
 
@@ -258,7 +258,7 @@ START_TEST(g10_a_relayed_hello_is_passed_on_towards_the_avg)
     forget();
     (void)say_relay(&b, &c, 3);
     ck_assert_uint_eq(rig.relays, 1);
-    ck_assert(glbp_addr_eq(&rig.relayed_to, &a.msg.said.addr));
+    ck_assert(glbp_addr_eq(&rig.relayed_to, &a.msg.report.addr));
     ck_assert_uint_eq(rig.hops, 4);
     ck_assert_str_eq(rig.relayed.node, "c");
     (void)say_relay(&b, &c, 15);
@@ -268,16 +268,16 @@ END_TEST
 
 START_TEST(g10_an_unsigned_relay_speaks_for_a_signer_only_while_one_has_no_key)
 {
-    rig.config.key = c.msg.said.key = 1;
-    b.msg.said.key = _i == 0;
-    (void)strcpy(b.msg.said.version, "1");
-    (void)strcpy(c.msg.said.version, "1");
+    rig.config.key = c.msg.report.key = 1;
+    b.msg.report.key = _i == 0;
+    (void)strcpy(b.msg.report.version, "1");
+    (void)strcpy(c.msg.report.version, "1");
     restart();
     lead_with(&b);
     rig.is_signed = true;
     join(&c);
     rig.is_signed = false;
-    c.msg.said.weight = 30;
+    c.msg.report.weight = 30;
     (void)say_relay(&b, &c, 0);
     ck_assert_uint_eq(weight_of("c"), _i == 0 ? 100 : 30); /* rule T4 */
 }
@@ -305,8 +305,8 @@ START_TEST(g12_checks_take_their_decrements_with_hysteresis)
     } steps[] = {{70, true}, {71, false}, {21, false}, {20, true}, {100, false}, {0, true}};
     for (size_t i = 0; i < sizeof(steps) / sizeof(steps[0]); i++) {
         set_health(steps[i].decrement, 0);
-        ck_assert_uint_eq(status().said.weight, 100 - steps[i].decrement);
-        ck_assert_int_eq((status().said.flags & GLBP_FLAG_ELIGIBLE) != 0, steps[i].serves);
+        ck_assert_uint_eq(status().report.weight, 100 - steps[i].decrement);
+        ck_assert_int_eq((status().report.flags & GLBP_FLAG_HEALTHY) != 0, steps[i].serves);
     }
 }
 END_TEST
@@ -321,8 +321,8 @@ START_TEST(g12_latency_scales_the_weight_but_never_to_nothing)
         struct glbp_input in = {.kind = GLBP_IN_HEALTH, .now = rig.now};
         in.as.health.latency_us = latency_us[i];
         ck_assert_int_eq(glbp_group_step(rig.group, &in, &rig.out), 0);
-        ck_assert_uint_eq(status().said.weight, weight[i]);
-        ck_assert(status().said.flags & GLBP_FLAG_ELIGIBLE);
+        ck_assert_uint_eq(status().report.weight, weight[i]);
+        ck_assert(status().report.flags & GLBP_FLAG_HEALTHY);
     }
 }
 END_TEST
@@ -332,11 +332,11 @@ START_TEST(g12_a_command_that_is_taken_back_leaves_no_trace)
     rig.config.weight_lower = 50;
     restart();
     set_health(20, 0);
-    ck_assert(status().said.flags & GLBP_FLAG_ELIGIBLE);
+    ck_assert(status().report.flags & GLBP_FLAG_HEALTHY);
     ck_assert_int_eq(command(GLBP_CMD_WEIGHT, 0), 0);
-    ck_assert(!(status().said.flags & GLBP_FLAG_ELIGIBLE));
+    ck_assert(!(status().report.flags & GLBP_FLAG_HEALTHY));
     ck_assert_int_eq(command(GLBP_CMD_WEIGHT_AUTO, 0), 0);
-    ck_assert(status().said.flags & GLBP_FLAG_ELIGIBLE);
+    ck_assert(status().report.flags & GLBP_FLAG_HEALTHY);
 }
 END_TEST
 
@@ -344,12 +344,12 @@ START_TEST(g9_one_that_came_back_has_not_left)
 {
     lead_with(&b, &c);
     answer("b", GLBP_PROBE_ANSWERED, 200);
-    b.msg.said.flags |= GLBP_FLAG_LEAVES;
+    b.msg.report.flags |= GLBP_FLAG_LEAVES;
     (void)say_goodbye(&b);
     ck_assert_uint_eq(slot_of("b"), 0);
     wait_with(HELLO, &c);
     b.msg.incarnation++;
-    b.msg.said.flags = GLBP_FLAG_ELIGIBLE;
+    b.msg.report.flags = GLBP_FLAG_HEALTHY;
     wait_with(60000, &b, &c);
     ck_assert_uint_ne(slot_of("b"), 0);
     wait_with(HOLD, &c); /* kill -9 of its agent */
@@ -361,7 +361,7 @@ END_TEST
 START_TEST(g9_one_that_left_for_good_is_no_member_any_more)
 {
     lead_with(&a);
-    a.msg.said.flags |= GLBP_FLAG_LEAVES;
+    a.msg.report.flags |= GLBP_FLAG_LEAVES;
     (void)say_goodbye(&a);
     ck_assert_uint_eq(slot_of("a"), 0);
     wait_ms(10 * 60000);

@@ -13,8 +13,8 @@ static void set_key(uint32_t key)
 
 static void say_with_key(struct peer *peer, uint32_t key)
 {
-    (void)strcpy(peer->msg.said.version, "1");
-    peer->msg.said.key = key;
+    (void)strcpy(peer->msg.report.version, "1");
+    peer->msg.report.key = key;
     join(peer);
 }
 
@@ -79,10 +79,10 @@ END_TEST
 START_TEST(t10_a_silent_node_of_the_table_counts)
 {
     set_key(3);
-    a.msg.said.key = b.msg.said.key = 2;
-    (void)strcpy(a.msg.said.version, "1");
+    a.msg.report.key = b.msg.report.key = 2;
+    (void)strcpy(a.msg.report.version, "1");
     lead_with(&a, &b);
-    a.msg.said.key = 3;
+    a.msg.report.key = 3;
     wait_with(2 * HOLD, &a);
     ck_assert_uint_eq(glbp_group_newest_key(rig.group), 0); /* b never said that it has one */
     wait_ms(2 * HOLD);
@@ -145,7 +145,7 @@ START_TEST(t10_another_key_under_the_same_number_is_not_used)
     set_key(2);
     say_with_key(&a, 2);
     ck_assert_uint_eq(glbp_group_newest_key(rig.group), 2);
-    a.msg.said.fingerprint = 1;
+    a.msg.report.fingerprint = 1;
     ck_assert_int_eq(say(&a), GLBP_ACCEPTED);
     ck_assert_uint_eq(glbp_group_newest_key(rig.group), 1);
 }

@@ -31,14 +31,14 @@ START_TEST(l1_a_change_is_said_at_once_but_one_in_10_ms)
     set_health(50, 0);
     wait_ms(0);
     ck_assert_uint_eq(rig.hellos, 1);
-    ck_assert_uint_eq(rig.hello.said.weight, 50);
+    ck_assert_uint_eq(rig.hello.report.weight, 50);
     for (uint32_t i = 0; i < 20; i++)
         set_health(i, 0);
     wait_ms(9);
     ck_assert_uint_eq(rig.hellos, 1);
     wait_ms(1);
     ck_assert_uint_eq(rig.hellos, 2);
-    ck_assert_uint_eq(rig.hello.said.weight, 81);
+    ck_assert_uint_eq(rig.hello.report.weight, 81);
 }
 END_TEST
 
@@ -158,7 +158,7 @@ END_TEST
 
 START_TEST(l4_a_member_is_lost_after_its_own_hold)
 {
-    a.msg.said.hold_ms = 3 * HOLD;
+    a.msg.report.hold_ms = 3 * HOLD;
     (void)say(&a);
     wait_ms(3 * HOLD - 1);
     ck_assert(is_alive("a"));
@@ -193,7 +193,7 @@ START_TEST(l5_a_node_that_begins_to_listen_asks_everybody)
     for (int ms = 0; ms < HOLD; ms++) {
         size_t before = ms == 0 ? 0 : rig.hellos;
         wait_ms(1);
-        solicits += rig.hellos != before && glbp_says(&rig.hello.said, GLBP_FLAG_SOLICIT);
+        solicits += rig.hellos != before && glbp_has_flag(&rig.hello.report, GLBP_FLAG_SOLICIT);
     }
     ck_assert_uint_eq(solicits, 3);
 }
@@ -208,7 +208,7 @@ static uint64_t slowest_answer_ms(void)
             peer_of((char[]){'n', (char)('a' + i % 26), (char)('a' + i / 26), 0}, 40);
         (void)say(&peer);
     }
-    c.msg.said.flags |= GLBP_FLAG_SOLICIT;
+    c.msg.report.flags |= GLBP_FLAG_SOLICIT;
     for (int i = 0; i < 10; i++) {
         wait_hello();
         wait_ms(20);
@@ -225,7 +225,7 @@ START_TEST(l5_avg_and_standby_answer_at_once)
 {
     rig.config.max_members = 40;
     restart();
-    a.msg.said.hold_ms = 4 * HOLD; /* long enough for all of this */
+    a.msg.report.hold_ms = 4 * HOLD; /* long enough for all of this */
     if (_i == 0)
         wait_ms(5 * HELLO);
     else if (_i == 1)
@@ -285,8 +285,8 @@ END_TEST
 
 START_TEST(l6_these_are_hellos_of_their_own)
 {
-    b.msg.said.hello_ms = 4 * HELLO;
-    b.msg.said.hold_ms = 4 * HOLD;
+    b.msg.report.hello_ms = 4 * HELLO;
+    b.msg.report.hold_ms = 4 * HOLD;
     (void)say(&a);
     (void)say(&b);
     stall(10 * HOLD);

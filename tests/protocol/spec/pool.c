@@ -12,8 +12,8 @@ START_TEST(g1_each_live_member_has_the_lowest_free_number)
     join(&a);
     ck_assert_uint_eq(slot_of("c"), 3);
     ck_assert_uint_eq(slot_of("a"), 4);
-    ck_assert_str_eq(gateway("a")->url, a.msg.said.url);
-    b.msg.said.flags |= GLBP_FLAG_LEAVES;
+    ck_assert_str_eq(gateway("a")->url, a.msg.report.url);
+    b.msg.report.flags |= GLBP_FLAG_LEAVES;
     (void)say_goodbye(&b);
     ck_assert_uint_eq(slot_of("b"), 0);
     ck_assert_uint_eq(slot_of("m"), 2);
@@ -64,15 +64,15 @@ END_TEST
 
 START_TEST(g2_a_gateway_gets_its_own_weight_while_it_serves)
 {
-    b.msg.said.weight = 70;
+    b.msg.report.weight = 70;
     lead_with(&b);
     ck_assert_uint_eq(weight_of("b"), 70);
-    b.msg.said.flags &= ~GLBP_FLAG_ELIGIBLE;
+    b.msg.report.flags &= ~GLBP_FLAG_HEALTHY;
     (void)say(&b);
     ck_assert_uint_eq(weight_of("b"), 0);
     ck_assert_int_eq(state_of("b"), GLBP_GATEWAY_DOWN);
-    ck_assert_str_eq(gateway("b")->url, b.msg.said.url);
-    b.msg.said.flags |= GLBP_FLAG_ELIGIBLE;
+    ck_assert_str_eq(gateway("b")->url, b.msg.report.url);
+    b.msg.report.flags |= GLBP_FLAG_HEALTHY;
     (void)say(&b);
     ck_assert_uint_eq(weight_of("b"), 70);
 }
@@ -84,8 +84,8 @@ START_TEST(g6_a_live_member_at_the_url_of_one_that_is_gone_takes_its_number)
     ck_assert_uint_eq(slot_of("a"), 1);
     (void)say_goodbye(&a);
     struct peer next = peer_of("z", 1);
-    next.msg.said.flags = GLBP_FLAG_UNSURE;
-    next.msg.said.weight = 0;
+    next.msg.report.flags = GLBP_FLAG_UNCHECKED;
+    next.msg.report.weight = 0;
     join(&next);
     ck_assert_uint_eq(slot_of("z"), 1);
     ck_assert_uint_eq(slot_of("a"), 0);
@@ -96,7 +96,7 @@ END_TEST
 
 START_TEST(g6_two_live_members_at_one_url_are_told)
 {
-    (void)strcpy(b.msg.said.url, rig.config.url);
+    (void)strcpy(b.msg.report.url, rig.config.url);
     (void)say(&b);
     (void)say(&b);
     ck_assert_uint_eq(rig.seen[GLBP_EV_CONFIG_DIFFERS], 1);
@@ -112,7 +112,7 @@ START_TEST(g7_an_entry_ends_after_its_timeout_while_others_serve)
     lead_with(&a, &b);
     (void)say_goodbye(&b);
     if (_i == 1) /* then one serves with an agent, and one without */
-        a.msg.said.flags = 0;
+        a.msg.report.flags = 0;
     wait_with(4999, &a);
     ck_assert_uint_ne(slot_of("b"), 0);
     wait_with(2, &a);
@@ -133,7 +133,7 @@ START_TEST(g7_a_new_avg_counts_anew)
     say_table(&a, &table);
     join(&c);
     wait_with(6000, &a, &c);
-    a.msg.said.flags = 0; /* does not serve, as b is the only one without an agent */
+    a.msg.report.flags = 0; /* does not serve, as b is the only one without an agent */
     (void)say(&a);
     (void)say_goodbye(&a);
     wait_with(4999, &c);
@@ -148,7 +148,7 @@ START_TEST(g7_one_that_drains_stays_while_nobody_else_serves)
     rig.config.timeout_ms = 5000;
     restart();
     lead_with(&b);
-    b.msg.said.flags |= GLBP_FLAG_DRAINING;
+    b.msg.report.flags |= GLBP_FLAG_DRAINING;
     (void)say(&b);
     set_health(100, 0);
     (void)say_goodbye(&b);
@@ -162,7 +162,7 @@ START_TEST(g7_one_that_left_for_good_ends_unless_it_is_the_last)
     lead_with(&b);
     if (_i == 1)
         set_health(100, 0); /* m does not serve */
-    b.msg.said.flags |= GLBP_FLAG_LEAVES;
+    b.msg.report.flags |= GLBP_FLAG_LEAVES;
     (void)say_goodbye(&b);
     ck_assert_uint_eq(slot_of("b") != 0, _i == 1);
     set_health(0, 0);
@@ -226,7 +226,7 @@ END_TEST
 START_TEST(g8_a_draining_gateway_gets_nothing_while_others_serve)
 {
     lead_with(&b);
-    b.msg.said.flags |= GLBP_FLAG_DRAINING;
+    b.msg.report.flags |= GLBP_FLAG_DRAINING;
     (void)say(&b);
     ck_assert_int_eq(state_of("b"), GLBP_GATEWAY_DRAINING);
     ck_assert_uint_eq(weight_of("b"), 0);
@@ -266,13 +266,13 @@ START_TEST(g13_a_url_that_is_not_allowed_enters_no_table)
     rig.config.url_allow_n = 1;
     (void)strcpy(rig.config.url_allow[0].pattern, "http://10.0.0.*:3000");
     restart();
-    (void)strcpy(b.msg.said.url, _i == 0 ? "http://evil.example:3000" : "javascript:alert(1)");
+    (void)strcpy(b.msg.report.url, _i == 0 ? "http://evil.example:3000" : "javascript:alert(1)");
     lead_with(&a, &b);
     ck_assert(is_alive("b"));
     ck_assert_uint_eq(slot_of("b"), 0);
     ck_assert_uint_ne(slot_of("a"), 0);
     ck_assert_int_eq(rig.last[GLBP_EV_CONFIG_DIFFERS].reason, GLBP_WHY_URL_FORBIDDEN);
-    (void)strcpy(a.msg.said.url, b.msg.said.url);
+    (void)strcpy(a.msg.report.url, b.msg.report.url);
     (void)say(&a);
     ck_assert_uint_eq(slot_of("a"), 0);
 }
@@ -283,7 +283,7 @@ START_TEST(g13_a_url_that_is_not_allowed_is_not_asked)
     rig.config.url_allow_n = 1;
     (void)strcpy(rig.config.url_allow[0].pattern, "http://10.0.0.*:3000");
     restart();
-    (void)strcpy(b.msg.said.url, "http://evil.example:3000");
+    (void)strcpy(b.msg.report.url, "http://evil.example:3000");
     wait_with(60000, &b);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
     ck_assert_uint_eq(rig.probes, 0);

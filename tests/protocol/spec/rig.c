@@ -39,7 +39,7 @@ static void collect(void)
         ck_assert_str_eq(msg.node, rig.identity.node);
         rig.hellos += msg.kind == GLBP_HELLO;
         rig.slices += msg.kind == GLBP_SLICE;
-        rig.goodbyes += msg.kind == GLBP_RESIGN;
+        rig.goodbyes += msg.kind == GLBP_GOODBYE;
         rig.seeks += msg.kind == GLBP_SEEK;
         if (msg.kind == GLBP_SEEK)
             rig.sought = msg.ask[0];
@@ -160,7 +160,7 @@ struct peer peer_of(const char *node, uint8_t host)
 {
     struct peer peer = {.hears_m = true};
     struct glbp_message *msg = &peer.msg;
-    struct glbp_report *said = &msg->said;
+    struct glbp_report *said = &msg->report;
     (void)snprintf(msg->node, sizeof(msg->node), "%s", node);
     char text[32];
     (void)snprintf(text, sizeof(text), "10.0.0.%u", host);
@@ -174,7 +174,7 @@ struct peer peer_of(const char *node, uint8_t host)
     said->priority = 100;
     said->hello_ms = HELLO;
     said->hold_ms = HOLD;
-    said->flags = GLBP_FLAG_ELIGIBLE;
+    said->flags = GLBP_FLAG_HEALTHY;
     said->weight = said->weight_max = 100;
     return peer;
 }
@@ -188,8 +188,8 @@ void leads(struct peer *peer, uint64_t since, uint32_t followers)
 {
     struct glbp_claim_ref *claim = &peer->msg.follows;
     peer->follows_m = false;
-    peer->msg.said.state = GLBP_ACTIVE;
-    peer->msg.said.term = since;
+    peer->msg.report.state = GLBP_ACTIVE;
+    peer->msg.report.term = since;
     *claim = (struct glbp_claim_ref){.present = true, .since = since, .followers = followers};
     memcpy(claim->node, peer->msg.node, sizeof(claim->node));
 }
@@ -197,7 +197,7 @@ void leads(struct peer *peer, uint64_t since, uint32_t followers)
 void follows(struct peer *peer, const struct peer *avg)
 {
     peer->follows_m = false;
-    peer->msg.said.state = GLBP_LISTEN;
+    peer->msg.report.state = GLBP_LISTEN;
     peer->msg.follows = avg->msg.follows;
     peer->msg.follows.incarnation = avg->msg.incarnation;
     peer->msg.follows.seq = avg->msg.seq - 1;
@@ -236,10 +236,10 @@ static struct glbp_message next_hello(struct peer *peer)
         msg.follows = (struct glbp_claim_ref){.present = true, .seq = m.seq};
         msg.follows.incarnation = rig.hello.incarnation;
         memcpy(msg.follows.node, rig.hello.node, sizeof(msg.follows.node));
-        msg.said.stamp = held()->stamp;
-        msg.said.term = held()->stamp.term;
+        msg.report.stamp = held()->stamp;
+        msg.report.term = held()->stamp.term;
     }
-    if (msg.said.state == GLBP_ACTIVE) {
+    if (msg.report.state == GLBP_ACTIVE) {
         msg.follows.incarnation = msg.incarnation;
         msg.follows.seq = msg.seq;
     }
@@ -269,7 +269,7 @@ void join(struct peer *peer)
 enum glbp_reject say_goodbye(struct peer *peer)
 {
     struct glbp_message msg = peer->msg;
-    msg.kind = GLBP_RESIGN;
+    msg.kind = GLBP_GOODBYE;
     peer->msg.seq++;
     return hear_message(&msg);
 }
@@ -313,7 +313,7 @@ struct glbp_table table_of(const char *avg, uint64_t term, uint64_t version, siz
         entry->slot = (uint32_t)i + 1;
         entry->weight = 100;
         entry->agent = GLBP_AGENT_LIVE;
-        entry->word = GLBP_FLAG_ELIGIBLE;
+        entry->reported_flags = GLBP_FLAG_HEALTHY;
     }
     return table;
 }
@@ -335,7 +335,7 @@ void say_table(struct peer *peer, const struct glbp_table *table)
 {
     for (size_t next = 0; next < table->n;)
         next = say_slice(peer, table, next);
-    peer->msg.said.stamp = table->stamp;
+    peer->msg.report.stamp = table->stamp;
 }
 
 /* ---- time ---- */
@@ -397,10 +397,10 @@ void stand_by(struct peer *avg)
     leads(avg, WALL + 1, 1);
     (void)say(avg);
     (void)strcpy(table.gateways[0].node, avg->msg.node);
-    (void)strcpy(table.gateways[0].url, avg->msg.said.url);
+    (void)strcpy(table.gateways[0].url, avg->msg.report.url);
     (void)strcpy(table.gateways[1].node, "m");
     (void)strcpy(table.gateways[1].url, rig.config.url);
-    table.gateways[0].addr = avg->msg.said.addr;
+    table.gateways[0].addr = avg->msg.report.addr;
     say_table(avg, &table);
     wait_with(2 * HELLO, avg);
     ck_assert_int_eq(state(), GLBP_STANDBY);

@@ -48,9 +48,9 @@ static const struct {
 START_TEST(c6_the_highest_rank_among_neighbours_claims)
 {
     b = peer_of(ranks[_i].node, ranks[_i].host);
-    b.msg.said.state = GLBP_SPEAK;
-    b.msg.said.priority = ranks[_i].priority;
-    b.msg.said.flags |= ranks[_i].drains ? GLBP_FLAG_DRAINING : 0;
+    b.msg.report.state = GLBP_SPEAK;
+    b.msg.report.priority = ranks[_i].priority;
+    b.msg.report.flags |= ranks[_i].drains ? GLBP_FLAG_DRAINING : 0;
     b.hears_m = ranks[_i].hears_m;
     if (ranks[_i].m_drains)
         ck_assert_int_eq(command(GLBP_CMD_DRAIN, 0), 0);
@@ -68,23 +68,23 @@ START_TEST(c7_preempting_then_priority_then_named_then_rank)
 {
     rig.config.priority = 50;
     restart();
-    b.msg.said.flags |= GLBP_FLAG_DRAINING;
+    b.msg.report.flags |= GLBP_FLAG_DRAINING;
     lead_with(&b);
     ck_assert_str_eq(standby(), "b"); /* for want of another */
     c.follows_m = true;
     wait_with(HELLO, &b, &c);
     ck_assert_str_eq(standby(), "c");
-    b.msg.said.flags &= ~GLBP_FLAG_DRAINING;
+    b.msg.report.flags &= ~GLBP_FLAG_DRAINING;
     a = peer_of(_i == 0 ? "a" : "z", 30); /* ranks higher, but c is named */
     a.follows_m = true;
     wait_with(HELLO, &a, &b, &c);
     ck_assert_str_eq(standby(), "c");
     (void)say_goodbye(&c);
     ck_assert_str_eq(standby(), a.msg.node);
-    b.msg.said.priority = 101;
+    b.msg.report.priority = 101;
     wait_with(HELLO, &a, &b);
     ck_assert_str_eq(standby(), "b");
-    a.msg.said.flags |= GLBP_FLAG_PREEMPT;
+    a.msg.report.flags |= GLBP_FLAG_PREEMPT;
     wait_with(HELLO, &a, &b);
     ck_assert_str_eq(standby(), a.msg.node);
 }
@@ -106,7 +106,7 @@ END_TEST
 static void lead_with_standby(void)
 {
     lead_with(&b);
-    b.msg.said.state = GLBP_STANDBY;
+    b.msg.report.state = GLBP_STANDBY;
     wait_with(HELLO, &b);
     wait_ms(20);
     forget();
@@ -118,10 +118,10 @@ START_TEST(c8_an_avg_hands_over_when_it_drains_on_command_or_preempted)
     lead_with_standby();
     if (_i < 2)
         ck_assert_int_eq(command(_i == 0 ? GLBP_CMD_DRAIN : GLBP_CMD_RESIGN, 0), 0);
-    b.msg.said.flags |= _i == 2 ? GLBP_FLAG_PREEMPT : 0;
+    b.msg.report.flags |= _i == 2 ? GLBP_FLAG_PREEMPT : 0;
     (void)say(&b);
     ck_assert_int_eq(state(), _i == 2 ? GLBP_ACTIVE : GLBP_LISTEN); /* of equal priority */
-    b.msg.said.priority = 101;
+    b.msg.report.priority = 101;
     (void)say(&b);
     ck_assert_int_eq(state(), GLBP_LISTEN);
     ck_assert_int_eq(rig.last[GLBP_EV_STATE].reason, why[_i]);
@@ -136,8 +136,8 @@ START_TEST(c8_a_standby_that_is_not_ready_gets_no_role)
 {
     lead_with(&b);
     ck_assert_int_eq(command(GLBP_CMD_RESIGN, 0), GLBP_E_REFUSED); /* b is not in Standby yet */
-    b.msg.said.state = GLBP_STANDBY;
-    b.msg.said.flags |= GLBP_FLAG_DRAINING;
+    b.msg.report.state = GLBP_STANDBY;
+    b.msg.report.flags |= GLBP_FLAG_DRAINING;
     (void)say(&b);
     ck_assert_int_eq(command(GLBP_CMD_RESIGN, 0), GLBP_E_REFUSED);
     ck_assert_int_eq(command(GLBP_CMD_DRAIN, 0), 0);
@@ -151,13 +151,13 @@ START_TEST(c8_for_a_hold_the_role_is_not_asked_for_again)
     rig.config.preempt = true;
     restart();
     lead_with_standby();
-    ck_assert(rig.hello.said.flags & GLBP_FLAG_PREEMPT);
+    ck_assert(rig.hello.report.flags & GLBP_FLAG_PREEMPT);
     ck_assert_int_eq(command(GLBP_CMD_RESIGN, 0), 0);
     leads(&b, WALL + 99999, 1);
     wait_with(HOLD - 1, &b);
-    ck_assert(!(rig.hello.said.flags & GLBP_FLAG_PREEMPT));
+    ck_assert(!(rig.hello.report.flags & GLBP_FLAG_PREEMPT));
     wait_with(2 * HELLO, &b);
-    ck_assert(rig.hello.said.flags & GLBP_FLAG_PREEMPT);
+    ck_assert(rig.hello.report.flags & GLBP_FLAG_PREEMPT);
 }
 END_TEST
 
@@ -168,9 +168,9 @@ START_TEST(c8_preempt_waits_for_its_delay)
     restart();
     leads(&b, WALL, 1);
     wait_with(5000, &b);
-    ck_assert(!(rig.hello.said.flags & GLBP_FLAG_PREEMPT));
+    ck_assert(!(rig.hello.report.flags & GLBP_FLAG_PREEMPT));
     wait_with(2 * HELLO, &b);
-    ck_assert(rig.hello.said.flags & GLBP_FLAG_PREEMPT);
+    ck_assert(rig.hello.report.flags & GLBP_FLAG_PREEMPT);
 }
 END_TEST
 

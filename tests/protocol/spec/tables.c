@@ -9,7 +9,7 @@ START_TEST(r1_a_change_goes_out_at_once_as_a_new_version)
     wait_with(HELLO, &b);
     struct glbp_stamp before = held()->stamp;
     forget();
-    b.msg.said.flags = 0;
+    b.msg.report.flags = 0;
     (void)say(&b);
     ck_assert_uint_eq(held()->stamp.version, before.version + 1);
     ck_assert_uint_eq(held()->stamp.term, before.term);
@@ -24,7 +24,7 @@ START_TEST(r1_labels_travel_with_the_table)
     lead_with(&b);
     wait_with(HELLO, &b);
     struct glbp_stamp before = held()->stamp;
-    (void)strcpy(b.msg.said.labels, "site=fra");
+    (void)strcpy(b.msg.report.labels, "site=fra");
     (void)say(&b);
     ck_assert_uint_eq(held()->stamp.version, before.version + 1);
     ck_assert_str_eq(held()->gateways[0].labels, "site=fra");
@@ -35,7 +35,7 @@ START_TEST(r1_weights_make_two_versions_per_hello_and_latency_none)
 {
     lead_with(&b);
     struct glbp_stamp before = held()->stamp;
-    b.msg.said.latency_us = 123456;
+    b.msg.report.latency_us = 123456;
     wait_with(3 * HELLO, &b);
     ck_assert_int_eq(glbp_stamp_cmp(&before, &held()->stamp), 0);
     for (uint32_t i = 1; i <= 25; i++) {
@@ -79,7 +79,7 @@ START_TEST(r2_nothing_is_repeated_for_one_that_follows_another)
     lead_with(&b);
     leads(&a, WALL + 99999, 0);
     follows(&b, &a);
-    b.msg.said.stamp = (struct glbp_stamp){.term = 1, .version = 1, .avg = "a"};
+    b.msg.report.stamp = (struct glbp_stamp){.term = 1, .version = 1, .avg = "a"};
     wait_with(4 * HELLO, &b);
     forget();
     wait_with(4 * HELLO, &b);
@@ -197,15 +197,15 @@ START_TEST(r4_exactly_one_follower_that_is_ahead_is_asked)
     leads(&a, WALL, 2);
     follows(&b, &a);
     follows(&c, &a);
-    b.msg.said.stamp = table_of(_i == 0 ? "a" : "z", WALL, 3, 0).stamp;
-    c.msg.said.stamp = b.msg.said.stamp;
+    b.msg.report.stamp = table_of(_i == 0 ? "a" : "z", WALL, 3, 0).stamp;
+    c.msg.report.stamp = b.msg.report.stamp;
     size_t asked = 0;
     for (int ms = 0; ms < 2 * HELLO; ms++) {
         size_t before = rig.hellos;
         if (ms % HELLO == 0)
             (void)(say(&a) + say(&b) + say(&c));
         wait_ms(1);
-        if (rig.hellos == before || !glbp_says(&rig.hello.said, GLBP_FLAG_WANT_TABLE))
+        if (rig.hellos == before || !glbp_has_flag(&rig.hello.report, GLBP_FLAG_WANT_TABLE))
             continue;
         ck_assert_int_eq(asks(&b) + asks(&c), 1);
         ck_assert(!asks(&a));
@@ -222,13 +222,13 @@ START_TEST(r4_one_that_is_asked_sends_its_table_to_the_one_that_asks)
     (void)say(&a);
     say_table(&a, &table);
     forget();
-    b.msg.said.flags |= GLBP_FLAG_WANT_TABLE;
+    b.msg.report.flags |= GLBP_FLAG_WANT_TABLE;
     b.msg.ask[0] = glbp_node_id("m", 100);
     b.msg.ask_n = 1;
     (void)say(&b);
     ck_assert_uint_eq(rig.slices, 1);
     ck_assert(!rig.out.sends[0].to_all);
-    ck_assert(glbp_addr_eq(&rig.out.sends[0].to, &b.msg.said.addr));
+    ck_assert(glbp_addr_eq(&rig.out.sends[0].to, &b.msg.report.addr));
 }
 END_TEST
 
@@ -254,7 +254,7 @@ END_TEST
 START_TEST(r5_a_pool_is_stale_while_the_newest_table_cannot_be_applied)
 {
     stand_by(&a);
-    a.msg.said.stamp.version += 5;
+    a.msg.report.stamp.version += 5;
     wait_with(4 * HELLO, &a);
     ck_assert_uint_eq(unconfirmed_ms(), HOLD);
     struct glbp_table table = table_of("a", WALL + 1, 6, 2);

@@ -5,9 +5,9 @@
 
 static void report(struct peer *peer, bool healthy)
 {
-    peer->msg.said.flags = healthy ? GLBP_FLAG_ELIGIBLE : 0;
-    peer->msg.said.weight = healthy ? 100 : 0;
-    peer->msg.said.panic_weight = healthy ? 0 : 100;
+    peer->msg.report.flags = healthy ? GLBP_FLAG_HEALTHY : 0;
+    peer->msg.report.weight = healthy ? 100 : 0;
+    peer->msg.report.panic_weight = healthy ? 0 : 100;
     ck_assert_int_eq(say(peer), GLBP_ACCEPTED);
 }
 
@@ -43,12 +43,12 @@ static void lead_with_slow_start(void)
 START_TEST(g12_load_takes_weight_but_never_the_gateway)
 {
     report_own((struct glbp_health){.decrement = 50, .shed_percent = 20});
-    ck_assert_int_eq(status().said.weight, 40);
+    ck_assert_int_eq(status().report.weight, 40);
     report_own((struct glbp_health){.shed_percent = 100});
-    ck_assert_int_eq(status().said.weight, 1);
+    ck_assert_int_eq(status().report.weight, 1);
     set_health(100, 0);
     report_own((struct glbp_health){.shed_percent = 20});
-    ck_assert(status().said.flags & GLBP_FLAG_ELIGIBLE);
+    ck_assert(status().report.flags & GLBP_FLAG_HEALTHY);
 }
 END_TEST
 
@@ -88,7 +88,7 @@ START_TEST(g16_crashed_lost_and_draining_gateways_stay_out)
         say_goodbye(&a);
         answer("a", GLBP_PROBE_FAILED, 0);
     } else {
-        a.msg.said.flags = GLBP_FLAG_DRAINING;
+        a.msg.report.flags = GLBP_FLAG_DRAINING;
         say(&a);
     }
     ck_assert_uint_eq(weight_of("a"), 0);
@@ -109,7 +109,7 @@ END_TEST
 START_TEST(g16_a_drain_causes_no_panic)
 {
     lead_at_threshold();
-    c.msg.said.flags |= GLBP_FLAG_DRAINING;
+    c.msg.report.flags |= GLBP_FLAG_DRAINING;
     say(&c);
     ck_assert(!panics());
 }
@@ -118,13 +118,13 @@ END_TEST
 START_TEST(g16_the_operator_decides_what_a_gateway_offers)
 {
     report_own((struct glbp_health){.decrement = 100, .maintenance = true});
-    ck_assert_int_eq(status().said.panic_weight, 0);
+    ck_assert_int_eq(status().report.panic_weight, 0);
     set_health(100, 0);
-    ck_assert_int_eq(status().said.panic_weight, 100);
+    ck_assert_int_eq(status().report.panic_weight, 100);
     command(GLBP_CMD_WEIGHT, 30);
-    ck_assert_int_eq(status().said.panic_weight, 30);
+    ck_assert_int_eq(status().report.panic_weight, 30);
     command(GLBP_CMD_WEIGHT, 0);
-    ck_assert_int_eq(status().said.panic_weight, 0);
+    ck_assert_int_eq(status().report.panic_weight, 0);
 }
 END_TEST
 
@@ -146,10 +146,10 @@ END_TEST
 START_TEST(g17_new_and_undrained_gateways_start_slowly_but_above_zero)
 {
     lead_with_slow_start();
-    b.msg.said.weight = 3;
+    b.msg.report.weight = 3;
     join(&b);
     ck_assert_uint_eq(weight_of("b"), 1);
-    a.msg.said.flags |= GLBP_FLAG_DRAINING;
+    a.msg.report.flags |= GLBP_FLAG_DRAINING;
     wait_with(5000, &a);
     report(&a, true);
     ck_assert_uint_eq(weight_of("a"), 10);
@@ -163,7 +163,7 @@ START_TEST(g17_only_a_failed_gateway_makes_an_agent_restart_start_slowly)
     wait_ms(0);
     answer("a", _i ? GLBP_PROBE_REFUSED : GLBP_PROBE_ANSWERED, _i ? 0 : 200);
     a.msg.incarnation++;
-    a.msg.said.flags = GLBP_FLAG_UNSURE;
+    a.msg.report.flags = GLBP_FLAG_UNCHECKED;
     join(&a);
     report(&a, true);
     ck_assert_int_eq(weight_of("a"), _i ? 10 : 100);

@@ -115,14 +115,14 @@ START_TEST(g3_commands_outlive_a_restart)
     rig_await(store, 2, 0, 0);
     command(store, (struct glbp_commands){.drain = true});
     rig_await(store, 3, 0, 0);
-    command(store, (struct glbp_commands){.drain = true, .weighs = true, .weight = 40});
+    command(store, (struct glbp_commands){.drain = true, .has_weight = true, .weight = 40});
     rig_await(store, 4, 0, 0);
-    command(store, (struct glbp_commands){.drain = true, .weighs = true, .weight = 41});
+    command(store, (struct glbp_commands){.drain = true, .has_weight = true, .weight = 41});
     glbp_state_stop(store);
     for (int restart = 0; restart < 2; restart++) { /* also survives a run without any update */
         store = rig_open(WALL_MS);
         ck_assert(glbp_state_commands(store, 10).drain);
-        ck_assert(glbp_state_commands(store, 10).weighs);
+        ck_assert(glbp_state_commands(store, 10).has_weight);
         ck_assert_uint_eq(glbp_state_commands(store, 10).weight, 41);
         ck_assert(!glbp_state_commands(store, 11).drain);
         glbp_state_stop(store);
@@ -131,7 +131,7 @@ START_TEST(g3_commands_outlive_a_restart)
     command(store, (struct glbp_commands){0});
     glbp_state_stop(store);
     store = rig_open(WALL_MS);
-    ck_assert(!glbp_state_commands(store, 10).drain && !glbp_state_commands(store, 10).weighs);
+    ck_assert(!glbp_state_commands(store, 10).drain && !glbp_state_commands(store, 10).has_weight);
     glbp_state_stop(store);
 }
 END_TEST

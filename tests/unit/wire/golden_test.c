@@ -38,26 +38,26 @@ static void fill_common(enum glbp_kind kind, const char *node)
 static void fill_minimal(void)
 {
     fill_common(GLBP_HELLO, "bff-1");
-    msg.said = (struct glbp_report){.state = GLBP_LISTEN,
-                                    .priority = 100,
-                                    .hello_ms = 250,
-                                    .hold_ms = 1000,
-                                    .flags = GLBP_FLAG_SOLICIT | GLBP_FLAG_UNSURE,
-                                    .url = "http://10.0.0.11:3000",
-                                    .weight_max = 100};
-    fill_addr("10.0.0.11", &msg.said.addr);
+    msg.report = (struct glbp_report){.state = GLBP_LISTEN,
+                                      .priority = 100,
+                                      .hello_ms = 250,
+                                      .hold_ms = 1000,
+                                      .flags = GLBP_FLAG_SOLICIT | GLBP_FLAG_UNCHECKED,
+                                      .url = "http://10.0.0.11:3000",
+                                      .weight_max = 100};
+    fill_addr("10.0.0.11", &msg.report.addr);
 }
 
 static void fill_active(void)
 {
     fill_minimal();
     msg.seq = 90210;
-    msg.said.state = GLBP_ACTIVE;
-    msg.said.flags = GLBP_FLAG_PREEMPT | GLBP_FLAG_ELIGIBLE;
-    msg.said.term = UINT64_C(1796000001234);
-    msg.said.stamp = (struct glbp_stamp){.term = msg.said.term, .avg = "bff-1", .version = 17};
-    msg.said.weight = 100;
-    msg.said.latency_us = 1480;
+    msg.report.state = GLBP_ACTIVE;
+    msg.report.flags = GLBP_FLAG_PREEMPT | GLBP_FLAG_HEALTHY;
+    msg.report.term = UINT64_C(1796000001234);
+    msg.report.stamp = (struct glbp_stamp){.term = msg.report.term, .avg = "bff-1", .version = 17};
+    msg.report.weight = 100;
+    msg.report.latency_us = 1480;
     msg.heard_n = 2;
     msg.heard[0] = (struct glbp_seen){glbp_node_id("bff-2", 1), 90001, 250};
     msg.heard[1] = (struct glbp_seen){glbp_node_id("bff-3", 1), 77, 30};
@@ -65,7 +65,7 @@ static void fill_active(void)
                                           .node = "bff-1",
                                           .incarnation = msg.incarnation,
                                           .seq = msg.seq,
-                                          .since = msg.said.term,
+                                          .since = msg.report.term,
                                           .followers = 2};
 }
 
@@ -74,7 +74,7 @@ static void fill_full(void)
 {
     fill_common(GLBP_HELLO, "bff-2");
     msg.seq = GLBP_UINT53_MAX;
-    msg.said = (struct glbp_report){
+    msg.report = (struct glbp_report){
         .state = GLBP_STANDBY,
         .priority = 255,
         .hello_ms = 50,
@@ -91,7 +91,7 @@ static void fill_full(void)
         .fingerprint = UINT32_MAX,
         .version = "0.1.0",
         .labels = "site=fra,version=2.4.1"};
-    fill_addr("2001:db8::12", &msg.said.addr);
+    fill_addr("2001:db8::12", &msg.report.addr);
     msg.heard_n = 1;
     msg.heard[0] = (struct glbp_seen){glbp_node_id("bff-1", 1), 90210, 4000000000};
     msg.ask_n = 2;
@@ -120,8 +120,8 @@ static void fill_echo(void)
 
 static void fill_resign(void)
 {
-    fill_common(GLBP_RESIGN, "bff-1");
-    msg.said.flags = GLBP_FLAG_LEAVES;
+    fill_common(GLBP_GOODBYE, "bff-1");
+    msg.report.flags = GLBP_FLAG_LEAVES;
 }
 
 /* bff-3 passes on what bff-1 says. */
@@ -152,7 +152,7 @@ static void fill_slice(void)
                                         .latency_us = 1480,
                                         .agent = GLBP_AGENT_LIVE,
                                         .state = GLBP_GATEWAY_ACTIVE,
-                                        .word = GLBP_FLAG_ELIGIBLE,
+                                        .reported_flags = GLBP_FLAG_HEALTHY,
                                         .labels = "site=fra"};
     gateways[1] = (struct glbp_gateway){.node = "bff-2",
                                         .slot = 2,
@@ -160,10 +160,10 @@ static void fill_slice(void)
                                         .weight = 50,
                                         .agent = GLBP_AGENT_LOST,
                                         .state = GLBP_GATEWAY_SUSPECT,
-                                        .word = GLBP_FLAG_ELIGIBLE};
+                                        .reported_flags = GLBP_FLAG_HEALTHY};
     fill_addr("10.0.0.11", &gateways[0].addr);
     fill_addr("10.0.0.12", &gateways[1].addr);
-    table = (struct glbp_table){.stamp = msg.said.stamp,
+    table = (struct glbp_table){.stamp = msg.report.stamp,
                                 .head = {.group_name = "web",
                                          .standby = "bff-2",
                                          .flags = GLBP_HEAD_MAJORITY,
@@ -177,9 +177,9 @@ static void fill_advice(void)
 {
     fill_minimal();
     msg.cluster = glbp_name_tag("shop");
-    msg.said.check = (struct glbp_peer_check){"/health", 2000, 2};
-    msg.said.panic_weight = 100;
-    msg.said.evict = glbp_name_tag("bff-3");
+    msg.report.check = (struct glbp_peer_check){"/health", 2000, 2};
+    msg.report.panic_weight = 100;
+    msg.report.evict = glbp_name_tag("bff-3");
 }
 
 static void fill_slow_start(void)
@@ -279,7 +279,7 @@ static void print_seen(FILE *out, const char *name, const struct glbp_seen *seen
 
 static void print_hello(FILE *out)
 {
-    const struct glbp_report *said = &msg.said;
+    const struct glbp_report *said = &msg.report;
     const struct glbp_claim_ref *follows = &msg.follows;
     fprintf(out, "state %s\npriority %u\nhello_ms %u\nhold_ms %u\nflags 0x%02x\n",
             glbp_state_name(said->state), said->priority, said->hello_ms, said->hold_ms,
@@ -307,7 +307,7 @@ static void print_hello(FILE *out)
 static void print_slice(FILE *out)
 {
     const struct glbp_head *head = &msg.head;
-    table = (struct glbp_table){.stamp = msg.said.stamp, .head = *head, .gateways = gateways};
+    table = (struct glbp_table){.stamp = msg.report.stamp, .head = *head, .gateways = gateways};
     fprintf(out, "total %u first %u\n", msg.total, msg.first);
     fprintf(out, "head %s standby %s flags 0x%02x %s refresh_ms %u hold_ms %u\n", head->group_name,
             head->standby, head->flags, glbp_load_balancing_name(head->load_balancing),
@@ -319,7 +319,7 @@ static void print_slice(FILE *out)
         fprintf(out, " url %s agent_url \"%s\" weight %u latency_us %u", gateway->url,
                 gateway->agent_url, gateway->weight, gateway->latency_us);
         fprintf(out, " agent %u %s word 0x%02x labels \"%s\"\n", gateway->agent,
-                glbp_gateway_state_name(gateway->state), gateway->word, gateway->labels);
+                glbp_gateway_state_name(gateway->state), gateway->reported_flags, gateway->labels);
     }
 }
 
@@ -340,17 +340,17 @@ static void print_reading(FILE *out, const uint8_t *datagram, size_t len, bool w
     fprintf(out, "kind %s\ngroup %u\nnode %s\nincarnation %llu\nseq %llu\nid %016llx\n",
             kinds[msg.kind], msg.group, msg.node, (unsigned long long)msg.incarnation,
             (unsigned long long)msg.seq, (unsigned long long)msg.id);
-    if (msg.kind == GLBP_RESIGN)
-        fprintf(out, "flags 0x%02x\n", msg.said.flags);
+    if (msg.kind == GLBP_GOODBYE)
+        fprintf(out, "flags 0x%02x\n", msg.report.flags);
     if (msg.kind == GLBP_RELAY)
         fprintf(out, "hops %u\nhello %zu bytes\n", msg.hops, msg.relayed_len);
-    if (msg.kind == GLBP_RESIGN || msg.kind == GLBP_RELAY)
+    if (msg.kind == GLBP_GOODBYE || msg.kind == GLBP_RELAY)
         return;
     fprintf(out, "address ");
-    print_addr(out, &msg.said.addr);
-    fprintf(out, "\nterm %llu\nstamp %llu \"%s\" %llu\n", (unsigned long long)msg.said.term,
-            (unsigned long long)msg.said.stamp.term, msg.said.stamp.avg,
-            (unsigned long long)msg.said.stamp.version);
+    print_addr(out, &msg.report.addr);
+    fprintf(out, "\nterm %llu\nstamp %llu \"%s\" %llu\n", (unsigned long long)msg.report.term,
+            (unsigned long long)msg.report.stamp.term, msg.report.stamp.avg,
+            (unsigned long long)msg.report.stamp.version);
     if (msg.kind == GLBP_HELLO)
         print_hello(out);
     else

@@ -28,20 +28,20 @@ START_TEST(a_hello_is_read)
     ck_assert_uint_eq(msg.incarnation, UINT64_C(0x1a22ae15800));
     ck_assert_uint_eq(msg.seq, 4660);
     ck_assert_uint_eq(msg.id, glbp_node_id("bff-1", msg.incarnation));
-    ck_assert_int_eq(msg.said.state, GLBP_ACTIVE);
-    ck_assert_uint_eq(msg.said.priority, 110);
-    ck_assert_uint_eq(msg.said.hello_ms, 1000);
-    ck_assert_uint_eq(msg.said.hold_ms, 3500);
-    ck_assert(glbp_addr_eq(&msg.said.addr, &addr));
-    ck_assert_uint_eq(msg.said.flags, GLBP_FLAG_PREEMPT | GLBP_FLAG_ELIGIBLE);
-    ck_assert_uint_eq(msg.said.term, term);
-    ck_assert_uint_eq(msg.said.stamp.term, term);
-    ck_assert_str_eq(msg.said.stamp.avg, "bff-1");
-    ck_assert_uint_eq(msg.said.stamp.version, 17);
-    ck_assert_str_eq(msg.said.url, "https://bff/x~");
-    ck_assert_uint_eq(msg.said.weight, 50);
-    ck_assert_uint_eq(msg.said.weight_max, 100);
-    ck_assert_uint_eq(msg.said.latency_us, 1500);
+    ck_assert_int_eq(msg.report.state, GLBP_ACTIVE);
+    ck_assert_uint_eq(msg.report.priority, 110);
+    ck_assert_uint_eq(msg.report.hello_ms, 1000);
+    ck_assert_uint_eq(msg.report.hold_ms, 3500);
+    ck_assert(glbp_addr_eq(&msg.report.addr, &addr));
+    ck_assert_uint_eq(msg.report.flags, GLBP_FLAG_PREEMPT | GLBP_FLAG_HEALTHY);
+    ck_assert_uint_eq(msg.report.term, term);
+    ck_assert_uint_eq(msg.report.stamp.term, term);
+    ck_assert_str_eq(msg.report.stamp.avg, "bff-1");
+    ck_assert_uint_eq(msg.report.stamp.version, 17);
+    ck_assert_str_eq(msg.report.url, "https://bff/x~");
+    ck_assert_uint_eq(msg.report.weight, 50);
+    ck_assert_uint_eq(msg.report.weight_max, 100);
+    ck_assert_uint_eq(msg.report.latency_us, 1500);
 }
 END_TEST
 
@@ -62,7 +62,7 @@ START_TEST(what_a_hello_says_of_others_is_read)
     ck_assert_str_eq(msg.follows.node, "bff-1");
     ck_assert_uint_eq(msg.follows.incarnation, msg.incarnation);
     ck_assert_uint_eq(msg.follows.seq, msg.seq);
-    ck_assert_uint_eq(msg.follows.since, msg.said.term);
+    ck_assert_uint_eq(msg.follows.since, msg.report.term);
     ck_assert_uint_eq(msg.follows.followers, 2);
     ck_assert_uint_eq(msg.follows.age_ms, 0);
     ck_assert_uint_eq(msg.unproven_n, 1);
@@ -73,7 +73,7 @@ START_TEST(what_a_hello_says_of_others_is_read)
     ck_assert_str_eq(msg.echo.node, "bff-9");
     ck_assert_uint_eq(msg.echo.refused, 5);
     ck_assert_uint_eq(msg.echo.held, 6);
-    ck_assert_str_eq(msg.said.agent_url, "http://bff/pool/");
+    ck_assert_str_eq(msg.report.agent_url, "http://bff/pool/");
 }
 END_TEST
 
@@ -84,7 +84,7 @@ START_TEST(a_url_has_visible_bytes_only)
         char text[64];
         snprintf(text, sizeof(text), "0e %02x 7e*%u", 0xa0 + len, len);
         size_t packed = packet_build(packet_hello, 14, text, buf, sizeof(buf));
-        require(packet_read(buf, packed, &msg) == GLBP_ACCEPTED && strlen(msg.said.url) == len);
+        require(packet_read(buf, packed, &msg) == GLBP_ACCEPTED && strlen(msg.report.url) == len);
         size_t at;
         for (at = 0; memcmp(buf + at, "~", 1) != 0; at++)
             require(at < packed);
@@ -103,15 +103,15 @@ END_TEST
 START_TEST(a_resign_is_read)
 {
     assert_reason(read_changed(packet_resign, PACKET_AS_IS, ""), GLBP_ACCEPTED, "resign");
-    ck_assert_int_eq(msg.kind, GLBP_RESIGN);
+    ck_assert_int_eq(msg.kind, GLBP_GOODBYE);
     ck_assert_uint_eq(msg.group, 10);
     ck_assert_str_eq(msg.node, "bff-1");
     ck_assert_uint_eq(msg.incarnation, 5);
     ck_assert_uint_eq(msg.seq, 6);
     ck_assert_uint_eq(msg.id, glbp_node_id("bff-1", 5));
-    ck_assert_uint_eq(msg.said.flags, 0);
+    ck_assert_uint_eq(msg.report.flags, 0);
     assert_reason(read_changed(packet_resign, 11, "0b cc 80"), GLBP_ACCEPTED, "with flags");
-    ck_assert_uint_eq(msg.said.flags, GLBP_FLAG_LEAVES);
+    ck_assert_uint_eq(msg.report.flags, GLBP_FLAG_LEAVES);
 }
 END_TEST
 
@@ -133,19 +133,20 @@ START_TEST(what_is_absent_is_zero)
     for (size_t i = 0; i < ROWS(optional); i++) {
         memset(&msg, 0xff, sizeof(msg));
         assert_reason(read_changed(packet_hello, optional[i], ""), GLBP_ACCEPTED, "without one");
-        require(msg.said.latency_us == (optional[i] == 16 ? 0 : 1500));
+        require(msg.report.latency_us == (optional[i] == 16 ? 0 : 1500));
         require(msg.heard_n == (optional[i] == 17 ? 0 : 2));
         require(msg.ask_n == (optional[i] == 19 ? 0 : 2));
         require(msg.unproven_n == (optional[i] == 21 ? 0 : 1));
         require(msg.echo.present == (optional[i] != 22));
-        require((msg.said.agent_url[0] == '\0') == (optional[i] == 23));
-        require(msg.total == 0 && msg.entries.n == 0 && msg.said.addr.scope == 0);
+        require((msg.report.agent_url[0] == '\0') == (optional[i] == 23));
+        require(msg.total == 0 && msg.entries.n == 0 && msg.report.addr.scope == 0);
     }
     memset(&msg, 0xff, sizeof(msg));
     assert_reason(read_changed(packet_resign, PACKET_AS_IS, ""), GLBP_ACCEPTED, "resign");
     require(!msg.follows.present && !msg.echo.present);
-    require(msg.said.state == GLBP_DISABLED && msg.said.priority == 0 && msg.said.url[0] == '\0');
-    require(msg.said.term == 0 && msg.said.stamp.term == 0 && msg.said.stamp.avg[0] == '\0');
+    require(msg.report.state == GLBP_DISABLED && msg.report.priority == 0 &&
+            msg.report.url[0] == '\0');
+    require(msg.report.term == 0 && msg.report.stamp.term == 0 && msg.report.stamp.avg[0] == '\0');
     require(msg.heard_n == 0 && msg.ask_n == 0 && msg.unproven_n == 0);
     require(msg.relayed_len == 0 && msg.relayed == NULL && msg.hops == 0);
 }
@@ -154,8 +155,8 @@ END_TEST
 START_TEST(the_stamp_of_no_table_has_one_form)
 {
     assert_reason(read_changed(packet_hello, 13, "0d 93 00 a1 'a' 07"), GLBP_ACCEPTED, "term 0");
-    require(msg.said.stamp.term == 0 && msg.said.stamp.avg[0] == '\0' &&
-            msg.said.stamp.version == 0);
+    require(msg.report.stamp.term == 0 && msg.report.stamp.avg[0] == '\0' &&
+            msg.report.stamp.version == 0);
 }
 END_TEST
 
@@ -209,17 +210,17 @@ START_TEST(peek_reads_kind_and_group_only)
         {"", GLBP_REJECT_TRUNCATED},
     };
     for (size_t i = 0; i < ROWS(rows); i++) {
-        enum glbp_kind kind = GLBP_RESIGN;
+        enum glbp_kind kind = GLBP_GOODBYE;
         uint32_t group = 7;
         size_t len = packet_parse(rows[i].text, buf, sizeof(buf), NULL);
         assert_reason(glbp_message_peek(buf, len, &kind, &group), rows[i].reason, rows[i].text);
         bool taken = rows[i].reason == GLBP_ACCEPTED;
-        require(kind == (taken ? GLBP_SLICE : GLBP_RESIGN) && group == (taken ? 512U : 7U));
+        require(kind == (taken ? GLBP_SLICE : GLBP_GOODBYE) && group == (taken ? 512U : 7U));
     }
 }
 END_TEST
 
-static const enum glbp_kind kinds[] = {GLBP_HELLO, GLBP_RESIGN, GLBP_RELAY};
+static const enum glbp_kind kinds[] = {GLBP_HELLO, GLBP_GOODBYE, GLBP_RELAY};
 
 static int pack(const struct glbp_message *sent, uint8_t *to, size_t cap)
 {
@@ -259,7 +260,7 @@ static bool messages_equal(const struct glbp_message *a, const struct glbp_messa
 {
     return a->kind == b->kind && a->group == b->group && strcmp(a->node, b->node) == 0 &&
            a->incarnation == b->incarnation && a->seq == b->seq && a->id == b->id &&
-           reports_equal(&a->said, &b->said) && claims_equal(&a->follows, &b->follows) &&
+           reports_equal(&a->report, &b->report) && claims_equal(&a->follows, &b->follows) &&
            a->echo.present == b->echo.present && strcmp(a->echo.node, b->echo.node) == 0 &&
            a->echo.refused == b->echo.refused && a->echo.held == b->echo.held &&
            a->heard_n == b->heard_n && a->ask_n == b->ask_n && a->unproven_n == b->unproven_n &&
@@ -321,7 +322,8 @@ START_TEST(a_payload_holds_the_largest_hello)
     int len = glbp_message_pack(&sent, buf, GLBP_PAYLOAD_MAX - 5 * GLBP_HEARD_ITEM_MAX);
     ck_assert_int_gt(len, 0);
     assert_reason(packet_read(buf, (size_t)len, &msg), GLBP_ACCEPTED, "hello");
-    ck_assert(reports_equal(&msg.said, &sent.said) && claims_equal(&msg.follows, &sent.follows));
+    ck_assert(reports_equal(&msg.report, &sent.report) &&
+              claims_equal(&msg.follows, &sent.follows));
 }
 END_TEST
 
@@ -343,7 +345,7 @@ START_TEST(a_relay_holds_the_largest_hello)
     ck_assert_uint_eq(msg.relayed_len, sent.relayed_len);
     memcpy(relayed, msg.relayed, msg.relayed_len);
     assert_reason(packet_read(relayed, sent.relayed_len, &msg), GLBP_ACCEPTED, "hello");
-    ck_assert(reports_equal(&msg.said, &hello.said));
+    ck_assert(reports_equal(&msg.report, &hello.report));
 }
 END_TEST
 

@@ -25,8 +25,8 @@ static void check_alike(int next_len, int plain_len,
 {
     require(next_len > plain_len + 10);
     assert_reason(packet_read(next, (size_t)next_len, &msg), GLBP_ACCEPTED, "a later version");
-    require(msg.kind == GLBP_RELAY || (msg.said.flags & NEXT_FLAGS) == NEXT_FLAGS);
-    msg.said.flags = sent.said.flags;
+    require(msg.kind == GLBP_RELAY || (msg.report.flags & NEXT_FLAGS) == NEXT_FLAGS);
+    msg.report.flags = sent.report.flags;
     require(pack(&msg, again, sizeof(again)) == plain_len);
     require(memcmp(again, plain, (size_t)plain_len) == 0);
 }
@@ -35,7 +35,7 @@ START_TEST(hellos_and_resigns_say_the_same)
 {
     uint64_t state = 21;
     for (int round = 0; round < ROUNDS; round++) {
-        random_message(&state, round % 4 == 0 ? GLBP_RESIGN : GLBP_HELLO, &sent);
+        random_message(&state, round % 4 == 0 ? GLBP_GOODBYE : GLBP_HELLO, &sent);
         int len = __real_glbp_message_pack(&sent, plain, sizeof(plain) - 100);
         if (len > 0)
             check_alike(glbp_message_pack(&sent, next, sizeof(next)), len,

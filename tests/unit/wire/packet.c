@@ -247,7 +247,7 @@ static void random_others(uint64_t *state, struct glbp_message *ret)
     for (size_t i = 0; i < ret->unproven_n; i++)
         ret->unproven[i] = (struct glbp_seen){random_uint(state, UINT64_MAX),
                                               random_uint(state, GLBP_UINT53_MAX), 0};
-    if (ret->said.state == GLBP_ACTIVE || random_below(state, 2) == 0)
+    if (ret->report.state == GLBP_ACTIVE || random_below(state, 2) == 0)
         random_follows(state, &ret->follows);
     ret->echo.present = random_below(state, 2) == 0;
     if (ret->echo.present) {
@@ -277,8 +277,8 @@ void random_message(uint64_t *state, enum glbp_kind kind, struct glbp_message *r
     ret->incarnation = random_uint(state, GLBP_UINT53_MAX);
     ret->seq = random_uint(state, GLBP_UINT53_MAX);
     ret->id = glbp_node_id(ret->node, ret->incarnation);
-    if (kind == GLBP_RESIGN) {
-        ret->said.flags = (uint32_t)random_uint(state, UINT32_MAX);
+    if (kind == GLBP_GOODBYE) {
+        ret->report.flags = (uint32_t)random_uint(state, UINT32_MAX);
         return;
     }
     if (kind == GLBP_RELAY) {
@@ -286,12 +286,12 @@ void random_message(uint64_t *state, enum glbp_kind kind, struct glbp_message *r
         return;
     }
     if (kind == GLBP_HELLO) {
-        random_report(state, &ret->said);
+        random_report(state, &ret->report);
         random_others(state, ret);
     }
-    random_addr(state, &ret->said.addr);
-    ret->said.term = random_uint(state, GLBP_UINT53_MAX);
-    random_stamp(state, kind == GLBP_SLICE, &ret->said.stamp);
+    random_addr(state, &ret->report.addr);
+    ret->report.term = random_uint(state, GLBP_UINT53_MAX);
+    random_stamp(state, kind == GLBP_SLICE, &ret->report.stamp);
 }
 
 static void random_gateway(uint64_t *state, struct glbp_gateway *ret)
@@ -306,7 +306,7 @@ static void random_gateway(uint64_t *state, struct glbp_gateway *ret)
     ret->latency_us = (uint32_t)random_uint(state, UINT32_MAX);
     ret->agent = (uint8_t)random_below(state, GLBP_AGENT_LIVE + 1);
     ret->state = (uint8_t)random_below(state, GLBP_GATEWAY_DOWN + 1);
-    ret->word = (uint8_t)random_below(state, 256);
+    ret->reported_flags = (uint8_t)random_below(state, 256);
     random_name(state, 0, ret->labels);
 }
 
@@ -360,20 +360,20 @@ void largest_message(enum glbp_kind kind, struct glbp_message *ret)
     ret->incarnation = ret->seq = GLBP_UINT53_MAX;
     ret->cluster = UINT64_MAX;
     ret->hops = UINT8_MAX;
-    ret->said = (struct glbp_report){.state = GLBP_STANDBY,
-                                     .priority = 255,
-                                     .hello_ms = GLBP_HELLO_MS_MAX,
-                                     .hold_ms = GLBP_HOLD_MS_MAX,
-                                     .flags = UINT32_MAX,
-                                     .term = GLBP_UINT53_MAX,
-                                     .weight = GLBP_WEIGHT_MAX,
-                                     .weight_max = GLBP_WEIGHT_MAX,
-                                     .latency_us = UINT32_MAX};
-    largest_addr(&ret->said.addr);
-    largest_stamp(&ret->said.stamp);
-    fill(ret->said.url, GLBP_URL_MAX);
-    fill(ret->said.agent_url, GLBP_URL_MAX);
-    fill(ret->said.labels, GLBP_LABELS_MAX);
+    ret->report = (struct glbp_report){.state = GLBP_STANDBY,
+                                       .priority = 255,
+                                       .hello_ms = GLBP_HELLO_MS_MAX,
+                                       .hold_ms = GLBP_HOLD_MS_MAX,
+                                       .flags = UINT32_MAX,
+                                       .term = GLBP_UINT53_MAX,
+                                       .weight = GLBP_WEIGHT_MAX,
+                                       .weight_max = GLBP_WEIGHT_MAX,
+                                       .latency_us = UINT32_MAX};
+    largest_addr(&ret->report.addr);
+    largest_stamp(&ret->report.stamp);
+    fill(ret->report.url, GLBP_URL_MAX);
+    fill(ret->report.agent_url, GLBP_URL_MAX);
+    fill(ret->report.labels, GLBP_LABELS_MAX);
 }
 
 void largest_table(struct glbp_gateway *gateway, struct glbp_table *ret)
@@ -391,7 +391,7 @@ void largest_table(struct glbp_gateway *gateway, struct glbp_table *ret)
                                      .latency_us = UINT32_MAX,
                                      .agent = GLBP_AGENT_LIVE,
                                      .state = GLBP_GATEWAY_DOWN,
-                                     .word = UINT8_MAX,
+                                     .reported_flags = UINT8_MAX,
                                      .ramp_step = GLBP_RAMP_STEPS - 1,
                                      .full_weight = GLBP_WEIGHT_MAX,
                                      .check = {"", GLBP_CHECK_TIMEOUT_MS_MAX, GLBP_CHECK_FALL_MAX}};
@@ -408,7 +408,7 @@ bool gateway_equal(const struct glbp_gateway *a, const struct glbp_gateway *b)
            glbp_addr_eq(&a->addr, &b->addr) && strcmp(a->url, b->url) == 0 &&
            strcmp(a->agent_url, b->agent_url) == 0 && a->weight == b->weight &&
            a->latency_us == b->latency_us && a->agent == b->agent && a->state == b->state &&
-           a->word == b->word && strcmp(a->labels, b->labels) == 0 &&
+           a->reported_flags == b->reported_flags && strcmp(a->labels, b->labels) == 0 &&
            glbp_peer_check_eq(&a->check, &b->check) && a->ramp_step == b->ramp_step &&
            a->full_weight == b->full_weight;
 }

@@ -45,7 +45,7 @@ START_TEST(only_an_active_must_follow)
         char text[8] = "06 0x";
         text[4] = (char)('0' + state);
         assert_reason(read_changed(pairs, 6, text), GLBP_ACCEPTED, text);
-        require(msg.said.state == (enum glbp_state)state && !msg.follows.present);
+        require(msg.report.state == (enum glbp_state)state && !msg.follows.present);
     }
 }
 END_TEST
@@ -254,7 +254,7 @@ START_TEST(a_resign_carries_its_flags_and_nothing_else_of_a_hello)
     /* not even looked at: a state of the wrong type */
     assert_reason(read_changed(packet_resign, 100, "06 a1 'x' | 0b 01 | 0d c0 | 12 01"),
                   GLBP_ACCEPTED, "skipped");
-    require(msg.said.state == GLBP_DISABLED && msg.said.flags == 1);
+    require(msg.report.state == GLBP_DISABLED && msg.report.flags == 1);
     assert_reason(read_changed(packet_resign, 100, "0b c0"), GLBP_REJECT_TYPE, "flags");
 }
 END_TEST

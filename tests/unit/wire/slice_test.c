@@ -43,11 +43,11 @@ START_TEST(a_slice_is_read)
     assert_reason(read_changed(PACKET_AS_IS, ""), GLBP_ACCEPTED, "slice");
     ck_assert_int_eq(msg.kind, GLBP_SLICE);
     ck_assert_str_eq(msg.node, "bff-3");
-    ck_assert_uint_eq(msg.said.addr.port, 3222);
-    ck_assert_uint_eq(msg.said.term, 9);
-    ck_assert_uint_eq(msg.said.stamp.term, 8);
-    ck_assert_str_eq(msg.said.stamp.avg, "bff-1");
-    ck_assert_uint_eq(msg.said.stamp.version, 17);
+    ck_assert_uint_eq(msg.report.addr.port, 3222);
+    ck_assert_uint_eq(msg.report.term, 9);
+    ck_assert_uint_eq(msg.report.stamp.term, 8);
+    ck_assert_str_eq(msg.report.stamp.avg, "bff-1");
+    ck_assert_uint_eq(msg.report.stamp.version, 17);
     ck_assert_uint_eq(msg.total, 3);
     ck_assert_uint_eq(msg.first, 0);
     ck_assert_str_eq(msg.head.group_name, "web");
@@ -77,13 +77,13 @@ START_TEST(gateways_are_read_one_after_the_other)
     ck_assert_uint_eq(gateway.latency_us, 1500);
     ck_assert_uint_eq(gateway.agent, GLBP_AGENT_LIVE);
     ck_assert_uint_eq(gateway.state, GLBP_GATEWAY_ACTIVE);
-    ck_assert_uint_eq(gateway.word, GLBP_FLAG_ELIGIBLE);
+    ck_assert_uint_eq(gateway.reported_flags, GLBP_FLAG_HEALTHY);
     ck_assert(glbp_entry_next(&msg.entries, &gateway));
     ck_assert_str_eq(gateway.node, "bff-2");
     ck_assert_str_eq(gateway.agent_url, "");
     ck_assert_uint_eq(gateway.agent, GLBP_AGENT_LOST);
     ck_assert_uint_eq(gateway.state, GLBP_GATEWAY_SUSPECT);
-    ck_assert_uint_eq(gateway.word, GLBP_FLAG_ELIGIBLE | GLBP_FLAG_DRAINING);
+    ck_assert_uint_eq(gateway.reported_flags, GLBP_FLAG_HEALTHY | GLBP_FLAG_DRAINING);
     ck_assert(!glbp_entry_next(&msg.entries, &gateway));
 }
 END_TEST
@@ -180,7 +180,7 @@ static size_t compare_slice(size_t first, size_t len)
     size_t at = first;
     assert_reason(packet_read(buf, len, &msg), GLBP_ACCEPTED, "packed");
     require(msg.first == first && msg.total == table.n);
-    require(glbp_stamp_cmp(&msg.said.stamp, &table.stamp) == 0);
+    require(glbp_stamp_cmp(&msg.report.stamp, &table.stamp) == 0);
     require(head_equal(&msg.head, &table.head));
     struct glbp_gateway gateway;
     for (; glbp_entry_next(&msg.entries, &gateway); at++)
@@ -201,8 +201,8 @@ START_TEST(a_table_goes_out_in_slices)
             require(len > 0 && len <= GLBP_PAYLOAD_MAX && next <= n);
             require(compare_slice(first, (size_t)len) == next - first);
             require(next > first || n == 0);
-            require(strcmp(msg.node, sent.node) == 0 && msg.said.term == sent.said.term &&
-                    msg.seq == sent.seq && glbp_addr_eq(&msg.said.addr, &sent.said.addr));
+            require(strcmp(msg.node, sent.node) == 0 && msg.report.term == sent.report.term &&
+                    msg.seq == sent.seq && glbp_addr_eq(&msg.report.addr, &sent.report.addr));
             first = next;
             slices++;
         } while (next < n);

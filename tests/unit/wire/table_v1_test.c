@@ -51,8 +51,8 @@ static bool is_consistent(void)
     bool taken[GLBP_MEMBERS_MAX + 1] = {true};
     for (size_t i = 0; i < table.n; i++) {
         const struct glbp_gateway *gateway = &gateways[i];
-        bool eligible = (gateway->word & GLBP_FLAG_ELIGIBLE) != 0;
-        bool draining = (gateway->word & GLBP_FLAG_DRAINING) != 0;
+        bool eligible = (gateway->reported_flags & GLBP_FLAG_HEALTHY) != 0;
+        bool draining = (gateway->reported_flags & GLBP_FLAG_DRAINING) != 0;
         if (taken[gateway->slot] || eligible != (gateway->state != GLBP_GATEWAY_DOWN) ||
             draining != (gateway->state == GLBP_GATEWAY_DRAINING))
             return false;
