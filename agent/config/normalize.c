@@ -21,6 +21,12 @@ static void append(struct glbp_normalizer *normalizer, json_t *array, json_t *va
     normalizer->errors->no_memory |= json_array_append_new(array, value) != 0;
 }
 
+static bool is_absent(const struct glbp_normalizer *normalizer, const json_t *value)
+{
+    return json_is_null(value) || (normalizer->expand && json_is_string(value) &&
+                                   glbp_variables_is_absent(json_string_value(value)));
+}
+
 /* ---- scalars ---- */
 
 /* A number or boolean as the file spells it, so that version 1.10 does not become 1.1. Heap. */
@@ -77,7 +83,7 @@ static json_t *normalize_map(struct glbp_normalizer *normalizer, const struct gl
     json_t *value;
     json_object_foreach(map, name, value)
     {
-        if (!json_is_null(value))
+        if (!is_absent(normalizer, value))
             set(normalizer, result, name,
                 normalize_scalar(normalizer, row, value, GLBP_AT(path, name)));
     }
@@ -123,11 +129,33 @@ static json_t *normalize_element(struct glbp_normalizer *normalizer, const struc
     return object;
 }
 
+/* "a, b c" becomes [ "a", "b", "c" ], so that one variable can hold a list. Text without any
+ * element stays, to be reported as invalid. */
+static json_t *split_list(struct glbp_normalizer *normalizer, const struct glbp_setting *row,
+                          const char *list, const struct glbp_path *path)
+{
+    json_t *result = json_array();
+    char *text = string_text(normalizer, row, list, GLBP_AT_INDEX(path, 0));
+    if (text == NULL) {
+        append(normalizer, result, json_null());
+        return result;
+    }
+    char *rest;
+    for (char *item = strtok_r(text, ", ", &rest); item != NULL; item = strtok_r(NULL, ", ", &rest))
+        append(normalizer, result, glbp_spelling_canonical(row, item));
+    if (json_array_size(result) == 0)
+        append(normalizer, result, glbp_spelling_canonical(row, text));
+    free(text);
+    return result;
+}
+
 static json_t *normalize_list(struct glbp_normalizer *normalizer, const struct glbp_setting *row,
                               json_t *list, const struct glbp_path *path)
 {
     if (row->form == GLBP_FORM_HEADERS && json_is_object(list))
         return header_lines(normalizer, row, list, path);
+    if ((row->form == GLBP_FORM_ADDRESS || row->form == GLBP_FORM_ORIGIN) && json_is_string(list))
+        return split_list(normalizer, row, json_string_value(list), path);
     if (json_array_size(list) > row->max)
         return json_incref(list);
     bool single = !json_is_array(list);
@@ -172,7 +200,8 @@ static json_t *normalize_object(struct glbp_normalizer *normalizer, json_t *obje
     {
         const struct glbp_setting *row = glbp_settings_find(prefix, key);
         const char *name = row != NULL ? row->path + strlen(prefix) : key;
-        if ((row != NULL && json_is_null(value)) || (path == NULL && strcmp(key, "$schema") == 0))
+        if ((row != NULL && is_absent(normalizer, value)) ||
+            (path == NULL && strcmp(key, "$schema") == 0))
             continue;
         if (row == NULL)
             set(normalizer, result, key, json_incref(value));

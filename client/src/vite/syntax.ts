@@ -86,23 +86,26 @@ export function boolean(node: Node, path: string): boolean {
   return text === 'true'
 }
 
-const REFERENCE = /\$\$\{|\$\{(?:([a-z_]\w*)(?::-([^}]*))?\})?/gi
+const REFERENCE = /\$\$\{|\$\{(?:(?:\?(?=\w+\}))?([a-z_]\w*)(?::-([^}]*)|(%%\.\*))?\})?/gi
+const OPTIONAL = /^\$\{\?([a-z_]\w*)\}$/i
 
-/** A copy of the tree with `${NAME}`, `${NAME:-default}` and `$${` replaced in its string values. */
+/** A copy of the tree with the variables in its string values replaced, as the agent does. */
 export function expandVariables(node: Node): Node {
   if (node.children) {
     const children = node.children.map((child, index) => (node.type === 'property' && index === 0 ? child : expandVariables(child)))
     return { ...node, children }
   }
   if (node.type !== 'string') return node
-  const value = (node.value as string).replace(REFERENCE, (match, name?: string, fallback?: string) => {
+  const optional = node.parent?.type === 'property' ? OPTIONAL.exec(node.value as string)?.[1] : undefined
+  if (optional && !variable(optional)) return { ...node, type: 'null', value: null }
+  const value = (node.value as string).replace(REFERENCE, (match, name?: string, fallback?: string, firstLabel?: string) => {
     if (match === '$${') return '${'
     if (!name || fallback?.includes('${'))
-      throw new ConfigError(node, 'invalid variable: write ${NAME} or ${NAME:-default}, or $${ for a literal ${')
+      throw new ConfigError(node, 'invalid variable: write ${NAME}, ${NAME:-default}, ${NAME%%.*} or ${?NAME}, or $${ for a literal ${')
     const found = variable(name)
     const result = found || (fallback ?? found)
     if (result === undefined) throw new ConfigError(node, `environment variable ${name} is not set: set it, or write \${${name}:-default}`)
-    return result
+    return firstLabel ? result.replace(/\..*/, '') : result
   })
   return { ...node, value }
 }
