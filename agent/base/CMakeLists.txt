@@ -6,6 +6,7 @@ add_library(glbp-base STATIC
     ifaces.c
     job.c
     json.c
+    libcurl.c
     listen.c
     log.c
     log_line.c

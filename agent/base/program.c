@@ -14,6 +14,8 @@
 
 #include "agent/base/clock.h"
 
+#define EXIT_POLL_MS 5
+
 struct output {
     char line[GLBP_PROGRAM_TEXT_SIZE - sizeof("exit code 255: ")]; /* the first, or its beginning */
     size_t len, total;
@@ -90,22 +92,32 @@ static void cut(struct output *output)
     output->line[len] = '\0';
 }
 
-/* Returns NULL when the program has ended, or why it is to be killed. */
-static const char *watch(int process, int out, uint32_t limit_ms, struct output *output)
+/* Leaves the zombie, which reserves the number of its process group. */
+static bool has_exited(pid_t pid)
+{
+    siginfo_t info = {.si_signo = 0};
+    return waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_signo != 0;
+}
+
+/* Returns NULL when the program has exited, or the reason to kill it. `process` is a pidfd. It is
+ * -1 before Linux 5.3 and in some sandboxes, where the exit is detected by polling. */
+static const char *watch(pid_t pid, int process, int out, uint32_t limit_ms, struct output *output)
 {
     struct pollfd fds[] = {{.fd = out, .events = POLLIN}, {.fd = process, .events = POLLIN}};
     uint64_t end_ms = glbp_clock_mono_ms() + limit_ms;
     for (uint64_t now_ms; (now_ms = glbp_clock_mono_ms()) < end_ms;) {
-        if (poll(fds, 2, (int)(end_ms - now_ms)) <= 0)
+        bool exited = has_exited(pid);
+        int timeout_ms = process >= 0 ? (int)(end_ms - now_ms) : EXIT_POLL_MS;
+        if (poll(fds, 2, exited ? 0 : timeout_ms) < 0)
             continue;
         /* What it wrote last is read before its end counts; what it started may keep `out` open. */
         char bytes[4096];
         ssize_t n = fds[0].revents != 0 ? read(out, bytes, sizeof(bytes)) : 0;
         if (n > 0)
             take(output, bytes, (size_t)n);
-        else if (fds[1].revents != 0)
+        else if (exited)
             return NULL;
-        else
+        else if (fds[0].revents != 0)
             fds[0].fd = -1;
         if (output->total > GLBP_PROGRAM_OUTPUT_MAX)
             return "too much output";
@@ -152,20 +164,16 @@ static void say(char *text, int status, const char *killed, struct output *outpu
 static int attend(struct glbp_program *program, pid_t pid, int out, uint32_t limit_ms, char *text)
 {
     struct output output = {.len = 0};
-    const char *killed = NULL;
     int process = (int)syscall(SYS_pidfd_open, pid, 0); /* no wrapper before glibc 2.36 */
-    int error = process < 0 ? errno : 0;
     pthread_mutex_lock(&program->lock);
     program->pid = pid;
     if (program->unwanted)
         (void)kill(-pid, SIGKILL);
     pthread_mutex_unlock(&program->lock);
-    if (error == 0)
-        killed = watch(process, out, limit_ms, &output);
+    const char *killed = watch(pid, process, out, limit_ms, &output);
     int status = end(program, pid);
-    if (error != 0)
-        return -error;
-    close(process);
+    if (process >= 0)
+        close(process);
     say(text, status, killed, &output);
     return status == 0 && killed == NULL ? 0 : 1;
 }

@@ -9,6 +9,7 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/base/libcurl.h"
 #include "agent/check/load.h"
 #include "agent/check/target.h"
 
@@ -16,6 +17,7 @@ struct glbp_request {
     struct glbp_curl_loop *web;
     CURL *easy;
     struct curl_slist *headers;
+    struct curl_slist *response_headers;
     struct curl_slist *resolve;
     struct glbp_target target;
     struct glbp_lookup lookup;
@@ -59,6 +61,7 @@ static void request_free(struct glbp_request *request)
         glbp_curl_loop_remove(request->web, request->easy);
     curl_easy_cleanup(request->easy);
     curl_slist_free_all(request->headers);
+    curl_slist_free_all(request->response_headers);
     curl_slist_free_all(request->resolve);
     glbp_target_fini(&request->target);
     free(request->needle);
@@ -97,7 +100,9 @@ static size_t take_header(char *bytes, size_t size, size_t n, void *ctx)
     request->header_len += len;
     if ((request->first_line && request->status_seen) || request->header_len > GLBP_HEADERS_MAX)
         return 0;
-    return len;
+    size_t taken = glbp_curl_collect_header(bytes, size, n, &request->response_headers);
+    request->shortage |= taken != len;
+    return taken;
 }
 
 static size_t take_body(char *bytes, size_t size, size_t n, void *ctx)
@@ -178,13 +183,14 @@ static void finish(struct glbp_request *request, struct glbp_answer *answer)
     on_done(ctx, answer);
 }
 
-static int load_of(CURL *easy)
+static int load_of(const struct curl_slist *headers)
 {
     static const char *const names[] = {"endpoint-load-metrics", "endpoint-load-metrics-json"};
-    struct curl_header *header;
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++)
-        if (curl_easy_header(easy, names[i], 0, CURLH_HEADER, -1, &header) == CURLHE_OK)
-            return glbp_load_read(header->value);
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        const char *value = glbp_curl_header(headers, names[i]);
+        if (value != NULL)
+            return glbp_load_read(value);
+    }
     return -1;
 }
 
@@ -203,7 +209,7 @@ static void on_transfer_done(CURL *easy, CURLcode code)
     memset(&answer, 0, sizeof(answer));
     answer.time_us = (uint64_t)time_us;
     answer.status = request->target.connect_only ? 0 : (uint32_t)status;
-    answer.load = load_of(easy);
+    answer.load = load_of(request->response_headers);
     answer.outcome = outcome_of(request, code, (int)error);
     answer.body_matches =
         request->needle == NULL ||
@@ -236,7 +242,7 @@ static void fail(struct glbp_request *request, enum glbp_outcome outcome, const 
 static void set_limits(CURL *easy)
 {
     curl_easy_setopt(easy, CURLOPT_NOSIGNAL, 1L);
-    curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+    glbp_curl_restrict(easy);
     curl_easy_setopt(easy, CURLOPT_FOLLOWLOCATION, 0L);
     curl_easy_setopt(easy, CURLOPT_PROXY, "");
     curl_easy_setopt(easy, CURLOPT_NETRC, (long)CURL_NETRC_IGNORED);
@@ -246,9 +252,6 @@ static void set_limits(CURL *easy)
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "glbpd/" GLBP_VERSION);
     curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
-    /* Should curl ever look a name up by itself: do not wait for it when the transfer is dropped.
-     */
-    curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
 }
 
 static void set_callbacks(struct glbp_request *request)
@@ -295,6 +298,8 @@ static int set_spec(struct glbp_request *request, const struct glbp_request_spec
         code = curl_easy_setopt(easy, CURLOPT_CAINFO, spec->verify ? spec->ca : NULL);
     if (code == CURLE_OK && (!spec->verify || spec->ca != NULL))
         code = curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
+    if (code == CURLE_OK && spec->verify && spec->ca == NULL)
+        code = glbp_curl_use_system_ca(easy);
     if (code == CURLE_OK && spec->unix_path != NULL)
         code = curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, spec->unix_path);
     for (size_t i = 0; i < spec->headers_n; i++) {

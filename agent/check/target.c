@@ -6,6 +6,7 @@
 #include <strings.h>
 
 #include "agent/base/addr.h"
+#include "agent/base/libcurl.h"
 #include "agent/base/url.h"
 
 /* Addresses that are worth a try within one check. */
@@ -24,7 +25,8 @@ static bool is_localhost(const char *host)
 static bool needs_lookup(const struct glbp_target *target)
 {
     struct glbp_addr addr;
-    return target->host[0] != '[' && !is_localhost(target->host) &&
+    return target->host[0] != '[' &&
+           !(is_localhost(target->host) && glbp_curl_resolves_localhost()) &&
            !glbp_addr_parse(target->host, strlen(target->host), &addr);
 }
 
@@ -66,8 +68,8 @@ struct curl_slist *glbp_target_resolved(const struct glbp_target *target,
 {
     char line[GLBP_NAME_SIZE + sizeof(target->port) + ADDRS_MAX * (GLBP_ADDR_TEXT_SIZE + 3)];
     char text[GLBP_ADDR_TEXT_SIZE];
-    /* The plus lets the entry grow old: curl keeps no answer for ever. */
-    size_t len = (size_t)snprintf(line, sizeof(line), "+%s:%s:", target->host, target->port);
+    size_t len = (size_t)snprintf(line, sizeof(line), "%s%s:%s:", glbp_curl_expiring_prefix(),
+                                  target->host, target->port);
     for (size_t i = 0; i < n && i < ADDRS_MAX; i++) {
         bool v4 = glbp_addr_is_v4(&addrs[i]);
         glbp_addr_text(&addrs[i], text);

@@ -8,6 +8,7 @@
 
 #include "agent/base/addr.h"
 #include "agent/base/clock.h"
+#include "agent/base/libcurl.h"
 #include "agent/base/url.h"
 #include "agent/config/values.h"
 #include "agent/ctl/doctor.h"
@@ -34,6 +35,7 @@ struct answer {
     CURL *easy;
     CURLcode code;
     char error[CURL_ERROR_SIZE];
+    struct curl_slist *headers;
     char *body;
 };
 
@@ -52,7 +54,10 @@ static void ask(const struct page *page, const char *url, struct answer *ret)
         abort();
     glbp_doctor_busy(url);
     curl_easy_setopt(ret->easy, CURLOPT_URL, url);
-    curl_easy_setopt(ret->easy, CURLOPT_PROTOCOLS_STR, "http,https");
+    glbp_curl_restrict(ret->easy);
+    (void)glbp_curl_use_system_ca(ret->easy);
+    curl_easy_setopt(ret->easy, CURLOPT_HEADERFUNCTION, glbp_curl_collect_header);
+    curl_easy_setopt(ret->easy, CURLOPT_HEADERDATA, &ret->headers);
     curl_easy_setopt(ret->easy, CURLOPT_HTTPHEADER, headers);
     curl_easy_setopt(ret->easy, CURLOPT_WRITEDATA, body);
     curl_easy_setopt(ret->easy, CURLOPT_ERRORBUFFER, ret->error);
@@ -68,15 +73,14 @@ static void ask(const struct page *page, const char *url, struct answer *ret)
 static void forget(struct answer *answer)
 {
     curl_easy_cleanup(answer->easy);
+    curl_slist_free_all(answer->headers);
     free(answer->body);
 }
 
 static const char *header(const struct answer *answer, const char *name)
 {
-    struct curl_header *found;
-    if (curl_easy_header(answer->easy, name, 0, CURLH_HEADER, -1, &found) != CURLHE_OK)
-        return "";
-    return found->value;
+    const char *value = glbp_curl_header(answer->headers, name);
+    return value != NULL ? value : "";
 }
 
 /* ---- What it tells. ---- */

@@ -49,8 +49,6 @@ static int make_socket(bool v4)
     if (fd < 0)
         return uv_translate_sys_error(errno);
     int result = v4 ? 0 : set_int(fd, IPPROTO_IPV6, IPV6_V6ONLY, 1);
-    if (result == 0)
-        result = hear_own_groups_only(fd, v4);
     if (result != 0) {
         close(fd);
         return result;
@@ -145,6 +143,8 @@ int glbp_udp_open(uv_loop_t *loop, const struct glbp_addr *local,
     int fd = make_socket(glbp_addr_is_v4(local));
     if (fd < 0)
         return fd;
+    /* Some sandboxes lack this option, and an agent without multicast can do without it. */
+    (void)hear_own_groups_only(fd, glbp_addr_is_v4(local));
     int result = bind_to(fd, local);
     if (result != 0) {
         close(fd);
@@ -165,6 +165,8 @@ int glbp_udp_open_multicast(uv_loop_t *loop, const struct glbp_addr *group, unsi
     /* Bound to the group, so that unicasts to the port never come this way. */
     local.scope = glbp_addr_needs_scope(group) ? index : 0;
     int result = set_int(fd, SOL_SOCKET, SO_REUSEADDR, 1);
+    if (result == 0)
+        result = hear_own_groups_only(fd, v4);
     if (result == 0)
         result = bind_to(fd, &local);
     if (result == 0)

@@ -1,3 +1,4 @@
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -12,9 +13,11 @@ static json_t *render_labels(const char *labels)
     for (const char *at = labels; object != NULL && *at != '\0'; at += *at == ',') {
         size_t len = strcspn(at, ",");
         size_t key_len = strcspn(at, "=,");
+        char key[GLBP_LABELS_SIZE];
+        (void)snprintf(key, sizeof(key), "%.*s", (int)key_len, at);
         if (key_len < len)
-            (void)json_object_setn_new(object, at, key_len,
-                                       json_stringn(at + key_len + 1, len - key_len - 1));
+            (void)json_object_set_new(object, key,
+                                      json_stringn(at + key_len + 1, len - key_len - 1));
         at += len;
     }
     return object;

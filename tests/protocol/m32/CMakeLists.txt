@@ -1,7 +1,7 @@
 # proto/ without its MAC, and what can run on it, for a 32-bit machine: a project of its own, made
 # with gcc -m32 (gcc-multilib) and no library of that architecture but libc. See run.
 cmake_minimum_required(VERSION 3.25)
-project(glbpd-m32 VERSION 0.2.0 LANGUAGES C)
+project(glbpd-m32 VERSION 0.3.0 LANGUAGES C)
 
 set(CMAKE_C_STANDARD 11)
 set(CMAKE_C_STANDARD_REQUIRED ON)

@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "agent/base/program.h"
+#include "tests/support/old_kernel.h"
 #include "tests/unit/check/rig.h"
 
 #define ENDLESS "timed out"
@@ -235,5 +236,14 @@ Suite *check_exec_suite(void)
     tcase_add_loop_test(tcase, a_program_that_nobody_wants_is_killed, 0, 2);
     tcase_add_test(tcase, a_program_that_cannot_be_killed_is_not_started_twice);
     suite_add_tcase(suite, tcase);
+
+    TCase *polled = tcase_create("exec without pidfd");
+    tcase_add_checked_fixture(polled, use_old_kernel, NULL);
+    tcase_add_checked_fixture(polled, open_dir, close_dir);
+    tcase_set_timeout(polled, 30);
+    tcase_add_loop_test(polled, the_exit_code_judges_and_the_first_line_says_why, 0,
+                        sizeof(scripts) / sizeof(scripts[0]));
+    tcase_add_loop_test(polled, what_a_program_started_ends_with_it, 0, 2);
+    suite_add_tcase(suite, polled);
     return suite;
 }

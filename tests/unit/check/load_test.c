@@ -154,6 +154,12 @@ START_TEST(a_check_brings_the_load)
     server.head = "HTTP/1.1 200 OK\r\nendpoint-load-metrics-json: {\"cpu_utilization\": 0.95}\r\n"
                   "Content-Length: 0\r\n\r\n";
     rig_until(9000, strstr(rig_check("health")->text, ", load 95 %"));
+    /* An interim response does not count, a folded line does, and the first of two fields wins. */
+    server.head =
+        "HTTP/1.1 103 Early Hints\r\nendpoint-load-metrics: TEXT cpu_utilization=0.1\r\n\r\n"
+        "HTTP/1.1 200 OK\r\nendpoint-load-metrics:\tTEXT\r\n cpu_utilization=0.97 \r\n"
+        "endpoint-load-metrics: TEXT cpu_utilization=0.2\r\nContent-Length: 0\r\n\r\n";
+    rig_until(9000, strstr(rig_check("health")->text, ", load 97 %"));
     server.head = SERVER_OK_HEAD;
     rig_until(9000, strstr(rig_check("health")->text, "load") == NULL);
     server_close(&server);

@@ -3,6 +3,7 @@
 #include <string.h>
 
 #include "agent/net/unicast.h"
+#include "tests/support/old_kernel.h"
 #include "tests/unit/net/rig.h"
 
 static struct glbp_unicast unicast;
@@ -285,5 +286,12 @@ Suite *net_unicast_suite(void)
     tcase_add_loop_test(net, no_peers_is_said_once_and_is_no_multicast, 0, 3);
     tcase_add_test(net, a_reload_changes_peers_and_multicast);
     suite_add_tcase(suite, net);
+
+    TCase *sandbox = tcase_create("without IP_MULTICAST_ALL");
+    tcase_add_checked_fixture(sandbox, use_old_kernel, NULL);
+    tcase_add_checked_fixture(sandbox, open_loop, close_loop);
+    tcase_set_timeout(sandbox, 30);
+    tcase_add_test(sandbox, names_bring_the_mesh_up_when_they_resolve);
+    suite_add_tcase(suite, sandbox);
     return suite;
 }

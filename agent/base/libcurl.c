@@ -1,0 +1,86 @@
+#include "agent/base/libcurl.h"
+
+#include <ctype.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+#include <unistd.h>
+
+void glbp_curl_restrict(CURL *easy)
+{
+#if LIBCURL_VERSION_NUM >= 0x075700 /* 7.87 */
+    curl_easy_setopt(easy, CURLOPT_PROTOCOLS_STR, "http,https");
+    curl_easy_setopt(easy, CURLOPT_QUICK_EXIT, 1L);
+#else
+    curl_easy_setopt(easy, CURLOPT_PROTOCOLS, (long)(CURLPROTO_HTTP | CURLPROTO_HTTPS));
+#endif
+}
+
+CURLcode glbp_curl_use_system_ca(CURL *easy)
+{
+    static const char *const bundles[] = {
+        "/etc/ssl/certs/ca-certificates.crt",                /* Debian, Ubuntu, Arch */
+        "/etc/pki/tls/certs/ca-bundle.crt",                  /* RHEL, Amazon Linux */
+        "/etc/pki/ca-trust/extracted/pem/tls-ca-bundle.pem", /* Fedora */
+        "/etc/ssl/ca-bundle.pem",                            /* SUSE */
+        "/etc/ssl/cert.pem",                                 /* Alpine */
+    };
+    const char *built_in = curl_version_info(CURLVERSION_NOW)->cainfo;
+    if (built_in == NULL || access(built_in, R_OK) == 0)
+        return CURLE_OK;
+    for (size_t i = 0; i < sizeof(bundles) / sizeof(bundles[0]); i++)
+        if (access(bundles[i], R_OK) == 0)
+            return curl_easy_setopt(easy, CURLOPT_CAINFO, bundles[i]);
+    return CURLE_OK;
+}
+
+bool glbp_curl_resolves_localhost(void)
+{
+    return LIBCURL_VERSION_NUM >= CURL_VERSION_BITS(7, 85, 0);
+}
+
+const char *glbp_curl_expiring_prefix(void)
+{
+    return LIBCURL_VERSION_NUM >= CURL_VERSION_BITS(7, 75, 0) ? "+" : "";
+}
+
+/* The newest field is first in the list, so that adding one takes constant time. */
+size_t glbp_curl_collect_header(char *bytes, size_t size, size_t n, void *ctx)
+{
+    struct curl_slist **fields = ctx;
+    size_t len = size * n;
+    if (len >= 5 && memcmp(bytes, "HTTP/", 5) == 0) {
+        /* Any earlier fields belong to an interim response or to a proxy. */
+        curl_slist_free_all(*fields);
+        *fields = NULL;
+    }
+    while (len > 0 && isspace((unsigned char)bytes[len - 1]))
+        len--;
+    struct curl_slist *folded = len > 0 && isblank((unsigned char)bytes[0]) ? *fields : NULL;
+    char *line;
+    if (asprintf(&line, "%s%.*s", folded != NULL ? folded->data : "", (int)len, bytes) < 0)
+        return 0;
+    struct curl_slist *field = curl_slist_append(NULL, line);
+    free(line);
+    if (field == NULL)
+        return 0;
+    if (folded != NULL) {
+        *fields = folded->next;
+        folded->next = NULL;
+        curl_slist_free_all(folded);
+    }
+    field->next = *fields;
+    *fields = field;
+    return size * n;
+}
+
+const char *glbp_curl_header(const struct curl_slist *fields, const char *name)
+{
+    size_t len = strlen(name);
+    const char *value = NULL;
+    for (const struct curl_slist *field = fields; field != NULL; field = field->next)
+        if (strncasecmp(field->data, name, len) == 0 && field->data[len] == ':')
+            value = field->data + len + 1;
+    return value != NULL ? value + strspn(value, " \t") : NULL;
+}

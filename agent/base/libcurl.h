@@ -1,0 +1,29 @@
+/* Hides the differences between libcurl versions (7.74 and later) and between distributions. */
+#ifndef GLBP_LIBCURL_H
+#define GLBP_LIBCURL_H
+
+#include <curl/curl.h>
+#include <stdbool.h>
+
+/* Allows only HTTP and HTTPS. Where libcurl can, cleanup does not wait for a name lookup. */
+void glbp_curl_restrict(CURL *easy);
+
+/* Makes the transfer trust this host's CA bundle. A libcurl that was built on another distribution,
+ * as in the archive, expects it at another path. */
+CURLcode glbp_curl_use_system_ca(CURL *easy);
+
+/* Whether libcurl resolves localhost and its subdomains without a name lookup. */
+bool glbp_curl_resolves_localhost(void);
+
+/* The prefix that lets a CURLOPT_RESOLVE entry expire, or "" if libcurl has none. */
+const char *glbp_curl_expiring_prefix(void);
+
+/* A CURLOPT_HEADERFUNCTION that collects the header of the final response, since curl_easy_header()
+ * needs 7.84. `ctx` points to a struct curl_slist *, initially NULL, which the caller frees with
+ * curl_slist_free_all(). Returns 0 when out of memory. */
+size_t glbp_curl_collect_header(char *bytes, size_t size, size_t n, void *ctx);
+
+/* The value of the first collected field with this name, or NULL. */
+const char *glbp_curl_header(const struct curl_slist *fields, const char *name);
+
+#endif
