@@ -1,10 +1,14 @@
-# Earlier releases: their public names, configs and state files, and a cluster mixed with 97ecadd.
+# Earlier releases: their public names, configs and state files, and mixed clusters.
 root=yes
 builds=(asan-ubsan)
 packages=(iproute2 nftables procps curl git libfaketime)
+packages+=(libmicrohttpd-dev libgnutls28-dev) # to build the releases up to 0.2.0
 
 prepare() {
-    if git cat-file -e 97ecadd 2>/dev/null; then tests/system/compat/build-release 97ecadd; fi
+    local release
+    for release in 97ecadd de962f2; do
+        ! git cat-file -e $release 2>/dev/null || tests/system/compat/build-release $release || return 1
+    done
 }
 
 run() {
