@@ -104,10 +104,12 @@ START_TEST(a_file_that_is_there_demands_a_drain)
     rig_until(9000, rig_is("maintenance", GLBP_VERDICT_DOWN));
     ck_assert_str_eq(rig_check("maintenance")->text, "present");
     rig_until(9000, rig.health[0].drain);
+    ck_assert(rig.health[0].maintenance);
     ck_assert_uint_eq(rig.health[0].decrement, 0);
     unlink(path);
     rig_until(9000, rig_is("maintenance", GLBP_VERDICT_UP));
     rig_until(9000, !rig.health[0].drain);
+    ck_assert(!rig.health[0].maintenance);
 }
 END_TEST
 

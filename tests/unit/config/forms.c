@@ -88,7 +88,8 @@ START_TEST(wildcard_origin_matches_subdomains_only)
     static const char *const refused[] = {
         "https://example.com",        "https://.example.com",       "https://badexample.com",
         "http://a.example.com",       "https://a.example.com:8443", "https://a.example.com.test",
-        "https://test/a.example.com", "https://*.example.com",      "null"};
+        "https://test/a.example.com", "https://*.example.com",      "null",
+        "http://app.example.com",     "httpx://a.example.com"};
     struct glbp_config *config = parse("{\"http\": {\"cors\": \"https://*.example.com\"}}");
     ck_assert(glbp_config_allows_origin(config, "https://a.example.com"));
     ck_assert(glbp_config_allows_origin(config, "https://pr-1.b.example.com"));

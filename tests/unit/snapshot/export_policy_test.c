@@ -18,6 +18,9 @@ static const struct {
     {"rrr", "hhh", 2000, GLBP_EXPORT_QUORUM}, /* during an election */
     {"rrr", "hhh", 2001, GLBP_EXPORT_STALE},
     {"rrr", "hhh", NOW_MS, GLBP_EXPORT_STALE}, /* never confirmed */
+    {"rrrll", "hhhff", 0, GLBP_EXPORT_QUORUM},
+    {"rrll", "hhff", 0, GLBP_EXPORT_PARTIAL}, /* neither side of a 2:2 partition has a quorum */
+    {"rrll", "ffff", 0, GLBP_EXPORT_EMPTY},
     {"r", "h", 0, GLBP_EXPORT_PARTIAL},
     {"rll", "hff", 0, GLBP_EXPORT_PARTIAL},
     {"rss", "fhf", 0, GLBP_EXPORT_PARTIAL},
