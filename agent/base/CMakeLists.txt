@@ -4,6 +4,7 @@ add_library(glbp-base STATIC
     clock.c
     holders.c
     ifaces.c
+    ifaces_read.c
     job.c
     json.c
     libcurl.c

@@ -15,12 +15,13 @@ enum glbp_iface_grade {
     GLBP_GRADE_STABLE,
 };
 
-/* One address of one interface. An interface without any stands once, with has_addr false. */
+/* One address of one interface. Each interface also has one entry with has_addr false. */
 struct glbp_iface {
     char name[IF_NAMESIZE];
     unsigned index;
     bool up; /* set up, and with a carrier */
     bool loopback;
+    bool tunnel; /* point-to-point or without ARP, like tun0 and WireGuard */
     bool has_addr;
     struct glbp_addr addr;
     unsigned prefix; /* bits of addr.ip that are the subnet: 96 + n for IPv4 */
@@ -33,8 +34,8 @@ struct glbp_ifaces {
     struct glbp_iface *items;
 };
 
-/* Reads them anew, in the kernel's order. Returns 0 or UV_E*; *ifaces stays as it was on failure.
- * Only queries the kernel, so it may run on the protocol loop. */
+/* Replaces the list with the current one, in the kernel's order. Returns 0 or UV_E*; *ifaces stays
+ * as it was on failure. Only queries the kernel, so it may run on the protocol loop. */
 int glbp_ifaces_read(struct glbp_ifaces *ifaces);
 void glbp_ifaces_fini(struct glbp_ifaces *ifaces);
 

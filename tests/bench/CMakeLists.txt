@@ -6,3 +6,6 @@ add_executable(bench-step step.c)
 target_link_libraries(bench-step PRIVATE glbp-proto)
 
 add_executable(bench-least least.c)
+
+add_executable(bench-ifaces ifaces.c)
+target_link_libraries(bench-ifaces PRIVATE glbp-base)
