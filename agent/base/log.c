@@ -186,6 +186,16 @@ void glbp_log_set(int level, bool json)
     sink.json = json;
 }
 
+int glbp_log_level(void)
+{
+    return sink.level;
+}
+
+bool glbp_log_is_json(void)
+{
+    return sink.json;
+}
+
 void glbp_log_stop(void)
 {
     pthread_mutex_lock(&sink.writer.lock);
@@ -193,6 +203,11 @@ void glbp_log_stop(void)
     pthread_mutex_unlock(&sink.writer.lock);
     if (runs)
         (void)glbp_writer_stop(&sink.writer);
+}
+
+void glbp_log_write(int severity, const char *line)
+{
+    submit(severity, line, strlen(line));
 }
 
 static void log_text(int severity, const char *mnemonic, const char *text)

@@ -12,6 +12,8 @@
  */
 int glbp_log_start(int level, bool json);
 void glbp_log_set(int level, bool json);
+int glbp_log_level(void);
+bool glbp_log_is_json(void);
 /* Writes what is queued (at most 1 s), then ends the thread. */
 void glbp_log_stop(void);
 
@@ -27,6 +29,9 @@ void glbp_log(int severity, const char *mnemonic, const char *format, ...)
 
 /* A typed event of a group, in the wording of glbp_event_text(). */
 void glbp_log_event(const struct glbp_event *event, const char *group, uint32_t group_id);
+
+/* Writes a line that log_line.h has formatted, whatever the log level. */
+void glbp_log_write(int severity, const char *line);
 
 /* At most one line per cause and 10 s; the count held back stands in the next one. One struct a
  * cause, zeroed at first, used by one thread. */

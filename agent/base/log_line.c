@@ -10,8 +10,6 @@
 #include "agent/base/utf8.h"
 #include "proto/text.h"
 
-#define TIME_SIZE 40
-
 void glbp_log_line_escape(const char *text, char *ret)
 {
     size_t len = 0;
@@ -43,16 +41,16 @@ void glbp_log_line_escape(const char *text, char *ret)
 
 /* Years wrap at 10,000 and a month has at most two digits, whatever the clock says: the buffer
  * holds it, and the compiler sees that it does. */
-static void time_text(uint64_t wall_ms, char *ret)
+void glbp_log_line_time(uint64_t wall_ms, char *ret)
 {
     time_t seconds = (time_t)(wall_ms / 1000);
     struct tm tm;
     if (gmtime_r(&seconds, &tm) == NULL)
         memset(&tm, 0, sizeof(tm));
     /* Not strftime(): nothing here may depend on a locale. */
-    snprintf(ret, TIME_SIZE, "%04d-%02d-%02dT%02d:%02d:%02d.%03uZ", (tm.tm_year + 1900) % 10000,
-             (tm.tm_mon + 1) % 100, tm.tm_mday % 100, tm.tm_hour % 100, tm.tm_min % 100,
-             tm.tm_sec % 100, (unsigned)(wall_ms % 1000));
+    snprintf(ret, GLBP_LOG_TIME_SIZE, "%04d-%02d-%02dT%02d:%02d:%02d.%03uZ",
+             (tm.tm_year + 1900) % 10000, (tm.tm_mon + 1) % 100, tm.tm_mday % 100, tm.tm_hour % 100,
+             tm.tm_min % 100, tm.tm_sec % 100, (unsigned)(wall_ms % 1000));
 }
 
 /* Opens a member of a JSON object; every line's object begins with "time". */
@@ -85,8 +83,8 @@ static void json_uint(struct glbp_text *line, const char *key, uint64_t value)
 static void begin(struct glbp_text *line, uint64_t wall_ms, int severity, const char *mnemonic,
                   bool json, char *ret)
 {
-    char time[TIME_SIZE];
-    time_text(wall_ms, time);
+    char time[GLBP_LOG_TIME_SIZE];
+    glbp_log_line_time(wall_ms, time);
     glbp_text_init(line, ret, GLBP_LOG_LINE_SIZE);
     if (json) {
         glbp_text_str(line, "{\"time\":\"");
@@ -104,20 +102,26 @@ static void begin(struct glbp_text *line, uint64_t wall_ms, int severity, const 
     }
 }
 
-size_t glbp_log_line(uint64_t wall_ms, int severity, const char *mnemonic, const char *text,
-                     bool json, char *ret)
+/* Appends the escaped text, and returns the length of the line. */
+static size_t finish(struct glbp_text *line, const char *text, bool json)
 {
     char escaped[GLBP_LOG_TEXT_SIZE];
     glbp_log_line_escape(text, escaped);
+    if (json) {
+        json_str(line, "text", escaped);
+        glbp_text_char(line, '}');
+    } else {
+        glbp_text_str(line, escaped);
+    }
+    return line->len;
+}
+
+size_t glbp_log_line(uint64_t wall_ms, int severity, const char *mnemonic, const char *text,
+                     bool json, char *ret)
+{
     struct glbp_text line;
     begin(&line, wall_ms, severity, mnemonic, json, ret);
-    if (json) {
-        json_str(&line, "text", escaped);
-        glbp_text_char(&line, '}');
-    } else {
-        glbp_text_str(&line, escaped);
-    }
-    return line.len;
+    return finish(&line, text, json);
 }
 
 /* The event's constant in lower case, without its prefix. */
@@ -207,30 +211,51 @@ int glbp_log_line_severity(const struct glbp_event *event)
     return fails ? 4 : glbp_event_severity(event->kind);
 }
 
+static void put_group(struct glbp_text *line, const char *group, uint32_t group_id, bool json)
+{
+    if (json) {
+        json_str(line, "group", group);
+        json_uint(line, "id", group_id);
+        return;
+    }
+    glbp_text_str(line, group);
+    glbp_text_str(line, " Grp ");
+    glbp_text_uint(line, group_id);
+    glbp_text_char(line, ' ');
+}
+
 size_t glbp_log_line_event(const struct glbp_event *event, const char *group, uint32_t group_id,
                            bool json, char *ret)
 {
     char text[GLBP_EVENT_TEXT_SIZE];
     glbp_event_text(event, text, sizeof(text));
-    char escaped[GLBP_LOG_TEXT_SIZE];
-    glbp_log_line_escape(text, escaped);
     struct glbp_text line;
     begin(&line, event->at.wall_ms, glbp_log_line_severity(event), glbp_event_mnemonic(event->kind),
           json, ret);
-    if (json) {
-        json_str(&line, "group", group);
-        json_uint(&line, "id", group_id);
+    put_group(&line, group, group_id, json);
+    if (json)
         json_fields(&line, event);
-        json_str(&line, "text", escaped);
-        glbp_text_char(&line, '}');
-    } else {
-        glbp_text_str(&line, group);
-        glbp_text_str(&line, " Grp ");
-        glbp_text_uint(&line, group_id);
-        glbp_text_char(&line, ' ');
-        glbp_text_str(&line, escaped);
+    return finish(&line, text, json);
+}
+
+size_t glbp_log_line_note(uint64_t wall_ms, const struct glbp_note *note, const char *group,
+                          uint32_t group_id, bool json, char *ret)
+{
+    struct glbp_text line;
+    begin(&line, wall_ms, note->severity, note->mnemonic, json, ret);
+    put_group(&line, group, group_id, json);
+    if (json) {
+        json_str(&line, "event", note->event);
+        if (note->reason != NULL)
+            json_str(&line, "reason", note->reason);
+        if (note->node != NULL && note->node[0] != '\0')
+            json_str(&line, "node", note->node);
+        if (note->value != 0)
+            json_uint(&line, "value", note->value);
+        if (note->before != 0)
+            json_uint(&line, "before", note->before);
     }
-    return line.len;
+    return finish(&line, note->text, json);
 }
 
 size_t glbp_log_line_check(uint64_t wall_ms, int severity, const char *group, uint32_t group_id,
@@ -238,15 +263,11 @@ size_t glbp_log_line_check(uint64_t wall_ms, int severity, const char *group, ui
 {
     struct glbp_text line;
     begin(&line, wall_ms, severity, "TRACK", true, ret);
-    json_str(&line, "group", group);
-    json_uint(&line, "id", group_id);
+    put_group(&line, group, group_id, true);
     char escaped[GLBP_LOG_TEXT_SIZE];
     glbp_log_line_escape(check, escaped);
     json_str(&line, "check", escaped);
     json_key(&line, "up");
     glbp_text_str(&line, up ? "true" : "false");
-    glbp_log_line_escape(text, escaped);
-    json_str(&line, "text", escaped);
-    glbp_text_char(&line, '}');
-    return line.len;
+    return finish(&line, text, true);
 }

@@ -6,6 +6,10 @@
 
 #define GLBP_LOG_TEXT_SIZE 1024 /* of the text of a line, escapes counted */
 #define GLBP_LOG_LINE_SIZE 4096 /* holds every line */
+#define GLBP_LOG_TIME_SIZE 40
+
+/* Writes "2026-11-29T19:41:00.123Z". ret: GLBP_LOG_TIME_SIZE bytes. */
+void glbp_log_line_time(uint64_t wall_ms, char *ret);
 
 /* Replaces what is not printable UTF-8 by \n, \t, \\ or \xNN, so that no remote string can forge a
  * line or drive a terminal. text: NUL-terminated. ret: GLBP_LOG_TEXT_SIZE bytes; a text that does
@@ -32,5 +36,19 @@ int glbp_log_line_severity(const struct glbp_event *event);
  * after "web Grp 10 ". */
 size_t glbp_log_line_check(uint64_t wall_ms, int severity, const char *group, uint32_t group_id,
                            const char *check, bool up, const char *text, char *ret);
+
+/* An event that comes from the agent rather than from the protocol. */
+struct glbp_note {
+    int severity;
+    const char *mnemonic;
+    const char *event;
+    const char *reason, *node; /* optional */
+    uint64_t before, value;    /* omitted if 0 */
+    const char *text;
+};
+
+/* Formats a note like glbp_log_line_event(). */
+size_t glbp_log_line_note(uint64_t wall_ms, const struct glbp_note *note, const char *group,
+                          uint32_t group_id, bool json, char *ret);
 
 #endif

@@ -102,10 +102,10 @@ static void send_report(void *ctx, const struct glbp_check_report *report)
 }
 
 static void send_probe(void *ctx, uint32_t group_id, const char *node,
-                       enum glbp_probe_result result, uint32_t status)
+                       enum glbp_probe_result result, uint32_t status, const char *text)
 {
     struct glbp_checks *checks = ctx;
-    struct news *news = make_news(node, "");
+    struct news *news = make_news(node, text);
     if (news == NULL)
         return;
     news->kind = NEWS_PROBE;
@@ -191,7 +191,7 @@ static void tell(const struct glbp_checks_callbacks *callbacks, const struct new
     case NEWS_PROBE:
         if (callbacks->on_probe != NULL)
             callbacks->on_probe(callbacks->ctx, news->group_id, news->bytes, news->result,
-                                news->status);
+                                news->status, news->bytes + strlen(news->bytes) + 1);
         break;
     case NEWS_NAME:
         if (callbacks->on_resolved != NULL)

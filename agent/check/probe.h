@@ -15,10 +15,12 @@
 #define GLBP_PROBE_TRIES   4
 #define GLBP_PROBE_STEP_MS 100
 
+#define GLBP_PROBE_TEXT_SIZE GLBP_ANSWER_TEXT_SIZE
+
 struct glbp_prober_probe;
 
 typedef void (*glbp_probe_cb)(void *ctx, uint32_t group_id, const char *node,
-                              enum glbp_probe_result result, uint32_t status);
+                              enum glbp_probe_result result, uint32_t status, const char *text);
 
 struct glbp_prober {
     struct glbp_curl_loop *web;

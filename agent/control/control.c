@@ -81,8 +81,16 @@ static char *encode_response(json_t *result, const char *error)
     return text;
 }
 
+/* What glbpctl prints for a successful command. */
+static const char *outcome_of(const json_t *result)
+{
+    const char *text = json_string_value(json_object_get(result, "text"));
+    return text != NULL ? text : "done";
+}
+
 /* Logs a command that changes state. Of a list of config errors, only the first line is logged. */
-static void log_command(const struct glbp_control_request *request, const char *outcome)
+static void log_command(const struct glbp_control *control,
+                        const struct glbp_control_request *request, const char *outcome)
 {
     char weight[16] = "";
     if (!glbp_control_changes_state(request->command))
@@ -92,10 +100,14 @@ static void log_command(const struct glbp_control_request *request, const char *
     else if (request->command == GLBP_CONTROL_WEIGHT)
         snprintf(weight, sizeof(weight), " %u", (unsigned)request->weight);
     const char *subject = request->node[0] != '\0' ? request->node : request->group;
-    glbp_log(5, "CONTROL", "command %s%s%s%s by uid %u pid %d: %.*s",
+    char text[2 * GLBP_CONTROL_ERROR_SIZE];
+    snprintf(text, sizeof(text), "command %s%s%s%s by uid %u pid %d: %.*s",
              glbp_control_command_name(request->command), subject[0] == '\0' ? "" : " ", subject,
              weight, (unsigned)request->uid, (int)request->pid, (int)strcspn(outcome, "\n"),
              outcome);
+    glbp_log(5, "CONTROL", "%s", text);
+    if (control->options.on_logged != NULL)
+        control->options.on_logged(control->options.ctx, request, text);
 }
 
 static void execute(struct glbp_connection *connection)
@@ -108,13 +120,13 @@ static void execute(struct glbp_connection *connection)
     int result =
         control->options.command(control->options.ctx, request, &response, err, sizeof(err));
     if (result == GLBP_CONTROL_LATER) {
-        log_command(request, "begun");
+        log_command(control, request, "begun");
         glbp_connection_defer(connection);
         return;
     }
     if (result != 0 && err[0] == '\0')
         snprintf(err, sizeof(err), "%s", glbp_strerror(result));
-    log_command(request, result == 0 ? "done" : err);
+    log_command(control, request, result == 0 ? outcome_of(response) : err);
     glbp_connection_respond(connection, result == 0 ? encode_response(response, NULL)
                                                     : encode_response(NULL, err));
 }
@@ -257,7 +269,7 @@ void glbp_control_respond(struct glbp_control *control, uint64_t token, json_t *
 {
     for (struct glbp_connection *c = control->connections; c != NULL; c = c->next) {
         if (c->state == GLBP_CONNECTION_WAITING && c->request.token == token) {
-            log_command(&c->request, error == NULL ? "done" : error);
+            log_command(control, &c->request, error == NULL ? outcome_of(result) : error);
             glbp_connection_respond(c, encode_response(result, error));
             return;
         }

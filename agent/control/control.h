@@ -85,6 +85,8 @@ struct glbp_control_options {
     glbp_control_fn *command; /* not NULL */
     void *ctx;
     uint64_t idle_ms; /* 0: GLBP_CONTROL_IDLE_MS */
+    /* Optional. Receives the log text of each command that changes state. */
+    void (*on_logged)(void *ctx, const struct glbp_control_request *req, const char *text);
 };
 
 struct glbp_control;

@@ -37,6 +37,8 @@ static enum glbp_ctl_exit look_at_host(json_t *findings, const char *socket)
         result = glbp_ctl_client_ask(&client, json_pack("{ss}", "cmd", "status"), &now);
     }
     if (result == GLBP_CTL_DONE) {
+        glbp_doctor_busy("");
+        glbp_doctor_notes(stdout, now);
         glbp_doctor_host(findings, before, now);
         glbp_doctor_local(findings, now);
         glbp_ctl_check_addresses(findings, now);

@@ -24,6 +24,9 @@ void glbp_doctor_page(json_t *findings, const char *url, const char *origin);
  *   before, now  its status, twice, some hellos apart */
 void glbp_doctor_host(json_t *findings, const json_t *before, const json_t *now);
 
+/* Prints past trouble that needs no action now: gateways that had several outages. */
+void glbp_doctor_notes(FILE *out, const json_t *status);
+
 /* Requests the agent's own /pool, and connects to the URLs of its gateways. Blocks. */
 void glbp_doctor_local(json_t *findings, const json_t *status);
 

@@ -7,6 +7,7 @@
 
 #define FORGET_SIZE      512
 #define FLAPPING_OUTAGES 3
+#define DAY_MS           86400000
 #define SAME_KEYS        "give all hosts the same auth.keys and the same cluster"
 
 static bool is_rising(const json_t *before, const json_t *now, const char *reason)
@@ -164,6 +165,23 @@ static bool check_health(json_t *findings, const json_t *group)
     return down;
 }
 
+static void check_flapping(json_t *findings, const json_t *group)
+{
+    const json_t *gateway;
+    size_t i;
+    json_array_foreach(json_object_get(group, "gateways"), i, gateway)
+    {
+        char ago[GLBP_FMT_SIZE];
+        if (glbp_fmt_yes(gateway, "flapping"))
+            glbp_doctor_find(findings, glbp_fmt_text(group, "name"),
+                             "the gateway of %s is flapping (%lld outages, the last %s ago): see "
+                             "glbpctl events and the gateway's log on that host",
+                             glbp_fmt_text(gateway, "node"),
+                             (long long)glbp_fmt_number(gateway, "recent_outages"),
+                             glbp_fmt_ago(glbp_fmt_number(gateway, "last_outage_age_ms"), ago));
+    }
+}
+
 static void check_overrides(json_t *findings, const json_t *group)
 {
     const char *name = glbp_fmt_text(group, "name");
@@ -214,5 +232,28 @@ void glbp_doctor_host(json_t *findings, const json_t *before, const json_t *now)
         if (!full)
             check_members(findings, item, rejecting);
         check_gateways(findings, item, glbp_fmt_text(now, "node"), check_health(findings, item));
+        check_flapping(findings, item);
+    }
+}
+
+void glbp_doctor_notes(FILE *out, const json_t *status)
+{
+    const json_t *group, *gateway;
+    size_t i, k;
+    json_array_foreach(json_object_get(status, "groups"), i, group)
+    {
+        json_array_foreach(json_object_get(group, "gateways"), k, gateway)
+        {
+            json_int_t outages = glbp_fmt_number(gateway, "outages");
+            json_int_t age_ms = glbp_fmt_number(gateway, "last_outage_age_ms");
+            char ago[GLBP_FMT_SIZE];
+            if (outages >= FLAPPING_OUTAGES && age_ms < DAY_MS &&
+                !glbp_fmt_yes(gateway, "flapping"))
+                fprintf(out,
+                        "note: %s: the gateway of %s had %lld outages since this agent started, "
+                        "the last %s ago\n",
+                        glbp_fmt_text(group, "name"), glbp_fmt_text(gateway, "node"),
+                        (long long)outages, glbp_fmt_ago(age_ms, ago));
+        }
     }
 }

@@ -87,8 +87,9 @@ static void on_check(void *ctx, const struct glbp_check_report *report)
 }
 
 static void on_probe(void *ctx, uint32_t group_id, const char *node, enum glbp_probe_result result,
-                     uint32_t status)
+                     uint32_t status, const char *text)
 {
+    (void)text;
     struct glbp_agent *agent = ctx;
     struct glbp_agent_group *group = glbp_agent_group_by_id(agent, group_id);
     struct glbp_input input = {.kind = GLBP_IN_PROBE};

@@ -52,6 +52,9 @@ START_TEST(any_status_line_is_an_answer)
     server.head = answers[_i].head;
     ck_assert_uint_lt(probe(rig_url(server.port, "/a?b"), 3000, GLBP_PROBE_ANSWERED), 1500);
     ck_assert_uint_eq(rig.probes[0].status, answers[_i].status);
+    char text[16];
+    snprintf(text, sizeof(text), "HTTP %u", answers[_i].status);
+    ck_assert_str_eq(rig.probes[0].text, text);
     ck_assert_ptr_nonnull(strstr(server.request, "HEAD /a?b HTTP/1.1\r\n"));
 }
 END_TEST
@@ -68,6 +71,7 @@ START_TEST(refused_comes_back_at_once_while_others_hang)
     rig_until(9000, server.connections >= 40);
     ck_assert_uint_lt(probe(rig_url(nobody, ""), 3000, GLBP_PROBE_REFUSED), 1500);
     ck_assert_uint_eq(rig.probes_n, 1);
+    ck_assert_str_eq(rig.probes[0].text, "connection refused");
     rig_until(20000, rig.probes_n == 81);
     ck_assert_uint_eq(rig_lookups().running_max, 1); /* the probes share one lookup */
     for (size_t i = 1; i < rig.probes_n; i++)

@@ -214,7 +214,7 @@ static void on_check(void *ctx, const struct glbp_check_report *report)
 }
 
 static void on_probe(void *ctx, uint32_t group_id, const char *node, enum glbp_probe_result result,
-                     uint32_t status)
+                     uint32_t status, const char *text)
 {
     struct rig_probe *probe = &rig.probes[rig.probes_n++];
     ck_assert_ptr_eq(ctx, &rig);
@@ -222,6 +222,7 @@ static void on_probe(void *ctx, uint32_t group_id, const char *node, enum glbp_p
     snprintf(probe->node, sizeof(probe->node), "%s", node);
     probe->result = result;
     probe->status = status;
+    snprintf(probe->text, sizeof(probe->text), "%s", text);
     probe->at_ms = rig_now_ms();
 }
 

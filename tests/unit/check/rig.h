@@ -25,6 +25,7 @@ struct rig_check { /* the last reported state of a check */
 struct rig_probe {
     char node[GLBP_NODE_SIZE];
     enum glbp_probe_result result;
+    char text[160];
     uint32_t status;
     uint64_t at_ms;
 };

@@ -21,13 +21,14 @@ static void on_check(void *ctx, const struct glbp_check_report *report)
 }
 
 static void on_probe(void *ctx, uint32_t group_id, const char *node, enum glbp_probe_result result,
-                     uint32_t status)
+                     uint32_t status, const char *text)
 {
     (void)ctx;
     (void)group_id;
     (void)node;
     (void)result;
     (void)status;
+    (void)text;
 }
 
 static void on_resolved(void *ctx, const char *host, const struct glbp_addr *addrs, size_t n)
