@@ -2,6 +2,7 @@
 import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
+import { fileURLToPath } from 'node:url';
 import { nginxTempPaths } from '../nginx.mjs';
 import { makeCertificate } from './certificate.mjs';
 import { ip4 } from './net.mjs';
@@ -134,4 +135,43 @@ export async function startNginx(tools, trusted = makeCertificate(join(tools.dir
   tools.start('nginx', '-c', nginxConfig(tools, 'nginx', `include ${tools.dir}/extra*;\n${server}`));
   await waitFor('nginx to proxy', () => tools.get('http://127.0.0.1:9102/api/who'));
   tools.start('sh', tools.file('follow', step(2)));
+}
+
+/** Resolves with a function that returns the sorted records of a query. */
+export async function startUnbound(tools, extra = '') {
+  tools.start('unbound', '-d', '-c', tools.file('unbound.conf', `
+server:
+    username: ""
+    chroot: ""
+    pidfile: ""
+    directory: "${tools.dir}"
+    use-syslog: no
+    cache-max-ttl: 0
+    qname-minimisation-strict: yes
+    use-caps-for-id: yes
+    local-zone: "test" nodefault
+stub-zone:
+    name: "."  # never the real root servers
+    stub-addr: 10.77.0.1@5300
+${recipe('tools.md', 'DNS')}
+${extra}`));
+  const dig = async (...query) => (await tools.output(['dig', '+short', '@127.0.0.1', ...query]))
+    .split('\n').filter(Boolean).sort();
+  await waitFor('unbound', async () => (await dig('glbp', 'NS')).includes('ns.glbp.'));
+  return dig;
+}
+
+/** Its API is on port 9103. */
+export function startPrometheus(tools) {
+  const file = tools.file('prometheus.yml', recipe('tools.md', 'Prometheus', [['interval: 5s', 'interval: 1s']]));
+  tools.start('prometheus', `--config.file=${file}`, `--storage.tsdb.path=${tools.dir}/data`,
+    '--web.listen-address=127.0.0.1:9103');
+}
+
+/** npm's consul and the stand-in for Envoy. Read their lists with says('consul.cjs') and says('envoy.mjs'). */
+export function startRegistries(tools) {
+  const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
+  process.env.NODE_PATH = path('../../node_modules');
+  tools.start('node', tools.file('consul.cjs', recipe('tools.md', 'Consul')));
+  tools.start('node', path('envoy.mjs'), tools.file('envoy.json', recipe('tools.md', 'Envoy')));
 }

@@ -1,27 +1,10 @@
 // Load balancers and registries follow the pool, with the configs of docs/tools.md.
 import assert from 'node:assert/strict';
-import { fileURLToPath } from 'node:url';
-import { haproxyServer, startHaproxy, startNginx, Tools } from '../../support/cluster/consumers.mjs';
+import {
+  haproxyServer, startHaproxy, startNginx, startPrometheus, startRegistries, Tools,
+} from '../../support/cluster/consumers.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
-import { recipe } from '../../support/cluster/recipe.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
-
-const FIRST = '10.77.0.1:8080/prometheus'; // the agent that Prometheus asks
-const ENVOY = fileURLToPath(new URL('../../support/cluster/envoy.mjs', import.meta.url));
-process.env.NODE_PATH = fileURLToPath(new URL('../../node_modules', import.meta.url));
-
-function startPrometheus(tools, agent) {
-  const file = tools.file('prometheus.yml',
-    recipe('tools.md', 'Prometheus', [['refresh_interval: 5s', 'refresh_interval: 1s'],
-      [FIRST, `${agent}:8080/prometheus`]]));
-  tools.start('prometheus', `--config.file=${file}`, `--storage.tsdb.path=${tools.dir}/data`,
-    '--web.listen-address=127.0.0.1:9103');
-}
-
-function startRegistries(tools) {
-  tools.start('node', tools.file('consul.cjs', recipe('tools.md', 'Consul')));
-  tools.start('node', ENVOY, tools.file('envoy.json', recipe('tools.md', 'Envoy')));
-}
 
 // Prometheus takes news over once in 5 s.
 const BARS = { haproxy: 2000, nginx: 2000, prometheus: 7000, consul: 2000, envoy: 2000 };
@@ -122,7 +105,7 @@ clusterTest('HAProxy, nginx, Prometheus, Consul and Envoy follow a drain and a c
   try {
     startHaproxy(tools);
     await startNginx(tools);
-    startPrometheus(tools, '10.77.0.1');
+    startPrometheus(tools);
     startRegistries(tools);
     for (const host of cluster.hosts) await agree(tools, host, 'up');
     assert.equal(drained.ctl('drain', 'web').status, 0);

@@ -1,33 +1,9 @@
 // The zone through a recursive resolver with strict QNAME minimisation.
 import assert from 'node:assert/strict';
-import { consumerTest } from '../../support/cluster/consumers.mjs';
+import { consumerTest, startUnbound } from '../../support/cluster/consumers.mjs';
 import { ip6 } from '../../support/cluster/net.mjs';
 import { recipe } from '../../support/cluster/recipe.mjs';
 import { waitFor } from '../../support/cluster/sh.mjs';
-
-/** Resolves with a function that returns the sorted records of a query. */
-async function startUnbound(tools, extra = '') {
-  tools.start('unbound', '-d', '-c', tools.file('unbound.conf', `
-server:
-    username: ""
-    chroot: ""
-    pidfile: ""
-    directory: "${tools.dir}"
-    use-syslog: no
-    cache-max-ttl: 0
-    qname-minimisation-strict: yes
-    use-caps-for-id: yes
-    local-zone: "test" nodefault
-stub-zone:
-    name: "."  # never the real root servers
-    stub-addr: 10.77.0.1@5300
-${recipe('tools.md', 'DNS')}
-${extra}`));
-  const dig = async (...query) => (await tools.output(['dig', '+short', '@127.0.0.1', ...query]))
-    .split('\n').filter(Boolean).sort();
-  await waitFor('unbound', async () => (await dig('glbp', 'NS')).includes('ns.glbp.'));
-  return dig;
-}
 
 consumerTest('unbound resolves a mixed pool; it and dnsmasq skip an agent that withholds it', { patch(config, i) {
   config.dns = { listen: '0.0.0.0:5300' };
