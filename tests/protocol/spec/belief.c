@@ -1,9 +1,9 @@
-/* Belief (rules T1 to T9). */
+/* Replay protection, duplicate names and implausible values (rules T1 to T9). */
 #include <string.h>
 
 #include "rig.h"
 
-/* Says its next hello under a number that was used or left out. */
+/* Delivers a hello with the given seq, without advancing the peer's own. */
 static enum glbp_reject say_as(struct peer *peer, uint64_t seq)
 {
     uint64_t next = peer->msg.seq;
@@ -18,7 +18,7 @@ START_TEST(t1_a_datagram_counts_once)
     a.msg.seq = 100;
     ck_assert_int_eq(say(&a), GLBP_ACCEPTED);
     ck_assert_int_eq(say_as(&a, 100), GLBP_REJECT_REPLAY);
-    ck_assert_int_eq(say_as(&a, 90), GLBP_ACCEPTED); /* it was overtaken */
+    ck_assert_int_eq(say_as(&a, 90), GLBP_ACCEPTED); /* reordered */
     ck_assert_int_eq(say_as(&a, 90), GLBP_REJECT_REPLAY);
     ck_assert_int_eq(say_as(&a, 37), GLBP_ACCEPTED); /* 63 before the latest */
     ck_assert_int_eq(say_as(&a, 36), GLBP_REJECT_REPLAY);
@@ -38,7 +38,7 @@ START_TEST(t1_a_hello_that_was_overtaken_says_nothing)
     struct glbp_member_view view;
     ck_assert(view_of("a", &view));
     ck_assert_uint_eq(view.report.priority, 100);
-    ck_assert_uint_eq(view.age_ms, HOLD / 2); /* and proves no life */
+    ck_assert_uint_eq(view.age_ms, HOLD / 2); /* nor is it proof of life */
 }
 END_TEST
 
@@ -80,7 +80,7 @@ START_TEST(t3_a_signed_stranger_is_believed_once_it_is_proved)
     ck_assert_int_eq(say(&a), GLBP_REJECT_UNPROVEN);
     ck_assert(!is_alive("a"));
     wait_ms(10);
-    ck_assert_uint_ge(rig.hellos, 1); /* so that it can prove itself */
+    ck_assert_uint_ge(rig.hellos, 1); /* the peer needs a recent seq to prove itself */
     ck_assert(doubts(&a) && !lists(&a));
     a.doubts_m = _i == 0;
     a.hears_m = _i == 1;
@@ -88,7 +88,7 @@ START_TEST(t3_a_signed_stranger_is_believed_once_it_is_proved)
     a.doubts_m = a.hears_m = false;
     ck_assert_int_eq(say(&a), GLBP_ACCEPTED);
     wait_ms(HOLD);
-    ck_assert_int_eq(say(&a), GLBP_REJECT_UNPROVEN); /* it was lost */
+    ck_assert_int_eq(say(&a), GLBP_REJECT_UNPROVEN); /* a lost member must prove itself again */
 }
 END_TEST
 
@@ -103,7 +103,7 @@ START_TEST(t3_only_a_seq_of_the_last_two_holds_proves)
     a.msg.heard[0].seq = rig.hello.seq + 1000; /* not sent yet */
     ck_assert_int_eq(say(&a), GLBP_REJECT_UNPROVEN);
     a.msg.heard[0].seq = rig.hello.seq;
-    a.msg.heard[0].id = glbp_node_id("m", 99); /* of an earlier life */
+    a.msg.heard[0].id = glbp_node_id("m", 99); /* an earlier incarnation of m */
     ck_assert_int_eq(say(&a), GLBP_REJECT_UNPROVEN);
     a.msg.heard[0].id = glbp_node_id("m", 100);
     ck_assert_int_eq(say(&a), GLBP_ACCEPTED);
@@ -120,7 +120,8 @@ START_TEST(t3_a_believed_member_vouches)
     hears(&a, &b, 0);
     b.msg.seq -= 5;
     (void)say(&a);
-    ck_assert_int_eq(say(&b), GLBP_REJECT_UNPROVEN); /* older than what a heard */
+    /* Older than the seq that peer a vouched for. */
+    ck_assert_int_eq(say(&b), GLBP_REJECT_UNPROVEN);
     b.msg.seq += 5;
     ck_assert_int_eq(say(&b), GLBP_ACCEPTED);
 }
@@ -131,7 +132,7 @@ START_TEST(t4_unsigned_from_an_unknown_address_is_refused)
     rig.is_foreign = true;
     ck_assert_int_eq(say(&a), GLBP_REJECT_SOURCE);
     rig.is_foreign = false;
-    a = peer_of("a", 99); /* which is where all datagrams come from */
+    a = peer_of("a", 99); /* the fixture delivers every datagram from 10.0.0.99 */
     lead_with(&a);
     rig.is_foreign = true;
     ck_assert_int_eq(say(&a), GLBP_ACCEPTED);
@@ -155,7 +156,7 @@ END_TEST
 START_TEST(t5_forgotten_names_raise_the_floor)
 {
     struct peer first = peer_of("xaa", 1);
-    for (unsigned i = 0; i < 34; i++) { /* 4 x max_members are remembered */
+    for (unsigned i = 0; i < 34; i++) { /* two more than the 4 x max_members that fit */
         struct peer peer = peer_of((char[]){'x', (char)('a' + i / 26), (char)('a' + i % 26), 0}, 1);
         peer.msg.incarnation = 1000 + i;
         ck_assert_int_eq(say(&peer), GLBP_ACCEPTED);
@@ -184,7 +185,7 @@ START_TEST(t6_a_refused_sender_is_told_the_incarnation_known)
     for (int i = 0; i < 50; i++)
         (void)say(&a);
     wait_ms(100);
-    ck_assert_uint_le(rig.hellos, 1); /* a recording must not make m talk */
+    ck_assert_uint_le(rig.hellos, 1); /* replays must not trigger more hellos */
 }
 END_TEST
 
@@ -208,7 +209,7 @@ START_TEST(t7_the_younger_of_two_with_one_name_takes_no_part)
     other.hears_m = false;
     (void)say(&other);
     wait_ms(0);
-    ck_assert_int_eq(state(), GLBP_LISTEN); /* one may be a late one */
+    ck_assert_int_eq(state(), GLBP_LISTEN); /* a single hello may just be delayed */
     wait_with(3 * HELLO, &other);
     ck_assert_int_eq(state() == GLBP_INITIAL, _i == 0);
     ck_assert_uint_eq(rig.seen[GLBP_EV_DUPLICATE], _i == 0);
@@ -247,7 +248,7 @@ END_TEST
 
 START_TEST(t8_a_seq_that_was_never_sent_makes_a_new_incarnation)
 {
-    struct peer other = peer_of("m", 7); /* from the same image */
+    struct peer other = peer_of("m", 7); /* cloned from the same disk image */
     if (_i == 0) {
         other.msg.incarnation = 100;
         other.msg.seq = rig.hello.seq + 50;

@@ -1,4 +1,4 @@
-/* Claims (rules C1 to C5, C9, C10). */
+/* Claims to leadership (rules C1 to C5, C9, C10). */
 #include <string.h>
 
 #include "rig.h"
@@ -9,7 +9,7 @@ START_TEST(c1_a_claim_says_since_when_and_how_many_follow)
     uint64_t since = rig.hello.follows.since;
     ck_assert_uint_ge(since, WALL);
     ck_assert_uint_eq(rig.hello.follows.followers, 2);
-    b.follows_m = false; /* names nobody, which is no other one */
+    b.follows_m = false; /* b names no leader, so it still counts */
     wait_with(2 * HELLO, &a, &b);
     ck_assert_uint_eq(rig.hello.follows.followers, 2);
     leads(&c, WALL, 0);
@@ -27,7 +27,7 @@ START_TEST(c1_a_member_that_comes_counts_after_a_hello)
     lead_with(&a);
     b.follows_m = true;
     (void)say(&b);
-    (void)say(&b); /* with its second hello it is a member */
+    (void)say(&b); /* the second hello puts it in the table */
     wait_with(HELLO - 50, &a, &b);
     ck_assert_uint_eq(rig.hello.follows.followers, 1);
     wait_with(2 * HELLO, &a, &b);
@@ -37,7 +37,7 @@ END_TEST
 
 START_TEST(c2_a_claim_is_followed_and_repeated_over_others)
 {
-    leads(&c, WALL - 5, 3); /* which m never hears */
+    leads(&c, WALL - 5, 3); /* m never hears c directly */
     c.msg.seq = 8;
     follows(&b, &c);
     b.msg.follows.age_ms = 100;
@@ -61,7 +61,7 @@ START_TEST(c2_the_latest_word_of_an_avg_counts)
     (void)say(&a);
     (void)say(&c);
     follows(&b, &c);
-    b.msg.follows.followers = 9; /* what c said earlier */
+    b.msg.follows.followers = 9; /* an earlier announcement of c */
     b.msg.follows.seq = c.msg.seq - 2;
     (void)say(&b);
     ck_assert_str_eq(avg(), "a");
@@ -75,7 +75,7 @@ START_TEST(c2_a_word_is_remembered_for_a_hold_only)
 {
     leads(&c, WALL, 1);
     follows(&b, &c);
-    b.msg.follows.incarnation = GLBP_UINT53_MAX; /* which c never said */
+    b.msg.follows.incarnation = GLBP_UINT53_MAX; /* a bogus value that c never sent */
     (void)say(&b);
     wait_ms(HOLD - 1);
     (void)say(&c);
@@ -111,7 +111,7 @@ START_TEST(c3_without_neighbours_any_claim_counts)
 }
 END_TEST
 
-/* Both lead; a has the greater claim, though c is better in all that counts less. */
+/* Pairs of rival claims. In each row, peer a wins by the next criterion of rule C4. */
 static const struct {
     bool a_signs, c_signs;
     uint32_t a_followers, c_followers;
@@ -149,7 +149,7 @@ END_TEST
 START_TEST(c4_more_followers_win)
 {
     lead_with(&b);
-    leads(&a, WALL, 0); /* for longer */
+    leads(&a, WALL, 0); /* has led for longer than m */
     (void)say(&a);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
     leads(&a, WALL + 99999, 2);
@@ -167,7 +167,7 @@ START_TEST(c4_a_node_that_met_no_other_has_led_for_no_time)
     (void)say(&c);
     ck_assert_int_eq(state(), GLBP_LISTEN);
     restart();
-    (void)say(&b); /* it met b */
+    (void)say(&b); /* this time m meets a node before it claims */
     wait_ms(3 * HELLO);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
     (void)say(&c);
@@ -191,7 +191,7 @@ START_TEST(c5_no_circle_of_followers_keeps_a_dead_avg)
 {
     leads(&a, WALL, 1);
     follows(&b, &a);
-    for (uint32_t i = 0; i < 8; i++) { /* b knows no better, and says how old it is */
+    for (uint32_t i = 0; i < 8; i++) { /* b keeps repeating the same, ageing announcement */
         b.msg.follows.age_ms = 300 + i * HELLO;
         wait_with(HELLO, &b);
         ck_assert_int_eq(strcmp(avg(), "a") == 0, i < 2);
@@ -209,13 +209,13 @@ START_TEST(c5_a_claim_ends_when_its_avg_says_so)
         a.msg.report.state = GLBP_LISTEN;
         (void)say(&a);
     } else if (_i == 1) {
-        a.hears_m = false; /* and lists nobody else */
+        a.hears_m = false; /* so it hears nobody */
         (void)say(&a);
     } else {
         (void)say_goodbye(&a);
     }
     ck_assert_str_eq(avg(), "");
-    follows(&b, &a); /* has not heard of it yet */
+    follows(&b, &a); /* b still repeats the old claim */
     b.msg.follows.seq = a.msg.seq - 2;
     (void)say(&b);
     ck_assert_str_eq(avg(), "");
@@ -250,7 +250,7 @@ START_TEST(c9_an_avg_goes_above_the_term_of_a_follower)
 }
 END_TEST
 
-/* a claimed the term of the table that m holds, of z: m could apply none of a's. */
+/* Peer a leads with the same term as z, whose table m has. All its tables would look older. */
 START_TEST(c9_a_follower_with_a_table_of_the_same_term_reports_a_greater_one)
 {
     struct glbp_table table = table_of("z", WALL, 7, 2);
@@ -291,7 +291,7 @@ END_TEST
 START_TEST(c10_another_one_is_asked_when_the_first_does_not_answer)
 {
     bool asked = false;
-    rig.config.hello_ms = 1000; /* so that b says nothing meanwhile */
+    rig.config.hello_ms = 1000; /* keeps m's regular hellos out of the 500 ms of the fetch */
     rig.config.hold_ms = 3000;
     restart();
     b.msg.report.stamp = c.msg.report.stamp = table_of("z", WALL, 7, 0).stamp;

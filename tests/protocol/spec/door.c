@@ -1,10 +1,10 @@
-/* The promises of proto/core.h to its callers. */
+/* The contract of proto/core.h with its callers. */
 #include <stdlib.h>
 #include <string.h>
 
 #include "rig.h"
 
-/* One value out of its range each. */
+/* Makes one setting invalid; `which` selects it. */
 static void spoil(struct glbp_group_config *config, int which)
 {
     struct {

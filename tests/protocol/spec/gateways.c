@@ -1,4 +1,4 @@
-/* One gateway: its agent, its url and its weight (rules G3 to G5, G9, G10 and G12). */
+/* One gateway: its agent, its URL and its weight (rules G3 to G5, G9, G10 and G12). */
 #include <string.h>
 
 #include "rig.h"
@@ -10,7 +10,7 @@ START_TEST(g3_the_word_of_an_agent_counts_more_than_its_url)
     answer("b", GLBP_PROBE_REFUSED, 0);
     ck_assert_int_eq(state_of("b"), GLBP_GATEWAY_ACTIVE);
     b.msg.report.weight = 30;
-    (void)say_relay(&c, &b, 0); /* c is no member yet, and b says it through others */
+    (void)say_relay(&c, &b, 0); /* ignored, because c is not a member yet */
     (void)say(&c);
     ck_assert_uint_eq(weight_of("b"), 100);
     (void)say_relay(&c, &b, 0);
@@ -35,7 +35,7 @@ START_TEST(g3_commands_are_kept_over_a_restart)
 }
 END_TEST
 
-/* b is silent, ended, or began anew and has no verdict yet. */
+/* Stops b's reports: 0 loses its agent, 1 shuts it down, 2 restarts it without check results. */
 static void fall_silent(int how)
 {
     if (how == 0) {
@@ -49,7 +49,7 @@ static void fall_silent(int how)
         b.msg.report.weight = 0;
         (void)say(&b);
     }
-    wait_ms(0); /* its url is asked */
+    wait_ms(0); /* starts a probe */
     ck_assert_str_eq(rig.probe.node, "b");
 }
 
@@ -73,7 +73,7 @@ START_TEST(g4_the_own_last_word_stays_in_force_over_a_restart)
     table.gateways = kept;
     rig.identity.table = &table;
     restart_bare();
-    set_health(0, 1); /* a check has no verdict yet */
+    set_health(0, 1); /* one check has no result yet */
     set_link(GLBP_LINK_UP);
     wait_ms(3 * HELLO);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
@@ -97,7 +97,7 @@ END_TEST
 static const struct {
     enum glbp_probe_result result;
     uint32_t status;
-    int times; /* until it does not serve */
+    int times; /* probes with this result that take the gateway down */
 } answers[] = {
     {GLBP_PROBE_REFUSED, 0, 1},    {GLBP_PROBE_FAILED, 0, 2},     {GLBP_PROBE_ANSWERED, 502, 1},
     {GLBP_PROBE_ANSWERED, 503, 1}, {GLBP_PROBE_ANSWERED, 504, 1}, {GLBP_PROBE_ANSWERED, 404, 2},
@@ -109,7 +109,7 @@ START_TEST(g4_a_silent_agents_gateway_serves_while_its_url_answers_as_before)
     fall_silent(1);
     for (int times = 1; times <= answers[_i].times; times++) {
         ck_assert_int_eq(state_of("b"), GLBP_GATEWAY_SUSPECT);
-        answer("b", GLBP_PROBE_NONE, 0); /* which is no answer */
+        answer("b", GLBP_PROBE_NONE, 0); /* must not count as a failure */
         answer("b", answers[_i].result, answers[_i].status);
     }
     ck_assert_int_eq(state_of("b"), GLBP_GATEWAY_DOWN);
@@ -118,7 +118,7 @@ START_TEST(g4_a_silent_agents_gateway_serves_while_its_url_answers_as_before)
 }
 END_TEST
 
-/* A host that boots may answer before it is ready. */
+/* A booting host may respond before it is ready. */
 START_TEST(g4_after_a_failure_a_new_agent_has_to_speak_for_its_gateway)
 {
     lead_with(&b);
@@ -167,7 +167,7 @@ END_TEST
 
 START_TEST(g5_a_url_that_answered_lately_counts_before_its_agent_is_lost)
 {
-    if (_i == 2) { /* not even since the host began */
+    if (_i == 2) { /* no response yet, on a host that booted a second ago */
         rig.now.mono_ms = 1000;
         restart();
     }
@@ -175,9 +175,9 @@ START_TEST(g5_a_url_that_answered_lately_counts_before_its_agent_is_lost)
     join(&b);
     if (_i == 0 || _i == 3)
         answer("b", GLBP_PROBE_ANSWERED, 200);
-    if (_i == 3) /* too long ago */
+    if (_i == 3) /* the response is too old */
         wait_with(2 * 60000, &b, &c);
-    wait_with(HOLD / 2, &c); /* two questions to b are unanswered */
+    wait_with(HOLD / 2, &c); /* b misses two queries */
     ck_assert_int_eq(state_of("b"), GLBP_GATEWAY_ACTIVE);
     answer("b", GLBP_PROBE_REFUSED, 0);
     ck_assert_int_eq(state_of("b"), _i == 0 ? GLBP_GATEWAY_DOWN : GLBP_GATEWAY_ACTIVE);

@@ -1,4 +1,4 @@
-/* Which key signs (rules T4 and T10). */
+/* The choice of signing key (rules T4 and T10). */
 #include <stdlib.h>
 #include <string.h>
 
@@ -35,7 +35,7 @@ START_TEST(t4_a_signer_may_stop_while_another_has_no_key)
     say_with_key(&a, 1);
     rig.is_signed = false;
     say_with_key(&b, 0);
-    ck_assert_int_eq(say(&a), GLBP_ACCEPTED); /* it heard of b, too */
+    ck_assert_int_eq(say(&a), GLBP_ACCEPTED); /* peer a has stopped signing because of b */
 }
 END_TEST
 
@@ -84,9 +84,9 @@ START_TEST(t10_a_silent_node_of_the_table_counts)
     lead_with(&a, &b);
     a.msg.report.key = 3;
     wait_with(2 * HOLD, &a);
-    ck_assert_uint_eq(glbp_group_newest_key(rig.group), 0); /* b never said that it has one */
+    ck_assert_uint_eq(glbp_group_newest_key(rig.group), 0); /* b never advertised its key */
     wait_ms(2 * HOLD);
-    ck_assert_uint_eq(glbp_group_newest_key(rig.group), GLBP_KEY_ANY); /* nobody is left */
+    ck_assert_uint_eq(glbp_group_newest_key(rig.group), GLBP_KEY_ANY); /* no other node is alive */
 }
 END_TEST
 
@@ -134,7 +134,7 @@ START_TEST(t10_the_first_key_may_come_a_second_time)
 {
     say_with_key(&a, 1);
     wait_with(2 * HOLD, &a);
-    say_with_key(&a, 0); /* taken back, since this node never had one */
+    say_with_key(&a, 0); /* the first rollout is reverted before it reaches m */
     set_key(1);
     ck_assert_uint_eq(glbp_group_newest_key(rig.group), 0);
 }

@@ -1,4 +1,4 @@
-/* Liveness (rules L1 to L7). */
+/* Failure detection (rules L1 to L7). */
 #include <string.h>
 
 #include "rig.h"
@@ -50,7 +50,7 @@ START_TEST(l1_a_hello_follows_only_from_all_that_came)
     a.msg.ask_n = 1;
     (void)say(&a);
     (void)say(&b);
-    ck_assert_uint_eq(rig.hellos, 0); /* more may wait in the socket */
+    ck_assert_uint_eq(rig.hellos, 0); /* more datagrams may be pending */
     wait_ms(0);
     ck_assert_uint_eq(rig.hellos, 1);
     ck_assert(lists(&a) && lists(&b));
@@ -62,7 +62,7 @@ START_TEST(l2_any_fresh_datagram_proves_its_sender_alive)
     struct glbp_table table = table_of("z", WALL, 1, 1);
     (void)say(&a);
     wait_ms(HOLD - 1);
-    say_table(&a, &table); /* of nobody followed */
+    say_table(&a, &table); /* not from a leader, so it is not applied */
     wait_ms(HOLD - 1);
     ck_assert(is_alive("a"));
     wait_ms(1);
@@ -75,7 +75,7 @@ START_TEST(l2_one_that_others_hear_lives_as_of_then)
     (void)say(&a);
     (void)say(&b);
     wait_ms(HOLD - 100);
-    b.msg.seq += 5; /* said since, and not heard by m */
+    b.msg.seq += 5; /* datagrams that m missed */
     hears(&a, &b, 300);
     (void)say(&a);
     wait_ms(HOLD - 301);
@@ -90,7 +90,7 @@ START_TEST(l2_an_old_word_proves_nothing)
     (void)say(&a);
     (void)say(&b);
     wait_ms(HOLD - 100);
-    hears(&a, &b, 0); /* what m heard itself */
+    hears(&a, &b, 0); /* a seq that m already has */
     (void)say(&a);
     wait_ms(100);
     ck_assert(!is_alive("b"));
@@ -104,7 +104,7 @@ START_TEST(l3_a_silent_member_is_asked_six_times)
     (void)say(&a);
     for (uint64_t ms = 1; ms < 3 * HOLD; ms++) {
         size_t before = rig.hellos;
-        if (ms % HELLO == 0) { /* b hears it, so that it is not lost */
+        if (ms % HELLO == 0) { /* b hears peer a, which keeps it alive */
             a.msg.seq++;
             hears(&b, &a, 0);
             (void)say(&b);
@@ -121,7 +121,7 @@ START_TEST(l3_a_silent_member_is_asked_six_times)
 }
 END_TEST
 
-/* a and b fall silent at once; groups that differ by their seed do not ask at the same time. */
+/* Groups with different seeds query the same silent member at different times. */
 START_TEST(l3_not_all_ask_at_the_same_time)
 {
     uint64_t first_ms = 0;
@@ -199,7 +199,7 @@ START_TEST(l5_a_node_that_begins_to_listen_asks_everybody)
 }
 END_TEST
 
-/* How long it takes to answer a newcomer, at most, among 30 members. */
+/* The longest that m takes to respond to a solicitation, with 30 other members. */
 static uint64_t slowest_answer_ms(void)
 {
     uint64_t most_ms = 0;
@@ -225,7 +225,7 @@ START_TEST(l5_avg_and_standby_answer_at_once)
 {
     rig.config.max_members = 40;
     restart();
-    a.msg.report.hold_ms = 4 * HOLD; /* long enough for all of this */
+    a.msg.report.hold_ms = 4 * HOLD; /* outlasts the test */
     if (_i == 0)
         wait_ms(5 * HELLO);
     else if (_i == 1)
@@ -258,7 +258,7 @@ START_TEST(l6_a_node_that_stood_still_listens_first)
     ck_assert_int_eq(state(), GLBP_ACTIVE);
     wait_ms(0);
     stall(HOLD + 1);
-    (void)say(&a); /* the first of what waited in the socket */
+    (void)say(&a); /* the first datagram of the backlog */
     ck_assert_int_eq(state(), GLBP_LISTEN);
     ck_assert_uint_eq(rig.seen[GLBP_EV_STALL], 1);
     wait_ms(0);
@@ -271,7 +271,7 @@ START_TEST(l6_others_have_two_hellos_to_be_heard)
     (void)say(&a);
     (void)say(&b);
     stall(10 * HOLD);
-    (void)say(&a); /* said at any time since */
+    (void)say(&a); /* could have been sent at any time during the stall */
     (void)say(&b);
     wait_ms(HELLO);
     ck_assert(is_alive("a") && is_alive("b"));
@@ -310,13 +310,13 @@ START_TEST(l7_neighbours_hear_each_other)
     ck_assert(is_neighbour("a"));
     a.hears_m = false;
     wait_with(HOLD + HELLO, &a);
-    ck_assert(is_neighbour("a")); /* its next lists might have told more */
+    ck_assert(is_neighbour("a")); /* its list might span several hellos */
     wait_with(3 * HELLO, &a);
     ck_assert(!is_neighbour("a"));
     a.hears_m = true;
     (void)say(&a);
     ck_assert(is_neighbour("a"));
-    for (int i = 0; i < 5; i++) { /* b hears a, m no more */
+    for (int i = 0; i < 5; i++) { /* only b still hears peer a */
         a.msg.seq++;
         hears(&b, &a, 0);
         wait_with(HELLO, &b);
@@ -348,7 +348,7 @@ START_TEST(l7_in_a_large_group_lists_take_turns)
     (void)say(&peers[0]);
     peers[0].hears_m = false;
     wait_with(HOLD + 3 * HELLO, &peers[0]);
-    ck_assert(is_neighbour("aa")); /* 91 members: one list in four names all of them */
+    ck_assert(is_neighbour("aa")); /* with 91 members, a list may take four hellos */
     wait_with(4 * HELLO, &peers[0]);
     ck_assert(!is_neighbour("aa"));
 }

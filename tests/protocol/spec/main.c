@@ -1,3 +1,4 @@
+/* spec-protocol: runs the tests of the rules in docs/protocol.md. */
 #include <stdlib.h>
 
 #include "rig.h"

@@ -1,4 +1,4 @@
-/* The pool: numbers, shares and ends (rules G1, G2, G6 to G8, G11 and G13). */
+/* The pool: slots, weights and removal of entries (rules G1, G2, G6 to G8, G11 and G13). */
 #include <string.h>
 
 #include "rig.h"
@@ -28,7 +28,7 @@ START_TEST(g1_one_hello_alone_changes_no_table)
 {
     lead_with(&b);
     uint64_t version = held()->stamp.version;
-    struct peer stranger = peer_of("z", 2); /* at the url of b */
+    struct peer stranger = peer_of("z", 2); /* has the same URL as b */
     (void)say(&stranger);
     ck_assert_uint_eq(held()->stamp.version, version);
     wait_with(3 * HOLD, &b);
@@ -38,7 +38,7 @@ END_TEST
 
 START_TEST(g1_the_second_hello_of_a_new_process_counts)
 {
-    a.msg.seq = rig.hello.seq; /* m said one hello so far */
+    a.msg.seq = rig.hello.seq; /* the seq of a real process's first hello */
     lead_with(&b);
     join(&a);
     ck_assert_uint_ne(slot_of("a"), 0);
@@ -111,7 +111,7 @@ START_TEST(g7_an_entry_ends_after_its_timeout_while_others_serve)
     restart();
     lead_with(&a, &b);
     (void)say_goodbye(&b);
-    if (_i == 1) /* then one serves with an agent, and one without */
+    if (_i == 1) /* leaves one gateway in rotation with an agent, and one without */
         a.msg.report.flags = 0;
     wait_with(4999, &a);
     ck_assert_uint_ne(slot_of("b"), 0);
@@ -128,12 +128,12 @@ START_TEST(g7_a_new_avg_counts_anew)
     join(&b);
     struct glbp_table table = table_of("a", WALL + 1, 3, 3);
     (void)strcpy(table.gateways[0].node, "a");
-    (void)strcpy(table.gateways[1].node, "b"); /* whom only a hears */
+    (void)strcpy(table.gateways[1].node, "b"); /* only peer a hears b */
     (void)strcpy(table.gateways[2].node, "m");
     say_table(&a, &table);
     join(&c);
     wait_with(6000, &a, &c);
-    a.msg.report.flags = 0; /* does not serve, as b is the only one without an agent */
+    a.msg.report.flags = 0; /* so that b is the only agentless gateway in rotation */
     (void)say(&a);
     (void)say_goodbye(&a);
     wait_with(4999, &c);
@@ -161,7 +161,7 @@ START_TEST(g7_one_that_left_for_good_ends_unless_it_is_the_last)
 {
     lead_with(&b);
     if (_i == 1)
-        set_health(100, 0); /* m does not serve */
+        set_health(100, 0); /* m's gateway is unhealthy */
     b.msg.report.flags |= GLBP_FLAG_LEAVES;
     (void)say_goodbye(&b);
     ck_assert_uint_eq(slot_of("b") != 0, _i == 1);
@@ -181,14 +181,14 @@ static int forget_node(const char *node)
 START_TEST(g7_the_avg_forgets_a_node_on_command)
 {
     lead_with(&b, &c);
-    ck_assert_int_eq(forget_node("b"), GLBP_E_REFUSED); /* it lives */
+    ck_assert_int_eq(forget_node("b"), GLBP_E_REFUSED); /* its agent is alive */
     wait_with(2 * HOLD, &c);
     ck_assert_uint_ne(slot_of("b"), 0);
     ck_assert_int_eq(forget_node("b"), 0);
     ck_assert_uint_eq(slot_of("b"), 0);
-    wait_with(HOLD, &b, &c); /* it comes back, … */
+    wait_with(HOLD, &b, &c); /* b returns */
     ck_assert_uint_ne(slot_of("b"), 0);
-    wait_with(2 * HOLD, &c); /* … and is silent again, as any other */
+    wait_with(2 * HOLD, &c); /* lost again; the earlier command no longer applies */
     ck_assert_uint_ne(slot_of("b"), 0);
 }
 END_TEST
@@ -239,7 +239,7 @@ START_TEST(g11_a_table_is_the_minoritys_while_most_agents_are_lost)
 {
     lead_with(&a, &b, &c);
     wait_with(HOLD, &a);
-    ck_assert(held()->head.flags & GLBP_HEAD_MAJORITY); /* two of four */
+    ck_assert(held()->head.flags & GLBP_HEAD_MAJORITY); /* two of four are lost */
     wait_ms(HOLD);
     ck_assert(!(held()->head.flags & GLBP_HEAD_MAJORITY));
     (void)say(&c);
@@ -251,7 +251,7 @@ START_TEST(g11_agents_that_said_goodbye_do_not_count)
 {
     struct peer d = peer_of("d", 4), e = peer_of("e", 5);
     lead_with(&a, &b, &c, &d, &e);
-    wait_with(HOLD, &a, &b, &c, &d, &e); /* until then nobody is counted */
+    wait_with(HOLD, &a, &b, &c, &d, &e); /* a new leader waits for one hold */
     (void)say_goodbye(&a);
     (void)say_goodbye(&b);
     (void)say_goodbye(&c);

@@ -1,3 +1,4 @@
+/* Drives the group under test, records its outputs, and builds the peers' datagrams. */
 #include "rig.h"
 
 #include <stdio.h>
@@ -114,7 +115,7 @@ void restart(void)
     restart_bare();
     set_health(0, 0);
     set_link(GLBP_LINK_UP);
-    wait_ms(0); /* the first hello is out, so that a peer can have heard m */
+    wait_ms(0); /* sends the first hello, so that peers can list m as heard */
 }
 
 static void set_up(void)
@@ -222,7 +223,7 @@ enum glbp_reject hear(const uint8_t *payload, size_t len)
     return rig.out.reject;
 }
 
-/* Its hello as of now: it names m, and itself if it leads. */
+/* Builds the peer's next hello, with current references to m and to its own claim. */
 static struct glbp_message next_hello(struct peer *peer)
 {
     struct glbp_message msg = peer->msg;
@@ -377,7 +378,7 @@ void wait_hello(void)
     }
 }
 
-/* ---- beginnings ---- */
+/* ---- starting situations ---- */
 
 void lead_followed(struct peer **peers)
 {
@@ -407,7 +408,7 @@ void stand_by(struct peer *avg)
     forget();
 }
 
-/* ---- looking ---- */
+/* ---- inspecting the group ---- */
 
 void forget(void)
 {

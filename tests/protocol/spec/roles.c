@@ -1,4 +1,4 @@
-/* How the role passes on (rules C6 to C8). */
+/* Election, the choice of standby, and handover (rules C6 to C8). */
 #include <string.h>
 
 #include "rig.h"
@@ -30,7 +30,7 @@ START_TEST(c6_others_listen_and_speak_first)
 }
 END_TEST
 
-/* b in Speak beside m, 10.0.0.20 with priority 100. */
+/* Rivals in Speak, and whether m (10.0.0.20, priority 100) waits for them. */
 static const struct {
     bool drains, m_drains, hears_m;
     uint32_t priority;
@@ -70,12 +70,12 @@ START_TEST(c7_preempting_then_priority_then_named_then_rank)
     restart();
     b.msg.report.flags |= GLBP_FLAG_DRAINING;
     lead_with(&b);
-    ck_assert_str_eq(standby(), "b"); /* for want of another */
+    ck_assert_str_eq(standby(), "b"); /* draining, but the only candidate */
     c.follows_m = true;
     wait_with(HELLO, &b, &c);
     ck_assert_str_eq(standby(), "c");
     b.msg.report.flags &= ~GLBP_FLAG_DRAINING;
-    a = peer_of(_i == 0 ? "a" : "z", 30); /* ranks higher, but c is named */
+    a = peer_of(_i == 0 ? "a" : "z", 30); /* ranks higher, but c is already the standby */
     a.follows_m = true;
     wait_with(HELLO, &a, &b, &c);
     ck_assert_str_eq(standby(), "c");
@@ -102,7 +102,7 @@ START_TEST(c7_only_a_neighbour_that_follows_stands_by)
 }
 END_TEST
 
-/* m leads, and b stands by. */
+/* Makes m the leader, with b ready as its standby. */
 static void lead_with_standby(void)
 {
     lead_with(&b);
@@ -120,7 +120,8 @@ START_TEST(c8_an_avg_hands_over_when_it_drains_on_command_or_preempted)
         ck_assert_int_eq(command(_i == 0 ? GLBP_CMD_DRAIN : GLBP_CMD_RESIGN, 0), 0);
     b.msg.report.flags |= _i == 2 ? GLBP_FLAG_PREEMPT : 0;
     (void)say(&b);
-    ck_assert_int_eq(state(), _i == 2 ? GLBP_ACTIVE : GLBP_LISTEN); /* of equal priority */
+    /* Preempting needs a higher priority, and b's is still equal. */
+    ck_assert_int_eq(state(), _i == 2 ? GLBP_ACTIVE : GLBP_LISTEN);
     b.msg.report.priority = 101;
     (void)say(&b);
     ck_assert_int_eq(state(), GLBP_LISTEN);

@@ -1,4 +1,4 @@
-/* The table of states: docs/protocol.md, "Who leads", and docs/protocol.md, which has its rows. */
+/* The election state machine, and its table under "Leader election" in docs/protocol.md. */
 #include <stdio.h>
 #include <string.h>
 
@@ -25,7 +25,7 @@ START_TEST(the_one_that_the_avg_names_stands_by)
     ck_assert_int_eq(state(), _i == 0 ? GLBP_LISTEN : GLBP_SPEAK);
     struct glbp_table table = table_of("a", WALL, 1, 1);
     (void)say(&a);
-    say_table(&a, &table); /* which overtakes the claim */
+    say_table(&a, &table); /* the table arrives before the claim */
     leads(&a, WALL, 1);
     (void)say(&a);
     wait_ms(20);
@@ -69,7 +69,7 @@ START_TEST(every_state_and_trigger_is_decided)
 }
 END_TEST
 
-/* One row as it stands in docs/protocol.md. */
+/* Formats a transition as a row of the table in docs/protocol.md. */
 static void draw_row(const struct glbp_election_row *row, char *ret, size_t cap)
 {
     static const char *const triggers[GLBP_TRIGGERS] = {"", "stall", "resign", "shutdown"};

@@ -1,4 +1,4 @@
-/* How tables travel (rules R1 to R6). */
+/* Table replication (rules R1 to R6). */
 #include <string.h>
 
 #include "rig.h"
@@ -58,7 +58,7 @@ START_TEST(r2_an_avg_repeats_its_table_while_a_follower_is_behind)
     set_health(100, 0);
     uint64_t begin_ms = rig.now.mono_ms;
     ck_assert_uint_eq(rig.slices, 1);
-    b.follows_m = false; /* goes on with the table that it has */
+    b.follows_m = false; /* b stops reporting m's current table */
     for (size_t i = 0; i < sizeof(at_ms) / sizeof(at_ms[0]); i++) {
         (void)say(&b);
         wait_ms(begin_ms + at_ms[i] - 1 - rig.now.mono_ms);
@@ -88,7 +88,7 @@ START_TEST(r2_nothing_is_repeated_for_one_that_follows_another)
 }
 END_TEST
 
-/* A follower that learned the new term from a slice would not know whose it is. */
+/* A follower that learned a new term from a slice would not know who leads. */
 START_TEST(r2_no_slice_goes_before_the_hello_of_its_claim)
 {
     stand_by(&a);
@@ -97,7 +97,7 @@ START_TEST(r2_no_slice_goes_before_the_hello_of_its_claim)
     (void)say_goodbye(&a);
     wait_ms(0);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
-    ck_assert_uint_eq(rig.hellos + rig.slices, 0); /* 10 ms from the last one */
+    ck_assert_uint_eq(rig.hellos + rig.slices, 0); /* hellos are at least 10 ms apart */
     wait_ms(10);
     ck_assert_str_eq(rig.hello.follows.node, "m");
     ck_assert_uint_eq(rig.slices, 1);
@@ -110,7 +110,7 @@ START_TEST(r3_a_table_is_applied_only_whole)
     size_t starts[TABLE_MAX + 1] = {0};
     size_t n = 0;
     while (starts[n] < TABLE_MAX) {
-        starts[n + 1] = say_slice(&b, &table, starts[n]); /* which nobody knows yet */
+        starts[n + 1] = say_slice(&b, &table, starts[n]); /* rejected; only finds the boundaries */
         n++;
     }
     ck_assert_uint_gt(n, 1);
@@ -119,7 +119,7 @@ START_TEST(r3_a_table_is_applied_only_whole)
     for (size_t i = n; i-- > 0;) {
         ck_assert_uint_eq(held()->stamp.term, 0);
         (void)say_slice(&a, &table, starts[i]);
-        (void)say_slice(&a, &table, starts[n - 1]); /* again */
+        (void)say_slice(&a, &table, starts[n - 1]); /* a duplicate */
     }
     ck_assert_uint_eq(held()->stamp.term, WALL);
     for (size_t i = 0; i < TABLE_MAX; i++) {
@@ -141,7 +141,7 @@ START_TEST(r3_only_a_table_of_the_avg_followed_is_applied)
     ck_assert_uint_eq(held()->stamp.term, 0);
     (void)strcpy(table.stamp.avg, "a");
     (void)say(&b);
-    say_table(&b, &table); /* of a, though b sends it */
+    say_table(&b, &table); /* the leader's table, although b sends it */
     ck_assert_uint_eq(held()->stamp.term, WALL + 9);
 }
 END_TEST
@@ -161,7 +161,7 @@ START_TEST(r3_only_a_greater_stamp_is_applied)
 }
 END_TEST
 
-/* Slices of a's earlier claim are whole when m claims; then a comes with a greater claim. */
+/* m has a complete but unapplied table of peer a when it claims. Then peer a wins the election. */
 START_TEST(r3_the_stamp_never_goes_back)
 {
     stand_by(&b);
@@ -244,7 +244,7 @@ START_TEST(r5_a_pool_is_as_fresh_as_the_last_word_of_its_avg)
     wait_ms(HOLD / 2);
     ck_assert_uint_eq(unconfirmed_ms(), HOLD / 2);
     a.msg.seq += 3;
-    follows(&b, &a); /* which heard a later one */
+    follows(&b, &a); /* b heard a later hello than m */
     b.msg.follows.age_ms = 100;
     (void)say(&b);
     ck_assert_uint_eq(unconfirmed_ms(), 100);
