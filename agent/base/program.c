@@ -1,3 +1,4 @@
+/* Spawns and supervises a child process, using a pidfd to wait with a timeout. */
 #include "agent/base/program.h"
 
 #include <errno.h>
@@ -17,12 +18,12 @@
 #define EXIT_POLL_MS 5
 
 struct output {
-    char line[GLBP_PROGRAM_TEXT_SIZE - sizeof("exit code 255: ")]; /* the first, or its beginning */
+    char line[GLBP_PROGRAM_TEXT_SIZE - sizeof("exit code 255: ")]; /* the first line, truncated */
     size_t len, total;
     bool line_ended;
 };
 
-/* ---- the start ---- */
+/* ---- starting ---- */
 
 static int spawn(char *const *argv, int out, pid_t *ret_pid)
 {
@@ -30,7 +31,7 @@ static int spawn(char *const *argv, int out, pid_t *ret_pid)
     (void)sigemptyset(&none);
     sigset_t ignored;
     (void)sigemptyset(&ignored);
-    (void)sigaddset(&ignored, SIGPIPE); /* by the agent: the program would inherit that */
+    (void)sigaddset(&ignored, SIGPIPE); /* the child would inherit the agent's SIG_IGN */
     posix_spawnattr_t attr;
     (void)posix_spawnattr_init(&attr);
     (void)posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK |
@@ -49,7 +50,7 @@ static int spawn(char *const *argv, int out, pid_t *ret_pid)
     return error;
 }
 
-/* One errno has several causes, and each wants another remedy. */
+/* Explains a failed start. The errno alone is ambiguous, and each cause has its own remedy. */
 static const char *why_not(const char *path, int error)
 {
     struct stat st;
@@ -67,7 +68,7 @@ static const char *why_not(const char *path, int error)
 
 /* ---- while it runs ---- */
 
-/* Empty lines are skipped. Control characters could reach a terminal. */
+/* Collects the first non-empty line. Control characters become spaces, to protect terminals. */
 static void take(struct output *output, const char *bytes, size_t n)
 {
     output->total += n;
@@ -79,12 +80,12 @@ static void take(struct output *output, const char *bytes, size_t n)
     }
 }
 
-/* Half a character at the end would spoil the whole text for JSON. */
+/* Trims a truncated line to a character boundary, because JSON needs valid UTF-8. */
 static void cut(struct output *output)
 {
     size_t len = output->len;
     if (len + 1 < sizeof(output->line))
-        return; /* nothing was left out */
+        return; /* not truncated */
     while (len > 0 && ((unsigned char)output->line[len - 1] & 0xc0) == 0x80)
         len--;
     if (len > 0 && (unsigned char)output->line[len - 1] >= 0xc0)
@@ -110,7 +111,10 @@ static const char *watch(pid_t pid, int process, int out, uint32_t limit_ms, str
         int timeout_ms = process >= 0 ? (int)(end_ms - now_ms) : EXIT_POLL_MS;
         if (poll(fds, 2, exited ? 0 : timeout_ms) < 0)
             continue;
-        /* What it wrote last is read before its end counts; what it started may keep `out` open. */
+        /*
+         * Drain the output before noticing the exit. Do not wait for EOF, because a grandchild may
+         * keep the pipe open.
+         */
         char bytes[4096];
         ssize_t n = fds[0].revents != 0 ? read(out, bytes, sizeof(bytes)) : 0;
         if (n > 0)
@@ -125,9 +129,9 @@ static const char *watch(pid_t pid, int process, int out, uint32_t limit_ms, str
     return "timed out";
 }
 
-/* ---- the end ---- */
+/* ---- cleanup ---- */
 
-/* The group keeps its number until the program is waited for. */
+/* Kills the group and returns the wait status. Its ID cannot be reused before waitpid(). */
 static int end(struct glbp_program *program, pid_t pid)
 {
     int status = 0;
@@ -141,8 +145,10 @@ static int end(struct glbp_program *program, pid_t pid)
     return status;
 }
 
-/* The kernel gives orphans to the main thread. A program that runs is the child of the thread that
- * started it, and is left to that. */
+/*
+ * Orphans become children of the main thread. __WNOTHREAD leaves running programs to the threads
+ * that started them.
+ */
 void glbp_program_reap(void)
 {
     while (waitpid(-1, NULL, WNOHANG | __WNOTHREAD) > 0)
