@@ -1,3 +1,4 @@
+/* Sets up a libcurl transfer and classifies its outcome. */
 #include "agent/check/request.h"
 
 #include <errno.h>
@@ -29,9 +30,9 @@ struct glbp_request {
     bool shortage;
     bool first_line;
     bool status_seen;
-    bool cut; /* at GLBP_BODY_MAX */
+    bool cut; /* the body reached GLBP_BODY_MAX */
     char *needle;
-    char *body; /* kept only to look for the needle */
+    char *body; /* stored only if there is a needle to search for */
     size_t body_len;
     size_t header_len;
     char error[CURL_ERROR_SIZE];
@@ -42,7 +43,7 @@ bool glbp_is_shortage(int error)
     return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
 }
 
-/* Whether a descriptor can be had at this moment: what failed without one says nothing. */
+/* Tests for descriptor exhaustion, which would make a failure inconclusive. */
 static bool is_out_of_descriptors(void)
 {
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -69,16 +70,16 @@ static void request_free(struct glbp_request *request)
     free(request);
 }
 
-/* ---- What curl asks while it works. ---- */
+/* ---- libcurl callbacks ---- */
 
-/* Tells a socket from a later one with the same descriptor. 0: not open. */
+/* Distinguishes a socket from a later one with the same descriptor. Returns 0 if it is closed. */
 static ino_t inode_of(int fd)
 {
     struct stat status;
     return fd >= 0 && fstat(fd, &status) == 0 ? status.st_ino : 0;
 }
 
-/* Makes the socket itself, since curl has one error code for a shortage and a refusal. */
+/* Creates the socket for libcurl, which has one error code for exhaustion and refusal. */
 static curl_socket_t open_socket(void *ctx, curlsocktype purpose, struct curl_sockaddr *addr)
 {
     struct glbp_request *request = ctx;
@@ -121,13 +122,13 @@ static size_t take_body(char *bytes, size_t size, size_t n, void *ctx)
     return 0;
 }
 
-/* ---- The end. ---- */
+/* ---- Completion ---- */
 
 static enum glbp_outcome outcome_of(const struct glbp_request *request, CURLcode code, int error)
 {
     if (code == CURLE_OK)
         return GLBP_OUTCOME_ANSWERED;
-    /* Stopped by one of the callbacks above, which had seen enough. */
+    /* The header or body callback aborted the transfer because it had read enough. */
     if (code == CURLE_WRITE_ERROR &&
         (request->cut || (request->first_line && request->status_seen)))
         return GLBP_OUTCOME_ANSWERED;
@@ -135,7 +136,7 @@ static enum glbp_outcome outcome_of(const struct glbp_request *request, CURLcode
         return GLBP_OUTCOME_SHORTAGE;
     if (code == CURLE_COULDNT_CONNECT && error == ECONNREFUSED)
         return GLBP_OUTCOME_REFUSED;
-    /* curl opens files, too (certificates), and has no code of its own for a shortage then. */
+    /* libcurl also opens certificate files, and does not report descriptor exhaustion as such. */
     return is_out_of_descriptors() ? GLBP_OUTCOME_SHORTAGE : GLBP_OUTCOME_FAILED;
 }
 
@@ -176,7 +177,7 @@ static void set_text(struct glbp_answer *answer, const struct glbp_request *requ
 
 static void finish(struct glbp_request *request, struct glbp_answer *answer)
 {
-    /* The callback may start the next one, or stop everything: this one must be gone by then. */
+    /* Free the request first, because the callback may start another or shut everything down. */
     glbp_request_cb on_done = request->on_done;
     void *ctx = request->ctx;
     request_free(request);
@@ -237,7 +238,7 @@ static void fail(struct glbp_request *request, enum glbp_outcome outcome, const 
     finish(request, &answer);
 }
 
-/* ---- The start. ---- */
+/* ---- Setup ---- */
 
 static void set_limits(CURL *easy)
 {
@@ -271,7 +272,7 @@ static void set_method(CURL *easy, const struct glbp_request_spec *spec)
 {
     switch (spec->method) {
     case GLBP_METHOD_HEAD:
-        /* Not a custom verb: curl would wait for the body that Content-Length promises. */
+        /* With a custom method, libcurl would wait for the body that Content-Length announces. */
         curl_easy_setopt(easy, CURLOPT_NOBODY, 1L);
         break;
     case GLBP_METHOD_GET:
@@ -282,7 +283,7 @@ static void set_method(CURL *easy, const struct glbp_request_spec *spec)
     }
 }
 
-/* Options that can fail: out of memory, or a value that curl refuses. */
+/* Applies `spec`. Returns UV_ENOMEM if out of memory or if libcurl rejects a value. */
 static int set_spec(struct glbp_request *request, const struct glbp_request_spec *spec)
 {
     CURL *easy = request->easy;
@@ -292,8 +293,7 @@ static int set_spec(struct glbp_request *request, const struct glbp_request_spec
         curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, 1L);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, spec->verify ? 1L : 0L);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, spec->verify ? 2L : 0L);
-    /* Without verification no list of authorities either: reading the system's takes longer than
-     * the whole probe. */
+    /* Without verification, skip the system's CA bundle: loading it takes longer than a probe. */
     if (code == CURLE_OK && (!spec->verify || spec->ca != NULL))
         code = curl_easy_setopt(easy, CURLOPT_CAINFO, spec->verify ? spec->ca : NULL);
     if (code == CURLE_OK && (!spec->verify || spec->ca != NULL))
@@ -322,7 +322,7 @@ static int connect_now(struct glbp_request *request)
 
 static const char no_name_server[] = "no result: DNS is unavailable";
 
-/* Why nobody knows whether there is such a name; NULL: there is none. */
+/* Describes why a failed lookup is inconclusive, or returns NULL if the name does not exist. */
 static const char *shortage_of(int error)
 {
     if (error == EAI_MEMORY || is_out_of_descriptors())

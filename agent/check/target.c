@@ -1,3 +1,4 @@
+/* Splits a request's URL, and formats its resolved addresses for libcurl. */
 #include "agent/check/target.h"
 
 #include <stdio.h>
@@ -9,7 +10,7 @@
 #include "agent/base/libcurl.h"
 #include "agent/base/url.h"
 
-/* Addresses that are worth a try within one check. */
+/* The most addresses that one request tries. */
 #define ADDRS_MAX 8
 
 static bool is_localhost(const char *host)
@@ -21,7 +22,7 @@ static bool is_localhost(const char *host)
     return len >= sizeof(tail) && strcasecmp(host + len - (sizeof(tail) - 1), tail) == 0;
 }
 
-/* Addresses in brackets, and localhost, for which curl has an answer, need no lookup. */
+/* Literal addresses need no lookup, and libcurl resolves localhost internally. */
 static bool needs_lookup(const struct glbp_target *target)
 {
     struct glbp_addr addr;

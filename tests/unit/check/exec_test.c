@@ -1,4 +1,4 @@
-/* exec checks: what a program may do, and what becomes of it. */
+/* Tests exec checks: exit codes, output, timeouts and the cleanup of child processes. */
 #include <errno.h>
 #include <fcntl.h>
 #include <signal.h>
@@ -52,7 +52,7 @@ static struct glbp_check_config *add_script(const char *script)
     return check;
 }
 
-/* What a script wrote to `path`; 0: nothing yet. */
+/* The PID that a script wrote to `path`, or 0 if it has not yet. */
 static pid_t read_pid(void)
 {
     FILE *file = fopen(path, "r");
@@ -65,7 +65,7 @@ static pid_t read_pid(void)
     return (pid_t)strtol(line, NULL, 10);
 }
 
-/* A zombie could still be sent a signal. */
+/* False for a zombie, for which kill() still succeeds. */
 static bool is_gone(pid_t pid)
 {
     return kill(pid, 0) != 0 && errno == ESRCH;
@@ -82,7 +82,7 @@ static const struct {
     {"echo no such thing >&2; exit 3", GLBP_VERDICT_DOWN, "exit code 3: no such thing"},
     {"printf 'a\\tb\\033[2J'", GLBP_VERDICT_UP, "exit code 0: a b [2J"},
     {"kill -SEGV $$", GLBP_VERDICT_DOWN, "terminated by signal 11"},
-    /* The agent ignores it, and its threads take no signal. */
+    /* The child must not inherit the agent's ignored and blocked signals. */
     {"kill -PIPE $$; echo alive", GLBP_VERDICT_DOWN, "terminated by signal 13"},
     {"yes", GLBP_VERDICT_DOWN, "killed: too much output"},
     {"trap '' TERM; while :; do sleep 1; done", GLBP_VERDICT_DOWN, "killed: " ENDLESS},
@@ -110,12 +110,13 @@ START_TEST(a_long_line_is_cut_between_characters)
     const char *text = rig_check("x")->text;
     size_t len = strlen(text);
     ck_assert_uint_ge(len, 100);
-    ck_assert_int_eq((unsigned char)text[len - 2] & 0xe0, 0xc0); /* the last is whole */
+    /* The last character is complete. */
+    ck_assert_int_eq((unsigned char)text[len - 2] & 0xe0, 0xc0);
 }
 END_TEST
 
 static const struct {
-    const char *content; /* of the file; NULL none */
+    const char *content; /* NULL: the file does not exist */
     mode_t mode;
     const char *text;
 } files[] = {
@@ -152,14 +153,14 @@ START_TEST(a_directory_is_no_program)
 }
 END_TEST
 
-/* Orphans become ours, as in a container, where the agent is process 1. */
+/* The test is a subreaper, so it adopts orphans as the agent does as PID 1 of a container. */
 static bool is_reaped(void)
 {
     glbp_program_reap();
     return read_pid() != 0 && is_gone(read_pid());
 }
 
-/* As `timeout` does, which is in many scripts. */
+/* Many scripts use `timeout`, which leaves the process group like this. */
 START_TEST(what_leaves_its_group_is_no_zombie)
 {
     ck_assert_int_eq(prctl(PR_SET_CHILD_SUBREAPER, 1), 0);
@@ -187,7 +188,7 @@ START_TEST(what_a_program_started_ends_with_it)
 }
 END_TEST
 
-/* By a reload, or with the agent. */
+/* Case 0 removes the check by a reload, and case 1 stops the checks. */
 START_TEST(a_program_that_nobody_wants_is_killed)
 {
     char script[128];
@@ -208,7 +209,7 @@ END_TEST
 
 START_TEST(a_program_that_cannot_be_killed_is_not_started_twice)
 {
-    add(RIG_HANGING_PATH)->timeout_ms = 100; /* the thread hangs on its way to the end */
+    add(RIG_HANGING_PATH)->timeout_ms = 100; /* the job's thread hangs in stat() */
     rig_start();
     rig_until(9000, rig_is("x", GLBP_VERDICT_DOWN));
     rig_until(9000, strstr(rig_check("x")->text, "but still running") != NULL);

@@ -1,4 +1,4 @@
-/* tcp and file checks, unix sockets, groups together, and a shortage that flips nothing. */
+/* Tests TCP and file checks, Unix sockets, combined health, resource exhaustion, rise and fall. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -42,12 +42,12 @@ START_TEST(tcp_is_up_while_somebody_accepts)
     rig_start();
     rig_until(9000, rig_is("redis", GLBP_VERDICT_UP));
     ck_assert_int_eq(strncmp(rig_check("redis")->text, "connected in ", 13), 0);
-    rig_until(9000, rig.health[0].latency_us > 0); /* no http check: this one counts */
+    rig_until(9000, rig.health[0].latency_us > 0); /* used because there is no HTTP check */
     ck_assert_uint_eq(server.requests, 0);
     server_close(&server);
     rig_until(9000, rig_is("redis", GLBP_VERDICT_DOWN));
     ck_assert_str_eq(rig_check("redis")->text, "connection refused");
-    rig_until(9000, server.open == 0); /* connections do not stay */
+    rig_until(9000, server.open == 0); /* the check closed its connections */
 }
 END_TEST
 
@@ -64,7 +64,7 @@ START_TEST(tcp_looks_a_name_up)
 }
 END_TEST
 
-/* It is silent, or says so: neither is a word about the gateway. */
+/* A lookup that hangs or fails temporarily is not the gateway's fault. */
 START_TEST(without_a_name_server_there_is_no_result)
 {
     static const char *const targets[] = {"tcp://hang.test:1", "tcp://late.test:1"};
@@ -86,7 +86,7 @@ START_TEST(http_over_a_unix_socket)
     rig_add(0, "health", GLBP_CHECK_HTTP, "http://bff/health")->unix_path = path;
     rig_start();
     rig_until(9000, rig_is("health", GLBP_VERDICT_UP));
-    ck_assert_uint_eq(rig_lookups().begun, 0); /* the host is only said, not sought */
+    ck_assert_uint_eq(rig_lookups().begun, 0); /* the URL's host is not resolved */
     server_close(&server);
     unlink(path);
     rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN));
@@ -164,7 +164,7 @@ START_TEST(no_checks_are_healthy_at_once)
 }
 END_TEST
 
-/* Leaves no descriptor to anyone; returns what the limit was. */
+/* Lowers the limit so that no descriptor can be opened. Returns the old limit. */
 static rlim_t take_descriptors_away(void)
 {
     struct rlimit limit;
@@ -200,7 +200,7 @@ START_TEST(a_lack_of_descriptors_flips_nothing)
     rig_start();
     rig_until(9000, rig_is("health", GLBP_VERDICT_UP) && rig_is("redis", GLBP_VERDICT_UP) &&
                         rig_is("program", GLBP_VERDICT_UP));
-    server_close(&server); /* libuv would for ever try to accept what came last */
+    server_close(&server); /* or libuv would retry a pending accept forever */
     rlim_t before = take_descriptors_away();
     rig_until(9000, strncmp(rig_check("health")->text, "no result", 9) == 0);
     runs = rig_runs("health");
@@ -234,7 +234,7 @@ START_TEST(a_request_that_cannot_be_watched_flips_nothing)
     rig_start();
     rig_until(9000, rig_is("health", GLBP_VERDICT_UP));
     rig_starve_watches(true);
-    server.head = NULL; /* an answer might be seen all the same, when a timer of curl's is due */
+    server.head = NULL; /* libcurl could read a response on a timer, without polling */
     rig_until(9000, strncmp(rig_check("health")->text, "no result", 9) == 0);
     runs = rig_runs("health");
     rig_until(9000, rig_runs("health") >= runs + 5);
@@ -244,7 +244,7 @@ START_TEST(a_request_that_cannot_be_watched_flips_nothing)
     rig_until(9000, rig.probes_n == 1);
     ck_assert_int_eq(rig.probes[0].result, GLBP_PROBE_NONE);
 
-    rig_starve_watches(false); /* the same silence, and now it is the server's */
+    rig_starve_watches(false); /* now the timeouts count against the server */
     rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN));
     server_close(&server);
 }
@@ -258,7 +258,7 @@ START_TEST(rise_and_fall)
     ck_assert(glbp_rise_fall_is_unsettled(&judge));
     ck_assert(!glbp_rise_fall_record(&judge, true, rise, fall));
     ck_assert(!glbp_rise_fall_record(&judge, true, rise, fall));
-    ck_assert(!glbp_rise_fall_record(&judge, false, rise, fall)); /* in a row, that is */
+    ck_assert(!glbp_rise_fall_record(&judge, false, rise, fall)); /* resets the streak */
     ck_assert(!glbp_rise_fall_record(&judge, true, rise, fall));
     ck_assert(!glbp_rise_fall_record(&judge, true, rise, fall));
     ck_assert_int_eq(judge.verdict, GLBP_VERDICT_UNKNOWN);

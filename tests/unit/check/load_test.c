@@ -1,4 +1,4 @@
-/* The load that a gateway reports: how it is read, and what it takes of the weight. */
+/* Tests the parsing of load reports, and the weight reduction that they cause. */
 #include <string.h>
 
 #include "agent/check/load.h"
@@ -13,7 +13,7 @@ static const struct {
     {"TEXT cpu_utilization=0.3", 30},
     {"TEXT application_utilization=0.625,cpu_utilization=0.3", 63},
     {"TEXT cpu_utilization=0.3, mem_utilization=0.9, application_utilization=0.8", 80},
-    {"TEXT application_utilization=0, cpu_utilization=0.3", 30}, /* 0 means that it is not known */
+    {"TEXT application_utilization=0, cpu_utilization=0.3", 30}, /* 0 means unknown */
     {"TEXT application_utilization=0", 0},
     {"TEXT cpu_utilization=1.7", 100},
     {"TEXT cpu_utilization=1e300", 100},
@@ -50,24 +50,24 @@ START_TEST(a_moment_changes_nothing_and_a_fifth_is_always_left)
 {
     struct glbp_load load = {.known = false};
     uint64_t now_ms = 1;
-    for (; now_ms < PERIOD_MS; now_ms += 1000) /* one of ten is full */
+    for (; now_ms < PERIOD_MS; now_ms += 1000) /* one sample in ten is at 100 % */
         ck_assert(!glbp_load_take(&load, now_ms == 5001 ? 100 : 50, now_ms, PERIOD_MS));
     ck_assert(!glbp_load_take(&load, 50, now_ms, PERIOD_MS));
     ck_assert_uint_eq(load.percent, 54);
     for (unsigned i = 0; i < 100; i++)
         glbp_load_take(&load, 100, now_ms += 1000, PERIOD_MS);
     ck_assert_uint_eq(load.taken, 80);
-    for (unsigned i = 0; i < 100; i++) /* it is not heard any more */
+    for (unsigned i = 0; i < 100; i++) /* the gateway stops reporting */
         glbp_load_take(&load, -1, now_ms += 1000, PERIOD_MS);
     ck_assert(!load.known);
     ck_assert_uint_eq(load.taken, 0);
 }
 END_TEST
 
-/* Gateways behind pages that follow the pool 5 s later. */
+/* A simulated gateway, whose clients see weight changes after LAG_S. */
 struct gateway {
-    unsigned bears; /* requests in a second */
-    unsigned other; /* percent of load that is not the pages' */
+    unsigned bears; /* requests per second */
+    unsigned other; /* background load, in percent */
     struct glbp_load load;
     unsigned percent;
 };
@@ -80,7 +80,7 @@ static unsigned weight_of(const struct gateway *gateway)
     return 100 - gateway->load.taken;
 }
 
-/* Lets `requests` in a second meet them for `s`; returns how often a weight changed. */
+/* Simulates `requests` per second for `s` seconds. Returns the number of weight changes. */
 static unsigned serve(struct gateway *gateways, unsigned requests, unsigned s)
 {
     static unsigned weights[LAG_S][GATEWAYS];
@@ -95,7 +95,7 @@ static unsigned serve(struct gateway *gateways, unsigned requests, unsigned s)
             struct gateway *gateway = &gateways[i];
             unsigned load = requests * then[i] * 100 / all / gateway->bears + gateway->other;
             noise = noise * 1103515245 + 12345;
-            load += load * (noise >> 16) % 20 / 100; /* up to a fifth of it more */
+            load += load * (noise >> 16) % 20 / 100; /* up to 20 % of noise */
             gateway->percent = load < 100 ? load : 100;
             changes += glbp_load_take(&gateway->load, (int)gateway->percent,
                                       (second + 1) * UINT64_C(1000), PERIOD_MS);
