@@ -1,4 +1,7 @@
-/* Each function returns a new reference, or NULL when out of memory. The input is not modified. */
+/*
+ * Builds the canonical JSON of a config without modifying the input. Each normalize_*() function
+ * returns a new reference, or NULL when out of memory.
+ */
 #include "agent/config/normalize.h"
 
 #include <stdlib.h>
@@ -38,7 +41,10 @@ static char *source_text(struct glbp_errors *errors, const struct glbp_path *pat
     return text;
 }
 
-/* Heap; NULL after an error. The arguments of a command stay literal: a shell may expand them. */
+/*
+ * Copies `text`, expanding variables, or returns NULL after an error. The arguments of a command
+ * stay literal, because a shell may expand them.
+ */
 static char *string_text(struct glbp_normalizer *normalizer, const struct glbp_setting *row,
                          const char *text, const struct glbp_path *path)
 {
@@ -50,7 +56,10 @@ static char *string_text(struct glbp_normalizer *normalizer, const struct glbp_s
                : glbp_errors_copy(normalizer->errors, text);
 }
 
-/* Elsewhere a boolean is not text: "cluster": false does not name a cluster. */
+/*
+ * Whether a number or boolean is reparsed from its source text. A boolean counts as text only in
+ * labels, headers and commands: "cluster": false does not name a cluster.
+ */
 static bool is_read_as_text(const struct glbp_setting *row, const json_t *value)
 {
     if (json_is_boolean(value))

@@ -1,3 +1,4 @@
+/* Expands ${NAME} from the environment. */
 #include "agent/config/variables.h"
 
 #include <ctype.h>
