@@ -1,3 +1,4 @@
+/* Exchanges JSON lines with the agent, and sanitizes every string that it receives. */
 #include "agent/ctl/client.h"
 
 #include <errno.h>
@@ -13,7 +14,7 @@
 #include "agent/base/utf8.h"
 
 #define PATIENCE_S 5
-#define RELOAD_S   35         /* reads files, and the agent itself gives up after 30 */
+#define RELOAD_S   35         /* longer than the agent's own 30 s timeout */
 #define LINE_MAX_  (64 << 20) /* a status of 64 groups of 1024 members fits */
 #define CHUNK      65536
 #define NO_ANSWER  "the agent has exited or does not respond"
@@ -184,8 +185,10 @@ enum glbp_ctl_exit glbp_ctl_client_ask(struct glbp_ctl_client *client, json_t *r
         return GLBP_CTL_USAGE;
     }
     limit_time(client, reloads ? RELOAD_S : PATIENCE_S);
-    /* A client beyond the limit gets its answer before its request is read: so the sending may
-     * fail. */
+    /*
+     * Ignore send errors: at its connection limit, the agent sends an error and closes without
+     * reading the request.
+     */
     send_line(client, text);
     send_line(client, "\n");
     free(text);

@@ -1,4 +1,4 @@
-/* The other end of the control socket. Blocks: for command line programs. */
+/* A blocking client of the control socket, for command line programs. */
 #ifndef GLBP_CTL_CLIENT_H
 #define GLBP_CTL_CLIENT_H
 
@@ -13,30 +13,34 @@ enum glbp_ctl_exit {
 };
 
 struct glbp_ctl_client {
-    const char *path; /* of the socket, borrowed */
+    const char *path; /* socket path; borrowed */
     int fd;
-    char *buf; /* bytes received and not yet taken, heap */
+    char *buf; /* heap buffer of unparsed input */
     size_t len, cap;
 };
 
-/* Connects. Says what is wrong, and what to do, on stderr. */
+/* Connects. On failure, prints the cause and remedy to stderr. */
 enum glbp_ctl_exit glbp_ctl_client_open(struct glbp_ctl_client *client, const char *path);
 
 void glbp_ctl_client_close(struct glbp_ctl_client *client);
 
-/* Sends a request (reference taken over) and waits for its answer: *ret_result is a new reference
- * to its "result". A refusal is told on stderr. */
+/*
+ * Sends `request`, taking its reference, and waits for the response. On success *ret_result is a
+ * new reference to its "result". Errors are printed to stderr.
+ */
 enum glbp_ctl_exit glbp_ctl_client_ask(struct glbp_ctl_client *client, json_t *request,
                                        json_t **ret_result);
 
-/* The same on a connection of its own. */
+/* Connects, sends one request with glbp_ctl_client_ask(), and disconnects. */
 enum glbp_ctl_exit glbp_ctl_ask(const char *path, json_t *request, json_t **ret_result);
 
-/* The next line that follows an answer (events), without a limit of time. */
+/* Reads the next JSON line, such as an event. There is no timeout once a request has completed. */
 enum glbp_ctl_exit glbp_ctl_client_next(struct glbp_ctl_client *client, json_t **ret);
 
-/* A terminal obeys control bytes, and some texts came over the network: "?" replaces them. A
- * newline stays: no name or url holds one, and the mistakes of a config are lines. */
+/*
+ * Replaces unprintable characters with "?", because text from the network must not control the
+ * terminal. Newlines stay: they separate config errors, and no name or URL contains one.
+ */
 void glbp_ctl_make_printable(char *text);
 
 #endif

@@ -1,3 +1,4 @@
+/* Sends an eviction request, and polls the status until the gateway is gone. */
 #include "agent/ctl/evict.h"
 
 #include <stdio.h>

@@ -1,3 +1,4 @@
+/* Formats values and tables for the terminal. Aborts if out of memory. */
 #include "agent/ctl/format.h"
 
 #include <stdarg.h>
@@ -107,7 +108,7 @@ void glbp_fmt_print(const struct glbp_show *show, struct glbp_fmt_table *table)
         const char *cell = table->cells[i];
         bool last = i % table->columns == table->columns - 1;
         int fill = last ? 0 : (int)(widths[i % table->columns] + 2 - strlen(cell));
-        /* The heads stay plain: "Active" may be one of them. */
+        /* Never colour the header, which may contain a word like "Active". */
         fprintf(show->out, "%s%s%s%*s%s", i < table->columns ? "" : glbp_fmt_paint(show, cell),
                 cell, i < table->columns ? "" : glbp_fmt_plain(show, cell), fill, "",
                 last ? "\n" : "");

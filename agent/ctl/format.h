@@ -1,4 +1,4 @@
-/* Fields of JSON as text, and columns. */
+/* Formatting helpers of glbpctl: JSON fields, durations, colours and tables. */
 #ifndef GLBP_CTL_FORMAT_H
 #define GLBP_CTL_FORMAT_H
 
@@ -7,7 +7,7 @@
 
 #include "agent/ctl/show.h"
 
-/* A string; "-" if it is none, or "". Borrowed. */
+/* The borrowed string in `value`, or "-" if it is empty or not a string. */
 const char *glbp_fmt_item(const json_t *value);
 
 /* A field of an object; "-", 0 or false if it is missing or of another type. Borrowed. */
@@ -16,19 +16,25 @@ json_int_t glbp_fmt_number(const json_t *object, const char *key);
 bool glbp_fmt_yes(const json_t *object, const char *key);
 bool glbp_fmt_is(const json_t *object, const char *key, const char *value);
 
-/* Durations as a router says them; ret: GLBP_FMT_SIZE bytes; returns ret.
- *   seconds: "3 sec", "3500 msec";  left: "3.500 sec";  ago: "00:12:33", "1d02h", "3w4d" */
+/*
+ * Format durations as Cisco's `show glbp` does, and return `ret` (GLBP_FMT_SIZE bytes).
+ *   seconds  "3 sec", "3500 msec"
+ *   left     "3.500 sec"
+ *   ago      "00:12:33", "1d02h", "3w4d"
+ */
 #define GLBP_FMT_SIZE 32
 const char *glbp_fmt_seconds(json_int_t ms, char *ret);
 const char *glbp_fmt_left(json_int_t ms, char *ret);
 const char *glbp_fmt_ago(json_int_t ms, char *ret);
 
-/* Escape sequences around a state's name: green, yellow or red by what it means; "" without colour
- * or for any other word. Static storage. */
+/*
+ * The escape sequences that start and end the colour of a state's name. Both are "" if colour is
+ * off or the state has none.
+ */
 const char *glbp_fmt_paint(const struct glbp_show *show, const char *word);
 const char *glbp_fmt_plain(const struct glbp_show *show, const char *word);
 
-/* Columns as wide as their widest cell, two blanks between them. */
+/* A table whose columns fit their widest cell, two spaces apart. */
 #define GLBP_FMT_COLUMNS 12
 struct glbp_fmt_table {
     size_t columns;
@@ -36,7 +42,7 @@ struct glbp_fmt_table {
     char **cells; /* row by row, heap */
 };
 
-/* Appends the next cell; the first `columns` cells are the heads. */
+/* Appends a cell. The first row is the header. */
 void glbp_fmt_cell(struct glbp_fmt_table *table, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 

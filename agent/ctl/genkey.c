@@ -1,3 +1,4 @@
+/* Writes a random 256-bit key as hex digits. */
 #include "agent/ctl/genkey.h"
 
 #include <errno.h>

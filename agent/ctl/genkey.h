@@ -7,8 +7,10 @@
 /* The service runs as this user. */
 #define GLBP_CTL_USER "glbpd"
 
-/* Makes the file; refused if there is one. Only the agent's user can read it: glbpd if that user
- * exists and root asks, else the caller. */
+/*
+ * Creates a key file, and fails if one exists. Only its owner can read it: the user glbpd if that
+ * exists and the caller is root, otherwise the caller.
+ */
 enum glbp_ctl_exit glbp_genkey(const char *path);
 
 #endif

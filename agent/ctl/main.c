@@ -1,4 +1,4 @@
-/* glbpctl: shows what a running glbpd knows, and passes on what the operator commands. */
+/* The command line of glbpctl, which inspects and controls a running glbpd. */
 #include <errno.h>
 #include <getopt.h>
 #include <inttypes.h>
@@ -58,16 +58,16 @@ struct arguments {
     const char *socket, *origin;
     bool socket_given; /* by -s or the environment */
     bool cleanup, brief, json, follow;
-    long last;   /* -1 not given */
-    long wait_s; /* 0 not given */
+    long last;   /* -n; -1 if absent */
+    long wait_s; /* --wait; 0 if absent */
     char **words;
     int words_n;
 };
 
 struct command {
     const char *name;
-    int words_min, words_max; /* after the name */
-    const char *flags;        /* the options it takes: b, c, j, f, n, o, w */
+    int words_min, words_max; /* number of arguments after the command */
+    const char *flags;        /* letters of the options that it accepts */
     enum glbp_ctl_exit (*run)(const struct command *command, const struct arguments *arguments);
 };
 
@@ -92,7 +92,7 @@ static struct glbp_show show_on_stdout(void)
     return show;
 }
 
-/* Lets `print` show the answer, or prints it as JSON. */
+/* Prints a result with `print`, or as JSON with --json. */
 static void show_answer(const struct arguments *arguments, const json_t *answer,
                         void (*print)(const struct glbp_show *, const json_t *))
 {
@@ -129,7 +129,7 @@ static enum glbp_ctl_exit run_members(const struct command *command,
     return ask_and_show(arguments, json_pack("{ss}", "cmd", command->name), glbp_show_members);
 }
 
-/* The pool is the same on all hosts, so its age stands in the status only. */
+/* The pool is identical on all hosts, so its age at this agent comes from the status. */
 static enum glbp_ctl_exit run_pool(const struct command *command, const struct arguments *arguments)
 {
     json_t *status = NULL, *pool = NULL;
@@ -197,7 +197,7 @@ static enum glbp_ctl_exit run_events(const struct command *command,
     return result;
 }
 
-/* What changes something and has nothing to show but that it was done. */
+/* Runs a command that changes state, and prints the agent's message or "done". */
 static enum glbp_ctl_exit change(const struct arguments *arguments, json_t *request)
 {
     json_t *answer = NULL;
@@ -383,14 +383,14 @@ static _Noreturn void usage_error(const char *what, const char *which)
     exit(GLBP_CTL_USAGE);
 }
 
-/* Shows the lines of the help about this command: they say what is allowed. */
+/* Prints an error with this command's lines of the help, and exits. */
 static _Noreturn void command_error(const char *what, const char *name)
 {
     size_t len = strlen(name);
     bool shown = false;
     fprintf(stderr, "glbpctl: %s%s:\n", what, name);
     for (const char *line = usage_text, *end; (end = strchr(line, '\n')) != NULL; line = end + 1) {
-        if (strncmp(line, "      ", 6) != 0) /* else it belongs to the line before */
+        if (strncmp(line, "      ", 6) != 0) /* not a continuation line */
             shown = strncmp(line, "  ", 2) == 0 && strncmp(line + 2, name, len) == 0 &&
                     line[2 + len] == ' ';
         if (shown)
@@ -411,7 +411,7 @@ static long read_number(const char *name, const char *text, long min, long max)
     return count;
 }
 
-/* Reads the options, which may stand anywhere; ret_flags: those given, as in struct command. */
+/* Parses the options, which may appear anywhere. Collects their letters in `ret_flags`. */
 static void read_options(int argc, char **argv, struct arguments *ret, char *ret_flags)
 {
     static const struct option options[] = {

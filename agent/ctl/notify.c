@@ -1,3 +1,4 @@
+/* Turns the agent's events into notifications, and runs the operator's program for each. */
 #include "agent/ctl/notify.h"
 
 #include <pthread.h>
@@ -11,7 +12,7 @@
 
 #define LIMIT_MS 30000
 
-/* ---- what is worth a notice ---- */
+/* ---- selecting events ---- */
 
 static json_t *known(json_t *groups, const char *name)
 {
@@ -66,7 +67,7 @@ bool glbp_notify_of(json_t *groups, const json_t *event, struct glbp_notice *ret
         return false;
     ret->what = what;
     ret->group = glbp_fmt_text(event, "group");
-    /* A state has the node of its reason there. */
+    /* In a state event, "node" names the cause, not the subject. */
     ret->node = strcmp(kind, "state") == 0 ? "-" : glbp_fmt_text(event, "node");
     return true;
 }
@@ -94,7 +95,7 @@ json_t *glbp_notify_learn(const json_t *status)
 
 static struct glbp_program program;
 static pthread_mutex_t running = PTHREAD_MUTEX_INITIALIZER;
-static sigset_t ends; /* the signals that end glbpctl */
+static sigset_t ends; /* the signals that terminate glbpctl */
 
 static void run(char *const *argv)
 {
@@ -106,14 +107,14 @@ static void run(char *const *argv)
         fprintf(stderr, "glbpctl: %s: %s\n", argv[0], text);
 }
 
-/* Ctrl-C does not reach the program, which has a process group of its own. */
+/* Waits for a signal, and kills the program before exiting. Ctrl-C does not reach its group. */
 static void *end_both(void *arg)
 {
     int number;
     (void)arg;
     (void)sigwait(&ends, &number);
     glbp_program_kill(&program);
-    pthread_mutex_lock(&running); /* it has ended */
+    pthread_mutex_lock(&running); /* waits until it has exited */
     (void)pthread_sigmask(SIG_UNBLOCK, &ends, NULL);
     (void)raise(number);
     return NULL;
@@ -126,7 +127,8 @@ static void take_signals(void)
     pthread_t thread;
     (void)sigemptyset(&ends);
     for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
-        if (sigaction(numbers[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN) /* nohup */
+        /* Respects nohup. */
+        if (sigaction(numbers[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN)
             (void)sigaddset(&ends, numbers[i]);
     }
     (void)pthread_sigmask(SIG_BLOCK, &ends, NULL);
@@ -159,7 +161,7 @@ enum glbp_ctl_exit glbp_notify(const char *socket, char *const *argv, int argc)
     enum glbp_ctl_exit result = glbp_ctl_client_open(&client, socket);
     if (result != GLBP_CTL_DONE)
         return result;
-    /* Before the status: a new lead that fell between the two would stay unknown. */
+    /* Subscribe before fetching the status, so that no change of leader falls between them. */
     result = glbp_ctl_client_ask(
         &client, json_pack("{ss, sb, si}", "cmd", "events", "follow", 1, "last", 0), &none);
     if (result == GLBP_CTL_DONE)

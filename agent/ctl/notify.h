@@ -1,4 +1,4 @@
-/* glbpctl notify: runs a program when something happens that people want to know. */
+/* glbpctl notify: runs a program when leadership or a gateway's state changes. */
 #ifndef GLBP_CTL_NOTIFY_H
 #define GLBP_CTL_NOTIFY_H
 
@@ -7,22 +7,25 @@
 
 #include "agent/ctl/client.h"
 
-/* What the program is told: a word, the group, a node ("-": this one). */
+/* The program's arguments: the kind of change, the group, and the node ("-" for this one). */
 struct glbp_notice {
     const char *what, *group, *node;
 };
 
-/* Whether an event is worth a notice. What happens to a whole group is told by the agent that leads
- * it, so once.
- *   groups  what is known of each group; changed. {} first, or as glbp_notify_learn() made it
- *   ret     borrowed from the event */
+/*
+ * Returns true, filling *ret, if an event deserves a notification. Only the leader reports changes
+ * to the whole group, so each is reported once. `groups` tracks state between calls, starting as {}
+ * or from glbp_notify_learn(). *ret borrows from `event`.
+ */
 bool glbp_notify_of(json_t *groups, const json_t *event, struct glbp_notice *ret);
 
-/* Which groups this agent leads, and how many gateways serve, from its status. New reference. */
+/* The initial `groups` for glbp_notify_of(), from the agent's status. A new reference. */
 json_t *glbp_notify_learn(const json_t *status);
 
-/* Follows the agent until it ends. One program runs at a time, without a shell, for 30 s at most.
- *   argv  the program and its first arguments; NULL at the end */
+/*
+ * Follows events until the agent exits. For each notification it runs `argv` (NULL-terminated) with
+ * three more arguments, without a shell, one at a time and for at most 30 s.
+ */
 enum glbp_ctl_exit glbp_notify(const char *socket, char *const *argv, int argc);
 
 #endif

@@ -1,3 +1,4 @@
+/* Adopts the service's environment and user before validating the installed config. */
 #include "agent/ctl/service.h"
 
 #include <ctype.h>

@@ -1,6 +1,8 @@
-/* What glbpctl prints, from the JSON of the agent (docs/http.md). Pure functions;
- * a field that is missing (another version of the agent) shows as "-" or 0. Strings must be
- * printable: glbp_ctl_client_next() sees to that. */
+/*
+ * Formats the agent's JSON (docs/http.md) for the terminal. A missing field, as from another
+ * version of the agent, prints as "-" or 0. Strings must be printable, which glbp_ctl_client_next()
+ * ensures.
+ */
 #ifndef GLBP_CTL_SHOW_H
 #define GLBP_CTL_SHOW_H
 
@@ -20,7 +22,7 @@ void glbp_show_brief(const struct glbp_show *show, const json_t *status);
 /* The other members of each group, as this node hears them. */
 void glbp_show_members(const struct glbp_show *show, const json_t *status);
 
-/* pool: the object of `/pool`, with `confirmed_age_ms` of the group in `/status`. */
+/* Prints the object of `/pool`, extended with the group's `confirmed_age_ms` from `/status`. */
 void glbp_show_pool(const struct glbp_show *show, const json_t *pool);
 
 /* One event, as the log prints it. */

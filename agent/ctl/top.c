@@ -1,3 +1,4 @@
+/* Polls the agent, and draws its status and events on the terminal's alternate screen. */
 #include "agent/ctl/top.h"
 
 #include <poll.h>
@@ -14,7 +15,7 @@
 #define EVERY_MS 500
 #define CTRL_C   '\003'
 
-/* ---- what it says ---- */
+/* ---- content ---- */
 
 static const json_t *member_named(const json_t *group, const char *node)
 {
@@ -107,9 +108,9 @@ static void draw_status(const struct glbp_show *show, const json_t *status)
     }
 }
 
-/* ---- into its place ---- */
+/* ---- fitting it to the screen ---- */
 
-/* The first `columns` characters of a line. Colours have no width. Returns what follows it. */
+/* Prints one line, truncated to `columns` without counting colours. Returns the next line. */
 static const char *put_line(FILE *out, const char *line, size_t columns)
 {
     for (; *line != '\0' && *line != '\n'; line++) {
@@ -131,12 +132,12 @@ static const char *put_line(FILE *out, const char *line, size_t columns)
     return *line == '\n' ? line + 1 : line;
 }
 
-/* Returns how many lines it took. */
+/* Prints up to `rows` lines, and returns their number. */
 static size_t put_lines(FILE *out, const char *text, size_t rows, size_t columns, bool first)
 {
     size_t n = 0;
     for (; *text != '\0' && n < rows; n++) {
-        /* Each line also clears what stood behind it: nothing flickers. */
+        /* Erase to the end of each line, because clearing the screen would flicker. */
         fputs(n == 0 && first ? "" : "\033[K\n", out);
         text = put_line(out, text, columns);
     }
@@ -160,7 +161,7 @@ void glbp_top_draw(const struct glbp_show *show, const json_t *status, const jso
     for (size_t i = n > rows - used ? n - (rows - used) : 0; i < n; i++) {
         const json_t *event = json_array_get(events, i);
         char line[1024];
-        /* Of the time, what a clock shows: 2026-12-17T13:27:32.123Z */
+        /* Show only 13:27:32 of 2026-12-17T13:27:32.123Z. */
         snprintf(line, sizeof(line), "%.8s %s: %s\n",
                  glbp_fmt_text(event, "time") +
                      (strlen(glbp_fmt_text(event, "time")) > 11 ? 11 : 0),
@@ -194,7 +195,7 @@ static enum glbp_ctl_exit draw(const char *socket, bool colour)
         fputs("\033[H", show.out);
         glbp_top_draw(&show, status, json_object_get(last, "events"), size.ws_row, size.ws_col);
         fclose(show.out);
-        (void)!write(STDOUT_FILENO, text, len); /* at once: nothing flickers */
+        (void)!write(STDOUT_FILENO, text, len); /* a single write avoids flicker */
         free(text);
     }
     json_decref(status);
@@ -202,7 +203,7 @@ static enum glbp_ctl_exit draw(const char *socket, bool colour)
     return result;
 }
 
-/* Connects, and says why not where the cursor is. */
+/* Tests the connection, printing any error at the cursor. */
 static enum glbp_ctl_exit find_agent(const char *socket)
 {
     struct glbp_ctl_client client;
@@ -212,7 +213,7 @@ static enum glbp_ctl_exit find_agent(const char *socket)
     return result;
 }
 
-/* An agent that restarts is waited for: that is what people watch. */
+/* Keeps retrying while the agent is down, because operators use this to watch restarts. */
 static void follow(const char *socket, bool colour)
 {
     char key = '\0';
@@ -240,7 +241,7 @@ enum glbp_ctl_exit glbp_top(const char *socket, bool colour)
     struct termios now = before;
     now.c_lflag &= ~(tcflag_t)(ICANON | ECHO | ISIG);
     (void)tcsetattr(STDIN_FILENO, TCSANOW, &now);
-    printf("\033[?1049h\033[?25l"); /* a screen of its own, without a cursor */
+    printf("\033[?1049h\033[?25l"); /* switch to the alternate screen; hide the cursor */
     fflush(stdout);
     follow(socket, colour);
     printf("\033[?25h\033[?1049l");

@@ -1,4 +1,4 @@
-/* The program glbpctl against a control socket: what it asks for, what it prints, how it exits. */
+/* Runs glbpctl against a control socket, and tests its requests, output and exit codes. */
 #include <fcntl.h>
 #include <netinet/in.h>
 #include <pty.h>
@@ -34,7 +34,7 @@ static void close_rig(void)
     rig_remove(&rig);
 }
 
-/* Starts `glbpctl WORDS`; its output comes from *ret_fd. */
+/* Starts glbpctl with space-separated arguments. *ret_fd receives its output. */
 static pid_t start(const char *words, int *ret_fd)
 {
     char copy[512], *argv[WORDS_MAX + 2] = {GLBPCTL};
@@ -60,8 +60,7 @@ static pid_t start(const char *words, int *ret_fd)
     return pid;
 }
 
-/* Runs the loop and gathers output until `until` stands in it, or (NULL) until the program ended.
- */
+/* Runs the loop until the output contains `until` or, if that is NULL, until EOF. */
 static bool gather(int fd, const char *until)
 {
     size_t len = 0;
@@ -186,7 +185,7 @@ START_TEST(a_reload_that_takes_its_time)
 }
 END_TEST
 
-/* The loop of the rig stands still, as that of a stopped agent does. */
+/* The fixture's loop does not run, which simulates a stalled agent. */
 START_TEST(a_stopped_agent_is_given_up)
 {
     int fds[2], status;
@@ -197,7 +196,7 @@ START_TEST(a_stopped_agent_is_given_up)
     ck_assert_int_eq(WEXITSTATUS(status), 3);
     ck_assert(gather(fds[0], NULL));
     ck_assert_ptr_nonnull(strstr(output, "the agent has exited or does not respond"));
-    /* A reload may take longer. It is the first or the second request. */
+    /* The reload is still waiting. Its token is either 1 or 2. */
     while (rig.commands < 2)
         rig_run(&rig, 1);
     glbp_control_respond(rig.control, 1, NULL, NULL);
@@ -231,7 +230,7 @@ START_TEST(events_are_followed_until_the_agent_ends)
 }
 END_TEST
 
-/* On a terminal. Nobody takes the connection, so the answer never comes. */
+/* Runs on a pseudo-terminal, against a server that never responds. */
 START_TEST(a_doctor_says_whose_answer_it_awaits)
 {
     struct sockaddr_in addr = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
@@ -260,7 +259,6 @@ START_TEST(a_doctor_says_whose_answer_it_awaits)
 }
 END_TEST
 
-/* A new key is one that the agent takes, and is never written over another one. */
 START_TEST(a_key_is_made_once)
 {
     char path[sizeof(rig.path) + 8], words[sizeof(path) + 8], why[GLBP_KEYFILE_WHY_SIZE];
@@ -289,7 +287,7 @@ START_TEST(a_program_is_told_until_the_agent_ends)
     pid_t pid = start("notify -- /bin/sh -c exit\t7 told", &fd);
     while (rig.commands == 0)
         rig_run(&rig, 1);
-    rig_event(&rig, &event, "web", 10); /* nothing that happens from now on is missed */
+    rig_event(&rig, &event, "web", 10); /* glbpctl has subscribed by now */
     ck_assert_msg(gather(fd, "/bin/sh: exit code 7\n"), "%s", output);
     ck_assert_msg(strstr(output, "leads web bff-1\n") != NULL, "%s", output);
     glbp_control_close(rig.control, NULL, NULL);
@@ -302,7 +300,7 @@ START_TEST(a_program_is_told_until_the_agent_ends)
 }
 END_TEST
 
-/* The program that was told ends with glbpctl, which ends by that signal. */
+/* glbpctl kills the running program, and then dies of the same signal. */
 START_TEST(a_signal_ends_the_program_too)
 {
     struct glbp_event event = {.kind = GLBP_EV_STATE, .from = GLBP_STANDBY, .to = GLBP_ACTIVE};

@@ -1,5 +1,6 @@
-/* What glbpctl prints: tests/golden/show/NAME.json in, NAME.VIEW.txt out. After a deliberate
- * change, `unit-ctl --rewrite` writes the texts anew; read the difference before it is committed.
+/*
+ * Tests the output and decisions of glbpctl. Each view of tests/golden/show/NAME.json must match
+ * NAME.VIEW.txt. After an intended change, run `unit-ctl --rewrite` and review the diff.
  */
 #include <check.h>
 #include <stdio.h>
@@ -24,7 +25,7 @@ _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
 
 static bool rewrite;
 
-/* On a screen, and on one that is too small for all. */
+/* Draws `glbpctl top` with 30 sample events. */
 static void top(const struct glbp_show *show, size_t rows, size_t columns, const json_t *status)
 {
     json_t *events = json_array();
@@ -116,7 +117,7 @@ START_TEST(golden)
 }
 END_TEST
 
-/* An agent of another version, or none at all, may answer anything. */
+/* Another version of the agent, or another program, may send any JSON. */
 START_TEST(any_json_is_shown_without_harm)
 {
     static const char *const inputs[] = {
@@ -175,9 +176,9 @@ END_TEST
 
 /* A status of bff-1 with one other agent, bff-2. */
 static const struct {
-    const char *gateway, *state;         /* of this host; the state of bff-2 */
-    const char *stamp;                   /* of the pool that bff-2 has; this one has 5.bff-2.7 */
-    const char *why_drain, *why_undrain; /* NULL: over */
+    const char *gateway, *state;         /* the local gateway; whether bff-2 is alive */
+    const char *stamp;                   /* bff-2's stamp; the local one is 5.bff-2.7 */
+    const char *why_drain, *why_undrain; /* NULL: the wait succeeds */
 } waits[] = {
     {"'weight':0,'state':'draining'", "true", "5.bff-2.7", NULL, "the gateway is still draining"},
     {"'weight':100,'state':'active'", "true", "5.bff-2.7", "the gateway still has weight", NULL},
@@ -216,9 +217,11 @@ START_TEST(a_command_has_reached_everybody)
 }
 END_TEST
 
-/* One status a second, and clients need 7 s. The drain succeeds at the last one, not before.
- * w: this gateway has weight. The peer has another stamp (s), is quiet (q), or is declared down
- * (d). */
+/*
+ * One character per status and second; clients need 7 s. The drain must succeed exactly at the last
+ * one. w: this gateway has weight. The peer has another stamp (s), is quiet (q), or is declared
+ * down (d).
+ */
 static const char *const timelines[] = {
     "........",     "..w........", "..s.s...",          ".......s.",
     ".sss........", ".......q.",   ".......qddddddddd",
@@ -242,7 +245,7 @@ START_TEST(a_drain_must_hold_for_the_whole_wait)
 }
 END_TEST
 
-/* What /status says of a host, and the finding that comes of it; NULL: none. */
+/* Parts of a host's /status, and the expected finding or NULL. */
 static const struct {
     const char *refused, *members, *up, *finding;
 } hosts[] = {
@@ -291,7 +294,7 @@ END_TEST
 #define IS_SILENT                                                                                  \
     "web: the agent of bff-2 is silent: start it, or open UDP port 3222 between both hosts\n"
 
-/* What /status says of the group web, and all findings that come of it. */
+/* The /status of group web, and all expected findings. */
 static const struct {
     const char *group, *findings;
 } troubles[] = {
@@ -342,12 +345,12 @@ START_TEST(a_doctor_finds_what_is_wrong_with_other_hosts)
 }
 END_TEST
 
-/* In this order; "" is no notice. */
+/* A sequence of events, each with its expected notification or "". */
 static const struct {
     const char *event, *notice;
 } notices[] = {
     {"{'event':'gateway','group':'web','node':'bff-2','from':'active','to':'down'}", ""},
-    {"{'event':'pool','group':'web'}", ""}, /* another one leads */
+    {"{'event':'pool','group':'web'}", ""}, /* this node is not the leader */
     {"{'event':'state','group':'web','from':'Listen','to':'Standby'}", ""},
     {"{'event':'state','group':'web','node':'bff-2','from':'Standby','to':'Active'}",
      "leads web -"},
