@@ -4,9 +4,10 @@
 
 #include "agent/config/config.h"
 
-/* Runs until SIGTERM or SIGINT, on the calling thread. The log must have been started.
- * config: taken over. Returns 0 after an orderly end; 1 if it could not start, which the log says
- * (a port in use, for example). */
+/*
+ * Runs the agent on the calling thread until SIGTERM or SIGINT. Takes the reference to `config`.
+ * The log must be running. Returns 0 after a clean shutdown, or 1 after logging why startup failed.
+ */
 int glbp_agent_run(struct glbp_config *config);
 
 #endif

@@ -1,3 +1,4 @@
+/* Starts, retries and stops the listeners from one table. */
 #include "agent/daemon/listeners.h"
 
 #include <errno.h>

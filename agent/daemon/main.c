@@ -1,4 +1,4 @@
-/* glbpd: arguments, exit codes, and the process's own protection. */
+/* main() of glbpd: the command line, exit codes and process-wide settings. */
 #include <errno.h>
 #include <getopt.h>
 #include <malloc.h>
@@ -16,7 +16,7 @@
 
 enum { EXIT_CONFIG = 2 };
 
-/* A block of this size has pages of its own, which take no memory until they are used. */
+/* Allocations of this size use mmap(), so their untouched pages take no memory. */
 #define OWN_PAGES_BYTES 65536
 
 _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
@@ -50,7 +50,7 @@ struct arguments {
     bool check;
 };
 
-/* Returns -1 to go on, or an exit code. */
+/* Returns an exit code, or -1 to continue. */
 static int read_arguments(int argc, char **argv, struct arguments *ret)
 {
     static const struct option options[] = {
@@ -94,8 +94,10 @@ static int read_arguments(int argc, char **argv, struct arguments *ret)
     return EXIT_CONFIG;
 }
 
-/* One that may be there but cannot be looked at is not absent: a host that has a config would run
- * with the defaults. */
+/*
+ * An inaccessible file does not count as absent, or a configured host would silently run with the
+ * defaults.
+ */
 static bool is_absent(const char *path)
 {
     return access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
@@ -107,9 +109,11 @@ static void end_at_once(int number)
     _exit(EXIT_SUCCESS);
 }
 
-/* Signals count from now on, though the loop that takes them is yet to come. SIGTERM ends the
- * process at once, since no other node has heard of it. SIGHUP waits for the loop. The kernel would
- * drop the first for PID 1 of a container, and end the process by the second. */
+/*
+ * Handles signals until the loop takes over. SIGTERM exits immediately, since no peer knows this
+ * process yet; without a handler, the kernel would drop it for PID 1 of a container. SIGHUP is
+ * deferred, because by default it would kill the process.
+ */
 static void take_early_signals(void)
 {
     (void)signal(SIGTERM, end_at_once);
@@ -137,9 +141,12 @@ int main(int argc, char **argv)
     if (!arguments.check)
         take_early_signals();
 
-    /* Once a large block was freed, glibc would put all such blocks on the heap, and clear them. */
+    /*
+     * By default glibc raises this threshold after a large free(), and calloc() then touches every
+     * page.
+     */
     (void)mallopt(M_MMAP_THRESHOLD, OWN_PAGES_BYTES);
-    /* No key ever stands in a core file. */
+    /* Keep the keys out of core dumps. */
     (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
     struct glbp_config *config = NULL;
     if (glbp_config_load(arguments.path, stderr, &config) != 0)

@@ -1,6 +1,8 @@
-/* SIGHUP and `glbpctl reload`: the file is read off the loop; one with a
- * mistake changes nothing; what changed is applied without losing table, role or results of checks;
- * what needs a restart is named. */
+/*
+ * Reloads the config on SIGHUP or `glbpctl reload`. A job reads the file, and an invalid one
+ * changes nothing. Changes are applied without losing the table, role or check results. Those that
+ * need a restart are reported.
+ */
 #include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,12 +16,12 @@
 
 #define READ_LIMIT_MS 5000
 
-/* The file, or what is wrong with it; the thread's until it is done. */
+/* The job that reads the file. Its thread owns it until on_read(). */
 struct reading {
     struct glbp_job job;
-    struct glbp_agent *agent; /* not touched by the thread, which may outlive it */
+    struct glbp_agent *agent; /* not for the job's thread, which may outlive the agent */
     char *path;               /* NULL: built-in defaults */
-    char *text;               /* what there is to say: mistakes, or what needs a restart */
+    char *text;               /* the errors, or the report of changes */
     size_t text_len;
     int mistakes;
     struct glbp_config *config;
@@ -46,7 +48,7 @@ void glbp_agent_keychain_free(struct glbp_keychain *keychain)
     free(keychain);
 }
 
-/* A number that tells two keys apart, and says nothing of their bytes. */
+/* Distinguishes keys without revealing them. */
 static uint32_t fingerprint(const struct glbp_key *key)
 {
     uint8_t digest[EVP_MAX_MD_SIZE] = {0};
@@ -71,7 +73,7 @@ void glbp_agent_complete(const struct glbp_config *config, const struct glbp_gro
     (void)snprintf(core->version, sizeof(core->version), "%s", GLBP_VERSION);
 }
 
-/* ---- off the loop ---- */
+/* ---- on the job's thread ---- */
 
 static void read_file(struct glbp_job *job)
 {
@@ -80,7 +82,7 @@ static void read_file(struct glbp_job *job)
     reading->mistakes = -1;
     if (errors == NULL)
         return;
-    if (reading->path == NULL && access(GLBP_CONFIG_PATH, F_OK) == 0) /* made since the start */
+    if (reading->path == NULL && access(GLBP_CONFIG_PATH, F_OK) == 0) /* created since startup */
         reading->path = strdup(GLBP_CONFIG_PATH);
     reading->mistakes = glbp_config_load(reading->path, errors, &reading->config);
     (void)fclose(errors);
@@ -109,7 +111,7 @@ void glbp_agent_configure_group(struct glbp_agent *agent, struct glbp_agent_grou
     (void)glbp_agent_step(agent, group, &input);
 }
 
-/* Groups and checks take another config, and so does the agent. */
+/* Applies `config` to the agent, its groups and its checks, and releases the old one. */
 static void configure(struct glbp_agent *agent, const struct glbp_config *config)
 {
     const struct glbp_config *before = agent->config;
@@ -151,8 +153,10 @@ bool glbp_agent_adopt(struct glbp_agent *agent, const struct glbp_config *config
     return true;
 }
 
-/* The text of the reading says what changed, and then what needs a restart or has no effect. False:
- * out of memory. */
+/*
+ * Replaces the job's text with a report: what changed, then what needs a restart or takes effect
+ * later. Returns false if out of memory.
+ */
 static bool name_changes(struct glbp_agent *agent, struct reading *reading)
 {
     free(reading->text);
@@ -168,7 +172,7 @@ static bool name_changes(struct glbp_agent *agent, struct reading *reading)
     return fclose(out) == 0 && result >= 0;
 }
 
-/* Returns NULL, or why nothing was changed. */
+/* Applies the config that was read. Returns NULL, or an error message if nothing was changed. */
 static const char *apply(struct glbp_agent *agent, struct reading *reading)
 {
     if (agent->stopping)
@@ -195,7 +199,6 @@ static const char *apply(struct glbp_agent *agent, struct reading *reading)
     return NULL;
 }
 
-/* One log line a line of text. */
 static void log_lines(int severity, const char *text)
 {
     while (*text != '\0') {
@@ -206,7 +209,7 @@ static void log_lines(int severity, const char *text)
     }
 }
 
-/* Tells all who wait, and nobody waits any more. text: "" for nothing to say. */
+/* Responds to all waiting requests with `error`, or else with `text`, and clears the list. */
 static void answer(struct glbp_agent *agent, struct glbp_reload_waiters *waiters, const char *text,
                    const char *error)
 {
@@ -242,7 +245,7 @@ static void on_read(struct glbp_job *job)
     bool hung = reload->state == GLBP_RELOAD_HUNG;
     (void)uv_timer_stop(&reload->limit);
     reload->state = GLBP_RELOAD_NONE;
-    if (hung) { /* the command was told that nothing changed */
+    if (hung) { /* already reported as failed, so do not apply it */
         glbp_log(5, "CONFIG", "%s can be read again: reload to apply it", path_of(agent));
     } else {
         const char *error = apply(agent, reading);
@@ -260,7 +263,7 @@ static void on_read(struct glbp_job *job)
     drop_reading(job);
     if (!reload->again)
         return;
-    /* Those who asked while the file was being read get another reading, all of them together. */
+    /* Requests made during the read may have missed a change, so read once more for all of them. */
     reload->again = false;
     reload->now = reload->next;
     reload->next.n = 0;
@@ -269,8 +272,7 @@ static void on_read(struct glbp_job *job)
         refuse(agent, error);
 }
 
-/* The thread is left behind; it is the only one, for nobody begins another reload before it ends.
- */
+/* Abandons a hung read. No reload starts until it returns, so at most one thread is stuck. */
 static void on_limit(uv_timer_t *timer)
 {
     struct glbp_agent *agent = timer->data;
@@ -285,7 +287,7 @@ static void on_limit(uv_timer_t *timer)
     refuse(agent, error);
 }
 
-/* Returns NULL, or why not. */
+/* Starts reading the file. Returns NULL or an error message. */
 static const char *begin(struct glbp_agent *agent)
 {
     struct reading *reading = calloc(1, sizeof(*reading));
@@ -307,7 +309,7 @@ fail:
     return "out of memory or threads: the config cannot be read";
 }
 
-/* ---- the door ---- */
+/* ---- interface ---- */
 
 int glbp_agent_reload_init(struct glbp_agent *agent)
 {

@@ -1,15 +1,17 @@
-/* Tools such as certbot replace the certificate of http.listen in place, and tell nobody. So its
- * file is looked at now and then, off the loop, and a new one is taken as by a reload. */
+/*
+ * Reloads the certificate of http.listen. Tools such as certbot replace it without notifying the
+ * agent, so a job polls the file.
+ */
 #include <stdlib.h>
 
 #include "agent/config/certificate.h"
 #include "agent/daemon/inside.h"
 
-/* The thread's until it is done. */
+/* The job that reads the certificate. Its thread owns it until on_renewed(). */
 struct renewal {
     struct glbp_job job;
-    struct glbp_agent *agent;                /* not touched by the thread, which may outlive it */
-    struct glbp_certificate *before, *after; /* references; after NULL: it cannot be used */
+    struct glbp_agent *agent; /* not for the job's thread, which may outlive the agent */
+    struct glbp_certificate *before, *after; /* counted references; `after` is NULL on error */
     struct glbp_certificate_error error;
 };
 
@@ -42,7 +44,7 @@ static void take(struct glbp_agent *agent, struct glbp_certificate *certificate)
     glbp_log(4, "MEMORY", "out of memory: cannot load the new certificate; will retry");
 }
 
-/* The two files may be replaced one after the other, so only the second failure counts. */
+/* The certificate and key are not replaced atomically, so only a second failure is reported. */
 static void on_renewed(struct glbp_job *job)
 {
     struct renewal *renewal = (struct renewal *)job;
@@ -53,7 +55,7 @@ static void on_renewed(struct glbp_job *job)
     agent->renewal.busy = false;
     agent->renewal.failed = renewal->after == NULL;
     why[0] = '\0';
-    if (before == agent->config->http.certificate && !agent->stopping) { /* no reload came first */
+    if (before == agent->config->http.certificate && !agent->stopping) { /* no reload in between */
         if (renewal->after == NULL && failed)
             (void)snprintf(why, sizeof(agent->renewal.why), "\"%s\" %s",
                            renewal->error.of_key ? before->key_path : before->cert_path,

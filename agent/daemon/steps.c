@@ -1,11 +1,12 @@
-/* The steps of the groups: when one is due, and what follows from it. The only caller of
- * glbp_group_step(). */
+/* Runs protocol steps and schedules ticks. The only caller of glbp_group_step(). */
 #include "agent/base/clock.h"
 #include "agent/base/name.h"
 #include "agent/daemon/inside.h"
 
-/* Before a tick the socket is drained (rules L1, L6). A flood must not put the tick off
- * for ever: after so many rounds of GLBP_NET_READ_MAX, more than a socket's buffer holds, it runs.
+/*
+ * The socket is drained before each tick (rules L1, L6). So that a flood cannot postpone the tick
+ * forever, it runs after this many batches of GLBP_NET_READ_MAX, which is more than the socket's
+ * buffer holds.
  */
 #define DRAINS_MAX 16
 
@@ -20,9 +21,11 @@ uint64_t glbp_agent_callback_begins(void)
     return GLBP_CALLBACK_US_MAX > 0 ? glbp_clock_thread_cpu_us() : glbp_clock_mono_us();
 }
 
-/* No callback takes more of the loop than 10 ms of its own CPU time (ARCHITECTURE.md, Threads), nor
- * more than the limit with what the sanitizers cost. A guest's CPU time runs on while its host runs
- * something else, so one or two may not be our fault: code that is slow is slow again. */
+/*
+ * A callback may use 10 ms of CPU time (ARCHITECTURE.md, Threads), or GLBP_CALLBACK_US_MAX under
+ * the sanitizers. Two overruns are tolerated, because a virtual machine's CPU time includes time
+ * that its host stole. Slow code overruns repeatedly.
+ */
 void glbp_agent_callback_ends(struct glbp_agent *agent, uint64_t begun_us)
 {
     static unsigned too_long;
@@ -52,7 +55,7 @@ static void arm(struct glbp_agent *agent)
     if (due_ms == GLBP_NEVER_MS)
         return;
     uint64_t now_ms = glbp_clock_mono_ms();
-    agent->due_ms = due_ms > now_ms ? due_ms : now_ms; /* a group says 0 for "at once" */
+    agent->due_ms = due_ms > now_ms ? due_ms : now_ms; /* a deadline of 0 means now */
     glbp_clock_timer(&agent->deadline, on_deadline, due_ms > now_ms ? due_ms - now_ms : 0);
 }
 
@@ -90,7 +93,7 @@ static void on_deadline(uv_timer_t *timer)
 {
     struct glbp_agent *agent = timer->data;
     uint64_t now_ms = glbp_clock_mono_ms();
-    if (now_ms < agent->deadline_ms) { /* libuv's clock stands still in a suspend, and rounds */
+    if (now_ms < agent->deadline_ms) { /* early: libuv's clock rounds, and excludes suspend */
         agent->deadline_ms = GLBP_NEVER_MS;
         arm(agent);
         return;

@@ -1,4 +1,4 @@
-/* What only the parts of an agent together show. */
+/* Tests a complete agent: persistence, signals, systemd notifications and warnings. */
 #include <arpa/inet.h>
 #include <signal.h>
 #include <stdio.h>
@@ -13,7 +13,7 @@
 #include "agent/base/clock.h"
 #include "tests/unit/daemon/rig.h"
 
-/* A timer cannot be later than the agent is old. */
+/* A timer's lateness cannot exceed the agent's uptime. */
 START_TEST(lateness_is_that_of_this_process)
 {
     while (agent_counter("sent") < 3)
@@ -26,7 +26,7 @@ START_TEST(lateness_is_that_of_this_process)
 }
 END_TEST
 
-/* Returns when all that it changed is on the disk. A write follows the one before within 100 ms. */
+/* Sends a command and waits until its effects are on disk. Writes are 100 ms apart. */
 static void command(json_t *request)
 {
     json_int_t writes = agent_counter("state_writes");
@@ -52,10 +52,10 @@ static void commanded_is(bool drain, json_int_t weight)
     json_decref(shown);
 }
 
-/* Rule G3. The weight is the one that the gateway has anyway: nothing but the command changes. */
+/* Rule G3. The manual weight equals the default, so only the command itself triggers a write. */
 START_TEST(g3_commands_outlive_a_crash)
 {
-    while (agent_counter("sent") < 20) /* elected: the state file rests */
+    while (agent_counter("sent") < 20) /* wait for the election and its state writes */
         usleep(50000);
     command(json_pack("{ss, ss, si}", "cmd", "weight", "group", "web", "weight", 100));
     command(json_pack("{ss, ss}", "cmd", "drain", "group", "web"));
@@ -78,7 +78,7 @@ static json_int_t next_hello_ms(void)
     return ms;
 }
 
-/* The others hear of it by a hello, which is due at once, however long the hello time is. */
+/* A command triggers an immediate hello, however long hello_ms is. */
 START_TEST(a_command_is_told_at_once)
 {
     agent_end(SIGTERM);
@@ -86,7 +86,7 @@ START_TEST(a_command_is_told_at_once)
     agent_start();
     for (int i = 0; i < 5; i++) {
         uint64_t end_ms = glbp_clock_mono_ms() + 5000;
-        while (next_hello_ms() < 50000) { /* the last one was said just now */
+        while (next_hello_ms() < 50000) { /* until a hello has just been sent */
             ck_assert_uint_lt(glbp_clock_mono_ms(), end_ms);
             usleep(10000);
         }
@@ -96,7 +96,7 @@ START_TEST(a_command_is_told_at_once)
 }
 END_TEST
 
-/* Another process has the port of http.listen: the gateway serves all the same. */
+/* If another process holds the port of http.listen, the agent still runs, and binds later. */
 START_TEST(a_taken_port_costs_only_the_pool)
 {
     struct sockaddr_in addr = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
@@ -122,9 +122,9 @@ START_TEST(a_taken_port_costs_only_the_pool)
         json_decref(shown);
         usleep(50000);
     }
-    (void)shutdown(other, SHUT_RDWR); /* close() is not enough: the agent has a copy */
+    (void)shutdown(other, SHUT_RDWR); /* close() is not enough: the forked agent inherited it */
     close(other);
-    while (agent_warns("http.listen")) /* it tries again, and serves */
+    while (agent_warns("http.listen")) /* until a retry succeeds */
         usleep(50000);
     other = socket(AF_INET, SOCK_STREAM, 0);
     ck_assert_int_eq(connect(other, (struct sockaddr *)&addr, len), 0);
@@ -132,7 +132,7 @@ START_TEST(a_taken_port_costs_only_the_pool)
 }
 END_TEST
 
-/* Else the last commands would be lost. */
+/* An interrupted shutdown would lose the last commands. */
 START_TEST(signals_do_not_cut_the_end_short)
 {
     int state;
@@ -143,7 +143,7 @@ START_TEST(signals_do_not_cut_the_end_short)
         usleep(100);
     }
     ck_assert(WIFEXITED(state) && WEXITSTATUS(state) == 0);
-    agent_start(); /* teardown() ends it */
+    agent_start(); /* for agent_teardown() */
 }
 END_TEST
 
@@ -169,7 +169,7 @@ START_TEST(systemd_hears_that_it_runs_and_ends)
     hears(fd, "WATCHDOG=1");
     agent_end(SIGTERM);
     hears(fd, "STOPPING=1");
-    agent_start(); /* teardown() ends it */
+    agent_start(); /* for agent_teardown() */
     close(fd);
     unlink(addr.sun_path);
 }
@@ -183,7 +183,7 @@ START_TEST(a_state_file_that_cannot_be_written_is_a_warning_until_it_can)
     snprintf(path, sizeof(path), "%s/state", agent_rig.dir);
     char away[64];
     snprintf(away, sizeof(away), "%s/away", agent_rig.dir);
-    while (agent_counter("sent") < 20) /* elected: the state file rests */
+    while (agent_counter("sent") < 20) /* wait for the election and its state writes */
         usleep(50000);
     ck_assert_int_eq(rename(path, away), 0);
     ck_assert_int_eq(mknod(path, S_IFREG | 0600, 0), 0);
@@ -222,7 +222,7 @@ START_TEST(a_clock_that_jumps_is_a_warning)
     ck_assert(!agent_warns("the clock"));
     *agent_rig.jump_ms = -3600000;
     ck_assert(agent_warns("the clock of this host jumped by -3600 s"));
-    ck_assert(agent_warns("the clock")); /* for a while */
+    ck_assert(agent_warns("the clock")); /* the warning persists */
 }
 END_TEST
 

@@ -1,3 +1,4 @@
+/* Starts, queries and stops the agent under test. */
 #include "tests/unit/daemon/rig.h"
 
 #include <arpa/inet.h>
@@ -15,7 +16,7 @@
 #include "agent/daemon/agent.h"
 #include "proto/err.h"
 
-#define START_MS 20000 /* at most, on a busy machine */
+#define START_MS 20000 /* startup timeout, generous for a busy machine */
 
 _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
 {
@@ -34,7 +35,6 @@ struct glbp_now __wrap_glbp_clock_now(void)
     return now;
 }
 
-/* A UDP port that was free a moment ago. */
 unsigned agent_free_port(void)
 {
     struct sockaddr_in addr = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
@@ -46,7 +46,7 @@ unsigned agent_free_port(void)
     return ntohs(addr.sin_port);
 }
 
-/* Of two agents, each other's peers. Returns the length. */
+/* Writes the config of host 1 or 2, which are each other's peers. Returns its length. */
 static size_t write_config_of(int host, char *text, size_t size)
 {
     int len = snprintf(text, size,
@@ -78,7 +78,6 @@ void agent_run(int host)
     _exit(glbp_agent_run(config));
 }
 
-/* Sends one command; returns the result, NULL while no agent answers. */
 json_t *agent_ask(json_t *request)
 {
     struct glbp_ctl_client client;
@@ -100,7 +99,7 @@ json_t *agent_status(void)
 void agent_await(void)
 {
     uint64_t end_ms = glbp_clock_mono_ms() + START_MS;
-    /* One that answers takes signals, too. */
+    /* Once it responds, its signal handlers are installed too. */
     for (json_t *shown = NULL; shown == NULL; json_decref(shown)) {
         ck_assert_uint_lt(glbp_clock_mono_ms(), end_ms);
         usleep(5000);

@@ -1,4 +1,4 @@
-/* A whole agent, alone on loopback, in a process of its own. */
+/* Test fixture: a complete agent on loopback, in a child process. */
 #ifndef GLBP_AGENT_RIG_H
 #define GLBP_AGENT_RIG_H
 
@@ -15,30 +15,30 @@ struct agent_rig {
     unsigned port;
     unsigned hello_ms;
     pid_t pid;
-    int64_t *jump_ms; /* what a test adds to the wall clock of the agent */
+    int64_t *jump_ms; /* offset of the agent's wall clock, in shared memory */
 };
 extern struct agent_rig agent_rig;
 
 /* A UDP port that was free a moment ago. */
 unsigned agent_free_port(void);
 
-/* The config of the agent. Returns its length. */
+/* Writes the agent's config to `text`, and returns its length. */
 size_t agent_config(char *text, size_t size);
 
-/* Runs it in this process. Host 2 is its peer. */
+/* Runs agent 1 or its peer, agent 2, in this process. Never returns. */
 void agent_run(int host);
 
 void agent_setup(void);
 void agent_teardown(void);
 void agent_start(void);
-void agent_await(void); /* until its control socket is there */
+void agent_await(void); /* waits until its control socket responds */
 void agent_end(int signal_number);
 
-/* Sends one command; returns the result, NULL while no agent answers. */
+/* Sends a command. Returns its result, or NULL on any failure. */
 json_t *agent_ask(json_t *request);
 json_t *agent_status(void);
 json_int_t agent_counter(const char *name);
-bool agent_warns(const char *text); /* some warning of its status holds the text */
+bool agent_warns(const char *text); /* whether a warning in its status contains `text` */
 
 TCase *agent_start_tcase(void);
 TCase *agent_defaults_tcase(void);

@@ -1,4 +1,4 @@
-/* The program glbpd while it starts. */
+/* Tests the glbpd program's startup and reloads. */
 #include <fcntl.h>
 #include <net/if.h>
 #include <sched.h>
@@ -17,7 +17,7 @@
 #include "tests/support/skip.h"
 #include "tests/unit/daemon/rig.h"
 
-/* ---- The program, while it starts. Its config is a pipe, so it waits there for the test. ---- */
+/* The config is a FIFO, so glbpd blocks until the test writes to it. */
 
 static char config_path[64];
 static int config_pipe;
@@ -44,7 +44,7 @@ static void begin_program(void)
         execl(GLBPD, GLBPD, "-c", config_path, (char *)NULL);
         _exit(127);
     }
-    config_pipe = open(config_path, O_WRONLY); /* once the program has opened it, too */
+    config_pipe = open(config_path, O_WRONLY); /* returns once glbpd has opened it */
     ck_assert_int_ge(config_pipe, 0);
 }
 
@@ -53,7 +53,7 @@ START_TEST(a_reload_while_it_starts_waits)
     ck_assert_int_eq(kill(agent_rig.pid, SIGHUP), 0);
     give_config();
     agent_await();
-    config_pipe = open(config_path, O_WRONLY); /* it reads its config again */
+    config_pipe = open(config_path, O_WRONLY); /* the deferred reload */
     give_config();
     while (agent_counter("reloads") != 1)
         usleep(10000);
@@ -62,7 +62,7 @@ START_TEST(a_reload_while_it_starts_waits)
 }
 END_TEST
 
-/* Also as PID 1, for which the kernel drops a signal that nobody handles. */
+/* Exit code 0 shows that there is a handler, without which PID 1 would not get the signal. */
 START_TEST(sigterm_while_it_starts_ends_it)
 {
     ck_assert_int_eq(kill(agent_rig.pid, SIGTERM), 0);
@@ -74,7 +74,7 @@ START_TEST(sigterm_while_it_starts_ends_it)
 }
 END_TEST
 
-/* The program without arguments, in a world of its own: its files and ports are the defaults. */
+/* Enters private mount and network namespaces, where the default paths and ports are free. */
 static void enter_new_world(void)
 {
     static const char *const places[] = {"/etc", "/run", "/var/lib"};
