@@ -1,4 +1,4 @@
-/* Node names, group names and URLs contain nothing that JSON would escape. */
+/* Writes Consul's JSON directly: node names, group names and URLs need no escaping. */
 #include "agent/render/consul.h"
 
 #include <ctype.h>

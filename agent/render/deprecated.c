@@ -1,3 +1,4 @@
+/* Renders the deprecated fields of /status. */
 #include "agent/render/deprecated.h"
 
 #include "proto/group/pool.h"

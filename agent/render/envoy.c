@@ -1,6 +1,8 @@
-/* Endpoints for Envoy's discovery over REST. Envoy takes no host names there and no weight below 1,
- * and when it knows of too many dead endpoints it calls them, too. So only gateways with traffic
- * are there. */
+/*
+ * Endpoints for Envoy's REST discovery service, which accepts no host names and no weight below 1.
+ * Only gateways in rotation are listed, because Envoy's panic mode would send traffic to unhealthy
+ * ones.
+ */
 #include <inttypes.h>
 
 #include "agent/render/formats.h"

@@ -1,3 +1,4 @@
+/* The list of export formats, with the more specific ones first. */
 #include "agent/render/formats.h"
 
 extern const struct glbp_format glbp_format_nginx_addresses;

@@ -30,8 +30,10 @@ extern const size_t glbp_formats_n;
 /* Envoy's format under a given cluster name, which must need no escaping in JSON. */
 void glbp_envoy_write(const struct glbp_export *pool, const char *cluster, FILE *out);
 
-/* A number for the pool of that stamp: it rises with each change, on all agents alike. A term is a
- * time in ms, which has room for 1000 versions. So it stays below 2^53, where JavaScript counts. */
+/*
+ * A pool's version as one number, which rises with each change and is the same on all agents. A
+ * term is a time in ms, so this allows 1000 versions per ms and stays below JavaScript's 2^53.
+ */
 static inline uint64_t glbp_format_index(const struct glbp_stamp *stamp)
 {
     return stamp->term * 1000 + stamp->version;

@@ -1,3 +1,4 @@
+/* Parses gateway URLs into endpoints, and scales weights. */
 #include "agent/render/gateway.h"
 
 #include <stdlib.h>

@@ -1,3 +1,4 @@
+/* The status field, metric and help text of each HTTP counter. */
 #include "agent/render/http_counters.h"
 
 #include <stddef.h>

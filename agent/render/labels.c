@@ -1,3 +1,4 @@
+/* Splits label lists, and sanitizes their names and values for export. */
 #include "agent/render/labels.h"
 
 #include <ctype.h>

@@ -1,3 +1,4 @@
+/* Renders a table as the JSON of GET /pool. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -23,8 +24,10 @@ static json_t *render_labels(const char *labels)
     return object;
 }
 
-/* Only what the stamp names may enter: no clock of this member, or equal stamps would not give
- * equal bytes. The order of the fields is that of docs/http.md. */
+/*
+ * Uses only the table, never local state such as the clock, so that equal stamps give equal bytes
+ * on all agents. The field order is that of docs/http.md.
+ */
 json_t *glbp_render_pool_entry(const struct glbp_table *table, size_t index)
 {
     const struct glbp_gateway *gateway = &table->gateways[index];
@@ -63,7 +66,7 @@ static int compare_texts(const void *a, const void *b)
     return strcmp(*(const char *const *)a, *(const char *const *)b);
 }
 
-/* Where else this pool is served: sorted, each once (two members may stand behind one address). */
+/* The pool URLs of live agents, sorted and deduplicated: two agents may share one URL. */
 static json_t *render_agents(const struct glbp_table *table)
 {
     const char **urls = calloc(table->n + 1, sizeof(*urls));

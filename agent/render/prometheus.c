@@ -1,5 +1,7 @@
-/* Targets for the HTTP service discovery of Prometheus. All gateways are there, dead ones too: they
- * are to be watched. Values of labels are strings. */
+/*
+ * Targets for Prometheus HTTP service discovery. Gateways that are down are included, because they
+ * need monitoring too. All label values must be strings.
+ */
 #include <inttypes.h>
 
 #include "agent/render/formats.h"
@@ -12,7 +14,7 @@ static void write_targets(const struct glbp_export *pool, FILE *out)
     (void)fprintf(out, "[");
     for (size_t i = 0; i < table->n; i++) {
         const struct glbp_gateway *gateway = &table->gateways[i];
-        /* Neither a name nor a url holds anything that JSON would escape. */
+        /* Names and URLs need no JSON escaping. */
         (void)fprintf(out, "%s\n{\"targets\":[\"", i > 0 ? "," : "");
         glbp_format_host_port(&pool->endpoints[i], out);
         (void)fputs("\"],\"labels\":{", out);

@@ -1,5 +1,4 @@
-/* The pool in the words of other programs. tests/system/cluster/tools.test.mjs asks the programs.
- */
+/* Tests the export formats. tests/system/cluster/tools.test.mjs feeds them to the real programs. */
 #include <arpa/inet.h>
 #include <inttypes.h>
 #include <stdlib.h>
@@ -43,7 +42,7 @@ static void teardown(void)
 static void expect(const char *path, const char *type, const char *body)
 {
     struct reply reply;
-    for (int i = 0; i < 2; i++) { /* the first one makes it */
+    for (int i = 0; i < 2; i++) { /* rendered first, then cached */
         rig_get(rig.port, path, "", &reply);
         ck_assert_int_eq(reply.status, 200);
         ck_assert_str_eq(rig_field(&reply, "Content-Type"), type);
@@ -132,7 +131,7 @@ START_TEST(a_service_of_consul)
 }
 END_TEST
 
-/* One that has a newer pool from another agent waits until this agent has it, too. */
+/* The query also blocks for a client that got a newer pool from another agent. */
 START_TEST(a_blocking_query_of_consul)
 {
     struct reply reply;
@@ -210,7 +209,7 @@ START_TEST(a_question_of_envoy)
 }
 END_TEST
 
-/* Envoy names all of its extensions. What is longer than the server's buffer comes in pieces. */
+/* Envoy lists all its extensions, so its request can exceed the server's read buffer. */
 START_TEST(a_long_question_of_envoy)
 {
     struct reply reply;
@@ -224,7 +223,7 @@ START_TEST(a_long_question_of_envoy)
 }
 END_TEST
 
-/* Those who begin a body and do not go on hold 32 places, until they leave. */
+/* At most 32 request bodies may be incomplete at once. Disconnecting frees the quota. */
 START_TEST(bodies_have_places)
 {
     static const char head[] = "POST /v3/discovery:endpoints HTTP/1.1\r\nHost: h\r\n"
@@ -279,7 +278,7 @@ static const struct {
 
 START_TEST(an_agent_check_of_haproxy)
 {
-    int silent = rig_connect(port); /* keeps nobody waiting */
+    int silent = rig_connect(port); /* an idle connection must not block others */
     int fd = rig_connect(port);
     char answer[80] = "";
     size_t len = 0;
@@ -296,7 +295,7 @@ START_TEST(an_agent_check_of_haproxy)
 END_TEST
 
 static const struct {
-    const char *name; /* as in a question: each part behind its length */
+    const char *name; /* in wire format, with length-prefixed labels */
     uint8_t type, code;
 } names[] = {
     {"\3web\4glbp", 1, 0},
@@ -308,7 +307,7 @@ static const struct {
     {"", 33, 5},
 };
 
-/* A group without a pool is no reason to say that its name does not exist. */
+/* A group without a pool gets REFUSED (5), not NXDOMAIN (3). */
 START_TEST(a_name_by_dns)
 {
     uint8_t bytes[64] = {0, 7, 1, 0, 0, 1};
@@ -323,10 +322,10 @@ START_TEST(a_name_by_dns)
 }
 END_TEST
 
-/* A question for services, as it comes over TCP. */
+/* An SRV query with its TCP length prefix. */
 static const uint8_t services[] = "\0\x1a\0\7\1\0\0\1\0\0\0\0\0\0\3web\4glbp\0\0\x21\0\1";
 
-/* Returns how many there are. */
+/* Publishes `table` and returns the number of SRV records. */
 static unsigned services_of(const struct glbp_table *table)
 {
     const struct glbp_question question = {.bytes = services, .len = sizeof(services) - 1};
@@ -336,7 +335,7 @@ static unsigned services_of(const struct glbp_table *table)
     return answer[8] * 256U + answer[9];
 }
 
-/* The other one that serves is there. */
+/* "bff..1" is not a domain name, so only the other healthy gateway is listed. */
 START_TEST(a_node_with_no_name_for_dns)
 {
     struct glbp_table *table = rig_table(18);
@@ -363,7 +362,7 @@ END_TEST
 #define QUESTION(number, type) "\0\x1a\0" number "\1\0\0\1\0\0\0\0\0\0\3web\4glbp\0\0" type "\0\1"
 static const char questions[] = QUESTION("\1", "\1") QUESTION("\2", "\34");
 
-/* As glibc asks, for IPv4 and for IPv6 at once, here of a socket that has both. */
+/* Sends an A and an AAAA query on one socket, as glibc does, to a dual-stack listener. */
 START_TEST(two_questions_by_dns)
 {
     bool udp = _i == 0;

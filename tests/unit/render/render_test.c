@@ -1,4 +1,4 @@
-/* /status and /metrics of two real groups that found each other on a virtual clock. */
+/* Tests /status and /metrics with two real nodes on a virtual clock. */
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,7 +18,7 @@ static struct {
     void *memory[2];
     uint64_t mono_ms;
     struct glbp_output out;
-    const struct glbp_table *kept; /* from the last life of the nodes; NULL: none */
+    const struct glbp_table *kept; /* the table from the state file, or NULL */
 } pair;
 
 static struct glbp_now now(void)
@@ -32,7 +32,7 @@ static struct glbp_addr address(size_t index)
         .ip = {[10] = 0xff, [11] = 0xff, [12] = 10, [15] = (uint8_t)(11 + index)}, .port = 3222};
 }
 
-/* Steps one; what it sends reaches the other one at once. */
+/* Steps one node, and delivers its datagrams to the other immediately. */
 static void step(size_t index, const struct glbp_input *in)
 {
     ck_assert_int_le(glbp_group_step(pair.groups[index], in, &pair.out), 0);
@@ -107,7 +107,7 @@ static void close_pair(void)
     free(pair.memory[1]);
 }
 
-/* ---- what the agent hands over ---- */
+/* ---- a sample view ---- */
 
 static const char *const warnings[] = {"no keys: whoever reaches this port can join"};
 static const struct glbp_check_view checks[] = {
@@ -263,7 +263,7 @@ START_TEST(status_of_members_gateways_checks)
 }
 END_TEST
 
-/* A member that is only known from the table of the last life: it has no age. */
+/* The member is known only from the persisted table. */
 START_TEST(a_member_that_was_never_heard)
 {
     size_t len = 0;
@@ -288,7 +288,6 @@ START_TEST(a_member_that_was_never_heard)
 }
 END_TEST
 
-/* A node that takes no part says why. */
 START_TEST(status_says_why_initial)
 {
     memset(&pair, 0, sizeof(pair));
@@ -311,8 +310,7 @@ END_TEST
 
 /* ---- publish ---- */
 
-/* Both members publish: what they serve is byte for byte the same, and a pool whose stamp stayed is
- * not made again. */
+/* Both agents serve identical bytes, and a pool with an unchanged stamp is not rendered again. */
 START_TEST(published_pools_are_equal)
 {
     static struct rig rigs[2];
