@@ -1,3 +1,4 @@
+/* Builds DNS records with ldns, choosing gateways at random by weight. */
 #include "agent/responder/records.h"
 
 #include <sys/random.h>
@@ -115,7 +116,7 @@ static uint32_t sum_weights(const struct glbp_records *records, const struct glb
     return total;
 }
 
-/* False: no gateway in rotation has an address of that family. */
+/* Adds randomly drawn gateways. Returns false if none in rotation has the requested family. */
 static bool draw_gateways(struct glbp_records *records, const struct glbp_table *table)
 {
     uint32_t sums[GLBP_MEMBERS_MAX];

@@ -1,3 +1,4 @@
+/* The responder's thread: one poll() loop for its UDP socket and TCP connections. */
 #include "agent/responder/responder.h"
 
 #include <errno.h>
@@ -17,11 +18,11 @@
 #include "proto/hash.h"
 
 #define CLIENTS_MAX 64
-#define CLIENT_MS   2000  /* time to send the question */
+#define CLIENT_MS   2000  /* timeout for the first query */
 #define IDLE_MS     10000 /* between the queries of a persistent connection */
 #define BURST       64    /* datagrams that are read before connections get their turn */
 
-/* Of a network, /24 or /56, more questions a second than this are answered in short. */
+/* UDP queries per second from one /24 or /56. Further ones get a truncated response. */
 #define CALM_PER_S 200
 #define NETWORKS   1024
 
@@ -39,11 +40,11 @@ struct glbp_responder {
     const struct glbp_responder_kind *kind;
     struct glbp_snapshot_cell *cell;
     pthread_t thread;
-    int end; /* an eventfd */
+    int end; /* an eventfd that stops the thread */
     int tcp, udp;
     size_t clients_n;
     struct client clients[CLIENTS_MAX]; /* the oldest first */
-    uint64_t second;                    /* … in which the networks were counted */
+    uint64_t second;                    /* the second that the counts below belong to */
     uint16_t asked[NETWORKS];
 };
 
@@ -58,7 +59,10 @@ static size_t answer(struct glbp_responder *asks, const struct glbp_question *qu
 
 /* ---- UDP ---- */
 
-/* Networks that share a place share the count: an honest one asks again over TCP. */
+/*
+ * Counts a query against its network's limit. Hash collisions are harmless, because a legitimate
+ * client retries over TCP.
+ */
 static bool is_hurried(struct glbp_responder *asks, const struct glbp_addr *from)
 {
     uint64_t second = glbp_clock_mono_ms() / 1000;
@@ -72,8 +76,10 @@ static bool is_hurried(struct glbp_responder *asks, const struct glbp_addr *from
     return *asked > CALM_PER_S;
 }
 
-/* The answer comes from the address that was asked: what the kernel says of it goes back as it is.
- * To an IPv6 socket it says the address of an IPv4 datagram in both ways. */
+/*
+ * Each response must come from the address that was queried, so the received packet info is passed
+ * back unchanged. An IPv6 socket gets both kinds of packet info for an IPv4 datagram.
+ */
 static void answer_datagrams(struct glbp_responder *asks)
 {
     for (int i = 0; i < BURST; i++) {
@@ -140,7 +146,7 @@ static bool has_timed_out(const struct client *client, uint64_t now_ms)
     return now_ms >= client->active_ms + (client->answered ? IDLE_MS : CLIENT_MS);
 }
 
-/* Keeps what the socket does not take. `bytes` may be client->unsent. False: it failed. */
+/* Sends `bytes`, which may be client->unsent, and buffers the rest. Returns false on error. */
 static bool transmit(struct client *client, const uint8_t *bytes, size_t len)
 {
     GLBP_ASSERT(bytes != NULL);
@@ -159,7 +165,7 @@ static bool transmit(struct client *client, const uint8_t *bytes, size_t len)
     return true;
 }
 
-/* False: the client has closed, or it failed. */
+/* Returns false on EOF or error. */
 static bool receive(struct client *client)
 {
     ssize_t n =
@@ -199,7 +205,8 @@ static void *run(void *arg)
     struct glbp_responder *asks = arg;
     struct pollfd fds[3 + CLIENTS_MAX] = {{.fd = asks->end, .events = POLLIN},
                                           {.fd = asks->tcp, .events = POLLIN},
-                                          {.fd = asks->udp, .events = POLLIN}}; /* -1: none */
+                                          /* poll() ignores -1. */
+                                          {.fd = asks->udp, .events = POLLIN}};
     for (;;) {
         size_t n = asks->clients_n;
         for (size_t i = 0; i < n; i++)

@@ -12,18 +12,18 @@ struct glbp_question {
     const uint8_t *bytes;
     size_t len;
     bool udp;
-    bool hurried; /* UDP: many came from this network just now, perhaps in somebody's name */
+    bool hurried; /* UDP only: the source network, which may be spoofed, exceeds its rate */
     uint64_t mono_ms;
 };
 
-/* What differs between kinds of questions. */
+/* A protocol that a responder can serve. */
 struct glbp_responder_kind {
-    const char *key; /* of the config, for messages */
+    const char *key; /* the setting's name, for messages */
     bool udp;
     bool persistent; /* a TCP connection stays open for further queries */
-    /* The length of the question at the beginning of these bytes; 0: it is not whole yet. */
+    /* Returns the length of the first query in `bytes`, or 0 if it is incomplete. */
     size_t (*measure)(const uint8_t *bytes, size_t len);
-    /* Returns the length of the answer, 0: none. */
+    /* Writes the response and returns its length, or 0 to send nothing. */
     size_t (*answer)(const struct glbp_snapshot *snapshot, const struct glbp_question *question,
                      uint8_t ret[GLBP_ANSWER_MAX]);
 };
@@ -32,8 +32,10 @@ extern const struct glbp_responder_kind glbp_haproxy, glbp_dns;
 
 struct glbp_responder;
 
-/* Listens and answers. cell: borrowed until glbp_responder_stop(). error: why it failed and what to
- * do. Returns 0 or -1. */
+/*
+ * Binds `listen` and starts the thread. `cell` is borrowed until glbp_responder_stop(). Returns 0,
+ * or -1 with the cause and remedy in `error`.
+ */
 int glbp_responder_start(const struct glbp_responder_kind *kind, struct glbp_snapshot_cell *cell,
                          const struct glbp_addr *listen, char *error, size_t errcap,
                          struct glbp_responder **ret);

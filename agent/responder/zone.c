@@ -1,7 +1,10 @@
-/* Names are lower-case text without the final dot. Node and group names may contain dots.
+/*
+ * Resolves a query's name within the zone. Names are lower-case text without the final dot. Node
+ * and group names may contain dots.
  *
  * A name without records exists if there is a name below it (an empty non-terminal). It must not
- * get NXDOMAIN, which tells a resolver that nothing below it exists either (RFC 8020). */
+ * get NXDOMAIN, which tells a resolver that nothing below it exists either (RFC 8020).
+ */
 #include "agent/responder/zone.h"
 
 #include <stdlib.h>
@@ -14,7 +17,7 @@
 
 #define NAME_SIZE (4 * LDNS_MAX_DOMAINLEN + 1) /* every byte may be escaped as \DDD */
 
-/* Of the results of several groups, the greatest counts. */
+/* In ascending priority, for combining the results of several groups. */
 enum match { MATCH_NONE, MATCH_NON_TERMINAL, MATCH_WITHHELD, MATCH_FOUND };
 
 /* Whether `name` is `parent` or below it. */
