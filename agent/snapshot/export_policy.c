@@ -1,3 +1,4 @@
+/* Classifies a pool by its age, its quorum and its gateways in rotation. */
 #include "agent/snapshot/export_policy.h"
 
 #include "proto/group/pool.h"

@@ -1,8 +1,9 @@
+/* The handshake by which HTTP threads request rendering from the protocol thread. */
 #include "agent/snapshot/on_demand.h"
 
 #include "agent/base/clock.h"
 
-#define FRESH_MS 100 /* so old may an answer be */
+#define FRESH_MS 100 /* maximum age of a copy that is served without rendering */
 #define WAIT_MS  100
 
 void glbp_on_demand_init(struct glbp_on_demand *fresh)

@@ -1,7 +1,9 @@
-/* /status, /metrics and the warnings of /ready are rendered when somebody asks for them, not with
- * each change: with many groups and checks, that alone would fill the loop. The request wakes the
- * protocol thread and waits until that has published. It waits for a moment only, and for a loop
- * that stands still just once; then what there is goes out. */
+/*
+ * Renders /status, /metrics and the admin /ready on request. With many groups and checks, rendering
+ * them at every change would saturate the protocol thread. A request wakes that thread and waits
+ * briefly, then falls back to the old copy. After one timeout, requests do not wait until the
+ * thread has published again.
+ */
 #ifndef GLBP_SNAPSHOT_ON_DEMAND_H
 #define GLBP_SNAPSHOT_ON_DEMAND_H
 
@@ -12,24 +14,24 @@
 struct glbp_on_demand {
     pthread_mutex_t mutex; /* guards what follows */
     pthread_cond_t news;
-    void (*wake)(void *ctx); /* NULL: nobody publishes on demand */
+    void (*wake)(void *ctx); /* NULL: render at every publish instead */
     void *ctx;
     uint64_t published_ms;
     uint64_t published_n;
-    bool asked;    /* somebody waits for the next ones */
-    bool outdated; /* something has changed since */
+    bool asked;    /* a request is waiting for new documents */
+    bool outdated; /* the state has changed since they were rendered */
     bool hung;
 };
 
 void glbp_on_demand_init(struct glbp_on_demand *fresh);
 void glbp_on_demand_fini(struct glbp_on_demand *fresh);
 
-/* HTTP threads. Returns true if something was published that was not there before. */
+/* For HTTP threads: requests new documents if needed. Returns true if some were published. */
 bool glbp_on_demand_wait(struct glbp_on_demand *fresh, uint64_t mono_ms);
 
-/* Protocol thread, as it publishes: must it render them, too? */
+/* For the protocol thread, at each publish: whether to render these documents too. */
 bool glbp_on_demand_is_due(struct glbp_on_demand *fresh);
-/* It has. */
+/* Reports that they were rendered, and wakes the waiting requests. */
 void glbp_on_demand_published(struct glbp_on_demand *fresh, uint64_t mono_ms);
 
 #endif

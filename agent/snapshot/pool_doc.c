@@ -1,3 +1,4 @@
+/* One version of a pool in all served forms: JSON, the order of /next and the export formats. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -8,12 +9,14 @@
 #include "proto/group/pool.h"
 #include "proto/hash.h"
 
-/* Steps of smooth weighted round robin that one document may cost: some 10 ms. 4096 places for up
- * to 512 gateways, 2048 for 1024. */
+/*
+ * Bounds the smooth weighted round robin to about 10 ms per document. The order has 4096 entries
+ * for up to 512 gateways, and 2048 for 1024.
+ */
 #define ORDER_PLACES_MAX 4096
 #define ORDER_STEPS_MAX  (UINT64_C(1) << 21)
 
-/* Takes `json` over. */
+/* Serializes `json` and releases it. Returns 0 or -1. */
 static int dump(json_t *json, struct glbp_body *ret)
 {
     ret->bytes = glbp_render_dump(json, &ret->len);
@@ -25,13 +28,13 @@ static int make_json(struct glbp_pool_doc *doc, const struct glbp_table *table, 
 {
     if (dump(glbp_render_pool(table, group_id), &doc->json) != 0)
         return -1;
-    /* With a hash beside the stamp, two different bodies never share an ETag. */
+    /* The hash keeps ETags distinct even if two bodies have the same stamp. */
     snprintf(doc->etag, sizeof(doc->etag), "\"%s-%016" PRIx64 "\"", doc->stamp_text,
              glbp_fnv1a(GLBP_FNV1A_INIT, doc->json.bytes, doc->json.len));
     return 0;
 }
 
-/* So that /next sends finished bytes, like everything else. */
+/* Renders each gateway's response to /next in advance. */
 static int make_entries(struct glbp_pool_doc *doc, const struct glbp_table *table)
 {
     doc->entries = calloc(table->n + 1, sizeof(*doc->entries));
@@ -48,7 +51,7 @@ static int make_entries(struct glbp_pool_doc *doc, const struct glbp_table *tabl
     return 0;
 }
 
-/* The table is the core's and changes with its next step. */
+/* A copy is needed because the group's table changes with its next step. */
 static int copy_table(const struct glbp_table *table, struct glbp_table *ret)
 {
     *ret = *table;
@@ -59,7 +62,7 @@ static int copy_table(const struct glbp_table *table, struct glbp_table *ret)
     return 0;
 }
 
-/* labels: "site=fra,version=2"; label: "site=fra". */
+/* Whether a list such as "site=fra,version=2" contains a label such as "site=fra". */
 static bool has_label(const char *labels, const char *label)
 {
     size_t len = strlen(label);
@@ -69,7 +72,7 @@ static bool has_label(const char *labels, const char *label)
     return false;
 }
 
-/* While one that is preferred serves, the others have no weight. */
+/* Builds doc->near. While a preferred gateway is in rotation, the others get weight 0 in it. */
 static int make_near(struct glbp_pool_doc *doc, const char *prefer)
 {
     bool serves = false;
@@ -157,7 +160,7 @@ int glbp_pool_doc_place(struct glbp_pool_doc *doc, uint64_t turn)
         doc->order_made = true;
     }
     pthread_mutex_unlock(&doc->late_mutex);
-    /* Without an order (out of memory) any live one is better than none. */
+    /* If there was no memory for the order, any live gateway is better than none. */
     return doc->order_n > 0 ? doc->order[turn % doc->order_n] : glbp_balance_none(&doc->near);
 }
 
@@ -218,7 +221,7 @@ uint64_t glbp_pool_doc_age_ms(struct glbp_pool_doc *doc, uint64_t mono_ms, uint6
     uint64_t word = atomic_load_explicit(&doc->confirmed, memory_order_relaxed);
     uint64_t confirmed_ms = word >> 1;
     bool active = (word & 1) != 0;
-    /* A table from the state file: its AVG may be dead for days. */
+    /* A table from the state file is always stale: its leader may have been dead for days. */
     if (confirmed_ms == 0)
         return (mono_ms > started_ms ? mono_ms - started_ms : 0) + doc->hold_ms + 1;
     uint64_t age_ms = mono_ms > confirmed_ms ? mono_ms - confirmed_ms : 0;

@@ -1,3 +1,4 @@
+/* Publishes snapshots and feed entries in the right order, and wakes their readers. */
 #include "agent/snapshot/store.h"
 
 #include <stdlib.h>
@@ -38,7 +39,7 @@ static void wake_readers(const struct glbp_store *store)
         store->wake(store->wake_ctx);
 }
 
-/* A reader that the feed wakes must find the snapshot in place. */
+/* Swaps before appending, so that a reader woken by the feed sees the new snapshot. */
 void glbp_store_put(struct glbp_store *store, struct glbp_snapshot *snapshot)
 {
     const struct glbp_snapshot *before = store->cell.current;
@@ -72,7 +73,7 @@ void glbp_store_publish(struct glbp_store *store, const struct glbp_view *view)
     bool whole = glbp_on_demand_is_due(&store->fresh);
     struct glbp_snapshot *snapshot = glbp_snapshot_of(view, whole, store->cell.current);
     glbp_feed_begin(&store->feed, view->incarnation);
-    /* Without memory the one before stays. */
+    /* If memory ran out, the previous snapshot stays. */
     if (snapshot != NULL)
         glbp_store_put(store, snapshot);
     if (whole)
@@ -101,7 +102,7 @@ void glbp_store_check(struct glbp_store *store, size_t index, const char *line)
 
 void glbp_store_confirm(struct glbp_store *store, size_t index, uint64_t confirmed_ms, bool active)
 {
-    /* Only this thread swaps: what it reads here stays in place. */
+    /* No lock or reference is needed, because only this thread swaps snapshots. */
     struct glbp_snapshot *snapshot = store->cell.current;
     GLBP_ASSERT(index < snapshot->groups_n);
     if (snapshot->groups[index].pool != NULL)

@@ -53,11 +53,11 @@ void glbp_store_confirm(struct glbp_store *store, size_t index, uint64_t confirm
 void glbp_store_append(struct glbp_store *store, size_t index, enum glbp_topic topic,
                        const char *line);
 
-/* The same for a protocol event. line: JSON from glbp_log_line_event(). */
+/* Appends a protocol event under its topic. `line` is JSON from glbp_log_line_event(). */
 void glbp_store_event(struct glbp_store *store, size_t index, enum glbp_event_kind kind,
                       const char *line);
 
-/* The same for a health check. line: JSON from glbp_log_line_check(). */
+/* Appends a health check's transition. `line` is JSON from glbp_log_line_check(). */
 void glbp_store_check(struct glbp_store *store, size_t index, const char *line);
 
 #endif

@@ -1,4 +1,4 @@
-/* The feed: what is kept, in which order, and where a reader goes on. */
+/* Tests the feed's encoding, filters, retention and resumption. */
 #include <stdio.h>
 #include <string.h>
 
@@ -8,7 +8,7 @@
 
 static struct glbp_feed feed;
 
-/* Two groups. */
+/* Creates a feed with two groups. */
 static void start(void)
 {
     ck_assert_int_eq(glbp_feed_init(&feed, 2), 0);
@@ -32,7 +32,7 @@ static struct glbp_feed_cursor cursor_of(size_t group, bool pools_only, const ch
     return cursor;
 }
 
-/* All that comes, as "NUMBER:first data line NUMBER:…". */
+/* Reads all pending items, formatted as "NUMBER:first data line NUMBER:…". */
 static const char *drain(struct glbp_feed_cursor *cursor)
 {
     static char text[65536];
@@ -55,7 +55,7 @@ START_TEST(bytes_of_an_item)
 {
     start();
     glbp_feed_begin(&feed, LIFE);
-    put_pool(0, "{\"a\":1}\n"); /* a reader joins the lines: the same bytes */
+    put_pool(0, "{\"a\":1}\n"); /* the final newline becomes an empty data line */
     put_check(0, "{}");
     struct glbp_feed_cursor cursor = cursor_of(0, false, "7-0");
     struct glbp_feed_item *item;
@@ -75,7 +75,7 @@ START_TEST(bytes_of_an_item)
 }
 END_TEST
 
-/* Nothing before the incarnation is known: ids would be those of nobody. */
+/* Event IDs contain the incarnation, so nothing is delivered before it is set. */
 START_TEST(waits_for_its_beginning)
 {
     start();
@@ -89,7 +89,7 @@ START_TEST(waits_for_its_beginning)
     put_pool(0, "A");
     ck_assert(glbp_feed_has_update(&feed, &cursor.watch));
     ck_assert_str_eq(drain(&cursor), "2:A");
-    glbp_feed_begin(&feed, LIFE + 1); /* only the first counts */
+    glbp_feed_begin(&feed, LIFE + 1); /* ignored */
     ck_assert_uint_eq(feed.incarnation, LIFE);
     glbp_feed_fini(&feed);
 }
@@ -104,7 +104,7 @@ START_TEST(each_sees_what_it_watches)
     struct glbp_feed_cursor all = cursor_of(GLBP_WATCH_ALL, false, NULL);
     struct glbp_feed_cursor group = cursor_of(1, false, NULL);
     struct glbp_feed_cursor pools = cursor_of(0, true, NULL);
-    ck_assert_str_eq(drain(&all), "2:A 2:B"); /* the current ones, by the last number */
+    ck_assert_str_eq(drain(&all), "2:A 2:B"); /* current pools carry the newest number */
     ck_assert_str_eq(drain(&group), "2:B");
     ck_assert_str_eq(drain(&pools), "2:A");
     put_check(0, "c");
@@ -169,7 +169,7 @@ START_TEST(resumes_behind_the_last_id)
 }
 END_TEST
 
-/* One that is kept no more, on resuming and while it reads: it begins anew. */
+/* A reader that falls behind the ring, or resumes too late, restarts with the current pool. */
 START_TEST(keeps_the_last_thousand)
 {
     start();
@@ -188,13 +188,13 @@ START_TEST(keeps_the_last_thousand)
     snprintf(id, sizeof(id), "7-%lu", (unsigned long)(last - GLBP_FEED_KEPT - 1));
     cursor = cursor_of(0, false, id);
     ck_assert_str_eq(drain(&cursor), "1001:A");
-    put_check(0, "d"); /* the one that slow stands before is gone now */
+    put_check(0, "d"); /* overwrites the entry that `slow` needs next */
     ck_assert_str_eq(drain(&slow), "1002:A");
     glbp_feed_fini(&feed);
 }
 END_TEST
 
-/* Each kind of event is told under one topic, but for those that a pool tells better. */
+/* The exception is GLBP_EV_POOL, which is replaced by the pool itself. */
 START_TEST(topics)
 {
     for (int kind = 0; kind < GLBP_EVENT_KINDS; kind++) {
