@@ -1,5 +1,5 @@
-/* Stands for proto/wire/envelope.c and keychain.c, which need a libcrypto of the architecture: in
- * this build nothing is signed. A program that wants to ends, with a status that run knows. */
+/* Replaces proto/wire/envelope.c and keychain.c, which would need a 32-bit libcrypto. A program
+ * that tries to sign exits with status 77, which `run` treats as a skip. */
 #include "proto/wire/envelope.h"
 
 #include <stdio.h>

@@ -1,5 +1,5 @@
-/* Stands for tests/fuzz/oracle.c, which needs a msgpack-c of the architecture. That what is read is
- * right is shown by the 64-bit builds; here, that both read and pack the same. */
+/* Replaces tests/fuzz/oracle.c, which would need a 32-bit msgpack-c. The 64-bit build shows that
+ * decoding is correct; this build only has to give the same results. */
 #include <string.h>
 
 #include "tests/fuzz/oracle.h"

@@ -1,4 +1,4 @@
-/* The commands of a script, but for those about the network (links.c) and expect (expect.c). */
+/* The commands of a script, except those for the network (links.c) and `expect` (expect.c). */
 #include <stdlib.h>
 #include <string.h>
 
@@ -28,7 +28,7 @@ int64_t scenario_number(struct scenario *scenario, const char *text)
                : low + (int64_t)sim_rng_below(&scenario->world->rng, (uint64_t)(high - low) + 1);
 }
 
-/* ---- setting the scene ---- */
+/* ---- setup ---- */
 
 static void do_node(struct scenario *scenario, char **words, size_t n)
 {
@@ -38,7 +38,7 @@ static void do_node(struct scenario *scenario, char **words, size_t n)
     memset(host->label, 0, sizeof(host->label));
     memcpy(host->label, words[1], strlen(words[1]));
     memcpy(host->node, host->label, sizeof(host->node));
-    sim_host_defaults(host); /* for the urls */
+    sim_host_defaults(host); /* derives the URLs from the label */
     memcpy(scenario->defaults.url, host->config.url, sizeof(host->config.url));
     memcpy(scenario->defaults.agent_url, host->config.agent_url, sizeof(host->config.agent_url));
     host->config = scenario->defaults;
@@ -114,7 +114,7 @@ static void do_start(struct scenario *scenario, char **words, size_t n)
         begin(scenario, words[i]);
 }
 
-/* scatter MS a b …: in an order by chance, each one up to MS after the one before. */
+/* scatter MS a b …: starts the agents in random order, each up to MS after the previous one. */
 static void do_scatter(struct scenario *scenario, char **words, size_t n)
 {
     struct sim_world *world = scenario->world;
@@ -135,7 +135,7 @@ static void do_mark(struct scenario *scenario, char **words, size_t n)
     memset(scenario->tallies, 0, scenario->world->hosts_n * sizeof(scenario->tallies[0]));
 }
 
-/* These have run for a while when the story begins: nothing of that is told or counted. */
+/* running a b …: starts the agents and lets them converge, without showing or counting that. */
 static void do_running(struct scenario *scenario, char **words, size_t n)
 {
     uint32_t show = scenario->show;
@@ -179,7 +179,7 @@ static void do_stall(struct scenario *scenario, char **words, size_t n)
     sim_host_stall(running(scenario, words[1]), (uint64_t)scenario_number(scenario, words[2]));
 }
 
-/* ---- orders to a process ---- */
+/* ---- operators' commands ---- */
 
 static void order(struct scenario *scenario, const char *label, enum glbp_command command,
                   uint32_t value)
@@ -248,7 +248,7 @@ static void do_bff(struct scenario *scenario, char **words, size_t n)
     scenario_wrong(scenario, "bff NODE up|down|hung|503");
 }
 
-/* No probe reaches it: switched off, or behind a firewall. */
+/* http NODE open|closed: no probe reaches a closed host, as if it were off or firewalled. */
 static void do_http(struct scenario *scenario, char **words, size_t n)
 {
     if (n != 3)
@@ -291,7 +291,7 @@ static void do_advance(struct scenario *scenario, char **words, size_t n)
                   scenario->world->now_ms + (uint64_t)scenario_number(scenario, words[1]));
 }
 
-/* As if the hosts had been up for so long: their clocks that never go back begin there. */
+/* uptime MS: advances the monotonic clocks, as if the hosts had been up for that long. */
 static void do_uptime(struct scenario *scenario, char **words, size_t n)
 {
     (void)n;
@@ -302,7 +302,7 @@ static void do_uptime(struct scenario *scenario, char **words, size_t n)
 
 static const struct {
     const char *name;
-    size_t words; /* at least, the name included */
+    size_t words; /* minimum number, including the command's name */
     void (*run)(struct scenario *scenario, char **words, size_t n);
 } commands[] = {
     {"node", 2, do_node},       {"defaults", 2, do_defaults}, {"seed", 2, do_seed},

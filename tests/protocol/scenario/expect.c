@@ -1,7 +1,7 @@
-/* expect [within MS | for MS] SUBJECT … OPERATOR VALUE
+/* The command `expect [within MS | for MS] SUBJECT … OPERATOR VALUE`.
  *
- * What must be true whatever the timeline says, so that --rewrite blesses no nonsense. `within`
- * lets time go by until it is true; `for` lets it go by and demands it all the time. */
+ * Expectations are independent of the timeline, so --rewrite cannot record wrong behaviour.
+ * `within` advances time until the condition is true; `for` requires it throughout. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -18,11 +18,11 @@ struct question {
     struct scenario *scenario;
     char **words;
     size_t n;                  /* words before the operator, `at NODE` not counted */
-    const struct sim_host *at; /* NULL: all that run must agree */
+    const struct sim_host *at; /* the host to check; NULL: all running hosts must agree */
     char answer[ANSWER_SIZE];
 };
 
-/* What one subject says of one host; ret: ANSWER_SIZE. */
+/* Formats a subject's value on one host into `ret`, which has ANSWER_SIZE bytes. */
 typedef void ask(struct question *question, const struct sim_host *host, char *ret);
 
 static const char *or_none(const char *text)
@@ -103,7 +103,7 @@ static void ask_rejected(struct question *question, const struct sim_host *host,
     scenario_wrong(question->scenario, "no reason \"%s\"", question->words[1]);
 }
 
-/* The table as all of /pool is made from it. */
+/* A hash of the whole table, from which /pool is rendered. */
 static void ask_pools(struct question *question, const struct sim_host *host, char *ret)
 {
     const struct glbp_table *table = glbp_group_table(host->group);
@@ -120,7 +120,7 @@ static void ask_pools(struct question *question, const struct sim_host *host, ch
     snprintf(ret, ANSWER_SIZE, "%" PRIx64, hash);
 }
 
-/* ---- sums over the world, since `mark` ---- */
+/* ---- totals of all hosts, since `mark` ---- */
 
 static uint64_t sum_of(const struct question *question, const char *what)
 {
@@ -154,7 +154,7 @@ static const struct {
     {"claims", 1, NULL},       {"tables", 1, NULL},         {"sent", 1, NULL},
 };
 
-/* Fills question->answer: what all say that are asked, or "differs". */
+/* Fills question->answer with the value on the selected hosts, or "differs" if they disagree. */
 static void ask_all(struct question *question, ask *about)
 {
     struct sim_world *world = question->scenario->world;

@@ -1,5 +1,5 @@
-/* Commands about the network. A cut is `a>b`, one way, or `a|b`, both; a side may be a list, a,b.
- */
+/* The network commands of a script. A cut is `a>b` for one direction or `a|b` for both, and either
+ * side may be a list such as `a,b`. */
 #include <stdio.h>
 #include <string.h>
 
@@ -19,7 +19,7 @@ static void flag_hosts(struct scenario *scenario, char *list, bool *ret_flags)
     }
 }
 
-/* Cuts or heals the links that the word names. */
+/* Cuts or heals the links that one argument describes. */
 static void change(struct scenario *scenario, const char *word, bool cut)
 {
     static bool left[GLBP_MEMBERS_MAX], right[GLBP_MEMBERS_MAX];

@@ -75,7 +75,7 @@ static void run_line(struct scenario *scenario, const struct line *line)
         scenario_command(scenario, words, n);
 }
 
-/* `repeat N`: returns N, 0 if the line is another one. */
+/* The number of iterations for a line `repeat N`; 0 for any other line. */
 static uint64_t repeat_of(struct scenario *scenario, const struct line *line)
 {
     static const char word[] = "repeat ";
@@ -85,7 +85,7 @@ static uint64_t repeat_of(struct scenario *scenario, const struct line *line)
     return (uint64_t)scenario_number(scenario, line->text + sizeof(word) - 1) * scenario->times;
 }
 
-/* `end` of the repeat that begins at line k, or the end of the block. */
+/* The index of the `end` for the repeat at line k, or script->n if it has none. */
 static size_t end_of(const struct lines *script, size_t k)
 {
     while (k < script->n && strcmp(script->lines[k].text, "end") != 0)

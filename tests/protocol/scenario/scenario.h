@@ -1,4 +1,4 @@
-/* One script under way: its world, its timeline, its commands. */
+/* The state of a running scenario script, shared by the files of glbp-scenario. */
 #ifndef GLBP_SCENARIO_H
 #define GLBP_SCENARIO_H
 
@@ -9,58 +9,59 @@
 
 /* What the timeline shows. */
 enum scenario_show {
-    SHOW_STATE = 1,   /* gateway states */
-    SHOW_CLAIM = 2,   /* the AVG followed, terms raised */
-    SHOW_MEMBER = 4,  /* joined, lost, back, shut down, as the AVG tells it */
-    SHOW_GATEWAY = 8, /* states of gateways, as the AVG tells them */
+    SHOW_STATE = 1,   /* election states */
+    SHOW_CLAIM = 2,   /* changes of leader, and raised terms */
+    SHOW_MEMBER = 4,  /* joined, lost, back or shut down; only from the leader */
+    SHOW_GATEWAY = 8, /* gateway states; only from the leader */
     SHOW_POOL = 16,   /* each table */
     SHOW_WEIGHT = 32, /* own weight and drain */
-    SHOW_OTHER = 64,  /* what is rare: minority, one-way links, stalls, duplicate names, … */
+    SHOW_OTHER = 64,  /* the rest, such as minority, one-way links and stalls */
 };
 #define SHOW_USUAL (SHOW_STATE | SHOW_MEMBER | SHOW_GATEWAY | SHOW_OTHER)
 
-struct tally { /* since `mark` */
+/* One host's counters since the last `mark` command. */
+struct tally {
     uint64_t changes, claims, tables, sent;
 };
 
 struct scenario {
     struct script script;
-    struct block *block; /* under way */
-    unsigned line;       /* of the command under way */
+    struct block *block; /* the block being run */
+    unsigned line;       /* line number of the current command */
     struct sim_world *world;
-    size_t hosts_named; /* by `node` so far */
+    size_t hosts_named; /* hosts declared by `node` so far */
     struct glbp_group_config defaults;
     uint32_t show;
-    enum glbp_state *states; /* hosts_n */
-    struct tally *tallies;   /* hosts_n */
-    unsigned failures;       /* expects that did not hold */
+    enum glbp_state *states; /* per host */
+    struct tally *tallies;   /* per host */
+    unsigned failures;       /* failed `expect` commands */
     bool verbose;            /* every event goes to stdout */
-    uint64_t times;          /* repeats run so many times as often */
+    uint64_t times;          /* multiplies every `repeat` count */
 };
 
-/* Ends the run: the script is wrong. */
+/* Aborts the run because of an error in the script. */
 void scenario_wrong(struct scenario *scenario, const char *format, ...)
     __attribute__((noreturn, format(printf, 2, 3)));
 
-/* One line of the timeline, as of now. */
+/* Adds a line to the timeline, with the current time. */
 void scenario_tell(struct scenario *scenario, const struct sim_host *host, const char *text);
 
 struct sim_host *scenario_host(struct scenario *scenario, const char *label);
 
-/* A whole number, perhaps with a sign; or LOW..HIGH, one of these by chance. */
+/* Parses an integer, or LOW..HIGH for a random one in that range. */
 int64_t scenario_number(struct scenario *scenario, const char *text);
 
 /* commands.c */
 void scenario_command(struct scenario *scenario, char **words, size_t n);
 
-/* links.c: cut, heal, loss, … Returns false if the word is none of them. */
+/* links.c: runs a network command, such as `cut`. Returns false for any other command. */
 bool scenario_network(struct scenario *scenario, char **words, size_t n);
 
-/* settings.c: key=value of a node */
+/* settings.c: applies one key=value. With a NULL host, only group settings are allowed. */
 void scenario_set(struct scenario *scenario, struct sim_host *host,
                   struct glbp_group_config *config, const char *word);
 
-/* expect.c: `expect …`, words behind it */
+/* expect.c: runs an `expect` command, given its arguments. */
 void scenario_expect(struct scenario *scenario, char **words, size_t n);
 
 /* timeline.c: hooks */

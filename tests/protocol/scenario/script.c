@@ -1,3 +1,4 @@
+/* Reads and rewrites scenario scripts, and compares timelines. */
 #include "tests/protocol/scenario/script.h"
 
 #include <stdio.h>
@@ -88,7 +89,8 @@ static bool same(const struct line *a, const struct line *b)
     return strcmp(a->text, b->text) == 0;
 }
 
-/* Longest common lines: length[i][k] of what is left from expected i and actual k on. */
+/* Prints a diff. length[i][k] is the longest common subsequence of expected[i..] and
+ * actual[k..]. */
 static void print_difference(const struct lines *expected, const struct lines *actual)
 {
     size_t rows = expected->n, columns = actual->n, width = columns + 1;

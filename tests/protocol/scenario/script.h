@@ -25,7 +25,7 @@ struct lines {
 };
 
 struct block {
-    struct lines script;   /* commands and comments, as they stand */
+    struct lines script;   /* commands and comments, verbatim */
     struct lines expected; /* below the dashes */
     struct lines actual;   /* filled by the run */
 };
@@ -36,16 +36,16 @@ struct script {
     size_t n, cap;
 };
 
-/* Reads the file; memory is sim_alloc()'s. False: it cannot be read, errno says why. */
+/* Reads a script into sim_alloc() memory. Returns false, with errno set, if it cannot. */
 bool script_read(const char *path, struct script *ret);
 
-/* Writes it back with what the run gave in place of what was expected. */
+/* Writes the script back, with the actual timelines in place of the expected ones. */
 bool script_rewrite(const struct script *script);
 
-/* Copies text behind the others. */
+/* Appends a copy of `text`. */
 void lines_add(struct lines *lines, const char *text, unsigned number);
 
-/* True if what was expected came; else prints the difference, - expected, + came. */
+/* True if the actual timeline equals the expected one. Otherwise prints a diff. */
 bool block_agrees(const struct script *script, const struct block *block);
 
 #endif

@@ -1,4 +1,4 @@
-/* key=value of `node`, `defaults` and `config`: named as in gateway.json where it is said there. */
+/* The key=value arguments of `node`, `defaults` and `config`. Most are named as in gateway.json. */
 #include <stdio.h>
 #include <string.h>
 
@@ -56,7 +56,7 @@ static void set_health_path(struct scenario *scenario, struct glbp_peer_check *c
     set_text(scenario, check->path, sizeof(check->path), path);
 }
 
-/* What only a host has. Returns false if the key is none of these. */
+/* Applies a setting of the host rather than the group. Returns false for any other key. */
 static bool set_host(struct scenario *scenario, struct sim_host *host, const char *key,
                      const char *value)
 {
@@ -85,7 +85,7 @@ static bool set_group(struct scenario *scenario, struct glbp_group_config *confi
     return true;
 }
 
-/* A word without a value is one that is on. */
+/* A key without a value means key=on. */
 void scenario_set(struct scenario *scenario, struct sim_host *host,
                   struct glbp_group_config *config, const char *word)
 {

@@ -1,3 +1,5 @@
+/* The invariants that are checked after every step: of rejected datagrams, election states and
+ * stamps. */
 #include "tests/protocol/sim/check.h"
 
 #include <inttypes.h>
@@ -5,8 +7,8 @@
 
 #include "tests/protocol/sim/mem.h"
 
-/* Every so many datagrams, and each that is damaged or recorded, are watched for what a refused one
- * changes. */
+/* Hashing a group's state is slow. So only one datagram in this many, and every corrupted or
+ * replayed one, is checked for changing nothing if it is rejected. */
 #define REJECT_SAMPLE 64
 
 static bool sim_map_put(struct sim_map *map, uint64_t name, uint64_t value);
@@ -82,7 +84,7 @@ void sim_check_life(struct sim_check *check, struct sim_host *host)
     seen->state = GLBP_DISABLED;
     seen->up = !seen->up;
     if (!seen->up && host->started_ms + 2 * host->config.hello_ms <= check->world->now_ms)
-        seen->ended_ms = check->world->now_ms; /* else nobody heard it */
+        seen->ended_ms = check->world->now_ms; /* a shorter run may have gone unheard */
     seen->stamp = (struct glbp_stamp){0};
     seen->had_pool = false;
     seen->sampled = false;
@@ -105,9 +107,9 @@ void sim_check_probed(struct sim_check *check, struct sim_host *host, const stru
     evidence->failed = evidence->failed || evidence->refused || evidence->failed_row >= 2;
 }
 
-/* ---- a refused datagram changes nothing but a counter ---- */
+/* ---- a rejected datagram changes only a counter ---- */
 
-/* Everything that the group shows, but for what counts datagrams. */
+/* Hashes the group's visible state, except what any datagram may change. */
 static void show(const struct sim_host *host, uint64_t *ret)
 {
     const struct glbp_table *table = glbp_group_table(host->group);
@@ -115,8 +117,8 @@ static void show(const struct sim_host *host, uint64_t *ret)
     struct glbp_group_status status;
     sim_host_status(host, &status);
     status.received = 0;
-    status.stall_ms_max = 0;  /* any step may notice that the one before is long ago */
-    status.next_hello_ms = 0; /* an echo, or an unproven sender, may be answered at once */
+    status.stall_ms_max = 0;  /* any step may raise it */
+    status.next_hello_ms = 0; /* rules T3 and T6 may bring a hello forward */
     ret[0] = sim_hash_of(sim_check_content(table), &table->stamp, sizeof(table->stamp));
     ret[1] = sim_hash_of(0, &status, sizeof(status));
     ret[2] = 0;
@@ -147,7 +149,7 @@ static void check_refused(struct sim_check *check, struct sim_host *host,
     static const char *const parts[SIM_SHOWN] = {"table", "status", "members"};
     const struct sim_watched *seen = &check->hosts[host->index];
     if (host->resumed_ms == check->world->now_ms && host->resumed_ms > 0)
-        return; /* the stall that ended changes something */
+        return; /* this step also detects a stall, which does change state */
     if (out->table_changed || out->members_changed)
         sim_fail(check->world, "inv 7: %s refused a datagram (%s) and says that something changed",
                  host->label, glbp_reject_name(out->reject));
@@ -170,8 +172,9 @@ static bool believes(const struct sim_host *host, const struct sim_host *other)
     return sim_check_sees(host, other->node, &view) && view.alive && view.direct;
 }
 
-/* It is heard by this one, or believed by some host that this one believes: with keys, whoever
- * hears nobody proves nothing. Farther away, what is told of it may be older than its hold. */
+/* True if `host` hears the node directly, or through one other host with trust on both links. Trust
+ * matters because, with keys, a node that hears nobody cannot prove itself. Over more links, proof
+ * of life may arrive later than a hold. */
 static bool is_near(const struct sim_check *check, const struct sim_host *host, const char *node)
 {
     struct sim_world *world = check->world;
@@ -186,7 +189,7 @@ static bool is_near(const struct sim_check *check, const struct sim_host *host, 
     return false;
 }
 
-/* A process that said its last word is not alive again. */
+/* A process that sent its goodbye is never considered alive again (rule T2). */
 static void check_last_word(struct sim_check *check, struct sim_host *host,
                             const struct glbp_event *event)
 {

@@ -1,22 +1,21 @@
-/* The invariants, watched while a world runs. A broken one ends the run by
- * sim_fail(). Safety is judged after every step, from that step alone; convergence when the phase
- * that demands it says so. */
+/* The simulator's invariants. A violation ends the run through sim_fail(). Safety is checked after
+ * every step, and convergence at fixed points of each recovery phase. */
 #ifndef GLBP_SIM_CHECK_H
 #define GLBP_SIM_CHECK_H
 
 #include "tests/protocol/sim/world.h"
 
-/* What a host knows of another's url, as its own probes told it. */
+/* What one host could know about another's gateway, from its own probes and its tables. */
 struct sim_evidence {
     uint32_t failed_row;
     bool refused;
-    bool answered;    /* once */
-    uint64_t told_ms; /* the table that was held said that it is down, until then */
-    bool failed;      /* found dead since it served last */
-    uint64_t at_ms;   /* 0 none */
+    bool answered;    /* some probe got a response */
+    uint64_t told_ms; /* until when its table listed the gateway as down */
+    bool failed;      /* probes have failed since another leader last listed it as up */
+    uint64_t at_ms;   /* time of the last probe; 0 none */
 };
 
-/* What a group shows, as hashes: table, status, members. */
+/* A group's visible state is compared as three hashes: table, status and members. */
 #define SIM_SHOWN 3
 
 struct sim_watched {
@@ -24,91 +23,91 @@ struct sim_watched {
     uint64_t active_since_ms; /* while Active */
     struct glbp_stamp stamp;
     bool had_pool;
-    uint64_t *resigned; /* hosts_n: the incarnation of another host that said its last word */
-    uint32_t *slots;    /* hosts_n: of the table held before; 0 none */
-    struct sim_evidence *evidence; /* hosts_n */
+    uint64_t *resigned;            /* per host: the incarnation whose goodbye this host received */
+    uint32_t *slots;               /* per host: its slot in this host's previous table; 0 none */
+    struct sim_evidence *evidence; /* per host */
     bool up;
-    uint64_t ended_ms;      /* its last process, if it lived for 2 hellos */
-    bool served;            /* the lasting AVG's pool sent requests there, when last looked at */
-    int was;                /* 1 it served, -1 it did not, 0 who knows, … */
-    uint64_t wrong_ms;      /* since when the pool says other than is so; 0 it does not */
-    uint64_t state_changes; /* over all lives */
-    uint64_t tables;        /* made by it, over all lives */
-    uint64_t published_ms;  /* the last of them */
-    bool sampled;           /* `shown` is of the moment before this datagram */
+    uint64_t ended_ms;      /* when its last process exited, if that ran for 2 hellos */
+    bool served;            /* it was in rotation at the last poll */
+    int was;                /* at the last poll: 1 should get traffic, -1 should not, 0 unknown */
+    uint64_t wrong_ms;      /* since when the pool contradicts that; 0 if it does not */
+    uint64_t state_changes; /* across restarts */
+    uint64_t tables;        /* published by this host, across restarts */
+    uint64_t published_ms;  /* when it last published one */
+    bool sampled;           /* `shown` was taken just before the current datagram */
     uint64_t shown[SIM_SHOWN];
     uint32_t datagrams;
 };
 
-/* Remembers one 64-bit word for each 64-bit name. */
+/* A hash map with 64-bit keys and values. */
 struct sim_map {
     uint64_t *keys, *values;
     size_t n, cap;
 };
 
-/* True if name was new (and is value's now) or has that same value already. */
+/* Inserts the pair if `name` is new. Returns false if `name` already has a different value. */
 bool sim_map_agrees(struct sim_map *map, uint64_t name, uint64_t value);
 
 #define SIM_FRONTENDS 4
 
 struct sim_frontend {
-    uint8_t *reaches;           /* hosts_n flags: the agents that it can poll */
-    struct glbp_stamp greatest; /* seen */
+    uint8_t *reaches;           /* per host: whether this client can poll its agent */
+    struct glbp_stamp greatest; /* the newest stamp that it remembers */
     uint64_t greatest_ms;
     uint32_t polls_without;
-    struct glbp_stamp served; /* what it uses now */
+    struct glbp_stamp served; /* the table that it uses now */
 };
 
 struct sim_check {
     struct sim_world *world;
     struct sim_watched *hosts;
-    struct sim_map tables; /* stamp -> its content */
-    struct sim_map claims; /* node and term -> which life claimed it */
+    struct sim_map tables; /* stamp -> hash of the table's content */
+    struct sim_map claims; /* node and term -> the process that claimed it */
     struct sim_frontend frontends[SIM_FRONTENDS];
 
-    bool preempts;       /* somebody may preempt: an AVG may change without a fault */
-    bool mixed;          /* timers may differ: what others report comes late for the shorter ones */
-    bool steady_links;   /* no fault touches the network: judges who may become Active */
-    bool reloads;        /* delays may change */
-    bool replays;        /* recordings may come */
-    bool settled;        /* the bound is over: nothing may change any more */
-    bool patterned;      /* … or only one-way cuts are left, which stay */
-    uint64_t heir_by_ms; /* an AVG gave the role up: somebody leads by then; 0 no such thing */
-    uint32_t heir;       /* the standby that will */
-    uint32_t giver;      /* that AVG: its word may be some ms late, so it must live on meanwhile, */
-    bool giver_ends;     /* … unless it ends */
+    bool preempts;       /* some node preempts, so the leader may change without a fault */
+    bool mixed;          /* timers may differ, so indirect proof may be too late for some nodes */
+    bool steady_links;   /* this run has no network faults, so stricter invariants apply */
+    bool reloads;        /* configurations may be reloaded */
+    bool replays;        /* datagrams may be replayed */
+    bool settled;        /* the time to converge is over: no state may change */
+    bool patterned;      /* the time to converge is over, but random links stay cut */
+    uint64_t heir_by_ms; /* deadline of the handover in progress; 0 none */
+    uint32_t heir;       /* the standby that must take over */
+    uint32_t giver;      /* the old leader, which must live long enough to announce it */
+    bool giver_ends;     /* the old leader is shutting down, so it may exit */
 };
 
 void sim_check_init(struct sim_check *check, struct sim_world *world);
 
-/* NULL: no host is called that. */
+/* The host with this node name, or NULL. */
 struct sim_host *sim_check_host_named(const struct sim_check *check, const char *node);
 
-/* How host sees that node; false: not at all. */
+/* Gets the host's view of a member. Returns false if it does not know the node. */
 bool sim_check_sees(const struct sim_host *host, const char *node, struct glbp_member_view *ret);
 
-/* Hooks of the world. */
+/* Handlers for struct sim_hooks. */
 void sim_check_before(struct sim_check *check, struct sim_host *host, const struct glbp_input *in);
 void sim_check_after(struct sim_check *check, struct sim_host *host, const struct glbp_input *in,
                      int result, const struct glbp_output *out);
 void sim_check_probed(struct sim_check *check, struct sim_host *host,
                       const struct sim_probe *probe);
-/* A process ended, or another began. */
+/* Called when a process starts or exits. */
 void sim_check_life(struct sim_check *check, struct sim_host *host);
 
-/* ---- check_table.c: one table, just published by its AVG ---- */
+/* ---- check_table.c: the contents of tables ---- */
 
-/* out: of the step that made it. */
+/* Checks a table that `host` has just published. `out` is the output of that step. */
 void sim_check_table(struct sim_check *check, struct sim_host *host, const struct glbp_table *table,
                      const struct glbp_output *out);
-/* Notes who has which slot, for the next table. */
+/* Records the slots and states in the host's table, for comparison with its next one. */
 void sim_check_slots(struct sim_check *check, struct sim_host *host,
                      const struct glbp_table *table);
-/* Whatever happens to the agents: who serves gets traffic, who does not gets none. */
+/* Checks that healthy gateways get traffic and others do not, whatever happens to their agents. */
 void sim_check_traffic(struct sim_check *check);
 uint64_t sim_check_content(const struct glbp_table *table);
 
-/* ---- check_steady.c: while no fault touches the network (check->steady_links) ---- */
+/* ---- check_steady.c: runs without network faults (check->steady_links) ---- */
 void sim_check_steady_state(struct sim_check *check, struct sim_host *host,
                             const struct glbp_event *event);
 void sim_check_steady_loss(struct sim_check *check, struct sim_host *host,
@@ -117,41 +116,42 @@ void sim_check_steady_owners(struct sim_check *check, struct sim_host *host,
                              const struct glbp_table *table);
 void sim_check_steady_time(struct sim_check *check);
 
-/* ---- check_liveness.c ---- */
+/* ---- check_liveness.c: convergence ---- */
 
-/* A part: hosts that hear each other both ways; `in` holds hosts_n flags. */
+/* One side of a partition: hosts connected by two-way links. `in` has a flag per host. */
 struct sim_part {
     const uint8_t *in;
 };
 
-/* The part has exactly one AVG, and each running host follows it (hold + 2 hello). */
+/* The side `in` has exactly one leader, which all its hosts follow. Due after hold + 2 hellos. */
 void sim_check_one_avg(struct sim_check *check, const uint8_t *in);
 
-/* Every host of the part holds the same table, with every live member in it, and there is a standby
- * (hold + 3 hello). */
+/* All hosts of the side have the same table, which lists them all and names a standby. Due after
+ * hold + 3 hellos. */
 void sim_check_equal_tables(struct sim_check *check, const uint8_t *in);
 
-/* The table of the part's AVG says of each of its hosts what is so. */
+/* The table of the side's leader has the true state and weight of each host on that side. */
 void sim_check_truth(struct sim_check *check, const uint8_t *in);
 
-/* No member that preempts stays below an AVG of lower priority. */
+/* No member with `preempt` still follows a leader of lower priority. */
 void sim_check_preempted(struct sim_check *check, const uint8_t *in);
 
-/* Where one hears another that hears a third, the third is alive for it too. */
+/* If A hears B and B hears C, then A considers C alive (rule L2). */
 void sim_check_indirect(struct sim_check *check);
 
-/* Nobody is left that was gone before since_ms, for longer than timeout_ms, and does not serve. */
+/* No table lists an unreachable gateway whose agent exited before since_ms. The caller ensures that
+ * timeout_ms has passed since then. */
 void sim_check_removed(struct sim_check *check, uint64_t since_ms);
 
-/* True for a host that runs with a usable socket and stays. */
+/* True if the host's agent is running, has a usable socket, and is not shutting down. */
 bool sim_check_counts(const struct sim_check *check, size_t index);
 
-/* ---- check_frontend.c: which pool a frontend would use ---- */
+/* ---- check_frontend.c: which pool a client would use ---- */
 
-/* Draws whom each can poll from now on; the first one all. */
+/* Randomly chooses which agents each client can poll. The first client reaches all of them. */
 void sim_check_frontends_look(struct sim_check *check, struct sim_rng *rng);
 void sim_check_poll(struct sim_check *check);
-/* Where all agents serve one table, each frontend that reaches one has it. */
+/* Once all agents serve the same table, each client that reaches one of them uses it. */
 void sim_check_frontends(struct sim_check *check);
 
 /* ---- check_policy.c: panic mode and slow start in a table that `avg` has just published ---- */

@@ -1,4 +1,4 @@
-/* Which table each frontend would use that polls some of the agents. */
+/* Models clients that poll some of the agents, and checks that none gets stuck on an old table. */
 #include <inttypes.h>
 
 #include "tests/protocol/sim/check.h"
@@ -16,7 +16,7 @@ void sim_check_frontends_look(struct sim_check *check, struct sim_rng *rng)
     }
 }
 
-/* The table that an agent serves; NULL: it answers nothing, or with 503. */
+/* The table that an agent serves; NULL if it would not respond, or respond with 503. */
 static const struct glbp_table *served_by(const struct sim_host *host)
 {
     const struct glbp_table *table = host->group ? glbp_group_table(host->group) : NULL;

@@ -1,4 +1,4 @@
-/* What must be true once all faults are over. */
+/* The invariants of convergence: what must be true some time after the last fault. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -106,7 +106,7 @@ void sim_check_truth(struct sim_check *check, const uint8_t *in)
         sim_host_status(&world->hosts[i], &status);
         if (avg != &world->hosts[i] && sim_check_sees(avg, world->hosts[i].node, &view) &&
             view.incarnation > status.incarnation)
-            continue; /* lost state and clock, and hears nobody that could tell it */
+            continue; /* it lost its state and clock, and no echo reaches it (rule T6) */
         if (!glbp_has_flag(&status.report, GLBP_FLAG_HEALTHY))
             is = GLBP_GATEWAY_DOWN;
         else if (glbp_has_flag(&status.report, GLBP_FLAG_DRAINING))
@@ -143,7 +143,7 @@ void sim_check_preempted(struct sim_check *check, const uint8_t *in)
     }
 }
 
-/* What `via` hears, and says in its hellos, `host` must not have lost. */
+/* `host` must not consider a member lost that `via` hears directly. */
 static void check_reported(struct sim_check *check, struct sim_host *host, struct sim_host *via)
 {
     struct glbp_member_view there, here;
@@ -171,7 +171,7 @@ void sim_check_indirect(struct sim_check *check)
     }
 }
 
-/* No probe of that AVG gets an answer. */
+/* True if the leader's probes of this host fail. */
 static bool out_of_reach(const struct sim_check *check, const struct sim_host *avg,
                          const struct sim_host *host)
 {

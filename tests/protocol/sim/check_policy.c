@@ -3,7 +3,7 @@
 #include "proto/group/pool.h"
 #include "tests/protocol/sim/check.h"
 
-/* For all that the AVG knows, the gateway is running, and out only because of its checks. */
+/* As far as the leader knows, the gateway is running, and out only because of its checks. */
 static bool is_available(struct sim_check *check, struct sim_host *avg,
                          const struct glbp_gateway *gateway)
 {

@@ -1,14 +1,14 @@
-/* What must hold in the midst of faults too, as long as none of them touches the network: only
- * stalls, ends, restarts, clocks, weights and orders. */
+/* Stricter invariants for runs with a perfect network. They hold even during the remaining faults:
+ * stalls, exits, restarts, clock steps, weight changes and commands. */
 #include <inttypes.h>
 #include <string.h>
 
 #include "proto/group/pool.h"
 #include "tests/protocol/sim/check.h"
 
-#define HANDOVER_MS 300 /* a graceful takeover */
+#define HANDOVER_MS 300 /* the longest that a graceful handover may take */
 
-/* Up and awake for that long. */
+/* True if the agent has run without a stall for the last `for_ms`. */
 static bool awake_for(const struct sim_check *check, const struct sim_host *host, uint64_t for_ms)
 {
     uint64_t now_ms = check->world->now_ms;
@@ -21,9 +21,10 @@ static uint64_t long_ms(const struct sim_host *host)
     return host->config.hold_ms + 4 * (uint64_t)host->config.hello_ms;
 }
 
-/* Preempt off means off: while another AVG was there all the time, nobody takes the role. One that
- * lost state and clock learns of its later incarnation by an echo, of which recordings may use up
- * the one that each node says in a hello; then it believes nobody and leads nobody for a while. */
+/* Without `preempt`, no node claims while an established leader is alive.
+ *
+ * Replays cause one exception. A node that lost its state and clock needs an echo (rule T6), and
+ * replays can use up the one echo per hello. The node then leads alone for a while. */
 static void check_new_active(struct sim_check *check, struct sim_host *host)
 {
     struct sim_world *world = check->world;
@@ -43,8 +44,8 @@ static void check_new_active(struct sim_check *check, struct sim_host *host)
     }
 }
 
-/* Whoever begins or resumes may name an AVG of yesterday, and the step-down rule then holds the
- * next one back for 2 hellos. */
+/* True if no agent started or stalled recently. Such an agent may repeat an outdated claim, which
+ * delays the next leader. */
 static bool all_settled(const struct sim_check *check)
 {
     for (size_t i = 0; i < check->world->hosts_n; i++) {
@@ -56,7 +57,7 @@ static bool all_settled(const struct sim_check *check)
     return true;
 }
 
-/* One that preempted the AVG, and that it has not heard yet. */
+/* True if a rival leader exists, which `host` may not have heard yet. */
 static bool another_leads(const struct sim_check *check, const struct sim_host *host)
 {
     for (size_t i = 0; i < check->world->hosts_n; i++)
@@ -65,7 +66,7 @@ static bool another_leads(const struct sim_check *check, const struct sim_host *
     return false;
 }
 
-/* The AVG gave the role up, and its table names a standby that is up and awake. */
+/* Sets a deadline for the standby if the leader handed over gracefully in a stable cluster. */
 static void expect_heir(struct sim_check *check, struct sim_host *host,
                         const struct glbp_event *event)
 {
@@ -98,7 +99,7 @@ void sim_check_steady_state(struct sim_check *check, struct sim_host *host,
     }
 }
 
-/* It lived long enough to say it: a resign may have to wait 10 ms for its turn. */
+/* True if the old leader could announce its handover; that hello may wait up to 10 ms (rule L1). */
 static bool could_say(const struct sim_check *check, const struct sim_host *giver)
 {
     return !giver->stalled && giver->started_ms + HANDOVER_MS <= check->world->now_ms &&
@@ -117,7 +118,7 @@ void sim_check_steady_time(struct sim_check *check)
                  heir->label, HANDOVER_MS);
 }
 
-/* Nobody is lost that lives. */
+/* No running agent is declared lost. */
 void sim_check_steady_loss(struct sim_check *check, struct sim_host *host,
                            const struct glbp_event *event)
 {
@@ -128,7 +129,7 @@ void sim_check_steady_loss(struct sim_check *check, struct sim_host *host,
                  other->label);
 }
 
-/* The newest table of its AVG, just published: one that preempts may not have heard of it. */
+/* True if the table was published so recently that the next leader may not know of it. */
 static bool on_its_way(const struct sim_check *check, const struct glbp_table *table)
 {
     const struct sim_host *avg = sim_check_host_named(check, table->stamp.avg);
@@ -137,8 +138,9 @@ static bool on_its_way(const struct sim_check *check, const struct glbp_table *t
            seen->published_ms + sim_net_table_way_ms(check->world) > check->world->now_ms;
 }
 
-/* A slot keeps its owner when another node takes the lead: judged against the greatest table of an
- * earlier AVG that somebody awake holds, unless the new one began from a greater one of its own. */
+/* Gateways keep their slots when the leader changes (rule C10). Compares with the newest table of
+ * an earlier leader that any running host has, unless the new leader already had it or a newer
+ * one. */
 void sim_check_steady_owners(struct sim_check *check, struct sim_host *host,
                              const struct glbp_table *table)
 {

@@ -1,4 +1,4 @@
-/* One table against the rules G1 to G8, and what gateways get against what they are. */
+/* Checks each table against rules G1 to G8, and the pool against the gateways' real health. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -10,7 +10,7 @@ static uint64_t text(uint64_t hash, const char *words)
     return sim_hash_of(hash, words, strlen(words) + 1);
 }
 
-/* All that /pool shows and all that a slice carries. */
+/* Hashes a table's content, to check that equal stamps mean equal tables. */
 uint64_t sim_check_content(const struct glbp_table *table)
 {
     const struct glbp_head *head = &table->head;
@@ -55,7 +55,7 @@ static void check_form(struct sim_check *check, struct sim_host *host,
         bad(check, host, "degraded is wrong", table, NULL);
 }
 
-/* A table that was applied within the step, and replaced by one of its own, said so. */
+/* True if, earlier in this step, the host applied another table that took the gateway down. */
 static bool was_told(const struct glbp_output *out, const char *node)
 {
     bool down = false;
@@ -69,7 +69,8 @@ static bool was_told(const struct glbp_output *out, const char *node)
     return false;
 }
 
-/* What the AVG knows of it: it says so itself, or is silent, and then its url tells. */
+/* True if the leader has a reason to list the gateway as down: its agent's report, failed probes,
+ * or an earlier table. */
 static bool may_be_down(struct sim_check *check, struct sim_host *avg, const char *node)
 {
     const struct sim_host *target = sim_check_host_named(check, node);
@@ -79,17 +80,16 @@ static bool may_be_down(struct sim_check *check, struct sim_host *avg, const cha
     if (strcmp(node, avg->node) == 0) {
         sim_host_status(avg, &status);
         return !glbp_has_flag(&status.report, GLBP_FLAG_HEALTHY) ||
-               glbp_has_flag(&status.report,
-                             GLBP_FLAG_UNCHECKED); /* its own url has yet to answer */
+               glbp_has_flag(&status.report, GLBP_FLAG_UNCHECKED); /* no probe has passed yet */
     }
     struct glbp_member_view view;
     if (!sim_check_sees(avg, node, &view) || !glbp_has_flag(&view.report, GLBP_FLAG_HEALTHY) ||
         view.incarnation == 0)
         return true;
     if (evidence && !evidence->answered)
-        return true; /* known by a state file alone: its url has yet to answer */
+        return true; /* it may be from the state file, and not probed yet (rule R6) */
     if (evidence && evidence->failed && glbp_has_flag(&view.report, GLBP_FLAG_UNCHECKED))
-        return true; /* only its agent can say that it serves again */
+        return true; /* only its new agent's checks can restore it (rule G4) */
     return evidence && (evidence->refused || evidence->failed_row >= 2 ||
                         evidence->told_ms > check->world->now_ms - avg->config.hold_ms);
 }
@@ -124,7 +124,7 @@ void sim_check_slots(struct sim_check *check, struct sim_host *host, const struc
             if (table->gateways[i].state == GLBP_GATEWAY_DOWN) {
                 evidence->told_ms = UINT64_MAX;
             } else {
-                if (strcmp(table->stamp.avg, host->node) != 0) /* what its own says is no news */
+                if (strcmp(table->stamp.avg, host->node) != 0) /* its own table is no evidence */
                     evidence->failed = false;
                 if (evidence->told_ms == UINT64_MAX)
                     evidence->told_ms = check->world->now_ms;
@@ -141,9 +141,9 @@ void sim_check_table(struct sim_check *check, struct sim_host *host, const struc
     sim_check_policies(check, host, table);
 }
 
-/* ---- what browsers get ---- */
+/* ---- which gateways get traffic ---- */
 
-/* Somebody cannot ask it: what its url says depends on who asks. */
+/* True if some host cannot probe this gateway, so that results depend on who probes. */
 static bool is_hidden(const struct sim_check *check, const struct sim_host *host)
 {
     struct sim_world *world = check->world;
@@ -155,8 +155,8 @@ static bool is_hidden(const struct sim_check *check, const struct sim_host *host
     return world->witness_shut;
 }
 
-/* 1 it serves, -1 it does not, 0: who knows. An agent that ends, begins or stands still changes
- * nothing, as long as its BFF answers. */
+/* Returns 1 if the gateway must get traffic, -1 if it must not, and 0 if either is allowed. An
+ * agent that exits, starts or stalls changes nothing while its gateway responds. */
 static int judge(const struct sim_check *check, const struct sim_host *avg,
                  const struct sim_host *host)
 {
@@ -175,9 +175,9 @@ static int judge(const struct sim_check *check, const struct sim_host *avg,
         (host->resumed_ms < host->stalled_ms ? host->stalled_ms : seen->ended_ms) +
                 host->config.timeout_ms <=
             check->world->now_ms + SIM_SHUTDOWN_MS)
-        return 0; /* or forgotten by now */
+        return 0; /* probes may have failed, or its entry may have expired */
     if (host->stalled && !glbp_has_flag(&status.report, GLBP_FLAG_HEALTHY))
-        return 0; /* its last word, perhaps since the last look here */
+        return 0; /* it may have reported unhealthy since the last poll */
     return !answers ? -1 : seen->served ? 1 : 0;
 }
 
@@ -208,10 +208,10 @@ static void judge_one(struct sim_check *check, const struct sim_host *avg,
     uint64_t now_ms = check->world->now_ms;
     uint64_t patience_ms =
         avg->config.hold_ms + 4 * (uint64_t)avg->config.hello_ms + 2 * SIM_WITNESS_MS;
-    if (is != seen->was || host->started_ms > seen->wrong_ms) /* a new process says hello anew */
+    if (is != seen->was || host->started_ms > seen->wrong_ms) /* a restart resets the timer */
         seen->wrong_ms = 0;
     seen->was = is;
-    if (is > 0) /* a probe, or the first verdict */
+    if (is > 0) /* time for a probe, or for the first check result */
         patience_ms = 2 * (uint64_t)avg->config.hello_ms;
     if ((is > 0 && !served) || (is < 0 && served && !degraded)) {
         if (seen->wrong_ms == 0)

@@ -1,4 +1,4 @@
-/* The state file of a host: what the writer keeps, packed and read by the real code. */
+/* A host's simulated state file. Its table goes through the real encoder and decoder. */
 #include <string.h>
 
 #include "tests/protocol/sim/mem.h"

@@ -1,11 +1,12 @@
-/* glbp-false-failovers: how often a node that lives is lost, and how often an AVG that lives is
- * replaced, by nothing but lost datagrams or starved processes. A process that stands still for its
- * whole hold is rightly taken for dead: its losses are counted apart. Every cell of the table is a
- * number of runs of ten simulated hours, each from its own seed; the results file says how far each
- * cell is, so that a run can be stopped and gone on with.
+/* glbp-false-failovers: measures how often packet loss or CPU starvation makes a live node be
+ * declared lost, or a live leader be replaced. A process that stalls for its whole hold is
+ * correctly declared lost, and counted separately.
  *
- * A protection is switched off on the way, not in the core: what it lives by is taken out of the
- * datagrams. */
+ * Each cell of the result table sums runs of ten simulated hours, each with its own seed. The
+ * results file records the progress, so the program can be stopped and resumed.
+ *
+ * To measure what a protection is worth, its data is removed from datagrams in transit. The
+ * protocol library itself is unchanged. */
 #include <inttypes.h>
 #include <math.h>
 #include <stdio.h>
@@ -19,15 +20,15 @@
 #define HOUR_MS       3600000
 #define RUN_HOURS     10
 #define WARM_UP_MS    60000
-#define STARVED_FOR   700   /* mean ms that a starved node is stopped … */
-#define STARVED_EVERY 10000 /* … and mean ms from one stop to the next */
+#define STARVED_FOR   700   /* mean length of a starved node's stall, in ms */
+#define STARVED_EVERY 10000 /* mean time between its stalls, in ms */
 #define CELLS_MAX     64
 #define NODES_MAX     5
 
 enum off {
     OFF_NONE,
-    OFF_ASK,      /* key 19 never arrives: nobody asks before giving up */
-    OFF_INDIRECT, /* keys 17 and 20 prove nobody alive: only what is heard directly counts */
+    OFF_ASK,      /* no queries (rule L3): key 19 is removed */
+    OFF_INDIRECT, /* no indirect proof (rule L2): keys 17 and 20 are made useless */
     OFF_BOTH,
 };
 
@@ -38,16 +39,16 @@ struct cell {
     uint32_t loss_percent; /* 0: starved instead */
     enum off off;
     bool has_bar;
-    /* so far */
+    /* results so far */
     uint64_t runs, member_losses, avg_losses, taken_out;
-    uint64_t rightly; /* losses of members and AVGs that stood still for their hold */
+    uint64_t rightly; /* losses of members and leaders that stalled for their hold */
 };
 
 struct run {
     struct sim_world *world;
     struct cell *cell;
     bool counting;
-    uint64_t stops_ms[NODES_MAX]; /* how long each host stands still now, or did last */
+    uint64_t stops_ms[NODES_MAX]; /* length of each host's current or last stall */
 };
 
 /* ---- one run ---- */
@@ -86,7 +87,7 @@ static void after(void *ctx, struct sim_host *host, const struct glbp_input *in,
     }
 }
 
-/* The datagram as it would be without what a protection lives by. */
+/* Removes from a hello what the disabled protection needs. */
 static void rewrite(void *ctx, const struct sim_host *to, struct glbp_message *msg)
 {
     const struct run *run = ctx;
@@ -99,13 +100,13 @@ static void rewrite(void *ctx, const struct sim_host *to, struct glbp_message *m
     uint64_t own = glbp_node_id(to->node, status.incarnation);
     for (size_t i = 0; i < msg->heard_n; i++) {
         if (msg->heard[i].id != own)
-            msg->heard[i].seq = 0; /* below all that is known: listed, but no proof */
+            msg->heard[i].seq = 0; /* still listed, but too old to prove anything */
     }
     if (msg->follows.present && msg->report.state != GLBP_ACTIVE)
         msg->follows.age_ms = UINT32_MAX;
 }
 
-/* Exponential, as a geometric number of milliseconds. */
+/* A random duration with a geometric distribution, which approximates an exponential one. */
 static uint64_t draw_ms(struct sim_rng *rng, uint64_t mean_ms)
 {
     uint64_t ms = 1;
@@ -187,14 +188,14 @@ static size_t list_cells(struct cell *cells)
     return n;
 }
 
-/* Names a cell in the results file, and makes its seeds. */
+/* The cell's name in the results file. Its seeds derive from the name. */
 static void name_of(const struct cell *cell, char *buf, size_t cap)
 {
     snprintf(buf, cap, "n%u-h%u-l%u-o%d", cell->nodes, cell->hello_ms, cell->loss_percent,
              (int)cell->off);
 }
 
-/* "NAME N N N N N"; the line is cut into words. */
+/* Parses "NAME N N N N N", modifying `line`. */
 static bool read_line(char *line, const char **ret_name, uint64_t ret_counts[5])
 {
     char *rest = NULL;
@@ -211,7 +212,7 @@ static bool read_line(char *line, const char **ret_name, uint64_t ret_counts[5])
     return true;
 }
 
-/* The last line of a cell counts. */
+/* Loads earlier results. A later line for a cell replaces an earlier one. */
 static void load(const char *path, struct cell *cells, size_t n)
 {
     FILE *file = fopen(path, "r");
@@ -262,7 +263,7 @@ static double clock_s(void)
     return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
 }
 
-/* Brings a cell to that many node-hours. Returns false when the time is over. */
+/* Runs a cell until it has `hours` node-hours. Returns false if time runs out first. */
 static bool fill(const char *path, struct cell *cell, uint64_t hours, double until_s)
 {
     char name[64];
@@ -309,15 +310,15 @@ static double mean_at(uint64_t count, double p)
     return low;
 }
 
-/* Two digits, or all of a whole number; without an exponent. */
+/* Formats two significant digits, or a whole number from 100 on. */
 static const char *number(double value, char buf[24])
 {
     snprintf(buf, 24, value < 100 ? "%.2g" : "%.0f", value);
     return buf;
 }
 
-/* Count, rate per 1000 node-hours, and its 95 % interval: the exact one of a Poisson count, and for
- * large counts the normal one. */
+/* Prints the rate per 1000 node-hours, its 95% confidence interval, and the count. The interval is
+ * the exact Poisson one, or its normal approximation for large counts. */
 static void print_rate(uint64_t count, uint64_t hours)
 {
     double scale = 1000.0 / (double)hours;

@@ -1,4 +1,4 @@
-/* Faults of hosts, their processes, clocks and BFFs, and what operators do to them. */
+/* Faults of hosts, processes, clocks and gateways, and operators' commands. */
 #include <string.h>
 
 #include "tests/protocol/sim/fault.h"
@@ -23,7 +23,7 @@ static void crash(struct sim_host *host, uint32_t variant)
         host->http_closed = true; /* the whole host is off */
 }
 
-/* Steps of every size, rather back than forth on a reboot. */
+/* A random wall clock step, from a second to ten years, more often backwards than forwards. */
 static int64_t clock_step(struct sim_faults *faults)
 {
     static const int64_t sizes_ms[] = {1000, 60000, 3600000, DAY_MS, 365 * DAY_MS, 3650 * DAY_MS};
@@ -36,7 +36,7 @@ static void reboot(struct sim_faults *faults, struct sim_host *host, uint32_t va
 {
     if (variant % 3 != 0)
         sim_disk_wipe(host);
-    else if (host->disk.table_len > 0) { /* torn */
+    else if (host->disk.table_len > 0) { /* a torn write */
         host->disk.table_len = sim_rng_below(&faults->rng, host->disk.table_len);
         host->disk.stamp = (struct glbp_stamp){0};
     }
@@ -113,7 +113,7 @@ static void weigh(struct sim_faults *faults, struct sim_host *host, uint32_t var
     sim_host_check(host);
 }
 
-/* … or double them again. */
+/* Halves the timers, or restores them if they are already halved. */
 static void halve_timers(const struct sim_faults *faults, struct glbp_group_config *config)
 {
     if (config->hello_ms == faults->hello_ms && config->hello_ms >= 2 * GLBP_HELLO_MS_MIN) {
@@ -162,8 +162,8 @@ static void replay(struct sim_faults *faults)
     }
 }
 
-/* As operators do it: a key is added on all hosts, and the old one removed when `status` says on
- * all of them that they sign with the new one. */
+/* Takes the host's next rotation step, as an operator would: add the new key everywhere, and remove
+ * the old one only once all hosts sign with the new one. */
 static void rotate(struct sim_host *host)
 {
     const struct sim_world *world = host->world;
@@ -189,7 +189,7 @@ static void black_out(struct sim_faults *faults)
         sim_host_crash(&faults->world->hosts[i]);
 }
 
-/* One after the other, anybody first. */
+/* Starts all agents in turn, beginning with a random one. */
 static void light_up(struct sim_faults *faults)
 {
     size_t n = faults->world->hosts_n, at = sim_rng_below(&faults->rng, n);

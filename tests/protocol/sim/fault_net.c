@@ -1,7 +1,7 @@
 /* Faults of the network. */
 #include "tests/protocol/sim/fault.h"
 
-/* One direction, remembered so that the end lifts just what the beginning cut. */
+/* Cuts one direction, and records it so that reverting the fault restores only its own cuts. */
 static void cut(struct sim_faults *faults, struct sim_fault *fault, size_t from, size_t to)
 {
     uint8_t *flag = &fault->links[from * faults->world->hosts_n + to];

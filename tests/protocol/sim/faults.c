@@ -1,5 +1,4 @@
-/* The schedule: which fault, on whom, for how long. What each one does is in fault_net.c and
- * fault_host.c. */
+/* Chooses each fault's kind, target and duration. fault_net.c and fault_host.c inject it. */
 #include "tests/protocol/sim/faults.h"
 
 #include <inttypes.h>
@@ -36,7 +35,7 @@ void sim_faults_init(struct sim_faults *faults, struct sim_world *world, struct 
         faults->lasting[i].links = sim_alloc(world->hosts_n * world->hosts_n);
 }
 
-/* What touches the role itself: drawn more often than its share. */
+/* The faults that affect leadership, which are chosen more often than the others. */
 static const enum sim_fault_kind on_roles[] = {
     SIM_FAULT_DRAIN,     SIM_FAULT_GIVE_UP,   SIM_FAULT_RELOAD,  SIM_FAULT_SHUTDOWN,
     SIM_FAULT_CRASH_AVG, SIM_FAULT_STALL_AVG, SIM_FAULT_RESTART, SIM_FAULT_DRAIN_AVG,
@@ -65,7 +64,7 @@ static void say(struct sim_faults *faults, const struct sim_fault *fault, const 
     faults->say(faults->ctx, line);
 }
 
-/* Short ones are usual: half a hold; some outlive three. */
+/* A fault's duration: usually up to three holds, and sometimes up to twelve. */
 static uint64_t draw_length(struct sim_faults *faults)
 {
     uint64_t hold_ms = faults->hold_ms;
@@ -177,7 +176,7 @@ void sim_faults_pattern(struct sim_faults *faults)
     }
 }
 
-/* Chains, rings and stars of those that are left. */
+/* Cuts random links in both directions, which leaves chains, rings and stars. */
 void sim_faults_links(struct sim_faults *faults)
 {
     struct sim_world *world = faults->world;

@@ -1,8 +1,9 @@
+/* The event queue, as a min-heap. */
 #include "tests/protocol/sim/heap.h"
 
 #include "tests/protocol/sim/mem.h"
 
-#define ARITY 4 /* shallower than binary: fewer cache lines a pop */
+#define ARITY 4 /* shallower than a binary heap, so a pop touches fewer cache lines */
 
 static bool before(const struct sim_event *a, const struct sim_event *b)
 {

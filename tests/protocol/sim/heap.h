@@ -1,5 +1,6 @@
-/* What will happen, ordered by time. Within one millisecond: orders from outside first, then what
- * arrives, then timers (an agent drains its socket before a tick), each in the order of pushing. */
+/* The queue of future events, ordered by time. Within a millisecond they are ordered by kind, then
+ * by insertion: external calls first, then arrivals, then timers, because an agent reads its socket
+ * before a tick. */
 #ifndef GLBP_SIM_HEAP_H
 #define GLBP_SIM_HEAP_H
 
@@ -10,11 +11,11 @@
 enum sim_event_kind {
     SIM_CALL,    /* hooks.call(value): the fault schedule, a check, a script */
     SIM_RESUME,  /* a stall ends */
-    SIM_DELIVER, /* packet to host */
-    SIM_PROBED,  /* probe to host: a probe that this host began is over */
-    SIM_HEALTH,  /* the checks of the host have a verdict */
-    SIM_DISK,    /* the host's writer takes what there is to keep */
-    SIM_WAKE,    /* the deadline of the host's group, perhaps */
+    SIM_DELIVER, /* a packet arrives */
+    SIM_PROBED,  /* a probe that the host started completes */
+    SIM_HEALTH,  /* the host's checks have a result */
+    SIM_DISK,    /* the host's state file is written */
+    SIM_WAKE,    /* the group's deadline, unless it has moved since */
 };
 
 struct sim_event {
@@ -22,7 +23,7 @@ struct sim_event {
     uint64_t order; /* set by push */
     enum sim_event_kind kind;
     uint32_t host;
-    uint32_t life; /* of the process that it is meant for; 0 any */
+    uint32_t life; /* which of the host's processes it is for; 0 any */
     union {
         struct sim_packet *packet;
         struct sim_probe *probe;
@@ -38,7 +39,7 @@ struct sim_heap {
 
 void sim_heap_push(struct sim_heap *heap, struct sim_event event);
 
-/* Takes the first event off if it is due at or before until_ms. Returns false if none is. */
+/* Removes the earliest event if it is due by until_ms. Returns false if none is. */
 bool sim_heap_pop(struct sim_heap *heap, uint64_t until_ms, struct sim_event *ret);
 
 void sim_heap_fini(struct sim_heap *heap);

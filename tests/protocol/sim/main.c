@@ -116,14 +116,14 @@ static void seeds_of(const char *path, struct sim_batch *batch)
     batch->last = n - 1;
 }
 
-/* Options that change what a seed does, so that a failure's line replays it. */
+/* Records an option that changes what a seed does, for the command that reproduces a failure. */
 static void remember(char *extra, size_t cap, const char *option, const char *value)
 {
     size_t len = strlen(extra);
     snprintf(extra + len, cap - len, " %s %s", option, value);
 }
 
-/* Returns how many words the option took; 0: it is none. */
+/* Parses an option with a value. Returns the number of arguments used, or 0 for any other. */
 static int take(struct sim_batch *batch, char *extra, size_t cap, const char *option,
                 const char *value)
 {

@@ -1,3 +1,4 @@
+/* Keeps all allocations on a linked list, so that they can be freed together. */
 #include "tests/protocol/sim/mem.h"
 
 #include <stdio.h>

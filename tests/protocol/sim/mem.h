@@ -1,11 +1,11 @@
-/* Memory of a simulation. A run may end anywhere (a failed assert of the core jumps out of it), so
- * every block hangs on one list and sim_free_all() ends them all. */
+/* The allocator of a simulation. A failure can leave a run at any point through longjmp(), so all
+ * blocks are on one list, which sim_free_all() frees. */
 #ifndef GLBP_SIM_MEM_H
 #define GLBP_SIM_MEM_H
 
 #include <stddef.h>
 
-/* Never NULL: without memory the program ends. sim_alloc() gives zeroed memory. */
+/* These never return NULL: the program exits when memory runs out. sim_alloc() zeroes the block. */
 void *sim_alloc(size_t size);
 void *sim_realloc(void *block, size_t size);
 void sim_free(void *block);

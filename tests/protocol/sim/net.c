@@ -1,3 +1,4 @@
+/* Carries datagrams between simulated hosts, and applies the network's faults to them. */
 #include "tests/protocol/sim/net.h"
 
 #include <string.h>
@@ -75,8 +76,8 @@ static void arrive(struct sim_world *world, struct sim_packet *packet, uint32_t 
     sim_heap_push(&world->heap, event);
 }
 
-/* A copy with some bits turned, or cut short. NULL: it can still be read, though it is not signed:
- * that is what UDP's checksum is for. */
+/* A copy with flipped bits, sometimes also truncated. Returns NULL if it is unchanged, or is
+ * unsigned and still valid; in reality, the UDP checksum would drop that. */
 static struct sim_packet *damage(struct sim_world *world, const struct sim_packet *packet)
 {
     static struct glbp_message msg;
@@ -101,7 +102,7 @@ static struct sim_packet *damage(struct sim_world *world, const struct sim_packe
     return copy;
 }
 
-/* One direction's fate for one packet: lost, late, twice, damaged. */
+/* Sends a packet over one link, which may lose, delay, duplicate or corrupt it. */
 static void carry(struct sim_world *world, struct sim_packet *packet, uint32_t to)
 {
     struct sim_net *net = &world->net;
@@ -148,7 +149,7 @@ static void spread(struct sim_host *host, struct sim_packet *packet)
     }
 }
 
-/* A later minor version: one more key in the payload's map. Returns the new length. */
+/* Appends an unknown key to the payload, as a later version might. Returns the new length. */
 static size_t add_unknown_key(uint8_t *payload, size_t len)
 {
     static const uint8_t key[] = {0x7f, 0x92, 0x01, 0xa1, 'x'}; /* 127: [1, "x"] */

@@ -7,14 +7,14 @@
 struct sim_world;
 struct sim_host;
 
-/* A datagram, or (without an envelope) its payload alone; shared by all who will receive it. */
+/* A datagram, or only its payload in a world without envelopes. Shared by all its receivers. */
 struct sim_packet {
     uint32_t refs;
     uint32_t len;
     uint32_t from; /* index of the host that sent it */
     bool is_signed;
-    bool damaged;  /* on the way: to be refused */
-    bool recorded; /* arrives for a second time */
+    bool damaged;  /* corrupted in transit, so it must be rejected */
+    bool recorded; /* it has been replayed */
     struct glbp_addr source;
     struct glbp_addr to; /* of a unicast; port 0: multicast */
     struct sim_packet *next_free;
@@ -23,47 +23,47 @@ struct sim_packet {
 
 /* One direction from a host to another. */
 struct sim_link {
-    uint8_t cuts;      /* faults that cut UDP now; 0: open */
-    uint8_t http_cuts; /* … that cut HTTP */
+    uint8_t cuts;      /* number of faults that block UDP; 0: open */
+    uint8_t http_cuts; /* number of faults that block HTTP */
     uint16_t loss_permille;
-    uint32_t delay_ms;         /* beyond the network's own */
-    uint64_t clogged_until_ms; /* what is sent before arrives then */
+    uint32_t delay_ms;         /* added to the network's delay */
+    uint64_t clogged_until_ms; /* no packet arrives before this time */
 };
 
 struct sim_net {
     struct sim_link *links; /* hosts_n x hosts_n, [from][to] */
     uint32_t delay_ms;      /* of every link */
-    uint32_t jitter_ms;     /* 0..jitter more, each packet its own: reorders */
+    uint32_t jitter_ms;     /* maximum random extra delay per packet, which reorders them */
     uint16_t loss_permille;
     uint16_t dup_permille;
     uint16_t flip_permille;
     struct sim_packet *free;
 
-    /* What passed: `recorded` keeps packets for replays. */
+    /* Traffic counters, and the packets recorded for replays. */
     uint64_t sent, delivered;
-    size_t record_max; /* 0: records nothing; beyond it the oldest are forgotten */
+    size_t record_max; /* how many of the latest packets to keep; 0 none */
     struct sim_packet **recorded;
     size_t recorded_n, recorded_cap, recorded_next;
 };
 
 struct sim_link *sim_net_link(struct sim_world *world, size_t from, size_t to);
 
-/* Both directions, UDP (and HTTP): adds or lifts one cut. */
+/* Adds or removes one cut in the direction from -> to, for UDP and, with `http`, for probes too. */
 void sim_net_cut(struct sim_world *world, size_t from, size_t to, bool http, bool cut);
 
-/* Lifts every cut, loss, delay and clog. */
+/* Restores all links, and ends loss, duplication and corruption. Jitter stays. */
 void sim_net_heal(struct sim_world *world);
 
-/* When the last packet that is on its way now will arrive; now_ms if none is. */
+/* When the last packet now in transit arrives; now_ms if there is none. */
 uint64_t sim_net_flushed_ms(const struct sim_world *world);
 
-/* How long a table that was just published may be on its way: it is said, asked for and sent. */
+/* How long a new table may need to reach a node: it is announced, requested and sent. */
 uint64_t sim_net_table_way_ms(const struct sim_world *world);
 
 /* Carries out one send of a step. */
 void sim_net_send(struct sim_host *host, const struct glbp_send *send);
 
-/* A packet recorded before arrives once more, at a host or (UINT32_MAX) wherever it was sent to. */
+/* Delivers a recorded packet again, to host `to`, or with UINT32_MAX to its original receivers. */
 void sim_net_replay(struct sim_world *world, struct sim_packet *packet, uint32_t to);
 
 void sim_packet_release(struct sim_world *world, struct sim_packet *packet);

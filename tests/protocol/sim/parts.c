@@ -1,4 +1,4 @@
-/* Who hears whom, and who must lead when all do again. */
+/* Analyses connectivity: the sides of a partition, and which leader must win when it heals. */
 #include <string.h>
 
 #include "tests/protocol/sim/mem.h"
@@ -40,7 +40,7 @@ size_t parts_select(struct run *run, size_t part)
 size_t parts_hops(const struct run *run)
 {
     size_t n = run->world->hosts_n, longest = 0;
-    size_t *hops = sim_alloc(n * n * sizeof(*hops)); /* 0: no way */
+    size_t *hops = sim_alloc(n * n * sizeof(*hops)); /* 0: no path */
     for (size_t i = 0; i < n * n; i++)
         hops[i] = run->world->hosts[i / n].group && run->world->hosts[i % n].group &&
                   i / n != i % n && run->world->net.links[i].cuts == 0;
@@ -57,8 +57,8 @@ size_t parts_hops(const struct run *run)
     return longest;
 }
 
-/* Followed by more than half of all that run: whatever meets in which order, no other part is as
- * large. */
+/* A side with more than half of all running agents stays the largest, in whatever order the others
+ * merge. */
 const struct sim_host *parts_major(const struct run *run)
 {
     for (size_t part = 0; part < run->world->hosts_n && !run->check.preempts; part++) {
@@ -73,7 +73,7 @@ const struct sim_host *parts_major(const struct run *run)
             if (run->part_of[i] != part)
                 continue;
             sim_host_status(host, &status);
-            here += status.follows; /* not yet, if it has just restarted */
+            here += status.follows; /* false for an agent that has just restarted */
             if (status.state == GLBP_ACTIVE)
                 avg = host;
         }

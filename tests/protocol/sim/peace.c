@@ -1,4 +1,4 @@
-/* The liveness phase: what is demanded when, once the faults are over. */
+/* The recovery phase: ends the faults, and schedules the checks of convergence and stability. */
 #include <inttypes.h>
 #include <string.h>
 
@@ -10,12 +10,12 @@ static uint64_t window_ms(const struct run *run)
     return run->setup.hello_ms < 1000 ? run->setup.hello_ms : 1000;
 }
 
-/* Beyond hold and hellos: packets' time, and what a process that just began needs. */
+/* Extra time to converge, beyond the hold and hellos: for network delay, startup and discovery. */
 static uint64_t slack_ms(const struct run *run)
 {
     const struct sim_world *world = run->world;
     uint64_t slack = 100 + 8 * (uint64_t)(world->net.delay_ms + world->net.jitter_ms);
-    slack += window_ms(run); /* a part that lost AVG and standby listens anew, then speaks */
+    slack += window_ms(run); /* a side without leader and standby needs a full election */
 
     for (size_t i = 0; i < world->hosts_n; i++) {
         if (world->hosts[i].started_ms + 3 * run->setup.hold_ms > world->now_ms) {
@@ -32,7 +32,8 @@ static void begin_peace(struct run *run)
 {
     uint64_t last_ms = sim_net_flushed_ms(run->world), slack = slack_ms(run);
     uint64_t hold_ms = run->setup.hold_ms, hello_ms = run->setup.hello_ms;
-    uint64_t settle_ms = last_ms + hold_ms + slack, quiet_ms; /* what was held back is a fault */
+    /* Delayed packets prolong the faults. */
+    uint64_t settle_ms = last_ms + hold_ms + slack, quiet_ms;
     if (run->setup.preempt_ms > 0)
         settle_ms += run->setup.preempt_ms + 2 * hold_ms;
     run->outlasts =
@@ -49,7 +50,7 @@ static void begin_peace(struct run *run)
         run_call_at(run, settle_ms + 2 * hello_ms, CALL_WATCH, 0);
 }
 
-/* What stays when the faults end. */
+/* Chooses which cuts remain during the recovery. */
 static enum shape draw_shape(struct run *run)
 {
     bool may_cut = !run->check.steady_links && !run->setup.sparse;
@@ -125,9 +126,9 @@ void peace_reunite(struct run *run)
     run->check.settled = false;
     run->major = run->settled_ms > run->healed_ms ? parts_major(run) : NULL;
     sim_net_heal(run->world);
-    if (sim_rng_permille(&run->faults.rng, 300)) /* one that follows nobody yet meets them first */
+    if (sim_rng_permille(&run->faults.rng, 300)) /* a node without a leader meets all sides */
         sim_faults_restart(&run->faults, run->major);
-    run->major = run->major ? parts_major(run) : NULL; /* one follower less, perhaps too few */
+    run->major = run->major ? parts_major(run) : NULL; /* the restart may cost the majority */
     run->shape = SHAPE_WHOLE;
     memset(run->part_of, 0, run->world->hosts_n);
     if (run->options->verbose) {
@@ -153,8 +154,8 @@ static void equal_tables(struct run *run)
     }
 }
 
-/* A table that was just published is on its way, an AVG that has just begun has no standby yet,
- * which listens and speaks first: when to look again; now_ms if there is no such thing. */
+/* When the tables can be compared. That is now_ms, unless a new table is still in transit, or a new
+ * leader has not had time to get a standby. */
 static uint64_t look_again_ms(const struct run *run)
 {
     uint64_t way_ms = sim_net_table_way_ms(run->world), now_ms = run->world->now_ms, at_ms = now_ms;
@@ -172,7 +173,7 @@ static uint64_t look_again_ms(const struct run *run)
 static bool put_off(struct run *run, enum call call)
 {
     uint64_t at_ms = look_again_ms(run);
-    /* In a part, each gateway of the others may still leave the pool in a table of its own. */
+    /* In a partition, each gateway of the other sides may still cause one more table. */
     if (at_ms == run->world->now_ms || run->put_off == 5 + run->world->hosts_n) {
         run->put_off = 0;
         return false;
@@ -213,7 +214,7 @@ void peace_settle(struct run *run)
     }
 }
 
-/* Whatever is cut: who runs follows somebody, or leads, unless it drains. */
+/* Whatever links are cut, each running node has a leader, unless it drains or has withdrawn. */
 static void watch_followers(struct run *run, uint64_t bound_ms)
 {
     struct sim_world *world = run->world;
@@ -235,7 +236,7 @@ static void watch_followers(struct run *run, uint64_t bound_ms)
 void peace_watch(struct run *run)
 {
     struct sim_world *world = run->world;
-    uint64_t patience_ms = 4 * run->setup.hello_ms + 500; /* of who hears nobody that counts */
+    uint64_t patience_ms = 4 * run->setup.hello_ms + 500; /* for a node without neighbours */
     uint64_t bound_ms = run->setup.hold_ms + 2 * run->setup.hello_ms + patience_ms + slack_ms(run);
     watch_followers(run, bound_ms);
     for (size_t part = 0; part < world->hosts_n; part++) {
@@ -266,7 +267,7 @@ static bool seeks(const struct sim_host *host)
     return false;
 }
 
-/* No war: in peace nobody says much more than its hellos. */
+/* A converged cluster is quiet: few tables, few state changes, and little traffic but hellos. */
 static void check_rates(struct run *run)
 {
     struct sim_world *world = run->world;
@@ -276,25 +277,24 @@ static void check_rates(struct run *run)
     for (size_t i = 0; i < world->hosts_n; i++) {
         uint64_t made = run->check.hosts[i].tables - run->tables[i];
         tables += made;
-        /* of each slot: moved, retiring, removed, returned */
+        /* Allow four changes per gateway. */
         if (made > 8 + 4 * world->hosts_n + length_ms / run->setup.hold_ms)
             sim_fail(world, "war: %s made %" PRIu64 " tables in %" PRIu64 " ms of peace",
                      world->hosts[i].label, made, length_ms);
     }
-    /* Each relay waits for its next hello (it may be late), so what comes over many may be older
-     * than hold, and one that hears of its AVG in no other way leads whenever it is: again and
-     * again. */
+    /* A claim crosses one link per hello, so on a long path it can expire before it arrives. A node
+     * at the far end then claims leadership again and again. */
     if (run->shape == SHAPE_PATTERN &&
         parts_hops(run) * run->setup.hello_ms * 6 / 5 >= run->setup.hold_ms)
         changes_max += world->hosts_n * length_ms / run->setup.hold_ms;
-    /* Who holds for half as long as the others may lose what it has by two relays, too. */
+    /* With mixed timers that can happen over just two links, so the limit does not apply. */
     if (run->shape == SHAPE_PATTERN && !run->check.mixed && changes > changes_max)
         sim_fail(world, "war: %" PRIu64 " changes of state in %" PRIu64 " ms", changes, length_ms);
     for (size_t i = 0; i < world->hosts_n; i++) {
         uint64_t sent = world->hosts[i].sent - run->sent[i];
         uint64_t due = length_ms / world->hosts[i].config.hello_ms + 1;
         uint64_t seeks_due = seeks(&world->hosts[i]) ? due : 0;
-        if (run->shape == SHAPE_PATTERN) /* what others say of themselves goes over it */
+        if (run->shape == SHAPE_PATTERN) /* it may relay every other node's hellos */
             due *= world->hosts_n;
         if (sent > 3 * due + seeks_due + 20 + tables * (10 + 6 * slices))
             sim_fail(world,

@@ -1,29 +1,30 @@
-/* What the phases of a run share: run.c drives them, peace.c judges, parts.c knows who hears whom.
- */
+/* The state that the phases of a run share. run.c alternates them, peace.c checks recovery, and
+ * parts.c analyses connectivity. */
 #ifndef GLBP_SIM_PHASES_H
 #define GLBP_SIM_PHASES_H
 
 #include "tests/protocol/sim/run.h"
 
-/* What a call of the world stands for: the low byte; the rest is an argument. */
+/* The kinds of scheduled call. A call's value holds the kind in its low byte, the phase in the next
+ * two, and an argument in the rest. */
 enum call {
     CALL_START,     /* argument: host */
-    CALL_FAULT,     /* the next one begins */
-    CALL_FAULT_END, /* argument: its name */
-    CALL_HEAL,      /* the liveness phase begins */
+    CALL_FAULT,     /* injects the next fault */
+    CALL_FAULT_END, /* argument: the fault's id */
+    CALL_HEAL,      /* starts a recovery phase */
     CALL_ONE_AVG,
     CALL_EQUAL,
-    CALL_RESTART, /* under a pattern of one-way cuts */
-    CALL_REUNITE, /* the parts meet before they settled */
-    CALL_WATCH,   /* a pattern of one-way cuts: no lasting second AVG */
+    CALL_RESTART, /* restarts an agent while random links are cut */
+    CALL_REUNITE, /* heals a partition before its sides have converged */
+    CALL_WATCH,   /* checks the leaders while random links are cut */
     CALL_QUIET_END,
     CALL_POLL,
 };
 
 enum shape {
     SHAPE_WHOLE,  /* everything healed */
-    SHAPE_PARTS,  /* parts that are cut from each other */
-    SHAPE_PATTERN /* one-way cuts at random */
+    SHAPE_PARTS,  /* a partition remains */
+    SHAPE_PATTERN /* random cuts remain */
 };
 
 struct run {
@@ -33,55 +34,55 @@ struct run {
     struct sim_check check;
     struct sim_faults faults;
     bool over;
-    uint64_t phase; /* calls of an earlier phase are void: the second byte of an argument */
+    uint64_t phase; /* calls scheduled in an earlier phase are ignored */
 
     enum shape shape;
-    const struct sim_host
-        *major;          /* leads the only part with a majority: wins the heal; NULL none */
-    bool outlasts;       /* the quiet is long enough for whoever is gone to be removed */
-    uint8_t *part_of;    /* hosts_n */
-    uint8_t *in;         /* scratch: flags of one part */
-    uint64_t *two_ms;    /* hosts_n, by part: since when it has two AVGs; 0 it has not */
-    uint64_t *none_ms;   /* hosts_n: since when it follows nobody; 0 it does */
-    uint64_t healed_ms;  /* the faults ended */
-    uint64_t settled_ms; /* CALL_EQUAL passed */
-    uint64_t *sent;      /* hosts_n: then */
-    uint64_t *tables;    /* hosts_n: then */
+    const struct sim_host *major; /* the leader that must win when the partition heals, or NULL */
+    bool outlasts;       /* this recovery lasts long enough for agentless entries to expire */
+    uint8_t *part_of;    /* per host: the number of its side */
+    uint8_t *in;         /* per host: whether it is on the selected side */
+    uint64_t *two_ms;    /* per side: since when it lacks a single usable leader, or 0 */
+    uint64_t *none_ms;   /* per host: since when it follows no leader, or 0 */
+    uint64_t healed_ms;  /* when the faults ended */
+    uint64_t settled_ms; /* when the tables were found equal */
+    uint64_t *sent;      /* per host: datagrams sent by settled_ms */
+    uint64_t *tables;    /* per host: tables published by settled_ms */
     uint64_t changes;
     uint32_t put_off;
 };
 
 void run_call_at(struct run *run, uint64_t at_ms, enum call call, uint64_t argument);
-void run_say(void *ctx, const char *line); /* ctx: a struct run */
+/* Prints a trace line. `ctx` is the struct run. */
+void run_say(void *ctx, const char *line);
 void run_begin_faults(struct run *run);
 
-/* ---- peace.c: the liveness phase ---- */
+/* ---- peace.c: the recovery phase ---- */
 
-/* All faults end, but for what the seed lets stay. */
+/* Reverts all faults, and may then leave some links cut or one agent dead. */
 void peace_heal(struct run *run);
-/* hold + 2 hello are over. */
+/* After hold + 2 hellos: checks that each side has one leader. */
 void peace_one_avg(struct run *run);
-/* hold + 3 hello are over: from now on nothing may change. */
+/* After hold + 3 hellos: checks that tables are equal. From then on, no state may change. */
 void peace_settle(struct run *run);
 void peace_watch(struct run *run);
 void peace_restart(struct run *run);
-/* The parts meet again, and nothing else happens. */
+/* Heals the partition, sometimes restarts an agent, and starts another recovery phase. */
 void peace_reunite(struct run *run);
 void peace_end(struct run *run);
 
-/* ---- parts.c ---- */
+/* ---- parts.c: connectivity ---- */
 
-/* Numbers the parts that are connected both ways, over others (that run) too: run->part_of. */
+/* Fills run->part_of. Running hosts are on one side if a path of two-way links joins them. */
 void parts_find(struct run *run);
-/* Over how many links, at most, one host hears of another one by the shortest way. */
+/* The network's diameter: the longest of the shortest paths between running hosts, in links. */
 size_t parts_hops(const struct run *run);
-/* Sets run->in to the hosts of that part. Returns how many. */
+/* Sets run->in to the hosts of one side. Returns their number. */
 size_t parts_select(struct run *run, size_t part);
-/* A part of several that follows an AVG to which none of its words gets, over however many others.
- */
+/* True if a side with several hosts follows a leader that it cannot reach by any path. Overwrites
+ * run->in. */
 bool parts_unheard(struct run *run, size_t part);
-/* The AVG that must win when the parts meet: the only one with a majority, while all others miss
- * more than half of their members for certain. NULL: there is none. */
+/* The leader that must win when the partition heals, because its side has a majority. NULL if there
+ * is none. */
 const struct sim_host *parts_major(const struct run *run);
 
 #endif

@@ -1,5 +1,5 @@
-/* The one source of chance of a simulation: splitmix64. Integers only, so that gcc and clang, and
- * any two machines, draw the same numbers from the same seed. */
+/* The simulation's only source of randomness: splitmix64. It uses only integers, so a seed gives
+ * the same numbers with every compiler and machine. */
 #ifndef GLBP_SIM_RNG_H
 #define GLBP_SIM_RNG_H
 
@@ -19,7 +19,7 @@ static inline uint64_t sim_rng_next(struct sim_rng *rng)
     return x ^ (x >> 31);
 }
 
-/* 0..n-1; 0 when n is 0. n: below 2^32. */
+/* A number in 0..n-1, or 0 if n is 0. n must be below 2^32. */
 static inline uint64_t sim_rng_below(struct sim_rng *rng, uint64_t n)
 {
     return ((sim_rng_next(rng) >> 32) * n) >> 32;
@@ -31,7 +31,7 @@ static inline uint64_t sim_rng_range(struct sim_rng *rng, uint64_t low, uint64_t
     return low + sim_rng_below(rng, high - low + 1);
 }
 
-/* True `times` times in 1000. */
+/* True with a probability of `times` in 1000. */
 static inline bool sim_rng_permille(struct sim_rng *rng, uint32_t times)
 {
     return sim_rng_below(rng, 1000) < times;

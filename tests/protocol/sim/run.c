@@ -1,4 +1,4 @@
-/* The phases of a run: cold start, then faults and peace in turn. */
+/* Drives a run: a cold start, then recovery and fault phases in turn. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -18,7 +18,7 @@ void run_say(void *ctx, const char *line)
     printf("%9" PRIu64 " -- %s\n", run->world->now_ms, line);
 }
 
-/* ---- the safety phase ---- */
+/* ---- the fault phase ---- */
 
 static void next_fault(struct run *run)
 {

@@ -1,4 +1,5 @@
-/* From a seed to a world: every choice is drawn here, in this order. */
+/* Builds a world from a seed. Changing the order of the random draws changes what every seed
+ * does. */
 #include <stdio.h>
 
 #include "tests/protocol/sim/run.h"
@@ -59,11 +60,11 @@ static void draw_group(struct sim_rng *rng, struct glbp_group_config *config, ui
     config->load_balancing = (uint32_t)sim_rng_below(rng, 4);
 }
 
-/* What the hosts of a world have in common. */
+/* The choices that apply to all hosts of a world. */
 struct habits {
-    bool equal;   /* priorities */
-    bool preempt; /* some do */
-    bool mixed;   /* timers: some have shorter ones */
+    bool equal;   /* all have the same priority */
+    bool preempt; /* some hosts preempt */
+    bool mixed;   /* some hosts have shorter timers */
 };
 
 static void draw_host(struct sim_rng *rng, struct sim_host *host,
@@ -98,8 +99,9 @@ static void draw_host(struct sim_rng *rng, struct sim_host *host,
     host->newer = sim_rng_permille(rng, 100);
 }
 
-/* With keys, whoever knows somebody finds all others: a ring of peers with a few chords, or a few
- * hosts that all name. Without, strangers are refused, so each knows all. */
+/* Chooses the configured peers. With keys, one peer is enough to discover the rest, so sparse
+ * worlds use a ring with a few chords, or a few hosts that all list. Without keys, unknown sources
+ * are rejected, so each host lists all. */
 static void draw_peers(struct sim_rng *rng, struct sim_world *world, const struct sim_setup *setup)
 {
     bool unlisted = setup->class == SIM_CLASS_UNLISTED;
@@ -128,7 +130,7 @@ static bool at_most_two(uint64_t kinds)
     return (kinds & (kinds - 1)) == 0;
 }
 
-/* One kind alone, a pair, all that leave the network alone, or all. */
+/* Chooses the enabled faults: one kind, two kinds, all but network faults, or all. */
 static uint64_t draw_kinds(struct sim_rng *rng, enum sim_class class)
 {
     const uint64_t handover = SIM_FAULT_BIT(SIM_FAULT_GIVE_UP) |
@@ -145,7 +147,7 @@ static uint64_t draw_kinds(struct sim_rng *rng, enum sim_class class)
     if (class == SIM_CLASS_PARTIAL)
         return SIM_FAULT_BIT(SIM_FAULT_RESTART) | SIM_FAULT_BIT(SIM_FAULT_CRASH_AVG) |
                SIM_FAULT_BIT(SIM_FAULT_ONEWAYS) | SIM_FAULT_BIT(SIM_FAULT_PARTITION);
-    if (class == SIM_CLASS_UNLISTED) /* processes come and go, alone and under loss */
+    if (class == SIM_CLASS_UNLISTED) /* restarts, with or without packet loss */
         return SIM_FAULT_BIT(SIM_FAULT_RESTART) | SIM_FAULT_BIT(SIM_FAULT_REBOOT) |
                SIM_FAULT_BIT(SIM_FAULT_CRASH_AVG) | SIM_FAULT_BIT(SIM_FAULT_SHUTDOWN) |
                SIM_FAULT_BIT(SIM_FAULT_BLACKOUT) | (dice < 5 ? SIM_FAULT_BIT(SIM_FAULT_LOSS) : 0);
@@ -210,7 +212,7 @@ struct sim_world *sim_setup(const struct sim_options *options, struct sim_faults
     ret->hello_ms = group.hello_ms;
     ret->hold_ms = group.hold_ms;
     ret->together = sim_rng_permille(&rng, 400);
-    /* The same number of datagrams for fast timers and for many hosts, roughly. */
+    /* Shorten runs with fast timers or many hosts, so that all send about as many datagrams. */
     if (group.hello_ms < 1000)
         budget_ms = budget_ms * group.hello_ms / 1000;
     if (nodes > 8)
@@ -222,7 +224,7 @@ struct sim_world *sim_setup(const struct sim_options *options, struct sim_faults
     if (options->kinds)
         faults->kinds = options->kinds;
     if ((faults->kinds & SIM_FAULT_BIT(SIM_FAULT_ROTATE)) && at_most_two(faults->kinds))
-        ret->for_real = true; /* else it would do nothing */
+        ret->for_real = true; /* rotation needs real signatures */
     if ((world->is_signed || ret->for_real) && (faults->kinds & SIM_FAULT_BIT(SIM_FAULT_REPLAY)))
         world->net.record_max = 4000;
     faults->hello_ms = group.hello_ms;

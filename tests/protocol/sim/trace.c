@@ -1,3 +1,4 @@
+/* Decodes a payload into one line of text. */
 #include "tests/protocol/sim/trace.h"
 
 #include <inttypes.h>

@@ -1,3 +1,4 @@
+/* Forks the worker processes, hands out seeds through shared memory, and sums up the results. */
 #include "tests/protocol/sim/workers.h"
 
 #include <inttypes.h>
@@ -17,11 +18,11 @@
 
 /* Shared by the processes of a batch. */
 struct board {
-    _Atomic uint64_t next; /* index of the seed that nobody took yet */
+    _Atomic uint64_t next; /* index of the next seed to run */
     _Atomic uint64_t seeds, failures, simulated_ms, steps, delivered;
-    uint64_t seed[JOBS_MAX]; /* that a worker is at, for when it dies */
+    uint64_t seed[JOBS_MAX]; /* each worker's current seed, reported if it dies */
     pid_t pid[JOBS_MAX];
-    double until_s; /* of the monotonic clock */
+    double until_s; /* monotonic deadline; 0 none */
 };
 
 static double clock_s(void)
@@ -67,7 +68,7 @@ static void run_one(const struct sim_batch *batch, struct board *board, uint64_t
 static void work(const struct sim_batch *batch, struct board *board, uint32_t job)
 {
     uint64_t count = batch->last - batch->first + 1;
-    mallopt(M_TRIM_THRESHOLD, MALLOC_KEEP); /* each seed takes and gives back the same few MB */
+    mallopt(M_TRIM_THRESHOLD, MALLOC_KEEP); /* each seed allocates and frees the same few MB */
     mallopt(M_MMAP_THRESHOLD, MALLOC_KEEP);
     for (uint64_t i = board->next++; i < count; i = board->next++) {
         if (board->until_s > 0 && clock_s() > board->until_s)
@@ -90,10 +91,11 @@ static void spawn(const struct sim_batch *batch, struct board *board, uint32_t j
         perror("fork");
         exit(3);
     }
-    board->pid[job] = pid; /* the parent's alone to write: the board is shared */
+    board->pid[job] = pid; /* only the parent writes this, since the memory is shared */
 }
 
-/* A worker that a signal ended takes its seed with it; another goes on. */
+/* Handles a worker's exit. If it failed, reports its seed, starts a replacement, and returns
+ * true. */
 static bool bury(const struct sim_batch *batch, struct board *board, pid_t pid, int status)
 {
     char what[64];
@@ -121,7 +123,8 @@ static double children_cpu_s(void)
     return (double)usage.ru_utime.tv_sec + (double)usage.ru_utime.tv_usec / 1e6;
 }
 
-/* A child that ended: its process id. 0: the time for a word on how far it is. */
+/* Waits for a worker to exit, and returns its process id. Returns 0 after printing a progress
+ * line. */
 static pid_t await(const struct sim_batch *batch, const struct board *board, double begun_s,
                    int *ret_status)
 {

@@ -1,19 +1,19 @@
-/* Runs many seeds on several processes, so that even a crash of the core is told with its seed. */
+/* Runs many seeds in worker processes, so that even a crash is reported with its seed. */
 #ifndef GLBP_SIM_WORKERS_H
 #define GLBP_SIM_WORKERS_H
 
 #include "tests/protocol/sim/run.h"
 
 struct sim_batch {
-    struct sim_options options; /* of every seed */
-    const uint64_t *seeds;      /* NULL: first .. last */
+    struct sim_options options; /* shared by all seeds */
+    const uint64_t *seeds;      /* NULL runs first..last; otherwise those index this array */
     uint64_t first, last;
     uint32_t jobs;       /* 1..64 */
-    uint32_t budget_s;   /* begins no seed after that; 0 no limit */
-    uint32_t progress_s; /* a line on how far it is, so often; 0 never */
-    bool print_hash;     /* "seed N hash H" for each, run twice */
-    const char *command; /* how a failure is replayed: the words before the seed */
-    const char *extra;   /* … and those after it */
+    uint32_t budget_s;   /* no seed starts after this time; 0 no limit */
+    uint32_t progress_s; /* interval of progress lines; 0 none */
+    bool print_hash;     /* runs each seed twice, and prints "seed N hash H" */
+    const char *command; /* the program in the command that reproduces a failure */
+    const char *extra;   /* the options after the seed in that command */
 };
 
 struct sim_totals {

@@ -1,3 +1,4 @@
+/* Creates the simulated world, and runs its event loop. */
 #include "tests/protocol/sim/world.h"
 
 #include <stdarg.h>
@@ -7,7 +8,7 @@
 
 #include "tests/protocol/sim/mem.h"
 
-static struct sim_world *current; /* to which a failed assert of the core returns */
+static struct sim_world *current; /* the world in which a failed GLBP_ASSERT is reported */
 
 void sim_fail(struct sim_world *world, const char *format, ...)
 {

@@ -1,9 +1,9 @@
-/* A small world for the real core: hosts with their clocks, disks and BFFs, an agent process on
- * each that does what glbpd does, and the network between them. Shared by the simulator and by the
- * scenario runner; knows neither.
+/* The simulated world around the real protocol library: hosts with clocks, disks and gateways
+ * (BFFs), an agent on each that behaves like glbpd, and the network between them. The simulator and
+ * the scenario runner both use it.
  *
- * Time is virtual. `now_ms` counts from the start of the world; each host's monotonic clock began
- * at some other moment (`boot_ms`), and its wall clock is off by `wall_offset_ms`. */
+ * Time is virtual, and `now_ms` counts from the start of the world. Each host's monotonic clock is
+ * offset by `boot_ms`, and its wall clock by `wall_offset_ms`. */
 #ifndef GLBP_SIM_WORLD_H
 #define GLBP_SIM_WORLD_H
 
@@ -16,21 +16,21 @@
 #include "tests/protocol/sim/net.h"
 #include "tests/protocol/sim/rng.h"
 
-#define SIM_WALL_EPOCH_MS UINT64_C(1796000000000) /* the wall clock of offset 0 at now_ms 0 */
+#define SIM_WALL_EPOCH_MS UINT64_C(1796000000000) /* the wall clock at now_ms 0 */
 #define SIM_WITNESS_MS    500                     /* witness_timeout_ms */
-#define SIM_SHUTDOWN_MS   1000 /* longest wait of a process that was told to end */
-#define SIM_KEY_STEPS     16   /* two for each key: it is added, the one before is removed */
-#define SIM_INBOX_MAX     256  /* datagrams that a socket buffer holds for a stalled process */
-#define SIM_NEWCOMERS     8    /* who is answered before it is believed */
+#define SIM_SHUTDOWN_MS   1000                    /* the longest that a shutdown may take */
+#define SIM_KEY_STEPS     16  /* two per key: add it, then remove its predecessor */
+#define SIM_INBOX_MAX     256 /* datagrams that a socket buffer holds for a stalled process */
+#define SIM_NEWCOMERS     8   /* untrusted senders that get hellos at one time */
 
 enum sim_bff {
-    SIM_BFF_UP,   /* answers any HTTP request */
-    SIM_BFF_DOWN, /* nothing listens: refused */
-    SIM_BFF_HUNG, /* accepts and stays silent */
-    SIM_BFF_503,  /* gone, and a proxy in front of it says so */
+    SIM_BFF_UP,   /* responds to every request */
+    SIM_BFF_DOWN, /* connections are refused */
+    SIM_BFF_HUNG, /* accepts connections, but never responds */
+    SIM_BFF_503,  /* down, behind a proxy that responds with 503 */
 };
 
-/* What a host keeps over a crash: the state file. */
+/* The state file, which survives a crash. */
 struct sim_disk {
     bool present;
     uint64_t incarnation;
@@ -42,7 +42,7 @@ struct sim_disk {
     struct glbp_stamp stamp; /* of that table */
 };
 
-/* Unicast: a sender that signs and is not believed yet, answered so that it can prove itself. */
+/* With unicast: a signed but untrusted sender, which gets hellos so that it can prove itself. */
 struct sim_newcomer {
     uint32_t from;
     uint64_t until_ms;
@@ -62,63 +62,63 @@ struct sim_host {
 
     /* the agent process */
     struct glbp_group *group; /* NULL: not running */
-    uint32_t life;            /* counts processes; 0: never ran */
+    uint32_t life;            /* number of processes started so far */
     uint64_t started_ms;
     enum glbp_link link;
-    bool leaving; /* told to shut down */
+    bool leaving; /* shutting down */
     uint64_t leave_by_ms;
     uint64_t wake_ms; /* of the earliest SIM_WAKE in the heap; GLBP_NEVER_MS none */
     uint64_t busy_ms; /* the millisecond that busy_steps counts */
     uint32_t busy_steps;
     bool stalled;
     uint64_t stalled_ms, resumed_ms;
-    uint64_t stalls;         /* names the SIM_RESUME that counts */
-    struct sim_event *inbox; /* what waits for a stalled process */
+    uint64_t stalls;         /* stall count; only the latest stall's SIM_RESUME applies */
+    struct sim_event *inbox; /* events queued while the process is stalled */
     size_t inbox_n, inbox_cap, inbox_datagrams;
-    uint8_t *reaches; /* unicast: hosts_n flags, who is sent to: peers and members … */
-    struct sim_newcomer newcomers[SIM_NEWCOMERS]; /* … and these */
+    uint8_t *reaches; /* unicast, per host: whether it is a known destination */
+    struct sim_newcomer newcomers[SIM_NEWCOMERS]; /* unicast: temporary destinations */
 
-    /* what outlives it */
-    uint8_t *peers; /* unicast: hosts_n flags, as configured */
+    /* state that survives the process */
+    uint8_t *peers; /* unicast, per host: whether it is a configured peer */
     struct sim_disk disk;
     bool disk_due;
 
-    /* the BFF, and what the agent's checks say of it */
+    /* the gateway and its health checks */
     enum sim_bff bff;
-    bool http_closed; /* powered off, or behind a firewall: no probe gets there */
+    bool http_closed; /* powered off or firewalled, so probes time out */
     bool has_checks;
-    bool newer;                /* its datagrams carry a key that nobody knows yet */
-    uint32_t key_step;         /* how far it is with rotations of the key */
-    struct glbp_health health; /* the next verdict */
+    bool newer;                /* adds an unknown key to its payloads, like a later version */
+    uint32_t key_step;         /* progress of key rotation: an index into world->keychains */
+    struct glbp_health health; /* the next check result */
 
-    /* tally of this life */
+    /* datagrams sent by the current process */
     uint64_t sent;
 };
 
 struct sim_probe {
     struct glbp_probe asked;
-    uint32_t target; /* index of a host; UINT32_MAX no such url */
+    uint32_t target; /* index of a host; UINT32_MAX if none has the URL */
     enum glbp_probe_result result;
-    uint32_t status; /* of an answer; else 0 */
+    uint32_t status; /* HTTP status; 0 without a response */
 };
 
-/* How the world looks to whoever watches it. Any may be NULL. */
+/* Callbacks for observing the world. Unused ones may be NULL. */
 struct sim_hooks {
     void *ctx;
     void (*before)(void *ctx, struct sim_host *host, const struct glbp_input *in);
-    /* Before the sends of the step are carried out. */
+    /* Called after a step, before its datagrams are sent. */
     void (*after)(void *ctx, struct sim_host *host, const struct glbp_input *in, int result,
                   const struct glbp_output *out);
     void (*call)(void *ctx, uint64_t value);
-    void (*life)(void *ctx, struct sim_host *host); /* a process ended, or another begins */
+    void (*life)(void *ctx, struct sim_host *host); /* a process starts or exits */
     void (*probed)(void *ctx, struct sim_host *host, const struct sim_probe *probe);
-    /* Changes a hello that is about to arrive at `to`; without an envelope only. */
+    /* Edits a hello just before it arrives at `to`. Works only without envelopes. */
     void (*rewrite)(void *ctx, const struct sim_host *to, struct glbp_message *msg);
 };
 
 struct sim_world {
     uint64_t now_ms;
-    struct sim_rng rng; /* network and processes; the schedule of faults has its own */
+    struct sim_rng rng; /* for network and processes; the fault schedule has its own */
     struct sim_heap heap;
     size_t hosts_n;
     struct sim_host *hosts;
@@ -126,42 +126,43 @@ struct sim_world {
     struct sim_hooks hooks;
     struct glbp_output out;
 
-    /* how its agents are set up */
-    bool is_signed;       /* datagrams count as signed: freshness is demanded */
-    bool with_envelope;   /* … and really are: sealed and opened by proto/wire */
-    bool unicast;         /* to `peers` and whom they learn; else multicast */
-    uint32_t disk_lag_ms; /* from a change to the state file */
-    uint32_t check_ms;    /* from a change of the BFF to the verdict of the checks */
-    bool witness_shut;    /* no agent can reach another host's BFF */
-    /* A key rotation (one key, both, the other sends, the other alone) and the one back. */
+    /* settings of all agents */
+    bool is_signed;       /* datagrams count as signed, so rule T3 applies */
+    bool with_envelope;   /* datagrams are really signed and verified by proto/wire */
+    bool unicast;         /* to `peers` and learned members, instead of multicast */
+    uint32_t disk_lag_ms; /* delay from a change until the state file has it */
+    uint32_t check_ms;    /* delay from a gateway's change until its checks report it */
+    bool witness_shut;    /* no probe gets through */
+    /* The key chain at each step of rotation: {1}, {1, 2}, {2}, {2, 3} and so on. */
     struct glbp_keychain *keychains[SIM_KEY_STEPS];
 
-    bool suspicious; /* the datagram of this step is damaged or recorded */
+    bool suspicious; /* the current datagram is corrupted or replayed */
     uint64_t steps;
-    uint64_t hash; /* of everything that went in and came out */
+    uint64_t hash; /* of every step so far, to compare runs */
 
-    /* the end of a run that went wrong; set `on_fail` by setjmp() before anything runs */
+    /* Where sim_fail() jumps to, and its message. Call setjmp() before running anything. */
     jmp_buf on_fail;
     char failure[1024];
 };
 
-/* hosts_n hosts, none running, addresses 10.0.0.1 …, names n1 …, perfect links. The world becomes
- * the current one, to which a failed assert of the core returns. Free it by sim_free_all(). */
+/* Creates hosts_n stopped hosts, named from n1 and addressed from 10.0.0.1, with perfect links.
+ * From now on, a failed GLBP_ASSERT calls sim_fail() on this world. Free it with sim_world_fini()
+ * and sim_free_all(). */
 struct sim_world *sim_world_new(size_t hosts_n, uint64_t seed);
 
-/* Makes the key chains for `with_envelope`. */
+/* Creates the key chains, and turns on `with_envelope`. */
 void sim_world_sign(struct sim_world *world);
 
-/* Releases what does not live in sim_alloc() memory. */
+/* Frees what sim_free_all() does not: the contexts of libcrypto. */
 void sim_world_fini(struct sim_world *world);
 
-/* Lets things happen up to and including until_ms, and moves now_ms there. */
+/* Processes all events up to and including until_ms, and advances now_ms to it. */
 void sim_world_run(struct sim_world *world, uint64_t until_ms);
 
-/* hooks.call(value) at at_ms. */
+/* Schedules hooks.call(value) for at_ms. */
 void sim_world_call(struct sim_world *world, uint64_t at_ms, uint64_t value);
 
-/* Ends the run: the words go to world->failure, control to on_fail. */
+/* Fails the run: formats the message into world->failure, and jumps to on_fail. */
 void sim_fail(struct sim_world *world, const char *format, ...)
     __attribute__((noreturn, format(printf, 2, 3)));
 
@@ -171,45 +172,44 @@ uint64_t sim_hash_of(uint64_t hash, const void *data, size_t len);
 
 /* ---- host.c: the process on a host ---- */
 
-/* The config that a host has when nobody says otherwise: glbpd's defaults. */
+/* Sets the host's configuration to glbpd's defaults. */
 void sim_host_defaults(struct sim_host *host);
 
-/* Starts the agent: incarnation = max(wall, kept + 1), then health, then link. Not running before.
- */
+/* Starts a stopped agent from its state file, and gives it its first health and link inputs. */
 void sim_host_start(struct sim_host *host);
 
-/* kill -9. The disk keeps what the writer took. */
+/* kill -9. Changes that have not reached the state file are lost. */
 void sim_host_crash(struct sim_host *host);
 
-/* SIGTERM: the process ends once the group is done, at most SIM_SHUTDOWN_MS later. */
+/* SIGTERM: the process exits once the group is done, or after SIM_SHUTDOWN_MS. */
 void sim_host_shutdown(struct sim_host *host);
 
-/* SIGSTOP for that long. `keeps_inbox` false: what arrives meanwhile is lost (a suspend). */
+/* SIGSTOP for `for_ms`. Up to SIM_INBOX_MAX datagrams queue up meanwhile. */
 void sim_host_stall(struct sim_host *host, uint64_t for_ms);
 
-/* SIGCONT before the time is over. */
+/* SIGCONT: ends a stall, early if need be. */
 void sim_host_resume(struct sim_host *host);
 
-/* Feeds one input; fills in its time. A stalled process takes it when it resumes, which only
- * datagrams, probes and verdicts can wait for: not for commands. Returns glbp_group_step()'s. */
+/* Runs one step now, and carries out its output. Fills in the input's time, and returns the result
+ * of glbp_group_step(). It does not defer the input of a stalled process. */
 int sim_host_step(struct sim_host *host, struct glbp_input *in);
 
 int sim_host_command(struct sim_host *host, enum glbp_command command, uint32_t value);
 int sim_host_configure(struct sim_host *host, const struct glbp_group_config *config);
 void sim_host_link(struct sim_host *host, enum glbp_link link);
 
-/* Lets the checks reach their verdict check_ms from now. */
+/* Schedules a check result for check_ms from now. */
 void sim_host_check(struct sim_host *host);
 
-/* The key chain that it is at now. */
+/* The key chain for the host's current rotation step. */
 struct glbp_keychain *sim_host_keychain(const struct sim_host *host);
 
 struct glbp_now sim_host_now(const struct sim_host *host);
 
-/* Unicast: whether it sends to that host. */
+/* With unicast: whether the host's datagrams for all peers include host `to`. */
 bool sim_host_sends_to(const struct sim_host *host, size_t to);
 
-/* Status by glbp_group_status(); state Disabled when not running. */
+/* Like glbp_group_status(). A stopped agent gives all zeros, which means Disabled. */
 void sim_host_status(const struct sim_host *host, struct glbp_group_status *ret);
 
 /* ---- for world.c ---- */
@@ -217,7 +217,8 @@ void sim_host_event(struct sim_host *host, const struct sim_event *event);
 
 /* ---- disk.c: the state file ---- */
 void sim_disk_save(struct sim_host *host);
-/* Reads the table kept into ret (its arrays are sim_alloc'd). False: none, or torn. */
+/* Reads the persisted table. Returns false if it is missing or torn. Either way, the caller passes
+ * ret->gateways to sim_free(). */
 bool sim_disk_table(const struct sim_host *host, struct glbp_table *ret);
 void sim_disk_wipe(struct sim_host *host);
 
