@@ -1,7 +1,7 @@
 # Earlier releases: their public names, configs and state files, and mixed clusters.
 root=yes
 builds=(asan-ubsan)
-packages=(iproute2 nftables procps curl git libfaketime)
+packages=(nodejs iproute2 nftables procps curl git libfaketime)
 packages+=(libmicrohttpd-dev libgnutls28-dev) # to build the releases up to 0.2.0
 
 prepare() {

@@ -1,4 +1,4 @@
-// A signed cluster of the real 97ecadd, built from git history, and the current build.
+// Signed clusters that mix the current build with real releases, built from git history.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -11,7 +11,6 @@ import { oneAvg, outOfPools, servedBy, shares, weighs, wrongs } from '../../supp
 import { now } from '../../support/cluster/sh.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
 
-const RELEASE = '97ecadd';
 const HERE = fileURLToPath(new URL('.', import.meta.url));
 const MALFORMED = ['magic', 'bad_mac', 'truncated', 'trailing', 'type', 'range', 'order', 'missing', 'count'];
 
@@ -92,24 +91,51 @@ async function evictUnderOldLeader(cluster, old) {
   assert.match(stderr, /older than 0\.2\.0/);
 }
 
-function skipReason() {
-  if (spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: HERE }).status !== 0)
-    return `${RELEASE} is not in this checkout's history`;
-  if (spawnSync('pkg-config', ['--atleast-version=1', 'libmicrohttpd']).status === 0)
-    return `${RELEASE} needs libmicrohttpd 0.9.x`;
+/** Both versions know eviction, so either may request it from the other. */
+async function evictAcrossVersions(cluster, leading, following) {
+  const [leader, follower, gone] = cluster.hosts;
+  const rest = [leader.name, follower.name];
+  await start(cluster, [leading, following, following]);
+  gone.kill('SIGTERM');
+  await until(cluster, 'the shutdown', weighs(rest, gone.name, 100, 'suspect'));
+  const { status, stderr } = follower.ctl('evict', gone.name);
+  assert.equal(status, 0, stderr);
+  await until(cluster, 'the eviction', outOfPools(rest, gone.name));
+}
+
+const EVERY_RELEASE = {
+  'it leads, and the current build takes over': (cluster, old) => failOver(cluster, old, GLBPD),
+  'it takes over from the current build': (cluster, old) => failOver(cluster, GLBPD, old),
+  'a rolling upgrade and rollback keep every gateway in rotation': upgradeAndRollBack,
+};
+const CASES = {
+  '97ecadd': {
+    ...EVERY_RELEASE,
+    'it follows panic mode and slow start': applyNewRules,
+    'evict fails clearly while it leads': evictUnderOldLeader,
+  },
+  de962f2: {
+    ...EVERY_RELEASE,
+    'evict works while it leads': (cluster, old) => evictAcrossVersions(cluster, old, GLBPD),
+    'evict works while it follows': (cluster, old) => evictAcrossVersions(cluster, GLBPD, old),
+  },
+};
+
+function skipReason(release) {
+  if (spawnSync('git', ['cat-file', '-e', release], { cwd: HERE }).status !== 0)
+    return `${release} is not in this checkout's history`;
+  if (release === '97ecadd' && spawnSync('pkg-config', ['--atleast-version=1', 'libmicrohttpd']).status === 0)
+    return `${release} needs libmicrohttpd 0.9.x`;
   return false;
 }
 
-const skip = skipReason();
-if (skip) {
-  test(`a cluster mixed with ${RELEASE}`, { skip });
-} else {
-  const old = execFileSync(join(HERE, 'build-release'), [RELEASE], { encoding: 'utf8', stdio: 'pipe' }).trim();
-  const options = { n: 3, started: false };
-  clusterTest(`${RELEASE} leads, and the current build takes over`, options, (cluster) => failOver(cluster, old, GLBPD));
-  clusterTest(`the current build leads, and ${RELEASE} takes over`, options, (cluster) => failOver(cluster, GLBPD, old));
-  clusterTest(`${RELEASE} follows panic mode and slow start`, options, (cluster) => applyNewRules(cluster, old));
-  clusterTest(`evict fails clearly while ${RELEASE} leads`, options, (cluster) => evictUnderOldLeader(cluster, old));
-  clusterTest('a rolling upgrade and rollback keep every gateway in rotation', options,
-    (cluster) => upgradeAndRollBack(cluster, old));
+for (const [release, cases] of Object.entries(CASES)) {
+  const skip = skipReason(release);
+  if (skip) {
+    test(`a cluster mixed with ${release}`, { skip });
+    continue;
+  }
+  const old = execFileSync(join(HERE, 'build-release'), [release], { encoding: 'utf8', stdio: 'pipe' }).trim();
+  for (const [name, run] of Object.entries(cases))
+    clusterTest(`${release}: ${name}`, { n: 3, started: false }, (cluster) => run(cluster, old));
 }
