@@ -31,7 +31,7 @@ alive() {
 }
 
 now_ms() {
-    echo $((${EPOCHREALTIME/./} / 1000))
+    echo $((${EPOCHREALTIME/[.,]/} / 1000))
 }
 
 # wait_for SECONDS COMMAND…

@@ -2,29 +2,67 @@
 # Installs dependencies from Debian and npm. Source this file from the repository root.
 # NO_INSTALL=1 leaves system packages alone.
 
-# shellcheck disable=SC2034  # used by the scripts that source this file
-BUILD_PACKAGES=(
-    build-essential cmake ninja-build pkgconf libcurl4-openssl-dev libgnutls28-dev libjansson-dev libldns-dev
-    libmicrohttpd-dev libmnl-dev libmsgpack-dev libssl-dev libuv1-dev
-)
-# Debian 12 has no llhttp library, but ships its C sources.
-if grep -qsE '^(12|bookworm)' /etc/debian_version; then
-    BUILD_PACKAGES+=(node-llhttp)
-else
-    BUILD_PACKAGES+=(libllhttp-dev)
+if [ "$(uname -s)" != Linux ]; then
+    echo "$0 needs Linux; to run the demo here, use: docker compose up --build" >&2
+    exit 1
+elif [ "${BASH_VERSINFO[0]}" -lt 5 ]; then
+    echo "bash $BASH_VERSION is too old: install bash 5.0 or newer, or run the demo with: docker compose up --build" >&2
+    exit 1
 fi
 
-apt_get() {
-    DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=600 -o Acquire::Retries=3 "$@"
+LIBRARY_PACKAGES=(
+    libcurl4-openssl-dev libjansson-dev libldns-dev libmnl-dev libmsgpack-dev libssl-dev libuv1-dev
+    libgnutls28-dev libmicrohttpd-dev
+)
+# Debian 12 has no llhttp library, but ships its C sources.
+# shellcheck disable=SC2034  # used by the scripts that source this file
+BUILD_PACKAGES=(build-essential cmake ninja-build pkgconf "${LIBRARY_PACKAGES[@]}" 'libllhttp-dev|node-llhttp')
+
+# require_version PROGRAM MINIMUM: fails with a message unless `PROGRAM --version` reports at least that.
+require_version() {
+    local path
+    path=$(command -v "$1") || { echo "$1 was not found: install $1 $2 or newer" >&2; return 1; }
+    [[ $("$1" --version) =~ [0-9]+(\.[0-9]+)+ ]] && printf '%s\n' "$2" "${BASH_REMATCH[0]}" | sort -CV && return
+    echo "$1 ${BASH_REMATCH[0]:-} ($path) is too old: install $1 $2 or newer, and put it first in PATH" >&2
+    return 1
 }
+
+require_node() {
+    require_version node 18.13
+}
+
+# as_root COMMAND…: uses sudo if necessary. Only with a terminal may that ask for a password.
+as_root() {
+    if [ "$(id -u)" -eq 0 ]; then
+        "$@"
+    elif [ -t 0 ]; then
+        sudo "$@"
+    else
+        sudo -n "$@"
+    fi
+}
+
+APT_GET=(env DEBIAN_FRONTEND=noninteractive apt-get -qq -o DPkg::Lock::Timeout=600 -o Acquire::Retries=3)
 
 # Refreshes apt's package lists, once per run. One unreachable source need not stop an installation.
 apt_update() {
-    [ -n "${GLBP_APT_UPDATED:-}" ] || [ "$(id -u)" -ne 0 ] || apt_get update >/dev/null || true
+    [ -n "${GLBP_APT_UPDATED:-}" ] || as_root "${APT_GET[@]}" update >/dev/null || true
     export GLBP_APT_UPDATED=1
 }
 
-# install_missing PACKAGE…: installs those that are missing. Fails if that would remove a package.
+# choose_packages PACKAGE…: replaces each A|B with A if apt has it, and otherwise with B.
+choose_packages() {
+    local package
+    for package in "$@"; do
+        if [[ $package == *\|* && $(apt-cache show "${package%|*}" 2>/dev/null) == Package:* ]]; then
+            echo "${package%|*}"
+        else
+            echo "${package#*|}"
+        fi
+    done
+}
+
+# install_missing PACKAGE…: installs those that are missing; A|B means either. Fails if that would remove a package.
 install_missing() {
     local package missing=()
     [ -z "${NO_INSTALL:-}" ] || return 0
@@ -35,17 +73,19 @@ install_missing() {
     for package in $(printf '%s\n' "$@" | sort -u); do
         # Node often comes from elsewhere, and Debian's npm conflicts with those builds.
         case $package in nodejs | npm) command -v "${package%js}" >/dev/null && continue ;; esac
-        dpkg-query -W -f '${db:Status-Status}\n' "$package" 2>/dev/null | grep -x installed >/dev/null ||
+        [[ $(dpkg-query -W -f '<${db:Status-Status}>' "${package%|*}" "${package#*|}" 2>/dev/null) == *'<installed>'* ]] ||
             missing+=("$package")
     done
     [ ${#missing[@]} -gt 0 ] || return 0
-    if [ "$(id -u)" -ne 0 ]; then
-        echo "packages are missing; run: sudo apt-get install --no-install-recommends ${missing[*]}" >&2
+    echo "installing ${missing[*]}" >&2
+    if ! as_root true 2>/dev/null; then
+        echo "that needs root, and sudo is not available; as root, run:" >&2
+        choose_packages "${missing[@]}" | xargs echo "    apt-get install --no-install-recommends" >&2
         return 1
     fi
-    echo "installing ${missing[*]}" >&2
     apt_update
-    apt_get install -y --no-remove --no-install-recommends "${missing[@]}" >/dev/null
+    mapfile -t missing < <(choose_packages "${missing[@]}")
+    as_root "${APT_GET[@]}" install -y --no-remove --no-install-recommends "${missing[@]}" >/dev/null
 }
 
 install_npm() {
@@ -54,8 +94,8 @@ install_npm() {
 
 # The client's tools need Node 20.19. If the system's is older, installs one under build/ and puts it first in PATH.
 use_modern_node() {
-    node -e 'const [a, b] = process.versions.node.split(".").map(Number);
-        process.exit(a > 20 || (a === 20 && b >= 19) ? 0 : 1)' && return
+    require_node || return 1
+    require_version node 20.19 2>/dev/null && return
     local modern=$PWD/build/node20/node_modules/.bin
     [ -x "$modern/node" ] ||
         npm install --prefix build/node20 --no-save --no-audit --no-fund --fetch-retries 1 node@20 >/dev/null ||

@@ -29,6 +29,8 @@ install_requirements() {
     [ -z "$(declared builds "$@")" ] || list+=("${BUILD_PACKAGES[@]}" check)
     [ -z "$(declared node_modules "$@")" ] || list+=(nodejs npm ca-certificates)
     install_missing "${list[@]}" || return 1
+    [[ " ${list[*]} " != *" nodejs "* ]] || require_node || return 1
+    [ -z "$(declared builds "$@")" ] || require_version cmake 3.25 || return 1
     mapfile -t list < <(declared servers "$@")
     [ ${#list[@]} -eq 0 ] || tests/support/unpack "${list[@]}" || return 1
     mapfile -t list < <(declared node_modules "$@")
