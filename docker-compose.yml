@@ -2,19 +2,20 @@
 #
 #   docker compose up --build -d
 #   curl http://127.0.0.1:18081/pool          # :18082, :18083: the same bytes
-#   http://127.0.0.1:18088                    # the page, for a browser on this (Linux) machine
+#   http://127.0.0.1:18088                    # the page, which calls the gateways on ports 18091 to 18093
 #   docker compose exec bff-1 glbpctl status
 #   docker compose kill bff-1                 # a host loses its power; start it with: up -d
 #   docker compose down -v
 #
-# One config for all: the name of a node is its host name, its url its own address, and they find
-# each other by multicast. The key is made at the first start and stays in the volume.
-x-host: &host
-  image: glbpd-demo
+# All hosts share one config and discover each other by multicast. The key is generated at the first start.
+x-demo: &demo
   build:
     context: .
     dockerfile: deploy/Dockerfile
-  command: ["sh", "-c", "node /usr/lib/glbpd/bff.mjs & exec glbpd"]
+    target: demo
+
+x-host: &host
+  <<: *demo
   depends_on:
     key:
       condition: service_completed_successfully
@@ -30,10 +31,7 @@ x-host: &host
 
 services:
   key:
-    image: glbpd-demo
-    build:
-      context: .
-      dockerfile: deploy/Dockerfile
+    <<: *demo
     network_mode: none
     command:
       - sh
@@ -45,23 +43,23 @@ services:
   bff-1:
     <<: *host
     hostname: bff-1
-    ports: ["127.0.0.1:18081:8080"]
+    environment: { GATEWAY_PORT: 18091 }
+    ports: ["127.0.0.1:18081:8080", "127.0.0.1:18091:3000"]
 
   bff-2:
     <<: *host
     hostname: bff-2
-    ports: ["127.0.0.1:18082:8080"]
+    environment: { GATEWAY_PORT: 18092 }
+    ports: ["127.0.0.1:18082:8080", "127.0.0.1:18092:3000"]
 
   bff-3:
     <<: *host
     hostname: bff-3
-    ports: ["127.0.0.1:18083:8080"]
+    environment: { GATEWAY_PORT: 18093 }
+    ports: ["127.0.0.1:18083:8080", "127.0.0.1:18093:3000"]
 
   page:
-    image: glbpd-demo
-    build:
-      context: .
-      dockerfile: deploy/Dockerfile
+    <<: *demo
     command: >-
       node /usr/lib/glbpd/page.mjs --root /usr/share/glbpd/page --config /etc/glbpd/page.json
       --host 0.0.0.0 --port 8088

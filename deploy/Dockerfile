@@ -1,24 +1,20 @@
-# glbpd and glbpctl, with the small BFF and the page of the demo.
+# The production image: the agent alone, configured by environment variables. See docs/install.md.
 #
 #   docker build -f deploy/Dockerfile -t glbpd .
-#   docker run -v ./gateway.json:/etc/glbpd/gateway.json:ro glbpd
 #
-# The agent is process 1 and does not run as root. On SIGTERM (docker stop) it says goodbye and ends.
+# The target `demo`, for docker-compose.yml, adds a shell, the example gateway and the demo page.
 FROM debian:bookworm-slim AS build
-RUN apt-get update && apt-get install -y --no-install-recommends \
-        build-essential cmake ninja-build pkg-config libuv1-dev libmsgpack-dev libmnl-dev node-llhttp \
-        libcurl4-openssl-dev libmicrohttpd-dev libgnutls28-dev libjansson-dev libldns-dev libssl-dev \
+RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates cmake gcc ninja-build pkgconf \
     && rm -rf /var/lib/apt/lists/*
 WORKDIR /src
-COPY CMakeLists.txt CMakePresets.json ./
+COPY CMakeLists.txt LICENSE ./
 COPY proto proto
 COPY agent agent
-COPY deploy/install deploy/install
-RUN cmake --preset release -DGLBP_TESTS=OFF \
-    && cmake --build --preset release --target glbpd glbpctl \
-    && strip build/release/bin/glbpd build/release/bin/glbpctl
+COPY docs docs
+COPY deploy deploy
+RUN deploy/image/make-root "$(deploy/package archive)" /image
 
-# Without the npm registry there is an image all the same, and a page that says so.
+# If the npm registry is unreachable, the demo runs with a page that reports this.
 FROM debian:bookworm-slim AS page
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates nodejs npm \
     && rm -rf /var/lib/apt/lists/*
@@ -26,17 +22,27 @@ WORKDIR /src
 COPY client client
 COPY deploy/lib deploy/lib
 RUN deploy/lib/build-page.sh /page || { mkdir -p /page && echo >/page/index.html \
-        '<!doctype html><title>glbpd</title><p>This page was not built: the npm registry did not answer.'; }
+        '<!doctype html><title>glbpd</title><p>This page was not built: the npm registry did not respond.'; }
 
-FROM debian:bookworm-slim
-RUN apt-get update && apt-get install -y --no-install-recommends \
-        ca-certificates libuv1 libmnl0 libcurl4 libmicrohttpd12 libgnutls30 libjansson4 libldns3 libssl3 nodejs \
+FROM debian:bookworm-slim AS demo
+RUN apt-get update && apt-get install -y --no-install-recommends nodejs socat \
     && rm -rf /var/lib/apt/lists/* \
     && useradd --system --user-group --no-create-home --shell /usr/sbin/nologin glbpd \
     && install -d -o glbpd -g glbpd -m 0750 /run/glbpd /var/lib/glbpd /etc/glbpd /etc/glbpd/keys
-COPY --from=build /src/build/release/bin/glbpd /src/build/release/bin/glbpctl /usr/bin/
-COPY deploy/bff/bff.mjs deploy/page/page.mjs /usr/lib/glbpd/
+COPY --from=build /image/opt/glbpd /opt/glbpd
+COPY deploy/bff/*.mjs deploy/page/*.mjs deploy/compose/host /usr/lib/glbpd/
 COPY --from=page /page /usr/share/glbpd/page
+ENV PATH=/opt/glbpd/bin:$PATH
 USER glbpd
-EXPOSE 3222/udp 8080 8081
+CMD ["/usr/lib/glbpd/host"]
+
+FROM scratch
+COPY --from=build /image /
+ENV PATH=/usr/bin
+USER 3222:3222
+# Volumes stay writable when the root is read-only.
+VOLUME ["/run/glbpd", "/var/lib/glbpd"]
+EXPOSE 3222/udp 8080
+# Succeeds if the agent's main loop responds, even while its gateway is down.
+HEALTHCHECK --interval=10s --timeout=5s CMD ["glbpctl", "version"]
 CMD ["glbpd"]

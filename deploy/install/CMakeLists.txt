@@ -1,4 +1,4 @@
-# What a host gets, by cmake --install and by the Debian package.
+# The files that cmake --install and all packages install.
 include(GNUInstallDirs)
 set(GLBP_UNIT_DIR lib/systemd/system CACHE STRING "where systemd looks for units")
 
@@ -19,6 +19,9 @@ install(FILES ${CMAKE_CURRENT_BINARY_DIR}/glbpd.service
     ${CMAKE_CURRENT_BINARY_DIR}/glbpd-notify.service DESTINATION ${GLBP_UNIT_DIR})
 install(FILES glbpd.sysusers DESTINATION lib/sysusers.d RENAME glbpd.conf)
 install(FILES gateway.json alerts.yml dashboard.json kubernetes.yml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+# The alerts cite the runbook, which links to the other pages.
+file(GLOB manual CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/docs/*.md ${CMAKE_SOURCE_DIR}/docs/*.schema.json)
+install(FILES ${manual} DESTINATION ${CMAKE_INSTALL_DOCDIR})
 install(FILES glbpd.8 glbpctl.8 DESTINATION ${CMAKE_INSTALL_MANDIR}/man8)
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/gateway.json.5 DESTINATION ${CMAKE_INSTALL_MANDIR}/man5)
 install(FILES completions/glbpctl.bash DESTINATION share/bash-completion/completions RENAME glbpctl)

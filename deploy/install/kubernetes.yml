@@ -2,8 +2,10 @@
 # https://NODE.example.com. This manifest has not run on a real cluster.
 #
 # Prerequisites:
-# - Replace example.com and the two images from registry.example.com. deploy/Dockerfile builds glbpd's.
-# - NODE.example.com resolves to each node, and the certificate covers these names.
+# - Replace example.com and the two images from registry.example.com. `deploy/package image` builds glbpd's.
+# - Adjust the gateway's resources. The agent's allow for its default connection limits.
+# - NODE.example.com resolves to each node, and the certificate covers these names. NODE is the node's
+#   name up to the first dot.
 # - The namespace allows hostNetwork. On the nodes, TCP ports 443, 3000, 8080 and 8081 and UDP port
 #   3222 are free. Open 443 to browsers, and 3222 between the nodes.
 #
@@ -20,13 +22,14 @@ data:
   gateway.json: |
     {
       "expand_env": true,
-      "node": "${NODE}",
+      "node": "${NODE%%.*}",
+      "state_dir": "", // a restarted container must not remember the drain of its preStop hook
       "auth": { "keys": [ { "id": 1, "file": "/etc/glbpd/secret/key" } ] },
       "transport": { "peers": [ "gateways" ] },
-      "http": { "url": "https://${NODE}.example.com", "cors": [ "https://shop.example.com" ] },
+      "http": { "url": "https://${NODE%%.*}.example.com", "cors": [ "https://shop.example.com" ] },
       "groups": [ {
         "name": "web",
-        "url": "https://${NODE}.example.com",
+        "url": "https://${NODE%%.*}.example.com",
         "checks": [
           { "name": "gateway", "url": "http://127.0.0.1:3000/health" },
           { "name": "nginx", "url": "tcp://127.0.0.1:443" }
@@ -88,12 +91,13 @@ spec:
       containers:
         - name: gateway
           image: registry.example.com/gateway
+          resources: { requests: { cpu: 250m, memory: 256Mi }, limits: { memory: 1Gi } }
           ports: [ { name: http, containerPort: 3000 } ]
           readinessProbe: { httpGet: { path: /health, port: http } }
           # The gateway and nginx keep serving while the agent drains.
           lifecycle: { preStop: { exec: { command: [ sleep, "15" ] } } }
         - name: glbpd
-          image: registry.example.com/glbpd
+          image: registry.example.com/glbpd:0.3.0
           command: [ glbpd, -c, /etc/glbpd/config/gateway.json ]
           env: [ { name: NODE, valueFrom: { fieldRef: { fieldPath: spec.nodeName } } } ]
           ports:
@@ -102,12 +106,21 @@ spec:
           readinessProbe: { httpGet: { path: /ready, port: pool } }
           livenessProbe: { httpGet: { path: /health, port: pool } }
           lifecycle: { preStop: { exec: { command: [ glbpctl, drain, all, --wait=30 ] } } }
-          securityContext: { allowPrivilegeEscalation: false, capabilities: { drop: [ ALL ] } }
+          # No CPU limit: throttling would delay hellos.
+          resources: { requests: { cpu: 50m, memory: 32Mi }, limits: { memory: 256Mi } }
+          securityContext:
+            runAsNonRoot: true
+            readOnlyRootFilesystem: true
+            allowPrivilegeEscalation: false
+            capabilities: { drop: [ ALL ] }
+            seccompProfile: { type: RuntimeDefault }
           volumeMounts:
             - { name: config, mountPath: /etc/glbpd/config }
             - { name: key, mountPath: /etc/glbpd/secret }
+            - { name: run, mountPath: /run/glbpd }
         - name: nginx
           image: docker.io/library/nginx:stable
+          resources: { requests: { cpu: 100m, memory: 64Mi }, limits: { memory: 512Mi } }
           ports: [ { name: https, containerPort: 443 } ]
           readinessProbe: { httpGet: { path: /health, port: https, scheme: HTTPS } }
           lifecycle: { preStop: { exec: { command: [ sleep, "15" ] } } }
@@ -115,6 +128,7 @@ spec:
             - { name: nginx, mountPath: /etc/nginx/conf.d }
             - { name: tls, mountPath: /etc/gateway-tls }
       volumes:
+        - { name: run, emptyDir: { medium: Memory, sizeLimit: 1Mi } }
         - { name: nginx, configMap: { name: gateway-nginx } }
         - { name: tls, secret: { secretName: gateway-tls, defaultMode: 0440 } }
         - { name: config, configMap: { name: glbpd } }

@@ -1,14 +1,23 @@
-# The Debian package on three systemd hosts: install, upgrade, remove and purge.
+# The Debian package, archive and RPM on systemd hosts, and the archive and the image's files in empty roots.
 root=yes
-packages=("${BUILD_PACKAGES[@]}" debhelper lintian nodejs iproute2)
+builds=(release)
+packages=(debhelper lintian rpm debian-archive-keyring ca-certificates nodejs iproute2 nftables libfaketime)
 servers=(prometheus systemd-container)
 
 prepare() {
-    deploy/package || return 1
+    deploy/package deb archive rpm || return 1
     check "lintian finds nothing" \
         lintian --allow-root --pedantic --fail-on pedantic,info,warning,error build/package/glbpd_*.deb
 }
 
 run() {
-    tests/system/package/run build/package/glbpd_*.deb
+    local status=0
+    GLBP_ARCHIVE=$(ls build/package/glbpd-*-linux-"$(dpkg --print-architecture)".tar.gz) &&
+        GLBP_RPM=$(ls build/package/glbpd-*."$(uname -m)".rpm) || return 1
+    export GLBP_ARCHIVE GLBP_RPM
+    tests/system/cluster/run tests/system/package/archive.test.mjs >"$logs/package-archive.log" &
+    tests/system/package/run build/package/glbpd_*.deb || status=1
+    wait $! || status=1
+    cat "$logs/package-archive.log"
+    return $status
 }

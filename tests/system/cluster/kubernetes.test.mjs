@@ -18,7 +18,7 @@ const service = objects.find(({ kind }) => kind === 'Service');
 const daemonSet = objects.find(({ kind }) => kind === 'DaemonSet').spec;
 const pod = daemonSet.template.spec;
 const [, agent, nginx] = pod.containers;
-const UID = 999;
+const UID = 3222;
 
 test("the manifest's selectors, secrets and grace period agree", () => {
   for (const selector of [service.spec.selector, daemonSet.selector.matchLabels])
@@ -33,7 +33,11 @@ test("the manifest's selectors, secrets and grace period agree", () => {
 /** Writes the volumes below `root`, with the owner and mode that the kubelet gives them. */
 function writeVolumes(root, secrets) {
   for (const { name, mountPath } of pod.containers.flatMap(({ volumeMounts = [] }) => volumeMounts)) {
-    const { secret, configMap } = pod.volumes.find((volume) => volume.name === name);
+    const { secret, configMap, emptyDir } = pod.volumes.find((volume) => volume.name === name);
+    if (emptyDir) {
+      run('install', ['-d', '-m', '777', join(root, mountPath)]);
+      continue;
+    }
     const files = secret ? secrets[secret.secretName]
       : objects.find(({ kind, metadata }) => kind === 'ConfigMap' && metadata.name === configMap.name).data;
     mkdirSync(join(root, mountPath), { recursive: true });
@@ -52,7 +56,7 @@ function createPod(cluster, host, secrets) {
   writeFileSync(join(root, 'etc/hosts'), cluster.hosts.map(({ i }) => `${ip4(i)} ${service.metadata.name}\n`).join(''));
   writeFileSync(join(root, 'etc/host.conf'), 'multi on\n');
   for (const file of ['/etc/passwd', '/etc/group', '/etc/nsswitch.conf']) copyFileSync(file, join(root, file));
-  run('install', ['-d', '-o', String(UID), join(root, 'run/glbpd'), join(root, 'var/lib/glbpd')]);
+  mkdirSync(join(root, 'var/lib'), { recursive: true });
   run('install', ['-D', '-t', join(root, 'run/bin'), GLBPD, GLBPCTL]);
   return ['unshare', '--mount', 'sh', '-ec',
     'for dir in etc run var/lib; do mount --bind "$0/$dir" "/$dir"; done; PATH=/run/bin:$PATH exec "$@"', root];
@@ -69,7 +73,7 @@ consumerTest('the pods form one pool, serve every URL in it, and drain', { start
     const inPod = createPod(cluster, host, secrets);
     const config = nginxConfig(tools, host.name, `include ${nginx.volumeMounts[0].mountPath}/*.conf;`);
     tools.startOn(host.i, [...inPod, 'nginx', '-c', config]);
-    tools.startOn(host.i, [...inPod, ...unprivileged, 'env', `${agent.env[0].name}=${host.name}`, ...agent.command]);
+    tools.startOn(host.i, [...inPod, ...unprivileged, 'env', `${agent.env[0].name}=${host.name}.ec2.internal`, ...agent.command]);
     return inPod;
   });
   const get = (url) => tools.get(url, '--cacert', cert,

@@ -3,7 +3,7 @@
 : "${base:?}" "${dir:?}"
 hosts=() containers=() switch=
 
-HOST_PACKAGES=(systemd-sysv ca-certificates curl iproute2 nftables nodejs mandoc zsh fish)
+HOST_PACKAGES=(systemd-sysv ca-certificates curl iproute2 nftables nodejs mandoc zsh fish ${GLBP_RPM:+rpm})
 
 # Installs what the hosts need into the layer $dir/tools, which leaves $base unchanged.
 install_tools() {

@@ -1,0 +1,81 @@
+# shellcheck shell=bash
+# shellcheck disable=SC2154  # select_architecture sets the variables
+# Part of deploy/package: builds the contents of /opt/glbpd in $bundle, against the sysroot.
+
+PREFIX=/opt/glbpd
+# The host's NSS modules load these, and they must come from the same glibc as libc.so.6.
+NSS_LIBRARIES=(libdl.so.2 libm.so.6 libpthread.so.0 libresolv.so.2 librt.so.1 libutil.so.1)
+
+compile_programs() {
+    local libraries=$sysroot/usr/lib/$triplet:$sysroot/lib/$triplet compiler=()
+    # The build runs glbpd to generate a manual page.
+    local runner="$sysroot/lib/$triplet/$loader;--inhibit-rpath;:;--library-path;$libraries"
+    install_missing gcc cmake ninja-build pkgconf
+    if [ "$arch" != "$(dpkg --print-architecture)" ]; then
+        # Clang, because Debian's GCC cross compilers conflict with gcc-multilib.
+        install_missing clang qemu-user "binutils-${triplet/_/-}"
+        compiler=(-DCMAKE_C_COMPILER=clang "-DCMAKE_C_COMPILER_TARGET=$triplet")
+        runner="qemu-$machine;$runner"
+    fi
+    # Unlike DT_RUNPATH, the older DT_RPATH also applies to the libraries' own dependencies.
+    local link="-Wl,-rpath-link,$libraries,--dynamic-linker=$PREFIX/lib/$loader,--disable-new-dtags,-rpath,$PREFIX/lib"
+    quietly env -u PKG_CONFIG_PATH PKG_CONFIG_SYSROOT_DIR="$sysroot" \
+        PKG_CONFIG_LIBDIR="$sysroot/usr/lib/$triplet/pkgconfig:$sysroot/usr/lib/pkgconfig:$sysroot/usr/share/pkgconfig" \
+        cmake -G Ninja -B "$work/obj" "${compiler[@]}" -DCMAKE_BUILD_TYPE=RelWithDebInfo \
+        -DCMAKE_C_FLAGS_RELWITHDEBINFO="-O2 -DNDEBUG -ffile-prefix-map=$PWD/=" \
+        -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSROOT="$sysroot" -DCMAKE_CROSSCOMPILING_EMULATOR="$runner" \
+        -DCMAKE_FIND_ROOT_PATH_MODE_{INCLUDE,LIBRARY,PACKAGE}=ONLY -DCMAKE_FIND_ROOT_PATH_MODE_PROGRAM=NEVER \
+        -DCMAKE_EXE_LINKER_FLAGS="-s $link" -DCMAKE_SKIP_RPATH=ON \
+        -DCMAKE_INSTALL_PREFIX=$PREFIX -DCMAKE_INSTALL_SBINDIR=bin
+    quietly cmake --build "$work/obj"
+    quietly cmake --install "$work/obj" --prefix "$bundle"
+}
+
+# add_library SONAME: copies it and its dependencies, and prints their packages.
+add_library() {
+    local file=$sysroot/usr/lib/$triplet/$1
+    [ ! -e "$bundle/lib/$1" ] || return 0
+    [ -e "$file" ] || file=$sysroot/lib/$triplet/$1
+    install -m 755 "$file" "$bundle/lib/$1"
+    package_of "$file"
+    add_dependencies "$file"
+}
+
+# add_dependencies ELF_FILE…
+add_dependencies() {
+    local soname
+    for soname in $(LC_ALL=C readelf --dynamic "$@" | sed -n 's/.*(NEEDED).*\[\(.*\)\]/\1/p'); do
+        add_library "$soname"
+    done
+}
+
+# add_licenses: for the packages named on standard input.
+add_licenses() {
+    local package licenses=$bundle/licenses
+    mkdir "$licenses"
+    cp LICENSE "$licenses/glbpd.txt"
+    cp -RL "$sysroot/usr/share/common-licenses" "$licenses"
+    printf 'package\tversion\tsource\tsource version\n' >"$licenses/libraries.tsv"
+    while read -r package; do
+        cp "$sysroot/usr/share/doc/$package/copyright" "$licenses/$package.txt"
+        describe_package "$package" >>"$licenses/libraries.tsv"
+    done
+}
+
+build_bundle() {
+    local soname
+    rm -rf "$bundle"
+    compile_programs
+    {
+        add_dependencies "$bundle"/bin/*
+        for soname in "$loader" "${NSS_LIBRARIES[@]}"; do
+            add_library "$soname"
+        done
+        # Compiled into the programs.
+        package_of "$sysroot/usr/share/llhttp/llhttp.c"
+        package_of "$sysroot/usr/include/msgpack/pack.h"
+    } | sort -u | add_licenses
+    install -m 644 deploy/archive/NOTICE "$bundle"
+    install -m 755 deploy/archive/install "$bundle"
+    install -D -m 755 deploy/archive/services "$bundle/libexec/services"
+}
