@@ -1,6 +1,6 @@
 add_library(glbp-forward STATIC
+    agent_client.c
     firewall.c
-    follower.c
     forward.c
     group.c
     host.c

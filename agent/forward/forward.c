@@ -13,8 +13,8 @@
 
 #include "agent/base/clock.h"
 #include "agent/base/systemd.h"
+#include "agent/forward/agent_client.h"
 #include "agent/forward/firewall.h"
-#include "agent/forward/follower.h"
 #include "agent/forward/group.h"
 #include "agent/forward/preflight.h"
 #include "agent/forward/ruleset.h"
@@ -24,7 +24,7 @@
 
 struct forwarder {
     struct glbp_host host;
-    struct glbp_follower follower;
+    struct glbp_agent_client client;
     int firewall_fd;
     bool flushed;                          /* the tables were deleted since they were written */
     struct glbp_forward_group *reporting;  /* the group that sent the last request */
@@ -108,9 +108,9 @@ static bool is_renewal_due(const struct forwarder *forwarder)
 
 static void read_agent(struct forwarder *forwarder, uint64_t now_ms)
 {
-    struct glbp_follower *follower = &forwarder->follower;
-    bool changed = glbp_follower_poll(follower, now_ms);
-    json_t *response = glbp_follower_receive(follower, now_ms);
+    struct glbp_agent_client *client = &forwarder->client;
+    bool changed = glbp_agent_client_poll(client, now_ms);
+    json_t *response = glbp_agent_client_receive(client, now_ms);
     if (response != NULL)
         glbp_forward_group_follow(forwarder->reporting, response, now_ms);
     json_decref(response);
@@ -118,8 +118,8 @@ static void read_agent(struct forwarder *forwarder, uint64_t now_ms)
         struct glbp_forward_group *group = &forwarder->groups[i];
         if (changed && group->report_due_ms > now_ms)
             group->report_due_ms = now_ms;
-        if (!glbp_follower_is_connected(follower))
-            glbp_forward_group_lose_agent(group, strerror(follower->error));
+        if (!glbp_agent_client_is_connected(client))
+            glbp_forward_group_lose_agent(group, strerror(client->error));
         else if (group->plan.current && now_ms >= group->roster_until_ms)
             glbp_forward_group_lose_agent(group, "the forwarder stalled");
     }
@@ -128,9 +128,9 @@ static void read_agent(struct forwarder *forwarder, uint64_t now_ms)
 /* Sends the most overdue report. Returns when the agent needs attention again. */
 static uint64_t report(struct forwarder *forwarder, uint64_t now_ms)
 {
-    struct glbp_follower *follower = &forwarder->follower;
-    if (!glbp_follower_is_connected(follower) || follower->waiting)
-        return follower->deadline_ms;
+    struct glbp_agent_client *client = &forwarder->client;
+    if (!glbp_agent_client_is_connected(client) || client->waiting)
+        return client->deadline_ms;
     struct glbp_forward_group *next = &forwarder->groups[0];
     for (size_t i = 1; i < forwarder->groups_n; i++)
         if (forwarder->groups[i].report_due_ms < next->report_due_ms)
@@ -138,8 +138,9 @@ static uint64_t report(struct forwarder *forwarder, uint64_t now_ms)
     if (now_ms < next->report_due_ms)
         return next->report_due_ms;
     forwarder->reporting = next;
-    glbp_follower_send(follower, glbp_forward_group_report(next, forwarder->error, now_ms), now_ms);
-    return follower->deadline_ms;
+    glbp_agent_client_send(client, glbp_forward_group_report(next, forwarder->error, now_ms),
+                           now_ms);
+    return client->deadline_ms;
 }
 
 static void on_packet(void *ctx, const struct glbp_packet *packet)
@@ -176,7 +177,7 @@ static int run_pass(struct forwarder *forwarder)
 static bool run_loop(struct forwarder *forwarder, int signal_fd)
 {
     struct glbp_interface *link = &forwarder->host.link;
-    const struct glbp_follower *follower = &forwarder->follower;
+    const struct glbp_agent_client *client = &forwarder->client;
     while (glbp_link_refresh(link) != -ENODEV) {
         int wait_ms = run_pass(forwarder);
         struct pollfd fds[] = {
@@ -184,8 +185,8 @@ static bool run_loop(struct forwarder *forwarder, int signal_fd)
             {.fd = forwarder->firewall_fd, .events = POLLIN},
             {.fd = link->arp_fd, .events = POLLIN},
             {.fd = link->ndp_fd, .events = POLLIN},
-            {.fd = follower->events_fd, .events = POLLIN},
-            {.fd = follower->waiting ? follower->requests_fd : -1, .events = POLLIN},
+            {.fd = client->events_fd, .events = POLLIN},
+            {.fd = client->waiting ? client->requests_fd : -1, .events = POLLIN},
         };
         if (poll(fds, sizeof(fds) / sizeof(*fds), wait_ms) > 0 && fds[0].revents != 0) {
             for (size_t i = 0; i < forwarder->groups_n; i++)
@@ -212,7 +213,7 @@ static bool start(struct forwarder *forwarder, const struct glbp_addr *own)
         return false;
     glbp_log(LOG_NOTICE, "FORWARD", "forwarder %s started on %s with %zu address%s; agent at %s",
              GLBP_VERSION, host->link.name, host->addresses_n, host->addresses_n == 1 ? "" : "es",
-             forwarder->follower.address.sun_path);
+             forwarder->client.address.sun_path);
     glbp_service_ready();
     return true;
 }
@@ -227,7 +228,7 @@ static bool serve(struct forwarder *forwarder, const struct glbp_addr *own, int 
     bool ok = start(forwarder, own) && run_loop(forwarder, signal_fd);
     if (forwarder->firewall_fd >= 0)
         close(forwarder->firewall_fd);
-    glbp_follower_fini(&forwarder->follower);
+    glbp_agent_client_fini(&forwarder->client);
     glbp_link_close(&forwarder->host.link);
     glbp_host_unlock(&forwarder->host);
     return ok;
@@ -241,7 +242,7 @@ static struct forwarder *new_forwarder(const struct glbp_config *config, const c
     if (forwarder == NULL)
         return NULL;
     struct glbp_host *host = &forwarder->host;
-    glbp_follower_init(&forwarder->follower, control);
+    glbp_agent_client_init(&forwarder->client, control);
     for (size_t i = 0; i < config->groups_n; i++) {
         const struct glbp_group_section *section = &config->groups[i];
         if (section->addresses.n > 0)

@@ -74,21 +74,21 @@ static void assign(struct glbp_plan *plan, const struct glbp_addresses *addresse
 /* Rule V9. A host is always in its own ring, so that it knows where to relay. */
 static void build_ring(struct glbp_plan *plan, const struct glbp_roster *roster, size_t self)
 {
-    bool fallen[GLBP_MEMBERS_MAX + 1] = {false};
+    bool was_down[GLBP_MEMBERS_MAX + 1] = {false};
     struct glbp_ring ring = {.size = 0};
     for (size_t step = 1; step <= roster->n; step++) {
         size_t i = (self + step) % roster->n;
         const struct glbp_roster_host *host = &roster->hosts[i];
-        fallen[host->slot] = host->state == GLBP_GATEWAY_DOWN ||
-                             (host->state == GLBP_GATEWAY_SUSPECT && plan->fallen[host->slot]);
-        if (i != self && fallen[host->slot] && !host->closing)
+        was_down[host->slot] = host->state == GLBP_GATEWAY_DOWN ||
+                               (host->state == GLBP_GATEWAY_SUSPECT && plan->was_down[host->slot]);
+        if (i != self && was_down[host->slot] && !host->closing)
             continue;
         if (ring.size++ == 0)
             ring.next = host->addr;
         if (i < self)
-            ring.place++;
+            ring.position++;
     }
-    memcpy(plan->fallen, fallen, sizeof(fallen));
+    memcpy(plan->was_down, was_down, sizeof(was_down));
     plan->ring = ring;
 }
 
@@ -132,7 +132,7 @@ uint64_t glbp_hold_deadline_ms(const struct glbp_hold *hold, const struct glbp_p
 {
     if (hold->reason != GLBP_HOLD_NONE)
         return hold->due_ms;
-    return plan->willing ? hold->heard_ms + GLBP_SILENCE_MS + GLBP_STAGGER_MS * plan->ring.place
+    return plan->willing ? hold->heard_ms + GLBP_SILENCE_MS + GLBP_STAGGER_MS * plan->ring.position
                          : GLBP_NEVER_MS;
 }
 

@@ -12,7 +12,7 @@
 
 struct glbp_ring {
     size_t size;
-    size_t place;          /* of this host, from 0 */
+    size_t position;       /* of this host, from 0 */
     struct glbp_addr next; /* agent address of the next host */
 };
 
@@ -22,7 +22,7 @@ struct glbp_plan {
     bool willing; /* this gateway has weight, or none has */
     struct glbp_ring ring;
     enum glbp_hold_reason owned[GLBP_ADDRESSES_MAX]; /* GLBP_HOLD_NONE: not by this host */
-    bool fallen[GLBP_MEMBERS_MAX + 1];               /* by slot: down, or suspect since then */
+    bool was_down[GLBP_MEMBERS_MAX + 1];             /* by slot: down, or suspect since then */
 };
 
 /* roster: only the gateways that take part; NULL without an agent. */

@@ -29,7 +29,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     json_decref(json);
     if (!plan.current)
         return 0;
-    FUZZ_REQUIRE(plan.ring.place < plan.ring.size && plan.ring.size <= GLBP_ROSTER_MAX);
+    FUZZ_REQUIRE(plan.ring.position < plan.ring.size && plan.ring.size <= GLBP_ROSTER_MAX);
     check_script(&(struct glbp_relay){.addresses = &addresses, .ring = &plan.ring, .interface = 2});
     return 0;
 }

@@ -60,7 +60,7 @@ static bool decodes_host(const char *node, const char *address, int slot, int st
     return ok;
 }
 
-START_TEST(a_roster_has_only_parsed_values)
+START_TEST(a_roster_with_an_invalid_value_is_rejected)
 {
     ck_assert(decodes_host("bff-2", "10.0.0.2", GLBP_MEMBERS_MAX, 3));
     ck_assert(!decodes_host("bff-2", "10.0.0.2; flush ruleset", 2, 0));
@@ -120,7 +120,7 @@ TCase *forward_format_tests(void)
     TCase *tcase = tcase_create("format");
     tcase_add_test(tcase, announcements_and_the_label_are_stable);
     tcase_add_test(tcase, truncated_and_routed_packets_are_ignored);
-    tcase_add_test(tcase, a_roster_has_only_parsed_values);
+    tcase_add_test(tcase, a_roster_with_an_invalid_value_is_rejected);
     tcase_add_test(tcase, a_report_round_trips_unless_a_name_would_break_the_metrics);
     tcase_add_test(tcase, rules_relay_for_one_lap_and_always_track);
     return tcase;

@@ -148,7 +148,7 @@ END_TEST
 
 START_TEST(silence_counts_only_after_all_packets_were_read)
 {
-    struct glbp_plan plan = {.willing = true, .ring.place = 2};
+    struct glbp_plan plan = {.willing = true, .ring.position = 2};
     struct glbp_hold hold;
     glbp_hold_reset(&hold, 0);
     ck_assert_int_eq(glbp_hold_step(&hold, &plan, 0, false, 9000), GLBP_HOLD_WAIT);

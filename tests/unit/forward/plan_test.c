@@ -68,7 +68,7 @@ static void one_lap_visits_every_live_host(struct sample *sample)
     for (size_t i = 0; i < sample->roster.n; i++)
         if (sample->roster.hosts[i].state != GLBP_GATEWAY_DOWN)
             live |= 1U << i;
-    for (size_t start = 0, place = 0; start < sample->roster.n; start++) {
+    for (size_t start = 0, position = 0; start < sample->roster.n; start++) {
         if ((live & 1U << start) == 0)
             continue;
         unsigned visited = 0;
@@ -78,8 +78,8 @@ static void one_lap_visits_every_live_host(struct sample *sample)
             visited ^= 1U << at;
         }
         REQUIRE(at == start && visited == live);
-        REQUIRE(sample->plans[start].ring.place == place);
-        place++;
+        REQUIRE(sample->plans[start].ring.position == position);
+        position++;
     }
 }
 
@@ -106,7 +106,7 @@ static void (*const properties[])(struct sample *) = {
     an_unreliable_table_gives_no_ownership,
 };
 
-START_TEST(property_holds)
+START_TEST(property_holds_for_random_rosters)
 {
     for (int seed = 1; seed <= rounds(1000); seed++) {
         struct sample sample;
@@ -116,7 +116,7 @@ START_TEST(property_holds)
 }
 END_TEST
 
-START_TEST(the_lowest_slot_wins_a_tie_and_knows_why)
+START_TEST(the_lowest_slot_wins_a_tie_and_reports_the_reason)
 {
     struct glbp_addresses addresses = virtual_addresses(5, 0);
     struct glbp_roster roster = healthy_roster(4);
@@ -157,8 +157,9 @@ END_TEST
 TCase *forward_plan_tests(void)
 {
     TCase *tcase = tcase_create("plan");
-    tcase_add_loop_test(tcase, property_holds, 0, sizeof(properties) / sizeof(*properties));
-    tcase_add_test(tcase, the_lowest_slot_wins_a_tie_and_knows_why);
+    tcase_add_loop_test(tcase, property_holds_for_random_rosters, 0,
+                        sizeof(properties) / sizeof(*properties));
+    tcase_add_test(tcase, the_lowest_slot_wins_a_tie_and_reports_the_reason);
     tcase_add_test(tcase, a_down_gateway_leaves_the_ring_until_its_agent_returns);
     return tcase;
 }
