@@ -4,6 +4,7 @@
 
 #include "proto/types.h"
 
+#define GLBP_PORTS_MAX            64
 #define GLBP_ADDRESSES_PER_FAMILY 8
 #define GLBP_ADDRESSES_MAX        (2 * GLBP_ADDRESSES_PER_FAMILY)
 
@@ -15,6 +16,12 @@
 struct glbp_addresses {
     size_t n;
     struct glbp_addr items[GLBP_ADDRESSES_MAX];
+};
+
+/* The TCP ports whose connections are steered by weight (rule V11). */
+struct glbp_ports {
+    size_t n;
+    uint16_t items[GLBP_PORTS_MAX];
 };
 
 /* The number of IPv4 or IPv6 addresses. */

@@ -47,6 +47,7 @@ struct glbp_group_section {
     uint32_t witness_timeout_ms;
     char prefer[GLBP_LABELS_SIZE]; /* "site=fra", of core.labels; "" none */
     struct glbp_addresses addresses;
+    struct glbp_ports ports;
     size_t checks_n;
     struct glbp_check_config *checks;
     struct { /* without effect; only reported in /status */

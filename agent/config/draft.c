@@ -45,6 +45,7 @@ static void fini_group(struct glbp_group_draft *group)
     free(group->url);
     free(group->prefer);
     glbp_texts_fini(&group->addresses);
+    free(group->ports.items);
 }
 
 void glbp_draft_fini(struct glbp_draft *draft)

@@ -44,6 +44,7 @@ struct glbp_group_draft {
     char *name, *url, *prefer;
     uint32_t latency_target_ms;
     struct glbp_texts addresses;
+    struct glbp_numbers ports;
     struct glbp_list checks;
 };
 

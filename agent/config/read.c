@@ -244,7 +244,7 @@ static void read_uints(struct reader *reader, const struct glbp_setting *row, co
     numbers->items = items;
     if (numbers->n == 0)
         glbp_errors_add(reader->mistakes, path,
-                        "is empty, so nothing would match: name a status, or remove the setting");
+                        "is empty, so nothing would match: add a value, or remove the setting");
     for (size_t i = 0; i < numbers->n; i++)
         take_uint(reader, row, json_array_get(json, i), GLBP_AT_INDEX(path, i), &items[i]);
 }

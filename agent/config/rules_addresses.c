@@ -1,10 +1,11 @@
-/* groups[].addresses: the virtual addresses of a group (docs/forwarders.md). Whether they fit the
- * host's network is checked by the forwarder when it starts. */
+/* groups[].addresses and ports: the virtual addresses of a group (docs/forwarders.md). Whether they
+ * fit the host's network is checked by the forwarder when it starts. */
 #include <string.h>
 
 #include "agent/base/addr.h"
 #include "agent/base/url.h"
 #include "agent/config/rules.h"
+#include "proto/err.h"
 
 static bool is_unicast(const struct glbp_addr *addr)
 {
@@ -55,28 +56,26 @@ static bool is_listed(const struct glbp_config *config, const struct glbp_addr *
 }
 
 static void add_address(const struct glbp_config *config, struct glbp_addresses *list,
-                        const char *text, const struct glbp_path *path,
-                        struct glbp_errors *mistakes)
+                        const char *text, const struct glbp_path *path, struct glbp_errors *errors)
 {
     struct glbp_addr addr;
     if (!glbp_addr_parse(text, strlen(text), &addr))
         glbp_errors_add_text(
-            mistakes, path, text,
+            errors, path, text,
             "is not an IP address: write it like 10.0.0.101 or fd00::101, without a "
             "prefix length or port");
     else if (!is_unicast(&addr))
         glbp_errors_add_text(
-            mistakes, path, text,
+            errors, path, text,
             "cannot be a virtual address: choose an unused one in the hosts' subnet");
     else if (is_listed(config, &addr))
-        glbp_errors_add_text(mistakes, path, text, "is listed twice: remove one of them");
+        glbp_errors_add_text(errors, path, text, "is listed twice: remove one of them");
     else if (find_use(config, &addr) != NULL)
-        glbp_errors_add_text(mistakes, path, text,
+        glbp_errors_add_text(errors, path, text,
                              "is also used in %s, which needs the fixed address of a single host",
                              find_use(config, &addr));
     else if (glbp_addresses_count(list, glbp_addr_is_v4(&addr)) == GLBP_ADDRESSES_PER_FAMILY)
-        glbp_errors_add_text(mistakes, path, text,
-                             "exceeds the limit of %d addresses per IP version",
+        glbp_errors_add_text(errors, path, text, "exceeds the limit of %d addresses per IP version",
                              GLBP_ADDRESSES_PER_FAMILY);
     else
         list->items[list->n++] = addr;
@@ -84,19 +83,40 @@ static void add_address(const struct glbp_config *config, struct glbp_addresses 
 
 /* The agent appends a label of its own (rule V2). */
 static void check_labels(const char *labels, const struct glbp_path *path,
-                         struct glbp_errors *mistakes)
+                         struct glbp_errors *errors)
 {
     const size_t room = GLBP_LABELS_MAX - GLBP_ADDRESSES_LABEL_SIZE;
     if (glbp_addresses_find_label(labels) != NULL)
-        glbp_errors_add(mistakes, path,
+        glbp_errors_add(errors, path,
                         "the label \"fwd\" is reserved in a group with addresses: rename it");
     else if (strlen(labels) > room)
-        glbp_errors_add(mistakes, path,
+        glbp_errors_add(errors, path,
                         "is too long: a group with addresses has room for %zu characters of labels",
                         room);
 }
 
-void glbp_rules_addresses(struct glbp_draft *draft, struct glbp_errors *mistakes)
+static void add_ports(struct glbp_ports *ports, const struct glbp_group_draft *group,
+                      const struct glbp_path *path, struct glbp_errors *errors)
+{
+    if (group->ports.n > 0 && group->addresses.n == 0)
+        glbp_errors_add(
+            errors, path,
+            "applies only to virtual addresses: add \"addresses\", or remove the setting");
+    GLBP_ASSERT(group->ports.n <= GLBP_PORTS_MAX); /* the reader rejects longer arrays */
+    for (size_t i = 0; i < group->ports.n; i++) {
+        uint16_t port = (uint16_t)group->ports.items[i]; /* 0: invalid, and already reported */
+        bool repeated = false;
+        for (size_t k = 0; k < ports->n; k++)
+            repeated |= ports->items[k] == port;
+        if (repeated)
+            glbp_errors_add(errors, GLBP_AT_INDEX(path, i),
+                            "%u is listed twice: remove one of them", port);
+        else if (port != 0)
+            ports->items[ports->n++] = port;
+    }
+}
+
+void glbp_rules_addresses(struct glbp_draft *draft, struct glbp_errors *errors)
 {
     const struct glbp_group_draft *groups = draft->groups.items;
     for (size_t i = 0; i < draft->config->groups_n; i++) {
@@ -106,8 +126,9 @@ void glbp_rules_addresses(struct glbp_draft *draft, struct glbp_errors *mistakes
         for (size_t k = 0; k < texts->n; k++)
             if (texts->items[k] != NULL)
                 add_address(draft->config, &section->addresses, texts->items[k],
-                            GLBP_AT_INDEX(GLBP_AT(path, "addresses"), k), mistakes);
+                            GLBP_AT_INDEX(GLBP_AT(path, "addresses"), k), errors);
+        add_ports(&section->ports, &groups[i], GLBP_AT(path, "ports"), errors);
         if (texts->n > 0)
-            check_labels(section->core.labels, GLBP_AT(path, "labels"), mistakes);
+            check_labels(section->core.labels, GLBP_AT(path, "labels"), errors);
     }
 }

@@ -216,6 +216,8 @@ const struct glbp_setting glbp_settings[] = {
      FORM(ADDRESS),
      .help = "virtual IP addresses that glbpctl forward keeps on healthy hosts: up to 8 per IP "
              "version, in the same order on every host"},
+    {"groups[].ports", .kind = GLBP_KIND_UINTS, .min = 1, .max = 65535, GROUP(ports), SHOWN("none"),
+     .help = "TCP ports of the virtual addresses whose connections are spread by weight"},
     {"groups[].labels", .kind = GLBP_KIND_LABELS, .max = GLBP_LABELS_MAX, CORE(labels),
      SHOWN("none"),
      .help = "labels that clients can select gateways by, such as { \"site\": \"fra\" }"},
@@ -257,7 +259,7 @@ const struct glbp_setting glbp_settings[] = {
      .help = "take the gateway out of the pool when its agent gets SIGTERM; for containers, where "
              "both stop together"},
     {"groups[].load_balancing", ENUM(balancings, 0, 0), CORE(load_balancing),
-     .help = "how GET /next chooses a gateway"},
+     .help = "how GET /next and the forwarder choose a gateway"},
     {"groups[].panic_threshold", UINT(0, 100, 0), CORE(panic_threshold),
      .help = "while less than this percentage of the running gateways is healthy, unhealthy ones "
              "stay in rotation; 0: off; the leader's value applies"},
