@@ -12,7 +12,7 @@
 static struct glbp_gateway gateways[SLOTS];
 static struct glbp_table table;
 
-/* Gateways a, b, … that serve with these weights. */
+/* A table of active gateways a, b, … with these weights. */
 static void setup(const uint32_t *weights, size_t n)
 {
     memset(gateways, 0, sizeof(gateways));

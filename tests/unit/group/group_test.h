@@ -1,4 +1,4 @@
-/* The pure functions of proto/group; what a group does is told by tests/protocol/spec. */
+/* The suites for the pure functions of proto/group. tests/protocol/spec tests whole groups. */
 #ifndef GROUP_TEST_H
 #define GROUP_TEST_H
 

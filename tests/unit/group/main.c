@@ -1,3 +1,4 @@
+/* unit-group: runs the tests of the pure functions of proto/group. */
 #include <stdio.h>
 #include <stdlib.h>
 

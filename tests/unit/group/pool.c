@@ -1,4 +1,4 @@
-/* What a gateway of a table gets (rules G2 and G8). */
+/* Effective weights and lookups in a table (rules G2 and G8). */
 #include "tests/unit/group/group_test.h"
 
 #include "proto/group/pool.h"

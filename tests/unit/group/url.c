@@ -1,4 +1,4 @@
-/* Which urls may enter a table (rule G13). */
+/* Which URLs may enter a table (rule G13). */
 #include <string.h>
 
 #include "tests/unit/group/group_test.h"
@@ -99,7 +99,7 @@ static const struct {
     {"http://b*f*x", "http://bffxfyx", true},
     {"http://b*f*x", "http://bffxfy", false},
     {"http://**a", "http://bba", true},
-    /* what is no rule allows nothing */
+    /* An invalid pattern matches nothing. */
     {"", "http://a", false},
     {"*", "http://a", false},
     {"*://*", "http://a", false},
@@ -132,7 +132,7 @@ START_TEST(any_of_several_rules)
 }
 END_TEST
 
-/* The longest of everything: 126 stars against a host that never matches. */
+/* The worst case for backtracking: the longest host against a pattern with 123 stars. */
 START_TEST(stars_cost_no_time)
 {
     struct glbp_group_config config = {.url_allow_n = 1};
@@ -141,7 +141,7 @@ START_TEST(stars_cost_no_time)
     strcpy(pattern, "http://");
     for (size_t i = 7; i + 2 < GLBP_URL_MAX; i += 2)
         memcpy(pattern + i, "*a", 3);
-    pattern[strlen(pattern)] = 'b'; /* all zero behind */
+    pattern[strlen(pattern)] = 'b'; /* the rest of the buffer is zero */
     memset(url + 7, 'a', GLBP_URL_MAX - 7);
     ck_assert(!glbp_url_allowed(&config, url));
     url[GLBP_URL_MAX - 1] = 'b';

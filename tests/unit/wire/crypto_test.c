@@ -1,5 +1,5 @@
-/* libcrypto fails, at each of its calls in turn: nothing leaks, nothing is accepted. The linker
- * puts the functions here in front of libcrypto's (--wrap). */
+/* Makes each call to libcrypto fail in turn, and checks that nothing leaks or is accepted. The
+ * linker's --wrap routes those calls through this file. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -70,7 +70,7 @@ static void free_mem(void)
 START_TEST(a_chain_is_whole_or_none)
 {
     struct glbp_keychain *chain = NULL;
-    for (failing = 1; failing <= 7; failing++) { /* fetch, and twice a key: new, init */
+    for (failing = 1; failing <= 7; failing++) { /* one fetch, then new and init per key */
         calls = 0;
         require(glbp_keychain_init(mem, "shop", 0, keys, 3, &chain) == GLBP_E_CRYPTO);
         require(chain == NULL && calls == failing);
@@ -98,7 +98,7 @@ START_TEST(what_cannot_be_signed_is_not_sent_and_what_cannot_be_checked_is_refus
                 GLBP_REJECT_BAD_MAC);
         require(!is_signed);
     }
-    /* the next ones are as good as ever */
+    /* The context still works after those failures. */
     failing = 0;
     ck_assert_int_gt(glbp_envelope_seal(chain, 1, datagram, 8), 0);
     ck_assert_mem_eq(datagram, sealed, sizeof(sealed));

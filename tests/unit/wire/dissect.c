@@ -1,3 +1,4 @@
+/* An independent decoder that annotates the bytes of the golden files. */
 #include "tests/unit/wire/dissect.h"
 
 #include <stdbool.h>
@@ -7,7 +8,7 @@
 
 #define LINE_BYTES 16
 
-/* Names of what stands in an array: one after the other, or each the first ("…" behind it). */
+/* The name of a value and, for an array, of its elements. "…" repeats the previous element. */
 struct shape {
     const char *name;
     const struct shape *elements;
@@ -88,7 +89,7 @@ struct dissector {
     const uint8_t *at, *end;
 };
 
-/* One reading; its bytes, from `begin` on, on as many lines as they take. */
+/* Prints the bytes consumed since `begin`, with the annotation on their first line. */
 static void print_line(struct dissector *in, const uint8_t *begin, unsigned indent,
                        const char *reading)
 {
@@ -118,7 +119,7 @@ static void dissect_value(struct dissector *in, const uint8_t *begin, unsigned i
                           const char *name, const struct shape *elements);
 static void dissect_payload(struct dissector *in, unsigned indent);
 
-/* An "id" stands in hex, other numbers in decimal. */
+/* Ids are printed in hex, and other numbers in decimal. */
 static void print_number(struct dissector *in, const uint8_t *begin, unsigned indent,
                          const char *name, uint64_t value)
 {
@@ -138,7 +139,7 @@ static void print_text(struct dissector *in, const uint8_t *begin, unsigned inde
     print_line(in, begin, indent, reading);
 }
 
-/* A payload inside of a payload. */
+/* Prints the hello that a relay contains. */
 static void print_hello(struct dissector *in, const uint8_t *begin, unsigned indent, size_t len)
 {
     struct dissector inner = {in->out, in->at, in->at + len};
@@ -172,7 +173,7 @@ static void print_array(struct dissector *in, const uint8_t *begin, unsigned ind
     }
 }
 
-/* `begin`: where the line's bytes begin, at the value or at the key before it. */
+/* `begin` is the first byte to print: that of the value, or of its key. */
 static void dissect_value(struct dissector *in, const uint8_t *begin, unsigned indent,
                           const char *name, const struct shape *elements)
 {

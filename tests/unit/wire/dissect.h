@@ -1,5 +1,4 @@
-/* Writes a datagram as hex bytes with their reading beside each line. It shares no code with the
- * reader that is tested. */
+/* Prints a datagram as an annotated hex dump. It shares no code with the decoder under test. */
 #ifndef WIRE_DISSECT_H
 #define WIRE_DISSECT_H
 
@@ -7,7 +6,7 @@
 #include <stdint.h>
 #include <stdio.h>
 
-/* datagram: header and payload, well-formed msgpack. What is not ends the test. */
+/* `datagram` includes the header. Malformed MessagePack fails the test. */
 void dissect(FILE *out, const uint8_t *datagram, size_t len);
 
 #endif

@@ -15,7 +15,7 @@ static const char payload[] = "not looked at by the envelope";
 static uint8_t datagram[GLBP_DATAGRAM_MAX];
 static uint32_t newest; /* the newest key that all others have */
 
-/* A key that is always valid; its bytes follow from its id. */
+/* A key that is always valid, with a secret derived from its id. */
 static struct glbp_key key_of(uint32_t id)
 {
     struct glbp_key key = {.id = id, .accept_until_ms = UINT64_MAX, .send_until_ms = UINT64_MAX};
@@ -50,7 +50,8 @@ static void seal(struct glbp_keychain *chain, uint64_t wall_ms)
     require(glbp_envelope_seal(chain, keys[0], datagram, PAYLOAD_LEN) == (int)LEN);
 }
 
-/* Opens a copy of exactly `len` bytes. *ret_signed is untouched unless it is accepted. */
+/* Opens a copy of the datagram's first `len` bytes, and checks that a rejection leaves *ret_signed
+ * unchanged. */
 static enum glbp_reject open_part(struct glbp_keychain *chain, uint64_t wall_ms, size_t len,
                                   bool *ret_signed)
 {
@@ -75,7 +76,7 @@ START_TEST(what_is_sealed_is_opened)
     struct glbp_key key = key_of(0x01020304);
     struct glbp_keychain *chain = chain_of("shop", GLBP_AUTH_ENFORCE, &key, 1);
     bool is_signed = false;
-    for (int round = 0; round < 3; round++) { /* one context, used again and again */
+    for (int round = 0; round < 3; round++) { /* reuses one context */
         seal(chain, NOW_MS);
         ck_assert_mem_eq(datagram, "GLB2\x01\x02\x03\x04", 8);
         ck_assert_mem_eq(datagram + GLBP_HEADER_LEN, payload, PAYLOAD_LEN);
@@ -86,7 +87,7 @@ START_TEST(what_is_sealed_is_opened)
 }
 END_TEST
 
-/* Against HMAC() over the bytes that a MAC covers, put together here. */
+/* Compares with HMAC() over an independently assembled input. */
 START_TEST(the_mac_is_hmac_sha_256)
 {
     struct glbp_key key = key_of(7);
@@ -131,7 +132,7 @@ START_TEST(every_flipped_bit_is_refused)
         enum glbp_reject reason = open_it(chain, NOW_MS);
         if (bit < 32)
             require(reason == GLBP_REJECT_MAGIC);
-        else if (bit < 64) /* key 1 becomes another, or 0 */
+        else if (bit < 64) /* changes the key id, possibly to 0 */
             require(reason == GLBP_REJECT_KEY_UNKNOWN || reason == GLBP_REJECT_UNSIGNED);
         else
             require(reason == GLBP_REJECT_BAD_MAC);
@@ -176,7 +177,7 @@ START_TEST(the_cheapest_check_comes_first)
     key.accept_until_ms = NOW_MS;
     struct glbp_key keys[] = {key, key_of(2)};
     struct glbp_keychain *chain = chain_of("shop", GLBP_AUTH_ENFORCE, keys, 2);
-    /* each has every fault of those below it */
+    /* Each datagram also has the errors of those after it. */
     packet_parse("'GLB' 33 00 00 00 09 ff*31", datagram, sizeof(datagram), NULL);
     assert_reason(open_part(chain, NOW_MS, 39, &is_signed), GLBP_REJECT_LENGTH, "length");
     packet_parse("'GLB' 33 00 00 00 09 ff*32", datagram, sizeof(datagram), NULL);
@@ -240,7 +241,7 @@ START_TEST(modes_differ_in_what_is_unsigned)
         seal(none, NOW_MS);
         require(open_part(chain, NOW_MS, LEN, &is_signed) == rows[i].of_unsigned);
         require(is_signed == (rows[i].of_unsigned != GLBP_ACCEPTED));
-        seal(strict, NOW_MS); /* what is signed is checked in every mode */
+        seal(strict, NOW_MS); /* signatures are verified in every mode */
         require(open_part(chain, NOW_MS, LEN, &is_signed) == GLBP_ACCEPTED && is_signed);
         datagram[LEN - 1] ^= 1;
         require(open_it(chain, NOW_MS) == GLBP_REJECT_BAD_MAC);
@@ -279,7 +280,7 @@ START_TEST(the_newest_key_that_all_have_signs)
 }
 END_TEST
 
-/* A key with windows, in seconds: accept from, until, send from, until; 0 is open. */
+/* A key with windows given in seconds; 0 leaves a side open. */
 static struct glbp_key windowed(uint32_t id, unsigned accept_from, unsigned accept_until,
                                 unsigned send_from, unsigned send_until)
 {
@@ -297,7 +298,7 @@ struct moment {
     uint64_t wall_ms;
     uint32_t send_id;
     bool send_stale, accept_stale;
-    const char *accepted; /* of the keys 1 to 3: "12" … */
+    const char *accepted; /* the accepted key ids, as digits */
 };
 
 static void check_moments(const struct glbp_key *keys, size_t n, const struct moment *moments,
@@ -324,7 +325,7 @@ static void check_moments(const struct glbp_key *keys, size_t n, const struct mo
                 status.accept_stale == at->accept_stale && strcmp(accepted, at->accepted) == 0,
             "at %lu: sends %u%s, accepts %s%s", (unsigned long)at->wall_ms, status.send_id,
             status.send_stale ? " (stale)" : "", accepted, status.accept_stale ? " (stale)" : "");
-        /* whatever it is, what is sent is opened by a node with the same chain */
+        /* At any time, a node with the same chain accepts what is sent. */
         seal(chain, at->wall_ms);
         require(datagram[7] == at->send_id);
         assert_reason(open_it(chain, at->wall_ms), GLBP_ACCEPTED, "own");
@@ -352,7 +353,7 @@ START_TEST(a_rotation_has_no_gap)
         windowed(3, 70, 0, 80, 0),
     };
     static const struct moment moments[] = {
-        {9999, 1, true, true, "1"}, /* before all: the first to come */
+        {9999, 1, true, true, "1"}, /* before all windows: the earliest key */
         {10000, 1, false, false, "1"},  {29999, 1, false, false, "1"},
         {30000, 1, false, false, "12"}, {39999, 1, false, false, "12"},
         {40000, 2, false, false, "12"}, {50000, 2, false, false, "2"},
@@ -368,9 +369,10 @@ START_TEST(the_key_that_was_valid_last_goes_on_being_used)
     const struct glbp_key keys[] = {windowed(1, 0, 50, 0, 40), windowed(2, 0, 90, 0, 80),
                                     windowed(3, 200, 0, 200, 0)};
     static const struct moment moments[] = {
-        {79999, 2, false, false, "2"},  {80000, 2, true, false, "2"}, /* sends beyond its time … */
-        {90000, 2, true, true, "2"},  /* … and is accepted beyond it */
-        {199999, 2, true, true, "2"}, /* 3 is nearer, but never was valid */
+        /* Still signs after its send window. */
+        {79999, 2, false, false, "2"},  {80000, 2, true, false, "2"},
+        {90000, 2, true, true, "2"},  /* still accepted after its accept window */
+        {199999, 2, true, true, "2"}, /* key 3 is closer, but has never been valid */
         {200000, 3, false, false, "3"},
     };
     check_moments(keys, 3, moments, ROWS(moments));
@@ -379,8 +381,8 @@ END_TEST
 
 START_TEST(what_is_sent_for_want_of_a_key_is_accepted)
 {
-    /* between 40 and 60 no key is to be sent with, while key 2 is accepted already: key 1 goes on
-     * being sent, and so must be accepted beyond its time */
+    /* From 40 to 60 s, no key is in its send window. Key 1 keeps signing, so it must still be
+     * accepted, even though key 2 is in its accept window. */
     const struct glbp_key keys[] = {windowed(1, 0, 40, 0, 40), windowed(2, 30, 0, 60, 0)};
     static const struct moment moments[] = {
         {39999, 1, false, false, "12"},
@@ -388,7 +390,7 @@ START_TEST(what_is_sent_for_want_of_a_key_is_accepted)
         {59999, 1, true, false, "12"},
         {60000, 2, false, false, "2"},
     };
-    /* all is over; what was to be sent last is not what was to be accepted last */
+    /* All windows have ended, and the fallbacks for sending and accepting differ. */
     const struct glbp_key over[] = {windowed(1, 0, 70, 0, 40), windowed(2, 0, 60, 0, 50)};
     static const struct moment after[] = {{70000, 2, true, true, "12"}};
     check_moments(keys, 2, moments, ROWS(moments));

@@ -1,6 +1,6 @@
-/* Golden files: tests/golden/wire, one datagram each. A file holds the bytes with their reading,
- * what the fields must be, and whether packing them again gives the same bytes. `unit-wire
- * --rewrite` makes them anew; the difference is then for the maintainer to judge. */
+/* Checks the golden files in tests/golden/wire. Each has one datagram's annotated bytes, its
+ * decoded fields, and whether encoding those gives the same bytes. `unit-wire --rewrite`
+ * regenerates them; review the diff. */
 #define _POSIX_C_SOURCE 200809L
 
 #include <errno.h>
@@ -69,7 +69,7 @@ static void fill_active(void)
                                           .followers = 2};
 }
 
-/* A standby over IPv6 that says all that a hello can. */
+/* An IPv6 standby's hello, with most optional keys and extreme values. */
 static void fill_full(void)
 {
     fill_common(GLBP_HELLO, "bff-2");
@@ -108,7 +108,7 @@ static void fill_full(void)
     msg.unproven[0] = (struct glbp_seen){glbp_node_id("bff-4", 1), 3, 0};
 }
 
-/* An earlier incarnation of bff-9 was refused. */
+/* A hello that notifies bff-9 of its rejected incarnation. */
 static void fill_echo(void)
 {
     fill_minimal();
@@ -124,7 +124,7 @@ static void fill_resign(void)
     msg.report.flags = GLBP_FLAG_LEAVES;
 }
 
-/* bff-3 passes on what bff-1 says. */
+/* bff-3 forwards a hello of bff-1. */
 static void fill_relay(void)
 {
     static uint8_t hello[GLBP_PAYLOAD_MAX];
@@ -200,8 +200,8 @@ static void fill_seek(void)
 
 static const struct golden {
     const char *name, *title;
-    void (*fill)(void); /* msg, and table for a slice */
-    const char *behind; /* pairs put behind the last, of keys that are unknown */
+    void (*fill)(void); /* sets msg and, for a slice, table */
+    const char *behind; /* unknown keys to append, as text for packet_parse() */
     bool is_signed;
 } goldens[] = {
     {"hello-minimal", "the first hello of a node in Listen", fill_minimal, "", false},
@@ -261,7 +261,7 @@ static size_t pack(bool is_signed, const char *behind, uint8_t datagram[GLBP_DAT
     return (size_t)packed;
 }
 
-/* ---- their reading ---- */
+/* ---- their decoded form ---- */
 
 static void print_addr(FILE *out, const struct glbp_addr *addr)
 {
@@ -323,7 +323,7 @@ static void print_slice(FILE *out)
     }
 }
 
-/* What opening and reading the datagram gives; leaves it in msg and table. */
+/* Verifies and decodes the datagram into msg and table, and prints the result. */
 static void print_reading(FILE *out, const uint8_t *datagram, size_t len, bool with_key)
 {
     static const char *const kinds[] = {"hello", "slice", "resign", "relay", "seek"};
@@ -357,7 +357,7 @@ static void print_reading(FILE *out, const uint8_t *datagram, size_t len, bool w
         print_slice(out);
 }
 
-/* The text of a golden file for these bytes. To be freed. */
+/* The text of a golden file for these bytes. The caller frees it. */
 static char *describe(const struct golden *golden, const uint8_t *datagram, size_t len)
 {
     size_t text_len;
@@ -409,7 +409,7 @@ int golden_rewrite(void)
     return result;
 }
 
-/* From the file's own bytes: they must read as the file says, and be what is packed today. */
+/* The file's bytes must decode as the file states, and equal what the encoder produces now. */
 START_TEST(a_golden_file_holds)
 {
     const struct golden *golden = &goldens[_i];

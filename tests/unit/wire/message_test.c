@@ -1,4 +1,4 @@
-/* Hello, resign and relay: what is read, what is packed, and packets that are cut or damaged. */
+/* Decoding and encoding of hellos, goodbyes and relays, including truncated and corrupted ones. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -77,7 +77,8 @@ START_TEST(what_a_hello_says_of_others_is_read)
 }
 END_TEST
 
-/* Every byte, at every place of a url of every length up to two words and a bit. */
+/* Tries every byte at every position of URLs up to 18 bytes, since the check works on 8 at a
+ * time. */
 START_TEST(a_url_has_visible_bytes_only)
 {
     for (unsigned len = 1; len <= 18; len++) {
@@ -126,7 +127,7 @@ START_TEST(a_relay_is_read)
 }
 END_TEST
 
-/* What was read before leaves nothing behind in the same storage. */
+/* Decoding must clear whatever the struct held before. */
 START_TEST(what_is_absent_is_zero)
 {
     static const unsigned optional[] = {16, 17, 19, 21, 22, 23};
@@ -160,7 +161,7 @@ START_TEST(the_stamp_of_no_table_has_one_form)
 }
 END_TEST
 
-/* As many items as the bytes hold: no array of the struct is too short. */
+/* The arrays of struct glbp_message hold as many items as any datagram can. */
 START_TEST(a_datagram_full_of_the_shortest_items_fits)
 {
     static const struct {
@@ -174,7 +175,7 @@ START_TEST(a_datagram_full_of_the_shortest_items_fits)
     };
     for (size_t i = 0; i < ROWS(rows); i++) {
         size_t len = packet_build(packet_resign, 100, rows[i].head, buf, sizeof(buf)), n = 0;
-        buf[4] = GLBP_HELLO; /* … and so without its other keys, but all is read */
+        buf[4] = GLBP_HELLO; /* lacks required keys, but is decoded to the end first */
         while (len + rows[i].item_len <= GLBP_PAYLOAD_MAX) {
             len += packet_parse(rows[i].item, buf + len, sizeof(buf) - len, NULL);
             n++;
@@ -197,7 +198,7 @@ START_TEST(peek_reads_kind_and_group_only)
         enum glbp_reject reason;
     } rows[] = {
         {"82 00 01 01 cd 02 00", GLBP_ACCEPTED},
-        {"82 00 01 01 cd 02 00 c1 c1", GLBP_ACCEPTED}, /* what is behind is for the reader */
+        {"82 00 01 01 cd 02 00 c1 c1", GLBP_ACCEPTED}, /* peeking ignores the rest */
         {"81 00 01", GLBP_REJECT_MISSING},
         {"80", GLBP_REJECT_MISSING},
         {"82 01 00 02 00", GLBP_REJECT_MISSING},
@@ -286,12 +287,12 @@ START_TEST(what_is_packed_is_read_again)
 }
 END_TEST
 
-/* The sender of a hello reckons with these. */
+/* proto/group/hello.c budgets a hello with these constants. */
 START_TEST(the_largest_items_are_as_large_as_said)
 {
     static struct glbp_message sent;
     memset(&sent, 0, sizeof(sent));
-    sent.ask_n = sent.unproven_n = 1; /* their keys are there in both */
+    sent.ask_n = sent.unproven_n = 1; /* so that both encodings have these keys */
     int none = pack(&sent, buf, sizeof(buf));
     sent.ask[0] = UINT64_MAX;
     sent.unproven[0] = (struct glbp_seen){UINT64_MAX, GLBP_UINT53_MAX, 0};
@@ -304,7 +305,7 @@ START_TEST(the_largest_items_are_as_large_as_said)
 }
 END_TEST
 
-/* Whatever a node says of itself, there is room to list some others. */
+/* Even with the longest names and URLs, a hello has room for five `heard` items. */
 START_TEST(a_payload_holds_the_largest_hello)
 {
     static struct glbp_message sent;
@@ -327,8 +328,7 @@ START_TEST(a_payload_holds_the_largest_hello)
 }
 END_TEST
 
-/* One that says nothing of others fits into a relay. Room is left for the keys that a later version
- * adds. */
+/* A hello without claim and lists fits into a relay, with room to spare for more keys. */
 START_TEST(a_relay_holds_the_largest_hello)
 {
     static struct glbp_message sent, hello;
@@ -384,7 +384,7 @@ START_TEST(no_part_of_a_packet_is_taken_for_it)
 }
 END_TEST
 
-/* AddressSanitizer is to be silent, and what was taken can be packed. */
+/* AddressSanitizer must report nothing, and whatever is accepted must encode again. */
 START_TEST(damaged_packets_do_no_harm)
 {
     static struct glbp_message sent;

@@ -1,4 +1,4 @@
-/* The msgpack reader: every encoding, every bound, and against msgpack-c's own unpacker. */
+/* The MessagePack reader: every encoding and limit, and a comparison with msgpack-c's unpacker. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -9,7 +9,7 @@
 
 static uint8_t bytes[4096];
 
-/* A reader over the packet's text. */
+/* A reader over the bytes that packet_parse() produces from `text`. */
 static struct glbp_mp reader(const char *text)
 {
     struct glbp_mp mp;
@@ -25,7 +25,7 @@ static const struct {
 } integers[] = {
     {"00", 0, 0},
     {"7f", 127, 0},
-    {"cc 00", 0, 0}, /* longer than it need be */
+    {"cc 00", 0, 0}, /* not the shortest encoding */
     {"cc ff", 255, 0},
     {"cd 00 01", 1, 0},
     {"cd ff ff", 65535, 0},
@@ -104,7 +104,7 @@ static const struct {
     {"d9 03 'abc'", 3, 0},
     {"da 00 03 'abc'", 3, 0},
     {"db 00 00 00 03 'abc'", 3, 0},
-    {"ab 78*11", 0, GLBP_REJECT_RANGE}, /* one more than the ten that are asked for */
+    {"ab 78*11", 0, GLBP_REJECT_RANGE}, /* one more than the limit of ten */
     {"d9 ff 78*255", 0, GLBP_REJECT_RANGE},
     {"a2 'x'", 0, GLBP_REJECT_TRUNCATED},
     {"a1", 0, GLBP_REJECT_TRUNCATED},
@@ -112,7 +112,7 @@ static const struct {
     {"d9 02 'x'", 0, GLBP_REJECT_TRUNCATED},
     {"da 00", 0, GLBP_REJECT_TRUNCATED},
     {"db 00 00 01", 0, GLBP_REJECT_TRUNCATED},
-    /* lengths whose lower 8, 16 bits alone would fit */
+    /* Lengths that would fit if truncated to 8 or 16 bits. */
     {"da 01 03 'abc'", 0, GLBP_REJECT_TRUNCATED},
     {"db 00 01 00 03 'abc'", 0, GLBP_REJECT_TRUNCATED},
     {"db ff ff ff ff 'abc'", 0, GLBP_REJECT_TRUNCATED},
@@ -190,7 +190,7 @@ static const struct {
     {"82 01 02 03 04", 2, 0},
     {"de 00 01 01 02", 1, 0},
     {"df 00 00 00 01 01 02", 1, 0},
-    {"82 01 02 03", 0, GLBP_REJECT_COUNT}, /* three bytes are no two pairs */
+    {"82 01 02 03", 0, GLBP_REJECT_COUNT}, /* two pairs need at least four bytes */
     {"df 80 00 00 01 01 02", 0, GLBP_REJECT_COUNT},
     {"df ff ff ff ff 01 02", 0, GLBP_REJECT_COUNT},
     {"de 00", 0, GLBP_REJECT_TRUNCATED},
@@ -228,7 +228,7 @@ START_TEST(the_first_fault_sticks)
 END_TEST
 
 static const struct {
-    const char *text; /* one value, and 2a behind it */
+    const char *text; /* one value; the test appends 0x2a as a marker */
     enum glbp_reject error;
 } values[] = {
     {"c0", 0},
@@ -273,7 +273,7 @@ static const struct {
     {"df ff ff ff ff 00", GLBP_REJECT_COUNT},
 };
 
-/* No part of a value alone is taken for a value. */
+/* Every truncation of the value is rejected. */
 static void try_parts(const char *text, size_t len)
 {
     for (size_t part = 0; part < len; part++) {
@@ -338,7 +338,7 @@ static unsigned depth_of(const msgpack_object *object)
     }
 }
 
-/* Random bytes, of tags that nest and have short lengths more often than not. */
+/* Random bytes, biased towards tags that nest or have short lengths. */
 static size_t random_value(uint64_t *state, uint8_t *buf, size_t cap)
 {
     static const uint8_t tags[] = {0x00, 0x81, 0x82, 0x90, 0x91, 0x91, 0x91, 0x92, 0x93, 0xa0,
@@ -352,7 +352,7 @@ static size_t random_value(uint64_t *state, uint8_t *buf, size_t cap)
     return len;
 }
 
-/* msgpack-c takes memory for whatever is claimed: not for what is claimed in 16 or 32 bits. */
+/* True if the input may have a 16- or 32-bit count, for which msgpack-c would allocate too much. */
 static bool claims_much(const uint8_t *buf, size_t len)
 {
     for (size_t i = 0; i < len; i++)

@@ -1,5 +1,5 @@
-/* What glbpd-next sends differs from what this version sends, and this version reads the same from
- * both. */
+/* Forward compatibility. glbpd-next imitates a later version by adding unknown data to each
+ * datagram; this version must decode the same values as without it. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -19,7 +19,7 @@ _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
     abort();
 }
 
-/* What is read of the bytes in `next` gives those in `plain` when it is packed as today. */
+/* Decoding `next` and encoding it again with this version's `pack` must give `plain`. */
 static void check_alike(int next_len, int plain_len,
                         int (*pack)(const struct glbp_message *, uint8_t *, size_t))
 {
@@ -72,7 +72,7 @@ START_TEST(slices_say_the_same)
             require(head_equal(&msg.head, &table.head));
             for (size_t i = first; glbp_entry_next(&msg.entries, &gateway); i++)
                 require(gateway_equal(&gateway, &gateways[i]));
-            /* what this version sends says at least as much in fewer bytes */
+            /* This version fits at least as many entries into fewer bytes. */
             require(__real_glbp_slice_pack(&sent, &table, first, plain, (size_t)len - 10, &today) >
                         0 &&
                     today >= end);

@@ -1,3 +1,4 @@
+/* Builds the packets of the wire tests: from text, at random, and at their maximum size. */
 #include "tests/unit/wire/packet.h"
 
 #include <ctype.h>
@@ -16,10 +17,10 @@ const struct packet_pair packet_hello[] = {
     {8, "08 cd 03 e8"},                                     /* hello_ms: 1000 */
     {9, "09 cd 0d ac"},                                     /* hold_ms: 3500 */
     {10, "0a 92 a9 '10.0.0.11' cd 0c 96"},                  /* address, port 3222 */
-    {11, "0b 0a"},                                          /* flags: preempt, eligible */
+    {11, "0b 0a"},                                          /* flags: preempt, healthy */
     {12, "0c cf 00 00 01 a2 2a e1 54 18"},                  /* term */
     {13, "0d 93 cf 00 00 01 a2 2a e1 54 18 a5 'bff-1' 11"}, /* stamp: term, AVG, version 17 */
-    {14, "0e ae 'https://bff/x~'"},                         /* url */
+    {14, "0e ae 'https://bff/x~'"},                         /* gateway URL */
     {15, "0f 92 32 64"},                                    /* weight: 50 of 100 */
     {16, "10 cd 05 dc"},                                    /* latency_us: 1500 */
     {17, "11 92 93 01 02 03 93 cf ff*8 05 cd 01 2c"},       /* heard: [id, seq, age_ms] twice */
@@ -28,7 +29,7 @@ const struct packet_pair packet_hello[] = {
     {20, "14 96 a5 'bff-1' cf 00 00 01 a2 2a e1 58 00 cd 12 34 cf 00 00 01 a2 2a e1 54 18 02 00"},
     {21, "15 91 92 09 0a"},           /* unproven: [id, seq] */
     {22, "16 93 a5 'bff-9' 05 06"},   /* echo: node, refused, held */
-    {23, "17 b0 'http://bff/pool/'"}, /* pool's url */
+    {23, "17 b0 'http://bff/pool/'"}, /* pool URL */
     {0, NULL},
 };
 
@@ -50,7 +51,8 @@ static unsigned hex_value(char c)
     return (unsigned)(at - digits);
 }
 
-/* Takes one byte, or one 'text', off *text. */
+/* Consumes one byte, with any repeat count, or one 'string' from *text. Returns the bytes
+ * written. */
 static size_t parse_bytes(const char **text, uint8_t *buf, size_t cap)
 {
     const char *at = *text;
@@ -99,7 +101,7 @@ size_t packet_build(const struct packet_pair *pairs, unsigned change, const char
                     uint8_t *buf, size_t cap)
 {
     unsigned n = 0, found = 0;
-    size_t len = 3; /* map 16, whose count is known in the end */
+    size_t len = 3; /* room for a map 16 header, filled in at the end */
     for (; pairs->text != NULL; pairs++) {
         const char *text = pairs->key == change ? instead : pairs->text;
         unsigned more;
@@ -153,7 +155,7 @@ uint64_t random_below(uint64_t *state, uint64_t bound)
     return (random_next(state) >> 11) % bound;
 }
 
-/* A number of a random width, so that every encoding of it comes up. */
+/* A number of random width, so that every integer encoding occurs. */
 static uint64_t random_uint(uint64_t *state, uint64_t max)
 {
     uint64_t value = random_next(state) >> random_below(state, 64);
@@ -232,7 +234,7 @@ static void random_follows(uint64_t *state, struct glbp_claim_ref *ret)
     ret->age_ms = (uint32_t)random_uint(state, UINT32_MAX);
 }
 
-/* What a hello says of others. */
+/* The parts of a hello that refer to other nodes. */
 static void random_others(uint64_t *state, struct glbp_message *ret)
 {
     ret->heard_n = random_below(state, 10);
@@ -257,7 +259,7 @@ static void random_others(uint64_t *state, struct glbp_message *ret)
     }
 }
 
-/* A node that passes them on does not read them: any bytes will do. */
+/* Any bytes will do, because decoding a relay does not decode the hello in it. */
 static void random_relayed(uint64_t *state, struct glbp_message *ret)
 {
     static uint8_t bytes[800];

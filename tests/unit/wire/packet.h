@@ -1,4 +1,4 @@
-/* Packets of the wire tests, written as a dissector would show them, and the tests' suites. */
+/* The helpers that the wire tests share, and the list of their suites. */
 #ifndef WIRE_PACKET_H
 #define WIRE_PACKET_H
 
@@ -7,34 +7,36 @@
 #include "proto/wire/envelope.h"
 #include "proto/wire/message.h"
 
-/* Reads a packet's text into buf (`cap` bytes): hex digits in pairs, 'text', and *count behind a
- * byte to repeat it; blanks are skipped, "#" begins a comment up to the end of the line. "|" stands
- * between two pairs of a map: *ret_pairs, if not NULL, is the number of pairs in the text, 0 of an
- * empty one. Returns the bytes; a text that is wrong ends the test. */
+/* Converts text to at most `cap` bytes, and returns their number. Invalid text fails the test.
+ *   0a      a byte in hex
+ *   0a*3    that byte three times
+ *   'abc'   literal characters
+ *   |       separates two pairs of a map; *ret_pairs, unless NULL, gets the number of pairs
+ *   #       starts a comment up to the end of the line */
 size_t packet_parse(const char *text, uint8_t *buf, size_t cap, unsigned *ret_pairs);
 
-/* One pair of a payload: its key, and key and value as text. */
+/* One pair of a payload: the key's number, and both key and value as text for packet_parse(). */
 struct packet_pair {
     unsigned key;
     const char *text;
 };
 
-/* A hello of an AVG that heard two peers, with every key that a hello has; a resign, and a relay,
- * with those that they must have. */
+/* A leader's hello with the optional keys 16 to 23, a minimal goodbye, and a minimal relay. */
 extern const struct packet_pair packet_hello[], packet_resign[], packet_relay[];
 
-/* A payload from pairs (ended by a NULL text), with the pairs of key `change` put as `instead`
- * ("" leaves them out). A key above all others is added behind them. Returns the bytes. */
+/* Builds a payload from `pairs`, which end with a NULL text, and returns its length. The pair with
+ * key `change` is replaced by `instead`, which may be "". If there is none, `instead` is
+ * appended. */
 size_t packet_build(const struct packet_pair *pairs, unsigned change, const char *instead,
                     uint8_t *buf, size_t cap);
 #define PACKET_AS_IS UINT32_MAX
 
-/* Like glbp_message_read(), but from a copy on the heap of exactly `len` bytes, so that
- * AddressSanitizer sees what is read beyond. The entries are read one by one, too. */
+/* Like glbp_message_read(), but from a heap copy of exactly `len` bytes, so that AddressSanitizer
+ * catches any overread. Also decodes each entry of a slice. */
 enum glbp_reject packet_read(const uint8_t *payload, size_t len, struct glbp_message *ret);
 
-/* Like ck_assert(), which writes to a file even when all is well: for loops. `row` is said when it
- * fails. */
+/* A fast ck_assert() for loops; the real one writes to a file even on success. A failure prints
+ * `row`. */
 #define require_of(row, what)                                                                      \
     do {                                                                                           \
         if (!(what))                                                                               \
@@ -53,18 +55,18 @@ enum glbp_reject packet_read(const uint8_t *payload, size_t len, struct glbp_mes
                          glbp_reject_name(want_));                                                 \
     } while (0)
 
-/* Repeatable random numbers: xorshift64*. The state is not 0. */
+/* Repeatable random numbers: xorshift64*. The state must not be 0. */
 uint64_t random_next(uint64_t *state);
 uint64_t random_below(uint64_t *state, uint64_t bound);
 
-/* A message with every field of its kind set, at random, to something that may be sent. */
+/* A random valid message, without a cluster tag or keys 27 to 29. */
 void random_message(uint64_t *state, enum glbp_kind kind, struct glbp_message *ret);
 
-/* A table of n gateways, at random; gateways: storage for them. */
+/* A random table of n entries, stored in `gateways`. */
 void random_table(uint64_t *state, size_t n, struct glbp_gateway *gateways, struct glbp_table *ret);
 
-/* Every field that the kind has at its largest, but nothing of others; and a table of one gateway.
- */
+/* A message with the longest names, URLs and numbers, but no claim, lists, program or keys 27 to
+ * 29; and the largest table of one gateway. */
 void largest_message(enum glbp_kind kind, struct glbp_message *ret);
 void largest_table(struct glbp_gateway *gateway, struct glbp_table *ret);
 
@@ -85,7 +87,7 @@ Suite *rotation_suite(void);
 Suite *replay_suite(void);
 Suite *golden_suite(void);
 
-/* Writes the golden files anew (wire_golden_test.c). Returns 0, or 1 after a message. */
+/* Regenerates the golden files (golden_test.c). Returns 0, or 1 on failure. */
 int golden_rewrite(void);
 
 #endif

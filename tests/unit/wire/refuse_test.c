@@ -1,4 +1,4 @@
-/* Hello, resign and relay: every way to be refused, and what is just accepted. */
+/* Every reason for rejecting a hello, goodbye or relay, and the values just inside each limit. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,7 +25,7 @@ START_TEST(a_missing_required_key_is_refused)
         require(read_changed(packet_relay, required[i], "") == GLBP_REJECT_MISSING);
     }
     assert_reason(read_changed(packet_relay, 24, ""), GLBP_REJECT_MISSING, "relay");
-    /* key 20 is required of an Active only */
+    /* Only a leader's hello requires key 20. */
     assert_reason(read_changed(packet_hello, 20, ""), GLBP_REJECT_MISSING, "Active");
     ck_assert_uint_eq(packet_parse("80", buf, sizeof(buf), NULL), 1);
     assert_reason(packet_read(buf, 1, &msg), GLBP_REJECT_MISSING, "an empty map");
@@ -89,11 +89,11 @@ static const struct {
     {7, "07 cd 01 00", GLBP_REJECT_RANGE},
     {8, "08 31", GLBP_REJECT_RANGE}, /* 49 */
     {8, "08 32", GLBP_ACCEPTED},
-    {8, "08 cd ea 60 | 09 ce 00 02 bf 20", GLBP_REJECT_ORDER}, /* 9 is behind it already */
+    {8, "08 cd ea 60 | 09 ce 00 02 bf 20", GLBP_REJECT_ORDER}, /* key 9 appears twice */
     {8, "08 cd ea 61", GLBP_REJECT_RANGE},                     /* 60,001 */
-    {8, "08 cd 04 8e", GLBP_ACCEPTED},                         /* 1166: 3498 of 3500 */
-    {8, "08 cd 04 8f", GLBP_REJECT_TIMERS},                    /* 1167: 3501 */
-    {9, "09 cd 0b b8", GLBP_ACCEPTED},                         /* 3000 = 3 hello */
+    {8, "08 cd 04 8e", GLBP_ACCEPTED},                         /* 3 x 1166 <= hold_ms of 3500 */
+    {8, "08 cd 04 8f", GLBP_REJECT_TIMERS},                    /* 3 x 1167 > 3500 */
+    {9, "09 cd 0b b8", GLBP_ACCEPTED},                         /* 3000 = 3 x hello_ms */
     {9, "09 cd 0b b7", GLBP_REJECT_TIMERS},
     {9, "09 00", GLBP_REJECT_TIMERS},
     {9, "09 ce 00 09 27 c0", GLBP_ACCEPTED}, /* 600,000 */
@@ -101,7 +101,7 @@ static const struct {
     {9, "09 cf 00 00 00 01 00 00 0d ac", GLBP_REJECT_RANGE}, /* 2^32 + 3500 */
     /* address */
     {10, "0a 92 a3 '::1' 01", GLBP_ACCEPTED},
-    {10, "0a 93 a3 '::1' 01 c0", GLBP_ACCEPTED}, /* an element more than known */
+    {10, "0a 93 a3 '::1' 01 c0", GLBP_ACCEPTED}, /* an extra element */
     {10, "0a 92 a3 '::1' cd ff ff", GLBP_ACCEPTED},
     {10, "0a 92 a3 '::1' 00", GLBP_REJECT_RANGE}, /* port 0 */
     {10, "0a 92 a3 '::1' ce 00 01 00 00", GLBP_REJECT_RANGE},
@@ -125,13 +125,13 @@ static const struct {
     {13, "0d 93 01 a1 'a' cf 00 1f ff ff ff ff ff ff", GLBP_ACCEPTED},
     {13, "0d 94 01 a1 'a' 02 91 c0", GLBP_ACCEPTED},
     {13, "0d 93 01 a1 'a' cf 00 20 00*6", GLBP_REJECT_RANGE},
-    {13, "0d 93 01 a0 02", GLBP_REJECT_RANGE}, /* of nobody */
+    {13, "0d 93 01 a0 02", GLBP_REJECT_RANGE}, /* no leader's name */
     {13, "0d 93 01 a1 'A' 02", GLBP_REJECT_RANGE},
     {13, "0d 93 cf 00 20 00*6 a1 'a' 02", GLBP_REJECT_RANGE},
     {13, "0d 92 01 a1 'a'", GLBP_REJECT_TYPE},
     {13, "0d 93 a1 'a' 01 02", GLBP_REJECT_TYPE},
     {13, "0d 93 01 02 03", GLBP_REJECT_TYPE},
-    /* urls */
+    /* URLs */
     {14, "0e a1 '!'", GLBP_ACCEPTED},
     {14, "0e a1 '~'", GLBP_ACCEPTED},
     {14, "0e a0", GLBP_REJECT_RANGE},
@@ -183,7 +183,7 @@ static const struct {
     {20, "14 97 a1 'a' 01 02 03 04 05 c0", GLBP_ACCEPTED},
     {20, "14 95 a1 'a' 01 02 03 04", GLBP_REJECT_TYPE},
     {20, "14 90", GLBP_REJECT_TYPE},
-    {20, "14 96 a0 01 02 03 04 05", GLBP_REJECT_RANGE}, /* of nobody */
+    {20, "14 96 a0 01 02 03 04 05", GLBP_REJECT_RANGE}, /* no leader's name */
     {20, "14 96 a1 'A' 01 02 03 04 05", GLBP_REJECT_RANGE},
     {20, "14 96 07 01 02 03 04 05", GLBP_REJECT_TYPE},
     {20, "14 96 a1 'a' cf 00 20 00*6 02 03 04 05", GLBP_REJECT_RANGE},
@@ -216,7 +216,7 @@ static const struct {
     /* order */
     {1, "01 0a | 01 0a", GLBP_REJECT_ORDER},
     {3, "04 05 | 03 05", GLBP_REJECT_ORDER},
-    {6, "05 00 | 05 00 | 06 04", GLBP_REJECT_ORDER}, /* unknown ones, too */
+    {6, "05 00 | 05 00 | 06 04", GLBP_REJECT_ORDER}, /* an optional key twice */
     {23, "17 a0 | 17 a0", GLBP_REJECT_ORDER},
     {100, "cf ff*8 00 | cf ff*8 00", GLBP_REJECT_ORDER},
     {100, "cf ff*8 00 | 00 00", GLBP_REJECT_ORDER},
@@ -224,14 +224,14 @@ static const struct {
     {100, "a1 'x' 00", GLBP_REJECT_TYPE},
     {100, "c0 00", GLBP_REJECT_TYPE},
     /* keys that are unknown, or of another kind */
-    {5, "05 c0", GLBP_REJECT_ORDER}, /* appended behind 23 */
+    {5, "05 c0", GLBP_REJECT_ORDER}, /* appended after key 23 */
     {6, "05 a1 'k' | 06 04", GLBP_REJECT_TYPE},
     {100, "64 81 a1 'k' 91 91 c0", GLBP_ACCEPTED},
-    {17, "11 90 | 12 c0", GLBP_ACCEPTED}, /* a slice's */
-    {100, "18 c0", GLBP_ACCEPTED},        /* a relay's */
+    {17, "11 90 | 12 c0", GLBP_ACCEPTED}, /* a key of slices */
+    {100, "18 c0", GLBP_ACCEPTED},        /* a key of relays */
     {100, "64 c0", GLBP_ACCEPTED},
     {100, "cd 01 00 c7 01 05 00 | cf ff*8 d9 02 'xx'", GLBP_ACCEPTED},
-    {100, "64 91*6 90", GLBP_ACCEPTED}, /* the map is the first of eight */
+    {100, "64 91*6 90", GLBP_ACCEPTED}, /* eight levels, with the payload's map */
     {100, "64 91*7 90", GLBP_REJECT_NESTING},
     {100, "64 81 01 81 01 81 01 81 01 81 01 81 01 81 01 80", GLBP_REJECT_NESTING},
     {10, "0a 93 a3 '::1' 01 91*6 90", GLBP_REJECT_NESTING}, /* in a surplus element */
@@ -251,7 +251,7 @@ END_TEST
 
 START_TEST(a_resign_carries_its_flags_and_nothing_else_of_a_hello)
 {
-    /* not even looked at: a state of the wrong type */
+    /* Keys of other kinds are skipped, even with the wrong type. */
     assert_reason(read_changed(packet_resign, 100, "06 a1 'x' | 0b 01 | 0d c0 | 12 01"),
                   GLBP_ACCEPTED, "skipped");
     require(msg.report.state == GLBP_DISABLED && msg.report.flags == 1);
@@ -269,7 +269,7 @@ START_TEST(a_relay_is_a_number_and_bytes)
         {"18 93 cc ff d9 01 00 91 c0", GLBP_ACCEPTED},
         {"18 92 cd 01 00 a0", GLBP_REJECT_RANGE},
         {"18 92 a0 a0", GLBP_REJECT_TYPE},
-        {"18 92 00 80", GLBP_REJECT_TYPE}, /* a hello, but not its bytes */
+        {"18 92 00 80", GLBP_REJECT_TYPE}, /* a map instead of a string */
         {"18 92 00 a1", GLBP_REJECT_TRUNCATED},
         {"18 91 00", GLBP_REJECT_TYPE},
         {"18 a0", GLBP_REJECT_TYPE},

@@ -1,10 +1,10 @@
-/* The window of sequence numbers. */
+/* The replay window over sequence numbers (rule T1). */
 #include <string.h>
 
 #include "proto/wire/replay.h"
 #include "tests/unit/wire/packet.h"
 
-#define LAST 63 /* the oldest place of the window, behind the highest */
+#define LAST 63 /* how far the window reaches below the highest seq */
 
 static bool take(struct glbp_window *window, uint64_t seq)
 {
@@ -19,7 +19,7 @@ START_TEST(the_first_may_be_anything)
 {
     static const uint64_t firsts[] = {0, 1, LAST, LAST + 1, GLBP_UINT53_MAX, UINT64_MAX};
     for (size_t i = 0; i < sizeof(firsts) / sizeof(*firsts); i++) {
-        struct glbp_window window = {1000000, 0}; /* no bit: the highest means nothing */
+        struct glbp_window window = {1000000, 0}; /* empty, so `highest` must be ignored */
         require(take(&window, firsts[i]));
         require(!take(&window, firsts[i]));
         ck_assert_uint_eq(window.highest, firsts[i]);
@@ -43,7 +43,7 @@ END_TEST
 
 START_TEST(a_step_ahead_moves_what_was_taken)
 {
-    /* ahead by: is 1000 still in the window, which then must know that it was taken */
+    /* However far the window moves, seq 1000 must not be accepted again. */
     for (uint64_t ahead = 1; ahead < 130; ahead++) {
         struct glbp_window window = {0, 0};
         require(take(&window, 1000));
@@ -65,7 +65,7 @@ START_TEST(a_window_at_zero_has_nothing_below)
 }
 END_TEST
 
-/* Against a list of everything that was ever taken. */
+/* Compares the window with a complete list of the accepted seqs. */
 START_TEST(random_orders_agree_with_a_list)
 {
     static bool taken[2000];

@@ -1,5 +1,5 @@
-/* A key is added, used, and the old one removed, on three nodes one after the other: whatever the
- * order, each of them opens what the others send, all the time. */
+/* Key rotation: three nodes add a new key and remove the old one, in every order. Each must accept
+ * the others' datagrams throughout. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -34,7 +34,7 @@ static void drop(struct glbp_keychain *chain)
     free(chain);
 }
 
-/* 0: the old key, 1: the new one, too, 2: the new one alone. */
+/* The chain at a stage of rotation: 0 the old key, 1 both keys, 2 the new key. */
 static struct glbp_keychain *staged(unsigned stage)
 {
     struct glbp_key keys[] = {key_of(1), key_of(2)};
@@ -54,13 +54,13 @@ static enum glbp_reject from_to(struct glbp_keychain *from, uint64_t from_ms, ui
     return glbp_envelope_open(to, to_ms, datagram, sizeof(datagram), &is_signed);
 }
 
-/* The two steps, each in its own order. */
+/* Adds the new key in the node order by_step[0], then removes the old one in by_step[1]. */
 static void rotate(const uint8_t *const by_step[2])
 {
     struct glbp_keychain *nodes[NODES] = {staged(0), staged(0), staged(0)};
     for (unsigned step = 0; step < 2 * NODES; step++) {
         size_t k = by_step[step / NODES][step % NODES];
-        uint32_t newest = step < NODES - 1 ? 1 : 2; /* that all of them have (rule T10) */
+        uint32_t newest = step < NODES - 1 ? 1 : 2; /* the newest common key (rule T10) */
         drop(nodes[k]);
         nodes[k] = staged(step / NODES + 1);
         for (size_t pair = 0; pair < NODES * NODES; pair++)
@@ -81,8 +81,8 @@ START_TEST(every_order_of_a_rotation)
 }
 END_TEST
 
-/* By windows instead of by hand, and one node's clock is 48 hours behind: each key is accepted for
- * longer than that before and after it is sent. */
+/* Rotation by time windows, with one clock 48 hours behind. It works because the accept windows
+ * extend further than that beyond the send windows. */
 START_TEST(one_clock_is_two_days_behind)
 {
     struct glbp_key keys[] = {key_of(1), key_of(2)};
@@ -100,7 +100,6 @@ START_TEST(one_clock_is_two_days_behind)
 }
 END_TEST
 
-/* What was recorded under the key that is gone opens nothing. */
 START_TEST(a_recording_of_the_key_before)
 {
     struct glbp_keychain *old = staged(0), *present = staged(2);

@@ -1,4 +1,4 @@
-/* Slices of a table. */
+/* Decoding and encoding of table slices. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -17,14 +17,14 @@ static struct glbp_table table;
 static const struct packet_pair SLICE[] = {
     {0, "00 01"},                          /* kind: slice */
     {1, "01 0a"},                          /* group: 10 */
-    {2, "02 a5 'bff-3'"},                  /* node: the one that passes it on */
+    {2, "02 a5 'bff-3'"},                  /* node: the sender, not the leader */
     {3, "03 05"},                          /* incarnation */
     {4, "04 06"},                          /* seq */
     {10, "0a 92 a9 '10.0.0.13' cd 0c 96"}, /* address, port 3222 */
     {12, "0c 09"},                         /* term */
     {13, "0d 93 08 a5 'bff-1' 11"},        /* stamp: term 8, AVG, version 17 */
     {18, "12 94 03 00 "                    /* total: 3, first: 0 */
-     HEAD                                  /* … host-dependent, refresh 5000 ms, hold 1000 ms */
+     HEAD                                  /* head: host-dependent, refresh 5000 ms, hold 1000 ms */
          "92"                              /* two gateways */
          "9c a5 'bff-1' 02 a9 '10.0.0.11' cd 0c 96 aa 'http://bff' a8 'http://a'"
          "   64 cd 05 dc 02 00 08 a0"
@@ -107,7 +107,7 @@ static const struct {
 } changes[] = {
     /* total, first, head, entries */
     {"12 94 02 00 " HEAD "90", GLBP_ACCEPTED},
-    {"12 95 02 00 " HEAD "90 91 c0", GLBP_ACCEPTED}, /* an element more than known */
+    {"12 95 02 00 " HEAD "90 91 c0", GLBP_ACCEPTED}, /* an extra element */
     {"12 94 02 02 " HEAD "90", GLBP_ACCEPTED},
     {"12 94 02 03 " HEAD "90", GLBP_REJECT_RANGE},
     {"12 94 cd 04 00 00 " HEAD "90", GLBP_ACCEPTED}, /* 1024 */
@@ -122,7 +122,7 @@ static const struct {
     {"12 94 02 00 97 a1 'w' a0 00 00 00 00 c0 90", GLBP_ACCEPTED},
     {"12 94 02 00 96 a1 'w' a0 cc ff 03 ce ff*4 ce 00 09 27 c0 90", GLBP_ACCEPTED},
     {"12 94 02 00 96 a0 a0 00 00 00 00 90", GLBP_REJECT_RANGE},     /* no name */
-    {"12 94 02 00 96 a1 '/' a0 00 00 00 00 90", GLBP_REJECT_RANGE}, /* no such name */
+    {"12 94 02 00 96 a1 '/' a0 00 00 00 00 90", GLBP_REJECT_RANGE}, /* invalid name */
     {"12 94 02 00 96 a1 'w' a1 'X' 00 00 00 00 90", GLBP_REJECT_RANGE},
     {"12 94 02 00 96 a1 'w' a0 cd 01 00 00 00 00 90", GLBP_REJECT_RANGE},
     {"12 94 02 00 96 a1 'w' a0 00 04 00 00 90", GLBP_REJECT_RANGE}, /* load balancing */
@@ -174,7 +174,7 @@ START_TEST(each_value_has_its_type_and_range)
 }
 END_TEST
 
-/* Reads a slice and compares what it holds with the table. Returns how many gateways it holds. */
+/* Decodes the slice in `buf`, and compares it with the table. Returns its number of entries. */
 static size_t compare_slice(size_t first, size_t len)
 {
     size_t at = first;
@@ -211,7 +211,7 @@ START_TEST(a_table_goes_out_in_slices)
 }
 END_TEST
 
-/* With room for what a later version adds to it. */
+/* 64 bytes stay free for the additions of a later version. */
 START_TEST(a_payload_holds_the_largest_gateway)
 {
     static struct glbp_message sent;

@@ -62,7 +62,7 @@ START_TEST(a_damaged_blob_is_told)
     size_t len = (size_t)packed;
     for (size_t part = 0; part < len; part++)
         require(read_blob(blob, part, 3, &read) == GLBP_E_CORRUPT);
-    require(read_blob(blob, len + 1, 3, &read) == GLBP_E_CORRUPT); /* trailing */
+    require(read_blob(blob, len + 1, 3, &read) == GLBP_E_CORRUPT); /* a trailing byte */
     require(read.stamp.term == 0 && read.n == 0);
     for (size_t bit = 0; bit < 8 * len; bit++) {
         blob[bit / 8] ^= (uint8_t)(1U << bit % 8);
@@ -73,7 +73,8 @@ START_TEST(a_damaged_blob_is_told)
 }
 END_TEST
 
-/* A blob nests less than a slice: what it may hold, glbp_entry_next() must be able to read. */
+/* A blob has one container fewer than a slice. It must still reject an entry that is nested too
+ * deeply for glbp_entry_next(). */
 START_TEST(a_blob_nests_no_deeper_than_a_slice)
 {
     static const char text[] = "93 93 01 a1 'a' 00 96 a1 'w' a0 00 00 00 00 "
@@ -82,7 +83,7 @@ START_TEST(a_blob_nests_no_deeper_than_a_slice)
     uint8_t buf[128];
     size_t len = packet_parse(text, buf, sizeof(buf), NULL);
     ck_assert_int_eq(read_blob(buf, len, 1, &read), GLBP_E_CORRUPT);
-    buf[len - 1] = 0; /* an integer instead */
+    buf[len - 1] = 0; /* replaces the innermost array with an integer */
     ck_assert_int_eq(read_blob(buf, len, 1, &read), 0);
     ck_assert_uint_eq(read.n, 1);
 }

@@ -1,4 +1,4 @@
-/* proto/types and proto/text. */
+/* The shared types and the string builder: proto/types.c and proto/text.c. */
 #include <stdio.h>
 #include <string.h>
 
@@ -46,7 +46,7 @@ START_TEST(addresses_are_ordered_by_their_bytes)
 END_TEST
 
 static const struct {
-    const char *text, *printed; /* printed NULL: refused */
+    const char *text, *printed; /* `printed` is NULL if the text is invalid */
 } addresses[] = {
     {"10.0.0.1", "10.0.0.1"},
     {"0.0.0.0", "0.0.0.0"},
@@ -58,7 +58,7 @@ static const struct {
     {"1::", "1::"},
     {"fe80::1", "fe80::1"},
     {"2001:DB8:0:0:1:0:0:1", "2001:db8::1:0:0:1"},    /* RFC 5952 4.2.3: the first of equal runs */
-    {"2001:db8:0:1:1:1:1:1", "2001:db8:0:1:1:1:1:1"}, /* 4.2.2: not one group alone */
+    {"2001:db8:0:1:1:1:1:1", "2001:db8:0:1:1:1:1:1"}, /* 4.2.2: a single zero group stays */
     {"2001:0db8:0000:0000:0000:0000:0002:0001", "2001:db8::2:1"},
     {"1:0:0:2:0:0:0:3", "1:0:0:2::3"},
     {"0:0:1:1:1:1:0:0", "::1:1:1:1:0:0"},
@@ -147,7 +147,7 @@ END_TEST
 
 START_TEST(node_ids)
 {
-    /* made by another program, from the definition of FNV-1a */
+    /* Computed independently, from the definition of FNV-1a. */
     ck_assert_uint_eq(glbp_node_id("bff-1", 0), UINT64_C(0xe08900b1410c4619));
     ck_assert_uint_eq(glbp_node_id("bff-1", UINT64_C(1796000000000)), UINT64_C(0xa6d71887fa94db6c));
     ck_assert_uint_eq(glbp_node_id("bff-10", UINT64_C(0x0102030405060708)),
