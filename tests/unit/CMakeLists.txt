@@ -64,7 +64,7 @@ add_executable(unit-wire
     wire/message_test.c
     wire/mp_test.c
     wire/packet.c
-    wire/refuse_test.c
+    wire/reject_test.c
     wire/replay_test.c
     wire/rotation_test.c
     wire/slice_test.c

@@ -32,23 +32,23 @@ static const char *order(bool equal, size_t cap)
 {
     static char text[65];
     ck_assert_uint_le(cap, 64);
-    uint16_t places[64];
+    uint16_t indices[64];
     int64_t scratch[SLOTS];
-    size_t n = glbp_balance_order(&table, equal, scratch, places, cap);
+    size_t n = glbp_balance_order(&table, equal, scratch, indices, cap);
     for (size_t i = 0; i < n; i++)
-        text[i] = (char)('a' + places[i]);
+        text[i] = (char)('a' + indices[i]);
     text[n] = '\0';
     return text;
 }
 
-START_TEST(the_smooth_order_of_nginx)
+START_TEST(the_weighted_order_matches_nginx)
 {
     WEIGHTS(5, 1, 1);
     ck_assert_str_eq(order(false, 64), "aabacaa");
 }
 END_TEST
 
-START_TEST(weights_are_divided_by_their_divisor)
+START_TEST(weights_are_divided_by_their_gcd)
 {
     WEIGHTS(100, 50, 100);
     ck_assert_str_eq(order(false, 64), "acbac");
@@ -64,7 +64,7 @@ START_TEST(round_robin_counts_every_gateway_once)
 }
 END_TEST
 
-START_TEST(the_order_is_cut_at_cap)
+START_TEST(the_order_is_truncated_at_cap)
 {
     WEIGHTS(5, 1, 1);
     ck_assert_str_eq(order(false, 3), "aab");
@@ -72,7 +72,7 @@ START_TEST(the_order_is_cut_at_cap)
 }
 END_TEST
 
-START_TEST(only_what_is_alive_with_weight_is_handed_out)
+START_TEST(only_gateways_in_rotation_are_chosen)
 {
     WEIGHTS(10, 10, 10, 0, 10);
     gateways[0].state = GLBP_GATEWAY_DOWN;
@@ -88,7 +88,7 @@ START_TEST(only_what_is_alive_with_weight_is_handed_out)
 }
 END_TEST
 
-START_TEST(nothing_alive_gives_nothing)
+START_TEST(an_empty_rotation_gives_no_gateway)
 {
     WEIGHTS(10, 0);
     gateways[0].state = GLBP_GATEWAY_DOWN;
@@ -103,7 +103,7 @@ START_TEST(nothing_alive_gives_nothing)
 }
 END_TEST
 
-START_TEST(none_gives_the_gateway_of_the_avg)
+START_TEST(method_none_prefers_the_leaders_gateway)
 {
     WEIGHTS(10, 10, 10);
     strcpy(table.stamp.avg, "b");
@@ -179,13 +179,13 @@ Suite *balance_suite(void)
     Suite *suite = suite_create("group/balance");
     TCase *tc = tcase_create("balance");
     tcase_set_timeout(tc, 60);
-    tcase_add_test(tc, the_smooth_order_of_nginx);
-    tcase_add_test(tc, weights_are_divided_by_their_divisor);
+    tcase_add_test(tc, the_weighted_order_matches_nginx);
+    tcase_add_test(tc, weights_are_divided_by_their_gcd);
     tcase_add_test(tc, round_robin_counts_every_gateway_once);
-    tcase_add_test(tc, the_order_is_cut_at_cap);
-    tcase_add_test(tc, only_what_is_alive_with_weight_is_handed_out);
-    tcase_add_test(tc, nothing_alive_gives_nothing);
-    tcase_add_test(tc, none_gives_the_gateway_of_the_avg);
+    tcase_add_test(tc, the_order_is_truncated_at_cap);
+    tcase_add_test(tc, only_gateways_in_rotation_are_chosen);
+    tcase_add_test(tc, an_empty_rotation_gives_no_gateway);
+    tcase_add_test(tc, method_none_prefers_the_leaders_gateway);
     tcase_add_loop_test(tc, rendezvous_follows_the_weights_within_a_point, 0,
                         (int)(sizeof(mixes) / sizeof(mixes[0])));
     tcase_add_test(tc, the_loss_of_a_gateway_moves_only_its_clients);

@@ -11,7 +11,7 @@ static struct glbp_gateway gateways[] = {
     {.node = "d", .weight = 0, .state = GLBP_GATEWAY_ACTIVE},
 };
 
-START_TEST(a_gateway_that_serves_gets_its_own_weight)
+START_TEST(active_and_suspect_gateways_get_their_weight)
 {
     const struct glbp_table table = {.gateways = gateways, .n = 5};
     static const uint32_t weights[] = {70, 30, 0, 0, 0};
@@ -21,7 +21,7 @@ START_TEST(a_gateway_that_serves_gets_its_own_weight)
 }
 END_TEST
 
-START_TEST(one_that_drains_serves_while_nobody_else_does)
+START_TEST(a_draining_gateway_gets_its_weight_in_a_degraded_pool)
 {
     const struct glbp_table table = {
         .gateways = gateways + 2, .n = 2, .head.flags = GLBP_HEAD_DEGRADED};
@@ -31,7 +31,7 @@ START_TEST(one_that_drains_serves_while_nobody_else_does)
 }
 END_TEST
 
-START_TEST(all_but_those_that_are_down_are_alive)
+START_TEST(every_state_except_down_is_alive)
 {
     for (size_t i = 0; i < 5; i++)
         ck_assert(glbp_pool_alive(&gateways[i]) == (i != 3));
@@ -55,9 +55,9 @@ Suite *pool_suite(void)
 {
     Suite *suite = suite_create("group/pool");
     TCase *tc = tcase_create("pool");
-    tcase_add_test(tc, a_gateway_that_serves_gets_its_own_weight);
-    tcase_add_test(tc, one_that_drains_serves_while_nobody_else_does);
-    tcase_add_test(tc, all_but_those_that_are_down_are_alive);
+    tcase_add_test(tc, active_and_suspect_gateways_get_their_weight);
+    tcase_add_test(tc, a_draining_gateway_gets_its_weight_in_a_degraded_pool);
+    tcase_add_test(tc, every_state_except_down_is_alive);
     tcase_add_test(tc, finds_gateways_by_name);
     suite_add_tcase(suite, tc);
     return suite;

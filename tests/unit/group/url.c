@@ -5,7 +5,7 @@
 
 static const struct {
     const char *url;
-    bool fine;
+    bool allowed;
 } forms[] = {
     {"http://a", true},
     {"https://bff-1.example.com", true},
@@ -57,17 +57,18 @@ static const struct {
     {"http://fd00::1", false},
 };
 
-START_TEST(form)
+START_TEST(malformed_urls_are_rejected)
 {
     struct glbp_group_config config = {.url_allow_n = 0};
     for (size_t i = 0; i < sizeof(forms) / sizeof(forms[0]); i++)
-        ck_assert_msg(glbp_url_allowed(&config, forms[i].url) == forms[i].fine, "%s", forms[i].url);
+        ck_assert_msg(glbp_url_allowed(&config, forms[i].url) == forms[i].allowed, "%s",
+                      forms[i].url);
 }
 END_TEST
 
 static const struct {
     const char *rule, *url;
-    bool fine;
+    bool allowed;
 } rules[] = {
     {"https://*.example.com", "https://bff-1.example.com", true},
     {"https://*.example.com", "https://a.b.example.com/x", true},
@@ -110,18 +111,18 @@ static const struct {
     {"http://a:*0", "http://a:80", false},
 };
 
-START_TEST(one_rule)
+START_TEST(a_pattern_matches_scheme_host_and_port)
 {
     struct glbp_group_config config = {.url_allow_n = 1};
     for (size_t i = 0; i < sizeof(rules) / sizeof(rules[0]); i++) {
         strcpy(config.url_allow[0].pattern, rules[i].rule);
-        ck_assert_msg(glbp_url_allowed(&config, rules[i].url) == rules[i].fine, "rule %s, url %s",
-                      rules[i].rule, rules[i].url);
+        ck_assert_msg(glbp_url_allowed(&config, rules[i].url) == rules[i].allowed,
+                      "rule %s, url %s", rules[i].rule, rules[i].url);
     }
 }
 END_TEST
 
-START_TEST(any_of_several_rules)
+START_TEST(one_matching_pattern_is_enough)
 {
     struct glbp_group_config config = {.url_allow_n = 2};
     strcpy(config.url_allow[0].pattern, "https://*.example.com");
@@ -133,7 +134,7 @@ START_TEST(any_of_several_rules)
 END_TEST
 
 /* The worst case for backtracking: the longest host against a pattern with 123 stars. */
-START_TEST(stars_cost_no_time)
+START_TEST(many_stars_cause_no_exponential_backtracking)
 {
     struct glbp_group_config config = {.url_allow_n = 1};
     char url[GLBP_URL_SIZE] = "http://";
@@ -154,10 +155,10 @@ Suite *url_suite(void)
     Suite *suite = suite_create("group/url");
     TCase *tc = tcase_create("url");
     tcase_set_timeout(tc, 60);
-    tcase_add_test(tc, form);
-    tcase_add_test(tc, one_rule);
-    tcase_add_test(tc, any_of_several_rules);
-    tcase_add_test(tc, stars_cost_no_time);
+    tcase_add_test(tc, malformed_urls_are_rejected);
+    tcase_add_test(tc, a_pattern_matches_scheme_host_and_port);
+    tcase_add_test(tc, one_matching_pattern_is_enough);
+    tcase_add_test(tc, many_stars_cause_no_exponential_backtracking);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -67,7 +67,7 @@ static void free_mem(void)
     free(mem);
 }
 
-START_TEST(a_chain_is_whole_or_none)
+START_TEST(a_libcrypto_failure_creates_no_partial_chain)
 {
     struct glbp_keychain *chain = NULL;
     for (failing = 1; failing <= 7; failing++) { /* one fetch, then new and init per key */
@@ -82,7 +82,7 @@ START_TEST(a_chain_is_whole_or_none)
 }
 END_TEST
 
-START_TEST(what_cannot_be_signed_is_not_sent_and_what_cannot_be_checked_is_refused)
+START_TEST(a_libcrypto_failure_fails_both_signing_and_verification)
 {
     uint8_t datagram[GLBP_HEADER_LEN + 8] = {0}, sealed[sizeof(datagram)];
     struct glbp_keychain *chain = NULL;
@@ -113,8 +113,8 @@ Suite *crypto_suite(void)
     Suite *suite = suite_create("crypto");
     TCase *tcase = tcase_create("crypto");
     tcase_add_checked_fixture(tcase, fill_keys, free_mem);
-    tcase_add_test(tcase, a_chain_is_whole_or_none);
-    tcase_add_test(tcase, what_cannot_be_signed_is_not_sent_and_what_cannot_be_checked_is_refused);
+    tcase_add_test(tcase, a_libcrypto_failure_creates_no_partial_chain);
+    tcase_add_test(tcase, a_libcrypto_failure_fails_both_signing_and_verification);
     suite_add_tcase(suite, tcase);
     return suite;
 }

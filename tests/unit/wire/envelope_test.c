@@ -71,7 +71,7 @@ static enum glbp_reject open_it(struct glbp_keychain *chain, uint64_t wall_ms)
     return open_part(chain, wall_ms, LEN, &is_signed);
 }
 
-START_TEST(what_is_sealed_is_opened)
+START_TEST(a_signed_datagram_is_accepted)
 {
     struct glbp_key key = key_of(0x01020304);
     struct glbp_keychain *chain = chain_of("shop", GLBP_AUTH_ENFORCE, &key, 1);
@@ -122,7 +122,7 @@ START_TEST(an_unsigned_header_is_zero)
 }
 END_TEST
 
-START_TEST(every_flipped_bit_is_refused)
+START_TEST(every_flipped_bit_is_rejected)
 {
     struct glbp_key key = key_of(1);
     struct glbp_keychain *chain = chain_of("shop", GLBP_AUTH_ENFORCE, &key, 1);
@@ -143,7 +143,7 @@ START_TEST(every_flipped_bit_is_refused)
 }
 END_TEST
 
-START_TEST(every_truncation_is_refused)
+START_TEST(every_truncation_is_rejected)
 {
     struct glbp_key key = key_of(1);
     struct glbp_keychain *chain = chain_of("shop", GLBP_AUTH_ENFORCE, &key, 1);
@@ -156,7 +156,7 @@ START_TEST(every_truncation_is_refused)
 }
 END_TEST
 
-START_TEST(a_datagram_has_a_greatest_length)
+START_TEST(an_oversized_datagram_is_rejected)
 {
     static uint8_t longer[GLBP_DATAGRAM_MAX + 1];
     struct glbp_keychain *chain = chain_of("", GLBP_AUTH_ENFORCE, NULL, 0);
@@ -194,7 +194,7 @@ START_TEST(the_cheapest_check_comes_first)
 }
 END_TEST
 
-START_TEST(another_key_or_label_does_not_open)
+START_TEST(a_different_key_or_cluster_name_is_rejected)
 {
     struct glbp_key key = key_of(1), other = key_of(1);
     struct glbp_keychain *chain = chain_of("shop", GLBP_AUTH_ENFORCE, &key, 1), *another;
@@ -220,7 +220,7 @@ START_TEST(another_key_or_label_does_not_open)
 }
 END_TEST
 
-START_TEST(modes_differ_in_what_is_unsigned)
+START_TEST(only_permissive_mode_allows_unsigned_datagrams)
 {
     static const struct {
         enum glbp_auth_mode mode;
@@ -260,7 +260,7 @@ START_TEST(modes_differ_in_what_is_unsigned)
 END_TEST
 
 /* Rule T10. */
-START_TEST(the_newest_key_that_all_have_signs)
+START_TEST(the_newest_common_key_signs)
 {
     static const struct {
         uint32_t newest, id;
@@ -333,7 +333,7 @@ static void check_moments(const struct glbp_key *keys, size_t n, const struct mo
     drop(chain);
 }
 
-START_TEST(a_key_is_valid_from_until)
+START_TEST(a_window_includes_its_start_and_excludes_its_end)
 {
     const struct glbp_key keys[] = {windowed(1, 0, 100, 0, 80), windowed(2, 0, 0, 80, 0)};
     static const struct moment moments[] = {
@@ -364,7 +364,7 @@ START_TEST(a_rotation_has_no_gap)
 }
 END_TEST
 
-START_TEST(the_key_that_was_valid_last_goes_on_being_used)
+START_TEST(the_last_valid_key_stays_in_use)
 {
     const struct glbp_key keys[] = {windowed(1, 0, 50, 0, 40), windowed(2, 0, 90, 0, 80),
                                     windowed(3, 200, 0, 200, 0)};
@@ -379,7 +379,7 @@ START_TEST(the_key_that_was_valid_last_goes_on_being_used)
 }
 END_TEST
 
-START_TEST(what_is_sent_for_want_of_a_key_is_accepted)
+START_TEST(the_fallback_signing_key_is_accepted)
 {
     /* From 40 to 60 s, no key is in its send window. Key 1 keeps signing, so it must still be
      * accepted, even though key 2 is in its accept window. */
@@ -398,7 +398,7 @@ START_TEST(what_is_sent_for_want_of_a_key_is_accepted)
 }
 END_TEST
 
-START_TEST(a_chain_refuses_what_makes_none)
+START_TEST(invalid_keys_and_cluster_names_are_rejected)
 {
     struct glbp_keychain *chain = NULL;
     void *mem = malloc(glbp_keychain_size());
@@ -429,7 +429,7 @@ START_TEST(a_chain_refuses_what_makes_none)
 }
 END_TEST
 
-START_TEST(no_byte_of_a_key_stays_in_the_chain)
+START_TEST(the_chain_holds_no_copy_of_a_secret)
 {
     struct glbp_key key = key_of(9);
     struct glbp_keychain *chain = chain_of("shop", GLBP_AUTH_ENFORCE, &key, 1);
@@ -445,22 +445,22 @@ Suite *envelope_suite(void)
     Suite *suite = suite_create("envelope");
     TCase *tcase = tcase_create("envelope");
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, what_is_sealed_is_opened);
+    tcase_add_test(tcase, a_signed_datagram_is_accepted);
     tcase_add_test(tcase, the_mac_is_hmac_sha_256);
     tcase_add_test(tcase, an_unsigned_header_is_zero);
-    tcase_add_test(tcase, every_flipped_bit_is_refused);
-    tcase_add_test(tcase, every_truncation_is_refused);
-    tcase_add_test(tcase, a_datagram_has_a_greatest_length);
+    tcase_add_test(tcase, every_flipped_bit_is_rejected);
+    tcase_add_test(tcase, every_truncation_is_rejected);
+    tcase_add_test(tcase, an_oversized_datagram_is_rejected);
     tcase_add_test(tcase, the_cheapest_check_comes_first);
-    tcase_add_test(tcase, another_key_or_label_does_not_open);
-    tcase_add_test(tcase, modes_differ_in_what_is_unsigned);
-    tcase_add_test(tcase, the_newest_key_that_all_have_signs);
-    tcase_add_test(tcase, a_key_is_valid_from_until);
+    tcase_add_test(tcase, a_different_key_or_cluster_name_is_rejected);
+    tcase_add_test(tcase, only_permissive_mode_allows_unsigned_datagrams);
+    tcase_add_test(tcase, the_newest_common_key_signs);
+    tcase_add_test(tcase, a_window_includes_its_start_and_excludes_its_end);
     tcase_add_test(tcase, a_rotation_has_no_gap);
-    tcase_add_test(tcase, the_key_that_was_valid_last_goes_on_being_used);
-    tcase_add_test(tcase, what_is_sent_for_want_of_a_key_is_accepted);
-    tcase_add_test(tcase, a_chain_refuses_what_makes_none);
-    tcase_add_test(tcase, no_byte_of_a_key_stays_in_the_chain);
+    tcase_add_test(tcase, the_last_valid_key_stays_in_use);
+    tcase_add_test(tcase, the_fallback_signing_key_is_accepted);
+    tcase_add_test(tcase, invalid_keys_and_cluster_names_are_rejected);
+    tcase_add_test(tcase, the_chain_holds_no_copy_of_a_secret);
     suite_add_tcase(suite, tcase);
     return suite;
 }

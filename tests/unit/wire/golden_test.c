@@ -118,7 +118,7 @@ static void fill_echo(void)
                                   .held = UINT64_C(1796000000000)};
 }
 
-static void fill_resign(void)
+static void fill_goodbye(void)
 {
     fill_common(GLBP_GOODBYE, "bff-1");
     msg.report.flags = GLBP_FLAG_LEAVES;
@@ -200,8 +200,8 @@ static void fill_seek(void)
 
 static const struct golden {
     const char *name, *title;
-    void (*fill)(void); /* sets msg and, for a slice, table */
-    const char *behind; /* unknown keys to append, as text for packet_parse() */
+    void (*fill)(void);   /* sets msg and, for a slice, table */
+    const char *appended; /* unknown keys to append, as text for packet_parse() */
     bool is_signed;
 } goldens[] = {
     {"hello-minimal", "the first hello of a node in Listen", fill_minimal, "", false},
@@ -213,7 +213,7 @@ static const struct golden {
     {"unknown-keys", "a hello of a later version: two keys more", fill_minimal,
      "64 a3 'new' | 65 92 07 91 c0", false},
     {"slice", "a table of two gateways", fill_slice, "", false},
-    {"resign", "the last word of a process whose gateway ends with it", fill_resign, "", false},
+    {"resign", "the last word of a process whose gateway ends with it", fill_goodbye, "", false},
     {"relay", "a hello on its way to an AVG that does not hear its sender", fill_relay, "", false},
     {"hello-advice", "a hello with a cluster tag, a check, a panic weight and an eviction",
      fill_advice, "", false},
@@ -234,7 +234,7 @@ static struct glbp_keychain *chain_of(bool is_signed)
 }
 
 /* Packs msg (and table) and seals it. Returns the datagram's length. */
-static size_t pack(bool is_signed, const char *behind, uint8_t datagram[GLBP_DATAGRAM_MAX])
+static size_t pack(bool is_signed, const char *appended, uint8_t datagram[GLBP_DATAGRAM_MAX])
 {
     uint8_t *payload = datagram + GLBP_HEADER_LEN;
     struct glbp_keychain *chain = chain_of(is_signed);
@@ -249,7 +249,7 @@ static size_t pack(bool is_signed, const char *behind, uint8_t datagram[GLBP_DAT
         packed = glbp_message_pack(&msg, payload, GLBP_PAYLOAD_MAX);
     require(packed > 0);
     size_t len = (size_t)packed;
-    len += packet_parse(behind, payload + len, GLBP_PAYLOAD_MAX - len, &more);
+    len += packet_parse(appended, payload + len, GLBP_PAYLOAD_MAX - len, &more);
     if (more > 0) {
         require(payload[0] == 0xde); /* a map of more than 15 pairs */
         payload[2] = (uint8_t)(payload[2] + more);
@@ -279,13 +279,13 @@ static void print_seen(FILE *out, const char *name, const struct glbp_seen *seen
 
 static void print_hello(FILE *out)
 {
-    const struct glbp_report *said = &msg.report;
+    const struct glbp_report *report = &msg.report;
     const struct glbp_claim_ref *follows = &msg.follows;
     fprintf(out, "state %s\npriority %u\nhello_ms %u\nhold_ms %u\nflags 0x%02x\n",
-            glbp_state_name(said->state), said->priority, said->hello_ms, said->hold_ms,
-            said->flags);
-    fprintf(out, "url %s\nweight %u of %u\nlatency_us %u\n", said->url, said->weight,
-            said->weight_max, said->latency_us);
+            glbp_state_name(report->state), report->priority, report->hello_ms, report->hold_ms,
+            report->flags);
+    fprintf(out, "url %s\nweight %u of %u\nlatency_us %u\n", report->url, report->weight,
+            report->weight_max, report->latency_us);
     print_seen(out, "heard", msg.heard, msg.heard_n);
     for (size_t i = 0; i < msg.ask_n; i++)
         fprintf(out, "ask %016llx\n", (unsigned long long)msg.ask[i]);
@@ -298,9 +298,9 @@ static void print_hello(FILE *out)
     if (msg.echo.present)
         fprintf(out, "echo %s refused %llu held %llu\n", msg.echo.node,
                 (unsigned long long)msg.echo.refused, (unsigned long long)msg.echo.held);
-    fprintf(out, "agent_url \"%s\" labels \"%s\"\n", said->agent_url, said->labels);
-    fprintf(out, "version \"%s\" key %u fingerprint %u\n", said->version, said->key,
-            said->fingerprint);
+    fprintf(out, "agent_url \"%s\" labels \"%s\"\n", report->agent_url, report->labels);
+    fprintf(out, "version \"%s\" key %u fingerprint %u\n", report->version, report->key,
+            report->fingerprint);
 }
 
 /* Also puts the gateways into the table, for packing them again. */
@@ -398,7 +398,7 @@ int golden_rewrite(void)
     for (size_t i = 0; i < ROWS(goldens); i++) {
         FILE *file = open_golden(&goldens[i], "w");
         goldens[i].fill();
-        size_t len = pack(goldens[i].is_signed, goldens[i].behind, datagram);
+        size_t len = pack(goldens[i].is_signed, goldens[i].appended, datagram);
         char *text = describe(&goldens[i], datagram, len);
         if (file == NULL || fputs(text, file) == EOF)
             result = 1;
@@ -410,7 +410,7 @@ int golden_rewrite(void)
 }
 
 /* The file's bytes must decode as the file states, and equal what the encoder produces now. */
-START_TEST(a_golden_file_holds)
+START_TEST(the_golden_file_matches)
 {
     const struct golden *golden = &goldens[_i];
     static char text[1 << 15];
@@ -430,7 +430,7 @@ START_TEST(a_golden_file_holds)
     free(described);
     golden->fill();
     uint8_t today[GLBP_DATAGRAM_MAX];
-    ck_assert_uint_eq(pack(golden->is_signed, golden->behind, today), len);
+    ck_assert_uint_eq(pack(golden->is_signed, golden->appended, today), len);
     ck_assert_mem_eq(today, datagram, len);
 }
 END_TEST
@@ -439,7 +439,7 @@ Suite *golden_suite(void)
 {
     Suite *suite = suite_create("golden");
     TCase *tcase = tcase_create("golden");
-    tcase_add_loop_test(tcase, a_golden_file_holds, 0, (int)ROWS(goldens));
+    tcase_add_loop_test(tcase, the_golden_file_matches, 0, (int)ROWS(goldens));
     suite_add_tcase(suite, tcase);
     return suite;
 }

@@ -18,7 +18,7 @@ int main(int argc, char **argv)
     SRunner *runner = srunner_create(types_suite());
     srunner_add_suite(runner, mp_suite());
     srunner_add_suite(runner, message_suite());
-    srunner_add_suite(runner, refuse_suite());
+    srunner_add_suite(runner, reject_suite());
     srunner_add_suite(runner, slice_suite());
     srunner_add_suite(runner, table_suite());
     srunner_add_suite(runner, table_v1_suite());

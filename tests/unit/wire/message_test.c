@@ -45,7 +45,7 @@ START_TEST(a_hello_is_read)
 }
 END_TEST
 
-START_TEST(what_a_hello_says_of_others_is_read)
+START_TEST(a_hellos_lists_claim_and_echo_are_read)
 {
     assert_reason(read_changed(packet_hello, PACKET_AS_IS, ""), GLBP_ACCEPTED, "hello");
     ck_assert_uint_eq(msg.heard_n, 2);
@@ -101,9 +101,9 @@ START_TEST(a_url_has_visible_bytes_only)
 }
 END_TEST
 
-START_TEST(a_resign_is_read)
+START_TEST(a_goodbye_is_read)
 {
-    assert_reason(read_changed(packet_resign, PACKET_AS_IS, ""), GLBP_ACCEPTED, "resign");
+    assert_reason(read_changed(packet_goodbye, PACKET_AS_IS, ""), GLBP_ACCEPTED, "resign");
     ck_assert_int_eq(msg.kind, GLBP_GOODBYE);
     ck_assert_uint_eq(msg.group, 10);
     ck_assert_str_eq(msg.node, "bff-1");
@@ -111,7 +111,7 @@ START_TEST(a_resign_is_read)
     ck_assert_uint_eq(msg.seq, 6);
     ck_assert_uint_eq(msg.id, glbp_node_id("bff-1", 5));
     ck_assert_uint_eq(msg.report.flags, 0);
-    assert_reason(read_changed(packet_resign, 11, "0b cc 80"), GLBP_ACCEPTED, "with flags");
+    assert_reason(read_changed(packet_goodbye, 11, "0b cc 80"), GLBP_ACCEPTED, "with flags");
     ck_assert_uint_eq(msg.report.flags, GLBP_FLAG_LEAVES);
 }
 END_TEST
@@ -128,7 +128,7 @@ START_TEST(a_relay_is_read)
 END_TEST
 
 /* Decoding must clear whatever the struct held before. */
-START_TEST(what_is_absent_is_zero)
+START_TEST(absent_fields_are_zero)
 {
     static const unsigned optional[] = {16, 17, 19, 21, 22, 23};
     for (size_t i = 0; i < ROWS(optional); i++) {
@@ -143,7 +143,7 @@ START_TEST(what_is_absent_is_zero)
         require(msg.total == 0 && msg.entries.n == 0 && msg.report.addr.scope == 0);
     }
     memset(&msg, 0xff, sizeof(msg));
-    assert_reason(read_changed(packet_resign, PACKET_AS_IS, ""), GLBP_ACCEPTED, "resign");
+    assert_reason(read_changed(packet_goodbye, PACKET_AS_IS, ""), GLBP_ACCEPTED, "resign");
     require(!msg.follows.present && !msg.echo.present);
     require(msg.report.state == GLBP_DISABLED && msg.report.priority == 0 &&
             msg.report.url[0] == '\0');
@@ -153,7 +153,7 @@ START_TEST(what_is_absent_is_zero)
 }
 END_TEST
 
-START_TEST(the_stamp_of_no_table_has_one_form)
+START_TEST(a_stamp_with_term_zero_is_normalised)
 {
     assert_reason(read_changed(packet_hello, 13, "0d 93 00 a1 'a' 07"), GLBP_ACCEPTED, "term 0");
     require(msg.report.stamp.term == 0 && msg.report.stamp.avg[0] == '\0' &&
@@ -174,7 +174,7 @@ START_TEST(a_datagram_full_of_the_shortest_items_fits)
         {19, "13 dc 00 00", "00", 1},
     };
     for (size_t i = 0; i < ROWS(rows); i++) {
-        size_t len = packet_build(packet_resign, 100, rows[i].head, buf, sizeof(buf)), n = 0;
+        size_t len = packet_build(packet_goodbye, 100, rows[i].head, buf, sizeof(buf)), n = 0;
         buf[4] = GLBP_HELLO; /* lacks required keys, but is decoded to the end first */
         while (len + rows[i].item_len <= GLBP_PAYLOAD_MAX) {
             len += packet_parse(rows[i].item, buf + len, sizeof(buf) - len, NULL);
@@ -272,7 +272,7 @@ static bool messages_equal(const struct glbp_message *a, const struct glbp_messa
            (a->relayed_len == 0 || memcmp(a->relayed, b->relayed, a->relayed_len) == 0);
 }
 
-START_TEST(what_is_packed_is_read_again)
+START_TEST(random_messages_survive_a_round_trip)
 {
     static struct glbp_message sent;
     uint64_t state = 5;
@@ -288,7 +288,7 @@ START_TEST(what_is_packed_is_read_again)
 END_TEST
 
 /* proto/group/hello.c budgets a hello with these constants. */
-START_TEST(the_largest_items_are_as_large_as_said)
+START_TEST(the_maximum_item_sizes_are_exact)
 {
     static struct glbp_message sent;
     memset(&sent, 0, sizeof(sent));
@@ -349,7 +349,7 @@ START_TEST(a_relay_holds_the_largest_hello)
 }
 END_TEST
 
-START_TEST(packing_ends_where_the_buffer_ends)
+START_TEST(packing_never_overflows_the_buffer)
 {
     static struct glbp_message sent;
     uint64_t state = 6;
@@ -370,7 +370,7 @@ START_TEST(packing_ends_where_the_buffer_ends)
 }
 END_TEST
 
-START_TEST(no_part_of_a_packet_is_taken_for_it)
+START_TEST(every_truncated_payload_is_rejected)
 {
     static struct glbp_message sent;
     uint64_t state = 7;
@@ -385,7 +385,7 @@ START_TEST(no_part_of_a_packet_is_taken_for_it)
 END_TEST
 
 /* AddressSanitizer must report nothing, and whatever is accepted must encode again. */
-START_TEST(damaged_packets_do_no_harm)
+START_TEST(corrupted_payloads_are_handled_safely)
 {
     static struct glbp_message sent;
     static uint8_t again[4 * GLBP_DATAGRAM_MAX];
@@ -418,21 +418,21 @@ Suite *message_suite(void)
     TCase *tcase = tcase_create("message");
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, a_hello_is_read);
-    tcase_add_test(tcase, what_a_hello_says_of_others_is_read);
+    tcase_add_test(tcase, a_hellos_lists_claim_and_echo_are_read);
     tcase_add_test(tcase, a_url_has_visible_bytes_only);
-    tcase_add_test(tcase, a_resign_is_read);
+    tcase_add_test(tcase, a_goodbye_is_read);
     tcase_add_test(tcase, a_relay_is_read);
-    tcase_add_test(tcase, what_is_absent_is_zero);
-    tcase_add_test(tcase, the_stamp_of_no_table_has_one_form);
+    tcase_add_test(tcase, absent_fields_are_zero);
+    tcase_add_test(tcase, a_stamp_with_term_zero_is_normalised);
     tcase_add_test(tcase, a_datagram_full_of_the_shortest_items_fits);
     tcase_add_test(tcase, peek_reads_kind_and_group_only);
-    tcase_add_test(tcase, what_is_packed_is_read_again);
-    tcase_add_test(tcase, the_largest_items_are_as_large_as_said);
+    tcase_add_test(tcase, random_messages_survive_a_round_trip);
+    tcase_add_test(tcase, the_maximum_item_sizes_are_exact);
     tcase_add_test(tcase, a_payload_holds_the_largest_hello);
     tcase_add_test(tcase, a_relay_holds_the_largest_hello);
-    tcase_add_test(tcase, packing_ends_where_the_buffer_ends);
-    tcase_add_test(tcase, no_part_of_a_packet_is_taken_for_it);
-    tcase_add_test(tcase, damaged_packets_do_no_harm);
+    tcase_add_test(tcase, packing_never_overflows_the_buffer);
+    tcase_add_test(tcase, every_truncated_payload_is_rejected);
+    tcase_add_test(tcase, corrupted_payloads_are_handled_safely);
     suite_add_tcase(suite, tcase);
     return suite;
 }

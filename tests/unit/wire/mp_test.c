@@ -63,7 +63,7 @@ static const struct {
     {"81 01 01", 0, GLBP_REJECT_TYPE},
 };
 
-START_TEST(an_integer_has_many_encodings)
+START_TEST(every_integer_encoding_is_read)
 {
     for (size_t i = 0; i < ROWS(integers); i++) {
         const char *text = integers[i].text;
@@ -76,7 +76,7 @@ START_TEST(an_integer_has_many_encodings)
 }
 END_TEST
 
-START_TEST(an_integer_has_bounds)
+START_TEST(an_integer_out_of_range_is_rejected)
 {
     static const struct {
         uint64_t value;
@@ -123,7 +123,7 @@ static const struct {
     {"", 0, GLBP_REJECT_TRUNCATED},
 };
 
-START_TEST(a_string_has_four_encodings)
+START_TEST(every_string_encoding_is_read)
 {
     for (size_t i = 0; i < ROWS(strings); i++) {
         const char *text = strings[i].text, *str = NULL;
@@ -161,7 +161,7 @@ static const struct {
     {"c0", 0, GLBP_REJECT_TYPE},
 };
 
-START_TEST(an_array_claims_no_more_than_remains)
+START_TEST(an_array_count_must_fit_the_remaining_bytes)
 {
     for (size_t i = 0; i < ROWS(arrays); i++) {
         const char *text = arrays[i].text;
@@ -173,7 +173,7 @@ START_TEST(an_array_claims_no_more_than_remains)
 }
 END_TEST
 
-START_TEST(an_array_too_short_is_of_the_wrong_type)
+START_TEST(a_short_array_is_a_type_error)
 {
     struct glbp_mp mp = reader("92 01 02");
     ck_assert_uint_eq(glbp_mp_array(&mp, 3), 0);
@@ -197,7 +197,7 @@ static const struct {
     {"90", 0, GLBP_REJECT_TYPE},
 };
 
-START_TEST(a_map_claims_no_more_than_remains)
+START_TEST(a_map_count_must_fit_the_remaining_bytes)
 {
     for (size_t i = 0; i < ROWS(maps); i++) {
         const char *text = maps[i].text;
@@ -209,7 +209,7 @@ START_TEST(a_map_claims_no_more_than_remains)
 }
 END_TEST
 
-START_TEST(the_first_fault_sticks)
+START_TEST(the_first_error_is_kept)
 {
     struct glbp_mp mp = reader("c0 05 a1 'x' 91 01");
     ck_assert_uint_eq(glbp_mp_uint(&mp, 0, 9), 0);
@@ -274,7 +274,7 @@ static const struct {
 };
 
 /* Every truncation of the value is rejected. */
-static void try_parts(const char *text, size_t len)
+static void check_truncations(const char *text, size_t len)
 {
     for (size_t part = 0; part < len; part++) {
         uint8_t *exact = malloc(part + 1);
@@ -301,7 +301,7 @@ START_TEST(any_value_is_skipped_whole)
         if (mp.error != GLBP_ACCEPTED)
             continue;
         require_of(text, mp.depth == 0 && glbp_mp_uint(&mp, 0, 255) == 0x2a);
-        try_parts(text, len);
+        check_truncations(text, len);
     }
 }
 END_TEST
@@ -353,7 +353,7 @@ static size_t random_value(uint64_t *state, uint8_t *buf, size_t cap)
 }
 
 /* True if the input may have a 16- or 32-bit count, for which msgpack-c would allocate too much. */
-static bool claims_much(const uint8_t *buf, size_t len)
+static bool may_have_large_count(const uint8_t *buf, size_t len)
 {
     for (size_t i = 0; i < len; i++)
         if (buf[i] >= 0xdc && buf[i] <= 0xdf)
@@ -378,7 +378,7 @@ START_TEST(skipping_agrees_with_msgpack_c)
         glbp_mp_init(&mp, exact, len, 0);
         glbp_mp_skip(&mp);
         bool ours = mp.error == GLBP_ACCEPTED;
-        if (claims_much(exact, len)) {
+        if (may_have_large_count(exact, len)) {
             free(exact);
             continue;
         }
@@ -402,7 +402,7 @@ START_TEST(skipping_agrees_with_msgpack_c)
 }
 END_TEST
 
-START_TEST(a_sink_never_closes_up_behind_what_did_not_fit)
+START_TEST(a_sink_rejects_all_writes_after_an_overflow)
 {
     uint8_t buf[4] = {0};
     struct glbp_sink sink;
@@ -421,16 +421,16 @@ Suite *mp_suite(void)
     Suite *suite = suite_create("mp");
     TCase *tcase = tcase_create("mp");
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, an_integer_has_many_encodings);
-    tcase_add_test(tcase, an_integer_has_bounds);
-    tcase_add_test(tcase, a_string_has_four_encodings);
-    tcase_add_test(tcase, an_array_claims_no_more_than_remains);
-    tcase_add_test(tcase, an_array_too_short_is_of_the_wrong_type);
-    tcase_add_test(tcase, a_map_claims_no_more_than_remains);
-    tcase_add_test(tcase, the_first_fault_sticks);
+    tcase_add_test(tcase, every_integer_encoding_is_read);
+    tcase_add_test(tcase, an_integer_out_of_range_is_rejected);
+    tcase_add_test(tcase, every_string_encoding_is_read);
+    tcase_add_test(tcase, an_array_count_must_fit_the_remaining_bytes);
+    tcase_add_test(tcase, a_short_array_is_a_type_error);
+    tcase_add_test(tcase, a_map_count_must_fit_the_remaining_bytes);
+    tcase_add_test(tcase, the_first_error_is_kept);
     tcase_add_test(tcase, any_value_is_skipped_whole);
     tcase_add_test(tcase, skipping_agrees_with_msgpack_c);
-    tcase_add_test(tcase, a_sink_never_closes_up_behind_what_did_not_fit);
+    tcase_add_test(tcase, a_sink_rejects_all_writes_after_an_overflow);
     suite_add_tcase(suite, tcase);
     return suite;
 }

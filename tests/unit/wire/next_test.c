@@ -31,7 +31,7 @@ static void check_alike(int next_len, int plain_len,
     require(memcmp(again, plain, (size_t)plain_len) == 0);
 }
 
-START_TEST(hellos_and_resigns_say_the_same)
+START_TEST(extended_hellos_and_goodbyes_decode_unchanged)
 {
     uint64_t state = 21;
     for (int round = 0; round < ROUNDS; round++) {
@@ -44,7 +44,7 @@ START_TEST(hellos_and_resigns_say_the_same)
 }
 END_TEST
 
-START_TEST(relays_say_the_same)
+START_TEST(extended_relays_decode_unchanged)
 {
     uint64_t state = 22;
     for (int round = 0; round < ROUNDS; round++) {
@@ -55,7 +55,7 @@ START_TEST(relays_say_the_same)
 }
 END_TEST
 
-START_TEST(slices_say_the_same)
+START_TEST(extended_slices_decode_unchanged)
 {
     struct glbp_gateway gateways[GATEWAYS], gateway;
     struct glbp_table table;
@@ -81,7 +81,7 @@ START_TEST(slices_say_the_same)
 }
 END_TEST
 
-START_TEST(what_has_no_room_for_more_is_sent_as_it_is)
+START_TEST(a_full_payload_is_not_extended)
 {
     random_message(&(uint64_t){24}, GLBP_HELLO, &sent);
     int len = __real_glbp_message_pack(&sent, plain, sizeof(plain));
@@ -98,10 +98,10 @@ int main(void)
     TCase *tcase = tcase_create("next");
     SRunner *runner = srunner_create(suite);
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, hellos_and_resigns_say_the_same);
-    tcase_add_test(tcase, relays_say_the_same);
-    tcase_add_test(tcase, slices_say_the_same);
-    tcase_add_test(tcase, what_has_no_room_for_more_is_sent_as_it_is);
+    tcase_add_test(tcase, extended_hellos_and_goodbyes_decode_unchanged);
+    tcase_add_test(tcase, extended_relays_decode_unchanged);
+    tcase_add_test(tcase, extended_slices_decode_unchanged);
+    tcase_add_test(tcase, a_full_payload_is_not_extended);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);

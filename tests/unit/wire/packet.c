@@ -33,7 +33,7 @@ const struct packet_pair packet_hello[] = {
     {0, NULL},
 };
 
-const struct packet_pair packet_resign[] = {
+const struct packet_pair packet_goodbye[] = {
     {0, "00 02"}, {1, "01 0a"}, {2, "02 a5 'bff-1'"}, {3, "03 05"}, {4, "04 06"}, {0, NULL},
 };
 

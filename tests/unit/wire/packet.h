@@ -22,7 +22,7 @@ struct packet_pair {
 };
 
 /* A leader's hello with the optional keys 16 to 23, a minimal goodbye, and a minimal relay. */
-extern const struct packet_pair packet_hello[], packet_resign[], packet_relay[];
+extern const struct packet_pair packet_hello[], packet_goodbye[], packet_relay[];
 
 /* Builds a payload from `pairs`, which end with a NULL text, and returns its length. The pair with
  * key `change` is replaced by `instead`, which may be "". If there is none, `instead` is
@@ -77,7 +77,7 @@ bool head_equal(const struct glbp_head *a, const struct glbp_head *b);
 Suite *types_suite(void);
 Suite *mp_suite(void);
 Suite *message_suite(void);
-Suite *refuse_suite(void);
+Suite *reject_suite(void);
 Suite *slice_suite(void);
 Suite *table_suite(void);
 Suite *table_v1_suite(void);

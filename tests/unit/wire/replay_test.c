@@ -15,7 +15,7 @@ static bool take(struct glbp_window *window, uint64_t seq)
     return true;
 }
 
-START_TEST(the_first_may_be_anything)
+START_TEST(an_empty_window_accepts_any_seq)
 {
     static const uint64_t firsts[] = {0, 1, LAST, LAST + 1, GLBP_UINT53_MAX, UINT64_MAX};
     for (size_t i = 0; i < sizeof(firsts) / sizeof(*firsts); i++) {
@@ -27,7 +27,7 @@ START_TEST(the_first_may_be_anything)
 }
 END_TEST
 
-START_TEST(what_is_late_is_taken_once_within_the_window)
+START_TEST(a_late_seq_within_the_window_is_accepted_once)
 {
     struct glbp_window window = {0, 0};
     require(take(&window, 1000));
@@ -41,7 +41,7 @@ START_TEST(what_is_late_is_taken_once_within_the_window)
 }
 END_TEST
 
-START_TEST(a_step_ahead_moves_what_was_taken)
+START_TEST(advancing_the_window_remembers_accepted_seqs)
 {
     /* However far the window moves, seq 1000 must not be accepted again. */
     for (uint64_t ahead = 1; ahead < 130; ahead++) {
@@ -55,7 +55,7 @@ START_TEST(a_step_ahead_moves_what_was_taken)
 }
 END_TEST
 
-START_TEST(a_window_at_zero_has_nothing_below)
+START_TEST(the_window_does_not_wrap_around_at_zero)
 {
     struct glbp_window window = {0, 0};
     require(take(&window, 5));
@@ -91,10 +91,10 @@ Suite *replay_suite(void)
 {
     Suite *suite = suite_create("replay");
     TCase *tcase = tcase_create("replay");
-    tcase_add_test(tcase, the_first_may_be_anything);
-    tcase_add_test(tcase, what_is_late_is_taken_once_within_the_window);
-    tcase_add_test(tcase, a_step_ahead_moves_what_was_taken);
-    tcase_add_test(tcase, a_window_at_zero_has_nothing_below);
+    tcase_add_test(tcase, an_empty_window_accepts_any_seq);
+    tcase_add_test(tcase, a_late_seq_within_the_window_is_accepted_once);
+    tcase_add_test(tcase, advancing_the_window_remembers_accepted_seqs);
+    tcase_add_test(tcase, the_window_does_not_wrap_around_at_zero);
     tcase_add_test(tcase, random_orders_agree_with_a_list);
     suite_add_tcase(suite, tcase);
     return suite;

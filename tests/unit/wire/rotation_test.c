@@ -44,13 +44,13 @@ static struct glbp_keychain *staged(unsigned stage)
 static enum glbp_reject from_to(struct glbp_keychain *from, uint64_t from_ms, uint32_t newest,
                                 struct glbp_keychain *to, uint64_t to_ms)
 {
-    static const uint8_t said[] = {'h', 'e', 'l', 'l', 'o'};
-    uint8_t datagram[GLBP_HEADER_LEN + sizeof(said)] = {0};
+    static const uint8_t payload[] = {'h', 'e', 'l', 'l', 'o'};
+    uint8_t datagram[GLBP_HEADER_LEN + sizeof(payload)] = {0};
     bool is_signed = false;
-    memcpy(datagram + GLBP_HEADER_LEN, said, sizeof(said));
+    memcpy(datagram + GLBP_HEADER_LEN, payload, sizeof(payload));
     uint32_t keys[GLBP_SENDERS_MAX];
     require(glbp_keychain_senders(from, from_ms, newest, false, keys) == 1);
-    require(glbp_envelope_seal(from, keys[0], datagram, sizeof(said)) == (int)sizeof(datagram));
+    require(glbp_envelope_seal(from, keys[0], datagram, sizeof(payload)) == (int)sizeof(datagram));
     return glbp_envelope_open(to, to_ms, datagram, sizeof(datagram), &is_signed);
 }
 
@@ -72,7 +72,7 @@ static void rotate(const uint8_t *const by_step[2])
         drop(nodes[k]);
 }
 
-START_TEST(every_order_of_a_rotation)
+START_TEST(rotation_works_in_every_order)
 {
     for (size_t mix = 0; mix < 6 * 6; mix++) {
         const uint8_t *const by_step[] = {orders[mix / 6], orders[mix % 6]};
@@ -83,7 +83,7 @@ END_TEST
 
 /* Rotation by time windows, with one clock 48 hours behind. It works because the accept windows
  * extend further than that beyond the send windows. */
-START_TEST(one_clock_is_two_days_behind)
+START_TEST(rotation_tolerates_a_clock_two_days_behind)
 {
     struct glbp_key keys[] = {key_of(1), key_of(2)};
     keys[0].send_until_ms = NOW_MS;
@@ -100,7 +100,7 @@ START_TEST(one_clock_is_two_days_behind)
 }
 END_TEST
 
-START_TEST(a_recording_of_the_key_before)
+START_TEST(a_replay_signed_with_a_removed_key_is_rejected)
 {
     struct glbp_keychain *old = staged(0), *present = staged(2);
     ck_assert_int_eq(from_to(old, NOW_MS, 1, present, NOW_MS), GLBP_REJECT_KEY_UNKNOWN);
@@ -113,9 +113,9 @@ Suite *rotation_suite(void)
 {
     Suite *suite = suite_create("rotation");
     TCase *tc = tcase_create("rotation");
-    tcase_add_test(tc, every_order_of_a_rotation);
-    tcase_add_test(tc, one_clock_is_two_days_behind);
-    tcase_add_test(tc, a_recording_of_the_key_before);
+    tcase_add_test(tc, rotation_works_in_every_order);
+    tcase_add_test(tc, rotation_tolerates_a_clock_two_days_behind);
+    tcase_add_test(tc, a_replay_signed_with_a_removed_key_is_rejected);
     suite_add_tcase(suite, tc);
     return suite;
 }

@@ -88,7 +88,7 @@ START_TEST(gateways_are_read_one_after_the_other)
 }
 END_TEST
 
-START_TEST(a_missing_required_key_is_refused)
+START_TEST(a_missing_required_key_is_rejected)
 {
     static const unsigned required[] = {0, 1, 2, 3, 4, 10, 12, 13, 18};
     for (size_t i = 0; i < ROWS(required); i++)
@@ -188,7 +188,7 @@ static size_t compare_slice(size_t first, size_t len)
     return at - first;
 }
 
-START_TEST(a_table_goes_out_in_slices)
+START_TEST(a_table_survives_a_round_trip_in_slices)
 {
     static struct glbp_message sent;
     uint64_t state = 11;
@@ -225,7 +225,7 @@ START_TEST(a_payload_holds_the_largest_gateway)
 }
 END_TEST
 
-START_TEST(a_slice_ends_where_the_buffer_ends)
+START_TEST(packing_a_slice_never_overflows_the_buffer)
 {
     static struct glbp_message sent;
     size_t least = 0;
@@ -250,7 +250,7 @@ START_TEST(a_slice_ends_where_the_buffer_ends)
 }
 END_TEST
 
-START_TEST(no_part_of_a_slice_is_taken_for_it)
+START_TEST(every_truncated_slice_is_rejected)
 {
     size_t len = packet_build(SLICE, PACKET_AS_IS, "", buf, sizeof(buf));
     for (size_t part = 0; part < len; part++)
@@ -258,7 +258,7 @@ START_TEST(no_part_of_a_slice_is_taken_for_it)
 }
 END_TEST
 
-START_TEST(damaged_slices_do_no_harm)
+START_TEST(corrupted_slices_are_handled_safely)
 {
     static struct glbp_message sent;
     uint64_t state = 16;
@@ -285,13 +285,13 @@ Suite *slice_suite(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, a_slice_is_read);
     tcase_add_test(tcase, gateways_are_read_one_after_the_other);
-    tcase_add_test(tcase, a_missing_required_key_is_refused);
+    tcase_add_test(tcase, a_missing_required_key_is_rejected);
     tcase_add_test(tcase, each_value_has_its_type_and_range);
-    tcase_add_test(tcase, a_table_goes_out_in_slices);
+    tcase_add_test(tcase, a_table_survives_a_round_trip_in_slices);
     tcase_add_test(tcase, a_payload_holds_the_largest_gateway);
-    tcase_add_test(tcase, a_slice_ends_where_the_buffer_ends);
-    tcase_add_test(tcase, no_part_of_a_slice_is_taken_for_it);
-    tcase_add_test(tcase, damaged_slices_do_no_harm);
+    tcase_add_test(tcase, packing_a_slice_never_overflows_the_buffer);
+    tcase_add_test(tcase, every_truncated_slice_is_rejected);
+    tcase_add_test(tcase, corrupted_slices_are_handled_safely);
     suite_add_tcase(suite, tcase);
     return suite;
 }

@@ -19,7 +19,7 @@ static int read_blob(const uint8_t *blob, size_t len, size_t cap, struct glbp_ta
     return result;
 }
 
-START_TEST(a_table_is_kept_as_a_blob)
+START_TEST(a_table_survives_a_round_trip_as_a_blob)
 {
     uint64_t state = 17;
     for (int round = 0; round < 500; round++) {
@@ -52,7 +52,7 @@ START_TEST(the_largest_table_is_within_its_bound)
 }
 END_TEST
 
-START_TEST(a_damaged_blob_is_told)
+START_TEST(truncated_and_corrupted_blobs_are_handled_safely)
 {
     static uint8_t blob[4096];
     struct glbp_table read = {.gateways = gateways_read};
@@ -94,9 +94,9 @@ Suite *table_suite(void)
     Suite *suite = suite_create("table");
     TCase *tcase = tcase_create("table");
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, a_table_is_kept_as_a_blob);
+    tcase_add_test(tcase, a_table_survives_a_round_trip_as_a_blob);
     tcase_add_test(tcase, the_largest_table_is_within_its_bound);
-    tcase_add_test(tcase, a_damaged_blob_is_told);
+    tcase_add_test(tcase, truncated_and_corrupted_blobs_are_handled_safely);
     tcase_add_test(tcase, a_blob_nests_no_deeper_than_a_slice);
     suite_add_tcase(suite, tcase);
     return suite;

@@ -51,9 +51,9 @@ static bool is_consistent(void)
     bool taken[GLBP_MEMBERS_MAX + 1] = {true};
     for (size_t i = 0; i < table.n; i++) {
         const struct glbp_gateway *gateway = &gateways[i];
-        bool eligible = (gateway->reported_flags & GLBP_FLAG_HEALTHY) != 0;
+        bool healthy = (gateway->reported_flags & GLBP_FLAG_HEALTHY) != 0;
         bool draining = (gateway->reported_flags & GLBP_FLAG_DRAINING) != 0;
-        if (taken[gateway->slot] || eligible != (gateway->state != GLBP_GATEWAY_DOWN) ||
+        if (taken[gateway->slot] || healthy != (gateway->state != GLBP_GATEWAY_DOWN) ||
             draining != (gateway->state == GLBP_GATEWAY_DRAINING))
             return false;
         taken[gateway->slot] = true;

@@ -115,7 +115,7 @@ START_TEST(an_address_is_read_and_printed)
 }
 END_TEST
 
-START_TEST(only_the_bytes_given_are_read_of_an_address)
+START_TEST(address_parsing_respects_the_given_length)
 {
     struct glbp_addr addr;
     ck_assert(glbp_addr_parse("10.0.0.123", 8, &addr));
@@ -126,7 +126,7 @@ START_TEST(only_the_bytes_given_are_read_of_an_address)
 }
 END_TEST
 
-START_TEST(node_names)
+START_TEST(node_names_are_validated)
 {
     ck_assert(glbp_node_valid("bff-1", 5));
     ck_assert(glbp_node_valid("a", 1));
@@ -145,7 +145,7 @@ START_TEST(node_names)
 }
 END_TEST
 
-START_TEST(node_ids)
+START_TEST(node_ids_match_reference_values)
 {
     /* Computed independently, from the definition of FNV-1a. */
     ck_assert_uint_eq(glbp_node_id("bff-1", 0), UINT64_C(0xe08900b1410c4619));
@@ -184,7 +184,7 @@ START_TEST(reasons_have_names)
 }
 END_TEST
 
-START_TEST(a_text_is_cut_where_its_buffer_ends)
+START_TEST(text_is_truncated_to_fit_its_buffer)
 {
     static const char whole[] = "slot 18446744073709551615 = ab-0";
     for (size_t cap = 1; cap <= sizeof(whole) + 1; cap++) {
@@ -216,12 +216,12 @@ Suite *types_suite(void)
     tcase_add_test(tcase, stamps_are_ordered_by_term_avg_version);
     tcase_add_test(tcase, addresses_are_ordered_by_their_bytes);
     tcase_add_test(tcase, an_address_is_read_and_printed);
-    tcase_add_test(tcase, only_the_bytes_given_are_read_of_an_address);
-    tcase_add_test(tcase, node_names);
-    tcase_add_test(tcase, node_ids);
+    tcase_add_test(tcase, address_parsing_respects_the_given_length);
+    tcase_add_test(tcase, node_names_are_validated);
+    tcase_add_test(tcase, node_ids_match_reference_values);
     tcase_add_test(tcase, names_of_states);
     tcase_add_test(tcase, reasons_have_names);
-    tcase_add_test(tcase, a_text_is_cut_where_its_buffer_ends);
+    tcase_add_test(tcase, text_is_truncated_to_fit_its_buffer);
     suite_add_tcase(suite, tcase);
     return suite;
 }

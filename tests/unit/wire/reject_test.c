@@ -14,14 +14,14 @@ static enum glbp_reject read_changed(const struct packet_pair *pairs, unsigned k
     return packet_read(buf, len, &msg);
 }
 
-START_TEST(a_missing_required_key_is_refused)
+START_TEST(a_missing_required_key_is_rejected)
 {
     static const unsigned required[] = {0, 1, 2, 3, 4, 6, 7, 8, 9, 10, 11, 12, 13, 14, 15};
     for (size_t i = 0; i < ROWS(required); i++) {
         require(read_changed(packet_hello, required[i], "") == GLBP_REJECT_MISSING);
         if (required[i] > 4)
             continue;
-        require(read_changed(packet_resign, required[i], "") == GLBP_REJECT_MISSING);
+        require(read_changed(packet_goodbye, required[i], "") == GLBP_REJECT_MISSING);
         require(read_changed(packet_relay, required[i], "") == GLBP_REJECT_MISSING);
     }
     assert_reason(read_changed(packet_relay, 24, ""), GLBP_REJECT_MISSING, "relay");
@@ -32,7 +32,7 @@ START_TEST(a_missing_required_key_is_refused)
 }
 END_TEST
 
-START_TEST(only_an_active_must_follow)
+START_TEST(only_a_leaders_hello_requires_a_claim)
 {
     struct packet_pair pairs[32];
     size_t n = 0;
@@ -249,17 +249,17 @@ START_TEST(each_value_has_its_type_and_range)
 }
 END_TEST
 
-START_TEST(a_resign_carries_its_flags_and_nothing_else_of_a_hello)
+START_TEST(a_goodbye_skips_all_keys_of_a_hello_except_flags)
 {
     /* Keys of other kinds are skipped, even with the wrong type. */
-    assert_reason(read_changed(packet_resign, 100, "06 a1 'x' | 0b 01 | 0d c0 | 12 01"),
+    assert_reason(read_changed(packet_goodbye, 100, "06 a1 'x' | 0b 01 | 0d c0 | 12 01"),
                   GLBP_ACCEPTED, "skipped");
     require(msg.report.state == GLBP_DISABLED && msg.report.flags == 1);
-    assert_reason(read_changed(packet_resign, 100, "0b c0"), GLBP_REJECT_TYPE, "flags");
+    assert_reason(read_changed(packet_goodbye, 100, "0b c0"), GLBP_REJECT_TYPE, "flags");
 }
 END_TEST
 
-START_TEST(a_relay_is_a_number_and_bytes)
+START_TEST(a_relay_needs_a_hop_count_and_a_string)
 {
     static const struct {
         const char *text;
@@ -307,7 +307,7 @@ START_TEST(the_payload_is_one_map_and_nothing_else)
 }
 END_TEST
 
-START_TEST(a_payload_longer_than_a_datagram_is_refused)
+START_TEST(an_oversized_payload_is_rejected)
 {
     size_t len =
         packet_parse("86 00 02 01 0a 02 a1 'a' 03 05 04 06 18 c5 04 98", buf, sizeof(buf), NULL);
@@ -322,17 +322,17 @@ START_TEST(a_payload_longer_than_a_datagram_is_refused)
 }
 END_TEST
 
-Suite *refuse_suite(void)
+Suite *reject_suite(void)
 {
-    Suite *suite = suite_create("refuse");
-    TCase *tcase = tcase_create("refuse");
-    tcase_add_test(tcase, a_missing_required_key_is_refused);
-    tcase_add_test(tcase, only_an_active_must_follow);
+    Suite *suite = suite_create("reject");
+    TCase *tcase = tcase_create("reject");
+    tcase_add_test(tcase, a_missing_required_key_is_rejected);
+    tcase_add_test(tcase, only_a_leaders_hello_requires_a_claim);
     tcase_add_test(tcase, each_value_has_its_type_and_range);
-    tcase_add_test(tcase, a_resign_carries_its_flags_and_nothing_else_of_a_hello);
-    tcase_add_test(tcase, a_relay_is_a_number_and_bytes);
+    tcase_add_test(tcase, a_goodbye_skips_all_keys_of_a_hello_except_flags);
+    tcase_add_test(tcase, a_relay_needs_a_hop_count_and_a_string);
     tcase_add_test(tcase, the_payload_is_one_map_and_nothing_else);
-    tcase_add_test(tcase, a_payload_longer_than_a_datagram_is_refused);
+    tcase_add_test(tcase, an_oversized_payload_is_rejected);
     suite_add_tcase(suite, tcase);
     return suite;
 }
