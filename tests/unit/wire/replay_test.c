@@ -61,7 +61,10 @@ START_TEST(the_window_does_not_wrap_around_at_zero)
     require(take(&window, 5));
     for (uint64_t seq = 0; seq < 5; seq++)
         require(take(&window, seq));
-    require(!take(&window, UINT64_MAX - 1) || window.highest == UINT64_MAX - 1);
+    /* This is far ahead of the window, not 7 below its highest seq. */
+    require(take(&window, UINT64_MAX - 1));
+    ck_assert_uint_eq(window.highest, UINT64_MAX - 1);
+    require(!take(&window, 6));
 }
 END_TEST
 
