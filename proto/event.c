@@ -52,6 +52,14 @@ static void put_stamp(struct glbp_text *text, const struct glbp_stamp *stamp)
     glbp_text_uint(text, stamp->version);
 }
 
+static void put_detail(struct glbp_text *text, const char *detail)
+{
+    if (detail == NULL)
+        return;
+    glbp_text_str(text, ": ");
+    glbp_text_str(text, detail);
+}
+
 static const char *name_of(char code, const struct glbp_event *event)
 {
     switch (code) {
@@ -114,6 +122,10 @@ static void put(struct glbp_text *text, const char *at, const struct glbp_event 
             put_addr(text, &event->addr);
         else if (*at == 'p')
             put_stamp(text, &event->stamp);
+        else if (*at == 'd')
+            glbp_text_duration(text, event->silent_ms);
+        else if (*at == 'e')
+            put_detail(text, event->detail);
         else if (*at == 'w')
             glbp_text_str(text, why);
         else

@@ -12,6 +12,8 @@
  *   %f %g          from and to, as states of a node
  *   %x %y          from and to, as states of a gateway
  *   %w             the reason in parentheses, if there is one
+ *   %d             silent_ms in a unit that suits it
+ *   %e             a colon and the detail, if there is one
  * A message of the form "A|B" prints A if to != 0, and B otherwise. */
 #define GLBP_EVENTS(X)                                                                             \
     X(GLBP_EV_STATE, "STATECHANGE", 6, "state %f -> %g%w term %t")                                 \
@@ -24,7 +26,7 @@
     X(GLBP_EV_POOL, "POOL", 6, "table %p, gateways in rotation: %v")                               \
     X(GLBP_EV_MEMBER_JOINED, "MEMBER", 6, "member %n joined from %a")                              \
     X(GLBP_EV_MEMBER_LOST, "MEMBER", 5, "member %n is lost: silent for %s ms, hold %l ms")         \
-    X(GLBP_EV_MEMBER_BACK, "MEMBER", 6, "member %n is back")                                       \
+    X(GLBP_EV_MEMBER_BACK, "MEMBER", 6, "member %n is back%w")                                     \
     X(GLBP_EV_MEMBER_RESIGNED, "MEMBER", 6, "member %n shut down")                                 \
     X(GLBP_EV_WEIGHT, "WEIGHT", 6,                                                                 \
       "weight %b -> %v of %l: this gateway is healthy|weight %b -> %v of %l: this gateway is "     \
@@ -38,7 +40,7 @@
       "node|%n hears this node again")                                                             \
     X(GLBP_EV_URL, "URL", 4,                                                                       \
       "the URL of %n responds again|the URL of %n does not respond as expected, though its "       \
-      "agent reports it healthy: check that clients can reach it")                                 \
+      "agent reports it healthy%e; check that clients can reach it")                               \
     X(GLBP_EV_STALL, "STALL", 4, "this process stalled for %v ms, hold %l ms")                     \
     X(GLBP_EV_INCARNATION, "DUPNODE", 4, "switching to incarnation %v from %b%w")                  \
     X(GLBP_EV_DUPLICATE, "DUPNODE", 3,                                                             \
@@ -51,7 +53,9 @@
     X(GLBP_EV_CONFIG_DIFFERS, "CONFIG", 4, "member %n%w")                                          \
     X(GLBP_EV_PANIC, "PANIC", 4,                                                                   \
       "panic mode: too few gateways are healthy, so unhealthy ones stay in rotation|"              \
-      "panic mode ended")
+      "panic mode ended")                                                                          \
+    X(GLBP_EV_MEMBER_RESTARTED, "MEMBER", 5,                                                       \
+      "member %n restarted without shutting down, away for %d")
 
 #define GLBP_EVENT_ENUM(name, mnemonic, severity, text) name,
 enum glbp_event_kind { GLBP_EVENTS(GLBP_EVENT_ENUM) GLBP_EVENT_KINDS };
@@ -82,7 +86,7 @@ enum glbp_event_kind { GLBP_EVENTS(GLBP_EVENT_ENUM) GLBP_EVENT_KINDS };
     X(GLBP_WHY_LEFT, "left", "its agent has shut down")                                            \
     X(GLBP_WHY_RENAMED, "renamed", "%o has the same URL")                                          \
     X(GLBP_WHY_NO_VERDICT, "no_verdict", "its checks have no result yet")                          \
-    X(GLBP_WHY_NO_ANSWER, "no_answer", "probes of its URL fail")                                   \
+    X(GLBP_WHY_NO_ANSWER, "no_answer", "probes of its URL fail%e")                                 \
     X(GLBP_WHY_OLD, "old", "a member knows a newer one")                                           \
     X(GLBP_WHY_NOT_OURS, "not_ours", "another process uses its name")                              \
     X(GLBP_WHY_TIMERS, "timers", "its timers differ from those of this node: use the same values") \
@@ -94,7 +98,13 @@ enum glbp_event_kind { GLBP_EVENTS(GLBP_EVENT_ENUM) GLBP_EVENT_KINDS };
       "url_allow rejects its URL, so its gateway stays out of the pool")                           \
     X(GLBP_WHY_MAX_MEMBERS, "max_members",                                                         \
       "its table has %v members, max_members is %l here: raise it")                                \
-    X(GLBP_WHY_PANIC, "panic", "unhealthy, but kept in rotation by panic mode")
+    X(GLBP_WHY_PANIC, "panic", "unhealthy, but kept in rotation by panic mode")                    \
+    X(GLBP_WHY_RESTARTED, "restarted", "restarted, away for %d")                                   \
+    X(GLBP_WHY_KEPT_RUNNING, "kept_running", "kept running, out of contact for %d")                \
+    X(GLBP_WHY_EVICTED, "evicted", "evicted by a command on %o")                                   \
+    X(GLBP_WHY_FORGOTTEN, "forgotten", "forgotten by a command on %o")                             \
+    X(GLBP_WHY_OTHER_CLUSTER, "other_cluster", "its agent now runs in another cluster")            \
+    X(GLBP_WHY_REMOVED, "removed", "removed by AVG %o")
 
 #define GLBP_REASON_ENUM(name, machine, text) name,
 enum glbp_reason { GLBP_REASONS(GLBP_REASON_ENUM) GLBP_REASON_COUNT };
@@ -113,6 +123,7 @@ struct glbp_event {
     uint64_t term;
     uint64_t value, before;
     uint64_t silent_ms, limit_ms;
+    const char *detail; /* NULL; the caller may set it to the error of a probe */
 };
 
 const char *glbp_event_mnemonic(enum glbp_event_kind kind);

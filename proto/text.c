@@ -45,3 +45,25 @@ void glbp_text_uint(struct glbp_text *text, uint64_t value)
     } while (value > 0);
     glbp_text_bytes(text, digits + at, sizeof(digits) - at);
 }
+
+static void put_amount(struct glbp_text *text, uint64_t amount, const char *unit)
+{
+    glbp_text_uint(text, amount);
+    glbp_text_str(text, unit);
+}
+
+void glbp_text_duration(struct glbp_text *text, uint64_t ms)
+{
+    uint64_t seconds = ms / 1000;
+    if (seconds < 10) {
+        put_amount(text, ms, " ms");
+    } else if (seconds < 60) {
+        put_amount(text, seconds, " s");
+    } else if (seconds < 3600) {
+        put_amount(text, seconds / 60, " min ");
+        put_amount(text, seconds % 60, " s");
+    } else {
+        put_amount(text, seconds / 3600, " h ");
+        put_amount(text, seconds / 60 % 60, " min");
+    }
+}

@@ -81,6 +81,14 @@ struct glbp_member {
     bool timers_warned;
     bool same_url_warned;
     uint32_t slot; /* its slot in the current table; 0 unlisted */
+    /* The rest only explains events. */
+    uint64_t gone_ms; /* its last sign of life before it was lost or shut down; 0 never */
+    bool restarted;   /* it has a new incarnation since then */
+    struct {
+        enum glbp_reason reason;
+        char by[GLBP_NODE_SIZE];
+        uint64_t until_ms;
+    } removal; /* the last request to remove its gateway; evict.c */
 };
 
 /* All member records, sorted by name; member.c. */

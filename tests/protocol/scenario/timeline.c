@@ -34,6 +34,7 @@ static uint32_t show_of(enum glbp_event_kind kind)
     case GLBP_EV_MEMBER_JOINED:
     case GLBP_EV_MEMBER_LOST:
     case GLBP_EV_MEMBER_BACK:
+    case GLBP_EV_MEMBER_RESTARTED:
     case GLBP_EV_MEMBER_RESIGNED:
         return SHOW_MEMBER;
     case GLBP_EV_GATEWAY:
