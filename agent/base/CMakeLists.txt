@@ -11,6 +11,7 @@ add_library(glbp-base STATIC
     listen.c
     log.c
     log_line.c
+    log_throttle.c
     name.c
     program.c
     queue.c

@@ -1,17 +1,22 @@
 add_library(glbp-daemon STATIC
     agent.c
+    command_effect.c
     commands.c
     deprecated.c
     forwarder.c
     forwarder_input.c
+    history.c
     input.c
     listeners.c
     output.c
+    record.c
     reload.c
     renew.c
     steps.c
     view.c
+    warning_list.c
     warnings.c
+    warnings_peers.c
 )
 target_link_libraries(glbp-daemon PUBLIC glbp-check glbp-control glbp-http glbp-net glbp-responder
     glbp-state glbp-forward)

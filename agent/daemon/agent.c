@@ -11,7 +11,8 @@
 #include "agent/base/systemd.h"
 #include "agent/daemon/inside.h"
 
-#define LOOK_MS 5000 /* from one look at what is wrong to the next */
+#define LOOK_MS     5000 /* from one look at what is wrong to the next */
+#define FLUSH_LINES 16   /* suppressed log lines that are written each time */
 
 static void on_look(uv_timer_t *timer)
 {
@@ -22,6 +23,9 @@ static void on_look(uv_timer_t *timer)
     glbp_agent_renew(agent);
     glbp_agent_forwarder_refresh(agent);
     glbp_agent_look(agent);
+    glbp_agent_expire_rejections(agent);
+    glbp_history_expire(agent);
+    glbp_throttle_flush(&agent->throttle, glbp_clock_mono_ms(), FLUSH_LINES);
 }
 
 /* Somebody asks for /status or /metrics: the end of this pass renders them. */
@@ -41,6 +45,8 @@ static void on_signal(uv_signal_t *signal, int number)
 {
     struct glbp_agent *agent = signal->data;
     if (number == SIGHUP) {
+        glbp_record_command(agent, &(struct glbp_control_request){.command = GLBP_CONTROL_RELOAD},
+                            "command reload by SIGHUP: begun");
         char error[512];
         if (glbp_agent_reload(agent, 0, error, sizeof(error)) != 0)
             glbp_log(3, "CONFIG", "reload failed: %s", error);
@@ -155,8 +161,10 @@ static int start_faces(struct glbp_agent *agent)
     agent->http = glbp_listeners_http(agent->listeners);
     if (agent->config->control == NULL)
         return 0; /* "" in the file: no control socket */
-    struct glbp_control_options options = {
-        .path = agent->config->control, .command = glbp_agent_command, .ctx = agent};
+    struct glbp_control_options options = {.path = agent->config->control,
+                                           .command = glbp_agent_command,
+                                           .ctx = agent,
+                                           .on_logged = glbp_record_command};
     char error[512];
     if (glbp_control_new(&agent->loop, &options, error, sizeof(error), &agent->control) != 0) {
         glbp_log(3, "CONTROL", "the control socket cannot be opened: %s", error);
@@ -224,6 +232,7 @@ static int start(struct glbp_agent *agent)
     start_loop(agent);
     agent->shown_stale = true;
     glbp_agent_say_started(agent);
+    glbp_record_start(agent);
     glbp_service_ready();
     return 0;
 }
@@ -258,12 +267,15 @@ static void stop(struct glbp_agent *agent)
     (void)uv_run(&agent->loop, UV_RUN_DEFAULT); /* the close callbacks */
     (void)uv_loop_close(&agent->loop);
 
+    glbp_throttle_fini(&agent->throttle, glbp_clock_mono_ms());
     glbp_store_free(agent->store);
     glbp_state_stop(agent->state);
     glbp_agent_keychain_free(agent->keychain);
     glbp_agent_tracks_free(agent);
-    for (size_t i = 0; i < agent->groups_n; i++)
+    for (size_t i = 0; i < agent->groups_n; i++) {
+        glbp_history_fini(&agent->groups[i].history);
         free(agent->groups[i].group);
+    }
     free(agent->groups);
     free(agent->group_views);
     glbp_config_unref(agent->config);

@@ -51,13 +51,25 @@ static void look_again(struct glbp_agent *agent, struct glbp_agent_group *group)
     (void)glbp_agent_step(agent, group, &input);
 }
 
+/* Appends a line to the text that glbpctl prints instead of "done". */
+static void add_caveat(json_t **result, const char *group, const char *caveat)
+{
+    const char *before = json_string_value(json_object_get(*result, "text"));
+    json_t *text = json_sprintf("%sgroup %s: %s\n", before != NULL ? before : "", group, caveat);
+    json_decref(*result);
+    *result = json_pack("{s:o}", "text", text);
+}
+
 static int command_group(struct glbp_agent *agent, struct glbp_agent_group *group,
-                         enum glbp_command command, uint32_t value, char *err, size_t errcap)
+                         enum glbp_command command, uint32_t value, json_t **ret_result, char *err,
+                         size_t errcap)
 {
     struct glbp_input input = {.kind = GLBP_IN_COMMAND};
     const struct glbp_group_config *config = glbp_group_config(group->group);
     input.as.command.command = command;
     input.as.command.value = value;
+    struct glbp_group_status before;
+    glbp_group_status(group->group, &before);
     if (command == GLBP_CMD_UNDRAIN)
         look_again(agent, group);
     int result = glbp_agent_step(agent, group, &input);
@@ -70,11 +82,14 @@ static int command_group(struct glbp_agent *agent, struct glbp_agent_group *grou
         return refuse(err, errcap,
                       "group %s: this node is not the AVG, or no standby is ready to take over",
                       config->name);
+    const char *caveat = glbp_agent_command_caveat(group, command, &before);
+    if (caveat != NULL)
+        add_caveat(ret_result, config->name, caveat);
     return 0;
 }
 
 static int change(struct glbp_agent *agent, const struct glbp_control_request *req,
-                  enum glbp_command command, char *err, size_t errcap)
+                  enum glbp_command command, json_t **ret_result, char *err, size_t errcap)
 {
     if (strcmp(req->group, "all") == 0) {
         /* Else some groups would carry it out before another one refuses. */
@@ -82,7 +97,8 @@ static int change(struct glbp_agent *agent, const struct glbp_control_request *r
             return refuse(err, errcap, "%s",
                           "name one group: \"all\" works with drain and undrain only");
         for (size_t i = 0; i < agent->groups_n; i++) {
-            int result = command_group(agent, &agent->groups[i], command, req->weight, err, errcap);
+            int result = command_group(agent, &agent->groups[i], command, req->weight, ret_result,
+                                       err, errcap);
             if (result != 0)
                 return result;
         }
@@ -92,7 +108,7 @@ static int change(struct glbp_agent *agent, const struct glbp_control_request *r
     if (group == NULL)
         return refuse(err, errcap, "this agent has no group %s: glbpctl status --brief lists them",
                       req->group);
-    return command_group(agent, group, command, req->weight, err, errcap);
+    return command_group(agent, group, command, req->weight, ret_result, err, errcap);
 }
 
 /* Its url answers, whatever became of its agent: perhaps only the network between them fails. */
@@ -169,14 +185,14 @@ int glbp_agent_command(void *ctx, const struct glbp_control_request *req, json_t
                           req->group);
         return show_pool(group, ret_result, err, errcap);
     case GLBP_CONTROL_DRAIN:
-        return change(agent, req, GLBP_CMD_DRAIN, err, errcap);
+        return change(agent, req, GLBP_CMD_DRAIN, ret_result, err, errcap);
     case GLBP_CONTROL_UNDRAIN:
-        return change(agent, req, GLBP_CMD_UNDRAIN, err, errcap);
+        return change(agent, req, GLBP_CMD_UNDRAIN, ret_result, err, errcap);
     case GLBP_CONTROL_WEIGHT:
-        return change(agent, req, req->weight_auto ? GLBP_CMD_WEIGHT_AUTO : GLBP_CMD_WEIGHT, err,
-                      errcap);
+        return change(agent, req, req->weight_auto ? GLBP_CMD_WEIGHT_AUTO : GLBP_CMD_WEIGHT,
+                      ret_result, err, errcap);
     case GLBP_CONTROL_RESIGN:
-        return change(agent, req, GLBP_CMD_RESIGN, err, errcap);
+        return change(agent, req, GLBP_CMD_RESIGN, ret_result, err, errcap);
     case GLBP_CONTROL_FORGET:
         return forget(agent, req->node, err, errcap);
     case GLBP_CONTROL_FORWARD:

@@ -89,7 +89,6 @@ static void on_check(void *ctx, const struct glbp_check_report *report)
 static void on_probe(void *ctx, uint32_t group_id, const char *node, enum glbp_probe_result result,
                      uint32_t status, const char *text)
 {
-    (void)text;
     struct glbp_agent *agent = ctx;
     struct glbp_agent_group *group = glbp_agent_group_by_id(agent, group_id);
     struct glbp_input input = {.kind = GLBP_IN_PROBE};
@@ -99,6 +98,8 @@ static void on_probe(void *ctx, uint32_t group_id, const char *node, enum glbp_p
     input.as.probe.result = result;
     agent->probe_failed_ms = result == GLBP_PROBE_NONE ? glbp_clock_mono_ms() : 0;
     input.as.probe.status = status;
+    if (result != GLBP_PROBE_NONE)
+        glbp_history_probe(agent, group, node, status, text);
     (void)glbp_agent_step(agent, group, &input);
 }
 

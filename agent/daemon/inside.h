@@ -7,11 +7,14 @@
 #include <uv.h>
 
 #include "agent/base/job.h"
-#include "agent/base/log.h"
+#include "agent/base/log_throttle.h"
 #include "agent/check/checks.h"
 #include "agent/config/config.h"
 #include "agent/control/control.h"
+#include "agent/daemon/history.h"
 #include "agent/daemon/listeners.h"
+#include "agent/daemon/record.h"
+#include "agent/daemon/warning_list.h"
 #include "agent/net/net.h"
 #include "agent/state/state.h"
 #include "proto/core.h"
@@ -37,6 +40,7 @@ struct glbp_agent_group {
     size_t tracks_n;
     struct glbp_track *tracks;
     uint64_t url_mismatches;
+    struct glbp_history history;
     struct {
         bool has_route;              /* of the first virtual address */
         struct glbp_holders holders; /* the last report */
@@ -61,12 +65,8 @@ struct glbp_reload {
 /* Each cause has its own limit of one line in 10 s. */
 struct glbp_reject_log {
     struct glbp_log_limit limits[GLBP_REJECT_COUNT_];
+    uint64_t last_ms[GLBP_REJECT_COUNT_]; /* of the last rejection; 0 once their end is logged */
 };
-
-/* A stranger may come under a new name with each datagram, or say something else each time. So an
- * event has a place, by the hash of its kind and its node, and each place a limit. */
-#define GLBP_EVENT_LOG_PLACES 16
-#define GLBP_EVENT_LOG_BURST  32 /* more than a restart of a node takes */
 
 /* A node that signs but is not believed yet, and may be in no list of peers: it is sent to until it
  * is a member. */
@@ -75,22 +75,16 @@ struct glbp_newcomer {
     uint64_t until_ms;
 };
 
-#define GLBP_NEWCOMERS    8
-#define GLBP_WARNINGS     32 /* that stand at one time */
-#define GLBP_WARNING_SIZE 384
-#define GLBP_HTTP_LIMITS  3 /* that refuse clients */
-
-struct glbp_warnings {
-    size_t n;
-    const char *shown[GLBP_WARNINGS];
-    char texts[GLBP_WARNINGS][GLBP_WARNING_SIZE];
-};
+#define GLBP_NEWCOMERS     8
+#define GLBP_MISSING_PEERS 8 /* reported at one time */
+#define GLBP_HTTP_LIMITS   3 /* that refuse clients */
 
 /* What a group said is wrong, until it says that it is over. */
 struct glbp_trouble {
     const struct glbp_agent_group *group;
     struct glbp_event event;
     uint64_t at_ms;
+    bool unchecked; /* the log has reported that this node no longer checks it */
 };
 
 struct glbp_agent {
@@ -128,13 +122,14 @@ struct glbp_agent {
 
     struct glbp_agent_counters counters;
     struct glbp_reject_log reject_log;
-    struct glbp_log_limit event_log[GLBP_EVENT_LOG_PLACES];
+    struct glbp_throttle throttle;
     struct glbp_log_limit probe_log;
     bool other_cluster_logged;
     uint64_t probe_failed_ms; /* the last url that could not be asked; 0: the last one was */
 
-    struct glbp_warnings warnings, warned; /* at the last look, and at the one before */
-    struct glbp_log_limit warning_log;     /* some name what a stranger said */
+    struct glbp_warnings warnings;
+    size_t missing_n;
+    struct glbp_missing_peer missing[GLBP_MISSING_PEERS];
     size_t troubles_n;
     struct glbp_trouble troubles[GLBP_WARNINGS];
     struct {
@@ -182,6 +177,8 @@ void glbp_agent_dispatch(struct glbp_agent *agent, struct glbp_agent_group *grou
 /* Counts a refusal that happened before a group saw the datagram (NULL), or in one; logs it. */
 void glbp_agent_refused(struct glbp_agent *agent, const struct glbp_agent_group *group,
                         enum glbp_reject reason, const struct glbp_addr *from);
+/* Logs the end of rejections that have stopped. Call it periodically. */
+void glbp_agent_expire_rejections(struct glbp_agent *agent);
 /* With keys a newcomer proves itself by an answer to it, and so must be sent to before it is a
  * member (rule T3). The last few are, for one hold each: a recording that
  * comes from a forged address brings that address some hellos. Called for what is signed and
@@ -205,11 +202,15 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
 /* ---- warnings.c ---- */
 /* The newest key that all nodes of all groups have, as glbp_group_newest_key(). */
 uint32_t glbp_agent_newest_key(const struct glbp_agent *agent);
-/* Makes agent->warnings anew, and logs those that begin. */
+/* Makes agent->warnings anew, and logs those that begin or end. */
 void glbp_agent_look(struct glbp_agent *agent);
 /* Remembers what an event says is wrong, or that it is over. */
 void glbp_agent_trouble(struct glbp_agent *agent, const struct glbp_agent_group *group,
                         const struct glbp_event *event);
+
+/* ---- warnings_peers.c ---- */
+/* Adds its warnings to the evaluation in progress, and updates agent->missing. */
+void glbp_agent_check_peers(struct glbp_agent *agent, struct glbp_now now);
 
 /* ---- deprecated.c ---- */
 /* At log level debug, logs an event again under its former mnemonic, if it has one. */
@@ -225,6 +226,12 @@ void glbp_agent_count_url_mismatches(struct glbp_agent_group *group);
 /* ---- commands.c ---- */
 int glbp_agent_command(void *ctx, const struct glbp_control_request *req, json_t **ret_result,
                        char *err, size_t errcap);
+
+/* ---- command_effect.c ---- */
+/* Why an accepted command does not have its usual effect, or NULL. before: the status before it. */
+const char *glbp_agent_command_caveat(const struct glbp_agent_group *group,
+                                      enum glbp_command command,
+                                      const struct glbp_group_status *before);
 
 /* ---- forwarder.c ---- */
 #define GLBP_REPORT_TTL_MS 4000

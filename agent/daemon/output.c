@@ -1,12 +1,10 @@
 /* What a step asks for: datagrams, probes, log lines, the state file, and what is to be shown. */
-#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
 
 #include "agent/base/addr.h"
 #include "agent/base/clock.h"
-#include "agent/base/log_line.h"
 #include "agent/daemon/inside.h"
 #include "proto/group/pool.h"
 
@@ -57,39 +55,12 @@ static void probe_all(struct glbp_agent *agent, const struct glbp_agent_group *g
     }
 }
 
-static void log_event(struct glbp_agent *agent, const struct glbp_group_config *config,
-                      const struct glbp_event *event)
-{
-    size_t hash = event->kind;
-    for (const char *at = event->node; *at != '\0'; at++)
-        hash = hash * 31 + (unsigned char)*at;
-    struct glbp_log_limit *limit = &agent->event_log[hash % GLBP_EVENT_LOG_PLACES];
-    if (!glbp_log_admits(limit, event->at.mono_ms, glbp_log_line_severity(event),
-                         GLBP_EVENT_LOG_BURST))
-        return;
-    if (limit->held > 0)
-        glbp_log(4, "LOG",
-                 "%s Grp %u %" PRIu64 " lines like the next one were suppressed by the rate limit",
-                 config->name, config->id, limit->held);
-    limit->held = 0;
-    glbp_log_event(event, config->name, config->id);
-    glbp_agent_log_deprecated(agent, config, event);
-}
-
-static void tell_all(struct glbp_agent *agent, const struct glbp_agent_group *group)
+static void record_all(struct glbp_agent *agent, struct glbp_agent_group *group)
 {
     const struct glbp_group_config *config = glbp_group_config(group->group);
-    for (size_t i = 0; i < agent->out.events_n; i++) {
-        const struct glbp_event *event = &agent->out.events[i];
-        log_event(agent, config, event);
-        glbp_agent_trouble(agent, group, event);
-        char line[GLBP_LOG_LINE_SIZE];
-        glbp_log_line_event(event, config->name, config->id, true, line);
-        glbp_store_event(agent->store, (size_t)(group - agent->groups), event->kind, line);
-        glbp_agent_stream_deprecated(agent, (size_t)(group - agent->groups), event, line);
-        if (agent->control != NULL)
-            glbp_control_event(agent->control, line);
-    }
+    glbp_history_step(agent, group);
+    for (size_t i = 0; i < agent->out.events_n; i++)
+        glbp_agent_trouble(agent, group, &agent->out.events[i]);
     if (agent->out.events_dropped > 0)
         glbp_log(4, "LOG", "%s Grp %u %zu events were dropped: too many at once", config->name,
                  config->id, agent->out.events_dropped);
@@ -108,7 +79,7 @@ void glbp_agent_dispatch(struct glbp_agent *agent, struct glbp_agent_group *grou
     const struct glbp_output *out = &agent->out;
     send_all(agent, group); /* before anything that takes time */
     probe_all(agent, group);
-    tell_all(agent, group);
+    record_all(agent, group);
     keep(agent, group);
     if (out->table_changed)
         glbp_agent_count_url_mismatches(group);
@@ -205,6 +176,8 @@ void glbp_agent_learn_peers(struct glbp_agent *agent)
 
 /* ---- refusals ---- */
 
+#define REJECTIONS_OVER_MS 60000
+
 /* What happens in every sound cluster, and is only counted: own multicasts, and the first words of
  * a newcomer, the repeats of a resign. */
 static bool is_ordinary(enum glbp_reject reason)
@@ -241,8 +214,23 @@ void glbp_agent_refused(struct glbp_agent *agent, const struct glbp_agent_group 
         return;
     }
     const char *name = group != NULL ? glbp_group_config(group->group)->name : "";
+    agent->reject_log.last_ms[reason] = glbp_clock_mono_ms();
     glbp_log_limited(&agent->reject_log.limits[reason], glbp_clock_mono_ms(), 4,
                      is_auth(reason) ? "BADAUTH" : "BADPACKET",
                      "%s%sa datagram from %s port %u was rejected: %s", name,
                      group != NULL ? ": " : "", text, from->port, glbp_reject_text(reason));
+}
+
+void glbp_agent_expire_rejections(struct glbp_agent *agent)
+{
+    struct glbp_reject_log *log = &agent->reject_log;
+    uint64_t now_ms = glbp_clock_mono_ms();
+    for (enum glbp_reject reason = 0; reason < GLBP_REJECT_COUNT_; reason++) {
+        if (log->last_ms[reason] == 0 || now_ms < log->last_ms[reason] + REJECTIONS_OVER_MS)
+            continue;
+        glbp_log(LOG_WARNING, is_auth(reason) ? "BADAUTH" : "BADPACKET",
+                 "cleared: no datagram was rejected for a minute with the reason: %s",
+                 glbp_reject_text(reason));
+        log->last_ms[reason] = 0;
+    }
 }

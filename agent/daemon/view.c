@@ -121,8 +121,10 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
         (void)snprintf(text, sizeof(text), "check %s %s -> %s (%s)", track->name,
                        verdict_name(was_known, was_up),
                        verdict_name(track->view.known, track->view.up), track->last);
-    glbp_log(severity, "TRACK", "%s Grp %u %s", config->name, config->id, text);
     char line[GLBP_LOG_LINE_SIZE];
+    (void)snprintf(line, sizeof(line), "%s Grp %u %s", config->name, config->id, text);
+    glbp_record_log(agent, glbp_record_subject(group, "check", track->name),
+                    &(struct glbp_note){.severity = severity, .mnemonic = "TRACK", .text = line});
     glbp_log_line_check(glbp_clock_now().wall_ms, severity, config->name, config->id, track->name,
                         track->view.up, text, line);
     glbp_store_check(agent->store, (size_t)(group - agent->groups), line);
@@ -195,6 +197,8 @@ void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret)
     ret->auth = auth_name(agent->config);
     ret->warnings_n = agent->warnings.n;
     ret->warnings = agent->warnings.shown;
+    ret->missing_n = agent->missing_n;
+    ret->missing = agent->missing;
     ret->reload_refused = agent->refused[0] != '\0';
     view_key(agent, ret);
     if (agent->config->http.certificate != NULL)
@@ -215,6 +219,8 @@ void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret)
             .checks = agent->check_views[i],
             .url_mismatches = group->url_mismatches,
             .holders = glbp_agent_forwarder_holders(group),
+            .outages_of = glbp_history_outages,
+            .history = &group->history,
         };
     }
     ret->groups_n = agent->groups_n;

@@ -15,38 +15,30 @@
 #define HTTP_CALM_MS    60000
 #define RATE_LIMITED_MS 300000 /* outlasts the pause while a fresh quota is used up */
 #define DYING_MS        10000  /* checks find a dead gateway within this time */
-#define SILENT_PEERS    8      /* named one by one; what is wrong with more is wrong with these */
 
 /* ---- the list ---- */
 
-static bool stands(const struct glbp_warnings *warnings, const char *text)
-{
-    for (size_t i = 0; i < warnings->n; i++)
-        if (strcmp(warnings->texts[i], text) == 0)
-            return true;
-    return false;
-}
-
-/* mnemonic: of the log line with which it begins; NULL: whoever found it has logged it. */
+/* mnemonic: of the log lines of its start and end; NULL: protocol events report both. */
 static void warn(struct glbp_agent *agent, const char *mnemonic, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 static void warn(struct glbp_agent *agent, const char *mnemonic, const char *format, ...)
 {
-    struct glbp_warnings *now = &agent->warnings;
+    struct glbp_warning warning = {.mnemonic = mnemonic};
     va_list args;
     va_start(args, format);
-    char text[GLBP_WARNING_SIZE];
-    (void)vsnprintf(text, sizeof(text), format, args);
+    (void)vsnprintf(warning.text, sizeof(warning.text), format, args);
     va_end(args);
-    if (mnemonic != NULL && !stands(&agent->warned, text) &&
-        glbp_log_admits(&agent->warning_log, glbp_clock_mono_ms(), 4, GLBP_WARNINGS))
-        glbp_log(4, mnemonic, "%s", text);
-    if (now->n == GLBP_WARNINGS || stands(now, text))
-        return;
-    memcpy(now->texts[now->n], text, sizeof(text));
-    now->shown[now->n] = now->texts[now->n];
-    now->n++;
+    glbp_warnings_add(&agent->warnings, &warning);
+}
+
+/* For a problem that another module has already logged. */
+static void warn_logged(struct glbp_agent *agent, const char *mnemonic, const char *prefix,
+                        const char *text)
+{
+    struct glbp_warning warning = {.mnemonic = mnemonic, .logged = true};
+    (void)snprintf(warning.text, sizeof(warning.text), "%s%s", prefix, text);
+    glbp_warnings_add(&agent->warnings, &warning);
 }
 
 /* ---- what a group says ---- */
@@ -86,7 +78,7 @@ void glbp_agent_trouble(struct glbp_agent *agent, const struct glbp_agent_group 
                 forget(agent, i);
         if (begins && agent->troubles_n < GLBP_WARNINGS)
             agent->troubles[agent->troubles_n++] =
-                (struct glbp_trouble){group, *event, glbp_clock_mono_ms()};
+                (struct glbp_trouble){group, *event, glbp_clock_mono_ms(), false};
     }
 }
 
@@ -148,14 +140,36 @@ static bool is_known(const struct glbp_trouble *trouble)
     return trouble->event.kind != GLBP_EV_URL || status.state > GLBP_LISTEN;
 }
 
+/* Records the end of a trouble for which the protocol has no event. */
+static void end_trouble(struct glbp_agent *agent, const struct glbp_trouble *trouble,
+                        const char *outcome)
+{
+    const struct glbp_event *event = &trouble->event;
+    struct glbp_warning warning = {.mnemonic = glbp_event_mnemonic(event->kind),
+                                   .group = trouble->group,
+                                   .since_ms = trouble->at_ms};
+    memcpy(warning.node, event->node, sizeof(warning.node));
+    int len = snprintf(warning.text, sizeof(warning.text),
+                       "group %s: ", glbp_group_config(trouble->group->group)->name);
+    glbp_event_text(event, warning.text + len, sizeof(warning.text) - (size_t)len);
+    glbp_warning_end(agent, &warning, glbp_record_event_subject(trouble->group, event), outcome);
+}
+
 static void look_at_groups(struct glbp_agent *agent, struct glbp_now now)
 {
-    for (size_t i = agent->troubles_n; i-- > 0;)
-        if (is_over(&agent->troubles[i], now))
-            forget(agent, i);
+    for (size_t i = agent->troubles_n; i-- > 0;) {
+        if (!is_over(&agent->troubles[i], now))
+            continue;
+        if (agent->troubles[i].event.reason != GLBP_WHY_HEAD) /* look_at_heads() takes it over */
+            end_trouble(agent, &agent->troubles[i], "no longer applies");
+        forget(agent, i);
+    }
     for (size_t i = 0; i < agent->troubles_n; i++) {
-        const struct glbp_trouble *trouble = &agent->troubles[i];
-        if (!is_known(trouble))
+        struct glbp_trouble *trouble = &agent->troubles[i];
+        if (!is_known(trouble) && !trouble->unchecked)
+            end_trouble(agent, trouble, "no longer checked");
+        trouble->unchecked = !is_known(trouble);
+        if (trouble->unchecked)
             continue;
         char text[GLBP_EVENT_TEXT_SIZE];
         glbp_event_text(&trouble->event, text, sizeof(text));
@@ -237,34 +251,6 @@ static void look_at_new_key(struct glbp_agent *agent, struct glbp_now now, uint3
                      "key %u is not in use yet: %s has a different key with that ID; copy the same "
                      "file to all hosts",
                      (unsigned)newest, member.node);
-    }
-}
-
-/* A peer behind an address translation answers from another address than the one it is asked at,
- * but says that one of itself. */
-static bool is_member(const struct glbp_agent *agent, struct glbp_now now,
-                      const struct glbp_addr *addr)
-{
-    struct glbp_member_view member;
-    for (size_t i = 0; i < agent->groups_n; i++)
-        for (size_t k = 0; glbp_group_member(agent->groups[i].group, now, k, &member); k++)
-            if (member.direct && glbp_addr_eq(&member.report.addr, addr))
-                return true;
-    return false;
-}
-
-static void look_at_peers(struct glbp_agent *agent, struct glbp_now now)
-{
-    struct glbp_addr peers[SILENT_PEERS];
-    size_t n = glbp_net_silent_peers(agent->net, peers, SILENT_PEERS);
-    for (size_t i = 0; i < n && i < SILENT_PEERS; i++) {
-        char text[GLBP_ADDR_TEXT_SIZE];
-        glbp_addr_text(&peers[i], text);
-        if (!is_member(agent, now, &peers[i]))
-            warn(agent, "NOSOCKET",
-                 "peer %s port %u has never responded: run glbpd there, list this host in its "
-                 "transport.peers, and allow UDP in the firewalls",
-                 text, peers[i].port);
     }
 }
 
@@ -368,7 +354,7 @@ static void look_at_clients(struct glbp_agent *agent, uint64_t mono_ms)
 
 static void on_net_trouble(void *ctx, const char *text)
 {
-    warn(ctx, NULL, "%s", text);
+    warn_logged(ctx, "NOSOCKET", "", text);
 }
 
 static void on_forwarder_warning(struct glbp_agent *agent, const struct glbp_agent_group *group,
@@ -380,25 +366,24 @@ static void on_forwarder_warning(struct glbp_agent *agent, const struct glbp_age
 void glbp_agent_look(struct glbp_agent *agent)
 {
     struct glbp_now now = glbp_clock_now();
-    agent->warned = agent->warnings;
-    agent->warnings.n = 0;
     if (agent->net != NULL) { /* first, since much else follows from it */
         glbp_net_troubles(agent->net, on_net_trouble, agent);
-        look_at_peers(agent, now);
+        glbp_agent_check_peers(agent, now);
     }
     look_at_keys(agent, now);
     look_at_http(agent);
     look_at_certificate(agent, now.wall_ms);
     look_at_clock(agent, now);
     if (agent->refused[0] != '\0')
-        warn(agent, NULL, "the last reload failed, and a restart may fail too: %s", agent->refused);
+        warn_logged(agent, "CONFIG",
+                    "the last reload failed, and a restart may fail too: ", agent->refused);
     if (agent->restart_due)
         warn(agent, "CONFIG",
              "some configuration changes need a restart: glbpctl reload lists them");
     struct glbp_state_status kept;
     glbp_state_status(agent->state, &kept);
     if (kept.error != 0)
-        warn(agent, NULL,
+        warn(agent, "STATE",
              "the state file cannot be written: %s; check the free space and permissions of %s",
              strerror(kept.error), agent->config->state_dir);
     if (agent->probe_failed_ms != 0 && now.mono_ms < agent->probe_failed_ms + PROBE_FRESH_MS)
@@ -411,6 +396,7 @@ void glbp_agent_look(struct glbp_agent *agent)
         look_at_health(agent, &agent->groups[i], now.mono_ms);
     for (size_t i = 0; i < agent->groups_n; i++)
         glbp_agent_forwarder_warnings(agent, &agent->groups[i], on_forwarder_warning);
+    glbp_warnings_commit(agent);
 }
 
 uint32_t glbp_agent_newest_key(const struct glbp_agent *agent)

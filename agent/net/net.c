@@ -368,20 +368,20 @@ void glbp_net_troubles(const struct glbp_net *net, void (*on_trouble)(void *ctx,
     on_trouble(ctx, text);
 }
 
-size_t glbp_net_silent_peers(const struct glbp_net *net, struct glbp_addr *ret, size_t cap)
+bool glbp_net_next_silent_peer(const struct glbp_net *net, size_t *index,
+                               struct glbp_silent_peer *ret)
 {
     uint64_t now_ms = glbp_clock_mono_ms();
-    size_t n = 0;
-    for (size_t i = 0; i < net->unicast.set_n; i++) {
-        const struct glbp_destination *to = &net->unicast.set[i];
-        if (to->heard_ms != 0 || to->asked_ms == 0 || now_ms < to->asked_ms + LOOK_MS ||
-            !glbp_unicast_has_peer(&net->unicast, &to->addr))
+    for (; *index < net->unicast.set_n; ++*index) {
+        const struct glbp_destination *to = &net->unicast.set[*index];
+        uint64_t since_ms = to->heard_ms != 0 ? to->heard_ms : to->asked_ms;
+        if (since_ms == 0 || now_ms < since_ms + LOOK_MS ||
+            !glbp_unicast_is_configured(&net->unicast, &to->addr))
             continue;
-        if (n < cap)
-            ret[n] = to->addr;
-        n++;
+        *ret = (struct glbp_silent_peer){.addr = to->addr, .heard_ms = to->heard_ms};
+        return true;
     }
-    return n;
+    return false;
 }
 
 void glbp_net_where(const struct glbp_net *net, char *ret)

@@ -90,9 +90,15 @@ bool glbp_net_known_source(const struct glbp_net *net, const struct glbp_addr *a
 void glbp_net_troubles(const struct glbp_net *net, void (*on_trouble)(void *ctx, const char *text),
                        void *ctx);
 
-/* Writes the addresses of `peers` from which nothing ever came, though they were sent to for a
- * while. Returns how many there are; `ret` has room for `cap`. */
-size_t glbp_net_silent_peers(const struct glbp_net *net, struct glbp_addr *ret, size_t cap);
+struct glbp_silent_peer {
+    struct glbp_addr addr;
+    uint64_t heard_ms; /* 0 never */
+};
+
+/* Finds the first address of transport.peers, from *index on, that has been silent for some
+ * seconds. Returns false if there is none. */
+bool glbp_net_next_silent_peer(const struct glbp_net *net, size_t *index,
+                               struct glbp_silent_peer *ret);
 
 /* Where the agent lives: "10.0.0.11 port 3222 on eth0, by multicast". ret: GLBP_NET_WHERE_SIZE
  * bytes. */

@@ -260,6 +260,15 @@ bool glbp_unicast_has_peer(const struct glbp_unicast *unicast, const struct glbp
     return false;
 }
 
+bool glbp_unicast_is_configured(const struct glbp_unicast *unicast, const struct glbp_addr *addr)
+{
+    for (size_t i = 0; i < unicast->peers_n; i++)
+        for (size_t j = 0; j < unicast->peers[i].addrs_n; j++)
+            if (glbp_addr_eq(&unicast->peers[i].addrs[j], addr))
+                return true;
+    return false;
+}
+
 void glbp_unicast_fini(struct glbp_unicast *unicast)
 {
     free_peers(unicast->peers, unicast->peers_n);

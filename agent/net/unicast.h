@@ -67,6 +67,9 @@ bool glbp_unicast_is_due(const struct glbp_unicast *unicast, const struct glbp_d
 /* True if the address is one of a peer; the port takes no part. */
 bool glbp_unicast_has_peer(const struct glbp_unicast *unicast, const struct glbp_addr *addr);
 
+/* True if a configured peer has this address and port. */
+bool glbp_unicast_is_configured(const struct glbp_unicast *unicast, const struct glbp_addr *addr);
+
 void glbp_unicast_fini(struct glbp_unicast *unicast);
 
 #endif

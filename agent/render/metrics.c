@@ -278,6 +278,22 @@ static void put_weights(FILE *out, const struct glbp_view *view, const char *nam
     }
 }
 
+static void put_outages(FILE *out, const struct glbp_view *view)
+{
+    put_head(out, "glbp_gateway_outages_total", "counter",
+             "Times the gateway went down without a drain.");
+    for (size_t i = 0; i < view->groups_n; i++) {
+        const struct glbp_group_view *group = &view->groups[i];
+        const struct glbp_table *table = glbp_group_table(group->group);
+        for (size_t k = 0; k < table->n; k++) {
+            fputs("glbp_gateway_outages_total{", out);
+            put_label(out, "group", glbp_group_config(group->group)->name, ",");
+            put_label(out, "node", table->gateways[k].node, "}");
+            put_value(out, glbp_view_outages(group, table->gateways[k].node).total);
+        }
+    }
+}
+
 static void put_check_metric(FILE *out, const struct glbp_view *view, bool changes_of)
 {
     const char *name = changes_of ? "glbp_check_changes_total" : "glbp_check_up";
@@ -374,6 +390,12 @@ static void put_agent(FILE *out, const struct glbp_view *view)
     fputs("glbp_build_info{", out);
     put_label(out, "version", view->version, ",");
     put_label(out, "node", view->node, "} 1\n");
+    put_head(out, "glbp_cluster_info", "gauge",
+             "Always 1; the label gives the name of the cluster.");
+    fputs("glbp_cluster_info{", out);
+    put_label(out, "glbp_cluster", view->cluster, "} 1\n");
+    put_plain(out, "glbp_peers_missing", "gauge",
+              "Addresses in transport.peers that are silent and in no pool.", view->missing_n);
     put_head(out, "glbp_uptime_seconds", "gauge", "Time since this agent started.");
     fputs("glbp_uptime_seconds", out);
     put_seconds(out, since(view->now.mono_ms, view->started_ms));
@@ -436,6 +458,7 @@ char *glbp_render_metrics(const struct glbp_view *view, size_t *ret_len)
                 "Effective weight of a gateway in the pool; 0 if out of rotation.", put_node_label);
     put_weights(out, view, "glbp_slot_weight", "Deprecated: use glbp_gateway_weight.",
                 put_slot_labels);
+    put_outages(out, view);
     put_checks(out, view);
     glbp_render_address_metrics(out, view);
     put_http(out, &view->http);

@@ -25,6 +25,21 @@ struct glbp_check_view {
     uint32_t load;            /* … in percent */
 };
 
+/* How often a gateway went down without a drain, as this agent saw it. */
+struct glbp_outages {
+    uint64_t total;
+    uint32_t recent;  /* in the last series of outages */
+    uint64_t last_ms; /* monotonic */
+    bool flapping;
+};
+
+/* An address of transport.peers that is silent and belongs to no listed member. */
+struct glbp_missing_peer {
+    char node[GLBP_NODE_SIZE]; /* "" if unknown */
+    struct glbp_addr addr;
+    uint64_t heard_ms; /* monotonic; 0 never */
+};
+
 struct glbp_group_view {
     const struct glbp_group *group;
     const struct glbp_group_section *section;
@@ -32,6 +47,8 @@ struct glbp_group_view {
     const struct glbp_check_view *checks;
     uint64_t url_mismatches;            /* deprecated */
     const struct glbp_holders *holders; /* NULL: no forwarder is running */
+    struct glbp_outages (*outages_of)(const void *history, const char *node); /* may be NULL */
+    const void *history;
 };
 
 /* What is counted before a datagram reaches a group, and by the loop; since start. */
@@ -72,6 +89,8 @@ struct glbp_view {
     struct glbp_addr listen, admin_listen; /* as bound; port 0: not listening */
     const char *host;                      /* the first of http.hosts; NULL: any is accepted */
     struct glbp_process_view process;
+    size_t missing_n;
+    const struct glbp_missing_peer *missing;
     size_t groups_n;
     const struct glbp_group_view *groups;
     struct glbp_agent_counters counters;
@@ -108,6 +127,8 @@ void glbp_view_reason(const struct glbp_group_status *status, char *ret);
 
 /* Datagrams refused for that reason, by the agent and by all of its groups. */
 uint64_t glbp_view_rejected(const struct glbp_view *view, enum glbp_reject reason);
+
+struct glbp_outages glbp_view_outages(const struct glbp_group_view *view, const char *node);
 
 /* `/metrics`: NUL-terminated heap text, or NULL (out of memory). ret_len: its length. */
 char *glbp_render_metrics(const struct glbp_view *view, size_t *ret_len);

@@ -121,8 +121,17 @@ static const char *agent_name(uint8_t agent)
     return agent < sizeof(names) / sizeof(names[0]) ? names[agent] : "?";
 }
 
-static json_t *render_gateway(const struct glbp_table *table, const struct glbp_gateway *gateway)
+struct glbp_outages glbp_view_outages(const struct glbp_group_view *view, const char *node)
 {
+    return view->outages_of != NULL ? view->outages_of(view->history, node)
+                                    : (struct glbp_outages){0};
+}
+
+static json_t *render_gateway(const struct glbp_group_view *view,
+                              const struct glbp_gateway *gateway, uint64_t mono_ms)
+{
+    const struct glbp_table *table = glbp_group_table(view->group);
+    struct glbp_outages outages = glbp_view_outages(view, gateway->node);
     struct glbp_fields fields;
     glbp_fields_init(&fields);
     glbp_fields_uint(&fields, "slot", gateway->slot);
@@ -132,14 +141,21 @@ static json_t *render_gateway(const struct glbp_table *table, const struct glbp_
     glbp_fields_uint(&fields, "weight", glbp_pool_weight(table, gateway));
     glbp_fields_uint(&fields, "latency_us", gateway->latency_us);
     glbp_fields_text(&fields, "agent", agent_name(gateway->agent));
+    if (outages.total > 0) {
+        glbp_fields_uint(&fields, "outages", outages.total);
+        glbp_fields_uint(&fields, "recent_outages", outages.recent);
+        glbp_fields_uint(&fields, "last_outage_age_ms", since(mono_ms, outages.last_ms));
+        glbp_fields_bool(&fields, "flapping", outages.flapping);
+    }
     return glbp_fields_done(&fields);
 }
 
-static json_t *render_gateways(const struct glbp_table *table)
+static json_t *render_gateways(const struct glbp_group_view *view, uint64_t mono_ms)
 {
+    const struct glbp_table *table = glbp_group_table(view->group);
     json_t *array = json_array();
     for (size_t i = 0; i < table->n; i++) {
-        if (!append(&array, render_gateway(table, &table->gateways[i])))
+        if (!append(&array, render_gateway(view, &table->gateways[i], mono_ms)))
             break;
     }
     return array;
@@ -255,7 +271,7 @@ static json_t *render_group(const struct glbp_view *view, const struct glbp_grou
     glbp_fields_init(&fields);
     add_state(&fields, view, group, &status);
     glbp_fields_json(&fields, "members", render_members(group, view->now));
-    glbp_fields_json(&fields, "gateways", render_gateways(table));
+    glbp_fields_json(&fields, "gateways", render_gateways(group_view, mono_ms));
     glbp_fields_json(&fields, "checks", render_checks(group_view, mono_ms));
     glbp_fields_text(&fields, "cause", cause);
     glbp_fields_uint(&fields, "next_hello_ms", until(mono_ms, status.next_hello_ms));
@@ -333,6 +349,24 @@ static json_t *render_warnings(const struct glbp_view *view)
     return warnings;
 }
 
+static json_t *render_missing_peers(const struct glbp_view *view)
+{
+    json_t *array = json_array();
+    for (size_t i = 0; i < view->missing_n; i++) {
+        const struct glbp_missing_peer *peer = &view->missing[i];
+        struct glbp_fields fields;
+        glbp_fields_init(&fields);
+        glbp_fields_text(&fields, "node", peer->node);
+        glbp_fields_json(&fields, "address", render_address(&peer->addr));
+        glbp_fields_json(
+            &fields, "age_ms",
+            number_or_null(peer->heard_ms != 0, since(view->now.mono_ms, peer->heard_ms)));
+        if (!append(&array, glbp_fields_done(&fields)))
+            break;
+    }
+    return array;
+}
+
 json_t *glbp_render_ready(const struct glbp_view *view)
 {
     struct glbp_fields fields;
@@ -363,5 +397,6 @@ json_t *glbp_render_status(const struct glbp_view *view)
     glbp_fields_uint(&fields, "key", view->key_id);
     glbp_fields_json(&fields, "warnings", render_warnings(view));
     glbp_fields_json(&fields, "http", render_http(view));
+    glbp_fields_json(&fields, "missing_peers", render_missing_peers(view));
     return glbp_fields_done(&fields);
 }

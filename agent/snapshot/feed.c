@@ -7,6 +7,7 @@ static const char *const topic_names[] = {
     [GLBP_TOPIC_POOL] = "pool",       [GLBP_TOPIC_ELECTION] = "election",
     [GLBP_TOPIC_GATEWAY] = "gateway", [GLBP_TOPIC_MEMBER] = "member",
     [GLBP_TOPIC_CHECK] = "check",     [GLBP_TOPIC_FORWARDER] = "forwarder",
+    [GLBP_TOPIC_AGENT] = "agent",
 };
 
 /* ---- items ---- */
@@ -143,6 +144,7 @@ enum glbp_topic glbp_feed_topic(enum glbp_event_kind kind)
         [GLBP_EV_MEMBER_JOINED] = GLBP_TOPIC_MEMBER,
         [GLBP_EV_MEMBER_LOST] = GLBP_TOPIC_MEMBER,
         [GLBP_EV_MEMBER_BACK] = GLBP_TOPIC_MEMBER,
+        [GLBP_EV_MEMBER_RESTARTED] = GLBP_TOPIC_MEMBER,
         [GLBP_EV_MEMBER_RESIGNED] = GLBP_TOPIC_MEMBER,
         [GLBP_EV_ONEWAY] = GLBP_TOPIC_MEMBER,
         [GLBP_EV_CONFIG_DIFFERS] = GLBP_TOPIC_MEMBER,

@@ -25,6 +25,7 @@ enum glbp_topic {
     GLBP_TOPIC_GATEWAY,
     GLBP_TOPIC_MEMBER,
     GLBP_TOPIC_CHECK,
+    GLBP_TOPIC_AGENT,
     GLBP_TOPIC_FORWARDER, /* deprecated */
 };
 

@@ -1,4 +1,5 @@
 add_library(glbp-state STATIC
+    run_marker.c
     state.c
     state_file.c
 )

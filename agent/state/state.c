@@ -33,12 +33,15 @@ struct last_put {
 struct glbp_state_store {
     char *dir; /* NULL: no persistence and no thread */
     uint64_t incarnation;
+    enum glbp_last_exit last_exit;
     struct glbp_state_content loaded; /* constant after startup */
     struct last_put last[GLBP_GROUPS_MAX];
 
     struct glbp_writer writer; /* its lock protects the fields below */
     struct glbp_state_content next;
     bool dirty;
+    bool running;    /* the run marker should exist */
+    bool marked;     /* it was created */
     uint64_t due_ms; /* the earliest time of the next write */
     struct glbp_state_status status;
 };
@@ -78,8 +81,11 @@ static void write_next(struct glbp_state_store *store)
     uint8_t *bytes = glbp_state_encode(&store->next, &len);
     int before = store->status.error;
     int error = bytes == NULL || glbp_state_seal(bytes, len) != 0 ? ENOMEM : 0;
+    bool mark = store->running && !store->marked;
     store->dirty = false;
     pthread_mutex_unlock(&store->writer.lock);
+    if (mark) /* first, because the write syncs the directory */
+        glbp_run_marker_create(store->dir);
     if (error == 0)
         error = glbp_state_file_write(store->dir, bytes, len);
     free(bytes);
@@ -90,6 +96,7 @@ static void write_next(struct glbp_state_store *store)
     store->status.error = error;
     if (error == 0) {
         store->status.writes++;
+        store->marked = store->marked || mark;
     } else {
         store->status.failures++;
         store->dirty = true;
@@ -115,6 +122,11 @@ static void run(struct glbp_writer *writer)
             pthread_cond_wait(&writer->wake, &writer->lock);
         }
         glbp_writer_go_on(writer);
+    }
+    if (store->running) {
+        pthread_mutex_unlock(&writer->lock);
+        glbp_run_marker_remove(store->dir);
+        lock_again(store);
     }
 }
 
@@ -234,6 +246,7 @@ struct glbp_state_store *glbp_state_open(const char *dir, const char *node, uint
             return NULL;
         }
         load(store, node, wall_ms);
+        store->last_exit = glbp_run_marker_read(dir);
     }
     store->incarnation = store->loaded.incarnation + 1;
     if (store->incarnation < wall_ms)
@@ -252,6 +265,18 @@ struct glbp_state_store *glbp_state_open(const char *dir, const char *node, uint
     if (store->dir != NULL)
         wait_for_first_write(store);
     return store;
+}
+
+enum glbp_last_exit glbp_state_mark_running(struct glbp_state_store *store)
+{
+    if (store->dir == NULL)
+        return GLBP_LAST_EXIT_CLEAN;
+    pthread_mutex_lock(&store->writer.lock);
+    store->running = true;
+    store->dirty = true;
+    pthread_cond_signal(&store->writer.wake);
+    pthread_mutex_unlock(&store->writer.lock);
+    return store->last_exit;
 }
 
 uint64_t glbp_state_incarnation(const struct glbp_state_store *store)

@@ -10,6 +10,7 @@
 #ifndef GLBP_STATE_H
 #define GLBP_STATE_H
 
+#include "agent/state/run_marker.h"
 #include "proto/core.h"
 
 struct glbp_state_store;
@@ -30,6 +31,10 @@ struct glbp_state_store *glbp_state_open(const char *dir, const char *node, uint
 
 /* The incarnation to start every group with. */
 uint64_t glbp_state_incarnation(const struct glbp_state_store *store);
+
+/* Has the run marker kept until glbp_state_stop(), and returns how the previous run ended. Call it
+ * once startup has succeeded, so that a failed start leaves the marker alone. */
+enum glbp_last_exit glbp_state_mark_running(struct glbp_state_store *store);
 
 /* A group's highest term as loaded at startup, or 0. */
 uint64_t glbp_state_term(const struct glbp_state_store *store, uint32_t group_id);
