@@ -3,6 +3,9 @@
 #
 # A dead agent exports no metrics, so the first two rules use `up`. A target counts as an agent
 # if its job is named glbpd, or if it exported an agent's metrics during the last day.
+#
+# Groups of different clusters may have the same name, so rules that combine agents take the label
+# glbp_cluster from glbp_cluster_info. The "or" branches cover agents before 0.3.0, which lack it.
 groups:
   - name: glbpd
     rules:
@@ -11,11 +14,18 @@ groups:
           (
             group by (group) (last_over_time(glbp_is_avg[1d]) and on (job, instance) up == 0)
             unless on (group) glbp_is_avg
+          ) or on (group) (
+            group by (glbp_cluster, group) (
+              (last_over_time(glbp_is_avg[1d]) and on (job, instance) up == 0)
+              * on (job, instance) group_left (glbp_cluster) topk by (job, instance) (1, last_over_time(glbp_cluster_info[1d]))
+            )
+            unless on (glbp_cluster, group) (glbp_is_avg * on (job, instance) group_left (glbp_cluster) glbp_cluster_info)
+            unless on (group) (glbp_is_avg unless on (job, instance) glbp_cluster_info)
           ) or on () absent(glbp_is_avg)
         for: 30s
         labels: { severity: critical }
         annotations:
-          summary: "{{ or $labels.group \"glbpd\" }}: no agent can be scraped; gateway health is unknown"
+          summary: "{{ with $labels.glbp_cluster }}{{ . }}/{{ end }}{{ or $labels.group \"glbpd\" }}: no agent can be scraped; gateway health is unknown"
           runbook: "runbook.md#glbpnoagent"
 
       - alert: GlbpAgentDown
@@ -27,11 +37,15 @@ groups:
           runbook: "runbook.md#glbpagentdown"
 
       - alert: GlbpNoGateway
-        expr: max by (group) (glbp_degraded) == 1
+        expr: |
+          max by (glbp_cluster, group) (
+            glbp_degraded * on (job, instance) group_left (glbp_cluster) glbp_cluster_info
+            or on (job, instance) glbp_degraded
+          ) == 1
         for: 10s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.group }}: every gateway is down or draining"
+          summary: "{{ with $labels.glbp_cluster }}{{ . }}/{{ end }}{{ $labels.group }}: every gateway is down or draining"
           runbook: "runbook.md#glbpnogateway"
 
       - alert: GlbpNoLeader
@@ -43,11 +57,17 @@ groups:
           runbook: "runbook.md#glbpnoleader"
 
       - alert: GlbpSplit
-        expr: sum by (group) (glbp_is_avg) > 1
+        # An older agent may belong to any cluster, so while a group has one, all its leaders count.
+        expr: |
+          sum by (glbp_cluster, group) (glbp_is_avg * on (job, instance) group_left (glbp_cluster) glbp_cluster_info) > 1
+          or (
+            sum by (glbp_cluster, group) (glbp_is_avg) > 1
+            and on (glbp_cluster, group) (glbp_is_avg unless on (job, instance) glbp_cluster_info)
+          )
         for: 15s
         labels: { severity: critical }
         annotations:
-          summary: "{{ $labels.group }}: {{ $value }} leaders at once; the network is probably partitioned"
+          summary: "{{ with $labels.glbp_cluster }}{{ . }}/{{ end }}{{ $labels.group }}: {{ $value }} leaders at once; the network is probably partitioned"
           runbook: "runbook.md#glbpsplit"
 
       - alert: GlbpDuplicateName
@@ -58,20 +78,46 @@ groups:
           runbook: "runbook.md#glbpduplicatename"
 
       - alert: GlbpGatewayDown
-        expr: count by (group, node) (glbp_gateway_weight{state="down"}) > 0
+        expr: |
+          count by (glbp_cluster, group, node) (
+            glbp_gateway_weight{state="down"} * on (job, instance) group_left (glbp_cluster) glbp_cluster_info
+            or on (job, instance) glbp_gateway_weight{state="down"}
+          ) > 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.group }}: the gateway of {{ $labels.node }} is down"
+          summary: "{{ with $labels.glbp_cluster }}{{ . }}/{{ end }}{{ $labels.group }}: the gateway of {{ $labels.node }} is down"
           runbook: "runbook.md#glbpgatewaydown"
 
+      - alert: GlbpGatewayFlapping
+        expr: |
+          max by (glbp_cluster, group, node) (
+            increase(glbp_gateway_outages_total[15m]) * on (job, instance) group_left (glbp_cluster) glbp_cluster_info
+          ) >= 3
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ with $labels.glbp_cluster }}{{ . }}/{{ end }}{{ $labels.group }}: the gateway of {{ $labels.node }} keeps going down"
+          runbook: "runbook.md#glbpgatewayflapping"
+
       - alert: GlbpAgentSilent
-        expr: min by (group, node) (glbp_member_alive) == 0
+        expr: |
+          min by (glbp_cluster, group, node) (
+            glbp_member_alive * on (job, instance) group_left (glbp_cluster) glbp_cluster_info
+            or on (job, instance) glbp_member_alive
+          ) == 0
         for: 1m
         labels: { severity: warning }
         annotations:
-          summary: "{{ $labels.group }}: peers receive no hellos from {{ $labels.node }}"
+          summary: "{{ with $labels.glbp_cluster }}{{ . }}/{{ end }}{{ $labels.group }}: peers receive no hellos from {{ $labels.node }}"
           runbook: "runbook.md#glbpagentsilent"
+
+      - alert: GlbpPeerMissing
+        expr: glbp_peers_missing > 0
+        for: 1m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }} does not hear {{ $value }} of the addresses in transport.peers"
+          runbook: "runbook.md#glbppeermissing"
 
       - alert: GlbpDrainForgotten
         expr: glbp_draining == 1
