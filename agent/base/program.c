@@ -51,15 +51,15 @@ static int spawn(char *const *argv, int out, pid_t *ret_pid)
 }
 
 /* Explains a failed start. The errno alone is ambiguous, and each cause has its own remedy. */
-static const char *why_not(const char *path, int error)
+static const char *explain_start_failure(const char *path, int error)
 {
     struct stat st;
-    bool there = stat(path, &st) == 0;
-    if (there && S_ISDIR(st.st_mode))
+    bool exists = stat(path, &st) == 0;
+    if (exists && S_ISDIR(st.st_mode))
         return "it is a directory";
-    if (there && error == EACCES && (st.st_mode & 0111) == 0)
+    if (exists && error == EACCES && (st.st_mode & 0111) == 0)
         return "it is not executable: chmod +x";
-    if (there && error == ENOENT)
+    if (exists && error == ENOENT)
         return "the interpreter in its first line does not exist";
     if (error == ENOEXEC)
         return "it is neither a binary of this machine nor a script that begins with #!";
@@ -69,7 +69,7 @@ static const char *why_not(const char *path, int error)
 /* ---- while it runs ---- */
 
 /* Collects the first non-empty line. Control characters become spaces, to protect terminals. */
-static void take(struct output *output, const char *bytes, size_t n)
+static void collect_output(struct output *output, const char *bytes, size_t n)
 {
     output->total += n;
     for (size_t i = 0; i < n && !output->line_ended; i++) {
@@ -81,7 +81,7 @@ static void take(struct output *output, const char *bytes, size_t n)
 }
 
 /* Trims a truncated line to a character boundary, because JSON needs valid UTF-8. */
-static void cut(struct output *output)
+static void trim_partial_character(struct output *output)
 {
     size_t len = output->len;
     if (len + 1 < sizeof(output->line))
@@ -118,7 +118,7 @@ static const char *watch(pid_t pid, int process, int out, uint32_t limit_ms, str
         char bytes[4096];
         ssize_t n = fds[0].revents != 0 ? read(out, bytes, sizeof(bytes)) : 0;
         if (n > 0)
-            take(output, bytes, (size_t)n);
+            collect_output(output, bytes, (size_t)n);
         else if (exited)
             return NULL;
         else if (fds[0].revents != 0)
@@ -132,7 +132,7 @@ static const char *watch(pid_t pid, int process, int out, uint32_t limit_ms, str
 /* ---- cleanup ---- */
 
 /* Kills the group and returns the wait status. Its ID cannot be reused before waitpid(). */
-static int end(struct glbp_program *program, pid_t pid)
+static int kill_and_wait(struct glbp_program *program, pid_t pid)
 {
     int status = 0;
     pthread_mutex_lock(&program->lock);
@@ -155,9 +155,9 @@ void glbp_program_reap(void)
         continue;
 }
 
-static void say(char *text, int status, const char *killed, struct output *output)
+static void describe_result(char *text, int status, const char *killed, struct output *output)
 {
-    cut(output);
+    trim_partial_character(output);
     if (killed != NULL)
         snprintf(text, GLBP_PROGRAM_TEXT_SIZE, "killed: %s", killed);
     else if (WIFSIGNALED(status))
@@ -167,44 +167,45 @@ static void say(char *text, int status, const char *killed, struct output *outpu
                  output->line[0] != '\0' ? ": " : "", output->line);
 }
 
-static int attend(struct glbp_program *program, pid_t pid, int out, uint32_t limit_ms, char *text)
+static int supervise(struct glbp_program *program, pid_t pid, int out, uint32_t limit_ms,
+                     char *text)
 {
     struct output output = {.len = 0};
     int process = (int)syscall(SYS_pidfd_open, pid, 0); /* no wrapper before glibc 2.36 */
     pthread_mutex_lock(&program->lock);
     program->pid = pid;
-    if (program->unwanted)
+    if (program->cancelled)
         (void)kill(-pid, SIGKILL);
     pthread_mutex_unlock(&program->lock);
     const char *killed = watch(pid, process, out, limit_ms, &output);
-    int status = end(program, pid);
+    int status = kill_and_wait(program, pid);
     if (process >= 0)
         close(process);
-    say(text, status, killed, &output);
+    describe_result(text, status, killed, &output);
     return status == 0 && killed == NULL ? 0 : 1;
 }
 
-int glbp_program_run(struct glbp_program *program, char *const *argv, uint32_t limit_ms, bool hears,
-                     char *ret_text)
+int glbp_program_run(struct glbp_program *program, char *const *argv, uint32_t limit_ms,
+                     bool capture, char *ret_text)
 {
     int out[2] = {-1, -1};
     pid_t pid = 0;
-    int error = hears && pipe2(out, O_CLOEXEC) != 0 ? errno : spawn(argv, out[1], &pid);
+    int error = capture && pipe2(out, O_CLOEXEC) != 0 ? errno : spawn(argv, out[1], &pid);
     if (out[1] >= 0)
         close(out[1]);
-    int result = error == 0 ? attend(program, pid, out[0], limit_ms, ret_text) : -error;
+    int result = error == 0 ? supervise(program, pid, out[0], limit_ms, ret_text) : -error;
     if (out[0] >= 0)
         close(out[0]);
     if (result < 0)
         snprintf(ret_text, GLBP_PROGRAM_TEXT_SIZE, "cannot be started: %s",
-                 why_not(argv[0], -result));
+                 explain_start_failure(argv[0], -result));
     return result;
 }
 
 void glbp_program_kill(struct glbp_program *program)
 {
     pthread_mutex_lock(&program->lock);
-    program->unwanted = true;
+    program->cancelled = true;
     if (program->pid > 0)
         (void)kill(-program->pid, SIGKILL);
     pthread_mutex_unlock(&program->lock);

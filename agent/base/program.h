@@ -17,7 +17,7 @@
 struct glbp_program {
     pthread_mutex_t lock; /* guards the rest */
     pid_t pid;            /* 0 while it is not running */
-    bool unwanted;
+    bool cancelled;
 };
 
 /*
@@ -30,8 +30,8 @@ struct glbp_program {
  *
  * Returns 0 for exit code 0, 1 if the program failed, or -errno if it could not be run.
  */
-int glbp_program_run(struct glbp_program *program, char *const *argv, uint32_t limit_ms, bool hears,
-                     char *ret_text);
+int glbp_program_run(struct glbp_program *program, char *const *argv, uint32_t limit_ms,
+                     bool capture, char *ret_text);
 
 /*
  * Reaps orphans, which the agent inherits when it is PID 1 of a container. Call it periodically on

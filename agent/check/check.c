@@ -81,7 +81,7 @@ static void on_done(struct glbp_run *run, enum glbp_run_result result, uint64_t 
     if (result != GLBP_RUN_NONE)
         changed = glbp_rise_fall_record(&check->rise_fall, result == GLBP_RUN_GOOD,
                                         run->config->rise, run->config->fall);
-    changed |= glbp_load_take(&check->load, run->load, check->begun_ms, run->config->load_ms);
+    changed |= glbp_load_record(&check->load, run->load, check->begun_ms, run->config->load_ms);
     schedule_next(check);
     report_run(check, changed, text);
 }

@@ -12,9 +12,9 @@
 #include "agent/check/worker.h"
 
 /* A message from the protocol thread to the checks thread. */
-struct order {
+struct command {
     struct glbp_queue_item item;
-    enum { ORDER_CONFIG, ORDER_RENEW, ORDER_PROBE, ORDER_LOOK_UP } kind;
+    enum { COMMAND_CONFIG, COMMAND_RERUN, COMMAND_PROBE, COMMAND_LOOK_UP } kind;
     const struct glbp_config *config;
     uint32_t group_id;
     uint32_t timeout_ms;
@@ -22,9 +22,9 @@ struct order {
 };
 
 /* A message from the checks thread to the protocol thread. Unused fields are zero. */
-struct news {
+struct update {
     struct glbp_queue_item item;
-    enum { NEWS_HEALTH, NEWS_REPORT, NEWS_PROBE, NEWS_NAME } kind;
+    enum { UPDATE_HEALTH, UPDATE_REPORT, UPDATE_PROBE, UPDATE_NAME } kind;
     uint32_t group_id;
     struct glbp_health health;
     bool urgent;
@@ -37,10 +37,10 @@ struct news {
 };
 
 struct glbp_checks {
-    struct glbp_worker worker; /* owned by the checks thread once that runs */
-    struct glbp_queue orders;  /* on the worker's loop */
-    struct glbp_queue news;    /* on the owner's loop */
-    uv_prepare_t pass;         /* on the owner's loop; collects non-urgent updates */
+    struct glbp_worker worker;  /* owned by the checks thread once that runs */
+    struct glbp_queue commands; /* on the worker's loop */
+    struct glbp_queue update;   /* on the owner's loop */
+    uv_prepare_t pass;          /* on the owner's loop; collects non-urgent updates */
     struct glbp_checks_callbacks callbacks;
     struct glbp_queue_item stop; /* the final command; embedded, so that stopping cannot fail */
     uint64_t look_up_ms;         /* earliest time of the next lookup request */
@@ -54,116 +54,116 @@ struct glbp_checks {
  * Returns NULL if out of memory, and the update is then lost. Checks and lookups repeat, and the
  * protocol treats a missing probe result as inconclusive.
  */
-static struct news *make_news(const char *name, const char *text)
+static struct update *make_update(const char *name, const char *text)
 {
     size_t name_size = strlen(name) + 1;
     size_t text_size = strlen(text) + 1;
-    struct news *news = calloc(1, sizeof(*news) + name_size + text_size);
-    if (news == NULL)
+    struct update *update = calloc(1, sizeof(*update) + name_size + text_size);
+    if (update == NULL)
         return NULL;
-    memcpy(news->bytes, name, name_size);
-    memcpy(news->bytes + name_size, text, text_size);
-    return news;
+    memcpy(update->bytes, name, name_size);
+    memcpy(update->bytes + name_size, text, text_size);
+    return update;
 }
 
 /* A non-urgent update waits for the loop's next pass, to avoid a wakeup for every check run. */
-static void send_news(struct glbp_checks *checks, struct news *news, bool urgent)
+static void send_update(struct glbp_checks *checks, struct update *update, bool urgent)
 {
     if (urgent)
-        glbp_queue_push(&checks->news, &news->item);
+        glbp_queue_push(&checks->update, &update->item);
     else
-        glbp_queue_push_later(&checks->news, &news->item);
+        glbp_queue_push_later(&checks->update, &update->item);
 }
 
 static void send_health(void *ctx, uint32_t group_id, const struct glbp_health *health, bool urgent)
 {
     struct glbp_checks *checks = ctx;
-    struct news *news = make_news("", "");
-    if (news == NULL)
+    struct update *update = make_update("", "");
+    if (update == NULL)
         return;
-    news->kind = NEWS_HEALTH;
-    news->group_id = group_id;
-    news->health = *health;
-    news->urgent = urgent;
-    send_news(checks, news, urgent);
+    update->kind = UPDATE_HEALTH;
+    update->group_id = group_id;
+    update->health = *health;
+    update->urgent = urgent;
+    send_update(checks, update, urgent);
 }
 
 static void send_report(void *ctx, const struct glbp_check_report *report)
 {
     struct glbp_checks *checks = ctx;
-    struct news *news = make_news(report->name, report->text);
-    if (news == NULL)
+    struct update *update = make_update(report->name, report->text);
+    if (update == NULL)
         return;
-    news->kind = NEWS_REPORT;
-    news->report = *report;
-    news->report.name = news->bytes;
-    news->report.text = news->bytes + strlen(report->name) + 1;
-    send_news(checks, news, report->changed);
+    update->kind = UPDATE_REPORT;
+    update->report = *report;
+    update->report.name = update->bytes;
+    update->report.text = update->bytes + strlen(report->name) + 1;
+    send_update(checks, update, report->changed);
 }
 
 static void send_probe(void *ctx, uint32_t group_id, const char *node,
                        enum glbp_probe_result result, uint32_t status, const char *text)
 {
     struct glbp_checks *checks = ctx;
-    struct news *news = make_news(node, text);
-    if (news == NULL)
+    struct update *update = make_update(node, text);
+    if (update == NULL)
         return;
-    news->kind = NEWS_PROBE;
-    news->group_id = group_id;
-    news->result = result;
-    news->status = status;
-    glbp_queue_push(&checks->news, &news->item);
+    update->kind = UPDATE_PROBE;
+    update->group_id = group_id;
+    update->result = result;
+    update->status = status;
+    glbp_queue_push(&checks->update, &update->item);
 }
 
 static void send_name(void *ctx, const char *host, const struct glbp_addr *addrs, size_t n)
 {
     struct glbp_checks *checks = ctx;
-    struct news *news = make_news(host, "");
-    if (news == NULL)
+    struct update *update = make_update(host, "");
+    if (update == NULL)
         return;
-    news->addrs = malloc(n * sizeof(*addrs));
-    if (news->addrs == NULL) {
-        free(news);
+    update->addrs = malloc(n * sizeof(*addrs));
+    if (update->addrs == NULL) {
+        free(update);
         return;
     }
-    memcpy(news->addrs, addrs, n * sizeof(*addrs));
-    news->addrs_n = n;
-    news->kind = NEWS_NAME;
-    glbp_queue_push(&checks->news, &news->item);
+    memcpy(update->addrs, addrs, n * sizeof(*addrs));
+    update->addrs_n = n;
+    update->kind = UPDATE_NAME;
+    glbp_queue_push(&checks->update, &update->item);
 }
 
-static void order_free(struct order *order)
+static void command_free(struct command *command)
 {
-    glbp_config_unref(order->config);
-    free(order);
+    glbp_config_unref(command->config);
+    free(command);
 }
 
-static void on_order(void *ctx, struct glbp_queue_item *item)
+static void on_command(void *ctx, struct glbp_queue_item *item)
 {
     struct glbp_checks *checks = ctx;
-    struct order *order = (struct order *)item;
+    struct command *command = (struct command *)item;
     if (item == &checks->stop) {
         glbp_worker_close(&checks->worker);
-        glbp_queue_close(&checks->orders, NULL);
+        glbp_queue_close(&checks->commands, NULL);
         return;
     }
-    switch (order->kind) {
-    case ORDER_CONFIG:
-        if (glbp_worker_apply(&checks->worker, order->config) != 0)
+    switch (command->kind) {
+    case COMMAND_CONFIG:
+        if (glbp_worker_apply(&checks->worker, command->config) != 0)
             glbp_log(3, "MEMORY", "out of memory: keeping the previous checks");
         break;
-    case ORDER_RENEW:
-        glbp_health_monitor_renew(&checks->worker.board, order->group_id);
+    case COMMAND_RERUN:
+        glbp_health_monitor_rerun(&checks->worker.monitor, command->group_id);
         break;
-    case ORDER_PROBE:
-        glbp_prober_start(&checks->worker.prober, order->group_id, &order->probe,
-                          order->timeout_ms);
+    case COMMAND_PROBE:
+        glbp_prober_start(&checks->worker.prober, command->group_id, &command->probe,
+                          command->timeout_ms);
         break;
-    case ORDER_LOOK_UP:
+    case COMMAND_LOOK_UP:
         glbp_peers_look_again(&checks->worker.peers);
         break;
     }
-    order_free(order);
+    command_free(command);
 }
 
 static void run(void *arg)
@@ -177,43 +177,43 @@ static void run(void *arg)
 
 /* ---- On the owner's thread. ---- */
 
-static void tell(const struct glbp_checks_callbacks *callbacks, const struct news *news)
+static void dispatch(const struct glbp_checks_callbacks *callbacks, const struct update *update)
 {
-    switch (news->kind) {
-    case NEWS_HEALTH:
+    switch (update->kind) {
+    case UPDATE_HEALTH:
         if (callbacks->on_health != NULL)
-            callbacks->on_health(callbacks->ctx, news->group_id, &news->health, news->urgent);
+            callbacks->on_health(callbacks->ctx, update->group_id, &update->health, update->urgent);
         break;
-    case NEWS_REPORT:
+    case UPDATE_REPORT:
         if (callbacks->on_check != NULL)
-            callbacks->on_check(callbacks->ctx, &news->report);
+            callbacks->on_check(callbacks->ctx, &update->report);
         break;
-    case NEWS_PROBE:
+    case UPDATE_PROBE:
         if (callbacks->on_probe != NULL)
-            callbacks->on_probe(callbacks->ctx, news->group_id, news->bytes, news->result,
-                                news->status, news->bytes + strlen(news->bytes) + 1);
+            callbacks->on_probe(callbacks->ctx, update->group_id, update->bytes, update->result,
+                                update->status, update->bytes + strlen(update->bytes) + 1);
         break;
-    case NEWS_NAME:
+    case UPDATE_NAME:
         if (callbacks->on_resolved != NULL)
-            callbacks->on_resolved(callbacks->ctx, news->bytes, news->addrs, news->addrs_n);
+            callbacks->on_resolved(callbacks->ctx, update->bytes, update->addrs, update->addrs_n);
         break;
     }
 }
 
-static void on_news(void *ctx, struct glbp_queue_item *item)
+static void on_update(void *ctx, struct glbp_queue_item *item)
 {
     struct glbp_checks *checks = ctx;
-    struct news *news = (struct news *)item;
+    struct update *update = (struct update *)item;
     if (!checks->stopped)
-        tell(&checks->callbacks, news);
-    free(news->addrs);
-    free(news);
+        dispatch(&checks->callbacks, update);
+    free(update->addrs);
+    free(update);
 }
 
 static void on_pass(uv_prepare_t *pass)
 {
     struct glbp_checks *checks = pass->data;
-    glbp_queue_take(&checks->news);
+    glbp_queue_take(&checks->update);
 }
 
 /*
@@ -232,17 +232,17 @@ static int start_thread(struct glbp_checks *checks)
     return result;
 }
 
-static void on_news_closed(uv_handle_t *handle)
+static void on_update_closed(uv_handle_t *handle)
 {
-    struct glbp_queue *news = handle->data;
+    struct glbp_queue *update = handle->data;
     curl_global_cleanup();
-    free(news->ctx);
+    free(update->ctx);
 }
 
 static void on_pass_closed(uv_handle_t *handle)
 {
     struct glbp_checks *checks = handle->data;
-    glbp_queue_close(&checks->news, on_news_closed);
+    glbp_queue_close(&checks->update, on_update_closed);
 }
 
 int glbp_checks_start(uv_loop_t *loop, const struct glbp_config *config,
@@ -263,7 +263,7 @@ int glbp_checks_start(uv_loop_t *loop, const struct glbp_config *config,
         free(checks);
         return UV_ENOMEM;
     }
-    int result = glbp_queue_init(&checks->news, loop, on_news, checks);
+    int result = glbp_queue_init(&checks->update, loop, on_update, checks);
     if (result != 0)
         goto err;
     (void)uv_prepare_init(loop, &checks->pass);
@@ -271,25 +271,25 @@ int glbp_checks_start(uv_loop_t *loop, const struct glbp_config *config,
     (void)uv_prepare_start(&checks->pass, on_pass);
     result = glbp_worker_init(&checks->worker, &senders);
     if (result != 0)
-        goto err_news;
-    result = glbp_queue_init(&checks->orders, &checks->worker.loop, on_order, checks);
+        goto err_update;
+    result = glbp_queue_init(&checks->commands, &checks->worker.loop, on_command, checks);
     if (result != 0)
         goto err_worker;
     result = glbp_checks_reload(checks, config);
     if (result == 0)
         result = start_thread(checks);
     if (result != 0)
-        goto err_orders;
+        goto err_commands;
     *ret = checks;
     return 0;
 
-err_orders:
-    glbp_queue_close(&checks->orders, NULL);
+err_commands:
+    glbp_queue_close(&checks->commands, NULL);
 err_worker:
     glbp_worker_close(&checks->worker);
     uv_run(&checks->worker.loop, UV_RUN_DEFAULT);
     glbp_worker_fini(&checks->worker);
-err_news:
+err_update:
     checks->stopped = true;
     uv_close((uv_handle_t *)&checks->pass, on_pass_closed);
     return result;
@@ -301,37 +301,37 @@ err:
 
 int glbp_checks_reload(struct glbp_checks *checks, const struct glbp_config *config)
 {
-    struct order *order = calloc(1, sizeof(*order));
-    if (order == NULL)
+    struct command *command = calloc(1, sizeof(*command));
+    if (command == NULL)
         return UV_ENOMEM;
-    order->config = glbp_config_ref(config);
-    order->kind = ORDER_CONFIG;
-    glbp_queue_push(&checks->orders, &order->item);
+    command->config = glbp_config_ref(config);
+    command->kind = COMMAND_CONFIG;
+    glbp_queue_push(&checks->commands, &command->item);
     return 0;
 }
 
 int glbp_checks_renew(struct glbp_checks *checks, uint32_t group_id)
 {
-    struct order *order = calloc(1, sizeof(*order));
-    if (order == NULL)
+    struct command *command = calloc(1, sizeof(*command));
+    if (command == NULL)
         return UV_ENOMEM;
-    order->kind = ORDER_RENEW;
-    order->group_id = group_id;
-    glbp_queue_push(&checks->orders, &order->item);
+    command->kind = COMMAND_RERUN;
+    command->group_id = group_id;
+    glbp_queue_push(&checks->commands, &command->item);
     return 0;
 }
 
 int glbp_checks_probe(struct glbp_checks *checks, uint32_t group_id, const struct glbp_probe *probe,
                       uint32_t timeout_ms)
 {
-    struct order *order = calloc(1, sizeof(*order));
-    if (order == NULL)
+    struct command *command = calloc(1, sizeof(*command));
+    if (command == NULL)
         return UV_ENOMEM;
-    order->kind = ORDER_PROBE;
-    order->group_id = group_id;
-    order->timeout_ms = timeout_ms;
-    order->probe = *probe;
-    glbp_queue_push(&checks->orders, &order->item);
+    command->kind = COMMAND_PROBE;
+    command->group_id = group_id;
+    command->timeout_ms = timeout_ms;
+    command->probe = *probe;
+    glbp_queue_push(&checks->commands, &command->item);
     return 0;
 }
 
@@ -340,19 +340,19 @@ void glbp_checks_look_up(struct glbp_checks *checks)
     uint64_t now_ms = glbp_clock_mono_ms();
     if (now_ms < checks->look_up_ms)
         return;
-    struct order *order = calloc(1, sizeof(*order));
-    if (order == NULL)
+    struct command *command = calloc(1, sizeof(*command));
+    if (command == NULL)
         return; /* the next datagram from an unknown host retries */
     checks->look_up_ms = now_ms + GLBP_RESOLVE_AGAIN_MS / 2;
-    order->kind = ORDER_LOOK_UP;
-    glbp_queue_push(&checks->orders, &order->item);
+    command->kind = COMMAND_LOOK_UP;
+    glbp_queue_push(&checks->commands, &command->item);
 }
 
 void glbp_checks_stop(struct glbp_checks *checks)
 {
     if (checks == NULL)
         return;
-    glbp_queue_push(&checks->orders, &checks->stop);
+    glbp_queue_push(&checks->commands, &checks->stop);
     uv_thread_join(&checks->thread);
     checks->stopped = true; /* updates that are still queued are discarded */
     uv_close((uv_handle_t *)&checks->pass, on_pass_closed);

@@ -83,10 +83,10 @@ static int on_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *so
         poll = watch(web, fd);
     /*
      * Returning an error would abort every transfer. Instead this one times out, and its caller
-     * learns the reason from glbp_request_shortage().
+     * learns the reason from glbp_request_local_error().
      */
     if (poll == NULL) {
-        web->on_shortage(easy);
+        web->on_local_error(easy);
         return 0;
     }
     if ((what & CURL_POLL_IN) != 0)
@@ -110,10 +110,10 @@ static int on_timeout(CURLM *multi, long timeout_ms, void *ctx)
     return 0;
 }
 
-int glbp_curl_loop_init(struct glbp_curl_loop *web, uv_loop_t *loop, struct glbp_resolver *names)
+int glbp_curl_loop_init(struct glbp_curl_loop *web, uv_loop_t *loop, struct glbp_resolver *resolver)
 {
     web->loop = loop;
-    web->names = names;
+    web->resolver = resolver;
     web->multi = curl_multi_init();
     if (web->multi == NULL)
         return UV_ENOMEM;

@@ -9,17 +9,18 @@
 
 struct glbp_curl_loop {
     uv_loop_t *loop;
-    struct glbp_resolver *names;
+    struct glbp_resolver *resolver;
     CURLM *multi;
     uv_timer_t timer;
     /* A transfer finished. `easy` has left the multi handle, and the callback must free it. */
     void (*on_done)(CURL *easy, CURLcode code);
     /* There was no memory to poll this transfer's socket, so it may stall until cancelled. */
-    void (*on_shortage)(CURL *easy);
+    void (*on_local_error)(CURL *easy);
 };
 
-/* Returns 0 or UV_ENOMEM. on_done and on_shortage are set by glbp_request_setup(). */
-int glbp_curl_loop_init(struct glbp_curl_loop *web, uv_loop_t *loop, struct glbp_resolver *names);
+/* Returns 0 or UV_ENOMEM. on_done and on_local_error are set by glbp_request_setup(). */
+int glbp_curl_loop_init(struct glbp_curl_loop *web, uv_loop_t *loop,
+                        struct glbp_resolver *resolver);
 
 /* Remove all transfers first. Keep the struct until the loop has run the close callbacks. */
 void glbp_curl_loop_fini(struct glbp_curl_loop *web);

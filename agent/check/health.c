@@ -5,7 +5,7 @@
 #include <string.h>
 
 struct glbp_health_monitor_group {
-    struct glbp_health_monitor *board;
+    struct glbp_health_monitor *monitor;
     uint32_t id;
     bool reported; /* `health` has been reported */
     struct glbp_health health;
@@ -15,15 +15,15 @@ struct glbp_health_monitor_group {
     struct glbp_check **checks;
 };
 
-void glbp_health_monitor_init(struct glbp_health_monitor *board, struct glbp_curl_loop *web,
+void glbp_health_monitor_init(struct glbp_health_monitor *monitor, struct glbp_curl_loop *web,
                               struct glbp_jobs *jobs, const struct glbp_checks_callbacks *callbacks)
 {
-    board->web = web;
-    board->jobs = jobs;
-    board->callbacks = callbacks;
-    board->config = NULL;
-    board->groups_n = 0;
-    board->groups = NULL;
+    monitor->web = web;
+    monitor->jobs = jobs;
+    monitor->callbacks = callbacks;
+    monitor->config = NULL;
+    monitor->groups_n = 0;
+    monitor->groups = NULL;
 }
 
 /* A gateway's latency is that of its first HTTP check, or else its first TCP check. */
@@ -93,7 +93,7 @@ static void rerun(struct glbp_health_monitor_group *group)
 
 static void report_health(struct glbp_health_monitor_group *group)
 {
-    const struct glbp_checks_callbacks *callbacks = group->board->callbacks;
+    const struct glbp_checks_callbacks *callbacks = group->monitor->callbacks;
     struct glbp_health health = conclude(group);
     if (group->health.drain && !health.drain && health.unknown == 0) {
         rerun(group);
@@ -112,7 +112,7 @@ static void report_health(struct glbp_health_monitor_group *group)
 static void on_run(void *ctx, struct glbp_check *check, bool changed, const char *text)
 {
     struct glbp_health_monitor_group *group = ctx;
-    const struct glbp_checks_callbacks *callbacks = group->board->callbacks;
+    const struct glbp_checks_callbacks *callbacks = group->monitor->callbacks;
     const struct glbp_check_report report = {
         .group_id = group->id,
         .name = check->run.config->name,
@@ -129,11 +129,12 @@ static void on_run(void *ctx, struct glbp_check *check, bool changed, const char
     report_health(group);
 }
 
-static struct glbp_health_monitor_group *find_group(struct glbp_health_monitor *board, uint32_t id)
+static struct glbp_health_monitor_group *find_group(struct glbp_health_monitor *monitor,
+                                                    uint32_t id)
 {
-    for (size_t i = 0; i < board->groups_n; i++) {
-        if (board->groups[i].id == id)
-            return &board->groups[i];
+    for (size_t i = 0; i < monitor->groups_n; i++) {
+        if (monitor->groups[i].id == id)
+            return &monitor->groups[i];
     }
     return NULL;
 }
@@ -161,14 +162,14 @@ static void free_groups(struct glbp_health_monitor_group *groups, size_t n)
 }
 
 /* Allocates the groups of a config, with every check pointer NULL. */
-static struct glbp_health_monitor_group *make_groups(struct glbp_health_monitor *board,
+static struct glbp_health_monitor_group *make_groups(struct glbp_health_monitor *monitor,
                                                      const struct glbp_config *config)
 {
     struct glbp_health_monitor_group *groups = calloc(config->groups_n, sizeof(*groups));
     if (groups == NULL)
         return NULL;
     for (size_t i = 0; i < config->groups_n; i++) {
-        groups[i].board = board;
+        groups[i].monitor = monitor;
         groups[i].id = config->groups[i].core.id;
         groups[i].checks = calloc(config->groups[i].checks_n + 1, sizeof(*groups[i].checks));
         if (groups[i].checks == NULL) {
@@ -181,15 +182,15 @@ static struct glbp_health_monitor_group *make_groups(struct glbp_health_monitor 
 }
 
 /* Creates the checks that do not exist yet. Returns false if out of memory. */
-static bool fill_new(struct glbp_health_monitor *board, struct glbp_health_monitor_group *group,
+static bool fill_new(struct glbp_health_monitor *monitor, struct glbp_health_monitor_group *group,
                      const struct glbp_group_section *section)
 {
-    struct glbp_health_monitor_group *before = find_group(board, group->id);
+    struct glbp_health_monitor_group *before = find_group(monitor, group->id);
     for (size_t i = 0; i < section->checks_n; i++) {
         const struct glbp_check_config *config = &section->checks[i];
         if (find_check(before, config->name) != NULL)
             continue;
-        group->checks[i] = glbp_check_new(board->web, board->jobs, config, on_run, group);
+        group->checks[i] = glbp_check_new(monitor->web, monitor->jobs, config, on_run, group);
         if (group->checks[i] == NULL)
             return false;
     }
@@ -207,10 +208,10 @@ static bool removes_failing_check(const struct glbp_health_monitor_group *before
 }
 
 /* Moves existing checks to the new group and reconfigures them. Cannot fail. */
-static void move_known(struct glbp_health_monitor *board, struct glbp_health_monitor_group *group,
+static void move_known(struct glbp_health_monitor *monitor, struct glbp_health_monitor_group *group,
                        const struct glbp_group_section *section)
 {
-    struct glbp_health_monitor_group *before = find_group(board, group->id);
+    struct glbp_health_monitor_group *before = find_group(monitor, group->id);
     if (before == NULL)
         return;
     group->reported = before->reported;
@@ -227,33 +228,33 @@ static void move_known(struct glbp_health_monitor *board, struct glbp_health_mon
     group->ceiling = removes_failing_check(before) ? before->health : before->ceiling;
 }
 
-int glbp_health_monitor_apply(struct glbp_health_monitor *board, const struct glbp_config *config)
+int glbp_health_monitor_apply(struct glbp_health_monitor *monitor, const struct glbp_config *config)
 {
-    struct glbp_health_monitor_group *groups = make_groups(board, config);
+    struct glbp_health_monitor_group *groups = make_groups(monitor, config);
     if (groups == NULL)
         return UV_ENOMEM;
     /* Allocate everything first, so that a failure leaves the running checks untouched. */
     for (size_t i = 0; i < config->groups_n; i++) {
-        if (!fill_new(board, &groups[i], &config->groups[i])) {
+        if (!fill_new(monitor, &groups[i], &config->groups[i])) {
             free_groups(groups, config->groups_n);
             return UV_ENOMEM;
         }
     }
     for (size_t i = 0; i < config->groups_n; i++)
-        move_known(board, &groups[i], &config->groups[i]);
-    free_groups(board->groups, board->groups_n); /* also frees the removed checks */
-    glbp_config_unref(board->config);
-    board->config = glbp_config_ref(config);
-    board->groups = groups;
-    board->groups_n = config->groups_n;
-    for (size_t i = 0; i < board->groups_n; i++)
-        report_health(&board->groups[i]);
+        move_known(monitor, &groups[i], &config->groups[i]);
+    free_groups(monitor->groups, monitor->groups_n); /* also frees the removed checks */
+    glbp_config_unref(monitor->config);
+    monitor->config = glbp_config_ref(config);
+    monitor->groups = groups;
+    monitor->groups_n = config->groups_n;
+    for (size_t i = 0; i < monitor->groups_n; i++)
+        report_health(&monitor->groups[i]);
     return 0;
 }
 
-void glbp_health_monitor_renew(struct glbp_health_monitor *board, uint32_t group_id)
+void glbp_health_monitor_rerun(struct glbp_health_monitor *monitor, uint32_t group_id)
 {
-    struct glbp_health_monitor_group *group = find_group(board, group_id);
+    struct glbp_health_monitor_group *group = find_group(monitor, group_id);
     if (group == NULL)
         return;
     rerun(group);
@@ -261,11 +262,11 @@ void glbp_health_monitor_renew(struct glbp_health_monitor *board, uint32_t group
     report_health(group);
 }
 
-void glbp_health_monitor_fini(struct glbp_health_monitor *board)
+void glbp_health_monitor_fini(struct glbp_health_monitor *monitor)
 {
-    free_groups(board->groups, board->groups_n);
-    glbp_config_unref(board->config);
-    board->config = NULL;
-    board->groups = NULL;
-    board->groups_n = 0;
+    free_groups(monitor->groups, monitor->groups_n);
+    glbp_config_unref(monitor->config);
+    monitor->config = NULL;
+    monitor->groups = NULL;
+    monitor->groups_n = 0;
 }

@@ -19,7 +19,7 @@ struct glbp_health_monitor {
     struct glbp_health_monitor_group *groups;
 };
 
-void glbp_health_monitor_init(struct glbp_health_monitor *board, struct glbp_curl_loop *web,
+void glbp_health_monitor_init(struct glbp_health_monitor *monitor, struct glbp_curl_loop *web,
                               struct glbp_jobs *jobs,
                               const struct glbp_checks_callbacks *callbacks);
 
@@ -32,15 +32,16 @@ void glbp_health_monitor_init(struct glbp_health_monitor *board, struct glbp_cur
  * added later is ignored until its first verdict. Meanwhile the penalty of a removed, failing check
  * still applies, because the new check may be the same one renamed.
  */
-int glbp_health_monitor_apply(struct glbp_health_monitor *board, const struct glbp_config *config);
+int glbp_health_monitor_apply(struct glbp_health_monitor *monitor,
+                              const struct glbp_config *config);
 
 /*
  * Discards the group's verdicts and reruns its checks. Used when a drain is cleared, because the
  * gateway may have been restarted and not be up yet. Removing a drain file has the same effect.
  */
-void glbp_health_monitor_renew(struct glbp_health_monitor *board, uint32_t group_id);
+void glbp_health_monitor_rerun(struct glbp_health_monitor *monitor, uint32_t group_id);
 
 /* Stops every check. The loop must keep running until their handles are closed. */
-void glbp_health_monitor_fini(struct glbp_health_monitor *board);
+void glbp_health_monitor_fini(struct glbp_health_monitor *monitor);
 
 #endif

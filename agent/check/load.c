@@ -69,7 +69,7 @@ int glbp_load_read(const char *text)
     return application > 0 || cpu < 0 ? application : cpu;
 }
 
-bool glbp_load_take(struct glbp_load *load, int percent, uint64_t now_ms, uint32_t period_ms)
+bool glbp_load_record(struct glbp_load *load, int percent, uint64_t now_ms, uint32_t period_ms)
 {
     if (percent >= 0) {
         load->sum += (uint32_t)percent;

@@ -28,6 +28,6 @@ struct glbp_load {
 int glbp_load_read(const char *text);
 
 /* Records the load from one run, or -1 if it had none. Returns true if `taken` changed. */
-bool glbp_load_take(struct glbp_load *load, int percent, uint64_t now_ms, uint32_t period_ms);
+bool glbp_load_record(struct glbp_load *load, int percent, uint64_t now_ms, uint32_t period_ms);
 
 #endif

@@ -51,15 +51,15 @@ static void on_due(uv_timer_t *timer)
     struct glbp_peer_name *name = timer->data;
     name->begun_ms = glbp_clock_mono_ms();
     /* A lack of threads or memory is not a lookup failure, so retry without logging. */
-    if (glbp_resolver_lookup(name->peers->names, name->host, &name->lookup, on_resolved) != 0)
+    if (glbp_resolver_lookup(name->peers->resolver, name->host, &name->lookup, on_resolved) != 0)
         uv_timer_start(timer, on_due, GLBP_RESOLVE_RETRY_MS, 0);
 }
 
-void glbp_peers_init(struct glbp_peers *peers, uv_loop_t *loop, struct glbp_resolver *names,
+void glbp_peers_init(struct glbp_peers *peers, uv_loop_t *loop, struct glbp_resolver *resolver,
                      const struct glbp_checks_callbacks *callbacks)
 {
     peers->loop = loop;
-    peers->names = names;
+    peers->resolver = resolver;
     peers->callbacks = callbacks;
     peers->first = NULL;
 }

@@ -16,12 +16,12 @@ struct glbp_peer_name;
 
 struct glbp_peers {
     uv_loop_t *loop;
-    struct glbp_resolver *names;
+    struct glbp_resolver *resolver;
     const struct glbp_checks_callbacks *callbacks; /* on_resolved must be set */
     struct glbp_peer_name *first;
 };
 
-void glbp_peers_init(struct glbp_peers *peers, uv_loop_t *loop, struct glbp_resolver *names,
+void glbp_peers_init(struct glbp_peers *peers, uv_loop_t *loop, struct glbp_resolver *resolver,
                      const struct glbp_checks_callbacks *callbacks);
 
 /*

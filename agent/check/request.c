@@ -14,7 +14,7 @@
 #include "agent/check/load.h"
 #include "agent/check/target.h"
 
-struct glbp_request {
+struct glbp_check_request {
     struct glbp_curl_loop *web;
     CURL *easy;
     struct curl_slist *headers;
@@ -27,10 +27,10 @@ struct glbp_request {
     int fd;      /* the newest socket; libcurl may have closed it since */
     ino_t inode; /* of that socket */
     bool in_multi;
-    bool shortage;
+    bool local_error;
     bool first_line;
     bool status_seen;
-    bool cut; /* the body reached GLBP_BODY_MAX */
+    bool truncated; /* the body reached GLBP_BODY_MAX */
     char *needle;
     char *body; /* stored only if there is a needle to search for */
     size_t body_len;
@@ -38,7 +38,7 @@ struct glbp_request {
     char error[CURL_ERROR_SIZE];
 };
 
-bool glbp_is_shortage(int error)
+bool glbp_is_exhaustion(int error)
 {
     return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
 }
@@ -48,12 +48,12 @@ static bool is_out_of_descriptors(void)
 {
     int fd = socket(AF_UNIX, SOCK_DGRAM | SOCK_CLOEXEC, 0);
     if (fd < 0)
-        return glbp_is_shortage(errno);
+        return glbp_is_exhaustion(errno);
     close(fd);
     return false;
 }
 
-static void request_free(struct glbp_request *request)
+static void request_free(struct glbp_check_request *request)
 {
     if (request == NULL)
         return;
@@ -82,11 +82,11 @@ static ino_t inode_of(int fd)
 /* Creates the socket for libcurl, which has one error code for exhaustion and refusal. */
 static curl_socket_t open_socket(void *ctx, curlsocktype purpose, struct curl_sockaddr *addr)
 {
-    struct glbp_request *request = ctx;
+    struct glbp_check_request *request = ctx;
     int fd = socket(addr->family, addr->socktype | SOCK_CLOEXEC | SOCK_NONBLOCK, addr->protocol);
     (void)purpose;
-    if (fd < 0 && glbp_is_shortage(errno))
-        request->shortage = true;
+    if (fd < 0 && glbp_is_exhaustion(errno))
+        request->local_error = true;
     request->fd = fd;
     request->inode = inode_of(fd);
     return fd < 0 ? CURL_SOCKET_BAD : fd;
@@ -94,7 +94,7 @@ static curl_socket_t open_socket(void *ctx, curlsocktype purpose, struct curl_so
 
 static size_t take_header(char *bytes, size_t size, size_t n, void *ctx)
 {
-    struct glbp_request *request = ctx;
+    struct glbp_check_request *request = ctx;
     size_t len = size * n;
     if (len >= 5 && memcmp(bytes, "HTTP/", 5) == 0)
         request->status_seen = true;
@@ -102,13 +102,13 @@ static size_t take_header(char *bytes, size_t size, size_t n, void *ctx)
     if ((request->first_line && request->status_seen) || request->header_len > GLBP_HEADERS_MAX)
         return 0;
     size_t taken = glbp_curl_collect_header(bytes, size, n, &request->response_headers);
-    request->shortage |= taken != len;
+    request->local_error |= taken != len;
     return taken;
 }
 
 static size_t take_body(char *bytes, size_t size, size_t n, void *ctx)
 {
-    struct glbp_request *request = ctx;
+    struct glbp_check_request *request = ctx;
     size_t len = size * n;
     size_t room = GLBP_BODY_MAX - request->body_len;
     size_t taken = len < room ? len : room;
@@ -118,47 +118,48 @@ static size_t take_body(char *bytes, size_t size, size_t n, void *ctx)
     request->body_len += taken;
     if (request->body_len < GLBP_BODY_MAX)
         return len;
-    request->cut = true;
+    request->truncated = true;
     return 0;
 }
 
 /* ---- Completion ---- */
 
-static enum glbp_outcome outcome_of(const struct glbp_request *request, CURLcode code, int error)
+static enum glbp_outcome outcome_of(const struct glbp_check_request *request, CURLcode code,
+                                    int error)
 {
     if (code == CURLE_OK)
         return GLBP_OUTCOME_ANSWERED;
     /* The header or body callback aborted the transfer because it had read enough. */
     if (code == CURLE_WRITE_ERROR &&
-        (request->cut || (request->first_line && request->status_seen)))
+        (request->truncated || (request->first_line && request->status_seen)))
         return GLBP_OUTCOME_ANSWERED;
-    if (request->shortage || code == CURLE_OUT_OF_MEMORY || glbp_is_shortage(error))
-        return GLBP_OUTCOME_SHORTAGE;
+    if (request->local_error || code == CURLE_OUT_OF_MEMORY || glbp_is_exhaustion(error))
+        return GLBP_OUTCOME_LOCAL_ERROR;
     if (code == CURLE_COULDNT_CONNECT && error == ECONNREFUSED)
         return GLBP_OUTCOME_REFUSED;
     /* libcurl also opens certificate files, and does not report descriptor exhaustion as such. */
-    return is_out_of_descriptors() ? GLBP_OUTCOME_SHORTAGE : GLBP_OUTCOME_FAILED;
+    return is_out_of_descriptors() ? GLBP_OUTCOME_LOCAL_ERROR : GLBP_OUTCOME_FAILED;
 }
 
-static void set_text(struct glbp_answer *answer, const struct glbp_request *request, CURLcode code,
-                     int error)
+static void set_text(struct glbp_request_result *response, const struct glbp_check_request *request,
+                     CURLcode code, int error)
 {
-    char *text = answer->text;
-    size_t cap = sizeof(answer->text);
-    unsigned tenths = (unsigned)((answer->time_us + 50) / 100);
-    switch (answer->outcome) {
+    char *text = response->text;
+    size_t cap = sizeof(response->text);
+    unsigned tenths = (unsigned)((response->time_us + 50) / 100);
+    switch (response->outcome) {
     case GLBP_OUTCOME_ANSWERED:
-        if (answer->status == 0)
+        if (response->status == 0)
             snprintf(text, cap, "connected in %u.%u ms", tenths / 10, tenths % 10);
         else
-            snprintf(text, cap, "%u in %u.%u ms%s", (unsigned)answer->status, tenths / 10,
+            snprintf(text, cap, "%u in %u.%u ms%s", (unsigned)response->status, tenths / 10,
                      tenths % 10,
-                     answer->body_matches ? "" : ", but the body lacks the expected text");
+                     response->body_matches ? "" : ", but the body lacks the expected text");
         return;
     case GLBP_OUTCOME_REFUSED:
         snprintf(text, cap, "connection refused");
         return;
-    case GLBP_OUTCOME_SHORTAGE:
+    case GLBP_OUTCOME_LOCAL_ERROR:
         snprintf(text, cap, "no result: out of memory or file descriptors");
         return;
     case GLBP_OUTCOME_FAILED:
@@ -175,20 +176,20 @@ static void set_text(struct glbp_answer *answer, const struct glbp_request *requ
                  request->error[0] != 0 ? request->error : curl_easy_strerror(code));
 }
 
-static void finish(struct glbp_request *request, struct glbp_answer *answer)
+static void finish(struct glbp_check_request *request, struct glbp_request_result *response)
 {
     /* Free the request first, because the callback may start another or shut everything down. */
     glbp_request_cb on_done = request->on_done;
     void *ctx = request->ctx;
     request_free(request);
-    on_done(ctx, answer);
+    on_done(ctx, response);
 }
 
 static int load_of(const struct curl_slist *headers)
 {
-    static const char *const names[] = {"endpoint-load-metrics", "endpoint-load-metrics-json"};
-    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        const char *value = glbp_curl_header(headers, names[i]);
+    static const char *const resolver[] = {"endpoint-load-metrics", "endpoint-load-metrics-json"};
+    for (size_t i = 0; i < sizeof(resolver) / sizeof(resolver[0]); i++) {
+        const char *value = glbp_curl_header(headers, resolver[i]);
         if (value != NULL)
             return glbp_load_read(value);
     }
@@ -197,7 +198,7 @@ static int load_of(const struct curl_slist *headers)
 
 static void on_transfer_done(CURL *easy, CURLcode code)
 {
-    struct glbp_request *request;
+    struct glbp_check_request *request;
     long status = 0;
     long error = 0;
     curl_off_t time_us = 0;
@@ -206,36 +207,36 @@ static void on_transfer_done(CURL *easy, CURLcode code)
     curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &error);
     curl_easy_getinfo(easy, CURLINFO_TOTAL_TIME_T, &time_us);
     request->in_multi = false;
-    struct glbp_answer answer;
-    memset(&answer, 0, sizeof(answer));
-    answer.time_us = (uint64_t)time_us;
-    answer.status = request->target.connect_only ? 0 : (uint32_t)status;
-    answer.load = load_of(request->response_headers);
-    answer.outcome = outcome_of(request, code, (int)error);
-    answer.body_matches =
+    struct glbp_request_result response;
+    memset(&response, 0, sizeof(response));
+    response.time_us = (uint64_t)time_us;
+    response.status = request->target.connect_only ? 0 : (uint32_t)status;
+    response.load = load_of(request->response_headers);
+    response.outcome = outcome_of(request, code, (int)error);
+    response.body_matches =
         request->needle == NULL ||
         memmem(request->body, request->body_len, request->needle, strlen(request->needle)) != NULL;
-    set_text(&answer, request, code, (int)error);
-    finish(request, &answer);
+    set_text(&response, request, code, (int)error);
+    finish(request, &response);
 }
 
-static void on_transfer_shortage(CURL *easy)
+static void on_transfer_local_error(CURL *easy)
 {
-    struct glbp_request *request = NULL;
+    struct glbp_check_request *request = NULL;
     curl_easy_getinfo(easy, CURLINFO_PRIVATE, (char **)&request);
     /* libcurl may pass one of its internal handles, which belongs to no request. */
     if (request != NULL)
-        request->shortage = true;
+        request->local_error = true;
 }
 
-static void fail(struct glbp_request *request, enum glbp_outcome outcome, const char *why)
+static void fail(struct glbp_check_request *request, enum glbp_outcome outcome, const char *why)
 {
-    struct glbp_answer answer;
-    memset(&answer, 0, sizeof(answer));
-    answer.outcome = outcome;
-    answer.load = -1;
-    snprintf(answer.text, sizeof(answer.text), "%s", why);
-    finish(request, &answer);
+    struct glbp_request_result response;
+    memset(&response, 0, sizeof(response));
+    response.outcome = outcome;
+    response.load = -1;
+    snprintf(response.text, sizeof(response.text), "%s", why);
+    finish(request, &response);
 }
 
 /* ---- Setup ---- */
@@ -255,7 +256,7 @@ static void set_limits(CURL *easy)
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
 }
 
-static void set_callbacks(struct glbp_request *request)
+static void set_callbacks(struct glbp_check_request *request)
 {
     CURL *easy = request->easy;
     curl_easy_setopt(easy, CURLOPT_PRIVATE, request);
@@ -284,7 +285,7 @@ static void set_method(CURL *easy, const struct glbp_request_spec *spec)
 }
 
 /* Applies `spec`. Returns UV_ENOMEM if out of memory or if libcurl rejects a value. */
-static int set_spec(struct glbp_request *request, const struct glbp_request_spec *spec)
+static int set_spec(struct glbp_check_request *request, const struct glbp_request_spec *spec)
 {
     CURL *easy = request->easy;
     CURLcode code = curl_easy_setopt(easy, CURLOPT_URL, request->target.url);
@@ -313,7 +314,7 @@ static int set_spec(struct glbp_request *request, const struct glbp_request_spec
     return code == CURLE_OK ? 0 : UV_ENOMEM;
 }
 
-static int connect_now(struct glbp_request *request)
+static int connect_now(struct glbp_check_request *request)
 {
     int result = glbp_curl_loop_add(request->web, request->easy);
     request->in_multi = result == 0;
@@ -323,7 +324,7 @@ static int connect_now(struct glbp_request *request)
 static const char no_name_server[] = "no result: DNS is unavailable";
 
 /* Describes why a failed lookup is inconclusive, or returns NULL if the name does not exist. */
-static const char *shortage_of(int error)
+static const char *local_error_of(int error)
 {
     if (error == EAI_MEMORY || is_out_of_descriptors())
         return "no result: out of memory or file descriptors";
@@ -332,24 +333,24 @@ static const char *shortage_of(int error)
 
 static void on_name(struct glbp_lookup *lookup, int error, const struct glbp_addr *addrs, size_t n)
 {
-    struct glbp_request *request = lookup->data;
+    struct glbp_check_request *request = lookup->data;
     if (error != 0) {
-        const char *shortage = shortage_of(error);
-        fail(request, shortage != NULL ? GLBP_OUTCOME_SHORTAGE : GLBP_OUTCOME_FAILED,
-             shortage != NULL ? shortage : gai_strerror(error));
+        const char *local_error = local_error_of(error);
+        fail(request, local_error != NULL ? GLBP_OUTCOME_LOCAL_ERROR : GLBP_OUTCOME_FAILED,
+             local_error != NULL ? local_error : gai_strerror(error));
         return;
     }
     request->resolve = glbp_target_resolved(&request->target, addrs, n);
     if (request->resolve == NULL ||
         curl_easy_setopt(request->easy, CURLOPT_RESOLVE, request->resolve) != CURLE_OK ||
         connect_now(request) != 0)
-        fail(request, GLBP_OUTCOME_SHORTAGE, "no result: out of memory");
+        fail(request, GLBP_OUTCOME_LOCAL_ERROR, "no result: out of memory");
 }
 
 int glbp_request_start(struct glbp_curl_loop *web, const struct glbp_request_spec *spec,
-                       glbp_request_cb on_done, void *ctx, struct glbp_request **ret)
+                       glbp_request_cb on_done, void *ctx, struct glbp_check_request **ret)
 {
-    struct glbp_request *request = calloc(1, sizeof(*request));
+    struct glbp_check_request *request = calloc(1, sizeof(*request));
     int result = UV_ENOMEM;
     if (request == NULL)
         return UV_ENOMEM;
@@ -377,7 +378,8 @@ int glbp_request_start(struct glbp_curl_loop *web, const struct glbp_request_spe
         goto err;
     request->lookup.data = request;
     if (request->target.needs_lookup && spec->unix_path == NULL)
-        result = glbp_resolver_lookup(web->names, request->target.host, &request->lookup, on_name);
+        result =
+            glbp_resolver_lookup(web->resolver, request->target.host, &request->lookup, on_name);
     else
         result = connect_now(request);
     if (result != 0)
@@ -390,16 +392,16 @@ err:
     return result;
 }
 
-const char *glbp_request_shortage(const struct glbp_request *request)
+const char *glbp_request_local_error(const struct glbp_check_request *request)
 {
     if (request->lookup.entry != NULL)
         return no_name_server;
-    return request->shortage ? "no result: out of memory" : NULL;
+    return request->local_error ? "no result: out of memory" : NULL;
 }
 
 /* Asks the socket, since libcurl may report a connection only after the TLS handshake, which a busy
  * gateway delays. */
-bool glbp_request_is_connected(const struct glbp_request *request)
+bool glbp_request_is_connected(const struct glbp_check_request *request)
 {
     struct sockaddr_storage peer;
     socklen_t len = sizeof(peer);
@@ -409,7 +411,7 @@ bool glbp_request_is_connected(const struct glbp_request *request)
                               getpeername(request->fd, (struct sockaddr *)&peer, &len) == 0);
 }
 
-void glbp_request_cancel(struct glbp_request *request)
+void glbp_request_cancel(struct glbp_check_request *request)
 {
     request_free(request);
 }
@@ -417,5 +419,5 @@ void glbp_request_cancel(struct glbp_request *request)
 void glbp_request_setup(struct glbp_curl_loop *web)
 {
     web->on_done = on_transfer_done;
-    web->on_shortage = on_transfer_shortage;
+    web->on_local_error = on_transfer_local_error;
 }

@@ -12,7 +12,7 @@
 #define GLBP_BODY_MAX    (64U * 1024)
 #define GLBP_HEADERS_MAX (64U * 1024)
 
-struct glbp_request;
+struct glbp_check_request;
 
 /* What to request. Pointers need to be valid only during glbp_request_start(). */
 struct glbp_request_spec {
@@ -30,13 +30,13 @@ struct glbp_request_spec {
 enum glbp_outcome {
     GLBP_OUTCOME_ANSWERED, /* got a response (the status line, with first_line); TCP: connected */
     GLBP_OUTCOME_REFUSED,
-    GLBP_OUTCOME_FAILED,   /* no such name, no route, reset, TLS, ... */
-    GLBP_OUTCOME_SHORTAGE, /* inconclusive: this host lacks descriptors, memory or DNS */
+    GLBP_OUTCOME_FAILED,      /* no such name, no route, reset, TLS, ... */
+    GLBP_OUTCOME_LOCAL_ERROR, /* inconclusive: this host lacks descriptors, memory or DNS */
 };
 
 #define GLBP_REQUEST_TEXT_SIZE 160
 
-struct glbp_answer {
+struct glbp_request_result {
     enum glbp_outcome outcome;
     uint32_t status;                   /* HTTP status, or 0 */
     bool body_matches;                 /* also true if no text was specified */
@@ -46,7 +46,7 @@ struct glbp_answer {
 };
 
 /* Called after the request is freed, with a borrowed result. May start and cancel requests. */
-typedef void (*glbp_request_cb)(void *ctx, const struct glbp_answer *response);
+typedef void (*glbp_request_cb)(void *ctx, const struct glbp_request_result *response);
 
 /* Installs this module's callbacks. Call it once, before the first request. */
 void glbp_request_setup(struct glbp_curl_loop *web);
@@ -56,21 +56,21 @@ void glbp_request_setup(struct glbp_curl_loop *web);
  * later, or returns UV_E* if resources are exhausted.
  */
 int glbp_request_start(struct glbp_curl_loop *web, const struct glbp_request_spec *spec,
-                       glbp_request_cb on_done, void *ctx, struct glbp_request **ret);
+                       glbp_request_cb on_done, void *ctx, struct glbp_check_request **ret);
 
 /*
  * Describes the local problem (DNS or memory) that is holding up the request, or returns NULL. With
  * such a problem, a timeout is not the server's fault.
  */
-const char *glbp_request_shortage(const struct glbp_request *request);
+const char *glbp_request_local_error(const struct glbp_check_request *request);
 
 /* True once a connection is established. */
-bool glbp_request_is_connected(const struct glbp_request *request);
+bool glbp_request_is_connected(const struct glbp_check_request *request);
 
 /* Frees the request, which may be NULL, without calling on_done. */
-void glbp_request_cancel(struct glbp_request *request);
+void glbp_request_cancel(struct glbp_check_request *request);
 
 /* Whether an errno means resource exhaustion: EMFILE, ENFILE, ENOBUFS or ENOMEM. */
-bool glbp_is_shortage(int error);
+bool glbp_is_exhaustion(int error);
 
 #endif

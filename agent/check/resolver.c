@@ -10,7 +10,7 @@
 
 struct glbp_resolver_entry {
     struct glbp_resolver_entry *next;
-    struct glbp_resolver *names;
+    struct glbp_resolver *resolver;
     struct glbp_lookup *waiting;
     char host[GLBP_NAME_SIZE];
 };
@@ -24,17 +24,17 @@ struct lookup_job {
     struct glbp_addr addrs[GLBP_NAME_ADDRS_MAX];
 };
 
-void glbp_resolver_init(struct glbp_resolver *names, struct glbp_jobs *jobs)
+void glbp_resolver_init(struct glbp_resolver *resolver, struct glbp_jobs *jobs)
 {
-    names->jobs = jobs;
-    names->entries = NULL;
+    resolver->jobs = jobs;
+    resolver->entries = NULL;
 }
 
-void glbp_resolver_fini(struct glbp_resolver *names)
+void glbp_resolver_fini(struct glbp_resolver *resolver)
 {
     struct glbp_resolver_entry *entry;
-    while ((entry = names->entries) != NULL) {
-        names->entries = entry->next;
+    while ((entry = resolver->entries) != NULL) {
+        resolver->entries = entry->next;
         free(entry);
     }
 }
@@ -69,7 +69,7 @@ static void work(struct glbp_job *job)
 
 static void unlink_entry(struct glbp_resolver_entry *entry)
 {
-    struct glbp_resolver_entry **at = &entry->names->entries;
+    struct glbp_resolver_entry **at = &entry->resolver->entries;
     while (*at != entry)
         at = &(*at)->next;
     *at = entry->next;
@@ -91,16 +91,17 @@ static void done(struct glbp_job *job)
     free(lookup);
 }
 
-static struct glbp_resolver_entry *find(struct glbp_resolver *names, const char *host)
+static struct glbp_resolver_entry *find(struct glbp_resolver *resolver, const char *host)
 {
-    for (struct glbp_resolver_entry *entry = names->entries; entry != NULL; entry = entry->next) {
+    for (struct glbp_resolver_entry *entry = resolver->entries; entry != NULL;
+         entry = entry->next) {
         if (strcmp(entry->host, host) == 0)
             return entry;
     }
     return NULL;
 }
 
-static int begin(struct glbp_resolver *names, const char *host, struct glbp_resolver_entry **ret)
+static int begin(struct glbp_resolver *resolver, const char *host, struct glbp_resolver_entry **ret)
 {
     struct glbp_resolver_entry *entry = calloc(1, sizeof(*entry));
     struct lookup_job *lookup = calloc(1, sizeof(*lookup));
@@ -112,12 +113,12 @@ static int begin(struct glbp_resolver *names, const char *host, struct glbp_reso
     lookup->job.work = work;
     lookup->job.done = done;
     lookup->entry = entry;
-    result = glbp_jobs_run(names->jobs, &lookup->job);
+    result = glbp_jobs_run(resolver->jobs, &lookup->job);
     if (result != 0)
         goto err;
-    entry->names = names;
-    entry->next = names->entries;
-    names->entries = entry;
+    entry->resolver = resolver;
+    entry->next = resolver->entries;
+    resolver->entries = entry;
     *ret = entry;
     return 0;
 
@@ -127,16 +128,16 @@ err:
     return result;
 }
 
-int glbp_resolver_lookup(struct glbp_resolver *names, const char *host, struct glbp_lookup *lookup,
-                         glbp_lookup_cb on_done)
+int glbp_resolver_lookup(struct glbp_resolver *resolver, const char *host,
+                         struct glbp_lookup *lookup, glbp_lookup_cb on_done)
 {
-    struct glbp_resolver_entry *entry = find(names, host);
+    struct glbp_resolver_entry *entry = find(resolver, host);
     GLBP_ASSERT(lookup->entry == NULL);
     if (strlen(host) >= GLBP_NAME_SIZE)
         return UV_ENAMETOOLONG;
     /* An entry outlives its cancelled waiters, so a hanging name uses only one thread. */
     if (entry == NULL) {
-        int result = begin(names, host, &entry);
+        int result = begin(resolver, host, &entry);
         if (result != 0)
             return result;
     }

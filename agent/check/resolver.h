@@ -36,17 +36,17 @@ struct glbp_lookup {
     void *data; /* the caller's */
 };
 
-void glbp_resolver_init(struct glbp_resolver *names, struct glbp_jobs *jobs);
+void glbp_resolver_init(struct glbp_resolver *resolver, struct glbp_jobs *jobs);
 
 /* Cancel all lookups first. Queries in progress are abandoned when the jobs are closed. */
-void glbp_resolver_fini(struct glbp_resolver *names);
+void glbp_resolver_fini(struct glbp_resolver *resolver);
 
 /*
  * Resolves `host`, a name or address, which is copied. Returns 0 and calls on_done later, or
  * returns UV_E* if resources are exhausted or the name is too long.
  */
-int glbp_resolver_lookup(struct glbp_resolver *names, const char *host, struct glbp_lookup *lookup,
-                         glbp_lookup_cb on_done);
+int glbp_resolver_lookup(struct glbp_resolver *resolver, const char *host,
+                         struct glbp_lookup *lookup, glbp_lookup_cb on_done);
 
 /* Prevents the call of on_done. Does nothing if the lookup is not pending. */
 void glbp_lookup_cancel(struct glbp_lookup *lookup);

@@ -27,7 +27,7 @@ static void work(struct glbp_job *job)
 
 static void report_exit(struct glbp_run *run, int result, const char *text)
 {
-    if (result == -EAGAIN || glbp_is_shortage(-result))
+    if (result == -EAGAIN || glbp_is_exhaustion(-result))
         run->done(run, GLBP_RUN_NONE, 0, "no result: out of memory, processes or file descriptors");
     else
         run->done(run, result == 0 ? GLBP_RUN_GOOD : GLBP_RUN_BAD, 0, text);

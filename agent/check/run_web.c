@@ -6,7 +6,8 @@
 
 #define TOO_MANY_REQUESTS 429
 
-static bool is_expected(const struct glbp_check_config *config, const struct glbp_answer *response)
+static bool is_expected(const struct glbp_check_config *config,
+                        const struct glbp_request_result *response)
 {
     if (config->kind != GLBP_CHECK_HTTP)
         return true; /* a TCP check needs only a connection */
@@ -21,7 +22,7 @@ static bool is_expected(const struct glbp_check_config *config, const struct glb
 /* Routers, filters and handlers reject HEAD with all kinds of statuses. Only 502 to 504 clearly
  * refer to the gateway's health. */
 static bool may_reject_head(const struct glbp_check_config *config,
-                            const struct glbp_answer *response)
+                            const struct glbp_request_result *response)
 {
     if (response->status == 405 || response->status == 501)
         return true;
@@ -31,7 +32,7 @@ static bool may_reject_head(const struct glbp_check_config *config,
 
 static void start(struct glbp_run *run);
 
-static void on_response(void *ctx, const struct glbp_answer *response)
+static void on_response(void *ctx, const struct glbp_request_result *response)
 {
     struct glbp_run *run = ctx;
     bool answered = response->outcome == GLBP_OUTCOME_ANSWERED;
@@ -44,7 +45,7 @@ static void on_response(void *ctx, const struct glbp_answer *response)
     }
     enum glbp_run_result result =
         answered && is_expected(run->config, response) ? GLBP_RUN_GOOD : GLBP_RUN_BAD;
-    if (response->outcome == GLBP_OUTCOME_SHORTAGE)
+    if (response->outcome == GLBP_OUTCOME_LOCAL_ERROR)
         result = GLBP_RUN_NONE;
     run->rate_limited = answered && response->status == TOO_MANY_REQUESTS;
     run->load = response->load;
@@ -65,7 +66,7 @@ static void start(struct glbp_run *run)
         .ca = config->ca,
         .verify = config->verify,
     };
-    struct glbp_request *request;
+    struct glbp_check_request *request;
     if (glbp_request_start(run->web, &spec, on_response, run, &request) == 0)
         run->in_progress = request;
     else
@@ -80,12 +81,12 @@ static void drop(struct glbp_run *run)
 
 static void expire(struct glbp_run *run)
 {
-    const char *shortage = glbp_request_shortage(run->in_progress);
+    const char *local_error = glbp_request_local_error(run->in_progress);
     drop(run);
     char text[64];
     snprintf(text, sizeof(text), "no response within %u ms", (unsigned)run->config->timeout_ms);
-    run->done(run, shortage != NULL ? GLBP_RUN_NONE : GLBP_RUN_BAD, 0,
-              shortage != NULL ? shortage : text);
+    run->done(run, local_error != NULL ? GLBP_RUN_NONE : GLBP_RUN_BAD, 0,
+              local_error != NULL ? local_error : text);
 }
 
 const struct glbp_run_kind glbp_run_web = {start, expire, drop};

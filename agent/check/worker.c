@@ -9,17 +9,17 @@ int glbp_worker_init(struct glbp_worker *worker, const struct glbp_checks_callba
     if (result != 0)
         return result;
     worker->callbacks = *callbacks;
-    result = glbp_curl_loop_init(&worker->web, &worker->loop, &worker->names);
+    result = glbp_curl_loop_init(&worker->web, &worker->loop, &worker->resolver);
     if (result != 0)
         goto err_loop;
     result = glbp_jobs_new(&worker->loop, NULL, &worker->jobs);
     if (result != 0)
         goto err_web;
     glbp_request_setup(&worker->web);
-    glbp_resolver_init(&worker->names, worker->jobs);
-    glbp_health_monitor_init(&worker->board, &worker->web, worker->jobs, &worker->callbacks);
+    glbp_resolver_init(&worker->resolver, worker->jobs);
+    glbp_health_monitor_init(&worker->monitor, &worker->web, worker->jobs, &worker->callbacks);
     glbp_prober_init(&worker->prober, &worker->web, callbacks->on_probe, callbacks->ctx);
-    glbp_peers_init(&worker->peers, &worker->loop, &worker->names, &worker->callbacks);
+    glbp_peers_init(&worker->peers, &worker->loop, &worker->resolver, &worker->callbacks);
     return 0;
 
 err_web:
@@ -36,7 +36,7 @@ int glbp_worker_apply(struct glbp_worker *worker, const struct glbp_config *conf
         glbp_peers_apply(&worker->peers, config->transport.peers, config->transport.peers_n);
     if (result != 0)
         return result;
-    return glbp_health_monitor_apply(&worker->board, config);
+    return glbp_health_monitor_apply(&worker->monitor, config);
 }
 
 void glbp_worker_close(struct glbp_worker *worker)
@@ -44,10 +44,10 @@ void glbp_worker_close(struct glbp_worker *worker)
     /* Close each part before the parts that it depends on. */
     glbp_peers_fini(&worker->peers);
     glbp_prober_fini(&worker->prober);
-    glbp_health_monitor_fini(&worker->board);
+    glbp_health_monitor_fini(&worker->monitor);
     glbp_curl_loop_fini(&worker->web);
     glbp_jobs_close(worker->jobs);
-    glbp_resolver_fini(&worker->names);
+    glbp_resolver_fini(&worker->resolver);
 }
 
 void glbp_worker_fini(struct glbp_worker *worker)

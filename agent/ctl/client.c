@@ -13,11 +13,11 @@
 
 #include "agent/base/utf8.h"
 
-#define PATIENCE_S 5
-#define RELOAD_S   35         /* longer than the agent's own 30 s timeout */
-#define LINE_MAX_  (64 << 20) /* a status of 64 groups of 1024 members fits */
-#define CHUNK      65536
-#define NO_ANSWER  "the agent has exited or does not respond"
+#define TIMEOUT_S        5
+#define RELOAD_TIMEOUT_S 35         /* longer than the agent's own 30 s timeout */
+#define LINE_MAX_        (64 << 20) /* a status of 64 groups of 1024 members fits */
+#define CHUNK            65536
+#define NO_RESPONSE      "the agent has exited or does not respond"
 
 static enum glbp_ctl_exit cannot_connect(const char *path, int error)
 {
@@ -34,13 +34,13 @@ static enum glbp_ctl_exit cannot_connect(const char *path, int error)
     return GLBP_CTL_NO_AGENT;
 }
 
-static enum glbp_ctl_exit lost(const struct glbp_ctl_client *client, const char *why)
+static enum glbp_ctl_exit report_no_agent(const struct glbp_ctl_client *client, const char *why)
 {
     fprintf(stderr, "glbpctl: %s: %s\n", client->path, why);
     return GLBP_CTL_NO_AGENT;
 }
 
-static void limit_time(struct glbp_ctl_client *client, int seconds)
+static void set_timeout(struct glbp_ctl_client *client, int seconds)
 {
     struct timeval limit = {.tv_sec = seconds};
     setsockopt(client->fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
@@ -60,11 +60,11 @@ enum glbp_ctl_exit glbp_ctl_client_open(struct glbp_ctl_client *client, const ch
     memcpy(address.sun_path, path, len);
     client->fd = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
     if (client->fd >= 0)
-        limit_time(client, PATIENCE_S);
+        set_timeout(client, TIMEOUT_S);
     if (client->fd < 0 ||
         connect(client->fd, (const struct sockaddr *)&address, sizeof(address)) != 0) {
         enum glbp_ctl_exit result =
-            errno == EAGAIN ? lost(client, NO_ANSWER) : cannot_connect(path, errno);
+            errno == EAGAIN ? report_no_agent(client, NO_RESPONSE) : cannot_connect(path, errno);
         glbp_ctl_client_close(client);
         return result;
     }
@@ -149,23 +149,22 @@ static void make_printable(json_t *value)
 
 enum glbp_ctl_exit glbp_ctl_client_next(struct glbp_ctl_client *client, json_t **ret)
 {
-    size_t looked_at = 0;
+    size_t scanned = 0;
     char *end;
     for (;;) {
-        end = client->len > looked_at
-                  ? memchr(client->buf + looked_at, '\n', client->len - looked_at)
-                  : NULL;
+        end = client->len > scanned ? memchr(client->buf + scanned, '\n', client->len - scanned)
+                                    : NULL;
         if (end != NULL)
             break;
-        looked_at = client->len;
+        scanned = client->len;
         if (!receive(client))
-            return lost(client, NO_ANSWER);
+            return report_no_agent(client, NO_RESPONSE);
     }
     json_t *line = json_loadb(client->buf, (size_t)(end - client->buf), 0, NULL);
     client->len -= (size_t)(end + 1 - client->buf);
     memmove(client->buf, end + 1, client->len);
     if (line == NULL)
-        return lost(client, "invalid response: is this an agent of the same version?");
+        return report_no_agent(client, "invalid response: is this an agent of the same version?");
     make_printable(line);
     *ret = line;
     return GLBP_CTL_DONE;
@@ -177,14 +176,14 @@ enum glbp_ctl_exit glbp_ctl_client_ask(struct glbp_ctl_client *client, json_t *r
     char *text = request == NULL ? NULL : json_dumps(request, JSON_COMPACT);
     const char *command = json_string_value(json_object_get(request, "cmd"));
     bool reloads = command != NULL && strcmp(command, "reload") == 0;
-    json_t *answer = NULL;
+    json_t *response = NULL;
     enum glbp_ctl_exit result = GLBP_CTL_REFUSED;
     json_decref(request);
     if (text == NULL) {
         fprintf(stderr, "glbpctl: an argument is not UTF-8\n");
         return GLBP_CTL_USAGE;
     }
-    limit_time(client, reloads ? RELOAD_S : PATIENCE_S);
+    set_timeout(client, reloads ? RELOAD_TIMEOUT_S : TIMEOUT_S);
     /*
      * Ignore send errors: at its connection limit, the agent sends an error and closes without
      * reading the request.
@@ -192,20 +191,20 @@ enum glbp_ctl_exit glbp_ctl_client_ask(struct glbp_ctl_client *client, json_t *r
     send_line(client, text);
     send_line(client, "\n");
     free(text);
-    result = glbp_ctl_client_next(client, &answer);
+    result = glbp_ctl_client_next(client, &response);
     if (result != GLBP_CTL_DONE)
         return result;
-    limit_time(client, 0);
-    if (json_is_true(json_object_get(answer, "ok"))) {
-        *ret_result = json_incref(json_object_get(answer, "result"));
+    set_timeout(client, 0);
+    if (json_is_true(json_object_get(response, "ok"))) {
+        *ret_result = json_incref(json_object_get(response, "result"));
     } else {
-        const char *why = json_string_value(json_object_get(answer, "error"));
+        const char *why = json_string_value(json_object_get(response, "error"));
         why = why == NULL ? "(no reason given)" : why;
         size_t len = strlen(why);
         fprintf(stderr, "glbpctl: refused: %s%s", why, len > 0 && why[len - 1] == '\n' ? "" : "\n");
         result = GLBP_CTL_REFUSED;
     }
-    json_decref(answer);
+    json_decref(response);
     return result;
 }
 

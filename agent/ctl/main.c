@@ -60,14 +60,14 @@ struct arguments {
     bool cleanup, brief, json, follow;
     long last;   /* -n; -1 if absent */
     long wait_s; /* --wait; 0 if absent */
-    char **words;
-    int words_n;
+    char **operands;
+    int operands_n;
 };
 
 struct command {
     const char *name;
-    int words_min, words_max; /* number of arguments after the command */
-    const char *flags;        /* letters of the options that it accepts */
+    int operands_min, operands_max; /* number of arguments after the command */
+    const char *flags;              /* letters of the options that it accepts */
     enum glbp_ctl_exit (*run)(const struct command *command, const struct arguments *arguments);
 };
 
@@ -80,7 +80,7 @@ _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
 /* The first argument as a node or group name, or NULL if there is none. */
 static const char *name_argument(const struct arguments *arguments)
 {
-    return arguments->words_n > 0 ? glbp_name_normalize(arguments->words[0]) : NULL;
+    return arguments->operands_n > 0 ? glbp_name_normalize(arguments->operands[0]) : NULL;
 }
 
 static struct glbp_show show_on_stdout(void)
@@ -93,40 +93,40 @@ static struct glbp_show show_on_stdout(void)
 }
 
 /* Prints a result with `print`, or as JSON with --json. */
-static void show_answer(const struct arguments *arguments, const json_t *answer,
-                        void (*print)(const struct glbp_show *, const json_t *))
+static void print_response(const struct arguments *arguments, const json_t *response,
+                           void (*print)(const struct glbp_show *, const json_t *))
 {
     struct glbp_show show = show_on_stdout();
     if (arguments->json) {
-        json_dumpf(answer, stdout, JSON_INDENT(1));
+        json_dumpf(response, stdout, JSON_INDENT(1));
         putchar('\n');
     } else {
-        print(&show, answer);
+        print(&show, response);
     }
 }
 
-static enum glbp_ctl_exit ask_and_show(const struct arguments *arguments, json_t *request,
-                                       void (*print)(const struct glbp_show *, const json_t *))
+static enum glbp_ctl_exit request_and_print(const struct arguments *arguments, json_t *request,
+                                            void (*print)(const struct glbp_show *, const json_t *))
 {
-    json_t *answer = NULL;
-    enum glbp_ctl_exit result = glbp_ctl_ask(arguments->socket, request, &answer);
+    json_t *response = NULL;
+    enum glbp_ctl_exit result = glbp_ctl_ask(arguments->socket, request, &response);
     if (result == GLBP_CTL_DONE)
-        show_answer(arguments, answer, print);
-    json_decref(answer);
+        print_response(arguments, response, print);
+    json_decref(response);
     return result;
 }
 
 static enum glbp_ctl_exit run_status(const struct command *command,
                                      const struct arguments *arguments)
 {
-    return ask_and_show(arguments, json_pack("{ss}", "cmd", command->name),
-                        arguments->brief ? glbp_show_brief : glbp_show_status);
+    return request_and_print(arguments, json_pack("{ss}", "cmd", command->name),
+                             arguments->brief ? glbp_show_brief : glbp_show_status);
 }
 
 static enum glbp_ctl_exit run_members(const struct command *command,
                                       const struct arguments *arguments)
 {
-    return ask_and_show(arguments, json_pack("{ss}", "cmd", command->name), glbp_show_members);
+    return request_and_print(arguments, json_pack("{ss}", "cmd", command->name), glbp_show_members);
 }
 
 /* The pool is identical on all hosts, so its age at this agent comes from the status. */
@@ -147,7 +147,7 @@ static enum glbp_ctl_exit run_pool(const struct command *command, const struct a
             json_object_set(pool, "confirmed_age_ms", json_object_get(group, "confirmed_age_ms"));
     }
     if (result == GLBP_CTL_DONE)
-        show_answer(arguments, pool, glbp_show_pool);
+        print_response(arguments, pool, glbp_show_pool);
     json_decref(status);
     json_decref(pool);
     return result;
@@ -169,7 +169,7 @@ static enum glbp_ctl_exit run_events(const struct command *command,
 {
     struct glbp_show show = show_on_stdout();
     json_t *request = json_pack("{ss, sb}", "cmd", command->name, "follow", arguments->follow);
-    json_t *answer = NULL;
+    json_t *response = NULL;
     if (arguments->last >= 0)
         json_object_set_new(request, "last", json_integer(arguments->last));
     struct glbp_ctl_client client;
@@ -178,14 +178,14 @@ static enum glbp_ctl_exit run_events(const struct command *command,
         json_decref(request);
         return result;
     }
-    result = glbp_ctl_client_ask(&client, request, &answer);
+    result = glbp_ctl_client_ask(&client, request, &response);
     json_t *event;
     size_t i;
-    json_array_foreach(json_object_get(answer, "events"), i, event)
+    json_array_foreach(json_object_get(response, "events"), i, event)
     {
         print_event(&show, event, arguments->json);
     }
-    json_decref(answer);
+    json_decref(response);
     while (result == GLBP_CTL_DONE && arguments->follow && !ferror(stdout)) {
         result = glbp_ctl_client_next(&client, &event);
         if (result != GLBP_CTL_DONE)
@@ -200,12 +200,12 @@ static enum glbp_ctl_exit run_events(const struct command *command,
 /* Runs a command that changes state, and prints the agent's message or "done". */
 static enum glbp_ctl_exit change(const struct arguments *arguments, json_t *request)
 {
-    json_t *answer = NULL;
-    enum glbp_ctl_exit result = glbp_ctl_ask(arguments->socket, request, &answer);
-    const char *text = json_string_value(json_object_get(answer, "text"));
+    json_t *response = NULL;
+    enum glbp_ctl_exit result = glbp_ctl_ask(arguments->socket, request, &response);
+    const char *text = json_string_value(json_object_get(response, "text"));
     if (result == GLBP_CTL_DONE)
         printf("%s", text == NULL ? "done\n" : text);
-    json_decref(answer);
+    json_decref(response);
     return result;
 }
 
@@ -245,7 +245,7 @@ static enum glbp_ctl_exit run_drain(const struct command *command,
 static enum glbp_ctl_exit run_weight(const struct command *command,
                                      const struct arguments *arguments)
 {
-    const char *word = arguments->words[1];
+    const char *word = arguments->operands[1];
     size_t len = strlen(word);
     json_t *weight;
     if (strcmp(word, "auto") == 0) {
@@ -271,11 +271,11 @@ static enum glbp_ctl_exit run_check_config(const struct command *command,
 {
     struct glbp_config *config = NULL;
     (void)command;
-    if (glbp_service_load_config(arguments->words[0], &config) != 0)
+    if (glbp_service_load_config(arguments->operands[0], &config) != 0)
         return GLBP_CTL_REFUSED;
     glbp_config_warn(config, stderr);
-    printf("%s: configuration is valid; node %s, %zu group%s\n", arguments->words[0], config->node,
-           config->groups_n, config->groups_n == 1 ? "" : "s");
+    printf("%s: configuration is valid; node %s, %zu group%s\n", arguments->operands[0],
+           config->node, config->groups_n, config->groups_n == 1 ? "" : "s");
     glbp_config_unref(config);
     return GLBP_CTL_DONE;
 }
@@ -284,9 +284,9 @@ static enum glbp_ctl_exit run_notify(const struct command *command,
                                      const struct arguments *arguments)
 {
     (void)command;
-    if (access(arguments->words[0], X_OK) == 0)
-        return glbp_notify(arguments->socket, arguments->words, arguments->words_n);
-    fprintf(stderr, "glbpctl: notify needs the path of a program: %s: %s\n", arguments->words[0],
+    if (access(arguments->operands[0], X_OK) == 0)
+        return glbp_notify(arguments->socket, arguments->operands, arguments->operands_n);
+    fprintf(stderr, "glbpctl: notify needs the path of a program: %s: %s\n", arguments->operands[0],
             strerror(errno));
     return GLBP_CTL_USAGE;
 }
@@ -302,7 +302,7 @@ static enum glbp_ctl_exit run_forward(const struct command *command,
     (void)command;
     if (arguments->cleanup)
         return codes[glbp_forward_cleanup()];
-    const char *path = arguments->words_n > 0 ? arguments->words[0] : GLBP_CONFIG_PATH;
+    const char *path = arguments->operands_n > 0 ? arguments->operands[0] : GLBP_CONFIG_PATH;
     return codes[glbp_forward_run(path, arguments->socket_given ? arguments->socket : NULL)];
 }
 
@@ -316,8 +316,8 @@ static enum glbp_ctl_exit run_doctor(const struct command *command,
                                      const struct arguments *arguments)
 {
     (void)command;
-    if ((arguments->words_n == 1) == (arguments->origin != NULL))
-        return glbp_doctor(arguments->socket, arguments->words[0], arguments->origin);
+    if ((arguments->operands_n == 1) == (arguments->origin != NULL))
+        return glbp_doctor(arguments->socket, arguments->operands[0], arguments->origin);
     fputs("glbpctl: doctor needs both or neither: a pool URL and --origin\n", stderr);
     return GLBP_CTL_USAGE;
 }
@@ -326,24 +326,24 @@ static enum glbp_ctl_exit run_genkey(const struct command *command,
                                      const struct arguments *arguments)
 {
     (void)command;
-    return glbp_genkey(arguments->words[0]);
+    return glbp_genkey(arguments->operands[0]);
 }
 
 static enum glbp_ctl_exit run_version(const struct command *command,
                                       const struct arguments *arguments)
 {
-    json_t *answer = NULL;
+    json_t *response = NULL;
     puts("glbpctl " GLBP_VERSION);
     fflush(stdout);
     enum glbp_ctl_exit result =
-        glbp_ctl_ask(arguments->socket, json_pack("{ss}", "cmd", command->name), &answer);
+        glbp_ctl_ask(arguments->socket, json_pack("{ss}", "cmd", command->name), &response);
     if (result == GLBP_CTL_DONE) {
-        const char *version = json_string_value(json_object_get(answer, "version"));
-        const char *node = json_string_value(json_object_get(answer, "node"));
+        const char *version = json_string_value(json_object_get(response, "version"));
+        const char *node = json_string_value(json_object_get(response, "node"));
         printf("glbpd %s at %s, node %s\n", version == NULL ? "-" : version, arguments->socket,
                node == NULL ? "-" : node);
     }
-    json_decref(answer);
+    json_decref(response);
     return result;
 }
 
@@ -460,8 +460,8 @@ static void read_options(int argc, char **argv, struct arguments *ret, char *ret
         if (strchr(ret_flags, option) == NULL)
             ret_flags[strlen(ret_flags)] = (char)option;
     }
-    ret->words = argv + optind;
-    ret->words_n = argc - optind;
+    ret->operands = argv + optind;
+    ret->operands_n = argc - optind;
 }
 
 int main(int argc, char **argv)
@@ -472,14 +472,15 @@ int main(int argc, char **argv)
     if (!arguments.socket_given)
         arguments.socket = DEFAULT_SOCKET;
     read_options(argc, argv, &arguments, flags);
-    if (arguments.words_n == 0)
+    if (arguments.operands_n == 0)
         usage_error("missing command", "");
-    const struct command *command = find_command(arguments.words[0]);
+    const struct command *command = find_command(arguments.operands[0]);
     if (command == NULL)
-        usage_error("no such command: ", arguments.words[0]);
-    arguments.words++;
-    arguments.words_n--;
-    if (arguments.words_n < command->words_min || arguments.words_n > command->words_max)
+        usage_error("no such command: ", arguments.operands[0]);
+    arguments.operands++;
+    arguments.operands_n--;
+    if (arguments.operands_n < command->operands_min ||
+        arguments.operands_n > command->operands_max)
         command_error("wrong number of arguments after ", command->name);
     if (flags[strspn(flags, command->flags)] != '\0')
         command_error("an option is not valid for ", command->name);

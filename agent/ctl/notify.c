@@ -14,7 +14,7 @@
 
 /* ---- selecting events ---- */
 
-static json_t *known(json_t *groups, const char *name)
+static json_t *state_of_group(json_t *groups, const char *name)
 {
     json_t *group = json_object_get(groups, name);
     if (group == NULL) {
@@ -42,23 +42,23 @@ static const char *of_pool(json_t *group, const json_t *event)
                                                      : "restored";
 }
 
-static bool serves(const json_t *event, const char *key)
+static bool is_in_rotation(const json_t *event, const char *key)
 {
     return glbp_fmt_is(event, key, "active") || glbp_fmt_is(event, key, "suspect");
 }
 
 static const char *of_gateway(const json_t *group, const json_t *event)
 {
-    bool before = !glbp_fmt_is(event, "event", "gateway_new") && serves(event, "from");
-    if (!glbp_fmt_yes(group, "leads") || before == serves(event, "to"))
+    bool before = !glbp_fmt_is(event, "event", "gateway_new") && is_in_rotation(event, "from");
+    if (!glbp_fmt_yes(group, "leads") || before == is_in_rotation(event, "to"))
         return NULL;
     return before ? "out" : "in";
 }
 
-bool glbp_notify_of(json_t *groups, const json_t *event, struct glbp_notice *ret)
+bool glbp_notify_select(json_t *groups, const json_t *event, struct glbp_notification *ret)
 {
     const char *kind = glbp_fmt_text(event, "event");
-    json_t *group = known(groups, glbp_fmt_text(event, "group"));
+    json_t *group = state_of_group(groups, glbp_fmt_text(event, "group"));
     const char *what = strcmp(kind, "state") == 0         ? of_state(group, event)
                        : strcmp(kind, "pool") == 0        ? of_pool(group, event)
                        : strncmp(kind, "gateway", 7) == 0 ? of_gateway(group, event)
@@ -72,13 +72,13 @@ bool glbp_notify_of(json_t *groups, const json_t *event, struct glbp_notice *ret
     return true;
 }
 
-json_t *glbp_notify_learn(const json_t *status)
+json_t *glbp_notify_initial_state(const json_t *status)
 {
     json_t *groups = json_object(), *group;
     size_t i, k;
     json_array_foreach(json_object_get(status, "groups"), i, group)
     {
-        json_t *gateway, *learned = known(groups, glbp_fmt_text(group, "name"));
+        json_t *gateway, *learned = state_of_group(groups, glbp_fmt_text(group, "name"));
         json_int_t serving = 0;
         json_array_foreach(json_object_get(group, "gateways"), k, gateway)
         {
@@ -95,7 +95,7 @@ json_t *glbp_notify_learn(const json_t *status)
 
 static struct glbp_program program;
 static pthread_mutex_t running = PTHREAD_MUTEX_INITIALIZER;
-static sigset_t ends; /* the signals that terminate glbpctl */
+static sigset_t exit_signals; /* the signals that terminate glbpctl */
 
 static void run(char *const *argv)
 {
@@ -108,35 +108,35 @@ static void run(char *const *argv)
 }
 
 /* Waits for a signal, and kills the program before exiting. Ctrl-C does not reach its group. */
-static void *end_both(void *arg)
+static void *await_exit_signal(void *arg)
 {
     int number;
     (void)arg;
-    (void)sigwait(&ends, &number);
+    (void)sigwait(&exit_signals, &number);
     glbp_program_kill(&program);
     pthread_mutex_lock(&running); /* waits until it has exited */
-    (void)pthread_sigmask(SIG_UNBLOCK, &ends, NULL);
+    (void)pthread_sigmask(SIG_UNBLOCK, &exit_signals, NULL);
     (void)raise(number);
     return NULL;
 }
 
-static void take_signals(void)
+static void handle_signals(void)
 {
     static const int numbers[] = {SIGHUP, SIGINT, SIGTERM};
     struct sigaction action;
     pthread_t thread;
-    (void)sigemptyset(&ends);
+    (void)sigemptyset(&exit_signals);
     for (size_t i = 0; i < sizeof(numbers) / sizeof(numbers[0]); i++) {
         /* Respects nohup. */
         if (sigaction(numbers[i], NULL, &action) == 0 && action.sa_handler != SIG_IGN)
-            (void)sigaddset(&ends, numbers[i]);
+            (void)sigaddset(&exit_signals, numbers[i]);
     }
-    (void)pthread_sigmask(SIG_BLOCK, &ends, NULL);
-    if (pthread_create(&thread, NULL, end_both, NULL) != 0)
+    (void)pthread_sigmask(SIG_BLOCK, &exit_signals, NULL);
+    if (pthread_create(&thread, NULL, await_exit_signal, NULL) != 0)
         abort();
 }
 
-static void tell(char *const *argv, int argc, const struct glbp_notice *notice)
+static void deliver(char *const *argv, int argc, const struct glbp_notification *notice)
 {
     const char *words[] = {notice->what, notice->group, notice->node};
     char **all = calloc((size_t)argc + 4, sizeof(*all));
@@ -157,7 +157,7 @@ enum glbp_ctl_exit glbp_notify(const char *socket, char *const *argv, int argc)
 {
     struct glbp_ctl_client client;
     json_t *status = NULL, *none = NULL;
-    take_signals();
+    handle_signals();
     enum glbp_ctl_exit result = glbp_ctl_client_open(&client, socket);
     if (result != GLBP_CTL_DONE)
         return result;
@@ -166,15 +166,15 @@ enum glbp_ctl_exit glbp_notify(const char *socket, char *const *argv, int argc)
         &client, json_pack("{ss, sb, si}", "cmd", "events", "follow", 1, "last", 0), &none);
     if (result == GLBP_CTL_DONE)
         result = glbp_ctl_ask(socket, json_pack("{ss}", "cmd", "status"), &status);
-    json_t *groups = glbp_notify_learn(status);
-    struct glbp_notice notice;
+    json_t *groups = glbp_notify_initial_state(status);
+    struct glbp_notification notice;
     json_t *event;
     while (result == GLBP_CTL_DONE &&
            (result = glbp_ctl_client_next(&client, &event)) == GLBP_CTL_DONE) {
-        if (glbp_notify_of(groups, event, &notice)) {
+        if (glbp_notify_select(groups, event, &notice)) {
             if (strcmp(notice.node, "-") == 0)
                 notice.node = glbp_fmt_text(status, "node");
-            tell(argv, argc, &notice);
+            deliver(argv, argc, &notice);
         }
         json_decref(event);
     }

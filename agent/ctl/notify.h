@@ -8,19 +8,19 @@
 #include "agent/ctl/client.h"
 
 /* The program's arguments: the kind of change, the group, and the node ("-" for this one). */
-struct glbp_notice {
+struct glbp_notification {
     const char *what, *group, *node;
 };
 
 /*
  * Returns true, filling *ret, if an event deserves a notification. Only the leader reports changes
  * to the whole group, so each is reported once. `groups` tracks state between calls, starting as {}
- * or from glbp_notify_learn(). *ret borrows from `event`.
+ * or from glbp_notify_initial_state(). *ret borrows from `event`.
  */
-bool glbp_notify_of(json_t *groups, const json_t *event, struct glbp_notice *ret);
+bool glbp_notify_select(json_t *groups, const json_t *event, struct glbp_notification *ret);
 
-/* The initial `groups` for glbp_notify_of(), from the agent's status. A new reference. */
-json_t *glbp_notify_learn(const json_t *status);
+/* The initial `groups` for glbp_notify_select(), from the agent's status. A new reference. */
+json_t *glbp_notify_initial_state(const json_t *status);
 
 /*
  * Follows events until the agent exits. For each notification it runs `argv` (NULL-terminated) with

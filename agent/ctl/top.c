@@ -12,8 +12,8 @@
 #include "agent/base/utf8.h"
 #include "agent/ctl/format.h"
 
-#define EVERY_MS 500
-#define CTRL_C   '\003'
+#define REFRESH_MS 500
+#define CTRL_C     '\003'
 
 /* ---- content ---- */
 
@@ -223,7 +223,7 @@ static void follow(const char *socket, bool colour)
             (void)!write(STDOUT_FILENO, "\033[H\033[J", 6);
             (void)find_agent(socket);
         }
-        if (poll(&input, 1, EVERY_MS) > 0 && read(STDIN_FILENO, &key, 1) <= 0)
+        if (poll(&input, 1, REFRESH_MS) > 0 && read(STDIN_FILENO, &key, 1) <= 0)
             return;
     }
 }

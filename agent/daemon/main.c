@@ -17,7 +17,7 @@
 enum { EXIT_CONFIG = 2 };
 
 /* Allocations of this size use mmap(), so their untouched pages take no memory. */
-#define OWN_PAGES_BYTES 65536
+#define MMAP_THRESHOLD_BYTES 65536
 
 _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
 {
@@ -103,7 +103,7 @@ static bool is_absent(const char *path)
     return access(path, F_OK) != 0 && (errno == ENOENT || errno == ENOTDIR);
 }
 
-static void end_at_once(int number)
+static void exit_immediately(int number)
 {
     (void)number;
     _exit(EXIT_SUCCESS);
@@ -114,10 +114,10 @@ static void end_at_once(int number)
  * process yet; without a handler, the kernel would drop it for PID 1 of a container. SIGHUP is
  * deferred, because by default it would kill the process.
  */
-static void take_early_signals(void)
+static void handle_early_signals(void)
 {
-    (void)signal(SIGTERM, end_at_once);
-    (void)signal(SIGINT, end_at_once);
+    (void)signal(SIGTERM, exit_immediately);
+    (void)signal(SIGINT, exit_immediately);
     sigset_t reload;
     (void)sigemptyset(&reload);
     (void)sigaddset(&reload, SIGHUP);
@@ -139,13 +139,13 @@ int main(int argc, char **argv)
     if (arguments.path == NULL && !is_absent(GLBP_CONFIG_PATH))
         arguments.path = GLBP_CONFIG_PATH;
     if (!arguments.check)
-        take_early_signals();
+        handle_early_signals();
 
     /*
      * By default glibc raises this threshold after a large free(), and calloc() then touches every
      * page.
      */
-    (void)mallopt(M_MMAP_THRESHOLD, OWN_PAGES_BYTES);
+    (void)mallopt(M_MMAP_THRESHOLD, MMAP_THRESHOLD_BYTES);
     /* Keep the keys out of core dumps. */
     (void)setrlimit(RLIMIT_CORE, &(struct rlimit){0, 0});
     struct glbp_config *config = NULL;

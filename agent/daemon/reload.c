@@ -23,7 +23,7 @@ struct reading {
     char *path;               /* NULL: built-in defaults */
     char *text;               /* the errors, or the report of changes */
     size_t text_len;
-    int mistakes;
+    int errors_n;
     struct glbp_config *config;
 };
 
@@ -79,12 +79,12 @@ static void read_file(struct glbp_job *job)
 {
     struct reading *reading = (struct reading *)job;
     FILE *errors = open_memstream(&reading->text, &reading->text_len);
-    reading->mistakes = -1;
+    reading->errors_n = -1;
     if (errors == NULL)
         return;
     if (reading->path == NULL && access(GLBP_CONFIG_PATH, F_OK) == 0) /* created since startup */
         reading->path = strdup(GLBP_CONFIG_PATH);
-    reading->mistakes = glbp_config_load(reading->path, errors, &reading->config);
+    reading->errors_n = glbp_config_load(reading->path, errors, &reading->config);
     (void)fclose(errors);
 }
 
@@ -157,7 +157,7 @@ bool glbp_agent_adopt(struct glbp_agent *agent, const struct glbp_config *config
  * Replaces the job's text with a report: what changed, then what needs a restart or takes effect
  * later. Returns false if out of memory.
  */
-static bool name_changes(struct glbp_agent *agent, struct reading *reading)
+static bool describe_changes(struct glbp_agent *agent, struct reading *reading)
 {
     free(reading->text);
     reading->text = NULL;
@@ -177,7 +177,7 @@ static const char *apply(struct glbp_agent *agent, struct reading *reading)
 {
     if (agent->stopping)
         return "the agent is shutting down";
-    if (reading->mistakes != 0)
+    if (reading->errors_n != 0)
         return reading->text != NULL && reading->text_len > 0
                    ? reading->text
                    : "out of memory: the config cannot be read";
@@ -185,8 +185,9 @@ static const char *apply(struct glbp_agent *agent, struct reading *reading)
     int result = glbp_agent_keychain(agent->config->cluster, reading->config, &keychain);
     if (result != 0)
         return glbp_strerror(result);
-    result = name_changes(agent, reading) ? glbp_config_keep_running(agent->config, reading->config)
-                                          : GLBP_E_FULL;
+    result = describe_changes(agent, reading)
+                 ? glbp_config_keep_running(agent->config, reading->config)
+                 : GLBP_E_FULL;
     if (result == 0 && !glbp_agent_adopt(agent, reading->config, keychain))
         result = GLBP_E_FULL;
     if (result != 0) {
@@ -210,8 +211,8 @@ static void log_lines(int severity, const char *text)
 }
 
 /* Responds to all waiting requests with `error`, or else with `text`, and clears the list. */
-static void answer(struct glbp_agent *agent, struct glbp_reload_waiters *waiters, const char *text,
-                   const char *error)
+static void respond(struct glbp_agent *agent, struct glbp_reload_waiters *waiters, const char *text,
+                    const char *error)
 {
     for (size_t i = 0; i < waiters->n; i++) {
         json_t *result = error == NULL && *text != '\0' ? json_pack("{s:s}", "text", text) : NULL;
@@ -220,14 +221,14 @@ static void answer(struct glbp_agent *agent, struct glbp_reload_waiters *waiters
     waiters->n = 0;
 }
 
-static void refuse(struct glbp_agent *agent, const char *error)
+static void fail_reload(struct glbp_agent *agent, const char *error)
 {
     agent->counters.reload_errors++;
     (void)snprintf(agent->refused, sizeof(agent->refused), "%.*s", (int)strcspn(error, "\n"),
                    error);
     log_lines(3, error);
     glbp_log(3, "CONFIG", "reload failed: nothing was changed");
-    answer(agent, &agent->reload.now, "", error);
+    respond(agent, &agent->reload.now, "", error);
 }
 
 static const char *path_of(const struct glbp_agent *agent)
@@ -235,7 +236,7 @@ static const char *path_of(const struct glbp_agent *agent)
     return agent->config->path != NULL ? agent->config->path : "the defaults";
 }
 
-static const char *begin(struct glbp_agent *agent);
+static const char *start_reading(struct glbp_agent *agent);
 
 static void on_read(struct glbp_job *job)
 {
@@ -250,14 +251,14 @@ static void on_read(struct glbp_job *job)
     } else {
         const char *error = apply(agent, reading);
         if (error != NULL) {
-            refuse(agent, error);
+            fail_reload(agent, error);
         } else {
             agent->counters.reloads++;
             agent->refused[0] = '\0';
             int first = (int)strcspn(reading->text, "\n");
             glbp_log(5, "CONFIG", "reloaded %s: %.*s", path_of(agent), first, reading->text);
             log_lines(4, reading->text + first);
-            answer(agent, &reload->now, reading->text, NULL);
+            respond(agent, &reload->now, reading->text, NULL);
         }
     }
     drop_reading(job);
@@ -267,13 +268,13 @@ static void on_read(struct glbp_job *job)
     reload->again = false;
     reload->now = reload->next;
     reload->next.n = 0;
-    const char *error = begin(agent);
+    const char *error = start_reading(agent);
     if (error != NULL)
-        refuse(agent, error);
+        fail_reload(agent, error);
 }
 
 /* Abandons a hung read. No reload starts until it returns, so at most one thread is stuck. */
-static void on_limit(uv_timer_t *timer)
+static void on_timeout(uv_timer_t *timer)
 {
     struct glbp_agent *agent = timer->data;
     struct glbp_reload *reload = &agent->reload;
@@ -283,12 +284,12 @@ static void on_limit(uv_timer_t *timer)
     (void)snprintf(error, sizeof(error),
                    "%s: cannot be read within %d s: check for a hung file system", path_of(agent),
                    READ_LIMIT_MS / 1000);
-    answer(agent, &reload->next, "", error);
-    refuse(agent, error);
+    respond(agent, &reload->next, "", error);
+    fail_reload(agent, error);
 }
 
 /* Starts reading the file. Returns NULL or an error message. */
-static const char *begin(struct glbp_agent *agent)
+static const char *start_reading(struct glbp_agent *agent)
 {
     struct reading *reading = calloc(1, sizeof(*reading));
     if (reading == NULL)
@@ -301,7 +302,7 @@ static const char *begin(struct glbp_agent *agent)
     if (glbp_jobs_run(agent->reload.jobs, &reading->job) != 0)
         goto fail;
     agent->reload.state = GLBP_RELOAD_READING;
-    (void)uv_timer_start(&agent->reload.limit, on_limit, READ_LIMIT_MS, 0);
+    (void)uv_timer_start(&agent->reload.limit, on_timeout, READ_LIMIT_MS, 0);
     return NULL;
 
 fail:
@@ -346,7 +347,7 @@ int glbp_agent_reload(struct glbp_agent *agent, uint64_t token, char *err, size_
     else if (reload->state == GLBP_RELOAD_READING)
         reload->again = true;
     else
-        error = begin(agent);
+        error = start_reading(agent);
     if (error != NULL) {
         (void)snprintf(err, errcap, "%s", error);
         return GLBP_E_REFUSED;

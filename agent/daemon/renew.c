@@ -29,7 +29,7 @@ static void drop_renewal(struct glbp_job *job)
     free(renewal);
 }
 
-static void take(struct glbp_agent *agent, struct glbp_certificate *certificate)
+static void use_certificate(struct glbp_agent *agent, struct glbp_certificate *certificate)
 {
     struct glbp_config *next = glbp_config_copy(agent->config);
     if (next != NULL) {
@@ -61,7 +61,7 @@ static void on_renewed(struct glbp_job *job)
                            renewal->error.of_key ? before->key_path : before->cert_path,
                            renewal->error.why);
         else if (renewal->after != NULL && renewal->after != before)
-            take(agent, renewal->after);
+            use_certificate(agent, renewal->after);
     }
     drop_renewal(job);
 }

@@ -115,9 +115,9 @@ static int pick_by_client(const struct glbp_http_request *request, const struct 
     (void)MHD_lookup_connection_value_n(request->connection, MHD_GET_ARGUMENT_KIND, "client",
                                         sizeof("client") - 1, &key, &len);
     if (key != NULL && len > 0)
-        return glbp_balance_rendezvous(&pool->near, key, len);
+        return glbp_balance_rendezvous(&pool->preferred, key, len);
     struct glbp_addr client = glbp_client_of(request->connection, request->snapshot->config);
-    return glbp_balance_rendezvous(&pool->near, client.ip, sizeof(client.ip));
+    return glbp_balance_rendezvous(&pool->preferred, client.ip, sizeof(client.ip));
 }
 
 static int pick(const struct glbp_http_request *request, struct glbp_pool_doc *pool,
@@ -126,10 +126,10 @@ static int pick(const struct glbp_http_request *request, struct glbp_pool_doc *p
     if (pool->load_balancing == GLBP_LB_HOST_DEPENDENT)
         return pick_by_client(request, pool);
     if (pool->load_balancing == GLBP_LB_NONE)
-        return glbp_balance_none(&pool->near);
+        return glbp_balance_none(&pool->preferred);
     uint64_t turn =
         atomic_fetch_add_explicit(&request->turns[group_index], 1, memory_order_relaxed);
-    return glbp_pool_doc_place(pool, turn);
+    return glbp_pool_doc_next(pool, turn);
 }
 
 static void serve_next(const struct glbp_http_request *request, const char *name,

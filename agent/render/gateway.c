@@ -55,13 +55,13 @@ void glbp_format_address_port(const struct glbp_endpoint *endpoint, FILE *out)
 }
 
 uint32_t glbp_format_share(const struct glbp_table *table, const struct glbp_gateway *gateway,
-                           uint32_t most)
+                           uint32_t scale)
 {
     uint64_t greatest = 1;
     for (size_t i = 0; i < table->n; i++) {
         uint32_t weight = glbp_pool_weight(table, &table->gateways[i]);
         greatest = weight > greatest ? weight : greatest;
     }
-    return (uint32_t)((glbp_pool_weight(table, gateway) * (uint64_t)most + greatest - 1) /
+    return (uint32_t)((glbp_pool_weight(table, gateway) * (uint64_t)scale + greatest - 1) /
                       greatest);
 }

@@ -27,8 +27,9 @@ struct glbp_endpoint *glbp_endpoints_new(const struct glbp_table *table);
 void glbp_format_host_port(const struct glbp_endpoint *endpoint, FILE *out);
 void glbp_format_address_port(const struct glbp_endpoint *endpoint, FILE *out);
 
-/* The gateway's weight, scaled so that the heaviest has `most`. 0 only if it is out of rotation. */
+/* The gateway's weight, scaled so that the heaviest has `scale`. 0 only if it is out of rotation.
+ */
 uint32_t glbp_format_share(const struct glbp_table *table, const struct glbp_gateway *gateway,
-                           uint32_t most);
+                           uint32_t scale);
 
 #endif

@@ -42,9 +42,8 @@ static bool is_supported(const ldns_rr *question)
            type != LDNS_RR_TYPE_AXFR && type != LDNS_RR_TYPE_IXFR;
 }
 
-static void fill_response(const struct glbp_snapshot *snapshot,
-                          const struct glbp_question *received, const ldns_pkt *query,
-                          ldns_pkt *response)
+static void fill_response(const struct glbp_snapshot *snapshot, const struct glbp_query *received,
+                          const ldns_pkt *query, ldns_pkt *response)
 {
     const ldns_rr *question = ldns_rr_list_rr(ldns_pkt_question(query), 0);
     if (ldns_pkt_edns_version(query) != 0)
@@ -55,7 +54,7 @@ static void fill_response(const struct glbp_snapshot *snapshot,
         ldns_pkt_set_rcode(response, LDNS_RCODE_FORMERR);
     else if (!is_supported(question))
         ldns_pkt_set_rcode(response, LDNS_RCODE_REFUSED);
-    else if (received->hurried)
+    else if (received->rate_limited)
         ldns_pkt_set_tc(response, true);
     else
         glbp_zone_answer(snapshot, received->mono_ms, question, response);
@@ -66,7 +65,7 @@ static void fill_response(const struct glbp_snapshot *snapshot,
 static size_t size_limit(const ldns_pkt *query, bool udp)
 {
     if (!udp)
-        return GLBP_ANSWER_MAX - TCP_PREFIX;
+        return GLBP_RESPONDER_RESPONSE_MAX - TCP_PREFIX;
     size_t offered = ldns_pkt_edns_udp_size(query);
     if (offered < UDP_PLAIN_MAX)
         return UDP_PLAIN_MAX;
@@ -116,8 +115,8 @@ static size_t measure(const uint8_t *bytes, size_t len)
     return len >= whole ? whole : 0;
 }
 
-static size_t answer(const struct glbp_snapshot *snapshot, const struct glbp_question *question,
-                     uint8_t ret[GLBP_ANSWER_MAX])
+static size_t answer(const struct glbp_snapshot *snapshot, const struct glbp_query *question,
+                     uint8_t ret[GLBP_RESPONDER_RESPONSE_MAX])
 {
     size_t prefix = question->udp ? 0 : TCP_PREFIX;
     ldns_pkt *query = NULL;

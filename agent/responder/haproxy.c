@@ -12,26 +12,26 @@
 #include "proto/group/pool.h"
 
 /* Without quorum, an agent has current knowledge only of the agents on its own side. */
-static bool is_known(const struct glbp_gateway *gateway, enum glbp_export_level trust)
+static bool is_known(const struct glbp_gateway *gateway, enum glbp_export_level level)
 {
-    return trust == GLBP_EXPORT_QUORUM || (gateway != NULL && gateway->agent == GLBP_AGENT_LIVE);
+    return level == GLBP_EXPORT_QUORUM || (gateway != NULL && gateway->agent == GLBP_AGENT_LIVE);
 }
 
 /* Returns the length. With an empty response, HAProxy keeps the server's state. */
 static int report(struct glbp_pool_doc *pool, const char *node, uint64_t mono_ms, char *ret)
 {
-    enum glbp_export_level trust = glbp_pool_export_level(pool, mono_ms);
-    if (trust == GLBP_EXPORT_STALE)
+    enum glbp_export_level level = glbp_pool_export_level(pool, mono_ms);
+    if (level == GLBP_EXPORT_STALE)
         return 0;
     const struct glbp_gateway *gateway = glbp_pool_find(&pool->table, node);
-    if (!is_known(gateway, trust))
+    if (!is_known(gateway, level))
         return 0;
     if (gateway == NULL)
-        return snprintf(ret, GLBP_ANSWER_MAX, "down #not in the pool\n");
+        return snprintf(ret, GLBP_RESPONDER_RESPONSE_MAX, "down #not in the pool\n");
     unsigned percent = glbp_format_share(&pool->table, gateway, 100);
     if (percent == 0 && gateway->state != GLBP_GATEWAY_DRAINING)
-        return snprintf(ret, GLBP_ANSWER_MAX, "down\n");
-    return snprintf(ret, GLBP_ANSWER_MAX, "up %u%%\n", percent);
+        return snprintf(ret, GLBP_RESPONDER_RESPONSE_MAX, "down\n");
+    return snprintf(ret, GLBP_RESPONDER_RESPONSE_MAX, "up %u%%\n", percent);
 }
 
 static size_t measure(const uint8_t *bytes, size_t len)
@@ -40,10 +40,10 @@ static size_t measure(const uint8_t *bytes, size_t len)
     return end != NULL ? (size_t)(end - bytes) : 0;
 }
 
-static size_t answer(const struct glbp_snapshot *snapshot, const struct glbp_question *question,
-                     uint8_t ret[GLBP_ANSWER_MAX])
+static size_t answer(const struct glbp_snapshot *snapshot, const struct glbp_query *question,
+                     uint8_t ret[GLBP_RESPONDER_RESPONSE_MAX])
 {
-    char line[GLBP_QUESTION_MAX];
+    char line[GLBP_QUERY_MAX];
     char *text = (char *)ret;
     memcpy(line, question->bytes, question->len);
     line[question->len] = '\0';
@@ -53,7 +53,7 @@ static size_t answer(const struct glbp_snapshot *snapshot, const struct glbp_que
         *node++ = '\0';
     int group = glbp_snapshot_group(snapshot, line);
     if (group < 0)
-        return (size_t)snprintf(text, GLBP_ANSWER_MAX,
+        return (size_t)snprintf(text, GLBP_RESPONDER_RESPONSE_MAX,
                                 "down #this agent does not serve that group\n");
     return (size_t)report(snapshot->groups[group].pool, glbp_name_normalize(node),
                           question->mono_ms, text);

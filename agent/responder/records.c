@@ -157,7 +157,8 @@ static void add_srv(struct glbp_records *records, const char *group,
         ldns_rdf *field = address_field(&addr);
         add(records, LDNS_SECTION_ADDITIONAL, target, address_type(&addr), &field, 1);
     }
-    uint16_t priority = glbp_pool_weight(&pool->near, &pool->near.gateways[index]) > 0 ? 0 : 1;
+    uint16_t priority =
+        glbp_pool_weight(&pool->preferred, &pool->preferred.gateways[index]) > 0 ? 0 : 1;
     uint16_t weight = (uint16_t)glbp_format_share(&pool->table, gateway, SRV_WEIGHT_MAX);
     ldns_rdf *fields[] = {ldns_native2rdf_int16(LDNS_RDF_TYPE_INT16, priority),
                           ldns_native2rdf_int16(LDNS_RDF_TYPE_INT16, weight),
@@ -185,7 +186,7 @@ void glbp_records_group(struct glbp_records *records, const char *group,
 {
     if (records->type == LDNS_RR_TYPE_SRV || records->type == LDNS_RR_TYPE_TXT)
         glbp_records_service(records, group, pool);
-    else if (!draw_gateways(records, &pool->near) && pool->prefer[0] != '\0')
+    else if (!draw_gateways(records, &pool->preferred) && pool->prefer[0] != '\0')
         (void)draw_gateways(records, &pool->table);
 }
 

@@ -23,8 +23,8 @@
 #define BURST       64    /* datagrams that are read before connections get their turn */
 
 /* UDP queries per second from one /24 or /56. Further ones get a truncated response. */
-#define CALM_PER_S 200
-#define NETWORKS   1024
+#define QUERIES_PER_S_MAX 200
+#define NETWORKS          1024
 
 struct client {
     int fd;
@@ -33,7 +33,7 @@ struct client {
     uint8_t *unsent; /* the rest of a response; no query is read until it is sent */
     size_t unsent_len;
     size_t len;
-    uint8_t bytes[GLBP_QUESTION_MAX];
+    uint8_t bytes[GLBP_QUERY_MAX];
 };
 
 struct glbp_responder {
@@ -45,14 +45,14 @@ struct glbp_responder {
     size_t clients_n;
     struct client clients[CLIENTS_MAX]; /* the oldest first */
     uint64_t second;                    /* the second that the counts below belong to */
-    uint16_t asked[NETWORKS];
+    uint16_t queries[NETWORKS];
 };
 
-static size_t answer(struct glbp_responder *asks, const struct glbp_question *question,
+static size_t answer(struct glbp_responder *responder, const struct glbp_query *question,
                      uint8_t *ret)
 {
-    struct glbp_snapshot *snapshot = glbp_snapshot_get(asks->cell);
-    size_t len = asks->kind->answer(snapshot, question, ret);
+    struct glbp_snapshot *snapshot = glbp_snapshot_get(responder->cell);
+    size_t len = responder->kind->answer(snapshot, question, ret);
     glbp_snapshot_unref(snapshot);
     return len;
 }
@@ -63,82 +63,83 @@ static size_t answer(struct glbp_responder *asks, const struct glbp_question *qu
  * Counts a query against its network's limit. Hash collisions are harmless, because a legitimate
  * client retries over TCP.
  */
-static bool is_hurried(struct glbp_responder *asks, const struct glbp_addr *from)
+static bool is_rate_limited(struct glbp_responder *responder, const struct glbp_addr *from)
 {
     uint64_t second = glbp_clock_mono_ms() / 1000;
     size_t prefix = glbp_addr_is_v4(from) ? 15 : 7;
-    if (second != asks->second)
-        memset(asks->asked, 0, sizeof(asks->asked));
-    asks->second = second;
+    if (second != responder->second)
+        memset(responder->queries, 0, sizeof(responder->queries));
+    responder->second = second;
     uint64_t hash = glbp_fnv1a(GLBP_FNV1A_INIT, from->ip, prefix);
-    uint16_t *asked = &asks->asked[hash % NETWORKS];
-    *asked = *asked < UINT16_MAX ? (uint16_t)(*asked + 1) : *asked;
-    return *asked > CALM_PER_S;
+    uint16_t *queries = &responder->queries[hash % NETWORKS];
+    *queries = *queries < UINT16_MAX ? (uint16_t)(*queries + 1) : *queries;
+    return *queries > QUERIES_PER_S_MAX;
 }
 
 /*
  * Each response must come from the address that was queried, so the received packet info is passed
  * back unchanged. An IPv6 socket gets both kinds of packet info for an IPv4 datagram.
  */
-static void answer_datagrams(struct glbp_responder *asks)
+static void answer_datagrams(struct glbp_responder *responder)
 {
     for (int i = 0; i < BURST; i++) {
-        uint8_t bytes[GLBP_QUESTION_MAX];
+        uint8_t bytes[GLBP_QUERY_MAX];
         struct sockaddr_storage from;
-        alignas(struct cmsghdr) char asked_at[CMSG_SPACE(sizeof(struct in6_pktinfo)) +
-                                              CMSG_SPACE(sizeof(struct in_pktinfo))];
+        alignas(struct cmsghdr) char packet_info[CMSG_SPACE(sizeof(struct in6_pktinfo)) +
+                                                 CMSG_SPACE(sizeof(struct in_pktinfo))];
         struct iovec part = {bytes, sizeof(bytes)};
         struct msghdr message = {.msg_name = &from,
                                  .msg_namelen = sizeof(from),
                                  .msg_iov = &part,
                                  .msg_iovlen = 1,
-                                 .msg_control = asked_at,
-                                 .msg_controllen = sizeof(asked_at)};
-        ssize_t n = recvmsg(asks->udp, &message, 0);
+                                 .msg_control = packet_info,
+                                 .msg_controllen = sizeof(packet_info)};
+        ssize_t n = recvmsg(responder->udp, &message, 0);
         if (n < 0)
             return;
         struct glbp_addr addr;
         if (!glbp_addr_from_sockaddr((struct sockaddr *)&from, &addr))
             continue;
-        struct glbp_question question = {bytes, (size_t)n, true, is_hurried(asks, &addr),
-                                         glbp_clock_mono_ms()};
-        uint8_t answered[GLBP_ANSWER_MAX];
-        part = (struct iovec){answered, answer(asks, &question, answered)};
+        struct glbp_query question = {bytes, (size_t)n, true, is_rate_limited(responder, &addr),
+                                      glbp_clock_mono_ms()};
+        uint8_t answered[GLBP_RESPONDER_RESPONSE_MAX];
+        part = (struct iovec){answered, answer(responder, &question, answered)};
         if (part.iov_len > 0)
-            (void)sendmsg(asks->udp, &message, 0);
+            (void)sendmsg(responder->udp, &message, 0);
     }
 }
 
 /* ---- TCP ---- */
 
-static void drop(struct glbp_responder *asks, size_t index)
+static void drop(struct glbp_responder *responder, size_t index)
 {
-    (void)close(asks->clients[index].fd);
-    free(asks->clients[index].unsent);
-    asks->clients_n--;
-    memmove(&asks->clients[index], &asks->clients[index + 1],
-            (asks->clients_n - index) * sizeof(asks->clients[0]));
+    (void)close(responder->clients[index].fd);
+    free(responder->clients[index].unsent);
+    responder->clients_n--;
+    memmove(&responder->clients[index], &responder->clients[index + 1],
+            (responder->clients_n - index) * sizeof(responder->clients[0]));
 }
 
-static size_t least_recently_active(const struct glbp_responder *asks)
+static size_t least_recently_active(const struct glbp_responder *responder)
 {
     size_t least = 0;
-    for (size_t i = 1; i < asks->clients_n; i++)
-        if (asks->clients[i].active_ms < asks->clients[least].active_ms)
+    for (size_t i = 1; i < responder->clients_n; i++)
+        if (responder->clients[i].active_ms < responder->clients[least].active_ms)
             least = i;
     return least;
 }
 
-static void take(struct glbp_responder *asks)
+static void accept_client(struct glbp_responder *responder)
 {
     const int on = 1;
-    int fd = accept4(asks->tcp, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
+    int fd = accept4(responder->tcp, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd < 0)
         return;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
-    if (asks->clients_n == CLIENTS_MAX)
-        drop(asks, least_recently_active(asks));
-    asks->clients[asks->clients_n++] = (struct client){.fd = fd, .active_ms = glbp_clock_mono_ms()};
+    if (responder->clients_n == CLIENTS_MAX)
+        drop(responder, least_recently_active(responder));
+    responder->clients[responder->clients_n++] =
+        (struct client){.fd = fd, .active_ms = glbp_clock_mono_ms()};
 }
 
 static bool has_timed_out(const struct client *client, uint64_t now_ms)
@@ -158,7 +159,7 @@ static bool transmit(struct client *client, const uint8_t *bytes, size_t len)
     if (sent == len)
         return true;
     if (client->unsent == NULL)
-        client->unsent = malloc(GLBP_ANSWER_MAX);
+        client->unsent = malloc(GLBP_RESPONDER_RESPONSE_MAX);
     if (client->unsent == NULL)
         return false;
     memmove(client->unsent, bytes + sent, len - sent);
@@ -176,20 +177,20 @@ static bool receive(struct client *client)
 }
 
 /* Answers the complete queries in order. Returns whether the connection stays open. */
-static bool serve(struct glbp_responder *asks, struct client *client, uint64_t now_ms)
+static bool serve(struct glbp_responder *responder, struct client *client, uint64_t now_ms)
 {
     bool open = client->unsent_len > 0 ? transmit(client, client->unsent, client->unsent_len)
                                        : receive(client);
     while (open && client->unsent_len == 0) {
-        const struct glbp_question question = {.bytes = client->bytes,
-                                               .len =
-                                                   asks->kind->measure(client->bytes, client->len),
-                                               .mono_ms = now_ms};
+        const struct glbp_query question = {
+            .bytes = client->bytes,
+            .len = responder->kind->measure(client->bytes, client->len),
+            .mono_ms = now_ms};
         if (question.len == 0)
             return client->len < sizeof(client->bytes);
-        uint8_t response[GLBP_ANSWER_MAX];
-        size_t len = answer(asks, &question, response);
-        open = len > 0 && transmit(client, response, len) && asks->kind->persistent;
+        uint8_t response[GLBP_RESPONDER_RESPONSE_MAX];
+        size_t len = answer(responder, &question, response);
+        open = len > 0 && transmit(client, response, len) && responder->kind->persistent;
         client->len -= question.len;
         memmove(client->bytes, client->bytes + question.len, client->len);
         client->active_ms = now_ms;
@@ -202,43 +203,43 @@ static bool serve(struct glbp_responder *asks, struct client *client, uint64_t n
 
 static void *run(void *arg)
 {
-    struct glbp_responder *asks = arg;
-    struct pollfd fds[3 + CLIENTS_MAX] = {{.fd = asks->end, .events = POLLIN},
-                                          {.fd = asks->tcp, .events = POLLIN},
+    struct glbp_responder *responder = arg;
+    struct pollfd fds[3 + CLIENTS_MAX] = {{.fd = responder->end, .events = POLLIN},
+                                          {.fd = responder->tcp, .events = POLLIN},
                                           /* poll() ignores -1. */
-                                          {.fd = asks->udp, .events = POLLIN}};
+                                          {.fd = responder->udp, .events = POLLIN}};
     for (;;) {
-        size_t n = asks->clients_n;
+        size_t n = responder->clients_n;
         for (size_t i = 0; i < n; i++)
             fds[3 + i] =
-                (struct pollfd){.fd = asks->clients[i].fd,
-                                .events = asks->clients[i].unsent_len > 0 ? POLLOUT : POLLIN};
+                (struct pollfd){.fd = responder->clients[i].fd,
+                                .events = responder->clients[i].unsent_len > 0 ? POLLOUT : POLLIN};
         (void)poll(fds, 3 + n, n > 0 ? CLIENT_MS / 4 : -1);
         if (fds[0].revents != 0)
             return NULL;
         uint64_t now_ms = glbp_clock_mono_ms();
         for (size_t i = n; i-- > 0;)
-            if ((fds[3 + i].revents != 0 && !serve(asks, &asks->clients[i], now_ms)) ||
-                has_timed_out(&asks->clients[i], now_ms))
-                drop(asks, i);
+            if ((fds[3 + i].revents != 0 && !serve(responder, &responder->clients[i], now_ms)) ||
+                has_timed_out(&responder->clients[i], now_ms))
+                drop(responder, i);
         if (fds[1].revents != 0)
-            take(asks);
+            accept_client(responder);
         if (fds[2].revents != 0)
-            answer_datagrams(asks);
+            answer_datagrams(responder);
     }
 }
 
 /* ---- start and stop ---- */
 
-static void close_all(struct glbp_responder *asks)
+static void close_all(struct glbp_responder *responder)
 {
-    const int fds[] = {asks->end, asks->tcp, asks->udp};
-    while (asks->clients_n > 0)
-        drop(asks, asks->clients_n - 1);
+    const int fds[] = {responder->end, responder->tcp, responder->udp};
+    while (responder->clients_n > 0)
+        drop(responder, responder->clients_n - 1);
     for (size_t i = 0; i < sizeof(fds) / sizeof(fds[0]); i++)
         if (fds[i] >= 0)
             (void)close(fds[i]);
-    free(asks);
+    free(responder);
 }
 
 int glbp_responder_start(const struct glbp_responder_kind *kind, struct glbp_snapshot_cell *cell,
@@ -247,33 +248,33 @@ int glbp_responder_start(const struct glbp_responder_kind *kind, struct glbp_sna
 {
     const int on = 1;
     struct glbp_addr at = *listen;
-    struct glbp_responder *asks = calloc(1, sizeof(*asks));
+    struct glbp_responder *responder = calloc(1, sizeof(*responder));
     (void)snprintf(error, errcap, "%s: out of memory", kind->key);
-    if (asks == NULL)
+    if (responder == NULL)
         return -1;
-    asks->kind = kind;
-    asks->cell = cell;
-    asks->udp = -1;
-    asks->end = eventfd(0, EFD_CLOEXEC);
-    asks->tcp = glbp_listen(listen, SOCK_STREAM, kind->key, error, errcap, &at.port);
-    if (asks->tcp >= 0 && kind->udp)
-        asks->udp = glbp_listen(&at, SOCK_DGRAM, kind->key, error, errcap, &at.port);
-    (void)setsockopt(asks->udp, IPPROTO_IP, IP_PKTINFO, &on, sizeof(on));
-    (void)setsockopt(asks->udp, IPPROTO_IPV6, IPV6_RECVPKTINFO, &on, sizeof(on));
-    if (asks->end < 0 || asks->tcp < 0 || (kind->udp && asks->udp < 0) ||
-        pthread_create(&asks->thread, NULL, run, asks) != 0) {
-        close_all(asks);
+    responder->kind = kind;
+    responder->cell = cell;
+    responder->udp = -1;
+    responder->end = eventfd(0, EFD_CLOEXEC);
+    responder->tcp = glbp_listen(listen, SOCK_STREAM, kind->key, error, errcap, &at.port);
+    if (responder->tcp >= 0 && kind->udp)
+        responder->udp = glbp_listen(&at, SOCK_DGRAM, kind->key, error, errcap, &at.port);
+    (void)setsockopt(responder->udp, IPPROTO_IP, IP_PKTINFO, &on, sizeof(on));
+    (void)setsockopt(responder->udp, IPPROTO_IPV6, IPV6_RECVPKTINFO, &on, sizeof(on));
+    if (responder->end < 0 || responder->tcp < 0 || (kind->udp && responder->udp < 0) ||
+        pthread_create(&responder->thread, NULL, run, responder) != 0) {
+        close_all(responder);
         return -1;
     }
-    *ret = asks;
+    *ret = responder;
     return 0;
 }
 
-void glbp_responder_stop(struct glbp_responder *asks)
+void glbp_responder_stop(struct glbp_responder *responder)
 {
-    if (asks == NULL)
+    if (responder == NULL)
         return;
-    (void)eventfd_write(asks->end, 1);
-    (void)pthread_join(asks->thread, NULL);
-    close_all(asks);
+    (void)eventfd_write(responder->end, 1);
+    (void)pthread_join(responder->thread, NULL);
+    close_all(responder);
 }

@@ -5,14 +5,14 @@
 
 #include "agent/snapshot/snapshot.h"
 
-#define GLBP_QUESTION_MAX 600
-#define GLBP_ANSWER_MAX   (2 + 65535) /* the largest DNS message over TCP */
+#define GLBP_QUERY_MAX              600
+#define GLBP_RESPONDER_RESPONSE_MAX (2 + 65535) /* the largest DNS message over TCP */
 
-struct glbp_question {
+struct glbp_query {
     const uint8_t *bytes;
     size_t len;
     bool udp;
-    bool hurried; /* UDP only: the source network, which may be spoofed, exceeds its rate */
+    bool rate_limited; /* UDP only: the source network, which may be spoofed, exceeds its rate */
     uint64_t mono_ms;
 };
 
@@ -24,8 +24,8 @@ struct glbp_responder_kind {
     /* Returns the length of the first query in `bytes`, or 0 if it is incomplete. */
     size_t (*measure)(const uint8_t *bytes, size_t len);
     /* Writes the response and returns its length, or 0 to send nothing. */
-    size_t (*answer)(const struct glbp_snapshot *snapshot, const struct glbp_question *question,
-                     uint8_t ret[GLBP_ANSWER_MAX]);
+    size_t (*answer)(const struct glbp_snapshot *snapshot, const struct glbp_query *question,
+                     uint8_t ret[GLBP_RESPONDER_RESPONSE_MAX]);
 };
 
 extern const struct glbp_responder_kind glbp_haproxy, glbp_dns;
@@ -41,6 +41,6 @@ int glbp_responder_start(const struct glbp_responder_kind *kind, struct glbp_sna
                          struct glbp_responder **ret);
 
 /* NULL is allowed. */
-void glbp_responder_stop(struct glbp_responder *asks);
+void glbp_responder_stop(struct glbp_responder *responder);
 
 #endif

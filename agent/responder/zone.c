@@ -67,9 +67,9 @@ static enum match match_group(struct glbp_records *records, size_t index, const 
     char prefix[NAME_SIZE];
     if (!strip(name, group, prefix))
         return is_within(group, name) ? MATCH_NON_TERMINAL : MATCH_NONE;
-    enum glbp_export_level trust = glbp_pool_export_level(pool, mono_ms);
+    enum glbp_export_level level = glbp_pool_export_level(pool, mono_ms);
     struct glbp_export exported;
-    if (trust < GLBP_EXPORT_PARTIAL || !glbp_pool_doc_export(pool, &exported))
+    if (level < GLBP_EXPORT_PARTIAL || !glbp_pool_doc_export(pool, &exported))
         return MATCH_WITHHELD;
     records->endpoints = exported.endpoints;
     const struct glbp_gateway *gateway = glbp_pool_find(&pool->table, prefix);
@@ -82,7 +82,7 @@ static enum match match_group(struct glbp_records *records, size_t index, const 
     else if (count_service_labels(prefix) == 1 || has_node_below(&pool->table, prefix))
         return MATCH_NON_TERMINAL;
     else /* without quorum, other agents may know this node */
-        return trust == GLBP_EXPORT_QUORUM ? MATCH_NONE : MATCH_WITHHELD;
+        return level == GLBP_EXPORT_QUORUM ? MATCH_NONE : MATCH_WITHHELD;
     return MATCH_FOUND;
 }
 

@@ -13,25 +13,25 @@
 
 struct glbp_on_demand {
     pthread_mutex_t mutex; /* guards what follows */
-    pthread_cond_t news;
+    pthread_cond_t rendered;
     void (*wake)(void *ctx); /* NULL: render at every publish instead */
     void *ctx;
     uint64_t published_ms;
     uint64_t published_n;
-    bool asked;    /* a request is waiting for new documents */
-    bool outdated; /* the state has changed since they were rendered */
+    bool requested; /* a request is waiting for new documents */
+    bool outdated;  /* the state has changed since they were rendered */
     bool hung;
 };
 
-void glbp_on_demand_init(struct glbp_on_demand *fresh);
-void glbp_on_demand_fini(struct glbp_on_demand *fresh);
+void glbp_on_demand_init(struct glbp_on_demand *demand);
+void glbp_on_demand_fini(struct glbp_on_demand *demand);
 
 /* For HTTP threads: requests new documents if needed. Returns true if some were published. */
-bool glbp_on_demand_wait(struct glbp_on_demand *fresh, uint64_t mono_ms);
+bool glbp_on_demand_wait(struct glbp_on_demand *demand, uint64_t mono_ms);
 
 /* For the protocol thread, at each publish: whether to render these documents too. */
-bool glbp_on_demand_is_due(struct glbp_on_demand *fresh);
+bool glbp_on_demand_is_due(struct glbp_on_demand *demand);
 /* Reports that they were rendered, and wakes the waiting requests. */
-void glbp_on_demand_published(struct glbp_on_demand *fresh, uint64_t mono_ms);
+void glbp_on_demand_published(struct glbp_on_demand *demand, uint64_t mono_ms);
 
 #endif

@@ -13,7 +13,7 @@
  * Bounds the smooth weighted round robin to about 10 ms per document. The order has 4096 entries
  * for up to 512 gateways, and 2048 for 1024.
  */
-#define ORDER_PLACES_MAX 4096
+#define ORDER_LENGTH_MAX 4096
 #define ORDER_STEPS_MAX  (UINT64_C(1) << 21)
 
 /* Serializes `json` and releases it. Returns 0 or -1. */
@@ -73,11 +73,11 @@ static bool has_label(const char *labels, const char *label)
 }
 
 /* Builds doc->near. While a preferred gateway is in rotation, the others get weight 0 in it. */
-static int make_near(struct glbp_pool_doc *doc, const char *prefer)
+static int apply_prefer(struct glbp_pool_doc *doc, const char *prefer)
 {
     bool serves = false;
     (void)snprintf(doc->prefer, sizeof(doc->prefer), "%s", prefer);
-    doc->near = doc->table;
+    doc->preferred = doc->table;
     for (size_t i = 0; prefer[0] != '\0' && i < doc->table.n; i++) {
         const struct glbp_gateway *gateway = &doc->table.gateways[i];
         serves = serves ||
@@ -85,11 +85,11 @@ static int make_near(struct glbp_pool_doc *doc, const char *prefer)
     }
     if (!serves)
         return 0;
-    if (copy_table(&doc->table, &doc->near) != 0)
+    if (copy_table(&doc->table, &doc->preferred) != 0)
         return -1;
-    for (size_t i = 0; i < doc->near.n; i++)
-        if (!has_label(doc->near.gateways[i].labels, prefer))
-            doc->near.gateways[i].weight = 0;
+    for (size_t i = 0; i < doc->preferred.n; i++)
+        if (!has_label(doc->preferred.gateways[i].labels, prefer))
+            doc->preferred.gateways[i].weight = 0;
     return 0;
 }
 
@@ -106,9 +106,9 @@ struct glbp_pool_doc *glbp_pool_doc_new(const struct glbp_table *table, uint32_t
     doc->hold_ms = table->head.hold_ms;
     doc->load_balancing = table->head.load_balancing;
     glbp_stamp_text(&doc->stamp, doc->stamp_text);
-    pthread_mutex_init(&doc->late_mutex, NULL);
+    pthread_mutex_init(&doc->lazy_mutex, NULL);
     if (make_json(doc, table, group_id) != 0 || make_entries(doc, table) != 0 ||
-        copy_table(table, &doc->table) != 0 || make_near(doc, prefer) != 0) {
+        copy_table(table, &doc->table) != 0 || apply_prefer(doc, prefer) != 0) {
         glbp_pool_doc_unref(doc);
         return NULL;
     }
@@ -124,13 +124,13 @@ void glbp_pool_doc_unref(struct glbp_pool_doc *doc)
         free(doc->entries[i].url.bytes);
     }
     free(doc->entries);
-    pthread_mutex_destroy(&doc->late_mutex);
+    pthread_mutex_destroy(&doc->lazy_mutex);
     free(doc->order);
     free(doc->endpoints);
     for (size_t i = 0; i < glbp_formats_n; i++)
         free(doc->formats[i].bytes);
-    if (doc->near.gateways != doc->table.gateways)
-        free(doc->near.gateways);
+    if (doc->preferred.gateways != doc->table.gateways)
+        free(doc->preferred.gateways);
     free(doc->table.gateways);
     free(doc->json.bytes);
     free(doc);
@@ -140,8 +140,8 @@ void glbp_pool_doc_unref(struct glbp_pool_doc *doc)
 
 static void make_order(struct glbp_pool_doc *doc)
 {
-    const struct glbp_table *table = &doc->near;
-    size_t cap = ORDER_PLACES_MAX;
+    const struct glbp_table *table = &doc->preferred;
+    size_t cap = ORDER_LENGTH_MAX;
     if (cap * table->n > ORDER_STEPS_MAX)
         cap = ORDER_STEPS_MAX / table->n;
     int64_t *scratch = calloc(table->n + 1, sizeof(*scratch));
@@ -152,29 +152,29 @@ static void make_order(struct glbp_pool_doc *doc)
     free(scratch);
 }
 
-int glbp_pool_doc_place(struct glbp_pool_doc *doc, uint64_t turn)
+int glbp_pool_doc_next(struct glbp_pool_doc *doc, uint64_t turn)
 {
-    pthread_mutex_lock(&doc->late_mutex);
+    pthread_mutex_lock(&doc->lazy_mutex);
     if (!doc->order_made) {
         make_order(doc);
         doc->order_made = true;
     }
-    pthread_mutex_unlock(&doc->late_mutex);
+    pthread_mutex_unlock(&doc->lazy_mutex);
     /* If there was no memory for the order, any live gateway is better than none. */
-    return doc->order_n > 0 ? doc->order[turn % doc->order_n] : glbp_balance_none(&doc->near);
+    return doc->order_n > 0 ? doc->order[turn % doc->order_n] : glbp_balance_none(&doc->preferred);
 }
 
 /* ---- formats ---- */
 
 bool glbp_pool_doc_export(struct glbp_pool_doc *doc, struct glbp_export *ret)
 {
-    pthread_mutex_lock(&doc->late_mutex);
+    pthread_mutex_lock(&doc->lazy_mutex);
     if (doc->endpoints == NULL)
         doc->endpoints = glbp_endpoints_new(&doc->table);
     bool parsed = doc->endpoints != NULL;
     if (parsed)
         *ret = (struct glbp_export){&doc->table, doc->endpoints};
-    pthread_mutex_unlock(&doc->late_mutex);
+    pthread_mutex_unlock(&doc->lazy_mutex);
     return parsed;
 }
 
@@ -200,11 +200,11 @@ const struct glbp_body *glbp_pool_doc_format(struct glbp_pool_doc *doc, size_t f
     if (!glbp_pool_doc_export(doc, &pool))
         return NULL;
     struct glbp_body *body = &doc->formats[format];
-    pthread_mutex_lock(&doc->late_mutex);
+    pthread_mutex_lock(&doc->lazy_mutex);
     if (body->bytes == NULL)
         *body = write_format(glbp_formats[format], &pool);
     bool made = body->bytes != NULL;
-    pthread_mutex_unlock(&doc->late_mutex);
+    pthread_mutex_unlock(&doc->lazy_mutex);
     return made ? body : NULL;
 }
 

@@ -90,23 +90,23 @@ static const struct {
     {"read x; [ $? = 1 ]", GLBP_VERDICT_UP, "exit code 0"},
 };
 
-START_TEST(the_exit_code_judges_and_the_first_line_says_why)
+START_TEST(exit_code_sets_verdict_and_first_line_sets_text)
 {
     ck_assert_int_eq(dup2(1, 77), 77);
     add_script(scripts[_i].script)->timeout_ms = strstr(scripts[_i].text, ENDLESS) ? 200 : 5000;
     rig_start();
-    rig_until(9000, rig_is("x", scripts[_i].verdict));
+    rig_until(9000, rig_has_verdict("x", scripts[_i].verdict));
     ck_assert_str_eq(rig_check("x")->text, scripts[_i].text);
 }
 END_TEST
 
-START_TEST(a_long_line_is_cut_between_characters)
+START_TEST(long_output_is_truncated_at_character_boundary)
 {
     char wide[] = "for i in 1 2 3 4 5; do printf 'x\xc3\xa4\xc3\xb6\xc3\xbc\xc3\xa4\xc3\xb6\xc3\xbc"
                   "\xc3\xa4\xc3\xb6\xc3\xbc\xc3\xa4\xc3\xb6\xc3\xbc'; done";
     add_script(wide);
     rig_start();
-    rig_until(9000, rig_is("x", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("x", GLBP_VERDICT_UP));
     const char *text = rig_check("x")->text;
     size_t len = strlen(text);
     ck_assert_uint_ge(len, 100);
@@ -128,7 +128,7 @@ static const struct {
      "cannot be started: it is neither a binary of this machine nor a script that begins with #!"},
 };
 
-START_TEST(what_cannot_be_started_is_down_and_says_why)
+START_TEST(start_failure_is_down_with_reason)
 {
     if (files[_i].content != NULL) {
         int fd = open(path, O_WRONLY | O_CREAT | O_CLOEXEC, 0600);
@@ -139,16 +139,16 @@ START_TEST(what_cannot_be_started_is_down_and_says_why)
     }
     add(path);
     rig_start();
-    rig_until(9000, rig_is("x", GLBP_VERDICT_DOWN));
+    rig_until(9000, rig_has_verdict("x", GLBP_VERDICT_DOWN));
     ck_assert_str_eq(rig_check("x")->text, files[_i].text);
 }
 END_TEST
 
-START_TEST(a_directory_is_no_program)
+START_TEST(directory_cannot_be_executed)
 {
     add(dir);
     rig_start();
-    rig_until(9000, rig_is("x", GLBP_VERDICT_DOWN));
+    rig_until(9000, rig_has_verdict("x", GLBP_VERDICT_DOWN));
     ck_assert_str_eq(rig_check("x")->text, "cannot be started: it is a directory");
 }
 END_TEST
@@ -161,7 +161,7 @@ static bool is_reaped(void)
 }
 
 /* Many scripts use `timeout`, which leaves the process group like this. */
-START_TEST(what_leaves_its_group_is_no_zombie)
+START_TEST(child_outside_process_group_is_reaped)
 {
     ck_assert_int_eq(prctl(PR_SET_CHILD_SUBREAPER, 1), 0);
     char script[128];
@@ -173,7 +173,7 @@ START_TEST(what_leaves_its_group_is_no_zombie)
 }
 END_TEST
 
-START_TEST(what_a_program_started_ends_with_it)
+START_TEST(children_are_killed_with_program)
 {
     ck_assert_int_eq(prctl(PR_SET_CHILD_SUBREAPER, 1), 0);
     char script[128];
@@ -189,7 +189,7 @@ START_TEST(what_a_program_started_ends_with_it)
 END_TEST
 
 /* Case 0 removes the check by a reload, and case 1 stops the checks. */
-START_TEST(a_program_that_nobody_wants_is_killed)
+START_TEST(cancelled_program_is_killed)
 {
     char script[128];
     snprintf(script, sizeof(script), "echo $$ >%s; sleep 1000", path);
@@ -211,10 +211,10 @@ START_TEST(a_program_that_cannot_be_killed_is_not_started_twice)
 {
     add(RIG_HANGING_PATH)->timeout_ms = 100; /* the job's thread hangs in stat() */
     rig_start();
-    rig_until(9000, rig_is("x", GLBP_VERDICT_DOWN));
+    rig_until(9000, rig_has_verdict("x", GLBP_VERDICT_DOWN));
     rig_until(9000, strstr(rig_check("x")->text, "but still running") != NULL);
     rig_until(9000, rig_runs("x") >= 6);
-    ck_assert_uint_eq(rig_stats(), 1);
+    ck_assert_uint_eq(rig_hanging_stats(), 1);
     rig_unhang();
     rig_until(9000, strncmp(rig_check("x")->text, "cannot be started: No such", 26) == 0);
 }
@@ -226,15 +226,15 @@ Suite *check_exec_suite(void)
     TCase *tcase = tcase_create("exec");
     tcase_add_checked_fixture(tcase, open_dir, close_dir);
     tcase_set_timeout(tcase, 30);
-    tcase_add_loop_test(tcase, the_exit_code_judges_and_the_first_line_says_why, 0,
+    tcase_add_loop_test(tcase, exit_code_sets_verdict_and_first_line_sets_text, 0,
                         sizeof(scripts) / sizeof(scripts[0]));
-    tcase_add_test(tcase, a_long_line_is_cut_between_characters);
-    tcase_add_loop_test(tcase, what_cannot_be_started_is_down_and_says_why, 0,
+    tcase_add_test(tcase, long_output_is_truncated_at_character_boundary);
+    tcase_add_loop_test(tcase, start_failure_is_down_with_reason, 0,
                         sizeof(files) / sizeof(files[0]));
-    tcase_add_test(tcase, a_directory_is_no_program);
-    tcase_add_test(tcase, what_leaves_its_group_is_no_zombie);
-    tcase_add_loop_test(tcase, what_a_program_started_ends_with_it, 0, 2);
-    tcase_add_loop_test(tcase, a_program_that_nobody_wants_is_killed, 0, 2);
+    tcase_add_test(tcase, directory_cannot_be_executed);
+    tcase_add_test(tcase, child_outside_process_group_is_reaped);
+    tcase_add_loop_test(tcase, children_are_killed_with_program, 0, 2);
+    tcase_add_loop_test(tcase, cancelled_program_is_killed, 0, 2);
     tcase_add_test(tcase, a_program_that_cannot_be_killed_is_not_started_twice);
     suite_add_tcase(suite, tcase);
 
@@ -242,9 +242,9 @@ Suite *check_exec_suite(void)
     tcase_add_checked_fixture(polled, use_old_kernel, NULL);
     tcase_add_checked_fixture(polled, open_dir, close_dir);
     tcase_set_timeout(polled, 30);
-    tcase_add_loop_test(polled, the_exit_code_judges_and_the_first_line_says_why, 0,
+    tcase_add_loop_test(polled, exit_code_sets_verdict_and_first_line_sets_text, 0,
                         sizeof(scripts) / sizeof(scripts[0]));
-    tcase_add_loop_test(polled, what_a_program_started_ends_with_it, 0, 2);
+    tcase_add_loop_test(polled, children_are_killed_with_program, 0, 2);
     suite_add_tcase(suite, polled);
     return suite;
 }

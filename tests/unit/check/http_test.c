@@ -27,18 +27,18 @@ START_TEST(gateway_is_up_after_rise_successes)
 {
     rig_add_http(0, "health", server.port);
     rig_start();
-    rig_until(9000, rig.healths[0] > 0);
+    rig_until(9000, rig.health_reports[0] > 0);
     ck_assert_uint_eq(rig.health[0].unknown, 1); /* unknown is not healthy */
     ck_assert_uint_eq(rig.health[0].decrement, 0);
     rig_until(9000, rig_runs("health") == 1);
-    ck_assert(rig_is("health", GLBP_VERDICT_UNKNOWN));
-    rig_until(9000, rig_is("health", GLBP_VERDICT_UP));
+    ck_assert(rig_has_verdict("health", GLBP_VERDICT_UNKNOWN));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
     ck_assert_uint_eq(rig_runs("health"), 2);
     rig_until(9000, rig.health[0].unknown == 0);
     rig_until(9000, rig.health[0].latency_us > 0);
     ck_assert_int_eq(strncmp(rig_check("health")->text, "200 in ", 7), 0);
     ck_assert_uint_eq(rig_check("health")->changes, 0); /* the first verdict is not counted */
-    ck_assert_uint_eq(rig_check("health")->changes_told, 1);
+    ck_assert_uint_eq(rig_check("health")->changes_reported, 1);
     ck_assert_uint_eq(server.heads, 2);
     ck_assert_ptr_nonnull(strstr(server.request, "HEAD /health HTTP/1.1\r\n"));
 }
@@ -50,8 +50,8 @@ START_TEST(gateway_down_at_startup_is_never_healthy)
     snprintf(url, sizeof(url), "http://127.0.0.1:%u/health", server_free_port());
     rig_add(0, "health", GLBP_CHECK_HTTP, url);
     rig_start();
-    rig_until(9000, rig.healths[0] > 0);
-    while (!rig_is("health", GLBP_VERDICT_DOWN)) {
+    rig_until(9000, rig.health_reports[0] > 0);
+    while (!rig_has_verdict("health", GLBP_VERDICT_DOWN)) {
         ck_assert_uint_eq(rig.health[0].unknown, 1);
         uv_run(&rig.loop, UV_RUN_ONCE);
     }
@@ -68,17 +68,17 @@ START_TEST(verdict_follows_fall_and_rise)
     unsigned runs;
     config->fall = 3;
     rig_start();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
     server.head = SERVER_503;
     runs = rig_runs("health");
-    rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
     ck_assert_uint_ge(rig_runs("health"), runs + 3);
     ck_assert_uint_le(rig_runs("health"), runs + 4); /* one may have been in progress */
     ck_assert_int_eq(strncmp(rig_check("health")->text, "503 in ", 7), 0);
     ck_assert_uint_eq(rig_check("health")->changes, 1);
     rig_until(9000, rig.health[0].decrement == 10);
     server.head = SERVER_OK_HEAD;
-    rig_until(9000, rig_is("health", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
     ck_assert_uint_eq(rig_check("health")->changes, 2);
     rig_until(9000, rig.health[0].decrement == 0);
 }
@@ -92,14 +92,14 @@ START_TEST(fast_interval_applies_only_while_unsettled)
     config->fast_interval_ms = 20;
     config->fall = 8;
     rig_start();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
     runs = rig_runs("health");
     rig_run(1200);
     ck_assert_uint_ge(rig_runs("health") - runs, 1);
     ck_assert_uint_le(rig_runs("health") - runs, 3);
     server.head = SERVER_503;
     rig_until(9000, rig_check("health")->text[0] == '5');
-    rig_until(2000, rig_is("health", GLBP_VERDICT_DOWN)); /* 7 x 20 ms, not 7 x 500 */
+    rig_until(2000, rig_has_verdict("health", GLBP_VERDICT_DOWN)); /* 7 x 20 ms, not 7 x 500 */
 }
 END_TEST
 
@@ -132,7 +132,7 @@ START_TEST(no_redirect_is_followed)
     redirect_to(lines[_i], &elsewhere);
     rig_add_http(0, "health", server.port);
     rig_start();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
     ck_assert_int_eq(strncmp(rig_check("health")->text, lines[_i], 4), 0);
     ck_assert_uint_eq(elsewhere.connections, 0);
     server_close(&elsewhere);
@@ -148,7 +148,7 @@ START_TEST(redirect_status_can_be_expected)
     struct server elsewhere;
     redirect_to("301 Moved", &elsewhere);
     rig_start();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
     ck_assert_uint_eq(elsewhere.connections, 0);
     server_close(&elsewhere);
 }
@@ -159,7 +159,7 @@ START_TEST(redirect_to_file_is_not_followed)
     server.head = "HTTP/1.1 302 Found\r\nLocation: file:///etc/passwd\r\nContent-Length: 0\r\n\r\n";
     rig_add_http(0, "health", server.port);
     rig_start();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
     ck_assert_int_eq(strncmp(rig_check("health")->text, "302 in ", 7), 0);
 }
 END_TEST
@@ -170,7 +170,7 @@ START_TEST(head_falls_back_to_get_and_remembers_it)
         _i == 0 ? SERVER_405 : "HTTP/1.1 501 Not Implemented\r\nContent-Length: 0\r\n\r\n";
     rig_add_http(0, "health", server.port);
     rig_start();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
     rig_until(9000, rig_runs("health") >= 4);
     ck_assert_uint_eq(server.heads, 1);
     ck_assert_uint_ge(server.gets, 4);
@@ -182,7 +182,7 @@ START_TEST(head_ignores_content_length)
     rig_add_http(0, "health", server.port)->timeout_ms = 5000;
     server.head = "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n";
     rig_start();
-    rig_until(4000, rig_is("health", GLBP_VERDICT_UP));
+    rig_until(4000, rig_has_verdict("health", GLBP_VERDICT_UP));
 }
 END_TEST
 
@@ -197,7 +197,7 @@ START_TEST(unresponsive_gateway_fails_at_timeout)
     ck_assert_uint_ge(rig_now_ms() - begun_ms, 300);
     ck_assert_uint_le(rig_now_ms() - begun_ms, 300 + 3 * 100);
     ck_assert_str_eq(rig_check("health")->text, "no response within 300 ms");
-    rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
     /* Runs did not overlap: two have finished, and the third may have started. */
     ck_assert_uint_le(server.connections, 3);
 }
@@ -223,7 +223,7 @@ START_TEST(close_without_response_fails)
     server.hang_up = true;
     rig_add_http(0, "health", server.port);
     rig_start();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
     ck_assert_str_eq(rig_check("health")->text, "closed without a response");
 }
 END_TEST
@@ -235,7 +235,7 @@ START_TEST(endless_body_is_truncated)
     server.get = "HTTP/1.1 200 OK\r\n\r\n";
     server.endless = true;
     rig_start();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
     rig_until(9000, server.open == 0);
     /* The bound allows for socket buffers, in addition to the 64 KiB that were read. */
     ck_assert_uint_lt(server.sent / server.connections, 16U * 1024 * 1024);
@@ -248,7 +248,7 @@ START_TEST(endless_header_fails)
     server.endless = true;
     rig_add_http(0, "health", server.port)->timeout_ms = 9000;
     rig_start();
-    rig_until(8000, rig_is("health", GLBP_VERDICT_DOWN));
+    rig_until(8000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
     ck_assert_str_eq(rig_check("health")->text, "response header too large");
 }
 END_TEST
@@ -273,7 +273,7 @@ START_TEST(a_body_is_searched_for_the_text)
     config->body = (char *)(uintptr_t)bodies[_i].wanted;
     server.get = bodies[_i].answer;
     rig_start();
-    rig_until(9000, rig_is("health", bodies[_i].up ? GLBP_VERDICT_UP : GLBP_VERDICT_DOWN));
+    rig_until(9000, rig_has_verdict("health", bodies[_i].up ? GLBP_VERDICT_UP : GLBP_VERDICT_DOWN));
     if (!bodies[_i].up && strstr(server.get, "200") != NULL)
         ck_assert_ptr_nonnull(
             strstr(rig_check("health")->text, ", but the body lacks the expected text"));
@@ -291,7 +291,7 @@ START_TEST(options_method_and_headers_are_sent)
     config->headers_n = 2;
     server.options = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
     rig_start();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
     ck_assert_ptr_nonnull(strstr(server.request, "OPTIONS /health HTTP/1.1\r\n"));
     ck_assert_ptr_nonnull(strstr(server.request, "\r\nHost: shop.example.com\r\n"));
     ck_assert_ptr_nonnull(strstr(server.request, "\r\nAuthorization: Bearer x\r\n"));
@@ -307,7 +307,7 @@ START_TEST(proxy_variables_are_ignored)
     ck_assert_int_eq(setenv("all_proxy", rig_url(proxy.port, ""), 1), 0);
     rig_add_http(0, "health", server.port);
     rig_start();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
     ck_assert_uint_eq(proxy.connections, 0);
     server_close(&proxy);
 }
@@ -355,7 +355,7 @@ START_TEST(statuses_of_head_and_get_decide_the_verdict)
     server.get = statuses[_i].get;
     rig_add_http(0, "health", server.port)->expect_n = statuses[_i].expect_n;
     rig_start();
-    rig_until(9000, rig_is("health", statuses[_i].verdict));
+    rig_until(9000, rig_has_verdict("health", statuses[_i].verdict));
 }
 END_TEST
 

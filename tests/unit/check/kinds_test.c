@@ -32,7 +32,7 @@ static void touch(void)
     fclose(file);
 }
 
-START_TEST(tcp_is_up_while_somebody_accepts)
+START_TEST(tcp_is_up_while_port_accepts)
 {
     struct server server;
     server_open(&server, &rig.loop);
@@ -40,18 +40,18 @@ START_TEST(tcp_is_up_while_somebody_accepts)
     snprintf(target, sizeof(target), "tcp://127.0.0.1:%u", server.port);
     rig_add(0, "redis", GLBP_CHECK_TCP, target);
     rig_start();
-    rig_until(9000, rig_is("redis", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("redis", GLBP_VERDICT_UP));
     ck_assert_int_eq(strncmp(rig_check("redis")->text, "connected in ", 13), 0);
     rig_until(9000, rig.health[0].latency_us > 0); /* used because there is no HTTP check */
     ck_assert_uint_eq(server.requests, 0);
     server_close(&server);
-    rig_until(9000, rig_is("redis", GLBP_VERDICT_DOWN));
+    rig_until(9000, rig_has_verdict("redis", GLBP_VERDICT_DOWN));
     ck_assert_str_eq(rig_check("redis")->text, "connection refused");
     rig_until(9000, server.open == 0); /* the check closed its connections */
 }
 END_TEST
 
-START_TEST(tcp_looks_a_name_up)
+START_TEST(tcp_resolves_host_name)
 {
     struct server server;
     server_open(&server, &rig.loop);
@@ -59,22 +59,22 @@ START_TEST(tcp_looks_a_name_up)
     snprintf(target, sizeof(target), "tcp://bff.test:%u", server.port);
     rig_add(0, "redis", GLBP_CHECK_TCP, target);
     rig_start();
-    rig_until(9000, rig_is("redis", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("redis", GLBP_VERDICT_UP));
     server_close(&server);
 }
 END_TEST
 
 /* A lookup that hangs or fails temporarily is not the gateway's fault. */
-START_TEST(without_a_name_server_there_is_no_result)
+START_TEST(dns_outage_is_inconclusive)
 {
     static const char *const targets[] = {"tcp://hang.test:1", "tcp://late.test:1"};
     rig_add(0, "redis", GLBP_CHECK_TCP, targets[_i])->timeout_ms = 50;
     rig_start();
     rig_until(9000, rig.checks_n == 1 && rig_check("redis")->runs >= 4);
-    ck_assert(rig_is("redis", GLBP_VERDICT_UNKNOWN));
+    ck_assert(rig_has_verdict("redis", GLBP_VERDICT_UNKNOWN));
     ck_assert_str_eq(rig_check("redis")->text, "no result: DNS is unavailable");
     rig_unhang();
-    rig_until(9000, rig_is("redis", GLBP_VERDICT_DOWN));
+    rig_until(9000, rig_has_verdict("redis", GLBP_VERDICT_DOWN));
 }
 END_TEST
 
@@ -85,46 +85,46 @@ START_TEST(http_over_a_unix_socket)
     server.head = SERVER_OK_HEAD;
     rig_add(0, "health", GLBP_CHECK_HTTP, "http://bff/health")->unix_path = path;
     rig_start();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
     ck_assert_uint_eq(rig_lookups().begun, 0); /* the URL's host is not resolved */
     server_close(&server);
     unlink(path);
-    rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
 }
 END_TEST
 
-START_TEST(a_file_that_is_there_demands_a_drain)
+START_TEST(existing_drain_file_drains)
 {
     rig_add(0, "maintenance", GLBP_CHECK_FILE, path)->drain = true;
     rig_start();
-    rig_until(9000, rig_is("maintenance", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("maintenance", GLBP_VERDICT_UP));
     ck_assert_str_eq(rig_check("maintenance")->text, "absent");
     ck_assert(!rig.health[0].drain);
     touch();
-    rig_until(9000, rig_is("maintenance", GLBP_VERDICT_DOWN));
+    rig_until(9000, rig_has_verdict("maintenance", GLBP_VERDICT_DOWN));
     ck_assert_str_eq(rig_check("maintenance")->text, "present");
     rig_until(9000, rig.health[0].drain);
     ck_assert(rig.health[0].maintenance);
     ck_assert_uint_eq(rig.health[0].decrement, 0);
     unlink(path);
-    rig_until(9000, rig_is("maintenance", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("maintenance", GLBP_VERDICT_UP));
     rig_until(9000, !rig.health[0].drain);
     ck_assert(!rig.health[0].maintenance);
 }
 END_TEST
 
-START_TEST(a_file_that_is_there_costs_its_decrement)
+START_TEST(existing_file_applies_decrement)
 {
     rig_add(0, "backup", GLBP_CHECK_FILE, path)->decrement = 30;
     touch();
     rig_start();
-    rig_until(9000, rig_is("backup", GLBP_VERDICT_DOWN));
+    rig_until(9000, rig_has_verdict("backup", GLBP_VERDICT_DOWN));
     rig_until(9000, rig.health[0].decrement == 30);
     ck_assert(!rig.health[0].drain);
 }
 END_TEST
 
-START_TEST(decrements_add_up_and_groups_are_apart)
+START_TEST(decrements_add_up_per_group)
 {
     struct server server;
     server_open(&server, &rig.loop);
@@ -136,7 +136,8 @@ START_TEST(decrements_add_up_and_groups_are_apart)
     rig_add_http(0, "c", server.port);
     rig_add(1, "a", GLBP_CHECK_FILE, "/nowhere/at/all")->decrement = 7;
     rig_start();
-    rig_until(9000, rig.healths[1] > 0 && rig.health[0].unknown + rig.health[1].unknown == 0);
+    rig_until(9000,
+              rig.health_reports[1] > 0 && rig.health[0].unknown + rig.health[1].unknown == 0);
     ck_assert_uint_eq(rig.health[0].decrement, 70);
     ck_assert_uint_eq(rig.health[1].decrement, 0);
     server_close(&server);
@@ -149,15 +150,15 @@ START_TEST(huge_decrements_do_not_wrap)
     rig_add(0, "a", GLBP_CHECK_FILE, path)->decrement = UINT32_MAX - 1;
     rig_add(0, "b", GLBP_CHECK_FILE, path)->decrement = 40;
     rig_start();
-    rig_until(9000, rig.healths[0] > 0 && rig.health[0].unknown == 0);
+    rig_until(9000, rig.health_reports[0] > 0 && rig.health[0].unknown == 0);
     ck_assert_uint_eq(rig.health[0].decrement, UINT32_MAX);
 }
 END_TEST
 
-START_TEST(no_checks_are_healthy_at_once)
+START_TEST(group_without_checks_is_healthy)
 {
     rig_start();
-    rig_until(9000, rig.healths[0] == 1);
+    rig_until(9000, rig.health_reports[0] == 1);
     ck_assert_uint_eq(rig.health[0].unknown, 0);
     ck_assert_uint_eq(rig.health[0].decrement, 0);
     ck_assert(!rig.health[0].drain);
@@ -165,7 +166,7 @@ START_TEST(no_checks_are_healthy_at_once)
 END_TEST
 
 /* Lowers the limit so that no descriptor can be opened. Returns the old limit. */
-static rlim_t take_descriptors_away(void)
+static rlim_t exhaust_descriptors(void)
 {
     struct rlimit limit;
     ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &limit), 0);
@@ -175,7 +176,7 @@ static rlim_t take_descriptors_away(void)
     return before;
 }
 
-static void give_descriptors_back(rlim_t n)
+static void restore_descriptors(rlim_t n)
 {
     struct rlimit limit;
     ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &limit), 0);
@@ -183,7 +184,7 @@ static void give_descriptors_back(rlim_t n)
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &limit), 0);
 }
 
-START_TEST(a_lack_of_descriptors_flips_nothing)
+START_TEST(descriptor_exhaustion_keeps_verdict)
 {
     struct server server;
     char *argv[] = {(char[]){"/bin/true"}};
@@ -198,17 +199,18 @@ START_TEST(a_lack_of_descriptors_flips_nothing)
     program->argv = argv;
     program->argv_n = 1;
     rig_start();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_UP) && rig_is("redis", GLBP_VERDICT_UP) &&
-                        rig_is("program", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP) &&
+                        rig_has_verdict("redis", GLBP_VERDICT_UP) &&
+                        rig_has_verdict("program", GLBP_VERDICT_UP));
     server_close(&server); /* or libuv would retry a pending accept forever */
-    rlim_t before = take_descriptors_away();
+    rlim_t before = exhaust_descriptors();
     rig_until(9000, strncmp(rig_check("health")->text, "no result", 9) == 0);
     runs = rig_runs("health");
     rig_until(9000, rig_runs("health") >= runs + 5 && rig_runs("redis") >= runs + 5);
     rig_until(9000, strncmp(rig_check("program")->text, "no result", 9) == 0);
-    ck_assert(rig_is("program", GLBP_VERDICT_UP));
-    ck_assert(rig_is("health", GLBP_VERDICT_UP));
-    ck_assert(rig_is("redis", GLBP_VERDICT_UP));
+    ck_assert(rig_has_verdict("program", GLBP_VERDICT_UP));
+    ck_assert(rig_has_verdict("health", GLBP_VERDICT_UP));
+    ck_assert(rig_has_verdict("redis", GLBP_VERDICT_UP));
     ck_assert_int_eq(strncmp(rig_check("redis")->text, "no result", 9), 0);
     ck_assert_uint_eq(rig_check("health")->changes, 0);
 
@@ -219,12 +221,12 @@ START_TEST(a_lack_of_descriptors_flips_nothing)
     rig_until(9000, rig.probes_n == 2);
     ck_assert_int_eq(rig.probes[1].result, GLBP_PROBE_NONE);
 
-    give_descriptors_back(before);
-    rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN));
+    restore_descriptors(before);
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
 }
 END_TEST
 
-START_TEST(a_request_that_cannot_be_watched_flips_nothing)
+START_TEST(poll_allocation_failure_keeps_verdict)
 {
     struct server server;
     unsigned runs;
@@ -232,59 +234,59 @@ START_TEST(a_request_that_cannot_be_watched_flips_nothing)
     server.head = SERVER_OK_HEAD;
     rig_add_http(0, "health", server.port)->timeout_ms = 100;
     rig_start();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_UP));
-    rig_starve_watches(true);
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
+    rig_fail_polls(true);
     server.head = NULL; /* libcurl could read a response on a timer, without polling */
     rig_until(9000, strncmp(rig_check("health")->text, "no result", 9) == 0);
     runs = rig_runs("health");
     rig_until(9000, rig_runs("health") >= runs + 5);
-    ck_assert(rig_is("health", GLBP_VERDICT_UP));
+    ck_assert(rig_has_verdict("health", GLBP_VERDICT_UP));
     ck_assert_uint_eq(rig_check("health")->changes, 0);
     rig_probe("bff-2", rig_url(server.port, ""), 300);
     rig_until(9000, rig.probes_n == 1);
     ck_assert_int_eq(rig.probes[0].result, GLBP_PROBE_NONE);
 
-    rig_starve_watches(false); /* now the timeouts count against the server */
-    rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN));
+    rig_fail_polls(false); /* now the timeouts count against the server */
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
     server_close(&server);
 }
 END_TEST
 
 START_TEST(rise_and_fall)
 {
-    struct glbp_rise_fall judge = {0};
+    struct glbp_rise_fall state = {0};
     const unsigned rise = 3;
     const unsigned fall = 2;
-    ck_assert(glbp_rise_fall_is_unsettled(&judge));
-    ck_assert(!glbp_rise_fall_record(&judge, true, rise, fall));
-    ck_assert(!glbp_rise_fall_record(&judge, true, rise, fall));
-    ck_assert(!glbp_rise_fall_record(&judge, false, rise, fall)); /* resets the streak */
-    ck_assert(!glbp_rise_fall_record(&judge, true, rise, fall));
-    ck_assert(!glbp_rise_fall_record(&judge, true, rise, fall));
-    ck_assert_int_eq(judge.verdict, GLBP_VERDICT_UNKNOWN);
-    ck_assert(glbp_rise_fall_record(&judge, true, rise, fall));
-    ck_assert_int_eq(judge.verdict, GLBP_VERDICT_UP);
-    ck_assert_uint_eq(judge.changes, 0);
-    ck_assert(!glbp_rise_fall_is_unsettled(&judge));
-    ck_assert(!glbp_rise_fall_record(&judge, false, rise, fall));
-    ck_assert(glbp_rise_fall_is_unsettled(&judge));
-    ck_assert(glbp_rise_fall_record(&judge, false, rise, fall));
-    ck_assert_uint_eq(judge.changes, 1);
-    ck_assert(!glbp_rise_fall_record(&judge, false, rise, fall));
-    ck_assert(!glbp_rise_fall_is_unsettled(&judge));
+    ck_assert(glbp_rise_fall_is_unsettled(&state));
+    ck_assert(!glbp_rise_fall_record(&state, true, rise, fall));
+    ck_assert(!glbp_rise_fall_record(&state, true, rise, fall));
+    ck_assert(!glbp_rise_fall_record(&state, false, rise, fall)); /* resets the streak */
+    ck_assert(!glbp_rise_fall_record(&state, true, rise, fall));
+    ck_assert(!glbp_rise_fall_record(&state, true, rise, fall));
+    ck_assert_int_eq(state.verdict, GLBP_VERDICT_UNKNOWN);
+    ck_assert(glbp_rise_fall_record(&state, true, rise, fall));
+    ck_assert_int_eq(state.verdict, GLBP_VERDICT_UP);
+    ck_assert_uint_eq(state.changes, 0);
+    ck_assert(!glbp_rise_fall_is_unsettled(&state));
+    ck_assert(!glbp_rise_fall_record(&state, false, rise, fall));
+    ck_assert(glbp_rise_fall_is_unsettled(&state));
+    ck_assert(glbp_rise_fall_record(&state, false, rise, fall));
+    ck_assert_uint_eq(state.changes, 1);
+    ck_assert(!glbp_rise_fall_record(&state, false, rise, fall));
+    ck_assert(!glbp_rise_fall_is_unsettled(&state));
 }
 END_TEST
 
-START_TEST(an_alternating_bff_changes_nothing)
+START_TEST(alternating_results_keep_verdict)
 {
-    struct glbp_rise_fall judge = {0};
+    struct glbp_rise_fall state = {0};
     for (int i = 0; i < 3600; i++)
-        ck_assert(!glbp_rise_fall_record(&judge, i % 2 == 0, 2, 2));
-    ck_assert_int_eq(judge.verdict, GLBP_VERDICT_UNKNOWN);
-    ck_assert(glbp_rise_fall_record(&judge, false, 2, 2));
+        ck_assert(!glbp_rise_fall_record(&state, i % 2 == 0, 2, 2));
+    ck_assert_int_eq(state.verdict, GLBP_VERDICT_UNKNOWN);
+    ck_assert(glbp_rise_fall_record(&state, false, 2, 2));
     for (int i = 0; i < 3600; i++)
-        ck_assert(!glbp_rise_fall_record(&judge, i % 2 == 0, 2, 2));
-    ck_assert_uint_eq(judge.changes, 0);
+        ck_assert(!glbp_rise_fall_record(&state, i % 2 == 0, 2, 2));
+    ck_assert_uint_eq(state.changes, 0);
 }
 END_TEST
 
@@ -292,23 +294,23 @@ Suite *check_kinds_suite(void)
 {
     Suite *suite = suite_create("check kinds");
     TCase *kinds = tcase_create("kinds");
-    TCase *judge = tcase_create("judge");
+    TCase *state = tcase_create("judge");
     tcase_add_checked_fixture(kinds, open_dir, close_dir);
     tcase_set_timeout(kinds, 30);
-    tcase_add_test(kinds, tcp_is_up_while_somebody_accepts);
-    tcase_add_test(kinds, tcp_looks_a_name_up);
-    tcase_add_loop_test(kinds, without_a_name_server_there_is_no_result, 0, 2);
+    tcase_add_test(kinds, tcp_is_up_while_port_accepts);
+    tcase_add_test(kinds, tcp_resolves_host_name);
+    tcase_add_loop_test(kinds, dns_outage_is_inconclusive, 0, 2);
     tcase_add_test(kinds, http_over_a_unix_socket);
-    tcase_add_test(kinds, a_file_that_is_there_demands_a_drain);
-    tcase_add_test(kinds, a_file_that_is_there_costs_its_decrement);
-    tcase_add_test(kinds, decrements_add_up_and_groups_are_apart);
+    tcase_add_test(kinds, existing_drain_file_drains);
+    tcase_add_test(kinds, existing_file_applies_decrement);
+    tcase_add_test(kinds, decrements_add_up_per_group);
     tcase_add_test(kinds, huge_decrements_do_not_wrap);
-    tcase_add_test(kinds, no_checks_are_healthy_at_once);
-    tcase_add_test(kinds, a_lack_of_descriptors_flips_nothing);
-    tcase_add_test(kinds, a_request_that_cannot_be_watched_flips_nothing);
+    tcase_add_test(kinds, group_without_checks_is_healthy);
+    tcase_add_test(kinds, descriptor_exhaustion_keeps_verdict);
+    tcase_add_test(kinds, poll_allocation_failure_keeps_verdict);
     suite_add_tcase(suite, kinds);
-    tcase_add_test(judge, rise_and_fall);
-    tcase_add_test(judge, an_alternating_bff_changes_nothing);
-    suite_add_tcase(suite, judge);
+    tcase_add_test(state, rise_and_fall);
+    tcase_add_test(state, alternating_results_keep_verdict);
+    suite_add_tcase(suite, state);
     return suite;
 }

@@ -46,19 +46,19 @@ START_TEST(reads_reports)
 }
 END_TEST
 
-START_TEST(a_moment_changes_nothing_and_a_fifth_is_always_left)
+START_TEST(spike_is_ignored_and_reduction_is_capped)
 {
     struct glbp_load load = {.known = false};
     uint64_t now_ms = 1;
     for (; now_ms < PERIOD_MS; now_ms += 1000) /* one sample in ten is at 100 % */
-        ck_assert(!glbp_load_take(&load, now_ms == 5001 ? 100 : 50, now_ms, PERIOD_MS));
-    ck_assert(!glbp_load_take(&load, 50, now_ms, PERIOD_MS));
+        ck_assert(!glbp_load_record(&load, now_ms == 5001 ? 100 : 50, now_ms, PERIOD_MS));
+    ck_assert(!glbp_load_record(&load, 50, now_ms, PERIOD_MS));
     ck_assert_uint_eq(load.percent, 54);
     for (unsigned i = 0; i < 100; i++)
-        glbp_load_take(&load, 100, now_ms += 1000, PERIOD_MS);
+        glbp_load_record(&load, 100, now_ms += 1000, PERIOD_MS);
     ck_assert_uint_eq(load.taken, 80);
     for (unsigned i = 0; i < 100; i++) /* the gateway stops reporting */
-        glbp_load_take(&load, -1, now_ms += 1000, PERIOD_MS);
+        glbp_load_record(&load, -1, now_ms += 1000, PERIOD_MS);
     ck_assert(!load.known);
     ck_assert_uint_eq(load.taken, 0);
 }
@@ -66,8 +66,8 @@ END_TEST
 
 /* A simulated gateway, whose clients see weight changes after LAG_S. */
 struct gateway {
-    unsigned bears; /* requests per second */
-    unsigned other; /* background load, in percent */
+    unsigned capacity; /* requests per second */
+    unsigned other;    /* background load, in percent */
     struct glbp_load load;
     unsigned percent;
 };
@@ -93,21 +93,21 @@ static unsigned serve(struct gateway *gateways, unsigned requests, unsigned s)
             all += then[i] != 0 ? then[i] : (then[i] = 100);
         for (size_t i = 0; i < GATEWAYS; i++) {
             struct gateway *gateway = &gateways[i];
-            unsigned load = requests * then[i] * 100 / all / gateway->bears + gateway->other;
+            unsigned load = requests * then[i] * 100 / all / gateway->capacity + gateway->other;
             noise = noise * 1103515245 + 12345;
             load += load * (noise >> 16) % 20 / 100; /* up to 20 % of noise */
             gateway->percent = load < 100 ? load : 100;
-            changes += glbp_load_take(&gateway->load, (int)gateway->percent,
-                                      (second + 1) * UINT64_C(1000), PERIOD_MS);
+            changes += glbp_load_record(&gateway->load, (int)gateway->percent,
+                                        (second + 1) * UINT64_C(1000), PERIOD_MS);
             then[i] = weight_of(gateway);
         }
     }
     return changes;
 }
 
-START_TEST(a_weak_gateway_finds_its_share_and_stays_there)
+START_TEST(weak_gateway_settles_at_lower_weight)
 {
-    struct gateway gateways[GATEWAYS] = {{.bears = 1000}, {.bears = 1000}, {.bears = 400}};
+    struct gateway gateways[GATEWAYS] = {{.capacity = 1000}, {.capacity = 1000}, {.capacity = 400}};
     ck_assert_uint_gt(serve(gateways, 1500, 300), 0);
     ck_assert_uint_eq(serve(gateways, 1500, 3600), 0);
     ck_assert_uint_eq(weight_of(&gateways[0]), 100);
@@ -116,9 +116,10 @@ START_TEST(a_weak_gateway_finds_its_share_and_stays_there)
 }
 END_TEST
 
-START_TEST(a_job_beside_it_moves_traffic_away_until_it_ends)
+START_TEST(background_load_reduces_weight_temporarily)
 {
-    struct gateway gateways[GATEWAYS] = {{.bears = 1000}, {.bears = 1000}, {.bears = 1000}};
+    struct gateway gateways[GATEWAYS] = {
+        {.capacity = 1000}, {.capacity = 1000}, {.capacity = 1000}};
     ck_assert_uint_eq(serve(gateways, 1500, 300), 0);
     gateways[0].other = 50;
     serve(gateways, 1500, 300);
@@ -130,9 +131,10 @@ START_TEST(a_job_beside_it_moves_traffic_away_until_it_ends)
 }
 END_TEST
 
-START_TEST(when_all_are_full_all_serve_alike)
+START_TEST(overloaded_gateways_keep_equal_weights)
 {
-    struct gateway gateways[GATEWAYS] = {{.bears = 1000}, {.bears = 1000}, {.bears = 1000}};
+    struct gateway gateways[GATEWAYS] = {
+        {.capacity = 1000}, {.capacity = 1000}, {.capacity = 1000}};
     serve(gateways, 4000, 300);
     ck_assert_uint_eq(serve(gateways, 4000, 3600), 0);
     ck_assert_uint_gt(weight_of(&gateways[0]), 0);
@@ -141,7 +143,7 @@ START_TEST(when_all_are_full_all_serve_alike)
 }
 END_TEST
 
-START_TEST(a_check_brings_the_load)
+START_TEST(check_reads_load_header)
 {
     struct server server;
     server_open(&server, &rig.loop);
@@ -150,7 +152,7 @@ START_TEST(a_check_brings_the_load)
     rig_add_http(0, "health", server.port)->load_ms = 100;
     rig_start();
     rig_until(9000, strstr(rig_check("health")->text, ", load 91 %: weight reduced by 80 %"));
-    ck_assert(rig_is("health", GLBP_VERDICT_UP));
+    ck_assert(rig_has_verdict("health", GLBP_VERDICT_UP));
     server.head = "HTTP/1.1 200 OK\r\nendpoint-load-metrics-json: {\"cpu_utilization\": 0.95}\r\n"
                   "Content-Length: 0\r\n\r\n";
     rig_until(9000, strstr(rig_check("health")->text, ", load 95 %"));
@@ -172,14 +174,14 @@ Suite *check_load_suite(void)
     TCase *rule = tcase_create("rule");
     TCase *header = tcase_create("header");
     tcase_add_loop_test(rule, reads_reports, 0, sizeof(texts) / sizeof(texts[0]));
-    tcase_add_test(rule, a_moment_changes_nothing_and_a_fifth_is_always_left);
-    tcase_add_test(rule, a_weak_gateway_finds_its_share_and_stays_there);
-    tcase_add_test(rule, a_job_beside_it_moves_traffic_away_until_it_ends);
-    tcase_add_test(rule, when_all_are_full_all_serve_alike);
+    tcase_add_test(rule, spike_is_ignored_and_reduction_is_capped);
+    tcase_add_test(rule, weak_gateway_settles_at_lower_weight);
+    tcase_add_test(rule, background_load_reduces_weight_temporarily);
+    tcase_add_test(rule, overloaded_gateways_keep_equal_weights);
     suite_add_tcase(suite, rule);
     tcase_add_checked_fixture(header, rig_open, rig_close);
     tcase_set_timeout(header, 30);
-    tcase_add_test(header, a_check_brings_the_load);
+    tcase_add_test(header, check_reads_load_header);
     suite_add_tcase(suite, header);
     return suite;
 }

@@ -46,7 +46,7 @@ static const struct {
 };
 
 /* Every status is reported, because proto/ evaluates it (rule G4). */
-START_TEST(any_status_line_is_an_answer)
+START_TEST(any_status_line_counts_as_response)
 {
     rig_start();
     server.head = answers[_i].head;
@@ -59,7 +59,7 @@ START_TEST(any_status_line_is_an_answer)
 }
 END_TEST
 
-START_TEST(refused_comes_back_at_once_while_others_hang)
+START_TEST(refusal_is_reported_while_other_probes_hang)
 {
     const uint16_t nobody = server_free_port();
     server.head = NULL;
@@ -82,7 +82,7 @@ START_TEST(refused_comes_back_at_once_while_others_hang)
 }
 END_TEST
 
-START_TEST(silence_is_a_failure_after_four_connections)
+START_TEST(probe_times_out_after_four_connections)
 {
     server.head = NULL;
     rig_start();
@@ -94,7 +94,7 @@ START_TEST(silence_is_a_failure_after_four_connections)
 }
 END_TEST
 
-START_TEST(a_short_time_allows_fewer_connections)
+START_TEST(short_timeout_allows_fewer_connections)
 {
     server.head = NULL;
     rig_start();
@@ -105,7 +105,7 @@ START_TEST(a_short_time_allows_fewer_connections)
 }
 END_TEST
 
-START_TEST(a_later_connection_may_be_the_one_that_is_answered)
+START_TEST(later_attempt_can_succeed)
 {
     server.mute_n = 2;
     rig_start();
@@ -117,7 +117,7 @@ START_TEST(a_later_connection_may_be_the_one_that_is_answered)
 }
 END_TEST
 
-START_TEST(hanging_up_is_no_answer)
+START_TEST(close_without_response_fails)
 {
     server.hang_up = true;
     rig_start();
@@ -126,7 +126,7 @@ START_TEST(hanging_up_is_no_answer)
 }
 END_TEST
 
-START_TEST(other_protocols_are_no_answer)
+START_TEST(non_http_response_fails)
 {
     server.head = "SSH-2.0-OpenSSH_9.2\r\n";
     rig_start();
@@ -134,7 +134,7 @@ START_TEST(other_protocols_are_no_answer)
 }
 END_TEST
 
-START_TEST(a_url_that_is_none_is_no_answer)
+START_TEST(invalid_url_fails)
 {
     static const char *const urls[] = {"http://", "ftp://127.0.0.1/", "file:///etc/passwd",
                                        "http://user:word@127.0.0.1/", "nonsense"};
@@ -144,7 +144,7 @@ START_TEST(a_url_that_is_none_is_no_answer)
 }
 END_TEST
 
-START_TEST(names_are_looked_up_and_literals_never)
+START_TEST(only_host_names_are_resolved)
 {
     rig_start();
     char url[64];
@@ -162,7 +162,7 @@ START_TEST(names_are_looked_up_and_literals_never)
 }
 END_TEST
 
-START_TEST(of_several_addresses_the_one_that_answers_counts)
+START_TEST(refusal_at_all_addresses_is_reported)
 {
     rig_start(); /* nothing listens at either address of two.test */
     char url[64];
@@ -171,7 +171,7 @@ START_TEST(of_several_addresses_the_one_that_answers_counts)
 }
 END_TEST
 
-START_TEST(a_name_that_hangs_is_no_result)
+START_TEST(hanging_lookup_is_inconclusive)
 {
     rig_start();
     uint64_t took_ms = probe("http://hang.test/", 300, GLBP_PROBE_NONE);
@@ -194,7 +194,7 @@ START_TEST(a_slow_response_is_awaited_on_one_connection)
 }
 END_TEST
 
-START_TEST(a_patient_probe_is_late_at_its_timeout_and_does_not_overlap)
+START_TEST(extended_probe_is_late_at_timeout_and_does_not_overlap)
 {
     rig_start();
     server.head = NULL;
@@ -208,7 +208,7 @@ START_TEST(a_patient_probe_is_late_at_its_timeout_and_does_not_overlap)
 }
 END_TEST
 
-START_TEST(a_slow_tls_handshake_gets_the_same_patience)
+START_TEST(slow_tls_handshake_gets_extended_timeout)
 {
     char url[64];
     snprintf(url, sizeof(url), "https://127.0.0.1:%u/", server.port);
@@ -224,21 +224,21 @@ Suite *check_probe_suite(void)
     TCase *tcase = tcase_create("probe");
     tcase_add_checked_fixture(tcase, open_both, close_both);
     tcase_set_timeout(tcase, 30);
-    tcase_add_loop_test(tcase, any_status_line_is_an_answer, 0,
+    tcase_add_loop_test(tcase, any_status_line_counts_as_response, 0,
                         sizeof(answers) / sizeof(answers[0]));
-    tcase_add_test(tcase, refused_comes_back_at_once_while_others_hang);
-    tcase_add_test(tcase, silence_is_a_failure_after_four_connections);
-    tcase_add_test(tcase, a_short_time_allows_fewer_connections);
-    tcase_add_test(tcase, a_later_connection_may_be_the_one_that_is_answered);
-    tcase_add_test(tcase, hanging_up_is_no_answer);
-    tcase_add_test(tcase, other_protocols_are_no_answer);
-    tcase_add_test(tcase, a_url_that_is_none_is_no_answer);
-    tcase_add_test(tcase, names_are_looked_up_and_literals_never);
-    tcase_add_test(tcase, of_several_addresses_the_one_that_answers_counts);
-    tcase_add_test(tcase, a_name_that_hangs_is_no_result);
+    tcase_add_test(tcase, refusal_is_reported_while_other_probes_hang);
+    tcase_add_test(tcase, probe_times_out_after_four_connections);
+    tcase_add_test(tcase, short_timeout_allows_fewer_connections);
+    tcase_add_test(tcase, later_attempt_can_succeed);
+    tcase_add_test(tcase, close_without_response_fails);
+    tcase_add_test(tcase, non_http_response_fails);
+    tcase_add_test(tcase, invalid_url_fails);
+    tcase_add_test(tcase, only_host_names_are_resolved);
+    tcase_add_test(tcase, refusal_at_all_addresses_is_reported);
+    tcase_add_test(tcase, hanging_lookup_is_inconclusive);
     tcase_add_loop_test(tcase, a_slow_response_is_awaited_on_one_connection, 0, 2);
-    tcase_add_test(tcase, a_patient_probe_is_late_at_its_timeout_and_does_not_overlap);
-    tcase_add_test(tcase, a_slow_tls_handshake_gets_the_same_patience);
+    tcase_add_test(tcase, extended_probe_is_late_at_timeout_and_does_not_overlap);
+    tcase_add_test(tcase, slow_tls_handshake_gets_extended_timeout);
     suite_add_tcase(suite, tcase);
     return suite;
 }

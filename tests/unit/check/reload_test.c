@@ -33,18 +33,19 @@ static struct glbp_check_config *replace_checks(const char *name, enum glbp_chec
 
 START_TEST(unchanged_reload_reports_nothing)
 {
-    unsigned healths;
+    unsigned health_reports;
     rig_add_http(0, "health", server.port)->interval_ms = 5000;
     rig_add(0, "drain", GLBP_CHECK_FILE, "/nowhere/at/all")->drain = true;
     rig_start();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_UP) && rig_is("drain", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP) &&
+                        rig_has_verdict("drain", GLBP_VERDICT_UP));
     rig_run(50);
-    healths = rig.healths[0];
+    health_reports = rig.health_reports[0];
     for (int i = 0; i < 20; i++)
         reload();
     rig_run(200);
-    ck_assert_uint_eq(rig.healths[0], healths);
-    ck_assert_uint_eq(rig_check("health")->changes_told, 1);
+    ck_assert_uint_eq(rig.health_reports[0], health_reports);
+    ck_assert_uint_eq(rig_check("health")->changes_reported, 1);
     ck_assert_uint_eq(rig_runs("health"), 2); /* the schedule is unchanged too */
 }
 END_TEST
@@ -55,7 +56,8 @@ START_TEST(a_check_keeps_its_verdict_by_name_and_takes_new_values)
     rig_add(0, "other", GLBP_CHECK_FILE, "/nowhere/at/all");
     server.head = SERVER_503;
     rig_start();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN) && rig_is("other", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN) &&
+                        rig_has_verdict("other", GLBP_VERDICT_UP));
     rig_until(9000, rig.health[0].decrement == 10);
 
     /* Swap the checks, and change a decrement. */
@@ -80,13 +82,14 @@ START_TEST(reload_adds_and_removes_checks)
     rig_add_http(0, "old", server.port)->interval_ms = 50;
     rig_add(0, "stays", GLBP_CHECK_FILE, "/nowhere/at/all");
     rig_start();
-    rig_until(9000, rig_is("old", GLBP_VERDICT_UP) && rig_is("stays", GLBP_VERDICT_UP));
+    rig_until(9000,
+              rig_has_verdict("old", GLBP_VERDICT_UP) && rig_has_verdict("stays", GLBP_VERDICT_UP));
     replace_checks("new", GLBP_CHECK_HTTP, rig_url(server.port, ""));
     rig_add(0, "stays", GLBP_CHECK_FILE, "/nowhere/at/all");
     reload();
     rig_until(9000, rig_runs("new") > 0);
     runs = rig_runs("old");
-    rig_until(9000, rig_is("new", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("new", GLBP_VERDICT_UP));
     rig_run(200);
     ck_assert_uint_eq(rig_runs("old"), runs);
     rig.groups[0].checks_n = 0;
@@ -100,11 +103,11 @@ START_TEST(added_check_counts_from_first_verdict)
 {
     rig_add_http(0, "health", server.port);
     rig_start();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
     rig_until(9000, rig.health[0].unknown == 0);
     rig_add(0, "fails", GLBP_CHECK_FILE, "/")->fall = 3;
     reload();
-    rig_until(9000, rig_is("fails", GLBP_VERDICT_DOWN) || rig.health[0].unknown > 0);
+    rig_until(9000, rig_has_verdict("fails", GLBP_VERDICT_DOWN) || rig.health[0].unknown > 0);
     ck_assert_uint_eq(rig.health[0].unknown, 0);
     rig_until(9000, rig.health[0].decrement == 10);
     ck_assert_uint_ge(rig_runs("fails"), 3);
@@ -117,9 +120,9 @@ START_TEST(renewal_before_first_verdict_is_acknowledged)
     rig_add_http(0, "health", server.port);
     rig_start();
     rig_until(9000, rig.health[0].unknown == 1);
-    unsigned healths = rig.healths[0];
+    unsigned health_reports = rig.health_reports[0];
     ck_assert_int_eq(glbp_checks_renew(rig.checks, 10), 0);
-    rig_until(9000, rig.healths[0] > healths);
+    rig_until(9000, rig.health_reports[0] > health_reports);
     ck_assert_uint_eq(rig.health[0].unknown, 1);
 }
 END_TEST
@@ -127,10 +130,10 @@ END_TEST
 START_TEST(adding_first_check_keeps_gateway_in_rotation)
 {
     rig_start();
-    rig_until(9000, rig.healths[0] == 1);
+    rig_until(9000, rig.health_reports[0] == 1);
     rig_add_http(0, "health", server.port);
     reload();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_UP) || rig.health[0].unknown > 0);
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP) || rig.health[0].unknown > 0);
     ck_assert_uint_eq(rig.health[0].unknown, 0);
 }
 END_TEST
@@ -144,7 +147,7 @@ START_TEST(a_reload_before_the_first_verdicts_still_waits_for_them)
     rig_add(0, "more", GLBP_CHECK_FILE, "/nowhere/at/all");
     reload();
     rig_until(9000, rig.health[0].unknown == 2);
-    rig_until(9000, rig_is("more", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("more", GLBP_VERDICT_UP));
     rig_until(9000, rig.health[0].unknown == 1); /* "health" still gets no response */
     server.head = SERVER_OK_HEAD;
     rig_until(9000, rig.health[0].unknown == 0);
@@ -168,7 +171,7 @@ START_TEST(renamed_failing_check_keeps_penalty)
     ck_assert_uint_eq(rig.health[0].unknown, 0);
     ck_assert_uint_eq(rig.health[0].decrement, 10);
     rig_until(9000, rig.health[0].decrement == 0);
-    ck_assert(rig_is("renamed", GLBP_VERDICT_UP));
+    ck_assert(rig_has_verdict("renamed", GLBP_VERDICT_UP));
     ck_assert(rig.health[0].drain);
 }
 END_TEST
@@ -177,7 +180,7 @@ START_TEST(changed_url_keeps_verdict_but_resets_streak)
 {
     rig_add_http(0, "health", server.port);
     rig_start();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
     rig.check_configs[0][0].fast_interval_ms = 60000; /* allows exactly one failure */
     reload();
     server.head = SERVER_503;
@@ -190,7 +193,7 @@ START_TEST(changed_url_keeps_verdict_but_resets_streak)
         replace_checks("health", GLBP_CHECK_HTTP, rig_url(second.port, "/health"));
     check->fall = 3;
     reload();
-    rig_until(9000, rig_is("health", GLBP_VERDICT_DOWN));
+    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
     ck_assert_uint_ge(second.heads, 3); /* the old URL's failure did not count */
     server_close(&second);
 }
@@ -204,7 +207,7 @@ START_TEST(changed_target_cancels_current_run)
     rig_until(9000, server.requests == 1);
     replace_checks("x", GLBP_CHECK_FILE, "/nowhere/at/all");
     reload();
-    rig_until(9000, rig_is("x", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("x", GLBP_VERDICT_UP));
     ck_assert_str_eq(rig_check("x")->text, "absent");
     rig_until(9000, server.open == 0);
 }
@@ -229,19 +232,19 @@ START_TEST(hung_file_check_can_become_http_check)
 {
     rig_add(0, "x", GLBP_CHECK_FILE, RIG_HANGING_PATH)->timeout_ms = _i == 0 ? 60000 : 100;
     rig_start();
-    rig_until(9000, rig_stats() == 1);
+    rig_until(9000, rig_hanging_stats() == 1);
     if (_i == 1)
         rig_until(9000, strstr(rig_check("x")->text, "file system does not respond") != NULL);
     server.head = NULL;
     replace_checks("x", GLBP_CHECK_HTTP, rig_url(server.port, ""))->timeout_ms = 100;
     reload();
-    rig_until(9000, rig_is("x", GLBP_VERDICT_DOWN));
+    rig_until(9000, rig_has_verdict("x", GLBP_VERDICT_DOWN));
     ck_assert_str_eq(rig_check("x")->text, "no response within 100 ms");
     rig_until(9000, server.connections >= 8 && server.open <= 1);
     server.head = SERVER_OK_HEAD;
-    rig_until(9000, rig_is("x", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("x", GLBP_VERDICT_UP));
     rig_unhang();
-    rig_until(9000, rig_stats() == 0);
+    rig_until(9000, rig_hanging_stats() == 0);
     rig_run(100);
     ck_assert_int_eq(strncmp(rig_check("x")->text, "200 in ", 7), 0);
 }
@@ -257,9 +260,9 @@ START_TEST(hung_file_check_uses_one_thread_across_reloads)
         rig_run(20);
     }
     rig_until(9000, rig_runs("x") >= 3);
-    ck_assert_uint_eq(rig_stats(), 1);
+    ck_assert_uint_eq(rig_hanging_stats(), 1);
     rig_unhang();
-    rig_until(9000, rig_is("x", GLBP_VERDICT_UP));
+    rig_until(9000, rig_has_verdict("x", GLBP_VERDICT_UP));
 }
 END_TEST
 
@@ -272,7 +275,7 @@ START_TEST(frequent_reloads_do_not_hide_timeout)
         reload();
         rig_run(2);
     }
-    ck_assert(rig_is("health", GLBP_VERDICT_DOWN));
+    ck_assert(rig_has_verdict("health", GLBP_VERDICT_DOWN));
 }
 END_TEST
 

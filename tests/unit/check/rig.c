@@ -26,7 +26,7 @@ static pthread_cond_t unhung = PTHREAD_COND_INITIALIZER;
 static bool is_unhung;
 static struct rig_lookups lookups;
 static unsigned stats;
-static atomic_bool lacks_watches;
+static atomic_bool polls_fail;
 static char logged[512];
 static unsigned logged_n;
 
@@ -119,7 +119,7 @@ int __wrap_stat(const char *path, struct stat *st)
     return -1;
 }
 
-unsigned rig_stats(void)
+unsigned rig_hanging_stats(void)
 {
     pthread_mutex_lock(&mutex);
     unsigned n = stats;
@@ -129,12 +129,12 @@ unsigned rig_stats(void)
 
 int __wrap_uv_poll_init_socket(uv_loop_t *loop, uv_poll_t *poll, uv_os_sock_t fd)
 {
-    return lacks_watches ? UV_ENOMEM : __real_uv_poll_init_socket(loop, poll, fd);
+    return polls_fail ? UV_ENOMEM : __real_uv_poll_init_socket(loop, poll, fd);
 }
 
-void rig_starve_watches(bool shortage)
+void rig_fail_polls(bool shortage)
 {
-    lacks_watches = shortage;
+    polls_fail = shortage;
 }
 
 void __wrap_glbp_log(int severity, const char *mnemonic, const char *format, ...)
@@ -185,7 +185,7 @@ static void on_health(void *ctx, uint32_t group_id, const struct glbp_health *he
     (void)urgent;
     ck_assert_ptr_eq(ctx, &rig);
     rig.health[index_of(group_id)] = *health;
-    rig.healths[index_of(group_id)]++;
+    rig.health_reports[index_of(group_id)]++;
 }
 
 static struct rig_check *find(const char *name)
@@ -206,7 +206,7 @@ static void on_check(void *ctx, const struct glbp_check_report *report)
         snprintf(check->name, sizeof(check->name), "%s", report->name);
     }
     check->runs++;
-    check->changes_told += report->changed;
+    check->changes_reported += report->changed;
     check->changes = report->changes;
     check->verdict = report->verdict;
     check->at_ms = rig_now_ms();
@@ -293,7 +293,7 @@ void rig_close(void)
     uv_run(&rig.loop, UV_RUN_DEFAULT);
     ck_assert_int_eq(uv_loop_close(&rig.loop), 0);
     rig_unhang(); /* lets abandoned threads exit and free their memory */
-    while (rig_lookups().running + rig_stats() > 0)
+    while (rig_lookups().running + rig_hanging_stats() > 0)
         uv_sleep(1);
 }
 
@@ -351,7 +351,7 @@ const struct rig_check *rig_check(const char *name)
     return check == NULL ? &none : check;
 }
 
-bool rig_is(const char *name, enum glbp_verdict verdict)
+bool rig_has_verdict(const char *name, enum glbp_verdict verdict)
 {
     return rig_check(name)->runs > 0 && rig_check(name)->verdict == verdict;
 }

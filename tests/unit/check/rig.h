@@ -15,7 +15,7 @@
 
 struct rig_check { /* the last reported state of a check */
     char name[64];
-    unsigned runs, changes_told;
+    unsigned runs, changes_reported;
     uint64_t changes;
     enum glbp_verdict verdict;
     char text[200];
@@ -41,7 +41,7 @@ struct rig {
     uint32_t expect_200;
 
     struct glbp_health health[2];
-    unsigned healths[2]; /* calls of on_health */
+    unsigned health_reports[2]; /* calls of on_health */
     size_t checks_n;
     struct rig_check seen[2 * RIG_CHECKS_MAX];
     struct glbp_probe next_probe; /* method and timeouts for rig_probe() */
@@ -82,8 +82,9 @@ struct glbp_check_config *rig_add_http(size_t group, const char *name, uint16_t 
 void rig_run(unsigned ms);
 uint64_t rig_now_ms(void);
 
-const struct rig_check *rig_check(const char *name);      /* all zero before its first report */
-bool rig_is(const char *name, enum glbp_verdict verdict); /* the group's health is reported later */
+const struct rig_check *rig_check(const char *name); /* all zero before its first report */
+bool rig_has_verdict(const char *name,
+                     enum glbp_verdict verdict); /* the group's health is reported later */
 unsigned rig_runs(const char *name);
 
 /* On 127.0.0.1; uses four static buffers in turn. */
@@ -110,10 +111,10 @@ void rig_unhang(void);
 
 /* stat() of this path hangs until rig_unhang(), then fails with ENOENT. */
 #define RIG_HANGING_PATH "/hanging"
-unsigned rig_stats(void); /* calls that are hanging now */
+unsigned rig_hanging_stats(void); /* calls that are hanging now */
 
 /* While enabled, uv_poll_init_socket() fails with UV_ENOMEM. */
-void rig_starve_watches(bool shortage);
+void rig_fail_polls(bool shortage);
 
 unsigned rig_descriptors(void); /* counts this process's open descriptors */
 

@@ -143,13 +143,13 @@ START_TEST(check_honours_ca_and_verify)
     for (size_t i = 0; i < rig.groups[0].checks_n; i++)
         rig.groups[0].checks[i].timeout_ms = 9000; /* loading the system's CA bundle is slow */
     rig_start();
-    rig_until(20000, rig.healths[0] > 0 && rig.health[0].unknown == 0);
-    ck_assert(rig_is("unknown", GLBP_VERDICT_DOWN));
+    rig_until(20000, rig.health_reports[0] > 0 && rig.health[0].unknown == 0);
+    ck_assert(rig_has_verdict("unknown", GLBP_VERDICT_DOWN));
     ck_assert_msg(strstr(rig_check("unknown")->text, "certificate") != NULL, "%s",
                   rig_check("unknown")->text);
-    ck_assert(rig_is("known", GLBP_VERDICT_UP));
-    ck_assert(rig_is("wrong name", GLBP_VERDICT_DOWN));
-    ck_assert(rig_is("any", GLBP_VERDICT_UP));
+    ck_assert(rig_has_verdict("known", GLBP_VERDICT_UP));
+    ck_assert(rig_has_verdict("wrong name", GLBP_VERDICT_DOWN));
+    ck_assert(rig_has_verdict("any", GLBP_VERDICT_UP));
 }
 END_TEST
 

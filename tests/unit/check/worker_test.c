@@ -3,7 +3,7 @@
 #include "tests/support/nomem/nomem.h"
 #include "tests/unit/check/rig.h"
 
-static unsigned told; /* calls of on_health */
+static unsigned reports; /* calls of on_health */
 
 static void on_health(void *ctx, uint32_t group_id, const struct glbp_health *health, bool urgent)
 {
@@ -11,7 +11,7 @@ static void on_health(void *ctx, uint32_t group_id, const struct glbp_health *he
     (void)ctx;
     (void)group_id;
     (void)health;
-    told++;
+    reports++;
 }
 
 static void on_check(void *ctx, const struct glbp_check_report *report)
@@ -60,7 +60,7 @@ static void end(struct glbp_worker *worker)
     glbp_worker_fini(worker);
 }
 
-START_TEST(without_memory_the_checks_stay_as_they_were)
+START_TEST(allocation_failure_leaves_checks_unchanged)
 {
     struct glbp_peer_config peers[] = {{.host = (char[]){"bff.test"}},
                                        {.host = (char[]){"two.test"}}};
@@ -75,16 +75,16 @@ START_TEST(without_memory_the_checks_stay_as_they_were)
     rig.config.transport.peers = peers;
     rig.config.transport.peers_n = 2;
     while (apply(&worker, n) != 0) {
-        ck_assert_uint_eq(told, 0);
+        ck_assert_uint_eq(reports, 0);
         n++;
     }
     ck_assert_int_gt(n, 5); /* the groups, their checks and two names all allocate */
-    ck_assert_uint_eq(told, 2);
+    ck_assert_uint_eq(reports, 2);
     end(&worker);
 }
 END_TEST
 
-START_TEST(without_memory_for_all_names_none_is_looked_up)
+START_TEST(allocation_failure_adds_no_peer_name)
 {
     const struct glbp_peer_config peers[] = {{.host = (char[]){"bff.test"}},
                                              {.host = (char[]){"two.test"}}};
@@ -105,8 +105,8 @@ Suite *check_worker_suite(void)
     Suite *suite = suite_create("check worker");
     TCase *tcase = tcase_create("memory");
     tcase_add_checked_fixture(tcase, rig_open, rig_close);
-    tcase_add_test(tcase, without_memory_the_checks_stay_as_they_were);
-    tcase_add_test(tcase, without_memory_for_all_names_none_is_looked_up);
+    tcase_add_test(tcase, allocation_failure_leaves_checks_unchanged);
+    tcase_add_test(tcase, allocation_failure_adds_no_peer_name);
     suite_add_tcase(suite, tcase);
     return suite;
 }

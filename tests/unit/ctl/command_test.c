@@ -90,7 +90,7 @@ static int run(const char *words)
 static const struct {
     const char *words;
     int exit;
-    const char *says; /* a part of the output */
+    const char *expected; /* a part of the output */
 } runs[] = {
     {"--help", 0, "Exit codes: 0 success"},
     {"--version", 0, "glbpctl 0."},
@@ -144,12 +144,13 @@ START_TEST(commands_and_their_exit_codes)
 {
     int code = run(runs[_i].words);
     ck_assert_msg(code == runs[_i].exit, "glbpctl %s: exit %d: %s", runs[_i].words, code, output);
-    ck_assert_msg(strstr(output, runs[_i].says) != NULL, "glbpctl %s: %s", runs[_i].words, output);
+    ck_assert_msg(strstr(output, runs[_i].expected) != NULL, "glbpctl %s: %s", runs[_i].words,
+                  output);
     ck_assert_ptr_null(strstr(output, "\033["));
 }
 END_TEST
 
-START_TEST(what_is_asked_for)
+START_TEST(arguments_become_request_fields)
 {
     ck_assert_int_eq(run("weight web 50"), 0);
     ck_assert_int_eq(rig.request.command, GLBP_CONTROL_WEIGHT);
@@ -165,7 +166,7 @@ START_TEST(what_is_asked_for)
 }
 END_TEST
 
-START_TEST(a_reload_that_takes_its_time)
+START_TEST(reload_waits_for_deferred_errors)
 {
     int fd;
     pid_t pid = start("reload", &fd);
@@ -186,7 +187,7 @@ START_TEST(a_reload_that_takes_its_time)
 END_TEST
 
 /* The fixture's loop does not run, which simulates a stalled agent. */
-START_TEST(a_stopped_agent_is_given_up)
+START_TEST(status_times_out_on_stalled_agent)
 {
     int fds[2], status;
     uint64_t begun_ms = glbp_clock_mono_ms();
@@ -209,7 +210,7 @@ START_TEST(a_stopped_agent_is_given_up)
 }
 END_TEST
 
-START_TEST(events_are_followed_until_the_agent_ends)
+START_TEST(events_are_followed_until_agent_exits)
 {
     struct glbp_event event = {.kind = GLBP_EV_MEMBER_BACK, .node = "bff-2"};
     rig_event(&rig, &event, "web", 10);
@@ -231,7 +232,7 @@ START_TEST(events_are_followed_until_the_agent_ends)
 END_TEST
 
 /* Runs on a pseudo-terminal, against a server that never responds. */
-START_TEST(a_doctor_says_whose_answer_it_awaits)
+START_TEST(doctor_shows_progress_on_terminal)
 {
     struct sockaddr_in addr = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
     socklen_t len = sizeof(addr);
@@ -239,9 +240,9 @@ START_TEST(a_doctor_says_whose_answer_it_awaits)
     ck_assert_int_eq(bind(silent, (struct sockaddr *)&addr, len), 0);
     ck_assert_int_eq(listen(silent, 1), 0);
     ck_assert_int_eq(getsockname(silent, (struct sockaddr *)&addr, &len), 0);
-    char url[64], says[128];
+    char url[64], expected[128];
     snprintf(url, sizeof(url), "http://127.0.0.1:%d/pool", ntohs(addr.sin_port));
-    snprintf(says, sizeof(says), "checking %s", url);
+    snprintf(expected, sizeof(expected), "checking %s", url);
     pid_t pid = forkpty(&fd, NULL, NULL, NULL);
     if (pid == 0) {
         execl(GLBPCTL, GLBPCTL, "doctor", url, "--origin", "http://127.0.0.1", NULL);
@@ -249,7 +250,7 @@ START_TEST(a_doctor_says_whose_answer_it_awaits)
     }
     ck_assert_int_gt(pid, 0);
     fcntl(fd, F_SETFL, O_NONBLOCK);
-    ck_assert_msg(gather(fd, says), "%s", output);
+    ck_assert_msg(gather(fd, expected), "%s", output);
     ck_assert_ptr_nonnull(strstr(output, "checking the agent of this host"));
     ck_assert_ptr_null(strstr(output, "does not answer"));
     kill(pid, SIGKILL);
@@ -259,7 +260,7 @@ START_TEST(a_doctor_says_whose_answer_it_awaits)
 }
 END_TEST
 
-START_TEST(a_key_is_made_once)
+START_TEST(genkey_writes_valid_key_and_never_overwrites)
 {
     char path[sizeof(rig.path) + 8], words[sizeof(path) + 8], why[GLBP_KEYFILE_WHY_SIZE];
     snprintf(path, sizeof(path), "%s.key", rig.path);
@@ -280,7 +281,7 @@ START_TEST(a_key_is_made_once)
 }
 END_TEST
 
-START_TEST(a_program_is_told_until_the_agent_ends)
+START_TEST(notify_runs_program_until_agent_exits)
 {
     struct glbp_event event = {.kind = GLBP_EV_STATE, .from = GLBP_STANDBY, .to = GLBP_ACTIVE};
     int fd;
@@ -301,7 +302,7 @@ START_TEST(a_program_is_told_until_the_agent_ends)
 END_TEST
 
 /* glbpctl kills the running program, and then dies of the same signal. */
-START_TEST(a_signal_ends_the_program_too)
+START_TEST(signal_to_notify_kills_its_program)
 {
     struct glbp_event event = {.kind = GLBP_EV_STATE, .from = GLBP_STANDBY, .to = GLBP_ACTIVE};
     int fd, status;
@@ -359,14 +360,14 @@ Suite *ctl_command_suite(void)
     tcase_add_checked_fixture(tcase, open_rig, close_rig);
     tcase_add_loop_test(tcase, commands_and_their_exit_codes, 0,
                         (int)(sizeof(runs) / sizeof(runs[0])));
-    tcase_add_test(tcase, what_is_asked_for);
-    tcase_add_test(tcase, a_reload_that_takes_its_time);
-    tcase_add_test(tcase, a_stopped_agent_is_given_up);
-    tcase_add_test(tcase, events_are_followed_until_the_agent_ends);
-    tcase_add_test(tcase, a_doctor_says_whose_answer_it_awaits);
-    tcase_add_test(tcase, a_key_is_made_once);
-    tcase_add_test(tcase, a_program_is_told_until_the_agent_ends);
-    tcase_add_test(tcase, a_signal_ends_the_program_too);
+    tcase_add_test(tcase, arguments_become_request_fields);
+    tcase_add_test(tcase, reload_waits_for_deferred_errors);
+    tcase_add_test(tcase, status_times_out_on_stalled_agent);
+    tcase_add_test(tcase, events_are_followed_until_agent_exits);
+    tcase_add_test(tcase, doctor_shows_progress_on_terminal);
+    tcase_add_test(tcase, genkey_writes_valid_key_and_never_overwrites);
+    tcase_add_test(tcase, notify_runs_program_until_agent_exits);
+    tcase_add_test(tcase, signal_to_notify_kills_its_program);
     tcase_add_test(tcase, check_config_reads_a_file_without_an_agent);
     suite_add_tcase(suite, tcase);
     return suite;

@@ -118,7 +118,7 @@ START_TEST(golden)
 END_TEST
 
 /* Another version of the agent, or another program, may send any JSON. */
-START_TEST(any_json_is_shown_without_harm)
+START_TEST(unexpected_json_is_printed_safely)
 {
     static const char *const inputs[] = {
         "{}",
@@ -158,7 +158,7 @@ START_TEST(utf8_stays_readable)
 }
 END_TEST
 
-START_TEST(durations)
+START_TEST(durations_are_formatted)
 {
     char text[GLBP_FMT_SIZE];
     ck_assert_str_eq(glbp_fmt_seconds(3000, text), "3 sec");
@@ -192,7 +192,7 @@ static const struct {
     {"'weight':0,'state':'down'", "true", "5.bff-2.7", NULL, "the gateway is down"},
 };
 
-START_TEST(a_command_has_reached_everybody)
+START_TEST(wait_succeeds_once_all_agents_agree)
 {
     char text[1024];
     snprintf(text, sizeof(text),
@@ -260,7 +260,7 @@ static const struct {
      "web: the check health is down (503 in 1.0 ms): start the gateway"},
 };
 
-START_TEST(a_doctor_finds_what_is_wrong_with_a_host)
+START_TEST(doctor_reports_local_problems)
 {
     char text[1024];
     json_t *before = json_pack("{s{s{si}}}", "counters", "rejected", "bad_mac", 4);
@@ -326,9 +326,9 @@ static const struct {
     {"'state':'Active','members':[{'node':'bff-2'}]", IS_SILENT},
 };
 
-START_TEST(a_doctor_finds_what_is_wrong_with_other_hosts)
+START_TEST(doctor_reports_problems_of_other_hosts)
 {
-    char text[1024], said[1024] = "";
+    char text[1024], actual[1024] = "";
     snprintf(text, sizeof(text), "{'node':'bff-1','groups':[{'name':'web',%s}]}",
              troubles[_i].group);
     for (char *quote = text; (quote = strchr(quote, '\'')) != NULL;)
@@ -337,9 +337,9 @@ START_TEST(a_doctor_finds_what_is_wrong_with_other_hosts)
     ck_assert_ptr_nonnull(status);
     glbp_doctor_host(findings, status, status);
     for (size_t i = 0; i < json_array_size(findings); i++)
-        snprintf(said + strlen(said), sizeof(said) - strlen(said), "%s\n",
+        snprintf(actual + strlen(actual), sizeof(actual) - strlen(actual), "%s\n",
                  json_string_value(json_array_get(findings, i)));
-    ck_assert_str_eq(said, troubles[_i].findings);
+    ck_assert_str_eq(actual, troubles[_i].findings);
     json_decref(findings);
     json_decref(status);
 }
@@ -367,21 +367,21 @@ static const struct {
     {"{'event':'state','group':'web','from':'Active','to':'Listen'}", "follows web -"},
 };
 
-START_TEST(notices_are_for_people)
+START_TEST(only_significant_events_cause_notifications)
 {
     json_t *status = json_pack("{s[{ss, ss, s[{si}]}]}", "groups", "name", "web", "state", "Listen",
                                "gateways", "weight", 100);
-    json_t *groups = glbp_notify_learn(status);
+    json_t *groups = glbp_notify_initial_state(status);
     for (size_t i = 0; i < sizeof(notices) / sizeof(notices[0]); i++) {
-        char text[256], said[256] = "";
+        char text[256], actual[256] = "";
         snprintf(text, sizeof(text), "%s", notices[i].event);
         for (char *quote = text; (quote = strchr(quote, '\'')) != NULL;)
             *quote = '"';
         json_t *event = json_loads(text, 0, NULL);
-        struct glbp_notice notice;
-        if (glbp_notify_of(groups, event, &notice))
-            snprintf(said, sizeof(said), "%s %s %s", notice.what, notice.group, notice.node);
-        ck_assert_str_eq(said, notices[i].notice);
+        struct glbp_notification notice;
+        if (glbp_notify_select(groups, event, &notice))
+            snprintf(actual, sizeof(actual), "%s %s %s", notice.what, notice.group, notice.node);
+        ck_assert_str_eq(actual, notices[i].notice);
         json_decref(event);
     }
     json_decref(groups);
@@ -396,17 +396,17 @@ int main(int argc, char **argv)
     SRunner *runner = srunner_create(suite);
     rewrite = argc > 1 && strcmp(argv[1], "--rewrite") == 0;
     tcase_add_loop_test(tcase, golden, 0, (int)VIEWS);
-    tcase_add_test(tcase, any_json_is_shown_without_harm);
-    tcase_add_test(tcase, durations);
+    tcase_add_test(tcase, unexpected_json_is_printed_safely);
+    tcase_add_test(tcase, durations_are_formatted);
     tcase_add_test(tcase, utf8_stays_readable);
-    tcase_add_test(tcase, notices_are_for_people);
+    tcase_add_test(tcase, only_significant_events_cause_notifications);
     tcase_add_loop_test(tcase, a_drain_must_hold_for_the_whole_wait, 0,
                         (int)(sizeof(timelines) / sizeof(*timelines)));
-    tcase_add_loop_test(tcase, a_doctor_finds_what_is_wrong_with_a_host, 0,
+    tcase_add_loop_test(tcase, doctor_reports_local_problems, 0,
                         (int)(sizeof(hosts) / sizeof(hosts[0])));
-    tcase_add_loop_test(tcase, a_doctor_finds_what_is_wrong_with_other_hosts, 0,
+    tcase_add_loop_test(tcase, doctor_reports_problems_of_other_hosts, 0,
                         (int)(sizeof(troubles) / sizeof(troubles[0])));
-    tcase_add_loop_test(tcase, a_command_has_reached_everybody, 0,
+    tcase_add_loop_test(tcase, wait_succeeds_once_all_agents_agree, 0,
                         (int)(sizeof(waits) / sizeof(waits[0])));
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);

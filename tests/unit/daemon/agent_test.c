@@ -14,15 +14,15 @@
 #include "tests/unit/daemon/rig.h"
 
 /* A timer's lateness cannot exceed the agent's uptime. */
-START_TEST(lateness_is_that_of_this_process)
+START_TEST(timer_lateness_is_within_uptime)
 {
     while (agent_counter("sent") < 3)
         usleep(50000);
-    json_t *shown = agent_status();
-    ck_assert_int_le(
-        json_integer_value(json_object_get(json_object_get(shown, "counters"), "loop_late_ms_max")),
-        json_integer_value(json_object_get(shown, "uptime_ms")));
-    json_decref(shown);
+    json_t *status = agent_status();
+    ck_assert_int_le(json_integer_value(
+                         json_object_get(json_object_get(status, "counters"), "loop_late_ms_max")),
+                     json_integer_value(json_object_get(status, "uptime_ms")));
+    json_decref(status);
 }
 END_TEST
 
@@ -30,7 +30,7 @@ END_TEST
 static void command(json_t *request)
 {
     json_int_t writes = agent_counter("state_writes");
-    json_t *result = agent_ask(request);
+    json_t *result = agent_request(request);
     ck_assert_ptr_nonnull(result);
     json_decref(result);
     while (agent_counter("state_writes") == writes)
@@ -42,14 +42,14 @@ static void command(json_t *request)
     } while (agent_counter("state_writes") != before);
 }
 
-static void commanded_is(bool drain, json_int_t weight)
+static void assert_overrides(bool drain, json_int_t weight)
 {
-    json_t *shown = agent_status();
-    json_t *group = json_array_get(json_object_get(shown, "groups"), 0);
+    json_t *status = agent_status();
+    json_t *group = json_array_get(json_object_get(status, "groups"), 0);
     ck_assert_int_eq(json_is_true(json_object_get(group, "commanded_drain")), drain);
     ck_assert_int_eq(json_is_true(json_object_get(group, "draining")), drain);
     ck_assert_int_eq(json_integer_value(json_object_get(group, "commanded_weight")), weight);
-    json_decref(shown);
+    json_decref(status);
 }
 
 /* Rule G3. The manual weight equals the default, so only the command itself triggers a write. */
@@ -59,29 +59,29 @@ START_TEST(g3_commands_outlive_a_crash)
         usleep(50000);
     command(json_pack("{ss, ss, si}", "cmd", "weight", "group", "web", "weight", 100));
     command(json_pack("{ss, ss}", "cmd", "drain", "group", "web"));
-    agent_end(SIGKILL);
+    agent_stop(SIGKILL);
     agent_start();
-    commanded_is(true, 100);
+    assert_overrides(true, 100);
     command(json_pack("{ss, ss}", "cmd", "undrain", "group", "web"));
-    agent_end(SIGKILL);
+    agent_stop(SIGKILL);
     agent_start();
-    commanded_is(false, 100);
+    assert_overrides(false, 100);
 }
 END_TEST
 
 static json_int_t next_hello_ms(void)
 {
-    json_t *shown = agent_status();
-    const json_t *group = json_array_get(json_object_get(shown, "groups"), 0);
+    json_t *status = agent_status();
+    const json_t *group = json_array_get(json_object_get(status, "groups"), 0);
     json_int_t ms = json_integer_value(json_object_get(group, "next_hello_ms"));
-    json_decref(shown);
+    json_decref(status);
     return ms;
 }
 
 /* A command triggers an immediate hello, however long hello_ms is. */
-START_TEST(a_command_is_told_at_once)
+START_TEST(command_is_advertised_immediately)
 {
-    agent_end(SIGTERM);
+    agent_stop(SIGTERM);
     agent_rig.hello_ms = 60000;
     agent_start();
     for (int i = 0; i < 5; i++) {
@@ -90,14 +90,14 @@ START_TEST(a_command_is_told_at_once)
             ck_assert_uint_lt(glbp_clock_mono_ms(), end_ms);
             usleep(10000);
         }
-        json_decref(agent_ask(
+        json_decref(agent_request(
             json_pack("{ss, ss}", "cmd", i % 2 == 0 ? "drain" : "undrain", "group", "web")));
     }
 }
 END_TEST
 
 /* If another process holds the port of http.listen, the agent still runs, and binds later. */
-START_TEST(a_taken_port_costs_only_the_pool)
+START_TEST(agent_runs_while_http_port_is_in_use)
 {
     struct sockaddr_in addr = {.sin_family = AF_INET, .sin_addr = {htonl(INADDR_LOOPBACK)}};
     socklen_t len = sizeof(addr);
@@ -111,15 +111,15 @@ START_TEST(a_taken_port_costs_only_the_pool)
     char want[160];
     snprintf(want, sizeof(want), "http.listen: %s: Address already in use; another process",
              agent_rig.http_listen);
-    agent_end(SIGTERM);
+    agent_stop(SIGTERM);
     agent_start();
     while (!active) {
-        json_t *shown = agent_status();
-        json_t *warning = json_array_get(json_object_get(shown, "warnings"), 1);
-        json_t *group = json_array_get(json_object_get(shown, "groups"), 0);
+        json_t *status = agent_status();
+        json_t *warning = json_array_get(json_object_get(status, "warnings"), 1);
+        json_t *group = json_array_get(json_object_get(status, "groups"), 0);
         ck_assert_ptr_nonnull(strstr(json_string_value(warning), want));
         active = strcmp(json_string_value(json_object_get(group, "state")), "Active") == 0;
-        json_decref(shown);
+        json_decref(status);
         usleep(50000);
     }
     (void)shutdown(other, SHUT_RDWR); /* close() is not enough: the forked agent inherited it */
@@ -133,7 +133,7 @@ START_TEST(a_taken_port_costs_only_the_pool)
 END_TEST
 
 /* An interrupted shutdown would lose the last commands. */
-START_TEST(signals_do_not_cut_the_end_short)
+START_TEST(further_signals_do_not_interrupt_shutdown)
 {
     int state;
     ck_assert_int_eq(kill(agent_rig.pid, SIGTERM), 0);
@@ -147,7 +147,7 @@ START_TEST(signals_do_not_cut_the_end_short)
 }
 END_TEST
 
-static void hears(int fd, const char *want)
+static void assert_notified(int fd, const char *want)
 {
     char line[64];
     ssize_t len = recv(fd, line, sizeof(line) - 1, 0);
@@ -156,19 +156,19 @@ static void hears(int fd, const char *want)
     ck_assert_str_eq(line, want);
 }
 
-START_TEST(systemd_hears_that_it_runs_and_ends)
+START_TEST(systemd_gets_ready_watchdog_and_stopping)
 {
     struct sockaddr_un addr = {.sun_family = AF_UNIX};
     int fd = socket(AF_UNIX, SOCK_DGRAM, 0);
     snprintf(addr.sun_path, sizeof(addr.sun_path), "%s/notify", agent_rig.dir);
     ck_assert_int_eq(bind(fd, (struct sockaddr *)&addr, sizeof(addr)), 0);
     setenv("NOTIFY_SOCKET", addr.sun_path, 1);
-    agent_end(SIGTERM);
+    agent_stop(SIGTERM);
     agent_start();
-    hears(fd, "READY=1");
-    hears(fd, "WATCHDOG=1");
-    agent_end(SIGTERM);
-    hears(fd, "STOPPING=1");
+    assert_notified(fd, "READY=1");
+    assert_notified(fd, "WATCHDOG=1");
+    agent_stop(SIGTERM);
+    assert_notified(fd, "STOPPING=1");
     agent_start(); /* for agent_teardown() */
     close(fd);
     unlink(addr.sun_path);
@@ -177,7 +177,7 @@ END_TEST
 
 /* ---- Lasting warnings. ---- */
 
-START_TEST(a_state_file_that_cannot_be_written_is_a_warning_until_it_can)
+START_TEST(unwritable_state_file_warns_until_fixed)
 {
     char path[64];
     snprintf(path, sizeof(path), "%s/state", agent_rig.dir);
@@ -187,7 +187,7 @@ START_TEST(a_state_file_that_cannot_be_written_is_a_warning_until_it_can)
         usleep(50000);
     ck_assert_int_eq(rename(path, away), 0);
     ck_assert_int_eq(mknod(path, S_IFREG | 0600, 0), 0);
-    json_decref(agent_ask(json_pack("{ss, ss}", "cmd", "drain", "group", "web")));
+    json_decref(agent_request(json_pack("{ss, ss}", "cmd", "drain", "group", "web")));
     while (!agent_warns("the state file cannot be written: Not a directory"))
         usleep(10000);
     ck_assert_int_eq(unlink(path), 0);
@@ -197,7 +197,7 @@ START_TEST(a_state_file_that_cannot_be_written_is_a_warning_until_it_can)
 }
 END_TEST
 
-START_TEST(a_member_at_the_same_url_is_a_warning_until_it_ends)
+START_TEST(duplicate_url_warns_until_member_exits)
 {
     pid_t other = fork();
     ck_assert_int_ge(other, 0);
@@ -217,7 +217,7 @@ START_TEST(a_member_at_the_same_url_is_a_warning_until_it_ends)
 }
 END_TEST
 
-START_TEST(a_clock_that_jumps_is_a_warning)
+START_TEST(clock_jump_causes_warning)
 {
     ck_assert(!agent_warns("the clock"));
     *agent_rig.jump_ms = -3600000;
@@ -235,15 +235,15 @@ int main(void)
                              MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, agent_setup, agent_teardown);
-    tcase_add_test(tcase, lateness_is_that_of_this_process);
+    tcase_add_test(tcase, timer_lateness_is_within_uptime);
     tcase_add_test(tcase, g3_commands_outlive_a_crash);
-    tcase_add_test(tcase, a_command_is_told_at_once);
-    tcase_add_test(tcase, a_taken_port_costs_only_the_pool);
-    tcase_add_test(tcase, signals_do_not_cut_the_end_short);
-    tcase_add_test(tcase, systemd_hears_that_it_runs_and_ends);
-    tcase_add_test(tcase, a_state_file_that_cannot_be_written_is_a_warning_until_it_can);
-    tcase_add_test(tcase, a_member_at_the_same_url_is_a_warning_until_it_ends);
-    tcase_add_test(tcase, a_clock_that_jumps_is_a_warning);
+    tcase_add_test(tcase, command_is_advertised_immediately);
+    tcase_add_test(tcase, agent_runs_while_http_port_is_in_use);
+    tcase_add_test(tcase, further_signals_do_not_interrupt_shutdown);
+    tcase_add_test(tcase, systemd_gets_ready_watchdog_and_stopping);
+    tcase_add_test(tcase, unwritable_state_file_warns_until_fixed);
+    tcase_add_test(tcase, duplicate_url_warns_until_member_exits);
+    tcase_add_test(tcase, clock_jump_causes_warning);
     suite_add_tcase(suite, tcase);
     suite_add_tcase(suite, agent_start_tcase());
     suite_add_tcase(suite, agent_defaults_tcase());

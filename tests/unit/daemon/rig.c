@@ -78,7 +78,7 @@ void agent_run(int host)
     _exit(glbp_agent_run(config));
 }
 
-json_t *agent_ask(json_t *request)
+json_t *agent_request(json_t *request)
 {
     struct glbp_ctl_client client;
     json_t *result = NULL;
@@ -93,17 +93,17 @@ json_t *agent_ask(json_t *request)
 
 json_t *agent_status(void)
 {
-    return agent_ask(json_pack("{ss}", "cmd", "status"));
+    return agent_request(json_pack("{ss}", "cmd", "status"));
 }
 
 void agent_await(void)
 {
     uint64_t end_ms = glbp_clock_mono_ms() + START_MS;
     /* Once it responds, its signal handlers are installed too. */
-    for (json_t *shown = NULL; shown == NULL; json_decref(shown)) {
+    for (json_t *status = NULL; status == NULL; json_decref(status)) {
         ck_assert_uint_lt(glbp_clock_mono_ms(), end_ms);
         usleep(5000);
-        shown = access(agent_rig.socket_path, F_OK) == 0 ? agent_status() : NULL;
+        status = access(agent_rig.socket_path, F_OK) == 0 ? agent_status() : NULL;
     }
 }
 
@@ -116,7 +116,7 @@ void agent_start(void)
     agent_await();
 }
 
-void agent_end(int signal_number)
+void agent_stop(int signal_number)
 {
     ck_assert_int_eq(kill(agent_rig.pid, signal_number), 0);
     int state;
@@ -137,7 +137,7 @@ void agent_setup(void)
 
 void agent_teardown(void)
 {
-    agent_end(SIGTERM);
+    agent_stop(SIGTERM);
     char path[64];
     snprintf(path, sizeof(path), "%s/state/state", agent_rig.dir);
     unlink(path);
@@ -148,22 +148,22 @@ void agent_teardown(void)
 
 json_int_t agent_counter(const char *name)
 {
-    json_t *shown = agent_status();
+    json_t *status = agent_status();
     json_int_t value =
-        json_integer_value(json_object_get(json_object_get(shown, "counters"), name));
-    ck_assert_ptr_nonnull(shown);
-    json_decref(shown);
+        json_integer_value(json_object_get(json_object_get(status, "counters"), name));
+    ck_assert_ptr_nonnull(status);
+    json_decref(status);
     return value;
 }
 
 bool agent_warns(const char *text)
 {
-    json_t *shown = agent_status();
-    const json_t *warnings = json_object_get(shown, "warnings");
+    json_t *status = agent_status();
+    const json_t *warnings = json_object_get(status, "warnings");
     bool found = false;
-    ck_assert_ptr_nonnull(shown);
+    ck_assert_ptr_nonnull(status);
     for (size_t i = 0; i < json_array_size(warnings); i++)
         found = found || strstr(json_string_value(json_array_get(warnings, i)), text) != NULL;
-    json_decref(shown);
+    json_decref(status);
     return found;
 }

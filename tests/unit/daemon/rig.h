@@ -32,10 +32,10 @@ void agent_setup(void);
 void agent_teardown(void);
 void agent_start(void);
 void agent_await(void); /* waits until its control socket responds */
-void agent_end(int signal_number);
+void agent_stop(int signal_number);
 
 /* Sends a command. Returns its result, or NULL on any failure. */
-json_t *agent_ask(json_t *request);
+json_t *agent_request(json_t *request);
 json_t *agent_status(void);
 json_int_t agent_counter(const char *name);
 bool agent_warns(const char *text); /* whether a warning in its status contains `text` */

@@ -48,7 +48,7 @@ static void begin_program(void)
     ck_assert_int_ge(config_pipe, 0);
 }
 
-START_TEST(a_reload_while_it_starts_waits)
+START_TEST(sighup_during_startup_is_deferred)
 {
     ck_assert_int_eq(kill(agent_rig.pid, SIGHUP), 0);
     give_config();
@@ -63,7 +63,7 @@ START_TEST(a_reload_while_it_starts_waits)
 END_TEST
 
 /* Exit code 0 shows that there is a handler, without which PID 1 would not get the signal. */
-START_TEST(sigterm_while_it_starts_ends_it)
+START_TEST(sigterm_during_startup_exits_cleanly)
 {
     ck_assert_int_eq(kill(agent_rig.pid, SIGTERM), 0);
     int state;
@@ -75,7 +75,7 @@ START_TEST(sigterm_while_it_starts_ends_it)
 END_TEST
 
 /* Enters private mount and network namespaces, where the default paths and ports are free. */
-static void enter_new_world(void)
+static void enter_namespaces(void)
 {
     static const char *const places[] = {"/etc", "/run", "/var/lib"};
     struct ifreq loopback = {.ifr_name = "lo", .ifr_flags = IFF_UP};
@@ -88,10 +88,10 @@ static void enter_new_world(void)
     close(fd);
 }
 
-START_TEST(a_config_made_after_the_start_is_found)
+START_TEST(reload_finds_config_created_after_startup)
 {
     static const char text[] = "{\"log\":{\"level\":\"warning\"}}";
-    enter_new_world();
+    enter_namespaces();
     snprintf(agent_rig.socket_path, sizeof(agent_rig.socket_path), "/run/glbpd/control.sock");
     agent_rig.pid = fork();
     if (agent_rig.pid == 0) {
@@ -102,10 +102,10 @@ START_TEST(a_config_made_after_the_start_is_found)
     ck_assert_int_eq(mkdir("/etc/glbpd", 0755), 0);
     FILE *file = fopen(GLBP_CONFIG_PATH, "w");
     ck_assert(file != NULL && fputs(text, file) >= 0 && fclose(file) == 0);
-    json_t *result = agent_ask(json_pack("{ss}", "cmd", "reload"));
+    json_t *result = agent_request(json_pack("{ss}", "cmd", "reload"));
     ck_assert_str_eq(json_string_value(json_object_get(result, "text")), "changed: log\n");
     json_decref(result);
-    agent_end(SIGTERM);
+    agent_stop(SIGTERM);
 }
 END_TEST
 
@@ -117,7 +117,7 @@ static void reload_with(const char *text)
     close(config_pipe);
 }
 
-START_TEST(a_refused_config_is_a_warning_until_one_is_taken)
+START_TEST(failed_reload_warns_until_one_succeeds)
 {
     char good[1024];
     agent_config(good, sizeof(good));
@@ -141,9 +141,9 @@ TCase *agent_start_tcase(void)
     TCase *tcase = tcase_create("start");
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, begin_program, NULL);
-    tcase_add_test(tcase, a_reload_while_it_starts_waits);
-    tcase_add_test(tcase, sigterm_while_it_starts_ends_it);
-    tcase_add_test(tcase, a_refused_config_is_a_warning_until_one_is_taken);
+    tcase_add_test(tcase, sighup_during_startup_is_deferred);
+    tcase_add_test(tcase, sigterm_during_startup_exits_cleanly);
+    tcase_add_test(tcase, failed_reload_warns_until_one_succeeds);
     return tcase;
 }
 
@@ -151,6 +151,6 @@ TCase *agent_defaults_tcase(void)
 {
     TCase *tcase = tcase_create("defaults");
     tcase_set_timeout(tcase, 60);
-    add_namespace_test(tcase, a_config_made_after_the_start_is_found);
+    add_namespace_test(tcase, reload_finds_config_created_after_startup);
     return tcase;
 }

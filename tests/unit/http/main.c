@@ -21,7 +21,7 @@ int main(int argc, char **argv)
     srunner_add_suite(runner, format_suite());
     srunner_add_suite(runner, consul_suite());
     srunner_add_suite(runner, dns_suite());
-    srunner_add_suite(runner, trust_suite());
+    srunner_add_suite(runner, export_policy_suite());
     srunner_add_suite(runner, cors_suite());
     srunner_add_suite(runner, validate_suite());
     srunner_add_suite(runner, limit_suite());

@@ -309,7 +309,7 @@ START_TEST(large_tables_are_made_in_time)
     struct glbp_pool_doc *doc = glbp_pool_doc_new(table, 10, "");
     ck_assert_uint_lt(glbp_clock_thread_cpu_us() - begun_us, LARGE_US);
     for (uint64_t turn = 0; turn < 2048; turn++)
-        counts[glbp_pool_doc_place(doc, turn)]++;
+        counts[glbp_pool_doc_next(doc, turn)]++;
     for (size_t i = 0; i < N; i++)
         ck_assert_uint_ge(counts[i], 1);
     glbp_pool_doc_unref(doc);

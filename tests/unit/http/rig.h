@@ -84,7 +84,7 @@ Suite *cors_suite(void);
 Suite *format_suite(void);
 Suite *consul_suite(void);
 Suite *dns_suite(void);
-Suite *trust_suite(void);
+Suite *export_policy_suite(void);
 Suite *validate_suite(void);
 Suite *limit_suite(void);
 Suite *crowd_suite(void);

@@ -50,7 +50,7 @@ static void expect(const char *path, const char *type, const char *body)
     }
 }
 
-START_TEST(an_upstream_of_nginx)
+START_TEST(nginx_upstream_lists_all_gateways)
 {
     expect("/nginx/web", "text/plain; charset=utf-8",
            "upstream web {\n"
@@ -61,7 +61,7 @@ START_TEST(an_upstream_of_nginx)
 }
 END_TEST
 
-START_TEST(an_upstream_of_addresses_has_one_scheme)
+START_TEST(nginx_address_upstream_has_one_scheme)
 {
     expect("/nginx/web?addresses", "text/plain; charset=utf-8",
            "upstream web {\n"
@@ -79,7 +79,7 @@ START_TEST(an_upstream_of_addresses_has_one_scheme)
 }
 END_TEST
 
-START_TEST(targets_of_prometheus)
+START_TEST(prometheus_targets_include_down_gateways)
 {
     expect("/prometheus/web", "application/json",
            "[\n"
@@ -120,7 +120,7 @@ END_TEST
                                "fd00::2", "3000", "http://[fd00::2]:3000/base", "", "", "50",      \
                                "passing", "active")
 
-START_TEST(a_service_of_consul)
+START_TEST(consul_service_honours_passing)
 {
     expect("/v1/health/service/web?passing", "application/json", CONSUL_SERVING "\n]\n");
     expect("/v1/health/service/web?passing=1", "application/json", CONSUL_SERVING "\n]\n");
@@ -132,7 +132,7 @@ START_TEST(a_service_of_consul)
 END_TEST
 
 /* The query also blocks for a client that got a newer pool from another agent. */
-START_TEST(a_blocking_query_of_consul)
+START_TEST(consul_query_blocks_until_newer_index)
 {
     struct reply reply;
     uint64_t index = RIG_TERM * UINT64_C(1000) + 17;
@@ -171,7 +171,7 @@ static void post(const char *body, struct reply *ret)
     "{\"endpoint\":{\"address\":{\"socket_address\":{\"address\":\"" address "\","                 \
     "\"port_value\":" port "}}},\"load_balancing_weight\":" weight "}"
 
-START_TEST(endpoints_of_envoy)
+START_TEST(envoy_gets_only_gateways_in_rotation)
 {
     struct reply reply;
     post("{\"resource_names\":[\"web\"]}", &reply);
@@ -201,7 +201,7 @@ static const struct {
     {"", 400},
 };
 
-START_TEST(a_question_of_envoy)
+START_TEST(envoy_requests_get_expected_status)
 {
     struct reply reply;
     post(posts[_i].body, &reply);
@@ -210,7 +210,7 @@ START_TEST(a_question_of_envoy)
 END_TEST
 
 /* Envoy lists all its extensions, so its request can exceed the server's read buffer. */
-START_TEST(a_long_question_of_envoy)
+START_TEST(largest_envoy_request_is_accepted)
 {
     struct reply reply;
     char *body = malloc(GLBP_EXPORT_BODY_MAX + 1);
@@ -224,7 +224,7 @@ START_TEST(a_long_question_of_envoy)
 END_TEST
 
 /* At most 32 request bodies may be incomplete at once. Disconnecting frees the quota. */
-START_TEST(bodies_have_places)
+START_TEST(concurrent_request_bodies_are_limited)
 {
     static const char head[] = "POST /v3/discovery:endpoints HTTP/1.1\r\nHost: h\r\n"
                                "Content-Length: 262144\r\nExpect: 100-continue\r\n\r\n";
@@ -256,7 +256,7 @@ START_TEST(a_group_without_a_pool_has_no_format)
 }
 END_TEST
 
-START_TEST(options_of_a_format)
+START_TEST(export_supports_options)
 {
     struct reply reply;
     rig_request(rig.port, "OPTIONS", "/nginx/web", "", &reply);
@@ -276,7 +276,7 @@ static const struct {
     {"mobile bff-1\n", ""}, /* it has no pool yet */
 };
 
-START_TEST(an_agent_check_of_haproxy)
+START_TEST(haproxy_check_reports_state_and_weight)
 {
     int silent = rig_connect(port); /* an idle connection must not block others */
     int fd = rig_connect(port);
@@ -308,15 +308,15 @@ static const struct {
 };
 
 /* A group without a pool gets REFUSED (5), not NXDOMAIN (3). */
-START_TEST(a_name_by_dns)
+START_TEST(dns_names_get_expected_rcode)
 {
     uint8_t bytes[64] = {0, 7, 1, 0, 0, 1};
     size_t len = 12 + strlen(names[_i].name) + 1;
     memcpy(bytes + 12, names[_i].name, len - 12);
     bytes[len + 1] = names[_i].type;
     bytes[len + 3] = 1; /* IN */
-    struct glbp_question question = {.bytes = bytes, .len = len + 4, .udp = true};
-    uint8_t answer[GLBP_ANSWER_MAX];
+    struct glbp_query question = {.bytes = bytes, .len = len + 4, .udp = true};
+    uint8_t answer[GLBP_RESPONDER_RESPONSE_MAX];
     ck_assert_uint_gt(glbp_dns.answer(rig_snapshot(&rig), &question, answer), 12);
     ck_assert_uint_eq(answer[3] & 15, names[_i].code);
 }
@@ -328,15 +328,15 @@ static const uint8_t services[] = "\0\x1a\0\7\1\0\0\1\0\0\0\0\0\0\3web\4glbp\0\0
 /* Publishes `table` and returns the number of SRV records. */
 static unsigned services_of(const struct glbp_table *table)
 {
-    const struct glbp_question question = {.bytes = services, .len = sizeof(services) - 1};
-    uint8_t answer[GLBP_ANSWER_MAX];
+    const struct glbp_query question = {.bytes = services, .len = sizeof(services) - 1};
+    uint8_t answer[GLBP_RESPONDER_RESPONSE_MAX];
     rig_put(&rig, 0, table);
     ck_assert_uint_gt(glbp_dns.answer(rig_snapshot(&rig), &question, answer), 14);
     return answer[8] * 256U + answer[9];
 }
 
 /* "bff..1" is not a domain name, so only the other healthy gateway is listed. */
-START_TEST(a_node_with_no_name_for_dns)
+START_TEST(srv_skips_invalid_node_name)
 {
     struct glbp_table *table = rig_table(18);
     (void)strcpy(table->gateways[0].node, "bff..1");
@@ -345,7 +345,7 @@ START_TEST(a_node_with_no_name_for_dns)
 }
 END_TEST
 
-START_TEST(all_services_by_dns)
+START_TEST(srv_over_tcp_lists_all_gateways)
 {
     static struct glbp_gateway gateways[256];
     struct glbp_table table = *rig_table(18);
@@ -363,7 +363,7 @@ END_TEST
 static const char questions[] = QUESTION("\1", "\1") QUESTION("\2", "\34");
 
 /* Sends an A and an AAAA query on one socket, as glibc does, to a dual-stack listener. */
-START_TEST(two_questions_by_dns)
+START_TEST(consecutive_dns_queries_are_answered)
 {
     bool udp = _i == 0;
     size_t prefix = udp ? 2 : 0, len = (sizeof(questions) - 1) / 2;
@@ -386,7 +386,7 @@ START_TEST(two_questions_by_dns)
 }
 END_TEST
 
-START_TEST(an_endless_line_ends_the_connection)
+START_TEST(unterminated_haproxy_line_closes_connection)
 {
     int fd = rig_connect(port);
     char noise[400];
@@ -401,23 +401,25 @@ Suite *format_suite(void)
     Suite *suite = suite_create("formats");
     TCase *tcase = tcase_create("formats");
     tcase_add_checked_fixture(tcase, setup, teardown);
-    tcase_add_test(tcase, an_upstream_of_nginx);
-    tcase_add_test(tcase, an_upstream_of_addresses_has_one_scheme);
-    tcase_add_test(tcase, targets_of_prometheus);
-    tcase_add_test(tcase, a_service_of_consul);
-    tcase_add_test(tcase, a_blocking_query_of_consul);
-    tcase_add_test(tcase, endpoints_of_envoy);
-    tcase_add_loop_test(tcase, a_question_of_envoy, 0, sizeof(posts) / sizeof(posts[0]));
-    tcase_add_test(tcase, a_long_question_of_envoy);
-    tcase_add_test(tcase, bodies_have_places);
+    tcase_add_test(tcase, nginx_upstream_lists_all_gateways);
+    tcase_add_test(tcase, nginx_address_upstream_has_one_scheme);
+    tcase_add_test(tcase, prometheus_targets_include_down_gateways);
+    tcase_add_test(tcase, consul_service_honours_passing);
+    tcase_add_test(tcase, consul_query_blocks_until_newer_index);
+    tcase_add_test(tcase, envoy_gets_only_gateways_in_rotation);
+    tcase_add_loop_test(tcase, envoy_requests_get_expected_status, 0,
+                        sizeof(posts) / sizeof(posts[0]));
+    tcase_add_test(tcase, largest_envoy_request_is_accepted);
+    tcase_add_test(tcase, concurrent_request_bodies_are_limited);
     tcase_add_test(tcase, a_group_without_a_pool_has_no_format);
-    tcase_add_test(tcase, options_of_a_format);
-    tcase_add_loop_test(tcase, an_agent_check_of_haproxy, 0, sizeof(checks) / sizeof(checks[0]));
-    tcase_add_loop_test(tcase, a_name_by_dns, 0, sizeof(names) / sizeof(names[0]));
-    tcase_add_test(tcase, a_node_with_no_name_for_dns);
-    tcase_add_test(tcase, all_services_by_dns);
-    tcase_add_loop_test(tcase, two_questions_by_dns, 0, 2);
-    tcase_add_test(tcase, an_endless_line_ends_the_connection);
+    tcase_add_test(tcase, export_supports_options);
+    tcase_add_loop_test(tcase, haproxy_check_reports_state_and_weight, 0,
+                        sizeof(checks) / sizeof(checks[0]));
+    tcase_add_loop_test(tcase, dns_names_get_expected_rcode, 0, sizeof(names) / sizeof(names[0]));
+    tcase_add_test(tcase, srv_skips_invalid_node_name);
+    tcase_add_test(tcase, srv_over_tcp_lists_all_gateways);
+    tcase_add_loop_test(tcase, consecutive_dns_queries_are_answered, 0, 2);
+    tcase_add_test(tcase, unterminated_haproxy_line_closes_connection);
     suite_add_tcase(suite, tcase);
     return suite;
 }

@@ -173,7 +173,7 @@ static bool flag(json_t *json, const char *key)
 
 /* ---- /status ---- */
 
-START_TEST(status_of_the_avg)
+START_TEST(leader_status_has_expected_fields)
 {
     open_pair();
     struct glbp_view view = view_of(0);
@@ -216,7 +216,7 @@ START_TEST(status_of_the_avg)
 }
 END_TEST
 
-START_TEST(status_of_members_gateways_checks)
+START_TEST(status_lists_members_gateways_and_checks)
 {
     open_pair();
     struct glbp_view view = view_of(0);
@@ -264,7 +264,7 @@ START_TEST(status_of_members_gateways_checks)
 END_TEST
 
 /* The member is known only from the persisted table. */
-START_TEST(a_member_that_was_never_heard)
+START_TEST(unheard_member_has_no_age)
 {
     size_t len = 0;
     memset(&pair, 0, sizeof(pair));
@@ -288,7 +288,7 @@ START_TEST(a_member_that_was_never_heard)
 }
 END_TEST
 
-START_TEST(status_says_why_initial)
+START_TEST(status_gives_reason_for_initial)
 {
     memset(&pair, 0, sizeof(pair));
     pair.mono_ms = 100000;
@@ -486,10 +486,10 @@ Suite *render_suite(void)
     Suite *suite = suite_create("render");
     TCase *tcase = tcase_create("render");
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, status_of_the_avg);
-    tcase_add_test(tcase, status_of_members_gateways_checks);
-    tcase_add_test(tcase, a_member_that_was_never_heard);
-    tcase_add_test(tcase, status_says_why_initial);
+    tcase_add_test(tcase, leader_status_has_expected_fields);
+    tcase_add_test(tcase, status_lists_members_gateways_and_checks);
+    tcase_add_test(tcase, unheard_member_has_no_age);
+    tcase_add_test(tcase, status_gives_reason_for_initial);
     tcase_add_test(tcase, published_pools_are_equal);
     tcase_add_test(tcase, ready_tells_the_operator_what_is_wrong);
     tcase_add_test(tcase, metrics_say_what_status_says);

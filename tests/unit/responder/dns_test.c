@@ -64,7 +64,7 @@ static void send_query(int fd, bool tcp, ldns_pkt *query)
 
 static void receive_tcp(int fd)
 {
-    static uint8_t bytes[GLBP_ANSWER_MAX];
+    static uint8_t bytes[GLBP_RESPONDER_RESPONSE_MAX];
     ck_assert_int_eq(recv(fd, bytes, 2, MSG_WAITALL), 2);
     parse_response(bytes, recv(fd, bytes, ldns_read_uint16(bytes), MSG_WAITALL));
 }

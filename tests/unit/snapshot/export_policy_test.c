@@ -11,7 +11,7 @@
 static const struct {
     const char *agents, *gateways;
     uint64_t age_ms;
-    enum glbp_export_level trust;
+    enum glbp_export_level level;
 } pools[] = {
     {"rrr", "hhh", 0, GLBP_EXPORT_QUORUM},
     {"rrl", "fff", 0, GLBP_EXPORT_QUORUM},
@@ -43,12 +43,12 @@ START_TEST(pools_are_classified)
     }
     struct glbp_pool_doc *pool = glbp_pool_doc_new(table, 10, "");
     glbp_pool_doc_confirm(pool, NOW_MS - pools[_i].age_ms, false);
-    ck_assert_int_eq(glbp_pool_export_level(pool, NOW_MS), pools[_i].trust);
+    ck_assert_int_eq(glbp_pool_export_level(pool, NOW_MS), pools[_i].level);
     glbp_pool_doc_unref(pool);
 }
 END_TEST
 
-Suite *trust_suite(void)
+Suite *export_policy_suite(void)
 {
     Suite *suite = suite_create("trust");
     TCase *tcase = tcase_create("trust");

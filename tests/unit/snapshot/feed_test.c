@@ -4,7 +4,7 @@
 
 #include "tests/unit/http/rig.h"
 
-#define LIFE 7
+#define INCARNATION 7
 
 static struct glbp_feed feed;
 
@@ -51,10 +51,10 @@ static const char *drain(struct glbp_feed_cursor *cursor)
     return text;
 }
 
-START_TEST(bytes_of_an_item)
+START_TEST(items_are_encoded_as_server_sent_events)
 {
     start();
-    glbp_feed_begin(&feed, LIFE);
+    glbp_feed_begin(&feed, INCARNATION);
     put_pool(0, "{\"a\":1}\n"); /* the final newline becomes an empty data line */
     put_check(0, "{}");
     struct glbp_feed_cursor cursor = cursor_of(0, false, "7-0");
@@ -76,7 +76,7 @@ START_TEST(bytes_of_an_item)
 END_TEST
 
 /* Event IDs contain the incarnation, so nothing is delivered before it is set. */
-START_TEST(waits_for_its_beginning)
+START_TEST(nothing_is_delivered_before_begin)
 {
     start();
     struct glbp_feed_cursor cursor = cursor_of(GLBP_WATCH_ALL, false, NULL);
@@ -85,20 +85,20 @@ START_TEST(waits_for_its_beginning)
     uint64_t number;
     ck_assert(!glbp_feed_next(&feed, &cursor, &item, &number));
     ck_assert(!glbp_feed_has_update(&feed, &cursor.watch));
-    glbp_feed_begin(&feed, LIFE);
+    glbp_feed_begin(&feed, INCARNATION);
     put_pool(0, "A");
     ck_assert(glbp_feed_has_update(&feed, &cursor.watch));
     ck_assert_str_eq(drain(&cursor), "2:A");
-    glbp_feed_begin(&feed, LIFE + 1); /* ignored */
-    ck_assert_uint_eq(feed.incarnation, LIFE);
+    glbp_feed_begin(&feed, INCARNATION + 1); /* ignored */
+    ck_assert_uint_eq(feed.incarnation, INCARNATION);
     glbp_feed_fini(&feed);
 }
 END_TEST
 
-START_TEST(each_sees_what_it_watches)
+START_TEST(cursors_filter_by_group_and_topic)
 {
     start();
-    glbp_feed_begin(&feed, LIFE);
+    glbp_feed_begin(&feed, INCARNATION);
     put_pool(0, "A");
     put_pool(1, "B");
     struct glbp_feed_cursor all = cursor_of(GLBP_WATCH_ALL, false, NULL);
@@ -123,7 +123,7 @@ END_TEST
 START_TEST(a_replaced_pool_is_skipped)
 {
     start();
-    glbp_feed_begin(&feed, LIFE);
+    glbp_feed_begin(&feed, INCARNATION);
     put_pool(0, "A1");
     struct glbp_feed_cursor cursor = cursor_of(0, false, NULL);
     ck_assert_str_eq(drain(&cursor), "1:A1");
@@ -135,10 +135,10 @@ START_TEST(a_replaced_pool_is_skipped)
 }
 END_TEST
 
-START_TEST(resumes_behind_the_last_id)
+START_TEST(cursor_resumes_after_last_id)
 {
     start();
-    glbp_feed_begin(&feed, LIFE);
+    glbp_feed_begin(&feed, INCARNATION);
     put_pool(0, "A");
     put_check(0, "c");
     put_check(0, "d");
@@ -170,10 +170,10 @@ START_TEST(resumes_behind_the_last_id)
 END_TEST
 
 /* A reader that falls behind the ring, or resumes too late, restarts with the current pool. */
-START_TEST(keeps_the_last_thousand)
+START_TEST(lagging_reader_restarts_with_current_pool)
 {
     start();
-    glbp_feed_begin(&feed, LIFE);
+    glbp_feed_begin(&feed, INCARNATION);
     put_pool(0, "A");
     struct glbp_feed_cursor slow = cursor_of(0, false, NULL);
     ck_assert_str_eq(drain(&slow), "1:A");
@@ -195,12 +195,12 @@ START_TEST(keeps_the_last_thousand)
 END_TEST
 
 /* The exception is GLBP_EV_POOL, which is replaced by the pool itself. */
-START_TEST(topics)
+START_TEST(every_event_kind_has_topic)
 {
     for (int kind = 0; kind < GLBP_EVENT_KINDS; kind++) {
         enum glbp_topic topic = glbp_feed_topic((enum glbp_event_kind)kind);
-        bool untold = kind == GLBP_EV_POOL;
-        ck_assert(untold ? topic == GLBP_TOPIC_NONE : topic > GLBP_TOPIC_POOL);
+        bool omitted = kind == GLBP_EV_POOL;
+        ck_assert(omitted ? topic == GLBP_TOPIC_NONE : topic > GLBP_TOPIC_POOL);
     }
     ck_assert_int_eq(glbp_feed_topic(GLBP_EV_STATE), GLBP_TOPIC_ELECTION);
     ck_assert_int_eq(glbp_feed_topic(GLBP_EV_GATEWAY), GLBP_TOPIC_GATEWAY);
@@ -213,13 +213,13 @@ Suite *feed_suite(void)
 {
     Suite *suite = suite_create("feed");
     TCase *tcase = tcase_create("feed");
-    tcase_add_test(tcase, bytes_of_an_item);
-    tcase_add_test(tcase, waits_for_its_beginning);
-    tcase_add_test(tcase, each_sees_what_it_watches);
+    tcase_add_test(tcase, items_are_encoded_as_server_sent_events);
+    tcase_add_test(tcase, nothing_is_delivered_before_begin);
+    tcase_add_test(tcase, cursors_filter_by_group_and_topic);
     tcase_add_test(tcase, a_replaced_pool_is_skipped);
-    tcase_add_test(tcase, resumes_behind_the_last_id);
-    tcase_add_test(tcase, keeps_the_last_thousand);
-    tcase_add_test(tcase, topics);
+    tcase_add_test(tcase, cursor_resumes_after_last_id);
+    tcase_add_test(tcase, lagging_reader_restarts_with_current_pool);
+    tcase_add_test(tcase, every_event_kind_has_topic);
     suite_add_tcase(suite, tcase);
     return suite;
 }
