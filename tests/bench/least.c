@@ -1,7 +1,9 @@
-/* The least that an agent can cost on this machine: it wakes as often as one at rest has to, and
- * does nothing but ask its gateway once a second. Runs until it is ended; rest.mjs measures it.
+/*
+ * A lower bound for an idle agent's CPU use: wakes as often as the agent must, and only requests
+ * /health once a second. Runs until it is killed; rest.mjs measures it.
  *
- *     bench-least PORT WAKES    WAKES a second, at least 2: a request takes two of them */
+ *   bench-least PORT WAKES      WAKES per second, at least 2, which a request needs
+ */
 #define _POSIX_C_SOURCE 200809L
 
 #include <netinet/in.h>

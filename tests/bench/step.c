@@ -1,7 +1,8 @@
-/* What a step of the AVG costs among 4 to 1000 members: it hears their hellos in turn, and ticks
- * when it asks to. Prints; asserts nothing.
+/*
+ * Measures the CPU time of a leader's step with 4 to 1000 members, which send hellos in turn.
  *
- *     bench-step [rounds of hellos, default 200] */
+ *   bench-step [rounds of hellos, default 200]
+ */
 #define _POSIX_C_SOURCE 200809L
 
 #include <stdio.h>
@@ -47,7 +48,7 @@ static void pass_ms(uint64_t until_ms)
     now.mono_ms = until_ms;
 }
 
-/* What a member says while all is well. */
+/* Delivers the hello of healthy member `i`. */
 static void say(struct glbp_message *msg, unsigned i, uint64_t seq)
 {
     static uint8_t payload[GLBP_PAYLOAD_MAX];
@@ -105,7 +106,7 @@ static void run(uint32_t n, unsigned rounds)
     double spent_us = 0;
     for (unsigned round = 0; round < rounds + 20; round++) {
         double begin_us = clock_us();
-        if (round == 20) /* all are in the table */
+        if (round == 20) /* warmed up: all members are in the table */
             spent_us = 0, steps = 0;
         for (unsigned i = 1; i < n; i++) {
             say(&msg, i, round);

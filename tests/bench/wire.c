@@ -1,7 +1,9 @@
-/* What the wire costs: nanoseconds to read, pack, seal and open a datagram, and how many times a
- * memcpy of the same bytes that is. Prints; asserts nothing.
+/*
+ * Measures the time to read, pack, seal and open a datagram, in nanoseconds and as a ratio to a
+ * memcpy() of the hello.
  *
- *     bench-wire [milliseconds a row, default 200] */
+ *   bench-wire [milliseconds per row, default 200]
+ */
 #define _POSIX_C_SOURCE 200809L
 
 #include <stdio.h>
@@ -27,7 +29,7 @@ static uint64_t clock_ns(void)
     return (uint64_t)now.tv_sec * 1000000000U + (uint64_t)now.tv_nsec;
 }
 
-/* Everything that the rows work on. */
+/* The data that all measurements use. */
 struct rig {
     struct glbp_message hello, slice, read;
     struct glbp_table table;
@@ -174,7 +176,7 @@ static const struct row {
     {"open hello", open_hello},
 };
 
-/* Nanoseconds a run, the best of batches over the time given. */
+/* Nanoseconds per call in the fastest batch within `budget_ns`. */
 static double measure(const struct row *row, struct rig *rig, uint64_t budget_ns)
 {
     const unsigned batch = 2000;
