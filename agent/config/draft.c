@@ -1,12 +1,14 @@
-/* What belongs to whom: the draft owns every string until a rule moves it into the config and sets
- * the draft's pointer to NULL. */
+/*
+ * Frees drafts. A draft owns each string until a rule moves it into the config and sets the draft's
+ * pointer to NULL.
+ */
 #include "agent/config/draft.h"
 
 #include <stdlib.h>
 
 #include "agent/config/memory.h"
 
-/* jansson's own lookup takes NULL, or a value that is not an object, for an empty one. */
+/* json_object_get() returns NULL when given NULL or a non-object. */
 json_t *glbp_draft_given(const json_t *json, const char *section, const char *key)
 {
     if (section != NULL)

@@ -1,5 +1,7 @@
-/* What the file says, value by value in range, before the rules between keys have made a
- * struct glbp_config of it. Filled by read.c from the table of settings.c; finished by rules*.c. */
+/*
+ * The draft of a config: values that are valid individually, but not yet checked against each
+ * other. read.c fills it, and rules*.c turn it into a glbp_config.
+ */
 #ifndef GLBP_DRAFT_H
 #define GLBP_DRAFT_H
 
@@ -8,7 +10,7 @@
 #include "agent/config/config.h"
 #include "agent/config/errors.h"
 
-struct glbp_texts { /* a list of strings; all heap */
+struct glbp_texts { /* owns the array and its strings */
     size_t n;
     char **items;
 };
@@ -18,13 +20,13 @@ struct glbp_numbers {
     uint32_t *items;
 };
 
-struct glbp_list { /* a list of objects: glbp_*_draft, each begins with `json` */
+struct glbp_list { /* an array of glbp_*_draft, each beginning with `json` */
     size_t n;
     void *items;
 };
 
 struct glbp_key_draft {
-    json_t *json; /* borrowed from the root, likewise below */
+    json_t *json; /* in every draft: its object, borrowed from the root */
     uint32_t id;
     char *file;
     uint64_t accept_from_ms, accept_until_ms, send_from_ms, send_until_ms;
@@ -32,7 +34,7 @@ struct glbp_key_draft {
 
 struct glbp_check_draft {
     json_t *json;
-    struct glbp_check_config check; /* 0 in a number: not given, where the default is a rule */
+    struct glbp_check_config check; /* numbers with a computed default are 0 if not set */
     char *url, *file;
     struct glbp_texts headers, exec;
     struct glbp_numbers expect;
@@ -40,7 +42,7 @@ struct glbp_check_draft {
 
 struct glbp_group_draft {
     json_t *json;
-    struct glbp_group_section section; /* likewise */
+    struct glbp_group_section section; /* numbers with a computed default are 0 if not set */
     char *name, *url, *prefer;
     uint32_t latency_target_ms;
     struct glbp_texts addresses;
@@ -48,7 +50,7 @@ struct glbp_group_draft {
     struct glbp_list checks;
 };
 
-struct glbp_gateway_draft { /* of `frontend`: read for its form only */
+struct glbp_gateway_draft { /* frontend.gateways[], which is only validated */
     json_t *json;
     char *url;
     uint32_t weight;
@@ -61,17 +63,19 @@ struct glbp_draft {
     char *node, *cluster;
     char *listen, *advertise, *multicast_group;
     struct glbp_texts peers, url_allow, hosts, cors, proxies, nameservers, frontend_agents;
-    bool url_allow_broken; /* a rule is wrong: nothing is judged by them */
+    bool url_allow_broken; /* a pattern is invalid, so URLs are not checked against the list */
     char *http_listen, *admin_listen, *haproxy, *dns_listen;
     char *tls_certificate, *tls_key;
     struct glbp_list keys, groups, frontend_gateways;
 };
 
-/* What json, or the object below it named by `section`, says for `key`; NULL: absent. section NULL:
- * json itself. All of them may be NULL. */
+/*
+ * Returns json[section][key], or json[key] if `section` is NULL. Returns NULL if the setting is
+ * absent or `json` is NULL.
+ */
 json_t *glbp_draft_given(const json_t *json, const char *section, const char *key);
 
-/* Frees what no config has taken over: taken pointers are NULL by then. */
+/* Frees everything that was not moved into the config. */
 void glbp_draft_fini(struct glbp_draft *draft);
 
 void glbp_texts_fini(struct glbp_texts *texts);

@@ -1,5 +1,7 @@
-/* Object by object: each member is looked up in the table under its prefix ("groups[]." + "name"),
- * judged by its kind and stored at the row's place and offset. Nothing here knows a single key. */
+/*
+ * The table-driven reader. It looks up each member by its prefix and name ("groups[]." + "name"),
+ * validates it by kind, and stores it at the scope and offset given in its row.
+ */
 #include "agent/config/read.h"
 
 #include <stdlib.h>
@@ -22,7 +24,7 @@ static void *field(const struct reader *reader, const struct glbp_setting *row)
     return (char *)reader->base[row->place] + row->offset;
 }
 
-/* ---- what a value should have been ---- */
+/* ---- type errors ---- */
 
 static const char *type_name(const json_t *json)
 {
@@ -82,7 +84,7 @@ static bool take_uint(struct reader *reader, const struct glbp_setting *row, con
     return false;
 }
 
-/* size is the field's: bool, or something of four bytes. */
+/* Stores `value` in a field of `size` bytes: a bool or a 32-bit type. */
 static void store(void *to, size_t size, uint32_t value)
 {
     GLBP_ASSERT(size == sizeof(bool) || size == sizeof(value));
@@ -109,7 +111,7 @@ static void read_bool(struct reader *reader, const struct glbp_setting *row, con
         wrong_type(reader, json, path, "true or false");
 }
 
-/* Lists what there is; one letter off is a guess worth telling. */
+/* Reports an invalid enum value with the allowed ones, suggesting any that is one edit away. */
 static void wrong_name(struct reader *reader, const struct glbp_setting *row, const char *text,
                        const struct glbp_path *path)
 {
@@ -150,7 +152,7 @@ static void read_enum(struct reader *reader, const struct glbp_setting *row, con
     wrong_name(reader, row, text, path);
 }
 
-/* The form of a text of this kind: NULL, or what is wrong. */
+/* Validates a string setting. Returns NULL or the error message. */
 static const char *judge(const struct glbp_setting *row, const char *text)
 {
     size_t len = strlen(text);
@@ -165,7 +167,7 @@ static const char *judge(const struct glbp_setting *row, const char *text)
     return row->kind == GLBP_KIND_MATCH ? NULL : glbp_value_plain(text);
 }
 
-/* Returns the copy, or NULL. */
+/* Returns a copy of a valid string, or NULL after reporting an error. */
 static char *take_text(struct reader *reader, const struct glbp_setting *row, const json_t *json,
                        const struct glbp_path *path)
 {
@@ -205,7 +207,7 @@ static void read_time(struct reader *reader, const struct glbp_setting *row, con
 
 /* ---- arrays ---- */
 
-/* Zeroed room for the elements of an array of at most `most`, or NULL and why. */
+/* Allocates zeroed storage for an array's elements, or returns NULL after reporting an error. */
 static void *take_array(struct reader *reader, const json_t *json, const struct glbp_path *path,
                         size_t most, size_t size)
 {
@@ -219,7 +221,7 @@ static void *take_array(struct reader *reader, const json_t *json, const struct 
     return items;
 }
 
-/* A bad element stays NULL: the rules go past it. */
+/* An invalid element stays NULL, and the rules skip it. */
 static void read_texts(struct reader *reader, const struct glbp_setting *row, const json_t *json,
                        const struct glbp_path *path)
 {
@@ -249,7 +251,7 @@ static void read_uints(struct reader *reader, const struct glbp_setting *row, co
         take_uint(reader, row, json_array_get(json, i), GLBP_AT_INDEX(path, i), &items[i]);
 }
 
-/* What does not fit is a mistake, and left out. */
+/* Joins the labels as "key=value,...". One that is invalid or does not fit is an error. */
 static void read_labels(struct reader *reader, const struct glbp_setting *row, json_t *json,
                         const struct glbp_path *path)
 {
@@ -290,8 +292,10 @@ static void set_defaults(struct reader *reader, enum glbp_setting_scope place)
     }
 }
 
-/* Each element has room of its own, is set to its defaults and then read like any object. Lists in
- * lists work, since what is being filled is looked up by place. */
+/*
+ * Reads a list of objects, starting each from its defaults. Lists can nest, because each scope has
+ * its own entry in reader->base.
+ */
 static void read_objects(struct reader *reader, const struct glbp_setting *row, json_t *json,
                          const struct glbp_path *path)
 {
@@ -368,18 +372,18 @@ static void read_value(struct reader *reader, const struct glbp_setting *row, js
     }
 }
 
-/* Whether a key is written as a path of the table, "log.level": no name of one has a '.' or '['. */
+/* Whether a name is written as a path, like "log.level". No real name contains '.' or '['. */
 static bool is_path(const char *key)
 {
     return strpbrk(key, ".[") != NULL;
 }
 
-/* An error, not a warning: a misspelt key would silently keep its default. */
+/* An error rather than a warning, because a misspelt setting would silently keep its default. */
 static void unknown_key(struct reader *reader, const char *key, const char *prefix,
                         const struct glbp_path *path)
 {
     const char *meant = glbp_settings_suggest(prefix, key);
-    if (glbp_settings_find(prefix, key) != NULL) /* as a path */
+    if (glbp_settings_find(prefix, key) != NULL) /* a valid path, not nested */
         glbp_errors_add_key(reader->mistakes, path,
                             "unknown setting; nest the objects: { \"log\": { \"level\": ... } }");
     else if (meant != NULL)
@@ -404,7 +408,7 @@ static void read_object(struct reader *reader, json_t *object, const char *prefi
     }
 }
 
-/* What stands for a list that is left out: one element, all defaults. */
+/* Fills an omitted list with one element that has only defaults. */
 static void one_default(struct reader *reader, struct glbp_list *list,
                         enum glbp_setting_scope place, size_t size)
 {

@@ -1,5 +1,7 @@
-/* Every key of gateway.json, in the order in which people read them: an object's own row stands
- * before those of its members. `fallback` 0 with text in `shown` is a default that a rule makes. */
+/*
+ * Defines every setting of gateway.json, in the order of the documentation. An object precedes its
+ * members. A `fallback` of 0 with a `shown` text means that a rule computes the default.
+ */
 #include "agent/config/settings.h"
 
 #include <string.h>
@@ -71,7 +73,7 @@ static bool same_listen(const void *a, const void *b)
     return left->enabled == right->enabled && same_addr(&left->addr, &right->addr);
 }
 
-/* Another certificate is taken at once; only with and without one are two ways to listen. */
+/* A reload can replace the certificate, but cannot switch between HTTP and HTTPS. */
 static bool same_presence(const void *a, const void *b)
 {
     struct glbp_certificate *const *left = a;
@@ -79,7 +81,6 @@ static bool same_presence(const void *a, const void *b)
     return (*left == NULL) == (*right == NULL);
 }
 
-/* clang-format off: a row is what it is about, and then what it says. */
 const struct glbp_setting glbp_settings[] = {
     {"node", TEXT(1, GLBP_NODE_MAX), DRAFT(node), SHOWN("host name in lower case"), FIXED(node),
      FORM(NAME), .help = "node name, unique in the cluster: 1 to 63 of a-z 0-9 . _ -"},
@@ -337,6 +338,5 @@ const struct glbp_setting glbp_settings[] = {
      .help = "deprecated and ignored: use timers.timeout_ms to set how long a lost gateway stays "
              "listed"},
 };
-/* clang-format on */
 
 const size_t glbp_settings_n = sizeof(glbp_settings) / sizeof(*glbp_settings);
