@@ -1,3 +1,4 @@
+/* Starts and stops the parts of the agent, and handles signals and periodic housekeeping. */
 #include "agent/daemon/agent.h"
 
 #include <errno.h>
@@ -11,8 +12,8 @@
 #include "agent/base/systemd.h"
 #include "agent/daemon/inside.h"
 
-#define LOOK_MS     5000 /* from one look at what is wrong to the next */
-#define FLUSH_LINES 16   /* suppressed log lines that are written each time */
+#define LOOK_MS     5000
+#define FLUSH_LINES 16 /* suppressed log lines that are written each time */
 
 static void on_look(uv_timer_t *timer)
 {
@@ -28,7 +29,7 @@ static void on_look(uv_timer_t *timer)
     glbp_throttle_flush(&agent->throttle, glbp_clock_mono_ms(), FLUSH_LINES);
 }
 
-/* Somebody asks for /status or /metrics: the end of this pass renders them. */
+/* A client requested /status or /metrics. They are rendered at the end of this loop pass. */
 static void on_wanted(uv_async_t *wanted)
 {
     struct glbp_agent *agent = wanted->data;
@@ -56,7 +57,7 @@ static void on_signal(uv_signal_t *signal, int number)
         return;
     agent->stopping = true;
     glbp_service_stopping();
-    glbp_http_end_streams(agent->http); /* they would hold the hand-over up */
+    glbp_http_end_streams(agent->http); /* open streams would delay the handover */
     for (size_t i = 0; i < agent->groups_n; i++) {
         struct glbp_input input = {.kind = GLBP_IN_COMMAND};
         input.as.command.command = GLBP_CMD_SHUTDOWN;
@@ -145,8 +146,10 @@ static int start_checks(struct glbp_agent *agent)
     return result;
 }
 
-/* The first request sees the kept table already (rule R6): a browser that asks an agent which just
- * started must not hear that there is no pool. */
+/*
+ * Starts the listeners and the control socket. The persisted table is published first, so that even
+ * the first request after a restart gets a pool (rule R6).
+ */
 static int start_faces(struct glbp_agent *agent)
 {
     struct glbp_view view;
@@ -160,7 +163,7 @@ static int start_faces(struct glbp_agent *agent)
     }
     agent->http = glbp_listeners_http(agent->listeners);
     if (agent->config->control == NULL)
-        return 0; /* "" in the file: no control socket */
+        return 0; /* the control socket is disabled */
     struct glbp_control_options options = {.path = agent->config->control,
                                            .command = glbp_agent_command,
                                            .ctx = agent,
@@ -176,7 +179,7 @@ static int start_faces(struct glbp_agent *agent)
 static void start_loop(struct glbp_agent *agent)
 {
     static const int numbers[] = {SIGTERM, SIGINT, SIGHUP};
-    agent->peers_stale = true; /* those of the kept table, before anybody says others */
+    agent->peers_stale = true; /* learn the peers in the persisted table at once */
     (void)uv_timer_init(&agent->loop, &agent->look);
     agent->look.data = agent;
     (void)uv_timer_start(&agent->look, on_look, LOOK_MS, LOOK_MS);
@@ -191,13 +194,13 @@ static void start_loop(struct glbp_agent *agent)
         agent->signals[i].data = agent;
         (void)uv_signal_start(&agent->signals[i], on_signal, numbers[i]);
     }
-    sigset_t reload; /* main.c holds it back until here */
+    sigset_t reload; /* main.c has blocked SIGHUP until now */
     (void)sigemptyset(&reload);
     (void)sigaddset(&reload, SIGHUP);
     (void)pthread_sigmask(SIG_UNBLOCK, &reload, NULL);
 }
 
-/* A group without checks serves from its first hello on. */
+/* Marks groups without checks as healthy, so that their first hello already says so. */
 static void tell_unchecked(struct glbp_agent *agent)
 {
     static const struct glbp_health fit = {.decrement = 0};
@@ -237,13 +240,12 @@ static int start(struct glbp_agent *agent)
     return 0;
 }
 
-/* ---- end ---- */
+/* ---- shutdown ---- */
 
-/* The faces first, so that the last requests still see the last pool; then what feeds the groups.
- */
+/* Stops the servers first, so that the last requests still get a pool, then the groups' inputs. */
 static void stop(struct glbp_agent *agent)
 {
-    sigset_t all; /* libuv lets go of them below, and the next would end the process at once */
+    sigset_t all; /* once libuv's handlers are closed, another signal would kill us */
     (void)sigfillset(&all);
     (void)pthread_sigmask(SIG_BLOCK, &all, NULL);
     glbp_listeners_stop(agent->listeners);
@@ -264,7 +266,7 @@ static void stop(struct glbp_agent *agent)
         uv_close((uv_handle_t *)&agent->look, NULL);
         uv_close((uv_handle_t *)&agent->wanted, NULL);
     }
-    (void)uv_run(&agent->loop, UV_RUN_DEFAULT); /* the close callbacks */
+    (void)uv_run(&agent->loop, UV_RUN_DEFAULT); /* runs the close callbacks */
     (void)uv_loop_close(&agent->loop);
 
     glbp_throttle_fini(&agent->throttle, glbp_clock_mono_ms());

@@ -1,4 +1,4 @@
-/* What the commands of glbpctl do (docs/http.md, Control socket). */
+/* Executes the commands of the control socket (docs/http.md, Control socket). */
 #include <string.h>
 
 #include "agent/daemon/inside.h"
@@ -36,8 +36,10 @@ static int show_pool(const struct glbp_agent_group *group, json_t **ret_result, 
     return 0;
 }
 
-/* The gateway may have been restarted since its last check. Until the checks have looked again, its
- * last word stays in force: it drains (rule G4). */
+/*
+ * Reruns the checks before an undrain, because the gateway may have been restarted since they last
+ * ran. It keeps draining until they have a verdict (rule G4).
+ */
 static void look_again(struct glbp_agent *agent, struct glbp_agent_group *group)
 {
     struct glbp_input input = {.kind = GLBP_IN_HEALTH};
@@ -92,7 +94,7 @@ static int change(struct glbp_agent *agent, const struct glbp_control_request *r
                   enum glbp_command command, json_t **ret_result, char *err, size_t errcap)
 {
     if (strcmp(req->group, "all") == 0) {
-        /* Else some groups would carry it out before another one refuses. */
+        /* Other commands can fail, which would leave only some groups changed. */
         if (command != GLBP_CMD_DRAIN && command != GLBP_CMD_UNDRAIN)
             return refuse(err, errcap, "%s",
                           "name one group: \"all\" works with drain and undrain only");
@@ -111,7 +113,7 @@ static int change(struct glbp_agent *agent, const struct glbp_control_request *r
     return command_group(agent, group, command, req->weight, ret_result, err, errcap);
 }
 
-/* Its url answers, whatever became of its agent: perhaps only the network between them fails. */
+/* Whether the node's gateway is in rotation. Its agent may be lost merely to a partition. */
 static bool serves(const struct glbp_agent_group *group, const char *node)
 {
     const struct glbp_table *table = glbp_group_table(group->group);
@@ -119,7 +121,7 @@ static bool serves(const struct glbp_agent_group *group, const char *node)
     return gateway != NULL && glbp_pool_weight(table, gateway) > 0;
 }
 
-/* In each group that this node leads. */
+/* Removes a dead node from each group that this node leads. */
 static int forget(struct glbp_agent *agent, const char *node, char *err, size_t errcap)
 {
     struct glbp_input input = {.kind = GLBP_IN_COMMAND};
@@ -203,7 +205,7 @@ int glbp_agent_command(void *ctx, const struct glbp_control_request *req, json_t
         return glbp_agent_reload(agent, req->token, err, errcap) == 0 ? GLBP_CONTROL_LATER
                                                                       : GLBP_E_REFUSED;
     case GLBP_CONTROL_FOLLOW:
-        break; /* answered by the control socket itself */
+        break; /* agent/control handles this */
     }
     return refuse(err, errcap, "%s", "unknown command");
 }

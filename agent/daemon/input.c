@@ -1,5 +1,7 @@
-/* What the agent hears becomes a step of a group; and what is to be seen or sent to changes at the
- * end of a pass of the loop, once for all steps. */
+/*
+ * Turns datagrams, link changes and check results into protocol steps. The snapshot and the peer
+ * list are updated once per loop pass, however many steps it had.
+ */
 #include <string.h>
 
 #include "agent/base/clock.h"
@@ -65,7 +67,7 @@ static void on_link(void *ctx, enum glbp_link link, const struct glbp_addr *own)
     }
 }
 
-/* ---- answers of the checks thread ---- */
+/* ---- results from the checks thread ---- */
 
 void glbp_agent_on_health(void *ctx, uint32_t group_id, const struct glbp_health *health,
                           bool urgent)

@@ -1,6 +1,6 @@
-/* The inside of the agent, shared by agent.c (start, signals, end), steps.c, input.c, output.c
- * (what a step asks for), view.c (what is shown), commands.c (glbpctl) and reload.c. Everything
- * here belongs to the protocol thread. */
+/*
+ * The agent's state, and the functions that the files of agent/daemon share. Protocol thread only.
+ */
 #ifndef GLBP_INSIDE_H
 #define GLBP_INSIDE_H
 
@@ -27,22 +27,22 @@
 struct glbp_track {
     char name[GLBP_TRACK_NAME_SIZE];
     char last[128], last_failure[128];
-    bool passed;                 /* the last run */
+    bool passed;                 /* the last run succeeded */
     uint64_t outage_ms;          /* when the last outage began */
-    uint64_t rate_limited_ms;    /* when it last got a 429; 0 never */
-    struct glbp_check_view view; /* its strings are those above */
+    uint64_t rate_limited_ms;    /* time of the last 429, or 0 */
+    struct glbp_check_view view; /* its strings point into this struct */
 };
 
 struct glbp_agent_group {
-    struct glbp_group *group; /* heap: the storage of glbp_group_init() */
+    struct glbp_group *group; /* owned; on the heap */
     const struct glbp_group_section *section;
-    bool renews; /* the checks are told to look again, and what they say is older */
+    bool renews; /* a rerun was requested; ignore health reports from before it */
     size_t tracks_n;
     struct glbp_track *tracks;
     uint64_t url_mismatches;
     struct glbp_history history;
     struct {
-        bool has_route;              /* of the first virtual address */
+        bool has_route;              /* the first virtual address has its local route */
         struct glbp_holders holders; /* the last report */
         uint64_t until_ms;           /* when that report expires */
     } forwarder;
@@ -53,23 +53,25 @@ struct glbp_reload_waiters {
     uint64_t tokens[GLBP_RELOAD_WAITERS];
 };
 
-/* One reload at a time: the file is read by a thread that may hang. */
+/* The state of a reload. Only one runs at a time, because its reader thread may hang. */
 struct glbp_reload {
     struct glbp_jobs *jobs;
     uv_timer_t limit;
     enum { GLBP_RELOAD_NONE, GLBP_RELOAD_READING, GLBP_RELOAD_HUNG } state;
-    bool again; /* asked for once more after the file may have been read … */
-    struct glbp_reload_waiters now, next; /* … by the next */
+    bool again;                           /* another reload was requested during this one */
+    struct glbp_reload_waiters now, next; /* requests waiting for this reload, and for the next */
 };
 
-/* Each cause has its own limit of one line in 10 s. */
+/* Rate limits for rejected datagrams: one line per reason and 10 s. */
 struct glbp_reject_log {
     struct glbp_log_limit limits[GLBP_REJECT_COUNT_];
     uint64_t last_ms[GLBP_REJECT_COUNT_]; /* of the last rejection; 0 once their end is logged */
 };
 
-/* A node that signs but is not believed yet, and may be in no list of peers: it is sent to until it
- * is a member. */
+/*
+ * A node whose datagrams are signed but not yet proven fresh. It may be in no peer list, so it is
+ * added to the destinations until it becomes a member.
+ */
 struct glbp_newcomer {
     struct glbp_addr addr;
     uint64_t until_ms;
@@ -77,9 +79,9 @@ struct glbp_newcomer {
 
 #define GLBP_NEWCOMERS     8
 #define GLBP_MISSING_PEERS 8 /* reported at one time */
-#define GLBP_HTTP_LIMITS   3 /* that refuse clients */
+#define GLBP_HTTP_LIMITS   3 /* kinds of limit that reject clients */
 
-/* What a group said is wrong, until it says that it is over. */
+/* A problem that a group reported in an event, and has not yet reported as resolved. */
 struct glbp_trouble {
     const struct glbp_agent_group *group;
     struct glbp_event event;
@@ -108,24 +110,24 @@ struct glbp_agent {
 
     uv_timer_t deadline; /* the next tick of any group */
     uint64_t deadline_ms;
-    uint64_t due_ms;   /* that deadline; when it was over already as it was set, the time then */
-    unsigned drains;   /* rounds since the deadline passed, see steps.c */
-    uv_timer_t look;   /* now and then: which lasting warnings hold */
-    uv_async_t wanted; /* an HTTP thread: somebody asks for /status or /metrics */
+    uint64_t due_ms; /* deadline_ms, but not before the timer was set; lateness counts from here */
+    unsigned drains; /* socket reads that have postponed the current tick (steps.c) */
+    uv_timer_t look; /* periodic work, such as updating the warnings */
+    uv_async_t wanted; /* an HTTP thread needs /status or /metrics */
     uv_prepare_t pass; /* the end of each pass of the loop */
     uv_signal_t signals[3];
-    bool shown_stale; /* a snapshot is due at the end of this pass */
-    bool peers_stale; /* the unicast set is to be learned anew at the end of this pass */
+    bool shown_stale; /* publish a snapshot at the end of this pass */
+    bool peers_stale; /* rebuild the unicast destinations at the end of this pass */
     bool stopping;
     struct glbp_newcomer newcomers[GLBP_NEWCOMERS];
-    uint64_t newcomers_until_ms; /* the first of them is over then; GLBP_NEVER_MS: there is none */
+    uint64_t newcomers_until_ms; /* when the next newcomer expires, or GLBP_NEVER_MS */
 
     struct glbp_agent_counters counters;
     struct glbp_reject_log reject_log;
     struct glbp_throttle throttle;
     struct glbp_log_limit probe_log;
     bool other_cluster_logged;
-    uint64_t probe_failed_ms; /* the last url that could not be asked; 0: the last one was */
+    uint64_t probe_failed_ms; /* when the last probe failed locally; 0 if it did not */
 
     struct glbp_warnings warnings;
     size_t missing_n;
@@ -133,38 +135,38 @@ struct glbp_agent {
     size_t troubles_n;
     struct glbp_trouble troubles[GLBP_WARNINGS];
     struct {
-        int64_t offset_ms; /* of the wall clock from the monotonic one */
+        int64_t offset_ms; /* wall clock minus monotonic clock */
         int64_t jump_ms;
         uint64_t jumped_ms;
     } clock;
     struct {
-        uint64_t n;     /* at the last look */
-        uint64_t at_ms; /* when it grew last */
+        uint64_t n;     /* clients rejected, as of the last update */
+        uint64_t at_ms; /* when that number last rose */
     } limits[GLBP_HTTP_LIMITS];
-    char refused[GLBP_WARNING_SIZE / 2]; /* why the last reload was; "" it was applied */
-    bool restart_due;                    /* … but for what only a restart changes */
+    char refused[GLBP_WARNING_SIZE / 2]; /* why the last reload failed, or "" */
+    bool restart_due;                    /* the last reload had changes that need a restart */
 
     struct glbp_reload reload;
     struct {
         struct glbp_jobs *jobs;
         bool busy, failed;
-        char why[GLBP_WARNING_SIZE / 2]; /* the new certificate cannot be used; "" it can */
+        char why[GLBP_WARNING_SIZE / 2]; /* why the new certificate is unusable, or "" */
     } renewal;
 };
 
 /* ---- steps.c ---- */
-/* Around a callback of the loop: asserts that it is short. */
+/* Time a loop callback. The sanitizer build asserts that callbacks are short. */
 uint64_t glbp_agent_callback_begins(void);
 void glbp_agent_callback_ends(struct glbp_agent *agent, uint64_t begun_us);
-/* Feeds one input to one group and does what follows from it. Returns as glbp_group_step(). */
+/* Feeds one input to a group and carries out its output. Returns as glbp_group_step(). */
 int glbp_agent_step(struct glbp_agent *agent, struct glbp_agent_group *group,
                     struct glbp_input *input);
 struct glbp_agent_group *glbp_agent_group_by_id(struct glbp_agent *agent, uint32_t id);
-/* By name or number; NULL if there is none. */
+/* Finds a group by name or ID, or returns NULL. */
 struct glbp_agent_group *glbp_agent_group_by_word(struct glbp_agent *agent, const char *word);
 
 /* ---- input.c ---- */
-/* What the agent hears; ctx is the agent. */
+/* The sources of protocol inputs. Their `ctx` must be the agent. */
 extern const struct glbp_net_callbacks glbp_agent_net_callbacks;
 extern const struct glbp_checks_callbacks glbp_agent_checks_callbacks;
 void glbp_agent_on_health(void *ctx, uint32_t group_id, const struct glbp_health *health,
@@ -173,30 +175,33 @@ void glbp_agent_on_health(void *ctx, uint32_t group_id, const struct glbp_health
 void glbp_agent_on_pass(uv_prepare_t *prepare);
 
 /* ---- output.c ---- */
+/* Carries out agent->out, the output of the group's last step. */
 void glbp_agent_dispatch(struct glbp_agent *agent, struct glbp_agent_group *group);
-/* Counts a refusal that happened before a group saw the datagram (NULL), or in one; logs it. */
+/* Logs a rejected datagram. If it never reached a group (`group` is NULL), also counts it. */
 void glbp_agent_refused(struct glbp_agent *agent, const struct glbp_agent_group *group,
                         enum glbp_reject reason, const struct glbp_addr *from);
 /* Logs the end of rejections that have stopped. Call it periodically. */
 void glbp_agent_expire_rejections(struct glbp_agent *agent);
-/* With keys a newcomer proves itself by an answer to it, and so must be sent to before it is a
- * member (rule T3). The last few are, for one hold each: a recording that
- * comes from a forged address brings that address some hellos. Called for what is signed and
- * refused; a `reason` that says nothing of a newcomer changes nothing. */
+/*
+ * Call this for each signed datagram that a group rejects. If `reason` indicates a newcomer, the
+ * sender becomes a destination, because it must receive a datagram to prove itself (rule T3). Only
+ * the last few are kept, each for one hold time, so a replay from a forged address attracts only a
+ * few hellos.
+ */
 void glbp_agent_heed(struct glbp_agent *agent, const struct glbp_agent_group *group,
                      enum glbp_reject reason, const struct glbp_addr *from);
-/* The addresses of members and newcomers become those of the unicast set. */
+/* Sets the learned unicast destinations to the addresses of all members and newcomers. */
 void glbp_agent_learn_peers(struct glbp_agent *agent);
 
 /* ---- view.c ---- */
-/* Fills *ret; valid until the next change of anything. */
+/* Collects the state to render. *ret points into the agent, so use it before anything changes. */
 void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret);
-/* One track a check of each group's section; results of the same name stay. False: out of memory.
- */
+/* Matches the tracks to the config's checks, keeping results by name. False if out of memory. */
 bool glbp_agent_tracks_renew(struct glbp_agent *agent);
 void glbp_agent_tracks_free(struct glbp_agent *agent);
-/* One line that names version, config, node, ports and groups. */
+/* Logs the version, config file, node name, ports and groups. */
 void glbp_agent_say_started(const struct glbp_agent *agent);
+/* Records a check's result, and logs and publishes any change. */
 void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *report);
 
 /* ---- warnings.c ---- */
@@ -204,7 +209,7 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
 uint32_t glbp_agent_newest_key(const struct glbp_agent *agent);
 /* Makes agent->warnings anew, and logs those that begin or end. */
 void glbp_agent_look(struct glbp_agent *agent);
-/* Remembers what an event says is wrong, or that it is over. */
+/* Records or clears the lasting problem that an event reports, if any. */
 void glbp_agent_trouble(struct glbp_agent *agent, const struct glbp_agent_group *group,
                         const struct glbp_event *event);
 
@@ -260,33 +265,39 @@ int glbp_agent_forwarder_report(struct glbp_agent *agent, const struct glbp_cont
 /* Applies a section of the current config to its group. */
 void glbp_agent_configure_group(struct glbp_agent *agent, struct glbp_agent_group *group,
                                 const struct glbp_group_section *section);
-/* The keys of `config`, under the label `cluster`, which only a restart changes. */
+/* Builds a keychain from `config`. Pass the running `cluster`, which only a restart changes. */
 int glbp_agent_keychain(const char *cluster, const struct glbp_config *config,
                         struct glbp_keychain **ret);
 void glbp_agent_keychain_free(struct glbp_keychain *keychain);
-/* Fills what the config file does not say of a group: whether claims prefer a signature. */
+/* Adds the derived fields of a group's config: cluster tag, peer check, keys and version. */
 void glbp_agent_complete(const struct glbp_config *config, const struct glbp_group_section *section,
                          struct glbp_group_config *core);
-/* Another config takes the place of the one in use, which it gives back, and so does `keychain`.
- * What needs a restart is the same in both configs. False: out of memory, and nothing changed. */
+/*
+ * Switches to `config` and `keychain`, taking ownership and releasing the old ones. Settings that
+ * need a restart must be unchanged. Returns false, with nothing changed, if out of memory.
+ */
 bool glbp_agent_adopt(struct glbp_agent *agent, const struct glbp_config *config,
                       struct glbp_keychain *keychain);
-/* The sockets have this address now: the urls that are made from the own address follow it. */
+/* Updates the default URLs after the node's address has changed. */
 void glbp_agent_move(struct glbp_agent *agent, const struct glbp_addr *own);
-/* Before the first reload; and, started or not, when the loop is to end: a file that is being read
- * then is waited for by nobody. Returns 0 or UV_E*. */
+/*
+ * Initialization returns 0 or UV_E*. The cleanup is safe without it, and abandons a read in
+ * progress.
+ */
 int glbp_agent_reload_init(struct glbp_agent *agent);
 void glbp_agent_reload_fini(struct glbp_agent *agent);
-/* Begins a reload; while one is under way, all that are asked for are one more after it. A file
- * that is not read in time is told as a mistake, and until it is, further reloads are refused.
- *   token  of the request to answer; 0 a signal
- *   err    why it was refused, errcap bytes
- * Returns 0 or GLBP_E_REFUSED. */
+/*
+ * Starts a reload. Requests made during a reload are merged into one more. If reading the file
+ * times out, the reload fails, and further ones are rejected until that read returns. `token` is
+ * the control request to respond to, or 0 for SIGHUP. Returns 0, or GLBP_E_REFUSED with the reason
+ * in `err`.
+ */
 int glbp_agent_reload(struct glbp_agent *agent, uint64_t token, char *err, size_t errcap);
 
 /* ---- renew.c ---- */
-/* Looks whether the certificate of http.listen was replaced, and takes the new one. To be called
- * now and then. */
+/*
+ * Loads the certificate of http.listen in the background if it has changed. Call it periodically.
+ */
 void glbp_agent_renew(struct glbp_agent *agent);
 /* As glbp_agent_reload_init() and _fini(). */
 int glbp_agent_renew_init(struct glbp_agent *agent);

@@ -1,4 +1,4 @@
-/* What the agent shows of itself, gathered for HTTP, the control socket and the log. */
+/* Collects the agent's state for HTTP, the control socket and the log. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -14,8 +14,7 @@
 
 /* ---- results of checks ---- */
 
-/* Fresh tracks for the checks of the group's section; what the old ones of the same name show
- * stays. */
+/* Creates one track per configured check, copying the results of any old one with that name. */
 static bool renew_group(struct glbp_agent *agent, struct glbp_agent_group *group, size_t index)
 {
     const struct glbp_group_section *section = group->section;
@@ -114,8 +113,7 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
     const struct glbp_group_config *config = glbp_group_config(group->group);
     int severity = track->view.up ? 6 : 4;
     char text[GLBP_LOG_TEXT_SIZE];
-    if (was_known == track->view.known &&
-        was_up == track->view.up) /* its load takes more, or less */
+    if (was_known == track->view.known && was_up == track->view.up) /* only its load changed */
         (void)snprintf(text, sizeof(text), "check %s: %s", track->name, track->last);
     else
         (void)snprintf(text, sizeof(text), "check %s %s -> %s (%s)", track->name,
@@ -226,7 +224,7 @@ void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret)
     ret->groups_n = agent->groups_n;
     ret->groups = agent->group_views;
     struct glbp_net_counters net = {0};
-    if (agent->net != NULL) /* as it starts, HTTP comes first */
+    if (agent->net != NULL) /* the first view is built before the UDP socket exists */
         glbp_net_counters(agent->net, &net);
     ret->counters = agent->counters;
     ret->counters.send_errors += net.send_errors;
@@ -239,9 +237,9 @@ void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret)
         view_http(agent, ret);
 }
 
-/* ---- the start ---- */
+/* ---- the startup message ---- */
 
-/* Of an address that is not served a warning tells. */
+/* Omits a listener that is not running; a failed one gets its own warning. */
 static void put_address(FILE *out, const char *what, bool served, const struct glbp_addr *addr)
 {
     if (!served)
