@@ -1,7 +1,9 @@
-/* Target asks: a question of HAProxy or by DNS, and its answer.
+/*
+ * Fuzzes the responders with one HAProxy agent check or DNS query.
  *
- * Input: 0 HAProxy, 1 DNS over TCP, 2 over UDP, 3 over UDP in a hurry; plus 4 for dns.cname; then
- * the question. */
+ * The first byte selects 0 HAProxy, 1 DNS over TCP, 2 DNS over UDP or 3 rate-limited UDP; adding 4
+ * enables dns.cname. The rest is the query.
+ */
 #include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
@@ -54,7 +56,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     bool cname = (data[0] & 4) != 0;
     if (snapshots[cname] == NULL)
         snapshots[cname] = make_snapshot(cname);
-    uint8_t *exact = malloc(size - 1); /* so that a read beyond it is seen */
+    uint8_t *exact = malloc(size - 1); /* exact size, so that ASan detects overreads */
     FUZZ_REQUIRE(exact != NULL);
     memcpy(exact, data + 1, size - 1);
     struct glbp_query question = {exact, size - 1, how >= 2, how == 3, NOW_MS};

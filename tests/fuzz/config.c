@@ -1,8 +1,11 @@
-/* Target config: gateway.json.
+/*
+ * Fuzzes the loading and reloading of gateway.json. The input is one of:
+ * - a config;
+ * - two configs separated by a line "===", where the second is a reload;
+ * - a line "load" and a config, which is read from a file ("load" alone uses the defaults).
  *
- * Input: a text; or two with a line "===" between, the second of which is a reload of the first;
- * or "load" in a first line, and a text that goes by way of a file ("load" alone: no file).
- * /proc/self/fd/200 is a folder of keys, good and bad, and a certificate. */
+ * Configs can refer to valid and invalid keys and a certificate in /proc/self/fd/200.
+ */
 #include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -20,7 +23,7 @@
 
 static const char RELOAD[] = "\n===\n", LOAD[] = "load\n";
 
-/* Of nobody, for a hundred years. */
+/* A self-signed test certificate, valid for a hundred years. */
 #define CERTIFICATE                                                                                \
     "-----BEGIN CERTIFICATE-----\n"                                                                \
     "MIIBbzCCARWgAwIBAgIUUQy06UhGD/zp/WvVP3EYemQ8tZQwCgYIKoZIzj0EAwIw\n"                           \
@@ -48,7 +51,7 @@ static const struct {
              {"dash", "0-" HEX64, 0600},         {"cert", CERTIFICATE, 0600},
              {"cert-key", CERTIFICATE_KEY, 0600}};
 
-/* A folder that is gone from the tree as soon as it is filled and open. */
+/* Creates a temporary directory, and opens it as FOLDER_FD so that inputs have a stable path. */
 static void make_files(void)
 {
     char path[] = "/tmp/glbp-fuzzXXXXXX";
@@ -74,8 +77,7 @@ static void remove_files(void)
         rmdir(path);
 }
 
-/* One line a mistake, each begins with the file, and nothing in it reaches a terminal as control.
- */
+/* Requires one line per error, starting with the file name and free of control characters. */
 static void check_told(int mistakes, const char *told, size_t len, const char *name)
 {
     size_t lines = 0;
@@ -100,7 +102,7 @@ static void check_config(const struct glbp_config *config)
     for (size_t i = 0; i < config->groups_n; i++) {
         const struct glbp_group_section *group = &config->groups[i];
         FUZZ_REQUIRE(glbp_config_check(&group->core) == 0);
-        /* A default url follows the own address, which may leave what a later config allows. */
+        /* A default URL follows the node's address, so it may not match a reloaded url_allow. */
         FUZZ_REQUIRE(group->url_default || glbp_url_allowed(&group->core, group->core.url));
         for (size_t k = 0; k < i; k++)
             FUZZ_REQUIRE(config->groups[k].core.id != group->core.id &&
@@ -123,7 +125,7 @@ static void check_warnings(const struct glbp_config *config)
     free(text);
 }
 
-/* NULL: it was refused, and said so. path: load that file (NULL: none); else the text is parsed. */
+/* Loads `path` if `load` is set, or else parses `text`. Returns NULL for an invalid config. */
 static struct glbp_config *take(const char *text, size_t len, bool load, const char *path)
 {
     struct glbp_config *config = NULL;
@@ -159,7 +161,7 @@ static int restarts(const struct glbp_config *before, const struct glbp_config *
     return n;
 }
 
-/* What keeps running is what ran. */
+/* After glbp_config_keep_running(), no difference that needs a restart may remain. */
 static void reload(struct glbp_config *running, struct glbp_config *next)
 {
     FUZZ_REQUIRE(restarts(running, running) == 0 && restarts(next, next) == 0);

@@ -1,10 +1,10 @@
-/* Target control: one line of the control socket. */
+/* Fuzzes the parser of control requests with one line. */
 #include <string.h>
 
 #include "agent/control/request.h"
 #include "tests/fuzz/fuzz.h"
 
-#define CALLER 4711 /* of the caller, whatever the line says */
+#define CALLER 4711 /* the peer's uid, gid and pid, which no request may change */
 
 static void check_request(const struct glbp_control_line *line)
 {
@@ -14,7 +14,7 @@ static void check_request(const struct glbp_control_line *line)
     FUZZ_REQUIRE(glbp_control_command_name(request->command)[0] != '\0');
     FUZZ_REQUIRE(memchr(request->group, '\0', sizeof(request->group)) != NULL);
     FUZZ_REQUIRE(request->weight <= GLBP_WEIGHT_MAX && line->last <= GLBP_CONTROL_EVENTS);
-    /* whatever changes a group says which */
+    /* A command that changes state must name its subject. */
     if (glbp_control_changes_state(request->command) && request->command != GLBP_CONTROL_RELOAD)
         FUZZ_REQUIRE(request->group[0] != '\0');
 }

@@ -1,8 +1,10 @@
-/* Target envelope: a whole datagram against key chains. Nothing is signed but what the key made,
- * and whatever is sealed opens, until a bit of it is turned.
+/*
+ * Fuzzes datagram authentication. Only a correct MAC may count as signed, and a sealed datagram
+ * must open until one of its bits is flipped.
  *
- * Input: chain (the last: a chain drawn from the bytes that follow), clock, deed, place (2 bytes);
- * then the datagram, or the payload to seal. */
+ * Input: the keychain, the time, open or seal, the bit to flip (2 bytes), then the datagram or
+ * payload. The last keychain number instead builds a keychain from the remaining bytes.
+ */
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
 #include <stdlib.h>
@@ -16,7 +18,7 @@
 #define CLUSTER "shop"
 #define DAY_MS  86400000
 
-/* Two keys that overlap on the second of four days, a third of which nobody is ever in time. */
+/* Two keys that overlap on the second day, and a third that is valid at no tested time. */
 static const struct glbp_key KEYS[] = {
     {.id = 1, .bytes = {1}, .accept_until_ms = 2 * DAY_MS, .send_until_ms = 2 * DAY_MS},
     {.id = 2,
@@ -60,7 +62,10 @@ static uint64_t draw_day(struct fuzz_bytes *in)
     return day == 255 ? UINT64_MAX : (uint64_t)day * DAY_MS / 2;
 }
 
-/* A chain of any keys: it is made if they are sane, and then says what it would do. */
+/*
+ * Builds a keychain from arbitrary keys. It must accept exactly the valid ones, and sign with the
+ * best current key.
+ */
 static void check_chain(struct fuzz_bytes *in)
 {
     static void *mem;
@@ -100,7 +105,7 @@ static void check_chain(struct fuzz_bytes *in)
     glbp_keychain_fini(chain);
 }
 
-/* The MAC by libcrypto's other door. */
+/* Verifies the MAC independently, with libcrypto's one-shot HMAC(). */
 static bool mac_holds(const uint8_t *datagram, size_t len)
 {
     uint8_t text[sizeof(CLUSTER) + 8 + GLBP_PAYLOAD_MAX], mac[EVP_MAX_MD_SIZE];
@@ -134,7 +139,10 @@ static void check_open(size_t which, uint64_t wall_ms, const uint8_t *datagram, 
     FUZZ_REQUIRE(is_signed == mac_holds(datagram, len));
 }
 
-/* Seals a payload, opens it, turns one bit and sees it refused. Unsigned, only the header tells. */
+/*
+ * Seals and opens a payload, then requires that one flipped bit gets it rejected. In an unsigned
+ * datagram, only the header is protected.
+ */
 static void check_seal(size_t which, uint64_t wall_ms, uint32_t place, const uint8_t *payload,
                        size_t payload_len)
 {

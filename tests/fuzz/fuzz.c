@@ -1,3 +1,4 @@
+/* Reports a violated invariant or failed assertion, and aborts. */
 #include "tests/fuzz/fuzz.h"
 
 #include <stdio.h>

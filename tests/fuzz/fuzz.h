@@ -1,5 +1,7 @@
-/* What the fuzz targets share. A target is one file with LLVMFuzzerTestOneInput(): with clang it
- * becomes a libFuzzer, with any other compiler a program that replays files (replay.c). */
+/*
+ * Helpers for the fuzz targets. Each target defines LLVMFuzzerTestOneInput(). With clang it links
+ * to libFuzzer, and with other compilers to replay.c.
+ */
 #ifndef FUZZ_H
 #define FUZZ_H
 
@@ -7,7 +9,7 @@
 #include <stddef.h>
 #include <stdint.h>
 
-/* Takes one input; a finding aborts the process. data: exactly size bytes, borrowed. Returns 0. */
+/* Runs one input and returns 0. A violated invariant aborts the process. */
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
 _Noreturn void fuzz_failed(const char *what, const char *file, int line);
@@ -19,7 +21,7 @@ _Noreturn void fuzz_failed(const char *what, const char *file, int line);
             fuzz_failed(#what, __FILE__, __LINE__);                                                \
     } while (0)
 
-/* The bytes of an input, taken from the front; 0 when there are none left. */
+/* The unread input. Reads past its end return 0. */
 struct fuzz_bytes {
     const uint8_t *at, *end;
 };
@@ -41,7 +43,7 @@ static inline uint32_t fuzz_u16(struct fuzz_bytes *bytes)
     return high << 8 | fuzz_u8(bytes);
 }
 
-/* A number below `bound`, 1..256. */
+/* Consumes a byte as a number below `bound`, which must be 1 to 256. */
 static inline uint32_t fuzz_below(struct fuzz_bytes *bytes, uint32_t bound)
 {
     return fuzz_u8(bytes) % bound;

@@ -1,5 +1,7 @@
-/* Target group: glbp_group_step() fed with what the input says, in any order: ticks, stalls, links,
- * datagrams of peers and of nobody, health, probes, commands, configs, clocks that jump. */
+/*
+ * Fuzzes glbp_group_step() with arbitrary sequences of ticks, stalls, link changes, valid and
+ * malformed datagrams, health, probe results, commands, reloads and clock jumps.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -69,7 +71,7 @@ static void begin(struct fuzz_world *world)
         table.stamp = (struct glbp_stamp){.term = 1 + fuzz_u16(&world->in), .version = 3};
         snprintf(table.stamp.avg, sizeof(table.stamp.avg), "a");
         identity.term = table.stamp.term;
-        for (size_t i = 0; i < table.n; i++) /* what it keeps was sound */
+        for (size_t i = 0; i < table.n; i++) /* a persisted table has unique slots */
             table.gateways[i].slot = (uint32_t)i + 1;
         identity.table = &table;
     }
@@ -78,7 +80,7 @@ static void begin(struct fuzz_world *world)
                  0);
 }
 
-/* ---- deeds ---- */
+/* ---- actions ---- */
 
 static void wait_until(struct fuzz_world *world, uint64_t mono_ms)
 {
@@ -94,7 +96,7 @@ static void tick(struct fuzz_world *world)
     fuzz_step(world, &in);
 }
 
-/* To the next deadline, or past it by some time. */
+/* Advances to `late_ms` after the next deadline, and ticks. */
 static void run(struct fuzz_world *world, uint64_t late_ms)
 {
     uint64_t deadline_ms = glbp_group_next_deadline_ms(world->group);
@@ -123,7 +125,7 @@ static void datagram(struct fuzz_world *world)
     give(world, world->last, world->last_len);
 }
 
-/* The last one once more, a part of it changed or not; or bytes of the input. */
+/* Delivers raw input bytes, or replays the last datagram, possibly with one byte changed. */
 static void strange_datagram(struct fuzz_world *world)
 {
     size_t raw = fuzz_u8(&world->in);
@@ -173,7 +175,7 @@ static void command(struct fuzz_world *world)
 {
     struct glbp_input in = {.kind = GLBP_IN_COMMAND};
     uint32_t which = fuzz_below(&world->in, 32);
-    /* an end is an end: not too often */
+    /* Shutdown is final, so keep it rare. */
     in.as.command.command = which == 31 ? GLBP_CMD_SHUTDOWN : (enum glbp_command)(which % 5);
     in.as.command.value = fuzz_u8(&world->in);
     fuzz_step(world, &in);
@@ -184,7 +186,7 @@ static void reload(struct fuzz_world *world)
     struct glbp_group_config before = world->config;
     struct glbp_input in = {.kind = GLBP_IN_CONFIG};
     draw_config(world);
-    if (fuzz_below(&world->in, 4) > 0) /* else, likely, one that is refused */
+    if (fuzz_below(&world->in, 4) > 0) /* otherwise the reload is probably rejected */
         world->config.max_members = before.max_members;
     in.as.config = &world->config;
     if (world->config.max_members != before.max_members) {
@@ -238,7 +240,7 @@ static void deed(struct fuzz_world *world)
         clock_jump(world);
 }
 
-/* Returns the hash of all that came out. */
+/* Runs the whole input, and returns the hash of all outputs. */
 static uint64_t run_all(struct fuzz_bytes in)
 {
     static struct fuzz_world world;
@@ -264,7 +266,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         (void)atexit(tell_inputs);
     }
     uint64_t hash = run_all(in);
-    if (size % 8 == 0) /* the same again, to the byte */
+    if (size % 8 == 0) /* check determinism on a sample of inputs */
         FUZZ_REQUIRE(run_all(in) == hash);
     return 0;
 }

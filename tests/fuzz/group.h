@@ -1,11 +1,11 @@
-/* Target group: one group of the core, and all that its fuzzing knows of it. */
+/* The state that the files of the `group` fuzz target share: one group and its simulated peers. */
 #ifndef FUZZ_GROUP_H
 #define FUZZ_GROUP_H
 
 #include "proto/core.h"
 #include "tests/fuzz/fuzz.h"
 
-#define PEERS    6 /* "a" to "f"; ours is OWN_PEER */
+#define PEERS    6 /* named "a" to "f"; OWN_PEER is the node under test */
 #define OWN_PEER 3
 
 struct fuzz_world {
@@ -15,36 +15,37 @@ struct fuzz_world {
     struct glbp_now now;
     struct glbp_output out;
     uint64_t latest_ms;  /* the latest wall clock time so far */
-    uint64_t hash;       /* of all that came out */
-    uint32_t idle_ticks; /* in a row, without time going on */
+    uint64_t hash;       /* of all outputs so far */
+    uint32_t idle_ticks; /* consecutive ticks that left a deadline due */
     struct {
         uint64_t incarnation, seq;
     } peers[PEERS];
-    uint32_t speaker;                  /* the peer that sent the last datagram, … */
-    uint32_t heard;                    /* … and the last one that was accepted */
+    uint32_t speaker;                  /* sender of the last datagram */
+    uint32_t heard;                    /* sender of the last accepted datagram */
     uint64_t own_incarnation, own_seq; /* of the last datagram that the group sent */
-    size_t last_len;                   /* of the last datagram that it was given */
+    size_t last_len;                   /* of the last datagram that the group received */
     uint8_t last[GLBP_PAYLOAD_MAX];
-    char probed[GLBP_NODE_SIZE]; /* by the last probe, "" none */
+    char probed[GLBP_NODE_SIZE]; /* the last node probed, or "" */
 };
 
-/* The name of a peer. */
 const char *fuzz_peer_name(uint32_t peer);
 
-/* An address of a peer, mostly its own. */
+/* The peer's usual address or, occasionally, another one. */
 struct glbp_addr fuzz_peer_addr(struct fuzz_world *world, uint32_t peer);
 
-/* A datagram as a peer would send it, or nearly, by the bytes of the input. payload: of
- * GLBP_PAYLOAD_MAX bytes. Returns its length. */
+/*
+ * Builds a plausible peer datagram from the input. `payload` has GLBP_PAYLOAD_MAX bytes. Returns
+ * its length.
+ */
 size_t fuzz_peer_datagram(struct fuzz_world *world, uint8_t *payload);
 
-/* A table of a few gateways, by the bytes of the input. They are overwritten by the next call. */
+/* Builds a small table from the input. The next call overwrites its gateways. */
 struct glbp_table fuzz_peer_table(struct fuzz_world *world);
 
-/* glbp_group_step() with every invariant judged. Returns what the step did. */
+/* Calls glbp_group_step(), checks all invariants, and returns the step's result. */
 int fuzz_step(struct fuzz_world *world, struct glbp_input *in);
 
-/* How many inputs all sequences of this process gave. */
+/* The number of steps that this process has run. */
 extern uint64_t fuzz_inputs;
 
 #endif

@@ -1,4 +1,4 @@
-/* The invariants of one step, whatever was put in. */
+/* Checks the invariants that must hold after every step. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -23,7 +23,7 @@ static uint64_t hash_text(uint64_t seed, const char *text)
     return hash(seed, text, strlen(text) + 1);
 }
 
-/* What a stamp names. */
+/* Hashes the table's content, which its stamp must identify. */
 static uint64_t content(const struct glbp_table *table)
 {
     uint64_t sum = hash_text(0, table->head.group_name);
@@ -54,7 +54,7 @@ struct before {
     struct glbp_group_status status;
 };
 
-/* Sorted, and within its limits. */
+/* The table must be sorted and within its limits, with unique slots. */
 static void check_table(const struct fuzz_world *world)
 {
     const struct glbp_table *table = glbp_group_table(world->group);
@@ -71,7 +71,7 @@ static void check_table(const struct fuzz_world *world)
     }
 }
 
-/* A relay that begins here holds a hello of this node, which says nothing of others. */
+/* A relay that originates here must carry this node's hello, without reports about other nodes. */
 static void check_relay(const struct glbp_message *relay)
 {
     static struct glbp_message hello;
@@ -83,7 +83,7 @@ static void check_relay(const struct glbp_message *relay)
     FUZZ_REQUIRE(hello.heard_n == 0 && hello.ask_n == 0 && !hello.follows.present);
 }
 
-/* What the step sends is well-formed to its own reader and to msgpack-c, and its seq ascends. */
+/* Each sent datagram must parse, both with our reader and with msgpack-c, and raise the seq. */
 static void check_sends(struct fuzz_world *world, const struct glbp_group_status *status)
 {
     static struct glbp_message msg;
@@ -136,7 +136,7 @@ static void check_members(struct fuzz_world *world, const struct glbp_group_stat
     FUZZ_REQUIRE(n == status->members_n && n < world->config.max_members);
 }
 
-/* One that is past is due now; and ticks alone bring time on. */
+/* Ticks must eventually move the deadline into the future, or the agent would spin. */
 static void check_deadline(struct fuzz_world *world, bool tick)
 {
     uint64_t deadline_ms = glbp_group_next_deadline_ms(world->group);
@@ -144,7 +144,7 @@ static void check_deadline(struct fuzz_world *world, bool tick)
     FUZZ_REQUIRE(world->idle_ticks < IDLE_TICKS_MAX);
 }
 
-/* With FUZZ_TRACE set: a line a step, and its events. */
+/* If FUZZ_TRACE is set, prints the step and its events. */
 static void trace(const struct fuzz_world *world, enum glbp_input_kind kind, int result,
                   const struct glbp_group_status *status)
 {
@@ -183,10 +183,11 @@ int fuzz_step(struct fuzz_world *world, struct glbp_input *in)
     FUZZ_REQUIRE(status.incarnation >= before.status.incarnation);
     FUZZ_REQUIRE(status.term >= before.status.term && status.term <= GLBP_UINT53_MAX);
     FUZZ_REQUIRE(status.report.weight <= status.report.weight_max ||
-                 glbp_has_flag(&status.report, GLBP_FLAG_UNCHECKED)); /* that of its last life */
+                 /* Still the persisted weight. */
+                 glbp_has_flag(&status.report, GLBP_FLAG_UNCHECKED));
     int order = glbp_stamp_cmp(&before.stamp, &table->stamp);
-    FUZZ_REQUIRE(order <= 0); /* the stamp on a node never goes back … */
-    FUZZ_REQUIRE(order != 0 || before.content == content(table)); /* … and names one table */
+    FUZZ_REQUIRE(order <= 0);                                     /* the stamp never decreases */
+    FUZZ_REQUIRE(order != 0 || before.content == content(table)); /* equal stamps, equal tables */
     if (result == GLBP_E_REJECT) {
         FUZZ_REQUIRE(in->kind == GLBP_IN_DATAGRAM && world->out.reject != GLBP_ACCEPTED);
         FUZZ_REQUIRE(order == 0 && status.received == before.status.received);

@@ -1,5 +1,4 @@
-/* What the others say: real messages, packed by the real code, with fields that lie as the input
- * wants. */
+/* Builds the peers' messages with the real packers, and field values that the input chooses. */
 #include <stdio.h>
 #include <string.h>
 
@@ -40,13 +39,13 @@ static void url_into(struct fuzz_world *world, uint32_t peer, char *ret)
         snprintf(ret, GLBP_URL_SIZE, "http://%0240d:3000", 7);
     else if (which == 2)
         snprintf(ret, GLBP_URL_SIZE, "http://other.example.com:8443/base");
-    else if (which == 3) /* that of this node */
+    else if (which == 3) /* duplicates the URL of the node under test */
         snprintf(ret, GLBP_URL_SIZE, "http://%s:3000", fuzz_peer_name(OWN_PEER));
     else
         snprintf(ret, GLBP_URL_SIZE, "http://%s:3000", fuzz_peer_name(peer));
 }
 
-/* Terms near those that count. */
+/* Draws a term close to one of the values that the protocol compares with. */
 static uint64_t draw_term(struct fuzz_world *world)
 {
     struct glbp_group_status status;
@@ -55,7 +54,7 @@ static uint64_t draw_term(struct fuzz_world *world)
     glbp_group_status(world->group, &status);
     if (which == 0)
         term = near;
-    else if (which < 3) /* about where the future begins */
+    else if (which < 3) /* near the limit for future terms */
         term = world->now.wall_ms + GLBP_AHEAD_MAX_MS + 128 - near;
     else if (which < 12)
         term = status.term;
@@ -88,7 +87,7 @@ static struct glbp_stamp draw_stamp(struct fuzz_world *world)
     return stamp;
 }
 
-/* Of a peer as it is now; of ours, the group's own. */
+/* The node ID of a peer's current incarnation. */
 static uint64_t id_of(const struct fuzz_world *world, uint32_t peer)
 {
     peer %= PEERS;
@@ -107,7 +106,7 @@ static struct glbp_seen draw_seen(struct fuzz_world *world, uint32_t peer)
                               .age_ms = lie == 3 ? 100000 : 10 * lie};
 }
 
-/* Its own claim, or that of another. */
+/* Fills in the claim that the sender follows: its own, or another node's. */
 static void draw_follows(struct fuzz_world *world, struct glbp_message *msg)
 {
     uint32_t whose = fuzz_u8(&world->in), lie = fuzz_below(&world->in, 16);
@@ -121,7 +120,7 @@ static void draw_follows(struct fuzz_world *world, struct glbp_message *msg)
     follows->since = lie == 1 ? GLBP_UINT53_MAX : draw_term(world);
     follows->followers = lie == 2 ? GLBP_MEMBERS_MAX : fuzz_below(&world->in, PEERS);
     follows->age_ms = lie == 3 ? UINT32_MAX : 10 * fuzz_u8(&world->in);
-    if (whose >= 128 && msg->report.state == GLBP_ACTIVE) { /* as an honest AVG does */
+    if (whose >= 128 && msg->report.state == GLBP_ACTIVE) { /* a correct leader follows itself */
         memcpy(follows->node, msg->node, sizeof(follows->node));
         follows->incarnation = msg->incarnation;
         follows->seq = msg->seq;
@@ -208,7 +207,7 @@ struct glbp_table fuzz_peer_table(struct fuzz_world *world)
     return table;
 }
 
-/* As long as it fits: 0 if nothing does. */
+/* Packs part of a random table. Returns the length, or a negative error if nothing fits. */
 static int pack_slice(struct fuzz_world *world, uint32_t peer, struct glbp_message *msg,
                       uint8_t *payload)
 {
@@ -221,18 +220,18 @@ static int pack_slice(struct fuzz_world *world, uint32_t peer, struct glbp_messa
     return glbp_slice_pack(msg, &table, first < table.n ? first : table.n, payload, cap, &next);
 }
 
-/* Kind, group and sender: a peer as it is, restarted, or one that repeats itself. */
+/* Fills in the kind, group and sender, which may have restarted or be replaying a message. */
 static void begin_message(struct fuzz_world *world, enum glbp_kind kind, uint8_t how,
                           struct glbp_message *ret)
 {
     uint32_t peer = fuzz_below(&world->in, 2 * PEERS);
-    if (peer >= PEERS) /* one that is believed, mostly */
+    if (peer >= PEERS) /* favour a peer that is already accepted */
         peer = world->heard;
     memset(ret, 0, sizeof(*ret));
     ret->kind = kind;
     ret->group = how == 255 ? 11 : 10;
     name_into(ret->node, peer);
-    if (fuzz_below(&world->in, 8) == 0) /* one of many that come and go */
+    if (fuzz_below(&world->in, 8) == 0) /* an unknown, short-lived node */
         snprintf(ret->node, sizeof(ret->node), "s%u", fuzz_u8(&world->in));
     if (how % 16 == 1) { /* restarted */
         world->peers[peer].incarnation += 1 + fuzz_u8(&world->in);
@@ -242,7 +241,7 @@ static void begin_message(struct fuzz_world *world, enum glbp_kind kind, uint8_t
     ret->seq = how % 16 == 3 ? world->peers[peer].seq : ++world->peers[peer].seq;
 }
 
-/* What another peer says of itself, or nearly a hello. */
+/* Packs a relay of another peer's hello, sometimes truncated or of the wrong kind. */
 static int pack_relay(struct fuzz_world *world, struct glbp_message *msg, uint8_t *payload)
 {
     static struct glbp_message hello;

@@ -1,6 +1,8 @@
-/* Targets hello, slice, resign and relay: one payload. What our reader accepts, msgpack-c reads
- * alike (oracle.h). What is packed again says the same, and is the same where the input was
- * canonical. */
+/*
+ * Fuzzes the payload reader, as the targets hello, slice, resign and relay. msgpack-c must read the
+ * same values from whatever we accept (oracle.h). Repacking must preserve the values, and also the
+ * bytes if the input was canonical.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -10,7 +12,7 @@
 #include "tests/fuzz/fuzz.h"
 #include "tests/fuzz/oracle.h"
 
-#define TABLE_CAP 128 /* gateways: one takes at least 16 bytes, so no payload holds more */
+#define TABLE_CAP 128 /* a gateway takes at least 16 bytes, so no payload holds more */
 #define BLOB_CAP  (128 * 1024)
 
 static struct glbp_message msg, again;
@@ -27,10 +29,10 @@ static void check_packed(const uint8_t *payload, size_t len, bool exact)
 {
     int n = pack(packed[0], BLOB_CAP);
     FUZZ_REQUIRE(n > 0);
-    FUZZ_REQUIRE(oracle_compare(packed[0], (size_t)n, &msg)); /* and that is canonical */
+    FUZZ_REQUIRE(oracle_compare(packed[0], (size_t)n, &msg)); /* our output is canonical */
     if (exact)
         FUZZ_REQUIRE((size_t)n == len && memcmp(packed[0], payload, len) == 0);
-    if (n <= GLBP_PAYLOAD_MAX) /* what it said by default is said now */
+    if (n <= GLBP_PAYLOAD_MAX) /* explicit defaults can make it longer than the input */
         FUZZ_REQUIRE(glbp_message_read(packed[0], (size_t)n, &again) == GLBP_ACCEPTED);
     for (size_t cap = 0; cap < (size_t)n; cap += 1 + cap / 4)
         FUZZ_REQUIRE(pack(packed[1], cap) == GLBP_E_SPACE);
@@ -45,7 +47,7 @@ static void add_entries(struct glbp_table *table, struct glbp_entries entries)
     }
 }
 
-/* Both tables as blobs of the state file: equal bytes. Returns their length. */
+/* Requires that both tables pack to the same bytes for the state file. Returns their length. */
 static size_t same_blob(const struct glbp_table *a, const struct glbp_table *b)
 {
     int n = glbp_table_pack(a, packed[0], BLOB_CAP);
@@ -55,8 +57,7 @@ static size_t same_blob(const struct glbp_table *a, const struct glbp_table *b)
     return (size_t)n;
 }
 
-/* The gateways as a table of their own: over the wire in slices and back, and as a blob and back.
- */
+/* Round-trips the slice's gateways as a table, through slices and through the state encoding. */
 static void check_table(void)
 {
     struct glbp_table table = {
@@ -83,7 +84,7 @@ static void check_table(void)
         FUZZ_REQUIRE(glbp_table_read(packed[0], len, table.n - 1, &other) == GLBP_E_FULL);
 }
 
-/* With FUZZ_TRACE set: what became of it, the same on every machine. */
+/* If FUZZ_TRACE is set, prints a digest of the result that is the same on every architecture. */
 static void trace(enum glbp_reject reason)
 {
     uint64_t sum = 0;
@@ -105,7 +106,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     bool peeked = reason == GLBP_ACCEPTED;
     (void)glbp_message_peek_cluster(data, size); /* also runs on rejected datagrams */
     if (peeked && (kind == GLBP_SEEK ? GLBP_HELLO : kind) != FUZZ_KIND)
-        return 0; /* another target's */
+        return 0; /* left to that kind's target */
     reason = glbp_message_read(data, size, &msg);
     trace(reason);
     if (reason != GLBP_ACCEPTED) {

@@ -1,7 +1,7 @@
-/* Target query: the parts of HTTP that are read by hand, as libmicrohttpd and libcurl hand them
- * over: texts that end in a NUL. (Target http sends whole requests to a server.)
- *
- * Input: which part, then its text. */
+/*
+ * Fuzzes the hand-written parsers of HTTP strings; the `http` target sends whole requests. The
+ * first byte selects the parser, and the rest is its NUL-terminated text.
+ */
 #include <string.h>
 #include <strings.h>
 
@@ -30,7 +30,7 @@ static void check_target(char *text)
     FUZZ_REQUIRE(conn.bad_target || strlen(text) == decoded_len);
 }
 
-/* A tag is found only where it stands. */
+/* An ETag may match only if the header contains it or a wildcard. */
 static void check_etag(const char *text)
 {
     bool found = glbp_etag_listed(text, ETAG);
@@ -40,7 +40,7 @@ static void check_etag(const char *text)
 static void check_accept(const char *text)
 {
     bool plain = glbp_accept_text(text);
-    /* nobody gets text who named neither it nor a wildcard */
+    /* Plain text requires that Accept names it or a wildcard. */
     FUZZ_REQUIRE(!plain || strcasestr(text, "text/") != NULL || strstr(text, "*/*") != NULL);
 }
 
@@ -50,7 +50,7 @@ static void check_host(const char *text)
     bool listed = glbp_host_listed(text, names, 3);
     FUZZ_REQUIRE(!listed || strncasecmp(text, "shop.example.com", 16) == 0 || text[0] == '[' ||
                  strncmp(text, "10.0.0.1:8080", 13) == 0);
-    if (glbp_host_is_local(text)) /* a name that a stranger could register is none */
+    if (glbp_host_is_local(text)) /* a registrable domain is never local */
         FUZZ_REQUIRE(strncasecmp(text, "localhost", 9) == 0 || text[0] == '[' ||
                      strspn(text, "0123456789abcdefABCDEF.:") > 0);
 }

@@ -1,5 +1,7 @@
-/* Runs a target over files and folders of inputs, once each: what a fuzzer found, in builds of any
- * compiler. Names the input that it is at when it dies. */
+/*
+ * Runs a fuzz target once on each given file or directory of inputs, without libFuzzer. On abort,
+ * prints the name of the current input.
+ */
 #include <dirent.h>
 #include <signal.h>
 #include <stdio.h>
@@ -33,7 +35,7 @@ static void replay_file(const char *path)
     }
     size_t len = fread(bytes, 1, INPUT_MAX, file);
     fclose(file);
-    uint8_t *exact = malloc(len + (len == 0)); /* so that a sanitizer sees the end */
+    uint8_t *exact = malloc(len + (len == 0)); /* exact size, so that ASan detects overreads */
     if (exact == NULL)
         exit(2);
     memcpy(exact, bytes, len);

@@ -1,4 +1,6 @@
-/* From the agent's response to the nft script: the privileged forwarder does not trust its agent.
+/*
+ * Fuzzes the path from the agent's roster to the nft script, because the privileged forwarder must
+ * not trust its agent.
  */
 #include <stdlib.h>
 #include <string.h>

@@ -1,7 +1,10 @@
-/* Target state: the state file, and the tables in it.
+/*
+ * Fuzzes the decoders of the state file and its tables.
  *
- * Input: 0 raw, or 1 sealed here, so that the reader of the body is on its own; then the file, or
- * its body. The same bytes are also read as a table of format 1. */
+ * After a first byte of 0, the input is a whole file. After 1, it is a body that gets a valid
+ * header, so that the checksum does not shield the decoder. The same bytes are also read as a table
+ * of format 1.
+ */
 #include <stdlib.h>
 #include <string.h>
 
@@ -46,7 +49,7 @@ static void check_table_v1(const uint8_t *bytes, size_t len)
         check_round_trip(&table);
 }
 
-/* What was read is written as the same bytes, but for the order of the groups. */
+/* Decoded content must be in range, and must survive encoding and decoding unchanged. */
 static void check_content(const struct glbp_state_content *content, size_t file_len)
 {
     FUZZ_REQUIRE(strlen(content->node) <= GLBP_NODE_MAX);
