@@ -1,3 +1,4 @@
+/* Renders /metrics in the Prometheus text format (docs/metrics.md). */
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,7 +8,7 @@
 #include "agent/render/render.h"
 #include "proto/group/pool.h"
 
-/* One group as the rows below read it. */
+/* The data of one group that its metrics are read from. */
 struct row {
     const struct glbp_view *view;
     const struct glbp_group *group;
@@ -17,7 +18,7 @@ struct row {
     uint64_t url_mismatches;
 };
 
-/* A family with one sample a group. */
+/* A metric family with one sample per group. */
 struct group_metric {
     const char *name;
     const char *type;
@@ -31,7 +32,7 @@ static uint64_t since(uint64_t now_ms, uint64_t then_ms)
     return now_ms > then_ms ? now_ms - then_ms : 0;
 }
 
-/* Only what the text format wants escaped; names and urls are ASCII. */
+/* Writes name="value" with Prometheus escaping, followed by `end`. */
 static void put_label(FILE *out, const char *name, const char *value, const char *end)
 {
     fprintf(out, "%s=\"", name);
@@ -51,7 +52,7 @@ static void put_head(FILE *out, const char *name, const char *type, const char *
     fprintf(out, "# HELP %s %s\n# TYPE %s %s\n", name, help, name, type);
 }
 
-/* Base units as Prometheus wants them, without a float: no locale has a say in the point. */
+/* Prints milliseconds as seconds. Avoids floating point, whose format depends on the locale. */
 static void put_seconds(FILE *out, uint64_t ms)
 {
     fprintf(out, " %" PRIu64 ".%03" PRIu64 "\n", ms / 1000, ms % 1000);
@@ -148,7 +149,7 @@ static void make_row(const struct glbp_view *view, size_t index, struct row *ret
     glbp_group_status(ret->group, &ret->status);
 }
 
-/* The samples of one family must stand together: families outside, groups inside. */
+/* Loops over families first, because the samples of a family must be adjacent. */
 static void put_group_metrics(FILE *out, const struct glbp_view *view)
 {
     struct row row;
@@ -167,7 +168,7 @@ static void put_group_metrics(FILE *out, const struct glbp_view *view)
     }
 }
 
-/* In microseconds, which is what a BFF's latency needs. */
+/* Separate from group_metrics, because latency needs microsecond resolution. */
 static void put_latency(FILE *out, const struct glbp_view *view)
 {
     put_head(out, "glbp_latency_seconds", "gauge",
@@ -198,7 +199,7 @@ static void put_states(FILE *out, const struct glbp_view *view)
     }
 }
 
-/* What there is to say of another node. */
+/* Metric families with one sample per peer, in the order of put_member(). */
 static const struct {
     const char *name;
     const char *help;
@@ -209,7 +210,7 @@ static const struct {
     {"glbp_member_gap_max_seconds", "Longest gap between two datagrams from the peer."},
 };
 
-#define MEMBER_AGE 2 /* a member that was never heard has none */
+#define MEMBER_AGE 2 /* omitted for a member that was never heard */
 
 static void put_member(FILE *out, size_t metric, const struct glbp_member_view *member)
 {
@@ -308,7 +309,7 @@ static void put_check_metric(FILE *out, const struct glbp_view *view, bool chang
     }
 }
 
-/* Of gateways that report one. */
+/* Only checks whose responses report a load have a sample. */
 static void put_loads(FILE *out, const struct glbp_view *view)
 {
     put_head(out, "glbp_load_ratio", "gauge",
@@ -368,7 +369,7 @@ static void put_certificate(FILE *out, const struct glbp_view *view)
     put_seconds(out, view->certificate_until_ms);
 }
 
-/* Named as by Prometheus' own clients. */
+/* Uses the standard names of the Prometheus client libraries. */
 static void put_process(FILE *out, const struct glbp_process_view *process)
 {
     put_head(out, "process_cpu_seconds_total", "counter", "User and system CPU time.");

@@ -1,7 +1,8 @@
-/* What the agent shows, and its words in JSON and Prometheus text (docs/http.md).
- *
- * Pure functions of what they are given: no clock, no socket. `glbpctl status --json` and
- * `GET /status` share them. Integers only, so that no locale matters. */
+/*
+ * Renders the agent's state as JSON and Prometheus text (docs/http.md), for both HTTP and glbpctl.
+ * The functions are pure: no clock or socket. They print only integers, so the locale has no
+ * effect.
+ */
 #ifndef GLBP_RENDER_H
 #define GLBP_RENDER_H
 
@@ -11,18 +12,18 @@
 #include "agent/config/config.h"
 #include "agent/render/http_counters.h"
 
-/* One check of the local BFF as it stands. Strings are borrowed. */
+/* The current state of one health check. Strings are borrowed. */
 struct glbp_check_view {
     const char *name;
-    bool known; /* it gave a verdict: `rise` or `fall` results in a row */
+    bool known; /* it has a verdict */
     bool up;
-    const char *last; /* the last result: "200 in 1.8 ms", "connection refused"; "" none yet */
-    uint64_t last_ms; /* monotonic, of the last result; 0 none yet */
-    uint64_t changes; /* of the verdict */
+    const char *last;         /* the last result, such as "200 in 1.8 ms", or "" */
+    uint64_t last_ms;         /* monotonic time of the last result, or 0 */
+    uint64_t changes;         /* of the verdict */
     uint32_t recent_outages;  /* changes from passing to failing, each within 5 min of the next */
-    const char *last_failure; /* the result that began the last one; NULL none */
-    bool has_load;            /* the gateway reports its load: … */
-    uint32_t load;            /* … in percent */
+    const char *last_failure; /* the result that began the last outage, or NULL */
+    bool has_load;            /* the gateway reports its load */
+    uint32_t load;            /* percent */
 };
 
 /* How often a gateway went down without a drain, as this agent saw it. */
@@ -51,13 +52,13 @@ struct glbp_group_view {
     const void *history;
 };
 
-/* What is counted before a datagram reaches a group, and by the loop; since start. */
+/* Counters of the agent as a whole, since startup. Each group has its own as well. */
 struct glbp_agent_counters {
     uint64_t sent;     /* datagrams, all groups */
-    uint64_t received; /* datagrams, refused ones included */
+    uint64_t received; /* datagrams, including rejected ones */
     uint64_t send_errors;
-    uint64_t rejected[GLBP_REJECT_COUNT_]; /* by the agent: length … bad_mac, group, source */
-    uint64_t reloads, reload_errors;       /* applied; refused */
+    uint64_t rejected[GLBP_REJECT_COUNT_]; /* before they reached a group */
+    uint64_t reloads, reload_errors;
     uint64_t log_dropped;                  /* lines */
     uint64_t state_writes, state_failures; /* of the state file */
     uint64_t loop_late_ms_max;             /* longest delay of a timer */
@@ -71,7 +72,7 @@ struct glbp_process_view {
     uint64_t started_ms; /* wall clock */
 };
 
-/* Everything that `show glbp` shows. All pointers are borrowed for the call. */
+/* Everything in /status and /metrics. All pointers are borrowed. */
 struct glbp_view {
     struct glbp_now now;
     const char *node;
@@ -81,11 +82,11 @@ struct glbp_view {
     const char *cluster;
     const char *auth; /* "enforce", "permissive", "off" */
     size_t warnings_n;
-    const char *const *warnings;   /* what is wrong for longer than a moment: "no keys: …" */
-    bool reload_refused;           /* the last one was */
-    uint32_t key_id;               /* it signs what this node sends; 0: none does */
-    uint64_t key_until_ms;         /* wall clock; then it signs no more */
-    uint64_t certificate_until_ms; /* of http.listen, wall clock; 0: it has none */
+    const char *const *warnings;           /* lasting problems, such as "no keys: …" */
+    bool reload_refused;                   /* the last reload failed */
+    uint32_t key_id;                       /* the signing key; 0 if datagrams are unsigned */
+    uint64_t key_until_ms;                 /* wall-clock end of its send period, or 0 */
+    uint64_t certificate_until_ms;         /* wall-clock expiry for http.listen, or 0 */
     struct glbp_addr listen, admin_listen; /* as bound; port 0: not listening */
     const char *host;                      /* the first of http.hosts; NULL: any is accepted */
     struct glbp_process_view process;
@@ -107,17 +108,19 @@ void glbp_stamp_text(const struct glbp_stamp *stamp, char *ret);
  * memory). Equal tables give equal objects on every node. */
 json_t *glbp_render_pool(const struct glbp_table *table, uint32_t group_id);
 
-/* Entry `index` of its `gateways`, as /next serves it. */
+/* Element `index` of the pool's `gateways`, which /next also serves. */
 json_t *glbp_render_pool_entry(const struct glbp_table *table, size_t index);
 
 /* `/status`. A new reference, or NULL (out of memory). */
 json_t *glbp_render_status(const struct glbp_view *view);
 
-/* What `/ready` says on the admin address while all groups are. Likewise. */
+/* The body of the admin `/ready` when all groups are ready. A new reference, or NULL. */
 json_t *glbp_render_ready(const struct glbp_view *view);
 
-/* The member at *index, or the first behind it that is alive or has a gateway in the pool. The
- * others are gone for good: a group still greets them, but nobody misses them. */
+/*
+ * Advances *index to the first member, at or after it, that is alive or has a gateway in the pool.
+ * Other members still get hellos, but have left for good and are not shown.
+ */
 bool glbp_render_next_member(const struct glbp_group *group, struct glbp_now now, size_t *index,
                              struct glbp_member_view *ret);
 
@@ -125,7 +128,7 @@ bool glbp_render_next_member(const struct glbp_group *group, struct glbp_now now
  */
 void glbp_view_reason(const struct glbp_group_status *status, char *ret);
 
-/* Datagrams refused for that reason, by the agent and by all of its groups. */
+/* Datagrams rejected for `reason` by the agent and all its groups. */
 uint64_t glbp_view_rejected(const struct glbp_view *view, enum glbp_reject reason);
 
 struct glbp_outages glbp_view_outages(const struct glbp_group_view *view, const char *node);
@@ -133,8 +136,10 @@ struct glbp_outages glbp_view_outages(const struct glbp_group_view *view, const 
 /* `/metrics`: NUL-terminated heap text, or NULL (out of memory). ret_len: its length. */
 char *glbp_render_metrics(const struct glbp_view *view, size_t *ret_len);
 
-/* A JSON text as HTTP serves it: compact, keys in the order made, a newline at its end. Heap, or
- * NULL (out of memory). */
+/*
+ * Serializes JSON for HTTP: compact, in insertion order, with a final newline. The caller frees it.
+ * Returns NULL if out of memory.
+ */
 char *glbp_render_dump(const json_t *json, size_t *ret_len);
 
 #endif

@@ -1,3 +1,7 @@
+/*
+ * Renders /status and /ready. `as_of_ms` and `since_ms` are Unix times; all other fields that end
+ * in _ms are durations.
+ */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
@@ -13,8 +17,6 @@ void glbp_stamp_text(const struct glbp_stamp *stamp, char *ret)
     snprintf(ret, GLBP_STAMP_TEXT_SIZE, "%" PRIu64 ".%s.%" PRIu64, stamp->term, stamp->avg,
              stamp->version);
 }
-
-/* Of what ends in _ms, `as_of_ms` and `since_ms` are Unix times; all others are durations. */
 
 static uint64_t since(uint64_t now_ms, uint64_t then_ms)
 {
@@ -36,7 +38,6 @@ static json_t *render_address(const struct glbp_addr *addr)
     return json_string(text);
 }
 
-/* A number that may be missing: null then. */
 static json_t *number_or_null(bool known, uint64_t value)
 {
     return known ? json_integer((json_int_t)value) : json_null();
@@ -82,7 +83,7 @@ static json_t *render_member(const struct glbp_member_view *member)
     return glbp_fields_done(&fields);
 }
 
-/* Appends; false, and no array any more, when memory is out. */
+/* Appends `value`. If out of memory, frees the array, sets it to NULL and returns false. */
 static bool append(json_t **array, json_t *value)
 {
     if (json_array_append_new(*array, value) == 0)
@@ -102,7 +103,7 @@ bool glbp_render_next_member(const struct glbp_group *group, struct glbp_now now
     return false;
 }
 
-/* The other nodes; this one is the group itself. */
+/* Lists only the other nodes. This node's state is in the group's own fields. */
 static json_t *render_members(const struct glbp_group *group, struct glbp_now now)
 {
     json_t *array = json_array();
@@ -161,7 +162,7 @@ static json_t *render_gateways(const struct glbp_group_view *view, uint64_t mono
     return array;
 }
 
-/* `up` of a check without a verdict is false, as the core takes it: unknown is not healthy. */
+/* A check without a verdict has `up` false, because unknown does not count as healthy. */
 static json_t *render_checks(const struct glbp_group_view *view, uint64_t mono_ms)
 {
     json_t *array = json_array();
@@ -186,8 +187,9 @@ static json_t *render_checks(const struct glbp_group_view *view, uint64_t mono_m
     return array;
 }
 
-/* The refusals of one group, or of the agent and all of its groups when group is NULL. Reasons that
- * never occurred stand there with 0. */
+/*
+ * Rejection counts for every reason, including zeros: of one group, or in total if `group` is NULL.
+ */
 static json_t *render_rejected(const struct glbp_view *view, const struct glbp_group *group)
 {
     struct glbp_fields fields;
@@ -209,7 +211,7 @@ uint64_t glbp_view_rejected(const struct glbp_view *view, enum glbp_reject reaso
     return n;
 }
 
-/* What the config says, so that one look at one agent tells all that decides. */
+/* Adds the group's settings, so that the status alone explains the agent's decisions. */
 static void add_config(struct glbp_fields *fields, const struct glbp_group_config *config)
 {
     glbp_fields_text(fields, "url", config->url);

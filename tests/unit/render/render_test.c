@@ -346,7 +346,7 @@ START_TEST(published_pools_are_equal)
 }
 END_TEST
 
-/* A load balancer that asks goes by the status, so a warning must not change it. */
+/* Load balancers use the status code, so a warning must not change it. */
 START_TEST(ready_tells_the_operator_what_is_wrong)
 {
     open_pair();
@@ -412,8 +412,7 @@ START_TEST(metrics_say_what_status_says)
 }
 END_TEST
 
-/* A sample follows the HELP and TYPE of its own family; counters, and only they, end in _total; no
- * sample stands there twice. */
+/* Each sample follows its family's HELP and TYPE, and exactly the counters end in _total. */
 START_TEST(metrics_are_well_formed)
 {
     char name[128] = "";
@@ -447,7 +446,7 @@ START_TEST(metrics_are_well_formed)
 }
 END_TEST
 
-/* Where promtool is installed it is asked; elsewhere (127) this says nothing. */
+/* Exit code 127 means that promtool is not installed. The package suite always runs it. */
 START_TEST(metrics_are_clean_under_promtool)
 {
     size_t len = 0;
