@@ -1,3 +1,4 @@
+/* Encodes Server-Sent Events, and stores them in a ring that readers follow with cursors. */
 #include "agent/snapshot/feed.h"
 
 #include <stdlib.h>
@@ -12,8 +13,10 @@ static const char *const topic_names[] = {
 
 /* ---- items ---- */
 
-/* Each line of the text is a data line: a reader that joins them by newlines has the same bytes.
- * NULL: out of memory. */
+/*
+ * Encodes each line of `text` as a data line, so that the client reassembles the same bytes.
+ * Returns NULL if out of memory.
+ */
 static struct glbp_feed_item *item_new(enum glbp_topic topic, const char *text, size_t len)
 {
     size_t lines = 1;
@@ -76,7 +79,7 @@ void glbp_feed_fini(struct glbp_feed *feed)
     pthread_mutex_destroy(&feed->mutex);
 }
 
-/* Under the lock. Takes `item` over; the oldest entry gives way. */
+/* Overwrites the oldest entry, taking the reference to `item`. The lock must be held. */
 static void append(struct glbp_feed *feed, size_t group, enum glbp_topic topic,
                    struct glbp_feed_item *item)
 {
@@ -169,7 +172,7 @@ bool glbp_feed_has_update(const struct glbp_feed *feed, const struct glbp_feed_w
     return atomic_load(watch->pools_only ? &group->pool_number : &group->last_number) > watch->seen;
 }
 
-/* Reads the decimal number at *text, which is set behind it. False: none, or it is too great. */
+/* Parses a decimal number and advances *text. Returns false if it is missing or overflows. */
 static bool read_number(const char **text, uint64_t *ret)
 {
     uint64_t value = 0;
@@ -186,7 +189,7 @@ static bool read_number(const char **text, uint64_t *ret)
     return any;
 }
 
-/* Under the lock: may a reader that saw `number` go on from there? */
+/* Whether all entries after `number` are still in the ring. The lock must be held. */
 static bool is_kept(const struct glbp_feed *feed, uint64_t number)
 {
     uint64_t last = glbp_feed_number(feed);
@@ -215,8 +218,10 @@ void glbp_feed_cursor_init(struct glbp_feed *feed, const struct glbp_feed_watch 
     pthread_mutex_unlock(&feed->mutex);
 }
 
-/* One of the current pools that come first; NULL: they are done. One that is newer than what was
- * seen comes in its turn. */
+/*
+ * The next of the pools that start a stream, or NULL. A pool newer than the cursor is skipped here,
+ * because the ring delivers it in order.
+ */
 static struct glbp_feed_item *next_current(struct glbp_feed *feed, struct glbp_feed_cursor *cursor)
 {
     while (cursor->pools_ahead > 0) {
@@ -229,7 +234,7 @@ static struct glbp_feed_item *next_current(struct glbp_feed *feed, struct glbp_f
     return NULL;
 }
 
-/* The next entry behind `seen`; NULL: none. */
+/* Advances watch->seen to the next matching entry, or returns NULL. */
 static struct glbp_feed_item *next_entry(struct glbp_feed *feed, struct glbp_feed_watch *watch)
 {
     for (uint64_t last = glbp_feed_number(feed); watch->seen < last;) {
