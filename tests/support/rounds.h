@@ -1,5 +1,4 @@
-/* How often a test does what it does: in tests/run as often as time allows, by hand as often as
- * GLBP_ROUNDS=N in the environment says. */
+/* The iteration count of a stress test, which GLBP_ROUNDS=N overrides for longer manual runs. */
 #ifndef GLBP_TESTS_ROUNDS_H
 #define GLBP_TESTS_ROUNDS_H
 

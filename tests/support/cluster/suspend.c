@@ -1,5 +1,7 @@
-/* Preloaded into an agent: CLOCK_BOOTTIME alone runs ahead by the seconds that stand in the file
- * $SUSPEND_FILE, as it does after a suspend of the host. */
+/*
+ * An LD_PRELOAD library that simulates a suspend. It advances only CLOCK_BOOTTIME, by the number of
+ * seconds in the file $SUSPEND_FILE.
+ */
 #define _GNU_SOURCE
 #include <stdio.h>
 #include <stdlib.h>

@@ -1,5 +1,4 @@
-/* What a later version may send: each payload of the real packers, with keys, flags and elements
- * that this version does not know. */
+/* Simulates a future version by adding unknown keys, flags and array elements to each payload. */
 #include "tests/support/future_version/next.h"
 
 #include <msgpack.h>
@@ -17,7 +16,7 @@ static void pack_more(msgpack_packer *to)
     msgpack_pack_nil(to);
 }
 
-/* An array gets one element more. */
+/* Copies a value, appending an unknown element if it is an array. */
 static void pack_value(msgpack_packer *to, const msgpack_object *value)
 {
     if (value->type != MSGPACK_OBJECT_ARRAY) {
@@ -30,7 +29,7 @@ static void pack_value(msgpack_packer *to, const msgpack_object *value)
     pack_more(to);
 }
 
-/* One more would be another item: what grows is each of them. */
+/* Extends each item of a list, because an appended element would be read as another item. */
 static void pack_list(msgpack_packer *to, const msgpack_object *list)
 {
     msgpack_pack_array(to, list->via.array.size);
@@ -85,7 +84,10 @@ static void pack_payload(msgpack_packer *to, const msgpack_object_map *map)
     pack_nested(to);
 }
 
-/* plain: len bytes of a real packer, or its error. Returns what the caller returns. */
+/*
+ * Extends a real packer's output into `buf`, or copies it unchanged if that does not fit. Returns
+ * the length. A negative `len` is an error, and is passed through.
+ */
 static int extend(const uint8_t *plain, int len, uint8_t *buf, size_t cap)
 {
     if (len < 0)
@@ -125,7 +127,7 @@ int __wrap_glbp_slice_pack(const struct glbp_message *msg, const struct glbp_tab
 {
     uint8_t plain[GLBP_PAYLOAD_MAX];
     size_t room = cap < sizeof(plain) ? cap : sizeof(plain);
-    /* fewer gateways than would fit, so that all of them can grow */
+    /* Leave room for each gateway to grow. */
     int len = __real_glbp_slice_pack(msg, table, first, plain, room - room / 8, ret_next);
     if (len < 0)
         len = __real_glbp_slice_pack(msg, table, first, plain, room, ret_next);

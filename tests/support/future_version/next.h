@@ -1,5 +1,7 @@
-/* The packers of proto/wire by the names that the linker's --wrap gives them: __wrap_… is what a
- * program calls that links glbp-next, __real_… what others call. */
+/*
+ * The packers of proto/wire under their --wrap names. A program linked with glbp-next calls
+ * __wrap_*(), which extend the output of __real_*().
+ */
 #ifndef TESTS_NEXT_NEXT_H
 #define TESTS_NEXT_NEXT_H
 

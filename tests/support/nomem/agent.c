@@ -1,9 +1,10 @@
-/* An agent whose memory runs out: that of agent/ (which makes jansson's, too), and libcurl's own.
- * Not libuv's: it aborts when it cannot grow its table of descriptors, and nobody can keep it from
- * that.
+/*
+ * Injects allocation failures into an agent, including Jansson and libcurl. libuv is excluded,
+ * because it aborts when it cannot grow its descriptor table.
  *
- * The file NOMEM_FILE, 8 bytes of the machine's order, holds *nomem_left, so that whoever writes it
- * says which allocation fails, and sees how far it came. */
+ * *nomem_left is mapped from the file $NOMEM_FILE (8 bytes, native order), so a test can choose the
+ * allocation that fails and watch the countdown.
+ */
 #include <curl/curl.h>
 #include <fcntl.h>
 #include <stdlib.h>
@@ -12,7 +13,7 @@
 
 #include "tests/support/nomem/nomem.h"
 
-/* Before main(): the libraries take their allocators once. */
+/* Runs before main(), because libcurl accepts an allocator only at its first initialization. */
 __attribute__((constructor)) static void begin(void)
 {
     const char *path = getenv("NOMEM_FILE");

@@ -1,3 +1,4 @@
+/* Allocator wrappers that fail when the countdown reaches zero. */
 #include "tests/support/nomem/nomem.h"
 
 #include <stdarg.h>

@@ -1,13 +1,17 @@
-/* Memory that runs out: linked with --wrap, the functions of nomem.c stand in front of libc's for
- * all that is linked into the program, not for its shared libraries. */
+/*
+ * Injects allocation failures. The linker's --wrap redirects the program's allocations to nomem.c,
+ * but not those of shared libraries.
+ */
 #ifndef TESTS_NOMEM_NOMEM_H
 #define TESTS_NOMEM_NOMEM_H
 
 #include <stdatomic.h>
 #include <stddef.h>
 
-/* Which allocation fails from now on: n: the n-th, once; 0: none (so at the start). It counts down
- * to 0. Never NULL; may be pointed elsewhere before there is a second thread. */
+/*
+ * A countdown: set it to n to fail the n-th allocation from now, once. 0, the initial value,
+ * disables it. The pointer may be redirected before a second thread starts.
+ */
 extern atomic_long *nomem_left;
 
 /* For libraries that take their allocators from the program. */
