@@ -1,3 +1,4 @@
+/* Reads interfaces with getifaddrs(), and grades their addresses by their netlink flags. */
 /* Lookups in a list of interfaces and addresses. */
 #include "agent/base/ifaces.h"
 
@@ -19,11 +20,11 @@ const struct glbp_iface *glbp_ifaces_find(const struct glbp_ifaces *ifaces,
     const struct glbp_iface *loopback = NULL;
     for (size_t i = 0; i < ifaces->n; i++) {
         const struct glbp_iface *item = &ifaces->items[i];
-        /* Two links may have one link-local address. */
+        /* The same link-local address may exist on two links. */
         if (item->has_addr && glbp_addr_cmp(&item->addr, addr) == 0 &&
             (addr->scope == 0 || addr->scope == item->index))
             return item;
-        /* 127.0.0.2 is listed nowhere, and still local. */
+        /* 127.0.0.2 is local although no interface lists it. */
         if (item->loopback && glbp_iface_covers(item, addr))
             loopback = item;
     }

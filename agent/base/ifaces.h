@@ -1,4 +1,4 @@
-/* The interfaces of this host and their addresses, as they are at one moment. */
+/* A snapshot of this host's interfaces and their addresses. */
 #ifndef GLBP_BASE_IFACES_H
 #define GLBP_BASE_IFACES_H
 
@@ -19,16 +19,16 @@ enum glbp_iface_grade {
 struct glbp_iface {
     char name[IF_NAMESIZE];
     unsigned index;
-    bool up; /* set up, and with a carrier */
+    bool up; /* administratively up, with a carrier */
     bool loopback;
     bool tunnel; /* point-to-point or without ARP, like tun0 and WireGuard */
     bool has_addr;
     struct glbp_addr addr;
-    unsigned prefix; /* bits of addr.ip that are the subnet: 96 + n for IPv4 */
+    unsigned prefix; /* subnet prefix length; 96 + n for IPv4 */
     enum glbp_iface_grade grade;
 };
 
-/* Zeroed at first. */
+/* Zero it before the first glbp_ifaces_read(). */
 struct glbp_ifaces {
     size_t n;
     struct glbp_iface *items;
@@ -39,18 +39,18 @@ struct glbp_ifaces {
 int glbp_ifaces_read(struct glbp_ifaces *ifaces);
 void glbp_ifaces_fini(struct glbp_ifaces *ifaces);
 
-/* The interface that holds the address; for one that no interface lists, the loopback interface if
- * its subnet holds it (127.0.0.2); else NULL. */
+/* The entry with this address, or the loopback entry whose subnet contains it, or NULL. */
 const struct glbp_iface *glbp_ifaces_find(const struct glbp_ifaces *ifaces,
                                           const struct glbp_addr *addr);
 
-/* The first entry of that name that has an address of that family; else the first of that name;
- * else NULL. */
+/* The first entry of the named interface, preferring one of the given family, or NULL. */
 const struct glbp_iface *glbp_ifaces_named(const struct glbp_ifaces *ifaces, const char *name,
                                            bool v4);
 
-/* The entry that is up and has the best grade, the first one of equals; NULL if none is usable.
- *   name  of the interface; NULL: any but loopback, and no link-local address */
+/*
+ * The first entry with the best grade among those that are up, or NULL if none is usable. A NULL
+ * `name` searches all interfaces, excluding loopback and link-local addresses.
+ */
 const struct glbp_iface *glbp_ifaces_best(const struct glbp_ifaces *ifaces, const char *name,
                                           bool v4);
 
