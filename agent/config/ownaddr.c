@@ -1,4 +1,4 @@
-/* The own address is found without asking anybody: the kernel knows which source it would take. */
+/* Finds the node's address from the config, the routing table and the interfaces. */
 #include "agent/config/ownaddr.h"
 
 #include <net/if.h>
@@ -31,7 +31,7 @@ static bool source_towards(const struct glbp_addr *to, struct glbp_addr *ret)
     const int lasting = IPV6_PREFER_SRC_PUBLIC;
     if (fd < 0)
         return false;
-    /* Not one that is gone tomorrow (RFC 8981), which the kernel may prefer. IPv4 has none. */
+    /* Avoid temporary IPv6 addresses (RFC 8981), which the kernel may prefer. */
     (void)setsockopt(fd, IPPROTO_IPV6, IPV6_ADDR_PREFERENCES, &lasting, sizeof(lasting));
     bool found = connect(fd, (struct sockaddr *)&address, len) == 0;
     len = sizeof(address);

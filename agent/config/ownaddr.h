@@ -1,5 +1,7 @@
-/* The own address: the one at which other nodes, and browsers, reach this host; and the defaults
- * that are made from it. */
+/*
+ * Chooses the node's address, at which other nodes and browsers reach this host, and derives
+ * defaults from it.
+ */
 #ifndef GLBP_OWNADDR_H
 #define GLBP_OWNADDR_H
 
@@ -22,11 +24,11 @@ enum glbp_ownaddr_basis glbp_ownaddr_choose(const struct glbp_config *config,
                                             const struct glbp_ifaces *ifaces,
                                             struct glbp_addr *ret);
 
-/* `own` is the own address from here on: makes the url of each group that was given none, and the
- * target of each check that was given none, which is a path of the group's url. Called with what
- * glbp_ownaddr_choose() found when a config is parsed, with what the running one has when another
- * one takes its place, and with what the sockets have when that changes. Returns false when out of
- * memory. */
+/*
+ * Sets the node's address, and recomputes each group's default URL and default check. Called after
+ * parsing, on a reload (with the running address) and when the sockets' address changes. Returns
+ * false if out of memory.
+ */
 bool glbp_ownaddr_apply(struct glbp_config *config, const struct glbp_addr *own);
 
 #endif
