@@ -14,7 +14,7 @@ static void *run(void *arg)
     struct glbp_writer *writer = arg;
     pthread_mutex_lock(&writer->lock);
     writer->run(writer);
-    glbp_writer_go_on(writer);
+    glbp_writer_park_if_abandoned(writer);
     writer->state = GLBP_WRITER_NONE;
     pthread_cond_signal(&writer->idle);
     pthread_mutex_unlock(&writer->lock);
@@ -62,7 +62,7 @@ bool glbp_writer_stop(struct glbp_writer *writer)
     return ended;
 }
 
-void glbp_writer_go_on(struct glbp_writer *writer)
+void glbp_writer_park_if_abandoned(struct glbp_writer *writer)
 {
     if (writer->state != GLBP_WRITER_HANGS)
         return;

@@ -38,6 +38,6 @@ bool glbp_writer_stop(struct glbp_writer *writer);
  * The thread calls this whenever it has reacquired the lock. If it was abandoned, it sleeps
  * forever: the process is shutting down, so both library calls and thread exit are unsafe.
  */
-void glbp_writer_go_on(struct glbp_writer *writer);
+void glbp_writer_park_if_abandoned(struct glbp_writer *writer);
 
 #endif

@@ -86,17 +86,18 @@ static void on_done(struct glbp_run *run, enum glbp_run_result result, uint64_t 
     report_run(check, changed, text);
 }
 
-struct glbp_check *glbp_check_new(struct glbp_curl_loop *web, struct glbp_jobs *jobs,
+struct glbp_check *glbp_check_new(struct glbp_curl_loop *transfers, struct glbp_jobs *jobs,
                                   const struct glbp_check_config *config, glbp_check_cb on_run,
                                   void *ctx)
 {
     struct glbp_check *check = calloc(1, sizeof(*check));
     if (check == NULL)
         return NULL;
-    check->run = (struct glbp_run){.web = web, .jobs = jobs, .config = config, .done = on_done};
+    check->run =
+        (struct glbp_run){.transfers = transfers, .jobs = jobs, .config = config, .done = on_done};
     check->on_run = on_run;
     check->ctx = ctx;
-    uv_timer_init(web->loop, &check->timer);
+    uv_timer_init(transfers->loop, &check->timer);
     check->timer.data = check;
     uv_timer_start(&check->timer, on_due, 0, 0);
     return check;

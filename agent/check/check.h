@@ -35,7 +35,7 @@ struct glbp_check {
  * Creates and starts a check, or returns NULL if out of memory. `config` is borrowed until
  * glbp_check_configure() or glbp_check_free().
  */
-struct glbp_check *glbp_check_new(struct glbp_curl_loop *web, struct glbp_jobs *jobs,
+struct glbp_check *glbp_check_new(struct glbp_curl_loop *transfers, struct glbp_jobs *jobs,
                                   const struct glbp_check_config *config, glbp_check_cb on_run,
                                   void *ctx);
 

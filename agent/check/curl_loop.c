@@ -6,23 +6,23 @@
 #include "agent/base/clock.h"
 
 /* Reports finished transfers. The callback may safely start and cancel others. */
-static void reap(struct glbp_curl_loop *web)
+static void reap(struct glbp_curl_loop *transfers)
 {
     CURLMsg *msg;
     int left;
-    while ((msg = curl_multi_info_read(web->multi, &left)) != NULL) {
+    while ((msg = curl_multi_info_read(transfers->multi, &left)) != NULL) {
         CURL *easy = msg->easy_handle;
         CURLcode code = msg->data.result;
         if (msg->msg != CURLMSG_DONE)
             continue;
-        curl_multi_remove_handle(web->multi, easy);
-        web->on_done(easy, code);
+        curl_multi_remove_handle(transfers->multi, easy);
+        transfers->on_done(easy, code);
     }
 }
 
 static void on_poll(uv_poll_t *poll, int status, int events)
 {
-    struct glbp_curl_loop *web = poll->data;
+    struct glbp_curl_loop *transfers = poll->data;
     int flags = 0;
     /* libcurl reads the error from the socket itself. */
     if (status < 0)
@@ -35,16 +35,16 @@ static void on_poll(uv_poll_t *poll, int status, int events)
     if (uv_fileno((uv_handle_t *)poll, &fd) != 0)
         return;
     int running;
-    curl_multi_socket_action(web->multi, fd, flags, &running);
-    reap(web);
+    curl_multi_socket_action(transfers->multi, fd, flags, &running);
+    reap(transfers);
 }
 
 static void on_timer(uv_timer_t *timer)
 {
-    struct glbp_curl_loop *web = timer->data;
+    struct glbp_curl_loop *transfers = timer->data;
     int running;
-    curl_multi_socket_action(web->multi, CURL_SOCKET_TIMEOUT, 0, &running);
-    reap(web);
+    curl_multi_socket_action(transfers->multi, CURL_SOCKET_TIMEOUT, 0, &running);
+    reap(transfers);
 }
 
 static void on_poll_closed(uv_handle_t *handle)
@@ -52,41 +52,41 @@ static void on_poll_closed(uv_handle_t *handle)
     free(handle);
 }
 
-static uv_poll_t *watch(struct glbp_curl_loop *web, curl_socket_t fd)
+static uv_poll_t *watch(struct glbp_curl_loop *transfers, curl_socket_t fd)
 {
     uv_poll_t *poll = malloc(sizeof(*poll));
     if (poll == NULL)
         return NULL;
-    if (uv_poll_init_socket(web->loop, poll, fd) != 0) {
+    if (uv_poll_init_socket(transfers->loop, poll, fd) != 0) {
         free(poll);
         return NULL;
     }
-    poll->data = web;
-    curl_multi_assign(web->multi, fd, poll);
+    poll->data = transfers;
+    curl_multi_assign(transfers->multi, fd, poll);
     return poll;
 }
 
 static int on_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *socket_ctx)
 {
-    struct glbp_curl_loop *web = ctx;
+    struct glbp_curl_loop *transfers = ctx;
     uv_poll_t *poll = socket_ctx;
     int events = 0;
     if (what == CURL_POLL_REMOVE) {
         if (poll != NULL) {
             uv_poll_stop(poll);
             uv_close((uv_handle_t *)poll, on_poll_closed);
-            curl_multi_assign(web->multi, fd, NULL);
+            curl_multi_assign(transfers->multi, fd, NULL);
         }
         return 0;
     }
     if (poll == NULL)
-        poll = watch(web, fd);
+        poll = watch(transfers, fd);
     /*
      * Returning an error would abort every transfer. Instead this one times out, and its caller
      * learns the reason from glbp_request_local_error().
      */
     if (poll == NULL) {
-        web->on_local_error(easy);
+        transfers->on_local_error(easy);
         return 0;
     }
     if ((what & CURL_POLL_IN) != 0)
@@ -99,46 +99,47 @@ static int on_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *so
 
 static int on_timeout(CURLM *multi, long timeout_ms, void *ctx)
 {
-    struct glbp_curl_loop *web = ctx;
+    struct glbp_curl_loop *transfers = ctx;
     /* Even a zero timeout uses the timer: libcurl must not be called from its own callback. */
     (void)multi;
     if (timeout_ms < 0) {
-        uv_timer_stop(&web->timer);
+        uv_timer_stop(&transfers->timer);
         return 0;
     }
-    glbp_clock_timer(&web->timer, on_timer, (uint64_t)timeout_ms);
+    glbp_clock_timer(&transfers->timer, on_timer, (uint64_t)timeout_ms);
     return 0;
 }
 
-int glbp_curl_loop_init(struct glbp_curl_loop *web, uv_loop_t *loop, struct glbp_resolver *resolver)
+int glbp_curl_loop_init(struct glbp_curl_loop *transfers, uv_loop_t *loop,
+                        struct glbp_resolver *resolver)
 {
-    web->loop = loop;
-    web->resolver = resolver;
-    web->multi = curl_multi_init();
-    if (web->multi == NULL)
+    transfers->loop = loop;
+    transfers->resolver = resolver;
+    transfers->multi = curl_multi_init();
+    if (transfers->multi == NULL)
         return UV_ENOMEM;
-    curl_multi_setopt(web->multi, CURLMOPT_SOCKETFUNCTION, on_socket);
-    curl_multi_setopt(web->multi, CURLMOPT_SOCKETDATA, web);
-    curl_multi_setopt(web->multi, CURLMOPT_TIMERFUNCTION, on_timeout);
-    curl_multi_setopt(web->multi, CURLMOPT_TIMERDATA, web);
-    uv_timer_init(loop, &web->timer);
-    web->timer.data = web;
+    curl_multi_setopt(transfers->multi, CURLMOPT_SOCKETFUNCTION, on_socket);
+    curl_multi_setopt(transfers->multi, CURLMOPT_SOCKETDATA, transfers);
+    curl_multi_setopt(transfers->multi, CURLMOPT_TIMERFUNCTION, on_timeout);
+    curl_multi_setopt(transfers->multi, CURLMOPT_TIMERDATA, transfers);
+    uv_timer_init(loop, &transfers->timer);
+    transfers->timer.data = transfers;
     return 0;
 }
 
-void glbp_curl_loop_fini(struct glbp_curl_loop *web)
+void glbp_curl_loop_fini(struct glbp_curl_loop *transfers)
 {
     /* This may still call on_timeout() and on_socket(), so close the timer afterwards. */
-    curl_multi_cleanup(web->multi);
-    uv_close((uv_handle_t *)&web->timer, NULL);
+    curl_multi_cleanup(transfers->multi);
+    uv_close((uv_handle_t *)&transfers->timer, NULL);
 }
 
-int glbp_curl_loop_add(struct glbp_curl_loop *web, CURL *easy)
+int glbp_curl_loop_add(struct glbp_curl_loop *transfers, CURL *easy)
 {
-    return curl_multi_add_handle(web->multi, easy) == CURLM_OK ? 0 : UV_ENOMEM;
+    return curl_multi_add_handle(transfers->multi, easy) == CURLM_OK ? 0 : UV_ENOMEM;
 }
 
-void glbp_curl_loop_remove(struct glbp_curl_loop *web, CURL *easy)
+void glbp_curl_loop_remove(struct glbp_curl_loop *transfers, CURL *easy)
 {
-    curl_multi_remove_handle(web->multi, easy);
+    curl_multi_remove_handle(transfers->multi, easy);
 }

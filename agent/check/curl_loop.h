@@ -19,16 +19,16 @@ struct glbp_curl_loop {
 };
 
 /* Returns 0 or UV_ENOMEM. on_done and on_local_error are set by glbp_request_setup(). */
-int glbp_curl_loop_init(struct glbp_curl_loop *web, uv_loop_t *loop,
+int glbp_curl_loop_init(struct glbp_curl_loop *transfers, uv_loop_t *loop,
                         struct glbp_resolver *resolver);
 
 /* Remove all transfers first. Keep the struct until the loop has run the close callbacks. */
-void glbp_curl_loop_fini(struct glbp_curl_loop *web);
+void glbp_curl_loop_fini(struct glbp_curl_loop *transfers);
 
 /* Returns 0 or UV_ENOMEM. */
-int glbp_curl_loop_add(struct glbp_curl_loop *web, CURL *easy);
+int glbp_curl_loop_add(struct glbp_curl_loop *transfers, CURL *easy);
 
 /* Aborts a transfer in progress. */
-void glbp_curl_loop_remove(struct glbp_curl_loop *web, CURL *easy);
+void glbp_curl_loop_remove(struct glbp_curl_loop *transfers, CURL *easy);
 
 #endif

@@ -15,10 +15,10 @@ struct glbp_health_monitor_group {
     struct glbp_check **checks;
 };
 
-void glbp_health_monitor_init(struct glbp_health_monitor *monitor, struct glbp_curl_loop *web,
+void glbp_health_monitor_init(struct glbp_health_monitor *monitor, struct glbp_curl_loop *transfers,
                               struct glbp_jobs *jobs, const struct glbp_checks_callbacks *callbacks)
 {
-    monitor->web = web;
+    monitor->transfers = transfers;
     monitor->jobs = jobs;
     monitor->callbacks = callbacks;
     monitor->config = NULL;
@@ -190,7 +190,7 @@ static bool fill_new(struct glbp_health_monitor *monitor, struct glbp_health_mon
         const struct glbp_check_config *config = &section->checks[i];
         if (find_check(before, config->name) != NULL)
             continue;
-        group->checks[i] = glbp_check_new(monitor->web, monitor->jobs, config, on_run, group);
+        group->checks[i] = glbp_check_new(monitor->transfers, monitor->jobs, config, on_run, group);
         if (group->checks[i] == NULL)
             return false;
     }

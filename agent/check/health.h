@@ -11,7 +11,7 @@
 struct glbp_health_monitor_group;
 
 struct glbp_health_monitor {
-    struct glbp_curl_loop *web;
+    struct glbp_curl_loop *transfers;
     struct glbp_jobs *jobs;
     const struct glbp_checks_callbacks *callbacks; /* on_health and on_check must be set */
     const struct glbp_config *config; /* a counted reference; NULL until one is applied */
@@ -19,7 +19,7 @@ struct glbp_health_monitor {
     struct glbp_health_monitor_group *groups;
 };
 
-void glbp_health_monitor_init(struct glbp_health_monitor *monitor, struct glbp_curl_loop *web,
+void glbp_health_monitor_init(struct glbp_health_monitor *monitor, struct glbp_curl_loop *transfers,
                               struct glbp_jobs *jobs,
                               const struct glbp_checks_callbacks *callbacks);
 

@@ -23,13 +23,13 @@ typedef void (*glbp_probe_cb)(void *ctx, uint32_t group_id, const char *node,
                               enum glbp_probe_result result, uint32_t status, const char *text);
 
 struct glbp_prober {
-    struct glbp_curl_loop *web;
+    struct glbp_curl_loop *transfers;
     glbp_probe_cb on_result;
     void *ctx;
     struct glbp_prober_probe *probes; /* in progress */
 };
 
-void glbp_prober_init(struct glbp_prober *prober, struct glbp_curl_loop *web,
+void glbp_prober_init(struct glbp_prober *prober, struct glbp_curl_loop *transfers,
                       glbp_probe_cb on_result, void *ctx);
 
 /* Starts a probe at once. on_result is called once, maybe before this returns, or never if the

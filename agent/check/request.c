@@ -15,7 +15,7 @@
 #include "agent/check/target.h"
 
 struct glbp_check_request {
-    struct glbp_curl_loop *web;
+    struct glbp_curl_loop *transfers;
     CURL *easy;
     struct curl_slist *headers;
     struct curl_slist *response_headers;
@@ -59,7 +59,7 @@ static void request_free(struct glbp_check_request *request)
         return;
     glbp_lookup_cancel(&request->lookup);
     if (request->in_multi)
-        glbp_curl_loop_remove(request->web, request->easy);
+        glbp_curl_loop_remove(request->transfers, request->easy);
     curl_easy_cleanup(request->easy);
     curl_slist_free_all(request->headers);
     curl_slist_free_all(request->response_headers);
@@ -316,7 +316,7 @@ static int set_spec(struct glbp_check_request *request, const struct glbp_reques
 
 static int connect_now(struct glbp_check_request *request)
 {
-    int result = glbp_curl_loop_add(request->web, request->easy);
+    int result = glbp_curl_loop_add(request->transfers, request->easy);
     request->in_multi = result == 0;
     return result;
 }
@@ -347,14 +347,14 @@ static void on_name(struct glbp_lookup *lookup, int error, const struct glbp_add
         fail(request, GLBP_OUTCOME_LOCAL_ERROR, "no result: out of memory");
 }
 
-int glbp_request_start(struct glbp_curl_loop *web, const struct glbp_request_spec *spec,
+int glbp_request_start(struct glbp_curl_loop *transfers, const struct glbp_request_spec *spec,
                        glbp_request_cb on_done, void *ctx, struct glbp_check_request **ret)
 {
     struct glbp_check_request *request = calloc(1, sizeof(*request));
     int result = UV_ENOMEM;
     if (request == NULL)
         return UV_ENOMEM;
-    request->web = web;
+    request->transfers = transfers;
     request->fd = -1;
     request->on_done = on_done;
     request->ctx = ctx;
@@ -378,8 +378,8 @@ int glbp_request_start(struct glbp_curl_loop *web, const struct glbp_request_spe
         goto err;
     request->lookup.data = request;
     if (request->target.needs_lookup && spec->unix_path == NULL)
-        result =
-            glbp_resolver_lookup(web->resolver, request->target.host, &request->lookup, on_name);
+        result = glbp_resolver_lookup(transfers->resolver, request->target.host, &request->lookup,
+                                      on_name);
     else
         result = connect_now(request);
     if (result != 0)
@@ -416,8 +416,8 @@ void glbp_request_cancel(struct glbp_check_request *request)
     request_free(request);
 }
 
-void glbp_request_setup(struct glbp_curl_loop *web)
+void glbp_request_setup(struct glbp_curl_loop *transfers)
 {
-    web->on_done = on_transfer_done;
-    web->on_local_error = on_transfer_local_error;
+    transfers->on_done = on_transfer_done;
+    transfers->on_local_error = on_transfer_local_error;
 }

@@ -49,13 +49,13 @@ struct glbp_request_result {
 typedef void (*glbp_request_cb)(void *ctx, const struct glbp_request_result *response);
 
 /* Installs this module's callbacks. Call it once, before the first request. */
-void glbp_request_setup(struct glbp_curl_loop *web);
+void glbp_request_setup(struct glbp_curl_loop *transfers);
 
 /*
  * Starts a request. It has no timeout, so the caller must cancel it. Returns 0 and calls on_done
  * later, or returns UV_E* if resources are exhausted.
  */
-int glbp_request_start(struct glbp_curl_loop *web, const struct glbp_request_spec *spec,
+int glbp_request_start(struct glbp_curl_loop *transfers, const struct glbp_request_spec *spec,
                        glbp_request_cb on_done, void *ctx, struct glbp_check_request **ret);
 
 /*

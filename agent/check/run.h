@@ -16,7 +16,7 @@ enum glbp_run_result {
 };
 
 struct glbp_run {
-    struct glbp_curl_loop *web;
+    struct glbp_curl_loop *transfers;
     struct glbp_jobs *jobs;
     const struct glbp_check_config *config;
     /* Reports the result. `time_us` is the gateway's response time; `text` is borrowed. */

@@ -67,7 +67,7 @@ static void start(struct glbp_run *run)
         .verify = config->verify,
     };
     struct glbp_check_request *request;
-    if (glbp_request_start(run->web, &spec, on_response, run, &request) == 0)
+    if (glbp_request_start(run->transfers, &spec, on_response, run, &request) == 0)
         run->in_progress = request;
     else
         run->done(run, GLBP_RUN_NONE, 0, "no result: out of memory");

@@ -9,21 +9,22 @@ int glbp_worker_init(struct glbp_worker *worker, const struct glbp_checks_callba
     if (result != 0)
         return result;
     worker->callbacks = *callbacks;
-    result = glbp_curl_loop_init(&worker->web, &worker->loop, &worker->resolver);
+    result = glbp_curl_loop_init(&worker->transfers, &worker->loop, &worker->resolver);
     if (result != 0)
         goto err_loop;
     result = glbp_jobs_new(&worker->loop, NULL, &worker->jobs);
     if (result != 0)
         goto err_web;
-    glbp_request_setup(&worker->web);
+    glbp_request_setup(&worker->transfers);
     glbp_resolver_init(&worker->resolver, worker->jobs);
-    glbp_health_monitor_init(&worker->monitor, &worker->web, worker->jobs, &worker->callbacks);
-    glbp_prober_init(&worker->prober, &worker->web, callbacks->on_probe, callbacks->ctx);
+    glbp_health_monitor_init(&worker->monitor, &worker->transfers, worker->jobs,
+                             &worker->callbacks);
+    glbp_prober_init(&worker->prober, &worker->transfers, callbacks->on_probe, callbacks->ctx);
     glbp_peers_init(&worker->peers, &worker->loop, &worker->resolver, &worker->callbacks);
     return 0;
 
 err_web:
-    glbp_curl_loop_fini(&worker->web);
+    glbp_curl_loop_fini(&worker->transfers);
     uv_run(&worker->loop, UV_RUN_DEFAULT);
 err_loop:
     glbp_worker_fini(worker);
@@ -45,7 +46,7 @@ void glbp_worker_close(struct glbp_worker *worker)
     glbp_peers_fini(&worker->peers);
     glbp_prober_fini(&worker->prober);
     glbp_health_monitor_fini(&worker->monitor);
-    glbp_curl_loop_fini(&worker->web);
+    glbp_curl_loop_fini(&worker->transfers);
     glbp_jobs_close(worker->jobs);
     glbp_resolver_fini(&worker->resolver);
 }

@@ -13,7 +13,7 @@ struct glbp_worker {
     uv_loop_t loop;
     struct glbp_jobs *jobs;
     struct glbp_resolver resolver;
-    struct glbp_curl_loop web;
+    struct glbp_curl_loop transfers;
     struct glbp_health_monitor monitor;
     struct glbp_prober prober;
     struct glbp_peers peers;

@@ -103,7 +103,8 @@ int glbp_config_changes(const struct glbp_config *before, const struct glbp_conf
     return changes.n;
 }
 
-void glbp_config_idle(const struct glbp_config *before, const struct glbp_config *after, FILE *out)
+void glbp_config_print_deferred(const struct glbp_config *before, const struct glbp_config *after,
+                                FILE *out)
 {
     for (size_t i = 0; i < before->groups_n && i < after->groups_n; i++) {
         const struct glbp_group_config *core = &after->groups[i].core;

@@ -194,7 +194,8 @@ int glbp_config_changes(const struct glbp_config *before, const struct glbp_conf
                         FILE *out);
 
 /* Writes a line for each change that takes effect only at the next election. */
-void glbp_config_idle(const struct glbp_config *before, const struct glbp_config *after, FILE *out);
+void glbp_config_print_deferred(const struct glbp_config *before, const struct glbp_config *after,
+                                FILE *out);
 
 /*
  * Copies the settings that need a restart from `running` to `next`, so that `next` describes what
@@ -206,7 +207,7 @@ void glbp_config_idle(const struct glbp_config *before, const struct glbp_config
 int glbp_config_keep_running(const struct glbp_config *running, struct glbp_config *next);
 
 /* Prints the table of settings, as Markdown for docs/config.md or as mdoc for the man page. */
-void glbp_config_print_keys(FILE *out, bool mdoc);
+void glbp_config_print_settings(FILE *out, bool mdoc);
 
 /* Prints a JSON Schema of gateway.json. Returns 0, or -1 on failure. */
 int glbp_config_print_schema(FILE *out);

@@ -12,7 +12,7 @@
 #include "proto/err.h"
 
 struct reader {
-    struct glbp_errors *mistakes;
+    struct glbp_errors *errors;
     void *base[GLBP_SCOPES]; /* the objects that are being filled */
 };
 
@@ -21,7 +21,7 @@ static void read_object(struct reader *reader, json_t *object, const char *prefi
 
 static void *field(const struct reader *reader, const struct glbp_setting *row)
 {
-    return (char *)reader->base[row->place] + row->offset;
+    return (char *)reader->base[row->scope] + row->offset;
 }
 
 /* ---- type errors ---- */
@@ -52,12 +52,12 @@ static void wrong_type(struct reader *reader, const json_t *json, const struct g
                        const char *wanted)
 {
     const char *text = json_string_value(json);
-    if (json_is_null(json) && glbp_errors_has(reader->mistakes, path))
+    if (json_is_null(json) && glbp_errors_has(reader->errors, path))
         return; /* reported by normalize.c */
     if (text != NULL)
-        glbp_errors_add_text(reader->mistakes, path, text, "is not %s", wanted);
+        glbp_errors_add_text(reader->errors, path, text, "is not %s", wanted);
     else
-        glbp_errors_add(reader->mistakes, path, "must be %s, not %s", wanted, type_name(json));
+        glbp_errors_add(reader->errors, path, "must be %s, not %s", wanted, type_name(json));
 }
 
 /* ---- one value ---- */
@@ -67,7 +67,7 @@ static bool take_uint(struct reader *reader, const struct glbp_setting *row, con
 {
     json_int_t value = json_integer_value(json);
     if (json_is_real(json)) {
-        glbp_errors_add(reader->mistakes, path, "must be a whole number");
+        glbp_errors_add(reader->errors, path, "must be a whole number");
     } else if (!json_is_integer(json)) {
         wrong_type(
             reader, json, path,
@@ -75,7 +75,7 @@ static bool take_uint(struct reader *reader, const struct glbp_setting *row, con
                 ? "a whole number: write digits only, without a unit, separator or leading zero"
                 : "a number");
     } else if (value < row->min || value > row->max) {
-        glbp_errors_add(reader->mistakes, path, "must be %u to %u, not %lld", row->min, row->max,
+        glbp_errors_add(reader->errors, path, "must be %u to %u, not %lld", row->min, row->max,
                         (long long)value);
     } else {
         *ret = (uint32_t)value;
@@ -115,19 +115,19 @@ static void read_bool(struct reader *reader, const struct glbp_setting *row, con
 static void wrong_name(struct reader *reader, const struct glbp_setting *row, const char *text,
                        const struct glbp_path *path)
 {
-    const char *meant = NULL;
+    const char *suggestion = NULL;
     char list[80] = "";
     for (const char *const *name = row->names; *name != NULL; name++) {
         snprintf(list + strlen(list), sizeof(list) - strlen(list), "%s%s",
                  name == row->names ? "" : ", ", *name);
         if (glbp_settings_distance(*name, text) <= 1)
-            meant = *name;
+            suggestion = *name;
     }
-    if (meant != NULL)
-        glbp_errors_add_text(reader->mistakes, path, text, "is not one of %s; did you mean \"%s\"?",
-                             list, meant);
+    if (suggestion != NULL)
+        glbp_errors_add_text(reader->errors, path, text, "is not one of %s; did you mean \"%s\"?",
+                             list, suggestion);
     else
-        glbp_errors_add_text(reader->mistakes, path, text, "is not one of %s", list);
+        glbp_errors_add_text(reader->errors, path, text, "is not one of %s", list);
 }
 
 static void read_enum(struct reader *reader, const struct glbp_setting *row, const json_t *json,
@@ -139,7 +139,7 @@ static void read_enum(struct reader *reader, const struct glbp_setting *row, con
         return;
     }
     if (row->renamed.from != NULL && strcmp(text, row->renamed.from) == 0) {
-        glbp_notice(reader->mistakes, path, "\"%s\" is deprecated and read as \"%s\"", text,
+        glbp_notice(reader->errors, path, "\"%s\" is deprecated and read as \"%s\"", text,
                     row->renamed.to);
         text = row->renamed.to;
     }
@@ -153,7 +153,7 @@ static void read_enum(struct reader *reader, const struct glbp_setting *row, con
 }
 
 /* Validates a string setting. Returns NULL or the error message. */
-static const char *judge(const struct glbp_setting *row, const char *text)
+static const char *validate_text(const struct glbp_setting *row, const char *text)
 {
     size_t len = strlen(text);
     if (len < row->min)
@@ -176,13 +176,13 @@ static char *take_text(struct reader *reader, const struct glbp_setting *row, co
         wrong_type(reader, json, path, "a string");
         return NULL;
     }
-    const char *why = judge(row, text);
+    const char *why = validate_text(row, text);
     if (why != NULL) {
-        glbp_errors_add_text(reader->mistakes, path, text, "%s", why);
+        glbp_errors_add_text(reader->errors, path, text, "%s", why);
         return NULL;
     }
     char *copy = strdup(text);
-    reader->mistakes->no_memory |= copy == NULL;
+    reader->errors->no_memory |= copy == NULL;
     return copy;
 }
 
@@ -202,22 +202,22 @@ static void read_time(struct reader *reader, const struct glbp_setting *row, con
     }
     const char *why = glbp_value_time(text, (uint64_t *)field(reader, row));
     if (why != NULL)
-        glbp_errors_add_text(reader->mistakes, path, text, "%s", why);
+        glbp_errors_add_text(reader->errors, path, text, "%s", why);
 }
 
 /* ---- arrays ---- */
 
 /* Allocates zeroed storage for an array's elements, or returns NULL after reporting an error. */
 static void *take_array(struct reader *reader, const json_t *json, const struct glbp_path *path,
-                        size_t most, size_t size)
+                        size_t max_items, size_t size)
 {
     size_t n = json_array_size(json);
-    if (n > most) {
-        glbp_errors_add(reader->mistakes, path, "has %zu elements; %zu are allowed", n, most);
+    if (n > max_items) {
+        glbp_errors_add(reader->errors, path, "has %zu elements; %zu are allowed", n, max_items);
         return NULL;
     }
     void *items = calloc(n + 1, size);
-    reader->mistakes->no_memory |= items == NULL;
+    reader->errors->no_memory |= items == NULL;
     return items;
 }
 
@@ -245,7 +245,7 @@ static void read_uints(struct reader *reader, const struct glbp_setting *row, co
     numbers->n = json_array_size(json);
     numbers->items = items;
     if (numbers->n == 0)
-        glbp_errors_add(reader->mistakes, path,
+        glbp_errors_add(reader->errors, path,
                         "is empty, so nothing would match: add a value, or remove the setting");
     for (size_t i = 0; i < numbers->n; i++)
         take_uint(reader, row, json_array_get(json, i), GLBP_AT_INDEX(path, i), &items[i]);
@@ -267,10 +267,10 @@ static void read_labels(struct reader *reader, const struct glbp_setting *row, j
         if (word == NULL)
             wrong_type(reader, value, GLBP_AT(path, key), "a string");
         else if (!glbp_value_is_word(key) || !glbp_value_is_word(word))
-            glbp_errors_add(reader->mistakes, GLBP_AT(path, key),
+            glbp_errors_add(reader->errors, GLBP_AT(path, key),
                             "a label and its value must be made of letters, digits and . _ -");
         else if (used + strlen(key) + strlen(word) + 2 > row->max)
-            glbp_errors_add(reader->mistakes, path,
+            glbp_errors_add(reader->errors, path,
                             "is too long: \"key=value,\" of all labels must "
                             "have at most %u characters",
                             row->max);
@@ -280,11 +280,11 @@ static void read_labels(struct reader *reader, const struct glbp_setting *row, j
     }
 }
 
-static void set_defaults(struct reader *reader, enum glbp_setting_scope place)
+static void set_defaults(struct reader *reader, enum glbp_setting_scope scope)
 {
     for (size_t i = 0; i < glbp_settings_n; i++) {
         const struct glbp_setting *row = &glbp_settings[i];
-        if (row->place != place)
+        if (row->scope != scope)
             continue;
         if (row->kind == GLBP_KIND_UINT || row->kind == GLBP_KIND_BOOL ||
             row->kind == GLBP_KIND_ENUM)
@@ -306,15 +306,15 @@ static void read_objects(struct reader *reader, const struct glbp_setting *row, 
     list->n = json_array_size(json);
     list->items = items;
     if (list->n < row->min)
-        glbp_errors_add(reader->mistakes, path, "is empty: add an element, or remove the setting");
+        glbp_errors_add(reader->errors, path, "is empty: add an element, or remove the setting");
     char prefix[GLBP_SETTING_PATH_SIZE];
     snprintf(prefix, sizeof(prefix), "%s[].", row->path);
     for (size_t i = 0; i < list->n; i++) {
         json_t *element = json_array_get(json, i);
         void *item = (char *)items + i * row->size;
-        reader->base[row->of] = item;
+        reader->base[row->element_scope] = item;
         *(json_t **)item = element;
-        set_defaults(reader, row->of);
+        set_defaults(reader, row->element_scope);
         if (json_is_object(element))
             read_object(reader, element, prefix, GLBP_AT_INDEX(path, i));
         else
@@ -329,7 +329,7 @@ static void read_value(struct reader *reader, const struct glbp_setting *row, js
 {
     char prefix[GLBP_SETTING_PATH_SIZE];
     if (row->deprecated)
-        glbp_notice(reader->mistakes, path, "%s", row->help);
+        glbp_notice(reader->errors, path, "%s", row->help);
     switch (row->kind) {
     case GLBP_KIND_OBJECT:
         snprintf(prefix, sizeof(prefix), "%s.", row->path);
@@ -379,17 +379,18 @@ static bool is_path(const char *key)
 }
 
 /* An error rather than a warning, because a misspelt setting would silently keep its default. */
-static void unknown_key(struct reader *reader, const char *key, const char *prefix,
-                        const struct glbp_path *path)
+static void report_unknown_setting(struct reader *reader, const char *key, const char *prefix,
+                                   const struct glbp_path *path)
 {
-    const char *meant = glbp_settings_suggest(prefix, key);
+    const char *suggestion = glbp_settings_suggest(prefix, key);
     if (glbp_settings_find(prefix, key) != NULL) /* a valid path, not nested */
-        glbp_errors_add_key(reader->mistakes, path,
+        glbp_errors_add_key(reader->errors, path,
                             "unknown setting; nest the objects: { \"log\": { \"level\": ... } }");
-    else if (meant != NULL)
-        glbp_errors_add_key(reader->mistakes, path, "unknown setting; did you mean \"%s\"?", meant);
+    else if (suggestion != NULL)
+        glbp_errors_add_key(reader->errors, path, "unknown setting; did you mean \"%s\"?",
+                            suggestion);
     else
-        glbp_errors_add_key(reader->mistakes, path, "unknown setting");
+        glbp_errors_add_key(reader->errors, path, "unknown setting");
 }
 
 static void read_object(struct reader *reader, json_t *object, const char *prefix,
@@ -402,7 +403,7 @@ static void read_object(struct reader *reader, json_t *object, const char *prefi
         const struct glbp_setting *row = is_path(key) ? NULL : glbp_settings_find(prefix, key);
         const struct glbp_path *at = GLBP_AT(path, key);
         if (row == NULL)
-            unknown_key(reader, key, prefix, at);
+            report_unknown_setting(reader, key, prefix, at);
         else
             read_value(reader, row, value, at);
     }
@@ -410,14 +411,14 @@ static void read_object(struct reader *reader, json_t *object, const char *prefi
 
 /* Fills an omitted list with one element that has only defaults. */
 static void one_default(struct reader *reader, struct glbp_list *list,
-                        enum glbp_setting_scope place, size_t size)
+                        enum glbp_setting_scope scope, size_t size)
 {
     list->items = calloc(1, size);
     list->n = list->items != NULL;
-    reader->mistakes->no_memory |= list->items == NULL;
-    reader->base[place] = list->items;
+    reader->errors->no_memory |= list->items == NULL;
+    reader->base[scope] = list->items;
     if (list->n > 0)
-        set_defaults(reader, place);
+        set_defaults(reader, scope);
 }
 
 static void add_defaults(struct reader *reader, struct glbp_draft *draft)
@@ -432,9 +433,9 @@ static void add_defaults(struct reader *reader, struct glbp_draft *draft)
                         sizeof(struct glbp_check_draft));
 }
 
-void glbp_read(struct glbp_draft *draft, struct glbp_errors *mistakes)
+void glbp_read(struct glbp_draft *draft, struct glbp_errors *errors)
 {
-    struct reader reader = {.mistakes = mistakes};
+    struct reader reader = {.errors = errors};
     reader.base[GLBP_SCOPE_DRAFT] = draft;
     reader.base[GLBP_SCOPE_CONFIG] = draft->config;
     set_defaults(&reader, GLBP_SCOPE_DRAFT);

@@ -15,7 +15,7 @@ static const char *const methods[] = {"HEAD", "GET", "OPTIONS", NULL};
 static const char *const balancings[] = {"weighted", "round-robin", "host-dependent", "none", NULL};
 
 #define FIELD(in, type, member)                                                                    \
-    .place = (in), .offset = offsetof(struct type, member),                                        \
+    .scope = (in), .offset = offsetof(struct type, member),                                        \
     .size = sizeof(((struct type *)NULL)->member)
 #define DRAFT(member)   FIELD(GLBP_SCOPE_DRAFT, glbp_draft, member)
 #define CONFIG(member)  FIELD(GLBP_SCOPE_CONFIG, glbp_config, member)
@@ -27,10 +27,10 @@ static const char *const balancings[] = {"weighted", "round-robin", "host-depend
 
 #define DEPRECATED(member) GROUP(section.deprecated.member), .deprecated = true
 
-#define OBJECT(in) .kind = GLBP_KIND_OBJECT, .place = (in)
+#define OBJECT(in) .kind = GLBP_KIND_OBJECT, .scope = (in)
 #define OBJECTS(in, type, member, of_, element)                                                    \
-    .kind = GLBP_KIND_OBJECTS, .place = (in), .offset = offsetof(struct type, member),             \
-    .size = sizeof(struct element), .of = (of_)
+    .kind = GLBP_KIND_OBJECTS, .scope = (in), .offset = offsetof(struct type, member),             \
+    .size = sizeof(struct element), .element_scope = (of_)
 #define UINT(min_, max_, fallback_)                                                                \
     .kind = GLBP_KIND_UINT, .min = (min_), .max = (max_), .fallback = (fallback_)
 #define BOOL(fallback_) .kind = GLBP_KIND_BOOL, .fallback = (fallback_)

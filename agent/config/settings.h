@@ -63,9 +63,9 @@ struct glbp_setting {
     const char *path; /* "groups[].timers.hold_ms" */
     enum glbp_setting_kind kind;
     enum glbp_setting_form form;
-    enum glbp_setting_scope place;
-    size_t offset, size;        /* of the field; of one element for OBJECTS */
-    enum glbp_setting_scope of; /* OBJECTS: the scope of its elements */
+    enum glbp_setting_scope scope;
+    size_t offset, size;                   /* of the field; of one element for OBJECTS */
+    enum glbp_setting_scope element_scope; /* OBJECTS: the scope of its elements */
     uint32_t min, max;
     uint32_t fallback;        /* UINT, BOOL, ENUM: the default, or 0 if a rule computes it */
     const char *const *names; /* ENUM: NULL-terminated */

@@ -133,7 +133,7 @@ static void print_mdoc(FILE *out)
     fputs(".El\n", out);
 }
 
-void glbp_config_print_keys(FILE *out, bool mdoc)
+void glbp_config_print_settings(FILE *out, bool mdoc)
 {
     if (mdoc)
         print_mdoc(out);

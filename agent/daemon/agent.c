@@ -12,10 +12,10 @@
 #include "agent/base/systemd.h"
 #include "agent/daemon/inside.h"
 
-#define LOOK_MS     5000
-#define FLUSH_LINES 16 /* suppressed log lines that are written each time */
+#define HOUSEKEEPING_MS 5000
+#define FLUSH_LINES     16 /* suppressed log lines that are written each time */
 
-static void on_look(uv_timer_t *timer)
+static void on_housekeeping(uv_timer_t *timer)
 {
     struct glbp_agent *agent = timer->data;
     glbp_service_alive();
@@ -30,13 +30,13 @@ static void on_look(uv_timer_t *timer)
 }
 
 /* A client requested /status or /metrics. They are rendered at the end of this loop pass. */
-static void on_wanted(uv_async_t *wanted)
+static void on_render_request(uv_async_t *wanted)
 {
     struct glbp_agent *agent = wanted->data;
     agent->shown_stale = true;
 }
 
-static void want(void *ctx)
+static void request_render(void *ctx)
 {
     struct glbp_agent *agent = ctx;
     (void)uv_async_send(&agent->wanted);
@@ -72,7 +72,7 @@ static int make_group(struct glbp_agent *agent, size_t index)
     struct glbp_agent_group *group = &agent->groups[index];
     const struct glbp_group_section *section = &agent->config->groups[index];
     struct glbp_group_config core = section->core;
-    glbp_agent_complete(agent->config, section, &core);
+    glbp_agent_complete_config(agent->config, section, &core);
     glbp_agent_forwarder_label(group, section, &core);
     struct glbp_now now = glbp_clock_now();
 
@@ -83,17 +83,17 @@ static int make_group(struct glbp_agent *agent, size_t index)
     if (getrandom(&identity.random, sizeof(identity.random), 0) != sizeof(identity.random))
         identity.random = now.wall_ms;
 
-    struct glbp_table kept = {
+    struct glbp_table persisted = {
         .gateways = calloc(core.max_members, sizeof(struct glbp_gateway)),
     };
     void *mem = calloc(1, glbp_group_size(core.max_members));
     int result = GLBP_E_FULL;
-    if (kept.gateways != NULL && mem != NULL) {
-        if (glbp_state_table(agent->state, core.id, core.max_members, &kept))
-            identity.table = &kept;
+    if (persisted.gateways != NULL && mem != NULL) {
+        if (glbp_state_table(agent->state, core.id, core.max_members, &persisted))
+            identity.table = &persisted;
         result = glbp_group_init(mem, &core, &identity, now, &group->group);
     }
-    free(kept.gateways);
+    free(persisted.gateways);
     if (result != 0) {
         free(mem);
         if (result == GLBP_E_FULL)
@@ -117,7 +117,7 @@ static int make_groups(struct glbp_agent *agent)
             return -1;
         agent->groups_n++;
     }
-    if (agent->groups_n == n && glbp_agent_tracks_renew(agent))
+    if (agent->groups_n == n && glbp_agent_tracks_rebuild(agent))
         return 0;
     glbp_log(3, "MEMORY", "out of memory: the agent cannot start");
     return -1;
@@ -150,7 +150,7 @@ static int start_checks(struct glbp_agent *agent)
  * Starts the listeners and the control socket. The persisted table is published first, so that even
  * the first request after a restart gets a pool (rule R6).
  */
-static int start_faces(struct glbp_agent *agent)
+static int start_servers(struct glbp_agent *agent)
 {
     struct glbp_view view;
     glbp_agent_view(agent, &view);
@@ -180,12 +180,12 @@ static void start_loop(struct glbp_agent *agent)
 {
     static const int numbers[] = {SIGTERM, SIGINT, SIGHUP};
     agent->peers_stale = true; /* learn the peers in the persisted table at once */
-    (void)uv_timer_init(&agent->loop, &agent->look);
-    agent->look.data = agent;
-    (void)uv_timer_start(&agent->look, on_look, LOOK_MS, LOOK_MS);
-    (void)uv_async_init(&agent->loop, &agent->wanted, on_wanted);
+    (void)uv_timer_init(&agent->loop, &agent->housekeeping);
+    agent->housekeeping.data = agent;
+    (void)uv_timer_start(&agent->housekeeping, on_housekeeping, HOUSEKEEPING_MS, HOUSEKEEPING_MS);
+    (void)uv_async_init(&agent->loop, &agent->wanted, on_render_request);
     agent->wanted.data = agent;
-    glbp_store_on_wanted(agent->store, want, agent);
+    glbp_store_on_wanted(agent->store, request_render, agent);
     (void)uv_prepare_init(&agent->loop, &agent->pass);
     agent->pass.data = agent;
     (void)uv_prepare_start(&agent->pass, glbp_agent_on_pass);
@@ -201,12 +201,12 @@ static void start_loop(struct glbp_agent *agent)
 }
 
 /* Marks groups without checks as healthy, so that their first hello already says so. */
-static void tell_unchecked(struct glbp_agent *agent)
+static void mark_unchecked_healthy(struct glbp_agent *agent)
 {
-    static const struct glbp_health fit = {.decrement = 0};
+    static const struct glbp_health healthy = {.decrement = 0};
     for (size_t i = 0; i < agent->groups_n; i++)
         if (agent->groups[i].section->checks_n == 0)
-            glbp_agent_on_health(agent, agent->groups[i].section->core.id, &fit, true);
+            glbp_agent_on_health(agent, agent->groups[i].section->core.id, &healthy, true);
 }
 
 static int start(struct glbp_agent *agent)
@@ -223,18 +223,18 @@ static int start(struct glbp_agent *agent)
         glbp_log(3, "CONFIG", "auth.keys: %s", glbp_strerror(result));
         return result;
     }
-    if (make_groups(agent) != 0 || start_faces(agent) != 0)
+    if (make_groups(agent) != 0 || start_servers(agent) != 0)
         return -1;
     if (glbp_agent_reload_init(agent) != 0 || glbp_agent_renew_init(agent) != 0) {
         glbp_log(3, "MEMORY", "out of memory: the agent cannot start");
         return -1;
     }
-    tell_unchecked(agent);
+    mark_unchecked_healthy(agent);
     if (start_net(agent) != 0 || start_checks(agent) != 0)
         return -1;
     start_loop(agent);
     agent->shown_stale = true;
-    glbp_agent_say_started(agent);
+    glbp_agent_log_startup(agent);
     glbp_record_start(agent);
     glbp_service_ready();
     return 0;
@@ -263,7 +263,7 @@ static void stop(struct glbp_agent *agent)
     uv_close((uv_handle_t *)&agent->deadline, NULL);
     if (agent->pass.data != NULL) {
         uv_close((uv_handle_t *)&agent->pass, NULL);
-        uv_close((uv_handle_t *)&agent->look, NULL);
+        uv_close((uv_handle_t *)&agent->housekeeping, NULL);
         uv_close((uv_handle_t *)&agent->wanted, NULL);
     }
     (void)uv_run(&agent->loop, UV_RUN_DEFAULT); /* runs the close callbacks */

@@ -57,7 +57,7 @@ static void on_link(void *ctx, enum glbp_link link, const struct glbp_addr *own)
 {
     struct glbp_agent *agent = ctx;
     if (own != NULL)
-        glbp_agent_move(agent, own);
+        glbp_agent_set_address(agent, own);
     for (size_t i = 0; i < agent->groups_n; i++) {
         struct glbp_input input = {.kind = GLBP_IN_LINK};
         input.as.link.link = link;

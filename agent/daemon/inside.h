@@ -112,9 +112,9 @@ struct glbp_agent {
     uint64_t deadline_ms;
     uint64_t due_ms; /* deadline_ms, but not before the timer was set; lateness counts from here */
     unsigned drains; /* socket reads that have postponed the current tick (steps.c) */
-    uv_timer_t look; /* periodic work, such as updating the warnings */
-    uv_async_t wanted; /* an HTTP thread needs /status or /metrics */
-    uv_prepare_t pass; /* the end of each pass of the loop */
+    uv_timer_t housekeeping; /* periodic work, such as updating the warnings */
+    uv_async_t wanted;       /* an HTTP thread needs /status or /metrics */
+    uv_prepare_t pass;       /* the end of each pass of the loop */
     uv_signal_t signals[3];
     bool shown_stale; /* publish a snapshot at the end of this pass */
     bool peers_stale; /* rebuild the unicast destinations at the end of this pass */
@@ -197,10 +197,10 @@ void glbp_agent_learn_peers(struct glbp_agent *agent);
 /* Collects the state to render. *ret points into the agent, so use it before anything changes. */
 void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret);
 /* Matches the tracks to the config's checks, keeping results by name. False if out of memory. */
-bool glbp_agent_tracks_renew(struct glbp_agent *agent);
+bool glbp_agent_tracks_rebuild(struct glbp_agent *agent);
 void glbp_agent_tracks_free(struct glbp_agent *agent);
 /* Logs the version, config file, node name, ports and groups. */
-void glbp_agent_say_started(const struct glbp_agent *agent);
+void glbp_agent_log_startup(const struct glbp_agent *agent);
 /* Records a check's result, and logs and publishes any change. */
 void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *report);
 
@@ -270,8 +270,9 @@ int glbp_agent_keychain(const char *cluster, const struct glbp_config *config,
                         struct glbp_keychain **ret);
 void glbp_agent_keychain_free(struct glbp_keychain *keychain);
 /* Adds the derived fields of a group's config: cluster tag, peer check, keys and version. */
-void glbp_agent_complete(const struct glbp_config *config, const struct glbp_group_section *section,
-                         struct glbp_group_config *core);
+void glbp_agent_complete_config(const struct glbp_config *config,
+                                const struct glbp_group_section *section,
+                                struct glbp_group_config *core);
 /*
  * Switches to `config` and `keychain`, taking ownership and releasing the old ones. Settings that
  * need a restart must be unchanged. Returns false, with nothing changed, if out of memory.
@@ -279,7 +280,7 @@ void glbp_agent_complete(const struct glbp_config *config, const struct glbp_gro
 bool glbp_agent_adopt(struct glbp_agent *agent, const struct glbp_config *config,
                       struct glbp_keychain *keychain);
 /* Updates the default URLs after the node's address has changed. */
-void glbp_agent_move(struct glbp_agent *agent, const struct glbp_addr *own);
+void glbp_agent_set_address(struct glbp_agent *agent, const struct glbp_addr *own);
 /*
  * Initialization returns 0 or UV_E*. The cleanup is safe without it, and abandons a read in
  * progress.

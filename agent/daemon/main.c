@@ -72,7 +72,7 @@ static int read_arguments(int argc, char **argv, struct arguments *ret)
             ret->check = true;
             break;
         case 'p':
-            glbp_config_print_keys(stdout, optarg != NULL && strcmp(optarg, "mdoc") == 0);
+            glbp_config_print_settings(stdout, optarg != NULL && strcmp(optarg, "mdoc") == 0);
             return EXIT_SUCCESS;
         case 's':
             return glbp_config_print_schema(stdout) == 0 ? EXIT_SUCCESS : EXIT_FAILURE;

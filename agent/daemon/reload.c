@@ -58,8 +58,9 @@ static uint32_t fingerprint(const struct glbp_key *key)
     return ntohl(ret);
 }
 
-void glbp_agent_complete(const struct glbp_config *config, const struct glbp_group_section *section,
-                         struct glbp_group_config *core)
+void glbp_agent_complete_config(const struct glbp_config *config,
+                                const struct glbp_group_section *section,
+                                struct glbp_group_config *core)
 {
     core->prefer_signed = config->auth.keys_n > 0 && config->auth.mode != GLBP_AUTH_ENFORCE;
     core->cluster = glbp_name_tag(config->cluster);
@@ -104,7 +105,7 @@ void glbp_agent_configure_group(struct glbp_agent *agent, struct glbp_agent_grou
 {
     struct glbp_group_config core = section->core;
     struct glbp_input input = {.kind = GLBP_IN_CONFIG};
-    glbp_agent_complete(agent->config, section, &core);
+    glbp_agent_complete_config(agent->config, section, &core);
     glbp_agent_forwarder_label(group, section, &core);
     group->section = section;
     input.as.config = &core;
@@ -118,14 +119,14 @@ static void configure(struct glbp_agent *agent, const struct glbp_config *config
     agent->config = config;
     for (size_t i = 0; i < agent->groups_n; i++)
         glbp_agent_configure_group(agent, &agent->groups[i], &agent->config->groups[i]);
-    if (!glbp_agent_tracks_renew(agent))
+    if (!glbp_agent_tracks_rebuild(agent))
         glbp_log(4, "MEMORY", "out of memory: the results of new checks are not shown");
     if (glbp_checks_reload(agent->checks, agent->config) != 0)
         glbp_log(4, "MEMORY", "out of memory: keeping the previous checks");
     glbp_config_unref(before);
 }
 
-void glbp_agent_move(struct glbp_agent *agent, const struct glbp_addr *own)
+void glbp_agent_set_address(struct glbp_agent *agent, const struct glbp_addr *own)
 {
     if (glbp_addr_eq(own, &agent->config->own))
         return;
@@ -166,7 +167,7 @@ static bool describe_changes(struct glbp_agent *agent, struct reading *reading)
         return false;
     int result = glbp_config_changes(agent->config, reading->config, out);
     agent->restart_due = glbp_config_needs_restart(agent->config, reading->config, out) > 0;
-    glbp_config_idle(agent->config, reading->config, out);
+    glbp_config_print_deferred(agent->config, reading->config, out);
     if (reading->config->notices != NULL)
         (void)fputs(reading->config->notices, out);
     return fclose(out) == 0 && result >= 0;

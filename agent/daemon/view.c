@@ -15,7 +15,7 @@
 /* ---- results of checks ---- */
 
 /* Creates one track per configured check, copying the results of any old one with that name. */
-static bool renew_group(struct glbp_agent *agent, struct glbp_agent_group *group, size_t index)
+static bool rebuild_tracks(struct glbp_agent *agent, struct glbp_agent_group *group, size_t index)
 {
     const struct glbp_group_section *section = group->section;
     struct glbp_track *tracks = calloc(section->checks_n + 1, sizeof(*tracks));
@@ -43,11 +43,11 @@ static bool renew_group(struct glbp_agent *agent, struct glbp_agent_group *group
     return true;
 }
 
-bool glbp_agent_tracks_renew(struct glbp_agent *agent)
+bool glbp_agent_tracks_rebuild(struct glbp_agent *agent)
 {
     bool done = true;
     for (size_t i = 0; i < agent->groups_n; i++)
-        done = renew_group(agent, &agent->groups[i], i) && done;
+        done = rebuild_tracks(agent, &agent->groups[i], i) && done;
     return done;
 }
 
@@ -229,10 +229,10 @@ void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret)
     ret->counters = agent->counters;
     ret->counters.send_errors += net.send_errors;
     ret->counters.log_dropped = glbp_log_dropped();
-    struct glbp_state_status kept;
-    glbp_state_status(agent->state, &kept);
-    ret->counters.state_writes = kept.writes;
-    ret->counters.state_failures = kept.failures;
+    struct glbp_state_status state_file;
+    glbp_state_status(agent->state, &state_file);
+    ret->counters.state_writes = state_file.writes;
+    ret->counters.state_failures = state_file.failures;
     if (agent->http != NULL)
         view_http(agent, ret);
 }
@@ -249,7 +249,7 @@ static void put_address(FILE *out, const char *what, bool served, const struct g
     (void)fprintf(out, ", %s at %s port %u", what, text, addr->port);
 }
 
-void glbp_agent_say_started(const struct glbp_agent *agent)
+void glbp_agent_log_startup(const struct glbp_agent *agent)
 {
     const struct glbp_config *config = agent->config;
     char text[GLBP_LOG_TEXT_SIZE] = "";

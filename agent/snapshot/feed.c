@@ -190,13 +190,13 @@ static bool read_number(const char **text, uint64_t *ret)
 }
 
 /* Whether all entries after `number` are still in the ring. The lock must be held. */
-static bool is_kept(const struct glbp_feed *feed, uint64_t number)
+static bool can_resume_after(const struct glbp_feed *feed, uint64_t number)
 {
     uint64_t last = glbp_feed_number(feed);
     return number <= last && last - number <= GLBP_FEED_KEPT;
 }
 
-static void begin_anew(struct glbp_feed *feed, struct glbp_feed_cursor *cursor)
+static void restart_cursor(struct glbp_feed *feed, struct glbp_feed_cursor *cursor)
 {
     cursor->pools_ahead = feed->groups_n;
     cursor->watch.seen = glbp_feed_number(feed);
@@ -211,10 +211,10 @@ void glbp_feed_cursor_init(struct glbp_feed *feed, const struct glbp_feed_watch 
                 read_number(&last_id, &number) && *last_id == '\0';
     *ret = (struct glbp_feed_cursor){.watch = *watch};
     pthread_mutex_lock(&feed->mutex);
-    if (read && incarnation == feed->incarnation && is_kept(feed, number))
+    if (read && incarnation == feed->incarnation && can_resume_after(feed, number))
         ret->watch.seen = number;
     else
-        begin_anew(feed, ret);
+        restart_cursor(feed, ret);
     pthread_mutex_unlock(&feed->mutex);
 }
 
@@ -258,8 +258,8 @@ bool glbp_feed_next(struct glbp_feed *feed, struct glbp_feed_cursor *cursor,
 {
     struct glbp_feed_item *item = NULL;
     pthread_mutex_lock(&feed->mutex);
-    if (feed->incarnation == 0 || !is_kept(feed, cursor->watch.seen))
-        begin_anew(feed, cursor);
+    if (feed->incarnation == 0 || !can_resume_after(feed, cursor->watch.seen))
+        restart_cursor(feed, cursor);
     if (feed->incarnation != 0)
         item = next_current(feed, cursor);
     if (item == NULL)

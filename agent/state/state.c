@@ -68,7 +68,7 @@ static void report(const char *dir, int before, int error)
 static void lock_again(struct glbp_state_store *store)
 {
     pthread_mutex_lock(&store->writer.lock);
-    glbp_writer_go_on(&store->writer);
+    glbp_writer_park_if_abandoned(&store->writer);
 }
 
 /*
@@ -121,7 +121,7 @@ static void run(struct glbp_writer *writer)
         } else if (!last) {
             pthread_cond_wait(&writer->wake, &writer->lock);
         }
-        glbp_writer_go_on(writer);
+        glbp_writer_park_if_abandoned(writer);
     }
     if (store->running) {
         pthread_mutex_unlock(&writer->lock);

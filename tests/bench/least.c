@@ -15,17 +15,17 @@
 #include <time.h>
 #include <unistd.h>
 
-static void ask(uint16_t port)
+static void request_health(uint16_t port)
 {
     static const char request[] = "HEAD /health HTTP/1.1\r\nHost: 127.0.0.1\r\n\r\n";
     const struct sockaddr_in gateway = {
         .sin_family = AF_INET, .sin_port = htons(port), .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    char answer[4096];
+    char response[4096];
     int fd = socket(AF_INET, SOCK_STREAM, 0);
     struct pollfd readable = {.fd = fd, .events = POLLIN};
     if (connect(fd, (const struct sockaddr *)&gateway, sizeof(gateway)) != 0 ||
         send(fd, request, sizeof(request) - 1, 0) < 0 || poll(&readable, 1, 1000) != 1 ||
-        recv(fd, answer, sizeof(answer), 0) <= 0) {
+        recv(fd, response, sizeof(response), 0) <= 0) {
         fprintf(stderr, "bench-least: port %d does not answer\n", port);
         exit(1);
     }
@@ -44,6 +44,6 @@ int main(int argc, char **argv)
     for (;;) {
         for (long i = 0; i < sleeps; i++)
             nanosleep(&pause, NULL);
-        ask((uint16_t)port);
+        request_health((uint16_t)port);
     }
 }

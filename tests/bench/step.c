@@ -49,7 +49,7 @@ static void pass_ms(uint64_t until_ms)
 }
 
 /* Delivers the hello of healthy member `i`. */
-static void say(struct glbp_message *msg, unsigned i, uint64_t seq)
+static void deliver_hello(struct glbp_message *msg, unsigned i, uint64_t seq)
 {
     static uint8_t payload[GLBP_PAYLOAD_MAX];
     struct glbp_input in = {.kind = GLBP_IN_DATAGRAM};
@@ -109,7 +109,7 @@ static void run(uint32_t n, unsigned rounds)
         if (round == 20) /* warmed up: all members are in the table */
             spent_us = 0, steps = 0;
         for (unsigned i = 1; i < n; i++) {
-            say(&msg, i, round);
+            deliver_hello(&msg, i, round);
             pass_ms(now.mono_ms + (i % (n / 4) == 0 ? 62 : 0));
         }
         spent_us += clock_us() - begin_us;

@@ -30,7 +30,7 @@ static uint64_t clock_ns(void)
 }
 
 /* The data that all measurements use. */
-struct rig {
+struct workload {
     struct glbp_message hello, slice, read;
     struct glbp_table table;
     struct glbp_gateway gateways[NODES];
@@ -82,93 +82,98 @@ static void fill_hello(struct glbp_message *msg)
         msg->heard[i] = (struct glbp_seen){UINT64_MAX - i, 1000 + i, 300};
 }
 
-static void fill_table(struct rig *rig)
+static void fill_table(struct workload *workload)
 {
-    rig->table.stamp = rig->hello.report.stamp;
-    strcpy(rig->table.head.group_name, "web");
-    rig->table.gateways = rig->gateways;
-    rig->table.n = NODES;
+    workload->table.stamp = workload->hello.report.stamp;
+    strcpy(workload->table.head.group_name, "web");
+    workload->table.gateways = workload->gateways;
+    workload->table.n = NODES;
     for (unsigned i = 0; i < NODES; i++) {
-        rig->gateways[i] = (struct glbp_gateway){.slot = i + 1,
-                                                 .addr = rig->hello.report.addr,
-                                                 .url = "https://bff-1.shop.example.com",
-                                                 .weight = 100,
-                                                 .agent = GLBP_AGENT_LIVE,
-                                                 .reported_flags = GLBP_FLAG_HEALTHY};
-        snprintf(rig->gateways[i].node, sizeof(rig->gateways[i].node), "bff-%u", i);
+        workload->gateways[i] = (struct glbp_gateway){.slot = i + 1,
+                                                      .addr = workload->hello.report.addr,
+                                                      .url = "https://bff-1.shop.example.com",
+                                                      .weight = 100,
+                                                      .agent = GLBP_AGENT_LIVE,
+                                                      .reported_flags = GLBP_FLAG_HEALTHY};
+        snprintf(workload->gateways[i].node, sizeof(workload->gateways[i].node), "bff-%u", i);
     }
 }
 
-static void fill(struct rig *rig)
+static void fill(struct workload *workload)
 {
     struct glbp_key key = {.id = 1, .accept_until_ms = UINT64_MAX, .send_until_ms = UINT64_MAX};
     void *mem = malloc(glbp_keychain_size());
-    fill_hello(&rig->hello);
-    fill_table(rig);
-    memcpy(&rig->slice, &rig->hello, sizeof(rig->slice));
-    rig->slice.kind = GLBP_SLICE;
+    fill_hello(&workload->hello);
+    fill_table(workload);
+    memcpy(&workload->slice, &workload->hello, sizeof(workload->slice));
+    workload->slice.kind = GLBP_SLICE;
     check(mem != NULL &&
-              glbp_keychain_init(mem, "shop", GLBP_AUTH_ENFORCE, &key, 1, &rig->chain) == 0,
+              glbp_keychain_init(mem, "shop", GLBP_AUTH_ENFORCE, &key, 1, &workload->chain) == 0,
           "the key chain");
-    int len = glbp_message_pack(&rig->hello, rig->hello_bytes + GLBP_HEADER_LEN, GLBP_PAYLOAD_MAX);
+    int len = glbp_message_pack(&workload->hello, workload->hello_bytes + GLBP_HEADER_LEN,
+                                GLBP_PAYLOAD_MAX);
     check(len > 0, "packing the hello");
-    rig->hello_len = (size_t)len;
+    workload->hello_len = (size_t)len;
     size_t next;
-    len = glbp_slice_pack(&rig->slice, &rig->table, 0, rig->slice_bytes + GLBP_HEADER_LEN,
-                          GLBP_PAYLOAD_MAX, &next);
+    len = glbp_slice_pack(&workload->slice, &workload->table, 0,
+                          workload->slice_bytes + GLBP_HEADER_LEN, GLBP_PAYLOAD_MAX, &next);
     check(len > 0, "packing the slice");
-    rig->slice_len = (size_t)len;
-    check(glbp_envelope_seal(rig->chain, 1, rig->hello_bytes, rig->hello_len) > 0, "sealing");
+    workload->slice_len = (size_t)len;
+    check(glbp_envelope_seal(workload->chain, 1, workload->hello_bytes, workload->hello_len) > 0,
+          "sealing");
 }
 
-static void copy_hello(struct rig *rig)
+static void copy_hello(struct workload *workload)
 {
-    memcpy(rig->scratch, rig->hello_bytes, rig->hello_len);
-    rig->sum += rig->scratch[rig->sum % rig->hello_len];
+    memcpy(workload->scratch, workload->hello_bytes, workload->hello_len);
+    workload->sum += workload->scratch[workload->sum % workload->hello_len];
 }
 
-static void read_hello(struct rig *rig)
+static void read_hello(struct workload *workload)
 {
-    rig->sum += glbp_message_read(rig->hello_bytes + GLBP_HEADER_LEN, rig->hello_len, &rig->read) ==
-                GLBP_ACCEPTED;
+    workload->sum += glbp_message_read(workload->hello_bytes + GLBP_HEADER_LEN, workload->hello_len,
+                                       &workload->read) == GLBP_ACCEPTED;
 }
 
-static void pack_hello(struct rig *rig)
+static void pack_hello(struct workload *workload)
 {
-    rig->sum += (uint64_t)glbp_message_pack(&rig->hello, rig->scratch, sizeof(rig->scratch));
+    workload->sum +=
+        (uint64_t)glbp_message_pack(&workload->hello, workload->scratch, sizeof(workload->scratch));
 }
 
-static void read_slice(struct rig *rig)
+static void read_slice(struct workload *workload)
 {
-    rig->sum += glbp_message_read(rig->slice_bytes + GLBP_HEADER_LEN, rig->slice_len, &rig->read) ==
-                GLBP_ACCEPTED;
+    workload->sum += glbp_message_read(workload->slice_bytes + GLBP_HEADER_LEN, workload->slice_len,
+                                       &workload->read) == GLBP_ACCEPTED;
     struct glbp_gateway gateway;
-    while (glbp_entry_next(&rig->read.entries, &gateway))
-        rig->sum += gateway.slot;
+    while (glbp_entry_next(&workload->read.entries, &gateway))
+        workload->sum += gateway.slot;
 }
 
-static void pack_slice(struct rig *rig)
+static void pack_slice(struct workload *workload)
 {
     size_t next;
-    rig->sum += (uint64_t)glbp_slice_pack(&rig->slice, &rig->table, 0, rig->scratch,
-                                          GLBP_PAYLOAD_MAX, &next);
+    workload->sum += (uint64_t)glbp_slice_pack(&workload->slice, &workload->table, 0,
+                                               workload->scratch, GLBP_PAYLOAD_MAX, &next);
 }
 
-static void seal_hello(struct rig *rig)
+static void seal_hello(struct workload *workload)
 {
-    rig->sum += (uint64_t)glbp_envelope_seal(rig->chain, 1, rig->hello_bytes, rig->hello_len);
+    workload->sum += (uint64_t)glbp_envelope_seal(workload->chain, 1, workload->hello_bytes,
+                                                  workload->hello_len);
 }
 
-static void open_hello(struct rig *rig)
+static void open_hello(struct workload *workload)
 {
     bool is_signed = false;
-    rig->sum += glbp_envelope_open(rig->chain, 0, rig->hello_bytes,
-                                   GLBP_HEADER_LEN + rig->hello_len, &is_signed) == GLBP_ACCEPTED;
+    workload->sum +=
+        glbp_envelope_open(workload->chain, 0, workload->hello_bytes,
+                           GLBP_HEADER_LEN + workload->hello_len, &is_signed) == GLBP_ACCEPTED;
 }
 
-static const struct row {
+static const struct measurement {
     const char *name;
-    void (*run)(struct rig *rig);
+    void (*run)(struct workload *workload);
 } ROWS[] = {
     {"memcpy of the hello", copy_hello}, {"read hello", read_hello},
     {"pack hello", pack_hello},          {"read slice, every gateway", read_slice},
@@ -177,14 +182,15 @@ static const struct row {
 };
 
 /* Nanoseconds per call in the fastest batch within `budget_ns`. */
-static double measure(const struct row *row, struct rig *rig, uint64_t budget_ns)
+static double measure(const struct measurement *measurement, struct workload *workload,
+                      uint64_t budget_ns)
 {
     const unsigned batch = 2000;
     uint64_t end = clock_ns() + budget_ns, best = UINT64_MAX;
     while (clock_ns() < end) {
         uint64_t begin = clock_ns(), spent;
         for (unsigned i = 0; i < batch; i++)
-            row->run(rig);
+            measurement->run(workload);
         spent = clock_ns() - begin;
         if (spent < best)
             best = spent;
@@ -194,17 +200,17 @@ static double measure(const struct row *row, struct rig *rig, uint64_t budget_ns
 
 int main(int argc, char **argv)
 {
-    static struct rig rig;
+    static struct workload workload;
     uint64_t budget_ms = argc > 1 ? strtoull(argv[1], NULL, 10) : 200;
     double copy_ns = 0;
-    fill(&rig);
-    printf("%d nodes: a hello of %zu bytes, a slice of %zu bytes\n", NODES, rig.hello_len,
-           rig.slice_len);
+    fill(&workload);
+    printf("%d nodes: a hello of %zu bytes, a slice of %zu bytes\n", NODES, workload.hello_len,
+           workload.slice_len);
     for (size_t i = 0; i < sizeof(ROWS) / sizeof(*ROWS); i++) {
-        double ns = measure(&ROWS[i], &rig, budget_ms * 1000000U);
+        double ns = measure(&ROWS[i], &workload, budget_ms * 1000000U);
         if (i == 0)
             copy_ns = ns;
         printf("%-24s %9.1f ns   %7.1f x memcpy\n", ROWS[i].name, ns, ns / copy_ns);
     }
-    return rig.sum == 0;
+    return workload.sum == 0;
 }

@@ -36,14 +36,14 @@ static struct glbp_snapshot *make_snapshot(bool cname)
     return snapshot;
 }
 
-static void check_dns(const uint8_t *answer, size_t len, const struct glbp_query *question)
+static void check_dns(const uint8_t *answer, size_t len, const struct glbp_query *query)
 {
     ldns_pkt *packet = NULL;
-    size_t prefix = question->udp ? 0 : 2;
+    size_t prefix = query->udp ? 0 : 2;
     FUZZ_REQUIRE(ldns_wire2pkt(&packet, answer + prefix, len - prefix) == LDNS_STATUS_OK);
-    FUZZ_REQUIRE(!question->udp || len <= (ldns_pkt_edns(packet) ? 1232U : 512U));
+    FUZZ_REQUIRE(!query->udp || len <= (ldns_pkt_edns(packet) ? 1232U : 512U));
     FUZZ_REQUIRE(ldns_pkt_qr(packet));
-    FUZZ_REQUIRE(!question->rate_limited || ldns_pkt_ancount(packet) == 0);
+    FUZZ_REQUIRE(!query->rate_limited || ldns_pkt_ancount(packet) == 0);
     ldns_pkt_free(packet);
 }
 
@@ -59,17 +59,17 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     uint8_t *exact = malloc(size - 1); /* exact size, so that ASan detects overreads */
     FUZZ_REQUIRE(exact != NULL);
     memcpy(exact, data + 1, size - 1);
-    struct glbp_query question = {exact, size - 1, how >= 2, how == 3, NOW_MS};
+    struct glbp_query query = {exact, size - 1, how >= 2, how == 3, NOW_MS};
     const struct glbp_responder_kind *kind = how == 0 ? &glbp_haproxy : &glbp_dns;
     if (how < 2)
-        question.len = kind->measure(exact, size - 1);
+        query.len = kind->measure(exact, size - 1);
     uint8_t answer[GLBP_RESPONDER_RESPONSE_MAX];
-    size_t len = question.len > 0 ? kind->answer(snapshots[cname], &question, answer) : 0;
+    size_t len = query.len > 0 ? kind->answer(snapshots[cname], &query, answer) : 0;
     FUZZ_REQUIRE(len <= sizeof(answer));
     if (len > 0 && how == 0)
         FUZZ_REQUIRE(answer[len - 1] == '\n');
     else if (len > 0)
-        check_dns(answer, len, &question);
+        check_dns(answer, len, &query);
     free(exact);
     return 0;
 }

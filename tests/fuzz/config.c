@@ -78,18 +78,18 @@ static void remove_files(void)
 }
 
 /* Requires one line per error, starting with the file name and free of control characters. */
-static void check_told(int mistakes, const char *told, size_t len, const char *name)
+static void check_messages(int errors_n, const char *messages, size_t len, const char *name)
 {
     size_t lines = 0;
-    for (const char *line = told; line < told + len; lines++) {
-        const char *end = memchr(line, '\n', (size_t)(told + len - line));
+    for (const char *line = messages; line < messages + len; lines++) {
+        const char *end = memchr(line, '\n', (size_t)(messages + len - line));
         FUZZ_REQUIRE(end != NULL);
         FUZZ_REQUIRE(strncmp(line, name, strlen(name)) == 0);
         for (const char *c = line; c < end; c++)
             FUZZ_REQUIRE((unsigned char)*c >= 0x20 && *c != 0x7f);
         line = end + 1;
     }
-    FUZZ_REQUIRE(lines == (size_t)mistakes);
+    FUZZ_REQUIRE(lines == (size_t)errors_n);
 }
 
 static void check_config(const struct glbp_config *config)
@@ -126,18 +126,21 @@ static void check_warnings(const struct glbp_config *config)
 }
 
 /* Loads `path` if `load` is set, or else parses `text`. Returns NULL for an invalid config. */
-static struct glbp_config *take(const char *text, size_t len, bool load, const char *path)
+static struct glbp_config *load_and_check(const char *text, size_t len, bool load, const char *path)
 {
     struct glbp_config *config = NULL;
-    char *told = NULL;
-    size_t told_len = 0;
-    FILE *errors = open_memstream(&told, &told_len);
-    int mistakes = load ? glbp_config_load(path, errors, &config)
+    char *messages = NULL;
+    size_t messages_len = 0;
+    FILE *errors = open_memstream(&messages, &messages_len);
+    int errors_n = load ? glbp_config_load(path, errors, &config)
                         : glbp_config_parse(text, len, NAME, errors, &config);
     fclose(errors);
-    FUZZ_REQUIRE((mistakes == 0) == (config != NULL) && mistakes >= 0);
-    check_told(mistakes, told, told_len, load && path != NULL ? path : load ? "" : NAME);
-    free(told);
+    FUZZ_REQUIRE((errors_n == 0) == (config != NULL) && errors_n >= 0);
+    check_messages(errors_n, messages, messages_len,
+                   load && path != NULL ? path
+                   : load               ? ""
+                                        : NAME);
+    free(messages);
     if (config != NULL) {
         check_config(config);
         check_warnings(config);
@@ -150,7 +153,7 @@ static void load_file(const char *text, size_t len)
     int fd = openat(FOLDER_FD, NAME, O_WRONLY | O_CREAT | O_TRUNC, 0600);
     FUZZ_REQUIRE(fd >= 0 && write(fd, text, len) == (ssize_t)len);
     close(fd);
-    glbp_config_unref(take(NULL, 0, true, FILE_NAME));
+    glbp_config_unref(load_and_check(NULL, 0, true, FILE_NAME));
 }
 
 static int restarts(const struct glbp_config *before, const struct glbp_config *after)
@@ -184,7 +187,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         made = true;
     }
     if (size == sizeof(LOAD) - 2 && memcmp(text, LOAD, size) == 0) {
-        glbp_config_unref(take(NULL, 0, true, NULL));
+        glbp_config_unref(load_and_check(NULL, 0, true, NULL));
         return 0;
     }
     if (size >= sizeof(LOAD) - 1 && memcmp(text, LOAD, sizeof(LOAD) - 1) == 0) {
@@ -193,10 +196,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     const char *second = size == 0 ? NULL : memmem(text, size, RELOAD, sizeof(RELOAD) - 1);
     struct glbp_config *one =
-        take(text, second == NULL ? size : (size_t)(second - text), false, NULL);
+        load_and_check(text, second == NULL ? size : (size_t)(second - text), false, NULL);
     if (one != NULL && second != NULL) {
         second += sizeof(RELOAD) - 1;
-        struct glbp_config *two = take(second, size - (size_t)(second - text), false, NULL);
+        struct glbp_config *two =
+            load_and_check(second, size - (size_t)(second - text), false, NULL);
         if (two != NULL)
             reload(one, two);
         glbp_config_unref(two);

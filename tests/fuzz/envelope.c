@@ -106,7 +106,7 @@ static void check_chain(struct fuzz_bytes *in)
 }
 
 /* Verifies the MAC independently, with libcrypto's one-shot HMAC(). */
-static bool mac_holds(const uint8_t *datagram, size_t len)
+static bool mac_is_valid(const uint8_t *datagram, size_t len)
 {
     uint8_t text[sizeof(CLUSTER) + 8 + GLBP_PAYLOAD_MAX], mac[EVP_MAX_MD_SIZE];
     uint64_t id = glbp_be_load(datagram + 4, 4);
@@ -136,20 +136,20 @@ static void check_open(size_t which, uint64_t wall_ms, const uint8_t *datagram, 
     FUZZ_REQUIRE(len >= GLBP_HEADER_LEN && len <= GLBP_DATAGRAM_MAX);
     FUZZ_REQUIRE(memcmp(datagram, "GLB2", 4) == 0);
     FUZZ_REQUIRE(is_signed || !enforced);
-    FUZZ_REQUIRE(is_signed == mac_holds(datagram, len));
+    FUZZ_REQUIRE(is_signed == mac_is_valid(datagram, len));
 }
 
 /*
  * Seals and opens a payload, then requires that one flipped bit gets it rejected. In an unsigned
  * datagram, only the header is protected.
  */
-static void check_seal(size_t which, uint64_t wall_ms, uint32_t place, const uint8_t *payload,
+static void check_seal(size_t which, uint64_t wall_ms, uint32_t bit, const uint8_t *payload,
                        size_t payload_len)
 {
     struct glbp_keychain_status status;
     bool is_signed = false;
     size_t len = GLBP_HEADER_LEN + payload_len;
-    glbp_keychain_status(chains[which], wall_ms, place % 8, &status);
+    glbp_keychain_status(chains[which], wall_ms, bit % 8, &status);
     uint8_t sealed[GLBP_DATAGRAM_MAX];
     memcpy(sealed + GLBP_HEADER_LEN, payload, payload_len);
     FUZZ_REQUIRE(glbp_envelope_seal(chains[which], status.send_id, sealed, payload_len) ==
@@ -160,8 +160,8 @@ static void check_seal(size_t which, uint64_t wall_ms, uint32_t place, const uin
         return;
     }
     FUZZ_REQUIRE(is_signed == (status.send_id != 0));
-    place %= (uint32_t)(8 * (is_signed ? len : GLBP_HEADER_LEN));
-    sealed[place / 8] ^= (uint8_t)(1U << place % 8);
+    bit %= (uint32_t)(8 * (is_signed ? len : GLBP_HEADER_LEN));
+    sealed[bit / 8] ^= (uint8_t)(1U << bit % 8);
     FUZZ_REQUIRE(glbp_envelope_open(chains[which], wall_ms, sealed, len, &is_signed) !=
                  GLBP_ACCEPTED);
 }
@@ -176,11 +176,11 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     }
     uint64_t wall_ms = (uint64_t)fuzz_below(&in, 12) * DAY_MS / 2;
     bool seal = fuzz_below(&in, 2) == 1;
-    uint32_t place = fuzz_u16(&in);
+    uint32_t bit = fuzz_u16(&in);
     if (chains[0] == NULL)
         make_chains();
     if (seal && fuzz_left(&in) <= GLBP_PAYLOAD_MAX)
-        check_seal(which, wall_ms, place, in.at, fuzz_left(&in));
+        check_seal(which, wall_ms, bit, in.at, fuzz_left(&in));
     else
         check_open(which, wall_ms, in.at, fuzz_left(&in));
     return 0;

@@ -17,7 +17,7 @@
 
 static void *memory;
 
-static void tell_inputs(void)
+static void print_input_count(void)
 {
     printf("inputs to the core: %" PRIu64 "\n", fuzz_inputs);
 }
@@ -56,7 +56,7 @@ static void draw_config(struct fuzz_world *world)
 static void begin(struct fuzz_world *world)
 {
     struct glbp_identity identity = {.incarnation = WALL_MS, .random = fuzz_u8(&world->in)};
-    uint32_t kept = fuzz_below(&world->in, 4);
+    uint32_t persisted = fuzz_below(&world->in, 4);
     draw_config(world);
     world->now = (struct glbp_now){.mono_ms = 1000, .wall_ms = WALL_MS};
     world->own_incarnation = WALL_MS;
@@ -64,9 +64,9 @@ static void begin(struct fuzz_world *world)
         world->peers[i].incarnation = i == OWN_PEER ? WALL_MS - 5 : WALL_MS - 1000;
     snprintf(identity.node, sizeof(identity.node), "%s", fuzz_peer_name(OWN_PEER));
     identity.commands =
-        (struct glbp_commands){.drain = kept == 2, .has_weight = kept == 3, .weight = 9};
+        (struct glbp_commands){.drain = persisted == 2, .has_weight = persisted == 3, .weight = 9};
     struct glbp_table table;
-    if (kept > 0) {
+    if (persisted > 0) {
         table = fuzz_peer_table(world);
         table.stamp = (struct glbp_stamp){.term = 1 + fuzz_u16(&world->in), .version = 3};
         snprintf(table.stamp.avg, sizeof(table.stamp.avg), "a");
@@ -106,7 +106,7 @@ static void run(struct fuzz_world *world, uint64_t late_ms)
     tick(world);
 }
 
-static void give(struct fuzz_world *world, const uint8_t *payload, size_t len)
+static void deliver(struct fuzz_world *world, const uint8_t *payload, size_t len)
 {
     struct glbp_input in = {.kind = GLBP_IN_DATAGRAM};
     uint8_t how = fuzz_u8(&world->in);
@@ -116,28 +116,28 @@ static void give(struct fuzz_world *world, const uint8_t *payload, size_t len)
     in.as.datagram.is_signed = (how & 1) == 0;
     in.as.datagram.known_source = (how & 6) != 0;
     if (fuzz_step(world, &in) == 0)
-        world->heard = world->speaker;
+        world->heard = world->sender;
 }
 
 static void datagram(struct fuzz_world *world)
 {
     world->last_len = fuzz_peer_datagram(world, world->last);
-    give(world, world->last, world->last_len);
+    deliver(world, world->last, world->last_len);
 }
 
 /* Delivers raw input bytes, or replays the last datagram, possibly with one byte changed. */
-static void strange_datagram(struct fuzz_world *world)
+static void malformed_datagram(struct fuzz_world *world)
 {
     size_t raw = fuzz_u8(&world->in);
     if (raw >= 128) {
         raw = raw - 128 < fuzz_left(&world->in) ? raw - 128 : fuzz_left(&world->in);
         world->in.at += raw;
-        give(world, world->in.at - raw, raw);
+        deliver(world, world->in.at - raw, raw);
         return;
     }
     for (; raw > 64 && world->last_len > 0; raw = 0)
         world->last[fuzz_u16(&world->in) % world->last_len] ^= fuzz_u8(&world->in);
-    give(world, world->last, world->last_len);
+    deliver(world, world->last, world->last_len);
 }
 
 static void link_change(struct fuzz_world *world)
@@ -211,7 +211,7 @@ static void clock_jump(struct fuzz_world *world)
     tick(world);
 }
 
-static void deed(struct fuzz_world *world)
+static void next_action(struct fuzz_world *world)
 {
     uint32_t which = fuzz_below(&world->in, 32);
     if (which < 7)
@@ -225,7 +225,7 @@ static void deed(struct fuzz_world *world)
     else if (which < 23)
         datagram(world);
     else if (which < 25)
-        strange_datagram(world);
+        malformed_datagram(world);
     else if (which == 25)
         link_change(world);
     else if (which == 26)
@@ -252,7 +252,7 @@ static uint64_t run_all(struct fuzz_bytes in)
     up.as.link.addr = fuzz_peer_addr(&world, OWN_PEER);
     fuzz_step(&world, &up);
     for (int steps = 0; steps < STEPS_MAX && fuzz_left(&world.in) > 0; steps++)
-        deed(&world);
+        next_action(&world);
     for (int i = 0; i < TICKS_AFTER; i++)
         run(&world, 0);
     return world.hash;
@@ -263,7 +263,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     struct fuzz_bytes in = {data, data + size};
     if (memory == NULL) {
         memory = malloc(glbp_group_size(MEMBERS_MAX));
-        (void)atexit(tell_inputs);
+        (void)atexit(print_input_count);
     }
     uint64_t hash = run_all(in);
     if (size % 8 == 0) /* check determinism on a sample of inputs */

@@ -20,7 +20,7 @@ struct fuzz_world {
     struct {
         uint64_t incarnation, seq;
     } peers[PEERS];
-    uint32_t speaker;                  /* sender of the last datagram */
+    uint32_t sender;                   /* sender of the last datagram */
     uint32_t heard;                    /* sender of the last accepted datagram */
     uint64_t own_incarnation, own_seq; /* of the last datagram that the group sent */
     size_t last_len;                   /* of the last datagram that the group received */

@@ -130,7 +130,7 @@ static void draw_follows(struct fuzz_world *world, struct glbp_message *msg)
         follows->incarnation = GLBP_UINT53_MAX;
 }
 
-static void say_of_others(struct fuzz_world *world, struct glbp_message *msg)
+static void fill_peer_reports(struct fuzz_world *world, struct glbp_message *msg)
 {
     uint8_t heard = fuzz_u8(&world->in), more = fuzz_u8(&world->in);
     for (uint32_t peer = 0; peer < PEERS; peer++)
@@ -268,10 +268,10 @@ size_t fuzz_peer_datagram(struct fuzz_world *world, uint8_t *payload)
     uint8_t how = fuzz_u8(&world->in);
     begin_message(world, kinds[fuzz_below(&world->in, 16)], how, &msg);
     uint32_t peer = (uint32_t)(msg.node[0] - 'a');
-    world->speaker = peer % PEERS;
+    world->sender = peer % PEERS;
     if (msg.kind == GLBP_HELLO) {
         fill_hello(world, peer, &msg);
-        say_of_others(world, &msg);
+        fill_peer_reports(world, &msg);
     }
     int n;
     if (msg.kind == GLBP_SLICE)

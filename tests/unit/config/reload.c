@@ -108,7 +108,7 @@ START_TEST(changed_and_deferred_settings_are_listed)
     struct glbp_config *after = valid(changes[_i].after);
     FILE *out = fmemopen(messages, sizeof(messages), "w");
     (void)glbp_config_changes(before, after, out);
-    glbp_config_idle(before, after, out);
+    glbp_config_print_deferred(before, after, out);
     fclose(out);
     ck_assert_str_eq(messages, changes[_i].expected);
     glbp_config_unref(before);

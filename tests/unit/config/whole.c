@@ -359,12 +359,12 @@ START_TEST(settings_reference_is_printed)
     char *text = NULL;
     size_t len;
     FILE *out = open_memstream(&text, &len);
-    glbp_config_print_keys(out, false);
+    glbp_config_print_settings(out, false);
     fflush(out);
     ck_assert_ptr_nonnull(strstr(text, "| `groups[].timers.hello_ms` | 50..60000 | 250 | "));
     ck_assert_ptr_nonnull(strstr(text, "| `log.level` | error, warning, notice, info, debug | info"
                                        " | "));
-    glbp_config_print_keys(out, true);
+    glbp_config_print_settings(out, true);
     fclose(out);
     ck_assert_ptr_nonnull(strstr(
         text,

@@ -347,7 +347,7 @@ START_TEST(published_pools_are_equal)
 END_TEST
 
 /* Load balancers use the status code, so a warning must not change it. */
-START_TEST(ready_tells_the_operator_what_is_wrong)
+START_TEST(admin_ready_lists_warnings)
 {
     open_pair();
     struct rig rig;
@@ -374,7 +374,7 @@ END_TEST
 
 /* ---- /metrics ---- */
 
-START_TEST(metrics_say_what_status_says)
+START_TEST(metrics_have_expected_samples)
 {
     static const char *const lines[] = {
         "glbp_build_info{version=\"0.1.0\",node=\"bff-1\"} 1\n",
@@ -490,8 +490,8 @@ Suite *render_suite(void)
     tcase_add_test(tcase, unheard_member_has_no_age);
     tcase_add_test(tcase, status_gives_reason_for_initial);
     tcase_add_test(tcase, published_pools_are_equal);
-    tcase_add_test(tcase, ready_tells_the_operator_what_is_wrong);
-    tcase_add_test(tcase, metrics_say_what_status_says);
+    tcase_add_test(tcase, admin_ready_lists_warnings);
+    tcase_add_test(tcase, metrics_have_expected_samples);
     tcase_add_test(tcase, metrics_are_well_formed);
     tcase_add_test(tcase, metrics_are_clean_under_promtool);
     suite_add_tcase(suite, tcase);
