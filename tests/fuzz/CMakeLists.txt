@@ -19,6 +19,7 @@ endfunction()
 
 foreach(kind hello slice resign relay)
     string(TOUPPER ${kind} constant)
+    string(REPLACE RESIGN GOODBYE constant ${constant})
     glbp_fuzz(${kind} glbp-proto message.c)
     target_compile_definitions(fuzz-${kind} PRIVATE FUZZ_KIND=GLBP_${constant})
 endforeach()
