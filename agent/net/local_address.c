@@ -8,6 +8,9 @@
 #include "agent/base/addr.h"
 #include "agent/config/ownaddr.h"
 
+/* An address is no longer kept for its peers once they have reached only others for this long. */
+#define BYPASSED_MS 10000
+
 /* An address that no interface lists may be local all the same (a local route to a prefix). */
 static bool can_bind(const struct glbp_addr *addr)
 {
@@ -103,7 +106,10 @@ static bool use_advertise(struct glbp_local_address_memory *memory,
 static bool adopt(struct glbp_local_address_memory *memory, const struct glbp_iface *iface,
                   struct glbp_addr *ret)
 {
-    if (glbp_addr_cmp(&memory->address, &iface->addr) != 0 || iface->grade > memory->grade)
+    bool changed = glbp_addr_cmp(&memory->address, &iface->addr) != 0;
+    if (changed)
+        memory->reached = false;
+    if (changed || iface->grade > memory->grade)
         memory->grade = iface->grade;
     memory->address = iface->addr;
     snprintf(memory->interface, sizeof(memory->interface), "%s",
@@ -175,15 +181,49 @@ static bool is_as_good(const struct glbp_iface *current, const struct glbp_iface
            glbp_iface_covers(current, &chosen->addr);
 }
 
+/* A changed route does not replace an address at which peers reach us. A guess still yields to the
+ * first route outside a tunnel, so that the order in which interfaces come up does not matter. */
+static bool is_in_use(const struct glbp_local_address_memory *memory,
+                      const struct glbp_iface *current, const struct glbp_iface *routed)
+{
+    return memory->reached && current != NULL && current->up && !current->loopback &&
+           current->index != routed->index && (!memory->guessed || routed->tunnel);
+}
+
+/* A VPN may take over the default route although the peers are on the LAN. Returns an address in a
+ * peer's subnet, or the tunnel itself if there is none. */
+static const struct glbp_iface *avoid_tunnel(const struct glbp_ifaces *ifaces,
+                                             const struct glbp_unicast *peers,
+                                             const struct glbp_iface *tunnel)
+{
+    for (size_t i = 0; i < ifaces->n; i++) {
+        const struct glbp_iface *item = &ifaces->items[i];
+        if (!item->up || item->loopback || item->tunnel || item->grade <= GLBP_GRADE_FLOATING ||
+            glbp_addr_is_v4(&item->addr) != glbp_addr_is_v4(&tunnel->addr))
+            continue;
+        for (size_t j = 0; j < peers->set_n; j++)
+            if (glbp_iface_covers(item, &peers->set[j].addr))
+                return item;
+    }
+    return tunnel;
+}
+
 static bool use_automatic(struct glbp_local_address_memory *memory,
                           struct glbp_local_address *place, const struct glbp_config *config,
-                          const struct glbp_ifaces *ifaces, struct glbp_addr *ret)
+                          const struct glbp_ifaces *ifaces, const struct glbp_unicast *peers,
+                          struct glbp_addr *ret)
 {
     struct glbp_addr addr;
     enum glbp_ownaddr_basis basis = glbp_ownaddr_choose(config, ifaces, &addr);
     const struct glbp_iface *chosen = glbp_ifaces_find(ifaces, &addr);
     const struct glbp_iface *current = glbp_ifaces_find(ifaces, &memory->address);
     follow_rename(memory, ifaces, chosen);
+    if (chosen != NULL && basis > GLBP_OWNADDR_GUESS && basis < GLBP_OWNADDR_CONFIGURED) {
+        if (is_in_use(memory, current, chosen))
+            return use_remembered(memory, place, ifaces, ret);
+        if (chosen->tunnel && !(chosen == current && memory->reached))
+            chosen = avoid_tunnel(ifaces, peers, chosen);
+    }
     if (memory->interface[0] != '\0' &&
         (basis <= GLBP_OWNADDR_GUESS || basis < memory->basis || chosen == NULL || !chosen->up ||
          is_leftover(memory, chosen)))
@@ -195,18 +235,19 @@ static bool use_automatic(struct glbp_local_address_memory *memory,
     if (!chosen->up)
         return say_down(place, chosen);
     memory->basis = basis;
+    memory->guessed = basis <= GLBP_OWNADDR_GUESS;
     return adopt(memory, is_as_good(current, chosen) ? current : chosen, ret);
 }
 
 static bool find_local(struct glbp_local_address_memory *memory, const struct glbp_config *config,
-                       const struct glbp_ifaces *ifaces, struct glbp_local_address *place,
-                       struct glbp_addr *ret)
+                       const struct glbp_ifaces *ifaces, const struct glbp_unicast *peers,
+                       struct glbp_local_address *place, struct glbp_addr *ret)
 {
     if (!glbp_addr_is_any(&config->transport.listen))
         return use_listen(place, ifaces, &config->transport.listen, ret);
     if (config->transport.advertise_set)
         return use_advertise(memory, place, ifaces, &config->transport.advertise, ret);
-    return use_automatic(memory, place, config, ifaces, ret);
+    return use_automatic(memory, place, config, ifaces, peers, ret);
 }
 
 /* ---- Multicast. ---- */
@@ -240,11 +281,11 @@ static bool find_multicast(const struct glbp_config *config, const struct glbp_i
 
 void glbp_local_address_find(struct glbp_local_address_memory *memory,
                              const struct glbp_config *config, const struct glbp_ifaces *ifaces,
-                             struct glbp_local_address *ret)
+                             const struct glbp_unicast *peers, struct glbp_local_address *ret)
 {
     memset(ret, 0, sizeof(*ret));
     struct glbp_addr local;
-    if (!find_local(memory, config, ifaces, ret, &local))
+    if (!find_local(memory, config, ifaces, peers, ret, &local))
         return;
     if (config->transport.multicast && !find_multicast(config, ifaces, &local, ret))
         return;
@@ -253,6 +294,27 @@ void glbp_local_address_find(struct glbp_local_address_memory *memory,
     if (!config->transport.advertise_set || ret->own.port == 0)
         ret->own.port = config->transport.listen.port;
     ret->usable = true;
+}
+
+void glbp_local_address_reached(struct glbp_local_address_memory *memory,
+                                const struct glbp_addr *at, uint64_t now_ms)
+{
+    if (glbp_addr_cmp(at, &memory->address) == 0) {
+        memory->reached = true;
+        memory->bypassed_since_ms = 0;
+    } else if (memory->bypassed_since_ms == 0) {
+        memory->bypassed_since_ms = now_ms;
+    } else if (now_ms - memory->bypassed_since_ms >= BYPASSED_MS) {
+        memory->reached = false;
+    }
+}
+
+void glbp_local_address_reload(struct glbp_local_address_memory *memory)
+{
+    /* The setting that chose the address may be gone, and then the default route decides again. */
+    if (memory->basis == GLBP_OWNADDR_CONFIGURED)
+        memory->guessed = true;
+    memory->basis = GLBP_OWNADDR_GUESS;
 }
 
 static bool same_addr(const struct glbp_addr *a, const struct glbp_addr *b)

@@ -6,6 +6,7 @@
 
 #include "agent/base/ifaces.h"
 #include "agent/config/ownaddr.h"
+#include "agent/net/unicast.h"
 
 struct glbp_local_address {
     bool usable;             /* false: no socket can receive; of the rest only `why` counts */
@@ -28,12 +29,22 @@ struct glbp_local_address_memory {
     struct glbp_addr address;
     enum glbp_iface_grade grade;
     enum glbp_ownaddr_basis basis;
+    bool guessed;               /* neither a route nor a current setting chose the address */
+    bool reached;               /* peers reach this agent at the address */
+    uint64_t bypassed_since_ms; /* peers have reached only other addresses since then, or 0 */
     bool advertise_was_here;
 };
 
 void glbp_local_address_find(struct glbp_local_address_memory *memory,
                              const struct glbp_config *config, const struct glbp_ifaces *ifaces,
-                             struct glbp_local_address *ret);
+                             const struct glbp_unicast *peers, struct glbp_local_address *ret);
+
+/* Records that a datagram from a peer arrived at the local address `at`. */
+void glbp_local_address_reached(struct glbp_local_address_memory *memory,
+                                const struct glbp_addr *at, uint64_t now_ms);
+
+/* Forgets what depended on the previous configuration. */
+void glbp_local_address_reload(struct glbp_local_address_memory *memory);
 
 /* True if the same sockets serve both; `why` takes no part. */
 bool glbp_local_address_eq(const struct glbp_local_address *a, const struct glbp_local_address *b);

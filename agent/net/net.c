@@ -37,23 +37,27 @@ static void say_why(struct glbp_net *net, const char *why)
 /* ---- Sockets. ---- */
 
 static void take(struct glbp_net *net, const uint8_t *bytes, size_t len,
-                 const struct glbp_addr *from, bool multicast)
+                 const struct glbp_addr *from, const struct glbp_addr *to, bool multicast)
 {
     net->counters.received++;
-    glbp_unicast_heard(&net->unicast, from, multicast, glbp_clock_mono_ms());
+    uint64_t now_ms = glbp_clock_mono_ms();
+    if (glbp_unicast_heard(&net->unicast, from, multicast, now_ms))
+        glbp_local_address_reached(&net->memory, multicast ? &net->place.own : to, now_ms);
     if (net->multicast_sock == NULL ||
         !glbp_dedup_is_duplicate(&net->copies, bytes, len, multicast))
         net->callbacks.on_datagram(net->callbacks.ctx, bytes, len, from);
 }
 
-static void on_unicast(void *ctx, const uint8_t *bytes, size_t len, const struct glbp_addr *from)
+static void on_unicast(void *ctx, const uint8_t *bytes, size_t len, const struct glbp_addr *from,
+                       const struct glbp_addr *to)
 {
-    take(ctx, bytes, len, from, false);
+    take(ctx, bytes, len, from, to, false);
 }
 
-static void on_multicast(void *ctx, const uint8_t *bytes, size_t len, const struct glbp_addr *from)
+static void on_multicast(void *ctx, const uint8_t *bytes, size_t len, const struct glbp_addr *from,
+                         const struct glbp_addr *to)
 {
-    take(ctx, bytes, len, from, true);
+    take(ctx, bytes, len, from, to, true);
 }
 
 /* The kernel tells of every change. A look now and then finds what was missed. */
@@ -216,7 +220,7 @@ static int settle(struct glbp_net *net)
     if (result != 0)
         return result;
     struct glbp_local_address place;
-    glbp_local_address_find(&net->memory, net->config, &net->ifaces, &place);
+    glbp_local_address_find(&net->memory, net->config, &net->ifaces, &net->unicast, &place);
     if (net->open && !place.usable && is_brief(net))
         return 0;
     net->gone_since_ms = 0;
@@ -322,12 +326,21 @@ bool glbp_net_drain(struct glbp_net *net)
     return drained;
 }
 
+/* New peers may show that a tunnel was the wrong choice of address. */
+static void on_peers_changed(struct glbp_net *net)
+{
+    build_unicast(net);
+    const struct glbp_iface *chosen = glbp_ifaces_find(&net->ifaces, &net->memory.address);
+    if (chosen != NULL && chosen->tunnel)
+        look_in(net, 0);
+}
+
 void glbp_net_learn(struct glbp_net *net, const struct glbp_addr *addrs, size_t n)
 {
     bool keyed = net->config->auth.keys_n > 0 && net->config->auth.mode != GLBP_AUTH_PERMISSIVE;
     /* Before the first datagram they are what this node itself has kept. */
     if (glbp_unicast_learn(&net->unicast, addrs, n, keyed || net->counters.received == 0))
-        build_unicast(net);
+        on_peers_changed(net);
 }
 
 bool glbp_net_is_real(const struct glbp_net *net, const struct glbp_addr *addr)
@@ -339,7 +352,7 @@ void glbp_net_resolved(struct glbp_net *net, const char *host, const struct glbp
                        size_t n)
 {
     glbp_unicast_resolved(&net->unicast, host, addrs, n);
-    build_unicast(net);
+    on_peers_changed(net);
 }
 
 bool glbp_net_known_source(const struct glbp_net *net, const struct glbp_addr *addr)
@@ -469,7 +482,7 @@ void glbp_net_reload(struct glbp_net *net, const struct glbp_config *config)
     glbp_config_unref(net->config);
     net->config = glbp_config_ref(config);
     net->lonely = 0;
-    net->memory.basis = GLBP_OWNADDR_GUESS; /* it rested on the old config */
+    glbp_local_address_reload(&net->memory);
     if (glbp_unicast_configure(&net->unicast, config->transport.peers, config->transport.peers_n) !=
         0)
         glbp_log(3, "MEMORY", "out of memory: keeping the previous peers");

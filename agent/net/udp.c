@@ -17,6 +17,8 @@
 #define IPV6_MULTICAST_ALL 29
 #endif
 
+#define CONTROL_SIZE CMSG_SPACE(sizeof(struct in6_pktinfo))
+
 struct glbp_udp {
     uv_poll_t poll;
     int fd; /* -1: closed */
@@ -25,6 +27,7 @@ struct glbp_udp {
     struct mmsghdr msgs[GLBP_UDP_BATCH];
     struct iovec iovs[GLBP_UDP_BATCH];
     struct sockaddr_storage from[GLBP_UDP_BATCH];
+    _Alignas(struct cmsghdr) char control[GLBP_UDP_BATCH][CONTROL_SIZE];
     uint8_t bytes[GLBP_UDP_BATCH][GLBP_DATAGRAM_MAX + 1];
 };
 
@@ -54,6 +57,7 @@ static int make_socket(bool v4)
         return result;
     }
     (void)set_int(fd, SOL_SOCKET, SO_RCVBUF, RECEIVE_BYTES);
+    (void)set_int(fd, v4 ? IPPROTO_IP : IPPROTO_IPV6, v4 ? IP_PKTINFO : IPV6_RECVPKTINFO, 1);
     return fd;
 }
 
@@ -122,6 +126,7 @@ static int watch(uv_loop_t *loop, int fd, const struct glbp_udp_callbacks *callb
         udp->msgs[i].msg_hdr.msg_iov = &udp->iovs[i];
         udp->msgs[i].msg_hdr.msg_iovlen = 1;
         udp->msgs[i].msg_hdr.msg_name = &udp->from[i];
+        udp->msgs[i].msg_hdr.msg_control = udp->control[i];
     }
     result = uv_poll_start(&udp->poll, UV_READABLE, on_poll);
     if (result != 0) {
@@ -178,6 +183,22 @@ int glbp_udp_open_multicast(uv_loop_t *loop, const struct glbp_addr *group, unsi
     return watch(loop, fd, callbacks, ret);
 }
 
+/* The packet information is the only control message that the socket requests. */
+static struct glbp_addr destination_of(const struct msghdr *message)
+{
+    struct glbp_addr to = {.port = 0};
+    const struct cmsghdr *header = CMSG_FIRSTHDR(message);
+    if (header == NULL)
+        return to;
+    if (header->cmsg_level == IPPROTO_IP && header->cmsg_type == IP_PKTINFO) {
+        to.ip[10] = to.ip[11] = 0xff;
+        memcpy(to.ip + 12, CMSG_DATA(header) + offsetof(struct in_pktinfo, ipi_addr), 4);
+    } else if (header->cmsg_level == IPPROTO_IPV6 && header->cmsg_type == IPV6_PKTINFO) {
+        memcpy(to.ip, CMSG_DATA(header) + offsetof(struct in6_pktinfo, ipi6_addr), sizeof(to.ip));
+    }
+    return to;
+}
+
 static void hand_out(struct glbp_udp *udp, const struct mmsghdr *msg)
 {
     const struct glbp_udp_callbacks *callbacks = udp->callbacks;
@@ -186,7 +207,9 @@ static void hand_out(struct glbp_udp *udp, const struct mmsghdr *msg)
     /* Nothing in it, or nobody behind it: nothing to judge. */
     if (msg->msg_len == 0 || !glbp_addr_from_sockaddr(sa, &from))
         return;
-    callbacks->on_datagram(callbacks->ctx, msg->msg_hdr.msg_iov->iov_base, msg->msg_len, &from);
+    const struct glbp_addr to = destination_of(&msg->msg_hdr);
+    callbacks->on_datagram(callbacks->ctx, msg->msg_hdr.msg_iov->iov_base, msg->msg_len, &from,
+                           &to);
 }
 
 bool glbp_udp_read(struct glbp_udp *udp)
@@ -198,6 +221,7 @@ bool glbp_udp_read(struct glbp_udp *udp)
     for (size_t i = 0; i < GLBP_UDP_BATCH; i++) {
         udp->from[i].ss_family = AF_UNSPEC;
         udp->msgs[i].msg_hdr.msg_namelen = sizeof(udp->from[i]);
+        udp->msgs[i].msg_hdr.msg_controllen = CONTROL_SIZE;
     }
     /* An error (an ICMP that the kernel told after all, a signal) is read away by this call; for
      * the caller it means the same as nothing there. */
@@ -221,7 +245,7 @@ int glbp_udp_send(struct glbp_udp *udp, const struct glbp_addr *source, const st
                              .msg_iovlen = 1};
     union {
         struct cmsghdr header;
-        char bytes[CMSG_SPACE(sizeof(struct in6_pktinfo))];
+        char bytes[CONTROL_SIZE];
     } control = {.bytes = {0}};
     if (source != NULL) {
         struct in6_pktinfo info = {.ipi6_ifindex = 0};

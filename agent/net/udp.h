@@ -15,8 +15,10 @@ struct glbp_udp;
 
 struct glbp_udp_callbacks {
     void *ctx;
-    /* len >= 1; bytes, from: borrowed. May close the socket. */
-    void (*on_datagram)(void *ctx, const uint8_t *bytes, size_t len, const struct glbp_addr *from);
+    /* `len` is at least 1, and all pointers are borrowed. `to` is the destination address without a
+     * port, or all zeros if the kernel does not report it. May close the socket. */
+    void (*on_datagram)(void *ctx, const uint8_t *bytes, size_t len, const struct glbp_addr *from,
+                        const struct glbp_addr *to);
     /* The socket is broken and will be silent: close it. */
     void (*on_broken)(void *ctx);
 };

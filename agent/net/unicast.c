@@ -224,15 +224,16 @@ bool glbp_unicast_is_real(const struct glbp_unicast *unicast, const struct glbp_
     return unicast->believes || (to != NULL && is_real(to));
 }
 
-void glbp_unicast_heard(struct glbp_unicast *unicast, const struct glbp_addr *from, bool multicast,
+bool glbp_unicast_heard(struct glbp_unicast *unicast, const struct glbp_addr *from, bool multicast,
                         uint64_t now_ms)
 {
     struct glbp_destination *sender = find_in_set(unicast, from);
     if (sender == NULL)
-        return;
+        return false;
     sender->heard_ms = now_ms;
     if (!multicast)
         sender->called_ms = now_ms;
+    return true;
 }
 
 bool glbp_unicast_is_due(const struct glbp_unicast *unicast, const struct glbp_destination *to,

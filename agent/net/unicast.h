@@ -54,8 +54,8 @@ bool glbp_unicast_is_real(const struct glbp_unicast *unicast, const struct glbp_
  * again, since the index of an interface may change. */
 void glbp_unicast_build(struct glbp_unicast *unicast, glbp_unicast_is_own is_own, void *ctx);
 
-/* A datagram came from that address. */
-void glbp_unicast_heard(struct glbp_unicast *unicast, const struct glbp_addr *from, bool multicast,
+/* Records a datagram from that address. Returns false if the address is not in the set. */
+bool glbp_unicast_heard(struct glbp_unicast *unicast, const struct glbp_addr *from, bool multicast,
                         uint64_t now_ms);
 
 /* True if what goes to all has to go there by unicast. Without peers it has to if nothing came from

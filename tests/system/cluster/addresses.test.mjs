@@ -33,6 +33,39 @@ clusterTest('a host with a second NIC joins when its LAN comes up late', { n: 2,
   assert.match(late.agentLog(), /address of this node is now 10.77.0.2 port 3222 on eth0/);
 });
 
+for (const transport of ['multicast', 'unicast'])
+  clusterTest(`a VPN's routes do not change the published address, with ${transport}`, { n: 2, started: false, patch(config, i) {
+    // A peer's IP address would choose the interface, so the first host lists none.
+    config.transport = transport === 'unicast' ? { peers: [i === 1 ? 'localhost' : ip4(1)] } : {};
+    delete config.groups[0].url;
+    delete config.groups[0].checks;
+  } }, async (cluster) => {
+    const [host, peer] = cluster.hosts;
+    const key = join(cluster.dir, 'key');
+    run(GLBPCTL, ['genkey', key]);
+    for (const each of cluster.hosts) {
+      ip(each, `route replace default via ${ip4(254)}`);
+      each.config.auth = { keys: [{ id: 1, file: key }] };
+      each.startAgent();
+    }
+    const assertLanAddresses = async () => {
+      await converge(cluster);
+      const { gateways } = await peer.json('/pool');
+      assert.deepEqual(gateways.map(({ url }) => url).sort(), [1, 2].map((i) => `http://${ip4(i)}:3000`));
+    };
+    await assertLanAddresses();
+    // At first it looks like Ethernet, as a tap device does.
+    ip(host, 'link add vpn0 type veth peer name vpn1', 'addr add 10.8.0.6/24 dev vpn0', 'link set vpn0 up', 'link set vpn1 up',
+      'route add 0.0.0.0/1 dev vpn0', 'route add 128.0.0.0/1 dev vpn0');
+    await host.ctl('reload');
+    await assertLanAddresses();
+    assert.doesNotMatch(host.agentLog(), /10\.8\.0\.6/);
+    ip(host, 'link set vpn0 arp off');
+    await host.agent.end();
+    host.startAgent();
+    await assertLanAddresses();
+  });
+
 clusterTest('a floating IPv6 address is neither advertised nor used as the source', {
   n: 2, ipv6: true, started: false, peers: [], patch(config, i) {
     config.transport.peers = [ip6(3 - i)];

@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <unistd.h>
 
+#include "agent/net/local_address.h"
 #include "tests/support/skip.h"
 #include "tests/unit/net/wire.h"
 
@@ -114,6 +115,69 @@ START_TEST(the_subnet_of_a_peer_outranks_the_default_route)
 }
 END_TEST
 
+static bool chooses(struct glbp_local_address_memory *memory, const char *address)
+{
+    struct glbp_ifaces ifaces = {.n = 0};
+    ck_assert_int_eq(glbp_ifaces_read(&ifaces), 0);
+    struct glbp_local_address chosen;
+    glbp_local_address_find(memory, &node->config, &ifaces, &(struct glbp_unicast){.set_n = 0},
+                            &chosen);
+    glbp_ifaces_fini(&ifaces);
+    struct glbp_addr expected = net_addr(address, net_port());
+    return glbp_addr_eq(&chosen.own, &expected);
+}
+
+START_TEST(an_address_stays_until_peers_reach_only_another)
+{
+    struct glbp_local_address_memory memory = {.newest = 0};
+    struct glbp_addr first = net_addr("192.168.5.1", 0);
+    struct glbp_addr second = net_addr("10.9.0.1", 0);
+    add_two_networks();
+    node_init(node, NULL);
+    wire_ip("route add default via 192.168.5.2");
+    ck_assert(chooses(&memory, "192.168.5.1"));
+    glbp_local_address_reached(&memory, &first, 1000);
+    wire_ip("route replace default via 10.9.0.2");
+    glbp_local_address_reload(&memory);
+    glbp_local_address_reached(&memory, &second, 60000);
+    glbp_local_address_reached(&memory, &second, 69999);
+    ck_assert(chooses(&memory, "192.168.5.1"));
+    glbp_local_address_reached(&memory, &second, 70000);
+    ck_assert(chooses(&memory, "10.9.0.1"));
+}
+END_TEST
+
+START_TEST(a_guess_that_peers_reach_yields_to_a_route_outside_a_tunnel)
+{
+    struct glbp_local_address_memory memory = {.newest = 0};
+    struct glbp_addr first = net_addr("192.168.5.1", 0);
+    add_two_networks();
+    node_init(node, NULL);
+    ck_assert(chooses(&memory, "192.168.5.1"));
+    glbp_local_address_reached(&memory, &first, 1000);
+    wire_ip("link set d1 arp off");
+    wire_ip("route add default via 10.9.0.2");
+    ck_assert(chooses(&memory, "192.168.5.1"));
+    wire_ip("link set d1 arp on");
+    ck_assert(chooses(&memory, "10.9.0.1"));
+}
+END_TEST
+
+START_TEST(the_subnet_of_a_named_peer_outranks_a_tunnel)
+{
+    add_two_networks();
+    wire_ip("link set d1 arp off");
+    wire_ip("route add 128.0.0.0/1 dev d1");
+    node_init(node, NULL);
+    node_peer(node, "bff-2.test");
+    node_start(node);
+    rig_until(5000, wire_is_up_at("10.9.0.1"));
+    struct glbp_addr peer = net_addr("192.168.5.2", 0);
+    glbp_net_resolved(node->net, "bff-2.test", &peer, 1);
+    rig_until(5000, wire_is_up_at("192.168.5.1"));
+}
+END_TEST
+
 static const struct {
     const char *own, *prefix, *floating;
 } floating[] = {
@@ -176,6 +240,9 @@ Suite *net_place_suite(void)
     add_namespace_test(tcase, a_short_lived_ipv6_address_is_not_used);
     add_namespace_test(tcase, the_address_follows_the_default_route);
     add_namespace_test(tcase, the_subnet_of_a_peer_outranks_the_default_route);
+    add_namespace_test(tcase, an_address_stays_until_peers_reach_only_another);
+    add_namespace_test(tcase, a_guess_that_peers_reach_yields_to_a_route_outside_a_tunnel);
+    add_namespace_test(tcase, the_subnet_of_a_named_peer_outranks_a_tunnel);
     add_namespace_loop_test(tcase, a_floating_address_is_neither_chosen_nor_a_fallback, 0,
                             (int)(sizeof(floating) / sizeof(*floating)));
     add_namespace_test(tcase, a_temporary_address_is_not_chosen_without_a_route);
