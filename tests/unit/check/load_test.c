@@ -95,7 +95,7 @@ static unsigned serve(struct gateway *gateways, unsigned requests, unsigned s)
             struct gateway *gateway = &gateways[i];
             unsigned load = requests * then[i] * 100 / all / gateway->capacity + gateway->other;
             noise = noise * 1103515245 + 12345;
-            load += load * (noise >> 16) % 20 / 100; /* up to 20 % of noise */
+            load += load * ((noise >> 16) % 20) / 100; /* up to 20 % of noise */
             gateway->percent = load < 100 ? load : 100;
             changes += glbp_load_record(&gateway->load, (int)gateway->percent,
                                         (second + 1) * UINT64_C(1000), PERIOD_MS);

@@ -252,7 +252,7 @@ START_TEST(doctor_shows_progress_on_terminal)
     fcntl(fd, F_SETFL, O_NONBLOCK);
     ck_assert_msg(gather(fd, expected), "%s", output);
     ck_assert_ptr_nonnull(strstr(output, "checking the agent of this host"));
-    ck_assert_ptr_null(strstr(output, "does not answer"));
+    ck_assert_ptr_null(strstr(output, "no response"));
     kill(pid, SIGKILL);
     waitpid(pid, NULL, 0);
     close(fd);

@@ -123,13 +123,13 @@ START_TEST(failed_reload_warns_until_one_succeeds)
     agent_config(good, sizeof(good));
     give_config();
     agent_await();
-    ck_assert(!agent_warns("refused"));
+    ck_assert(!agent_warns("reload failed"));
     reload_with("{\"nod\":1}");
     while (!agent_warns("the last reload failed, and a restart may fail too:"))
         usleep(10000);
     ck_assert(agent_warns("nod"));
     reload_with(good);
-    while (agent_warns("refused"))
+    while (agent_warns("reload failed"))
         usleep(10000);
     unlink(config_path);
     agent_teardown();
