@@ -2,7 +2,7 @@
 
 add_executable(unit-agent
     daemon/agent_test.c
-    daemon/rig.c
+    daemon/fixture.c
     daemon/start_test.c
 )
 target_link_libraries(unit-agent PRIVATE glbp-daemon glbp-ctl PkgConfig::CHECK)
@@ -13,7 +13,7 @@ add_dependencies(unit-agent glbpd)
 add_executable(unit-control
     control/control_test.c
     control/limits_test.c
-    control/rig.c
+    control/fixture.c
     control/socket_test.c
     ctl/command_test.c
 )
@@ -40,14 +40,14 @@ add_executable(unit-io
     check/resolver_test.c
     check/probe_test.c
     check/reload_test.c
-    check/rig.c
+    check/fixture.c
     check/server.c
     check/tls_test.c
     check/worker_test.c
     net/link_test.c
     net/net_test.c
     net/local_address_test.c
-    net/rig.c
+    net/fixture.c
     net/unicast_test.c
     net/wire.c
 )
@@ -82,9 +82,9 @@ add_executable(unit-config
     config/golden.c
     config/main.c
     config/memory.c
-    config/parts.c
+    config/helpers.c
     config/reload.c
-    config/whole.c
+    config/load.c
 )
 target_link_libraries(unit-config PRIVATE glbp-daemon glbp-nomem PkgConfig::CHECK)
 target_compile_definitions(unit-config PRIVATE
@@ -106,7 +106,7 @@ target_link_libraries(unit-log PRIVATE glbp-daemon PkgConfig::CHECK)
 add_executable(unit-state
     state/disk_test.c
     state/file_test.c
-    state/rig.c
+    state/fixture.c
     state/state_test.c
 )
 target_link_libraries(unit-state PRIVATE glbp-daemon PkgConfig::CHECK)

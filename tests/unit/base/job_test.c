@@ -3,7 +3,7 @@
 #include <stdlib.h>
 
 #include "agent/base/job.h"
-#include "tests/unit/check/rig.h"
+#include "tests/unit/check/fixture.h"
 
 static uv_loop_t loop;
 static uv_sem_t gate; /* work() waits here */

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "agent/check/advertise.h"
-#include "tests/unit/check/rig.h"
+#include "tests/unit/check/fixture.h"
 
 #define LONG "0123456789012345678901234567890123456789012345678901234567890123"
 

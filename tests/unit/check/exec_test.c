@@ -11,7 +11,7 @@
 
 #include "agent/base/program.h"
 #include "tests/support/old_kernel.h"
-#include "tests/unit/check/rig.h"
+#include "tests/unit/check/fixture.h"
 
 #define ENDLESS "timed out"
 
@@ -23,19 +23,19 @@ static void open_dir(void)
 {
     ck_assert_ptr_nonnull(mkdtemp(dir));
     snprintf(path, sizeof(path), "%s/it", dir);
-    rig_open();
+    fixture_open();
 }
 
 static void close_dir(void)
 {
-    rig_close();
+    fixture_close();
     unlink(path);
     rmdir(dir);
 }
 
 static struct glbp_check_config *add(const char *program)
 {
-    struct glbp_check_config *check = rig_add(0, "x", GLBP_CHECK_EXEC, program);
+    struct glbp_check_config *check = fixture_add(0, "x", GLBP_CHECK_EXEC, program);
     argv[0] = check->target;
     check->argv = argv;
     check->argv_n = 1;
@@ -94,9 +94,9 @@ START_TEST(exit_code_sets_verdict_and_first_line_sets_text)
 {
     ck_assert_int_eq(dup2(1, 77), 77);
     add_script(scripts[_i].script)->timeout_ms = strstr(scripts[_i].text, ENDLESS) ? 200 : 5000;
-    rig_start();
-    rig_until(9000, rig_has_verdict("x", scripts[_i].verdict));
-    ck_assert_str_eq(rig_check("x")->text, scripts[_i].text);
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("x", scripts[_i].verdict));
+    ck_assert_str_eq(fixture_check("x")->text, scripts[_i].text);
 }
 END_TEST
 
@@ -105,9 +105,9 @@ START_TEST(long_output_is_truncated_at_character_boundary)
     char wide[] = "for i in 1 2 3 4 5; do printf 'x\xc3\xa4\xc3\xb6\xc3\xbc\xc3\xa4\xc3\xb6\xc3\xbc"
                   "\xc3\xa4\xc3\xb6\xc3\xbc\xc3\xa4\xc3\xb6\xc3\xbc'; done";
     add_script(wide);
-    rig_start();
-    rig_until(9000, rig_has_verdict("x", GLBP_VERDICT_UP));
-    const char *text = rig_check("x")->text;
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("x", GLBP_VERDICT_UP));
+    const char *text = fixture_check("x")->text;
     size_t len = strlen(text);
     ck_assert_uint_ge(len, 100);
     /* The last character is complete. */
@@ -138,18 +138,18 @@ START_TEST(start_failure_is_down_with_reason)
         ck_assert_int_eq(chmod(path, files[_i].mode), 0);
     }
     add(path);
-    rig_start();
-    rig_until(9000, rig_has_verdict("x", GLBP_VERDICT_DOWN));
-    ck_assert_str_eq(rig_check("x")->text, files[_i].text);
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("x", GLBP_VERDICT_DOWN));
+    ck_assert_str_eq(fixture_check("x")->text, files[_i].text);
 }
 END_TEST
 
 START_TEST(directory_cannot_be_executed)
 {
     add(dir);
-    rig_start();
-    rig_until(9000, rig_has_verdict("x", GLBP_VERDICT_DOWN));
-    ck_assert_str_eq(rig_check("x")->text, "cannot be started: it is a directory");
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("x", GLBP_VERDICT_DOWN));
+    ck_assert_str_eq(fixture_check("x")->text, "cannot be started: it is a directory");
 }
 END_TEST
 
@@ -167,9 +167,9 @@ START_TEST(child_outside_process_group_is_reaped)
     char script[128];
     snprintf(script, sizeof(script), "setsid sleep 0.3 & echo $! >%s; sleep 0.1", path);
     add_script(script)->interval_ms = 60000;
-    rig.check_configs[0][0].fast_interval_ms = 60000;
-    rig_start();
-    rig_until(9000, is_reaped());
+    fixture.check_configs[0][0].fast_interval_ms = 60000;
+    fixture_start();
+    fixture_until(9000, is_reaped());
 }
 END_TEST
 
@@ -180,11 +180,11 @@ START_TEST(children_are_killed_with_program)
     snprintf(script, sizeof(script), "sleep 1000 & echo $! >%s; %s", path,
              _i == 0 ? "exit 0" : "wait");
     add_script(script)->timeout_ms = 300;
-    rig.check_configs[0][0].interval_ms = rig.check_configs[0][0].fast_interval_ms = 60000;
-    rig_start();
-    rig_until(9000, rig_runs("x") == 1);
-    ck_assert_str_eq(rig_check("x")->text, _i == 0 ? "exit code 0" : "killed: " ENDLESS);
-    rig_until(9000, is_reaped());
+    fixture.check_configs[0][0].interval_ms = fixture.check_configs[0][0].fast_interval_ms = 60000;
+    fixture_start();
+    fixture_until(9000, fixture_runs("x") == 1);
+    ck_assert_str_eq(fixture_check("x")->text, _i == 0 ? "exit code 0" : "killed: " ENDLESS);
+    fixture_until(9000, is_reaped());
 }
 END_TEST
 
@@ -194,29 +194,29 @@ START_TEST(cancelled_program_is_killed)
     char script[128];
     snprintf(script, sizeof(script), "echo $$ >%s; sleep 1000", path);
     add_script(script)->timeout_ms = 60000;
-    rig_start();
-    rig_until(9000, read_pid() != 0);
+    fixture_start();
+    fixture_until(9000, read_pid() != 0);
     if (_i == 0) {
-        rig.groups[0].checks_n = 0;
-        rig_reload();
+        fixture.groups[0].checks_n = 0;
+        fixture_reload();
     } else {
-        glbp_checks_stop(rig.checks);
-        rig.checks = NULL;
+        glbp_checks_stop(fixture.checks);
+        fixture.checks = NULL;
     }
-    rig_until(9000, is_gone(read_pid()));
+    fixture_until(9000, is_gone(read_pid()));
 }
 END_TEST
 
 START_TEST(a_program_that_cannot_be_killed_is_not_started_twice)
 {
-    add(RIG_HANGING_PATH)->timeout_ms = 100; /* the job's thread hangs in stat() */
-    rig_start();
-    rig_until(9000, rig_has_verdict("x", GLBP_VERDICT_DOWN));
-    rig_until(9000, strstr(rig_check("x")->text, "but still running") != NULL);
-    rig_until(9000, rig_runs("x") >= 6);
-    ck_assert_uint_eq(rig_hanging_stats(), 1);
-    rig_unhang();
-    rig_until(9000, strncmp(rig_check("x")->text, "cannot be started: No such", 26) == 0);
+    add(FIXTURE_HANGING_PATH)->timeout_ms = 100; /* the job's thread hangs in stat() */
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("x", GLBP_VERDICT_DOWN));
+    fixture_until(9000, strstr(fixture_check("x")->text, "but still running") != NULL);
+    fixture_until(9000, fixture_runs("x") >= 6);
+    ck_assert_uint_eq(fixture_hanging_stats(), 1);
+    fixture_unhang();
+    fixture_until(9000, strncmp(fixture_check("x")->text, "cannot be started: No such", 26) == 0);
 }
 END_TEST
 

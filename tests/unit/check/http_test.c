@@ -5,14 +5,14 @@
 #include <unistd.h>
 
 #include "tests/support/rounds.h"
-#include "tests/unit/check/rig.h"
+#include "tests/unit/check/fixture.h"
 
 static struct server server;
 
 static void open_both(void)
 {
-    rig_open();
-    server_open(&server, &rig.loop);
+    fixture_open();
+    server_open(&server, &fixture.loop);
     server.head = SERVER_OK_HEAD;
     server.get = SERVER_OK;
 }
@@ -20,25 +20,25 @@ static void open_both(void)
 static void close_both(void)
 {
     server_close(&server);
-    rig_close();
+    fixture_close();
 }
 
 START_TEST(gateway_is_up_after_rise_successes)
 {
-    rig_add_http(0, "health", server.port);
-    rig_start();
-    rig_until(9000, rig.health_reports[0] > 0);
-    ck_assert_uint_eq(rig.health[0].unknown, 1); /* unknown is not healthy */
-    ck_assert_uint_eq(rig.health[0].decrement, 0);
-    rig_until(9000, rig_runs("health") == 1);
-    ck_assert(rig_has_verdict("health", GLBP_VERDICT_UNKNOWN));
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
-    ck_assert_uint_eq(rig_runs("health"), 2);
-    rig_until(9000, rig.health[0].unknown == 0);
-    rig_until(9000, rig.health[0].latency_us > 0);
-    ck_assert_int_eq(strncmp(rig_check("health")->text, "200 in ", 7), 0);
-    ck_assert_uint_eq(rig_check("health")->changes, 0); /* the first verdict is not counted */
-    ck_assert_uint_eq(rig_check("health")->changes_reported, 1);
+    fixture_add_http(0, "health", server.port);
+    fixture_start();
+    fixture_until(9000, fixture.health_reports[0] > 0);
+    ck_assert_uint_eq(fixture.health[0].unknown, 1); /* unknown is not healthy */
+    ck_assert_uint_eq(fixture.health[0].decrement, 0);
+    fixture_until(9000, fixture_runs("health") == 1);
+    ck_assert(fixture_has_verdict("health", GLBP_VERDICT_UNKNOWN));
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+    ck_assert_uint_eq(fixture_runs("health"), 2);
+    fixture_until(9000, fixture.health[0].unknown == 0);
+    fixture_until(9000, fixture.health[0].latency_us > 0);
+    ck_assert_int_eq(strncmp(fixture_check("health")->text, "200 in ", 7), 0);
+    ck_assert_uint_eq(fixture_check("health")->changes, 0); /* the first verdict is not counted */
+    ck_assert_uint_eq(fixture_check("health")->changes_reported, 1);
     ck_assert_uint_eq(server.heads, 2);
     ck_assert_ptr_nonnull(strstr(server.request, "HEAD /health HTTP/1.1\r\n"));
 }
@@ -48,66 +48,67 @@ START_TEST(gateway_down_at_startup_is_never_healthy)
 {
     char url[64];
     snprintf(url, sizeof(url), "http://127.0.0.1:%u/health", server_free_port());
-    rig_add(0, "health", GLBP_CHECK_HTTP, url);
-    rig_start();
-    rig_until(9000, rig.health_reports[0] > 0);
-    while (!rig_has_verdict("health", GLBP_VERDICT_DOWN)) {
-        ck_assert_uint_eq(rig.health[0].unknown, 1);
-        uv_run(&rig.loop, UV_RUN_ONCE);
+    fixture_add(0, "health", GLBP_CHECK_HTTP, url);
+    fixture_start();
+    fixture_until(9000, fixture.health_reports[0] > 0);
+    while (!fixture_has_verdict("health", GLBP_VERDICT_DOWN)) {
+        ck_assert_uint_eq(fixture.health[0].unknown, 1);
+        uv_run(&fixture.loop, UV_RUN_ONCE);
     }
-    ck_assert_uint_eq(rig_runs("health"), 2);
-    rig_until(9000, rig.health[0].decrement == 10);
-    ck_assert_uint_eq(rig.health[0].latency_us, 0);
-    ck_assert_str_eq(rig_check("health")->text, "connection refused");
+    ck_assert_uint_eq(fixture_runs("health"), 2);
+    fixture_until(9000, fixture.health[0].decrement == 10);
+    ck_assert_uint_eq(fixture.health[0].latency_us, 0);
+    ck_assert_str_eq(fixture_check("health")->text, "connection refused");
 }
 END_TEST
 
 START_TEST(verdict_follows_fall_and_rise)
 {
-    struct glbp_check_config *config = rig_add_http(0, "health", server.port);
+    struct glbp_check_config *config = fixture_add_http(0, "health", server.port);
     unsigned runs;
     config->fall = 3;
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
     server.head = SERVER_503;
-    runs = rig_runs("health");
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
-    ck_assert_uint_ge(rig_runs("health"), runs + 3);
-    ck_assert_uint_le(rig_runs("health"), runs + 4); /* one may have been in progress */
-    ck_assert_int_eq(strncmp(rig_check("health")->text, "503 in ", 7), 0);
-    ck_assert_uint_eq(rig_check("health")->changes, 1);
-    rig_until(9000, rig.health[0].decrement == 10);
+    runs = fixture_runs("health");
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
+    ck_assert_uint_ge(fixture_runs("health"), runs + 3);
+    ck_assert_uint_le(fixture_runs("health"), runs + 4); /* one may have been in progress */
+    ck_assert_int_eq(strncmp(fixture_check("health")->text, "503 in ", 7), 0);
+    ck_assert_uint_eq(fixture_check("health")->changes, 1);
+    fixture_until(9000, fixture.health[0].decrement == 10);
     server.head = SERVER_OK_HEAD;
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
-    ck_assert_uint_eq(rig_check("health")->changes, 2);
-    rig_until(9000, rig.health[0].decrement == 0);
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+    ck_assert_uint_eq(fixture_check("health")->changes, 2);
+    fixture_until(9000, fixture.health[0].decrement == 0);
 }
 END_TEST
 
 START_TEST(fast_interval_applies_only_while_unsettled)
 {
-    struct glbp_check_config *config = rig_add_http(0, "health", server.port);
+    struct glbp_check_config *config = fixture_add_http(0, "health", server.port);
     unsigned runs;
     config->interval_ms = 500;
     config->fast_interval_ms = 20;
     config->fall = 8;
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
-    runs = rig_runs("health");
-    rig_run(1200);
-    ck_assert_uint_ge(rig_runs("health") - runs, 1);
-    ck_assert_uint_le(rig_runs("health") - runs, 3);
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+    runs = fixture_runs("health");
+    fixture_run(1200);
+    ck_assert_uint_ge(fixture_runs("health") - runs, 1);
+    ck_assert_uint_le(fixture_runs("health") - runs, 3);
     server.head = SERVER_503;
-    rig_until(9000, rig_check("health")->text[0] == '5');
-    rig_until(2000, rig_has_verdict("health", GLBP_VERDICT_DOWN)); /* 7 x 20 ms, not 7 x 500 */
+    fixture_until(9000, fixture_check("health")->text[0] == '5');
+    fixture_until(2000,
+                  fixture_has_verdict("health", GLBP_VERDICT_DOWN)); /* 7 x 20 ms, not 7 x 500 */
 }
 END_TEST
 
 START_TEST(every_run_uses_new_connection)
 {
-    rig_add_http(0, "health", server.port)->interval_ms = 100;
-    rig_start();
-    rig_until(9000, rig_runs("health") >= 6);
+    fixture_add_http(0, "health", server.port)->interval_ms = 100;
+    fixture_start();
+    fixture_until(9000, fixture_runs("health") >= 6);
     ck_assert_uint_eq(server.connections, server.requests);
     ck_assert_uint_le(server.open, 1); /* no keep-alive */
 }
@@ -117,7 +118,7 @@ END_TEST
 static void redirect_to(const char *line, struct server *elsewhere)
 {
     static char text[256];
-    server_open(elsewhere, &rig.loop);
+    server_open(elsewhere, &fixture.loop);
     elsewhere->head = SERVER_OK_HEAD;
     snprintf(text, sizeof(text),
              "HTTP/1.1 %s\r\nLocation: http://127.0.0.1:%u/\r\nContent-Length: 0\r\n\r\n", line,
@@ -130,10 +131,10 @@ START_TEST(no_redirect_is_followed)
     static const char *const lines[] = {"301 Moved", "302 Found", "307 Temporary", "308 Permanent"};
     struct server elsewhere;
     redirect_to(lines[_i], &elsewhere);
-    rig_add_http(0, "health", server.port);
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
-    ck_assert_int_eq(strncmp(rig_check("health")->text, lines[_i], 4), 0);
+    fixture_add_http(0, "health", server.port);
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
+    ck_assert_int_eq(strncmp(fixture_check("health")->text, lines[_i], 4), 0);
     ck_assert_uint_eq(elsewhere.connections, 0);
     server_close(&elsewhere);
 }
@@ -142,13 +143,13 @@ END_TEST
 START_TEST(redirect_status_can_be_expected)
 {
     static uint32_t expect[] = {200, 301};
-    struct glbp_check_config *config = rig_add_http(0, "health", server.port);
+    struct glbp_check_config *config = fixture_add_http(0, "health", server.port);
     config->expect = expect;
     config->expect_n = 2;
     struct server elsewhere;
     redirect_to("301 Moved", &elsewhere);
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
     ck_assert_uint_eq(elsewhere.connections, 0);
     server_close(&elsewhere);
 }
@@ -157,10 +158,10 @@ END_TEST
 START_TEST(redirect_to_file_is_not_followed)
 {
     server.head = "HTTP/1.1 302 Found\r\nLocation: file:///etc/passwd\r\nContent-Length: 0\r\n\r\n";
-    rig_add_http(0, "health", server.port);
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
-    ck_assert_int_eq(strncmp(rig_check("health")->text, "302 in ", 7), 0);
+    fixture_add_http(0, "health", server.port);
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
+    ck_assert_int_eq(strncmp(fixture_check("health")->text, "302 in ", 7), 0);
 }
 END_TEST
 
@@ -168,10 +169,10 @@ START_TEST(head_falls_back_to_get_and_remembers_it)
 {
     server.head =
         _i == 0 ? SERVER_405 : "HTTP/1.1 501 Not Implemented\r\nContent-Length: 0\r\n\r\n";
-    rig_add_http(0, "health", server.port);
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
-    rig_until(9000, rig_runs("health") >= 4);
+    fixture_add_http(0, "health", server.port);
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+    fixture_until(9000, fixture_runs("health") >= 4);
     ck_assert_uint_eq(server.heads, 1);
     ck_assert_uint_ge(server.gets, 4);
 }
@@ -179,25 +180,25 @@ END_TEST
 
 START_TEST(head_ignores_content_length)
 {
-    rig_add_http(0, "health", server.port)->timeout_ms = 5000;
+    fixture_add_http(0, "health", server.port)->timeout_ms = 5000;
     server.head = "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n";
-    rig_start();
-    rig_until(4000, rig_has_verdict("health", GLBP_VERDICT_UP));
+    fixture_start();
+    fixture_until(4000, fixture_has_verdict("health", GLBP_VERDICT_UP));
 }
 END_TEST
 
 START_TEST(unresponsive_gateway_fails_at_timeout)
 {
-    struct glbp_check_config *config = rig_add_http(0, "health", server.port);
+    struct glbp_check_config *config = fixture_add_http(0, "health", server.port);
     config->timeout_ms = 300;
     server.head = NULL;
-    uint64_t begun_ms = rig_now_ms();
-    rig_start();
-    rig_until(9000, rig_runs("health") == 1);
-    ck_assert_uint_ge(rig_now_ms() - begun_ms, 300);
-    ck_assert_uint_le(rig_now_ms() - begun_ms, 300 + 3 * 100);
-    ck_assert_str_eq(rig_check("health")->text, "no response within 300 ms");
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
+    uint64_t begun_ms = fixture_now_ms();
+    fixture_start();
+    fixture_until(9000, fixture_runs("health") == 1);
+    ck_assert_uint_ge(fixture_now_ms() - begun_ms, 300);
+    ck_assert_uint_le(fixture_now_ms() - begun_ms, 300 + 3 * 100);
+    ck_assert_str_eq(fixture_check("health")->text, "no response within 300 ms");
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
     /* Runs did not overlap: two have finished, and the third may have started. */
     ck_assert_uint_le(server.connections, 3);
 }
@@ -205,38 +206,39 @@ END_TEST
 
 START_TEST(timeouts_leak_no_descriptors)
 {
-    struct glbp_check_config *config = rig_add_http(0, "health", server.port);
+    struct glbp_check_config *config = fixture_add_http(0, "health", server.port);
     unsigned before;
     config->timeout_ms = 2;
     config->interval_ms = config->fast_interval_ms = 2;
     server.head = NULL;
-    rig_start();
-    rig_until(9000, rig_runs("health") >= 20);
-    before = rig_descriptors();
-    rig_until(30000 + 20 * (uint64_t)rounds(500), rig_runs("health") >= (unsigned)rounds(500));
-    ck_assert_uint_le(rig_descriptors(), before + 10);
+    fixture_start();
+    fixture_until(9000, fixture_runs("health") >= 20);
+    before = fixture_descriptors();
+    fixture_until(30000 + 20 * (uint64_t)rounds(500),
+                  fixture_runs("health") >= (unsigned)rounds(500));
+    ck_assert_uint_le(fixture_descriptors(), before + 10);
 }
 END_TEST
 
 START_TEST(close_without_response_fails)
 {
     server.hang_up = true;
-    rig_add_http(0, "health", server.port);
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
-    ck_assert_str_eq(rig_check("health")->text, "closed without a response");
+    fixture_add_http(0, "health", server.port);
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
+    ck_assert_str_eq(fixture_check("health")->text, "closed without a response");
 }
 END_TEST
 
 START_TEST(endless_body_is_truncated)
 {
-    struct glbp_check_config *config = rig_add_http(0, "health", server.port);
+    struct glbp_check_config *config = fixture_add_http(0, "health", server.port);
     config->method = GLBP_METHOD_GET;
     server.get = "HTTP/1.1 200 OK\r\n\r\n";
     server.endless = true;
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
-    rig_until(9000, server.open == 0);
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+    fixture_until(9000, server.open == 0);
     /* The bound allows for socket buffers, in addition to the 64 KiB that were read. */
     ck_assert_uint_lt(server.sent / server.connections, 16U * 1024 * 1024);
 }
@@ -246,10 +248,10 @@ START_TEST(endless_header_fails)
 {
     server.head = "HTTP/1.1 200 OK\r\n";
     server.endless = true;
-    rig_add_http(0, "health", server.port)->timeout_ms = 9000;
-    rig_start();
-    rig_until(8000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
-    ck_assert_str_eq(rig_check("health")->text, "response header too large");
+    fixture_add_http(0, "health", server.port)->timeout_ms = 9000;
+    fixture_start();
+    fixture_until(8000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
+    ck_assert_str_eq(fixture_check("health")->text, "response header too large");
 }
 END_TEST
 
@@ -268,15 +270,16 @@ static const struct {
 
 START_TEST(a_body_is_searched_for_the_text)
 {
-    struct glbp_check_config *config = rig_add_http(0, "health", server.port);
+    struct glbp_check_config *config = fixture_add_http(0, "health", server.port);
     config->method = GLBP_METHOD_GET;
     config->body = (char *)(uintptr_t)bodies[_i].wanted;
     server.get = bodies[_i].answer;
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", bodies[_i].up ? GLBP_VERDICT_UP : GLBP_VERDICT_DOWN));
+    fixture_start();
+    fixture_until(
+        9000, fixture_has_verdict("health", bodies[_i].up ? GLBP_VERDICT_UP : GLBP_VERDICT_DOWN));
     if (!bodies[_i].up && strstr(server.get, "200") != NULL)
         ck_assert_ptr_nonnull(
-            strstr(rig_check("health")->text, ", but the body lacks the expected text"));
+            strstr(fixture_check("health")->text, ", but the body lacks the expected text"));
 }
 END_TEST
 
@@ -285,13 +288,13 @@ START_TEST(options_method_and_headers_are_sent)
     static char first[] = "Host: shop.example.com";
     static char second[] = "Authorization: Bearer x";
     static char *headers[] = {first, second};
-    struct glbp_check_config *config = rig_add_http(0, "health", server.port);
+    struct glbp_check_config *config = fixture_add_http(0, "health", server.port);
     config->method = GLBP_METHOD_OPTIONS;
     config->headers = headers;
     config->headers_n = 2;
     server.options = "HTTP/1.1 200 OK\r\nContent-Length: 0\r\n\r\n";
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
     ck_assert_ptr_nonnull(strstr(server.request, "OPTIONS /health HTTP/1.1\r\n"));
     ck_assert_ptr_nonnull(strstr(server.request, "\r\nHost: shop.example.com\r\n"));
     ck_assert_ptr_nonnull(strstr(server.request, "\r\nAuthorization: Bearer x\r\n"));
@@ -301,13 +304,13 @@ END_TEST
 START_TEST(proxy_variables_are_ignored)
 {
     struct server proxy;
-    server_open(&proxy, &rig.loop);
+    server_open(&proxy, &fixture.loop);
     proxy.head = SERVER_OK_HEAD;
-    ck_assert_int_eq(setenv("http_proxy", rig_url(proxy.port, ""), 1), 0);
-    ck_assert_int_eq(setenv("all_proxy", rig_url(proxy.port, ""), 1), 0);
-    rig_add_http(0, "health", server.port);
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
+    ck_assert_int_eq(setenv("http_proxy", fixture_url(proxy.port, ""), 1), 0);
+    ck_assert_int_eq(setenv("all_proxy", fixture_url(proxy.port, ""), 1), 0);
+    fixture_add_http(0, "health", server.port);
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
     ck_assert_uint_eq(proxy.connections, 0);
     server_close(&proxy);
 }
@@ -316,15 +319,15 @@ END_TEST
 START_TEST(latency_is_moving_average)
 {
     unsigned runs;
-    rig_add_http(0, "health", server.port)->interval_ms = 50;
-    rig_start();
-    rig_until(9000, rig_runs("health") >= 4);
-    ck_assert_uint_lt(rig.health[0].latency_us, 200000);
+    fixture_add_http(0, "health", server.port)->interval_ms = 50;
+    fixture_start();
+    fixture_until(9000, fixture_runs("health") >= 4);
+    ck_assert_uint_lt(fixture.health[0].latency_us, 200000);
     server.delay_ms = 400;
-    runs = rig_runs("health");
-    rig_until(9000, rig_runs("health") == runs + 2); /* one may have been in progress */
-    rig_until(9000, rig.health[0].latency_us > 400000 / 8 - 1000);
-    ck_assert_uint_lt(rig.health[0].latency_us, 400000); /* each sample counts for 1/8 */
+    runs = fixture_runs("health");
+    fixture_until(9000, fixture_runs("health") == runs + 2); /* one may have been in progress */
+    fixture_until(9000, fixture.health[0].latency_us > 400000 / 8 - 1000);
+    ck_assert_uint_lt(fixture.health[0].latency_us, 400000); /* each sample counts for 1/8 */
 }
 END_TEST
 
@@ -353,9 +356,9 @@ START_TEST(statuses_of_head_and_get_decide_the_verdict)
 {
     server.head = statuses[_i].head;
     server.get = statuses[_i].get;
-    rig_add_http(0, "health", server.port)->expect_n = statuses[_i].expect_n;
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", statuses[_i].verdict));
+    fixture_add_http(0, "health", server.port)->expect_n = statuses[_i].expect_n;
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", statuses[_i].verdict));
 }
 END_TEST
 

@@ -4,7 +4,7 @@
  */
 #include <stdlib.h>
 
-#include "tests/unit/check/rig.h"
+#include "tests/unit/check/fixture.h"
 
 int main(void)
 {

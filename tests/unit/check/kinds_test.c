@@ -6,7 +6,7 @@
 #include <unistd.h>
 
 #include "agent/check/rise_fall.h"
-#include "tests/unit/check/rig.h"
+#include "tests/unit/check/fixture.h"
 
 static char dir[] = "/tmp/glbp-check-XXXXXX";
 static char path[64];
@@ -15,12 +15,12 @@ static void open_dir(void)
 {
     ck_assert_ptr_nonnull(mkdtemp(dir));
     snprintf(path, sizeof(path), "%s/it", dir);
-    rig_open();
+    fixture_open();
 }
 
 static void close_dir(void)
 {
-    rig_close();
+    fixture_close();
     unlink(path);
     rmdir(dir);
 }
@@ -35,31 +35,31 @@ static void touch(void)
 START_TEST(tcp_is_up_while_port_accepts)
 {
     struct server server;
-    server_open(&server, &rig.loop);
+    server_open(&server, &fixture.loop);
     char target[64];
     snprintf(target, sizeof(target), "tcp://127.0.0.1:%u", server.port);
-    rig_add(0, "redis", GLBP_CHECK_TCP, target);
-    rig_start();
-    rig_until(9000, rig_has_verdict("redis", GLBP_VERDICT_UP));
-    ck_assert_int_eq(strncmp(rig_check("redis")->text, "connected in ", 13), 0);
-    rig_until(9000, rig.health[0].latency_us > 0); /* used because there is no HTTP check */
+    fixture_add(0, "redis", GLBP_CHECK_TCP, target);
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("redis", GLBP_VERDICT_UP));
+    ck_assert_int_eq(strncmp(fixture_check("redis")->text, "connected in ", 13), 0);
+    fixture_until(9000, fixture.health[0].latency_us > 0); /* used because there is no HTTP check */
     ck_assert_uint_eq(server.requests, 0);
     server_close(&server);
-    rig_until(9000, rig_has_verdict("redis", GLBP_VERDICT_DOWN));
-    ck_assert_str_eq(rig_check("redis")->text, "connection refused");
-    rig_until(9000, server.open == 0); /* the check closed its connections */
+    fixture_until(9000, fixture_has_verdict("redis", GLBP_VERDICT_DOWN));
+    ck_assert_str_eq(fixture_check("redis")->text, "connection refused");
+    fixture_until(9000, server.open == 0); /* the check closed its connections */
 }
 END_TEST
 
 START_TEST(tcp_resolves_host_name)
 {
     struct server server;
-    server_open(&server, &rig.loop);
+    server_open(&server, &fixture.loop);
     char target[64];
     snprintf(target, sizeof(target), "tcp://bff.test:%u", server.port);
-    rig_add(0, "redis", GLBP_CHECK_TCP, target);
-    rig_start();
-    rig_until(9000, rig_has_verdict("redis", GLBP_VERDICT_UP));
+    fixture_add(0, "redis", GLBP_CHECK_TCP, target);
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("redis", GLBP_VERDICT_UP));
     server_close(&server);
 }
 END_TEST
@@ -68,78 +68,78 @@ END_TEST
 START_TEST(dns_outage_is_inconclusive)
 {
     static const char *const targets[] = {"tcp://hang.test:1", "tcp://late.test:1"};
-    rig_add(0, "redis", GLBP_CHECK_TCP, targets[_i])->timeout_ms = 50;
-    rig_start();
-    rig_until(9000, rig.checks_n == 1 && rig_check("redis")->runs >= 4);
-    ck_assert(rig_has_verdict("redis", GLBP_VERDICT_UNKNOWN));
-    ck_assert_str_eq(rig_check("redis")->text, "no result: DNS is unavailable");
-    rig_unhang();
-    rig_until(9000, rig_has_verdict("redis", GLBP_VERDICT_DOWN));
+    fixture_add(0, "redis", GLBP_CHECK_TCP, targets[_i])->timeout_ms = 50;
+    fixture_start();
+    fixture_until(9000, fixture.checks_n == 1 && fixture_check("redis")->runs >= 4);
+    ck_assert(fixture_has_verdict("redis", GLBP_VERDICT_UNKNOWN));
+    ck_assert_str_eq(fixture_check("redis")->text, "no result: DNS is unavailable");
+    fixture_unhang();
+    fixture_until(9000, fixture_has_verdict("redis", GLBP_VERDICT_DOWN));
 }
 END_TEST
 
 START_TEST(http_over_a_unix_socket)
 {
     struct server server;
-    server_open_unix(&server, &rig.loop, path);
+    server_open_unix(&server, &fixture.loop, path);
     server.head = SERVER_OK_HEAD;
-    rig_add(0, "health", GLBP_CHECK_HTTP, "http://bff/health")->unix_path = path;
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
-    ck_assert_uint_eq(rig_lookups().begun, 0); /* the URL's host is not resolved */
+    fixture_add(0, "health", GLBP_CHECK_HTTP, "http://bff/health")->unix_path = path;
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+    ck_assert_uint_eq(fixture_lookups().begun, 0); /* the URL's host is not resolved */
     server_close(&server);
     unlink(path);
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
 }
 END_TEST
 
 START_TEST(existing_drain_file_drains)
 {
-    rig_add(0, "maintenance", GLBP_CHECK_FILE, path)->drain = true;
-    rig_start();
-    rig_until(9000, rig_has_verdict("maintenance", GLBP_VERDICT_UP));
-    ck_assert_str_eq(rig_check("maintenance")->text, "absent");
-    ck_assert(!rig.health[0].drain);
+    fixture_add(0, "maintenance", GLBP_CHECK_FILE, path)->drain = true;
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("maintenance", GLBP_VERDICT_UP));
+    ck_assert_str_eq(fixture_check("maintenance")->text, "absent");
+    ck_assert(!fixture.health[0].drain);
     touch();
-    rig_until(9000, rig_has_verdict("maintenance", GLBP_VERDICT_DOWN));
-    ck_assert_str_eq(rig_check("maintenance")->text, "present");
-    rig_until(9000, rig.health[0].drain);
-    ck_assert(rig.health[0].maintenance);
-    ck_assert_uint_eq(rig.health[0].decrement, 0);
+    fixture_until(9000, fixture_has_verdict("maintenance", GLBP_VERDICT_DOWN));
+    ck_assert_str_eq(fixture_check("maintenance")->text, "present");
+    fixture_until(9000, fixture.health[0].drain);
+    ck_assert(fixture.health[0].maintenance);
+    ck_assert_uint_eq(fixture.health[0].decrement, 0);
     unlink(path);
-    rig_until(9000, rig_has_verdict("maintenance", GLBP_VERDICT_UP));
-    rig_until(9000, !rig.health[0].drain);
-    ck_assert(!rig.health[0].maintenance);
+    fixture_until(9000, fixture_has_verdict("maintenance", GLBP_VERDICT_UP));
+    fixture_until(9000, !fixture.health[0].drain);
+    ck_assert(!fixture.health[0].maintenance);
 }
 END_TEST
 
 START_TEST(existing_file_applies_decrement)
 {
-    rig_add(0, "backup", GLBP_CHECK_FILE, path)->decrement = 30;
+    fixture_add(0, "backup", GLBP_CHECK_FILE, path)->decrement = 30;
     touch();
-    rig_start();
-    rig_until(9000, rig_has_verdict("backup", GLBP_VERDICT_DOWN));
-    rig_until(9000, rig.health[0].decrement == 30);
-    ck_assert(!rig.health[0].drain);
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("backup", GLBP_VERDICT_DOWN));
+    fixture_until(9000, fixture.health[0].decrement == 30);
+    ck_assert(!fixture.health[0].drain);
 }
 END_TEST
 
 START_TEST(decrements_add_up_per_group)
 {
     struct server server;
-    server_open(&server, &rig.loop);
+    server_open(&server, &fixture.loop);
     server.head = SERVER_OK_HEAD;
     touch();
-    rig.config.groups_n = 2;
-    rig_add(0, "a", GLBP_CHECK_FILE, path)->decrement = 30;
-    rig_add(0, "b", GLBP_CHECK_FILE, path)->decrement = 40;
-    rig_add_http(0, "c", server.port);
-    rig_add(1, "a", GLBP_CHECK_FILE, "/nowhere/at/all")->decrement = 7;
-    rig_start();
-    rig_until(9000,
-              rig.health_reports[1] > 0 && rig.health[0].unknown + rig.health[1].unknown == 0);
-    ck_assert_uint_eq(rig.health[0].decrement, 70);
-    ck_assert_uint_eq(rig.health[1].decrement, 0);
+    fixture.config.groups_n = 2;
+    fixture_add(0, "a", GLBP_CHECK_FILE, path)->decrement = 30;
+    fixture_add(0, "b", GLBP_CHECK_FILE, path)->decrement = 40;
+    fixture_add_http(0, "c", server.port);
+    fixture_add(1, "a", GLBP_CHECK_FILE, "/nowhere/at/all")->decrement = 7;
+    fixture_start();
+    fixture_until(9000, fixture.health_reports[1] > 0 &&
+                            fixture.health[0].unknown + fixture.health[1].unknown == 0);
+    ck_assert_uint_eq(fixture.health[0].decrement, 70);
+    ck_assert_uint_eq(fixture.health[1].decrement, 0);
     server_close(&server);
 }
 END_TEST
@@ -147,21 +147,21 @@ END_TEST
 START_TEST(huge_decrements_do_not_wrap)
 {
     touch();
-    rig_add(0, "a", GLBP_CHECK_FILE, path)->decrement = UINT32_MAX - 1;
-    rig_add(0, "b", GLBP_CHECK_FILE, path)->decrement = 40;
-    rig_start();
-    rig_until(9000, rig.health_reports[0] > 0 && rig.health[0].unknown == 0);
-    ck_assert_uint_eq(rig.health[0].decrement, UINT32_MAX);
+    fixture_add(0, "a", GLBP_CHECK_FILE, path)->decrement = UINT32_MAX - 1;
+    fixture_add(0, "b", GLBP_CHECK_FILE, path)->decrement = 40;
+    fixture_start();
+    fixture_until(9000, fixture.health_reports[0] > 0 && fixture.health[0].unknown == 0);
+    ck_assert_uint_eq(fixture.health[0].decrement, UINT32_MAX);
 }
 END_TEST
 
 START_TEST(group_without_checks_is_healthy)
 {
-    rig_start();
-    rig_until(9000, rig.health_reports[0] == 1);
-    ck_assert_uint_eq(rig.health[0].unknown, 0);
-    ck_assert_uint_eq(rig.health[0].decrement, 0);
-    ck_assert(!rig.health[0].drain);
+    fixture_start();
+    fixture_until(9000, fixture.health_reports[0] == 1);
+    ck_assert_uint_eq(fixture.health[0].unknown, 0);
+    ck_assert_uint_eq(fixture.health[0].decrement, 0);
+    ck_assert(!fixture.health[0].drain);
 }
 END_TEST
 
@@ -189,40 +189,40 @@ START_TEST(descriptor_exhaustion_keeps_verdict)
     struct server server;
     char *argv[] = {(char[]){"/bin/true"}};
     unsigned runs;
-    server_open(&server, &rig.loop);
+    server_open(&server, &fixture.loop);
     server.head = SERVER_OK_HEAD;
     char target[64];
     snprintf(target, sizeof(target), "tcp://bff.test:%u", server.port);
-    rig_add_http(0, "health", server.port)->interval_ms = 50;
-    rig_add(0, "redis", GLBP_CHECK_TCP, target)->interval_ms = 50;
-    struct glbp_check_config *program = rig_add(0, "program", GLBP_CHECK_EXEC, argv[0]);
+    fixture_add_http(0, "health", server.port)->interval_ms = 50;
+    fixture_add(0, "redis", GLBP_CHECK_TCP, target)->interval_ms = 50;
+    struct glbp_check_config *program = fixture_add(0, "program", GLBP_CHECK_EXEC, argv[0]);
     program->argv = argv;
     program->argv_n = 1;
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP) &&
-                        rig_has_verdict("redis", GLBP_VERDICT_UP) &&
-                        rig_has_verdict("program", GLBP_VERDICT_UP));
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP) &&
+                            fixture_has_verdict("redis", GLBP_VERDICT_UP) &&
+                            fixture_has_verdict("program", GLBP_VERDICT_UP));
     server_close(&server); /* or libuv would retry a pending accept forever */
     rlim_t before = exhaust_descriptors();
-    rig_until(9000, strncmp(rig_check("health")->text, "no result", 9) == 0);
-    runs = rig_runs("health");
-    rig_until(9000, rig_runs("health") >= runs + 5 && rig_runs("redis") >= runs + 5);
-    rig_until(9000, strncmp(rig_check("program")->text, "no result", 9) == 0);
-    ck_assert(rig_has_verdict("program", GLBP_VERDICT_UP));
-    ck_assert(rig_has_verdict("health", GLBP_VERDICT_UP));
-    ck_assert(rig_has_verdict("redis", GLBP_VERDICT_UP));
-    ck_assert_int_eq(strncmp(rig_check("redis")->text, "no result", 9), 0);
-    ck_assert_uint_eq(rig_check("health")->changes, 0);
+    fixture_until(9000, strncmp(fixture_check("health")->text, "no result", 9) == 0);
+    runs = fixture_runs("health");
+    fixture_until(9000, fixture_runs("health") >= runs + 5 && fixture_runs("redis") >= runs + 5);
+    fixture_until(9000, strncmp(fixture_check("program")->text, "no result", 9) == 0);
+    ck_assert(fixture_has_verdict("program", GLBP_VERDICT_UP));
+    ck_assert(fixture_has_verdict("health", GLBP_VERDICT_UP));
+    ck_assert(fixture_has_verdict("redis", GLBP_VERDICT_UP));
+    ck_assert_int_eq(strncmp(fixture_check("redis")->text, "no result", 9), 0);
+    ck_assert_uint_eq(fixture_check("health")->changes, 0);
 
-    rig_probe("bff-2", rig_url(server.port, ""), 500);
-    rig_until(9000, rig.probes_n == 1);
-    ck_assert_int_eq(rig.probes[0].result, GLBP_PROBE_NONE);
-    rig_probe("bff-2", "http://bff.test:1", 500);
-    rig_until(9000, rig.probes_n == 2);
-    ck_assert_int_eq(rig.probes[1].result, GLBP_PROBE_NONE);
+    fixture_probe("bff-2", fixture_url(server.port, ""), 500);
+    fixture_until(9000, fixture.probes_n == 1);
+    ck_assert_int_eq(fixture.probes[0].result, GLBP_PROBE_NONE);
+    fixture_probe("bff-2", "http://bff.test:1", 500);
+    fixture_until(9000, fixture.probes_n == 2);
+    ck_assert_int_eq(fixture.probes[1].result, GLBP_PROBE_NONE);
 
     restore_descriptors(before);
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
 }
 END_TEST
 
@@ -230,24 +230,24 @@ START_TEST(poll_allocation_failure_keeps_verdict)
 {
     struct server server;
     unsigned runs;
-    server_open(&server, &rig.loop);
+    server_open(&server, &fixture.loop);
     server.head = SERVER_OK_HEAD;
-    rig_add_http(0, "health", server.port)->timeout_ms = 100;
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
-    rig_fail_polls(true);
+    fixture_add_http(0, "health", server.port)->timeout_ms = 100;
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+    fixture_fail_polls(true);
     server.head = NULL; /* libcurl could read a response on a timer, without polling */
-    rig_until(9000, strncmp(rig_check("health")->text, "no result", 9) == 0);
-    runs = rig_runs("health");
-    rig_until(9000, rig_runs("health") >= runs + 5);
-    ck_assert(rig_has_verdict("health", GLBP_VERDICT_UP));
-    ck_assert_uint_eq(rig_check("health")->changes, 0);
-    rig_probe("bff-2", rig_url(server.port, ""), 300);
-    rig_until(9000, rig.probes_n == 1);
-    ck_assert_int_eq(rig.probes[0].result, GLBP_PROBE_NONE);
+    fixture_until(9000, strncmp(fixture_check("health")->text, "no result", 9) == 0);
+    runs = fixture_runs("health");
+    fixture_until(9000, fixture_runs("health") >= runs + 5);
+    ck_assert(fixture_has_verdict("health", GLBP_VERDICT_UP));
+    ck_assert_uint_eq(fixture_check("health")->changes, 0);
+    fixture_probe("bff-2", fixture_url(server.port, ""), 300);
+    fixture_until(9000, fixture.probes_n == 1);
+    ck_assert_int_eq(fixture.probes[0].result, GLBP_PROBE_NONE);
 
-    rig_fail_polls(false); /* now the timeouts count against the server */
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
+    fixture_fail_polls(false); /* now the timeouts count against the server */
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
     server_close(&server);
 }
 END_TEST
@@ -294,7 +294,7 @@ Suite *check_kinds_suite(void)
 {
     Suite *suite = suite_create("check kinds");
     TCase *kinds = tcase_create("kinds");
-    TCase *state = tcase_create("judge");
+    TCase *state = tcase_create("rise and fall");
     tcase_add_checked_fixture(kinds, open_dir, close_dir);
     tcase_set_timeout(kinds, 30);
     tcase_add_test(kinds, tcp_is_up_while_port_accepts);

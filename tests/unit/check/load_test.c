@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "agent/check/load.h"
-#include "tests/unit/check/rig.h"
+#include "tests/unit/check/fixture.h"
 
 #define PERIOD_MS 10000
 
@@ -146,24 +146,25 @@ END_TEST
 START_TEST(check_reads_load_header)
 {
     struct server server;
-    server_open(&server, &rig.loop);
+    server_open(&server, &fixture.loop);
     server.head = "HTTP/1.1 200 OK\r\nEndpoint-Load-Metrics: TEXT cpu_utilization=0.91\r\n"
                   "Content-Length: 0\r\n\r\n";
-    rig_add_http(0, "health", server.port)->load_ms = 100;
-    rig_start();
-    rig_until(9000, strstr(rig_check("health")->text, ", load 91 %: weight reduced by 80 %"));
-    ck_assert(rig_has_verdict("health", GLBP_VERDICT_UP));
+    fixture_add_http(0, "health", server.port)->load_ms = 100;
+    fixture_start();
+    fixture_until(9000,
+                  strstr(fixture_check("health")->text, ", load 91 %: weight reduced by 80 %"));
+    ck_assert(fixture_has_verdict("health", GLBP_VERDICT_UP));
     server.head = "HTTP/1.1 200 OK\r\nendpoint-load-metrics-json: {\"cpu_utilization\": 0.95}\r\n"
                   "Content-Length: 0\r\n\r\n";
-    rig_until(9000, strstr(rig_check("health")->text, ", load 95 %"));
+    fixture_until(9000, strstr(fixture_check("health")->text, ", load 95 %"));
     /* An interim response does not count, a folded line does, and the first of two fields wins. */
     server.head =
         "HTTP/1.1 103 Early Hints\r\nendpoint-load-metrics: TEXT cpu_utilization=0.1\r\n\r\n"
         "HTTP/1.1 200 OK\r\nendpoint-load-metrics:\tTEXT\r\n cpu_utilization=0.97 \r\n"
         "endpoint-load-metrics: TEXT cpu_utilization=0.2\r\nContent-Length: 0\r\n\r\n";
-    rig_until(9000, strstr(rig_check("health")->text, ", load 97 %"));
+    fixture_until(9000, strstr(fixture_check("health")->text, ", load 97 %"));
     server.head = SERVER_OK_HEAD;
-    rig_until(9000, strstr(rig_check("health")->text, "load") == NULL);
+    fixture_until(9000, strstr(fixture_check("health")->text, "load") == NULL);
     server_close(&server);
 }
 END_TEST
@@ -179,7 +180,7 @@ Suite *check_load_suite(void)
     tcase_add_test(rule, background_load_reduces_weight_temporarily);
     tcase_add_test(rule, overloaded_gateways_keep_equal_weights);
     suite_add_tcase(suite, rule);
-    tcase_add_checked_fixture(header, rig_open, rig_close);
+    tcase_add_checked_fixture(header, fixture_open, fixture_close);
     tcase_set_timeout(header, 30);
     tcase_add_test(header, check_reads_load_header);
     suite_add_tcase(suite, header);

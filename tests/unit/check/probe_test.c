@@ -2,34 +2,34 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "tests/unit/check/rig.h"
+#include "tests/unit/check/fixture.h"
 
 static struct server server;
 
 static void open_both(void)
 {
-    rig_open();
-    server_open(&server, &rig.loop);
+    fixture_open();
+    server_open(&server, &fixture.loop);
     server.head = SERVER_OK_HEAD;
 }
 
 static void close_both(void)
 {
     server_close(&server);
-    rig_close();
+    fixture_close();
 }
 
 /* Probes `url` and asserts the result. Returns the duration in milliseconds. */
 static uint64_t probe(const char *url, uint32_t timeout_ms, enum glbp_probe_result want)
 {
-    uint64_t begun_ms = rig_now_ms();
-    size_t before = rig.probes_n;
-    rig_probe("bff-2", url, timeout_ms);
-    rig_until(9000, rig.probes_n > before);
-    ck_assert_str_eq(rig.probes[before].node, "bff-2");
-    ck_assert_int_eq(rig.probes[before].result, want);
-    ck_assert_int_eq(rig.probes[before].status != 0, want == GLBP_PROBE_ANSWERED);
-    return rig_now_ms() - begun_ms;
+    uint64_t begun_ms = fixture_now_ms();
+    size_t before = fixture.probes_n;
+    fixture_probe("bff-2", url, timeout_ms);
+    fixture_until(9000, fixture.probes_n > before);
+    ck_assert_str_eq(fixture.probes[before].node, "bff-2");
+    ck_assert_int_eq(fixture.probes[before].result, want);
+    ck_assert_int_eq(fixture.probes[before].status != 0, want == GLBP_PROBE_ANSWERED);
+    return fixture_now_ms() - begun_ms;
 }
 
 static const struct {
@@ -48,13 +48,13 @@ static const struct {
 /* Every status is reported, because proto/ evaluates it (rule G4). */
 START_TEST(any_status_line_counts_as_response)
 {
-    rig_start();
+    fixture_start();
     server.head = answers[_i].head;
-    ck_assert_uint_lt(probe(rig_url(server.port, "/a?b"), 3000, GLBP_PROBE_ANSWERED), 1500);
-    ck_assert_uint_eq(rig.probes[0].status, answers[_i].status);
+    ck_assert_uint_lt(probe(fixture_url(server.port, "/a?b"), 3000, GLBP_PROBE_ANSWERED), 1500);
+    ck_assert_uint_eq(fixture.probes[0].status, answers[_i].status);
     char text[16];
     snprintf(text, sizeof(text), "HTTP %u", answers[_i].status);
-    ck_assert_str_eq(rig.probes[0].text, text);
+    ck_assert_str_eq(fixture.probes[0].text, text);
     ck_assert_ptr_nonnull(strstr(server.request, "HEAD /a?b HTTP/1.1\r\n"));
 }
 END_TEST
@@ -63,21 +63,21 @@ START_TEST(refusal_is_reported_while_other_probes_hang)
 {
     const uint16_t nobody = server_free_port();
     server.head = NULL;
-    rig_start();
+    fixture_start();
     for (int i = 0; i < 40; i++)
-        rig_probe("bff-3", rig_url(server.port, ""), 3000);
+        fixture_probe("bff-3", fixture_url(server.port, ""), 3000);
     for (int i = 0; i < 40; i++)
-        rig_probe("bff-4", "http://hang.test:1/", 3000);
-    rig_until(9000, server.connections >= 40);
-    ck_assert_uint_lt(probe(rig_url(nobody, ""), 3000, GLBP_PROBE_REFUSED), 1500);
-    ck_assert_uint_eq(rig.probes_n, 1);
-    ck_assert_str_eq(rig.probes[0].text, "connection refused");
-    rig_until(20000, rig.probes_n == 81);
-    ck_assert_uint_eq(rig_lookups().running_max, 1); /* the probes share one lookup */
-    for (size_t i = 1; i < rig.probes_n; i++)
-        ck_assert_int_eq(rig.probes[i].result, strcmp(rig.probes[i].node, "bff-4") == 0
-                                                   ? GLBP_PROBE_NONE
-                                                   : GLBP_PROBE_FAILED);
+        fixture_probe("bff-4", "http://hang.test:1/", 3000);
+    fixture_until(9000, server.connections >= 40);
+    ck_assert_uint_lt(probe(fixture_url(nobody, ""), 3000, GLBP_PROBE_REFUSED), 1500);
+    ck_assert_uint_eq(fixture.probes_n, 1);
+    ck_assert_str_eq(fixture.probes[0].text, "connection refused");
+    fixture_until(20000, fixture.probes_n == 81);
+    ck_assert_uint_eq(fixture_lookups().running_max, 1); /* the probes share one lookup */
+    for (size_t i = 1; i < fixture.probes_n; i++)
+        ck_assert_int_eq(fixture.probes[i].result, strcmp(fixture.probes[i].node, "bff-4") == 0
+                                                       ? GLBP_PROBE_NONE
+                                                       : GLBP_PROBE_FAILED);
     ck_assert_uint_eq(server.connections, 40 * 4);
 }
 END_TEST
@@ -85,20 +85,20 @@ END_TEST
 START_TEST(probe_times_out_after_four_connections)
 {
     server.head = NULL;
-    rig_start();
-    uint64_t took_ms = probe(rig_url(server.port, ""), 500, GLBP_PROBE_FAILED);
+    fixture_start();
+    uint64_t took_ms = probe(fixture_url(server.port, ""), 500, GLBP_PROBE_FAILED);
     ck_assert_uint_ge(took_ms, 500);
     ck_assert_uint_le(took_ms, 3 * 500);
     ck_assert_uint_eq(server.connections, 4);
-    rig_until(4000, server.open == 0);
+    fixture_until(4000, server.open == 0);
 }
 END_TEST
 
 START_TEST(short_timeout_allows_fewer_connections)
 {
     server.head = NULL;
-    rig_start();
-    uint64_t took_ms = probe(rig_url(server.port, ""), 150, GLBP_PROBE_FAILED);
+    fixture_start();
+    uint64_t took_ms = probe(fixture_url(server.port, ""), 150, GLBP_PROBE_FAILED);
     ck_assert_uint_ge(took_ms, 150);
     ck_assert_uint_le(took_ms, 150 + 3 * 100);
     ck_assert_uint_le(server.connections, 2);
@@ -108,20 +108,20 @@ END_TEST
 START_TEST(later_attempt_can_succeed)
 {
     server.mute_n = 2;
-    rig_start();
-    uint64_t took_ms = probe(rig_url(server.port, ""), 2000, GLBP_PROBE_ANSWERED);
+    fixture_start();
+    uint64_t took_ms = probe(fixture_url(server.port, ""), 2000, GLBP_PROBE_ANSWERED);
     ck_assert_uint_ge(took_ms, 200);
     ck_assert_uint_lt(took_ms, 1500);
     ck_assert_uint_ge(server.connections, 3);
-    rig_until(4000, server.open == 0);
+    fixture_until(4000, server.open == 0);
 }
 END_TEST
 
 START_TEST(close_without_response_fails)
 {
     server.hang_up = true;
-    rig_start();
-    ck_assert_uint_ge(probe(rig_url(server.port, ""), 2000, GLBP_PROBE_FAILED), 300);
+    fixture_start();
+    ck_assert_uint_ge(probe(fixture_url(server.port, ""), 2000, GLBP_PROBE_FAILED), 300);
     ck_assert_uint_eq(server.connections, 4); /* every attempt was made */
 }
 END_TEST
@@ -129,8 +129,8 @@ END_TEST
 START_TEST(non_http_response_fails)
 {
     server.head = "SSH-2.0-OpenSSH_9.2\r\n";
-    rig_start();
-    (void)probe(rig_url(server.port, ""), 500, GLBP_PROBE_FAILED);
+    fixture_start();
+    (void)probe(fixture_url(server.port, ""), 500, GLBP_PROBE_FAILED);
 }
 END_TEST
 
@@ -138,7 +138,7 @@ START_TEST(invalid_url_fails)
 {
     static const char *const urls[] = {"http://", "ftp://127.0.0.1/", "file:///etc/passwd",
                                        "http://user:word@127.0.0.1/", "nonsense"};
-    rig_start();
+    fixture_start();
     for (size_t i = 0; i < sizeof(urls) / sizeof(urls[0]); i++)
         (void)probe(urls[i], 500, GLBP_PROBE_FAILED);
 }
@@ -146,17 +146,17 @@ END_TEST
 
 START_TEST(only_host_names_are_resolved)
 {
-    rig_start();
+    fixture_start();
     char url[64];
-    (void)probe(rig_url(server.port, ""), 2000, GLBP_PROBE_ANSWERED);
+    (void)probe(fixture_url(server.port, ""), 2000, GLBP_PROBE_ANSWERED);
     snprintf(url, sizeof(url), "http://localhost:%u/", server.port);
     (void)probe(url, 2000, GLBP_PROBE_ANSWERED);
     snprintf(url, sizeof(url), "http://[::1]:%u/", server_free_port());
     (void)probe(url, 2000, GLBP_PROBE_REFUSED);
-    ck_assert_uint_eq(rig_lookups().begun, 0);
+    ck_assert_uint_eq(fixture_lookups().begun, 0);
     snprintf(url, sizeof(url), "http://bff.test:%u/", server.port);
     (void)probe(url, 2000, GLBP_PROBE_ANSWERED);
-    ck_assert_uint_ge(rig_lookups().begun, 1);
+    ck_assert_uint_ge(fixture_lookups().begun, 1);
     ck_assert_ptr_nonnull(strstr(server.request, "\r\nHost: bff.test:"));
     (void)probe("http://no.test/", 2000, GLBP_PROBE_FAILED);
 }
@@ -164,7 +164,7 @@ END_TEST
 
 START_TEST(refusal_at_all_addresses_is_reported)
 {
-    rig_start(); /* nothing listens at either address of two.test */
+    fixture_start(); /* nothing listens at either address of two.test */
     char url[64];
     snprintf(url, sizeof(url), "http://two.test:%u/", server.port);
     (void)probe(url, 2000, GLBP_PROBE_REFUSED);
@@ -173,37 +173,37 @@ END_TEST
 
 START_TEST(hanging_lookup_is_inconclusive)
 {
-    rig_start();
+    fixture_start();
     uint64_t took_ms = probe("http://hang.test/", 300, GLBP_PROBE_NONE);
     ck_assert_uint_ge(took_ms, 300);
     ck_assert_uint_le(took_ms, 300 + 3 * 100);
-    (void)probe(rig_url(server.port, ""), 2000, GLBP_PROBE_ANSWERED);
-    ck_assert_uint_eq(rig_lookups().running, 1);
+    (void)probe(fixture_url(server.port, ""), 2000, GLBP_PROBE_ANSWERED);
+    ck_assert_uint_eq(fixture_lookups().running, 1);
 }
 END_TEST
 
 START_TEST(a_slow_response_is_awaited_on_one_connection)
 {
-    rig_start();
+    fixture_start();
     server.get = SERVER_OK;
     server.delay_ms = 700;
-    rig.next_probe = (struct glbp_probe){
+    fixture.next_probe = (struct glbp_probe){
         .use_get = true, .timeout_ms = _i ? 8000 : 0, .grace_ms = _i ? 0 : 8000};
-    probe(rig_url(server.port, "/health"), 500, GLBP_PROBE_ANSWERED);
+    probe(fixture_url(server.port, "/health"), 500, GLBP_PROBE_ANSWERED);
     ck_assert_uint_eq(server.gets, 1);
 }
 END_TEST
 
 START_TEST(extended_probe_is_late_at_timeout_and_does_not_overlap)
 {
-    rig_start();
+    fixture_start();
     server.head = NULL;
-    rig.next_probe.timeout_ms = 2000;
-    uint64_t begun_ms = rig_now_ms();
-    rig_probe("bff-2", rig_url(server.port, ""), 500);
-    rig_until(9000, server.requests == 1);
-    probe(rig_url(server.port, ""), 500, GLBP_PROBE_LATE);
-    ck_assert_uint_ge(rig_now_ms() - begun_ms, 2000);
+    fixture.next_probe.timeout_ms = 2000;
+    uint64_t begun_ms = fixture_now_ms();
+    fixture_probe("bff-2", fixture_url(server.port, ""), 500);
+    fixture_until(9000, server.requests == 1);
+    probe(fixture_url(server.port, ""), 500, GLBP_PROBE_LATE);
+    ck_assert_uint_ge(fixture_now_ms() - begun_ms, 2000);
     ck_assert_uint_eq(server.connections, 1);
 }
 END_TEST
@@ -212,8 +212,8 @@ START_TEST(slow_tls_handshake_gets_extended_timeout)
 {
     char url[64];
     snprintf(url, sizeof(url), "https://127.0.0.1:%u/", server.port);
-    rig_start();
-    rig.next_probe.timeout_ms = 1000;
+    fixture_start();
+    fixture.next_probe.timeout_ms = 1000;
     ck_assert_uint_ge(probe(url, 500, GLBP_PROBE_LATE), 1000);
 }
 END_TEST

@@ -1,156 +1,158 @@
 /* Tests reloads while checks run. A check keeps its state by group and name. */
 #include <string.h>
 
-#include "tests/unit/check/rig.h"
+#include "tests/unit/check/fixture.h"
 
 static struct server server;
 
 static void open_both(void)
 {
-    rig_open();
-    server_open(&server, &rig.loop);
+    fixture_open();
+    server_open(&server, &fixture.loop);
     server.head = SERVER_OK_HEAD;
 }
 
 static void close_both(void)
 {
     server_close(&server);
-    rig_close();
+    fixture_close();
 }
 
 static void reload(void)
 {
-    rig_reload();
+    fixture_reload();
 }
 
 /* Replaces all checks of group 0 with one. Takes effect at the next reload. */
 static struct glbp_check_config *replace_checks(const char *name, enum glbp_check_kind kind,
                                                 const char *target)
 {
-    rig.groups[0].checks_n = 0;
-    return rig_add(0, name, kind, target);
+    fixture.groups[0].checks_n = 0;
+    return fixture_add(0, name, kind, target);
 }
 
 START_TEST(unchanged_reload_reports_nothing)
 {
     unsigned health_reports;
-    rig_add_http(0, "health", server.port)->interval_ms = 5000;
-    rig_add(0, "drain", GLBP_CHECK_FILE, "/nowhere/at/all")->drain = true;
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP) &&
-                        rig_has_verdict("drain", GLBP_VERDICT_UP));
-    rig_run(50);
-    health_reports = rig.health_reports[0];
+    fixture_add_http(0, "health", server.port)->interval_ms = 5000;
+    fixture_add(0, "drain", GLBP_CHECK_FILE, "/nowhere/at/all")->drain = true;
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP) &&
+                            fixture_has_verdict("drain", GLBP_VERDICT_UP));
+    fixture_run(50);
+    health_reports = fixture.health_reports[0];
     for (int i = 0; i < 20; i++)
         reload();
-    rig_run(200);
-    ck_assert_uint_eq(rig.health_reports[0], health_reports);
-    ck_assert_uint_eq(rig_check("health")->changes_reported, 1);
-    ck_assert_uint_eq(rig_runs("health"), 2); /* the schedule is unchanged too */
+    fixture_run(200);
+    ck_assert_uint_eq(fixture.health_reports[0], health_reports);
+    ck_assert_uint_eq(fixture_check("health")->changes_reported, 1);
+    ck_assert_uint_eq(fixture_runs("health"), 2); /* the schedule is unchanged too */
 }
 END_TEST
 
 START_TEST(a_check_keeps_its_verdict_by_name_and_takes_new_values)
 {
-    rig_add_http(0, "health", server.port);
-    rig_add(0, "other", GLBP_CHECK_FILE, "/nowhere/at/all");
+    fixture_add_http(0, "health", server.port);
+    fixture_add(0, "other", GLBP_CHECK_FILE, "/nowhere/at/all");
     server.head = SERVER_503;
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN) &&
-                        rig_has_verdict("other", GLBP_VERDICT_UP));
-    rig_until(9000, rig.health[0].decrement == 10);
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN) &&
+                            fixture_has_verdict("other", GLBP_VERDICT_UP));
+    fixture_until(9000, fixture.health[0].decrement == 10);
 
     /* Swap the checks, and change a decrement. */
-    struct glbp_check_config first = rig.check_configs[0][0];
-    rig.check_configs[0][0] = rig.check_configs[0][1];
-    rig.check_configs[0][1] = first;
-    rig.check_configs[0][1].decrement = 25;
+    struct glbp_check_config first = fixture.check_configs[0][0];
+    fixture.check_configs[0][0] = fixture.check_configs[0][1];
+    fixture.check_configs[0][1] = first;
+    fixture.check_configs[0][1].decrement = 25;
     reload();
-    rig_until(9000, rig.health[0].decrement == 25);
-    ck_assert_uint_eq(rig.health[0].unknown, 0);
-    ck_assert_uint_eq(rig_check("health")->changes, 0);
+    fixture_until(9000, fixture.health[0].decrement == 25);
+    ck_assert_uint_eq(fixture.health[0].unknown, 0);
+    ck_assert_uint_eq(fixture_check("health")->changes, 0);
 
     server.head = SERVER_OK_HEAD;
-    rig_until(9000, rig.health[0].decrement == 0);
-    ck_assert_uint_eq(rig_check("health")->changes, 1);
+    fixture_until(9000, fixture.health[0].decrement == 0);
+    ck_assert_uint_eq(fixture_check("health")->changes, 1);
 }
 END_TEST
 
 START_TEST(reload_adds_and_removes_checks)
 {
     unsigned runs;
-    rig_add_http(0, "old", server.port)->interval_ms = 50;
-    rig_add(0, "stays", GLBP_CHECK_FILE, "/nowhere/at/all");
-    rig_start();
-    rig_until(9000,
-              rig_has_verdict("old", GLBP_VERDICT_UP) && rig_has_verdict("stays", GLBP_VERDICT_UP));
-    replace_checks("new", GLBP_CHECK_HTTP, rig_url(server.port, ""));
-    rig_add(0, "stays", GLBP_CHECK_FILE, "/nowhere/at/all");
+    fixture_add_http(0, "old", server.port)->interval_ms = 50;
+    fixture_add(0, "stays", GLBP_CHECK_FILE, "/nowhere/at/all");
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("old", GLBP_VERDICT_UP) &&
+                            fixture_has_verdict("stays", GLBP_VERDICT_UP));
+    replace_checks("new", GLBP_CHECK_HTTP, fixture_url(server.port, ""));
+    fixture_add(0, "stays", GLBP_CHECK_FILE, "/nowhere/at/all");
     reload();
-    rig_until(9000, rig_runs("new") > 0);
-    runs = rig_runs("old");
-    rig_until(9000, rig_has_verdict("new", GLBP_VERDICT_UP));
-    rig_run(200);
-    ck_assert_uint_eq(rig_runs("old"), runs);
-    rig.groups[0].checks_n = 0;
+    fixture_until(9000, fixture_runs("new") > 0);
+    runs = fixture_runs("old");
+    fixture_until(9000, fixture_has_verdict("new", GLBP_VERDICT_UP));
+    fixture_run(200);
+    ck_assert_uint_eq(fixture_runs("old"), runs);
+    fixture.groups[0].checks_n = 0;
     reload();
-    rig_until(9000, rig.health[0].latency_us == 0);
-    ck_assert_uint_eq(rig.health[0].unknown, 0);
+    fixture_until(9000, fixture.health[0].latency_us == 0);
+    ck_assert_uint_eq(fixture.health[0].unknown, 0);
 }
 END_TEST
 
 START_TEST(added_check_counts_from_first_verdict)
 {
-    rig_add_http(0, "health", server.port);
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
-    rig_until(9000, rig.health[0].unknown == 0);
-    rig_add(0, "fails", GLBP_CHECK_FILE, "/")->fall = 3;
+    fixture_add_http(0, "health", server.port);
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+    fixture_until(9000, fixture.health[0].unknown == 0);
+    fixture_add(0, "fails", GLBP_CHECK_FILE, "/")->fall = 3;
     reload();
-    rig_until(9000, rig_has_verdict("fails", GLBP_VERDICT_DOWN) || rig.health[0].unknown > 0);
-    ck_assert_uint_eq(rig.health[0].unknown, 0);
-    rig_until(9000, rig.health[0].decrement == 10);
-    ck_assert_uint_ge(rig_runs("fails"), 3);
+    fixture_until(9000,
+                  fixture_has_verdict("fails", GLBP_VERDICT_DOWN) || fixture.health[0].unknown > 0);
+    ck_assert_uint_eq(fixture.health[0].unknown, 0);
+    fixture_until(9000, fixture.health[0].decrement == 10);
+    ck_assert_uint_ge(fixture_runs("fails"), 3);
 }
 END_TEST
 
 START_TEST(renewal_before_first_verdict_is_acknowledged)
 {
     server.head = NULL;
-    rig_add_http(0, "health", server.port);
-    rig_start();
-    rig_until(9000, rig.health[0].unknown == 1);
-    unsigned health_reports = rig.health_reports[0];
-    ck_assert_int_eq(glbp_checks_renew(rig.checks, 10), 0);
-    rig_until(9000, rig.health_reports[0] > health_reports);
-    ck_assert_uint_eq(rig.health[0].unknown, 1);
+    fixture_add_http(0, "health", server.port);
+    fixture_start();
+    fixture_until(9000, fixture.health[0].unknown == 1);
+    unsigned health_reports = fixture.health_reports[0];
+    ck_assert_int_eq(glbp_checks_renew(fixture.checks, 10), 0);
+    fixture_until(9000, fixture.health_reports[0] > health_reports);
+    ck_assert_uint_eq(fixture.health[0].unknown, 1);
 }
 END_TEST
 
 START_TEST(adding_first_check_keeps_gateway_in_rotation)
 {
-    rig_start();
-    rig_until(9000, rig.health_reports[0] == 1);
-    rig_add_http(0, "health", server.port);
+    fixture_start();
+    fixture_until(9000, fixture.health_reports[0] == 1);
+    fixture_add_http(0, "health", server.port);
     reload();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP) || rig.health[0].unknown > 0);
-    ck_assert_uint_eq(rig.health[0].unknown, 0);
+    fixture_until(9000,
+                  fixture_has_verdict("health", GLBP_VERDICT_UP) || fixture.health[0].unknown > 0);
+    ck_assert_uint_eq(fixture.health[0].unknown, 0);
 }
 END_TEST
 
 START_TEST(a_reload_before_the_first_verdicts_still_waits_for_them)
 {
     server.head = NULL;
-    rig_add_http(0, "health", server.port);
-    rig_start();
-    rig_until(9000, rig.health[0].unknown == 1);
-    rig_add(0, "more", GLBP_CHECK_FILE, "/nowhere/at/all");
+    fixture_add_http(0, "health", server.port);
+    fixture_start();
+    fixture_until(9000, fixture.health[0].unknown == 1);
+    fixture_add(0, "more", GLBP_CHECK_FILE, "/nowhere/at/all");
     reload();
-    rig_until(9000, rig.health[0].unknown == 2);
-    rig_until(9000, rig_has_verdict("more", GLBP_VERDICT_UP));
-    rig_until(9000, rig.health[0].unknown == 1); /* "health" still gets no response */
+    fixture_until(9000, fixture.health[0].unknown == 2);
+    fixture_until(9000, fixture_has_verdict("more", GLBP_VERDICT_UP));
+    fixture_until(9000, fixture.health[0].unknown == 1); /* "health" still gets no response */
     server.head = SERVER_OK_HEAD;
-    rig_until(9000, rig.health[0].unknown == 0);
+    fixture_until(9000, fixture.health[0].unknown == 0);
 }
 END_TEST
 
@@ -158,42 +160,42 @@ END_TEST
 START_TEST(renamed_failing_check_keeps_penalty)
 {
     server.head = SERVER_503;
-    rig_add_http(0, "health", server.port);
-    rig_add(0, "drain", GLBP_CHECK_FILE, "/")->drain = true;
-    rig_start();
-    rig_until(9000, rig.health[0].decrement == 10 && rig.health[0].drain);
+    fixture_add_http(0, "health", server.port);
+    fixture_add(0, "drain", GLBP_CHECK_FILE, "/")->drain = true;
+    fixture_start();
+    fixture_until(9000, fixture.health[0].decrement == 10 && fixture.health[0].drain);
     server.head = SERVER_OK_HEAD;
-    replace_checks("renamed", GLBP_CHECK_HTTP, rig_url(server.port, "/health"))->rise = 4;
-    rig_add(0, "stop", GLBP_CHECK_FILE, "/")->drain = true;
+    replace_checks("renamed", GLBP_CHECK_HTTP, fixture_url(server.port, "/health"))->rise = 4;
+    fixture_add(0, "stop", GLBP_CHECK_FILE, "/")->drain = true;
     reload();
     reload();
-    rig_until(9000, rig_runs("renamed") == 3 || rig.health[0].decrement == 0);
-    ck_assert_uint_eq(rig.health[0].unknown, 0);
-    ck_assert_uint_eq(rig.health[0].decrement, 10);
-    rig_until(9000, rig.health[0].decrement == 0);
-    ck_assert(rig_has_verdict("renamed", GLBP_VERDICT_UP));
-    ck_assert(rig.health[0].drain);
+    fixture_until(9000, fixture_runs("renamed") == 3 || fixture.health[0].decrement == 0);
+    ck_assert_uint_eq(fixture.health[0].unknown, 0);
+    ck_assert_uint_eq(fixture.health[0].decrement, 10);
+    fixture_until(9000, fixture.health[0].decrement == 0);
+    ck_assert(fixture_has_verdict("renamed", GLBP_VERDICT_UP));
+    ck_assert(fixture.health[0].drain);
 }
 END_TEST
 
 START_TEST(changed_url_keeps_verdict_but_resets_streak)
 {
-    rig_add_http(0, "health", server.port);
-    rig_start();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_UP));
-    rig.check_configs[0][0].fast_interval_ms = 60000; /* allows exactly one failure */
+    fixture_add_http(0, "health", server.port);
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+    fixture.check_configs[0][0].fast_interval_ms = 60000; /* allows exactly one failure */
     reload();
     server.head = SERVER_503;
-    rig_until(9000, strncmp(rig_check("health")->text, "503", 3) == 0);
+    fixture_until(9000, strncmp(fixture_check("health")->text, "503", 3) == 0);
 
     struct server second;
-    server_open(&second, &rig.loop);
+    server_open(&second, &fixture.loop);
     second.head = SERVER_503;
     struct glbp_check_config *check =
-        replace_checks("health", GLBP_CHECK_HTTP, rig_url(second.port, "/health"));
+        replace_checks("health", GLBP_CHECK_HTTP, fixture_url(second.port, "/health"));
     check->fall = 3;
     reload();
-    rig_until(9000, rig_has_verdict("health", GLBP_VERDICT_DOWN));
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
     ck_assert_uint_ge(second.heads, 3); /* the old URL's failure did not count */
     server_close(&second);
 }
@@ -202,27 +204,27 @@ END_TEST
 START_TEST(changed_target_cancels_current_run)
 {
     server.head = NULL;
-    rig_add_http(0, "x", server.port)->timeout_ms = 60000;
-    rig_start();
-    rig_until(9000, server.requests == 1);
+    fixture_add_http(0, "x", server.port)->timeout_ms = 60000;
+    fixture_start();
+    fixture_until(9000, server.requests == 1);
     replace_checks("x", GLBP_CHECK_FILE, "/nowhere/at/all");
     reload();
-    rig_until(9000, rig_has_verdict("x", GLBP_VERDICT_UP));
-    ck_assert_str_eq(rig_check("x")->text, "absent");
-    rig_until(9000, server.open == 0);
+    fixture_until(9000, fixture_has_verdict("x", GLBP_VERDICT_UP));
+    ck_assert_str_eq(fixture_check("x")->text, "absent");
+    fixture_until(9000, server.open == 0);
 }
 END_TEST
 
 START_TEST(changed_decrement_keeps_current_run)
 {
     server.delay_ms = 300;
-    rig_add_http(0, "health", server.port)->interval_ms = 60000;
-    rig.check_configs[0][0].fast_interval_ms = 60000;
-    rig_start();
-    rig_until(9000, server.requests == 1);
-    rig.check_configs[0][0].decrement = 25;
+    fixture_add_http(0, "health", server.port)->interval_ms = 60000;
+    fixture.check_configs[0][0].fast_interval_ms = 60000;
+    fixture_start();
+    fixture_until(9000, server.requests == 1);
+    fixture.check_configs[0][0].decrement = 25;
     reload();
-    rig_until(9000, rig_runs("health") == 1);
+    fixture_until(9000, fixture_runs("health") == 1);
     ck_assert_uint_eq(server.requests, 1);
 }
 END_TEST
@@ -230,72 +232,73 @@ END_TEST
 /* The reload comes before (case 0) or after (case 1) the hanging stat() times out. */
 START_TEST(hung_file_check_can_become_http_check)
 {
-    rig_add(0, "x", GLBP_CHECK_FILE, RIG_HANGING_PATH)->timeout_ms = _i == 0 ? 60000 : 100;
-    rig_start();
-    rig_until(9000, rig_hanging_stats() == 1);
+    fixture_add(0, "x", GLBP_CHECK_FILE, FIXTURE_HANGING_PATH)->timeout_ms = _i == 0 ? 60000 : 100;
+    fixture_start();
+    fixture_until(9000, fixture_hanging_stats() == 1);
     if (_i == 1)
-        rig_until(9000, strstr(rig_check("x")->text, "file system does not respond") != NULL);
+        fixture_until(9000,
+                      strstr(fixture_check("x")->text, "file system does not respond") != NULL);
     server.head = NULL;
-    replace_checks("x", GLBP_CHECK_HTTP, rig_url(server.port, ""))->timeout_ms = 100;
+    replace_checks("x", GLBP_CHECK_HTTP, fixture_url(server.port, ""))->timeout_ms = 100;
     reload();
-    rig_until(9000, rig_has_verdict("x", GLBP_VERDICT_DOWN));
-    ck_assert_str_eq(rig_check("x")->text, "no response within 100 ms");
-    rig_until(9000, server.connections >= 8 && server.open <= 1);
+    fixture_until(9000, fixture_has_verdict("x", GLBP_VERDICT_DOWN));
+    ck_assert_str_eq(fixture_check("x")->text, "no response within 100 ms");
+    fixture_until(9000, server.connections >= 8 && server.open <= 1);
     server.head = SERVER_OK_HEAD;
-    rig_until(9000, rig_has_verdict("x", GLBP_VERDICT_UP));
-    rig_unhang();
-    rig_until(9000, rig_hanging_stats() == 0);
-    rig_run(100);
-    ck_assert_int_eq(strncmp(rig_check("x")->text, "200 in ", 7), 0);
+    fixture_until(9000, fixture_has_verdict("x", GLBP_VERDICT_UP));
+    fixture_unhang();
+    fixture_until(9000, fixture_hanging_stats() == 0);
+    fixture_run(100);
+    ck_assert_int_eq(strncmp(fixture_check("x")->text, "200 in ", 7), 0);
 }
 END_TEST
 
 START_TEST(hung_file_check_uses_one_thread_across_reloads)
 {
-    rig_add(0, "x", GLBP_CHECK_FILE, RIG_HANGING_PATH)->timeout_ms = 50;
-    rig_start();
+    fixture_add(0, "x", GLBP_CHECK_FILE, FIXTURE_HANGING_PATH)->timeout_ms = 50;
+    fixture_start();
     for (uint32_t i = 0; i < 20; i++) {
-        rig.check_configs[0][0].decrement = i;
+        fixture.check_configs[0][0].decrement = i;
         reload();
-        rig_run(20);
+        fixture_run(20);
     }
-    rig_until(9000, rig_runs("x") >= 3);
-    ck_assert_uint_eq(rig_hanging_stats(), 1);
-    rig_unhang();
-    rig_until(9000, rig_has_verdict("x", GLBP_VERDICT_UP));
+    fixture_until(9000, fixture_runs("x") >= 3);
+    ck_assert_uint_eq(fixture_hanging_stats(), 1);
+    fixture_unhang();
+    fixture_until(9000, fixture_has_verdict("x", GLBP_VERDICT_UP));
 }
 END_TEST
 
 START_TEST(frequent_reloads_do_not_hide_timeout)
 {
-    rig_add_http(0, "health", server.port)->timeout_ms = 200;
+    fixture_add_http(0, "health", server.port)->timeout_ms = 200;
     server.head = NULL;
-    rig_start();
+    fixture_start();
     for (int i = 0; i < 500; i++) {
         reload();
-        rig_run(2);
+        fixture_run(2);
     }
-    ck_assert(rig_has_verdict("health", GLBP_VERDICT_DOWN));
+    ck_assert(fixture_has_verdict("health", GLBP_VERDICT_DOWN));
 }
 END_TEST
 
 START_TEST(stop_cancels_pending_probes)
 {
-    rig_add_http(0, "health", server.port);
-    rig_add(0, "name", GLBP_CHECK_TCP, "tcp://hang.test:1");
+    fixture_add_http(0, "health", server.port);
+    fixture_add(0, "name", GLBP_CHECK_TCP, "tcp://hang.test:1");
     server.head = NULL;
-    rig_start();
-    rig_probe("bff-2", rig_url(server.port, ""), 20000);
-    rig_probe("bff-3", "http://hang.test", 20000);
-    rig_until(9000, server.open >= 2 && rig_lookups().running == 1);
+    fixture_start();
+    fixture_probe("bff-2", fixture_url(server.port, ""), 20000);
+    fixture_probe("bff-3", "http://hang.test", 20000);
+    fixture_until(9000, server.open >= 2 && fixture_lookups().running == 1);
     reload();
-    glbp_checks_stop(rig.checks);
-    rig.checks = NULL;
-    ck_assert_uint_eq(rig_lookups().running, 1); /* the stop did not wait for the lookup */
-    rig_until(9000, server.open == 0);
-    rig_unhang();
-    rig_until(9000, rig_lookups().running == 0);
-    ck_assert_uint_eq(rig.probes_n, 0);
+    glbp_checks_stop(fixture.checks);
+    fixture.checks = NULL;
+    ck_assert_uint_eq(fixture_lookups().running, 1); /* the stop did not wait for the lookup */
+    fixture_until(9000, server.open == 0);
+    fixture_unhang();
+    fixture_until(9000, fixture_lookups().running == 0);
+    ck_assert_uint_eq(fixture.probes_n, 0);
 }
 END_TEST
 

@@ -3,7 +3,7 @@
 #include <string.h>
 
 #include "agent/base/queue.h"
-#include "tests/unit/check/rig.h"
+#include "tests/unit/check/fixture.h"
 
 static struct glbp_peer_config peers[4];
 
@@ -13,23 +13,23 @@ static void set_peers(size_t n, const char *const *hosts)
         peers[i].host = (char *)(uintptr_t)hosts[i];
         peers[i].port = 3222;
     }
-    rig.config.transport.peers = peers;
-    rig.config.transport.peers_n = n;
+    fixture.config.transport.peers = peers;
+    fixture.config.transport.peers_n = n;
 }
 
 START_TEST(all_addresses_of_name_are_reported)
 {
     static const char *const hosts[] = {"two.test", "127.0.0.9", "fe80::1%lo"};
     set_peers(3, hosts);
-    rig_start();
-    rig_until(9000, rig.resolved == 1);
-    ck_assert_str_eq(rig.resolved_host, "two.test");
-    ck_assert_uint_eq(rig.resolved_n, 2);
+    fixture_start();
+    fixture_until(9000, fixture.resolved == 1);
+    ck_assert_str_eq(fixture.resolved_host, "two.test");
+    ck_assert_uint_eq(fixture.resolved_n, 2);
     struct glbp_addr want;
     ck_assert(glbp_addr_parse("127.0.0.3", 9, &want));
-    ck_assert(glbp_addr_eq(&rig.resolved_first, &want));
-    rig_run(100);
-    ck_assert_uint_eq(rig_lookups().begun, 1); /* addresses are not looked up */
+    ck_assert(glbp_addr_eq(&fixture.resolved_first, &want));
+    fixture_run(100);
+    ck_assert_uint_eq(fixture_lookups().begun, 1); /* addresses are not looked up */
 }
 END_TEST
 
@@ -37,14 +37,14 @@ START_TEST(failed_lookup_is_retried_soon)
 {
     static const char *const hosts[] = {"late.test"};
     set_peers(1, hosts);
-    rig_start();
-    rig_until(9000, rig_lookups().begun == 2); /* a second later */
-    ck_assert_uint_eq(rig.resolved, 0);
-    ck_assert_uint_eq(rig_logged_n(), 1); /* logged only once */
-    ck_assert_ptr_nonnull(strstr(rig_logged(), "cannot resolve peer late.test"));
-    rig_unhang();
-    rig_until(4000, rig.resolved == 1);
-    ck_assert_ptr_nonnull(strstr(rig_logged(), "peer late.test resolves again"));
+    fixture_start();
+    fixture_until(9000, fixture_lookups().begun == 2); /* a second later */
+    ck_assert_uint_eq(fixture.resolved, 0);
+    ck_assert_uint_eq(fixture_logged_n(), 1); /* logged only once */
+    ck_assert_ptr_nonnull(strstr(fixture_logged(), "cannot resolve peer late.test"));
+    fixture_unhang();
+    fixture_until(4000, fixture.resolved == 1);
+    ck_assert_ptr_nonnull(strstr(fixture_logged(), "peer late.test resolves again"));
 }
 END_TEST
 
@@ -52,12 +52,12 @@ START_TEST(hanging_lookup_does_not_block_others)
 {
     static const char *const hosts[] = {"hang.test", "bff.test"};
     set_peers(2, hosts);
-    rig_start();
-    rig_until(9000, rig.resolved == 1);
-    ck_assert_str_eq(rig.resolved_host, "bff.test");
-    rig_unhang();
-    rig_until(9000, rig.resolved == 2);
-    ck_assert_str_eq(rig.resolved_host, "hang.test");
+    fixture_start();
+    fixture_until(9000, fixture.resolved == 1);
+    ck_assert_str_eq(fixture.resolved_host, "bff.test");
+    fixture_unhang();
+    fixture_until(9000, fixture.resolved == 2);
+    ck_assert_str_eq(fixture.resolved_host, "hang.test");
 }
 END_TEST
 
@@ -65,15 +65,15 @@ START_TEST(lookups_for_unknown_senders_are_rate_limited)
 {
     static const char *const hosts[] = {"two.test"};
     set_peers(1, hosts);
-    rig_start();
-    rig_until(9000, rig.resolved == 1);
-    uint64_t begun_ms = rig_now_ms();
-    while (rig_now_ms() < begun_ms + 500) {
-        glbp_checks_look_up(rig.checks);
-        rig_run(10);
+    fixture_start();
+    fixture_until(9000, fixture.resolved == 1);
+    uint64_t begun_ms = fixture_now_ms();
+    while (fixture_now_ms() < begun_ms + 500) {
+        glbp_checks_look_up(fixture.checks);
+        fixture_run(10);
     }
-    rig_until(9000, rig.resolved == 2); /* after 2 s instead of 30 */
-    ck_assert_uint_eq(rig_lookups().begun, 2);
+    fixture_until(9000, fixture.resolved == 2); /* after 2 s instead of 30 */
+    ck_assert_uint_eq(fixture_lookups().begun, 2);
 }
 END_TEST
 
@@ -82,14 +82,14 @@ START_TEST(reload_resolves_only_new_names)
     static const char *const before[] = {"bff.test"};
     static const char *const after[] = {"bff.test", "two.test", "two.test"};
     set_peers(1, before);
-    rig_start();
-    rig_until(9000, rig.resolved == 1);
+    fixture_start();
+    fixture_until(9000, fixture.resolved == 1);
     set_peers(3, after);
-    rig_reload();
-    rig_until(9000, rig.resolved == 2);
-    ck_assert_str_eq(rig.resolved_host, "two.test");
-    rig_run(100);
-    ck_assert_uint_eq(rig_lookups().begun, 2);
+    fixture_reload();
+    fixture_until(9000, fixture.resolved == 2);
+    ck_assert_str_eq(fixture.resolved_host, "two.test");
+    fixture_run(100);
+    ck_assert_uint_eq(fixture_lookups().begun, 2);
 }
 END_TEST
 
@@ -129,11 +129,11 @@ static void push_many(void *arg)
 START_TEST(two_threads_push_and_nothing_is_lost)
 {
     static unsigned numbers[2] = {0, 1};
-    ck_assert_int_eq(glbp_queue_init(&queue, &rig.loop, on_item, &taken), 0);
+    ck_assert_int_eq(glbp_queue_init(&queue, &fixture.loop, on_item, &taken), 0);
     uv_thread_t threads[2];
     for (int i = 0; i < 2; i++)
         ck_assert_int_eq(uv_thread_create(&threads[i], push_many, &numbers[i]), 0);
-    rig_until(20000, taken >= ITEMS);
+    fixture_until(20000, taken >= ITEMS);
     for (int i = 0; i < 2; i++)
         uv_thread_join(&threads[i]);
     glbp_queue_close(&queue, NULL); /* delivers the remaining items */
@@ -143,16 +143,16 @@ END_TEST
 
 START_TEST(non_urgent_items_do_not_wake_loop)
 {
-    uv_timer_stop(&rig.beat);
-    ck_assert_int_eq(glbp_queue_init(&queue, &rig.loop, on_item, &taken), 0);
+    uv_timer_stop(&fixture.beat);
+    ck_assert_int_eq(glbp_queue_init(&queue, &fixture.loop, on_item, &taken), 0);
     for (unsigned i = 0; i < 64; i++) {
         struct number *number = calloc(1, sizeof(*number));
-        uv_run(&rig.loop, UV_RUN_NOWAIT);
+        uv_run(&fixture.loop, UV_RUN_NOWAIT);
         ck_assert_uint_eq(taken, 0);
         number->n = i;
         glbp_queue_push_later(&queue, &number->item); /* the 64th wakes the loop */
     }
-    uv_run(&rig.loop, UV_RUN_ONCE);
+    uv_run(&fixture.loop, UV_RUN_ONCE);
     ck_assert_uint_eq(taken, 64);
     glbp_queue_close(&queue, NULL);
 }
@@ -162,7 +162,7 @@ Suite *check_names_suite(void)
 {
     Suite *suite = suite_create("check names");
     TCase *tcase = tcase_create("names");
-    tcase_add_checked_fixture(tcase, rig_open, rig_close);
+    tcase_add_checked_fixture(tcase, fixture_open, fixture_close);
     tcase_set_timeout(tcase, 30);
     tcase_add_test(tcase, all_addresses_of_name_are_reported);
     tcase_add_test(tcase, failed_lookup_is_retried_soon);

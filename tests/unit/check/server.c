@@ -9,7 +9,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-struct connection {
+struct server_connection {
     union {
         uv_stream_t stream;
         uv_tcp_t tcp;
@@ -28,12 +28,12 @@ static char junk[8190]; /* header lines, also used as an endless body */
 
 static void on_closed(uv_handle_t *handle)
 {
-    struct connection *connection = handle->data;
+    struct server_connection *connection = handle->data;
     if (--connection->handles == 0)
         free(connection);
 }
 
-static void drop(struct connection *connection)
+static void drop(struct server_connection *connection)
 {
     if (uv_is_closing((uv_handle_t *)&connection->as.stream))
         return;
@@ -44,7 +44,7 @@ static void drop(struct connection *connection)
 
 static void on_more_sent(uv_write_t *write, int status)
 {
-    struct connection *connection = write->data;
+    struct server_connection *connection = write->data;
     uv_buf_t buf = uv_buf_init(junk, sizeof(junk));
     if (status != 0 || uv_is_closing((uv_handle_t *)&connection->as.stream))
         return;
@@ -54,12 +54,12 @@ static void on_more_sent(uv_write_t *write, int status)
 
 static void on_sent(uv_write_t *write, int status)
 {
-    struct connection *connection = write->data;
+    struct server_connection *connection = write->data;
     if (connection->server->endless)
         on_more_sent(write, status);
 }
 
-static void answer(struct connection *connection)
+static void answer(struct server_connection *connection)
 {
     struct server *server = connection->server;
     const char *text = NULL;
@@ -85,7 +85,7 @@ static void on_timer(uv_timer_t *timer)
     answer(timer->data);
 }
 
-static void take_request(struct connection *connection)
+static void take_request(struct server_connection *connection)
 {
     struct server *server = connection->server;
     server->requests++;
@@ -100,7 +100,7 @@ static void take_request(struct connection *connection)
 
 static void on_alloc(uv_handle_t *handle, size_t size, uv_buf_t *buf)
 {
-    struct connection *connection = handle->data;
+    struct server_connection *connection = handle->data;
     (void)size;
     *buf = uv_buf_init(connection->in + connection->in_len,
                        (unsigned)(sizeof(connection->in) - 1 - connection->in_len));
@@ -108,7 +108,7 @@ static void on_alloc(uv_handle_t *handle, size_t size, uv_buf_t *buf)
 
 static void on_read(uv_stream_t *stream, ssize_t n, const uv_buf_t *buf)
 {
-    struct connection *connection = stream->data;
+    struct server_connection *connection = stream->data;
     (void)buf;
     if (n < 0) {
         drop(connection);
@@ -126,7 +126,7 @@ static void on_connection(uv_stream_t *listener, int status)
     if (status == UV_EMFILE)
         return; /* expected in the tests of descriptor exhaustion */
     ck_assert_int_eq(status, 0);
-    struct connection *connection = calloc(1, sizeof(*connection));
+    struct server_connection *connection = calloc(1, sizeof(*connection));
     if (listener->type == UV_NAMED_PIPE)
         uv_pipe_init(server->loop, &connection->as.pipe, 0);
     else

@@ -10,7 +10,7 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "tests/unit/check/rig.h"
+#include "tests/unit/check/fixture.h"
 
 static SSL_CTX *tls;
 static int listener = -1;
@@ -74,7 +74,7 @@ static void open_tls(void)
 {
     struct sockaddr_in addr = {.sin_family = AF_INET};
     socklen_t len = sizeof(addr);
-    rig_open();
+    fixture_open();
     make_context();
     listener = socket(AF_INET, SOCK_STREAM, 0);
     addr.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
@@ -88,7 +88,7 @@ static void open_tls(void)
 
 static void close_tls(void)
 {
-    rig_close();
+    fixture_close();
     shutdown(listener, SHUT_RDWR);
     uv_thread_join(&thread);
     close(listener);
@@ -105,27 +105,27 @@ static const char *url(const char *host)
 
 START_TEST(probe_accepts_any_certificate)
 {
-    rig_start();
-    rig_probe("bff-2", url("127.0.0.1"), 2000);
-    rig_until(5000, rig.probes_n == 1);
-    ck_assert_int_eq(rig.probes[0].result, GLBP_PROBE_ANSWERED);
-    rig_probe("bff-2", url("bff.test"), 2000);
-    rig_until(5000, rig.probes_n == 2);
-    ck_assert_int_eq(rig.probes[1].result, GLBP_PROBE_ANSWERED);
+    fixture_start();
+    fixture_probe("bff-2", url("127.0.0.1"), 2000);
+    fixture_until(5000, fixture.probes_n == 1);
+    ck_assert_int_eq(fixture.probes[0].result, GLBP_PROBE_ANSWERED);
+    fixture_probe("bff-2", url("bff.test"), 2000);
+    fixture_until(5000, fixture.probes_n == 2);
+    ck_assert_int_eq(fixture.probes[1].result, GLBP_PROBE_ANSWERED);
 }
 END_TEST
 
 START_TEST(tls_to_plain_http_fails)
 {
     struct server server;
-    server_open(&server, &rig.loop);
+    server_open(&server, &fixture.loop);
     server.hang_up = true;
     char text[64];
     snprintf(text, sizeof(text), "https://127.0.0.1:%u/", server.port);
-    rig_start();
-    rig_probe("bff-2", text, 500);
-    rig_until(5000, rig.probes_n == 1);
-    ck_assert_int_eq(rig.probes[0].result, GLBP_PROBE_FAILED);
+    fixture_start();
+    fixture_probe("bff-2", text, 500);
+    fixture_until(5000, fixture.probes_n == 1);
+    ck_assert_int_eq(fixture.probes[0].result, GLBP_PROBE_FAILED);
     server_close(&server);
 }
 END_TEST
@@ -136,20 +136,20 @@ START_TEST(check_honours_ca_and_verify)
     snprintf(by_name, sizeof(by_name), "%s", url("bff.test"));
     char by_address[64];
     snprintf(by_address, sizeof(by_address), "%s", url("127.0.0.1"));
-    rig_add(0, "unknown", GLBP_CHECK_HTTP, by_name);
-    rig_add(0, "known", GLBP_CHECK_HTTP, by_name)->ca = ca_path;
-    rig_add(0, "wrong name", GLBP_CHECK_HTTP, by_address)->ca = ca_path;
-    rig_add(0, "any", GLBP_CHECK_HTTP, by_address)->verify = false;
-    for (size_t i = 0; i < rig.groups[0].checks_n; i++)
-        rig.groups[0].checks[i].timeout_ms = 9000; /* loading the system's CA bundle is slow */
-    rig_start();
-    rig_until(20000, rig.health_reports[0] > 0 && rig.health[0].unknown == 0);
-    ck_assert(rig_has_verdict("unknown", GLBP_VERDICT_DOWN));
-    ck_assert_msg(strstr(rig_check("unknown")->text, "certificate") != NULL, "%s",
-                  rig_check("unknown")->text);
-    ck_assert(rig_has_verdict("known", GLBP_VERDICT_UP));
-    ck_assert(rig_has_verdict("wrong name", GLBP_VERDICT_DOWN));
-    ck_assert(rig_has_verdict("any", GLBP_VERDICT_UP));
+    fixture_add(0, "unknown", GLBP_CHECK_HTTP, by_name);
+    fixture_add(0, "known", GLBP_CHECK_HTTP, by_name)->ca = ca_path;
+    fixture_add(0, "wrong name", GLBP_CHECK_HTTP, by_address)->ca = ca_path;
+    fixture_add(0, "any", GLBP_CHECK_HTTP, by_address)->verify = false;
+    for (size_t i = 0; i < fixture.groups[0].checks_n; i++)
+        fixture.groups[0].checks[i].timeout_ms = 9000; /* loading the system's CA bundle is slow */
+    fixture_start();
+    fixture_until(20000, fixture.health_reports[0] > 0 && fixture.health[0].unknown == 0);
+    ck_assert(fixture_has_verdict("unknown", GLBP_VERDICT_DOWN));
+    ck_assert_msg(strstr(fixture_check("unknown")->text, "certificate") != NULL, "%s",
+                  fixture_check("unknown")->text);
+    ck_assert(fixture_has_verdict("known", GLBP_VERDICT_UP));
+    ck_assert(fixture_has_verdict("wrong name", GLBP_VERDICT_DOWN));
+    ck_assert(fixture_has_verdict("any", GLBP_VERDICT_UP));
 }
 END_TEST
 

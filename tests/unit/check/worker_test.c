@@ -1,7 +1,7 @@
 /* Tests allocation failures while a config is applied. The worker runs on the test's thread. */
 #include "agent/check/worker.h"
 #include "tests/support/nomem/nomem.h"
-#include "tests/unit/check/rig.h"
+#include "tests/unit/check/fixture.h"
 
 static unsigned reports; /* calls of on_health */
 
@@ -42,7 +42,7 @@ static void on_resolved(void *ctx, const char *host, const struct glbp_addr *add
 /* Applies the fixture's config, failing the n-th allocation (none if 0). */
 static int apply(struct glbp_worker *worker, long n)
 {
-    const struct glbp_config *config = rig_config();
+    const struct glbp_config *config = fixture_config();
     atomic_store(nomem_left, n);
     int result = glbp_worker_apply(worker, config);
     atomic_store(nomem_left, 0);
@@ -65,15 +65,15 @@ START_TEST(allocation_failure_leaves_checks_unchanged)
     struct glbp_peer_config peers[] = {{.host = (char[]){"bff.test"}},
                                        {.host = (char[]){"two.test"}}};
     long n = 1;
-    rig.config.groups_n = 0;
+    fixture.config.groups_n = 0;
     struct glbp_worker worker;
     ck_assert_int_eq(glbp_worker_init(&worker, &callbacks), 0);
     ck_assert_int_eq(apply(&worker, 0), 0);
-    rig.config.groups_n = 2;
-    rig_add(0, "a", GLBP_CHECK_FILE, "/nowhere/at/all");
-    rig_add(1, "a", GLBP_CHECK_FILE, "/nowhere/at/all");
-    rig.config.transport.peers = peers;
-    rig.config.transport.peers_n = 2;
+    fixture.config.groups_n = 2;
+    fixture_add(0, "a", GLBP_CHECK_FILE, "/nowhere/at/all");
+    fixture_add(1, "a", GLBP_CHECK_FILE, "/nowhere/at/all");
+    fixture.config.transport.peers = peers;
+    fixture.config.transport.peers_n = 2;
     while (apply(&worker, n) != 0) {
         ck_assert_uint_eq(reports, 0);
         n++;
@@ -94,7 +94,7 @@ START_TEST(allocation_failure_adds_no_peer_name)
     ck_assert_int_eq(glbp_peers_apply(&worker.peers, peers, 2), UV_ENOMEM);
     ck_assert_ptr_null(worker.peers.first);
     ck_assert_int_eq(glbp_peers_apply(&worker.peers, peers, 2), 0);
-    while (rig_lookups().begun < 2)
+    while (fixture_lookups().begun < 2)
         uv_run(&worker.loop, UV_RUN_NOWAIT);
     end(&worker);
 }
@@ -104,7 +104,7 @@ Suite *check_worker_suite(void)
 {
     Suite *suite = suite_create("check worker");
     TCase *tcase = tcase_create("memory");
-    tcase_add_checked_fixture(tcase, rig_open, rig_close);
+    tcase_add_checked_fixture(tcase, fixture_open, fixture_close);
     tcase_add_test(tcase, allocation_failure_leaves_checks_unchanged);
     tcase_add_test(tcase, allocation_failure_adds_no_peer_name);
     suite_add_tcase(suite, tcase);

@@ -18,8 +18,8 @@ int main(int argc, char **argv)
     SRunner *runner = srunner_create(suite);
     suite_add_tcase(suite, config_golden(argc > 1 && strcmp(argv[1], "--rewrite") == 0));
     suite_add_tcase(suite, config_forms());
-    suite_add_tcase(suite, config_parts());
-    suite_add_tcase(suite, config_whole());
+    suite_add_tcase(suite, config_helpers());
+    suite_add_tcase(suite, config_load());
     suite_add_tcase(suite, config_reload());
     suite_add_tcase(suite, config_memory());
     srunner_run_all(runner, CK_NORMAL);

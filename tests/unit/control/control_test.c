@@ -5,19 +5,19 @@
 #include <unistd.h>
 
 #include "proto/err.h"
-#include "tests/unit/control/rig.h"
+#include "tests/unit/control/fixture.h"
 
-static struct rig rig;
+static struct control_fixture fixture;
 
-static void open_rig(void)
+static void open_fixture(void)
 {
-    rig_open(&rig, 0);
+    fixture_open(&fixture, 0);
 }
 
-static void close_rig(void)
+static void close_fixture(void)
 {
-    rig_close(&rig);
-    rig_remove(&rig);
+    fixture_close(&fixture);
+    fixture_remove(&fixture);
 }
 
 static const struct {
@@ -70,43 +70,43 @@ static const struct {
 
 START_TEST(each_request_gets_expected_response)
 {
-    int fd = rig_connect(&rig);
+    int fd = fixture_connect(&fixture);
     for (size_t i = 0; i < sizeof(dialogue) / sizeof(dialogue[0]); i++)
-        ck_assert_str_eq(rig_request(&rig, fd, dialogue[i].request), dialogue[i].response);
-    ck_assert_uint_eq(rig.commands, 9);
+        ck_assert_str_eq(fixture_request(&fixture, fd, dialogue[i].request), dialogue[i].response);
+    ck_assert_uint_eq(fixture.commands, 9);
     close(fd);
 }
 END_TEST
 
 START_TEST(callback_receives_all_request_fields)
 {
-    int fd = rig_connect(&rig);
-    rig_request(&rig, fd, "{\"weight\":65535,\"group\":\"web\",\"cmd\":\"weight\"}");
-    ck_assert_int_eq(rig.request.command, GLBP_CONTROL_WEIGHT);
-    ck_assert_str_eq(rig.request.group, "web");
-    ck_assert_uint_eq(rig.request.weight, 65535);
-    ck_assert(!rig.request.weight_auto);
-    rig_request(&rig, fd, "{\"cmd\":\"weight\",\"group\":\"web\",\"weight\":\"auto\"}");
-    ck_assert(rig.request.weight_auto);
-    rig_request(&rig, fd, "{\"cmd\":\"pool\"}");
-    ck_assert_str_eq(rig.request.group, "");
-    ck_assert(!rig.request.weight_auto);
+    int fd = fixture_connect(&fixture);
+    fixture_request(&fixture, fd, "{\"weight\":65535,\"group\":\"web\",\"cmd\":\"weight\"}");
+    ck_assert_int_eq(fixture.request.command, GLBP_CONTROL_WEIGHT);
+    ck_assert_str_eq(fixture.request.group, "web");
+    ck_assert_uint_eq(fixture.request.weight, 65535);
+    ck_assert(!fixture.request.weight_auto);
+    fixture_request(&fixture, fd, "{\"cmd\":\"weight\",\"group\":\"web\",\"weight\":\"auto\"}");
+    ck_assert(fixture.request.weight_auto);
+    fixture_request(&fixture, fd, "{\"cmd\":\"pool\"}");
+    ck_assert_str_eq(fixture.request.group, "");
+    ck_assert(!fixture.request.weight_auto);
     close(fd);
 }
 END_TEST
 
 START_TEST(response_to_invalid_utf8_is_valid_utf8)
 {
-    int fd = rig_connect(&rig);
-    const char *response = rig_request(&rig, fd, "{\"cmd\":\"st\xff\xfe\"}");
+    int fd = fixture_connect(&fixture);
+    const char *response = fixture_request(&fixture, fd, "{\"cmd\":\"st\xff\xfe\"}");
     json_t *json = json_loads(response, 0, NULL);
     ck_assert_msg(json != NULL && json_is_false(json_object_get(json, "ok")), "%s", response);
     json_decref(json);
     /* The error message truncates the command at 64 bytes, here in the middle of an é. */
     response =
-        rig_request(&rig, fd,
-                    "{\"cmd\":\"0123456789012345678901234567890123456789012345678901234567890"
-                    "12\xc3\xa9\"}");
+        fixture_request(&fixture, fd,
+                        "{\"cmd\":\"0123456789012345678901234567890123456789012345678901234567890"
+                        "12\xc3\xa9\"}");
     json = json_loads(response, 0, NULL);
     ck_assert_msg(json != NULL && json_is_false(json_object_get(json, "ok")), "%s", response);
     json_decref(json);
@@ -116,43 +116,44 @@ END_TEST
 
 START_TEST(fragmented_and_pipelined_requests_are_served)
 {
-    int fd = rig_connect(&rig);
+    int fd = fixture_connect(&fixture);
     const char *request = "{\"cmd\":\"status\"}\n";
     for (const char *c = request; *c != '\0'; c++) {
         char byte[2] = {*c, '\0'};
-        ck_assert_uint_eq(rig.commands, 0);
-        rig_send(&rig, fd, byte);
-        rig_run(&rig, 1);
+        ck_assert_uint_eq(fixture.commands, 0);
+        fixture_send(&fixture, fd, byte);
+        fixture_run(&fixture, 1);
     }
-    ck_assert_str_eq(rig_line(&rig, fd), dialogue[0].response);
-    rig_send(&rig, fd, "{\"cmd\":\"status\"}\nnonsense\n{\"cmd\":\"status\"}\n{\"cmd\":\"sta");
-    ck_assert_str_eq(rig_line(&rig, fd), dialogue[0].response);
-    ck_assert_ptr_nonnull(strstr(rig_line(&rig, fd), "not JSON"));
-    ck_assert_str_eq(rig_line(&rig, fd), dialogue[0].response);
-    rig_send(&rig, fd, "tus\"}\n");
-    ck_assert_str_eq(rig_line(&rig, fd), dialogue[0].response);
-    ck_assert_uint_eq(rig.commands, 4);
+    ck_assert_str_eq(fixture_line(&fixture, fd), dialogue[0].response);
+    fixture_send(&fixture, fd,
+                 "{\"cmd\":\"status\"}\nnonsense\n{\"cmd\":\"status\"}\n{\"cmd\":\"sta");
+    ck_assert_str_eq(fixture_line(&fixture, fd), dialogue[0].response);
+    ck_assert_ptr_nonnull(strstr(fixture_line(&fixture, fd), "not JSON"));
+    ck_assert_str_eq(fixture_line(&fixture, fd), dialogue[0].response);
+    fixture_send(&fixture, fd, "tus\"}\n");
+    ck_assert_str_eq(fixture_line(&fixture, fd), dialogue[0].response);
+    ck_assert_uint_eq(fixture.commands, 4);
     close(fd);
 }
 END_TEST
 
 START_TEST(changing_commands_are_logged_with_the_peer)
 {
-    int fd = rig_connect(&rig);
-    rig_request(&rig, fd, "{\"cmd\":\"status\"}");
-    ck_assert_str_eq(rig_logged(), "");
-    rig_request(&rig, fd, "{\"cmd\":\"weight\",\"group\":\"web\",\"weight\":50}");
-    ck_assert_uint_eq(rig.request.uid, getuid());
-    ck_assert_uint_eq(rig.request.gid, getgid());
-    ck_assert_int_eq(rig.request.pid, getpid());
+    int fd = fixture_connect(&fixture);
+    fixture_request(&fixture, fd, "{\"cmd\":\"status\"}");
+    ck_assert_str_eq(fixture_logged(), "");
+    fixture_request(&fixture, fd, "{\"cmd\":\"weight\",\"group\":\"web\",\"weight\":50}");
+    ck_assert_uint_eq(fixture.request.uid, getuid());
+    ck_assert_uint_eq(fixture.request.gid, getgid());
+    ck_assert_int_eq(fixture.request.pid, getpid());
     char want[256];
     snprintf(want, sizeof(want), "5 CONTROL command weight web 50 by uid %u pid %d: done", getuid(),
              getpid());
-    ck_assert_str_eq(rig_logged(), want);
-    rig_request(&rig, fd, "{\"cmd\":\"drain\",\"group\":\"shop\"}");
+    ck_assert_str_eq(fixture_logged(), want);
+    fixture_request(&fixture, fd, "{\"cmd\":\"drain\",\"group\":\"shop\"}");
     snprintf(want, sizeof(want), "5 CONTROL command drain shop by uid %u pid %d: no group \"shop\"",
              getuid(), getpid());
-    ck_assert_str_eq(rig_logged(), want);
+    ck_assert_str_eq(fixture_logged(), want);
     close(fd);
 }
 END_TEST
@@ -161,7 +162,7 @@ static void publish_event(uint64_t number)
 {
     struct glbp_event event = {.kind = GLBP_EV_MEMBER_BACK, .at = {.wall_ms = 1000 + number}};
     snprintf(event.node, sizeof(event.node), "bff-%u", (unsigned)number);
-    rig_event(&rig, &event, "web", 10);
+    fixture_event(&fixture, &event, "web", 10);
 }
 
 static long number_of(const json_t *event)
@@ -173,17 +174,18 @@ static long number_of(const json_t *event)
 
 START_TEST(the_last_events_are_kept_in_order)
 {
-    int fd = rig_connect(&rig);
+    int fd = fixture_connect(&fixture);
     for (uint64_t i = 1; i <= GLBP_CONTROL_EVENTS + 500; i++)
         publish_event(i);
-    json_t *response = json_loads(rig_request(&rig, fd, "{\"cmd\":\"events\"}"), 0, NULL);
+    json_t *response = json_loads(fixture_request(&fixture, fd, "{\"cmd\":\"events\"}"), 0, NULL);
     json_t *events = json_object_get(json_object_get(response, "result"), "events");
     ck_assert_uint_eq(json_array_size(events), GLBP_CONTROL_EVENTS);
     for (size_t i = 0; i < GLBP_CONTROL_EVENTS; i++)
         ck_assert_int_eq(number_of(json_array_get(events, i)), (int)i + 501);
     json_decref(response);
 
-    response = json_loads(rig_request(&rig, fd, "{\"cmd\":\"events\",\"last\":2}"), 0, NULL);
+    response =
+        json_loads(fixture_request(&fixture, fd, "{\"cmd\":\"events\",\"last\":2}"), 0, NULL);
     events = json_object_get(json_object_get(response, "result"), "events");
     ck_assert_uint_eq(json_array_size(events), 2);
     ck_assert_int_eq(number_of(json_array_get(events, 0)), GLBP_CONTROL_EVENTS + 499);
@@ -199,65 +201,69 @@ END_TEST
 
 START_TEST(subscribers_receive_new_events)
 {
-    int first = rig_connect(&rig), second = rig_connect(&rig);
+    int first = fixture_connect(&fixture), second = fixture_connect(&fixture);
     publish_event(1);
-    rig_send(&rig, first, "{\"cmd\":\"events\",\"follow\":true,\"last\":0}\n");
-    rig_send(&rig, second, "{\"cmd\":\"events\",\"follow\":true}\n");
+    fixture_send(&fixture, first, "{\"cmd\":\"events\",\"follow\":true,\"last\":0}\n");
+    fixture_send(&fixture, second, "{\"cmd\":\"events\",\"follow\":true}\n");
     publish_event(2); /* the initial responses may still be unsent */
-    ck_assert_str_eq(rig_line(&rig, first), "{\"ok\":true,\"result\":{\"events\":[]}}");
-    ck_assert_ptr_nonnull(strstr(rig_line(&rig, second), "\"node\":\"bff-1\""));
+    ck_assert_str_eq(fixture_line(&fixture, first), "{\"ok\":true,\"result\":{\"events\":[]}}");
+    ck_assert_ptr_nonnull(strstr(fixture_line(&fixture, second), "\"node\":\"bff-1\""));
     for (int i = 2; i <= 50; i++) {
         int fds[] = {first, second};
         for (size_t k = 0; k < 2; k++) {
-            json_t *event = json_loads(rig_line(&rig, fds[k]), 0, NULL);
+            json_t *event = json_loads(fixture_line(&fixture, fds[k]), 0, NULL);
             ck_assert_int_eq(number_of(event), i);
             json_decref(event);
         }
         if (i < 50)
             publish_event((uint64_t)i + 1);
     }
-    rig_send(&rig, first, "{\"cmd\":\"status\"}\n"); /* a subscriber must not send requests */
-    ck_assert(rig_wait_closed(&rig, first));
+    fixture_send(&fixture, first,
+                 "{\"cmd\":\"status\"}\n"); /* a subscriber must not send requests */
+    ck_assert(fixture_wait_closed(&fixture, first));
     close(second);
     publish_event(51); /* sent to a subscriber that has just disconnected */
-    rig_run(&rig, 5);
+    fixture_run(&fixture, 5);
     publish_event(52);
 }
 END_TEST
 
 START_TEST(response_can_be_deferred)
 {
-    int fd = rig_connect(&rig), other = rig_connect(&rig);
-    rig_send(&rig, fd, "{\"cmd\":\"reload\"}\n{\"cmd\":\"status\"}\n");
-    rig_run(&rig, 5);
-    uint64_t token = rig.request.token;
-    ck_assert_int_eq(rig.request.command, GLBP_CONTROL_RELOAD);
-    ck_assert_ptr_nonnull(strstr(rig_logged(), "command reload by uid"));
-    ck_assert_str_eq(rig_request(&rig, other, "{\"cmd\":\"status\"}"), dialogue[0].response);
-    ck_assert_uint_eq(rig.commands, 2); /* the second request on fd is still queued */
+    int fd = fixture_connect(&fixture), other = fixture_connect(&fixture);
+    fixture_send(&fixture, fd, "{\"cmd\":\"reload\"}\n{\"cmd\":\"status\"}\n");
+    fixture_run(&fixture, 5);
+    uint64_t token = fixture.request.token;
+    ck_assert_int_eq(fixture.request.command, GLBP_CONTROL_RELOAD);
+    ck_assert_ptr_nonnull(strstr(fixture_logged(), "command reload by uid"));
+    ck_assert_str_eq(fixture_request(&fixture, other, "{\"cmd\":\"status\"}"),
+                     dialogue[0].response);
+    ck_assert_uint_eq(fixture.commands, 2); /* the second request on fd is still queued */
 
-    glbp_control_respond(rig.control, token + 7, json_object(), NULL); /* unknown token */
-    glbp_control_respond(rig.control, token, NULL, "gateway.json has 2 mistakes");
-    glbp_control_respond(rig.control, token, json_object(), NULL); /* already completed */
-    ck_assert_str_eq(rig_line(&rig, fd),
+    glbp_control_respond(fixture.control, token + 7, json_object(), NULL); /* unknown token */
+    glbp_control_respond(fixture.control, token, NULL, "gateway.json has 2 mistakes");
+    glbp_control_respond(fixture.control, token, json_object(), NULL); /* already completed */
+    ck_assert_str_eq(fixture_line(&fixture, fd),
                      "{\"ok\":false,\"error\":\"gateway.json has 2 mistakes\"}");
-    ck_assert_str_eq(rig_line(&rig, fd), dialogue[0].response);
-    ck_assert_ptr_nonnull(strstr(rig_logged(), "gateway.json has 2 mistakes"));
+    ck_assert_str_eq(fixture_line(&fixture, fd), dialogue[0].response);
+    ck_assert_ptr_nonnull(strstr(fixture_logged(), "gateway.json has 2 mistakes"));
 
-    rig_send(&rig, fd, "{\"cmd\":\"reload\"}\n");
-    rig_run(&rig, 5);
-    glbp_control_respond(rig.control, rig.request.token, json_pack("{ss}", "text", "same"), NULL);
-    ck_assert_str_eq(rig_line(&rig, fd), "{\"ok\":true,\"result\":{\"text\":\"same\"}}");
+    fixture_send(&fixture, fd, "{\"cmd\":\"reload\"}\n");
+    fixture_run(&fixture, 5);
+    glbp_control_respond(fixture.control, fixture.request.token, json_pack("{ss}", "text", "same"),
+                         NULL);
+    ck_assert_str_eq(fixture_line(&fixture, fd), "{\"ok\":true,\"result\":{\"text\":\"same\"}}");
 
-    rig_send(&rig, fd, "{\"cmd\":\"reload\"}\n");
-    rig_run(&rig, 5);
+    fixture_send(&fixture, fd, "{\"cmd\":\"reload\"}\n");
+    fixture_run(&fixture, 5);
     close(fd); /* the client disconnects before the response */
-    rig_run(&rig, 5);
-    glbp_control_respond(rig.control, rig.request.token, json_object(), NULL);
-    rig_run(&rig, 5);
-    ck_assert_str_eq(rig_request(&rig, other, "{\"cmd\":\"status\"}"), dialogue[0].response);
-    rig_send(&rig, other, "{\"cmd\":\"reload\"}\n"); /* still pending at teardown */
-    rig_run(&rig, 5);
+    fixture_run(&fixture, 5);
+    glbp_control_respond(fixture.control, fixture.request.token, json_object(), NULL);
+    fixture_run(&fixture, 5);
+    ck_assert_str_eq(fixture_request(&fixture, other, "{\"cmd\":\"status\"}"),
+                     dialogue[0].response);
+    fixture_send(&fixture, other, "{\"cmd\":\"reload\"}\n"); /* still pending at teardown */
+    fixture_run(&fixture, 5);
     close(other);
 }
 END_TEST
@@ -266,7 +272,7 @@ Suite *control_suite(void)
 {
     Suite *suite = suite_create("control");
     TCase *tcase = tcase_create("requests");
-    tcase_add_checked_fixture(tcase, open_rig, close_rig);
+    tcase_add_checked_fixture(tcase, open_fixture, close_fixture);
     tcase_add_test(tcase, each_request_gets_expected_response);
     tcase_add_test(tcase, callback_receives_all_request_fields);
     tcase_add_test(tcase, response_to_invalid_utf8_is_valid_utf8);

@@ -9,9 +9,9 @@
 #include <sys/un.h>
 #include <unistd.h>
 
-#include "tests/unit/control/rig.h"
+#include "tests/unit/control/fixture.h"
 
-static struct rig rig;
+static struct control_fixture fixture;
 
 static mode_t mode_of(const char *path)
 {
@@ -29,21 +29,21 @@ static bool exists(const char *path)
 /* Closes the socket but keeps the loop, so that another can be opened at the same path. */
 static void close_socket(void)
 {
-    glbp_control_close(rig.control, NULL, NULL);
-    uv_run(&rig.loop, UV_RUN_DEFAULT);
+    glbp_control_close(fixture.control, NULL, NULL);
+    uv_run(&fixture.loop, UV_RUN_DEFAULT);
 }
 
 static void finish(void)
 {
-    ck_assert_int_eq(uv_loop_close(&rig.loop), 0);
-    rig_remove(&rig);
+    ck_assert_int_eq(uv_loop_close(&fixture.loop), 0);
+    fixture_remove(&fixture);
 }
 
 static void assert_open_fails(int error, const char *why)
 {
-    ck_assert_int_eq(rig_try_open(&rig, 0), error);
-    ck_assert_ptr_null(rig.control);
-    ck_assert_msg(strstr(rig.err, why) != NULL, "%s", rig.err);
+    ck_assert_int_eq(fixture_try_open(&fixture, 0), error);
+    ck_assert_ptr_null(fixture.control);
+    ck_assert_msg(strstr(fixture.err, why) != NULL, "%s", fixture.err);
 }
 
 START_TEST(permissions_do_not_depend_on_umask)
@@ -51,27 +51,27 @@ START_TEST(permissions_do_not_depend_on_umask)
     static const mode_t umasks[] = {0000, 0022, 0077, 0177};
 
     mode_t before = umask(umasks[_i]);
-    rig_open(&rig, 0);
+    fixture_open(&fixture, 0);
     ck_assert_uint_eq(umask(before), umasks[_i]); /* the umask was restored */
     char run[128];
-    snprintf(run, sizeof(run), "%s/run", rig.dir);
+    snprintf(run, sizeof(run), "%s/run", fixture.dir);
     ck_assert_uint_eq(mode_of(run), 0750);
-    ck_assert_uint_eq(mode_of(rig.path), 0660);
-    ck_assert_uint_eq(rig_mode_at_bind(), 0660); /* not set by a later chmod() */
+    ck_assert_uint_eq(mode_of(fixture.path), 0660);
+    ck_assert_uint_eq(fixture_mode_at_bind(), 0660); /* not set by a later chmod() */
     close_socket();
-    ck_assert(!exists(rig.path));
+    ck_assert(!exists(fixture.path));
     finish();
 }
 END_TEST
 
 START_TEST(existing_directory_keeps_its_mode)
 {
-    rig_open(&rig, 0);
+    fixture_open(&fixture, 0);
     close_socket();
     char run[128];
-    snprintf(run, sizeof(run), "%s/run", rig.dir);
+    snprintf(run, sizeof(run), "%s/run", fixture.dir);
     ck_assert_int_eq(chmod(run, 0700), 0);
-    ck_assert_int_eq(rig_try_open(&rig, 0), 0);
+    ck_assert_int_eq(fixture_try_open(&fixture, 0), 0);
     ck_assert_uint_eq(mode_of(run), 0700);
     close_socket();
     finish();
@@ -80,15 +80,15 @@ END_TEST
 
 START_TEST(locked_directory_does_not_hang_startup)
 {
-    rig_open(&rig, 0);
+    fixture_open(&fixture, 0);
     close_socket();
     char run[128];
-    snprintf(run, sizeof(run), "%s/run", rig.dir);
+    snprintf(run, sizeof(run), "%s/run", fixture.dir);
     int fd = open(run, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
     ck_assert_int_eq(flock(fd, LOCK_EX), 0);
     assert_open_fails(-EWOULDBLOCK, "another process holds its lock");
     close(fd);
-    ck_assert_int_eq(rig_try_open(&rig, 0), 0);
+    ck_assert_int_eq(fixture_try_open(&fixture, 0), 0);
     close_socket();
     finish();
 }
@@ -98,18 +98,18 @@ START_TEST(a_stale_socket_is_replaced)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int fd, dead = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    rig_open(&rig, 0);
+    fixture_open(&fixture, 0);
     close_socket();
-    snprintf(address.sun_path, sizeof(address.sun_path), "%.107s", rig.path);
+    snprintf(address.sun_path, sizeof(address.sun_path), "%.107s", fixture.path);
     ck_assert_int_eq(bind(dead, (struct sockaddr *)&address, sizeof(address)), 0);
     ck_assert_int_eq(listen(dead, 1), 0);
     close(dead); /* as after kill -9 */
-    ck_assert(exists(rig.path));
-    ck_assert_int_eq(rig_try_open(&rig, 0), 0);
-    fd = rig_connect(&rig);
-    ck_assert_ptr_nonnull(strstr(rig_request(&rig, fd, "{\"cmd\":\"status\"}"), "bff-1"));
+    ck_assert(exists(fixture.path));
+    ck_assert_int_eq(fixture_try_open(&fixture, 0), 0);
+    fd = fixture_connect(&fixture);
+    ck_assert_ptr_nonnull(strstr(fixture_request(&fixture, fd, "{\"cmd\":\"status\"}"), "bff-1"));
     close(fd);
-    ck_assert_uint_eq(mode_of(rig.path), 0660);
+    ck_assert_uint_eq(mode_of(fixture.path), 0660);
     close_socket();
     finish();
 }
@@ -117,12 +117,12 @@ END_TEST
 
 START_TEST(a_live_agent_is_left_alone)
 {
-    rig_open(&rig, 0);
-    struct glbp_control *first = rig.control;
+    fixture_open(&fixture, 0);
+    struct glbp_control *first = fixture.control;
     assert_open_fails(UV_EADDRINUSE, "another agent uses this socket");
-    rig.control = first;
-    int fd = rig_connect(&rig);
-    ck_assert_ptr_nonnull(strstr(rig_request(&rig, fd, "{\"cmd\":\"status\"}"), "bff-1"));
+    fixture.control = first;
+    int fd = fixture_connect(&fixture);
+    ck_assert_ptr_nonnull(strstr(fixture_request(&fixture, fd, "{\"cmd\":\"status\"}"), "bff-1"));
     close(fd);
     close_socket();
     finish();
@@ -133,9 +133,9 @@ START_TEST(a_live_agent_with_a_full_backlog_is_left_alone)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int busy = socket(AF_UNIX, SOCK_STREAM | SOCK_CLOEXEC, 0), waiting[8];
-    rig_open(&rig, 0);
+    fixture_open(&fixture, 0);
     close_socket();
-    snprintf(address.sun_path, sizeof(address.sun_path), "%.107s", rig.path);
+    snprintf(address.sun_path, sizeof(address.sun_path), "%.107s", fixture.path);
     ck_assert_int_eq(bind(busy, (struct sockaddr *)&address, sizeof(address)), 0);
     ck_assert_int_eq(listen(busy, 1), 0);
     for (int i = 0; i < 8; i++) {
@@ -153,11 +153,11 @@ END_TEST
 
 START_TEST(a_symbolic_link_is_refused)
 {
-    rig_open(&rig, 0);
+    fixture_open(&fixture, 0);
     close_socket();
     char target[128];
-    snprintf(target, sizeof(target), "%s/run/target", rig.dir);
-    ck_assert_int_eq(symlink(target, rig.path), 0);
+    snprintf(target, sizeof(target), "%s/run/target", fixture.dir);
+    ck_assert_int_eq(symlink(target, fixture.path), 0);
     assert_open_fails(UV_EEXIST,
                       "is a symbolic link"); /* dangling: its target must not be created */
     ck_assert(!exists(target));
@@ -166,7 +166,7 @@ START_TEST(a_symbolic_link_is_refused)
     close(fd);
     assert_open_fails(UV_EEXIST, "is a symbolic link"); /* the target must survive */
     ck_assert(exists(target));
-    ck_assert(exists(rig.path));
+    ck_assert(exists(fixture.path));
     unlink(target);
     finish();
 }
@@ -174,45 +174,45 @@ END_TEST
 
 START_TEST(a_plain_file_is_refused)
 {
-    rig_open(&rig, 0);
+    fixture_open(&fixture, 0);
     close_socket();
-    int fd = open(rig.path, O_CREAT | O_WRONLY | O_CLOEXEC, 0600);
+    int fd = open(fixture.path, O_CREAT | O_WRONLY | O_CLOEXEC, 0600);
     ck_assert_int_ge(fd, 0);
     close(fd);
     assert_open_fails(UV_EEXIST, "is not a socket");
-    ck_assert(exists(rig.path));
+    ck_assert(exists(fixture.path));
     finish();
 }
 END_TEST
 
 START_TEST(close_keeps_socket_of_another_agent)
 {
-    rig_open(&rig, 0);
-    struct glbp_control *first = rig.control;
-    ck_assert_int_eq(unlink(rig.path), 0); /* the file is deleted, and another agent starts */
-    ck_assert_int_eq(rig_try_open(&rig, 0), 0);
+    fixture_open(&fixture, 0);
+    struct glbp_control *first = fixture.control;
+    ck_assert_int_eq(unlink(fixture.path), 0); /* the file is deleted, and another agent starts */
+    ck_assert_int_eq(fixture_try_open(&fixture, 0), 0);
     glbp_control_close(first, NULL, NULL);
-    ck_assert(exists(rig.path));
+    ck_assert(exists(fixture.path));
     close_socket();
-    ck_assert(!exists(rig.path));
+    ck_assert(!exists(fixture.path));
     finish();
 }
 END_TEST
 
 START_TEST(invalid_paths_are_rejected)
 {
-    char good[sizeof(rig.path)];
-    rig_open(&rig, 0);
+    char good[sizeof(fixture.path)];
+    fixture_open(&fixture, 0);
     close_socket();
-    memcpy(good, rig.path, sizeof(good));
-    memset(rig.path, 'x', 108);
-    rig.path[108] = '\0';
+    memcpy(good, fixture.path, sizeof(good));
+    memset(fixture.path, 'x', 108);
+    fixture.path[108] = '\0';
     assert_open_fails(UV_ENAMETOOLONG, "the path has 108 bytes, a Unix socket allows 1 to 107");
-    rig.path[0] = '\0';
+    fixture.path[0] = '\0';
     assert_open_fails(UV_ENAMETOOLONG, "the path has 0 bytes");
-    snprintf(rig.path, sizeof(rig.path), "%s/no/such/control.sock", rig.dir);
+    snprintf(fixture.path, sizeof(fixture.path), "%s/no/such/control.sock", fixture.dir);
     assert_open_fails(UV_ENOENT, "cannot be created: No such file or directory");
-    memcpy(rig.path, good, sizeof(good));
+    memcpy(fixture.path, good, sizeof(good));
     finish();
 }
 END_TEST

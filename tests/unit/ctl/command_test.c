@@ -13,25 +13,25 @@
 
 #include "agent/base/clock.h"
 #include "agent/config/keyfile.h"
-#include "tests/unit/control/rig.h"
+#include "tests/unit/control/fixture.h"
 
 #define WORDS_MAX  8
 #define TIMEOUT_MS 10000
 
-static struct rig rig;
+static struct control_fixture fixture;
 static char output[65536]; /* of the last run: stdout and stderr */
 
-static void open_rig(void)
+static void open_fixture(void)
 {
-    rig_open(&rig, 0);
-    setenv("GLBPD_CONTROL", rig.path, 1);
+    fixture_open(&fixture, 0);
+    setenv("GLBPD_CONTROL", fixture.path, 1);
     setenv("LC_ALL", "C", 1);
 }
 
-static void close_rig(void)
+static void close_fixture(void)
 {
-    rig_close(&rig);
-    rig_remove(&rig);
+    fixture_close(&fixture);
+    fixture_remove(&fixture);
 }
 
 /* Starts glbpctl with space-separated arguments. *ret_fd receives its output. */
@@ -71,7 +71,7 @@ static bool gather(int fd, const char *until)
             len += (size_t)n;
         if (until != NULL ? strstr(output, until) != NULL : n == 0)
             return true;
-        rig_run(&rig, 1);
+        fixture_run(&fixture, 1);
     }
     return false;
 }
@@ -153,16 +153,16 @@ END_TEST
 START_TEST(arguments_become_request_fields)
 {
     ck_assert_int_eq(run("weight web 50"), 0);
-    ck_assert_int_eq(rig.request.command, GLBP_CONTROL_WEIGHT);
-    ck_assert_str_eq(rig.request.group, "web");
-    ck_assert_uint_eq(rig.request.weight, 50);
+    ck_assert_int_eq(fixture.request.command, GLBP_CONTROL_WEIGHT);
+    ck_assert_str_eq(fixture.request.group, "web");
+    ck_assert_uint_eq(fixture.request.weight, 50);
     ck_assert_int_eq(run("weight web auto"), 0);
-    ck_assert(rig.request.weight_auto);
+    ck_assert(fixture.request.weight_auto);
     ck_assert_int_eq(run("undrain all"), 0);
-    ck_assert_int_eq(rig.request.command, GLBP_CONTROL_UNDRAIN);
-    ck_assert_str_eq(rig.request.group, "all");
+    ck_assert_int_eq(fixture.request.command, GLBP_CONTROL_UNDRAIN);
+    ck_assert_str_eq(fixture.request.group, "all");
     ck_assert_int_eq(run("pool"), 0);
-    ck_assert_str_eq(rig.request.group, "");
+    ck_assert_str_eq(fixture.request.group, "");
 }
 END_TEST
 
@@ -170,16 +170,17 @@ START_TEST(reload_waits_for_deferred_errors)
 {
     int fd;
     pid_t pid = start("reload", &fd);
-    while (rig.commands == 0)
-        rig_run(&rig, 1);
-    rig_run(&rig, 20);
+    while (fixture.commands == 0)
+        fixture_run(&fixture, 1);
+    fixture_run(&fixture, 20);
     int status;
     ck_assert_int_eq(waitpid(pid, &status, WNOHANG), 0);
-    glbp_control_respond(rig.control, rig.request.token, NULL, "g.json:1:2: no\ng.json:3:4: nor\n");
+    glbp_control_respond(fixture.control, fixture.request.token, NULL,
+                         "g.json:1:2: no\ng.json:3:4: nor\n");
     ck_assert(gather(fd, NULL));
     ck_assert_str_eq(output, "glbpctl: refused: g.json:1:2: no\ng.json:3:4: nor\n");
-    ck_assert_ptr_nonnull(strstr(rig_logged(), ": g.json:1:2: no"));
-    ck_assert_ptr_null(strchr(rig_logged(), '\n'));
+    ck_assert_ptr_nonnull(strstr(fixture_logged(), ": g.json:1:2: no"));
+    ck_assert_ptr_null(strchr(fixture_logged(), '\n'));
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
     ck_assert_int_eq(WEXITSTATUS(status), 1);
     close(fd);
@@ -198,10 +199,10 @@ START_TEST(status_times_out_on_stalled_agent)
     ck_assert(gather(fds[0], NULL));
     ck_assert_ptr_nonnull(strstr(output, "the agent has exited or does not respond"));
     /* The reload is still waiting. Its token is either 1 or 2. */
-    while (rig.commands < 2)
-        rig_run(&rig, 1);
-    glbp_control_respond(rig.control, 1, NULL, NULL);
-    glbp_control_respond(rig.control, 2, NULL, NULL);
+    while (fixture.commands < 2)
+        fixture_run(&fixture, 1);
+    glbp_control_respond(fixture.control, 1, NULL, NULL);
+    glbp_control_respond(fixture.control, 2, NULL, NULL);
     ck_assert(gather(fds[1], NULL));
     ck_assert_str_eq(output, "done\n");
     ck_assert_int_eq(waitpid(pids[1], &status, 0), pids[1]);
@@ -213,21 +214,21 @@ END_TEST
 START_TEST(events_are_followed_until_agent_exits)
 {
     struct glbp_event event = {.kind = GLBP_EV_MEMBER_BACK, .node = "bff-2"};
-    rig_event(&rig, &event, "web", 10);
+    fixture_event(&fixture, &event, "web", 10);
     int fd;
     pid_t pid = start("events -f", &fd);
     ck_assert(gather(fd, "web Grp 10"));
     ck_assert_ptr_nonnull(strstr(output, "1970-01-01T00:00:00.000Z %GLBP-6-MEMBER: web Grp 10"));
-    rig_event(&rig, &event, "api", 0);
+    fixture_event(&fixture, &event, "api", 0);
     ck_assert(gather(fd, "api Grp 0"));
-    glbp_control_close(rig.control, NULL, NULL);
+    glbp_control_close(fixture.control, NULL, NULL);
     ck_assert(gather(fd, NULL));
     ck_assert_ptr_nonnull(strstr(output, "the agent has exited"));
     int status;
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
     ck_assert_int_eq(WEXITSTATUS(status), 3);
     close(fd);
-    ck_assert_int_eq(rig_try_open(&rig, 0), 0); /* for close_rig() */
+    ck_assert_int_eq(fixture_try_open(&fixture, 0), 0); /* for close_fixture() */
 }
 END_TEST
 
@@ -262,8 +263,8 @@ END_TEST
 
 START_TEST(genkey_writes_valid_key_and_never_overwrites)
 {
-    char path[sizeof(rig.path) + 8], words[sizeof(path) + 8], why[GLBP_KEYFILE_WHY_SIZE];
-    snprintf(path, sizeof(path), "%s.key", rig.path);
+    char path[sizeof(fixture.path) + 8], words[sizeof(path) + 8], why[GLBP_KEYFILE_WHY_SIZE];
+    snprintf(path, sizeof(path), "%s.key", fixture.path);
     snprintf(words, sizeof(words), "genkey %s", path);
     ck_assert_int_eq(run(words), 0);
     uint8_t key[GLBP_KEY_LEN];
@@ -286,18 +287,18 @@ START_TEST(notify_runs_program_until_agent_exits)
     struct glbp_event event = {.kind = GLBP_EV_STATE, .from = GLBP_STANDBY, .to = GLBP_ACTIVE};
     int fd;
     pid_t pid = start("notify -- /bin/sh -c exit\t7 told", &fd);
-    while (rig.commands == 0)
-        rig_run(&rig, 1);
-    rig_event(&rig, &event, "web", 10); /* glbpctl has subscribed by now */
+    while (fixture.commands == 0)
+        fixture_run(&fixture, 1);
+    fixture_event(&fixture, &event, "web", 10); /* glbpctl has subscribed by now */
     ck_assert_msg(gather(fd, "/bin/sh: exit code 7\n"), "%s", output);
     ck_assert_msg(strstr(output, "leads web bff-1\n") != NULL, "%s", output);
-    glbp_control_close(rig.control, NULL, NULL);
+    glbp_control_close(fixture.control, NULL, NULL);
     ck_assert(gather(fd, NULL));
     int status;
     ck_assert_int_eq(waitpid(pid, &status, 0), pid);
     ck_assert_int_eq(WEXITSTATUS(status), 3);
     close(fd);
-    ck_assert_int_eq(rig_try_open(&rig, 0), 0); /* for close_rig() */
+    ck_assert_int_eq(fixture_try_open(&fixture, 0), 0); /* for close_fixture() */
 }
 END_TEST
 
@@ -307,10 +308,10 @@ START_TEST(signal_to_notify_kills_its_program)
     struct glbp_event event = {.kind = GLBP_EV_STATE, .from = GLBP_STANDBY, .to = GLBP_ACTIVE};
     int fd, status;
     pid_t pid = start("notify -- /bin/sh -c echo\t$$\truns;sleep\t60 told", &fd);
-    while (rig.commands == 0)
-        rig_run(&rig, 1);
-    rig_run(&rig, 50);
-    rig_event(&rig, &event, "web", 10);
+    while (fixture.commands == 0)
+        fixture_run(&fixture, 1);
+    fixture_run(&fixture, 50);
+    fixture_event(&fixture, &event, "web", 10);
     ck_assert_msg(gather(fd, " runs\n"), "%s", output);
     pid_t program = (pid_t)strtol(strchr(output, '\n'), NULL, 10); /* after "leads web bff-1" */
     ck_assert_int_gt(program, 0);
@@ -326,7 +327,7 @@ END_TEST
 START_TEST(check_config_reads_a_file_without_an_agent)
 {
     char path[128];
-    snprintf(path, sizeof(path), "%s/gateway.json", rig.dir);
+    snprintf(path, sizeof(path), "%s/gateway.json", fixture.dir);
     char words[256];
     snprintf(words, sizeof(words), "-s /nowhere check-config %s", path);
     FILE *file = fopen(path, "w");
@@ -357,7 +358,7 @@ Suite *ctl_command_suite(void)
     Suite *suite = suite_create("glbpctl");
     TCase *tcase = tcase_create("commands");
     tcase_set_timeout(tcase, 30);
-    tcase_add_checked_fixture(tcase, open_rig, close_rig);
+    tcase_add_checked_fixture(tcase, open_fixture, close_fixture);
     tcase_add_loop_test(tcase, commands_and_their_exit_codes, 0,
                         (int)(sizeof(runs) / sizeof(runs[0])));
     tcase_add_test(tcase, arguments_become_request_fields);

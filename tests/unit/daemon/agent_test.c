@@ -11,7 +11,7 @@
 #include <unistd.h>
 
 #include "agent/base/clock.h"
-#include "tests/unit/daemon/rig.h"
+#include "tests/unit/daemon/fixture.h"
 
 /* A timer's lateness cannot exceed the agent's uptime. */
 START_TEST(timer_lateness_is_within_uptime)
@@ -82,7 +82,7 @@ static json_int_t next_hello_ms(void)
 START_TEST(command_is_advertised_immediately)
 {
     agent_stop(SIGTERM);
-    agent_rig.hello_ms = 60000;
+    agent_fixture.hello_ms = 60000;
     agent_start();
     for (int i = 0; i < 5; i++) {
         uint64_t end_ms = glbp_clock_mono_ms() + 5000;
@@ -106,11 +106,11 @@ START_TEST(agent_runs_while_http_port_is_in_use)
     ck_assert_int_eq(bind(other, (struct sockaddr *)&addr, len), 0);
     ck_assert_int_eq(listen(other, 1), 0);
     ck_assert_int_eq(getsockname(other, (struct sockaddr *)&addr, &len), 0);
-    snprintf(agent_rig.http_listen, sizeof(agent_rig.http_listen), "127.0.0.1:%u",
+    snprintf(agent_fixture.http_listen, sizeof(agent_fixture.http_listen), "127.0.0.1:%u",
              ntohs(addr.sin_port));
     char want[160];
     snprintf(want, sizeof(want), "http.listen: %s: Address already in use; another process",
-             agent_rig.http_listen);
+             agent_fixture.http_listen);
     agent_stop(SIGTERM);
     agent_start();
     while (!active) {
@@ -136,10 +136,10 @@ END_TEST
 START_TEST(further_signals_do_not_interrupt_shutdown)
 {
     int state;
-    ck_assert_int_eq(kill(agent_rig.pid, SIGTERM), 0);
-    while (waitpid(agent_rig.pid, &state, WNOHANG) == 0) {
-        (void)kill(agent_rig.pid, SIGHUP);
-        (void)kill(agent_rig.pid, SIGTERM);
+    ck_assert_int_eq(kill(agent_fixture.pid, SIGTERM), 0);
+    while (waitpid(agent_fixture.pid, &state, WNOHANG) == 0) {
+        (void)kill(agent_fixture.pid, SIGHUP);
+        (void)kill(agent_fixture.pid, SIGTERM);
         usleep(100);
     }
     ck_assert(WIFEXITED(state) && WEXITSTATUS(state) == 0);
@@ -160,7 +160,7 @@ START_TEST(systemd_gets_ready_watchdog_and_stopping)
 {
     struct sockaddr_un addr = {.sun_family = AF_UNIX};
     int fd = socket(AF_UNIX, SOCK_DGRAM, 0);
-    snprintf(addr.sun_path, sizeof(addr.sun_path), "%s/notify", agent_rig.dir);
+    snprintf(addr.sun_path, sizeof(addr.sun_path), "%s/notify", agent_fixture.dir);
     ck_assert_int_eq(bind(fd, (struct sockaddr *)&addr, sizeof(addr)), 0);
     setenv("NOTIFY_SOCKET", addr.sun_path, 1);
     agent_stop(SIGTERM);
@@ -180,9 +180,9 @@ END_TEST
 START_TEST(unwritable_state_file_warns_until_fixed)
 {
     char path[64];
-    snprintf(path, sizeof(path), "%s/state", agent_rig.dir);
+    snprintf(path, sizeof(path), "%s/state", agent_fixture.dir);
     char away[64];
-    snprintf(away, sizeof(away), "%s/away", agent_rig.dir);
+    snprintf(away, sizeof(away), "%s/away", agent_fixture.dir);
     while (agent_counter("sent") < 20) /* wait for the election and its state writes */
         usleep(50000);
     ck_assert_int_eq(rename(path, away), 0);
@@ -210,9 +210,9 @@ START_TEST(duplicate_url_warns_until_member_exits)
     while (agent_warns("bff-2"))
         usleep(10000);
     char path[80];
-    snprintf(path, sizeof(path), "%s/state2/state", agent_rig.dir);
+    snprintf(path, sizeof(path), "%s/state2/state", agent_fixture.dir);
     unlink(path);
-    snprintf(path, sizeof(path), "%s/state2", agent_rig.dir);
+    snprintf(path, sizeof(path), "%s/state2", agent_fixture.dir);
     rmdir(path);
 }
 END_TEST
@@ -220,7 +220,7 @@ END_TEST
 START_TEST(clock_jump_causes_warning)
 {
     ck_assert(!agent_warns("the clock"));
-    *agent_rig.jump_ms = -3600000;
+    *agent_fixture.jump_ms = -3600000;
     ck_assert(agent_warns("the clock of this host jumped by -3600 s"));
     ck_assert(agent_warns("the clock")); /* the warning persists */
 }
@@ -231,8 +231,8 @@ int main(void)
     Suite *suite = suite_create("agent");
     TCase *tcase = tcase_create("alone");
     SRunner *runner = srunner_create(suite);
-    agent_rig.jump_ms = mmap(NULL, sizeof(*agent_rig.jump_ms), PROT_READ | PROT_WRITE,
-                             MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    agent_fixture.jump_ms = mmap(NULL, sizeof(*agent_fixture.jump_ms), PROT_READ | PROT_WRITE,
+                                 MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     tcase_set_timeout(tcase, 60);
     tcase_add_checked_fixture(tcase, agent_setup, agent_teardown);
     tcase_add_test(tcase, timer_lateness_is_within_uptime);

@@ -15,7 +15,7 @@
 
 #include "agent/config/config.h"
 #include "tests/support/skip.h"
-#include "tests/unit/daemon/rig.h"
+#include "tests/unit/daemon/fixture.h"
 
 /* The config is a FIFO, so glbpd blocks until the test writes to it. */
 
@@ -32,15 +32,15 @@ static void give_config(void)
 
 static void begin_program(void)
 {
-    ck_assert_ptr_nonnull(mkdtemp(agent_rig.dir));
-    snprintf(agent_rig.socket_path, sizeof(agent_rig.socket_path), "%s/control.sock",
-             agent_rig.dir);
-    snprintf(config_path, sizeof(config_path), "%s/gateway.json", agent_rig.dir);
-    agent_rig.port = agent_free_port();
+    ck_assert_ptr_nonnull(mkdtemp(agent_fixture.dir));
+    snprintf(agent_fixture.socket_path, sizeof(agent_fixture.socket_path), "%s/control.sock",
+             agent_fixture.dir);
+    snprintf(config_path, sizeof(config_path), "%s/gateway.json", agent_fixture.dir);
+    agent_fixture.port = agent_free_port();
     ck_assert_int_eq(mkfifo(config_path, 0600), 0);
-    agent_rig.pid = fork();
-    ck_assert_int_ge(agent_rig.pid, 0);
-    if (agent_rig.pid == 0) {
+    agent_fixture.pid = fork();
+    ck_assert_int_ge(agent_fixture.pid, 0);
+    if (agent_fixture.pid == 0) {
         execl(GLBPD, GLBPD, "-c", config_path, (char *)NULL);
         _exit(127);
     }
@@ -50,7 +50,7 @@ static void begin_program(void)
 
 START_TEST(sighup_during_startup_is_deferred)
 {
-    ck_assert_int_eq(kill(agent_rig.pid, SIGHUP), 0);
+    ck_assert_int_eq(kill(agent_fixture.pid, SIGHUP), 0);
     give_config();
     agent_await();
     config_pipe = open(config_path, O_WRONLY); /* the deferred reload */
@@ -65,12 +65,12 @@ END_TEST
 /* Exit code 0 shows that there is a handler, without which PID 1 would not get the signal. */
 START_TEST(sigterm_during_startup_exits_cleanly)
 {
-    ck_assert_int_eq(kill(agent_rig.pid, SIGTERM), 0);
+    ck_assert_int_eq(kill(agent_fixture.pid, SIGTERM), 0);
     int state;
-    ck_assert_int_eq(waitpid(agent_rig.pid, &state, 0), agent_rig.pid);
+    ck_assert_int_eq(waitpid(agent_fixture.pid, &state, 0), agent_fixture.pid);
     ck_assert(WIFEXITED(state) && WEXITSTATUS(state) == 0);
     unlink(config_path);
-    ck_assert_int_eq(rmdir(agent_rig.dir), 0);
+    ck_assert_int_eq(rmdir(agent_fixture.dir), 0);
 }
 END_TEST
 
@@ -92,9 +92,10 @@ START_TEST(reload_finds_config_created_after_startup)
 {
     static const char text[] = "{\"log\":{\"level\":\"warning\"}}";
     enter_namespaces();
-    snprintf(agent_rig.socket_path, sizeof(agent_rig.socket_path), "/run/glbpd/control.sock");
-    agent_rig.pid = fork();
-    if (agent_rig.pid == 0) {
+    snprintf(agent_fixture.socket_path, sizeof(agent_fixture.socket_path),
+             "/run/glbpd/control.sock");
+    agent_fixture.pid = fork();
+    if (agent_fixture.pid == 0) {
         execl(GLBPD, GLBPD, (char *)NULL);
         _exit(127);
     }
@@ -111,7 +112,7 @@ END_TEST
 
 static void reload_with(const char *text)
 {
-    ck_assert_int_eq(kill(agent_rig.pid, SIGHUP), 0);
+    ck_assert_int_eq(kill(agent_fixture.pid, SIGHUP), 0);
     config_pipe = open(config_path, O_WRONLY);
     ck_assert_int_eq(write(config_pipe, text, strlen(text)), (ssize_t)strlen(text));
     close(config_pipe);

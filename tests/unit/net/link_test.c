@@ -28,9 +28,9 @@ START_TEST(a_link_that_flaps_is_joined_again)
     for (int i = 0; i < rounds(20); i++) {
         wire_hear_self();
         wire_ip("link set d0 down");
-        rig_until(5000, node->link == GLBP_LINK_DOWN);
+        fixture_until(5000, node->link == GLBP_LINK_DOWN);
         wire_up("d0");
-        rig_until(5000, wire_is_up_at("10.9.0.1"));
+        fixture_until(5000, wire_is_up_at("10.9.0.1"));
         glbp_net_counters(node->net, &counters);
         ck_assert_uint_gt(counters.reopened, reopened);
         reopened = counters.reopened;
@@ -50,8 +50,8 @@ START_TEST(an_interface_made_anew_is_joined_again)
         wire_add("d0");
         wire_ip("addr add 10.9.0.1/24 dev d0");
         wire_up("d0");
-        rig_run(150);
-        rig_until(5000, wire_is_up_at("10.9.0.1"));
+        fixture_run(150);
+        fixture_until(5000, wire_is_up_at("10.9.0.1"));
     }
     wire_hear_self();
 }
@@ -64,8 +64,8 @@ START_TEST(a_link_that_was_down_for_a_moment_is_joined_again)
     wire_start(NULL, "d0");
     wire_ip("link set d0 down"); /* the loop does not turn between the two */
     wire_up("d0");
-    rig_run(150);
-    rig_until(5000, wire_is_up_at("10.9.0.1"));
+    fixture_run(150);
+    fixture_until(5000, wire_is_up_at("10.9.0.1"));
     struct glbp_net_counters counters;
     glbp_net_counters(node->net, &counters);
     ck_assert_uint_eq(counters.reopened, 1);
@@ -79,14 +79,14 @@ START_TEST(without_an_address_there_is_no_link_until_it_comes)
     wire_up("d0");
     wire_start(NULL, "d0");
     ck_assert_int_eq(node->link, GLBP_LINK_DOWN);
-    ck_assert_ptr_nonnull(strstr(rig_logged(), "interface d0 has no IPv4 address"));
-    rig_run(300);
+    ck_assert_ptr_nonnull(strstr(fixture_logged(), "interface d0 has no IPv4 address"));
+    fixture_run(300);
     ck_assert_int_eq(node->link, GLBP_LINK_DOWN);
     wire_ip("addr add 10.9.0.1/24 dev d0");
-    rig_until(5000, wire_is_up_at("10.9.0.1"));
+    fixture_until(5000, wire_is_up_at("10.9.0.1"));
     wire_hear_self();
     wire_ip("addr del 10.9.0.1/24 dev d0");
-    rig_until(5000, node->link == GLBP_LINK_DOWN);
+    fixture_until(5000, node->link == GLBP_LINK_DOWN);
     ck_assert(!node->own_was_loopback);
 }
 END_TEST
@@ -97,21 +97,21 @@ START_TEST(an_address_listened_on_is_waited_for)
     node_peer(node, "10.9.0.2");
     wire_up("d0");
     node_start(node);
-    rig_until(5000, node->links == 1);
+    fixture_until(5000, node->links == 1);
     ck_assert_int_eq(node->link, GLBP_LINK_DOWN);
     ck_assert_ptr_nonnull(
-        strstr(rig_logged(), "no interface of this host has the address 10.9.0.1"));
+        strstr(fixture_logged(), "no interface of this host has the address 10.9.0.1"));
     for (int i = 0; i < 5; i++) {
         wire_ip("addr add 10.9.0.1/24 dev d0");
-        rig_until(5000, wire_is_up_at("10.9.0.1"));
+        fixture_until(5000, wire_is_up_at("10.9.0.1"));
         wire_ip("addr flush dev d0");
-        rig_until(5000, node->link == GLBP_LINK_DOWN);
+        fixture_until(5000, node->link == GLBP_LINK_DOWN);
     }
     wire_ip("addr add 10.9.0.1/24 dev d0");
-    rig_until(5000, wire_is_up_at("10.9.0.1"));
+    fixture_until(5000, wire_is_up_at("10.9.0.1"));
     wire_ip("link set d0 down");
-    rig_until(5000, node->link == GLBP_LINK_DOWN);
-    ck_assert_ptr_nonnull(strstr(rig_logged(), "interface d0 is down"));
+    fixture_until(5000, node->link == GLBP_LINK_DOWN);
+    ck_assert_ptr_nonnull(strstr(fixture_logged(), "interface d0 is down"));
 }
 END_TEST
 
@@ -122,12 +122,12 @@ START_TEST(another_address_is_told)
     wire_up("d0");
     wire_start(NULL, "d0");
     wire_ip("addr add 10.9.0.7/24 dev d0");
-    rig_run(250);
+    fixture_run(250);
     ck_assert(wire_is_up_at("10.9.0.1")); /* the one in use is kept */
     links = node->links;
     wire_sysctl("/proc/sys/net/ipv4/conf/all/promote_secondaries", "1");
     wire_ip("addr del 10.9.0.1/24 dev d0");
-    rig_until(5000, wire_is_up_at("10.9.0.7"));
+    fixture_until(5000, wire_is_up_at("10.9.0.7"));
     ck_assert_uint_gt(node->links, links);
     wire_hear_self();
 }
@@ -145,14 +145,14 @@ START_TEST(loopback_and_bridges_are_no_refuge)
     ck_assert(wire_is_up_at("10.9.0.1"));
     wire_hear_self();
     wire_ip("link set d0 down");
-    rig_until(5000, node->link == GLBP_LINK_DOWN);
-    rig_run(300);
+    fixture_until(5000, node->link == GLBP_LINK_DOWN);
+    fixture_run(300);
     ck_assert_int_eq(node->link, GLBP_LINK_DOWN);
     wire_up("d0");
-    rig_until(5000, wire_is_up_at("10.9.0.1"));
+    fixture_until(5000, wire_is_up_at("10.9.0.1"));
     wire_ip("link del d0");
-    rig_until(5000, node->link == GLBP_LINK_DOWN);
-    ck_assert_ptr_nonnull(strstr(rig_logged(), "this host has no interface d0"));
+    fixture_until(5000, node->link == GLBP_LINK_DOWN);
+    ck_assert_ptr_nonnull(strstr(fixture_logged(), "this host has no interface d0"));
     ck_assert(!node->own_was_loopback);
 }
 END_TEST
@@ -164,10 +164,10 @@ START_TEST(with_nothing_but_loopback_an_agent_runs_alone_until_an_address_comes)
     wire_hear_self();
     wire_ip("addr add 10.9.0.1/24 dev d0");
     wire_up("d0");
-    rig_until(5000, wire_is_up_at("10.9.0.1"));
+    fixture_until(5000, wire_is_up_at("10.9.0.1"));
     wire_hear_self();
     wire_ip("link set d0 down");
-    rig_until(5000, node->link == GLBP_LINK_DOWN); /* not back to loopback */
+    fixture_until(5000, node->link == GLBP_LINK_DOWN); /* not back to loopback */
 }
 END_TEST
 
@@ -185,12 +185,12 @@ START_TEST(only_the_configured_interface_is_heard_and_used)
     node_multicast(&nodes[1], GROUP, "d1");
     node_start(&nodes[0]);
     node_start(&nodes[1]);
-    rig_until(5000, nodes[0].links == 1 && nodes[1].links == 1);
+    fixture_until(5000, nodes[0].links == 1 && nodes[1].links == 1);
     node_say(&nodes[0], "zero");
-    rig_until(5000, node_heard(&nodes[0], "zero"));
+    fixture_until(5000, node_heard(&nodes[0], "zero"));
     node_say(&nodes[1], "one");
-    rig_until(5000, node_heard(&nodes[1], "one"));
-    rig_run(50);
+    fixture_until(5000, node_heard(&nodes[1], "one"));
+    fixture_run(50);
     ck_assert_uint_eq(nodes[0].heard, 1);
     ck_assert_uint_eq(nodes[1].heard, 1);
     ck_assert_uint_eq(nodes[0].heard_from.ip[13], 9);
@@ -204,19 +204,19 @@ START_TEST(sending_to_nobody_for_a_hello_is_cut_off)
     node_init(node, "10.9.0.1");
     node_peer(node, "10.8.0.1"); /* no route */
     node_start(node);
-    rig_until(5000, node->link == GLBP_LINK_UP);
-    uint64_t begun_ms = rig_now_ms();
+    fixture_until(5000, node->link == GLBP_LINK_UP);
+    uint64_t begun_ms = fixture_now_ms();
     node_say(node, "hello");
     ck_assert_int_eq(node->link, GLBP_LINK_UP);
-    rig_until(5000, node->link == GLBP_LINK_CUT_OFF);
-    ck_assert_uint_ge(rig_now_ms() - begun_ms, 100);
+    fixture_until(5000, node->link == GLBP_LINK_CUT_OFF);
+    ck_assert_uint_ge(fixture_now_ms() - begun_ms, 100);
     struct glbp_net_counters counters;
     glbp_net_counters(node->net, &counters);
     ck_assert_uint_eq(counters.sent, 0);
     ck_assert_uint_ge(counters.send_errors, 1);
     wire_ip("route add 10.8.0.0/24 dev d0");
     node_say(node, "hello");
-    rig_until(5000, node->link == GLBP_LINK_UP);
+    fixture_until(5000, node->link == GLBP_LINK_UP);
     ck_assert_uint_eq(node->links, 3);
 }
 END_TEST
@@ -230,16 +230,17 @@ START_TEST(a_port_that_another_took_while_the_link_was_down_is_named_and_waited_
     node_init(node, "0.0.0.0");
     node_multicast(node, "239.255.32.22", "d0");
     node_start(node);
-    rig_until(5000, node->link == GLBP_LINK_UP);
+    fixture_until(5000, node->link == GLBP_LINK_UP);
     any.sin_port = htons(node->own.port);
     wire_ip("link set d0 down");
-    rig_until(5000, node->link == GLBP_LINK_DOWN);
+    fixture_until(5000, node->link == GLBP_LINK_DOWN);
     ck_assert_int_eq(bind(other, (struct sockaddr *)&any, sizeof(any)), 0);
     wire_up("d0");
-    rig_until(5000, strstr(rig_logged(), "no socket can be opened: address already in use"));
+    fixture_until(5000,
+                  strstr(fixture_logged(), "no socket can be opened: address already in use"));
     ck_assert_int_eq(node->link, GLBP_LINK_DOWN);
     close(other);
-    rig_until(5000, node->link == GLBP_LINK_UP);
+    fixture_until(5000, node->link == GLBP_LINK_UP);
 }
 END_TEST
 
@@ -249,17 +250,17 @@ START_TEST(ipv6_multicast_on_a_named_interface)
     node_init(node, "::");
     node_multicast(node, "ff02::3222", "d0");
     node_start(node);
-    rig_until(5000, node->link == GLBP_LINK_UP);
+    fixture_until(5000, node->link == GLBP_LINK_UP);
     ck_assert_uint_eq(node->own.ip[0], 0xfe);
     ck_assert_uint_eq(node->own.ip[1], 0x80);
     wire_hear_self();
     ck_assert_uint_ne(node->heard_from.scope, 0);
     wire_ip("link del d0");
-    rig_until(5000, node->link == GLBP_LINK_DOWN);
+    fixture_until(5000, node->link == GLBP_LINK_DOWN);
     wire_add("d9"); /* takes the next index */
     wire_add("d0");
     wire_up("d0");
-    rig_until(5000, node->link == GLBP_LINK_UP);
+    fixture_until(5000, node->link == GLBP_LINK_UP);
     wire_hear_self();
 }
 END_TEST
@@ -271,11 +272,11 @@ START_TEST(an_address_behind_translation_needs_only_a_way_out)
     node->config.transport.advertise_set = true;
     node->config.transport.advertise = net_addr("198.51.100.7", 0);
     node_start(node);
-    rig_until(5000, node->links == 1);
+    fixture_until(5000, node->links == 1);
     ck_assert_int_eq(node->link, GLBP_LINK_DOWN);
     wire_ip("addr add 10.9.0.1/24 dev d0");
     wire_up("d0");
-    rig_until(5000, wire_is_up_at("198.51.100.7"));
+    fixture_until(5000, wire_is_up_at("198.51.100.7"));
 }
 END_TEST
 
@@ -299,12 +300,12 @@ static pid_t other_host(void)
     prctl(PR_SET_PDEATHSIG, SIGKILL); /* should the test fail */
     ck_assert_int_eq(unshare(CLONE_NEWNET), 0);
     ck_assert_int_eq(write(ready[1], "x", 1), 1);
-    rig_open();
+    fixture_open();
     node_init(node, NULL);
     node_multicast(node, GROUP, "v1");
     node_start(node);
     for (;;) {
-        rig_run(20);
+        fixture_run(20);
         node_say(node, "other");
     }
 }
@@ -327,17 +328,17 @@ START_TEST(a_wire_that_is_cut_and_mended)
     for (int i = 0; i < 3; i++) {
         unsigned before;
         wire_run(command);
-        rig_until(5000, wire_is_up_at("10.7.0.1"));
+        fixture_until(5000, wire_is_up_at("10.7.0.1"));
         before = node->heard;
-        rig_until(5000, node->heard > before && node_heard(node, "other"));
+        fixture_until(5000, node->heard > before && node_heard(node, "other"));
         ck_assert_uint_eq(node->heard_from.ip[15], 2);
         wire_ip("link set v0 down");
-        rig_until(5000, node->link == GLBP_LINK_DOWN);
+        fixture_until(5000, node->link == GLBP_LINK_DOWN);
         wire_ip("link set v0 up");
     }
     kill(other, SIGKILL);
     waitpid(other, NULL, 0);
-    rig_until(5000, node->link == GLBP_LINK_DOWN); /* the other end is gone, and v0 with it */
+    fixture_until(5000, node->link == GLBP_LINK_DOWN); /* the other end is gone, and v0 with it */
 }
 END_TEST
 

@@ -13,9 +13,9 @@ START_TEST(an_address_that_is_gone_for_a_moment_is_nobodys_business)
     wire_up("d0");
     wire_start(NULL, "d0");
     wire_ip("addr del 10.9.0.1/24 dev d0");
-    rig_run(30);
+    fixture_run(30);
     wire_ip("addr add 10.9.0.1/24 dev d0");
-    rig_run(300);
+    fixture_run(300);
     ck_assert_uint_eq(node->links, 1);
     wire_hear_self();
 }
@@ -28,12 +28,12 @@ START_TEST(an_interface_comes_back_under_another_name)
     wire_ip("route add default via 10.9.0.2 dev d0");
     wire_start(NULL, NULL);
     wire_ip("link del d0");
-    rig_until(5000, node->link == GLBP_LINK_DOWN);
+    fixture_until(5000, node->link == GLBP_LINK_DOWN);
     wire_add("d1");
     wire_ip("addr add 10.9.0.7/24 dev d1");
     wire_up("d1");
     wire_ip("route add default via 10.9.0.2 dev d1");
-    rig_until(5000, wire_is_up_at("10.9.0.7"));
+    fixture_until(5000, wire_is_up_at("10.9.0.7"));
     wire_hear_self();
 }
 END_TEST
@@ -51,10 +51,10 @@ START_TEST(two_links_may_have_one_link_local_address)
     node_init(node, "::");
     node_peer(node, "fe80::78%d1");
     node_start(node);
-    rig_until(5000, wire_is_up_at("fe80::77"));
+    fixture_until(5000, wire_is_up_at("fe80::77"));
     ck_assert_uint_eq(node->own.scope, if_nametoindex("d1"));
     wire_ip("link set d0 down");
-    rig_run(300);
+    fixture_run(300);
     ck_assert_uint_eq(node->links, 1);
 }
 END_TEST
@@ -64,11 +64,11 @@ START_TEST(a_short_lived_ipv6_address_is_not_used)
     wire_sysctl("/proc/sys/net/ipv6/conf/d0/use_tempaddr", "2");
     wire_up("d0");
     wire_ip("addr add fd00::1:77/64 dev d0 nodad mngtmpaddr valid_lft 3600 preferred_lft 3600");
-    rig_run(100);
+    fixture_run(100);
     node_init(node, "::");
     node_peer(node, "fd00::1:78");
     node_start(node);
-    rig_until(5000, node->links == 1);
+    fixture_until(5000, node->links == 1);
     ck_assert(wire_is_up_at("fd00::1:77"));
 }
 END_TEST
@@ -87,15 +87,15 @@ START_TEST(the_address_follows_the_default_route)
     add_two_networks();
     wire_start(NULL, NULL);
     ck_assert(wire_is_up_at("192.168.5.1"));
-    rig_run(100);
+    fixture_run(100);
     wire_ip("route add default via 10.9.0.2");
-    rig_until(5000, wire_is_up_at("10.9.0.1"));
+    fixture_until(5000, wire_is_up_at("10.9.0.1"));
     wire_hear_self();
     wire_ip("route del default");
-    rig_run(300);
+    fixture_run(300);
     ck_assert(wire_is_up_at("10.9.0.1"));
     wire_ip("route add default via 192.168.5.2");
-    rig_until(5000, wire_is_up_at("192.168.5.1"));
+    fixture_until(5000, wire_is_up_at("192.168.5.1"));
 }
 END_TEST
 
@@ -107,11 +107,11 @@ START_TEST(the_subnet_of_a_peer_outranks_the_default_route)
     node_init(node, "0.0.0.0");
     node_peer(node, "10.9.0.2");
     node_start(node);
-    rig_until(5000, wire_is_up_at("192.168.5.1"));
+    fixture_until(5000, wire_is_up_at("192.168.5.1"));
     wire_up("d1");
-    rig_until(5000, wire_is_up_at("10.9.0.1"));
+    fixture_until(5000, wire_is_up_at("10.9.0.1"));
     wire_ip("link set d1 down");
-    rig_until(5000, node->link == GLBP_LINK_DOWN);
+    fixture_until(5000, node->link == GLBP_LINK_DOWN);
 }
 END_TEST
 
@@ -171,10 +171,10 @@ START_TEST(the_subnet_of_a_named_peer_outranks_a_tunnel)
     node_init(node, NULL);
     node_peer(node, "bff-2.test");
     node_start(node);
-    rig_until(5000, wire_is_up_at("10.9.0.1"));
+    fixture_until(5000, wire_is_up_at("10.9.0.1"));
     struct glbp_addr peer = net_addr("192.168.5.2", 0);
     glbp_net_resolved(node->net, "bff-2.test", &peer, 1);
-    rig_until(5000, wire_is_up_at("192.168.5.1"));
+    fixture_until(5000, wire_is_up_at("192.168.5.1"));
 }
 END_TEST
 
@@ -205,12 +205,12 @@ START_TEST(a_floating_address_is_neither_chosen_nor_a_fallback)
     node_init(node, "::");
     node_peer(node, v6 ? "fd00::101" : "10.8.0.1");
     node_start(node);
-    rig_until(5000, node->links == 1);
+    fixture_until(5000, node->links == 1);
     ck_assert(wire_is_up_at(floating[_i].own));
     change_own_address("del", _i);
-    rig_until(5000, node->link == GLBP_LINK_DOWN);
+    fixture_until(5000, node->link == GLBP_LINK_DOWN);
     change_own_address("add", _i);
-    rig_until(5000, wire_is_up_at(floating[_i].own));
+    fixture_until(5000, wire_is_up_at(floating[_i].own));
 }
 END_TEST
 
@@ -219,11 +219,11 @@ START_TEST(a_temporary_address_is_not_chosen_without_a_route)
     wire_sysctl("/proc/sys/net/ipv6/conf/d0/use_tempaddr", "2");
     wire_up("d0");
     wire_ip("addr add fd00::1:77/64 dev d0 nodad mngtmpaddr valid_lft 3600 preferred_lft 3600");
-    rig_run(100);
+    fixture_run(100);
     node_init(node, "::");
     node_peer(node, "bff-2.test");
     node_start(node);
-    rig_until(5000, node->links == 1);
+    fixture_until(5000, node->links == 1);
     ck_assert(wire_is_up_at("fd00::1:77"));
 }
 END_TEST

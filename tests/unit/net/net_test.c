@@ -8,18 +8,18 @@
 
 #include "agent/base/clock.h"
 #include "agent/base/ifaces.h"
-#include "tests/unit/net/rig.h"
+#include "tests/unit/net/fixture.h"
 
 static void open_loop(void)
 {
-    rig_open();
+    fixture_open();
 }
 
 static void close_loop(void)
 {
     for (size_t i = 0; i < NODES_MAX; i++)
         node_stop(&nodes[i]);
-    rig_close();
+    fixture_close();
 }
 
 static void start_pair(void)
@@ -30,7 +30,7 @@ static void start_pair(void)
     node_peer(&nodes[1], "127.0.0.1");
     node_start(&nodes[0]);
     node_start(&nodes[1]);
-    rig_until(5000, nodes[0].links == 1 && nodes[1].links == 1);
+    fixture_until(5000, nodes[0].links == 1 && nodes[1].links == 1);
 }
 
 /* A plain socket, to send what no agent would. */
@@ -53,7 +53,7 @@ START_TEST(the_link_and_the_own_address_are_told_once)
     start_pair();
     ck_assert_int_eq(nodes[0].link, GLBP_LINK_UP);
     ck_assert(glbp_addr_eq(&nodes[0].own, &own));
-    rig_run(500);
+    fixture_run(500);
     ck_assert_uint_eq(nodes[0].links, 1);
 }
 END_TEST
@@ -66,7 +66,7 @@ START_TEST(the_advertised_address_goes_before_the_own_one)
     nodes[0].config.transport.advertise_set = true;
     nodes[0].config.transport.advertise = own;
     node_start(&nodes[0]);
-    rig_until(5000, nodes[0].links == 1);
+    fixture_until(5000, nodes[0].links == 1);
     ck_assert_int_eq(nodes[0].link, GLBP_LINK_UP);
     ck_assert(glbp_addr_eq(&nodes[0].own, &own));
 }
@@ -77,7 +77,7 @@ START_TEST(a_datagram_reaches_the_peer_and_no_one_else)
     struct glbp_addr from = net_addr("127.0.0.1", net_port());
     start_pair();
     node_say(&nodes[0], "hello");
-    rig_until(5000, nodes[1].heard == 1);
+    fixture_until(5000, nodes[1].heard == 1);
     ck_assert(node_heard(&nodes[1], "hello"));
     ck_assert(glbp_addr_eq(&nodes[1].heard_from, &from));
     ck_assert_uint_eq(nodes[0].heard, 0);
@@ -88,7 +88,7 @@ START_TEST(a_datagram_reaches_the_peer_and_no_one_else)
     glbp_net_counters(nodes[1].net, &counters);
     ck_assert_uint_eq(counters.received, 1);
     glbp_net_send(nodes[1].net, &from, (const uint8_t *)"back", 4);
-    rig_until(5000, node_heard(&nodes[0], "back"));
+    fixture_until(5000, node_heard(&nodes[0], "back"));
 }
 END_TEST
 
@@ -98,11 +98,11 @@ START_TEST(ipv6_likewise)
     node_init(&nodes[1], "127.0.0.2");
     node_peer(&nodes[0], "::1"); /* itself: not in the set */
     node_start(&nodes[0]);
-    rig_until(5000, nodes[0].links == 1);
+    fixture_until(5000, nodes[0].links == 1);
     ck_assert_int_eq(nodes[0].link, GLBP_LINK_UP);
     node_say(&nodes[0], "hello");
     glbp_net_send(nodes[0].net, &nodes[0].own, (const uint8_t *)"self", 4);
-    rig_until(5000, node_heard(&nodes[0], "self"));
+    fixture_until(5000, node_heard(&nodes[0], "self"));
     ck_assert_uint_eq(nodes[0].heard, 1);
 }
 END_TEST
@@ -143,13 +143,13 @@ START_TEST(odd_lengths)
     int fd = stranger("127.0.0.2");
     ck_assert_int_eq(send(fd, big, 0, 0), 0);
     ck_assert_int_eq(send(fd, big, GLBP_DATAGRAM_MAX, 0), GLBP_DATAGRAM_MAX);
-    rig_until(5000, nodes[0].heard == 1);
+    fixture_until(5000, nodes[0].heard == 1);
     ck_assert_uint_eq(nodes[0].heard_len, GLBP_DATAGRAM_MAX);
     ck_assert_int_eq(send(fd, big, sizeof(big), 0), sizeof(big));
-    rig_until(5000, nodes[0].heard == 2);
+    fixture_until(5000, nodes[0].heard == 2);
     ck_assert_uint_eq(nodes[0].heard_len, GLBP_DATAGRAM_MAX + 1); /* too long still */
     ck_assert_int_eq(send(fd, big, 1, 0), 1);
-    rig_until(5000, nodes[0].heard == 3);
+    fixture_until(5000, nodes[0].heard == 3);
     ck_assert_uint_eq(nodes[0].heard_len, 1);
     close(fd);
 }
@@ -163,13 +163,13 @@ START_TEST(a_closed_port_costs_nothing_and_the_others_are_served)
     node_peer(&nodes[0], "127.0.0.2");
     node_start(&nodes[0]);
     node_start(&nodes[1]);
-    rig_until(5000, nodes[0].links == 1 && nodes[1].links == 1);
-    uv_timer_set_repeat(&rig.beat, 20); /* the loop turns only for what happens */
+    fixture_until(5000, nodes[0].links == 1 && nodes[1].links == 1);
+    uv_timer_set_repeat(&fixture.beat, 20); /* the loop turns only for what happens */
     uint64_t cpu_us = glbp_clock_thread_cpu_us();
     for (unsigned i = 1; i <= 20; i++) {
         node_say(&nodes[0], "hello");
-        rig_until(5000, nodes[1].heard == i);
-        rig_run(20);
+        fixture_until(5000, nodes[1].heard == i);
+        fixture_run(20);
     }
     ck_assert_uint_lt(glbp_clock_thread_cpu_us() - cpu_us, 200000); /* of 400 ms and more */
     ck_assert_int_eq(nodes[0].link, GLBP_LINK_UP);
@@ -214,7 +214,7 @@ START_TEST(callbacks_may_call_everything)
     nodes[0].on_heard = _i == 0 ? drain_it : free_it;
     for (int i = 0; i < 50; i++)
         ck_assert_int_eq(send(fd, "abc", 3, 0), 3);
-    rig_run(100);
+    fixture_run(100);
     ck_assert_uint_eq(nodes[0].heard, _i == 0 ? 50 : 1);
     close(fd);
 }
@@ -230,7 +230,7 @@ static void start_multicast(size_t n)
         node_multicast(&nodes[i], "239.255.32.22", "lo");
         node_start(&nodes[i]);
     }
-    rig_until(5000, nodes[n - 1].links == 1);
+    fixture_until(5000, nodes[n - 1].links == 1);
 }
 
 START_TEST(agents_of_one_host_hear_each_other_and_themselves_once)
@@ -238,13 +238,13 @@ START_TEST(agents_of_one_host_hear_each_other_and_themselves_once)
     struct glbp_addr from = net_addr("127.0.0.2", net_port());
     start_multicast(3);
     node_say(&nodes[1], "hello");
-    rig_until(5000, nodes[0].heard == 1 && nodes[1].heard == 1 && nodes[2].heard == 1);
+    fixture_until(5000, nodes[0].heard == 1 && nodes[1].heard == 1 && nodes[2].heard == 1);
     ck_assert(glbp_addr_eq(&nodes[0].heard_from, &from));
-    rig_run(50);
+    fixture_run(50);
     ck_assert_uint_eq(nodes[0].heard, 1);
     glbp_net_send(nodes[0].net, &from, (const uint8_t *)"you", 3);
-    rig_until(5000, node_heard(&nodes[1], "you"));
-    rig_run(50);
+    fixture_until(5000, node_heard(&nodes[1], "you"));
+    fixture_run(50);
     ck_assert_uint_eq(nodes[2].heard, 1);
 }
 END_TEST
@@ -260,14 +260,14 @@ START_TEST(with_peers_and_multicast_each_datagram_is_told_once)
         node_peer(&nodes[i], "127.0.0.2");
         node_start(&nodes[i]);
     }
-    rig_until(5000, nodes[0].links == 1 && nodes[1].links == 1);
+    fixture_until(5000, nodes[0].links == 1 && nodes[1].links == 1);
     node_say(&nodes[0], "hello");
     node_say(&nodes[0], "hello again");
-    rig_until(5000, node_heard(&nodes[1], "hello again"));
-    rig_run(50);
+    fixture_until(5000, node_heard(&nodes[1], "hello again"));
+    fixture_run(50);
     ck_assert_uint_eq(nodes[1].heard, 2);
     node_say(&nodes[0], "hello"); /* a replay is told */
-    rig_until(5000, nodes[1].heard == 3);
+    fixture_until(5000, nodes[1].heard == 3);
 }
 END_TEST
 
@@ -279,10 +279,10 @@ START_TEST(another_group_is_another_world)
     node_multicast(&nodes[1], "239.255.32.23", "lo");
     node_start(&nodes[0]);
     node_start(&nodes[1]);
-    rig_until(5000, nodes[1].links == 1);
+    fixture_until(5000, nodes[1].links == 1);
     node_say(&nodes[0], "hello");
-    rig_until(5000, nodes[0].heard == 1);
-    rig_run(50);
+    fixture_until(5000, nodes[0].heard == 1);
+    fixture_run(50);
     ck_assert_uint_eq(nodes[1].heard, 0);
 }
 END_TEST
@@ -292,9 +292,9 @@ START_TEST(without_an_interface_multicast_lives_on_that_of_the_own_address)
     node_init(&nodes[0], "127.0.0.5");
     node_multicast(&nodes[0], "239.255.32.22", NULL);
     node_start(&nodes[0]);
-    rig_until(5000, nodes[0].links == 1);
+    fixture_until(5000, nodes[0].links == 1);
     node_say(&nodes[0], "hello");
-    rig_until(5000, node_heard(&nodes[0], "hello"));
+    fixture_until(5000, node_heard(&nodes[0], "hello"));
 }
 END_TEST
 

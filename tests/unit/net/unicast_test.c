@@ -4,7 +4,7 @@
 
 #include "agent/net/unicast.h"
 #include "tests/support/old_kernel.h"
-#include "tests/unit/net/rig.h"
+#include "tests/unit/net/fixture.h"
 
 static struct glbp_unicast unicast;
 static struct glbp_peer_config peers[4];
@@ -179,14 +179,14 @@ END_TEST
 
 static void open_loop(void)
 {
-    rig_open();
+    fixture_open();
 }
 
 static void close_loop(void)
 {
     for (size_t i = 0; i < NODES_MAX; i++)
         node_stop(&nodes[i]);
-    rig_close();
+    fixture_close();
 }
 
 static void start_three(void)
@@ -197,7 +197,7 @@ static void start_three(void)
     node_peer(&nodes[0], "two.test");
     for (size_t i = 0; i < 3; i++)
         node_start(&nodes[i]);
-    rig_until(5000, nodes[0].links == 1 && nodes[1].links == 1 && nodes[2].links == 1);
+    fixture_until(5000, nodes[0].links == 1 && nodes[1].links == 1 && nodes[2].links == 1);
 }
 
 START_TEST(names_bring_the_mesh_up_when_they_resolve)
@@ -208,10 +208,10 @@ START_TEST(names_bring_the_mesh_up_when_they_resolve)
     node_say(&nodes[0], "nobody");
     glbp_net_resolved(nodes[0].net, "two.test", answer, 2);
     node_say(&nodes[0], "one");
-    rig_until(5000, node_heard(&nodes[1], "one"));
+    fixture_until(5000, node_heard(&nodes[1], "one"));
     glbp_net_learn(nodes[0].net, &member, 1);
     node_say(&nodes[0], "two");
-    rig_until(5000, node_heard(&nodes[1], "two") && node_heard(&nodes[2], "two"));
+    fixture_until(5000, node_heard(&nodes[1], "two") && node_heard(&nodes[2], "two"));
     ck_assert_uint_eq(nodes[0].heard, 0); /* itself is in the answer, not in the set */
     ck_assert_uint_eq(nodes[2].heard, 1);
     ck_assert(glbp_net_known_source(nodes[0].net, &answer[0]));
@@ -231,12 +231,12 @@ START_TEST(no_peers_is_said_once_and_is_no_multicast)
     node_multicast(&nodes[1], "239.255.32.22", "lo");
     node_start(&nodes[0]);
     node_start(&nodes[1]);
-    rig_until(5000, rig_logged_n() > 0);
-    ck_assert_ptr_nonnull(strstr(rig_logged(), "NOSOCKET no peers"));
-    lines = rig_logged_n();
+    fixture_until(5000, fixture_logged_n() > 0);
+    ck_assert_ptr_nonnull(strstr(fixture_logged(), "NOSOCKET no peers"));
+    lines = fixture_logged_n();
     node_say(&nodes[0], "hello");
-    rig_run(500);
-    ck_assert_uint_eq(rig_logged_n(), lines);
+    fixture_run(500);
+    ck_assert_uint_eq(fixture_logged_n(), lines);
     ck_assert_uint_eq(nodes[0].heard + nodes[1].heard, 0);
     ck_assert_int_eq(nodes[0].link, GLBP_LINK_UP); /* alone, not cut off */
 }
@@ -247,7 +247,7 @@ START_TEST(a_reload_changes_peers_and_multicast)
     static struct glbp_config after; /* used until the loop is closed */
     start_three();
     glbp_net_reload(nodes[0].net, &nodes[0].config);
-    rig_run(150);
+    fixture_run(150);
     struct glbp_net_counters counters;
     glbp_net_counters(nodes[0].net, &counters);
     ck_assert_uint_eq(counters.reopened, 0); /* nothing changed */
@@ -258,9 +258,9 @@ START_TEST(a_reload_changes_peers_and_multicast)
     after.transport.multicast = true;
     after.transport.multicast_group = net_addr("239.255.32.22", net_port());
     glbp_net_reload(nodes[0].net, &after);
-    rig_run(150);
+    fixture_run(150);
     node_say(&nodes[0], "hello");
-    rig_until(5000, node_heard(&nodes[2], "hello") && node_heard(&nodes[0], "hello"));
+    fixture_until(5000, node_heard(&nodes[2], "hello") && node_heard(&nodes[0], "hello"));
     ck_assert_uint_eq(nodes[1].heard, 0);
     ck_assert_uint_eq(nodes[0].links, 1); /* the link was up all the time */
 }

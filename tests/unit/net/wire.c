@@ -76,14 +76,14 @@ void wire_open(void)
     wire_sysctl("/proc/sys/net/ipv6/conf/default/accept_dad", "0");
     wire_ip("link set lo up");
     wire_add("d0");
-    rig_open();
+    fixture_open();
 }
 
 void wire_close(void)
 {
     for (size_t i = 0; i < NODES_MAX; i++)
         node_stop(&nodes[i]);
-    rig_close();
+    fixture_close();
 }
 
 struct node *const node = &nodes[0];
@@ -93,7 +93,7 @@ void wire_start(const char *listen, const char *interface)
     node_init(node, listen);
     node_multicast(node, GROUP, interface);
     node_start(node);
-    rig_until(5000, node->links == 1);
+    fixture_until(5000, node->links == 1);
 }
 
 bool wire_is_up_at(const char *address)
@@ -107,5 +107,5 @@ void wire_hear_self(void)
 {
     unsigned before = node->heard;
     node_say(node, "hello");
-    rig_until(5000, node->heard == before + 1);
+    fixture_until(5000, node->heard == before + 1);
 }

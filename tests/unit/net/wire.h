@@ -4,7 +4,7 @@
 #ifndef GLBP_NET_WIRE_H
 #define GLBP_NET_WIRE_H
 
-#include "tests/unit/net/rig.h"
+#include "tests/unit/net/fixture.h"
 
 #define GROUP "239.255.32.22"
 

@@ -19,19 +19,19 @@
 /* The failure and the recovery are each logged once, and the retry writes the latest state. */
 START_TEST(write_is_retried_until_directory_is_usable)
 {
-    ck_assert_int_eq(rmdir(rig_dir), 0);
-    close(open(rig_dir, O_CREAT | O_WRONLY, 0600));
-    rig_capture_log();
-    struct glbp_state_store *store = rig_open(WALL_MS);
-    rig_await(store, 0, 1, ENOTDIR);
-    rig_put(store, 10, 7, 3);
-    unlink(rig_dir);
-    ck_assert_int_eq(mkdir(rig_dir, 0700), 0);
-    rig_await(store, 1, 1, 0);
-    ck_assert_uint_eq(rig_log_count("cannot be written: Not a directory"), 1);
-    ck_assert_uint_eq(rig_log_count("is writable again"), 1);
+    ck_assert_int_eq(rmdir(fixture_dir), 0);
+    close(open(fixture_dir, O_CREAT | O_WRONLY, 0600));
+    fixture_capture_log();
+    struct glbp_state_store *store = fixture_open(WALL_MS);
+    fixture_await(store, 0, 1, ENOTDIR);
+    fixture_put(store, 10, 7, 3);
+    unlink(fixture_dir);
+    ck_assert_int_eq(mkdir(fixture_dir, 0700), 0);
+    fixture_await(store, 1, 1, 0);
+    ck_assert_uint_eq(fixture_log_count("cannot be written: Not a directory"), 1);
+    ck_assert_uint_eq(fixture_log_count("is writable again"), 1);
     glbp_state_stop(store);
-    store = rig_open(WALL_MS);
+    store = fixture_open(WALL_MS);
     ck_assert_uint_eq(glbp_state_term(store, 10), 7);
     glbp_state_stop(store);
 }
@@ -40,31 +40,31 @@ END_TEST
 /* Asserts that writes fail with `error`, are logged once and leave no temporary file. */
 static void assert_write_fails(int error)
 {
-    rig_capture_log();
-    struct glbp_state_store *store = rig_open(WALL_MS + 10);
-    rig_await(store, 0, 1, error);
-    rig_put(store, 10, 9, 9);
+    fixture_capture_log();
+    struct glbp_state_store *store = fixture_open(WALL_MS + 10);
+    fixture_await(store, 0, 1, error);
+    fixture_put(store, 10, 9, 9);
     struct glbp_state_status status;
     glbp_state_status(store, &status);
     ck_assert_uint_eq(status.writes, 0);
     glbp_state_stop(store);
-    ck_assert_uint_eq(rig_log_count("cannot be written"), 1);
-    ck_assert_int_ne(access(rig_temp_path, F_OK), 0);
+    ck_assert_uint_eq(fixture_log_count("cannot be written"), 1);
+    ck_assert_int_ne(access(fixture_temp_path, F_OK), 0);
 }
 
 static void check_old_file(void)
 {
-    struct glbp_state_store *store = rig_open(WALL_MS);
+    struct glbp_state_store *store = fixture_open(WALL_MS);
     ck_assert_uint_eq(glbp_state_incarnation(store), WALL_MS + 1);
     ck_assert_uint_eq(glbp_state_term(store, 10), 7);
-    ck_assert_uint_eq(rig_loaded_version(store, 10), 3);
+    ck_assert_uint_eq(fixture_loaded_version(store, 10), 3);
     glbp_state_stop(store);
 }
 
 static void write_old_file(void)
 {
-    struct glbp_state_store *store = rig_open(WALL_MS);
-    rig_put(store, 10, 7, 3);
+    struct glbp_state_store *store = fixture_open(WALL_MS);
+    fixture_put(store, 10, 7, 3);
     glbp_state_stop(store);
 }
 
@@ -73,24 +73,24 @@ START_TEST(full_or_read_only_disk_keeps_old_file)
 {
     char block[4096] = {1};
     if (unshare(CLONE_NEWNS) != 0 || mount("none", "/", NULL, MS_REC | MS_PRIVATE, NULL) != 0 ||
-        mount("none", rig_dir, "tmpfs", 0, "size=32k,mode=700") != 0) {
+        mount("none", fixture_dir, "tmpfs", 0, "size=32k,mode=700") != 0) {
         report_skip("mounting a file system needs root");
         return;
     }
     write_old_file();
     char filler[128];
-    snprintf(filler, sizeof(filler), "%s/filler", rig_dir);
+    snprintf(filler, sizeof(filler), "%s/filler", fixture_dir);
     int fd = open(filler, O_WRONLY | O_CREAT, 0600);
     while (write(fd, block, sizeof(block)) > 0)
         ;
     close(fd);
     assert_write_fails(ENOSPC);
     unlink(filler);
-    ck_assert_int_eq(mount("none", rig_dir, NULL, MS_REMOUNT | MS_RDONLY, NULL), 0);
+    ck_assert_int_eq(mount("none", fixture_dir, NULL, MS_REMOUNT | MS_RDONLY, NULL), 0);
     assert_write_fails(EROFS);
-    ck_assert_int_eq(mount("none", rig_dir, NULL, MS_REMOUNT, NULL), 0);
+    ck_assert_int_eq(mount("none", fixture_dir, NULL, MS_REMOUNT, NULL), 0);
     check_old_file();
-    ck_assert_int_eq(umount2(rig_dir, MNT_DETACH), 0);
+    ck_assert_int_eq(umount2(fixture_dir, MNT_DETACH), 0);
 }
 END_TEST
 
@@ -101,19 +101,19 @@ END_TEST
 START_TEST(hung_disk_does_not_block_caller)
 {
     write_old_file();
-    ck_assert_int_eq(mkfifo(rig_temp_path, 0600), 0);
-    rig_capture_log();
+    ck_assert_int_eq(mkfifo(fixture_temp_path, 0600), 0);
+    fixture_capture_log();
     uint64_t begun_ms = glbp_clock_mono_ms();
-    struct glbp_state_store *store = rig_open(WALL_MS + 10);
+    struct glbp_state_store *store = fixture_open(WALL_MS + 10);
     usleep(100000);
     for (uint64_t version = 1; version <= 100; version++)
-        rig_put(store, 10, 9, version);
+        fixture_put(store, 10, 9, version);
     struct glbp_state_status status;
     glbp_state_status(store, &status);
     ck_assert_uint_eq(status.writes, 0);
     glbp_state_stop(store);
     ck_assert_uint_lt(glbp_clock_mono_ms() - begun_ms, 3000);
-    ck_assert_uint_eq(rig_log_count("the write timed out"), 1);
+    ck_assert_uint_eq(fixture_log_count("the write timed out"), 1);
 }
 END_TEST
 
@@ -151,23 +151,23 @@ END_TEST
 /* A thousand updates cause a few writes, ending with the newest. Identical updates cause none. */
 START_TEST(updates_are_coalesced)
 {
-    struct glbp_state_store *store = rig_open(WALL_MS);
+    struct glbp_state_store *store = fixture_open(WALL_MS);
     for (uint64_t version = 1; version <= 1000; version++)
-        rig_put(store, 10, 7, version);
-    rig_await(store, 2, 0, 0);
+        fixture_put(store, 10, 7, version);
+    fixture_await(store, 2, 0, 0);
     usleep(300000);
     struct glbp_state_status status;
     glbp_state_status(store, &status);
     ck_assert_uint_le(status.writes, 20);
     for (int i = 0; i < 100; i++)
-        rig_put(store, 10, 7, 1000);
+        fixture_put(store, 10, 7, 1000);
     usleep(300000);
     struct glbp_state_status later;
     glbp_state_status(store, &later);
     ck_assert_uint_eq(later.writes, status.writes);
     glbp_state_stop(store);
-    store = rig_open(WALL_MS);
-    ck_assert_uint_eq(rig_loaded_version(store, 10), 1000);
+    store = fixture_open(WALL_MS);
+    ck_assert_uint_eq(fixture_loaded_version(store, 10), 1000);
     glbp_state_stop(store);
 }
 END_TEST
@@ -176,7 +176,7 @@ TCase *state_disk_tests(void)
 {
     TCase *tcase = tcase_create("disk");
     tcase_set_timeout(tcase, 60);
-    tcase_add_checked_fixture(tcase, rig_make_dir, rig_remove_dir);
+    tcase_add_checked_fixture(tcase, fixture_make_dir, fixture_remove_dir);
     tcase_add_test(tcase, write_is_retried_until_directory_is_usable);
     tcase_add_test(tcase, full_or_read_only_disk_keeps_old_file);
     tcase_add_test(tcase, hung_disk_does_not_block_caller);

@@ -21,36 +21,36 @@ _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
 
 START_TEST(first_start_creates_file)
 {
-    struct glbp_table got = rig_storage();
-    rig_capture_log();
-    struct glbp_state_store *store = rig_open(WALL_MS);
+    struct glbp_table got = fixture_storage();
+    fixture_capture_log();
+    struct glbp_state_store *store = fixture_open(WALL_MS);
     ck_assert_uint_eq(glbp_state_incarnation(store), WALL_MS);
     ck_assert_uint_eq(glbp_state_term(store, 10), 0);
     ck_assert(!glbp_state_table(store, 10, 8, &got));
     glbp_state_stop(store);
-    ck_assert_uint_eq(rig_log_count("\n"), 1);
-    ck_assert_uint_eq(rig_log_count("%GLBP-5-STATE: there is no state file"), 1);
-    ck_assert_int_eq(access(rig_file_path, F_OK), 0);
-    ck_assert_int_ne(access(rig_temp_path, F_OK), 0);
+    ck_assert_uint_eq(fixture_log_count("\n"), 1);
+    ck_assert_uint_eq(fixture_log_count("%GLBP-5-STATE: there is no state file"), 1);
+    ck_assert_int_eq(access(fixture_file_path, F_OK), 0);
+    ck_assert_int_ne(access(fixture_temp_path, F_OK), 0);
 }
 END_TEST
 
 START_TEST(restart_restores_terms_and_tables)
 {
-    struct glbp_state_store *store = rig_open(WALL_MS);
+    struct glbp_state_store *store = fixture_open(WALL_MS);
     const struct glbp_group_status no_table = {.incarnation = WALL_MS + 5, .term = 9};
     struct glbp_table empty = {.stamp = {.term = 0}};
-    struct glbp_table got = rig_storage();
-    rig_put(store, 10, 7, 3);
-    rig_put(store, 11, 8, 4);
+    struct glbp_table got = fixture_storage();
+    fixture_put(store, 10, 7, 3);
+    fixture_put(store, 11, 8, 4);
     glbp_state_put(store, 12, &no_table, &empty);
     glbp_state_stop(store);
     struct stat st;
-    ck_assert_int_eq(stat(rig_file_path, &st), 0);
+    ck_assert_int_eq(stat(fixture_file_path, &st), 0);
     ck_assert_uint_eq(st.st_mode & 0777, 0600);
 
-    rig_capture_log();
-    store = rig_open(WALL_MS - 3600000); /* the clock went back */
+    fixture_capture_log();
+    store = fixture_open(WALL_MS - 3600000); /* the clock went back */
     ck_assert_uint_eq(glbp_state_incarnation(store), WALL_MS + 6);
     ck_assert_uint_eq(glbp_state_term(store, 10), 7);
     ck_assert_uint_eq(glbp_state_term(store, 11), 8);
@@ -62,18 +62,18 @@ START_TEST(restart_restores_terms_and_tables)
     ck_assert_uint_eq(got.n, 2);
     ck_assert_str_eq(got.gateways[1].node, "bff-2");
     ck_assert_uint_eq(got.gateways[1].slot, 2);
-    ck_assert_uint_eq(rig_loaded_version(store, 11), 4);
+    ck_assert_uint_eq(fixture_loaded_version(store, 11), 4);
     ck_assert(!glbp_state_table(store, 12, 8, &got));
-    ck_assert_uint_eq(rig_log_count("\n"), 0);
+    ck_assert_uint_eq(fixture_log_count("\n"), 0);
     ck_assert(!glbp_state_table(store, 10, 1, &got)); /* max_members was lowered */
-    ck_assert_uint_eq(rig_log_count("the table of group 10 is not used"), 1);
+    ck_assert_uint_eq(fixture_log_count("the table of group 10 is not used"), 1);
     /* Groups that are not updated stay in the file. */
-    rig_put(store, 10, 20, 1);
+    fixture_put(store, 10, 20, 1);
     glbp_state_stop(store);
-    store = rig_open(WALL_MS + 100000);
+    store = fixture_open(WALL_MS + 100000);
     ck_assert_uint_eq(glbp_state_incarnation(store), WALL_MS + 100000);
     ck_assert_uint_eq(glbp_state_term(store, 10), 20);
-    ck_assert_uint_eq(rig_loaded_version(store, 11), 4);
+    ck_assert_uint_eq(fixture_loaded_version(store, 11), 4);
     ck_assert_uint_eq(glbp_state_term(store, 12), 9);
     glbp_state_stop(store);
 }
@@ -83,7 +83,7 @@ END_TEST
 START_TEST(incarnation_is_persisted_before_use)
 {
     uint64_t begun_ms = glbp_clock_mono_ms();
-    struct glbp_state_store *first = rig_open(WALL_MS), *next;
+    struct glbp_state_store *first = fixture_open(WALL_MS), *next;
     struct glbp_state_status status;
     glbp_state_status(first, &status);
     if (status.writes == 0) /* the wait for a busy disk timed out */
@@ -92,7 +92,7 @@ START_TEST(incarnation_is_persisted_before_use)
         usleep(1000);
         glbp_state_status(first, &status);
     }
-    next = rig_open(WALL_MS);
+    next = fixture_open(WALL_MS);
     ck_assert_uint_gt(glbp_state_incarnation(next), glbp_state_incarnation(first));
     glbp_state_stop(first);
     glbp_state_stop(next);
@@ -103,34 +103,34 @@ static void command(struct glbp_state_store *store, struct glbp_commands command
 {
     const struct glbp_group_status status = {
         .incarnation = WALL_MS, .term = 7, .commands = commands};
-    struct glbp_table table = rig_table(7, 3);
+    struct glbp_table table = fixture_table(7, 3);
     glbp_state_put(store, 10, &status, &table);
 }
 
 /* A command alone triggers a write, and persists until it is cleared (rule G3). */
 START_TEST(g3_commands_outlive_a_restart)
 {
-    struct glbp_state_store *store = rig_open(WALL_MS);
+    struct glbp_state_store *store = fixture_open(WALL_MS);
     command(store, (struct glbp_commands){0});
-    rig_await(store, 2, 0, 0);
+    fixture_await(store, 2, 0, 0);
     command(store, (struct glbp_commands){.drain = true});
-    rig_await(store, 3, 0, 0);
+    fixture_await(store, 3, 0, 0);
     command(store, (struct glbp_commands){.drain = true, .has_weight = true, .weight = 40});
-    rig_await(store, 4, 0, 0);
+    fixture_await(store, 4, 0, 0);
     command(store, (struct glbp_commands){.drain = true, .has_weight = true, .weight = 41});
     glbp_state_stop(store);
     for (int restart = 0; restart < 2; restart++) { /* also survives a run without any update */
-        store = rig_open(WALL_MS);
+        store = fixture_open(WALL_MS);
         ck_assert(glbp_state_commands(store, 10).drain);
         ck_assert(glbp_state_commands(store, 10).has_weight);
         ck_assert_uint_eq(glbp_state_commands(store, 10).weight, 41);
         ck_assert(!glbp_state_commands(store, 11).drain);
         glbp_state_stop(store);
     }
-    store = rig_open(WALL_MS);
+    store = fixture_open(WALL_MS);
     command(store, (struct glbp_commands){0});
     glbp_state_stop(store);
-    store = rig_open(WALL_MS);
+    store = fixture_open(WALL_MS);
     ck_assert(!glbp_state_commands(store, 10).drain && !glbp_state_commands(store, 10).has_weight);
     glbp_state_stop(store);
 }
@@ -141,34 +141,34 @@ START_TEST(t9_times_too_far_ahead_are_not_used)
 {
     const uint64_t limit = WALL_MS + GLBP_AHEAD_MAX_MS;
     const struct glbp_group_status status = {.incarnation = limit + 1, .term = limit + 1};
-    struct glbp_table table = rig_table(7, 3);
-    struct glbp_state_store *store = rig_open(WALL_MS);
-    rig_put(store, 10, limit, 3);
+    struct glbp_table table = fixture_table(7, 3);
+    struct glbp_state_store *store = fixture_open(WALL_MS);
+    fixture_put(store, 10, limit, 3);
     glbp_state_put(store, 11, &status, &table);
     glbp_state_stop(store);
-    rig_capture_log();
-    store = rig_open(WALL_MS);
+    fixture_capture_log();
+    store = fixture_open(WALL_MS);
     ck_assert_uint_eq(glbp_state_incarnation(store), WALL_MS);
     ck_assert_uint_eq(glbp_state_term(store, 10), limit);
     ck_assert_uint_eq(glbp_state_term(store, 11), 0);
-    ck_assert_uint_eq(rig_loaded_version(store, 11), 3);
-    ck_assert_uint_eq(rig_log_count("more than 100 years ahead of the clock"), 1);
-    rig_put(store, 11, 8, 4);
+    ck_assert_uint_eq(fixture_loaded_version(store, 11), 3);
+    ck_assert_uint_eq(fixture_log_count("more than 100 years ahead of the clock"), 1);
+    fixture_put(store, 11, 8, 4);
     glbp_state_stop(store);
-    store = rig_open(WALL_MS);
+    store = fixture_open(WALL_MS);
     ck_assert_uint_eq(glbp_state_term(store, 11), 8);
-    ck_assert_uint_eq(rig_log_count("\n"), 1);
+    ck_assert_uint_eq(fixture_log_count("\n"), 1);
     glbp_state_stop(store);
 }
 END_TEST
 
 START_TEST(term_never_decreases)
 {
-    struct glbp_state_store *store = rig_open(WALL_MS);
-    rig_put(store, 10, 7, 3);
-    rig_put(store, 10, 5, 4);
+    struct glbp_state_store *store = fixture_open(WALL_MS);
+    fixture_put(store, 10, 7, 3);
+    fixture_put(store, 10, 5, 4);
     glbp_state_stop(store);
-    store = rig_open(WALL_MS);
+    store = fixture_open(WALL_MS);
     ck_assert_uint_eq(glbp_state_term(store, 10), 7);
     glbp_state_stop(store);
 }
@@ -179,7 +179,7 @@ START_TEST(store_works_without_directory)
     struct glbp_state_store *store = glbp_state_open(NULL, "bff-1", WALL_MS);
     struct glbp_state_status status = {.error = 1};
     ck_assert_uint_eq(glbp_state_incarnation(store), WALL_MS);
-    rig_put(store, 10, 7, 3);
+    fixture_put(store, 10, 7, 3);
     glbp_state_status(store, &status);
     ck_assert_int_eq(status.error, 0);
     glbp_state_stop(store);
@@ -189,15 +189,15 @@ END_TEST
 
 START_TEST(file_of_another_node_is_ignored)
 {
-    struct glbp_state_store *store = rig_open(WALL_MS);
-    rig_put(store, 10, 7, 3);
+    struct glbp_state_store *store = fixture_open(WALL_MS);
+    fixture_put(store, 10, 7, 3);
     glbp_state_stop(store);
-    rig_capture_log();
-    store = glbp_state_open(rig_dir, "bff-2", 5);
+    fixture_capture_log();
+    store = glbp_state_open(fixture_dir, "bff-2", 5);
     ck_assert_uint_eq(glbp_state_incarnation(store), 5);
     ck_assert_uint_eq(glbp_state_term(store, 10), 0);
-    ck_assert_uint_eq(rig_log_count("\n"), 1);
-    ck_assert_uint_eq(rig_log_count("was written by node bff-1, this one is bff-2"), 1);
+    ck_assert_uint_eq(fixture_log_count("\n"), 1);
+    ck_assert_uint_eq(fixture_log_count("was written by node bff-1, this one is bff-2"), 1);
     glbp_state_stop(store);
 }
 END_TEST
@@ -205,7 +205,7 @@ END_TEST
 START_TEST(missing_directory_is_created)
 {
     char inner[64];
-    snprintf(inner, sizeof(inner), "%s/inner", rig_dir);
+    snprintf(inner, sizeof(inner), "%s/inner", fixture_dir);
     struct glbp_state_store *store = glbp_state_open(inner, "bff-1", WALL_MS);
     glbp_state_stop(store);
     struct stat st;
@@ -222,7 +222,7 @@ END_TEST
 
 static void write_state(const void *bytes, size_t len)
 {
-    int fd = open(rig_file_path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
+    int fd = open(fixture_file_path, O_WRONLY | O_CREAT | O_TRUNC, 0600);
     ck_assert_int_ge(fd, 0);
     ck_assert_int_eq(write(fd, bytes, len), (ssize_t)len);
     close(fd);
@@ -236,25 +236,25 @@ START_TEST(damaged_file_is_replaced)
     uint8_t *bytes = state_sealed(&len);
     write_state(bytes, _i < 6 ? cuts[_i] : len);
     if (_i == 6) {
-        unlink(rig_file_path);
-        ck_assert_int_eq(mkdir(rig_file_path, 0700), 0);
+        unlink(fixture_file_path);
+        ck_assert_int_eq(mkdir(fixture_file_path, 0700), 0);
     }
     if (_i == 7) {
-        unlink(rig_file_path);
-        ck_assert_int_eq(mkfifo(rig_file_path, 0600), 0);
+        unlink(fixture_file_path);
+        ck_assert_int_eq(mkfifo(fixture_file_path, 0600), 0);
     }
     free(bytes);
-    rig_capture_log();
-    struct glbp_state_store *store = rig_open(WALL_MS);
+    fixture_capture_log();
+    struct glbp_state_store *store = fixture_open(WALL_MS);
     ck_assert_uint_eq(glbp_state_incarnation(store), WALL_MS);
-    ck_assert_uint_eq(rig_log_count("\n"),
+    ck_assert_uint_eq(fixture_log_count("\n"),
                       _i == 6 ? 2 : 1); /* writing over a directory fails too */
-    ck_assert_uint_eq(rig_log_count("%GLBP-4-STATE: state file"), _i == 6 ? 2 : 1);
+    ck_assert_uint_eq(fixture_log_count("%GLBP-4-STATE: state file"), _i == 6 ? 2 : 1);
     glbp_state_stop(store);
-    rmdir(rig_file_path);
+    rmdir(fixture_file_path);
     if (_i == 6)
         return;
-    store = rig_open(WALL_MS);
+    store = fixture_open(WALL_MS);
     ck_assert_uint_eq(glbp_state_incarnation(store), WALL_MS + 1);
     glbp_state_stop(store);
 }
@@ -268,10 +268,10 @@ START_TEST(newer_format_is_reported)
     bytes[7]++;
     write_state(bytes, len);
     free(bytes);
-    rig_capture_log();
-    glbp_state_stop(rig_open(WALL_MS));
-    ck_assert_uint_eq(rig_log_count("\n"), 1);
-    ck_assert_uint_eq(rig_log_count("has format 3, this version of glbpd reads format 2"), 1);
+    fixture_capture_log();
+    glbp_state_stop(fixture_open(WALL_MS));
+    ck_assert_uint_eq(fixture_log_count("\n"), 1);
+    ck_assert_uint_eq(fixture_log_count("has format 3, this version of glbpd reads format 2"), 1);
 }
 END_TEST
 
@@ -281,7 +281,7 @@ int main(void)
     TCase *tcase = tcase_create("state");
     SRunner *runner = srunner_create(suite);
     tcase_set_timeout(tcase, 60);
-    tcase_add_checked_fixture(tcase, rig_make_dir, rig_remove_dir);
+    tcase_add_checked_fixture(tcase, fixture_make_dir, fixture_remove_dir);
     tcase_add_test(tcase, first_start_creates_file);
     tcase_add_test(tcase, restart_restores_terms_and_tables);
     tcase_add_test(tcase, incarnation_is_persisted_before_use);

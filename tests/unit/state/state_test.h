@@ -11,33 +11,33 @@
 
 /* ---- a temporary directory per test ---- */
 
-extern char rig_dir[];
-extern char rig_file_path[64]; /* the state file */
-extern char rig_temp_path[64]; /* its temporary file */
-void rig_make_dir(void);
-void rig_remove_dir(void);
+extern char fixture_dir[];
+extern char fixture_file_path[64]; /* the state file */
+extern char fixture_temp_path[64]; /* its temporary file */
+void fixture_make_dir(void);
+void fixture_remove_dir(void);
 
-/* Redirects the log to a file, in which rig_log_count() counts the occurrences of a string. */
-void rig_capture_log(void);
-size_t rig_log_count(const char *word);
+/* Redirects the log to a file, in which fixture_log_count() counts the occurrences of a string. */
+void fixture_capture_log(void);
+size_t fixture_log_count(const char *word);
 
 /* ---- a store in that directory ---- */
 
 /* Opens the store as node bff-1. */
-struct glbp_state_store *rig_open(uint64_t wall_ms);
+struct glbp_state_store *fixture_open(uint64_t wall_ms);
 
 /* A table with two gateways in static storage, which the next call overwrites. */
-struct glbp_table rig_table(uint64_t term, uint64_t version);
-void rig_put(struct glbp_state_store *store, uint32_t group, uint64_t term, uint64_t version);
+struct glbp_table fixture_table(uint64_t term, uint64_t version);
+void fixture_put(struct glbp_state_store *store, uint32_t group, uint64_t term, uint64_t version);
 
 /* An empty table with room for 8 gateways. */
-struct glbp_table rig_storage(void);
+struct glbp_table fixture_storage(void);
 
 /* The version of the table that the store loaded, or 0. */
-uint64_t rig_loaded_version(const struct glbp_state_store *store, uint32_t group);
+uint64_t fixture_loaded_version(const struct glbp_state_store *store, uint32_t group);
 
 /* Waits until both counters reach the given values and the last write's errno is `error`. */
-void rig_await(struct glbp_state_store *store, uint64_t writes, uint64_t failures, int error);
+void fixture_await(struct glbp_state_store *store, uint64_t writes, uint64_t failures, int error);
 
 /* A valid state file of node bff-1 with incarnation STATE_WALL_MS. The caller frees it. */
 uint8_t *state_sealed(size_t *ret_len);

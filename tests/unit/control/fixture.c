@@ -1,5 +1,5 @@
 /* The control socket fixture, and main() of unit-control. */
-#include "tests/unit/control/rig.h"
+#include "tests/unit/control/fixture.h"
 
 #include <errno.h>
 #include <signal.h>
@@ -53,12 +53,12 @@ _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
     abort();
 }
 
-const char *rig_logged(void)
+const char *fixture_logged(void)
 {
     return logged;
 }
 
-mode_t rig_mode_at_bind(void)
+mode_t fixture_mode_at_bind(void)
 {
     return mode_at_bind;
 }
@@ -66,10 +66,10 @@ mode_t rig_mode_at_bind(void)
 static int command(void *ctx, const struct glbp_control_request *req, json_t **ret_result,
                    char *err, size_t errcap)
 {
-    struct rig *rig = ctx;
+    struct control_fixture *fixture = ctx;
     static char big[BIG + 1];
-    rig->commands++;
-    rig->request = *req;
+    fixture->commands++;
+    fixture->request = *req;
     if (req->command == GLBP_CONTROL_STATUS) {
         *ret_result = json_pack("{ss}", "node", "bff-1");
     } else if (req->command == GLBP_CONTROL_POOL) {
@@ -86,97 +86,98 @@ static int command(void *ctx, const struct glbp_control_request *req, json_t **r
     return 0;
 }
 
-int rig_try_open(struct rig *rig, uint64_t idle_ms)
+int fixture_try_open(struct control_fixture *fixture, uint64_t idle_ms)
 {
     struct glbp_control_options options = {
-        .path = rig->path, .command = command, .ctx = rig, .idle_ms = idle_ms};
-    rig->closed = false;
-    rig->control = NULL;
-    rig->err[0] = '\0';
-    return glbp_control_new(&rig->loop, &options, rig->err, sizeof(rig->err), &rig->control);
+        .path = fixture->path, .command = command, .ctx = fixture, .idle_ms = idle_ms};
+    fixture->closed = false;
+    fixture->control = NULL;
+    fixture->err[0] = '\0';
+    return glbp_control_new(&fixture->loop, &options, fixture->err, sizeof(fixture->err),
+                            &fixture->control);
 }
 
-void rig_open(struct rig *rig, uint64_t idle_ms)
+void fixture_open(struct control_fixture *fixture, uint64_t idle_ms)
 {
     signal(SIGPIPE, SIG_IGN); /* as main() does */
-    memset(rig, 0, sizeof(*rig));
-    snprintf(rig->dir, sizeof(rig->dir), "/tmp/glbp-control-XXXXXX");
-    ck_assert_ptr_nonnull(mkdtemp(rig->dir));
-    ck_assert_int_eq(chmod(rig->dir, 0700), 0); /* whatever umask the test has set */
-    snprintf(rig->path, sizeof(rig->path), "%s/run/control.sock", rig->dir);
-    ck_assert_int_eq(uv_loop_init(&rig->loop), 0);
-    ck_assert_msg(rig_try_open(rig, idle_ms) == 0, "%s", rig->err);
+    memset(fixture, 0, sizeof(*fixture));
+    snprintf(fixture->dir, sizeof(fixture->dir), "/tmp/glbp-control-XXXXXX");
+    ck_assert_ptr_nonnull(mkdtemp(fixture->dir));
+    ck_assert_int_eq(chmod(fixture->dir, 0700), 0); /* whatever umask the test has set */
+    snprintf(fixture->path, sizeof(fixture->path), "%s/run/control.sock", fixture->dir);
+    ck_assert_int_eq(uv_loop_init(&fixture->loop), 0);
+    ck_assert_msg(fixture_try_open(fixture, idle_ms) == 0, "%s", fixture->err);
 }
 
 static void on_closed(void *ctx)
 {
-    ((struct rig *)ctx)->closed = true;
+    ((struct control_fixture *)ctx)->closed = true;
 }
 
-void rig_close(struct rig *rig)
+void fixture_close(struct control_fixture *fixture)
 {
-    glbp_control_close(rig->control, on_closed, rig);
-    uv_run(&rig->loop, UV_RUN_DEFAULT);
-    ck_assert(rig->closed);
-    ck_assert_int_eq(uv_loop_close(&rig->loop), 0);
+    glbp_control_close(fixture->control, on_closed, fixture);
+    uv_run(&fixture->loop, UV_RUN_DEFAULT);
+    ck_assert(fixture->closed);
+    ck_assert_int_eq(uv_loop_close(&fixture->loop), 0);
 }
 
-void rig_remove(struct rig *rig)
+void fixture_remove(struct control_fixture *fixture)
 {
     char run[128];
-    snprintf(run, sizeof(run), "%s/run", rig->dir);
-    unlink(rig->path);
+    snprintf(run, sizeof(run), "%s/run", fixture->dir);
+    unlink(fixture->path);
     ck_assert_int_eq(rmdir(run), 0);
-    ck_assert_int_eq(rmdir(rig->dir), 0);
+    ck_assert_int_eq(rmdir(fixture->dir), 0);
 }
 
-static uint64_t now_ms(struct rig *rig)
+static uint64_t now_ms(struct control_fixture *fixture)
 {
-    uv_update_time(&rig->loop);
-    return uv_now(&rig->loop);
+    uv_update_time(&fixture->loop);
+    return uv_now(&fixture->loop);
 }
 
-void rig_run(struct rig *rig, unsigned ms)
+void fixture_run(struct control_fixture *fixture, unsigned ms)
 {
-    uint64_t end_ms = now_ms(rig) + ms;
+    uint64_t end_ms = now_ms(fixture) + ms;
     do {
-        uv_run(&rig->loop, UV_RUN_NOWAIT);
+        uv_run(&fixture->loop, UV_RUN_NOWAIT);
         usleep(500);
-    } while (now_ms(rig) < end_ms);
+    } while (now_ms(fixture) < end_ms);
 }
 
-int rig_connect(struct rig *rig)
+int fixture_connect(struct control_fixture *fixture)
 {
     struct sockaddr_un address = {.sun_family = AF_UNIX};
     int fd = socket(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     ck_assert_int_ge(fd, 0);
-    snprintf(address.sun_path, sizeof(address.sun_path), "%.107s", rig->path);
+    snprintf(address.sun_path, sizeof(address.sun_path), "%.107s", fixture->path);
     ck_assert_int_eq(connect(fd, (struct sockaddr *)&address, sizeof(address)), 0);
-    uv_run(&rig->loop, UV_RUN_NOWAIT);
+    uv_run(&fixture->loop, UV_RUN_NOWAIT);
     return fd;
 }
 
-void rig_send(struct rig *rig, int fd, const char *text)
+void fixture_send(struct control_fixture *fixture, int fd, const char *text)
 {
-    uint64_t end_ms = now_ms(rig) + TIMEOUT_MS;
+    uint64_t end_ms = now_ms(fixture) + TIMEOUT_MS;
     size_t len = strlen(text);
     while (len > 0) {
         ssize_t n = send(fd, text, len, MSG_NOSIGNAL);
         ck_assert_msg(n >= 0 || errno == EAGAIN, "send: %s", strerror(errno));
-        ck_assert_msg(now_ms(rig) < end_ms, "the agent does not read");
+        ck_assert_msg(now_ms(fixture) < end_ms, "the agent does not read");
         if (n > 0) {
             text += n;
             len -= (size_t)n;
         }
-        uv_run(&rig->loop, UV_RUN_NOWAIT);
+        uv_run(&fixture->loop, UV_RUN_NOWAIT);
     }
 }
 
 /* Peeks before reading, so that bytes after the newline stay in the socket. */
-const char *rig_line(struct rig *rig, int fd)
+const char *fixture_line(struct control_fixture *fixture, int fd)
 {
     static char line[1 << 20];
-    uint64_t end_ms = now_ms(rig) + TIMEOUT_MS;
+    uint64_t end_ms = now_ms(fixture) + TIMEOUT_MS;
     size_t len = 0;
     for (;;) {
         ssize_t n = recv(fd, line + len, sizeof(line) - len, MSG_PEEK);
@@ -193,31 +194,31 @@ const char *rig_line(struct rig *rig, int fd)
             return line;
         }
         ck_assert_msg(n > 0 || (n < 0 && errno == EAGAIN), "the agent closed the connection");
-        ck_assert_msg(now_ms(rig) < end_ms, "no line came");
-        uv_run(&rig->loop, UV_RUN_NOWAIT);
+        ck_assert_msg(now_ms(fixture) < end_ms, "no line came");
+        uv_run(&fixture->loop, UV_RUN_NOWAIT);
         if (n < 0)
             usleep(100);
     }
 }
 
-const char *rig_request(struct rig *rig, int fd, const char *request)
+const char *fixture_request(struct control_fixture *fixture, int fd, const char *request)
 {
-    rig_send(rig, fd, request);
-    rig_send(rig, fd, "\n");
-    return rig_line(rig, fd);
+    fixture_send(fixture, fd, request);
+    fixture_send(fixture, fd, "\n");
+    return fixture_line(fixture, fd);
 }
 
-bool rig_wait_closed(struct rig *rig, int fd)
+bool fixture_wait_closed(struct control_fixture *fixture, int fd)
 {
     static char sink[65536];
-    uint64_t end_ms = now_ms(rig) + TIMEOUT_MS;
-    while (now_ms(rig) < end_ms) {
+    uint64_t end_ms = now_ms(fixture) + TIMEOUT_MS;
+    while (now_ms(fixture) < end_ms) {
         ssize_t n = recv(fd, sink, sizeof(sink), 0);
         if (n == 0 || (n < 0 && errno == ECONNRESET)) {
             close(fd);
             return true;
         }
-        uv_run(&rig->loop, UV_RUN_NOWAIT);
+        uv_run(&fixture->loop, UV_RUN_NOWAIT);
         usleep(200);
     }
     return false;
@@ -235,9 +236,10 @@ int main(void)
     return failed == 0 ? 0 : 1;
 }
 
-void rig_event(struct rig *rig, const struct glbp_event *event, const char *group, uint32_t id)
+void fixture_event(struct control_fixture *fixture, const struct glbp_event *event,
+                   const char *group, uint32_t id)
 {
     char line[GLBP_LOG_LINE_SIZE];
     glbp_log_line_event(event, group, id, true, line);
-    glbp_control_event(rig->control, line);
+    glbp_control_event(fixture->control, line);
 }

@@ -2,18 +2,18 @@
  * Test fixture: runs the checks thread with a config built in code, and records its callbacks. The
  * fixture is global, because libcheck runs each test in its own process.
  */
-#ifndef GLBP_CHECK_RIG_H
-#define GLBP_CHECK_RIG_H
+#ifndef GLBP_CHECK_FIXTURE_H
+#define GLBP_CHECK_FIXTURE_H
 
 #include <check.h>
 
 #include "agent/check/checks.h"
 #include "tests/unit/check/server.h"
 
-#define RIG_CHECKS_MAX  8
-#define RIG_RECORDS_MAX 4096
+#define FIXTURE_CHECKS_MAX  8
+#define FIXTURE_RECORDS_MAX 4096
 
-struct rig_check { /* the last reported state of a check */
+struct fixture_check { /* the last reported state of a check */
     char name[64];
     unsigned runs, changes_reported;
     uint64_t changes;
@@ -22,7 +22,7 @@ struct rig_check { /* the last reported state of a check */
     uint64_t at_ms; /* of the last run */
 };
 
-struct rig_probe {
+struct fixture_probe {
     char node[GLBP_NODE_SIZE];
     enum glbp_probe_result result;
     char text[160];
@@ -30,93 +30,93 @@ struct rig_probe {
     uint64_t at_ms;
 };
 
-struct rig {
+struct check_fixture {
     uv_loop_t loop;
     uv_timer_t beat;
     struct glbp_checks *checks;
 
     struct glbp_config config;
     struct glbp_group_section groups[2]; /* IDs 10 and 11; config.groups_n is 1 by default */
-    struct glbp_check_config check_configs[2][RIG_CHECKS_MAX];
+    struct glbp_check_config check_configs[2][FIXTURE_CHECKS_MAX];
     uint32_t expect_200;
 
     struct glbp_health health[2];
     unsigned health_reports[2]; /* calls of on_health */
     size_t checks_n;
-    struct rig_check seen[2 * RIG_CHECKS_MAX];
-    struct glbp_probe next_probe; /* method and timeouts for rig_probe() */
+    struct fixture_check seen[2 * FIXTURE_CHECKS_MAX];
+    struct glbp_probe next_probe; /* method and timeouts for fixture_probe() */
     size_t probes_n;
-    struct rig_probe probes[RIG_RECORDS_MAX];
+    struct fixture_probe probes[FIXTURE_RECORDS_MAX];
     unsigned resolved;
     char resolved_host[64];
     size_t resolved_n;
     struct glbp_addr resolved_first;
 };
 
-extern struct rig rig;
+extern struct check_fixture fixture;
 
-void rig_open(void);  /* creates the loop and an empty config */
-void rig_start(void); /* starts the checks thread */
-void rig_close(void); /* stops it, and asserts that no handle stays open */
+void fixture_open(void);  /* creates the loop and an empty config */
+void fixture_start(void); /* starts the checks thread */
+void fixture_close(void); /* stops it, and asserts that no handle stays open */
 
 /* Copies the fixture's config, so that a test can change the original while the thread runs. */
-const struct glbp_config *rig_config(void); /* release with glbp_config_unref() */
-void rig_reload(void);
+const struct glbp_config *fixture_config(void); /* release with glbp_config_unref() */
+void fixture_reload(void);
 
 /* Adds a check to group 0 or 1: interval 200, fast 50, timeout 1000, rise 2, fall 2, decrement 10,
  * HEAD, 200, verify. */
-struct glbp_check_config *rig_add(size_t group, const char *name, enum glbp_check_kind kind,
-                                  const char *target);
-struct glbp_check_config *rig_add_http(size_t group, const char *name, uint16_t port);
+struct glbp_check_config *fixture_add(size_t group, const char *name, enum glbp_check_kind kind,
+                                      const char *target);
+struct glbp_check_config *fixture_add_http(size_t group, const char *name, uint16_t port);
 
 /* Runs the loop until the condition holds; fails after `ms`. */
-#define rig_until(ms, condition)                                                                   \
+#define fixture_until(ms, condition)                                                               \
     do {                                                                                           \
-        uint64_t rig_end_ms = rig_now_ms() + (ms);                                                 \
+        uint64_t fixture_end_ms = fixture_now_ms() + (ms);                                         \
         while (!(condition)) {                                                                     \
-            if (rig_now_ms() > rig_end_ms)                                                         \
+            if (fixture_now_ms() > fixture_end_ms)                                                 \
                 ck_abort_msg("not within %d ms: %s", (int)(ms), #condition);                       \
-            uv_run(&rig.loop, UV_RUN_ONCE);                                                        \
+            uv_run(&fixture.loop, UV_RUN_ONCE);                                                    \
         }                                                                                          \
     } while (0)
-void rig_run(unsigned ms);
-uint64_t rig_now_ms(void);
+void fixture_run(unsigned ms);
+uint64_t fixture_now_ms(void);
 
-const struct rig_check *rig_check(const char *name); /* all zero before its first report */
-bool rig_has_verdict(const char *name,
-                     enum glbp_verdict verdict); /* the group's health is reported later */
-unsigned rig_runs(const char *name);
+const struct fixture_check *fixture_check(const char *name); /* all zero before its first report */
+bool fixture_has_verdict(const char *name,
+                         enum glbp_verdict verdict); /* the group's health is reported later */
+unsigned fixture_runs(const char *name);
 
 /* On 127.0.0.1; uses four static buffers in turn. */
-const char *rig_url(uint16_t port, const char *path);
-void rig_probe(const char *node, const char *url, uint32_t timeout_ms);
+const char *fixture_url(uint16_t port, const char *path);
+void fixture_probe(const char *node, const char *url, uint32_t timeout_ms);
 
 /* The last log line (or ""), and the number of lines. */
-const char *rig_logged(void);
-unsigned rig_logged_n(void);
+const char *fixture_logged(void);
+unsigned fixture_logged_n(void);
 
 /*
  * Counters of the fixture's resolver, which fails the test for any name but these:
  *   bff.test   127.0.0.1
  *   two.test   127.0.0.3 and 127.0.0.2
  *   no.test    does not exist
- *   hang.test  hangs until rig_unhang()
- *   late.test  fails with EAI_AGAIN until rig_unhang()
+ *   hang.test  hangs until fixture_unhang()
+ *   late.test  fails with EAI_AGAIN until fixture_unhang()
  */
-struct rig_lookups {
+struct fixture_lookups {
     unsigned begun, running, running_max;
 };
-struct rig_lookups rig_lookups(void);
-void rig_unhang(void);
+struct fixture_lookups fixture_lookups(void);
+void fixture_unhang(void);
 
-/* stat() of this path hangs until rig_unhang(), then fails with ENOENT. */
-#define RIG_HANGING_PATH "/hanging"
-unsigned rig_hanging_stats(void); /* calls that are hanging now */
+/* stat() of this path hangs until fixture_unhang(), then fails with ENOENT. */
+#define FIXTURE_HANGING_PATH "/hanging"
+unsigned fixture_hanging_stats(void); /* calls that are hanging now */
 
 /* While enabled, uv_poll_init_socket() fails with UV_ENOMEM. */
-void rig_fail_polls(bool shortage);
+void fixture_fail_polls(bool shortage);
 
-unsigned rig_descriptors(void); /* counts this process's open descriptors */
+unsigned fixture_descriptors(void); /* counts this process's open descriptors */
 
 Suite *check_http_suite(void);
 Suite *check_advertise_suite(void);

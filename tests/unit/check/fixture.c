@@ -1,5 +1,5 @@
 /* The fixture of the check tests, with a resolver and a stat() that hang on demand. */
-#include "tests/unit/check/rig.h"
+#include "tests/unit/check/fixture.h"
 
 #include <dirent.h>
 #include <errno.h>
@@ -17,14 +17,14 @@
 #include "agent/base/log.h"
 #include "proto/err.h"
 
-struct rig rig;
+struct check_fixture fixture;
 
 /* ---- Replacements for library functions (--wrap) ---- */
 
 static pthread_mutex_t mutex = PTHREAD_MUTEX_INITIALIZER;
 static pthread_cond_t unhung = PTHREAD_COND_INITIALIZER;
 static bool is_unhung;
-static struct rig_lookups lookups;
+static struct fixture_lookups lookups;
 static unsigned stats;
 static atomic_bool polls_fail;
 static char logged[512];
@@ -89,15 +89,15 @@ int __wrap_getaddrinfo(const char *host, const char *port, const struct addrinfo
     return result;
 }
 
-struct rig_lookups rig_lookups(void)
+struct fixture_lookups fixture_lookups(void)
 {
     pthread_mutex_lock(&mutex);
-    struct rig_lookups copy = lookups;
+    struct fixture_lookups copy = lookups;
     pthread_mutex_unlock(&mutex);
     return copy;
 }
 
-void rig_unhang(void)
+void fixture_unhang(void)
 {
     pthread_mutex_lock(&mutex);
     is_unhung = true;
@@ -107,7 +107,7 @@ void rig_unhang(void)
 
 int __wrap_stat(const char *path, struct stat *st)
 {
-    if (strcmp(path, RIG_HANGING_PATH) != 0)
+    if (strcmp(path, FIXTURE_HANGING_PATH) != 0)
         return __real_stat(path, st);
     pthread_mutex_lock(&mutex);
     stats++;
@@ -119,7 +119,7 @@ int __wrap_stat(const char *path, struct stat *st)
     return -1;
 }
 
-unsigned rig_hanging_stats(void)
+unsigned fixture_hanging_stats(void)
 {
     pthread_mutex_lock(&mutex);
     unsigned n = stats;
@@ -132,7 +132,7 @@ int __wrap_uv_poll_init_socket(uv_loop_t *loop, uv_poll_t *poll, uv_os_sock_t fd
     return polls_fail ? UV_ENOMEM : __real_uv_poll_init_socket(loop, poll, fd);
 }
 
-void rig_fail_polls(bool shortage)
+void fixture_fail_polls(bool shortage)
 {
     polls_fail = shortage;
 }
@@ -149,7 +149,7 @@ void __wrap_glbp_log(int severity, const char *mnemonic, const char *format, ...
     pthread_mutex_unlock(&mutex);
 }
 
-const char *rig_logged(void)
+const char *fixture_logged(void)
 {
     static char copy[sizeof(logged)];
     pthread_mutex_lock(&mutex);
@@ -158,7 +158,7 @@ const char *rig_logged(void)
     return copy;
 }
 
-unsigned rig_logged_n(void)
+unsigned fixture_logged_n(void)
 {
     pthread_mutex_lock(&mutex);
     unsigned n = logged_n;
@@ -183,124 +183,124 @@ static size_t index_of(uint32_t group_id)
 static void on_health(void *ctx, uint32_t group_id, const struct glbp_health *health, bool urgent)
 {
     (void)urgent;
-    ck_assert_ptr_eq(ctx, &rig);
-    rig.health[index_of(group_id)] = *health;
-    rig.health_reports[index_of(group_id)]++;
+    ck_assert_ptr_eq(ctx, &fixture);
+    fixture.health[index_of(group_id)] = *health;
+    fixture.health_reports[index_of(group_id)]++;
 }
 
-static struct rig_check *find(const char *name)
+static struct fixture_check *find(const char *name)
 {
-    for (size_t i = 0; i < rig.checks_n; i++) {
-        if (strcmp(rig.seen[i].name, name) == 0)
-            return &rig.seen[i];
+    for (size_t i = 0; i < fixture.checks_n; i++) {
+        if (strcmp(fixture.seen[i].name, name) == 0)
+            return &fixture.seen[i];
     }
     return NULL;
 }
 
 static void on_check(void *ctx, const struct glbp_check_report *report)
 {
-    struct rig_check *check = find(report->name);
-    ck_assert_ptr_eq(ctx, &rig);
+    struct fixture_check *check = find(report->name);
+    ck_assert_ptr_eq(ctx, &fixture);
     if (check == NULL) {
-        check = &rig.seen[rig.checks_n++];
+        check = &fixture.seen[fixture.checks_n++];
         snprintf(check->name, sizeof(check->name), "%s", report->name);
     }
     check->runs++;
     check->changes_reported += report->changed;
     check->changes = report->changes;
     check->verdict = report->verdict;
-    check->at_ms = rig_now_ms();
+    check->at_ms = fixture_now_ms();
     snprintf(check->text, sizeof(check->text), "%s", report->text);
 }
 
 static void on_probe(void *ctx, uint32_t group_id, const char *node, enum glbp_probe_result result,
                      uint32_t status, const char *text)
 {
-    struct rig_probe *probe = &rig.probes[rig.probes_n++];
-    ck_assert_ptr_eq(ctx, &rig);
+    struct fixture_probe *probe = &fixture.probes[fixture.probes_n++];
+    ck_assert_ptr_eq(ctx, &fixture);
     ck_assert_uint_eq(group_id, 10);
     snprintf(probe->node, sizeof(probe->node), "%s", node);
     probe->result = result;
     probe->status = status;
     snprintf(probe->text, sizeof(probe->text), "%s", text);
-    probe->at_ms = rig_now_ms();
+    probe->at_ms = fixture_now_ms();
 }
 
 static void on_resolved(void *ctx, const char *host, const struct glbp_addr *addrs, size_t n)
 {
-    ck_assert_ptr_eq(ctx, &rig);
+    ck_assert_ptr_eq(ctx, &fixture);
     ck_assert_uint_ge(n, 1);
-    snprintf(rig.resolved_host, sizeof(rig.resolved_host), "%s", host);
-    rig.resolved_n = n;
-    rig.resolved_first = addrs[0];
-    rig.resolved++;
+    snprintf(fixture.resolved_host, sizeof(fixture.resolved_host), "%s", host);
+    fixture.resolved_n = n;
+    fixture.resolved_first = addrs[0];
+    fixture.resolved++;
 }
 
 /* ---- Setup and accessors ---- */
 
 static void on_beat(uv_timer_t *timer)
 {
-    (void)timer; /* only wakes rig_until() to test its condition */
+    (void)timer; /* only wakes fixture_until() to test its condition */
 }
 
-void rig_open(void)
+void fixture_open(void)
 {
-    memset(&rig, 0, sizeof(rig));
-    ck_assert_int_eq(uv_loop_init(&rig.loop), 0);
-    uv_timer_init(&rig.loop, &rig.beat);
-    uv_timer_start(&rig.beat, on_beat, 1, 1);
-    uv_unref((uv_handle_t *)&rig.beat);
-    rig.expect_200 = 200;
-    rig.config.groups = rig.groups;
-    rig.config.groups_n = 1;
+    memset(&fixture, 0, sizeof(fixture));
+    ck_assert_int_eq(uv_loop_init(&fixture.loop), 0);
+    uv_timer_init(&fixture.loop, &fixture.beat);
+    uv_timer_start(&fixture.beat, on_beat, 1, 1);
+    uv_unref((uv_handle_t *)&fixture.beat);
+    fixture.expect_200 = 200;
+    fixture.config.groups = fixture.groups;
+    fixture.config.groups_n = 1;
     for (size_t i = 0; i < 2; i++) {
-        rig.groups[i].core.id = 10 + (uint32_t)i;
-        rig.groups[i].core.hello_ms = 100;
-        rig.groups[i].checks = rig.check_configs[i];
+        fixture.groups[i].core.id = 10 + (uint32_t)i;
+        fixture.groups[i].core.hello_ms = 100;
+        fixture.groups[i].checks = fixture.check_configs[i];
     }
 }
 
-void rig_start(void)
+void fixture_start(void)
 {
-    const struct glbp_checks_callbacks callbacks = {&rig, on_health, on_check, on_probe,
+    const struct glbp_checks_callbacks callbacks = {&fixture, on_health, on_check, on_probe,
                                                     on_resolved};
 
-    const struct glbp_config *config = rig_config();
-    ck_assert_int_eq(glbp_checks_start(&rig.loop, config, &callbacks, &rig.checks), 0);
+    const struct glbp_config *config = fixture_config();
+    ck_assert_int_eq(glbp_checks_start(&fixture.loop, config, &callbacks, &fixture.checks), 0);
     glbp_config_unref(config);
 }
 
-const struct glbp_config *rig_config(void)
+const struct glbp_config *fixture_config(void)
 {
-    const struct glbp_config *config = glbp_config_copy(&rig.config);
+    const struct glbp_config *config = glbp_config_copy(&fixture.config);
     ck_assert_ptr_nonnull(config);
     return config;
 }
 
-void rig_reload(void)
+void fixture_reload(void)
 {
-    const struct glbp_config *config = rig_config();
-    ck_assert_int_eq(glbp_checks_reload(rig.checks, config), 0);
+    const struct glbp_config *config = fixture_config();
+    ck_assert_int_eq(glbp_checks_reload(fixture.checks, config), 0);
     glbp_config_unref(config);
 }
 
-void rig_close(void)
+void fixture_close(void)
 {
-    uint64_t begun_ms = rig_now_ms();
-    glbp_checks_stop(rig.checks);
-    ck_assert_uint_lt(rig_now_ms() - begun_ms, 3000); /* lookups and probes do not delay it */
-    uv_close((uv_handle_t *)&rig.beat, NULL);
-    uv_run(&rig.loop, UV_RUN_DEFAULT);
-    ck_assert_int_eq(uv_loop_close(&rig.loop), 0);
-    rig_unhang(); /* lets abandoned threads exit and free their memory */
-    while (rig_lookups().running + rig_hanging_stats() > 0)
+    uint64_t begun_ms = fixture_now_ms();
+    glbp_checks_stop(fixture.checks);
+    ck_assert_uint_lt(fixture_now_ms() - begun_ms, 3000); /* lookups and probes do not delay it */
+    uv_close((uv_handle_t *)&fixture.beat, NULL);
+    uv_run(&fixture.loop, UV_RUN_DEFAULT);
+    ck_assert_int_eq(uv_loop_close(&fixture.loop), 0);
+    fixture_unhang(); /* lets abandoned threads exit and free their memory */
+    while (fixture_lookups().running + fixture_hanging_stats() > 0)
         uv_sleep(1);
 }
 
-struct glbp_check_config *rig_add(size_t group, const char *name, enum glbp_check_kind kind,
-                                  const char *target)
+struct glbp_check_config *fixture_add(size_t group, const char *name, enum glbp_check_kind kind,
+                                      const char *target)
 {
-    struct glbp_group_section *section = &rig.groups[group];
+    struct glbp_group_section *section = &fixture.groups[group];
     struct glbp_check_config *check = &section->checks[section->checks_n++];
     memset(check, 0, sizeof(*check));
     check->name = (char *)(uintptr_t)name;
@@ -313,12 +313,12 @@ struct glbp_check_config *rig_add(size_t group, const char *name, enum glbp_chec
     check->fall = 2;
     check->decrement = 10;
     check->expect_n = 1;
-    check->expect = &rig.expect_200;
+    check->expect = &fixture.expect_200;
     check->verify = true;
     return check;
 }
 
-const char *rig_url(uint16_t port, const char *path)
+const char *fixture_url(uint16_t port, const char *path)
 {
     static char urls[4][128];
     static unsigned next;
@@ -327,49 +327,49 @@ const char *rig_url(uint16_t port, const char *path)
     return url;
 }
 
-struct glbp_check_config *rig_add_http(size_t group, const char *name, uint16_t port)
+struct glbp_check_config *fixture_add_http(size_t group, const char *name, uint16_t port)
 {
-    return rig_add(group, name, GLBP_CHECK_HTTP, rig_url(port, "/health"));
+    return fixture_add(group, name, GLBP_CHECK_HTTP, fixture_url(port, "/health"));
 }
 
-uint64_t rig_now_ms(void)
+uint64_t fixture_now_ms(void)
 {
     return glbp_clock_mono_ms();
 }
 
-void rig_run(unsigned ms)
+void fixture_run(unsigned ms)
 {
-    uint64_t end_ms = rig_now_ms() + ms;
-    while (rig_now_ms() < end_ms)
-        uv_run(&rig.loop, UV_RUN_ONCE);
+    uint64_t end_ms = fixture_now_ms() + ms;
+    while (fixture_now_ms() < end_ms)
+        uv_run(&fixture.loop, UV_RUN_ONCE);
 }
 
-const struct rig_check *rig_check(const char *name)
+const struct fixture_check *fixture_check(const char *name)
 {
-    static const struct rig_check none;
-    const struct rig_check *check = find(name);
+    static const struct fixture_check none;
+    const struct fixture_check *check = find(name);
     return check == NULL ? &none : check;
 }
 
-bool rig_has_verdict(const char *name, enum glbp_verdict verdict)
+bool fixture_has_verdict(const char *name, enum glbp_verdict verdict)
 {
-    return rig_check(name)->runs > 0 && rig_check(name)->verdict == verdict;
+    return fixture_check(name)->runs > 0 && fixture_check(name)->verdict == verdict;
 }
 
-unsigned rig_runs(const char *name)
+unsigned fixture_runs(const char *name)
 {
-    return rig_check(name)->runs;
+    return fixture_check(name)->runs;
 }
 
-void rig_probe(const char *node, const char *url, uint32_t timeout_ms)
+void fixture_probe(const char *node, const char *url, uint32_t timeout_ms)
 {
-    struct glbp_probe probe = rig.next_probe;
+    struct glbp_probe probe = fixture.next_probe;
     snprintf(probe.node, sizeof(probe.node), "%s", node);
     snprintf(probe.url, sizeof(probe.url), "%s", url);
-    ck_assert_int_eq(glbp_checks_probe(rig.checks, 10, &probe, timeout_ms), 0);
+    ck_assert_int_eq(glbp_checks_probe(fixture.checks, 10, &probe, timeout_ms), 0);
 }
 
-unsigned rig_descriptors(void)
+unsigned fixture_descriptors(void)
 {
     DIR *dir = opendir("/proc/self/fd");
     unsigned n = 0;

@@ -314,9 +314,9 @@ START_TEST(key_files)
 }
 END_TEST
 
-TCase *config_parts(void)
+TCase *config_helpers(void)
 {
-    TCase *tcase = tcase_create("parts");
+    TCase *tcase = tcase_create("helpers");
     tcase_add_test(tcase, values_and_names_are_located);
     tcase_add_test(tcase, absent_value_has_position_of_ancestor);
     tcase_add_test(tcase, position_never_reads_beyond_the_text);

@@ -1,4 +1,4 @@
-#include "tests/unit/net/rig.h"
+#include "tests/unit/net/fixture.h"
 
 #include <string.h>
 #include <unistd.h>
@@ -81,7 +81,7 @@ int node_try(struct node *node)
 
     const struct glbp_config *config = glbp_config_copy(&node->config);
     ck_assert_ptr_nonnull(config);
-    int result = glbp_net_new(&rig.loop, config, &callbacks, &node->net);
+    int result = glbp_net_new(&fixture.loop, config, &callbacks, &node->net);
     glbp_config_unref(config);
     return result;
 }

@@ -1,6 +1,6 @@
 /* Test fixture: a complete agent on loopback, in a child process. */
-#ifndef GLBP_AGENT_RIG_H
-#define GLBP_AGENT_RIG_H
+#ifndef GLBP_AGENT_FIXTURE_H
+#define GLBP_AGENT_FIXTURE_H
 
 #include <check.h>
 #include <jansson.h>
@@ -8,7 +8,7 @@
 #include <stdint.h>
 #include <sys/types.h>
 
-struct agent_rig {
+struct agent_fixture {
     char dir[32];
     char socket_path[64];
     char http_listen[32]; /* "": none */
@@ -17,7 +17,7 @@ struct agent_rig {
     pid_t pid;
     int64_t *jump_ms; /* offset of the agent's wall clock, in shared memory */
 };
-extern struct agent_rig agent_rig;
+extern struct agent_fixture agent_fixture;
 
 /* A UDP port that was free a moment ago. */
 unsigned agent_free_port(void);

@@ -1,9 +1,9 @@
 /* Agents' nets on one loop, with configs made by hand, and what each of them heard and said. */
-#ifndef GLBP_NET_RIG_H
-#define GLBP_NET_RIG_H
+#ifndef GLBP_NET_FIXTURE_H
+#define GLBP_NET_FIXTURE_H
 
 #include "agent/net/net.h"
-#include "tests/unit/check/rig.h"
+#include "tests/unit/check/fixture.h"
 
 #define NODES_MAX 3
 #define PEERS_MAX 8

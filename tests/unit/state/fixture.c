@@ -12,35 +12,35 @@
 #define WALL_MS      STATE_WALL_MS
 #define DIR_TEMPLATE "/tmp/glbp-stateXXXXXX"
 
-char rig_dir[] = DIR_TEMPLATE;
-char rig_file_path[64], rig_temp_path[64];
+char fixture_dir[] = DIR_TEMPLATE;
+char fixture_file_path[64], fixture_temp_path[64];
 static char log_path[64];
 
-void rig_make_dir(void)
+void fixture_make_dir(void)
 {
-    ck_assert_ptr_nonnull(mkdtemp(rig_dir));
-    snprintf(rig_file_path, sizeof(rig_file_path), "%s/state", rig_dir);
-    snprintf(rig_temp_path, sizeof(rig_temp_path), "%s/state.tmp", rig_dir);
-    snprintf(log_path, sizeof(log_path), "%s.log", rig_dir);
+    ck_assert_ptr_nonnull(mkdtemp(fixture_dir));
+    snprintf(fixture_file_path, sizeof(fixture_file_path), "%s/state", fixture_dir);
+    snprintf(fixture_temp_path, sizeof(fixture_temp_path), "%s/state.tmp", fixture_dir);
+    snprintf(log_path, sizeof(log_path), "%s.log", fixture_dir);
 }
 
-void rig_remove_dir(void)
+void fixture_remove_dir(void)
 {
-    unlink(rig_file_path);
-    unlink(rig_temp_path);
+    unlink(fixture_file_path);
+    unlink(fixture_temp_path);
     unlink(log_path);
-    rmdir(rig_dir);
-    memcpy(rig_dir, DIR_TEMPLATE, sizeof(rig_dir));
+    rmdir(fixture_dir);
+    memcpy(fixture_dir, DIR_TEMPLATE, sizeof(fixture_dir));
 }
 
-void rig_capture_log(void)
+void fixture_capture_log(void)
 {
     int fd = open(log_path, O_RDWR | O_CREAT | O_TRUNC | O_APPEND, 0600);
     ck_assert_int_eq(dup2(fd, STDERR_FILENO), STDERR_FILENO);
     close(fd);
 }
 
-size_t rig_log_count(const char *word)
+size_t fixture_log_count(const char *word)
 {
     char text[8192] = "";
     FILE *in = fopen(log_path, "r");
@@ -57,7 +57,7 @@ size_t rig_log_count(const char *word)
 
 static struct glbp_gateway gateways[2];
 
-struct glbp_table rig_table(uint64_t term, uint64_t version)
+struct glbp_table fixture_table(uint64_t term, uint64_t version)
 {
     struct glbp_table table = {
         .stamp = {.term = term, .version = version, .avg = "bff-1"},
@@ -77,32 +77,32 @@ struct glbp_table rig_table(uint64_t term, uint64_t version)
 
 static struct glbp_gateway got_gateways[8];
 
-struct glbp_table rig_storage(void)
+struct glbp_table fixture_storage(void)
 {
     return (struct glbp_table){.gateways = got_gateways};
 }
 
-struct glbp_state_store *rig_open(uint64_t wall_ms)
+struct glbp_state_store *fixture_open(uint64_t wall_ms)
 {
-    struct glbp_state_store *store = glbp_state_open(rig_dir, "bff-1", wall_ms);
+    struct glbp_state_store *store = glbp_state_open(fixture_dir, "bff-1", wall_ms);
     ck_assert_ptr_nonnull(store);
     return store;
 }
 
-void rig_put(struct glbp_state_store *store, uint32_t group, uint64_t term, uint64_t version)
+void fixture_put(struct glbp_state_store *store, uint32_t group, uint64_t term, uint64_t version)
 {
     const struct glbp_group_status status = {.incarnation = WALL_MS, .term = term};
-    struct glbp_table table = rig_table(term, version);
+    struct glbp_table table = fixture_table(term, version);
     glbp_state_put(store, group, &status, &table);
 }
 
-uint64_t rig_loaded_version(const struct glbp_state_store *store, uint32_t group)
+uint64_t fixture_loaded_version(const struct glbp_state_store *store, uint32_t group)
 {
-    struct glbp_table got = rig_storage();
+    struct glbp_table got = fixture_storage();
     return glbp_state_table(store, group, 8, &got) ? got.stamp.version : 0;
 }
 
-void rig_await(struct glbp_state_store *store, uint64_t writes, uint64_t failures, int error)
+void fixture_await(struct glbp_state_store *store, uint64_t writes, uint64_t failures, int error)
 {
     struct glbp_state_status status;
     uint64_t end_ms = glbp_clock_mono_ms() + 20000;

@@ -1,5 +1,5 @@
 /* Starts, queries and stops the agent under test. */
-#include "tests/unit/daemon/rig.h"
+#include "tests/unit/daemon/fixture.h"
 
 #include <arpa/inet.h>
 #include <signal.h>
@@ -24,14 +24,14 @@ _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
     abort();
 }
 
-struct agent_rig agent_rig = {.dir = "/tmp/glbp-agentXXXXXX", .hello_ms = 250};
+struct agent_fixture agent_fixture = {.dir = "/tmp/glbp-agentXXXXXX", .hello_ms = 250};
 
 struct glbp_now __real_glbp_clock_now(void);
 struct glbp_now __wrap_glbp_clock_now(void);
 struct glbp_now __wrap_glbp_clock_now(void)
 {
     struct glbp_now now = __real_glbp_clock_now();
-    now.wall_ms += (uint64_t)*agent_rig.jump_ms;
+    now.wall_ms += (uint64_t)*agent_fixture.jump_ms;
     return now;
 }
 
@@ -49,15 +49,16 @@ unsigned agent_free_port(void)
 /* Writes the config of host 1 or 2, which are each other's peers. Returns its length. */
 static size_t write_config_of(int host, char *text, size_t size)
 {
-    int len = snprintf(text, size,
-                       "{\"node\":\"bff-%d\",\"state_dir\":\"%s/state%s\",\"control\":\"%s%s\","
-                       "\"transport\":{\"listen\":\"127.0.0.%d:%u\",\"peers\":[\"127.0.0.%d:%u\"]},"
-                       "\"http\":{\"listen\":\"%s\",\"admin_listen\":\"\"},"
-                       "\"groups\":[{\"name\":\"web\",\"url\":\"http://127.0.0.1:1\",\"checks\":[],"
-                       "\"timers\":{\"hello_ms\":%u,\"hold_ms\":%u}}]}",
-                       host, agent_rig.dir, host == 1 ? "" : "2", agent_rig.socket_path,
-                       host == 1 ? "" : "2", host, agent_rig.port, 3 - host, agent_rig.port,
-                       agent_rig.http_listen, agent_rig.hello_ms, 4 * agent_rig.hello_ms);
+    int len =
+        snprintf(text, size,
+                 "{\"node\":\"bff-%d\",\"state_dir\":\"%s/state%s\",\"control\":\"%s%s\","
+                 "\"transport\":{\"listen\":\"127.0.0.%d:%u\",\"peers\":[\"127.0.0.%d:%u\"]},"
+                 "\"http\":{\"listen\":\"%s\",\"admin_listen\":\"\"},"
+                 "\"groups\":[{\"name\":\"web\",\"url\":\"http://127.0.0.1:1\",\"checks\":[],"
+                 "\"timers\":{\"hello_ms\":%u,\"hold_ms\":%u}}]}",
+                 host, agent_fixture.dir, host == 1 ? "" : "2", agent_fixture.socket_path,
+                 host == 1 ? "" : "2", host, agent_fixture.port, 3 - host, agent_fixture.port,
+                 agent_fixture.http_listen, agent_fixture.hello_ms, 4 * agent_fixture.hello_ms);
     ck_assert_int_lt(len, (int)size);
     return (size_t)len;
 }
@@ -82,7 +83,7 @@ json_t *agent_request(json_t *request)
 {
     struct glbp_ctl_client client;
     json_t *result = NULL;
-    if (glbp_ctl_client_open(&client, agent_rig.socket_path) != GLBP_CTL_DONE) {
+    if (glbp_ctl_client_open(&client, agent_fixture.socket_path) != GLBP_CTL_DONE) {
         json_decref(request);
         return NULL;
     }
@@ -103,35 +104,35 @@ void agent_await(void)
     for (json_t *status = NULL; status == NULL; json_decref(status)) {
         ck_assert_uint_lt(glbp_clock_mono_ms(), end_ms);
         usleep(5000);
-        status = access(agent_rig.socket_path, F_OK) == 0 ? agent_status() : NULL;
+        status = access(agent_fixture.socket_path, F_OK) == 0 ? agent_status() : NULL;
     }
 }
 
 void agent_start(void)
 {
-    agent_rig.pid = fork();
-    ck_assert_int_ge(agent_rig.pid, 0);
-    if (agent_rig.pid == 0)
+    agent_fixture.pid = fork();
+    ck_assert_int_ge(agent_fixture.pid, 0);
+    if (agent_fixture.pid == 0)
         agent_run(1);
     agent_await();
 }
 
 void agent_stop(int signal_number)
 {
-    ck_assert_int_eq(kill(agent_rig.pid, signal_number), 0);
+    ck_assert_int_eq(kill(agent_fixture.pid, signal_number), 0);
     int state;
-    ck_assert_int_eq(waitpid(agent_rig.pid, &state, 0), agent_rig.pid);
+    ck_assert_int_eq(waitpid(agent_fixture.pid, &state, 0), agent_fixture.pid);
     if (signal_number == SIGTERM)
         ck_assert(WIFEXITED(state) && WEXITSTATUS(state) == 0);
-    unlink(agent_rig.socket_path);
+    unlink(agent_fixture.socket_path);
 }
 
 void agent_setup(void)
 {
-    ck_assert_ptr_nonnull(mkdtemp(agent_rig.dir));
-    snprintf(agent_rig.socket_path, sizeof(agent_rig.socket_path), "%s/control.sock",
-             agent_rig.dir);
-    agent_rig.port = agent_free_port();
+    ck_assert_ptr_nonnull(mkdtemp(agent_fixture.dir));
+    snprintf(agent_fixture.socket_path, sizeof(agent_fixture.socket_path), "%s/control.sock",
+             agent_fixture.dir);
+    agent_fixture.port = agent_free_port();
     agent_start();
 }
 
@@ -139,11 +140,11 @@ void agent_teardown(void)
 {
     agent_stop(SIGTERM);
     char path[64];
-    snprintf(path, sizeof(path), "%s/state/state", agent_rig.dir);
+    snprintf(path, sizeof(path), "%s/state/state", agent_fixture.dir);
     unlink(path);
-    snprintf(path, sizeof(path), "%s/state", agent_rig.dir);
+    snprintf(path, sizeof(path), "%s/state", agent_fixture.dir);
     rmdir(path);
-    ck_assert_int_eq(rmdir(agent_rig.dir), 0);
+    ck_assert_int_eq(rmdir(agent_fixture.dir), 0);
 }
 
 json_int_t agent_counter(const char *name)

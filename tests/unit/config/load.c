@@ -374,9 +374,9 @@ START_TEST(settings_reference_is_printed)
 }
 END_TEST
 
-TCase *config_whole(void)
+TCase *config_load(void)
 {
-    TCase *tcase = tcase_create("whole");
+    TCase *tcase = tcase_create("load");
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, invalid_json_is_reported_with_position);
     tcase_add_test(tcase, dotted_setting_names_are_rejected);
