@@ -1,3 +1,4 @@
+/* Hashes a list of virtual addresses into its label. */
 #include "agent/base/addresses.h"
 
 #include <stdio.h>

@@ -1,5 +1,4 @@
-/* The queue and its writer. Callers hold the lock for a few assignments; write() is never called
- * under it. stderr is one for the whole process, and so is this. */
+/* The log's queue and writer thread. The lock is never held during write(). */
 #include "agent/base/log.h"
 
 #include <errno.h>
@@ -19,8 +18,8 @@
 #include "proto/err.h"
 
 #define QUEUE_MAX  4096  /* lines */
-#define LIMIT_MS   10000 /* between two lines of one cause */
-#define PREFIX_MAX 8     /* "<6>" of journald */
+#define LIMIT_MS   10000 /* interval of rate-limited lines */
+#define PREFIX_MAX 8     /* room for journald's "<6>" */
 #define TIME_LEN   (sizeof("2026-11-29T19:41:00.123Z ") - 1)
 
 /* A line with its newline, as it goes to stderr. */
@@ -29,19 +28,19 @@ struct line {
     char bytes[];
 };
 
-/* One log a process: stderr is one, too. What the writer's lock guards stands below it. */
+/* Global, like stderr. The writer's lock guards the fields after `writer`. */
 static struct {
     atomic_int level;
     atomic_bool json;
     bool journald;             /* set before the thread starts */
-    struct glbp_writer writer; /* one that hangs keeps stderr */
+    struct glbp_writer writer; /* cannot be restarted once it has hung */
     size_t head, n;
     uint64_t dropped; /* since the start */
-    uint64_t told;    /* of those, in lines of the log */
+    uint64_t told;    /* dropped lines that have been reported */
     struct line *queue[QUEUE_MAX];
 } sink = {.level = 6, .writer.lock = PTHREAD_MUTEX_INITIALIZER};
 
-/* systemd names the journal's end of stderr by device and inode; a redirected stderr is another. */
+/* JOURNAL_STREAM has the journal's device and inode, which a redirected stderr does not match. */
 static bool stderr_is_journal(void)
 {
     const char *stream = getenv("JOURNAL_STREAM");
@@ -53,7 +52,7 @@ static bool stderr_is_journal(void)
     return strcmp(stream, own) == 0;
 }
 
-/* Returns false if stderr takes nothing any more (its reader is gone, its disk full). */
+/* Returns false on an error such as a closed pipe or a full disk. */
 static bool write_all(const char *bytes, size_t len)
 {
     while (len > 0) {
@@ -62,7 +61,7 @@ static bool write_all(const char *bytes, size_t len)
             bytes += n;
             len -= (size_t)n;
         } else if (errno == EAGAIN) {
-            /* Somebody who shares the pipe made it non-blocking. */
+            /* Another process that shares the pipe made it non-blocking. */
             struct pollfd pipe = {.fd = STDERR_FILENO, .events = POLLOUT};
             if (poll(&pipe, 1, -1) < 0 && errno != EINTR)
                 return false;
@@ -101,8 +100,10 @@ static struct line *dropped_line(uint64_t dropped)
     return line_new(4, buf, len);
 }
 
-/* Writes what is next, without the lock: a line, or, when all were written, how many were dropped.
- * A line that fails counts as dropped, the telling of it does not, else it would go on for ever. */
+/*
+ * Writes the next line or, if the queue is empty, the number of dropped lines. Releases the lock
+ * meanwhile. A failed line counts as dropped, except for that report, which would repeat forever.
+ */
 static void write_next(void)
 {
     struct line *line = NULL;
@@ -139,7 +140,7 @@ static void run(struct glbp_writer *writer)
     }
 }
 
-/* Hands a line to the writer thread; without one (before start, after stop) writes it here. */
+/* Queues a line, or writes it directly if there is no writer thread. */
 static void submit(int severity, const char *text, size_t len)
 {
     struct line *line = line_new(severity, text, len);

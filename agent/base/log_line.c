@@ -1,5 +1,7 @@
-/* A text goes through the escape first, so whatever stands in a line afterwards is printable UTF-8:
- * JSON then wants no more than quotes and backslashes escaped. */
+/*
+ * Builds text and JSON log lines. Messages are first escaped to printable UTF-8, so JSON needs only
+ * quotes and backslashes escaped.
+ */
 #include "agent/base/log_line.h"
 
 #include <ctype.h>
@@ -27,7 +29,7 @@ void glbp_log_line_escape(const char *text, char *ret)
         else
             memcpy(piece, c, printable);
         c += printable > 0 ? printable : 1;
-        /* Room stays for the mark of a cut. */
+        /* Leave room for the ellipsis. */
         if (len + strlen(piece) + sizeof("...") > GLBP_LOG_TEXT_SIZE) {
             memcpy(ret + len, "...", 3);
             len += 3;
@@ -39,21 +41,20 @@ void glbp_log_line_escape(const char *text, char *ret)
     ret[len] = '\0';
 }
 
-/* Years wrap at 10,000 and a month has at most two digits, whatever the clock says: the buffer
- * holds it, and the compiler sees that it does. */
+/* Formats an RFC 3339 time. The modulo operations prove to the compiler that it fits. */
 void glbp_log_line_time(uint64_t wall_ms, char *ret)
 {
     time_t seconds = (time_t)(wall_ms / 1000);
     struct tm tm;
     if (gmtime_r(&seconds, &tm) == NULL)
         memset(&tm, 0, sizeof(tm));
-    /* Not strftime(): nothing here may depend on a locale. */
+    /* strftime() would depend on the locale. */
     snprintf(ret, GLBP_LOG_TIME_SIZE, "%04d-%02d-%02dT%02d:%02d:%02d.%03uZ",
              (tm.tm_year + 1900) % 10000, (tm.tm_mon + 1) % 100, tm.tm_mday % 100, tm.tm_hour % 100,
              tm.tm_min % 100, tm.tm_sec % 100, (unsigned)(wall_ms % 1000));
 }
 
-/* Opens a member of a JSON object; every line's object begins with "time". */
+/* Starts a member. It always needs a comma, because "time" comes first. */
 static void json_key(struct glbp_text *line, const char *key)
 {
     glbp_text_str(line, ",\"");
@@ -61,7 +62,7 @@ static void json_key(struct glbp_text *line, const char *key)
     glbp_text_str(line, "\":");
 }
 
-/* value: printable UTF-8. */
+/* `value` must be printable UTF-8. */
 static void json_str(struct glbp_text *line, const char *key, const char *value)
 {
     json_key(line, key);
@@ -155,7 +156,6 @@ static void json_from_to(struct glbp_text *line, const struct glbp_event *event)
     }
 }
 
-/* Port 0: the event has no address. */
 static void json_addr(struct glbp_text *line, const struct glbp_addr *addr)
 {
     char text[GLBP_ADDR_TEXT_SIZE];
@@ -178,7 +178,7 @@ static void json_stamp(struct glbp_text *line, const struct glbp_stamp *stamp)
     json_str(line, "stamp", buf);
 }
 
-/* Only what is set: most events use a few of the fields, and 0 means that one is not used. */
+/* Adds the event's fields, omitting the unused ones, which are zero. */
 static void json_fields(struct glbp_text *line, const struct glbp_event *event)
 {
     const struct {
