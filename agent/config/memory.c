@@ -1,4 +1,4 @@
-/* The memory of a config: it holds keys, and is shared by threads. */
+/* Allocates, copies and reference-counts configs, and protects the keys in them. */
 #include "agent/config/memory.h"
 
 #include <jansson.h>
@@ -15,8 +15,10 @@ static size_t locked_size(void)
     return (sizeof(struct glbp_config) + page - 1) / page * page;
 }
 
-/* The keys stand in the config itself: whole pages of its own, kept out of swap (as far as
- * RLIMIT_MEMLOCK lets) and of core files. */
+/*
+ * The struct contains the keys, so it gets its own pages, which are excluded from core dumps and,
+ * if RLIMIT_MEMLOCK allows, from swap.
+ */
 struct glbp_config *glbp_config_new(void)
 {
     size_t size = locked_size();
@@ -25,7 +27,7 @@ struct glbp_config *glbp_config_new(void)
         return NULL;
     memset(config, 0, size);
     atomic_init(&config->refs, 1);
-    /* Neither may stop an agent: a container without the right to lock still has to run. */
+    /* Best effort: the agent must also run in a container that may not lock memory. */
     (void)mlock(config, size);
     (void)madvise(config, size, MADV_DONTDUMP);
     return config;
@@ -42,13 +44,13 @@ static void free_locked(struct glbp_config *config)
 
 /* ---- what a config owns ---- */
 
-/* All blocks of a config are gone over in one way, to free them or to copy them. */
+/* One traversal of a config's allocations serves both to copy and to free them. */
 struct walk {
-    bool copies; /* a copy takes the place of each block; else NULL does, and it is freed */
+    bool copies; /* true: replace each block with a copy; false: free it */
     bool no_memory;
 };
 
-/* The block whose content is to be gone over; leave() follows. */
+/* Returns the block whose children to visit: a copy, or the original. Pair it with leave(). */
 static void *enter(struct walk *walk, void *block, size_t size)
 {
     if (!walk->copies || block == NULL)
@@ -58,7 +60,7 @@ static void *enter(struct walk *walk, void *block, size_t size)
     return copy != NULL ? memcpy(copy, block, size) : NULL;
 }
 
-/* What stands in the place of the block from now on. */
+/* Returns the pointer to store in the parent: the copy, or NULL after freeing the block. */
 static void *leave(const struct walk *walk, void *block)
 {
     if (walk->copies)
@@ -107,7 +109,7 @@ static void walk_groups(struct walk *walk, struct glbp_config *config)
     config->groups = leave(walk, groups);
 }
 
-/* It never changes, so a copy shares it. */
+/* A certificate is immutable, so copies share it. */
 static void walk_certificate(const struct walk *walk, struct glbp_certificate **certificate)
 {
     if (walk->copies)
@@ -149,7 +151,7 @@ struct glbp_config *glbp_config_copy(const struct glbp_config *config)
     struct walk walk = {.copies = true};
     if (copy == NULL)
         return NULL;
-    /* Other threads may count references meanwhile. */
+    /* Skip the reference count, which other threads may be changing. */
     size_t counted = offsetof(struct glbp_config, path);
     memcpy((char *)copy + counted, (const char *)config + counted, sizeof(*copy) - counted);
     json_incref(copy->source);
@@ -160,7 +162,7 @@ struct glbp_config *glbp_config_copy(const struct glbp_config *config)
     return NULL;
 }
 
-/* The count is all that ever changes. */
+/* The reference count is the only mutable field. */
 static atomic_uint *refs_of(const struct glbp_config *config)
 {
     return &((struct glbp_config *)(uintptr_t)config)->refs;

@@ -1,10 +1,10 @@
-/* What only the making of a config needs of its memory; the rest is in config.h. */
+/* Allocation functions private to agent/config. The public ones are in config.h. */
 #ifndef GLBP_CONFIG_MEMORY_H
 #define GLBP_CONFIG_MEMORY_H
 
 #include "agent/config/config.h"
 
-/* All zero, with one reference. NULL: out of memory. */
+/* A zeroed config with one reference, or NULL if out of memory. */
 struct glbp_config *glbp_config_new(void);
 
 /* Frees what a check owns. */

@@ -1,4 +1,4 @@
-/* HTTP: where it listens and whom it answers. */
+/* Rules for `http` and `dns`: listen addresses, TLS, hosts, origins and proxies. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,7 +14,10 @@
 #define LISTEN       "0.0.0.0:8080"
 #define ADMIN        "127.0.0.1:8081"
 
-/* text NULL: the default if the key is absent, else it was wrong already. Port 0: any free one. */
+/*
+ * Parses a listen address and returns whether it is enabled. `text` is NULL if the setting is
+ * absent (the fallback applies) or already has an error. Port 0 picks a free port.
+ */
 static bool settle_listen(const struct glbp_draft *draft, struct glbp_errors *mistakes,
                           const char *section, const char *key, const char *text,
                           const char *fallback, uint16_t port, struct glbp_addr *ret)
@@ -29,7 +32,7 @@ static bool settle_listen(const struct glbp_draft *draft, struct glbp_errors *mi
     return why == NULL;
 }
 
-/* Told here, since bind() would tell it as "in use" after everything else has started. */
+/* Detects a port conflict here; bind() would report only "in use", late in startup. */
 static void check_clash(const struct glbp_config *config, struct glbp_errors *mistakes)
 {
     const struct glbp_addr *listen = &config->http.listen.addr;
