@@ -7,21 +7,23 @@
 #include "agent/config/config.h"
 #include "agent/ctl/client.h"
 
-/* Adds a finding to an array of texts; one that stands there already is left out.
- *   where  what it is about: a url, a group */
+/*
+ * Appends "where: message" to the array `findings`, unless it is already there. `where` is the
+ * subject, such as a URL or a group.
+ */
 void glbp_doctor_find(json_t *findings, const char *where, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Tells on a terminal whose answer is awaited, "" for nobody's. The next text overwrites it. */
+/* On a terminal, shows what is being checked until the next output. "" clears the line. */
 void glbp_doctor_busy(const char *whom);
 
-/* Asks the urls of a pool as a page does, and adds what would fail there. Blocks.
- *   url     of the pool
- *   origin  of the page: "https://shop.example.com" */
+/*
+ * Requests the pool at `url`, then its gateways and agents, as a browser at `origin` would. Adds a
+ * finding for whatever would fail. Blocks.
+ */
 void glbp_doctor_page(json_t *findings, const char *url, const char *origin);
 
-/* What the agent says of this host.
- *   before, now  its status, twice, some hellos apart */
+/* Adds findings from two samples of the agent's status, taken at least one hello apart. */
 void glbp_doctor_host(json_t *findings, const json_t *before, const json_t *now);
 
 /* Prints past trouble that needs no action now: gateways that had several outages. */
@@ -30,8 +32,10 @@ void glbp_doctor_notes(FILE *out, const json_t *status);
 /* Requests the agent's own /pool, and connects to the URLs of its gateways. Blocks. */
 void glbp_doctor_local(json_t *findings, const json_t *status);
 
-/* Prints all findings: GLBP_CTL_REFUSED if there is one.
- *   url, origin  as above; NULL: looks at this host only */
+/*
+ * Prints all findings, and returns GLBP_CTL_REFUSED if there are any. If `url` and `origin` are
+ * NULL, checks only this host.
+ */
 enum glbp_ctl_exit glbp_doctor(const char *socket, const char *url, const char *origin);
 
 #endif

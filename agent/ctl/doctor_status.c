@@ -16,8 +16,10 @@ static bool is_rising(const json_t *before, const json_t *now, const char *reaso
            glbp_fmt_number(json_object_get(before, "rejected"), reason);
 }
 
-/* Returns whether datagrams arrive but are rejected, so that the network is not to blame.
- *   alone  a group has no members; otherwise a neighbouring cluster is not a problem */
+/*
+ * Returns whether datagrams arrive but are rejected, which rules out the network. A neighbouring
+ * cluster is reported only if this node is `alone` in some group.
+ */
 static bool check_rejections(json_t *findings, const json_t *before, const json_t *now, bool alone)
 {
     static const struct {
@@ -72,7 +74,7 @@ static const char *or_forget(const json_t *group, const char *node, char ret[FOR
     return ret;
 }
 
-/* explained: a local check fails, which is reported instead */
+/* Reports gateways that are down. Skips the local one if a failing check has `explained` it. */
 static void check_gateways(json_t *findings, const json_t *group, const char *self, bool explained)
 {
     const char *name = glbp_fmt_text(group, "name");

@@ -1,3 +1,4 @@
+/* Collects the findings of glbpctl doctor, and shows its progress. */
 #include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
