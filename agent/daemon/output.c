@@ -1,4 +1,4 @@
-/* What a step asks for: datagrams, probes, log lines, the state file, and what is to be shown. */
+/* Carries out the output of a step: datagrams, probes, events and state to persist or publish. */
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>
@@ -31,7 +31,7 @@ static void send_all(struct glbp_agent *agent, const struct glbp_agent_group *gr
     for (size_t i = 0; i < agent->out.sends_n; i++) {
         const struct glbp_send *send = &agent->out.sends[i];
         if (!send->to_all && !send->to_is_proven && !glbp_net_is_real(agent->net, &send->to))
-            continue; /* the core asks or answers again */
+            continue; /* the protocol will retry */
         uint32_t keys[GLBP_SENDERS_MAX];
         size_t n = glbp_keychain_senders(agent->keychain, wall_ms, newest, send->every_key, keys);
         for (size_t k = 0; k < n; k++)
@@ -48,7 +48,7 @@ static void probe_all(struct glbp_agent *agent, const struct glbp_agent_group *g
             glbp_checks_probe(agent->checks, config->id, probe, group->section->witness_timeout_ms);
         if (result == 0)
             continue;
-        /* As no result: the core asks again. */
+        /* The protocol treats a missing result as inconclusive, and probes again. */
         agent->probe_failed_ms = glbp_clock_mono_ms();
         glbp_log_limited(&agent->probe_log, agent->probe_failed_ms, 4, "TRACK",
                          "cannot probe %s: %s", probe->url, uv_strerror(result));
@@ -77,7 +77,7 @@ static void keep(struct glbp_agent *agent, const struct glbp_agent_group *group)
 void glbp_agent_dispatch(struct glbp_agent *agent, struct glbp_agent_group *group)
 {
     const struct glbp_output *out = &agent->out;
-    send_all(agent, group); /* before anything that takes time */
+    send_all(agent, group); /* first, so that nothing delays the datagrams */
     probe_all(agent, group);
     record_all(agent, group);
     keep(agent, group);
@@ -112,7 +112,7 @@ void glbp_agent_heed(struct glbp_agent *agent, const struct glbp_agent_group *gr
     place->until_ms = now_ms + glbp_group_config(group->group)->hold_ms;
 }
 
-/* Returns how many there are now; `addrs` has room for all. */
+/* Writes the unexpired newcomers to `addrs`, which must fit all, and returns their number. */
 static size_t list_newcomers(struct glbp_agent *agent, uint64_t now_ms, struct glbp_addr *addrs)
 {
     size_t n = 0;
@@ -128,8 +128,10 @@ static size_t list_newcomers(struct glbp_agent *agent, uint64_t now_ms, struct g
     return n;
 }
 
-/* A member is sent to as one, and no longer than that. At a link-local address, the newcomer may be
- * another host. */
+/*
+ * Removes a newcomer that has become a member, so that sending stops when the membership does. The
+ * same link-local address may belong to another host, so it stays.
+ */
 static void forget_newcomer(struct glbp_agent *agent, const struct glbp_addr *addr)
 {
     for (size_t i = 0; i < GLBP_NEWCOMERS; i++)
@@ -165,7 +167,7 @@ void glbp_agent_learn_peers(struct glbp_agent *agent)
         most += 2 * (size_t)glbp_group_config(agent->groups[i].group)->max_members;
     struct glbp_addr *addrs = calloc(most, sizeof(*addrs));
     if (addrs == NULL)
-        return; /* the set stays; the next change tries again */
+        return; /* keep the old destinations until the next change */
     size_t n = 0;
     for (size_t i = 0; i < agent->groups_n; i++)
         n += list_members(agent, agent->groups[i].group, now, addrs + n);
@@ -174,12 +176,14 @@ void glbp_agent_learn_peers(struct glbp_agent *agent)
     free(addrs);
 }
 
-/* ---- refusals ---- */
+/* ---- rejected datagrams ---- */
 
 #define REJECTIONS_OVER_MS 60000
 
-/* What happens in every sound cluster, and is only counted: own multicasts, and the first words of
- * a newcomer, the repeats of a resign. */
+/*
+ * Rejections that occur in a healthy cluster, and are counted but not logged: our own multicasts, a
+ * newcomer's first datagrams, repeated resignations and the like.
+ */
 static bool is_ordinary(enum glbp_reject reason)
 {
     return reason == GLBP_REJECT_OWN || reason == GLBP_REJECT_UNPROVEN ||
@@ -197,9 +201,9 @@ static bool is_auth(enum glbp_reject reason)
 void glbp_agent_refused(struct glbp_agent *agent, const struct glbp_agent_group *group,
                         enum glbp_reject reason, const struct glbp_addr *from)
 {
-    if (group == NULL) /* a group counts its own */
+    if (group == NULL) /* groups have their own counters */
         agent->counters.rejected[reason]++;
-    if (reason == GLBP_REJECT_SOURCE) /* maybe a peer that a name has gained */
+    if (reason == GLBP_REJECT_SOURCE) /* may be a new address of a peer name */
         glbp_checks_look_up(agent->checks);
     if (is_ordinary(reason))
         return;

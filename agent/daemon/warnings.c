@@ -1,5 +1,4 @@
-/* Lasting warnings: whatever is wrong for longer than a moment stands in `status` and `/metrics`
- * until it is over. */
+/* Lasting warnings: problems that appear in `/status` and `/metrics` until they are resolved. */
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,7 +9,7 @@
 #include "agent/daemon/inside.h"
 
 #define CLOCK_JUMP_MS   2000
-#define CLOCK_CALM_MS   600000 /* so long after a jump the clock is trusted again */
+#define CLOCK_CALM_MS   600000 /* how long a clock jump is reported */
 #define PROBE_FRESH_MS  120000
 #define HTTP_CALM_MS    60000
 #define RATE_LIMITED_MS 300000 /* outlasts the pause while a fresh quota is used up */
@@ -41,9 +40,9 @@ static void warn_logged(struct glbp_agent *agent, const char *mnemonic, const ch
     glbp_warnings_add(&agent->warnings, &warning);
 }
 
-/* ---- what a group says ---- */
+/* ---- problems reported by groups ---- */
 
-/* The event that begins a trouble, what `to` is then, and the one that ends it. */
+/* For each problem: the events that begin and end it, and the value of `to` at its beginning. */
 static const struct {
     enum glbp_event_kind begin, end;
     bool to;
@@ -82,7 +81,7 @@ void glbp_agent_trouble(struct glbp_agent *agent, const struct glbp_agent_group 
     }
 }
 
-/* Nobody says when configs agree again. */
+/* No event reports that configs agree again, so compare them here. */
 static bool still_differs(const struct glbp_group *group, const struct glbp_event *event,
                           const struct glbp_member_view *member)
 {
@@ -96,13 +95,15 @@ static bool still_differs(const struct glbp_group *group, const struct glbp_even
         return !glbp_url_allowed(config, member->report.url);
     struct glbp_group_status status;
     glbp_group_status(group, &status);
-    /* The table that has no room here never arrives. Other settings: see look_at_heads(). */
+    /* A table above our max_members never arrives. For other settings, see look_at_heads(). */
     return event->reason == GLBP_WHY_MAX_MEMBERS && strcmp(status.avg, event->node) == 0 &&
            glbp_stamp_cmp(&glbp_group_table(group)->stamp, &member->report.stamp) != 0;
 }
 
-/* A gateway died, and its url was asked before its checks knew: the url itself is well. It is asked
- * again after a minute only. */
+/*
+ * Whether a probe failed only because the gateway died before its own checks noticed. The URL is
+ * then not at fault, but the next probe could take a minute to show that.
+ */
 static bool had_died(const struct glbp_trouble *trouble, const struct glbp_member_view *member,
                      struct glbp_now now)
 {
@@ -111,13 +112,13 @@ static bool had_died(const struct glbp_trouble *trouble, const struct glbp_membe
            now.mono_ms < trouble->at_ms + DYING_MS;
 }
 
-/* What is said of another node ends with it. */
+/* Whether a problem has ended without an event, for example because its node is gone. */
 static bool is_over(const struct glbp_trouble *trouble, struct glbp_now now)
 {
     const struct glbp_group *group = trouble->group->group;
     const struct glbp_event *event = &trouble->event;
     struct glbp_group_status status;
-    if (event->kind == GLBP_EV_MINORITY) { /* one that follows another AVG now does not say so */
+    if (event->kind == GLBP_EV_MINORITY) { /* following a new leader ends this silently */
         glbp_group_status(group, &status);
         return !status.minority;
     }
@@ -132,7 +133,7 @@ static bool is_over(const struct glbp_trouble *trouble, struct glbp_now now)
     return true;
 }
 
-/* A node that only follows asks no urls (rule G5): it does not know whether they answer by now. */
+/* A node in Listen or below does not probe (rule G5), so its URL problems may be outdated. */
 static bool is_known(const struct glbp_trouble *trouble)
 {
     struct glbp_group_status status;
@@ -177,8 +178,10 @@ static void look_at_groups(struct glbp_agent *agent, struct glbp_now now)
     }
 }
 
-/* What the AVG decides for all. A frontend asks any agent for /pool/NAME, so one group with two
- * names is not found on some. */
+/*
+ * Warns of settings that differ from the leader's. With different group names, /pool/NAME would
+ * fail at some agents.
+ */
 static void look_at_heads(struct glbp_agent *agent)
 {
     for (size_t i = 0; i < agent->groups_n; i++) {
@@ -224,9 +227,9 @@ static void look_at_health(struct glbp_agent *agent, const struct glbp_agent_gro
     }
 }
 
-/* ---- what the agent finds itself ---- */
+/* ---- problems that the agent detects ---- */
 
-/* Rule T10: the nodes without the newest key keep the others from signing with it. */
+/* Names the nodes that lack the newest key, and so keep all from signing with it (rule T10). */
 static void look_at_new_key(struct glbp_agent *agent, struct glbp_now now, uint32_t in_use)
 {
     uint32_t newest = 0;
@@ -286,7 +289,7 @@ static void look_at_http(struct glbp_agent *agent)
 
 #define DATE_SIZE sizeof("2027-03-01")
 
-/* In UTC. */
+/* Formats the date in UTC. */
 static const char *date_text(uint64_t wall_ms, char buf[DATE_SIZE])
 {
     time_t seconds = (time_t)(wall_ms / 1000);
@@ -329,7 +332,7 @@ static void look_at_clock(struct glbp_agent *agent, struct glbp_now now)
              (long long)(agent->clock.jump_ms + (agent->clock.jump_ms < 0 ? -500 : 500)) / 1000);
 }
 
-/* Clients that were refused lately, by the limit that did it. */
+/* Warns of each HTTP limit that has recently rejected clients. */
 static void look_at_clients(struct glbp_agent *agent, uint64_t mono_ms)
 {
     static const char *const limits[GLBP_HTTP_LIMITS] = {
@@ -366,7 +369,7 @@ static void on_forwarder_warning(struct glbp_agent *agent, const struct glbp_age
 void glbp_agent_look(struct glbp_agent *agent)
 {
     struct glbp_now now = glbp_clock_now();
-    if (agent->net != NULL) { /* first, since much else follows from it */
+    if (agent->net != NULL) { /* first, because network problems cause many others */
         glbp_net_troubles(agent->net, on_net_trouble, agent);
         glbp_agent_check_peers(agent, now);
     }
