@@ -35,8 +35,8 @@ static struct {
     bool journald;             /* set before the thread starts */
     struct glbp_writer writer; /* cannot be restarted once it has hung */
     size_t head, n;
-    uint64_t dropped; /* since the start */
-    uint64_t told;    /* dropped lines that have been reported */
+    uint64_t dropped;  /* since the start */
+    uint64_t reported; /* dropped lines that have been reported */
     struct line *queue[QUEUE_MAX];
 } sink = {.level = 6, .writer.lock = PTHREAD_MUTEX_INITIALIZER};
 
@@ -114,8 +114,8 @@ static void write_next(void)
         sink.head = (sink.head + 1) % QUEUE_MAX;
         sink.n--;
     } else {
-        dropped = sink.dropped - sink.told;
-        sink.told = sink.dropped;
+        dropped = sink.dropped - sink.reported;
+        sink.reported = sink.dropped;
     }
     pthread_mutex_unlock(&sink.writer.lock);
     if (dropped > 0)
@@ -131,9 +131,9 @@ static void write_next(void)
 static void run(struct glbp_writer *writer)
 {
     for (;;) {
-        if (sink.n > 0 || sink.dropped > sink.told)
+        if (sink.n > 0 || sink.dropped > sink.reported)
             write_next();
-        else if (writer->state != GLBP_WRITER_RUNS)
+        else if (writer->state != GLBP_WRITER_RUNNING)
             return;
         else
             pthread_cond_wait(&writer->wake, &writer->lock);
@@ -146,7 +146,8 @@ static void submit(int severity, const char *text, size_t len)
     struct line *line = line_new(severity, text, len);
     pthread_mutex_lock(&sink.writer.lock);
     bool direct = sink.writer.state == GLBP_WRITER_NONE;
-    if (!direct && sink.writer.state != GLBP_WRITER_HANGS && line != NULL && sink.n < QUEUE_MAX) {
+    if (!direct && sink.writer.state != GLBP_WRITER_ABANDONED && line != NULL &&
+        sink.n < QUEUE_MAX) {
         sink.queue[(sink.head + sink.n++) % QUEUE_MAX] = line;
         line = NULL;
         pthread_cond_signal(&sink.writer.wake);
@@ -164,7 +165,7 @@ int glbp_log_start(int level, bool json)
     int error = -1;
     glbp_log_set(level, json);
     pthread_mutex_lock(&sink.writer.lock);
-    if (sink.writer.state != GLBP_WRITER_HANGS) {
+    if (sink.writer.state != GLBP_WRITER_ABANDONED) {
         GLBP_ASSERT(sink.writer.state == GLBP_WRITER_NONE);
         sink.journald = stderr_is_journal();
         error = glbp_writer_start(&sink.writer, run);
@@ -200,7 +201,7 @@ bool glbp_log_is_json(void)
 void glbp_log_stop(void)
 {
     pthread_mutex_lock(&sink.writer.lock);
-    bool runs = sink.writer.state == GLBP_WRITER_RUNS;
+    bool runs = sink.writer.state == GLBP_WRITER_RUNNING;
     pthread_mutex_unlock(&sink.writer.lock);
     if (runs)
         (void)glbp_writer_stop(&sink.writer);

@@ -30,7 +30,7 @@ int glbp_writer_start(struct glbp_writer *writer, void (*function)(struct glbp_w
     pthread_cond_init(&writer->idle, &monotonic);
     pthread_condattr_destroy(&monotonic);
     writer->run = function;
-    writer->state = GLBP_WRITER_RUNS;
+    writer->state = GLBP_WRITER_RUNNING;
     sigset_t all; /* the main loop handles signals; a closed pipe gives EPIPE */
     sigfillset(&all);
     sigset_t before;
@@ -53,7 +53,7 @@ bool glbp_writer_stop(struct glbp_writer *writer)
         error = pthread_cond_timedwait(&writer->idle, &writer->lock, &until);
     bool ended = writer->state == GLBP_WRITER_NONE;
     if (!ended)
-        writer->state = GLBP_WRITER_HANGS;
+        writer->state = GLBP_WRITER_ABANDONED;
     pthread_mutex_unlock(&writer->lock);
     if (ended)
         pthread_join(writer->thread, NULL);
@@ -64,7 +64,7 @@ bool glbp_writer_stop(struct glbp_writer *writer)
 
 void glbp_writer_park_if_abandoned(struct glbp_writer *writer)
 {
-    if (writer->state != GLBP_WRITER_HANGS)
+    if (writer->state != GLBP_WRITER_ABANDONED)
         return;
     pthread_mutex_unlock(&writer->lock);
     for (;;)

@@ -10,9 +10,9 @@
 
 enum glbp_writer_state {
     GLBP_WRITER_NONE, /* not started, or exited */
-    GLBP_WRITER_RUNS,
-    GLBP_WRITER_STOPPING, /* should exit once everything is written */
-    GLBP_WRITER_HANGS,    /* abandoned at shutdown; its data must not be freed */
+    GLBP_WRITER_RUNNING,
+    GLBP_WRITER_STOPPING,  /* should exit once everything is written */
+    GLBP_WRITER_ABANDONED, /* abandoned at shutdown; its data must not be freed */
 };
 
 /* Zero it and initialize the lock before use. */

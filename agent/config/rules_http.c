@@ -18,9 +18,9 @@
  * Parses a listen address and returns whether it is enabled. `text` is NULL if the setting is
  * absent (the fallback applies) or already has an error. Port 0 picks a free port.
  */
-static bool settle_listen(const struct glbp_draft *draft, struct glbp_errors *mistakes,
-                          const char *section, const char *key, const char *text,
-                          const char *fallback, uint16_t port, struct glbp_addr *ret)
+static bool finalize_listen(const struct glbp_draft *draft, struct glbp_errors *errors,
+                            const char *section, const char *key, const char *text,
+                            const char *fallback, uint16_t port, struct glbp_addr *ret)
 {
     if (text == NULL && glbp_draft_given(draft->json, section, key) == NULL)
         text = fallback;
@@ -28,12 +28,12 @@ static bool settle_listen(const struct glbp_draft *draft, struct glbp_errors *mi
         return false;
     const char *why = glbp_value_address(text, port, ret);
     if (why != NULL)
-        glbp_errors_add_text(mistakes, GLBP_AT(GLBP_AT(NULL, section), key), text, "%s", why);
+        glbp_errors_add_text(errors, GLBP_AT(GLBP_AT(NULL, section), key), text, "%s", why);
     return why == NULL;
 }
 
 /* Detects a port conflict here; bind() would report only "in use", late in startup. */
-static void check_clash(const struct glbp_config *config, struct glbp_errors *mistakes)
+static void check_clash(const struct glbp_config *config, struct glbp_errors *errors)
 {
     const struct glbp_addr *listen = &config->http.listen.addr;
     const struct glbp_addr *admin = &config->http.admin_listen.addr;
@@ -41,13 +41,13 @@ static void check_clash(const struct glbp_config *config, struct glbp_errors *mi
         listen->port != admin->port)
         return;
     if (glbp_addr_cmp(listen, admin) == 0 || glbp_addr_is_any(listen) || glbp_addr_is_any(admin))
-        glbp_errors_add(mistakes, GLBP_AT(GLBP_AT(NULL, "http"), "admin_listen"),
+        glbp_errors_add(errors, GLBP_AT(GLBP_AT(NULL, "http"), "admin_listen"),
                         "port %u is also used by http.listen: choose another",
                         (unsigned)admin->port);
 }
 
 /* As in a Host header: a name or an address, with or without a port. */
-static void settle_hosts(struct glbp_draft *draft, struct glbp_errors *mistakes)
+static void finalize_hosts(struct glbp_draft *draft, struct glbp_errors *errors)
 {
     const struct glbp_path *path = GLBP_AT(GLBP_AT(NULL, "http"), "hosts");
     for (size_t i = 0; i < draft->hosts.n; i++) {
@@ -56,7 +56,7 @@ static void settle_hosts(struct glbp_draft *draft, struct glbp_errors *mistakes)
         int port;
         const char *why = text == NULL ? NULL : glbp_value_endpoint(text, host, &port);
         if (why != NULL)
-            glbp_errors_add_text(mistakes, GLBP_AT_INDEX(path, i), text, "%s", why);
+            glbp_errors_add_text(errors, GLBP_AT_INDEX(path, i), text, "%s", why);
     }
     draft->config->http.hosts = draft->hosts.items;
     draft->config->http.hosts_n = draft->hosts.n;
@@ -78,13 +78,13 @@ static bool is_host_name(const char *text)
     return true;
 }
 
-static void settle_nameservers(struct glbp_draft *draft, struct glbp_errors *mistakes)
+static void finalize_nameservers(struct glbp_draft *draft, struct glbp_errors *errors)
 {
     const struct glbp_path *path = GLBP_AT(GLBP_AT(NULL, "dns"), "nameservers");
     for (size_t i = 0; i < draft->nameservers.n; i++) {
         const char *text = draft->nameservers.items[i];
         if (text != NULL && !is_host_name(text))
-            glbp_errors_add_text(mistakes, GLBP_AT_INDEX(path, i), text,
+            glbp_errors_add_text(errors, GLBP_AT_INDEX(path, i), text,
                                  "is not a host name: write one such as ns1.example.com");
     }
     draft->config->dns.nameservers = draft->nameservers.items;
@@ -92,7 +92,7 @@ static void settle_nameservers(struct glbp_draft *draft, struct glbp_errors *mis
     draft->nameservers = (struct glbp_texts){0};
 }
 
-static void settle_cors(struct glbp_draft *draft, struct glbp_errors *mistakes)
+static void finalize_cors(struct glbp_draft *draft, struct glbp_errors *errors)
 {
     const struct glbp_path *path = GLBP_AT(GLBP_AT(NULL, "http"), "cors");
     const char *first = draft->cors.n > 0 ? draft->cors.items[0] : NULL;
@@ -105,14 +105,14 @@ static void settle_cors(struct glbp_draft *draft, struct glbp_errors *mistakes)
         if (text != NULL && strcmp(text, "*") == 0)
             why = "allows every origin: remove the others";
         if (why != NULL)
-            glbp_errors_add_text(mistakes, GLBP_AT_INDEX(path, i), text, "%s", why);
+            glbp_errors_add_text(errors, GLBP_AT_INDEX(path, i), text, "%s", why);
     }
     draft->config->http.cors = draft->cors.items;
     draft->config->http.cors_n = draft->cors.n;
     draft->cors = (struct glbp_texts){0};
 }
 
-static void settle_proxies(struct glbp_draft *draft, struct glbp_errors *mistakes)
+static void finalize_proxies(struct glbp_draft *draft, struct glbp_errors *errors)
 {
     static char *loopback[] = {"127.0.0.0/8", "::1"};
     const struct glbp_path *path = GLBP_AT(GLBP_AT(NULL, "http"), "trusted_proxies");
@@ -124,55 +124,55 @@ static void settle_proxies(struct glbp_draft *draft, struct glbp_errors *mistake
         const char *why =
             items[i] == NULL ? NULL : glbp_value_prefix(items[i], &proxy->addr, &proxy->bits);
         if (why != NULL)
-            glbp_errors_add_text(mistakes, GLBP_AT_INDEX(path, i), items[i], "%s", why);
+            glbp_errors_add_text(errors, GLBP_AT_INDEX(path, i), items[i], "%s", why);
     }
     draft->config->http.proxies_n = n;
 }
 
-static void settle_tls(const struct glbp_draft *draft, struct glbp_errors *mistakes)
+static void finalize_tls(const struct glbp_draft *draft, struct glbp_errors *errors)
 {
     const struct glbp_path *path = GLBP_AT(GLBP_AT(NULL, "http"), "tls");
     const json_t *tls = glbp_draft_given(draft->json, "http", "tls");
     const char *key = draft->tls_key != NULL ? draft->tls_key : draft->tls_certificate;
     struct glbp_certificate_error error;
-    if (!json_is_object(tls) || glbp_errors_has(mistakes, GLBP_AT(path, "certificate")) ||
-        glbp_errors_has(mistakes, GLBP_AT(path, "key")))
+    if (!json_is_object(tls) || glbp_errors_has(errors, GLBP_AT(path, "certificate")) ||
+        glbp_errors_has(errors, GLBP_AT(path, "key")))
         return;
     if (draft->tls_certificate == NULL) {
-        glbp_errors_add(mistakes, path, "has no \"certificate\": add it");
+        glbp_errors_add(errors, path, "has no \"certificate\": add it");
         return;
     }
     draft->config->http.certificate = glbp_certificate_read(draft->tls_certificate, key, &error);
     if (draft->config->http.certificate != NULL)
         return;
     bool of_key = error.of_key && draft->tls_key != NULL;
-    glbp_errors_add_text(mistakes, GLBP_AT(path, of_key ? "key" : "certificate"),
+    glbp_errors_add_text(errors, GLBP_AT(path, of_key ? "key" : "certificate"),
                          of_key ? draft->tls_key : draft->tls_certificate, "%s%s", error.why,
                          error.of_key && !of_key ? "; name its file in http.tls.key" : "");
 }
 
-void glbp_rules_http(struct glbp_draft *draft, struct glbp_errors *mistakes)
+void glbp_rules_http(struct glbp_draft *draft, struct glbp_errors *errors)
 {
     struct glbp_config *config = draft->config;
     config->http.listen.enabled =
-        settle_listen(draft, mistakes, "http", "listen", draft->http_listen, LISTEN, PORT,
-                      &config->http.listen.addr);
+        finalize_listen(draft, errors, "http", "listen", draft->http_listen, LISTEN, PORT,
+                        &config->http.listen.addr);
     config->http.admin_listen.enabled =
-        settle_listen(draft, mistakes, "http", "admin_listen", draft->admin_listen, ADMIN,
-                      ADMIN_PORT, &config->http.admin_listen.addr);
+        finalize_listen(draft, errors, "http", "admin_listen", draft->admin_listen, ADMIN,
+                        ADMIN_PORT, &config->http.admin_listen.addr);
     config->http.haproxy.enabled =
-        settle_listen(draft, mistakes, "http", "haproxy_agent", draft->haproxy, "", HAPROXY_PORT,
-                      &config->http.haproxy.addr);
-    config->dns.listen.enabled = settle_listen(draft, mistakes, "dns", "listen", draft->dns_listen,
-                                               "", DNS_PORT, &config->dns.listen.addr);
+        finalize_listen(draft, errors, "http", "haproxy_agent", draft->haproxy, "", HAPROXY_PORT,
+                        &config->http.haproxy.addr);
+    config->dns.listen.enabled = finalize_listen(draft, errors, "dns", "listen", draft->dns_listen,
+                                                 "", DNS_PORT, &config->dns.listen.addr);
     const char *domain = config->dns.domain;
     if (domain != NULL && !glbp_node_valid(domain, strlen(domain)))
-        glbp_errors_add_text(mistakes, GLBP_AT(GLBP_AT(NULL, "dns"), "domain"), domain,
+        glbp_errors_add_text(errors, GLBP_AT(GLBP_AT(NULL, "dns"), "domain"), domain,
                              "is not a domain: use 1 to 63 of a-z 0-9 . _ -");
-    settle_nameservers(draft, mistakes);
-    check_clash(config, mistakes);
-    settle_tls(draft, mistakes);
-    settle_hosts(draft, mistakes);
-    settle_cors(draft, mistakes);
-    settle_proxies(draft, mistakes);
+    finalize_nameservers(draft, errors);
+    check_clash(config, errors);
+    finalize_tls(draft, errors);
+    finalize_hosts(draft, errors);
+    finalize_cors(draft, errors);
+    finalize_proxies(draft, errors);
 }

@@ -23,7 +23,7 @@ static void on_housekeeping(uv_timer_t *timer)
     glbp_listeners_retry(agent->listeners);
     glbp_agent_renew(agent);
     glbp_agent_forwarder_refresh(agent);
-    glbp_agent_look(agent);
+    glbp_agent_update_warnings(agent);
     glbp_agent_expire_rejections(agent);
     glbp_history_expire(agent);
     glbp_throttle_flush(&agent->throttle, glbp_clock_mono_ms(), FLUSH_LINES);
@@ -33,7 +33,7 @@ static void on_housekeeping(uv_timer_t *timer)
 static void on_render_request(uv_async_t *wanted)
 {
     struct glbp_agent *agent = wanted->data;
-    agent->shown_stale = true;
+    agent->snapshot_stale = true;
 }
 
 static void request_render(void *ctx)
@@ -233,7 +233,7 @@ static int start(struct glbp_agent *agent)
     if (start_net(agent) != 0 || start_checks(agent) != 0)
         return -1;
     start_loop(agent);
-    agent->shown_stale = true;
+    agent->snapshot_stale = true;
     glbp_agent_log_startup(agent);
     glbp_record_start(agent);
     glbp_service_ready();

@@ -38,7 +38,7 @@ static void on_datagram(void *ctx, const uint8_t *bytes, size_t len, const struc
     if (reason != GLBP_ACCEPTED) {
         if (is_from_other_cluster(agent, reason, bytes, len))
             reason = GLBP_REJECT_CLUSTER;
-        glbp_agent_refused(agent, NULL, reason, from);
+        glbp_agent_log_rejection(agent, NULL, reason, from);
         return;
     }
     input.as.datagram.payload = bytes + GLBP_HEADER_LEN;
@@ -47,9 +47,9 @@ static void on_datagram(void *ctx, const uint8_t *bytes, size_t len, const struc
     input.as.datagram.is_signed = is_signed;
     input.as.datagram.known_source = is_signed || glbp_net_known_source(agent->net, from);
     if (glbp_agent_step(agent, group, &input) == GLBP_E_REJECT) {
-        glbp_agent_refused(agent, group, agent->out.reject, from);
+        glbp_agent_log_rejection(agent, group, agent->out.reject, from);
         if (is_signed)
-            glbp_agent_heed(agent, group, agent->out.reject, from);
+            glbp_agent_note_newcomer(agent, group, agent->out.reject, from);
     }
 }
 
@@ -130,8 +130,8 @@ void glbp_agent_on_pass(uv_prepare_t *prepare)
         agent->peers_stale = false;
         glbp_agent_learn_peers(agent);
     }
-    if (agent->shown_stale) {
-        agent->shown_stale = false;
+    if (agent->snapshot_stale) {
+        agent->snapshot_stale = false;
         uint64_t begun_us = glbp_agent_callback_begins();
         struct glbp_view view;
         glbp_agent_view(agent, &view);

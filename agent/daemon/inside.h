@@ -82,7 +82,7 @@ struct glbp_newcomer {
 #define GLBP_HTTP_LIMITS   3 /* kinds of limit that reject clients */
 
 /* A problem that a group reported in an event, and has not yet reported as resolved. */
-struct glbp_trouble {
+struct glbp_problem {
     const struct glbp_agent_group *group;
     struct glbp_event event;
     uint64_t at_ms;
@@ -116,8 +116,8 @@ struct glbp_agent {
     uv_async_t wanted;       /* an HTTP thread needs /status or /metrics */
     uv_prepare_t pass;       /* the end of each pass of the loop */
     uv_signal_t signals[3];
-    bool shown_stale; /* publish a snapshot at the end of this pass */
-    bool peers_stale; /* rebuild the unicast destinations at the end of this pass */
+    bool snapshot_stale; /* publish a snapshot at the end of this pass */
+    bool peers_stale;    /* rebuild the unicast destinations at the end of this pass */
     bool stopping;
     struct glbp_newcomer newcomers[GLBP_NEWCOMERS];
     uint64_t newcomers_until_ms; /* when the next newcomer expires, or GLBP_NEVER_MS */
@@ -132,8 +132,8 @@ struct glbp_agent {
     struct glbp_warnings warnings;
     size_t missing_n;
     struct glbp_missing_peer missing[GLBP_MISSING_PEERS];
-    size_t troubles_n;
-    struct glbp_trouble troubles[GLBP_WARNINGS];
+    size_t problems_n;
+    struct glbp_problem problems[GLBP_WARNINGS];
     struct {
         int64_t offset_ms; /* wall clock minus monotonic clock */
         int64_t jump_ms;
@@ -178,8 +178,8 @@ void glbp_agent_on_pass(uv_prepare_t *prepare);
 /* Carries out agent->out, the output of the group's last step. */
 void glbp_agent_dispatch(struct glbp_agent *agent, struct glbp_agent_group *group);
 /* Logs a rejected datagram. If it never reached a group (`group` is NULL), also counts it. */
-void glbp_agent_refused(struct glbp_agent *agent, const struct glbp_agent_group *group,
-                        enum glbp_reject reason, const struct glbp_addr *from);
+void glbp_agent_log_rejection(struct glbp_agent *agent, const struct glbp_agent_group *group,
+                              enum glbp_reject reason, const struct glbp_addr *from);
 /* Logs the end of rejections that have stopped. Call it periodically. */
 void glbp_agent_expire_rejections(struct glbp_agent *agent);
 /*
@@ -188,8 +188,8 @@ void glbp_agent_expire_rejections(struct glbp_agent *agent);
  * the last few are kept, each for one hold time, so a replay from a forged address attracts only a
  * few hellos.
  */
-void glbp_agent_heed(struct glbp_agent *agent, const struct glbp_agent_group *group,
-                     enum glbp_reject reason, const struct glbp_addr *from);
+void glbp_agent_note_newcomer(struct glbp_agent *agent, const struct glbp_agent_group *group,
+                              enum glbp_reject reason, const struct glbp_addr *from);
 /* Sets the learned unicast destinations to the addresses of all members and newcomers. */
 void glbp_agent_learn_peers(struct glbp_agent *agent);
 
@@ -208,10 +208,10 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
 /* The newest key that all nodes of all groups have, as glbp_group_newest_key(). */
 uint32_t glbp_agent_newest_key(const struct glbp_agent *agent);
 /* Makes agent->warnings anew, and logs those that begin or end. */
-void glbp_agent_look(struct glbp_agent *agent);
+void glbp_agent_update_warnings(struct glbp_agent *agent);
 /* Records or clears the lasting problem that an event reports, if any. */
-void glbp_agent_trouble(struct glbp_agent *agent, const struct glbp_agent_group *group,
-                        const struct glbp_event *event);
+void glbp_agent_note_problem(struct glbp_agent *agent, const struct glbp_agent_group *group,
+                             const struct glbp_event *event);
 
 /* ---- warnings_peers.c ---- */
 /* Adds its warnings to the evaluation in progress, and updates agent->missing. */

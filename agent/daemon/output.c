@@ -60,13 +60,13 @@ static void record_all(struct glbp_agent *agent, struct glbp_agent_group *group)
     const struct glbp_group_config *config = glbp_group_config(group->group);
     glbp_history_step(agent, group);
     for (size_t i = 0; i < agent->out.events_n; i++)
-        glbp_agent_trouble(agent, group, &agent->out.events[i]);
+        glbp_agent_note_problem(agent, group, &agent->out.events[i]);
     if (agent->out.events_dropped > 0)
         glbp_log(4, "LOG", "%s Grp %u %zu events were dropped: too many at once", config->name,
                  config->id, agent->out.events_dropped);
 }
 
-static void keep(struct glbp_agent *agent, const struct glbp_agent_group *group)
+static void persist(struct glbp_agent *agent, const struct glbp_agent_group *group)
 {
     struct glbp_group_status status;
     glbp_group_status(group->group, &status);
@@ -80,36 +80,36 @@ void glbp_agent_dispatch(struct glbp_agent *agent, struct glbp_agent_group *grou
     send_all(agent, group); /* first, so that nothing delays the datagrams */
     probe_all(agent, group);
     record_all(agent, group);
-    keep(agent, group);
+    persist(agent, group);
     if (out->table_changed)
         glbp_agent_count_url_mismatches(group);
     if (out->table_changed || out->members_changed || out->events_n > 0)
-        agent->shown_stale = true;
+        agent->snapshot_stale = true;
     if (out->table_changed || out->members_changed)
         agent->peers_stale = true;
 }
 
-void glbp_agent_heed(struct glbp_agent *agent, const struct glbp_agent_group *group,
-                     enum glbp_reject reason, const struct glbp_addr *from)
+void glbp_agent_note_newcomer(struct glbp_agent *agent, const struct glbp_agent_group *group,
+                              enum glbp_reject reason, const struct glbp_addr *from)
 {
     if (reason != GLBP_REJECT_UNPROVEN && reason != GLBP_REJECT_OLD_INCARNATION &&
         reason != GLBP_REJECT_FORGOTTEN)
         return;
-    struct glbp_newcomer *place = &agent->newcomers[0];
+    struct glbp_newcomer *entry = &agent->newcomers[0];
     for (size_t i = 0; i < GLBP_NEWCOMERS; i++) {
         struct glbp_newcomer *other = &agent->newcomers[i];
         if (glbp_addr_same_endpoint(&other->addr, from)) {
-            place = other;
+            entry = other;
             break;
         }
-        if (other->until_ms < place->until_ms)
-            place = other;
+        if (other->until_ms < entry->until_ms)
+            entry = other;
     }
     uint64_t now_ms = glbp_clock_mono_ms();
-    if (!glbp_addr_same_endpoint(&place->addr, from) || place->until_ms <= now_ms)
+    if (!glbp_addr_same_endpoint(&entry->addr, from) || entry->until_ms <= now_ms)
         agent->peers_stale = true;
-    place->addr = *from;
-    place->until_ms = now_ms + glbp_group_config(group->group)->hold_ms;
+    entry->addr = *from;
+    entry->until_ms = now_ms + glbp_group_config(group->group)->hold_ms;
 }
 
 /* Writes the unexpired newcomers to `addrs`, which must fit all, and returns their number. */
@@ -162,10 +162,10 @@ static size_t list_members(struct glbp_agent *agent, const struct glbp_group *gr
 void glbp_agent_learn_peers(struct glbp_agent *agent)
 {
     struct glbp_now now = glbp_clock_now();
-    size_t most = GLBP_NEWCOMERS;
+    size_t capacity = GLBP_NEWCOMERS;
     for (size_t i = 0; i < agent->groups_n; i++)
-        most += 2 * (size_t)glbp_group_config(agent->groups[i].group)->max_members;
-    struct glbp_addr *addrs = calloc(most, sizeof(*addrs));
+        capacity += 2 * (size_t)glbp_group_config(agent->groups[i].group)->max_members;
+    struct glbp_addr *addrs = calloc(capacity, sizeof(*addrs));
     if (addrs == NULL)
         return; /* keep the old destinations until the next change */
     size_t n = 0;
@@ -198,8 +198,8 @@ static bool is_auth(enum glbp_reject reason)
            reason == GLBP_REJECT_DOWNGRADE || reason == GLBP_REJECT_REPLAY;
 }
 
-void glbp_agent_refused(struct glbp_agent *agent, const struct glbp_agent_group *group,
-                        enum glbp_reject reason, const struct glbp_addr *from)
+void glbp_agent_log_rejection(struct glbp_agent *agent, const struct glbp_agent_group *group,
+                              enum glbp_reject reason, const struct glbp_addr *from)
 {
     if (group == NULL) /* groups have their own counters */
         agent->counters.rejected[reason]++;

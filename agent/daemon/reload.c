@@ -196,8 +196,8 @@ static const char *apply(struct glbp_agent *agent, struct reading *reading)
         return glbp_strerror(result);
     }
     reading->config = NULL;
-    glbp_agent_look(agent);
-    agent->shown_stale = true;
+    glbp_agent_update_warnings(agent);
+    agent->snapshot_stale = true;
     return NULL;
 }
 

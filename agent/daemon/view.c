@@ -128,7 +128,7 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
     glbp_store_check(agent->store, (size_t)(group - agent->groups), line);
     if (agent->control != NULL)
         glbp_control_event(agent->control, line);
-    agent->shown_stale = true;
+    agent->snapshot_stale = true;
 }
 
 /* ---- the view ---- */
@@ -186,7 +186,7 @@ static void view_http(const struct glbp_agent *agent, struct glbp_view *ret)
 void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret)
 {
     memset(ret, 0, sizeof(*ret));
-    glbp_agent_look(agent);
+    glbp_agent_update_warnings(agent);
     ret->now = glbp_clock_now();
     ret->node = agent->config->node;
     ret->version = GLBP_VERSION;

@@ -8,12 +8,12 @@
 #include "agent/config/certificate.h"
 #include "agent/daemon/inside.h"
 
-#define CLOCK_JUMP_MS   2000
-#define CLOCK_CALM_MS   600000 /* how long a clock jump is reported */
-#define PROBE_FRESH_MS  120000
-#define HTTP_CALM_MS    60000
-#define RATE_LIMITED_MS 300000 /* outlasts the pause while a fresh quota is used up */
-#define DYING_MS        10000  /* checks find a dead gateway within this time */
+#define CLOCK_JUMP_MS    2000
+#define CLOCK_WARNING_MS 600000 /* how long a clock jump is reported */
+#define PROBE_FRESH_MS   120000
+#define HTTP_WARNING_MS  60000
+#define RATE_LIMITED_MS  300000 /* outlasts the pause while a fresh quota is used up */
+#define DYING_MS         10000  /* checks find a dead gateway within this time */
 
 /* ---- the list ---- */
 
@@ -52,32 +52,32 @@ static const struct {
     {GLBP_EV_NOSOCKET, GLBP_EV_SOCKET, true},   {GLBP_EV_CONFIG_DIFFERS, GLBP_EVENT_KINDS, false},
 };
 
-static bool is_same(const struct glbp_trouble *trouble, const struct glbp_agent_group *group,
+static bool is_same(const struct glbp_problem *problem, const struct glbp_agent_group *group,
                     const struct glbp_event *event, enum glbp_event_kind begin)
 {
-    return trouble->group == group && trouble->event.kind == begin &&
-           trouble->event.reason == event->reason && strcmp(trouble->event.node, event->node) == 0;
+    return problem->group == group && problem->event.kind == begin &&
+           problem->event.reason == event->reason && strcmp(problem->event.node, event->node) == 0;
 }
 
 static void forget(struct glbp_agent *agent, size_t index)
 {
-    agent->troubles_n--;
-    agent->troubles[index] = agent->troubles[agent->troubles_n];
+    agent->problems_n--;
+    agent->problems[index] = agent->problems[agent->problems_n];
 }
 
-void glbp_agent_trouble(struct glbp_agent *agent, const struct glbp_agent_group *group,
-                        const struct glbp_event *event)
+void glbp_agent_note_problem(struct glbp_agent *agent, const struct glbp_agent_group *group,
+                             const struct glbp_event *event)
 {
     for (size_t k = 0; k < sizeof(kinds) / sizeof(kinds[0]); k++) {
         bool begins = event->kind == kinds[k].begin && (event->to != 0) == kinds[k].to;
         if (event->kind != kinds[k].begin && event->kind != kinds[k].end)
             continue;
-        for (size_t i = agent->troubles_n; i-- > 0;)
-            if (is_same(&agent->troubles[i], group, event, kinds[k].begin))
+        for (size_t i = agent->problems_n; i-- > 0;)
+            if (is_same(&agent->problems[i], group, event, kinds[k].begin))
                 forget(agent, i);
-        if (begins && agent->troubles_n < GLBP_WARNINGS)
-            agent->troubles[agent->troubles_n++] =
-                (struct glbp_trouble){group, *event, glbp_clock_mono_ms(), false};
+        if (begins && agent->problems_n < GLBP_WARNINGS)
+            agent->problems[agent->problems_n++] =
+                (struct glbp_problem){group, *event, glbp_clock_mono_ms(), false};
     }
 }
 
@@ -95,7 +95,7 @@ static bool still_differs(const struct glbp_group *group, const struct glbp_even
         return !glbp_url_allowed(config, member->report.url);
     struct glbp_group_status status;
     glbp_group_status(group, &status);
-    /* A table above our max_members never arrives. For other settings, see look_at_heads(). */
+    /* A table above our max_members never arrives. For other settings, see check_heads(). */
     return event->reason == GLBP_WHY_MAX_MEMBERS && strcmp(status.avg, event->node) == 0 &&
            glbp_stamp_cmp(&glbp_group_table(group)->stamp, &member->report.stamp) != 0;
 }
@@ -104,19 +104,19 @@ static bool still_differs(const struct glbp_group *group, const struct glbp_even
  * Whether a probe failed only because the gateway died before its own checks noticed. The URL is
  * then not at fault, but the next probe could take a minute to show that.
  */
-static bool had_died(const struct glbp_trouble *trouble, const struct glbp_member_view *member,
+static bool had_died(const struct glbp_problem *problem, const struct glbp_member_view *member,
                      struct glbp_now now)
 {
-    return trouble->event.kind == GLBP_EV_URL &&
+    return problem->event.kind == GLBP_EV_URL &&
            !glbp_has_flag(&member->report, GLBP_FLAG_HEALTHY) &&
-           now.mono_ms < trouble->at_ms + DYING_MS;
+           now.mono_ms < problem->at_ms + DYING_MS;
 }
 
 /* Whether a problem has ended without an event, for example because its node is gone. */
-static bool is_over(const struct glbp_trouble *trouble, struct glbp_now now)
+static bool is_over(const struct glbp_problem *problem, struct glbp_now now)
 {
-    const struct glbp_group *group = trouble->group->group;
-    const struct glbp_event *event = &trouble->event;
+    const struct glbp_group *group = problem->group->group;
+    const struct glbp_event *event = &problem->event;
     struct glbp_group_status status;
     if (event->kind == GLBP_EV_MINORITY) { /* following a new leader ends this silently */
         glbp_group_status(group, &status);
@@ -128,53 +128,53 @@ static bool is_over(const struct glbp_trouble *trouble, struct glbp_now now)
     struct glbp_member_view member;
     for (size_t i = 0; glbp_group_member(group, now, i, &member); i++)
         if (strcmp(member.node, event->node) == 0)
-            return !member.alive || had_died(trouble, &member, now) ||
+            return !member.alive || had_died(problem, &member, now) ||
                    (event->kind == GLBP_EV_CONFIG_DIFFERS && !still_differs(group, event, &member));
     return true;
 }
 
 /* A node in Listen or below does not probe (rule G5), so its URL problems may be outdated. */
-static bool is_known(const struct glbp_trouble *trouble)
+static bool is_known(const struct glbp_problem *problem)
 {
     struct glbp_group_status status;
-    glbp_group_status(trouble->group->group, &status);
-    return trouble->event.kind != GLBP_EV_URL || status.state > GLBP_LISTEN;
+    glbp_group_status(problem->group->group, &status);
+    return problem->event.kind != GLBP_EV_URL || status.state > GLBP_LISTEN;
 }
 
 /* Records the end of a trouble for which the protocol has no event. */
-static void end_trouble(struct glbp_agent *agent, const struct glbp_trouble *trouble,
+static void end_trouble(struct glbp_agent *agent, const struct glbp_problem *problem,
                         const char *outcome)
 {
-    const struct glbp_event *event = &trouble->event;
+    const struct glbp_event *event = &problem->event;
     struct glbp_warning warning = {.mnemonic = glbp_event_mnemonic(event->kind),
-                                   .group = trouble->group,
-                                   .since_ms = trouble->at_ms};
+                                   .group = problem->group,
+                                   .since_ms = problem->at_ms};
     memcpy(warning.node, event->node, sizeof(warning.node));
     int len = snprintf(warning.text, sizeof(warning.text),
-                       "group %s: ", glbp_group_config(trouble->group->group)->name);
+                       "group %s: ", glbp_group_config(problem->group->group)->name);
     glbp_event_text(event, warning.text + len, sizeof(warning.text) - (size_t)len);
-    glbp_warning_end(agent, &warning, glbp_record_event_subject(trouble->group, event), outcome);
+    glbp_warning_end(agent, &warning, glbp_record_event_subject(problem->group, event), outcome);
 }
 
-static void look_at_groups(struct glbp_agent *agent, struct glbp_now now)
+static void check_groups(struct glbp_agent *agent, struct glbp_now now)
 {
-    for (size_t i = agent->troubles_n; i-- > 0;) {
-        if (!is_over(&agent->troubles[i], now))
+    for (size_t i = agent->problems_n; i-- > 0;) {
+        if (!is_over(&agent->problems[i], now))
             continue;
-        if (agent->troubles[i].event.reason != GLBP_WHY_HEAD) /* look_at_heads() takes it over */
-            end_trouble(agent, &agent->troubles[i], "no longer applies");
+        if (agent->problems[i].event.reason != GLBP_WHY_HEAD) /* check_heads() takes it over */
+            end_trouble(agent, &agent->problems[i], "no longer applies");
         forget(agent, i);
     }
-    for (size_t i = 0; i < agent->troubles_n; i++) {
-        struct glbp_trouble *trouble = &agent->troubles[i];
-        if (!is_known(trouble) && !trouble->unchecked)
-            end_trouble(agent, trouble, "no longer checked");
-        trouble->unchecked = !is_known(trouble);
-        if (trouble->unchecked)
+    for (size_t i = 0; i < agent->problems_n; i++) {
+        struct glbp_problem *problem = &agent->problems[i];
+        if (!is_known(problem) && !problem->unchecked)
+            end_trouble(agent, problem, "no longer checked");
+        problem->unchecked = !is_known(problem);
+        if (problem->unchecked)
             continue;
         char text[GLBP_EVENT_TEXT_SIZE];
-        glbp_event_text(&trouble->event, text, sizeof(text));
-        warn(agent, NULL, "group %s: %s", glbp_group_config(trouble->group->group)->name, text);
+        glbp_event_text(&problem->event, text, sizeof(text));
+        warn(agent, NULL, "group %s: %s", glbp_group_config(problem->group->group)->name, text);
     }
 }
 
@@ -182,7 +182,7 @@ static void look_at_groups(struct glbp_agent *agent, struct glbp_now now)
  * Warns of settings that differ from the leader's. With different group names, /pool/NAME would
  * fail at some agents.
  */
-static void look_at_heads(struct glbp_agent *agent)
+static void check_heads(struct glbp_agent *agent)
 {
     for (size_t i = 0; i < agent->groups_n; i++) {
         const struct glbp_group *group = agent->groups[i].group;
@@ -208,8 +208,8 @@ static void look_at_heads(struct glbp_agent *agent)
 }
 
 /* Conditions under which a gateway may be in rotation without being healthy. */
-static void look_at_health(struct glbp_agent *agent, const struct glbp_agent_group *group,
-                           uint64_t mono_ms)
+static void check_health(struct glbp_agent *agent, const struct glbp_agent_group *group,
+                         uint64_t mono_ms)
 {
     const char *name = glbp_group_config(group->group)->name;
     if ((glbp_group_table(group->group)->head.flags & GLBP_HEAD_PANIC) != 0)
@@ -230,7 +230,7 @@ static void look_at_health(struct glbp_agent *agent, const struct glbp_agent_gro
 /* ---- problems that the agent detects ---- */
 
 /* Names the nodes that lack the newest key, and so keep all from signing with it (rule T10). */
-static void look_at_new_key(struct glbp_agent *agent, struct glbp_now now, uint32_t in_use)
+static void check_new_key(struct glbp_agent *agent, struct glbp_now now, uint32_t in_use)
 {
     uint32_t newest = 0;
     for (size_t i = 0; i < agent->config->auth.keys_n; i++) {
@@ -257,7 +257,7 @@ static void look_at_new_key(struct glbp_agent *agent, struct glbp_now now, uint3
     }
 }
 
-static void look_at_keys(struct glbp_agent *agent, struct glbp_now now)
+static void check_keys(struct glbp_agent *agent, struct glbp_now now)
 {
     struct glbp_keychain_status keys;
     glbp_keychain_status(agent->keychain, now.wall_ms, glbp_agent_newest_key(agent), &keys);
@@ -267,7 +267,7 @@ static void look_at_keys(struct glbp_agent *agent, struct glbp_now now)
         warn(agent, "CONFIG",
              "auth.mode is permissive: unauthenticated hosts can join; remove it once all nodes "
              "have a key");
-    look_at_new_key(agent, now, keys.send_id);
+    check_new_key(agent, now, keys.send_id);
     if (keys.send_stale)
         warn(agent, "CONFIG",
              "no key is currently valid for signing: using the last valid one; add a key");
@@ -277,7 +277,7 @@ static void look_at_keys(struct glbp_agent *agent, struct glbp_now now)
              "key");
 }
 
-static void look_at_http(struct glbp_agent *agent)
+static void check_http(struct glbp_agent *agent)
 {
     for (enum glbp_listener which = 0; agent->listeners != NULL && which < GLBP_LISTENERS;
          which++) {
@@ -297,7 +297,7 @@ static const char *date_text(uint64_t wall_ms, char buf[DATE_SIZE])
     return gmtime_r(&seconds, &tm) != NULL && strftime(buf, DATE_SIZE, "%F", &tm) > 0 ? buf : "?";
 }
 
-static void look_at_certificate(struct glbp_agent *agent, uint64_t wall_ms)
+static void check_certificate(struct glbp_agent *agent, uint64_t wall_ms)
 {
     const struct glbp_certificate *certificate = agent->config->http.certificate;
     if (certificate == NULL)
@@ -317,7 +317,7 @@ static void look_at_certificate(struct glbp_agent *agent, uint64_t wall_ms)
              date_text(certificate->until_ms, date), certificate->cert_path);
 }
 
-static void look_at_clock(struct glbp_agent *agent, struct glbp_now now)
+static void check_clock(struct glbp_agent *agent, struct glbp_now now)
 {
     int64_t offset_ms = (int64_t)now.wall_ms - (int64_t)now.mono_ms;
     int64_t jump_ms = offset_ms - agent->clock.offset_ms;
@@ -326,14 +326,14 @@ static void look_at_clock(struct glbp_agent *agent, struct glbp_now now)
         agent->clock.jumped_ms = now.mono_ms;
     }
     agent->clock.offset_ms = offset_ms;
-    if (agent->clock.jump_ms != 0 && now.mono_ms < agent->clock.jumped_ms + CLOCK_CALM_MS)
+    if (agent->clock.jump_ms != 0 && now.mono_ms < agent->clock.jumped_ms + CLOCK_WARNING_MS)
         warn(agent, "CLOCK",
              "the clock of this host jumped by %lld s: check its time synchronisation",
              (long long)(agent->clock.jump_ms + (agent->clock.jump_ms < 0 ? -500 : 500)) / 1000);
 }
 
 /* Warns of each HTTP limit that has recently rejected clients. */
-static void look_at_clients(struct glbp_agent *agent, uint64_t mono_ms)
+static void check_clients(struct glbp_agent *agent, uint64_t mono_ms)
 {
     static const char *const limits[GLBP_HTTP_LIMITS] = {
         "http.limits.connections", "http.limits.per_address",
@@ -347,7 +347,7 @@ static void look_at_clients(struct glbp_agent *agent, uint64_t mono_ms)
         if (refused[i] != agent->limits[i].n)
             agent->limits[i].at_ms = mono_ms;
         agent->limits[i].n = refused[i];
-        if (refused[i] != 0 && mono_ms < agent->limits[i].at_ms + HTTP_CALM_MS)
+        if (refused[i] != 0 && mono_ms < agent->limits[i].at_ms + HTTP_WARNING_MS)
             warn(agent, "HTTP",
                  "HTTP clients are being rejected: %s is reached; raise it, or find the source of "
                  "the load",
@@ -366,37 +366,37 @@ static void on_forwarder_warning(struct glbp_agent *agent, const struct glbp_age
     warn(agent, "FORWARD", "group %s: %s", group->section->core.name, text);
 }
 
-void glbp_agent_look(struct glbp_agent *agent)
+void glbp_agent_update_warnings(struct glbp_agent *agent)
 {
     struct glbp_now now = glbp_clock_now();
     if (agent->net != NULL) { /* first, because network problems cause many others */
         glbp_net_troubles(agent->net, on_net_trouble, agent);
         glbp_agent_check_peers(agent, now);
     }
-    look_at_keys(agent, now);
-    look_at_http(agent);
-    look_at_certificate(agent, now.wall_ms);
-    look_at_clock(agent, now);
+    check_keys(agent, now);
+    check_http(agent);
+    check_certificate(agent, now.wall_ms);
+    check_clock(agent, now);
     if (agent->refused[0] != '\0')
         warn_logged(agent, "CONFIG",
                     "the last reload failed, and a restart may fail too: ", agent->refused);
     if (agent->restart_due)
         warn(agent, "CONFIG",
              "some configuration changes need a restart: glbpctl reload lists them");
-    struct glbp_state_status kept;
-    glbp_state_status(agent->state, &kept);
-    if (kept.error != 0)
+    struct glbp_state_status state_file;
+    glbp_state_status(agent->state, &state_file);
+    if (state_file.error != 0)
         warn(agent, "STATE",
              "the state file cannot be written: %s; check the free space and permissions of %s",
-             strerror(kept.error), agent->config->state_dir);
+             strerror(state_file.error), agent->config->state_dir);
     if (agent->probe_failed_ms != 0 && now.mono_ms < agent->probe_failed_ms + PROBE_FRESH_MS)
         warn(agent, "TRACK", "cannot probe gateway URLs: check DNS, memory and file descriptors");
     if (agent->http != NULL)
-        look_at_clients(agent, now.mono_ms);
-    look_at_groups(agent, now);
-    look_at_heads(agent);
+        check_clients(agent, now.mono_ms);
+    check_groups(agent, now);
+    check_heads(agent);
     for (size_t i = 0; i < agent->groups_n; i++)
-        look_at_health(agent, &agent->groups[i], now.mono_ms);
+        check_health(agent, &agent->groups[i], now.mono_ms);
     for (size_t i = 0; i < agent->groups_n; i++)
         glbp_agent_forwarder_warnings(agent, &agent->groups[i], on_forwarder_warning);
     glbp_warnings_commit(agent);

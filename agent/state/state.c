@@ -112,7 +112,7 @@ static void run(struct glbp_writer *writer)
     bool last = false; /* stopping: make one final attempt */
     while (!last) {
         uint64_t now_ms = glbp_clock_mono_ms();
-        last = writer->state != GLBP_WRITER_RUNS;
+        last = writer->state != GLBP_WRITER_RUNNING;
         if (store->dirty && (last || now_ms >= store->due_ms)) {
             write_next(store);
         } else if (store->dirty) {
