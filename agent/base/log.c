@@ -10,6 +10,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include "agent/base/clock.h"
@@ -38,7 +39,7 @@ static struct {
     uint64_t dropped;  /* since the start */
     uint64_t reported; /* dropped lines that have been reported */
     struct line *queue[QUEUE_MAX];
-} sink = {.level = 6, .writer.lock = PTHREAD_MUTEX_INITIALIZER};
+} sink = {.level = LOG_INFO, .writer.lock = PTHREAD_MUTEX_INITIALIZER};
 
 /* JOURNAL_STREAM has the journal's device and inode, which a redirected stderr does not match. */
 static bool stderr_is_journal(void)
@@ -96,8 +97,8 @@ static struct line *dropped_line(uint64_t dropped)
     char text[80];
     snprintf(text, sizeof(text), "%" PRIu64 " lines were dropped: stderr was blocked", dropped);
     char buf[GLBP_LOG_LINE_SIZE];
-    size_t len = glbp_log_line(glbp_clock_now().wall_ms, 4, "LOG", text, sink.json, buf);
-    return line_new(4, buf, len);
+    size_t len = glbp_log_line(glbp_clock_now().wall_ms, LOG_WARNING, "LOG", text, sink.json, buf);
+    return line_new(LOG_WARNING, buf, len);
 }
 
 /*

@@ -7,6 +7,7 @@
 #include <ctype.h>
 #include <stdio.h>
 #include <string.h>
+#include <syslog.h>
 #include <time.h>
 
 #include "agent/base/utf8.h"
@@ -208,7 +209,7 @@ int glbp_log_line_severity(const struct glbp_event *event)
 {
     bool fails = event->kind == GLBP_EV_GATEWAY && event->to == GLBP_GATEWAY_DOWN &&
                  event->from != GLBP_GATEWAY_DRAINING;
-    return fails ? 4 : glbp_event_severity(event->kind);
+    return fails ? LOG_WARNING : glbp_event_severity(event->kind);
 }
 
 static void put_group(struct glbp_text *line, const char *group, uint32_t group_id, bool json)

@@ -5,6 +5,7 @@
 #include <signal.h>
 #include <stdlib.h>
 #include <string.h>
+#include <syslog.h>
 
 #include "agent/base/clock.h"
 #include "agent/base/log.h"
@@ -150,7 +151,7 @@ static void on_command(void *ctx, struct glbp_queue_item *item)
     switch (command->kind) {
     case COMMAND_CONFIG:
         if (glbp_worker_apply(&checks->worker, command->config) != 0)
-            glbp_log(3, "MEMORY", "out of memory: keeping the previous checks");
+            glbp_log(LOG_ERR, "MEMORY", "out of memory: keeping the previous checks");
         break;
     case COMMAND_RERUN:
         glbp_health_monitor_rerun(&checks->worker.monitor, command->group_id);

@@ -4,6 +4,7 @@
 #include <netdb.h>
 #include <stdlib.h>
 #include <string.h>
+#include <syslog.h>
 
 #include "agent/base/clock.h"
 #include "agent/base/log.h"
@@ -31,12 +32,12 @@ static void on_resolved(struct glbp_lookup *lookup, int error, const struct glbp
     /* Log only the first failure and the recovery, because a name may be missing for days. */
     if (error == 0) {
         if (name->retry_ms > 0)
-            glbp_log(5, "NOSOCKET", "peer %s resolves again", name->host);
+            glbp_log(LOG_NOTICE, "NOSOCKET", "peer %s resolves again", name->host);
         name->retry_ms = 0;
         callbacks->on_resolved(callbacks->ctx, name->host, addrs, n);
     } else {
         if (name->retry_ms == 0)
-            glbp_log(4, "NOSOCKET", "cannot resolve peer %s: %s; retrying", name->host,
+            glbp_log(LOG_WARNING, "NOSOCKET", "cannot resolve peer %s: %s; retrying", name->host,
                      gai_strerror(error));
         name->retry_ms = name->retry_ms == 0 ? GLBP_RESOLVE_RETRY_MS : 2 * name->retry_ms;
         if (name->retry_ms > GLBP_RESOLVE_MS)

@@ -5,6 +5,7 @@
 #include "agent/config/settings.h"
 
 #include <string.h>
+#include <syslog.h>
 
 #include "agent/config/draft.h"
 
@@ -95,7 +96,7 @@ const struct glbp_setting glbp_settings[] = {
      .help = "replace ${NAME} in strings with environment variables"},
 
     {"log", OBJECT(GLBP_SCOPE_CONFIG), .help = "logging to stderr"},
-    {"log.level", ENUM(log_levels, 3, 6), CONFIG(log_level),
+    {"log.level", ENUM(log_levels, LOG_ERR, LOG_INFO), CONFIG(log_level),
      .help = "lowest severity that is logged"},
     {"log.format", ENUM(log_formats, 0, 0), CONFIG(log_json),
      .help = "plain text, or one JSON object per line"},

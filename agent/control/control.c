@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include "agent/base/clock.h"
@@ -105,7 +106,7 @@ static void log_command(const struct glbp_control *control,
              glbp_control_command_name(request->command), subject[0] == '\0' ? "" : " ", subject,
              weight, (unsigned)request->uid, (int)request->pid, (int)strcspn(outcome, "\n"),
              outcome);
-    glbp_log(5, "CONTROL", "%s", text);
+    glbp_log(LOG_NOTICE, "CONTROL", "%s", text);
     if (control->options.on_logged != NULL)
         control->options.on_logged(control->options.ctx, request, text);
 }
@@ -284,7 +285,7 @@ void glbp_control_event(struct glbp_control *control, const char *line)
         if (!c->subscribed || c->state == GLBP_CONNECTION_CLOSING)
             continue;
         if (!glbp_connection_push(c, strdup(copy)))
-            glbp_log(5, "CONTROL",
+            glbp_log(LOG_NOTICE, "CONTROL",
                      "uid %u pid %d follows the events but does not read: disconnected",
                      (unsigned)c->request.uid, (int)c->request.pid);
     }

@@ -6,6 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/random.h>
+#include <syslog.h>
 
 #include "agent/base/clock.h"
 #include "agent/base/program.h"
@@ -50,7 +51,7 @@ static void on_signal(uv_signal_t *signal, int number)
                             "command reload by SIGHUP: begun");
         char error[512];
         if (glbp_agent_reload(agent, 0, error, sizeof(error)) != 0)
-            glbp_log(3, "CONFIG", "reload failed: %s", error);
+            glbp_log(LOG_ERR, "CONFIG", "reload failed: %s", error);
         return;
     }
     if (agent->stopping)
@@ -97,10 +98,11 @@ static int make_group(struct glbp_agent *agent, size_t index)
     if (result != 0) {
         free(mem);
         if (result == GLBP_E_FULL)
-            glbp_log(3, "MEMORY", "out of memory for group %s: free some, or lower max_members",
-                     core.name);
+            glbp_log(LOG_ERR, "MEMORY",
+                     "out of memory for group %s: free some, or lower max_members", core.name);
         else
-            glbp_log(3, "CONFIG", "group %s cannot start: %s", core.name, glbp_strerror(result));
+            glbp_log(LOG_ERR, "CONFIG", "group %s cannot start: %s", core.name,
+                     glbp_strerror(result));
         return -1;
     }
     group->section = section;
@@ -119,7 +121,7 @@ static int make_groups(struct glbp_agent *agent)
     }
     if (agent->groups_n == n && glbp_agent_tracks_rebuild(agent))
         return 0;
-    glbp_log(3, "MEMORY", "out of memory: the agent cannot start");
+    glbp_log(LOG_ERR, "MEMORY", "out of memory: the agent cannot start");
     return -1;
 }
 
@@ -129,7 +131,7 @@ static int start_net(struct glbp_agent *agent)
     callbacks.ctx = agent;
     int result = glbp_net_new(&agent->loop, agent->config, &callbacks, &agent->net);
     if (result != 0)
-        glbp_log(3, "NOSOCKET",
+        glbp_log(LOG_ERR, "NOSOCKET",
                  "transport.listen: UDP port %u cannot be used: %s; is another agent running on "
                  "this host?",
                  agent->config->transport.listen.port, uv_strerror(result));
@@ -142,7 +144,7 @@ static int start_checks(struct glbp_agent *agent)
     callbacks.ctx = agent;
     int result = glbp_checks_start(&agent->loop, agent->config, &callbacks, &agent->checks);
     if (result != 0)
-        glbp_log(3, "TRACK", "the checks thread cannot start: %s", uv_strerror(result));
+        glbp_log(LOG_ERR, "TRACK", "the checks thread cannot start: %s", uv_strerror(result));
     return result;
 }
 
@@ -157,7 +159,7 @@ static int start_servers(struct glbp_agent *agent)
     glbp_store_publish(agent->store, &view);
     int result = glbp_listeners_start(agent->store, agent->started_ms, &agent->listeners);
     if (result != 0) {
-        glbp_log(3, "HTTP", "cannot start the HTTP server: %s",
+        glbp_log(LOG_ERR, "HTTP", "cannot start the HTTP server: %s",
                  result == ENOMEM ? "out of memory" : strerror(result));
         return -1;
     }
@@ -170,7 +172,7 @@ static int start_servers(struct glbp_agent *agent)
                                            .on_logged = glbp_record_command};
     char error[512];
     if (glbp_control_new(&agent->loop, &options, error, sizeof(error), &agent->control) != 0) {
-        glbp_log(3, "CONTROL", "the control socket cannot be opened: %s", error);
+        glbp_log(LOG_ERR, "CONTROL", "the control socket cannot be opened: %s", error);
         return -1;
     }
     return 0;
@@ -215,18 +217,18 @@ static int start(struct glbp_agent *agent)
         glbp_state_open(agent->config->state_dir, agent->config->node, glbp_clock_now().wall_ms);
     agent->store = glbp_store_new(agent->config);
     if (agent->state == NULL || agent->store == NULL) {
-        glbp_log(3, "MEMORY", "out of memory: the agent cannot start");
+        glbp_log(LOG_ERR, "MEMORY", "out of memory: the agent cannot start");
         return -1;
     }
     int result = glbp_agent_keychain(agent->config->cluster, agent->config, &agent->keychain);
     if (result != 0) {
-        glbp_log(3, "CONFIG", "auth.keys: %s", glbp_strerror(result));
+        glbp_log(LOG_ERR, "CONFIG", "auth.keys: %s", glbp_strerror(result));
         return result;
     }
     if (make_groups(agent) != 0 || start_servers(agent) != 0)
         return -1;
     if (glbp_agent_reload_init(agent) != 0 || glbp_agent_renew_init(agent) != 0) {
-        glbp_log(3, "MEMORY", "out of memory: the agent cannot start");
+        glbp_log(LOG_ERR, "MEMORY", "out of memory: the agent cannot start");
         return -1;
     }
     mark_unchecked_healthy(agent);
@@ -287,7 +289,7 @@ int glbp_agent_run(struct glbp_config *config)
 {
     struct glbp_agent *agent = calloc(1, sizeof(*agent));
     if (agent == NULL || uv_loop_init(&agent->loop) != 0) {
-        glbp_log(3, "MEMORY", "out of memory: the agent cannot start");
+        glbp_log(LOG_ERR, "MEMORY", "out of memory: the agent cannot start");
         glbp_config_unref(config);
         free(agent);
         return 1;

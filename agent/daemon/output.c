@@ -50,7 +50,7 @@ static void probe_all(struct glbp_agent *agent, const struct glbp_agent_group *g
             continue;
         /* The protocol treats a missing result as inconclusive, and probes again. */
         agent->probe_failed_ms = glbp_clock_mono_ms();
-        glbp_log_limited(&agent->probe_log, agent->probe_failed_ms, 4, "TRACK",
+        glbp_log_limited(&agent->probe_log, agent->probe_failed_ms, LOG_WARNING, "TRACK",
                          "cannot probe %s: %s", probe->url, uv_strerror(result));
     }
 }
@@ -62,8 +62,8 @@ static void record_all(struct glbp_agent *agent, struct glbp_agent_group *group)
     for (size_t i = 0; i < agent->out.events_n; i++)
         glbp_agent_note_problem(agent, group, &agent->out.events[i]);
     if (agent->out.events_dropped > 0)
-        glbp_log(4, "LOG", "%s Grp %u %zu events were dropped: too many at once", config->name,
-                 config->id, agent->out.events_dropped);
+        glbp_log(LOG_WARNING, "LOG", "%s Grp %u %zu events were dropped: too many at once",
+                 config->name, config->id, agent->out.events_dropped);
 }
 
 static void persist(struct glbp_agent *agent, const struct glbp_agent_group *group)
@@ -219,7 +219,7 @@ void glbp_agent_log_rejection(struct glbp_agent *agent, const struct glbp_agent_
     }
     const char *name = group != NULL ? glbp_group_config(group->group)->name : "";
     agent->reject_log.last_ms[reason] = glbp_clock_mono_ms();
-    glbp_log_limited(&agent->reject_log.limits[reason], glbp_clock_mono_ms(), 4,
+    glbp_log_limited(&agent->reject_log.limits[reason], glbp_clock_mono_ms(), LOG_WARNING,
                      is_auth(reason) ? "BADAUTH" : "BADPACKET",
                      "%s%sa datagram from %s port %u was rejected: %s", name,
                      group != NULL ? ": " : "", text, from->port, glbp_reject_text(reason));

@@ -3,6 +3,7 @@
  * agent, so a job polls the file.
  */
 #include <stdlib.h>
+#include <syslog.h>
 
 #include "agent/config/certificate.h"
 #include "agent/daemon/inside.h"
@@ -36,12 +37,12 @@ static void use_certificate(struct glbp_agent *agent, struct glbp_certificate *c
         glbp_certificate_unref(next->http.certificate);
         next->http.certificate = glbp_certificate_ref(certificate);
         if (glbp_agent_adopt(agent, next, agent->keychain)) {
-            glbp_log(5, "CONFIG", "http.tls: the new certificate is in use");
+            glbp_log(LOG_NOTICE, "CONFIG", "http.tls: the new certificate is in use");
             return;
         }
     }
     glbp_config_unref(next);
-    glbp_log(4, "MEMORY", "out of memory: cannot load the new certificate; will retry");
+    glbp_log(LOG_WARNING, "MEMORY", "out of memory: cannot load the new certificate; will retry");
 }
 
 /* The certificate and key are not replaced atomically, so only a second failure is reported. */

@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/resource.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include "agent/base/clock.h"
@@ -111,7 +112,7 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
     if (!report->changed)
         return;
     const struct glbp_group_config *config = glbp_group_config(group->group);
-    int severity = track->view.up ? 6 : 4;
+    int severity = track->view.up ? LOG_INFO : LOG_WARNING;
     char text[GLBP_LOG_TEXT_SIZE];
     if (was_known == track->view.known && was_up == track->view.up) /* only its load changed */
         (void)snprintf(text, sizeof(text), "check %s: %s", track->name, track->last);
@@ -266,5 +267,5 @@ void glbp_agent_log_startup(const struct glbp_agent *agent)
     for (size_t i = 0; i < config->groups_n; i++)
         (void)fprintf(out, "%s%s", i == 0 ? ", groups " : " ", config->groups[i].core.name);
     if (fclose(out) == 0)
-        glbp_log(5, "START", "%s", text);
+        glbp_log(LOG_NOTICE, "START", "%s", text);
 }

@@ -31,7 +31,7 @@ static void say_why(struct glbp_net *net, const char *why)
         return;
     memcpy(net->why, why, strlen(why) + 1);
     if (why[0] != '\0')
-        glbp_log(4, "NOSOCKET", "%s", why);
+        glbp_log(LOG_WARNING, "NOSOCKET", "%s", why);
 }
 
 /* ---- Sockets. ---- */
@@ -190,7 +190,7 @@ static void warn_if_lonely(struct glbp_net *net)
 {
     if (!is_lonely(net) || ++net->lonely != LONELY_LOOKS)
         return;
-    glbp_log(3, "NOSOCKET", "%s", no_peers);
+    glbp_log(LOG_ERR, "NOSOCKET", "%s", no_peers);
 }
 
 /* ---- The link. ---- */
@@ -485,7 +485,7 @@ void glbp_net_reload(struct glbp_net *net, const struct glbp_config *config)
     glbp_local_address_reload(&net->memory);
     if (glbp_unicast_configure(&net->unicast, config->transport.peers, config->transport.peers_n) !=
         0)
-        glbp_log(3, "MEMORY", "out of memory: keeping the previous peers");
+        glbp_log(LOG_ERR, "MEMORY", "out of memory: keeping the previous peers");
     build_unicast(net);
     /* The place is looked at from the loop, so that on_link() meets no caller halfway. */
     look_in(net, 0);

@@ -1,4 +1,6 @@
 /* Datagrams on their way out. */
+#include <syslog.h>
+
 #include "agent/base/addr.h"
 #include "agent/base/clock.h"
 #include "agent/net/inside.h"
@@ -16,7 +18,7 @@ static bool has_way_out(struct glbp_net *net, int result)
     if (result != UV_EPERM)
         return false;
     net->filtered_ms = glbp_clock_mono_ms();
-    glbp_log_limited(&net->filtered, net->filtered_ms, 4, "NOSOCKET", GLBP_NET_FILTERED,
+    glbp_log_limited(&net->filtered, net->filtered_ms, LOG_WARNING, "NOSOCKET", GLBP_NET_FILTERED,
                      net->config->transport.listen.port);
     return true;
 }

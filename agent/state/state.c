@@ -57,10 +57,10 @@ static void report(const char *dir, int before, int error)
     if (error == before)
         return;
     if (error == 0)
-        glbp_log(5, "STATE", "state file %s/%s is writable again", dir, GLBP_STATE_FILE);
+        glbp_log(LOG_NOTICE, "STATE", "state file %s/%s is writable again", dir, GLBP_STATE_FILE);
     else
         glbp_log(
-            4, "STATE",
+            LOG_WARNING, "STATE",
             "state file %s/%s cannot be written: %s; continuing without it, retrying every %d s",
             dir, GLBP_STATE_FILE, strerror(error), RETRY_MS / 1000);
 }
@@ -147,7 +147,7 @@ static void discard_future_times(struct glbp_state_store *store, uint64_t wall_m
         ahead = true;
     }
     if (ahead)
-        glbp_log(4, "STATE",
+        glbp_log(LOG_WARNING, "STATE",
                  "state file %s/%s holds a time more than 100 years ahead of the clock: that time "
                  "is not used",
                  store->dir, GLBP_STATE_FILE);
@@ -158,12 +158,12 @@ static void log_undecodable(const char *dir, const uint8_t *bytes, size_t len)
 {
     uint32_t format = glbp_state_format(bytes, len);
     if (format > GLBP_STATE_FORMAT)
-        glbp_log(4, "STATE",
+        glbp_log(LOG_WARNING, "STATE",
                  "state file %s/%s has format %u, this version of glbpd reads format %u: starting "
                  "without it",
                  dir, GLBP_STATE_FILE, format, GLBP_STATE_FORMAT);
     else
-        glbp_log(4, "STATE", "state file %s/%s is damaged: starting without it", dir,
+        glbp_log(LOG_WARNING, "STATE", "state file %s/%s is damaged: starting without it", dir,
                  GLBP_STATE_FILE);
 }
 
@@ -174,19 +174,19 @@ static void load(struct glbp_state_store *store, const char *node, uint64_t wall
     size_t len = 0;
     int result = glbp_state_file_read(store->dir, &bytes, &len);
     if (result == ENOENT) {
-        glbp_log(5, "STATE", "there is no state file %s/%s yet: this is the first start",
+        glbp_log(LOG_NOTICE, "STATE", "there is no state file %s/%s yet: this is the first start",
                  store->dir, GLBP_STATE_FILE);
         return;
     }
     if (result != 0) {
-        glbp_log(4, "STATE", "state file %s/%s cannot be read: %s; starting without it", store->dir,
-                 GLBP_STATE_FILE, strerror(result));
+        glbp_log(LOG_WARNING, "STATE", "state file %s/%s cannot be read: %s; starting without it",
+                 store->dir, GLBP_STATE_FILE, strerror(result));
         return;
     }
     if (glbp_state_decode(bytes, len, &store->loaded) != 0) {
         log_undecodable(store->dir, bytes, len);
     } else if (strcmp(store->loaded.node, node) != 0) {
-        glbp_log(4, "STATE",
+        glbp_log(LOG_WARNING, "STATE",
                  "state file %s/%s was written by node %s, this one is %s: starting without it",
                  store->dir, GLBP_STATE_FILE, store->loaded.node, node);
         glbp_state_content_fini(&store->loaded);
@@ -256,7 +256,7 @@ struct glbp_state_store *glbp_state_open(const char *dir, const char *node, uint
     pthread_mutex_init(&store->writer.lock, NULL);
     int result = dir == NULL ? 0 : glbp_writer_start(&store->writer, run);
     if (result != 0) {
-        glbp_log(4, "STATE",
+        glbp_log(LOG_WARNING, "STATE",
                  "cannot start the state file's writer thread: %s; state will not persist",
                  strerror(result));
         free(store->dir);
@@ -305,8 +305,8 @@ bool glbp_state_table(const struct glbp_state_store *store, uint32_t group_id, s
         return false;
     int result = glbp_table_read(record->table, record->table_len, cap, ret);
     if (result != 0)
-        glbp_log(4, "STATE", "state file %s/%s: the table of group %u is not used: %s", store->dir,
-                 GLBP_STATE_FILE, group_id, glbp_strerror(result));
+        glbp_log(LOG_WARNING, "STATE", "state file %s/%s: the table of group %u is not used: %s",
+                 store->dir, GLBP_STATE_FILE, group_id, glbp_strerror(result));
     return result == 0;
 }
 
@@ -396,8 +396,9 @@ void glbp_state_stop(struct glbp_state_store *store)
     if (store == NULL)
         return;
     if (store->dir != NULL && !glbp_writer_stop(&store->writer)) {
-        glbp_log(4, "STATE", "state file %s/%s: the write timed out, so the last changes are lost",
-                 store->dir, GLBP_STATE_FILE);
+        glbp_log(LOG_WARNING, "STATE",
+                 "state file %s/%s: the write timed out, so the last changes are lost", store->dir,
+                 GLBP_STATE_FILE);
         return;
     }
     pthread_mutex_destroy(&store->writer.lock);

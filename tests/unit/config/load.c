@@ -3,6 +3,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include "agent/base/addr.h"
@@ -140,7 +141,7 @@ START_TEST(omitted_settings_get_defaults)
     ck_assert_str_eq(config->path, "gateway.json");
     ck_assert_str_eq(config->state_dir, "/var/lib/glbpd");
     ck_assert_str_eq(config->control, "/run/glbpd/control.sock");
-    ck_assert_int_eq(config->log_level, 6);
+    ck_assert_int_eq(config->log_level, LOG_INFO);
     ck_assert(!config->log_json);
     assert_address(&config->transport.listen, "0.0.0.0", 3222);
     ck_assert(!config->transport.advertise_set);
@@ -247,7 +248,7 @@ START_TEST(explicit_values_are_stored)
     ck_assert_str_eq(config->cluster, "shop");
     ck_assert_ptr_null(config->state_dir);
     ck_assert_ptr_null(config->control);
-    ck_assert_int_eq(config->log_level, 4);
+    ck_assert_int_eq(config->log_level, LOG_WARNING);
     ck_assert(config->log_json);
     assert_address(&config->transport.advertise, "fd00::1", 0);
     ck_assert(config->transport.advertise_set && config->transport.multicast);

@@ -8,6 +8,7 @@
 #include <string.h>
 #include <sys/socket.h>
 #include <sys/wait.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include "agent/base/clock.h"
@@ -74,7 +75,7 @@ void agent_run(int host)
     char text[1024];
     write_config_of(host, text, sizeof(text));
     if (glbp_config_parse(text, strlen(text), "gateway.json", stderr, &config) != 0 ||
-        glbp_log_start(3, false) != 0)
+        glbp_log_start(LOG_ERR, false) != 0)
         _exit(2);
     _exit(glbp_agent_run(config));
 }
