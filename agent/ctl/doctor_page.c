@@ -1,6 +1,5 @@
 /* The pool as a page sees it: each url is asked as a browser would ask it. */
 #include <curl/curl.h>
-#include <gnutls/x509.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -10,6 +9,7 @@
 #include "agent/base/clock.h"
 #include "agent/base/libcurl.h"
 #include "agent/base/url.h"
+#include "agent/config/certificate.h"
 #include "agent/config/values.h"
 #include "agent/ctl/doctor.h"
 #include "agent/ctl/format.h"
@@ -114,20 +114,16 @@ static bool is_private(const struct answer *answer)
 static long days_left(const struct answer *answer)
 {
     struct curl_certinfo *chain = NULL;
-    gnutls_x509_crt_t certificate;
     curl_easy_getinfo(answer->easy, CURLINFO_CERTINFO, &chain);
-    if (chain == NULL || chain->num_of_certs == 0 || gnutls_x509_crt_init(&certificate) != 0)
+    if (chain == NULL || chain->num_of_certs == 0)
         return CERT_DAYS;
     long days = CERT_DAYS;
     for (const struct curl_slist *field = chain->certinfo[0]; field != NULL; field = field->next) {
-        char *pem = strstr(field->data, "-----BEGIN CERTIFICATE-----");
-        if (pem == NULL)
-            continue;
-        const gnutls_datum_t datum = {(unsigned char *)pem, (unsigned)strlen(pem)};
-        if (gnutls_x509_crt_import(certificate, &datum, GNUTLS_X509_FMT_PEM) == 0)
-            days = (long)((gnutls_x509_crt_get_expiration_time(certificate) - now_s()) / DAY_S);
+        const char *pem = strstr(field->data, "-----BEGIN CERTIFICATE-----");
+        uint64_t from_ms, until_ms;
+        if (pem != NULL && glbp_certificate_validity(pem, strlen(pem), &from_ms, &until_ms))
+            days = (long)(((long long)(until_ms / 1000) - now_s()) / DAY_S);
     }
-    gnutls_x509_crt_deinit(certificate);
     return days;
 }
 

@@ -73,13 +73,10 @@ static const struct endpoint *find_endpoint(const char *path)
     return NULL;
 }
 
-static enum MHD_Result read_parameter(void *cls, enum MHD_ValueKind kind, const char *name,
-                                      const char *value)
+static void read_parameter(struct query *query, const char *name, const char *value)
 {
-    (void)kind;
-    struct query *query = cls;
     if (value == NULL || value[0] == '\0')
-        return MHD_YES;
+        return;
     for (size_t i = 0; i < sizeof(restricted) / sizeof(restricted[0]); i++)
         if (strcmp(name, restricted[i].name) == 0 && strcmp(value, restricted[i].allowed) != 0)
             query->error = restricted[i].error;
@@ -93,26 +90,26 @@ static enum MHD_Result read_parameter(void *cls, enum MHD_ValueKind kind, const 
         else
             query->error = "tag: too many; send at most 16";
     }
-    return MHD_YES;
 }
 
 static bool read_parameters(const struct glbp_http_request *request, struct query *query,
                             struct glbp_http_response *ret)
 {
-    (void)MHD_get_connection_values(request->connection, MHD_GET_ARGUMENT_KIND, read_parameter,
-                                    query);
-    bool passing = glbp_lookup_flag(request, "passing");
+    for (size_t i = 0; i < request->parameters.n; i++)
+        read_parameter(query, request->parameters.items[i].name,
+                       request->parameters.items[i].value);
+    bool passing = glbp_request_flag(request, "passing");
     query->selection.status = passing ? "passing" : query->endpoint->status;
     if (!query->endpoint->filters && (passing || query->selection.tags_n > 0))
         query->error = "tag and passing apply to one service; use /v1/health/service/GROUP";
     struct glbp_http_wait wait = {.wait_ms = 0};
-    if (query->client_index > 0 && !glbp_wait_parse(glbp_lookup_argument(request, "wait"), NULL,
+    if (query->client_index > 0 && !glbp_wait_parse(glbp_request_parameter(request, "wait"), NULL,
                                                     &wait, ret->error_buf, sizeof(ret->error_buf)))
         query->error = ret->error_buf;
     query->wait_ms = wait.wait_ms > 0 ? wait.wait_ms : GLBP_WAIT_MS_MAX;
     if (query->error == NULL)
         return true;
-    glbp_response_error(ret, MHD_HTTP_BAD_REQUEST, query->error);
+    glbp_response_error(ret, HTTP_STATUS_BAD_REQUEST, query->error);
     ret->close = true;
     return false;
 }
@@ -126,7 +123,7 @@ static bool select_pool(const struct glbp_http_request *request, struct glbp_poo
         return false;
     if (glbp_pool_doc_export(pool, &query->selection.pools[query->selection.pools_n++]))
         return true;
-    glbp_response_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory");
+    glbp_response_error(ret, HTTP_STATUS_SERVICE_UNAVAILABLE, "out of memory");
     return false;
 }
 
@@ -174,7 +171,7 @@ static bool evaluate(const struct glbp_http_request *request, struct query *quer
                             .group = -1,
                             .index = 1};
     if (query->endpoint == NULL) {
-        glbp_response_error(ret, MHD_HTTP_NOT_FOUND,
+        glbp_response_error(ret, HTTP_STATUS_NOT_FOUND,
                             "glbpd does not implement this Consul endpoint; see docs/tools.md");
         return false;
     }
@@ -206,7 +203,7 @@ void glbp_consul_serve(const struct glbp_http_request *request, size_t format,
         ret->body = glbp_pool_doc_format(ret->pool, format);
     if (ret->body == NULL)
         ret->write_body = write_body;
-    ret->status = MHD_HTTP_OK;
+    ret->status = HTTP_STATUS_OK;
     ret->type = glbp_formats[format]->type;
     ret->cache = GLBP_NO_STORE;
     ret->index = query.index;

@@ -17,10 +17,10 @@ static void serve_plain(const struct glbp_http_request *request, size_t which, c
         return;
     ret->body = glbp_pool_doc_format(group->pool, which);
     if (ret->body == NULL) {
-        glbp_response_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, "out of memory");
+        glbp_response_error(ret, HTTP_STATUS_SERVICE_UNAVAILABLE, "out of memory");
         return;
     }
-    ret->status = MHD_HTTP_OK;
+    ret->status = HTTP_STATUS_OK;
     ret->type = glbp_formats[which]->type;
     ret->cache = GLBP_NO_STORE;
 }
@@ -49,7 +49,7 @@ static void serve_discovery(const struct glbp_http_request *request, size_t whic
     const char *version = json_string_value(json_object_get(body, "version_info"));
     if (json_array_size(names) != 1 || name == NULL || name[0] == '\0') {
         glbp_response_error(
-            ret, MHD_HTTP_BAD_REQUEST,
+            ret, HTTP_STATUS_BAD_REQUEST,
             "invalid request: POST a DiscoveryRequest as JSON, with the name of one "
             "group in resource_names");
         ret->close = true;
@@ -58,15 +58,15 @@ static void serve_discovery(const struct glbp_http_request *request, size_t whic
     int group = glbp_snapshot_group(request->snapshot, name);
     const struct glbp_pool_doc *pool = group >= 0 ? request->snapshot->groups[group].pool : NULL;
     serve_plain(request, which, name, ret);
-    if (pool != NULL && ret->status == MHD_HTTP_OK &&
+    if (pool != NULL && ret->status == HTTP_STATUS_OK &&
         strcmp(name, pool->table.head.group_name) != 0) {
         ret->body = NULL;
         ret->write_body = write_as_requested;
     }
     bool unchanged = pool != NULL && version != NULL &&
                      strtoull(version, NULL, 10) == glbp_format_index(&pool->stamp);
-    if (unchanged || ret->status == MHD_HTTP_SERVICE_UNAVAILABLE)
-        *ret = (struct glbp_http_response){.status = MHD_HTTP_NOT_MODIFIED,
+    if (unchanged || ret->status == HTTP_STATUS_SERVICE_UNAVAILABLE)
+        *ret = (struct glbp_http_response){.status = HTTP_STATUS_NOT_MODIFIED,
                                            .cache = GLBP_NO_STORE,
                                            .pool = ret->pool,
                                            .close = ret->close};
@@ -106,7 +106,7 @@ int glbp_export_find(const struct glbp_http_request *request, const char **ret_r
         size_t len = strlen(format->path);
         bool names_group = format->path[len - 1] == '/';
         if (strncmp(request->path, format->path, len) != 0 ||
-            (format->argument != NULL && !glbp_lookup_flag(request, format->argument)))
+            (format->argument != NULL && !glbp_request_flag(request, format->argument)))
             continue;
         *ret_rest = request->path + len;
         if ((**ret_rest != '\0') == names_group)

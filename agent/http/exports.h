@@ -4,9 +4,6 @@
 
 #include "agent/http/response.h"
 
-/* The largest request body. Envoy lists all of its extensions there, which takes about 100 kB. */
-#define GLBP_EXPORT_BODY_MAX (256 * 1024)
-
 /* The requested format's index in glbp_formats, or -1. ret_rest: the group in the path, or "". */
 int glbp_export_find(const struct glbp_http_request *request, const char **ret_rest);
 

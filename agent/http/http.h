@@ -15,7 +15,7 @@
 
 struct glbp_http;
 
-/* Starts the sweeper, with the store's config. Raises the soft descriptor limit to what the
+/* Takes its settings from the store's config. Raises the soft descriptor limit to what the
  * connection limits need; if it cannot, it lowers those limits and logs a warning.
  *
  * store       borrowed until glbp_http_free()

@@ -1,26 +1,10 @@
 #include "agent/http/lookup.h"
 
-#include <string.h>
-#include <strings.h>
-
 #include "agent/snapshot/export_policy.h"
 
 /* Anyone can read this error, so it names no group. */
 static const char no_group[] =
     "no such group: run glbpctl status --brief on the agent's host to list them";
-
-const char *glbp_lookup_argument(const struct glbp_http_request *request, const char *name)
-{
-    return MHD_lookup_connection_value(request->connection, MHD_GET_ARGUMENT_KIND, name);
-}
-
-bool glbp_lookup_flag(const struct glbp_http_request *request, const char *name)
-{
-    const char *value = NULL;
-    return MHD_lookup_connection_value_n(request->connection, MHD_GET_ARGUMENT_KIND, name,
-                                         strlen(name), &value, NULL) == MHD_YES &&
-           (value == NULL || (strcasecmp(value, "false") != 0 && strcmp(value, "0") != 0));
-}
 
 int glbp_lookup_group(const struct glbp_http_request *request, const char *name,
                       struct glbp_http_response *ret)
@@ -28,7 +12,7 @@ int glbp_lookup_group(const struct glbp_http_request *request, const char *name,
     int index = name[0] != '\0' ? glbp_snapshot_group(request->snapshot, name) : 0;
     if (index >= 0 && (size_t)index < request->snapshot->groups_n)
         return index;
-    glbp_response_error(ret, MHD_HTTP_NOT_FOUND, no_group);
+    glbp_response_error(ret, HTTP_STATUS_NOT_FOUND, no_group);
     return -1;
 }
 
@@ -40,7 +24,7 @@ struct glbp_group_doc *glbp_lookup_pool(const struct glbp_http_request *request,
         return NULL;
     struct glbp_group_doc *group = &request->snapshot->groups[index];
     if (group->pool == NULL) {
-        glbp_response_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE,
+        glbp_response_error(ret, HTTP_STATUS_SERVICE_UNAVAILABLE,
                             "there is no pool yet: waiting for a leader (AVG)");
         ret->retry_after_s = 1;
         return NULL;
@@ -59,9 +43,9 @@ bool glbp_lookup_exportable(const struct glbp_http_request *request, struct glbp
     };
     enum glbp_export_level trust = glbp_pool_export_level(pool, request->mono_ms);
     if (trust == GLBP_EXPORT_QUORUM ||
-        (trust == GLBP_EXPORT_PARTIAL && !glbp_lookup_flag(request, "quorum")))
+        (trust == GLBP_EXPORT_PARTIAL && !glbp_request_flag(request, "quorum")))
         return true;
-    glbp_response_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, errors[trust]);
+    glbp_response_error(ret, HTTP_STATUS_SERVICE_UNAVAILABLE, errors[trust]);
     ret->retry_after_s = 1;
     return false;
 }

@@ -4,12 +4,6 @@
 
 #include "agent/http/response.h"
 
-/* The decoded value of a query parameter, or NULL. */
-const char *glbp_lookup_argument(const struct glbp_http_request *request, const char *name);
-
-/* Whether a boolean query parameter is set: it is present, and not "0" or "false". */
-bool glbp_lookup_flag(const struct glbp_http_request *request, const char *name);
-
 /* The index of the group with that name or number; "" is the first group. If there is none, returns
  * -1 and sets *ret to a 404. */
 int glbp_lookup_group(const struct glbp_http_request *request, const char *name,

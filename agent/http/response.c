@@ -1,13 +1,12 @@
 #include "agent/http/response.h"
 
-#include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
 #include "agent/base/clock.h"
 
-#define PREFLIGHT_AGE_S "600"
+#define ERROR_BODY_SIZE (GLBP_ERROR_SIZE + 32)
 
 void glbp_response_error(struct glbp_http_response *ret, unsigned status, const char *error)
 {
@@ -16,61 +15,39 @@ void glbp_response_error(struct glbp_http_response *ret, unsigned status, const 
     ret->cache = GLBP_NO_STORE;
 }
 
-/* A header that cannot be added (out of memory) is left out. */
-static void add(struct MHD_Response *response, const char *name, const char *value)
-{
-    (void)MHD_add_response_header(response, name, value);
-}
-
-static void add_uint(struct MHD_Response *response, const char *name, uint64_t value)
-{
-    char text[24];
-    snprintf(text, sizeof(text), "%" PRIu64, value);
-    add(response, name, text);
-}
-
 /* ---- the body ---- */
 
-/* The bytes of a snapshot are sent from where they are: the answer holds a reference until the last
- * of them is in the kernel, however many snapshots come meanwhile. */
-
-static void release_snapshot(void *cls)
+static void release_snapshot(void *snapshot)
 {
-    glbp_snapshot_unref(cls);
+    glbp_snapshot_unref(snapshot);
 }
 
-static void release_pool(void *cls)
-{
-    glbp_pool_doc_unref(cls);
-}
-
-/* Takes the reference of `owner` over. */
-static struct MHD_Response *from_body(const struct glbp_body *body, void (*release)(void *owner),
-                                      void *owner)
-{
-    struct MHD_Response *response = MHD_create_response_from_buffer_with_free_callback_cls(
-        body->len, body->bytes, release, owner);
-    if (response == NULL)
-        release(owner);
-    return response;
-}
-
-static struct MHD_Response *from_writer(const struct glbp_http_request *request,
-                                        const struct glbp_http_response *answer)
+/* False: out of memory. */
+static bool attach_body(const struct glbp_http_request *request,
+                        const struct glbp_http_response *response, struct glbp_http_output *output)
 {
     struct glbp_body body = {.len = 0};
-    FILE *out = open_memstream(&body.bytes, &body.len);
-    if (out == NULL)
-        return NULL;
-    bool written = answer->write_body(request, out) && ferror(out) == 0;
-    if (fclose(out) == 0 && written && body.bytes != NULL)
-        return from_body(&body, free, body.bytes);
-    free(body.bytes);
-    return NULL;
+    bool ok = true;
+    if (response->write_body != NULL) {
+        FILE *out = open_memstream(&body.bytes, &body.len);
+        if (out == NULL)
+            return false;
+        ok = response->write_body(request, out) && ferror(out) == 0;
+        ok = fclose(out) == 0 && ok && body.bytes != NULL;
+        output->owner = body.bytes;
+        output->release = free;
+    } else if (response->body != NULL) {
+        body = *response->body;
+        output->owner = glbp_snapshot_ref(request->snapshot);
+        output->release = release_snapshot;
+    }
+    output->body = body.bytes;
+    output->body_len = body.len;
+    return ok;
 }
 
-/* {"error": "…"}, the text escaped and cut where the buffer ends. */
-static struct MHD_Response *from_error(const char *error)
+/* The text may quote the request, so it is escaped, reduced to ASCII and truncated. */
+static void format_error(const char *error, char ret[ERROR_BODY_SIZE])
 {
     char escaped[GLBP_ERROR_SIZE];
     size_t len = 0;
@@ -81,205 +58,187 @@ static struct MHD_Response *from_error(const char *error)
         escaped[len++] = c < 0x20 || c >= 0x7f ? '?' : *p;
     }
     escaped[len] = '\0';
-    char text[GLBP_ERROR_SIZE + 32];
-    int n = snprintf(text, sizeof(text), "{\"error\":\"%s\"}\n", escaped);
-    return MHD_create_response_from_buffer((size_t)n, text, MHD_RESPMEM_MUST_COPY);
+    snprintf(ret, ERROR_BODY_SIZE, "{\"error\":\"%s\"}\n", escaped);
 }
 
-/* Those of GET /pool are, unless the agent stops. */
-static bool is_kept(const struct glbp_http_response *answer)
+/* ---- the header ---- */
+
+/* `value` NULL adds nothing. */
+static void add(struct glbp_http_output *output, const char *name, const char *value)
 {
-    return answer->etag != NULL && !answer->close;
+    if (value == NULL)
+        return;
+    glbp_output_text(output, name);
+    glbp_output_text(output, ": ");
+    glbp_output_text(output, value);
+    glbp_output_text(output, "\r\n");
 }
 
-/* A 204 and a 304 have neither body nor error. */
-static struct MHD_Response *make_response(const struct glbp_http_request *request,
-                                          const struct glbp_http_response *answer)
+static void add_number(struct glbp_http_output *output, const char *name, uint64_t value)
 {
-    if (answer->error != NULL)
-        return from_error(answer->error);
-    if (answer->write_body != NULL)
-        return from_writer(request, answer);
-    if (answer->stream != NULL)
-        return glbp_stream_response(answer->stream);
-    if (answer->body != NULL && is_kept(answer)) /* by the snapshot, which would never end */
-        return from_body(answer->body, release_pool, glbp_pool_doc_ref(answer->pool));
-    if (answer->body != NULL)
-        return from_body(answer->body, release_snapshot, glbp_snapshot_ref(request->snapshot));
-    return MHD_create_response_from_buffer(0, NULL, MHD_RESPMEM_PERSISTENT);
+    glbp_output_text(output, name);
+    glbp_output_text(output, ": ");
+    glbp_output_number(output, value, 10);
+    glbp_output_text(output, "\r\n");
 }
 
-/* ---- the headers ---- */
+static void add_status_line(struct glbp_http_output *output, unsigned status)
+{
+    static const struct {
+        unsigned status;
+        const char *text;
+    } reasons[] = {
+        {200, "OK"},
+        {204, "No Content"},
+        {304, "Not Modified"},
+        {400, "Bad Request"},
+        {404, "Not Found"},
+        {405, "Method Not Allowed"},
+        {411, "Length Required"},
+        {413, "Content Too Large"},
+        {414, "URI Too Long"},
+        {421, "Misdirected Request"},
+        {431, "Request Header Fields Too Large"},
+        {503, "Service Unavailable"},
+        {505, "HTTP Version Not Supported"},
+    };
+    glbp_output_text(output, "HTTP/1.1 ");
+    glbp_output_number(output, status, 10);
+    glbp_output_text(output, " ");
+    for (size_t i = 0; i < sizeof(reasons) / sizeof(reasons[0]); i++)
+        if (reasons[i].status == status)
+            glbp_output_text(output, reasons[i].text);
+    glbp_output_text(output, "\r\n");
+}
 
-/* The value of Access-Control-Allow-Origin; "" if this origin may not read the response. */
+/* Formatted once per second and thread. The agent runs in the C locale, so the names are English.
+ */
+static void add_date(struct glbp_http_output *output, uint64_t wall_ms)
+{
+    static _Thread_local time_t formatted_s = -1;
+    static _Thread_local char text[40];
+    time_t now_s = (time_t)(wall_ms / 1000);
+    struct tm utc;
+    if (now_s != formatted_s && gmtime_r(&now_s, &utc) != NULL) {
+        (void)strftime(text, sizeof(text), "%a, %d %b %Y %H:%M:%S GMT", &utc);
+        formatted_s = now_s;
+    }
+    add(output, "Date", text);
+}
+
+static void add_framing(struct glbp_http_output *output, const struct glbp_http_request *request,
+                        const struct glbp_http_response *response, size_t body_len)
+{
+    if (response->close)
+        add(output, "Connection", "close");
+    else if (request->http10)
+        add(output, "Connection", "Keep-Alive");
+    /* A cache could take the Content-Length of a 304 for that of the body it has stored. */
+    if (response->status == HTTP_STATUS_NOT_MODIFIED || response->status == HTTP_STATUS_NO_CONTENT)
+        return;
+    if (!response->events)
+        add_number(output, "Content-Length", body_len);
+    else if (!request->http10)
+        add(output, "Transfer-Encoding", "chunked");
+}
+
+/* The value of Access-Control-Allow-Origin; NULL if this origin may not read the response. The
+ * wildcard is safe: there are no credentials, and every client gets the same pool. */
 static const char *allowed_origin(const struct glbp_http_request *request)
 {
     const struct glbp_config *config = request->snapshot->config;
     if (config->http.cors_n == 0)
         return "*";
-    const char *origin =
-        MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_ORIGIN);
-    bool allowed = origin != NULL && strlen(origin) <= GLBP_URL_MAX &&
-                   glbp_config_allows_origin(config, origin);
-    return allowed ? origin : "";
+    bool allowed = request->origin != NULL && strlen(request->origin) <= GLBP_URL_MAX &&
+                   glbp_config_allows_origin(config, request->origin);
+    return allowed ? request->origin : NULL;
 }
 
-/* The answer depends on the Origin wherever a list is configured, on a refused one too. */
-static void add_vary(struct MHD_Response *response, bool origin, bool accept)
+static void add_cors(struct glbp_http_output *output, const char *origin, bool preflight)
 {
-    if (origin && accept)
-        add(response, MHD_HTTP_HEADER_VARY, "Origin, Accept");
-    else if (origin)
-        add(response, MHD_HTTP_HEADER_VARY, "Origin");
-    else if (accept)
-        add(response, MHD_HTTP_HEADER_VARY, "Accept");
-}
-
-/* A refused origin gets none of these headers, so its browser keeps the answer from the page. The
- * wildcard is safe: there are no credentials, and every client gets the same pool. */
-static void add_cors(struct MHD_Response *response, const char *origin, bool preflight)
-{
-    if (origin[0] == '\0')
+    if (origin == NULL)
         return;
-    add(response, MHD_HTTP_HEADER_ACCESS_CONTROL_ALLOW_ORIGIN, origin);
-    add(response, MHD_HTTP_HEADER_TIMING_ALLOW_ORIGIN, origin);
-    add(response, MHD_HTTP_HEADER_ACCESS_CONTROL_EXPOSE_HEADERS,
+    add(output, "Access-Control-Allow-Origin", origin);
+    add(output, "Timing-Allow-Origin", origin);
+    add(output, "Access-Control-Expose-Headers",
         "Date, Age, ETag, Retry-After, GLBP-Stamp, GLBP-Confirmed, GLBP-Stale, GLBP-Age");
     if (!preflight)
         return;
-    add(response, MHD_HTTP_HEADER_ACCESS_CONTROL_ALLOW_METHODS, GLBP_METHODS);
-    add(response, MHD_HTTP_HEADER_ACCESS_CONTROL_ALLOW_HEADERS,
-        "Accept, Cache-Control, If-None-Match, Last-Event-ID");
-    add(response, MHD_HTTP_HEADER_ACCESS_CONTROL_MAX_AGE, PREFLIGHT_AGE_S);
+    add(output, "Access-Control-Allow-Methods", GLBP_METHODS);
+    /* Tracing libraries add headers to every request of a page. The wildcard does not cover
+     * Authorization, and old browsers do not support it. */
+    add(output, "Access-Control-Allow-Headers",
+        "*, Authorization, Accept, Cache-Control, If-None-Match, Last-Event-ID");
+    add(output, "Access-Control-Max-Age", "600");
 }
 
-/* GLBP-Confirmed is a time, not an age: so it stays true in a cache, and Date beside it makes the
- * clock of this host harmless. */
-static void add_pool(struct MHD_Response *response, const struct glbp_kept_answer *said)
+static void add_vary(struct glbp_http_output *output, bool origin, bool accept)
 {
-    add(response, "GLBP-Stamp", said->pool->stamp_text);
-    add_uint(response, "GLBP-Confirmed", said->confirmed_ms);
-    add_uint(response, "GLBP-Age", said->age_ms); /* deprecated */
-    if (said->stale)
-        add(response, "GLBP-Stale", "1");
+    if (origin)
+        add(output, "Vary", accept ? "Origin, Accept" : "Origin");
+    else if (accept)
+        add(output, "Vary", "Accept");
 }
 
-static void add_headers(struct MHD_Response *response, const struct glbp_http_request *request,
-                        const struct glbp_http_response *answer,
-                        const struct glbp_kept_answer *said)
+/* GLBP-Confirmed is a time and not an age, so it stays correct in a cache. Clients subtract it from
+ * Date, which cancels any error of this host's clock. */
+static void add_pool(struct glbp_http_output *output, const struct glbp_http_request *request,
+                     struct glbp_pool_doc *pool, uint64_t wall_ms)
+{
+    uint64_t age_ms = glbp_pool_doc_age_ms(pool, request->mono_ms, request->started_ms);
+    add(output, "GLBP-Stamp", pool->stamp_text);
+    add_number(output, "GLBP-Confirmed", wall_ms > age_ms ? wall_ms - age_ms : 0);
+    add_number(output, "GLBP-Age", age_ms); /* deprecated */
+    if (glbp_pool_doc_is_stale(pool, age_ms))
+        add(output, "GLBP-Stale", "1");
+}
+
+static void add_fields(struct glbp_http_output *output, const struct glbp_http_request *request,
+                       const struct glbp_http_response *response)
 {
     const struct glbp_config *config = request->snapshot->config;
-    if (answer->error != NULL)
-        add(response, MHD_HTTP_HEADER_CONTENT_TYPE, GLBP_TYPE_JSON);
-    else if (answer->type != NULL)
-        add(response, MHD_HTTP_HEADER_CONTENT_TYPE, answer->type);
-    if (answer->close)
-        add(response, MHD_HTTP_HEADER_CONNECTION, "close");
-    if (answer->bare)
-        return;
-    add(response, MHD_HTTP_HEADER_X_CONTENT_TYPE_OPTIONS, "nosniff");
-    add(response, "GLBP-Served-By", config->node);
-    if (!answer->admin)
-        add_cors(response, said->origin, answer->preflight);
-    add_vary(response, config->http.cors_n > 0 && !answer->admin, answer->vary_accept);
-    if (answer->pool != NULL)
-        add_pool(response, said);
-    if (answer->index != 0) { /* Consul's client libraries parse all three */
-        add_uint(response, "X-Consul-Index", answer->index);
-        add(response, "X-Consul-KnownLeader", "true");
-        add(response, "X-Consul-LastContact", "0");
-    }
-    if (answer->etag != NULL)
-        add(response, MHD_HTTP_HEADER_ETAG, answer->etag);
-    if (answer->cache != NULL)
-        add(response, MHD_HTTP_HEADER_CACHE_CONTROL, answer->cache);
-    if (answer->allow != NULL)
-        add(response, MHD_HTTP_HEADER_ALLOW, answer->allow);
-    if (answer->stream != NULL) /* else nginx collects events until a buffer is full */
-        add(response, "X-Accel-Buffering", "no");
-    if (answer->retry_after_s != 0)
-        add_uint(response, MHD_HTTP_HEADER_RETRY_AFTER, answer->retry_after_s);
-}
-
-/* ---- the whole ---- */
-
-/* What the headers say that is not the same for all requests of a snapshot. The age is computed
- * now, not when the snapshot was made: see glbp_pool_doc_age_ms(). */
-static struct glbp_kept_answer say(const struct glbp_http_request *request,
-                                   const struct glbp_http_response *answer)
-{
-    struct glbp_kept_answer said = {.pool = answer->pool};
-    const char *origin = allowed_origin(request);
-    memcpy(said.origin, origin, strlen(origin) + 1);
-    if (answer->pool == NULL)
-        return said;
-    uint64_t age_ms = glbp_pool_doc_age_ms(answer->pool, request->mono_ms, request->started_ms);
     uint64_t wall_ms = glbp_clock_now().wall_ms;
-    said.confirmed_ms = wall_ms > age_ms ? wall_ms - age_ms : 0;
-    said.age_ms = age_ms;
-    said.stale = glbp_pool_doc_is_stale(answer->pool, age_ms);
-    return said;
-}
-
-static struct MHD_Response *make(const struct glbp_http_request *request,
-                                 const struct glbp_http_response *answer,
-                                 const struct glbp_kept_answer *said)
-{
-    struct MHD_Response *response = make_response(request, answer);
-    if (response != NULL)
-        add_headers(response, request, answer, said);
-    return response;
-}
-
-/* That the AVG lived so long ago is true, too, and good enough. */
-#define KEPT_MS 10
-
-static bool is_true(const struct glbp_kept_answer *kept, const struct glbp_kept_answer *said)
-{
-    return kept->response != NULL && kept->pool == said->pool &&
-           strcmp(kept->origin, said->origin) == 0 && kept->stale == said->stale &&
-           said->confirmed_ms - kept->confirmed_ms < KEPT_MS &&
-           said->age_ms - kept->age_ms < KEPT_MS;
-}
-
-static void destroy_response(void *response)
-{
-    MHD_destroy_response(response);
-}
-
-/* Headers are half of the work for a pool, and a busy agent says the same again and again. So the
- * last answer is sent again while it is true. */
-static enum MHD_Result send_kept(const struct glbp_http_request *request,
-                                 const struct glbp_http_response *answer,
-                                 struct glbp_kept_answer *said)
-{
-    struct glbp_snapshot *snapshot = request->snapshot;
-    struct glbp_kept_answer *kept = &snapshot->kept[answer->status == MHD_HTTP_NOT_MODIFIED];
-    enum MHD_Result result = MHD_NO;
-    pthread_mutex_lock(&snapshot->kept_mutex);
-    if (!is_true(kept, said)) {
-        if (kept->response != NULL)
-            MHD_destroy_response(kept->response);
-        said->response = make(request, answer, said);
-        said->destroy = destroy_response;
-        *kept = *said;
+    add_date(output, wall_ms);
+    add(output, "Content-Type", response->error != NULL ? GLBP_TYPE_JSON : response->type);
+    add(output, "X-Content-Type-Options", "nosniff");
+    add(output, "GLBP-Served-By", config->node);
+    if (!response->admin)
+        add_cors(output, allowed_origin(request), response->preflight);
+    /* With http.cors, the response to a rejected origin depends on that origin too. */
+    add_vary(output, config->http.cors_n > 0 && !response->admin, response->vary_accept);
+    if (response->pool != NULL)
+        add_pool(output, request, response->pool, wall_ms);
+    if (response->index != 0) { /* Consul's client libraries parse all three */
+        add_number(output, "X-Consul-Index", response->index);
+        add(output, "X-Consul-KnownLeader", "true");
+        add(output, "X-Consul-LastContact", "0");
     }
-    if (kept->response != NULL)
-        result = MHD_queue_response(request->connection, answer->status, kept->response);
-    pthread_mutex_unlock(&snapshot->kept_mutex);
-    return result;
+    add(output, "ETag", response->etag);
+    add(output, "Cache-Control", response->cache);
+    add(output, "Allow", response->allow);
+    if (response->events) /* or nginx collects events until a buffer is full */
+        add(output, "X-Accel-Buffering", "no");
+    if (response->retry_after_s != 0)
+        add_number(output, "Retry-After", response->retry_after_s);
 }
 
-enum MHD_Result glbp_response_send(const struct glbp_http_request *request,
-                                   const struct glbp_http_response *answer)
+bool glbp_response_render(const struct glbp_http_request *request,
+                          const struct glbp_http_response *response,
+                          struct glbp_http_output *output)
 {
-    struct glbp_kept_answer said = say(request, answer);
-    if (is_kept(answer))
-        return send_kept(request, answer, &said);
-    struct MHD_Response *response = make(request, answer, &said);
-    if (response == NULL)
-        return MHD_NO;
-    enum MHD_Result result = MHD_queue_response(request->connection, answer->status, response);
-    MHD_destroy_response(response);
-    return result;
+    char error_body[ERROR_BODY_SIZE];
+    error_body[0] = '\0';
+    if (response->error != NULL)
+        format_error(response->error, error_body);
+    else if (!attach_body(request, response, output))
+        return false;
+    add_status_line(output, response->status);
+    add_fields(output, request, response);
+    add_framing(output, request, response, strlen(error_body) + output->body_len);
+    glbp_output_text(output, "\r\n");
+    if (request->method == HTTP_HEAD)
+        output->body_len = 0;
+    else
+        glbp_output_text(output, error_body);
+    return true;
 }

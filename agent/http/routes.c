@@ -3,7 +3,6 @@
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-#include <strings.h>
 
 #include "agent/base/addr.h"
 #include "agent/base/url.h"
@@ -31,20 +30,13 @@ static const char no_path[] = "not found: the pool is at /pool; /status and /met
 /* ---- /pool ---- */
 
 /* If-None-Match may come in several fields, which count as one list. */
-struct etag_search {
-    const char *etag;
-    bool found;
-};
-
-static enum MHD_Result on_field(void *cls, enum MHD_ValueKind kind, const char *name,
-                                const char *value)
+static bool has_etag(const struct glbp_http_request *request, const char *etag)
 {
-    (void)kind;
-    struct etag_search *search = cls;
-    if (value != NULL && strcasecmp(name, MHD_HTTP_HEADER_IF_NONE_MATCH) == 0 &&
-        glbp_etag_listed(value, search->etag))
-        search->found = true;
-    return search->found ? MHD_NO : MHD_YES;
+    const struct glbp_http_field *field = NULL;
+    while ((field = glbp_request_find(&request->headers, "If-None-Match", field)) != NULL)
+        if (glbp_etag_listed(field->value, etag))
+            return true;
+    return false;
 }
 
 /* A long poll is answered at once when the client has another pool than this one. By its stamp, or
@@ -56,16 +48,14 @@ static void serve_pool(const struct glbp_http_request *request, const char *name
     if (group == NULL)
         return;
     struct glbp_http_wait wait;
-    if (!glbp_wait_parse(glbp_lookup_argument(request, "wait"),
-                         glbp_lookup_argument(request, "stamp"), &wait, ret->error_buf,
+    if (!glbp_wait_parse(glbp_request_parameter(request, "wait"),
+                         glbp_request_parameter(request, "stamp"), &wait, ret->error_buf,
                          sizeof(ret->error_buf))) {
-        glbp_response_error(ret, MHD_HTTP_BAD_REQUEST, ret->error_buf);
+        glbp_response_error(ret, HTTP_STATUS_BAD_REQUEST, ret->error_buf);
         return;
     }
-    struct etag_search search = {.etag = group->pool->etag};
-    MHD_get_connection_values(request->connection, MHD_HEADER_KIND, on_field, &search);
-    bool same =
-        wait.has_stamp ? glbp_stamp_cmp(&wait.stamp, &group->pool->stamp) == 0 : search.found;
+    bool cached = has_etag(request, group->pool->etag);
+    bool same = wait.has_stamp ? glbp_stamp_cmp(&wait.stamp, &group->pool->stamp) == 0 : cached;
     ret->etag = group->pool->etag;
     ret->cache = POOL_CACHE;
     if (same) {
@@ -73,11 +63,11 @@ static void serve_pool(const struct glbp_http_request *request, const char *name
         ret->watch.group = (size_t)(group - request->snapshot->groups);
         ret->watch.pools_only = true;
     }
-    if (same || search.found) {
-        ret->status = MHD_HTTP_NOT_MODIFIED;
+    if (same || cached) {
+        ret->status = HTTP_STATUS_NOT_MODIFIED;
         return;
     }
-    ret->status = MHD_HTTP_OK;
+    ret->status = HTTP_STATUS_OK;
     ret->type = GLBP_TYPE_JSON;
     ret->body = &group->pool->json;
 }
@@ -93,7 +83,7 @@ static void serve_events(const struct glbp_http_request *request, const char *na
     int index = name[0] != '\0' ? glbp_lookup_group(request, name, ret) : -1;
     if (name[0] != '\0' && index < 0)
         return;
-    ret->status = MHD_HTTP_OK;
+    ret->status = HTTP_STATUS_OK;
     ret->type = GLBP_TYPE_EVENTS;
     ret->cache = GLBP_NO_STORE;
     ret->events = true;
@@ -110,13 +100,10 @@ static void serve_events(const struct glbp_http_request *request, const char *na
  * that every agent hashes the same). */
 static int pick_by_client(const struct glbp_http_request *request, const struct glbp_pool_doc *pool)
 {
-    const char *key = NULL;
-    size_t len = 0;
-    (void)MHD_lookup_connection_value_n(request->connection, MHD_GET_ARGUMENT_KIND, "client",
-                                        sizeof("client") - 1, &key, &len);
-    if (key != NULL && len > 0)
-        return glbp_balance_rendezvous(&pool->preferred, key, len);
-    struct glbp_addr client = glbp_client_of(request->connection, request->snapshot->config);
+    const char *key = glbp_request_parameter(request, "client");
+    if (key != NULL && key[0] != '\0')
+        return glbp_balance_rendezvous(&pool->preferred, key, strlen(key));
+    struct glbp_addr client = glbp_client_of(request, request->snapshot->config);
     return glbp_balance_rendezvous(&pool->preferred, client.ip, sizeof(client.ip));
 }
 
@@ -143,15 +130,13 @@ static void serve_next(const struct glbp_http_request *request, const char *name
     size_t index = (size_t)(group - request->snapshot->groups);
     int entry = pick(request, group->pool, index);
     if (entry < 0) {
-        glbp_response_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, "no gateway is in rotation");
+        glbp_response_error(ret, HTTP_STATUS_SERVICE_UNAVAILABLE, "no gateway is in rotation");
         ret->retry_after_s = 1;
         return;
     }
-    const char *accept =
-        MHD_lookup_connection_value(request->connection, MHD_HEADER_KIND, MHD_HTTP_HEADER_ACCEPT);
-    bool text = glbp_accept_text(accept);
+    bool text = glbp_accept_text(glbp_request_header(request, "Accept"));
     const struct glbp_next_entry *next = &group->pool->entries[entry];
-    ret->status = MHD_HTTP_OK;
+    ret->status = HTTP_STATUS_OK;
     ret->type = text ? GLBP_TYPE_TEXT : GLBP_TYPE_JSON;
     ret->body = text ? &next->url : &next->json;
 }
@@ -160,13 +145,13 @@ static void serve_next(const struct glbp_http_request *request, const char *name
 
 static void serve_doc(const struct glbp_doc *doc, const char *type, struct glbp_http_response *ret)
 {
-    ret->fresh = true;
+    ret->on_demand = true;
     if (doc == NULL) {
-        glbp_response_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, "the agent is still starting");
+        glbp_response_error(ret, HTTP_STATUS_SERVICE_UNAVAILABLE, "the agent is still starting");
         ret->retry_after_s = 1;
         return;
     }
-    ret->status = MHD_HTTP_OK;
+    ret->status = HTTP_STATUS_OK;
     ret->type = type;
     ret->body = &doc->body;
     ret->cache = GLBP_NO_STORE;
@@ -189,7 +174,7 @@ static void serve_metrics(const struct glbp_http_request *request, const char *r
 static void serve_fixed(const struct glbp_body *body, const char *type,
                         struct glbp_http_response *ret)
 {
-    ret->status = MHD_HTTP_OK;
+    ret->status = HTTP_STATUS_OK;
     ret->type = type;
     ret->body = body;
     ret->cache = GLBP_NO_STORE;
@@ -240,7 +225,7 @@ static void serve_ready(const struct glbp_http_request *request, const char *res
     (void)rest;
     for (size_t i = 0; i < request->snapshot->groups_n; i++) {
         if (is_unready(request, i, ret->error_buf, sizeof(ret->error_buf))) {
-            glbp_response_error(ret, MHD_HTTP_SERVICE_UNAVAILABLE, ret->error_buf);
+            glbp_response_error(ret, HTTP_STATUS_SERVICE_UNAVAILABLE, ret->error_buf);
             ret->retry_after_s = 1;
             return;
         }
@@ -318,7 +303,7 @@ static bool is_misdirected(const struct glbp_http_request *request)
  * but who adds one shall not fail. */
 static void serve_options(struct glbp_http_response *ret)
 {
-    ret->status = MHD_HTTP_NO_CONTENT;
+    ret->status = HTTP_STATUS_NO_CONTENT;
     ret->allow = GLBP_METHODS;
     ret->preflight = true;
 }
@@ -327,9 +312,9 @@ void glbp_route(struct glbp_http_request *request, struct glbp_http_response *re
 {
     const char *rest = "";
     split_absolute(request);
-    bool options = strcmp(request->method, MHD_HTTP_METHOD_OPTIONS) == 0;
+    bool options = request->method == HTTP_OPTIONS;
     if (is_misdirected(request)) {
-        glbp_response_error(ret, MHD_HTTP_MISDIRECTED_REQUEST,
+        glbp_response_error(ret, HTTP_STATUS_MISDIRECTED_REQUEST,
                             "Host is not allowed: add it to http.hosts");
         return;
     }
@@ -344,7 +329,7 @@ void glbp_route(struct glbp_http_request *request, struct glbp_http_response *re
     if (options && (route != NULL || format >= 0 || strcmp(request->path, "*") == 0))
         serve_options(ret);
     else if (route == NULL)
-        glbp_response_error(ret, MHD_HTTP_NOT_FOUND, no_path);
+        glbp_response_error(ret, HTTP_STATUS_NOT_FOUND, no_path);
     else
         route->serve(request, rest, ret);
 }

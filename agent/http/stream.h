@@ -1,23 +1,28 @@
-/* One stream of Server-Sent Events: libmicrohttpd asks for its bytes, which are
- * those of the feed's items; when there are none, the connection is parked. */
-#ifndef GLBP_STREAM_H
-#define GLBP_STREAM_H
+/* The body of an event stream: the feed's items as Server-Sent Events (docs/http.md, Events). */
+#ifndef GLBP_HTTP_STREAM_H
+#define GLBP_HTTP_STREAM_H
 
-#include <microhttpd.h>
+#include "agent/http/response.h"
 
-#include "agent/http/conns.h"
+struct glbp_http_stream {
+    struct glbp_feed *feed;
+    struct glbp_feed_cursor cursor;
+    uint64_t comment_ms; /* when the next keep-alive comment is due */
+    bool chunked;
+};
 
-struct glbp_stream;
+/* Starts where the request asks, and appends the first line to the response header in `output`.
+ * watch->seen is the feed's current number. The stream owns no memory. */
+void glbp_stream_start(struct glbp_http_stream *stream, struct glbp_feed *feed,
+                       const struct glbp_feed_watch *watch, const struct glbp_http_request *request,
+                       struct glbp_http_output *output);
 
-/* conn     its request holds a place of a stream; borrowed, outlives the stream
- * watch    which events; seen is ignored
- * last_id  Last-Event-ID; NULL: none was sent
- * NULL: out of memory. The thread that serves conn, likewise below. */
-struct glbp_stream *glbp_stream_new(struct glbp_conns *conns, struct glbp_conn *conn,
-                                    struct glbp_feed *feed, const struct glbp_feed_watch *watch,
-                                    const char *last_id, uint64_t mono_ms);
+/* Puts the next event or comment into the empty output. False: there is none until the feed has an
+ * update for cursor.watch, or until comment_ms. */
+bool glbp_stream_next(struct glbp_http_stream *stream, uint64_t mono_ms,
+                      struct glbp_http_output *output);
 
-/* The body, of unknown length. Takes `stream` over, in any case. NULL: out of memory. */
-struct MHD_Response *glbp_stream_response(struct glbp_stream *stream);
+/* Puts the end of the body into the empty output. */
+void glbp_stream_end(const struct glbp_http_stream *stream, struct glbp_http_output *output);
 
 #endif

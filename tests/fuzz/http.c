@@ -1,38 +1,46 @@
-/* Target http: bytes of a client to a real server on 127.0.0.1, and what comes back. Whatever they
- * are, the server answers whole, lets go, and serves nothing that a strict reader would refuse.
+/* Target http: a client's bytes, served by the real connection code over a socket pair. The event
+ * loop runs in this thread, so no run waits for a timeout.
  *
- * Input: 0 the public, 1 the admin address; then what the client sends. Behind it comes a good
- * request that asks for the connection's end, so that nobody waits for a time-out. */
-#include <errno.h>
-#include <netinet/in.h>
-#include <pthread.h>
-#include <signal.h>
+ * Input: one byte of options, then what the client sends. A valid request follows it. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
+#include <sys/param.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
 #include "agent/base/clock.h"
-#include "agent/daemon/listeners.h"
+#include "agent/http/conn.h"
 #include "tests/fuzz/fuzz.h"
+#include "tests/fuzz/http_check.h"
 
-#define ANSWER_MAX 65536
-#define TEXT_MAX   8192
-#define WAIT_S     60 /* far beyond every limit of the server below */
+#define INPUT_MAX  4096
+#define OUTPUT_MAX (16 << 20)
+#define PASSES_MAX 100000 /* of the loop, per input; more means that the connection hangs */
+
+enum option {
+    ADMIN = 1,
+    PROXY = 2,        /* the peer is a trusted proxy */
+    SMALL_BUFFER = 4, /* responses block */
+    UPDATE = 8,       /* the pool changes after the last byte is sent */
+    ABORT = 16,       /* the client disappears without reading */
+    PIECES_SHIFT = 5, /* the remaining bits choose how many bytes are sent at once */
+};
 
 static const char LAST[] =
     "\r\n\r\nGET /health HTTP/1.1\r\nHost: a.example.com\r\nConnection: close\r\n\r\n";
 
 static const struct glbp_addr LOOPBACK = {.ip = {[10] = 0xff, [11] = 0xff, [12] = 127, [15] = 1}};
 
-static struct glbp_store *store;
-static struct glbp_listeners *listeners;
+static uv_loop_t loop;
+static struct glbp_http_context context;
+static struct glbp_server_options options = {.header_bytes = HTTP_CHECK_HEADER_MAX};
+static struct glbp_http_conns conns;
+static atomic_uint open_n;
 
 /* ---- the server ---- */
 
-static void serve_table(void)
+static void publish(uint64_t version)
 {
     struct glbp_gateway gateway = {.node = "a",
                                    .slot = 1,
@@ -42,7 +50,7 @@ static void serve_table(void)
                                    .weight = 100,
                                    .agent = GLBP_AGENT_LIVE,
                                    .reported_flags = GLBP_FLAG_HEALTHY};
-    struct glbp_table table = {.stamp = {.term = 1, .version = 1, .avg = "a"},
+    struct glbp_table table = {.stamp = {.term = 1, .version = version, .avg = "a"},
                                .head = {.group_name = "web",
                                         .flags = GLBP_HEAD_MAJORITY,
                                         .load_balancing = GLBP_LB_HOST_DEPENDENT,
@@ -50,198 +58,123 @@ static void serve_table(void)
                                         .hold_ms = UINT32_MAX /* never stale */},
                                .n = 1,
                                .gateways = &gateway};
-    struct glbp_snapshot *before = store->cell.current;
-    struct glbp_snapshot *snapshot = glbp_snapshot_copy(before, before->config);
+    struct glbp_snapshot *snapshot = glbp_snapshot_new(context.store->cell.current->config);
     FUZZ_REQUIRE(snapshot != NULL);
     snapshot->groups[0].pool = glbp_pool_doc_new(&table, 10, "");
     snapshot->groups[0].state = GLBP_ACTIVE;
     FUZZ_REQUIRE(snapshot->groups[0].pool != NULL);
     glbp_pool_doc_confirm(snapshot->groups[0].pool, glbp_clock_mono_ms(), true);
-    glbp_snapshot_put(&store->cell, snapshot);
-}
-
-static void stop_server(void)
-{
-    glbp_listeners_stop(listeners);
-    glbp_store_free(store);
+    glbp_store_put(context.store, snapshot);
+    glbp_conns_resume(&conns);
 }
 
 static void start_server(void)
 {
     static char *hosts[] = {"a.example.com"};
+    static char *origins[] = {"https://*.example.com"};
+    static atomic_uint_fast64_t turns[1];
     static struct glbp_group_section section = {.core = {.name = "web", .id = 10}};
     static struct glbp_config config = {.refs = 1, .node = "a", .groups_n = 1, .groups = &section};
-    config.http.listen.enabled = config.http.admin_listen.enabled = true;
-    config.http.listen.addr = config.http.admin_listen.addr = LOOPBACK;
+    config.http.admin_listen.addr = LOOPBACK;
     config.http.hosts = hosts;
-    config.http.hosts_n = 1;
-    config.http.threads = 1;
-    config.http.limits.connections = 64;
-    config.http.limits.send_ms = config.http.limits.idle_ms = 2000;
-    config.http.limits.header_ms = 160; /* its third eighth shows a hang-up amid a body */
-    config.http.limits.header_bytes = 1024;
-    store = glbp_store_new(&config);
-    FUZZ_REQUIRE(store != NULL);
-    FUZZ_REQUIRE(glbp_listeners_start(store, glbp_clock_mono_ms(), &listeners) == 0);
-    serve_table();
-    atexit(stop_server);
+    config.http.cors = origins;
+    config.http.proxies[0] = (struct glbp_prefix){.addr = LOOPBACK, .bits = 128};
+    config.http.hosts_n = config.http.cors_n = config.http.proxies_n = 1;
+    context.store = glbp_store_new(&config);
+    context.turns = turns;
+    context.polls_max = context.streams_max = 1;
+    context.header_ms = context.send_ms = context.idle_ms = 3600000;
+    FUZZ_REQUIRE(context.store != NULL && glbp_clients_init(&context.clients, 1) == 0);
+    FUZZ_REQUIRE(uv_loop_init(&loop) == 0);
+    glbp_conns_init(&conns, &loop, &context, &options, &open_n);
+    glbp_feed_begin(&context.store->feed, 1);
+    publish(1);
+}
+
+/* Other connections would use the loop's buffers between two passes. */
+static void run_loop(void)
+{
+    (void)uv_run(&loop, UV_RUN_NOWAIT);
+    memset(conns.input, '!', INPUT_MAX);
+    memset(conns.buffers.head, '!', sizeof(conns.buffers.head));
 }
 
 /* ---- the client ---- */
 
-/* Sends all, and reads until the server hangs up. Returns the bytes read; 0 if it hung up while
- * bytes of ours were on their way, since a reset may swallow the end of an answer. */
-static size_t talk(bool admin, const uint8_t *bytes, size_t len, char *ret)
+static int connect_client(unsigned flags)
 {
-    struct sockaddr_in addr = {.sin_family = AF_INET,
-                               .sin_port =
-                                   htons(glbp_http_port(glbp_listeners_http(listeners), admin)),
-                               .sin_addr = {htonl(INADDR_LOOPBACK)}};
-    struct timeval wait = {.tv_sec = WAIT_S};
-    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
-    size_t got = 0;
-    FUZZ_REQUIRE(fd >= 0);
-    FUZZ_REQUIRE(connect(fd, (struct sockaddr *)&addr, sizeof(addr)) == 0);
-    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof(wait));
-    ssize_t n;
-    while (len > 0 && (n = send(fd, bytes, len, MSG_NOSIGNAL)) > 0) {
-        bytes += n;
-        len -= (size_t)n;
+    int ends[2];
+    const int smallest = 1;
+    FUZZ_REQUIRE(socketpair(AF_UNIX, SOCK_STREAM | SOCK_NONBLOCK, 0, ends) == 0);
+    if ((flags & SMALL_BUFFER) != 0)
+        (void)setsockopt(ends[1], SOL_SOCKET, SO_SNDBUF, &smallest, sizeof(smallest));
+    const struct glbp_http_peer peer = {.addr = LOOPBACK, .proxy = (flags & PROXY) != 0};
+    options.admin = (flags & ADMIN) != 0;
+    open_n++;
+    FUZZ_REQUIRE(glbp_conns_add(&conns, (struct glbp_http_socket){.fd = ends[1]}, &peer));
+    return ends[0];
+}
+
+/* After 128 pieces the rest is sent at once, because a socket pair holds only so many writes. */
+static void send_in_pieces(int fd, const char *text, size_t len, unsigned flags)
+{
+    static const size_t sizes[] = {SIZE_MAX, 1, 3, 7, 16, 41, 200, 1024};
+    for (size_t at = 0, pieces = 0; at < len && open_n > 0; pieces++) {
+        size_t n = pieces < 128 ? MIN(sizes[flags >> PIECES_SHIFT], len - at) : len - at;
+        FUZZ_REQUIRE(send(fd, text + at, n, MSG_NOSIGNAL) == (ssize_t)n);
+        at += n;
+        run_loop();
     }
-    (void)shutdown(fd, SHUT_WR);
-    while ((n = recv(fd, ret + got, ANSWER_MAX - got, 0)) > 0)
-        got += (size_t)n;
-    FUZZ_REQUIRE(got < ANSWER_MAX && (n == 0 || errno == ECONNRESET));
+}
+
+/* Hanging up ends long polls and streams. Returns the number of bytes read. */
+static size_t hang_up_and_read(int fd, bool reads, char *ret)
+{
+    size_t len = 0;
+    (void)shutdown(fd, reads ? SHUT_WR : SHUT_RDWR);
+    unsigned passes = 0;
+    do {
+        FUZZ_REQUIRE(passes++ < PASSES_MAX);
+        run_loop();
+        for (ssize_t n; (n = recv(fd, ret + len, OUTPUT_MAX - len, 0)) > 0;)
+            len += (size_t)n;
+    } while (open_n > 0);
+    FUZZ_REQUIRE(len < OUTPUT_MAX);
+    ret[len] = '\0';
     close(fd);
-    return n == 0 ? got : 0;
-}
-
-/* ---- what is demanded ---- */
-
-#define POSTED "POST "
-
-/* A strict reading of the first request's head. Lines end in LF, with or without a CR. */
-struct head {
-    bool whole, nul, http10;
-    size_t hosts, lengths, encodings;
-    bool posts;
-    char method[8];
-};
-
-static void read_line(const char *line, size_t len, struct head *ret)
-{
-    ret->nul = ret->nul || memchr(line, '\0', len) != NULL;
-    ret->hosts += len >= 5 && strncasecmp(line, "host:", 5) == 0;
-    ret->lengths += len >= 15 && strncasecmp(line, "content-length:", 15) == 0;
-    ret->encodings += len >= 18 && strncasecmp(line, "transfer-encoding:", 18) == 0;
-}
-
-/* The first word, "" for one that holds a NUL. */
-static void method_into(const char *line, size_t len, char *ret, size_t cap)
-{
-    const char *blank = memchr(line, ' ', len);
-    size_t word = blank == NULL ? len : (size_t)(blank - line);
-    if (memchr(line, '\0', word) == NULL)
-        snprintf(ret, cap, "%.*s", (int)word, line);
-}
-
-static struct head read_head(const char *bytes, size_t len)
-{
-    struct head head = {.method = ""};
-    const char *end = bytes + len, *line = bytes;
-    bool first = true;
-    /* Empty lines before it are allowed. libmicrohttpd takes a line that begins with a NUL for one,
-     * and a line that begins with a colon, where it cuts, for the one that ends the header. */
-    while (line < end && (*line == '\r' || *line == '\n' || *line == '\0')) {
-        const char *lf = memchr(line, '\n', (size_t)(end - line));
-        if (lf == NULL)
-            return head;
-        line = *line == '\0' ? lf + 1 : line + 1;
-    }
-    while (line < end) {
-        const char *lf = memchr(line, '\n', (size_t)(end - line));
-        size_t n = (size_t)((lf == NULL ? end : lf) - line);
-        if (lf == NULL)
-            return head;
-        n -= n > 0 && line[n - 1] == '\r';
-        /* NULs at its end hide nothing: libmicrohttpd makes such of a CR and LF, too. */
-        while (n > 0 && line[n - 1] == '\0')
-            n--;
-        head.whole = !first && (n == 0 || line[0] == ':');
-        if (head.whole)
-            return head;
-        read_line(line, n, &head);
-        if (first) {
-            method_into(line, n, head.method, sizeof(head.method));
-            head.posts = n > sizeof(POSTED) && memcmp(line, POSTED, sizeof(POSTED) - 1) == 0;
-            head.http10 = n >= 8 && memcmp(line + n - 8, "HTTP/1.0", 8) == 0;
-        }
-        first = false;
-        line = lf + 1;
-    }
-    return head;
-}
-
-/* One answer, whole. *status: of it. Returns its length. */
-static size_t read_answer(const char *answer, size_t len, bool to_head, int *status)
-{
-    const char *end = memmem(answer, len, "\r\n\r\n", 4);
-    const char *field = memmem(answer, len, "Content-Length: ", 16);
-    size_t body_len = 0;
-    FUZZ_REQUIRE(end != NULL && strncmp(answer, "HTTP/1.", 7) == 0);
-    *status = (int)strtol(answer + 9, NULL, 10);
-    FUZZ_REQUIRE(*status == 100 || (*status >= 200 && *status <= 505));
-    size_t head_len = (size_t)(end + 4 - answer);
-    /* libmicrohttpd's own refusal of folded lines that its pool cannot hold, and of a malformed
-     * length: the head comes twice. */
-    if (*status >= 400 && 2 * head_len <= len && memcmp(answer, answer + head_len, head_len) == 0)
-        head_len *= 2;
-    if (field != NULL && field < end && *status != 304 && *status != 204)
-        body_len = strtoul(field + 16, NULL, 10);
-    /* What libmicrohttpd refuses before it knows the method has a body, for HEAD, too. */
-    if (to_head && !(*status >= 400 && head_len + body_len == len))
-        body_len = 0;
-    FUZZ_REQUIRE(head_len + body_len <= len);
-    return head_len + body_len;
+    return len;
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
-    static char answer[ANSWER_MAX];
-    static uint8_t text[TEXT_MAX + sizeof(LAST)];
-    struct fuzz_bytes in = {data, data + size};
-    bool admin = fuzz_below(&in, 2) == 1;
-    size_t text_len = fuzz_left(&in);
-    sigset_t blocked;
-    int status = 0;
-    sigemptyset(&blocked);
-    sigaddset(&blocked, SIGALRM);
-    if (listeners == NULL)
+    static char input[INPUT_MAX + sizeof(LAST)];
+    static char output[OUTPUT_MAX];
+    if (context.store == NULL)
         start_server();
-    if (text_len > TEXT_MAX)
+    if (size == 0 || size > INPUT_MAX)
         return 0;
-    memcpy(text, in.at, text_len);
-    memcpy(text + text_len, LAST, sizeof(LAST) - 1);
-    text_len += sizeof(LAST) - 1;
-    struct head head = read_head((const char *)text, text_len);
-    /* libFuzzer's alarm would break into the calls, whatever SA_RESTART says. */
-    pthread_sigmask(SIG_BLOCK, &blocked, NULL);
-    size_t len = talk(admin, text, text_len, answer);
-    pthread_sigmask(SIG_UNBLOCK, &blocked, NULL);
+    unsigned flags = data[0];
+    memcpy(input, data + 1, size - 1);
+    memcpy(input + size - 1, LAST, sizeof(LAST));
+    size_t input_len = size - 1 + strlen(LAST);
+
+    int fd = connect_client(flags);
+    send_in_pieces(fd, input, input_len, flags);
+    bool updates = (flags & UPDATE) != 0 && context.exchanges > 0;
+    if (updates)
+        publish(2);
+    size_t output_len = hang_up_and_read(fd, (flags & ABORT) == 0, output);
+    if (updates)
+        publish(1);
+
     if (getenv("FUZZ_TRACE") != NULL)
-        fprintf(stderr, "%.*s\n", (int)len, answer);
-    if (len == 0)
-        return 0; /* libmicrohttpd hangs up on some rubbish without a word */
-    size_t used = read_answer(answer, len, strcmp(head.method, "HEAD") == 0, &status);
-    if (status >= 200 && status < 400) {
-        FUZZ_REQUIRE(head.whole && !head.nul);
-        FUZZ_REQUIRE(head.hosts == 1 || (head.http10 && head.hosts == 0));
-        FUZZ_REQUIRE(head.lengths + head.encodings <= 1 && (!head.posts || head.lengths == 1));
-        FUZZ_REQUIRE(head.encodings == 0 || used == len); /* nothing is read after chunks */
-        FUZZ_REQUIRE(head.posts || strcmp(head.method, "GET") == 0 ||
-                     strcmp(head.method, "HEAD") == 0 || strcmp(head.method, "OPTIONS") == 0);
-    } else if (status == 400 || status == 405 || status == 413 || status == 414 || status == 431) {
-        FUZZ_REQUIRE(used == len); /* nothing is read behind a request that was refused */
-    }
+        fprintf(stderr, "%s\n", output);
+    if ((flags & ABORT) == 0)
+        http_check(input, input_len, output, output_len);
+    /* Everything was released, so no limit is ever reached. */
+    FUZZ_REQUIRE(!uv_loop_alive(&loop) && context.exchanges == 0 && context.bodies == 0);
+    FUZZ_REQUIRE(context.counters[GLBP_HTTP_POLLS] + context.counters[GLBP_HTTP_STREAMS] == 0);
+    FUZZ_REQUIRE(context.counters[GLBP_HTTP_REFUSED_ADDRESS] == 0);
+    FUZZ_REQUIRE(context.store->cell.current->refs == 1);
     return 0;
 }

@@ -10,24 +10,29 @@
 #include "agent/base/utf8.h"
 #include "agent/check/load.h"
 #include "agent/http/negotiate.h"
-#include "agent/http/validate.h"
+#include "agent/http/parse.h"
 #include "agent/http/wait.h"
 #include "agent/render/labels.h"
 #include "tests/fuzz/fuzz.h"
 
-#define TEXT_MAX 4096 /* libmicrohttpd's pool holds no longer one */
+#define TEXT_MAX 4096
 
 static const char ETAG[] = "\"1796000000000.bff-1.17-0123456789abcdef\"";
 
-/* An accepted request target decodes to text without a NUL, which would hide the rest of it. */
-static void check_target(char *text)
+/* Decoding never lengthens a target, and changes a path only at its escapes. */
+static void check_target(const char *text)
 {
-    struct glbp_conn conn = {.bad_target = false};
-    glbp_validate_target(&conn, text, 1U << 20);
-    FUZZ_REQUIRE(conn.parameters <= conn.target_len);
-    size_t decoded_len = MHD_http_unescape(text);
-    FUZZ_REQUIRE(decoded_len <= conn.target_len);
-    FUZZ_REQUIRE(conn.bad_target || strlen(text) == decoded_len);
+    char header[TEXT_MAX + 32];
+    int len = snprintf(header, sizeof(header), "GET %s HTTP/1.1\r\n\r\n", text);
+    struct glbp_http_parser parser = {.complete = false};
+    if (strchr(text, '\n') == NULL &&
+        glbp_parse_header(&parser, header, (size_t)len, sizeof(header)) == GLBP_HTTP_VALID) {
+        const char *path = parser.request.path;
+        FUZZ_REQUIRE(strlen(path) + parser.request.parameters.n <= strlen(text));
+        FUZZ_REQUIRE(strncmp(path, text, strcspn(text, "%?")) == 0);
+        FUZZ_REQUIRE(strstr(text, "%00") == NULL);
+    }
+    glbp_parse_fini(&parser);
 }
 
 /* An ETag may match only if the header contains it or a wildcard. */

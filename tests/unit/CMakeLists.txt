@@ -28,7 +28,6 @@ add_executable(unit-ctl
 target_link_libraries(unit-ctl PRIVATE glbp-ctl glbp-daemon PkgConfig::CHECK)
 target_compile_definitions(unit-ctl PRIVATE GLBP_GOLDEN_SHOW="${CMAKE_SOURCE_DIR}/tests/golden/show")
 
-pkg_check_modules(SSL REQUIRED IMPORTED_TARGET libssl)
 add_executable(unit-io
     base/job_test.c
     check/advertise_test.c
@@ -128,6 +127,7 @@ add_executable(unit-http
     http/rig.c
     http/route_test.c
     http/stream_test.c
+    http/tls_test.c
     http/validate_test.c
     http/wait_test.c
     render/format_test.c

@@ -32,6 +32,9 @@ static const struct {
     {"GET", "/health", "", 200},
     {"GET", "/ready", "", 503},
     {"POST", "/pool", "", 405},
+    {"BREW", "/pool", "", 405},
+    {"GET", "/po ol", "", 400},
+    {"GET", "/pool%00", "", 400},
     {"GET", "/pool", "Content-Length: 262145\r\n", 413},
     {"GET", "/pool", "Content-Length: 5\r\nTransfer-Encoding: chunked\r\n", 400},
 };
@@ -104,6 +107,9 @@ static void check_common(const struct reply *reply, const char *origin)
     check(reply, "X-Content-Type-Options", "nosniff");
     check(reply, "GLBP-Served-By", "bff-1");
     bool preflight = origin != NULL && reply->status == 204;
+    check(reply, "Access-Control-Allow-Headers",
+          preflight ? "*, Authorization, Accept, Cache-Control, If-None-Match, Last-Event-ID"
+                    : NULL);
     check(reply, "Access-Control-Max-Age", preflight ? "600" : NULL);
     check(reply, "Access-Control-Allow-Methods", preflight ? "GET, HEAD, OPTIONS" : NULL);
 }
@@ -142,6 +148,19 @@ START_TEST(listed_origins)
 }
 END_TEST
 
+START_TEST(browser_can_read_the_error_for_oversized_cookies)
+{
+    start(true);
+    char fields[6000];
+    snprintf(fields, sizeof(fields), "Origin: %s\r\nCookie: a=%05000d\r\n", shop, 0);
+    struct reply reply;
+    rig_get(rig.port, "/pool", fields, &reply);
+    ck_assert_int_eq(reply.status, 431);
+    check_common(&reply, shop);
+    rig_stop(&rig);
+}
+END_TEST
+
 Suite *cors_suite(void)
 {
     Suite *suite = suite_create("cors");
@@ -149,6 +168,7 @@ Suite *cors_suite(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, any_origin);
     tcase_add_test(tcase, listed_origins);
+    tcase_add_test(tcase, browser_can_read_the_error_for_oversized_cookies);
     suite_add_tcase(suite, tcase);
     return suite;
 }

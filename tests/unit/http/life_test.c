@@ -109,8 +109,8 @@ START_TEST(threads_are_nice)
         nice += nice_of(entry->d_name) == 5;
     }
     closedir(dir);
-    ck_assert_uint_ge(n, 5); /* this one, two and one that serve, the sweeper */
-    ck_assert_uint_ge(nice, 4);
+    ck_assert_uint_ge(n, 4); /* this one, two for the public address, one for the admin address */
+    ck_assert_uint_ge(nice, 3);
     ck_assert(signal(SIGPIPE, SIG_DFL) == SIG_IGN);
     rig_stop(&rig);
 }

@@ -83,6 +83,46 @@ START_TEST(half_header_is_cut)
 }
 END_TEST
 
+/* The incomplete request arrives together with a complete one. */
+static const struct {
+    const char *bytes;
+    uint32_t header_ms, send_ms;
+} stalled[] = {
+    {"GET /pool HTTP/1.1\r\nHost: h\r\n\r\nGET /po", 300, 20000},
+    {"GET /pool HTTP/1.1\r\nHost: h\r\n\r\nGET /pool HTTP/1.0\r\nContent-Length: 2\r\n\r\nx", 20000,
+     300},
+};
+
+START_TEST(header_or_body_times_out_right_after_a_response)
+{
+    start(stalled[_i].header_ms, stalled[_i].send_ms, 20000);
+    int fd = rig_connect(rig.port);
+    rig_send(fd, stalled[_i].bytes, strlen(stalled[_i].bytes));
+    struct reply reply;
+    rig_read(fd, false, &reply);
+    ck_assert_int_eq(reply.status, 200);
+    ck_assert(rig_is_closed(fd));
+    close(fd);
+    rig_stop(&rig);
+}
+END_TEST
+
+/* Neither empty lines nor input after a rejection extend a timeout. */
+START_TEST(ignored_input_does_not_keep_a_connection_open)
+{
+    start(20000, 20000, _i == 0 ? 300 : 20000);
+    int fd = rig_connect(rig.port);
+    if (_i == 1)
+        rig_send(fd, "nonsense", 8);
+    for (uint64_t end_ms = rig_now_ms() + 6000; send(fd, "\r\n", 2, MSG_NOSIGNAL) > 0;
+         rig_sleep_ms(20))
+        ck_assert_uint_lt(rig_now_ms(), end_ms);
+    ck_assert(rig_becomes_open(&rig, 0));
+    close(fd);
+    rig_stop(&rig);
+}
+END_TEST
+
 /* Silent ones live for idle_ms, not for header_ms, before the first request and after. */
 START_TEST(idle_ones_are_cut_later)
 {
@@ -124,9 +164,7 @@ static int pipeline(int n)
 
 static uint64_t expired(void)
 {
-    struct glbp_http_counters counters;
-    glbp_http_counters(rig.http, &counters);
-    return counters.values[GLBP_HTTP_EXPIRED];
+    return rig_counter(&rig, GLBP_HTTP_EXPIRED);
 }
 
 /* Thousands of answers: the kernel's buffers fill, one answer is stuck in the middle. Fifty:
@@ -285,6 +323,29 @@ START_TEST(few_descriptors)
 }
 END_TEST
 
+START_TEST(accepting_pauses_while_descriptors_are_exhausted)
+{
+    start(5000, 5000, 20000);
+    struct rlimit limit;
+    ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &limit), 0);
+    int lowest_free = dup(STDERR_FILENO);
+    close(lowest_free);
+    const struct rlimit one_more = {(rlim_t)lowest_free + 1, limit.rlim_max};
+    ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &one_more), 0);
+    int fd = rig_connect(rig.port);
+    uint64_t before_ms = cpu_ms();
+    rig_sleep_ms(500);
+    ck_assert_uint_lt(cpu_ms() - before_ms, 100);
+    ck_assert_uint_eq(rig_open_now(&rig), 0);
+    ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &limit), 0);
+    struct reply reply;
+    rig_ask(fd, &reply);
+    ck_assert_int_eq(reply.status, 200);
+    close(fd);
+    rig_stop(&rig);
+}
+END_TEST
+
 START_TEST(soft_limit_is_raised)
 {
     struct rlimit limit;
@@ -310,6 +371,8 @@ Suite *limit_suite(void)
     tcase_add_test(tcase, slow_header_is_cut);
     tcase_add_test(tcase, slow_second_header_is_cut);
     tcase_add_test(tcase, half_header_is_cut);
+    tcase_add_loop_test(tcase, header_or_body_times_out_right_after_a_response, 0, 2);
+    tcase_add_loop_test(tcase, ignored_input_does_not_keep_a_connection_open, 0, 2);
     tcase_add_test(tcase, idle_ones_are_cut_later);
     tcase_add_test(tcase, slow_reader_is_cut);
     tcase_add_test(tcase, steady_reader_is_not);
@@ -320,6 +383,7 @@ Suite *limit_suite(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, two_thousand_idle_connections);
     tcase_add_test(tcase, few_descriptors);
+    tcase_add_test(tcase, accepting_pauses_while_descriptors_are_exhausted);
     tcase_add_test(tcase, soft_limit_is_raised);
     suite_add_tcase(suite, tcase);
     return suite;

@@ -24,6 +24,7 @@ int main(int argc, char **argv)
     srunner_add_suite(runner, export_policy_suite());
     srunner_add_suite(runner, cors_suite());
     srunner_add_suite(runner, validate_suite());
+    srunner_add_suite(runner, https_suite());
     srunner_add_suite(runner, limit_suite());
     srunner_add_suite(runner, crowd_suite());
     srunner_add_suite(runner, life_suite());

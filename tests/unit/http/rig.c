@@ -301,17 +301,27 @@ void rig_ask(int fd, struct reply *ret)
     rig_read(fd, false, ret);
 }
 
-uint64_t rig_open_now(const struct rig *rig)
+uint64_t rig_counter(const struct rig *rig, enum glbp_http_counter which)
 {
     struct glbp_http_counters counters;
     glbp_http_counters(rig->http, &counters);
-    return counters.values[GLBP_HTTP_CONNECTIONS];
+    return counters.values[which];
+}
+
+bool rig_counter_becomes(const struct rig *rig, enum glbp_http_counter which, uint64_t value)
+{
+    for (uint64_t end_ms = rig_now_ms() + 3000; rig_counter(rig, which) != value; rig_sleep_ms(5))
+        if (rig_now_ms() >= end_ms)
+            return false;
+    return true;
+}
+
+uint64_t rig_open_now(const struct rig *rig)
+{
+    return rig_counter(rig, GLBP_HTTP_CONNECTIONS);
 }
 
 bool rig_becomes_open(const struct rig *rig, uint64_t n)
 {
-    uint64_t begun_ms = rig_now_ms();
-    while (rig_open_now(rig) != n && rig_now_ms() - begun_ms < 3000)
-        rig_sleep_ms(5);
-    return rig_open_now(rig) == n;
+    return rig_counter_becomes(rig, GLBP_HTTP_CONNECTIONS, n);
 }

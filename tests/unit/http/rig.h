@@ -5,7 +5,6 @@
 #include <check.h>
 
 #include "agent/daemon/listeners.h"
-#include "agent/http/inside.h"
 
 #define RIG_TERM    1796000000000
 #define RIG_HOLD_MS 1000
@@ -68,6 +67,9 @@ const char *rig_field(const struct reply *reply, const char *name);
 
 /* GET /pool on an open connection. */
 void rig_ask(int fd, struct reply *ret);
+uint64_t rig_counter(const struct rig *rig, enum glbp_http_counter which);
+/* Waits up to 3 s for that value. */
+bool rig_counter_becomes(const struct rig *rig, enum glbp_http_counter which, uint64_t value);
 uint64_t rig_open_now(const struct rig *rig);             /* connections */
 bool rig_becomes_open(const struct rig *rig, uint64_t n); /* within 3 s */
 
@@ -86,6 +88,7 @@ Suite *consul_suite(void);
 Suite *dns_suite(void);
 Suite *export_policy_suite(void);
 Suite *validate_suite(void);
+Suite *https_suite(void);
 Suite *limit_suite(void);
 Suite *crowd_suite(void);
 Suite *load_suite(void);

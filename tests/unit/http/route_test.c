@@ -148,6 +148,7 @@ START_TEST(not_modified)
         ck_assert_ptr_nonnull(rig_field(&reply, "GLBP-Stamp"));
         ck_assert_ptr_nonnull(rig_field(&reply, "Access-Control-Allow-Origin"));
         ck_assert_ptr_null(rig_field(&reply, "Content-Type"));
+        ck_assert_ptr_null(rig_field(&reply, "Content-Length"));
     }
     /* Another table, another tag: the old one gets the new bytes. */
     rig_put(&rig, 0, rig_table(18));

@@ -21,7 +21,7 @@ static void start(void)
 
 static uint64_t streams_now(void)
 {
-    return atomic_load(&rig.http->context.conns.taken[GLBP_PLACE_STREAM]);
+    return rig_counter(&rig, GLBP_HTTP_STREAMS);
 }
 
 /* Within `ms`. */

@@ -6,7 +6,6 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-#include "agent/http/mhd_legacy.h"
 #include "tests/unit/http/rig.h"
 
 static struct rig rig;
@@ -99,6 +98,42 @@ static const struct raw refused[] = {
     {"control in the path", RAW("GET /po\x01ol HTTP/1.1\r\n" HOST "\r\n"), 400},
     {"return in the path", RAW("GET /po\rol HTTP/1.1\r\n" HOST "\r\n"), 400},
     {"return in a value", GET_WITH("X: a\rY: b\r\n"), 400},
+    {"a list of them", GET_WITH("Content-Length: 5, 5\r\n"), 400},
+    {"plus sign", GET_WITH("Content-Length: +5\r\n"), 400},
+    {"minus sign", GET_WITH("Content-Length: -5\r\n"), 400},
+    {"hexadecimal", GET_WITH("Content-Length: 0x5\r\n"), 400},
+    {"empty", GET_WITH("Content-Length:\r\n"), 400},
+    {"2^64", GET_WITH("Content-Length: 18446744073709551616\r\n"), 400},
+    {"two blanks", RAW("GET  /pool HTTP/1.1\r\n" HOST "\r\n"), 400},
+    {"encodings in a list", GET_WITH("Transfer-Encoding: gzip, chunked\r\n"), 400},
+    {"encoding identity", GET_WITH("Transfer-Encoding: identity\r\n"), 400},
+    {"encoding with vertical tab",
+     GET_WITH("Transfer-Encoding: \x0b"
+              "chunked\r\n"),
+     400},
+    {"NUL in the path", RAW("GET /po\0ol HTTP/1.1\r\n" HOST "\r\n"), 400},
+    {"NUL behind the path", RAW("GET /pool\0 HTTP/1.1\r\n" HOST "\r\n"), 400},
+    {"NUL in the query", RAW("GET /pool?a\0b HTTP/1.1\r\n" HOST "\r\n"), 400},
+    {"NUL in the method", RAW("GE\0T /pool HTTP/1.1\r\n" HOST "\r\n"), 400},
+    {"a method alone", RAW("GET\r\n" HOST "\r\n"), 400},
+    {"blank in the path", RAW("GET /po ol HTTP/1.1\r\n" HOST "\r\n"), 400},
+    {"encoding in a folded name", GET_WITH("Transfer-Encodin: chunked\r\n g\r\n"), 400},
+    {"length in a folded name", GET_WITH("Content-Lengt: 5\r\n h\r\n"), 400},
+    {"second host folded", GET_WITH("Hos: other\r\n t\r\n"), 400},
+    {"obs-fold", GET_WITH("X-A: foo\r\n bar\r\n"), 400},
+    {"obs-fold of several words", GET_WITH("X-A: foo\r\n bar baz: qux\r\n"), 400},
+    {"obs-fold twice", GET_WITH("X-A: foo\r\n bar\r\n\tbaz\r\nX-B: c\r\n"), 400},
+    {"obs-fold of a second field", GET_WITH("X-A: foo\r\nX-B: c\r\n d\r\nX-C: e\r\n"), 400},
+    {"empty encoding", GET_WITH("Transfer-Encoding:\r\n"), 400},
+    {"empty encoding, then chunked",
+     GET_WITH("Transfer-Encoding:\r\nTransfer-Encoding: chunked\r\n"), 400},
+    {"chunk size with a bare LF", GET_WITH("Transfer-Encoding: chunked\r\n\r\n1\nx\r\n0\r\n"), 400},
+    {"chunk longer than its size", GET_WITH("Transfer-Encoding: chunked\r\n\r\n1\r\nxyz0\r\n"),
+     400},
+    {"a line of blanks", GET_WITH(" \t\r\n"), 400},
+    {"return after an empty value", GET_WITH("X:\rxTransfer-Encoding: chunked\r\n"), 400},
+    {"RTSP", RAW("GET /pool RTSP/1.0\r\n" HOST "\r\n"), 400},
+    {"HTTP/2 preface", RAW("PRI * HTTP/2.0\r\n\r\nSM\r\n\r\n"), 505},
     {"HTTP/0.9", RAW("GET /pool\r\n\r\n"), 400},
     {"HTTP/2.0", RAW("GET /pool HTTP/2.0\r\n" HOST "\r\n"), 505},
     {"http/1.1", RAW("GET /pool http/1.1\r\n" HOST "\r\n"), 400},
@@ -177,6 +212,13 @@ static const struct raw odd[] = {
     {"content length 0", GET_WITH("Content-Length: 0\r\n"), 200},
     {"a body that looks like a request",
      GET_WITH("Content-Length: 31\r\n\r\nGET /none HTTP/1.1\r\n" HOST), 200},
+    {"blank behind a length", GET_WITH("Content-Length: 0 \t\r\n"), 200},
+    {"control characters in a value", GET_WITH("Cookie: a=\x01\x7f\r\n"), 200},
+    {"upgrade with a body",
+     GET_WITH("Connection: Upgrade\r\nUpgrade: h2c\r\nContent-Length: 3\r\n\r\nx"), 200},
+    {"Proxy-Connection", GET_WITH("Proxy-Connection: close\r\n"), 200},
+    {"HTTP/1.0 with keep-alive", RAW("GET /pool HTTP/1.0\r\nConnection: TE, Keep-Alive\r\n\r\n"),
+     200},
     {"not found", RAW("GET /none HTTP/1.1\r\n" HOST "\r\n"), 404},
     {"HTTP/1.2", RAW("GET /pool HTTP/1.2\r\n" HOST "\r\n"), 200},
     {"options asterisk", RAW("OPTIONS * HTTP/1.1\r\n" HOST "\r\n"), 204},
@@ -205,90 +247,66 @@ START_TEST(odd_and_in_step)
 }
 END_TEST
 
-/* Every version rejects these. The status is that of 0.9.x; 1.x chooses its own. */
-static const struct raw malformed[] = {
-    {"a list of them", GET_WITH("Content-Length: 5, 5\r\n"), 400},
-    {"plus sign", GET_WITH("Content-Length: +5\r\n"), 400},
-    {"minus sign", GET_WITH("Content-Length: -5\r\n"), 400},
-    {"hexadecimal", GET_WITH("Content-Length: 0x5\r\n"), 400},
-    {"empty", GET_WITH("Content-Length:\r\n"), 400},
-    {"2^64", GET_WITH("Content-Length: 18446744073709551616\r\n"), 413},
-    {"two blanks", RAW("GET  /pool HTTP/1.1\r\n" HOST "\r\n"), 400},
-    {"encodings in a list", GET_WITH("Transfer-Encoding: gzip, chunked\r\n"), 400},
-    {"encoding identity", GET_WITH("Transfer-Encoding: identity\r\n"), 400},
-    {"encoding with vertical tab",
-     GET_WITH("Transfer-Encoding: \x0b"
-              "chunked\r\n"),
-     400},
-    {"NUL in the path", RAW("GET /po\0ol HTTP/1.1\r\n" HOST "\r\n"), 400},
-    {"NUL behind the path", RAW("GET /pool\0 HTTP/1.1\r\n" HOST "\r\n"), 400},
-    {"NUL in the query", RAW("GET /pool?a\0b HTTP/1.1\r\n" HOST "\r\n"), 400},
-    {"NUL in the method", RAW("GE\0T /pool HTTP/1.1\r\n" HOST "\r\n"), 400},
-    {"a method alone", RAW("GET\r\n" HOST "\r\n"), 0},
-    {"blank in the path", RAW("GET /po ol HTTP/1.1\r\n" HOST "\r\n"), 400},
-};
-
-/* RFC 9112 allows these. 1.x parses them correctly; with 0.9.x they are rejected. */
-static const struct raw rare[] = {
-    {"encoding in a folded name", GET_WITH("Transfer-Encodin: chunked\r\n g\r\n"), 400},
-    {"length in a folded name", GET_WITH("Content-Lengt: 5\r\n h\r\n"), 400},
-    {"second host folded", GET_WITH("Hos: other\r\n t\r\n"), 400},
-    {"obs-fold", GET_WITH("X-A: foo\r\n bar\r\n"), 400},
-    {"obs-fold of several words", GET_WITH("X-A: foo\r\n bar baz: qux\r\n"), 400},
-    {"obs-fold twice", GET_WITH("X-A: foo\r\n bar\r\n\tbaz\r\nX-B: c\r\n"), 400},
-    {"obs-fold of a second field", GET_WITH("X-A: foo\r\nX-B: c\r\n d\r\nX-C: e\r\n"), 400},
-    {"blank behind a length", GET_WITH("Content-Length: 0 \r\n"), 400},
-};
-
-/* 0.9.x sends the header of some of its own errors twice, so this reads up to the close. */
-static void assert_rejected(const struct raw *raw, size_t step)
-{
-    int fd = rig_connect(rig.port);
-    for (size_t i = 0; i < raw->len; i += step)
-        rig_send(fd, raw->bytes + i, step);
-    rig_send(fd, RAW(FOLLOW));
-    char text[4096] = "";
-    (void)recv(fd, text, sizeof(text) - 1, MSG_WAITALL);
-    ck_assert_msg(rig_is_closed(fd), "%s: not closed", raw->name);
-    ck_assert_msg(strstr(text, "HTTP/1.1 2") == NULL, "%s: served", raw->name);
-    if (glbp_mhd_is_legacy())
-        ck_assert_msg(strtol(text + 9, NULL, 10) == raw->status, "%s: %s", raw->name, text);
-    close(fd);
-}
-
-START_TEST(malformed_requests_are_never_served)
-{
-    assert_rejected(&malformed[_i], malformed[_i].len);
-    assert_rejected(&malformed[_i], 1);
-}
-END_TEST
-
-START_TEST(rare_syntax_is_parsed_correctly_or_rejected)
-{
-    struct raw raw = rare[_i];
-    if (glbp_mhd_is_legacy()) {
-        assert_rejected(&raw, raw.len);
-        assert_rejected(&raw, 1);
-    } else {
-        raw.status = 200;
-        answer_odd(&raw);
-    }
-}
-END_TEST
-
-START_TEST(an_oversized_chunked_body_closes_the_connection)
+START_TEST(oversized_chunked_body_is_413)
 {
     static const char chunk[0x40001];
     int fd = rig_connect(rig.port);
     rig_send(fd, GET_WITH("Transfer-Encoding: chunked\r\n\r\n40001"));
     rig_send(fd, chunk, sizeof(chunk));
     rig_send(fd, RAW("\r\n0\r\n\r\n"));
+    struct reply reply;
+    rig_read(fd, false, &reply);
+    ck_assert_int_eq(reply.status, 413);
     ck_assert(rig_is_closed(fd));
     close(fd);
 }
 END_TEST
 
-/* Cookies take more memory than their bytes. Running out of it must not harm the server. */
+/* Many clients give up if they cannot send the whole request. */
+START_TEST(rejected_upload_is_not_reset)
+{
+    static const char body[8 << 20];
+    int fd = rig_connect(rig.port);
+    rig_send(fd, BODY_WITH("Content-Length: 8388608\r\n"));
+    ck_assert_int_eq(send(fd, body, sizeof(body), MSG_NOSIGNAL), sizeof(body));
+    struct reply reply;
+    rig_read(fd, false, &reply);
+    ck_assert_int_eq(reply.status, 413);
+    close(fd);
+}
+END_TEST
+
+START_TEST(continue_is_sent_only_for_an_acceptable_body)
+{
+    struct reply reply;
+    int fd = rig_connect(rig.port);
+    rig_send(fd, BODY_WITH("Expect: 100-continue\r\nContent-Length: 26\r\n"));
+    rig_read(fd, false, &reply);
+    ck_assert_int_eq(reply.status, 100);
+    rig_send(fd, RAW("{\"resource_names\":[\"web\"]}"));
+    rig_read(fd, false, &reply);
+    ck_assert_int_eq(reply.status, 200);
+    rig_send(fd, BODY_WITH("Expect: 100-continue\r\nContent-Length: 262145\r\n"));
+    rig_read(fd, false, &reply);
+    ck_assert_int_eq(reply.status, 413);
+    close(fd);
+}
+END_TEST
+
+START_TEST(header_bytes_is_an_exact_limit)
+{
+    static const int sizes[][2] = {{4096, 200}, {4097, 431}, {5000, 414}};
+    struct reply reply;
+    for (size_t i = 0; i < 3; i++) {
+        char path[5000];
+        int others = (int)strlen("GET /pool? HTTP/1.1\r\nHost: localhost\r\n\r\n");
+        snprintf(path, sizeof(path), "/pool?%0*d", sizes[i][0] - others, 0);
+        rig_get(rig.port, path, "", &reply);
+        ck_assert_int_eq(reply.status, sizes[i][1]);
+    }
+}
+END_TEST
+
 START_TEST(many_cookies)
 {
     char fields[8000];
@@ -297,9 +315,8 @@ START_TEST(many_cookies)
     for (unsigned n = 2; n < 400; n++) {
         len += (size_t)snprintf(fields + len, sizeof(fields) - len, "; c%u=%08u\r\n", n, n) - 2;
         rig_get(rig.port, "/pool", fields, &reply);
-        ck_assert_msg(reply.status == 200 ||
-                          (n > 100 && (reply.status == 431 || reply.status == 0)),
-                      "%u cookies: %d", n, reply.status);
+        size_t size = strlen(fields) + strlen("GET /pool HTTP/1.1\r\nHost: localhost\r\n\r\n");
+        ck_assert_int_eq(reply.status, size <= 4096 ? 200 : 431);
     }
     ck_assert_int_ne(reply.status, 200);
     rig_get(rig.port, "/pool", "", &reply);
@@ -319,9 +336,7 @@ static size_t put_fields(char *bytes, size_t cap, size_t fields, size_t each)
     return len + (size_t)snprintf(bytes + len, cap - len, "\r\n");
 }
 
-/* From small to too large, by one long field and by many short ones: 200 or 431, in between a close
- * without an answer where not even that finds room; never anything else. Up to header_bytes and 16
- * fields it is served. */
+/* A header_bytes of 4096 allows 256 fields and parameters together. Host is one of them. */
 START_TEST(header_sizes)
 {
     char bytes[16384];
@@ -332,26 +347,20 @@ START_TEST(header_sizes)
             int fd = rig_connect(rig.port);
             rig_send(fd, bytes, len);
             rig_read(fd, false, &reply);
-            if (len <= 3500 && fields <= 16)
-                ck_assert_msg(reply.status == 200, "%zu bytes, %zu fields: %d", len, fields,
-                              reply.status);
-            else
-                ck_assert_msg(reply.status == 431 || reply.status == 0 ||
-                                  (reply.status == 200 && len <= 4096),
-                              "%zu bytes, %zu fields: %d", len, fields, reply.status);
+            ck_assert_msg(reply.status == (len <= 4096 && fields < 256 ? 200 : 431),
+                          "%zu bytes, %zu fields: %d", len, fields, reply.status);
             close(fd);
         }
     }
 }
 END_TEST
 
-/* A header_bytes of 4096 allows 48 parameters. More get a 414, whatever fields come with them. */
 START_TEST(many_parameters)
 {
     char bytes[4096];
     struct reply reply;
     for (size_t fields = 0; fields <= 32; fields += 8) {
-        for (size_t count = 1; count <= 600; count += count < 100 ? 1 : 100) {
+        for (size_t count = 1; count <= 600; count += count > 200 && count < 260 ? 1 : 100) {
             size_t len = (size_t)snprintf(bytes, sizeof(bytes), "GET /pool?a");
             for (size_t i = 1; i < count; i++)
                 len += (size_t)snprintf(bytes + len, sizeof(bytes) - len, "&%zu", i);
@@ -362,11 +371,9 @@ START_TEST(many_parameters)
             int fd = rig_connect(rig.port);
             rig_send(fd, bytes, len);
             rig_read(fd, false, &reply);
-            /* When they exhaust its memory, 1.x responds by itself. */
-            bool exhausted = count > 100 && !glbp_mhd_is_legacy() && reply.status == 431;
-            ck_assert_msg(exhausted || reply.status == (count <= 48 ? 200 : 414),
-                          "%zu parameters: %d", count, reply.status);
-            if (count > 48 && !exhausted)
+            bool allowed = count + fields < 256;
+            ck_assert_int_eq(reply.status, allowed ? 200 : 414);
+            if (!allowed)
                 ck_assert_ptr_nonnull(strstr(reply.body, "query parameters"));
             close(fd);
         }
@@ -410,11 +417,10 @@ Suite *validate_suite(void)
     tcase_add_test(tcase, refused_and_closed);
     tcase_add_test(tcase, refused_byte_by_byte);
     tcase_add_test(tcase, odd_and_in_step);
-    tcase_add_loop_test(tcase, malformed_requests_are_never_served, 0,
-                        sizeof(malformed) / sizeof(malformed[0]));
-    tcase_add_loop_test(tcase, rare_syntax_is_parsed_correctly_or_rejected, 0,
-                        sizeof(rare) / sizeof(rare[0]));
-    tcase_add_test(tcase, an_oversized_chunked_body_closes_the_connection);
+    tcase_add_test(tcase, oversized_chunked_body_is_413);
+    tcase_add_test(tcase, rejected_upload_is_not_reset);
+    tcase_add_test(tcase, continue_is_sent_only_for_an_acceptable_body);
+    tcase_add_test(tcase, header_bytes_is_an_exact_limit);
     tcase_add_test(tcase, many_cookies);
     tcase_add_test(tcase, header_sizes);
     tcase_add_test(tcase, many_parameters);

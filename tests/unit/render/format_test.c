@@ -213,10 +213,10 @@ END_TEST
 START_TEST(largest_envoy_request_is_accepted)
 {
     struct reply reply;
-    char *body = malloc(GLBP_EXPORT_BODY_MAX + 1);
-    (void)snprintf(body, GLBP_EXPORT_BODY_MAX + 1, "{\"resource_names\":%*s",
-                   GLBP_EXPORT_BODY_MAX - 18, "[\"web\"]}");
-    ck_assert_uint_eq(strlen(body), GLBP_EXPORT_BODY_MAX);
+    char *body = malloc(GLBP_REQUEST_BODY_MAX + 1);
+    (void)snprintf(body, GLBP_REQUEST_BODY_MAX + 1, "{\"resource_names\":%*s",
+                   GLBP_REQUEST_BODY_MAX - 18, "[\"web\"]}");
+    ck_assert_uint_eq(strlen(body), GLBP_REQUEST_BODY_MAX);
     post(body, &reply);
     ck_assert_int_eq(reply.status, 200);
     free(body);
