@@ -60,8 +60,7 @@ static bool is_down(const struct listener *listener)
     return listener->listen.enabled && !listener->up;
 }
 
-/* Runs in a short-lived thread. The server threads inherit its nice value and signal mask, which
- * cannot be set for libmicrohttpd's threads in any other way. */
+/* Runs in a short-lived thread. The server threads inherit its nice value and signal mask. */
 static void *run_starter(void *arg)
 {
     struct glbp_listeners *all = arg;

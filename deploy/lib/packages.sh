@@ -12,7 +12,6 @@ fi
 
 LIBRARY_PACKAGES=(
     libcurl4-openssl-dev libjansson-dev libldns-dev libmnl-dev libmsgpack-dev libssl-dev libuv1-dev
-    libgnutls28-dev libmicrohttpd-dev
 )
 # Debian 12 has no llhttp library, but ships its C sources.
 # shellcheck disable=SC2034  # used by the scripts that source this file

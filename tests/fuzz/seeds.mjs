@@ -125,10 +125,16 @@ const requests = ['GET /pool HTTP/1.1\r\nHost: a.example.com\r\n\r\n',
   'POST /pool HTTP/1.1\r\nHost: a.example.com\r\nContent-Length: 3\r\n\r\nabc',
   'GET / HTTP/1.1\r\nHost: a.example.com\r\nContent-Length: 0\r\n\r\n',
   'GET / HTTP/1.1\r\nHost: a.example.com\r\nTransfer-Encoding: chunked\r\n\r\n0\r\n\r\n',
+  'GET /events/web?last=2 HTTP/1.1\r\nHost: a.example.com\r\nOrigin: https://b.example.com\r\n\r\n',
+  'GET /pool?wait=9s&stamp=1.a.1 HTTP/1.1\r\nHost: a.example.com\r\nX-Forwarded-For: [::2]:1, 127.0.0.1\r\n\r\n',
+  'GET /pool HTTP/1.1\r\nHost: a.example.com\r\nExpect: 100-continue\r\nTransfer-Encoding: chunked\r\n\r\n'
+    + '1;a="b"\r\nx\r\n0\r\nT: 1\r\n\r\n',
+  `GET /pool?${'a&'.repeat(150)} HTTP/1.0\r\nConnection: keep-alive\r\nCookie: ${'x'.repeat(660)}\r\n\r\n`,
   'GET / HTTP/1.1\r\nHost: a\r\nHost: b\r\n\r\n', 'GET / HTTP/1.1\r\nHo st: a\r\n\r\n',
   'GET / HTTP/1.1\r\nHost: a.example.com\r\nX: b\r\n c\r\n\r\n', 'GET /%00 HTTP/1.1\r\nHost: a\r\n\r\n'];
-requests.forEach((text, k) => [0, 1].forEach((admin) =>
-  put('http', `request-${k}-${admin}`, Buffer.concat([Buffer.from([admin]), Buffer.from(text)]))));
+// The first byte holds the options of http.c.
+requests.forEach((text, k) => [0, 1, 0x8f].forEach((options) =>
+  put('http', `request-${k}-${options}`, Buffer.concat([Buffer.from([options]), Buffer.from(text)]))));
 const fields = [['/pool/%77eb%00%zz?client=%', '%'],
   ['W/"1796000000000.bff-1.17-0123456789abcdef", "1796000000000.bff-1.17-0123456789abcdef"', '*',
     ' , "a'],
