@@ -19,7 +19,7 @@ lacks_root() {
 declared() {
     local elements="$1[@]" suite
     for suite in "${@:2}"; do
-        (load_suite "$suite"; lacks_root || printf '%s\n' "${!elements}")
+        (load_suite "$suite"; lacks_root || printf '%s\n' "${!elements:-}")
     done | sort -u | grep .
 }
 
