@@ -1,4 +1,3 @@
-/* Reads interfaces with getifaddrs(), and grades their addresses by their netlink flags. */
 /* Lookups in a list of interfaces and addresses. */
 #include "agent/base/ifaces.h"
 
