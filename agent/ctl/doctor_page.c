@@ -1,4 +1,4 @@
-/* The pool as a page sees it: each url is asked as a browser would ask it. */
+/* Checks the URLs of a pool as a browser would use them: TLS, CORS and cookies. */
 #include <curl/curl.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -16,19 +16,19 @@
 
 #define ANSWER_S    5L
 #define URL_SIZE    1024
-#define BODY_SIZE   (1024 * 1024) /* what is beyond it is left out */
-#define CERT_DAYS   14            /* with less left, whatever renews certificates has failed */
+#define BODY_SIZE   (1024 * 1024) /* longer bodies are truncated */
+#define CERT_DAYS   14            /* with fewer days left, automatic renewal has failed */
 #define CLOCK_S     30
 #define DAY_S       86400
-#define NO_SUCH     "/glbpctl-doctor" /* for an answer that is an error */
+#define NO_SUCH     "/glbpctl-doctor" /* a path that provokes an error response */
 #define ALLOW       "Access-Control-Allow-Origin"
 #define CREDENTIALS "Access-Control-Allow-Credentials"
 
 struct page {
     json_t *findings;
     const char *origin;
-    bool is_private; /* the pool was asked for within a private network */
-    bool cookies;    /* a gateway takes them */
+    bool is_private; /* the pool's URL has a private address */
+    bool cookies;    /* some gateway allows credentials */
 };
 
 struct answer {
@@ -83,14 +83,14 @@ static const char *header(const struct answer *answer, const char *name)
     return value != NULL ? value : "";
 }
 
-/* ---- What it tells. ---- */
+/* ---- Checks of a response. ---- */
 
 static long long now_s(void)
 {
     return (long long)(glbp_clock_now().wall_ms / 1000);
 }
 
-/* Whether the server of this answer is in a private network. */
+/* Whether the response came from a private address. */
 static bool is_private(const struct answer *answer)
 {
     static const char *const nets[] = {
@@ -160,8 +160,10 @@ static void judge_server(const struct page *page, const char *where, const struc
                          "give it a public name");
 }
 
-/* Whether a page can read the answer of this url, and what is wrong with its server. False: it
- * cannot, so there is no more to learn. *ret must be forgotten in any case. */
+/*
+ * Requests `url` and reports problems with its server. Returns whether a browser could read the
+ * response. Always release *ret with forget().
+ */
 static bool judge(const struct page *page, const char *url, struct answer *ret)
 {
     char where[URL_SIZE];
@@ -206,7 +208,7 @@ static bool share_domain(const char *one, const char *other)
            strcasecmp(domain_of(a.host), domain_of(b.host)) == 0;
 }
 
-/* Browsers send none where any origin is allowed. */
+/* Browsers require the exact origin, not "*", for requests with credentials. */
 static bool takes_cookies(const struct page *page, const struct answer *answer)
 {
     return strcmp(header(answer, CREDENTIALS), "true") == 0 &&
