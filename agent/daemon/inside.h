@@ -207,7 +207,7 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
 /* ---- warnings.c ---- */
 /* The newest key that all nodes of all groups have, as glbp_group_newest_key(). */
 uint32_t glbp_agent_newest_key(const struct glbp_agent *agent);
-/* Makes agent->warnings anew, and logs those that begin or end. */
+/* Rebuilds agent->warnings, and logs those that begin or end. */
 void glbp_agent_update_warnings(struct glbp_agent *agent);
 /* Records or clears the lasting problem that an event reports, if any. */
 void glbp_agent_note_problem(struct glbp_agent *agent, const struct glbp_agent_group *group,
