@@ -4,6 +4,8 @@
 
 #include "proto/types.h"
 
+#define GLBP_ROSTER_MAX           64   /* further gateways, by name, do not take part */
+#define GLBP_BUCKETS              1024 /* into which connections are hashed (rule V11) */
 #define GLBP_PORTS_MAX            64
 #define GLBP_ADDRESSES_PER_FAMILY 8
 #define GLBP_ADDRESSES_MAX        (2 * GLBP_ADDRESSES_PER_FAMILY)

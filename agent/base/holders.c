@@ -56,16 +56,36 @@ static json_t *encode_holder(const struct glbp_holder *holder)
     return glbp_fields_done(&fields);
 }
 
-json_t *glbp_holders_list(const struct glbp_holders *holders)
+static json_t *encode_host(const struct glbp_forwarding_host *host, bool steers)
 {
-    json_t *array = json_array();
-    for (size_t i = 0; i < holders->n; i++) {
-        if (json_array_append_new(array, encode_holder(&holders->items[i])) != 0) {
-            json_decref(array);
-            return NULL;
-        }
-    }
-    return array;
+    char address[GLBP_ADDR_TEXT_SIZE];
+    glbp_addr_text(&host->addr, address);
+    struct glbp_fields fields;
+    glbp_fields_init(&fields);
+    glbp_fields_text(&fields, "node", host->node);
+    glbp_fields_text(&fields, "address", address);
+    glbp_fields_bool(&fields, "local", host->local);
+    glbp_fields_bool(&fields, "in_ring", host->in_ring);
+    glbp_fields_bool(&fields, "answers_pings", host->answers_pings);
+    glbp_fields_json(&fields, "share",
+                     steers ? json_real((double)host->buckets / GLBP_BUCKETS) : json_null());
+    return glbp_fields_done(&fields);
+}
+
+void glbp_holders_fields(struct glbp_fields *fields, const struct glbp_holders *holders)
+{
+    json_t *addresses = json_array(), *ports = json_array(), *hosts = json_array();
+    int result = 0;
+    for (size_t i = 0; i < holders->n; i++)
+        result |= json_array_append_new(addresses, encode_holder(&holders->items[i]));
+    for (size_t i = 0; i < holders->ports.n; i++)
+        result |= json_array_append_new(ports, json_integer(holders->ports.items[i]));
+    for (size_t i = 0; i < holders->hosts_n; i++)
+        result |= json_array_append_new(hosts, encode_host(&holders->hosts[i], holders->steers));
+    glbp_fields_json(fields, "addresses", addresses);
+    glbp_fields_json(fields, "ports", ports);
+    glbp_fields_json(fields, "forwarding_hosts", hosts);
+    fields->failed |= result != 0;
 }
 
 json_t *glbp_holders_encode(const struct glbp_holders *holders)
@@ -73,7 +93,11 @@ json_t *glbp_holders_encode(const struct glbp_holders *holders)
     json_t *warnings = json_array();
     for (size_t i = 0; i < holders->warnings_n; i++)
         (void)json_array_append_new(warnings, glbp_json_text(holders->warnings[i]));
-    return json_pack("{so, so}", "addresses", glbp_holders_list(holders), "warnings", warnings);
+    struct glbp_fields fields;
+    glbp_fields_init(&fields);
+    glbp_holders_fields(&fields, holders);
+    glbp_fields_json(&fields, "warnings", warnings);
+    return glbp_fields_done(&fields);
 }
 
 static bool decode_holder(json_t *json, struct glbp_holder *holder)
@@ -97,12 +121,53 @@ static bool decode_holder(json_t *json, struct glbp_holder *holder)
     return true;
 }
 
+static bool decode_host(json_t *json, struct glbp_holders *holders)
+{
+    const char *node, *address;
+    int local, in_ring, answers_pings;
+    json_t *share;
+    struct glbp_forwarding_host *host = &holders->hosts[holders->hosts_n++];
+    if (json_unpack(json, "{ss, ss, sb, sb, sb, so}", "node", &node, "address", &address, "local",
+                    &local, "in_ring", &in_ring, "answers_pings", &answers_pings, "share",
+                    &share) != 0 ||
+        !glbp_node_valid(node, strlen(node)) ||
+        !glbp_addr_parse(address, strlen(address), &host->addr) || json_number_value(share) < 0 ||
+        json_number_value(share) > 1)
+        return false;
+    memcpy(host->node, node, strlen(node) + 1);
+    host->local = local != 0;
+    host->in_ring = in_ring != 0;
+    host->answers_pings = answers_pings != 0;
+    host->buckets = (uint32_t)(json_number_value(share) * GLBP_BUCKETS);
+    holders->steers |= json_is_number(share);
+    return true;
+}
+
+/* A forwarder of 0.2.0 sends neither. */
+static bool decode_ports_and_hosts(const json_t *json, struct glbp_holders *holders)
+{
+    const json_t *ports = json_object_get(json, "ports");
+    const json_t *hosts = json_object_get(json, "forwarding_hosts");
+    if (json_array_size(ports) > GLBP_PORTS_MAX || json_array_size(hosts) > GLBP_ROSTER_MAX)
+        return false;
+    for (size_t i = 0; i < json_array_size(ports); i++) {
+        json_int_t port = json_integer_value(json_array_get(ports, i));
+        if (port < 1 || port > UINT16_MAX)
+            return false;
+        holders->ports.items[holders->ports.n++] = (uint16_t)port;
+    }
+    for (size_t i = 0; i < json_array_size(hosts); i++)
+        if (!decode_host(json_array_get(hosts, i), holders))
+            return false;
+    return true;
+}
+
 bool glbp_holders_decode(const json_t *json, struct glbp_holders *ret)
 {
     const json_t *addresses = json_object_get(json, "addresses");
     const json_t *warnings = json_object_get(json, "warnings");
     struct glbp_holders holders = {.n = json_array_size(addresses)};
-    if (holders.n == 0 || holders.n > GLBP_ADDRESSES_MAX)
+    if (holders.n == 0 || holders.n > GLBP_ADDRESSES_MAX || !decode_ports_and_hosts(json, &holders))
         return false;
     for (size_t i = 0; i < holders.n; i++)
         if (!decode_holder(json_array_get(addresses, i), &holders.items[i]))

@@ -5,6 +5,7 @@
 #include <jansson.h>
 
 #include "agent/base/addresses.h"
+#include "agent/base/json.h"
 
 /* Announcements carry these numbers, so add new ones at the end. */
 enum glbp_hold_reason {
@@ -28,12 +29,24 @@ struct glbp_holder {
     uint64_t moves;    /* since the forwarder started */
 };
 
+/* A host that takes part (rule V2). */
+struct glbp_forwarding_host {
+    char node[GLBP_NODE_SIZE];
+    struct glbp_addr addr; /* of its agent */
+    bool local, in_ring, answers_pings;
+    uint32_t buckets; /* of GLBP_BUCKETS, those that are steered to it */
+};
+
 #define GLBP_HOLDERS_WARNINGS     4
 #define GLBP_HOLDERS_WARNING_SIZE 256
 
 struct glbp_holders {
     size_t n;
     struct glbp_holder items[GLBP_ADDRESSES_MAX];
+    struct glbp_ports ports;
+    bool steers; /* else the hosts have no shares */
+    size_t hosts_n;
+    struct glbp_forwarding_host hosts[GLBP_ROSTER_MAX]; /* by slot */
     size_t warnings_n;
     char warnings[GLBP_HOLDERS_WARNINGS][GLBP_HOLDERS_WARNING_SIZE];
 };
@@ -46,11 +59,13 @@ const char *glbp_hold_reason_text(enum glbp_hold_reason reason);
 void glbp_holders_warn(struct glbp_holders *holders, const char *format, ...)
     __attribute__((format(printf, 2, 3)));
 
-/* The array of addresses, as in /status. A new reference, or NULL when out of memory. */
-json_t *glbp_holders_list(const struct glbp_holders *holders);
+/* Adds "addresses", "ports" and "forwarding_hosts", as in /status. */
+void glbp_holders_fields(struct glbp_fields *fields, const struct glbp_holders *holders);
 
 /* Converts the whole report for the control socket. Encoding returns NULL when out of memory. */
 json_t *glbp_holders_encode(const struct glbp_holders *holders);
+
+/* Reads a report, or a group's status. Returns false if it is malformed. */
 bool glbp_holders_decode(const json_t *json, struct glbp_holders *ret);
 
 #endif

@@ -9,6 +9,7 @@ add_library(glbp-ctl STATIC
     evict.c
     genkey.c
     notify.c
+    relay_check.c
     service.c
     show.c
     show_status.c

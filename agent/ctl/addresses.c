@@ -5,9 +5,10 @@
 #include "agent/base/addr.h"
 #include "agent/ctl/doctor.h"
 #include "agent/ctl/format.h"
+#include "agent/ctl/relay_check.h"
 #include "agent/forward/netlink.h"
+#include "agent/forward/nft.h"
 #include "agent/forward/preflight.h"
-#include "agent/forward/ruleset.h"
 
 #define ADVICE "a running forwarder restores this within 5 s; see journalctl -u glbpd-forward"
 
@@ -30,11 +31,27 @@ static void print_addresses(FILE *out, const char *indent, const json_t *status,
     }
 }
 
+static void print_shares(FILE *out, const struct glbp_holders *report)
+{
+    fprintf(out, "  New connections to port%s", report->ports.n == 1 ? "" : "s");
+    for (size_t i = 0; i < report->ports.n; i++)
+        fprintf(out, "%s %u", i > 0 ? "," : "", report->ports.items[i]);
+    fputs(":\n", out);
+    for (size_t i = 0; i < report->hosts_n; i++) {
+        const struct glbp_forwarding_host *host = &report->hosts[i];
+        fprintf(out, "    %5.1f%% to %s%s\n", 100.0 * host->buckets / GLBP_BUCKETS, host->node,
+                host->local ? " (local)" : "");
+    }
+}
+
 void glbp_ctl_show_addresses(FILE *out, const json_t *status, const json_t *group)
 {
     if (json_object_get(group, "addresses") != NULL)
         fputs("  Virtual IP addresses:\n", out);
     print_addresses(out, "    ", status, group);
+    struct glbp_holders report;
+    if (glbp_holders_decode(group, &report) && report.steers)
+        print_shares(out, &report);
 }
 
 static void check_holder(json_t *findings, const json_t *entry)
@@ -53,9 +70,9 @@ static void check_holder(json_t *findings, const json_t *entry)
 /* Only a privileged user can read the ruleset. */
 static void check_rules(json_t *findings, const json_t *group, bool v4)
 {
-    char why[GLBP_RULESET_ERROR_SIZE];
+    char why[GLBP_NFT_ERROR_SIZE];
     if (glbp_preflight_has_capability(CAP_NET_ADMIN) &&
-        !glbp_ruleset_exists((uint32_t)glbp_fmt_number(group, "id"), v4, why))
+        !glbp_nft_exists((uint32_t)glbp_fmt_number(group, "id"), v4, why))
         glbp_doctor_find(findings, "this host",
                          "the %s nftables rules of group %s are missing (%s); " ADVICE,
                          v4 ? "IPv4" : "IPv6", glbp_fmt_text(group, "name"), why);
@@ -84,6 +101,20 @@ static void check_group(json_t *findings, const json_t *group)
         check_rules(findings, group, false);
 }
 
+/* Not a finding, because failover still works (rule V12). */
+static void print_unanswered_pings(const json_t *group)
+{
+    const json_t *host;
+    size_t i;
+    json_array_foreach(json_object_get(group, "forwarding_hosts"), i, host)
+    {
+        if (glbp_fmt_yes(host, "in_ring") && !glbp_fmt_yes(host, "answers_pings"))
+            printf("%s: %s does not answer pings; allow ICMP echo between the hosts for a faster "
+                   "failover\n",
+                   glbp_fmt_text(group, "name"), glbp_fmt_text(host, "node"));
+    }
+}
+
 void glbp_ctl_check_addresses(json_t *findings, const json_t *status)
 {
     const json_t *group;
@@ -91,8 +122,11 @@ void glbp_ctl_check_addresses(json_t *findings, const json_t *status)
     glbp_doctor_busy("");
     json_array_foreach(json_object_get(status, "groups"), i, group)
     {
-        if (glbp_fmt_yes(group, "forwarder"))
+        if (glbp_fmt_yes(group, "forwarder")) {
             print_addresses(stdout, "", status, group);
+            print_unanswered_pings(group);
+            glbp_ctl_check_relays(findings, group);
+        }
         check_group(findings, group);
     }
 }

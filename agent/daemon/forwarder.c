@@ -57,6 +57,12 @@ void glbp_agent_forwarder_warnings(struct glbp_agent *agent, const struct glbp_a
         warn(agent, group,
              "the agent and the forwarder have different addresses; run glbpctl reload and "
              "systemctl restart glbpd-forward");
+    const struct glbp_ports *ports = &group->section->ports;
+    if (ports->n != holders->ports.n ||
+        memcmp(ports->items, holders->ports.items, ports->n * sizeof(*ports->items)) != 0)
+        warn(agent, group,
+             "the agent and the forwarder have different ports; run glbpctl reload and systemctl "
+             "restart glbpd-forward");
     for (size_t i = 0; i < holders->warnings_n; i++)
         warn(agent, group, holders->warnings[i]);
 }

@@ -7,13 +7,17 @@
 #include <string.h>
 #include <unistd.h>
 
-#define READS_MAX 512
+#define READS_MAX    512
+#define BUFFER_BYTES (4 << 20) /* each bucket of a steering map causes a notification */
 
 int glbp_firewall_watch(void)
 {
     struct sockaddr_nl address = {.nl_family = AF_NETLINK,
                                   .nl_groups = 1U << (NFNLGRP_NFTABLES - 1)};
     int fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_NETFILTER);
+    int size = BUFFER_BYTES;
+    if (fd >= 0)
+        (void)setsockopt(fd, SOL_SOCKET, SO_RCVBUFFORCE, &size, sizeof(size));
     if (fd < 0 || bind(fd, (struct sockaddr *)&address, sizeof(address)) == 0)
         return fd;
     close(fd);

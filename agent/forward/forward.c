@@ -13,97 +13,47 @@
 
 #include "agent/base/clock.h"
 #include "agent/base/systemd.h"
+#include "agent/forward/admission.h"
 #include "agent/forward/agent_client.h"
 #include "agent/forward/firewall.h"
-#include "agent/forward/group.h"
+#include "agent/forward/nft.h"
+#include "agent/forward/pinger.h"
 #include "agent/forward/preflight.h"
-#include "agent/forward/ruleset.h"
+#include "agent/forward/renewal.h"
+#include "agent/forward/report.h"
 
-#define RENEW_MS 5000
-#define LEASE_S  15
+#define WATCHDOG_MS 5000
 
 struct forwarder {
     struct glbp_host host;
     struct glbp_agent_client client;
-    int firewall_fd;
-    bool flushed;                          /* the tables were deleted since they were written */
-    struct glbp_forward_group *reporting;  /* the group that sent the last request */
-    uint64_t renewed_ms;                   /* wall clock, which the rules expire by */
-    char error[GLBP_HOLDERS_WARNING_SIZE]; /* of the last renewal, or "" */
-    struct glbp_log_limit error_log;
+    struct glbp_renewal renewal;
+    struct glbp_pinger pinger;
+    struct glbp_arp_budget arp_budget;
+    struct glbp_log_limit ping_log;
+    int signal_fd;
+    uint64_t watchdog_due_ms;
+    struct glbp_forward_group *reporting; /* the group that sent the last request */
     size_t groups_n;
     struct glbp_forward_group groups[];
 };
 
-/* trial: validates the rules with this ring instead of writing them; else NULL. */
-static bool write_rules(struct forwarder *forwarder, const struct glbp_ring *trial)
-{
-    struct glbp_relay relays[GLBP_GROUPS_MAX];
-    for (size_t i = 0; i < forwarder->groups_n; i++) {
-        struct glbp_forward_group *group = &forwarder->groups[i];
-        relays[i] = (struct glbp_relay){.group_id = group->id,
-                                        .addresses = &group->addresses,
-                                        .ring = group->plan.current ? &group->plan.ring : trial,
-                                        .interface = forwarder->host.link.index,
-                                        .expires_s = glbp_clock_now().wall_ms / 1000 + LEASE_S};
-        group->written = group->plan.current ? group->plan.ring : (struct glbp_ring){.size = 0};
-    }
-    char why[GLBP_RULESET_ERROR_SIZE];
-    if (glbp_ruleset_write(relays, forwarder->groups_n, trial != NULL, why))
-        return true;
-    (void)snprintf(forwarder->error, sizeof(forwarder->error),
-                   "cannot write the nftables rules: %s", why);
-    return false;
-}
+enum outcome { OUTCOME_CONTINUE, OUTCOME_STOPPED, OUTCOME_FAILED };
 
-/* Other hosts relay to the agent's address, which may have been chosen again since startup. */
-static void follow_agent_address(struct forwarder *forwarder)
-{
-    const struct glbp_forward_group *group = &forwarder->groups[0];
-    for (size_t i = 0; group->plan.current && i < group->roster.n; i++) {
-        const struct glbp_roster_host *entry = &group->roster.hosts[i];
-        if (strcmp(entry->node, group->roster.node) == 0 &&
-            !glbp_host_readdress(&forwarder->host, &entry->addr))
-            (void)snprintf(forwarder->error, sizeof(forwarder->error),
-                           "the agent's address is not on %s, so relayed connections are lost; set "
-                           "transport.advertise",
-                           forwarder->host.link.name);
-    }
-}
-
-/* Rule V10. */
+/* The ping socket is bound to the agent's address, which a renewal may change. */
 static bool renew(struct forwarder *forwarder)
 {
-    struct glbp_now now = glbp_clock_now();
-    forwarder->renewed_ms = now.wall_ms;
-    forwarder->error[0] = '\0';
-    glbp_service_alive();
-    follow_agent_address(forwarder);
-    bool written = write_rules(forwarder, NULL);
-    /* Our own changes may overflow the socket, but they delete no table. */
-    forwarder->flushed = glbp_firewall_was_flushed(forwarder->firewall_fd, false);
-    int result = glbp_host_apply(&forwarder->host);
-    if (written && result == 0)
-        return true;
+    const struct glbp_interface *link = &forwarder->host.link;
+    struct glbp_addr before = link->own;
+    bool ok = glbp_renewal_run(&forwarder->renewal);
+    if (forwarder->pinger.fd >= 0 && glbp_addr_cmp(&before, &link->own) == 0)
+        return ok;
+    int result = glbp_pinger_open(&forwarder->pinger, link);
     if (result != 0)
-        (void)snprintf(forwarder->error, sizeof(forwarder->error),
-                       "cannot set up the routes and the interface: %s", strerror(-result));
-    glbp_log_limited(&forwarder->error_log, now.mono_ms, LOG_ERR, "FORWARD", "%s",
-                     forwarder->error);
-    return false;
-}
-
-static bool is_renewal_due(const struct forwarder *forwarder)
-{
-    for (size_t i = 0; i < forwarder->groups_n; i++) {
-        const struct glbp_forward_group *group = &forwarder->groups[i];
-        const struct glbp_ring *ring = &group->plan.ring;
-        if (group->plan.current && (ring->size != group->written.size ||
-                                    glbp_addr_cmp(&ring->next, &group->written.next) != 0))
-            return true;
-    }
-    uint64_t wall_ms = glbp_clock_now().wall_ms;
-    return wall_ms < forwarder->renewed_ms || wall_ms >= forwarder->renewed_ms + RENEW_MS;
+        glbp_log_limited(&forwarder->ping_log, glbp_clock_mono_ms(), LOG_WARNING, "FORWARD",
+                         "cannot ping the other hosts, so a failover waits for the agents: %s",
+                         strerror(-result));
+    return ok;
 }
 
 static void read_agent(struct forwarder *forwarder, uint64_t now_ms)
@@ -120,7 +70,7 @@ static void read_agent(struct forwarder *forwarder, uint64_t now_ms)
             group->report_due_ms = now_ms;
         if (!glbp_agent_client_is_connected(client))
             glbp_forward_group_lose_agent(group, strerror(client->error));
-        else if (group->plan.current && now_ms >= group->roster_until_ms)
+        else if (group->membership.fresh && now_ms >= group->roster_until_ms)
             glbp_forward_group_lose_agent(group, "the forwarder stalled");
     }
 }
@@ -138,7 +88,7 @@ static uint64_t report(struct forwarder *forwarder, uint64_t now_ms)
     if (now_ms < next->report_due_ms)
         return next->report_due_ms;
     forwarder->reporting = next;
-    glbp_agent_client_send(client, glbp_forward_group_report(next, forwarder->error, now_ms),
+    glbp_agent_client_send(client, glbp_forward_report(next, forwarder->renewal.error, now_ms),
                            now_ms);
     return client->deadline_ms;
 }
@@ -151,70 +101,146 @@ static void on_packet(void *ctx, const struct glbp_packet *packet)
         glbp_forward_group_hear(&forwarder->groups[i], packet, now_ms);
 }
 
+static void on_echo(void *ctx, const struct glbp_addr *from, bool is_reply)
+{
+    struct forwarder *forwarder = ctx;
+    for (size_t i = 0; i < forwarder->groups_n; i++)
+        glbp_membership_hear(&forwarder->groups[i].membership, from, is_reply);
+}
+
+/* Rule V12. A tick counts only if no reply can be waiting. */
+static void ping(struct forwarder *forwarder, uint64_t now_ms)
+{
+    if (!glbp_pinger_tick(&forwarder->pinger, now_ms))
+        return;
+    bool caught_up = glbp_pinger_receive(&forwarder->pinger, on_echo, forwarder);
+    for (size_t i = 0; i < forwarder->groups_n; i++) {
+        if (caught_up)
+            glbp_forward_group_tick(&forwarder->groups[i], now_ms);
+        glbp_pinger_send(&forwarder->pinger, &forwarder->groups[i].membership.roster);
+    }
+}
+
 static uint64_t earlier(uint64_t a_ms, uint64_t b_ms)
 {
     return a_ms < b_ms ? a_ms : b_ms;
 }
 
-/* Returns how long to wait for the next pass, in milliseconds. */
-static int run_pass(struct forwarder *forwarder)
+/* Returns when the next pass is due. */
+static uint64_t run_pass(struct forwarder *forwarder)
 {
     read_agent(forwarder, glbp_clock_mono_ms());
-    forwarder->flushed |= glbp_firewall_was_flushed(forwarder->firewall_fd, true);
-    if (forwarder->flushed || is_renewal_due(forwarder))
+    ping(forwarder, glbp_clock_mono_ms());
+    if (glbp_renewal_is_urgent(&forwarder->renewal))
         (void)renew(forwarder);
     /* Taken before reading, so that a stall in between does not count as silence (rule V6). */
     uint64_t now_ms = glbp_clock_mono_ms();
     bool caught_up = glbp_link_receive(&forwarder->host.link, on_packet, forwarder);
-    uint64_t next_ms = forwarder->flushed ? now_ms : GLBP_NEVER_MS;
+    uint64_t next_ms = forwarder->pinger.due_ms;
     for (size_t i = 0; i < forwarder->groups_n; i++)
         next_ms =
             earlier(next_ms, glbp_forward_group_step(&forwarder->groups[i], caught_up, now_ms));
-    next_ms = earlier(next_ms, report(forwarder, now_ms));
-    return next_ms > now_ms ? (int)(next_ms - now_ms) : 0;
+    if (glbp_renewal_is_due(&forwarder->renewal))
+        (void)renew(forwarder);
+    next_ms = earlier(next_ms, report(forwarder, glbp_clock_mono_ms()));
+    return forwarder->renewal.flushed ? now_ms : next_ms;
 }
 
-static bool run_loop(struct forwarder *forwarder, int signal_fd)
+/* Sleeps until there is input or the deadline passes. Pings wait for the next tick. */
+static enum outcome wait_for_input(struct forwarder *forwarder, uint64_t deadline_ms)
 {
     struct glbp_interface *link = &forwarder->host.link;
     const struct glbp_agent_client *client = &forwarder->client;
-    while (glbp_link_refresh(link) != -ENODEV) {
-        int wait_ms = run_pass(forwarder);
-        struct pollfd fds[] = {
-            {.fd = signal_fd, .events = POLLIN},
-            {.fd = forwarder->firewall_fd, .events = POLLIN},
-            {.fd = link->arp_fd, .events = POLLIN},
-            {.fd = link->ndp_fd, .events = POLLIN},
-            {.fd = client->events_fd, .events = POLLIN},
-            {.fd = client->waiting ? client->requests_fd : -1, .events = POLLIN},
-        };
-        if (poll(fds, sizeof(fds) / sizeof(*fds), wait_ms) > 0 && fds[0].revents != 0) {
-            for (size_t i = 0; i < forwarder->groups_n; i++)
-                glbp_forward_group_stop(&forwarder->groups[i]);
-            glbp_log(LOG_NOTICE, "FORWARD",
-                     "stopped; the routes stay until glbpctl forward --cleanup removes them");
-            return true;
-        }
+    uint64_t now_ms = glbp_clock_mono_ms();
+    if (now_ms >= forwarder->watchdog_due_ms) {
+        glbp_service_alive();
+        forwarder->watchdog_due_ms = now_ms + WATCHDOG_MS;
     }
+    struct pollfd fds[] = {
+        {.fd = forwarder->signal_fd, .events = POLLIN},
+        {.fd = forwarder->renewal.firewall_fd, .events = POLLIN},
+        {.fd = link->arp_fd, .events = POLLIN},
+        {.fd = link->ndp_fd, .events = POLLIN},
+        {.fd = client->events_fd, .events = POLLIN},
+        {.fd = client->waiting ? client->requests_fd : -1, .events = POLLIN},
+    };
+    int wait_ms = deadline_ms > now_ms ? (int)(deadline_ms - now_ms) : 0;
+    if (poll(fds, sizeof(fds) / sizeof(*fds), wait_ms) > 0 && fds[0].revents != 0)
+        return OUTCOME_STOPPED;
+    if (glbp_link_refresh(link) != -ENODEV)
+        return OUTCOME_CONTINUE;
     glbp_log(LOG_ERR, "FORWARD", "interface %s was removed; exiting", link->name);
-    return false;
+    return OUTCOME_FAILED;
 }
 
-static bool start(struct forwarder *forwarder, const struct glbp_addr *own)
+static enum glbp_admission check_admission(const struct forwarder *forwarder, uint64_t now_ms)
+{
+    enum glbp_admission worst = GLBP_ADMISSION_GRANTED;
+    for (size_t i = 0; i < forwarder->groups_n; i++) {
+        enum glbp_admission admission = glbp_admission_check(&forwarder->groups[i], now_ms);
+        if (admission > worst)
+            worst = admission;
+    }
+    return worst;
+}
+
+/* Rule V14. Changes nothing on the host. */
+static enum outcome await_admission(struct forwarder *forwarder)
+{
+    enum outcome outcome = OUTCOME_CONTINUE;
+    bool notified = false;
+    while (outcome == OUTCOME_CONTINUE) {
+        uint64_t now_ms = glbp_clock_mono_ms();
+        (void)glbp_link_receive(&forwarder->host.link, on_packet, forwarder);
+        read_agent(forwarder, now_ms);
+        enum glbp_admission admission = check_admission(forwarder, now_ms);
+        if (admission != GLBP_ADMISSION_PENDING)
+            return admission == GLBP_ADMISSION_GRANTED ? OUTCOME_CONTINUE : OUTCOME_FAILED;
+        if (forwarder->groups[0].agent_lost && !notified) {
+            glbp_log(LOG_NOTICE, "FORWARD",
+                     "waiting for the agent to confirm that the addresses belong to this pool");
+            glbp_service_ready(); /* the agent may be next in line to start */
+            notified = true;
+        }
+        outcome = wait_for_input(forwarder, report(forwarder, now_ms));
+    }
+    return outcome;
+}
+
+static enum outcome start(struct forwarder *forwarder, const struct glbp_addr *own)
 {
     struct glbp_host *host = &forwarder->host;
-    if (!glbp_preflight_network(host, own))
-        return false;
-    if (!write_rules(forwarder, &(struct glbp_ring){.size = 2, .next = *own})) {
-        glbp_log(LOG_ERR, "FORWARD", "%s", forwarder->error);
-        return false;
-    }
+    if (!glbp_preflight_network(host, own, on_packet, forwarder) ||
+        !glbp_renewal_check(&forwarder->renewal))
+        return OUTCOME_FAILED;
+    enum outcome outcome = await_admission(forwarder);
+    if (outcome != OUTCOME_CONTINUE)
+        return outcome;
+    forwarder->renewal.firewall_fd = glbp_firewall_watch();
+    if (forwarder->renewal.firewall_fd < 0)
+        glbp_log(LOG_WARNING, "FORWARD", "cannot watch for firewall reloads: %s", strerror(errno));
     if (!glbp_host_prepare(host) || !renew(forwarder))
-        return false;
+        return OUTCOME_FAILED;
+    for (size_t i = 0; i < forwarder->groups_n; i++)
+        forwarder->groups[i].report_due_ms = 0; /* a report makes the agent look for the routes */
     glbp_log(LOG_NOTICE, "FORWARD", "forwarder %s started on %s with %zu address%s; agent at %s",
              GLBP_VERSION, host->link.name, host->addresses_n, host->addresses_n == 1 ? "" : "es",
              forwarder->client.address.sun_path);
     glbp_service_ready();
+    return OUTCOME_CONTINUE;
+}
+
+static bool run_loop(struct forwarder *forwarder, const struct glbp_addr *own)
+{
+    enum outcome outcome = start(forwarder, own);
+    while (outcome == OUTCOME_CONTINUE)
+        outcome = wait_for_input(forwarder, run_pass(forwarder));
+    if (outcome == OUTCOME_FAILED)
+        return false;
+    for (size_t i = 0; i < forwarder->groups_n; i++)
+        glbp_forward_group_stop(&forwarder->groups[i]);
+    glbp_log(LOG_NOTICE, "FORWARD",
+             "stopped; the routes stay until glbpctl forward --cleanup removes them");
     return true;
 }
 
@@ -222,12 +248,13 @@ static bool serve(struct forwarder *forwarder, const struct glbp_addr *own, int 
 {
     if (!glbp_preflight_privileges() || !glbp_host_lock(&forwarder->host))
         return false;
-    forwarder->firewall_fd = glbp_firewall_watch();
-    if (forwarder->firewall_fd < 0)
-        glbp_log(LOG_WARNING, "FORWARD", "cannot watch for firewall reloads: %s", strerror(errno));
-    bool ok = start(forwarder, own) && run_loop(forwarder, signal_fd);
-    if (forwarder->firewall_fd >= 0)
-        close(forwarder->firewall_fd);
+    forwarder->signal_fd = signal_fd;
+    bool ok = run_loop(forwarder, own);
+    if (forwarder->renewal.firewall_fd >= 0)
+        close(forwarder->renewal.firewall_fd);
+    for (size_t i = 0; i < forwarder->groups_n; i++)
+        glbp_forward_group_fini(&forwarder->groups[i]);
+    glbp_pinger_close(&forwarder->pinger);
     glbp_agent_client_fini(&forwarder->client);
     glbp_link_close(&forwarder->host.link);
     glbp_host_unlock(&forwarder->host);
@@ -246,11 +273,16 @@ static struct forwarder *new_forwarder(const struct glbp_config *config, const c
     for (size_t i = 0; i < config->groups_n; i++) {
         const struct glbp_group_section *section = &config->groups[i];
         if (section->addresses.n > 0)
-            glbp_forward_group_init(&forwarder->groups[forwarder->groups_n++], section,
-                                    &host->link);
+            glbp_forward_group_init(&forwarder->groups[forwarder->groups_n++], section, &host->link,
+                                    &forwarder->arp_budget);
         for (size_t k = 0; k < section->addresses.n; k++)
             host->addresses[host->addresses_n++] = section->addresses.items[k];
     }
+    forwarder->pinger.fd = -1;
+    forwarder->renewal = (struct glbp_renewal){.host = host,
+                                               .groups = forwarder->groups,
+                                               .groups_n = forwarder->groups_n,
+                                               .firewall_fd = -1};
     return forwarder;
 }
 
@@ -330,8 +362,8 @@ enum glbp_forward_exit glbp_forward_cleanup(void)
     if (!glbp_preflight_privileges() || !glbp_host_lock(&host))
         return GLBP_FORWARD_FAILED;
     bool ok = glbp_host_restore(&host);
-    char why[GLBP_RULESET_ERROR_SIZE];
-    if (!glbp_ruleset_remove(why)) {
+    char why[GLBP_NFT_ERROR_SIZE];
+    if (!glbp_nft_remove(why)) {
         glbp_log(LOG_ERR, "FORWARD", "cannot remove the nftables tables: %s", why);
         ok = false;
     }

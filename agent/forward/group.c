@@ -3,24 +3,26 @@
 #include <string.h>
 #include <syslog.h>
 
+#include "agent/base/addr.h"
 #include "agent/base/clock.h"
 #include "agent/forward/netlink.h"
 
-#define REPORT_MS        1000
-#define ROSTER_TTL_MS    2500
-#define RIVAL_WARNING_MS 60000
-#define MOVE_LOG_BURST   32
+#define TICKLE_GAP_MS  10
+#define ROSTER_TTL_MS  2500
+#define MOVE_LOG_BURST 32
 
 void glbp_forward_group_init(struct glbp_forward_group *group,
                              const struct glbp_group_section *section,
-                             const struct glbp_interface *link)
+                             const struct glbp_interface *link, struct glbp_arp_budget *arp_budget)
 {
     struct glbp_now now = glbp_clock_now();
     memset(group, 0, sizeof(*group));
     memcpy(group->name, section->core.name, sizeof(group->name));
     group->id = section->core.id;
     group->addresses = section->addresses;
+    group->ports = section->ports;
     group->link = link;
+    group->arp_budget = arp_budget;
     group->holders.n = group->addresses.n;
     for (size_t i = 0; i < group->addresses.n; i++) {
         glbp_hold_reset(&group->states[i].hold, now.mono_ms);
@@ -29,12 +31,18 @@ void glbp_forward_group_init(struct glbp_forward_group *group,
     }
 }
 
-/* Rule V2. Another list is expected at another site, but not on this link. */
-static void select_participants(struct glbp_forward_group *group)
+void glbp_forward_group_fini(struct glbp_forward_group *group)
+{
+    glbp_tickle_stop(&group->tickle_v4);
+    glbp_tickle_stop(&group->tickle_v6);
+}
+
+/* Rule V2: removes the gateways that do not take part. A different list is expected at another
+ * site, but causes a warning on this link. */
+static void select_participants(struct glbp_forward_group *group, struct glbp_roster *roster)
 {
     char label[GLBP_ADDRESSES_LABEL_SIZE];
     glbp_addresses_label(&group->addresses, label);
-    struct glbp_roster *roster = &group->roster;
     size_t kept = 0;
     group->differing[0] = '\0';
     for (size_t i = 0; i < roster->n; i++) {
@@ -50,6 +58,20 @@ static void select_participants(struct glbp_forward_group *group)
     roster->n = kept;
 }
 
+static bool has_same_rotation(const struct glbp_roster *a, const struct glbp_roster *b)
+{
+    bool same = a->n == b->n;
+    for (size_t i = 0; same && i < a->n; i++)
+        same = (a->hosts[i].weight > 0) == (b->hosts[i].weight > 0);
+    return same;
+}
+
+static void expect_moves(struct glbp_forward_group *group)
+{
+    for (size_t i = 0; i < group->addresses.n; i++)
+        glbp_conflict_expect_move(&group->states[i].conflict);
+}
+
 void glbp_forward_group_follow(struct glbp_forward_group *group, const json_t *response,
                                uint64_t now_ms)
 {
@@ -62,8 +84,16 @@ void glbp_forward_group_follow(struct glbp_forward_group *group, const json_t *r
         glbp_log(LOG_NOTICE, "FORWARD", "%s Grp %u connected to the agent", group->name, group->id);
     group->agent_lost = false;
     group->roster_until_ms = now_ms + ROSTER_TTL_MS;
-    select_participants(group);
-    glbp_plan_update(&group->plan, &group->addresses, &group->roster);
+    if (!group->roster.current)
+        group->current_since_ms = 0;
+    else if (group->current_since_ms == 0)
+        group->current_since_ms = now_ms;
+    struct glbp_roster participants = group->roster;
+    select_participants(group, &participants);
+    if (!has_same_rotation(&participants, &group->membership.roster))
+        expect_moves(group);
+    glbp_membership_update(&group->membership, &participants);
+    glbp_membership_plan(&group->membership, &group->addresses, &group->plan);
 }
 
 void glbp_forward_group_lose_agent(struct glbp_forward_group *group, const char *why)
@@ -73,16 +103,59 @@ void glbp_forward_group_lose_agent(struct glbp_forward_group *group, const char 
                  "%s Grp %u no table from the agent (%s); keeping any held addresses and retrying",
                  group->name, group->id, why);
     group->agent_lost = true;
-    glbp_plan_update(&group->plan, &group->addresses, NULL);
+    group->current_since_ms = 0;
+    glbp_membership_update(&group->membership, NULL);
+    glbp_membership_plan(&group->membership, &group->addresses, &group->plan);
+}
+
+static void start_tickles(struct glbp_forward_group *group, struct glbp_tickle *tickle, bool v4)
+{
+    if (glbp_addresses_count(&group->addresses, v4) == 0)
+        return;
+    int result = glbp_tickle_start(tickle, group->id, v4);
+    if (result != 0)
+        glbp_log(LOG_WARNING, "FORWARD", "%s Grp %u cannot reset the clients of a lost host: %s",
+                 group->name, group->id, strerror(-result));
+}
+
+void glbp_forward_group_tick(struct glbp_forward_group *group, uint64_t now_ms)
+{
+    struct glbp_membership *membership = &group->membership;
+    if (glbp_membership_tick(membership, &group->plan)) {
+        start_tickles(group, &group->tickle_v4, true);
+        start_tickles(group, &group->tickle_v6, false);
+    }
+    glbp_membership_plan(membership, &group->addresses, &group->plan);
+    for (size_t i = 0; i < membership->roster.n; i++) {
+        const struct glbp_liveness *liveness = &membership->peers[i].liveness;
+        if (liveness->state != GLBP_LIVENESS_SILENT || liveness->silent_ticks != 1)
+            continue;
+        expect_moves(group);
+        if (glbp_log_admits(&group->ping_log, now_ms, LOG_NOTICE, MOVE_LOG_BURST))
+            glbp_log(LOG_NOTICE, "FORWARD", "%s Grp %u %s stopped answering pings", group->name,
+                     group->id, membership->roster.hosts[i].node);
+    }
+}
+
+const struct glbp_roster_host *glbp_forward_group_claimant(const struct glbp_forward_group *group,
+                                                           const struct glbp_packet *claim)
+{
+    const struct glbp_roster *roster = &group->roster;
+    for (size_t i = 0; i < roster->n && claim->reason != GLBP_HOLD_FOREIGN; i++)
+        if (glbp_packet_node(roster->hosts[i].node) == claim->node &&
+            !glbp_roster_is_self(roster, i))
+            return &roster->hosts[i];
+    return NULL;
 }
 
 static void name_claimant(const struct glbp_forward_group *group, const struct glbp_packet *claim,
                           char ret[GLBP_NODE_SIZE])
 {
-    glbp_packet_sender_text(claim, ret);
-    for (size_t i = 0; i < group->roster.n && claim->reason != GLBP_HOLD_FOREIGN; i++)
-        if (glbp_packet_node(group->roster.hosts[i].node) == claim->node)
-            memcpy(ret, group->roster.hosts[i].node, GLBP_NODE_SIZE);
+    const struct glbp_roster_host *host = glbp_forward_group_claimant(group, claim);
+    if (host != NULL)
+        memcpy(ret, host->node, GLBP_NODE_SIZE);
+    else
+        glbp_packet_sender_text(claim, ret);
 }
 
 static void record_claim(struct glbp_forward_group *group, size_t index,
@@ -98,13 +171,15 @@ static void record_claim(struct glbp_forward_group *group, size_t index,
 static struct glbp_packet own_packet(const struct glbp_forward_group *group, size_t index,
                                      enum glbp_packet_kind kind)
 {
-    return (struct glbp_packet){.kind = kind,
-                                .addr = group->addresses.items[index],
-                                .reason = group->states[index].hold.reason,
-                                .node = glbp_packet_node(group->roster.node)};
+    struct glbp_packet packet = {.kind = kind,
+                                 .addr = group->addresses.items[index],
+                                 .reason = group->states[index].hold.reason,
+                                 .node = glbp_packet_node(group->roster.node)};
+    memcpy(packet.mac, group->link->mac, GLBP_MAC_LEN);
+    return packet;
 }
 
-/* A probe gets an announcement, whose tag tells the sender that a forwarder has the address. */
+/* A probe gets a claim, whose tag tells the sender that a forwarder has the address. */
 static void respond(const struct glbp_forward_group *group, size_t index,
                     const struct glbp_packet *request)
 {
@@ -119,20 +194,30 @@ static void hear_claim(struct glbp_forward_group *group, size_t index,
                        const struct glbp_packet *claim, uint64_t now_ms)
 {
     struct glbp_forward_address *state = &group->states[index];
-    bool wins_tie =
-        claim->reason == GLBP_HOLD_SILENCE && glbp_packet_node(group->roster.node) < claim->node;
-    glbp_hold_hear(&state->hold, &group->plan, index, wins_tie, now_ms);
+    const struct glbp_roster_host *host = glbp_forward_group_claimant(group, claim);
+    enum glbp_rival rival = GLBP_RIVAL_ORDINARY;
+    if (group->plan.owned[index] != GLBP_HOLD_NONE && host != NULL &&
+        glbp_plan_is_lost(&group->plan, host))
+        rival = GLBP_RIVAL_LOST;
+    else if (claim->reason == GLBP_HOLD_SILENCE &&
+             glbp_packet_node(group->roster.node) < claim->node)
+        rival = GLBP_RIVAL_OUTRANKED;
+    glbp_hold_hear(&state->hold, &group->plan, index, rival, now_ms);
     record_claim(group, index, claim, now_ms);
-    if (claim->reason == GLBP_HOLD_FOREIGN) {
-        glbp_packet_sender_text(claim, state->rival);
-        state->rival_until_ms = now_ms + RIVAL_WARNING_MS;
-    }
+    glbp_conflict_hear(&state->conflict, claim, host == NULL && group->membership.fresh, now_ms);
 }
 
 void glbp_forward_group_hear(struct glbp_forward_group *group, const struct glbp_packet *packet,
                              uint64_t now_ms)
 {
     for (size_t i = 0; i < group->addresses.n; i++) {
+        /* An ARP request from the address redirects its receiver just as an announcement does. */
+        if (packet->kind == GLBP_PACKET_REQUEST && glbp_addr_is_v4(&packet->peer) &&
+            glbp_addr_cmp(&group->addresses.items[i], &packet->peer) == 0) {
+            struct glbp_packet claim = *packet;
+            claim.addr = packet->peer;
+            hear_claim(group, i, &claim, now_ms);
+        }
         if (glbp_addr_cmp(&group->addresses.items[i], &packet->addr) != 0)
             continue;
         if (packet->kind == GLBP_PACKET_CLAIM)
@@ -201,13 +286,19 @@ static void step_address(struct glbp_forward_group *group, size_t index, bool ca
     struct glbp_packet packet =
         own_packet(group, index, action == GLBP_HOLD_PROBE ? GLBP_PACKET_PROBE : GLBP_PACKET_CLAIM);
     (void)glbp_link_send(group->link, packet); /* the next one makes up for a loss */
-    if (action == GLBP_HOLD_ANNOUNCE)
-        record_claim(group, index, &packet, now_ms);
+    if (action != GLBP_HOLD_ANNOUNCE)
+        return;
+    record_claim(group, index, &packet, now_ms);
+    glbp_conflict_hear(&group->states[index].conflict, &packet, false, now_ms);
+    if (glbp_addr_is_v4(&packet.addr))
+        glbp_hold_pace(hold, &group->plan, index, group->arp_budget, now_ms);
 }
 
 uint64_t glbp_forward_group_step(struct glbp_forward_group *group, bool caught_up, uint64_t now_ms)
 {
-    uint64_t next_ms = GLBP_NEVER_MS;
+    bool tickling = glbp_tickle_continue(&group->tickle_v4);
+    tickling |= glbp_tickle_continue(&group->tickle_v6);
+    uint64_t next_ms = tickling ? now_ms + TICKLE_GAP_MS : GLBP_NEVER_MS;
     for (size_t i = 0; i < group->addresses.n; i++) {
         step_address(group, i, caught_up, now_ms);
         update_holder(group, i, now_ms);
@@ -223,34 +314,4 @@ void glbp_forward_group_stop(const struct glbp_forward_group *group)
     for (size_t i = 0; i < group->addresses.n; i++)
         if (group->states[i].hold.reason != GLBP_HOLD_NONE)
             (void)glbp_link_send(group->link, own_packet(group, i, GLBP_PACKET_CLAIM));
-}
-
-static void collect_warnings(struct glbp_forward_group *group, uint64_t now_ms)
-{
-    if (group->differing[0] != '\0')
-        glbp_holders_warn(&group->holders,
-                          "%s has a different list of addresses; use the same list, in the same "
-                          "order, on every host",
-                          group->differing);
-    for (size_t i = 0; i < group->addresses.n; i++) {
-        if (now_ms >= group->states[i].rival_until_ms)
-            continue;
-        char address[GLBP_ADDR_TEXT_SIZE];
-        glbp_addr_text(&group->addresses.items[i], address);
-        glbp_holders_warn(&group->holders,
-                          "%s is also in use by another machine (%s); release it there", address,
-                          group->states[i].rival);
-    }
-}
-
-json_t *glbp_forward_group_report(struct glbp_forward_group *group, const char *host_error,
-                                  uint64_t now_ms)
-{
-    group->report_due_ms = now_ms + REPORT_MS;
-    group->holders.warnings_n = 0;
-    if (host_error[0] != '\0')
-        glbp_holders_warn(&group->holders, "%s", host_error);
-    collect_warnings(group, now_ms);
-    return json_pack("{ss, ss, so}", "cmd", "forward", "group", group->name, "report",
-                     glbp_holders_encode(&group->holders));
 }

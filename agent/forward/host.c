@@ -20,14 +20,16 @@
 #define UNTOUCHED         (-1)
 #define SYSCTLS           2
 
-/* They keep the kernel from using a virtual address in ARP. Higher values do so too. */
+/* These keep the kernel from using a virtual address in ARP. With arp_ignore=3, it still answers
+ * for the addresses of other interfaces, such as those of another service on lo. */
 static const struct {
     const char *name;
     uint16_t setting;
-    int minimum;
+    int minimum; /* a setting below this is replaced with `value` */
+    uint32_t value;
 } sysctls[SYSCTLS] = {
-    {"arp_ignore", IPV4_DEVCONF_ARP_IGNORE, 1},
-    {"arp_announce", IPV4_DEVCONF_ARP_ANNOUNCE, 2},
+    {"arp_ignore", IPV4_DEVCONF_ARP_IGNORE, 1, 3},
+    {"arp_announce", IPV4_DEVCONF_ARP_ANNOUNCE, 2, 2},
 };
 
 struct undo {
@@ -113,25 +115,33 @@ static int write_undo(const struct glbp_host *host, const struct undo *undo)
     return len > 0 && ftruncate(host->undo_fd, len) == 0 ? 0 : -errno;
 }
 
-/* The current value if it has to be raised, else UNTOUCHED. */
-static int value_to_raise(const struct glbp_interface *link, size_t which)
+static int read_sysctl(const char *interface, size_t which)
 {
-    if (link->arp_fd < 0)
-        return UNTOUCHED; /* no IPv4 addresses */
     char path[64 + IF_NAMESIZE], text[16] = "";
-    (void)snprintf(path, sizeof(path), "/proc/sys/net/ipv4/conf/%s/%s", link->name,
+    (void)snprintf(path, sizeof(path), "/proc/sys/net/ipv4/conf/%s/%s", interface,
                    sysctls[which].name);
     int fd = open(path, O_RDONLY | O_CLOEXEC);
     int value = fd >= 0 && read(fd, text, sizeof(text) - 1) > 0 ? (int)strtol(text, NULL, 10) : 0;
     if (fd >= 0)
         close(fd);
+    return value;
+}
+
+/* The interface's value if it has to be raised, else UNTOUCHED. The kernel uses the higher of that
+ * and the value for "all". */
+static int value_to_raise(const struct glbp_interface *link, size_t which)
+{
+    bool has_ipv4 = link->arp_fd >= 0;
+    if (!has_ipv4 || read_sysctl("all", which) >= sysctls[which].minimum)
+        return UNTOUCHED;
+    int value = read_sysctl(link->name, which);
     return value < sysctls[which].minimum ? value : UNTOUCHED;
 }
 
 /* The address at which other hosts relay IPv6 to a host whose agent uses IPv4, else ::. */
 static struct glbp_addr needed_hop(const struct glbp_interface *link)
 {
-    return link->ndp_fd >= 0 && glbp_addr_is_v4(&link->own) ? glbp_ruleset_ipv6_hop(&link->own)
+    return link->ndp_fd >= 0 && glbp_addr_is_v4(&link->own) ? glbp_ruleset_hop(&link->own, false)
                                                             : (struct glbp_addr){.port = 0};
 }
 
@@ -187,8 +197,7 @@ int glbp_host_apply(const struct glbp_host *host)
     int result = 0;
     for (size_t i = 0; i < SYSCTLS && result == 0; i++)
         if (value_to_raise(link, i) != UNTOUCHED)
-            result = glbp_netlink_set_ipv4(link->index, sysctls[i].setting,
-                                           (uint32_t)sysctls[i].minimum);
+            result = glbp_netlink_set_ipv4(link->index, sysctls[i].setting, sysctls[i].value);
     struct glbp_addr hop = needed_hop(link);
     if (result == 0 && !glbp_addr_is_any(&hop))
         result = glbp_netlink_set_link_local(link->index, &hop, true);

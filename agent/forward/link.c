@@ -63,6 +63,12 @@ void glbp_link_close(struct glbp_interface *link)
         close(link->ndp_fd);
 }
 
+struct glbp_addr glbp_link_scoped(const struct glbp_interface *link, struct glbp_addr addr)
+{
+    addr.scope = glbp_addr_needs_scope(&addr) ? link->index : 0;
+    return addr;
+}
+
 static struct sockaddr_ll arp_broadcast(const struct glbp_interface *link)
 {
     return (struct sockaddr_ll){.sll_family = AF_PACKET,
@@ -121,16 +127,24 @@ int glbp_link_watch(struct glbp_interface *link, const struct glbp_addr *addr)
     return result == 0 || errno == EADDRINUSE ? 0 : -errno; /* addresses can share a group */
 }
 
+/* The response to a probe goes only to its sender, so that it redirects no traffic. */
+static bool is_unicast(const struct glbp_packet *packet)
+{
+    static const uint8_t none[GLBP_MAC_LEN];
+    return packet->kind == GLBP_PACKET_REPLY || memcmp(packet->peer_mac, none, sizeof(none)) != 0;
+}
+
 static ssize_t send_arp(const struct glbp_interface *link, const struct glbp_packet *packet,
                         struct iovec data)
 {
     struct sockaddr_ll to = arp_broadcast(link);
-    if (packet->kind == GLBP_PACKET_REPLY)
+    if (is_unicast(packet))
         memcpy(to.sll_addr, packet->peer_mac, GLBP_MAC_LEN);
     return sendto(link->arp_fd, data.iov_base, data.iov_len, 0, (struct sockaddr *)&to, sizeof(to));
 }
 
-/* Advertisements come from the virtual address itself, like the kernel's; ndisc6 expects that. */
+/* Replies come from the virtual address, like the kernel's; ndisc6 expects that. Claims must not:
+ * the address is local on the other hosts too, so their reverse-path filters would drop them. */
 static ssize_t send_ndp(const struct glbp_interface *link, const struct glbp_packet *packet,
                         struct iovec data)
 {
@@ -139,9 +153,9 @@ static ssize_t send_ndp(const struct glbp_interface *link, const struct glbp_pac
     struct in6_pktinfo from = {.ipi6_ifindex = link->index};
     if (packet->kind == GLBP_PACKET_PROBE)
         to.sin6_addr = solicited_node(&packet->addr);
-    else
+    else if (packet->kind == GLBP_PACKET_REPLY)
         memcpy(&from.ipi6_addr, packet->addr.ip, sizeof(from.ipi6_addr));
-    if (packet->kind == GLBP_PACKET_REPLY)
+    if (is_unicast(packet) && !glbp_addr_is_any(&packet->peer))
         memcpy(&to.sin6_addr, packet->peer.ip, sizeof(to.sin6_addr));
     _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(from))] = {0};
     struct msghdr message = {.msg_name = &to,

@@ -24,6 +24,9 @@ void glbp_link_close(struct glbp_interface *link);
 /* Reads the name, MAC address and carrier again. -ENODEV: the interface was removed. */
 int glbp_link_refresh(struct glbp_interface *link);
 
+/* The address with the interface as its scope, if it is link-local. */
+struct glbp_addr glbp_link_scoped(const struct glbp_interface *link, struct glbp_addr addr);
+
 /* Starts to receive the packets about a virtual address. */
 int glbp_link_watch(struct glbp_interface *link, const struct glbp_addr *addr);
 

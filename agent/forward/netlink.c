@@ -94,18 +94,37 @@ static bool is_virtual(const struct route *route)
     return route->head.rtm_type == RTN_LOCAL && route->head.rtm_protocol == GLBP_ROUTE_PROTOCOL;
 }
 
-enum glbp_route_kind glbp_netlink_lookup(const struct glbp_addr *addr, unsigned interface)
+static bool is_on_link(const struct route *route)
+{
+    return route->head.rtm_type == RTN_UNICAST && !route->has_gateway;
+}
+
+static int find_route(const struct glbp_addr *addr, struct route *ret)
 {
     struct request request;
     struct rtmsg head = {.rtm_flags = RTM_F_FIB_MATCH};
+    return exchange(begin_route(&request, RTM_GETROUTE, 0, head, addr), read_route, ret);
+}
+
+unsigned glbp_netlink_link_of(const struct glbp_addr *addr)
+{
     struct route route = {.interface = 0};
-    int result = exchange(begin_route(&request, RTM_GETROUTE, 0, head, addr), read_route, &route);
+    if (find_route(addr, &route) != 0 || !is_on_link(&route))
+        return 0;
+    return route.interface;
+}
+
+enum glbp_route_kind glbp_netlink_lookup(const struct glbp_addr *addr, unsigned interface)
+{
+    struct route route = {.interface = 0};
+    int result = find_route(addr, &route);
     if (result == -EMFILE || result == -ENFILE || result == -ENOMEM || result == -ENOBUFS)
         return GLBP_ROUTE_UNKNOWN;
     if (route.head.rtm_type == RTN_LOCAL)
         return is_virtual(&route) ? GLBP_ROUTE_VIRTUAL : GLBP_ROUTE_LOCAL;
-    return route.head.rtm_type == RTN_UNICAST && !route.has_gateway && route.interface == interface ? GLBP_ROUTE_ON_LINK
-                                                                                                    : GLBP_ROUTE_ELSEWHERE;
+    if (is_on_link(&route) && route.interface == interface)
+        return GLBP_ROUTE_ON_LINK;
+    return GLBP_ROUTE_ELSEWHERE;
 }
 
 static int change_route(uint16_t type, uint16_t flags, const struct glbp_addr *addr)

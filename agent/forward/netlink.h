@@ -18,6 +18,9 @@ enum glbp_route_kind {
 /* How this host reaches an address. Needs no privileges. */
 enum glbp_route_kind glbp_netlink_lookup(const struct glbp_addr *addr, unsigned interface);
 
+/* The index of the interface on which the address is a neighbour, or 0. */
+unsigned glbp_netlink_link_of(const struct glbp_addr *addr);
+
 /* Adds `local ADDRESS dev lo`, unless it exists. */
 int glbp_netlink_add_route(const struct glbp_addr *addr);
 

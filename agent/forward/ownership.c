@@ -4,8 +4,12 @@
 
 #include "agent/base/addr.h"
 
-#define NOBODY        SIZE_MAX
 #define PROBE_WAIT_MS 50
+
+/* Switches that inspect ARP shut a port at 15 packets a second. */
+#define ARP_GAP_MS      100
+#define ARP_REPEATS_MAX 4
+#define ANNOUNCE_MAX_MS 2500 /* must stay below GLBP_SILENCE_MS */
 
 static const uint64_t burst_gaps_ms[] = {100, 200};
 #define BURST_GAPS (sizeof(burst_gaps_ms) / sizeof(*burst_gaps_ms))
@@ -15,33 +19,27 @@ static size_t find_slot(const struct glbp_roster *roster, uint32_t slot)
     for (size_t i = 0; i < roster->n; i++)
         if (roster->hosts[i].slot == slot)
             return i;
-    return NOBODY;
-}
-
-static size_t find_self(const struct glbp_roster *roster)
-{
-    for (size_t i = 0; i < roster->n; i++)
-        if (strcmp(roster->hosts[i].node, roster->node) == 0)
-            return i;
-    return NOBODY;
+    return GLBP_ROSTER_NONE;
 }
 
 static size_t find_least_loaded(const struct glbp_roster *roster, const size_t *shares)
 {
-    size_t best = NOBODY;
+    size_t best = GLBP_ROSTER_NONE;
     for (size_t i = 0; i < roster->n; i++)
-        if (roster->hosts[i].has_weight && (best == NOBODY || shares[i] < shares[best]))
+        if (roster->hosts[i].weight > 0 && (best == GLBP_ROSTER_NONE || shares[i] < shares[best]))
             best = i;
     return best;
 }
 
 static enum glbp_hold_reason reason_for(const struct glbp_roster *roster, size_t home)
 {
-    if (home == NOBODY)
+    if (home == GLBP_ROSTER_NONE)
         return GLBP_HOLD_VACANT;
     const struct glbp_roster_host *host = &roster->hosts[home];
-    if (host->has_weight)
+    if (host->weight > 0)
         return GLBP_HOLD_HOME;
+    if (host->silent)
+        return GLBP_HOLD_DOWN;
     return host->state == GLBP_GATEWAY_DOWN && !host->closing ? GLBP_HOLD_DOWN : GLBP_HOLD_DRAIN;
 }
 
@@ -62,7 +60,7 @@ static void assign(struct glbp_plan *plan, const struct glbp_addresses *addresse
         enum glbp_hold_reason reason = reason_for(roster, owner);
         if (reason != GLBP_HOLD_HOME) {
             owner = find_least_loaded(roster, shares);
-            if (owner == NOBODY)
+            if (owner == GLBP_ROSTER_NONE)
                 return;
             shares[owner]++;
         }
@@ -71,18 +69,32 @@ static void assign(struct glbp_plan *plan, const struct glbp_addresses *addresse
     }
 }
 
+bool glbp_plan_in_ring(const struct glbp_plan *plan, const struct glbp_roster_host *host)
+{
+    return plan->in_ring[host->slot];
+}
+
+bool glbp_plan_is_lost(const struct glbp_plan *plan, const struct glbp_roster_host *host)
+{
+    return !glbp_plan_in_ring(plan, host) && !host->agent_live;
+}
+
 /* Rule V9. A host is always in its own ring, so that it knows where to relay. */
 static void build_ring(struct glbp_plan *plan, const struct glbp_roster *roster, size_t self)
 {
     bool was_down[GLBP_MEMBERS_MAX + 1] = {false};
     struct glbp_ring ring = {.size = 0};
+    plan->lost_n = 0;
     for (size_t step = 1; step <= roster->n; step++) {
         size_t i = (self + step) % roster->n;
         const struct glbp_roster_host *host = &roster->hosts[i];
         was_down[host->slot] = host->state == GLBP_GATEWAY_DOWN ||
                                (host->state == GLBP_GATEWAY_SUSPECT && plan->was_down[host->slot]);
-        if (i != self && was_down[host->slot] && !host->closing)
+        plan->in_ring[host->slot] = !was_down[host->slot] || host->closing;
+        if (i != self && !plan->in_ring[host->slot]) {
+            plan->lost_n += glbp_plan_is_lost(plan, host);
             continue;
+        }
         if (ring.size++ == 0)
             ring.next = host->addr;
         if (i < self)
@@ -90,21 +102,43 @@ static void build_ring(struct glbp_plan *plan, const struct glbp_roster *roster,
     }
     memcpy(plan->was_down, was_down, sizeof(was_down));
     plan->ring = ring;
+    plan->maybe_cut_off = 2 * plan->lost_n >= roster->n;
+}
+
+/* Rule V11. */
+static void choose_targets(struct glbp_plan *plan, const struct glbp_roster *roster, size_t self)
+{
+    struct glbp_steering *steering = &plan->steering;
+    steering->n = 0;
+    for (size_t i = 0; i < roster->n && roster->load_balancing != GLBP_LB_NONE; i++) {
+        const struct glbp_roster_host *host = &roster->hosts[i];
+        if (host->weight == 0 || host->avoided || !glbp_plan_in_ring(plan, host))
+            continue;
+        steering->targets[steering->n++] = (struct glbp_steering_target){
+            .addr = host->addr,
+            .slot = host->slot,
+            .weight = roster->load_balancing == GLBP_LB_ROUND_ROBIN ? 1 : host->weight,
+            .self = i == self};
+    }
+    steering->by_address = roster->load_balancing == GLBP_LB_HOST_DEPENDENT;
+    steering->declines = steering->n > 0 && roster->hosts[self].weight == 0;
 }
 
 void glbp_plan_update(struct glbp_plan *plan, const struct glbp_addresses *addresses,
                       const struct glbp_roster *roster)
 {
     memset(plan->owned, 0, sizeof(plan->owned));
-    size_t self = roster != NULL && roster->current ? find_self(roster) : NOBODY;
-    plan->current = self != NOBODY;
+    size_t self = roster != NULL && roster->current ? glbp_roster_find(roster, roster->node)
+                                                    : GLBP_ROSTER_NONE;
+    plan->current = self != GLBP_ROSTER_NONE;
     if (!plan->current)
         return; /* rule V7 */
     build_ring(plan, roster, self);
+    choose_targets(plan, roster, self);
     bool any_weight = false;
     for (size_t i = 0; i < roster->n; i++)
-        any_weight |= roster->hosts[i].has_weight;
-    plan->willing = roster->hosts[self].has_weight || !any_weight;
+        any_weight |= roster->hosts[i].weight > 0;
+    plan->willing = roster->hosts[self].weight > 0 || !any_weight;
     if (!roster->quorate)
         return; /* rule V7 */
     assign(plan, addresses, true, roster, self);
@@ -117,11 +151,14 @@ void glbp_hold_reset(struct glbp_hold *hold, uint64_t now_ms)
 }
 
 void glbp_hold_hear(struct glbp_hold *hold, const struct glbp_plan *plan, size_t index,
-                    bool wins_tie, uint64_t now_ms)
+                    enum glbp_rival rival, uint64_t now_ms)
 {
     if (plan->owned[index] == GLBP_HOLD_NONE) {
-        if (!wins_tie || hold->reason == GLBP_HOLD_NONE)
+        if (rival != GLBP_RIVAL_OUTRANKED || hold->reason == GLBP_HOLD_NONE)
             glbp_hold_reset(hold, now_ms); /* rule V5 */
+    } else if (rival == GLBP_RIVAL_LOST && plan->maybe_cut_off) {
+        hold->probed = false; /* rule V7: this host's ring would reset the rival's connections */
+        hold->due_ms = now_ms + GLBP_ANNOUNCE_MS;
     } else if (now_ms >= hold->defend_ms) {
         hold->due_ms = now_ms; /* rule V4 */
         hold->defend_ms = now_ms + GLBP_ANNOUNCE_MS;
@@ -136,18 +173,23 @@ uint64_t glbp_hold_deadline_ms(const struct glbp_hold *hold, const struct glbp_p
                          : GLBP_NEVER_MS;
 }
 
-/* A holder that is not the owner probes before each announcement (rule V5). After a partition, it
- * then learns of the owner before it redirects any traffic to itself. */
-static enum glbp_hold_action next_packet(struct glbp_hold *hold, bool owned, uint64_t now_ms)
+/* Rules V5 and V7. After a partition, the probe finds the other holder before this host redirects
+ * any traffic to itself. */
+static bool must_probe(const struct glbp_plan *plan, size_t index)
 {
-    if (!owned && !hold->probed) {
+    return plan->owned[index] == GLBP_HOLD_NONE || plan->maybe_cut_off;
+}
+
+static enum glbp_hold_action next_packet(struct glbp_hold *hold, bool probes, uint64_t now_ms)
+{
+    if (probes && !hold->probed) {
         hold->probed = true;
         hold->due_ms = now_ms + PROBE_WAIT_MS;
         return GLBP_HOLD_PROBE;
     }
     uint64_t gap_ms =
         hold->announcements < BURST_GAPS ? burst_gaps_ms[hold->announcements++] : GLBP_ANNOUNCE_MS;
-    hold->due_ms = now_ms + gap_ms - (owned ? 0 : PROBE_WAIT_MS);
+    hold->due_ms = now_ms + gap_ms - (probes ? PROBE_WAIT_MS : 0);
     hold->probed = false;
     return GLBP_HOLD_ANNOUNCE;
 }
@@ -165,5 +207,34 @@ enum glbp_hold_action glbp_hold_step(struct glbp_hold *hold, const struct glbp_p
         hold->reason = GLBP_HOLD_SILENCE; /* rule V6 */
     if (hold->reason == GLBP_HOLD_NONE || now_ms < hold->due_ms)
         return GLBP_HOLD_WAIT;
-    return next_packet(hold, owned, now_ms);
+    return next_packet(hold, must_probe(plan, index), now_ms);
+}
+
+static bool grant_repeat(struct glbp_arp_budget *budget, unsigned packets, uint64_t now_ms)
+{
+    if (now_ms >= budget->repeats_until_ms)
+        budget->repeats = 0;
+    if (budget->repeats + packets > ARP_REPEATS_MAX)
+        return false;
+    budget->repeats += packets;
+    budget->repeats_until_ms = now_ms + GLBP_ANNOUNCE_MS;
+    return true;
+}
+
+void glbp_hold_pace(struct glbp_hold *hold, const struct glbp_plan *plan, size_t index,
+                    struct glbp_arp_budget *budget, uint64_t now_ms)
+{
+    unsigned packets = must_probe(plan, index) ? 2 : 1;
+    bool in_burst = hold->due_ms <= now_ms + burst_gaps_ms[BURST_GAPS - 1];
+    if (in_burst) {
+        if (grant_repeat(budget, packets, now_ms))
+            return;
+        hold->announcements = BURST_GAPS;
+        hold->due_ms = now_ms + GLBP_ANNOUNCE_MS;
+    }
+    if (hold->due_ms < budget->free_ms)
+        hold->due_ms = budget->free_ms;
+    if (hold->due_ms > now_ms + ANNOUNCE_MAX_MS)
+        hold->due_ms = now_ms + ANNOUNCE_MAX_MS;
+    budget->free_ms = hold->due_ms + (uint64_t)packets * ARP_GAP_MS;
 }

@@ -4,7 +4,7 @@
 #define GLBP_FORWARD_OWNERSHIP_H
 
 #include "agent/base/holders.h"
-#include "agent/forward/roster.h"
+#include "agent/forward/steering.h"
 
 #define GLBP_ANNOUNCE_MS 1000
 #define GLBP_SILENCE_MS  3000
@@ -18,16 +18,23 @@ struct glbp_ring {
 
 /* What follows from the rosters so far. Zeroed at first. */
 struct glbp_plan {
-    bool current; /* based on a current table that lists this host */
-    bool willing; /* this gateway has weight, or none has */
+    bool current;       /* reliable enough to write the rules from (rule V10) */
+    bool willing;       /* this gateway has weight, or none has */
+    size_t lost_n;      /* other hosts that are outside the ring and have no live agent */
+    bool maybe_cut_off; /* at least half of the hosts are lost, so the fault may be this host's */
     struct glbp_ring ring;
+    struct glbp_steering steering;
     enum glbp_hold_reason owned[GLBP_ADDRESSES_MAX]; /* GLBP_HOLD_NONE: not by this host */
     bool was_down[GLBP_MEMBERS_MAX + 1];             /* by slot: down, or suspect since then */
+    bool in_ring[GLBP_MEMBERS_MAX + 1];              /* by slot */
 };
 
 /* roster: only the gateways that take part; NULL without an agent. */
 void glbp_plan_update(struct glbp_plan *plan, const struct glbp_addresses *addresses,
                       const struct glbp_roster *roster);
+
+bool glbp_plan_in_ring(const struct glbp_plan *plan, const struct glbp_roster_host *host);
+bool glbp_plan_is_lost(const struct glbp_plan *plan, const struct glbp_roster_host *host);
 
 /* This host's hold on one address. */
 struct glbp_hold {
@@ -44,14 +51,32 @@ enum glbp_hold_action { GLBP_HOLD_WAIT, GLBP_HOLD_PROBE, GLBP_HOLD_ANNOUNCE };
 /* Not held, and the silence starts now. */
 void glbp_hold_reset(struct glbp_hold *hold, uint64_t now_ms);
 
-/* Another host announced address `index`. wins_tie: that host took it after silence, and ranks
- * below this one. Without it, two hosts that take an address together would both release it. */
+enum glbp_rival {
+    GLBP_RIVAL_ORDINARY,
+    /* It took the address after silence, and ranks below this host. Without this tie-breaker, two
+     * hosts that take an address together would both release it. */
+    GLBP_RIVAL_OUTRANKED,
+    GLBP_RIVAL_LOST, /* see glbp_plan_is_lost() */
+};
+
+/* Another host claimed address `index`. */
 void glbp_hold_hear(struct glbp_hold *hold, const struct glbp_plan *plan, size_t index,
-                    bool wins_tie, uint64_t now_ms);
+                    enum glbp_rival rival, uint64_t now_ms);
 
 /* Applies the plan to address `index`. caught_up: no received packet is waiting to be read. */
 enum glbp_hold_action glbp_hold_step(struct glbp_hold *hold, const struct glbp_plan *plan,
                                      size_t index, bool caught_up, uint64_t now_ms);
+
+/* The ARP budget of the whole host (rule V4). Zeroed at first. */
+struct glbp_arp_budget {
+    uint64_t free_ms; /* the earliest time that no periodic announcement has reserved */
+    uint64_t repeats_until_ms;
+    unsigned repeats; /* packets granted to bursts until then */
+};
+
+/* Call it after announcing an IPv4 address. Postpones the next announcement to fit the budget. */
+void glbp_hold_pace(struct glbp_hold *hold, const struct glbp_plan *plan, size_t index,
+                    struct glbp_arp_budget *budget, uint64_t now_ms);
 
 /* When the next step is due if nothing else happens, or GLBP_NEVER_MS. */
 uint64_t glbp_hold_deadline_ms(const struct glbp_hold *hold, const struct glbp_plan *plan);

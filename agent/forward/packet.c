@@ -23,11 +23,15 @@ uint32_t glbp_packet_node(const char *node)
     return (uint32_t)(glbp_node_id(node, 0) >> 32);
 }
 
-void glbp_packet_sender_text(const struct glbp_packet *packet, char ret[GLBP_MAC_TEXT_SIZE])
+void glbp_mac_text(const uint8_t mac[GLBP_MAC_LEN], char ret[GLBP_MAC_TEXT_SIZE])
 {
-    const uint8_t *mac = packet->mac;
     (void)snprintf(ret, GLBP_MAC_TEXT_SIZE, "%02x:%02x:%02x:%02x:%02x:%02x", mac[0], mac[1], mac[2],
                    mac[3], mac[4], mac[5]);
+}
+
+void glbp_packet_sender_text(const struct glbp_packet *packet, char ret[GLBP_MAC_TEXT_SIZE])
+{
+    glbp_mac_text(packet->mac, ret);
 }
 
 static void read_tag(const uint8_t *tag, struct glbp_packet *packet)
@@ -142,6 +146,8 @@ bool glbp_packet_read_ndp(const uint8_t *bytes, size_t len, const struct glbp_ad
     if (head.nd_na_code != 0 || glbp_addr_is_v4(&packet.addr) || glbp_addr_is_v4(from) ||
         !read_options(bytes + sizeof(head), len - sizeof(head), &packet))
         return false;
+    if (packet.kind == GLBP_PACKET_REQUEST && packet.reason != GLBP_HOLD_FOREIGN)
+        packet.kind = GLBP_PACKET_PROBE; /* a forwarder's probe has a source address and a tag */
     *ret = packet;
     return true;
 }
@@ -170,8 +176,7 @@ static size_t write_ndp(const struct glbp_packet *packet, uint8_t *ret)
     memcpy(ret, &head, len);
     memcpy(add_option(ret, &len, probe ? ND_OPT_SOURCE_LINKADDR : ND_OPT_TARGET_LINKADDR),
            packet->mac, GLBP_MAC_LEN);
-    if (!probe)
-        write_tag(packet, add_option(ret, &len, ND_OPT_TAG));
+    write_tag(packet, add_option(ret, &len, ND_OPT_TAG));
     return len;
 }
 

@@ -19,12 +19,13 @@ enum glbp_packet_kind {
 
 struct glbp_packet {
     enum glbp_packet_kind kind;
-    struct glbp_addr addr;          /* the address in question */
-    uint8_t mac[GLBP_MAC_LEN];      /* of the sender; zero if an IPv6 packet omits it */
-    struct glbp_addr peer;          /* REQUEST, REPLY: the requester */
-    uint8_t peer_mac[GLBP_MAC_LEN]; /* REPLY */
-    enum glbp_hold_reason reason;   /* CLAIM: GLBP_HOLD_FOREIGN unless a forwarder sent it */
-    uint32_t node;                  /* CLAIM of a forwarder: see glbp_packet_node() */
+    struct glbp_addr addr;     /* the address in question */
+    uint8_t mac[GLBP_MAC_LEN]; /* of the sender; zero if an IPv6 packet omits it */
+    struct glbp_addr peer;     /* the sender of a request or probe */
+    uint8_t
+        peer_mac[GLBP_MAC_LEN];   /* of that sender, in a response; zero: the packet goes to all */
+    enum glbp_hold_reason reason; /* CLAIM: GLBP_HOLD_FOREIGN unless a forwarder sent it */
+    uint32_t node;                /* CLAIM of a forwarder: see glbp_packet_node() */
 };
 
 /* Both return false for a packet that is invalid or irrelevant. `bytes` starts at the ARP or ICMPv6
@@ -39,6 +40,7 @@ size_t glbp_packet_write(const struct glbp_packet *packet, uint8_t ret[GLBP_PACK
 /* The hash that stands for a node name in claims. */
 uint32_t glbp_packet_node(const char *node);
 
+void glbp_mac_text(const uint8_t mac[GLBP_MAC_LEN], char ret[GLBP_MAC_TEXT_SIZE]);
 void glbp_packet_sender_text(const struct glbp_packet *packet, char ret[GLBP_MAC_TEXT_SIZE]);
 
 #endif

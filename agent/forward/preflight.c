@@ -1,6 +1,7 @@
 #include "agent/forward/preflight.h"
 
 #include <errno.h>
+#include <ifaddrs.h>
 #include <poll.h>
 #include <string.h>
 #include <sys/syscall.h>
@@ -19,6 +20,8 @@ struct survey {
     const struct glbp_host *host;
     bool pending[GLBP_GROUPS_MAX * GLBP_ADDRESSES_MAX]; /* to be probed */
     bool conflict;
+    glbp_link_packet_fn *on_claim;
+    void *ctx;
 };
 
 bool glbp_preflight_has_capability(unsigned capability)
@@ -60,6 +63,44 @@ static bool open_link(struct glbp_interface *link, const struct glbp_addr *own)
     return result == 0;
 }
 
+/* This host's address of one IP version on an interface, or a placeholder if it has none. */
+static void address_on(const char *interface, bool v4, char ret[GLBP_ADDR_TEXT_SIZE])
+{
+    (void)snprintf(ret, GLBP_ADDR_TEXT_SIZE, "ADDRESS");
+    struct ifaddrs *list;
+    if (getifaddrs(&list) != 0)
+        return;
+    for (const struct ifaddrs *at = list; at != NULL; at = at->ifa_next) {
+        struct glbp_addr addr;
+        if (strcmp(at->ifa_name, interface) == 0 && at->ifa_addr != NULL &&
+            glbp_addr_from_sockaddr(at->ifa_addr, &addr) && glbp_addr_is_v4(&addr) == v4) {
+            glbp_addr_text(&addr, ret);
+            break;
+        }
+    }
+    freeifaddrs(list);
+}
+
+static void explain_off_link(const struct glbp_interface *link, const struct glbp_addr *addr,
+                             const char *text)
+{
+    char other[IF_NAMESIZE], own[GLBP_ADDR_TEXT_SIZE];
+    if (if_indextoname(glbp_netlink_link_of(addr), other) == NULL) {
+        glbp_log(LOG_ERR, "FORWARD",
+                 "%s is not a host address on the link of %s, the agent's interface; choose an "
+                 "unused address in its subnet, or if the router delivers it on that link, add "
+                 "this route on every host: ip route add %s dev %s",
+                 text, link->name, text, link->name);
+        return;
+    }
+    address_on(other, glbp_addr_is_v4(&link->own), own);
+    glbp_log(LOG_ERR, "FORWARD",
+             "%s is on the link of %s, but the agent uses %s; set transport.advertise to %s, do "
+             "likewise on the other hosts, use those addresses in any transport.listen and "
+             "transport.peers, and restart glbpd",
+             text, other, link->name, own);
+}
+
 static bool check_address(struct glbp_interface *link, const struct glbp_addr *addr,
                           enum glbp_route_kind route)
 {
@@ -78,10 +119,7 @@ static bool check_address(struct glbp_interface *link, const struct glbp_addr *a
                  "unused address",
                  text);
     else if (route != GLBP_ROUTE_VIRTUAL && route != GLBP_ROUTE_ON_LINK)
-        glbp_log(LOG_ERR, "FORWARD",
-                 "%s is not a host address on the link of %s, the agent's interface; choose an "
-                 "unused address in its subnet",
-                 text, link->name);
+        explain_off_link(link, addr, text);
     else
         return true;
     return false;
@@ -90,8 +128,12 @@ static bool check_address(struct glbp_interface *link, const struct glbp_addr *a
 static void on_packet(void *ctx, const struct glbp_packet *packet)
 {
     struct survey *survey = ctx;
-    if (packet->kind != GLBP_PACKET_CLAIM || packet->reason != GLBP_HOLD_FOREIGN)
+    if (packet->kind != GLBP_PACKET_CLAIM)
         return;
+    if (packet->reason != GLBP_HOLD_FOREIGN) {
+        survey->on_claim(survey->ctx, packet);
+        return;
+    }
     for (size_t i = 0; i < survey->host->addresses_n; i++) {
         if (!survey->pending[i] || glbp_addr_cmp(&survey->host->addresses[i], &packet->addr) != 0)
             continue;
@@ -112,7 +154,8 @@ static int send_probes(const struct survey *survey)
     const struct glbp_host *host = survey->host;
     int result = host->link.up ? 0 : -ENETDOWN;
     for (size_t i = 0; i < host->addresses_n && result == 0; i++) {
-        struct glbp_packet probe = {.kind = GLBP_PACKET_PROBE, .addr = host->addresses[i]};
+        struct glbp_packet probe = {
+            .kind = GLBP_PACKET_PROBE, .addr = host->addresses[i], .reason = GLBP_HOLD_UNKNOWN};
         if (survey->pending[i])
             result = glbp_link_send(&host->link, probe);
     }
@@ -135,11 +178,12 @@ static bool are_unused(struct glbp_interface *link, struct survey *survey)
     return result == 0 && !survey->conflict;
 }
 
-bool glbp_preflight_network(struct glbp_host *host, const struct glbp_addr *own)
+bool glbp_preflight_network(struct glbp_host *host, const struct glbp_addr *own,
+                            glbp_link_packet_fn *on_claim, void *ctx)
 {
     if (!open_link(&host->link, own))
         return false;
-    struct survey survey = {.host = host};
+    struct survey survey = {.host = host, .on_claim = on_claim, .ctx = ctx};
     bool ok = true, any_new = false;
     for (size_t i = 0; i < host->addresses_n; i++) {
         enum glbp_route_kind route = glbp_netlink_lookup(&host->addresses[i], host->link.index);

@@ -13,7 +13,8 @@ bool glbp_preflight_has_capability(unsigned capability);
 bool glbp_preflight_privileges(void);
 
 /* Opens host->link, and checks that every address is on that link and free for the group's use.
- * Close the link in any case. */
-bool glbp_preflight_network(struct glbp_host *host, const struct glbp_addr *own);
+ * Claims of other forwarders go to on_claim (rule V14). Close the link in any case. */
+bool glbp_preflight_network(struct glbp_host *host, const struct glbp_addr *own,
+                            glbp_link_packet_fn *on_claim, void *ctx);
 
 #endif

@@ -6,8 +6,36 @@
 #include "agent/base/json.h"
 #include "proto/group/pool.h"
 
+#define DEFAULT_HOLD_MS 1000
+
+/* Zeroed for a node that is not a member. For this host, only its report is filled in. */
+static struct glbp_member_view find_member(const struct glbp_group *group, const char *node,
+                                           uint64_t now_ms)
+{
+    struct glbp_member_view member;
+    for (size_t i = 0; glbp_group_member(group, (struct glbp_now){.mono_ms = now_ms}, i, &member);
+         i++)
+        if (strcmp(member.node, node) == 0)
+            return member;
+    struct glbp_group_status status;
+    glbp_group_status(group, &status);
+    if (strcmp(status.node, node) == 0)
+        return (struct glbp_member_view){.heard = true, .report = status.report};
+    return (struct glbp_member_view){.alive = false};
+}
+
+/* The table shows weight 0 and maintenance as `down`, like a failed check. The agent's hello tells
+ * them apart: only a failed gateway offers a panic weight (rule G16). The table can overtake that
+ * hello, so the gateway counts as withdrawn until a hello that is on its way shows a failure. */
+static bool is_withdrawn(const struct glbp_gateway *gateway, const struct glbp_member_view *member)
+{
+    return (gateway->reported_flags & GLBP_FLAG_HEALTHY) == 0 && member->heard &&
+           member->report.panic_weight == 0 &&
+           (member->direct || (member->report.flags & GLBP_FLAG_HEALTHY) == 0);
+}
+
 static json_t *encode_host(const struct glbp_table *table, const struct glbp_gateway *gateway,
-                           const char *label)
+                           const char *label, const struct glbp_member_view *member)
 {
     char address[GLBP_ADDR_TEXT_SIZE];
     glbp_addr_text(&gateway->addr, address);
@@ -19,13 +47,17 @@ static json_t *encode_host(const struct glbp_table *table, const struct glbp_gat
     glbp_fields_text(&fields, "label", text);
     glbp_fields_uint(&fields, "slot", gateway->slot);
     glbp_fields_text(&fields, "address", address);
+    bool live = gateway->agent == GLBP_AGENT_LIVE;
     /* A live agent vouches for its label, so its gateway may rejoin the ring, as in panic mode. */
-    bool vouched = gateway->state == GLBP_GATEWAY_SUSPECT && gateway->agent == GLBP_AGENT_LIVE;
+    bool vouched = gateway->state == GLBP_GATEWAY_SUSPECT && live;
     glbp_fields_uint(&fields, "state", vouched ? GLBP_GATEWAY_ACTIVE : gateway->state);
     glbp_fields_bool(&fields, "has_weight", glbp_pool_weight(table, gateway) > 0);
-    glbp_fields_bool(&fields, "closing",
-                     gateway->agent == GLBP_AGENT_LIVE &&
-                         (gateway->reported_flags & GLBP_FLAG_DRAINING) != 0);
+    glbp_fields_uint(&fields, "weight", glbp_pool_weight(table, gateway));
+    bool drains = (gateway->reported_flags & GLBP_FLAG_DRAINING) != 0;
+    glbp_fields_bool(&fields, "closing", live && (drains || is_withdrawn(gateway, member)));
+    glbp_fields_bool(&fields, "agent_live", live);
+    glbp_fields_bool(&fields, "direct", member->direct);
+    glbp_fields_uint(&fields, "age_ms", member->alive ? member->age_ms : UINT32_MAX);
     return glbp_fields_done(&fields);
 }
 
@@ -53,8 +85,11 @@ json_t *glbp_roster_encode(const struct glbp_group *group, uint64_t now_ms)
     json_t *hosts = json_array();
     for (size_t i = 0; i < table->n && json_array_size(hosts) < GLBP_ROSTER_MAX; i++) {
         const char *label = glbp_addresses_find_label(table->gateways[i].labels);
-        if (label != NULL &&
-            json_array_append_new(hosts, encode_host(table, &table->gateways[i], label)) != 0) {
+        if (label == NULL)
+            continue;
+        struct glbp_member_view member = find_member(group, table->gateways[i].node, now_ms);
+        json_t *host = encode_host(table, &table->gateways[i], label, &member);
+        if (json_array_append_new(hosts, host) != 0) {
             json_decref(hosts);
             return NULL;
         }
@@ -66,8 +101,9 @@ json_t *glbp_roster_encode(const struct glbp_group *group, uint64_t now_ms)
     bool quorate =
         (table->head.flags & (GLBP_HEAD_MAJORITY | GLBP_HEAD_LONE)) == GLBP_HEAD_MAJORITY &&
         hears_majority(group, now_ms);
-    return json_pack("{ss, sb, sb, so}", "node", status.node, "current", current, "quorate",
-                     quorate, "hosts", hosts);
+    return json_pack("{ss, sb, sb, so, si, si}", "node", status.node, "current", current, "quorate",
+                     quorate, "hosts", hosts, "hold_ms", (int)table->head.hold_ms, "load_balancing",
+                     (int)table->head.load_balancing);
 }
 
 static bool copy_node(const char *node, char ret[GLBP_NODE_SIZE])
@@ -75,6 +111,22 @@ static bool copy_node(const char *node, char ret[GLBP_NODE_SIZE])
     if (!glbp_node_valid(node, strlen(node)))
         return false;
     memcpy(ret, node, strlen(node) + 1);
+    return true;
+}
+
+/* An agent of 0.2.0 omits these fields. */
+static bool decode_details(json_t *json, struct glbp_roster_host *host)
+{
+    json_int_t weight = host->weight, age_ms = 0;
+    int agent_live = host->state == GLBP_GATEWAY_ACTIVE || host->closing, direct = true;
+    if (json_unpack(json, "{s?I, s?I, s?b, s?b}", "weight", &weight, "age_ms", &age_ms,
+                    "agent_live", &agent_live, "direct", &direct) != 0 ||
+        weight < 0 || weight > GLBP_WEIGHT_MAX || age_ms < 0 || age_ms > UINT32_MAX)
+        return false;
+    host->weight = (uint32_t)weight;
+    host->age_ms = (uint32_t)age_ms;
+    host->agent_live = agent_live != 0;
+    host->direct = direct != 0;
     return true;
 }
 
@@ -91,9 +143,10 @@ static bool decode_host(json_t *json, struct glbp_roster_host *host)
     (void)snprintf(host->label, sizeof(host->label), "%s", label);
     host->slot = (uint32_t)slot;
     host->state = (enum glbp_gateway_state)state;
-    host->has_weight = has_weight != 0;
+    host->weight = has_weight ? 1 : 0;
     host->closing = closing != 0;
-    return copy_node(node, host->node) && glbp_addr_parse(address, strlen(address), &host->addr);
+    return decode_details(json, host) && copy_node(node, host->node) &&
+           glbp_addr_parse(address, strlen(address), &host->addr);
 }
 
 static int compare_slots(const void *a, const void *b)
@@ -105,13 +158,18 @@ static int compare_slots(const void *a, const void *b)
 bool glbp_roster_decode(json_t *json, struct glbp_roster *ret)
 {
     const char *node;
-    int current, quorate;
+    int current, quorate, hold_ms = DEFAULT_HOLD_MS, load_balancing = GLBP_LB_WEIGHTED;
     json_t *hosts;
-    if (json_unpack(json, "{ss, sb, sb, so}", "node", &node, "current", &current, "quorate",
-                    &quorate, "hosts", &hosts) != 0)
+    if (json_unpack(json, "{ss, sb, sb, so, s?i, s?i}", "node", &node, "current", &current,
+                    "quorate", &quorate, "hosts", &hosts, "hold_ms", &hold_ms, "load_balancing",
+                    &load_balancing) != 0 ||
+        hold_ms < 0 || load_balancing < 0)
         return false;
-    struct glbp_roster roster = {
-        .current = current != 0, .quorate = quorate != 0, .n = json_array_size(hosts)};
+    struct glbp_roster roster = {.current = current != 0,
+                                 .quorate = quorate != 0,
+                                 .hold_ms = (uint32_t)hold_ms,
+                                 .load_balancing = (uint32_t)load_balancing,
+                                 .n = json_array_size(hosts)};
     if (roster.n > GLBP_ROSTER_MAX || !copy_node(node, roster.node))
         return false;
     for (size_t i = 0; i < roster.n; i++)
@@ -120,4 +178,17 @@ bool glbp_roster_decode(json_t *json, struct glbp_roster *ret)
     qsort(roster.hosts, roster.n, sizeof(*roster.hosts), compare_slots);
     *ret = roster;
     return true;
+}
+
+size_t glbp_roster_find(const struct glbp_roster *roster, const char *node)
+{
+    for (size_t i = 0; i < roster->n; i++)
+        if (strcmp(roster->hosts[i].node, node) == 0)
+            return i;
+    return GLBP_ROSTER_NONE;
+}
+
+bool glbp_roster_is_self(const struct glbp_roster *roster, size_t index)
+{
+    return strcmp(roster->hosts[index].node, roster->node) == 0;
 }

@@ -8,7 +8,7 @@
 #include "agent/base/addresses.h"
 #include "proto/core.h"
 
-#define GLBP_ROSTER_MAX 64 /* further gateways, by name, do not take part */
+#define GLBP_ROSTER_NONE SIZE_MAX
 
 struct glbp_roster_host {
     char node[GLBP_NODE_SIZE];
@@ -16,14 +16,23 @@ struct glbp_roster_host {
     uint32_t slot;
     struct glbp_addr addr; /* of its agent */
     enum glbp_gateway_state state;
-    bool has_weight;
-    bool closing; /* its agent is alive and drains */
+    uint32_t weight; /* in the pool */
+    bool closing;    /* its agent is alive, and an operator took the gateway out of rotation */
+    bool agent_live;
+    bool direct;     /* the local agent hears its agent without a relay */
+    uint32_t age_ms; /* since the local agent last heard of its agent */
+
+    /* Set by the forwarder from its pings (rule V12). */
+    bool silent;
+    bool avoided; /* nothing is steered to it, even if it has weight */
 };
 
 struct glbp_roster {
     char node[GLBP_NODE_SIZE]; /* of this host */
     bool current;              /* the leader confirmed the table within hold_ms */
     bool quorate;              /* the agent is neither lone nor in a minority */
+    uint32_t hold_ms;
+    uint32_t load_balancing; /* GLBP_LB_* */
     size_t n;
     struct glbp_roster_host hosts[GLBP_ROSTER_MAX]; /* ascending by slot */
 };
@@ -33,5 +42,10 @@ json_t *glbp_roster_encode(const struct glbp_group *group, uint64_t now_ms);
 
 /* Returns false if anything is malformed or out of range. */
 bool glbp_roster_decode(json_t *json, struct glbp_roster *ret);
+
+/* The index of a node in roster->hosts, or GLBP_ROSTER_NONE. */
+size_t glbp_roster_find(const struct glbp_roster *roster, const char *node);
+
+bool glbp_roster_is_self(const struct glbp_roster *roster, size_t index);
 
 #endif

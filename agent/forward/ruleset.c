@@ -1,163 +1,350 @@
+/* Operators save these tables along with their firewall, and load them at boot or much later (rule
+ * V10). So no rule needs an interface to exist, and every rule that diverts a packet either expires
+ * or requires the address to be local. */
 #include "agent/forward/ruleset.h"
 
 #include <inttypes.h>
-#include <limits.h>
+#include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
-#include <unistd.h>
 
 #include "agent/base/addr.h"
 #include "proto/err.h"
 
-#define NFT_TIMEOUT_MS 5000
-#define PRIORITY       "-150" /* after connection tracking, before DNAT */
-#define CHAIN_SIZE     32
+#define BEFORE_TRACKING "priority -300"
+#define BEFORE_DNAT     "priority -150"
+#define AFTER_SNAT      "priority 150"
+#define DELIVERY_TTL    16
 
-struct glbp_addr glbp_ruleset_ipv6_hop(const struct glbp_addr *agent)
+/* How nft spells things for one IP version. */
+struct family {
+    bool v4;
+    const char *name, *ttl, *address_type, *icmp_errors, *connection;
+};
+
+static const struct family ipv4 = {
+    .v4 = true,
+    .name = "ip",
+    .ttl = "ip ttl",
+    .address_type = "ipv4_addr",
+    .icmp_errors = "icmp type destination-unreachable",
+    .connection = "ip saddr . ip daddr . tcp sport . tcp dport",
+};
+
+static const struct family ipv6 = {
+    .name = "ip6",
+    .ttl = "ip6 hoplimit",
+    .address_type = "ipv6_addr",
+    .icmp_errors = "icmpv6 type { destination-unreachable, packet-too-big }",
+    .connection = "ip6 saddr . ip6 daddr . tcp sport . tcp dport",
+};
+
+struct script {
+    FILE *out;
+    const struct glbp_relay *relay;
+    const struct family *family;
+    const char *table; /* its nftables family */
+    uint32_t id;
+};
+
+struct glbp_addr glbp_ruleset_hop(const struct glbp_addr *agent, bool v4)
 {
     const uint8_t *ip = agent->ip;
-    if (!glbp_addr_is_v4(agent))
+    if (v4 || !glbp_addr_is_v4(agent))
         return *agent;
     return (struct glbp_addr){
         .ip = {0xfe, 0x80, [10] = 0x32, 0x22, ip[12], ip[13], ip[14], ip[15]}};
 }
 
-static const char *family_name(bool v4)
+bool glbp_ruleset_accepts_name(const char *name)
 {
-    return v4 ? "ip" : "ip6";
+    return strpbrk(name, "\"\\*") == NULL;
 }
 
-static void name_chain(uint32_t group_id, bool v4, char ret[CHAIN_SIZE])
+__attribute__((format(printf, 2, 3))) static void put(const struct script *script,
+                                                      const char *format, ...)
 {
-    (void)snprintf(ret, CHAIN_SIZE, "%s glbpd group%" PRIu32, family_name(v4), group_id);
+    va_list args;
+    va_start(args, format);
+    (void)vfprintf(script->out, format, args);
+    va_end(args);
 }
 
-/* Starts a rule for the segments of connections that this host does not know. */
-static void begin_rule(FILE *out, const char *chain, const struct glbp_relay *relay, bool v4)
+static void put_address(const struct script *script, struct glbp_addr addr)
 {
-    (void)fprintf(out, "add rule %s ct state new,invalid iif %u %s daddr {", chain,
-                  relay->interface, family_name(v4));
-    for (size_t i = 0; i < relay->addresses->n; i++) {
-        char text[GLBP_ADDR_TEXT_SIZE];
-        glbp_addr_text(&relay->addresses->items[i], text);
-        if (glbp_addr_is_v4(&relay->addresses->items[i]) == v4)
-            (void)fprintf(out, " %s,", text);
+    char text[GLBP_ADDR_TEXT_SIZE];
+    glbp_addr_text(&addr, text);
+    put(script, "%s", text);
+}
+
+static bool can_reach(const struct script *script, const struct glbp_addr *agent)
+{
+    return !script->family->v4 || glbp_addr_is_v4(agent);
+}
+
+static bool has_successor(const struct script *script)
+{
+    return script->relay->ring->size > 1 && can_reach(script, &script->relay->ring->next);
+}
+
+static void dup_to_successor(const struct script *script)
+{
+    put(script, "dup to ");
+    put_address(script, glbp_ruleset_hop(&script->relay->ring->next, script->family->v4));
+}
+
+/* Replaces a chain. hook: NULL for one that is only jumped to. */
+static void begin_chain(const struct script *script, const char *name, const char *hook)
+{
+    put(script, "add chain %s glbpd %s%u", script->table, name, script->id);
+    if (hook != NULL)
+        put(script, " { type filter hook %s; }", hook);
+    put(script, "\nflush chain %s glbpd %s%u\n", script->table, name, script->id);
+    put(script, "table %s glbpd {\nchain %s%u {\n", script->table, name, script->id);
+}
+
+/* Loading a saved ruleset without a flush appends its rules. The `return` hides them. */
+static void end_chain(const struct script *script)
+{
+    put(script, "return\n}\n}\n");
+}
+
+static void skip_other_addresses(const struct script *script, const char *field)
+{
+    const struct glbp_addresses *addresses = script->relay->addresses;
+    put(script, "%s %s != { ", script->table, field);
+    for (size_t i = 0; i < addresses->n; i++) {
+        if (glbp_addr_is_v4(&addresses->items[i]) != script->family->v4)
+            continue;
+        put_address(script, addresses->items[i]);
+        put(script, ", ");
     }
-    (void)fprintf(out, " } tcp flags & syn == 0 meta time < %" PRIu64 " ", relay->expires_s);
+    put(script, "} return\n");
 }
 
-static void write_family(FILE *out, const struct glbp_relay *relay, bool v4)
+/* With br_netfilter, the hook also sees frames that a bridge only passes on or floods. */
+static void skip_local_and_bridged(const struct script *script)
 {
-    const char *family = family_name(v4);
-    (void)fprintf(out, "add table %s glbpd\n", family);
+    char mac[GLBP_MAC_TEXT_SIZE];
+    glbp_mac_text(script->relay->link->mac, mac);
+    put(script, "iifname \"lo\" return\n");
+    put(script, "meta iifkind \"bridge\" ether daddr != %s return\n", mac);
+}
+
+static void skip_if_expired(const struct script *script)
+{
+    put(script, "meta time >= %" PRIu64 " return\n", script->relay->expires_s);
+}
+
+/* Rule V8. `dup` decrements the TTL, so a segment stops after one lap. */
+static void write_ring(const struct script *script)
+{
+    const char *ttl = script->family->ttl;
+    size_t lap = script->relay->ring->size + 1;
+    begin_chain(script, "ring", NULL);
+    if (has_successor(script)) {
+        put(script, "%s > %zu %s set %zu\n", ttl, lap, ttl, lap);
+        put(script, "iifname \"%s\" %s > 1 ", script->relay->link->name, ttl);
+        dup_to_successor(script);
+        put(script, " device iif drop\n");
+    }
+    /* Linux answers ARP for its own address on every interface, so a relayed segment may arrive on
+     * a second one. */
+    if (has_successor(script) && script->family->v4) {
+        put(script, "%s > 1 ", ttl);
+        dup_to_successor(script);
+        put(script, " drop\n");
+    }
+    end_chain(script);
+}
+
+static void match_ports(const struct script *script)
+{
+    put(script, "iifname \"%s\" tcp dport { ", script->relay->link->name);
+    for (size_t i = 0; i < script->relay->ports->n; i++)
+        put(script, "%u, ", script->relay->ports->items[i]);
+    put(script, "} ");
+}
+
+/* The target receives the TTL of a full lap, which is too low to be steered again. */
+static void begin_map(const struct script *script)
+{
+    const char *ttl = script->family->ttl;
+    size_t limit = script->relay->ring->size + 2;
+    match_ports(script);
+    put(script, "%s > %zu %s set %zu ", ttl, limit, ttl, limit);
+    put(script, "dup to jhash %s saddr%s mod %d seed 3222 map { ", script->table,
+        script->relay->steering->by_address ? "" : " . tcp sport", GLBP_BUCKETS);
+}
+
+/* Rule V11. The map omits this host's buckets, so their segments continue with the next rule. */
+static void write_steering(const struct script *script)
+{
+    const struct glbp_steering *steering = script->relay->steering;
+    size_t mapped_n = 0;
+    for (uint32_t bucket = 0; bucket < GLBP_BUCKETS; bucket++) {
+        const struct glbp_steering_target *target = glbp_steering_pick(steering, bucket);
+        if (target == NULL || target->self || !can_reach(script, &target->addr))
+            continue;
+        if (mapped_n++ == 0)
+            begin_map(script);
+        put(script, "%u : ", bucket);
+        put_address(script, glbp_ruleset_hop(&target->addr, script->family->v4));
+        put(script, ", ");
+    }
+    if (mapped_n > 0)
+        put(script, "} device iif drop\n");
+    if (steering->declines) {
+        match_ports(script);
+        put(script, "goto ring%u\n", script->id);
+    }
+}
+
+/* For packets of connections that this host does not know. */
+static void write_unknown(const struct script *script)
+{
+    begin_chain(script, "unknown", NULL);
+    skip_if_expired(script);
+    put(script, "%s 1 tcp sport %u tcp window 0 tcp flags == ack drop\n", script->family->ttl,
+        GLBP_RULESET_PROBE_PORT);
+    if (script->relay->ports->n > 0)
+        write_steering(script);
+    put(script, "tcp flags & syn == 0 goto ring%u\n", script->id);
+    put(script, "%s goto ring%u\n", script->family->icmp_errors, script->id);
+    end_chain(script);
+}
+
+static void write_incoming(const struct script *script)
+{
+    /* The entry of a closed connection would capture another host's connection with the same ports.
+     * An idle connection needs its entry, however short the host's own timeout is. */
+    bool timeouts = (script->relay->features & GLBP_RULESET_TIMEOUTS) != 0;
+    if (timeouts)
+        put(script,
+            "add ct timeout %s glbpd lifetimes { protocol tcp; l3proto %s; "
+            "policy = { established: 432000, time_wait: 1, close: 1 }; }\n",
+            script->table, script->table);
+    begin_chain(script, "group", "prerouting " BEFORE_DNAT);
+    skip_other_addresses(script, "daddr");
+    skip_local_and_bridged(script);
+    put(script, "ct state new,invalid jump unknown%u\n", script->id);
+    if (timeouts)
+        put(script, "ct state new meta l4proto tcp ct timeout set \"lifetimes\"\n");
+    /* A packet that stays may still have to be routed, to a container for example. */
+    if ((script->relay->features & GLBP_RULESET_TTL) != 0)
+        put(script, "%s < %d fib daddr type local %s set %d\n", script->family->ttl, DELIVERY_TTL,
+            script->family->ttl, DELIVERY_TTL);
+    end_chain(script);
+}
+
+/* Relayed segments leave untracked. A probe must too, so that firewalls and NAT treat it alike. */
+static void write_probes(const struct script *script)
+{
+    begin_chain(script, "probe", "output " BEFORE_TRACKING);
+    skip_other_addresses(script, "daddr");
+    put(script, "tcp sport %u tcp window 0 tcp flags == ack notrack\n", GLBP_RULESET_PROBE_PORT);
+    end_chain(script);
+}
+
+static void add_connection_set(const struct script *script, const char *name, const char *timeout)
+{
+    const char *type = script->family->address_type;
+    put(script,
+        "add set %s glbpd %s%u { type %s . %s . inet_service . inet_service; "
+        "flags dynamic,timeout; size 65536; timeout %s; }\n",
+        script->table, name, script->id, type, type, timeout);
+}
+
+/* Rule V13: sends the successor one segment per connection and 10 s, and every FIN and RST. */
+static void write_copying(const struct script *script)
+{
+    const char *connection = script->family->connection;
+    add_connection_set(script, "copied", "10s");
+    begin_chain(script, "copy", "postrouting " AFTER_SNAT);
+    if (has_successor(script)) {
+        skip_other_addresses(script, "saddr");
+        put(script, "tcp flags & (syn|fin|rst) == 0 %s @copied%u return\n", connection, script->id);
+        skip_if_expired(script);
+        put(script, "tcp flags & syn != 0 delete @copied%u { %s } return\n", script->id,
+            connection);
+        put(script, "oifname \"%s\" ct direction reply update @copied%u { %s } ",
+            script->relay->link->name, script->id, connection);
+        dup_to_successor(script);
+        put(script, " device oif\n");
+    }
+    end_chain(script);
+    if (script->relay->new_successor)
+        put(script, "flush set %s glbpd copied%u\n", script->table, script->id);
+}
+
+/* Rule V13: records the predecessor's connections from its copies. */
+static void write_recording(const struct script *script)
+{
+    const char *connection = script->family->connection;
+    add_connection_set(script, GLBP_RULESET_CLIENTS, "5m");
+    begin_chain(script, "record", "prerouting " BEFORE_TRACKING);
+    skip_other_addresses(script, "saddr");
+    skip_local_and_bridged(script);
+    put(script, "fib saddr type != local return\n");
+    put(script, "tcp flags & (fin|rst) == 0 update @" GLBP_RULESET_CLIENTS "%u { %s }\n",
+        script->id, connection);
+    put(script, "tcp flags & (fin|rst) != 0 delete @" GLBP_RULESET_CLIENTS "%u { %s }\n",
+        script->id, connection);
+    put(script, "meta l4proto tcp drop\n");
+    end_chain(script);
+}
+
+/* Rule V1: hides ARP for the addresses from the kernel, which would answer on other interfaces and
+ * log announcements as martians. The forwarder's packet socket still receives it. */
+static void write_arp(struct script script)
+{
+    script.table = "arp";
+    put(&script, "add table arp glbpd\n");
+    begin_chain(&script, "group", "input priority 0");
+    skip_other_addresses(&script, "daddr ip");
+    skip_if_expired(&script);
+    put(&script, "drop\n");
+    end_chain(&script);
+}
+
+static void write_family(FILE *out, const struct glbp_relay *relay, const struct family *family)
+{
+    if (glbp_addresses_count(relay->addresses, family->v4) == 0)
+        return;
+    const struct script script = {
+        .out = out, .relay = relay, .family = family, .table = family->name, .id = relay->group_id};
+    put(&script, "add table %s glbpd\n", family->name);
     /* Any rule that mentions connection tracking keeps it on, even if no packet reaches it. */
-    (void)fprintf(out, "add chain %s glbpd track\n", family);
-    (void)fprintf(out, "flush chain %s glbpd track\n", family);
-    (void)fprintf(out, "add rule %s glbpd track ct state new\n", family);
-    const struct glbp_ring *ring = relay->ring;
-    if (ring == NULL)
+    put(&script, "add chain %s glbpd track\n", family->name);
+    put(&script, "flush chain %s glbpd track\n", family->name);
+    put(&script, "add rule %s glbpd track ct state new\n", family->name);
+    write_probes(&script);
+    if (family->v4 && (relay->features & GLBP_RULESET_ARP) != 0)
+        write_arp(script);
+    if (relay->ring == NULL)
         return;
-    char chain[CHAIN_SIZE];
-    name_chain(relay->group_id, v4, chain);
-    (void)fprintf(out, "add chain %s { type filter hook prerouting priority " PRIORITY "; }\n",
-                  chain);
-    (void)fprintf(out, "flush chain %s\n", chain);
-    if (ring->size < 2 || (v4 && !glbp_addr_is_v4(&ring->next)))
-        return;
-    struct glbp_addr next = v4 ? ring->next : glbp_ruleset_ipv6_hop(&ring->next);
-    char hop[GLBP_ADDR_TEXT_SIZE];
-    glbp_addr_text(&next, hop);
-    /* `dup` decrements the TTL, so a segment stops after one lap. */
-    const char *ttl = v4 ? "ip ttl" : "ip6 hoplimit";
-    begin_rule(out, chain, relay, v4);
-    (void)fprintf(out, "%s > %zu %s set %zu\n", ttl, ring->size + 1, ttl, ring->size + 1);
-    begin_rule(out, chain, relay, v4);
-    (void)fprintf(out, "%s > 1 dup to %s device %u drop\n", ttl, hop, relay->interface);
+    write_ring(&script);
+    write_unknown(&script);
+    write_incoming(&script);
+    if ((relay->features & GLBP_RULESET_TICKLES) != 0) {
+        write_copying(&script);
+        write_recording(&script);
+    }
 }
 
 char *glbp_ruleset_script(const struct glbp_relay *relay)
 {
+    GLBP_ASSERT(glbp_ruleset_accepts_name(relay->link->name));
     char *script = NULL;
     size_t len;
     FILE *out = open_memstream(&script, &len);
     if (out == NULL)
         return NULL;
-    if (glbp_addresses_count(relay->addresses, true) > 0)
-        write_family(out, relay, true);
-    if (glbp_addresses_count(relay->addresses, false) > 0)
-        write_family(out, relay, false);
+    write_family(out, relay, &ipv4);
+    write_family(out, relay, &ipv6);
     bool complete = ferror(out) == 0;
     if (fclose(out) == 0 && complete)
         return script;
     free(script);
     return NULL;
-}
-
-/* Searches the absolute directories in PATH. */
-static bool find_nft(char path[PATH_MAX])
-{
-    const char *at = getenv("PATH");
-    if (at == NULL)
-        at = "/usr/sbin:/sbin:/usr/bin";
-    while (*at != '\0') {
-        size_t len = strcspn(at, ":");
-        if (snprintf(path, PATH_MAX, "%.*s/nft", (int)len, at) < PATH_MAX && at[0] == '/' &&
-            access(path, X_OK) == 0)
-            return true;
-        at += len + (at[len] == ':');
-    }
-    return false;
-}
-
-/* nft joins its arguments into one script. */
-static bool run_nft(char *const *scripts, size_t n, bool dry_run, char *ret_error)
-{
-    char path[PATH_MAX];
-    if (!find_nft(path)) {
-        (void)snprintf(ret_error, GLBP_RULESET_ERROR_SIZE,
-                       "nft is not in PATH; install the package nftables");
-        return false;
-    }
-    char *argv[GLBP_GROUPS_MAX + 3] = {path, "--check"};
-    memcpy(argv + (dry_run ? 2 : 1), scripts, n * sizeof(*scripts));
-    struct glbp_program program = {.lock = PTHREAD_MUTEX_INITIALIZER};
-    char outcome[GLBP_PROGRAM_TEXT_SIZE];
-    if (glbp_program_run(&program, argv, NFT_TIMEOUT_MS, true, outcome) == 0)
-        return true;
-    memcpy(ret_error, outcome, sizeof(outcome));
-    return false;
-}
-
-bool glbp_ruleset_write(const struct glbp_relay *relays, size_t n, bool dry_run, char *ret_error)
-{
-    GLBP_ASSERT(n > 0 && n <= GLBP_GROUPS_MAX);
-    char *scripts[GLBP_GROUPS_MAX];
-    bool ok = true;
-    for (size_t i = 0; i < n; i++) {
-        scripts[i] = glbp_ruleset_script(&relays[i]);
-        ok &= scripts[i] != NULL;
-    }
-    if (ok)
-        ok = run_nft(scripts, n, dry_run, ret_error);
-    else
-        (void)snprintf(ret_error, GLBP_RULESET_ERROR_SIZE, "out of memory");
-    for (size_t i = 0; i < n; i++)
-        free(scripts[i]);
-    return ok;
-}
-
-bool glbp_ruleset_exists(uint32_t group_id, bool v4, char *ret_error)
-{
-    char chain[CHAIN_SIZE];
-    name_chain(group_id, v4, chain);
-    char *words[] = {"list chain", chain};
-    return run_nft(words, 2, false, ret_error);
-}
-
-bool glbp_ruleset_remove(char *ret_error)
-{
-    /* Adding a table first makes deleting it succeed whether or not it existed. */
-    char *script = "add table ip glbpd; delete table ip glbpd; "
-                   "add table ip6 glbpd; delete table ip6 glbpd";
-    return run_nft(&script, 1, false, ret_error);
 }

@@ -1,36 +1,45 @@
-/* The nftables tables `ip glbpd` and `ip6 glbpd`, which relay TCP segments of unknown connections
- * to the next host (rules V8, V10). Scripts are built from numbers and binary addresses only. */
+/* Generates the nftables tables named glbpd (rules V1, V8, V10, V11, V13). Pure. Scripts are built
+ * from numbers, binary addresses and a validated interface name only. */
 #ifndef GLBP_FORWARD_RULESET_H
 #define GLBP_FORWARD_RULESET_H
 
-#include "agent/base/program.h"
+#include "agent/forward/link.h"
 #include "agent/forward/ownership.h"
 
-#define GLBP_RULESET_ERROR_SIZE GLBP_PROGRAM_TEXT_SIZE
+#define GLBP_RULESET_CLIENTS    "clients" /* with the group ID, the set of connections to tickle */
+#define GLBP_RULESET_PROBE_PORT 3222U     /* source port of relay probes */
+
+/* Parts that are left out where the kernel or nft lacks them. */
+enum glbp_ruleset_feature {
+    GLBP_RULESET_TIMEOUTS = 1 << 0,
+    GLBP_RULESET_ARP = 1 << 1,
+    GLBP_RULESET_TICKLES = 1 << 2,
+    GLBP_RULESET_TTL = 1 << 3,
+    GLBP_RULESET_ALL = (1 << 4) - 1,
+};
 
 /* The rules of one group. */
 struct glbp_relay {
     uint32_t group_id;
     const struct glbp_addresses *addresses;
-    const struct glbp_ring *ring; /* NULL: only track connections, and keep any existing rules */
-    unsigned interface;
+    const struct glbp_ports *ports;
+    const struct glbp_ring *ring; /* NULL: track connections, and keep any existing relay rules */
+    const struct glbp_steering *steering;
+    const struct glbp_interface *link;
+    unsigned features;
+    bool new_successor; /* it has no copies of this host's connections yet */
     uint64_t expires_s; /* Unix time */
 };
 
-/* The next hop for IPv6: the agent's address, or fe80::3222:A.B.C.D if that is IPv4. */
-struct glbp_addr glbp_ruleset_ipv6_hop(const struct glbp_addr *agent);
+/* The next hop for an IP version: the agent's address, or fe80::3222:A.B.C.D for IPv6 if the agent
+ * uses IPv4. */
+struct glbp_addr glbp_ruleset_hop(const struct glbp_addr *agent, bool v4);
 
-/* The nft commands for one group. Heap, or NULL when out of memory. */
+/* False for an interface name that nft would not read literally. */
+bool glbp_ruleset_accepts_name(const char *name);
+
+/* The nft commands for one group; the caller frees them. NULL when out of memory. The link's name
+ * must be acceptable. */
 char *glbp_ruleset_script(const struct glbp_relay *relay);
-
-/* The following run nft and wait for it. On failure they return false and fill ret_error, of
- * GLBP_RULESET_ERROR_SIZE bytes. */
-
-/* Writes the rules of n groups in one transaction. With dry_run, the kernel only validates them. */
-bool glbp_ruleset_write(const struct glbp_relay *relays, size_t n, bool dry_run, char *ret_error);
-
-bool glbp_ruleset_exists(uint32_t group_id, bool v4, char *ret_error);
-
-bool glbp_ruleset_remove(char *ret_error);
 
 #endif

@@ -17,13 +17,13 @@ void glbp_render_address_status(struct glbp_fields *fields, const struct glbp_gr
 {
     if (!has_addresses(group))
         return;
-    struct glbp_holders unknown = {.n = group->section->addresses.n};
+    struct glbp_holders unknown = {.n = group->section->addresses.n,
+                                   .ports = group->section->ports};
     for (size_t i = 0; i < unknown.n; i++)
         unknown.items[i] = (struct glbp_holder){.addr = group->section->addresses.items[i],
                                                 .reason = GLBP_HOLD_UNKNOWN};
     glbp_fields_bool(fields, "forwarder", group->holders != NULL);
-    glbp_fields_json(fields, "addresses",
-                     glbp_holders_list(group->holders != NULL ? group->holders : &unknown));
+    glbp_holders_fields(fields, group->holders != NULL ? group->holders : &unknown);
 }
 
 static void finish_held(FILE *out, const struct glbp_holder *holder)
@@ -65,6 +65,21 @@ static void put_metric(FILE *out, const struct glbp_view *view, const struct add
     }
 }
 
+static void put_shares(FILE *out, const struct glbp_view *view)
+{
+    fputs(
+        "# HELP glbp_forwarder_share_ratio Share of new connections that is steered to the host.\n"
+        "# TYPE glbp_forwarder_share_ratio gauge\n",
+        out);
+    for (size_t i = 0; i < view->groups_n; i++) {
+        const struct glbp_holders *holders = view->groups[i].holders;
+        for (size_t k = 0; holders != NULL && holders->steers && k < holders->hosts_n; k++)
+            fprintf(out, "glbp_forwarder_share_ratio{group=\"%s\",node=\"%s\"} %.4f\n",
+                    view->groups[i].section->core.name, holders->hosts[k].node,
+                    (double)holders->hosts[k].buckets / GLBP_BUCKETS);
+    }
+}
+
 void glbp_render_address_metrics(FILE *out, const struct glbp_view *view)
 {
     size_t groups_n = 0;
@@ -79,6 +94,9 @@ void glbp_render_address_metrics(FILE *out, const struct glbp_view *view)
         fprintf(out, "glbp_forwarder_up{group=\"%s\"} %d\n", group->section->core.name,
                 group->holders != NULL);
     }
-    for (size_t i = 0; groups_n > 0 && i < sizeof(metrics) / sizeof(*metrics); i++)
+    if (groups_n == 0)
+        return;
+    for (size_t i = 0; i < sizeof(metrics) / sizeof(*metrics); i++)
         put_metric(out, view, &metrics[i]);
+    put_shares(out, view);
 }

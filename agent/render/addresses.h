@@ -5,7 +5,7 @@
 #include "agent/base/json.h"
 #include "agent/render/render.h"
 
-/* Adds "forwarder" and "addresses" to the status of a group. */
+/* Adds "forwarder" and its report to the status of a group. */
 void glbp_render_address_status(struct glbp_fields *fields, const struct glbp_group_view *group);
 
 void glbp_render_address_metrics(FILE *out, const struct glbp_view *view);

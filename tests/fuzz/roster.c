@@ -5,8 +5,14 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agent/forward/membership.h"
 #include "agent/forward/ruleset.h"
 #include "tests/fuzz/fuzz.h"
+
+static bool starts_with(const char *text, const char *prefix)
+{
+    return strncmp(text, prefix, strlen(prefix)) == 0;
+}
 
 static void check_script(const struct glbp_relay *relay)
 {
@@ -14,8 +20,15 @@ static void check_script(const struct glbp_relay *relay)
     FUZZ_REQUIRE(script != NULL);
     for (const char *at = script; (at = strstr(at, "dup to ")) != NULL;) {
         at += strlen("dup to ");
-        at += strspn(at, "0123456789abcdef.:");
-        FUZZ_REQUIRE(strncmp(at, " device 2 drop\n", strlen(" device 2 drop\n")) == 0);
+        if (starts_with(at, "jhash ")) {
+            at = strchr(at, '{');
+            at += strspn(at, "0123456789abcdef.:, {");
+            FUZZ_REQUIRE(starts_with(at, "} device iif drop\n"));
+        } else {
+            at += strspn(at, "0123456789abcdef.:");
+            FUZZ_REQUIRE(starts_with(at, " device iif drop\n") || starts_with(at, " drop\n") ||
+                         starts_with(at, " device oif\n"));
+        }
     }
     free(script);
 }
@@ -24,14 +37,24 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
 {
     static const struct glbp_addresses addresses = {
         .n = 2, .items = {{.ip = {[10] = 0xff, 0xff, 10, 0, 0, 101}}, {.ip = {0xfd, [15] = 1}}}};
+    static const struct glbp_ports ports = {1, {443}};
+    static const struct glbp_interface link = {.name = "eth0"};
     json_t *json = json_loadb((const char *)data, size, 0, NULL);
     struct glbp_roster roster;
     struct glbp_plan plan = {0};
-    glbp_plan_update(&plan, &addresses, glbp_roster_decode(json, &roster) ? &roster : NULL);
+    struct glbp_membership membership = {.fresh = false};
+    glbp_membership_update(&membership, glbp_roster_decode(json, &roster) ? &roster : NULL);
+    glbp_membership_plan(&membership, &addresses, &plan);
+    FUZZ_REQUIRE(!glbp_membership_tick(&membership, &plan));
     json_decref(json);
     if (!plan.current)
         return 0;
     FUZZ_REQUIRE(plan.ring.position < plan.ring.size && plan.ring.size <= GLBP_ROSTER_MAX);
-    check_script(&(struct glbp_relay){.addresses = &addresses, .ring = &plan.ring, .interface = 2});
+    check_script(&(struct glbp_relay){.addresses = &addresses,
+                                      .ring = &plan.ring,
+                                      .steering = &plan.steering,
+                                      .ports = &ports,
+                                      .link = &link,
+                                      .features = GLBP_RULESET_ALL});
     return 0;
 }

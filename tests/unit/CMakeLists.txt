@@ -146,9 +146,12 @@ add_executable(unit-next
 target_link_libraries(unit-next PRIVATE glbp-next PkgConfig::CHECK)
 
 add_executable(unit-forward
+    forward/conflict_test.c
     forward/format_test.c
     forward/hold_test.c
     forward/main.c
+    forward/membership_test.c
     forward/plan_test.c
+    forward/steering_test.c
 )
 target_link_libraries(unit-forward PRIVATE glbp-forward PkgConfig::CHECK)

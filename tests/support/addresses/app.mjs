@@ -9,6 +9,7 @@ import { Server } from 'node:net';
 
 const WORK_MS = 20;
 const GRACE_MS = 2000;
+const LARGE_BYTES = 100000;
 const [number, dir] = process.argv.slice(2);
 const orders = openSync(`${dir}/orders`, 'a');
 const sessions = new Set();
@@ -17,9 +18,10 @@ let stopping = false;
 function handle(request, response) {
   const order = /^\/order\/(.+)/.exec(request.url)?.[1];
   if (order) writeSync(orders, `${order}\n`);
+  const body = request.url === '/large' ? number.padStart(LARGE_BYTES) : number;
   const respond = () => {
     if (stopping && request.httpVersionMajor === 1) response.setHeader('Connection', 'close');
-    response.writeHead(200, { 'Content-Type': 'text/html', 'Cache-Control': 'no-store' }).end(number);
+    response.writeHead(200, { 'Content-Type': 'text/html', 'Cache-Control': 'no-store' }).end(body);
   };
   request.resume().on('end', () => (order ? setTimeout(respond, WORK_MS) : respond()));
 }

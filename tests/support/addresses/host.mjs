@@ -21,6 +21,8 @@ export class Host {
   services = ['app', 'forwarder', 'agent'];
   /** An nftables match for the packets by which the hosts watch each other. */
   hellos = 'udp dport 3222';
+  /** The agent's program, next to its glbpctl. */
+  glbpd = GLBPD;
   processes = {};
 
   constructor(site, number) {
@@ -38,7 +40,7 @@ export class Host {
       control: this.control,
       state_dir: this.dir,
       auth: { keys: [{ id: 1, file: join(this.site.dir, 'key') }] },
-      groups: [{ name: 'web', addresses: this.site.addresses }],
+      groups: [this.site.group],
       ...settings,
     }));
   }
@@ -46,8 +48,8 @@ export class Host {
   command(service) {
     return {
       app: [process.execPath, APP, this.number, this.site.dir],
-      agent: [...withCapabilities(), GLBPD, '-c', this.file],
-      forwarder: [...withCapabilities('net_admin', 'net_raw'), GLBPCTL, 'forward', this.file],
+      agent: [...withCapabilities(), this.glbpd, '-c', this.file],
+      forwarder: [...withCapabilities('net_admin', 'net_raw'), join(dirname(this.glbpd), 'glbpctl'), 'forward', this.file],
     }[service];
   }
 
@@ -116,8 +118,10 @@ export class Host {
   async assertSettled() {
     if (!this.processes.forwarder) return;
     const forwarders = this.site.hosts.filter((host) => host.processes.forwarder).length;
-    for (const { gateways, addresses } of (await this.status()).groups) {
+    for (const { gateways, addresses, forwarding_hosts: hosts = [] } of (await this.status()).groups) {
       assert.deepEqual(gateways.map(({ state }) => state), this.site.hosts.map(() => 'active'));
+      for (const { share } of hosts) assert.notEqual(share, 0);
+      if (hosts.length > 0) assert.ok(hosts.length >= forwarders);
       for (const { reason } of addresses) assert.match(reason, /home|vacant/);
       const family = addresses.filter(({ address }) => address.includes(':') === addresses[0].address.includes(':'));
       assert.equal(new Set(family.map(({ holder }) => holder)).size, Math.min(forwarders, family.length));

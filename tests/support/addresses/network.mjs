@@ -77,6 +77,7 @@ const hostNumbersIn = (text) => [...text.matchAll(new RegExp(`${MAC_PREFIX}(\\d)
 
 export class Network {
   #hosts = new Map();
+  #extras = [];
   /** The router's neighbour cache: address -> { number of the host, since }. */
   neighbours = new Map();
 
@@ -106,6 +107,13 @@ export class Network {
     await host.ip('link set eth0 up', `address add 10.0.0.${number}/24 dev eth0`, `address add fd00::${number}/64 dev eth0`,
       'route add default via 10.0.0.254', 'route add ::/0 via fd00::fe');
     return host;
+  }
+
+  /** A namespace with only a loopback interface. */
+  async addNamespace() {
+    const namespace = await Namespace.create();
+    this.#extras.push(namespace);
+    return namespace;
   }
 
   async removeHost(number) {
@@ -148,6 +156,6 @@ export class Network {
   async stop() {
     this.console?.kill('SIGKILL');
     this.monitor?.kill('SIGKILL');
-    await Promise.all([this.router, this.client, ...this.#hosts.values()].map((namespace) => namespace?.remove()));
+    await Promise.all([this.router, this.client, ...this.#hosts.values(), ...this.#extras].map((namespace) => namespace?.remove()));
   }
 }

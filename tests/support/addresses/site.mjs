@@ -12,6 +12,7 @@ import { Host } from './host.mjs';
 import { Network } from './network.mjs';
 
 const CLIENTS = fileURLToPath(new URL('clients.mjs', import.meta.url));
+const CONNECTIONS = fileURLToPath(new URL('connections.mjs', import.meta.url));
 
 export const ipv4 = (count) => Array.from({ length: count }, (_, i) => `10.0.0.${101 + i}`);
 export const ipv6 = (count) => Array.from({ length: count }, (_, i) => `fd00::${101 + i}`);
@@ -33,11 +34,13 @@ export class Site {
   network = new Network();
   dir = mkdtempSync(join(tmpdir(), 'glbf-'));
   #duplicates = 0;
+  #connections;
 
-  /** options: hosts, addresses, config (top-level settings), services (to start), clients (kinds), HostClass. */
+  /** options: hosts, addresses, config and group (settings), services (to start), clients (kinds), HostClass. */
   constructor(options) {
     const { hosts = 3, addresses = ipv4(hosts), clients = ['keepalive', 'fresh'], HostClass = Host } = options;
     Object.assign(this, { options, addresses, kinds: clients });
+    this.group = { name: 'web', addresses, ...options.group };
     writeFileSync(join(this.dir, 'key'), randomBytes(32).toString('hex'), { mode: 0o600 });
     if (clients.some((kind) => /^page|^reload/.test(kind))) makeCertificate(join(this.dir, 'tls'), 'shop.test');
     this.hosts = Array.from({ length: hosts }, (_, i) => new HostClass(this, i + 1));
@@ -71,6 +74,7 @@ export class Site {
   }
 
   async #stop() {
+    this.#connections?.kill('SIGKILL');
     this.clients?.child.stdin.end();
     await this.clients?.exited;
     const crashed = [];
@@ -90,6 +94,12 @@ export class Site {
     const argv = this.network.client.argv(process.execPath, CLIENTS, this.kinds.join(), port, ...addresses);
     this.clients = new Talker(argv, { log: join(this.dir, 'clients.log') });
     await this.assertLossless();
+  }
+
+  /** Runs a command of connections.mjs, and resolves with the state of every connection. */
+  async connections(command, options) {
+    this.#connections ??= new Talker(this.network.client.argv(process.execPath, CONNECTIONS), { log: join(this.dir, 'connections.log') });
+    return (await this.#connections.ask({ command, addresses: this.addresses, ...options })).states;
   }
 
   /** The requests since the last call, those that failed, and how many orders arrived twice. */

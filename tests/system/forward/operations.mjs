@@ -6,9 +6,7 @@ import { GLBPCTL } from '../../support/addresses/host.mjs';
 import { eventually, ipv4, ipv6 } from '../../support/addresses/site.mjs';
 import { now } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
-import { assertBackToNormal, drainAndUndrain, gatewayIs, logged, warned } from './steps.mjs';
-
-const onAll = (site, action) => Promise.all(site.hosts.map(action));
+import { assertBackToNormal, drainAndUndrain, gatewayIs, logged, onAll, warned } from './steps.mjs';
 
 const drainWith = (name, prepare, port) => ({
   name: `drain with ${name}`,

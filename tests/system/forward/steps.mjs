@@ -56,3 +56,81 @@ export async function drainAndUndrain(site, host = site.holderOf(site.addresses[
     assert.equal(lastHost(after, 'fresh', address), host.number);
   }
 }
+
+export const onAll = (site, action) => Promise.all(site.hosts.map(action));
+
+export async function startAll(site) {
+  for (const host of site.hosts) host.start(...host.services);
+  await site.settled();
+}
+
+export function assertIntact(connections) {
+  assert.notDeepEqual(connections, []);
+  const broken = connections.filter(({ error }) => error);
+  assert.equal(broken.length, 0, `${broken.length} of ${connections.length} connections broke: ${JSON.stringify(broken[0])}`);
+  return connections;
+}
+
+/** Opens `count` more connections to each address, and resolves with those. */
+export async function open(site, count = 30, options = {}) {
+  return assertIntact((await site.connections('open', { count, ...options })).slice(-count * site.addresses.length));
+}
+
+/** Every open connection still gets a response. */
+export const assertUsable = async (site, path) => assertIntact(await site.connections('use', { path }));
+
+export const forwardingHosts = async (host) => (await host.status()).groups[0].forwarding_hosts;
+
+/** Waits until all hosts answer each other's pings. */
+export const monitored = (site) => eventually(() => onAll(site, async (host) => {
+  assert.deepEqual((await forwardingHosts(host)).map((entry) => entry.answers_pings), site.hosts.map(() => true));
+}));
+
+/** Waits until the host has neither an address nor a share. */
+export async function outOfRotation(site, host) {
+  await site.vacated(host);
+  if (!site.options.group?.ports) return;
+  await eventually(() => Promise.all(site.others(host).map(async (other) => {
+    assert.equal((await forwardingHosts(other)).find(({ node }) => node === host.name).share, 0);
+  })));
+}
+
+/** Drains the holder of the first address, and resolves with that host. */
+export async function drainHolder(site) {
+  const host = site.holderOf(site.addresses[0]);
+  await host.setDrained(true);
+  await outOfRotation(site, host);
+  return host;
+}
+
+/** Drains each host in turn, which sends segments over every hop of the ring. */
+export async function assertMovesAreLossless(site) {
+  await open(site);
+  for (const host of site.hosts) {
+    await host.setDrained(true);
+    await outOfRotation(site, host);
+    assert.ok((await open(site, 10)).every((connection) => connection.host !== host.number));
+    await assertUsable(site);
+    await host.setDrained(false);
+    await site.settled();
+  }
+  await assertUsable(site);
+}
+
+/** Waits until exactly the connections of that host have been reset. Resolves with the time of the last reset. */
+export const connectionsReset = (site, { number }) => eventually(async () => {
+  const connections = await site.connections('list');
+  const lost = connections.filter(({ host }) => host === number);
+  assert.deepEqual([...new Set(lost.map(({ error }) => error))], ['ECONNRESET']);
+  assert.deepEqual(connections.filter(({ host, error }) => error && host !== number), []);
+  return Math.max(...lost.map(({ brokenAt }) => brokenAt));
+}, 15000);
+
+/** Site options: one address per IP version, whose connections are spread by weight. */
+export const STEERED = { addresses: ['10.0.0.101', 'fd00::101'], group: { ports: [3000] }, clients: [] };
+
+/** Runs a case with and without `ports`. CI runs only the first, which uses every rule of the second. */
+export const withAndWithoutPorts = (options) => [
+  { ...STEERED, ...options, name: `${options.name}, with ports` },
+  { ...STEERED, ...options, name: `${options.name}, without ports`, group: {}, slow: true },
+];

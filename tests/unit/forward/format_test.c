@@ -74,7 +74,10 @@ END_TEST
 
 START_TEST(a_report_round_trips_unless_a_name_would_break_the_metrics)
 {
-    struct glbp_holders sent = {.n = 1}, received;
+    struct glbp_holders sent = {.n = 1, .ports = {2, {80, 443}}, .steers = true, .hosts_n = 1};
+    struct glbp_holders received;
+    sent.hosts[0] = (struct glbp_forwarding_host){
+        .node = "bff-1", .addr = parse_address("10.0.0.1"), .in_ring = true, .buckets = 613};
     sent.items[0] =
         (struct glbp_holder){parse_address("fd00::101"), "bff-1", true, GLBP_HOLD_DOWN, 17, 4};
     for (int i = 0; i <= GLBP_HOLDERS_WARNINGS; i++)
@@ -86,6 +89,9 @@ START_TEST(a_report_round_trips_unless_a_name_would_break_the_metrics)
     json_object_set_new(json_array_get(json_object_get(json, "addresses"), 0), "holder",
                         json_string("a\"b"));
     ck_assert(!glbp_holders_decode(json, &received));
+    json_object_set_new(json_array_get(json_object_get(again, "forwarding_hosts"), 0), "node",
+                        json_string("a\"b"));
+    ck_assert(!glbp_holders_decode(again, &received));
     json_decref(again);
     json_decref(json);
 }
@@ -94,8 +100,14 @@ END_TEST
 static bool script_has(const struct glbp_ring *ring, const char *text)
 {
     struct glbp_addresses addresses = virtual_addresses(2, 1);
-    char *script = glbp_ruleset_script(&(struct glbp_relay){
-        .group_id = 7, .addresses = &addresses, .ring = ring, .interface = 2, .expires_s = 99});
+    const struct glbp_interface link = {.name = "eth0"};
+    const struct glbp_ports ports = {.n = 0};
+    char *script = glbp_ruleset_script(&(struct glbp_relay){.group_id = 7,
+                                                            .addresses = &addresses,
+                                                            .ring = ring,
+                                                            .link = &link,
+                                                            .ports = &ports,
+                                                            .expires_s = 99});
     bool found = strstr(script, text) != NULL;
     free(script);
     return found;
@@ -105,13 +117,20 @@ START_TEST(rules_relay_for_one_lap_and_always_track)
 {
     struct glbp_ring ring = {.size = 3, .next = parse_address("10.0.0.2")};
     ck_assert(script_has(&ring, "ip ttl > 4 ip ttl set 4\n"));
-    ck_assert(script_has(&ring, "ip ttl > 1 dup to 10.0.0.2 device 2 drop\n"));
+    ck_assert(script_has(&ring, "ip ttl > 1 dup to 10.0.0.2 device iif drop\n"));
     ck_assert(script_has(&ring, "dup to fe80::3222:a00:2 "));
     ring.next = parse_address("fd00::2");
-    ck_assert(script_has(&ring, "hoplimit > 1 dup to fd00::2 ") && !script_has(&ring, "ttl"));
+    ck_assert(script_has(&ring, "hoplimit > 1 dup to fd00::2 ") && !script_has(&ring, "ttl > 1"));
     ring.size = 1;
     ck_assert(script_has(&ring, "ct state") && !script_has(&ring, "dup"));
     ck_assert(script_has(NULL, "ct state") && !script_has(NULL, "group7"));
+}
+END_TEST
+
+START_TEST(an_interface_name_cannot_alter_the_script)
+{
+    ck_assert(glbp_ruleset_accepts_name("bond0.10") && glbp_ruleset_accepts_name("br-lan_1"));
+    ck_assert(!glbp_ruleset_accepts_name("a\";drop") && !glbp_ruleset_accepts_name("eth*"));
 }
 END_TEST
 
@@ -123,5 +142,6 @@ TCase *forward_format_tests(void)
     tcase_add_test(tcase, a_roster_with_an_invalid_value_is_rejected);
     tcase_add_test(tcase, a_report_round_trips_unless_a_name_would_break_the_metrics);
     tcase_add_test(tcase, rules_relay_for_one_lap_and_always_track);
+    tcase_add_test(tcase, an_interface_name_cannot_alter_the_script);
     return tcase;
 }

@@ -1,3 +1,4 @@
+/* Test cases and fixtures of the forwarder's unit tests. */
 #ifndef GLBP_FORWARD_TEST_H
 #define GLBP_FORWARD_TEST_H
 
@@ -8,6 +9,9 @@
 TCase *forward_plan_tests(void);
 TCase *forward_hold_tests(void);
 TCase *forward_format_tests(void);
+TCase *forward_steering_tests(void);
+TCase *forward_membership_tests(void);
+TCase *forward_conflict_tests(void);
 
 struct glbp_addr parse_address(const char *text);
 
@@ -21,6 +25,7 @@ struct glbp_addresses virtual_addresses(size_t v4_n, size_t v6_n);
 void plan_for(struct glbp_plan *plan, const struct glbp_addresses *addresses,
               struct glbp_roster *roster, size_t self);
 
+/* Also sets the weight and the flags that usually go with the state. */
 void set_state(struct glbp_roster_host *host, enum glbp_gateway_state state);
 
 #endif

@@ -11,6 +11,7 @@ struct host {
     struct glbp_hold hold;
     bool frozen, agentless, side;
     bool probes, announces, by_silence; /* sent in this tick, and delivered in the next */
+    unsigned responds_to;               /* likewise: the set of hosts whose probes it answers */
 };
 
 struct lan {
@@ -24,22 +25,26 @@ struct lan {
 
 static void deliver(struct lan *lan)
 {
-    bool responds[HOSTS_MAX] = {false};
+    unsigned responses[HOSTS_MAX] = {0};
     for (size_t from = 0; from < lan->roster.n; from++) {
         const struct host *sender = &lan->hosts[from];
-        for (size_t to = 0; to < lan->roster.n && (sender->probes || sender->announces); to++) {
+        for (size_t to = 0; to < lan->roster.n; to++) {
+            bool claims = sender->announces || (sender->responds_to & 1U << to) != 0;
             struct host *host = &lan->hosts[to];
-            if (to == from || host->frozen || host->side != sender->side ||
-                sim_rng_permille(&lan->rng, lan->loss_permille))
+            if ((!claims && !sender->probes) || to == from || host->frozen ||
+                host->side != sender->side || sim_rng_permille(&lan->rng, lan->loss_permille))
                 continue;
-            if (sender->announces)
-                glbp_hold_hear(&host->hold, &host->plan, 0, sender->by_silence && to < from,
-                               lan->now_ms);
-            responds[to] |= sender->probes && host->hold.reason != GLBP_HOLD_NONE;
+            bool outranked = sender->by_silence && to < from;
+            if (claims)
+                glbp_hold_hear(&host->hold, &host->plan, 0,
+                               outranked ? GLBP_RIVAL_OUTRANKED : GLBP_RIVAL_ORDINARY, lan->now_ms);
+            if (sender->probes && host->hold.reason != GLBP_HOLD_NONE)
+                responses[to] |= 1U << from;
         }
     }
     for (size_t i = 0; i < lan->roster.n; i++) {
-        lan->hosts[i].announces = responds[i];
+        lan->hosts[i].responds_to = responses[i];
+        lan->hosts[i].announces = false;
         lan->hosts[i].probes = false;
     }
 }
@@ -58,7 +63,7 @@ static unsigned run_for(struct lan *lan, uint64_t duration_ms)
             enum glbp_hold_action action =
                 glbp_hold_step(&host->hold, &host->plan, 0, true, lan->now_ms);
             host->probes = action == GLBP_HOLD_PROBE;
-            host->announces |= action == GLBP_HOLD_ANNOUNCE;
+            host->announces = action == GLBP_HOLD_ANNOUNCE;
             if (host->hold.reason != GLBP_HOLD_NONE)
                 host->by_silence = host->hold.reason == GLBP_HOLD_SILENCE;
             announcers |= (unsigned)host->announces << i;
@@ -139,9 +144,9 @@ START_TEST(an_owner_announces_in_a_burst_and_defends_once_a_second)
     expect(&hold, &plan, 100, GLBP_HOLD_ANNOUNCE);
     expect(&hold, &plan, 300, GLBP_HOLD_ANNOUNCE);
     expect(&hold, &plan, 1300, GLBP_HOLD_ANNOUNCE);
-    glbp_hold_hear(&hold, &plan, 0, false, 1400);
+    glbp_hold_hear(&hold, &plan, 0, GLBP_RIVAL_ORDINARY, 1400);
     expect(&hold, &plan, 1400, GLBP_HOLD_ANNOUNCE);
-    glbp_hold_hear(&hold, &plan, 0, false, 1500);
+    glbp_hold_hear(&hold, &plan, 0, GLBP_RIVAL_ORDINARY, 1500);
     expect(&hold, &plan, 2400, GLBP_HOLD_ANNOUNCE);
 }
 END_TEST
@@ -152,7 +157,7 @@ START_TEST(silence_counts_only_after_all_packets_were_read)
     struct glbp_hold hold;
     glbp_hold_reset(&hold, 0);
     ck_assert_int_eq(glbp_hold_step(&hold, &plan, 0, false, 9000), GLBP_HOLD_WAIT);
-    glbp_hold_hear(&hold, &plan, 0, false, 9000);
+    glbp_hold_hear(&hold, &plan, 0, GLBP_RIVAL_ORDINARY, 9000);
     expect(&hold, &plan, 12400, GLBP_HOLD_PROBE);
     expect(&hold, &plan, 12450, GLBP_HOLD_ANNOUNCE);
     ck_assert_int_eq(hold.reason, GLBP_HOLD_SILENCE);
@@ -165,12 +170,52 @@ START_TEST(a_former_owner_holds_until_it_is_replaced_or_has_no_weight)
     struct glbp_hold replaced = {.reason = GLBP_HOLD_DOWN, .due_ms = 1000};
     expect(&replaced, &plan, 1000, GLBP_HOLD_PROBE);
     struct glbp_hold drained = replaced;
-    glbp_hold_hear(&replaced, &plan, 0, false, 1010);
+    glbp_hold_hear(&replaced, &plan, 0, GLBP_RIVAL_ORDINARY, 1010);
     ck_assert_int_eq(replaced.reason, GLBP_HOLD_NONE);
     plan.willing = false;
     ck_assert_int_eq(glbp_hold_step(&drained, &plan, 0, true, 1050), GLBP_HOLD_WAIT);
     ck_assert_int_eq(drained.reason, GLBP_HOLD_NONE);
     ck_assert_uint_eq(glbp_hold_deadline_ms(&drained, &plan), GLBP_NEVER_MS);
+}
+END_TEST
+
+START_TEST(an_owner_that_may_be_cut_off_stays_quiet_while_a_lost_host_responds)
+{
+    struct glbp_plan plan = {.willing = true, .maybe_cut_off = true, .owned = {GLBP_HOLD_HOME}};
+    struct glbp_hold hold = {.reason = GLBP_HOLD_HOME, .due_ms = 1000};
+    expect(&hold, &plan, 1000, GLBP_HOLD_PROBE);
+    glbp_hold_hear(&hold, &plan, 0, GLBP_RIVAL_LOST, 1001);
+    expect(&hold, &plan, 2001, GLBP_HOLD_PROBE);
+    expect(&hold, &plan, 2051, GLBP_HOLD_ANNOUNCE);
+}
+END_TEST
+
+#define PACED_MAX   12
+#define PACED_TICKS 2000
+
+/* The loop index gives the number of addresses, and whether the host owns them or has to probe. */
+START_TEST(the_steady_arp_rate_stays_below_15_a_second)
+{
+    struct glbp_plan plan = {.willing = true, .owned = {_i % 2 ? GLBP_HOLD_HOME : GLBP_HOLD_NONE}};
+    struct glbp_hold holds[PACED_MAX];
+    for (size_t i = 0; i < PACED_MAX; i++)
+        holds[i] = (struct glbp_hold){.reason = GLBP_HOLD_HOME};
+    struct glbp_arp_budget budget = {.free_ms = 0};
+    unsigned sent = 0, totals[PACED_TICKS];
+    for (uint64_t tick = 0; tick < PACED_TICKS; tick++) {
+        uint64_t now_ms = tick * TICK_MS;
+        for (int i = 0; i <= _i / 2; i++) {
+            enum glbp_hold_action action = glbp_hold_step(&holds[i], &plan, 0, true, now_ms);
+            sent += action != GLBP_HOLD_WAIT;
+            if (action != GLBP_HOLD_ANNOUNCE)
+                continue;
+            glbp_hold_pace(&holds[i], &plan, 0, &budget, now_ms);
+            ck_assert_uint_lt(holds[i].due_ms, now_ms + GLBP_SILENCE_MS);
+        }
+        totals[tick] = sent;
+    }
+    for (size_t tick = 5000 / TICK_MS; tick < PACED_TICKS; tick++)
+        ck_assert_uint_lt(totals[tick] - totals[tick - 1000 / TICK_MS], 15);
 }
 END_TEST
 
@@ -181,5 +226,7 @@ TCase *forward_hold_tests(void)
     tcase_add_test(tcase, an_owner_announces_in_a_burst_and_defends_once_a_second);
     tcase_add_test(tcase, silence_counts_only_after_all_packets_were_read);
     tcase_add_test(tcase, a_former_owner_holds_until_it_is_replaced_or_has_no_weight);
+    tcase_add_test(tcase, an_owner_that_may_be_cut_off_stays_quiet_while_a_lost_host_responds);
+    tcase_add_loop_test(tcase, the_steady_arp_rate_stays_below_15_a_second, 0, 2 * PACED_MAX);
     return tcase;
 }

@@ -51,14 +51,17 @@ void plan_for(struct glbp_plan *plan, const struct glbp_addresses *addresses,
 void set_state(struct glbp_roster_host *host, enum glbp_gateway_state state)
 {
     host->state = state;
-    host->has_weight = state == GLBP_GATEWAY_ACTIVE || state == GLBP_GATEWAY_SUSPECT;
+    host->weight = state == GLBP_GATEWAY_ACTIVE || state == GLBP_GATEWAY_SUSPECT ? 100 : 0;
+    host->agent_live = state != GLBP_GATEWAY_SUSPECT;
     host->closing = state == GLBP_GATEWAY_DRAINING;
 }
 
 int main(void)
 {
     Suite *suite = suite_create("forward");
-    TCase *cases[] = {forward_plan_tests(), forward_hold_tests(), forward_format_tests()};
+    TCase *cases[] = {forward_plan_tests(),       forward_hold_tests(),
+                      forward_format_tests(),     forward_steering_tests(),
+                      forward_membership_tests(), forward_conflict_tests()};
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
         tcase_set_timeout(cases[i], 600);
         suite_add_tcase(suite, cases[i]);

@@ -27,7 +27,7 @@ static void draw(struct sample *sample, int seed)
         slot += (uint32_t)sim_rng_range(&rng, 1, 2);
         host->slot = slot;
         set_state(host, (enum glbp_gateway_state)sim_rng_below(&rng, 4));
-        sample->weighted_n += host->has_weight;
+        sample->weighted_n += host->weight > 0;
     }
     for (size_t i = 0; i < sample->roster.n; i++)
         plan_for(&sample->plans[i], &sample->addresses, &sample->roster, i);
@@ -44,7 +44,7 @@ static void check_family(const struct sample *sample, size_t first, size_t n)
             share += owned[k] != GLBP_HOLD_NONE;
             owners[k] += owned[k] != GLBP_HOLD_NONE;
         }
-        if (!host->has_weight) {
+        if (host->weight == 0) {
             REQUIRE(share == 0);
             continue;
         }
@@ -96,7 +96,7 @@ static void an_unreliable_table_gives_no_ownership(struct sample *sample)
         glbp_plan_update(&plan, &sample->addresses, rosters[i]);
         for (size_t k = 0; k < sample->addresses.n; k++)
             REQUIRE(plan.owned[k] == GLBP_HOLD_NONE);
-        REQUIRE(plan.willing == (sample->roster.hosts[self].has_weight || sample->weighted_n == 0));
+        REQUIRE(plan.willing == (sample->roster.hosts[self].weight > 0 || sample->weighted_n == 0));
     }
 }
 

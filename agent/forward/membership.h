@@ -1,0 +1,37 @@
+/* Combines a group's tables with the pings into the plan (rules V7, V9, V12), and decides when the
+ * clients of a lost host are tickled (rule V13). Pure. */
+#ifndef GLBP_FORWARD_MEMBERSHIP_H
+#define GLBP_FORWARD_MEMBERSHIP_H
+
+#include "agent/forward/liveness.h"
+#include "agent/forward/ownership.h"
+
+struct glbp_forward_peer {
+    struct glbp_liveness liveness;
+    uint64_t lost_ticks;    /* for how long it has been both lost and silent */
+    unsigned closing_ticks; /* for how long it may stay in the ring while its agent restarts */
+};
+
+/* Zeroed at first. */
+struct glbp_membership {
+    struct glbp_roster roster; /* the last one that was current and listed this host */
+    struct glbp_forward_peer peers[GLBP_ROSTER_MAX]; /* in the order of roster.hosts */
+    bool fresh;                                      /* the agent still confirms that roster */
+    unsigned rejoin_ticks; /* left for lost hosts to reappear after a partition */
+};
+
+/* roster: only the gateways that take part; NULL without an agent. */
+void glbp_membership_update(struct glbp_membership *membership, const struct glbp_roster *roster);
+
+/* Records a ping or a reply. Ignores senders that are not in the roster. */
+void glbp_membership_hear(struct glbp_membership *membership, const struct glbp_addr *from,
+                          bool is_reply);
+
+/* Ends a tick. Returns true if a round of tickles is due. */
+bool glbp_membership_tick(struct glbp_membership *membership, const struct glbp_plan *plan);
+
+/* Brings the plan up to date. Call it after each update and each tick. */
+void glbp_membership_plan(struct glbp_membership *membership,
+                          const struct glbp_addresses *addresses, struct glbp_plan *plan);
+
+#endif

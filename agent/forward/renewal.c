@@ -1,0 +1,184 @@
+#include "agent/forward/renewal.h"
+
+#include <errno.h>
+#include <string.h>
+#include <syslog.h>
+
+#include "agent/base/clock.h"
+#include "agent/forward/firewall.h"
+#include "agent/forward/nft.h"
+#include "agent/forward/relay_probe.h"
+
+#define RENEW_MS 5000
+#define LEASE_S  15
+
+static const struct {
+    enum glbp_ruleset_feature feature;
+    const char *name, *consequence;
+} optional_features[] = {
+    {GLBP_RULESET_TIMEOUTS, "ct timeout", "a move may reset connections that reuse a port"},
+    {GLBP_RULESET_ARP, "the arp family", "other interfaces on the link need arp_ignore=1"},
+    {GLBP_RULESET_TICKLES, "dynamic sets or fib", "waiting clients of a lost host are not reset"},
+    {GLBP_RULESET_TTL, "fib", "clients of containers may hang after a failover"},
+};
+
+static struct glbp_relay describe(const struct glbp_renewal *renewal,
+                                  const struct glbp_forward_group *group)
+{
+    return (struct glbp_relay){.group_id = group->id,
+                               .addresses = &group->addresses,
+                               .ports = &group->ports,
+                               .steering = &group->written_steering,
+                               .link = &renewal->host->link,
+                               .features = renewal->features,
+                               .expires_s = glbp_clock_now().wall_ms / 1000 + LEASE_S};
+}
+
+static bool run_nft(struct glbp_renewal *renewal, const struct glbp_relay *relays, bool dry_run)
+{
+    char why[GLBP_NFT_ERROR_SIZE];
+    if (glbp_nft_write(relays, renewal->groups_n, dry_run, why))
+        return true;
+    (void)snprintf(renewal->error, sizeof(renewal->error), "cannot write the nftables rules: %s",
+                   why);
+    return false;
+}
+
+static bool supports(struct glbp_renewal *renewal, unsigned features)
+{
+    const struct glbp_ring ring = {.size = 2, .next = renewal->host->link.own};
+    const struct glbp_steering steering = {.n = 1, .targets = {{.addr = ring.next, .weight = 1}}};
+    struct glbp_relay relays[GLBP_GROUPS_MAX];
+    for (size_t i = 0; i < renewal->groups_n; i++) {
+        relays[i] = describe(renewal, &renewal->groups[i]);
+        relays[i].ring = &ring;
+        relays[i].steering = &steering;
+        relays[i].features = features;
+    }
+    return run_nft(renewal, relays, true);
+}
+
+bool glbp_renewal_check(struct glbp_renewal *renewal)
+{
+    renewal->features = GLBP_RULESET_ALL;
+    if (supports(renewal, GLBP_RULESET_ALL))
+        return true;
+    if (!supports(renewal, 0)) {
+        glbp_log(LOG_ERR, "FORWARD", "%s", renewal->error);
+        return false;
+    }
+    for (size_t i = 0; i < sizeof(optional_features) / sizeof(*optional_features); i++) {
+        if (supports(renewal, optional_features[i].feature))
+            continue;
+        renewal->features &= ~(unsigned)optional_features[i].feature;
+        glbp_log(LOG_WARNING, "FORWARD", "nftables on this host lacks %s, so %s",
+                 optional_features[i].name, optional_features[i].consequence);
+    }
+    renewal->error[0] = '\0';
+    return true;
+}
+
+/* Rule V11: steering into the host's own firewall would lose every steered connection. */
+static bool is_relaying_blocked(const struct glbp_forward_group *group)
+{
+    struct glbp_relay_probe probe = {.link = group->link, .first = group->plan.ring.next};
+    for (size_t i = 0; i < group->addresses.n && group->plan.ring.size > 1; i++) {
+        probe.service = group->addresses.items[i];
+        for (size_t k = 0; k < group->ports.n; k++) {
+            probe.service.port = group->ports.items[k];
+            if (glbp_relay_probe_send(&probe) == -EPERM)
+                return true;
+        }
+    }
+    return false;
+}
+
+static const struct glbp_steering *wanted_steering(const struct glbp_forward_group *group)
+{
+    static const struct glbp_steering none;
+    return group->ports.n > 0 && !group->blocked ? &group->plan.steering : &none;
+}
+
+static bool write_rules(struct glbp_renewal *renewal)
+{
+    struct glbp_relay relays[GLBP_GROUPS_MAX];
+    for (size_t i = 0; i < renewal->groups_n; i++) {
+        struct glbp_forward_group *group = &renewal->groups[i];
+        relays[i] = describe(renewal, group);
+        if (!group->plan.current) {
+            group->written.size = 0;
+            continue;
+        }
+        relays[i].ring = &group->plan.ring;
+        relays[i].new_successor = glbp_addr_cmp(&group->written.next, &group->plan.ring.next) != 0;
+        if (!renewal->flushed) /* probes need their rule */
+            group->blocked = is_relaying_blocked(group);
+        if (!glbp_steering_eq(&group->written_steering, wanted_steering(group)))
+            group->report_due_ms = 0;
+        group->written = group->plan.ring;
+        group->written_steering = *wanted_steering(group);
+    }
+    return run_nft(renewal, relays, false);
+}
+
+/* Other hosts relay to the agent's address, which may have changed since startup. */
+static void follow_agent_address(struct glbp_renewal *renewal)
+{
+    const struct glbp_membership *membership = &renewal->groups[0].membership;
+    if (!membership->fresh)
+        return;
+    size_t self = glbp_roster_find(&membership->roster, membership->roster.node);
+    if (!glbp_host_readdress(renewal->host, &membership->roster.hosts[self].addr))
+        (void)snprintf(renewal->error, sizeof(renewal->error),
+                       "the agent's address is not on %s, so relayed connections are lost; set "
+                       "transport.advertise",
+                       renewal->host->link.name);
+}
+
+bool glbp_renewal_run(struct glbp_renewal *renewal)
+{
+    struct glbp_now now = glbp_clock_now();
+    renewal->renewed_ms = now.wall_ms;
+    renewal->error[0] = '\0';
+    follow_agent_address(renewal);
+    renewal->link = renewal->host->link;
+    bool written = write_rules(renewal);
+    /* Our own changes may overflow the socket, but they delete no table. */
+    renewal->flushed = glbp_firewall_was_flushed(renewal->firewall_fd, false);
+    int result = glbp_host_apply(renewal->host);
+    if (written && result == 0)
+        return true;
+    if (result != 0)
+        (void)snprintf(renewal->error, sizeof(renewal->error),
+                       "cannot set up the routes and the interface: %s", strerror(-result));
+    glbp_log_limited(&renewal->error_log, now.mono_ms, LOG_ERR, "FORWARD", "%s", renewal->error);
+    return false;
+}
+
+bool glbp_renewal_is_urgent(struct glbp_renewal *renewal)
+{
+    renewal->flushed |= glbp_firewall_was_flushed(renewal->firewall_fd, true);
+    for (size_t i = 0; i < renewal->groups_n; i++) {
+        const struct glbp_forward_group *group = &renewal->groups[i];
+        const struct glbp_ring *ring = &group->plan.ring;
+        if (group->plan.current && (ring->size != group->written.size ||
+                                    glbp_addr_cmp(&ring->next, &group->written.next) != 0))
+            return true;
+    }
+    const struct glbp_interface *link = &renewal->host->link;
+    bool expired = glbp_clock_now().wall_ms / 1000 >= renewal->renewed_ms / 1000 + LEASE_S;
+    return renewal->flushed || expired || strcmp(link->name, renewal->link.name) != 0 ||
+           memcmp(link->mac, renewal->link.mac, GLBP_MAC_LEN) != 0;
+}
+
+bool glbp_renewal_is_due(const struct glbp_renewal *renewal)
+{
+    for (size_t i = 0; i < renewal->groups_n; i++) {
+        const struct glbp_forward_group *group = &renewal->groups[i];
+        if (group->plan.current &&
+            !glbp_steering_eq(&group->written_steering, wanted_steering(group)))
+            return true;
+    }
+    uint64_t wall_ms = glbp_clock_now().wall_ms;
+    return wall_ms < renewal->renewed_ms || wall_ms >= renewal->renewed_ms + RENEW_MS;
+}

@@ -1,0 +1,118 @@
+#include "agent/forward/tickle.h"
+
+#include <netinet/in.h> /* must precede the kernel's headers */
+
+#include <errno.h>
+#include <libmnl/libmnl.h>
+#include <linux/netfilter.h>
+#include <linux/netfilter/nf_tables.h>
+#include <linux/netfilter/nfnetlink.h>
+#include <netinet/tcp.h>
+#include <string.h>
+
+#include "agent/forward/raw.h"
+#include "agent/forward/ruleset.h"
+
+#define PORT_FIELD_LEN 4 /* nftables pads each part of a key */
+
+int glbp_tickle_start(struct glbp_tickle *tickle, uint32_t group_id, bool v4)
+{
+    if (tickle->running)
+        return 0;
+    char set[32];
+    (void)snprintf(set, sizeof(set), GLBP_RULESET_CLIENTS "%u", group_id);
+    _Alignas(struct nlmsghdr) char bytes[128] = {0};
+    struct nlmsghdr *message = mnl_nlmsg_put_header(bytes);
+    message->nlmsg_type = NFNL_SUBSYS_NFTABLES << 8 | NFT_MSG_GETSETELEM;
+    message->nlmsg_flags = NLM_F_REQUEST | NLM_F_DUMP;
+    struct nfgenmsg *head = mnl_nlmsg_put_extra_header(message, sizeof(*head));
+    head->nfgen_family = v4 ? NFPROTO_IPV4 : NFPROTO_IPV6;
+    mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_TABLE, "glbpd");
+    mnl_attr_put_strz(message, NFTA_SET_ELEM_LIST_SET, set);
+
+    *tickle = (struct glbp_tickle){.running = true, .v4 = v4};
+    tickle->raw_fd = glbp_raw_open(v4, IPPROTO_RAW);
+    tickle->set_fd = socket(AF_NETLINK, SOCK_RAW | SOCK_NONBLOCK | SOCK_CLOEXEC, NETLINK_NETFILTER);
+    if (tickle->raw_fd >= 0 && tickle->set_fd >= 0 &&
+        send(tickle->set_fd, message, message->nlmsg_len, 0) >= 0)
+        return 0;
+    int result = -errno;
+    glbp_tickle_stop(tickle);
+    return result;
+}
+
+void glbp_tickle_stop(struct glbp_tickle *tickle)
+{
+    if (tickle->running && tickle->raw_fd >= 0)
+        close(tickle->raw_fd);
+    if (tickle->running && tickle->set_fd >= 0)
+        close(tickle->set_fd);
+    tickle->running = false;
+}
+
+static struct glbp_addr read_endpoint(const uint8_t *ip, size_t ip_len, const uint8_t *port)
+{
+    struct glbp_addr addr = {.ip = {[10] = 0xff, [11] = 0xff},
+                             .port = (uint16_t)(port[0] << 8 | port[1])};
+    memcpy(addr.ip + sizeof(addr.ip) - ip_len, ip, ip_len);
+    return addr;
+}
+
+/* A key holds the virtual address, the client's address, and their ports. The tickle is a SYN-ACK,
+ * because a NAT drops a plain ACK that is outside its window. */
+static int on_key(const struct nlattr *attribute, void *ctx)
+{
+    const struct glbp_tickle *tickle = ctx;
+    size_t ip_len = tickle->v4 ? 4 : 16;
+    if (mnl_attr_get_payload_len(attribute) != 2 * (ip_len + PORT_FIELD_LEN))
+        return MNL_CB_OK;
+    const uint8_t *ips = mnl_attr_get_payload(attribute), *ports = ips + 2 * ip_len;
+    struct glbp_raw_segment segment = {
+        .from = read_endpoint(ips, ip_len, ports),
+        .to = read_endpoint(ips + ip_len, ip_len, ports + PORT_FIELD_LEN),
+        .window = UINT16_MAX,
+        .flags = TH_SYN | TH_ACK,
+        .ttl = 64};
+    uint8_t bytes[GLBP_SEGMENT_MAX];
+    size_t len = glbp_raw_write_segment(&segment, bytes);
+    (void)glbp_raw_send(tickle->raw_fd, bytes, len, &segment.to); /* the next round retries */
+    return MNL_CB_OK;
+}
+
+static int on_element_field(const struct nlattr *attribute, void *ctx)
+{
+    if (mnl_attr_get_type(attribute) != NFTA_SET_ELEM_KEY)
+        return MNL_CB_OK;
+    return mnl_attr_parse_nested(attribute, on_key, ctx);
+}
+
+static int on_element(const struct nlattr *attribute, void *ctx)
+{
+    return mnl_attr_parse_nested(attribute, on_element_field, ctx);
+}
+
+static int on_message_field(const struct nlattr *attribute, void *ctx)
+{
+    if (mnl_attr_get_type(attribute) != NFTA_SET_ELEM_LIST_ELEMENTS)
+        return MNL_CB_OK;
+    return mnl_attr_parse_nested(attribute, on_element, ctx);
+}
+
+/* mnl_cb_run() would abandon the round whenever the ruleset changes meanwhile. */
+bool glbp_tickle_continue(struct glbp_tickle *tickle)
+{
+    if (!tickle->running)
+        return false;
+    _Alignas(struct nlmsghdr) char bytes[32768];
+    int len = (int)recv(tickle->set_fd, bytes, sizeof(bytes), 0);
+    bool more = false;
+    for (const struct nlmsghdr *message = (const void *)bytes;
+         len > 0 && mnl_nlmsg_ok(message, len); message = mnl_nlmsg_next(message, &len)) {
+        more = message->nlmsg_type >= NLMSG_MIN_TYPE;
+        if (more)
+            (void)mnl_attr_parse(message, sizeof(struct nfgenmsg), on_message_field, tickle);
+    }
+    if (!more)
+        glbp_tickle_stop(tickle);
+    return more;
+}

@@ -1,0 +1,222 @@
+/* Rules V7, V9, V10, V12 and V13, as the second of three hosts applies them. The first host is its
+ * predecessor, and the home of the only address. */
+#include "agent/forward/membership.h"
+#include "tests/unit/forward/forward_test.h"
+
+enum { NOBODY = 0, FIRST = 1 << 0, THIRD = 1 << 2, BOTH = FIRST | THIRD };
+
+static struct glbp_addresses addresses;
+static struct glbp_roster roster;
+static struct glbp_membership membership;
+static struct glbp_plan plan;
+static bool forwarders_run;
+
+static void publish(const struct glbp_roster *table)
+{
+    glbp_membership_update(&membership, table);
+    glbp_membership_plan(&membership, &addresses, &plan);
+}
+
+/* Returns the number of rounds of tickles. */
+static unsigned run_ticks(unsigned ticks, unsigned answering)
+{
+    unsigned rounds = 0;
+    while (ticks-- > 0) {
+        for (size_t i = 0; i < roster.n; i++) {
+            if ((answering & 1U << i) == 0)
+                continue;
+            glbp_membership_hear(&membership, &roster.hosts[i].addr, true);
+            if (forwarders_run)
+                glbp_membership_hear(&membership, &roster.hosts[i].addr, false);
+        }
+        rounds += glbp_membership_tick(&membership, &plan);
+        glbp_membership_plan(&membership, &addresses, &plan);
+    }
+    return rounds;
+}
+
+static void lose(size_t index)
+{
+    set_state(&roster.hosts[index], GLBP_GATEWAY_DOWN);
+    roster.hosts[index].agent_live = false;
+    publish(&roster);
+}
+
+static void set_up(void)
+{
+    addresses = virtual_addresses(1, 0);
+    roster = healthy_roster(3);
+    memcpy(roster.node, "bff-2", sizeof("bff-2"));
+    roster.hold_ms = 1000;
+    memset(&membership, 0, sizeof(membership));
+    memset(&plan, 0, sizeof(plan));
+    forwarders_run = true;
+    publish(&roster);
+    run_ticks(GLBP_STABLE_TICKS, BOTH);
+}
+
+#define EXPECT(reason, targets_n, ring_size)                                                       \
+    do {                                                                                           \
+        ck_assert_int_eq(plan.owned[0], reason);                                                   \
+        ck_assert_uint_eq(plan.steering.n, targets_n);                                             \
+        ck_assert_uint_eq(plan.ring.size, ring_size);                                              \
+    } while (0)
+
+START_TEST(silence_moves_traffic_but_keeps_the_ring)
+{
+    run_ticks(GLBP_SILENT_TICKS - 1, THIRD);
+    EXPECT(GLBP_HOLD_NONE, 3, 3);
+    run_ticks(1, THIRD);
+    EXPECT(GLBP_HOLD_DOWN, 2, 3);
+    ck_assert_uint_eq(run_ticks(1000, THIRD), 0);
+    run_ticks(GLBP_STABLE_TICKS - 1, BOTH);
+    EXPECT(GLBP_HOLD_DOWN, 2, 3);
+    run_ticks(1, BOTH);
+    EXPECT(GLBP_HOLD_NONE, 3, 3);
+}
+END_TEST
+
+START_TEST(a_host_that_finds_most_others_silent_owns_nothing)
+{
+    run_ticks(GLBP_SILENT_TICKS, NOBODY);
+    EXPECT(GLBP_HOLD_NONE, 1, 3);
+}
+END_TEST
+
+START_TEST(only_a_later_hello_overrules_the_pings)
+{
+    run_ticks(200, THIRD);
+    roster.hosts[0].age_ms = 200 * GLBP_TICK_MS;
+    publish(&roster);
+    EXPECT(GLBP_HOLD_DOWN, 2, 3);
+    roster.hosts[0].age_ms = 100;
+    publish(&roster);
+    EXPECT(GLBP_HOLD_NONE, 2, 3);
+    roster.hosts[0].direct = true;
+    publish(&roster);
+    EXPECT(GLBP_HOLD_NONE, 3, 3);
+}
+END_TEST
+
+START_TEST(rate_limited_pings_cause_no_flapping)
+{
+    roster.hosts[0].direct = true;
+    for (int i = 0; i < 50; i++) {
+        run_ticks(2, BOTH);
+        run_ticks(8, THIRD);
+        publish(&roster);
+        if (i > 10)
+            EXPECT(GLBP_HOLD_NONE, 3, 3);
+    }
+}
+END_TEST
+
+START_TEST(a_new_host_does_not_inherit_the_silence_of_its_slot)
+{
+    run_ticks(GLBP_SILENT_TICKS, THIRD);
+    roster.hosts[0].addr = parse_address("10.0.0.9");
+    publish(&roster);
+    run_ticks(100, THIRD);
+    EXPECT(GLBP_HOLD_NONE, 3, 3);
+}
+END_TEST
+
+START_TEST(the_successor_tickles_three_times_after_the_verdict)
+{
+    run_ticks(40, THIRD);
+    lose(0);
+    ck_assert_uint_eq(run_ticks(29, THIRD), 0);
+    ck_assert_uint_eq(run_ticks(1, THIRD), 1);
+    ck_assert_uint_eq(run_ticks(1000, THIRD), 2);
+}
+END_TEST
+
+START_TEST(no_tickles_for_a_host_that_answers_or_has_another_successor)
+{
+    lose(2);
+    ck_assert_uint_eq(run_ticks(200, FIRST), 0);
+    lose(0);
+    ck_assert_uint_eq(run_ticks(200, FIRST), 0);
+}
+END_TEST
+
+START_TEST(without_an_agent_the_pings_maintain_the_rules)
+{
+    publish(NULL);
+    run_ticks(1000, BOTH);
+    ck_assert(plan.current);
+    EXPECT(GLBP_HOLD_NONE, 3, 3);
+    run_ticks(4000 / GLBP_TICK_MS, THIRD);
+    EXPECT(GLBP_HOLD_NONE, 2, 3);
+    run_ticks(1, THIRD);
+    run_ticks(100, BOTH);
+    EXPECT(GLBP_HOLD_NONE, 2, 2);
+}
+END_TEST
+
+START_TEST(without_agent_and_pings_the_rules_expire)
+{
+    run_ticks(200, THIRD);
+    roster.hosts[0].direct = true;
+    publish(&roster);
+    publish(NULL);
+    ck_assert(!plan.current);
+}
+END_TEST
+
+START_TEST(a_target_needs_an_agent_or_a_forwarder)
+{
+    set_state(&roster.hosts[0], GLBP_GATEWAY_SUSPECT);
+    publish(&roster);
+    EXPECT(GLBP_HOLD_NONE, 3, 3);
+    forwarders_run = false;
+    run_ticks(GLBP_STABLE_TICKS, BOTH);
+    EXPECT(GLBP_HOLD_NONE, 2, 3);
+}
+END_TEST
+
+START_TEST(a_withdrawn_host_stays_in_the_ring_while_its_agent_restarts)
+{
+    set_state(&roster.hosts[0], GLBP_GATEWAY_DOWN);
+    roster.hosts[0].closing = true;
+    publish(&roster);
+    lose(0);
+    run_ticks(9000 / GLBP_TICK_MS, BOTH);
+    EXPECT(GLBP_HOLD_DRAIN, 2, 3);
+    run_ticks(2000 / GLBP_TICK_MS, BOTH);
+    EXPECT(GLBP_HOLD_DOWN, 2, 2);
+}
+END_TEST
+
+START_TEST(after_a_partition_a_host_waits_for_the_rest_of_the_ring)
+{
+    lose(0);
+    lose(2);
+    ck_assert(plan.maybe_cut_off);
+    set_state(&roster.hosts[2], GLBP_GATEWAY_ACTIVE);
+    publish(&roster);
+    run_ticks(1900 / GLBP_TICK_MS, THIRD);
+    EXPECT(GLBP_HOLD_NONE, 2, 2);
+    run_ticks(200 / GLBP_TICK_MS, THIRD);
+    EXPECT(GLBP_HOLD_DOWN, 2, 2);
+}
+END_TEST
+
+TCase *forward_membership_tests(void)
+{
+    TCase *tcase = tcase_create("membership");
+    tcase_add_checked_fixture(tcase, set_up, NULL);
+    tcase_add_test(tcase, silence_moves_traffic_but_keeps_the_ring);
+    tcase_add_test(tcase, a_host_that_finds_most_others_silent_owns_nothing);
+    tcase_add_test(tcase, only_a_later_hello_overrules_the_pings);
+    tcase_add_test(tcase, rate_limited_pings_cause_no_flapping);
+    tcase_add_test(tcase, a_new_host_does_not_inherit_the_silence_of_its_slot);
+    tcase_add_test(tcase, the_successor_tickles_three_times_after_the_verdict);
+    tcase_add_test(tcase, no_tickles_for_a_host_that_answers_or_has_another_successor);
+    tcase_add_test(tcase, without_an_agent_the_pings_maintain_the_rules);
+    tcase_add_test(tcase, without_agent_and_pings_the_rules_expire);
+    tcase_add_test(tcase, a_target_needs_an_agent_or_a_forwarder);
+    tcase_add_test(tcase, a_withdrawn_host_stays_in_the_ring_while_its_agent_restarts);
+    tcase_add_test(tcase, after_a_partition_a_host_waits_for_the_rest_of_the_ring);
+    return tcase;
+}
