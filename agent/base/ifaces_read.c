@@ -15,13 +15,13 @@
 #define DUMP_TRIES 16
 #define DUMP_SIZE  32768 /* the largest netlink dump message */
 
-struct reader {
+struct ifaces_reader {
     struct glbp_ifaces list;
     size_t capacity;
     size_t links_n; /* the list begins with this many links, sorted by index */
 };
 
-static int append(struct reader *reader, const struct glbp_iface *item)
+static int append(struct ifaces_reader *reader, const struct glbp_iface *item)
 {
     if (reader->list.n == reader->capacity) {
         size_t capacity = 2 * reader->capacity + 16;
@@ -105,7 +105,7 @@ static int on_address_attribute(const struct nlattr *attribute, void *data)
 
 static int on_address(const struct nlmsghdr *message, void *data)
 {
-    struct reader *reader = data;
+    struct ifaces_reader *reader = data;
     const struct ifaddrmsg *header = mnl_nlmsg_get_payload(message);
     struct glbp_iface item = {.index = header->ifa_index};
     const struct glbp_iface *link =
@@ -125,7 +125,7 @@ static int on_address(const struct nlmsghdr *message, void *data)
 
 /* Passes each object of a dump to `callback`. Returns 0, UV_EINTR if the objects changed during the
  * dump, or another UV_E*. */
-static int dump(uint16_t type, size_t header_size, mnl_cb_t callback, struct reader *reader)
+static int dump(uint16_t type, size_t header_size, mnl_cb_t callback, struct ifaces_reader *reader)
 {
     struct mnl_socket *netlink = mnl_socket_open2(NETLINK_ROUTE, SOCK_CLOEXEC);
     if (netlink == NULL)
@@ -148,7 +148,7 @@ static int dump(uint16_t type, size_t header_size, mnl_cb_t callback, struct rea
     return result;
 }
 
-static int read_once(struct reader *reader)
+static int read_once(struct ifaces_reader *reader)
 {
     reader->list.n = 0;
     int result = dump(RTM_GETLINK, sizeof(struct ifinfomsg), on_link, reader);
@@ -161,7 +161,7 @@ static int read_once(struct reader *reader)
 
 int glbp_ifaces_read(struct glbp_ifaces *ifaces)
 {
-    struct reader reader = {.capacity = 0};
+    struct ifaces_reader reader = {.capacity = 0};
     int result = UV_EINTR;
     for (int i = 0; i < DUMP_TRIES && result == UV_EINTR; i++)
         result = read_once(&reader);

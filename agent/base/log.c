@@ -24,7 +24,7 @@
 #define TIME_LEN   (sizeof("2026-11-29T19:41:00.123Z ") - 1)
 
 /* A line with its newline, as it goes to stderr. */
-struct line {
+struct queued_line {
     size_t len;
     char bytes[];
 };
@@ -38,7 +38,7 @@ static struct {
     size_t head, n;
     uint64_t dropped;  /* since the start */
     uint64_t reported; /* dropped lines that have been reported */
-    struct line *queue[QUEUE_MAX];
+    struct queued_line *queue[QUEUE_MAX];
 } sink = {.level = LOG_INFO, .writer.lock = PTHREAD_MUTEX_INITIALIZER};
 
 /* JOURNAL_STREAM has the journal's device and inode, which a redirected stderr does not match. */
@@ -73,9 +73,9 @@ static bool write_all(const char *bytes, size_t len)
     return true;
 }
 
-static struct line *line_new(int severity, const char *text, size_t len)
+static struct queued_line *line_new(int severity, const char *text, size_t len)
 {
-    struct line *line = malloc(sizeof(*line) + PREFIX_MAX + len + 1);
+    struct queued_line *line = malloc(sizeof(*line) + PREFIX_MAX + len + 1);
     int prefix = 0;
     if (line == NULL)
         return NULL; /* counted as dropped */
@@ -92,7 +92,7 @@ static struct line *line_new(int severity, const char *text, size_t len)
 }
 
 /* NULL when out of memory. */
-static struct line *dropped_line(uint64_t dropped)
+static struct queued_line *dropped_line(uint64_t dropped)
 {
     char text[80];
     snprintf(text, sizeof(text), "%" PRIu64 " lines were dropped: stderr was blocked", dropped);
@@ -107,7 +107,7 @@ static struct line *dropped_line(uint64_t dropped)
  */
 static void write_next(void)
 {
-    struct line *line = NULL;
+    struct queued_line *line = NULL;
     uint64_t dropped = 0;
     bool done = true;
     if (sink.n > 0) {
@@ -144,7 +144,7 @@ static void run(struct glbp_writer *writer)
 /* Queues a line, or writes it directly if there is no writer thread. */
 static void submit(int severity, const char *text, size_t len)
 {
-    struct line *line = line_new(severity, text, len);
+    struct queued_line *line = line_new(severity, text, len);
     pthread_mutex_lock(&sink.writer.lock);
     bool direct = sink.writer.state == GLBP_WRITER_NONE;
     if (!direct && sink.writer.state != GLBP_WRITER_ABANDONED && line != NULL &&

@@ -13,7 +13,7 @@
 #include "agent/check/worker.h"
 
 /* A message from the protocol thread to the checks thread. */
-struct command {
+struct checks_command {
     struct glbp_queue_item item;
     enum { COMMAND_CONFIG, COMMAND_RERUN, COMMAND_PROBE, COMMAND_LOOK_UP } kind;
     const struct glbp_config *config;
@@ -40,7 +40,7 @@ struct update {
 struct glbp_checks {
     struct glbp_worker worker;  /* owned by the checks thread once that runs */
     struct glbp_queue commands; /* on the worker's loop */
-    struct glbp_queue update;   /* on the owner's loop */
+    struct glbp_queue updates;  /* on the owner's loop */
     uv_prepare_t pass;          /* on the owner's loop; collects non-urgent updates */
     struct glbp_checks_callbacks callbacks;
     struct glbp_queue_item stop; /* the final command; embedded, so that stopping cannot fail */
@@ -71,9 +71,9 @@ static struct update *make_update(const char *name, const char *text)
 static void send_update(struct glbp_checks *checks, struct update *update, bool urgent)
 {
     if (urgent)
-        glbp_queue_push(&checks->update, &update->item);
+        glbp_queue_push(&checks->updates, &update->item);
     else
-        glbp_queue_push_later(&checks->update, &update->item);
+        glbp_queue_push_later(&checks->updates, &update->item);
 }
 
 static void send_health(void *ctx, uint32_t group_id, const struct glbp_health *health, bool urgent)
@@ -113,7 +113,7 @@ static void send_probe(void *ctx, uint32_t group_id, const char *node,
     update->group_id = group_id;
     update->result = result;
     update->status = status;
-    glbp_queue_push(&checks->update, &update->item);
+    glbp_queue_push(&checks->updates, &update->item);
 }
 
 static void send_name(void *ctx, const char *host, const struct glbp_addr *addrs, size_t n)
@@ -130,10 +130,10 @@ static void send_name(void *ctx, const char *host, const struct glbp_addr *addrs
     memcpy(update->addrs, addrs, n * sizeof(*addrs));
     update->addrs_n = n;
     update->kind = UPDATE_NAME;
-    glbp_queue_push(&checks->update, &update->item);
+    glbp_queue_push(&checks->updates, &update->item);
 }
 
-static void command_free(struct command *command)
+static void command_free(struct checks_command *command)
 {
     glbp_config_unref(command->config);
     free(command);
@@ -142,7 +142,7 @@ static void command_free(struct command *command)
 static void on_command(void *ctx, struct glbp_queue_item *item)
 {
     struct glbp_checks *checks = ctx;
-    struct command *command = (struct command *)item;
+    struct checks_command *command = (struct checks_command *)item;
     if (item == &checks->stop) {
         glbp_worker_close(&checks->worker);
         glbp_queue_close(&checks->commands, NULL);
@@ -214,7 +214,7 @@ static void on_update(void *ctx, struct glbp_queue_item *item)
 static void on_pass(uv_prepare_t *pass)
 {
     struct glbp_checks *checks = pass->data;
-    glbp_queue_take(&checks->update);
+    glbp_queue_take(&checks->updates);
 }
 
 /*
@@ -233,17 +233,17 @@ static int start_thread(struct glbp_checks *checks)
     return result;
 }
 
-static void on_update_closed(uv_handle_t *handle)
+static void on_updates_closed(uv_handle_t *handle)
 {
-    struct glbp_queue *update = handle->data;
+    struct glbp_queue *updates = handle->data;
     curl_global_cleanup();
-    free(update->ctx);
+    free(updates->ctx);
 }
 
 static void on_pass_closed(uv_handle_t *handle)
 {
     struct glbp_checks *checks = handle->data;
-    glbp_queue_close(&checks->update, on_update_closed);
+    glbp_queue_close(&checks->updates, on_updates_closed);
 }
 
 int glbp_checks_start(uv_loop_t *loop, const struct glbp_config *config,
@@ -264,7 +264,7 @@ int glbp_checks_start(uv_loop_t *loop, const struct glbp_config *config,
         free(checks);
         return UV_ENOMEM;
     }
-    int result = glbp_queue_init(&checks->update, loop, on_update, checks);
+    int result = glbp_queue_init(&checks->updates, loop, on_update, checks);
     if (result != 0)
         goto err;
     (void)uv_prepare_init(loop, &checks->pass);
@@ -272,7 +272,7 @@ int glbp_checks_start(uv_loop_t *loop, const struct glbp_config *config,
     (void)uv_prepare_start(&checks->pass, on_pass);
     result = glbp_worker_init(&checks->worker, &senders);
     if (result != 0)
-        goto err_update;
+        goto err_updates;
     result = glbp_queue_init(&checks->commands, &checks->worker.loop, on_command, checks);
     if (result != 0)
         goto err_worker;
@@ -290,7 +290,7 @@ err_worker:
     glbp_worker_close(&checks->worker);
     uv_run(&checks->worker.loop, UV_RUN_DEFAULT);
     glbp_worker_fini(&checks->worker);
-err_update:
+err_updates:
     checks->stopped = true;
     uv_close((uv_handle_t *)&checks->pass, on_pass_closed);
     return result;
@@ -302,7 +302,7 @@ err:
 
 int glbp_checks_reload(struct glbp_checks *checks, const struct glbp_config *config)
 {
-    struct command *command = calloc(1, sizeof(*command));
+    struct checks_command *command = calloc(1, sizeof(*command));
     if (command == NULL)
         return UV_ENOMEM;
     command->config = glbp_config_ref(config);
@@ -313,7 +313,7 @@ int glbp_checks_reload(struct glbp_checks *checks, const struct glbp_config *con
 
 int glbp_checks_renew(struct glbp_checks *checks, uint32_t group_id)
 {
-    struct command *command = calloc(1, sizeof(*command));
+    struct checks_command *command = calloc(1, sizeof(*command));
     if (command == NULL)
         return UV_ENOMEM;
     command->kind = COMMAND_RERUN;
@@ -325,7 +325,7 @@ int glbp_checks_renew(struct glbp_checks *checks, uint32_t group_id)
 int glbp_checks_probe(struct glbp_checks *checks, uint32_t group_id, const struct glbp_probe *probe,
                       uint32_t timeout_ms)
 {
-    struct command *command = calloc(1, sizeof(*command));
+    struct checks_command *command = calloc(1, sizeof(*command));
     if (command == NULL)
         return UV_ENOMEM;
     command->kind = COMMAND_PROBE;
@@ -341,7 +341,7 @@ void glbp_checks_look_up(struct glbp_checks *checks)
     uint64_t now_ms = glbp_clock_mono_ms();
     if (now_ms < checks->look_up_ms)
         return;
-    struct command *command = calloc(1, sizeof(*command));
+    struct checks_command *command = calloc(1, sizeof(*command));
     if (command == NULL)
         return; /* the next datagram from an unknown host retries */
     checks->look_up_ms = now_ms + GLBP_RESOLVE_AGAIN_MS / 2;

@@ -187,9 +187,9 @@ static void finish(struct glbp_check_request *request, struct glbp_request_resul
 
 static int load_of(const struct curl_slist *headers)
 {
-    static const char *const resolver[] = {"endpoint-load-metrics", "endpoint-load-metrics-json"};
-    for (size_t i = 0; i < sizeof(resolver) / sizeof(resolver[0]); i++) {
-        const char *value = glbp_curl_header(headers, resolver[i]);
+    static const char *const names[] = {"endpoint-load-metrics", "endpoint-load-metrics-json"};
+    for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
+        const char *value = glbp_curl_header(headers, names[i]);
         if (value != NULL)
             return glbp_load_read(value);
     }

@@ -45,13 +45,13 @@ static void free_locked(struct glbp_config *config)
 /* ---- what a config owns ---- */
 
 /* One traversal of a config's allocations serves both to copy and to free them. */
-struct walk {
+struct config_walk {
     bool copies; /* true: replace each block with a copy; false: free it */
     bool no_memory;
 };
 
 /* Returns the block whose children to visit: a copy, or the original. Pair it with leave(). */
-static void *enter(struct walk *walk, void *block, size_t size)
+static void *enter(struct config_walk *walk, void *block, size_t size)
 {
     if (!walk->copies || block == NULL)
         return block;
@@ -61,7 +61,7 @@ static void *enter(struct walk *walk, void *block, size_t size)
 }
 
 /* Returns the pointer to store in the parent: the copy, or NULL after freeing the block. */
-static void *leave(const struct walk *walk, void *block)
+static void *leave(const struct config_walk *walk, void *block)
 {
     if (walk->copies)
         return block;
@@ -69,13 +69,13 @@ static void *leave(const struct walk *walk, void *block)
     return NULL;
 }
 
-static void walk_text(struct walk *walk, char **text)
+static void walk_text(struct config_walk *walk, char **text)
 {
     size_t size = *text != NULL ? strlen(*text) + 1 : 0;
     *text = leave(walk, enter(walk, *text, size));
 }
 
-static void walk_texts(struct walk *walk, char ***texts, size_t n)
+static void walk_texts(struct config_walk *walk, char ***texts, size_t n)
 {
     char **items = enter(walk, *texts, n * sizeof(*items));
     for (size_t i = 0; items != NULL && i < n; i++)
@@ -83,7 +83,7 @@ static void walk_texts(struct walk *walk, char ***texts, size_t n)
     *texts = leave(walk, items);
 }
 
-static void walk_check(struct walk *walk, struct glbp_check_config *check)
+static void walk_check(struct config_walk *walk, struct glbp_check_config *check)
 {
     walk_text(walk, &check->name);
     walk_text(walk, &check->target);
@@ -95,7 +95,7 @@ static void walk_check(struct walk *walk, struct glbp_check_config *check)
     check->expect = leave(walk, enter(walk, check->expect, check->expect_n * sizeof(uint32_t)));
 }
 
-static void walk_groups(struct walk *walk, struct glbp_config *config)
+static void walk_groups(struct config_walk *walk, struct glbp_config *config)
 {
     struct glbp_group_section *groups =
         enter(walk, config->groups, config->groups_n * sizeof(*groups));
@@ -110,7 +110,7 @@ static void walk_groups(struct walk *walk, struct glbp_config *config)
 }
 
 /* A certificate is immutable, so copies share it. */
-static void walk_certificate(const struct walk *walk, struct glbp_certificate **certificate)
+static void walk_certificate(const struct config_walk *walk, struct glbp_certificate **certificate)
 {
     if (walk->copies)
         (void)glbp_certificate_ref(*certificate);
@@ -118,7 +118,7 @@ static void walk_certificate(const struct walk *walk, struct glbp_certificate **
         glbp_certificate_unref(*certificate);
 }
 
-static void walk_config(struct walk *walk, struct glbp_config *config)
+static void walk_config(struct config_walk *walk, struct glbp_config *config)
 {
     struct glbp_transport_config *transport = &config->transport;
     struct glbp_peer_config *peers =
@@ -142,13 +142,13 @@ static void walk_config(struct walk *walk, struct glbp_config *config)
 
 void glbp_check_config_fini(struct glbp_check_config *check)
 {
-    walk_check(&(struct walk){.copies = false}, check);
+    walk_check(&(struct config_walk){.copies = false}, check);
 }
 
 struct glbp_config *glbp_config_copy(const struct glbp_config *config)
 {
     struct glbp_config *copy = glbp_config_new();
-    struct walk walk = {.copies = true};
+    struct config_walk walk = {.copies = true};
     if (copy == NULL)
         return NULL;
     /* Skip the reference count, which other threads may be changing. */
@@ -179,7 +179,7 @@ void glbp_config_unref(const struct glbp_config *config)
     if (config == NULL || atomic_fetch_sub_explicit(refs_of(config), 1, memory_order_acq_rel) != 1)
         return;
     struct glbp_config *last = (struct glbp_config *)(uintptr_t)config;
-    walk_config(&(struct walk){.copies = false}, last);
+    walk_config(&(struct config_walk){.copies = false}, last);
     json_decref(last->source);
     free_locked(last);
 }

@@ -11,15 +11,15 @@
 #include "agent/config/values.h"
 #include "proto/err.h"
 
-struct reader {
+struct config_reader {
     struct glbp_errors *errors;
     void *base[GLBP_SCOPES]; /* the objects that are being filled */
 };
 
-static void read_object(struct reader *reader, json_t *object, const char *prefix,
+static void read_object(struct config_reader *reader, json_t *object, const char *prefix,
                         const struct glbp_path *path);
 
-static void *field(const struct reader *reader, const struct glbp_setting *row)
+static void *field(const struct config_reader *reader, const struct glbp_setting *row)
 {
     return (char *)reader->base[row->scope] + row->offset;
 }
@@ -48,8 +48,8 @@ static const char *type_name(const json_t *json)
     }
 }
 
-static void wrong_type(struct reader *reader, const json_t *json, const struct glbp_path *path,
-                       const char *wanted)
+static void wrong_type(struct config_reader *reader, const json_t *json,
+                       const struct glbp_path *path, const char *wanted)
 {
     const char *text = json_string_value(json);
     if (json_is_null(json) && glbp_errors_has(reader->errors, path))
@@ -62,8 +62,8 @@ static void wrong_type(struct reader *reader, const json_t *json, const struct g
 
 /* ---- one value ---- */
 
-static bool take_uint(struct reader *reader, const struct glbp_setting *row, const json_t *json,
-                      const struct glbp_path *path, uint32_t *ret)
+static bool take_uint(struct config_reader *reader, const struct glbp_setting *row,
+                      const json_t *json, const struct glbp_path *path, uint32_t *ret)
 {
     json_int_t value = json_integer_value(json);
     if (json_is_real(json)) {
@@ -94,16 +94,16 @@ static void store(void *to, size_t size, uint32_t value)
         memcpy(to, &value, sizeof(value)); /* uint32_t, int or an enum */
 }
 
-static void read_uint(struct reader *reader, const struct glbp_setting *row, const json_t *json,
-                      const struct glbp_path *path)
+static void read_uint(struct config_reader *reader, const struct glbp_setting *row,
+                      const json_t *json, const struct glbp_path *path)
 {
     uint32_t value;
     if (take_uint(reader, row, json, path, &value))
         store(field(reader, row), row->size, value);
 }
 
-static void read_bool(struct reader *reader, const struct glbp_setting *row, const json_t *json,
-                      const struct glbp_path *path)
+static void read_bool(struct config_reader *reader, const struct glbp_setting *row,
+                      const json_t *json, const struct glbp_path *path)
 {
     if (json_is_boolean(json))
         store(field(reader, row), row->size, json_is_true(json));
@@ -112,8 +112,8 @@ static void read_bool(struct reader *reader, const struct glbp_setting *row, con
 }
 
 /* Reports an invalid enum value with the allowed ones, suggesting any that is one edit away. */
-static void wrong_name(struct reader *reader, const struct glbp_setting *row, const char *text,
-                       const struct glbp_path *path)
+static void wrong_name(struct config_reader *reader, const struct glbp_setting *row,
+                       const char *text, const struct glbp_path *path)
 {
     const char *suggestion = NULL;
     char list[80] = "";
@@ -130,8 +130,8 @@ static void wrong_name(struct reader *reader, const struct glbp_setting *row, co
         glbp_errors_add_text(reader->errors, path, text, "is not one of %s", list);
 }
 
-static void read_enum(struct reader *reader, const struct glbp_setting *row, const json_t *json,
-                      const struct glbp_path *path)
+static void read_enum(struct config_reader *reader, const struct glbp_setting *row,
+                      const json_t *json, const struct glbp_path *path)
 {
     const char *text = json_string_value(json);
     if (text == NULL) {
@@ -168,8 +168,8 @@ static const char *validate_text(const struct glbp_setting *row, const char *tex
 }
 
 /* Returns a copy of a valid string, or NULL after reporting an error. */
-static char *take_text(struct reader *reader, const struct glbp_setting *row, const json_t *json,
-                       const struct glbp_path *path)
+static char *take_text(struct config_reader *reader, const struct glbp_setting *row,
+                       const json_t *json, const struct glbp_path *path)
 {
     const char *text = json_string_value(json);
     if (text == NULL) {
@@ -186,14 +186,14 @@ static char *take_text(struct reader *reader, const struct glbp_setting *row, co
     return copy;
 }
 
-static void read_text(struct reader *reader, const struct glbp_setting *row, const json_t *json,
-                      const struct glbp_path *path)
+static void read_text(struct config_reader *reader, const struct glbp_setting *row,
+                      const json_t *json, const struct glbp_path *path)
 {
     *(char **)field(reader, row) = take_text(reader, row, json, path);
 }
 
-static void read_time(struct reader *reader, const struct glbp_setting *row, const json_t *json,
-                      const struct glbp_path *path)
+static void read_time(struct config_reader *reader, const struct glbp_setting *row,
+                      const json_t *json, const struct glbp_path *path)
 {
     const char *text = json_string_value(json);
     if (text == NULL) {
@@ -208,8 +208,8 @@ static void read_time(struct reader *reader, const struct glbp_setting *row, con
 /* ---- arrays ---- */
 
 /* Allocates zeroed storage for an array's elements, or returns NULL after reporting an error. */
-static void *take_array(struct reader *reader, const json_t *json, const struct glbp_path *path,
-                        size_t max_items, size_t size)
+static void *take_array(struct config_reader *reader, const json_t *json,
+                        const struct glbp_path *path, size_t max_items, size_t size)
 {
     size_t n = json_array_size(json);
     if (n > max_items) {
@@ -222,8 +222,8 @@ static void *take_array(struct reader *reader, const json_t *json, const struct 
 }
 
 /* An invalid element stays NULL, and the rules skip it. */
-static void read_texts(struct reader *reader, const struct glbp_setting *row, const json_t *json,
-                       const struct glbp_path *path)
+static void read_texts(struct config_reader *reader, const struct glbp_setting *row,
+                       const json_t *json, const struct glbp_path *path)
 {
     struct glbp_texts *texts = field(reader, row);
     char **items = take_array(reader, json, path, row->max, sizeof(*items));
@@ -235,8 +235,8 @@ static void read_texts(struct reader *reader, const struct glbp_setting *row, co
         items[i] = take_text(reader, row, json_array_get(json, i), GLBP_AT_INDEX(path, i));
 }
 
-static void read_uints(struct reader *reader, const struct glbp_setting *row, const json_t *json,
-                       const struct glbp_path *path)
+static void read_uints(struct config_reader *reader, const struct glbp_setting *row,
+                       const json_t *json, const struct glbp_path *path)
 {
     struct glbp_numbers *numbers = field(reader, row);
     uint32_t *items = take_array(reader, json, path, 64, sizeof(*items));
@@ -252,7 +252,7 @@ static void read_uints(struct reader *reader, const struct glbp_setting *row, co
 }
 
 /* Joins the labels as "key=value,...". One that is invalid or does not fit is an error. */
-static void read_labels(struct reader *reader, const struct glbp_setting *row, json_t *json,
+static void read_labels(struct config_reader *reader, const struct glbp_setting *row, json_t *json,
                         const struct glbp_path *path)
 {
     char *labels = field(reader, row);
@@ -280,7 +280,7 @@ static void read_labels(struct reader *reader, const struct glbp_setting *row, j
     }
 }
 
-static void set_defaults(struct reader *reader, enum glbp_setting_scope scope)
+static void set_defaults(struct config_reader *reader, enum glbp_setting_scope scope)
 {
     for (size_t i = 0; i < glbp_settings_n; i++) {
         const struct glbp_setting *row = &glbp_settings[i];
@@ -296,7 +296,7 @@ static void set_defaults(struct reader *reader, enum glbp_setting_scope scope)
  * Reads a list of objects, starting each from its defaults. Lists can nest, because each scope has
  * its own entry in reader->base.
  */
-static void read_objects(struct reader *reader, const struct glbp_setting *row, json_t *json,
+static void read_objects(struct config_reader *reader, const struct glbp_setting *row, json_t *json,
                          const struct glbp_path *path)
 {
     struct glbp_list *list = field(reader, row);
@@ -324,7 +324,7 @@ static void read_objects(struct reader *reader, const struct glbp_setting *row, 
 
 /* ---- objects ---- */
 
-static void read_value(struct reader *reader, const struct glbp_setting *row, json_t *json,
+static void read_value(struct config_reader *reader, const struct glbp_setting *row, json_t *json,
                        const struct glbp_path *path)
 {
     char prefix[GLBP_SETTING_PATH_SIZE];
@@ -379,8 +379,8 @@ static bool is_path(const char *key)
 }
 
 /* An error rather than a warning, because a misspelt setting would silently keep its default. */
-static void report_unknown_setting(struct reader *reader, const char *key, const char *prefix,
-                                   const struct glbp_path *path)
+static void report_unknown_setting(struct config_reader *reader, const char *key,
+                                   const char *prefix, const struct glbp_path *path)
 {
     const char *suggestion = glbp_settings_suggest(prefix, key);
     if (glbp_settings_find(prefix, key) != NULL) /* a valid path, not nested */
@@ -393,7 +393,7 @@ static void report_unknown_setting(struct reader *reader, const char *key, const
         glbp_errors_add_key(reader->errors, path, "unknown setting");
 }
 
-static void read_object(struct reader *reader, json_t *object, const char *prefix,
+static void read_object(struct config_reader *reader, json_t *object, const char *prefix,
                         const struct glbp_path *path)
 {
     const char *key;
@@ -410,7 +410,7 @@ static void read_object(struct reader *reader, json_t *object, const char *prefi
 }
 
 /* Fills an omitted list with one element that has only defaults. */
-static void one_default(struct reader *reader, struct glbp_list *list,
+static void one_default(struct config_reader *reader, struct glbp_list *list,
                         enum glbp_setting_scope scope, size_t size)
 {
     list->items = calloc(1, size);
@@ -421,7 +421,7 @@ static void one_default(struct reader *reader, struct glbp_list *list,
         set_defaults(reader, scope);
 }
 
-static void add_defaults(struct reader *reader, struct glbp_draft *draft)
+static void add_defaults(struct config_reader *reader, struct glbp_draft *draft)
 {
     struct glbp_group_draft *groups;
     if (glbp_draft_given(draft->json, NULL, "groups") == NULL)
@@ -435,7 +435,7 @@ static void add_defaults(struct reader *reader, struct glbp_draft *draft)
 
 void glbp_read(struct glbp_draft *draft, struct glbp_errors *errors)
 {
-    struct reader reader = {.errors = errors};
+    struct config_reader reader = {.errors = errors};
     reader.base[GLBP_SCOPE_DRAFT] = draft;
     reader.base[GLBP_SCOPE_CONFIG] = draft->config;
     set_defaults(&reader, GLBP_SCOPE_DRAFT);

@@ -10,7 +10,7 @@
 
 enum group_use { GROUP_NEVER = 0, GROUP_OPTIONAL = 1, GROUP_REQUIRED = 2 };
 
-struct command {
+struct command_spec {
     const char *word;
     bool changes;
     enum group_use group;
@@ -18,7 +18,7 @@ struct command {
 
 #define COMMAND_ROW(name, text, changing, use)                                                     \
     [name] = {.word = (text), .changes = (changing), .group = (enum group_use)(use)},
-static const struct command commands[] = {GLBP_CONTROL_COMMANDS(COMMAND_ROW)};
+static const struct command_spec commands[] = {GLBP_CONTROL_COMMANDS(COMMAND_ROW)};
 #undef COMMAND_ROW
 #define COMMANDS (sizeof(commands) / sizeof(commands[0]))
 

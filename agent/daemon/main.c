@@ -45,13 +45,13 @@ static void usage(FILE *out)
                 out);
 }
 
-struct arguments {
+struct daemon_options {
     const char *path;
     bool check;
 };
 
 /* Returns an exit code, or -1 to continue. */
-static int read_arguments(int argc, char **argv, struct arguments *ret)
+static int read_arguments(int argc, char **argv, struct daemon_options *ret)
 {
     static const struct option options[] = {
         {"config", required_argument, NULL, 'c'},
@@ -132,7 +132,7 @@ static void log_notices(const char *lines)
 
 int main(int argc, char **argv)
 {
-    struct arguments arguments = {NULL, false};
+    struct daemon_options arguments = {NULL, false};
     int code = read_arguments(argc, argv, &arguments);
     if (code >= 0)
         return code;

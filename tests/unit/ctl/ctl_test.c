@@ -48,7 +48,7 @@ static void top_small(const struct glbp_show *show, const json_t *status)
     top(show, 6, 30, status);
 }
 
-static const struct view {
+static const struct golden_view {
     const char *input, *name;
     void (*print)(const struct glbp_show *show, const json_t *json);
     bool colour;
@@ -95,7 +95,7 @@ static void write_file(const char *path, const char *text)
 
 START_TEST(golden)
 {
-    const struct view *view = &views[_i];
+    const struct golden_view *view = &views[_i];
     char json_path[512], *text = NULL;
     size_t len = 0;
     struct glbp_show show = {.out = open_memstream(&text, &len), .colour = view->colour};
