@@ -88,6 +88,9 @@ static void adopt_entry(struct glbp_group *group, struct glbp_member *member,
 {
     member->report.flags = gateway->reported_flags;
     member->report.weight = gateway->ramp_step != 0 ? gateway->full_weight : gateway->weight;
+    if (gateway->withheld_weight != 0)
+        member->report.weight = gateway->withheld_weight;
+    member->report.drain_ticket = 0; /* the table has a more recent one */
     if (glbp_pool_is_reserve(gateway))
         member->report.panic_weight = gateway->weight;
     if (member->heard_hello)
@@ -123,6 +126,8 @@ void glbp_gather_adopt_members(struct glbp_group *group)
             adopt_entry(group, member, gateway);
         if (!heard || !dead)
             glbp_probe_learn(member, dead);
+        glbp_drain_learn(group, member, gateway);
+        glbp_reach_learn(group, member, gateway);
     }
 }
 

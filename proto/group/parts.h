@@ -19,6 +19,10 @@ struct glbp_probing {
     bool warned;           /* a warning about the unresponsive URL is in effect */
     bool closed;           /* the last probe found nothing there that could take requests */
     bool outlived;         /* it responded after its agent fell silent */
+    bool path_works;       /* the health path has passed since the gateway last became healthy */
+    bool fall_back;        /* the health path has just failed, so the URL itself is tried next */
+    bool sent_bare;        /* the last probe left out the health path */
+    uint8_t reach;         /* GLBP_REACH_*, by this node's probes or the table */
     uint32_t failures;     /* consecutive failed probes */
     uint32_t status;       /* usual HTTP status, seen while reported healthy; 0 unknown */
     uint64_t responded_ms; /* last passed probe while its agent was reporting; 0 never */
@@ -74,7 +78,8 @@ struct glbp_member {
     uint64_t next_query_ms;
     struct glbp_probing probing;
     struct glbp_ramp ramp;
-    bool expired; /* silent for timeout_ms; seek.c */
+    uint64_t drain_ticket; /* 0 unless it drains (rule G8) */
+    bool expired;          /* silent for timeout_ms; seek.c */
     /* Warnings in effect, so that each is logged once: a one-way link, different timers, and the
      * same URL as this node. */
     bool oneway_warned;
@@ -109,7 +114,9 @@ struct glbp_liveness {
 /* The probe schedule; probe.c. */
 struct glbp_probes {
     uint64_t due_ms;
-    bool wanted; /* a probe waits for room in the output */
+    uint64_t request_ms;  /* until when this node's hellos request probes (rule G18) */
+    uint64_t frequent_ms; /* until when any node's request applies */
+    bool wanted;          /* a probe waits for room in the output */
 };
 
 /* ---- this node ---- */
@@ -138,6 +145,7 @@ struct glbp_weighting {
     bool health_known; /* a GLBP_IN_HEALTH has arrived */
     bool below;        /* the weight fell below `lower`, and has not reached `upper` since */
     struct glbp_commands commands;
+    uint64_t drain_ticket; /* of the drain command; 0 none */
 };
 
 /* State carried from one hello to the next; hello.c. */

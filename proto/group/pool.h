@@ -15,6 +15,9 @@ uint32_t glbp_pool_weight(const struct glbp_table *table, const struct glbp_gate
 /* True if the gateway is unhealthy, and in rotation only because of panic mode (rule G16). */
 bool glbp_pool_is_reserve(const struct glbp_gateway *gateway);
 
+/* True if the gateway's URL used to pass probes, and now fails them (rule G18). */
+bool glbp_pool_url_stopped(const struct glbp_gateway *gateway);
+
 /* The number of active or suspect gateways with a weight above 0. */
 size_t glbp_pool_serving(const struct glbp_table *table);
 

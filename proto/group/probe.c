@@ -10,6 +10,9 @@
 #include "proto/text.h"
 
 #define IDLE_MS           60000 /* between probes while the agent reports */
+#define STOPPED_MS        10000 /* the same, while its URL has stopped responding */
+#define REQUESTED_MS      1000  /* the same, while a node requests probes (rule G18) */
+#define REQUEST_HOLDS     3     /* a request for probes outlasts an election */
 #define FALL              2     /* consecutive failures that take a gateway down, by default */
 #define GRACE_LATENCIES   4
 #define TOO_MANY_REQUESTS 429
@@ -70,6 +73,21 @@ static void clear_if_recovered(struct glbp_member *member)
         member->probing.failed && (member->probing.dead || is_starting(member));
 }
 
+/* The interval while the member's agent reports. A request skips gateways without traffic, which
+ * may be restarting. */
+static uint64_t idle_interval_ms(const struct glbp_group *group, const struct glbp_member *member)
+{
+    bool requested = group->tick_ms < group->probes.frequent_ms;
+    bool failing = (member->probing.reach & GLBP_REACH_FAILING) != 0;
+    const struct glbp_gateway *gateway =
+        requested || failing ? glbp_pool_find(&group->table, member->node) : NULL;
+    if (gateway == NULL)
+        return IDLE_MS;
+    if (requested && (failing || glbp_pool_weight(&group->table, gateway) > 0))
+        return REQUESTED_MS;
+    return glbp_pool_url_stopped(gateway) ? STOPPED_MS : IDLE_MS;
+}
+
 /* Queues a probe of the member if one is due. Returns when to check again. */
 static uint64_t settle_member(struct glbp_group *group, struct glbp_member *member)
 {
@@ -89,7 +107,7 @@ static uint64_t settle_member(struct glbp_group *group, struct glbp_member *memb
         (member->self && !unconfirmed && !reserve))
         return GLBP_NEVER_MS;
     bool undecided = probing->failures == 1 || (probing->failures > 1 && !probing->dead);
-    uint64_t idle_ms = reserve ? group->config.hold_ms : IDLE_MS;
+    uint64_t idle_ms = reserve ? group->config.hold_ms : idle_interval_ms(group, member);
     uint64_t every_ms = unconfirmed || undecided ? group->config.hello_ms : idle_ms;
     uint64_t due_ms = probing->probed_ms == 0 ? 0 : probing->probed_ms + every_ms;
     if (due_ms <= group->tick_ms) {
@@ -113,6 +131,30 @@ void glbp_probe_settle(struct glbp_group *group)
         if (due_ms < probes->due_ms)
             probes->due_ms = due_ms;
     }
+}
+
+static void probe_frequently(struct glbp_group *group, uint64_t for_ms)
+{
+    struct glbp_probes *probes = &group->probes;
+    if (probes->frequent_ms <= group->now.mono_ms)
+        probes->due_ms = 0;
+    if (probes->frequent_ms < group->now.mono_ms + for_ms)
+        probes->frequent_ms = group->now.mono_ms + for_ms;
+}
+
+void glbp_probe_request(struct glbp_group *group)
+{
+    uint64_t for_ms = REQUEST_HOLDS * (uint64_t)group->config.hold_ms;
+    if (group->probes.request_ms <= group->now.mono_ms)
+        glbp_due_hello(group, 0);
+    group->probes.request_ms = group->now.mono_ms + for_ms;
+    probe_frequently(group, for_ms);
+}
+
+void glbp_probe_hear(struct glbp_group *group)
+{
+    if (glbp_has_flag(&group->msg.report, GLBP_FLAG_PROBE))
+        probe_frequently(group, group->msg.report.hold_ms);
 }
 
 void glbp_probe_require_all(struct glbp_group *group)
@@ -145,9 +187,23 @@ static bool is_gone(uint32_t status)
     return status >= 502 && status <= 504;
 }
 
-static bool has_health_path(const struct glbp_member *member)
+/* True if the last probe went to the health path. */
+static bool uses_health_path(const struct glbp_member *member)
 {
-    return member->report.check.path[0] != '\0';
+    return member->report.check.path[0] != '\0' && !member->probing.sent_bare;
+}
+
+/* True if another node's agent currently reports its gateway healthy. Probes then show how a
+ * healthy gateway responds. */
+static bool is_vouched(const struct glbp_group *group, const struct glbp_member *member)
+{
+    return !member->self && !is_unconfirmed(group, member) &&
+           glbp_has_flag(&member->report, GLBP_FLAG_HEALTHY);
+}
+
+static bool hides_path(const struct glbp_member *member)
+{
+    return (member->probing.reach & GLBP_REACH_PATH_HIDDEN) != 0;
 }
 
 /* The public URL may hide the health path or demand a login. So any status passes that it also
@@ -155,10 +211,10 @@ static bool has_health_path(const struct glbp_member *member)
 static bool passes(const struct glbp_member *member, uint32_t status, bool unconfirmed)
 {
     uint32_t usual = member->probing.status;
-    if (is_gone(status) || (has_health_path(member) && status >= 500))
+    if (is_gone(status) || (uses_health_path(member) && status >= 500))
         return false;
     if (status == TOO_MANY_REQUESTS ||
-        (has_health_path(member) && status / 100 == 2 && usual / 100 == 2))
+        (uses_health_path(member) && status / 100 == 2 && usual / 100 == 2))
         return true;
     return usual == 0 || usual == status || !unconfirmed;
 }
@@ -168,14 +224,27 @@ static bool is_closed(const struct glbp_member *member, enum glbp_probe_result r
                       uint32_t status)
 {
     return result == GLBP_PROBE_REFUSED ||
-           (is_gone(status) && !(status == 503 && has_health_path(member)));
+           (is_gone(status) && !(status == 503 && uses_health_path(member)));
+}
+
+/* After the path was hidden, one success may be a late response from the URL itself. */
+static void note_reached(struct glbp_group *group, struct glbp_member *member)
+{
+    bool hidden = hides_path(member);
+    if (is_vouched(group, member)) {
+        member->probing.path_works = uses_health_path(member) && !hidden;
+        hidden = member->probing.sent_bare;
+    }
+    glbp_reach_set(group, member, GLBP_REACH_RESPONDED | (hidden ? GLBP_REACH_PATH_HIDDEN : 0));
 }
 
 static void count_success(struct glbp_group *group, struct glbp_member *member, uint32_t status)
 {
     struct glbp_probing *probing = &member->probing;
     probing->failures = 0;
-    probing->dead = false;
+    probing->dead = probing->fall_back = false;
+    if (!member->self)
+        note_reached(group, member);
     clear_if_recovered(member);
     if (!is_unconfirmed(group, member)) {
         if (status != TOO_MANY_REQUESTS && glbp_has_flag(&member->report, GLBP_FLAG_HEALTHY))
@@ -194,7 +263,14 @@ static void count_failure(struct glbp_group *group, struct glbp_member *member,
     bool by_check = result != GLBP_PROBE_FAILED && member->report.check.timeout_ms != 0;
     uint32_t fall = by_check ? member->report.check.fall : FALL;
     probing->failures++;
-    if (probing->failures >= fall || is_closed(member, result, status)) {
+    /* Rule G14: the health path may exist only on another port. */
+    probing->fall_back = is_vouched(group, member) && uses_health_path(member) &&
+                         !probing->path_works && !is_closed(member, result, status);
+    if (probing->fall_back) {
+        probing->probed_ms = 0;
+    } else if (probing->failures >= fall || is_closed(member, result, status)) {
+        if (is_vouched(group, member))
+            glbp_reach_set(group, member, probing->reach | GLBP_REACH_FAILING);
         probing->dead = true;
         probing->failed = probing->failed || unconfirmed;
         if (!probing->warned && !unconfirmed && !probing->unconfirmed &&
@@ -221,6 +297,8 @@ void glbp_probe_record(struct glbp_group *group, const char *node, enum glbp_pro
     /* While the agent is heard, a failure to connect may be this node's own problem. */
     probing->closed =
         is_closed(member, result, status) || (result == GLBP_PROBE_FAILED && unconfirmed);
+    if (probing->reach != before.reach && glbp_reach_is_reported(group, member))
+        glbp_due_hello(group, 0);
     if (probing->dead != before.dead ||
         (probing->closed != before.closed && member->report.panic_weight > 0))
         glbp_due_change(group);
@@ -244,7 +322,7 @@ static void build_probe(const struct glbp_member *member, struct glbp_probe *ret
     memcpy(ret->node, member->node, sizeof(ret->node));
     glbp_text_init(&url, ret->url, sizeof(ret->url));
     glbp_text_str(&url, report->url);
-    ret->use_get = has_health_path(member);
+    ret->use_get = uses_health_path(member);
     if (ret->use_get)
         glbp_text_str(&url, report->check.path + (ret->url[url.len - 1] == '/'));
     ret->grace_ms = 0;
@@ -266,6 +344,8 @@ bool glbp_probe_emit(struct glbp_group *group)
         if (out->probes_n == GLBP_OUT_PROBES)
             return true;
         member->probing.wanted = false;
+        member->probing.sent_bare =
+            is_vouched(group, member) ? member->probing.fall_back : hides_path(member);
         build_probe(member, &out->probes[out->probes_n++]);
     }
     group->probes.wanted = false;

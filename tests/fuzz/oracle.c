@@ -124,6 +124,12 @@ static void same_gateway(struct reading *in, const msgpack_object *object,
     const msgpack_object *ramp = elements(in, &twelve[13], 2);
     FUZZ_REQUIRE(number(&ramp[0]) == gateway->ramp_step &&
                  number(&ramp[1]) == gateway->full_weight);
+    if (object->via.array.size < 16)
+        return;
+    const msgpack_object *drain = elements(in, &twelve[14], 2);
+    FUZZ_REQUIRE(number(&drain[0]) == gateway->drain_ticket &&
+                 number(&drain[1]) == gateway->withheld_weight);
+    FUZZ_REQUIRE(number(&twelve[15]) == gateway->reach);
 }
 
 static void same_head(struct reading *in, const msgpack_object *object,
@@ -196,7 +202,9 @@ static const struct {
             {26, HELLO, false},
             {27, HELLO, false},
             {28, HELLO, false},
-            {29, HELLO, false}};
+            {29, HELLO, false},
+            {30, HELLO, false},
+            {31, HELLO, false}};
 
 /* No key that the kind does not carry, and every one that is always packed. */
 static void check_keys(struct reading *in, unsigned kind)
@@ -240,6 +248,8 @@ static void same_report(struct reading *in, const struct glbp_report *report)
     same_check(in, find(in, 27), &report->check);
     same_optional(in, 28, report->panic_weight);
     same_optional(in, 29, report->evict);
+    same_optional(in, 30, report->drain_ticket);
+    same_optional(in, 31, report->leader_reach);
 }
 
 static void same_follows(struct reading *in, const struct glbp_claim_ref *follows)

@@ -11,7 +11,8 @@ static uint32_t target_of(const struct sim_world *world, const char *url)
     for (uint32_t i = 0; i < world->hosts_n; i++) {
         const struct glbp_group_config *config = &world->hosts[i].config;
         size_t len = strlen(config->url);
-        if (strncmp(config->url, url, len) == 0 && strcmp(config->check.path, url + len) == 0)
+        if (strncmp(config->url, url, len) == 0 &&
+            (url[len] == '\0' || strcmp(config->check.path, url + len) == 0))
             return i;
     }
     return NOWHERE;

@@ -134,6 +134,8 @@ void sim_check_before(struct sim_check *check, struct sim_host *host, const stru
 {
     struct sim_watched *seen = &check->hosts[host->index];
     seen->sampled = false;
+    if (in->kind == GLBP_IN_COMMAND)
+        sim_check_drain_command(check, host, in);
     if (in->kind != GLBP_IN_DATAGRAM ||
         (++seen->datagrams % REJECT_SAMPLE != 0 && !check->world->suspicious))
         return;

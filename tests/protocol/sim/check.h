@@ -34,6 +34,7 @@ struct sim_watched {
     uint64_t state_changes; /* across restarts */
     uint64_t tables;        /* published by this host, across restarts */
     uint64_t published_ms;  /* when it last published one */
+    uint64_t drained_ms;    /* when its current drain was commanded; 0 none */
     bool sampled;           /* `shown` was taken just before the current datagram */
     uint64_t shown[SIM_SHOWN];
     uint32_t datagrams;
@@ -157,5 +158,12 @@ void sim_check_frontends(struct sim_check *check);
 /* ---- check_policy.c: panic mode and slow start in a table that `avg` has just published ---- */
 void sim_check_policies(struct sim_check *check, struct sim_host *avg,
                         const struct glbp_table *table);
+
+/* ---- check_drain.c: the order of drains ---- */
+/* Called before the host takes a command. */
+void sim_check_drain_command(struct sim_check *check, struct sim_host *host,
+                             const struct glbp_input *in);
+void sim_check_drains(struct sim_check *check, struct sim_host *avg,
+                      const struct glbp_table *table);
 
 #endif

@@ -116,7 +116,8 @@ void sim_check_truth(struct sim_check *check, const uint8_t *in)
             is = GLBP_GATEWAY_SUSPECT;
             weight = status.report.panic_weight;
         }
-        if (!gateway || gateway->state != is || gateway->weight != weight)
+        if (!gateway || gateway->state != is ||
+            gateway->weight + gateway->withheld_weight != weight)
             sim_fail(world, "the pool says of %s: %s, weight %u; it is %s, weight %u",
                      world->hosts[i].label, gateway ? glbp_gateway_state_name(gateway->state) : "",
                      gateway ? gateway->weight : 0, glbp_gateway_state_name(is), weight);

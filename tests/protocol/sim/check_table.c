@@ -139,6 +139,7 @@ void sim_check_table(struct sim_check *check, struct sim_host *host, const struc
     check_form(check, host, table);
     check_states(check, host, table, out);
     sim_check_policies(check, host, table);
+    sim_check_drains(check, host, table);
 }
 
 /* ---- which gateways get traffic ---- */

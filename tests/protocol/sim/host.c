@@ -267,6 +267,8 @@ int sim_host_command(struct sim_host *host, enum glbp_command command, uint32_t 
     struct glbp_input in = {.kind = GLBP_IN_COMMAND};
     in.as.command.command = command;
     in.as.command.value = value;
+    if (host->group)
+        in.as.command.ticket = glbp_group_next_drain_ticket(host->group, sim_host_now(host));
     return sim_host_step(host, &in);
 }
 

@@ -17,6 +17,7 @@ int main(void)
     suite_add_tcase(suite, states_case());
     suite_add_tcase(suite, agentless_case());
     suite_add_tcase(suite, weights_case());
+    suite_add_tcase(suite, deploys_case());
     suite_add_tcase(suite, clusters_case());
     suite_add_tcase(suite, door_case());
     SRunner *runner = srunner_create(suite);

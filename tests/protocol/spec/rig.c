@@ -90,6 +90,7 @@ int command(enum glbp_command what, uint32_t value)
     struct glbp_input in = {.kind = GLBP_IN_COMMAND};
     in.as.command.command = what;
     in.as.command.value = value;
+    in.as.command.ticket = glbp_group_next_drain_ticket(rig.group, rig.now);
     return step(&in);
 }
 

@@ -132,6 +132,7 @@ TCase *tables_case(void);
 TCase *states_case(void);
 TCase *agentless_case(void);
 TCase *weights_case(void);
+TCase *deploys_case(void);
 TCase *clusters_case(void);
 TCase *door_case(void);
 

@@ -28,22 +28,25 @@ async function glbpctl(host, ...words) {
   return (await run.exited).code;
 }
 
-async function command(host, word) {
+async function command(host, word, group) {
   let code;
   // An agent that has just started does not listen yet; systemd would wait for it.
-  for (const end = now() + 10000; (code = await glbpctl(host, word, 'web', '--wait')) === NO_AGENT
+  for (const end = now() + 10000; (code = await glbpctl(host, word, group, '--wait')) === NO_AGENT
     && now() < end;) await sleep(50);
   if (code !== 0) throw new Error(`${host.name}: glbpctl ${word}: exit ${code}`);
 }
 
+/** The recipe of docs/deploys.md, with a restart of the agent as well. */
+export async function deploy(host, group = 'web') {
+  await command(host, 'drain', group);
+  host.kill('SIGTERM');
+  await Promise.all([host.agent.exited, host.bff.end()]);
+  host.startAgent();
+  await host.startBff();
+  await command(host, 'undrain', group);
+}
+
 /** One roll of all hosts. */
 export async function roll(cluster) {
-  for (const host of cluster.hosts) {
-    await command(host, 'drain');
-    host.kill('SIGTERM');
-    await Promise.all([host.agent.exited, host.bff.end()]);
-    host.startAgent();
-    await host.startBff();
-    await command(host, 'undrain');
-  }
+  for (const host of cluster.hosts) await deploy(host);
 }

@@ -8,7 +8,7 @@
 #include "proto/wire/message.h"
 
 /* Flags that this version does not know, set in each hello and resign. */
-#define NEXT_FLAGS 0x80000100U
+#define NEXT_FLAGS 0x80008000U
 
 int __real_glbp_message_pack(const struct glbp_message *msg, uint8_t *buf, size_t cap);
 int __real_glbp_relay_pack(const struct glbp_message *msg, uint8_t *buf, size_t cap);

@@ -23,7 +23,7 @@ async function startWait(host, verb, limit) {
 }
 
 for (const [verb, what, inject, reason] of [
-  ['drain', 'the other gateway drains', (_, other) => other.ctl('drain', 'all'), /no other gateway is in rotation/],
+  ['drain', 'the other gateway crashes', (_, other) => other.bff.kill('SIGKILL'), /no other gateway is in rotation/],
   ['drain', 'the other host dies', (_, other) => other.crash(), /no other gateway is in rotation|out of date|went down/],
   ['drain', 'this host loses its link', (host) => host.cluster.net.link(host.i, 'down'), /out of date|went down/],
   ['undrain', 'the gateway crashes', (host) => host.bff.kill('SIGKILL'), /the gateway is down/],
@@ -37,10 +37,10 @@ for (const [verb, what, inject, reason] of [
 
 clusterTest('drain --wait starts over after an interruption', OPTIONS, async ({ hosts: [host, other] }) => {
   const command = await startWait(host, 'drain', 60);
-  other.ctl('drain', 'all');
+  other.ctl('weight', 'web', '0');
   await untilPrinted(command, 'interrupted');
   const restored = now();
-  other.ctl('undrain', 'all');
+  other.ctl('weight', 'web', 'auto');
   assert.equal((await command.exited).code, 0, command.text());
   assert.ok(now() - restored >= CLIENTS_MS);
 });

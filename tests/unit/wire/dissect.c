@@ -37,11 +37,13 @@ static const struct shape HEAD[] = {
 static const struct shape CHECK[] = {
     {"path", NULL}, {"timeout_ms", NULL}, {"fall", NULL}, {NULL, NULL}};
 static const struct shape RAMP[] = {{"step", NULL}, {"full weight", NULL}, {NULL, NULL}};
+static const struct shape DRAIN[] = {{"ticket", NULL}, {"withheld weight", NULL}, {NULL, NULL}};
 static const struct shape GATEWAY[] = {
     {"node", NULL},   {"slot", NULL},       {"address", NULL}, {"port", NULL},
     {"url", NULL},    {"agent url", NULL},  {"weight", NULL},  {"latency_us", NULL},
     {"agent", NULL},  {"state", NULL},      {"word", NULL},    {"labels", NULL},
-    {"check", CHECK}, {"slow start", RAMP}, {NULL, NULL},
+    {"check", CHECK}, {"slow start", RAMP}, {"drain", DRAIN},  {"reach", NULL},
+    {NULL, NULL},
 };
 static const struct shape GATEWAYS[] = {{"gateway", GATEWAY}, {"…", NULL}};
 static const struct shape SLICE[] = {
@@ -82,6 +84,8 @@ static const struct shape KEYS[] = {
     [27] = {"check", CHECK},
     [28] = {"panic weight", NULL},
     [29] = {"evict", NULL},
+    [30] = {"drain ticket", NULL},
+    [31] = {"leader reach", NULL},
 };
 
 struct dissector {

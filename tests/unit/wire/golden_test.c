@@ -190,6 +190,26 @@ static void fill_slow_start(void)
     gateways[1].full_weight = 100;
 }
 
+static void fill_draining_hello(void)
+{
+    fill_minimal();
+    msg.report.flags |= GLBP_FLAG_DRAINING | GLBP_FLAG_PROBE;
+    msg.report.drain_ticket = 1796000005000;
+    msg.report.leader_reach = GLBP_REACH_RESPONDED;
+}
+
+static void fill_draining_slice(void)
+{
+    fill_slice();
+    for (size_t i = 0; i < 2; i++) {
+        gateways[i].state = GLBP_GATEWAY_DRAINING;
+        gateways[i].drain_ticket = 1796000005000 + i;
+        gateways[i].reach = GLBP_REACH_RESPONDED;
+    }
+    gateways[0].withheld_weight = gateways[0].weight;
+    gateways[0].weight = 0;
+}
+
 static void fill_seek(void)
 {
     fill_common(GLBP_SEEK, "bff-1");
@@ -217,6 +237,9 @@ static const struct golden {
     {"relay", "a hello on its way to an AVG that does not hear its sender", fill_relay, "", false},
     {"hello-advice", "a hello with a cluster tag, a check, a panic weight and an eviction",
      fill_advice, "", false},
+    {"hello-draining", "a hello with a drain ticket and a probe result", fill_draining_hello, "",
+     false},
+    {"slice-draining", "a table in which both gateways drain", fill_draining_slice, "", false},
     {"slice-slow-start", "a table with a check and a gateway in slow start", fill_slow_start, "",
      false},
     {"seek", "a seek for a long-lost member", fill_seek, "", false},

@@ -396,6 +396,9 @@ void largest_table(struct glbp_gateway *gateway, struct glbp_table *ret)
                                      .reported_flags = UINT8_MAX,
                                      .ramp_step = GLBP_RAMP_STEPS - 1,
                                      .full_weight = GLBP_WEIGHT_MAX,
+                                     .drain_ticket = GLBP_UINT53_MAX,
+                                     .withheld_weight = GLBP_WEIGHT_MAX,
+                                     .reach = UINT8_MAX,
                                      .check = {"", GLBP_CHECK_TIMEOUT_MS_MAX, GLBP_CHECK_FALL_MAX}};
     fill(gateway->node, GLBP_NODE_MAX);
     largest_addr(&gateway->addr);
@@ -412,7 +415,8 @@ bool gateway_equal(const struct glbp_gateway *a, const struct glbp_gateway *b)
            a->latency_us == b->latency_us && a->agent == b->agent && a->state == b->state &&
            a->reported_flags == b->reported_flags && strcmp(a->labels, b->labels) == 0 &&
            glbp_peer_check_eq(&a->check, &b->check) && a->ramp_step == b->ramp_step &&
-           a->full_weight == b->full_weight;
+           a->full_weight == b->full_weight && a->drain_ticket == b->drain_ticket &&
+           a->withheld_weight == b->withheld_weight && a->reach == b->reach;
 }
 
 bool head_equal(const struct glbp_head *a, const struct glbp_head *b)

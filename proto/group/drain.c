@@ -1,0 +1,64 @@
+/* The order of drains (rule G8). When all gateways drain, only the last keeps traffic: the others
+ * may already be stopping.
+ *
+ * Each drain has a ticket, greater than all that were known when it began. The leader writes the
+ * result into the weights, so that older agents serve it without knowing the rule. */
+#include "proto/group/group.h"
+
+uint64_t glbp_group_next_drain_ticket(const struct glbp_group *group, struct glbp_now now)
+{
+    uint64_t last = now.wall_ms; /* orders drains that cannot see each other */
+    for (size_t i = 0; i < group->members.n; i++)
+        if (group->members.all[i].drain_ticket > last)
+            last = group->members.all[i].drain_ticket;
+    return last < GLBP_UINT53_MAX ? last + 1 : GLBP_UINT53_MAX;
+}
+
+/* A hello has no ticket if its agent is older, has restarted, or drains because of a check. */
+void glbp_drain_update(const struct glbp_group *group, struct glbp_member *member)
+{
+    if (!glbp_has_flag(&member->report, GLBP_FLAG_DRAINING))
+        member->drain_ticket = 0;
+    else if (member->report.drain_ticket != 0)
+        member->drain_ticket = member->report.drain_ticket;
+    else if (member->drain_ticket == 0)
+        member->drain_ticket = glbp_group_next_drain_ticket(group, group->now);
+}
+
+void glbp_drain_learn(const struct glbp_group *group, struct glbp_member *member,
+                      const struct glbp_gateway *gateway)
+{
+    if (gateway->drain_ticket != 0)
+        member->drain_ticket = gateway->drain_ticket;
+    glbp_drain_update(group, member);
+}
+
+/* Entries are sorted by name, so the greater name wins a tie, in every group alike. */
+static bool takes_over(const struct glbp_gateway *gateway, const struct glbp_gateway *keeper)
+{
+    if (glbp_pool_url_stopped(gateway) != glbp_pool_url_stopped(keeper))
+        return glbp_pool_url_stopped(keeper);
+    return gateway->drain_ticket >= keeper->drain_ticket;
+}
+
+static void withhold(struct glbp_gateway *gateway)
+{
+    gateway->withheld_weight = gateway->weight;
+    gateway->weight = 0;
+}
+
+void glbp_drain_apply(struct glbp_table *draft)
+{
+    if (glbp_pool_serving(draft) > 0)
+        return;
+    struct glbp_gateway *keeper = NULL;
+    for (size_t i = 0; i < draft->n; i++) {
+        struct glbp_gateway *gateway = &draft->gateways[i];
+        if (gateway->state == GLBP_GATEWAY_DRAINING && gateway->weight > 0 &&
+            (keeper == NULL || takes_over(gateway, keeper)))
+            keeper = gateway;
+    }
+    for (size_t i = 0; i < draft->n; i++)
+        if (draft->gateways[i].state == GLBP_GATEWAY_DRAINING && &draft->gateways[i] != keeper)
+            withhold(&draft->gateways[i]);
+}

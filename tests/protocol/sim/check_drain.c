@@ -1,0 +1,60 @@
+/* The order of drains (rule G8). The expected order comes from the simulator's own clock, not from
+ * the tickets or the hosts' clocks. */
+#include "proto/group/pool.h"
+#include "tests/protocol/sim/check.h"
+
+void sim_check_drain_command(struct sim_check *check, struct sim_host *host,
+                             const struct glbp_input *in)
+{
+    struct sim_watched *seen = &check->hosts[host->index];
+    struct glbp_group_status status;
+    sim_host_status(host, &status);
+    if (in->as.command.command == GLBP_CMD_UNDRAIN)
+        seen->drained_ms = 0;
+    else if (in->as.command.command == GLBP_CMD_DRAIN && !status.commands.drain)
+        seen->drained_ms = check->world->now_ms;
+}
+
+static bool runs_since(const struct sim_host *host, uint64_t ms)
+{
+    return host->group && !host->stalled && !host->leaving && host->started_ms < ms &&
+           host->resumed_ms < ms;
+}
+
+/* True if `first` drained so long before `second` that all three hosts must have known of it. */
+static bool drained_before(const struct sim_check *check, const struct sim_host *avg,
+                           const struct sim_host *first, const struct sim_host *second)
+{
+    if (!check->steady_links || !first || !second)
+        return false;
+    uint64_t first_ms = check->hosts[first->index].drained_ms;
+    return first_ms != 0 &&
+           first_ms + first->config.hold_ms < check->hosts[second->index].drained_ms &&
+           runs_since(first, first_ms) && runs_since(second, first_ms) && runs_since(avg, first_ms);
+}
+
+void sim_check_drains(struct sim_check *check, struct sim_host *avg, const struct glbp_table *table)
+{
+    const struct glbp_gateway *keeper = NULL;
+    for (size_t i = 0; i < table->n; i++) {
+        const struct glbp_gateway *gateway = &table->gateways[i];
+        if (gateway->state != GLBP_GATEWAY_DRAINING || glbp_pool_weight(table, gateway) == 0)
+            continue;
+        if (keeper)
+            sim_fail(check->world, "G8: %s and %s both drain, and get traffic", keeper->node,
+                     gateway->node);
+        keeper = gateway;
+    }
+    for (size_t i = 0; i < table->n; i++) {
+        const struct glbp_gateway *gateway = &table->gateways[i];
+        if (gateway->withheld_weight == 0)
+            continue;
+        if (!keeper)
+            sim_fail(check->world, "G8: %s is healthy, but nobody gets traffic", gateway->node);
+        if (!glbp_pool_url_stopped(gateway) &&
+            drained_before(check, avg, sim_check_host_named(check, keeper->node),
+                           sim_check_host_named(check, gateway->node)))
+            sim_fail(check->world, "G8: %s gets traffic, though %s drained later", keeper->node,
+                     gateway->node);
+    }
+}
