@@ -33,10 +33,8 @@ uint64_t glbp_record_event_subject(const struct glbp_agent_group *group,
     }
 }
 
-static void publish(struct glbp_agent *agent, const struct glbp_agent_group *group,
-                    enum glbp_topic topic, const char *json)
+static void send_to_control(struct glbp_agent *agent, const char *json)
 {
-    glbp_store_append(agent->store, (size_t)(group - agent->groups), topic, json);
     if (agent->control != NULL)
         glbp_control_event(agent->control, json);
 }
@@ -51,8 +49,10 @@ void glbp_record_event(struct glbp_agent *agent, const struct glbp_agent_group *
                             event->at.mono_ms, glbp_log_line_severity(event), line))
         glbp_agent_log_deprecated(agent, config, event);
     glbp_log_line_event(event, config->name, config->id, true, line);
-    publish(agent, group, glbp_feed_topic(event->kind), line);
-    glbp_agent_stream_deprecated(agent, (size_t)(group - agent->groups), event, line);
+    size_t index = (size_t)(group - agent->groups);
+    glbp_store_event(agent->store, index, event->kind, line);
+    send_to_control(agent, line);
+    glbp_agent_stream_deprecated(agent, index, event, line);
 }
 
 void glbp_record_publish(struct glbp_agent *agent, const struct glbp_agent_group *group,
@@ -64,7 +64,8 @@ void glbp_record_publish(struct glbp_agent *agent, const struct glbp_agent_group
         const struct glbp_group_config *config = glbp_group_config(agent->groups[i].group);
         char line[GLBP_LOG_LINE_SIZE];
         glbp_log_line_note(glbp_clock_now().wall_ms, note, config->name, config->id, true, line);
-        publish(agent, &agent->groups[i], GLBP_TOPIC_AGENT, line);
+        glbp_store_append(agent->store, i, GLBP_TOPIC_AGENT, line);
+        send_to_control(agent, line);
     }
 }
 

@@ -162,8 +162,9 @@ function spanView(span, range, now, selected) {
   const [left, right] = [Math.max(percent(span.from), 0), Math.min(percent(span.to ?? now), 100)]
   if (right < left) return null
   const title = describeSpan(span, now)
-  // Short spans have a minimum width, and lie above long ones so that they stay visible.
-  const style = `left:${left.toFixed(2)}%;width:${(right - left).toFixed(2)}%;z-index:${101 - Math.round(right - left)}`
+  // Short spans have a minimum width, and lie above long and healthy ones so that they stay visible.
+  const layer = span.kind === 'active' ? 0 : 101 - Math.round(right - left)
+  const style = `left:${left.toFixed(2)}%;width:${(right - left).toFixed(2)}%;z-index:${layer}`
   return el('button', { class: `${span.track} ${span.kind}`, style, title, 'aria-label': title, 'aria-pressed': selected, 'data-span': spanKey(span) },
     right - left > 8 && `${SPAN_NAMES[span.kind]}: ${span.cause}`)
 }

@@ -13,6 +13,7 @@
 #include "agent/base/clock.h"
 #include "agent/base/log.h"
 #include "agent/base/log_line.h"
+#include "agent/base/log_throttle.h"
 #include "proto/err.h"
 
 #define WALL_MS UINT64_C(1796000460123) /* 2026-11-30T01:01:00.123Z */
@@ -208,15 +209,15 @@ static size_t count(const char *text, const char *word)
 
 START_TEST(level_filters_lines)
 {
-    struct glbp_event debug = event(GLBP_EV_STATE); /* severity 6 */
+    struct glbp_throttle throttle = {0};
     catch_stderr();
     glbp_log(6, "CONFIG", "before %d", 1); /* no thread yet, so written directly */
     ck_assert_int_eq(glbp_log_start(5, false), 0);
     glbp_log(5, "CONFIG", "notice");
     glbp_log(6, "CONFIG", "quiet");
-    glbp_log_event(&debug, "web", 1);
+    glbp_throttle_write(&throttle, 1, 1, 6, "STATECHANGE");
     glbp_log_set(6, true);
-    glbp_log_event(&debug, "web", 1);
+    glbp_throttle_write(&throttle, 1, 1, 6, "STATECHANGE");
     glbp_log_stop();
     glbp_log(6, "CONFIG", "after");
     ck_assert_int_eq(glbp_log_start(6, false), 0); /* the log can be restarted */
@@ -231,6 +232,57 @@ START_TEST(level_filters_lines)
     ck_assert_uint_eq(count(text, "STATECHANGE"), 1);
     ck_assert_ptr_nonnull(strstr(text, "\"text\":\"after\"}\n"));
     ck_assert_ptr_nonnull(strstr(text, "%GLBP-6-CONFIG: again\n"));
+    free(text);
+}
+END_TEST
+
+/* Two subjects share one limit, which the first one exhausts. */
+START_TEST(throttle_ends_on_newest_line_of_each_subject)
+{
+    struct glbp_throttle throttle = {0};
+    catch_stderr();
+    for (int i = 0; i < 100; i++)
+        glbp_throttle_write(&throttle, 0, 1000, 4, "a down");
+    glbp_throttle_write(&throttle, 0, 1000, 6, "a up");
+    glbp_throttle_write(&throttle, GLBP_THROTTLE_LIMITS, 1000, 4, "b down");
+    glbp_throttle_flush(&throttle, 1500, 1);
+    glbp_throttle_fini(&throttle, 3000);
+    close(STDERR_FILENO);
+    char *text = read_pipe(NULL);
+    ck_assert_uint_eq(count(text, "a down"), GLBP_THROTTLE_BURST);
+    ck_assert_ptr_nonnull(strstr(text, "68 lines like the next one"));
+    ck_assert_ptr_nonnull(strstr(text, "from 500 ms ago\na up\n"));
+    ck_assert_ptr_nonnull(strstr(text, "by 2000 ms\nb down\n"));
+    free(text);
+}
+END_TEST
+
+START_TEST(throttle_discards_pending_line_when_newer_one_is_written)
+{
+    struct glbp_throttle throttle = {0};
+    catch_stderr();
+    while (glbp_throttle_write(&throttle, 0, 1000, 4, "a down"))
+        continue;
+    ck_assert(glbp_throttle_write(&throttle, 0, 20000, 6, "a up"));
+    glbp_throttle_fini(&throttle, 20000);
+    close(STDERR_FILENO);
+    char *text = read_pipe(NULL);
+    ck_assert_str_eq(strstr(text, "a up"), "a up\n");
+    free(text);
+}
+END_TEST
+
+START_TEST(throttle_bounds_its_memory_and_reports_the_loss)
+{
+    struct glbp_throttle throttle = {0};
+    catch_stderr();
+    for (uint64_t i = 0; i < GLBP_THROTTLE_BURST + GLBP_THROTTLE_SUBJECTS + 7; i++)
+        glbp_throttle_write(&throttle, i * GLBP_THROTTLE_LIMITS, 1000, 6, "#");
+    glbp_throttle_fini(&throttle, 1000);
+    close(STDERR_FILENO);
+    char *text = read_pipe(NULL);
+    ck_assert_uint_eq(count(text, "#"), GLBP_THROTTLE_BURST + GLBP_THROTTLE_SUBJECTS);
+    ck_assert_ptr_nonnull(strstr(text, ": 7 lines were dropped"));
     free(text);
 }
 END_TEST
@@ -403,6 +455,9 @@ int main(void)
     tcase_add_test(tcase, every_event_gives_valid_json);
     tcase_add_test(tcase, repeated_lines_are_rate_limited);
     tcase_add_test(tcase, level_filters_lines);
+    tcase_add_test(tcase, throttle_ends_on_newest_line_of_each_subject);
+    tcase_add_test(tcase, throttle_discards_pending_line_when_newer_one_is_written);
+    tcase_add_test(tcase, throttle_bounds_its_memory_and_reports_the_loss);
     tcase_add_test(tcase, priority_prefix_is_only_for_journal);
     tcase_add_test(tcase, blocked_stderr_drops_and_counts_lines);
     tcase_add_test(tcase, stop_times_out_on_blocked_stderr);

@@ -1,0 +1,143 @@
+// Staged incidents. The status page and the log of one surviving host must explain each afterwards.
+//   LOST_S=3600   how long the leader stays away; the default removal timeout then applies
+//   SHOTS=DIR     saves a screenshot and the log of each incident
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { connect } from 'node:net';
+import { once } from 'node:events';
+import { join } from 'node:path';
+import { chromium } from 'playwright-core';
+import { writeKey } from '../../support/cluster/faults.mjs';
+import { ip4 } from '../../support/cluster/net.mjs';
+import { doctorSays, eventually, lastLine, logs, sees } from '../../support/cluster/operator.mjs';
+import { converged } from '../../support/cluster/predicates.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
+
+const LOST_MS = 1000 * Number(process.env.LOST_S ?? 0);
+const UTC = /\d{4}-\d\d-\d\d \d\d:\d\d:\d\d UTC/;
+const OPTIONS = { n: 3, peers: [1, 2, 3].map(ip4), period: 500, timeout: 180000 + LOST_MS, patch(config) {
+  config.auth = { keys: [{ id: 1, file: writeKey(join(config.state_dir, '..'), 1, 1) }] };
+  Object.assign(config.groups[0].checks[0], { rise: 1, fall: 1, interval_ms: 100 });
+  if (!LOST_MS) config.groups[0].timers = { timeout_ms: 4000 };
+} };
+
+/** Opens the host's status page in a Chromium that runs in the host's network namespace. */
+async function statusPage(t, host) {
+  const executablePath = join(host.dir, 'chromium');
+  writeFileSync(executablePath, `#!/bin/sh\nexec ${host.argv([process.env.CHROMIUM ?? 'chromium']).join(' ')} "$@"\n`, { mode: 0o755 });
+  const browser = await chromium.launch({ executablePath, args: ['--no-proxy-server'] });
+  t.after(() => browser.close());
+  const page = await browser.newPage({ timezoneId: 'Asia/Shanghai', viewport: { width: 1000, height: 800 } });
+  const errors = [];
+  page.on('pageerror', (error) => errors.push(error.message));
+  await page.goto('http://127.0.0.1:8081');
+  const bars = ({ name }, kind) => page.locator(`.lane[aria-label="${name}"] .${kind}`);
+  return {
+    page, bars,
+    shows: (selector, pattern) => eventually(() => page.locator(selector).innerText(), pattern),
+    /** Matches the descriptions of a lane's bars of one kind, one per line. */
+    draws: (node, kind, pattern) => eventually(() => bars(node, kind).evaluateAll((all) => all.map(({ title }) => `${title}\n`).join('')), pattern),
+    async review(name) {
+      assert.deepEqual(errors, []);
+      if (!process.env.SHOTS) return;
+      await page.screenshot({ path: join(process.env.SHOTS, `${name}.png`), fullPage: true });
+      writeFileSync(join(process.env.SHOTS, `${name}.log`), host.agentLog());
+    },
+  };
+}
+
+clusterTest('a gateway flaps 24 times', OPTIONS, async (cluster, t) => {
+  const [witness, flapper] = cluster.others(cluster.avg());
+  for (let i = 0; i < 24; i++) {
+    await flapper.fault({ status: 503 });
+    await sees(witness, flapper, 'down');
+    await flapper.fault({ status: 0 });
+    await sees(witness, flapper, 'active');
+  }
+  const { page, bars, shows, draws, review } = await statusPage(t, witness);
+  await shows('#troubles', new RegExp(`${flapper.name} is flapping\\s+It went down 24 times`));
+  await draws(flapper, 'down', /^(?:.*its agent reports it unhealthy\n){24}$/m);
+  await draws(flapper, 'state', /healthy from .* so far.*\n$/);
+  await shows('.timeline', /Events begin .* UTC, when this agent started/);
+  await shows('#log', UTC);
+
+  await logs(witness, /FLAPPING: .* is flapping[^]*suppressed by the rate limit/);
+  await eventually(() => lastLine(witness, new RegExp(`gateway ${flapper.name}, slot`)), /down -> active$/);
+  await eventually(() => lastLine(flapper, /TRACK/), /Down -> Up/);
+  await eventually(() => lastLine(flapper, /WEIGHT/), /is healthy$/);
+  await doctorSays(witness, new RegExp(`${flapper.name} is flapping \\(24 outages`));
+  assert.match((await witness.get('/metrics', { port: 8081 })).body, new RegExp(`outages_total.*"${flapper.name}"} 24\n`));
+  await review('flapping');
+
+  await bars(flapper, 'down').last().press('Enter');
+  await shows('.detail', new RegExp(`${flapper.name} down from ${UTC.source}, for .*unhealthy`));
+  const width = () => page.locator('[aria-pressed=true]').evaluate(({ style }) => parseFloat(style.width));
+  const before = await width();
+  await page.getByRole('button', { name: 'Zoom in' }).click();
+  assert.ok(await width() > 2 * before);
+
+  // Drains displace the oldest events. Lanes without a change must still show their state.
+  await page.goto('about:blank');
+  const control = connect(witness.config.control);
+  for (let i = 0; i < 260; i++) {
+    control.write(`${JSON.stringify({ cmd: i % 2 ? 'drain' : 'undrain', group: 'web' })}\n`);
+    await once(control, 'data');
+  }
+  control.end();
+  await page.goBack();
+  await shows('.timeline', /older ones are only in the log/);
+  await draws(witness, 'draining', /command drain web by uid 0/);
+  await draws(cluster.avg(), 'leader', /so far: since before the first event/);
+  await draws(cluster.avg(), 'active', /so far: since before the first event/);
+});
+
+clusterTest('a firewall drops datagrams in one direction', OPTIONS, async (cluster, t) => {
+  const witness = cluster.avg();
+  const [deaf, third] = cluster.others(witness);
+  cluster.net.cut([[witness.i, deaf.i]]);
+  await doctorSays(deaf, new RegExp(`${witness.name} is heard only through other peers.*firewalls`));
+
+  cluster.net.cut([[third.i, deaf.i]]);
+  const { page, shows, draws, review } = await statusPage(t, witness);
+  await shows('#groups', new RegExp(`${ip4(deaf.i)}:3222\\s+second leader\\s+does not hear this agent`));
+  await shows('#troubles', new RegExp(`${deaf.name} acts as a second leader`));
+  await review('firewall-during');
+
+  cluster.net.heal();
+  await cluster.until(now(), converged(cluster.names), { timeout: 20000, what: 'the firewall is open' });
+  await page.reload();
+  await draws(deaf, 'oneway', /, for [\d.]+ m?s: .* does not hear this node/);
+  await draws(deaf, 'rival', /, for [\d.]+ m?s: .* second leader/);
+  await shows('#troubles', /^$/);
+  await logs(witness, new RegExp(`${deaf.name} hears this node again`));
+  await logs(witness, /ONEWAY: cleared after .* second leader/);
+  await logs(deaf, new RegExp(`member ${witness.name} is back \\(kept running, out of contact for \\d`));
+  await eventually(() => lastLine(deaf, /MINORITY/), /no longer applies|majority again/);
+  await review('firewall');
+});
+
+clusterTest('the leader is lost for longer than the pool lists it', OPTIONS, async (cluster, t) => {
+  const lost = cluster.avg();
+  const witness = cluster.host((await lost.status()).groups[0].standby);
+  cluster.net.isolate(lost.i);
+  lost.crash();
+  await sleep(LOST_MS);
+  const { page, shows, draws, review } = await statusPage(t, witness);
+  await shows('h2', new RegExp(`2 of 2 gateways in rotation; missing: ${lost.name}`));
+  assert.match(await page.title(), /^!/);
+  await doctorSays(witness, new RegExp(`peer ${lost.name} at ${ip4(lost.i)} port 3222 is missing, last heard 2`));
+  await review('lost-during');
+
+  cluster.net.heal();
+  await cluster.revive(lost);
+  await page.reload();
+  await shows('h2', /3 of 3 gateways in rotation$/);
+  await review('lost');
+  await draws(witness, 'leader', new RegExp(`AVG ${lost.name} is lost`));
+  await draws(lost, 'state', /down from .*probes of its URL fail: .*\n.*not in the pool .*its agent is silent\n[^]*healthy .* so far/);
+  await draws(lost, 'mark', /restarted, away for \d/);
+  await logs(witness, /is lost[^]*: timed out[^]*left the pool[^]*is missing[^]*is back \(restarted[^]*cleared after .* is missing/);
+  await logs(lost, /%GLBP-4-START: the previous run did not exit cleanly/);
+  await doctorSays(witness, /^nothing is wrong$/m);
+});
