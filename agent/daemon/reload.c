@@ -229,7 +229,7 @@ static void fail_reload(struct glbp_agent *agent, const char *error)
                    error);
     log_lines(3, error);
     glbp_log(3, "CONFIG", "reload failed: nothing was changed");
-    agent->shown_stale = true; /* starts the warning */
+    agent->snapshot_stale = true; /* starts the warning */
     respond(agent, &agent->reload.now, "", error);
 }
 
