@@ -48,7 +48,8 @@ struct search {
     bool on_link; /* the destination of by_route() is in the subnet of `found` */
 };
 
-/* Fails for a name: resolving it would block. */
+/* Uses the source address of the route to `destination`. Fails for a name, since resolving it would
+ * block. */
 static bool by_route(struct search *search, const char *destination)
 {
     struct glbp_addr to;
@@ -72,7 +73,7 @@ static bool by_route(struct search *search, const char *destination)
     return true;
 }
 
-/* name NULL: any interface */
+/* Uses the best address of the named interface, or of any if `name` is NULL. */
 static bool by_interface(struct search *search, const char *name)
 {
     const struct glbp_iface *best = glbp_ifaces_best(search->ifaces, name, true);
@@ -118,7 +119,7 @@ enum glbp_ownaddr_basis glbp_ownaddr_choose(const struct glbp_config *config,
     return basis;
 }
 
-/* IPv6 in brackets. */
+/* The default gateway URL for this address. */
 static void make_url(const struct glbp_addr *own, char ret[GLBP_URL_SIZE])
 {
     char text[GLBP_ADDR_TEXT_SIZE];

@@ -1,8 +1,9 @@
+/* Recognises duplicates by a ring of the hashes of recent datagrams. */
 #include "agent/net/dedup.h"
 
 #include <string.h>
 
-/* Whoever could choose the bytes of both could as well send them. */
+/* Not collision-resistant: a host that could choose both datagrams could just as well send them. */
 static uint64_t hash_of(const uint8_t *bytes, size_t len)
 {
     uint64_t hash = len;
@@ -24,7 +25,7 @@ bool glbp_dedup_is_duplicate(struct glbp_dedup *copies, const uint8_t *bytes, si
     uint64_t hash = hash_of(bytes, len);
     for (size_t i = 0; i < GLBP_DEDUP_ENTRIES; i++) {
         if (copies->last[i].hash == hash && copies->last[i].multicast != multicast) {
-            copies->last[i].hash = 0; /* a third one is a replay */
+            copies->last[i].hash = 0; /* a third copy is a real replay */
             return true;
         }
     }

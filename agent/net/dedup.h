@@ -1,5 +1,5 @@
-/* A datagram to all goes by multicast and by unicast, too, to some nodes. They get it twice: the
- * second copy, which comes the other way, is no replay, and is left out here. */
+/* Drops the second copy of a datagram that arrives by both multicast and unicast, so that it is not
+ * counted as a replay. */
 #ifndef GLBP_NET_DEDUP_H
 #define GLBP_NET_DEDUP_H
 
@@ -7,9 +7,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define GLBP_DEDUP_ENTRIES 64 /* datagrams that are remembered: both copies come within moments */
+#define GLBP_DEDUP_ENTRIES 64 /* datagrams remembered; the two copies arrive close together */
 
-/* Zeroed at first. */
+/* Zero it before the first use. */
 struct glbp_dedup {
     size_t next;
     struct {
@@ -18,7 +18,7 @@ struct glbp_dedup {
     } last[GLBP_DEDUP_ENTRIES];
 };
 
-/* True if the same bytes came the other way lately. Remembers them if not. */
+/* True if the same bytes recently arrived the other way. Otherwise remembers them. */
 bool glbp_dedup_is_duplicate(struct glbp_dedup *copies, const uint8_t *bytes, size_t len,
                              bool multicast);
 

@@ -1,5 +1,4 @@
-/* The inside of a net, shared by net.c (where the agent lives, its sockets, the link) and send.c.
- */
+/* The internals of struct glbp_net, shared by net.c (sockets and link state) and send.c. */
 #ifndef GLBP_NET_INSIDE_H
 #define GLBP_NET_INSIDE_H
 
@@ -20,31 +19,32 @@ struct glbp_net {
     struct glbp_udp_callbacks unicast_callbacks;
     struct glbp_udp_callbacks multicast_callbacks;
     struct glbp_watch watch;
-    uv_timer_t tick; /* the next look at the place and at what was sent */
+    uv_timer_t tick; /* the next check of the local address and of failing sends */
     unsigned closing;
     bool stopped;
 
     struct glbp_ifaces ifaces;
     struct glbp_local_address_memory memory;
-    struct glbp_local_address place; /* what the sockets were opened for */
-    bool open;                       /* they are */
-    uint64_t gone_since_ms;          /* the place is, though they are open */
-    bool must_reopen;                /* they may have lost their membership */
-    char why[sizeof((struct glbp_local_address *)NULL)->why]; /* said last, "" none */
+    struct glbp_local_address place; /* what the sockets are opened for */
+    bool open;                       /* the sockets are open */
+    uint64_t gone_since_ms;          /* since when open sockets have no usable address, or 0 */
+    bool must_reopen;                /* the multicast membership may have been lost */
+    /* The logged reason for having no socket, or "". */
+    char why[sizeof((struct glbp_local_address *)NULL)->why];
     struct glbp_udp *unicast_socks[GLBP_FAMILIES];
-    bool tried[GLBP_FAMILIES]; /* since the last opening */
+    bool tried[GLBP_FAMILIES]; /* an open was attempted since the sockets were last closed */
     struct glbp_udp *multicast_sock;
     struct glbp_unicast unicast;
     struct glbp_dedup copies;
 
-    bool said; /* the link was told at least once */
+    bool said; /* on_link() has been called, last with the two values below */
     enum glbp_link said_link;
     struct glbp_addr said_own;
-    uint64_t failing_since_ms; /* every destination failed since; 0: not */
+    uint64_t failing_since_ms; /* since when sending fails for every destination, or 0 */
     bool cut_off;
-    struct glbp_log_limit filtered; /* the line about a firewall */
-    uint64_t filtered_ms;           /* when it dropped a datagram last; 0 never */
-    unsigned lonely;                /* ticks without anybody to send to */
+    struct glbp_log_limit filtered; /* limits the warning about a firewall */
+    uint64_t filtered_ms;           /* when a firewall last dropped a datagram; 0 never */
+    unsigned lonely;                /* ticks without any destination */
     struct glbp_net_counters counters;
 };
 
@@ -54,10 +54,10 @@ struct glbp_net {
 /* The group with the shortest timers. */
 const struct glbp_group_config *glbp_net_fastest(const struct glbp_config *config);
 enum glbp_family glbp_net_family(const struct glbp_addr *addr);
-/* The socket of one family: bound to the listen address, or to any address of the other family if
- * the listen address names none. Returns 0 or UV_E*. */
+/* Opens the unicast socket of one family, unless it is open. It is bound to the listen address; the
+ * other family is available only if that is a wildcard. Returns 0 or UV_E*. */
 int glbp_net_open_unicast(struct glbp_net *net, enum glbp_family family);
-/* Looks again after a hello: nothing could be sent. */
+/* Schedules a check of the link one hello from now. Called when sending starts to fail. */
 void glbp_net_look_soon(struct glbp_net *net);
 
 #endif

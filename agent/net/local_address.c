@@ -1,3 +1,4 @@
+/* Chooses the local address from the configuration, the interfaces and the previous choice. */
 #include "agent/net/local_address.h"
 
 #include <stdio.h>
@@ -11,7 +12,7 @@
 /* An address is no longer kept for its peers once they have reached only others for this long. */
 #define BYPASSED_MS 10000
 
-/* An address that no interface lists may be local all the same (a local route to a prefix). */
+/* An address that no interface lists may still be local, through a local route to its prefix. */
 static bool can_bind(const struct glbp_addr *addr)
 {
     struct glbp_addr any_port = *addr;
@@ -40,7 +41,8 @@ static bool say_absent(struct glbp_local_address *place, const struct glbp_addr 
     return false;
 }
 
-/* The interface of that name; NULL, and why, if no socket can live there. */
+/* The named interface. Returns NULL and sets `why` unless it is up with an address of the
+ * family. */
 static const struct glbp_iface *find_interface(struct glbp_local_address *place,
                                                const struct glbp_ifaces *ifaces, const char *name,
                                                bool v4)
@@ -62,7 +64,7 @@ static const struct glbp_iface *find_interface(struct glbp_local_address *place,
     return iface;
 }
 
-/* ---- The local address; each returns true with *ret, or false with place->why. ---- */
+/* ---- The local address. Each function returns true with *ret, or false with `why` set. ---- */
 
 static bool use_listen(struct glbp_local_address *place, const struct glbp_ifaces *ifaces,
                        const struct glbp_addr *listen, struct glbp_addr *ret)
@@ -76,8 +78,8 @@ static bool use_listen(struct glbp_local_address *place, const struct glbp_iface
     return true;
 }
 
-/* An advertised address that was never seen here is one that leads here by translation; any way out
- * will do. */
+/* An advertised address that this host has never had is assumed to reach it through NAT. Any
+ * interface with a routable address then suffices. */
 static bool use_advertise(struct glbp_local_address_memory *memory,
                           struct glbp_local_address *place, const struct glbp_ifaces *ifaces,
                           const struct glbp_addr *advertise, struct glbp_addr *ret)
@@ -258,7 +260,7 @@ static bool find_multicast(const struct glbp_config *config, const struct glbp_i
     bool v4 = glbp_addr_is_v4(&config->transport.multicast_group);
     const struct glbp_iface *holder = glbp_ifaces_find(ifaces, local);
     const char *name = config->transport.multicast_interface;
-    /* The interface that is named, else the one that holds the own address. */
+    /* Use the configured interface, or else the one with the local address. */
     if (name == NULL && holder == NULL)
         return say_absent(place, local);
     if (name == NULL)
@@ -270,8 +272,8 @@ static bool find_multicast(const struct glbp_config *config, const struct glbp_i
     place->group = config->transport.multicast_group;
     place->index = iface->index;
     place->ttl = config->transport.multicast_ttl;
-    /* Two agents of one host that listen on two addresses are told apart by where they send from.
-     */
+    /* Two agents on one host, listening on different addresses, must differ in their source
+     * address. */
     place->source = holder != NULL && holder->index == iface->index && glbp_addr_is_v4(local) == v4
                         ? *local
                         : iface->addr;

@@ -1,6 +1,6 @@
-/* Where this agent lives on the network at this moment: the address that it advertises, the
- * interface that it hears multicasts on, what its sockets are to be bound to. Found anew after each
- * change of the interfaces; sockets are opened again when it differs. */
+/* Determines the address that this agent advertises, its multicast interface, and the addresses to
+ * bind. net.c repeats this after each change of the interfaces, and reopens the sockets if the
+ * result differs. */
 #ifndef GLBP_NET_LOCAL_ADDRESS_H
 #define GLBP_NET_LOCAL_ADDRESS_H
 
@@ -9,14 +9,14 @@
 #include "agent/net/unicast.h"
 
 struct glbp_local_address {
-    bool usable;             /* false: no socket can receive; of the rest only `why` counts */
+    bool usable;             /* if false, no socket can receive, and only `why` is valid */
     char why[128];           /* "interface eth0 is down", ... */
     struct glbp_addr own;    /* to be advertised */
     struct glbp_addr listen; /* to bind */
-    bool multicast;          /* the rest counts */
+    bool multicast;          /* if false, the fields below are unused */
     struct glbp_addr group;
-    struct glbp_addr source; /* of multicasts; of the group's family */
-    unsigned index;          /* of the interface */
+    struct glbp_addr source; /* source address of multicasts, in the group's family */
+    unsigned index;          /* of the multicast interface */
     unsigned ttl;
 };
 
@@ -25,7 +25,7 @@ struct glbp_local_address {
  * LAN fails may be a container bridge. Zeroed at first. */
 struct glbp_local_address_memory {
     char interface[IF_NAMESIZE]; /* "": none yet, or only loopback */
-    unsigned newest;             /* highest index of an interface while that one was there */
+    unsigned newest;             /* highest interface index seen while `interface` existed */
     struct glbp_addr address;
     enum glbp_iface_grade grade;
     enum glbp_ownaddr_basis basis;
@@ -46,7 +46,7 @@ void glbp_local_address_reached(struct glbp_local_address_memory *memory,
 /* Forgets what depended on the previous configuration. */
 void glbp_local_address_reload(struct glbp_local_address_memory *memory);
 
-/* True if the same sockets serve both; `why` takes no part. */
+/* True if both need the same sockets. `why` is ignored. */
 bool glbp_local_address_eq(const struct glbp_local_address *a, const struct glbp_local_address *b);
 
 #endif

@@ -1,3 +1,4 @@
+/* Keeps the sockets open on the current local address, and reports the state of the link. */
 #include "agent/net/inside.h"
 
 #include <stdio.h>
@@ -60,7 +61,7 @@ static void on_multicast(void *ctx, const uint8_t *bytes, size_t len, const stru
     take(ctx, bytes, len, from, to, true);
 }
 
-/* The kernel tells of every change. A look now and then finds what was missed. */
+/* The interval of the periodic check, which finds changes that the kernel did not report. */
 #define LOOK_MS 10000
 
 static void on_tick(uv_timer_t *timer);
@@ -104,7 +105,7 @@ int glbp_net_open_unicast(struct glbp_net *net, enum glbp_family family)
     struct glbp_addr local = net->place.listen;
     if (net->unicast_socks[family] != NULL)
         return 0;
-    /* One try for each place: a host without IPv6 must not be asked for each datagram. */
+    /* Try once per reopening, or a host without IPv6 would retry for every datagram. */
     if (net->tried[family])
         return UV_EAFNOSUPPORT;
     net->tried[family] = true;
@@ -118,8 +119,8 @@ int glbp_net_open_unicast(struct glbp_net *net, enum glbp_family family)
     return glbp_udp_open(net->loop, &local, &net->unicast_callbacks, &net->unicast_socks[family]);
 }
 
-/* The group's port is the own one. It is bound exclusively first, so that a second agent fails to
- * start, and then shared for this one bind. */
+/* Multicast uses the same port as unicast. The port is bound exclusively first, so that a second
+ * agent fails to start, and is shared only for this one bind. */
 static int open_multicast(struct glbp_net *net)
 {
     const struct glbp_local_address *place = &net->place;
@@ -134,12 +135,12 @@ static int open_multicast(struct glbp_net *net)
     return result;
 }
 
-/* Opens what net->place asks for, all of it or nothing. */
+/* Opens all the sockets that the local address needs, or none. */
 static int open_sockets(struct glbp_net *net)
 {
     const struct glbp_local_address *place = &net->place;
     int result = glbp_net_open_unicast(net, glbp_net_family(&place->listen));
-    /* "::" hears IPv4 too, as everywhere; a kernel without it is fine. */
+    /* By convention "::" also receives IPv4. A kernel without IPv4 is no error. */
     if (result == 0 && glbp_net_family(&place->listen) == GLBP_V6)
         (void)glbp_net_open_unicast(net, GLBP_V4);
     if (result == 0 && place->multicast)
@@ -185,7 +186,8 @@ static bool is_lonely(const struct glbp_net *net)
     return net->open && !net->config->transport.multicast && net->unicast.set_n == 0;
 }
 
-/* Once each time that the set has been empty for two hellos, since lookups take a while. */
+/* Logs once when there have been no destinations for two ticks. The delay allows for name
+ * lookups. */
 static void warn_if_lonely(struct glbp_net *net)
 {
     if (!is_lonely(net) || ++net->lonely != LONELY_LOOKS)
@@ -195,15 +197,16 @@ static void warn_if_lonely(struct glbp_net *net)
 
 /* ---- The link. ---- */
 
-/* An address that is just coming (IPv6: still being checked) or going. */
+/* True for errors of an address or interface that is just appearing or disappearing, for example
+ * during IPv6 duplicate address detection. */
 static bool is_passing(int error)
 {
     return error == UV_EADDRNOTAVAIL || error == UV_ENODEV || error == UV_ENXIO ||
            error == UV_ENETDOWN;
 }
 
-/* An address that is gone for a moment costs no role: a lease is renewed, a tool sets all addresses
- * anew. The sockets stay for one hello. */
+/* True during the first hello without an address. The sockets stay open that long, so that a DHCP
+ * renewal or a network reconfiguration causes no failover. */
 static bool is_brief(struct glbp_net *net)
 {
     uint64_t now_ms = glbp_clock_mono_ms();
@@ -212,8 +215,8 @@ static bool is_brief(struct glbp_net *net)
     return now_ms - net->gone_since_ms < hello_ms(net->config);
 }
 
-/* Looks where the agent lives now, and opens the sockets for it if they are not open yet. Returns 0
- * if they are, or if the interface must be waited for; else UV_E*. */
+/* Determines the local address, and opens or reopens the sockets to match. Returns 0, also while
+ * there is no usable address, or UV_E*. */
 static int settle(struct glbp_net *net)
 {
     int result = glbp_ifaces_read(&net->ifaces);
@@ -224,7 +227,7 @@ static int settle(struct glbp_net *net)
     if (net->open && !place.usable && is_brief(net))
         return 0;
     net->gone_since_ms = 0;
-    /* What is open and still right is left alone: datagrams that wait in it are not lost. */
+    /* Reopen only when necessary, since closing a socket loses its pending datagrams. */
     bool moved = !glbp_local_address_eq(&net->place, &place);
     if (net->open && (moved || net->must_reopen)) {
         close_sockets(net);
@@ -245,7 +248,7 @@ static int settle(struct glbp_net *net)
     return result;
 }
 
-/* What glbp_net_new() would have returned is said, and tried again with the next hello. */
+/* Like settle(), but logs an error instead of returning it. The next tick retries. */
 static void settle_again(struct glbp_net *net)
 {
     char text[sizeof(net->why)];
@@ -306,17 +309,17 @@ static void on_change(void *ctx, bool lost)
     struct glbp_net *net = ctx;
     net->must_reopen = net->must_reopen || lost;
     settle_again(net);
-    build_unicast(net); /* zones, and which addresses are own */
+    build_unicast(net); /* zones and this host's addresses may have changed */
     tell(net);
     plan_look(net);
 }
 
-/* ---- What the agent asks and says. ---- */
+/* ---- Calls from the agent. ---- */
 
 bool glbp_net_drain(struct glbp_net *net)
 {
     bool drained = true;
-    /* A callback may close the sockets; each is looked at again before it is read. */
+    /* A callback may close the sockets, so check each one just before reading it. */
     if (net->multicast_sock != NULL)
         drained = glbp_udp_read(net->multicast_sock);
     for (int family = GLBP_V4; family < GLBP_FAMILIES; family++) {
@@ -338,7 +341,7 @@ static void on_peers_changed(struct glbp_net *net)
 void glbp_net_learn(struct glbp_net *net, const struct glbp_addr *addrs, size_t n)
 {
     bool keyed = net->config->auth.keys_n > 0 && net->config->auth.mode != GLBP_AUTH_PERMISSIVE;
-    /* Before the first datagram they are what this node itself has kept. */
+    /* Before the first datagram, the addresses can only be from the state file. */
     if (glbp_unicast_learn(&net->unicast, addrs, n, keyed || net->counters.received == 0))
         on_peers_changed(net);
 }
@@ -418,7 +421,7 @@ void glbp_net_counters(const struct glbp_net *net, struct glbp_net_counters *ret
     *ret = net->counters;
 }
 
-/* ---- Life. ---- */
+/* ---- Creation, reload and shutdown. ---- */
 
 static void on_handle_closed(uv_handle_t *handle)
 {
@@ -487,6 +490,6 @@ void glbp_net_reload(struct glbp_net *net, const struct glbp_config *config)
         0)
         glbp_log(LOG_ERR, "MEMORY", "out of memory: keeping the previous peers");
     build_unicast(net);
-    /* The place is looked at from the loop, so that on_link() meets no caller halfway. */
+    /* Defer the check to the loop, so that on_link() does not run in the middle of the reload. */
     look_in(net, 0);
 }

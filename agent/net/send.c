@@ -1,13 +1,13 @@
-/* Datagrams on their way out. */
+/* Sends datagrams, and notices when none can leave this host. */
 #include <syslog.h>
 
 #include "agent/base/addr.h"
 #include "agent/base/clock.h"
 #include "agent/net/inside.h"
 
-/* Counts the outcome of a send. Returns false if the host has no way out: a firewall of this host
- * that drops the datagram (EPERM) says nothing of its routes, nor of browsers that reach its
- * gateway, so it is as loss on the way, and the node stays eligible. */
+/* Counts the result of a send. Returns false if it suggests that the host is cut off. EPERM from a
+ * local firewall does not: routes and clients' access may be fine, so it is treated like packet
+ * loss. */
 static bool has_way_out(struct glbp_net *net, int result)
 {
     if (result == 0) {
@@ -74,7 +74,7 @@ void glbp_net_send_all(struct glbp_net *net, const uint8_t *bytes, size_t len)
     uint64_t now_ms = glbp_clock_mono_ms();
     size_t tried = 0;
     size_t sent = 0;
-    /* An agent that is alone has not failed to send, and is not cut off. */
+    /* An agent without destinations has not failed to send, and is not cut off. */
     for (size_t i = 0; i < net->unicast.set_n; i++) {
         struct glbp_destination *to = &net->unicast.set[i];
         if (!glbp_unicast_is_due(&net->unicast, to, timers, now_ms))

@@ -1,3 +1,4 @@
+/* Opens, reads and writes unicast and multicast UDP sockets. */
 #include "agent/net/udp.h"
 
 #include <errno.h>
@@ -9,7 +10,7 @@
 
 #include "agent/base/addr.h"
 
-/* As much as the kernel allows of this; it is what a stalled process does not lose. */
+/* The receive buffer to request, which holds the backlog of a stall. The kernel may grant less. */
 #define RECEIVE_BYTES (1024 * 1024)
 
 /* Linux 4.20; absent from glibc's headers. */
@@ -38,7 +39,7 @@ static int set_int(int fd, int level, int option, int value)
     return 0;
 }
 
-/* A socket takes multicasts only of groups that it joined itself, on the interface where it did. */
+/* Receive only the groups that this socket joined, and only on the interface where it did. */
 static int hear_own_groups_only(int fd, bool v4)
 {
     return v4 ? set_int(fd, IPPROTO_IP, IP_MULTICAST_ALL, 0)
@@ -75,8 +76,8 @@ static int join_v4(int fd, const struct glbp_addr *group, unsigned index,
     memcpy(&mreq.imr_multiaddr, group->ip + 12, 4);
     if (setsockopt(fd, IPPROTO_IP, IP_ADD_MEMBERSHIP, &mreq, sizeof(mreq)) != 0)
         return uv_translate_sys_error(errno);
-    /* With an index, the address does not choose the interface, but is the source of what is sent.
-     */
+    /* With an index set, the address selects the source of sent datagrams instead of the
+     * interface. */
     memcpy(&mreq.imr_address, source->ip + 12, 4);
     if (setsockopt(fd, IPPROTO_IP, IP_MULTICAST_IF, &mreq, sizeof(mreq)) != 0)
         return uv_translate_sys_error(errno);
@@ -106,7 +107,7 @@ static void on_poll(uv_poll_t *poll, int status, int events)
         glbp_udp_read(udp);
 }
 
-/* Takes the descriptor over, also on failure. */
+/* Starts polling `fd`. Takes ownership of it, even on failure. */
 static int watch(uv_loop_t *loop, int fd, const struct glbp_udp_callbacks *callbacks,
                  struct glbp_udp **ret)
 {
@@ -167,7 +168,7 @@ int glbp_udp_open_multicast(uv_loop_t *loop, const struct glbp_addr *group, unsi
     int fd = make_socket(v4);
     if (fd < 0)
         return fd;
-    /* Bound to the group, so that unicasts to the port never come this way. */
+    /* Bind to the group's address, so that this socket receives no unicasts. */
     local.scope = glbp_addr_needs_scope(group) ? index : 0;
     int result = set_int(fd, SOL_SOCKET, SO_REUSEADDR, 1);
     if (result == 0)
@@ -204,7 +205,7 @@ static void hand_out(struct glbp_udp *udp, const struct mmsghdr *msg)
     const struct glbp_udp_callbacks *callbacks = udp->callbacks;
     const struct sockaddr *sa = msg->msg_hdr.msg_name;
     struct glbp_addr from;
-    /* Nothing in it, or nobody behind it: nothing to judge. */
+    /* Ignore empty datagrams, and those without a source address. */
     if (msg->msg_len == 0 || !glbp_addr_from_sockaddr(sa, &from))
         return;
     const struct glbp_addr to = destination_of(&msg->msg_hdr);
@@ -217,16 +218,15 @@ bool glbp_udp_read(struct glbp_udp *udp)
     if (udp->fd < 0)
         return true;
     if (udp->reading)
-        return false; /* asked from on_datagram(): the batch in hand comes first */
+        return false; /* called from on_datagram(), while the buffers are in use */
     for (size_t i = 0; i < GLBP_UDP_BATCH; i++) {
         udp->from[i].ss_family = AF_UNSPEC;
         udp->msgs[i].msg_hdr.msg_namelen = sizeof(udp->from[i]);
         udp->msgs[i].msg_hdr.msg_controllen = CONTROL_SIZE;
     }
-    /* An error (an ICMP that the kernel told after all, a signal) is read away by this call; for
-     * the caller it means the same as nothing there. */
+    /* This call also clears a pending error, such as one from ICMP. Any error counts as no data. */
     int n = recvmmsg(udp->fd, udp->msgs, GLBP_UDP_BATCH, MSG_DONTWAIT, NULL);
-    /* A callback that closes the socket ends the batch; the memory lives until the loop goes on. */
+    /* A callback may close the socket, which ends the batch. The loop frees *udp only later. */
     udp->reading = true;
     for (int i = 0; i < n && udp->fd >= 0; i++)
         hand_out(udp, &udp->msgs[i]);

@@ -1,6 +1,6 @@
-/* One UDP socket on the loop. Raw calls under a uv_poll rather than uv_udp: the same read then
- * serves the loop and the drain before a deadline, one recvmmsg() takes
- * a whole batch, and a socket can be bound the way multicast wants it. */
+/* One non-blocking UDP socket on the loop. It uses system calls under uv_poll instead of uv_udp, so
+ * that it can also be read on demand before a deadline, in batches with recvmmsg(), and be bound as
+ * multicast requires. */
 #ifndef GLBP_NET_UDP_H
 #define GLBP_NET_UDP_H
 
@@ -8,7 +8,7 @@
 
 #include "proto/types.h"
 
-/* Datagrams of one read; a net has at most three sockets. */
+/* Datagrams per read. An agent has at most three sockets, which stays within GLBP_NET_READ_MAX. */
 #define GLBP_UDP_BATCH 16
 
 struct glbp_udp;
@@ -19,33 +19,35 @@ struct glbp_udp_callbacks {
      * port, or all zeros if the kernel does not report it. May close the socket. */
     void (*on_datagram)(void *ctx, const uint8_t *bytes, size_t len, const struct glbp_addr *from,
                         const struct glbp_addr *to);
-    /* The socket is broken and will be silent: close it. */
+    /* The socket has failed and will receive nothing more. The owner must close it. */
     void (*on_broken)(void *ctx);
 };
 
-/* Binds to `local` alone: nobody else may hold the port, nor does a multicast come this way.
- * callbacks: borrowed until the close. ret: heap, glbp_udp_close(). Returns 0 or UV_E*. */
+/* Opens a unicast socket, bound exclusively to `local`. `callbacks` must outlive it. Close *ret
+ * with glbp_udp_close(). Returns 0 or UV_E*. */
 int glbp_udp_open(uv_loop_t *loop, const struct glbp_addr *local,
                   const struct glbp_udp_callbacks *callbacks, struct glbp_udp **ret);
 
-/* Lets a multicast socket of this agent be bound beside it, or nobody any more. Returns 0 or UV_E*.
- */
+/* Allows or forbids binding another socket to this port, which the agent's multicast socket needs.
+ * Returns 0 or UV_E*. */
 int glbp_udp_share_port(struct glbp_udp *udp, bool share);
 
-/* Joins `group` (address and port) on one interface, and sends there from `source`. Several sockets
- * of one host may share the group; each hears all, itself too. */
+/* Opens a socket that joins `group` (address and port) on interface `index`, and sends from
+ * `source`. Several sockets of one host may share the group; each receives all its datagrams,
+ * including its own. Returns 0 or UV_E*. */
 int glbp_udp_open_multicast(uv_loop_t *loop, const struct glbp_addr *group, unsigned index,
                             const struct glbp_addr *source, unsigned ttl,
                             const struct glbp_udp_callbacks *callbacks, struct glbp_udp **ret);
 
-/* Hands out what waits, at most GLBP_UDP_BATCH. Returns true if nothing more waits. */
+/* Passes up to GLBP_UDP_BATCH pending datagrams to on_datagram. Returns true if none are left. */
 bool glbp_udp_read(struct glbp_udp *udp);
 
-/* Never waits. `source` is an IPv6 address of this host, or NULL. Returns 0 or UV_E*. */
+/* Sends without blocking. `source` is an IPv6 address of this host, or NULL. Returns 0 or UV_E*. */
 int glbp_udp_send(struct glbp_udp *udp, const struct glbp_addr *source, const struct glbp_addr *to,
                   const uint8_t *bytes, size_t len);
 
-/* At once; the memory goes when the loop has run the close callback. NULL is allowed. */
+/* Closes the socket at once. The memory is freed once the loop has closed the handle. Accepts
+ * NULL. */
 void glbp_udp_close(struct glbp_udp *udp);
 
 #endif

@@ -1,3 +1,4 @@
+/* Builds the set of unicast destinations from peers and members, and tracks which were heard. */
 #include "agent/net/unicast.h"
 
 #include <net/if.h>
@@ -11,9 +12,9 @@
 struct glbp_unicast_peer {
     char *host;
     uint16_t port;
-    bool written; /* the host is an address */
+    bool written; /* `host` is an IP address, not a name */
     size_t addrs_n;
-    struct glbp_addr *addrs; /* the port is the peer's */
+    struct glbp_addr *addrs; /* each with `port` */
 };
 
 static void free_peers(struct glbp_unicast_peer *peers, size_t n)
@@ -25,7 +26,7 @@ static void free_peers(struct glbp_unicast_peer *peers, size_t n)
     free(peers);
 }
 
-/* Takes a copy of the answer, with the peer's port. */
+/* Stores a copy of the addresses, with the peer's port. Returns false if out of memory. */
 static bool set_addrs(struct glbp_unicast_peer *peer, const struct glbp_addr *addrs, size_t n)
 {
     struct glbp_addr *copy = malloc((n + 1) * sizeof(*copy));
@@ -96,7 +97,7 @@ bool glbp_unicast_learn(struct glbp_unicast *unicast, const struct glbp_addr *ad
                         bool believed)
 {
     bool same = n == unicast->learned_n;
-    /* Asked after every change of a member; mostly no address has changed. */
+    /* This runs after every change of a member, and usually no address has changed. */
     for (size_t i = 0; same && i < n; i++)
         same = glbp_addr_eq(&addrs[i], &unicast->learned[i]) &&
                addrs[i].scope == unicast->learned[i].scope;
@@ -123,14 +124,14 @@ static int order(const void *a, const void *b)
         return cmp;
     if (left->port != right->port)
         return left->port < right->port ? -1 : 1;
-    /* Of one address with a scope and without, the one with it comes first and is kept. */
+    /* An address with a scope sorts before the same one without, so it survives deduplication. */
     if (left->scope != right->scope)
         return left->scope > right->scope ? -1 : 1;
     return (int)((const struct glbp_destination *)b)->believed -
            (int)((const struct glbp_destination *)a)->believed;
 }
 
-/* Keeps of a sorted set what differs from the one before and is not own. */
+/* Removes duplicates and this agent's own addresses from a sorted set. Returns the new size. */
 static size_t thin_out(struct glbp_destination *set, size_t n, glbp_unicast_is_own is_own,
                        void *ctx)
 {
@@ -153,7 +154,7 @@ static struct glbp_destination *find_in_set(const struct glbp_unicast *unicast,
     return NULL;
 }
 
-/* What is known of an address outlives a new set. */
+/* Carries each destination's times and trust over from the old set. */
 static void take_over(const struct glbp_unicast *unicast, struct glbp_destination *set, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
@@ -239,12 +240,12 @@ bool glbp_unicast_heard(struct glbp_unicast *unicast, const struct glbp_addr *fr
 bool glbp_unicast_is_due(const struct glbp_unicast *unicast, const struct glbp_destination *to,
                          const struct glbp_group_config *timers, uint64_t now_ms)
 {
-    uint64_t late_ms = (uint64_t)timers->hello_ms * 23 / 20; /* hellos vary by a tenth */
+    uint64_t late_ms = (uint64_t)timers->hello_ms * 23 / 20; /* hellos have 10% jitter */
     if (timers->hold_ms / 3 > late_ms)
         late_ms = timers->hold_ms / 3;
     if (!is_real(to))
         return false;
-    /* A third of a hello, so that two nodes do not keep each other at it for ever. */
+    /* Respond by unicast for only a third of a hello, or two nodes would never stop unicasting. */
     return unicast->peers_n > 0 || to->heard_ms + late_ms <= now_ms ||
            to->called_ms + timers->hello_ms / 3 > now_ms;
 }

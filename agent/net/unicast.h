@@ -1,7 +1,9 @@
-/* The unicast set: the addresses of the configured peers, as written or as resolved last, and those
- * of members, each once, without the own ones. With peers, each hello goes to all of them. Without,
- * hellos go by multicast, and by unicast to those members alone that multicast does not reach: a
- * switch may stop to pass it on, for one host or for all (IGMP snooping without a querier). */
+/* The set of unicast destinations: the configured peers, literal or resolved, and the members. It
+ * has no duplicates, and none of this agent's own addresses.
+ *
+ * With peers, each hello goes to the whole set. Without, hellos are multicast, and unicast only to
+ * members that multicast does not reach. A switch may stop forwarding multicast, to one host or to
+ * all, for example with IGMP snooping but no querier. */
 #ifndef GLBP_NET_UNICAST_H
 #define GLBP_NET_UNICAST_H
 
@@ -11,60 +13,60 @@ struct glbp_unicast_peer;
 
 struct glbp_destination {
     struct glbp_addr addr;
-    bool believed; /* a peer, or said with a signature: else it must have been heard from first */
-    uint64_t heard_ms;  /* when anything came from there last; 0 never */
-    uint64_t called_ms; /* likewise, by unicast */
-    uint64_t asked_ms;  /* when something was sent there first */
+    bool believed;      /* configured or authenticated; otherwise it must send first */
+    uint64_t heard_ms;  /* last datagram from it; 0 never */
+    uint64_t called_ms; /* last unicast datagram from it */
+    uint64_t asked_ms;  /* when this agent first sent to it */
 };
 
-/* Zeroed at first. */
+/* Zero it before the first use. */
 struct glbp_unicast {
     size_t peers_n;
     struct glbp_unicast_peer *peers;
     size_t learned_n;
     struct glbp_addr *learned;
-    bool believes; /* what is learned now */
+    bool believes; /* whether the addresses in `learned` are trusted */
     size_t set_n;
-    struct glbp_destination *set; /* valid until the next call */
+    struct glbp_destination *set; /* valid until the next glbp_unicast_build() */
 };
 
 /* True for an address at which this agent itself is reached. */
 typedef bool (*glbp_unicast_is_own)(void *ctx, const struct glbp_addr *addr);
 
-/* Makes these the peers; answers of hosts that stay are kept. Peers are copied. Returns 0 or
- * UV_ENOMEM (nothing changed). glbp_unicast_build() must follow, likewise below. */
+/* Replaces the peers with a copy of these, keeping the resolved addresses of names that remain.
+ * Returns 0, or UV_ENOMEM with nothing changed. Like the next two functions, it takes effect with
+ * glbp_unicast_build(). */
 int glbp_unicast_configure(struct glbp_unicast *unicast, const struct glbp_peer_config *peers,
                            size_t n);
 
-/* The answer for a host, for each peer of that name. What memory does not allow is left as it was.
- */
+/* Stores the resolved addresses for each peer named `host`. Keeps the old ones if out of memory. */
 void glbp_unicast_resolved(struct glbp_unicast *unicast, const char *host,
                            const struct glbp_addr *addrs, size_t n);
 
-/* The addresses of members; replaces those of before. believed: nobody can have made them up: else
- * anybody could send this agent's datagrams to a third host. Returns false, and changes nothing, if
- * they are the same. */
+/* Replaces the members' addresses. `believed` means that they cannot be forged; a forged one could
+ * direct this agent's datagrams at a third host. Returns false, changing nothing, if they are the
+ * same as before or memory runs out. */
 bool glbp_unicast_learn(struct glbp_unicast *unicast, const struct glbp_addr *addrs, size_t n,
                         bool believed);
 
-/* False for an address that was made up, for all that is known. */
+/* False for an address that may be forged: it is not trusted, and nothing has come from it. */
 bool glbp_unicast_is_real(const struct glbp_unicast *unicast, const struct glbp_addr *addr);
 
-/* Makes the set anew. Zones of written addresses are looked up
- * again, since the index of an interface may change. */
+/* Rebuilds the set. Looks up the zones of literal addresses again, since an interface's index may
+ * change. */
 void glbp_unicast_build(struct glbp_unicast *unicast, glbp_unicast_is_own is_own, void *ctx);
 
 /* Records a datagram from that address. Returns false if the address is not in the set. */
 bool glbp_unicast_heard(struct glbp_unicast *unicast, const struct glbp_addr *from, bool multicast,
                         uint64_t now_ms);
 
-/* True if what goes to all has to go there by unicast. Without peers it has to if nothing came from
- * there for so long that its next hello is late, or if a unicast came from there just now: an
- * answer goes the way that the question came. */
+/* True if a datagram for all peers must be unicast to this destination. With peers, that holds for
+ * every verified one. Without, it holds if its hello is overdue, or if it has just sent a unicast,
+ * so that a response takes the same way as the query. */
 bool glbp_unicast_is_due(const struct glbp_unicast *unicast, const struct glbp_destination *to,
                          const struct glbp_group_config *timers, uint64_t now_ms);
 
-/* True if the address is one of a peer; the port takes no part. */
+/* True if a configured peer has this address, with any port. */
 bool glbp_unicast_has_peer(const struct glbp_unicast *unicast, const struct glbp_addr *addr);
 
 /* True if a configured peer has this address and port. */

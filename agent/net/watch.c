@@ -1,3 +1,4 @@
+/* Reads rtnetlink notifications, and reduces each burst to one callback. */
 #include "agent/net/watch.h"
 
 #include <errno.h>
@@ -8,10 +9,10 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
-/* Reads between two looks at the loop; what waits longer comes with the next one. */
+/* The most reads per pass of the loop. The rest wait for the next pass. */
 #define READS_MAX 16
 
-/* True if the message says that the watched interface lost something. */
+/* True if the watched interface was deleted, went down or lost an address. */
 static bool tells_loss(const struct glbp_watch *watch, const struct nlmsghdr *msg)
 {
     const void *body = (const char *)msg + NLMSG_HDRLEN; /* NLMSG_DATA() drops the const */
@@ -64,7 +65,7 @@ static void on_readable(uv_poll_t *poll, int status, int events)
     /* After an overflow libuv has stopped watching. */
     if (status < 0)
         (void)uv_poll_start(poll, UV_READABLE, on_readable);
-    /* Once for all that was read: a burst (a container comes, with its bridge) is one change. */
+    /* One callback for all messages: starting a container, for example, causes a burst. */
     watch->on_change(watch->ctx, lost || status < 0);
 }
 

@@ -5,14 +5,14 @@
 #include <stdbool.h>
 #include <uv.h>
 
-/* Something changed. lost: the interface of that index went down, or away, or lost an address since
- * the last call (maybe it is back already); or messages were lost and nobody knows. */
+/* Called after a change. `lost` is true if the watched interface went down, disappeared or lost an
+ * address, even briefly, or if the kernel dropped notifications. */
 typedef void (*glbp_watch_cb)(void *ctx, bool lost);
 
 struct glbp_watch {
     uv_poll_t poll;
     int fd;
-    unsigned index; /* the interface that `lost` is about, 0 none: set by the owner */
+    unsigned index; /* the watched interface, set by the owner; 0 none */
     glbp_watch_cb on_change;
     void *ctx;
 };
@@ -20,7 +20,7 @@ struct glbp_watch {
 /* Returns 0 or UV_E*. */
 int glbp_watch_init(struct glbp_watch *watch, uv_loop_t *loop, glbp_watch_cb on_change, void *ctx);
 
-/* The storage may go once on_closed was called with a handle whose data is the watch. */
+/* *watch may be freed once on_closed has run. The `data` of its handle points to the watch. */
 void glbp_watch_close(struct glbp_watch *watch, uv_close_cb on_closed);
 
 #endif

@@ -1,3 +1,4 @@
+/* Creates the test nodes, and records their callbacks. */
 #include "tests/unit/net/fixture.h"
 
 #include <string.h>
@@ -89,7 +90,7 @@ int node_try(struct node *node)
 void node_start(struct node *node)
 {
     ck_assert_int_eq(node_try(node), 0);
-    ck_assert_uint_eq(node->links, 0); /* told from the loop only */
+    ck_assert_uint_eq(node->links, 0); /* on_link() is only called from the loop */
 }
 
 void node_stop(struct node *node)

@@ -1,4 +1,4 @@
-/* Agents' nets on one loop, with configs made by hand, and what each of them heard and said. */
+/* Test nodes: real instances of glbp_net on one loop, with a record of their callbacks. */
 #ifndef GLBP_NET_FIXTURE_H
 #define GLBP_NET_FIXTURE_H
 
@@ -15,32 +15,32 @@ struct node {
     struct glbp_group_section group;
     struct glbp_peer_config peers[PEERS_MAX];
 
-    unsigned links; /* how often told */
+    unsigned links; /* calls of on_link() */
     enum glbp_link link;
     struct glbp_addr own;
-    bool own_was_loopback; /* ever, while up */
+    bool own_was_loopback; /* it advertised a loopback address at some time */
 
     unsigned heard;
-    size_t heard_len;          /* of the last one */
-    uint8_t heard_bytes[2048]; /* likewise */
+    size_t heard_len;          /* of the last datagram */
+    uint8_t heard_bytes[2048]; /* of the last datagram */
     struct glbp_addr heard_from;
     void (*on_heard)(struct node *node);
 };
 
 extern struct node nodes[NODES_MAX];
 
-/* Node i: listens on `listen` (address, port of the test run), hello 100 ms, no peers, no
- * multicast. NULL: 0.0.0.0 without an advertised address. */
+/* Configures a node that listens on `listen`, or on 0.0.0.0 if that is NULL, at net_port(). It has
+ * a hello of 100 ms, no peers and no multicast. */
 void node_init(struct node *node, const char *listen);
 void node_multicast(struct node *node, const char *group, const char *interface);
-void node_peer(struct node *node, const char *host); /* port: the test run's */
+void node_peer(struct node *node, const char *host); /* at net_port() */
 void node_start(struct node *node);
-int node_try(struct node *node); /* what glbp_net_new() says */
+int node_try(struct node *node); /* returns the result of glbp_net_new() */
 void node_stop(struct node *node);
 void node_say(struct node *node, const char *text);
-bool node_heard(const struct node *node, const char *text); /* as the last one */
+bool node_heard(const struct node *node, const char *text); /* as its last datagram */
 
-uint16_t net_port(void); /* of this test process, and of what it forks later */
+uint16_t net_port(void); /* unique to this test process; later forks inherit it */
 struct glbp_addr net_addr(const char *text, uint16_t port);
 
 #endif

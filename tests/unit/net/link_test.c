@@ -1,4 +1,4 @@
-/* Interfaces that go and come, each test in a network namespace of its own (root only). */
+/* Interfaces that fail and return. Each test has its own network namespace (root only). */
 #include <net/if.h>
 #include <sched.h>
 #include <signal.h>
@@ -46,7 +46,7 @@ START_TEST(an_interface_made_anew_is_joined_again)
     wire_start(NULL, "d0");
     for (int i = 0; i < rounds(10); i++) {
         wire_hear_self();
-        wire_ip("link del d0"); /* and back before anybody looked: another index */
+        wire_ip("link del d0"); /* recreated with a new index before the loop runs */
         wire_add("d0");
         wire_ip("addr add 10.9.0.1/24 dev d0");
         wire_up("d0");
@@ -62,14 +62,14 @@ START_TEST(a_link_that_was_down_for_a_moment_is_joined_again)
     wire_ip("addr add 10.9.0.1/24 dev d0");
     wire_up("d0");
     wire_start(NULL, "d0");
-    wire_ip("link set d0 down"); /* the loop does not turn between the two */
+    wire_ip("link set d0 down"); /* the loop does not run until it is up again */
     wire_up("d0");
     fixture_run(150);
     fixture_until(5000, wire_is_up_at("10.9.0.1"));
     struct glbp_net_counters counters;
     glbp_net_counters(node->net, &counters);
     ck_assert_uint_eq(counters.reopened, 1);
-    ck_assert_uint_eq(node->links, 1); /* which is nobody's business */
+    ck_assert_uint_eq(node->links, 1); /* the outage is not reported */
     wire_hear_self();
 }
 END_TEST
@@ -257,7 +257,7 @@ START_TEST(ipv6_multicast_on_a_named_interface)
     ck_assert_uint_ne(node->heard_from.scope, 0);
     wire_ip("link del d0");
     fixture_until(5000, node->link == GLBP_LINK_DOWN);
-    wire_add("d9"); /* takes the next index */
+    wire_add("d9"); /* so that d0 gets a different index */
     wire_add("d0");
     wire_up("d0");
     fixture_until(5000, node->link == GLBP_LINK_UP);
@@ -280,12 +280,12 @@ START_TEST(an_address_behind_translation_needs_only_a_way_out)
 }
 END_TEST
 
-/* ---- Two hosts on a wire. ---- */
+/* ---- Two hosts on a veth pair. ---- */
 
-/* The host at the other end: says "other" every 20 ms, until it is killed. */
+/* Forks the host at the other end, which sends "other" every 20 ms until it is killed. */
 static pid_t other_host(void)
 {
-    (void)net_port(); /* the same for both */
+    (void)net_port(); /* chosen before the fork, so both use it */
     int ready[2];
     ck_assert_int_eq(pipe(ready), 0);
     pid_t pid = fork();
@@ -297,7 +297,7 @@ static pid_t other_host(void)
         close(ready[1]);
         return pid;
     }
-    prctl(PR_SET_PDEATHSIG, SIGKILL); /* should the test fail */
+    prctl(PR_SET_PDEATHSIG, SIGKILL); /* in case the test fails */
     ck_assert_int_eq(unshare(CLONE_NEWNET), 0);
     ck_assert_int_eq(write(ready[1], "x", 1), 1);
     fixture_open();

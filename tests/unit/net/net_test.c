@@ -147,7 +147,7 @@ START_TEST(odd_lengths)
     ck_assert_uint_eq(nodes[0].heard_len, GLBP_DATAGRAM_MAX);
     ck_assert_int_eq(send(fd, big, sizeof(big), 0), sizeof(big));
     fixture_until(5000, nodes[0].heard == 2);
-    ck_assert_uint_eq(nodes[0].heard_len, GLBP_DATAGRAM_MAX + 1); /* too long still */
+    ck_assert_uint_eq(nodes[0].heard_len, GLBP_DATAGRAM_MAX + 1); /* still too long */
     ck_assert_int_eq(send(fd, big, 1, 0), 1);
     fixture_until(5000, nodes[0].heard == 3);
     ck_assert_uint_eq(nodes[0].heard_len, 1);
@@ -159,19 +159,19 @@ START_TEST(a_closed_port_costs_nothing_and_the_others_are_served)
 {
     node_init(&nodes[0], "127.0.0.1");
     node_init(&nodes[1], "127.0.0.2");
-    node_peer(&nodes[0], "127.0.0.9"); /* nobody there: ICMP port unreachable */
+    node_peer(&nodes[0], "127.0.0.9"); /* nothing listens: ICMP port unreachable */
     node_peer(&nodes[0], "127.0.0.2");
     node_start(&nodes[0]);
     node_start(&nodes[1]);
     fixture_until(5000, nodes[0].links == 1 && nodes[1].links == 1);
-    uv_timer_set_repeat(&fixture.beat, 20); /* the loop turns only for what happens */
+    uv_timer_set_repeat(&fixture.beat, 20); /* fewer idle wakeups */
     uint64_t cpu_us = glbp_clock_thread_cpu_us();
     for (unsigned i = 1; i <= 20; i++) {
         node_say(&nodes[0], "hello");
         fixture_until(5000, nodes[1].heard == i);
         fixture_run(20);
     }
-    ck_assert_uint_lt(glbp_clock_thread_cpu_us() - cpu_us, 200000); /* of 400 ms and more */
+    ck_assert_uint_lt(glbp_clock_thread_cpu_us() - cpu_us, 200000); /* in at least 400 ms */
     ck_assert_int_eq(nodes[0].link, GLBP_LINK_UP);
 }
 END_TEST
@@ -249,7 +249,7 @@ START_TEST(agents_of_one_host_hear_each_other_and_themselves_once)
 }
 END_TEST
 
-/* As while a cluster moves from one to the other. */
+/* This is the configuration while a cluster migrates between multicast and peers. */
 START_TEST(with_peers_and_multicast_each_datagram_is_told_once)
 {
     node_init(&nodes[0], "127.0.0.1");
@@ -266,7 +266,7 @@ START_TEST(with_peers_and_multicast_each_datagram_is_told_once)
     fixture_until(5000, node_heard(&nodes[1], "hello again"));
     fixture_run(50);
     ck_assert_uint_eq(nodes[1].heard, 2);
-    node_say(&nodes[0], "hello"); /* a replay is told */
+    node_say(&nodes[0], "hello"); /* a real replay is delivered */
     fixture_until(5000, nodes[1].heard == 3);
 }
 END_TEST
@@ -309,7 +309,7 @@ START_TEST(the_subnet_of_the_multicast_interface_is_known)
     start_pair();
     ck_assert(!glbp_net_known_source(nodes[1].net, &near));
     near = net_addr("127.0.0.1", 1);
-    ck_assert(glbp_net_known_source(nodes[1].net, &near)); /* a peer; ports take no part */
+    ck_assert(glbp_net_known_source(nodes[1].net, &near)); /* a peer, with another port */
 }
 END_TEST
 

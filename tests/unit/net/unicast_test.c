@@ -1,4 +1,4 @@
-/* Whom a unicast goes to: peers as written and as resolved, members, never the agent itself. */
+/* The unicast destinations: literal and resolved peers, and members, but never the agent itself. */
 #include <stdio.h>
 #include <string.h>
 
@@ -105,15 +105,15 @@ START_TEST(without_peers_a_member_that_multicast_does_not_reach_gets_unicasts)
     ck_assert(!is_due(10000 + 332));
     ck_assert(is_due(10000 + 333));
     glbp_unicast_heard(&unicast, &member, true, 20000);
-    glbp_unicast_heard(&unicast, &member, false, 20000); /* it does not hear this node */
+    glbp_unicast_heard(&unicast, &member, false, 20000); /* it sends a unicast query */
     ck_assert(is_due(20000 + 82));
     ck_assert(!is_due(20000 + 83));
     glbp_unicast_build(&unicast, is_own, NULL);
-    ck_assert(!is_due(20000 + 83)); /* what was heard is not forgotten */
+    ck_assert(!is_due(20000 + 83)); /* rebuilding keeps the times */
 }
 END_TEST
 
-/* An unsigned hello may claim any address: that of a third host gets nothing. */
+/* An unsigned hello could name a third host's address, which must not receive anything. */
 START_TEST(an_address_that_only_a_stranger_named_gets_nothing)
 {
     static const char *const hosts[] = {"10.0.0.12"};
@@ -137,7 +137,7 @@ START_TEST(an_answer_replaces_the_one_before)
     configure(2, hosts);
     resolved("a.internal", 2, first);
     resolved("a.internal", 1, second);
-    resolved("c.internal", 2, first); /* of a config that is gone */
+    resolved("c.internal", 2, first); /* a late result for a removed peer */
     ck_assert_str_eq(set(), "10.0.0.15");
 }
 END_TEST
@@ -175,7 +175,7 @@ START_TEST(learning_the_same_again_is_told)
 }
 END_TEST
 
-/* ---- The same through the net. ---- */
+/* ---- The same over real sockets. ---- */
 
 static void open_loop(void)
 {
@@ -212,10 +212,10 @@ START_TEST(names_bring_the_mesh_up_when_they_resolve)
     glbp_net_learn(nodes[0].net, &member, 1);
     node_say(&nodes[0], "two");
     fixture_until(5000, node_heard(&nodes[1], "two") && node_heard(&nodes[2], "two"));
-    ck_assert_uint_eq(nodes[0].heard, 0); /* itself is in the answer, not in the set */
+    ck_assert_uint_eq(nodes[0].heard, 0); /* its own resolved address is left out */
     ck_assert_uint_eq(nodes[2].heard, 1);
     ck_assert(glbp_net_known_source(nodes[0].net, &answer[0]));
-    ck_assert(!glbp_net_known_source(nodes[0].net, &member)); /* the core knows members itself */
+    ck_assert(!glbp_net_known_source(nodes[0].net, &member)); /* proto/ recognises members */
 }
 END_TEST
 

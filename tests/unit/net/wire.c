@@ -1,3 +1,4 @@
+/* Sets up a test's network namespace and its veth pairs with ip(8). */
 #include "tests/unit/net/wire.h"
 
 #include <net/if.h>
@@ -10,7 +11,6 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
-/* Runs a program; words are separated by one blank. */
 void wire_run(const char *line)
 {
     char words[256];
@@ -39,7 +39,6 @@ void wire_ip(const char *arguments)
     wire_run(line);
 }
 
-/* A wire; its other end is up. */
 void wire_add(const char *name)
 {
     char arguments[128];
@@ -49,8 +48,7 @@ void wire_add(const char *name)
     wire_ip(arguments);
 }
 
-/* Sets the interface up and waits for its carrier, of which the kernel may take a second to tell.
- */
+/* The kernel may take a second to report the carrier. */
 void wire_up(const char *name)
 {
     struct ifreq request = {.ifr_flags = 0};
@@ -102,7 +100,6 @@ bool wire_is_up_at(const char *address)
     return node->link == GLBP_LINK_UP && glbp_addr_eq(&node->own, &want);
 }
 
-/* One multicast comes back: the membership holds. */
 void wire_hear_self(void)
 {
     unsigned before = node->heard;
