@@ -261,11 +261,3 @@ void glbp_log_limited(struct glbp_log_limit *limit, uint64_t mono_ms, int severi
     limit->held = 0;
     log_text(severity, mnemonic, text);
 }
-
-void glbp_log_event(const struct glbp_event *event, const char *group, uint32_t group_id)
-{
-    int severity = glbp_log_line_severity(event);
-    char buf[GLBP_LOG_LINE_SIZE];
-    if (severity <= sink.level)
-        submit(severity, buf, glbp_log_line_event(event, group, group_id, sink.json, buf));
-}

@@ -27,9 +27,6 @@ uint64_t glbp_log_dropped(void);
 void glbp_log(int severity, const char *mnemonic, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
-/* Logs a group's event, with the text of glbp_event_text(). */
-void glbp_log_event(const struct glbp_event *event, const char *group, uint32_t group_id);
-
 /* Writes a line that log_line.h has formatted, whatever the log level. */
 void glbp_log_write(int severity, const char *line);
 

@@ -173,12 +173,13 @@ static void explain(const struct glbp_agent *agent, const struct glbp_agent_grou
 
 /* ---- steps ---- */
 
-/* Leaves out the steps of slow start, and the drop to 0 of a gateway that goes down. */
+/* Leaves out the steps of slow start, and the drop to 0 of a gateway that is down or drained. */
 static void report_weight(struct glbp_agent *agent, const struct glbp_agent_group *group,
                           struct glbp_node_history *entry, const struct glbp_gateway *gateway)
 {
     uint32_t before = entry->weight;
-    if (gateway->state == GLBP_GATEWAY_DOWN || strcmp(entry->node, agent->config->node) == 0)
+    if (gateway->state == GLBP_GATEWAY_DOWN || gateway->weight == 0 ||
+        strcmp(entry->node, agent->config->node) == 0)
         return;
     entry->weight = gateway->ramp_step != 0 ? gateway->full_weight : gateway->weight;
     if (before == 0 || before == entry->weight)

@@ -94,8 +94,10 @@ class Lanes {
     const { node, from, to, reason } = change
     if (reason && reason !== 'said') return causeIn(change)
     const drains = to !== 'down' && [from, to].includes('draining')
-    const local = node === this.self && this.nearest(change, (event) => event.check
-      ? event.up === (to === 'active') : (drains ? /^command (un)?drain/ : /^command weight/).test(event.text))
+    const command = drains ? new RegExp(`^command ${to === 'draining' ? 'drain' : 'undrain'}`) : /^command weight/
+    const check = () => this.nearest(change, ({ up }) => up === (to === 'active'))
+    const manual = () => this.nearest(change, ({ text }) => command.test(text))
+    const local = node === this.self && (drains ? manual() ?? check() : check() ?? manual())
     if (local) return local.text
     if (drains) return to === 'draining' ? 'drained on its host' : 'its drain ended'
     if (change.event === 'gateway_new') return 'joined the pool'

@@ -19,6 +19,7 @@ int main(void)
     suite_add_tcase(suite, weights_case());
     suite_add_tcase(suite, deploys_case());
     suite_add_tcase(suite, clusters_case());
+    suite_add_tcase(suite, events_case());
     suite_add_tcase(suite, door_case());
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
