@@ -30,7 +30,7 @@ static void send_all(struct glbp_agent *agent, const struct glbp_agent_group *gr
     uint64_t wall_ms = glbp_clock_now().wall_ms;
     for (size_t i = 0; i < agent->out.sends_n; i++) {
         const struct glbp_send *send = &agent->out.sends[i];
-        if (!send->to_all && !send->to_is_proven && !glbp_net_is_real(agent->net, &send->to))
+        if (!send->to_all && !send->to_is_proven && !glbp_net_is_verified(agent->net, &send->to))
             continue; /* the protocol will retry */
         uint32_t keys[GLBP_SENDERS_MAX];
         size_t n = glbp_keychain_senders(agent->keychain, wall_ms, newest, send->every_key, keys);

@@ -19,18 +19,18 @@ static uint64_t hash_of(const uint8_t *bytes, size_t len)
     return hash;
 }
 
-bool glbp_dedup_is_duplicate(struct glbp_dedup *copies, const uint8_t *bytes, size_t len,
+bool glbp_dedup_is_duplicate(struct glbp_dedup *dedup, const uint8_t *bytes, size_t len,
                              bool multicast)
 {
     uint64_t hash = hash_of(bytes, len);
     for (size_t i = 0; i < GLBP_DEDUP_ENTRIES; i++) {
-        if (copies->last[i].hash == hash && copies->last[i].multicast != multicast) {
-            copies->last[i].hash = 0; /* a third copy is a real replay */
+        if (dedup->last[i].hash == hash && dedup->last[i].multicast != multicast) {
+            dedup->last[i].hash = 0; /* a third copy is a real replay */
             return true;
         }
     }
-    copies->last[copies->next].hash = hash;
-    copies->last[copies->next].multicast = multicast;
-    copies->next = (copies->next + 1) % GLBP_DEDUP_ENTRIES;
+    dedup->last[dedup->next].hash = hash;
+    dedup->last[dedup->next].multicast = multicast;
+    dedup->next = (dedup->next + 1) % GLBP_DEDUP_ENTRIES;
     return false;
 }

@@ -19,7 +19,7 @@ struct glbp_dedup {
 };
 
 /* True if the same bytes recently arrived the other way. Otherwise remembers them. */
-bool glbp_dedup_is_duplicate(struct glbp_dedup *copies, const uint8_t *bytes, size_t len,
+bool glbp_dedup_is_duplicate(struct glbp_dedup *dedup, const uint8_t *bytes, size_t len,
                              bool multicast);
 
 #endif

@@ -25,26 +25,26 @@ struct glbp_net {
 
     struct glbp_ifaces ifaces;
     struct glbp_local_address_memory memory;
-    struct glbp_local_address place; /* what the sockets are opened for */
-    bool open;                       /* the sockets are open */
-    uint64_t gone_since_ms;          /* since when open sockets have no usable address, or 0 */
-    bool must_reopen;                /* the multicast membership may have been lost */
+    struct glbp_local_address binding; /* what the sockets are opened for */
+    bool open;                         /* the sockets are open */
+    uint64_t gone_since_ms;            /* since when open sockets have no usable address, or 0 */
+    bool must_reopen;                  /* the multicast membership may have been lost */
     /* The logged reason for having no socket, or "". */
     char why[sizeof((struct glbp_local_address *)NULL)->why];
     struct glbp_udp *unicast_socks[GLBP_FAMILIES];
     bool tried[GLBP_FAMILIES]; /* an open was attempted since the sockets were last closed */
     struct glbp_udp *multicast_sock;
     struct glbp_unicast unicast;
-    struct glbp_dedup copies;
+    struct glbp_dedup dedup;
 
-    bool said; /* on_link() has been called, last with the two values below */
-    enum glbp_link said_link;
-    struct glbp_addr said_own;
+    bool reported; /* on_link() has been called, last with the two values below */
+    enum glbp_link reported_link;
+    struct glbp_addr reported_own;
     uint64_t failing_since_ms; /* since when sending fails for every destination, or 0 */
     bool cut_off;
     struct glbp_log_limit filtered; /* limits the warning about a firewall */
     uint64_t filtered_ms;           /* when a firewall last dropped a datagram; 0 never */
-    unsigned lonely;                /* ticks without any destination */
+    unsigned peerless_ticks;        /* ticks without any destination */
     struct glbp_net_counters counters;
 };
 
@@ -58,6 +58,6 @@ enum glbp_family glbp_net_family(const struct glbp_addr *addr);
  * other family is available only if that is a wildcard. Returns 0 or UV_E*. */
 int glbp_net_open_unicast(struct glbp_net *net, enum glbp_family family);
 /* Schedules a check of the link one hello from now. Called when sending starts to fail. */
-void glbp_net_look_soon(struct glbp_net *net);
+void glbp_net_check_soon(struct glbp_net *net);
 
 #endif

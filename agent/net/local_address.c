@@ -27,37 +27,38 @@ static bool can_bind(const struct glbp_addr *addr)
     return bound;
 }
 
-static bool say_down(struct glbp_local_address *place, const struct glbp_iface *iface)
+static bool fail_down(struct glbp_local_address *binding, const struct glbp_iface *iface)
 {
-    snprintf(place->why, sizeof(place->why), "interface %s is down", iface->name);
+    snprintf(binding->why, sizeof(binding->why), "interface %s is down", iface->name);
     return false;
 }
 
-static bool say_absent(struct glbp_local_address *place, const struct glbp_addr *addr)
+static bool fail_absent(struct glbp_local_address *binding, const struct glbp_addr *addr)
 {
     char text[GLBP_ADDR_TEXT_SIZE];
     glbp_addr_text(addr, text);
-    snprintf(place->why, sizeof(place->why), "no interface of this host has the address %s", text);
+    snprintf(binding->why, sizeof(binding->why), "no interface of this host has the address %s",
+             text);
     return false;
 }
 
 /* The named interface. Returns NULL and sets `why` unless it is up with an address of the
  * family. */
-static const struct glbp_iface *find_interface(struct glbp_local_address *place,
+static const struct glbp_iface *find_interface(struct glbp_local_address *binding,
                                                const struct glbp_ifaces *ifaces, const char *name,
                                                bool v4)
 {
     const struct glbp_iface *iface = glbp_ifaces_named(ifaces, name, v4);
     if (iface == NULL) {
-        snprintf(place->why, sizeof(place->why), "this host has no interface %s", name);
+        snprintf(binding->why, sizeof(binding->why), "this host has no interface %s", name);
         return NULL;
     }
     if (!iface->up) {
-        say_down(place, iface);
+        fail_down(binding, iface);
         return NULL;
     }
     if (!iface->has_addr || glbp_addr_is_v4(&iface->addr) != v4) {
-        snprintf(place->why, sizeof(place->why), "interface %s has no %s address", name,
+        snprintf(binding->why, sizeof(binding->why), "interface %s has no %s address", name,
                  v4 ? "IPv4" : "IPv6");
         return NULL;
     }
@@ -66,14 +67,14 @@ static const struct glbp_iface *find_interface(struct glbp_local_address *place,
 
 /* ---- The local address. Each function returns true with *ret, or false with `why` set. ---- */
 
-static bool use_listen(struct glbp_local_address *place, const struct glbp_ifaces *ifaces,
+static bool use_listen(struct glbp_local_address *binding, const struct glbp_ifaces *ifaces,
                        const struct glbp_addr *listen, struct glbp_addr *ret)
 {
     const struct glbp_iface *iface = glbp_ifaces_find(ifaces, listen);
     if (iface == NULL && !can_bind(listen))
-        return say_absent(place, listen);
+        return fail_absent(binding, listen);
     if (iface != NULL && !iface->up)
-        return say_down(place, iface);
+        return fail_down(binding, iface);
     *ret = *listen;
     return true;
 }
@@ -81,19 +82,19 @@ static bool use_listen(struct glbp_local_address *place, const struct glbp_iface
 /* An advertised address that this host has never had is assumed to reach it through NAT. Any
  * interface with a routable address then suffices. */
 static bool use_advertise(struct glbp_local_address_memory *memory,
-                          struct glbp_local_address *place, const struct glbp_ifaces *ifaces,
+                          struct glbp_local_address *binding, const struct glbp_ifaces *ifaces,
                           const struct glbp_addr *advertise, struct glbp_addr *ret)
 {
     const struct glbp_iface *iface = glbp_ifaces_find(ifaces, advertise);
     if (iface != NULL) {
         memory->advertise_was_here = true;
         if (!iface->up)
-            return say_down(place, iface);
+            return fail_down(binding, iface);
         *ret = *advertise;
         return true;
     }
     if (memory->advertise_was_here)
-        return say_absent(place, advertise);
+        return fail_absent(binding, advertise);
     for (size_t i = 0; i < ifaces->n; i++) {
         const struct glbp_iface *item = &ifaces->items[i];
         if (item->up && item->has_addr && !item->loopback && !glbp_addr_needs_scope(&item->addr)) {
@@ -101,7 +102,7 @@ static bool use_advertise(struct glbp_local_address_memory *memory,
             return true;
         }
     }
-    return say_absent(place, advertise);
+    return fail_absent(binding, advertise);
 }
 
 /* Loopback is not remembered: any real address that comes later replaces it. */
@@ -130,7 +131,7 @@ static bool is_leftover(const struct glbp_local_address_memory *memory,
 
 /* The address in use, or a better one of its interface. */
 static bool use_remembered(struct glbp_local_address_memory *memory,
-                           struct glbp_local_address *place, const struct glbp_ifaces *ifaces,
+                           struct glbp_local_address *binding, const struct glbp_ifaces *ifaces,
                            struct glbp_addr *ret)
 {
     bool v4 = glbp_addr_is_v4(&memory->address);
@@ -142,22 +143,22 @@ static bool use_remembered(struct glbp_local_address_memory *memory,
     const struct glbp_iface *next = glbp_ifaces_best(ifaces, memory->interface, v4);
     if (next != NULL && !is_leftover(memory, next))
         return adopt(memory, next, ret);
-    if (find_interface(place, ifaces, memory->interface, v4) != NULL)
-        snprintf(place->why, sizeof(place->why),
+    if (find_interface(binding, ifaces, memory->interface, v4) != NULL)
+        snprintf(binding->why, sizeof(binding->why),
                  "interface %s has only temporary or floating addresses", memory->interface);
     return false;
 }
 
 /* Loopback will do only for an agent whose config mentions no other hosts. */
-static bool may_use_loopback(struct glbp_local_address *place, const struct glbp_config *config,
+static bool may_use_loopback(struct glbp_local_address *binding, const struct glbp_config *config,
                              const struct glbp_ifaces *ifaces)
 {
     const char *name = config->transport.multicast_interface;
     if (name == NULL && config->transport.peers_n == 0)
         return true;
-    if (name == NULL || find_interface(place, ifaces, name,
+    if (name == NULL || find_interface(binding, ifaces, name,
                                        glbp_addr_is_v4(&config->transport.multicast_group)) != NULL)
-        snprintf(place->why, sizeof(place->why), "no interface of this host has an address");
+        snprintf(binding->why, sizeof(binding->why), "no interface of this host has an address");
     return false;
 }
 
@@ -211,7 +212,7 @@ static const struct glbp_iface *avoid_tunnel(const struct glbp_ifaces *ifaces,
 }
 
 static bool use_automatic(struct glbp_local_address_memory *memory,
-                          struct glbp_local_address *place, const struct glbp_config *config,
+                          struct glbp_local_address *binding, const struct glbp_config *config,
                           const struct glbp_ifaces *ifaces, const struct glbp_unicast *peers,
                           struct glbp_addr *ret)
 {
@@ -222,20 +223,20 @@ static bool use_automatic(struct glbp_local_address_memory *memory,
     follow_rename(memory, ifaces, chosen);
     if (chosen != NULL && basis > GLBP_OWNADDR_GUESS && basis < GLBP_OWNADDR_CONFIGURED) {
         if (is_in_use(memory, current, chosen))
-            return use_remembered(memory, place, ifaces, ret);
+            return use_remembered(memory, binding, ifaces, ret);
         if (chosen->tunnel && !(chosen == current && memory->reached))
             chosen = avoid_tunnel(ifaces, peers, chosen);
     }
     if (memory->interface[0] != '\0' &&
         (basis <= GLBP_OWNADDR_GUESS || basis < memory->basis || chosen == NULL || !chosen->up ||
          is_leftover(memory, chosen)))
-        return use_remembered(memory, place, ifaces, ret);
-    if (basis == GLBP_OWNADDR_NONE && !may_use_loopback(place, config, ifaces))
+        return use_remembered(memory, binding, ifaces, ret);
+    if (basis == GLBP_OWNADDR_NONE && !may_use_loopback(binding, config, ifaces))
         return false;
     if (chosen == NULL)
-        return say_absent(place, &addr);
+        return fail_absent(binding, &addr);
     if (!chosen->up)
-        return say_down(place, chosen);
+        return fail_down(binding, chosen);
     memory->basis = basis;
     memory->guessed = basis <= GLBP_OWNADDR_GUESS;
     return adopt(memory, is_as_good(current, chosen) ? current : chosen, ret);
@@ -243,41 +244,42 @@ static bool use_automatic(struct glbp_local_address_memory *memory,
 
 static bool find_local(struct glbp_local_address_memory *memory, const struct glbp_config *config,
                        const struct glbp_ifaces *ifaces, const struct glbp_unicast *peers,
-                       struct glbp_local_address *place, struct glbp_addr *ret)
+                       struct glbp_local_address *binding, struct glbp_addr *ret)
 {
     if (!glbp_addr_is_any(&config->transport.listen))
-        return use_listen(place, ifaces, &config->transport.listen, ret);
+        return use_listen(binding, ifaces, &config->transport.listen, ret);
     if (config->transport.advertise_set)
-        return use_advertise(memory, place, ifaces, &config->transport.advertise, ret);
-    return use_automatic(memory, place, config, ifaces, peers, ret);
+        return use_advertise(memory, binding, ifaces, &config->transport.advertise, ret);
+    return use_automatic(memory, binding, config, ifaces, peers, ret);
 }
 
 /* ---- Multicast. ---- */
 
 static bool find_multicast(const struct glbp_config *config, const struct glbp_ifaces *ifaces,
-                           const struct glbp_addr *local, struct glbp_local_address *place)
+                           const struct glbp_addr *local, struct glbp_local_address *binding)
 {
     bool v4 = glbp_addr_is_v4(&config->transport.multicast_group);
     const struct glbp_iface *holder = glbp_ifaces_find(ifaces, local);
     const char *name = config->transport.multicast_interface;
     /* Use the configured interface, or else the one with the local address. */
     if (name == NULL && holder == NULL)
-        return say_absent(place, local);
+        return fail_absent(binding, local);
     if (name == NULL)
         name = holder->name;
-    const struct glbp_iface *iface = find_interface(place, ifaces, name, v4);
+    const struct glbp_iface *iface = find_interface(binding, ifaces, name, v4);
     if (iface == NULL)
         return false;
-    place->multicast = true;
-    place->group = config->transport.multicast_group;
-    place->index = iface->index;
-    place->ttl = config->transport.multicast_ttl;
+    binding->multicast = true;
+    binding->group = config->transport.multicast_group;
+    binding->index = iface->index;
+    binding->ttl = config->transport.multicast_ttl;
     /* Two agents on one host, listening on different addresses, must differ in their source
      * address. */
-    place->source = holder != NULL && holder->index == iface->index && glbp_addr_is_v4(local) == v4
-                        ? *local
-                        : iface->addr;
-    place->source.port = 0;
+    binding->source =
+        holder != NULL && holder->index == iface->index && glbp_addr_is_v4(local) == v4
+            ? *local
+            : iface->addr;
+    binding->source.port = 0;
     return true;
 }
 

@@ -24,9 +24,9 @@ static uint32_t hello_ms(const struct glbp_config *config)
     return glbp_net_fastest(config)->hello_ms;
 }
 
-#define LONELY_LOOKS 2
+#define PEERLESS_TICKS 2
 
-static void say_why(struct glbp_net *net, const char *why)
+static void log_reason(struct glbp_net *net, const char *why)
 {
     if (strcmp(net->why, why) == 0)
         return;
@@ -37,50 +37,49 @@ static void say_why(struct glbp_net *net, const char *why)
 
 /* ---- Sockets. ---- */
 
-static void take(struct glbp_net *net, const uint8_t *bytes, size_t len,
-                 const struct glbp_addr *from, const struct glbp_addr *to, bool multicast)
+static void receive(struct glbp_net *net, const uint8_t *bytes, size_t len,
+                    const struct glbp_addr *from, const struct glbp_addr *to, bool multicast)
 {
     net->counters.received++;
     uint64_t now_ms = glbp_clock_mono_ms();
     if (glbp_unicast_heard(&net->unicast, from, multicast, now_ms))
-        glbp_local_address_reached(&net->memory, multicast ? &net->place.own : to, now_ms);
-    if (net->multicast_sock == NULL ||
-        !glbp_dedup_is_duplicate(&net->copies, bytes, len, multicast))
+        glbp_local_address_reached(&net->memory, multicast ? &net->binding.own : to, now_ms);
+    if (net->multicast_sock == NULL || !glbp_dedup_is_duplicate(&net->dedup, bytes, len, multicast))
         net->callbacks.on_datagram(net->callbacks.ctx, bytes, len, from);
 }
 
 static void on_unicast(void *ctx, const uint8_t *bytes, size_t len, const struct glbp_addr *from,
                        const struct glbp_addr *to)
 {
-    take(ctx, bytes, len, from, to, false);
+    receive(ctx, bytes, len, from, to, false);
 }
 
 static void on_multicast(void *ctx, const uint8_t *bytes, size_t len, const struct glbp_addr *from,
                          const struct glbp_addr *to)
 {
-    take(ctx, bytes, len, from, to, true);
+    receive(ctx, bytes, len, from, to, true);
 }
 
 /* The interval of the periodic check, which finds changes that the kernel did not report. */
-#define LOOK_MS 10000
+#define CHECK_MS 10000
 
 static void on_tick(uv_timer_t *timer);
 
-static void look_in(struct glbp_net *net, uint64_t wait_ms)
+static void check_in(struct glbp_net *net, uint64_t wait_ms)
 {
     glbp_clock_timer(&net->tick, on_tick, wait_ms);
 }
 
-void glbp_net_look_soon(struct glbp_net *net)
+void glbp_net_check_soon(struct glbp_net *net)
 {
-    look_in(net, hello_ms(net->config));
+    check_in(net, hello_ms(net->config));
 }
 
 static void on_broken(void *ctx)
 {
     struct glbp_net *net = ctx;
     net->must_reopen = true;
-    look_in(net, 0);
+    check_in(net, 0);
 }
 
 static void close_sockets(struct glbp_net *net)
@@ -102,7 +101,7 @@ enum glbp_family glbp_net_family(const struct glbp_addr *addr)
 
 int glbp_net_open_unicast(struct glbp_net *net, enum glbp_family family)
 {
-    struct glbp_addr local = net->place.listen;
+    struct glbp_addr local = net->binding.listen;
     if (net->unicast_socks[family] != NULL)
         return 0;
     /* Try once per reopening, or a host without IPv6 would retry for every datagram. */
@@ -123,27 +122,27 @@ int glbp_net_open_unicast(struct glbp_net *net, enum glbp_family family)
  * agent fails to start, and is shared only for this one bind. */
 static int open_multicast(struct glbp_net *net)
 {
-    const struct glbp_local_address *place = &net->place;
-    struct glbp_udp *beside = net->unicast_socks[glbp_net_family(&place->group)];
-    int result = beside == NULL ? 0 : glbp_udp_share_port(beside, true);
+    const struct glbp_local_address *binding = &net->binding;
+    struct glbp_udp *unicast = net->unicast_socks[glbp_net_family(&binding->group)];
+    int result = unicast == NULL ? 0 : glbp_udp_share_port(unicast, true);
     if (result == 0)
         result =
-            glbp_udp_open_multicast(net->loop, &place->group, place->index, &place->source,
-                                    place->ttl, &net->multicast_callbacks, &net->multicast_sock);
-    if (result == 0 && beside != NULL)
-        result = glbp_udp_share_port(beside, false);
+            glbp_udp_open_multicast(net->loop, &binding->group, binding->index, &binding->source,
+                                    binding->ttl, &net->multicast_callbacks, &net->multicast_sock);
+    if (result == 0 && unicast != NULL)
+        result = glbp_udp_share_port(unicast, false);
     return result;
 }
 
 /* Opens all the sockets that the local address needs, or none. */
 static int open_sockets(struct glbp_net *net)
 {
-    const struct glbp_local_address *place = &net->place;
-    int result = glbp_net_open_unicast(net, glbp_net_family(&place->listen));
+    const struct glbp_local_address *binding = &net->binding;
+    int result = glbp_net_open_unicast(net, glbp_net_family(&binding->listen));
     /* By convention "::" also receives IPv4. A kernel without IPv4 is no error. */
-    if (result == 0 && glbp_net_family(&place->listen) == GLBP_V6)
+    if (result == 0 && glbp_net_family(&binding->listen) == GLBP_V6)
         (void)glbp_net_open_unicast(net, GLBP_V4);
-    if (result == 0 && place->multicast)
+    if (result == 0 && binding->multicast)
         result = open_multicast(net);
     if (result != 0) {
         close_sockets(net);
@@ -161,7 +160,7 @@ static bool is_own(void *ctx, const struct glbp_addr *addr)
 {
     const struct glbp_net *net = ctx;
     const struct glbp_addr *listen = &net->config->transport.listen;
-    if (glbp_addr_same_endpoint(addr, &net->place.own) || glbp_addr_same_endpoint(addr, listen))
+    if (glbp_addr_same_endpoint(addr, &net->binding.own) || glbp_addr_same_endpoint(addr, listen))
         return true;
     if (!glbp_addr_is_any(listen) || addr->port != listen->port)
         return false;
@@ -174,23 +173,23 @@ static void build_unicast(struct glbp_net *net)
 {
     glbp_unicast_build(&net->unicast, is_own, net);
     if (net->unicast.set_n > 0)
-        net->lonely = 0;
+        net->peerless_ticks = 0;
 }
 
 static const char no_peers[] =
     "no peers: transport.peers names no other node that has an address, and transport.multicast is "
     "off; set one of them";
 
-static bool is_lonely(const struct glbp_net *net)
+static bool has_no_peers(const struct glbp_net *net)
 {
     return net->open && !net->config->transport.multicast && net->unicast.set_n == 0;
 }
 
 /* Logs once when there have been no destinations for two ticks. The delay allows for name
  * lookups. */
-static void warn_if_lonely(struct glbp_net *net)
+static void warn_if_no_peers(struct glbp_net *net)
 {
-    if (!is_lonely(net) || ++net->lonely != LONELY_LOOKS)
+    if (!has_no_peers(net) || ++net->peerless_ticks != PEERLESS_TICKS)
         return;
     glbp_log(LOG_ERR, "NOSOCKET", "%s", no_peers);
 }
@@ -199,7 +198,7 @@ static void warn_if_lonely(struct glbp_net *net)
 
 /* True for errors of an address or interface that is just appearing or disappearing, for example
  * during IPv6 duplicate address detection. */
-static bool is_passing(int error)
+static bool is_transient(int error)
 {
     return error == UV_EADDRNOTAVAIL || error == UV_ENODEV || error == UV_ENXIO ||
            error == UV_ENETDOWN;
@@ -222,41 +221,41 @@ static int settle(struct glbp_net *net)
     int result = glbp_ifaces_read(&net->ifaces);
     if (result != 0)
         return result;
-    struct glbp_local_address place;
-    glbp_local_address_find(&net->memory, net->config, &net->ifaces, &net->unicast, &place);
-    if (net->open && !place.usable && is_brief(net))
+    struct glbp_local_address binding;
+    glbp_local_address_find(&net->memory, net->config, &net->ifaces, &net->unicast, &binding);
+    if (net->open && !binding.usable && is_brief(net))
         return 0;
     net->gone_since_ms = 0;
     /* Reopen only when necessary, since closing a socket loses its pending datagrams. */
-    bool moved = !glbp_local_address_eq(&net->place, &place);
+    bool moved = !glbp_local_address_eq(&net->binding, &binding);
     if (net->open && (moved || net->must_reopen)) {
         close_sockets(net);
         net->counters.reopened++;
     }
     net->must_reopen = false;
-    net->place = place;
-    net->watch.index = place.index;
+    net->binding = binding;
+    net->watch.index = binding.index;
     if (moved)
         build_unicast(net);
-    if (!place.usable) {
-        say_why(net, place.why);
+    if (!binding.usable) {
+        log_reason(net, binding.why);
         return 0;
     }
     result = net->open ? 0 : open_sockets(net);
-    if (result == 0 || is_passing(result))
-        say_why(net, result == 0 ? "" : uv_strerror(result));
+    if (result == 0 || is_transient(result))
+        log_reason(net, result == 0 ? "" : uv_strerror(result));
     return result;
 }
 
 /* Like settle(), but logs an error instead of returning it. The next tick retries. */
-static void settle_again(struct glbp_net *net)
+static void settle_or_log(struct glbp_net *net)
 {
     char text[sizeof(net->why)];
     int result = settle(net);
-    if (result == 0 || is_passing(result))
+    if (result == 0 || is_transient(result))
         return;
     snprintf(text, sizeof(text), "no socket can be opened: %s; retrying", uv_strerror(result));
-    say_why(net, text);
+    log_reason(net, text);
 }
 
 static enum glbp_link link_now(const struct glbp_net *net)
@@ -266,52 +265,53 @@ static enum glbp_link link_now(const struct glbp_net *net)
     return net->cut_off ? GLBP_LINK_CUT_OFF : GLBP_LINK_UP;
 }
 
-static void tell(struct glbp_net *net)
+static void report_link(struct glbp_net *net)
 {
     const struct glbp_net_callbacks *callbacks = &net->callbacks;
     enum glbp_link link = link_now(net);
-    const struct glbp_addr *own = link == GLBP_LINK_DOWN ? NULL : &net->place.own;
-    if (net->said && net->said_link == link && (own == NULL || glbp_addr_eq(own, &net->said_own)))
+    const struct glbp_addr *own = link == GLBP_LINK_DOWN ? NULL : &net->binding.own;
+    if (net->reported && net->reported_link == link &&
+        (own == NULL || glbp_addr_eq(own, &net->reported_own)))
         return;
-    if (own != NULL && net->said_own.port != 0 && !glbp_addr_eq(own, &net->said_own)) {
+    if (own != NULL && net->reported_own.port != 0 && !glbp_addr_eq(own, &net->reported_own)) {
         char where[GLBP_NET_WHERE_SIZE];
         glbp_net_where(net, where);
         glbp_log(LOG_NOTICE, "CONFIG", "the address of this node is now %s", where);
     }
-    net->said = true;
-    net->said_link = link;
+    net->reported = true;
+    net->reported_link = link;
     if (own != NULL)
-        net->said_own = *own;
+        net->reported_own = *own;
     callbacks->on_link(callbacks->ctx, link, own);
 }
 
-static void plan_look(struct glbp_net *net)
+static void schedule_check(struct glbp_net *net)
 {
     bool waits = !net->open || net->gone_since_ms != 0 || net->failing_since_ms != 0 ||
-                 (is_lonely(net) && net->lonely < LONELY_LOOKS);
-    look_in(net, waits ? hello_ms(net->config) : LOOK_MS);
+                 (has_no_peers(net) && net->peerless_ticks < PEERLESS_TICKS);
+    check_in(net, waits ? hello_ms(net->config) : CHECK_MS);
 }
 
 static void on_tick(uv_timer_t *timer)
 {
     struct glbp_net *net = timer->data;
-    settle_again(net);
-    warn_if_lonely(net);
+    settle_or_log(net);
+    warn_if_no_peers(net);
     /* No destination has accepted anything for a whole hello. */
     net->cut_off = net->failing_since_ms != 0 &&
                    glbp_clock_mono_ms() - net->failing_since_ms >= hello_ms(net->config);
-    tell(net);
-    plan_look(net);
+    report_link(net);
+    schedule_check(net);
 }
 
 static void on_change(void *ctx, bool lost)
 {
     struct glbp_net *net = ctx;
     net->must_reopen = net->must_reopen || lost;
-    settle_again(net);
+    settle_or_log(net);
     build_unicast(net); /* zones and this host's addresses may have changed */
-    tell(net);
-    plan_look(net);
+    report_link(net);
+    schedule_check(net);
 }
 
 /* ---- Calls from the agent. ---- */
@@ -335,7 +335,7 @@ static void on_peers_changed(struct glbp_net *net)
     build_unicast(net);
     const struct glbp_iface *chosen = glbp_ifaces_find(&net->ifaces, &net->memory.address);
     if (chosen != NULL && chosen->tunnel)
-        look_in(net, 0);
+        check_in(net, 0);
 }
 
 void glbp_net_learn(struct glbp_net *net, const struct glbp_addr *addrs, size_t n)
@@ -346,9 +346,9 @@ void glbp_net_learn(struct glbp_net *net, const struct glbp_addr *addrs, size_t 
         on_peers_changed(net);
 }
 
-bool glbp_net_is_real(const struct glbp_net *net, const struct glbp_addr *addr)
+bool glbp_net_is_verified(const struct glbp_net *net, const struct glbp_addr *addr)
 {
-    return glbp_unicast_is_real(&net->unicast, addr);
+    return glbp_unicast_is_verified(&net->unicast, addr);
 }
 
 void glbp_net_resolved(struct glbp_net *net, const char *host, const struct glbp_addr *addrs,
@@ -362,9 +362,9 @@ bool glbp_net_known_source(const struct glbp_net *net, const struct glbp_addr *a
 {
     if (glbp_unicast_has_peer(&net->unicast, addr))
         return true;
-    for (size_t i = 0; net->place.multicast && i < net->ifaces.n; i++) {
+    for (size_t i = 0; net->binding.multicast && i < net->ifaces.n; i++) {
         const struct glbp_iface *iface = &net->ifaces.items[i];
-        if (iface->index == net->place.index && glbp_iface_covers(iface, addr))
+        if (iface->index == net->binding.index && glbp_iface_covers(iface, addr))
             return true;
     }
     return false;
@@ -375,9 +375,9 @@ void glbp_net_troubles(const struct glbp_net *net, void (*on_trouble)(void *ctx,
 {
     if (net->why[0] != '\0')
         on_trouble(ctx, net->why);
-    if (is_lonely(net) && net->lonely >= LONELY_LOOKS)
+    if (has_no_peers(net) && net->peerless_ticks >= PEERLESS_TICKS)
         on_trouble(ctx, no_peers);
-    if (net->filtered_ms == 0 || glbp_clock_mono_ms() > net->filtered_ms + LOOK_MS)
+    if (net->filtered_ms == 0 || glbp_clock_mono_ms() > net->filtered_ms + CHECK_MS)
         return;
     char text[128];
     snprintf(text, sizeof(text), GLBP_NET_FILTERED, net->config->transport.listen.port);
@@ -390,8 +390,8 @@ bool glbp_net_next_silent_peer(const struct glbp_net *net, size_t *index,
     uint64_t now_ms = glbp_clock_mono_ms();
     for (; *index < net->unicast.set_n; ++*index) {
         const struct glbp_destination *to = &net->unicast.set[*index];
-        uint64_t since_ms = to->heard_ms != 0 ? to->heard_ms : to->asked_ms;
-        if (since_ms == 0 || now_ms < since_ms + LOOK_MS ||
+        uint64_t since_ms = to->heard_ms != 0 ? to->heard_ms : to->first_sent_ms;
+        if (since_ms == 0 || now_ms < since_ms + CHECK_MS ||
             !glbp_unicast_is_configured(&net->unicast, &to->addr))
             continue;
         *ret = (struct glbp_silent_peer){.addr = to->addr, .heard_ms = to->heard_ms};
@@ -402,18 +402,18 @@ bool glbp_net_next_silent_peer(const struct glbp_net *net, size_t *index,
 
 void glbp_net_where(const struct glbp_net *net, char *ret)
 {
-    const struct glbp_iface *iface = glbp_ifaces_find(&net->ifaces, &net->place.source);
-    if (!net->place.usable) {
-        snprintf(ret, GLBP_NET_WHERE_SIZE, "no address yet (%s)", net->place.why);
+    const struct glbp_iface *iface = glbp_ifaces_find(&net->ifaces, &net->binding.source);
+    if (!net->binding.usable) {
+        snprintf(ret, GLBP_NET_WHERE_SIZE, "no address yet (%s)", net->binding.why);
         return;
     }
-    if (!net->place.multicast)
-        iface = glbp_ifaces_find(&net->ifaces, &net->place.own);
+    if (!net->binding.multicast)
+        iface = glbp_ifaces_find(&net->ifaces, &net->binding.own);
     char text[GLBP_ADDR_TEXT_SIZE];
-    glbp_addr_text(&net->place.own, text);
-    snprintf(ret, GLBP_NET_WHERE_SIZE, "%s port %u%s%s%s", text, net->place.own.port,
+    glbp_addr_text(&net->binding.own, text);
+    snprintf(ret, GLBP_NET_WHERE_SIZE, "%s port %u%s%s%s", text, net->binding.own.port,
              iface != NULL ? " on " : "", iface != NULL ? iface->name : "",
-             net->place.multicast ? ", by multicast" : "");
+             net->binding.multicast ? ", by multicast" : "");
 }
 
 void glbp_net_counters(const struct glbp_net *net, struct glbp_net_counters *ret)
@@ -469,9 +469,9 @@ int glbp_net_new(uv_loop_t *loop, const struct glbp_config *config,
         glbp_unicast_configure(&net->unicast, config->transport.peers, config->transport.peers_n);
     if (result == 0)
         result = settle(net);
-    if (result != 0 && !is_passing(result))
+    if (result != 0 && !is_transient(result))
         goto err;
-    look_in(net, 0);
+    check_in(net, 0);
     *ret = net;
     return 0;
 
@@ -484,12 +484,12 @@ void glbp_net_reload(struct glbp_net *net, const struct glbp_config *config)
 {
     glbp_config_unref(net->config);
     net->config = glbp_config_ref(config);
-    net->lonely = 0;
+    net->peerless_ticks = 0;
     glbp_local_address_reload(&net->memory);
     if (glbp_unicast_configure(&net->unicast, config->transport.peers, config->transport.peers_n) !=
         0)
         glbp_log(LOG_ERR, "MEMORY", "out of memory: keeping the previous peers");
     build_unicast(net);
     /* Defer the check to the loop, so that on_link() does not run in the middle of the reload. */
-    look_in(net, 0);
+    check_in(net, 0);
 }

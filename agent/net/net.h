@@ -70,7 +70,7 @@ void glbp_net_learn(struct glbp_net *net, const struct glbp_addr *addrs, size_t 
 
 /* False for an address known only from an unsigned datagram. Nothing may be sent to it until a
  * datagram has come from it. */
-bool glbp_net_is_real(const struct glbp_net *net, const struct glbp_addr *addr);
+bool glbp_net_is_verified(const struct glbp_net *net, const struct glbp_addr *addr);
 
 /* Stores the n >= 1 addresses to which the peer name `host` resolved. They are copied, and get the
  * peer's configured port. Unknown names are ignored, so a lookup may overlap a reload. Do not call

@@ -29,8 +29,8 @@ static const struct glbp_addr *source_for(const struct glbp_net *net, const stru
 {
     if (glbp_addr_is_v4(to) || glbp_addr_needs_scope(to) || net->config->transport.advertise_set)
         return NULL;
-    const struct glbp_iface *own = glbp_ifaces_find(&net->ifaces, &net->place.own);
-    return own != NULL && glbp_iface_covers(own, to) ? &net->place.own : NULL;
+    const struct glbp_iface *own = glbp_ifaces_find(&net->ifaces, &net->binding.own);
+    return own != NULL && glbp_iface_covers(own, to) ? &net->binding.own : NULL;
 }
 
 static bool send_unicast(struct glbp_net *net, const struct glbp_addr *to, const uint8_t *bytes,
@@ -40,7 +40,7 @@ static bool send_unicast(struct glbp_net *net, const struct glbp_addr *to, const
     struct glbp_addr scoped = *to;
     int result = net->open ? glbp_net_open_unicast(net, family) : UV_ENETDOWN;
     if (scoped.scope == 0 && glbp_addr_needs_scope(to))
-        scoped.scope = net->place.own.scope != 0 ? net->place.own.scope : net->place.index;
+        scoped.scope = net->binding.own.scope != 0 ? net->binding.own.scope : net->binding.index;
     if (result == 0)
         result =
             glbp_udp_send(net->unicast_socks[family], source_for(net, to), &scoped, bytes, len);
@@ -50,7 +50,7 @@ static bool send_unicast(struct glbp_net *net, const struct glbp_addr *to, const
 static bool send_multicast(struct glbp_net *net, const uint8_t *bytes, size_t len)
 {
     return has_way_out(net,
-                       glbp_udp_send(net->multicast_sock, NULL, &net->place.group, bytes, len));
+                       glbp_udp_send(net->multicast_sock, NULL, &net->binding.group, bytes, len));
 }
 
 void glbp_net_send(struct glbp_net *net, const struct glbp_addr *to, const uint8_t *bytes,
@@ -80,8 +80,8 @@ void glbp_net_send_all(struct glbp_net *net, const uint8_t *bytes, size_t len)
         if (!glbp_unicast_is_due(&net->unicast, to, timers, now_ms))
             continue;
         tried++;
-        if (to->asked_ms == 0)
-            to->asked_ms = now_ms;
+        if (to->first_sent_ms == 0)
+            to->first_sent_ms = now_ms;
         sent += send_unicast(net, &to->addr, bytes, len);
     }
     if (net->multicast_sock != NULL) {
@@ -92,6 +92,6 @@ void glbp_net_send_all(struct glbp_net *net, const uint8_t *bytes, size_t len)
         net->failing_since_ms = 0;
     } else if (net->failing_since_ms == 0) {
         net->failing_since_ms = now_ms;
-        glbp_net_look_soon(net);
+        glbp_net_check_soon(net);
     }
 }

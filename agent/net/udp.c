@@ -200,7 +200,7 @@ static struct glbp_addr destination_of(const struct msghdr *message)
     return to;
 }
 
-static void hand_out(struct glbp_udp *udp, const struct mmsghdr *msg)
+static void deliver(struct glbp_udp *udp, const struct mmsghdr *msg)
 {
     const struct glbp_udp_callbacks *callbacks = udp->callbacks;
     const struct sockaddr *sa = msg->msg_hdr.msg_name;
@@ -229,7 +229,7 @@ bool glbp_udp_read(struct glbp_udp *udp)
     /* A callback may close the socket, which ends the batch. The loop frees *udp only later. */
     udp->reading = true;
     for (int i = 0; i < n && udp->fd >= 0; i++)
-        hand_out(udp, &udp->msgs[i]);
+        deliver(udp, &udp->msgs[i]);
     udp->reading = false;
     return n < GLBP_UDP_BATCH;
 }

@@ -12,7 +12,7 @@
 struct glbp_unicast_peer {
     char *host;
     uint16_t port;
-    bool written; /* `host` is an IP address, not a name */
+    bool literal; /* `host` is an IP address, not a name */
     size_t addrs_n;
     struct glbp_addr *addrs; /* each with `port` */
 };
@@ -59,8 +59,8 @@ static bool fill(struct glbp_unicast_peer *peer, const struct glbp_peer_config *
         return false;
     peer->port = config->port;
     struct glbp_addr addr;
-    peer->written = glbp_value_is_address(config->host, &addr);
-    if (peer->written)
+    peer->literal = glbp_value_is_address(config->host, &addr);
+    if (peer->literal)
         return set_addrs(peer, &addr, 1);
     return before == NULL || set_addrs(peer, before->addrs, before->addrs_n);
 }
@@ -88,13 +88,13 @@ void glbp_unicast_resolved(struct glbp_unicast *unicast, const char *host,
 {
     for (size_t i = 0; i < unicast->peers_n; i++) {
         struct glbp_unicast_peer *peer = &unicast->peers[i];
-        if (!peer->written && strcmp(peer->host, host) == 0)
+        if (!peer->literal && strcmp(peer->host, host) == 0)
             (void)set_addrs(peer, addrs, n);
     }
 }
 
 bool glbp_unicast_learn(struct glbp_unicast *unicast, const struct glbp_addr *addrs, size_t n,
-                        bool believed)
+                        bool trusted)
 {
     bool same = n == unicast->learned_n;
     /* This runs after every change of a member, and usually no address has changed. */
@@ -111,7 +111,7 @@ bool glbp_unicast_learn(struct glbp_unicast *unicast, const struct glbp_addr *ad
     free(unicast->learned);
     unicast->learned = copy;
     unicast->learned_n = n;
-    unicast->believes = believed;
+    unicast->learned_trusted = trusted;
     return true;
 }
 
@@ -127,13 +127,13 @@ static int order(const void *a, const void *b)
     /* An address with a scope sorts before the same one without, so it survives deduplication. */
     if (left->scope != right->scope)
         return left->scope > right->scope ? -1 : 1;
-    return (int)((const struct glbp_destination *)b)->believed -
-           (int)((const struct glbp_destination *)a)->believed;
+    return (int)((const struct glbp_destination *)b)->trusted -
+           (int)((const struct glbp_destination *)a)->trusted;
 }
 
 /* Removes duplicates and this agent's own addresses from a sorted set. Returns the new size. */
-static size_t thin_out(struct glbp_destination *set, size_t n, glbp_unicast_is_own is_own,
-                       void *ctx)
+static size_t deduplicate(struct glbp_destination *set, size_t n, glbp_unicast_is_own is_own,
+                          void *ctx)
 {
     size_t kept = 0;
     for (size_t i = 0; i < n; i++) {
@@ -155,23 +155,23 @@ static struct glbp_destination *find_in_set(const struct glbp_unicast *unicast,
 }
 
 /* Carries each destination's times and trust over from the old set. */
-static void take_over(const struct glbp_unicast *unicast, struct glbp_destination *set, size_t n)
+static void carry_over(const struct glbp_unicast *unicast, struct glbp_destination *set, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
         const struct glbp_destination *before = find_in_set(unicast, &set[i].addr);
         if (before == NULL)
             continue;
         set[i].heard_ms = before->heard_ms;
-        set[i].called_ms = before->called_ms;
-        set[i].asked_ms = before->asked_ms;
-        set[i].believed = set[i].believed || before->believed;
+        set[i].unicast_ms = before->unicast_ms;
+        set[i].first_sent_ms = before->first_sent_ms;
+        set[i].trusted = set[i].trusted || before->trusted;
     }
 }
 
 static void look_up_zone(struct glbp_unicast_peer *peer)
 {
     const char *zone = strchr(peer->host, '%');
-    if (peer->written && zone != NULL)
+    if (peer->literal && zone != NULL)
         peer->addrs[0].scope = if_nametoindex(zone + 1);
 }
 
@@ -198,31 +198,31 @@ void glbp_unicast_build(struct glbp_unicast *unicast, glbp_unicast_is_own is_own
         struct glbp_unicast_peer *peer = &unicast->peers[i];
         look_up_zone(peer);
         for (size_t j = 0; j < peer->addrs_n; j++)
-            set[n++] = (struct glbp_destination){.addr = peer->addrs[j], .believed = true};
+            set[n++] = (struct glbp_destination){.addr = peer->addrs[j], .trusted = true};
     }
     for (size_t i = 0; i < unicast->learned_n; i++)
-        set[n++] =
-            (struct glbp_destination){.addr = unicast->learned[i], .believed = unicast->believes};
+        set[n++] = (struct glbp_destination){.addr = unicast->learned[i],
+                                             .trusted = unicast->learned_trusted};
     for (size_t i = 0; i < unicast->set_n; i++)
         if (is_link_of_member(unicast, &unicast->set[i].addr))
             set[n++] = unicast->set[i];
     qsort(set, n, sizeof(*set), order);
-    n = thin_out(set, n, is_own, ctx);
-    take_over(unicast, set, n);
+    n = deduplicate(set, n, is_own, ctx);
+    carry_over(unicast, set, n);
     free(unicast->set);
     unicast->set = set;
     unicast->set_n = n;
 }
 
-static bool is_real(const struct glbp_destination *to)
+static bool is_verified(const struct glbp_destination *to)
 {
-    return to->believed || to->heard_ms != 0;
+    return to->trusted || to->heard_ms != 0;
 }
 
-bool glbp_unicast_is_real(const struct glbp_unicast *unicast, const struct glbp_addr *addr)
+bool glbp_unicast_is_verified(const struct glbp_unicast *unicast, const struct glbp_addr *addr)
 {
     const struct glbp_destination *to = find_in_set(unicast, addr);
-    return unicast->believes || (to != NULL && is_real(to));
+    return unicast->learned_trusted || (to != NULL && is_verified(to));
 }
 
 bool glbp_unicast_heard(struct glbp_unicast *unicast, const struct glbp_addr *from, bool multicast,
@@ -233,7 +233,7 @@ bool glbp_unicast_heard(struct glbp_unicast *unicast, const struct glbp_addr *fr
         return false;
     sender->heard_ms = now_ms;
     if (!multicast)
-        sender->called_ms = now_ms;
+        sender->unicast_ms = now_ms;
     return true;
 }
 
@@ -243,11 +243,11 @@ bool glbp_unicast_is_due(const struct glbp_unicast *unicast, const struct glbp_d
     uint64_t late_ms = (uint64_t)timers->hello_ms * 23 / 20; /* hellos have 10% jitter */
     if (timers->hold_ms / 3 > late_ms)
         late_ms = timers->hold_ms / 3;
-    if (!is_real(to))
+    if (!is_verified(to))
         return false;
     /* Respond by unicast for only a third of a hello, or two nodes would never stop unicasting. */
     return unicast->peers_n > 0 || to->heard_ms + late_ms <= now_ms ||
-           to->called_ms + timers->hello_ms / 3 > now_ms;
+           to->unicast_ms + timers->hello_ms / 3 > now_ms;
 }
 
 bool glbp_unicast_has_peer(const struct glbp_unicast *unicast, const struct glbp_addr *addr)

@@ -13,10 +13,10 @@ struct glbp_unicast_peer;
 
 struct glbp_destination {
     struct glbp_addr addr;
-    bool believed;      /* configured or authenticated; otherwise it must send first */
-    uint64_t heard_ms;  /* last datagram from it; 0 never */
-    uint64_t called_ms; /* last unicast datagram from it */
-    uint64_t asked_ms;  /* when this agent first sent to it */
+    bool trusted;           /* configured or authenticated; otherwise it must send first */
+    uint64_t heard_ms;      /* last datagram from it; 0 never */
+    uint64_t unicast_ms;    /* last unicast datagram from it */
+    uint64_t first_sent_ms; /* when this agent first sent to it */
 };
 
 /* Zero it before the first use. */
@@ -25,7 +25,7 @@ struct glbp_unicast {
     struct glbp_unicast_peer *peers;
     size_t learned_n;
     struct glbp_addr *learned;
-    bool believes; /* whether the addresses in `learned` are trusted */
+    bool learned_trusted; /* whether the addresses in `learned` are trusted */
     size_t set_n;
     struct glbp_destination *set; /* valid until the next glbp_unicast_build() */
 };
@@ -43,14 +43,14 @@ int glbp_unicast_configure(struct glbp_unicast *unicast, const struct glbp_peer_
 void glbp_unicast_resolved(struct glbp_unicast *unicast, const char *host,
                            const struct glbp_addr *addrs, size_t n);
 
-/* Replaces the members' addresses. `believed` means that they cannot be forged; a forged one could
+/* Replaces the members' addresses. `trusted` means that they cannot be forged; a forged one could
  * direct this agent's datagrams at a third host. Returns false, changing nothing, if they are the
  * same as before or memory runs out. */
 bool glbp_unicast_learn(struct glbp_unicast *unicast, const struct glbp_addr *addrs, size_t n,
-                        bool believed);
+                        bool trusted);
 
 /* False for an address that may be forged: it is not trusted, and nothing has come from it. */
-bool glbp_unicast_is_real(const struct glbp_unicast *unicast, const struct glbp_addr *addr);
+bool glbp_unicast_is_verified(const struct glbp_unicast *unicast, const struct glbp_addr *addr);
 
 /* Rebuilds the set. Looks up the zones of literal addresses again, since an interface's index may
  * change. */

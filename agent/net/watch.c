@@ -13,7 +13,7 @@
 #define READS_MAX 16
 
 /* True if the watched interface was deleted, went down or lost an address. */
-static bool tells_loss(const struct glbp_watch *watch, const struct nlmsghdr *msg)
+static bool reports_loss(const struct glbp_watch *watch, const struct nlmsghdr *msg)
 {
     const void *body = (const char *)msg + NLMSG_HDRLEN; /* NLMSG_DATA() drops the const */
     const struct ifinfomsg *link = body;
@@ -38,7 +38,7 @@ static bool scan(const struct glbp_watch *watch, const struct nlmsghdr *msg, siz
     while (len >= sizeof(*msg) && msg->nlmsg_len >= sizeof(*msg) && msg->nlmsg_len <= len) {
         size_t step = NLMSG_ALIGN(msg->nlmsg_len);
         if (msg->nlmsg_len >= NLMSG_LENGTH(sizeof(struct ifaddrmsg)))
-            lost = tells_loss(watch, msg) || lost;
+            lost = reports_loss(watch, msg) || lost;
         if (step >= len)
             break;
         len -= step;

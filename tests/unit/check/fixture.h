@@ -132,6 +132,6 @@ Suite *job_suite(void);
 Suite *net_suite(void);
 Suite *net_unicast_suite(void);
 Suite *net_link_suite(void);
-Suite *net_place_suite(void);
+Suite *net_address_suite(void);
 
 #endif

@@ -22,7 +22,7 @@ int main(void)
     srunner_add_suite(runner, net_suite());
     srunner_add_suite(runner, net_unicast_suite());
     srunner_add_suite(runner, net_link_suite());
-    srunner_add_suite(runner, net_place_suite());
+    srunner_add_suite(runner, net_address_suite());
     srunner_run_all(runner, CK_ENV);
     int failed = srunner_ntests_failed(runner);
     srunner_free(runner);

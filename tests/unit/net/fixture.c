@@ -99,7 +99,7 @@ void node_stop(struct node *node)
     node->net = NULL;
 }
 
-void node_say(struct node *node, const char *text)
+void node_send(struct node *node, const char *text)
 {
     glbp_net_send_all(node->net, (const uint8_t *)text, strlen(text));
 }

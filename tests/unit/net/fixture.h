@@ -37,7 +37,7 @@ void node_peer(struct node *node, const char *host); /* at net_port() */
 void node_start(struct node *node);
 int node_try(struct node *node); /* returns the result of glbp_net_new() */
 void node_stop(struct node *node);
-void node_say(struct node *node, const char *text);
+void node_send(struct node *node, const char *text);
 bool node_heard(const struct node *node, const char *text); /* as its last datagram */
 
 uint16_t net_port(void); /* unique to this test process; later forks inherit it */

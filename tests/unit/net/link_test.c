@@ -17,7 +17,7 @@
 #include "tests/support/skip.h"
 #include "tests/unit/net/wire.h"
 
-START_TEST(a_link_that_flaps_is_joined_again)
+START_TEST(multicast_is_rejoined_after_each_link_flap)
 {
     unsigned long reopened = 0;
     wire_ip("addr add 10.9.0.1/24 dev d0");
@@ -39,7 +39,7 @@ START_TEST(a_link_that_flaps_is_joined_again)
 }
 END_TEST
 
-START_TEST(an_interface_made_anew_is_joined_again)
+START_TEST(multicast_is_rejoined_on_a_recreated_interface)
 {
     wire_ip("addr add 10.9.0.1/24 dev d0");
     wire_up("d0");
@@ -57,7 +57,7 @@ START_TEST(an_interface_made_anew_is_joined_again)
 }
 END_TEST
 
-START_TEST(a_link_that_was_down_for_a_moment_is_joined_again)
+START_TEST(multicast_is_rejoined_after_a_brief_outage)
 {
     wire_ip("addr add 10.9.0.1/24 dev d0");
     wire_up("d0");
@@ -74,7 +74,7 @@ START_TEST(a_link_that_was_down_for_a_moment_is_joined_again)
 }
 END_TEST
 
-START_TEST(without_an_address_there_is_no_link_until_it_comes)
+START_TEST(the_link_is_down_until_the_interface_has_an_address)
 {
     wire_up("d0");
     wire_start(NULL, "d0");
@@ -91,7 +91,7 @@ START_TEST(without_an_address_there_is_no_link_until_it_comes)
 }
 END_TEST
 
-START_TEST(an_address_listened_on_is_waited_for)
+START_TEST(the_agent_waits_for_its_listen_address)
 {
     node_init(node, "10.9.0.1");
     node_peer(node, "10.9.0.2");
@@ -115,7 +115,7 @@ START_TEST(an_address_listened_on_is_waited_for)
 }
 END_TEST
 
-START_TEST(another_address_is_told)
+START_TEST(a_changed_address_is_reported)
 {
     unsigned links;
     wire_ip("addr add 10.9.0.1/24 dev d0");
@@ -133,7 +133,7 @@ START_TEST(another_address_is_told)
 }
 END_TEST
 
-START_TEST(loopback_and_bridges_are_no_refuge)
+START_TEST(loopback_and_bridges_do_not_replace_a_lost_interface)
 {
     wire_ip("addr add 10.9.0.1/24 dev d0");
     wire_up("d0");
@@ -157,7 +157,7 @@ START_TEST(loopback_and_bridges_are_no_refuge)
 }
 END_TEST
 
-START_TEST(with_nothing_but_loopback_an_agent_runs_alone_until_an_address_comes)
+START_TEST(loopback_is_used_only_until_an_address_appears)
 {
     wire_start(NULL, NULL);
     ck_assert(wire_is_up_at("127.0.0.1"));
@@ -186,9 +186,9 @@ START_TEST(only_the_configured_interface_is_heard_and_used)
     node_start(&nodes[0]);
     node_start(&nodes[1]);
     fixture_until(5000, nodes[0].links == 1 && nodes[1].links == 1);
-    node_say(&nodes[0], "zero");
+    node_send(&nodes[0], "zero");
     fixture_until(5000, node_heard(&nodes[0], "zero"));
-    node_say(&nodes[1], "one");
+    node_send(&nodes[1], "one");
     fixture_until(5000, node_heard(&nodes[1], "one"));
     fixture_run(50);
     ck_assert_uint_eq(nodes[0].heard, 1);
@@ -197,7 +197,7 @@ START_TEST(only_the_configured_interface_is_heard_and_used)
 }
 END_TEST
 
-START_TEST(sending_to_nobody_for_a_hello_is_cut_off)
+START_TEST(the_link_is_cut_off_when_all_sends_fail_for_a_hello)
 {
     wire_ip("addr add 10.9.0.1/24 dev d0");
     wire_up("d0");
@@ -206,7 +206,7 @@ START_TEST(sending_to_nobody_for_a_hello_is_cut_off)
     node_start(node);
     fixture_until(5000, node->link == GLBP_LINK_UP);
     uint64_t begun_ms = fixture_now_ms();
-    node_say(node, "hello");
+    node_send(node, "hello");
     ck_assert_int_eq(node->link, GLBP_LINK_UP);
     fixture_until(5000, node->link == GLBP_LINK_CUT_OFF);
     ck_assert_uint_ge(fixture_now_ms() - begun_ms, 100);
@@ -215,13 +215,13 @@ START_TEST(sending_to_nobody_for_a_hello_is_cut_off)
     ck_assert_uint_eq(counters.sent, 0);
     ck_assert_uint_ge(counters.send_errors, 1);
     wire_ip("route add 10.8.0.0/24 dev d0");
-    node_say(node, "hello");
+    node_send(node, "hello");
     fixture_until(5000, node->link == GLBP_LINK_UP);
     ck_assert_uint_eq(node->links, 3);
 }
 END_TEST
 
-START_TEST(a_port_that_another_took_while_the_link_was_down_is_named_and_waited_for)
+START_TEST(a_port_taken_during_an_outage_is_logged_and_retried)
 {
     struct sockaddr_in any = {.sin_family = AF_INET};
     int other = socket(AF_INET, SOCK_DGRAM, 0);
@@ -265,7 +265,7 @@ START_TEST(ipv6_multicast_on_a_named_interface)
 }
 END_TEST
 
-START_TEST(an_address_behind_translation_needs_only_a_way_out)
+START_TEST(an_address_behind_nat_needs_any_usable_interface)
 {
     node_init(node, NULL);
     node_peer(node, "10.9.0.2");
@@ -306,11 +306,11 @@ static pid_t other_host(void)
     node_start(node);
     for (;;) {
         fixture_run(20);
-        node_say(node, "other");
+        node_send(node, "other");
     }
 }
 
-START_TEST(a_wire_that_is_cut_and_mended)
+START_TEST(another_host_is_heard_again_after_each_outage)
 {
     wire_ip("link add v0 type veth peer name v1");
     wire_ip("addr add 10.7.0.1/24 dev v0");
@@ -348,21 +348,20 @@ Suite *net_link_suite(void)
     TCase *tcase = tcase_create("link");
     tcase_add_checked_fixture(tcase, wire_open, wire_close);
     tcase_set_timeout(tcase, 300);
-    add_namespace_test(tcase, a_link_that_flaps_is_joined_again);
-    add_namespace_test(tcase, an_interface_made_anew_is_joined_again);
-    add_namespace_test(tcase, a_link_that_was_down_for_a_moment_is_joined_again);
-    add_namespace_test(tcase, without_an_address_there_is_no_link_until_it_comes);
-    add_namespace_test(tcase, an_address_listened_on_is_waited_for);
-    add_namespace_test(tcase, another_address_is_told);
-    add_namespace_test(tcase, loopback_and_bridges_are_no_refuge);
-    add_namespace_test(tcase, with_nothing_but_loopback_an_agent_runs_alone_until_an_address_comes);
+    add_namespace_test(tcase, multicast_is_rejoined_after_each_link_flap);
+    add_namespace_test(tcase, multicast_is_rejoined_on_a_recreated_interface);
+    add_namespace_test(tcase, multicast_is_rejoined_after_a_brief_outage);
+    add_namespace_test(tcase, the_link_is_down_until_the_interface_has_an_address);
+    add_namespace_test(tcase, the_agent_waits_for_its_listen_address);
+    add_namespace_test(tcase, a_changed_address_is_reported);
+    add_namespace_test(tcase, loopback_and_bridges_do_not_replace_a_lost_interface);
+    add_namespace_test(tcase, loopback_is_used_only_until_an_address_appears);
     add_namespace_test(tcase, only_the_configured_interface_is_heard_and_used);
-    add_namespace_test(tcase, sending_to_nobody_for_a_hello_is_cut_off);
-    add_namespace_test(tcase,
-                       a_port_that_another_took_while_the_link_was_down_is_named_and_waited_for);
+    add_namespace_test(tcase, the_link_is_cut_off_when_all_sends_fail_for_a_hello);
+    add_namespace_test(tcase, a_port_taken_during_an_outage_is_logged_and_retried);
     add_namespace_test(tcase, ipv6_multicast_on_a_named_interface);
-    add_namespace_test(tcase, an_address_behind_translation_needs_only_a_way_out);
-    add_namespace_test(tcase, a_wire_that_is_cut_and_mended);
+    add_namespace_test(tcase, an_address_behind_nat_needs_any_usable_interface);
+    add_namespace_test(tcase, another_host_is_heard_again_after_each_outage);
     suite_add_tcase(suite, tcase);
     return suite;
 }

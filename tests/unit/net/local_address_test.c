@@ -7,7 +7,7 @@
 #include "tests/support/skip.h"
 #include "tests/unit/net/wire.h"
 
-START_TEST(an_address_that_is_gone_for_a_moment_is_nobodys_business)
+START_TEST(a_brief_loss_of_the_address_is_not_reported)
 {
     wire_ip("addr add 10.9.0.1/24 dev d0");
     wire_up("d0");
@@ -228,13 +228,13 @@ START_TEST(a_temporary_address_is_not_chosen_without_a_route)
 }
 END_TEST
 
-Suite *net_place_suite(void)
+Suite *net_address_suite(void)
 {
-    Suite *suite = suite_create("net place");
-    TCase *tcase = tcase_create("place");
+    Suite *suite = suite_create("net address");
+    TCase *tcase = tcase_create("address");
     tcase_add_checked_fixture(tcase, wire_open, wire_close);
     tcase_set_timeout(tcase, 60);
-    add_namespace_test(tcase, an_address_that_is_gone_for_a_moment_is_nobodys_business);
+    add_namespace_test(tcase, a_brief_loss_of_the_address_is_not_reported);
     add_namespace_test(tcase, an_interface_comes_back_under_another_name);
     add_namespace_test(tcase, two_links_may_have_one_link_local_address);
     add_namespace_test(tcase, a_short_lived_ipv6_address_is_not_used);

@@ -34,7 +34,7 @@ static void start_pair(void)
 }
 
 /* A plain socket, to send what no agent would. */
-static int stranger(const char *text)
+static int plain_socket(const char *text)
 {
     struct sockaddr_in addr = {.sin_family = AF_INET};
     struct glbp_addr parsed = net_addr(text, 0);
@@ -47,7 +47,7 @@ static int stranger(const char *text)
     return fd;
 }
 
-START_TEST(the_link_and_the_own_address_are_told_once)
+START_TEST(link_and_address_are_reported_once)
 {
     struct glbp_addr own = net_addr("127.0.0.1", net_port());
     start_pair();
@@ -58,7 +58,7 @@ START_TEST(the_link_and_the_own_address_are_told_once)
 }
 END_TEST
 
-START_TEST(the_advertised_address_goes_before_the_own_one)
+START_TEST(advertise_overrides_the_listen_address)
 {
     struct glbp_addr own = net_addr("127.0.0.7", 4000);
     node_init(&nodes[0], "127.0.0.1");
@@ -76,7 +76,7 @@ START_TEST(a_datagram_reaches_the_peer_and_no_one_else)
 {
     struct glbp_addr from = net_addr("127.0.0.1", net_port());
     start_pair();
-    node_say(&nodes[0], "hello");
+    node_send(&nodes[0], "hello");
     fixture_until(5000, nodes[1].heard == 1);
     ck_assert(node_heard(&nodes[1], "hello"));
     ck_assert(glbp_addr_eq(&nodes[1].heard_from, &from));
@@ -92,7 +92,7 @@ START_TEST(a_datagram_reaches_the_peer_and_no_one_else)
 }
 END_TEST
 
-START_TEST(ipv6_likewise)
+START_TEST(unicast_works_over_ipv6)
 {
     node_init(&nodes[0], "::1");
     node_init(&nodes[1], "127.0.0.2");
@@ -100,7 +100,7 @@ START_TEST(ipv6_likewise)
     node_start(&nodes[0]);
     fixture_until(5000, nodes[0].links == 1);
     ck_assert_int_eq(nodes[0].link, GLBP_LINK_UP);
-    node_say(&nodes[0], "hello");
+    node_send(&nodes[0], "hello");
     glbp_net_send(nodes[0].net, &nodes[0].own, (const uint8_t *)"self", 4);
     fixture_until(5000, node_heard(&nodes[0], "self"));
     ck_assert_uint_eq(nodes[0].heard, 1);
@@ -136,11 +136,11 @@ START_TEST(nobody_can_share_the_port_of_a_running_agent)
 }
 END_TEST
 
-START_TEST(odd_lengths)
+START_TEST(empty_datagrams_are_dropped_and_oversized_ones_truncated)
 {
     static const uint8_t big[9000];
     start_pair();
-    int fd = stranger("127.0.0.2");
+    int fd = plain_socket("127.0.0.2");
     ck_assert_int_eq(send(fd, big, 0, 0), 0);
     ck_assert_int_eq(send(fd, big, GLBP_DATAGRAM_MAX, 0), GLBP_DATAGRAM_MAX);
     fixture_until(5000, nodes[0].heard == 1);
@@ -155,7 +155,7 @@ START_TEST(odd_lengths)
 }
 END_TEST
 
-START_TEST(a_closed_port_costs_nothing_and_the_others_are_served)
+START_TEST(a_peers_closed_port_causes_no_busy_loop_or_loss)
 {
     node_init(&nodes[0], "127.0.0.1");
     node_init(&nodes[1], "127.0.0.2");
@@ -167,7 +167,7 @@ START_TEST(a_closed_port_costs_nothing_and_the_others_are_served)
     uv_timer_set_repeat(&fixture.beat, 20); /* fewer idle wakeups */
     uint64_t cpu_us = glbp_clock_thread_cpu_us();
     for (unsigned i = 1; i <= 20; i++) {
-        node_say(&nodes[0], "hello");
+        node_send(&nodes[0], "hello");
         fixture_until(5000, nodes[1].heard == i);
         fixture_run(20);
     }
@@ -176,13 +176,13 @@ START_TEST(a_closed_port_costs_nothing_and_the_others_are_served)
 }
 END_TEST
 
-START_TEST(a_drain_reads_what_waits_in_bounded_steps)
+START_TEST(pending_datagrams_are_drained_in_bounded_batches)
 {
     static const uint8_t bytes[100];
     unsigned steps = 0;
     start_pair();
     ck_assert(glbp_net_drain(nodes[0].net));
-    int fd = stranger("127.0.0.2");
+    int fd = plain_socket("127.0.0.2");
     for (int i = 0; i < 150; i++)
         ck_assert_int_eq(send(fd, bytes, sizeof(bytes), 0), sizeof(bytes));
     while (!glbp_net_drain(nodes[0].net)) {
@@ -204,13 +204,13 @@ static void free_it(struct node *node)
 static void drain_it(struct node *node)
 {
     (void)glbp_net_drain(node->net);
-    node_say(node, "x");
+    node_send(node, "x");
 }
 
-START_TEST(callbacks_may_call_everything)
+START_TEST(a_callback_may_drain_send_and_free)
 {
     start_pair();
-    int fd = stranger("127.0.0.2");
+    int fd = plain_socket("127.0.0.2");
     nodes[0].on_heard = _i == 0 ? drain_it : free_it;
     for (int i = 0; i < 50; i++)
         ck_assert_int_eq(send(fd, "abc", 3, 0), 3);
@@ -237,7 +237,7 @@ START_TEST(agents_of_one_host_hear_each_other_and_themselves_once)
 {
     struct glbp_addr from = net_addr("127.0.0.2", net_port());
     start_multicast(3);
-    node_say(&nodes[1], "hello");
+    node_send(&nodes[1], "hello");
     fixture_until(5000, nodes[0].heard == 1 && nodes[1].heard == 1 && nodes[2].heard == 1);
     ck_assert(glbp_addr_eq(&nodes[0].heard_from, &from));
     fixture_run(50);
@@ -250,7 +250,7 @@ START_TEST(agents_of_one_host_hear_each_other_and_themselves_once)
 END_TEST
 
 /* This is the configuration while a cluster migrates between multicast and peers. */
-START_TEST(with_peers_and_multicast_each_datagram_is_told_once)
+START_TEST(with_peers_and_multicast_each_datagram_is_delivered_once)
 {
     node_init(&nodes[0], "127.0.0.1");
     node_init(&nodes[1], "127.0.0.2");
@@ -261,17 +261,17 @@ START_TEST(with_peers_and_multicast_each_datagram_is_told_once)
         node_start(&nodes[i]);
     }
     fixture_until(5000, nodes[0].links == 1 && nodes[1].links == 1);
-    node_say(&nodes[0], "hello");
-    node_say(&nodes[0], "hello again");
+    node_send(&nodes[0], "hello");
+    node_send(&nodes[0], "hello again");
     fixture_until(5000, node_heard(&nodes[1], "hello again"));
     fixture_run(50);
     ck_assert_uint_eq(nodes[1].heard, 2);
-    node_say(&nodes[0], "hello"); /* a real replay is delivered */
+    node_send(&nodes[0], "hello"); /* a real replay is delivered */
     fixture_until(5000, nodes[1].heard == 3);
 }
 END_TEST
 
-START_TEST(another_group_is_another_world)
+START_TEST(another_multicast_group_is_not_received)
 {
     node_init(&nodes[0], "127.0.0.1");
     node_init(&nodes[1], "127.0.0.2");
@@ -280,20 +280,20 @@ START_TEST(another_group_is_another_world)
     node_start(&nodes[0]);
     node_start(&nodes[1]);
     fixture_until(5000, nodes[1].links == 1);
-    node_say(&nodes[0], "hello");
+    node_send(&nodes[0], "hello");
     fixture_until(5000, nodes[0].heard == 1);
     fixture_run(50);
     ck_assert_uint_eq(nodes[1].heard, 0);
 }
 END_TEST
 
-START_TEST(without_an_interface_multicast_lives_on_that_of_the_own_address)
+START_TEST(multicast_defaults_to_the_interface_of_the_local_address)
 {
     node_init(&nodes[0], "127.0.0.5");
     node_multicast(&nodes[0], "239.255.32.22", NULL);
     node_start(&nodes[0]);
     fixture_until(5000, nodes[0].links == 1);
-    node_say(&nodes[0], "hello");
+    node_send(&nodes[0], "hello");
     fixture_until(5000, node_heard(&nodes[0], "hello"));
 }
 END_TEST
@@ -313,7 +313,7 @@ START_TEST(the_subnet_of_the_multicast_interface_is_known)
 }
 END_TEST
 
-START_TEST(prefixes)
+START_TEST(subnets_match_by_prefix_length)
 {
     struct glbp_iface iface = {
         .has_addr = true, .addr = net_addr("10.1.2.3", 0), .prefix = 96 + 20};
@@ -341,22 +341,22 @@ Suite *net_suite(void)
     TCase *tcase = tcase_create("net");
     tcase_add_checked_fixture(tcase, open_loop, close_loop);
     tcase_set_timeout(tcase, 30);
-    tcase_add_test(tcase, the_link_and_the_own_address_are_told_once);
-    tcase_add_test(tcase, the_advertised_address_goes_before_the_own_one);
+    tcase_add_test(tcase, link_and_address_are_reported_once);
+    tcase_add_test(tcase, advertise_overrides_the_listen_address);
     tcase_add_test(tcase, a_datagram_reaches_the_peer_and_no_one_else);
-    tcase_add_test(tcase, ipv6_likewise);
+    tcase_add_test(tcase, unicast_works_over_ipv6);
     tcase_add_loop_test(tcase, a_port_in_use_is_an_error_at_once, 0, 2);
     tcase_add_test(tcase, nobody_can_share_the_port_of_a_running_agent);
-    tcase_add_test(tcase, odd_lengths);
-    tcase_add_test(tcase, a_closed_port_costs_nothing_and_the_others_are_served);
-    tcase_add_test(tcase, a_drain_reads_what_waits_in_bounded_steps);
-    tcase_add_loop_test(tcase, callbacks_may_call_everything, 0, 2);
+    tcase_add_test(tcase, empty_datagrams_are_dropped_and_oversized_ones_truncated);
+    tcase_add_test(tcase, a_peers_closed_port_causes_no_busy_loop_or_loss);
+    tcase_add_test(tcase, pending_datagrams_are_drained_in_bounded_batches);
+    tcase_add_loop_test(tcase, a_callback_may_drain_send_and_free, 0, 2);
     tcase_add_test(tcase, agents_of_one_host_hear_each_other_and_themselves_once);
-    tcase_add_test(tcase, with_peers_and_multicast_each_datagram_is_told_once);
-    tcase_add_test(tcase, another_group_is_another_world);
-    tcase_add_test(tcase, without_an_interface_multicast_lives_on_that_of_the_own_address);
+    tcase_add_test(tcase, with_peers_and_multicast_each_datagram_is_delivered_once);
+    tcase_add_test(tcase, another_multicast_group_is_not_received);
+    tcase_add_test(tcase, multicast_defaults_to_the_interface_of_the_local_address);
     tcase_add_test(tcase, the_subnet_of_the_multicast_interface_is_known);
-    tcase_add_test(tcase, prefixes);
+    tcase_add_test(tcase, subnets_match_by_prefix_length);
     suite_add_tcase(suite, tcase);
     return suite;
 }

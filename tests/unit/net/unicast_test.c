@@ -70,7 +70,7 @@ static void clean(void)
     glbp_unicast_fini(&unicast);
 }
 
-START_TEST(peers_answers_and_members_each_once_without_the_own)
+START_TEST(the_set_has_each_peer_and_member_once_but_not_this_agent)
 {
     static const char *const hosts[] = {"10.0.0.12", "agents.internal", "10.0.0.11"};
     static const char *const answer[] = {"10.0.0.13", "10.0.0.11", "10.0.0.12"};
@@ -114,22 +114,22 @@ START_TEST(without_peers_a_member_that_multicast_does_not_reach_gets_unicasts)
 END_TEST
 
 /* An unsigned hello could name a third host's address, which must not receive anything. */
-START_TEST(an_address_that_only_a_stranger_named_gets_nothing)
+START_TEST(an_unauthenticated_address_gets_nothing_until_it_sends)
 {
     static const char *const hosts[] = {"10.0.0.12"};
     struct glbp_addr member = net_addr("10.0.0.13", 3222);
     configure((size_t)_i, hosts); /* without peers, and with one */
     ck_assert(glbp_unicast_learn(&unicast, &member, 1, false));
     glbp_unicast_build(&unicast, is_own, NULL);
-    ck_assert(!glbp_unicast_is_real(&unicast, &member));
+    ck_assert(!glbp_unicast_is_verified(&unicast, &member));
     ck_assert(!glbp_unicast_is_due(&unicast, &unicast.set[_i], &timers, 10000));
     glbp_unicast_heard(&unicast, &member, true, 10000);
-    ck_assert(glbp_unicast_is_real(&unicast, &member));
+    ck_assert(glbp_unicast_is_verified(&unicast, &member));
     ck_assert(glbp_unicast_is_due(&unicast, &unicast.set[_i], &timers, 20000));
 }
 END_TEST
 
-START_TEST(an_answer_replaces_the_one_before)
+START_TEST(a_lookup_result_replaces_the_previous_one)
 {
     static const char *const hosts[] = {"a.internal", "b.internal"};
     static const char *const first[] = {"10.0.0.13", "10.0.0.14"};
@@ -142,7 +142,7 @@ START_TEST(an_answer_replaces_the_one_before)
 }
 END_TEST
 
-START_TEST(a_reload_keeps_answers_by_name)
+START_TEST(a_reload_keeps_the_addresses_of_remaining_names)
 {
     static const char *const before[] = {"a.internal", "b.internal"};
     static const char *const after[] = {"c.internal", "b.internal"};
@@ -166,7 +166,7 @@ START_TEST(zones_become_scopes)
 }
 END_TEST
 
-START_TEST(learning_the_same_again_is_told)
+START_TEST(learning_the_same_addresses_reports_no_change)
 {
     struct glbp_addr addrs[2] = {net_addr("10.0.0.13", 3222), net_addr("10.0.0.14", 3222)};
     ck_assert(glbp_unicast_learn(&unicast, addrs, 2, true));
@@ -200,17 +200,17 @@ static void start_three(void)
     fixture_until(5000, nodes[0].links == 1 && nodes[1].links == 1 && nodes[2].links == 1);
 }
 
-START_TEST(names_bring_the_mesh_up_when_they_resolve)
+START_TEST(named_peers_get_datagrams_once_resolved)
 {
     struct glbp_addr answer[] = {net_addr("127.0.0.2", 0), net_addr("127.0.0.1", 0)};
     struct glbp_addr member = net_addr("127.0.0.3", net_port());
     start_three();
-    node_say(&nodes[0], "nobody");
+    node_send(&nodes[0], "nobody");
     glbp_net_resolved(nodes[0].net, "two.test", answer, 2);
-    node_say(&nodes[0], "one");
+    node_send(&nodes[0], "one");
     fixture_until(5000, node_heard(&nodes[1], "one"));
     glbp_net_learn(nodes[0].net, &member, 1);
-    node_say(&nodes[0], "two");
+    node_send(&nodes[0], "two");
     fixture_until(5000, node_heard(&nodes[1], "two") && node_heard(&nodes[2], "two"));
     ck_assert_uint_eq(nodes[0].heard, 0); /* its own resolved address is left out */
     ck_assert_uint_eq(nodes[2].heard, 1);
@@ -219,7 +219,7 @@ START_TEST(names_bring_the_mesh_up_when_they_resolve)
 }
 END_TEST
 
-START_TEST(no_peers_is_said_once_and_is_no_multicast)
+START_TEST(having_no_peers_is_logged_once_and_enables_no_multicast)
 {
     unsigned lines;
     node_init(&nodes[0], "127.0.0.1");
@@ -234,7 +234,7 @@ START_TEST(no_peers_is_said_once_and_is_no_multicast)
     fixture_until(5000, fixture_logged_n() > 0);
     ck_assert_ptr_nonnull(strstr(fixture_logged(), "NOSOCKET no peers"));
     lines = fixture_logged_n();
-    node_say(&nodes[0], "hello");
+    node_send(&nodes[0], "hello");
     fixture_run(500);
     ck_assert_uint_eq(fixture_logged_n(), lines);
     ck_assert_uint_eq(nodes[0].heard + nodes[1].heard, 0);
@@ -259,7 +259,7 @@ START_TEST(a_reload_changes_peers_and_multicast)
     after.transport.multicast_group = net_addr("239.255.32.22", net_port());
     glbp_net_reload(nodes[0].net, &after);
     fixture_run(150);
-    node_say(&nodes[0], "hello");
+    node_send(&nodes[0], "hello");
     fixture_until(5000, node_heard(&nodes[2], "hello") && node_heard(&nodes[0], "hello"));
     ck_assert_uint_eq(nodes[1].heard, 0);
     ck_assert_uint_eq(nodes[0].links, 1); /* the link was up all the time */
@@ -272,18 +272,18 @@ Suite *net_unicast_suite(void)
     TCase *pure = tcase_create("set");
     TCase *net = tcase_create("net");
     tcase_add_checked_fixture(pure, prepare, clean);
-    tcase_add_test(pure, peers_answers_and_members_each_once_without_the_own);
+    tcase_add_test(pure, the_set_has_each_peer_and_member_once_but_not_this_agent);
     tcase_add_test(pure, without_peers_a_member_that_multicast_does_not_reach_gets_unicasts);
-    tcase_add_loop_test(pure, an_address_that_only_a_stranger_named_gets_nothing, 0, 2);
-    tcase_add_test(pure, an_answer_replaces_the_one_before);
-    tcase_add_test(pure, a_reload_keeps_answers_by_name);
+    tcase_add_loop_test(pure, an_unauthenticated_address_gets_nothing_until_it_sends, 0, 2);
+    tcase_add_test(pure, a_lookup_result_replaces_the_previous_one);
+    tcase_add_test(pure, a_reload_keeps_the_addresses_of_remaining_names);
     tcase_add_test(pure, zones_become_scopes);
-    tcase_add_test(pure, learning_the_same_again_is_told);
+    tcase_add_test(pure, learning_the_same_addresses_reports_no_change);
     suite_add_tcase(suite, pure);
     tcase_add_checked_fixture(net, open_loop, close_loop);
     tcase_set_timeout(net, 30);
-    tcase_add_test(net, names_bring_the_mesh_up_when_they_resolve);
-    tcase_add_loop_test(net, no_peers_is_said_once_and_is_no_multicast, 0, 3);
+    tcase_add_test(net, named_peers_get_datagrams_once_resolved);
+    tcase_add_loop_test(net, having_no_peers_is_logged_once_and_enables_no_multicast, 0, 3);
     tcase_add_test(net, a_reload_changes_peers_and_multicast);
     suite_add_tcase(suite, net);
 
@@ -291,7 +291,7 @@ Suite *net_unicast_suite(void)
     tcase_add_checked_fixture(sandbox, use_old_kernel, NULL);
     tcase_add_checked_fixture(sandbox, open_loop, close_loop);
     tcase_set_timeout(sandbox, 30);
-    tcase_add_test(sandbox, names_bring_the_mesh_up_when_they_resolve);
+    tcase_add_test(sandbox, named_peers_get_datagrams_once_resolved);
     suite_add_tcase(suite, sandbox);
     return suite;
 }

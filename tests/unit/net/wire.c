@@ -103,6 +103,6 @@ bool wire_is_up_at(const char *address)
 void wire_hear_self(void)
 {
     unsigned before = node->heard;
-    node_say(node, "hello");
+    node_send(node, "hello");
     fixture_until(5000, node->heard == before + 1);
 }
