@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "agent/base/url.h"
+#include "agent/config/coverage.h"
 
 /* How well a check describes the gateway's own health, from worst to best. */
 enum relevance { IRRELEVANT, TIMING_ONLY, OTHER_PORT, SAME_PORT };
@@ -34,7 +35,7 @@ static void copy_path(const char *base, const char *path, struct glbp_peer_check
 static enum relevance describe(const struct glbp_group_config *core,
                                const struct glbp_check_config *check, struct glbp_peer_check *ret)
 {
-    if (check->kind == GLBP_CHECK_FILE || check->decrement + core->weight_lower <= core->weight_max)
+    if (!glbp_check_is_decisive(core, check))
         return IRRELEVANT;
     *ret = (struct glbp_peer_check){.timeout_ms = check->timeout_ms, .fall = check->fall};
 

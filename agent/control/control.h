@@ -43,6 +43,7 @@
     X(GLBP_CONTROL_FORGET, "forget", true, 0)                                                      \
     X(GLBP_CONTROL_FORWARD, "forward", false, 2)                                                   \
     X(GLBP_CONTROL_EVICT, "evict", true, 0)                                                        \
+    X(GLBP_CONTROL_PROBE, "probe", false, 0)                                                       \
     X(GLBP_CONTROL_RELOAD, "reload", true, 0)                                                      \
     X(GLBP_CONTROL_VERSION, "version", false, 0)
 

@@ -3,6 +3,7 @@ add_library(glbp-ctl STATIC
     client.c
     doctor.c
     findings.c
+    doctor_gateway.c
     doctor_local.c
     doctor_page.c
     doctor_status.c
@@ -10,6 +11,7 @@ add_library(glbp-ctl STATIC
     genkey.c
     notify.c
     relay_check.c
+    probes.c
     service.c
     show.c
     show_status.c

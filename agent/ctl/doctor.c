@@ -8,6 +8,7 @@
 #include "agent/config/values.h"
 #include "agent/ctl/addresses.h"
 #include "agent/ctl/format.h"
+#include "agent/ctl/probes.h"
 #include "agent/ctl/service.h"
 
 #define SAMPLE_MIN_MS 1000
@@ -33,6 +34,7 @@ static enum glbp_ctl_exit look_at_host(json_t *findings, const char *socket)
     glbp_doctor_busy("the agent of this host");
     result = glbp_ctl_client_ask(&client, json_pack("{ss}", "cmd", "status"), &before);
     if (result == GLBP_CTL_DONE) {
+        glbp_ctl_request_probes(socket, before);
         usleep(sample_us(before));
         result = glbp_ctl_client_ask(&client, json_pack("{ss}", "cmd", "status"), &now);
     }

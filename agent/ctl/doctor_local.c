@@ -1,14 +1,12 @@
 /* Probes of this host's own services: the agent's /pool, and the gateway at its public URL. */
 #include <curl/curl.h>
-#include <errno.h>
 #include <stdlib.h>
 #include <string.h>
-#include <strings.h>
 
 #include "agent/base/addr.h"
-#include "agent/base/url.h"
 #include "agent/config/values.h"
 #include "agent/ctl/doctor.h"
+#include "agent/ctl/doctor_gateway.h"
 #include "agent/ctl/format.h"
 
 #define TIMEOUT_S 3L
@@ -25,8 +23,6 @@ static CURL *new_request(const char *url)
     curl_easy_setopt(easy, CURLOPT_TIMEOUT, TIMEOUT_S);
     return easy;
 }
-
-/* ---- the agent ---- */
 
 struct response {
     CURLcode code;
@@ -107,79 +103,6 @@ static void probe_pool(json_t *findings, const json_t *http, const json_t *group
                          url, response.status);
 }
 
-/* ---- the gateway ---- */
-
-struct connection {
-    CURLcode code;
-    long os_error;
-};
-
-/* Opens a TCP connection and sends nothing. */
-static struct connection try_connect(const char *host, unsigned port)
-{
-    char url[TEXT_SIZE];
-    snprintf(url, sizeof(url), "http://%s:%u", host, port);
-    CURL *easy = new_request(url);
-    curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, 1L);
-    struct connection connection = {.code = curl_easy_perform(easy)};
-    curl_easy_getinfo(easy, CURLINFO_OS_ERRNO, &connection.os_error);
-    curl_easy_cleanup(easy);
-    return connection;
-}
-
-static bool is_loopback(const char *endpoint)
-{
-    struct glbp_addr addr;
-    return strcasecmp(endpoint, "localhost") == 0 ||
-           (glbp_value_address(endpoint, 0, &addr) == NULL &&
-            (glbp_addr_is_loopback(&addr) || glbp_addr_is_any(&addr)));
-}
-
-static bool has_remote_member(const json_t *group)
-{
-    const json_t *members = json_object_get(group, "members");
-    for (size_t i = 0; i < json_array_size(members); i++)
-        if (!is_loopback(glbp_fmt_text(json_array_get(members, i), "address")))
-            return true;
-    return false;
-}
-
-/* Health checks often use loopback, so they pass while nobody else can reach the gateway. A timeout
- * proves nothing: behind NAT, a host may be unable to reach its own public address. */
-static void probe_gateway(json_t *findings, const json_t *group)
-{
-    const char *name = glbp_fmt_text(group, "name");
-    const char *text = glbp_fmt_text(group, "url");
-    struct glbp_url url;
-    if (glbp_url_split(text, &url) != 0)
-        return;
-    if (is_loopback(url.host)) {
-        if (has_remote_member(group))
-            glbp_doctor_find(findings, name,
-                             "the gateway's URL %s only works on this host: set groups[].url to "
-                             "the URL that clients use",
-                             text);
-        return;
-    }
-    struct connection connection = try_connect(url.host, url.port);
-    if (connection.code == CURLE_OK || connection.code == CURLE_OPERATION_TIMEDOUT)
-        return;
-    /* The last attempt rules out a gateway that has started in between. */
-    if (connection.os_error == ECONNREFUSED &&
-        (try_connect("127.0.0.1", url.port).code == CURLE_OK ||
-         try_connect("[::1]", url.port).code == CURLE_OK) &&
-        try_connect(url.host, url.port).code != CURLE_OK)
-        glbp_doctor_find(findings, name,
-                         "the gateway accepts connections on loopback (127.0.0.1 or ::1), but not "
-                         "at %s: bind it to 0.0.0.0 or ::, or correct groups[].url",
-                         text);
-    else if (glbp_fmt_yes(group, "eligible"))
-        glbp_doctor_find(findings, name,
-                         "the checks pass, but this host cannot connect to %s (%s): correct "
-                         "groups[].url or DNS, or start the server in front of the gateway",
-                         text, curl_easy_strerror(connection.code));
-}
-
 void glbp_doctor_local(json_t *findings, const json_t *status)
 {
     const json_t *group;
@@ -187,6 +110,6 @@ void glbp_doctor_local(json_t *findings, const json_t *status)
     json_array_foreach(json_object_get(status, "groups"), i, group)
     {
         probe_pool(findings, json_object_get(status, "http"), group);
-        probe_gateway(findings, group);
+        glbp_doctor_gateway(findings, group, glbp_fmt_text(status, "node"));
     }
 }

@@ -10,9 +10,11 @@
 #include "agent/base/clock.h"
 #include "agent/base/name.h"
 #include "agent/ctl/format.h"
+#include "agent/ctl/probes.h"
 
-#define POLL_US   100000
-#define CACHED_MS 2000 /* so long caches serve a pool, see docs/http.md */
+#define POLL_US    100000
+#define EXPLAIN_MS 2000 /* a longer wait for the condition prints its reason */
+#define CACHED_MS  2000 /* how long caches serve a pool, see docs/http.md */
 
 static bool is_named(const json_t *group, const char *word)
 {
@@ -21,7 +23,7 @@ static bool is_named(const json_t *group, const char *word)
                                    (uint32_t)glbp_fmt_number(group, "id"));
 }
 
-/* What this agent's own pool says of its gateway; NULL: what it should. */
+/* Why this agent's pool does not meet the condition, or NULL if it does. */
 static const char *missing_here(const json_t *group, const char *node, bool drained)
 {
     const json_t *age_ms = json_object_get(group, "confirmed_age_ms");
@@ -75,6 +77,46 @@ static bool is_last_healthy(const json_t *group)
     return true;
 }
 
+/* What peers' probes found (rule G18). */
+struct probes {
+    bool own_stopped, own_down;
+    size_t others; /* other gateways with weight, of which: */
+    size_t ok, stopped, unreachable;
+};
+
+static struct probes count_probes(const json_t *group, const char *node)
+{
+    struct probes probes = {.others = 0};
+    const json_t *gateway;
+    size_t i;
+    json_array_foreach(json_object_get(group, "gateways"), i, gateway)
+    {
+        if (glbp_fmt_is(gateway, "node", node)) {
+            probes.own_stopped = glbp_fmt_is(gateway, "probe", "stopped");
+            probes.own_down = glbp_fmt_is(gateway, "state", "down");
+        } else if (glbp_fmt_number(gateway, "weight") > 0) {
+            probes.others++;
+            probes.ok += glbp_fmt_is(gateway, "probe", "ok");
+            probes.stopped += glbp_fmt_is(gateway, "probe", "stopped");
+            probes.unreachable += glbp_fmt_is(gateway, "probe", "unreachable");
+        }
+    }
+    return probes;
+}
+
+/* A gateway's checks can pass while the proxy in front of it is dead. If all URLs have stopped
+ * responding, either the probes are blocked or there is nothing left to protect. */
+static const char *blocked_by_probes(const json_t *group, const char *node, bool drained)
+{
+    struct probes probes = count_probes(group, node);
+    if (!drained && probes.own_stopped && probes.ok > 0)
+        return "the gateway's URL has stopped responding, see glbpctl doctor";
+    if (drained && !probes.own_stopped && !probes.own_down && probes.stopped > 0 &&
+        probes.stopped + probes.unreachable == probes.others)
+        return "the URLs of the other gateways have stopped responding, so undrain this one";
+    return NULL;
+}
+
 /* Agents with equal stamps have equal pools. */
 static const char *with_another_pool(const json_t *group)
 {
@@ -106,6 +148,8 @@ static enum condition evaluate(const json_t *status, const char *word, bool drai
             why = "this host still holds a virtual address, check the other hosts' forwarders";
         if (why == NULL && drained && is_last_healthy(group))
             why = "panic mode is on, and no other gateway is known to be healthy";
+        if (why == NULL)
+            why = blocked_by_probes(group, glbp_fmt_text(status, "node"), drained);
         const char *node = with_another_pool(group);
         if (why != NULL) {
             snprintf(ret_why, GLBP_WAIT_WHY_SIZE, "group %s: %s", name, why);
@@ -125,7 +169,7 @@ struct summary {
     uint64_t hold_ms;
     uint64_t silence_ms; /* the longest of any live member */
     size_t alive;        /* members */
-    bool minority;
+    bool minority, unverified;
 };
 
 static struct summary summarize(const json_t *status, const char *word)
@@ -142,6 +186,8 @@ static struct summary summarize(const json_t *status, const char *word)
         sum.clients_ms = MAX(sum.clients_ms, refresh_ms * 5 / 4 + CACHED_MS);
         sum.hold_ms = MAX(sum.hold_ms, (uint64_t)glbp_fmt_number(group, "hold_ms"));
         sum.minority |= glbp_fmt_yes(group, "minority");
+        struct probes probes = count_probes(group, glbp_fmt_text(status, "node"));
+        sum.unverified |= probes.unreachable > 0 && probes.ok == 0;
         json_array_foreach(json_object_get(group, "members"), k, member)
         {
             if (!glbp_fmt_yes(member, "alive"))
@@ -178,6 +224,7 @@ bool glbp_wait_step(struct glbp_wait *wait, const json_t *status, uint64_t now_m
     }
     wait->alive = sum.alive;
     wait->minority = sum.minority;
+    wait->unverified = wait->drained && sum.unverified;
     if (condition != MET)
         return false;
     wait->agreed_ms = now_ms;
@@ -199,6 +246,7 @@ enum glbp_ctl_exit glbp_wait(const char *socket, const char *group, bool drained
 {
     uint64_t begun_ms = glbp_clock_mono_ms();
     struct glbp_wait wait = {.group = group, .drained = drained};
+    bool explained = false;
     for (;; usleep(POLL_US)) {
         json_t *status = NULL;
         enum glbp_ctl_exit result =
@@ -208,11 +256,18 @@ enum glbp_ctl_exit glbp_wait(const char *socket, const char *group, bool drained
         uint64_t now_ms = glbp_clock_mono_ms();
         bool was_holding = wait.holding;
         bool done = glbp_wait_step(&wait, status, now_ms);
+        glbp_ctl_request_probes(socket, status);
         json_decref(status);
         if (done)
             break;
         if (wait.holding != was_holding)
             print_progress(&wait, now_ms);
+        explained |= wait.holding;
+        if (!explained && now_ms - begun_ms >= EXPLAIN_MS) {
+            printf("waiting: %s\n", wait.why);
+            fflush(stdout);
+            explained = true;
+        }
         if (!wait.holding && now_ms - begun_ms >= 1000ULL * limit_s) {
             fprintf(stderr, "glbpctl: timed out after %u s: %s; the %s stays in effect\n", limit_s,
                     wait.why, drained ? "drain" : "undrain");
@@ -221,6 +276,10 @@ enum glbp_ctl_exit glbp_wait(const char *socket, const char *group, bool drained
     }
     if (wait.minority)
         fputs("glbpctl: warning: most agents are unreachable, and may serve another pool\n",
+              stderr);
+    if (wait.unverified)
+        fputs("glbpctl: warning: the other gateways pass their checks, but their URLs have never "
+              "responded to a probe\n",
               stderr);
     printf("all agents and clients have the new pool, after %.1f s\n",
            (double)(glbp_clock_mono_ms() - begun_ms) / 1000);

@@ -1,6 +1,7 @@
 /* Executes the commands of the control socket (docs/http.md, Control socket). */
 #include <string.h>
 
+#include "agent/base/clock.h"
 #include "agent/daemon/inside.h"
 #include "proto/group/pool.h"
 
@@ -62,14 +63,24 @@ static void add_caveat(json_t **result, const char *group, const char *caveat)
     *result = json_pack("{s:o}", "text", text);
 }
 
-static int command_group(struct glbp_agent *agent, struct glbp_agent_group *group,
-                         enum glbp_command command, uint32_t value, json_t **ret_result, char *err,
-                         size_t errcap)
+/* Rule G8. With different tickets per group, two hosts that drain all their groups at the same time
+ * could each be last in one of them, and wait for each other. */
+static uint64_t next_drain_ticket(const struct glbp_agent *agent)
 {
-    struct glbp_input input = {.kind = GLBP_IN_COMMAND};
+    uint64_t ticket = 0;
+    for (size_t i = 0; i < agent->groups_n; i++) {
+        uint64_t next = glbp_group_next_drain_ticket(agent->groups[i].group, glbp_clock_now());
+        if (next > ticket)
+            ticket = next;
+    }
+    return ticket;
+}
+
+static int command_group(struct glbp_agent *agent, struct glbp_agent_group *group,
+                         struct glbp_input input, json_t **ret_result, char *err, size_t errcap)
+{
+    enum glbp_command command = input.as.command.command;
     const struct glbp_group_config *config = glbp_group_config(group->group);
-    input.as.command.command = command;
-    input.as.command.value = value;
     struct glbp_group_status before;
     glbp_group_status(group->group, &before);
     if (command == GLBP_CMD_UNDRAIN)
@@ -93,14 +104,17 @@ static int command_group(struct glbp_agent *agent, struct glbp_agent_group *grou
 static int change(struct glbp_agent *agent, const struct glbp_control_request *req,
                   enum glbp_command command, json_t **ret_result, char *err, size_t errcap)
 {
+    struct glbp_input input = {.kind = GLBP_IN_COMMAND};
+    input.as.command.command = command;
+    input.as.command.value = req->weight;
+    input.as.command.ticket = next_drain_ticket(agent);
     if (strcmp(req->group, "all") == 0) {
         /* Other commands can fail, which would leave only some groups changed. */
         if (command != GLBP_CMD_DRAIN && command != GLBP_CMD_UNDRAIN)
             return refuse(err, errcap, "%s",
                           "name one group: \"all\" works with drain and undrain only");
         for (size_t i = 0; i < agent->groups_n; i++) {
-            int result = command_group(agent, &agent->groups[i], command, req->weight, ret_result,
-                                       err, errcap);
+            int result = command_group(agent, &agent->groups[i], input, ret_result, err, errcap);
             if (result != 0)
                 return result;
         }
@@ -110,7 +124,7 @@ static int change(struct glbp_agent *agent, const struct glbp_control_request *r
     if (group == NULL)
         return refuse(err, errcap, "this agent has no group %s: glbpctl status --brief lists them",
                       req->group);
-    return command_group(agent, group, command, req->weight, ret_result, err, errcap);
+    return command_group(agent, group, input, ret_result, err, errcap);
 }
 
 /* Whether the node's gateway is in rotation. Its agent may be lost merely to a partition. */
@@ -144,6 +158,14 @@ static int forget(struct glbp_agent *agent, const char *node, char *err, size_t 
         return refuse(err, errcap, "only the AVG can forget a node: run this on %s",
                       status.avg[0] != '\0' ? status.avg : "the AVG, when there is one");
     return refuse(err, errcap, "%s is alive, or not in the pool: \"glbpctl pool\" lists all", node);
+}
+
+static int request_probes(struct glbp_agent *agent)
+{
+    struct glbp_input input = {.kind = GLBP_IN_COMMAND, .as.command.command = GLBP_CMD_PROBE};
+    for (size_t i = 0; i < agent->groups_n; i++)
+        (void)glbp_agent_step(agent, &agent->groups[i], &input);
+    return 0;
 }
 
 /* Passes the request to the leader of each group that lists the gateway (rule G15). */
@@ -201,6 +223,8 @@ int glbp_agent_command(void *ctx, const struct glbp_control_request *req, json_t
         return glbp_agent_forwarder_report(agent, req, ret_result, err, errcap);
     case GLBP_CONTROL_EVICT:
         return evict(agent, req->node, err, errcap);
+    case GLBP_CONTROL_PROBE:
+        return request_probes(agent);
     case GLBP_CONTROL_RELOAD:
         return glbp_agent_reload(agent, req->token, err, errcap) == 0 ? GLBP_CONTROL_LATER
                                                                       : GLBP_E_REFUSED;

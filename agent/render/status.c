@@ -7,6 +7,7 @@
 #include <string.h>
 
 #include "agent/base/json.h"
+#include "agent/config/coverage.h"
 #include "agent/render/addresses.h"
 #include "agent/render/deprecated.h"
 #include "agent/render/render.h"
@@ -128,6 +129,15 @@ struct glbp_outages glbp_view_outages(const struct glbp_group_view *view, const 
                                     : (struct glbp_outages){0};
 }
 
+static const char *probe_name(const struct glbp_gateway *gateway)
+{
+    if (glbp_pool_url_stopped(gateway))
+        return "stopped";
+    if ((gateway->reach & GLBP_REACH_FAILING) != 0)
+        return "unreachable";
+    return (gateway->reach & GLBP_REACH_RESPONDED) != 0 ? "ok" : "unknown";
+}
+
 static json_t *render_gateway(const struct glbp_group_view *view,
                               const struct glbp_gateway *gateway, uint64_t mono_ms)
 {
@@ -142,6 +152,7 @@ static json_t *render_gateway(const struct glbp_group_view *view,
     glbp_fields_uint(&fields, "weight", glbp_pool_weight(table, gateway));
     glbp_fields_uint(&fields, "latency_us", gateway->latency_us);
     glbp_fields_text(&fields, "agent", agent_name(gateway->agent));
+    glbp_fields_text(&fields, "probe", probe_name(gateway));
     if (outages.total > 0) {
         glbp_fields_uint(&fields, "outages", outages.total);
         glbp_fields_uint(&fields, "recent_outages", outages.recent);
@@ -275,6 +286,8 @@ static json_t *render_group(const struct glbp_view *view, const struct glbp_grou
     glbp_fields_json(&fields, "members", render_members(group, view->now));
     glbp_fields_json(&fields, "gateways", render_gateways(group_view, mono_ms));
     glbp_fields_json(&fields, "checks", render_checks(group_view, mono_ms));
+    if (group_view->section != NULL)
+        glbp_fields_bool(&fields, "checks_cover_url", glbp_checks_cover_url(group_view->section));
     glbp_fields_text(&fields, "cause", cause);
     glbp_fields_uint(&fields, "next_hello_ms", until(mono_ms, status.next_hello_ms));
     glbp_fields_json(&fields, "stamp", render_stamp(&table->stamp));

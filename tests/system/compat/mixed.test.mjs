@@ -103,7 +103,26 @@ async function evictAcrossVersions(cluster, leading, following) {
   await until(cluster, 'the eviction', outOfPools(rest, gone.name));
 }
 
+/** The leader drains last, so that it has nobody to hand over to. */
+async function drainAll(cluster, programs, weightOfOthers) {
+  const { names, hosts: [leader, second, third] } = cluster;
+  leader.config.groups[0].refresh_ms = third.config.groups[0].refresh_ms = 500;
+  await start(cluster, programs);
+  const { status, stderr } = third.ctl('drain', 'web', '--wait');
+  assert.deepEqual([status, stderr], [0, '']);
+  second.ctl('drain', 'web');
+  await until(cluster, 'the second drain', weighs(names, second.name, 0, 'draining'));
+  leader.ctl('drain', 'web');
+  await until(cluster, 'the last drain', (world) => cluster.hosts.every((host) =>
+    weighs(names, host.name, host === leader ? 100 : weightOfOthers, 'draining')(world)));
+  await leader.fault({ status: 503 });
+  await until(cluster, 'the fallback', (world) => weighs(names, second.name, 100)(world)
+    && weighs(names, third.name, weightOfOthers)(world));
+}
+
 const EVERY_RELEASE = {
+  'it follows the order of drains': (cluster, old) => drainAll(cluster, [GLBPD, old, old], 0),
+  'drains work, without an order, while it leads': (cluster, old) => drainAll(cluster, [old, GLBPD, GLBPD], 100),
   'it leads, and the current build takes over': (cluster, old) => failOver(cluster, old, GLBPD),
   'it takes over from the current build': (cluster, old) => failOver(cluster, GLBPD, old),
   'a rolling upgrade and rollback keep every gateway in rotation': upgradeAndRollBack,

@@ -1,0 +1,106 @@
+// Gateways whose checks take another route than their clients: proxies, port mapping and management ports.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { makeCertificate } from '../../support/cluster/certificate.mjs';
+import { HOLD_MS } from '../../support/cluster/config.mjs';
+import { consumerTest, nginxConfig } from '../../support/cluster/consumers.mjs';
+import { ip4 } from '../../support/cluster/net.mjs';
+import { converged, weighs, wrongs } from '../../support/cluster/predicates.mjs';
+import { now, sleep, waitFor } from '../../support/cluster/sh.mjs';
+
+const PROXY = 'location / { proxy_pass http://127.0.0.1:3000; }';
+const ONLY_KEYS = /^this host: no keys.*\n$/;
+const until = (cluster, what, predicate) => cluster.until(now(), predicate, { timeout: 30000, what });
+const hosts = (n, scheme = 'http') => ({ n, spare: 0, started: false,
+  patch: ({ groups }, i) => Object.assign(groups[0], { url: `${scheme}://${ip4(i)}`, refresh_ms: 500 }) });
+
+function startProxy(tools, host, server = `listen 80; ${PROXY}`) {
+  tools.startOn(host.i, ['nginx', '-c', nginxConfig(tools, host.name, `server { ${server} }`)]);
+  host.proxy = tools.running.at(-1);
+}
+
+/** Returns once every agent has that result for every gateway. */
+async function startAgents(cluster, result) {
+  for (const host of cluster.hosts) host.startAgent();
+  await until(cluster, 'the cold start', converged(cluster.names));
+  for (const host of cluster.hosts) {
+    await waitFor(`probes to be ${result}`, async () =>
+      (await host.status()).groups[0].gateways.every(({ probe }) => probe === result));
+  }
+}
+
+async function startBehindProxies(cluster, tools, server) {
+  for (const host of cluster.hosts) startProxy(tools, host, server);
+  for (const host of cluster.hosts) await waitFor('nginx', async () => (await host.get('/', { port: 80 })).code);
+  await startAgents(cluster, 'ok');
+}
+
+consumerTest("the READMEs' checks notice when nginx dies", hosts(2, 'https'), async (cluster, tools) => {
+  const [checks, translated] = ['README.md', 'README.zh.md'].map((name) =>
+    JSON.parse(/<<'EOF'\n(.*?)EOF/s.exec(readFileSync(new URL(`../../../${name}`, import.meta.url), 'utf8'))[1]).groups[0].checks);
+  assert.deepEqual(translated, checks);
+  const { cert, key } = makeCertificate(join(tools.dir, 'site'), 'bff.example.com');
+  for (const host of cluster.hosts) {
+    host.config.expand_env = true;
+    host.config.groups[0].checks = checks;
+    startProxy(tools, host, `listen 443 ssl; ssl_certificate ${cert}; ssl_certificate_key ${key}; ${PROXY}`);
+    host.startAgent();
+  }
+  await until(cluster, 'the cold start', converged(cluster.names));
+  const [host, other] = cluster.hosts;
+  assert.doesNotMatch(host.ctl('doctor').stdout, /no check covers/);
+  await other.proxy.end();
+  await until(cluster, 'the failure', weighs(cluster.names, other.name, 0, 'down'));
+});
+
+consumerTest('--wait and doctor notice a dead proxy that the checks bypass', hosts(3), async (cluster, tools) => {
+  await startBehindProxies(cluster, tools);
+  const host = cluster.avg();
+  const [broken, repaired] = cluster.others(host);
+  const [, advice] = /no check covers port 80.*add (\{.*\})/.exec(host.ctl('doctor').stdout);
+  host.config.groups[0].checks.push(JSON.parse(advice));
+  host.writeConfig();
+  assert.equal(host.ctl('reload').status, 0);
+  assert.match(host.ctl('doctor').stdout, ONLY_KEYS);
+
+  await Promise.all([broken.proxy.end(), repaired.proxy.end()]);
+  const { status, stderr } = host.ctl('drain', 'all', '--wait=3');
+  assert.equal(status, 1);
+  assert.match(stderr, /the URLs of the other gateways have stopped responding/);
+  assert.match(broken.ctl('doctor').stdout, /the checks pass, but this host cannot connect/);
+  startProxy(tools, repaired);
+  assert.equal(host.ctl('drain', 'all', '--wait').status, 0);
+  assert.match(broken.ctl('undrain', 'all', '--wait=1').stderr, /the gateway's URL has stopped responding/);
+});
+
+consumerTest('--wait only warns about URLs that peers have never reached', hosts(2), async (cluster) => {
+  await startAgents(cluster, 'unreachable');
+  const { status, stderr } = cluster.hosts[0].ctl('drain', 'all', '--wait');
+  assert.equal(status, 0);
+  assert.match(stderr, /warning: .* never responded/);
+});
+
+consumerTest("behind port mapping, doctor goes by peers' probes", hosts(2), async (cluster) => {
+  const nft = ({ i }, input) => cluster.net.run(cluster.net.namespace(i), ['nft', '-f', '-'], { input });
+  for (const host of cluster.hosts)
+    nft(host, 'table ip ports { chain in { type nat hook prerouting priority 0; tcp dport 80 redirect to :3000; }; }\n');
+  await startAgents(cluster, 'ok');
+  for (const host of cluster.hosts) assert.match(host.ctl('doctor').stdout, ONLY_KEYS);
+  nft(cluster.avg(), 'delete table ip ports\n');
+  assert.match(cluster.avg().ctl('doctor').stdout, /cannot connect to/);
+});
+
+consumerTest('a gateway with health on another port stays in rotation without its agent', hosts(3), async (cluster, tools) => {
+  await startBehindProxies(cluster, tools, 'listen 80; return 500;');
+  const leader = cluster.avg();
+  const standby = cluster.host((await leader.status()).groups[0].standby);
+  const observer = cluster.others(leader, standby).map(({ name }) => name);
+  const from = leader.kill('SIGTERM');
+  standby.kill('SIGKILL');
+  await until(cluster, 'a new leader', weighs(observer, standby.name, 100, 'suspect'));
+  await sleep(HOLD_MS);
+  assert.deepEqual(wrongs(cluster.timeline, observer, cluster.hosts.map(({ url }) => ({ url, weight: 100, from, to: now() }))), []);
+  await leader.proxy.end();
+  await until(cluster, 'the failure', weighs(observer, leader.name, 0, 'down'));
+});
