@@ -58,6 +58,7 @@ function patch(config, i) {
   config.groups[0].url = `https://${name(i)}`;
   config.http.url = `https://${name(i)}`;
   config.http.cors = [PAGE];
+  if (i === 1) config.groups[0].checks.push({ url: 'tcp://127.0.0.1:443' }); // doctor runs on this host
 }
 
 /** The second agent serves the pool by https itself. */
