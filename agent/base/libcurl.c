@@ -1,3 +1,4 @@
+/* Wrappers for the libcurl options and header access that differ between versions. */
 #include "agent/base/libcurl.h"
 
 #include <ctype.h>

@@ -1,3 +1,4 @@
+/* Tracks the rate-limited subjects, and writes their suppressed lines later. */
 #include "agent/base/log_throttle.h"
 
 #include <inttypes.h>

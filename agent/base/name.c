@@ -1,3 +1,4 @@
+/* Normalizes names, and matches a group by name or ID. */
 #include "agent/base/name.h"
 
 #include <ctype.h>
