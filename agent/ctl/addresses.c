@@ -1,3 +1,4 @@
+/* Prints the holders of virtual addresses, and checks this host's routes and nftables rules. */
 #include "agent/ctl/addresses.h"
 
 #include <string.h>

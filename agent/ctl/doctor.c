@@ -1,3 +1,4 @@
+/* Runs the checks of glbpctl doctor and prints their findings. */
 #include "agent/ctl/doctor.h"
 
 #include <stdio.h>
@@ -51,7 +52,7 @@ static enum glbp_ctl_exit look_at_host(json_t *findings, const char *socket)
     return result;
 }
 
-/* Its mistakes are a likely reason why no agent runs. They are told on stderr. */
+/* An invalid config is a likely reason why no agent runs. Its errors go to stderr. */
 static void look_at_config(json_t *findings)
 {
     struct glbp_config *config = NULL;
@@ -64,7 +65,7 @@ static void look_at_config(json_t *findings)
                          GLBP_CONFIG_PATH " has errors, so the agent cannot start: correct them");
 }
 
-/* Prints the findings from number `from` on. Returns how many there are by now. */
+/* Prints the findings from index `from` on, and returns the total. */
 static size_t tell(const json_t *findings, size_t from)
 {
     size_t n = json_array_size(findings);
@@ -89,7 +90,7 @@ static enum glbp_ctl_exit diagnose(const char *socket, const char *url, const ch
     enum glbp_ctl_exit result = look_at_host(findings, socket);
     if (result == GLBP_CTL_NO_AGENT)
         look_at_config(findings);
-    size_t n = tell(findings, 0); /* first, since it may explain what the urls answer */
+    size_t n = tell(findings, 0); /* first, because they may explain failures of the URLs */
     if (url != NULL) {
         glbp_doctor_page(findings, url, origin);
         n = tell(findings, n);

@@ -30,8 +30,10 @@ struct response {
     bool is_pool;
 };
 
-/* The certificate is for the public name, not for the local address, so it is not verified here.
- *   host  the Host header; NULL: that of the URL */
+/*
+ * Requests a pool, with `host` (unless NULL) as the Host header. The certificate is not verified,
+ * because it is for the public name, not the local address.
+ */
 static struct response get_pool(const char *url, const char *host)
 {
     char *body = NULL;

@@ -1,3 +1,4 @@
+/* Polls the status until a drain or undrain has reached all agents and clients. */
 #include "agent/ctl/wait.h"
 
 #include <inttypes.h>
@@ -117,7 +118,7 @@ static const char *blocked_by_probes(const json_t *group, const char *node, bool
     return NULL;
 }
 
-/* Agents with equal stamps have equal pools. */
+/* The name of a live member whose stamp, and therefore pool, differs from ours, or NULL. */
 static const char *with_another_pool(const json_t *group)
 {
     const json_t *member;
