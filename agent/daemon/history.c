@@ -1,3 +1,4 @@
+/* Updates each node's history from protocol steps and probe results. */
 #include "agent/daemon/history.h"
 
 #include <stdlib.h>

@@ -1,3 +1,4 @@
+/* Formats events and notes, and passes them to the log and to event subscribers. */
 #include "agent/daemon/record.h"
 
 #include <syslog.h>

@@ -1,3 +1,4 @@
+/* Compares each evaluation's warnings with the previous ones, and records the changes. */
 #include "agent/daemon/warning_list.h"
 
 #include <string.h>
