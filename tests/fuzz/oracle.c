@@ -1,3 +1,4 @@
+/* Compares each field of a decoded message with msgpack-c's view of the payload. */
 #include "tests/fuzz/oracle.h"
 
 #include <arpa/inet.h>
@@ -13,10 +14,10 @@
 #define SEEK   16U
 #define ALL    (HELLO | SLICE | RESIGN | RELAY | SEEK)
 
-/* What the reading found out about the form. */
+/* The state of one comparison. */
 struct reading {
     const msgpack_object_map *map;
-    bool exact; /* so far it stands as this version would pack it */
+    bool exact; /* canonical so far */
 };
 
 /* ---- values ---- */
@@ -34,7 +35,7 @@ static void same_text(const msgpack_object *object, const char *text)
     FUZZ_REQUIRE(memcmp(object->via.str.ptr, text, strlen(text)) == 0);
 }
 
-/* The elements of an array of `known` ones; a newer version may have more. */
+/* The elements of an array with at least `known` of them; a newer version may add more. */
 static const msgpack_object *elements(struct reading *in, const msgpack_object *object,
                                       uint32_t known)
 {
@@ -44,7 +45,7 @@ static const msgpack_object *elements(struct reading *in, const msgpack_object *
     return object->via.array.ptr;
 }
 
-/* Two elements: text and port. libc is the second opinion on the text. */
+/* Compares an address (text and port), parsing the text with inet_pton(). */
 static void same_addr(struct reading *in, const msgpack_object *two, const struct glbp_addr *addr)
 {
     static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
@@ -69,7 +70,7 @@ static void same_stamp(struct reading *in, const msgpack_object *object,
 {
     const msgpack_object *three = elements(in, object, 3);
     FUZZ_REQUIRE(number(&three[0]) == stamp->term);
-    if (stamp->term == 0) { /* of no table, whatever else it says */
+    if (stamp->term == 0) { /* no table; the other fields are ignored */
         FUZZ_REQUIRE(stamp->avg[0] == '\0' && stamp->version == 0);
         in->exact = in->exact && three[1].via.str.size == 0 && number(&three[2]) == 0;
         return;
@@ -156,7 +157,7 @@ static void same_slice(struct reading *in, const msgpack_object *object,
     for (; glbp_entry_next(&entries, &gateway); i++)
         same_gateway(in, &four[3].via.array.ptr[i], &gateway);
     FUZZ_REQUIRE(i == msg->entries.n);
-    in->exact = false; /* the count of gateways is packed in a wider form than msgpack-c takes */
+    in->exact = false; /* we pack the gateway count in a wider form than msgpack-c does */
 }
 
 /* ---- a message ---- */
@@ -206,7 +207,7 @@ static const struct {
             {30, HELLO, false},
             {31, HELLO, false}};
 
-/* No key that the kind does not carry, and every one that is always packed. */
+/* A canonical payload has all mandatory keys of its kind, and no others but its optional ones. */
 static void check_keys(struct reading *in, unsigned kind)
 {
     size_t known = 0;
