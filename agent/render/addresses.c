@@ -1,3 +1,4 @@
+/* Renders the forwarder's report as status fields and metrics. */
 #include "agent/render/addresses.h"
 
 #include <inttypes.h>
