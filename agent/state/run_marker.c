@@ -1,3 +1,4 @@
+/* Creates, reads and removes the marker that reveals an unclean exit. */
 #include "agent/state/run_marker.h"
 
 #include <fcntl.h>
