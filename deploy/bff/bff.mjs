@@ -15,7 +15,8 @@
 //   POST /fault                      from this host only: {"slow_ms": N, "work_ms": N, "status": 503,
 //                                    "load": 0.9}; each may be left out (stays as it is) or 0 (healthy
 //                                    again). work_ms is for /api alone: a BFF that is well, and has much
-//                                    to do. load is what /health reports
+//                                    to do. load is what /health reports. Status 500 is for /api alone, as
+//                                    after a bad release
 import { createHash, randomUUID } from 'node:crypto';
 import { createReadStream } from 'node:fs';
 import { createServer } from 'node:http';
@@ -87,8 +88,8 @@ function createBff(name, cors, root) {
       return answer(response, 400, { error: error.message }, { Connection: 'close' });
     }
     const { slow_ms: slow, work_ms: work, status, load } = { ...fault, ...wanted };
-    if (!isTime(slow) || !isTime(work) || (status !== 0 && status !== 503) || !(load >= 0 && load <= 1))
-      return answer(response, 400, { error: `slow_ms, work_ms: 0 to ${SLOW_MAX_MS}; status: 0 or 503; load: 0 to 1` });
+    if (!isTime(slow) || !isTime(work) || ![0, 500, 503].includes(status) || !(load >= 0 && load <= 1))
+      return answer(response, 400, { error: `slow_ms, work_ms: 0 to ${SLOW_MAX_MS}; status: 0, 500 or 503; load: 0 to 1` });
     Object.assign(fault, { slow_ms: slow, work_ms: work, status, load });
     return answer(response, 200, fault);
   }
@@ -111,7 +112,8 @@ function createBff(name, cors, root) {
       return answer(response, 405, { error: METHODS }, { Allow: METHODS });
     if (path === '/health' && fault.load)
       response.setHeader('Endpoint-Load-Metrics', `TEXT application_utilization=${fault.load}`);
-    if (fault.status) return answer(response, fault.status, { error: 'told to fail' });
+    if (fault.status === 503 || (fault.status && path !== '/health'))
+      return answer(response, fault.status, { error: 'told to fail' });
     if (path === '/health') return answer(response, 200, { status: 'ok', node: name });
     served += 1;
     const who = { node: name, pid: process.pid, served, preflights };

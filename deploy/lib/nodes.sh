@@ -6,6 +6,7 @@
 #
 #   kill, freeze, fail, slow  the BFF: SIGKILL; SIGSTOP; answers 503; answers after 3 s
 #   lag                       the BFF stays healthy, and responds after 250 ms
+#   break                     the BFF passes its health checks, and its API responds 500
 #   drain                     the gateway gets no more requests
 #   off                       SIGKILL of BFF and agent together
 #   restart                   both end in order, and start again
@@ -133,6 +134,7 @@ do_to_node() {
     kill) kill_bff "$1" ;;
     freeze) signal_bff STOP "$1" ;;
     fail) set_fault "$1" '{"status": 503}' ;;
+    break) set_fault "$1" '{"status": 500}' ;;
     slow) set_fault "$1" "{\"slow_ms\": $SLOW_MS}" ;;
     lag) set_fault "$1" "{\"slow_ms\": $LAG_MS}" ;;
     drain) glbpctl "$1" drain web >/dev/null ;;
