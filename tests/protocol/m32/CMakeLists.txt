@@ -1,5 +1,5 @@
-# proto/ without its MAC, and what can run on it, for a 32-bit machine: a project of its own, made
-# with gcc -m32 (gcc-multilib) and no library of that architecture but libc. See run.
+# A separate project that builds proto/, without signatures, and its test programs for 32 bits,
+# with gcc -m32 (gcc-multilib). It needs no 32-bit library except libc. See run.
 cmake_minimum_required(VERSION 3.25)
 project(glbpd-m32 VERSION 0.3.0 LANGUAGES C)
 
@@ -20,7 +20,7 @@ add_library(msgpack::headers INTERFACE IMPORTED)
 add_library(PkgConfig::CRYPTO INTERFACE IMPORTED)
 add_subdirectory(${ROOT}/proto proto)
 
-# no_mac.c stands for what needs libcrypto.
+# no_mac.c replaces the files that need libcrypto.
 get_target_property(sources glbp-proto SOURCES)
 list(REMOVE_ITEM sources wire/envelope.c wire/keychain.c)
 set_target_properties(glbp-proto PROPERTIES SOURCES "${sources}")
@@ -31,7 +31,7 @@ enable_testing()
 add_subdirectory(${ROOT}/tests/protocol/sim sim)
 add_subdirectory(${ROOT}/tests/protocol/scenario scenario)
 
-# The readers without the second opinion of msgpack-c's, which is a library.
+# The fuzz targets, without the comparison with msgpack-c's reader, which needs its library.
 function(glbp_m32_fuzz name)
     add_executable(fuzz-${name} ${ARGN} ${ROOT}/tests/fuzz/replay.c ${ROOT}/tests/fuzz/fuzz.c no_oracle.c)
     target_link_libraries(fuzz-${name} PRIVATE glbp-proto)

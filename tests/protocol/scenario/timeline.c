@@ -1,4 +1,4 @@
-/* From typed events to lines of the timeline. */
+/* Filters and counts events, and turns them into lines of the timeline. */
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>

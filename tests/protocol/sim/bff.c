@@ -1,4 +1,4 @@
-/* The urls of the gateways, as an AVG or a standby asks them (rule G5). */
+/* Simulates probes of the gateways' URLs (rule G5). */
 #include <string.h>
 
 #include "tests/protocol/sim/mem.h"
@@ -26,7 +26,7 @@ static bool gets_through(const struct sim_host *from, const struct sim_host *to)
            sim_net_link(world, to->index, from->index)->http_cuts == 0;
 }
 
-/* The outcome is settled when the probe begins. No SYN is lost. */
+/* The result is decided when the probe starts. Random packet loss does not affect probes. */
 void sim_probe_begin(struct sim_host *host, const struct glbp_probe *asked)
 {
     struct sim_world *world = host->world;

@@ -6,7 +6,7 @@
 #include "tests/protocol/sim/mem.h"
 #include "tests/protocol/sim/world.h"
 
-#define STEPS_IN_ONE_MS 20000 /* more is a storm without end */
+#define STEPS_IN_ONE_MS 20000 /* more means an endless loop */
 
 struct glbp_now sim_host_now(const struct sim_host *host)
 {
@@ -46,7 +46,7 @@ void sim_host_defaults(struct sim_host *host)
              host->label);
 }
 
-/* ---- one step, and what follows from it ---- */
+/* ---- running a step ---- */
 
 static void wake_at(struct sim_host *host, uint64_t at_ms)
 {
@@ -58,7 +58,7 @@ static void wake_at(struct sim_host *host, uint64_t at_ms)
     sim_heap_push(&host->world->heap, event);
 }
 
-/* The deadline in the world's time; what was due already is due now. */
+/* The next deadline in world time, but not before now. */
 static uint64_t deadline_ms(const struct sim_host *host)
 {
     uint64_t mono_ms = glbp_group_next_deadline_ms(host->group);
@@ -92,7 +92,8 @@ static void reach(struct sim_host *host, const struct glbp_addr *addr)
     }
 }
 
-/* Unicast: the configured peers are sent to for ever, others while they are known. */
+/* Recomputes the unicast destinations: the configured peers, and the members that have not
+ * expired. */
 static void learn(struct sim_host *host)
 {
     struct sim_world *world = host->world;
@@ -108,7 +109,7 @@ static void learn(struct sim_host *host)
     }
 }
 
-/* The place of the one that is over first is taken. */
+/* Sends hellos to an untrusted sender for one hold, replacing the entry that expires first. */
 static void heed(struct sim_host *host, uint32_t from)
 {
     struct sim_newcomer *place = &host->newcomers[0];
@@ -181,7 +182,7 @@ int sim_host_step(struct sim_host *host, struct glbp_input *in)
     return result;
 }
 
-/* ---- the life of a process ---- */
+/* ---- starting, stopping and commands ---- */
 
 static void group_new(struct sim_host *host)
 {
@@ -220,9 +221,9 @@ void sim_host_start(struct sim_host *host)
     host->sent = 0;
     memcpy(host->reaches, host->peers, host->world->hosts_n);
     memset(host->newcomers, 0, sizeof(host->newcomers));
-    sim_disk_save(host); /* the incarnation, before a word is sent */
+    sim_disk_save(host); /* persist the incarnation before sending anything */
     in.as.health.unknown = host->has_checks ? 1 : 0;
-    sim_host_step(host, &in); /* before the first hello: without checks it is eligible at once */
+    sim_host_step(host, &in); /* without checks, the first hello already reports healthy */
     sim_host_link(host, host->link);
     if (host->has_checks)
         sim_host_check(host);
@@ -244,7 +245,7 @@ void sim_host_crash(struct sim_host *host)
 {
     if (!host->group)
         return;
-    if (host->leaving) /* an orderly end waits for the writer */
+    if (host->leaving) /* a graceful shutdown writes the state file */
         sim_disk_save(host);
     inbox_drop(host);
     sim_free(host->group);
@@ -300,9 +301,10 @@ void sim_host_check(struct sim_host *host)
     sim_heap_push(&host->world->heap, event);
 }
 
-/* ---- what happens to it ---- */
+/* ---- events ---- */
 
-/* The payload as hooks.rewrite() wants it. Returns its length, in *ret_payload its bytes. */
+/* Applies hooks.rewrite() to a hello. Sets *ret_payload to the payload to deliver, and returns its
+ * length. */
 static size_t rewritten(struct sim_host *host, const struct sim_packet *packet,
                         const uint8_t **ret_payload)
 {
@@ -414,7 +416,7 @@ static void put_off(struct sim_host *host, const struct sim_event *event)
 void sim_host_stall(struct sim_host *host, uint64_t for_ms)
 {
     struct sim_event event = {.kind = SIM_RESUME, .host = host->index, .life = host->life};
-    if (host->group != NULL && !host->stalled) /* else its silence began before */
+    if (host->group != NULL && !host->stalled) /* extending a stall keeps its start */
         host->stalled_ms = host->world->now_ms;
     host->stalled = true;
     event.at_ms = host->world->now_ms + for_ms;
@@ -422,7 +424,7 @@ void sim_host_stall(struct sim_host *host, uint64_t for_ms)
     sim_heap_push(&host->world->heap, event);
 }
 
-/* The socket first, then the timers (rule L1). */
+/* Handles the queued events before any timer (rule L1). */
 void sim_host_resume(struct sim_host *host)
 {
     uint32_t life = host->life;
@@ -432,7 +434,7 @@ void sim_host_resume(struct sim_host *host)
     host->resumed_ms = host->world->now_ms;
     for (size_t i = 0; i < host->inbox_n && host->group && host->life == life; i++) {
         struct sim_event event = host->inbox[i];
-        host->inbox[i].kind = SIM_WAKE; /* taken: nothing left to release */
+        host->inbox[i].kind = SIM_WAKE; /* so that inbox_drop() does not free it again */
         take(host, &event);
     }
     inbox_drop(host);
