@@ -12,7 +12,7 @@ struct sim_host *scenario_host(struct scenario *scenario, const char *label)
         if (strcmp(scenario->world->hosts[i].label, label) == 0)
             return &scenario->world->hosts[i];
     }
-    scenario_wrong(scenario, "no node \"%s\"", label);
+    scenario_error(scenario, "no node \"%s\"", label);
 }
 
 int64_t scenario_number(struct scenario *scenario, const char *text)
@@ -22,7 +22,7 @@ int64_t scenario_number(struct scenario *scenario, const char *text)
     if (end != text && strncmp(end, "..", 2) == 0)
         high = strtoll(end + 2, &end, 10);
     if (end == text || *end || high < low)
-        scenario_wrong(scenario, "\"%s\" is not a number", text);
+        scenario_error(scenario, "\"%s\" is not a number", text);
     return high == low
                ? low
                : low + (int64_t)sim_rng_below(&scenario->world->rng, (uint64_t)(high - low) + 1);
@@ -34,7 +34,7 @@ static void do_node(struct scenario *scenario, char **words, size_t n)
 {
     struct sim_host *host = &scenario->world->hosts[scenario->hosts_named];
     if (strlen(words[1]) > GLBP_NODE_MAX)
-        scenario_wrong(scenario, "\"%s\" is too long", words[1]);
+        scenario_error(scenario, "\"%s\" is too long", words[1]);
     memset(host->label, 0, sizeof(host->label));
     memcpy(host->label, words[1], strlen(words[1]));
     memcpy(host->node, host->label, sizeof(host->node));
@@ -68,13 +68,13 @@ static void do_keys(struct scenario *scenario, char **words, size_t n)
     else if (strcmp(words[1], "on") == 0)
         sim_world_sign(scenario->world);
     else
-        scenario_wrong(scenario, "keys on or off, not \"%s\"", words[1]);
+        scenario_error(scenario, "keys on or off, not \"%s\"", words[1]);
 }
 
 static void do_witness(struct scenario *scenario, char **words, size_t n)
 {
     (void)n;
-    scenario->world->witness_shut = strcmp(words[1], "shut") == 0;
+    scenario->world->probes_blocked = strcmp(words[1], "shut") == 0;
 }
 
 static void do_checks(struct scenario *scenario, char **words, size_t n)
@@ -96,7 +96,7 @@ static struct sim_host *running(struct scenario *scenario, const char *label)
 {
     struct sim_host *host = scenario_host(scenario, label);
     if (!host->group)
-        scenario_wrong(scenario, "%s does not run", label);
+        scenario_error(scenario, "%s does not run", label);
     return host;
 }
 
@@ -104,7 +104,7 @@ static void begin(struct scenario *scenario, const char *label)
 {
     struct sim_host *host = scenario_host(scenario, label);
     if (host->group)
-        scenario_wrong(scenario, "%s runs already", label);
+        scenario_error(scenario, "%s runs already", label);
     sim_host_start(host);
 }
 
@@ -175,49 +175,50 @@ static void do_restart(struct scenario *scenario, char **words, size_t n)
 static void do_stall(struct scenario *scenario, char **words, size_t n)
 {
     if (n != 3)
-        scenario_wrong(scenario, "stall NODE MS");
+        scenario_error(scenario, "stall NODE MS");
     sim_host_stall(running(scenario, words[1]), (uint64_t)scenario_number(scenario, words[2]));
 }
 
 /* ---- operators' commands ---- */
 
-static void order(struct scenario *scenario, const char *label, enum glbp_command command,
-                  uint32_t value)
+static void send_command(struct scenario *scenario, const char *label, enum glbp_command command,
+                         uint32_t value)
 {
     struct sim_host *host = running(scenario, label);
     int result = sim_host_command(host, command, value);
     if (result == GLBP_E_REFUSED)
-        scenario_tell(scenario, host, "refuses the command");
+        scenario_record(scenario, host, "refuses the command");
     else if (result != 0)
-        scenario_wrong(scenario, "%s: %s", label, glbp_strerror(result));
+        scenario_error(scenario, "%s: %s", label, glbp_strerror(result));
 }
 
 static void do_resign(struct scenario *scenario, char **words, size_t n)
 {
     (void)n;
-    order(scenario, words[1], GLBP_CMD_RESIGN, 0);
+    send_command(scenario, words[1], GLBP_CMD_RESIGN, 0);
 }
 
 static void do_drain(struct scenario *scenario, char **words, size_t n)
 {
     (void)n;
-    order(scenario, words[1], GLBP_CMD_DRAIN, 0);
+    send_command(scenario, words[1], GLBP_CMD_DRAIN, 0);
 }
 
 static void do_undrain(struct scenario *scenario, char **words, size_t n)
 {
     (void)n;
-    order(scenario, words[1], GLBP_CMD_UNDRAIN, 0);
+    send_command(scenario, words[1], GLBP_CMD_UNDRAIN, 0);
 }
 
 static void do_weight(struct scenario *scenario, char **words, size_t n)
 {
     if (n != 3)
-        scenario_wrong(scenario, "weight NODE N|auto");
+        scenario_error(scenario, "weight NODE N|auto");
     if (strcmp(words[2], "auto") == 0)
-        order(scenario, words[1], GLBP_CMD_WEIGHT_AUTO, 0);
+        send_command(scenario, words[1], GLBP_CMD_WEIGHT_AUTO, 0);
     else
-        order(scenario, words[1], GLBP_CMD_WEIGHT, (uint32_t)scenario_number(scenario, words[2]));
+        send_command(scenario, words[1], GLBP_CMD_WEIGHT,
+                     (uint32_t)scenario_number(scenario, words[2]));
 }
 
 static void do_config(struct scenario *scenario, char **words, size_t n)
@@ -228,7 +229,7 @@ static void do_config(struct scenario *scenario, char **words, size_t n)
         scenario_set(scenario, NULL, &config, words[i]);
     int result = sim_host_configure(host, &config);
     if (result != 0)
-        scenario_wrong(scenario, "%s: %s", words[1], glbp_strerror(result));
+        scenario_error(scenario, "%s: %s", words[1], glbp_strerror(result));
 }
 
 /* ---- hosts ---- */
@@ -245,21 +246,21 @@ static void do_bff(struct scenario *scenario, char **words, size_t n)
             return;
         }
     }
-    scenario_wrong(scenario, "bff NODE up|down|hung|503");
+    scenario_error(scenario, "bff NODE up|down|hung|503");
 }
 
 /* http NODE open|closed: no probe reaches a closed host, as if it were off or firewalled. */
 static void do_http(struct scenario *scenario, char **words, size_t n)
 {
     if (n != 3)
-        scenario_wrong(scenario, "http NODE open|closed");
+        scenario_error(scenario, "http NODE open|closed");
     scenario_host(scenario, words[1])->http_closed = strcmp(words[2], "closed") == 0;
 }
 
 static void do_link(struct scenario *scenario, char **words, size_t n)
 {
     if (n != 3)
-        scenario_wrong(scenario, "link NODE up|down");
+        scenario_error(scenario, "link NODE up|down");
     sim_host_link(scenario_host(scenario, words[1]),
                   strcmp(words[2], "up") == 0 ? GLBP_LINK_UP : GLBP_LINK_DOWN);
 }
@@ -269,7 +270,7 @@ static void do_address(struct scenario *scenario, char **words, size_t n)
     struct sim_host *host = scenario_host(scenario, words[1]);
     struct glbp_addr addr;
     if (n != 3 || !glbp_addr_parse(words[2], strlen(words[2]), &addr))
-        scenario_wrong(scenario, "address NODE ADDRESS");
+        scenario_error(scenario, "address NODE ADDRESS");
     addr.port = host->addr.port;
     host->addr = addr;
     sim_host_link(host, host->link);
@@ -278,7 +279,7 @@ static void do_address(struct scenario *scenario, char **words, size_t n)
 static void do_clock(struct scenario *scenario, char **words, size_t n)
 {
     if (n != 3)
-        scenario_wrong(scenario, "clock NODE MS");
+        scenario_error(scenario, "clock NODE MS");
     scenario_host(scenario, words[1])->wall_offset_ms += scenario_number(scenario, words[2]);
 }
 
@@ -296,7 +297,7 @@ static void do_uptime(struct scenario *scenario, char **words, size_t n)
 {
     (void)n;
     if (scenario->hosts_named > 0)
-        scenario_wrong(scenario, "uptime comes before the nodes");
+        scenario_error(scenario, "uptime comes before the nodes");
     scenario->world->now_ms = (uint64_t)scenario_number(scenario, words[1]);
 }
 
@@ -329,5 +330,5 @@ void scenario_command(struct scenario *scenario, char **words, size_t n)
         }
     }
     if (!scenario_network(scenario, words, n))
-        scenario_wrong(scenario, "unknown command, or too short: %s", words[0]);
+        scenario_error(scenario, "unknown command, or too short: %s", words[0]);
 }

@@ -14,7 +14,7 @@
 #define ANSWER_SIZE GLBP_URL_SIZE
 #define STEP_MS     5
 
-struct question {
+struct expect_query {
     struct scenario *scenario;
     char **words;
     size_t n;                  /* words before the operator, `at NODE` not counted */
@@ -23,7 +23,7 @@ struct question {
 };
 
 /* Formats a subject's value on one host into `ret`, which has ANSWER_SIZE bytes. */
-typedef void ask(struct question *question, const struct sim_host *host, char *ret);
+typedef void ask(struct expect_query *query, const struct sim_host *host, char *ret);
 
 static const char *or_none(const char *text)
 {
@@ -35,9 +35,9 @@ static const char *yes_no(bool yes)
     return yes ? "yes" : "no";
 }
 
-static void ask_status(struct question *question, const struct sim_host *host, char *ret)
+static void read_status(struct expect_query *query, const struct sim_host *host, char *ret)
 {
-    const char *what = question->words[0];
+    const char *what = query->words[0];
     struct glbp_group_status status;
     sim_host_status(host, &status);
     if (strcmp(what, "avg") == 0)
@@ -50,10 +50,10 @@ static void ask_status(struct question *question, const struct sim_host *host, c
         snprintf(ret, ANSWER_SIZE, "%s", yes_no(status.duplicate));
 }
 
-static void ask_pool(struct question *question, const struct sim_host *host, char *ret)
+static void read_pool(struct expect_query *query, const struct sim_host *host, char *ret)
 {
     const struct glbp_table *table = glbp_group_table(host->group);
-    const char *what = question->words[0];
+    const char *what = query->words[0];
     if (strcmp(what, "majority") == 0)
         snprintf(ret, ANSWER_SIZE, "%s", yes_no(table->head.flags & GLBP_HEAD_MAJORITY));
     else if (strcmp(what, "degraded") == 0)
@@ -69,12 +69,12 @@ static void ask_pool(struct question *question, const struct sim_host *host, cha
 }
 
 /* gateway NODE weight|state|slot|url|agent */
-static void ask_gateway(struct question *question, const struct sim_host *host, char *ret)
+static void read_gateway(struct expect_query *query, const struct sim_host *host, char *ret)
 {
     static const char *const agents[] = {"lost", "left", "live"};
     const struct glbp_table *table = glbp_group_table(host->group);
-    const struct glbp_gateway *gateway = glbp_pool_find(table, question->words[1]);
-    const char *what = question->words[2];
+    const struct glbp_gateway *gateway = glbp_pool_find(table, query->words[1]);
+    const char *what = query->words[2];
     if (!gateway)
         snprintf(ret, ANSWER_SIZE, "none");
     else if (strcmp(what, "weight") == 0)
@@ -88,27 +88,27 @@ static void ask_gateway(struct question *question, const struct sim_host *host, 
     else if (strcmp(what, "agent") == 0)
         snprintf(ret, ANSWER_SIZE, "%s", agents[gateway->agent]);
     else
-        scenario_wrong(question->scenario, "gateway NODE what? \"%s\"", what);
+        scenario_error(query->scenario, "gateway NODE what? \"%s\"", what);
 }
 
-static void ask_rejected(struct question *question, const struct sim_host *host, char *ret)
+static void read_rejected(struct expect_query *query, const struct sim_host *host, char *ret)
 {
     for (int reason = 1; reason < GLBP_REJECT_COUNT_; reason++) {
-        if (strcmp(glbp_reject_name((enum glbp_reject)reason), question->words[1]) == 0) {
+        if (strcmp(glbp_reject_name((enum glbp_reject)reason), query->words[1]) == 0) {
             snprintf(ret, ANSWER_SIZE, "%" PRIu64,
                      glbp_group_rejected(host->group, (enum glbp_reject)reason));
             return;
         }
     }
-    scenario_wrong(question->scenario, "no reason \"%s\"", question->words[1]);
+    scenario_error(query->scenario, "no reason \"%s\"", query->words[1]);
 }
 
 /* A hash of the whole table, from which /pool is rendered. */
-static void ask_pools(struct question *question, const struct sim_host *host, char *ret)
+static void read_pools(struct expect_query *query, const struct sim_host *host, char *ret)
 {
     const struct glbp_table *table = glbp_group_table(host->group);
     uint64_t hash = sim_hash_of(table->stamp.term, &table->stamp.version, sizeof(uint64_t));
-    (void)question;
+    (void)query;
     if (table->stamp.term == 0) {
         snprintf(ret, ANSWER_SIZE, "none");
         return;
@@ -122,13 +122,13 @@ static void ask_pools(struct question *question, const struct sim_host *host, ch
 
 /* ---- totals of all hosts, since `mark` ---- */
 
-static uint64_t sum_of(const struct question *question, const char *what)
+static uint64_t sum_of(const struct expect_query *query, const char *what)
 {
-    const struct scenario *scenario = question->scenario;
+    const struct scenario *scenario = query->scenario;
     uint64_t sum = 0;
     for (size_t i = 0; i < scenario->world->hosts_n; i++) {
         const struct tally *tally = &scenario->tallies[i];
-        if (question->at && question->at->index != i)
+        if (query->at && query->at->index != i)
             continue;
         if (strcmp(what, "actives") == 0)
             sum += scenario->states[i] == GLBP_ACTIVE;
@@ -146,66 +146,65 @@ static const struct {
     size_t words;
     ask *ask; /* NULL: a sum */
 } subjects[] = {
-    {"avg", 1, ask_status},    {"standby", 1, ask_status},  {"state", 1, ask_status},
-    {"majority", 1, ask_pool}, {"degraded", 1, ask_pool},   {"duplicate", 1, ask_status},
-    {"panic", 1, ask_pool},    {"lone", 1, ask_pool},       {"gateways", 1, ask_pool},
-    {"serving", 1, ask_pool},  {"gateway", 3, ask_gateway}, {"rejected", 2, ask_rejected},
-    {"pools", 1, ask_pools},   {"actives", 1, NULL},        {"changes", 1, NULL},
-    {"claims", 1, NULL},       {"tables", 1, NULL},         {"sent", 1, NULL},
+    {"avg", 1, read_status},    {"standby", 1, read_status},  {"state", 1, read_status},
+    {"majority", 1, read_pool}, {"degraded", 1, read_pool},   {"duplicate", 1, read_status},
+    {"panic", 1, read_pool},    {"lone", 1, read_pool},       {"gateways", 1, read_pool},
+    {"serving", 1, read_pool},  {"gateway", 3, read_gateway}, {"rejected", 2, read_rejected},
+    {"pools", 1, read_pools},   {"actives", 1, NULL},         {"changes", 1, NULL},
+    {"claims", 1, NULL},        {"tables", 1, NULL},          {"sent", 1, NULL},
 };
 
-/* Fills question->answer with the value on the selected hosts, or "differs" if they disagree. */
-static void ask_all(struct question *question, ask *about)
+/* Fills query->answer with the value on the selected hosts, or "differs" if they disagree. */
+static void read_all(struct expect_query *query, ask *about)
 {
-    struct sim_world *world = question->scenario->world;
-    bool pools = about == ask_pools;
-    char said[ANSWER_SIZE];
+    struct sim_world *world = query->scenario->world;
+    bool pools = about == read_pools;
+    char value[ANSWER_SIZE];
     size_t asked = 0;
     for (size_t i = 0; i < world->hosts_n; i++) {
         const struct sim_host *host = &world->hosts[i];
-        if (!host->group || (question->at ? question->at != host : host->stalled))
+        if (!host->group || (query->at ? query->at != host : host->stalled))
             continue;
-        about(question, host, said);
+        about(query, host, value);
         if (asked++ == 0)
-            memcpy(question->answer, said, sizeof(said));
-        else if (strcmp(said, question->answer) != 0)
-            snprintf(question->answer, sizeof(question->answer), "%s", "differs");
+            memcpy(query->answer, value, sizeof(value));
+        else if (strcmp(value, query->answer) != 0)
+            snprintf(query->answer, sizeof(query->answer), "%s", "differs");
     }
     if (asked == 0)
-        snprintf(question->answer, sizeof(question->answer), "%s", "nobody");
-    else if (pools && strcmp(question->answer, "differs") != 0 &&
-             strcmp(question->answer, "none") != 0)
-        snprintf(question->answer, sizeof(question->answer), "%s", "equal");
+        snprintf(query->answer, sizeof(query->answer), "%s", "nobody");
+    else if (pools && strcmp(query->answer, "differs") != 0 && strcmp(query->answer, "none") != 0)
+        snprintf(query->answer, sizeof(query->answer), "%s", "equal");
 }
 
-static void answer(struct question *question)
+static void evaluate(struct expect_query *query)
 {
     for (size_t i = 0; i < sizeof(subjects) / sizeof(subjects[0]); i++) {
-        if (strcmp(subjects[i].name, question->words[0]) != 0)
+        if (strcmp(subjects[i].name, query->words[0]) != 0)
             continue;
-        if (question->n != subjects[i].words)
-            scenario_wrong(question->scenario, "\"%s\" wants %zu words", subjects[i].name,
+        if (query->n != subjects[i].words)
+            scenario_error(query->scenario, "\"%s\" wants %zu words", subjects[i].name,
                            subjects[i].words);
         if (subjects[i].ask)
-            ask_all(question, subjects[i].ask);
+            read_all(query, subjects[i].ask);
         else
-            snprintf(question->answer, sizeof(question->answer), "%" PRIu64,
-                     sum_of(question, subjects[i].name));
+            snprintf(query->answer, sizeof(query->answer), "%" PRIu64,
+                     sum_of(query, subjects[i].name));
         return;
     }
-    scenario_wrong(question->scenario, "expect what? \"%s\"", question->words[0]);
+    scenario_error(query->scenario, "expect what? \"%s\"", query->words[0]);
 }
 
-static bool holds(struct question *question, const char *operator, const char * value)
+static bool holds(struct expect_query *query, const char *operator, const char * value)
 {
-    answer(question);
+    evaluate(query);
     char *end;
-    long long left = strtoll(question->answer, &end, 10);
+    long long left = strtoll(query->answer, &end, 10);
     char *other_end;
     long long right = strtoll(value, &other_end, 10);
     int order;
-    if (*end || *other_end || end == question->answer || other_end == value)
-        order = strcmp(question->answer, value);
+    if (*end || *other_end || end == query->answer || other_end == value)
+        order = strcmp(query->answer, value);
     else
         order = (left > right) - (left < right);
     if (strcmp(operator, "==") == 0)
@@ -216,42 +215,42 @@ static bool holds(struct question *question, const char *operator, const char * 
         return order <= 0;
     if (strcmp(operator, ">=") == 0)
         return order >= 0;
-    scenario_wrong(question->scenario, "== != <= or >=, not \"%s\"", operator);
+    scenario_error(query->scenario, "== != <= or >=, not \"%s\"", operator);
 }
 
-static void complain(struct scenario *scenario, const struct question *question, char **words,
-                     size_t n)
+static void report_failure(struct scenario *scenario, const struct expect_query *query,
+                           char **words, size_t n)
 {
     printf("%s:%u: at %" PRIu64 " ms: expect", scenario->script.path, scenario->line,
            scenario->world->now_ms);
     for (size_t i = 0; i < n; i++)
         printf(" %s", words[i]);
-    printf(": it is %s\n", question->answer);
+    printf(": it is %s\n", query->answer);
     scenario->failures++;
 }
 
 void scenario_expect(struct scenario *scenario, char **words, size_t n)
 {
-    struct question question = {.scenario = scenario};
+    struct expect_query query = {.scenario = scenario};
     bool within = n > 2 && strcmp(words[0], "within") == 0;
     bool lasting = n > 2 && strcmp(words[0], "for") == 0;
     size_t first = within || lasting ? 2 : 0;
     uint64_t until_ms = scenario->world->now_ms;
     if (n < first + 3)
-        scenario_wrong(scenario, "expect [within MS|for MS] SUBJECT OPERATOR VALUE");
+        scenario_error(scenario, "expect [within MS|for MS] SUBJECT OPERATOR VALUE");
     if (first)
         until_ms += (uint64_t)scenario_number(scenario, words[1]);
-    question.words = words + first;
-    question.n = n - first - 2;
-    if (question.n > 2 && strcmp(question.words[question.n - 2], "at") == 0) {
-        question.at = scenario_host(scenario, question.words[question.n - 1]);
-        question.n -= 2;
+    query.words = words + first;
+    query.n = n - first - 2;
+    if (query.n > 2 && strcmp(query.words[query.n - 2], "at") == 0) {
+        query.at = scenario_host(scenario, query.words[query.n - 1]);
+        query.n -= 2;
     }
     for (;;) {
-        bool true_now = holds(&question, words[n - 2], words[n - 1]);
+        bool true_now = holds(&query, words[n - 2], words[n - 1]);
         bool over = scenario->world->now_ms >= until_ms;
         if (!true_now && (lasting || over)) {
-            complain(scenario, &question, words, n);
+            report_failure(scenario, &query, words, n);
             return;
         }
         if (over || (true_now && !lasting))

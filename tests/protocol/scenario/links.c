@@ -28,7 +28,7 @@ static void change(struct scenario *scenario, const char *word, bool cut)
     snprintf(sides, sizeof(sides), "%s", word);
     char *middle = strpbrk(sides, "|>");
     if (!middle)
-        scenario_wrong(scenario, "a cut is a>b or a|b, not \"%s\"", word);
+        scenario_error(scenario, "a cut is a>b or a|b, not \"%s\"", word);
     bool both = *middle == '|';
     *middle = '\0';
     flag_hosts(scenario, sides, left);

@@ -21,7 +21,7 @@ struct options {
     uint64_t times;
 };
 
-void scenario_wrong(struct scenario *scenario, const char *format, ...)
+void scenario_error(struct scenario *scenario, const char *format, ...)
 {
     va_list args;
     va_start(args, format);
@@ -57,7 +57,7 @@ static void set_up(struct scenario *scenario)
         (struct sim_hooks){.ctx = scenario, .after = scenario_after, .life = scenario_life};
 }
 
-static void run_line(struct scenario *scenario, const struct line *line)
+static void run_line(struct scenario *scenario, const struct script_line *line)
 {
     char *state = NULL;
     size_t n = 0;
@@ -68,7 +68,7 @@ static void run_line(struct scenario *scenario, const struct line *line)
     for (char *word = strtok_r(text, " ", &state); word && word[0] != '#';
          word = strtok_r(NULL, " ", &state)) {
         if (n == WORDS_MAX)
-            scenario_wrong(scenario, "more than %d words", WORDS_MAX);
+            scenario_error(scenario, "more than %d words", WORDS_MAX);
         words[n++] = word;
     }
     if (n > 0)
@@ -76,7 +76,7 @@ static void run_line(struct scenario *scenario, const struct line *line)
 }
 
 /* The number of iterations for a line `repeat N`; 0 for any other line. */
-static uint64_t repeat_of(struct scenario *scenario, const struct line *line)
+static uint64_t repeat_of(struct scenario *scenario, const struct script_line *line)
 {
     static const char word[] = "repeat ";
     if (strncmp(line->text, word, sizeof(word) - 1) != 0)
@@ -86,22 +86,22 @@ static uint64_t repeat_of(struct scenario *scenario, const struct line *line)
 }
 
 /* The index of the `end` for the repeat at line k, or script->n if it has none. */
-static size_t end_of(const struct lines *script, size_t k)
+static size_t end_of(const struct script_lines *script, size_t k)
 {
     while (k < script->n && strcmp(script->lines[k].text, "end") != 0)
         k++;
     return k;
 }
 
-static void run_block(struct scenario *scenario, struct block *block)
+static void run_block(struct scenario *scenario, struct script_block *block)
 {
-    const struct lines *script = &block->script;
+    const struct script_lines *script = &block->script;
     scenario->block = block;
     for (size_t k = 0; k < script->n; k++) {
         uint64_t times = repeat_of(scenario, &script->lines[k]);
         size_t first = k + 1, end = times > 0 ? end_of(script, k) : k;
         if (end == script->n)
-            scenario_wrong(scenario, "repeat without an end in its block");
+            scenario_error(scenario, "repeat without an end in its block");
         for (; times > 0; times--) {
             for (size_t i = first; i < end; i++)
                 run_line(scenario, &script->lines[i]);

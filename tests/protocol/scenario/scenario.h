@@ -26,8 +26,8 @@ struct tally {
 
 struct scenario {
     struct script script;
-    struct block *block; /* the block being run */
-    unsigned line;       /* line number of the current command */
+    struct script_block *block; /* the block being run */
+    unsigned line;              /* line number of the current command */
     struct sim_world *world;
     size_t hosts_named; /* hosts declared by `node` so far */
     struct glbp_group_config defaults;
@@ -40,11 +40,11 @@ struct scenario {
 };
 
 /* Aborts the run because of an error in the script. */
-void scenario_wrong(struct scenario *scenario, const char *format, ...)
+void scenario_error(struct scenario *scenario, const char *format, ...)
     __attribute__((noreturn, format(printf, 2, 3)));
 
 /* Adds a line to the timeline, with the current time. */
-void scenario_tell(struct scenario *scenario, const struct sim_host *host, const char *text);
+void scenario_record(struct scenario *scenario, const struct sim_host *host, const char *text);
 
 struct sim_host *scenario_host(struct scenario *scenario, const char *label);
 

@@ -16,29 +16,29 @@ static char *copy(const char *text)
     return fresh;
 }
 
-void lines_add(struct lines *lines, const char *text, unsigned number)
+void lines_add(struct script_lines *lines, const char *text, unsigned number)
 {
     if (lines->n == lines->cap) {
         lines->cap = lines->cap ? 2 * lines->cap : 16;
         lines->lines = sim_realloc(lines->lines, lines->cap * sizeof(lines->lines[0]));
     }
-    lines->lines[lines->n++] = (struct line){copy(text), number};
+    lines->lines[lines->n++] = (struct script_line){copy(text), number};
 }
 
-static struct block *block_add(struct script *script)
+static struct script_block *block_add(struct script *script)
 {
     if (script->n == script->cap) {
         script->cap = script->cap ? 2 * script->cap : 16;
         script->blocks = sim_realloc(script->blocks, script->cap * sizeof(script->blocks[0]));
     }
-    script->blocks[script->n] = (struct block){0};
+    script->blocks[script->n] = (struct script_block){0};
     return &script->blocks[script->n++];
 }
 
 bool script_read(const char *path, struct script *ret)
 {
     FILE *file = fopen(path, "r");
-    struct block *block = NULL;
+    struct script_block *block = NULL;
     bool below = false;
     unsigned number = 0;
     if (!file)
@@ -71,7 +71,7 @@ bool script_rewrite(const struct script *script)
     if (!file)
         return false;
     for (size_t i = 0; i < script->n; i++) {
-        const struct block *block = &script->blocks[i];
+        const struct script_block *block = &script->blocks[i];
         if (i > 0)
             fputc('\n', file);
         for (size_t k = 0; k < block->script.n; k++)
@@ -84,14 +84,14 @@ bool script_rewrite(const struct script *script)
     return fclose(file) == 0;
 }
 
-static bool same(const struct line *a, const struct line *b)
+static bool same(const struct script_line *a, const struct script_line *b)
 {
     return strcmp(a->text, b->text) == 0;
 }
 
 /* Prints a diff. length[i][k] is the longest common subsequence of expected[i..] and
  * actual[k..]. */
-static void print_difference(const struct lines *expected, const struct lines *actual)
+static void print_difference(const struct script_lines *expected, const struct script_lines *actual)
 {
     size_t rows = expected->n, columns = actual->n, width = columns + 1;
     size_t *length = sim_alloc((rows + 1) * width * sizeof(length[0]));
@@ -118,7 +118,7 @@ static void print_difference(const struct lines *expected, const struct lines *a
     sim_free(length);
 }
 
-bool block_agrees(const struct script *script, const struct block *block)
+bool block_agrees(const struct script *script, const struct script_block *block)
 {
     bool equal = block->expected.n == block->actual.n;
     for (size_t i = 0; equal && i < block->expected.n; i++)

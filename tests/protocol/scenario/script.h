@@ -14,25 +14,25 @@
 #include <stdbool.h>
 #include <stddef.h>
 
-struct line {
+struct script_line {
     const char *text;
     unsigned number;
 };
 
-struct lines {
-    struct line *lines;
+struct script_lines {
+    struct script_line *lines;
     size_t n, cap;
 };
 
-struct block {
-    struct lines script;   /* commands and comments, verbatim */
-    struct lines expected; /* below the dashes */
-    struct lines actual;   /* filled by the run */
+struct script_block {
+    struct script_lines script;   /* commands and comments, verbatim */
+    struct script_lines expected; /* below the dashes */
+    struct script_lines actual;   /* filled by the run */
 };
 
 struct script {
     const char *path;
-    struct block *blocks;
+    struct script_block *blocks;
     size_t n, cap;
 };
 
@@ -43,9 +43,9 @@ bool script_read(const char *path, struct script *ret);
 bool script_rewrite(const struct script *script);
 
 /* Appends a copy of `text`. */
-void lines_add(struct lines *lines, const char *text, unsigned number);
+void lines_add(struct script_lines *lines, const char *text, unsigned number);
 
 /* True if the actual timeline equals the expected one. Otherwise prints a diff. */
-bool block_agrees(const struct script *script, const struct block *block);
+bool block_agrees(const struct script *script, const struct script_block *block);
 
 #endif

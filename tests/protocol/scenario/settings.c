@@ -45,7 +45,7 @@ static bool set_number(struct scenario *scenario, struct glbp_group_config *conf
 static void set_text(struct scenario *scenario, char *to, size_t cap, const char *value)
 {
     if ((size_t)snprintf(to, cap, "%s", value) >= cap)
-        scenario_wrong(scenario, "\"%s\" is too long", value);
+        scenario_error(scenario, "\"%s\" is too long", value);
 }
 
 /* With the timeout and `fall` of the default check. */
@@ -95,5 +95,5 @@ void scenario_set(struct scenario *scenario, struct sim_host *host,
     if (host && set_host(scenario, host, key, value))
         return;
     if (!set_group(scenario, config, key, value))
-        scenario_wrong(scenario, "what is \"%s\"?", word);
+        scenario_error(scenario, "what is \"%s\"?", word);
 }

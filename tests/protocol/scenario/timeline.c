@@ -20,7 +20,7 @@ uint32_t scenario_show_named(struct scenario *scenario, const char *word)
         if (strcmp(names[i].name, word) == 0)
             return names[i].show;
     }
-    scenario_wrong(scenario, "show what? \"%s\"", word);
+    scenario_error(scenario, "show what? \"%s\"", word);
 }
 
 static uint32_t show_of(enum glbp_event_kind kind)
@@ -60,7 +60,7 @@ static bool is_shown(const struct scenario *scenario, const struct sim_host *hos
     return !(show & (SHOW_MEMBER | SHOW_GATEWAY)) || scenario->states[host->index] == GLBP_ACTIVE;
 }
 
-void scenario_tell(struct scenario *scenario, const struct sim_host *host, const char *text)
+void scenario_record(struct scenario *scenario, const struct sim_host *host, const char *text)
 {
     char line[GLBP_EVENT_TEXT_SIZE + 100];
     snprintf(line, sizeof(line), "%7" PRIu64 " %s %s", scenario->world->now_ms, host->label, text);
@@ -90,7 +90,7 @@ void scenario_after(void *ctx, struct sim_host *host, const struct glbp_input *i
             printf("%7" PRIu64 " %s %d-%s: %s\n", scenario->world->now_ms, host->label,
                    glbp_event_severity(event->kind), glbp_event_mnemonic(event->kind), text);
         if (is_shown(scenario, host, event))
-            scenario_tell(scenario, host, text);
+            scenario_record(scenario, host, text);
     }
 }
 

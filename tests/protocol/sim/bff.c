@@ -21,7 +21,7 @@ static uint32_t target_of(const struct sim_world *world, const char *url)
 static bool gets_through(const struct sim_host *from, const struct sim_host *to)
 {
     struct sim_world *world = from->world;
-    return !world->witness_shut && !to->http_closed &&
+    return !world->probes_blocked && !to->http_closed &&
            sim_net_link(world, from->index, to->index)->http_cuts == 0 &&
            sim_net_link(world, to->index, from->index)->http_cuts == 0;
 }

@@ -101,10 +101,10 @@ void sim_check_probed(struct sim_check *check, struct sim_host *host, const stru
     evidence->refused = probe->result == GLBP_PROBE_REFUSED;
     evidence->answered = evidence->answered || probe->result == GLBP_PROBE_ANSWERED;
     if (probe->result == GLBP_PROBE_ANSWERED)
-        evidence->failed_row = 0;
+        evidence->failures = 0;
     else if (probe->result != GLBP_PROBE_NONE)
-        evidence->failed_row++;
-    evidence->failed = evidence->failed || evidence->refused || evidence->failed_row >= 2;
+        evidence->failures++;
+    evidence->failed = evidence->failed || evidence->refused || evidence->failures >= 2;
 }
 
 /* ---- a rejected datagram changes only a counter ---- */
@@ -145,8 +145,8 @@ void sim_check_before(struct sim_check *check, struct sim_host *host, const stru
     show(host, seen->shown);
 }
 
-static void check_refused(struct sim_check *check, struct sim_host *host,
-                          const struct glbp_output *out)
+static void check_rejected(struct sim_check *check, struct sim_host *host,
+                           const struct glbp_output *out)
 {
     static const char *const parts[SIM_SHOWN] = {"table", "status", "members"};
     const struct sim_watched *seen = &check->hosts[host->index];
@@ -168,7 +168,7 @@ static void check_refused(struct sim_check *check, struct sim_host *host,
 
 /* ---- states ---- */
 
-static bool believes(const struct sim_host *host, const struct sim_host *other)
+static bool hears_directly(const struct sim_host *host, const struct sim_host *other)
 {
     struct glbp_member_view view;
     return sim_check_sees(host, other->node, &view) && view.alive && view.direct;
@@ -185,15 +185,15 @@ static bool is_near(const struct sim_check *check, const struct sim_host *host, 
         const struct sim_host *relay = &world->hosts[i];
         if (relay->group && sim_net_link(world, other->index, i)->cuts == 0 &&
             sim_net_link(world, i, host->index)->cuts == 0 &&
-            (relay == other || (believes(host, relay) && believes(relay, other))))
+            (relay == other || (hears_directly(host, relay) && hears_directly(relay, other))))
             return true;
     }
     return false;
 }
 
 /* A process that sent its goodbye is never considered alive again (rule T2). */
-static void check_last_word(struct sim_check *check, struct sim_host *host,
-                            const struct glbp_event *event)
+static void check_goodbye(struct sim_check *check, struct sim_host *host,
+                          const struct glbp_event *event)
 {
     const struct sim_host *other = sim_check_host_named(check, event->node);
     struct glbp_member_view view;
@@ -212,7 +212,7 @@ static void check_event(struct sim_check *check, struct sim_host *host,
     struct sim_watched *seen = &check->hosts[host->index];
     if (event->kind == GLBP_EV_MEMBER_RESIGNED || event->kind == GLBP_EV_MEMBER_JOINED ||
         event->kind == GLBP_EV_MEMBER_BACK)
-        check_last_word(check, host, event);
+        check_goodbye(check, host, event);
     if (event->kind == GLBP_EV_MEMBER_LOST) {
         sim_check_steady_loss(check, host, event);
         if (check->settled ||
@@ -292,7 +292,7 @@ void sim_check_after(struct sim_check *check, struct sim_host *host, const struc
                      int result, const struct glbp_output *out)
 {
     if (in->kind == GLBP_IN_DATAGRAM && result == GLBP_E_REJECT)
-        check_refused(check, host, out);
+        check_rejected(check, host, out);
     sim_check_steady_time(check);
     for (size_t i = 0; i < out->events_n; i++)
         check_event(check, host, &out->events[i]);

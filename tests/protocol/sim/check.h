@@ -7,12 +7,12 @@
 
 /* What one host could know about another's gateway, from its own probes and its tables. */
 struct sim_evidence {
-    uint32_t failed_row;
+    uint32_t failures;
     bool refused;
-    bool answered;    /* some probe got a response */
-    uint64_t told_ms; /* until when its table listed the gateway as down */
-    bool failed;      /* probes have failed since another leader last listed it as up */
-    uint64_t at_ms;   /* time of the last probe; 0 none */
+    bool answered;           /* some probe got a response */
+    uint64_t listed_down_ms; /* until when its table listed the gateway as down */
+    bool failed;             /* probes have failed since another leader last listed it as up */
+    uint64_t at_ms;          /* time of the last probe; 0 none */
 };
 
 /* A group's visible state is compared as three hashes: table, status and members. */
@@ -66,17 +66,17 @@ struct sim_check {
     struct sim_map claims; /* node and term -> the process that claimed it */
     struct sim_frontend frontends[SIM_FRONTENDS];
 
-    bool preempts;       /* some node preempts, so the leader may change without a fault */
-    bool mixed;          /* timers may differ, so indirect proof may be too late for some nodes */
-    bool steady_links;   /* this run has no network faults, so stricter invariants apply */
-    bool reloads;        /* configurations may be reloaded */
-    bool replays;        /* datagrams may be replayed */
-    bool settled;        /* the time to converge is over: no state may change */
-    bool patterned;      /* the time to converge is over, but random links stay cut */
-    uint64_t heir_by_ms; /* deadline of the handover in progress; 0 none */
-    uint32_t heir;       /* the standby that must take over */
-    uint32_t giver;      /* the old leader, which must live long enough to announce it */
-    bool giver_ends;     /* the old leader is shutting down, so it may exit */
+    bool preempts;     /* some node preempts, so the leader may change without a fault */
+    bool mixed;        /* timers may differ, so indirect proof may be too late for some nodes */
+    bool steady_links; /* this run has no network faults, so stricter invariants apply */
+    bool reloads;      /* configurations may be reloaded */
+    bool replays;      /* datagrams may be replayed */
+    bool settled;      /* the time to converge is over: no state may change */
+    bool patterned;    /* the time to converge is over, but random links stay cut */
+    uint64_t handover_by_ms; /* deadline of the handover in progress; 0 none */
+    uint32_t successor;      /* the standby that must take over */
+    uint32_t old_leader;     /* the old leader, which must live long enough to announce it */
+    bool old_leader_exits;   /* the old leader is shutting down, so it may exit */
 };
 
 void sim_check_init(struct sim_check *check, struct sim_world *world);
@@ -150,7 +150,7 @@ bool sim_check_counts(const struct sim_check *check, size_t index);
 /* ---- check_frontend.c: which pool a client would use ---- */
 
 /* Randomly chooses which agents each client can poll. The first client reaches all of them. */
-void sim_check_frontends_look(struct sim_check *check, struct sim_rng *rng);
+void sim_check_frontends_shuffle(struct sim_check *check, struct sim_rng *rng);
 void sim_check_poll(struct sim_check *check);
 /* Once all agents serve the same table, each client that reaches one of them uses it. */
 void sim_check_frontends(struct sim_check *check);

@@ -5,7 +5,7 @@
 
 #define POLLS_TO_FORGET 3
 
-void sim_check_frontends_look(struct sim_check *check, struct sim_rng *rng)
+void sim_check_frontends_shuffle(struct sim_check *check, struct sim_rng *rng)
 {
     size_t hosts_n = check->world->hosts_n;
     for (size_t f = 0; f < SIM_FRONTENDS; f++) {

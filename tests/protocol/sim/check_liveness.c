@@ -177,7 +177,7 @@ static bool out_of_reach(const struct sim_check *check, const struct sim_host *a
                          const struct sim_host *host)
 {
     struct sim_world *world = check->world;
-    return world->witness_shut || host->http_closed || host->bff != SIM_BFF_UP ||
+    return world->probes_blocked || host->http_closed || host->bff != SIM_BFF_UP ||
            sim_net_link(world, avg->index, host->index)->http_cuts > 0 ||
            sim_net_link(world, host->index, avg->index)->http_cuts > 0;
 }

@@ -11,7 +11,7 @@ static bool is_available(struct sim_check *check, struct sim_host *avg,
     struct glbp_member_view view;
     return host && gateway->reported_flags == 0 && sim_check_sees(avg, gateway->node, &view) &&
            view.alive && view.report.panic_weight > 0 &&
-           check->hosts[avg->index].evidence[host->index].failed_row == 0;
+           check->hosts[avg->index].evidence[host->index].failures == 0;
 }
 
 static void check_panic(struct sim_check *check, struct sim_host *avg,

@@ -67,22 +67,23 @@ static bool another_leads(const struct sim_check *check, const struct sim_host *
 }
 
 /* Sets a deadline for the standby if the leader handed over gracefully in a stable cluster. */
-static void expect_heir(struct sim_check *check, struct sim_host *host,
-                        const struct glbp_event *event)
+static void expect_handover(struct sim_check *check, struct sim_host *host,
+                            const struct glbp_event *event)
 {
     const struct sim_watched *seen = &check->hosts[host->index];
-    const struct sim_host *heir =
+    const struct sim_host *successor =
         sim_check_host_named(check, glbp_group_table(host->group)->head.standby);
     bool orderly = event->reason == GLBP_WHY_SHUTDOWN || event->reason == GLBP_WHY_COMMAND ||
                    event->reason == GLBP_WHY_DRAINING;
-    if (!orderly || seen->active_since_ms + long_ms(host) > check->world->now_ms || !heir ||
-        heir == host || check->hosts[heir->index].state != GLBP_STANDBY ||
-        !awake_for(check, heir, long_ms(heir)) || !all_settled(check) || another_leads(check, host))
+    if (!orderly || seen->active_since_ms + long_ms(host) > check->world->now_ms || !successor ||
+        successor == host || check->hosts[successor->index].state != GLBP_STANDBY ||
+        !awake_for(check, successor, long_ms(successor)) || !all_settled(check) ||
+        another_leads(check, host))
         return;
-    check->heir = heir->index;
-    check->giver = host->index;
-    check->giver_ends = event->reason == GLBP_WHY_SHUTDOWN;
-    check->heir_by_ms = check->world->now_ms + HANDOVER_MS;
+    check->successor = successor->index;
+    check->old_leader = host->index;
+    check->old_leader_exits = event->reason == GLBP_WHY_SHUTDOWN;
+    check->handover_by_ms = check->world->now_ms + HANDOVER_MS;
 }
 
 void sim_check_steady_state(struct sim_check *check, struct sim_host *host,
@@ -91,31 +92,32 @@ void sim_check_steady_state(struct sim_check *check, struct sim_host *host,
     if (!check->steady_links)
         return;
     if (event->to == GLBP_ACTIVE) {
-        check->heir_by_ms = 0;
+        check->handover_by_ms = 0;
         if (!check->preempts)
             check_new_active(check, host);
     } else if (event->from == GLBP_ACTIVE) {
-        expect_heir(check, host, event);
+        expect_handover(check, host, event);
     }
 }
 
 /* True if the old leader could announce its handover; that hello may wait up to 10 ms (rule L1). */
-static bool could_say(const struct sim_check *check, const struct sim_host *giver)
+static bool could_announce(const struct sim_check *check, const struct sim_host *old_leader)
 {
-    return !giver->stalled && giver->started_ms + HANDOVER_MS <= check->world->now_ms &&
-           (giver->group || check->giver_ends);
+    return !old_leader->stalled && old_leader->started_ms + HANDOVER_MS <= check->world->now_ms &&
+           (old_leader->group || check->old_leader_exits);
 }
 
 void sim_check_steady_time(struct sim_check *check)
 {
-    const struct sim_host *heir = &check->world->hosts[check->heir];
-    if (check->heir_by_ms == 0 || check->world->now_ms < check->heir_by_ms)
+    const struct sim_host *successor = &check->world->hosts[check->successor];
+    if (check->handover_by_ms == 0 || check->world->now_ms < check->handover_by_ms)
         return;
-    check->heir_by_ms = 0;
-    if (could_say(check, &check->world->hosts[check->giver]) &&
-        awake_for(check, heir, long_ms(heir)) && check->hosts[check->heir].state == GLBP_STANDBY)
+    check->handover_by_ms = 0;
+    if (could_announce(check, &check->world->hosts[check->old_leader]) &&
+        awake_for(check, successor, long_ms(successor)) &&
+        check->hosts[check->successor].state == GLBP_STANDBY)
         sim_fail(check->world, "L2: %s does not lead %d ms after the AVG gave the role up",
-                 heir->label, HANDOVER_MS);
+                 successor->label, HANDOVER_MS);
 }
 
 /* No running agent is declared lost. */
@@ -130,7 +132,7 @@ void sim_check_steady_loss(struct sim_check *check, struct sim_host *host,
 }
 
 /* True if the table was published so recently that the next leader may not know of it. */
-static bool on_its_way(const struct sim_check *check, const struct glbp_table *table)
+static bool is_in_transit(const struct sim_check *check, const struct glbp_table *table)
 {
     const struct sim_host *avg = sim_check_host_named(check, table->stamp.avg);
     const struct sim_watched *seen = avg ? &check->hosts[avg->index] : NULL;
@@ -152,7 +154,7 @@ void sim_check_steady_owners(struct sim_check *check, struct sim_host *host,
         if (held && other != host && awake_for(check, other, long_ms(other)) &&
             glbp_stamp_cmp(&held->stamp, &table->stamp) < 0 &&
             glbp_stamp_cmp(&held->stamp, own) > 0 &&
-            strcmp(held->stamp.avg, table->stamp.avg) != 0 && !on_its_way(check, held) &&
+            strcmp(held->stamp.avg, table->stamp.avg) != 0 && !is_in_transit(check, held) &&
             (!before || glbp_stamp_cmp(&held->stamp, &before->stamp) > 0))
             before = held;
     }

@@ -56,7 +56,7 @@ static void check_form(struct sim_check *check, struct sim_host *host,
 }
 
 /* True if, earlier in this step, the host applied another table that took the gateway down. */
-static bool was_told(const struct glbp_output *out, const char *node)
+static bool was_listed_down(const struct glbp_output *out, const char *node)
 {
     bool down = false;
     for (size_t i = 0; i < out->events_n; i++) {
@@ -90,8 +90,8 @@ static bool may_be_down(struct sim_check *check, struct sim_host *avg, const cha
         return true; /* it may be from the state file, and not probed yet (rule R6) */
     if (evidence && evidence->failed && glbp_has_flag(&view.report, GLBP_FLAG_UNCHECKED))
         return true; /* only its new agent's checks can restore it (rule G4) */
-    return evidence && (evidence->refused || evidence->failed_row >= 2 ||
-                        evidence->told_ms > check->world->now_ms - avg->config.hold_ms);
+    return evidence && (evidence->refused || evidence->failures >= 2 ||
+                        evidence->listed_down_ms > check->world->now_ms - avg->config.hold_ms);
 }
 
 static void check_states(struct sim_check *check, struct sim_host *host,
@@ -101,7 +101,7 @@ static void check_states(struct sim_check *check, struct sim_host *host,
     for (size_t i = 0; i < table->n; i++) {
         const struct glbp_gateway *gateway = &table->gateways[i];
         const struct sim_host *target = sim_check_host_named(check, gateway->node);
-        if (gateway->state == GLBP_GATEWAY_DOWN && !was_told(out, gateway->node) &&
+        if (gateway->state == GLBP_GATEWAY_DOWN && !was_listed_down(out, gateway->node) &&
             !may_be_down(check, host, gateway->node))
             bad(check, host, "inv 5: one that serves gets nothing", table, gateway);
         if (target && gateway->agent == GLBP_AGENT_LIVE && slots[target->index] != 0 &&
@@ -122,12 +122,12 @@ void sim_check_slots(struct sim_check *check, struct sim_host *host, const struc
         if (target) {
             struct sim_evidence *evidence = &check->hosts[host->index].evidence[target->index];
             if (table->gateways[i].state == GLBP_GATEWAY_DOWN) {
-                evidence->told_ms = UINT64_MAX;
+                evidence->listed_down_ms = UINT64_MAX;
             } else {
                 if (strcmp(table->stamp.avg, host->node) != 0) /* its own table is no evidence */
                     evidence->failed = false;
-                if (evidence->told_ms == UINT64_MAX)
-                    evidence->told_ms = check->world->now_ms;
+                if (evidence->listed_down_ms == UINT64_MAX)
+                    evidence->listed_down_ms = check->world->now_ms;
             }
         }
     }
@@ -153,13 +153,13 @@ static bool is_hidden(const struct sim_check *check, const struct sim_host *host
             sim_net_link(world, host->index, i)->http_cuts > 0)
             return true;
     }
-    return world->witness_shut;
+    return world->probes_blocked;
 }
 
 /* Returns 1 if the gateway must get traffic, -1 if it must not, and 0 if either is allowed. An
  * agent that exits, starts or stalls changes nothing while its gateway responds. */
-static int judge(const struct sim_check *check, const struct sim_host *avg,
-                 const struct sim_host *host)
+static int expected_traffic(const struct sim_check *check, const struct sim_host *avg,
+                            const struct sim_host *host)
 {
     const struct sim_watched *seen = &check->hosts[host->index];
     bool answers = host->bff == SIM_BFF_UP && !host->http_closed;
@@ -196,8 +196,8 @@ static const struct sim_host *lasting_avg(const struct sim_check *check)
     return NULL;
 }
 
-static void judge_one(struct sim_check *check, const struct sim_host *avg,
-                      const struct sim_host *host)
+static void check_traffic_of(struct sim_check *check, const struct sim_host *avg,
+                             const struct sim_host *host)
 {
     struct sim_watched *seen = &check->hosts[host->index];
     const struct glbp_table *table = glbp_group_table(avg->group);
@@ -205,19 +205,19 @@ static void judge_one(struct sim_check *check, const struct sim_host *avg,
     bool served = gateway && glbp_pool_weight(table, gateway) > 0 && !glbp_pool_is_reserve(gateway);
     bool degraded = (table->head.flags & GLBP_HEAD_DEGRADED) != 0;
     bool drains = gateway && gateway->state == GLBP_GATEWAY_DRAINING;
-    int is = drains && (!host->group || host->stalled) ? 0 : judge(check, avg, host);
+    int is = drains && (!host->group || host->stalled) ? 0 : expected_traffic(check, avg, host);
     uint64_t now_ms = check->world->now_ms;
-    uint64_t patience_ms =
+    uint64_t grace_ms =
         avg->config.hold_ms + 4 * (uint64_t)avg->config.hello_ms + 2 * SIM_WITNESS_MS;
     if (is != seen->was || host->started_ms > seen->wrong_ms) /* a restart resets the timer */
         seen->wrong_ms = 0;
     seen->was = is;
     if (is > 0) /* time for a probe, or for the first check result */
-        patience_ms = 2 * (uint64_t)avg->config.hello_ms;
+        grace_ms = 2 * (uint64_t)avg->config.hello_ms;
     if ((is > 0 && !served) || (is < 0 && served && !degraded)) {
         if (seen->wrong_ms == 0)
             seen->wrong_ms = now_ms;
-        if (now_ms - seen->wrong_ms > patience_ms)
+        if (now_ms - seen->wrong_ms > grace_ms)
             sim_fail(check->world, "%s %s for %" PRIu64 " ms, but is %s", host->label,
                      is > 0 ? "serves" : "does not serve", now_ms - seen->wrong_ms,
                      gateway ? glbp_gateway_state_name(gateway->state) : "not in the pool");
@@ -232,7 +232,7 @@ void sim_check_traffic(struct sim_check *check)
     const struct sim_host *avg = lasting_avg(check);
     for (size_t i = 0; i < check->world->hosts_n; i++) {
         if (avg && check->steady_links)
-            judge_one(check, avg, &check->world->hosts[i]);
+            check_traffic_of(check, avg, &check->world->hosts[i]);
         else
             check->hosts[i].wrong_ms = 0;
         if (!avg)

@@ -38,13 +38,13 @@ struct cell {
     uint32_t nodes, hello_ms, hold_ms;
     uint32_t loss_percent; /* 0: starved instead */
     enum off off;
-    bool has_bar;
+    bool has_target;
     /* results so far */
     uint64_t runs, member_losses, avg_losses, taken_out;
-    uint64_t rightly; /* losses of members and leaders that stalled for their hold */
+    uint64_t justified; /* losses of members and leaders that stalled for their hold */
 };
 
-struct run {
+struct cell_run {
     struct sim_world *world;
     struct cell *cell;
     bool counting;
@@ -53,7 +53,7 @@ struct run {
 
 /* ---- one run ---- */
 
-static bool is_rightly(const struct run *run, const char *node)
+static bool is_justified(const struct cell_run *run, const char *node)
 {
     for (size_t i = 0; i < run->world->hosts_n; i++) {
         const struct sim_host *host = &run->world->hosts[i];
@@ -67,7 +67,7 @@ static bool is_rightly(const struct run *run, const char *node)
 static void after(void *ctx, struct sim_host *host, const struct glbp_input *in, int result,
                   const struct glbp_output *out)
 {
-    struct run *run = ctx;
+    struct cell_run *run = ctx;
     bool avg = strcmp(glbp_group_table(host->group)->stamp.avg, host->node) == 0;
     (void)in;
     (void)result;
@@ -76,8 +76,8 @@ static void after(void *ctx, struct sim_host *host, const struct glbp_input *in,
 
         bool lost = event->kind == GLBP_EV_MEMBER_LOST;
         bool led = event->kind == GLBP_EV_STATE && event->to == GLBP_ACTIVE;
-        if ((lost || led) && is_rightly(run, event->node))
-            run->cell->rightly++;
+        if ((lost || led) && is_justified(run, event->node))
+            run->cell->justified++;
         else if (lost)
             run->cell->member_losses++;
         else if (led)
@@ -90,7 +90,7 @@ static void after(void *ctx, struct sim_host *host, const struct glbp_input *in,
 /* Removes from a hello what the disabled protection needs. */
 static void rewrite(void *ctx, const struct sim_host *to, struct glbp_message *msg)
 {
-    const struct run *run = ctx;
+    const struct cell_run *run = ctx;
     if (run->cell->off != OFF_INDIRECT)
         msg->ask_n = 0;
     if (run->cell->off == OFF_ASK)
@@ -117,7 +117,7 @@ static uint64_t draw_ms(struct sim_rng *rng, uint64_t mean_ms)
 
 static void starve(void *ctx, uint64_t index)
 {
-    struct run *run = ctx;
+    struct cell_run *run = ctx;
     struct sim_world *world = run->world;
     struct sim_host *host = &world->hosts[index];
     if (!host->stalled) {
@@ -127,7 +127,7 @@ static void starve(void *ctx, uint64_t index)
     sim_world_call(world, world->now_ms + draw_ms(&world->rng, STARVED_EVERY), index);
 }
 
-static void begin_faults(struct run *run)
+static void begin_faults(struct cell_run *run)
 {
     struct sim_world *world = run->world;
     world->net.loss_permille = (uint16_t)(10 * run->cell->loss_percent);
@@ -137,9 +137,9 @@ static void begin_faults(struct run *run)
     }
 }
 
-static void live_through(struct cell *cell, uint64_t seed)
+static void run_once(struct cell *cell, uint64_t seed)
 {
-    struct run run = {.world = sim_world_new(cell->nodes, seed), .cell = cell};
+    struct cell_run run = {.world = sim_world_new(cell->nodes, seed), .cell = cell};
     struct sim_world *world = run.world;
     world->hooks = (struct sim_hooks){.ctx = &run, .after = after, .call = starve};
     if (cell->off != OFF_NONE)
@@ -173,11 +173,12 @@ static size_t list_cells(struct cell *cells)
     size_t n = 0;
     for (size_t t = 0; t < 2; t++) {
         for (size_t i = 0; i < 3 * 4; i++)
-            cells[n++] = (struct cell){.nodes = nodes[i / 4],
-                                       .hello_ms = timers[t][0],
-                                       .hold_ms = timers[t][1],
-                                       .loss_percent = losses[i % 4],
-                                       .has_bar = t == 0 && nodes[i / 4] == 3 && losses[i % 4] > 0};
+            cells[n++] =
+                (struct cell){.nodes = nodes[i / 4],
+                              .hello_ms = timers[t][0],
+                              .hold_ms = timers[t][1],
+                              .loss_percent = losses[i % 4],
+                              .has_target = t == 0 && nodes[i / 4] == 3 && losses[i % 4] > 0};
     }
     for (size_t i = 0; i < 3 * 4; i++)
         cells[n++] = (struct cell){.nodes = 3,
@@ -230,7 +231,7 @@ static void load(const char *path, struct cell *cells, size_t n)
             cells[i].member_losses = v[1];
             cells[i].avg_losses = v[2];
             cells[i].taken_out = v[3];
-            cells[i].rightly = v[4];
+            cells[i].justified = v[4];
         }
     }
     if (file)
@@ -247,7 +248,7 @@ static void save(const char *path, const struct cell *cell)
     char name[64];
     name_of(cell, name, sizeof(name));
     fprintf(file, "%s %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 " %" PRIu64 "\n", name,
-            cell->runs, cell->member_losses, cell->avg_losses, cell->taken_out, cell->rightly);
+            cell->runs, cell->member_losses, cell->avg_losses, cell->taken_out, cell->justified);
     fclose(file);
 }
 
@@ -272,7 +273,7 @@ static bool fill(const char *path, struct cell *cell, uint64_t hours, double unt
     for (size_t unsaved = 0; node_hours(cell) < hours;) {
         bool over = clock_s() > until_s;
         if (!over)
-            live_through(cell, base + cell->runs);
+            run_once(cell, base + cell->runs);
         if (over || ++unsaved == 10 || node_hours(cell) >= hours) {
             save(path, cell);
             unsaved = 0;
@@ -347,7 +348,7 @@ static void print_table(const struct cell *cells, size_t n)
                cell->hold_ms / 1000.0, fault, off_names[cell->off], node_hours(cell));
         print_rate(cell->member_losses, node_hours(cell));
         print_rate(cell->avg_losses, node_hours(cell));
-        printf(" %" PRIu64 " | %" PRIu64 " |\n", cell->taken_out, cell->rightly);
+        printf(" %" PRIu64 " | %" PRIu64 " |\n", cell->taken_out, cell->justified);
     }
 }
 
@@ -359,7 +360,7 @@ int main(int argc, char **argv)
     double until_s = clock_s() + (argc > 2 ? strtod(argv[2], NULL) : 1e9);
     static const struct {
         uint64_t hours;
-        bool bars_only;
+        bool targets_only;
     } rounds[] = {{300, false}, {3000, true}, {30000, true}, {3000, false}};
     bool time_left = argc < 3 || strtod(argv[2], NULL) > 0;
     if (!path) {
@@ -373,7 +374,7 @@ int main(int argc, char **argv)
     for (size_t r = 0; r < sizeof(rounds) / sizeof(rounds[0]); r++) {
         for (size_t i = 0; i < n && time_left; i++) {
             name_of(&cells[i], name, sizeof(name));
-            if ((!rounds[r].bars_only || cells[i].has_bar) && strstr(name, only))
+            if ((!rounds[r].targets_only || cells[i].has_target) && strstr(name, only))
                 time_left = fill(path, &cells[i], rounds[r].hours, until_s);
         }
     }

@@ -66,8 +66,8 @@ void sim_faults_restart(struct sim_faults *faults, const struct sim_host *spared
     if (sim_rng_permille(&faults->rng, 500))
         reboot(faults, host, (uint32_t)sim_rng_below(&faults->rng, 60));
     sim_host_start(host);
-    if (faults->say)
-        faults->say(faults->ctx, "restarted");
+    if (faults->trace)
+        faults->trace(faults->ctx, "restarted");
 }
 
 static void start(struct sim_host *host)
@@ -190,7 +190,7 @@ static void black_out(struct sim_faults *faults)
 }
 
 /* Starts all agents in turn, beginning with a random one. */
-static void light_up(struct sim_faults *faults)
+static void start_all(struct sim_faults *faults)
 {
     size_t n = faults->world->hosts_n, at = sim_rng_below(&faults->rng, n);
     for (size_t i = 0; i < n; i++, at = (at + 1) % n)
@@ -281,7 +281,7 @@ void sim_fault_host_end(struct sim_faults *faults, struct sim_fault *fault)
     struct sim_host *host = &faults->world->hosts[fault->host];
     switch ((int)fault->kind) {
     case SIM_FAULT_BLACKOUT:
-        light_up(faults);
+        start_all(faults);
         break;
     case SIM_FAULT_REBOOT:
         if (!host->group)

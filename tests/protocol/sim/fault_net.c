@@ -12,16 +12,16 @@ static void cut(struct sim_faults *faults, struct sim_fault *fault, size_t from,
     sim_net_cut(faults->world, from, to, http, true);
 }
 
-static void cut_parts(struct sim_faults *faults, struct sim_fault *fault)
+static void cut_partition(struct sim_faults *faults, struct sim_fault *fault)
 {
     size_t hosts_n = faults->world->hosts_n;
     uint64_t parts = 2 + fault->variant % 3;
-    uint8_t part_of[GLBP_MEMBERS_MAX];
+    uint8_t side_of[GLBP_MEMBERS_MAX];
     for (size_t i = 0; i < hosts_n; i++)
-        part_of[i] = (uint8_t)sim_rng_below(&faults->rng, parts);
+        side_of[i] = (uint8_t)sim_rng_below(&faults->rng, parts);
     for (size_t i = 0; i < hosts_n; i++) {
         for (size_t k = 0; k < hosts_n; k++) {
-            if (part_of[i] != part_of[k])
+            if (side_of[i] != side_of[k])
                 cut(faults, fault, i, k);
         }
     }
@@ -90,7 +90,7 @@ bool sim_fault_net_begin(struct sim_faults *faults, struct sim_fault *fault)
         cut_pattern(faults, fault);
         return true;
     case SIM_FAULT_PARTITION:
-        cut_parts(faults, fault);
+        cut_partition(faults, fault);
         return true;
     case SIM_FAULT_ISOLATE:
         cut_around(faults, fault, true, true);

@@ -53,15 +53,15 @@ static enum sim_fault_kind draw_kind(struct sim_faults *faults)
     return (enum sim_fault_kind)kind;
 }
 
-static void say(struct sim_faults *faults, const struct sim_fault *fault, const char *what)
+static void trace(struct sim_faults *faults, const struct sim_fault *fault, const char *what)
 {
-    if (!faults->say)
+    if (!faults->trace)
         return;
     char line[160];
     snprintf(line, sizeof(line), "%s %s (%s, %s, %u)", sim_fault_name(fault->kind), what,
              faults->world->hosts[fault->host].label, faults->world->hosts[fault->other].label,
              fault->variant);
-    faults->say(faults->ctx, line);
+    faults->trace(faults->ctx, line);
 }
 
 /* A fault's duration: usually up to three holds, and sometimes up to twelve. */
@@ -93,7 +93,7 @@ uint64_t sim_faults_begin(struct sim_faults *faults, uint64_t *ret_name)
     bool lasts = sim_fault_is_network(fault->kind) || fault->kind == SIM_FAULT_HTTP
                      ? sim_fault_net_begin(faults, fault)
                      : sim_fault_host_begin(faults, fault);
-    say(faults, fault, "begins");
+    trace(faults, fault, "begins");
     if (!lasts)
         return 0;
     fault->lasts = true;
@@ -106,7 +106,7 @@ uint64_t sim_faults_begin(struct sim_faults *faults, uint64_t *ret_name)
 static void end(struct sim_faults *faults, struct sim_fault *fault)
 {
     fault->lasts = false;
-    say(faults, fault, "ends");
+    trace(faults, fault, "ends");
     if (sim_fault_is_network(fault->kind) || fault->kind == SIM_FAULT_HTTP)
         sim_fault_net_end(faults, fault);
     else
@@ -137,28 +137,28 @@ void sim_faults_heal(struct sim_faults *faults)
 }
 
 /* Less than half of the hosts, cut off from the rest. */
-static void part_minority(struct sim_faults *faults, uint8_t *ret_part_of)
+static void split_off_minority(struct sim_faults *faults, uint8_t *ret_side_of)
 {
     size_t n = faults->world->hosts_n;
     size_t few = sim_rng_range(&faults->rng, 1, n < 4 ? 1 : (n - 1) / 2);
     size_t first = sim_rng_below(&faults->rng, n);
-    memset(ret_part_of, 0, n);
+    memset(ret_side_of, 0, n);
     for (size_t i = 0; i < few; i++)
-        ret_part_of[first + i < n ? first + i : first + i - n] = 1;
+        ret_side_of[first + i < n ? first + i : first + i - n] = 1;
 }
 
-void sim_faults_part(struct sim_faults *faults, uint8_t *ret_part_of)
+void sim_faults_partition(struct sim_faults *faults, uint8_t *ret_side_of)
 {
     struct sim_world *world = faults->world;
     uint64_t parts = sim_rng_range(&faults->rng, 2, 4);
     bool http = sim_rng_permille(&faults->rng, 500);
     for (size_t i = 0; i < world->hosts_n; i++)
-        ret_part_of[i] = (uint8_t)sim_rng_below(&faults->rng, parts);
+        ret_side_of[i] = (uint8_t)sim_rng_below(&faults->rng, parts);
     if (sim_rng_permille(&faults->rng, 600))
-        part_minority(faults, ret_part_of);
+        split_off_minority(faults, ret_side_of);
     for (size_t i = 0; i < world->hosts_n; i++) {
         for (size_t k = 0; k < world->hosts_n; k++) {
-            if (ret_part_of[i] != ret_part_of[k])
+            if (ret_side_of[i] != ret_side_of[k])
                 sim_net_cut(world, i, k, http, true);
         }
     }

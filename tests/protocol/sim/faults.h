@@ -70,7 +70,7 @@ struct sim_faults {
     struct sim_fault lasting[SIM_LASTING];
     uint64_t begun; /* counts lasting faults, and so gives each a unique id */
     uint64_t names[SIM_LASTING];
-    void (*say)(void *ctx, const char *line); /* prints a trace line; may be NULL */
+    void (*trace)(void *ctx, const char *line); /* prints a trace line; may be NULL */
     void *ctx;
 };
 
@@ -95,7 +95,7 @@ void sim_faults_kill(struct sim_faults *faults);
 void sim_faults_restart(struct sim_faults *faults, const struct sim_host *spared);
 
 /* Cuts that stay until the next heal: a partition, random one-way cuts, or random two-way cuts. */
-void sim_faults_part(struct sim_faults *faults, uint8_t *ret_part_of);
+void sim_faults_partition(struct sim_faults *faults, uint8_t *ret_side_of);
 void sim_faults_pattern(struct sim_faults *faults);
 void sim_faults_links(struct sim_faults *faults);
 

@@ -69,7 +69,7 @@ static uint64_t deadline_ms(const struct sim_host *host)
     return host->leaving && host->leave_by_ms < mono_ms ? host->leave_by_ms : mono_ms;
 }
 
-static void keep(struct sim_host *host)
+static void persist(struct sim_host *host)
 {
     struct sim_world *world = host->world;
     struct sim_event event = {.kind = SIM_DISK, .host = host->index, .life = host->life};
@@ -110,14 +110,14 @@ static void learn(struct sim_host *host)
 }
 
 /* Sends hellos to an untrusted sender for one hold, replacing the entry that expires first. */
-static void heed(struct sim_host *host, uint32_t from)
+static void add_newcomer(struct sim_host *host, uint32_t from)
 {
-    struct sim_newcomer *place = &host->newcomers[0];
-    for (size_t i = 0; i < SIM_NEWCOMERS && place->from != from; i++) {
-        if (host->newcomers[i].from == from || host->newcomers[i].until_ms < place->until_ms)
-            place = &host->newcomers[i];
+    struct sim_newcomer *entry = &host->newcomers[0];
+    for (size_t i = 0; i < SIM_NEWCOMERS && entry->from != from; i++) {
+        if (host->newcomers[i].from == from || host->newcomers[i].until_ms < entry->until_ms)
+            entry = &host->newcomers[i];
     }
-    *place = (struct sim_newcomer){from, host->world->now_ms + host->config.hold_ms};
+    *entry = (struct sim_newcomer){from, host->world->now_ms + host->config.hold_ms};
 }
 
 bool sim_host_sends_to(const struct sim_host *host, size_t to)
@@ -154,7 +154,7 @@ static void carry_out(struct sim_host *host)
     for (size_t i = 0; i < out->probes_n; i++)
         sim_probe_begin(host, &out->probes[i]);
     if (out->table_changed || out->events_n > 0)
-        keep(host);
+        persist(host);
 }
 
 int sim_host_step(struct sim_host *host, struct glbp_input *in)
@@ -347,7 +347,7 @@ static void deliver(struct sim_host *host, struct sim_packet *packet)
         if (packet->is_signed &&
             (reject == GLBP_REJECT_UNPROVEN || reject == GLBP_REJECT_OLD_INCARNATION ||
              reject == GLBP_REJECT_FORGOTTEN))
-            heed(host, packet->from);
+            add_newcomer(host, packet->from);
     }
 }
 
@@ -363,7 +363,7 @@ static void probed(struct sim_host *host, struct sim_probe *probe)
     sim_host_step(host, &in);
 }
 
-static void take_verdict(struct sim_host *host)
+static void apply_health(struct sim_host *host)
 {
     struct glbp_input in = {.kind = GLBP_IN_HEALTH};
     in.as.health = host->health;
@@ -381,7 +381,7 @@ static void take(struct sim_host *host, const struct sim_event *event)
     } else if (event->kind == SIM_PROBED) {
         probed(host, event->as.probe);
     } else {
-        take_verdict(host);
+        apply_health(host);
     }
 }
 
@@ -397,7 +397,7 @@ static void tick(struct sim_host *host)
         wake_at(host, deadline_ms(host));
 }
 
-static void put_off(struct sim_host *host, const struct sim_event *event)
+static void defer(struct sim_host *host, const struct sim_event *event)
 {
     if (event->kind == SIM_DELIVER) {
         if (host->inbox_datagrams == SIM_INBOX_MAX || host->link == GLBP_LINK_DOWN) {
@@ -459,7 +459,7 @@ void sim_host_event(struct sim_host *host, const struct sim_event *event)
         if (!host->stalled && event->at_ms == host->wake_ms)
             tick(host);
     } else if (host->stalled) {
-        put_off(host, event);
+        defer(host, event);
     } else {
         take(host, event);
     }

@@ -26,7 +26,7 @@ static const char usage[] =
     "  --packets       … and every datagram that is sent\n"
     "exit codes: 0 all invariants held, 1 one did not, 2 usage\n";
 
-static _Noreturn void wrong(const char *what, const char *value)
+static _Noreturn void usage_error(const char *what, const char *value)
 {
     fprintf(stderr, "glbp-sim: %s: %s\n%s", what, value, usage);
     exit(2);
@@ -37,7 +37,7 @@ static uint64_t number(const char *option, const char *text, uint64_t low, uint6
     char *end;
     uint64_t value = text ? strtoull(text, &end, 10) : 0;
     if (!text || end == text || *end || value < low || value > high)
-        wrong(option, text ? text : "needs a number");
+        usage_error(option, text ? text : "needs a number");
     return value;
 }
 
@@ -46,7 +46,7 @@ static void range(const char *text, struct sim_batch *batch)
     const char *dots = text ? strstr(text, "..") : NULL;
     char low[32];
     if (!dots || (size_t)(dots - text) >= sizeof(low))
-        wrong("--seeds", text ? text : "needs A..B");
+        usage_error("--seeds", text ? text : "needs A..B");
     snprintf(low, sizeof(low), "%.*s", (int)(dots - text), text);
     batch->first = number("--seeds", low, 0, UINT64_MAX / 2);
     batch->last = number("--seeds", dots + 2, batch->first, UINT64_MAX / 2);
@@ -57,7 +57,7 @@ static void timers(const char *text, struct sim_options *options)
     const char *slash = text ? strchr(text, '/') : NULL;
     char hello[32];
     if (!slash || (size_t)(slash - text) >= sizeof(hello))
-        wrong("--timers", text ? text : "needs HELLO/HOLD");
+        usage_error("--timers", text ? text : "needs HELLO/HOLD");
     snprintf(hello, sizeof(hello), "%.*s", (int)(slash - text), text);
     options->hello_ms = (uint32_t)number("--timers", hello, 50, 60000);
     options->hold_ms =
@@ -71,7 +71,7 @@ static enum sim_class class_named(const char *text)
            (!text || strcmp(text, sim_class_name((enum sim_class) class)) != 0))
         class ++;
     if (class == SIM_CLASS_COUNT)
-        wrong("--class", text ? text : "needs a name");
+        usage_error("--class", text ? text : "needs a name");
     return (enum sim_class) class;
 }
 
@@ -86,11 +86,11 @@ static uint64_t kinds(const char *text)
                strcmp(name, sim_fault_name((enum sim_fault_kind)kind)) != 0)
             kind++;
         if (kind == SIM_FAULT_KINDS)
-            wrong("no such fault", name);
+            usage_error("no such fault", name);
         mask |= SIM_FAULT_BIT(kind);
     }
     if (mask == 0)
-        wrong("--faults", "needs names");
+        usage_error("--faults", "needs names");
     return mask;
 }
 
@@ -100,7 +100,7 @@ static void seeds_of(const char *path, struct sim_batch *batch)
     FILE *file = path ? fopen(path, "r") : NULL;
     size_t n = 0;
     if (!file)
-        wrong("cannot read", path ? path : "--file needs a path");
+        usage_error("cannot read", path ? path : "--file needs a path");
     char line[512];
     while (n < SEEDS_MAX && fgets(line, sizeof(line), file)) {
         char *end;
@@ -110,7 +110,7 @@ static void seeds_of(const char *path, struct sim_batch *batch)
     }
     fclose(file);
     if (n == 0)
-        wrong("no seed in", path);
+        usage_error("no seed in", path);
     batch->seeds = seeds;
     batch->first = 0;
     batch->last = n - 1;
@@ -158,7 +158,7 @@ static int take(struct sim_batch *batch, char *extra, size_t cap, const char *op
     return 2;
 }
 
-static void tell(const struct sim_totals *totals)
+static void print_totals(const struct sim_totals *totals)
 {
     double simulated_s = (double)totals->simulated_ms / 1000;
     double cpu_s = totals->cpu_seconds > 0.001 ? totals->cpu_seconds : 0.001;
@@ -185,13 +185,13 @@ int main(int argc, char **argv)
         else if (words == 0 && strcmp(argv[i], "--packets") == 0)
             batch.options.verbose = batch.options.packets = true;
         else if (words == 0)
-            wrong("what is this?", argv[i]);
+            usage_error("what is this?", argv[i]);
         i += words ? words : 1;
     }
     if (batch.print_hash)
         batch.options.verbose = false;
     struct sim_totals totals;
     sim_batch_run(&batch, &totals);
-    tell(&totals);
+    print_totals(&totals);
     return totals.failures > 0 ? 1 : 0;
 }

@@ -5,16 +5,16 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct block {
-    struct block *next, **link;
+struct allocation {
+    struct allocation *next, **link;
 };
 #define HEAD_SIZE                                                                                  \
-    ((sizeof(struct block) + _Alignof(max_align_t) - 1) / _Alignof(max_align_t) *                  \
+    ((sizeof(struct allocation) + _Alignof(max_align_t) - 1) / _Alignof(max_align_t) *             \
      _Alignof(max_align_t))
 
-static struct block *blocks;
+static struct allocation *blocks;
 
-static void *insert(struct block *block)
+static void *insert(struct allocation *block)
 {
     if (!block) {
         fputs("out of memory\n", stderr);
@@ -28,9 +28,9 @@ static void *insert(struct block *block)
     return (char *)block + HEAD_SIZE;
 }
 
-static struct block *take_out(void *memory)
+static struct allocation *take_out(void *memory)
 {
-    struct block *block = (struct block *)(void *)((char *)memory - HEAD_SIZE);
+    struct allocation *block = (struct allocation *)(void *)((char *)memory - HEAD_SIZE);
     *block->link = block->next; /* NOLINT(clang-analyzer-unix.Malloc): no link to a freed block */
     if (block->next)
         block->next->link = block->link;

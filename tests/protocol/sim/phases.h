@@ -1,5 +1,5 @@
-/* The state that the phases of a run share. run.c alternates them, peace.c checks recovery, and
- * parts.c analyses connectivity. */
+/* The state that the phases of a run share. run.c alternates them, recovery.c checks recovery, and
+ * sides.c analyses connectivity. */
 #ifndef GLBP_SIM_PHASES_H
 #define GLBP_SIM_PHASES_H
 
@@ -22,9 +22,9 @@ enum call {
 };
 
 enum shape {
-    SHAPE_WHOLE,  /* everything healed */
-    SHAPE_PARTS,  /* a partition remains */
-    SHAPE_PATTERN /* random cuts remain */
+    SHAPE_WHOLE,     /* everything healed */
+    SHAPE_PARTITION, /* a partition remains */
+    SHAPE_PATTERN    /* random cuts remain */
 };
 
 struct run {
@@ -39,7 +39,7 @@ struct run {
     enum shape shape;
     const struct sim_host *major; /* the leader that must win when the partition heals, or NULL */
     bool outlasts;       /* this recovery lasts long enough for agentless entries to expire */
-    uint8_t *part_of;    /* per host: the number of its side */
+    uint8_t *side_of;    /* per host: the number of its side */
     uint8_t *in;         /* per host: whether it is on the selected side */
     uint64_t *two_ms;    /* per side: since when it lacks a single usable leader, or 0 */
     uint64_t *none_ms;   /* per host: since when it follows no leader, or 0 */
@@ -48,41 +48,41 @@ struct run {
     uint64_t *sent;      /* per host: datagrams sent by settled_ms */
     uint64_t *tables;    /* per host: tables published by settled_ms */
     uint64_t changes;
-    uint32_t put_off;
+    uint32_t postponements;
 };
 
 void run_call_at(struct run *run, uint64_t at_ms, enum call call, uint64_t argument);
 /* Prints a trace line. `ctx` is the struct run. */
-void run_say(void *ctx, const char *line);
+void run_trace(void *ctx, const char *line);
 void run_begin_faults(struct run *run);
 
-/* ---- peace.c: the recovery phase ---- */
+/* ---- recovery.c: the recovery phase ---- */
 
 /* Reverts all faults, and may then leave some links cut or one agent dead. */
-void peace_heal(struct run *run);
+void recovery_begin(struct run *run);
 /* After hold + 2 hellos: checks that each side has one leader. */
-void peace_one_avg(struct run *run);
+void recovery_check_leaders(struct run *run);
 /* After hold + 3 hellos: checks that tables are equal. From then on, no state may change. */
-void peace_settle(struct run *run);
-void peace_watch(struct run *run);
-void peace_restart(struct run *run);
+void recovery_settle(struct run *run);
+void recovery_watch(struct run *run);
+void recovery_restart(struct run *run);
 /* Heals the partition, sometimes restarts an agent, and starts another recovery phase. */
-void peace_reunite(struct run *run);
-void peace_end(struct run *run);
+void recovery_reunite(struct run *run);
+void recovery_end(struct run *run);
 
-/* ---- parts.c: connectivity ---- */
+/* ---- sides.c: connectivity ---- */
 
-/* Fills run->part_of. Running hosts are on one side if a path of two-way links joins them. */
-void parts_find(struct run *run);
+/* Fills run->side_of. Running hosts are on one side if a path of two-way links joins them. */
+void sides_find(struct run *run);
 /* The network's diameter: the longest of the shortest paths between running hosts, in links. */
-size_t parts_hops(const struct run *run);
+size_t sides_diameter(const struct run *run);
 /* Sets run->in to the hosts of one side. Returns their number. */
-size_t parts_select(struct run *run, size_t part);
+size_t sides_select(struct run *run, size_t side);
 /* True if a side with several hosts follows a leader that it cannot reach by any path. Overwrites
  * run->in. */
-bool parts_unheard(struct run *run, size_t part);
+bool sides_unheard(struct run *run, size_t side);
 /* The leader that must win when the partition heals, because its side has a majority. NULL if there
  * is none. */
-const struct sim_host *parts_major(const struct run *run);
+const struct sim_host *sides_majority_leader(const struct run *run);
 
 #endif

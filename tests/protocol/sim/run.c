@@ -12,7 +12,7 @@ void run_call_at(struct run *run, uint64_t at_ms, enum call call, uint64_t argum
     sim_world_call(run->world, at_ms, (argument << 24) | (run->phase & 0xffff) << 8 | call);
 }
 
-void run_say(void *ctx, const char *line)
+void run_trace(void *ctx, const char *line)
 {
     struct run *run = ctx;
     printf("%9" PRIu64 " -- %s\n", run->world->now_ms, line);
@@ -35,9 +35,9 @@ void run_begin_faults(struct run *run)
     run->phase++;
     run->check.settled = false;
     run->check.patterned = false;
-    sim_check_frontends_look(&run->check, &run->faults.rng);
+    sim_check_frontends_shuffle(&run->check, &run->faults.rng);
     if (run->options->verbose)
-        run_say(run, "faults begin");
+        run_trace(run, "faults begin");
     sim_net_heal(run->world);
     run_call_at(run, run->world->now_ms + 1, CALL_FAULT, 0);
     run_call_at(run, run->world->now_ms + length_ms, CALL_HEAL, 0);
@@ -67,19 +67,19 @@ static void on_call(void *ctx, uint64_t value)
     if (call == CALL_FAULT)
         next_fault(run);
     else if (call == CALL_HEAL)
-        peace_heal(run);
+        recovery_begin(run);
     else if (call == CALL_ONE_AVG)
-        peace_one_avg(run);
+        recovery_check_leaders(run);
     else if (call == CALL_EQUAL)
-        peace_settle(run);
+        recovery_settle(run);
     else if (call == CALL_RESTART)
-        peace_restart(run);
+        recovery_restart(run);
     else if (call == CALL_REUNITE)
-        peace_reunite(run);
+        recovery_reunite(run);
     else if (call == CALL_WATCH)
-        peace_watch(run);
+        recovery_watch(run);
     else
-        peace_end(run);
+        recovery_end(run);
 }
 
 /* ---- hooks ---- */
@@ -115,7 +115,7 @@ static void life(void *ctx, struct sim_host *host)
 {
     struct run *run = ctx;
     if (run->options->verbose)
-        run_say(run, host->label);
+        run_trace(run, host->label);
     sim_check_life(&run->check, host);
 }
 
@@ -138,7 +138,7 @@ static void describe(const struct run *run)
     const struct sim_world *world = run->world;
     printf("seed %" PRIu64 ": %zu nodes, hello %" PRIu64 " hold %" PRIu64 "%s%s%s%s%s",
            run->options->seed, world->hosts_n, run->setup.hello_ms, run->setup.hold_ms,
-           world->is_signed ? ", signed" : "", run->setup.for_real ? " for real" : "",
+           world->is_signed ? ", signed" : "", run->setup.real_signatures ? " for real" : "",
            world->unicast ? ", unicast" : "", run->setup.sparse ? " sparse" : "",
            run->check.preempts ? ", preempt" : "");
     printf(", class %s", sim_class_name(run->setup.class));
@@ -156,7 +156,7 @@ void sim_run(const struct sim_options *options, struct sim_result *ret)
     run->options = options;
     struct sim_world *world = sim_setup(options, &run->faults, &run->check, &run->setup);
     run->world = world;
-    run->part_of = sim_alloc(world->hosts_n);
+    run->side_of = sim_alloc(world->hosts_n);
     run->in = sim_alloc(world->hosts_n);
     run->sent = sim_alloc(world->hosts_n * sizeof(run->sent[0]));
     run->tables = sim_alloc(world->hosts_n * sizeof(run->tables[0]));
@@ -170,13 +170,13 @@ void sim_run(const struct sim_options *options, struct sim_result *ret)
                                       .probed = probed};
     if (options->verbose) {
         describe(run);
-        run->faults.say = run_say;
+        run->faults.trace = run_trace;
         run->faults.ctx = run;
     }
-    sim_check_frontends_look(&run->check, &run->faults.rng);
+    sim_check_frontends_shuffle(&run->check, &run->faults.rng);
     *ret = (struct sim_result){0};
     if (setjmp(world->on_fail) == 0) {
-        if (run->setup.for_real)
+        if (run->setup.real_signatures)
             sim_world_sign(world);
         cold_start(run);
         while (!run->over)

@@ -37,7 +37,7 @@ struct sim_setup {
     uint64_t budget_ms;         /* simulated time of this run */
     uint64_t hello_ms, hold_ms; /* the longest of any host */
     uint64_t preempt_ms;        /* longest preempt delay plus 1; 0 if no node preempts */
-    bool for_real;              /* computes real signatures, which needs sim_world_sign() */
+    bool real_signatures;       /* computes real signatures, which needs sim_world_sign() */
     bool sparse;                /* unicast with few peers, so discovery takes longer */
     bool together;              /* all agents start at the same moment */
 };

@@ -61,14 +61,14 @@ static void draw_group(struct sim_rng *rng, struct glbp_group_config *config, ui
 }
 
 /* The choices that apply to all hosts of a world. */
-struct habits {
+struct traits {
     bool equal;   /* all have the same priority */
     bool preempt; /* some hosts preempt */
     bool mixed;   /* some hosts have shorter timers */
 };
 
 static void draw_host(struct sim_rng *rng, struct sim_host *host,
-                      const struct glbp_group_config *group, const struct habits *habits)
+                      const struct glbp_group_config *group, const struct traits *traits)
 {
     struct glbp_group_config *config = &host->config;
     char url[GLBP_URL_SIZE];
@@ -77,9 +77,9 @@ static void draw_host(struct sim_rng *rng, struct sim_host *host,
     config->key = 1;
     snprintf(config->version, sizeof(config->version), "sim");
     snprintf(config->url, sizeof(config->url), "%s", url);
-    config->priority = habits->equal ? 100 : (uint32_t)sim_rng_range(rng, 95, 105);
-    config->preempt = habits->preempt && sim_rng_permille(rng, 700);
-    if (habits->mixed && sim_rng_permille(rng, 500)) {
+    config->priority = traits->equal ? 100 : (uint32_t)sim_rng_range(rng, 95, 105);
+    config->preempt = traits->preempt && sim_rng_permille(rng, 700);
+    if (traits->mixed && sim_rng_permille(rng, 500)) {
         config->hello_ms /= 2;
         config->hold_ms /= 2;
     }
@@ -163,14 +163,14 @@ static void draw_world(struct sim_rng *rng, struct sim_world *world, struct sim_
     bool oneways = setup->class == SIM_CLASS_ONEWAYS;
     bool unlisted = setup->class == SIM_CLASS_UNLISTED;
     world->is_signed = sim_rng_permille(rng, 500) || oneways || unlisted;
-    setup->for_real = sim_rng_below(rng, 16) == 0;
-    world->is_signed = world->is_signed || setup->for_real;
+    setup->real_signatures = sim_rng_below(rng, 16) == 0;
+    world->is_signed = world->is_signed || setup->real_signatures;
     world->unicast = sim_rng_permille(rng, 250) || unlisted;
     setup->sparse = unlisted || (world->unicast && world->is_signed && sim_rng_permille(rng, 250) &&
                                  !oneways && setup->class != SIM_CLASS_PARTIAL);
     draw_peers(rng, world, setup);
     world->disk_lag_ms = sim_rng_permille(rng, 500) ? 0 : (uint32_t)sim_rng_below(rng, 200);
-    world->witness_shut = sim_rng_permille(rng, 150);
+    world->probes_blocked = sim_rng_permille(rng, 150);
     world->net.delay_ms = (uint32_t)sim_rng_below(rng, 3);
 }
 
@@ -192,7 +192,7 @@ struct sim_world *sim_setup(const struct sim_options *options, struct sim_faults
     enum sim_class class = draw_class(&rng, options);
     uint32_t drawn = draw_nodes(&rng, class), nodes = options->nodes ? options->nodes : drawn;
     struct sim_world *world = sim_world_new(nodes, sim_rng_next(&rng));
-    struct habits habits = {sim_rng_permille(&rng, 400), sim_rng_permille(&rng, 350),
+    struct traits traits = {sim_rng_permille(&rng, 400), sim_rng_permille(&rng, 350),
                             sim_rng_permille(&rng, 100)};
     struct glbp_group_config group = world->hosts[0].config;
     uint64_t budget_ms = (uint64_t)options->minutes * 60000;
@@ -204,7 +204,7 @@ struct sim_world *sim_setup(const struct sim_options *options, struct sim_faults
     draw_world(&rng, world, ret);
     world->check_ms = sim_rng_permille(&rng, 500) ? 2 * group.hello_ms : 0;
     for (size_t i = 0; i < nodes; i++) {
-        draw_host(&rng, &world->hosts[i], &group, &habits);
+        draw_host(&rng, &world->hosts[i], &group, &traits);
         if (world->hosts[i].config.preempt &&
             ret->preempt_ms <= world->hosts[i].config.preempt_delay_ms)
             ret->preempt_ms = world->hosts[i].config.preempt_delay_ms + 1;
@@ -224,8 +224,9 @@ struct sim_world *sim_setup(const struct sim_options *options, struct sim_faults
     if (options->kinds)
         faults->kinds = options->kinds;
     if ((faults->kinds & SIM_FAULT_BIT(SIM_FAULT_ROTATE)) && at_most_two(faults->kinds))
-        ret->for_real = true; /* rotation needs real signatures */
-    if ((world->is_signed || ret->for_real) && (faults->kinds & SIM_FAULT_BIT(SIM_FAULT_REPLAY)))
+        ret->real_signatures = true; /* rotation needs real signatures */
+    if ((world->is_signed || ret->real_signatures) &&
+        (faults->kinds & SIM_FAULT_BIT(SIM_FAULT_REPLAY)))
         world->net.record_max = 4000;
     faults->hello_ms = group.hello_ms;
     faults->hold_ms = group.hold_ms;
@@ -235,7 +236,7 @@ struct sim_world *sim_setup(const struct sim_options *options, struct sim_faults
     check->steady_links = !ret->sparse && class != SIM_CLASS_LONG && class != SIM_CLASS_HEAL;
     check->replays = (faults->kinds & SIM_FAULT_BIT(SIM_FAULT_REPLAY)) != 0;
     check->reloads = (faults->kinds & SIM_FAULT_BIT(SIM_FAULT_RELOAD)) != 0;
-    check->mixed = habits.mixed || check->reloads;
+    check->mixed = traits.mixed || check->reloads;
     if (faults->kinds & network_kinds())
         check->steady_links = false;
     draw_policies(&rng, world, group.hello_ms);

@@ -5,14 +5,15 @@
 #include <stdarg.h>
 #include <stdio.h>
 
-struct line {
+struct trace_line {
     char *buf;
     size_t cap, len;
 };
 
-static void put(struct line *line, const char *format, ...) __attribute__((format(printf, 2, 3)));
+static void put(struct trace_line *line, const char *format, ...)
+    __attribute__((format(printf, 2, 3)));
 
-static void put(struct line *line, const char *format, ...)
+static void put(struct trace_line *line, const char *format, ...)
 {
     size_t room = line->cap - line->len;
     va_list args;
@@ -24,7 +25,7 @@ static void put(struct line *line, const char *format, ...)
         line->len += (size_t)n < room ? (size_t)n : room - 1;
 }
 
-static void put_id(struct line *line, const struct sim_world *world, uint64_t id)
+static void put_id(struct trace_line *line, const struct sim_world *world, uint64_t id)
 {
     struct glbp_group_status status;
     for (size_t i = 0; i < world->hosts_n; i++) {
@@ -37,7 +38,7 @@ static void put_id(struct line *line, const struct sim_world *world, uint64_t id
     put(line, " ?%04x", (unsigned)(id & 0xffff));
 }
 
-static void put_flags(struct line *line, uint32_t flags)
+static void put_flags(struct trace_line *line, uint32_t flags)
 {
     static const char *const names[] = {"solicit",  "preempt",    "draining", "eligible",
                                         "minority", "want_table", "unsteady", "lone"};
@@ -47,7 +48,7 @@ static void put_flags(struct line *line, uint32_t flags)
     }
 }
 
-static void put_seen(struct line *line, const struct sim_world *world, const char *name,
+static void put_seen(struct trace_line *line, const struct sim_world *world, const char *name,
                      const struct glbp_seen *seen, size_t n)
 {
     if (n > 0)
@@ -58,7 +59,7 @@ static void put_seen(struct line *line, const struct sim_world *world, const cha
     }
 }
 
-static void put_hello(struct line *line, const struct sim_world *world,
+static void put_hello(struct trace_line *line, const struct sim_world *world,
                       const struct glbp_message *msg)
 {
     put(line, " %s", glbp_state_name(msg->report.state));
@@ -85,7 +86,7 @@ void sim_trace_payload(const struct sim_world *world, const uint8_t *payload, si
 {
     static const char *const kinds[] = {"hello", "slice", "resign", "relay", "seek"};
     static struct glbp_message msg; /* too large for a stack frame in a deep call */
-    struct line line = {buf, cap, 0};
+    struct trace_line line = {buf, cap, 0};
     enum glbp_reject reject = glbp_message_read(payload, len, &msg);
     buf[0] = '\0';
     if (reject != GLBP_ACCEPTED) {

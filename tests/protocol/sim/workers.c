@@ -17,7 +17,7 @@
 #define MALLOC_KEEP (256 << 20)
 
 /* Shared by the processes of a batch. */
-struct board {
+struct batch_progress {
     _Atomic uint64_t next; /* index of the next seed to run */
     _Atomic uint64_t seeds, failures, simulated_ms, steps, delivered;
     uint64_t seed[JOBS_MAX]; /* each worker's current seed, reported if it dies */
@@ -32,85 +32,86 @@ static double clock_s(void)
     return (double)now.tv_sec + (double)now.tv_nsec / 1e9;
 }
 
-static void tell_failure(const struct sim_batch *batch, uint64_t seed, uint64_t at_ms,
-                         const char *what)
+static void report_failure(const struct sim_batch *batch, uint64_t seed, uint64_t at_ms,
+                           const char *what)
 {
     printf("FAIL seed %" PRIu64 " at %" PRIu64 " ms: %s\n     replay: %s --seed %" PRIu64 "%s\n",
            seed, at_ms, what, batch->command, seed, batch->extra);
     fflush(stdout);
 }
 
-static void run_one(const struct sim_batch *batch, struct board *board, uint64_t seed)
+static void run_one(const struct sim_batch *batch, struct batch_progress *progress, uint64_t seed)
 {
     struct sim_options options = batch->options;
     options.seed = seed;
     struct sim_result result;
     sim_run(&options, &result);
-    board->seeds++;
-    board->simulated_ms += result.simulated_ms;
-    board->steps += result.steps;
-    board->delivered += result.delivered;
+    progress->seeds++;
+    progress->simulated_ms += result.simulated_ms;
+    progress->steps += result.steps;
+    progress->delivered += result.delivered;
     if (result.failed) {
-        board->failures++;
-        tell_failure(batch, seed, result.failed_ms, result.failure);
+        progress->failures++;
+        report_failure(batch, seed, result.failed_ms, result.failure);
     }
     if (batch->print_hash) {
         struct sim_result again;
         sim_run(&options, &again);
         printf("seed %" PRIu64 " hash %016" PRIx64 "\n", seed, result.hash);
         if (again.hash != result.hash || again.steps != result.steps) {
-            board->failures++;
-            tell_failure(batch, seed, result.simulated_ms, "two runs of one seed differ");
+            progress->failures++;
+            report_failure(batch, seed, result.simulated_ms, "two runs of one seed differ");
         }
     }
 }
 
-static void work(const struct sim_batch *batch, struct board *board, uint32_t job)
+static void work(const struct sim_batch *batch, struct batch_progress *progress, uint32_t job)
 {
     uint64_t count = batch->last - batch->first + 1;
     mallopt(M_TRIM_THRESHOLD, MALLOC_KEEP); /* each seed allocates and frees the same few MB */
     mallopt(M_MMAP_THRESHOLD, MALLOC_KEEP);
-    for (uint64_t i = board->next++; i < count; i = board->next++) {
-        if (board->until_s > 0 && clock_s() > board->until_s)
+    for (uint64_t i = progress->next++; i < count; i = progress->next++) {
+        if (progress->until_s > 0 && clock_s() > progress->until_s)
             break;
-        board->seed[job] = batch->seeds ? batch->seeds[i] : batch->first + i;
-        run_one(batch, board, board->seed[job]);
+        progress->seed[job] = batch->seeds ? batch->seeds[i] : batch->first + i;
+        run_one(batch, progress, progress->seed[job]);
     }
     fflush(stdout);
 }
 
-static void spawn(const struct sim_batch *batch, struct board *board, uint32_t job)
+static void spawn(const struct sim_batch *batch, struct batch_progress *progress, uint32_t job)
 {
     fflush(stdout);
     pid_t pid = fork();
     if (pid == 0) {
-        work(batch, board, job);
+        work(batch, progress, job);
         _exit(0);
     }
     if (pid < 0) {
         perror("fork");
         exit(3);
     }
-    board->pid[job] = pid; /* only the parent writes this, since the memory is shared */
+    progress->pid[job] = pid; /* only the parent writes this, since the memory is shared */
 }
 
 /* Handles a worker's exit. If it failed, reports its seed, starts a replacement, and returns
  * true. */
-static bool bury(const struct sim_batch *batch, struct board *board, pid_t pid, int status)
+static bool reap(const struct sim_batch *batch, struct batch_progress *progress, pid_t pid,
+                 int status)
 {
     char what[64];
     for (uint32_t job = 0; job < batch->jobs; job++) {
-        if (board->pid[job] != pid)
+        if (progress->pid[job] != pid)
             continue;
-        board->pid[job] = 0;
+        progress->pid[job] = 0;
         if (WIFEXITED(status) && WEXITSTATUS(status) == 0)
             return false;
         snprintf(what, sizeof(what), "the process ended by %s %d",
                  WIFSIGNALED(status) ? "signal" : "exit code",
                  WIFSIGNALED(status) ? WTERMSIG(status) : WEXITSTATUS(status));
-        board->failures++;
-        tell_failure(batch, board->seed[job], 0, what);
-        spawn(batch, board, job);
+        progress->failures++;
+        report_failure(batch, progress->seed[job], 0, what);
+        spawn(batch, progress, job);
         return true;
     }
     return false;
@@ -125,8 +126,8 @@ static double children_cpu_s(void)
 
 /* Waits for a worker to exit, and returns its process id. Returns 0 after printing a progress
  * line. */
-static pid_t await(const struct sim_batch *batch, const struct board *board, double begun_s,
-                   int *ret_status)
+static pid_t await(const struct sim_batch *batch, const struct batch_progress *progress,
+                   double begun_s, int *ret_status)
 {
     double until_s = clock_s() + batch->progress_s;
     if (batch->progress_s == 0)
@@ -138,8 +139,8 @@ static pid_t await(const struct sim_batch *batch, const struct board *board, dou
             continue;
         }
         printf("%.0f s: %" PRIu64 " seeds, %.1f simulated hours, %" PRIu64 " failures\n",
-               clock_s() - begun_s, board->seeds, (double)board->simulated_ms / 3600000,
-               board->failures);
+               clock_s() - begun_s, progress->seeds, (double)progress->simulated_ms / 3600000,
+               progress->failures);
         fflush(stdout);
         return 0;
     }
@@ -148,31 +149,31 @@ static pid_t await(const struct sim_batch *batch, const struct board *board, dou
 
 void sim_batch_run(const struct sim_batch *batch, struct sim_totals *ret)
 {
-    struct board *board =
-        mmap(NULL, sizeof(*board), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
+    struct batch_progress *progress =
+        mmap(NULL, sizeof(*progress), PROT_READ | PROT_WRITE, MAP_SHARED | MAP_ANONYMOUS, -1, 0);
     double begun_s = clock_s();
     uint32_t living = batch->jobs;
-    if (board == MAP_FAILED) {
+    if (progress == MAP_FAILED) {
         perror("mmap");
         exit(3);
     }
-    board->until_s = batch->budget_s ? begun_s + batch->budget_s : 0;
+    progress->until_s = batch->budget_s ? begun_s + batch->budget_s : 0;
     for (uint32_t job = 0; job < batch->jobs; job++)
-        spawn(batch, board, job);
+        spawn(batch, progress, job);
     int status;
     pid_t pid;
-    while (living > 0 && (pid = await(batch, board, begun_s, &status)) >= 0) {
-        if (pid > 0 && !bury(batch, board, pid, status))
+    while (living > 0 && (pid = await(batch, progress, begun_s, &status)) >= 0) {
+        if (pid > 0 && !reap(batch, progress, pid, status))
             living--;
     }
     *ret = (struct sim_totals){
-        .seeds = board->seeds,
-        .failures = board->failures,
-        .simulated_ms = board->simulated_ms,
-        .steps = board->steps,
-        .delivered = board->delivered,
+        .seeds = progress->seeds,
+        .failures = progress->failures,
+        .simulated_ms = progress->simulated_ms,
+        .steps = progress->steps,
+        .delivered = progress->delivered,
         .seconds = clock_s() - begun_s,
         .cpu_seconds = children_cpu_s(),
     };
-    munmap(board, sizeof(*board));
+    munmap(progress, sizeof(*progress));
 }

@@ -132,7 +132,7 @@ struct sim_world {
     bool unicast;         /* to `peers` and learned members, instead of multicast */
     uint32_t disk_lag_ms; /* delay from a change until the state file has it */
     uint32_t check_ms;    /* delay from a gateway's change until its checks report it */
-    bool witness_shut;    /* no probe gets through */
+    bool probes_blocked;  /* no probe gets through */
     /* The key chain at each step of rotation: {1}, {1, 2}, {2}, {2, 3} and so on. */
     struct glbp_keychain *keychains[SIM_KEY_STEPS];
 

@@ -1,5 +1,5 @@
-add_executable(spec-protocol main.c rig.c claims.c roles.c pool.c gateways.c liveness.c belief.c keys.c
-    tables.c states.c agentless.c weights.c deploys.c clusters.c events.c door.c)
+add_executable(spec-protocol main.c fixture.c claims.c roles.c pool.c gateways.c liveness.c authentication.c keys.c
+    tables.c states.c agentless.c weights.c deploys.c clusters.c events.c interface.c)
 target_link_libraries(spec-protocol PRIVATE glbp-proto PkgConfig::CHECK)
 target_compile_definitions(spec-protocol PRIVATE
     GLBP_STATES_PAGE="${CMAKE_SOURCE_DIR}/docs/protocol.md")

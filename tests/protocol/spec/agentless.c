@@ -1,7 +1,7 @@
 /* Gateways without an agent: how peers probe them (rule G14) and remove them (rule G15). */
 #include <string.h>
 
-#include "rig.h"
+#include "fixture.h"
 
 static const struct glbp_peer_check CHECK = {"/health", 2000, 3};
 
@@ -9,7 +9,7 @@ static void stop_agent_with_check(void)
 {
     a.msg.report.check = CHECK;
     lead_with(&a);
-    say_goodbye(&a);
+    send_goodbye(&a);
     wait_ms(0);
 }
 
@@ -27,25 +27,25 @@ static struct glbp_table follow_with_agentless_gateway(void)
     strcpy(table.gateways[0].url, "http://n0.example/bff/");
     table.gateways[0].agent = GLBP_AGENT_LOST;
     table.gateways[0].check = CHECK;
-    say_table(&a, &table);
+    send_table(&a, &table);
     return table;
 }
 
 START_TEST(g14_the_check_is_advertised)
 {
-    rig.config.check = CHECK;
+    fixture.config.check = CHECK;
     ck_assert_int_eq(reconfigure(), 0);
     wait_hello();
-    ck_assert(glbp_peer_check_eq(&rig.hello.report.check, &CHECK));
+    ck_assert(glbp_peer_check_eq(&fixture.hello.report.check, &CHECK));
 }
 END_TEST
 
 START_TEST(g14_peers_use_the_health_path_and_timeout)
 {
     stop_agent_with_check();
-    ck_assert_str_eq(rig.probe.url, "http://10.0.0.1:3000/health");
-    ck_assert(rig.probe.use_get);
-    ck_assert_int_eq(rig.probe.timeout_ms, 2000);
+    ck_assert_str_eq(fixture.probe.url, "http://10.0.0.1:3000/health");
+    ck_assert(fixture.probe.use_get);
+    ck_assert_int_eq(fixture.probe.timeout_ms, 2000);
 }
 END_TEST
 
@@ -53,8 +53,8 @@ START_TEST(g14_a_node_that_never_heard_the_agent_learns_the_check_from_the_table
 {
     follow_with_agentless_gateway();
     wait_with(HELLO, &a);
-    ck_assert_str_eq(rig.probe.url, "http://n0.example/bff/health");
-    ck_assert_int_eq(rig.probe.timeout_ms, 2000);
+    ck_assert_str_eq(fixture.probe.url, "http://n0.example/bff/health");
+    ck_assert_int_eq(fixture.probe.timeout_ms, 2000);
 }
 END_TEST
 
@@ -64,7 +64,7 @@ START_TEST(g14_a_changed_check_is_published_and_probed)
     a.msg.report.check = CHECK;
     wait_with(1, &a);
     ck_assert(glbp_peer_check_eq(&gateway("a")->check, &CHECK));
-    ck_assert_str_eq(rig.probe.url, "http://10.0.0.1:3000/health");
+    ck_assert_str_eq(fixture.probe.url, "http://10.0.0.1:3000/health");
 }
 END_TEST
 
@@ -74,10 +74,10 @@ START_TEST(g14_the_gateway_goes_down_after_fall_failures)
     stop_agent_with_check();
     for (uint32_t i = 0; i < CHECK.fall; i++) {
         ck_assert_uint_eq(weight_of("a"), 100);
-        answer("a", _i == 0 ? GLBP_PROBE_LATE : GLBP_PROBE_ANSWERED, statuses[_i]);
+        probe_result("a", _i == 0 ? GLBP_PROBE_LATE : GLBP_PROBE_ANSWERED, statuses[_i]);
     }
     ck_assert_uint_eq(weight_of("a"), 0);
-    answer("a", GLBP_PROBE_ANSWERED, 204);
+    probe_result("a", GLBP_PROBE_ANSWERED, 204);
     ck_assert_uint_eq(weight_of("a"), 100);
 }
 END_TEST
@@ -86,11 +86,11 @@ START_TEST(g14_a_server_error_never_becomes_the_usual_status)
 {
     a.msg.report.check = CHECK;
     lead_with(&a);
-    answer("a", GLBP_PROBE_ANSWERED, 500);
-    say_goodbye(&a);
+    probe_result("a", GLBP_PROBE_ANSWERED, 500);
+    send_goodbye(&a);
     wait_ms(0);
     for (uint32_t i = 0; i < CHECK.fall; i++)
-        answer("a", GLBP_PROBE_ANSWERED, 500);
+        probe_result("a", GLBP_PROBE_ANSWERED, 500);
     ck_assert_uint_eq(weight_of("a"), 0);
 }
 END_TEST
@@ -99,39 +99,39 @@ START_TEST(g14_a_hidden_or_rate_limited_path_is_no_failure)
 {
     a.msg.report.check = CHECK;
     lead_with(&a);
-    answer("a", GLBP_PROBE_ANSWERED, 403);
-    answer("a", GLBP_PROBE_ANSWERED, 429);
-    say_goodbye(&a);
+    probe_result("a", GLBP_PROBE_ANSWERED, 403);
+    probe_result("a", GLBP_PROBE_ANSWERED, 429);
+    send_goodbye(&a);
     wait_ms(0);
     for (uint32_t i = 0; i < CHECK.fall; i++)
-        answer("a", GLBP_PROBE_ANSWERED, _i ? 403 : 429);
+        probe_result("a", GLBP_PROBE_ANSWERED, _i ? 403 : 429);
     ck_assert_uint_eq(weight_of("a"), 100);
 }
 END_TEST
 
-START_TEST(g14_a_lost_host_gets_no_patience)
+START_TEST(g14_an_unreachable_host_goes_down_regardless_of_fall)
 {
     stop_agent_with_check();
-    answer("a", GLBP_PROBE_FAILED, 0);
-    answer("a", GLBP_PROBE_FAILED, 0);
+    probe_result("a", GLBP_PROBE_FAILED, 0);
+    probe_result("a", GLBP_PROBE_FAILED, 0);
     ck_assert_uint_eq(weight_of("a"), 0);
-    answer("a", GLBP_PROBE_ANSWERED, 200);
-    answer("a", GLBP_PROBE_ANSWERED, 502);
+    probe_result("a", GLBP_PROBE_ANSWERED, 200);
+    probe_result("a", GLBP_PROBE_ANSWERED, 502);
     ck_assert_uint_eq(weight_of("a"), 0);
 }
 END_TEST
 
-START_TEST(g14_after_sudden_silence_patience_begins_with_the_first_response)
+START_TEST(g14_after_sudden_silence_the_check_timeout_needs_a_first_response)
 {
     a.msg.report.check = CHECK;
     a.msg.report.latency_us = 300000;
     lead_with(&a);
     wait_ms(HOLD);
-    ck_assert_int_eq(rig.probe.timeout_ms, 0);
-    ck_assert_int_eq(rig.probe.grace_ms, 1200);
-    answer("a", GLBP_PROBE_ANSWERED, 200);
+    ck_assert_int_eq(fixture.probe.timeout_ms, 0);
+    ck_assert_int_eq(fixture.probe.grace_ms, 1200);
+    probe_result("a", GLBP_PROBE_ANSWERED, 200);
     wait_ms(HELLO);
-    ck_assert_int_eq(rig.probe.timeout_ms, 2000);
+    ck_assert_int_eq(fixture.probe.timeout_ms, 2000);
 }
 END_TEST
 
@@ -143,7 +143,7 @@ START_TEST(g14_an_invalid_check_is_rejected)
     if (_i == 3)
         memset(a.msg.report.url + len, '/', GLBP_URL_MAX - len);
     a.msg.report.check = invalid[_i];
-    ck_assert_int_eq(say(&a), GLBP_REJECT_RANGE);
+    ck_assert_int_eq(send_hello(&a), GLBP_REJECT_RANGE);
 }
 END_TEST
 
@@ -152,7 +152,7 @@ START_TEST(g15_the_leader_evicts_even_the_last_gateway_until_its_agent_returns)
     stop_agent_with_check();
     set_health(100, 0);
     ck_assert_int_eq(evict("a"), 0);
-    answer("a", GLBP_PROBE_ANSWERED, 200);
+    probe_result("a", GLBP_PROBE_ANSWERED, 200);
     ck_assert_ptr_null(gateway("a"));
     a.msg.incarnation++;
     join(&a);
@@ -163,12 +163,12 @@ END_TEST
 START_TEST(g15_the_leader_carries_out_the_request_of_a_member)
 {
     lead_with(&a, &b, &c);
-    say_goodbye(&c);
+    send_goodbye(&c);
     b.msg.report.evict = glbp_name_tag("a");
-    say(&b);
+    send_hello(&b);
     ck_assert_uint_eq(weight_of("a"), 100); /* its agent is alive */
-    say_goodbye(&a);
-    say(&b);
+    send_goodbye(&a);
+    send_hello(&b);
     ck_assert_ptr_null(gateway("a"));
     ck_assert_uint_eq(weight_of("c"), 100);
 }
@@ -179,12 +179,12 @@ START_TEST(g15_a_request_is_repeated_until_it_is_done_or_expires)
     struct glbp_table table = follow_with_agentless_gateway();
     ck_assert_int_eq(evict("n0"), 0);
     wait_with(HOLD, &a);
-    ck_assert_uint_eq(rig.hello.report.evict, glbp_name_tag("n0"));
+    ck_assert_uint_eq(fixture.hello.report.evict, glbp_name_tag("n0"));
     table = table_of("a", WALL + 1, table.stamp.version + 1, 1);
     if (_i == 0)
-        say_table(&a, &table);
+        send_table(&a, &table);
     wait_with(_i == 0 ? HOLD : 3 * HOLD, &a);
-    ck_assert_uint_eq(rig.hello.report.evict, 0);
+    ck_assert_uint_eq(fixture.hello.report.evict, 0);
 }
 END_TEST
 
@@ -206,8 +206,8 @@ TCase *agentless_case(void)
     tcase_add_loop_test(tcase, g14_the_gateway_goes_down_after_fall_failures, 0, 4);
     tcase_add_test(tcase, g14_a_server_error_never_becomes_the_usual_status);
     tcase_add_loop_test(tcase, g14_a_hidden_or_rate_limited_path_is_no_failure, 0, 2);
-    tcase_add_test(tcase, g14_a_lost_host_gets_no_patience);
-    tcase_add_test(tcase, g14_after_sudden_silence_patience_begins_with_the_first_response);
+    tcase_add_test(tcase, g14_an_unreachable_host_goes_down_regardless_of_fall);
+    tcase_add_test(tcase, g14_after_sudden_silence_the_check_timeout_needs_a_first_response);
     tcase_add_loop_test(tcase, g14_an_invalid_check_is_rejected, 0, 4);
     tcase_add_test(tcase, g15_the_leader_evicts_even_the_last_gateway_until_its_agent_returns);
     tcase_add_test(tcase, g15_the_leader_carries_out_the_request_of_a_member);

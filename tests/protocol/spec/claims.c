@@ -1,93 +1,93 @@
 /* Claims to leadership (rules C1 to C5, C9, C10). */
 #include <string.h>
 
-#include "rig.h"
+#include "fixture.h"
 
-START_TEST(c1_a_claim_says_since_when_and_how_many_follow)
+START_TEST(c1_a_claim_carries_its_starting_term_and_followers)
 {
     lead_with(&a, &b);
-    uint64_t since = rig.hello.follows.since;
+    uint64_t since = fixture.hello.follows.since;
     ck_assert_uint_ge(since, WALL);
-    ck_assert_uint_eq(rig.hello.follows.followers, 2);
+    ck_assert_uint_eq(fixture.hello.follows.followers, 2);
     b.follows_m = false; /* b names no leader, so it still counts */
     wait_with(2 * HELLO, &a, &b);
-    ck_assert_uint_eq(rig.hello.follows.followers, 2);
+    ck_assert_uint_eq(fixture.hello.follows.followers, 2);
     leads(&c, WALL, 0);
     follows(&b, &c);
     wait_with(2 * HELLO, &a, &b);
-    ck_assert_uint_eq(rig.hello.follows.followers, 1);
+    ck_assert_uint_eq(fixture.hello.follows.followers, 1);
     wait_ms(2 * HOLD);
-    ck_assert_uint_eq(rig.hello.follows.followers, 0);
-    ck_assert_uint_eq(rig.hello.follows.since, since);
+    ck_assert_uint_eq(fixture.hello.follows.followers, 0);
+    ck_assert_uint_eq(fixture.hello.follows.since, since);
 }
 END_TEST
 
-START_TEST(c1_a_member_that_comes_counts_after_a_hello)
+START_TEST(c1_a_new_follower_counts_after_hello_ms)
 {
     lead_with(&a);
     b.follows_m = true;
-    (void)say(&b);
-    (void)say(&b); /* the second hello puts it in the table */
+    (void)send_hello(&b);
+    (void)send_hello(&b); /* the second hello puts it in the table */
     wait_with(HELLO - 50, &a, &b);
-    ck_assert_uint_eq(rig.hello.follows.followers, 1);
+    ck_assert_uint_eq(fixture.hello.follows.followers, 1);
     wait_with(2 * HELLO, &a, &b);
-    ck_assert_uint_eq(rig.hello.follows.followers, 2);
+    ck_assert_uint_eq(fixture.hello.follows.followers, 2);
 }
 END_TEST
 
-START_TEST(c2_a_claim_is_followed_and_repeated_over_others)
+START_TEST(c2_an_indirect_claim_is_followed_and_repeated)
 {
     leads(&c, WALL - 5, 3); /* m never hears c directly */
     c.msg.seq = 8;
     follows(&b, &c);
     b.msg.follows.age_ms = 100;
-    (void)say(&b);
+    (void)send_hello(&b);
     ck_assert_str_eq(avg(), "c");
     wait_hello();
-    const struct glbp_claim_ref *said = &rig.hello.follows;
-    ck_assert_str_eq(said->node, "c");
-    ck_assert_uint_eq(said->incarnation, c.msg.incarnation);
-    ck_assert_uint_eq(said->seq, 7);
-    ck_assert_uint_eq(said->since, WALL - 5);
-    ck_assert_uint_eq(said->followers, 3);
-    ck_assert_uint_ge(said->age_ms, 100);
+    const struct glbp_claim_ref *claim = &fixture.hello.follows;
+    ck_assert_str_eq(claim->node, "c");
+    ck_assert_uint_eq(claim->incarnation, c.msg.incarnation);
+    ck_assert_uint_eq(claim->seq, 7);
+    ck_assert_uint_eq(claim->since, WALL - 5);
+    ck_assert_uint_eq(claim->followers, 3);
+    ck_assert_uint_ge(claim->age_ms, 100);
 }
 END_TEST
 
-START_TEST(c2_the_latest_word_of_an_avg_counts)
+START_TEST(c2_a_leaders_latest_announcement_counts)
 {
     leads(&a, WALL, 5);
     leads(&c, WALL, 1);
-    (void)say(&a);
-    (void)say(&c);
+    (void)send_hello(&a);
+    (void)send_hello(&c);
     follows(&b, &c);
     b.msg.follows.followers = 9; /* an earlier announcement of c */
     b.msg.follows.seq = c.msg.seq - 2;
-    (void)say(&b);
+    (void)send_hello(&b);
     ck_assert_str_eq(avg(), "a");
     b.msg.follows.seq = c.msg.seq;
-    (void)say(&b);
+    (void)send_hello(&b);
     ck_assert_str_eq(avg(), "c");
 }
 END_TEST
 
-START_TEST(c2_a_word_is_remembered_for_a_hold_only)
+START_TEST(c2_an_announcement_is_remembered_for_only_one_hold)
 {
     leads(&c, WALL, 1);
     follows(&b, &c);
     b.msg.follows.incarnation = GLBP_UINT53_MAX; /* a bogus value that c never sent */
-    (void)say(&b);
+    (void)send_hello(&b);
     wait_ms(HOLD - 1);
-    (void)say(&c);
-    ck_assert_uint_eq(rig.hello.follows.incarnation, GLBP_UINT53_MAX);
+    (void)send_hello(&c);
+    ck_assert_uint_eq(fixture.hello.follows.incarnation, GLBP_UINT53_MAX);
     wait_ms(1);
-    (void)say(&c);
+    (void)send_hello(&c);
     wait_hello();
-    ck_assert_uint_eq(rig.hello.follows.incarnation, c.msg.incarnation);
+    ck_assert_uint_eq(fixture.hello.follows.incarnation, c.msg.incarnation);
 }
 END_TEST
 
-START_TEST(c3_a_claim_of_one_that_is_no_neighbour_does_not_count)
+START_TEST(c3_a_claim_from_a_non_neighbour_is_ignored)
 {
     leads(&a, WALL, 1);
     leads(&c, WALL, 7);
@@ -105,7 +105,7 @@ START_TEST(c3_without_neighbours_any_claim_counts)
     leads(&c, WALL, 7);
     c.hears_m = false;
     hears(&c, &b, 0);
-    (void)say(&c);
+    (void)send_hello(&c);
     ck_assert_str_eq(avg(), "c");
     ck_assert_uint_eq(status().term, WALL);
 }
@@ -123,23 +123,23 @@ static const struct {
     {true, true, 1, 1, WALL, WALL},
 };
 
-static void say_claim(struct peer *peer, bool is_signed, uint64_t since, uint32_t followers)
+static void send_claim(struct peer *peer, bool is_signed, uint64_t since, uint32_t followers)
 {
     leads(peer, since, followers);
-    rig.is_signed = is_signed;
-    ck_assert_int_eq(say(peer), GLBP_ACCEPTED);
+    fixture.is_signed = is_signed;
+    ck_assert_int_eq(send_hello(peer), GLBP_ACCEPTED);
 }
 
-START_TEST(c4_signed_then_followers_then_time_then_name)
+START_TEST(c4_claims_rank_by_signature_followers_term_and_name)
 {
-    rig.config.prefer_signed = true;
+    fixture.config.prefer_signed = true;
     restart();
     for (int order = 0; order < 2; order++) {
         if (order == 0)
-            say_claim(&a, claims[_i].a_signs, claims[_i].a_since, claims[_i].a_followers);
-        say_claim(&c, claims[_i].c_signs, claims[_i].c_since, claims[_i].c_followers);
+            send_claim(&a, claims[_i].a_signs, claims[_i].a_since, claims[_i].a_followers);
+        send_claim(&c, claims[_i].c_signs, claims[_i].c_since, claims[_i].c_followers);
         if (order == 1)
-            say_claim(&a, claims[_i].a_signs, claims[_i].a_since, claims[_i].a_followers);
+            send_claim(&a, claims[_i].a_signs, claims[_i].a_since, claims[_i].a_followers);
         ck_assert_str_eq(avg(), "a");
         restart();
     }
@@ -150,36 +150,36 @@ START_TEST(c4_more_followers_win)
 {
     lead_with(&b);
     leads(&a, WALL, 0); /* has led for longer than m */
-    (void)say(&a);
+    (void)send_hello(&a);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
     leads(&a, WALL + 99999, 2);
-    (void)say(&a);
+    (void)send_hello(&a);
     ck_assert_int_eq(state(), GLBP_LISTEN);
-    ck_assert_int_eq(rig.last[GLBP_EV_STATE].reason, GLBP_WHY_BEATEN);
+    ck_assert_int_eq(fixture.last[GLBP_EV_STATE].reason, GLBP_WHY_BEATEN);
 }
 END_TEST
 
-START_TEST(c4_a_node_that_met_no_other_has_led_for_no_time)
+START_TEST(c4_a_claim_made_before_meeting_any_node_is_the_youngest)
 {
     wait_ms(3 * HELLO);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
     leads(&c, WALL + 99999, 0); /* a later term */
-    (void)say(&c);
+    (void)send_hello(&c);
     ck_assert_int_eq(state(), GLBP_LISTEN);
     restart();
-    (void)say(&b); /* this time m meets a node before it claims */
+    (void)send_hello(&b); /* this time m meets a node before it claims */
     wait_ms(3 * HELLO);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
-    (void)say(&c);
+    (void)send_hello(&c);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
 }
 END_TEST
 
-START_TEST(c5_a_claim_ends_with_the_hold_of_its_avg)
+START_TEST(c5_a_claim_expires_after_its_leaders_hold)
 {
     a.msg.report.hold_ms = 2 * HOLD;
     leads(&a, WALL, 1);
-    (void)say(&a);
+    (void)send_hello(&a);
     wait_ms(2 * HOLD - 1);
     ck_assert_str_eq(avg(), "a");
     wait_ms(1);
@@ -187,7 +187,7 @@ START_TEST(c5_a_claim_ends_with_the_hold_of_its_avg)
 }
 END_TEST
 
-START_TEST(c5_no_circle_of_followers_keeps_a_dead_avg)
+START_TEST(c5_followers_cannot_keep_a_dead_leaders_claim_alive)
 {
     leads(&a, WALL, 1);
     follows(&b, &a);
@@ -199,53 +199,53 @@ START_TEST(c5_no_circle_of_followers_keeps_a_dead_avg)
 }
 END_TEST
 
-START_TEST(c5_a_claim_ends_when_its_avg_says_so)
+START_TEST(c5_a_claim_is_dropped_when_its_leader_quits_or_hears_nobody)
 {
     leads(&a, WALL, 1);
-    (void)say(&a);
+    (void)send_hello(&a);
     ck_assert_str_eq(avg(), "a");
     if (_i == 0) {
         a.msg.follows.present = false;
         a.msg.report.state = GLBP_LISTEN;
-        (void)say(&a);
+        (void)send_hello(&a);
     } else if (_i == 1) {
         a.hears_m = false; /* so it hears nobody */
-        (void)say(&a);
+        (void)send_hello(&a);
     } else {
-        (void)say_goodbye(&a);
+        (void)send_goodbye(&a);
     }
     ck_assert_str_eq(avg(), "");
     follows(&b, &a); /* b still repeats the old claim */
     b.msg.follows.seq = a.msg.seq - 2;
-    (void)say(&b);
+    (void)send_hello(&b);
     ck_assert_str_eq(avg(), "");
 }
 END_TEST
 
-START_TEST(c9_a_claim_begins_above_all_terms_and_the_clock)
+START_TEST(c9_a_new_term_exceeds_known_terms_and_is_not_below_the_clock)
 {
     wait_ms(3 * HELLO);
-    ck_assert_uint_ge(held()->stamp.term, WALL);
+    ck_assert_uint_ge(current_table()->stamp.term, WALL);
     b.msg.report.term = WALL + 900000;
     restart();
-    (void)say(&b);
+    (void)send_hello(&b);
     wait_ms(3 * HELLO);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
-    ck_assert_uint_gt(held()->stamp.term, WALL + 900000);
+    ck_assert_uint_gt(current_table()->stamp.term, WALL + 900000);
 }
 END_TEST
 
-START_TEST(c9_an_avg_goes_above_the_term_of_a_follower)
+START_TEST(c9_a_leader_raises_its_term_above_a_followers)
 {
     lead_with(&b);
-    uint64_t since = rig.hello.follows.since;
+    uint64_t since = fixture.hello.follows.since;
     b.follows_m = false;
-    follows(&b, &(struct peer){.msg = rig.hello});
+    follows(&b, &(struct peer){.msg = fixture.hello});
     b.msg.report.term = WALL + 900000;
-    (void)say(&b);
-    ck_assert_uint_gt(held()->stamp.term, WALL + 900000);
+    (void)send_hello(&b);
+    ck_assert_uint_gt(current_table()->stamp.term, WALL + 900000);
     wait_hello();
-    ck_assert_uint_eq(rig.hello.follows.since, since);
+    ck_assert_uint_eq(fixture.hello.follows.since, since);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
 }
 END_TEST
@@ -254,29 +254,29 @@ END_TEST
 START_TEST(c9_a_follower_with_a_table_of_the_same_term_reports_a_greater_one)
 {
     struct glbp_table table = table_of("z", WALL, 7, 2);
-    rig.identity.table = &table;
+    fixture.identity.table = &table;
     restart();
     leads(&a, WALL, 1);
-    (void)say(&a);
+    (void)send_hello(&a);
     wait_hello();
-    ck_assert_uint_eq(rig.hello.report.term, WALL + 1);
+    ck_assert_uint_eq(fixture.hello.report.term, WALL + 1);
 }
 END_TEST
 
-START_TEST(c10_a_greater_table_is_asked_for_before_a_claim)
+START_TEST(c10_a_newer_table_is_fetched_before_a_claim)
 {
     stand_by(&a);
     struct glbp_table table = table_of("a", WALL + 1, 7, 3);
     follows(&b, &a);
     b.msg.report.stamp = table.stamp;
-    (void)say(&b);
-    (void)say_goodbye(&a);
+    (void)send_hello(&b);
+    (void)send_goodbye(&a);
     wait_ms(10);
     ck_assert_int_eq(state(), GLBP_STANDBY);
-    ck_assert(rig.hello.report.flags & GLBP_FLAG_WANT_TABLE);
-    ck_assert(asks(&b));
+    ck_assert(fixture.hello.report.flags & GLBP_FLAG_WANT_TABLE);
+    ck_assert(queries(&b));
     if (_i == 0) {
-        say_table(&b, &table);
+        send_table(&b, &table);
         wait_ms(0);
         ck_assert_uint_eq(slot_of("n2"), 3);
     } else {
@@ -288,20 +288,21 @@ START_TEST(c10_a_greater_table_is_asked_for_before_a_claim)
 }
 END_TEST
 
-START_TEST(c10_another_one_is_asked_when_the_first_does_not_answer)
+START_TEST(c10_the_fetch_tries_another_member_if_one_does_not_respond)
 {
     bool asked = false;
-    rig.config.hello_ms = 1000; /* keeps m's regular hellos out of the 500 ms of the fetch */
-    rig.config.hold_ms = 3000;
+    fixture.config.hello_ms = 1000; /* keeps m's regular hellos out of the 500 ms of the fetch */
+    fixture.config.hold_ms = 3000;
     restart();
     b.msg.report.stamp = c.msg.report.stamp = table_of("z", WALL, 7, 0).stamp;
     wait_ms(1990);
-    (void)say(&b);
+    (void)send_hello(&b);
     wait_ms(5);
-    (void)say(&c);
+    (void)send_hello(&c);
     for (int ms = 0; ms < 500; ms++) {
         wait_ms(1);
-        asked = asked || (asks(&b) && glbp_has_flag(&rig.hello.report, GLBP_FLAG_WANT_TABLE));
+        asked =
+            asked || (queries(&b) && glbp_has_flag(&fixture.hello.report, GLBP_FLAG_WANT_TABLE));
     }
     ck_assert(asked);
 }
@@ -310,23 +311,23 @@ END_TEST
 TCase *claims_case(void)
 {
     TCase *tcase = spec_case("claims");
-    tcase_add_test(tcase, c1_a_claim_says_since_when_and_how_many_follow);
-    tcase_add_test(tcase, c1_a_member_that_comes_counts_after_a_hello);
-    tcase_add_test(tcase, c2_a_claim_is_followed_and_repeated_over_others);
-    tcase_add_test(tcase, c2_the_latest_word_of_an_avg_counts);
-    tcase_add_test(tcase, c2_a_word_is_remembered_for_a_hold_only);
-    tcase_add_test(tcase, c3_a_claim_of_one_that_is_no_neighbour_does_not_count);
+    tcase_add_test(tcase, c1_a_claim_carries_its_starting_term_and_followers);
+    tcase_add_test(tcase, c1_a_new_follower_counts_after_hello_ms);
+    tcase_add_test(tcase, c2_an_indirect_claim_is_followed_and_repeated);
+    tcase_add_test(tcase, c2_a_leaders_latest_announcement_counts);
+    tcase_add_test(tcase, c2_an_announcement_is_remembered_for_only_one_hold);
+    tcase_add_test(tcase, c3_a_claim_from_a_non_neighbour_is_ignored);
     tcase_add_test(tcase, c3_without_neighbours_any_claim_counts);
-    tcase_add_loop_test(tcase, c4_signed_then_followers_then_time_then_name, 0, 4);
+    tcase_add_loop_test(tcase, c4_claims_rank_by_signature_followers_term_and_name, 0, 4);
     tcase_add_test(tcase, c4_more_followers_win);
-    tcase_add_test(tcase, c4_a_node_that_met_no_other_has_led_for_no_time);
-    tcase_add_test(tcase, c5_a_claim_ends_with_the_hold_of_its_avg);
-    tcase_add_test(tcase, c5_no_circle_of_followers_keeps_a_dead_avg);
-    tcase_add_loop_test(tcase, c5_a_claim_ends_when_its_avg_says_so, 0, 3);
-    tcase_add_test(tcase, c9_a_claim_begins_above_all_terms_and_the_clock);
-    tcase_add_test(tcase, c9_an_avg_goes_above_the_term_of_a_follower);
+    tcase_add_test(tcase, c4_a_claim_made_before_meeting_any_node_is_the_youngest);
+    tcase_add_test(tcase, c5_a_claim_expires_after_its_leaders_hold);
+    tcase_add_test(tcase, c5_followers_cannot_keep_a_dead_leaders_claim_alive);
+    tcase_add_loop_test(tcase, c5_a_claim_is_dropped_when_its_leader_quits_or_hears_nobody, 0, 3);
+    tcase_add_test(tcase, c9_a_new_term_exceeds_known_terms_and_is_not_below_the_clock);
+    tcase_add_test(tcase, c9_a_leader_raises_its_term_above_a_followers);
     tcase_add_test(tcase, c9_a_follower_with_a_table_of_the_same_term_reports_a_greater_one);
-    tcase_add_loop_test(tcase, c10_a_greater_table_is_asked_for_before_a_claim, 0, 2);
-    tcase_add_test(tcase, c10_another_one_is_asked_when_the_first_does_not_answer);
+    tcase_add_loop_test(tcase, c10_a_newer_table_is_fetched_before_a_claim, 0, 2);
+    tcase_add_test(tcase, c10_the_fetch_tries_another_member_if_one_does_not_respond);
     return tcase;
 }

@@ -1,17 +1,17 @@
 /* Keeping clusters apart: by name (rule T11), and when an address is reused (rule T12). */
-#include "rig.h"
+#include "fixture.h"
 
 static void lead_prod(void)
 {
-    rig.config.cluster = a.msg.cluster = glbp_name_tag("prod");
+    fixture.config.cluster = a.msg.cluster = glbp_name_tag("prod");
     restart();
     lead_with(&a);
 }
 
 static void lead_with_short_timeout(bool is_signed)
 {
-    rig.config.timeout_ms = 5000;
-    rig.is_signed = is_signed;
+    fixture.config.timeout_ms = 5000;
+    fixture.is_signed = is_signed;
     restart();
     lead_with(&a, &b);
 }
@@ -25,13 +25,13 @@ static bool is_expired(const char *node)
 START_TEST(t11_another_cluster_is_ignored)
 {
     lead_prod();
-    ck_assert_uint_eq(rig.hello.cluster, glbp_name_tag("prod"));
+    ck_assert_uint_eq(fixture.hello.cluster, glbp_name_tag("prod"));
     b.msg.cluster = glbp_name_tag("staging");
-    ck_assert_int_eq(say(&b), GLBP_REJECT_CLUSTER);
-    say_relay(&a, &b, 0);
+    ck_assert_int_eq(send_hello(&b), GLBP_REJECT_CLUSTER);
+    send_relay(&a, &b, 0);
     ck_assert(!is_alive("b"));
-    rig.is_foreign = true;
-    ck_assert_int_eq(say(&b), GLBP_REJECT_CLUSTER);
+    fixture.is_foreign = true;
+    ck_assert_int_eq(send_hello(&b), GLBP_REJECT_CLUSTER);
 }
 END_TEST
 
@@ -56,7 +56,7 @@ END_TEST
 START_TEST(t11_a_gateway_leaves_when_its_agent_joins_another_cluster)
 {
     lead_prod();
-    say_goodbye(&a);
+    send_goodbye(&a);
     b = peer_of("a", _i ? 1 : 2); /* the same gateway, or only the same name */
     b.msg.cluster = glbp_name_tag("staging");
     wait_with(HOLD, &b);
@@ -69,11 +69,11 @@ START_TEST(t12_after_the_timeout_a_member_gets_only_seeks)
     lead_with_short_timeout(true);
     wait_with(4000, &b);
     ck_assert(!is_expired("a"));
-    ck_assert_uint_eq(rig.seeks, 0);
+    ck_assert_uint_eq(fixture.seeks, 0);
     wait_with(2000, &b);
     ck_assert(is_expired("a"));
-    ck_assert_uint_eq(rig.sought, id_of(&a));
-    say(&a);
+    ck_assert_uint_eq(fixture.sought, id_of(&a));
+    send_hello(&a);
     ck_assert(!is_expired("a"));
 }
 END_TEST
@@ -82,9 +82,9 @@ START_TEST(t12_expired_members_are_sought_in_turn)
 {
     lead_with_short_timeout(true);
     wait_ms(6000);
-    uint64_t first = rig.sought;
+    uint64_t first = fixture.sought;
     wait_hello();
-    ck_assert_uint_eq(rig.sought, first == id_of(&a) ? id_of(&b) : id_of(&a));
+    ck_assert_uint_eq(fixture.sought, first == id_of(&a) ? id_of(&b) : id_of(&a));
 }
 END_TEST
 
@@ -93,7 +93,7 @@ START_TEST(t12_unsigned_and_replaced_members_are_not_sought)
     lead_with_short_timeout(_i);
     c = peer_of("c", _i ? 1 : 3);
     wait_with(6000, &b, &c);
-    ck_assert_uint_eq(rig.seeks, 0);
+    ck_assert_uint_eq(fixture.seeks, 0);
 }
 END_TEST
 
@@ -101,9 +101,9 @@ START_TEST(t12_only_the_process_named_responds_to_a_seek)
 {
     a.msg.kind = GLBP_SEEK;
     a.msg.ask_n = 1;
-    a.msg.ask[0] = glbp_node_id("m", rig.identity.incarnation);
+    a.msg.ask[0] = glbp_node_id("m", fixture.identity.incarnation);
     ck_assert_int_eq(hear_message(&a.msg), GLBP_REJECT_UNPROVEN);
-    a.msg.ask[0] = glbp_node_id("m", rig.identity.incarnation - 1);
+    a.msg.ask[0] = glbp_node_id("m", fixture.identity.incarnation - 1);
     ck_assert_int_eq(hear_message(&a.msg), GLBP_REJECT_RECIPIENT);
     ck_assert_uint_eq(status().members_n, 0);
 }

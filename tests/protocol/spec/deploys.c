@@ -1,7 +1,7 @@
 /* The order of drains (rule G8), hidden health paths (rule G14) and shared probe results (G18). */
 #include <string.h>
 
-#include "rig.h"
+#include "fixture.h"
 
 #define STOPPED (GLBP_REACH_RESPONDED | GLBP_REACH_FAILING)
 
@@ -9,7 +9,7 @@ static void drain(struct peer *peer, uint64_t ticket)
 {
     peer->msg.report.flags |= GLBP_FLAG_DRAINING;
     peer->msg.report.drain_ticket = ticket;
-    say(peer);
+    send_hello(peer);
 }
 
 /* Only a and b can take traffic. */
@@ -21,8 +21,8 @@ static void lead_without_gateway(void)
 
 static void succeed_a(const struct glbp_table *table)
 {
-    say_table(&a, table);
-    say_goodbye(&a);
+    send_table(&a, table);
+    send_goodbye(&a);
     wait_ms(0);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
 }
@@ -49,7 +49,7 @@ START_TEST(g8_a_gateway_that_cannot_take_traffic_is_skipped)
     lead_without_gateway();
     drain(&a, 1);
     if (_i == 0)
-        answer("b", GLBP_PROBE_REFUSED, 0);
+        probe_result("b", GLBP_PROBE_REFUSED, 0);
     else
         b.msg.report.weight = 0;
     drain(&b, 2);
@@ -61,14 +61,14 @@ START_TEST(g8_a_drain_keeps_its_ticket_until_it_is_cleared)
 {
     command(GLBP_CMD_DRAIN, 0);
     wait_hello();
-    uint64_t ticket = rig.hello.report.drain_ticket;
+    uint64_t ticket = fixture.hello.report.drain_ticket;
     ck_assert_uint_gt(ticket, WALL);
     command(GLBP_CMD_DRAIN, 0);
     wait_hello();
-    ck_assert_uint_eq(rig.hello.report.drain_ticket, ticket);
+    ck_assert_uint_eq(fixture.hello.report.drain_ticket, ticket);
     command(GLBP_CMD_UNDRAIN, 0);
     wait_hello();
-    ck_assert_uint_eq(rig.hello.report.drain_ticket, 0);
+    ck_assert_uint_eq(fixture.hello.report.drain_ticket, 0);
 }
 END_TEST
 
@@ -86,7 +86,7 @@ START_TEST(g8_the_next_leader_keeps_the_order_and_the_withheld_weights)
     table.gateways[1].withheld_weight = 70;
     succeed_a(&table);
     ck_assert_uint_eq(weight_of("n1"), 0);
-    answer("n0", GLBP_PROBE_REFUSED, 0);
+    probe_result("n0", GLBP_PROBE_REFUSED, 0);
     ck_assert_uint_eq(weight_of("n1"), 70);
 }
 END_TEST
@@ -96,7 +96,7 @@ static void fail_health_path(enum glbp_probe_result result, uint32_t code)
     lead_with(&a);
     a.msg.report.check = (struct glbp_peer_check){"/health", 2000, 1};
     wait_with(1, &a);
-    answer("a", result, code);
+    probe_result("a", result, code);
     wait_ms(0);
 }
 
@@ -110,15 +110,15 @@ START_TEST(g14_a_path_that_fails_on_a_healthy_gateway_is_left_out)
                     {GLBP_PROBE_FAILED, 0},
                     {GLBP_PROBE_LATE, 0}};
     fail_health_path(failures[_i].result, failures[_i].code);
-    ck_assert_str_eq(rig.probe.url, a.msg.report.url);
-    answer("a", GLBP_PROBE_ANSWERED, 500);
-    ck_assert_uint_eq(rig.seen[GLBP_EV_URL], 0);
-    say_goodbye(&a);
+    ck_assert_str_eq(fixture.probe.url, a.msg.report.url);
+    probe_result("a", GLBP_PROBE_ANSWERED, 500);
+    ck_assert_uint_eq(fixture.seen[GLBP_EV_URL], 0);
+    send_goodbye(&a);
     wait_ms(0);
-    ck_assert_str_eq(rig.probe.url, a.msg.report.url);
-    answer("a", GLBP_PROBE_ANSWERED, 500);
+    ck_assert_str_eq(fixture.probe.url, a.msg.report.url);
+    probe_result("a", GLBP_PROBE_ANSWERED, 500);
     ck_assert_uint_eq(weight_of("a"), 100);
-    answer("a", GLBP_PROBE_REFUSED, 0);
+    probe_result("a", GLBP_PROBE_REFUSED, 0);
     ck_assert_uint_eq(weight_of("a"), 0);
 }
 END_TEST
@@ -126,10 +126,10 @@ END_TEST
 START_TEST(g14_a_hidden_path_is_retried_every_minute)
 {
     fail_health_path(GLBP_PROBE_ANSWERED, 500);
-    answer("a", GLBP_PROBE_ANSWERED, 200);
+    probe_result("a", GLBP_PROBE_ANSWERED, 200);
     wait_with(61000, &a);
-    ck_assert(rig.probe.use_get);
-    answer("a", GLBP_PROBE_ANSWERED, 200);
+    ck_assert(fixture.probe.use_get);
+    probe_result("a", GLBP_PROBE_ANSWERED, 200);
     ck_assert_uint_eq(gateway("a")->reach, GLBP_REACH_RESPONDED);
 }
 END_TEST
@@ -138,7 +138,7 @@ START_TEST(g14_a_path_that_has_worked_or_returns_502_is_not_left_out)
 {
     fail_health_path(GLBP_PROBE_ANSWERED, _i ? 502 : 200);
     if (_i == 0)
-        answer("a", GLBP_PROBE_ANSWERED, 500);
+        probe_result("a", GLBP_PROBE_ANSWERED, 500);
     ck_assert_uint_eq(gateway("a")->reach, STOPPED);
 }
 END_TEST
@@ -150,20 +150,20 @@ START_TEST(g18_the_next_leader_knows_a_hidden_path)
     table.gateways[0].check = (struct glbp_peer_check){"/health", 2000, 2};
     table.gateways[0].reach = GLBP_REACH_RESPONDED | GLBP_REACH_PATH_HIDDEN;
     succeed_a(&table);
-    ck_assert_str_eq(rig.probe.url, table.gateways[0].url);
+    ck_assert_str_eq(fixture.probe.url, table.gateways[0].url);
 }
 END_TEST
 
 START_TEST(g18_a_stopped_url_is_published_and_keeps_its_weight)
 {
     lead_with(&a);
-    answer("a", GLBP_PROBE_REFUSED, 0);
-    answer("a", GLBP_PROBE_REFUSED, 0);
+    probe_result("a", GLBP_PROBE_REFUSED, 0);
+    probe_result("a", GLBP_PROBE_REFUSED, 0);
     ck_assert_uint_eq(gateway("a")->reach, STOPPED);
     ck_assert_uint_eq(weight_of("a"), 100);
     wait_with(10000, &a);
-    ck_assert_uint_eq(rig.probes, 1);
-    answer("a", GLBP_PROBE_ANSWERED, 200);
+    ck_assert_uint_eq(fixture.probes, 1);
+    probe_result("a", GLBP_PROBE_ANSWERED, 200);
     ck_assert_uint_eq(gateway("a")->reach, GLBP_REACH_RESPONDED);
 }
 END_TEST
@@ -171,20 +171,20 @@ END_TEST
 START_TEST(g18_the_standby_reports_its_own_result_with_the_history_of_the_table)
 {
     stand_by(&a);
-    answer("a", GLBP_PROBE_REFUSED, 0);
+    probe_result("a", GLBP_PROBE_REFUSED, 0);
     struct glbp_table table = table_of("a", WALL + 1, 2, 1);
     table.gateways[0] = *gateway("a");
     table.gateways[0].reach = GLBP_REACH_RESPONDED;
-    say_table(&a, &table);
+    send_table(&a, &table);
     wait_hello();
-    ck_assert_uint_eq(rig.hello.report.leader_reach, STOPPED);
+    ck_assert_uint_eq(fixture.hello.report.leader_reach, STOPPED);
 }
 END_TEST
 
 START_TEST(g18_the_leader_takes_its_own_result_from_the_standby)
 {
     lead_with(&a, &b);
-    ck_assert_str_eq(held()->head.standby, "a");
+    ck_assert_str_eq(current_table()->head.standby, "a");
     a.msg.report.leader_reach = STOPPED;
     b.msg.report.leader_reach = GLBP_REACH_RESPONDED;
     wait_with(1, &a, &b);
@@ -199,8 +199,8 @@ START_TEST(g18_a_request_has_gateways_with_traffic_probed_every_second)
     wait_with(HOLD, &a, &b);
     b.msg.report.flags |= GLBP_FLAG_PROBE;
     wait_with(2900, &a, &b);
-    ck_assert_uint_eq(rig.probes, 3);
-    ck_assert_str_eq(rig.probe.node, "a");
+    ck_assert_uint_eq(fixture.probes, 3);
+    ck_assert_str_eq(fixture.probe.node, "a");
 }
 END_TEST
 
@@ -209,10 +209,10 @@ START_TEST(g18_a_request_expires)
     lead_with(&a);
     ck_assert_int_eq(command(GLBP_CMD_PROBE, 0), 0);
     wait_with(2 * HOLD, &a);
-    ck_assert(glbp_has_flag(&rig.hello.report, GLBP_FLAG_PROBE));
+    ck_assert(glbp_has_flag(&fixture.hello.report, GLBP_FLAG_PROBE));
     wait_with(10 * HOLD, &a);
-    ck_assert(!glbp_has_flag(&rig.hello.report, GLBP_FLAG_PROBE));
-    ck_assert_uint_eq(rig.probes, 3);
+    ck_assert(!glbp_has_flag(&fixture.hello.report, GLBP_FLAG_PROBE));
+    ck_assert_uint_eq(fixture.probes, 3);
 }
 END_TEST
 
@@ -220,10 +220,10 @@ START_TEST(g5_a_gateway_is_probed_when_it_becomes_healthy)
 {
     lead_with(&a);
     a.msg.report.flags = 0;
-    say(&a);
+    send_hello(&a);
     a.msg.report.flags = GLBP_FLAG_HEALTHY;
     wait_with(1, &a);
-    ck_assert_uint_eq(rig.probes, 1);
+    ck_assert_uint_eq(fixture.probes, 1);
 }
 END_TEST
 

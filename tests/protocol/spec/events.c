@@ -1,32 +1,32 @@
 /* Events give the true reason why a member returned or a gateway was removed. */
-#include "rig.h"
+#include "fixture.h"
 
 #include "proto/text.h"
 
 static const char *text_of(enum glbp_event_kind kind)
 {
     static char text[GLBP_EVENT_TEXT_SIZE];
-    ck_assert_uint_gt(rig.seen[kind], 0);
-    glbp_event_text(&rig.last[kind], text, sizeof(text));
+    ck_assert_uint_gt(fixture.seen[kind], 0);
+    glbp_event_text(&fixture.last[kind], text, sizeof(text));
     return text;
 }
 
 START_TEST(returning_member_restarted_or_kept_running)
 {
     lead_with(&a);
-    say(&a);
+    send_hello(&a);
     wait_ms(20000);
     a.msg.incarnation++;
-    say(&a);
+    send_hello(&a);
     ck_assert_str_eq(text_of(GLBP_EV_MEMBER_BACK), "member a is back (restarted, away for 20 s)");
     wait_ms(3000);
-    say(&a);
+    send_hello(&a);
     ck_assert_str_eq(text_of(GLBP_EV_MEMBER_BACK),
                      "member a is back (kept running, out of contact for 3000 ms)");
-    ck_assert_uint_eq(rig.seen[GLBP_EV_MEMBER_RESTARTED], 0);
+    ck_assert_uint_eq(fixture.seen[GLBP_EV_MEMBER_RESTARTED], 0);
     wait_ms(300);
     a.msg.incarnation++;
-    say(&a);
+    send_hello(&a);
     ck_assert_str_eq(text_of(GLBP_EV_MEMBER_RESTARTED),
                      "member a restarted without shutting down, away for 300 ms");
 }
@@ -38,9 +38,9 @@ START_TEST(deaf_member_is_not_reported_as_hearing_after_a_restart)
     wait_with(3 * HOLD, &a);
     a.msg.incarnation++;
     wait_with(HOLD, &a);
-    ck_assert_uint_eq(rig.seen[GLBP_EV_ONEWAY], 1);
+    ck_assert_uint_eq(fixture.seen[GLBP_EV_ONEWAY], 1);
     a.hears_m = true;
-    say(&a);
+    send_hello(&a);
     ck_assert_str_eq(text_of(GLBP_EV_ONEWAY), "a hears this node again");
 }
 END_TEST
@@ -48,12 +48,12 @@ END_TEST
 START_TEST(removal_names_the_command_and_its_node)
 {
     lead_with(&a, &b, &c);
-    say_goodbye(&a);
+    send_goodbye(&a);
     b.msg.report.evict = glbp_name_tag("a");
-    say(&b);
+    send_hello(&b);
     ck_assert_str_eq(text_of(GLBP_EV_GATEWAY_LEFT),
                      "gateway a left the pool (evicted by a command on b)");
-    say_goodbye(&c);
+    send_goodbye(&c);
     step(&(struct glbp_input){.kind = GLBP_IN_COMMAND,
                               .as.command = {.command = GLBP_CMD_FORGET, .node = "c"}});
     ck_assert_str_eq(text_of(GLBP_EV_GATEWAY_LEFT),
@@ -66,13 +66,14 @@ START_TEST(follower_names_the_leader_if_it_knows_no_reason)
     struct peer gone = peer_of("n1", 9);
     stand_by(&a);
     join(&gone);
-    struct glbp_table table = table_of("a", held()->stamp.term, held()->stamp.version + 1, 2);
+    struct glbp_table table =
+        table_of("a", current_table()->stamp.term, current_table()->stamp.version + 1, 2);
     table.gateways[1].url[8] = 'z'; /* not a renamed n0 */
-    say_table(&a, &table);
-    say_goodbye(&gone);
+    send_table(&a, &table);
+    send_goodbye(&gone);
     table.n--;
     table.stamp.version++;
-    say_table(&a, &table);
+    send_table(&a, &table);
     ck_assert_str_eq(text_of(GLBP_EV_GATEWAY_LEFT), "gateway n1 left the pool (removed by AVG a)");
 }
 END_TEST

@@ -2,57 +2,57 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "fixture.h"
 #include "proto/wire/envelope.h"
-#include "rig.h"
 
 static void set_key(uint32_t key)
 {
-    rig.config.key = key;
+    fixture.config.key = key;
     ck_assert_int_eq(reconfigure(), 0);
 }
 
-static void say_with_key(struct peer *peer, uint32_t key)
+static void join_with_key(struct peer *peer, uint32_t key)
 {
     (void)strcpy(peer->msg.report.version, "1");
     peer->msg.report.key = key;
     join(peer);
 }
 
-START_TEST(t4_unsigned_in_the_name_of_a_signer_is_refused)
+START_TEST(t4_unsigned_in_the_name_of_a_signer_is_rejected)
 {
     set_key(1);
-    rig.is_signed = true;
-    say_with_key(&a, 1);
-    rig.is_signed = false;
-    ck_assert_int_eq(say(&a), GLBP_REJECT_DOWNGRADE);
+    fixture.is_signed = true;
+    join_with_key(&a, 1);
+    fixture.is_signed = false;
+    ck_assert_int_eq(send_hello(&a), GLBP_REJECT_DOWNGRADE);
 }
 END_TEST
 
-START_TEST(t4_a_signer_may_stop_while_another_has_no_key)
+START_TEST(t4_a_node_may_stop_signing_while_another_has_no_key)
 {
     set_key(1);
-    rig.is_signed = true;
-    say_with_key(&a, 1);
-    rig.is_signed = false;
-    say_with_key(&b, 0);
-    ck_assert_int_eq(say(&a), GLBP_ACCEPTED); /* peer a has stopped signing because of b */
+    fixture.is_signed = true;
+    join_with_key(&a, 1);
+    fixture.is_signed = false;
+    join_with_key(&b, 0);
+    ck_assert_int_eq(send_hello(&a), GLBP_ACCEPTED); /* peer a has stopped signing because of b */
 }
 END_TEST
 
-START_TEST(t10_the_newest_key_that_all_have_signs)
+START_TEST(t10_the_group_finds_the_newest_common_key)
 {
     set_key(3);
-    ck_assert_uint_eq(glbp_group_newest_key(rig.group), GLBP_KEY_ANY);
-    say_with_key(&a, 3);
-    ck_assert_uint_eq(glbp_group_newest_key(rig.group), 3);
-    say_with_key(&b, 2);
-    ck_assert_uint_eq(glbp_group_newest_key(rig.group), 2);
-    say_with_key(&b, 3);
-    ck_assert_uint_eq(glbp_group_newest_key(rig.group), 3);
+    ck_assert_uint_eq(glbp_group_newest_key(fixture.group), GLBP_KEY_ANY);
+    join_with_key(&a, 3);
+    ck_assert_uint_eq(glbp_group_newest_key(fixture.group), 3);
+    join_with_key(&b, 2);
+    ck_assert_uint_eq(glbp_group_newest_key(fixture.group), 2);
+    join_with_key(&b, 3);
+    ck_assert_uint_eq(glbp_group_newest_key(fixture.group), 3);
 }
 END_TEST
 
-START_TEST(t10_of_the_keys_that_a_node_has_the_newest_that_all_have)
+START_TEST(t10_the_keychain_signs_with_the_newest_common_key)
 {
     const struct glbp_key keys[] = {
         {.id = 7, .accept_until_ms = UINT64_MAX, .send_until_ms = UINT64_MAX},
@@ -76,7 +76,7 @@ START_TEST(t10_of_the_keys_that_a_node_has_the_newest_that_all_have)
 }
 END_TEST
 
-START_TEST(t10_a_silent_node_of_the_table_counts)
+START_TEST(t10_a_silent_node_in_the_table_limits_the_key)
 {
     set_key(3);
     a.msg.report.key = b.msg.report.key = 2;
@@ -84,85 +84,86 @@ START_TEST(t10_a_silent_node_of_the_table_counts)
     lead_with(&a, &b);
     a.msg.report.key = 3;
     wait_with(2 * HOLD, &a);
-    ck_assert_uint_eq(glbp_group_newest_key(rig.group), 0); /* b never advertised its key */
+    ck_assert_uint_eq(glbp_group_newest_key(fixture.group), 0); /* b never advertised its key */
     wait_ms(2 * HOLD);
-    ck_assert_uint_eq(glbp_group_newest_key(rig.group), GLBP_KEY_ANY); /* no other node is alive */
+    ck_assert_uint_eq(glbp_group_newest_key(fixture.group),
+                      GLBP_KEY_ANY); /* no other node is alive */
 }
 END_TEST
 
-START_TEST(t10_a_hello_to_a_stranger_goes_out_with_every_key)
+START_TEST(t10_hellos_use_every_key_while_alone_or_a_sender_is_unproven)
 {
     wait_hello();
-    ck_assert(rig.out.sends[0].every_key); /* nobody else is alive */
+    ck_assert(fixture.out.sends[0].every_key); /* nobody else is alive */
     join(&a);
     wait_hello();
-    ck_assert(!rig.out.sends[0].every_key);
-    rig.is_signed = true;
+    ck_assert(!fixture.out.sends[0].every_key);
+    fixture.is_signed = true;
     b.hears_m = false;
-    ck_assert_int_eq(say(&b), GLBP_REJECT_UNPROVEN);
+    ck_assert_int_eq(send_hello(&b), GLBP_REJECT_UNPROVEN);
     wait_hello();
-    ck_assert(rig.out.sends[0].every_key);
+    ck_assert(fixture.out.sends[0].every_key);
 }
 END_TEST
 
-START_TEST(t10_nodes_that_sign_go_on_signing)
+START_TEST(t10_signing_never_stops_once_all_had_a_key_for_a_hold)
 {
     set_key(1);
-    say_with_key(&a, 1);
+    join_with_key(&a, 1);
     wait_with(_i == 0 ? HELLO : HOLD, &a);
-    say_with_key(&b, 0);
-    ck_assert_uint_eq(glbp_group_newest_key(rig.group), _i == 0 ? 0 : 1);
+    join_with_key(&b, 0);
+    ck_assert_uint_eq(glbp_group_newest_key(fixture.group), _i == 0 ? 0 : 1);
 }
 END_TEST
 
-START_TEST(t10_a_stranger_without_a_key_does_not_keep_an_old_one_in_use)
+START_TEST(t10_a_new_node_without_a_key_does_not_block_rotation)
 {
     set_key(2);
-    say_with_key(&a, 1);
+    join_with_key(&a, 1);
     wait_with(HOLD, &a);
     wait_ms(2 * HOLD);
-    ck_assert_uint_eq(glbp_group_newest_key(rig.group), GLBP_KEY_ANY);
-    say_with_key(&b, 0);
-    say_with_key(&a, 1);
-    ck_assert_uint_eq(glbp_group_newest_key(rig.group), 1);
-    say_with_key(&a, 2);
-    ck_assert_uint_eq(glbp_group_newest_key(rig.group), 2);
+    ck_assert_uint_eq(glbp_group_newest_key(fixture.group), GLBP_KEY_ANY);
+    join_with_key(&b, 0);
+    join_with_key(&a, 1);
+    ck_assert_uint_eq(glbp_group_newest_key(fixture.group), 1);
+    join_with_key(&a, 2);
+    ck_assert_uint_eq(glbp_group_newest_key(fixture.group), 2);
 }
 END_TEST
 
-START_TEST(t10_the_first_key_may_come_a_second_time)
+START_TEST(t10_a_reverted_rollout_of_the_first_key_can_be_repeated)
 {
-    say_with_key(&a, 1);
+    join_with_key(&a, 1);
     wait_with(2 * HOLD, &a);
-    say_with_key(&a, 0); /* the first rollout is reverted before it reaches m */
+    join_with_key(&a, 0); /* the first rollout is reverted before it reaches m */
     set_key(1);
-    ck_assert_uint_eq(glbp_group_newest_key(rig.group), 0);
+    ck_assert_uint_eq(glbp_group_newest_key(fixture.group), 0);
 }
 END_TEST
 
-START_TEST(t10_another_key_under_the_same_number_is_not_used)
+START_TEST(t10_a_key_with_conflicting_fingerprints_is_not_used)
 {
     set_key(2);
-    say_with_key(&a, 2);
-    ck_assert_uint_eq(glbp_group_newest_key(rig.group), 2);
+    join_with_key(&a, 2);
+    ck_assert_uint_eq(glbp_group_newest_key(fixture.group), 2);
     a.msg.report.fingerprint = 1;
-    ck_assert_int_eq(say(&a), GLBP_ACCEPTED);
-    ck_assert_uint_eq(glbp_group_newest_key(rig.group), 1);
+    ck_assert_int_eq(send_hello(&a), GLBP_ACCEPTED);
+    ck_assert_uint_eq(glbp_group_newest_key(fixture.group), 1);
 }
 END_TEST
 
 TCase *keys_case(void)
 {
     TCase *tcase = spec_case("keys");
-    tcase_add_test(tcase, t4_unsigned_in_the_name_of_a_signer_is_refused);
-    tcase_add_test(tcase, t4_a_signer_may_stop_while_another_has_no_key);
-    tcase_add_test(tcase, t10_the_newest_key_that_all_have_signs);
-    tcase_add_loop_test(tcase, t10_of_the_keys_that_a_node_has_the_newest_that_all_have, 0, 2);
-    tcase_add_test(tcase, t10_a_silent_node_of_the_table_counts);
-    tcase_add_test(tcase, t10_a_hello_to_a_stranger_goes_out_with_every_key);
-    tcase_add_loop_test(tcase, t10_nodes_that_sign_go_on_signing, 0, 2);
-    tcase_add_test(tcase, t10_a_stranger_without_a_key_does_not_keep_an_old_one_in_use);
-    tcase_add_test(tcase, t10_the_first_key_may_come_a_second_time);
-    tcase_add_test(tcase, t10_another_key_under_the_same_number_is_not_used);
+    tcase_add_test(tcase, t4_unsigned_in_the_name_of_a_signer_is_rejected);
+    tcase_add_test(tcase, t4_a_node_may_stop_signing_while_another_has_no_key);
+    tcase_add_test(tcase, t10_the_group_finds_the_newest_common_key);
+    tcase_add_loop_test(tcase, t10_the_keychain_signs_with_the_newest_common_key, 0, 2);
+    tcase_add_test(tcase, t10_a_silent_node_in_the_table_limits_the_key);
+    tcase_add_test(tcase, t10_hellos_use_every_key_while_alone_or_a_sender_is_unproven);
+    tcase_add_loop_test(tcase, t10_signing_never_stops_once_all_had_a_key_for_a_hold, 0, 2);
+    tcase_add_test(tcase, t10_a_new_node_without_a_key_does_not_block_rotation);
+    tcase_add_test(tcase, t10_a_reverted_rollout_of_the_first_key_can_be_repeated);
+    tcase_add_test(tcase, t10_a_key_with_conflicting_fingerprints_is_not_used);
     return tcase;
 }

@@ -1,17 +1,17 @@
 /* Failure detection (rules L1 to L7). */
 #include <string.h>
 
-#include "rig.h"
+#include "fixture.h"
 
-START_TEST(l1_a_hello_every_hello_ms_within_a_tenth)
+START_TEST(l1_hellos_are_sent_every_hello_ms_with_jitter)
 {
     uint64_t least_ms = HELLO, most_ms = 0;
     wait_ms(5 * HELLO);
     wait_hello();
     for (int i = 0; i < 100; i++) {
-        uint64_t begin_ms = rig.now.mono_ms;
+        uint64_t begin_ms = fixture.now.mono_ms;
         wait_hello();
-        uint64_t gap_ms = rig.now.mono_ms - begin_ms;
+        uint64_t gap_ms = fixture.now.mono_ms - begin_ms;
         least_ms = gap_ms < least_ms ? gap_ms : least_ms;
         most_ms = gap_ms > most_ms ? gap_ms : most_ms;
     }
@@ -22,37 +22,37 @@ START_TEST(l1_a_hello_every_hello_ms_within_a_tenth)
 }
 END_TEST
 
-START_TEST(l1_a_change_is_said_at_once_but_one_in_10_ms)
+START_TEST(l1_changes_are_sent_at_once_but_at_least_10_ms_apart)
 {
     wait_ms(5 * HELLO);
     wait_hello();
     wait_ms(20);
-    forget();
+    reset_counters();
     set_health(50, 0);
     wait_ms(0);
-    ck_assert_uint_eq(rig.hellos, 1);
-    ck_assert_uint_eq(rig.hello.report.weight, 50);
+    ck_assert_uint_eq(fixture.hellos, 1);
+    ck_assert_uint_eq(fixture.hello.report.weight, 50);
     for (uint32_t i = 0; i < 20; i++)
         set_health(i, 0);
     wait_ms(9);
-    ck_assert_uint_eq(rig.hellos, 1);
+    ck_assert_uint_eq(fixture.hellos, 1);
     wait_ms(1);
-    ck_assert_uint_eq(rig.hellos, 2);
-    ck_assert_uint_eq(rig.hello.report.weight, 81);
+    ck_assert_uint_eq(fixture.hellos, 2);
+    ck_assert_uint_eq(fixture.hello.report.weight, 81);
 }
 END_TEST
 
-START_TEST(l1_a_hello_follows_only_from_all_that_came)
+START_TEST(l1_a_hello_waits_until_pending_datagrams_are_read)
 {
     wait_ms(50);
-    forget();
+    reset_counters();
     a.msg.ask[0] = glbp_node_id("m", 100);
     a.msg.ask_n = 1;
-    (void)say(&a);
-    (void)say(&b);
-    ck_assert_uint_eq(rig.hellos, 0); /* more datagrams may be pending */
+    (void)send_hello(&a);
+    (void)send_hello(&b);
+    ck_assert_uint_eq(fixture.hellos, 0); /* more datagrams may be pending */
     wait_ms(0);
-    ck_assert_uint_eq(rig.hellos, 1);
+    ck_assert_uint_eq(fixture.hellos, 1);
     ck_assert(lists(&a) && lists(&b));
 }
 END_TEST
@@ -60,9 +60,9 @@ END_TEST
 START_TEST(l2_any_fresh_datagram_proves_its_sender_alive)
 {
     struct glbp_table table = table_of("z", WALL, 1, 1);
-    (void)say(&a);
+    (void)send_hello(&a);
     wait_ms(HOLD - 1);
-    say_table(&a, &table); /* not from a leader, so it is not applied */
+    send_table(&a, &table); /* not from a leader, so it is not applied */
     wait_ms(HOLD - 1);
     ck_assert(is_alive("a"));
     wait_ms(1);
@@ -70,14 +70,14 @@ START_TEST(l2_any_fresh_datagram_proves_its_sender_alive)
 }
 END_TEST
 
-START_TEST(l2_one_that_others_hear_lives_as_of_then)
+START_TEST(l2_indirect_proof_dates_from_when_the_member_was_heard)
 {
-    (void)say(&a);
-    (void)say(&b);
+    (void)send_hello(&a);
+    (void)send_hello(&b);
     wait_ms(HOLD - 100);
     b.msg.seq += 5; /* datagrams that m missed */
     hears(&a, &b, 300);
-    (void)say(&a);
+    (void)send_hello(&a);
     wait_ms(HOLD - 301);
     ck_assert(is_alive("b"));
     wait_ms(1);
@@ -85,32 +85,32 @@ START_TEST(l2_one_that_others_hear_lives_as_of_then)
 }
 END_TEST
 
-START_TEST(l2_an_old_word_proves_nothing)
+START_TEST(l2_an_already_known_seq_is_no_proof_of_life)
 {
-    (void)say(&a);
-    (void)say(&b);
+    (void)send_hello(&a);
+    (void)send_hello(&b);
     wait_ms(HOLD - 100);
     hears(&a, &b, 0); /* a seq that m already has */
-    (void)say(&a);
+    (void)send_hello(&a);
     wait_ms(100);
     ck_assert(!is_alive("b"));
 }
 END_TEST
 
-START_TEST(l3_a_silent_member_is_asked_six_times)
+START_TEST(l3_a_silent_member_is_queried_six_times)
 {
     uint64_t first_ms = 0;
     size_t asked = 0;
-    (void)say(&a);
+    (void)send_hello(&a);
     for (uint64_t ms = 1; ms < 3 * HOLD; ms++) {
-        size_t before = rig.hellos;
+        size_t before = fixture.hellos;
         if (ms % HELLO == 0) { /* b hears peer a, which keeps it alive */
             a.msg.seq++;
             hears(&b, &a, 0);
-            (void)say(&b);
+            (void)send_hello(&b);
         }
         wait_ms(1);
-        if (rig.hellos == before || !asks(&a))
+        if (fixture.hellos == before || !queries(&a))
             continue;
         first_ms = first_ms == 0 ? ms : first_ms;
         asked++;
@@ -122,19 +122,19 @@ START_TEST(l3_a_silent_member_is_asked_six_times)
 END_TEST
 
 /* Groups with different seeds query the same silent member at different times. */
-START_TEST(l3_not_all_ask_at_the_same_time)
+START_TEST(l3_nodes_stagger_their_queries)
 {
     uint64_t first_ms = 0;
     bool differ = false;
     for (uint64_t seed = 1; seed < 9; seed++) {
-        rig.identity.random = seed;
+        fixture.identity.random = seed;
         restart();
-        (void)say(&a);
-        uint64_t begin_ms = rig.now.mono_ms;
+        (void)send_hello(&a);
+        uint64_t begin_ms = fixture.now.mono_ms;
         do
             wait_hello();
-        while (!asks(&a));
-        uint64_t asked_ms = rig.now.mono_ms - begin_ms;
+        while (!queries(&a));
+        uint64_t asked_ms = fixture.now.mono_ms - begin_ms;
         differ = differ || (first_ms != 0 && asked_ms != first_ms);
         first_ms = asked_ms;
     }
@@ -142,42 +142,42 @@ START_TEST(l3_not_all_ask_at_the_same_time)
 }
 END_TEST
 
-START_TEST(l3_an_ask_is_answered_at_once)
+START_TEST(l3_a_query_gets_an_immediate_response)
 {
     wait_ms(5 * HELLO);
     wait_hello();
     wait_ms(20);
-    forget();
+    reset_counters();
     a.msg.ask[0] = glbp_node_id("m", 100);
     a.msg.ask_n = 1;
-    (void)say(&a);
+    (void)send_hello(&a);
     wait_ms(0);
-    ck_assert_uint_eq(rig.hellos, 1);
+    ck_assert_uint_eq(fixture.hellos, 1);
 }
 END_TEST
 
 START_TEST(l4_a_member_is_lost_after_its_own_hold)
 {
     a.msg.report.hold_ms = 3 * HOLD;
-    (void)say(&a);
+    (void)send_hello(&a);
     wait_ms(3 * HOLD - 1);
     ck_assert(is_alive("a"));
     wait_ms(1);
     ck_assert(!is_alive("a"));
-    ck_assert_uint_eq(rig.seen[GLBP_EV_MEMBER_LOST], 1);
-    ck_assert_uint_eq(rig.last[GLBP_EV_MEMBER_LOST].silent_ms, 3 * HOLD);
+    ck_assert_uint_eq(fixture.seen[GLBP_EV_MEMBER_LOST], 1);
+    ck_assert_uint_eq(fixture.last[GLBP_EV_MEMBER_LOST].silent_ms, 3 * HOLD);
 }
 END_TEST
 
-START_TEST(l4_ticks_that_come_early_lose_nobody)
+START_TEST(l4_early_ticks_declare_no_member_lost)
 {
     stand_by(&a);
-    (void)say(&a);
+    (void)send_hello(&a);
     for (int ms = 1; ms < HOLD; ms++) {
         struct glbp_input in = {.kind = GLBP_IN_TICK};
-        rig.now.mono_ms++;
-        in.now = rig.now;
-        ck_assert_int_eq(glbp_group_step(rig.group, &in, &rig.out), 0);
+        fixture.now.mono_ms++;
+        in.now = fixture.now;
+        ck_assert_int_eq(glbp_group_step(fixture.group, &in, &fixture.out), 0);
     }
     ck_assert(is_alive("a"));
     ck_assert_int_eq(state(), GLBP_STANDBY);
@@ -186,44 +186,45 @@ START_TEST(l4_ticks_that_come_early_lose_nobody)
 }
 END_TEST
 
-START_TEST(l5_a_node_that_begins_to_listen_asks_everybody)
+START_TEST(l5_a_node_that_enters_listen_solicits_hellos)
 {
     size_t solicits = 0;
     restart();
     for (int ms = 0; ms < HOLD; ms++) {
-        size_t before = ms == 0 ? 0 : rig.hellos;
+        size_t before = ms == 0 ? 0 : fixture.hellos;
         wait_ms(1);
-        solicits += rig.hellos != before && glbp_has_flag(&rig.hello.report, GLBP_FLAG_SOLICIT);
+        solicits +=
+            fixture.hellos != before && glbp_has_flag(&fixture.hello.report, GLBP_FLAG_SOLICIT);
     }
     ck_assert_uint_eq(solicits, 3);
 }
 END_TEST
 
 /* The longest that m takes to respond to a solicitation, with 30 other members. */
-static uint64_t slowest_answer_ms(void)
+static uint64_t slowest_response_ms(void)
 {
     uint64_t most_ms = 0;
     for (uint8_t i = 0; i < 30; i++) {
         struct peer peer =
             peer_of((char[]){'n', (char)('a' + i % 26), (char)('a' + i / 26), 0}, 40);
-        (void)say(&peer);
+        (void)send_hello(&peer);
     }
     c.msg.report.flags |= GLBP_FLAG_SOLICIT;
     for (int i = 0; i < 10; i++) {
         wait_hello();
         wait_ms(20);
-        (void)say(&c);
-        uint64_t begin_ms = rig.now.mono_ms;
+        (void)send_hello(&c);
+        uint64_t begin_ms = fixture.now.mono_ms;
         wait_hello();
-        if (rig.now.mono_ms - begin_ms > most_ms)
-            most_ms = rig.now.mono_ms - begin_ms;
+        if (fixture.now.mono_ms - begin_ms > most_ms)
+            most_ms = fixture.now.mono_ms - begin_ms;
     }
     return most_ms;
 }
 
-START_TEST(l5_avg_and_standby_answer_at_once)
+START_TEST(l5_only_leader_and_standby_respond_at_once)
 {
-    rig.config.max_members = 40;
+    fixture.config.max_members = 40;
     restart();
     a.msg.report.hold_ms = 4 * HOLD; /* outlasts the test */
     if (_i == 0)
@@ -232,8 +233,8 @@ START_TEST(l5_avg_and_standby_answer_at_once)
         stand_by(&a);
     else
         leads(&a, WALL, 1);
-    (void)say(&a);
-    uint64_t most_ms = slowest_answer_ms();
+    (void)send_hello(&a);
+    uint64_t most_ms = slowest_response_ms();
     ck_assert_int_eq(state(), _i == 0 ? GLBP_ACTIVE : _i == 1 ? GLBP_STANDBY : GLBP_LISTEN);
     if (_i < 2)
         ck_assert_uint_le(most_ms, 10);
@@ -245,37 +246,37 @@ END_TEST
 
 static void stall(uint64_t ms)
 {
-    rig.now.mono_ms += ms;
-    rig.now.wall_ms += ms;
+    fixture.now.mono_ms += ms;
+    fixture.now.wall_ms += ms;
 }
 
-START_TEST(l6_a_node_that_stood_still_listens_first)
+START_TEST(l6_a_stalled_node_returns_to_listen)
 {
     lead_with(&a);
-    (void)say(&a);
+    (void)send_hello(&a);
     stall(HOLD);
-    (void)say(&a);
+    (void)send_hello(&a);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
     wait_ms(0);
     stall(HOLD + 1);
-    (void)say(&a); /* the first datagram of the backlog */
+    (void)send_hello(&a); /* the first datagram of the backlog */
     ck_assert_int_eq(state(), GLBP_LISTEN);
-    ck_assert_uint_eq(rig.seen[GLBP_EV_STALL], 1);
+    ck_assert_uint_eq(fixture.seen[GLBP_EV_STALL], 1);
     wait_ms(0);
-    ck_assert(!rig.hello.follows.present);
+    ck_assert(!fixture.hello.follows.present);
 }
 END_TEST
 
-START_TEST(l6_others_have_two_hellos_to_be_heard)
+START_TEST(l6_members_get_two_hello_intervals_after_a_stall)
 {
-    (void)say(&a);
-    (void)say(&b);
+    (void)send_hello(&a);
+    (void)send_hello(&b);
     stall(10 * HOLD);
-    (void)say(&a); /* could have been sent at any time during the stall */
-    (void)say(&b);
+    (void)send_hello(&a); /* could have been sent at any time during the stall */
+    (void)send_hello(&b);
     wait_ms(HELLO);
     ck_assert(is_alive("a") && is_alive("b"));
-    (void)say(&b);
+    (void)send_hello(&b);
     wait_ms(HELLO - 1);
     ck_assert(is_alive("a"));
     wait_ms(1);
@@ -283,14 +284,14 @@ START_TEST(l6_others_have_two_hellos_to_be_heard)
 }
 END_TEST
 
-START_TEST(l6_these_are_hellos_of_their_own)
+START_TEST(l6_the_grace_after_a_stall_uses_each_members_hello_ms)
 {
     b.msg.report.hello_ms = 4 * HELLO;
     b.msg.report.hold_ms = 4 * HOLD;
-    (void)say(&a);
-    (void)say(&b);
+    (void)send_hello(&a);
+    (void)send_hello(&b);
     stall(10 * HOLD);
-    (void)say(&a);
+    (void)send_hello(&a);
     wait_ms(8 * HELLO - 1);
     ck_assert(!is_alive("a") && is_alive("b"));
     wait_ms(1);
@@ -306,7 +307,7 @@ static bool is_neighbour(const char *node)
 
 START_TEST(l7_neighbours_hear_each_other)
 {
-    (void)say(&a);
+    (void)send_hello(&a);
     ck_assert(is_neighbour("a"));
     a.hears_m = false;
     wait_with(HOLD + HELLO, &a);
@@ -314,7 +315,7 @@ START_TEST(l7_neighbours_hear_each_other)
     wait_with(3 * HELLO, &a);
     ck_assert(!is_neighbour("a"));
     a.hears_m = true;
-    (void)say(&a);
+    (void)send_hello(&a);
     ck_assert(is_neighbour("a"));
     for (int i = 0; i < 5; i++) { /* only b still hears peer a */
         a.msg.seq++;
@@ -326,26 +327,26 @@ START_TEST(l7_neighbours_hear_each_other)
 }
 END_TEST
 
-START_TEST(l7_in_a_large_group_lists_take_turns)
+START_TEST(l7_a_long_heard_list_spans_several_hellos)
 {
     static struct peer peers[90];
     bool listed[90] = {false};
-    rig.config.max_members = 100;
+    fixture.config.max_members = 100;
     restart();
     wait_ms(5 * HELLO);
     for (uint8_t i = 0; i < 90; i++) {
         peers[i] = peer_of((char[]){(char)('a' + i / 26), (char)('a' + i % 26), '\0'}, i + 100);
-        (void)say(&peers[i]);
+        (void)send_hello(&peers[i]);
     }
     for (int round = 0; round < 3; round++) {
         wait_hello();
-        ck_assert_uint_lt(rig.hello.heard_n, 90);
+        ck_assert_uint_lt(fixture.hello.heard_n, 90);
         for (size_t i = 0; i < 90; i++)
             listed[i] = listed[i] || lists(&peers[i]);
     }
     for (size_t i = 0; i < 90; i++)
         ck_assert_msg(listed[i], "%s is not listed in three hellos", peers[i].msg.node);
-    (void)say(&peers[0]);
+    (void)send_hello(&peers[0]);
     peers[0].hears_m = false;
     wait_with(HOLD + 3 * HELLO, &peers[0]);
     ck_assert(is_neighbour("aa")); /* with 91 members, a list may take four hellos */
@@ -357,23 +358,23 @@ END_TEST
 TCase *liveness_case(void)
 {
     TCase *tcase = spec_case("liveness");
-    tcase_add_test(tcase, l1_a_hello_every_hello_ms_within_a_tenth);
-    tcase_add_test(tcase, l1_a_change_is_said_at_once_but_one_in_10_ms);
-    tcase_add_test(tcase, l1_a_hello_follows_only_from_all_that_came);
+    tcase_add_test(tcase, l1_hellos_are_sent_every_hello_ms_with_jitter);
+    tcase_add_test(tcase, l1_changes_are_sent_at_once_but_at_least_10_ms_apart);
+    tcase_add_test(tcase, l1_a_hello_waits_until_pending_datagrams_are_read);
     tcase_add_test(tcase, l2_any_fresh_datagram_proves_its_sender_alive);
-    tcase_add_test(tcase, l2_one_that_others_hear_lives_as_of_then);
-    tcase_add_test(tcase, l2_an_old_word_proves_nothing);
-    tcase_add_test(tcase, l3_a_silent_member_is_asked_six_times);
-    tcase_add_test(tcase, l3_not_all_ask_at_the_same_time);
-    tcase_add_test(tcase, l3_an_ask_is_answered_at_once);
+    tcase_add_test(tcase, l2_indirect_proof_dates_from_when_the_member_was_heard);
+    tcase_add_test(tcase, l2_an_already_known_seq_is_no_proof_of_life);
+    tcase_add_test(tcase, l3_a_silent_member_is_queried_six_times);
+    tcase_add_test(tcase, l3_nodes_stagger_their_queries);
+    tcase_add_test(tcase, l3_a_query_gets_an_immediate_response);
     tcase_add_test(tcase, l4_a_member_is_lost_after_its_own_hold);
-    tcase_add_test(tcase, l4_ticks_that_come_early_lose_nobody);
-    tcase_add_test(tcase, l5_a_node_that_begins_to_listen_asks_everybody);
-    tcase_add_loop_test(tcase, l5_avg_and_standby_answer_at_once, 0, 3);
-    tcase_add_test(tcase, l6_a_node_that_stood_still_listens_first);
-    tcase_add_test(tcase, l6_others_have_two_hellos_to_be_heard);
-    tcase_add_test(tcase, l6_these_are_hellos_of_their_own);
+    tcase_add_test(tcase, l4_early_ticks_declare_no_member_lost);
+    tcase_add_test(tcase, l5_a_node_that_enters_listen_solicits_hellos);
+    tcase_add_loop_test(tcase, l5_only_leader_and_standby_respond_at_once, 0, 3);
+    tcase_add_test(tcase, l6_a_stalled_node_returns_to_listen);
+    tcase_add_test(tcase, l6_members_get_two_hello_intervals_after_a_stall);
+    tcase_add_test(tcase, l6_the_grace_after_a_stall_uses_each_members_hello_ms);
     tcase_add_test(tcase, l7_neighbours_hear_each_other);
-    tcase_add_test(tcase, l7_in_a_large_group_lists_take_turns);
+    tcase_add_test(tcase, l7_a_long_heard_list_spans_several_hellos);
     return tcase;
 }

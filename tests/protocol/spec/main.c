@@ -1,7 +1,7 @@
 /* spec-protocol: runs the tests of the rules in docs/protocol.md. */
 #include <stdlib.h>
 
-#include "rig.h"
+#include "fixture.h"
 
 int main(void)
 {
@@ -11,7 +11,7 @@ int main(void)
     suite_add_tcase(suite, pool_case());
     suite_add_tcase(suite, gateways_case());
     suite_add_tcase(suite, liveness_case());
-    suite_add_tcase(suite, belief_case());
+    suite_add_tcase(suite, authentication_case());
     suite_add_tcase(suite, keys_case());
     suite_add_tcase(suite, tables_case());
     suite_add_tcase(suite, states_case());
@@ -20,7 +20,7 @@ int main(void)
     suite_add_tcase(suite, deploys_case());
     suite_add_tcase(suite, clusters_case());
     suite_add_tcase(suite, events_case());
-    suite_add_tcase(suite, door_case());
+    suite_add_tcase(suite, interface_case());
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
     int failed = srunner_ntests_failed(runner);

@@ -1,9 +1,9 @@
 /* The pool: slots, weights and removal of entries (rules G1, G2, G6 to G8, G11 and G13). */
 #include <string.h>
 
-#include "rig.h"
+#include "fixture.h"
 
-START_TEST(g1_each_live_member_has_the_lowest_free_number)
+START_TEST(g1_a_new_member_gets_the_lowest_free_slot)
 {
     lead_with(&b);
     ck_assert_uint_eq(slot_of("b"), 1);
@@ -14,7 +14,7 @@ START_TEST(g1_each_live_member_has_the_lowest_free_number)
     ck_assert_uint_eq(slot_of("a"), 4);
     ck_assert_str_eq(gateway("a")->url, a.msg.report.url);
     b.msg.report.flags |= GLBP_FLAG_LEAVES;
-    (void)say_goodbye(&b);
+    (void)send_goodbye(&b);
     ck_assert_uint_eq(slot_of("b"), 0);
     ck_assert_uint_eq(slot_of("m"), 2);
     ck_assert_uint_eq(slot_of("a"), 4);
@@ -27,32 +27,32 @@ END_TEST
 START_TEST(g1_one_hello_alone_changes_no_table)
 {
     lead_with(&b);
-    uint64_t version = held()->stamp.version;
-    struct peer stranger = peer_of("z", 2); /* has the same URL as b */
-    (void)say(&stranger);
-    ck_assert_uint_eq(held()->stamp.version, version);
+    uint64_t version = current_table()->stamp.version;
+    struct peer unknown = peer_of("z", 2); /* has the same URL as b */
+    (void)send_hello(&unknown);
+    ck_assert_uint_eq(current_table()->stamp.version, version);
     wait_with(3 * HOLD, &b);
-    ck_assert_uint_eq(held()->stamp.version, version);
+    ck_assert_uint_eq(current_table()->stamp.version, version);
 }
 END_TEST
 
 START_TEST(g1_the_second_hello_of_a_new_process_counts)
 {
-    a.msg.seq = rig.hello.seq; /* the seq of a real process's first hello */
+    a.msg.seq = fixture.hello.seq; /* the seq of a real process's first hello */
     lead_with(&b);
     join(&a);
     ck_assert_uint_ne(slot_of("a"), 0);
 }
 END_TEST
 
-START_TEST(g1_numbers_outlive_their_avg)
+START_TEST(g1_slots_survive_a_change_of_leader)
 {
     stand_by(&a);
     struct glbp_table table = table_of("a", WALL + 9, 3, 3);
     table.gateways[0].slot = 4;
     table.gateways[1].slot = 7;
-    say_table(&a, &table);
-    (void)say_goodbye(&a);
+    send_table(&a, &table);
+    (void)send_goodbye(&a);
     wait_ms(0);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
     ck_assert_uint_eq(slot_of("n0"), 4);
@@ -62,27 +62,27 @@ START_TEST(g1_numbers_outlive_their_avg)
 }
 END_TEST
 
-START_TEST(g2_a_gateway_gets_its_own_weight_while_it_serves)
+START_TEST(g2_a_gateway_gets_its_weight_only_while_healthy)
 {
     b.msg.report.weight = 70;
     lead_with(&b);
     ck_assert_uint_eq(weight_of("b"), 70);
     b.msg.report.flags &= ~GLBP_FLAG_HEALTHY;
-    (void)say(&b);
+    (void)send_hello(&b);
     ck_assert_uint_eq(weight_of("b"), 0);
     ck_assert_int_eq(state_of("b"), GLBP_GATEWAY_DOWN);
     ck_assert_str_eq(gateway("b")->url, b.msg.report.url);
     b.msg.report.flags |= GLBP_FLAG_HEALTHY;
-    (void)say(&b);
+    (void)send_hello(&b);
     ck_assert_uint_eq(weight_of("b"), 70);
 }
 END_TEST
 
-START_TEST(g6_a_live_member_at_the_url_of_one_that_is_gone_takes_its_number)
+START_TEST(g6_a_new_member_with_a_departed_members_url_inherits_its_slot)
 {
     lead_with(&a, &b);
     ck_assert_uint_eq(slot_of("a"), 1);
-    (void)say_goodbye(&a);
+    (void)send_goodbye(&a);
     struct peer next = peer_of("z", 1);
     next.msg.report.flags = GLBP_FLAG_UNCHECKED;
     next.msg.report.weight = 0;
@@ -94,23 +94,23 @@ START_TEST(g6_a_live_member_at_the_url_of_one_that_is_gone_takes_its_number)
 }
 END_TEST
 
-START_TEST(g6_two_live_members_at_one_url_are_told)
+START_TEST(g6_two_live_members_with_one_url_cause_a_warning)
 {
-    (void)strcpy(b.msg.report.url, rig.config.url);
-    (void)say(&b);
-    (void)say(&b);
-    ck_assert_uint_eq(rig.seen[GLBP_EV_CONFIG_DIFFERS], 1);
-    ck_assert_int_eq(rig.last[GLBP_EV_CONFIG_DIFFERS].reason, GLBP_WHY_URL);
-    ck_assert_str_eq(rig.last[GLBP_EV_CONFIG_DIFFERS].node, "b");
+    (void)strcpy(b.msg.report.url, fixture.config.url);
+    (void)send_hello(&b);
+    (void)send_hello(&b);
+    ck_assert_uint_eq(fixture.seen[GLBP_EV_CONFIG_DIFFERS], 1);
+    ck_assert_int_eq(fixture.last[GLBP_EV_CONFIG_DIFFERS].reason, GLBP_WHY_URL);
+    ck_assert_str_eq(fixture.last[GLBP_EV_CONFIG_DIFFERS].node, "b");
 }
 END_TEST
 
-START_TEST(g7_an_entry_ends_after_its_timeout_while_others_serve)
+START_TEST(g7_an_agentless_entry_expires_while_most_gateways_have_agents)
 {
-    rig.config.timeout_ms = 5000;
+    fixture.config.timeout_ms = 5000;
     restart();
     lead_with(&a, &b);
-    (void)say_goodbye(&b);
+    (void)send_goodbye(&b);
     if (_i == 1) /* leaves one gateway in rotation with an agent, and one without */
         a.msg.report.flags = 0;
     wait_with(4999, &a);
@@ -120,9 +120,9 @@ START_TEST(g7_an_entry_ends_after_its_timeout_while_others_serve)
 }
 END_TEST
 
-START_TEST(g7_a_new_avg_counts_anew)
+START_TEST(g7_a_new_leader_restarts_the_timeout)
 {
-    rig.config.timeout_ms = 5000;
+    fixture.config.timeout_ms = 5000;
     restart();
     stand_by(&a);
     join(&b);
@@ -130,12 +130,12 @@ START_TEST(g7_a_new_avg_counts_anew)
     (void)strcpy(table.gateways[0].node, "a");
     (void)strcpy(table.gateways[1].node, "b"); /* only peer a hears b */
     (void)strcpy(table.gateways[2].node, "m");
-    say_table(&a, &table);
+    send_table(&a, &table);
     join(&c);
     wait_with(6000, &a, &c);
     a.msg.report.flags = 0; /* so that b is the only agentless gateway in rotation */
-    (void)say(&a);
-    (void)say_goodbye(&a);
+    (void)send_hello(&a);
+    (void)send_goodbye(&a);
     wait_with(4999, &c);
     ck_assert_uint_ne(slot_of("b"), 0);
     wait_with(HOLD, &c);
@@ -143,27 +143,27 @@ START_TEST(g7_a_new_avg_counts_anew)
 }
 END_TEST
 
-START_TEST(g7_one_that_drains_stays_while_nobody_else_serves)
+START_TEST(g7_a_draining_entry_stays_while_no_other_is_in_rotation)
 {
-    rig.config.timeout_ms = 5000;
+    fixture.config.timeout_ms = 5000;
     restart();
     lead_with(&b);
     b.msg.report.flags |= GLBP_FLAG_DRAINING;
-    (void)say(&b);
+    (void)send_hello(&b);
     set_health(100, 0);
-    (void)say_goodbye(&b);
+    (void)send_goodbye(&b);
     wait_ms(6000);
     ck_assert_uint_eq(weight_of("b"), 100);
 }
 END_TEST
 
-START_TEST(g7_one_that_left_for_good_ends_unless_it_is_the_last)
+START_TEST(g7_a_leaving_gateway_is_removed_unless_it_is_the_last)
 {
     lead_with(&b);
     if (_i == 1)
         set_health(100, 0); /* m's gateway is unhealthy */
     b.msg.report.flags |= GLBP_FLAG_LEAVES;
-    (void)say_goodbye(&b);
+    (void)send_goodbye(&b);
     ck_assert_uint_eq(slot_of("b") != 0, _i == 1);
     set_health(0, 0);
     ck_assert_uint_eq(slot_of("b"), 0);
@@ -172,13 +172,13 @@ END_TEST
 
 static int forget_node(const char *node)
 {
-    struct glbp_input in = {.kind = GLBP_IN_COMMAND, .now = rig.now};
+    struct glbp_input in = {.kind = GLBP_IN_COMMAND, .now = fixture.now};
     in.as.command.command = GLBP_CMD_FORGET;
     in.as.command.node = node;
-    return glbp_group_step(rig.group, &in, &rig.out);
+    return glbp_group_step(fixture.group, &in, &fixture.out);
 }
 
-START_TEST(g7_the_avg_forgets_a_node_on_command)
+START_TEST(g7_the_leader_forgets_a_node_on_command)
 {
     lead_with(&b, &c);
     ck_assert_int_eq(forget_node("b"), GLBP_E_REFUSED); /* its agent is alive */
@@ -193,7 +193,7 @@ START_TEST(g7_the_avg_forgets_a_node_on_command)
 }
 END_TEST
 
-START_TEST(g7_the_one_that_is_gone_for_longest_makes_room)
+START_TEST(g7_a_full_group_drops_the_member_lost_first)
 {
     struct peer peers[7];
     for (uint8_t i = 0; i < 7; i++)
@@ -204,11 +204,11 @@ START_TEST(g7_the_one_that_is_gone_for_longest_makes_room)
     join(&a);
     ck_assert_uint_ne(slot_of("a"), 0);
     ck_assert_uint_eq(slot_of("q"), 0);
-    ck_assert_uint_eq(held()->n, 8);
+    ck_assert_uint_eq(current_table()->n, 8);
 }
 END_TEST
 
-START_TEST(g7_one_that_is_not_listed_makes_room_first)
+START_TEST(g7_a_full_group_drops_unlisted_members_first)
 {
     struct peer peers[7];
     for (uint8_t i = 0; i < 7; i++)
@@ -223,11 +223,11 @@ START_TEST(g7_one_that_is_not_listed_makes_room_first)
 }
 END_TEST
 
-START_TEST(g8_a_draining_gateway_gets_nothing_while_others_serve)
+START_TEST(g8_a_draining_gateway_gets_traffic_only_as_a_last_resort)
 {
     lead_with(&b);
     b.msg.report.flags |= GLBP_FLAG_DRAINING;
-    (void)say(&b);
+    (void)send_hello(&b);
     ck_assert_int_eq(state_of("b"), GLBP_GATEWAY_DRAINING);
     ck_assert_uint_eq(weight_of("b"), 0);
     set_health(100, 0);
@@ -235,97 +235,97 @@ START_TEST(g8_a_draining_gateway_gets_nothing_while_others_serve)
 }
 END_TEST
 
-START_TEST(g11_a_table_is_the_minoritys_while_most_agents_are_lost)
+START_TEST(g11_a_table_is_marked_minority_while_most_agents_are_lost)
 {
     lead_with(&a, &b, &c);
     wait_with(HOLD, &a);
-    ck_assert(held()->head.flags & GLBP_HEAD_MAJORITY); /* two of four are lost */
+    ck_assert(current_table()->head.flags & GLBP_HEAD_MAJORITY); /* two of four are lost */
     wait_ms(HOLD);
-    ck_assert(!(held()->head.flags & GLBP_HEAD_MAJORITY));
-    (void)say(&c);
-    ck_assert(held()->head.flags & GLBP_HEAD_MAJORITY);
+    ck_assert(!(current_table()->head.flags & GLBP_HEAD_MAJORITY));
+    (void)send_hello(&c);
+    ck_assert(current_table()->head.flags & GLBP_HEAD_MAJORITY);
 }
 END_TEST
 
-START_TEST(g11_agents_that_said_goodbye_do_not_count)
+START_TEST(g11_agents_that_shut_down_do_not_count)
 {
     struct peer d = peer_of("d", 4), e = peer_of("e", 5);
     lead_with(&a, &b, &c, &d, &e);
     wait_with(HOLD, &a, &b, &c, &d, &e); /* a new leader waits for one hold */
-    (void)say_goodbye(&a);
-    (void)say_goodbye(&b);
-    (void)say_goodbye(&c);
-    ck_assert(held()->head.flags & GLBP_HEAD_MAJORITY);
+    (void)send_goodbye(&a);
+    (void)send_goodbye(&b);
+    (void)send_goodbye(&c);
+    ck_assert(current_table()->head.flags & GLBP_HEAD_MAJORITY);
     wait_ms(HOLD); /* two of three are lost */
-    ck_assert(!(held()->head.flags & GLBP_HEAD_MAJORITY));
+    ck_assert(!(current_table()->head.flags & GLBP_HEAD_MAJORITY));
 }
 END_TEST
 
 START_TEST(g13_a_url_that_is_not_allowed_enters_no_table)
 {
-    rig.config.url_allow_n = 1;
-    (void)strcpy(rig.config.url_allow[0].pattern, "http://10.0.0.*:3000");
+    fixture.config.url_allow_n = 1;
+    (void)strcpy(fixture.config.url_allow[0].pattern, "http://10.0.0.*:3000");
     restart();
     (void)strcpy(b.msg.report.url, _i == 0 ? "http://evil.example:3000" : "javascript:alert(1)");
     lead_with(&a, &b);
     ck_assert(is_alive("b"));
     ck_assert_uint_eq(slot_of("b"), 0);
     ck_assert_uint_ne(slot_of("a"), 0);
-    ck_assert_int_eq(rig.last[GLBP_EV_CONFIG_DIFFERS].reason, GLBP_WHY_URL_FORBIDDEN);
+    ck_assert_int_eq(fixture.last[GLBP_EV_CONFIG_DIFFERS].reason, GLBP_WHY_URL_FORBIDDEN);
     (void)strcpy(a.msg.report.url, b.msg.report.url);
-    (void)say(&a);
+    (void)send_hello(&a);
     ck_assert_uint_eq(slot_of("a"), 0);
 }
 END_TEST
 
-START_TEST(g13_a_url_that_is_not_allowed_is_not_asked)
+START_TEST(g13_a_url_that_is_not_allowed_is_not_probed)
 {
-    rig.config.url_allow_n = 1;
-    (void)strcpy(rig.config.url_allow[0].pattern, "http://10.0.0.*:3000");
+    fixture.config.url_allow_n = 1;
+    (void)strcpy(fixture.config.url_allow[0].pattern, "http://10.0.0.*:3000");
     restart();
     (void)strcpy(b.msg.report.url, "http://evil.example:3000");
     wait_with(60000, &b);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
-    ck_assert_uint_eq(rig.probes, 0);
+    ck_assert_uint_eq(fixture.probes, 0);
 }
 END_TEST
 
-START_TEST(g11_agents_that_left_before_do_not_count_for_the_next_avg)
+START_TEST(g11_agents_that_shut_down_do_not_count_for_the_next_leader)
 {
     stand_by(&a);
     struct glbp_table table = table_of("a", WALL + 9, 3, 4);
     for (size_t i = 0; i < 4; i++)
         table.gateways[i].agent = GLBP_AGENT_LEFT;
-    say_table(&a, &table);
-    (void)say_goodbye(&a);
+    send_table(&a, &table);
+    (void)send_goodbye(&a);
     wait_ms(2 * HOLD);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
-    ck_assert(held()->head.flags & GLBP_HEAD_MAJORITY);
+    ck_assert(current_table()->head.flags & GLBP_HEAD_MAJORITY);
 }
 END_TEST
 
 TCase *pool_case(void)
 {
     TCase *tcase = spec_case("pool");
-    tcase_add_test(tcase, g1_each_live_member_has_the_lowest_free_number);
+    tcase_add_test(tcase, g1_a_new_member_gets_the_lowest_free_slot);
     tcase_add_test(tcase, g1_one_hello_alone_changes_no_table);
     tcase_add_test(tcase, g1_the_second_hello_of_a_new_process_counts);
-    tcase_add_test(tcase, g1_numbers_outlive_their_avg);
-    tcase_add_test(tcase, g2_a_gateway_gets_its_own_weight_while_it_serves);
-    tcase_add_test(tcase, g6_a_live_member_at_the_url_of_one_that_is_gone_takes_its_number);
-    tcase_add_test(tcase, g6_two_live_members_at_one_url_are_told);
-    tcase_add_loop_test(tcase, g7_an_entry_ends_after_its_timeout_while_others_serve, 0, 2);
-    tcase_add_test(tcase, g7_a_new_avg_counts_anew);
-    tcase_add_test(tcase, g7_one_that_drains_stays_while_nobody_else_serves);
-    tcase_add_loop_test(tcase, g7_one_that_left_for_good_ends_unless_it_is_the_last, 0, 2);
-    tcase_add_test(tcase, g7_the_avg_forgets_a_node_on_command);
-    tcase_add_test(tcase, g7_the_one_that_is_gone_for_longest_makes_room);
-    tcase_add_test(tcase, g7_one_that_is_not_listed_makes_room_first);
-    tcase_add_test(tcase, g8_a_draining_gateway_gets_nothing_while_others_serve);
-    tcase_add_test(tcase, g11_a_table_is_the_minoritys_while_most_agents_are_lost);
-    tcase_add_test(tcase, g11_agents_that_said_goodbye_do_not_count);
+    tcase_add_test(tcase, g1_slots_survive_a_change_of_leader);
+    tcase_add_test(tcase, g2_a_gateway_gets_its_weight_only_while_healthy);
+    tcase_add_test(tcase, g6_a_new_member_with_a_departed_members_url_inherits_its_slot);
+    tcase_add_test(tcase, g6_two_live_members_with_one_url_cause_a_warning);
+    tcase_add_loop_test(tcase, g7_an_agentless_entry_expires_while_most_gateways_have_agents, 0, 2);
+    tcase_add_test(tcase, g7_a_new_leader_restarts_the_timeout);
+    tcase_add_test(tcase, g7_a_draining_entry_stays_while_no_other_is_in_rotation);
+    tcase_add_loop_test(tcase, g7_a_leaving_gateway_is_removed_unless_it_is_the_last, 0, 2);
+    tcase_add_test(tcase, g7_the_leader_forgets_a_node_on_command);
+    tcase_add_test(tcase, g7_a_full_group_drops_the_member_lost_first);
+    tcase_add_test(tcase, g7_a_full_group_drops_unlisted_members_first);
+    tcase_add_test(tcase, g8_a_draining_gateway_gets_traffic_only_as_a_last_resort);
+    tcase_add_test(tcase, g11_a_table_is_marked_minority_while_most_agents_are_lost);
+    tcase_add_test(tcase, g11_agents_that_shut_down_do_not_count);
     tcase_add_loop_test(tcase, g13_a_url_that_is_not_allowed_enters_no_table, 0, 2);
-    tcase_add_test(tcase, g13_a_url_that_is_not_allowed_is_not_asked);
-    tcase_add_test(tcase, g11_agents_that_left_before_do_not_count_for_the_next_avg);
+    tcase_add_test(tcase, g13_a_url_that_is_not_allowed_is_not_probed);
+    tcase_add_test(tcase, g11_agents_that_shut_down_do_not_count_for_the_next_leader);
     return tcase;
 }

@@ -1,22 +1,22 @@
 /* Election, the choice of standby, and handover (rules C6 to C8). */
 #include <string.h>
 
-#include "rig.h"
+#include "fixture.h"
 
 START_TEST(c6_the_standby_claims_at_once)
 {
     stand_by(&a);
-    (void)say_goodbye(&a);
+    (void)send_goodbye(&a);
     wait_ms(0);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
-    ck_assert_int_eq(rig.last[GLBP_EV_STATE].reason, GLBP_WHY_AVG_RESIGNED);
+    ck_assert_int_eq(fixture.last[GLBP_EV_STATE].reason, GLBP_WHY_AVG_RESIGNED);
 }
 END_TEST
 
 START_TEST(c6_others_listen_and_speak_first)
 {
-    rig.config.hello_ms = _i == 0 ? HELLO : 2000;
-    rig.config.hold_ms = 4 * rig.config.hello_ms;
+    fixture.config.hello_ms = _i == 0 ? HELLO : 2000;
+    fixture.config.hold_ms = 4 * fixture.config.hello_ms;
     uint64_t window_ms = _i == 0 ? HELLO : 1000;
     restart();
     wait_ms(window_ms - 1);
@@ -61,12 +61,12 @@ END_TEST
 
 static const char *standby(void)
 {
-    return held()->head.standby;
+    return current_table()->head.standby;
 }
 
-START_TEST(c7_preempting_then_priority_then_named_then_rank)
+START_TEST(c7_the_standby_is_chosen_by_preempt_priority_incumbency_and_rank)
 {
-    rig.config.priority = 50;
+    fixture.config.priority = 50;
     restart();
     b.msg.report.flags |= GLBP_FLAG_DRAINING;
     lead_with(&b);
@@ -79,7 +79,7 @@ START_TEST(c7_preempting_then_priority_then_named_then_rank)
     a.follows_m = true;
     wait_with(HELLO, &a, &b, &c);
     ck_assert_str_eq(standby(), "c");
-    (void)say_goodbye(&c);
+    (void)send_goodbye(&c);
     ck_assert_str_eq(standby(), a.msg.node);
     b.msg.report.priority = 101;
     wait_with(HELLO, &a, &b);
@@ -90,7 +90,7 @@ START_TEST(c7_preempting_then_priority_then_named_then_rank)
 }
 END_TEST
 
-START_TEST(c7_only_a_neighbour_that_follows_stands_by)
+START_TEST(c7_the_standby_must_be_a_neighbour_and_a_follower)
 {
     b.hears_m = false;
     lead_with(&b, &c);
@@ -109,37 +109,37 @@ static void lead_with_standby(void)
     b.msg.report.state = GLBP_STANDBY;
     wait_with(HELLO, &b);
     wait_ms(20);
-    forget();
+    reset_counters();
 }
 
-START_TEST(c8_an_avg_hands_over_when_it_drains_on_command_or_preempted)
+START_TEST(c8_the_leader_hands_over_on_drain_resign_or_preemption)
 {
     static const enum glbp_reason why[] = {GLBP_WHY_DRAINING, GLBP_WHY_COMMAND, GLBP_WHY_PREEMPTS};
     lead_with_standby();
     if (_i < 2)
         ck_assert_int_eq(command(_i == 0 ? GLBP_CMD_DRAIN : GLBP_CMD_RESIGN, 0), 0);
     b.msg.report.flags |= _i == 2 ? GLBP_FLAG_PREEMPT : 0;
-    (void)say(&b);
+    (void)send_hello(&b);
     /* Preempting needs a higher priority, and b's is still equal. */
     ck_assert_int_eq(state(), _i == 2 ? GLBP_ACTIVE : GLBP_LISTEN);
     b.msg.report.priority = 101;
-    (void)say(&b);
+    (void)send_hello(&b);
     ck_assert_int_eq(state(), GLBP_LISTEN);
-    ck_assert_int_eq(rig.last[GLBP_EV_STATE].reason, why[_i]);
+    ck_assert_int_eq(fixture.last[GLBP_EV_STATE].reason, why[_i]);
     wait_ms(30);
-    ck_assert_uint_eq(rig.hellos, 3);
-    ck_assert(!rig.hello.follows.present);
-    ck_assert_uint_eq(rig.goodbyes, 0);
+    ck_assert_uint_eq(fixture.hellos, 3);
+    ck_assert(!fixture.hello.follows.present);
+    ck_assert_uint_eq(fixture.goodbyes, 0);
 }
 END_TEST
 
-START_TEST(c8_a_standby_that_is_not_ready_gets_no_role)
+START_TEST(c8_a_handover_needs_a_ready_standby)
 {
     lead_with(&b);
     ck_assert_int_eq(command(GLBP_CMD_RESIGN, 0), GLBP_E_REFUSED); /* b is not in Standby yet */
     b.msg.report.state = GLBP_STANDBY;
     b.msg.report.flags |= GLBP_FLAG_DRAINING;
-    (void)say(&b);
+    (void)send_hello(&b);
     ck_assert_int_eq(command(GLBP_CMD_RESIGN, 0), GLBP_E_REFUSED);
     ck_assert_int_eq(command(GLBP_CMD_DRAIN, 0), 0);
     wait_with(HELLO, &b);
@@ -147,31 +147,31 @@ START_TEST(c8_a_standby_that_is_not_ready_gets_no_role)
 }
 END_TEST
 
-START_TEST(c8_for_a_hold_the_role_is_not_asked_for_again)
+START_TEST(c8_the_old_leader_does_not_preempt_for_one_hold)
 {
-    rig.config.preempt = true;
+    fixture.config.preempt = true;
     restart();
     lead_with_standby();
-    ck_assert(rig.hello.report.flags & GLBP_FLAG_PREEMPT);
+    ck_assert(fixture.hello.report.flags & GLBP_FLAG_PREEMPT);
     ck_assert_int_eq(command(GLBP_CMD_RESIGN, 0), 0);
     leads(&b, WALL + 99999, 1);
     wait_with(HOLD - 1, &b);
-    ck_assert(!(rig.hello.report.flags & GLBP_FLAG_PREEMPT));
+    ck_assert(!(fixture.hello.report.flags & GLBP_FLAG_PREEMPT));
     wait_with(2 * HELLO, &b);
-    ck_assert(rig.hello.report.flags & GLBP_FLAG_PREEMPT);
+    ck_assert(fixture.hello.report.flags & GLBP_FLAG_PREEMPT);
 }
 END_TEST
 
 START_TEST(c8_preempt_waits_for_its_delay)
 {
-    rig.config.preempt = true;
-    rig.config.preempt_delay_ms = 5000;
+    fixture.config.preempt = true;
+    fixture.config.preempt_delay_ms = 5000;
     restart();
     leads(&b, WALL, 1);
     wait_with(5000, &b);
-    ck_assert(!(rig.hello.report.flags & GLBP_FLAG_PREEMPT));
+    ck_assert(!(fixture.hello.report.flags & GLBP_FLAG_PREEMPT));
     wait_with(2 * HELLO, &b);
-    ck_assert(rig.hello.report.flags & GLBP_FLAG_PREEMPT);
+    ck_assert(fixture.hello.report.flags & GLBP_FLAG_PREEMPT);
 }
 END_TEST
 
@@ -181,11 +181,12 @@ TCase *roles_case(void)
     tcase_add_test(tcase, c6_the_standby_claims_at_once);
     tcase_add_loop_test(tcase, c6_others_listen_and_speak_first, 0, 2);
     tcase_add_loop_test(tcase, c6_the_highest_rank_among_neighbours_claims, 0, 9);
-    tcase_add_loop_test(tcase, c7_preempting_then_priority_then_named_then_rank, 0, 2);
-    tcase_add_test(tcase, c7_only_a_neighbour_that_follows_stands_by);
-    tcase_add_loop_test(tcase, c8_an_avg_hands_over_when_it_drains_on_command_or_preempted, 0, 3);
-    tcase_add_test(tcase, c8_a_standby_that_is_not_ready_gets_no_role);
-    tcase_add_test(tcase, c8_for_a_hold_the_role_is_not_asked_for_again);
+    tcase_add_loop_test(tcase, c7_the_standby_is_chosen_by_preempt_priority_incumbency_and_rank, 0,
+                        2);
+    tcase_add_test(tcase, c7_the_standby_must_be_a_neighbour_and_a_follower);
+    tcase_add_loop_test(tcase, c8_the_leader_hands_over_on_drain_resign_or_preemption, 0, 3);
+    tcase_add_test(tcase, c8_a_handover_needs_a_ready_standby);
+    tcase_add_test(tcase, c8_the_old_leader_does_not_preempt_for_one_hold);
     tcase_add_test(tcase, c8_preempt_waits_for_its_delay);
     return tcase;
 }

@@ -2,53 +2,53 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "fixture.h"
 #include "proto/group/election.h"
-#include "rig.h"
 
-START_TEST(without_a_socket_it_takes_no_part)
+START_TEST(a_node_without_a_socket_waits_in_initial)
 {
     wait_ms(3 * HELLO);
     set_link(GLBP_LINK_DOWN);
     ck_assert_int_eq(state(), GLBP_INITIAL);
-    forget();
+    reset_counters();
     wait_ms(10 * HELLO);
     ck_assert_int_eq(state(), GLBP_INITIAL);
-    ck_assert_uint_eq(rig.hellos, 0);
+    ck_assert_uint_eq(fixture.hellos, 0);
     set_link(GLBP_LINK_UP);
     ck_assert_int_eq(state(), GLBP_LISTEN);
 }
 END_TEST
 
-START_TEST(the_one_that_the_avg_names_stands_by)
+START_TEST(the_node_that_the_leader_names_enters_standby)
 {
     wait_ms(_i == 0 ? 0 : HELLO);
     ck_assert_int_eq(state(), _i == 0 ? GLBP_LISTEN : GLBP_SPEAK);
     struct glbp_table table = table_of("a", WALL, 1, 1);
-    (void)say(&a);
-    say_table(&a, &table); /* the table arrives before the claim */
+    (void)send_hello(&a);
+    send_table(&a, &table); /* the table arrives before the claim */
     leads(&a, WALL, 1);
-    (void)say(&a);
+    (void)send_hello(&a);
     wait_ms(20);
     ck_assert_int_eq(state(), GLBP_STANDBY);
     (void)strcpy(table.head.standby, "b");
     table.stamp.version++;
-    say_table(&a, &table);
+    send_table(&a, &table);
     ck_assert_int_eq(state(), GLBP_LISTEN);
 }
 END_TEST
 
-START_TEST(one_that_speaks_listens_when_it_hears_of_an_avg)
+START_TEST(a_node_in_speak_returns_to_listen_on_hearing_a_leader)
 {
     wait_ms(HELLO);
     ck_assert_int_eq(state(), GLBP_SPEAK);
     leads(&a, WALL, 1);
-    (void)say(&a);
+    (void)send_hello(&a);
     ck_assert_int_eq(state(), GLBP_LISTEN);
-    ck_assert_str_eq(rig.last[GLBP_EV_STATE].node, "a");
+    ck_assert_str_eq(fixture.last[GLBP_EV_STATE].node, "a");
 }
 END_TEST
 
-static bool decides(enum glbp_state from, enum glbp_trigger trigger)
+static bool has_transition(enum glbp_state from, enum glbp_trigger trigger)
 {
     size_t n;
     const struct glbp_election_row *rows = glbp_election_rows(&n);
@@ -58,19 +58,19 @@ static bool decides(enum glbp_state from, enum glbp_trigger trigger)
     return false;
 }
 
-START_TEST(every_state_and_trigger_is_decided)
+START_TEST(each_trigger_has_transitions_from_the_right_states)
 {
     for (unsigned from = GLBP_INITIAL; from < GLBP_STATES; from++) {
-        ck_assert(decides(from, GLBP_ON_SETTLE));
-        ck_assert(decides(from, GLBP_ON_SHUTDOWN));
-        ck_assert_int_eq(decides(from, GLBP_ON_STALL), from >= GLBP_SPEAK);
-        ck_assert_int_eq(decides(from, GLBP_ON_RESIGN), from == GLBP_ACTIVE);
+        ck_assert(has_transition(from, GLBP_ON_SETTLE));
+        ck_assert(has_transition(from, GLBP_ON_SHUTDOWN));
+        ck_assert_int_eq(has_transition(from, GLBP_ON_STALL), from >= GLBP_SPEAK);
+        ck_assert_int_eq(has_transition(from, GLBP_ON_RESIGN), from == GLBP_ACTIVE);
     }
 }
 END_TEST
 
 /* Formats a transition as a row of the table in docs/protocol.md. */
-static void draw_row(const struct glbp_election_row *row, char *ret, size_t cap)
+static void format_row(const struct glbp_election_row *row, char *ret, size_t cap)
 {
     static const char *const triggers[GLBP_TRIGGERS] = {"", "stall", "resign", "shutdown"};
     char from[128] = "";
@@ -84,7 +84,7 @@ static void draw_row(const struct glbp_election_row *row, char *ret, size_t cap)
                    row->when, row->on_tick ? "tick" : "", glbp_state_name(row->to));
 }
 
-START_TEST(the_rows_are_drawn_as_they_are)
+START_TEST(the_protocol_reference_lists_every_transition)
 {
     static char page[65536];
     FILE *file = fopen(GLBP_STATES_PAGE, "r");
@@ -95,7 +95,7 @@ START_TEST(the_rows_are_drawn_as_they_are)
     const struct glbp_election_row *rows = glbp_election_rows(&n);
     for (size_t i = 0; i < n; i++) {
         char line[512];
-        draw_row(&rows[i], line, sizeof(line));
+        format_row(&rows[i], line, sizeof(line));
         ck_assert_msg(strstr(page, line) != NULL, "docs/protocol.md lacks the line %s", line);
     }
 }
@@ -104,10 +104,10 @@ END_TEST
 TCase *states_case(void)
 {
     TCase *tcase = spec_case("states");
-    tcase_add_test(tcase, without_a_socket_it_takes_no_part);
-    tcase_add_loop_test(tcase, the_one_that_the_avg_names_stands_by, 0, 2);
-    tcase_add_test(tcase, one_that_speaks_listens_when_it_hears_of_an_avg);
-    tcase_add_test(tcase, every_state_and_trigger_is_decided);
-    tcase_add_test(tcase, the_rows_are_drawn_as_they_are);
+    tcase_add_test(tcase, a_node_without_a_socket_waits_in_initial);
+    tcase_add_loop_test(tcase, the_node_that_the_leader_names_enters_standby, 0, 2);
+    tcase_add_test(tcase, a_node_in_speak_returns_to_listen_on_hearing_a_leader);
+    tcase_add_test(tcase, each_trigger_has_transitions_from_the_right_states);
+    tcase_add_test(tcase, the_protocol_reference_lists_every_transition);
     return tcase;
 }

@@ -1,14 +1,14 @@
 /* Weights under load (rule G12), in panic mode (rule G16) and during slow start (rule G17). */
 #include <string.h>
 
-#include "rig.h"
+#include "fixture.h"
 
 static void report(struct peer *peer, bool healthy)
 {
     peer->msg.report.flags = healthy ? GLBP_FLAG_HEALTHY : 0;
     peer->msg.report.weight = healthy ? 100 : 0;
     peer->msg.report.panic_weight = healthy ? 0 : 100;
-    ck_assert_int_eq(say(peer), GLBP_ACCEPTED);
+    ck_assert_int_eq(send_hello(peer), GLBP_ACCEPTED);
 }
 
 static void report_own(struct glbp_health health)
@@ -18,13 +18,13 @@ static void report_own(struct glbp_health health)
 
 static bool panics(void)
 {
-    return (held()->head.flags & GLBP_HEAD_PANIC) != 0;
+    return (current_table()->head.flags & GLBP_HEAD_PANIC) != 0;
 }
 
 /* Two of four gateways are unhealthy, which is exactly the threshold. */
 static void lead_at_threshold(void)
 {
-    rig.config.panic_threshold = 50;
+    fixture.config.panic_threshold = 50;
     restart();
     lead_with(&a, &b, &c);
     report(&a, false);
@@ -34,13 +34,13 @@ static void lead_at_threshold(void)
 /* A step of slow start takes a second. */
 static void lead_with_slow_start(void)
 {
-    rig.config.slow_start_ms = 9000;
+    fixture.config.slow_start_ms = 9000;
     restart();
     lead_with(&a);
     wait_with(HOLD, &a);
 }
 
-START_TEST(g12_load_takes_weight_but_never_the_gateway)
+START_TEST(g12_load_reduces_the_weight_but_keeps_the_gateway_in_rotation)
 {
     report_own((struct glbp_health){.decrement = 50, .shed_percent = 20});
     ck_assert_int_eq(status().report.weight, 40);
@@ -74,7 +74,7 @@ START_TEST(g16_below_the_threshold_unhealthy_gateways_stay_in_rotation)
     report(&b, true);
     ck_assert(!panics());
     ck_assert_uint_eq(weight_of("a"), 0);
-    ck_assert_uint_eq(rig.seen[GLBP_EV_PANIC], 2);
+    ck_assert_uint_eq(fixture.seen[GLBP_EV_PANIC], 2);
 }
 END_TEST
 
@@ -83,13 +83,13 @@ START_TEST(g16_crashed_lost_and_draining_gateways_stay_out)
     lead_at_threshold();
     report(&c, false);
     if (_i == 0) {
-        answer("a", GLBP_PROBE_REFUSED, 0);
+        probe_result("a", GLBP_PROBE_REFUSED, 0);
     } else if (_i == 1) {
-        say_goodbye(&a);
-        answer("a", GLBP_PROBE_FAILED, 0);
+        send_goodbye(&a);
+        probe_result("a", GLBP_PROBE_FAILED, 0);
     } else {
         a.msg.report.flags = GLBP_FLAG_DRAINING;
-        say(&a);
+        send_hello(&a);
     }
     ck_assert_uint_eq(weight_of("a"), 0);
     ck_assert_uint_eq(weight_of("b"), 100);
@@ -100,9 +100,9 @@ START_TEST(g16_unhealthy_gateways_are_probed_at_once_and_every_hold)
 {
     lead_at_threshold();
     wait_ms(0);
-    ck_assert_uint_eq(rig.probes, 2);
+    ck_assert_uint_eq(fixture.probes, 2);
     wait_with(HOLD, &a, &b, &c);
-    ck_assert_uint_eq(rig.probes, 4);
+    ck_assert_uint_eq(fixture.probes, 4);
 }
 END_TEST
 
@@ -110,7 +110,7 @@ START_TEST(g16_a_drain_causes_no_panic)
 {
     lead_at_threshold();
     c.msg.report.flags |= GLBP_FLAG_DRAINING;
-    say(&c);
+    send_hello(&c);
     ck_assert(!panics());
 }
 END_TEST
@@ -159,9 +159,9 @@ END_TEST
 START_TEST(g17_only_a_failed_gateway_makes_an_agent_restart_start_slowly)
 {
     lead_with_slow_start();
-    say_goodbye(&a);
+    send_goodbye(&a);
     wait_ms(0);
-    answer("a", _i ? GLBP_PROBE_REFUSED : GLBP_PROBE_ANSWERED, _i ? 0 : 200);
+    probe_result("a", _i ? GLBP_PROBE_REFUSED : GLBP_PROBE_ANSWERED, _i ? 0 : 200);
     a.msg.incarnation++;
     a.msg.report.flags = GLBP_FLAG_UNCHECKED;
     join(&a);
@@ -172,7 +172,7 @@ END_TEST
 
 START_TEST(g17_a_lone_agent_that_restarts_keeps_the_weight)
 {
-    rig.config.slow_start_ms = 9000;
+    fixture.config.slow_start_ms = 9000;
     restart_bare();
     set_link(GLBP_LINK_UP);
     wait_ms(3 * HOLD);
@@ -184,7 +184,7 @@ END_TEST
 START_TEST(g17_a_renamed_agent_keeps_the_weight)
 {
     lead_with_slow_start();
-    say_goodbye(&a);
+    send_goodbye(&a);
     b = peer_of("b", 1);
     join(&b);
     ck_assert_uint_eq(weight_of("b"), 100);
@@ -193,15 +193,15 @@ END_TEST
 
 START_TEST(g17_the_next_leader_resumes)
 {
-    rig.config.slow_start_ms = 9000;
+    fixture.config.slow_start_ms = 9000;
     restart();
     stand_by(&a);
     struct glbp_table table = table_of("a", WALL + 1, 2, 1);
     table.gateways[0].ramp_step = 4;
     table.gateways[0].weight = 40;
     table.gateways[0].full_weight = 100;
-    say_table(&a, &table);
-    say_goodbye(&a);
+    send_table(&a, &table);
+    send_goodbye(&a);
     wait_ms(1500);
     ck_assert_uint_eq(weight_of("n0"), 50);
 }
@@ -210,7 +210,7 @@ END_TEST
 TCase *weights_case(void)
 {
     TCase *tcase = spec_case("weights");
-    tcase_add_test(tcase, g12_load_takes_weight_but_never_the_gateway);
+    tcase_add_test(tcase, g12_load_reduces_the_weight_but_keeps_the_gateway_in_rotation);
     tcase_add_test(tcase, g16_panic_mode_is_off_by_default);
     tcase_add_test(tcase, g16_below_the_threshold_unhealthy_gateways_stay_in_rotation);
     tcase_add_loop_test(tcase, g16_crashed_lost_and_draining_gateways_stay_out, 0, 3);

@@ -28,7 +28,7 @@ static uint64_t slack_ms(const struct run *run)
     return slack;
 }
 
-static void begin_peace(struct run *run)
+static void schedule_checks(struct run *run)
 {
     uint64_t last_ms = sim_net_flushed_ms(run->world), slack = slack_ms(run);
     uint64_t hold_ms = run->setup.hold_ms, hello_ms = run->setup.hello_ms;
@@ -58,10 +58,10 @@ static enum shape draw_shape(struct run *run)
     if (run->setup.class == SIM_CLASS_ONEWAYS || run->setup.class == SIM_CLASS_PARTIAL)
         return dice < 8 ? SHAPE_PATTERN : SHAPE_WHOLE;
     if (run->setup.class == SIM_CLASS_LONG || run->setup.class == SIM_CLASS_HEAL)
-        return dice < 8 && !run->setup.sparse ? SHAPE_PARTS : SHAPE_WHOLE;
+        return dice < 8 && !run->setup.sparse ? SHAPE_PARTITION : SHAPE_WHOLE;
     if (!may_cut || dice >= 5)
         return SHAPE_WHOLE;
-    return dice < 3 ? SHAPE_PARTS : SHAPE_PATTERN;
+    return dice < 3 ? SHAPE_PARTITION : SHAPE_PATTERN;
 }
 
 static uint64_t soon_ms(const struct run *run)
@@ -75,19 +75,19 @@ static void restart_within(struct run *run, uint64_t span_ms)
                 0);
 }
 
-void peace_restart(struct run *run)
+void recovery_restart(struct run *run)
 {
     run->phase++;
     run->check.settled = false;
     run->check.patterned = false;
     sim_faults_restart(&run->faults, NULL);
-    parts_find(run);
-    begin_peace(run);
+    sides_find(run);
+    schedule_checks(run);
     if (run->setup.class == SIM_CLASS_PARTIAL && sim_rng_permille(&run->faults.rng, 700))
         restart_within(run, sim_rng_permille(&run->faults.rng, 500) ? 200 : 2 * soon_ms(run));
 }
 
-void peace_heal(struct run *run)
+void recovery_begin(struct run *run)
 {
     run->phase++;
     run->healed_ms = run->world->now_ms;
@@ -97,66 +97,67 @@ void peace_heal(struct run *run)
     if (sim_rng_permille(&run->faults.rng, 250) && run->world->now_ms > 2 * run->setup.hold_ms)
         sim_faults_kill(&run->faults);
     run->shape = draw_shape(run);
-    memset(run->part_of, 0, run->world->hosts_n);
-    if (run->shape == SHAPE_PARTS)
-        sim_faults_part(&run->faults, run->part_of);
+    memset(run->side_of, 0, run->world->hosts_n);
+    if (run->shape == SHAPE_PARTITION)
+        sim_faults_partition(&run->faults, run->side_of);
     else if (run->shape == SHAPE_PATTERN && run->setup.class == SIM_CLASS_PARTIAL &&
              sim_rng_permille(&run->faults.rng, 500))
         sim_faults_links(&run->faults);
     else if (run->shape == SHAPE_PATTERN)
         sim_faults_pattern(&run->faults);
     if (run->shape != SHAPE_WHOLE)
-        parts_find(run);
+        sides_find(run);
     if (run->options->verbose)
-        run_say(run, run->shape == SHAPE_WHOLE   ? "healed"
-                     : run->shape == SHAPE_PARTS ? "healed, but for parts"
-                                                 : "healed, but for one-way cuts");
-    begin_peace(run);
+        run_trace(run, run->shape == SHAPE_WHOLE       ? "healed"
+                       : run->shape == SHAPE_PARTITION ? "healed, but for parts"
+                                                       : "healed, but for one-way cuts");
+    schedule_checks(run);
     if (run->shape == SHAPE_PATTERN && sim_rng_permille(&run->faults.rng, 600))
         restart_within(run, 2 * soon_ms(run));
-    if (run->shape == SHAPE_PARTS &&
+    if (run->shape == SHAPE_PARTITION &&
         sim_rng_permille(&run->faults.rng, run->setup.class == SIM_CLASS_HEAL ? 800 : 200))
         run_call_at(run, run->world->now_ms + sim_rng_below(&run->faults.rng, soon_ms(run)),
                     CALL_REUNITE, 0);
 }
 
-void peace_reunite(struct run *run)
+void recovery_reunite(struct run *run)
 {
     run->phase++;
     run->check.settled = false;
-    run->major = run->settled_ms > run->healed_ms ? parts_major(run) : NULL;
+    run->major = run->settled_ms > run->healed_ms ? sides_majority_leader(run) : NULL;
     sim_net_heal(run->world);
     if (sim_rng_permille(&run->faults.rng, 300)) /* a node without a leader meets all sides */
         sim_faults_restart(&run->faults, run->major);
-    run->major = run->major ? parts_major(run) : NULL; /* the restart may cost the majority */
+    run->major =
+        run->major ? sides_majority_leader(run) : NULL; /* the restart may cost the majority */
     run->shape = SHAPE_WHOLE;
-    memset(run->part_of, 0, run->world->hosts_n);
+    memset(run->side_of, 0, run->world->hosts_n);
     if (run->options->verbose) {
-        run_say(run, "the parts meet; who must lead:");
-        run_say(run, run->major ? run->major->label : "anybody");
+        run_trace(run, "the parts meet; who must lead:");
+        run_trace(run, run->major ? run->major->label : "anybody");
     }
-    begin_peace(run);
+    schedule_checks(run);
 }
 
-void peace_one_avg(struct run *run)
+void recovery_check_leaders(struct run *run)
 {
-    for (size_t part = 0; run->shape != SHAPE_PATTERN && part < run->world->hosts_n; part++) {
-        if (parts_select(run, part) > 0)
+    for (size_t side = 0; run->shape != SHAPE_PATTERN && side < run->world->hosts_n; side++) {
+        if (sides_select(run, side) > 0)
             sim_check_one_avg(&run->check, run->in);
     }
 }
 
 static void equal_tables(struct run *run)
 {
-    for (size_t part = 0; run->shape != SHAPE_PATTERN && part < run->world->hosts_n; part++) {
-        if (parts_select(run, part) > 0)
+    for (size_t side = 0; run->shape != SHAPE_PATTERN && side < run->world->hosts_n; side++) {
+        if (sides_select(run, side) > 0)
             sim_check_equal_tables(&run->check, run->in);
     }
 }
 
 /* When the tables can be compared. That is now_ms, unless a new table is still in transit, or a new
  * leader has not had time to get a standby. */
-static uint64_t look_again_ms(const struct run *run)
+static uint64_t recheck_ms(const struct run *run)
 {
     uint64_t way_ms = sim_net_table_way_ms(run->world), now_ms = run->world->now_ms, at_ms = now_ms;
     for (size_t i = 0; i < run->world->hosts_n; i++) {
@@ -170,15 +171,15 @@ static uint64_t look_again_ms(const struct run *run)
     return at_ms;
 }
 
-static bool put_off(struct run *run, enum call call)
+static bool postpone(struct run *run, enum call call)
 {
-    uint64_t at_ms = look_again_ms(run);
+    uint64_t at_ms = recheck_ms(run);
     /* In a partition, each gateway of the other sides may still cause one more table. */
-    if (at_ms == run->world->now_ms || run->put_off == 5 + run->world->hosts_n) {
-        run->put_off = 0;
+    if (at_ms == run->world->now_ms || run->postponements == 5 + run->world->hosts_n) {
+        run->postponements = 0;
         return false;
     }
-    run->put_off++;
+    run->postponements++;
     run_call_at(run, at_ms, call, 0);
     return true;
 }
@@ -191,9 +192,9 @@ static uint64_t state_changes(const struct run *run)
     return sum;
 }
 
-void peace_settle(struct run *run)
+void recovery_settle(struct run *run)
 {
-    if (put_off(run, CALL_EQUAL))
+    if (postpone(run, CALL_EQUAL))
         return;
     equal_tables(run);
     struct glbp_group_status status = {0};
@@ -233,25 +234,25 @@ static void watch_followers(struct run *run, uint64_t bound_ms)
     }
 }
 
-void peace_watch(struct run *run)
+void recovery_watch(struct run *run)
 {
     struct sim_world *world = run->world;
-    uint64_t patience_ms = 4 * run->setup.hello_ms + 500; /* for a node without neighbours */
-    uint64_t bound_ms = run->setup.hold_ms + 2 * run->setup.hello_ms + patience_ms + slack_ms(run);
+    uint64_t grace_ms = 4 * run->setup.hello_ms + 500; /* for a node without neighbours */
+    uint64_t bound_ms = run->setup.hold_ms + 2 * run->setup.hello_ms + grace_ms + slack_ms(run);
     watch_followers(run, bound_ms);
-    for (size_t part = 0; part < world->hosts_n; part++) {
+    for (size_t side = 0; side < world->hosts_n; side++) {
         size_t avgs = 0;
         for (size_t i = 0; i < world->hosts_n; i++)
-            avgs += run->part_of[i] == part && run->check.hosts[i].state == GLBP_ACTIVE;
-        if (avgs < 2 && !(avgs == 0 && parts_unheard(run, part)))
-            run->two_ms[part] = 0;
-        else if (run->two_ms[part] == 0)
-            run->two_ms[part] = world->now_ms;
+            avgs += run->side_of[i] == side && run->check.hosts[i].state == GLBP_ACTIVE;
+        if (avgs < 2 && !(avgs == 0 && sides_unheard(run, side)))
+            run->two_ms[side] = 0;
+        else if (run->two_ms[side] == 0)
+            run->two_ms[side] = world->now_ms;
         else if (!run->check.preempts && !run->check.mixed &&
-                 world->now_ms - run->two_ms[part] > bound_ms)
+                 world->now_ms - run->two_ms[side] > bound_ms)
             sim_fail(world,
                      "inv 1: a part with one-way cuts around it has %zu AVGs for %" PRIu64 " ms",
-                     avgs, world->now_ms - run->two_ms[part]);
+                     avgs, world->now_ms - run->two_ms[side]);
     }
     run_call_at(run, world->now_ms + run->setup.hello_ms / 2, CALL_WATCH, 0);
 }
@@ -285,7 +286,7 @@ static void check_rates(struct run *run)
     /* A claim crosses one link per hello, so on a long path it can expire before it arrives. A node
      * at the far end then claims leadership again and again. */
     if (run->shape == SHAPE_PATTERN &&
-        parts_hops(run) * run->setup.hello_ms * 6 / 5 >= run->setup.hold_ms)
+        sides_diameter(run) * run->setup.hello_ms * 6 / 5 >= run->setup.hold_ms)
         changes_max += world->hosts_n * length_ms / run->setup.hold_ms;
     /* With mixed timers that can happen over just two links, so the limit does not apply. */
     if (run->shape == SHAPE_PATTERN && !run->check.mixed && changes > changes_max)
@@ -304,29 +305,29 @@ static void check_rates(struct run *run)
     }
 }
 
-void peace_end(struct run *run)
+void recovery_end(struct run *run)
 {
-    if (put_off(run, CALL_QUIET_END))
+    if (postpone(run, CALL_QUIET_END))
         return;
-    peace_one_avg(run);
+    recovery_check_leaders(run);
     equal_tables(run);
     check_rates(run);
     if (!run->check.mixed)
         sim_check_indirect(&run->check);
-    for (size_t part = 0; part < run->world->hosts_n; part++) {
-        if (parts_select(run, part) > 0)
+    for (size_t side = 0; side < run->world->hosts_n; side++) {
+        if (sides_select(run, side) > 0)
             sim_check_truth(&run->check, run->in);
     }
     if (run->outlasts)
         sim_check_removed(&run->check, run->healed_ms);
     if (run->shape == SHAPE_WHOLE) {
-        parts_select(run, 0);
+        sides_select(run, 0);
         sim_check_preempted(&run->check, run->in);
         sim_check_poll(&run->check);
         sim_check_frontends(&run->check);
     }
-    if (run->shape == SHAPE_PARTS && sim_rng_permille(&run->faults.rng, 800))
-        peace_reunite(run);
+    if (run->shape == SHAPE_PARTITION && sim_rng_permille(&run->faults.rng, 800))
+        recovery_reunite(run);
     else if (run->world->now_ms >= run->setup.budget_ms)
         run->over = true;
     else

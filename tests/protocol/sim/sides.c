@@ -10,15 +10,15 @@ static bool two_way(const struct run *run, size_t a, size_t b)
            sim_net_link(run->world, a, b)->cuts == 0 && sim_net_link(run->world, b, a)->cuts == 0;
 }
 
-void parts_find(struct run *run)
+void sides_find(struct run *run)
 {
     size_t n = run->world->hosts_n;
     for (size_t i = 0; i < n; i++)
-        run->part_of[i] = (uint8_t)i;
+        run->side_of[i] = (uint8_t)i;
     for (bool changed = true; changed;) {
         changed = false;
         for (size_t i = 0; i < n * n; i++) {
-            uint8_t *a = &run->part_of[i / n], *b = &run->part_of[i % n];
+            uint8_t *a = &run->side_of[i / n], *b = &run->side_of[i % n];
             if (*a > *b && two_way(run, i / n, i % n)) {
                 *a = *b;
                 changed = true;
@@ -27,17 +27,17 @@ void parts_find(struct run *run)
     }
 }
 
-size_t parts_select(struct run *run, size_t part)
+size_t sides_select(struct run *run, size_t side)
 {
     size_t n = 0;
     for (size_t i = 0; i < run->world->hosts_n; i++) {
-        run->in[i] = run->part_of[i] == part;
+        run->in[i] = run->side_of[i] == side;
         n += run->in[i];
     }
     return n;
 }
 
-size_t parts_hops(const struct run *run)
+size_t sides_diameter(const struct run *run)
 {
     size_t n = run->world->hosts_n, longest = 0;
     size_t *hops = sim_alloc(n * n * sizeof(*hops)); /* 0: no path */
@@ -59,9 +59,9 @@ size_t parts_hops(const struct run *run)
 
 /* A side with more than half of all running agents stays the largest, in whatever order the others
  * merge. */
-const struct sim_host *parts_major(const struct run *run)
+const struct sim_host *sides_majority_leader(const struct run *run)
 {
-    for (size_t part = 0; part < run->world->hosts_n && !run->check.preempts; part++) {
+    for (size_t side = 0; side < run->world->hosts_n && !run->check.preempts; side++) {
         const struct sim_host *avg = NULL;
         struct glbp_group_status status;
         size_t here = 0, all = 0;
@@ -70,7 +70,7 @@ const struct sim_host *parts_major(const struct run *run)
             if (host->group == NULL)
                 continue;
             all++;
-            if (run->part_of[i] != part)
+            if (run->side_of[i] != side)
                 continue;
             sim_host_status(host, &status);
             here += status.follows; /* false for an agent that has just restarted */
@@ -83,11 +83,11 @@ const struct sim_host *parts_major(const struct run *run)
     return NULL;
 }
 
-bool parts_unheard(struct run *run, size_t part)
+bool sides_unheard(struct run *run, size_t side)
 {
     struct sim_world *world = run->world;
     size_t n = world->hosts_n, first = n;
-    if (parts_select(run, part) < 2)
+    if (sides_select(run, side) < 2)
         return false;
     for (size_t i = n; i-- > 0;)
         first = run->in[i] && sim_check_counts(&run->check, i) ? i : first;

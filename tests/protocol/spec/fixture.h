@@ -1,7 +1,7 @@
 /* The fixture of the rule tests: one real group, node "m" at 10.0.0.20, and scripted peers that
  * send it real payloads. Each test starts with a new group in Listen, healthy and without keys. */
-#ifndef SPEC_RIG_H
-#define SPEC_RIG_H
+#ifndef SPEC_FIXTURE_H
+#define SPEC_FIXTURE_H
 
 #include <check.h>
 
@@ -11,7 +11,7 @@
 #define HOLD  1000
 #define WALL  UINT64_C(1796000000000)
 
-struct rig {
+struct spec_fixture {
     struct glbp_group_config config;
     struct glbp_identity identity;
     bool is_signed;  /* the peers' datagrams arrive signed */
@@ -20,7 +20,7 @@ struct rig {
     struct glbp_group *group;
     struct glbp_now now;
     struct glbp_output out; /* of the last step */
-    /* What m has sent and emitted. forget() resets the counters. */
+    /* What m has sent and emitted. reset_counters() resets the counters. */
     size_t hellos, slices, goodbyes, relays, seeks, probes;
     uint64_t sought;             /* the id in the last seek */
     struct glbp_message hello;   /* the last hello */
@@ -35,16 +35,17 @@ struct rig {
 struct peer {
     struct glbp_message msg; /* its next datagram; sending increments seq */
     bool hears_m;            /* lists m in `heard` */
-    bool doubts_m;           /* lists m in `unproven` */
+    bool lists_m_unproven;   /* lists m in `unproven` */
     bool follows_m;          /* names m as its leader, and reports m's table */
 };
 
-extern struct rig rig;
+extern struct spec_fixture fixture;
 extern struct peer a, b, c; /* at 10.0.0.1, .2 and .3: Listen, healthy, priority 100, hear m */
 
 /* Creates a test case that uses this fixture. */
 TCase *spec_case(const char *name);
-/* Recreates the group from rig.config and rig.identity, and runs it until its first hello. */
+/* Recreates the group from fixture.config and fixture.identity, and runs it until its first hello.
+ */
 void restart(void);
 /* Recreates the group, but gives it no socket and no check results. */
 void restart_bare(void);
@@ -61,12 +62,12 @@ void hears(struct peer *peer, const struct peer *other, uint32_t age_ms);
 uint64_t id_of(const struct peer *peer);
 
 /* Delivers the peer's next hello. Returns the rejection reason, or GLBP_ACCEPTED. */
-enum glbp_reject say(struct peer *peer);
+enum glbp_reject send_hello(struct peer *peer);
 /* Delivers two hellos, which a new member needs to enter the table (rule G1). */
 void join(struct peer *peer);
-enum glbp_reject say_goodbye(struct peer *peer);
+enum glbp_reject send_goodbye(struct peer *peer);
 /* Delivers the next hello of `peer` in a relay from `through`. */
-enum glbp_reject say_relay(struct peer *through, struct peer *peer, uint32_t hops);
+enum glbp_reject send_relay(struct peer *through, struct peer *peer, uint32_t hops);
 enum glbp_reject hear_message(const struct glbp_message *msg);
 enum glbp_reject hear(const uint8_t *payload, size_t len);
 
@@ -75,22 +76,22 @@ enum glbp_reject hear(const uint8_t *payload, size_t len);
 #define TABLE_MAX 8
 struct glbp_table table_of(const char *avg, uint64_t term, uint64_t version, size_t n);
 /* Delivers all slices of a table, or only the one that starts at entry `first`. */
-void say_table(struct peer *peer, const struct glbp_table *table);
-size_t say_slice(struct peer *peer, const struct glbp_table *table, size_t first);
+void send_table(struct peer *peer, const struct glbp_table *table);
+size_t send_slice(struct peer *peer, const struct glbp_table *table, size_t first);
 
 /* ---- time and other inputs ---- */
 
 /* Advances the clocks, with a tick at each deadline. */
 void wait_ms(uint64_t ms);
 /* Like wait_ms(), but the peers send a hello now and then every HELLO ms. */
-void wait_saying(uint64_t ms, struct peer **peers);
-#define wait_with(ms, ...) wait_saying(ms, (struct peer *[]){__VA_ARGS__, NULL})
+void wait_with_peers(uint64_t ms, struct peer **peers);
+#define wait_with(ms, ...) wait_with_peers(ms, (struct peer *[]){__VA_ARGS__, NULL})
 /* Advances the clocks until m sends a hello. */
 void wait_hello(void);
 
 int step(struct glbp_input *in);
 int command(enum glbp_command what, uint32_t value);
-void answer(const char *node, enum glbp_probe_result result, uint32_t status);
+void probe_result(const char *node, enum glbp_probe_result result, uint32_t status);
 void set_link(enum glbp_link link);
 void set_health(uint32_t decrement, uint32_t unknown);
 int reconfigure(void);
@@ -105,28 +106,28 @@ void stand_by(struct peer *avg);
 
 /* ---- inspecting the group ---- */
 
-void forget(void);
+void reset_counters(void);
 struct glbp_group_status status(void);
 enum glbp_state state(void);
 const char *avg(void); /* the leader that m follows; "" none */
 bool view_of(const char *node, struct glbp_member_view *ret);
 bool is_alive(const char *node);
-const struct glbp_table *held(void);
+const struct glbp_table *current_table(void);
 const struct glbp_gateway *gateway(const char *node); /* NULL if it is not in m's table */
 uint32_t slot_of(const char *node);                   /* 0 if it is not in m's table */
 enum glbp_gateway_state state_of(const char *node);
 uint32_t weight_of(const char *node); /* the effective weight */
 /* Whether m's last hello lists the peer in `heard`, `ask` or `unproven`, respectively. */
 bool lists(const struct peer *peer);
-bool asks(const struct peer *peer);
-bool doubts(const struct peer *peer);
+bool queries(const struct peer *peer);
+bool lists_unproven(const struct peer *peer);
 
 TCase *claims_case(void);
 TCase *roles_case(void);
 TCase *pool_case(void);
 TCase *gateways_case(void);
 TCase *liveness_case(void);
-TCase *belief_case(void);
+TCase *authentication_case(void);
 TCase *keys_case(void);
 TCase *tables_case(void);
 TCase *states_case(void);
@@ -135,6 +136,6 @@ TCase *weights_case(void);
 TCase *deploys_case(void);
 TCase *clusters_case(void);
 TCase *events_case(void);
-TCase *door_case(void);
+TCase *interface_case(void);
 
 #endif

@@ -1,5 +1,5 @@
 /* Drives the group under test, records its outputs, and builds the peers' datagrams. */
-#include "rig.h"
+#include "fixture.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -7,7 +7,7 @@
 
 #include "proto/group/pool.h"
 
-struct rig rig;
+struct spec_fixture fixture;
 struct peer a, b, c;
 
 _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
@@ -20,44 +20,44 @@ _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
 
 static void collect_relay(const struct glbp_message *msg, const struct glbp_send *send)
 {
-    rig.relays++;
-    rig.hops = msg->hops;
-    rig.relayed_to = send->to;
-    ck_assert_int_eq(glbp_message_read(msg->relayed, msg->relayed_len, &rig.relayed),
+    fixture.relays++;
+    fixture.hops = msg->hops;
+    fixture.relayed_to = send->to;
+    ck_assert_int_eq(glbp_message_read(msg->relayed, msg->relayed_len, &fixture.relayed),
                      GLBP_ACCEPTED);
 }
 
 static void collect(void)
 {
-    for (size_t i = 0; i < rig.out.events_n; i++) {
-        rig.seen[rig.out.events[i].kind]++;
-        rig.last[rig.out.events[i].kind] = rig.out.events[i];
+    for (size_t i = 0; i < fixture.out.events_n; i++) {
+        fixture.seen[fixture.out.events[i].kind]++;
+        fixture.last[fixture.out.events[i].kind] = fixture.out.events[i];
     }
-    for (size_t i = 0; i < rig.out.sends_n; i++) {
-        const struct glbp_send *send = &rig.out.sends[i];
+    for (size_t i = 0; i < fixture.out.sends_n; i++) {
+        const struct glbp_send *send = &fixture.out.sends[i];
         static struct glbp_message msg;
         ck_assert_int_eq(glbp_message_read(send->payload, send->len, &msg), GLBP_ACCEPTED);
-        ck_assert_str_eq(msg.node, rig.identity.node);
-        rig.hellos += msg.kind == GLBP_HELLO;
-        rig.slices += msg.kind == GLBP_SLICE;
-        rig.goodbyes += msg.kind == GLBP_GOODBYE;
-        rig.seeks += msg.kind == GLBP_SEEK;
+        ck_assert_str_eq(msg.node, fixture.identity.node);
+        fixture.hellos += msg.kind == GLBP_HELLO;
+        fixture.slices += msg.kind == GLBP_SLICE;
+        fixture.goodbyes += msg.kind == GLBP_GOODBYE;
+        fixture.seeks += msg.kind == GLBP_SEEK;
         if (msg.kind == GLBP_SEEK)
-            rig.sought = msg.ask[0];
+            fixture.sought = msg.ask[0];
         if (msg.kind == GLBP_HELLO)
-            rig.hello = msg;
+            fixture.hello = msg;
         if (msg.kind == GLBP_RELAY)
             collect_relay(&msg, send);
     }
-    rig.probes += rig.out.probes_n;
-    if (rig.out.probes_n > 0)
-        rig.probe = rig.out.probes[rig.out.probes_n - 1];
+    fixture.probes += fixture.out.probes_n;
+    if (fixture.out.probes_n > 0)
+        fixture.probe = fixture.out.probes[fixture.out.probes_n - 1];
 }
 
 int step(struct glbp_input *in)
 {
-    in->now = rig.now;
-    int result = glbp_group_step(rig.group, in, &rig.out);
+    in->now = fixture.now;
+    int result = glbp_group_step(fixture.group, in, &fixture.out);
     collect();
     return result;
 }
@@ -81,7 +81,7 @@ void set_health(uint32_t decrement, uint32_t unknown)
 int reconfigure(void)
 {
     struct glbp_input in = {.kind = GLBP_IN_CONFIG};
-    in.as.config = &rig.config;
+    in.as.config = &fixture.config;
     return step(&in);
 }
 
@@ -90,11 +90,11 @@ int command(enum glbp_command what, uint32_t value)
     struct glbp_input in = {.kind = GLBP_IN_COMMAND};
     in.as.command.command = what;
     in.as.command.value = value;
-    in.as.command.ticket = glbp_group_next_drain_ticket(rig.group, rig.now);
+    in.as.command.ticket = glbp_group_next_drain_ticket(fixture.group, fixture.now);
     return step(&in);
 }
 
-void answer(const char *node, enum glbp_probe_result result, uint32_t status)
+void probe_result(const char *node, enum glbp_probe_result result, uint32_t status)
 {
     struct glbp_input in = {.kind = GLBP_IN_PROBE};
     (void)snprintf(in.as.probe.node, sizeof(in.as.probe.node), "%s", node);
@@ -105,10 +105,12 @@ void answer(const char *node, enum glbp_probe_result result, uint32_t status)
 
 void restart_bare(void)
 {
-    free(rig.mem);
-    forget();
-    rig.mem = malloc(glbp_group_size(rig.config.max_members));
-    ck_assert_int_eq(glbp_group_init(rig.mem, &rig.config, &rig.identity, rig.now, &rig.group), 0);
+    free(fixture.mem);
+    reset_counters();
+    fixture.mem = malloc(glbp_group_size(fixture.config.max_members));
+    ck_assert_int_eq(glbp_group_init(fixture.mem, &fixture.config, &fixture.identity, fixture.now,
+                                     &fixture.group),
+                     0);
 }
 
 void restart(void)
@@ -121,8 +123,8 @@ void restart(void)
 
 static void set_up(void)
 {
-    struct glbp_group_config *config = &rig.config;
-    memset(&rig, 0, sizeof(rig));
+    struct glbp_group_config *config = &fixture.config;
+    memset(&fixture, 0, sizeof(fixture));
     (void)strcpy(config->name, "web");
     (void)strcpy(config->url, "http://10.0.0.20:3000");
     config->id = 10;
@@ -134,10 +136,10 @@ static void set_up(void)
     config->weight_lower = 1;
     config->max_members = 8;
     config->refresh_ms = 5000;
-    (void)strcpy(rig.identity.node, "m");
-    rig.identity.incarnation = 100;
-    rig.identity.random = 1;
-    rig.now = (struct glbp_now){.mono_ms = 1000000, .wall_ms = WALL};
+    (void)strcpy(fixture.identity.node, "m");
+    fixture.identity.incarnation = 100;
+    fixture.identity.random = 1;
+    fixture.now = (struct glbp_now){.mono_ms = 1000000, .wall_ms = WALL};
     a = peer_of("a", 1);
     b = peer_of("b", 2);
     c = peer_of("c", 3);
@@ -146,7 +148,7 @@ static void set_up(void)
 
 static void tear_down(void)
 {
-    free(rig.mem);
+    free(fixture.mem);
 }
 
 TCase *spec_case(const char *name)
@@ -162,22 +164,22 @@ struct peer peer_of(const char *node, uint8_t host)
 {
     struct peer peer = {.hears_m = true};
     struct glbp_message *msg = &peer.msg;
-    struct glbp_report *said = &msg->report;
+    struct glbp_report *report = &msg->report;
     (void)snprintf(msg->node, sizeof(msg->node), "%s", node);
     char text[32];
     (void)snprintf(text, sizeof(text), "10.0.0.%u", host);
-    ck_assert(glbp_addr_parse(text, strlen(text), &said->addr));
-    said->addr.port = 3222;
-    (void)snprintf(said->url, sizeof(said->url), "http://10.0.0.%u:3000", host);
+    ck_assert(glbp_addr_parse(text, strlen(text), &report->addr));
+    report->addr.port = 3222;
+    (void)snprintf(report->url, sizeof(report->url), "http://10.0.0.%u:3000", host);
     msg->group = 10;
     msg->incarnation = 50;
     msg->seq = 1;
-    said->state = GLBP_LISTEN;
-    said->priority = 100;
-    said->hello_ms = HELLO;
-    said->hold_ms = HOLD;
-    said->flags = GLBP_FLAG_HEALTHY;
-    said->weight = said->weight_max = 100;
+    report->state = GLBP_LISTEN;
+    report->priority = 100;
+    report->hello_ms = HELLO;
+    report->hold_ms = HOLD;
+    report->flags = GLBP_FLAG_HEALTHY;
+    report->weight = report->weight_max = 100;
     return peer;
 }
 
@@ -217,29 +219,30 @@ enum glbp_reject hear(const uint8_t *payload, size_t len)
     in.as.datagram.payload = payload;
     in.as.datagram.len = len;
     ck_assert(glbp_addr_parse("10.0.0.99", 9, &in.as.datagram.from));
-    in.as.datagram.is_signed = rig.is_signed;
-    in.as.datagram.known_source = !rig.is_foreign;
+    in.as.datagram.is_signed = fixture.is_signed;
+    in.as.datagram.known_source = !fixture.is_foreign;
     int result = step(&in);
-    ck_assert_int_eq(result == GLBP_E_REJECT, rig.out.reject != GLBP_ACCEPTED);
-    return rig.out.reject;
+    ck_assert_int_eq(result == GLBP_E_REJECT, fixture.out.reject != GLBP_ACCEPTED);
+    return fixture.out.reject;
 }
 
 /* Builds the peer's next hello, with current references to m and to its own claim. */
 static struct glbp_message next_hello(struct peer *peer)
 {
     struct glbp_message msg = peer->msg;
-    struct glbp_seen m = {glbp_node_id(rig.hello.node, rig.hello.incarnation), rig.hello.seq, 0};
+    struct glbp_seen m = {glbp_node_id(fixture.hello.node, fixture.hello.incarnation),
+                          fixture.hello.seq, 0};
     peer->msg.seq++;
     if (peer->hears_m)
         msg.heard[msg.heard_n++] = m;
-    if (peer->doubts_m)
+    if (peer->lists_m_unproven)
         msg.unproven[msg.unproven_n++] = m;
     if (peer->follows_m) {
         msg.follows = (struct glbp_claim_ref){.present = true, .seq = m.seq};
-        msg.follows.incarnation = rig.hello.incarnation;
-        memcpy(msg.follows.node, rig.hello.node, sizeof(msg.follows.node));
-        msg.report.stamp = held()->stamp;
-        msg.report.term = held()->stamp.term;
+        msg.follows.incarnation = fixture.hello.incarnation;
+        memcpy(msg.follows.node, fixture.hello.node, sizeof(msg.follows.node));
+        msg.report.stamp = current_table()->stamp;
+        msg.report.term = current_table()->stamp.term;
     }
     if (msg.report.state == GLBP_ACTIVE) {
         msg.follows.incarnation = msg.incarnation;
@@ -256,7 +259,7 @@ enum glbp_reject hear_message(const struct glbp_message *msg)
     return hear(payload, (size_t)len);
 }
 
-enum glbp_reject say(struct peer *peer)
+enum glbp_reject send_hello(struct peer *peer)
 {
     struct glbp_message msg = next_hello(peer);
     return hear_message(&msg);
@@ -264,11 +267,11 @@ enum glbp_reject say(struct peer *peer)
 
 void join(struct peer *peer)
 {
-    ck_assert_int_eq(say(peer), GLBP_ACCEPTED);
-    ck_assert_int_eq(say(peer), GLBP_ACCEPTED);
+    ck_assert_int_eq(send_hello(peer), GLBP_ACCEPTED);
+    ck_assert_int_eq(send_hello(peer), GLBP_ACCEPTED);
 }
 
-enum glbp_reject say_goodbye(struct peer *peer)
+enum glbp_reject send_goodbye(struct peer *peer)
 {
     struct glbp_message msg = peer->msg;
     msg.kind = GLBP_GOODBYE;
@@ -276,7 +279,7 @@ enum glbp_reject say_goodbye(struct peer *peer)
     return hear_message(&msg);
 }
 
-enum glbp_reject say_relay(struct peer *through, struct peer *peer, uint32_t hops)
+enum glbp_reject send_relay(struct peer *through, struct peer *peer, uint32_t hops)
 {
     struct glbp_message msg = through->msg;
     uint8_t hello[GLBP_PAYLOAD_MAX];
@@ -320,7 +323,7 @@ struct glbp_table table_of(const char *avg, uint64_t term, uint64_t version, siz
     return table;
 }
 
-size_t say_slice(struct peer *peer, const struct glbp_table *table, size_t first)
+size_t send_slice(struct peer *peer, const struct glbp_table *table, size_t first)
 {
     struct glbp_message msg = peer->msg;
     size_t next = first;
@@ -333,10 +336,10 @@ size_t say_slice(struct peer *peer, const struct glbp_table *table, size_t first
     return next;
 }
 
-void say_table(struct peer *peer, const struct glbp_table *table)
+void send_table(struct peer *peer, const struct glbp_table *table)
 {
     for (size_t next = 0; next < table->n;)
-        next = say_slice(peer, table, next);
+        next = send_slice(peer, table, next);
     peer->msg.report.stamp = table->stamp;
 }
 
@@ -344,26 +347,26 @@ void say_table(struct peer *peer, const struct glbp_table *table)
 
 void wait_ms(uint64_t ms)
 {
-    uint64_t end_ms = rig.now.mono_ms + ms;
+    uint64_t end_ms = fixture.now.mono_ms + ms;
     for (;;) {
-        uint64_t due_ms = glbp_group_next_deadline_ms(rig.group);
+        uint64_t due_ms = glbp_group_next_deadline_ms(fixture.group);
         if (due_ms > end_ms)
             break;
-        if (due_ms > rig.now.mono_ms) {
-            rig.now.wall_ms += due_ms - rig.now.mono_ms;
-            rig.now.mono_ms = due_ms;
+        if (due_ms > fixture.now.mono_ms) {
+            fixture.now.wall_ms += due_ms - fixture.now.mono_ms;
+            fixture.now.mono_ms = due_ms;
         }
         ck_assert_int_eq(step(&(struct glbp_input){.kind = GLBP_IN_TICK}), 0);
     }
-    rig.now.wall_ms += end_ms - rig.now.mono_ms;
-    rig.now.mono_ms = end_ms;
+    fixture.now.wall_ms += end_ms - fixture.now.mono_ms;
+    fixture.now.mono_ms = end_ms;
 }
 
-void wait_saying(uint64_t ms, struct peer **peers)
+void wait_with_peers(uint64_t ms, struct peer **peers)
 {
     for (uint64_t gone_ms = 0; gone_ms < ms;) {
         for (size_t i = 0; peers[i] != NULL; i++)
-            (void)say(peers[i]);
+            (void)send_hello(peers[i]);
         uint64_t part_ms = ms - gone_ms < HELLO ? ms - gone_ms : HELLO;
         wait_ms(part_ms);
         gone_ms += part_ms;
@@ -372,8 +375,8 @@ void wait_saying(uint64_t ms, struct peer **peers)
 
 void wait_hello(void)
 {
-    size_t before = rig.hellos;
-    for (int ms = 0; rig.hellos == before; ms++) {
+    size_t before = fixture.hellos;
+    for (int ms = 0; fixture.hellos == before; ms++) {
         ck_assert_int_lt(ms, 2 * HELLO);
         wait_ms(1);
     }
@@ -383,45 +386,46 @@ void wait_hello(void)
 
 void lead_followed(struct peer **peers)
 {
-    wait_saying(3 * HELLO, peers);
+    wait_with_peers(3 * HELLO, peers);
     for (size_t i = 0; peers[i] != NULL; i++)
         peers[i]->follows_m = true;
-    wait_saying(2 * HELLO, peers);
+    wait_with_peers(2 * HELLO, peers);
     ck_assert_int_eq(state(), GLBP_ACTIVE);
     for (size_t i = 0; peers[i] != NULL; i++)
-        answer(peers[i]->msg.node, GLBP_PROBE_ANSWERED, 200);
-    forget();
+        probe_result(peers[i]->msg.node, GLBP_PROBE_ANSWERED, 200);
+    reset_counters();
 }
 
 void stand_by(struct peer *avg)
 {
     struct glbp_table table = table_of(avg->msg.node, WALL + 1, 1, 2);
     leads(avg, WALL + 1, 1);
-    (void)say(avg);
+    (void)send_hello(avg);
     (void)strcpy(table.gateways[0].node, avg->msg.node);
     (void)strcpy(table.gateways[0].url, avg->msg.report.url);
     (void)strcpy(table.gateways[1].node, "m");
-    (void)strcpy(table.gateways[1].url, rig.config.url);
+    (void)strcpy(table.gateways[1].url, fixture.config.url);
     table.gateways[0].addr = avg->msg.report.addr;
-    say_table(avg, &table);
+    send_table(avg, &table);
     wait_with(2 * HELLO, avg);
     ck_assert_int_eq(state(), GLBP_STANDBY);
-    forget();
+    reset_counters();
 }
 
 /* ---- inspecting the group ---- */
 
-void forget(void)
+void reset_counters(void)
 {
-    rig.hellos = rig.slices = rig.goodbyes = rig.relays = rig.seeks = rig.probes = 0;
-    memset(&rig.probe, 0, sizeof(rig.probe));
-    memset(rig.seen, 0, sizeof(rig.seen));
+    fixture.hellos = fixture.slices = fixture.goodbyes = fixture.relays = fixture.seeks =
+        fixture.probes = 0;
+    memset(&fixture.probe, 0, sizeof(fixture.probe));
+    memset(fixture.seen, 0, sizeof(fixture.seen));
 }
 
 struct glbp_group_status status(void)
 {
     struct glbp_group_status ret;
-    glbp_group_status(rig.group, &ret);
+    glbp_group_status(fixture.group, &ret);
     return ret;
 }
 
@@ -439,7 +443,7 @@ const char *avg(void)
 
 bool view_of(const char *node, struct glbp_member_view *ret)
 {
-    for (size_t i = 0; glbp_group_member(rig.group, rig.now, i, ret); i++)
+    for (size_t i = 0; glbp_group_member(fixture.group, fixture.now, i, ret); i++)
         if (strcmp(ret->node, node) == 0)
             return true;
     return false;
@@ -451,14 +455,14 @@ bool is_alive(const char *node)
     return view_of(node, &view) && view.alive;
 }
 
-const struct glbp_table *held(void)
+const struct glbp_table *current_table(void)
 {
-    return glbp_group_table(rig.group);
+    return glbp_group_table(fixture.group);
 }
 
 const struct glbp_gateway *gateway(const char *node)
 {
-    return glbp_pool_find(held(), node);
+    return glbp_pool_find(current_table(), node);
 }
 
 uint32_t slot_of(const char *node)
@@ -475,7 +479,7 @@ enum glbp_gateway_state state_of(const char *node)
 uint32_t weight_of(const char *node)
 {
     ck_assert_ptr_nonnull(gateway(node));
-    return glbp_pool_weight(held(), gateway(node));
+    return glbp_pool_weight(current_table(), gateway(node));
 }
 
 static bool among(const struct glbp_seen *seen, size_t n, const struct peer *peer)
@@ -488,18 +492,18 @@ static bool among(const struct glbp_seen *seen, size_t n, const struct peer *pee
 
 bool lists(const struct peer *peer)
 {
-    return among(rig.hello.heard, rig.hello.heard_n, peer);
+    return among(fixture.hello.heard, fixture.hello.heard_n, peer);
 }
 
-bool doubts(const struct peer *peer)
+bool lists_unproven(const struct peer *peer)
 {
-    return among(rig.hello.unproven, rig.hello.unproven_n, peer);
+    return among(fixture.hello.unproven, fixture.hello.unproven_n, peer);
 }
 
-bool asks(const struct peer *peer)
+bool queries(const struct peer *peer)
 {
-    for (size_t i = 0; i < rig.hello.ask_n; i++)
-        if (rig.hello.ask[i] == id_of(peer))
+    for (size_t i = 0; i < fixture.hello.ask_n; i++)
+        if (fixture.hello.ask[i] == id_of(peer))
             return true;
     return false;
 }
