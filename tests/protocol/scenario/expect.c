@@ -88,7 +88,7 @@ static void read_gateway(struct expect_query *query, const struct sim_host *host
     else if (strcmp(what, "agent") == 0)
         snprintf(ret, ANSWER_SIZE, "%s", agents[gateway->agent]);
     else
-        scenario_error(query->scenario, "gateway NODE what? \"%s\"", what);
+        scenario_error(query->scenario, "unknown gateway property \"%s\"", what);
 }
 
 static void read_rejected(struct expect_query *query, const struct sim_host *host, char *ret)
@@ -192,7 +192,7 @@ static void evaluate(struct expect_query *query)
                      sum_of(query, subjects[i].name));
         return;
     }
-    scenario_error(query->scenario, "expect what? \"%s\"", query->words[0]);
+    scenario_error(query->scenario, "unknown subject \"%s\"", query->words[0]);
 }
 
 static bool holds(struct expect_query *query, const char *operator, const char * value)

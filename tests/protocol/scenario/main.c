@@ -11,8 +11,8 @@
 
 static const char usage[] =
     "usage: glbp-scenario [--rewrite] [--verbose] [--times N] FILE…\n"
-    "  --rewrite   puts the timeline that came into the file, if every expect holds\n"
-    "  --verbose   prints every event of every node while it comes\n"
+    "  --rewrite   writes the actual timeline into the file, if every expect holds\n"
+    "  --verbose   prints every event of every node as it happens\n"
     "  --times N   every repeat runs N times as often\n"
     "exit codes: 0 all as expected, 1 not, 2 usage\n";
 

@@ -125,7 +125,7 @@ bool block_agrees(const struct script *script, const struct script_block *block)
         equal = same(&block->expected.lines[i], &block->actual.lines[i]);
     if (equal)
         return true;
-    printf("%s:%u: the timeline of this block is another (- expected, + came):\n", script->path,
+    printf("%s:%u: the timeline of this block differs (- expected, + actual):\n", script->path,
            block->script.n > 0 ? block->script.lines[0].number : 1);
     print_difference(&block->expected, &block->actual);
     return false;

@@ -95,5 +95,5 @@ void scenario_set(struct scenario *scenario, struct sim_host *host,
     if (host && set_host(scenario, host, key, value))
         return;
     if (!set_group(scenario, config, key, value))
-        scenario_error(scenario, "what is \"%s\"?", word);
+        scenario_error(scenario, "unknown setting \"%s\"", word);
 }

@@ -20,7 +20,7 @@ uint32_t scenario_show_named(struct scenario *scenario, const char *word)
         if (strcmp(names[i].name, word) == 0)
             return names[i].show;
     }
-    scenario_error(scenario, "show what? \"%s\"", word);
+    scenario_error(scenario, "unknown kind of event \"%s\"", word);
 }
 
 static uint32_t show_of(enum glbp_event_kind kind)

@@ -153,16 +153,16 @@ static void check_rejected(struct sim_check *check, struct sim_host *host,
     if (host->resumed_ms == check->world->now_ms && host->resumed_ms > 0)
         return; /* this step also detects a stall, which does change state */
     if (out->table_changed || out->members_changed)
-        sim_fail(check->world, "inv 7: %s refused a datagram (%s) and says that something changed",
-                 host->label, glbp_reject_name(out->reject));
+        sim_fail(check->world, "%s rejected a datagram (%s), but reports a change", host->label,
+                 glbp_reject_name(out->reject));
     if (!seen->sampled)
         return;
     uint64_t now[SIM_SHOWN];
     show(host, now);
     for (size_t i = 0; i < SIM_SHOWN; i++) {
         if (now[i] != seen->shown[i])
-            sim_fail(check->world, "inv 7: %s refused a datagram (%s), but its %s changed",
-                     host->label, glbp_reject_name(out->reject), parts[i]);
+            sim_fail(check->world, "%s rejected a datagram (%s), but its %s changed", host->label,
+                     glbp_reject_name(out->reject), parts[i]);
     }
 }
 
@@ -203,7 +203,8 @@ static void check_goodbye(struct sim_check *check, struct sim_host *host,
     if (event->kind == GLBP_EV_MEMBER_RESIGNED)
         *resigned = view.incarnation;
     else if (*resigned == view.incarnation)
-        sim_fail(check->world, "%s takes %s, which resigned, for alive", host->label, other->label);
+        sim_fail(check->world, "T2: %s considers %s alive after its goodbye", host->label,
+                 other->label);
 }
 
 static void check_event(struct sim_check *check, struct sim_host *host,
@@ -217,7 +218,7 @@ static void check_event(struct sim_check *check, struct sim_host *host,
         sim_check_steady_loss(check, host, event);
         if (check->settled ||
             (check->patterned && !check->mixed && is_near(check, host, event->node)))
-            sim_fail(check->world, "%s loses %s though nothing is wrong", host->label, event->node);
+            sim_fail(check->world, "%s declares %s lost without a fault", host->label, event->node);
     }
     if (event->kind != GLBP_EV_STATE)
         return;
@@ -232,7 +233,7 @@ static void check_event(struct sim_check *check, struct sim_host *host,
     }
     sim_check_steady_state(check, host, event);
     if (check->settled)
-        sim_fail(check->world, "inv 1: %s: state %s -> %s after the bound", host->label,
+        sim_fail(check->world, "%s: state %s -> %s after the time to converge", host->label,
                  glbp_state_name(event->from), glbp_state_name(event->to));
 }
 
@@ -245,17 +246,18 @@ static void check_stamp(struct sim_check *check, struct sim_host *host,
     uint64_t name = sim_hash_of(table->stamp.term, table->stamp.avg, strlen(table->stamp.avg));
     if (glbp_stamp_cmp(&table->stamp, &seen->stamp) < 0)
         sim_fail(check->world,
-                 "inv 3: the stamp goes back at %s: %" PRIu64 ".%s.%" PRIu64 " -> %" PRIu64
+                 "R3: the stamp decreases at %s: %" PRIu64 ".%s.%" PRIu64 " -> %" PRIu64
                  ".%s.%" PRIu64,
                  host->label, seen->stamp.term, seen->stamp.avg, seen->stamp.version,
                  table->stamp.term, table->stamp.avg, table->stamp.version);
     if (strcmp(table->stamp.avg, host->node) == 0 && seen->state == GLBP_ACTIVE &&
         !sim_map_agrees(&check->claims, name, ((uint64_t)host->index << 32) | host->life))
-        sim_fail(check->world, "S1: %s claims term %" PRIu64 " again", host->label,
+        sim_fail(check->world, "C9: %s claims term %" PRIu64 " again", host->label,
                  table->stamp.term);
     name = sim_hash_of(name, &table->stamp.version, sizeof(table->stamp.version));
     if (!sim_map_agrees(&check->tables, name, sim_check_content(table)))
-        sim_fail(check->world, "inv 3: two tables are called %" PRIu64 ".%s.%" PRIu64 " (at %s)",
+        sim_fail(check->world,
+                 "R3: two different tables have the stamp %" PRIu64 ".%s.%" PRIu64 " (at %s)",
                  table->stamp.term, table->stamp.avg, table->stamp.version, host->label);
 }
 
@@ -269,12 +271,12 @@ static void check_held(struct sim_check *check, struct sim_host *host,
     if (!other && !out->table_changed)
         return;
     if (!out->table_changed && seen->stamp.term != 0)
-        sim_fail(check->world, "%s holds another table and did not say so", host->label);
+        sim_fail(check->world, "%s changed its table without setting table_changed", host->label);
     if (table->stamp.term == 0)
         return;
     check_stamp(check, host, table);
     if (seen->had_pool && table->n == 0)
-        sim_fail(check->world, "inv 6: the pool of %s is empty", host->label);
+        sim_fail(check->world, "the pool of %s is empty", host->label);
     if (seen->state == GLBP_ACTIVE && strcmp(table->stamp.avg, host->node) == 0) {
         if (other) {
             seen->tables++;

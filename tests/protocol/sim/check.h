@@ -119,10 +119,7 @@ void sim_check_steady_time(struct sim_check *check);
 
 /* ---- check_liveness.c: convergence ---- */
 
-/* One side of a partition: hosts connected by two-way links. `in` has a flag per host. */
-struct sim_part {
-    const uint8_t *in;
-};
+/* `in` selects one side of a partition, with a flag per host. */
 
 /* The side `in` has exactly one leader, which all its hosts follow. Due after hold + 2 hellos. */
 void sim_check_one_avg(struct sim_check *check, const uint8_t *in);

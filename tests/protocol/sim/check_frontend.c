@@ -77,7 +77,7 @@ void sim_check_frontends(struct sim_check *check)
                 glbp_stamp_cmp(&glbp_group_table(check->world->hosts[i].group)->stamp,
                                &frontend->served) == 0)
                 continue;
-            sim_fail(check->world, "inv 3: frontend %zu is stuck at %" PRIu64 ".%s.%" PRIu64, f,
+            sim_fail(check->world, "client %zu is stuck at %" PRIu64 ".%s.%" PRIu64, f,
                      frontend->served.term, frontend->served.avg, frontend->served.version);
         }
     }

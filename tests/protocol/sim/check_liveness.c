@@ -24,7 +24,7 @@ void sim_check_one_avg(struct sim_check *check, const uint8_t *in)
         if (!counts(check, in, i) || check->hosts[i].state != GLBP_ACTIVE)
             continue;
         if (avg)
-            sim_fail(world, "inv 1: two AVGs after the bound: %s and %s", avg->label,
+            sim_fail(world, "two leaders after the time to converge: %s and %s", avg->label,
                      world->hosts[i].label);
         avg = &world->hosts[i];
     }
@@ -34,10 +34,10 @@ void sim_check_one_avg(struct sim_check *check, const uint8_t *in)
             continue;
         sim_host_status(&world->hosts[i], &status);
         if (!avg)
-            sim_fail(world, "inv 1: no AVG after the bound; %s is %s", world->hosts[i].label,
+            sim_fail(world, "no leader after the time to converge; %s is %s", world->hosts[i].label,
                      glbp_state_name(status.state));
         if (strcmp(status.avg, avg->node) != 0)
-            sim_fail(world, "inv 1: %s (%s) follows \"%s\" after the bound, the AVG is %s",
+            sim_fail(world, "%s (%s) follows \"%s\" after recovery, but the leader is %s",
                      world->hosts[i].label, glbp_state_name(status.state), status.avg, avg->label);
     }
 }
@@ -53,14 +53,13 @@ static void check_members(struct sim_check *check, const uint8_t *in, const stru
             continue;
         live++;
         if (!entry)
-            sim_fail(world, "inv 2: %s is not in the table of %s", world->hosts[i].label,
-                     host->label);
+            sim_fail(world, "%s is not in the table of %s", world->hosts[i].label, host->label);
         if (entry->agent != GLBP_AGENT_LIVE)
-            sim_fail(world, "inv 2: %s lives, but not in the table of %s", world->hosts[i].label,
+            sim_fail(world, "%s is running, but not listed as live by %s", world->hosts[i].label,
                      host->label);
     }
     if (live >= 2 && !table->head.standby[0])
-        sim_fail(world, "S2: the table of %s names no standby of %zu live", host->label, live);
+        sim_fail(world, "C7: the table of %s names no standby of %zu live", host->label, live);
 }
 
 void sim_check_equal_tables(struct sim_check *check, const uint8_t *in)
@@ -78,7 +77,7 @@ void sim_check_equal_tables(struct sim_check *check, const uint8_t *in)
         }
         if (glbp_stamp_cmp(&first->stamp, &table->stamp) != 0)
             sim_fail(world,
-                     "inv 2: %s holds %" PRIu64 ".%s.%" PRIu64 " after the bound, others %" PRIu64
+                     "%s holds %" PRIu64 ".%s.%" PRIu64 " after recovery, others %" PRIu64
                      ".%s.%" PRIu64,
                      host->label, table->stamp.term, table->stamp.avg, table->stamp.version,
                      first->stamp.term, first->stamp.avg, first->stamp.version);

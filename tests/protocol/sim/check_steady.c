@@ -39,8 +39,8 @@ static void check_new_active(struct sim_check *check, struct sim_host *host)
             !awake_for(check, other, long_ms(other)) ||
             seen->active_since_ms + long_ms(other) > world->now_ms)
             continue;
-        sim_fail(world, "inv 4: %s becomes AVG while %s, AVG for %" PRIu64 " ms, lives",
-                 host->label, other->label, world->now_ms - seen->active_since_ms);
+        sim_fail(world, "C6: %s claims while %s, leader for %" PRIu64 " ms, is alive", host->label,
+                 other->label, world->now_ms - seen->active_since_ms);
     }
 }
 
@@ -116,8 +116,8 @@ void sim_check_steady_time(struct sim_check *check)
     if (could_announce(check, &check->world->hosts[check->old_leader]) &&
         awake_for(check, successor, long_ms(successor)) &&
         check->hosts[check->successor].state == GLBP_STANDBY)
-        sim_fail(check->world, "L2: %s does not lead %d ms after the AVG gave the role up",
-                 successor->label, HANDOVER_MS);
+        sim_fail(check->world, "C8: %s does not lead %d ms after the handover", successor->label,
+                 HANDOVER_MS);
 }
 
 /* No running agent is declared lost. */
@@ -127,8 +127,8 @@ void sim_check_steady_loss(struct sim_check *check, struct sim_host *host,
     const struct sim_host *other = sim_check_host_named(check, event->node);
     if (check->steady_links && other && awake_for(check, other, long_ms(other)) &&
         awake_for(check, host, long_ms(host)))
-        sim_fail(check->world, "%s loses %s, which lives, on a network without faults", host->label,
-                 other->label);
+        sim_fail(check->world, "%s declares the running %s lost on a network without faults",
+                 host->label, other->label);
 }
 
 /* True if the table was published so recently that the next leader may not know of it. */

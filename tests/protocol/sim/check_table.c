@@ -42,13 +42,13 @@ static void check_form(struct sim_check *check, struct sim_host *host,
                        const struct glbp_table *table)
 {
     if (table->n > host->config.max_members)
-        bad(check, host, "S8: table beyond its cap", table, NULL);
+        bad(check, host, "the table exceeds max_members", table, NULL);
     for (size_t i = 0; i < table->n; i++) {
         if (i > 0 && strcmp(table->gateways[i - 1].node, table->gateways[i].node) >= 0)
             bad(check, host, "not ascending", table, &table->gateways[i]);
         for (size_t k = 0; k < i; k++) {
             if (table->gateways[k].slot == table->gateways[i].slot)
-                bad(check, host, "S5: two have one slot", table, &table->gateways[i]);
+                bad(check, host, "G1: two gateways share a slot", table, &table->gateways[i]);
         }
     }
     if (((table->head.flags & GLBP_HEAD_DEGRADED) != 0) != (glbp_pool_serving(table) == 0))
@@ -103,11 +103,11 @@ static void check_states(struct sim_check *check, struct sim_host *host,
         const struct sim_host *target = sim_check_host_named(check, gateway->node);
         if (gateway->state == GLBP_GATEWAY_DOWN && !was_listed_down(out, gateway->node) &&
             !may_be_down(check, host, gateway->node))
-            bad(check, host, "inv 5: one that serves gets nothing", table, gateway);
+            bad(check, host, "G2: a healthy gateway is listed as down", table, gateway);
         if (target && gateway->agent == GLBP_AGENT_LIVE && slots[target->index] != 0 &&
             slots[target->index] != gateway->slot &&
             check->hosts[host->index].stamp.term == table->stamp.term)
-            bad(check, host, "S5: a live one is renumbered", table, gateway);
+            bad(check, host, "G1: a live member's slot changed", table, gateway);
     }
 }
 

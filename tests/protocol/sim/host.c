@@ -336,7 +336,7 @@ static void deliver(struct sim_host *host, struct sim_packet *packet)
         reject = glbp_envelope_open(sim_host_keychain(host), sim_host_now(host).wall_ms,
                                     packet->bytes, packet->len, &in.as.datagram.is_signed);
         if (packet->damaged && reject == GLBP_ACCEPTED)
-            sim_fail(world, "%s takes a damaged datagram for signed", host->label);
+            sim_fail(world, "%s accepts the signature of a corrupted datagram", host->label);
         in.as.datagram.payload += GLBP_HEADER_LEN;
         in.as.datagram.len -= GLBP_HEADER_LEN;
     }

@@ -19,11 +19,11 @@ static const char usage[] =
     "  --class NAME    any, oneways, partial, long, heal, handover or unlisted (by the seed)\n"
     "  --faults A,B    only these kinds (by the seed)\n"
     "  --jobs N        processes, 1..64 (1)\n"
-    "  --budget S      begins no seed after S seconds; with --seeds, as far as it gets\n"
-    "  --progress S    says how far it is every S seconds\n"
+    "  --budget S      starts no seed after S seconds\n"
+    "  --progress S    prints the progress every S seconds\n"
     "  --hash          runs each seed twice and prints the hash of all that happened\n"
     "  --verbose       the trace of each run: faults and events\n"
-    "  --packets       … and every datagram that is sent\n"
+    "  --packets       like --verbose, with every datagram sent\n"
     "exit codes: 0 all invariants held, 1 one did not, 2 usage\n";
 
 static _Noreturn void usage_error(const char *what, const char *value)
@@ -185,7 +185,7 @@ int main(int argc, char **argv)
         else if (words == 0 && strcmp(argv[i], "--packets") == 0)
             batch.options.verbose = batch.options.packets = true;
         else if (words == 0)
-            usage_error("what is this?", argv[i]);
+            usage_error("unknown option", argv[i]);
         i += words ? words : 1;
     }
     if (batch.print_hash)

@@ -109,8 +109,8 @@ void recovery_begin(struct run *run)
         sides_find(run);
     if (run->options->verbose)
         run_trace(run, run->shape == SHAPE_WHOLE       ? "healed"
-                       : run->shape == SHAPE_PARTITION ? "healed, but for parts"
-                                                       : "healed, but for one-way cuts");
+                       : run->shape == SHAPE_PARTITION ? "healed, except for a partition"
+                                                       : "healed, except for one-way cuts");
     schedule_checks(run);
     if (run->shape == SHAPE_PATTERN && sim_rng_permille(&run->faults.rng, 600))
         restart_within(run, 2 * soon_ms(run));
@@ -133,7 +133,7 @@ void recovery_reunite(struct run *run)
     run->shape = SHAPE_WHOLE;
     memset(run->side_of, 0, run->world->hosts_n);
     if (run->options->verbose) {
-        run_trace(run, "the parts meet; who must lead:");
+        run_trace(run, "the partition heals; expected leader:");
         run_trace(run, run->major ? run->major->label : "anybody");
     }
     schedule_checks(run);
@@ -203,7 +203,7 @@ void recovery_settle(struct run *run)
         sim_host_status(run->major, &status);
     if (run->major && status.state != GLBP_ACTIVE &&
         !glbp_has_flag(&status.report, GLBP_FLAG_DRAINING))
-        sim_fail(run->world, "%s led the only part with a majority, but lost the heal",
+        sim_fail(run->world, "%s led the majority, but lost when the partition healed",
                  run->major->label);
     run->check.settled = run->shape != SHAPE_PATTERN;
     run->check.patterned = run->shape == SHAPE_PATTERN;
@@ -228,7 +228,7 @@ static void watch_followers(struct run *run, uint64_t bound_ms)
         else if (run->none_ms[i] == 0)
             run->none_ms[i] = world->now_ms;
         else if (world->now_ms - run->none_ms[i] > bound_ms)
-            sim_fail(world, "inv 1: %s (%s) follows nobody for %" PRIu64 " ms, under one-way cuts",
+            sim_fail(world, "%s (%s) follows nobody for %" PRIu64 " ms, under one-way cuts",
                      world->hosts[i].label, glbp_state_name(status.state),
                      world->now_ms - run->none_ms[i]);
     }
@@ -250,8 +250,7 @@ void recovery_watch(struct run *run)
             run->two_ms[side] = world->now_ms;
         else if (!run->check.preempts && !run->check.mixed &&
                  world->now_ms - run->two_ms[side] > bound_ms)
-            sim_fail(world,
-                     "inv 1: a part with one-way cuts around it has %zu AVGs for %" PRIu64 " ms",
+            sim_fail(world, "a side with one-way cuts around it has %zu leaders for %" PRIu64 " ms",
                      avgs, world->now_ms - run->two_ms[side]);
     }
     run_call_at(run, world->now_ms + run->setup.hello_ms / 2, CALL_WATCH, 0);
@@ -280,7 +279,7 @@ static void check_rates(struct run *run)
         tables += made;
         /* Allow four changes per gateway. */
         if (made > 8 + 4 * world->hosts_n + length_ms / run->setup.hold_ms)
-            sim_fail(world, "war: %s made %" PRIu64 " tables in %" PRIu64 " ms of peace",
+            sim_fail(world, "unstable: %s made %" PRIu64 " tables in %" PRIu64 " ms without faults",
                      world->hosts[i].label, made, length_ms);
     }
     /* A claim crosses one link per hello, so on a long path it can expire before it arrives. A node
@@ -290,7 +289,8 @@ static void check_rates(struct run *run)
         changes_max += world->hosts_n * length_ms / run->setup.hold_ms;
     /* With mixed timers that can happen over just two links, so the limit does not apply. */
     if (run->shape == SHAPE_PATTERN && !run->check.mixed && changes > changes_max)
-        sim_fail(world, "war: %" PRIu64 " changes of state in %" PRIu64 " ms", changes, length_ms);
+        sim_fail(world, "unstable: %" PRIu64 " changes of state in %" PRIu64 " ms", changes,
+                 length_ms);
     for (size_t i = 0; i < world->hosts_n; i++) {
         uint64_t sent = world->hosts[i].sent - run->sent[i];
         uint64_t due = length_ms / world->hosts[i].config.hello_ms + 1;
@@ -299,8 +299,8 @@ static void check_rates(struct run *run)
             due *= world->hosts_n;
         if (sent > 3 * due + seeks_due + 20 + tables * (10 + 6 * slices))
             sim_fail(world,
-                     "war: %s sent %" PRIu64 " datagrams in %" PRIu64 " ms of peace, %" PRIu64
-                     " hellos were due, %" PRIu64 " tables made",
+                     "unstable: %s sent %" PRIu64 " datagrams in %" PRIu64
+                     " ms without faults, %" PRIu64 " hellos were due, %" PRIu64 " tables made",
                      world->hosts[i].label, sent, length_ms, due, tables);
     }
 }

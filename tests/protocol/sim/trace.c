@@ -40,11 +40,18 @@ static void put_id(struct trace_line *line, const struct sim_world *world, uint6
 
 static void put_flags(struct trace_line *line, uint32_t flags)
 {
-    static const char *const names[] = {"solicit",  "preempt",    "draining", "eligible",
-                                        "minority", "want_table", "unsteady", "lone"};
+    static const struct {
+        uint32_t flag;
+        const char *name;
+    } names[] = {
+        {GLBP_FLAG_SOLICIT, "solicit"},       {GLBP_FLAG_PREEMPT, "preempt"},
+        {GLBP_FLAG_DRAINING, "draining"},     {GLBP_FLAG_HEALTHY, "healthy"},
+        {GLBP_FLAG_WANT_TABLE, "want_table"}, {GLBP_FLAG_UNCHECKED, "unchecked"},
+        {GLBP_FLAG_PROBE, "probe"},
+    };
     for (size_t i = 0; i < sizeof(names) / sizeof(names[0]); i++) {
-        if (flags >> i & 1U)
-            put(line, " %s", names[i]);
+        if (flags & names[i].flag)
+            put(line, " %s", names[i].name);
     }
 }
 
@@ -84,7 +91,7 @@ static void put_hello(struct trace_line *line, const struct sim_world *world,
 void sim_trace_payload(const struct sim_world *world, const uint8_t *payload, size_t len, char *buf,
                        size_t cap)
 {
-    static const char *const kinds[] = {"hello", "slice", "resign", "relay", "seek"};
+    static const char *const kinds[] = {"hello", "slice", "goodbye", "relay", "seek"};
     static struct glbp_message msg; /* too large for a stack frame in a deep call */
     struct trace_line line = {buf, cap, 0};
     enum glbp_reject reject = glbp_message_read(payload, len, &msg);
