@@ -20,8 +20,23 @@ uint64_t sim_check_content(const struct glbp_table *table)
     hash = sim_hash_of(hash, numbers, sizeof(numbers));
     for (size_t i = 0; i < table->n; i++) {
         const struct glbp_gateway *gateway = &table->gateways[i];
-        uint64_t words[5] = {gateway->slot, gateway->weight, gateway->latency_us,
-                             ((uint64_t)gateway->agent << 8) | gateway->state, gateway->addr.port};
+        uint64_t words[] = {
+            gateway->slot,
+            gateway->addr.port,
+            gateway->weight,
+            gateway->latency_us,
+            gateway->agent,
+            gateway->state,
+            gateway->reported_flags,
+            gateway->ramp_step,
+            gateway->full_weight,
+            gateway->drain_ticket,
+            gateway->withheld_weight,
+            gateway->reach,
+            gateway->check.timeout_ms,
+            gateway->check.fall,
+        };
+        hash = text(text(hash, gateway->labels), gateway->check.path);
         hash = text(text(text(hash, gateway->node), gateway->url), gateway->agent_url);
         hash = sim_hash_of(hash, gateway->addr.ip, sizeof(gateway->addr.ip));
         hash = sim_hash_of(hash, words, sizeof(words));

@@ -149,10 +149,11 @@ START_TEST(g5_leader_and_standby_probe_once_a_minute_or_once_per_hello)
     if (_i == 0)
         (void)send_goodbye(&b);
     else
-        wait_ms(HOLD - 1);
-    reset_counters();
-    wait_ms(_i == 0 ? 8 * HELLO : 0);
-    ck_assert_uint_eq(fixture.probes, _i == 0 ? 9 : 0);
+        (void)send_hello(&b);
+    /* The standby probes from half a hold of silence on, and would take over after a whole one. */
+    wait_ms(_i == 0 ? 8 * HELLO : HOLD - HELLO / 2);
+    ck_assert_int_eq(state(), _i == 0 ? GLBP_ACTIVE : GLBP_STANDBY);
+    ck_assert_uint_eq(fixture.probes, _i == 0 ? 9 : 2);
 }
 END_TEST
 
