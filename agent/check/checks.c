@@ -161,7 +161,7 @@ static void on_command(void *ctx, struct glbp_queue_item *item)
                           command->timeout_ms);
         break;
     case COMMAND_LOOK_UP:
-        glbp_peers_look_again(&checks->worker.peers);
+        glbp_peers_refresh(&checks->worker.peers);
         break;
     }
     command_free(command);
@@ -311,7 +311,7 @@ int glbp_checks_reload(struct glbp_checks *checks, const struct glbp_config *con
     return 0;
 }
 
-int glbp_checks_renew(struct glbp_checks *checks, uint32_t group_id)
+int glbp_checks_rerun(struct glbp_checks *checks, uint32_t group_id)
 {
     struct checks_command *command = calloc(1, sizeof(*command));
     if (command == NULL)

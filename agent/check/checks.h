@@ -81,7 +81,7 @@ int glbp_checks_reload(struct glbp_checks *checks, const struct glbp_config *con
  * Discards the group's verdicts and reruns its checks. The next on_health() for the group with
  * unknown checks acknowledges this. Returns 0, or UV_ENOMEM with nothing changed.
  */
-int glbp_checks_renew(struct glbp_checks *checks, uint32_t group_id);
+int glbp_checks_rerun(struct glbp_checks *checks, uint32_t group_id);
 
 /*
  * Probes a gateway with up to four connections, started 100 ms apart, until one gets a response or

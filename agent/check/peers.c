@@ -65,7 +65,7 @@ void glbp_peers_init(struct glbp_peers *peers, uv_loop_t *loop, struct glbp_reso
     peers->first = NULL;
 }
 
-void glbp_peers_look_again(struct glbp_peers *peers)
+void glbp_peers_refresh(struct glbp_peers *peers)
 {
     for (struct glbp_peer_name *name = peers->first; name != NULL; name = name->next) {
         uint64_t again_ms = name->begun_ms + GLBP_RESOLVE_AGAIN_MS;

@@ -34,6 +34,6 @@ int glbp_peers_apply(struct glbp_peers *peers, const struct glbp_peer_config *co
 void glbp_peers_fini(struct glbp_peers *peers);
 
 /* Resolves all names soon, because an unknown sender may be a new address of one of them. */
-void glbp_peers_look_again(struct glbp_peers *peers);
+void glbp_peers_refresh(struct glbp_peers *peers);
 
 #endif

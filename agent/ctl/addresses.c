@@ -59,13 +59,15 @@ static void check_holder(json_t *findings, const json_t *entry)
 {
     const char *address = glbp_fmt_text(entry, "address");
     if (glbp_fmt_is(entry, "reason", glbp_hold_reason_name(GLBP_HOLD_NONE)))
-        glbp_doctor_find(findings, address,
-                         "no host holds this address; start glbpd-forward on the healthy hosts");
+        glbp_doctor_add_finding(
+            findings, address,
+            "no host holds this address; start glbpd-forward on the healthy hosts");
     else if (glbp_fmt_is(entry, "reason", glbp_hold_reason_name(GLBP_HOLD_SILENCE)))
-        glbp_doctor_find(findings, address,
-                         "%s took this address because no owner announced it; check that glbpd and "
-                         "glbpd-forward run on every host",
-                         glbp_fmt_text(entry, "holder"));
+        glbp_doctor_add_finding(
+            findings, address,
+            "%s took this address because no owner announced it; check that glbpd and "
+            "glbpd-forward run on every host",
+            glbp_fmt_text(entry, "holder"));
 }
 
 /* Only a privileged user can read the ruleset. */
@@ -74,9 +76,9 @@ static void check_rules(json_t *findings, const json_t *group, bool v4)
     char why[GLBP_NFT_ERROR_SIZE];
     if (glbp_preflight_has_capability(CAP_NET_ADMIN) &&
         !glbp_nft_exists((uint32_t)glbp_fmt_number(group, "id"), v4, why))
-        glbp_doctor_find(findings, "this host",
-                         "the %s nftables rules of group %s are missing (%s); " ADVICE,
-                         v4 ? "IPv4" : "IPv6", glbp_fmt_text(group, "name"), why);
+        glbp_doctor_add_finding(findings, "this host",
+                                "the %s nftables rules of group %s are missing (%s); " ADVICE,
+                                v4 ? "IPv4" : "IPv6", glbp_fmt_text(group, "name"), why);
 }
 
 static void check_group(json_t *findings, const json_t *group)
@@ -94,7 +96,7 @@ static void check_group(json_t *findings, const json_t *group)
         has_v6 |= !glbp_addr_is_v4(&addr);
         check_holder(findings, entry);
         if (glbp_netlink_lookup(&addr, 0) != GLBP_ROUTE_VIRTUAL)
-            glbp_doctor_find(findings, address, "its local route is missing; " ADVICE);
+            glbp_doctor_add_finding(findings, address, "its local route is missing; " ADVICE);
     }
     if (has_v4)
         check_rules(findings, group, true);
@@ -120,7 +122,7 @@ void glbp_ctl_check_addresses(json_t *findings, const json_t *status)
 {
     const json_t *group;
     size_t i;
-    glbp_doctor_busy("");
+    glbp_doctor_progress("");
     json_array_foreach(json_object_get(status, "groups"), i, group)
     {
         if (glbp_fmt_yes(group, "forwarder")) {

@@ -170,8 +170,8 @@ enum glbp_ctl_exit glbp_ctl_client_next(struct glbp_ctl_client *client, json_t *
     return GLBP_CTL_DONE;
 }
 
-enum glbp_ctl_exit glbp_ctl_client_ask(struct glbp_ctl_client *client, json_t *request,
-                                       json_t **ret_result)
+enum glbp_ctl_exit glbp_ctl_client_request(struct glbp_ctl_client *client, json_t *request,
+                                           json_t **ret_result)
 {
     char *text = request == NULL ? NULL : json_dumps(request, JSON_COMPACT);
     const char *command = json_string_value(json_object_get(request, "cmd"));
@@ -208,7 +208,7 @@ enum glbp_ctl_exit glbp_ctl_client_ask(struct glbp_ctl_client *client, json_t *r
     return result;
 }
 
-enum glbp_ctl_exit glbp_ctl_ask(const char *path, json_t *request, json_t **ret_result)
+enum glbp_ctl_exit glbp_ctl_request(const char *path, json_t *request, json_t **ret_result)
 {
     struct glbp_ctl_client client;
     enum glbp_ctl_exit result = glbp_ctl_client_open(&client, path);
@@ -216,7 +216,7 @@ enum glbp_ctl_exit glbp_ctl_ask(const char *path, json_t *request, json_t **ret_
         json_decref(request);
         return result;
     }
-    result = glbp_ctl_client_ask(&client, request, ret_result);
+    result = glbp_ctl_client_request(&client, request, ret_result);
     glbp_ctl_client_close(&client);
     return result;
 }

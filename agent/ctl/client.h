@@ -28,11 +28,11 @@ void glbp_ctl_client_close(struct glbp_ctl_client *client);
  * Sends `request`, taking its reference, and waits for the response. On success *ret_result is a
  * new reference to its "result". Errors are printed to stderr.
  */
-enum glbp_ctl_exit glbp_ctl_client_ask(struct glbp_ctl_client *client, json_t *request,
-                                       json_t **ret_result);
+enum glbp_ctl_exit glbp_ctl_client_request(struct glbp_ctl_client *client, json_t *request,
+                                           json_t **ret_result);
 
-/* Connects, sends one request with glbp_ctl_client_ask(), and disconnects. */
-enum glbp_ctl_exit glbp_ctl_ask(const char *path, json_t *request, json_t **ret_result);
+/* Connects, sends one request with glbp_ctl_client_request(), and disconnects. */
+enum glbp_ctl_exit glbp_ctl_request(const char *path, json_t *request, json_t **ret_result);
 
 /* Reads the next JSON line, such as an event. There is no timeout once a request has completed. */
 enum glbp_ctl_exit glbp_ctl_client_next(struct glbp_ctl_client *client, json_t **ret);

@@ -25,22 +25,22 @@ static useconds_t sample_us(const json_t *status)
     return (useconds_t)MIN(ms, SAMPLE_MAX_MS) * 1000;
 }
 
-static enum glbp_ctl_exit look_at_host(json_t *findings, const char *socket)
+static enum glbp_ctl_exit check_host(json_t *findings, const char *socket)
 {
     struct glbp_ctl_client client;
     json_t *before = NULL, *now = NULL;
     enum glbp_ctl_exit result = glbp_ctl_client_open(&client, socket);
     if (result != GLBP_CTL_DONE)
         return result;
-    glbp_doctor_busy("the agent of this host");
-    result = glbp_ctl_client_ask(&client, json_pack("{ss}", "cmd", "status"), &before);
+    glbp_doctor_progress("the agent of this host");
+    result = glbp_ctl_client_request(&client, json_pack("{ss}", "cmd", "status"), &before);
     if (result == GLBP_CTL_DONE) {
         glbp_ctl_request_probes(socket, before);
         usleep(sample_us(before));
-        result = glbp_ctl_client_ask(&client, json_pack("{ss}", "cmd", "status"), &now);
+        result = glbp_ctl_client_request(&client, json_pack("{ss}", "cmd", "status"), &now);
     }
     if (result == GLBP_CTL_DONE) {
-        glbp_doctor_busy("");
+        glbp_doctor_progress("");
         glbp_doctor_notes(stdout, now);
         glbp_doctor_host(findings, before, now);
         glbp_doctor_local(findings, now);
@@ -53,7 +53,7 @@ static enum glbp_ctl_exit look_at_host(json_t *findings, const char *socket)
 }
 
 /* An invalid config is a likely reason why no agent runs. Its errors go to stderr. */
-static void look_at_config(json_t *findings)
+static void check_config(json_t *findings)
 {
     struct glbp_config *config = NULL;
     if (access(GLBP_CONFIG_PATH, F_OK) != 0)
@@ -61,15 +61,16 @@ static void look_at_config(json_t *findings)
     if (glbp_service_load_config(GLBP_CONFIG_PATH, &config) == 0)
         glbp_config_unref(config);
     else
-        glbp_doctor_find(findings, "this host",
-                         GLBP_CONFIG_PATH " has errors, so the agent cannot start: correct them");
+        glbp_doctor_add_finding(findings, "this host",
+                                GLBP_CONFIG_PATH
+                                " has errors, so the agent cannot start: correct them");
 }
 
 /* Prints the findings from index `from` on, and returns the total. */
-static size_t tell(const json_t *findings, size_t from)
+static size_t print_findings(const json_t *findings, size_t from)
 {
     size_t n = json_array_size(findings);
-    glbp_doctor_busy("");
+    glbp_doctor_progress("");
     for (; from < n; from++)
         puts(json_string_value(json_array_get(findings, from)));
     fflush(stdout);
@@ -78,22 +79,23 @@ static size_t tell(const json_t *findings, size_t from)
 
 static enum glbp_ctl_exit diagnose(const char *socket, const char *url, const char *origin)
 {
-    const char *mistake = url == NULL ? NULL : glbp_value_url(url);
-    const char *which = mistake == NULL ? origin : url;
-    if (mistake == NULL && origin != NULL)
-        mistake = glbp_value_origin(origin);
-    if (mistake != NULL) {
-        fprintf(stderr, "glbpctl: %s %s\n", which, mistake);
+    const char *error = url == NULL ? NULL : glbp_value_url(url);
+    const char *which = error == NULL ? origin : url;
+    if (error == NULL && origin != NULL)
+        error = glbp_value_origin(origin);
+    if (error != NULL) {
+        fprintf(stderr, "glbpctl: %s %s\n", which, error);
         return GLBP_CTL_USAGE;
     }
     json_t *findings = json_array();
-    enum glbp_ctl_exit result = look_at_host(findings, socket);
+    enum glbp_ctl_exit result = check_host(findings, socket);
     if (result == GLBP_CTL_NO_AGENT)
-        look_at_config(findings);
-    size_t n = tell(findings, 0); /* first, because they may explain failures of the URLs */
+        check_config(findings);
+    size_t n =
+        print_findings(findings, 0); /* first, because they may explain failures of the URLs */
     if (url != NULL) {
         glbp_doctor_page(findings, url, origin);
-        n = tell(findings, n);
+        n = print_findings(findings, n);
     }
     json_decref(findings);
     if (n == 0 && result == GLBP_CTL_DONE)

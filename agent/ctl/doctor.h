@@ -11,11 +11,11 @@
  * Appends "where: message" to the array `findings`, unless it is already there. `where` is the
  * subject, such as a URL or a group.
  */
-void glbp_doctor_find(json_t *findings, const char *where, const char *format, ...)
+void glbp_doctor_add_finding(json_t *findings, const char *where, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
 /* On a terminal, shows what is being checked until the next output. "" clears the line. */
-void glbp_doctor_busy(const char *whom);
+void glbp_doctor_progress(const char *whom);
 
 /*
  * Requests the pool at `url`, then its gateways and agents, as a browser at `origin` would. Adds a

@@ -23,7 +23,7 @@ static struct connection try_connect(const char *host, unsigned port)
 {
     char url[2 * GLBP_URL_SIZE];
     snprintf(url, sizeof(url), "http://%s:%u", host, port);
-    glbp_doctor_busy(url);
+    glbp_doctor_progress(url);
     CURL *easy = curl_easy_init();
     if (easy == NULL)
         abort();
@@ -80,15 +80,16 @@ static void explain_failure(json_t *findings, const json_t *group, const struct 
     /* The last attempt rules out a gateway that has started in between. */
     if (connection.os_error == ECONNREFUSED && listens_on_loopback(url->port) &&
         try_connect(url->host, url->port).code != CURLE_OK)
-        glbp_doctor_find(findings, name,
-                         "the gateway accepts connections on loopback (127.0.0.1 or ::1), but not "
-                         "at %s: bind it to 0.0.0.0 or ::, or correct groups[].url",
-                         text);
+        glbp_doctor_add_finding(
+            findings, name,
+            "the gateway accepts connections on loopback (127.0.0.1 or ::1), but not "
+            "at %s: bind it to 0.0.0.0 or ::, or correct groups[].url",
+            text);
     else if (glbp_fmt_yes(group, "eligible"))
-        glbp_doctor_find(findings, name,
-                         "the checks pass, but this host cannot connect to %s (%s): correct "
-                         "groups[].url or DNS, or start the server in front of the gateway",
-                         text, curl_easy_strerror(connection.code));
+        glbp_doctor_add_finding(findings, name,
+                                "the checks pass, but this host cannot connect to %s (%s): correct "
+                                "groups[].url or DNS, or start the server in front of the gateway",
+                                text, curl_easy_strerror(connection.code));
 }
 
 /* Reports only what the operator can correct: this host must have a way to the URL's port. */
@@ -99,7 +100,7 @@ static void check_coverage(json_t *findings, const json_t *group, const struct g
         return;
     bool local = try_connect("127.0.0.1", url->port).code == CURLE_OK;
     if (local || connects)
-        glbp_doctor_find(
+        glbp_doctor_add_finding(
             findings, glbp_fmt_text(group, "name"),
             "no check covers port %u, which clients use, so the gateway keeps its traffic if the "
             "server there stops: add { \"url\": \"tcp://%s:%u\" } to groups[].checks",
@@ -117,10 +118,11 @@ void glbp_doctor_gateway(json_t *findings, const json_t *group, const char *node
         return;
     if (is_loopback(url.host)) {
         if (has_remote_member(group))
-            glbp_doctor_find(findings, name,
-                             "the gateway's URL %s only works on this host: set groups[].url to "
-                             "the URL that clients use",
-                             text);
+            glbp_doctor_add_finding(
+                findings, name,
+                "the gateway's URL %s only works on this host: set groups[].url to "
+                "the URL that clients use",
+                text);
         check_coverage(findings, group, &url, false);
         return;
     }
@@ -131,7 +133,7 @@ void glbp_doctor_gateway(json_t *findings, const json_t *group, const char *node
         !peers_report(group, node, "ok"))
         explain_failure(findings, group, &url, connection);
     else if (healthy && peers_report(group, node, "stopped"))
-        glbp_doctor_find(
+        glbp_doctor_add_finding(
             findings, name,
             "the checks pass, but %s has stopped responding to the other hosts: check the "
             "firewall, the certificate and the server in front of the gateway",

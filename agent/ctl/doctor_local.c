@@ -17,7 +17,7 @@ static CURL *new_request(const char *url)
     CURL *easy = curl_easy_init();
     if (easy == NULL)
         abort();
-    glbp_doctor_busy(url);
+    glbp_doctor_progress(url);
     curl_easy_setopt(easy, CURLOPT_URL, url);
     curl_easy_setopt(easy, CURLOPT_PROXY, "");
     curl_easy_setopt(easy, CURLOPT_TIMEOUT, TIMEOUT_S);
@@ -92,17 +92,19 @@ static void probe_pool(json_t *findings, const json_t *http, const json_t *group
     struct response response =
         get_pool(url, is_public ? json_string_value(json_object_get(http, "host")) : NULL);
     if (response.code != CURLE_OK)
-        glbp_doctor_find(findings, "this host",
-                         "GET %s failed (%s): check this host's firewall and http.limits", url,
-                         curl_easy_strerror(response.code));
+        glbp_doctor_add_finding(findings, "this host",
+                                "GET %s failed (%s): check this host's firewall and http.limits",
+                                url, curl_easy_strerror(response.code));
     else if (response.status == 503)
-        glbp_doctor_find(findings, "this host",
-                         "GET %s returned 503: the agent has no pool yet, see glbpctl status", url);
+        glbp_doctor_add_finding(
+            findings, "this host",
+            "GET %s returned 503: the agent has no pool yet, see glbpctl status", url);
     else if (response.status != 200 || !response.is_pool)
-        glbp_doctor_find(findings, "this host",
-                         "GET %s returned %ld instead of the pool: see the agent's log, and check "
-                         "that the port is not redirected",
-                         url, response.status);
+        glbp_doctor_add_finding(
+            findings, "this host",
+            "GET %s returned %ld instead of the pool: see the agent's log, and check "
+            "that the port is not redirected",
+            url, response.status);
 }
 
 void glbp_doctor_local(json_t *findings, const json_t *status)

@@ -14,7 +14,7 @@
 #include "agent/ctl/doctor.h"
 #include "agent/ctl/format.h"
 
-#define ANSWER_S    5L
+#define TIMEOUT_S   5L
 #define URL_SIZE    1024
 #define BODY_SIZE   (1024 * 1024) /* longer bodies are truncated */
 #define CERT_DAYS   14            /* with fewer days left, automatic renewal has failed */
@@ -31,7 +31,7 @@ struct page {
     bool cookies;    /* some gateway allows credentials */
 };
 
-struct answer {
+struct reply {
     CURL *easy;
     CURLcode code;
     char error[CURL_ERROR_SIZE];
@@ -41,7 +41,7 @@ struct answer {
 
 /* ---- One request. ---- */
 
-static void ask(const struct page *page, const char *url, struct answer *ret)
+static void fetch(const struct page *page, const char *url, struct reply *ret)
 {
     memset(ret, 0, sizeof(*ret));
     char line[URL_SIZE];
@@ -52,7 +52,7 @@ static void ask(const struct page *page, const char *url, struct answer *ret)
     ret->easy = curl_easy_init();
     if (headers == NULL || body == NULL || ret->easy == NULL)
         abort();
-    glbp_doctor_busy(url);
+    glbp_doctor_progress(url);
     curl_easy_setopt(ret->easy, CURLOPT_URL, url);
     glbp_curl_restrict(ret->easy);
     (void)glbp_curl_use_system_ca(ret->easy);
@@ -61,7 +61,7 @@ static void ask(const struct page *page, const char *url, struct answer *ret)
     curl_easy_setopt(ret->easy, CURLOPT_HTTPHEADER, headers);
     curl_easy_setopt(ret->easy, CURLOPT_WRITEDATA, body);
     curl_easy_setopt(ret->easy, CURLOPT_ERRORBUFFER, ret->error);
-    curl_easy_setopt(ret->easy, CURLOPT_TIMEOUT, ANSWER_S);
+    curl_easy_setopt(ret->easy, CURLOPT_TIMEOUT, TIMEOUT_S);
     curl_easy_setopt(ret->easy, CURLOPT_CERTINFO, 1L);
     ret->code = curl_easy_perform(ret->easy);
     if (ret->error[0] == '\0')
@@ -70,16 +70,16 @@ static void ask(const struct page *page, const char *url, struct answer *ret)
     curl_slist_free_all(headers);
 }
 
-static void forget(struct answer *answer)
+static void reply_fini(struct reply *reply)
 {
-    curl_easy_cleanup(answer->easy);
-    curl_slist_free_all(answer->headers);
-    free(answer->body);
+    curl_easy_cleanup(reply->easy);
+    curl_slist_free_all(reply->headers);
+    free(reply->body);
 }
 
-static const char *header(const struct answer *answer, const char *name)
+static const char *header(const struct reply *reply, const char *name)
 {
-    const char *value = glbp_curl_header(answer->headers, name);
+    const char *value = glbp_curl_header(reply->headers, name);
     return value != NULL ? value : "";
 }
 
@@ -91,7 +91,7 @@ static long long now_s(void)
 }
 
 /* Whether the response came from a private address. */
-static bool is_private(const struct answer *answer)
+static bool is_private(const struct reply *reply)
 {
     static const char *const nets[] = {
         "10.0.0.0/8",     "172.16.0.0/12", "192.168.0.0/16", "127.0.0.0/8",
@@ -99,7 +99,7 @@ static bool is_private(const struct answer *answer)
     struct glbp_addr addr, net;
     unsigned bits;
     const char *ip = "";
-    curl_easy_getinfo(answer->easy, CURLINFO_PRIMARY_IP, &ip);
+    curl_easy_getinfo(reply->easy, CURLINFO_PRIMARY_IP, &ip);
     if (!glbp_value_is_address(ip, &addr))
         return false;
     for (size_t i = 0; i < sizeof(nets) / sizeof(nets[0]); i++) {
@@ -111,10 +111,10 @@ static bool is_private(const struct answer *answer)
 
 /* Days until the server's certificate expires; CERT_DAYS if there is none. The names of libcurl's
  * fields vary with its TLS library, so this reads the one that holds the certificate as PEM. */
-static long days_left(const struct answer *answer)
+static long days_left(const struct reply *reply)
 {
     struct curl_certinfo *chain = NULL;
-    curl_easy_getinfo(answer->easy, CURLINFO_CERTINFO, &chain);
+    curl_easy_getinfo(reply->easy, CURLINFO_CERTINFO, &chain);
     if (chain == NULL || chain->num_of_certs == 0)
         return CERT_DAYS;
     long days = CERT_DAYS;
@@ -135,58 +135,62 @@ static void origin_of(const char *url, char *ret)
     snprintf(ret, URL_SIZE, "%.*s", (int)len, url);
 }
 
-static bool may_read(const struct page *page, const char *where, const struct answer *answer)
+static bool may_read(const struct page *page, const char *where, const struct reply *reply)
 {
-    const char *allowed = header(answer, ALLOW);
+    const char *allowed = header(reply, ALLOW);
     return strcmp(where, page->origin) == 0 || strcmp(allowed, "*") == 0 ||
            strcmp(allowed, page->origin) == 0;
 }
 
-static void judge_server(const struct page *page, const char *where, const struct answer *answer)
+static void check_server(const struct page *page, const char *where, const struct reply *reply)
 {
-    long days = days_left(answer);
-    time_t date = curl_getdate(header(answer, "Date"), NULL);
+    long days = days_left(reply);
+    time_t date = curl_getdate(header(reply, "Date"), NULL);
     long long off_s = date < 0 ? 0 : (long long)date - now_s();
     if (days < CERT_DAYS)
-        glbp_doctor_find(page->findings, where, "its certificate expires in %ld days: renew it",
-                         days);
+        glbp_doctor_add_finding(page->findings, where,
+                                "its certificate expires in %ld days: renew it", days);
     if (llabs(off_s) > CLOCK_S)
-        glbp_doctor_find(page->findings, where,
-                         "its clock is %lld s %s that of this host: synchronize both with NTP",
-                         llabs(off_s), off_s < 0 ? "behind" : "ahead of");
-    if (!page->is_private && is_private(answer))
-        glbp_doctor_find(page->findings, where,
-                         "it has a private address, which only browsers in its own network reach: "
-                         "give it a public name");
+        glbp_doctor_add_finding(
+            page->findings, where,
+            "its clock is %lld s %s that of this host: synchronize both with NTP", llabs(off_s),
+            off_s < 0 ? "behind" : "ahead of");
+    if (!page->is_private && is_private(reply))
+        glbp_doctor_add_finding(
+            page->findings, where,
+            "it has a private address, which only browsers in its own network reach: "
+            "give it a public name");
 }
 
 /*
  * Requests `url` and reports problems with its server. Returns whether a browser could read the
- * response. Always release *ret with forget().
+ * response. Always release *ret with reply_fini().
  */
-static bool judge(const struct page *page, const char *url, struct answer *ret)
+static bool check_url(const struct page *page, const char *url, struct reply *ret)
 {
     char where[URL_SIZE];
     origin_of(url, where);
-    ask(page, url, ret);
+    fetch(page, url, ret);
     if (strncmp(page->origin, "https:", 6) == 0 && strncmp(url, "http:", 5) == 0)
-        glbp_doctor_find(page->findings, where,
-                         "browsers block HTTP requests from an HTTPS page: serve it over HTTPS");
+        glbp_doctor_add_finding(
+            page->findings, where,
+            "browsers block HTTP requests from an HTTPS page: serve it over HTTPS");
     if (ret->code == CURLE_PEER_FAILED_VERIFICATION) {
-        glbp_doctor_find(page->findings, where, "browsers reject its certificate (%s): replace it",
-                         ret->error);
+        glbp_doctor_add_finding(page->findings, where,
+                                "browsers reject its certificate (%s): replace it", ret->error);
         return false;
     }
     if (ret->code != CURLE_OK) {
-        glbp_doctor_find(page->findings, where, "no response (%s): check its URL, DNS or firewall",
-                         ret->error);
+        glbp_doctor_add_finding(page->findings, where,
+                                "no response (%s): check its URL, DNS or firewall", ret->error);
         return false;
     }
-    judge_server(page, where, ret);
+    check_server(page, where, ret);
     if (may_read(page, where, ret))
         return true;
-    glbp_doctor_find(page->findings, where, "CORS blocks %s: send %s: %s (for an agent: http.cors)",
-                     url + strlen(where), ALLOW, page->origin);
+    glbp_doctor_add_finding(page->findings, where,
+                            "CORS blocks %s: send %s: %s (for an agent: http.cors)",
+                            url + strlen(where), ALLOW, page->origin);
     return false;
 }
 
@@ -209,90 +213,93 @@ static bool share_domain(const char *one, const char *other)
 }
 
 /* Browsers require the exact origin, not "*", for requests with credentials. */
-static bool takes_cookies(const struct page *page, const struct answer *answer)
+static bool takes_cookies(const struct page *page, const struct reply *reply)
 {
-    return strcmp(header(answer, CREDENTIALS), "true") == 0 &&
-           strcmp(header(answer, ALLOW), page->origin) == 0;
+    return strcmp(header(reply, CREDENTIALS), "true") == 0 &&
+           strcmp(header(reply, ALLOW), page->origin) == 0;
 }
 
-static void judge_cookies(const struct page *page, const char *where, const struct answer *answer)
+static void check_cookies(const struct page *page, const char *where, const struct reply *reply)
 {
-    const char *cookie = header(answer, "Set-Cookie");
-    if (!takes_cookies(page, answer))
-        glbp_doctor_find(
+    const char *cookie = header(reply, "Set-Cookie");
+    if (!takes_cookies(page, reply))
+        glbp_doctor_add_finding(
             page->findings, where,
             "other gateways accept cookies, this one does not: send %s: true and %s: %s",
             CREDENTIALS, ALLOW, page->origin);
     if (!share_domain(where, page->origin))
-        glbp_doctor_find(page->findings, where,
-                         "browsers do not send it the site's cookies: put both under one domain");
+        glbp_doctor_add_finding(
+            page->findings, where,
+            "browsers do not send it the site's cookies: put both under one domain");
     if (cookie[0] != '\0' && strcasestr(cookie, "domain=") == NULL)
-        glbp_doctor_find(page->findings, where,
-                         "other gateways do not get its cookie %.*s: set Domain= to the domain "
-                         "that they share",
-                         (int)strcspn(cookie, "="), cookie);
+        glbp_doctor_add_finding(
+            page->findings, where,
+            "other gateways do not get its cookie %.*s: set Domain= to the domain "
+            "that they share",
+            (int)strcspn(cookie, "="), cookie);
 }
 
-static void judge_gateway(const struct page *page, const char *url, const struct answer *health)
+static void check_gateway(const struct page *page, const char *url, const struct reply *health)
 {
     char path[URL_SIZE + sizeof(NO_SUCH)], where[URL_SIZE];
     origin_of(url, where);
     snprintf(path, sizeof(path), "%s" NO_SUCH, url);
-    struct answer error;
-    ask(page, path, &error);
+    struct reply error;
+    fetch(page, path, &error);
     if (error.code == CURLE_OK && !may_read(page, where, &error))
-        glbp_doctor_find(page->findings, where,
-                         "CORS blocks its error responses: send %s with every status", ALLOW);
-    forget(&error);
+        glbp_doctor_add_finding(page->findings, where,
+                                "CORS blocks its error responses: send %s with every status",
+                                ALLOW);
+    reply_fini(&error);
     if (page->cookies)
-        judge_cookies(page, where, health);
+        check_cookies(page, where, health);
 }
 
-static void judge_gateways(struct page *page, const json_t *gateways)
+static void check_gateways(struct page *page, const json_t *gateways)
 {
     size_t n = json_array_size(gateways), i;
-    struct answer *answers = calloc(n + 1, sizeof(*answers));
+    struct reply *replies = calloc(n + 1, sizeof(*replies));
     bool *readable = calloc(n + 1, sizeof(*readable));
-    if (answers == NULL || readable == NULL)
+    if (replies == NULL || readable == NULL)
         abort();
     const json_t *gateway;
     json_array_foreach(gateways, i, gateway)
     {
         char url[URL_SIZE + 8];
         snprintf(url, sizeof(url), "%s/health", glbp_fmt_text(gateway, "url"));
-        readable[i] = judge(page, url, &answers[i]);
+        readable[i] = check_url(page, url, &replies[i]);
         if (readable[i] && n > 1)
-            page->cookies |= takes_cookies(page, &answers[i]);
+            page->cookies |= takes_cookies(page, &replies[i]);
     }
     json_array_foreach(gateways, i, gateway)
     {
         if (readable[i])
-            judge_gateway(page, glbp_fmt_text(gateway, "url"), &answers[i]);
-        forget(&answers[i]);
+            check_gateway(page, glbp_fmt_text(gateway, "url"), &replies[i]);
+        reply_fini(&replies[i]);
     }
-    free(answers);
+    free(replies);
     free(readable);
 }
 
 void glbp_doctor_page(json_t *findings, const char *url, const char *origin)
 {
     struct page page = {.findings = findings, .origin = origin, .is_private = true};
-    struct answer answer;
-    (void)judge(&page, url, &answer);
-    page.is_private = is_private(&answer);
-    json_t *pool = json_loads(answer.body, 0, NULL);
-    if (answer.code == CURLE_OK && json_array_size(json_object_get(pool, "gateways")) == 0)
-        glbp_doctor_find(
+    struct reply reply;
+    (void)check_url(&page, url, &reply);
+    page.is_private = is_private(&reply);
+    json_t *pool = json_loads(reply.body, 0, NULL);
+    if (reply.code == CURLE_OK && json_array_size(json_object_get(pool, "gateways")) == 0)
+        glbp_doctor_add_finding(
             findings, url,
             "the response is not a pool with gateways: use an agent's /pool/GROUP URL");
-    forget(&answer);
-    judge_gateways(&page, json_object_get(pool, "gateways"));
+    reply_fini(&reply);
+    check_gateways(&page, json_object_get(pool, "gateways"));
     const json_t *agent;
     size_t i;
     json_array_foreach(json_object_get(pool, "agents"), i, agent)
     {
-        (void)judge(&page, glbp_fmt_item(agent), &answer);
-        forget(&answer);
+        (void)check_url(&page, glbp_fmt_item(agent), &reply);
+        reply_fini(&reply);
     }
     json_decref(pool);
 }

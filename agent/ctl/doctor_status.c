@@ -43,8 +43,9 @@ static bool check_rejections(json_t *findings, const json_t *before, const json_
             !is_rising(json_object_get(before, "counters"), json_object_get(now, "counters"),
                        causes[i].reason))
             continue;
-        glbp_doctor_find(findings, "this host", "datagrams from other agents are rejected (%s): %s",
-                         causes[i].reason, causes[i].advice);
+        glbp_doctor_add_finding(findings, "this host",
+                                "datagrams from other agents are rejected (%s): %s",
+                                causes[i].reason, causes[i].advice);
         found = true;
     }
     return found;
@@ -87,25 +88,29 @@ static void check_gateways(json_t *findings, const json_t *group, const char *se
         char forget[FORGET_SIZE];
         if (!local && glbp_fmt_is(gateway, "state", "suspect") &&
             glbp_fmt_is(gateway, "agent", "left"))
-            glbp_doctor_find(findings, name,
-                             "the agent of %s has shut down, but its gateway still gets traffic: "
-                             "start glbpd there, or run glbpctl evict %s",
-                             node, node);
+            glbp_doctor_add_finding(
+                findings, name,
+                "the agent of %s has shut down, but its gateway still gets traffic: "
+                "start glbpd there, or run glbpctl evict %s",
+                node, node);
         if (!glbp_fmt_is(gateway, "state", "down") || (local && explained))
             continue;
         if (local)
-            glbp_doctor_find(findings, name,
-                             "this gateway is down although no check fails: see its weight and "
-                             "state in glbpctl status, and the cause in glbpctl events");
+            glbp_doctor_add_finding(
+                findings, name,
+                "this gateway is down although no check fails: see its weight and "
+                "state in glbpctl status, and the cause in glbpctl events");
         else if (glbp_fmt_is(gateway, "agent", "left"))
-            glbp_doctor_find(findings, name,
-                             "the gateway of %s is down, and its agent has shut down: start both%s",
-                             node, or_forget(group, node, forget));
+            glbp_doctor_add_finding(
+                findings, name,
+                "the gateway of %s is down, and its agent has shut down: start both%s", node,
+                or_forget(group, node, forget));
         else
-            glbp_doctor_find(findings, name,
-                             "the gateway of %s is down and gets no traffic: run glbpctl doctor on "
-                             "that host",
-                             node);
+            glbp_doctor_add_finding(
+                findings, name,
+                "the gateway of %s is down and gets no traffic: run glbpctl doctor on "
+                "that host",
+                node);
     }
 }
 
@@ -120,10 +125,11 @@ static void check_members(json_t *findings, const json_t *group, bool rejecting)
 {
     const char *name = glbp_fmt_text(group, "name");
     if (is_alone(group) && !rejecting)
-        glbp_doctor_find(findings, name,
-                         "no other agent found: install glbpd on the other hosts and allow UDP "
-                         "between them (port 3222 by default); without multicast, list them in "
-                         "transport.peers");
+        glbp_doctor_add_finding(
+            findings, name,
+            "no other agent found: install glbpd on the other hosts and allow UDP "
+            "between them (port 3222 by default); without multicast, list them in "
+            "transport.peers");
     const json_t *member;
     size_t i;
     json_array_foreach(json_object_get(group, "members"), i, member)
@@ -132,11 +138,11 @@ static void check_members(json_t *findings, const json_t *group, bool rejecting)
         const char *port = strrchr(glbp_fmt_text(member, "address"), ':');
         char forget[FORGET_SIZE];
         if (!glbp_fmt_yes(member, "alive") && !glbp_fmt_yes(member, "resigned"))
-            glbp_doctor_find(findings, name,
-                             "the agent of %s is silent: start it, or open UDP port %s between "
-                             "both hosts%s",
-                             node, port != NULL ? port + 1 : "3222",
-                             or_forget(group, node, forget));
+            glbp_doctor_add_finding(
+                findings, name,
+                "the agent of %s is silent: start it, or open UDP port %s between "
+                "both hosts%s",
+                node, port != NULL ? port + 1 : "3222", or_forget(group, node, forget));
     }
 }
 
@@ -150,7 +156,7 @@ static bool check_health(json_t *findings, const json_t *group)
     json_array_foreach(json_object_get(group, "checks"), i, check)
     {
         if (glbp_fmt_number(check, "recent_outages") >= FLAPPING_OUTAGES)
-            glbp_doctor_find(
+            glbp_doctor_add_finding(
                 findings, name,
                 "the check %s is flapping (%lld recent outages, last: %s): the gateway "
                 "may be in a crash loop, see its log",
@@ -160,9 +166,10 @@ static bool check_health(json_t *findings, const json_t *group)
             continue;
         down = true;
         if (!json_is_false(json_object_get(check, "known")))
-            glbp_doctor_find(findings, name,
-                             "the check %s is down (%s): start the gateway, or correct the check",
-                             glbp_fmt_text(check, "name"), glbp_fmt_text(check, "last"));
+            glbp_doctor_add_finding(
+                findings, name,
+                "the check %s is down (%s): start the gateway, or correct the check",
+                glbp_fmt_text(check, "name"), glbp_fmt_text(check, "last"));
     }
     return down;
 }
@@ -175,12 +182,13 @@ static void check_flapping(json_t *findings, const json_t *group)
     {
         char ago[GLBP_FMT_SIZE];
         if (glbp_fmt_yes(gateway, "flapping"))
-            glbp_doctor_find(findings, glbp_fmt_text(group, "name"),
-                             "the gateway of %s is flapping (%lld outages, the last %s ago): see "
-                             "glbpctl events and the gateway's log on that host",
-                             glbp_fmt_text(gateway, "node"),
-                             (long long)glbp_fmt_number(gateway, "recent_outages"),
-                             glbp_fmt_ago(glbp_fmt_number(gateway, "last_outage_age_ms"), ago));
+            glbp_doctor_add_finding(
+                findings, glbp_fmt_text(group, "name"),
+                "the gateway of %s is flapping (%lld outages, the last %s ago): see "
+                "glbpctl events and the gateway's log on that host",
+                glbp_fmt_text(gateway, "node"),
+                (long long)glbp_fmt_number(gateway, "recent_outages"),
+                glbp_fmt_ago(glbp_fmt_number(gateway, "last_outage_age_ms"), ago));
     }
 }
 
@@ -189,23 +197,24 @@ static void check_overrides(json_t *findings, const json_t *group)
     const char *name = glbp_fmt_text(group, "name");
     const json_t *weight = json_object_get(group, "commanded_weight");
     if (glbp_fmt_yes(group, "commanded_drain"))
-        glbp_doctor_find(findings, name,
-                         "this gateway was drained manually: clear that with glbpctl undrain %s",
-                         name);
+        glbp_doctor_add_finding(
+            findings, name, "this gateway was drained manually: clear that with glbpctl undrain %s",
+            name);
     if (json_is_integer(weight) && json_integer_value(weight) == 0)
-        glbp_doctor_find(findings, name,
-                         "the weight was set to 0 manually: clear that with glbpctl weight %s auto",
-                         name);
+        glbp_doctor_add_finding(
+            findings, name,
+            "the weight was set to 0 manually: clear that with glbpctl weight %s auto", name);
 }
 
 static bool check_capacity(json_t *findings, const json_t *before, const json_t *group)
 {
     if (!is_rising(before, group, "members_full") && !is_rising(before, group, "table_size"))
         return false;
-    glbp_doctor_find(findings, glbp_fmt_text(group, "name"),
-                     "there are more agents than max_members (%lld) allows: raise it on every host "
-                     "and restart the agents",
-                     (long long)glbp_fmt_number(group, "max_members"));
+    glbp_doctor_add_finding(
+        findings, glbp_fmt_text(group, "name"),
+        "there are more agents than max_members (%lld) allows: raise it on every host "
+        "and restart the agents",
+        (long long)glbp_fmt_number(group, "max_members"));
     return true;
 }
 
@@ -225,7 +234,7 @@ void glbp_doctor_host(json_t *findings, const json_t *before, const json_t *now)
     json_array_foreach(json_object_get(now, "warnings"), i, item)
     {
         if (!full || strstr(glbp_fmt_item(item), "firewalls") == NULL)
-            glbp_doctor_find(findings, "this host", "%s", glbp_fmt_item(item));
+            glbp_doctor_add_finding(findings, "this host", "%s", glbp_fmt_item(item));
     }
     bool rejecting = check_rejections(findings, before, now, alone);
     json_array_foreach(groups, i, item)

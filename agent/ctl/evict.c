@@ -31,7 +31,7 @@ static enum glbp_ctl_exit await_removal(const char *socket, const char *node)
     for (;;) {
         json_t *status = NULL;
         enum glbp_ctl_exit result =
-            glbp_ctl_ask(socket, json_pack("{ss}", "cmd", "status"), &status);
+            glbp_ctl_request(socket, json_pack("{ss}", "cmd", "status"), &status);
         const json_t *group = group_listing(status, node);
         bool listed = group != NULL;
         if (listed && glbp_clock_mono_ms() >= until_ms) {
@@ -53,7 +53,7 @@ enum glbp_ctl_exit glbp_ctl_evict(const char *socket, const char *node)
 {
     json_t *response = NULL;
     enum glbp_ctl_exit result =
-        glbp_ctl_ask(socket, json_pack("{ss, ss}", "cmd", "evict", "node", node), &response);
+        glbp_ctl_request(socket, json_pack("{ss, ss}", "cmd", "evict", "node", node), &response);
     json_decref(response);
     if (result == GLBP_CTL_DONE)
         result = await_removal(socket, node);

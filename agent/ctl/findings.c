@@ -7,13 +7,13 @@
 #include "agent/ctl/doctor.h"
 #include "agent/ctl/format.h"
 
-void glbp_doctor_busy(const char *whom)
+void glbp_doctor_progress(const char *whom)
 {
     if (isatty(STDERR_FILENO))
         fprintf(stderr, "\033[K%s%.60s\r", whom[0] == '\0' ? "" : "checking ", whom);
 }
 
-void glbp_doctor_find(json_t *findings, const char *where, const char *format, ...)
+void glbp_doctor_add_finding(json_t *findings, const char *where, const char *format, ...)
 {
     char text[1024];
     int len = snprintf(text, sizeof(text), "%.256s: ", where);

@@ -109,7 +109,7 @@ static enum glbp_ctl_exit request_and_print(const struct arguments *arguments, j
                                             void (*print)(const struct glbp_show *, const json_t *))
 {
     json_t *response = NULL;
-    enum glbp_ctl_exit result = glbp_ctl_ask(arguments->socket, request, &response);
+    enum glbp_ctl_exit result = glbp_ctl_request(arguments->socket, request, &response);
     if (result == GLBP_CTL_DONE)
         print_response(arguments, response, print);
     json_decref(response);
@@ -136,9 +136,9 @@ static enum glbp_ctl_exit run_pool(const struct command *command, const struct a
     const json_t *group;
     size_t i;
     enum glbp_ctl_exit result =
-        glbp_ctl_ask(arguments->socket, json_pack("{ss}", "cmd", "status"), &status);
+        glbp_ctl_request(arguments->socket, json_pack("{ss}", "cmd", "status"), &status);
     if (result == GLBP_CTL_DONE)
-        result = glbp_ctl_ask(
+        result = glbp_ctl_request(
             arguments->socket,
             json_pack("{ss, ss*}", "cmd", command->name, "group", name_argument(arguments)), &pool);
     json_array_foreach(json_object_get(status, "groups"), i, group)
@@ -178,7 +178,7 @@ static enum glbp_ctl_exit run_events(const struct command *command,
         json_decref(request);
         return result;
     }
-    result = glbp_ctl_client_ask(&client, request, &response);
+    result = glbp_ctl_client_request(&client, request, &response);
     json_t *event;
     size_t i;
     json_array_foreach(json_object_get(response, "events"), i, event)
@@ -201,7 +201,7 @@ static enum glbp_ctl_exit run_events(const struct command *command,
 static enum glbp_ctl_exit change(const struct arguments *arguments, json_t *request)
 {
     json_t *response = NULL;
-    enum glbp_ctl_exit result = glbp_ctl_ask(arguments->socket, request, &response);
+    enum glbp_ctl_exit result = glbp_ctl_request(arguments->socket, request, &response);
     const char *text = json_string_value(json_object_get(response, "text"));
     if (result == GLBP_CTL_DONE)
         printf("%s", text == NULL ? "done\n" : text);
@@ -336,7 +336,7 @@ static enum glbp_ctl_exit run_version(const struct command *command,
     puts("glbpctl " GLBP_VERSION);
     fflush(stdout);
     enum glbp_ctl_exit result =
-        glbp_ctl_ask(arguments->socket, json_pack("{ss}", "cmd", command->name), &response);
+        glbp_ctl_request(arguments->socket, json_pack("{ss}", "cmd", command->name), &response);
     if (result == GLBP_CTL_DONE) {
         const char *version = json_string_value(json_object_get(response, "version"));
         const char *node = json_string_value(json_object_get(response, "node"));

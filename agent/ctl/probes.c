@@ -9,6 +9,6 @@ void glbp_ctl_request_probes(const char *socket, const json_t *status)
     if (json_object_get(gateway, "probe") == NULL)
         return;
     json_t *response = NULL;
-    (void)glbp_ctl_ask(socket, json_pack("{ss}", "cmd", "probe"), &response);
+    (void)glbp_ctl_request(socket, json_pack("{ss}", "cmd", "probe"), &response);
     json_decref(response);
 }

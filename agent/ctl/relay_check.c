@@ -35,18 +35,19 @@ static void report_failure(json_t *findings, const struct relay_path *path, size
     char address[GLBP_ADDR_TEXT_SIZE];
     glbp_addr_text(service, address);
     if (error != EPERM && error != ETIMEDOUT) {
-        glbp_doctor_find(findings, address, "cannot test the relay path: %s", strerror(error));
+        glbp_doctor_add_finding(findings, address, "cannot test the relay path: %s",
+                                strerror(error));
         return;
     }
     if (error == EPERM)
         culprit = 0;
-    glbp_doctor_find(findings, path->hosts[culprit]->node,
-                     "does not relay segments for %s port %u to %s, so moves break connections; "
-                     "%sallow outgoing packets to and from that address in its firewall (ufw allow "
-                     "out to %s; ufw allow out from %s)",
-                     address, service->port, path->hosts[(culprit + path->n - 1) % path->n]->node,
-                     error == EPERM ? "" : "check that glbpd-forward runs there, and ", address,
-                     address);
+    glbp_doctor_add_finding(
+        findings, path->hosts[culprit]->node,
+        "does not relay segments for %s port %u to %s, so moves break connections; "
+        "%sallow outgoing packets to and from that address in its firewall (ufw allow "
+        "out to %s; ufw allow out from %s)",
+        address, service->port, path->hosts[(culprit + path->n - 1) % path->n]->node,
+        error == EPERM ? "" : "check that glbpd-forward runs there, and ", address, address);
 }
 
 /* Each probe starts one host further back and must arrive here, so the first that is lost names
@@ -102,7 +103,8 @@ void glbp_ctl_check_relays(json_t *findings, const json_t *group)
     struct glbp_url url;
     if (!glbp_holders_decode(group, &report) ||
         glbp_url_split(glbp_fmt_text(group, "url"), &url) != 0) {
-        glbp_doctor_find(findings, name, "cannot test the relay path: the status is invalid");
+        glbp_doctor_add_finding(findings, name,
+                                "cannot test the relay path: the status is invalid");
         return;
     }
     if (report.ports.n == 0)
@@ -116,7 +118,8 @@ void glbp_ctl_check_relays(json_t *findings, const json_t *group)
     }
     int result = glbp_link_open(&path.link, &path.hosts[0]->addr);
     if (result != 0)
-        glbp_doctor_find(findings, name, "cannot test the relay path: %s", strerror(-result));
+        glbp_doctor_add_finding(findings, name, "cannot test the relay path: %s",
+                                strerror(-result));
     else if (check_services(findings, &path, &report))
         printf("%s: the relay path through %zu hosts works\n", name, path.n);
     glbp_link_close(&path.link);

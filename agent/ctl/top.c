@@ -185,9 +185,9 @@ static enum glbp_ctl_exit draw(const char *socket, bool colour)
     if (result != GLBP_CTL_DONE)
         return result;
     (void)ioctl(STDOUT_FILENO, TIOCGWINSZ, &size);
-    result = glbp_ctl_client_ask(&client, json_pack("{ss}", "cmd", "status"), &status);
+    result = glbp_ctl_client_request(&client, json_pack("{ss}", "cmd", "status"), &status);
     if (result == GLBP_CTL_DONE)
-        result = glbp_ctl_client_ask(
+        result = glbp_ctl_client_request(
             &client, json_pack("{ss, si}", "cmd", "events", "last", (int)size.ws_row), &last);
     glbp_ctl_client_close(&client);
     show.out = result == GLBP_CTL_DONE ? open_memstream(&text, &len) : NULL;

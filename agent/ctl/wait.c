@@ -251,7 +251,7 @@ enum glbp_ctl_exit glbp_wait(const char *socket, const char *group, bool drained
     for (;; usleep(POLL_US)) {
         json_t *status = NULL;
         enum glbp_ctl_exit result =
-            glbp_ctl_ask(socket, json_pack("{ss}", "cmd", "status"), &status);
+            glbp_ctl_request(socket, json_pack("{ss}", "cmd", "status"), &status);
         if (result != GLBP_CTL_DONE)
             return result;
         uint64_t now_ms = glbp_clock_mono_ms();

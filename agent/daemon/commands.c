@@ -41,15 +41,15 @@ static int show_pool(const struct glbp_agent_group *group, json_t **ret_result, 
  * Reruns the checks before an undrain, because the gateway may have been restarted since they last
  * ran. It keeps draining until they have a verdict (rule G4).
  */
-static void look_again(struct glbp_agent *agent, struct glbp_agent_group *group)
+static void rerun_checks(struct glbp_agent *agent, struct glbp_agent_group *group)
 {
     struct glbp_input input = {.kind = GLBP_IN_HEALTH};
     struct glbp_group_status status;
     glbp_group_status(group->group, &status);
     if (!status.commands.drain || group->section->checks_n == 0 ||
-        glbp_checks_renew(agent->checks, glbp_group_config(group->group)->id) != 0)
+        glbp_checks_rerun(agent->checks, glbp_group_config(group->group)->id) != 0)
         return;
-    group->renews = true;
+    group->awaits_rerun = true;
     input.as.health.unknown = 1;
     (void)glbp_agent_step(agent, group, &input);
 }
@@ -84,7 +84,7 @@ static int command_group(struct glbp_agent *agent, struct glbp_agent_group *grou
     struct glbp_group_status before;
     glbp_group_status(group->group, &before);
     if (command == GLBP_CMD_UNDRAIN)
-        look_again(agent, group);
+        rerun_checks(agent, group);
     int result = glbp_agent_step(agent, group, &input);
     if (result == GLBP_E_ARG) {
         (void)snprintf(err, errcap, "group %s: the weight must be 0 to %u, its weighting.max",
@@ -120,7 +120,7 @@ static int change(struct glbp_agent *agent, const struct glbp_control_request *r
         }
         return 0;
     }
-    struct glbp_agent_group *group = glbp_agent_group_by_word(agent, req->group);
+    struct glbp_agent_group *group = glbp_agent_find_group(agent, req->group);
     if (group == NULL)
         return refuse(err, errcap, "this agent has no group %s: glbpctl status --brief lists them",
                       req->group);
@@ -128,7 +128,7 @@ static int change(struct glbp_agent *agent, const struct glbp_control_request *r
 }
 
 /* Whether the node's gateway is in rotation. Its agent may be lost merely to a partition. */
-static bool serves(const struct glbp_agent_group *group, const char *node)
+static bool is_in_rotation(const struct glbp_agent_group *group, const char *node)
 {
     const struct glbp_table *table = glbp_group_table(group->group);
     const struct glbp_gateway *gateway = glbp_pool_find(table, node);
@@ -147,7 +147,7 @@ static int forget(struct glbp_agent *agent, const char *node, char *err, size_t 
     for (size_t i = 0; i < agent->groups_n; i++) {
         glbp_group_status(agent->groups[i].group, &status);
         leads = leads || status.state == GLBP_ACTIVE;
-        if (status.state == GLBP_ACTIVE && serves(&agent->groups[i], node))
+        if (status.state == GLBP_ACTIVE && is_in_rotation(&agent->groups[i], node))
             return refuse(err, errcap, "the gateway of %s is still in rotation: stop it first",
                           node);
         done = glbp_agent_step(agent, &agent->groups[i], &input) == 0 || done;
@@ -202,7 +202,7 @@ int glbp_agent_command(void *ctx, const struct glbp_control_request *req, json_t
         return show_version(agent, ret_result);
     case GLBP_CONTROL_POOL:
         if (req->group[0] != '\0')
-            group = glbp_agent_group_by_word(agent, req->group);
+            group = glbp_agent_find_group(agent, req->group);
         if (group == NULL)
             return refuse(err, errcap,
                           "this agent has no group %s: glbpctl status --brief lists them",

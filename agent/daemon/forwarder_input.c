@@ -20,7 +20,7 @@ void glbp_agent_forwarder_refresh(struct glbp_agent *agent)
 int glbp_agent_forwarder_report(struct glbp_agent *agent, const struct glbp_control_request *req,
                                 json_t **ret_result, char *err, size_t errcap)
 {
-    struct glbp_agent_group *group = glbp_agent_group_by_word(agent, req->group);
+    struct glbp_agent_group *group = glbp_agent_find_group(agent, req->group);
     if (group == NULL || group->section->addresses.n == 0) {
         (void)snprintf(err, errcap, "the agent has no addresses for group %s: run glbpctl reload",
                        req->group);

@@ -36,7 +36,7 @@ struct glbp_track {
 struct glbp_agent_group {
     struct glbp_group *group; /* owned; on the heap */
     const struct glbp_group_section *section;
-    bool renews; /* a rerun was requested; ignore health reports from before it */
+    bool awaits_rerun; /* a rerun was requested; ignore health reports from before it */
     size_t tracks_n;
     struct glbp_track *tracks;
     uint64_t url_mismatches;
@@ -163,7 +163,7 @@ int glbp_agent_step(struct glbp_agent *agent, struct glbp_agent_group *group,
                     struct glbp_input *input);
 struct glbp_agent_group *glbp_agent_group_by_id(struct glbp_agent *agent, uint32_t id);
 /* Finds a group by name or ID, or returns NULL. */
-struct glbp_agent_group *glbp_agent_group_by_word(struct glbp_agent *agent, const char *word);
+struct glbp_agent_group *glbp_agent_find_group(struct glbp_agent *agent, const char *word);
 
 /* ---- input.c ---- */
 /* The sources of protocol inputs. Their `ctx` must be the agent. */

@@ -115,5 +115,5 @@ void glbp_record_command(void *ctx, const struct glbp_control_request *request, 
     struct glbp_agent *agent = ctx;
     const struct glbp_note note = {
         .severity = LOG_NOTICE, .mnemonic = "CONTROL", .event = "command", .text = text};
-    glbp_record_publish(agent, glbp_agent_group_by_word(agent, request->group), &note);
+    glbp_record_publish(agent, glbp_agent_find_group(agent, request->group), &note);
 }

@@ -79,7 +79,7 @@ struct glbp_agent_group *glbp_agent_group_by_id(struct glbp_agent *agent, uint32
     return NULL;
 }
 
-struct glbp_agent_group *glbp_agent_group_by_word(struct glbp_agent *agent, const char *word)
+struct glbp_agent_group *glbp_agent_find_group(struct glbp_agent *agent, const char *word)
 {
     for (size_t i = 0; i < agent->groups_n; i++) {
         const struct glbp_group_config *config = glbp_group_config(agent->groups[i].group);

@@ -142,7 +142,7 @@ static bool is_known(const struct glbp_problem *problem)
 }
 
 /* Records the end of a trouble for which the protocol has no event. */
-static void end_trouble(struct glbp_agent *agent, const struct glbp_problem *problem,
+static void end_problem(struct glbp_agent *agent, const struct glbp_problem *problem,
                         const char *outcome)
 {
     const struct glbp_event *event = &problem->event;
@@ -162,13 +162,13 @@ static void check_groups(struct glbp_agent *agent, struct glbp_now now)
         if (!is_over(&agent->problems[i], now))
             continue;
         if (agent->problems[i].event.reason != GLBP_WHY_HEAD) /* check_heads() takes it over */
-            end_trouble(agent, &agent->problems[i], "no longer applies");
+            end_problem(agent, &agent->problems[i], "no longer applies");
         forget(agent, i);
     }
     for (size_t i = 0; i < agent->problems_n; i++) {
         struct glbp_problem *problem = &agent->problems[i];
         if (!is_known(problem) && !problem->unchecked)
-            end_trouble(agent, problem, "no longer checked");
+            end_problem(agent, problem, "no longer checked");
         problem->unchecked = !is_known(problem);
         if (problem->unchecked)
             continue;
@@ -355,7 +355,7 @@ static void check_clients(struct glbp_agent *agent, uint64_t mono_ms)
     }
 }
 
-static void on_net_trouble(void *ctx, const char *text)
+static void on_net_problem(void *ctx, const char *text)
 {
     warn_logged(ctx, "NOSOCKET", "", text);
 }
@@ -370,7 +370,7 @@ void glbp_agent_update_warnings(struct glbp_agent *agent)
 {
     struct glbp_now now = glbp_clock_now();
     if (agent->net != NULL) { /* first, because network problems cause many others */
-        glbp_net_troubles(agent->net, on_net_trouble, agent);
+        glbp_net_troubles(agent->net, on_net_problem, agent);
         glbp_agent_check_peers(agent, now);
     }
     check_keys(agent, now);

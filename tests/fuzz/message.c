@@ -110,7 +110,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     reason = glbp_message_read(data, size, &msg);
     trace(reason);
     if (reason != GLBP_ACCEPTED) {
-        oracle_refused(data, size, reason);
+        oracle_rejected(data, size, reason);
         return 0;
     }
     FUZZ_REQUIRE(peeked && kind == msg.kind && group == msg.group);

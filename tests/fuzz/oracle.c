@@ -15,7 +15,7 @@
 #define ALL    (HELLO | SLICE | RESIGN | RELAY | SEEK)
 
 /* The state of one comparison. */
-struct reading {
+struct comparison {
     const msgpack_object_map *map;
     bool exact; /* canonical so far */
 };
@@ -36,7 +36,7 @@ static void same_text(const msgpack_object *object, const char *text)
 }
 
 /* The elements of an array with at least `known` of them; a newer version may add more. */
-static const msgpack_object *elements(struct reading *in, const msgpack_object *object,
+static const msgpack_object *elements(struct comparison *in, const msgpack_object *object,
                                       uint32_t known)
 {
     FUZZ_REQUIRE(object->type == MSGPACK_OBJECT_ARRAY);
@@ -46,7 +46,8 @@ static const msgpack_object *elements(struct reading *in, const msgpack_object *
 }
 
 /* Compares an address (text and port), parsing the text with inet_pton(). */
-static void same_addr(struct reading *in, const msgpack_object *two, const struct glbp_addr *addr)
+static void same_addr(struct comparison *in, const msgpack_object *two,
+                      const struct glbp_addr *addr)
 {
     static const uint8_t mapped[12] = {[10] = 0xff, [11] = 0xff};
     char text[INET6_ADDRSTRLEN + 1] = "";
@@ -65,7 +66,7 @@ static void same_addr(struct reading *in, const msgpack_object *two, const struc
     in->exact = in->exact && strcmp(text, canonical) == 0;
 }
 
-static void same_stamp(struct reading *in, const msgpack_object *object,
+static void same_stamp(struct comparison *in, const msgpack_object *object,
                        const struct glbp_stamp *stamp)
 {
     const msgpack_object *three = elements(in, object, 3);
@@ -79,7 +80,7 @@ static void same_stamp(struct reading *in, const msgpack_object *object,
     FUZZ_REQUIRE(number(&three[2]) == stamp->version);
 }
 
-static void same_seen(struct reading *in, const msgpack_object *object, size_t n,
+static void same_seen(struct comparison *in, const msgpack_object *object, size_t n,
                       const struct glbp_seen *seen, bool with_age)
 {
     FUZZ_REQUIRE(object->type == MSGPACK_OBJECT_ARRAY && object->via.array.size == n);
@@ -90,7 +91,7 @@ static void same_seen(struct reading *in, const msgpack_object *object, size_t n
     }
 }
 
-static void same_check(struct reading *in, const msgpack_object *object,
+static void same_check(struct comparison *in, const msgpack_object *object,
                        const struct glbp_peer_check *check)
 {
     const msgpack_object *three = object != NULL ? elements(in, object, 3) : NULL;
@@ -105,7 +106,7 @@ static void same_check(struct reading *in, const msgpack_object *object,
 
 /* ---- a slice ---- */
 
-static void same_gateway(struct reading *in, const msgpack_object *object,
+static void same_gateway(struct comparison *in, const msgpack_object *object,
                          const struct glbp_gateway *gateway)
 {
     const msgpack_object *twelve = elements(in, object, 12);
@@ -133,7 +134,7 @@ static void same_gateway(struct reading *in, const msgpack_object *object,
     FUZZ_REQUIRE(number(&twelve[15]) == gateway->reach);
 }
 
-static void same_head(struct reading *in, const msgpack_object *object,
+static void same_head(struct comparison *in, const msgpack_object *object,
                       const struct glbp_head *head)
 {
     const msgpack_object *six = elements(in, object, 6);
@@ -143,7 +144,7 @@ static void same_head(struct reading *in, const msgpack_object *object,
     FUZZ_REQUIRE(number(&six[4]) == head->refresh_ms && number(&six[5]) == head->hold_ms);
 }
 
-static void same_slice(struct reading *in, const msgpack_object *object,
+static void same_slice(struct comparison *in, const msgpack_object *object,
                        const struct glbp_message *msg)
 {
     const msgpack_object *four = elements(in, object, 4);
@@ -162,7 +163,7 @@ static void same_slice(struct reading *in, const msgpack_object *object,
 
 /* ---- a message ---- */
 
-static const msgpack_object *find(const struct reading *in, uint64_t key)
+static const msgpack_object *find(const struct comparison *in, uint64_t key)
 {
     for (uint32_t i = 0; i < in->map->size; i++)
         if (number(&in->map->ptr[i].key) == key)
@@ -208,7 +209,7 @@ static const struct {
             {31, HELLO, false}};
 
 /* A canonical payload has all mandatory keys of its kind, and no others but its optional ones. */
-static void check_keys(struct reading *in, unsigned kind)
+static void check_keys(struct comparison *in, unsigned kind)
 {
     size_t known = 0;
     for (size_t i = 0; i < sizeof(KEYS) / sizeof(KEYS[0]); i++) {
@@ -222,20 +223,20 @@ static void check_keys(struct reading *in, unsigned kind)
         in->exact = false;
 }
 
-static void same_number(const struct reading *in, uint64_t key, uint64_t value)
+static void same_number(const struct comparison *in, uint64_t key, uint64_t value)
 {
     const msgpack_object *object = find(in, key);
     FUZZ_REQUIRE((object == NULL ? 0 : number(object)) == value);
 }
 
 /* A number that is packed only if it is not 0. */
-static void same_optional(struct reading *in, uint64_t key, uint64_t value)
+static void same_optional(struct comparison *in, uint64_t key, uint64_t value)
 {
     same_number(in, key, value);
     in->exact = in->exact && (value != 0 || find(in, key) == NULL);
 }
 
-static void same_report(struct reading *in, const struct glbp_report *report)
+static void same_report(struct comparison *in, const struct glbp_report *report)
 {
     const msgpack_object *weight = elements(in, find(in, 15), 2);
     same_number(in, 6, report->state);
@@ -253,7 +254,7 @@ static void same_report(struct reading *in, const struct glbp_report *report)
     same_optional(in, 31, report->leader_reach);
 }
 
-static void same_follows(struct reading *in, const struct glbp_claim_ref *follows)
+static void same_follows(struct comparison *in, const struct glbp_claim_ref *follows)
 {
     const msgpack_object *object = find(in, 20);
     FUZZ_REQUIRE(follows->present == (object != NULL));
@@ -266,7 +267,7 @@ static void same_follows(struct reading *in, const struct glbp_claim_ref *follow
     FUZZ_REQUIRE(number(&six[5]) == follows->age_ms);
 }
 
-static void same_ask(struct reading *in, const struct glbp_message *msg)
+static void same_ask(struct comparison *in, const struct glbp_message *msg)
 {
     const msgpack_object *object = find(in, 19);
     FUZZ_REQUIRE((object == NULL ? 0 : object->via.array.size) == msg->ask_n);
@@ -275,7 +276,7 @@ static void same_ask(struct reading *in, const struct glbp_message *msg)
     in->exact = in->exact && (object == NULL || msg->ask_n > 0 || msg->kind == GLBP_SEEK);
 }
 
-static void same_program(struct reading *in, const struct glbp_report *report)
+static void same_program(struct comparison *in, const struct glbp_report *report)
 {
     const msgpack_object *object = find(in, 25);
     if (object == NULL) {
@@ -288,7 +289,7 @@ static void same_program(struct reading *in, const struct glbp_report *report)
     in->exact = in->exact && report->version[0] != '\0';
 }
 
-static void same_others(struct reading *in, const struct glbp_message *msg)
+static void same_others(struct comparison *in, const struct glbp_message *msg)
 {
     const msgpack_object *heard = find(in, 17), *unproven = find(in, 21), *echo = find(in, 22);
     const msgpack_object *agent_url = find(in, 23), *labels = find(in, 26);
@@ -318,7 +319,7 @@ static void same_others(struct reading *in, const struct glbp_message *msg)
                 (agent_url == NULL || msg->report.agent_url[0] != '\0');
 }
 
-static void same_relayed(struct reading *in, const struct glbp_message *msg)
+static void same_relayed(struct comparison *in, const struct glbp_message *msg)
 {
     const msgpack_object *two = elements(in, find(in, 24), 2);
     FUZZ_REQUIRE(number(&two[0]) == msg->hops && two[1].type == MSGPACK_OBJECT_STR);
@@ -326,7 +327,7 @@ static void same_relayed(struct reading *in, const struct glbp_message *msg)
     FUZZ_REQUIRE(memcmp(two[1].via.str.ptr, msg->relayed, msg->relayed_len) == 0);
 }
 
-static void same_message(struct reading *in, const struct glbp_message *msg)
+static void same_message(struct comparison *in, const struct glbp_message *msg)
 {
     same_number(in, 0, msg->kind);
     same_number(in, 1, msg->group);
@@ -370,7 +371,7 @@ static bool is_shortest(const msgpack_object *object, const uint8_t *payload, si
 
 bool oracle_compare(const uint8_t *payload, size_t len, const struct glbp_message *msg)
 {
-    struct reading in = {.exact = true};
+    struct comparison in = {.exact = true};
     msgpack_unpacked result;
     size_t used = 0;
     msgpack_unpacked_init(&result);
@@ -385,7 +386,7 @@ bool oracle_compare(const uint8_t *payload, size_t len, const struct glbp_messag
     return in.exact;
 }
 
-void oracle_refused(const uint8_t *payload, size_t len, enum glbp_reject reason)
+void oracle_rejected(const uint8_t *payload, size_t len, enum glbp_reject reason)
 {
     size_t used = 0;
     if (reason != GLBP_REJECT_TRUNCATED && reason != GLBP_REJECT_TRAILING)

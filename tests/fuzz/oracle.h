@@ -18,6 +18,6 @@ bool oracle_compare(const uint8_t *payload, size_t len, const struct glbp_messag
  * For a rejected payload: msgpack-c must agree about truncation and trailing bytes. Other reasons
  * are not checked.
  */
-void oracle_refused(const uint8_t *payload, size_t len, enum glbp_reject reason);
+void oracle_rejected(const uint8_t *payload, size_t len, enum glbp_reject reason);
 
 #endif

@@ -122,7 +122,7 @@ START_TEST(renewal_before_first_verdict_is_acknowledged)
     fixture_start();
     fixture_until(9000, fixture.health[0].unknown == 1);
     unsigned health_reports = fixture.health_reports[0];
-    ck_assert_int_eq(glbp_checks_renew(fixture.checks, 10), 0);
+    ck_assert_int_eq(glbp_checks_rerun(fixture.checks, 10), 0);
     fixture_until(9000, fixture.health_reports[0] > health_reports);
     ck_assert_uint_eq(fixture.health[0].unknown, 1);
 }

@@ -88,7 +88,7 @@ json_t *agent_request(json_t *request)
         json_decref(request);
         return NULL;
     }
-    (void)glbp_ctl_client_ask(&client, request, &result);
+    (void)glbp_ctl_client_request(&client, request, &result);
     glbp_ctl_client_close(&client);
     return result;
 }
