@@ -6,6 +6,7 @@
 #include <arpa/inet.h>
 #include <stdlib.h>
 #include <string.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include <openssl/evp.h>
@@ -120,9 +121,9 @@ static void configure(struct glbp_agent *agent, const struct glbp_config *config
     for (size_t i = 0; i < agent->groups_n; i++)
         glbp_agent_configure_group(agent, &agent->groups[i], &agent->config->groups[i]);
     if (!glbp_agent_tracks_rebuild(agent))
-        glbp_log(4, "MEMORY", "out of memory: the results of new checks are not shown");
+        glbp_log(LOG_WARNING, "MEMORY", "out of memory: the results of new checks are not shown");
     if (glbp_checks_reload(agent->checks, agent->config) != 0)
-        glbp_log(4, "MEMORY", "out of memory: keeping the previous checks");
+        glbp_log(LOG_WARNING, "MEMORY", "out of memory: keeping the previous checks");
     glbp_config_unref(before);
 }
 
@@ -136,7 +137,7 @@ void glbp_agent_set_address(struct glbp_agent *agent, const struct glbp_addr *ow
         return;
     }
     glbp_config_unref(moved);
-    glbp_log(4, "MEMORY", "out of memory: the URLs keep the previous address");
+    glbp_log(LOG_WARNING, "MEMORY", "out of memory: the URLs keep the previous address");
 }
 
 bool glbp_agent_adopt(struct glbp_agent *agent, const struct glbp_config *config,
@@ -227,8 +228,8 @@ static void fail_reload(struct glbp_agent *agent, const char *error)
     agent->counters.reload_errors++;
     (void)snprintf(agent->refused, sizeof(agent->refused), "%.*s", (int)strcspn(error, "\n"),
                    error);
-    log_lines(3, error);
-    glbp_log(3, "CONFIG", "reload failed: nothing was changed");
+    log_lines(LOG_ERR, error);
+    glbp_log(LOG_ERR, "CONFIG", "reload failed: nothing was changed");
     agent->snapshot_stale = true; /* starts the warning */
     respond(agent, &agent->reload.now, "", error);
 }
@@ -249,7 +250,7 @@ static void on_read(struct glbp_job *job)
     (void)uv_timer_stop(&reload->limit);
     reload->state = GLBP_RELOAD_NONE;
     if (hung) { /* already reported as failed, so do not apply it */
-        glbp_log(5, "CONFIG", "%s can be read again: reload to apply it", path_of(agent));
+        glbp_log(LOG_NOTICE, "CONFIG", "%s can be read again: reload to apply it", path_of(agent));
     } else {
         const char *error = apply(agent, reading);
         if (error != NULL) {
@@ -258,8 +259,9 @@ static void on_read(struct glbp_job *job)
             agent->counters.reloads++;
             agent->refused[0] = '\0';
             int first = (int)strcspn(reading->text, "\n");
-            glbp_log(5, "CONFIG", "reloaded %s: %.*s", path_of(agent), first, reading->text);
-            log_lines(4, reading->text + first);
+            glbp_log(LOG_NOTICE, "CONFIG", "reloaded %s: %.*s", path_of(agent), first,
+                     reading->text);
+            log_lines(LOG_WARNING, reading->text + first);
             respond(agent, &reload->now, reading->text, NULL);
         }
     }

@@ -8,6 +8,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
+#include <syslog.h>
 #include <unistd.h>
 
 #include "agent/base/clock.h"
@@ -29,12 +30,13 @@ _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
 START_TEST(text_line_is_formatted_and_escaped)
 {
     char line[GLBP_LOG_LINE_SIZE];
-    size_t len = glbp_log_line(WALL_MS, 4, "CONFIG", "a\nb \x1b[31m \\ \x80", false, line);
+    size_t len =
+        glbp_log_line(WALL_MS, LOG_WARNING, "CONFIG", "a\nb \x1b[31m \\ \x80", false, line);
     ck_assert_str_eq(line, "2026-11-30T01:01:00.123Z %GLBP-4-CONFIG: a\\nb \\x1b[31m \\\\ \\x80");
     ck_assert_uint_eq(len, strlen(line));
-    glbp_log_line(0, 3, "X", "", false, line);
+    glbp_log_line(0, LOG_ERR, "X", "", false, line);
     ck_assert_str_eq(line, "1970-01-01T00:00:00.000Z %GLBP-3-X: ");
-    glbp_log_line(UINT64_MAX, 3, "X", "", false, line); /* an absurd time must not crash */
+    glbp_log_line(UINT64_MAX, LOG_ERR, "X", "", false, line); /* an absurd time must not crash */
 }
 END_TEST
 
@@ -67,7 +69,7 @@ START_TEST(long_text_is_truncated)
     for (int c = 1; c < 256; c++) {
         memset(text, c, sizeof(text) - 1);
         text[sizeof(text) - 1] = '\0';
-        ck_assert_uint_lt(glbp_log_line(WALL_MS, 6, "STATECHANGE", text, true, line),
+        ck_assert_uint_lt(glbp_log_line(WALL_MS, LOG_INFO, "STATECHANGE", text, true, line),
                           sizeof(line) - 1);
         json_t *json = json_loads(line, JSON_REJECT_DUPLICATES, NULL);
         ck_assert_ptr_nonnull(json);
@@ -148,7 +150,7 @@ START_TEST(event_as_json)
     ck_assert_ptr_null(json_object_get(json, "silent_ms"));
     json_decref(json);
     full.from = GLBP_GATEWAY_DRAINING; /* a planned restart is not a warning */
-    ck_assert_int_eq(glbp_log_line_severity(&full), 6);
+    ck_assert_int_eq(glbp_log_line_severity(&full), LOG_INFO);
 }
 END_TEST
 
@@ -211,17 +213,17 @@ START_TEST(level_filters_lines)
 {
     struct glbp_throttle throttle = {0};
     catch_stderr();
-    glbp_log(6, "CONFIG", "before %d", 1); /* no thread yet, so written directly */
-    ck_assert_int_eq(glbp_log_start(5, false), 0);
-    glbp_log(5, "CONFIG", "notice");
-    glbp_log(6, "CONFIG", "quiet");
+    glbp_log(LOG_INFO, "CONFIG", "before %d", 1); /* no thread yet, so written directly */
+    ck_assert_int_eq(glbp_log_start(LOG_NOTICE, false), 0);
+    glbp_log(LOG_NOTICE, "CONFIG", "notice");
+    glbp_log(LOG_INFO, "CONFIG", "quiet");
     glbp_throttle_write(&throttle, 1, 1, 6, "STATECHANGE");
-    glbp_log_set(6, true);
+    glbp_log_set(LOG_INFO, true);
     glbp_throttle_write(&throttle, 1, 1, 6, "STATECHANGE");
     glbp_log_stop();
-    glbp_log(6, "CONFIG", "after");
-    ck_assert_int_eq(glbp_log_start(6, false), 0); /* the log can be restarted */
-    glbp_log(6, "CONFIG", "again");
+    glbp_log(LOG_INFO, "CONFIG", "after");
+    ck_assert_int_eq(glbp_log_start(LOG_INFO, false), 0); /* the log can be restarted */
+    glbp_log(LOG_INFO, "CONFIG", "again");
     glbp_log_stop();
     close(STDERR_FILENO);
     char *text = read_pipe(NULL);
@@ -295,13 +297,13 @@ START_TEST(priority_prefix_is_only_for_journal)
     char stream[64];
     snprintf(stream, sizeof(stream), "%ju:%ju", (uintmax_t)st.st_dev, (uintmax_t)st.st_ino);
     setenv("JOURNAL_STREAM", stream, 1);
-    ck_assert_int_eq(glbp_log_start(7, false), 0);
-    glbp_log(4, "CONFIG", "x");
+    ck_assert_int_eq(glbp_log_start(LOG_DEBUG, false), 0);
+    glbp_log(LOG_WARNING, "CONFIG", "x");
     glbp_log_stop();
     snprintf(stream, sizeof(stream), "%ju:%ju", (uintmax_t)st.st_dev, (uintmax_t)st.st_ino + 1);
     setenv("JOURNAL_STREAM", stream, 1); /* inherited, but stderr goes elsewhere */
-    ck_assert_int_eq(glbp_log_start(7, false), 0);
-    glbp_log(4, "CONFIG", "y");
+    ck_assert_int_eq(glbp_log_start(LOG_DEBUG, false), 0);
+    glbp_log(LOG_WARNING, "CONFIG", "y");
     glbp_log_stop();
     close(STDERR_FILENO);
     char *text = read_pipe(NULL);
@@ -314,7 +316,7 @@ END_TEST
 static void log_lines(int from, int n)
 {
     for (int i = from; i < from + n; i++)
-        glbp_log(6, "POOL", "line %d of a text that fills a pipe soon %060d", i, i);
+        glbp_log(LOG_INFO, "POOL", "line %d of a text that fills a pipe soon %060d", i, i);
 }
 
 /* Repeats within 10 s are suppressed, and the next line reports their number. */
@@ -323,10 +325,11 @@ START_TEST(repeated_lines_are_rate_limited)
     struct glbp_log_limit limit = {0};
     catch_stderr();
     for (uint64_t ms = 5; ms < 10000; ms += 1000)
-        glbp_log_limited(&limit, ms, 4, "CONFIG", "line %d", 1);
-    glbp_log_limited(&limit, 10005, 7, "CONFIG", "line %d", 2); /* not printed, not counted */
-    glbp_log_limited(&limit, 10005, 4, "CONFIG", "line %d", 3);
-    glbp_log_limited(&limit, 30000, 4, "CONFIG", "line %d", 4);
+        glbp_log_limited(&limit, ms, LOG_WARNING, "CONFIG", "line %d", 1);
+    glbp_log_limited(&limit, 10005, LOG_DEBUG, "CONFIG", "line %d",
+                     2); /* not printed, not counted */
+    glbp_log_limited(&limit, 10005, LOG_WARNING, "CONFIG", "line %d", 3);
+    glbp_log_limited(&limit, 30000, LOG_WARNING, "CONFIG", "line %d", 4);
     close(STDERR_FILENO);
     pthread_t reader;
     ck_assert_int_eq(pthread_create(&reader, NULL, read_pipe, NULL), 0);
@@ -344,7 +347,7 @@ END_TEST
 START_TEST(blocked_stderr_drops_and_counts_lines)
 {
     catch_stderr();
-    ck_assert_int_eq(glbp_log_start(6, false), 0);
+    ck_assert_int_eq(glbp_log_start(LOG_INFO, false), 0);
     uint64_t begun_ms = glbp_clock_mono_ms();
     log_lines(0, 20000);
     ck_assert_uint_lt(glbp_clock_mono_ms() - begun_ms, 3000);
@@ -370,11 +373,11 @@ START_TEST(stop_times_out_on_blocked_stderr)
 {
     uint64_t begun_ms = glbp_clock_mono_ms();
     catch_stderr();
-    ck_assert_int_eq(glbp_log_start(6, false), 0);
+    ck_assert_int_eq(glbp_log_start(LOG_INFO, false), 0);
     log_lines(0, 5000);
     glbp_log_stop();
     log_lines(5000, 5000);
-    ck_assert_int_eq(glbp_log_start(6, false), -1);
+    ck_assert_int_eq(glbp_log_start(LOG_INFO, false), -1);
     ck_assert_uint_lt(glbp_clock_mono_ms() - begun_ms, 3000);
 }
 END_TEST
@@ -383,7 +386,7 @@ START_TEST(closed_pipe_does_not_kill_process)
 {
     catch_stderr();
     close(ends[0]);
-    ck_assert_int_eq(glbp_log_start(6, false), 0);
+    ck_assert_int_eq(glbp_log_start(LOG_INFO, false), 0);
     log_lines(0, 100);
     glbp_log_stop();
 }
@@ -393,7 +396,7 @@ START_TEST(non_blocking_pipe_loses_no_lines)
 {
     catch_stderr();
     ck_assert_int_eq(fcntl(STDERR_FILENO, F_SETFL, O_NONBLOCK), 0);
-    ck_assert_int_eq(glbp_log_start(6, false), 0);
+    ck_assert_int_eq(glbp_log_start(LOG_INFO, false), 0);
     log_lines(0, 3000); /* more than a pipe holds, less than the queue */
     pthread_t reader;
     ck_assert_int_eq(pthread_create(&reader, NULL, read_pipe, NULL), 0);
@@ -418,11 +421,11 @@ START_TEST(concurrent_lines_stay_intact)
     static bool seen[50000];
     catch_stderr();
     ck_assert_int_eq(fcntl(ends[0], F_SETPIPE_SZ, 1 << 20) > 0, 1);
-    ck_assert_int_eq(glbp_log_start(6, false), 0);
+    ck_assert_int_eq(glbp_log_start(LOG_INFO, false), 0);
     pthread_t threads[4];
     for (size_t i = 0; i < 4; i++)
         ck_assert_int_eq(pthread_create(&threads[i], NULL, log_many, &from[i]), 0);
-    glbp_log_set(7, false);
+    glbp_log_set(LOG_DEBUG, false);
     for (size_t i = 0; i < 4; i++)
         pthread_join(threads[i], NULL);
     glbp_log_stop();
