@@ -1,3 +1,4 @@
+/* Compares a group's checks with its weighting and its gateway's URL. */
 #include "agent/config/coverage.h"
 
 #include <string.h>
