@@ -1,3 +1,4 @@
+/* Connects to the local gateway's URL for glbpctl doctor, and explains a failure. */
 #include "agent/ctl/doctor_gateway.h"
 
 #include <curl/curl.h>

@@ -1,3 +1,4 @@
+/* Requests new probes through the control socket. */
 #include "agent/ctl/probes.h"
 
 #include "agent/ctl/client.h"

@@ -1,3 +1,4 @@
+/* Traces the forwarders' relay ring for each service, and reports failures as findings. */
 #include "agent/ctl/relay_check.h"
 
 #include <errno.h>
