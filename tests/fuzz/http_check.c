@@ -1,3 +1,4 @@
+/* Parses both directions of a fuzzed HTTP connection, and checks that they match. */
 #include "tests/fuzz/http_check.h"
 
 #include <stdlib.h>
