@@ -12,7 +12,8 @@ COPY proto proto
 COPY agent agent
 COPY docs docs
 COPY deploy deploy
-RUN deploy/image/make-root "$(deploy/package archive)" /image
+RUN deploy/package archive
+RUN deploy/image/make-root build/package/*.tar.gz /image
 
 # If the npm registry is unreachable, the demo runs with a page that reports this.
 FROM debian:bookworm-slim AS page
