@@ -15,7 +15,7 @@ struct request {
     _Alignas(struct nlmsghdr) char bytes[256];
 };
 
-struct route {
+struct kernel_route {
     struct rtmsg head;
     struct glbp_addr destination;
     unsigned interface;
@@ -69,7 +69,7 @@ static struct nlmsghdr *begin_route(struct request *request, uint16_t type, uint
 
 static int read_route_attribute(const struct nlattr *attribute, void *ctx)
 {
-    struct route *route = ctx;
+    struct kernel_route *route = ctx;
     uint16_t type = mnl_attr_get_type(attribute);
     size_t len = mnl_attr_get_payload_len(attribute);
     if (type == RTA_DST && (len == 4 || len == 16))
@@ -83,23 +83,23 @@ static int read_route_attribute(const struct nlattr *attribute, void *ctx)
 
 static int read_route(const struct nlmsghdr *message, void *ctx)
 {
-    struct route *route = ctx;
-    *route = (struct route){.destination.ip = {[10] = 0xff, [11] = 0xff}};
+    struct kernel_route *route = ctx;
+    *route = (struct kernel_route){.destination.ip = {[10] = 0xff, [11] = 0xff}};
     memcpy(&route->head, mnl_nlmsg_get_payload(message), sizeof(route->head));
     return mnl_attr_parse(message, sizeof(route->head), read_route_attribute, route);
 }
 
-static bool is_virtual(const struct route *route)
+static bool is_virtual(const struct kernel_route *route)
 {
     return route->head.rtm_type == RTN_LOCAL && route->head.rtm_protocol == GLBP_ROUTE_PROTOCOL;
 }
 
-static bool is_on_link(const struct route *route)
+static bool is_on_link(const struct kernel_route *route)
 {
     return route->head.rtm_type == RTN_UNICAST && !route->has_gateway;
 }
 
-static int find_route(const struct glbp_addr *addr, struct route *ret)
+static int find_route(const struct glbp_addr *addr, struct kernel_route *ret)
 {
     struct request request;
     struct rtmsg head = {.rtm_flags = RTM_F_FIB_MATCH};
@@ -108,7 +108,7 @@ static int find_route(const struct glbp_addr *addr, struct route *ret)
 
 unsigned glbp_netlink_link_of(const struct glbp_addr *addr)
 {
-    struct route route = {.interface = 0};
+    struct kernel_route route = {.interface = 0};
     if (find_route(addr, &route) != 0 || !is_on_link(&route))
         return 0;
     return route.interface;
@@ -116,7 +116,7 @@ unsigned glbp_netlink_link_of(const struct glbp_addr *addr)
 
 enum glbp_route_kind glbp_netlink_lookup(const struct glbp_addr *addr, unsigned interface)
 {
-    struct route route = {.interface = 0};
+    struct kernel_route route = {.interface = 0};
     int result = find_route(addr, &route);
     if (result == -EMFILE || result == -ENFILE || result == -ENOMEM || result == -ENOBUFS)
         return GLBP_ROUTE_UNKNOWN;
@@ -148,7 +148,7 @@ int glbp_netlink_add_route(const struct glbp_addr *addr)
 static int collect_route(const struct nlmsghdr *message, void *ctx)
 {
     struct route_list *list = ctx;
-    struct route route;
+    struct kernel_route route;
     int state = read_route(message, &route);
     if (is_virtual(&route) && route.head.rtm_table == RT_TABLE_LOCAL && list->n < ROUTES_MAX)
         list->items[list->n++] = route.destination;

@@ -31,7 +31,7 @@ void scenario_error(struct scenario *scenario, const char *format, ...)
     sim_fail(scenario->world, "line %u: %s", scenario->line, text);
 }
 
-static size_t count_nodes(const struct script *script)
+static size_t count_nodes(const struct scenario_script *script)
 {
     size_t n = 0;
     for (size_t i = 0; i < script->n; i++) {

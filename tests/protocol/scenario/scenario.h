@@ -25,7 +25,7 @@ struct tally {
 };
 
 struct scenario {
-    struct script script;
+    struct scenario_script script;
     struct script_block *block; /* the block being run */
     unsigned line;              /* line number of the current command */
     struct sim_world *world;

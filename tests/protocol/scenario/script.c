@@ -25,7 +25,7 @@ void lines_add(struct script_lines *lines, const char *text, unsigned number)
     lines->lines[lines->n++] = (struct script_line){copy(text), number};
 }
 
-static struct script_block *block_add(struct script *script)
+static struct script_block *block_add(struct scenario_script *script)
 {
     if (script->n == script->cap) {
         script->cap = script->cap ? 2 * script->cap : 16;
@@ -35,7 +35,7 @@ static struct script_block *block_add(struct script *script)
     return &script->blocks[script->n++];
 }
 
-bool script_read(const char *path, struct script *ret)
+bool script_read(const char *path, struct scenario_script *ret)
 {
     FILE *file = fopen(path, "r");
     struct script_block *block = NULL;
@@ -43,7 +43,7 @@ bool script_read(const char *path, struct script *ret)
     unsigned number = 0;
     if (!file)
         return false;
-    *ret = (struct script){.path = path};
+    *ret = (struct scenario_script){.path = path};
     char text[1024];
     while (fgets(text, sizeof(text), file)) {
         number++;
@@ -65,7 +65,7 @@ bool script_read(const char *path, struct script *ret)
     return true;
 }
 
-bool script_rewrite(const struct script *script)
+bool script_rewrite(const struct scenario_script *script)
 {
     FILE *file = fopen(script->path, "w");
     if (!file)
@@ -118,7 +118,7 @@ static void print_difference(const struct script_lines *expected, const struct s
     sim_free(length);
 }
 
-bool block_agrees(const struct script *script, const struct script_block *block)
+bool block_agrees(const struct scenario_script *script, const struct script_block *block)
 {
     bool equal = block->expected.n == block->actual.n;
     for (size_t i = 0; equal && i < block->expected.n; i++)

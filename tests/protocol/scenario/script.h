@@ -30,22 +30,22 @@ struct script_block {
     struct script_lines actual;   /* filled by the run */
 };
 
-struct script {
+struct scenario_script {
     const char *path;
     struct script_block *blocks;
     size_t n, cap;
 };
 
 /* Reads a script into sim_alloc() memory. Returns false, with errno set, if it cannot. */
-bool script_read(const char *path, struct script *ret);
+bool script_read(const char *path, struct scenario_script *ret);
 
 /* Writes the script back, with the actual timelines in place of the expected ones. */
-bool script_rewrite(const struct script *script);
+bool script_rewrite(const struct scenario_script *script);
 
 /* Appends a copy of `text`. */
 void lines_add(struct script_lines *lines, const char *text, unsigned number);
 
 /* True if the actual timeline equals the expected one. Otherwise prints a diff. */
-bool block_agrees(const struct script *script, const struct script_block *block);
+bool block_agrees(const struct scenario_script *script, const struct script_block *block);
 
 #endif

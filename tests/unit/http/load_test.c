@@ -30,7 +30,7 @@ static void teardown(void)
 #define CHURN_MS 2000
 #define SWAP_MS  5 /* ten times the 20 Hz of the scenario */
 
-struct reader {
+struct load_reader {
     pthread_t thread;
     uint64_t answers;
     uint64_t versions; /* different ones seen */
@@ -77,7 +77,7 @@ static pthread_mutex_t checking = PTHREAD_MUTEX_INITIALIZER;
 static void *read_on(void *arg)
 {
     static const char text[] = "GET /pool/web HTTP/1.1\r\nHost: h\r\n\r\n";
-    struct reader *reader = arg;
+    struct load_reader *reader = arg;
     struct reply *reply = malloc(sizeof(*reply));
     uint64_t last = 0;
     int fd = rig_connect(rig.port);
@@ -100,7 +100,7 @@ static void *read_on(void *arg)
 
 START_TEST(churn_under_load)
 {
-    static struct reader readers[READERS];
+    static struct load_reader readers[READERS];
     uint64_t begun_ms = rig_now_ms();
     uint64_t version = 1;
     rig_put(&rig, 0, rig_table(version));
@@ -195,7 +195,7 @@ END_TEST
 /* Reloads while requests run: a request sees one set of settings, old or new. */
 START_TEST(reconfigure_under_load)
 {
-    static struct reader readers[READERS];
+    static struct load_reader readers[READERS];
     static char name[] = "h";
     char *hosts[] = {name};
     atomic_store(&churning, true);
