@@ -12,7 +12,7 @@ struct glbp_agent_group;
 
 /* A warning is identified by its text, which must not change while it is active. */
 struct glbp_warning {
-    const char *mnemonic;                 /* NULL: protocol events report its start and its end */
+    const char *mnemonic;                 /* NULL: its start and its end are logged elsewhere */
     bool logged;                          /* the module that found it has logged its start */
     const struct glbp_agent_group *group; /* optional fields of its events */
     const char *reason;

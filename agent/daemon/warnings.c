@@ -17,7 +17,7 @@
 
 /* ---- the list ---- */
 
-/* mnemonic: of the log lines of its start and end; NULL: protocol events report both. */
+/* mnemonic: of the log lines of its start and end; NULL: both are logged elsewhere. */
 static void warn(struct glbp_agent *agent, const char *mnemonic, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
 
@@ -386,7 +386,7 @@ void glbp_agent_update_warnings(struct glbp_agent *agent)
     struct glbp_state_status state_file;
     glbp_state_status(agent->state, &state_file);
     if (state_file.error != 0)
-        warn(agent, "STATE",
+        warn(agent, NULL,
              "the state file cannot be written: %s; check the free space and permissions of %s",
              strerror(state_file.error), agent->config->state_dir);
     if (agent->probe_failed_ms != 0 && now.mono_ms < agent->probe_failed_ms + PROBE_FRESH_MS)

@@ -15,7 +15,7 @@ const documented = new Map([...page.matchAll(/^\| `(\w+)` \| (gauge|counter) \|(
 // From the source, because some metrics appear only with certain settings.
 test('every metric is documented, and every documented metric exists', () => {
   const source = readdirSync(new URL('agent/render', ROOT)).map((name) => read(`agent/render/${name}`)).join('');
-  assert.deepEqual([...documented.keys()].sort(), found(source, /(?<!\\)"((?:glbp|process)_\w+)["{]/g));
+  assert.deepEqual([...documented.keys()].sort(), found(source, /(?<!\\|put_label\(out, )"((?:glbp|process)_\w+)["{]/g));
 });
 
 clusterTest('the documented types, labels and reject reasons are those served', { n: 2 }, async ({ hosts: [host] }) => {

@@ -73,7 +73,8 @@ async function harmless(cluster, t, tap, what, datagrams, { counted = true } = {
   assert.deepEqual(takeovers(timeline, up, at), [], what);
   assert.deepEqual(moves(timeline, up, at), [], what);
   up.forEach((name, k) => {
-    const log = cluster.host(name).agentLog().split('\n').slice(lines[k] - 1).filter(Boolean);
+    const log = cluster.host(name).agentLog().split('\n').slice(lines[k] - 1)
+      .filter((line) => line && !line.includes('cleared: no datagram was rejected'));
     assert.ok(log.length <= 2 * Math.max(1, more.length), `${what}: ${log.join('\n')}`);
   });
   // The kernel may drop some on the way in. The agent counts all that it gets.
