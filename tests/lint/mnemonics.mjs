@@ -3,8 +3,8 @@ import { files, finish, read } from './files.mjs';
 
 const PAGE = 'docs/logs.md';
 const DEPRECATED = 'agent/daemon/deprecated.c';
-// An upper-case literal among the arguments of a logging call, of warn(), or of the table of events.
-const CALL = /\b(?:glbp_log\w*|\w*warn\w*|X)\((?:[^;"]|"[A-Z]+")*/g;
+// An upper-case literal among the arguments of a logging call, of warn(), or of the table of events; or a `mnemonic` field.
+const CALL = /\b(?:glbp_log\w*|\w*warn\w*|X)\((?:[^;"]|"[A-Z]+")*|\bmnemonic = "[A-Z]+"/g;
 
 const used = new Map();
 for (const path of files((name) => /^(agent\/.*\.c|proto\/event\.h)$/.test(name) && name !== DEPRECATED))
