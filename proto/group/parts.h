@@ -106,7 +106,7 @@ struct glbp_members {
 };
 
 /* The cached deadline of failure detection; liveness.c. */
-struct glbp_liveness {
+struct glbp_liveness_timer {
     uint64_t due_ms;
     uint64_t computed_ms; /* when due_ms was computed */
 };
