@@ -7,7 +7,9 @@
 #include <string.h>
 #include <unistd.h>
 
-#define READS_MAX    512
+#define READS_MAX                                                                                  \
+    32768 /* more than the buffer holds, so that no notification of our own is left                \
+           */
 #define BUFFER_BYTES (4 << 20) /* each bucket of a steering map causes a notification */
 
 int glbp_firewall_watch(void)
@@ -24,6 +26,12 @@ int glbp_firewall_watch(void)
     return -1;
 }
 
+struct changes {
+    bool table_deleted, rule_deleted;
+};
+
+_Static_assert((int)NFTA_TABLE_NAME == (int)NFTA_RULE_TABLE, "one parser reads both");
+
 static int on_table_attribute(const struct nlattr *attribute, void *ctx)
 {
     bool *flushed = ctx;
@@ -35,23 +43,26 @@ static int on_table_attribute(const struct nlattr *attribute, void *ctx)
 
 static int on_notification(const struct nlmsghdr *message, void *ctx)
 {
-    if (NFNL_MSG_TYPE(message->nlmsg_type) != NFT_MSG_DELTABLE)
+    struct changes *changes = ctx;
+    unsigned type = NFNL_MSG_TYPE(message->nlmsg_type);
+    if (type != NFT_MSG_DELTABLE && type != NFT_MSG_DELRULE)
         return MNL_CB_OK;
-    return mnl_attr_parse(message, sizeof(struct nfgenmsg), on_table_attribute, ctx);
+    bool *deleted = type == NFT_MSG_DELTABLE ? &changes->table_deleted : &changes->rule_deleted;
+    return mnl_attr_parse(message, sizeof(struct nfgenmsg), on_table_attribute, deleted);
 }
 
-bool glbp_firewall_was_flushed(int fd, bool if_lost)
+bool glbp_firewall_was_flushed(int fd, bool after_write)
 {
-    bool flushed = false;
+    struct changes changes = {.table_deleted = false};
     for (int i = 0; i < READS_MAX; i++) {
         _Alignas(struct nlmsghdr) char bytes[8192];
         ssize_t len = recv(fd, bytes, sizeof(bytes), 0);
         if (len >= 0)
-            (void)mnl_cb_run(bytes, (size_t)len, 0, 0, on_notification, &flushed);
+            (void)mnl_cb_run(bytes, (size_t)len, 0, 0, on_notification, &changes);
         else if (errno == ENOBUFS)
-            flushed |= if_lost;
+            changes.rule_deleted = true;
         else
             break;
     }
-    return flushed;
+    return changes.table_deleted || (changes.rule_deleted && !after_write);
 }

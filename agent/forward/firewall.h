@@ -8,8 +8,9 @@
 /* A descriptor that becomes readable when the ruleset changes, or -1 with errno set. */
 int glbp_firewall_watch(void);
 
-/* Consumes the notifications. True if a table of the forwarder was deleted. if_lost: whether
- * lost notifications count as a deletion. */
-bool glbp_firewall_was_flushed(int fd, bool if_lost);
+/* Consumes the notifications. True if the forwarder's rules may have been deleted.
+ * after_write: the forwarder has just replaced rules itself, which can also overflow the socket, so
+ * only a deleted table counts. */
+bool glbp_firewall_was_flushed(int fd, bool after_write);
 
 #endif

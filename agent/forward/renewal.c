@@ -9,8 +9,9 @@
 #include "agent/forward/nft.h"
 #include "agent/forward/relay_probe.h"
 
-#define RENEW_MS 5000
-#define LEASE_S  15
+#define RENEW_MS   5000
+#define LEASE_S    15
+#define REWRITE_MS 60000 /* repairs changes that the firewall watch missed */
 
 static const struct {
     enum glbp_ruleset_feature feature;
@@ -99,8 +100,31 @@ static const struct glbp_steering *wanted_steering(const struct glbp_forward_gro
     return group->ports.n > 0 && !group->blocked ? &group->plan.steering : &none;
 }
 
-static bool write_rules(struct glbp_renewal *renewal)
+static bool has_new_ring(const struct glbp_forward_group *group)
 {
+    const struct glbp_ring *ring = &group->plan.ring;
+    return group->plan.current && (ring->size != group->written.size ||
+                                   glbp_addr_cmp(&ring->next, &group->written.next) != 0);
+}
+
+static bool has_new_steering(const struct glbp_forward_group *group)
+{
+    return group->plan.current &&
+           !glbp_steering_eq(&group->written_steering, wanted_steering(group));
+}
+
+static bool has_new_link(const struct glbp_renewal *renewal)
+{
+    const struct glbp_interface *link = &renewal->host->link;
+    return strcmp(link->name, renewal->link.name) != 0 ||
+           memcmp(link->mac, renewal->link.mac, GLBP_MAC_LEN) != 0;
+}
+
+static bool write_rules(struct glbp_renewal *renewal, uint64_t now_ms)
+{
+    bool intact = !renewal->flushed && !has_new_link(renewal) && now_ms < renewal->rewrite_due_ms;
+    if (!intact)
+        renewal->rewrite_due_ms = now_ms + REWRITE_MS;
     struct glbp_relay relays[GLBP_GROUPS_MAX];
     for (size_t i = 0; i < renewal->groups_n; i++) {
         struct glbp_forward_group *group = &renewal->groups[i];
@@ -113,7 +137,8 @@ static bool write_rules(struct glbp_renewal *renewal)
         relays[i].new_successor = glbp_addr_cmp(&group->written.next, &group->plan.ring.next) != 0;
         if (!renewal->flushed) /* probes need their rule */
             group->blocked = is_relaying_blocked(group);
-        if (!glbp_steering_eq(&group->written_steering, wanted_steering(group)))
+        relays[i].lease_only = intact && !has_new_ring(group) && !has_new_steering(group);
+        if (!relays[i].lease_only)
             group->report_due_ms = 0;
         group->written = group->plan.ring;
         group->written_steering = *wanted_steering(group);
@@ -141,10 +166,11 @@ bool glbp_renewal_run(struct glbp_renewal *renewal)
     renewal->renewed_ms = now.wall_ms;
     renewal->error[0] = '\0';
     follow_agent_address(renewal);
+    bool written = write_rules(renewal, now.mono_ms);
+    if (!written)
+        renewal->rewrite_due_ms = 0;
     renewal->link = renewal->host->link;
-    bool written = write_rules(renewal);
-    /* Our own changes may overflow the socket, but they delete no table. */
-    renewal->flushed = glbp_firewall_was_flushed(renewal->firewall_fd, false);
+    renewal->flushed = glbp_firewall_was_flushed(renewal->firewall_fd, true);
     int result = glbp_host_apply(renewal->host);
     if (written && result == 0)
         return true;
@@ -157,28 +183,19 @@ bool glbp_renewal_run(struct glbp_renewal *renewal)
 
 bool glbp_renewal_is_urgent(struct glbp_renewal *renewal)
 {
-    renewal->flushed |= glbp_firewall_was_flushed(renewal->firewall_fd, true);
-    for (size_t i = 0; i < renewal->groups_n; i++) {
-        const struct glbp_forward_group *group = &renewal->groups[i];
-        const struct glbp_ring *ring = &group->plan.ring;
-        if (group->plan.current && (ring->size != group->written.size ||
-                                    glbp_addr_cmp(&ring->next, &group->written.next) != 0))
+    renewal->flushed |= glbp_firewall_was_flushed(renewal->firewall_fd, false);
+    for (size_t i = 0; i < renewal->groups_n; i++)
+        if (has_new_ring(&renewal->groups[i]))
             return true;
-    }
-    const struct glbp_interface *link = &renewal->host->link;
     bool expired = glbp_clock_now().wall_ms / 1000 >= renewal->renewed_ms / 1000 + LEASE_S;
-    return renewal->flushed || expired || strcmp(link->name, renewal->link.name) != 0 ||
-           memcmp(link->mac, renewal->link.mac, GLBP_MAC_LEN) != 0;
+    return renewal->flushed || expired || has_new_link(renewal);
 }
 
 bool glbp_renewal_is_due(const struct glbp_renewal *renewal)
 {
-    for (size_t i = 0; i < renewal->groups_n; i++) {
-        const struct glbp_forward_group *group = &renewal->groups[i];
-        if (group->plan.current &&
-            !glbp_steering_eq(&group->written_steering, wanted_steering(group)))
+    for (size_t i = 0; i < renewal->groups_n; i++)
+        if (has_new_steering(&renewal->groups[i]))
             return true;
-    }
     uint64_t wall_ms = glbp_clock_now().wall_ms;
     return wall_ms < renewal->renewed_ms || wall_ms >= renewal->renewed_ms + RENEW_MS;
 }

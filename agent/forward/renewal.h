@@ -12,9 +12,10 @@ struct glbp_renewal {
     int firewall_fd; /* from glbp_firewall_watch(), or -1 */
 
     unsigned features;          /* of enum glbp_ruleset_feature, those that work on this host */
-    bool flushed;               /* the tables were deleted since they were written */
+    bool flushed;               /* rules were deleted since they were written */
     struct glbp_interface link; /* as the rules describe it */
     uint64_t renewed_ms;        /* wall clock, which the rules expire by */
+    uint64_t rewrite_due_ms;    /* monotonic; until then, unchanged rules only get a new expiry */
     char error[GLBP_HOLDERS_WARNING_SIZE]; /* of the last renewal, or "" */
     struct glbp_log_limit error_log;
 };

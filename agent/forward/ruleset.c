@@ -131,9 +131,17 @@ static void skip_local_and_bridged(const struct script *script)
     put(script, "meta iifkind \"bridge\" ether daddr != %s return\n", mac);
 }
 
+/* The expiry has a chain of its own, so that extending it is cheap. */
+static void write_lease(const struct script *script)
+{
+    begin_chain(script, "lease", NULL);
+    put(script, "meta time >= %" PRIu64 " accept\n", script->relay->expires_s);
+    end_chain(script);
+}
+
 static void skip_if_expired(const struct script *script)
 {
-    put(script, "meta time >= %" PRIu64 " return\n", script->relay->expires_s);
+    put(script, "jump lease%u\n", script->id);
 }
 
 /* Rule V8. `dup` decrements the TTL, so a segment stops after one lap. */
@@ -300,6 +308,9 @@ static void write_arp(struct script script)
 {
     script.table = "arp";
     put(&script, "add table arp glbpd\n");
+    write_lease(&script);
+    if (script.relay->lease_only)
+        return;
     begin_chain(&script, "group", "input priority 0");
     skip_other_addresses(&script, "daddr ip");
     skip_if_expired(&script);
@@ -313,16 +324,21 @@ static void write_family(FILE *out, const struct glbp_relay *relay, const struct
         return;
     const struct script script = {
         .out = out, .relay = relay, .family = family, .table = family->name, .id = relay->group_id};
+    if (family->v4 && (relay->features & GLBP_RULESET_ARP) != 0)
+        write_arp(script);
+    if (relay->lease_only) {
+        write_lease(&script);
+        return;
+    }
     put(&script, "add table %s glbpd\n", family->name);
     /* Any rule that mentions connection tracking keeps it on, even if no packet reaches it. */
     put(&script, "add chain %s glbpd track\n", family->name);
     put(&script, "flush chain %s glbpd track\n", family->name);
     put(&script, "add rule %s glbpd track ct state new\n", family->name);
     write_probes(&script);
-    if (family->v4 && (relay->features & GLBP_RULESET_ARP) != 0)
-        write_arp(script);
     if (relay->ring == NULL)
         return;
+    write_lease(&script);
     write_ring(&script);
     write_unknown(&script);
     write_incoming(&script);

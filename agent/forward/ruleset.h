@@ -27,6 +27,7 @@ struct glbp_relay {
     const struct glbp_steering *steering;
     const struct glbp_interface *link;
     unsigned features;
+    bool lease_only;    /* the rules are in place, and only their expiry changes; needs a ring */
     bool new_successor; /* it has no copies of this host's connections yet */
     uint64_t expires_s; /* Unix time */
 };

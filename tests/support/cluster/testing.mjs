@@ -8,7 +8,9 @@ import { Cluster } from './cluster.mjs';
 export const SLACK = 3;
 
 /** A time was over SLACK times its bar, and nothing else was wrong. */
-class TooSlow extends Error {}
+class TooSlow extends Error {
+  missedTimeLimit = true;
+}
 
 /** run(cluster, t): the body. options: those of Cluster, and `started: false` to begin before any
  *  agent runs. A test that was only too slow runs once more: a busy machine is slow now and then, a

@@ -11,7 +11,7 @@ import { cases as takeover } from './takeover.mjs';
 
 const only = new RegExp(process.env.GLBP_ONLY ?? '');
 
-describe('virtual addresses', { concurrency: 4 }, () => {
+describe('virtual addresses', { concurrency: Number(process.env.GLBP_JOBS ?? 4) }, () => {
   for (const { name, slow, run, ...options } of [...faults, ...operations, ...conflicts, ...hosts, ...steering, ...takeover, ...setup]) {
     if (!only.test(name) || (slow && !process.env.GLBP_SLOW)) continue;
     test(name, { timeout: 300000 }, async (t) => {

@@ -39,8 +39,8 @@ export const cases = [
   {
     name: 'a firewall reload is repaired at once, and a drain after it is lossless',
     async run(site, t) {
-      for (const { net } of site.hosts) {
-        await net.run('nft', 'flush ruleset');
+      for (const { net, number } of site.hosts) {
+        await net.run('nft', number === 1 ? 'flush table ip glbpd' : 'flush ruleset');
         const start = now();
         await eventually(async () => assert.match(await net.run('nft', 'list ruleset'), /dup to/));
         within(t, 'the rules are back', now() - start, 700);

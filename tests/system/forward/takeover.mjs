@@ -5,7 +5,7 @@ import { eventually } from '../../support/addresses/site.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
 import {
-  assertUsable, connectionsReset, drainHolder, forwardingHosts, gatewayIs, logged, monitored, onAll, open, outOfRotation, STEERED,
+  assertUsable, connectionsReset, drainHolder, forwardingHosts, logged, monitored, onAll, open, outOfRotation, STEERED,
   withAndWithoutPorts,
 } from './steps.mjs';
 
@@ -48,7 +48,9 @@ const returnsAfter = (cut, restore) => async (site) => {
   const host = await prepare(site);
   await site.connections('close');
   await site.network.setPort(host.number, cut);
-  for (const other of site.others(host)) await Promise.all([gatewayIs(other, host, 'down'), gatewayIs(host, other, 'down')]);
+  await eventually(() => onAll(site, async (each) => {
+    assert.equal((await forwardingHosts(each)).filter((entry) => entry.in_ring).length, each === host ? 1 : site.hosts.length - 1);
+  }));
   await open(site);
   const heal = await host.net.drop('inet', host.hellos);
   await site.network.setPort(host.number, restore);
@@ -65,6 +67,8 @@ export const cases = [
   {
     name: 'power cut of another host, with clients behind a NAT',
     async run(site, t) {
+      // The router's bridge stands for a switch, which tracks no connections.
+      await site.network.router.sysctl('-e', 'net.bridge.bridge-nf-call-iptables=0', 'net.bridge.bridge-nf-call-ip6tables=0');
       await site.network.router.run('nft', `table inet nat {
         chain post { type nat hook postrouting priority 100; iifname wan masquerade; }
         chain pass { type filter hook forward priority 0; oifname wan ct state invalid drop; }; }`);
