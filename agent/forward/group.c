@@ -127,7 +127,7 @@ void glbp_forward_group_tick(struct glbp_forward_group *group, uint64_t now_ms)
     }
     glbp_membership_plan(membership, &group->addresses, &group->plan);
     for (size_t i = 0; i < membership->roster.n; i++) {
-        const struct glbp_liveness *liveness = &membership->peers[i].liveness;
+        const struct glbp_ping_liveness *liveness = &membership->peers[i].liveness;
         if (liveness->state != GLBP_LIVENESS_SILENT || liveness->silent_ticks != 1)
             continue;
         expect_moves(group);

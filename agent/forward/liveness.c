@@ -1,6 +1,6 @@
 #include "agent/forward/liveness.h"
 
-void glbp_liveness_hear(struct glbp_liveness *liveness, bool is_reply)
+void glbp_liveness_hear(struct glbp_ping_liveness *liveness, bool is_reply)
 {
     liveness->heard = true;
     if (is_reply)
@@ -9,14 +9,14 @@ void glbp_liveness_hear(struct glbp_liveness *liveness, bool is_reply)
         liveness->forwarder_ticks = GLBP_STABLE_TICKS;
 }
 
-void glbp_liveness_hear_agent(struct glbp_liveness *liveness, uint32_t age_ms, bool direct)
+void glbp_liveness_hear_agent(struct glbp_ping_liveness *liveness, uint32_t age_ms, bool direct)
 {
     if (liveness->state != GLBP_LIVENESS_UNKNOWN &&
         liveness->silent_ticks >= GLBP_FILTERED_TICKS + age_ms / GLBP_TICK_MS)
         liveness->state = direct ? GLBP_LIVENESS_UNKNOWN : GLBP_LIVENESS_UNREACHABLE;
 }
 
-void glbp_liveness_tick(struct glbp_liveness *liveness)
+void glbp_liveness_tick(struct glbp_ping_liveness *liveness)
 {
     liveness->missed_ticks = liveness->heard ? 0 : liveness->missed_ticks + 1;
     liveness->heard = false;

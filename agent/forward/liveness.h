@@ -19,7 +19,7 @@ enum glbp_liveness_state {
 };
 
 /* Zeroed at first. */
-struct glbp_liveness {
+struct glbp_ping_liveness {
     enum glbp_liveness_state state;
     bool heard;               /* a ping or reply arrived during this tick */
     bool replied;             /* a reply arrived since its last silence */
@@ -30,13 +30,13 @@ struct glbp_liveness {
 };
 
 /* Records a reply from the host, or a ping from its forwarder. */
-void glbp_liveness_hear(struct glbp_liveness *liveness, bool is_reply);
+void glbp_liveness_hear(struct glbp_ping_liveness *liveness, bool is_reply);
 
 /* Records that the local agent heard the host's agent age_ms ago. If that was long after the pings
  * failed, they are being filtered. */
-void glbp_liveness_hear_agent(struct glbp_liveness *liveness, uint32_t age_ms, bool direct);
+void glbp_liveness_hear_agent(struct glbp_ping_liveness *liveness, uint32_t age_ms, bool direct);
 
 /* Ends a tick. */
-void glbp_liveness_tick(struct glbp_liveness *liveness);
+void glbp_liveness_tick(struct glbp_ping_liveness *liveness);
 
 #endif

@@ -45,7 +45,7 @@ void glbp_membership_hear(struct glbp_membership *membership, const struct glbp_
  * than the agents need for their verdict. */
 static void expire_if_silent(struct glbp_membership *membership, size_t index)
 {
-    const struct glbp_liveness *liveness = &membership->peers[index].liveness;
+    const struct glbp_ping_liveness *liveness = &membership->peers[index].liveness;
     if (liveness->state == GLBP_LIVENESS_UNKNOWN ||
         liveness->missed_ticks * GLBP_TICK_MS < GLBP_SILENCE_MS + membership->roster.hold_ms)
         return;
@@ -99,7 +99,7 @@ bool glbp_membership_tick(struct glbp_membership *membership, const struct glbp_
 static void correct_host(struct glbp_roster_host *host, const struct glbp_forward_peer *peer,
                          bool fresh)
 {
-    const struct glbp_liveness *liveness = &peer->liveness;
+    const struct glbp_ping_liveness *liveness = &peer->liveness;
     /* With neither agent nor forwarder, the host may have lost its routes (rule V11). */
     bool has_routes = (fresh && host->agent_live) || liveness->forwarder_ticks > 0;
     host->avoided = !has_routes || liveness->state == GLBP_LIVENESS_UNREACHABLE;

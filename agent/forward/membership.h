@@ -7,7 +7,7 @@
 #include "agent/forward/ownership.h"
 
 struct glbp_forward_peer {
-    struct glbp_liveness liveness;
+    struct glbp_ping_liveness liveness;
     uint64_t lost_ticks;    /* for how long it has been both lost and silent */
     unsigned closing_ticks; /* for how long it may stay in the ring while its agent restarts */
 };

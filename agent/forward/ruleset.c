@@ -39,7 +39,7 @@ static const struct family ipv6 = {
     .connection = "ip6 saddr . ip6 daddr . tcp sport . tcp dport",
 };
 
-struct script {
+struct nft_script {
     FILE *out;
     const struct glbp_relay *relay;
     const struct family *family;
@@ -61,7 +61,7 @@ bool glbp_ruleset_accepts_name(const char *name)
     return strpbrk(name, "\"\\*") == NULL;
 }
 
-__attribute__((format(printf, 2, 3))) static void put(const struct script *script,
+__attribute__((format(printf, 2, 3))) static void put(const struct nft_script *script,
                                                       const char *format, ...)
 {
     va_list args;
@@ -70,31 +70,31 @@ __attribute__((format(printf, 2, 3))) static void put(const struct script *scrip
     va_end(args);
 }
 
-static void put_address(const struct script *script, struct glbp_addr addr)
+static void put_address(const struct nft_script *script, struct glbp_addr addr)
 {
     char text[GLBP_ADDR_TEXT_SIZE];
     glbp_addr_text(&addr, text);
     put(script, "%s", text);
 }
 
-static bool can_reach(const struct script *script, const struct glbp_addr *agent)
+static bool can_reach(const struct nft_script *script, const struct glbp_addr *agent)
 {
     return !script->family->v4 || glbp_addr_is_v4(agent);
 }
 
-static bool has_successor(const struct script *script)
+static bool has_successor(const struct nft_script *script)
 {
     return script->relay->ring->size > 1 && can_reach(script, &script->relay->ring->next);
 }
 
-static void dup_to_successor(const struct script *script)
+static void dup_to_successor(const struct nft_script *script)
 {
     put(script, "dup to ");
     put_address(script, glbp_ruleset_hop(&script->relay->ring->next, script->family->v4));
 }
 
 /* Replaces a chain. hook: NULL for one that is only jumped to. */
-static void begin_chain(const struct script *script, const char *name, const char *hook)
+static void begin_chain(const struct nft_script *script, const char *name, const char *hook)
 {
     put(script, "add chain %s glbpd %s%u", script->table, name, script->id);
     if (hook != NULL)
@@ -104,12 +104,12 @@ static void begin_chain(const struct script *script, const char *name, const cha
 }
 
 /* Loading a saved ruleset without a flush appends its rules. The `return` hides them. */
-static void end_chain(const struct script *script)
+static void end_chain(const struct nft_script *script)
 {
     put(script, "return\n}\n}\n");
 }
 
-static void skip_other_addresses(const struct script *script, const char *field)
+static void skip_other_addresses(const struct nft_script *script, const char *field)
 {
     const struct glbp_addresses *addresses = script->relay->addresses;
     put(script, "%s %s != { ", script->table, field);
@@ -123,7 +123,7 @@ static void skip_other_addresses(const struct script *script, const char *field)
 }
 
 /* With br_netfilter, the hook also sees frames that a bridge only passes on or floods. */
-static void skip_local_and_bridged(const struct script *script)
+static void skip_local_and_bridged(const struct nft_script *script)
 {
     char mac[GLBP_MAC_TEXT_SIZE];
     glbp_mac_text(script->relay->link->mac, mac);
@@ -132,20 +132,20 @@ static void skip_local_and_bridged(const struct script *script)
 }
 
 /* The expiry has a chain of its own, so that extending it is cheap. */
-static void write_lease(const struct script *script)
+static void write_lease(const struct nft_script *script)
 {
     begin_chain(script, "lease", NULL);
     put(script, "meta time >= %" PRIu64 " accept\n", script->relay->expires_s);
     end_chain(script);
 }
 
-static void skip_if_expired(const struct script *script)
+static void skip_if_expired(const struct nft_script *script)
 {
     put(script, "jump lease%u\n", script->id);
 }
 
 /* Rule V8. `dup` decrements the TTL, so a segment stops after one lap. */
-static void write_ring(const struct script *script)
+static void write_ring(const struct nft_script *script)
 {
     const char *ttl = script->family->ttl;
     size_t lap = script->relay->ring->size + 1;
@@ -166,7 +166,7 @@ static void write_ring(const struct script *script)
     end_chain(script);
 }
 
-static void match_ports(const struct script *script)
+static void match_ports(const struct nft_script *script)
 {
     put(script, "iifname \"%s\" tcp dport { ", script->relay->link->name);
     for (size_t i = 0; i < script->relay->ports->n; i++)
@@ -175,7 +175,7 @@ static void match_ports(const struct script *script)
 }
 
 /* The target receives the TTL of a full lap, which is too low to be steered again. */
-static void begin_map(const struct script *script)
+static void begin_map(const struct nft_script *script)
 {
     const char *ttl = script->family->ttl;
     size_t limit = script->relay->ring->size + 2;
@@ -186,7 +186,7 @@ static void begin_map(const struct script *script)
 }
 
 /* Rule V11. The map omits this host's buckets, so their segments continue with the next rule. */
-static void write_steering(const struct script *script)
+static void write_steering(const struct nft_script *script)
 {
     const struct glbp_steering *steering = script->relay->steering;
     size_t mapped_n = 0;
@@ -209,7 +209,7 @@ static void write_steering(const struct script *script)
 }
 
 /* For packets of connections that this host does not know. */
-static void write_unknown(const struct script *script)
+static void write_unknown(const struct nft_script *script)
 {
     begin_chain(script, "unknown", NULL);
     skip_if_expired(script);
@@ -222,7 +222,7 @@ static void write_unknown(const struct script *script)
     end_chain(script);
 }
 
-static void write_incoming(const struct script *script)
+static void write_incoming(const struct nft_script *script)
 {
     /* The entry of a closed connection would capture another host's connection with the same ports.
      * An idle connection needs its entry, however short the host's own timeout is. */
@@ -246,7 +246,7 @@ static void write_incoming(const struct script *script)
 }
 
 /* Relayed segments leave untracked. A probe must too, so that firewalls and NAT treat it alike. */
-static void write_probes(const struct script *script)
+static void write_probes(const struct nft_script *script)
 {
     begin_chain(script, "probe", "output " BEFORE_TRACKING);
     skip_other_addresses(script, "daddr");
@@ -254,7 +254,8 @@ static void write_probes(const struct script *script)
     end_chain(script);
 }
 
-static void add_connection_set(const struct script *script, const char *name, const char *timeout)
+static void add_connection_set(const struct nft_script *script, const char *name,
+                               const char *timeout)
 {
     const char *type = script->family->address_type;
     put(script,
@@ -264,7 +265,7 @@ static void add_connection_set(const struct script *script, const char *name, co
 }
 
 /* Rule V13: sends the successor one segment per connection and 10 s, and every FIN and RST. */
-static void write_copying(const struct script *script)
+static void write_copying(const struct nft_script *script)
 {
     const char *connection = script->family->connection;
     add_connection_set(script, "copied", "10s");
@@ -286,7 +287,7 @@ static void write_copying(const struct script *script)
 }
 
 /* Rule V13: records the predecessor's connections from its copies. */
-static void write_recording(const struct script *script)
+static void write_recording(const struct nft_script *script)
 {
     const char *connection = script->family->connection;
     add_connection_set(script, GLBP_RULESET_CLIENTS, "5m");
@@ -304,7 +305,7 @@ static void write_recording(const struct script *script)
 
 /* Rule V1: hides ARP for the addresses from the kernel, which would answer on other interfaces and
  * log announcements as martians. The forwarder's packet socket still receives it. */
-static void write_arp(struct script script)
+static void write_arp(struct nft_script script)
 {
     script.table = "arp";
     put(&script, "add table arp glbpd\n");
@@ -322,7 +323,7 @@ static void write_family(FILE *out, const struct glbp_relay *relay, const struct
 {
     if (glbp_addresses_count(relay->addresses, family->v4) == 0)
         return;
-    const struct script script = {
+    const struct nft_script script = {
         .out = out, .relay = relay, .family = family, .table = family->name, .id = relay->group_id};
     if (family->v4 && (relay->features & GLBP_RULESET_ARP) != 0)
         write_arp(script);
