@@ -196,8 +196,7 @@ static void hear_claim(struct glbp_forward_group *group, size_t index,
     struct glbp_forward_address *state = &group->states[index];
     const struct glbp_roster_host *host = glbp_forward_group_claimant(group, claim);
     enum glbp_rival rival = GLBP_RIVAL_ORDINARY;
-    if (group->plan.owned[index] != GLBP_HOLD_NONE && host != NULL &&
-        glbp_plan_is_lost(&group->plan, host))
+    if (group->plan.quorate && host != NULL && glbp_plan_is_lost(&group->plan, host))
         rival = GLBP_RIVAL_LOST;
     else if (claim->reason == GLBP_HOLD_SILENCE &&
              glbp_packet_node(group->roster.node) < claim->node)

@@ -131,6 +131,7 @@ void glbp_plan_update(struct glbp_plan *plan, const struct glbp_addresses *addre
     size_t self = roster != NULL && roster->current ? glbp_roster_find(roster, roster->node)
                                                     : GLBP_ROSTER_NONE;
     plan->current = self != GLBP_ROSTER_NONE;
+    plan->quorate = plan->current && roster->quorate;
     if (!plan->current)
         return; /* rule V7 */
     build_ring(plan, roster, self);
@@ -139,7 +140,7 @@ void glbp_plan_update(struct glbp_plan *plan, const struct glbp_addresses *addre
     for (size_t i = 0; i < roster->n; i++)
         any_weight |= roster->hosts[i].weight > 0;
     plan->willing = roster->hosts[self].weight > 0 || !any_weight;
-    if (!roster->quorate)
+    if (!plan->quorate)
         return; /* rule V7 */
     assign(plan, addresses, true, roster, self);
     assign(plan, addresses, false, roster, self);
@@ -153,8 +154,12 @@ void glbp_hold_reset(struct glbp_hold *hold, uint64_t now_ms)
 void glbp_hold_hear(struct glbp_hold *hold, const struct glbp_plan *plan, size_t index,
                     enum glbp_rival rival, uint64_t now_ms)
 {
-    if (plan->owned[index] == GLBP_HOLD_NONE) {
-        if (rival != GLBP_RIVAL_OUTRANKED || hold->reason == GLBP_HOLD_NONE)
+    bool held = hold->reason != GLBP_HOLD_NONE;
+    /* Rule V5: the ring of a lost host lacks this one, so it would reset the connections here. */
+    bool defends =
+        plan->owned[index] != GLBP_HOLD_NONE || (held && plan->quorate && rival == GLBP_RIVAL_LOST);
+    if (!defends) {
+        if (rival != GLBP_RIVAL_OUTRANKED || !held)
             glbp_hold_reset(hold, now_ms); /* rule V5 */
     } else if (rival == GLBP_RIVAL_LOST && plan->maybe_cut_off) {
         hold->probed = false; /* rule V7: this host's ring would reset the rival's connections */

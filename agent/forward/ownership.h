@@ -19,6 +19,7 @@ struct glbp_ring {
 /* What follows from the rosters so far. Zeroed at first. */
 struct glbp_plan {
     bool current;       /* reliable enough to write the rules from (rule V10) */
+    bool quorate;       /* reliable enough to own addresses (rule V7) */
     bool willing;       /* this gateway has weight, or none has */
     size_t lost_n;      /* other hosts that are outside the ring and have no live agent */
     bool maybe_cut_off; /* at least half of the hosts are lost, so the fault may be this host's */

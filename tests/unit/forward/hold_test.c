@@ -190,6 +190,18 @@ START_TEST(an_owner_that_may_be_cut_off_stays_quiet_while_a_lost_host_responds)
 }
 END_TEST
 
+START_TEST(a_holder_yields_to_a_lost_host_only_without_a_quorum)
+{
+    struct glbp_plan plan = {.willing = true, .quorate = true};
+    struct glbp_hold hold = {.reason = GLBP_HOLD_DOWN};
+    glbp_hold_hear(&hold, &plan, 0, GLBP_RIVAL_LOST, 1000);
+    ck_assert_int_eq(hold.reason, GLBP_HOLD_DOWN);
+    plan.quorate = false;
+    glbp_hold_hear(&hold, &plan, 0, GLBP_RIVAL_LOST, 2000);
+    ck_assert_int_eq(hold.reason, GLBP_HOLD_NONE);
+}
+END_TEST
+
 #define PACED_MAX   12
 #define PACED_TICKS 2000
 
@@ -227,6 +239,7 @@ TCase *forward_hold_tests(void)
     tcase_add_test(tcase, silence_counts_only_after_all_packets_were_read);
     tcase_add_test(tcase, a_former_owner_holds_until_it_is_replaced_or_has_no_weight);
     tcase_add_test(tcase, an_owner_that_may_be_cut_off_stays_quiet_while_a_lost_host_responds);
+    tcase_add_test(tcase, a_holder_yields_to_a_lost_host_only_without_a_quorum);
     tcase_add_loop_test(tcase, the_steady_arp_rate_stays_below_15_a_second, 0, 2 * PACED_MAX);
     return tcase;
 }
