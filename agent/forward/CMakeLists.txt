@@ -7,12 +7,12 @@ add_library(glbp-forward STATIC
     group.c
     host.c
     link.c
-    liveness.c
     membership.c
     netlink.c
     nft.c
     ownership.c
     packet.c
+    ping_history.c
     pinger.c
     preflight.c
     raw.c

@@ -26,7 +26,7 @@ int glbp_firewall_watch(void)
     return -1;
 }
 
-struct changes {
+struct table_changes {
     bool table_deleted, rule_deleted;
 };
 
@@ -43,7 +43,7 @@ static int on_table_attribute(const struct nlattr *attribute, void *ctx)
 
 static int on_notification(const struct nlmsghdr *message, void *ctx)
 {
-    struct changes *changes = ctx;
+    struct table_changes *changes = ctx;
     unsigned type = NFNL_MSG_TYPE(message->nlmsg_type);
     if (type != NFT_MSG_DELTABLE && type != NFT_MSG_DELRULE)
         return MNL_CB_OK;
@@ -53,7 +53,7 @@ static int on_notification(const struct nlmsghdr *message, void *ctx)
 
 bool glbp_firewall_was_flushed(int fd, bool after_write)
 {
-    struct changes changes = {.table_deleted = false};
+    struct table_changes changes = {.table_deleted = false};
     for (int i = 0; i < READS_MAX; i++) {
         _Alignas(struct nlmsghdr) char bytes[8192];
         ssize_t len = recv(fd, bytes, sizeof(bytes), 0);

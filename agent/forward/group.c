@@ -127,8 +127,8 @@ void glbp_forward_group_tick(struct glbp_forward_group *group, uint64_t now_ms)
     }
     glbp_membership_plan(membership, &group->addresses, &group->plan);
     for (size_t i = 0; i < membership->roster.n; i++) {
-        const struct glbp_ping_liveness *liveness = &membership->peers[i].liveness;
-        if (liveness->state != GLBP_LIVENESS_SILENT || liveness->silent_ticks != 1)
+        const struct glbp_ping_history *pings = &membership->peers[i].pings;
+        if (pings->state != GLBP_PING_SILENT || pings->silent_ticks != 1)
             continue;
         expect_moves(group);
         if (glbp_log_admits(&group->ping_log, now_ms, LOG_NOTICE, MOVE_LOG_BURST))

@@ -16,7 +16,7 @@ static void replace_roster(struct glbp_membership *membership, const struct glbp
             glbp_addr_cmp(&membership->roster.hosts[old].addr, &host->addr) == 0)
             peers[i] = membership->peers[old];
         if (host->agent_live) {
-            glbp_liveness_hear_agent(&peers[i].liveness, host->age_ms, host->direct);
+            glbp_ping_history_hear_agent(&peers[i].pings, host->age_ms, host->direct);
             peers[i].closing_ticks = host->closing ? AGENT_RESTART_TICKS : 0;
         }
     }
@@ -38,16 +38,16 @@ void glbp_membership_hear(struct glbp_membership *membership, const struct glbp_
     const struct glbp_roster *roster = &membership->roster;
     for (size_t i = 0; i < roster->n; i++)
         if (glbp_addr_cmp(&roster->hosts[i].addr, from) == 0 && !glbp_roster_is_self(roster, i))
-            glbp_liveness_hear(&membership->peers[i].liveness, is_reply);
+            glbp_ping_history_hear(&membership->peers[i].pings, is_reply);
 }
 
 /* Rule V9: without a table, nothing else would take a dead host out of the ring. The wait is longer
  * than the agents need for their verdict. */
 static void expire_if_silent(struct glbp_membership *membership, size_t index)
 {
-    const struct glbp_ping_liveness *liveness = &membership->peers[index].liveness;
-    if (liveness->state == GLBP_LIVENESS_UNKNOWN ||
-        liveness->missed_ticks * GLBP_TICK_MS < GLBP_SILENCE_MS + membership->roster.hold_ms)
+    const struct glbp_ping_history *pings = &membership->peers[index].pings;
+    if (pings->state == GLBP_PING_UNKNOWN ||
+        pings->missed_ticks * GLBP_TICK_MS < GLBP_SILENCE_MS + membership->roster.hold_ms)
         return;
     struct glbp_roster_host *host = &membership->roster.hosts[index];
     host->state = GLBP_GATEWAY_DOWN;
@@ -82,10 +82,10 @@ bool glbp_membership_tick(struct glbp_membership *membership, const struct glbp_
 {
     for (size_t i = 0; i < membership->roster.n; i++) {
         struct glbp_forward_peer *peer = &membership->peers[i];
-        glbp_liveness_tick(&peer->liveness);
+        glbp_ping_history_tick(&peer->pings);
         if (!membership->fresh)
             expire_if_silent(membership, i);
-        bool silent = peer->liveness.missed_ticks >= GLBP_SILENT_TICKS;
+        bool silent = peer->pings.missed_ticks >= GLBP_SILENT_TICKS;
         bool lost = glbp_plan_is_lost(plan, &membership->roster.hosts[i]);
         peer->lost_ticks = silent && lost ? peer->lost_ticks + 1 : 0;
         if (peer->closing_ticks > 0)
@@ -99,12 +99,12 @@ bool glbp_membership_tick(struct glbp_membership *membership, const struct glbp_
 static void correct_host(struct glbp_roster_host *host, const struct glbp_forward_peer *peer,
                          bool fresh)
 {
-    const struct glbp_ping_liveness *liveness = &peer->liveness;
+    const struct glbp_ping_history *pings = &peer->pings;
     /* With neither agent nor forwarder, the host may have lost its routes (rule V11). */
-    bool has_routes = (fresh && host->agent_live) || liveness->forwarder_ticks > 0;
-    host->avoided = !has_routes || liveness->state == GLBP_LIVENESS_UNREACHABLE;
+    bool has_routes = (fresh && host->agent_live) || pings->forwarder_ticks > 0;
+    host->avoided = !has_routes || pings->state == GLBP_PING_UNREACHABLE;
     host->closing |= peer->closing_ticks > 0;
-    host->silent = liveness->state == GLBP_LIVENESS_SILENT;
+    host->silent = pings->state == GLBP_PING_SILENT;
     if (host->silent)
         host->weight = 0;
 }
@@ -121,8 +121,7 @@ void glbp_membership_plan(struct glbp_membership *membership,
         const struct glbp_forward_peer *peer = &membership->peers[i];
         correct_host(&view.hosts[i], peer, membership->fresh);
         silent_n += view.hosts[i].silent;
-        if (peer->liveness.state == GLBP_LIVENESS_UNKNOWN &&
-            glbp_plan_in_ring(plan, &view.hosts[i]))
+        if (peer->pings.state == GLBP_PING_UNKNOWN && glbp_plan_in_ring(plan, &view.hosts[i]))
             ring_is_monitored = false;
     }
     view.current = membership->fresh || ring_is_monitored;       /* rule V10 */

@@ -3,11 +3,11 @@
 #ifndef GLBP_FORWARD_MEMBERSHIP_H
 #define GLBP_FORWARD_MEMBERSHIP_H
 
-#include "agent/forward/liveness.h"
 #include "agent/forward/ownership.h"
+#include "agent/forward/ping_history.h"
 
 struct glbp_forward_peer {
-    struct glbp_ping_liveness liveness;
+    struct glbp_ping_history pings;
     uint64_t lost_ticks;    /* for how long it has been both lost and silent */
     unsigned closing_ticks; /* for how long it may stay in the ring while its agent restarts */
 };

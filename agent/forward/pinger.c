@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "agent/base/addr.h"
-#include "agent/forward/liveness.h"
+#include "agent/forward/ping_history.h"
 #include "agent/forward/raw.h"
 
 #define ECHO_ID   0x3222U /* with sequence number 0, it marks a forwarder's ping */

@@ -16,13 +16,12 @@ static void collect_hosts(struct glbp_forward_group *group)
         const struct glbp_roster_host *host = &membership->roster.hosts[i];
         bool local = glbp_roster_is_self(&membership->roster, i);
         struct glbp_forwarding_host *entry = &group->holders.hosts[i];
-        *entry = (struct glbp_forwarding_host){.addr = host->addr,
-                                               .local = local,
-                                               .in_ring = glbp_plan_in_ring(&group->plan, host),
-                                               .answers_pings =
-                                                   local || membership->peers[i].liveness.state ==
-                                                                GLBP_LIVENESS_ANSWERING,
-                                               .buckets = buckets[host->slot]};
+        *entry = (struct glbp_forwarding_host){
+            .addr = host->addr,
+            .local = local,
+            .in_ring = glbp_plan_in_ring(&group->plan, host),
+            .answers_pings = local || membership->peers[i].pings.state == GLBP_PING_ANSWERING,
+            .buckets = buckets[host->slot]};
         memcpy(entry->node, host->node, sizeof(entry->node));
     }
 }

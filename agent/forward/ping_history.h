@@ -1,7 +1,7 @@
 /* Rule V12: what pings show about another host. Pure. Kernels answer pings, and silence is counted
  * in ticks instead of time, so a stalled process on either host raises no alarm. */
-#ifndef GLBP_FORWARD_LIVENESS_H
-#define GLBP_FORWARD_LIVENESS_H
+#ifndef GLBP_FORWARD_PING_HISTORY_H
+#define GLBP_FORWARD_PING_HISTORY_H
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -11,16 +11,16 @@
 #define GLBP_STABLE_TICKS   33
 #define GLBP_FILTERED_TICKS 100
 
-enum glbp_liveness_state {
-    GLBP_LIVENESS_UNKNOWN, /* it does not answer reliably, so the table alone decides */
-    GLBP_LIVENESS_ANSWERING,
-    GLBP_LIVENESS_SILENT,
-    GLBP_LIVENESS_UNREACHABLE, /* silent, but other hosts still hear its agent */
+enum glbp_ping_state {
+    GLBP_PING_UNKNOWN, /* it does not answer reliably, so the table alone decides */
+    GLBP_PING_ANSWERING,
+    GLBP_PING_SILENT,
+    GLBP_PING_UNREACHABLE, /* silent, but other hosts still hear its agent */
 };
 
 /* Zeroed at first. */
-struct glbp_ping_liveness {
-    enum glbp_liveness_state state;
+struct glbp_ping_history {
+    enum glbp_ping_state state;
     bool heard;               /* a ping or reply arrived during this tick */
     bool replied;             /* a reply arrived since its last silence */
     uint64_t missed_ticks;    /* consecutive ticks without a packet */
@@ -30,13 +30,13 @@ struct glbp_ping_liveness {
 };
 
 /* Records a reply from the host, or a ping from its forwarder. */
-void glbp_liveness_hear(struct glbp_ping_liveness *liveness, bool is_reply);
+void glbp_ping_history_hear(struct glbp_ping_history *pings, bool is_reply);
 
 /* Records that the local agent heard the host's agent age_ms ago. If that was long after the pings
  * failed, they are being filtered. */
-void glbp_liveness_hear_agent(struct glbp_ping_liveness *liveness, uint32_t age_ms, bool direct);
+void glbp_ping_history_hear_agent(struct glbp_ping_history *pings, uint32_t age_ms, bool direct);
 
 /* Ends a tick. */
-void glbp_liveness_tick(struct glbp_ping_liveness *liveness);
+void glbp_ping_history_tick(struct glbp_ping_history *pings);
 
 #endif
