@@ -16,7 +16,7 @@ bool oracle_compare(const uint8_t *payload, size_t len, const struct glbp_messag
     return packed_len == (int)len && memcmp(packed, payload, len) == 0;
 }
 
-void oracle_refused(const uint8_t *payload, size_t len, enum glbp_reject reason)
+void oracle_rejected(const uint8_t *payload, size_t len, enum glbp_reject reason)
 {
     (void)payload;
     (void)len;
