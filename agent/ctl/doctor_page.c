@@ -31,7 +31,7 @@ struct page {
     bool cookies;    /* some gateway allows credentials */
 };
 
-struct reply {
+struct page_reply {
     CURL *easy;
     CURLcode code;
     char error[CURL_ERROR_SIZE];
@@ -41,7 +41,7 @@ struct reply {
 
 /* ---- One request. ---- */
 
-static void fetch(const struct page *page, const char *url, struct reply *ret)
+static void fetch(const struct page *page, const char *url, struct page_reply *ret)
 {
     memset(ret, 0, sizeof(*ret));
     char line[URL_SIZE];
@@ -70,14 +70,14 @@ static void fetch(const struct page *page, const char *url, struct reply *ret)
     curl_slist_free_all(headers);
 }
 
-static void reply_fini(struct reply *reply)
+static void reply_fini(struct page_reply *reply)
 {
     curl_easy_cleanup(reply->easy);
     curl_slist_free_all(reply->headers);
     free(reply->body);
 }
 
-static const char *header(const struct reply *reply, const char *name)
+static const char *header(const struct page_reply *reply, const char *name)
 {
     const char *value = glbp_curl_header(reply->headers, name);
     return value != NULL ? value : "";
@@ -91,7 +91,7 @@ static long long now_s(void)
 }
 
 /* Whether the response came from a private address. */
-static bool is_private(const struct reply *reply)
+static bool is_private(const struct page_reply *reply)
 {
     static const char *const nets[] = {
         "10.0.0.0/8",     "172.16.0.0/12", "192.168.0.0/16", "127.0.0.0/8",
@@ -111,7 +111,7 @@ static bool is_private(const struct reply *reply)
 
 /* Days until the server's certificate expires; CERT_DAYS if there is none. The names of libcurl's
  * fields vary with its TLS library, so this reads the one that holds the certificate as PEM. */
-static long days_left(const struct reply *reply)
+static long days_left(const struct page_reply *reply)
 {
     struct curl_certinfo *chain = NULL;
     curl_easy_getinfo(reply->easy, CURLINFO_CERTINFO, &chain);
@@ -135,14 +135,14 @@ static void origin_of(const char *url, char *ret)
     snprintf(ret, URL_SIZE, "%.*s", (int)len, url);
 }
 
-static bool may_read(const struct page *page, const char *where, const struct reply *reply)
+static bool may_read(const struct page *page, const char *where, const struct page_reply *reply)
 {
     const char *allowed = header(reply, ALLOW);
     return strcmp(where, page->origin) == 0 || strcmp(allowed, "*") == 0 ||
            strcmp(allowed, page->origin) == 0;
 }
 
-static void check_server(const struct page *page, const char *where, const struct reply *reply)
+static void check_server(const struct page *page, const char *where, const struct page_reply *reply)
 {
     long days = days_left(reply);
     time_t date = curl_getdate(header(reply, "Date"), NULL);
@@ -166,7 +166,7 @@ static void check_server(const struct page *page, const char *where, const struc
  * Requests `url` and reports problems with its server. Returns whether a browser could read the
  * response. Always release *ret with reply_fini().
  */
-static bool check_url(const struct page *page, const char *url, struct reply *ret)
+static bool check_url(const struct page *page, const char *url, struct page_reply *ret)
 {
     char where[URL_SIZE];
     origin_of(url, where);
@@ -213,13 +213,14 @@ static bool share_domain(const char *one, const char *other)
 }
 
 /* Browsers require the exact origin, not "*", for requests with credentials. */
-static bool takes_cookies(const struct page *page, const struct reply *reply)
+static bool takes_cookies(const struct page *page, const struct page_reply *reply)
 {
     return strcmp(header(reply, CREDENTIALS), "true") == 0 &&
            strcmp(header(reply, ALLOW), page->origin) == 0;
 }
 
-static void check_cookies(const struct page *page, const char *where, const struct reply *reply)
+static void check_cookies(const struct page *page, const char *where,
+                          const struct page_reply *reply)
 {
     const char *cookie = header(reply, "Set-Cookie");
     if (!takes_cookies(page, reply))
@@ -239,12 +240,12 @@ static void check_cookies(const struct page *page, const char *where, const stru
             (int)strcspn(cookie, "="), cookie);
 }
 
-static void check_gateway(const struct page *page, const char *url, const struct reply *health)
+static void check_gateway(const struct page *page, const char *url, const struct page_reply *health)
 {
     char path[URL_SIZE + sizeof(NO_SUCH)], where[URL_SIZE];
     origin_of(url, where);
     snprintf(path, sizeof(path), "%s" NO_SUCH, url);
-    struct reply error;
+    struct page_reply error;
     fetch(page, path, &error);
     if (error.code == CURLE_OK && !may_read(page, where, &error))
         glbp_doctor_add_finding(page->findings, where,
@@ -258,7 +259,7 @@ static void check_gateway(const struct page *page, const char *url, const struct
 static void check_gateways(struct page *page, const json_t *gateways)
 {
     size_t n = json_array_size(gateways), i;
-    struct reply *replies = calloc(n + 1, sizeof(*replies));
+    struct page_reply *replies = calloc(n + 1, sizeof(*replies));
     bool *readable = calloc(n + 1, sizeof(*readable));
     if (replies == NULL || readable == NULL)
         abort();
@@ -284,7 +285,7 @@ static void check_gateways(struct page *page, const json_t *gateways)
 void glbp_doctor_page(json_t *findings, const char *url, const char *origin)
 {
     struct page page = {.findings = findings, .origin = origin, .is_private = true};
-    struct reply reply;
+    struct page_reply reply;
     (void)check_url(&page, url, &reply);
     page.is_private = is_private(&reply);
     json_t *pool = json_loads(reply.body, 0, NULL);
