@@ -3,12 +3,13 @@
 //   node build.mjs [DIR]    DIR holds the package.json to be packed; default: this folder
 //
 // npm installs a git URL from the repository's root, so the package.json there runs this with its own folder.
-import { execFileSync } from 'node:child_process'
 import { cpSync, mkdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs'
 import { createRequire } from 'node:module'
 import { dirname, join, resolve } from 'node:path'
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
+import ts from 'typescript'
+import { findNewerApis, TARGETS } from './browsers.mjs'
 
 const here = dirname(fileURLToPath(import.meta.url))
 const root = resolve(process.argv[2] ?? here)
@@ -46,16 +47,35 @@ async function bundleEntries(output) {
   await build({ ...options, entryPoints: ['src/vite/index.ts'], banner: { js: `/*! Includes jsonc-parser.\n\n${license}*/` } })
 }
 
+/**
+ * Checks the types and the use of browser APIs, and writes the declarations.
+ * @param {string} outDir
+ */
+function compile(outDir) {
+  const { fileNames, options, errors } = ts.getParsedCommandLineOfConfigFile(join(here, 'tsconfig.build.json'), { outDir }, ts.sys)
+  const host = ts.createCompilerHost(options)
+  const program = ts.createProgram(fileNames, options, host)
+  const problems = [
+    ...[...errors, ...ts.getPreEmitDiagnostics(program)].map((diagnostic) => ts.formatDiagnostic(diagnostic, host)),
+    ...findNewerApis(program, fileNames.filter((file) => !file.includes('/src/vite/'))),
+  ]
+  if (problems.length) {
+    console.error(problems.join('\n'))
+    process.exit(1)
+  }
+  program.emit()
+}
+
 rmSync(dist, { recursive: true, force: true })
 const types = join(here, 'build', `types-${process.pid}`)
-execFileSync(process.execPath, [locate('typescript/bin/tsc'), '-p', 'tsconfig.build.json', '--outDir', types], { cwd: here, stdio: 'inherit' })
+compile(types)
 // TypeScript takes a declaration's module format from the nearest package.json, so each format needs a copy.
 cpSync(types, dist, { recursive: true })
 cpSync(types, join(dist, 'cjs'), { recursive: true })
 rmSync(types, { recursive: true })
 if (root !== here) cpSync(join(here, 'virtual.d.ts'), join(root, 'virtual.d.ts'))
 
-await bundleEntries({ format: 'esm', target: 'es2022', outdir: dist })
+await bundleEntries({ format: 'esm', target: TARGETS, outdir: dist })
 await bundleEntries({ format: 'cjs', target: LEGACY_TARGET, outdir: join(dist, 'cjs') })
 writeManifest(dist, { type: 'module', sideEffects: false })
 writeManifest(join(dist, 'cjs'), { type: 'commonjs', sideEffects: false })
@@ -67,7 +87,7 @@ await build({
   minify: true,
   format: 'iife',
   globalName: 'GlbpClient',
-  target: 'es2022',
+  target: TARGETS,
 })
 
 // Resolvers that ignore `exports` (moduleResolution: node, Jest 27, webpack 4) look for a folder.

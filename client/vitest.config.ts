@@ -12,5 +12,5 @@ export default defineConfig({
     ],
   },
   // The clock of the tests is a fake one; a busy machine must not fail them.
-  test: { include: ['test/**/*.test.ts'], testTimeout: 120_000, hookTimeout: 120_000 },
+  test: { include: ['test/**/*.test.{ts,mjs}'], testTimeout: 120_000, hookTimeout: 120_000 },
 })

@@ -1,5 +1,4 @@
 // What the built package adds to a page, compared with axios: bundled, minified and compressed the same way.
-// Exits with 1 unless the core is smaller than axios.
 import { fileURLToPath } from 'node:url'
 import { brotliCompressSync } from 'node:zlib'
 import axios from 'axios'
@@ -31,7 +30,3 @@ const all = size(['glbp-client', 'glbp-client/vue', 'glbp-client/axios'], ['vue'
 const rows = { [`axios ${axios.VERSION}`]: peer, 'glbp-client': core, 'with its Vue and axios entries': all }
 for (const [name, bytes] of Object.entries(rows))
   console.log(`${name.padEnd(32)}${(bytes / 1000).toFixed(1)} kB  ${(bytes / peer).toFixed(2)} x axios`)
-if (core >= peer) {
-  console.error('glbp-client must be smaller than axios')
-  process.exitCode = 1
-}

@@ -1,12 +1,13 @@
-import { Budget } from './budget.js'
 import { Diagnostics } from './diagnostics.js'
 import { Emitter } from './emitter.js'
 import { defaultEnv, isHidden, pageOrigin } from './env.js'
 import { Choice } from './gateways/choice.js'
 import type { Member } from './gateways/member.js'
+import { Outliers } from './gateways/outliers.js'
 import type { ProbeResult } from './gateways/probe.js'
 import { Prober } from './gateways/prober.js'
 import { Registry } from './gateways/registry.js'
+import { Visit } from './gateways/visit.js'
 import { LiveEvents } from './live/events.js'
 import { LiveSocket } from './live/socket.js'
 import { checkOptions, resolveOptions, type Settings } from './options.js'
@@ -18,14 +19,11 @@ import { capture, targetOf } from './request/capture.js'
 import { Credentials } from './request/credentials.js'
 import { Exchange, type ExchangeContext } from './request/exchange.js'
 import { GlobalFetch } from './request/global-fetch.js'
-import type { Env, Explanation, Gateway, Glbp, GlbpInit, GlbpOptions, Pool, Snapshot, Socket, Status, Stream, Target } from './types.js'
+import { Retries } from './request/retries.js'
+import type { Env, Explanation, Gateway, Glbp, GlbpInit, GlbpOptions, GlbpSocket, GlbpStream, Pool, Snapshot, Status, Target } from './types.js'
 import { isForeign } from './url.js'
 
 const WARNINGS_MAX = 100
-/** Retries at gateways that have not failed are limited to a fifth of the requests, plus a reserve that refills slowly. */
-const RETRIES_PER_REQUEST = 0.2
-const RETRY_RESERVE = 100
-const RETRY_REFILL_MS = 5000
 
 /** Assembles the parts, and turns their state into the public properties and events. */
 export class Client extends Emitter implements Glbp, ExchangeContext {
@@ -35,12 +33,15 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
   readonly choice: Choice
   readonly prober: Prober
   readonly sync: PoolSync
-  readonly retries: Budget
+  readonly retries: Retries
+  readonly outliers: Outliers
   readonly diagnostics: Diagnostics = new Diagnostics(this)
   readonly credentials: Credentials = new Credentials(this)
   pool: Pool | undefined
   readonly #globalFetch = new GlobalFetch()
   readonly #warned = new Set<string>()
+  readonly #watchers = new Set<() => void>()
+  readonly #visit: Visit
   #starts = 0
   #unwatchPage: (() => void) | undefined
   #gateways: Gateway[] = []
@@ -55,17 +56,26 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
     this.env = { ...env, fetch: env.fetch.bind(undefined) }
     this.options = resolveOptions(options, env)
     this.registry = new Registry(env, this.options.staticList)
-    this.retries = new Budget(env, RETRY_RESERVE, RETRY_REFILL_MS)
-    this.choice = new Choice(this)
+    this.retries = new Retries(env)
+    this.#visit = new Visit(this)
+    this.choice = new Choice(this, this.#visit)
+    this.outliers = new Outliers(this, this.choice)
     this.prober = new Prober(this, this.choice, {
       probed: (member, result) => this.#onProbe(member, result),
       changed: (member, wasDown) => this.#onHealth(member, wasDown),
-      settled: () => this.diagnostics.checkProbeSetup(),
+      settled: () => {
+        this.diagnostics.checkProbeSetup()
+        this.#publish()
+      },
     })
     restorePool(this)
+    this.#visit.restore()
+    this.choice.restart(false)
     if (!this.options.agents.length && !this.registry.list.length) throw new TypeError('glbp: name `agents` or `gateways`')
     this.sync = new PoolSync(this, this.diagnostics, {
-      confirmed: () => {
+      confirmed: (isCurrent) => {
+        this.registry.isConfirmed ||= isCurrent
+        this.registry.isStale &&= !isCurrent
         // A stored pool may be a week old, so only a served one fixes the label.
         this.choice.settleLabel()
         this.#publish()
@@ -77,6 +87,11 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
       probe: (message) => this.prober.hear(message),
     })
     this.#published = { status: this.status }
+  }
+
+  /** Vue wraps only plain objects in a proxy, through which private fields could not be read. */
+  get [Symbol.toStringTag](): string {
+    return 'Glbp'
   }
 
   start(): void {
@@ -92,6 +107,7 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
       hidden: () => {
         if (sync.awake) sync.sleep()
         prober.schedule.pause()
+        this.#visit.save()
       },
       shown: () => {
         if (sync.awake) return
@@ -116,6 +132,7 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
     this.#unwatchPage?.()
     this.sync.stop()
     this.prober.stop()
+    this.#visit.save()
   }
 
   get status(): Status {
@@ -151,7 +168,7 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
     if (global.isReplaced && isForeign(targetOf(input), this.registry.list, pageOrigin(this.env)))
       return (init?.glbp?.fetch ?? global.sendOriginal)(input, init)
     const request = capture(this, input, init)
-    this.retries.add(RETRIES_PER_REQUEST)
+    this.retries.requestStarted()
     this.prober.schedule.noteActivity()
     this.sync.noteActivity()
     try {
@@ -161,11 +178,11 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
     }
   }
 
-  socket(path: string, protocols?: string | string[]): Promise<Socket> {
+  socket(path: string, protocols?: string | string[]): Promise<GlbpSocket> {
     return new Promise((resolve) => resolve(new LiveSocket(this, path, protocols).start()))
   }
 
-  events(path: string, withCredentials?: boolean): Promise<Stream> {
+  events(path: string, withCredentials?: boolean): Promise<GlbpStream> {
     return new Promise((resolve) => resolve(new LiveEvents(this, path, withCredentials).start()))
   }
 
@@ -181,12 +198,21 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
   }
 
   use(pool: Pool): void {
-    // The static list may lack the labels and weights that the choice depends on.
-    if (!this.pool) this.choice.moveTo()
+    const { registry } = this
+    // The static list may lack the labels and weights that the choice depends on, and those of a stored pool may be outdated.
+    const wasGuess = !this.pool || registry.isStale
+    const knewOrigin = registry.servesPage
     this.pool = pool
-    this.registry.use(pool.gateways)
+    registry.isStale = false
+    registry.use(pool.gateways)
+    if (wasGuess) this.choice.restart(registry.servesPage && !knewOrigin)
     this.prober.poolChanged()
     this.emit('pool', pool)
+  }
+
+  watch(look: () => void): () => void {
+    this.#watchers.add(look)
+    return () => this.#watchers.delete(look)
   }
 
   warnOnce(text: string, topic = text): void {
@@ -213,7 +239,10 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
   #onHealth(member: Member, wasDown: boolean): void {
     const awaitsVerdict = ({ health, watchers }: Member): boolean => health === 'unresponsive' && watchers.size > 0
     if (awaitsVerdict(member) && !member.isDown) this.sync.refreshWhile(() => this.registry.list.some(awaitsVerdict))
-    if (member.hasFailed) this.choice.settleLabel(true)
+    if (member.hasFailed) {
+      this.outliers.forget(member)
+      this.choice.settleLabel(true)
+    }
     if (member.isDown !== wasDown && !member.isSpare) {
       this.diagnostics.healthChanged(member)
       this.emit('change', member.view)
@@ -231,5 +260,6 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
       else if (status === 'ok' && before.status !== 'starting') this.emit('recovered', undefined)
     }
     if (status !== before.status || gateways !== before.gateways || active !== before.active) this.emit('update', undefined)
+    for (const look of [...this.#watchers]) look()
   }
 }

@@ -11,6 +11,8 @@ export interface Core extends Pick<Emitter, 'on' | 'emit'> {
   readonly pool: Pool | undefined
   /** Replaces the pool in use. */
   use(pool: Pool): void
+  /** Calls `look` whenever the pool or a probe may have brought something new, until the returned function is called. */
+  watch(look: () => void): () => void
   /** Logs a warning, unless one with the same topic was logged before. The default topic is the text. */
   warnOnce(text: string, topic?: string): void
 }

@@ -1,5 +1,5 @@
 import type { Core } from './core.js'
-import { pageOrigin } from './env.js'
+import { fetchOrAbort, pageOrigin } from './env.js'
 import type { Member } from './gateways/member.js'
 import type { ProbeResult } from './gateways/probe.js'
 import { IDEMPOTENCY_KEY, type Captured } from './request/capture.js'
@@ -7,10 +7,6 @@ import { within } from './time.js'
 import { isMixedContent, isUnder, joinUrl } from './url.js'
 
 const RECHECK_MS = 60_000
-/** ky waits 0.3 s before its first retry, and passes a Request. */
-const KY_FROM_MS = 250
-const KY_TO_MS = 450
-const FAILURES_MAX = 100
 /** Headers that need no CORS preflight, as `name: value`. */
 const SAFELISTED = /^((accept|accept-language|content-language|range):|content-type: (text\/plain|multipart\/form-data|application\/x-www-form-urlencoded))/i
 
@@ -23,8 +19,6 @@ export class Diagnostics {
   /** Known reasons why an origin is unusable. */
   readonly #causes = new Map<string, string>()
   readonly #results = new WeakMap<Member, ProbeResult>()
-  /** When each request last failed. */
-  readonly #failures = new Map<string, number>()
 
   constructor(core: Core) {
     this.#core = core
@@ -55,7 +49,7 @@ export class Diagnostics {
     this.#recheckAt.set(url, env.now() + RECHECK_MS)
     if (this.#reportMixedContent(url)) return
     const responds = await within(env, options.probe.timeoutMs, (signal) =>
-      env.fetch(url, { mode: 'no-cors', cache: 'no-store', credentials: 'omit', signal }).then(() => true, () => false))
+      fetchOrAbort(env, url, { mode: 'no-cors', cache: 'no-store', credentials: 'omit', signal }).then(() => true, () => false))
     if (!responds) return
     this.#report(url, `${originOf(url)} is up, but pages of ${origin} cannot read its pool. If a proxy responds there, check that the agent `
       + `is running. Otherwise it is CORS: add "${origin}" to http.cors in its gateway.json, or leave http.cors out`)
@@ -104,15 +98,10 @@ export class Diagnostics {
   }
 
   /** A request has failed for good. */
-  requestFailed({ init, target, kind }: Captured, startedAt: number): void {
+  requestFailed({ init, kind }: Captured): void {
     const core = this.#core
     if (kind === 'once' && ['POST', 'PATCH'].includes(init.method) && !init.headers.has(IDEMPOTENCY_KEY))
       core.warnOnce(`a ${init.method} without an Idempotency-Key is not retried, because a gateway may have applied it: see the option idempotencyKey`)
-    const request = `${init.method} ${target}`
-    const library = retryingLibrary(init, startedAt - (this.#failures.get(request) ?? -Infinity))
-    if (library) core.warnOnce(`${library} sends a request again after all tries: set its retry to 0, or they multiply`)
-    if (this.#failures.size >= FAILURES_MAX) this.#failures.clear()
-    this.#failures.set(request, core.env.now())
   }
 
   get #allowOrigin(): string {
@@ -138,11 +127,4 @@ export class Diagnostics {
     this.#causes.set(originOf(url), cause)
     this.#core.warnOnce(cause, topic)
   }
-}
-
-/** @param gapMs the time since the same request last failed. */
-function retryingLibrary(init: RequestInit & { retry?: unknown }, gapMs: number): string | undefined {
-  // ofetch forwards its own options, and counts `retry` down in them.
-  if (typeof init.retry === 'number' && (init.retry > 0 || gapMs < KY_FROM_MS)) return 'ofetch'
-  return 'integrity' in init && gapMs > KY_FROM_MS && gapMs < KY_TO_MS ? 'ky' : undefined
 }

@@ -29,6 +29,20 @@ export const pageOrigin = (env: Env): string | undefined => env.page?.window?.lo
 
 export const isHidden = (env: Env): boolean => env.page?.document?.visibilityState === 'hidden'
 
+/** Sends one of the client's own requests. It rejects when the signal aborts, even under a `fetch` that ignores signals. */
+export function fetchOrAbort(env: Env, url: string, init: RequestInit & { signal: AbortSignal }): Promise<Response> {
+  return new Promise((resolve, reject) => {
+    init.signal.addEventListener('abort', () => reject(abortReason(init.signal)), { once: true })
+    Promise.resolve(env.fetch(url, init)).then(resolve, reject)
+  })
+}
+
+/** Older browsers have no `reason`. */
+export const abortReason = (signal?: AbortSignal | null): unknown => signal?.reason ?? new DOMException('The operation was aborted.', 'AbortError')
+
+/** A mock's response may have no status. */
+export const statusOf = ({ status, ok }: Partial<Response>): number => status ?? (ok === false ? 500 : 200)
+
 /** Opens a WebSocket at an HTTP or HTTPS URL. */
 export function dial(env: Env, httpUrl: string, protocols?: string | string[]): Socket {
   const url = httpUrl.replace(/^http/, 'ws')

@@ -1,8 +1,9 @@
 import { pageOrigin } from './env.js'
 import type { Env, GlbpOptions, PoolGateway, StaticGateway } from './types.js'
-import { cleanUrl, vetUrl, type UrlRules } from './url.js'
+import { vetUrl, type UrlRules } from './url.js'
 
 const DAY_MS = 86_400_000
+const DEAD_AFTER_MS = 10_000
 export const SHARE_MAX = 65_535
 
 type ProbeOptions = NonNullable<GlbpOptions['probe']>
@@ -14,6 +15,9 @@ export interface Settings extends Omit<GlbpOptions, 'probe'> {
   urlRules: UrlRules
   probe: Required<Omit<ProbeOptions, 'intervalMs'>> & { intervalMs: number | undefined }
   sharedSessions: boolean
+  deadAfter: number
+  /** A lost host is dead at once. A paused VM looks the same, so the option `deadAfter` turns this off. */
+  trustsHostLoss: boolean
   storageKey: string | false
   /** Where the first release stored the pool. It is only read. */
   formerStorageKey: string | false
@@ -50,18 +54,20 @@ const fields = (ruleOf: (key: string, name: string) => Rule): Rule => (value, na
 
 /** Checks an object's keys and values. */
 export const object = <T>(rules: { [K in keyof Required<T>]: Rule }): Rule => fields((key, name) => {
-  if (Object.hasOwn(rules, key)) return rules[key as keyof T]
+  if (Object.keys(rules).includes(key)) return rules[key as keyof T]
   throw new TypeError(`${name}.${key} is unknown: use ${Object.keys(rules).join(', ')}`)
 })
 
-const url: Rule = (value, name) => {
+function absoluteUrl(value: unknown, name: string, origin: string | undefined): string {
   try {
-    // What begins with a slash belongs to the page's origin, which is not known here.
-    vetUrl(String(value).replace(/^\/\//, 'https://').replace(/^\//, 'https://page/'))
+    return vetUrl(value, {}, origin)
   } catch (error) {
     throw new TypeError(`${name}: ${(error as Error).message}`, { cause: error })
   }
 }
+
+/** What begins with a slash belongs to the page's origin, which is not known here. */
+const url: Rule = (value, name) => absoluteUrl(value, name, 'https://page')
 
 const labels = fields(() => text)
 const gateway = object<StaticGateway>({ url, weight: number(0, SHARE_MAX), labels })
@@ -99,6 +105,7 @@ export function checkOptions(options: GlbpOptions): void {
     tries: number(1, 100),
     tryTimeout: timeLimit,
     timeout: timeLimit,
+    deadAfter: timeLimit,
     // A page must not fail because of a server's mistake. A bad pool is ignored when it is read.
     pool: any,
     snapshot: any,
@@ -111,18 +118,21 @@ export function resolveOptions(options: GlbpOptions, env: Env): Settings {
   const { allow, loadBalancing, storageKey } = options
   const { path = '/health', intervalMs, timeoutMs = 2000, expect = [200], method = 'HEAD' } = options.probe ?? {}
   const origin = pageOrigin(env)
-  const agentUrls = (options.agents ?? []).map((agent) => cleanUrl(agent, origin))
+  const agentUrls = (options.agents ?? []).map((agent, index) => absoluteUrl(agent, `glbp: options.agents[${index}]`, origin))
   return {
     ...options,
     agents: agentUrls,
     staticList: (options.gateways ?? []).map((given, index) => {
       const entry: StaticGateway = typeof given === 'string' ? { url: given } : given
       const { weight = 100 } = entry
-      return { ...entry, slot: index + 1, id: '', url: cleanUrl(entry.url, origin), weight, alive: true, latency: null, state: 'active' }
+      const absolute = absoluteUrl(entry.url, `glbp: options.gateways[${index}]`, origin)
+      return { ...entry, slot: index + 1, id: '', url: absolute, weight, alive: true, latency: null, state: 'active' }
     }),
     urlRules: { allow, secure: env.page?.window?.location.protocol === 'https:' },
     probe: { path, intervalMs, timeoutMs, expect, method },
     sharedSessions: options.sharedSessions ?? loadBalancing !== undefined,
+    deadAfter: options.deadAfter ?? DEAD_AFTER_MS,
+    trustsHostLoss: options.deadAfter === undefined,
     // Clients of one origin that follow or trust different hosts must not start with each other's pools.
     storageKey: storageKey !== false && [storageKey ?? `glbp ${agentUrls.join()}`, ...(allow ?? [])].join(' '),
     formerStorageKey: storageKey ?? `glbp ${(options.agents ?? []).join()}`,

@@ -93,6 +93,8 @@ export interface Explanation extends Gateway {
   latencyFactor: number
   /** The factor by which a recent failure reduces it. It is 1 on a page that stays with one gateway. */
   slowStart: number
+  /** The time for which it remains ejected, because it fails requests that other gateways serve. Otherwise 0. */
+  ejectedMs: number
 }
 
 /** A pool that a server passes to its pages. */
@@ -162,6 +164,48 @@ export type Source = Omit<Stream, 'removeEventListener'> & Partial<Stream>
 /** Of a WebSocket. */
 export interface Socket extends Stream {
   send(data: string | ArrayBuffer | ArrayBufferView<ArrayBuffer> | Blob): void
+  close(code?: number, reason?: string): void
+}
+
+type StreamEvent = Event & { readonly data?: unknown }
+export type StreamListener<E = StreamEvent> = ((event: E) => void) | { handleEvent(event: E): void }
+export type SocketCloseEvent = Event & { readonly code: number; readonly reason: string; readonly wasClean: boolean }
+
+export interface ListenerOptions {
+  once?: boolean
+  signal?: AbortSignal
+}
+
+/** What the results of `socket()` and `events()` have in common. */
+interface Live extends Stream {
+  readonly CONNECTING: number
+  readonly OPEN: number
+  readonly CLOSED: number
+  /** The URL of the latest connection. */
+  readonly url: string
+  onopen: ((event: Event) => void) | null
+  onmessage: ((event: MessageEvent) => void) | null
+  onerror: ((event: Event) => void) | null
+  addEventListener(type: 'close', listener: StreamListener<StreamEvent & SocketCloseEvent>, options?: boolean | ListenerOptions): void
+  addEventListener(type: string, listener: StreamListener, options?: boolean | ListenerOptions): void
+  removeEventListener(type: 'close', listener: StreamListener<StreamEvent & SocketCloseEvent>): void
+  removeEventListener(type: string, listener: StreamListener): void
+}
+
+/** An EventSource that fails over. */
+export interface GlbpStream extends Live {
+  readonly withCredentials: boolean
+}
+
+/** A WebSocket that fails over. */
+export interface GlbpSocket extends Live, Pick<Socket, 'send'> {
+  readonly CLOSING: number
+  readonly bufferedAmount: number
+  readonly protocol: string
+  readonly extensions: string
+  binaryType: 'blob' | 'arraybuffer'
+  onclose: ((event: SocketCloseEvent) => void) | null
+  close(code?: number, reason?: string): void
 }
 
 /** Of a BroadcastChannel. */
@@ -249,6 +293,11 @@ export interface GlbpOptions {
   tryTimeout?: number
   /** Milliseconds for all tries of a request, but not of an upload. Default: no limit. */
   timeout?: number
+  /**
+   * Milliseconds for which a silent gateway keeps its sessions and its requests in flight, whatever the agents report.
+   * Default: 10000, or until the agents report that its host is lost.
+   */
+  deadAfter?: number
   /** The pool to begin with: that of a server's client, which it handed to the page. */
   pool?: Pool | undefined
   /** The same, as `snapshot()` returns it. */
@@ -291,9 +340,9 @@ export interface Glbp {
   /** `fetch` for a path, with failover. It needs no `this`. */
   fetch(this: void, input: Target, init?: GlbpInit): Promise<Response>
   /** A WebSocket that moves when its gateway fails or drains. Each connection fires `open`, so subscribe there. */
-  socket(path: string, protocols?: string | string[]): Promise<Socket>
+  socket(path: string, protocols?: string | string[]): Promise<GlbpSocket>
   /** The same for an EventSource. It resumes with `Last-Event-ID`. */
-  events(path: string, withCredentials?: boolean): Promise<Stream>
+  events(path: string, withCredentials?: boolean): Promise<GlbpStream>
   /** @returns a function that removes the listener. */
   on<K extends keyof GlbpEvents>(type: K, listener: (event: GlbpEvents[K]) => void): () => void
   /** The pool in use, for the option `snapshot` of another client. */

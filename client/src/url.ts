@@ -1,19 +1,3 @@
-/**
- * The url in full, without a slash at its end.
- * @param origin to which `/path` belongs.
- * @throws TypeError that says what is wrong with it.
- */
-export function cleanUrl(value: unknown, origin?: string): string {
-  const text = String(value)
-  try {
-    const url = new URL(text, text[0] === '/' ? origin : undefined)
-    if (/^https?:/.test(url.href) && !url.username && !/[?#\\\s]/.test(text)) return url.href.replace(/\/+$/, '')
-  } catch {
-    // It is told below.
-  }
-  throw new TypeError(`glbp: "${bareUrl(text)}" is not a url: write https://host or /path, without user, query and fragment`)
-}
-
 /** `base` and a path that stays below it, whatever number of slashes it begins with. */
 export function joinUrl(base: string, path: string): string {
   return /^([?#]|$)/.test(path) ? base + path : `${base}/${path.replace(/^[/\\]+/, '')}`
@@ -74,13 +58,14 @@ function allowed(origin: string, rule: string): boolean {
 
 /**
  * The url without a slash at its end.
+ * @param pageOrigin to which `/path` belongs.
  * @throws Error that says what is wrong with it.
  */
-export function vetUrl(value: unknown, { allow, secure }: UrlRules = {}): string {
+export function vetUrl(value: unknown, { allow, secure }: UrlRules = {}, pageOrigin?: string): string {
   const text = String(value)
   let url: URL | undefined
   try {
-    url = new URL(text)
+    url = new URL(text, text[0] === '/' ? pageOrigin : undefined)
   } catch {
     // The reason follows below.
   }

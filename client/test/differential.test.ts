@@ -1,5 +1,6 @@
 // Random requests go through fetch and through the client to real gateways with one store. SEED=7 runs another series.
 import fc from 'fast-check'
+import { GlbpError } from '../src/index.js'
 import { siteTest, sleep, until, type Handler } from './support/servers.js'
 
 const SEEDS = process.env.SEED ? [Number(process.env.SEED)] : [1, 2, 3, 4, 5]
@@ -70,7 +71,7 @@ class Run {
   async play(send: typeof fetch, base: string) {
     const results = []
     for (const [index, one] of this.operations.entries()) {
-      const result = this.#send(send, `${base}/${index}`, index, one).catch((error: Error) => (error instanceof TypeError ? 'TypeError' : error.name))
+      const result = this.#send(send, `${base}/${index}`, index, one).catch((error: Error) => (error instanceof GlbpError ? (error.cause as Error) : error).name)
       results.push({ ...one, result: await result })
     }
     return results

@@ -126,10 +126,10 @@ siteTest('a client on a server spreads requests by weight', async (site, expect)
     expect(Math.abs(site.calls.filter(({ gateway }) => gateway === url).length - weight)).toBeLessThan(40)
 })
 
-siteTest('a network failure is a TypeError with its cause', async (site, expect) => {
+siteTest('a network failure is a GlbpError with the TypeError as its cause', async (site, expect) => {
   await site.gateways(2, ({ response }) => response.destroy())
   const error = await site.client().fetch('/api').catch((reason: unknown) => reason)
-  expect(error).toBeInstanceOf(TypeError)
+  expect(error).toBeInstanceOf(GlbpError)
   expect(error).toMatchObject({ name: 'GlbpError', code: 'ERR_NETWORK', outcomeUnknown: false, cause: expect.any(TypeError) })
 })
 

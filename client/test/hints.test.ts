@@ -1,7 +1,5 @@
 import axios from 'axios'
 import axiosRetry from 'axios-retry'
-import ky from 'ky'
-import { createFetch } from 'ofetch'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { glbpAdapter } from '../src/axios/index.js'
 import { createGlbp, type Glbp, type GlbpOptions } from '../src/index.js'
@@ -94,20 +92,8 @@ describe('retries above the client', () => {
     const world = new World()
     const client = await begin(world, { pool: pool(), agents: [], gateways: ['http://g1'] })
     for (let k = 1; k <= 3; k++) world.hosts.set(`http://g${k}`, { status: 503 })
-    return { world, client, told: () => world.warnings.filter((text) => text.includes('multiply')) }
+    return { world, client }
   }
-  it('of ky are warned of, once', async () => {
-    const { world, client, told } = await failing()
-    const http = ky.create({ fetch: client.fetch, prefixUrl: 'http://g1/' })
-    for (let k = 0; k < 3; k++) await settle(world, http.get('api')).catch(() => undefined)
-    expect(told()).toEqual([expect.stringMatching(/^ky sends a request again .*retry to 0/)])
-  })
-  it('of ofetch are warned of, once', async () => {
-    const { world, client, told } = await failing()
-    const http = createFetch({ fetch: client.fetch, Headers, AbortController })
-    for (let k = 0; k < 3; k++) await settle(world, http('/api')).catch(() => undefined)
-    expect(told()).toHaveLength(1)
-  })
   it('of axios-retry are warned of by the adapter', async () => {
     const { world, client } = await failing()
     const warn = vi.spyOn(console, 'warn').mockImplementation(() => undefined)
@@ -116,28 +102,5 @@ describe('retries above the client', () => {
     for (let k = 0; k < 2; k++) await settle(world, http.get('/api')).catch(() => undefined)
     expect(warn.mock.calls.filter(([text]) => /axios-retry/.test(String(text)))).toHaveLength(1)
     warn.mockRestore()
-  })
-  it('are not seen where a page polls one path, fast or slowly', async () => {
-    const { world, client, told } = await failing()
-    for (const pause of [50, 100, 300, 1000]) {
-      for (let k = 0; k < 20; k++) {
-        client.fetch('/api/whoami').catch(() => undefined)
-        await world.pass(pause)
-      }
-      for (let k = 0; k < 5; k++) {
-        await settle(world, client.fetch('/api/whoami')).catch(() => undefined)
-        await world.pass(pause)
-      }
-    }
-    expect(told()).toEqual([])
-  })
-  it('are not seen where an application asks now and then', async () => {
-    const { world, client, told } = await failing()
-    for (let k = 0; k < 5; k++) {
-      await settle(world, client.fetch('/api')).catch(() => undefined)
-      await world.pass(3000)
-    }
-    await Promise.all(Array.from({ length: 5 }, (_, k) => settle(world, client.fetch(`/api/${k}`))))
-    expect(told()).toEqual([])
   })
 })

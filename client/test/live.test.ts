@@ -193,3 +193,20 @@ it('a WebSocket that the application ends on purpose stays closed', async () => 
     expect(closed).toHaveBeenCalledTimes(1)
   }
 })
+
+it('a WebSocket keeps its handlers and binaryType when it moves, and reports a close() between two connections', async () => {
+  const world = new World()
+  cluster(world)
+  glbp = createGlbp(world.options({ pool: pool() }))
+  const socket = await glbp.socket('/live')
+  const codes: number[] = []
+  socket.binaryType = 'arraybuffer'
+  socket.onclose = ({ code }) => codes.push(code)
+  world.sockets[0]!.tell('close', { code: 1001 })
+  await world.pass(10)
+  expect(world.sockets[1]).toMatchObject({ binaryType: 'arraybuffer' })
+  world.sockets[1]!.tell('close', { code: 1011 })
+  socket.close(4001)
+  await world.pass(60_000)
+  expect([codes, socket.readyState, world.sockets.length]).toEqual([[1001, 1011, 1006], 3, 2])
+})

@@ -3,7 +3,7 @@ import { readdirSync, readFileSync } from 'node:fs'
 import { describe, expect, it } from 'vitest'
 import { Acceptor, compareStamps, holdMs, refreshMs } from '../src/pool/accept.js'
 import { parsePool } from '../src/pool/parse.js'
-import { bareUrl, cleanUrl, joinUrl } from '../src/url.js'
+import { bareUrl, joinUrl } from '../src/url.js'
 import { vetUrl } from '../src/url.js'
 import { pool } from './world.js'
 
@@ -112,10 +112,10 @@ describe('urls', () => {
     expect(joinUrl('http://g1/api', '/x?a=1')).toBe('http://g1/api/x?a=1')
   })
   it('of the options may be paths of the page\'s origin', () => {
-    expect(cleanUrl('/pool/web/', 'http://page')).toBe('http://page/pool/web')
-    expect(cleanUrl('//g1:3000', 'https://page')).toBe('https://g1:3000')
+    expect(vetUrl('/pool/web/', {}, 'http://page')).toBe('http://page/pool/web')
+    expect(vetUrl('//g1:3000', {}, 'https://page')).toBe('https://g1:3000')
     for (const bad of ['/pool', 'pool', 'C:/pool', 'ftp://g1', 'http://g1/?a', 'http://g1/#a', 'http://u:p@g1'])
-      expect(() => cleanUrl(bad)).toThrow(/is not a url: write https:\/\/host or \/path/)
+      expect(() => vetUrl(bad)).toThrow(/is not a url|Windows|neither http|has a query|carries credentials/)
   })
   it('are shown bare', () => expect(bareUrl('http://u:p@g1/x?token=1#f')).toBe('http://g1/x'))
 })

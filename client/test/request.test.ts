@@ -393,9 +393,10 @@ describe('the budget', () => {
     const glbp = client(world)
     if (started) glbp.start()
     await vi.dynamicImportSettled()
-    all(world, { status: 503 })
+    // Some requests succeed, or the stricter limit for outages would apply.
+    all(world, ({ path }) => ({ status: path === '/api/ok' ? 200 : 503 }))
     for (let k = 0; k < 300; k++) {
-      void glbp.fetch('/api')
+      void glbp.fetch(k % 10 ? '/api' : '/api/ok')
       await world.pass(20)
     }
     await world.pass(20_000)

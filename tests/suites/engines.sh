@@ -10,7 +10,7 @@ run() {
     local engine pid pids=() status=0
     for engine in chromium firefox webkit; do
         tests/support/browser/isolate env ENGINE=$engine \
-            node --test --test-reporter=tap tests/system/browser/engines.test.mjs >"build/tests/engine-$engine.log" 2>&1 &
+            node --test --test-concurrency=1 --test-reporter=tap tests/system/browser/{engines,platform}.test.mjs >"build/tests/engine-$engine.log" 2>&1 &
         pids+=($!)
     done
     for pid in "${pids[@]}"; do

@@ -1,13 +1,16 @@
 import axios, { type AxiosError, type AxiosRequestConfig, type AxiosResponse, type InternalAxiosRequestConfig } from 'axios'
 import { GlbpError, type Attempt, type Glbp } from '../index.js'
+import { copyBody } from '../request/body.js'
+import type { ProgressOption } from '../request/capture.js'
 import { isSafe } from '../request/policy.js'
 import { bareUrl, isForeign } from '../url.js'
 import { createError, isGlbpError, isNetworkError, isTimeout, withCause } from './errors.js'
-import { addedKey, copyBody, plainHeaders, toHeaders, toInit, xsrfHeader, type HeaderValues } from './request.js'
+import { addedKey, plainHeaders, toHeaders, toInit, xsrfHeader, type HeaderValues } from './request.js'
 import { bare, transmit, type Outcome, type Transport } from './transport.js'
 
 const TIMER_MAX_MS = 2 ** 31 - 1
 const STATUS_MAX = 599
+const WITH_PROGRESS: ProgressOption = { reportsProgress: true }
 
 /** The data of a response with `responseType: 'stream'`: a Node stream or a web stream. */
 interface BodyStream {
@@ -94,7 +97,7 @@ export class Call {
         ...init,
         signal: this.#controller.signal,
         // The request's own timeout replaces those in the client's options.
-        glbp: { ...init.glbp, ...(hasOwnTimeout && { timeout: Infinity }), fetch: this.#send as typeof fetch },
+        glbp: { ...init.glbp, ...WITH_PROGRESS, ...(hasOwnTimeout && { timeout: Infinity }), fetch: this.#send as typeof fetch },
       })
       return this.#responses.get(chosen) as Outcome
     } catch (error) {
@@ -117,10 +120,10 @@ export class Call {
     this.#controller.abort(Object.assign(error, { code: 'ETIMEDOUT' }))
   }
 
-  readonly #send = async (url: string, init: RequestInit): Promise<Response> => {
+  readonly #send = async (url: string, init: RequestInit, onProgress?: () => void): Promise<Response> => {
     const sentAt = performance.now()
     const attempt: Attempt = { url: bareUrl(url), ms: 0 }
-    const pending = transmit(this.#attemptConfig(url, init), this.#transport)
+    const pending = transmit(this.#attemptConfig(url, init), this.#transport, onProgress)
     this.#attempts.push(attempt)
     this.#inFlight.add(pending)
     const outcome = await pending

@@ -5,17 +5,6 @@ import { IDEMPOTENCY_KEY } from '../request/capture.js'
 
 export type HeaderValues = Record<string, unknown>
 
-/** Copies a mutable body, so that every attempt sends what the caller passed. */
-export function copyBody(data: unknown): unknown {
-  if (data instanceof ArrayBuffer) return data.slice(0)
-  // Buffer's own slice() shares its memory.
-  if (data instanceof Uint8Array) return Uint8Array.prototype.slice.call(data)
-  if (typeof FormData === 'undefined' || !(data instanceof FormData)) return data
-  const copy = new FormData()
-  for (const [name, value] of data) copy.append(name, value)
-  return copy
-}
-
 function isStream(data: unknown): boolean {
   const { pipe, getReader } = Object(data) as { pipe?: unknown; getReader?: unknown }
   return typeof (pipe ?? getReader) === 'function'

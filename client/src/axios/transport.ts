@@ -19,17 +19,19 @@ const defaultAdapter = axios.defaults.adapter
 /** An instance without defaults or interceptors: the app's instance has applied its own already. */
 export const bare = (): Axios => new axios.Axios({})
 
-/** axios's fetch adapter accepts a custom `fetch` from 1.12. */
-function hasFetchAdapter(): boolean {
+function isAtLeast1(wantedMinor: number): boolean {
   const [major = 0, minor = 0] = axios.VERSION.split('.').map(Number)
-  return major > 1 || (major === 1 && minor >= 12)
+  return major > 1 || (major === 1 && minor >= wantedMinor)
 }
+
+/** axios's fetch adapter accepts a custom `fetch` from 1.12. */
+const hasFetchAdapter = (): boolean => isAtLeast1(12)
 
 /** One function for all requests, because axios keeps an adapter forever for each `fetch` that it is given. */
 const delegate = (url: string, { send, ...init }: RequestInit & { send: typeof fetch }): Promise<Response> => send(url, init)
 
 /** Selects axios's fetch adapter for a request that XMLHttpRequest and Node's http cannot serve. */
-function adapterSettings(config: AxiosRequestConfig, { adapter, fetch: custom }: Transport): object {
+function adapterSettings(config: AxiosRequestConfig, { adapter, fetch: custom }: Transport): { adapter: unknown; [setting: string]: unknown } {
   const hasXhr = typeof XMLHttpRequest !== 'undefined'
   const needsFetch = Boolean(custom ?? config.fetchOptions) || (hasXhr && config.responseType === 'stream')
   const needsXhr = hasXhr && config.onUploadProgress
@@ -45,14 +47,57 @@ function adapterSettings(config: AxiosRequestConfig, { adapter, fetch: custom }:
   }
 }
 
-/** @param config with an absolute URL and a body that is already transformed. */
-export async function transmit(config: AxiosRequestConfig, transport: Transport): Promise<Outcome> {
-  const prepared: AxiosRequestConfig = { baseURL: '', transformRequest: [], transformResponse: [] }
+/** Adds `onProgress` to the app's listeners, where that changes nothing else. */
+function progressSettings({ adapter, responseType, onDownloadProgress, onUploadProgress }: AxiosRequestConfig, onProgress: () => void): AxiosRequestConfig {
+  const usesXhr = typeof XMLHttpRequest !== 'undefined' && (adapter === defaultAdapter || adapter === 'xhr')
+  // With a listener, the other adapters wrap the body in a stream of their own, which fails for empty bodies in older versions.
+  const isHarmless = usesXhr || (responseType !== 'stream' && isAtLeast1(21))
+  const settings: AxiosRequestConfig = {}
+  if (onDownloadProgress || isHarmless) {
+    settings.onDownloadProgress = (event) => {
+      onProgress()
+      onDownloadProgress?.(event)
+    }
+  }
+  // An upload listener costs a CORS preflight. A small body is complete as soon as the kernel has it, which proves nothing.
+  if (onUploadProgress) {
+    settings.onUploadProgress = (event) => {
+      if (event.loaded !== event.total) onProgress()
+      onUploadProgress(event)
+    }
+  }
+  return settings
+}
+
+async function request(config: AxiosRequestConfig): Promise<Outcome> {
   try {
-    return { response: await bare().request({ ...config, ...prepared, ...adapterSettings(config, transport) }) }
+    return { response: await bare().request(config) }
   } catch (thrown) {
     const error = thrown as AxiosError
     // After a network error, axios 0.27 has a response with status 0.
     return error.response?.status ? { error, response: error.response } : { error }
   }
+}
+
+/** Node's adapter would decode these response types as text, which corrupts binary data. */
+async function requestBinary(config: AxiosRequestConfig): Promise<Outcome> {
+  const outcome = await request({ ...config, responseType: 'arraybuffer' })
+  const { response } = outcome
+  if (!response?.data) return outcome
+  const type = String(response.headers['content-type'] ?? '')
+  const blob = new Blob([response.data as ArrayBuffer], { type })
+  // An error page is no form.
+  response.data = config.responseType === 'blob' ? blob : await new Response(blob, { headers: { 'Content-Type': type } }).formData().catch(() => blob.text())
+  return outcome
+}
+
+/**
+ * @param given with an absolute URL and a body that is already transformed.
+ * @param onProgress runs while a body is being transferred.
+ */
+export function transmit(given: AxiosRequestConfig, transport: Transport, onProgress?: () => void): Promise<Outcome> {
+  const config = { ...given, baseURL: '', transformRequest: [], transformResponse: [], ...adapterSettings(given, transport) } as AxiosRequestConfig
+  if (onProgress) Object.assign(config, progressSettings(config, onProgress))
+  const usesNode = typeof XMLHttpRequest === 'undefined' && config.adapter === defaultAdapter
+  return usesNode && ['blob', 'formdata'].includes(config.responseType ?? '') ? requestBinary(config) : request(config)
 }

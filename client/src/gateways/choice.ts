@@ -4,16 +4,18 @@ import type { Member } from './member.js'
 import { best, effectiveWeight, roundRobin, slowStart, totalWeight, twoChoices, weighted, type Candidate, type Method } from './methods.js'
 import { compareRanks, rendezvous, sortByRank, type Rank } from './order.js'
 import { BROWSER_SESSION, Sessions } from './sessions.js'
+import type { Visit } from './visit.js'
 
 /** After a failover, a page returns at a random moment within this time, so that not all pages return at once. */
 const RETURN_MS = 300_000
 /** The order also depends on time, through pauses, slow start and spares. */
 const CACHE_MS = 100
 
-/** Chooses the gateway for each request. */
+/** Chooses the gateway for each request. A page starts at its origin, else at the stored gateway, else at the best one. */
 export class Choice {
   readonly #core: Core
   readonly #sessions: Sessions
+  readonly #visit: Visit
   /** The page's key for rendezvous hashing. */
   readonly #pageKey: string
   /** The gateway that the page stays with. */
@@ -21,9 +23,6 @@ export class Choice {
   #returnAt = Infinity
   /** The page's value of the label `stayOn`. */
   #label: string | undefined
-  #usesCookies = false
-  /** This page has used the browser's session at a gateway of another origin. */
-  #leftOrigin = false
 
   // Cached by #update.
   #ranked: Member[] = []
@@ -33,27 +32,26 @@ export class Choice {
   #version = -1
   #updatedAt = 0
 
-  constructor(core: Core) {
+  constructor(core: Core, visit: Visit) {
     this.#core = core
     this.#sessions = new Sessions(core)
-    this.#pageKey = String(core.env.random())
+    this.#visit = visit
+    this.#pageKey = String(visit.seed)
   }
 
   /**
    * The key of the session that a request belongs to, if any. Scripts cannot see HttpOnly cookies, so every request that
    * could carry one counts.
-   * @param init left out for links and live connections, which follow the page's requests.
+   * @param init left out for links and live connections, which follow the browser's session if it has one.
    */
   sessionOf(key?: string, init?: { credentials?: RequestCredentials; headers?: Headers }): string | undefined {
     const { env, options, registry } = this.#core
     if (key !== undefined) return key
     if (this.#methodName === 'host-dependent') return BROWSER_SESSION
     if (options.sharedSessions) return undefined
-    if (init?.credentials === 'include' || init?.headers?.has('Cookie')) {
-      this.#usesCookies = !!env.page
-      return BROWSER_SESSION
-    }
-    const hasCookies = init ? registry.servesPage && init.credentials !== 'omit' : registry.servesPage || this.#usesCookies
+    const hasCookies = init
+      ? init.credentials === 'include' || init.headers?.has('Cookie') || (registry.servesPage && init.credentials !== 'omit')
+      : registry.servesPage || (env.page && this.#sessions.exists(BROWSER_SESSION))
     return hasCookies ? BROWSER_SESSION : undefined
   }
 
@@ -64,21 +62,44 @@ export class Choice {
    */
   pick(session?: string, tried?: ReadonlySet<Member>, proven?: Member): Member | undefined {
     if (session !== undefined) {
-      const holder = this.#holder(session) ?? this.#assign(session)
-      if (session === BROWSER_SESSION && holder) this.#leftOrigin = !holder.sameOrigin
-      return holder
+      const member = this.peek(session)
+      if (member) this.#sessions.assign(session, member)
+      return member
     }
     this.#update()
     const method = this.#method
+    if (!method && this.#home) this.#visit.use(this.#home.url)
     if (!tried?.size) return method ? method(this.#candidates, this.#core.env)?.member : this.#current
     const untried = this.#candidates.filter(({ member }) => !tried.has(member))
     const drawn = method && weighted(untried, this.#core.env)?.member
     return proven ?? drawn ?? this.#ranked.find((member) => !tried.has(member)) ?? this.#ranked[0]
   }
 
+  /** The gateway that `pick` would give a session. */
+  peek(session: string): Member | undefined {
+    this.#update()
+    return this.#claims(session).find((member) => this.#sessions.canHold(member))
+      ?? (session === BROWSER_SESSION ? this.#current : this.#orderFor(session)[0])
+  }
+
+  /** The gateway that has a session now, even if it is about to lose it. */
+  holder(session: string): Member | undefined {
+    return this.#claims(session)[0]
+  }
+
+  /** Whether only a served pool can tell if a session may stay where it is. */
+  needsPool(session: string): boolean {
+    return this.#sessions.awaitsPool(session) || (this.#core.registry.isStale && this.holder(session)?.entry.weight === 0)
+  }
+
+  /** The gateways against which nothing speaks, in the page's order. */
+  usable(): Member[] {
+    return this.ranked().filter((member) => !this.#standing(member, !member.passesProbes).some(Boolean))
+  }
+
   /** The gateway for a copy. Nothing may speak against it, and one that has responded recently comes first. */
   alternative(tried: ReadonlySet<Member>): Member | undefined {
-    const fit = this.ranked().filter((member) => !tried.has(member) && !this.#fitness(member).some(Boolean))
+    const fit = this.ranked().filter((member) => !tried.has(member) && !this.#standing(member).some(Boolean))
     const lastHeard = Math.max(...[...tried].map(({ heardAt }) => heardAt))
     return fit.find(({ heardAt }) => heardAt > lastHeard) ?? fit[0]
   }
@@ -87,7 +108,7 @@ export class Choice {
   get active(): Member | undefined {
     this.#update()
     const session = this.sessionOf()
-    if (session !== undefined) return this.#holder(session) ?? this.#current
+    if (session !== undefined) return this.peek(session)
     if (!this.#method) return this.#current
     return sortByRank(this.#candidates, ({ member }) => [-effectiveWeight(member)])[0]?.member
   }
@@ -107,9 +128,20 @@ export class Choice {
     return [...new Set([this.active, this.#current, natural, ...ranked])].filter((member) => !!member).slice(0, count)
   }
 
-  /** Moves the page to a gateway, or to the best one. */
-  moveTo(member?: Member): void {
-    this.#home = member
+  /** Moves the page to the best gateway. */
+  rebalance(): void {
+    this.#core.registry.version++
+    this.#home = this.ranked()[0]
+    this.#core.registry.version++
+  }
+
+  /**
+   * Chooses the page's start again, for the first served pool.
+   * @param foundOrigin only this pool has revealed that the page's origin is a gateway.
+   */
+  restart(foundOrigin: boolean): void {
+    this.#home = undefined
+    if (foundOrigin) this.#sessions.release(BROWSER_SESSION)
     this.#core.registry.version++
   }
 
@@ -140,6 +172,7 @@ export class Choice {
         effectiveWeight: effectiveWeight(member),
         latencyFactor: 1 / member.latency.slowness,
         slowStart: this.#slowStart(member),
+        ejectedMs: Math.max(0, Math.ceil(member.ejectedUntil - this.#updatedAt)),
       }
     })
   }
@@ -180,13 +213,18 @@ export class Choice {
     ]
   }
 
+  /** Fitness, and the verdict of outlier detection, which does not apply to keys. */
+  #standing(member: Member, inDoubt?: boolean): Rank {
+    return [...this.#fitness(member, inDoubt), member.ejectedUntil > this.#updatedAt]
+  }
+
   #labelMismatches({ entry }: Member): Rank {
     return Object.entries(this.#core.options.prefer ?? {}).map(([name, value]) => entry.labels?.[name] !== value)
   }
 
   /** Gateways of the best tier share the traffic. The page's own origin needs no preflight, so it comes first unless it is slow. */
   #tier(member: Member): Rank {
-    return [...this.#fitness(member), ...this.#labelMismatches(member), !member.sameOrigin || member.latency.slowness > 1]
+    return [...this.#standing(member), ...this.#labelMismatches(member), !member.sameOrigin || member.latency.slowness > 1]
   }
 
   /** The order that docs/pool.md specifies for a key. Latency has no part in it, so all clients agree. */
@@ -199,23 +237,21 @@ export class Choice {
     ])
   }
 
-  /**
-   * A page starts at the gateway that served it, wherever earlier pages have failed over to. Form logins and OAuth redirects
-   * set their cookies there, so the user could otherwise never log in again.
-   */
-  #holder(session: string): Member | undefined {
-    const holder = this.#sessions.holder(session)
-    if (session !== BROWSER_SESSION || !holder || holder.sameOrigin || this.#leftOrigin) return holder
-    const isPreferred = (member: Member): boolean => compareRanks(this.#labelMismatches(member), this.#labelMismatches(holder)) <= 0
-    return this.#core.registry.list.find((member) => member.sameOrigin && this.#sessions.canHold(member) && isPreferred(member)) ?? holder
+  #claims(session: string): Member[] {
+    return this.#sessions.claims(session, session === BROWSER_SESSION ? this.#origin() : undefined)
   }
 
-  #assign(session: string): Member | undefined {
-    // The gateway that served the page may already hold its session. Otherwise a new session starts at the best gateway.
-    const isFree = session === BROWSER_SESSION && !this.#core.registry.servesPage
-    const [member] = isFree ? this.ranked() : this.#orderFor(session || this.#pageKey)
-    if (member) this.#sessions.assign(session, member)
-    return member
+  /** The gateway at the page's origin, unless `prefer` names a usable other one. */
+  #origin(): Member | undefined {
+    const origin = this.ranked().find(({ sameOrigin }) => sameOrigin)
+    const [first] = this.#ranked
+    return origin && first && compareRanks(this.#labelMismatches(origin), this.#labelMismatches(first)) <= 0 ? origin : undefined
+  }
+
+  /** The previous page's gateway, if it is still among the best. The best tier has only the origin, if that is usable. */
+  #storedGateway(): Member | undefined {
+    const url = this.#visit.previous ?? (this.#core.env.page && this.#sessions.claims(BROWSER_SESSION, undefined)[0]?.url)
+    return this.#candidates.find(({ member }) => member.url === url && member.latency.slowness === 1)?.member
   }
 
   #update(): void {
@@ -237,13 +273,13 @@ export class Choice {
       .filter((member) => compareRanks(this.#tier(member), bestTier) === 0)
       .map((member) => ({ member, weight: weightOf(member) * this.#slowStart(member), credit: credits.get(member) ?? 0 }))
     const home = (this.#home = this.#nextHome(first, now))
-    this.#current = compareRanks(this.#fitness(home), this.#fitness(first)) > 0 ? first : home
+    this.#current = compareRanks(this.#standing(home), this.#standing(first)) > 0 ? first : home
   }
 
   /** The page leaves its home at once for confirmed trouble, and otherwise only after a random delay. */
   #nextHome(first: Member, now: number): Member {
-    const home = this.#home
-    if (home && home !== first && this.#ranked.includes(home) && compareRanks(this.#fitness(home, false), this.#fitness(first, false)) <= 0) {
+    const home = this.#home ?? this.#storedGateway()
+    if (home && home !== first && this.#ranked.includes(home) && compareRanks(this.#standing(home, false), this.#standing(first, false)) <= 0) {
       if (this.#returnAt === Infinity) this.#returnAt = now + this.#core.env.random() * RETURN_MS
       if (now < this.#returnAt) return home
     }

@@ -5,6 +5,9 @@ const WINDOW = 3
 /** A difference is large from this ratio on, and is over at `SIMILAR`. The gap between them prevents flapping. */
 const LARGE = 2
 const SIMILAR = 1.3
+/** A stored time may come from one probe, with handshakes and on a busy page. Unless it was confirmed, it must differ by this much. */
+const STORED_LARGE = 4
+const STORED_GAP_MS = 150
 const DECAY = 0.4
 const RESPONSE_TIMES = 16
 
@@ -25,6 +28,14 @@ export class Latency {
     this.smoothed = this.smoothed === null ? ms : this.smoothed + DECAY * (ms - this.smoothed)
     this.unsettled = true
     this.#samples = [...this.#samples, { ms: Math.max(ms, FLOOR_MS), at }].slice(-WINDOW)
+  }
+
+  /** Starts from an earlier page's measurement. @param wasSlow whether that page had confirmed a large difference. */
+  restore(ms: number, fastestMs: number, wasSlow: boolean): void {
+    const ratio = ms / Math.max(fastestMs, FLOOR_MS)
+    const isSlow = wasSlow ? ratio > SIMILAR : ratio >= STORED_LARGE && ms - fastestMs >= STORED_GAP_MS
+    this.smoothed = ms
+    this.slowness = isSlow ? ratio : 1
   }
 
   addResponse(ms: number): void {

@@ -26,6 +26,8 @@ export class Member {
   readonly latency = new Latency()
   /** One callback per request or connection in flight. It runs whenever a probe finds the gateway in trouble. */
   readonly watchers = new Set<() => void>()
+  /** When each attempt in flight last transferred a part of a body. */
+  readonly transfers = new Map<object, number>()
 
   // Written by the registry.
   entry: PoolGateway
@@ -35,6 +37,8 @@ export class Member {
   reportedDownAt = -Infinity
   /** From the Retry-After of a 503. */
   pausedUntil = -Infinity
+  /** From outlier detection. */
+  ejectedUntil = -Infinity
 
   // Written by the prober.
   health: Health = 'healthy'
@@ -43,6 +47,8 @@ export class Member {
   outcomeSince = -Infinity
   /** Consecutive probes that were not `ok`. */
   failures = 0
+  /** Those failures span enough time to move a session. */
+  failureLasts = false
   probedAt = -Infinity
   /** The same in Unix ms. */
   lastProbe: number | null = null

@@ -18,8 +18,9 @@ export interface Candidate {
 export type Method = (candidates: readonly Candidate[], env: Env) => Candidate | undefined
 
 /** The part of its weight that a gateway gets after a failure. */
-export function slowStart({ recoveredAt }: Member, now: number): number {
-  return Math.min(1, SLOW_START_FROM + ((1 - SLOW_START_FROM) * (now - recoveredAt)) / SLOW_START_MS)
+export function slowStart({ recoveredAt, ejectedUntil }: Member, now: number): number {
+  const backForMs = Math.max(0, now - Math.max(recoveredAt, ejectedUntil))
+  return Math.min(1, SLOW_START_FROM + ((1 - SLOW_START_FROM) * backForMs) / SLOW_START_MS)
 }
 
 /** weight × 100 / latency, with the latency of the moment. */

@@ -4,8 +4,11 @@ import type { Health } from '../types.js'
 import { GRADE, type Member } from './member.js'
 import { Probe, type ProbeResult } from './probe.js'
 
-/** An unresponsive gateway is dead after this time, even if no agent confirms it. */
-const DEAD_MS = 10_000
+/** How long probes must fail before a session moves: if nothing listens, and if the failure may come from a rate limiter. */
+const LASTING_GONE_MS = 300
+const LASTING_MS = 2000
+/** A session moves only on a probe that is at most this old. */
+const FRESH_MS = 1000
 /** Browsers open this many HTTP/1.1 connections per host. Further requests queue, and so do probes. */
 const BROWSER_CONNECTIONS = 6
 /** The last wait for a late probe takes several timers. After a stall of this thread, responses are read between them. */
@@ -42,7 +45,10 @@ export class Monitor {
   #epoch = 0
   #suspicion: Promise<void> | undefined
   #suspectedAt = -Infinity
-  #endPause: (() => void) | undefined
+  #confirmation: Promise<void> | undefined
+  #failingSince = Infinity
+  /** Calling one ends its pause early. */
+  readonly #pauses = new Set<() => void>()
   #silentSince = Infinity
   /** Probes are known to queue behind the application's requests. */
   #queued: { since: number; until: number } | undefined
@@ -77,6 +83,12 @@ export class Monitor {
     }))
   }
 
+  /** Probes a failing gateway until it recovers or the failure has lasted. @returns undefined if there is nothing to wait for. */
+  confirmFailure(): Promise<void> | undefined {
+    if (!this.#isUnconfirmed) return undefined
+    return (this.#confirmation ??= this.#probeUntilConfirmed().then(() => (this.#confirmation = undefined)))
+  }
+
   /** The gateway has sent a response or a message, so it is not silent. */
   heard(): void {
     this.#member.heardAt = this.#core.env.now()
@@ -85,13 +97,13 @@ export class Monitor {
 
   /** Applies the agents' opinion. */
   poolChanged(): void {
-    if (this.#member.health === 'unresponsive' && this.#member.isHostLost) this.#setHealth('dead')
+    if (this.#member.health === 'unresponsive' && this.#isHostLost) this.#setHealth('dead')
   }
 
   cancel(): void {
     this.#epoch++
     this.#abort?.abort()
-    this.#endPause?.()
+    for (const end of this.#pauses) end()
   }
 
   /** Discards observations that have become too old. */
@@ -113,6 +125,9 @@ export class Monitor {
     member.probedAt = now
     member.lastProbe = env.wall()
     member.failures = outcome === 'ok' ? 0 : member.failures + 1
+    if (member.failures <= 1 || member.health === 'healthy') this.#failingSince = now
+    const isGone = outcome === 'refused' || status === 502
+    member.failureLasts = now - this.#failingSince >= (isGone ? LASTING_GONE_MS : LASTING_MS)
     member.countResult(GRADE[outcome] > 0)
     if (GRADE[outcome] > 0 && status !== 429) member.latency.addProbe(ms, now)
     if (hasResponse(result)) member.heardAt = now
@@ -127,8 +142,46 @@ export class Monitor {
     return this.#member.health === 'unresponsive' || this.#member.health === 'dead'
   }
 
+  get #isHostLost(): boolean {
+    const { options, registry } = this.#core
+    return this.#member.isHostLost && options.trustsHostLoss && !registry.isStale
+  }
+
+  get #isUnconfirmed(): boolean {
+    const { env, registry } = this.#core
+    const { health, entry, failureLasts, outcome, probedAt } = this.#member
+    if (health !== 'failing' || (!entry.alive && !registry.isStale)) return false
+    return !failureLasts || (outcome !== 'timeout' && env.now() - probedAt > FRESH_MS)
+  }
+
+  /** Probes wait for a free connection, or behind a body on the same HTTP/2 connection. */
   get #isQueued(): boolean {
-    return this.#member.entry.alive && this.#core.env.now() < (this.#queued?.until ?? -Infinity)
+    const { env, options } = this.#core
+    const { entry, transfers } = this.#member
+    const now = env.now()
+    return (entry.alive && now < (this.#queued?.until ?? -Infinity)) || [...transfers.values()].some((at) => now - at < options.probe.timeoutMs)
+  }
+
+  #pause(ms: number): Promise<void> {
+    return new Promise((resolve) => {
+      const timer = new Timer(this.#core.env)
+      const end = (): void => {
+        timer.clear()
+        this.#pauses.delete(end)
+        resolve()
+      }
+      this.#pauses.add(end)
+      timer.set(ms, end)
+    })
+  }
+
+  /** The gaps grow, so that the probes do not keep a rate limiter busy. Together they exceed `LASTING_MS`. */
+  async #probeUntilConfirmed(): Promise<void> {
+    const epoch = this.#epoch
+    for (let gapMs = LASTING_GONE_MS; gapMs < LASTING_MS && this.#isUnconfirmed && epoch === this.#epoch; gapMs *= 2) {
+      await this.#pause(Math.max(0, this.#member.probedAt + gapMs + 1 - this.#core.env.now()))
+      if (this.#isUnconfirmed && epoch === this.#epoch) await this.check()
+    }
   }
 
   async #checkAfresh(): Promise<void> {
@@ -137,17 +190,13 @@ export class Monitor {
     if (this.checking) await this.checking
     if (this.#member.hasFailed || epoch !== this.#epoch) return
     const pauseMs = this.#suspectedAt + SUSPECT_GAP_MS - env.now()
-    if (pauseMs > 0) {
-      const timer = new Timer(env)
-      await new Promise<void>((resolve) => timer.set(pauseMs, (this.#endPause = resolve)))
-      timer.clear()
-    }
+    if (pauseMs > 0) await this.#pause(pauseMs)
     this.#suspectedAt = env.now()
     if (epoch === this.#epoch) await this.check()
   }
 
   async #investigate(isControl: boolean): Promise<void> {
-    const { env } = this.#core
+    const { env, options: { deadAfter } } = this.#core
     const member = this.#member
     const epoch = this.#epoch
     if (!isRejection(await this.#measure(isControl))) return
@@ -158,8 +207,8 @@ export class Monitor {
     // The first failure may have been the user's network, which is back now. Only one after the control's success counts.
     if (member.health === 'healthy' && !isRejection(await this.#measure())) return
     // A gateway that shuts down refuses connections too, so its requests get time to finish.
-    const isGone = member.outcome === 'refused' && (member.isHostLost || member.isSpare) && env.now() - member.heardAt >= DEAD_MS
-    this.#setHealth(isGone && env.now() - member.outcomeSince >= DEAD_MS ? 'dead' : 'failing')
+    const isGone = member.outcome === 'refused' && (member.isHostLost || member.isSpare) && env.now() - member.heardAt >= deadAfter
+    this.#setHealth(isGone && env.now() - member.outcomeSince >= deadAfter ? 'dead' : 'failing')
   }
 
   #measure(isControl = false): Promise<ProbeResult | undefined> {
@@ -228,7 +277,7 @@ export class Monitor {
 
   #declareSilent(since: number): void {
     this.#silentSince = Math.min(this.#silentSince, since)
-    const isDead = this.#member.isHostLost || this.#core.env.now() - this.#silentSince >= DEAD_MS
+    const isDead = this.#isHostLost || this.#core.env.now() - this.#silentSince >= this.#core.options.deadAfter
     this.#setHealth(isDead ? 'dead' : 'unresponsive')
   }
 

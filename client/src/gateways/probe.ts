@@ -1,7 +1,7 @@
 import type { Core } from '../core.js'
-import { dial, pageOrigin } from '../env.js'
+import { dial, fetchOrAbort, pageOrigin, statusOf } from '../env.js'
 import { within } from '../time.js'
-import { joinUrl } from '../url.js'
+import { isUnder, joinUrl } from '../url.js'
 import type { Member, Outcome } from './member.js'
 
 /** Where CORS hides the probe's response, a readable one is requested only this often: each try logs a console error. */
@@ -25,6 +25,7 @@ export class Probe {
   #method: string
   #wasReadable = false
   #opaqueUntil = -Infinity
+  #socketsBlocked = false
 
   /** @param onRequest runs for each HTTP request. A probe can take more than one. */
   constructor(core: Core, member: Member, onRequest: () => void) {
@@ -42,21 +43,41 @@ export class Probe {
       this.#classify(signal).catch(() => ({ outcome: signal.aborted ? 'timeout' : 'refused', ms: env.now() - startedAt })), stop)
   }
 
-  /**
-   * Opens a WebSocket, which does not queue behind a browser's HTTP/1.1 connections. Any reply shows that the gateway is alive.
-   * Where there is no WebSocket, there is no reply.
-   */
+  /** Contacts the gateway in a way that does not queue behind a browser's HTTP/1.1 connections. Any reply shows that it is alive. */
   knock(stop: AbortSignal, onReply: () => void): void {
+    // Chromium and Firefox keep separate connections for requests with and without credentials, and probes have none.
+    const byFetch = (): void => {
+      this.#socketsBlocked = true
+      fetchOrAbort(this.#core.env, this.#url, { method: 'HEAD', mode: 'no-cors', cache: 'no-store', credentials: 'include', signal: stop })
+        .then(onReply, () => undefined)
+    }
+    if (this.#socketsBlocked) byFetch()
+    else this.#knockBySocket(stop, onReply, byFetch)
+  }
+
+  /** A refused handshake is a reply. A socket that the browser blocks fires the same `error`, and is none. */
+  #knockBySocket(stop: AbortSignal, onReply: () => void, onBlocked: () => void): void {
+    const { env } = this.#core
     try {
-      const socket = dial(this.#core.env, this.#url)
+      const socket = dial(env, this.#url)
+      if (socket.readyState > 1) return onBlocked()
       for (const type of ['open', 'error']) {
         socket.addEventListener(type, () => {
-          if (!stop.aborted) onReply()
+          if (!stop.aborted && !this.#socketsBlocked) onReply()
         })
       }
-      stop.addEventListener('abort', () => socket.close())
+      const onViolation = (event: Event): void => {
+        const { blockedURI, disposition } = event as SecurityPolicyViolationEvent
+        if (disposition !== 'report' && isUnder(this.#url, blockedURI.replace(/^ws/, 'http'))) onBlocked()
+      }
+      const scope = env.page?.document ?? env.page?.window
+      scope?.addEventListener('securitypolicyviolation', onViolation)
+      stop.addEventListener('abort', () => {
+        scope?.removeEventListener('securitypolicyviolation', onViolation)
+        socket.close()
+      })
     } catch {
-      // The probe alone decides.
+      onBlocked()
     }
   }
 
@@ -88,13 +109,13 @@ export class Probe {
     return { outcome: status < 500 ? 'unexpected' : 'error', ms, status }
   }
 
-  async #request(init: RequestInit): Promise<{ status: number; ms: number }> {
+  async #request(init: RequestInit & { signal: AbortSignal }): Promise<{ status: number; ms: number }> {
     const { env } = this.#core
     const startedAt = env.now()
     this.#onRequest()
     // No custom header, which would cost a preflight. Reading the body keeps the connection reusable.
-    const response = await env.fetch(this.#url, { ...init, cache: 'no-store', credentials: 'omit' })
-    await response.arrayBuffer()
-    return { status: response.status, ms: env.now() - startedAt }
+    const response = await fetchOrAbort(env, this.#url, { ...init, cache: 'no-store', credentials: 'omit' })
+    await response.arrayBuffer?.()
+    return { status: statusOf(response), ms: env.now() - startedAt }
   }
 }

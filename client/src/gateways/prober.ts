@@ -10,6 +10,8 @@ import { Schedule } from './schedule.js'
 const SEARCH_WIDTH = 2
 /** A failed probe is not repeated for a search within this time. */
 const FRESH_MS = 1000
+/** In an outage, a failed request triggers a probe only while the budget holds this many, so that routine probes come first. */
+const SPARE_PROBES = 3
 
 export interface ProberEvents {
   /** A probe has ended. */
@@ -35,7 +37,7 @@ export class Prober {
     this.#core = core
     this.#choice = choice
     this.#on = on
-    const isChecking = (member: Member): boolean => !!this.#monitor(member).checking
+    const isChecking = (member: Member): boolean => this.isChecking(member)
     this.schedule = new Schedule(core, choice, { check: (member) => this.#monitor(member).check(), isChecking })
     this.#host = {
       isAnotherBetter: async (member) => {
@@ -85,9 +87,10 @@ export class Prober {
     }
   }
 
-  requestSucceeded(member: Member, ms: number): void {
+  /** The BFF has responded, if only with a 500. */
+  requestServed(member: Member, ms: number): void {
     const contradictsProbe = member.grade === 0 && !(member.lastRequest?.ok && member.lastRequest.at > member.outcomeSince)
-    this.#countRequest(member, true)
+    member.lastRequest = { ok: true, at: this.#core.env.now() }
     member.corsBlocked = false
     this.#noteOnline(ms)
     member.latency.addResponse(ms)
@@ -96,10 +99,26 @@ export class Prober {
     if (contradictsProbe) void this.#monitor(member).check()
   }
 
-  /** Resolves when a probe has shown whether the gateway has failed. */
-  requestFailed(member: Member): Promise<void> {
-    this.#countRequest(member, false)
-    return this.suspect(member)
+  /**
+   * Resolves when a probe has shown whether the gateway has failed.
+   * @param isOutage requests keep failing this way, so the probe must fit the budget.
+   */
+  async requestFailed(member: Member, isOutage: boolean): Promise<void> {
+    member.lastRequest = { ok: false, at: this.#core.env.now() }
+    if (!isOutage) return this.suspect(member)
+    return this.schedule.budget.msUntil(SPARE_PROBES) > 0 ? this.#monitor(member).checking : this.#monitor(member).check()
+  }
+
+  check(member: Member): void {
+    void this.#monitor(member).check()
+  }
+
+  isChecking(member: Member): boolean {
+    return !!this.#monitor(member).checking
+  }
+
+  confirmFailure(member: Member): Promise<void> | undefined {
+    return this.#monitor(member).confirmFailure()
   }
 
   suspect(member: Member): Promise<void> {
@@ -150,7 +169,7 @@ export class Prober {
     const epoch = this.#epoch
     const startedAt = this.#core.env.now()
     const queue = [...members]
-    const work = async (): Promise<Member> => {
+    const work = async (onFound: (member: Member) => void): Promise<void> => {
       for (let member = queue.shift(); member && epoch === this.#epoch; member = queue.shift()) {
         // Searches run side by side when many gateways fail, and share their results.
         if (member.probedAt > startedAt && member.grade === 0) continue
@@ -159,17 +178,13 @@ export class Prober {
         const result = await monitor.probing
         if (result && accept(result)) {
           queue.length = 0
-          return member
+          onFound(member)
         }
       }
-      throw new Error('no gateway left')
     }
-    return Promise.any(Array.from({ length: SEARCH_WIDTH }, work)).catch(() => undefined)
-  }
-
-  #countRequest(member: Member, ok: boolean): void {
-    member.lastRequest = { ok, at: this.#core.env.now() }
-    member.countResult(ok)
+    return new Promise((resolve) => {
+      void Promise.allSettled(Array.from({ length: SEARCH_WIDTH }, () => work(resolve))).then(() => resolve(undefined))
+    })
   }
 
   /** Browsers are sometimes wrong about being offline. A round trip that began afterwards proves it. */
@@ -184,7 +199,7 @@ export class Prober {
     const peers = this.#core.registry.list.filter((one) => one.passesProbes && one.entry.weight > 0).map(({ latency }) => latency)
     // A gateway with an open question may have been waiting for this measurement.
     for (const latency of peers.filter(({ unsettled }) => unsettled))
-      if (latency.compareWith(peers.filter((peer) => peer !== latency))) this.#choice.moveTo()
+      if (latency.compareWith(peers.filter((peer) => peer !== latency))) this.#choice.rebalance()
     this.#on.probed(member, result)
   }
 }

@@ -18,6 +18,12 @@ export class Registry {
   offlineAt = Infinity
   /** A gateway has, or had, the origin of the page. */
   servesPage = false
+  /** An agent has served the pool in use. */
+  isConfirmed = false
+  /** The pool comes from storage, and may be a week old. */
+  isStale = false
+  /** All attempts of the latest request failed. */
+  lastRequestFailed = false
   readonly #env: Env
   readonly #staticUrls: Set<string>
 
@@ -35,10 +41,11 @@ export class Registry {
   get isReachable(): boolean {
     const now = this.#env.now()
     return this.list.some(({ lastRequest, outcome, outcomeSince, failures, grade, entry }) => {
-      if (lastRequest?.ok && (lastRequest.at > outcomeSince || now - lastRequest.at < SERVED_MS)) return true
+      if (lastRequest?.ok && (lastRequest.at > outcomeSince || (!this.lastRequestFailed && now - lastRequest.at < SERVED_MS))) return true
       // If requests fail where the probe is opaque, CORS blocks more than the probe.
       if (outcome === 'opaque') return !this.list.some((one) => one.outcome === 'opaque' && one.corsBlocked)
-      return outcome && grade > 0 ? true : entry.alive && failures < 2
+      // One failed probe needs a second witness: another probe, or a request.
+      return outcome && grade > 0 ? true : entry.alive && failures < (this.lastRequestFailed ? 1 : 2)
     })
   }
 
@@ -73,6 +80,12 @@ export class Registry {
       this.version++
     }
     return this.list
+  }
+
+  /** New requests avoid the gateway for `ms`, except those of its sessions and keys. */
+  eject(member: Member, ms: number): void {
+    member.ejectedUntil = this.#env.now() + ms
+    this.version++
   }
 
   /** New requests avoid the gateway for `ms`. */

@@ -7,8 +7,6 @@ import { rendezvous, sortByRank } from './order.js'
 export const BROWSER_SESSION = ''
 const SESSIONS_MAX = 1000
 const STORED_MAX = 32
-/** Agents report a blocked BFF as down within a second or two. A session is worth a longer wait. */
-const DOWN_GRACE_MS = 10_000
 /** The first release stored a random ID under this key, and hashed it to a slot. */
 const CLIENT_ID_KEY = 'glbp-client'
 
@@ -21,26 +19,61 @@ export class Sessions {
     this.#core = core
   }
 
-  /** The gateway of a session, unless that is failing, dead or draining. */
-  holder(key: string): Member | undefined {
-    const stored = this.#stored(key)
-    const urls = stored.length ? stored : [this.#urls.get(key) ?? (this.#storageKey(key) ? this.#migrate() : undefined)]
-    const member = urls.map((url) => this.#memberAt(url)).find(Boolean)
-    return member && this.canHold(member) ? member : undefined
+  /**
+   * The gateways that have a claim to a session, in order: the page's origin, then the stored gateway. Form logins and OAuth
+   * redirects set their cookies at the origin, so a page starts there wherever earlier pages have failed over to. From then
+   * on it follows the other tabs, except to or from its origin.
+   */
+  claims(key: string, origin: Member | undefined): Member[] {
+    const stored = this.#storedMember(key)
+    const own = this.#memberAt(this.#urls.get(key)) ?? origin
+    return (stored?.sameOrigin === own?.sameOrigin ? [stored, own] : [own, stored]).filter((member) => !!member)
   }
 
-  /** Whether a session may stay at this gateway. */
-  canHold({ hasFailed, isHostLost, reportedDownAt, entry: { weight, alive } }: Member): boolean {
-    if (hasFailed || isHostLost) return false
-    return weight > 0 || (!alive && this.#core.env.now() - reportedDownAt < DOWN_GRACE_MS)
+  /** Whether a session may stay at this gateway. Only fresh and lasting evidence moves it. */
+  canHold({ health, failureLasts, isHostLost, isSpare, reportedDownAt, entry: { weight, alive } }: Member): boolean {
+    const { env, options, registry } = this.#core
+    if (health === 'dead' || (health === 'failing' && failureLasts)) return false
+    if (registry.isStale) return true
+    if ((health === 'failing' && !alive) || (isHostLost && options.trustsHostLoss)) return false
+    // Agents report a blocked BFF as down within a second or two. A session is worth a longer wait.
+    return weight > 0 || ((!alive || isSpare) && env.now() - reportedDownAt < options.deadAfter)
   }
 
-  assign(key: string, { url }: Member): void {
-    this.#urls.set(key, url)
+  /** Whether this page or an earlier one has used the session. */
+  exists(key: string): boolean {
+    return this.#urls.has(key) || this.#stored(key).some((url) => this.#memberAt(url))
+  }
+
+  /** Whether the stored gateway is unknown, and the first pool may still list it. */
+  awaitsPool(key: string): boolean {
+    const { options, registry } = this.#core
+    return options.agents.length > 0 && !registry.isConfirmed && this.#stored(key).length > 0 && !this.#storedMember(key)
+  }
+
+  assign(key: string, member: Member): void {
+    this.#urls.set(key, member.url)
     const [oldest = key] = this.#urls.keys()
     if (this.#urls.size > SESSIONS_MAX) this.#urls.delete(oldest)
+    const stored = this.#storedMember(key)
+    // Other tabs may still use the stored gateway.
+    if (stored ? stored !== member && !this.canHold(stored) : !this.awaitsPool(key)) this.#store(key, member)
+  }
+
+  /** Lets the page start anew. */
+  release(key: string): void {
+    this.#urls.delete(key)
+  }
+
+  #store(key: string, { url }: Member): void {
     const ofOtherClients = this.#stored(key).filter((stored) => !this.#memberAt(stored))
     writeItem(this.#core.env, this.#storageKey(key), [url, ...ofOtherClients].slice(0, STORED_MAX).join(' '))
+  }
+
+  #storedMember(key: string): Member | undefined {
+    if (!this.#storageKey(key)) return undefined
+    const urls = this.#stored(key)
+    return urls.length ? urls.map((url) => this.#memberAt(url)).find(Boolean) : this.#migrate()
   }
 
   /** Clients with different gateways can have the same storage key, so the item lists one URL for each, the newest first. */
@@ -57,14 +90,14 @@ export class Sessions {
     return key === BROWSER_SESSION && storageKey !== false && `${storageKey} holder`
   }
 
-  #migrate(): string | undefined {
+  #migrate(): Member | undefined {
     const { env, pool, registry } = this.#core
     const id = readItem(env, CLIENT_ID_KEY)
     if (!id) return undefined
     const entries = pool?.gateways ?? registry.list.map(({ entry }) => entry)
     const [first] = sortByRank(entries, ({ slot, weight }) => [!weight, rendezvous(`${id} ${slot}`, weight)])
     const member = this.#memberAt(first?.url)
-    if (member) this.assign(BROWSER_SESSION, member)
-    return member?.url
+    if (member) this.#store(BROWSER_SESSION, member)
+    return member
   }
 }

@@ -1,11 +1,11 @@
 import type { Core } from '../core.js'
-import { callEach } from '../emitter.js'
 import type { Choice } from '../gateways/choice.js'
 import type { Member } from '../gateways/member.js'
 import type { Prober } from '../gateways/prober.js'
 import type { Credentials } from '../request/credentials.js'
 import { jitter, Timer } from '../time.js'
-import type { Source, Stream } from '../types.js'
+import type { GlbpStream, ListenerOptions, Source, StreamListener } from '../types.js'
+import { Listeners } from './listeners.js'
 
 export const CONNECTING = 0
 const OPEN_TIMEOUT_MS = 2000
@@ -16,8 +16,6 @@ const STABLE_MS = 5000
 /** A draining gateway is left at a random moment within this time. */
 const DRAIN_MS = 2000
 
-type Listener = Parameters<Stream['addEventListener']>[1]
-
 export interface LiveContext extends Core {
   readonly choice: Choice
   readonly prober: Prober
@@ -25,13 +23,21 @@ export interface LiveContext extends Core {
 }
 
 /** A series of connections that looks like one: the listeners carry over from each to the next. */
-export abstract class Connection<T extends Source> implements Stream {
+export abstract class Connection<T extends Source> {
+  readonly CONNECTING = CONNECTING
+  readonly OPEN = 1
+  abstract readonly CLOSED: number
+  /** The URL of the latest connection. */
+  url = ''
+  onopen: GlbpStream['onopen'] = null
+  onmessage: GlbpStream['onmessage'] = null
+  onerror: GlbpStream['onerror'] = null
   protected readonly context: LiveContext
   protected current: T | undefined
   protected member: Member | undefined
-  /** The value of `readyState` after `close`. */
-  protected abstract readonly closedState: number
-  readonly #listeners = new Map<string, Set<Listener>>(['open', 'message', 'error', 'close'].map((type) => [type, new Set()]))
+  protected readonly listeners: Listeners = new Listeners(this)
+  /** It will not connect again. */
+  protected ended = false
   /** Gateways that have failed since the last successful connection. */
   readonly #tried = new Set<Member>()
   readonly #timer: Timer
@@ -40,7 +46,7 @@ export abstract class Connection<T extends Source> implements Stream {
   #unwatch: (() => void) | undefined
   #openedAt = Infinity
   #failures = 0
-  #closed = false
+  #isLeaving = false
 
   constructor(context: LiveContext) {
     this.context = context
@@ -57,29 +63,36 @@ export abstract class Connection<T extends Source> implements Stream {
     return this.context.choice.sessionOf()
   }
 
+  /** Vue wraps only plain objects in a proxy, through which private fields could not be read. */
+  get [Symbol.toStringTag](): string {
+    return 'GlbpConnection'
+  }
+
   get readyState(): number {
-    return this.#closed ? this.closedState : (this.current?.readyState ?? CONNECTING)
+    return this.ended ? this.CLOSED : (this.current?.readyState ?? CONNECTING)
   }
 
   start(): this {
     this.#connect()
     this.#subscriptions = (['pool', 'recovered', 'change'] as const).map((type) => this.context.on(type, () => this.#review()))
+    this.#subscriptions.push(this.context.watch(() => this.member && this.session !== undefined && this.#review()))
     return this
   }
 
-  addEventListener(type: string, listener: Listener): void {
-    if (!this.#listeners.has(type)) this.#forward(type)
-    this.#listeners.set(type, (this.#listeners.get(type) ?? new Set<Listener>()).add(listener))
+  addEventListener(type: string, listener: StreamListener, options?: boolean | ListenerOptions): void {
+    if (!this.listeners.types.includes(type)) this.#forward(type)
+    this.listeners.add(type, listener, Object(options) as ListenerOptions)
   }
 
-  removeEventListener(type: string, listener: Listener): void {
-    this.#listeners.get(type)?.delete(listener)
+  removeEventListener(type: string, listener: StreamListener): void {
+    this.listeners.remove(type, listener)
   }
 
-  close(): void {
-    this.#closed = true
+  /** Stops reconnecting. @returns the last connection, for the caller to close. */
+  protected end(): T | undefined {
+    this.ended = true
     for (const unsubscribe of this.#subscriptions) unsubscribe()
-    this.#disconnect()
+    return this.#detach()
   }
 
   /** Connects again, at another gateway if possible: at once the first time, then with exponential back-off. */
@@ -88,10 +101,10 @@ export abstract class Connection<T extends Source> implements Stream {
     const { member } = this
     if (!member) return
     if (env.now() - this.#openedAt >= STABLE_MS) this.#failures = 0
-    this.#disconnect()
+    this.#detach()?.close()
     this.#tried.add(member)
     if (this.#tried.size >= registry.list.length) this.#tried.clear()
-    void prober.suspect(member)
+    void prober.suspect(member).then(() => this.#confirmFailure(member))
     const backoffMs = this.#failures ? Math.min(BACKOFF_MS * 2 ** this.#failures, BACKOFF_MAX_MS) : 0
     this.#failures++
     this.#timer.set(Math.max(minDelayMs, jitter(env, backoffMs, 0.5)), () => this.#connect())
@@ -104,8 +117,11 @@ export abstract class Connection<T extends Source> implements Stream {
     if (!member) return
     this.current = this.open(member)
     this.member = member
-    for (const type of this.#listeners.keys()) this.#forward(type)
-    this.#unwatch = prober.watch(member, () => this.#review())
+    for (const type of this.listeners.types) this.#forward(type)
+    this.#unwatch = prober.watch(member, () => {
+      this.#confirmFailure(member)
+      this.#review()
+    })
     this.#timer.set(this.openTimeoutMs, () => this.reconnect())
   }
 
@@ -124,35 +140,43 @@ export abstract class Connection<T extends Source> implements Stream {
         this.#tried.clear()
         this.#timer.clear()
       }
-      callEach(this.#listeners.get(type), event)
+      this.listeners.dispatch(type, event)
       if (this.current === current) this.handle(event)
     })
+  }
+
+  /** A session leaves its gateway only after further probes, and a hidden page sends no routine ones. */
+  #confirmFailure(member: Member): void {
+    if (!this.ended && this.session !== undefined) void this.context.prober.confirmFailure(member)
   }
 
   /** Reacts to a change of the pool or of a gateway's health. */
   #review(): void {
     const { env, choice } = this.context
     const { member } = this
-    if (this.#closed) return
+    if (this.ended) return
     if (!member) return this.#connect()
     const mustLeave = (): boolean => {
       if (!member.isDown && member.entry.weight > 0) return false
       const next = choice.pick(this.session, new Set([member]))
       return !!next && next !== member && !next.isDown && (member.isDown || next.entry.weight > 0)
     }
-    if (!mustLeave()) return
+    if ((this.#isLeaving && !member.isDown) || !mustLeave()) return
+    this.#isLeaving = true
     this.#drainTimer.set(member.isDown ? 0 : env.random() * DRAIN_MS, () => {
+      this.#isLeaving = false
       if (mustLeave()) this.reconnect()
     })
   }
 
-  #disconnect(): void {
+  #detach(): T | undefined {
     const { current } = this
     this.#timer.clear()
     this.#drainTimer.clear()
     this.#unwatch?.()
     this.#openedAt = Infinity
     this.member = this.current = undefined
-    current?.close()
+    this.#isLeaving = false
+    return current
   }
 }

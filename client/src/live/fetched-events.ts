@@ -5,12 +5,13 @@ import { CONNECTING, type LiveContext } from './connection.js'
 
 const OPEN = 1
 const CLOSED = 2
+const TRY_LATER = [408, 429]
 
 /** One connection of server-sent events over `fetch`, which can send `Last-Event-ID`. It ends with an `error` event. */
 export class FetchedEvents implements Source {
   readyState = CONNECTING
   lastEventId: string
-  /** The server has responded with 204, which means "do not reconnect". */
+  /** The server has refused the stream, as with 204 or 401, and another gateway would do the same. */
   finished = false
   /** The server's `retry` time, if the server ended the stream itself. */
   delayMs = 0
@@ -66,17 +67,22 @@ export class FetchedEvents implements Source {
   }
 
   async #read({ status, headers, body }: Response): Promise<void> {
-    this.finished = status === 204
-    if (status !== 200 || !body || !/^text\/event-stream/i.test(headers.get('Content-Type') ?? '')) return
+    if (status !== 200 || !body || !/^text\/event-stream/i.test(headers.get('Content-Type') ?? '')) {
+      this.finished = status < 500 && !TRY_LATER.includes(status)
+      return
+    }
     this.readyState = OPEN
     this.#target.dispatchEvent(new Event('open'))
-    const reader = body.pipeThrough(new TextDecoderStream()).getReader()
+    const reader = body.getReader()
+    const decoder = new TextDecoder()
     let rest = ''
     let endedWithCr = false
     for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) {
+      const text = decoder.decode(chunk.value, { stream: true })
+      if (!text) continue
       // A CRLF can be split between two chunks.
-      const lines = (rest + (endedWithCr ? chunk.value.replace(/^\n/, '') : chunk.value)).split(/\r\n|\r|\n/)
-      endedWithCr = chunk.value.endsWith('\r')
+      const lines = (rest + (endedWithCr ? text.replace(/^\n/, '') : text)).split(/\r\n|\r|\n/)
+      endedWithCr = text.endsWith('\r')
       rest = lines.pop() ?? ''
       for (const line of lines) this.#parse(line)
     }

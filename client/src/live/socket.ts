@@ -1,22 +1,60 @@
 import { dial } from '../env.js'
 import type { Member } from '../gateways/member.js'
-import type { Socket } from '../types.js'
+import type { GlbpSocket, Socket } from '../types.js'
 import { joinUrl } from '../url.js'
 import { CONNECTING, Connection, type LiveContext } from './connection.js'
 
 const NORMAL_CLOSURE = 1000
+const ABNORMAL_CLOSURE = 1006
+const FIRST_REGISTERED_CODE = 3000
 const FIRST_APPLICATION_CODE = 4000
+const LAST_CODE = 4999
+const REASON_BYTES_MAX = 123
+
+/** A socket from `env.socket` need not have all the properties of a WebSocket. */
+type Underlying = Socket & Partial<Pick<GlbpSocket, 'binaryType' | 'bufferedAmount' | 'protocol' | 'extensions'>>
 
 /** A WebSocket that fails over. */
-export class LiveSocket extends Connection<Socket> implements Socket {
-  protected readonly closedState = 3
+export class LiveSocket extends Connection<Underlying> implements GlbpSocket {
+  readonly CLOSING = 2
+  readonly CLOSED = 3
+  onclose: GlbpSocket['onclose'] = null
   readonly #path: string
   readonly #protocols: string | string[] | undefined
+  #binaryType: GlbpSocket['binaryType'] | undefined
+  #closing = false
+  /** The current connection has fired its `close` event. */
+  #isReportingClose = false
 
   constructor(context: LiveContext, path: string, protocols?: string | string[]) {
     super(context)
     this.#path = path
     this.#protocols = protocols
+  }
+
+  override get readyState(): number {
+    return this.#closing ? this.CLOSING : super.readyState
+  }
+
+  get binaryType(): GlbpSocket['binaryType'] {
+    return this.current?.binaryType ?? this.#binaryType ?? 'blob'
+  }
+
+  set binaryType(type: GlbpSocket['binaryType']) {
+    this.#binaryType = type
+    if (this.current) this.current.binaryType = type
+  }
+
+  get bufferedAmount(): number {
+    return this.current?.bufferedAmount ?? 0
+  }
+
+  get protocol(): string {
+    return this.current?.protocol ?? ''
+  }
+
+  get extensions(): string {
+    return this.current?.extensions ?? ''
   }
 
   /** Like a WebSocket, it throws while connecting and discards data once closed. */
@@ -25,14 +63,39 @@ export class LiveSocket extends Connection<Socket> implements Socket {
     this.current?.send(data)
   }
 
-  protected open({ url }: Member): Socket {
-    return dial(this.context.env, joinUrl(url, this.#path), this.#protocols)
+  close(code?: number, reason?: string): void {
+    if (code !== undefined && code !== NORMAL_CLOSURE && !(code >= FIRST_REGISTERED_CODE && code <= LAST_CODE))
+      throw new DOMException(`glbp: the close code ${code} is neither 1000 nor from 3000 to 4999`, 'InvalidAccessError')
+    if (reason && new TextEncoder().encode(reason).length > REASON_BYTES_MAX)
+      throw new DOMException(`glbp: the close reason is longer than ${REASON_BYTES_MAX} bytes`, 'SyntaxError')
+    if (this.ended) return
+    const { current, readyState } = this
+    const onClose = (event: Event): void => {
+      this.#closing = false
+      this.listeners.dispatch('close', event)
+    }
+    this.#closing = readyState !== this.CLOSED
+    this.end()
+    // Between two connections, it closes like a WebSocket that is still connecting.
+    if (!current) this.context.env.after(0, () => onClose(Object.assign(new Event('close'), { code: ABNORMAL_CLOSURE, reason: '', wasClean: false })))
+    else if (!this.#isReportingClose) current.addEventListener('close', onClose)
+    current?.close(code, reason)
+  }
+
+  protected open({ url }: Member): Underlying {
+    const httpUrl = joinUrl(url, this.#path)
+    const socket: Underlying = dial(this.context.env, httpUrl, this.#protocols)
+    this.url = httpUrl.replace(/^http/, 'ws')
+    if (this.#binaryType) socket.binaryType = this.#binaryType
+    this.#isReportingClose = false
+    socket.addEventListener('close', () => (this.#isReportingClose ||= socket === this.current))
+    return socket
   }
 
   protected handle(event: Event): void {
     if (event.type !== 'close') return
     const { code } = event as CloseEvent
-    if (code === NORMAL_CLOSURE || code >= FIRST_APPLICATION_CODE) this.close()
+    if (code === NORMAL_CLOSURE || code >= FIRST_APPLICATION_CODE) this.end()
     else this.reconnect()
   }
 }

@@ -1,5 +1,6 @@
 import { Acceptor, compareStamps, holdMs, refreshMs, stampOf } from './accept.js'
 import type { Core } from '../core.js'
+import { fetchOrAbort } from '../env.js'
 import { parsePool } from './parse.js'
 import { jitter, within } from '../time.js'
 import type { Pool } from '../types.js'
@@ -7,6 +8,8 @@ import type { UrlRules } from '../url.js'
 
 const HEDGE_MS = 150
 const ANSWER_MS = 2000
+/** If no agent responds in time, the network may be slow. The requests of one poll then stay open for this long. */
+const LATE_ANSWER_MS = 12_000
 const FIRST_RETRY_MS = 1000
 /** So many more agents are asked in doubt: most of them are with the majority. */
 const MORE = 8
@@ -18,8 +21,8 @@ const IS_IT_ONE = 'is that the url of an agent\'s pool?'
 export interface FollowerEvents {
   /** How many times slower than a tab alone this one polls. */
   pace(): number
-  /** The served pools have been compared with the one in use. */
-  accepted(): void
+  /** The served pools have been compared with the one in use. @param isCurrent whether that is among them. */
+  accepted(isCurrent: boolean): void
   /** An agent has served a pool that is not in doubt. */
   served(pool: Pool): void
   /** An agent could not be asked. */
@@ -56,6 +59,9 @@ export class Follower {
   /** A doubtful pool that was pushed. It waits for the other agents' answers. */
   #pushed: Served | undefined
   #running = false
+  /** Aborts the late requests of an earlier poll. */
+  #late: { abort: AbortController; until: number } | undefined
+  #acceptedAt = -Infinity
 
   constructor(core: Core, on: FollowerEvents) {
     this.#core = core
@@ -83,6 +89,7 @@ export class Follower {
     this.#running = false
     this.#cancel?.()
     this.#abort?.abort()
+    this.#late?.abort.abort()
     this.#abort = undefined
   }
 
@@ -157,12 +164,20 @@ export class Follower {
     const { env } = this.#core
     const refresh = refreshMs(this.kept)
     this.#failures = answered ? 0 : this.#failures + 1
-    if (this.#failures === FAILURES_TO_TELL) this.#core.warnOnce(`no agent answers, ${this.#core.pool ? 'the pool in use stays' : 'and there is no pool'}: ${this.agents().join(', ')}`)
+    if (this.#failures === FAILURES_TO_TELL) this.#warnOfSilence()
     const ms = answered ? refresh : Math.min(refresh, FIRST_RETRY_MS * 2 ** (this.#failures - 1))
     // Never sooner than the interval, so that an agent that had nothing newer is left alone that long.
     this.#cancel = env.after(jitter(env, ms * this.#on.pace() * 1.125, 1 / 9) + 1, () => this.poll())
     // It may poll again at once, so it comes last.
     if (this.#failures === FAILURES_TO_TELL) this.#on.lost()
+  }
+
+  #warnOfSilence(): void {
+    const core = this.#core
+    const state = `no agent answers, ${core.pool ? 'the pool in use stays' : 'and there is no pool'}`
+    if (this.#acceptedAt > -Infinity) return core.warnOnce(`${state}: ${this.agents().join(', ')}`, state)
+    const reasons = this.agents().map((agent) => `${agent} (${this.reasons.get(agent)})`)
+    core.warnOnce(`${state}. None has ever responded, so drains and new gateways go unnoticed. Check the option agents: ${reasons.join(', ')}`, 'no agent')
   }
 
   /** One poll: hedged until an agent answers well. If that answer is doubtful, more of them are asked. */
@@ -185,9 +200,11 @@ export class Follower {
       // The other answers are not needed.
       abort.abort()
     }
+    if (served.length || now < (this.#late?.until ?? -Infinity)) abort.abort()
+    else this.#late = { abort, until: now + LATE_ANSWER_MS }
     if (this.#pushed) served.push(this.#pushed)
     this.#pushed = undefined
-    if (!this.#running || !served.length) return false
+    if (!this.#running || !served.length) return this.#acceptedAt > now
     this.#take(served)
     return true
   }
@@ -202,7 +219,11 @@ export class Follower {
   #accept(served: readonly Pool[]): void {
     const pool = this.#acceptor.poll(served, this.#core.env.now())
     if (pool) this.#core.use(pool)
-    this.#on.accepted()
+    this.#acceptedAt = this.#core.env.now()
+    // After a doubtful pool, the responses of the other agents are still needed.
+    if (served.some(({ majority, lone }) => majority && !lone)) this.#late?.abort.abort()
+    this.#late &&= { ...this.#late, until: -Infinity }
+    this.#on.accepted(served.some((one) => compareStamps(one, this.kept ?? one) === 0))
   }
 
   /** Asks the next of `queue` 150 ms after the last one, or when that one failed; ends with a good answer. */
@@ -230,14 +251,36 @@ export class Follower {
     })
   }
 
-  async #ask(agent: string, stop: AbortSignal): Promise<Served | undefined> {
+  /** Resolves after `ANSWER_MS` at the latest. A pool that arrives later is taken by itself. */
+  #ask(agent: string, stop: AbortSignal): Promise<Served | undefined> {
+    return new Promise((resolve) => {
+      let isLate = false
+      const cancel = this.#core.env.after(ANSWER_MS, () => {
+        isLate = true
+        if (this.#preferred === agent) this.#preferred = undefined
+        this.reasons.set(agent, `no answer in ${ANSWER_MS / 1000} s`)
+        resolve(undefined)
+      })
+      stop.addEventListener('abort', cancel)
+      void this.#request(agent, stop).then((served) => {
+        cancel()
+        stop.removeEventListener('abort', cancel)
+        if (!isLate) return resolve(served)
+        if (!served || !this.#running) return
+        this.#take([served])
+        this.plan()
+      })
+    })
+  }
+
+  async #request(agent: string, stop: AbortSignal): Promise<Served | undefined> {
     const { env } = this.#core
     try {
-      return await within(env, ANSWER_MS, async (signal) => {
+      return await within(env, LATE_ANSWER_MS, async (signal) => {
         // With no-cache the browser sends If-None-Match by itself, and gives its kept answer after a 304.
-        const answer = await env.fetch(agent, { cache: 'no-cache', credentials: 'omit', signal })
+        const answer = await fetchOrAbort(env, agent, { cache: 'no-cache', credentials: 'omit', signal })
         if (!answer.ok) throw new Error(await refusal(answer))
-        const served = this.#read(await answer.json(), agent, ageMs(answer.headers))
+        const served = this.#read(await answer.json(), agent, typeof answer.headers?.get === 'function' ? ageMs(answer.headers) : 0)
         this.reasons.delete(agent)
         return served
       }, stop)

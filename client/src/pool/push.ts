@@ -1,6 +1,7 @@
 import { refreshMs, stampOf } from './accept.js'
 import type { Follower } from './follow.js'
 import type { Core } from '../core.js'
+import { fetchOrAbort } from '../env.js'
 import { jitter, within } from '../time.js'
 import type { GlbpOptions, Source } from '../types.js'
 
@@ -106,7 +107,7 @@ export class Push {
     const url = `${agent}?wait=${WAIT_S}s&stamp=${encodeURIComponent(stamp ?? '')}`
     try {
       const [status, value] = await within(env, LATE_MS, async (signal) => {
-        const answer = await env.fetch(url, { cache: 'no-store', credentials: 'omit', signal })
+        const answer = await fetchOrAbort(env, url, { cache: 'no-store', credentials: 'omit', signal })
         return [answer.status, answer.ok ? ((await answer.json()) as unknown) : undefined]
       }, abort.signal)
       if (this.#end !== end) return

@@ -5,7 +5,7 @@ import { parsePool } from './parse.js'
 const SCHEMA = 1
 const CHARACTERS_MAX = 32_000
 const POOL_MAX_AGE_MS = 7 * 86_400_000
-const LATENCY_MAX_AGE_MS = 300_000
+export const HEALTH_MAX_AGE_MS = 300_000
 const CLOCK_SKEW_MS = 60_000
 
 /** The record in localStorage. */
@@ -56,12 +56,22 @@ export function restorePool(core: Core): void {
   const stored = load(core, options.storageKey) ?? load(core, options.formerStorageKey)
   if (!stored) return
   core.use(stored.pool)
-  if (env.wall() - stored.at > LATENCY_MAX_AGE_MS) return
-  for (const member of core.registry.list) {
-    const ms = stored.latency?.[member.url]
-    if (typeof ms === 'number' && ms > 0 && ms < 60_000) member.latency.smoothed = ms
+  core.registry.isStale = true
+  if (env.wall() - stored.at <= HEALTH_MAX_AGE_MS) restoreLatencies(core, stored.latency)
+}
+
+/** @param slow the URLs of the gateways whose share was reduced. */
+export function restoreLatencies({ registry }: Core, latency: Stored['latency'], slow: readonly string[] = []): void {
+  const measured = registry.list.flatMap((member) => {
+    const ms = latency?.[member.url]
+    return typeof ms === 'number' && ms > 0 && ms < 60_000 ? [{ member, ms }] : []
+  })
+  const fastestMs = Math.min(...measured.filter(({ member }) => member.entry.weight > 0).map(({ ms }) => ms))
+  for (const { member, ms } of measured) {
+    member.latency.restore(ms, fastestMs, slow.includes(member.url))
     member.updateView()
   }
+  registry.version++
 }
 
 function load({ env, options }: Core, key: string | false): Stored | undefined {

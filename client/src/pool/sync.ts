@@ -14,10 +14,13 @@ const REFRESH_GAP_MS = 1000
 /** While requests wait at an unresponsive gateway, the pool is polled this often, for this long. */
 const BURST_GAP_MS = 300
 const BURST_MS = 4000
+/** Requests count on the first pool for this long after the first of them. */
+const FIRST_POOL_MS = 2000
+const NOT_STARTED_MS = 10_000
 
 export interface SyncEvents {
-  /** An agent has served a pool, new or not. */
-  confirmed(): void
+  /** An agent has served a pool, new or not. @param isCurrent whether that is the pool in use. */
+  confirmed(isCurrent: boolean): void
   /** Several polls in a row have failed. */
   lost(): void
   /** Another tab has probed a gateway. */
@@ -36,6 +39,7 @@ export class PoolSync {
   readonly #push: Push | undefined
   readonly #tabs: Tabs | undefined
   readonly #burst: Timer
+  #firstRequestAt = Infinity
 
   constructor(core: Core, diagnostics: Diagnostics, on: SyncEvents) {
     this.#core = core
@@ -44,7 +48,7 @@ export class PoolSync {
     this.#follower = new Follower(core, {
       pace: () => (this.#tabs?.pace() ?? 1) * (this.#push?.open ? PUSH_PACE : 1),
       served: (pool) => this.#tabs?.tell({ pool }),
-      accepted: () => on.confirmed(),
+      accepted: (isCurrent) => on.confirmed(isCurrent),
       unreadable: (url) => void diagnostics.agentUnreadable(url),
       lost: () => on.lost(),
     })
@@ -66,6 +70,12 @@ export class PoolSync {
   /** No agent has responded for several polls. */
   get lost(): boolean {
     return this.#follower.lost
+  }
+
+  /** No agent has responded yet, but one should at any moment. */
+  get expectsPool(): boolean {
+    const { env, registry } = this.#core
+    return !registry.isConfirmed && !this.lost && env.now() - this.#firstRequestAt < FIRST_POOL_MS
   }
 
   start(): void {
@@ -111,6 +121,10 @@ export class PoolSync {
 
   /** A hidden page polls only while it makes requests. */
   noteActivity(): void {
+    const { env, options, pool } = this.#core
+    this.#firstRequestAt = Math.min(this.#firstRequestAt, env.now())
+    if (!this.started && !pool && options.agents.length && env.now() - this.#firstRequestAt >= NOT_STARTED_MS)
+      this.#core.warnOnce('no agent has ever responded, because the client is not started: call start()')
     if (!this.awake) void this.refresh(refreshMs(this.#core.pool))
   }
 

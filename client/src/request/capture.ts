@@ -1,5 +1,6 @@
 import type { Core } from '../core.js'
 import type { GlbpInit, Target } from '../types.js'
+import { copyBody, RequestBody } from './body.js'
 import { classify, isIdempotent, type Kind } from './policy.js'
 
 export const IDEMPOTENCY_KEY = 'Idempotency-Key'
@@ -9,18 +10,23 @@ const REQUEST_OPTIONS = [
   'method', 'headers', 'mode', 'credentials', 'cache', 'redirect', 'referrer', 'referrerPolicy', 'integrity', 'keepalive', 'signal',
 ] as const
 
+/** An internal option for a `glbp.fetch` that resolves only after the body. It gets a callback for progress as its third argument. */
+export interface ProgressOption {
+  reportsProgress?: boolean
+}
+
 /** A request as it was at the call. Later changes to the caller's objects do not affect it. */
 export interface Captured {
   target: string
   init: RequestInit & { method: string; headers: Headers }
-  /** The body of a Request object, which can only be read asynchronously. Unlike bytes, a Blob survives a 307 in Node 20. */
-  pendingBody: Promise<Blob> | undefined
+  /** The headers in the form that the caller used. Wrappers of `fetch` often handle only that one. */
+  givenHeaders: HeadersInit | undefined
+  isRequestObject: boolean
+  requestBody: RequestBody | undefined
   kind: Kind
-  glbp: NonNullable<GlbpInit['glbp']>
+  glbp: NonNullable<GlbpInit['glbp']> & ProgressOption
 }
 
-/** Unlike `instanceof`, this recognizes objects from other frames. */
-const typeName = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1)
 const isRequest = (input: Target): input is Request => 'clone' in Object(input)
 const isStream = (body: unknown): boolean => 'getReader' in Object(body) || Symbol.asyncIterator in Object(body)
 
@@ -43,7 +49,9 @@ export function capture({ env, options }: Core, input: Target, given?: GlbpInit)
   return {
     target: targetOf(input),
     init: { ...init, method, headers, ...(init.body && { body: copyBody(init.body) }) },
-    pendingBody: inheritsBody ? source.blob() : undefined,
+    givenHeaders: inGivenForm(headers, init.headers),
+    isRequestObject: isRequest(input),
+    requestBody: inheritsBody ? new RequestBody(source, !!init.keepalive && !!env.page) : undefined,
     kind: classify({ ...glbp, method, streams, hasKey: headers.has(IDEMPOTENCY_KEY) }),
     glbp: { ...glbp },
   }
@@ -66,22 +74,18 @@ function optionsOf(request: Request, overrides: RequestInit = {}): RequestInit {
   return init
 }
 
-function copyBody(body: BodyInit): BodyInit {
-  if (ArrayBuffer.isView(body)) return new Uint8Array(body.buffer, body.byteOffset, body.byteLength).slice()
-  switch (typeName(body)) {
-    case 'ArrayBuffer':
-      return (body as ArrayBuffer).slice(0)
-    case 'URLSearchParams':
-      return new URLSearchParams(body as URLSearchParams)
-    case 'FormData': {
-      const copy = new FormData()
-      for (const [name, value] of body as FormData) copy.append(name, value)
-      return copy
-    }
-    default:
-      // Strings and Blobs are immutable, and a stream is sent once.
-      return body
-  }
+/** Each attempt gets its own copy, because tracers add their headers to the object that they are given. */
+export function copyHeaders(headers: HeadersInit): HeadersInit {
+  if (Array.isArray(headers)) return headers.map(([name, value]): [string, string] => [name, value])
+  return Symbol.iterator in headers ? new Headers([...headers]) : { ...headers }
+}
+
+/** @param all the given headers, and the Idempotency-Key if the client has added one. */
+function inGivenForm(all: Headers, given: HeadersInit | undefined): HeadersInit | undefined {
+  if (given && !Array.isArray(given) && Symbol.iterator in given) return all
+  const key = all.get(IDEMPOTENCY_KEY)
+  if (key === null || new Headers(given).has(IDEMPOTENCY_KEY)) return given && copyHeaders(given)
+  return copyHeaders(Array.isArray(given) ? [...given, [IDEMPOTENCY_KEY, key]] : { ...given, [IDEMPOTENCY_KEY]: key })
 }
 
 /** Whether the body is large or of unknown size. */

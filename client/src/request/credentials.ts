@@ -1,5 +1,5 @@
 import type { Core } from '../core.js'
-import { pageOrigin } from '../env.js'
+import { fetchOrAbort, pageOrigin } from '../env.js'
 import type { Member } from '../gateways/member.js'
 import { within } from '../time.js'
 import { joinUrl } from '../url.js'
@@ -11,6 +11,7 @@ const CHECK_TTL_MS = 60_000
 export class Credentials {
   readonly #core: Core
   readonly #checks = new WeakMap<Member, { allowed: Promise<boolean>; expiresAt: number }>()
+  readonly #lastResults = new WeakMap<Member, boolean>()
 
   constructor(core: Core) {
     this.#core = core
@@ -29,10 +30,17 @@ export class Credentials {
       check = { allowed: this.#allows(member, url), expiresAt: env.now() + CHECK_TTL_MS }
       this.#checks.set(member, check)
     }
-    if (await check.allowed) return { mode: 'cors', credentials: 'include' }
+    const allowed = await check.allowed
+    this.#lastResults.set(member, allowed)
+    if (allowed) return { mode: 'cors', credentials: 'include' }
     this.#core.warnOnce(`requests that move to ${member.url} lose their cookies: it must send "Access-Control-Allow-Credentials: true" `
       + `and "Access-Control-Allow-Origin: ${pageOrigin(env)}"`, 'credentials')
     return { mode: 'cors' }
+  }
+
+  /** The same without a check, for a request that must leave before the page unloads. */
+  lastOptionsFor(member: Member): RequestInit {
+    return { mode: 'cors', ...(this.#lastResults.get(member) !== false && { credentials: 'include' }) }
   }
 
   /** Only a gateway that is readable without credentials, and not with them, refuses them. */
@@ -46,6 +54,6 @@ export class Credentials {
   #isBlocked(url: string, credentials: RequestCredentials): Promise<boolean> {
     const { env, options } = this.#core
     return within(env, options.probe.timeoutMs, (signal) =>
-      env.fetch(url, { method: 'HEAD', cache: 'no-store', redirect: 'manual', credentials, signal }).then(() => false, () => !signal.aborted))
+      fetchOrAbort(env, url, { method: 'HEAD', cache: 'no-store', redirect: 'manual', credentials, signal }).then(() => false, () => !signal.aborted))
   }
 }

@@ -1,21 +1,16 @@
-import type { Budget } from '../budget.js'
 import type { Diagnostics } from '../diagnostics.js'
-import { pageOrigin } from '../env.js'
+import { abortReason } from '../env.js'
 import { GlbpError } from '../error.js'
-import type { Choice } from '../gateways/choice.js'
 import type { Member } from '../gateways/member.js'
-import type { PoolSync } from '../pool/sync.js'
 import { Timer } from '../time.js'
-import { joinUrl, pathOf } from '../url.js'
+import { joinUrl } from '../url.js'
 import { isUpload, type Captured } from './capture.js'
 import { decide, isFailure, isSafe, mayCopy, POLICY, type Action, type Ending, type Progress } from './policy.js'
+import { Routing, type RoutingContext } from './routing.js'
 import { Transmission, type AttemptContext } from './transmission.js'
 
-export interface ExchangeContext extends AttemptContext {
-  readonly choice: Choice
-  readonly sync: PoolSync
+export interface ExchangeContext extends AttemptContext, RoutingContext {
   readonly diagnostics: Diagnostics
-  readonly retries: Budget
 }
 
 /** Runs the attempts of one request, as `policy.ts` decides. */
@@ -24,6 +19,7 @@ export class Exchange {
   readonly #request: Captured
   readonly #resolve: (response: Response) => void
   readonly #reject: (error: unknown) => void
+  readonly #routing: Routing
   readonly #startedAt: number
   readonly #attempts: Transmission[] = []
   readonly #tried = new Set<Member>()
@@ -32,11 +28,9 @@ export class Exchange {
   readonly #pause: Timer
   /** The latest attempt that got a response. It is returned if nothing better follows. */
   #responded: Transmission | undefined
-  #path: string | undefined
   #copyPlanned = false
   #conflicts = 0
   #conflictsEndAt: number | undefined
-  #stopWaiting: (() => void) | undefined
   #done = false
 
   constructor(context: ExchangeContext, request: Captured, resolve: (response: Response) => void, reject: (error: unknown) => void) {
@@ -44,6 +38,7 @@ export class Exchange {
     this.#request = request
     this.#resolve = resolve
     this.#reject = reject
+    this.#routing = new Routing(context, request)
     this.#startedAt = context.env.now()
     this.#deadline = new Timer(context.env)
     this.#pause = new Timer(context.env)
@@ -54,28 +49,24 @@ export class Exchange {
   }
 
   async #begin(): Promise<void> {
-    const { registry, sync, choice } = this.#context
-    const { init, pendingBody } = this.#request
+    const { init, requestBody } = this.#request
     if (init.signal?.aborted) this.#onAbort()
     else init.signal?.addEventListener('abort', this.#onAbort)
-    const body = pendingBody && (await pendingBody)
-    if (body?.size) init.body = body
+    if (requestBody && !requestBody.isUrgent) init.body = await requestBody.read()
     if (this.#done) return
     this.#deadline.set(this.#limit('timeout'), () => {
-      for (const { record } of this.#running) record.error = 'timeout'
+      for (const attempt of this.#running) attempt.expire()
       this.#finish()
     })
-    if (!registry.list.length && sync.started) {
-      await new Promise<void>((resolve) => {
-        this.#stopWaiting = this.#context.on('pool', () => resolve())
-        this.#pause.set(POLICY.poolWaitMs, resolve)
-      })
-    }
-    this.#send(choice.pick(this.#session))
+    await this.#routing.start(this.#limit('timeout'), (member) => this.#send(member))
   }
 
   get #session(): string | undefined {
-    return this.#context.choice.sessionOf(this.#request.glbp.key, this.#request.init)
+    return this.#routing.session
+  }
+
+  get #latest(): Transmission | undefined {
+    return this.#attempts[this.#attempts.length - 1]
   }
 
   get #running(): Transmission[] {
@@ -88,7 +79,7 @@ export class Exchange {
       kind: this.#request.kind,
       attempts: this.#attempts.length - this.#conflicts,
       tries: this.#context.options.tries,
-      pending: running && (running === this.#attempts.at(-1) ? 'copy' : 'original'),
+      pending: running && (running === this.#latest ? 'copy' : 'original'),
     }
   }
 
@@ -104,9 +95,9 @@ export class Exchange {
     if (this.#done) return
     if (!member) return this.#finish()
     const context = this.#context
-    this.#path ??= pathOf(this.#request.target, context.registry.list, pageOrigin(context.env))
-    const previous = this.#attempts.at(-1)?.record
-    const attempt: Transmission = new Transmission(context, member, joinUrl(member.url, this.#path), {
+    const { path, route } = this.#routing
+    const previous = this.#latest?.record
+    const attempt: Transmission = new Transmission(context, member, joinUrl(member.url, path), route, {
       troubled: () => this.#planCopy(member),
       ended: (ending) => this.#onEnd(attempt, ending),
     })
@@ -135,16 +126,16 @@ export class Exchange {
     if (this.#done) return
     if (ending === 'network') void attempt.verdict?.then(() => this.#context.diagnostics.networkError(attempt.member, this.#request))
     // The response of a copy was held back for the original. It counts now if the original has failed.
-    const held = this.#responded?.response?.status
+    const held = this.#responded?.record.status
     const useHeld = isFailure(ending) && held !== undefined && !isFailure(held) && !this.#conflicts
     if (attempt.response && !useHeld) {
       this.#responded?.discard()
       this.#responded = attempt
     }
-    this.#act(decide(useHeld ? held : ending, this.#progress), attempt).catch(this.#abandon)
+    this.#act(decide(useHeld ? held : ending, this.#progress), attempt, ending).catch(this.#abandon)
   }
 
-  async #act(action: Action, attempt: Transmission): Promise<void> {
+  async #act(action: Action, attempt: Transmission, ending: Ending): Promise<void> {
     this.#pause.clear()
     switch (action) {
       case 'wait':
@@ -152,20 +143,21 @@ export class Exchange {
       case 'finish':
         return this.#finish()
       case 'retry':
-        return this.#send(await this.#nextGateway(attempt))
+        return this.#send(await this.#nextGateway(attempt, ending))
       case 'retry-if-gateway-failed':
-        return this.#send(await this.#nextProbedGateway())
+        return this.#send(this.#context.retries.isFutile(ending) ? undefined : await this.#nextProbedGateway())
       case 'retry-conflict':
         return this.#send(await this.#gatewayAfterConflict())
     }
   }
 
-  async #nextGateway(failed: Transmission): Promise<Member | undefined> {
+  async #nextGateway(failed: Transmission, ending: Ending): Promise<Member | undefined> {
     const { env, choice, retries } = this.#context
-    const withinBudget = retries.take()
+    const withinBudget = retries.take(ending)
     await this.#pause.sleep(env.random() * POLICY.retryJitterMs * Math.min(2 ** (this.#attempts.length - 1), 16))
     // A session moves only if its gateway has failed. Leaving a failed gateway adds no load, so it needs no budget.
     if (this.#session !== undefined || !withinBudget) await failed.verdict
+    await this.#routing.sessionVerdict()
     return withinBudget || failed.member.hasFailed ? choice.pick(this.#session, this.#tried) : undefined
   }
 
@@ -177,6 +169,7 @@ export class Exchange {
     if (this.#done || ![...this.#tried].some(isOut)) return undefined
     const search = (): Promise<Member | undefined> => prober.findWorking(choice.ranked().filter((member) => !this.#tried.has(member)))
     const found = (await search()) ?? (await sync.refresh().then(search))
+    if (found) await this.#routing.sessionVerdict()
     return found && choice.pick(this.#session, this.#tried, found)
   }
 
@@ -191,17 +184,22 @@ export class Exchange {
 
   /** Settles with the latest response, or with an error if there was none. */
   #finish(): void {
-    const { choice, diagnostics } = this.#context
+    const { diagnostics, registry, retries } = this.#context
     const winner = this.#responded
     this.#cleanUp(winner)
     if (winner?.response) this.#resolve(winner.response)
     else this.#reject(this.#error())
-    if (!winner?.response || isFailure(winner.response.status)) diagnostics.requestFailed(this.#request, this.#startedAt)
-    else if (this.#attempts[0]?.verdict && this.#session === undefined) choice.moveTo(winner.member)
+    const ending = winner?.ending ?? this.#latest?.ending ?? 'timeout'
+    if (ending === 'cancelled') return
+    registry.lastRequestFailed = isFailure(ending)
+    if (!isFailure(ending)) return retries.requestSucceeded()
+    retries.requestFailed(ending, this.#startedAt, this.#attempts.length > 1)
+    diagnostics.requestFailed(this.#request)
   }
 
   #error(): GlbpError {
-    const last = this.#attempts.at(-1)
+    const last = this.#latest
+    if (!last && this.#context.registry.list.length) return Object.assign(new GlbpError('the request timed out before it was sent', []), { code: 'ETIMEDOUT' })
     if (!last) return new GlbpError('there is no pool yet', this.#context.sync.failures())
     const outcomeUnknown = this.#request.kind !== 'read' && !isSafe(this.#request.init.method)
     const message = outcomeUnknown && last.member.health === 'dead'
@@ -211,7 +209,11 @@ export class Exchange {
   }
 
   readonly #onAbort = (): void => {
-    this.#abandon(this.#request.init.signal?.reason ?? new DOMException('The operation was aborted.', 'AbortError'))
+    const reason = abortReason(this.#request.init.signal)
+    // Unlike a user's abort, a timeout says something about the gateway.
+    const { name, code } = Object(reason) as { name?: unknown; code?: unknown }
+    if (name === 'TimeoutError' || code === 'ETIMEDOUT') for (const attempt of this.#running) attempt.expire()
+    this.#abandon(reason)
   }
 
   readonly #abandon = (reason: unknown): void => {
@@ -224,7 +226,7 @@ export class Exchange {
     this.#done = true
     this.#deadline.clear()
     this.#pause.clear()
-    this.#stopWaiting?.()
+    this.#routing.cancel()
     for (const attempt of this.#attempts) if (attempt !== winner) attempt.discard()
     this.#request.init.signal?.removeEventListener('abort', this.#onAbort)
   }

@@ -16,6 +16,8 @@ export const POLICY = {
   retryAfterMaxMs: 60_000,
   /** How long a request waits for the first pool. */
   poolWaitMs: 15_000,
+  /** How long a request waits for the first pool or probe if it has a gateway, but a wrong guess would do harm. */
+  evidenceWaitMs: 1000,
 }
 
 /**
@@ -27,7 +29,7 @@ export const POLICY = {
 export type Kind = 'read' | 'keyed' | 'idempotent' | 'once'
 
 /** The status of a response, or why there is none. */
-export type Ending = number | 'network' | 'timeout' | 'dead'
+export type Ending = number | 'network' | 'timeout' | 'dead' | 'cancelled'
 
 export type Action = 'finish' | 'wait' | 'retry' | 'retry-if-gateway-failed' | 'retry-conflict'
 
@@ -62,7 +64,7 @@ export function mayCopy(progress: Progress, { session, upload }: { session: bool
 /** What to do when an attempt has ended. */
 export function decide(ending: Ending, progress: Progress): Action {
   const { kind, attempts, tries, pending } = progress
-  if (isSuccess(ending)) return 'finish'
+  if (isSuccess(ending) || ending === 'cancelled') return 'finish'
   // The copy's gateway may not know the user, or may have found the write in progress.
   if (pending === 'original') return 'wait'
   if (ending === 409 && kind === 'keyed' && attempts > 1) return pending ? 'wait' : 'retry-conflict'

@@ -1,16 +1,22 @@
 import type { Core } from '../core.js'
+import { statusOf } from '../env.js'
 import type { Member } from '../gateways/member.js'
+import type { Outliers } from '../gateways/outliers.js'
 import type { Prober } from '../gateways/prober.js'
 import { Timer } from '../time.js'
 import type { Attempt } from '../types.js'
 import { bareUrl } from '../url.js'
-import type { Captured } from './capture.js'
+import { Cancellation } from './cancellation.js'
+import { copyHeaders, type Captured } from './capture.js'
 import type { Credentials } from './credentials.js'
 import { isFailure, POLICY, type Ending } from './policy.js'
+import type { Retries } from './retries.js'
 
 export interface AttemptContext extends Core {
   readonly prober: Prober
   readonly credentials: Credentials
+  readonly outliers: Outliers
+  readonly retries: Retries
 }
 
 interface AttemptEvents {
@@ -26,21 +32,25 @@ export class Transmission {
   running = true
   response: Response | undefined
   error: unknown
+  ending: Ending | undefined
   /** After a failure: resolves when the gateway has been probed. */
   verdict: Promise<void> | undefined
   readonly #context: AttemptContext
   readonly #url: string
+  readonly #route: string
   readonly #on: AttemptEvents
   readonly #controller = new AbortController()
   readonly #startedAt: number
   readonly #timeout: Timer
   readonly #unwatch: () => void
+  #cancellation: Cancellation | undefined
 
-  constructor(context: AttemptContext, member: Member, url: string, on: AttemptEvents) {
+  constructor(context: AttemptContext, member: Member, url: string, route: string, on: AttemptEvents) {
     this.member = member
     this.record = { url: bareUrl(url), ms: 0 }
     this.#context = context
     this.#url = url
+    this.#route = route
     this.#on = on
     this.#startedAt = context.env.now()
     this.#timeout = new Timer(context.env)
@@ -50,34 +60,67 @@ export class Transmission {
     })
   }
 
-  async send({ init, glbp }: Captured, timeoutMs: number): Promise<void> {
+  async send(request: Captured, timeoutMs: number): Promise<void> {
     const { env, credentials } = this.#context
-    const send = glbp.fetch ?? env.fetch
+    const { init, kind, requestBody } = request
     this.#timeout.set(timeoutMs, () => this.#fail('timeout', 'timeout'))
+    this.#cancellation = new Cancellation(env, kind === 'idempotent' || kind === 'keyed')
     try {
-      const moved = credentials.leavesOrigin(this.member, init) && (await credentials.optionsFor(this.member, this.#url))
-      this.response = await send(this.#url, { ...init, ...moved, signal: linkSignal(this.#controller, init.signal) })
+      let moved: RequestInit = {}
+      if (credentials.leavesOrigin(this.member, init))
+        moved = init.keepalive ? credentials.lastOptionsFor(this.member) : await credentials.optionsFor(this.member, this.#url)
+      const unread = requestBody?.takeFor(this.#url)
+      const body = requestBody?.isUrgent && !unread && (await requestBody.read())
+      this.response = await this.#callFetch(request, { ...moved, ...(body && { body }) }, unread)
     } catch (error) {
       this.error = error
-      this.#fail('network', String(error))
+      this.#fail(this.#cancellation.happened ? 'cancelled' : 'network', String(error))
       return
     }
     if (this.running) this.#receive(this.response)
     else this.discard()
   }
 
+  /** The caller's time limit has expired, which counts against the gateway. */
+  expire(): void {
+    this.record.error = 'timeout'
+    this.#count(false)
+  }
+
   /** Frees the connection of an attempt whose result is not needed. */
   discard(): void {
     this.#stop()
     // With node-fetch the body is a Node stream, which the abort alone ends.
-    this.response?.body?.cancel?.().catch(() => undefined)
+    this.response?.body?.cancel?.()?.catch(() => undefined)
     this.#controller.abort()
   }
 
-  #receive({ status, headers }: Response): void {
+  /** Calls `fetch` with arguments in the form that the caller used. */
+  #callFetch({ init, glbp, givenHeaders, isRequestObject }: Captured, changes: RequestInit, unread: Request | undefined): Promise<Response> {
+    const { env, options } = this.#context
+    const send: (input: string | Request, init: RequestInit, onProgress?: () => void) => Promise<Response> = glbp.fetch ?? env.fetch
+    const { headers: _, body, ...rest } = { ...init, ...changes, signal: linkSignal(this.#controller, init.signal) }
+    const all = { ...rest, ...(body !== undefined && { body }), ...(givenHeaders && { headers: copyHeaders(givenHeaders) }) }
+    if (glbp.reportsProgress) return send(this.#url, all, () => this.#onProgress())
+    if (unread) return send(unread, all)
+    // A function from the options may rely on getting a URL.
+    if (isRequestObject && !glbp.fetch && !options.env?.fetch) return send(new Request(this.#url, { ...all, signal: null }), rest)
+    return send(this.#url, all)
+  }
+
+  #onProgress(): void {
+    const { env, prober } = this.#context
+    if (!this.running) return
+    this.member.transfers.set(this, env.now())
+    // Data that comes at once may be from the browser's cache.
+    if (env.now() - this.#startedAt >= this.member.latency.lateProbeMs) prober.heard(this.member)
+  }
+
+  #receive(response: Response): void {
+    const status = statusOf(response)
     this.#stop()
     this.record.status = status
-    const pauseMs = status === 503 ? 1000 * Number(headers.get('Retry-After')) : 0
+    const pauseMs = status === 503 ? 1000 * Number(response.headers?.get?.('Retry-After')) : 0
     if (pauseMs > 0) this.#context.registry.pause(this.member, Math.min(pauseMs, POLICY.retryAfterMaxMs))
     this.#report(status)
   }
@@ -90,10 +133,20 @@ export class Transmission {
   }
 
   #report(ending: Ending): void {
-    const { prober } = this.#context
-    if (!isFailure(ending)) prober.requestSucceeded(this.member, this.record.ms)
-    else if (ending !== 'dead') this.verdict = prober.requestFailed(this.member)
+    const { prober, retries } = this.#context
+    this.ending = ending
+    if (ending !== 'dead' && ending !== 'cancelled') {
+      if (typeof ending !== 'number' || ending >= 500) this.#count(false)
+      else if (ending < 400) this.#count(true)
+      if (isFailure(ending)) this.verdict = prober.requestFailed(this.member, retries.isOutage(ending))
+      else prober.requestServed(this.member, this.record.ms)
+    }
     this.#on.ended(ending)
+  }
+
+  #count(ok: boolean): void {
+    this.member.countResult(ok)
+    this.#context.outliers.record({ member: this.member, route: this.#route, ok, startedAt: this.#startedAt })
   }
 
   #stop(): void {
@@ -102,6 +155,8 @@ export class Transmission {
     this.record.ms = this.#context.env.now() - this.#startedAt
     this.#timeout.clear()
     this.#unwatch()
+    this.#cancellation?.dispose()
+    this.member.transfers.delete(this)
   }
 }
 

@@ -42,17 +42,21 @@ function share(glbp: Glbp): Shared {
   return shared
 }
 
+const isServing = (gateway: Gateway | undefined): boolean => !!gateway?.alive && gateway.weight > 0
+
 function observe(glbp: Glbp): Shared {
   const pool = shallowRef<readonly Gateway[]>(glbp.gateways)
   const status = shallowRef(glbp.status)
   const active = shallowRef(glbp.active)
+  /** A text, so that it changes only when a gateway is lost or back, or a session has left it, and not with each probe. */
+  const servingNow = (): string => `${glbp.gateways.filter(isServing).join()} ${isServing(glbp.active)}`
+  const serving = shallowRef(servingNow())
   const renew = () => {
     pool.value = glbp.gateways
     status.value = glbp.status
     active.value = glbp.active
+    serving.value = servingNow()
   }
-  /** A text, so that it changes only when a gateway is lost or back, and not with each probe. */
-  const serving = computed(() => pool.value.filter(({ alive, weight }) => alive && weight).join())
   for (const type of ['pool', 'change', 'degraded', 'recovered', 'offline', 'update'] as const) glbp.on(type, renew)
   return {
     glbp,
@@ -109,7 +113,7 @@ export function createGlbpPlugin(options: GlbpOptions | Glbp): Plugin {
 
 /** The client of the app: in components, router guards, stores and, in a browser, everywhere else. */
 export function useGLBP(): UseGlbp {
-  const use = (hasInjectionContext() ? inject(glbpKey, undefined)?.use : undefined) ?? running.at(-1)
+  const use = (hasInjectionContext() ? inject(glbpKey, undefined)?.use : undefined) ?? running[running.length - 1]
   if (!use) throw new Error('useGLBP: no client: call app.use(createGlbpPlugin({ agents: [...] })) first')
   return use
 }

@@ -44,7 +44,10 @@ function assertSame({ own, glbp, routed }) {
 
 for (const name of versions) {
   test(`${name} in Node: same requests, responses and errors`, async () => {
-    assertSame(await (await importInNode(name)).compare(gateway.url));
+    const results = await (await importInNode(name)).compare(gateway.url);
+    // The one intended difference: axios's own adapter returns a string here.
+    results.own['responseType blob'].data[0] = '[object Blob]';
+    assertSame(results);
   });
 
   test(`${name} in a browser: same requests, responses and errors`, async () => {

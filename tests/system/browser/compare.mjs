@@ -22,7 +22,7 @@ function tell(row, what, name, said, good, inTime = true) {
 
 const failed = (all) => all.filter(({ error, status }) => error !== undefined || status !== 200);
 const noneFailed = (all) => failed(all).length === 0;
-const allRejected = (all) => all.every(({ isTypeError }) => isTypeError);
+const allRejected = (all) => all.every(({ outcomeUnknown }) => outcomeUnknown);
 const slowest = (all) => Math.round(Math.max(...all.map(({ ms }) => ms)));
 const summary = (all) => `${failed(all).length} of ${all.length} failed, slowest ${slowest(all)} ms`;
 

@@ -75,7 +75,7 @@ siteTest('power cut: a POST without a key is rejected, and the next one succeeds
   const post = KINDS['POST without a key'];
   await site.open('glbp-client');
   const results = await powerCut(site, post);
-  assert.deepEqual(results.filter(({ isTypeError }) => !isTypeError), []);
+  assert.deepEqual(results.filter(({ outcomeUnknown }) => !outcomeUnknown), []);
   assert.deepEqual(site.journal().filter(({ url }) => url.startsWith('/api/orders')), []);
   assert.deepEqual(failures(await site.send([['/api/orders', post]])), []);
 });

@@ -1,6 +1,7 @@
 // One frontend with a choice of clients: glbp-client, axios-retry over a rotating list, or plain fetch.
 import axios from 'axios';
 import axiosRetry from 'axios-retry';
+import { glbpAdapter } from '../../../../client/src/axios/index.ts';
 import { createGlbp } from '../../../../client/src/index.ts';
 
 const TIMEOUT_MS = 2000;
@@ -9,6 +10,7 @@ function withGlbp(options) {
   const glbp = createGlbp(options);
   glbp.start();
   window.glbp = glbp;
+  window.http = axios.create({ adapter: glbpAdapter(glbp) });
   return {
     use: () => undefined,
     gateway: () => glbp.pick().url,
@@ -68,7 +70,7 @@ window.one = async (path, { keyed = false, ...init } = {}) => {
   if (keyed) init.headers = { ...init.headers, 'Idempotency-Key': `${performance.timeOrigin} ${++keys}` };
   const at = performance.now();
   const told = await window.send(path, init).catch((error) => ({
-    error: String(error.message ?? error), isTypeError: error instanceof TypeError,
+    error: String(error.message ?? error), outcomeUnknown: error.outcomeUnknown,
   }));
   return { at: at + performance.timeOrigin, ms: performance.now() - at, ...told };
 };

@@ -1,0 +1,129 @@
+import type { Core } from '../core.js'
+import type { Choice } from './choice.js'
+import type { Member } from './member.js'
+import { ANY_ROUTE, CONTROL_SUCCESSES, Trial, type Result } from './trial.js'
+
+/** A gateway is suspected after this many failures in a row, or when half of `WINDOW` requests have failed. */
+const CONSECUTIVE_FAILURES = 5
+const WINDOW = 20
+/** The first ejection. Each further one is twice as long, until the gateway has served a whole window without a failure. */
+const EJECTION_MS = 30_000
+export const EJECTION_MAX_MS = 300_000
+const RESULT_TTL_MS = 3 * EJECTION_MAX_MS
+/** A route fails everywhere once it has failed at all other gateways, or at this many. It is then ignored for a while. */
+const CONTROLS_MAX = 4
+const IGNORE_MS = 60_000
+
+interface History {
+  results: Result[]
+  ejections: number
+}
+
+/**
+ * Outlier detection: ejects a gateway that passes its probes while its requests fail. It sends nothing itself. The application's
+ * next requests go to other gateways, and show whether those do better.
+ */
+export class Outliers {
+  readonly #core: Core
+  readonly #choice: Choice
+  readonly #histories = new WeakMap<Member, History>()
+  readonly #trials = new Map<Member, Trial>()
+  /** Routes that fail everywhere, and until when they are ignored. */
+  readonly #ignored = new Map<string, number>()
+
+  constructor(core: Core, choice: Choice) {
+    this.#core = core
+    this.#choice = choice
+  }
+
+  /** The gateway for a new request: `chosen`, unless that is suspected of failing this route. */
+  divert(chosen: Member, route: string): Member {
+    this.#expire()
+    const trial = this.#trials.get(chosen)
+    const failedAt = this.#ignored.has(route) ? undefined : trial?.failedAt(route)
+    if (!trial || !failedAt || trial.takeRecheck(route, this.#core.env.now())) return chosen
+    return this.#choice.usable().find((member) => !failedAt.has(member)) ?? chosen
+  }
+
+  record(result: Result): void {
+    const { env, registry } = this.#core
+    const { member, route, ok, startedAt } = result
+    this.#expire()
+    if (registry.isOffline || member.hasFailed || startedAt < member.ejectedUntil || (!ok && this.#ignored.has(route))) return
+    const history = this.#history(member)
+    history.results = [...history.results.filter((old) => env.now() - old.startedAt < RESULT_TTL_MS), result].slice(-WINDOW)
+    for (const [suspect, trial] of this.#trials) if (suspect !== member) this.#compare(trial, result)
+    if (!ok) return this.#onFailure(result)
+    if (this.#trials.get(member)?.isRefutedBy(result)) this.#trials.delete(member)
+    if (history.results.length === WINDOW && history.results.every((one) => one.ok)) history.ejections = 0
+  }
+
+  /** Probes have found the gateway down, which explains its failures. It may come back with another release. */
+  forget(member: Member): void {
+    this.#histories.delete(member)
+    this.#trials.delete(member)
+    if (member.ejectedUntil > this.#core.env.now()) this.#core.registry.eject(member, 0)
+  }
+
+  #onFailure({ member, route, startedAt }: Result): void {
+    const { env, registry } = this.#core
+    const trial = this.#trials.get(member) ?? this.#openTrial(member)
+    if (!trial || this.#ignored.has(route)) return
+    if (!trial.isProvenFor(route, startedAt)) return trial.add(route, !this.#ignored.has(ANY_ROUTE))
+    const ms = Math.min(EJECTION_MS * 2 ** this.#history(member).ejections++, EJECTION_MAX_MS)
+    this.#trials.delete(member)
+    registry.eject(member, ms)
+    env.warn(`${member.url} fails requests that other gateways serve: it is avoided for ${ms / 1000} s`)
+  }
+
+  #openTrial(member: Member): Trial | undefined {
+    const failures = suspiciousFailures(this.#history(member).results)
+    const [first] = failures
+    if (!first) return undefined
+    const trial = new Trial(member, this.#core.env.now())
+    this.#trials.set(member, trial)
+    for (const { route } of failures) trial.add(route, !this.#ignored.has(ANY_ROUTE))
+    // Retries, and clients that spread their requests, have results from other gateways already.
+    const controls = this.#choice.usable().filter((other) => other !== member).flatMap((other) =>
+      this.#history(other).results.filter(({ route, startedAt }) => trial.has(route) && startedAt >= first.startedAt).slice(-CONTROL_SUCCESSES))
+    for (const result of controls.sort((a, b) => a.startedAt - b.startedAt)) this.#compare(trial, result)
+    return this.#trials.get(member)
+  }
+
+  #compare(trial: Trial, result: Result): void {
+    trial.addControl(result)
+    const failedAt = trial.failedAt(result.route)
+    if (result.ok || !failedAt) return
+    if (failedAt.size > CONTROLS_MAX || this.#choice.usable().every((member) => failedAt.has(member)))
+      this.#ignore(trial.has(result.route) ? result.route : ANY_ROUTE)
+  }
+
+  #ignore(route: string): void {
+    const { env, registry } = this.#core
+    this.#ignored.set(route, env.now() + IGNORE_MS)
+    for (const trial of this.#trials.values()) trial.drop(route)
+    for (const history of registry.list.map((member) => this.#history(member)))
+      history.results = history.results.filter((result) => result.route !== route)
+    this.#expire()
+  }
+
+  #expire(): void {
+    const now = this.#core.env.now()
+    for (const [member, trial] of this.#trials) if (trial.isOver(now)) this.#trials.delete(member)
+    for (const [route, until] of this.#ignored) if (until <= now) this.#ignored.delete(route)
+  }
+
+  #history(member: Member): History {
+    const history = this.#histories.get(member) ?? { results: [], ejections: 0 }
+    this.#histories.set(member, history)
+    return history
+  }
+}
+
+/** The failures that justify a trial, or none. */
+function suspiciousFailures(results: readonly Result[]): Result[] {
+  const failures = results.filter(({ ok }) => !ok)
+  if (failures.length >= WINDOW / 2) return failures
+  const latest = results.slice(-CONSECUTIVE_FAILURES).filter(({ ok }) => !ok)
+  return latest.length === CONSECUTIVE_FAILURES ? latest : []
+}

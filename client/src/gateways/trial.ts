@@ -1,0 +1,100 @@
+import type { Member } from './member.js'
+
+/** Other gateways do better once they have served this many of the suspect's failing requests in a row. */
+export const CONTROL_SUCCESSES = 4
+/** Stands for the routes that have not been tried at the suspect. */
+export const ANY_ROUTE = '*'
+/** With this many failing routes, the suspect probably fails the others too. */
+const MANY_ROUTES = 3
+const ROUTES_MAX = 100
+const TRIAL_MS = 60_000
+/** A recheck can hang, or end without a result. The next one follows after this time. */
+const RECHECK_GAP_MS = 10_000
+
+/** How an attempt ended. A 4xx and a user's abort have no result. */
+export interface Result {
+  member: Member
+  route: string
+  ok: boolean
+  startedAt: number
+}
+
+/** Groups comparable requests: by method and path, without the query and IDs. A segment with a digit is an ID, unless it is like `v2`. */
+export function routeOf(method: string, path: string): string {
+  const segments = path.replace(/[?#].*/s, '').split('/').filter(Boolean)
+  return [method, ...segments.map((segment) => (/\d/.test(segment) && !/^v\d+$/.test(segment) ? ':id' : segment))].join('/')
+}
+
+/** Compares a suspected gateway with the others. As with probes, it must fail both before and after they succeed. */
+export class Trial {
+  readonly #suspect: Member
+  readonly #openedAt: number
+  /** The routes that fail at the suspect, and all gateways at which each has failed. */
+  readonly #routes = new Map<string, Set<Member>>()
+  /** The routes that other gateways have served. */
+  readonly #served = new Set<string>()
+  #successes = 0
+  /** When the request started that completed the run of successes. */
+  #provenAt = Infinity
+  #recheckAt = -Infinity
+
+  constructor(suspect: Member, now: number) {
+    this.#suspect = suspect
+    this.#openedAt = now
+  }
+
+  has(route: string): boolean {
+    return this.#routes.has(route)
+  }
+
+  /** The gateways that a request should avoid; undefined if this trial does not concern it. */
+  failedAt(route: string): Set<Member> | undefined {
+    return this.#routes.get(route) ?? this.#routes.get(ANY_ROUTE)
+  }
+
+  /** Adds a route that has failed at the suspect. @param mayWiden whether the trial may extend to all routes. */
+  add(route: string, mayWiden: boolean): void {
+    if (!this.has(route) && this.#routes.size < ROUTES_MAX) this.#routes.set(route, new Set([this.#suspect]))
+    if (mayWiden && this.#routes.size >= MANY_ROUTES) this.add(ANY_ROUTE, false)
+  }
+
+  drop(route: string): void {
+    this.#routes.delete(route)
+    this.#served.delete(route)
+  }
+
+  /** Takes a result of another gateway. */
+  addControl({ member, route, ok, startedAt }: Result): void {
+    const failedAt = this.failedAt(route)
+    if (!failedAt || failedAt.has(member)) return
+    if (!ok) {
+      failedAt.add(member)
+      this.#successes = 0
+      this.#provenAt = Infinity
+    } else if (this.has(route)) {
+      this.#served.add(route)
+      if (++this.#successes === CONTROL_SUCCESSES) this.#provenAt = startedAt
+    }
+  }
+
+  /** Whether other gateways were known to serve this route at the given time. */
+  isProvenFor(route: string, at: number): boolean {
+    return this.#served.has(route) && at >= this.#provenAt
+  }
+
+  /** Whether this request should go to the suspect, to decide the trial. */
+  takeRecheck(route: string, now: number): boolean {
+    if (!this.isProvenFor(route, now) || now < this.#recheckAt) return false
+    this.#recheckAt = now + RECHECK_GAP_MS
+    return true
+  }
+
+  /** Whether a success at the suspect ends the trial. */
+  isRefutedBy({ route, startedAt }: Result): boolean {
+    return this.has(route) && startedAt >= this.#openedAt
+  }
+
+  isOver(now: number): boolean {
+    return now - this.#openedAt >= TRIAL_MS || [...this.#routes.keys()].every((route) => route === ANY_ROUTE)
+  }
+}

@@ -1,0 +1,68 @@
+/** Unlike `instanceof`, this recognizes objects from other frames. */
+const typeName = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1)
+
+/** Copies a mutable body, so that every attempt sends what the caller passed. */
+export function copyBody<T>(body: T): T | BodyInit {
+  switch (typeName(body)) {
+    case 'Uint8Array':
+      // A Buffer stays a Buffer. Its own slice() would share the memory.
+      return Uint8Array.prototype.slice.call(body)
+    case 'ArrayBuffer':
+      return (body as ArrayBuffer).slice(0)
+    case 'URLSearchParams':
+      return new URLSearchParams(body as URLSearchParams)
+    case 'FormData': {
+      // The package form-data has the same type name, but is a stream.
+      if (!(Symbol.iterator in Object(body))) return body
+      const copy = new FormData()
+      for (const [name, value] of body as FormData) copy.append(name, value)
+      return copy
+    }
+    default:
+      // Strings and Blobs are immutable, and a stream is sent once.
+      return ArrayBuffer.isView(body) ? new Uint8Array(body.buffer, body.byteOffset, body.byteLength).slice() : body
+  }
+}
+
+/** The body of a Request object, which can only be read asynchronously. A page that is unloading runs no further task for that. */
+export class RequestBody {
+  /** The request has `keepalive`, so the page may be unloading. */
+  readonly isUrgent: boolean
+  readonly #request: Request
+  #content: Promise<BodyInit | null> | undefined
+
+  /** @throws TypeError if the body has been used. */
+  constructor(request: Request, isUrgent: boolean) {
+    if (request.bodyUsed) throw new TypeError('glbp: the body of the Request has already been used')
+    this.#request = request
+    this.isUrgent = isUrgent
+  }
+
+  /** Only the Request itself can leave an unloading page, as in Firefox, where it has no stream. */
+  get isTiedToUrl(): boolean {
+    return this.isUrgent && !this.#request.body
+  }
+
+  /** The Request itself, if it is still unread and has this URL. */
+  takeFor(url: string): Request | undefined {
+    if (this.#content || this.#request.url !== url) return undefined
+    const copy = this.#request.clone()
+    // For a retry, which reports the error if there is one.
+    this.read().catch(() => undefined)
+    return copy
+  }
+
+  /** Resolves with null if it is empty. Unlike bytes, a Blob survives a 307 in Node 20. */
+  read(): Promise<BodyInit | null> {
+    const stream = this.isUrgent && this.#request.body
+    return (this.#content ??= stream ? readBytes(stream) : this.#request.blob().then((blob) => (blob.size ? blob : null)))
+  }
+}
+
+/** Unlike `blob()`, this takes only microtasks for a body that is in memory and was never cloned. */
+async function readBytes(stream: ReadableStream<Uint8Array>): Promise<BodyInit | null> {
+  const reader = stream.getReader()
+  const chunks: number[][] = []
+  for (let chunk = await reader.read(); !chunk.done; chunk = await reader.read()) chunks.push([...chunk.value])
+  return chunks.length ? new Uint8Array(chunks.flat()) : null
+}

@@ -1,0 +1,55 @@
+// Browsers cancel requests at `window.stop()` and when the user leaves the page. `fetch` reports both as network errors.
+import type { Env } from '../types.js'
+
+/** A navigation may turn out to be a download, so it only explains the errors that follow at once. */
+const EFFECT_MS = 1000
+const LEAVING = ['beforeunload', 'pagehide']
+
+type StoppableWindow = EventTarget & { stop?: () => void }
+
+const stopCounters = new WeakMap<StoppableWindow, { calls: number }>()
+
+/** `window.stop()` fires no event. A wrapper is the only way to notice it. */
+function stopCalls(window: StoppableWindow): number {
+  const known = stopCounters.get(window)
+  if (known) return known.calls
+  const counter = { calls: 0 }
+  const { stop } = window
+  stopCounters.set(window, counter)
+  if (typeof stop === 'function') {
+    // Unlike an assignment, this does not throw if the property is read-only.
+    Reflect.set(window, 'stop', () => {
+      counter.calls++
+      stop.call(window)
+    })
+  }
+  return 0
+}
+
+/** Tells whether the browser has cancelled a request that was in flight. */
+export class Cancellation {
+  readonly #env: Env
+  readonly #window: StoppableWindow | undefined
+  readonly #stopsBefore: number
+  #leftAt = -Infinity
+
+  /** @param isWrite only writes watch for navigations, because a `beforeunload` listener can disable the back/forward cache. */
+  constructor(env: Env, isWrite: boolean) {
+    this.#env = env
+    this.#window = env.page?.document && env.page.window
+    this.#stopsBefore = this.#window ? stopCalls(this.#window) : 0
+    if (isWrite) for (const type of LEAVING) this.#window?.addEventListener(type, this.#onLeave)
+  }
+
+  get happened(): boolean {
+    return !!this.#window && (stopCalls(this.#window) > this.#stopsBefore || this.#env.now() - this.#leftAt < EFFECT_MS)
+  }
+
+  dispose(): void {
+    for (const type of LEAVING) this.#window?.removeEventListener(type, this.#onLeave)
+  }
+
+  readonly #onLeave = (): void => {
+    this.#leftAt = this.#env.now()
+  }
+}

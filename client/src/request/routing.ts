@@ -1,0 +1,136 @@
+import type { Core } from '../core.js'
+import { pageOrigin } from '../env.js'
+import type { Choice } from '../gateways/choice.js'
+import type { Member } from '../gateways/member.js'
+import type { Outliers } from '../gateways/outliers.js'
+import type { Prober } from '../gateways/prober.js'
+import { routeOf } from '../gateways/trial.js'
+import type { PoolSync } from '../pool/sync.js'
+import { Timer } from '../time.js'
+import { isUnder, pathOf } from '../url.js'
+import type { Captured } from './capture.js'
+import { POLICY } from './policy.js'
+
+export interface RoutingContext extends Core {
+  readonly choice: Choice
+  readonly outliers: Outliers
+  readonly prober: Prober
+  readonly sync: PoolSync
+}
+
+/** Finds the gateway for the first attempt of a request. It waits only where a guess could lose a write or a session. */
+export class Routing {
+  readonly #context: RoutingContext
+  readonly #request: Captured
+  readonly #timer: Timer
+  #path: string | undefined
+  #unwatch: (() => void) | undefined
+  #cancelled = false
+
+  constructor(context: RoutingContext, request: Captured) {
+    this.#context = context
+    this.#request = request
+    this.#timer = new Timer(context.env)
+  }
+
+  get session(): string | undefined {
+    return this.#context.choice.sessionOf(this.#request.glbp.key, this.#request.init)
+  }
+
+  /** @throws TypeError for a foreign URL. */
+  get path(): string {
+    return (this.#path ??= pathOf(this.#request.target, this.#context.registry.list, pageOrigin(this.#context.env)))
+  }
+
+  get route(): string {
+    return routeOf(this.#request.init.method, this.path)
+  }
+
+  /**
+   * Calls `send`, synchronously if there is nothing to wait for. Its argument is undefined if no gateway is known.
+   * @param timeoutMs the request's time limit, most of which is left for the request.
+   */
+  async start(timeoutMs: number, send: (member: Member | undefined) => void): Promise<void> {
+    const { registry, sync, choice, prober } = this.#context
+    if (!registry.list.length && sync.started) await this.#waitWhile(() => !registry.list.length, POLICY.poolWaitMs)
+    const named = this.#namedGateway()
+    if (named) return send(named)
+    let member = this.#choose()
+    // The page may be gone before a wait ends.
+    if (!this.#request.init.keepalive) {
+      if (this.#isGuess(member)) {
+        await this.#waitWhile(() => {
+          if (this.session !== undefined || !member?.passesProbes || registry.isConfirmed) member = this.#choose()
+          if (member?.lastProbe === null) prober.check(member)
+          return this.#isGuess(member)
+        }, Math.min(POLICY.evidenceWaitMs, timeoutMs / 4))
+      }
+      const verdict = this.sessionVerdict()
+      if (verdict) await verdict
+    }
+    if (!this.#cancelled) send(this.session === undefined ? member : choice.pick(this.session))
+  }
+
+  /** If the session's gateway is failing: resolves when it has recovered, or has failed for long enough to lose the session. */
+  sessionVerdict(): Promise<void> | undefined {
+    const { choice, prober } = this.#context
+    const holder = this.session === undefined ? undefined : choice.holder(this.session)
+    return holder && prober.confirmFailure(holder)
+  }
+
+  cancel(): void {
+    this.#cancelled = true
+    this.#endWait()
+  }
+
+  /** A Request that could be lost on its way to another gateway goes where its URL says. In a session, that loss must be certain. */
+  #namedGateway(): Member | undefined {
+    const { env, choice } = this.#context
+    const { requestBody, target } = this.#request
+    if (!requestBody?.isTiedToUrl) return undefined
+    const isUnloading = ['pagehide', 'unload'].includes((env.page?.window as Window | undefined)?.event?.type ?? '')
+    return isUnloading || this.session === undefined ? choice.usable().find(({ url }) => isUnder(target, url)) : undefined
+  }
+
+  /** This starts no session yet. */
+  #choose(): Member | undefined {
+    const { choice, outliers } = this.#context
+    if (this.session !== undefined) return choice.peek(this.session)
+    const member = choice.pick()
+    return member && outliers.divert(member, this.route)
+  }
+
+  /** Whether the first pool or probe, which is about to arrive, may speak against this gateway. */
+  #isGuess(member: Member | undefined): boolean {
+    const { registry, sync, choice, prober } = this.#context
+    if (!member || !sync.started) return false
+    if (this.session !== undefined && sync.expectsPool && choice.needsPool(this.session)) return true
+    if (this.#request.kind !== 'once' || registry.list.length < 2 || (member.heardAt > -Infinity && member.grade > 0)) return false
+    if (member.lastRequest?.ok || (registry.isConfirmed && member.entry.alive)) return false
+    return member.lastProbe === null || (member.failures === 1 && prober.isChecking(member))
+  }
+
+  #waitWhile(isNeeded: () => boolean, limitMs: number): Promise<void> {
+    return new Promise((resolve, reject) => {
+      const end = (): void => {
+        this.#endWait()
+        resolve()
+      }
+      const look = (): void => {
+        try {
+          if (!isNeeded()) end()
+        } catch (error) {
+          reject(error)
+        }
+      }
+      this.#timer.set(limitMs, end)
+      this.#unwatch = this.#context.watch(look)
+      look()
+    })
+  }
+
+  #endWait(): void {
+    this.#timer.clear()
+    this.#unwatch?.()
+  }
+}
