@@ -35,7 +35,8 @@ const latency = computed(() => (card.latency === null ? '–' : `${card.latency 
     <div class="share" title="Each page stays with one gateway. Over many pages, the shares follow weight / latency.">
       <p>
         <span><b data-test="share">{{ Math.round(100 * card.share) }} %</b> of pages</span>
-        <span v-if="card.share > 0 && card.latencyFactor < 1" class="bad">high latency: weight × {{ card.latencyFactor.toFixed(2) }}</span>
+        <span v-if="card.ejectedMs" class="bad" data-test="ejected">requests fail: ejected for {{ Math.ceil(card.ejectedMs / 1000) }} s</span>
+        <span v-else-if="card.share > 0 && card.latencyFactor < 1" class="bad">high latency: weight × {{ card.latencyFactor.toFixed(2) }}</span>
       </p>
       <div class="bar" aria-hidden="true"><div :style="{ width: `${100 * card.share}%` }" /></div>
     </div>

@@ -17,6 +17,7 @@ export interface Card {
   share: number
   /** The factor by which latency reduces its weight. */
   latencyFactor: number
+  ejectedMs: number
 }
 
 const COLOURS = 6
@@ -71,6 +72,7 @@ export class Cards {
       inFlight: gateway?.inFlight ?? 0,
       share: gateway?.share ?? 0,
       latencyFactor: gateway?.latencyFactor ?? 1,
+      ejectedMs: gateway?.ejectedMs ?? 0,
     }
   }
 }

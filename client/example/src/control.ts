@@ -11,6 +11,7 @@ export const ACTIONS: readonly Action[] = [
   { what: 'kill', label: 'Kill', title: 'kill -9 of the BFF' },
   { what: 'freeze', label: 'Freeze', title: 'SIGSTOP of the BFF: connections stay open without a response' },
   { what: 'fail', label: '503', title: 'the BFF returns 503' },
+  { what: 'break', label: 'API 500', title: 'a bad release: the BFF passes its health checks, but its API returns 500' },
   { what: 'lag', label: '+250 ms', title: 'the BFF stays healthy but responds 250 ms later, so its share drops' },
   { what: 'slow', label: '+3 s', title: 'the BFF responds after 3 s and fails its health checks' },
   { what: 'drain', label: 'Drain', title: 'glbpctl drain: it gets no more requests' },

@@ -32,6 +32,16 @@ export const gateways = {
     return `the page knew after ${Date.now() - begun} ms`;
   }, 7000),
 
+  'one BFF passes its checks, and its API responds 500': async ({ name, world, context }) => {
+    const { failed, requests } = await measure(name, { world, context, part: 0.5,
+      act: async ([tab]) => {
+        const victim = await world.usedBy(tab);
+        await victim.fault({ status: 500 });
+        await tab.page.waitForSelector(`[data-gateway="${victim.name}"] [data-test="ejected"]`, { timeout: 20000 });
+      } });
+    assert.ok(failed.length >= 5 && failed.length <= 18, `${failed.length} of ${requests.length} requests failed`);
+  },
+
   // The counting itself: without a second try faults do cost requests.
   'control: one BFF killed, and only one try': async ({ name, world, context }) => {
     world.configure({ agents: world.agents, gateways: world.gateways, tries: 1 });
