@@ -1,5 +1,5 @@
 #!/bin/bash
-# The tour of `deploy/demo --addresses`: three hosts share three virtual addresses, and plain curl calls one of them.
+# The tour of `deploy/demo --addresses`: three hosts share one virtual address by weight, and plain curl calls it.
 #
 #   demo-addresses.sh BIN    BIN: the directory of glbpd and glbpctl
 #
@@ -15,6 +15,7 @@ fi
 
 BIN=$1 dir=/run/demo
 URL=http://10.0.0.101:3000/api/whoami
+WEIGHTS=(60 30 10)
 export PATH=$PATH:/usr/sbin:/sbin no_proxy='*'
 unset RUNTIME_DIRECTORY
 # shellcheck source=deploy/lib/nodes.sh
@@ -38,7 +39,7 @@ write_host_config() {
   "state_dir": "$dir/bff-$1",
   "control": "$dir/bff-$1/control.sock",
   "auth": { "keys": [ { "id": 1, "file": "$dir/key" } ] },
-  "groups": [ { "name": "web", "addresses": [ "10.0.0.101", "10.0.0.102", "10.0.0.103" ] } ]
+  "groups": [ { "name": "web", "addresses": [ "10.0.0.101" ], "ports": [ 3000 ] } ]
 }
 JSON
 }
@@ -67,22 +68,45 @@ cut_power() {
 }
 
 holders() {
-    glbpctl "$1" status 2>/dev/null | grep ' held by '
+    glbpctl "$1" status 2>/dev/null | grep -E ' held by |% to '
 }
 
-all_at_home() {
-    [ "$(holders 1 | grep -c 'in rotation')" = 3 ]
+# The number of the host that holds the address.
+holder() {
+    holders 1 | sed -nE 's/.* held by bff-(.).*/\1/p'
 }
 
-# The number of the host that answers the URL.
-responder() {
-    curl -sSf -m 10 "$URL" | sed -E 's/.*"node":"bff-(.)".*/\1/'
+# has_shares PERCENT…: whether every forwarder gives the three hosts about these shares.
+has_shares() {
+    local host
+    for host in 1 2 3; do
+        holders "$host" | awk -v wanted="$*" 'BEGIN { split(wanted, share) }
+            $2 == "to" && ($1 - share[substr($3, 5)]) ^ 2 < 25 { close_enough++ }
+            END { exit close_enough != 3 }' || return 1
+    done
+}
+
+# Sends 300 requests, each on a new connection, and counts them by the host that responded.
+count_responders() {
+    curl -sSf -m 10 --fail-early -H 'Connection: close' "$URL?[1-300]" | grep -o '"node":"bff-.' | sort | uniq -c |
+        awk '{ printf "    %3d of 300 new connections reached %s\n", $1, substr($2, 9) }'
 }
 
 has_left() {
+    count_responders >"$dir/counts" || fail "a request failed"
+    ! grep -q "bff-$1" "$dir/counts"
+}
+
+show_weights() {
     local host
-    host=$(responder) || fail "a request failed"
-    [ "$host" != "$1" ]
+    heading "weights of ${WEIGHTS[*]}"
+    for host in 1 2 3; do
+        echo "bff-$host\$ glbpctl weight web ${WEIGHTS[host - 1]}"
+        glbpctl "$host" weight web "${WEIGHTS[host - 1]}" >/dev/null
+    done
+    wait_for 30 has_shares "${WEIGHTS[@]}" || fail "the shares do not follow the weights"
+    holders 1
+    count_responders || fail "a request failed"
 }
 
 show_request() {
@@ -92,30 +116,31 @@ show_request() {
 }
 
 show_drain() {
-    local client
-    heading "draining bff-$1, while one curl sends 40 requests over a single connection"
+    local client host
+    heading "draining a host, while one curl sends it 40 requests over a single connection"
     curl -sSfN -m 10 --fail-early --rate 10/s "$URL?[1-40]" >"$dir/responses" &
     client=$!
     wait_for 10 test -s "$dir/responses"
-    glbpctl "$1" drain web >/dev/null
-    wait_for 10 has_left "$1" || fail "the address did not move"
-    show_request
+    host=$(sed -nE '1s/.*"node":"bff-(.)".*/\1/p' "$dir/responses")
+    echo "bff-$host\$ glbpctl drain web"
+    glbpctl "$host" drain web >/dev/null
+    wait_for 10 has_left "$host" || fail "the drained host still gets new connections"
+    cat "$dir/counts"
     wait "$client" || fail "the open connection failed"
-    holders "$1"
-    [ "$(grep -o "bff-$1" "$dir/responses" | wc -l)" = 40 ] || fail "the open connection was reset"
-    echo "New connections moved. The open connection stayed on bff-$1, and all 40 requests succeeded."
-    glbpctl "$1" undrain web >/dev/null
-    wait_for 30 all_at_home || fail "the address did not return"
+    [ "$(grep -o "bff-$host" "$dir/responses" | wc -l)" = 40 ] || fail "the open connection was reset"
+    echo "The open connection stayed on bff-$host, and all 40 requests succeeded."
+    glbpctl "$host" undrain web >/dev/null
+    wait_for 30 has_shares "${WEIGHTS[@]}" || fail "the host did not return"
 }
 
 show_power_cut() {
-    heading "bff-$1 loses power"
+    heading "bff-$1, which holds the address, loses power"
     cut_power "$1"
     show_request
     holders $(($1 % 3 + 1))
     heading "bff-$1 boots again"
     boot "$1" || fail "cannot create the host"
-    wait_for 30 all_at_home || fail "the address did not return"
+    wait_for 30 has_shares "${WEIGHTS[@]}" || fail "the host did not return"
     show_request
     holders "$1"
 }
@@ -129,10 +154,10 @@ for host in 1 2 3; do
     boot "$host" || fail "cannot create the hosts"
 done
 grep addresses "$dir/bff-1/gateway.json"
-wait_for 30 all_at_home || fail "the hosts did not take their addresses"
+wait_for 30 has_shares 33 33 33 || fail "the hosts do not share the address"
 holders 1
 show_request
-home=$(responder) || fail "a request failed"
-show_drain "$home"
-show_power_cut "$home"
+show_weights
+show_drain
+show_power_cut "$(holder)"
 heading "no request failed; docs/forwarders.md has the setup for real hosts"
