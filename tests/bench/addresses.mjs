@@ -3,16 +3,11 @@
 // Needs root, a release build, `npm ci` in tests/, and the packages chromium, libfaketime, iputils-arping and wrk.
 //
 //   tests/bench/addresses.mjs [--runs 5] [--rows power,deploy,hellos,throughput,idle] [--systems NAME,…]
-//
-// The systems take turns within each run. Every figure comes with the load average at the end of its runs.
 import { readFileSync } from 'node:fs';
-import { loadavg } from 'node:os';
-import { resolve } from 'node:path';
-import { parseArgs } from 'node:util';
 import { KeepalivedHost } from '../support/addresses/keepalived.mjs';
 import { eventually, ipv4, Site } from '../support/addresses/site.mjs';
-import { run, sleep } from '../support/cluster/sh.mjs';
-import { median } from './stats.mjs';
+import { sleep } from '../support/cluster/sh.mjs';
+import { compare, requestRate } from './comparison.mjs';
 
 const keepalived = (...config) => ({ HostClass: KeepalivedHost, config });
 const SYSTEMS = {
@@ -83,11 +78,7 @@ async function hellos(site, record) {
 async function throughput(site, record) {
   const [address] = site.addresses;
   const host = site.holderOf(address);
-  const rate = async (target) => {
-    const output = await site.network.client.run('wrk', '-t1', '-c16', '-d2s', `http://${target}:3000/`);
-    if (/errors/.test(output)) throw new Error(output);
-    return Number(/Requests\/sec:\s*(\S+)/.exec(output)[1]);
-  };
+  const rate = (target) => requestRate(site.network.client, 'wrk', '-t1', '-c16', '-d2s', `http://${target}:3000/`);
   await rate(address); // warms up the gateway
   for (let round = 0; round < 7; round++) {
     const own = await rate(`10.0.0.${host.number}`);
@@ -131,56 +122,20 @@ async function idle(site, record) {
   });
 }
 
-const ROWS = { power, deploy, hellos, throughput, idle };
-
-function select(list, known) {
-  const names = list?.split(',') ?? Object.keys(known);
-  const unknown = names.find((name) => !Object.hasOwn(known, name));
-  if (unknown === undefined) return names;
-  console.error(`unknown name "${unknown}"; choose from ${Object.keys(known).join(', ')}`);
-  process.exit(2);
-}
-
-/** Counts are summed over the runs. Other figures show the median and the range. */
-function cell(samples) {
-  if (samples.length === 0) return '';
-  const sum = (key) => samples.reduce((total, sample) => total + sample[key], 0);
-  if (samples[0].of !== undefined) return `${sum('value')} of ${sum('of')}`;
-  const values = samples.map(({ value }) => value);
-  const [middle, low, high] = [median(values), Math.min(...values), Math.max(...values)].map((value) => Number(value.toPrecision(3)));
-  return low === high ? middle : `${middle} (${low} to ${high})`;
-}
-
-function measure(row, system, samples) {
-  return Site.with({ ...SYSTEMS[system], clients: Object.keys(CLIENTS), services: [] }, async (site) => {
+function measure(row, system, record) {
+  return Site.with({ ...system, clients: Object.keys(CLIENTS), services: [] }, async (site) => {
     for (const host of site.hosts) host.start(...host.services);
     await site.settled();
     // Fills the router's neighbour cache.
     await site.network.client.run('curl', '-sSf', '--noproxy', '*', ...site.addresses.map((address) => `http://${address}:3000/`));
-    await ROWS[row](site, (figure, value, of) => samples.push({ figure, system, value, of, load: loadavg()[0] }));
+    await row(site, record);
   });
 }
 
-const { values: options } = parseArgs({ options: { runs: { type: 'string', default: '5' }, rows: { type: 'string' }, systems: { type: 'string' } } });
-const [rows, systems] = [select(options.rows, ROWS), select(options.systems, SYSTEMS)];
-run('tests/support/unpack', ['keepalived']);
-process.env.PATH = `${resolve('build/servers/bin')}:${process.env.PATH}`;
-
-console.log(`| figure | ${systems.join(' | ')} | load |\n| --- |${' ---: |'.repeat(systems.length + 1)}`);
-for (const row of rows) {
-  const samples = [];
-  // These two repeat within one run.
-  const runs = ['throughput', 'idle'].includes(row) ? 1 : Number(options.runs);
-  for (let i = 1; i <= runs; i++) {
-    for (const system of systems) {
-      console.error(`${row}, run ${i}: ${system}`);
-      await measure(row, system, samples);
-    }
-  }
-  for (const figure of new Set(samples.map((sample) => sample.figure))) {
-    const own = samples.filter((sample) => sample.figure === figure);
-    const cells = systems.map((system) => cell(own.filter((sample) => sample.system === system)));
-    console.log(`| ${figure} | ${cells.join(' | ')} | ${median(own.map(({ load }) => load)).toFixed(1)} |`);
-  }
-}
-process.exit(0);
+await compare({
+  rows: { power, deploy, hellos, throughput, idle },
+  once: ['throughput', 'idle'],
+  systems: SYSTEMS,
+  servers: ['keepalived'],
+  measure,
+});
