@@ -9,8 +9,7 @@
 
 /* ---- If-None-Match ---- */
 
-/* Read by the grammar of the field, not searched for: a comma may stand inside a tag, and "*" or W/
- * are no part of one. */
+/* Follows the field's grammar, because a tag may itself contain a comma or "*". */
 bool glbp_etag_listed(const char *if_none_match, const char *etag)
 {
     const char *p = if_none_match + strspn(if_none_match, BLANKS);
@@ -22,7 +21,7 @@ bool glbp_etag_listed(const char *if_none_match, const char *etag)
         if (strncmp(p, "W/", 2) == 0)
             p += 2;
         if (*p != '"')
-            return false; /* the end, or no entity tag: nothing behind it can be read */
+            return false; /* the end of the list, or a syntax error */
         const char *close = strchr(p + 1, '"');
         if (close == NULL)
             return false;
@@ -34,7 +33,7 @@ bool glbp_etag_listed(const char *if_none_match, const char *etag)
 
 /* ---- Accept ---- */
 
-/* q of one range's parameters, in thousandths; 1000 without one, 0 if it cannot be read. */
+/* The q parameter of a media range, in thousandths: 1000 if absent, 0 if invalid. */
 static int read_quality(const char *params, size_t len)
 {
     const char *end = params + len;
@@ -54,7 +53,8 @@ static int read_quality(const char *params, size_t len)
     return quality <= 1000 ? quality : 1000;
 }
 
-/* How exactly a media range names "type/subtype": 3 wholly, 2 by its type, 1 by all, 0 not. */
+/* How specifically a media range matches: 3 exactly, 2 by type, 1 as a full wildcard, 0 not at
+ * all. */
 static int match_range(const char *range, size_t len, const char *type, const char *subtype)
 {
     size_t type_len = strlen(type);
@@ -69,7 +69,7 @@ static int match_range(const char *range, size_t len, const char *type, const ch
     return rest_len == strlen(subtype) && strncasecmp(rest, subtype, rest_len) == 0 ? 3 : 0;
 }
 
-/* The most exact range that names it counts (RFC 9110): its quality, and how exact it is. */
+/* The most specific range that matches a media type, which determines its quality (RFC 9110). */
 struct preference {
     int exact;
     int quality;
@@ -83,7 +83,7 @@ static void prefer(struct preference *preference, int exact, int quality)
     }
 }
 
-/* Axios names JSON, text and anything, all of equal weight, in one field: it wants JSON. */
+/* A tie goes to JSON, because axios lists both with equal quality and expects JSON. */
 bool glbp_accept_text(const char *accept)
 {
     struct preference text = {0, 0};

@@ -1,25 +1,23 @@
-/* Request headers that choose an answer (RFC 9110 sections 7.2, 12.5.1, 13.1.2). Texts are borrowed
- * and NUL-terminated. */
+/* Parses the request headers that select a response (RFC 9110, 7.2, 12.5.1 and 13.1.2). */
 #ifndef GLBP_NEGOTIATE_H
 #define GLBP_NEGOTIATE_H
 
 #include <stdbool.h>
 #include <stddef.h>
 
-/* True if one field of If-None-Match names `etag` (quoted, strong): a list, W/ before any of them
- * (the comparison is weak), or "*". */
+/* Whether an If-None-Match value is "*" or lists `etag`, which includes its quotes. The comparison
+ * is weak, so W/ is ignored. */
 bool glbp_etag_listed(const char *if_none_match, const char *etag);
 
-/* True if Accept prefers text/plain to application/json; a tie (and no Accept) is for JSON, but a
- * tie that JSON has by a wildcard only is for text. accept NULL: none was sent. */
+/* Whether Accept, which may be NULL, prefers text/plain to application/json. At equal quality the
+ * more specific range wins, and then JSON. */
 bool glbp_accept_text(const char *accept);
 
-/* True if `host`, with or without a port, is one of the n names; case does not matter. NULL is
- * none. */
+/* Whether `host`, with or without its port, is one of `names`, ignoring case. False for NULL. */
 bool glbp_host_listed(const char *host, char *const *names, size_t n);
 
-/* True if `host`, with or without a port, is an address or localhost: no name that a stranger could
- * point here (DNS rebinding). */
+/* Whether `host` is localhost or an IP address, with an optional port. An attacker cannot use those
+ * for DNS rebinding. */
 bool glbp_host_is_local(const char *host);
 
 #endif

@@ -1,5 +1,4 @@
-/* The operator's page, GET / of the admin address: page.html, as the build put it into the program.
- */
+/* The status page, GET / on the admin address. The build embeds page.html. */
 #ifndef GLBP_PAGE_H
 #define GLBP_PAGE_H
 

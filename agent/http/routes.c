@@ -16,7 +16,8 @@
 
 #define POOL_CACHE "public, max-age=1, stale-while-revalidate=1, stale-if-error=60"
 
-/* `rest`: what follows the path of a route that ends in a slash, "" otherwise. */
+/* A path that ends in a slash is a prefix, and `rest` is what follows it. Otherwise `rest` is
+ * "". */
 struct route {
     const char *path;
     bool admin; /* on the public address only with admin_on_public */
@@ -39,8 +40,9 @@ static bool has_etag(const struct glbp_http_request *request, const char *etag)
     return false;
 }
 
-/* A long poll is answered at once when the client has another pool than this one. By its stamp, or
- * by If-None-Match, which a browser adds itself: with a stamp that only chooses the 304. */
+/* A long poll waits only if the client has the current pool. Its `stamp` decides that, or else
+ * If-None-Match. Browsers add that header on their own, so next to a stamp it only selects a
+ * 304. */
 static void serve_pool(const struct glbp_http_request *request, const char *name,
                        struct glbp_http_response *ret)
 {
@@ -74,8 +76,8 @@ static void serve_pool(const struct glbp_http_request *request, const char *name
 
 /* ---- /events ---- */
 
-/* On the public address pools only, unless the operator shows the rest there too. What only the
- * admin address shows no other origin may read. A stream may begin before there is a table. */
+/* The public address streams only pools, unless http.admin_on_public is set. Other origins may not
+ * read the admin address's streams. A stream may start before the first pool exists. */
 static void serve_events(const struct glbp_http_request *request, const char *name,
                          struct glbp_http_response *ret)
 {
@@ -96,8 +98,8 @@ static void serve_events(const struct glbp_http_request *request, const char *na
 
 /* ---- /next ---- */
 
-/* The entry for the client's `client`, else for its address (16 bytes, IPv4 as ::ffff:a.b.c.d, so
- * that every agent hashes the same). */
+/* Hashes ?client=KEY, or else the client's address. IPv4 is in its 16-byte form, so that every
+ * agent picks the same gateway. */
 static int pick_by_client(const struct glbp_http_request *request, const struct glbp_pool_doc *pool)
 {
     const char *key = glbp_request_parameter(request, "client");
@@ -180,7 +182,7 @@ static void serve_fixed(const struct glbp_body *body, const char *type,
     ret->cache = GLBP_NO_STORE;
 }
 
-/* The agent lives: that a thread of it answers is all there is to prove. */
+/* Liveness: any response proves that the process runs. */
 static void serve_health(const struct glbp_http_request *request, const char *rest,
                          struct glbp_http_response *ret)
 {
@@ -191,7 +193,7 @@ static void serve_health(const struct glbp_http_request *request, const char *re
     serve_fixed(&body, GLBP_TYPE_JSON, ret);
 }
 
-/* Why this group has no live table to serve: writes it and returns true. */
+/* True if the group has no current pool; writes the reason to `ret`. */
 static bool is_unready(const struct glbp_http_request *request, size_t index, char *ret, size_t cap)
 {
     const struct glbp_group_doc *group = &request->snapshot->groups[index];
@@ -214,9 +216,9 @@ static bool is_unready(const struct glbp_http_request *request, size_t index, ch
     return true;
 }
 
-/* Every group must have a live table: a client that is sent here may ask for any. Warnings change
- * no status: a load balancer would else take out all agents at once. They name hosts and holes, so
- * only the operator reads them. */
+/* Ready means that every group has a current pool, because a client may request any. Warnings do
+ * not affect the status code, or a load balancer would remove all agents at once. They reveal host
+ * names and weaknesses, so only the admin address shows them. */
 static void serve_ready(const struct glbp_http_request *request, const char *rest,
                         struct glbp_http_response *ret)
 {
@@ -275,7 +277,7 @@ static const struct route *find_route(const struct glbp_http_request *request,
     return NULL;
 }
 
-/* A proxy's form, "http://host/path": the host that counts is the one in it (RFC 9112, 3.2.2). */
+/* If the target is an absolute URL, its host replaces the Host header (RFC 9112, 3.2.2). */
 static void split_absolute(struct glbp_http_request *request)
 {
     struct glbp_url url;
@@ -286,9 +288,9 @@ static void split_absolute(struct glbp_http_request *request)
     request->path = url.rest[0] != '\0' ? url.rest : "/";
 }
 
-/* A name that is not ours was pointed here (DNS rebinding), or a proxy mixed hosts up. The admin
- * address may always be called by its address. One of this host alone has no other name: any page
- * in the browser of an operator could read it by one. */
+/* An unknown Host means DNS rebinding or a misconfigured proxy. The admin address always accepts
+ * localhost and IP addresses. On loopback it rejects other names even without http.hosts, because
+ * any page in the operator's browser could otherwise read it. */
 static bool is_misdirected(const struct glbp_http_request *request)
 {
     const struct glbp_config *config = request->snapshot->config;
@@ -299,8 +301,7 @@ static bool is_misdirected(const struct glbp_http_request *request)
            !glbp_host_listed(request->host, config->http.hosts, config->http.hosts_n);
 }
 
-/* A preflight is not asked for by anything that this agent's clients send (no header of their own),
- * but who adds one shall not fail. */
+/* Our own client causes no preflight, but a page may add headers to its requests. */
 static void serve_options(struct glbp_http_response *ret)
 {
     ret->status = HTTP_STATUS_NO_CONTENT;

@@ -1,11 +1,11 @@
-/* The paths that are served (docs/http.md, Paths). */
+/* Chooses the response for each path (docs/http.md, Paths). */
 #ifndef GLBP_ROUTES_H
 #define GLBP_ROUTES_H
 
 #include "agent/http/response.h"
 
-/* Answers a vetted request: fills *ret, which begins zeroed. Never fails: what cannot be served is
- * an answer too. */
+/* Fills *ret, which starts zeroed, for a validated request. Errors are responses too, so it cannot
+ * fail. */
 void glbp_route(struct glbp_http_request *request, struct glbp_http_response *ret);
 
 #endif

@@ -4,7 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Digits only, of a number below 2^64. False: the text is something else. */
+/* Accepts only the digits of a number below 2^64. */
 static bool read_number(const char *text, size_t len, uint64_t *ret)
 {
     uint64_t value = 0;

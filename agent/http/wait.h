@@ -1,4 +1,4 @@
-/* What a long poll asks for: `?wait=30s&stamp=TERM.AVG.VERSION`. */
+/* Parses the parameters of a long poll: `?wait=30s&stamp=TERM.AVG.VERSION`. */
 #ifndef GLBP_WAIT_H
 #define GLBP_WAIT_H
 
@@ -10,17 +10,16 @@
 #define GLBP_WAIT_MS_MAX 60000
 
 struct glbp_http_wait {
-    uint64_t wait_ms; /* 0: none */
+    uint64_t wait_ms; /* 0: do not wait */
     bool has_stamp;
-    struct glbp_stamp stamp; /* the one that the client has */
+    struct glbp_stamp stamp; /* of the pool that the client has */
 };
 
-/* Reads both values as they stand in the query, decoded; NULL: it is not there.
+/* Takes the decoded values; NULL means absent. Returns false if one is invalid, with the cause and
+ * a remedy in `error`.
  *
- * wait   a duration, "30s", "1m30s", "1.5s" or "500ms"; more than GLBP_WAIT_MS_MAX is that
- * stamp  TERM ends at the first dot, VERSION begins after the last; "" of a client that has none
- * error  what is wrong and how to write it, one line; errcap bytes
- * Returns false if either cannot be read; *ret is then untouched. */
+ * wait   a duration such as "30s", "1m30s", "1.5s" or "500ms"; capped at GLBP_WAIT_MS_MAX
+ * stamp  AVG may contain dots; "" means that the client has no pool */
 bool glbp_wait_parse(const char *wait, const char *stamp, struct glbp_http_wait *ret, char *error,
                      size_t errcap);
 

@@ -1,4 +1,4 @@
-/* Which origin may read what: configured origins x Origin x kind of answer. */
+/* CORS headers, for every combination of http.cors, Origin and kind of response. */
 #include <stdio.h>
 #include <string.h>
 
@@ -10,7 +10,7 @@ static char desk[] = "https://desk.example.com:8443";
 static char previews[] = "https://*.preview.example.com";
 static char *origins[] = {shop, desk, previews};
 
-/* One kind of answer each. */
+/* One request for each kind of response. */
 static const struct {
     const char *method;
     const char *path;
@@ -41,8 +41,8 @@ static const struct {
 
 static const struct {
     const char *origin; /* NULL: none is sent */
-    bool any;           /* allowed where every origin is */
-    bool listed;        /* allowed where shop and desk are */
+    bool any;           /* allowed without http.cors */
+    bool listed;        /* allowed when http.cors is `origins` */
 } asks[] = {
     {NULL, true, false},
     {"https://shop.example.com", true, true},
@@ -85,7 +85,7 @@ static void ask(size_t answer, size_t index, struct reply *reply)
                   answers[answer].path, fields, reply->status);
 }
 
-/* Equal to want, NULL for none. */
+/* Asserts the value of a header field. `want` NULL: it must be absent. */
 static void check(const struct reply *reply, const char *name, const char *want)
 {
     const char *got = rig_field(reply, name);
@@ -130,8 +130,7 @@ START_TEST(any_origin)
 }
 END_TEST
 
-/* The answer names a configured origin or none; it never repeats what was sent, and it says that it
- * varies whatever was sent. */
+/* Only a matching origin is echoed, but every response has Vary: Origin. */
 START_TEST(listed_origins)
 {
     start(true);

@@ -1,4 +1,4 @@
-/* More clients than there is room for. */
+/* The limits on connections, in total and per client. */
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
@@ -7,7 +7,7 @@
 
 static struct rig rig;
 
-/* A long poll that waits, from whom `fields` say. */
+/* Sends a long poll with these header fields, and waits until it is parked or rejected. */
 static int poll_as(const char *fields)
 {
     char text[512];
@@ -26,7 +26,7 @@ static int poll_as(const char *fields)
     return fd;
 }
 
-/* Near the limit the longest idle connections are closed, so an honest client always finds room. */
+/* Near the limit, the longest-idle connections are closed so that new clients are served. */
 START_TEST(idle_connections_make_room)
 {
     enum { CAP = 64, N = 200 };
@@ -41,7 +41,7 @@ START_TEST(idle_connections_make_room)
         rig_sleep_ms(10);
         if (i % 10 != 0)
             continue;
-        do /* room is made a moment after it was missed */
+        do /* eviction on another thread takes a moment */
             rig_get(rig.port, "/pool", "", &reply);
         while (reply.status == 503);
         ck_assert_int_eq(reply.status, 200);
@@ -56,8 +56,8 @@ START_TEST(idle_connections_make_room)
 }
 END_TEST
 
-/* Behind a trusted proxy each client has a limit of its own, and the proxy has none. Only what the
- * proxy wrote counts: the last address that is no proxy's. */
+/* The proxy itself has no limit. Only the last untrusted address in X-Forwarded-For counts, because
+ * the client can forge the earlier ones. */
 START_TEST(clients_behind_a_proxy)
 {
     enum { CAP = 3 };
@@ -96,8 +96,8 @@ START_TEST(clients_behind_a_proxy)
 }
 END_TEST
 
-/* Long polls hold their connections. Over the cap: a 503 for some, a close for the rest, nobody is
- * left waiting; and as soon as one leaves there is room again. */
+/* Long polls cannot be evicted. Further clients get a 503 or a close and never hang, and a freed
+ * connection can be used at once. */
 START_TEST(full_server_answers_or_closes)
 {
     enum { CAP = 20, N = 60 };

@@ -1,4 +1,4 @@
-/* Event streams on real sockets: what comes. */
+/* The content of event streams, over real sockets. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -18,9 +18,7 @@ static void start(void)
     rig_put(&rig, 0, rig_table(17));
 }
 
-/* ---- what comes ---- */
-
-/* What a stream begins with. */
+/* The reconnection delay in a stream's first line. */
 static unsigned long retry_of(const struct reader *reader)
 {
     ck_assert_int_eq(strncmp(reader->text, "retry: ", 7), 0);
@@ -62,7 +60,6 @@ START_TEST(the_current_pool_at_once_then_each_change)
 }
 END_TEST
 
-/* A number that many readers get is not the same for all. */
 START_TEST(retry_is_jittered)
 {
     unsigned long first = 0;
@@ -118,8 +115,7 @@ START_TEST(pools_for_the_public_and_all_for_the_admin)
         strstr(readers[1].text, "\"event\":\"member_joined\",\"node\":\"bff-7\""));
     ck_assert_ptr_nonnull(strstr(readers[1].text, "event: check\ndata: {\"check\":\"health\"}\n"));
     ck_assert_uint_eq(reader_count(&readers[1], "event: election"), 1);
-    ck_assert_uint_eq(reader_count(&readers[2], "event: "),
-                      7); /* both pools, and the other group */
+    ck_assert_uint_eq(reader_count(&readers[2], "event: "), 7); /* including the other group's */
     ck_assert_uint_eq(reader_count(&readers[2], "event: gateway"), 1);
     for (int i = 0; i < 3; i++)
         close(readers[i].fd);
@@ -142,7 +138,7 @@ END_TEST
 START_TEST(resumes_behind_last_event_id)
 {
     struct reader *reader = &readers[0];
-    start(); /* 1 is the pool */
+    start(); /* the pool is event 1 */
     tell(0, GLBP_EV_MEMBER_JOINED, "bff-7");
     tell(0, GLBP_EV_MEMBER_LOST, "bff-7");
     char fields[128];
@@ -156,18 +152,17 @@ START_TEST(resumes_behind_last_event_id)
     ck_assert(reader_until(reader, "\"version\":18"));
     ck_assert_uint_eq(reader_count(reader, "event: "), 1);
     close(reader->fd);
-    reader_open(reader, rig.port, "/events/web", "Last-Event-ID: 1-3\r\n"); /* another life */
+    reader_open(reader, rig.port, "/events/web", "Last-Event-ID: 1-3\r\n"); /* before a restart */
     ck_assert(reader_until(reader, "\"version\":18"));
     close(reader->fd);
     rig_stop(&rig);
 }
 END_TEST
 
-/* `last=N` brings what happened before. */
 START_TEST(begins_with_the_last_events)
 {
     struct reader *reader = &readers[0];
-    start(); /* 1 is the pool */
+    start(); /* the pool is event 1 */
     tell(0, GLBP_EV_MEMBER_JOINED, "bff-7");
     tell(0, GLBP_EV_MEMBER_LOST, "bff-8");
     reader_open(reader, rig.admin_port, "/events?last=1", "");
@@ -182,7 +177,6 @@ START_TEST(begins_with_the_last_events)
 }
 END_TEST
 
-/* A reload is no news, and ends no stream. */
 START_TEST(goes_on_through_a_reload)
 {
     struct reader *reader = &readers[0];
@@ -204,7 +198,6 @@ START_TEST(goes_on_through_a_reload)
 }
 END_TEST
 
-/* It may begin before there is anything, and gets that when there is. */
 START_TEST(opens_before_the_first_table)
 {
     rig_init(&rig);
@@ -219,7 +212,6 @@ START_TEST(opens_before_the_first_table)
 }
 END_TEST
 
-/* Without chunks, to its close. */
 START_TEST(speaks_http_1_0)
 {
     static const char text[] = "GET /events/web HTTP/1.0\r\nHost: h\r\n\r\n";

@@ -1,4 +1,4 @@
-/* Start and stop: what can fail says what to do, and nothing is left behind. */
+/* Starting and stopping the server: error messages, thread settings and cleanup. */
 #include <dirent.h>
 #include <signal.h>
 #include <stdio.h>
@@ -19,7 +19,7 @@ static void start(void)
     rig_put(&rig, 0, rig_table(17));
 }
 
-/* Another server of the same config; why an address of it is not served. */
+/* Starts a second server with the same config, and returns its listen errors. */
 static void second_start(char *ret, size_t cap)
 {
     struct rig second = {.config = rig.config};
@@ -48,7 +48,7 @@ START_TEST(bind_failure_says_what_to_do)
     rig.config.http.listen.addr.ip[12] = 203; /* 203.0.0.1 is no address of this host */
     second_start(error, sizeof(error));
     ck_assert_ptr_nonnull(strstr(error, "no interface of this host has that address"));
-    /* The one is served when the other cannot be. */
+    /* The public address is served even if the admin address is taken. */
     rig.config.http.listen.addr.ip[12] = 127;
     rig.config.http.listen.addr.port = 0;
     rig.config.http.admin_listen.enabled = true;
@@ -85,13 +85,12 @@ static long nice_of(const char *task)
     size_t len = fread(text, 1, sizeof(text) - 1, file);
     text[len] = '\0';
     fclose(file);
-    char *field = strrchr(text, ')') + 2; /* field 3 */
+    char *field = strrchr(text, ')') + 2; /* field 3; the nice value is field 19 */
     for (int i = 3; i < 19; i++)
         field = strchr(field, ' ') + 1;
     return strtol(field, NULL, 10);
 }
 
-/* Field 19 of stat: all threads but this one are at 5, and take no signal. */
 START_TEST(threads_are_nice)
 {
     if (getpriority(PRIO_PROCESS, 0) > 5 && geteuid() != 0) {
@@ -116,11 +115,10 @@ START_TEST(threads_are_nice)
 }
 END_TEST
 
-/* Clients in every state do not hold it up, and nothing is left. */
 START_TEST(stop_with_clients)
 {
     start();
-    rig_stop(&rig); /* a sanitizer starts a thread of its own with the first one */
+    rig_stop(&rig); /* sanitizers start a thread at the first pthread_create() */
     unsigned files = rig_files();
     unsigned threads = rig_threads();
     start();

@@ -1,4 +1,4 @@
-/* Limits: connections, descriptors, and the deadlines that the sweeper keeps. */
+/* Timeouts, large numbers of connections, and the descriptor limit. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -22,7 +22,7 @@ static void start(uint32_t header_ms, uint32_t send_ms, uint32_t idle_ms)
     rig_put(&rig, 0, rig_table(17));
 }
 
-/* How long until the server closes, with a byte of a header sent every 50 ms. */
+/* Sends one byte of a header every 50 ms. Returns the time until the server closes. */
 static uint64_t dribble(int fd)
 {
     static const char header[] = "GET /pool HTTP/1.1\r\nX: ";
@@ -68,7 +68,6 @@ START_TEST(slow_second_header_is_cut)
 }
 END_TEST
 
-/* One byte, then nothing. */
 START_TEST(half_header_is_cut)
 {
     start(300, 5000, 20000);
@@ -123,7 +122,7 @@ START_TEST(ignored_input_does_not_keep_a_connection_open)
 }
 END_TEST
 
-/* Silent ones live for idle_ms, not for header_ms, before the first request and after. */
+/* A silent connection has idle_ms and not header_ms, both before and after a request. */
 START_TEST(idle_ones_are_cut_later)
 {
     start(200, 5000, 900);
@@ -138,7 +137,7 @@ START_TEST(idle_ones_are_cut_later)
     uint64_t begun_ms = rig_now_ms();
     ck_assert(rig_is_closed(silent));
     ck_assert_uint_lt(rig_now_ms() - begun_ms, 900);
-    ck_assert(rig_becomes_open(&rig, 1)); /* its time began anew */
+    ck_assert(rig_becomes_open(&rig, 1)); /* the request restarted the other's timeout */
     ck_assert(rig_is_closed(kept));
     ck_assert_uint_ge(rig_now_ms() - begun_ms, 500);
     close(silent);
@@ -167,8 +166,8 @@ static uint64_t expired(void)
     return rig_counter(&rig, GLBP_HTTP_EXPIRED);
 }
 
-/* Thousands of answers: the kernel's buffers fill, one answer is stuck in the middle. Fifty:
- * all find room in the kernel, and libmicrohttpd takes them for sent. */
+/* 20000 responses fill the kernel's buffers, so a write blocks. 50 all fit, so only the kernel
+ * knows that they are unsent. */
 START_TEST(slow_reader_is_cut)
 {
     static const int numbers[] = {20000, 50};
@@ -183,7 +182,6 @@ START_TEST(slow_reader_is_cut)
 }
 END_TEST
 
-/* One that reads, if slowly, is not. */
 START_TEST(steady_reader_is_not)
 {
     start(2000, 1500, 20000);
@@ -200,7 +198,6 @@ START_TEST(steady_reader_is_not)
 }
 END_TEST
 
-/* A request without its end, and a FIN right behind it, which libmicrohttpd does not see. */
 START_TEST(hang_up_is_seen)
 {
     start(10000, 10000, 20000);
@@ -213,7 +210,6 @@ START_TEST(hang_up_is_seen)
 }
 END_TEST
 
-/* Slow ones by the hundred do not keep an honest client waiting. */
 START_TEST(honest_clients_are_served_meanwhile)
 {
     enum { SLOW = 500 };
@@ -237,9 +233,8 @@ START_TEST(honest_clients_are_served_meanwhile)
 }
 END_TEST
 
-/* ---- how many ---- */
+/* ---- connections and descriptors ---- */
 
-/* All are served, by as many threads as before. */
 START_TEST(two_thousand_idle_connections)
 {
     enum { N = 2000 };
@@ -261,7 +256,8 @@ START_TEST(two_thousand_idle_connections)
 }
 END_TEST
 
-/* Another process with N connections to the port that comes through the pipe; ends with it. */
+/* Forks a process that reads a port from the pipe, and holds N connections to it until the pipe is
+ * closed. */
 static pid_t fork_clients(int *ret_pipe)
 {
     enum { N = 200 };
@@ -291,8 +287,8 @@ static uint64_t cpu_ms(void)
            (uint64_t)(usage.ru_utime.tv_usec + usage.ru_stime.tv_usec) / 1000;
 }
 
-/* 64 descriptors in all and 200 clients. The caps shrink, some are left for datagrams and the
- * control socket, nothing spins, and when the clients leave all is well. */
+/* With 64 descriptors and 200 clients, some descriptors stay free for the rest of the agent, no
+ * thread spins, and the server recovers when the clients leave. */
 START_TEST(few_descriptors)
 {
     struct rlimit limit = {.rlim_cur = 64, .rlim_max = 64};

@@ -1,4 +1,4 @@
-/* Snapshots that change while many read them, and clients that reset. */
+/* The server under load: snapshot swaps, reloads and connection resets. */
 #include <inttypes.h>
 #include <pthread.h>
 #include <stdio.h>
@@ -28,13 +28,13 @@ static void teardown(void)
 
 #define READERS  4
 #define CHURN_MS 2000
-#define SWAP_MS  5 /* ten times the 20 Hz of the scenario */
+#define SWAP_MS  5 /* between snapshots */
 
 struct load_reader {
     pthread_t thread;
     uint64_t answers;
-    uint64_t versions; /* different ones seen */
-    char wrong[1024];  /* what was wrong with an answer */
+    uint64_t versions; /* distinct pool versions seen */
+    char wrong[1024];  /* the first inconsistency; "" if none */
 };
 
 static uint64_t hash(const char *bytes, size_t len)
@@ -45,8 +45,8 @@ static uint64_t hash(const char *bytes, size_t len)
     return value;
 }
 
-/* The three of one answer are of one table: the ETag's hash is that of the bytes, its stamp that of
- * GLBP-Stamp and of the body. Returns the version; 0 and `wrong` if not. */
+/* Checks that ETag, GLBP-Stamp and the body belong to one pool. Returns its version, or 0 with the
+ * mismatch in `wrong`. */
 static uint64_t check(const struct reply *reply, char *wrong, size_t cap)
 {
     const char *stamp = rig_field(reply, "GLBP-Stamp");
@@ -71,7 +71,7 @@ static uint64_t check(const struct reply *reply, char *wrong, size_t cap)
 
 static atomic_bool churning;
 
-/* rig_field() keeps its value in one place: one thread checks at a time. */
+/* rig_field() returns a static buffer, so only one thread may check at a time. */
 static pthread_mutex_t checking = PTHREAD_MUTEX_INITIALIZER;
 
 static void *read_on(void *arg)
@@ -124,7 +124,7 @@ END_TEST
 
 /* ---- resets ---- */
 
-/* Sanitizers keep what was freed for a while. */
+/* Sanitizers delay the reuse of freed memory. */
 #if defined(__SANITIZE_ADDRESS__) || defined(__SANITIZE_THREAD__)
 #define GROWTH_KB 524288
 #else
@@ -138,11 +138,11 @@ static uint64_t rss_kb(void)
     ck_assert_ptr_nonnull(file);
     ck_assert_ptr_nonnull(fgets(text, sizeof(text), file));
     fclose(file);
-    return strtoull(strchr(text, ' '), NULL, 10) * 4; /* the second one, in pages */
+    return strtoull(strchr(text, ' '), NULL, 10) * 4; /* the second field, in pages */
 }
 
-/* A client that goes away in the middle of everything: at connect, in the header, with requests
- * unanswered, with answers unread. */
+/* Resets a connection at a point that depends on `i`: before the first byte, within a header, or
+ * with responses outstanding. */
 static void reset_one(int i)
 {
     static const char text[] = "GET /pool HTTP/1.1\r\nHost: h\r\n\r\n"
@@ -192,7 +192,7 @@ START_TEST(ten_thousand_resets)
 }
 END_TEST
 
-/* Reloads while requests run: a request sees one set of settings, old or new. */
+/* Both configs accept the requests, so a failure means that one saw a mixture. */
 START_TEST(reconfigure_under_load)
 {
     static struct load_reader readers[READERS];

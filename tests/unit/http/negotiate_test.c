@@ -1,4 +1,4 @@
-/* Request headers that choose an answer, without a server. */
+/* The parsers of If-None-Match, Accept and Host, without a server. */
 #include "agent/http/negotiate.h"
 #include "tests/unit/http/rig.h"
 

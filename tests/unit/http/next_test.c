@@ -1,4 +1,4 @@
-/* GET /next/{group}: the AVG's ARP answer, by the group's load balancing. */
+/* GET /next/GROUP with each load balancing method. */
 #include <stdio.h>
 #include <string.h>
 
@@ -53,7 +53,7 @@ START_TEST(next_is_an_entry_of_gateways)
 }
 END_TEST
 
-/* 10 x the period: exactly in the proportion of the weights, and spread. */
+/* 30 requests are ten full cycles, so the shares are exact. */
 START_TEST(next_weighted)
 {
     struct glbp_table *table = rig_table(17);
@@ -74,7 +74,7 @@ START_TEST(next_weighted)
 }
 END_TEST
 
-/* While a gateway with the label serves, the others are not named. */
+/* Other gateways are chosen only while none with the preferred label is healthy. */
 START_TEST(next_prefers_a_label)
 {
     static const char *const labels[] = {"site=fra,version=2", "my-site=fra", "site=fra2"};
@@ -154,7 +154,7 @@ START_TEST(next_none)
 }
 END_TEST
 
-/* The pool says degraded and keeps its entries; /next hands nothing out. */
+/* /pool still lists the gateways, and reports `degraded`. */
 START_TEST(next_without_a_live_gateway_is_503)
 {
     struct reply reply;

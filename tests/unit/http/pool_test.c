@@ -1,4 +1,4 @@
-/* The pool as bytes: tests/golden/pool/NAME.json, and what stands beside them in a document. */
+/* Rendered pools: their bytes (tests/golden/pool/NAME.json), ETags and age. */
 #include <locale.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -22,7 +22,7 @@ static void suspect(struct glbp_table *table)
     table->gateways[1].agent = GLBP_AGENT_LEFT;
 }
 
-/* It stays listed, with its url and its number. */
+/* A gateway that is down keeps its URL and slot. */
 static void down(struct glbp_table *table)
 {
     table->gateways[2].state = GLBP_GATEWAY_DOWN;
@@ -60,7 +60,7 @@ static void draining(struct glbp_table *table)
     table->gateways[0].state = GLBP_GATEWAY_DRAINING;
 }
 
-/* Nobody else serves, so it gets its weight (rule G8). */
+/* No other gateway is healthy, so the draining one keeps its weight (rule G8). */
 static void draining_last(struct glbp_table *table)
 {
     degraded(table);
@@ -81,7 +81,7 @@ static void url_forms(struct glbp_table *table)
     snprintf(table->gateways[2].url, GLBP_URL_SIZE, "https://shop.example.com/b-3/");
 }
 
-/* Two members behind one address, one without, and one that is lost: each address once, sorted. */
+/* Two agents share a URL, which is listed once. The lost agent is omitted. */
 static void agents(struct glbp_table *table)
 {
     snprintf(table->gateways[0].agent_url, GLBP_URL_SIZE, "https://z.example.com/pool/web");
@@ -196,7 +196,7 @@ static void no_locale_matters(int index)
     glbp_pool_doc_unref(plain);
     glbp_pool_doc_unref(other);
 }
-/* Finite integers only, and the keys of docs/http.md in their order, no other. */
+/* The pool has exactly the fields of docs/pool.md, in a fixed order. */
 static void fields_are_those_of_the_page(int index)
 {
     static const char *const keys[] = {"group",    "id",       "term",           "avg",
@@ -242,7 +242,7 @@ START_TEST(etag_is_stamp_and_hash)
     struct glbp_pool_doc *two = glbp_pool_doc_new(rig_table(18), 10, "");
     struct glbp_table *table = rig_table(17);
     table->gateways[0].weight = 99;
-    /* Cannot be (one stamp names one table); but if it were, the tags would differ. */
+    /* A stamp should identify one table. Even if it does not, the tags differ. */
     struct glbp_pool_doc *other = glbp_pool_doc_new(table, 10, "");
     ck_assert_str_eq(one->stamp_text, "1796000000000.bff-1.17");
     ck_assert_int_eq(strncmp(one->etag, "\"1796000000000.bff-1.17-", 24), 0);
@@ -267,8 +267,7 @@ static int by_text(const void *a, const void *b)
     return strcmp(*(char *const *)a, *(char *const *)b);
 }
 
-/* A restart that lost everything may come to a stamp that was there before: each other content has
- * another tag all the same. */
+/* An agent that lost its state may reuse a stamp for different content. */
 START_TEST(ten_thousand_restarts_share_no_tag)
 {
     enum { N = 10000 };
@@ -290,8 +289,7 @@ START_TEST(ten_thousand_restarts_share_no_tag)
 }
 END_TEST
 
-/* 1024 gateways with uneven weights: made within what one callback of the loop may take, and each
- * is handed out. */
+/* The largest pool renders within a callback's CPU budget, and /next reaches every gateway. */
 START_TEST(large_tables_are_made_in_time)
 {
     enum { N = GLBP_MEMBERS_MAX };
@@ -321,18 +319,18 @@ START_TEST(age_and_staleness)
 {
     struct glbp_pool_doc *doc = glbp_pool_doc_new(rig_table(1), 10, "");
     const uint64_t started_ms = 1000;
-    /* Never proved alive in this life: more than hold from the first moment. */
+    /* Not confirmed since startup: stale from the beginning. */
     ck_assert_uint_eq(glbp_pool_doc_age_ms(doc, 1000, started_ms), RIG_HOLD_MS + 1);
     ck_assert_uint_eq(glbp_pool_doc_age_ms(doc, 1200, started_ms), RIG_HOLD_MS + 201);
     ck_assert(glbp_pool_doc_is_stale(doc, RIG_HOLD_MS + 1));
     ck_assert(!glbp_pool_doc_is_stale(doc, RIG_HOLD_MS));
-    /* A member. */
+    /* On a node that is not the leader. */
     glbp_pool_doc_confirm(doc, 5000, false);
     ck_assert_uint_eq(glbp_pool_doc_age_ms(doc, 5000, started_ms), 0);
     ck_assert_uint_eq(glbp_pool_doc_age_ms(doc, 5123, started_ms), 123);
     ck_assert_uint_eq(glbp_pool_doc_age_ms(doc, 4999, started_ms), 0);
     ck_assert_uint_eq(glbp_pool_doc_age_ms(doc, 9000, started_ms), 4000);
-    /* The AVG: 0, unless its loop stood for more than hold. */
+    /* On the leader the age is 0, unless its loop stalled for longer than the hold time. */
     glbp_pool_doc_confirm(doc, 5000, true);
     ck_assert_uint_eq(glbp_pool_doc_age_ms(doc, 5000 + RIG_HOLD_MS, started_ms), 0);
     ck_assert_uint_eq(glbp_pool_doc_age_ms(doc, 5001 + RIG_HOLD_MS, started_ms), RIG_HOLD_MS + 1);

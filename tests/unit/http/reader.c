@@ -23,7 +23,7 @@ void reader_forget(struct reader *reader)
     reader->text[0] = '\0';
 }
 
-/* Moves the text of the first chunk over. False: it is not there whole. */
+/* Moves the first chunk's content from `raw` to `text`. False: it is incomplete. */
 static bool unchunk(struct reader *reader)
 {
     char *data;

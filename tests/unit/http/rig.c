@@ -172,14 +172,14 @@ void rig_send(int fd, const char *bytes, size_t len)
     while (len > 0) {
         ssize_t n = send(fd, bytes, len, MSG_NOSIGNAL);
         if (n <= 0)
-            return; /* the server closed: what it said is read next */
+            return; /* closed by the server; its response may still be readable */
         bytes += n;
         len -= (size_t)n;
     }
 }
 
-/* Looks at what is there, and takes no more than to the end of the head: what is behind it stays.
- * False when the connection ends before, or CLIENT_MS are over. */
+/* Consumes only the header, so that the body and later responses stay in the socket. False if the
+ * connection closes or times out first. */
 static bool read_head(int fd, struct reply *ret)
 {
     while (ret->head_len < sizeof(ret->head) - 1) {

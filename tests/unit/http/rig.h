@@ -1,4 +1,4 @@
-/* A real server on 127.0.0.1 with tables made by hand, and a client that sees every byte. */
+/* The fixture: a real server on 127.0.0.1 with synthetic tables, and a raw HTTP client. */
 #ifndef HTTP_RIG_H
 #define HTTP_RIG_H
 
@@ -10,8 +10,8 @@
 #define RIG_HOLD_MS 1000
 #define RIG_LIFE    1796000000001 /* the incarnation */
 
-/* Groups "web" (10) and "mobile" (11) of node "bff-1"; limits as in gateway.example.json. Change
- * `config` before rig_start(). */
+/* Node "bff-1" with the groups "web" (10) and "mobile" (11). A test may change `config` between
+ * rig_init() and rig_start(). */
 struct rig {
     struct glbp_config config;
     struct glbp_group_section sections[2];
@@ -24,7 +24,7 @@ struct rig {
 
 void rig_init(struct rig *rig);
 void rig_start(struct rig *rig);
-void rig_reconfigure(struct rig *rig); /* by `config` as it is now */
+void rig_reconfigure(struct rig *rig); /* reloads `config` */
 void rig_stop(struct rig *rig);
 
 /* The snapshot that is served now. */
@@ -35,13 +35,13 @@ struct glbp_snapshot *rig_snapshot(const struct rig *rig);
 /* bff-1 (AVG), bff-2 (standby) and bff-3, all active. The next call overwrites it. */
 struct glbp_table *rig_table(uint64_t version);
 
-/* Serves `served` as the table of group `index`, confirmed now as on the AVG. */
+/* Publishes a table for group `index`, confirmed as if this node were the leader. */
 void rig_put(struct rig *rig, size_t index, const struct glbp_table *served);
 
 /* ---- client ---- */
 
 struct reply {
-    int status; /* 0: the connection was closed without an answer */
+    int status; /* 0: closed or timed out without a response */
     size_t head_len;
     size_t body_len;
     char head[4096];
@@ -51,7 +51,7 @@ struct reply {
 uint16_t rig_free_port(void);
 int rig_connect(uint16_t port);
 void rig_send(int fd, const char *bytes, size_t len);
-/* One answer; to_head: of a HEAD, which has no body. */
+/* Reads one response. to_head: the request was HEAD, so no body follows. */
 void rig_read(int fd, bool to_head, struct reply *ret);
 /* True if the other side closes within 5 s without another byte. */
 bool rig_is_closed(int fd);
@@ -59,7 +59,7 @@ bool rig_is_closed(int fd);
 /* Sends "GET path HTTP/1.1" with a Host and `fields` ("" or lines that end in CR LF) on a new
  * connection. */
 void rig_get(uint16_t port, const char *path, const char *fields, struct reply *ret);
-/* The same with another method. */
+/* Like rig_get(), with any method. */
 void rig_request(uint16_t port, const char *method, const char *path, const char *fields,
                  struct reply *ret);
 /* The value of a field, NULL: none. The next call overwrites it. */

@@ -1,4 +1,4 @@
-/* What each path answers, over real sockets (docs/http.md). */
+/* The response of each path, over real sockets (docs/http.md). */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -26,7 +26,7 @@ static const char *get(const char *path, struct reply *reply)
     return reply->body;
 }
 
-/* What a frontend makes of the headers: the time since the AVG was last proved alive. */
+/* The pool's age according to GLBP-Confirmed. */
 static int64_t age_ms(const struct reply *reply)
 {
     const char *confirmed = rig_field(reply, "GLBP-Confirmed");
@@ -34,7 +34,7 @@ static int64_t age_ms(const struct reply *reply)
     return (int64_t)glbp_clock_now().wall_ms - strtoll(confirmed, NULL, 10);
 }
 
-/* ---- before there ever was a table ---- */
+/* ---- before the first pool ---- */
 
 START_TEST(no_table_is_503)
 {
@@ -150,7 +150,7 @@ START_TEST(not_modified)
         ck_assert_ptr_null(rig_field(&reply, "Content-Type"));
         ck_assert_ptr_null(rig_field(&reply, "Content-Length"));
     }
-    /* Another table, another tag: the old one gets the new bytes. */
+    /* After a change, the old ETag gets the new pool. */
     rig_put(&rig, 0, rig_table(18));
     snprintf(field, sizeof(field), "If-None-Match: %s\r\n", tag);
     rig_get(rig.port, "/pool/web", field, &reply);
@@ -175,7 +175,7 @@ START_TEST(nothing_follows_a_head)
     struct reply reply;
     for (size_t i = 0; i < sizeof(first) / sizeof(first[0]); i++) {
         int fd = rig_connect(rig.port);
-        /* Both at once, so that a body after the first would be taken for the second. */
+        /* Pipelined, so that a stray body would be read as the second response. */
         rig_send(fd, first[i], strlen(first[i]));
         rig_send(fd, next, strlen(next));
         rig_read(fd, true, &reply);
@@ -223,8 +223,8 @@ END_TEST
 
 /* ---- stale, ready ---- */
 
-/* The loop stands (SIGSTOP, or a callback that hangs): no publish and no confirmation comes, and
- * what is served says so by itself. */
+/* A stalled protocol thread publishes nothing, so the HTTP threads must notice the age
+ * themselves. */
 START_TEST(stale_without_the_loop)
 {
     struct glbp_table *table = rig_table(17);
@@ -255,7 +255,6 @@ START_TEST(stale_without_the_loop)
 }
 END_TEST
 
-/* An answer is sent again only as long as all that it says is true. */
 START_TEST(each_answer_says_the_age_of_its_pool)
 {
     struct reply reply;
@@ -263,10 +262,10 @@ START_TEST(each_answer_says_the_age_of_its_pool)
     get("/pool", &reply);
     int64_t first = strtoll(rig_field(&reply, "GLBP-Confirmed"), NULL, 10);
     rig_sleep_ms(20);
-    get("/pool", &reply); /* the AVG's own word */
+    get("/pool", &reply); /* on the leader, the time advances */
     ck_assert_int_gt(strtoll(rig_field(&reply, "GLBP-Confirmed"), NULL, 10), first);
     glbp_store_confirm(rig.store, 0, glbp_clock_mono_ms(), false);
-    get("/pool", &reply); /* what another node said, which gets old */
+    get("/pool", &reply); /* on other nodes, the confirmation ages */
     ck_assert_ptr_null(rig_field(&reply, "GLBP-Stale"));
     rig_sleep_ms(RIG_HOLD_MS + 20);
     get("/pool", &reply);
@@ -321,7 +320,6 @@ START_TEST(admin_paths_stand_on_the_admin_address)
 }
 END_TEST
 
-/* The operator's page is whole, and not for the public. */
 START_TEST(the_page_stands_on_the_admin_address)
 {
     struct reply reply;
@@ -370,7 +368,7 @@ START_TEST(other_hosts_are_421)
         {"GET /pool HTTP/1.1\r\nHost: bff-1.example.com:8080\r\n\r\n", 200, 200},
         {"GET /pool HTTP/1.1\r\nHost: evil.example.com\r\n\r\n", 421, 421},
         {"GET /pool HTTP/1.1\r\nHost: \r\n\r\n", 421, 421},
-        {"GET /pool HTTP/1.0\r\n\r\n", 421, 200}, /* no browser asks so */
+        {"GET /pool HTTP/1.0\r\n\r\n", 421, 200}, /* browsers always send Host */
         {"GET /pool HTTP/1.1\r\nHost: 127.0.0.1:8081\r\n\r\n", 421, 200},
         {"GET /pool HTTP/1.1\r\nHost: localhost\r\n\r\n", 421, 200},
         {"OPTIONS /pool HTTP/1.1\r\nHost: evil\r\n\r\n", 421, 421},
@@ -411,13 +409,13 @@ START_TEST(status_is_made_when_somebody_asks)
     glbp_store_on_wanted(rig.store, publish_at_once, &rig.store->fresh);
     struct reply reply;
     get("/pool", &reply);
-    get("/status", &reply); /* refused there */
+    get("/status", &reply); /* not served on the public address */
     ck_assert_uint_eq(atomic_load(&wakes), 0);
     rig_get(rig.admin_port, "/status", "", &reply);
-    rig_get(rig.admin_port, "/metrics", "", &reply); /* what there is is fresh */
+    rig_get(rig.admin_port, "/metrics", "", &reply); /* rendered along with /status */
     ck_assert_uint_eq(atomic_load(&wakes), 1);
 
-    /* A loop that stands still is waited for once. */
+    /* Only the first request waits for a stalled protocol thread. */
     glbp_store_on_wanted(rig.store, count_wake, NULL);
     rig.store->fresh.published_ms = 1;
     uint64_t begun_ms = glbp_clock_mono_ms();

@@ -1,4 +1,4 @@
-/* Event streams on real sockets: limits, calm, ends. */
+/* Event streams over real sockets: limits, slow readers, idle cost and shutdown. */
 #include <dirent.h>
 #include <poll.h>
 #include <stdio.h>
@@ -24,7 +24,7 @@ static uint64_t streams_now(void)
     return rig_counter(&rig, GLBP_HTTP_STREAMS);
 }
 
-/* Within `ms`. */
+/* Waits up to `ms` until exactly n streams are open. */
 static bool streams_become(uint64_t n, uint64_t ms)
 {
     uint64_t begun_ms = rig_now_ms();
@@ -52,7 +52,7 @@ START_TEST(places_are_limited_and_given_back)
     ck_assert_str_eq(rig_field(&reply, "Access-Control-Allow-Origin"), "*");
     ck_assert_str_eq(reply.body,
                      "{\"error\":\"too many event streams: http.limits.streams is reached\"}\n");
-    close(readers[0].fd); /* seen at once, though nothing is sent */
+    close(readers[0].fd); /* detected although no event is sent */
     ck_assert(streams_become(1, 3000));
     reader_open(&readers[0], rig.port, "/events/web", "");
     ck_assert_int_eq(readers[0].reply.status, 200);
@@ -63,8 +63,8 @@ START_TEST(places_are_limited_and_given_back)
 }
 END_TEST
 
-/* Some hundred KiB of events to one that reads nothing: it is gone after send_ms, the other one has
- * all of them. */
+/* Of two clients, the one that does not read is closed after send_ms. The other gets every
+ * event. */
 START_TEST(a_stalled_reader_is_dropped)
 {
     static char line[4096];
@@ -96,7 +96,7 @@ START_TEST(a_stalled_reader_is_dropped)
 }
 END_TEST
 
-/* What is left for it fits into the kernel's buffers, and nothing more comes: still it goes. */
+/* The events fit into the kernel's buffers, so no write ever blocks. */
 START_TEST(a_stalled_reader_is_dropped_in_calm)
 {
     static char line[4096];
@@ -117,9 +117,9 @@ START_TEST(a_stalled_reader_is_dropped_in_calm)
 }
 END_TEST
 
-/* ---- calm, and ends ---- */
+/* ---- idle streams and shutdown ---- */
 
-/* How often the threads of this process slept, those with ids in `but` left out. */
+/* The voluntary context switches of all threads, except those whose IDs are in `but`. */
 static unsigned long sleeps(const long *but, size_t n)
 {
     unsigned long sum = 0;
@@ -158,14 +158,13 @@ static size_t threads_now(long *ret, size_t cap)
     return n;
 }
 
-/* With a stream and a long poll open, no thread wakes until something is to be said: one comment
- * after 15 s. */
+/* An open stream and a long poll wake no thread until the keep-alive comment is due. */
 START_TEST(calm_but_for_a_comment_every_15_s)
 {
     static const char wait[] = "GET /pool/web?wait=60s&stamp=1796000000000.bff-1.17 HTTP/1.1\r\n"
                                "Host: h\r\n\r\n";
     start();
-    rig_stop(&rig); /* a sanitizer starts a thread of its own with the first one */
+    rig_stop(&rig); /* sanitizers start a thread at the first pthread_create() */
     long others[64];
     size_t others_n = threads_now(others, sizeof(others) / sizeof(others[0]));
     start();
@@ -204,7 +203,7 @@ START_TEST(a_stop_ends_it)
     rig_get(rig.port, "/events/web", "", &reply);
     ck_assert_int_eq(reply.status, 503);
     ck_assert_str_eq(reply.body, "{\"error\":\"the agent is shutting down\"}\n");
-    rig_get(rig.port, "/pool/web", "", &reply); /* all else is served to the end */
+    rig_get(rig.port, "/pool/web", "", &reply); /* other paths are still served */
     ck_assert_int_eq(reply.status, 200);
     uint64_t begun_ms = rig_now_ms();
     rig_stop(&rig);
@@ -212,7 +211,6 @@ START_TEST(a_stop_ends_it)
 }
 END_TEST
 
-/* One that stalls does not hold it up for longer than a last answer may take. */
 START_TEST(a_stop_with_a_stalled_reader)
 {
     static char line[4096];
@@ -231,8 +229,8 @@ START_TEST(a_stop_with_a_stalled_reader)
 }
 END_TEST
 
-/* Changes, newcomers, hang-ups and resets all at once, for the thread sanitizer; who stays to the
- * end has the last pool. */
+/* Updates, new clients, hang-ups and resets at once, mainly for ThreadSanitizer. The stream that
+ * stays open must get the last pool. */
 START_TEST(all_at_once)
 {
     enum { FDS = 40 };

@@ -1,5 +1,5 @@
-/* Requests as raw bytes: what is ambiguous gets one answer of 400 or more and a close; what
- * libmicrohttpd accepts though it is odd gets exactly one answer, in step with the next request. */
+/* Parsing and validation of raw requests. An ambiguous request gets one error and a close. An
+ * unusual but harmless one gets one response, and the next request is read correctly. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -140,7 +140,7 @@ static const struct raw refused[] = {
     {"HTTP/1.1x", RAW("GET /pool HTTP/1.1x\r\n" HOST "\r\n"), 400},
 };
 
-/* Exactly one answer, or none, and a close. A second answer would be what smuggling needs. */
+/* A response to the request that follows would allow request smuggling. */
 static void refuse(size_t index)
 {
     char bytes[1024];
@@ -166,7 +166,7 @@ START_TEST(refused_and_closed)
 }
 END_TEST
 
-/* The same, a byte at a time: where libmicrohttpd's buffer is cut must not matter. */
+/* The result must not depend on how the input is split into reads. */
 static void refuse_byte_by_byte(size_t index)
 {
     int fd = rig_connect(rig.port);
@@ -381,14 +381,13 @@ START_TEST(many_parameters)
 }
 END_TEST
 
-/* What nobody sends on purpose: single bytes of a good request replaced by every value. One answer
- * or none, and the server lives. */
+/* Replaces each byte of a request with several special values. */
 START_TEST(mutated)
 {
     static const char good[] = "GET /pool/web?a=b HTTP/1.1\r\nHost: h\r\nX-A: foo\r\n\tb\r\n"
                                "If-None-Match: \"x\"\r\n\r\n";
     static const int values[] = {0, 1, 9, 10, 13, 32, 34, 37, 58, 63, 92, 127, 128, 255};
-    rig.config.http.limits.header_ms = 200; /* so that what stays incomplete ends soon */
+    rig.config.http.limits.header_ms = 200; /* incomplete requests expire quickly */
     rig_reconfigure(&rig);
     struct reply reply;
     for (size_t i = 0; i < sizeof(good) - 1; i++) {
