@@ -18,7 +18,7 @@
 
 /* A path that ends in a slash is a prefix, and `rest` is what follows it. Otherwise `rest` is
  * "". */
-struct route {
+struct http_route {
     const char *path;
     bool admin; /* on the public address only with admin_on_public */
     void (*serve)(const struct glbp_http_request *request, const char *rest,
@@ -251,7 +251,7 @@ static void serve_page(const struct glbp_http_request *request, const char *rest
 
 /* ---- the table ---- */
 
-static const struct route routes[] = {
+static const struct http_route routes[] = {
     {"/pool", false, serve_pool},      {"/pool/", false, serve_pool},
     {"/next/", false, serve_next},     {"/health", false, serve_health},
     {"/ready", false, serve_ready},    {"/status", true, serve_status},
@@ -260,12 +260,12 @@ static const struct route routes[] = {
 };
 
 /* NULL: no such path on this address. */
-static const struct route *find_route(const struct glbp_http_request *request,
-                                      const char **ret_rest)
+static const struct http_route *find_route(const struct glbp_http_request *request,
+                                           const char **ret_rest)
 {
     bool admin = request->admin || request->snapshot->config->http.admin_on_public;
     for (size_t i = 0; i < sizeof(routes) / sizeof(routes[0]); i++) {
-        const struct route *route = &routes[i];
+        const struct http_route *route = &routes[i];
         size_t len = strlen(route->path);
         bool prefix = len > 1 && route->path[len - 1] == '/';
         if (strncmp(request->path, route->path, len) != 0 || (route->admin && !admin))
@@ -324,7 +324,7 @@ void glbp_route(struct glbp_http_request *request, struct glbp_http_response *re
         glbp_export_serve(request, (size_t)format, rest, ret);
         return;
     }
-    const struct route *route = find_route(request, &rest);
+    const struct http_route *route = find_route(request, &rest);
     if (route != NULL)
         ret->admin = route->admin;
     if (options && (route != NULL || format >= 0 || strcmp(request->path, "*") == 0))

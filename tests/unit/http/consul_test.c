@@ -4,7 +4,7 @@
 
 #include "tests/unit/http/rig.h"
 
-static struct rig rig;
+static struct http_rig rig;
 static struct reply reply;
 
 static void publish_mobile(uint64_t version, size_t n, enum glbp_gateway_state state)

@@ -4,7 +4,7 @@
 
 #include "tests/unit/http/rig.h"
 
-static struct rig rig;
+static struct http_rig rig;
 static char shop[] = "https://shop.example.com";
 static char desk[] = "https://desk.example.com:8443";
 static char previews[] = "https://*.preview.example.com";
@@ -16,7 +16,7 @@ static const struct {
     const char *path;
     const char *fields;
     int status;
-} answers[] = {
+} requests[] = {
     {"GET", "/pool", "", 200},
     {"HEAD", "/pool/web", "", 200},
     {"GET", "/pool", "If-None-Match: *\r\n", 304},
@@ -43,7 +43,7 @@ static const struct {
     const char *origin; /* NULL: none is sent */
     bool any;           /* allowed without http.cors */
     bool listed;        /* allowed when http.cors is `origins` */
-} asks[] = {
+} clients[] = {
     {NULL, true, false},
     {"https://shop.example.com", true, true},
     {"https://desk.example.com:8443", true, true},
@@ -59,8 +59,8 @@ static const struct {
     {"", true, false},
 };
 
-#define ANSWERS_N (sizeof(answers) / sizeof(answers[0]))
-#define ASKS_N    (sizeof(asks) / sizeof(asks[0]))
+#define REQUESTS_N (sizeof(requests) / sizeof(requests[0]))
+#define CLIENTS_N  (sizeof(clients) / sizeof(clients[0]))
 
 static void start(bool listed)
 {
@@ -73,16 +73,16 @@ static void start(bool listed)
     rig_put(&rig, 0, rig_table(17));
 }
 
-static void ask(size_t answer, size_t index, struct reply *reply)
+static void send_request(size_t request, size_t index, struct reply *reply)
 {
     char fields[512];
     int len = 0;
-    if (asks[index].origin != NULL)
-        len = snprintf(fields, sizeof(fields), "Origin: %s\r\n", asks[index].origin);
-    snprintf(fields + len, sizeof(fields) - (size_t)len, "%s", answers[answer].fields);
-    rig_request(rig.port, answers[answer].method, answers[answer].path, fields, reply);
-    ck_assert_msg(reply->status == answers[answer].status, "%s %s %s: %d", answers[answer].method,
-                  answers[answer].path, fields, reply->status);
+    if (clients[index].origin != NULL)
+        len = snprintf(fields, sizeof(fields), "Origin: %s\r\n", clients[index].origin);
+    snprintf(fields + len, sizeof(fields) - (size_t)len, "%s", requests[request].fields);
+    rig_request(rig.port, requests[request].method, requests[request].path, fields, reply);
+    ck_assert_msg(reply->status == requests[request].status, "%s %s %s: %d",
+                  requests[request].method, requests[request].path, fields, reply->status);
 }
 
 /* Asserts the value of a header field. `want` NULL: it must be absent. */
@@ -114,15 +114,15 @@ static void check_common(const struct reply *reply, const char *origin)
     check(reply, "Access-Control-Allow-Methods", preflight ? "GET, HEAD, OPTIONS" : NULL);
 }
 
-START_TEST(any_origin)
+START_TEST(every_origin_is_allowed_by_default)
 {
     start(false);
     struct reply reply;
-    for (size_t i = 0; i < ANSWERS_N; i++) {
-        for (size_t k = 0; k < ASKS_N; k++) {
-            ask(i, k, &reply);
-            check_common(&reply, asks[k].any ? "*" : NULL);
-            bool next = strncmp(answers[i].path, "/next/", 6) == 0 && reply.status != 204;
+    for (size_t i = 0; i < REQUESTS_N; i++) {
+        for (size_t k = 0; k < CLIENTS_N; k++) {
+            send_request(i, k, &reply);
+            check_common(&reply, clients[k].any ? "*" : NULL);
+            bool next = strncmp(requests[i].path, "/next/", 6) == 0 && reply.status != 204;
             check(&reply, "Vary", next ? "Accept" : NULL);
         }
     }
@@ -131,15 +131,15 @@ START_TEST(any_origin)
 END_TEST
 
 /* Only a matching origin is echoed, but every response has Vary: Origin. */
-START_TEST(listed_origins)
+START_TEST(only_listed_origins_are_allowed)
 {
     start(true);
     struct reply reply;
-    for (size_t i = 0; i < ANSWERS_N; i++) {
-        for (size_t k = 0; k < ASKS_N; k++) {
-            ask(i, k, &reply);
-            check_common(&reply, asks[k].listed ? asks[k].origin : NULL);
-            bool next = strncmp(answers[i].path, "/next/", 6) == 0 && reply.status != 204;
+    for (size_t i = 0; i < REQUESTS_N; i++) {
+        for (size_t k = 0; k < CLIENTS_N; k++) {
+            send_request(i, k, &reply);
+            check_common(&reply, clients[k].listed ? clients[k].origin : NULL);
+            bool next = strncmp(requests[i].path, "/next/", 6) == 0 && reply.status != 204;
             check(&reply, "Vary", next ? "Origin, Accept" : "Origin");
         }
     }
@@ -165,8 +165,8 @@ Suite *cors_suite(void)
     Suite *suite = suite_create("cors");
     TCase *tcase = tcase_create("matrix");
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, any_origin);
-    tcase_add_test(tcase, listed_origins);
+    tcase_add_test(tcase, every_origin_is_allowed_by_default);
+    tcase_add_test(tcase, only_listed_origins_are_allowed);
     tcase_add_test(tcase, browser_can_read_the_error_for_oversized_cookies);
     suite_add_tcase(suite, tcase);
     return suite;

@@ -5,7 +5,7 @@
 
 #include "tests/unit/http/rig.h"
 
-static struct rig rig;
+static struct http_rig rig;
 
 /* Sends a long poll with these header fields, and waits until it is parked or rejected. */
 static int poll_as(const char *fields)
@@ -27,7 +27,7 @@ static int poll_as(const char *fields)
 }
 
 /* Near the limit, the longest-idle connections are closed so that new clients are served. */
-START_TEST(idle_connections_make_room)
+START_TEST(idle_connections_are_evicted_near_the_limit)
 {
     enum { CAP = 64, N = 200 };
     static int fds[N];
@@ -58,7 +58,7 @@ END_TEST
 
 /* The proxy itself has no limit. Only the last untrusted address in X-Forwarded-For counts, because
  * the client can forge the earlier ones. */
-START_TEST(clients_behind_a_proxy)
+START_TEST(each_client_behind_a_proxy_has_its_own_limit)
 {
     enum { CAP = 3 };
     static const char *const same[] = {
@@ -98,7 +98,7 @@ END_TEST
 
 /* Long polls cannot be evicted. Further clients get a 503 or a close and never hang, and a freed
  * connection can be used at once. */
-START_TEST(full_server_answers_or_closes)
+START_TEST(full_server_responds_503_or_closes)
 {
     enum { CAP = 20, N = 60 };
     unsigned refused = 0;
@@ -114,7 +114,7 @@ START_TEST(full_server_answers_or_closes)
     for (int i = CAP; i < N; i++) {
         fds[i] = rig_connect(rig.port);
         uint64_t begun_ms = rig_now_ms();
-        rig_ask(fds[i], &reply);
+        rig_get_pool(fds[i], &reply);
         ck_assert_uint_lt(rig_now_ms() - begun_ms, 2000);
         refused += reply.status == 503;
         closed += reply.status == 0;
@@ -135,7 +135,7 @@ START_TEST(full_server_answers_or_closes)
 }
 END_TEST
 
-START_TEST(per_address)
+START_TEST(connections_above_per_address_are_closed)
 {
     enum { CAP = 5 };
     rig_init(&rig);
@@ -146,7 +146,7 @@ START_TEST(per_address)
     struct reply reply;
     for (int i = 0; i < CAP; i++) {
         fds[i] = rig_connect(rig.port);
-        rig_ask(fds[i], &reply);
+        rig_get_pool(fds[i], &reply);
         ck_assert_int_eq(reply.status, 200);
     }
     int fd = rig_connect(rig.port);
@@ -167,10 +167,10 @@ Suite *crowd_suite(void)
     Suite *suite = suite_create("crowd");
     TCase *tcase = tcase_create("crowd");
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, idle_connections_make_room);
-    tcase_add_test(tcase, clients_behind_a_proxy);
-    tcase_add_test(tcase, full_server_answers_or_closes);
-    tcase_add_test(tcase, per_address);
+    tcase_add_test(tcase, idle_connections_are_evicted_near_the_limit);
+    tcase_add_test(tcase, each_client_behind_a_proxy_has_its_own_limit);
+    tcase_add_test(tcase, full_server_responds_503_or_closes);
+    tcase_add_test(tcase, connections_above_per_address_are_closed);
     suite_add_tcase(suite, tcase);
     return suite;
 }

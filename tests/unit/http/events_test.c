@@ -8,7 +8,7 @@
 #include "agent/base/log_line.h"
 #include "tests/unit/http/reader.h"
 
-static struct rig rig;
+static struct http_rig rig;
 static struct reader readers[3];
 
 static void start(void)
@@ -28,7 +28,7 @@ static unsigned long retry_of(const struct reader *reader)
     return ms;
 }
 
-START_TEST(the_current_pool_at_once_then_each_change)
+START_TEST(stream_sends_current_pool_then_each_change)
 {
     struct reader *reader = &readers[0];
     start();
@@ -51,7 +51,7 @@ START_TEST(the_current_pool_at_once_then_each_change)
     rig_get(rig.port, "/pool/web", "", &pool); /* the same bytes */
     char want[4096];
     int len = snprintf(want, sizeof(want), "id: %lu-2\nevent: pool\ndata: %.*s\ndata:\n\n",
-                       (unsigned long)RIG_LIFE, (int)pool.body_len - 1, pool.body);
+                       (unsigned long)RIG_INCARNATION, (int)pool.body_len - 1, pool.body);
     ck_assert(reader_until(reader, want));
     ck_assert_uint_eq(reader_count(reader, "event: "), 2);
     ck_assert_int_gt(len, 0);
@@ -79,7 +79,7 @@ START_TEST(retry_is_jittered)
 }
 END_TEST
 
-static void tell(size_t index, enum glbp_event_kind kind, const char *node)
+static void publish_event(size_t index, enum glbp_event_kind kind, const char *node)
 {
     struct glbp_event event = {.kind = kind};
     snprintf(event.node, sizeof(event.node), "%s", node);
@@ -89,7 +89,7 @@ static void tell(size_t index, enum glbp_event_kind kind, const char *node)
     glbp_store_event(rig.store, index, kind, line);
 }
 
-START_TEST(pools_for_the_public_and_all_for_the_admin)
+START_TEST(only_admin_streams_carry_events_other_than_pools)
 {
     start();
     rig_put(&rig, 1, rig_table(17));
@@ -99,11 +99,11 @@ START_TEST(pools_for_the_public_and_all_for_the_admin)
     ck_assert_ptr_null(rig_field(&readers[1].reply, "Access-Control-Allow-Origin"));
     for (int i = 0; i < 3; i++) /* a pool that is replaced before it is sent is skipped */
         ck_assert(reader_until(&readers[i], "\"id\":10,"));
-    tell(0, GLBP_EV_MEMBER_JOINED, "bff-7");
-    tell(1, GLBP_EV_GATEWAY, "bff-8");
+    publish_event(0, GLBP_EV_MEMBER_JOINED, "bff-7");
+    publish_event(1, GLBP_EV_GATEWAY, "bff-8");
     glbp_store_check(rig.store, 0, "{\"check\":\"health\"}");
-    tell(0, GLBP_EV_POOL, "");
-    tell(0, GLBP_EV_STATE, "bff-9");
+    publish_event(0, GLBP_EV_POOL, "");
+    publish_event(0, GLBP_EV_STATE, "bff-9");
     rig_put(&rig, 0, rig_table(18));
     for (int i = 0; i < 3; i++)
         ck_assert(reader_until(&readers[i], "\"version\":18"));
@@ -135,14 +135,14 @@ START_TEST(pools_for_the_public_and_all_for_the_admin)
 }
 END_TEST
 
-START_TEST(resumes_behind_last_event_id)
+START_TEST(stream_resumes_after_last_event_id)
 {
     struct reader *reader = &readers[0];
     start(); /* the pool is event 1 */
-    tell(0, GLBP_EV_MEMBER_JOINED, "bff-7");
-    tell(0, GLBP_EV_MEMBER_LOST, "bff-7");
+    publish_event(0, GLBP_EV_MEMBER_JOINED, "bff-7");
+    publish_event(0, GLBP_EV_MEMBER_LOST, "bff-7");
     char fields[128];
-    snprintf(fields, sizeof(fields), "Last-Event-ID: %lu-2\r\n", (unsigned long)RIG_LIFE);
+    snprintf(fields, sizeof(fields), "Last-Event-ID: %lu-2\r\n", (unsigned long)RIG_INCARNATION);
     reader_open(reader, rig.admin_port, "/events/web", fields);
     ck_assert(reader_until(reader, "member_lost"));
     ck_assert_uint_eq(reader_count(reader, "event: "), 1);
@@ -159,12 +159,12 @@ START_TEST(resumes_behind_last_event_id)
 }
 END_TEST
 
-START_TEST(begins_with_the_last_events)
+START_TEST(last_parameter_replays_recent_events)
 {
     struct reader *reader = &readers[0];
     start(); /* the pool is event 1 */
-    tell(0, GLBP_EV_MEMBER_JOINED, "bff-7");
-    tell(0, GLBP_EV_MEMBER_LOST, "bff-8");
+    publish_event(0, GLBP_EV_MEMBER_JOINED, "bff-7");
+    publish_event(0, GLBP_EV_MEMBER_LOST, "bff-8");
     reader_open(reader, rig.admin_port, "/events?last=1", "");
     ck_assert(reader_until(reader, "bff-8"));
     ck_assert_uint_eq(reader_count(reader, "event: "), 1);
@@ -177,7 +177,7 @@ START_TEST(begins_with_the_last_events)
 }
 END_TEST
 
-START_TEST(goes_on_through_a_reload)
+START_TEST(reload_neither_ends_a_stream_nor_sends_an_event)
 {
     struct reader *reader = &readers[0];
     char *cors[] = {"https://a.example"};
@@ -198,7 +198,7 @@ START_TEST(goes_on_through_a_reload)
 }
 END_TEST
 
-START_TEST(opens_before_the_first_table)
+START_TEST(stream_opens_before_the_first_pool)
 {
     rig_init(&rig);
     rig_start(&rig);
@@ -212,7 +212,7 @@ START_TEST(opens_before_the_first_table)
 }
 END_TEST
 
-START_TEST(speaks_http_1_0)
+START_TEST(http_1_0_stream_is_not_chunked)
 {
     static const char text[] = "GET /events/web HTTP/1.0\r\nHost: h\r\n\r\n";
     char raw[8192] = "";
@@ -239,14 +239,14 @@ Suite *events_suite(void)
     Suite *suite = suite_create("events");
     TCase *tcase = tcase_create("events");
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, the_current_pool_at_once_then_each_change);
+    tcase_add_test(tcase, stream_sends_current_pool_then_each_change);
     tcase_add_test(tcase, retry_is_jittered);
-    tcase_add_test(tcase, pools_for_the_public_and_all_for_the_admin);
-    tcase_add_test(tcase, resumes_behind_last_event_id);
-    tcase_add_test(tcase, begins_with_the_last_events);
-    tcase_add_test(tcase, goes_on_through_a_reload);
-    tcase_add_test(tcase, opens_before_the_first_table);
-    tcase_add_test(tcase, speaks_http_1_0);
+    tcase_add_test(tcase, only_admin_streams_carry_events_other_than_pools);
+    tcase_add_test(tcase, stream_resumes_after_last_event_id);
+    tcase_add_test(tcase, last_parameter_replays_recent_events);
+    tcase_add_test(tcase, reload_neither_ends_a_stream_nor_sends_an_event);
+    tcase_add_test(tcase, stream_opens_before_the_first_pool);
+    tcase_add_test(tcase, http_1_0_stream_is_not_chunked);
     suite_add_tcase(suite, tcase);
     return suite;
 }

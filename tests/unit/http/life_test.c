@@ -10,7 +10,7 @@
 #include "tests/support/skip.h"
 #include "tests/unit/http/rig.h"
 
-static struct rig rig;
+static struct http_rig rig;
 
 static void start(void)
 {
@@ -22,7 +22,7 @@ static void start(void)
 /* Starts a second server with the same config, and returns its listen errors. */
 static void second_start(char *ret, size_t cap)
 {
-    struct rig second = {.config = rig.config};
+    struct http_rig second = {.config = rig.config};
     rig_start(&second);
     const char *public = glbp_listeners_error(second.listeners, GLBP_LISTENER_HTTP);
     const char *admin = glbp_listeners_error(second.listeners, GLBP_LISTENER_ADMIN);
@@ -30,7 +30,7 @@ static void second_start(char *ret, size_t cap)
     rig_stop(&second);
 }
 
-START_TEST(bind_failure_says_what_to_do)
+START_TEST(bind_error_names_a_remedy)
 {
     start();
     unsigned files = rig_files();
@@ -60,7 +60,7 @@ START_TEST(bind_failure_says_what_to_do)
 }
 END_TEST
 
-START_TEST(nobody_listens)
+START_TEST(both_addresses_can_be_disabled)
 {
     unsigned files = rig_files();
     rig_init(&rig);
@@ -91,7 +91,7 @@ static long nice_of(const char *task)
     return strtol(field, NULL, 10);
 }
 
-START_TEST(threads_are_nice)
+START_TEST(server_threads_run_at_nice_5)
 {
     if (getpriority(PRIO_PROCESS, 0) > 5 && geteuid() != 0) {
         report_skip("the tests run at a nice value above 5, which only root can lower");
@@ -115,7 +115,7 @@ START_TEST(threads_are_nice)
 }
 END_TEST
 
-START_TEST(stop_with_clients)
+START_TEST(shutdown_closes_clients_and_leaks_nothing)
 {
     start();
     rig_stop(&rig); /* sanitizers start a thread at the first pthread_create() */
@@ -150,10 +150,10 @@ Suite *life_suite(void)
     Suite *suite = suite_create("life");
     TCase *tcase = tcase_create("life");
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, bind_failure_says_what_to_do);
-    tcase_add_test(tcase, nobody_listens);
-    tcase_add_test(tcase, threads_are_nice);
-    tcase_add_test(tcase, stop_with_clients);
+    tcase_add_test(tcase, bind_error_names_a_remedy);
+    tcase_add_test(tcase, both_addresses_can_be_disabled);
+    tcase_add_test(tcase, server_threads_run_at_nice_5);
+    tcase_add_test(tcase, shutdown_closes_clients_and_leaks_nothing);
     suite_add_tcase(suite, tcase);
     return suite;
 }

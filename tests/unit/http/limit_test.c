@@ -10,7 +10,7 @@
 #include "tests/support/skip.h"
 #include "tests/unit/http/rig.h"
 
-static struct rig rig;
+static struct http_rig rig;
 
 static void start(uint32_t header_ms, uint32_t send_ms, uint32_t idle_ms)
 {
@@ -40,7 +40,7 @@ static uint64_t dribble(int fd)
 
 /* ---- deadlines ---- */
 
-START_TEST(slow_header_is_cut)
+START_TEST(slow_header_times_out)
 {
     start(400, 5000, 20000);
     int fd = rig_connect(rig.port);
@@ -51,13 +51,13 @@ START_TEST(slow_header_is_cut)
 }
 END_TEST
 
-START_TEST(slow_second_header_is_cut)
+START_TEST(slow_header_times_out_on_reused_connection)
 {
     start(400, 5000, 20000);
     int fd = rig_connect(rig.port);
     struct reply reply;
     for (int i = 0; i < 3; i++) {
-        rig_ask(fd, &reply);
+        rig_get_pool(fd, &reply);
         ck_assert_int_eq(reply.status, 200);
     }
     rig_sleep_ms(200);
@@ -68,7 +68,7 @@ START_TEST(slow_second_header_is_cut)
 }
 END_TEST
 
-START_TEST(half_header_is_cut)
+START_TEST(header_timeout_starts_at_the_first_byte)
 {
     start(300, 5000, 20000);
     int fd = rig_connect(rig.port);
@@ -123,16 +123,16 @@ START_TEST(ignored_input_does_not_keep_a_connection_open)
 END_TEST
 
 /* A silent connection has idle_ms and not header_ms, both before and after a request. */
-START_TEST(idle_ones_are_cut_later)
+START_TEST(idle_connections_expire_after_idle_ms)
 {
     start(200, 5000, 900);
     int silent = rig_connect(rig.port);
     int kept = rig_connect(rig.port);
     struct reply reply;
-    rig_ask(kept, &reply);
+    rig_get_pool(kept, &reply);
     rig_sleep_ms(600);
     ck_assert_uint_eq(rig_open_now(&rig), 2);
-    rig_ask(kept, &reply);
+    rig_get_pool(kept, &reply);
     ck_assert_int_eq(reply.status, 200);
     uint64_t begun_ms = rig_now_ms();
     ck_assert(rig_is_closed(silent));
@@ -168,7 +168,7 @@ static uint64_t expired(void)
 
 /* 20000 responses fill the kernel's buffers, so a write blocks. 50 all fit, so only the kernel
  * knows that they are unsent. */
-START_TEST(slow_reader_is_cut)
+START_TEST(stalled_reader_times_out)
 {
     static const int numbers[] = {20000, 50};
     start(2000, 400, 20000);
@@ -182,7 +182,7 @@ START_TEST(slow_reader_is_cut)
 }
 END_TEST
 
-START_TEST(steady_reader_is_not)
+START_TEST(slow_but_steady_reader_is_served)
 {
     start(2000, 1500, 20000);
     int fd = pipeline(30);
@@ -198,7 +198,7 @@ START_TEST(steady_reader_is_not)
 }
 END_TEST
 
-START_TEST(hang_up_is_seen)
+START_TEST(hang_up_within_a_header_closes_the_connection)
 {
     start(10000, 10000, 20000);
     int fd = rig_connect(rig.port);
@@ -210,7 +210,7 @@ START_TEST(hang_up_is_seen)
 }
 END_TEST
 
-START_TEST(honest_clients_are_served_meanwhile)
+START_TEST(slow_clients_do_not_delay_others)
 {
     enum { SLOW = 500 };
     start(5000, 5000, 20000);
@@ -235,7 +235,7 @@ END_TEST
 
 /* ---- connections and descriptors ---- */
 
-START_TEST(two_thousand_idle_connections)
+START_TEST(idle_connections_need_no_extra_threads)
 {
     enum { N = 2000 };
     static int fds[N];
@@ -245,7 +245,7 @@ START_TEST(two_thousand_idle_connections)
         fds[i] = rig_connect(rig.port);
     struct reply reply;
     for (int i = 0; i < N; i += 7) {
-        rig_ask(fds[i], &reply);
+        rig_get_pool(fds[i], &reply);
         ck_assert_int_eq(reply.status, 200);
     }
     ck_assert_uint_eq(rig_threads(), threads);
@@ -289,7 +289,7 @@ static uint64_t cpu_ms(void)
 
 /* With 64 descriptors and 200 clients, some descriptors stay free for the rest of the agent, no
  * thread spins, and the server recovers when the clients leave. */
-START_TEST(few_descriptors)
+START_TEST(connection_limit_shrinks_to_fit_descriptors)
 {
     struct rlimit limit = {.rlim_cur = 64, .rlim_max = 64};
     int feed;
@@ -335,14 +335,14 @@ START_TEST(accepting_pauses_while_descriptors_are_exhausted)
     ck_assert_uint_eq(rig_open_now(&rig), 0);
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &limit), 0);
     struct reply reply;
-    rig_ask(fd, &reply);
+    rig_get_pool(fd, &reply);
     ck_assert_int_eq(reply.status, 200);
     close(fd);
     rig_stop(&rig);
 }
 END_TEST
 
-START_TEST(soft_limit_is_raised)
+START_TEST(soft_descriptor_limit_is_raised)
 {
     struct rlimit limit;
     ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &limit), 0);
@@ -364,23 +364,23 @@ Suite *limit_suite(void)
     Suite *suite = suite_create("limits");
     TCase *tcase = tcase_create("deadlines");
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, slow_header_is_cut);
-    tcase_add_test(tcase, slow_second_header_is_cut);
-    tcase_add_test(tcase, half_header_is_cut);
+    tcase_add_test(tcase, slow_header_times_out);
+    tcase_add_test(tcase, slow_header_times_out_on_reused_connection);
+    tcase_add_test(tcase, header_timeout_starts_at_the_first_byte);
     tcase_add_loop_test(tcase, header_or_body_times_out_right_after_a_response, 0, 2);
     tcase_add_loop_test(tcase, ignored_input_does_not_keep_a_connection_open, 0, 2);
-    tcase_add_test(tcase, idle_ones_are_cut_later);
-    tcase_add_test(tcase, slow_reader_is_cut);
-    tcase_add_test(tcase, steady_reader_is_not);
-    tcase_add_test(tcase, hang_up_is_seen);
-    tcase_add_test(tcase, honest_clients_are_served_meanwhile);
+    tcase_add_test(tcase, idle_connections_expire_after_idle_ms);
+    tcase_add_test(tcase, stalled_reader_times_out);
+    tcase_add_test(tcase, slow_but_steady_reader_is_served);
+    tcase_add_test(tcase, hang_up_within_a_header_closes_the_connection);
+    tcase_add_test(tcase, slow_clients_do_not_delay_others);
     suite_add_tcase(suite, tcase);
     tcase = tcase_create("numbers");
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, two_thousand_idle_connections);
-    tcase_add_test(tcase, few_descriptors);
+    tcase_add_test(tcase, idle_connections_need_no_extra_threads);
+    tcase_add_test(tcase, connection_limit_shrinks_to_fit_descriptors);
     tcase_add_test(tcase, accepting_pauses_while_descriptors_are_exhausted);
-    tcase_add_test(tcase, soft_limit_is_raised);
+    tcase_add_test(tcase, soft_descriptor_limit_is_raised);
     suite_add_tcase(suite, tcase);
     return suite;
 }

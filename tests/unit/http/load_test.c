@@ -10,7 +10,7 @@
 #include "agent/base/clock.h"
 #include "tests/unit/http/rig.h"
 
-static struct rig rig;
+static struct http_rig rig;
 
 static void setup(void)
 {
@@ -32,7 +32,7 @@ static void teardown(void)
 
 struct load_reader {
     pthread_t thread;
-    uint64_t answers;
+    uint64_t responses;
     uint64_t versions; /* distinct pool versions seen */
     char wrong[1024];  /* the first inconsistency; "" if none */
 };
@@ -74,7 +74,7 @@ static atomic_bool churning;
 /* rig_field() returns a static buffer, so only one thread may check at a time. */
 static pthread_mutex_t checking = PTHREAD_MUTEX_INITIALIZER;
 
-static void *read_on(void *arg)
+static void *request_in_a_loop(void *arg)
 {
     static const char text[] = "GET /pool/web HTTP/1.1\r\nHost: h\r\n\r\n";
     struct load_reader *reader = arg;
@@ -91,14 +91,14 @@ static void *read_on(void *arg)
             snprintf(reader->wrong, sizeof(reader->wrong), "version went back");
         reader->versions += version != last;
         last = version;
-        reader->answers++;
+        reader->responses++;
     }
     close(fd);
     free(reply);
     return NULL;
 }
 
-START_TEST(churn_under_load)
+START_TEST(responses_are_consistent_while_snapshots_change)
 {
     static struct load_reader readers[READERS];
     uint64_t begun_ms = rig_now_ms();
@@ -106,7 +106,7 @@ START_TEST(churn_under_load)
     rig_put(&rig, 0, rig_table(version));
     atomic_store(&churning, true);
     for (int i = 0; i < READERS; i++)
-        pthread_create(&readers[i].thread, NULL, read_on, &readers[i]);
+        pthread_create(&readers[i].thread, NULL, request_in_a_loop, &readers[i]);
     while (rig_now_ms() - begun_ms < CHURN_MS) {
         rig_put(&rig, 0, rig_table(++version));
         glbp_store_confirm(rig.store, 0, glbp_clock_mono_ms(), version % 2 == 0);
@@ -116,7 +116,7 @@ START_TEST(churn_under_load)
     for (int i = 0; i < READERS; i++) {
         pthread_join(readers[i].thread, NULL);
         ck_assert_msg(readers[i].wrong[0] == '\0', "%s", readers[i].wrong);
-        ck_assert_uint_gt(readers[i].answers, 50);
+        ck_assert_uint_gt(readers[i].responses, 50);
         ck_assert_uint_gt(readers[i].versions, 10);
     }
 }
@@ -168,7 +168,7 @@ static void wait_until_none_is_open(void)
     ck_assert_uint_eq(counters.values[GLBP_HTTP_CONNECTIONS], 0);
 }
 
-START_TEST(ten_thousand_resets)
+START_TEST(connection_resets_leak_nothing)
 {
     unsigned files = rig_files();
     for (int i = 0; i < 2000; i++)
@@ -193,7 +193,7 @@ START_TEST(ten_thousand_resets)
 END_TEST
 
 /* Both configs accept the requests, so a failure means that one saw a mixture. */
-START_TEST(reconfigure_under_load)
+START_TEST(reloads_fail_no_request)
 {
     static struct load_reader readers[READERS];
     static char name[] = "h";
@@ -201,7 +201,7 @@ START_TEST(reconfigure_under_load)
     atomic_store(&churning, true);
     rig_put(&rig, 0, rig_table(1));
     for (int i = 0; i < READERS; i++)
-        pthread_create(&readers[i].thread, NULL, read_on, &readers[i]);
+        pthread_create(&readers[i].thread, NULL, request_in_a_loop, &readers[i]);
     for (int i = 0; i < 200; i++) {
         rig.config.http.hosts = i % 2 == 0 ? hosts : NULL;
         rig.config.http.hosts_n = i % 2 == 0;
@@ -222,9 +222,9 @@ Suite *load_suite(void)
     TCase *tcase = tcase_create("load");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_set_timeout(tcase, 120);
-    tcase_add_test(tcase, churn_under_load);
-    tcase_add_test(tcase, ten_thousand_resets);
-    tcase_add_test(tcase, reconfigure_under_load);
+    tcase_add_test(tcase, responses_are_consistent_while_snapshots_change);
+    tcase_add_test(tcase, connection_resets_leak_nothing);
+    tcase_add_test(tcase, reloads_fail_no_request);
     suite_add_tcase(suite, tcase);
     return suite;
 }

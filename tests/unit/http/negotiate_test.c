@@ -28,7 +28,7 @@ static const struct {
     {"*, \"x\"", false},
 };
 
-START_TEST(if_none_match)
+START_TEST(if_none_match_uses_weak_comparison)
 {
     for (size_t i = 0; i < sizeof(etags) / sizeof(etags[0]); i++)
         ck_assert_msg(glbp_etag_listed(etags[i].field, TAG) == etags[i].listed, "%s",
@@ -63,7 +63,7 @@ static const struct {
     {"text/plain;q=x", false},
 };
 
-START_TEST(accept_field)
+START_TEST(accept_selects_text_or_json)
 {
     for (size_t i = 0; i < sizeof(accepts) / sizeof(accepts[0]); i++)
         ck_assert_msg(glbp_accept_text(accepts[i].field) == accepts[i].text, "%s",
@@ -99,7 +99,7 @@ static const struct {
     {"other.example.com", false, false},
 };
 
-START_TEST(host_field)
+START_TEST(host_is_classified_as_listed_or_local)
 {
     static char one[] = "bff-1.example.com";
     static char two[] = "[2001:db8::1]";
@@ -118,9 +118,9 @@ Suite *negotiate_suite(void)
 {
     Suite *suite = suite_create("negotiate");
     TCase *tcase = tcase_create("fields");
-    tcase_add_test(tcase, if_none_match);
-    tcase_add_test(tcase, accept_field);
-    tcase_add_test(tcase, host_field);
+    tcase_add_test(tcase, if_none_match_uses_weak_comparison);
+    tcase_add_test(tcase, accept_selects_text_or_json);
+    tcase_add_test(tcase, host_is_classified_as_listed_or_local);
     suite_add_tcase(suite, tcase);
     return suite;
 }

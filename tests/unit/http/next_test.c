@@ -5,7 +5,7 @@
 #include "proto/group/balance.h"
 #include "tests/unit/http/rig.h"
 
-static struct rig rig;
+static struct http_rig rig;
 
 static void setup(void)
 {
@@ -54,7 +54,7 @@ START_TEST(next_is_an_entry_of_gateways)
 END_TEST
 
 /* 30 requests are ten full cycles, so the shares are exact. */
-START_TEST(next_weighted)
+START_TEST(weighted_follows_the_weights)
 {
     struct glbp_table *table = rig_table(17);
     table->gateways[0].weight = 200;
@@ -97,7 +97,7 @@ START_TEST(next_prefers_a_label)
 }
 END_TEST
 
-START_TEST(next_goes_on_over_snapshots)
+START_TEST(rotation_continues_across_snapshots)
 {
     char url[256];
     const char *const want[] = {"https://bff-1.example.com", "https://bff-2.example.com",
@@ -110,7 +110,7 @@ START_TEST(next_goes_on_over_snapshots)
 }
 END_TEST
 
-START_TEST(next_host_dependent)
+START_TEST(host_dependent_is_stable_per_client)
 {
     static const uint8_t loopback[16] = {[10] = 0xff, [11] = 0xff, [12] = 127, [15] = 1};
     struct glbp_table *table = rig_table(17);
@@ -140,7 +140,7 @@ START_TEST(next_host_dependent)
 }
 END_TEST
 
-START_TEST(next_none)
+START_TEST(none_returns_the_leaders_gateway)
 {
     struct glbp_table *table = rig_table(17);
     table->head.load_balancing = GLBP_LB_NONE;
@@ -155,7 +155,7 @@ START_TEST(next_none)
 END_TEST
 
 /* /pool still lists the gateways, and reports `degraded`. */
-START_TEST(next_without_a_live_gateway_is_503)
+START_TEST(next_without_a_healthy_gateway_is_503)
 {
     struct reply reply;
     for (int kind = GLBP_LB_WEIGHTED; kind <= GLBP_LB_NONE; kind++) {
@@ -185,12 +185,12 @@ Suite *next_suite(void)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, next_is_an_entry_of_gateways);
-    tcase_add_test(tcase, next_weighted);
+    tcase_add_test(tcase, weighted_follows_the_weights);
     tcase_add_test(tcase, next_prefers_a_label);
-    tcase_add_test(tcase, next_goes_on_over_snapshots);
-    tcase_add_test(tcase, next_host_dependent);
-    tcase_add_test(tcase, next_none);
-    tcase_add_test(tcase, next_without_a_live_gateway_is_503);
+    tcase_add_test(tcase, rotation_continues_across_snapshots);
+    tcase_add_test(tcase, host_dependent_is_stable_per_client);
+    tcase_add_test(tcase, none_returns_the_leaders_gateway);
+    tcase_add_test(tcase, next_without_a_healthy_gateway_is_503);
     suite_add_tcase(suite, tcase);
     return suite;
 }

@@ -164,7 +164,7 @@ static void write_golden(int index, const struct glbp_body *body)
     fclose(file);
 }
 
-static void bytes_are_as_kept(int index)
+static void assert_golden_bytes(int index)
 {
     struct glbp_pool_doc *doc = glbp_pool_doc_new(golden_table(index), 10, "");
     ck_assert_ptr_nonnull(doc);
@@ -183,7 +183,7 @@ static void bytes_are_as_kept(int index)
     glbp_pool_doc_unref(doc);
 }
 /* A locale with a decimal comma and a grouping point changes nothing. */
-static void no_locale_matters(int index)
+static void assert_locale_independent(int index)
 {
     struct glbp_pool_doc *plain = glbp_pool_doc_new(golden_table(index), 10, "");
     static const char *const names[] = {"de_DE.UTF-8", "de_DE", "C.UTF-8"};
@@ -197,7 +197,7 @@ static void no_locale_matters(int index)
     glbp_pool_doc_unref(other);
 }
 /* The pool has exactly the fields of docs/pool.md, in a fixed order. */
-static void fields_are_those_of_the_page(int index)
+static void assert_documented_fields(int index)
 {
     static const char *const keys[] = {"group",    "id",       "term",           "avg",
                                        "version",  "standby",  "load_balancing", "members",
@@ -224,12 +224,12 @@ static void fields_are_those_of_the_page(int index)
     json_decref(json);
     glbp_pool_doc_unref(doc);
 }
-START_TEST(golden_pools)
+START_TEST(pools_match_golden_files)
 {
     for (int i = 0; i < (int)GOLDEN_N; i++) {
-        bytes_are_as_kept(i);
-        no_locale_matters(i);
-        fields_are_those_of_the_page(i);
+        assert_golden_bytes(i);
+        assert_locale_independent(i);
+        assert_documented_fields(i);
     }
 }
 END_TEST
@@ -268,7 +268,7 @@ static int by_text(const void *a, const void *b)
 }
 
 /* An agent that lost its state may reuse a stamp for different content. */
-START_TEST(ten_thousand_restarts_share_no_tag)
+START_TEST(etags_differ_when_stamps_are_reused)
 {
     enum { N = 10000 };
     static char *tags[N];
@@ -290,7 +290,7 @@ START_TEST(ten_thousand_restarts_share_no_tag)
 END_TEST
 
 /* The largest pool renders within a callback's CPU budget, and /next reaches every gateway. */
-START_TEST(large_tables_are_made_in_time)
+START_TEST(largest_pool_renders_within_cpu_budget)
 {
     enum { N = GLBP_MEMBERS_MAX };
     struct glbp_table *table = rig_table(1);
@@ -315,7 +315,7 @@ START_TEST(large_tables_are_made_in_time)
 }
 END_TEST
 
-START_TEST(age_and_staleness)
+START_TEST(age_counts_from_the_last_confirmation)
 {
     struct glbp_pool_doc *doc = glbp_pool_doc_new(rig_table(1), 10, "");
     const uint64_t started_ms = 1000;
@@ -343,14 +343,14 @@ Suite *pool_suite(bool rewrite)
     rewriting = rewrite;
     Suite *suite = suite_create("pool");
     TCase *tcase = tcase_create("golden");
-    tcase_add_test(tcase, golden_pools);
+    tcase_add_test(tcase, pools_match_golden_files);
     suite_add_tcase(suite, tcase);
     tcase = tcase_create("documents");
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, etag_is_stamp_and_hash);
-    tcase_add_test(tcase, ten_thousand_restarts_share_no_tag);
-    tcase_add_test(tcase, large_tables_are_made_in_time);
-    tcase_add_test(tcase, age_and_staleness);
+    tcase_add_test(tcase, etags_differ_when_stamps_are_reused);
+    tcase_add_test(tcase, largest_pool_renders_within_cpu_budget);
+    tcase_add_test(tcase, age_counts_from_the_last_confirmation);
     suite_add_tcase(suite, tcase);
     return suite;
 }

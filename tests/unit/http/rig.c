@@ -21,7 +21,7 @@
 
 static const struct glbp_addr loopback = {.ip = {[10] = 0xff, [11] = 0xff, [12] = 127, [15] = 1}};
 
-void rig_init(struct rig *rig)
+void rig_init(struct http_rig *rig)
 {
     memset(rig, 0, sizeof(*rig));
     struct glbp_config *config = &rig->config;
@@ -48,7 +48,7 @@ void rig_init(struct rig *rig)
     config->http.limits.header_bytes = 4096;
 }
 
-void rig_start(struct rig *rig)
+void rig_start(struct http_rig *rig)
 {
     const struct glbp_config *config = glbp_config_copy(&rig->config);
     ck_assert_ptr_nonnull(config);
@@ -57,12 +57,12 @@ void rig_start(struct rig *rig)
     ck_assert_ptr_nonnull(rig->store);
     ck_assert_int_eq(glbp_listeners_start(rig->store, glbp_clock_mono_ms(), &rig->listeners), 0);
     rig->http = glbp_listeners_http(rig->listeners);
-    glbp_feed_begin(&rig->store->feed, RIG_LIFE);
+    glbp_feed_begin(&rig->store->feed, RIG_INCARNATION);
     rig->port = glbp_http_port(rig->http, false);
     rig->admin_port = glbp_http_port(rig->http, true);
 }
 
-void rig_reconfigure(struct rig *rig)
+void rig_reconfigure(struct http_rig *rig)
 {
     const struct glbp_config *config = glbp_config_copy(&rig->config);
     ck_assert_ptr_nonnull(config);
@@ -71,7 +71,7 @@ void rig_reconfigure(struct rig *rig)
     glbp_config_unref(config);
 }
 
-void rig_stop(struct rig *rig)
+void rig_stop(struct http_rig *rig)
 {
     glbp_listeners_stop(rig->listeners);
     glbp_store_free(rig->store);
@@ -80,7 +80,7 @@ void rig_stop(struct rig *rig)
     rig->http = NULL;
 }
 
-struct glbp_snapshot *rig_snapshot(const struct rig *rig)
+struct glbp_snapshot *rig_snapshot(const struct http_rig *rig)
 {
     return rig->store->cell.current;
 }
@@ -125,7 +125,7 @@ struct glbp_table *rig_table(uint64_t version)
     return &table;
 }
 
-void rig_put(struct rig *rig, size_t index, const struct glbp_table *served)
+void rig_put(struct http_rig *rig, size_t index, const struct glbp_table *served)
 {
     struct glbp_snapshot *before = rig_snapshot(rig);
     struct glbp_snapshot *snapshot = glbp_snapshot_copy(before, before->config);
@@ -294,21 +294,21 @@ unsigned rig_files(void)
     return count_entries("/proc/self/fd") - 1;
 }
 
-void rig_ask(int fd, struct reply *ret)
+void rig_get_pool(int fd, struct reply *ret)
 {
     static const char text[] = "GET /pool HTTP/1.1\r\nHost: h\r\n\r\n";
     rig_send(fd, text, sizeof(text) - 1);
     rig_read(fd, false, ret);
 }
 
-uint64_t rig_counter(const struct rig *rig, enum glbp_http_counter which)
+uint64_t rig_counter(const struct http_rig *rig, enum glbp_http_counter which)
 {
     struct glbp_http_counters counters;
     glbp_http_counters(rig->http, &counters);
     return counters.values[which];
 }
 
-bool rig_counter_becomes(const struct rig *rig, enum glbp_http_counter which, uint64_t value)
+bool rig_counter_becomes(const struct http_rig *rig, enum glbp_http_counter which, uint64_t value)
 {
     for (uint64_t end_ms = rig_now_ms() + 3000; rig_counter(rig, which) != value; rig_sleep_ms(5))
         if (rig_now_ms() >= end_ms)
@@ -316,12 +316,12 @@ bool rig_counter_becomes(const struct rig *rig, enum glbp_http_counter which, ui
     return true;
 }
 
-uint64_t rig_open_now(const struct rig *rig)
+uint64_t rig_open_now(const struct http_rig *rig)
 {
     return rig_counter(rig, GLBP_HTTP_CONNECTIONS);
 }
 
-bool rig_becomes_open(const struct rig *rig, uint64_t n)
+bool rig_becomes_open(const struct http_rig *rig, uint64_t n)
 {
     return rig_counter_becomes(rig, GLBP_HTTP_CONNECTIONS, n);
 }

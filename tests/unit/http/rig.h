@@ -6,13 +6,13 @@
 
 #include "agent/daemon/listeners.h"
 
-#define RIG_TERM    1796000000000
-#define RIG_HOLD_MS 1000
-#define RIG_LIFE    1796000000001 /* the incarnation */
+#define RIG_TERM        1796000000000
+#define RIG_HOLD_MS     1000
+#define RIG_INCARNATION 1796000000001
 
 /* Node "bff-1" with the groups "web" (10) and "mobile" (11). A test may change `config` between
  * rig_init() and rig_start(). */
-struct rig {
+struct http_rig {
     struct glbp_config config;
     struct glbp_group_section sections[2];
     struct glbp_store *store;
@@ -22,13 +22,13 @@ struct rig {
     uint16_t admin_port;
 };
 
-void rig_init(struct rig *rig);
-void rig_start(struct rig *rig);
-void rig_reconfigure(struct rig *rig); /* reloads `config` */
-void rig_stop(struct rig *rig);
+void rig_init(struct http_rig *rig);
+void rig_start(struct http_rig *rig);
+void rig_reconfigure(struct http_rig *rig); /* reloads `config` */
+void rig_stop(struct http_rig *rig);
 
 /* The snapshot that is served now. */
-struct glbp_snapshot *rig_snapshot(const struct rig *rig);
+struct glbp_snapshot *rig_snapshot(const struct http_rig *rig);
 
 /* ---- tables ---- */
 
@@ -36,7 +36,7 @@ struct glbp_snapshot *rig_snapshot(const struct rig *rig);
 struct glbp_table *rig_table(uint64_t version);
 
 /* Publishes a table for group `index`, confirmed as if this node were the leader. */
-void rig_put(struct rig *rig, size_t index, const struct glbp_table *served);
+void rig_put(struct http_rig *rig, size_t index, const struct glbp_table *served);
 
 /* ---- client ---- */
 
@@ -66,12 +66,12 @@ void rig_request(uint16_t port, const char *method, const char *path, const char
 const char *rig_field(const struct reply *reply, const char *name);
 
 /* GET /pool on an open connection. */
-void rig_ask(int fd, struct reply *ret);
-uint64_t rig_counter(const struct rig *rig, enum glbp_http_counter which);
+void rig_get_pool(int fd, struct reply *ret);
+uint64_t rig_counter(const struct http_rig *rig, enum glbp_http_counter which);
 /* Waits up to 3 s for that value. */
-bool rig_counter_becomes(const struct rig *rig, enum glbp_http_counter which, uint64_t value);
-uint64_t rig_open_now(const struct rig *rig);             /* connections */
-bool rig_becomes_open(const struct rig *rig, uint64_t n); /* within 3 s */
+bool rig_counter_becomes(const struct http_rig *rig, enum glbp_http_counter which, uint64_t value);
+uint64_t rig_open_now(const struct http_rig *rig);             /* connections */
+bool rig_becomes_open(const struct http_rig *rig, uint64_t n); /* within 3 s */
 
 uint64_t rig_now_ms(void);
 void rig_sleep_ms(uint64_t ms);

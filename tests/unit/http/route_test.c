@@ -7,7 +7,7 @@
 #include "agent/base/clock.h"
 #include "tests/unit/http/rig.h"
 
-static struct rig rig;
+static struct http_rig rig;
 
 static void setup(void)
 {
@@ -36,7 +36,7 @@ static int64_t age_ms(const struct reply *reply)
 
 /* ---- before the first pool ---- */
 
-START_TEST(no_table_is_503)
+START_TEST(no_pool_yet_is_503)
 {
     static const char *const paths[] = {"/pool", "/pool/web", "/pool/11", "/next/web"};
     struct reply reply;
@@ -127,7 +127,7 @@ START_TEST(no_such_path_or_group_is_404)
 }
 END_TEST
 
-START_TEST(not_modified)
+START_TEST(matching_etag_is_304)
 {
     rig_put(&rig, 0, rig_table(17));
     struct reply reply;
@@ -161,7 +161,7 @@ END_TEST
 
 /* ---- one connection, several requests ---- */
 
-START_TEST(nothing_follows_a_head)
+START_TEST(head_304_and_204_have_no_body)
 {
     static const char *const first[] = {
         "HEAD /pool HTTP/1.1\r\nHost: h\r\n\r\n",
@@ -188,7 +188,7 @@ START_TEST(nothing_follows_a_head)
 }
 END_TEST
 
-START_TEST(head_equals_get)
+START_TEST(head_has_the_status_and_length_of_get)
 {
     static const char *const paths[] = {"/pool", "/pool/none", "/health", "/ready"};
     rig_put(&rig, 0, rig_table(17));
@@ -225,7 +225,7 @@ END_TEST
 
 /* A stalled protocol thread publishes nothing, so the HTTP threads must notice the age
  * themselves. */
-START_TEST(stale_without_the_loop)
+START_TEST(pool_turns_stale_while_protocol_thread_stalls)
 {
     struct glbp_table *table = rig_table(17);
     table->head.hold_ms = 1500;
@@ -255,7 +255,7 @@ START_TEST(stale_without_the_loop)
 }
 END_TEST
 
-START_TEST(each_answer_says_the_age_of_its_pool)
+START_TEST(pool_age_is_computed_per_response)
 {
     struct reply reply;
     rig_put(&rig, 0, rig_table(17));
@@ -273,7 +273,7 @@ START_TEST(each_answer_says_the_age_of_its_pool)
 }
 END_TEST
 
-START_TEST(ready_says_why_not)
+START_TEST(ready_reports_the_reason_for_503)
 {
     rig_put(&rig, 0, rig_table(17));
     struct reply reply;
@@ -297,7 +297,7 @@ END_TEST
 
 /* ---- the two addresses, Host ---- */
 
-START_TEST(admin_paths_stand_on_the_admin_address)
+START_TEST(admin_paths_are_not_public_by_default)
 {
     static const char *const paths[] = {"/status", "/metrics"};
     struct reply reply;
@@ -320,7 +320,7 @@ START_TEST(admin_paths_stand_on_the_admin_address)
 }
 END_TEST
 
-START_TEST(the_page_stands_on_the_admin_address)
+START_TEST(status_page_is_only_on_the_admin_address)
 {
     struct reply reply;
     get("/", &reply);
@@ -337,7 +337,7 @@ START_TEST(the_page_stands_on_the_admin_address)
 END_TEST
 
 /* The admin address is 127.0.0.1, as by default. */
-START_TEST(no_page_reads_the_admin_address_by_its_own_name)
+START_TEST(admin_address_rejects_dns_rebinding)
 {
     static const char request[] = "GET /health HTTP/1.1\r\nHost: evil.example.com:8081\r\n\r\n";
     struct reply reply;
@@ -404,7 +404,7 @@ static void publish_at_once(void *ctx)
     fresh->published_n++;
 }
 
-START_TEST(status_is_made_when_somebody_asks)
+START_TEST(status_is_rendered_on_demand)
 {
     glbp_store_on_wanted(rig.store, publish_at_once, &rig.store->fresh);
     struct reply reply;
@@ -428,7 +428,7 @@ START_TEST(status_is_made_when_somebody_asks)
 }
 END_TEST
 
-START_TEST(counters_count)
+START_TEST(requests_and_responses_are_counted)
 {
     rig_put(&rig, 0, rig_table(17));
     struct reply reply;
@@ -448,22 +448,22 @@ END_TEST
 
 static void add_tests(TCase *tcase)
 {
-    tcase_add_test(tcase, no_table_is_503);
+    tcase_add_test(tcase, no_pool_yet_is_503);
     tcase_add_test(tcase, pool_by_name_number_and_default);
     tcase_add_test(tcase, no_such_path_or_group_is_404);
-    tcase_add_test(tcase, not_modified);
-    tcase_add_test(tcase, nothing_follows_a_head);
-    tcase_add_test(tcase, head_equals_get);
+    tcase_add_test(tcase, matching_etag_is_304);
+    tcase_add_test(tcase, head_304_and_204_have_no_body);
+    tcase_add_test(tcase, head_has_the_status_and_length_of_get);
     tcase_add_test(tcase, other_methods_are_405);
-    tcase_add_test(tcase, stale_without_the_loop);
-    tcase_add_test(tcase, each_answer_says_the_age_of_its_pool);
-    tcase_add_test(tcase, ready_says_why_not);
-    tcase_add_test(tcase, admin_paths_stand_on_the_admin_address);
-    tcase_add_test(tcase, the_page_stands_on_the_admin_address);
-    tcase_add_test(tcase, no_page_reads_the_admin_address_by_its_own_name);
+    tcase_add_test(tcase, pool_turns_stale_while_protocol_thread_stalls);
+    tcase_add_test(tcase, pool_age_is_computed_per_response);
+    tcase_add_test(tcase, ready_reports_the_reason_for_503);
+    tcase_add_test(tcase, admin_paths_are_not_public_by_default);
+    tcase_add_test(tcase, status_page_is_only_on_the_admin_address);
+    tcase_add_test(tcase, admin_address_rejects_dns_rebinding);
     tcase_add_test(tcase, other_hosts_are_421);
-    tcase_add_test(tcase, status_is_made_when_somebody_asks);
-    tcase_add_test(tcase, counters_count);
+    tcase_add_test(tcase, status_is_rendered_on_demand);
+    tcase_add_test(tcase, requests_and_responses_are_counted);
 }
 
 Suite *route_suite(void)

@@ -9,7 +9,7 @@
 
 #include "tests/unit/http/reader.h"
 
-static struct rig rig;
+static struct http_rig rig;
 static struct reader readers[3];
 
 static void start(void)
@@ -35,7 +35,7 @@ static bool streams_become(uint64_t n, uint64_t ms)
 
 /* ---- limits ---- */
 
-START_TEST(places_are_limited_and_given_back)
+START_TEST(stream_quota_is_enforced_and_released)
 {
     rig_init(&rig);
     rig.config.http.limits.streams = 2;
@@ -65,7 +65,7 @@ END_TEST
 
 /* Of two clients, the one that does not read is closed after send_ms. The other gets every
  * event. */
-START_TEST(a_stalled_reader_is_dropped)
+START_TEST(stalled_reader_times_out_on_busy_stream)
 {
     static char line[4096];
     int small = 4096;
@@ -97,7 +97,7 @@ START_TEST(a_stalled_reader_is_dropped)
 END_TEST
 
 /* The events fit into the kernel's buffers, so no write ever blocks. */
-START_TEST(a_stalled_reader_is_dropped_in_calm)
+START_TEST(stalled_reader_times_out_on_idle_stream)
 {
     static char line[4096];
     int small = 4096;
@@ -159,7 +159,7 @@ static size_t threads_now(long *ret, size_t cap)
 }
 
 /* An open stream and a long poll wake no thread until the keep-alive comment is due. */
-START_TEST(calm_but_for_a_comment_every_15_s)
+START_TEST(idle_stream_only_sends_a_comment_every_15_s)
 {
     static const char wait[] = "GET /pool/web?wait=60s&stamp=1796000000000.bff-1.17 HTTP/1.1\r\n"
                                "Host: h\r\n\r\n";
@@ -187,7 +187,7 @@ START_TEST(calm_but_for_a_comment_every_15_s)
 }
 END_TEST
 
-START_TEST(a_stop_ends_it)
+START_TEST(shutdown_ends_streams_cleanly)
 {
     start();
     for (int i = 0; i < 3; i++) {
@@ -211,7 +211,7 @@ START_TEST(a_stop_ends_it)
 }
 END_TEST
 
-START_TEST(a_stop_with_a_stalled_reader)
+START_TEST(stalled_reader_does_not_block_shutdown)
 {
     static char line[4096];
     int small = 4096;
@@ -231,7 +231,7 @@ END_TEST
 
 /* Updates, new clients, hang-ups and resets at once, mainly for ThreadSanitizer. The stream that
  * stays open must get the last pool. */
-START_TEST(all_at_once)
+START_TEST(stream_survives_concurrent_updates_and_resets)
 {
     enum { FDS = 40 };
     static const char text[] = "GET /events/web HTTP/1.1\r\nHost: h\r\n\r\n";
@@ -272,13 +272,13 @@ Suite *stream_suite(void)
     Suite *suite = suite_create("stream");
     TCase *tcase = tcase_create("stream");
     tcase_set_timeout(tcase, 60);
-    tcase_add_test(tcase, places_are_limited_and_given_back);
-    tcase_add_test(tcase, a_stalled_reader_is_dropped);
-    tcase_add_test(tcase, a_stalled_reader_is_dropped_in_calm);
-    tcase_add_test(tcase, calm_but_for_a_comment_every_15_s);
-    tcase_add_test(tcase, a_stop_ends_it);
-    tcase_add_test(tcase, a_stop_with_a_stalled_reader);
-    tcase_add_test(tcase, all_at_once);
+    tcase_add_test(tcase, stream_quota_is_enforced_and_released);
+    tcase_add_test(tcase, stalled_reader_times_out_on_busy_stream);
+    tcase_add_test(tcase, stalled_reader_times_out_on_idle_stream);
+    tcase_add_test(tcase, idle_stream_only_sends_a_comment_every_15_s);
+    tcase_add_test(tcase, shutdown_ends_streams_cleanly);
+    tcase_add_test(tcase, stalled_reader_does_not_block_shutdown);
+    tcase_add_test(tcase, stream_survives_concurrent_updates_and_resets);
     suite_add_tcase(suite, tcase);
     return suite;
 }

@@ -9,7 +9,7 @@
 #include "agent/http/tls.h"
 #include "tests/unit/http/rig.h"
 
-static struct rig rig;
+static struct http_rig rig;
 static SSL_CTX *client;
 static struct glbp_certificate_error error;
 

@@ -8,7 +8,7 @@
 
 #include "tests/unit/http/rig.h"
 
-static struct rig rig;
+static struct http_rig rig;
 
 static void setup(void)
 {
@@ -43,7 +43,7 @@ static const struct raw refused[] = {
      400},
     {"both, by POST", POST_WITH("Content-Length: 5\r\nTransfer-Encoding: chunked\r\n"), 400},
     {"two content lengths", GET_WITH("Content-Length: 5\r\nContent-Length: 5\r\n"), 400},
-    {"two different ones", GET_WITH("Content-Length: 5\r\nContent-Length: 6\r\n"), 400},
+    {"two different lengths", GET_WITH("Content-Length: 5\r\nContent-Length: 6\r\n"), 400},
     {"two, by POST", POST_WITH("Content-Length: 0\r\nContent-Length: 6\r\n"), 400},
     {"a body without its length", BODY_WITH(""), 411},
     {"a body in chunks", BODY_WITH("Transfer-Encoding: chunked\r\n\r\n2\r\n{}\r\n0\r\n"), 411},
@@ -98,11 +98,11 @@ static const struct raw refused[] = {
     {"control in the path", RAW("GET /po\x01ol HTTP/1.1\r\n" HOST "\r\n"), 400},
     {"return in the path", RAW("GET /po\rol HTTP/1.1\r\n" HOST "\r\n"), 400},
     {"return in a value", GET_WITH("X: a\rY: b\r\n"), 400},
-    {"a list of them", GET_WITH("Content-Length: 5, 5\r\n"), 400},
+    {"a list of lengths", GET_WITH("Content-Length: 5, 5\r\n"), 400},
     {"plus sign", GET_WITH("Content-Length: +5\r\n"), 400},
     {"minus sign", GET_WITH("Content-Length: -5\r\n"), 400},
     {"hexadecimal", GET_WITH("Content-Length: 0x5\r\n"), 400},
-    {"empty", GET_WITH("Content-Length:\r\n"), 400},
+    {"empty length", GET_WITH("Content-Length:\r\n"), 400},
     {"2^64", GET_WITH("Content-Length: 18446744073709551616\r\n"), 400},
     {"two blanks", RAW("GET  /pool HTTP/1.1\r\n" HOST "\r\n"), 400},
     {"encodings in a list", GET_WITH("Transfer-Encoding: gzip, chunked\r\n"), 400},
@@ -159,7 +159,7 @@ static void refuse(size_t index)
     ck_assert_int_eq(reply.status, 200);
 }
 
-START_TEST(refused_and_closed)
+START_TEST(rejected_request_closes_the_connection)
 {
     for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
         refuse(i);
@@ -180,7 +180,7 @@ static void refuse_byte_by_byte(size_t index)
     close(fd);
 }
 
-START_TEST(refused_byte_by_byte)
+START_TEST(rejection_is_the_same_byte_by_byte)
 {
     for (size_t i = 0; i < sizeof(refused) / sizeof(refused[0]); i++)
         refuse_byte_by_byte(i);
@@ -224,7 +224,7 @@ static const struct raw odd[] = {
     {"options asterisk", RAW("OPTIONS * HTTP/1.1\r\n" HOST "\r\n"), 204},
 };
 
-static void answer_odd(const struct raw *raw)
+static void assert_served(const struct raw *raw)
 {
     char bytes[1024];
     memcpy(bytes, raw->bytes, raw->len);
@@ -240,10 +240,10 @@ static void answer_odd(const struct raw *raw)
     close(fd);
 }
 
-START_TEST(odd_and_in_step)
+START_TEST(unusual_requests_are_served_and_keep_the_framing)
 {
     for (size_t i = 0; i < sizeof(odd) / sizeof(odd[0]); i++)
-        answer_odd(&odd[i]);
+        assert_served(&odd[i]);
 }
 END_TEST
 
@@ -307,7 +307,7 @@ START_TEST(header_bytes_is_an_exact_limit)
 }
 END_TEST
 
-START_TEST(many_cookies)
+START_TEST(cookies_count_only_by_their_size)
 {
     char fields[8000];
     struct reply reply;
@@ -337,7 +337,7 @@ static size_t put_fields(char *bytes, size_t cap, size_t fields, size_t each)
 }
 
 /* A header_bytes of 4096 allows 256 fields and parameters together. Host is one of them. */
-START_TEST(header_sizes)
+START_TEST(too_large_or_too_many_fields_are_431)
 {
     char bytes[16384];
     struct reply reply;
@@ -355,7 +355,7 @@ START_TEST(header_sizes)
 }
 END_TEST
 
-START_TEST(many_parameters)
+START_TEST(too_many_parameters_are_414)
 {
     char bytes[4096];
     struct reply reply;
@@ -382,7 +382,7 @@ START_TEST(many_parameters)
 END_TEST
 
 /* Replaces each byte of a request with several special values. */
-START_TEST(mutated)
+START_TEST(server_survives_mutated_requests)
 {
     static const char good[] = "GET /pool/web?a=b HTTP/1.1\r\nHost: h\r\nX-A: foo\r\n\tb\r\n"
                                "If-None-Match: \"x\"\r\n\r\n";
@@ -413,17 +413,17 @@ Suite *validate_suite(void)
     TCase *tcase = tcase_create("raw");
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_set_timeout(tcase, 120);
-    tcase_add_test(tcase, refused_and_closed);
-    tcase_add_test(tcase, refused_byte_by_byte);
-    tcase_add_test(tcase, odd_and_in_step);
+    tcase_add_test(tcase, rejected_request_closes_the_connection);
+    tcase_add_test(tcase, rejection_is_the_same_byte_by_byte);
+    tcase_add_test(tcase, unusual_requests_are_served_and_keep_the_framing);
     tcase_add_test(tcase, oversized_chunked_body_is_413);
     tcase_add_test(tcase, rejected_upload_is_not_reset);
     tcase_add_test(tcase, continue_is_sent_only_for_an_acceptable_body);
     tcase_add_test(tcase, header_bytes_is_an_exact_limit);
-    tcase_add_test(tcase, many_cookies);
-    tcase_add_test(tcase, header_sizes);
-    tcase_add_test(tcase, many_parameters);
-    tcase_add_test(tcase, mutated);
+    tcase_add_test(tcase, cookies_count_only_by_their_size);
+    tcase_add_test(tcase, too_large_or_too_many_fields_are_431);
+    tcase_add_test(tcase, too_many_parameters_are_414);
+    tcase_add_test(tcase, server_survives_mutated_requests);
     suite_add_tcase(suite, tcase);
     return suite;
 }

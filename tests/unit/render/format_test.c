@@ -10,7 +10,7 @@
 #include "agent/responder/responder.h"
 #include "tests/unit/http/rig.h"
 
-static struct rig rig;
+static struct http_rig rig;
 static uint16_t port; /* of the agent-check */
 static uint16_t dns_port;
 

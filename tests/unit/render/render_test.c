@@ -313,7 +313,7 @@ END_TEST
 /* Both agents serve identical bytes, and a pool with an unchanged stamp is not rendered again. */
 START_TEST(published_pools_are_equal)
 {
-    static struct rig rigs[2];
+    static struct http_rig rigs[2];
     static struct reply replies[2];
     open_pair();
     struct glbp_pool_doc *first = NULL;
@@ -350,7 +350,7 @@ END_TEST
 START_TEST(admin_ready_lists_warnings)
 {
     open_pair();
-    struct rig rig;
+    struct http_rig rig;
     rig_init(&rig);
     rig.config.groups_n = 1;
     rig_start(&rig);

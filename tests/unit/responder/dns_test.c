@@ -9,7 +9,7 @@
 #include "agent/responder/zone.h"
 #include "tests/unit/http/rig.h"
 
-static struct rig rig;
+static struct http_rig rig;
 static struct glbp_table *table;
 static ldns_pkt *response; /* the last one */
 static size_t response_len;
