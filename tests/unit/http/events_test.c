@@ -234,6 +234,21 @@ START_TEST(http_1_0_stream_is_not_chunked)
 }
 END_TEST
 
+START_TEST(head_of_a_stream_has_no_body)
+{
+    static const char text[] = "HEAD /events/web HTTP/1.1\r\nHost: h\r\n\r\n";
+    start();
+    int fd = rig_connect(rig.port);
+    rig_send(fd, text, sizeof(text) - 1);
+    struct reply reply;
+    rig_read(fd, true, &reply);
+    ck_assert_int_eq(reply.status, 200);
+    ck_assert(rig_is_closed(fd));
+    close(fd);
+    rig_stop(&rig);
+}
+END_TEST
+
 Suite *events_suite(void)
 {
     Suite *suite = suite_create("events");
@@ -247,6 +262,7 @@ Suite *events_suite(void)
     tcase_add_test(tcase, reload_neither_ends_a_stream_nor_sends_an_event);
     tcase_add_test(tcase, stream_opens_before_the_first_pool);
     tcase_add_test(tcase, http_1_0_stream_is_not_chunked);
+    tcase_add_test(tcase, head_of_a_stream_has_no_body);
     suite_add_tcase(suite, tcase);
     return suite;
 }
