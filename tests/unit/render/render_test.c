@@ -6,6 +6,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/support/skip.h"
 #include "tests/unit/http/rig.h"
 
 #define WALL_MS (UINT64_C(1796000000000))
@@ -474,7 +475,10 @@ START_TEST(metrics_are_clean_under_promtool)
     int result;
     ck_assert_int_eq(waitpid(pid, &result, 0), pid);
     ck_assert(WIFEXITED(result));
-    ck_assert(WEXITSTATUS(result) == 0 || WEXITSTATUS(result) == 127);
+    if (WEXITSTATUS(result) == 127)
+        report_skip("promtool is not installed");
+    else
+        ck_assert_int_eq(WEXITSTATUS(result), 0);
     free(metrics);
     close_pair();
 }
