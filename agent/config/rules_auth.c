@@ -22,11 +22,11 @@ static void finalize_windows(struct glbp_key_draft *draft, struct glbp_errors *e
         draft->send_until_ms = draft->accept_until_ms;
     if (draft->accept_from_ms >= draft->accept_until_ms)
         glbp_errors_add(errors, GLBP_AT(path, "accept_until"), "must be after accept_from");
+    else if (draft->send_from_ms >= draft->accept_until_ms)
+        glbp_errors_add(errors, GLBP_AT(path, "send_from"),
+                        "must be before accept_until, or the key is never used to sign");
     else if (draft->send_from_ms >= draft->send_until_ms)
-        glbp_errors_add(errors,
-                        GLBP_AT(path, glbp_draft_given(draft->json, NULL, "send_until") != NULL
-                                          ? "send_until"
-                                          : "send_from"),
+        glbp_errors_add(errors, GLBP_AT(path, "send_until"),
                         "must be after send_from, or the key is never used to sign");
     else if (draft->send_from_ms < draft->accept_from_ms)
         glbp_errors_add(errors, GLBP_AT(path, "send_from"),
