@@ -26,6 +26,8 @@ static size_t position(const struct glbp_history *history, const char *node)
 
 struct glbp_node_history *glbp_history_find(const struct glbp_history *history, const char *node)
 {
+    if (history->nodes == NULL)
+        return NULL;
     size_t at = position(history, node);
     bool found = at < history->n && strcmp(history->nodes[at].node, node) == 0;
     return found ? &history->nodes[at] : NULL;
@@ -51,7 +53,7 @@ static struct glbp_node_history *find_or_add(struct glbp_agent_group *group, con
         return known;
     size_t capacity = 2 * (size_t)glbp_group_config(group->group)->max_members;
     if (history->nodes == NULL)
-        history->nodes = malloc(capacity * sizeof(*history->nodes));
+        history->nodes = calloc(capacity, sizeof(*history->nodes));
     if (history->nodes == NULL)
         return NULL;
     if (history->n == capacity)
