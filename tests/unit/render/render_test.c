@@ -241,7 +241,8 @@ START_TEST(status_lists_members_gateways_and_checks)
     json_t *gateways = json_object_get(group, "gateways");
     ck_assert_uint_eq(json_array_size(gateways), 2);
     json_t *gateway = json_array_get(gateways, 1);
-    ck_assert_uint_eq(json_object_size(gateway), 7);
+    ck_assert_str_eq(json_string_value(json_object_get(gateway, "probe")), "unknown");
+    ck_assert_uint_eq(json_object_size(gateway), 8);
     ck_assert_int_eq(number(gateway, "slot"), 2);
     ck_assert_str_eq(text(gateway, "node"), "bff-2");
     ck_assert_str_eq(text(gateway, "url"), "https://bff-2.example.com");
