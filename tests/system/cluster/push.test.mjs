@@ -77,10 +77,10 @@ clusterTest('Last-Event-ID resumes; a restart gives new ids', { n: 1, ...CALM },
     const { events } = await until(tool, 'b', 'what was missed', (seen) =>
       pools(seen).some((event) => weightOf(event) === '50'));
     const missed = events.filter(({ event }) => event).map((event) =>
-      (event.event === 'pool' ? weightOf(event) : JSON.parse(event.data).text));
+      (event.event === 'pool' ? weightOf(event) : JSON.parse(event.data).text.replace(/ by uid \d+ pid \d+/, '')));
     // The pool with 40 was replaced by the one with 50: nobody needs it.
-    assert.deepEqual(missed, ['weight 100 -> 40 of 100: this gateway is healthy',
-      'weight 40 -> 50 of 100: this gateway is healthy', '50']);
+    assert.deepEqual(missed, ['weight 100 -> 40 of 100: this gateway is healthy', 'command weight web 40: done',
+      'weight 40 -> 50 of 100: this gateway is healthy', 'command weight web 50: done', '50']);
     const last = pools({ events }).at(-1).id;
 
     host.kill('SIGTERM');
