@@ -3,6 +3,7 @@
 #include <string.h>
 
 #define REJOIN_TICKS        (2000 / GLBP_TICK_MS)
+#define PAUSE_MARGIN_MS     250
 #define AGENT_RESTART_TICKS (10000 / GLBP_TICK_MS)
 
 /* A peer's history follows its name and address, because another host can inherit its slot. */
@@ -56,6 +57,19 @@ static void expire_if_silent(struct glbp_membership *membership, size_t index)
     host->agent_live = false;
 }
 
+/* Rule V9: a pause of hold_ms can end just as the agents declare the host down, and they need a
+ * moment to revise that. */
+static void track_pause(struct glbp_forward_peer *peer, bool in_ring, uint32_t hold_ms)
+{
+    uint64_t missed_ticks = peer->pings.missed_ticks;
+    if (!in_ring || missed_ticks * GLBP_TICK_MS >= hold_ms + PAUSE_MARGIN_MS)
+        peer->pause_ticks = 0;
+    else if (peer->pings.state == GLBP_PING_SILENT && missed_ticks >= GLBP_SILENT_TICKS)
+        peer->pause_ticks = REJOIN_TICKS;
+    else if (peer->pause_ticks > 0)
+        peer->pause_ticks--;
+}
+
 /* The first round leaves a paused host time to return. Linux answers only one tickle in 0.5 s. The
  * last round follows a takeover by rule V6. */
 static bool starts_round(uint64_t lost_ticks)
@@ -85,6 +99,8 @@ bool glbp_membership_tick(struct glbp_membership *membership, const struct glbp_
         glbp_ping_history_tick(&peer->pings);
         if (!membership->fresh)
             expire_if_silent(membership, i);
+        track_pause(peer, glbp_plan_in_ring(plan, &membership->roster.hosts[i]),
+                    membership->roster.hold_ms);
         bool silent = peer->pings.missed_ticks >= GLBP_SILENT_TICKS;
         bool lost = glbp_plan_is_lost(plan, &membership->roster.hosts[i]);
         peer->lost_ticks = silent && lost ? peer->lost_ticks + 1 : 0;
@@ -103,7 +119,7 @@ static void correct_host(struct glbp_roster_host *host, const struct glbp_forwar
     /* With neither agent nor forwarder, the host may have lost its routes (rule V11). */
     bool has_routes = (fresh && host->agent_live) || pings->forwarder_ticks > 0;
     host->avoided = !has_routes || pings->state == GLBP_PING_UNREACHABLE;
-    host->closing |= peer->closing_ticks > 0;
+    host->closing |= peer->closing_ticks > 0 || peer->pause_ticks > 0;
     host->silent = pings->state == GLBP_PING_SILENT;
     if (host->silent)
         host->weight = 0;

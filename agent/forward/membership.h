@@ -10,6 +10,7 @@ struct glbp_forward_peer {
     struct glbp_ping_history pings;
     uint64_t lost_ticks;    /* for how long it has been both lost and silent */
     unsigned closing_ticks; /* for how long it may stay in the ring while its agent restarts */
+    unsigned pause_ticks;   /* likewise, during and after a short silence */
 };
 
 /* Zeroed at first. */

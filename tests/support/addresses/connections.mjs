@@ -7,6 +7,7 @@ import { now } from '../cluster/sh.mjs';
 
 const TIMEOUT_MS = 15000;
 const BATCH = 50;
+const REQUESTS_MAX = 250;
 let connections = [];
 
 class Connection {
@@ -59,7 +60,11 @@ const COMMANDS = {
       await Promise.all(batch.map((connection) => connection.request()));
     }
   },
-  use: ({ path }) => Promise.all(connections.map((connection) => connection.request(path))),
+  /** Thousands of requests at once would make a gateway miss its health checks. */
+  async use({ path }) {
+    for (let i = 0; i < connections.length; i += REQUESTS_MAX)
+      await Promise.all(connections.slice(i, i + REQUESTS_MAX).map((connection) => connection.request(path)));
+  },
   list() {},
   async close() {
     await Promise.all(connections.map((connection) => connection.close()));

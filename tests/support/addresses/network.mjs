@@ -2,7 +2,7 @@
 import { execFile, spawnSync } from 'node:child_process';
 import readline from 'node:readline';
 import { killAll, Process } from '../cluster/process.mjs';
-import { now } from '../cluster/sh.mjs';
+import { now, sleep } from '../cluster/sh.mjs';
 
 const namespaces = new Set();
 let created = 0;
@@ -132,6 +132,13 @@ export class Network {
     this.console.child.stdin.write(`link set port${number} down\n`);
     await this.setPort(number, 'down');
     return time;
+  }
+
+  /** Cuts a host off for a moment, and keeps its carrier. The running `ip` makes the duration accurate. */
+  async pause(number, ms) {
+    this.console.child.stdin.write(`link set port${number} nomaster\n`);
+    await sleep(ms);
+    this.console.child.stdin.write(`link set port${number} master lan\n`);
   }
 
   /** Drops the matching IP packets between one host and the others. Resolves with a function that heals the cut. */

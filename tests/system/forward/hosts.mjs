@@ -184,8 +184,7 @@ const variants = [
       await startAll(site);
       await open(site);
       const { number } = site.holderOf(site.addresses[0]);
-      await site.network.setPort(number, 'nomaster');
-      await Promise.all([assertUsable(site), sleep(300).then(() => site.network.setPort(number, 'master lan'))]);
+      await Promise.all([site.network.pause(number, 300), sleep(50).then(() => assertUsable(site))]);
       await monitored(site);
       await assertMovesAreLossless(site);
     },

@@ -33,8 +33,7 @@ const linkPauses = (durationsMs) => async (site) => {
   const holder = await prepare(site);
   for (const ms of durationsMs) {
     for (const { number } of [holder, site.others(holder)[0]]) {
-      await site.network.setPort(number, 'nomaster');
-      await Promise.all([assertUsable(site), sleep(ms).then(() => site.network.setPort(number, 'master lan'))]);
+      await Promise.all([site.network.pause(number, ms), sleep(50).then(() => assertUsable(site))]);
       await open(site, 10);
       await monitored(site);
       await site.settled();

@@ -121,9 +121,24 @@ START_TEST(a_new_host_does_not_inherit_the_silence_of_its_slot)
 }
 END_TEST
 
+START_TEST(a_verdict_waits_for_the_end_of_a_tolerated_pause)
+{
+    run_ticks(34, THIRD);
+    lose(0);
+    run_ticks(7, THIRD);
+    EXPECT(GLBP_HOLD_DOWN, 2, 3);
+    bool returns = _i == 1;
+    run_ticks(1, returns ? BOTH : THIRD);
+    run_ticks(60, BOTH);
+    ck_assert_uint_eq(plan.ring.size, returns ? 3 : 2);
+    run_ticks(10, BOTH);
+    ck_assert_uint_eq(plan.ring.size, 2);
+}
+END_TEST
+
 START_TEST(the_successor_tickles_three_times_after_the_verdict)
 {
-    run_ticks(40, THIRD);
+    run_ticks(42, THIRD);
     lose(0);
     ck_assert_uint_eq(run_ticks(29, THIRD), 0);
     ck_assert_uint_eq(run_ticks(1, THIRD), 1);
@@ -218,5 +233,6 @@ TCase *forward_membership_tests(void)
     tcase_add_test(tcase, a_target_needs_an_agent_or_a_forwarder);
     tcase_add_test(tcase, a_withdrawn_host_stays_in_the_ring_while_its_agent_restarts);
     tcase_add_test(tcase, after_a_partition_a_host_waits_for_the_rest_of_the_ring);
+    tcase_add_loop_test(tcase, a_verdict_waits_for_the_end_of_a_tolerated_pause, 0, 2);
     return tcase;
 }
