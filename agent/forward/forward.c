@@ -117,7 +117,7 @@ static void ping(struct forwarder *forwarder, uint64_t now_ms)
     for (size_t i = 0; i < forwarder->groups_n; i++) {
         if (caught_up)
             glbp_forward_group_tick(&forwarder->groups[i], now_ms);
-        glbp_pinger_send(&forwarder->pinger, &forwarder->groups[i].membership.roster);
+        glbp_pinger_send(&forwarder->pinger, &forwarder->groups[i].membership);
     }
 }
 

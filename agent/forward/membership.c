@@ -129,19 +129,22 @@ void glbp_membership_plan(struct glbp_membership *membership,
                           const struct glbp_addresses *addresses, struct glbp_plan *plan)
 {
     struct glbp_roster view = membership->roster;
-    size_t silent_n = 0;
+    size_t voters_n = 1, silent_n = 0;
     bool ring_is_monitored = true;
     for (size_t i = 0; i < view.n; i++) {
         if (glbp_roster_is_self(&view, i))
             continue;
         const struct glbp_forward_peer *peer = &membership->peers[i];
         correct_host(&view.hosts[i], peer, membership->fresh);
-        silent_n += view.hosts[i].silent;
+        if (!view.hosts[i].agent_left) { /* a host that was shut down is no sign of a partition */
+            voters_n++;
+            silent_n += view.hosts[i].silent;
+        }
         if (peer->pings.state == GLBP_PING_UNKNOWN && glbp_plan_in_ring(plan, &view.hosts[i]))
             ring_is_monitored = false;
     }
-    view.current = membership->fresh || ring_is_monitored;       /* rule V10 */
-    view.quorate &= membership->fresh && 2 * silent_n <= view.n; /* rule V7 */
+    view.current = membership->fresh || ring_is_monitored;         /* rule V10 */
+    view.quorate &= membership->fresh && 2 * silent_n <= voters_n; /* rule V7 */
     glbp_plan_update(plan, addresses, &view);
     /* Hosts reappear one by one. Announcing now would reset the connections of the rest. */
     if (plan->maybe_cut_off)

@@ -11,9 +11,19 @@ void glbp_ping_history_hear(struct glbp_ping_history *pings, bool is_reply)
 
 void glbp_ping_history_hear_agent(struct glbp_ping_history *pings, uint32_t age_ms, bool direct)
 {
-    if (pings->state != GLBP_PING_UNKNOWN &&
-        pings->silent_ticks >= GLBP_FILTERED_TICKS + age_ms / GLBP_TICK_MS)
-        pings->state = direct ? GLBP_PING_UNKNOWN : GLBP_PING_UNREACHABLE;
+    if (pings->state == GLBP_PING_UNKNOWN ||
+        pings->silent_ticks < GLBP_FILTERED_TICKS + age_ms / GLBP_TICK_MS)
+        return;
+    pings->state = direct ? GLBP_PING_UNKNOWN : GLBP_PING_UNREACHABLE;
+    if (direct)
+        pings->silent_ticks = 0;
+}
+
+bool glbp_ping_history_is_due(const struct glbp_ping_history *pings)
+{
+    bool filtered = pings->state == GLBP_PING_UNKNOWN && !pings->replied &&
+                    pings->silent_ticks >= GLBP_FILTERED_TICKS;
+    return !filtered || pings->silent_ticks % GLBP_FILTERED_TICKS == 0;
 }
 
 void glbp_ping_history_tick(struct glbp_ping_history *pings)

@@ -25,7 +25,7 @@ struct glbp_ping_history {
     bool replied;             /* a reply arrived since its last silence */
     uint64_t missed_ticks;    /* consecutive ticks without a packet */
     uint64_t stable_ticks;    /* since its last silence */
-    uint64_t silent_ticks;    /* since it left the state ANSWERING */
+    uint64_t silent_ticks;    /* since it left the state ANSWERING, or entered UNKNOWN */
     unsigned forwarder_ticks; /* above 0 while its own pings show that its forwarder runs */
 };
 
@@ -35,6 +35,10 @@ void glbp_ping_history_hear(struct glbp_ping_history *pings, bool is_reply);
 /* Records that the local agent heard the host's agent age_ms ago. If that was long after the pings
  * failed, they are being filtered. */
 void glbp_ping_history_hear_agent(struct glbp_ping_history *pings, uint32_t age_ms, bool direct);
+
+/* Whether to ping in this tick. A host that filters pings gets only one per GLBP_FILTERED_TICKS,
+ * which spares its firewall's log and rate limit. */
+bool glbp_ping_history_is_due(const struct glbp_ping_history *pings);
 
 /* Ends a tick. */
 void glbp_ping_history_tick(struct glbp_ping_history *pings);

@@ -94,9 +94,11 @@ static void ping_once(struct glbp_pinger *pinger, const struct glbp_addr *host)
     (void)glbp_raw_send(pinger->fd, &echo, sizeof(echo), &to); /* a failure shows as silence */
 }
 
-void glbp_pinger_send(struct glbp_pinger *pinger, const struct glbp_roster *roster)
+void glbp_pinger_send(struct glbp_pinger *pinger, const struct glbp_membership *membership)
 {
+    const struct glbp_roster *roster = &membership->roster;
     for (size_t i = 0; i < roster->n && pinger->fd >= 0; i++)
-        if (!glbp_roster_is_self(roster, i))
+        if (!glbp_roster_is_self(roster, i) &&
+            glbp_ping_history_is_due(&membership->peers[i].pings))
             ping_once(pinger, &roster->hosts[i].addr);
 }

@@ -3,7 +3,7 @@
 #define GLBP_FORWARD_PINGER_H
 
 #include "agent/forward/link.h"
-#include "agent/forward/roster.h"
+#include "agent/forward/membership.h"
 
 struct glbp_pinger {
     int fd; /* -1 while closed */
@@ -25,7 +25,7 @@ typedef void glbp_pinger_fn(void *ctx, const struct glbp_addr *from, bool is_rep
 /* Reads a bounded number of forwarders' pings and replies. Returns true if none is left waiting. */
 bool glbp_pinger_receive(const struct glbp_pinger *pinger, glbp_pinger_fn *on_echo, void *ctx);
 
-/* Pings the roster's other hosts, except those that were pinged in this tick. */
-void glbp_pinger_send(struct glbp_pinger *pinger, const struct glbp_roster *roster);
+/* Pings the other hosts that are due, except those that were pinged in this tick. */
+void glbp_pinger_send(struct glbp_pinger *pinger, const struct glbp_membership *membership);
 
 #endif

@@ -56,6 +56,7 @@ static json_t *encode_host(const struct glbp_table *table, const struct glbp_gat
     bool drains = (gateway->reported_flags & GLBP_FLAG_DRAINING) != 0;
     glbp_fields_bool(&fields, "closing", live && (drains || is_withdrawn(gateway, member)));
     glbp_fields_bool(&fields, "agent_live", live);
+    glbp_fields_bool(&fields, "agent_left", gateway->agent == GLBP_AGENT_LEFT);
     glbp_fields_bool(&fields, "direct", member->direct);
     glbp_fields_uint(&fields, "age_ms", member->alive ? member->age_ms : UINT32_MAX);
     return glbp_fields_done(&fields);
@@ -127,6 +128,7 @@ static bool decode_details(json_t *json, struct glbp_roster_host *host)
     host->age_ms = (uint32_t)age_ms;
     host->agent_live = agent_live != 0;
     host->direct = direct != 0;
+    host->agent_left = json_is_true(json_object_get(json, "agent_left"));
     return true;
 }
 

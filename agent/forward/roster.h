@@ -19,6 +19,7 @@ struct glbp_roster_host {
     uint32_t weight; /* in the pool */
     bool closing;    /* its agent is alive, and an operator took the gateway out of rotation */
     bool agent_live;
+    bool agent_left; /* it shut down cleanly */
     bool direct;     /* the local agent hears its agent without a relay */
     uint32_t age_ms; /* since the local agent last heard of its agent */
 

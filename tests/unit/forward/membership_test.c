@@ -83,6 +83,31 @@ START_TEST(a_host_that_finds_most_others_silent_owns_nothing)
 }
 END_TEST
 
+START_TEST(hosts_that_were_shut_down_do_not_count_as_a_silent_majority)
+{
+    roster.hosts[0].agent_left = true;
+    roster.hosts[2].agent_left = true;
+    publish(&roster);
+    run_ticks(GLBP_SILENT_TICKS, NOBODY);
+    EXPECT(GLBP_HOLD_DOWN, 1, 3);
+}
+END_TEST
+
+START_TEST(a_host_that_filters_pings_gets_few_until_it_replies)
+{
+    struct glbp_ping_history pings = {.state = GLBP_PING_UNKNOWN};
+    unsigned sent = 0;
+    for (int i = 0; i < 1010; i++) {
+        sent += glbp_ping_history_is_due(&pings);
+        glbp_ping_history_tick(&pings);
+    }
+    ck_assert_uint_eq(sent, GLBP_FILTERED_TICKS + 10);
+    glbp_ping_history_hear(&pings, true);
+    glbp_ping_history_tick(&pings);
+    ck_assert(glbp_ping_history_is_due(&pings));
+}
+END_TEST
+
 START_TEST(only_a_later_hello_overrules_the_pings)
 {
     run_ticks(200, THIRD);
@@ -234,5 +259,7 @@ TCase *forward_membership_tests(void)
     tcase_add_test(tcase, a_withdrawn_host_stays_in_the_ring_while_its_agent_restarts);
     tcase_add_test(tcase, after_a_partition_a_host_waits_for_the_rest_of_the_ring);
     tcase_add_loop_test(tcase, a_verdict_waits_for_the_end_of_a_tolerated_pause, 0, 2);
+    tcase_add_test(tcase, hosts_that_were_shut_down_do_not_count_as_a_silent_majority);
+    tcase_add_test(tcase, a_host_that_filters_pings_gets_few_until_it_replies);
     return tcase;
 }
