@@ -6,7 +6,7 @@ import { GLBPCTL } from '../../support/addresses/host.mjs';
 import { eventually, ipv4, ipv6 } from '../../support/addresses/site.mjs';
 import { now } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
-import { assertBackToNormal, drainAndUndrain, gatewayIs, logged, onAll, warned } from './steps.mjs';
+import { assertBackToNormal, drainAndUndrain, gatewayIs, logged, onAll, open, warned } from './steps.mjs';
 
 const drainWith = (name, prepare, port) => ({
   name: `drain with ${name}`,
@@ -117,12 +117,15 @@ export const cases = [
   },
   {
     name: 'control: without the relay rules, a drain resets connections',
+    clients: [],
     async run(site) {
       const host = site.hosts[0];
       await onAll(site, ({ net }) => net.run('nft', 'table ip raw { chain pre { type filter hook prerouting priority raw; notrack; }; }'));
+      await open(site);
       await host.setDrained(true);
       await site.vacated(host);
-      assert.ok((await site.traffic()).failed.some(({ error }) => error === 'ECONNRESET'));
+      const moved = (await site.connections('use')).filter((connection) => connection.host === host.number);
+      assert.ok(moved.some(({ error }) => error === 'ECONNRESET') && moved.every(({ error }) => error));
     },
   },
   {
