@@ -28,6 +28,8 @@ static void deliver(struct lan *lan)
     unsigned responses[HOSTS_MAX] = {0};
     for (size_t from = 0; from < lan->roster.n; from++) {
         const struct host *sender = &lan->hosts[from];
+        if (!sender->probes && !sender->announces && sender->responds_to == 0)
+            continue;
         for (size_t to = 0; to < lan->roster.n; to++) {
             bool claims = sender->announces || (sender->responds_to & 1U << to) != 0;
             struct host *host = &lan->hosts[to];
