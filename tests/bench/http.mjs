@@ -16,7 +16,7 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { GLBPD } from '../support/cluster/cluster.mjs';
 import { killAll, Process, Talker } from '../support/cluster/process.mjs';
-import { now, run, sleep } from '../support/cluster/sh.mjs';
+import { now, run, sleep, waitFor } from '../support/cluster/sh.mjs';
 import { nginxTempPaths } from '../support/nginx.mjs';
 import { Figure, median, table } from './stats.mjs';
 import { useServers } from '../support/servers.mjs';
@@ -146,7 +146,7 @@ async function rates() {
   const etag = pool.head.find(([name]) => name === 'ETag')[1];
   const [nginx, haproxy] = [startNginx(pool), startHaproxy(pool)];
   const servers = { glbpd: agent, 'nginx, return': nginx, 'nginx, file': nginx, HAProxy: haproxy };
-  await sleep(1000);
+  await waitFor('all servers', () => Object.values(PORTS).every((port) => get(port).status === '200'), 60000);
   const fileTag = get(PORTS['nginx, file']).head.find(([name]) => name === 'ETag')[1];
   const tagOf = (name) => `If-None-Match: ${name === 'nginx, file' ? fileTag : etag}`;
   for (const [name, port] of Object.entries(PORTS)) {
