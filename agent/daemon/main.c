@@ -2,6 +2,7 @@
 #include <errno.h>
 #include <getopt.h>
 #include <malloc.h>
+#include <openssl/crypto.h>
 #include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -132,6 +133,9 @@ static void log_notices(const char *lines)
 
 int main(int argc, char **argv)
 {
+    /* Detached job threads read certificates, and may outlive main(). OpenSSL must not be torn
+     * down under them. This has to be its first call. */
+    (void)OPENSSL_init_crypto(OPENSSL_INIT_NO_ATEXIT, NULL);
     struct daemon_options arguments = {NULL, false};
     int code = read_arguments(argc, argv, &arguments);
     if (code >= 0)
