@@ -163,6 +163,17 @@ describe('on a simulated clock', () => {
     expect(await run(10)).toBe(0)
   })
 
+  it('when all refuse connections, the next request finds the first gateway that is back', async () => {
+    for (const url of ['http://g1', 'http://g2', 'http://g3']) {
+      const { world, run } = setUp(() => ({}))
+      world.hosts.clear()
+      await run(10)
+      world.hosts.set(url, {})
+      await world.pass(200)
+      expect(await run(5)).toBe(0)
+    }
+  })
+
   it.each([[false, 'GET'], [true, 'GET'], [true, 'POST']])('all are killed, server: %s: one failed %s makes the status degraded', async (server, method) => {
     const { world, glbp, run } = setUp(() => ({}), { server, count: 5 })
     await run(10)

@@ -55,7 +55,8 @@ export class Retries {
     return (this.isFutile(ending) ? this.#outageBudget : this.#budget).take()
   }
 
+  /** Network errors form no run. A refused connection loads no gateway, and holding back would only delay the recovery. */
   #continuesRun(ending: Ending): boolean {
-    return this.#run?.ending === ending && this.#env.now() - this.#run.at < OUTAGE_GAP_MS
+    return ending !== 'network' && this.#run?.ending === ending && this.#env.now() - this.#run.at < OUTAGE_GAP_MS
   }
 }
