@@ -43,12 +43,21 @@ static void request_render(void *ctx)
     (void)uv_async_send(&agent->wanted);
 }
 
+/* Publishes a command as an event. ctx is the agent. */
+static void publish_command(void *ctx, const struct glbp_control_request *request, const char *text)
+{
+    struct glbp_agent *agent = ctx;
+    const struct glbp_note note = {
+        .severity = LOG_NOTICE, .mnemonic = "CONTROL", .event = "command", .text = text};
+    glbp_record_publish(agent, glbp_agent_find_group(agent, request->group), &note);
+}
+
 static void on_signal(uv_signal_t *signal, int number)
 {
     struct glbp_agent *agent = signal->data;
     if (number == SIGHUP) {
-        glbp_record_command(agent, &(struct glbp_control_request){.command = GLBP_CONTROL_RELOAD},
-                            "command reload by SIGHUP: begun");
+        publish_command(agent, &(struct glbp_control_request){.command = GLBP_CONTROL_RELOAD},
+                        "command reload by SIGHUP: begun");
         char error[512];
         if (glbp_agent_reload(agent, 0, error, sizeof(error)) != 0)
             glbp_log(LOG_ERR, "CONFIG", "reload failed: %s", error);
@@ -169,7 +178,7 @@ static int start_servers(struct glbp_agent *agent)
     struct glbp_control_options options = {.path = agent->config->control,
                                            .command = glbp_agent_command,
                                            .ctx = agent,
-                                           .on_logged = glbp_record_command};
+                                           .on_logged = publish_command};
     char error[512];
     if (glbp_control_new(&agent->loop, &options, error, sizeof(error), &agent->control) != 0) {
         glbp_log(LOG_ERR, "CONTROL", "the control socket cannot be opened: %s", error);

@@ -7,6 +7,7 @@
 
 #include "agent/base/clock.h"
 #include "agent/daemon/inside.h"
+#include "proto/group/pool.h"
 
 #define FLAPPING_OUTAGES 3
 #define STABLE_MINUTES   15 /* without an outage; ends a series of them */
@@ -110,6 +111,7 @@ static void count_outage(struct glbp_agent *agent, const struct glbp_agent_group
     if (!outages->flapping && now_ms >= outages->last_ms + STABLE_MS)
         outages->recent = 0;
     outages->total++;
+    entry->in_outage = true;
     outages->recent++;
     outages->last_ms = now_ms;
     if (outages->recent == FLAPPING_OUTAGES)
@@ -176,13 +178,14 @@ static void explain(const struct glbp_agent *agent, const struct glbp_agent_grou
 
 /* ---- steps ---- */
 
-/* Leaves out the steps of slow start, and the drop to 0 of a gateway that is down or drained. */
+/* Leaves out the steps of slow start, the weights of panic mode, and the drop to 0 of a gateway
+ * that is down or drained. */
 static void report_weight(struct glbp_agent *agent, const struct glbp_agent_group *group,
                           struct glbp_node_history *entry, const struct glbp_gateway *gateway)
 {
     uint32_t before = entry->weight;
     if (gateway->state == GLBP_GATEWAY_DOWN || gateway->weight == 0 ||
-        strcmp(entry->node, agent->config->node) == 0)
+        glbp_pool_is_reserve(gateway) || strcmp(entry->node, agent->config->node) == 0)
         return;
     entry->weight = gateway->ramp_step != 0 ? gateway->full_weight : gateway->weight;
     if (before == 0 || before == entry->weight)
@@ -210,6 +213,8 @@ static void read_table(struct glbp_agent *agent, struct glbp_agent_group *group)
             return;
         entry->addr = table->gateways[i].addr;
         entry->listed_ms = now_ms;
+        if (glbp_pool_alive(&table->gateways[i]) && !glbp_pool_is_reserve(&table->gateways[i]))
+            entry->in_outage = false;
         report_weight(agent, group, entry, &table->gateways[i]);
     }
 }
@@ -234,7 +239,7 @@ void glbp_history_step(struct glbp_agent *agent, struct glbp_agent_group *group)
             track_absence(entry, &event);
         }
         glbp_record_event(agent, group, &event);
-        if (entry != NULL && is_outage(&event))
+        if (entry != NULL && !entry->in_outage && is_outage(&event))
             count_outage(agent, group, entry, event.at.mono_ms);
     }
 }

@@ -15,6 +15,7 @@ struct glbp_node_history {
     uint64_t listed_ms;    /* when a new table last listed it */
     uint64_t gone_wall_ms; /* when its agent was last heard, if lost or shut down; else 0 */
     struct glbp_outages outages;
+    bool in_outage;  /* counted, and not in rotation as a healthy gateway since */
     uint32_t weight; /* as last reported; 0: not known yet */
     struct {
         char text[GLBP_PROBE_TEXT_SIZE]; /* the last result */

@@ -109,11 +109,3 @@ void glbp_record_start(struct glbp_agent *agent)
     glbp_log(note.severity, note.mnemonic, "%s", note.text);
     glbp_record_publish(agent, NULL, &note);
 }
-
-void glbp_record_command(void *ctx, const struct glbp_control_request *request, const char *text)
-{
-    struct glbp_agent *agent = ctx;
-    const struct glbp_note note = {
-        .severity = LOG_NOTICE, .mnemonic = "CONTROL", .event = "command", .text = text};
-    glbp_record_publish(agent, glbp_agent_find_group(agent, request->group), &note);
-}

@@ -3,7 +3,6 @@
 #define GLBP_RECORD_H
 
 #include "agent/base/log_line.h"
-#include "agent/control/control.h"
 
 struct glbp_agent;
 struct glbp_agent_group;
@@ -31,8 +30,5 @@ void glbp_record_publish(struct glbp_agent *agent, const struct glbp_agent_group
 
 /* Publishes the start of the agent, and reports an unclean exit before it. */
 void glbp_record_start(struct glbp_agent *agent);
-
-/* Publishes a command that the control socket has logged. ctx is the agent. */
-void glbp_record_command(void *ctx, const struct glbp_control_request *request, const char *text);
 
 #endif

@@ -43,7 +43,8 @@ static void describe_missing(const struct glbp_silent_peer *peer,
     if (peer->heard_ms == 0) {
         ret->mnemonic = "NOSOCKET";
         (void)snprintf(ret->text, sizeof(ret->text),
-                       "peer %s port %u has never responded: run glbpd there, list this host in "
+                       "peer %s port %u has never responded since this agent started: run glbpd "
+                       "there, list this host in "
                        "its transport.peers, and allow UDP in the firewalls",
                        ip, peer->addr.port);
         return;

@@ -100,7 +100,7 @@ class Lanes {
     if (local) return local.text
     if (drains) return to === 'draining' ? 'drained on its host' : 'its drain ended'
     if (change.event === 'gateway_new') return 'joined the pool'
-    return `its agent reports it ${to === 'down' ? 'unhealthy' : 'healthy'}`
+    return `its agent reports it ${to === 'down' ? 'unhealthy or at weight 0' : 'healthy'}`
   }
 
   /** @type {(event: AgentEvent) => void} */
