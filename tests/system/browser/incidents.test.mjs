@@ -77,11 +77,11 @@ clusterTest('a gateway flaps 24 times', OPTIONS, async (cluster, t) => {
   await page.getByRole('button', { name: 'Zoom in' }).click();
   assert.ok(await width() > 2 * before);
 
-  // Drains displace the oldest events. Lanes without a change must still show their state.
+  // Commands displace the oldest events. Lanes without a change must still show their state.
   await page.goto('about:blank');
   const control = connect(witness.config.control);
-  for (let i = 0; i < 260; i++) {
-    control.write(`${JSON.stringify({ cmd: i % 2 ? 'drain' : 'undrain', group: 'web' })}\n`);
+  for (let i = 0; i <= 500; i++) {
+    control.write(`${JSON.stringify({ cmd: i === 500 ? 'drain' : 'undrain', group: 'web' })}\n`);
     await once(control, 'data');
   }
   control.end();
