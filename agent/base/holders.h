@@ -29,7 +29,7 @@ struct glbp_holder {
     uint64_t moves;    /* since the forwarder started */
 };
 
-/* A host that takes part (rule V2). */
+/* A host that forwards for the group's virtual addresses (rule V2). */
 struct glbp_forwarding_host {
     char node[GLBP_NODE_SIZE];
     struct glbp_addr addr; /* of its agent */

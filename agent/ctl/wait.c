@@ -168,7 +168,7 @@ static enum condition evaluate(const json_t *status, const char *word, bool drai
 struct summary {
     uint64_t clients_ms; /* until every client has fetched a new pool */
     uint64_t hold_ms;
-    uint64_t silence_ms; /* the longest of any live member */
+    uint64_t silence_ms; /* the longest time since a live member was last known to be alive */
     size_t alive;        /* members */
     bool minority, unverified;
 };

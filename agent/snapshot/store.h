@@ -32,7 +32,8 @@ void glbp_store_on_update(struct glbp_store *store, void (*wake)(void *ctx), voi
 void glbp_store_on_wanted(struct glbp_store *store, void (*wake)(void *ctx), void *ctx);
 
 /* Builds a snapshot of `view`, whose groups are in config order, and swaps it in. Renders each pool
- * whose stamp changed, and the on-demand documents if they are wanted. Confirms every group. */
+ * that changed, and /status, /metrics and /ready if a request has asked for them. Also records when
+ * the leader of each group was last alive, as glbp_store_confirm() does. */
 void glbp_store_publish(struct glbp_store *store, const struct glbp_view *view);
 
 /* Swaps `snapshot` in, taking over its reference, then appends the changed pools to the feed. */

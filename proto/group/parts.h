@@ -53,7 +53,7 @@ struct glbp_member {
     bool settled;     /* this incarnation sent two hellos, so it may be listed (rule G1) */
     bool alive;       /* rule L4; always true for self */
     bool resigned;
-    bool leaves;  /* its gateway is gone too: leave_on_terminate or `glbpctl forget` */
+    bool leaves;  /* remove its gateway from the table: leave_on_terminate or `glbpctl forget` */
     bool trusted; /* it has proved not to be a replay since it was last lost (rule T3) */
     bool is_signed;
     uint64_t incarnation;

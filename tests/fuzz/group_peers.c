@@ -21,7 +21,7 @@ struct glbp_addr fuzz_peer_addr(struct fuzz_world *world, uint32_t peer)
     struct glbp_addr addr = {.ip = {[10] = 0xff, [11] = 0xff, [12] = 10}, .port = 3222};
     uint32_t other = fuzz_below(&world->in, 16);
     addr.ip[15] = (uint8_t)(peer + 1);
-    if (other == 0) /* moved */
+    if (other == 0) /* the peer has changed its IP address */
         addr.ip[14] = 1;
     if (other == 1)
         addr.port = 4222;

@@ -87,7 +87,8 @@ static void after(void *ctx, struct sim_host *host, const struct glbp_input *in,
     }
 }
 
-/* Removes from a hello what the disabled protection needs. */
+/* Disables protections against false failovers by editing a hello in transit: it removes the
+ * queries to silent members (rule L3), the evidence that others are alive (rule L2), or both. */
 static void rewrite(void *ctx, const struct sim_host *to, struct glbp_message *msg)
 {
     const struct cell_run *run = ctx;

@@ -67,7 +67,7 @@ struct sim_host {
     enum glbp_link link;
     bool leaving; /* shutting down */
     uint64_t leave_by_ms;
-    uint64_t wake_ms; /* of the earliest SIM_WAKE in the heap; GLBP_NEVER_MS none */
+    uint64_t wake_ms; /* when this host's next timer event (SIM_WAKE) is due, or GLBP_NEVER_MS */
     uint64_t busy_ms; /* the millisecond that busy_steps counts */
     uint32_t busy_steps;
     bool stalled;

@@ -42,7 +42,8 @@ START_TEST(tcp_is_up_while_port_accepts)
     fixture_start();
     fixture_until(9000, fixture_has_verdict("redis", GLBP_VERDICT_UP));
     ck_assert_int_eq(strncmp(fixture_check("redis")->text, "connected in ", 13), 0);
-    fixture_until(9000, fixture.health[0].latency_us > 0); /* used because there is no HTTP check */
+    /* Without an HTTP check, the time to connect is the gateway's latency. */
+    fixture_until(9000, fixture.health[0].latency_us > 0);
     ck_assert_uint_eq(server.requests, 0);
     server_close(&server);
     fixture_until(9000, fixture_has_verdict("redis", GLBP_VERDICT_DOWN));

@@ -147,7 +147,8 @@ START_TEST(stream_resumes_after_last_event_id)
     ck_assert(reader_until(reader, "member_lost"));
     ck_assert_uint_eq(reader_count(reader, "event: "), 1);
     close(reader->fd);
-    reader_open(reader, rig.port, "/events/web", fields); /* no pool is missing */
+    /* The public stream has only pools. This client missed none, so it gets just the next. */
+    reader_open(reader, rig.port, "/events/web", fields);
     rig_put(&rig, 0, rig_table(18));
     ck_assert(reader_until(reader, "\"version\":18"));
     ck_assert_uint_eq(reader_count(reader, "event: "), 1);
