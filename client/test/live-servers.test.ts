@@ -61,6 +61,30 @@ describe.each([['with EventSource', EventSource], ['without EventSource', undefi
     expect(site.calls.map(({ request }) => request.headers['last-event-id'])).toEqual([undefined, '1', '2'])
   })
 
+  for (const [status, refusals, count] of [[404, 1, 3], [404, 2, 3], [200, 2, 3], [404, 2, 1]] as const) {
+    siteTest(`opens after ${refusals} HTML pages with status ${status}, in a pool of ${count}`, async (site, expect) => {
+      await site.gateways(count, ({ response }) => (site.calls.length > refusals
+        ? response.writeHead(200, SSE).write('data: event\n\n')
+        : response.writeHead(status, { 'Content-Type': 'text/html' }).end('Back soon')))
+      const stream = await site.client().events('/feed')
+      const received = collect(stream)
+      await until(() => received.length || stream.readyState === stream.CLOSED)
+      stream.close()
+      expect(received).toEqual(['event'])
+    })
+  }
+
+  for (const [status, refusals] of [[204, 1], [401, 1], [403, 1], [404, 3], [200, 3]] as const) {
+    siteTest(`closes when ${refusals} of 3 gateways have refused it with ${status}`, async (site, expect) => {
+      await site.gateways(3, ({ response }) => response.writeHead(status).end())
+      const stream = await site.client().events('/feed')
+      await new Promise<void>((resolve) => (stream.onerror = () => stream.readyState === stream.CLOSED && resolve()))
+      // An EventSource hides the first status. The draw may then visit the others again before it returns to that gateway.
+      if (implementation && refusals > 1) expect(new Set(site.calls.slice(1).map(({ gateway }) => gateway)).size).toBe(refusals)
+      else expect(site.calls).toHaveLength(refusals + (implementation ? 1 : 0))
+    })
+  }
+
   siteTest('is parsed correctly when it arrives byte by byte', async (site, expect) => {
     await site.gateways(1, async ({ response }) => {
       response.writeHead(200, SSE)

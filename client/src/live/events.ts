@@ -4,11 +4,17 @@ import { joinUrl } from '../url.js'
 import { CONNECTING, Connection, type LiveContext } from './connection.js'
 import { FetchedEvents } from './fetched-events.js'
 
+/** Statuses that concern the user or the stream, whichever gateway sends them. */
+const FINAL = [204, 401, 403]
+const TRY_LATER = [408, 429]
+
 /** An EventSource that fails over, and resumes after the last event that it received. */
 export class LiveEvents extends Connection<Source> implements GlbpStream {
   readonly CLOSED = 2
   readonly withCredentials: boolean
   readonly #path: string
+  /** Gateways that have refused the stream since it was last open. */
+  readonly #refusedBy = new Set<Member>()
   #lastEventId = ''
   #isOpen = false
   /** An EventSource has given up. It hides the status, so the next connection uses `fetch` to tell a 401 from a 502. */
@@ -49,13 +55,31 @@ export class LiveEvents extends Connection<Source> implements GlbpStream {
     // A new EventSource can neither start from an ID nor find out whether it may keep the page's cookies.
     const isPlain = !this.#needsStatus && !this.#lastEventId && !this.context.credentials.leavesOrigin(member, {})
     if (isPlain && typeof EventSource !== 'undefined') return new EventSource(url, { withCredentials })
-    return new FetchedEvents(this.context, member, url, { credentials: withCredentials ? 'include' : 'same-origin' }, this.#lastEventId)
+    return new FetchedEvents(this.context, member, {
+      url,
+      init: { credentials: withCredentials ? 'include' : 'same-origin' },
+      lastEventId: this.#lastEventId,
+      refused: (status) => this.#onRefusal(member, status),
+    })
   }
 
   protected handle(event: Event): void {
     if ('data' in event) this.#lastEventId = (event as Partial<MessageEvent>).lastEventId ?? this.#lastEventId
-    else if (event.type === 'open') this.#isOpen = true
+    else if (event.type === 'open') this.#onOpen()
     else if (event.type === 'error') this.#onError()
+  }
+
+  #onOpen(): void {
+    this.#isOpen = true
+    this.#refusedBy.clear()
+  }
+
+  /** A 404 or a maintenance page may come from a gateway in mid-deploy, so the others must agree. @returns whether it is final. */
+  #onRefusal(member: Member, status: number): boolean {
+    if (FINAL.includes(status)) return true
+    if (status >= 500 || TRY_LATER.includes(status)) return false
+    this.#refusedBy.add(member)
+    return this.#refusedBy.size > 1 && this.context.choice.usable().every((other) => this.#refusedBy.has(other))
   }
 
   #onError(): void {

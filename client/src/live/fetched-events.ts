@@ -5,7 +5,14 @@ import { CONNECTING, type LiveContext } from './connection.js'
 
 const OPEN = 1
 const CLOSED = 2
-const TRY_LATER = [408, 429]
+
+interface StreamRequest {
+  url: string
+  init: RequestInit
+  lastEventId: string
+  /** Takes the status of a response that is no stream. @returns whether to stop reconnecting. */
+  refused: (status: number) => boolean
+}
 
 /** One connection of server-sent events over `fetch`, which can send `Last-Event-ID`. It ends with an `error` event. */
 export class FetchedEvents implements Source {
@@ -22,7 +29,7 @@ export class FetchedEvents implements Source {
   /** The event being parsed. */
   #draft: { type: string; data: string[]; id: string }
 
-  constructor(context: LiveContext, member: Member, url: string, init: RequestInit, lastEventId: string) {
+  constructor(context: LiveContext, member: Member, { url, init, lastEventId, refused }: StreamRequest) {
     this.lastEventId = lastEventId
     this.#draft = { type: '', data: [], id: lastEventId }
     this.#origin = new URL(url).origin
@@ -30,7 +37,7 @@ export class FetchedEvents implements Source {
       this.readyState = this.finished ? CLOSED : CONNECTING
       this.#target.dispatchEvent(new Event('error'))
     }
-    this.#request(context, member, url, init).then((response) => this.#read(response)).then(end, end)
+    this.#request(context, member, url, init).then((response) => this.#read(response, refused)).then(end, end)
   }
 
   addEventListener(type: string, listener: (event: Event) => void): void {
@@ -66,9 +73,9 @@ export class FetchedEvents implements Source {
     })
   }
 
-  async #read({ status, headers, body }: Response): Promise<void> {
+  async #read({ status, headers, body }: Response, refused: StreamRequest['refused']): Promise<void> {
     if (status !== 200 || !body || !/^text\/event-stream/i.test(headers.get('Content-Type') ?? '')) {
-      this.finished = status < 500 && !TRY_LATER.includes(status)
+      this.finished = refused(status)
       return
     }
     this.readyState = OPEN
