@@ -50,21 +50,26 @@ siteTest('an axios download that stalls at a silent gateway still moves', async 
   expect((await axios.get('/file', { adapter: glbpAdapter(site.client()) })).data).toBe('whole')
 })
 
-siteTest('a wrapper gets the headers in the form that the caller used, and a new copy for each attempt', async (site, expect) => {
-  await site.gateways(2, ({ response }) => response.writeHead(site.calls.length % 2 ? 502 : 200).end())
-  const key = expect.any(String)
-  for (const [headers, expected] of [
-    [{ 'X-A': '1' }, { 'X-A': '1', 'Idempotency-Key': key }],
-    [[['X-A', '1']], [['X-A', '1'], ['Idempotency-Key', key]]],
-    [new Headers({ 'X-A': '1' }), expect.any(Headers)],
-  ]) {
-    const wrapper = vi.fn(fetch)
-    await site.client({ idempotencyKey: true }).fetch('/api', { method: 'POST', headers, glbp: { fetch: wrapper } })
-    const [first, second] = wrapper.mock.calls.map(([, init]) => init!.headers)
-    expect([first, second]).toEqual([expected, expected])
-    expect(first).not.toBe(second)
-  }
-})
+for (const option of ['env', 'glbp']) {
+  siteTest(`${option}.fetch gets a URL, its own Headers for each attempt, and the body of a Request as a Blob`, async (site, expect) => {
+    await site.gateways(1, ({ response }) => response.writeHead(site.calls.length % 2 ? 502 : 200).end())
+    const seen: unknown[] = []
+    const custom: typeof fetch = (input, init) => {
+      if (init?.method === 'PUT') {
+        (init.headers as Headers).append('X-Token', 't')
+        seen.push([input, init.body instanceof Blob])
+      }
+      return fetch(input, init)
+    }
+    const glbp = site.client({ env: { page: {}, ...(option === 'env' && { fetch: custom }) } })
+    const init = { method: 'PUT', ...(option === 'glbp' && { glbp: { fetch: custom } }) }
+    const url = `${site.urls[0]}/api`
+    for (const more of [{}, { headers: { 'X-A': '1' } }, { headers: [['X-A', '1']] }] as RequestInit[]) await glbp.fetch('/api', { ...init, ...more })
+    for (const keepalive of [false, true]) await glbp.fetch(new Request(url, { method: 'PUT', body: 'order', keepalive }), init)
+    expect(seen).toEqual([...Array(6).fill([url, false]), ...Array(4).fill([url, true])])
+    expect(site.calls.map(({ request, body }) => `${request.headers['x-token']} ${body}`)).toEqual([...Array(6).fill('t '), ...Array(4).fill('t order')])
+  })
+}
 
 describe('with changed globals', () => {
   afterEach(() => {
@@ -97,6 +102,24 @@ describe('with changed globals', () => {
     await world.pass(40_000)
     expect(glbp.gateways.filter(({ alive }) => alive)).toHaveLength(3)
   })
+
+  siteTest('the global fetch gets the headers in the form that the caller used, and a new copy for each attempt', async (site, expect) => {
+    await site.gateways(2, ({ response }) => response.writeHead(site.calls.length % 2 ? 502 : 200).end())
+    const key = expect.any(String)
+    for (const [headers, expected] of [
+      [{ 'X-A': '1' }, { 'X-A': '1', 'Idempotency-Key': key }],
+      [[['X-A', '1']], [['X-A', '1'], ['Idempotency-Key', key]]],
+      [new Headers({ 'X-A': '1' }), expect.any(Headers)],
+    ]) {
+      const wrapper = vi.fn(fetch)
+      vi.stubGlobal('fetch', wrapper)
+      await site.client({ idempotencyKey: true }).fetch('/api', { method: 'POST', headers })
+      vi.unstubAllGlobals()
+      const [first, second] = wrapper.mock.calls.filter(([url]) => String(url).endsWith('/api')).map(([, init]) => init!.headers)
+      expect([first, second]).toEqual([expected, expected])
+      expect(first).not.toBe(second)
+    }
+  }, false)
 
   siteTest('MSW, started after the client, mocks requests and their failover', async (site, expect) => {
     await site.gateways(2, ({ response }) => response.end('real'))

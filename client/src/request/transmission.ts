@@ -61,17 +61,19 @@ export class Transmission {
   }
 
   async send(request: Captured, timeoutMs: number): Promise<void> {
-    const { env, credentials } = this.#context
-    const { init, kind, requestBody } = request
+    const { env, credentials, options } = this.#context
+    const { init, glbp, kind, requestBody } = request
+    const isCustom = !!(glbp.fetch ?? options.env?.fetch)
     this.#timeout.set(timeoutMs, () => this.#fail('timeout', 'timeout'))
     this.#cancellation = new Cancellation(env, kind === 'idempotent' || kind === 'keyed')
     try {
       let moved: RequestInit = {}
       if (credentials.leavesOrigin(this.member, init))
         moved = init.keepalive ? credentials.lastOptionsFor(this.member) : await credentials.optionsFor(this.member, this.#url)
-      const unread = requestBody?.takeFor(this.#url)
+      const unread = isCustom ? undefined : requestBody?.takeFor(this.#url)
       const body = requestBody?.isUrgent && !unread && (await requestBody.read())
-      this.response = await this.#callFetch(request, { ...moved, ...(body && { body }) }, unread)
+      const sent = { ...init, ...moved, ...(body && { body }), signal: linkSignal(this.#controller, init.signal) }
+      this.response = await (isCustom ? this.#callCustomFetch(request, sent) : this.#callGlobalFetch(request, sent, unread))
     } catch (error) {
       this.error = error
       this.#fail(this.#cancellation.happened ? 'cancelled' : 'network', String(error))
@@ -95,17 +97,21 @@ export class Transmission {
     this.#controller.abort()
   }
 
-  /** Calls `fetch` with arguments in the form that the caller used. */
-  #callFetch({ init, glbp, givenHeaders, isRequestObject }: Captured, changes: RequestInit, unread: Request | undefined): Promise<Response> {
-    const { env, options } = this.#context
-    const send: (input: string | Request, init: RequestInit, onProgress?: () => void) => Promise<Response> = glbp.fetch ?? env.fetch
-    const { headers: _, body, ...rest } = { ...init, ...changes, signal: linkSignal(this.#controller, init.signal) }
+  /** A function from the options can rely on one form: a URL, `Headers`, and the body of a Request as a Blob. */
+  #callCustomFetch({ glbp, requestBody }: Captured, init: RequestInit): Promise<Response> {
+    const send: (url: string, init: RequestInit, onProgress?: () => void) => Promise<Response> = glbp.fetch ?? this.#context.env.fetch
+    const all = { ...init, headers: new Headers(init.headers) }
+    if (requestBody && all.body instanceof Uint8Array) all.body = new Blob([all.body as BlobPart], { type: all.headers.get('Content-Type') ?? '' })
+    return glbp.reportsProgress ? send(this.#url, all, () => this.#onProgress()) : send(this.#url, all)
+  }
+
+  /** The global `fetch` gets its arguments in the form that the caller used. */
+  #callGlobalFetch({ givenHeaders, isRequestObject }: Captured, init: RequestInit, unread: Request | undefined): Promise<Response> {
+    const { env } = this.#context
+    const { headers: _, body, ...rest } = init
     const all = { ...rest, ...(body !== undefined && { body }), ...(givenHeaders && { headers: copyHeaders(givenHeaders) }) }
-    if (glbp.reportsProgress) return send(this.#url, all, () => this.#onProgress())
-    if (unread) return send(unread, all)
-    // A function from the options may rely on getting a URL.
-    if (isRequestObject && !glbp.fetch && !options.env?.fetch) return send(new Request(this.#url, { ...all, signal: null }), rest)
-    return send(this.#url, all)
+    if (unread) return env.fetch(unread, all)
+    return isRequestObject ? env.fetch(new Request(this.#url, { ...all, signal: null }), rest) : env.fetch(this.#url, all)
   }
 
   #onProgress(): void {
