@@ -13,18 +13,18 @@ export interface PageEvents {
 }
 
 /** @returns what takes all listeners away again. */
-export function watchPage(page: Env['page'], on: PageEvents): () => void {
+export function watchPage(page: Env['page'], on: Partial<PageEvents>): () => void {
   const { document, window } = page ?? {}
-  const look = () => (document?.visibilityState === 'hidden' ? on.hidden() : on.shown())
+  const look = () => (document?.visibilityState === 'hidden' ? on.hidden?.() : on.shown?.())
   const listeners: [EventTarget | undefined, string, (event: Event) => void][] = [
     [document, 'visibilitychange', look],
-    [document, 'freeze', () => on.hidden()],
+    [document, 'freeze', () => on.hidden?.()],
     [document, 'resume', look],
-    [window, 'pagehide', () => on.hidden()],
+    [window, 'pagehide', () => on.hidden?.()],
     [window, 'pageshow', look],
-    [window, 'online', () => on.online()],
-    [window, 'offline', () => on.offline()],
-    [document ?? window, 'securitypolicyviolation', (event) => on.violation(event)],
+    [window, 'online', () => on.online?.()],
+    [window, 'offline', () => on.offline?.()],
+    [document ?? window, 'securitypolicyviolation', (event) => on.violation?.(event)],
   ]
   for (const [target, type, run] of listeners) target?.addEventListener(type, run)
   return () => {

@@ -239,3 +239,48 @@ it.each([[true, /ever responded.*a1\/pool\/web \(Failed to fetch\)/], [false, /e
     await world.browse(glbp, 30_000)
     expect(world.warnings).toEqual([expect.stringMatching(warning)])
   })
+
+describe('a keepalive request is the first to leave the origin, for a gateway that allows no credentials', () => {
+  function setUp() {
+    const world = new World()
+    const tab = fakePage('http://g1')
+    world.page = tab.page
+    world.hosts.set('http://g2', ({ init }) => (init.credentials === 'include' ? 'down' : {}))
+    const glbp = createGlbp({ pool: pool({ weights: [0, 100] }), sharedSessions: true, env: world.env() })
+    const send = () => glbp.fetch('/beacon', { method: 'POST', keepalive: true }).then(({ status }) => status, () => 'failed')
+    const sent = () => world.calls.filter(({ method }) => method === 'POST').map(({ init }) => init.credentials)
+    return { world, tab, send, sent }
+  }
+
+  it('a visible page checks first', async () => {
+    const { world, send, sent } = setUp()
+    const status = send()
+    await world.pass(100)
+    expect([await status, sent()]).toEqual([200, [undefined]])
+  })
+
+  it('a hidden page sends at once, and checks for the next request', async () => {
+    const { world, tab, send, sent } = setUp()
+    tab.show('hidden')
+    void send()
+    await world.pass(1000)
+    void send()
+    expect(sent()).toEqual(['include', undefined])
+  })
+
+  it('an unloading page sends at once', () => {
+    const { tab, send, sent } = setUp()
+    Object.assign(tab.window, { event: new Event('pagehide') })
+    void send()
+    expect(sent()).toEqual(['include'])
+  })
+
+  it('leaving the page ends the wait for the check', async () => {
+    const { world, tab, send, sent } = setUp()
+    void send()
+    expect(sent()).toEqual([])
+    tab.window.dispatchEvent(new Event('pagehide'))
+    await world.pass(0)
+    expect(sent()).toEqual(['include'])
+  })
+})

@@ -1,6 +1,7 @@
 import type { Core } from '../core.js'
-import { fetchOrAbort, pageOrigin } from '../env.js'
+import { fetchOrAbort, isHidden, isUnloading, pageOrigin } from '../env.js'
 import type { Member } from '../gateways/member.js'
+import { watchPage } from '../page.js'
 import { within } from '../time.js'
 import { joinUrl } from '../url.js'
 
@@ -38,8 +39,22 @@ export class Credentials {
     return { mode: 'cors' }
   }
 
-  /** The same without a check, for a request that must leave before the page unloads. */
-  lastOptionsFor(member: Member): RequestInit {
+  /** The same for a request that must leave before the page unloads. It waits for the check only while the page is visible. */
+  keepaliveOptionsFor(member: Member, url: string): RequestInit | Promise<RequestInit> {
+    const { env } = this.#core
+    if (isUnloading(env)) return this.#lastOptionsFor(member)
+    if (isHidden(env)) {
+      // The page may stay open and send more.
+      if (!this.#lastResults.has(member)) void this.optionsFor(member, url)
+      return this.#lastOptionsFor(member)
+    }
+    return new Promise((resolve, reject) => {
+      const unwatch = watchPage(env.page, { hidden: () => resolve(this.#lastOptionsFor(member)) })
+      this.optionsFor(member, url).finally(unwatch).then(resolve, reject)
+    })
+  }
+
+  #lastOptionsFor(member: Member): RequestInit {
     return { mode: 'cors', ...(this.#lastResults.get(member) !== false && { credentials: 'include' }) }
   }
 

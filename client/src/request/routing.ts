@@ -1,5 +1,5 @@
 import type { Core } from '../core.js'
-import { pageOrigin } from '../env.js'
+import { isUnloading, pageOrigin } from '../env.js'
 import type { Choice } from '../gateways/choice.js'
 import type { Member } from '../gateways/member.js'
 import type { Outliers } from '../gateways/outliers.js'
@@ -88,8 +88,7 @@ export class Routing {
     const { env, choice } = this.#context
     const { requestBody, target } = this.#request
     if (!requestBody?.isTiedToUrl) return undefined
-    const isUnloading = ['pagehide', 'unload'].includes((env.page?.window as Window | undefined)?.event?.type ?? '')
-    return isUnloading || this.session === undefined ? choice.usable().find(({ url }) => isUnder(target, url)) : undefined
+    return isUnloading(env) || this.session === undefined ? choice.usable().find(({ url }) => isUnder(target, url)) : undefined
   }
 
   /** This starts no session yet. */

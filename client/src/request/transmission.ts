@@ -67,9 +67,10 @@ export class Transmission {
     this.#timeout.set(timeoutMs, () => this.#fail('timeout', 'timeout'))
     this.#cancellation = new Cancellation(env, kind === 'idempotent' || kind === 'keyed')
     try {
-      let moved: RequestInit = {}
+      let moved: RequestInit | Promise<RequestInit> = {}
       if (credentials.leavesOrigin(this.member, init))
-        moved = init.keepalive ? credentials.lastOptionsFor(this.member) : await credentials.optionsFor(this.member, this.#url)
+        moved = init.keepalive ? credentials.keepaliveOptionsFor(this.member, this.#url) : credentials.optionsFor(this.member, this.#url)
+      if ('then' in moved) moved = await moved
       const unread = isCustom ? undefined : requestBody?.takeFor(this.#url)
       const body = requestBody?.isUrgent && !unread && (await requestBody.read())
       const sent = { ...init, ...moved, ...(body && { body }), signal: linkSignal(this.#controller, init.signal) }
