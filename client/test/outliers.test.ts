@@ -74,6 +74,17 @@ describe('on a simulated clock', () => {
       expect(attempts()).toHaveLength(130)
     })
 
+    it.each([5, 10])('a release that breaks one route, used by every %ith request, is ejected', async (gap) => {
+      const { world, home, run } = setUp(({ isHome, path }) => ({ status: isHome && path === '/report' ? 500 : 200 }), { server })
+      expect(await run(1000, {}, (count) => (count % gap ? '/orders' : '/report'))).toBeLessThanOrEqual(20)
+      expect(new Set(world.warnings.map((text) => text.split(' ')[0]))).toEqual(new Set([home]))
+    })
+
+    it('ejects nobody for one route of several that fails everywhere', async () => {
+      const { world, run } = setUp(({ path }) => ({ status: path === '/report' ? 500 : 200 }), { server })
+      expect([await run(300, {}, (count) => (count % 5 ? '/orders' : '/report')), world.warnings]).toEqual([60, []])
+    })
+
     it('finds the one good gateway of three', async () => {
       for (const good of ['http://g1', 'http://g2', 'http://g3']) {
         const { run } = setUp(({ url }) => ({ status: url === good ? 200 : 500 }), { server })

@@ -1,9 +1,9 @@
 import type { Core } from '../core.js'
 import type { Choice } from './choice.js'
 import type { Member } from './member.js'
-import { ANY_ROUTE, CONTROL_SUCCESSES, Trial, type Result } from './trial.js'
+import { ANY_ROUTE, CONTROL_SUCCESSES, ROUTES_MAX, Trial, type Result } from './trial.js'
 
-/** A gateway is suspected after this many failures in a row, or when half of `WINDOW` requests have failed. */
+/** A gateway is suspected after this many failures in a row, overall or of one route, or when half of `WINDOW` requests have failed. */
 const CONSECUTIVE_FAILURES = 5
 const WINDOW = 20
 /** The first ejection. Each further one is twice as long, until the gateway has served a whole window without a failure. */
@@ -16,6 +16,8 @@ const IGNORE_MS = 60_000
 
 interface History {
   results: Result[]
+  /** Each route's latest failures since its last success. Those of a rare route do not fit in the window. */
+  runs: Map<string, Result[]>
   ejections: number
 }
 
@@ -51,11 +53,11 @@ export class Outliers {
     this.#expire()
     if (registry.isOffline || member.hasFailed || startedAt < member.ejectedUntil || (!ok && this.#ignored.has(route))) return
     const history = this.#history(member)
-    history.results = [...history.results.filter((old) => env.now() - old.startedAt < RESULT_TTL_MS), result].slice(-WINDOW)
+    addResult(history, result, env.now())
     for (const [suspect, trial] of this.#trials) if (suspect !== member) this.#compare(trial, result)
     if (!ok) return this.#onFailure(result)
     if (this.#trials.get(member)?.isRefutedBy(result)) this.#trials.delete(member)
-    if (history.results.length === WINDOW && history.results.every((one) => one.ok)) history.ejections = 0
+    if (history.ejections && hasRecovered(history, env.now())) history.ejections = 0
   }
 
   /** Probes have found the gateway down, which explains its failures. It may come back with another release. */
@@ -67,7 +69,7 @@ export class Outliers {
 
   #onFailure({ member, route, startedAt }: Result): void {
     const { env, registry } = this.#core
-    const trial = this.#trials.get(member) ?? this.#openTrial(member)
+    const trial = this.#trials.get(member) ?? this.#openTrial(member, route)
     if (!trial || this.#ignored.has(route)) return
     if (!trial.isProvenFor(route, startedAt)) return trial.add(route, !this.#ignored.has(ANY_ROUTE))
     const ms = Math.min(EJECTION_MS * 2 ** this.#history(member).ejections++, EJECTION_MAX_MS)
@@ -76,8 +78,8 @@ export class Outliers {
     env.warn(`${member.url} fails requests that other gateways serve: it is avoided for ${ms / 1000} s`)
   }
 
-  #openTrial(member: Member): Trial | undefined {
-    const failures = suspiciousFailures(this.#history(member).results)
+  #openTrial(member: Member, failedRoute: string): Trial | undefined {
+    const failures = suspiciousFailures(this.#history(member), failedRoute)
     const [first] = failures
     if (!first) return undefined
     const trial = new Trial(member, this.#core.env.now())
@@ -102,8 +104,10 @@ export class Outliers {
     const { env, registry } = this.#core
     this.#ignored.set(route, env.now() + IGNORE_MS)
     for (const trial of this.#trials.values()) trial.drop(route)
-    for (const history of registry.list.map((member) => this.#history(member)))
+    for (const history of registry.list.map((member) => this.#history(member))) {
       history.results = history.results.filter((result) => result.route !== route)
+      history.runs.delete(route)
+    }
     this.#expire()
   }
 
@@ -114,16 +118,34 @@ export class Outliers {
   }
 
   #history(member: Member): History {
-    const history = this.#histories.get(member) ?? { results: [], ejections: 0 }
+    const history = this.#histories.get(member) ?? { results: [], runs: new Map<string, Result[]>(), ejections: 0 }
     this.#histories.set(member, history)
     return history
   }
 }
 
+const unexpired = (results: readonly Result[], now: number): Result[] => results.filter(({ startedAt }) => now - startedAt < RESULT_TTL_MS)
+
+function addResult(history: History, result: Result, now: number): void {
+  const { runs } = history
+  const run = runs.get(result.route) ?? []
+  history.results = [...unexpired(history.results, now), result].slice(-WINDOW)
+  runs.delete(result.route)
+  if (result.ok) return
+  runs.set(result.route, [...unexpired(run, now), result].slice(-CONSECUTIVE_FAILURES))
+  const [oldest = result.route] = runs.keys()
+  if (runs.size > ROUTES_MAX) runs.delete(oldest)
+}
+
+function hasRecovered({ results, runs }: History, now: number): boolean {
+  return results.length === WINDOW && results.every(({ ok }) => ok)
+    && [...runs.values()].every((run) => unexpired(run, now).length < CONSECUTIVE_FAILURES)
+}
+
 /** The failures that justify a trial, or none. */
-function suspiciousFailures(results: readonly Result[]): Result[] {
+function suspiciousFailures({ results, runs }: History, route: string): Result[] {
   const failures = results.filter(({ ok }) => !ok)
   if (failures.length >= WINDOW / 2) return failures
   const latest = results.slice(-CONSECUTIVE_FAILURES).filter(({ ok }) => !ok)
-  return latest.length === CONSECUTIVE_FAILURES ? latest : []
+  return [latest, runs.get(route)].find((run) => run?.length === CONSECUTIVE_FAILURES) ?? []
 }

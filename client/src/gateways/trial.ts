@@ -6,7 +6,7 @@ export const CONTROL_SUCCESSES = 4
 export const ANY_ROUTE = '*'
 /** With this many failing routes, the suspect probably fails the others too. */
 const MANY_ROUTES = 3
-const ROUTES_MAX = 100
+export const ROUTES_MAX = 100
 const TRIAL_MS = 60_000
 /** A recheck can hang, or end without a result. The next one follows after this time. */
 const RECHECK_GAP_MS = 10_000
