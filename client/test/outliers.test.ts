@@ -123,10 +123,22 @@ describe('on a simulated clock', () => {
     expect(await run(100, {}, (count) => slug(count % 2))).toBeLessThanOrEqual(5)
   })
 
-  it('a 502 uses the same count: one does not move the page, and five do', async () => {
-    const { glbp, home, run } = setUp(broken({ status: 502 }))
-    expect([await run(1), glbp.active!.url]).toEqual([0, home])
-    expect([await run(4), ejected(glbp)]).toEqual([0, [home]])
+  it.each<Answer>([{ status: 502 }, { status: 503 }, 'down'])('%j: a page leaves after one successful retry, and loses no POST', async (answer) => {
+    const { world, glbp, home, run } = setUp(broken(answer))
+    expect([await run(1), glbp.active!.url === home]).toEqual([0, false])
+    for (let k = 0; k < 5; k++) expect([await run(1, { method: 'POST' }), await run(1)]).toEqual([0, 0])
+    expect([world.count(home, /orders/), ejected(glbp), world.warnings]).toEqual([1, [], []])
+  })
+
+  it.each([500, 502])('a page stays if the retry of a 502 gets %i', async (status) => {
+    const { glbp, home, run } = setUp(({ isHome }) => ({ status: isHome ? 502 : status }))
+    expect([await run(1), glbp.active!.url]).toEqual([1, home])
+  })
+
+  it('a client that spreads its requests ejects after five 502s, not after one', async () => {
+    const { world, glbp, home, run } = setUp(broken({ status: 502 }), { server: true })
+    for (let k = 0; k < 60 && !ejected(glbp).length; k++) await run(1)
+    expect([ejected(glbp), world.count(home, /orders/)]).toEqual([[home], 5])
   })
 
   it("a 4xx and a user's abort do not count", async () => {

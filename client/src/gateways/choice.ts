@@ -113,6 +113,12 @@ export class Choice {
     return sortByRank(this.#candidates, ({ member }) => [-effectiveWeight(member)])[0]?.member
   }
 
+  /** Whether this is the page's home. A client that spreads its requests has none. */
+  staysWith(member: Member): boolean {
+    this.#update()
+    return !this.#method && member === this.#home
+  }
+
   /** All gateways, in the order in which this page would use them. */
   ranked(): readonly Member[] {
     this.#update()

@@ -9,6 +9,8 @@ const WINDOW = 20
 /** The first ejection. Each further one is twice as long, until the gateway has served a whole window without a failure. */
 const EJECTION_MS = 30_000
 export const EJECTION_MAX_MS = 300_000
+/** Long enough to move a page, which then returns as after any failover. One failure justifies no more. */
+const BRIEF_EJECTION_MS = 100
 const RESULT_TTL_MS = 3 * EJECTION_MAX_MS
 /** A route fails everywhere once it has failed at all other gateways, or at this many. It is then ignored for a while. */
 const CONTROLS_MAX = 4
@@ -58,6 +60,15 @@ export class Outliers {
     if (!ok) return this.#onFailure(result)
     if (this.#trials.get(member)?.isRefutedBy(result)) this.#trials.delete(member)
     if (history.ejections && hasRecovered(history, env.now())) history.ejections = 0
+  }
+
+  /**
+   * Another gateway has served the very request that failed at this one, so no trial is needed to compare them. A page
+   * leaves at once, because its next request may be a write that cannot be retried.
+   */
+  servedElsewhere(member: Member): void {
+    const { env, registry } = this.#core
+    if (this.#choice.staysWith(member) && member.ejectedUntil <= env.now()) registry.eject(member, BRIEF_EJECTION_MS)
   }
 
   /** Probes have found the gateway down, which explains its failures. It may come back with another release. */

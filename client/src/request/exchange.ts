@@ -191,10 +191,17 @@ export class Exchange {
     else this.#reject(this.#error())
     const ending = winner?.ending ?? this.#latest?.ending ?? 'timeout'
     if (ending === 'cancelled') return
+    if (winner) this.#reportFailover(winner)
     registry.lastRequestFailed = isFailure(ending)
     if (!isFailure(ending)) return retries.requestSucceeded()
     retries.requestFailed(ending, this.#startedAt, this.#attempts.length > 1)
     diagnostics.requestFailed(this.#request)
+  }
+
+  #reportFailover({ member, ending }: Transmission): void {
+    const [first] = this.#attempts
+    const isServed = typeof ending === 'number' && ending < 500
+    if (isServed && first?.verdict && first.member !== member && this.#session === undefined) this.#context.outliers.servedElsewhere(first.member)
   }
 
   #error(): GlbpError {
