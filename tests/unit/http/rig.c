@@ -87,7 +87,7 @@ struct glbp_snapshot *rig_snapshot(const struct http_rig *rig)
 
 /* ---- tables ---- */
 
-static struct glbp_gateway gateways[3];
+static struct glbp_gateway gateways[RIG_GATEWAYS_MAX];
 static struct glbp_table table;
 
 static void fill_gateway(uint32_t index)
@@ -106,8 +106,9 @@ static void fill_gateway(uint32_t index)
     gateway->state = GLBP_GATEWAY_ACTIVE;
 }
 
-struct glbp_table *rig_table(uint64_t version)
+struct glbp_table *rig_table_of(uint64_t version, size_t count)
 {
+    ck_assert_uint_le(count, RIG_GATEWAYS_MAX);
     memset(gateways, 0, sizeof(gateways));
     memset(&table, 0, sizeof(table));
     table.stamp.term = RIG_TERM;
@@ -119,10 +120,15 @@ struct glbp_table *rig_table(uint64_t version)
     table.head.refresh_ms = 5000;
     table.head.hold_ms = RIG_HOLD_MS;
     table.gateways = gateways;
-    table.n = 3;
-    for (uint32_t i = 0; i < 3; i++)
+    table.n = count;
+    for (uint32_t i = 0; i < count; i++)
         fill_gateway(i);
     return &table;
+}
+
+struct glbp_table *rig_table(uint64_t version)
+{
+    return rig_table_of(version, 3);
 }
 
 void rig_put(struct http_rig *rig, size_t index, const struct glbp_table *served)

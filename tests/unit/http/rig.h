@@ -32,7 +32,12 @@ struct glbp_snapshot *rig_snapshot(const struct http_rig *rig);
 
 /* ---- tables ---- */
 
-/* bff-1 (AVG), bff-2 (standby) and bff-3, all active. The next call overwrites it. */
+#define RIG_GATEWAYS_MAX 5
+
+/* bff-1 (AVG), bff-2 (standby) and so on, all active. The next call overwrites it. */
+struct glbp_table *rig_table_of(uint64_t version, size_t count);
+
+/* The same with three gateways. */
 struct glbp_table *rig_table(uint64_t version);
 
 /* Publishes a table for group `index`, confirmed as if this node were the leader. */

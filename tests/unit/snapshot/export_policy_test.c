@@ -32,8 +32,7 @@ static const struct {
 
 START_TEST(pools_are_classified)
 {
-    struct glbp_table *table = rig_table(1);
-    table->n = strlen(pools[_i].agents);
+    struct glbp_table *table = rig_table_of(1, strlen(pools[_i].agents));
     for (size_t i = 0; i < table->n; i++) {
         if (pools[_i].agents[i] != 'r')
             table->gateways[i].agent =
@@ -50,8 +49,8 @@ END_TEST
 
 Suite *export_policy_suite(void)
 {
-    Suite *suite = suite_create("trust");
-    TCase *tcase = tcase_create("trust");
+    Suite *suite = suite_create("export policy");
+    TCase *tcase = tcase_create("export policy");
     tcase_add_loop_test(tcase, pools_are_classified, 0, sizeof(pools) / sizeof(pools[0]));
     suite_add_tcase(suite, tcase);
     return suite;
