@@ -3,7 +3,8 @@
 
 #include <string.h>
 
-/* Not collision-resistant: a host that could choose both datagrams could just as well send them. */
+/* A fast hash is enough. A forged collision makes us drop one datagram, and forging one means
+ * knowing that datagram's bytes before it arrives. */
 static uint64_t hash_of(const uint8_t *bytes, size_t len)
 {
     uint64_t hash = len;

@@ -241,12 +241,12 @@ START_TEST(response_can_be_deferred)
     ck_assert_uint_eq(fixture.commands, 2); /* the second request on fd is still queued */
 
     glbp_control_respond(fixture.control, token + 7, json_object(), NULL); /* unknown token */
-    glbp_control_respond(fixture.control, token, NULL, "gateway.json has 2 mistakes");
+    glbp_control_respond(fixture.control, token, NULL, "gateway.json has 2 errors");
     glbp_control_respond(fixture.control, token, json_object(), NULL); /* already completed */
     ck_assert_str_eq(fixture_line(&fixture, fd),
-                     "{\"ok\":false,\"error\":\"gateway.json has 2 mistakes\"}");
+                     "{\"ok\":false,\"error\":\"gateway.json has 2 errors\"}");
     ck_assert_str_eq(fixture_line(&fixture, fd), dialogue[0].response);
-    ck_assert_ptr_nonnull(strstr(fixture_logged(), "gateway.json has 2 mistakes"));
+    ck_assert_ptr_nonnull(strstr(fixture_logged(), "gateway.json has 2 errors"));
 
     fixture_send(&fixture, fd, "{\"cmd\":\"reload\"}\n");
     fixture_run(&fixture, 5);

@@ -1,3 +1,4 @@
+/* unit-forward: the decisions, packets and rules of agent/forward. */
 #include <stdlib.h>
 
 #include "proto/err.h"

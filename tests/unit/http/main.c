@@ -1,3 +1,4 @@
+/* unit-http: the HTTP server, snapshots and renderers. `--rewrite` writes the golden files. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
