@@ -1,4 +1,4 @@
-/* unit-http: the HTTP server, snapshots and renderers. `--rewrite` writes the golden files. */
+/* unit-http: the HTTP server, snapshots, renderers and responders. */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
