@@ -81,7 +81,8 @@ static bool is_last_healthy(const json_t *group)
 /* What peers' probes found (rule G18). */
 struct probes {
     bool own_stopped, own_down;
-    size_t others; /* other gateways with weight, of which: */
+    bool other_responds; /* with or without weight */
+    size_t others;       /* other gateways with weight, of which: */
     size_t ok, stopped, unreachable;
 };
 
@@ -95,7 +96,11 @@ static struct probes count_probes(const json_t *group, const char *node)
         if (glbp_fmt_is(gateway, "node", node)) {
             probes.own_stopped = glbp_fmt_is(gateway, "probe", "stopped");
             probes.own_down = glbp_fmt_is(gateway, "state", "down");
-        } else if (glbp_fmt_number(gateway, "weight") > 0) {
+            continue;
+        }
+        probes.other_responds |=
+            glbp_fmt_is(gateway, "probe", "ok") && !glbp_fmt_is(gateway, "state", "down");
+        if (glbp_fmt_number(gateway, "weight") > 0) {
             probes.others++;
             probes.ok += glbp_fmt_is(gateway, "probe", "ok");
             probes.stopped += glbp_fmt_is(gateway, "probe", "stopped");
@@ -110,7 +115,7 @@ static struct probes count_probes(const json_t *group, const char *node)
 static const char *blocked_by_probes(const json_t *group, const char *node, bool drained)
 {
     struct probes probes = count_probes(group, node);
-    if (!drained && probes.own_stopped && probes.ok > 0)
+    if (!drained && probes.own_stopped && probes.other_responds)
         return "the gateway's URL has stopped responding, see glbpctl doctor";
     if (drained && !probes.own_stopped && !probes.own_down && probes.stopped > 0 &&
         probes.stopped + probes.unreachable == probes.others)
@@ -280,7 +285,7 @@ enum glbp_ctl_exit glbp_wait(const char *socket, const char *group, bool drained
               stderr);
     if (wait.unverified)
         fputs("glbpctl: warning: the other gateways pass their checks, but their URLs have never "
-              "responded to a probe\n",
+              "responded to the agents that probe them\n",
               stderr);
     printf("all agents and clients have the new pool, after %.1f s\n",
            (double)(glbp_clock_mono_ms() - begun_ms) / 1000);

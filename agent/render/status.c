@@ -129,10 +129,25 @@ struct glbp_outages glbp_view_outages(const struct glbp_group_view *view, const 
                                     : (struct glbp_outages){0};
 }
 
-static const char *probe_name(const struct glbp_gateway *gateway)
+/* Only a standby of version 0.3.0 or later updates the result for the leader's URL (rule G18). */
+static bool is_probed(const struct glbp_group *group, const struct glbp_gateway *gateway)
+{
+    const struct glbp_table *table = glbp_group_table(group);
+    if (strcmp(gateway->node, table->stamp.avg) != 0)
+        return true;
+    struct glbp_member_view member;
+    for (size_t i = 0; glbp_group_member(group, (struct glbp_now){0}, i, &member); i++)
+        if (strcmp(member.node, table->head.standby) == 0)
+            return member.report.leader_reach != 0;
+    struct glbp_group_status status;
+    glbp_group_status(group, &status);
+    return status.state == GLBP_STANDBY;
+}
+
+static const char *probe_name(const struct glbp_group *group, const struct glbp_gateway *gateway)
 {
     if (glbp_pool_url_stopped(gateway))
-        return "stopped";
+        return is_probed(group, gateway) ? "stopped" : "unknown";
     if ((gateway->reach & GLBP_REACH_FAILING) != 0)
         return "unreachable";
     return (gateway->reach & GLBP_REACH_RESPONDED) != 0 ? "ok" : "unknown";
@@ -152,7 +167,7 @@ static json_t *render_gateway(const struct glbp_group_view *view,
     glbp_fields_uint(&fields, "weight", glbp_pool_weight(table, gateway));
     glbp_fields_uint(&fields, "latency_us", gateway->latency_us);
     glbp_fields_text(&fields, "agent", agent_name(gateway->agent));
-    glbp_fields_text(&fields, "probe", probe_name(gateway));
+    glbp_fields_text(&fields, "probe", probe_name(view->group, gateway));
     if (outages.total > 0) {
         glbp_fields_uint(&fields, "outages", outages.total);
         glbp_fields_uint(&fields, "recent_outages", outages.recent);

@@ -255,6 +255,19 @@ static void count_success(struct glbp_group *group, struct glbp_member *member, 
         warn_url(group, member, true);
 }
 
+/* Rule G18: a node that has never reached the URL and cannot connect may just lack a route to it,
+ * so the successes of other nodes do not show that it has stopped. */
+static void note_failing(struct glbp_group *group, struct glbp_member *member,
+                         enum glbp_probe_result result)
+{
+    uint32_t reach = member->probing.reach | GLBP_REACH_FAILING;
+    if (member->probing.responded_ms != 0)
+        reach |= GLBP_REACH_RESPONDED;
+    else if (result == GLBP_PROBE_FAILED)
+        reach &= ~GLBP_REACH_RESPONDED;
+    glbp_reach_set(group, member, reach);
+}
+
 static void count_failure(struct glbp_group *group, struct glbp_member *member,
                           enum glbp_probe_result result, uint32_t status)
 {
@@ -270,7 +283,7 @@ static void count_failure(struct glbp_group *group, struct glbp_member *member,
         probing->probed_ms = 0;
     } else if (probing->failures >= fall || is_closed(member, result, status)) {
         if (is_vouched(group, member))
-            glbp_reach_set(group, member, probing->reach | GLBP_REACH_FAILING);
+            note_failing(group, member, result);
         probing->dead = true;
         probing->failed = probing->failed || unconfirmed;
         if (!probing->warned && !unconfirmed && !probing->unconfirmed &&

@@ -181,6 +181,34 @@ START_TEST(g18_the_standby_reports_its_own_result_with_the_history_of_the_table)
 }
 END_TEST
 
+START_TEST(g18_a_url_that_only_others_have_reached_has_not_stopped_if_connecting_fails)
+{
+    static const struct {
+        enum glbp_probe_result here_before, result;
+        uint32_t in_table, reported;
+    } cases[] = {
+        {GLBP_PROBE_FAILED, GLBP_PROBE_FAILED, GLBP_REACH_RESPONDED, GLBP_REACH_FAILING},
+        {GLBP_PROBE_FAILED, GLBP_PROBE_REFUSED, GLBP_REACH_RESPONDED, STOPPED},
+        {GLBP_PROBE_FAILED, GLBP_PROBE_LATE, GLBP_REACH_RESPONDED, STOPPED},
+        {GLBP_PROBE_ANSWERED, GLBP_PROBE_FAILED, GLBP_REACH_RESPONDED, STOPPED},
+        {GLBP_PROBE_ANSWERED, GLBP_PROBE_FAILED, GLBP_REACH_FAILING, STOPPED},
+    };
+    stand_by(&a);
+    send_hello(&b);
+    wait_with(HOLD, &a, &b);
+    probe_result("b", cases[_i].here_before, 200);
+    struct glbp_table table = table_of("a", WALL + 1, 2, 1);
+    strcpy(table.gateways[0].node, "b");
+    strcpy(table.gateways[0].url, b.msg.report.url);
+    table.gateways[0].reach = (uint8_t)cases[_i].in_table;
+    succeed_a(&table);
+    wait_with(1, &b);
+    probe_result("b", cases[_i].result, 0);
+    probe_result("b", cases[_i].result, 0);
+    ck_assert_uint_eq(gateway("b")->reach, cases[_i].reported);
+}
+END_TEST
+
 START_TEST(g18_the_leader_takes_its_own_result_from_the_standby)
 {
     lead_with(&a, &b);
@@ -240,6 +268,8 @@ TCase *deploys_case(void)
     tcase_add_test(tcase, g18_the_next_leader_knows_a_hidden_path);
     tcase_add_test(tcase, g18_a_stopped_url_is_published_and_keeps_its_weight);
     tcase_add_test(tcase, g18_the_standby_reports_its_own_result_with_the_history_of_the_table);
+    tcase_add_loop_test(
+        tcase, g18_a_url_that_only_others_have_reached_has_not_stopped_if_connecting_fails, 0, 5);
     tcase_add_test(tcase, g18_the_leader_takes_its_own_result_from_the_standby);
     tcase_add_test(tcase, g18_a_request_has_gateways_with_traffic_probed_every_second);
     tcase_add_test(tcase, g18_a_request_expires);

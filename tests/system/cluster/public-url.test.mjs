@@ -12,6 +12,7 @@ import { now, sleep, waitFor } from '../../support/cluster/sh.mjs';
 const PROXY = 'location / { proxy_pass http://127.0.0.1:3000; }';
 const ONLY_KEYS = /^this host: no keys.*\n$/;
 const until = (cluster, what, predicate) => cluster.until(now(), predicate, { timeout: 30000, what });
+const nft = ({ cluster: { net }, i }, input) => net.run(net.namespace(i), ['nft', '-f', '-'], { input });
 const hosts = (n, scheme = 'http') => ({ n, spare: 0, started: false,
   patch: ({ groups }, i) => Object.assign(groups[0], { url: `${scheme}://${ip4(i)}`, refresh_ms: 500 }) });
 
@@ -74,6 +75,34 @@ consumerTest('--wait and doctor notice a dead proxy that the checks bypass', hos
   assert.match(broken.ctl('undrain', 'all', '--wait=1').stderr, /the gateway's URL has stopped responding/);
 });
 
+consumerTest('undrain --wait fails while its URL is dead and the other gateway drains', hosts(2), async (cluster, tools) => {
+  await startBehindProxies(cluster, tools);
+  const broken = cluster.avg();
+  const [other] = cluster.others(broken);
+  other.ctl('drain', 'all');
+  await broken.proxy.end();
+  assert.match(broken.ctl('undrain', 'all', '--wait=1').stderr, /the gateway's URL has stopped responding/);
+
+  // Without a standby, nobody notices that the leader's URL is back.
+  other.kill('SIGTERM');
+  await other.agent.exited;
+  startProxy(tools, broken);
+  const { status, stderr } = broken.ctl('undrain', 'all', '--wait=3');
+  assert.equal(status, 0, stderr);
+});
+
+consumerTest("--wait succeeds although two hosts cannot reach each other's URL", hosts(3), async (cluster, tools) => {
+  const [first, second, remote] = cluster.hosts;
+  nft(first, `table ip site { chain in { type filter hook input priority 0; ip saddr ${ip4(second.i)} tcp dport 80 drop; }; }\n`);
+  nft(second, `table ip site { chain in { type filter hook input priority 0; ip saddr ${ip4(first.i)} tcp dport 80 drop; }; }\n`);
+  Object.assign(remote.config.groups[0], { priority: 200, preempt: { enabled: true, delay_ms: 0 } });
+  await startBehindProxies(cluster, tools);
+  for (const [host, verb] of [[remote, 'drain'], [first, 'undrain']]) {
+    const { status, stderr } = host.ctl(verb, 'all', '--wait=3');
+    assert.equal(status, 0, stderr);
+  }
+});
+
 consumerTest('--wait only warns about URLs that peers have never reached', hosts(2), async (cluster) => {
   await startAgents(cluster, 'unreachable');
   const { status, stderr } = cluster.hosts[0].ctl('drain', 'all', '--wait');
@@ -82,7 +111,6 @@ consumerTest('--wait only warns about URLs that peers have never reached', hosts
 });
 
 consumerTest("behind port mapping, doctor goes by peers' probes", hosts(2), async (cluster) => {
-  const nft = ({ i }, input) => cluster.net.run(cluster.net.namespace(i), ['nft', '-f', '-'], { input });
   for (const host of cluster.hosts)
     nft(host, 'table ip ports { chain in { type nat hook prerouting priority 0; tcp dport 80 redirect to :3000; }; }\n');
   await startAgents(cluster, 'ok');
