@@ -128,7 +128,7 @@ export function resolveOptions(options: GlbpOptions, env: Env): Settings {
       const absolute = absoluteUrl(entry.url, `glbp: options.gateways[${index}]`, origin)
       return { ...entry, slot: index + 1, id: '', url: absolute, weight, alive: true, latency: null, state: 'active' }
     }),
-    urlRules: { allow, secure: env.page?.window?.location.protocol === 'https:' },
+    urlRules: { allow, secure: env.page?.window?.location?.protocol === 'https:' },
     probe: { path, intervalMs, timeoutMs, expect, method },
     sharedSessions: options.sharedSessions ?? loadBalancing !== undefined,
     deadAfter: options.deadAfter ?? DEAD_AFTER_MS,

@@ -26,8 +26,8 @@ export function watchPage(page: Env['page'], on: Partial<PageEvents>): () => voi
     [window, 'offline', () => on.offline?.()],
     [document ?? window, 'securitypolicyviolation', (event) => on.violation?.(event)],
   ]
-  for (const [target, type, run] of listeners) target?.addEventListener(type, run)
+  for (const [target, type, run] of listeners) target?.addEventListener?.(type, run)
   return () => {
-    for (const [target, type, run] of listeners) target?.removeEventListener(type, run)
+    for (const [target, type, run] of listeners) target?.removeEventListener?.(type, run)
   }
 }

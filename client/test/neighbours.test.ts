@@ -10,7 +10,7 @@ import { WebSocket, WebSocketServer } from 'ws'
 import { glbpAdapter } from '../src/axios/index.js'
 import { createGlbp, GlbpError } from '../src/index.js'
 import { siteTest, text, until } from './support/servers.js'
-import { cluster, pool, World } from './world.js'
+import { cluster, fakePage, pool, World } from './world.js'
 
 siteTest('p-retry retries as it does around fetch, and sees a GlbpError', async (site, expect) => {
   await site.gateways(2, ({ response }) => (site.calls.length % 3 ? response.destroy() : response.end('done')))
@@ -101,6 +101,28 @@ describe('with changed globals', () => {
     cluster(world)
     await world.pass(40_000)
     expect(glbp.gateways.filter(({ alive }) => alive)).toHaveLength(3)
+  })
+
+  it.each([{}, { location: { origin: 'http://page' }, addEventListener: () => undefined }])('stubs of window and document suffice: %j', async (window) => {
+    vi.stubGlobal('document', {})
+    vi.stubGlobal('window', window)
+    const glbp = createGlbp({ gateways: ['http://g1'], env: { fetch: async () => new Response('done') } })
+    glbp.start()
+    for (const method of ['GET', 'PUT', 'POST']) expect(await text(glbp.fetch('/api', { method }))).toBe('done')
+    glbp.stop()
+  })
+
+  it("a script's own global function stop() keeps its arguments, result and properties", async () => {
+    const { page, window } = fakePage()
+    const scope = Object.assign(window, { stop: Object.assign((track: number) => `stopped ${track}`, { fadeMs: 5 }) })
+    await createGlbp({ gateways: ['http://g1'], env: { page, fetch: async () => new Response() } }).fetch('/api')
+    expect([scope.stop(7), scope.stop.fadeMs]).toEqual(['stopped 7', 5])
+  })
+
+  it('an abort rejects where signals have no reason and DOMException is missing, as in React Native', async () => {
+    vi.stubGlobal('DOMException', undefined)
+    const signal = Object.assign(new EventTarget(), { aborted: true }) as AbortSignal
+    await expect(createGlbp({ gateways: ['http://g1'] }).fetch('/api', { signal })).rejects.toMatchObject({ name: 'AbortError' })
   })
 
   siteTest('the global fetch gets the headers in the form that the caller used, and a new copy for each attempt', async (site, expect) => {

@@ -5,7 +5,8 @@ import type { Env } from '../types.js'
 const EFFECT_MS = 1000
 const LEAVING = ['beforeunload', 'pagehide']
 
-type StoppableWindow = EventTarget & { stop?: () => void }
+/** A test or a server may have only a stub. */
+type StoppableWindow = Partial<EventTarget> & { stop?: () => void }
 
 const stopCounters = new WeakMap<StoppableWindow, { calls: number }>()
 
@@ -17,11 +18,15 @@ function stopCalls(window: StoppableWindow): number {
   const { stop } = window
   stopCounters.set(window, counter)
   if (typeof stop === 'function') {
-    // Unlike an assignment, this does not throw if the property is read-only.
-    Reflect.set(window, 'stop', () => {
-      counter.calls++
-      stop.call(window)
+    // A script's own global function `stop` takes the browser's place, and must keep its arguments, result and properties.
+    const wrapper = new Proxy(stop, {
+      apply(target, self, args): unknown {
+        counter.calls++
+        return Reflect.apply(target, self, args)
+      },
     })
+    // Unlike an assignment, this does not throw if the property is read-only.
+    Reflect.set(window, 'stop', wrapper)
   }
   return 0
 }
@@ -38,7 +43,7 @@ export class Cancellation {
     this.#env = env
     this.#window = env.page?.document && env.page.window
     this.#stopsBefore = this.#window ? stopCalls(this.#window) : 0
-    if (isWrite) for (const type of LEAVING) this.#window?.addEventListener(type, this.#onLeave)
+    if (isWrite) for (const type of LEAVING) this.#window?.addEventListener?.(type, this.#onLeave)
   }
 
   get happened(): boolean {
@@ -46,7 +51,7 @@ export class Cancellation {
   }
 
   dispose(): void {
-    for (const type of LEAVING) this.#window?.removeEventListener(type, this.#onLeave)
+    for (const type of LEAVING) this.#window?.removeEventListener?.(type, this.#onLeave)
   }
 
   readonly #onLeave = (): void => {
