@@ -4,7 +4,7 @@ import { afterEach, describe, expect, it, vi } from 'vitest'
 import { glbpAdapter } from '../src/axios/index.js'
 import { createGlbp, type Glbp, type GlbpInit, type GlbpOptions } from '../src/index.js'
 import { siteTest, until } from './support/servers.js'
-import { World, type Answer } from './world.js'
+import { fakePage, World, type Answer } from './world.js'
 
 afterEach(() => void vi.useRealTimers())
 const ejected = (glbp: Glbp) => glbp.explain().filter(({ ejectedMs }) => ejectedMs > 0).map(({ url }) => url)
@@ -130,6 +130,13 @@ describe('on a simulated clock', () => {
     expect([world.count(home, /orders/), ejected(glbp), world.warnings]).toEqual([1, [], []])
   })
 
+  it('a page moves to the gateway that served the retry, not to the next in its order', async () => {
+    for (const good of ['http://g1', 'http://g2', 'http://g3']) {
+      const { glbp, run } = setUp(({ url }) => ({ status: url === good ? 200 : 502 }), { tries: 3 })
+      expect([await run(1), glbp.active!.url, await run(5, { method: 'POST' })]).toEqual([0, good, 0])
+    }
+  })
+
   it.each([500, 502])('a page stays if the retry of a 502 gets %i', async (status) => {
     const { glbp, home, run } = setUp(({ isHome }) => ({ status: isHome ? 502 : status }))
     expect([await run(1), glbp.active!.url]).toEqual([1, home])
@@ -183,6 +190,38 @@ describe('on a simulated clock', () => {
     expect(world.calls.length - attempts().length).toBeLessThanOrEqual(45 + 3 * count)
     world.hosts.set('http://g2', {})
     await run(20)
+    expect(await run(10)).toBe(0)
+  })
+
+  it.each<[string, (index: number, init: RequestInit) => Answer]>([
+    ['different error pages', (index) => ({ status: 502 + index })],
+    ['error pages without CORS headers', (_, { mode }) => (mode === 'no-cors' ? {} : 'down')],
+  ])('all gateways respond with %s. The load does not multiply', async (_, answer) => {
+    const { world, glbp, gateways, run, attempts } = setUp(() => ({}))
+    Object.assign(world.page!, fakePage().page)
+    await world.pass(100)
+    for (const [index, url] of gateways.entries()) world.hosts.set(url, ({ init }) => answer(index, init))
+    world.calls.length = 0
+    await run(60)
+    expect(attempts().length).toBeLessThanOrEqual(70)
+    expect(world.calls.length - attempts().length).toBeLessThanOrEqual(70)
+    expect(glbp.status).toBe('degraded')
+  })
+
+  it('overlapping requests that take 5 s to fail everywhere are an outage too', async () => {
+    const { world, run, attempts } = setUp(() => ({ status: 504, ms: 5000 }))
+    await run(45)
+    world.calls.length = 0
+    await run(60)
+    expect(attempts().length).toBeLessThanOrEqual(70)
+  })
+
+  it.each(['http://g1', 'http://g2', 'http://g3'])('all respond 503 and pass their probes: a page finds that %s has recovered', async (good) => {
+    let recovered = ''
+    const { run } = setUp(({ url }) => ({ status: url === recovered ? 200 : 503 }))
+    await run(10)
+    recovered = good
+    await run(21)
     expect(await run(10)).toBe(0)
   })
 

@@ -57,7 +57,7 @@ export class Choice {
 
   /**
    * @param tried gateways to avoid, unless the session is there or no other is left.
-   * @param proven a gateway that is known to work. It is taken unless the session is elsewhere.
+   * @param proven a gateway that is known to work, or is due for a try. It is taken unless the session is elsewhere.
    * @returns undefined only if no gateway is known.
    */
   pick(session?: string, tried?: ReadonlySet<Member>, proven?: Member): Member | undefined {
@@ -104,6 +104,11 @@ export class Choice {
     return fit.find(({ heardAt }) => heardAt > lastHeard) ?? fit[0]
   }
 
+  /** The usable gateway whose latest request is the oldest. */
+  longestUnused(tried: ReadonlySet<Member>): Member | undefined {
+    return sortByRank(this.usable().filter((member) => !tried.has(member)), ({ lastRequest }) => [lastRequest?.at ?? -Infinity])[0]
+  }
+
   /** The page's gateway. Unlike `pick`, this takes no turn and starts no session. */
   get active(): Member | undefined {
     this.#update()
@@ -132,6 +137,11 @@ export class Choice {
     // The page must notice when a gateway that it left for its latency has recovered.
     const [natural] = this.#orderFor(this.#pageKey)
     return [...new Set([this.active, this.#current, natural, ...ranked])].filter((member) => !!member).slice(0, count)
+  }
+
+  moveTo(member: Member): void {
+    this.#home = member
+    this.#core.registry.version++
   }
 
   /** Moves the page to the best gateway. */

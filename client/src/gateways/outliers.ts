@@ -64,11 +64,13 @@ export class Outliers {
 
   /**
    * Another gateway has served the very request that failed at this one, so no trial is needed to compare them. A page
-   * leaves at once, because its next request may be a write that cannot be retried.
+   * moves there at once, because its next request may be a write that cannot be retried.
    */
-  servedElsewhere(member: Member): void {
+  servedElsewhere(member: Member, servedBy: Member): void {
     const { env, registry } = this.#core
-    if (this.#choice.staysWith(member) && member.ejectedUntil <= env.now()) registry.eject(member, BRIEF_EJECTION_MS)
+    if (!this.#choice.staysWith(member) || member.ejectedUntil > env.now()) return
+    registry.eject(member, BRIEF_EJECTION_MS)
+    this.#choice.moveTo(servedBy)
   }
 
   /** Probes have found the gateway down, which explains its failures. It may come back with another release. */

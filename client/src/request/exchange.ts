@@ -6,6 +6,7 @@ import { Timer } from '../time.js'
 import { joinUrl } from '../url.js'
 import { isUpload, type Captured } from './capture.js'
 import { decide, isFailure, isSafe, mayCopy, POLICY, type Action, type Ending, type Progress } from './policy.js'
+import { symptomOf } from './retries.js'
 import { Routing, type RoutingContext } from './routing.js'
 import { Transmission, type AttemptContext } from './transmission.js'
 
@@ -145,7 +146,7 @@ export class Exchange {
       case 'retry':
         return this.#send(await this.#nextGateway(attempt, ending))
       case 'retry-if-gateway-failed':
-        return this.#send(this.#context.retries.isFutile(ending) ? undefined : await this.#nextProbedGateway())
+        return this.#send(this.#context.retries.isFutile(symptomOf(ending, attempt.member)) ? undefined : await this.#nextProbedGateway())
       case 'retry-conflict':
         return this.#send(await this.#gatewayAfterConflict())
     }
@@ -153,12 +154,15 @@ export class Exchange {
 
   async #nextGateway(failed: Transmission, ending: Ending): Promise<Member | undefined> {
     const { env, choice, retries } = this.#context
-    const withinBudget = retries.take(ending)
+    const symptom = symptomOf(ending, failed.member)
+    const withinBudget = retries.take(symptom)
     await this.#pause.sleep(env.random() * POLICY.retryJitterMs * Math.min(2 ** (this.#attempts.length - 1), 16))
     // A session moves only if its gateway has failed. Leaving a failed gateway adds no load, so it needs no budget.
     if (this.#session !== undefined || !withinBudget) await failed.verdict
     await this.#routing.sessionVerdict()
-    return withinBudget || failed.member.hasFailed ? choice.pick(this.#session, this.#tried) : undefined
+    if (!withinBudget && !failed.member.hasFailed) return undefined
+    // Probes that pass throughout an outage cannot show which gateway has recovered, so the few retries take turns.
+    return choice.pick(this.#session, this.#tried, retries.isFutile(symptom) ? choice.longestUnused(this.#tried) : undefined)
   }
 
   /** The last attempt is not spent on a guess: it goes to a gateway that has just responded to a probe. */
@@ -194,14 +198,14 @@ export class Exchange {
     if (winner) this.#reportFailover(winner)
     registry.lastRequestFailed = isFailure(ending)
     if (!isFailure(ending)) return retries.requestSucceeded()
-    retries.requestFailed(ending, this.#startedAt, this.#attempts.length > 1)
+    retries.requestFailed(symptomOf(ending, this.#latest?.member), this.#startedAt, this.#attempts.length > 1)
     diagnostics.requestFailed(this.#request)
   }
 
   #reportFailover({ member, ending }: Transmission): void {
     const [first] = this.#attempts
     const isServed = typeof ending === 'number' && ending < 500
-    if (isServed && first?.verdict && first.member !== member && this.#session === undefined) this.#context.outliers.servedElsewhere(first.member)
+    if (isServed && first?.verdict && first.member !== member && this.#session === undefined) this.#context.outliers.servedElsewhere(first.member, member)
   }
 
   #error(): GlbpError {

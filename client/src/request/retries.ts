@@ -1,4 +1,5 @@
 import { Budget } from '../budget.js'
+import type { Member } from '../gateways/member.js'
 import type { Env } from '../types.js'
 import type { Ending } from './policy.js'
 
@@ -12,13 +13,26 @@ const OUTAGE_GAP_MS = 10_000
 /** In an outage, one request is retried this often, to find a gateway that has recovered. */
 const OUTAGE_RETRY_MS = 10_000
 
+/** How requests fail in an outage. Undefined for a failure that is no part of one. */
+type Symptom = 'error page' | Exclude<Ending, number | 'network'> | undefined
+
+/** @param member the gateway of the failed attempt. */
+export function symptomOf(ending: Ending, member: Member | undefined): Symptom {
+  if (typeof ending === 'number') return 'error page'
+  if (ending !== 'network') return ending
+  // A browser reports an error page without CORS headers as a network error. Other network errors form no run: a refused
+  // connection loads no gateway, and holding back would only delay the recovery.
+  return member?.outcome === 'error' ? 'error page' : undefined
+}
+
 /** Keeps the client from multiplying the load on gateways that are failing already. */
 export class Retries {
   readonly #env: Env
   readonly #budget: Budget
   readonly #outageBudget: Budget
   /** The current run of failed requests, and how many of them were retried in vain. */
-  #run: { ending: Ending; failed: number; retried: number; at: number } | undefined
+  #run: { symptom: Symptom; failed: number; retried: number; countedAt: number } | undefined
+  #failedAt = -Infinity
 
   constructor(env: Env) {
     this.#env = env
@@ -35,28 +49,28 @@ export class Retries {
   }
 
   /** All attempts of a request have failed. Concurrent requests count as one. */
-  requestFailed(ending: Ending, startedAt: number, wasRetried: boolean): void {
-    const { failed = 0, retried = 0, at = -Infinity } = (this.#continuesRun(ending) && this.#run) || {}
-    if (startedAt >= at) this.#run = { ending, failed: failed + 1, retried: retried + Number(wasRetried), at: this.#env.now() }
+  requestFailed(symptom: Symptom, startedAt: number, wasRetried: boolean): void {
+    const { failed = 0, retried = 0, countedAt = -Infinity } = (this.#continuesRun(symptom) && this.#run) || {}
+    this.#failedAt = this.#env.now()
+    if (startedAt >= countedAt) this.#run = { symptom, failed: failed + 1, retried: retried + Number(wasRetried), countedAt: this.#failedAt }
   }
 
   /** Whether this failure is one more of an outage, and so tells nothing new. */
-  isOutage(ending: Ending): boolean {
-    return this.#continuesRun(ending) && (this.#run?.failed ?? 0) >= OUTAGE_FAILURES
+  isOutage(symptom: Symptom): boolean {
+    return this.#continuesRun(symptom) && (this.#run?.failed ?? 0) >= OUTAGE_FAILURES
   }
 
   /** Whether retries after this failure have been in vain lately. */
-  isFutile(ending: Ending): boolean {
-    return this.#continuesRun(ending) && (this.#run?.retried ?? 0) >= OUTAGE_FAILURES
+  isFutile(symptom: Symptom): boolean {
+    return this.#continuesRun(symptom) && (this.#run?.retried ?? 0) >= OUTAGE_FAILURES
   }
 
   /** Takes the permission for a retry, if there is one. */
-  take(ending: Ending): boolean {
-    return (this.isFutile(ending) ? this.#outageBudget : this.#budget).take()
+  take(symptom: Symptom): boolean {
+    return (this.isFutile(symptom) ? this.#outageBudget : this.#budget).take()
   }
 
-  /** Network errors form no run. A refused connection loads no gateway, and holding back would only delay the recovery. */
-  #continuesRun(ending: Ending): boolean {
-    return ending !== 'network' && this.#run?.ending === ending && this.#env.now() - this.#run.at < OUTAGE_GAP_MS
+  #continuesRun(symptom: Symptom): boolean {
+    return !!symptom && this.#run?.symptom === symptom && this.#env.now() - this.#failedAt < OUTAGE_GAP_MS
   }
 }

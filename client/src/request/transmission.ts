@@ -10,7 +10,7 @@ import { Cancellation } from './cancellation.js'
 import { copyHeaders, type Captured } from './capture.js'
 import type { Credentials } from './credentials.js'
 import { isFailure, POLICY, type Ending } from './policy.js'
-import type { Retries } from './retries.js'
+import { symptomOf, type Retries } from './retries.js'
 
 export interface AttemptContext extends Core {
   readonly prober: Prober
@@ -145,7 +145,7 @@ export class Transmission {
     if (ending !== 'dead' && ending !== 'cancelled') {
       if (typeof ending !== 'number' || ending >= 500) this.#count(false)
       else if (ending < 400) this.#count(true)
-      if (isFailure(ending)) this.verdict = prober.requestFailed(this.member, retries.isOutage(ending))
+      if (isFailure(ending)) this.verdict = prober.requestFailed(this.member, retries.isOutage(symptomOf(ending, this.member)))
       else prober.requestServed(this.member, this.record.ms)
     }
     this.#on.ended(ending)
