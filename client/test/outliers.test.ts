@@ -110,6 +110,23 @@ describe('on a simulated clock', () => {
     expect(attempts().filter((url) => url !== home).length).toBeLessThanOrEqual(name === 'seven paths' ? 16 : 2)
   })
 
+  it.each([2, 3])('a busy server leaves a hanging gateway of %i, although the others fail 2 percent too', async (count) => {
+    let served = 0
+    const api: Api = ({ isHome }) => (isHome ? 'stall' : { status: ++served % 50 ? 200 : 500 })
+    const { world, glbp, home } = setUp(api, { server: true, count, timeout: 10_000, tries: 1 })
+    await world.browse(glbp, 30_000, 50)
+    expect(ejected(glbp)).toEqual([home])
+  })
+
+  it('a short failure of all gateways does not shield the one that stays broken', async () => {
+    let isOver = false
+    const { world, glbp, home } = setUp(({ isHome }) => ({ status: isOver && !isHome ? 200 : 500 }), { server: true })
+    await world.browse(glbp, 5000, 100)
+    isOver = true
+    await world.browse(glbp, 15_000, 100)
+    expect(ejected(glbp)).toEqual([home])
+  })
+
   it('a record that fails everywhere is not held against the gateway when other records succeed elsewhere', async () => {
     const { world, home, run, attempts } = setUp(({ path }) => ({ status: path === '/orders/0' ? 500 : 200 }))
     await run(5, {}, () => '/orders/0')

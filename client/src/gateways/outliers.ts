@@ -32,8 +32,8 @@ export class Outliers {
   readonly #choice: Choice
   readonly #histories = new WeakMap<Member, History>()
   readonly #trials = new Map<Member, Trial>()
-  /** Routes that fail everywhere, and until when they are ignored. */
-  readonly #ignored = new Map<string, number>()
+  /** Routes that fail everywhere, until when they are ignored, and each gateway's successes in a row since. */
+  readonly #ignored = new Map<string, { until: number; streaks: Map<Member, number> }>()
 
   constructor(core: Core, choice: Choice) {
     this.#core = core
@@ -53,6 +53,7 @@ export class Outliers {
     const { env, registry } = this.#core
     const { member, route, ok, startedAt } = result
     this.#expire()
+    this.#reviewIgnored(result)
     if (registry.isOffline || member.hasFailed || startedAt < member.ejectedUntil || (!ok && this.#ignored.has(route))) return
     const history = this.#history(member)
     addResult(history, result, env.now())
@@ -115,7 +116,7 @@ export class Outliers {
 
   #ignore(route: string): void {
     const { env, registry } = this.#core
-    this.#ignored.set(route, env.now() + IGNORE_MS)
+    this.#ignored.set(route, { until: env.now() + IGNORE_MS, streaks: new Map() })
     for (const trial of this.#trials.values()) trial.drop(route)
     for (const history of registry.list.map((member) => this.#history(member))) {
       history.results = history.results.filter((result) => result.route !== route)
@@ -124,10 +125,19 @@ export class Outliers {
     this.#expire()
   }
 
+  /** A route that one gateway serves reliably no longer fails everywhere, so it counts again. */
+  #reviewIgnored({ member, route, ok }: Result): void {
+    const streaks = this.#ignored.get(route)?.streaks
+    if (!streaks) return
+    const streak = ok ? (streaks.get(member) ?? 0) + 1 : 0
+    streaks.set(member, streak)
+    if (streak === WINDOW) this.#ignored.delete(route)
+  }
+
   #expire(): void {
     const now = this.#core.env.now()
     for (const [member, trial] of this.#trials) if (trial.isOver(now)) this.#trials.delete(member)
-    for (const [route, until] of this.#ignored) if (until <= now) this.#ignored.delete(route)
+    for (const [route, { until }] of this.#ignored) if (until <= now) this.#ignored.delete(route)
   }
 
   #history(member: Member): History {

@@ -2,6 +2,8 @@ import type { Member } from './member.js'
 
 /** Other gateways do better once they have served this many of the suspect's failing requests in a row. */
 export const CONTROL_SUCCESSES = 4
+/** After this many successes in a row, one failure at another gateway says nothing about the route. */
+const RELIABLE_STREAK = 10
 /** Stands for the routes that have not been tried at the suspect. */
 export const ANY_ROUTE = '*'
 /** With this many failing routes, the suspect probably fails the others too. */
@@ -33,6 +35,8 @@ export class Trial {
   readonly #routes = new Map<string, Set<Member>>()
   /** The routes that other gateways have served. */
   readonly #served = new Set<string>()
+  /** How many times in a row each other gateway has served each of those routes. */
+  readonly #streaks = new Map<string, number>()
   #successes = 0
   /** When the request started that completed the run of successes. */
   #provenAt = Infinity
@@ -67,7 +71,12 @@ export class Trial {
   addControl({ member, route, ok, startedAt }: Result): void {
     const failedAt = this.failedAt(route)
     if (!failedAt || failedAt.has(member)) return
+    const key = `${member.url} ${route}`
+    const streak = this.#streaks.get(key) ?? 0
+    if (this.has(route)) this.#streaks.set(key, ok ? streak + 1 : 0)
     if (!ok) {
+      // Working gateways fail a request now and then, and a busy client sees that in every trial.
+      if (streak >= RELIABLE_STREAK) return
       failedAt.add(member)
       this.#successes = 0
       this.#provenAt = Infinity
