@@ -143,6 +143,19 @@ describe('with changed globals', () => {
     }
   }, false)
 
+  siteTest('headers and a body that come with a Request stay in the second argument', async (site, expect) => {
+    await site.gateways(1, ({ response }) => response.end())
+    const [send, glbp, url] = [fetch, site.client(), `${site.urls[0]}/api`]
+    const wrapper = vi.fn<typeof fetch>((input, init) => send(input, { ...init, headers: { ...init?.headers, 'X-Token': 't' } }))
+    vi.stubGlobal('fetch', wrapper)
+    await glbp.fetch(new Request(url), { method: 'POST', headers: { 'X-A': '1' }, body: 'order' })
+    expect(wrapper).toHaveBeenCalledWith(expect.any(Request), expect.objectContaining({ body: 'order' }))
+    vi.unstubAllGlobals()
+    await glbp.fetch(new Request(url, { method: 'POST', body: new Blob(['order'], { type: 'text/csv' }) }), { headers: { 'X-A': '2' } })
+    expect(site.calls.map(({ request: { headers }, body }) => `${headers['x-a']} ${headers['content-type']} ${body}`))
+      .toEqual(['1 text/plain;charset=UTF-8 order', '2 text/csv order'])
+  }, false)
+
   siteTest('MSW, started after the client, mocks requests and their failover', async (site, expect) => {
     await site.gateways(2, ({ response }) => response.end('real'))
     const glbp = site.client()

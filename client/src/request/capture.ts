@@ -22,6 +22,8 @@ export interface Captured {
   /** The headers in the form that the caller used. Wrappers of `fetch` often handle only that one. */
   givenHeaders: HeadersInit | undefined
   isRequestObject: boolean
+  /** The caller's second argument has headers. */
+  initHasHeaders: boolean
   requestBody: RequestBody | undefined
   kind: Kind
   glbp: NonNullable<GlbpInit['glbp']> & ProgressOption
@@ -51,6 +53,7 @@ export function capture({ env, options }: Core, input: Target, given?: GlbpInit)
     init: { ...init, method, headers, ...(init.body && { body: copyBody(init.body) }) },
     givenHeaders: inGivenForm(headers, init.headers),
     isRequestObject: isRequest(input),
+    initHasHeaders: !!overrides.headers,
     requestBody: inheritsBody ? new RequestBody(source, !!init.keepalive && !!env.page) : undefined,
     kind: classify({ ...glbp, method, streams, hasKey: headers.has(IDEMPOTENCY_KEY) }),
     glbp: { ...glbp },

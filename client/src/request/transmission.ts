@@ -107,12 +107,18 @@ export class Transmission {
   }
 
   /** The global `fetch` gets its arguments in the form that the caller used. */
-  #callGlobalFetch({ givenHeaders, isRequestObject }: Captured, init: RequestInit, unread: Request | undefined): Promise<Response> {
+  #callGlobalFetch(request: Captured, init: RequestInit, unread: Request | undefined): Promise<Response> {
+    const { givenHeaders, isRequestObject, initHasHeaders, requestBody } = request
     const { env } = this.#context
     const { headers: _, body, ...rest } = init
     const all = { ...rest, ...(body !== undefined && { body }), ...(givenHeaders && { headers: copyHeaders(givenHeaders) }) }
     if (unread) return env.fetch(unread, all)
-    return isRequestObject ? env.fetch(new Request(this.#url, { ...all, signal: null }), rest) : env.fetch(this.#url, all)
+    if (!isRequestObject) return env.fetch(this.#url, all)
+    const { headers, ...withBody } = all
+    // Headers in the second argument replace those of the Request, and would drop the type that its body gives it.
+    const repeatsHeaders = initHasHeaders && (!body || !requestBody || request.init.headers.has('Content-Type'))
+    const copy = new Request(this.#url, { ...all, ...(!requestBody && { body: null }), signal: null })
+    return env.fetch(copy, { ...(requestBody ? rest : withBody), ...(repeatsHeaders && headers && { headers }) })
   }
 
   #onProgress(): void {
