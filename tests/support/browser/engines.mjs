@@ -1,6 +1,6 @@
 // Chromium, Firefox and WebKit behind one interface: a single tab with goto(url), evaluate(fn, ...args) and close().
 // To be run under ./isolate.
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, mkdtempSync } from 'node:fs';
 import { join } from 'node:path';
 import puppeteer from 'puppeteer-core';
 import { Process } from '../cluster/process.mjs';
@@ -13,7 +13,7 @@ const WEBDRIVER_PORT = 4444;
 
 const onPath = (program) => run('which', [program]).trim();
 
-/** Creates an NSS database that trusts the test CA. */
+/** Creates an NSS database that trusts the test CA. The directory must be new, or certutil asks for a password. */
 function trustCa(dir) {
   mkdirSync(dir, { recursive: true });
   run('certutil', ['-N', '--empty-password', '-d', `sql:${dir}`]);
@@ -31,8 +31,10 @@ async function withPuppeteer(options) {
 }
 
 function chromium() {
-  trustCa(join(HOME, '.pki/nssdb'));
+  const home = mkdtempSync(join(HOME, 'chromium-'));
+  trustCa(join(home, '.pki/nssdb'));
   return withPuppeteer({
+    env: { ...process.env, HOME: home },
     executablePath: onPath('chromium'),
     args: ['--disable-gpu', '--disable-quic', '--disable-background-networking', '--disable-component-update',
       ...(process.getuid() === 0 ? ['--no-sandbox'] : [])],
@@ -40,7 +42,7 @@ function chromium() {
 }
 
 function firefox() {
-  const userDataDir = join(HOME, 'firefox');
+  const userDataDir = mkdtempSync(join(HOME, 'firefox-'));
   trustCa(userDataDir);
   return withPuppeteer({
     browser: 'firefox',
