@@ -138,6 +138,20 @@ static int value_to_raise(const struct glbp_interface *link, size_t which)
     return value < sysctls[which].minimum ? value : UNTOUCHED;
 }
 
+/* The value that the interface needs now, else UNTOUCHED. arp_ignore=3 is higher than the 1 or 2
+ * that kube-proxy or a real server of LVS may later give "all", and would expose the addresses that
+ * they hide. So the interface then gets its original value back. */
+static int value_to_set(const struct glbp_host *host, size_t which)
+{
+    int raised = (int)sysctls[which].value;
+    if (value_to_raise(&host->link, which) != UNTOUCHED)
+        return raised;
+    int all = read_sysctl("all", which);
+    bool overrides_all = all >= sysctls[which].minimum && all < raised &&
+                         read_sysctl(host->link.name, which) == raised;
+    return overrides_all ? read_undo(host).original[which] : UNTOUCHED;
+}
+
 /* The address at which other hosts relay IPv6 to a host whose agent uses IPv4, else ::. */
 static struct glbp_addr needed_hop(const struct glbp_interface *link)
 {
@@ -195,9 +209,11 @@ int glbp_host_apply(const struct glbp_host *host)
 {
     const struct glbp_interface *link = &host->link;
     int result = 0;
-    for (size_t i = 0; i < SYSCTLS && result == 0; i++)
-        if (value_to_raise(link, i) != UNTOUCHED)
-            result = glbp_netlink_set_ipv4(link->index, sysctls[i].setting, sysctls[i].value);
+    for (size_t i = 0; i < SYSCTLS && result == 0; i++) {
+        int value = value_to_set(host, i);
+        if (value != UNTOUCHED)
+            result = glbp_netlink_set_ipv4(link->index, sysctls[i].setting, (uint32_t)value);
+    }
     struct glbp_addr hop = needed_hop(link);
     if (result == 0 && !glbp_addr_is_any(&hop))
         result = glbp_netlink_set_link_local(link->index, &hop, true);

@@ -254,6 +254,17 @@ export const cases = [
     },
   },
   {
+    name: 'an address on lo is hidden when its service sets arp_ignore=1 after the forwarder has started',
+    hosts: 1,
+    services: ['forwarder'],
+    async run({ hosts: [host], network }) {
+      await logged(host, /started on eth0/);
+      await host.net.ip('address add 10.0.0.200/32 dev lo');
+      await host.net.sysctl('net.ipv4.conf.all.arp_ignore=1');
+      await eventually(async () => assert.deepEqual(await network.responders('10.0.0.200'), []), 15000);
+    },
+  },
+  {
     ...STEERED,
     name: 'a host whose firewall drops relayed segments does not steer',
     hosts: 2,
