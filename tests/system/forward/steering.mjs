@@ -43,6 +43,24 @@ export const cases = [
   { name: 'weights apply: two hosts', hosts: 2, slow: true, run: weightsApply([75, 25]) },
   { name: 'weights apply: six hosts', hosts: 6, slow: true, run: weightsApply([30, 25, 20, 10, 10, 5]) },
   {
+    name: 'slow start applies',
+    hosts: 2,
+    group: { ...STEERED.group, slow_start_ms: 10000 },
+    slow: true,
+    async run(site) {
+      await open(site);
+      const host = await drainHolder(site);
+      await host.setDrained(false);
+      for (const [low, high] of [[5, 25], [45, 55]]) {
+        await eventually(async () => {
+          const share = sharesOf(site, await open(site, 100))[host.number - 1];
+          assert.ok(share >= low && share <= high, `a share of ${share} %`);
+        });
+      }
+      await assertUsable(site);
+    },
+  },
+  {
     name: 'a rolling deploy loses no request',
     clients: ['keepalive', 'fresh'],
     async run(site) {
