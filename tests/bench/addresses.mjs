@@ -1,6 +1,6 @@
 #!/usr/bin/env node
 // Virtual addresses compared with keepalived: three hosts, and unmodified Chromium, curl and Node behind a router.
-// Needs root, a release build, `npm ci` in tests/, and the packages chromium, libfaketime, iputils-arping and wrk.
+// Needs root, a release build, `npm ci` in tests/, and the packages chromium, libfaketime and iputils-arping.
 //
 //   tests/bench/addresses.mjs [--runs 5] [--rows power,deploy,hellos,throughput,idle] [--systems NAME,…]
 import { readFileSync } from 'node:fs';
@@ -136,6 +136,6 @@ await compare({
   rows: { power, deploy, hellos, throughput, idle },
   once: ['throughput', 'idle'],
   systems: SYSTEMS,
-  servers: ['keepalived'],
+  servers: ['keepalived', 'wrk'],
   measure,
 });

@@ -1,9 +1,10 @@
 #!/usr/bin/env node
-// One virtual address with `ports` and weights of 60/30/10, compared with keepalived alone and in front of HAProxy.
-// Needs what addresses.mjs needs.
+// One virtual address with `ports` and weights of 60/30/10, compared with keepalived alone and in front of HAProxy,
+// and with 0.2.0, which has no `ports`. Needs what addresses.mjs needs, and the Git history.
 //
 //   tests/bench/balance.mjs [--runs 5] [--rows shares,power,pauses,throughput] [--systems NAME,…]
 import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HaproxyHost, proxyPort } from '../support/addresses/haproxy.mjs';
@@ -19,6 +20,7 @@ const WEIGHTS = [60, 30, 10];
 const FAST = ['advert_int 0.05', 'nopreempt', 'garp_master_refresh 1'];
 const SYSTEMS = {
   glbpd: {},
+  'glbpd-0.2.0': { release: 'de962f2' },
   'keepalived-default': { HostClass: KeepalivedHost, config: [] },
   'keepalived-50ms': { HostClass: KeepalivedHost, config: FAST },
   haproxy: { HostClass: HaproxyHost, config: FAST },
@@ -43,11 +45,9 @@ async function shares(site, record) {
 /** Arranges glbpd's worst case: the holder is also the leader, and serves the page. */
 async function openPageAt(site, holder) {
   if (!isGlbpd(site)) return site.startClients();
-  await eventually(async () => {
-    const leader = await site.leader();
-    if (leader !== holder) await leader.ctl('resign', 'web');
-    assert.ok(leader === holder, 'the holder leads');
-  });
+  holder.configure({ groups: [{ ...site.group, priority: 200, preempt: { enabled: true } }] });
+  await holder.ctl('reload');
+  await eventually(async () => assert.ok(await site.leader() === holder, 'the holder leads'));
   await setWeights(site, site.hosts.map((host) => (host === holder ? 100 : 0)));
   await site.startClients();
   return setWeights(site, WEIGHTS);
@@ -76,7 +76,7 @@ async function power(site, record) {
   if (reset.length > 0) record('power cut: the last is reset after, ms', Math.max(...reset.map(({ brokenAt }) => brokenAt)) - cut);
 }
 
-/** Faults that end by themselves. Each hits the holder while 50 connections send a request. */
+/** Faults that end by themselves, and a drain. Each hits the holder while 50 connections send a request. */
 async function pauses(site, record) {
   const signal = (host, name) => {
     const pids = Object.entries(host.processes).filter(([service]) => service !== 'app').map(([, { pid }]) => String(pid));
@@ -85,7 +85,9 @@ async function pauses(site, record) {
   };
   const link = (host, away) => site.network.setPort(host.number, away ? 'nomaster' : 'master lan');
   const stall = (host, away) => signal(host, away ? 'SIGSTOP' : 'SIGCONT');
-  for (const [name, ms, fault] of [['link pause', 300, link], ['link pause', 1000, link], ['stalled daemons', 2000, stall]]) {
+  const drain = (host, away) => host.setDrained(away);
+  const faults = [['link pause', 300, link], ['link pause', 1000, link], ['stalled daemons', 2000, stall], ['drain', 2000, drain]];
+  for (const [name, ms, fault] of faults) {
     await site.connections('open', { count: 50 });
     const holder = site.holderOf(ADDRESS);
     await fault(holder, true);
@@ -121,10 +123,15 @@ async function throughput(site, record) {
   }
 }
 
+const buildRelease = (commit) =>
+  execFileSync('tests/system/compat/build-release', [commit], { encoding: 'utf8', env: { ...process.env, BUILD_TYPE: 'RelWithDebInfo' } }).trim();
+
 function measure(row, system, record) {
-  const ports = row === throughput ? [80] : [3000, 3443];
-  return Site.with({ ...system, addresses: [ADDRESS], group: { ports }, weights: WEIGHTS, clients: ['page'], services: [] }, async (site) => {
+  const oldAgent = system.release && buildRelease(system.release);
+  const group = oldAgent ? {} : { ports: row === throughput ? [80] : [3000, 3443] };
+  return Site.with({ ...system, addresses: [ADDRESS], group, weights: WEIGHTS, clients: ['page'], services: [] }, async (site) => {
     for (const host of site.hosts) {
+      if (oldAgent) host.glbpd = oldAgent;
       host.start(...host.services);
       if (row !== throughput) await host.redirect?.();
     }
@@ -139,6 +146,6 @@ await compare({
   rows: { shares, power, pauses, throughput },
   once: ['shares', 'throughput'],
   systems: SYSTEMS,
-  servers: ['keepalived', 'haproxy', 'nginx'],
+  servers: ['keepalived', 'haproxy', 'nginx', 'wrk'],
   measure,
 });

@@ -10,13 +10,13 @@ export class KeepalivedHost extends Host {
 
   /** settings: lines for every vrrp_instance. */
   configure(settings) {
-    const { addresses } = this.site;
+    const { addresses, options: { hosts = 3 } } = this.site;
     const instances = addresses.map((address, i) => `
       vrrp_instance address${i} {
         state BACKUP
         interface eth0
         virtual_router_id ${i + 1}
-        priority ${200 - 50 * ((this.number - 1 - i + addresses.length) % addresses.length)}
+        priority ${200 - 50 * ((this.number - 1 - i + hosts) % hosts)}
         ${settings.join('\n')}
         virtual_ipaddress {
           ${address}/24
