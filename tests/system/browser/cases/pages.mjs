@@ -46,8 +46,10 @@ export const pages = {
         hidden = Date.now();
         await tab.hide();
         await tab.page.waitForFunction(() => document.visibilityState === 'hidden');
-        frozen = Date.now();
+        await tab.page.evaluate(() => document.addEventListener('freeze', () => { window.isFrozen = true; }));
         await tab.page.send('Page.setWebLifecycleState', { state: 'frozen' });
+        await tab.page.waitForFunction(() => window.isFrozen);
+        frozen = Date.now();
         world.nodes[1].bff.kill('SIGKILL');
         await sleep(AWAY_MS);
         thawed = Date.now();
