@@ -4,6 +4,8 @@ import { ip4, ip6 } from './net.mjs';
 /** The daemon's defaults. */
 export const HELLO_MS = 250;
 export const HOLD_MS = 1000;
+/** Shows that a handover does not wait for the hold time. tests/bench/failover.mjs measures how long it takes. */
+export const HANDOVER_MS = HOLD_MS / 5;
 
 export const nodeName = (i) => `bff-${i}`;
 

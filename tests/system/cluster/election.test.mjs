@@ -1,6 +1,6 @@
 // Elections after a cold start, a crash, a cut, a goodbye, a pause and a restart.
 import assert from 'node:assert/strict';
-import { HELLO_MS, HOLD_MS } from '../../support/cluster/config.mjs';
+import { HANDOVER_MS, HELLO_MS, HOLD_MS } from '../../support/cluster/config.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { actives, converged } from '../../support/cluster/predicates.mjs';
 import { now } from '../../support/cluster/sh.mjs';
@@ -10,7 +10,6 @@ import {
 
 const LOST_MS = 1200;
 const OUT_MS = 1300;
-const HANDOVER_MS = 50;
 
 const ranked = (config, i) => { config.groups[0].priority = 100 + i; };
 
@@ -36,6 +35,7 @@ clusterTest('SIGTERM of the AVG', { n: 3, period: 10 }, async (cluster, t) => {
   for (let run = 0; run < 3; run++) {
     const { avg_ms, code, failures } = await stopAvg(cluster);
     within(t, 'new AVG', avg_ms, HANDOVER_MS);
+    assert.match((await cluster.avg().json('/status')).groups[0].cause, /shut down/);
     assert.equal(code, 0);
     assert.deepEqual(failures, []);
   }

@@ -1,5 +1,6 @@
 // Change push: long polls and event streams of real agents while roles and weights change.
 import assert from 'node:assert/strict';
+import { HANDOVER_MS } from '../../support/cluster/config.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { oneAvg } from '../../support/cluster/predicates.mjs';
@@ -143,7 +144,7 @@ clusterTest('an AVG that stops ends its streams at once, and hands over as quick
     const at = avg.kill('SIGTERM');
     const taken = await cluster.until(at, oneAvg(others.map(({ name }) => name)),
       { timeout: 10000, what: 'the hand-over' });
-    within(t, 'new AVG', taken - at, 50);
+    within(t, 'new AVG', taken - at, HANDOVER_MS);
     await avg.agent.exited;
     const ends = await Promise.all(names.map(async (name) =>
       (await tool.ask({ events: name })).ended));
