@@ -122,21 +122,28 @@ async function drainAll(cluster, programs, weightOfOthers) {
 
 const EVERY_RELEASE = {
   'it follows the order of drains': (cluster, old) => drainAll(cluster, [GLBPD, old, old], 0),
-  'drains work, without an order, while it leads': (cluster, old) => drainAll(cluster, [old, GLBPD, GLBPD], 100),
   'it leads, and the current build takes over': (cluster, old) => failOver(cluster, old, GLBPD),
   'it takes over from the current build': (cluster, old) => failOver(cluster, GLBPD, old),
   'a rolling upgrade and rollback keep every gateway in rotation': upgradeAndRollBack,
 };
+const BEFORE_DRAIN_ORDER = {
+  ...EVERY_RELEASE,
+  'drains work, without an order, while it leads': (cluster, old) => drainAll(cluster, [old, GLBPD, GLBPD], 100),
+};
 const CASES = {
   '97ecadd': {
-    ...EVERY_RELEASE,
+    ...BEFORE_DRAIN_ORDER,
     'it follows panic mode and slow start': applyNewRules,
     'evict fails clearly while it leads': evictUnderOldLeader,
   },
   de962f2: {
-    ...EVERY_RELEASE,
+    ...BEFORE_DRAIN_ORDER,
     'evict works while it leads': (cluster, old) => evictAcrossVersions(cluster, old, GLBPD),
     'evict works while it follows': (cluster, old) => evictAcrossVersions(cluster, GLBPD, old),
+  },
+  aa2fd497: {
+    ...EVERY_RELEASE,
+    'drains keep their order while it leads': (cluster, old) => drainAll(cluster, [old, GLBPD, GLBPD], 0),
   },
 };
 
