@@ -100,16 +100,27 @@ class Clients {
 }
 
 /** The hook of docs/config.md for certbot, with the files of this host, and no user of its own. */
-function hook(host, next) {
+function hook(host, next, name = NAME) {
   const page = readFileSync(new URL('../../../docs/config.md', import.meta.url), 'utf8');
   const code = page.split('```').find((part) => part.includes('$RENEWED_LINEAGE')).slice(3);
-  const lineage = join(host.dir, 'lineage');
-  mkdirSync(lineage);
+  const lineage = join(host.dir, 'live', name);
+  mkdirSync(lineage, { recursive: true });
   copyFileSync(next.cert, join(lineage, 'fullchain.pem'));
   copyFileSync(next.key, join(lineage, 'privkey.pem'));
-  run('env', [`RENEWED_LINEAGE=${lineage}`, 'sh', '-ec', code.replaceAll('-o glbpd', '')
-    .replaceAll('/etc/glbpd/tls', join(host.dir, 'tls'))]);
+  run('env', [`RENEWED_LINEAGE=${lineage}`, 'sh', '-c', code.replaceAll('-o glbpd', '')
+    .replaceAll('/etc/glbpd', host.dir).replaceAll('/etc/letsencrypt', host.dir)]);
 }
+
+clusterTest("certbot's hook ignores the host's other certificates", options, async ({ hosts: [host] }) => {
+  for (const name of ['mail.example.com', `old.${NAME}`, NAME]) {
+    const before = shown(host);
+    const next = makeCertificate(join(host.dir, name), name);
+    hook(host, next, name);
+    assert.equal(host.ctl('reload').status, 0);
+    if (name === NAME) await until('its own', () => shown(host) === readFileSync(next.cert, 'utf8'));
+    else assert.equal(shown(host), before, name);
+  }
+});
 
 /** What certbot itself does: links point to new files, one after the other. */
 function links({ config: { http: { tls } } }, next) {
