@@ -50,17 +50,26 @@ static enum relevance describe(const struct glbp_group_config *core,
     return target.port == gateway.port ? SAME_PORT : OTHER_PORT;
 }
 
-struct glbp_peer_check glbp_advertise_check(const struct glbp_group_section *section)
+size_t glbp_advertise_main_check(const struct glbp_group_section *section)
 {
-    struct glbp_peer_check best = {.timeout_ms = 0};
+    size_t best = section->checks_n;
     enum relevance best_relevance = IRRELEVANT;
     for (size_t i = 0; i < section->checks_n; i++) {
-        struct glbp_peer_check candidate = {.timeout_ms = 0};
-        enum relevance relevance = describe(&section->core, &section->checks[i], &candidate);
+        struct glbp_peer_check unused;
+        enum relevance relevance = describe(&section->core, &section->checks[i], &unused);
         if (relevance > best_relevance) {
-            best = candidate;
+            best = i;
             best_relevance = relevance;
         }
     }
     return best;
+}
+
+struct glbp_peer_check glbp_advertise_check(const struct glbp_group_section *section)
+{
+    struct glbp_peer_check check = {.timeout_ms = 0};
+    size_t index = glbp_advertise_main_check(section);
+    if (index < section->checks_n)
+        (void)describe(&section->core, &section->checks[index], &check);
+    return check;
 }

@@ -4,6 +4,10 @@
 
 #include "agent/config/config.h"
 
+/* The index of the check that best describes the gateway itself, or checks_n if no check can take
+ * it out of rotation by itself. */
+size_t glbp_advertise_main_check(const struct glbp_group_section *section);
+
 /* All zero if no check can take the gateway out of rotation by itself. */
 struct glbp_peer_check glbp_advertise_check(const struct glbp_group_section *section);
 

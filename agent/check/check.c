@@ -35,6 +35,7 @@ static void on_due(uv_timer_t *timer)
     check->running = true;
     check->run.load = -1;
     check->run.rate_limited = false;
+    check->run.failure = GLBP_FAILURE_UNCLEAR;
     glbp_clock_timer(timer, on_timeout, check->run.config->timeout_ms);
     kind_of(check)->start(&check->run);
 }
@@ -70,6 +71,17 @@ static void report_run(struct glbp_check *check, bool changed, const char *text)
     check->on_run(check->ctx, check, changed, more);
 }
 
+/* A gateway that shuts down gracefully first fails its check with a response. It then closes its
+ * listener, although it still has responses to finish. */
+static void record_failure(struct glbp_check *check, bool ok)
+{
+    check->failure = ok ? GLBP_FAILURE_RESPONDS : check->run.failure;
+    if (check->failure == GLBP_FAILURE_RESPONDS)
+        check->warned = !ok;
+    else if (check->warned)
+        check->failure = GLBP_FAILURE_UNCLEAR;
+}
+
 static void on_done(struct glbp_run *run, enum glbp_run_result result, uint64_t time_us,
                     const char *text)
 {
@@ -78,9 +90,11 @@ static void on_done(struct glbp_run *run, enum glbp_run_result result, uint64_t 
     check->running = false;
     if (result == GLBP_RUN_GOOD && !run->rate_limited) /* a limiter is faster than the gateway */
         smooth(check, time_us);
-    if (result != GLBP_RUN_NONE)
+    if (result != GLBP_RUN_NONE) {
         changed = glbp_rise_fall_record(&check->rise_fall, result == GLBP_RUN_GOOD,
                                         run->config->rise, run->config->fall);
+        record_failure(check, result == GLBP_RUN_GOOD);
+    }
     changed |= glbp_load_record(&check->load, run->load, check->begun_ms, run->config->load_ms);
     schedule_next(check);
     report_run(check, changed, text);

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agent/check/advertise.h"
+
 struct glbp_health_monitor_group {
     struct glbp_health_monitor *monitor;
     uint32_t id;
@@ -11,6 +13,7 @@ struct glbp_health_monitor_group {
     struct glbp_health health;
     bool had_verdicts; /* all checks have had a verdict since the start or the last renewal */
     struct glbp_health ceiling; /* the best health to report while an added check has no verdict */
+    size_t main_check;          /* an index, or checks_n */
     size_t checks_n;
     struct glbp_check **checks;
 };
@@ -39,9 +42,25 @@ static uint32_t latency_of(const struct glbp_health_monitor_group *group)
     return 0;
 }
 
+/* Only the main check can show that the gateway is gone. Another may test its database. */
+static enum glbp_failure worst_failure(const struct glbp_health_monitor_group *group)
+{
+    enum glbp_failure worst = GLBP_FAILURE_RESPONDS;
+    for (size_t i = 0; i < group->checks_n; i++) {
+        const struct glbp_check *check = group->checks[i];
+        if (check->rise_fall.verdict != GLBP_VERDICT_DOWN || check->run.config->drain ||
+            check->failure == GLBP_FAILURE_RESPONDS)
+            continue;
+        if (i == group->main_check && check->failure == GLBP_FAILURE_GONE)
+            return GLBP_FAILURE_GONE;
+        worst = GLBP_FAILURE_UNCLEAR;
+    }
+    return worst;
+}
+
 static struct glbp_health summarize(const struct glbp_health_monitor_group *group)
 {
-    struct glbp_health health = {.latency_us = latency_of(group)};
+    struct glbp_health health = {.latency_us = latency_of(group), .failure = worst_failure(group)};
     for (size_t i = 0; i < group->checks_n; i++) {
         const struct glbp_check *check = group->checks[i];
         uint32_t room = UINT32_MAX - health.decrement;
@@ -79,8 +98,10 @@ static struct glbp_health conclude(struct glbp_health_monitor_group *group)
     health.unknown = 0;
     health.drain = health.drain || group->ceiling.drain;
     health.maintenance = health.maintenance || group->ceiling.maintenance;
-    if (health.decrement < group->ceiling.decrement)
+    if (health.decrement < group->ceiling.decrement) {
         health.decrement = group->ceiling.decrement;
+        health.failure = group->ceiling.failure;
+    }
     return health;
 }
 
@@ -100,7 +121,8 @@ static void report_health(struct glbp_health_monitor_group *group)
         health = conclude(group);
     }
     bool urgent = !group->reported || health.decrement != group->health.decrement ||
-                  health.unknown != group->health.unknown || health.drain != group->health.drain;
+                  health.unknown != group->health.unknown || health.drain != group->health.drain ||
+                  health.failure != group->health.failure;
 
     if (!urgent && health.latency_us == group->health.latency_us)
         return;
@@ -177,6 +199,7 @@ static struct glbp_health_monitor_group *make_groups(struct glbp_health_monitor 
             return NULL;
         }
         groups[i].checks_n = config->groups[i].checks_n;
+        groups[i].main_check = glbp_advertise_main_check(&config->groups[i]);
     }
     return groups;
 }

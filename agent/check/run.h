@@ -8,6 +8,7 @@
 #include "agent/base/job.h"
 #include "agent/check/curl_loop.h"
 #include "agent/config/config.h"
+#include "proto/core.h"
 
 enum glbp_run_result {
     GLBP_RUN_GOOD,
@@ -22,10 +23,11 @@ struct glbp_run {
     /* Reports the result. `time_us` is the gateway's response time; `text` is borrowed. */
     void (*done)(struct glbp_run *run, enum glbp_run_result result, uint64_t time_us,
                  const char *text);
-    void *in_progress; /* the kind's request or job in progress, or NULL */
-    bool use_get;      /* the gateway does not support HEAD */
-    bool rate_limited; /* this run got a 429 */
-    int load;          /* the load reported in this run, in percent, or -1 */
+    void *in_progress;         /* the kind's request or job in progress, or NULL */
+    bool use_get;              /* the gateway does not support HEAD */
+    bool rate_limited;         /* this run got a 429 */
+    int load;                  /* the load reported in this run, in percent, or -1 */
+    enum glbp_failure failure; /* if this run is bad; preset to GLBP_FAILURE_UNCLEAR */
 };
 
 /* The operations of a kind. start() and expire() call done(), immediately or later. */

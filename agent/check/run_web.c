@@ -5,6 +5,8 @@
 #include "agent/check/run.h"
 
 #define TOO_MANY_REQUESTS 429
+#define BAD_GATEWAY       502
+#define GATEWAY_TIMEOUT   504
 
 static bool is_expected(const struct glbp_check_config *config,
                         const struct glbp_request_result *response)
@@ -30,6 +32,16 @@ static bool may_reject_head(const struct glbp_check_config *config,
            (response->status < 502 || response->status > 504);
 }
 
+/* With 502 and 504, a proxy reports that the gateway behind it is gone or silent. */
+static enum glbp_failure classify_failure(const struct glbp_request_result *response)
+{
+    if (response->outcome == GLBP_OUTCOME_REFUSED || response->status == BAD_GATEWAY)
+        return GLBP_FAILURE_GONE;
+    if (response->outcome != GLBP_OUTCOME_ANSWERED || response->status == GATEWAY_TIMEOUT)
+        return GLBP_FAILURE_UNCLEAR;
+    return GLBP_FAILURE_RESPONDS;
+}
+
 static void start(struct glbp_run *run);
 
 static void on_response(void *ctx, const struct glbp_request_result *response)
@@ -49,6 +61,7 @@ static void on_response(void *ctx, const struct glbp_request_result *response)
         result = GLBP_RUN_NONE;
     run->rate_limited = answered && response->status == TOO_MANY_REQUESTS;
     run->load = response->load;
+    run->failure = classify_failure(response);
     run->done(run, result, response->time_us, response->text);
 }
 

@@ -115,6 +115,20 @@ START_TEST(g16_a_drain_causes_no_panic)
 }
 END_TEST
 
+START_TEST(g16_only_a_failed_gateway_reports_how_it_fails)
+{
+    const uint32_t both = GLBP_FLAG_RESPONDS | GLBP_FLAG_UNCLEAR;
+    report_own((struct glbp_health){.decrement = 50, .failure = GLBP_FAILURE_RESPONDS});
+    ck_assert_uint_eq(status().report.flags & both, 0);
+    report_own((struct glbp_health){.decrement = 100, .failure = GLBP_FAILURE_RESPONDS});
+    ck_assert_uint_eq(status().report.flags & both, GLBP_FLAG_RESPONDS);
+    report_own((struct glbp_health){.decrement = 100, .failure = GLBP_FAILURE_UNCLEAR});
+    ck_assert_uint_eq(status().report.flags & both, GLBP_FLAG_UNCLEAR);
+    report_own((struct glbp_health){.decrement = 100, .failure = GLBP_FAILURE_GONE});
+    ck_assert_uint_eq(status().report.flags & both, 0);
+}
+END_TEST
+
 START_TEST(g16_the_operator_decides_what_a_gateway_offers)
 {
     report_own((struct glbp_health){.decrement = 100, .maintenance = true});
@@ -216,6 +230,7 @@ TCase *weights_case(void)
     tcase_add_loop_test(tcase, g16_crashed_lost_and_draining_gateways_stay_out, 0, 3);
     tcase_add_test(tcase, g16_unhealthy_gateways_are_probed_at_once_and_every_hold);
     tcase_add_test(tcase, g16_a_drain_causes_no_panic);
+    tcase_add_test(tcase, g16_only_a_failed_gateway_reports_how_it_fails);
     tcase_add_test(tcase, g16_the_operator_decides_what_a_gateway_offers);
     tcase_add_test(tcase, g17_a_recovered_gateway_gets_its_weight_in_steps);
     tcase_add_test(tcase, g17_new_and_undrained_gateways_start_slowly_but_above_zero);

@@ -291,6 +291,79 @@ START_TEST(alternating_results_keep_verdict)
 }
 END_TEST
 
+/* With this weighting, each of the fixture's checks can take the gateway out by itself. */
+static void add_main_check(uint16_t port)
+{
+    struct glbp_group_config *core = &fixture.groups[0].core;
+    core->weight_max = 10;
+    core->weight_lower = 1;
+    snprintf(core->url, sizeof(core->url), "%s", fixture_url(port, ""));
+    fixture_add_http(0, "app", port)->timeout_ms = 500;
+}
+
+static bool fails_as(enum glbp_failure failure)
+{
+    return fixture.health[0].decrement > 0 && fixture.health[0].failure == failure;
+}
+
+START_TEST(the_kind_of_failure_follows_the_response)
+{
+    static const struct {
+        const char *response;
+        enum glbp_failure failure;
+    } steps[] = {
+        {"HTTP/1.1 502 Bad Gateway\r\n\r\n", GLBP_FAILURE_GONE},
+        {"HTTP/1.1 504 Gateway Timeout\r\n\r\n", GLBP_FAILURE_UNCLEAR},
+        {SERVER_503, GLBP_FAILURE_RESPONDS},
+        {NULL, GLBP_FAILURE_UNCLEAR},
+    };
+    static struct server server;
+    server_open(&server, &fixture.loop);
+    add_main_check(server.port);
+    fixture_start();
+    for (size_t i = 0; i < sizeof(steps) / sizeof(*steps); i++) {
+        server.head = steps[i].response;
+        fixture_until(9000, fails_as(steps[i].failure));
+    }
+    server_close(&server);
+}
+END_TEST
+
+START_TEST(a_refusal_after_a_503_may_be_a_graceful_shutdown)
+{
+    bool recovers_first = _i == 1;
+    static struct server server;
+    server_open(&server, &fixture.loop);
+    server.head = SERVER_503;
+    add_main_check(server.port);
+    fixture_start();
+    fixture_until(9000, fails_as(GLBP_FAILURE_RESPONDS));
+    if (recovers_first) {
+        server.head = SERVER_OK_HEAD;
+        fixture_until(9000, fixture.health[0].decrement == 0);
+    }
+    server_close(&server);
+    fixture_until(9000, strcmp(fixture_check("app")->text, "connection refused") == 0);
+    unsigned runs = fixture_runs("app");
+    fixture_until(9000, fixture_runs("app") > runs + 1);
+    ck_assert(fails_as(recovers_first ? GLBP_FAILURE_GONE : GLBP_FAILURE_UNCLEAR));
+}
+END_TEST
+
+START_TEST(a_refusal_by_a_dependency_does_not_show_that_the_gateway_is_gone)
+{
+    static struct server server;
+    server_open(&server, &fixture.loop);
+    server.head = SERVER_OK_HEAD;
+    fixture_add_http(0, "database", server_free_port());
+    add_main_check(server.port);
+    fixture_start();
+    fixture_until(9000, fixture.health[0].decrement > 0);
+    ck_assert(fails_as(GLBP_FAILURE_UNCLEAR));
+    server_close(&server);
+}
+END_TEST
+
 Suite *check_kinds_suite(void)
 {
     Suite *suite = suite_create("check kinds");
@@ -309,6 +382,9 @@ Suite *check_kinds_suite(void)
     tcase_add_test(kinds, group_without_checks_is_healthy);
     tcase_add_test(kinds, descriptor_exhaustion_keeps_verdict);
     tcase_add_test(kinds, poll_allocation_failure_keeps_verdict);
+    tcase_add_test(kinds, the_kind_of_failure_follows_the_response);
+    tcase_add_loop_test(kinds, a_refusal_after_a_503_may_be_a_graceful_shutdown, 0, 2);
+    tcase_add_test(kinds, a_refusal_by_a_dependency_does_not_show_that_the_gateway_is_gone);
     suite_add_tcase(suite, kinds);
     tcase_add_test(state, rise_and_fall);
     tcase_add_test(state, alternating_results_keep_verdict);
