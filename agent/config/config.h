@@ -113,6 +113,7 @@ struct glbp_config {
         struct glbp_http_listen listen, admin_listen, haproxy;
         struct glbp_certificate *certificate; /* for `listen`; NULL: plain HTTP */
         bool admin_on_public;
+        bool exports; /* on the public address */
         char *url; /* NULL if not set */
         size_t hosts_n;
         char **hosts;

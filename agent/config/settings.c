@@ -154,6 +154,9 @@ const struct glbp_setting glbp_settings[] = {
          "address of the status page, /status, /metrics and the full /events stream; \"\": none"},
     {"http.admin_on_public", BOOL(0), CONFIG(http.admin_on_public),
      .help = "also serve the admin routes on http.listen"},
+    {"http.exports", BOOL(1), CONFIG(http.exports),
+     .help = "serve the formats for nginx, Prometheus, Consul and Envoy on http.listen; they "
+             "reveal the hosts' addresses"},
     {"http.url", .kind = GLBP_KIND_URL, CONFIG(http.url), SHOWN("none"),
      .help = "public URL of this agent; clients learn it as another source of the pool"},
     {"http.hosts", TEXTS(64), DRAFT(hosts), SHOWN("any"), FORM(ADDRESS),

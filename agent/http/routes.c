@@ -27,6 +27,8 @@ struct http_route {
 
 static const char no_path[] = "not found: the pool is at /pool; /status and /metrics are on "
                               "http.admin_listen (default 127.0.0.1:8081)";
+static const char no_exports[] = "not found: http.exports is false, so this path is only on "
+                                 "http.admin_listen (default 127.0.0.1:8081)";
 
 /* ---- /pool ---- */
 
@@ -309,25 +311,39 @@ static void serve_options(struct glbp_http_response *ret)
     ret->preflight = true;
 }
 
+/* Exports reveal the hosts' addresses. With http.exports off they are admin paths, which other
+ * origins may not read either. */
+static void serve_export(const struct glbp_http_request *request, size_t format, const char *name,
+                         struct glbp_http_response *ret)
+{
+    bool public = request->snapshot->config->http.exports;
+    if (!public && !request->admin)
+        glbp_response_error(ret, HTTP_STATUS_NOT_FOUND, no_exports);
+    else if (request->method == HTTP_OPTIONS)
+        serve_options(ret);
+    else
+        glbp_export_serve(request, format, name, ret);
+    ret->admin = !public;
+}
+
 void glbp_route(struct glbp_http_request *request, struct glbp_http_response *ret)
 {
     const char *rest = "";
     split_absolute(request);
-    bool options = request->method == HTTP_OPTIONS;
     if (is_misdirected(request)) {
         glbp_response_error(ret, HTTP_STATUS_MISDIRECTED_REQUEST,
                             "Host is not allowed: add it to http.hosts");
         return;
     }
     int format = glbp_export_find(request, &rest);
-    if (format >= 0 && !options) {
-        glbp_export_serve(request, (size_t)format, rest, ret);
+    if (format >= 0) {
+        serve_export(request, (size_t)format, rest, ret);
         return;
     }
     const struct http_route *route = find_route(request, &rest);
     if (route != NULL)
         ret->admin = route->admin;
-    if (options && (route != NULL || format >= 0 || strcmp(request->path, "*") == 0))
+    if (request->method == HTTP_OPTIONS && (route != NULL || strcmp(request->path, "*") == 0))
         serve_options(ret);
     else if (route == NULL)
         glbp_response_error(ret, HTTP_STATUS_NOT_FOUND, no_path);

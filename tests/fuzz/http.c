@@ -76,6 +76,7 @@ static void start_server(void)
     static struct glbp_group_section section = {.core = {.name = "web", .id = 10}};
     static struct glbp_config config = {.refs = 1, .node = "a", .groups_n = 1, .groups = &section};
     config.http.admin_listen.addr = LOOPBACK;
+    config.http.exports = true;
     config.http.hosts = hosts;
     config.http.cors = origins;
     config.http.proxies[0] = (struct glbp_prefix){.addr = LOOPBACK, .bits = 128};

@@ -37,6 +37,7 @@ void rig_init(struct http_rig *rig)
     config->http.listen.addr = loopback;
     config->http.admin_listen.enabled = true;
     config->http.admin_listen.addr = loopback;
+    config->http.exports = true;
     config->http.threads = 2;
     config->http.limits.connections = 10000;
     config->http.limits.per_address = 0;

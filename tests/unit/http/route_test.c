@@ -320,6 +320,54 @@ START_TEST(admin_paths_are_not_public_by_default)
 }
 END_TEST
 
+static const char *const exports[] = {
+    "/nginx/web",        "/nginx/web?addresses",   "/prometheus/web",    "/v1/agent/self",
+    "/v1/catalog/nodes", "/v1/health/service/web", "/v1/%63atalog/nodes"};
+
+static void discover(uint16_t port, struct reply *ret)
+{
+    static const char request[] = "POST /v3/discovery:endpoints HTTP/1.1\r\nHost: localhost\r\n"
+                                  "Content-Length: 26\r\n\r\n{\"resource_names\":[\"web\"]}";
+    int fd = rig_connect(port);
+    rig_send(fd, request, sizeof(request) - 1);
+    rig_read(fd, false, ret);
+    close(fd);
+}
+
+static void assert_export_is_hidden(const struct reply *reply)
+{
+    ck_assert_int_eq(reply->status, 404);
+    ck_assert_ptr_nonnull(strstr(reply->body, "http.exports"));
+}
+
+START_TEST(exports_can_be_left_to_the_admin_address)
+{
+    struct reply reply;
+    struct glbp_table *table = rig_table(17);
+    table->head.hold_ms = GLBP_HOLD_MS_MAX;
+    rig_put(&rig, 0, table);
+    rig_put(&rig, 1, table);
+    get(exports[0], &reply);
+    ck_assert_int_eq(reply.status, 200);
+    rig.config.http.exports = false;
+    rig.config.http.admin_on_public = _i == 1;
+    rig_reconfigure(&rig);
+    for (size_t i = 0; i < sizeof(exports) / sizeof(exports[0]); i++) {
+        get(exports[i], &reply);
+        assert_export_is_hidden(&reply);
+        rig_get(rig.admin_port, exports[i], "Origin: http://evil\r\n", &reply);
+        ck_assert_msg(reply.status == 200, "%s: %d", exports[i], reply.status);
+        ck_assert_ptr_null(rig_field(&reply, "Access-Control-Allow-Origin"));
+    }
+    discover(rig.port, &reply);
+    assert_export_is_hidden(&reply);
+    discover(rig.admin_port, &reply);
+    ck_assert_int_eq(reply.status, 200);
+    get("/pool/web", &reply);
+    ck_assert_int_eq(reply.status, 200);
+}
+END_TEST
+
 START_TEST(status_page_is_only_on_the_admin_address)
 {
     struct reply reply;
@@ -459,6 +507,7 @@ static void add_tests(TCase *tcase)
     tcase_add_test(tcase, pool_age_is_computed_per_response);
     tcase_add_test(tcase, ready_reports_the_reason_for_503);
     tcase_add_test(tcase, admin_paths_are_not_public_by_default);
+    tcase_add_loop_test(tcase, exports_can_be_left_to_the_admin_address, 0, 2);
     tcase_add_test(tcase, status_page_is_only_on_the_admin_address);
     tcase_add_test(tcase, admin_address_rejects_dns_rebinding);
     tcase_add_test(tcase, other_hosts_are_421);
