@@ -72,6 +72,22 @@ static void expect_moves(struct glbp_forward_group *group)
         glbp_conflict_expect_move(&group->states[i].conflict);
 }
 
+/* Updates the plan, and logs the hosts that left the ring. */
+static void replan(struct glbp_forward_group *group, uint64_t now_ms)
+{
+    const struct glbp_roster *roster = &group->membership.roster;
+    bool was_in_ring[GLBP_ROSTER_MAX];
+    for (size_t i = 0; i < roster->n; i++)
+        was_in_ring[i] = glbp_plan_in_ring(&group->plan, &roster->hosts[i]);
+    glbp_membership_plan(&group->membership, &group->addresses, &group->plan);
+    for (size_t i = 0; i < roster->n; i++)
+        if (was_in_ring[i] && !glbp_plan_in_ring(&group->plan, &roster->hosts[i]) &&
+            glbp_log_admits(&group->ping_log, now_ms, LOG_NOTICE, MOVE_LOG_BURST))
+            glbp_log(LOG_NOTICE, "FORWARD",
+                     "%s Grp %u %s left the ring, so its connections are reset", group->name,
+                     group->id, roster->hosts[i].node);
+}
+
 void glbp_forward_group_follow(struct glbp_forward_group *group, const json_t *response,
                                uint64_t now_ms)
 {
@@ -93,7 +109,7 @@ void glbp_forward_group_follow(struct glbp_forward_group *group, const json_t *r
     if (!has_same_rotation(&participants, &group->membership.roster))
         expect_moves(group);
     glbp_membership_update(&group->membership, &participants);
-    glbp_membership_plan(&group->membership, &group->addresses, &group->plan);
+    replan(group, now_ms);
 }
 
 void glbp_forward_group_lose_agent(struct glbp_forward_group *group, const char *why)
@@ -125,7 +141,7 @@ void glbp_forward_group_tick(struct glbp_forward_group *group, uint64_t now_ms)
         start_tickles(group, &group->tickle_v4, true);
         start_tickles(group, &group->tickle_v6, false);
     }
-    glbp_membership_plan(membership, &group->addresses, &group->plan);
+    replan(group, now_ms);
     for (size_t i = 0; i < membership->roster.n; i++) {
         const struct glbp_ping_history *pings = &membership->peers[i].pings;
         if (pings->state != GLBP_PING_SILENT || pings->silent_ticks != 1)

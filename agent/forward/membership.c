@@ -18,7 +18,9 @@ static void replace_roster(struct glbp_membership *membership, const struct glbp
             peers[i] = membership->peers[old];
         if (host->agent_live) {
             glbp_ping_history_hear_agent(&peers[i].pings, host->age_ms, host->direct);
-            peers[i].closing_ticks = host->closing ? AGENT_RESTART_TICKS : 0;
+            peers[i].closing = host->closing;
+            peers[i].failure = host->failure;
+            peers[i].restart_ticks = AGENT_RESTART_TICKS;
         }
     }
     memcpy(membership->peers, peers, sizeof(peers));
@@ -70,6 +72,48 @@ static void track_pause(struct glbp_forward_peer *peer, bool in_ring, uint32_t h
         peer->pause_ticks--;
 }
 
+static bool is_any_in_rotation(const struct glbp_membership *membership)
+{
+    for (size_t i = 0; i < membership->roster.n; i++)
+        if (membership->roster.hosts[i].weight > 0 &&
+            membership->peers[i].pings.state != GLBP_PING_SILENT)
+            return true;
+    return false;
+}
+
+/* Rule V9. The grace period starts only when clients have somewhere to go, because gateways that
+ * stalled together recover one by one. */
+static void track_grace(struct glbp_forward_peer *peer, const struct glbp_roster_host *host,
+                        bool any_in_rotation)
+{
+    if (host->state != GLBP_GATEWAY_DOWN || peer->closing ||
+        peer->failure == GLBP_FAILURE_RESPONDS || !any_in_rotation)
+        peer->grace_ticks = 0;
+    else if (peer->failure == GLBP_FAILURE_GONE)
+        peer->grace_ticks = GLBP_GRACE_TICKS;
+    else if (peer->grace_ticks < GLBP_GRACE_TICKS)
+        peer->grace_ticks++;
+}
+
+/* Rule V9: whether a gateway that is down keeps its connections. */
+static bool is_spared(const struct glbp_forward_peer *peer, const struct glbp_roster_host *host,
+                      bool any_in_rotation)
+{
+    if (!host->agent_live && peer->restart_ticks == 0)
+        return false;
+    return !any_in_rotation || peer->failure == GLBP_FAILURE_RESPONDS ||
+           (peer->failure == GLBP_FAILURE_UNCLEAR && peer->grace_ticks < GLBP_GRACE_TICKS);
+}
+
+/* Rule V13: neither a dead host nor a hung gateway will ever end its connections. */
+static bool strands_clients(const struct glbp_forward_peer *peer,
+                            const struct glbp_roster_host *host, const struct glbp_plan *plan)
+{
+    if (glbp_plan_is_lost(plan, host))
+        return peer->pings.missed_ticks >= GLBP_SILENT_TICKS;
+    return !glbp_plan_in_ring(plan, host) && peer->failure == GLBP_FAILURE_UNCLEAR;
+}
+
 /* The first round leaves a paused host time to return. Linux answers only one tickle in 0.5 s. The
  * last round follows a takeover by rule V6. */
 static bool starts_round(uint64_t lost_ticks)
@@ -94,18 +138,20 @@ static bool are_tickles_due(const struct glbp_membership *membership, const stru
 
 bool glbp_membership_tick(struct glbp_membership *membership, const struct glbp_plan *plan)
 {
+    bool any_in_rotation = is_any_in_rotation(membership);
     for (size_t i = 0; i < membership->roster.n; i++) {
         struct glbp_forward_peer *peer = &membership->peers[i];
+        const struct glbp_roster_host *host = &membership->roster.hosts[i];
         glbp_ping_history_tick(&peer->pings);
         if (!membership->fresh)
             expire_if_silent(membership, i);
-        track_pause(peer, glbp_plan_in_ring(plan, &membership->roster.hosts[i]),
-                    membership->roster.hold_ms);
-        bool silent = peer->pings.missed_ticks >= GLBP_SILENT_TICKS;
-        bool lost = glbp_plan_is_lost(plan, &membership->roster.hosts[i]);
-        peer->lost_ticks = silent && lost ? peer->lost_ticks + 1 : 0;
-        if (peer->closing_ticks > 0)
-            peer->closing_ticks = silent ? 0 : peer->closing_ticks - 1;
+        track_pause(peer, glbp_plan_in_ring(plan, host), membership->roster.hold_ms);
+        track_grace(peer, host, any_in_rotation);
+        peer->lost_ticks = strands_clients(peer, host, plan) ? peer->lost_ticks + 1 : 0;
+        if (peer->pings.missed_ticks >= GLBP_SILENT_TICKS)
+            peer->restart_ticks = 0;
+        else if (peer->restart_ticks > 0)
+            peer->restart_ticks--;
     }
     if (membership->rejoin_ticks > 0)
         membership->rejoin_ticks--;
@@ -119,7 +165,7 @@ static void correct_host(struct glbp_roster_host *host, const struct glbp_forwar
     /* With neither agent nor forwarder, the host may have lost its routes (rule V11). */
     bool has_routes = (fresh && host->agent_live) || pings->forwarder_ticks > 0;
     host->avoided = !has_routes || pings->state == GLBP_PING_UNREACHABLE;
-    host->closing |= peer->closing_ticks > 0 || peer->pause_ticks > 0;
+    host->closing |= (peer->closing && peer->restart_ticks > 0) || peer->pause_ticks > 0;
     host->silent = pings->state == GLBP_PING_SILENT;
     if (host->silent)
         host->weight = 0;
@@ -131,10 +177,12 @@ void glbp_membership_plan(struct glbp_membership *membership,
     struct glbp_roster view = membership->roster;
     size_t voters_n = 1, silent_n = 0;
     bool ring_is_monitored = true;
+    bool any_in_rotation = is_any_in_rotation(membership);
     for (size_t i = 0; i < view.n; i++) {
+        const struct glbp_forward_peer *peer = &membership->peers[i];
+        view.hosts[i].spared = is_spared(peer, &view.hosts[i], any_in_rotation);
         if (glbp_roster_is_self(&view, i))
             continue;
-        const struct glbp_forward_peer *peer = &membership->peers[i];
         correct_host(&view.hosts[i], peer, membership->fresh);
         if (!view.hosts[i].agent_left) { /* a host that was shut down is no sign of a partition */
             voters_n++;

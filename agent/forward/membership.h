@@ -6,11 +6,17 @@
 #include "agent/forward/ownership.h"
 #include "agent/forward/ping_history.h"
 
+/* How long a gateway that is down for an unclear reason keeps its connections (rule V9). */
+#define GLBP_GRACE_TICKS (7000 / GLBP_TICK_MS)
+
 struct glbp_forward_peer {
     struct glbp_ping_history pings;
-    uint64_t lost_ticks;    /* for how long it has been both lost and silent */
-    unsigned closing_ticks; /* for how long it may stay in the ring while its agent restarts */
-    unsigned pause_ticks;   /* likewise, during and after a short silence */
+    bool closing;              /* as last reported by a live agent */
+    enum glbp_failure failure; /* likewise */
+    unsigned restart_ticks;    /* for how long that report still applies while its agent restarts */
+    unsigned pause_ticks;      /* for how long it may stay in the ring after a short silence */
+    unsigned grace_ticks;      /* how much of its grace period is used up */
+    uint64_t lost_ticks;       /* for how long its clients have been waiting in vain (rule V13) */
 };
 
 /* Zeroed at first. */

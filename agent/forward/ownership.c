@@ -88,7 +88,7 @@ static void build_ring(struct glbp_plan *plan, const struct glbp_roster *roster,
     for (size_t step = 1; step <= roster->n; step++) {
         size_t i = (self + step) % roster->n;
         const struct glbp_roster_host *host = &roster->hosts[i];
-        was_down[host->slot] = host->state == GLBP_GATEWAY_DOWN ||
+        was_down[host->slot] = (host->state == GLBP_GATEWAY_DOWN && !host->spared) ||
                                (host->state == GLBP_GATEWAY_SUSPECT && plan->was_down[host->slot]);
         plan->in_ring[host->slot] = !was_down[host->slot] || host->closing;
         if (i != self && !plan->in_ring[host->slot]) {

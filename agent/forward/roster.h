@@ -18,12 +18,14 @@ struct glbp_roster_host {
     enum glbp_gateway_state state;
     uint32_t weight; /* in the pool */
     bool closing;    /* its agent is alive, and an operator took the gateway out of rotation */
+    enum glbp_failure failure; /* as its agent reports it; GONE without a report */
     bool agent_live;
     bool agent_left; /* it shut down cleanly */
     bool direct;     /* the local agent hears its agent without a relay */
     uint32_t age_ms; /* since the local agent last heard of its agent */
 
-    /* Set by the forwarder from its pings (rule V12). */
+    /* Set by the forwarder (rules V9 and V12). */
+    bool spared; /* it is down, but keeps its connections */
     bool silent;
     bool avoided; /* nothing is steered to it, even if it has weight */
 };

@@ -228,6 +228,82 @@ START_TEST(a_withdrawn_host_stays_in_the_ring_while_its_agent_restarts)
 }
 END_TEST
 
+static void fail_checks(size_t index, enum glbp_failure failure)
+{
+    set_state(&roster.hosts[index], GLBP_GATEWAY_DOWN);
+    roster.hosts[index].failure = failure;
+    publish(&roster);
+}
+
+static void recover(size_t index)
+{
+    set_state(&roster.hosts[index], GLBP_GATEWAY_ACTIVE);
+    roster.hosts[index].failure = GLBP_FAILURE_GONE;
+    publish(&roster);
+}
+
+START_TEST(a_gateway_that_responds_loses_only_new_connections)
+{
+    fail_checks(0, GLBP_FAILURE_RESPONDS);
+    EXPECT(GLBP_HOLD_DOWN, 2, 3);
+    ck_assert_uint_eq(run_ticks(10 * GLBP_GRACE_TICKS, BOTH), 0);
+    EXPECT(GLBP_HOLD_DOWN, 2, 3);
+    fail_checks(0, GLBP_FAILURE_GONE);
+    EXPECT(GLBP_HOLD_DOWN, 2, 2);
+    ck_assert_uint_eq(run_ticks(1000, BOTH), 0);
+}
+END_TEST
+
+START_TEST(a_silent_gateway_has_a_grace_period_and_then_its_clients_are_tickled)
+{
+    for (int stalls = 0; stalls < 2; stalls++) {
+        recover(0);
+        run_ticks(1, BOTH);
+        fail_checks(0, GLBP_FAILURE_UNCLEAR);
+        ck_assert_uint_eq(run_ticks(GLBP_GRACE_TICKS - 1, BOTH), 0);
+        EXPECT(GLBP_HOLD_DOWN, 2, 3);
+    }
+    run_ticks(1, BOTH);
+    EXPECT(GLBP_HOLD_DOWN, 2, 2);
+    ck_assert_uint_eq(run_ticks(1000, BOTH), 3);
+}
+END_TEST
+
+START_TEST(a_gateway_that_was_gone_gets_no_grace_period)
+{
+    fail_checks(0, GLBP_FAILURE_GONE);
+    run_ticks(1, BOTH);
+    fail_checks(0, GLBP_FAILURE_UNCLEAR);
+    EXPECT(GLBP_HOLD_DOWN, 2, 2);
+}
+END_TEST
+
+START_TEST(nobody_is_pushed_off_while_no_gateway_has_weight)
+{
+    fail_checks(0, GLBP_FAILURE_UNCLEAR);
+    fail_checks(1, GLBP_FAILURE_UNCLEAR);
+    fail_checks(2, GLBP_FAILURE_GONE);
+    run_ticks(10 * GLBP_GRACE_TICKS, BOTH);
+    EXPECT(GLBP_HOLD_NONE, 0, 3);
+    recover(1);
+    run_ticks(GLBP_GRACE_TICKS - 1, BOTH);
+    ck_assert(glbp_plan_in_ring(&plan, &roster.hosts[0]));
+    ck_assert(!glbp_plan_in_ring(&plan, &roster.hosts[2]));
+}
+END_TEST
+
+START_TEST(a_failing_gateway_outlasts_an_agent_restart_but_not_a_power_cut)
+{
+    fail_checks(0, GLBP_FAILURE_RESPONDS);
+    roster.hosts[0].failure = GLBP_FAILURE_GONE;
+    lose(0);
+    run_ticks(5000 / GLBP_TICK_MS, BOTH);
+    EXPECT(GLBP_HOLD_DOWN, 2, 3);
+    run_ticks(42, THIRD);
+    EXPECT(GLBP_HOLD_DOWN, 2, 2);
+}
+END_TEST
+
 START_TEST(after_a_partition_a_host_waits_for_the_rest_of_the_ring)
 {
     lose(0);
@@ -261,5 +337,10 @@ TCase *forward_membership_tests(void)
     tcase_add_loop_test(tcase, a_verdict_waits_for_the_end_of_a_tolerated_pause, 0, 2);
     tcase_add_test(tcase, hosts_that_were_shut_down_do_not_count_as_a_silent_majority);
     tcase_add_test(tcase, a_host_that_filters_pings_gets_few_until_it_replies);
+    tcase_add_test(tcase, a_gateway_that_responds_loses_only_new_connections);
+    tcase_add_test(tcase, a_silent_gateway_has_a_grace_period_and_then_its_clients_are_tickled);
+    tcase_add_test(tcase, a_gateway_that_was_gone_gets_no_grace_period);
+    tcase_add_test(tcase, nobody_is_pushed_off_while_no_gateway_has_weight);
+    tcase_add_test(tcase, a_failing_gateway_outlasts_an_agent_restart_but_not_a_power_cut);
     return tcase;
 }
