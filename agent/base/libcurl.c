@@ -18,7 +18,7 @@ void glbp_curl_restrict(CURL *easy)
 #endif
 }
 
-CURLcode glbp_curl_use_system_ca(CURL *easy)
+const char *glbp_curl_system_bundle(void)
 {
     static const char *const bundles[] = {
         "/etc/ssl/certs/ca-certificates.crt",                /* Debian, Ubuntu, Arch */
@@ -29,11 +29,32 @@ CURLcode glbp_curl_use_system_ca(CURL *easy)
     };
     const char *built_in = curl_version_info(CURLVERSION_NOW)->cainfo;
     if (built_in == NULL || access(built_in, R_OK) == 0)
-        return CURLE_OK;
+        return built_in;
     for (size_t i = 0; i < sizeof(bundles) / sizeof(bundles[0]); i++)
         if (access(bundles[i], R_OK) == 0)
-            return curl_easy_setopt(easy, CURLOPT_CAINFO, bundles[i]);
-    return CURLE_OK;
+            return bundles[i];
+    return NULL;
+}
+
+CURLcode glbp_curl_use_system_ca(CURL *easy)
+{
+    const char *bundle = glbp_curl_system_bundle();
+    return bundle != NULL ? curl_easy_setopt(easy, CURLOPT_CAINFO, bundle) : CURLE_OK;
+}
+
+bool glbp_curl_caches_ca(void)
+{
+    return LIBCURL_VERSION_NUM >= CURL_VERSION_BITS(7, 87, 0);
+}
+
+void glbp_curl_limit_ca_age(CURL *easy, long max_age_s)
+{
+#if LIBCURL_VERSION_NUM >= 0x075700 /* 7.87 */
+    curl_easy_setopt(easy, CURLOPT_CA_CACHE_TIMEOUT, max_age_s);
+#else
+    (void)easy;
+    (void)max_age_s;
+#endif
 }
 
 bool glbp_curl_resolves_localhost(void)

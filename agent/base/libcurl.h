@@ -8,9 +8,18 @@
 /* Allows only HTTP and HTTPS. Where libcurl can, cleanup does not wait for a name lookup. */
 void glbp_curl_restrict(CURL *easy);
 
-/* Makes the transfer trust this host's CA bundle. A libcurl that was built on another distribution,
- * as in the archive, expects it at another path. */
+/* The path of this host's CA bundle, or NULL if libcurl uses none or none is found. A libcurl that
+ * was built on another distribution, as in the archive, expects it at another path. */
+const char *glbp_curl_system_bundle(void);
+
+/* Makes the transfer trust that bundle, in addition to libcurl's default CA directory. */
 CURLcode glbp_curl_use_system_ca(CURL *easy);
+
+/* Whether libcurl can keep a parsed CA file for later transfers. */
+bool glbp_curl_caches_ca(void);
+
+/* Lets the transfer use such a copy only if it is younger than this. 0 bypasses the cache. */
+void glbp_curl_limit_ca_age(CURL *easy, long max_age_s);
 
 /* Whether libcurl resolves localhost and its subdomains without a name lookup. */
 bool glbp_curl_resolves_localhost(void);

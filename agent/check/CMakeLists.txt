@@ -5,6 +5,7 @@ add_library(glbp-check STATIC
     checks.c
     rise_fall.c
     load.c
+    name_cache.c
     resolver.c
     peers.c
     probe.c
@@ -13,6 +14,7 @@ add_library(glbp-check STATIC
     run_file.c
     run_web.c
     target.c
+    trust.c
     curl_loop.c
     worker.c
 )

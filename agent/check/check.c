@@ -28,6 +28,11 @@ static void on_timeout(uv_timer_t *timer)
     kind_of(check)->expire(&check->run);
 }
 
+static void set_timeout(struct glbp_run *run, uint32_t timeout_ms)
+{
+    glbp_clock_timer(&((struct glbp_check *)run)->timer, on_timeout, timeout_ms);
+}
+
 static void on_due(uv_timer_t *timer)
 {
     struct glbp_check *check = timer->data;
@@ -36,7 +41,9 @@ static void on_due(uv_timer_t *timer)
     check->run.load = -1;
     check->run.rate_limited = false;
     check->run.failure = GLBP_FAILURE_UNCLEAR;
-    glbp_clock_timer(timer, on_timeout, check->run.config->timeout_ms);
+    check->run.status = 0;
+    check->run.unresolved = false;
+    set_timeout(&check->run, check->run.config->timeout_ms);
     kind_of(check)->start(&check->run);
 }
 
@@ -88,6 +95,8 @@ static void on_done(struct glbp_run *run, enum glbp_run_result result, uint64_t 
     struct glbp_check *check = (struct glbp_check *)run;
     bool changed = false;
     check->running = false;
+    check->unresolved_runs = run->unresolved ? check->unresolved_runs + 1 : 0;
+    check->inconclusive_runs = result == GLBP_RUN_NONE ? check->inconclusive_runs + 1 : 0;
     if (result == GLBP_RUN_GOOD && !run->rate_limited) /* a limiter is faster than the gateway */
         smooth(check, time_us);
     if (result != GLBP_RUN_NONE) {
@@ -107,8 +116,11 @@ struct glbp_check *glbp_check_new(struct glbp_curl_loop *transfers, struct glbp_
     struct glbp_check *check = calloc(1, sizeof(*check));
     if (check == NULL)
         return NULL;
-    check->run =
-        (struct glbp_run){.transfers = transfers, .jobs = jobs, .config = config, .done = on_done};
+    check->run = (struct glbp_run){.transfers = transfers,
+                                   .jobs = jobs,
+                                   .config = config,
+                                   .done = on_done,
+                                   .set_timeout = set_timeout};
     check->on_run = on_run;
     check->ctx = ctx;
     uv_timer_init(transfers->loop, &check->timer);
@@ -160,7 +172,7 @@ void glbp_check_configure(struct glbp_check *check, const struct glbp_check_conf
         kind_of(check)->drop(&check->run);
         check->running = false;
         check->rise_fall.streak = 0;
-        check->run.use_get = false; /* the new target may support HEAD */
+        memset(&check->run.web, 0, sizeof(check->run.web)); /* it describes the old target */
     }
     check->run.config = config;
     check->ctx = ctx;

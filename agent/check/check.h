@@ -29,8 +29,10 @@ struct glbp_check {
     struct glbp_load load;
     uint32_t latency_us; /* moving average of successful runs; 0 before the first */
     uint64_t begun_ms;
-    enum glbp_failure failure; /* what the latest result shows; RESPONDS after a success */
-    bool warned;               /* since its last success, the gateway has failed with a response */
+    enum glbp_failure failure;  /* what the latest result shows; RESPONDS after a success */
+    bool warned;                /* since its last success, the gateway has failed with a response */
+    uint64_t unresolved_runs;   /* consecutive runs that used a name's last good addresses */
+    uint64_t inconclusive_runs; /* consecutive runs without a result */
 };
 
 /*

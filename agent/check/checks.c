@@ -273,6 +273,7 @@ int glbp_checks_start(uv_loop_t *loop, const struct glbp_config *config,
     result = glbp_worker_init(&checks->worker, &senders);
     if (result != 0)
         goto err_updates;
+    glbp_name_cache_load(&checks->worker.resolver.cache, config->state_dir);
     result = glbp_queue_init(&checks->commands, &checks->worker.loop, on_command, checks);
     if (result != 0)
         goto err_worker;

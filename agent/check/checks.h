@@ -32,6 +32,9 @@ struct glbp_check_report {
     uint64_t changes;  /* verdict changes, not counting the first verdict */
     bool ok;           /* the last run with a result passed */
     bool rate_limited; /* the response was 429 */
+    uint32_t status;   /* the HTTP status, or 0 without a response */
+    bool unresolved;   /* the URL's name does not resolve, so its last good addresses were used */
+    bool inconclusive; /* the last `fall` runs had no result, and `text` says why */
     struct glbp_load load;
 };
 
@@ -57,15 +60,15 @@ struct glbp_checks_callbacks {
 
     /*
      * A name in transport.peers resolved to n >= 1 distinct addresses, without ports. Failed
-     * lookups are not reported.
+     * lookups are not reported. If DNS is down at startup, these are the previous run's addresses.
      */
     void (*on_resolved)(void *ctx, const char *host, const struct glbp_addr *addrs, size_t n);
 };
 
 /*
  * Starts the thread, which immediately runs every check and resolves every peer name. Takes a
- * reference to `config` and copies `callbacks`. Returns 0 or UV_E*. Release *ret with
- * glbp_checks_stop().
+ * reference to `config`, copies `callbacks`, and reads a file in state_dir. Returns 0 or UV_E*.
+ * Release *ret with glbp_checks_stop().
  */
 int glbp_checks_start(uv_loop_t *loop, const struct glbp_config *config,
                       const struct glbp_checks_callbacks *callbacks, struct glbp_checks **ret);

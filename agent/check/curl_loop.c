@@ -5,6 +5,11 @@
 
 #include "agent/base/clock.h"
 
+struct watched_socket {
+    uv_poll_t poll; /* must be first: callbacks cast it to the socket */
+    int events;     /* what libcurl waits for */
+};
+
 /* Reports finished transfers. The callback may safely start and cancel others. */
 static void reap(struct glbp_curl_loop *transfers)
 {
@@ -23,10 +28,15 @@ static void reap(struct glbp_curl_loop *transfers)
 static void on_poll(uv_poll_t *poll, int status, int events)
 {
     struct glbp_curl_loop *transfers = poll->data;
+    /*
+     * A complete response may precede a reset, and CURL_CSELECT_ERR would discard it. So libcurl
+     * reads on until it meets the error itself. libuv stops polling after an error.
+     */
+    if (status < 0) {
+        events = ((struct watched_socket *)poll)->events;
+        uv_poll_start(poll, events, on_poll);
+    }
     int flags = 0;
-    /* libcurl reads the error from the socket itself. */
-    if (status < 0)
-        flags = CURL_CSELECT_ERR;
     if ((events & UV_READABLE) != 0)
         flags |= CURL_CSELECT_IN;
     if ((events & UV_WRITABLE) != 0)
@@ -54,11 +64,12 @@ static void on_poll_closed(uv_handle_t *handle)
 
 static uv_poll_t *watch(struct glbp_curl_loop *transfers, curl_socket_t fd)
 {
-    uv_poll_t *poll = malloc(sizeof(*poll));
-    if (poll == NULL)
+    struct watched_socket *watched = malloc(sizeof(*watched));
+    if (watched == NULL)
         return NULL;
+    uv_poll_t *poll = &watched->poll;
     if (uv_poll_init_socket(transfers->loop, poll, fd) != 0) {
-        free(poll);
+        free(watched);
         return NULL;
     }
     poll->data = transfers;
@@ -93,6 +104,7 @@ static int on_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *so
         events |= UV_READABLE;
     if ((what & CURL_POLL_OUT) != 0)
         events |= UV_WRITABLE;
+    ((struct watched_socket *)poll)->events = events;
     uv_poll_start(poll, events, on_poll);
     return 0;
 }

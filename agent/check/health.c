@@ -144,6 +144,9 @@ static void on_run(void *ctx, struct glbp_check *check, bool changed, const char
         .changes = check->rise_fall.changes,
         .ok = check->rise_fall.last_ok,
         .rate_limited = check->run.rate_limited,
+        .status = check->run.status,
+        .unresolved = check->unresolved_runs >= check->run.config->fall,
+        .inconclusive = check->inconclusive_runs >= check->run.config->fall,
         .load = check->load,
     };
     callbacks->on_check(callbacks->ctx, &report);

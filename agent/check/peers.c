@@ -11,11 +11,12 @@
 #include "agent/config/values.h"
 
 struct glbp_peer_name {
-    uv_timer_t timer; /* starts the next lookup; stopped during a lookup */
+    uv_timer_t timer; /* starts the next lookup, or limits the wait for the current one */
     struct glbp_peer_name *next;
     struct glbp_peers *peers;
     struct glbp_lookup lookup;
-    bool kept; /* mark for sweep() */
+    bool kept;     /* mark for sweep() */
+    bool reported; /* the owner has addresses for this name */
     uint64_t retry_ms;
     uint64_t begun_ms; /* start of the last lookup */
     char host[];
@@ -23,19 +24,40 @@ struct glbp_peer_name {
 
 static void on_due(uv_timer_t *timer);
 
+static void report(struct glbp_peer_name *name, const struct glbp_addr *addrs, size_t n)
+{
+    const struct glbp_checks_callbacks *callbacks = name->peers->callbacks;
+    name->reported = true;
+    callbacks->on_resolved(callbacks->ctx, name->host, addrs, n);
+}
+
+static void report_cached(struct glbp_peer_name *name)
+{
+    const struct glbp_addr *addrs = NULL;
+    size_t n = glbp_name_cache_get(&name->peers->resolver->cache, name->host, &addrs);
+    if (n > 0 && !name->reported)
+        report(name, addrs, n);
+}
+
+static void on_slow(uv_timer_t *timer)
+{
+    report_cached(timer->data);
+}
+
 static void on_resolved(struct glbp_lookup *lookup, int error, const struct glbp_addr *addrs,
                         size_t n)
 {
     struct glbp_peer_name *name = lookup->data;
-    const struct glbp_checks_callbacks *callbacks = name->peers->callbacks;
     uint64_t wait_ms = GLBP_RESOLVE_MS;
     /* Log only the first failure and the recovery, because a name may be missing for days. */
     if (error == 0) {
         if (name->retry_ms > 0)
             glbp_log(LOG_NOTICE, "NOSOCKET", "peer %s resolves again", name->host);
         name->retry_ms = 0;
-        callbacks->on_resolved(callbacks->ctx, name->host, addrs, n);
+        report(name, addrs, n);
     } else {
+        if (!glbp_lookup_found_nothing(error)) /* a removed peer's address may be reused */
+            report_cached(name);
         if (name->retry_ms == 0)
             glbp_log(LOG_WARNING, "NOSOCKET", "cannot resolve peer %s: %s; retrying", name->host,
                      gai_strerror(error));
@@ -54,6 +76,8 @@ static void on_due(uv_timer_t *timer)
     /* A lack of threads or memory is not a lookup failure, so retry without logging. */
     if (glbp_resolver_lookup(name->peers->resolver, name->host, &name->lookup, on_resolved) != 0)
         uv_timer_start(timer, on_due, GLBP_RESOLVE_RETRY_MS, 0);
+    else
+        glbp_clock_timer(timer, on_slow, GLBP_LOOKUP_WAIT_MS);
 }
 
 void glbp_peers_init(struct glbp_peers *peers, uv_loop_t *loop, struct glbp_resolver *resolver,
@@ -71,8 +95,7 @@ void glbp_peers_refresh(struct glbp_peers *peers)
         uint64_t again_ms = name->begun_ms + GLBP_RESOLVE_AGAIN_MS;
         uint64_t now_ms = glbp_clock_mono_ms();
         uint64_t wait_ms = again_ms > now_ms ? again_ms - now_ms : 0;
-        if (uv_is_active((uv_handle_t *)&name->timer) &&
-            uv_timer_get_due_in(&name->timer) > wait_ms)
+        if (name->lookup.entry == NULL && uv_timer_get_due_in(&name->timer) > wait_ms)
             uv_timer_start(&name->timer, on_due, wait_ms, 0);
     }
 }

@@ -1,6 +1,7 @@
 /*
  * Resolves the names in transport.peers every 30 s, and sooner after a failure. Only successes are
- * reported, so the old addresses stay in use while lookups fail. Checks thread only.
+ * reported, so the old addresses stay in use while lookups fail. If DNS is down at startup, the
+ * addresses of the previous run are reported. Checks thread only.
  */
 #ifndef GLBP_PEERS_H
 #define GLBP_PEERS_H

@@ -133,7 +133,11 @@ static enum glbp_outcome outcome_of(const struct glbp_check_request *request, CU
     if (code == CURLE_WRITE_ERROR &&
         (request->truncated || (request->first_line && request->status_seen)))
         return GLBP_OUTCOME_ANSWERED;
-    if (request->local_error || code == CURLE_OUT_OF_MEMORY || glbp_is_exhaustion(error))
+    /* Only an established connection is reset, and a TCP check asks for no more. */
+    if (request->target.connect_only && error == ECONNRESET)
+        return GLBP_OUTCOME_ANSWERED;
+    if (request->local_error || code == CURLE_OUT_OF_MEMORY || code == CURLE_SSL_CACERT_BADFILE ||
+        glbp_is_exhaustion(error))
         return GLBP_OUTCOME_LOCAL_ERROR;
     if (code == CURLE_COULDNT_CONNECT && error == ECONNREFUSED)
         return GLBP_OUTCOME_REFUSED;
@@ -160,7 +164,10 @@ static void set_text(struct glbp_request_result *response, const struct glbp_che
         snprintf(text, cap, "connection refused");
         return;
     case GLBP_OUTCOME_LOCAL_ERROR:
-        snprintf(text, cap, "no result: out of memory or file descriptors");
+        if (code == CURLE_SSL_CACERT_BADFILE && !is_out_of_descriptors())
+            snprintf(text, cap, "no result: the CA file is missing, unreadable or damaged");
+        else
+            snprintf(text, cap, "no result: out of memory or file descriptors");
         return;
     case GLBP_OUTCOME_FAILED:
         break;
@@ -213,6 +220,7 @@ static void on_transfer_done(CURL *easy, CURLcode code)
     response.status = request->target.connect_only ? 0 : (uint32_t)status;
     response.load = load_of(request->response_headers);
     response.outcome = outcome_of(request, code, (int)error);
+    response.untrusted = code == CURLE_PEER_FAILED_VERIFICATION;
     response.body_matches =
         request->needle == NULL ||
         memmem(request->body, request->body_len, request->needle, strlen(request->needle)) != NULL;
@@ -254,6 +262,8 @@ static void set_limits(CURL *easy)
     curl_easy_setopt(easy, CURLOPT_USERAGENT, "glbpd/" GLBP_VERSION);
     curl_easy_setopt(easy, CURLOPT_FRESH_CONNECT, 1L);
     curl_easy_setopt(easy, CURLOPT_FORBID_REUSE, 1L);
+    /* A resumed TLS session would skip the certificate. */
+    curl_easy_setopt(easy, CURLOPT_SSL_SESSIONID_CACHE, 0L);
 }
 
 static void set_callbacks(struct glbp_check_request *request)
@@ -284,33 +294,43 @@ static void set_method(CURL *easy, const struct glbp_request_spec *spec)
     }
 }
 
+static CURLcode set_trust(CURL *easy, const struct glbp_request_spec *spec)
+{
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, spec->verify ? 1L : 0L);
+    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, spec->verify ? 2L : 0L);
+    glbp_curl_limit_ca_age(easy, spec->trust.max_age_s);
+    if (spec->verify && spec->trust.file == NULL)
+        return glbp_curl_use_system_ca(easy);
+    /* Without verification, skip the system's CA bundle: loading it takes longer than a probe. */
+    CURLcode code = curl_easy_setopt(easy, CURLOPT_CAINFO, spec->verify ? spec->trust.file : NULL);
+    return code == CURLE_OK ? curl_easy_setopt(easy, CURLOPT_CAPATH, NULL) : code;
+}
+
 /* Applies `spec`. Returns UV_ENOMEM if out of memory or if libcurl rejects a value. */
 static int set_spec(struct glbp_check_request *request, const struct glbp_request_spec *spec)
 {
     CURL *easy = request->easy;
-    CURLcode code = curl_easy_setopt(easy, CURLOPT_URL, request->target.url);
-    set_method(easy, spec);
-    if (request->target.connect_only)
-        curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, 1L);
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, spec->verify ? 1L : 0L);
-    curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, spec->verify ? 2L : 0L);
-    /* Without verification, skip the system's CA bundle: loading it takes longer than a probe. */
-    if (code == CURLE_OK && (!spec->verify || spec->ca != NULL))
-        code = curl_easy_setopt(easy, CURLOPT_CAINFO, spec->verify ? spec->ca : NULL);
-    if (code == CURLE_OK && (!spec->verify || spec->ca != NULL))
-        code = curl_easy_setopt(easy, CURLOPT_CAPATH, NULL);
-    if (code == CURLE_OK && spec->verify && spec->ca == NULL)
-        code = glbp_curl_use_system_ca(easy);
-    if (code == CURLE_OK && spec->unix_path != NULL)
-        code = curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, spec->unix_path);
+    struct glbp_target *target = &request->target;
     for (size_t i = 0; i < spec->headers_n; i++) {
         struct curl_slist *list = curl_slist_append(request->headers, spec->headers[i]);
         if (list == NULL)
             return UV_ENOMEM;
         request->headers = list;
     }
-    if (code == CURLE_OK && request->headers != NULL)
-        code = curl_easy_setopt(easy, CURLOPT_HTTPHEADER, request->headers);
+    /* A request that verifies keeps the URL's host, which the certificate must match. */
+    if (!spec->verify &&
+        glbp_target_set_server_name(target, glbp_curl_header(request->headers, "Host")) != 0)
+        return UV_ENOMEM;
+    set_method(easy, spec);
+    if (target->connect_only)
+        curl_easy_setopt(easy, CURLOPT_CONNECT_ONLY, 1L);
+    curl_easy_setopt(easy, CURLOPT_CONNECT_TO, target->connect_to);
+    curl_easy_setopt(easy, CURLOPT_HTTPHEADER, request->headers);
+    CURLcode code = curl_easy_setopt(easy, CURLOPT_URL, target->url);
+    if (code == CURLE_OK)
+        code = set_trust(easy, spec);
+    if (code == CURLE_OK && spec->unix_path != NULL)
+        code = curl_easy_setopt(easy, CURLOPT_UNIX_SOCKET_PATH, spec->unix_path);
     return code == CURLE_OK ? 0 : UV_ENOMEM;
 }
 
@@ -321,29 +341,34 @@ static int connect_now(struct glbp_check_request *request)
     return result;
 }
 
+static int connect_to(struct glbp_check_request *request, const struct glbp_addr *addrs, size_t n)
+{
+    request->resolve = glbp_target_resolved(&request->target, addrs, n);
+    if (request->resolve == NULL ||
+        curl_easy_setopt(request->easy, CURLOPT_RESOLVE, request->resolve) != CURLE_OK)
+        return UV_ENOMEM;
+    return connect_now(request);
+}
+
 static const char no_name_server[] = "no result: DNS is unavailable";
 
-/* Describes why a failed lookup is inconclusive, or returns NULL if the name does not exist. */
-static const char *local_error_of(int error)
+const char *glbp_request_lookup_problem(int error)
 {
     if (error == EAI_MEMORY || is_out_of_descriptors())
         return "no result: out of memory or file descriptors";
-    return error == EAI_AGAIN ? no_name_server : NULL;
+    return glbp_lookup_found_nothing(error) ? NULL : no_name_server;
 }
 
 static void on_name(struct glbp_lookup *lookup, int error, const struct glbp_addr *addrs, size_t n)
 {
     struct glbp_check_request *request = lookup->data;
     if (error != 0) {
-        const char *local_error = local_error_of(error);
+        const char *local_error = glbp_request_lookup_problem(error);
         fail(request, local_error != NULL ? GLBP_OUTCOME_LOCAL_ERROR : GLBP_OUTCOME_FAILED,
              local_error != NULL ? local_error : gai_strerror(error));
         return;
     }
-    request->resolve = glbp_target_resolved(&request->target, addrs, n);
-    if (request->resolve == NULL ||
-        curl_easy_setopt(request->easy, CURLOPT_RESOLVE, request->resolve) != CURLE_OK ||
-        connect_now(request) != 0)
+    if (connect_to(request, addrs, n) != 0)
         fail(request, GLBP_OUTCOME_LOCAL_ERROR, "no result: out of memory");
 }
 
@@ -377,7 +402,9 @@ int glbp_request_start(struct glbp_curl_loop *transfers, const struct glbp_reque
     if (result != 0)
         goto err;
     request->lookup.data = request;
-    if (request->target.needs_lookup && spec->unix_path == NULL)
+    if (spec->addrs_n > 0)
+        result = connect_to(request, spec->addrs, spec->addrs_n);
+    else if (request->target.needs_lookup && spec->unix_path == NULL)
         result = glbp_resolver_lookup(transfers->resolver, request->target.host, &request->lookup,
                                       on_name);
     else

@@ -6,6 +6,7 @@
 #define GLBP_REQUEST_H
 
 #include "agent/check/curl_loop.h"
+#include "agent/check/trust.h"
 #include "agent/config/config.h"
 
 /* A longer response body is truncated. A longer header fails the request. */
@@ -23,15 +24,17 @@ struct glbp_request_spec {
     size_t headers_n;
     char *const *headers;  /* "Name: value" */
     const char *unix_path; /* Unix socket to use instead of the URL's host, or NULL */
-    const char *ca;        /* CA file; NULL for the system's */
     bool verify;           /* verify the certificate */
+    struct glbp_trust trust;
+    size_t addrs_n; /* the addresses of the URL's name; with 0, the request looks them up */
+    const struct glbp_addr *addrs;
 };
 
 enum glbp_outcome {
     GLBP_OUTCOME_ANSWERED, /* got a response (the status line, with first_line); TCP: connected */
     GLBP_OUTCOME_REFUSED,
     GLBP_OUTCOME_FAILED,      /* no such name, no route, reset, TLS, ... */
-    GLBP_OUTCOME_LOCAL_ERROR, /* inconclusive: this host lacks descriptors, memory or DNS */
+    GLBP_OUTCOME_LOCAL_ERROR, /* inconclusive: this host lacks descriptors, memory, DNS or CAs */
 };
 
 #define GLBP_REQUEST_TEXT_SIZE 160
@@ -40,6 +43,7 @@ struct glbp_request_result {
     enum glbp_outcome outcome;
     uint32_t status;                   /* HTTP status, or 0 */
     bool body_matches;                 /* also true if no text was specified */
+    bool untrusted;                    /* the server's certificate was rejected */
     int load;                          /* the server's reported load in percent, or -1 */
     uint64_t time_us;                  /* duration, excluding the name lookup */
     char text[GLBP_REQUEST_TEXT_SIZE]; /* "200 in 1.8 ms", "connection refused", ... */
@@ -63,6 +67,9 @@ int glbp_request_start(struct glbp_curl_loop *transfers, const struct glbp_reque
  * such a problem, a timeout is not the server's fault.
  */
 const char *glbp_request_local_error(const struct glbp_check_request *request);
+
+/* Describes why a lookup's error is inconclusive, or returns NULL if the name does not exist. */
+const char *glbp_request_lookup_problem(int error);
 
 /* True once a connection is established. */
 bool glbp_request_is_connected(const struct glbp_check_request *request);

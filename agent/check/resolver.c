@@ -2,6 +2,7 @@
 #include "agent/check/resolver.h"
 
 #include <netdb.h>
+#include <resolv.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -28,6 +29,7 @@ void glbp_resolver_init(struct glbp_resolver *resolver, struct glbp_jobs *jobs)
 {
     resolver->jobs = jobs;
     resolver->entries = NULL;
+    glbp_name_cache_init(&resolver->cache, jobs);
 }
 
 void glbp_resolver_fini(struct glbp_resolver *resolver)
@@ -37,6 +39,7 @@ void glbp_resolver_fini(struct glbp_resolver *resolver)
         resolver->entries = entry->next;
         free(entry);
     }
+    glbp_name_cache_fini(&resolver->cache);
 }
 
 static void add_addr(struct lookup_job *lookup, const struct sockaddr *sa)
@@ -51,6 +54,23 @@ static void add_addr(struct lookup_job *lookup, const struct sockaddr *sa)
     lookup->addrs[lookup->n++] = addr;
 }
 
+/*
+ * getaddrinfo() reports the result of the last source in nsswitch.conf. With "files dns
+ * myhostname", as on RHEL, every name therefore seems not to exist while the name servers are down.
+ * Only a query of its own shows whether they deny the name.
+ */
+static bool dns_denies(const char *host)
+{
+    unsigned char response[NS_PACKETSZ];
+    struct __res_state state = {0};
+    if (res_ninit(&state) != 0)
+        return false;
+    int len = res_nsearch(&state, host, ns_c_in, ns_t_a, response, sizeof(response));
+    bool denied = len < 0 && state.res_h_errno != TRY_AGAIN && state.res_h_errno != NETDB_INTERNAL;
+    res_nclose(&state);
+    return denied;
+}
+
 static void work(struct glbp_job *job)
 {
     struct lookup_job *lookup = (struct lookup_job *)job;
@@ -58,6 +78,8 @@ static void work(struct glbp_job *job)
     const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_DGRAM};
     struct addrinfo *found = NULL;
     lookup->error = getaddrinfo(lookup->host, NULL, &hints, &found);
+    if (lookup->error == EAI_NONAME && !dns_denies(lookup->host))
+        lookup->error = EAI_AGAIN;
     if (lookup->error != 0)
         return;
     for (const struct addrinfo *ai = found; ai != NULL; ai = ai->ai_next)
@@ -81,6 +103,8 @@ static void done(struct glbp_job *job)
     struct glbp_resolver_entry *entry = lookup->entry;
     /* Unlink first, so that a lookup from a callback starts a new query. */
     unlink_entry(entry);
+    if (lookup->error == 0)
+        glbp_name_cache_put(&entry->resolver->cache, entry->host, lookup->addrs, lookup->n);
     struct glbp_lookup *waiter;
     while ((waiter = entry->waiting) != NULL) {
         entry->waiting = waiter->next;
@@ -157,4 +181,9 @@ void glbp_lookup_cancel(struct glbp_lookup *lookup)
         at = &(*at)->next;
     *at = lookup->next;
     lookup->entry = NULL;
+}
+
+bool glbp_lookup_found_nothing(int error)
+{
+    return error == EAI_NONAME || error == EAI_NODATA || error == EAI_ADDRFAMILY;
 }

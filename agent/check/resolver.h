@@ -1,12 +1,13 @@
 /*
  * Asynchronous name lookups for checks, probes and peers. Concurrent lookups of one name share a
- * query. Results are not cached, so an address change is seen at the next lookup. Checks thread
- * only.
+ * query. Every lookup asks the system's resolver, so an address change is seen at once. Checks
+ * thread only.
  */
 #ifndef GLBP_CHECK_RESOLVER_H
 #define GLBP_CHECK_RESOLVER_H
 
 #include "agent/base/job.h"
+#include "agent/check/name_cache.h"
 #include "proto/types.h"
 
 #define GLBP_NAME_SIZE      256 /* bytes of a DNS name, with the NUL */
@@ -17,6 +18,7 @@ struct glbp_resolver_entry;
 struct glbp_resolver {
     struct glbp_jobs *jobs;
     struct glbp_resolver_entry *entries; /* one per name being resolved */
+    struct glbp_name_cache cache;        /* gets every success, even if nobody waits any more */
 };
 
 struct glbp_lookup;
@@ -50,5 +52,8 @@ int glbp_resolver_lookup(struct glbp_resolver *resolver, const char *host,
 
 /* Prevents the call of on_done. Does nothing if the lookup is not pending. */
 void glbp_lookup_cancel(struct glbp_lookup *lookup);
+
+/* Whether a lookup's error means that the name has no address, and not that the lookup failed. */
+bool glbp_lookup_found_nothing(int error);
 
 #endif

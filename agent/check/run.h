@@ -7,6 +7,8 @@
 
 #include "agent/base/job.h"
 #include "agent/check/curl_loop.h"
+#include "agent/check/target.h"
+#include "agent/check/trust.h"
 #include "agent/config/config.h"
 #include "proto/core.h"
 
@@ -16,6 +18,19 @@ enum glbp_run_result {
     GLBP_RUN_NONE, /* inconclusive, for example out of memory or a hung disk */
 };
 
+/* The state of an HTTP or TCP check. */
+struct glbp_web_run {
+    bool use_get; /* the gateway does not support HEAD */
+    struct glbp_ca_watch ca_watch;
+    /* The rest describes the current run. */
+    struct glbp_trust trust;
+    struct glbp_lookup lookup;
+    char host[GLBP_NAME_SIZE];
+    size_t addrs_n; /* 0 if the URL needs no lookup */
+    struct glbp_addr addrs[GLBP_TARGET_ADDRS_MAX];
+    bool added_directory; /* the request is being retried with the system's CA directory */
+};
+
 struct glbp_run {
     struct glbp_curl_loop *transfers;
     struct glbp_jobs *jobs;
@@ -23,10 +38,14 @@ struct glbp_run {
     /* Reports the result. `time_us` is the gateway's response time; `text` is borrowed. */
     void (*done)(struct glbp_run *run, enum glbp_run_result result, uint64_t time_us,
                  const char *text);
+    /* Restarts the run's timeout, which begins as the check's timeout_ms. */
+    void (*set_timeout)(struct glbp_run *run, uint32_t timeout_ms);
+    struct glbp_web_run web;
     void *in_progress;         /* the kind's request or job in progress, or NULL */
-    bool use_get;              /* the gateway does not support HEAD */
+    bool unresolved;           /* this run used the last good addresses of the URL's name */
     bool rate_limited;         /* this run got a 429 */
     int load;                  /* the load reported in this run, in percent, or -1 */
+    uint32_t status;           /* the HTTP status of this run, or 0 */
     enum glbp_failure failure; /* if this run is bad; preset to GLBP_FAILURE_UNCLEAR */
 };
 

@@ -1,6 +1,13 @@
-/* The HTTP and TCP checks, including the fallback from HEAD to GET. */
+/*
+ * The HTTP and TCP checks. A run looks up the URL's name, and then sends a request. Each step has a
+ * timeout of its own, so that a slow name server cannot use up the gateway's time.
+ */
+#include <netdb.h>
 #include <stdio.h>
+#include <string.h>
+#include <strings.h>
 
+#include "agent/base/clock.h"
 #include "agent/check/request.h"
 #include "agent/check/run.h"
 
@@ -42,17 +49,35 @@ static enum glbp_failure classify_failure(const struct glbp_request_result *resp
     return GLBP_FAILURE_RESPONDS;
 }
 
-static void start(struct glbp_run *run);
+/* ---- The request ---- */
+
+static void send_request(struct glbp_run *run);
+
+/* Returns true if the response calls for another kind of request, and switches to it. */
+static bool adapt_request(struct glbp_run *run, const struct glbp_request_result *response)
+{
+    struct glbp_web_run *web = &run->web;
+    if (response->untrusted && run->config->ca == NULL && web->trust.file != NULL) {
+        web->trust = (struct glbp_trust){.file = NULL};
+        web->added_directory = true;
+        return true;
+    }
+    if (response->outcome != GLBP_OUTCOME_ANSWERED)
+        return false;
+    web->ca_watch.needs_directory |= web->added_directory;
+    if (run->config->method != GLBP_METHOD_HEAD || web->use_get)
+        return false;
+    web->use_get = may_reject_head(run->config, response);
+    return web->use_get;
+}
 
 static void on_response(void *ctx, const struct glbp_request_result *response)
 {
     struct glbp_run *run = ctx;
     bool answered = response->outcome == GLBP_OUTCOME_ANSWERED;
     run->in_progress = NULL;
-    if (answered && run->config->method == GLBP_METHOD_HEAD && !run->use_get &&
-        may_reject_head(run->config, response)) {
-        run->use_get = true;
-        start(run); /* within the same timeout */
+    if (adapt_request(run, response)) {
+        send_request(run); /* within the same timeout */
         return;
     }
     enum glbp_run_result result =
@@ -61,14 +86,18 @@ static void on_response(void *ctx, const struct glbp_request_result *response)
         result = GLBP_RUN_NONE;
     run->rate_limited = answered && response->status == TOO_MANY_REQUESTS;
     run->load = response->load;
+    run->status = answered ? response->status : 0;
     run->failure = classify_failure(response);
     run->done(run, result, response->time_us, response->text);
 }
 
-static void start(struct glbp_run *run)
+static void send_request(struct glbp_run *run)
 {
     const struct glbp_check_config *config = run->config;
-    bool get = run->use_get && config->method == GLBP_METHOD_HEAD;
+    bool get = run->web.use_get && config->method == GLBP_METHOD_HEAD;
+    struct glbp_trust trust = run->web.trust;
+    if (config->ca != NULL)
+        trust.file = config->ca; /* a reload during the run frees the earlier copy of the path */
     const struct glbp_request_spec spec = {
         .url = config->target,
         .method = get ? GLBP_METHOD_GET : config->method,
@@ -76,8 +105,10 @@ static void start(struct glbp_run *run)
         .headers_n = config->headers_n,
         .headers = config->headers,
         .unix_path = config->unix_path,
-        .ca = config->ca,
         .verify = config->verify,
+        .trust = trust,
+        .addrs_n = run->web.addrs_n,
+        .addrs = run->web.addrs,
     };
     struct glbp_check_request *request;
     if (glbp_request_start(run->transfers, &spec, on_response, run, &request) == 0)
@@ -86,14 +117,90 @@ static void start(struct glbp_run *run)
         run->done(run, GLBP_RUN_NONE, 0, "no result: out of memory");
 }
 
+/* Sends the run's first request. n is 0 if the URL needs no lookup. */
+static void connect_to(struct glbp_run *run, const struct glbp_addr *addrs, size_t n)
+{
+    const struct glbp_check_config *config = run->config;
+    struct glbp_web_run *web = &run->web;
+    web->addrs_n = n < GLBP_TARGET_ADDRS_MAX ? n : GLBP_TARGET_ADDRS_MAX;
+    for (size_t i = 0; i < web->addrs_n; i++)
+        web->addrs[i] = addrs[i];
+    web->added_directory = false;
+    web->trust = (struct glbp_trust){.file = NULL};
+    if (config->verify && strncasecmp(config->target, "https:", 6) == 0)
+        web->trust = glbp_trust_choose(&web->ca_watch, config->ca, glbp_clock_mono_ms());
+    run->set_timeout(run, config->timeout_ms);
+    send_request(run);
+}
+
+/* ---- The lookup ---- */
+
+static size_t last_good_addresses(const struct glbp_run *run, const struct glbp_addr **ret_addrs)
+{
+    return glbp_name_cache_get(&run->transfers->resolver->cache, run->web.host, ret_addrs);
+}
+
+/* All hosts share their name servers, so a failed lookup says nothing about this gateway. Only a
+ * name that has never resolved, and does not exist, fails the check: it is probably misspelt. */
+static void on_name(struct glbp_lookup *lookup, int error, const struct glbp_addr *addrs, size_t n)
+{
+    struct glbp_run *run = lookup->data;
+    if (error != 0) {
+        n = last_good_addresses(run, &addrs);
+        run->unresolved = n > 0;
+    }
+    if (n > 0) {
+        connect_to(run, addrs, n);
+        return;
+    }
+    const char *problem = glbp_request_lookup_problem(error);
+    run->done(run, problem != NULL ? GLBP_RUN_NONE : GLBP_RUN_BAD, 0,
+              problem != NULL ? problem : gai_strerror(error));
+}
+
+static void look_up(struct glbp_run *run)
+{
+    struct glbp_web_run *web = &run->web;
+    const struct glbp_addr *addrs = NULL;
+    if (last_good_addresses(run, &addrs) > 0)
+        run->set_timeout(run, GLBP_LOOKUP_WAIT_MS);
+    web->lookup.data = run;
+    if (glbp_resolver_lookup(run->transfers->resolver, web->host, &web->lookup, on_name) != 0)
+        on_name(&web->lookup, EAI_MEMORY, NULL, 0);
+}
+
+/* ---- The operations ---- */
+
+static void start(struct glbp_run *run)
+{
+    struct glbp_target target;
+    if (glbp_target_init(&target, run->config->target) != 0) {
+        run->done(run, GLBP_RUN_NONE, 0, "no result: out of memory");
+        return;
+    }
+    bool needs_lookup = target.needs_lookup && run->config->unix_path == NULL;
+    memcpy(run->web.host, target.host, sizeof(run->web.host));
+    glbp_target_fini(&target);
+    if (needs_lookup)
+        look_up(run);
+    else
+        connect_to(run, NULL, 0);
+}
+
 static void drop(struct glbp_run *run)
 {
+    glbp_lookup_cancel(&run->web.lookup);
     glbp_request_cancel(run->in_progress);
     run->in_progress = NULL;
 }
 
 static void expire(struct glbp_run *run)
 {
+    if (run->in_progress == NULL) { /* the lookup is late */
+        drop(run);
+        on_name(&run->web.lookup, EAI_AGAIN, NULL, 0);
+        return;
+    }
     const char *local_error = glbp_request_local_error(run->in_progress);
     drop(run);
     char text[64];

@@ -10,9 +10,6 @@
 #include "agent/base/libcurl.h"
 #include "agent/base/url.h"
 
-/* The most addresses that one request tries. */
-#define ADDRS_MAX 8
-
 static bool is_localhost(const char *host)
 {
     static const char tail[] = ".localhost";
@@ -22,13 +19,17 @@ static bool is_localhost(const char *host)
     return len >= sizeof(tail) && strcasecmp(host + len - (sizeof(tail) - 1), tail) == 0;
 }
 
+static bool is_address(const char *host)
+{
+    struct glbp_addr addr;
+    return host[0] == '[' || glbp_addr_parse(host, strlen(host), &addr);
+}
+
 /* Literal addresses need no lookup, and libcurl resolves localhost internally. */
 static bool needs_lookup(const struct glbp_target *target)
 {
-    struct glbp_addr addr;
-    return target->host[0] != '[' &&
-           !(is_localhost(target->host) && glbp_curl_resolves_localhost()) &&
-           !glbp_addr_parse(target->host, strlen(target->host), &addr);
+    return !is_address(target->host) &&
+           !(is_localhost(target->host) && glbp_curl_resolves_localhost());
 }
 
 int glbp_target_init(struct glbp_target *target, const char *url)
@@ -58,20 +59,60 @@ int glbp_target_init(struct glbp_target *target, const char *url)
     return 0;
 }
 
+/* Copies the DNS name of a Host header without its port. Returns false if it holds none. */
+static bool name_in(const char *host_header, char ret[GLBP_NAME_SIZE])
+{
+    size_t len = strspn(host_header, "abcdefghijklmnopqrstuvwxyzABCDEFGHIJKLMNOPQRSTUVWXYZ"
+                                     "0123456789.-_");
+    bool numeric = strspn(host_header, "0123456789.") == len; /* or empty */
+    if (numeric || len >= GLBP_NAME_SIZE || strchr(": \t", host_header[len]) == NULL)
+        return false;
+    memcpy(ret, host_header, len);
+    ret[len] = '\0';
+    return true;
+}
+
+int glbp_target_set_server_name(struct glbp_target *target, const char *host_header)
+{
+    char name[GLBP_NAME_SIZE];
+    if (host_header == NULL || !is_address(target->host) || !name_in(host_header, name))
+        return 0;
+    struct glbp_url parts;
+    if (glbp_url_split(target->url, &parts) != 0)
+        return UV_ENOMEM; /* glbp_target_init() could split it */
+    /* `host` lacks the zone of a link-local address. */
+    bool has_zone = memchr(target->url, '%', (size_t)(parts.rest - target->url)) != NULL;
+    if (!parts.https || has_zone)
+        return 0;
+    char route[sizeof(":::") + sizeof(target->host) + sizeof(target->port)];
+    snprintf(route, sizeof(route), "::%s:%s", target->host, target->port);
+    target->connect_to = curl_slist_append(NULL, route);
+    char *url;
+    if (target->connect_to == NULL ||
+        asprintf(&url, "https://%s:%s%s", name, target->port, parts.rest) < 0)
+        return UV_ENOMEM;
+    free(target->url);
+    target->url = url;
+    return 0;
+}
+
 void glbp_target_fini(struct glbp_target *target)
 {
     free(target->url);
     target->url = NULL;
+    curl_slist_free_all(target->connect_to);
+    target->connect_to = NULL;
 }
 
 struct curl_slist *glbp_target_resolved(const struct glbp_target *target,
                                         const struct glbp_addr *addrs, size_t n)
 {
-    char line[GLBP_NAME_SIZE + sizeof(target->port) + ADDRS_MAX * (GLBP_ADDR_TEXT_SIZE + 3)];
+    char line[GLBP_NAME_SIZE + sizeof(target->port) +
+              GLBP_TARGET_ADDRS_MAX * (GLBP_ADDR_TEXT_SIZE + 3)];
     char text[GLBP_ADDR_TEXT_SIZE];
     size_t len = (size_t)snprintf(line, sizeof(line), "%s%s:%s:", glbp_curl_expiring_prefix(),
                                   target->host, target->port);
-    for (size_t i = 0; i < n && i < ADDRS_MAX; i++) {
+    for (size_t i = 0; i < n && i < GLBP_TARGET_ADDRS_MAX; i++) {
         bool v4 = glbp_addr_is_v4(&addrs[i]);
         glbp_addr_text(&addrs[i], text);
         len += (size_t)snprintf(line + len, sizeof(line) - len, "%s%s%s%s", i == 0 ? "" : ",",

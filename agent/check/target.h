@@ -6,12 +6,16 @@
 
 #include "agent/check/resolver.h"
 
+/* The most addresses that one request tries. */
+#define GLBP_TARGET_ADDRS_MAX 8
+
 struct glbp_target {
     char *url;                 /* the URL passed to libcurl */
     bool connect_only;         /* the original URL was tcp://host:port */
     bool needs_lookup;         /* the host is neither an address nor localhost */
     char host[GLBP_NAME_SIZE]; /* as normalized by libcurl */
     char port[8];
+    struct curl_slist *connect_to; /* for CURLOPT_CONNECT_TO, or NULL */
 };
 
 /*
@@ -19,6 +23,13 @@ struct glbp_target {
  * error during the transfer.
  */
 int glbp_target_init(struct glbp_target *target, const char *url);
+
+/*
+ * Makes an HTTPS request to an IP address send the name in its Host header as the TLS server name
+ * (SNI), by moving the address from the URL to `connect_to`. Leaves any other target unchanged, as
+ * it does if `host_header` (the value, or NULL) holds no name. Returns 0 or UV_ENOMEM.
+ */
+int glbp_target_set_server_name(struct glbp_target *target, const char *host_header);
 
 /* Also accepts a zeroed target. */
 void glbp_target_fini(struct glbp_target *target);

@@ -33,8 +33,10 @@ err_loop:
 
 int glbp_worker_apply(struct glbp_worker *worker, const struct glbp_config *config)
 {
-    int result =
-        glbp_peers_apply(&worker->peers, config->transport.peers, config->transport.peers_n);
+    int result = glbp_name_cache_apply(&worker->resolver.cache, config);
+    if (result != 0)
+        return result;
+    result = glbp_peers_apply(&worker->peers, config->transport.peers, config->transport.peers_n);
     if (result != 0)
         return result;
     return glbp_health_monitor_apply(&worker->monitor, config);

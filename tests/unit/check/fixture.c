@@ -6,6 +6,7 @@
 #include <netdb.h>
 #include <netinet/in.h>
 #include <pthread.h>
+#include <resolv.h>
 #include <stdarg.h>
 #include <stdatomic.h>
 #include <stdio.h>
@@ -27,6 +28,7 @@ static bool is_unhung;
 static struct fixture_lookups lookups;
 static unsigned stats;
 static atomic_bool polls_fail;
+static _Atomic enum fixture_dns dns;
 static char logged[512];
 static unsigned logged_n;
 
@@ -46,8 +48,31 @@ static int numeric(const char *text, struct addrinfo **ret)
     return __real_getaddrinfo(text, NULL, &hints, ret);
 }
 
+void fixture_set_dns(enum fixture_dns state)
+{
+    dns = state;
+}
+
+/* Takes the place of libc's function, so that no test sends a query. */
+int res_nsearch(res_state state, const char *host, int class, int type, unsigned char *response,
+                int size)
+{
+    (void)host, (void)class, (void)type;
+    memset(response, 0, (size_t)size);
+    state->res_h_errno = dns == FIXTURE_DNS_HIDDEN ? TRY_AGAIN : HOST_NOT_FOUND;
+    return -1;
+}
+
 static int look_up(const char *host, struct addrinfo **ret)
 {
+    enum fixture_dns state = dns;
+    if (strcmp(host, "own.test") == 0) {
+        if (state == FIXTURE_DNS_WORKS || state == FIXTURE_DNS_MOVED)
+            return numeric(state == FIXTURE_DNS_WORKS ? "127.0.0.1" : "127.0.0.5", ret);
+        if (state != FIXTURE_DNS_HANGS)
+            return state == FIXTURE_DNS_FAILS ? EAI_AGAIN : EAI_NONAME;
+        host = "hang.test";
+    }
     if (strcmp(host, "bff.test") == 0)
         return numeric("127.0.0.1", ret);
     int result;
@@ -209,6 +234,8 @@ static void on_check(void *ctx, const struct glbp_check_report *report)
     check->changes_reported += report->changed;
     check->changes = report->changes;
     check->verdict = report->verdict;
+    check->unresolved = report->unresolved;
+    check->inconclusive = report->inconclusive;
     check->at_ms = fixture_now_ms();
     snprintf(check->text, sizeof(check->text), "%s", report->text);
 }

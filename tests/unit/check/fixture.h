@@ -19,6 +19,7 @@ struct fixture_check { /* the last reported state of a check */
     uint64_t changes;
     enum glbp_verdict verdict;
     char text[200];
+    bool unresolved, inconclusive;
     uint64_t at_ms; /* of the last run */
 };
 
@@ -102,12 +103,23 @@ unsigned fixture_logged_n(void);
  *   no.test    does not exist
  *   hang.test  hangs until fixture_unhang()
  *   late.test  fails with EAI_AGAIN until fixture_unhang()
+ *   own.test   behaves as fixture_set_dns() says
  */
 struct fixture_lookups {
     unsigned begun, running, running_max;
 };
 struct fixture_lookups fixture_lookups(void);
 void fixture_unhang(void);
+
+enum fixture_dns {
+    FIXTURE_DNS_WORKS,  /* 127.0.0.1 */
+    FIXTURE_DNS_MOVED,  /* 127.0.0.5 */
+    FIXTURE_DNS_FAILS,  /* EAI_AGAIN */
+    FIXTURE_DNS_HIDDEN, /* DNS is down, but a later source in nsswitch.conf reports EAI_NONAME */
+    FIXTURE_DNS_HANGS,
+    FIXTURE_DNS_DENIES, /* the name does not exist */
+};
+void fixture_set_dns(enum fixture_dns state);
 
 /* stat() of this path hangs until fixture_unhang(), then fails with ENOENT. */
 #define FIXTURE_HANGING_PATH "/hanging"

@@ -1,6 +1,8 @@
-/* Tests the periodic lookup of peer names, and the queue between threads. */
+/* Tests the lookups of checks and peers, DNS outages, and the queue between threads. */
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "agent/base/queue.h"
 #include "tests/unit/check/fixture.h"
@@ -45,6 +47,87 @@ START_TEST(failed_lookup_is_retried_soon)
     fixture_unhang();
     fixture_until(4000, fixture.resolved == 1);
     ck_assert_ptr_nonnull(strstr(fixture_logged(), "peer late.test resolves again"));
+}
+END_TEST
+
+static struct server server;
+static char own_url[64];
+
+static void start_own_check(void)
+{
+    server_open(&server, &fixture.loop);
+    server.head = SERVER_OK_HEAD;
+    snprintf(own_url, sizeof(own_url), "http://own.test:%u/", server.port);
+    fixture_add(0, "health", GLBP_CHECK_HTTP, own_url);
+    fixture_start();
+}
+
+START_TEST(check_keeps_its_last_good_addresses)
+{
+    start_own_check();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+    fixture_set_dns((enum fixture_dns)_i);
+    fixture_until(9000, fixture_check("health")->unresolved);
+    ck_assert_uint_eq(fixture_check("health")->changes, 0);
+
+    /* A probe of the same name does not use them, and fails only if the name is gone. */
+    fixture_probe("bff-2", own_url, 400);
+    fixture_until(9000, fixture.probes_n == 1);
+    ck_assert_int_eq(fixture.probes[0].result,
+                     _i == FIXTURE_DNS_DENIES ? GLBP_PROBE_FAILED : GLBP_PROBE_NONE);
+
+    server.head = SERVER_503;
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
+    server.head = SERVER_OK_HEAD;
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+
+    fixture_set_dns(FIXTURE_DNS_MOVED);
+    fixture_unhang();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
+    ck_assert_str_eq(fixture_check("health")->text, "connection refused");
+    ck_assert(!fixture_check("health")->unresolved);
+    server_close(&server);
+}
+END_TEST
+
+START_TEST(name_that_never_resolved_fails_only_if_dns_denies_it)
+{
+    fixture_set_dns(FIXTURE_DNS_HIDDEN);
+    start_own_check();
+    fixture_until(9000, fixture_check("health")->inconclusive);
+    ck_assert(fixture_has_verdict("health", GLBP_VERDICT_UNKNOWN));
+    fixture_set_dns(FIXTURE_DNS_DENIES);
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
+    server_close(&server);
+}
+END_TEST
+
+START_TEST(addresses_survive_a_restart)
+{
+    static const char *const hosts[] = {"own.test"};
+    char dir[] = "/tmp/glbp-names-XXXXXX";
+    fixture.config.state_dir = mkdtemp(dir);
+    char path[64];
+    snprintf(path, sizeof(path), "%s/names", dir);
+    set_peers(1, hosts);
+    start_own_check();
+    fixture_until(9000, access(path, R_OK) == 0);
+    glbp_checks_stop(fixture.checks);
+
+    FILE *file = fopen(path, "a");
+    fputs("\nown.test 127.0.0.9 damaged\nown.test\nown.test 127.0.0.1", file);
+    fputs("2", file); /* a line without its end */
+    fclose(file);
+    memset(fixture.seen, 0, sizeof(fixture.seen));
+    fixture.checks_n = fixture.resolved = 0;
+    fixture_set_dns((enum fixture_dns)_i);
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+    ck_assert(fixture_check("health")->unresolved);
+    fixture_until(9000, fixture.resolved == (_i == FIXTURE_DNS_DENIES ? 0U : 1U));
+    server_close(&server);
+    ck_assert_int_eq(unlink(path), 0);
+    ck_assert_int_eq(rmdir(dir), 0);
 }
 END_TEST
 
@@ -166,6 +249,11 @@ Suite *check_names_suite(void)
     tcase_set_timeout(tcase, 30);
     tcase_add_test(tcase, all_addresses_of_name_are_reported);
     tcase_add_test(tcase, failed_lookup_is_retried_soon);
+    tcase_add_loop_test(tcase, check_keeps_its_last_good_addresses, FIXTURE_DNS_FAILS,
+                        FIXTURE_DNS_DENIES + 1);
+    tcase_add_test(tcase, name_that_never_resolved_fails_only_if_dns_denies_it);
+    tcase_add_loop_test(tcase, addresses_survive_a_restart, FIXTURE_DNS_FAILS,
+                        FIXTURE_DNS_DENIES + 1);
     tcase_add_test(tcase, hanging_lookup_does_not_block_others);
     tcase_add_test(tcase, lookups_for_unknown_senders_are_rate_limited);
     tcase_add_test(tcase, reload_resolves_only_new_names);

@@ -10,6 +10,8 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agent/base/libcurl.h"
+#include "agent/check/trust.h"
 #include "tests/unit/check/fixture.h"
 
 static SSL_CTX *tls;
@@ -153,6 +155,32 @@ START_TEST(check_honours_ca_and_verify)
 }
 END_TEST
 
+START_TEST(bundle_is_cached_only_since_its_last_change)
+{
+    struct glbp_ca_watch watch = {.changed_ms = 0};
+    (void)glbp_trust_choose(&watch, ca_path, 1000);
+    ck_assert_int_eq(glbp_trust_choose(&watch, ca_path, 9000).max_age_s, 0); /* too small */
+    ck_assert_int_eq(truncate(ca_path, 200000), 0);
+    ck_assert_int_eq(glbp_trust_choose(&watch, ca_path, 10000).max_age_s, 0);
+    ck_assert_int_eq(glbp_trust_choose(&watch, ca_path, 15900).max_age_s,
+                     glbp_curl_caches_ca() ? 5 : 0);
+    ck_assert_int_eq(truncate(ca_path, 200001), 0);
+    ck_assert_int_eq(glbp_trust_choose(&watch, ca_path, 16000).max_age_s, 0);
+}
+END_TEST
+
+START_TEST(missing_ca_file_is_inconclusive)
+{
+    fixture_add(0, "health", GLBP_CHECK_HTTP, url("bff.test"))->ca = ca_path;
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+    unlink(ca_path);
+    fixture_until(9000, fixture_check("health")->inconclusive);
+    ck_assert(fixture_has_verdict("health", GLBP_VERDICT_UP));
+    ck_assert_ptr_nonnull(strstr(fixture_check("health")->text, "CA file"));
+}
+END_TEST
+
 Suite *check_tls_suite(void)
 {
     Suite *suite = suite_create("check tls");
@@ -162,6 +190,8 @@ Suite *check_tls_suite(void)
     tcase_add_test(tcase, probe_accepts_any_certificate);
     tcase_add_test(tcase, tls_to_plain_http_fails);
     tcase_add_test(tcase, check_honours_ca_and_verify);
+    tcase_add_test(tcase, bundle_is_cached_only_since_its_last_change);
+    tcase_add_test(tcase, missing_ca_file_is_inconclusive);
     suite_add_tcase(suite, tcase);
     return suite;
 }
