@@ -179,6 +179,16 @@ static void json_stamp(struct glbp_text *line, const struct glbp_stamp *stamp)
     json_str(line, "stamp", buf);
 }
 
+/* The reason's name, and its text as "cause". */
+static void json_reason(struct glbp_text *line, const struct glbp_event *event)
+{
+    char cause[GLBP_EVENT_TEXT_SIZE], escaped[GLBP_LOG_TEXT_SIZE];
+    glbp_event_why(event, cause, sizeof(cause));
+    glbp_log_line_escape(cause, escaped);
+    json_str(line, "reason", glbp_reason_name(event->reason));
+    json_str(line, "cause", escaped);
+}
+
 /* Adds the event's fields, omitting the unused ones, which are zero. */
 static void json_fields(struct glbp_text *line, const struct glbp_event *event)
 {
@@ -190,7 +200,7 @@ static void json_fields(struct glbp_text *line, const struct glbp_event *event)
                    {"silent_ms", event->silent_ms}, {"limit_ms", event->limit_ms}};
     json_event_name(line, event->kind);
     if (event->reason != GLBP_WHY_NONE)
-        json_str(line, "reason", glbp_reason_name(event->reason));
+        json_reason(line, event);
     json_from_to(line, event);
     if (event->node[0] != '\0')
         json_str(line, "node", event->node);
@@ -247,6 +257,8 @@ size_t glbp_log_line_note(uint64_t wall_ms, const struct glbp_note *note, const 
     put_group(&line, group, group_id, json);
     if (json) {
         json_str(&line, "event", note->event);
+        if (note->condition != NULL)
+            json_str(&line, "condition", note->condition);
         if (note->reason != NULL)
             json_str(&line, "reason", note->reason);
         if (note->node != NULL && note->node[0] != '\0')

@@ -3,9 +3,10 @@ add_library(glbp-daemon STATIC
     command_effect.c
     commands.c
     deprecated.c
+    diagnosis.c
+    facts.c
     forwarder.c
     forwarder_input.c
-    history.c
     input.c
     listeners.c
     output.c
@@ -14,9 +15,6 @@ add_library(glbp-daemon STATIC
     renew.c
     steps.c
     view.c
-    warning_list.c
-    warnings.c
-    warnings_peers.c
 )
 target_link_libraries(glbp-daemon PUBLIC glbp-check glbp-control glbp-http glbp-net glbp-responder
     glbp-state glbp-forward)

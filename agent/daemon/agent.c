@@ -24,9 +24,9 @@ static void on_housekeeping(uv_timer_t *timer)
     glbp_listeners_retry(agent->listeners);
     glbp_agent_renew(agent);
     glbp_agent_forwarder_refresh(agent);
-    glbp_agent_update_warnings(agent);
+    glbp_agent_diagnose(agent);
     glbp_agent_expire_rejections(agent);
-    glbp_history_expire(agent);
+    glbp_agent_expire_outages(agent);
     glbp_throttle_flush(&agent->throttle, glbp_clock_mono_ms(), FLUSH_LINES);
 }
 
@@ -97,8 +97,10 @@ static int make_group(struct glbp_agent *agent, size_t index)
         .gateways = calloc(core.max_members, sizeof(struct glbp_gateway)),
     };
     void *mem = calloc(1, glbp_group_size(core.max_members));
+    group->members = malloc(core.max_members * sizeof(*group->members));
     int result = GLBP_E_FULL;
-    if (persisted.gateways != NULL && mem != NULL) {
+    if (persisted.gateways != NULL && mem != NULL && group->members != NULL &&
+        glbp_history_init(&group->history, core.max_members)) {
         if (glbp_state_table(agent->state, core.id, core.max_members, &persisted))
             identity.table = &persisted;
         result = glbp_group_init(mem, &core, &identity, now, &group->group);
@@ -106,6 +108,8 @@ static int make_group(struct glbp_agent *agent, size_t index)
     free(persisted.gateways);
     if (result != 0) {
         free(mem);
+        free(group->members);
+        glbp_history_fini(&group->history);
         if (result == GLBP_E_FULL)
             glbp_log(LOG_ERR, "MEMORY",
                      "out of memory for group %s: free some, or lower max_members", core.name);
@@ -123,7 +127,10 @@ static int make_groups(struct glbp_agent *agent)
     size_t n = agent->config->groups_n;
     agent->groups = calloc(n, sizeof(*agent->groups));
     agent->group_views = calloc(n, sizeof(*agent->group_views));
-    for (size_t i = 0; agent->groups != NULL && agent->group_views != NULL && i < n; i++) {
+    agent->group_facts = calloc(n, sizeof(*agent->group_facts));
+    bool allocated =
+        agent->groups != NULL && agent->group_views != NULL && agent->group_facts != NULL;
+    for (size_t i = 0; allocated && i < n; i++) {
         if (make_group(agent, i) != 0)
             return -1;
         agent->groups_n++;
@@ -287,10 +294,12 @@ static void stop(struct glbp_agent *agent)
     glbp_agent_tracks_free(agent);
     for (size_t i = 0; i < agent->groups_n; i++) {
         glbp_history_fini(&agent->groups[i].history);
+        free(agent->groups[i].members);
         free(agent->groups[i].group);
     }
     free(agent->groups);
     free(agent->group_views);
+    free(agent->group_facts);
     glbp_config_unref(agent->config);
 }
 

@@ -101,7 +101,7 @@ static void on_probe(void *ctx, uint32_t group_id, const char *node, enum glbp_p
     agent->probe_failed_ms = result == GLBP_PROBE_NONE ? glbp_clock_mono_ms() : 0;
     input.as.probe.status = status;
     if (result != GLBP_PROBE_NONE)
-        glbp_history_probe(agent, group, node, status, text);
+        glbp_agent_record_probe(agent, group, node, status, text);
     (void)glbp_agent_step(agent, group, &input);
 }
 

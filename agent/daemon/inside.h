@@ -11,10 +11,9 @@
 #include "agent/check/checks.h"
 #include "agent/config/config.h"
 #include "agent/control/control.h"
-#include "agent/daemon/history.h"
 #include "agent/daemon/listeners.h"
 #include "agent/daemon/record.h"
-#include "agent/daemon/warning_list.h"
+#include "agent/diagnose/diagnose.h"
 #include "agent/net/net.h"
 #include "agent/state/state.h"
 #include "proto/core.h"
@@ -28,8 +27,6 @@ struct glbp_track {
     char name[GLBP_TRACK_NAME_SIZE];
     char last[128], last_failure[128];
     bool passed;                 /* the last run succeeded */
-    uint64_t outage_ms;          /* when the last outage began */
-    uint64_t rate_limited_ms;    /* time of the last 429, or 0 */
     struct glbp_check_view view; /* its strings point into this struct */
 };
 
@@ -41,6 +38,8 @@ struct glbp_agent_group {
     struct glbp_track *tracks;
     uint64_t url_mismatches;
     struct glbp_history history;
+    struct glbp_member_view *members; /* storage for its facts */
+    uint64_t full_ms;                 /* when it last had no room for a member */
     struct {
         bool has_route;              /* the first virtual address has its local route */
         struct glbp_holders holders; /* the last report */
@@ -77,17 +76,8 @@ struct glbp_newcomer {
     uint64_t until_ms;
 };
 
-#define GLBP_NEWCOMERS     8
-#define GLBP_MISSING_PEERS 8 /* reported at one time */
-#define GLBP_HTTP_LIMITS   3 /* kinds of limit that reject clients */
-
-/* A problem that a group reported in an event, and has not yet reported as resolved. */
-struct glbp_problem {
-    const struct glbp_agent_group *group;
-    struct glbp_event event;
-    uint64_t at_ms;
-    bool unchecked; /* the log has reported that this node no longer checks it */
-};
+#define GLBP_NEWCOMERS  8
+#define GLBP_ERROR_SIZE 192
 
 struct glbp_agent {
     uv_loop_t loop;
@@ -105,6 +95,7 @@ struct glbp_agent {
     size_t groups_n;
     struct glbp_agent_group *groups;
     struct glbp_group_view *group_views;
+    struct glbp_group_facts *group_facts;
     struct glbp_check_view *check_views[GLBP_GROUPS_MAX];
     struct glbp_output out;
 
@@ -129,28 +120,18 @@ struct glbp_agent {
     bool other_cluster_logged;
     uint64_t probe_failed_ms; /* when the last probe failed locally; 0 if it did not */
 
-    struct glbp_warnings warnings;
-    size_t missing_n;
-    struct glbp_missing_peer missing[GLBP_MISSING_PEERS];
-    size_t problems_n;
-    struct glbp_problem problems[GLBP_WARNINGS];
-    struct {
-        int64_t offset_ms; /* wall clock minus monotonic clock */
-        int64_t jump_ms;
-        uint64_t jumped_ms;
-    } clock;
-    struct {
-        uint64_t n;     /* clients rejected, as of the last update */
-        uint64_t at_ms; /* when that number last rose */
-    } limits[GLBP_HTTP_LIMITS];
-    char refused[GLBP_WARNING_SIZE / 2]; /* why the last reload failed, or "" */
-    bool restart_due;                    /* the last reload had changes that need a restart */
+    struct glbp_conditions conditions; /* the active ones */
+    struct glbp_diagnosis diagnosis;   /* the last one */
+    struct glbp_host_history history;
+    uint64_t rejected_ms[GLBP_REJECT_COUNT_]; /* when a datagram was last rejected for a reason */
+    char refused[GLBP_ERROR_SIZE];            /* why the last reload failed, or "" */
+    bool restart_due;                         /* the last reload had changes that need a restart */
 
     struct glbp_reload reload;
     struct {
         struct glbp_jobs *jobs;
         bool busy, failed;
-        char why[GLBP_WARNING_SIZE / 2]; /* why the new certificate is unusable, or "" */
+        char why[GLBP_ERROR_SIZE]; /* why the new certificate is unusable, or "" */
     } renewal;
 };
 
@@ -204,18 +185,25 @@ void glbp_agent_log_startup(const struct glbp_agent *agent);
 /* Records a check's result, and logs and publishes any change. */
 void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *report);
 
-/* ---- warnings.c ---- */
+/* ---- facts.c ---- */
 /* The newest key that all nodes of all groups have, as glbp_group_newest_key(). */
 uint32_t glbp_agent_newest_key(const struct glbp_agent *agent);
-/* Rebuilds agent->warnings, and logs those that begin or end. */
-void glbp_agent_update_warnings(struct glbp_agent *agent);
-/* Records or clears the lasting problem that an event reports, if any. */
-void glbp_agent_note_problem(struct glbp_agent *agent, const struct glbp_agent_group *group,
-                             const struct glbp_event *event);
+/* The facts point into the agent, so use them before anything changes. */
+void glbp_agent_facts(struct glbp_agent *agent, struct glbp_now now, struct glbp_facts *ret);
+const struct glbp_group_facts *glbp_agent_group_facts(struct glbp_agent *agent,
+                                                      struct glbp_agent_group *group,
+                                                      struct glbp_now now);
 
-/* ---- warnings_peers.c ---- */
-/* Adds its warnings to the evaluation in progress, and updates agent->missing. */
-void glbp_agent_check_peers(struct glbp_agent *agent, struct glbp_now now);
+/* ---- diagnosis.c ---- */
+/* Updates agent->conditions, and records those that begin, change or end. */
+void glbp_agent_diagnose(struct glbp_agent *agent);
+/* Records the events of the group's last step. */
+void glbp_agent_record_step(struct glbp_agent *agent, struct glbp_agent_group *group);
+/* Call it before the group gets the result. status: of HTTP, or 0. */
+void glbp_agent_record_probe(struct glbp_agent *agent, struct glbp_agent_group *group,
+                             const char *node, uint32_t status, const char *text);
+/* Reports gateways that have stopped flapping. Call it periodically. */
+void glbp_agent_expire_outages(struct glbp_agent *agent);
 
 /* ---- deprecated.c ---- */
 /* At log level debug, logs an event again under its former mnemonic, if it has one. */
@@ -249,10 +237,6 @@ void glbp_agent_forwarder_label(struct glbp_agent_group *group,
                                 struct glbp_group_config *core);
 /* The current report, or NULL if no forwarder is running. */
 const struct glbp_holders *glbp_agent_forwarder_holders(const struct glbp_agent_group *group);
-typedef void glbp_forwarder_warning_fn(struct glbp_agent *agent,
-                                       const struct glbp_agent_group *group, const char *text);
-void glbp_agent_forwarder_warnings(struct glbp_agent *agent, const struct glbp_agent_group *group,
-                                   glbp_forwarder_warning_fn *warn);
 
 /* ---- forwarder_input.c ---- */
 /* Adds or removes the label where the route has changed. */

@@ -146,6 +146,11 @@ void glbp_listeners_stop(struct glbp_listeners *listeners)
     free(listeners);
 }
 
+const char *glbp_listeners_setting(const struct glbp_listeners *listeners, enum glbp_listener which)
+{
+    return listeners->table[which].key;
+}
+
 const char *glbp_listeners_error(const struct glbp_listeners *listeners, enum glbp_listener which)
 {
     const struct listener *listener = &listeners->table[which];

@@ -30,6 +30,10 @@ void glbp_listeners_retry(struct glbp_listeners *listeners);
 /* Waits up to 1 s for responses in flight, stops all threads, and frees. NULL is allowed. */
 void glbp_listeners_stop(struct glbp_listeners *listeners);
 
+/* The setting that holds the listener's address, such as "http.listen". */
+const char *glbp_listeners_setting(const struct glbp_listeners *listeners,
+                                   enum glbp_listener which);
+
 /* Why a listener is down, and what to do. NULL if it is up or disabled. */
 const char *glbp_listeners_error(const struct glbp_listeners *listeners, enum glbp_listener which);
 

@@ -58,9 +58,7 @@ static void probe_all(struct glbp_agent *agent, const struct glbp_agent_group *g
 static void record_all(struct glbp_agent *agent, struct glbp_agent_group *group)
 {
     const struct glbp_group_config *config = glbp_group_config(group->group);
-    glbp_history_step(agent, group);
-    for (size_t i = 0; i < agent->out.events_n; i++)
-        glbp_agent_note_problem(agent, group, &agent->out.events[i]);
+    glbp_agent_record_step(agent, group);
     if (agent->out.events_dropped > 0)
         glbp_log(LOG_WARNING, "LOG", "%s Grp %u %zu events were dropped: too many at once",
                  config->name, config->id, agent->out.events_dropped);
@@ -80,6 +78,8 @@ void glbp_agent_dispatch(struct glbp_agent *agent, struct glbp_agent_group *grou
     send_all(agent, group); /* first, so that nothing delays the datagrams */
     probe_all(agent, group);
     record_all(agent, group);
+    if (out->reject == GLBP_REJECT_MEMBERS_FULL || out->reject == GLBP_REJECT_TABLE_SIZE)
+        group->full_ms = glbp_clock_mono_ms();
     persist(agent, group);
     if (out->table_changed)
         glbp_agent_count_url_mismatches(group);
@@ -201,6 +201,7 @@ static bool is_auth(enum glbp_reject reason)
 void glbp_agent_log_rejection(struct glbp_agent *agent, const struct glbp_agent_group *group,
                               enum glbp_reject reason, const struct glbp_addr *from)
 {
+    agent->rejected_ms[reason] = glbp_clock_mono_ms();
     if (group == NULL) /* groups have their own counters */
         agent->counters.rejected[reason]++;
     if (reason == GLBP_REJECT_SOURCE) /* may be a new address of a peer name */

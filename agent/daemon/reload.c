@@ -197,7 +197,7 @@ static const char *apply(struct glbp_agent *agent, struct reading *reading)
         return glbp_strerror(result);
     }
     reading->config = NULL;
-    glbp_agent_update_warnings(agent);
+    glbp_agent_diagnose(agent);
     agent->snapshot_stale = true;
     return NULL;
 }

@@ -11,8 +11,6 @@
 #include "agent/config/certificate.h"
 #include "agent/daemon/inside.h"
 
-#define OUTAGE_MEMORY_MS 300000
-
 /* ---- results of checks ---- */
 
 /* Creates one track per configured check, copying the results of any old one with that name. */
@@ -73,7 +71,7 @@ static void count_outages(const struct glbp_agent_group *group, struct glbp_trac
     uint64_t now_ms = glbp_clock_mono_ms();
     bool begins = track->passed && !report->ok;
     track->passed = report->ok;
-    if (now_ms - track->outage_ms > OUTAGE_MEMORY_MS)
+    if (now_ms - track->view.outage_ms > GLBP_STABLE_MS)
         track->view.recent_outages = 0;
     if (!begins)
         return;
@@ -83,7 +81,7 @@ static void count_outages(const struct glbp_agent_group *group, struct glbp_trac
     if (glbp_has_flag(&status.report, GLBP_FLAG_DRAINING) ||
         (index < group->section->checks_n && group->section->checks[index].kind == GLBP_CHECK_FILE))
         return;
-    track->outage_ms = now_ms;
+    track->view.outage_ms = now_ms;
     track->view.recent_outages++;
     (void)snprintf(track->last_failure, sizeof(track->last_failure), "%s", report->text);
 }
@@ -104,7 +102,7 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
     track->view.up = report->verdict == GLBP_VERDICT_UP;
     track->view.last_ms = glbp_clock_mono_ms();
     if (report->rate_limited)
-        track->rate_limited_ms = track->view.last_ms;
+        track->view.rate_limited_ms = track->view.last_ms;
     track->view.changes = report->changes;
     track->view.has_load = report->load.known;
     track->view.load = report->load.percent;
@@ -187,17 +185,16 @@ static void view_http(const struct glbp_agent *agent, struct glbp_view *ret)
 void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret)
 {
     memset(ret, 0, sizeof(*ret));
-    glbp_agent_update_warnings(agent);
+    glbp_agent_diagnose(agent);
     ret->now = glbp_clock_now();
     ret->node = agent->config->node;
     ret->version = GLBP_VERSION;
     ret->started_ms = agent->started_ms;
     ret->cluster = agent->config->cluster;
     ret->auth = auth_name(agent->config);
-    ret->warnings_n = agent->warnings.n;
-    ret->warnings = agent->warnings.shown;
-    ret->missing_n = agent->missing_n;
-    ret->missing = agent->missing;
+    ret->conditions = &agent->conditions;
+    ret->missing_n = agent->diagnosis.missing_n;
+    ret->missing = agent->diagnosis.missing;
     ret->reload_refused = agent->refused[0] != '\0';
     view_key(agent, ret);
     if (agent->config->http.certificate != NULL)
@@ -209,16 +206,13 @@ void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret)
         glbp_group_status(group->group, &status);
         if (status.incarnation > ret->incarnation)
             ret->incarnation = status.incarnation;
-        for (size_t k = 0; k < group->tracks_n; k++)
-            agent->check_views[i][k] = group->tracks[k].view;
         agent->group_views[i] = (struct glbp_group_view){
             .group = group->group,
             .section = group->section,
             .checks_n = group->tracks_n,
-            .checks = agent->check_views[i],
+            .checks = agent->group_facts[i].checks,
             .url_mismatches = group->url_mismatches,
             .holders = glbp_agent_forwarder_holders(group),
-            .outages_of = glbp_history_outages,
             .history = &group->history,
         };
     }

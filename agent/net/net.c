@@ -370,18 +370,13 @@ bool glbp_net_known_source(const struct glbp_net *net, const struct glbp_addr *a
     return false;
 }
 
-void glbp_net_troubles(const struct glbp_net *net, void (*on_trouble)(void *ctx, const char *text),
-                       void *ctx)
+struct glbp_net_problems glbp_net_problems(const struct glbp_net *net)
 {
-    if (net->why[0] != '\0')
-        on_trouble(ctx, net->why);
-    if (has_no_peers(net) && net->peerless_ticks >= PEERLESS_TICKS)
-        on_trouble(ctx, no_peers);
-    if (net->filtered_ms == 0 || glbp_clock_mono_ms() > net->filtered_ms + CHECK_MS)
-        return;
-    char text[128];
-    snprintf(text, sizeof(text), GLBP_NET_FILTERED, net->config->transport.listen.port);
-    on_trouble(ctx, text);
+    return (struct glbp_net_problems){
+        .socket_error = net->why[0] != '\0' ? net->why : NULL,
+        .no_peers = has_no_peers(net) && net->peerless_ticks >= PEERLESS_TICKS,
+        .filtered = net->filtered_ms != 0 && glbp_clock_mono_ms() <= net->filtered_ms + CHECK_MS,
+    };
 }
 
 bool glbp_net_next_silent_peer(const struct glbp_net *net, size_t *index,

@@ -82,9 +82,13 @@ void glbp_net_resolved(struct glbp_net *net, const char *host, const struct glbp
  * An agent without keys accepts new members only from these (rule T4). */
 bool glbp_net_known_source(const struct glbp_net *net, const struct glbp_addr *addr);
 
-/* Calls on_trouble() for each current problem, such as "this host has no interface eth0". */
-void glbp_net_troubles(const struct glbp_net *net, void (*on_trouble)(void *ctx, const char *text),
-                       void *ctx);
+struct glbp_net_problems {
+    const char *socket_error; /* such as "this host has no interface eth0", or NULL; borrowed */
+    bool no_peers;            /* there is no address to send to */
+    bool filtered;            /* the local firewall has recently dropped a datagram */
+};
+
+struct glbp_net_problems glbp_net_problems(const struct glbp_net *net);
 
 struct glbp_silent_peer {
     struct glbp_addr addr;

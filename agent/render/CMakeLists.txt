@@ -13,4 +13,4 @@ add_library(glbp-render STATIC
     prometheus.c
     status.c
 )
-target_link_libraries(glbp-render PUBLIC glbp-config)
+target_link_libraries(glbp-render PUBLIC glbp-diagnose)

@@ -290,7 +290,7 @@ static void put_outages(FILE *out, const struct glbp_view *view)
             fputs("glbp_gateway_outages_total{", out);
             put_label(out, "group", glbp_group_config(group->group)->name, ",");
             put_label(out, "node", table->gateways[k].node, "}");
-            put_value(out, glbp_view_outages(group, table->gateways[k].node).total);
+            put_value(out, glbp_history_outages(group->history, table->gateways[k].node).total);
         }
     }
 }
@@ -339,11 +339,16 @@ static void put_checks(FILE *out, const struct glbp_view *view)
 
 static void put_warnings(FILE *out, const struct glbp_view *view)
 {
-    put_plain(out, "glbp_warnings", "gauge", "Number of active warnings.", view->warnings_n);
+    const struct glbp_conditions *conditions = view->conditions;
+    put_plain(out, "glbp_warnings", "gauge", "Number of active warnings.",
+              conditions != NULL ? conditions->warnings_n : 0);
     put_head(out, "glbp_warning", "gauge", "1 for each active warning.");
-    for (size_t i = 0; i < view->warnings_n; i++) {
+    for (size_t i = 0; conditions != NULL && i < conditions->n; i++) {
+        char message[GLBP_CONDITION_TEXT_SIZE];
+        if (!glbp_condition_is_warning(&conditions->items[i]))
+            continue;
         fputs("glbp_warning{", out);
-        put_label(out, "text", view->warnings[i], "} 1\n");
+        put_label(out, "text", glbp_condition_message(&conditions->items[i], message), "} 1\n");
     }
 }
 

@@ -10,36 +10,8 @@
 
 #include "agent/base/holders.h"
 #include "agent/config/config.h"
+#include "agent/diagnose/diagnose.h"
 #include "agent/render/http_counters.h"
-
-/* The current state of one health check. Strings are borrowed. */
-struct glbp_check_view {
-    const char *name;
-    bool known; /* it has a verdict */
-    bool up;
-    const char *last;         /* the last result, such as "200 in 1.8 ms", or "" */
-    uint64_t last_ms;         /* monotonic time of the last result, or 0 */
-    uint64_t changes;         /* of the verdict */
-    uint32_t recent_outages;  /* changes from passing to failing, each within 5 min of the next */
-    const char *last_failure; /* the result that began the last outage, or NULL */
-    bool has_load;            /* the gateway reports its load */
-    uint32_t load;            /* percent */
-};
-
-/* How often a gateway went down without a drain, as this agent saw it. */
-struct glbp_outages {
-    uint64_t total;
-    uint32_t recent;  /* in the last series of outages */
-    uint64_t last_ms; /* monotonic */
-    bool flapping;
-};
-
-/* An address of transport.peers that is silent and belongs to no listed member. */
-struct glbp_missing_peer {
-    char node[GLBP_NODE_SIZE]; /* "" if unknown */
-    struct glbp_addr addr;
-    uint64_t heard_ms; /* monotonic; 0 never */
-};
 
 struct glbp_group_view {
     const struct glbp_group *group;
@@ -48,8 +20,7 @@ struct glbp_group_view {
     const struct glbp_check_view *checks;
     uint64_t url_mismatches;            /* deprecated */
     const struct glbp_holders *holders; /* NULL: no forwarder is running */
-    struct glbp_outages (*outages_of)(const void *history, const char *node); /* may be NULL */
-    const void *history;
+    const struct glbp_history *history; /* may be NULL */
 };
 
 /* Counters of the agent as a whole, since startup. Each group has its own as well. */
@@ -80,15 +51,14 @@ struct glbp_view {
     uint64_t incarnation;
     uint64_t started_ms; /* monotonic */
     const char *cluster;
-    const char *auth; /* "enforce", "permissive", "off" */
-    size_t warnings_n;
-    const char *const *warnings;           /* lasting problems, such as "no keys: …" */
-    bool reload_refused;                   /* the last reload failed */
-    uint32_t key_id;                       /* the signing key; 0 if datagrams are unsigned */
-    uint64_t key_until_ms;                 /* wall-clock end of its send period, or 0 */
-    uint64_t certificate_until_ms;         /* wall-clock expiry for http.listen, or 0 */
-    struct glbp_addr listen, admin_listen; /* as bound; port 0: not listening */
-    const char *host;                      /* the first of http.hosts; NULL: any is accepted */
+    const char *auth;                         /* "enforce", "permissive", "off" */
+    const struct glbp_conditions *conditions; /* NULL: none */
+    bool reload_refused;                      /* the last reload failed */
+    uint32_t key_id;                          /* the signing key; 0 if datagrams are unsigned */
+    uint64_t key_until_ms;                    /* wall-clock end of its send period, or 0 */
+    uint64_t certificate_until_ms;            /* wall-clock expiry for http.listen, or 0 */
+    struct glbp_addr listen, admin_listen;    /* as bound; port 0: not listening */
+    const char *host;                         /* the first of http.hosts; NULL: any is accepted */
     struct glbp_process_view process;
     size_t missing_n;
     const struct glbp_missing_peer *missing;
@@ -130,8 +100,6 @@ void glbp_view_reason(const struct glbp_group_status *status, char *ret);
 
 /* Datagrams rejected for `reason` by the agent and all its groups. */
 uint64_t glbp_view_rejected(const struct glbp_view *view, enum glbp_reject reason);
-
-struct glbp_outages glbp_view_outages(const struct glbp_group_view *view, const char *node);
 
 /* `/metrics`: NUL-terminated heap text, or NULL (out of memory). ret_len: its length. */
 char *glbp_render_metrics(const struct glbp_view *view, size_t *ret_len);

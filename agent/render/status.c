@@ -99,7 +99,7 @@ bool glbp_render_next_member(const struct glbp_group *group, struct glbp_now now
 {
     const struct glbp_table *table = glbp_group_table(group);
     for (; glbp_group_member(group, now, *index, ret); ++*index)
-        if (ret->alive || table->n == 0 || glbp_pool_find(table, ret->node) != NULL)
+        if (glbp_member_is_listed(table, ret))
             return true;
     return false;
 }
@@ -123,12 +123,6 @@ static const char *agent_name(uint8_t agent)
     return agent < sizeof(names) / sizeof(names[0]) ? names[agent] : "?";
 }
 
-struct glbp_outages glbp_view_outages(const struct glbp_group_view *view, const char *node)
-{
-    return view->outages_of != NULL ? view->outages_of(view->history, node)
-                                    : (struct glbp_outages){0};
-}
-
 /* Only a standby of version 0.3.0 or later updates the result for the leader's URL (rule G18). */
 static bool is_probed(const struct glbp_group *group, const struct glbp_gateway *gateway)
 {
@@ -146,6 +140,12 @@ static bool is_probed(const struct glbp_group *group, const struct glbp_gateway 
 
 static const char *probe_name(const struct glbp_group *group, const struct glbp_gateway *gateway)
 {
+    /* `reach` records failures only of a gateway that is reported healthy. */
+    bool down = gateway->state == GLBP_GATEWAY_DOWN;
+    if (down && gateway->agent == GLBP_AGENT_LOST)
+        return (gateway->reach & GLBP_REACH_RESPONDED) != 0 ? "stopped" : "unreachable";
+    if (down && (gateway->reach & GLBP_REACH_FAILING) == 0)
+        return "unknown";
     if (glbp_pool_url_stopped(gateway))
         return is_probed(group, gateway) ? "stopped" : "unknown";
     if ((gateway->reach & GLBP_REACH_FAILING) != 0)
@@ -157,7 +157,7 @@ static json_t *render_gateway(const struct glbp_group_view *view,
                               const struct glbp_gateway *gateway, uint64_t mono_ms)
 {
     const struct glbp_table *table = glbp_group_table(view->group);
-    struct glbp_outages outages = glbp_view_outages(view, gateway->node);
+    struct glbp_outages outages = glbp_history_outages(view->history, gateway->node);
     struct glbp_fields fields;
     glbp_fields_init(&fields);
     glbp_fields_uint(&fields, "slot", gateway->slot);
@@ -369,14 +369,45 @@ static json_t *render_http(const struct glbp_view *view)
     return glbp_fields_done(&fields);
 }
 
-static json_t *render_warnings(const struct glbp_view *view)
+static json_t *render_warnings(const struct glbp_conditions *conditions)
 {
     json_t *warnings = json_array();
-    for (size_t i = 0; i < view->warnings_n; i++) {
-        if (!append(&warnings, glbp_json_text(view->warnings[i])))
+    char message[GLBP_CONDITION_TEXT_SIZE];
+    for (size_t i = 0; conditions != NULL && i < conditions->n; i++) {
+        const struct glbp_condition *condition = &conditions->items[i];
+        if (glbp_condition_is_warning(condition) &&
+            !append(&warnings, glbp_json_text(glbp_condition_message(condition, message))))
             break;
     }
     return warnings;
+}
+
+static json_t *render_condition(const struct glbp_condition *condition)
+{
+    const struct glbp_condition_kind *kind = glbp_condition_kind(condition);
+    char text[GLBP_CONDITION_TEXT_SIZE];
+    struct glbp_fields fields;
+    glbp_fields_init(&fields);
+    glbp_fields_text(&fields, "code", kind->code);
+    glbp_fields_text(&fields, "group", condition->group);
+    glbp_fields_text(&fields, "node", condition->node);
+    glbp_fields_text(&fields, "subject", condition->subject);
+    glbp_fields_text(&fields, "severity", glbp_severity_name(kind->severity));
+    glbp_fields_text(&fields, "text", glbp_condition_text(condition, text));
+    glbp_fields_text(&fields, "remedy", glbp_condition_remedy(condition, text));
+    glbp_fields_bool(&fields, "secondary", condition->secondary);
+    glbp_fields_uint(&fields, "since_ms", condition->since.wall_ms);
+    return glbp_fields_done(&fields);
+}
+
+static json_t *render_conditions(const struct glbp_conditions *conditions)
+{
+    json_t *array = json_array();
+    for (size_t i = 0; conditions != NULL && i < conditions->n; i++) {
+        if (!append(&array, render_condition(&conditions->items[i])))
+            break;
+    }
+    return array;
 }
 
 static json_t *render_missing_peers(const struct glbp_view *view)
@@ -402,7 +433,7 @@ json_t *glbp_render_ready(const struct glbp_view *view)
     struct glbp_fields fields;
     glbp_fields_init(&fields);
     glbp_fields_bool(&fields, "ready", true);
-    glbp_fields_json(&fields, "warnings", render_warnings(view));
+    glbp_fields_json(&fields, "warnings", render_warnings(view->conditions));
     return glbp_fields_done(&fields);
 }
 
@@ -425,8 +456,9 @@ json_t *glbp_render_status(const struct glbp_view *view)
     glbp_fields_text(&fields, "cluster", view->cluster);
     glbp_fields_text(&fields, "auth", view->auth);
     glbp_fields_uint(&fields, "key", view->key_id);
-    glbp_fields_json(&fields, "warnings", render_warnings(view));
+    glbp_fields_json(&fields, "warnings", render_warnings(view->conditions));
     glbp_fields_json(&fields, "http", render_http(view));
     glbp_fields_json(&fields, "missing_peers", render_missing_peers(view));
+    glbp_fields_json(&fields, "conditions", render_conditions(view->conditions));
     return glbp_fields_done(&fields);
 }

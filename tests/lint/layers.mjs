@@ -14,12 +14,13 @@ const MUST_NOT = [
 ];
 // What each folder of agent/ may include, besides itself and base/. ARCHITECTURE.md has this table.
 const AGENT_MAY_INCLUDE = {
-  daemon: ['http', 'responder', 'snapshot', 'render', 'check', 'net', 'forward', 'config', 'control', 'state'],
+  daemon: ['http', 'responder', 'snapshot', 'render', 'diagnose', 'check', 'net', 'forward', 'config', 'control', 'state'],
   ctl: ['forward', 'config'],
   http: ['snapshot', 'render', 'config'],
   responder: ['snapshot', 'render', 'config'],
   snapshot: ['render', 'config'],
-  render: ['config'],
+  render: ['diagnose', 'config'],
+  diagnose: ['config'],
   check: ['config'],
   net: ['config'],
   forward: ['config'],

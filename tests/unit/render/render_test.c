@@ -110,7 +110,10 @@ static void close_pair(void)
 
 /* ---- a sample view ---- */
 
-static const char *const warnings[] = {"no keys: whoever reaches this port can join"};
+static const struct glbp_conditions conditions = {
+    .n = 2,
+    .warnings_n = 1,
+    .items = {{.code = GLBP_COND_NO_KEYS}, {.code = GLBP_COND_DRAINED, .group = "web"}}};
 static const struct glbp_check_view checks[] = {
     {.name = "health",
      .known = true,
@@ -135,8 +138,7 @@ static struct glbp_view view_of(size_t index)
         .started_ms = 100000,
         .cluster = "shop",
         .auth = "off",
-        .warnings_n = 1,
-        .warnings = warnings,
+        .conditions = &conditions,
         .reload_refused = true,
         .key_id = 7,
         .key_until_ms = UINT64_C(1800000000000),
@@ -365,9 +367,8 @@ START_TEST(admin_ready_lists_warnings)
     ck_assert_str_eq(reply.body, "{\"ready\":true}\n");
     rig_get(rig.admin_port, "/ready", "Origin: http://evil\r\n", &reply);
     ck_assert_int_eq(reply.status, 200);
-    ck_assert_str_eq(
-        reply.body,
-        "{\"ready\":true,\"warnings\":[\"no keys: whoever reaches this port can join\"]}\n");
+    ck_assert_str_eq(reply.body, "{\"ready\":true,\"warnings\":[\"no keys: any host that reaches "
+                                 "this port can join; set auth.keys\"]}\n");
     ck_assert_ptr_null(rig_field(&reply, "Access-Control-Allow-Origin"));
     rig_stop(&rig);
     close_pair();
@@ -395,7 +396,8 @@ START_TEST(metrics_have_expected_samples)
         "glbp_http_requests_total 7\n",
         "glbp_http_responses_total{class=\"2xx\"} 6\n",
         "glbp_warnings 1\n",
-        "glbp_warning{text=\"no keys: whoever reaches this port can join\"} 1\n",
+        "glbp_warning{text=\"no keys: any host that reaches this port can join; set auth.keys\"} "
+        "1\n",
         "glbp_reload_successful 0\n",
         "glbp_key_id 7\n",
         "glbp_key_until_seconds 1800000000.000\n",

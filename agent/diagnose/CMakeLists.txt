@@ -1,0 +1,13 @@
+add_library(glbp-diagnose STATIC
+    checks.c
+    compare.c
+    condition.c
+    diagnose.c
+    forwarder.c
+    history.c
+    host.c
+    peers.c
+    pool.c
+    problems.c
+)
+target_link_libraries(glbp-diagnose PUBLIC glbp-config)

@@ -1,0 +1,32 @@
+/* Decides what is wrong. The module is pure: it reads no clock, and logs nothing. */
+#ifndef GLBP_DIAGNOSE_H
+#define GLBP_DIAGNOSE_H
+
+#include "agent/diagnose/condition.h"
+#include "agent/diagnose/facts.h"
+#include "agent/diagnose/history.h"
+
+/* What a diagnosis remembers about the host for the next one. Zero it before use. */
+struct glbp_host_history {
+    struct {
+        int64_t offset_ms; /* wall clock minus monotonic clock */
+        int64_t jump_ms;
+        uint64_t jumped_ms;
+    } clock;
+    struct {
+        uint64_t n;     /* clients rejected, as of the last diagnosis */
+        uint64_t at_ms; /* when that number last rose */
+    } limits[GLBP_HTTP_LIMITS];
+};
+
+struct glbp_diagnosis {
+    struct glbp_conditions conditions; /* causes come before their effects */
+    size_t missing_n;                  /* the silent peers that belong to no listed member */
+    struct glbp_missing_peer missing[GLBP_MISSING_PEERS];
+};
+
+/* Evaluates all conditions. Call glbp_problems_expire() for each group first. */
+void glbp_diagnose(const struct glbp_facts *facts, struct glbp_host_history *history,
+                   struct glbp_diagnosis *ret);
+
+#endif

@@ -1,0 +1,84 @@
+/* What the agent remembers about a group in order to explain it: each node's outages, weights and
+ * probe errors, and the group's open problems. No protocol decision depends on it. */
+#ifndef GLBP_DIAGNOSE_HISTORY_H
+#define GLBP_DIAGNOSE_HISTORY_H
+
+#include "agent/base/log_line.h"
+#include "agent/diagnose/problems.h"
+
+/* Something flaps after this many outages in a series. A quiet period ends the series. */
+#define GLBP_FLAPPING_OUTAGES 3
+#define GLBP_STABLE_MINUTES   15
+#define GLBP_STABLE_MS        (GLBP_STABLE_MINUTES * UINT64_C(60000))
+
+#define GLBP_PROBE_RESULT_SIZE 160
+
+/* How often a gateway went down without a drain, as this agent saw it. */
+struct glbp_outages {
+    uint64_t total;
+    uint32_t recent;  /* in the last series of outages */
+    uint64_t last_ms; /* monotonic */
+    bool flapping;
+};
+
+struct glbp_node_history {
+    char node[GLBP_NODE_SIZE];
+    struct glbp_addr addr; /* of its agent, as last listed */
+    uint64_t listed_ms;    /* when a new table last listed it */
+    uint64_t gone_wall_ms; /* when its agent was last heard, if lost or shut down; else 0 */
+    struct glbp_outages outages;
+    bool in_outage;  /* not in rotation as a healthy gateway since it last went down */
+    uint32_t weight; /* as last reported; 0: not known yet */
+    struct {
+        char text[GLBP_PROBE_RESULT_SIZE]; /* the last result */
+        bool failed;                       /* without a response, or with a server error */
+        bool awaited;                      /* an outage was reported without its cause */
+        uint64_t at_ms;
+    } probe;
+    uint64_t indirect_ms; /* since when it is heard only through peers; 0: it is not */
+    uint64_t rival_ms;    /* since when it leads although this node has another leader */
+};
+
+/* Holds twice max_members nodes; the one unlisted for longest makes room. */
+struct glbp_history {
+    size_t n, capacity;
+    struct glbp_node_history *nodes; /* sorted by name */
+    struct {
+        struct glbp_outages outages; /* in which this host, not its peers, lost contact */
+        bool up;                     /* it has had contact since the last one */
+    } link;
+    struct glbp_problems problems;
+};
+
+/* Receives what is to be logged and published. A note replaces earlier ones of the same aspect and
+ * node. */
+struct glbp_history_sink {
+    void *ctx;
+    void (*event)(void *ctx, const struct glbp_event *event);
+    void (*note)(void *ctx, const char *aspect, const struct glbp_note *note);
+};
+
+/* Returns false if out of memory. The cleanup is needed in either case. */
+bool glbp_history_init(struct glbp_history *history, uint32_t max_members);
+void glbp_history_fini(struct glbp_history *history);
+
+/* NULL if the node is unknown. Valid until the group's next step. */
+struct glbp_node_history *glbp_history_find(const struct glbp_history *history, const char *node);
+
+/* All zero for an unknown node, or if `history` is NULL. */
+struct glbp_outages glbp_history_outages(const struct glbp_history *history, const char *node);
+
+/* Takes the output of a step, and passes its events on with the details that only the agent knows.
+ * group: the facts after the step. */
+void glbp_history_step(const struct glbp_group_facts *group, const struct glbp_output *out,
+                       uint64_t now_ms, const struct glbp_history_sink *sink);
+
+/* Call it before the group gets the result. status: of HTTP, or 0. */
+void glbp_history_probe(struct glbp_history *history, const char *node, uint32_t status,
+                        const char *text, uint64_t now_ms, const struct glbp_history_sink *sink);
+
+/* Reports gateways that have stopped flapping. Call it periodically. */
+void glbp_history_expire(struct glbp_history *history, uint64_t now_ms,
+                         const struct glbp_history_sink *sink);
+
+#endif

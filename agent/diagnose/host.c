@@ -1,0 +1,214 @@
+/* Conditions of the agent as a whole: its network, keys, listeners, certificate, clock and files.
+ */
+#include <stdlib.h>
+#include <time.h>
+
+#include "agent/config/certificate.h"
+#include "agent/diagnose/parts.h"
+
+#define CLOCK_JUMP_MS    2000
+#define CLOCK_WARNING_MS 600000 /* how long a clock jump is reported */
+#define PROBE_FRESH_MS   120000
+#define HTTP_WARNING_MS  60000
+
+/* ---- the network ---- */
+
+/* The rejections that a wrong setting causes, each with its variant of the remedy. Those that a
+ * neighbouring cluster causes are reported only if this node is alone in some group. */
+static const struct {
+    enum glbp_reject reason;
+    unsigned variant;
+    bool only_if_alone;
+} rejections[] = {
+    {GLBP_REJECT_UNSIGNED, 0, false}, {GLBP_REJECT_KEY_UNKNOWN, 0, false},
+    {GLBP_REJECT_BAD_MAC, 0, false},  {GLBP_REJECT_KEY_TIME, 1, false},
+    {GLBP_REJECT_URL, 2, false},      {GLBP_REJECT_FUTURE, 3, false},
+    {GLBP_REJECT_SOURCE, 4, false},   {GLBP_REJECT_CLUSTER, 5, true},
+    {GLBP_REJECT_GROUP, 6, true},     {GLBP_REJECT_MAGIC, 7, true},
+};
+
+static bool is_rejected(const struct glbp_facts *facts, enum glbp_reject reason, bool only_if_alone)
+{
+    for (size_t i = 0; i < facts->groups_n; i++)
+        if (glbp_diagnose_recurs(&facts->groups[i], facts->rejected_ms[reason], facts->now) &&
+            (!only_if_alone || glbp_diagnose_is_alone(&facts->groups[i])))
+            return true;
+    return false;
+}
+
+bool glbp_diagnose_network(const struct glbp_facts *facts, struct glbp_conditions *list)
+{
+    if (facts->socket_error != NULL)
+        glbp_conditions_add(list, GLBP_COND_SOCKET,
+                            (struct glbp_finding){.detail = facts->socket_error});
+    if (facts->no_peers)
+        glbp_conditions_add(list, GLBP_COND_NO_PEERS, (struct glbp_finding){0});
+    if (facts->filtered)
+        glbp_conditions_add(list, GLBP_COND_FILTERED,
+                            (struct glbp_finding){.value = facts->config->transport.listen.port});
+    bool rejecting = false;
+    for (size_t i = 0; i < sizeof(rejections) / sizeof(*rejections); i++) {
+        if (!is_rejected(facts, rejections[i].reason, rejections[i].only_if_alone))
+            continue;
+        glbp_conditions_add(list, GLBP_COND_REJECTED,
+                            (struct glbp_finding){.subject = glbp_reject_name(rejections[i].reason),
+                                                  .variant = rejections[i].variant});
+        rejecting = true;
+    }
+    return rejecting;
+}
+
+/* ---- keys ---- */
+
+static uint32_t newest_key(const struct glbp_config *config, uint64_t wall_ms)
+{
+    uint32_t newest = 0;
+    for (size_t i = 0; i < config->auth.keys_n; i++) {
+        const struct glbp_key *key = &config->auth.keys[i];
+        if (key->id > newest && key->send_from_ms <= wall_ms && wall_ms < key->send_until_ms)
+            newest = key->id;
+    }
+    return newest;
+}
+
+/* Names the nodes that lack the newest key, and so keep all from signing with it (rule T10). */
+static void check_new_key(const struct glbp_facts *facts, struct glbp_conditions *list)
+{
+    uint32_t newest = newest_key(facts->config, facts->now.wall_ms);
+    if (newest == facts->keys.send_id || !facts->has_live_peer)
+        return;
+    for (size_t g = 0; g < facts->groups_n; g++) {
+        const struct glbp_group_facts *group = &facts->groups[g];
+        for (size_t i = 0; i < group->status.members_n; i++) {
+            const struct glbp_member_view *member = &group->members[i];
+            bool differs = member->report.key == newest &&
+                           member->report.fingerprint != group->config->fingerprint;
+            if (member->heard && (member->report.key < newest || differs))
+                glbp_conditions_add(list, GLBP_COND_KEY_PENDING,
+                                    (struct glbp_finding){
+                                        .node = member->node, .variant = differs, .value = newest});
+        }
+    }
+}
+
+static void check_keys(const struct glbp_facts *facts, struct glbp_conditions *list)
+{
+    if (facts->config->auth.keys_n == 0)
+        glbp_conditions_add(list, GLBP_COND_NO_KEYS, (struct glbp_finding){0});
+    else if (facts->config->auth.mode == GLBP_AUTH_PERMISSIVE)
+        glbp_conditions_add(list, GLBP_COND_PERMISSIVE, (struct glbp_finding){0});
+    check_new_key(facts, list);
+    if (facts->keys.send_stale)
+        glbp_conditions_add(list, GLBP_COND_KEY_EXPIRED,
+                            (struct glbp_finding){.subject = "signing"});
+    if (facts->keys.accept_stale)
+        glbp_conditions_add(list, GLBP_COND_KEY_EXPIRED,
+                            (struct glbp_finding){.subject = "verifying", .variant = 1});
+}
+
+/* ---- HTTP ---- */
+
+static void check_listeners(const struct glbp_facts *facts, struct glbp_conditions *list)
+{
+    for (size_t i = 0; i < GLBP_LISTENER_FACTS; i++)
+        if (facts->listeners[i].error != NULL)
+            glbp_conditions_add(list, GLBP_COND_LISTENER,
+                                (struct glbp_finding){.subject = facts->listeners[i].setting,
+                                                      .detail = facts->listeners[i].error});
+}
+
+/* Reports each limit that has recently rejected clients. */
+static void check_clients(const struct glbp_facts *facts, struct glbp_host_history *history,
+                          struct glbp_conditions *list)
+{
+    static const char *const limits[GLBP_HTTP_LIMITS] = {
+        "http.limits.connections", "http.limits.per_address",
+        "http.limits.streams or http.limits.polls"};
+    uint64_t now_ms = facts->now.mono_ms;
+    for (size_t i = 0; i < GLBP_HTTP_LIMITS; i++) {
+        if (facts->refused[i] != history->limits[i].n)
+            history->limits[i].at_ms = now_ms;
+        history->limits[i].n = facts->refused[i];
+        if (facts->refused[i] != 0 && now_ms < history->limits[i].at_ms + HTTP_WARNING_MS)
+            glbp_conditions_add(list, GLBP_COND_CLIENTS_REJECTED,
+                                (struct glbp_finding){.subject = limits[i]});
+    }
+}
+
+#define DATE_SIZE sizeof("2027-03-01")
+
+/* Formats the date in UTC. */
+static const char *date_text(uint64_t wall_ms, char buf[DATE_SIZE])
+{
+    time_t seconds = (time_t)(wall_ms / 1000);
+    struct tm tm;
+    return gmtime_r(&seconds, &tm) != NULL && strftime(buf, DATE_SIZE, "%F", &tm) > 0 ? buf : "?";
+}
+
+static void check_certificate(const struct glbp_facts *facts, struct glbp_conditions *list)
+{
+    enum { EXPIRES, EXPIRED, NOT_YET_VALID };
+    const struct glbp_certificate *certificate = facts->config->http.certificate;
+    uint64_t wall_ms = facts->now.wall_ms;
+    if (certificate == NULL)
+        return;
+    if (facts->renewal_error[0] != '\0')
+        glbp_conditions_add(list, GLBP_COND_CERTIFICATE_REJECTED,
+                            (struct glbp_finding){.detail = facts->renewal_error});
+    bool early = wall_ms < certificate->from_ms;
+    bool late = wall_ms >= certificate->until_ms;
+    if (!early && !late && !glbp_certificate_ends(certificate, wall_ms))
+        return;
+    char date[DATE_SIZE];
+    glbp_conditions_add(
+        list, GLBP_COND_CERTIFICATE,
+        (struct glbp_finding){
+            .subject = certificate->cert_path,
+            .variant = early ? NOT_YET_VALID : (late ? EXPIRED : EXPIRES),
+            .detail = date_text(early ? certificate->from_ms : certificate->until_ms, date)});
+}
+
+/* ---- the process ---- */
+
+static void check_clock(struct glbp_now now, struct glbp_host_history *history,
+                        struct glbp_conditions *list)
+{
+    int64_t offset_ms = (int64_t)now.wall_ms - (int64_t)now.mono_ms;
+    if (history->clock.offset_ms != 0 &&
+        llabs(offset_ms - history->clock.offset_ms) >= CLOCK_JUMP_MS) {
+        history->clock.jump_ms = offset_ms - history->clock.offset_ms;
+        history->clock.jumped_ms = now.mono_ms;
+    }
+    history->clock.offset_ms = offset_ms;
+    int64_t jump_ms = history->clock.jump_ms;
+    if (jump_ms != 0 && now.mono_ms < history->clock.jumped_ms + CLOCK_WARNING_MS)
+        glbp_conditions_add(
+            list, GLBP_COND_CLOCK_JUMP,
+            (struct glbp_finding){.value = (jump_ms + (jump_ms < 0 ? -500 : 500)) / 1000});
+}
+
+static void check_process(const struct glbp_facts *facts, struct glbp_conditions *list)
+{
+    if (facts->reload_error[0] != '\0')
+        glbp_conditions_add(list, GLBP_COND_RELOAD_FAILED,
+                            (struct glbp_finding){.detail = facts->reload_error});
+    if (facts->restart_due)
+        glbp_conditions_add(list, GLBP_COND_RESTART_NEEDED, (struct glbp_finding){0});
+    if (facts->state_error != NULL)
+        glbp_conditions_add(list, GLBP_COND_STATE_FILE,
+                            (struct glbp_finding){.subject = facts->config->state_dir,
+                                                  .detail = facts->state_error});
+    if (facts->probe_failed_ms != 0 && facts->now.mono_ms < facts->probe_failed_ms + PROBE_FRESH_MS)
+        glbp_conditions_add(list, GLBP_COND_CANNOT_PROBE, (struct glbp_finding){0});
+}
+
+void glbp_diagnose_host(const struct glbp_facts *facts, struct glbp_host_history *history,
+                        struct glbp_conditions *list)
+{
+    check_keys(facts, list);
+    check_listeners(facts, list);
+    check_certificate(facts, list);
+    check_clock(facts->now, history, list);
+    check_process(facts, list);
+    check_clients(facts, history, list);
+}

@@ -1,0 +1,43 @@
+/* The parts of a diagnosis. Each adds its conditions to the list. */
+#ifndef GLBP_DIAGNOSE_PARTS_H
+#define GLBP_DIAGNOSE_PARTS_H
+
+#include "agent/diagnose/diagnose.h"
+
+/* ---- host.c ---- */
+/* Returns whether datagrams arrive but are rejected, which rules out the network. */
+bool glbp_diagnose_network(const struct glbp_facts *facts, struct glbp_conditions *list);
+void glbp_diagnose_host(const struct glbp_facts *facts, struct glbp_host_history *history,
+                        struct glbp_conditions *list);
+
+/* ---- peers.c ---- */
+void glbp_diagnose_peers(const struct glbp_facts *facts, bool rejecting,
+                         struct glbp_diagnosis *diagnosis);
+bool glbp_diagnose_is_alone(const struct glbp_group_facts *group);
+/* Whether the group is rejecting nodes for lack of room, which looks like a firewall. */
+bool glbp_diagnose_is_full(const struct glbp_group_facts *group, struct glbp_now now);
+/* Whether something that recurs with every hello of a peer was last seen so recently, at `at_ms`,
+ * that it still goes on. */
+bool glbp_diagnose_recurs(const struct glbp_group_facts *group, uint64_t at_ms,
+                          struct glbp_now now);
+
+/* ---- problems.c ---- */
+void glbp_diagnose_problems(const struct glbp_group_facts *group, struct glbp_now now,
+                            struct glbp_conditions *list);
+
+/* ---- checks.c ---- */
+/* Returns whether a check or a command explains why the local gateway may be down. */
+bool glbp_diagnose_checks(const struct glbp_group_facts *group, struct glbp_now now,
+                          struct glbp_conditions *list);
+
+/* ---- pool.c ---- */
+void glbp_diagnose_pool(const struct glbp_group_facts *group, struct glbp_now now,
+                        bool own_state_explained, struct glbp_conditions *list);
+/* Whether `glbpctl forget` is good advice for the node. */
+bool glbp_diagnose_may_forget(const struct glbp_group_facts *group, const char *node);
+
+/* ---- forwarder.c ---- */
+void glbp_diagnose_forwarder(const struct glbp_facts *facts, const struct glbp_group_facts *group,
+                             struct glbp_conditions *list);
+
+#endif

@@ -1,0 +1,181 @@
+/* Conditions of other agents: missing, silent, heard only indirectly, or a second leader. */
+#include <stdio.h>
+#include <string.h>
+#include <sys/param.h>
+
+#include "agent/base/log_line.h"
+#include "agent/diagnose/parts.h"
+
+#define RECURS_MIN_MS 1000
+
+bool glbp_diagnose_recurs(const struct glbp_group_facts *group, uint64_t at_ms, struct glbp_now now)
+{
+    return at_ms != 0 && now.mono_ms < at_ms + MAX(RECURS_MIN_MS, 2 * group->config->hello_ms);
+}
+
+bool glbp_diagnose_is_full(const struct glbp_group_facts *group, struct glbp_now now)
+{
+    return glbp_diagnose_recurs(group, group->full_ms, now);
+}
+
+/* A node with a duplicate name receives datagrams, but takes no part. */
+bool glbp_diagnose_is_alone(const struct glbp_group_facts *group)
+{
+    for (size_t i = 0; i < group->status.members_n; i++)
+        if (glbp_member_is_listed(group->table, &group->members[i]))
+            return false;
+    return !group->status.duplicate;
+}
+
+/* ---- hosts of transport.peers ---- */
+
+/* True if the status already shows the host as a member. A peer behind NAT responds from another
+ * address than the configured one, but advertises that one. */
+static bool is_member(const struct glbp_facts *facts, const struct glbp_missing_peer *peer)
+{
+    for (size_t g = 0; g < facts->groups_n; g++) {
+        const struct glbp_group_facts *group = &facts->groups[g];
+        for (size_t i = 0; i < group->status.members_n; i++) {
+            const struct glbp_member_view *member = &group->members[i];
+            if ((member->direct || peer->heard_ms != 0) &&
+                glbp_addr_eq(&member->report.addr, &peer->addr) &&
+                glbp_member_is_listed(group->table, member))
+                return true;
+        }
+    }
+    return false;
+}
+
+/* The node that was last listed at this address, or NULL. */
+static const struct glbp_node_history *last_node_at(const struct glbp_facts *facts,
+                                                    const struct glbp_addr *addr)
+{
+    const struct glbp_node_history *last = NULL;
+    for (size_t i = 0; i < facts->groups_n; i++) {
+        const struct glbp_history *history = facts->groups[i].history;
+        for (size_t k = 0; k < history->n; k++)
+            if (glbp_addr_eq(&history->nodes[k].addr, addr) &&
+                (last == NULL || history->nodes[k].listed_ms > last->listed_ms))
+                last = &history->nodes[k];
+    }
+    return last;
+}
+
+static void add_missing(const struct glbp_missing_peer *peer, uint64_t gone_wall_ms, bool full,
+                        struct glbp_conditions *list)
+{
+    enum { UNNAMED, NAMED, DATED };
+    char ip[GLBP_ADDR_TEXT_SIZE], address[GLBP_PARAMETER_SIZE], since[GLBP_LOG_TIME_SIZE] = "";
+    glbp_addr_text(&peer->addr, ip);
+    (void)snprintf(address, sizeof(address), "%s port %u", ip, peer->addr.port);
+    struct glbp_finding finding = {.node = peer->node, .subject = address};
+    if (peer->heard_ms == 0) {
+        finding.secondary = full;
+        glbp_conditions_add(list, GLBP_COND_PEER_NEVER_HEARD, finding);
+        return;
+    }
+    finding.variant = peer->node[0] != '\0' ? NAMED : UNNAMED;
+    if (gone_wall_ms != 0) {
+        glbp_log_line_time(gone_wall_ms, since);
+        finding.variant = DATED;
+        finding.detail = since;
+    }
+    glbp_conditions_add(list, GLBP_COND_PEER_MISSING, finding);
+}
+
+static void check_configured_peers(const struct glbp_facts *facts, struct glbp_diagnosis *diagnosis)
+{
+    uint32_t hold_ms = 0;
+    bool full = false;
+    for (size_t i = 0; i < facts->groups_n; i++) {
+        hold_ms = MAX(hold_ms, facts->groups[i].config->hold_ms);
+        full = full || glbp_diagnose_is_full(&facts->groups[i], facts->now);
+    }
+    diagnosis->missing_n = 0;
+    for (size_t i = 0; i < facts->silent_n && diagnosis->missing_n < GLBP_MISSING_PEERS; i++) {
+        const struct glbp_missing_peer *peer = &facts->silent[i];
+        if ((peer->heard_ms != 0 && facts->now.mono_ms < peer->heard_ms + hold_ms) ||
+            is_member(facts, peer))
+            continue;
+        const struct glbp_node_history *last = last_node_at(facts, &peer->addr);
+        struct glbp_missing_peer *missing = &diagnosis->missing[diagnosis->missing_n++];
+        *missing = *peer;
+        if (last != NULL)
+            memcpy(missing->node, last->node, sizeof(missing->node));
+        add_missing(missing, last != NULL ? last->gone_wall_ms : 0, full, &diagnosis->conditions);
+    }
+}
+
+/* ---- members ---- */
+
+/* Returns for how long the condition has been true, and updates *since_ms. */
+static uint64_t duration_ms(bool condition, uint64_t now_ms, uint64_t *since_ms)
+{
+    if (!condition)
+        *since_ms = 0;
+    else if (*since_ms == 0)
+        *since_ms = now_ms;
+    return condition ? now_ms - *since_ms : 0;
+}
+
+/* Both conditions occur briefly in any failover, so they count only after a hold time. */
+static void check_one_way(const struct glbp_group_facts *group,
+                          const struct glbp_member_view *member, struct glbp_now now,
+                          struct glbp_conditions *list)
+{
+    struct glbp_node_history *entry = glbp_history_find(group->history, member->node);
+    if (entry == NULL)
+        return;
+    const char *avg = group->status.avg;
+    bool indirect = member->alive && !member->direct;
+    bool rival = member->direct && member->report.state == GLBP_ACTIVE && avg[0] != '\0' &&
+                 strcmp(avg, member->node) != 0;
+    const struct glbp_finding finding = {.group = group->config->name,
+                                         .node = member->node,
+                                         .secondary = glbp_diagnose_is_full(group, now)};
+    if (duration_ms(indirect, now.mono_ms, &entry->indirect_ms) >= group->config->hold_ms)
+        glbp_conditions_add(list, GLBP_COND_PEER_INDIRECT, finding);
+    if (duration_ms(rival, now.mono_ms, &entry->rival_ms) >= group->config->hold_ms)
+        glbp_conditions_add(list, GLBP_COND_SECOND_LEADER, finding);
+}
+
+static void check_members(const struct glbp_facts *facts, const struct glbp_group_facts *group,
+                          bool rejecting, struct glbp_conditions *list)
+{
+    const char *name = group->config->name;
+    const struct glbp_outages *link = &group->history->link.outages;
+    bool full = glbp_diagnose_is_full(group, facts->now);
+    if (link->flapping)
+        glbp_conditions_add(list, GLBP_COND_LINK_FLAPPING,
+                            (struct glbp_finding){.group = name, .value = link->recent});
+    if (full)
+        glbp_conditions_add(
+            list, GLBP_COND_TOO_MANY_AGENTS,
+            (struct glbp_finding){.group = name, .value = group->config->max_members});
+    if (glbp_diagnose_is_alone(group))
+        glbp_conditions_add(list, GLBP_COND_ALONE,
+                            (struct glbp_finding){.group = name,
+                                                  .value = facts->config->transport.listen.port,
+                                                  .secondary = full || rejecting});
+    for (size_t i = 0; i < group->status.members_n; i++) {
+        const struct glbp_member_view *member = &group->members[i];
+        check_one_way(group, member, facts->now, list);
+        if (member->alive || member->resigned || !glbp_member_is_listed(group->table, member))
+            continue;
+        glbp_conditions_add(
+            list, GLBP_COND_AGENT_SILENT,
+            (struct glbp_finding){.group = name,
+                                  .node = member->node,
+                                  .variant = glbp_diagnose_may_forget(group, member->node),
+                                  .value = member->report.addr.port,
+                                  .secondary = full});
+    }
+}
+
+void glbp_diagnose_peers(const struct glbp_facts *facts, bool rejecting,
+                         struct glbp_diagnosis *diagnosis)
+{
+    check_configured_peers(facts, diagnosis);
+    for (size_t i = 0; i < facts->groups_n; i++)
+        check_members(facts, &facts->groups[i], rejecting, &diagnosis->conditions);
+}

@@ -1,0 +1,106 @@
+/* Conditions of a group's pool: its leader, its settings and its gateways. */
+#include <string.h>
+
+#include "agent/diagnose/parts.h"
+#include "proto/group/pool.h"
+#include "proto/text.h"
+
+/* Only the leader can forget a node. In a minority, silent nodes are probably beyond a partition.
+ */
+bool glbp_diagnose_may_forget(const struct glbp_group_facts *group, const char *node)
+{
+    const struct glbp_gateway *gateway = glbp_pool_find(group->table, node);
+    return group->status.state == GLBP_ACTIVE && !group->status.minority && gateway != NULL &&
+           glbp_pool_weight(group->table, gateway) == 0;
+}
+
+/* With different group names, /pool/NAME would fail at some agents. */
+static void check_settings(const struct glbp_group_facts *group, struct glbp_conditions *list)
+{
+    const struct glbp_group_config *config = group->config;
+    const struct glbp_table *table = group->table;
+    const struct glbp_head *head = &table->head;
+    const char *avg = group->status.avg;
+    if (group->status.state == GLBP_ACTIVE || strcmp(table->stamp.avg, avg) != 0 ||
+        table->stamp.term == 0)
+        return;
+    if (head->load_balancing != config->load_balancing || head->refresh_ms != config->refresh_ms ||
+        head->hold_ms != config->hold_ms)
+        glbp_conditions_add(list, GLBP_COND_LEADER_DIFFERS,
+                            (struct glbp_finding){.group = config->name, .detail = avg});
+    if (strcmp(head->group_name, config->name) != 0)
+        glbp_conditions_add(list, GLBP_COND_GROUP_NAME,
+                            (struct glbp_finding){.group = config->name,
+                                                  .subject = head->group_name,
+                                                  .value = config->id,
+                                                  .detail = avg});
+}
+
+static void add_down(const struct glbp_group_facts *group, const struct glbp_gateway *gateway,
+                     bool own_state_explained, struct glbp_conditions *list)
+{
+    enum { REMOTE, LOCAL, AGENT_LEFT, AGENT_LEFT_FORGETTABLE };
+    struct glbp_finding finding = {.group = group->config->name, .node = gateway->node};
+    if (strcmp(gateway->node, group->status.node) == 0) {
+        if (own_state_explained)
+            return;
+        finding.variant = LOCAL;
+    } else if (gateway->agent == GLBP_AGENT_LEFT) {
+        finding.variant =
+            glbp_diagnose_may_forget(group, gateway->node) ? AGENT_LEFT_FORGETTABLE : AGENT_LEFT;
+    } else {
+        finding.variant = REMOTE;
+        finding.secondary = group->status.minority && gateway->agent == GLBP_AGENT_LOST;
+    }
+    glbp_conditions_add(list, GLBP_COND_GATEWAY_DOWN, finding);
+}
+
+static void check_flapping(const struct glbp_group_facts *group, const char *node,
+                           struct glbp_now now, struct glbp_conditions *list)
+{
+    struct glbp_outages outages = glbp_history_outages(group->history, node);
+    if (!outages.flapping)
+        return;
+    char ago[GLBP_PARAMETER_SIZE];
+    struct glbp_text text;
+    glbp_text_init(&text, ago, sizeof(ago));
+    glbp_text_duration(&text, now.mono_ms - outages.last_ms);
+    glbp_conditions_add(
+        list, GLBP_COND_GATEWAY_FLAPPING,
+        (struct glbp_finding){
+            .group = group->config->name, .node = node, .value = outages.recent, .detail = ago});
+}
+
+static bool has_traffic(const struct glbp_table *table)
+{
+    for (size_t i = 0; i < table->n; i++)
+        if (glbp_pool_weight(table, &table->gateways[i]) > 0)
+            return true;
+    return false;
+}
+
+void glbp_diagnose_pool(const struct glbp_group_facts *group, struct glbp_now now,
+                        bool own_state_explained, struct glbp_conditions *list)
+{
+    const struct glbp_table *table = group->table;
+    const char *name = group->config->name;
+    check_settings(group, list);
+    if (!group->status.follows) /* below Listen, the socket or a duplicate name is the cause */
+        glbp_conditions_add(
+            list, GLBP_COND_NO_LEADER,
+            (struct glbp_finding){.group = name, .secondary = group->status.state < GLBP_LISTEN});
+    if ((table->head.flags & GLBP_HEAD_PANIC) != 0)
+        glbp_conditions_add(list, GLBP_COND_PANIC, (struct glbp_finding){.group = name});
+    if (table->n > 0 && !has_traffic(table))
+        glbp_conditions_add(list, GLBP_COND_NO_GATEWAY, (struct glbp_finding){.group = name});
+    for (size_t i = 0; i < table->n; i++) {
+        const struct glbp_gateway *gateway = &table->gateways[i];
+        if (gateway->state == GLBP_GATEWAY_DOWN)
+            add_down(group, gateway, own_state_explained, list);
+        if (gateway->state == GLBP_GATEWAY_SUSPECT && gateway->agent == GLBP_AGENT_LEFT &&
+            strcmp(gateway->node, group->status.node) != 0)
+            glbp_conditions_add(list, GLBP_COND_AGENT_STOPPED,
+                                (struct glbp_finding){.group = name, .node = gateway->node});
+        check_flapping(group, gateway->node, now, list);
+    }
+}

@@ -1,0 +1,196 @@
+/* Every condition that the agent can diagnose. docs/runbook.md has a row for each code. */
+#ifndef GLBP_DIAGNOSE_TABLE_H
+#define GLBP_DIAGNOSE_TABLE_H
+
+/* Each row has the constant, the code, the log mnemonic, the severity, the way it is reported (see
+ * enum glbp_reporting), the text and the remedy. Both may refer to fields of the condition:
+ *   %g group    %n node    %s subject    %v value    %e detail
+ * In a text or remedy of the form "A|B|C", the condition's `variant` selects one, counting from 0.
+ * The last one also stands for all later variants. */
+/* clang-format off */
+#define GLBP_CONDITIONS(X) \
+    /* ---- host.c: the network ---- */ \
+    X(GLBP_COND_SOCKET, "socket", "NOSOCKET", WARNING, MODULE_LOGS, \
+      "%e", \
+      "") \
+    X(GLBP_COND_NO_PEERS, "no_peers", "NOSOCKET", WARNING, MODULE_LOGS, \
+      "no peers: transport.peers names no other node that has an address, and " \
+      "transport.multicast is off", \
+      "set one of them") \
+    X(GLBP_COND_FILTERED, "filtered", "NOSOCKET", WARNING, MODULE_LOGS, \
+      "a firewall on this host drops datagrams of this agent", \
+      "allow UDP port %v") \
+    X(GLBP_COND_REJECTED, "rejected", "BADAUTH", WARNING, FINDING, \
+      "datagrams from other agents are rejected (%s)", \
+      "give all hosts the same auth.keys and the same cluster|" \
+      "check the clocks, and accept_from and accept_until in auth.keys|" \
+      "give all hosts the same url_allow|" \
+      "correct the clocks|" \
+      "without keys, list every host in transport.peers|" \
+      "if this host belongs with them, give it the same cluster|" \
+      "if this host belongs with them, give it the same groups[].id|" \
+      "they use another protocol version; upgrade all hosts") \
+    /* ---- host.c: keys ---- */ \
+    X(GLBP_COND_NO_KEYS, "no_keys", "CONFIG", WARNING, LOGGED, \
+      "no keys: any host that reaches this port can join", \
+      "set auth.keys") \
+    X(GLBP_COND_PERMISSIVE, "permissive", "CONFIG", WARNING, LOGGED, \
+      "auth.mode is permissive: unauthenticated hosts can join", \
+      "remove it once all nodes have a key") \
+    X(GLBP_COND_KEY_PENDING, "key_pending", "CONFIG", WARNING, LOGGED, \
+      "key %v is not in use yet: %n does not have it|" \
+      "key %v is not in use yet: %n has a different key with that ID", \
+      "add it there|copy the same file to all hosts") \
+    X(GLBP_COND_KEY_EXPIRED, "key_expired", "CONFIG", WARNING, LOGGED, \
+      "no key is currently valid for %s: using the last valid one|" \
+      "no key is currently valid for %s: still accepting the last valid one", \
+      "add a key") \
+    /* ---- host.c: HTTP ---- */ \
+    X(GLBP_COND_LISTENER, "listener", "HTTP", WARNING, LOGGED, \
+      "%e", \
+      "") \
+    X(GLBP_COND_CLIENTS_REJECTED, "clients_rejected", "HTTP", WARNING, LOGGED, \
+      "HTTP clients are being rejected: %s is reached", \
+      "raise it, or find the source of the load") \
+    X(GLBP_COND_CERTIFICATE, "certificate", "CONFIG", WARNING, LOGGED, \
+      "http.tls: certificate expires on %e|" \
+      "http.tls: certificate expired on %e|" \
+      "http.tls: certificate is not valid before %e", \
+      "renew %s|renew %s|check this host's clock and %s") \
+    X(GLBP_COND_CERTIFICATE_REJECTED, "certificate_rejected", "CONFIG", WARNING, LOGGED, \
+      "http.tls: the old certificate stays in use: %e", \
+      "") \
+    /* ---- host.c: the process ---- */ \
+    X(GLBP_COND_CLOCK_JUMP, "clock_jump", "CLOCK", WARNING, LOGGED, \
+      "the clock of this host jumped by %v s", \
+      "check its time synchronisation") \
+    X(GLBP_COND_RELOAD_FAILED, "reload_failed", "CONFIG", WARNING, MODULE_LOGS, \
+      "the last reload failed, and a restart may fail too: %e", \
+      "") \
+    X(GLBP_COND_RESTART_NEEDED, "restart_needed", "CONFIG", WARNING, LOGGED, \
+      "some configuration changes need a restart", \
+      "glbpctl reload lists them") \
+    X(GLBP_COND_STATE_FILE, "state_file", "STATE", WARNING, EVENTS_LOG, \
+      "the state file cannot be written: %e", \
+      "check the free space and permissions of %s") \
+    X(GLBP_COND_CANNOT_PROBE, "cannot_probe", "TRACK", WARNING, LOGGED, \
+      "cannot probe gateway URLs", \
+      "check DNS, memory and file descriptors") \
+    /* ---- peers.c ---- */ \
+    X(GLBP_COND_PEER_NEVER_HEARD, "peer_never_heard", "NOSOCKET", WARNING, LOGGED, \
+      "peer %s has never responded since this agent started", \
+      "run glbpd there, list this host in its transport.peers, and allow UDP in the firewalls") \
+    X(GLBP_COND_PEER_MISSING, "peer_missing", "MEMBER", WARNING, LOGGED, \
+      "peer %s is missing|peer %n at %s is missing|peer %n at %s is missing, last heard %e", \
+      "restore that host, or remove it from transport.peers and reload") \
+    X(GLBP_COND_PEER_INDIRECT, "peer_indirect", "ONEWAY", WARNING, LOGGED, \
+      "%n is heard only through other peers: its datagrams do not arrive here", \
+      "allow UDP from it in the firewalls, starting with this host's") \
+    X(GLBP_COND_SECOND_LEADER, "second_leader", "ONEWAY", WARNING, LOGGED, \
+      "%n acts as a second leader and serves its own pool", \
+      "check that the firewalls let it receive UDP") \
+    X(GLBP_COND_LINK_FLAPPING, "link_flapping", "FLAPPING", WARNING, LOGGED, \
+      "this host's link is flapping: it lost contact with the other agents %v times", \
+      "check its cable, switch port and firewall") \
+    X(GLBP_COND_TOO_MANY_AGENTS, "too_many_agents", "BADPACKET", WARNING, FINDING, \
+      "there are more agents than max_members (%v) allows", \
+      "raise it on every host and restart the agents") \
+    X(GLBP_COND_ALONE, "alone", "MEMBER", WARNING, FINDING, \
+      "no other agent found", \
+      "install glbpd on the other hosts and allow UDP between them (port %v); without " \
+      "multicast, list them in transport.peers") \
+    X(GLBP_COND_AGENT_SILENT, "agent_silent", "MEMBER", WARNING, FINDING, \
+      "the agent of %n is silent", \
+      "start it, or open UDP port %v between both hosts|" \
+      "start it, or open UDP port %v between both hosts, or run glbpctl forget %n if that host " \
+      "is gone for good") \
+    /* ---- problems.c ---- */ \
+    X(GLBP_COND_URL_FAILS, "url_fails", "URL", WARNING, EVENTS_LOG, \
+      "the URL of %n does not respond as expected, though its agent reports it healthy", \
+      "check that clients can reach it") \
+    X(GLBP_COND_PEER_DEAF, "peer_deaf", "ONEWAY", WARNING, EVENTS_LOG, \
+      "%n is heard, but does not hear this node", \
+      "check firewalls, and max_members on that node") \
+    X(GLBP_COND_MINORITY, "minority", "MINORITY", WARNING, EVENTS_LOG, \
+      "%e agents are lost: this node may be in a minority partition", \
+      "check this host's network first") \
+    X(GLBP_COND_DUPLICATE_NAME, "duplicate_name", "DUPNODE", ERROR, EVENTS_LOG, \
+      "duplicate node name %n, also used at %e", \
+      "give each node its own name") \
+    X(GLBP_COND_CUT_OFF, "cut_off", "NOSOCKET", ERROR, EVENTS_LOG, \
+      "nothing can be sent to any peer", \
+      "check the network of this host") \
+    X(GLBP_COND_PEER_DIFFERS, "peer_differs", "CONFIG", WARNING, EVENTS_LOG, \
+      "member %n (%e)", \
+      "") \
+    /* ---- pool.c ---- */ \
+    X(GLBP_COND_LEADER_DIFFERS, "leader_differs", "CONFIG", WARNING, LOGGED, \
+      "load_balancing, refresh_ms or hold_ms differs from that of node %e, the leader, whose " \
+      "values apply", \
+      "use the same values on all hosts") \
+    X(GLBP_COND_GROUP_NAME, "group_name", "CONFIG", WARNING, LOGGED, \
+      "node %e calls group %v %s", \
+      "give it one name everywhere") \
+    X(GLBP_COND_PANIC, "panic", "PANIC", WARNING, EVENTS_LOG, \
+      "panic mode keeps unhealthy gateways in rotation", \
+      "check what they all depend on") \
+    X(GLBP_COND_NO_LEADER, "no_leader", "STATECHANGE", WARNING, FINDING, \
+      "no leader is elected", \
+      "an election takes about a second; if this persists, see glbpctl events") \
+    X(GLBP_COND_NO_GATEWAY, "no_gateway", "POOL", ERROR, FINDING, \
+      "no gateway is in rotation", \
+      "start a gateway and review its health checks; until then, clients try all gateways") \
+    X(GLBP_COND_GATEWAY_DOWN, "gateway_down", "GATEWAY", WARNING, FINDING, \
+      "the gateway of %n is down and gets no traffic|" \
+      "this gateway is down although no check fails|" \
+      "the gateway of %n is down, and its agent has shut down", \
+      "run glbpctl doctor on that host|" \
+      "see its weight and state in glbpctl status, and the cause in glbpctl events|" \
+      "start both|" \
+      "start both, or run glbpctl forget %n if that host is gone for good") \
+    X(GLBP_COND_AGENT_STOPPED, "agent_stopped", "MEMBER", WARNING, FINDING, \
+      "the agent of %n has shut down, but its gateway still gets traffic", \
+      "start glbpd there, or run glbpctl evict %n") \
+    X(GLBP_COND_GATEWAY_FLAPPING, "gateway_flapping", "FLAPPING", WARNING, FINDING, \
+      "the gateway of %n is flapping (%v outages, the last %e ago)", \
+      "see glbpctl events and the gateway's log on that host") \
+    /* ---- checks.c ---- */ \
+    X(GLBP_COND_CHECK_DOWN, "check_down", "TRACK", WARNING, FINDING, \
+      "the check %s is down (%e)", \
+      "start the gateway, or correct the check|" \
+      "the gateway redirects it, probably to HTTPS or to a login page; checks follow no " \
+      "redirects, so check the final URL, or exempt the path from the redirect|" \
+      "the gateway probably rejects its Host header; add the public name to the check's " \
+      "headers, or allow the check's host in the gateway|" \
+      "the path probably needs a login; exempt it from authentication, or add credentials to " \
+      "the check's headers|" \
+      "the gateway has no such path; add it there, or correct the check's url") \
+    X(GLBP_COND_CHECK_FLAPPING, "check_flapping", "TRACK", WARNING, FINDING, \
+      "the check %s is flapping (%v recent outages, last: %e)", \
+      "the gateway may be in a crash loop, see its log") \
+    X(GLBP_COND_CHECK_RATE_LIMITED, "check_rate_limited", "TRACK", WARNING, LOGGED, \
+      "check %s got 429, which counts as healthy and can hide failures", \
+      "exempt its path from rate limiting") \
+    X(GLBP_COND_FILE_PRESENT, "file_present", "TRACK", NOTICE, FINDING, \
+      "the check %s is down because the file %e exists|" \
+      "this gateway is draining because the file %e exists (check %s)", \
+      "remove it when the maintenance is over") \
+    X(GLBP_COND_DRAINED, "drained", "WEIGHT", NOTICE, FINDING, \
+      "this gateway was drained manually", \
+      "clear that with glbpctl undrain %g") \
+    X(GLBP_COND_WEIGHT_ZERO, "weight_zero", "WEIGHT", NOTICE, FINDING, \
+      "the weight was set to 0 manually", \
+      "clear that with glbpctl weight %g auto") \
+    /* ---- forwarder.c ---- */ \
+    X(GLBP_COND_NO_FORWARDER, "no_forwarder", "FORWARD", WARNING, LOGGED, \
+      "no forwarder is running for its addresses", \
+      "run systemctl restart glbpd-forward") \
+    X(GLBP_COND_FORWARDER_DIFFERS, "forwarder_differs", "FORWARD", WARNING, LOGGED, \
+      "the agent and the forwarder have different %s", \
+      "run glbpctl reload and systemctl restart glbpd-forward") \
+    X(GLBP_COND_FORWARDER, "forwarder", "FORWARD", WARNING, LOGGED, \
+      "%s", \
+      "")
+/* clang-format on */
+
+#endif
