@@ -1,5 +1,6 @@
 // A gateway that knows nothing of glbpd: HTTP/1.1 on port 3000, and HTTP/2 on 3443 if DIR has a certificate.
-// It records every order in DIR/orders, and stops gracefully on SIGTERM.
+// It records every order in DIR/orders, and stops gracefully on SIGTERM. While the file DIR/health-NUMBER exists,
+// /health returns the status in it. /download takes DOWNLOAD_MS.
 //
 //   app.mjs NUMBER DIR
 import { existsSync, openSync, readFileSync, writeSync } from 'node:fs';
@@ -9,13 +10,26 @@ import { Server } from 'node:net';
 
 const WORK_MS = 20;
 const GRACE_MS = 2000;
+const DOWNLOAD_MS = 6000;
 const LARGE_BYTES = 100000;
 const [number, dir] = process.argv.slice(2);
 const orders = openSync(`${dir}/orders`, 'a');
 const sessions = new Set();
 let stopping = false;
 
+function download(response) {
+  const timer = setInterval(() => response.write(' '.repeat(1000)), 50);
+  response.on('close', () => clearInterval(timer));
+  setTimeout(() => {
+    clearInterval(timer);
+    response.end(number);
+  }, DOWNLOAD_MS);
+}
+
 function handle(request, response) {
+  const health = `${dir}/health-${number}`;
+  if (request.url === '/download') return download(response);
+  if (request.url === '/health' && existsSync(health)) return response.writeHead(Number(readFileSync(health, 'utf8'))).end();
   const order = /^\/order\/(.+)/.exec(request.url)?.[1];
   if (order) writeSync(orders, `${order}\n`);
   const body = request.url === '/large' ? number.padStart(LARGE_BYTES) : number;
@@ -33,6 +47,9 @@ if (existsSync(`${dir}/tls.crt`)) {
     sessions.add(session.on('close', () => sessions.delete(session)));
   }));
 }
+
+// Closes the listener, but goes on serving the open connections.
+process.on('SIGUSR2', () => Server.prototype.close.call(servers[0]));
 
 process.on('SIGTERM', () => {
   stopping = true;

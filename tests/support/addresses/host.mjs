@@ -1,7 +1,7 @@
 // One host of a site, with its gateway, agent and forwarder.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
+import { mkdirSync, readFileSync, renameSync, writeFileSync } from 'node:fs';
 import { connect } from 'node:net';
 import { dirname, join, resolve } from 'node:path';
 import readline from 'node:readline';
@@ -97,6 +97,13 @@ export class Host {
 
   setDrained(drained) {
     return this.ctl(drained ? 'drain' : 'undrain', 'all');
+  }
+
+  /** Makes the gateway's /health return this status. */
+  setHealth(status) {
+    const draft = join(this.dir, 'health');
+    writeFileSync(draft, String(status));
+    renameSync(draft, join(this.site.dir, `health-${this.number}`));
   }
 
   get(port, path) {

@@ -1,0 +1,174 @@
+// A failed health check moves new connections at once, and open ones only on evidence (rule V9).
+import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
+import { promisify } from 'node:util';
+import { eventually } from '../../support/addresses/site.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
+import { within } from '../../support/cluster/testing.mjs';
+import {
+  assertUsable, connectionsReset, forwardingHosts, gatewayIs, logged, monitored, onAll, open, outOfRotation, startAll, STEERED,
+  withAndWithoutPorts,
+} from './steps.mjs';
+
+/** Longer than a silent gateway keeps its connections. */
+const BEYOND_GRACE_MS = 8000;
+
+/** Resolves with the holder of the addresses, once every gateway has connections. */
+async function prepare(site) {
+  await monitored(site);
+  await open(site, 30, { firstPort: 20000 });
+  return site.holderOf(site.addresses[0]);
+}
+
+/** Resolves once all hosts see the gateways as down. */
+async function failHealth(site, hosts, status) {
+  for (const host of hosts) host.setHealth(status);
+  await onAll(site, (observer) => Promise.all(hosts.map((host) => gatewayIs(observer, host, 'down'))));
+}
+
+async function recover(site) {
+  for (const host of site.hosts) host.setHealth(200);
+  await site.settled();
+}
+
+async function keepUsing(site, ms) {
+  for (const end = now() + ms; now() < end;) await Promise.all([assertUsable(site), sleep(250)]);
+}
+
+const leftRing = (site, host) => eventually(() => Promise.all(site.others(host).map(async (other) => {
+  assert.equal((await forwardingHosts(other)).find(({ node }) => node === host.name).in_ring, false);
+})));
+
+async function oneReturns503(site, host, ms) {
+  await failHealth(site, [host], 503);
+  await outOfRotation(site, host);
+  assert.ok((await open(site, 10)).every((connection) => connection.host !== host.number));
+  await keepUsing(site, ms);
+  await recover(site);
+  await assertUsable(site);
+}
+
+async function allReturn503(site) {
+  await Promise.all([failHealth(site, site.hosts, 503), keepUsing(site, 3000)]);
+  await assertUsable(site);
+  await Promise.all([recover(site), keepUsing(site, 2000)]);
+}
+
+/** Requests wait meanwhile. The stall lasts for 6 s, or until the checks have noticed it. */
+async function stall(site, hosts, moreMs = 0) {
+  for (const host of hosts) host.processes.app.kill('SIGSTOP');
+  await Promise.all([sleep(6000), ...hosts.map((host) => gatewayIs(host, host, 'down'))]);
+  await sleep(moreMs);
+  for (const host of hosts) host.processes.app.kill('SIGCONT');
+}
+
+const pushesOff = (fail) => async (site, t) => {
+  const host = await prepare(site);
+  fail(host);
+  await gatewayIs(host, host, 'down');
+  const verdict = now();
+  await leftRing(site, host);
+  within(t, 'the host leaves the ring', now() - verdict, 1000);
+  await outOfRotation(site, host);
+  await site.connections('use');
+  await connectionsReset(site, host);
+};
+
+/** Runs release 0.3.0 on the first host. */
+async function startMixed(site) {
+  const { stdout } = await promisify(execFile)('tests/system/compat/build-release', ['aa2fd497']);
+  site.hosts[0].glbpd = stdout.trim();
+  await startAll(site);
+  await prepare(site);
+}
+
+const brokenHosts = async (site) => {
+  const broken = (await site.connections('use')).filter(({ error }) => error);
+  assert.deepEqual(broken.filter(({ error }) => error !== 'ECONNRESET'), []);
+  return [...new Set(broken.map(({ host }) => host))];
+};
+
+export const cases = [
+  ...withAndWithoutPorts({
+    name: 'a 503 on all hosts, or on one, breaks no connection',
+    async run(site) {
+      await prepare(site);
+      await allReturn503(site);
+      await oneReturns503(site, site.holderOf(site.addresses[0]), 1000);
+    },
+  }),
+  {
+    name: 'a lasting 503 breaks no connection, even while the agent restarts',
+    slow: true,
+    async run(site) {
+      const host = await prepare(site);
+      await failHealth(site, [host], 503);
+      await keepUsing(site, BEYOND_GRACE_MS);
+      await Promise.all([host.restart('agent'), keepUsing(site, 4000)]);
+      await oneReturns503(site, host, 1000);
+    },
+  },
+  {
+    name: 'a stall of 6 s breaks no connection, and a lasting hang resets the waiting clients',
+    async run(site, t) {
+      const host = await prepare(site);
+      await Promise.all([stall(site, [host]), keepUsing(site, 8000)]);
+      await site.settled();
+      await assertUsable(site);
+      host.processes.app.kill('SIGSTOP');
+      const start = now();
+      await leftRing(site, host);
+      within(t, 'waiting clients are reset', await connectionsReset(site, host) - start, 15000);
+      await logged(site.others(host)[0], new RegExp(`${host.name} left the ring, so its connections are reset`));
+    },
+  },
+  {
+    name: 'a long stall of all gateways breaks no connection',
+    slow: true,
+    async run(site) {
+      await prepare(site);
+      await stall(site, site.hosts, BEYOND_GRACE_MS);
+      await Promise.all([site.settled(), keepUsing(site, 3000)]);
+    },
+  },
+  {
+    name: 'downloads finish while a gateway fails its check and then closes its listener',
+    async run(site) {
+      const host = await prepare(site);
+      await Promise.all([assertUsable(site, '/download'), failHealth(site, [host], 503).then(() => host.processes.app.kill('SIGUSR2'))]);
+    },
+  },
+  { name: 'a 502 pushes clients off at once', run: pushesOff((host) => host.setHealth(502)) },
+  { name: 'a refused connection pushes clients off at once', slow: true, run: pushesOff((host) => host.processes.app.kill('SIGUSR2')) },
+  {
+    name: 'nobody is pushed off the last gateway',
+    hosts: 2,
+    slow: true,
+    async run(site) {
+      await prepare(site);
+      await failHealth(site, [site.hosts[0]], 503);
+      await failHealth(site, [site.hosts[1]], 502);
+      await keepUsing(site, 2000);
+    },
+  },
+  ...[3, 4].map((hosts) => ({
+    name: `with a forwarder of 0.3.0 among ${hosts}, only connections of the failing gateway can break`,
+    hosts,
+    services: [],
+    slow: hosts > 3,
+    async run(site, t) {
+      await startMixed(site);
+      for (const host of site.hosts) {
+        await failHealth(site, [host], 503);
+        await outOfRotation(site, host);
+        assert.ok((await open(site, 10)).every((connection) => connection.host !== host.number));
+        const broken = await brokenHosts(site);
+        t.diagnostic(`503 on ${host.name}: connections broke on [${broken.join()}]`);
+        assert.deepEqual(broken.filter((number) => number !== host.number), []);
+        await recover(site);
+        await site.connections('close');
+        await open(site);
+      }
+    },
+  })),
+].map((options) => ({ ...STEERED, ...options, name: `health: ${options.name}` }));
