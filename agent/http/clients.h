@@ -10,6 +10,7 @@
  * share the limit. */
 struct glbp_clients {
     atomic_uint *counts;
+    atomic_size_t *bytes; /* taken from the memory budget */
     uint64_t seed; /* secret, so that nobody can choose an address in another client's bucket */
     unsigned limit;
 };
@@ -23,6 +24,9 @@ unsigned glbp_clients_enter(struct glbp_clients *clients, const struct glbp_addr
 
 /* Undoes glbp_clients_enter(). Bucket 0 is allowed. */
 void glbp_clients_leave(struct glbp_clients *clients, unsigned bucket);
+
+/* What the client has taken from the memory budget (budget.h). NULL for bucket 0. */
+atomic_size_t *glbp_clients_bytes(struct glbp_clients *clients, unsigned bucket);
 
 /* Whether the address is in http.trusted_proxies. */
 bool glbp_is_proxy(const struct glbp_config *config, const struct glbp_addr *addr);

@@ -5,6 +5,7 @@
 #include <sys/param.h>
 
 #include "agent/base/clock.h"
+#include "agent/http/budget.h"
 #include "agent/http/exchange.h"
 
 #define NEVER UINT64_MAX
@@ -20,6 +21,9 @@
 /* How often per send_ms the kernel is asked whether the client is reading. */
 #define BACKLOG_CHECKS 4
 
+/* The first byte that a TLS client sends. */
+#define TLS_HANDSHAKE 0x16
+
 struct glbp_http_conn {
     TAILQ_ENTRY(glbp_http_conn) link;
     struct glbp_http_conns *conns;
@@ -32,6 +36,7 @@ struct glbp_http_conn {
     char *pending; /* unparsed input: an incomplete header, or pipelined requests */
     size_t pending_len;
     size_t searched; /* bytes of an incomplete header that were searched for its end */
+    struct glbp_http_charge charge;
 
     /* Responses that may still be in the kernel. */
     uint64_t backlog_check_ms; /* NEVER: there are none */
@@ -110,6 +115,7 @@ static void close_conn(struct glbp_http_conn *conn)
     if (conn->events != 0)
         uv_close((uv_handle_t *)&conn->poll, on_handle_closed);
     /* A client that sees the close may reconnect at once, so the counts are released first. */
+    glbp_budget_release(&conn->charge);
     glbp_clients_leave(&conns->context->clients, conn->peer.bucket);
     atomic_fetch_sub(conns->open, 1);
     conns->context->counters[GLBP_HTTP_CONNECTIONS]--;
@@ -172,7 +178,7 @@ static void take_step(struct glbp_http_conn *conn, enum glbp_exchange_step step)
         break;
     case GLBP_EXCHANGE_CLOSE:
     case GLBP_EXCHANGE_LINGER:
-        /* A full server has no descriptor to spare for lingering. */
+        /* The reserve is for requests, and has no room for lingering. */
         if (step == GLBP_EXCHANGE_CLOSE || conn->peer.over_limit) {
             close_conn(conn);
         } else {
@@ -209,12 +215,27 @@ static bool is_reading(const struct glbp_http_conn *conn)
            conn->state != GLBP_CONN_CLOSED;
 }
 
+/* Rejects the request that is arriving or waiting. */
+static void reject(struct glbp_http_conn *conn, enum glbp_rejection reason)
+{
+    if (conn->exchange == NULL)
+        conn->exchange = glbp_exchange_new(conn->conns->context, &conn->conns->buffers);
+    if (conn->exchange == NULL)
+        close_conn(conn);
+    else
+        take_step(conn, glbp_exchange_reject(conn->exchange, reason));
+}
+
 /* Returns the number of bytes consumed; 0 if the header is incomplete. */
 static size_t consume_header(struct glbp_http_conn *conn, const char *bytes, size_t len)
 {
     struct glbp_http_conns *conns = conn->conns;
     if (bytes[0] == '\r' || bytes[0] == '\n') /* empty lines before a request (RFC 9112, 2.2) */
         return 1;
+    if (bytes[0] == TLS_HANDSHAKE) { /* the client would wait for a response until header_ms */
+        reject(conn, GLBP_HTTP_UNEXPECTED_TLS);
+        return len;
+    }
     size_t size = glbp_parse_header_size(bytes, len, conn->searched);
     if (size == 0 && len <= conns->options->header_bytes) {
         conn->searched = len;
@@ -277,15 +298,24 @@ static void consume_pending(struct glbp_http_conn *conn)
     }
 }
 
+/* After a read without data. An incomplete TLS handshake or record has header_ms. A complete one
+ * that is not part of a request, such as a KeyUpdate, leaves the connection idle. */
+static void follow_tls(struct glbp_http_conn *conn)
+{
+    if (conn->state == GLBP_CONN_IDLE && glbp_socket_has_partial_input(&conn->socket))
+        enter(conn, GLBP_CONN_HEADER);
+    else if (conn->state == GLBP_CONN_HEADER && conn->pending_len == 0 && !conn->peer.over_limit &&
+             !glbp_socket_has_partial_input(&conn->socket))
+        enter(conn, GLBP_CONN_IDLE);
+}
+
 /* Reads once, so that a busy client cannot starve the others. */
 static void receive(struct glbp_http_conn *conn)
 {
     char *input = conn->conns->input;
     size_t len = 0;
     if (!io_succeeded(conn, glbp_socket_read(&conn->socket, input, &len))) {
-        /* The socket was readable, so this was a handshake or part of a record. */
-        if (conn->state == GLBP_CONN_IDLE && conn->socket.tls != NULL)
-            enter(conn, GLBP_CONN_HEADER);
+        follow_tls(conn);
     } else if (conn->pending_len > 0) {
         append_pending(conn, input, len);
         consume_pending(conn);
@@ -293,6 +323,39 @@ static void receive(struct glbp_http_conn *conn)
         size_t used = consume(conn, input, len);
         append_pending(conn, input + used, len - used);
     }
+}
+
+/* ---- memory ---- */
+
+static bool charge_memory(struct glbp_http_conn *conn)
+{
+    struct glbp_http_context *context = conn->conns->context;
+    const struct glbp_http_exchange *exchange = conn->exchange;
+    size_t held = conn->pending_len;
+    unsigned bucket = conn->peer.bucket;
+    if (exchange != NULL) {
+        held += exchange->parser.allocated + exchange->output.owned;
+        bucket = conn->peer.proxy ? exchange->bucket : bucket;
+    }
+    return glbp_budget_charge(&conn->charge, held,
+                              &context->usage[conn->conns->options->admin].bytes,
+                              glbp_clients_bytes(&context->clients, bucket));
+}
+
+/* Only what is held during a wait counts, so a request that is served at once needs no budget. */
+static void enforce_budget(struct glbp_http_conn *conn)
+{
+    if (conn->state == GLBP_CONN_CLOSED || charge_memory(conn))
+        return;
+    if (conn->state == GLBP_CONN_SENDING || (conn->exchange != NULL && conn->exchange->responded)) {
+        expire(conn);
+        return;
+    }
+    reject(conn, GLBP_HTTP_OVER_BUDGET);
+    flush(conn);
+    free(conn->pending);
+    conn->pending = NULL;
+    conn->pending_len = 0;
 }
 
 /* ---- events ---- */
@@ -317,6 +380,7 @@ static void arm_timer(struct glbp_http_conn *conn)
  * the first wait, which a connection with a single request may never reach. */
 static void wait_for_events(struct glbp_http_conn *conn)
 {
+    enforce_budget(conn);
     if (conn->state == GLBP_CONN_CLOSED)
         return;
     if (conn->events == 0) {

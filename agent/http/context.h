@@ -5,6 +5,13 @@
 #include "agent/http/clients.h"
 #include "agent/snapshot/store.h"
 
+/* What the clients of one address are using. Each address has the limits to itself, so that the
+ * public cannot lock an operator out. */
+struct glbp_http_usage {
+    atomic_uint_fast64_t polls, streams;
+    atomic_size_t bytes; /* of the memory budget */
+};
+
 /* Shared by the public and the admin address. */
 struct glbp_http_context {
     struct glbp_store *store;
@@ -15,9 +22,9 @@ struct glbp_http_context {
     atomic_uint header_ms, send_ms, idle_ms;
     atomic_bool ending;   /* long polls and streams no longer wait */
     atomic_bool stopping; /* new connections are rejected, and others close after a response */
-    atomic_uint_fast64_t exchanges; /* requests in progress */
-    atomic_uint_fast64_t bodies;    /* request bodies in memory */
-    atomic_uint_fast64_t counters[GLBP_HTTP_COUNTERS];
+    atomic_uint_fast64_t exchanges;  /* requests in progress */
+    struct glbp_http_usage usage[2]; /* [0]: the public address; [1]: the admin address */
+    atomic_uint_fast64_t counters[GLBP_HTTP_COUNTERS]; /* except for those in `usage` */
 };
 
 /* The settings of one address. */
@@ -28,7 +35,7 @@ struct glbp_server_options {
     bool tls;              /* with the certificate of the current config */
     unsigned threads;      /* at least 1 */
     unsigned connections;  /* served at once */
-    unsigned overflow;     /* this many more get a 503; further ones are closed at once */
+    unsigned overflow;     /* this many more get one response; further ones are closed at once */
     unsigned header_bytes; /* the limit for the request line and header */
 };
 
@@ -36,7 +43,8 @@ struct glbp_server_options {
 struct glbp_http_peer {
     struct glbp_addr addr;
     bool proxy;      /* it is trusted, and each request may be from another client */
-    bool over_limit; /* it arrived when the server was full, and only gets a 503 */
+    bool over_limit; /* it arrived when the server was full, so it gets one response and may not
+                        wait */
     unsigned bucket; /* from glbp_clients_enter(); 0 for a proxy */
 };
 

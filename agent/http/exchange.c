@@ -10,8 +10,6 @@
 
 /* Retry-After for requests above the long poll or stream limit. */
 #define QUOTA_RETRY_S 5
-/* POST bodies in memory at once: 8 MiB at most. */
-#define BODIES_MAX 32
 
 struct glbp_http_exchange *glbp_exchange_new(struct glbp_http_context *context,
                                              struct glbp_http_buffers *buffers)
@@ -38,7 +36,6 @@ void glbp_exchange_free(struct glbp_http_exchange *exchange)
     free(exchange);
 }
 
-/* An exchange needs at most one quota, because a POST neither waits nor streams. */
 static bool take_quota(struct glbp_http_exchange *exchange, atomic_uint_fast64_t *used,
                        uint64_t limit)
 {
@@ -64,7 +61,7 @@ static enum glbp_exchange_step respond(struct glbp_http_exchange *exchange,
     struct glbp_http_context *context = exchange->context;
     const struct glbp_http_request *request = &exchange->parser.request;
     /* Parsers disagree about malformed chunks, so no request is read after a chunked body. */
-    if (response->close || request->chunked || context->stopping)
+    if (response->close || request->chunked || context->stopping || exchange->over_limit)
         exchange->last_step = GLBP_EXCHANGE_LINGER;
     else if (response->events || !request->keep_alive)
         exchange->last_step = GLBP_EXCHANGE_CLOSE;
@@ -83,13 +80,13 @@ static enum glbp_exchange_step respond(struct glbp_http_exchange *exchange,
     return GLBP_EXCHANGE_SEND;
 }
 
-static enum glbp_exchange_step reject(struct glbp_http_exchange *exchange,
-                                      enum glbp_rejection reason)
+enum glbp_exchange_step glbp_exchange_reject(struct glbp_http_exchange *exchange,
+                                             enum glbp_rejection reason)
 {
     struct glbp_http_request *request = &exchange->parser.request;
     struct glbp_http_response response;
     glbp_rejection_response(reason, &response);
-    if (response.status != HTTP_STATUS_SERVICE_UNAVAILABLE)
+    if (response.status != HTTP_STATUS_SERVICE_UNAVAILABLE || reason == GLBP_HTTP_OVER_BUDGET)
         exchange->context->counters[GLBP_HTTP_REFUSED_REQUEST]++;
     request->snapshot = glbp_snapshot_get(&exchange->context->store->cell);
     enum glbp_exchange_step step = respond(exchange, &response);
@@ -108,17 +105,33 @@ static void set_unavailable(struct glbp_http_response *response, const char *err
     response->events = false;
 }
 
-/* Whether a long poll without an update waits. Above the limit, its response becomes a 503. */
-static bool poll_waits(struct glbp_http_exchange *exchange, struct glbp_http_response *response)
+/* Counts a long poll or a stream. Above a limit, its response becomes a 503. */
+static bool admit_waiting(struct glbp_http_exchange *exchange, struct glbp_http_response *response)
 {
     struct glbp_http_context *context = exchange->context;
+    struct glbp_http_usage *usage = &context->usage[exchange->parser.request.admin];
+    if (exchange->over_limit) {
+        context->counters[GLBP_HTTP_REFUSED_FULL]++;
+        set_unavailable(response, "too many connections: http.limits.connections is reached");
+        return false;
+    }
+    if (response->events ? take_quota(exchange, &usage->streams, context->streams_max)
+                         : take_quota(exchange, &usage->polls, context->polls_max))
+        return true;
+    context->counters[GLBP_HTTP_REFUSED_QUOTA]++;
+    set_unavailable(response, response->events
+                                  ? "too many event streams: http.limits.streams is reached"
+                                  : "too many long polls: http.limits.polls is reached");
+    return false;
+}
+
+/* Whether a long poll without an update waits. */
+static bool poll_waits(struct glbp_http_exchange *exchange, struct glbp_http_response *response)
+{
     uint64_t now_ms = exchange->parser.request.mono_ms;
     if (exchange->quota == NULL) {
-        if (!take_quota(exchange, &context->counters[GLBP_HTTP_POLLS], context->polls_max)) {
-            context->counters[GLBP_HTTP_REFUSED_QUOTA]++;
-            set_unavailable(response, "too many long polls: http.limits.polls is reached");
+        if (!admit_waiting(exchange, response))
             return false;
-        }
         uint32_t jitter_ms = glbp_random_below((uint32_t)response->wait_ms / 16 + 1);
         exchange->due_ms = now_ms + response->wait_ms + jitter_ms;
     }
@@ -128,13 +141,10 @@ static bool poll_waits(struct glbp_http_exchange *exchange, struct glbp_http_res
 
 static void admit_stream(struct glbp_http_exchange *exchange, struct glbp_http_response *response)
 {
-    struct glbp_http_context *context = exchange->context;
-    if (context->ending) {
+    if (exchange->context->ending)
         set_unavailable(response, "the agent is shutting down");
-    } else if (!take_quota(exchange, &context->counters[GLBP_HTTP_STREAMS], context->streams_max)) {
-        context->counters[GLBP_HTTP_REFUSED_QUOTA]++;
-        set_unavailable(response, "too many event streams: http.limits.streams is reached");
-    }
+    else
+        (void)admit_waiting(exchange, response);
 }
 
 static enum glbp_exchange_step continue_stream(struct glbp_http_exchange *exchange)
@@ -217,15 +227,11 @@ static bool admit_forwarded(struct glbp_http_exchange *exchange)
 static enum glbp_rejection admit(struct glbp_http_exchange *exchange,
                                  const struct glbp_http_peer *peer)
 {
-    if (peer->over_limit)
-        return GLBP_HTTP_SERVER_FULL;
     if (peer->proxy && !admit_forwarded(exchange))
         return GLBP_HTTP_CLIENT_FULL;
     enum glbp_rejection result = glbp_validate(&exchange->parser.request);
     if (result != GLBP_HTTP_VALID || exchange->parser.request.method != HTTP_POST)
         return result;
-    if (!take_quota(exchange, &exchange->context->bodies, BODIES_MAX))
-        return GLBP_HTTP_MANY_BODIES;
     return glbp_parse_store_body(&exchange->parser) ? GLBP_HTTP_VALID : GLBP_HTTP_NO_MEMORY;
 }
 
@@ -235,6 +241,7 @@ enum glbp_exchange_step glbp_exchange_start(struct glbp_http_exchange *exchange,
                                             size_t len)
 {
     struct glbp_http_request *request = &exchange->parser.request;
+    exchange->over_limit = peer->over_limit;
     request->peer = peer->addr;
     request->admin = options->admin;
     request->started_ms = exchange->context->started_ms;
@@ -244,7 +251,7 @@ enum glbp_exchange_step glbp_exchange_start(struct glbp_http_exchange *exchange,
     if (result == GLBP_HTTP_VALID)
         result = admit(exchange, peer);
     if (result != GLBP_HTTP_VALID)
-        return reject(exchange, result);
+        return glbp_exchange_reject(exchange, result);
     if (exchange->parser.complete)
         return serve(exchange);
     const char *expect = glbp_request_header(request, "Expect");
@@ -259,5 +266,6 @@ enum glbp_exchange_step glbp_exchange_read(struct glbp_http_exchange *exchange, 
 {
     *ret_used = len;
     enum glbp_rejection result = glbp_parse_body(&exchange->parser, bytes, len, ret_used);
-    return result == GLBP_HTTP_VALID ? glbp_exchange_next(exchange) : reject(exchange, result);
+    return result == GLBP_HTTP_VALID ? glbp_exchange_next(exchange)
+                                     : glbp_exchange_reject(exchange, result);
 }

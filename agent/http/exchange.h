@@ -28,8 +28,9 @@ struct glbp_http_exchange {
     struct glbp_http_context *context;
     struct glbp_http_parser parser;
     struct glbp_http_stream stream;
-    atomic_uint_fast64_t *quota; /* the count of bodies, long polls or streams that includes it */
+    atomic_uint_fast64_t *quota; /* the count of long polls or streams that includes it */
     unsigned bucket;             /* of the client behind a proxy; 0: none */
+    bool over_limit;             /* as in glbp_http_peer */
     bool responded;
     enum glbp_exchange_step last_step; /* follows the response */
 };
@@ -50,6 +51,10 @@ enum glbp_exchange_step glbp_exchange_start(struct glbp_http_exchange *exchange,
 /* Consumes bytes, at most up to the end of the request's body. */
 enum glbp_exchange_step glbp_exchange_read(struct glbp_http_exchange *exchange, const char *bytes,
                                            size_t len, size_t *ret_used);
+
+/* Responds with an error and ends the connection. No response may have begun. */
+enum glbp_exchange_step glbp_exchange_reject(struct glbp_http_exchange *exchange,
+                                             enum glbp_rejection reason);
 
 enum glbp_exchange_step glbp_exchange_next(struct glbp_http_exchange *exchange);
 

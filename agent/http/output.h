@@ -24,6 +24,7 @@ struct glbp_http_output {
     size_t body_len;
     void (*release)(void *owner); /* called when `body` is no longer needed; may be NULL */
     void *owner;
+    size_t owned;    /* bytes of a body that no other connection shares */
     bool ends_chunk; /* CR LF follows the body */
     size_t sent;
 };

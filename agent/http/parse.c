@@ -159,11 +159,12 @@ static enum glbp_rejection allocate(struct glbp_http_parser *parser, const char 
     size_t fields_max = 128 + header_max / 32;
     if (headers + parameters > fields_max)
         return parameters > headers ? GLBP_HTTP_MANY_PARAMETERS : GLBP_HTTP_LONG_HEADER;
-    struct glbp_http_field *fields =
-        malloc((headers + parameters) * sizeof(*fields) + len + lines + 1);
+    size_t size = (headers + parameters) * sizeof(struct glbp_http_field) + len + lines + 1;
+    struct glbp_http_field *fields = malloc(size);
     if (fields == NULL)
         return GLBP_HTTP_NO_MEMORY;
     parser->storage = fields;
+    parser->allocated = size;
     parser->headers_max = headers;
     parser->request.headers.items = fields;
     parser->request.parameters.items = fields + headers;
@@ -260,6 +261,7 @@ enum glbp_rejection glbp_parse_header(struct glbp_http_parser *parser, const cha
 bool glbp_parse_store_body(struct glbp_http_parser *parser)
 {
     parser->request.body = malloc((size_t)parser->request.content_length + 1);
+    parser->allocated += (size_t)parser->request.content_length;
     return parser->request.body != NULL;
 }
 
@@ -281,6 +283,7 @@ void glbp_parse_fini(struct glbp_http_parser *parser)
     free(parser->storage);
     free(request->body);
     parser->storage = NULL;
+    parser->allocated = 0;
     request->body = NULL;
     request->path = request->host = request->origin = NULL;
     request->headers.n = request->parameters.n = request->body_len = 0;

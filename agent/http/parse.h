@@ -10,7 +10,8 @@ struct glbp_http_parser {
     bool complete; /* the body has ended, or there is none */
 
     llhttp_t llhttp;
-    void *storage; /* the request's fields and strings */
+    void *storage;    /* the request's fields and strings */
+    size_t allocated; /* bytes of `storage` and of a stored body */
     char *target;
     size_t target_len;
     size_t headers_max;

@@ -4,6 +4,7 @@ static const struct {
     unsigned status;
     const char *error;
 } responses[] = {
+    [GLBP_HTTP_UNEXPECTED_TLS] = {400, "this port serves plain HTTP: use http://, or set http.tls"},
     [GLBP_HTTP_BAD_REQUEST_LINE] = {400, "malformed request line: send METHOD /PATH HTTP/1.1"},
     [GLBP_HTTP_BAD_METHOD] = {405, "only GET, HEAD and OPTIONS are allowed"},
     [GLBP_HTTP_BAD_TARGET] = {400, "path or query contains a control character or a space"},
@@ -13,6 +14,7 @@ static const struct {
     [GLBP_HTTP_FOLDED_LINE] = {400, "folded header line: send each field on one line"},
     [GLBP_HTTP_NO_HOST] = {400, "missing Host header"},
     [GLBP_HTTP_TWO_HOSTS] = {400, "duplicate Host header"},
+    [GLBP_HTTP_BAD_HOST] = {400, "Host contains a blank or a slash: send NAME or NAME:PORT"},
     [GLBP_HTTP_BAD_FRAMING] = {400, "invalid body length: send either one numeric Content-Length "
                                     "or Transfer-Encoding: chunked"},
     [GLBP_HTTP_BAD_CHUNK] = {400, "malformed chunk in the request body"},
@@ -23,9 +25,8 @@ static const struct {
     [GLBP_HTTP_LONG_HEADER] =
         {431, "request header too large: send fewer cookies, or raise http.limits.header_bytes"},
     [GLBP_HTTP_LONG_BODY] = {413, "request body exceeds 256 KiB"},
-    [GLBP_HTTP_SERVER_FULL] = {503, "too many connections"},
     [GLBP_HTTP_CLIENT_FULL] = {503, "this client has too many connections"},
-    [GLBP_HTTP_MANY_BODIES] = {503, "too many concurrent POST requests"},
+    [GLBP_HTTP_OVER_BUDGET] = {503, "too many large requests are in progress"},
     [GLBP_HTTP_NO_MEMORY] = {503, "out of memory"},
 };
 

@@ -35,6 +35,7 @@ static bool attach_body(const struct glbp_http_request *request,
         ok = response->write_body(request, out) && ferror(out) == 0;
         ok = fclose(out) == 0 && ok && body.bytes != NULL;
         output->owner = body.bytes;
+        output->owned = body.len;
         output->release = free;
     } else if (response->body != NULL) {
         body = *response->body;

@@ -42,6 +42,12 @@ enum glbp_io glbp_socket_read(struct glbp_http_socket *socket, char *block, size
     return tls_outcome(socket->tls, SSL_read_ex(socket->tls, block, GLBP_SOCKET_BLOCK, ret_len));
 }
 
+bool glbp_socket_has_partial_input(const struct glbp_http_socket *socket)
+{
+    return socket->tls != NULL &&
+           (!SSL_is_init_finished(socket->tls) || SSL_has_pending(socket->tls));
+}
+
 enum glbp_io glbp_socket_write(struct glbp_http_socket *socket, const char *bytes, size_t len,
                                size_t *ret_len)
 {

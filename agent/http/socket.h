@@ -22,6 +22,9 @@ enum glbp_io { GLBP_IO_DONE, GLBP_IO_WANT_READ, GLBP_IO_WANT_WRITE, GLBP_IO_CLOS
 /* Reads at most GLBP_SOCKET_BLOCK bytes. Performs the TLS handshake first. */
 enum glbp_io glbp_socket_read(struct glbp_http_socket *socket, char *block, size_t *ret_len);
 
+/* Whether a TLS handshake or record has begun to arrive, but is incomplete. */
+bool glbp_socket_has_partial_input(const struct glbp_http_socket *socket);
+
 /* Writes at least one byte. After GLBP_IO_WANT_…, the next call must pass equal bytes. */
 enum glbp_io glbp_socket_write(struct glbp_http_socket *socket, const char *bytes, size_t len,
                                size_t *ret_len);

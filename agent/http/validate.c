@@ -23,7 +23,11 @@ static enum glbp_rejection validate_fields(const struct glbp_http_request *reque
     }
     if (hosts == 0 && !request->http10)
         return GLBP_HTTP_NO_HOST;
-    return hosts > 1 ? GLBP_HTTP_TWO_HOSTS : GLBP_HTTP_VALID;
+    if (hosts > 1)
+        return GLBP_HTTP_TWO_HOSTS;
+    /* Other odd names pass, because proxies send them: an upstream's name, or nothing at all. */
+    bool bad_host = request->host != NULL && strpbrk(request->host, " \t/") != NULL;
+    return bad_host ? GLBP_HTTP_BAD_HOST : GLBP_HTTP_VALID;
 }
 
 enum glbp_rejection glbp_validate(const struct glbp_http_request *request)

@@ -173,8 +173,9 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     if ((flags & ABORT) == 0)
         http_check(input, input_len, output, output_len);
     /* Everything was released, so no limit is ever reached. */
-    FUZZ_REQUIRE(!uv_loop_alive(&loop) && context.exchanges == 0 && context.bodies == 0);
-    FUZZ_REQUIRE(context.counters[GLBP_HTTP_POLLS] + context.counters[GLBP_HTTP_STREAMS] == 0);
+    FUZZ_REQUIRE(!uv_loop_alive(&loop) && context.exchanges == 0);
+    const struct glbp_http_usage *usage = &context.usage[options.admin];
+    FUZZ_REQUIRE(usage->polls == 0 && usage->streams == 0 && usage->bytes == 0);
     FUZZ_REQUIRE(context.counters[GLBP_HTTP_REFUSED_ADDRESS] == 0);
     FUZZ_REQUIRE(context.store->cell.current->refs == 1);
     return 0;

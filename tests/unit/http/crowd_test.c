@@ -1,8 +1,11 @@
-/* The limits on connections, in total and per client. */
+/* The limits on connections and their memory, in total and per client. */
+#include <arpa/inet.h>
+#include <poll.h>
 #include <stdio.h>
 #include <string.h>
 #include <unistd.h>
 
+#include "agent/http/budget.h"
 #include "tests/unit/http/rig.h"
 
 static struct http_rig rig;
@@ -96,41 +99,146 @@ START_TEST(each_client_behind_a_proxy_has_its_own_limit)
 }
 END_TEST
 
-/* Long polls cannot be evicted. Further clients get a 503 or a close and never hang, and a freed
- * connection can be used at once. */
-START_TEST(full_server_responds_503_or_closes)
+#define LONG_POLL "/pool?wait=30s&stamp=1796000000000.bff-1.17"
+
+static int open_stream(uint16_t port)
 {
-    enum { CAP = 20, N = 60 };
-    unsigned refused = 0;
-    unsigned closed = 0;
+    static const char text[] = "GET /events/web HTTP/1.1\r\nHost: localhost\r\n\r\n";
+    struct reply reply;
+    int fd = rig_connect(port);
+    rig_send(fd, text, sizeof(text) - 1);
+    rig_read(fd, false, &reply);
+    ck_assert_int_eq(reply.status, 200);
+    return fd;
+}
+
+static void assert_status(uint16_t port, const char *path, int status)
+{
+    struct reply reply;
+    uint64_t open = rig_open_now(&rig);
+    rig_get(port, path, "", &reply);
+    ck_assert_msg(reply.status == status, "%s: %d", path, reply.status);
+    ck_assert(status != 503 || rig_field(&reply, "Retry-After") != NULL);
+    ck_assert(rig_becomes_open(&rig, open));
+}
+
+/* As with the default limits, streams and long polls together can hold every connection. */
+START_TEST(full_server_still_serves_short_requests_and_the_admin_address)
+{
+    enum { CAP = 20, RESERVE = CAP / 8 + 1 };
     rig_init(&rig);
     rig.config.http.limits.connections = CAP;
+    rig.config.http.limits.streams = rig.config.http.limits.polls = CAP / 2;
     rig_start(&rig);
     rig_put(&rig, 0, rig_table(17));
-    int fds[N];
+    int fds[CAP + RESERVE];
     for (int i = 0; i < CAP; i++)
-        fds[i] = poll_as("");
-    struct reply reply;
-    for (int i = CAP; i < N; i++) {
+        fds[i] = i % 2 == 0 ? poll_as("") : open_stream(rig.port);
+    for (int i = 0; i < 2 * CAP; i++)
+        assert_status(rig.port, i % 2 == 0 ? "/pool" : "/health", 200);
+    ck_assert_uint_eq(rig_counter(&rig, GLBP_HTTP_REFUSED_FULL), 0);
+    assert_status(rig.port, LONG_POLL, 503);
+    assert_status(rig.port, "/events/web", 503);
+    ck_assert_uint_eq(rig_counter(&rig, GLBP_HTTP_REFUSED_FULL), 2);
+    assert_status(rig.admin_port, "/pool?wait=10ms&stamp=1796000000000.bff-1.17", 304);
+    assert_status(rig.admin_port, "/events", 200);
+    /* Beyond the reserve, a client is disconnected and does not hang. */
+    for (int i = CAP; i < CAP + RESERVE; i++)
         fds[i] = rig_connect(rig.port);
-        uint64_t begun_ms = rig_now_ms();
-        rig_get_pool(fds[i], &reply);
-        ck_assert_uint_lt(rig_now_ms() - begun_ms, 2000);
-        refused += reply.status == 503;
-        closed += reply.status == 0;
-        if (reply.status == 503)
-            ck_assert_str_eq(rig_field(&reply, "Retry-After"), "1");
-    }
-    ck_assert_uint_ge(refused, 1);
-    ck_assert_uint_eq(refused + closed, N - CAP);
-    for (int i = CAP; i < N; i++)
+    ck_assert(rig_becomes_open(&rig, CAP + RESERVE));
+    int beyond = rig_connect(rig.port);
+    ck_assert(rig_is_closed(beyond));
+    close(beyond);
+    for (int i = CAP - 1; i < CAP + RESERVE; i++)
         close(fds[i]);
-    close(fds[0]);
     ck_assert(rig_becomes_open(&rig, CAP - 1));
-    rig_get(rig.port, "/pool", "", &reply);
-    ck_assert_int_eq(reply.status, 200);
-    for (int i = 1; i < CAP; i++)
+    assert_status(rig.port, "/events/web", 200);
+    for (int i = 0; i < CAP - 1; i++)
         close(fds[i]);
+    rig_stop(&rig);
+}
+END_TEST
+
+/* Each way to make a connection hold memory. The padding stands between `before` and `after`. */
+static const struct {
+    const char *before, *after;
+    size_t padding, held;
+} large[] = {
+    {"GET /pool HTTP/1.1\r\nHost: h\r\nX: ", "", 60000, 60000},
+    {"GET " LONG_POLL " HTTP/1.1\r\nHost: h\r\nX: ", "\r\n\r\n", 60000, 60000},
+    {"POST /v3/discovery:endpoints HTTP/1.1\r\nHost: h\r\nContent-Length: 200000\r\n\r\n", "", 0,
+     200000},
+};
+
+static int send_large(size_t kind, uint32_t client)
+{
+    static char padding[60000];
+    struct sockaddr_in from = {.sin_family = AF_INET,
+                               .sin_addr = {htonl(INADDR_LOOPBACK + client)}};
+    struct sockaddr_in to = {
+        .sin_family = AF_INET, .sin_port = htons(rig.port), .sin_addr = {htonl(INADDR_LOOPBACK)}};
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    ck_assert_int_eq(bind(fd, (struct sockaddr *)&from, sizeof(from)), 0);
+    ck_assert_int_eq(connect(fd, (struct sockaddr *)&to, sizeof(to)), 0);
+    memset(padding, 'x', sizeof(padding));
+    rig_send(fd, large[kind].before, strlen(large[kind].before));
+    rig_send(fd, padding, large[kind].padding);
+    rig_send(fd, large[kind].after, strlen(large[kind].after));
+    return fd;
+}
+
+/* First one client exceeds its share, then many clients exceed the total. */
+START_TEST(large_requests_share_one_memory_budget)
+{
+    enum { EXCESS = 20 };
+    static struct pollfd fds[1400];
+    size_t kind = (size_t)_i % 3;
+    bool many = _i >= 3;
+    size_t limit = many ? GLBP_BUDGET_TOTAL_BYTES : GLBP_BUDGET_CLIENT_BYTES;
+    size_t n = limit / (large[kind].held - GLBP_BUDGET_FREE_BYTES) + EXCESS;
+    rig_init(&rig);
+    rig.config.http.limits.header_bytes = 65536;
+    rig.config.http.limits.header_ms = rig.config.http.limits.send_ms = 60000;
+    rig_start(&rig);
+    rig_put(&rig, 0, rig_table(17));
+    for (int round = 0; round < 2; round++) { /* the second shows that closing frees the budget */
+        for (size_t i = 0; i < n; i++)
+            fds[i] = (struct pollfd){send_large(kind, many ? 1 + (uint32_t)i % 100 : 0), POLLIN, 0};
+        while (poll(fds, n, -1) < EXCESS)
+            rig_sleep_ms(5);
+        ck_assert_int_lt(poll(fds, n, 0), (int)n / 2);
+        struct reply reply;
+        for (size_t i = 0; i < n; i++) {
+            if (fds[i].revents == 0)
+                continue;
+            rig_read(fds[i].fd, false, &reply);
+            ck_assert_int_eq(reply.status, 503);
+            ck_assert_ptr_nonnull(strstr(reply.body, "too many large requests"));
+        }
+        rig_get(rig.port, "/pool?wait=10ms&stamp=1796000000000.bff-1.17", "", &reply);
+        ck_assert_int_eq(reply.status, 304);
+        for (size_t i = 0; i < n; i++)
+            close(fds[i].fd);
+        ck_assert(rig_becomes_open(&rig, 0));
+    }
+    rig_stop(&rig);
+}
+END_TEST
+
+START_TEST(tls_on_the_plain_port_is_refused_at_once)
+{
+    static const char hello[] = "\x16\x03\x01\x02\x00\x01";
+    rig_init(&rig);
+    rig.config.http.limits.header_ms = 60000;
+    rig_start(&rig);
+    int fd = rig_connect(rig.port);
+    rig_send(fd, hello, sizeof(hello) - 1);
+    struct reply reply;
+    rig_read(fd, false, &reply);
+    ck_assert_int_eq(reply.status, 400);
+    ck_assert(rig_is_closed(fd));
+    ck_assert_uint_eq(rig_counter(&rig, GLBP_HTTP_REFUSED_REQUEST), 1);
+    close(fd);
     rig_stop(&rig);
 }
 END_TEST
@@ -169,7 +277,9 @@ Suite *crowd_suite(void)
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, idle_connections_are_evicted_near_the_limit);
     tcase_add_test(tcase, each_client_behind_a_proxy_has_its_own_limit);
-    tcase_add_test(tcase, full_server_responds_503_or_closes);
+    tcase_add_test(tcase, full_server_still_serves_short_requests_and_the_admin_address);
+    tcase_add_loop_test(tcase, large_requests_share_one_memory_budget, 0, 6);
+    tcase_add_test(tcase, tls_on_the_plain_port_is_refused_at_once);
     tcase_add_test(tcase, connections_above_per_address_are_closed);
     suite_add_tcase(suite, tcase);
     return suite;

@@ -226,6 +226,27 @@ START_TEST(header_ms_applies_to_handshakes_and_partial_records)
 }
 END_TEST
 
+START_TEST(key_update_leaves_a_connection_idle)
+{
+    start("issue a; " USE_A);
+    SSL *tls = connect_tls(NULL);
+    char response[1024];
+    static const char request[] = "GET /health HTTP/1.1\r\nHost: h\r\n\r\n";
+    ck_assert_int_gt(SSL_write(tls, request, sizeof(request) - 1), 0);
+    ck_assert_int_gt(SSL_read(tls, response, sizeof(response)), 0);
+    rig.config.http.limits.header_ms = 200;
+    rig_reconfigure(&rig);
+    int type = _i == 0 ? SSL_KEY_UPDATE_NOT_REQUESTED : SSL_KEY_UPDATE_REQUESTED;
+    ck_assert_int_eq(SSL_key_update(tls, type), 1);
+    ck_assert_int_eq(SSL_do_handshake(tls), 1);
+    rig_sleep_ms(600);
+    ck_assert_uint_eq(rig_counter(&rig, GLBP_HTTP_EXPIRED), 0);
+    finish(tls);
+    close_tls(tls);
+    stop();
+}
+END_TEST
+
 START_TEST(failed_handshakes_do_not_affect_other_connections)
 {
     start("issue a; " USE_A);
@@ -254,6 +275,7 @@ Suite *https_suite(void)
     tcase_add_test(tcase, ticket_key_is_replaced_periodically);
     tcase_add_test(tcase, blocked_responses_arrive_intact);
     tcase_add_test(tcase, header_ms_applies_to_handshakes_and_partial_records);
+    tcase_add_loop_test(tcase, key_update_leaves_a_connection_idle, 0, 2);
     tcase_add_test(tcase, failed_handshakes_do_not_affect_other_connections);
     suite_add_tcase(suite, tcase);
     return suite;

@@ -57,6 +57,9 @@ static const struct raw refused[] = {
     {"two encodings", GET_WITH("Transfer-Encoding: chunked\r\nTransfer-Encoding: gzip\r\n"), 400},
     {"encoding with blank before the colon", GET_WITH("Transfer-Encoding : chunked\r\n"), 400},
     {"length, then a fold", GET_WITH("Content-Length: 5\r\n x\r\n"), 400},
+    {"blank in the host", RAW("GET /pool HTTP/1.1\r\nHost: a b\r\n\r\n"), 400},
+    {"tab in the host", RAW("GET /pool HTTP/1.1\r\nHost: a\tb\r\n\r\n"), 400},
+    {"slash in the host", RAW("GET /pool HTTP/1.1\r\nHost: a/b\r\n\r\n"), 400},
     {"two hosts", GET_WITH("Host: other\r\n"), 400},
     {"two equal hosts", GET_WITH(HOST), 400},
     {"no host", RAW("GET /pool HTTP/1.1\r\n\r\n"), 400},
@@ -189,6 +192,10 @@ END_TEST
 
 static const struct raw odd[] = {
     {"plain", GET_WITH(""), 200},
+    {"empty host", RAW("GET /pool HTTP/1.1\r\nHost:\r\n\r\n"), 200},
+    {"blanks around the host", RAW("GET /pool HTTP/1.1\r\nHost: \t h \t\r\n\r\n"), 200},
+    {"unusual host", RAW("GET /pool HTTP/1.1\r\nHost: u@my_pool,[::1%25lo]\xc3\xa4:x\r\n\r\n"),
+     200},
     {"bare LF", RAW("GET /pool HTTP/1.1\nHost: h\n\n"), 200},
     {"bare LF in the middle", RAW("GET /pool HTTP/1.1\r\nHost: h\nX: y\r\n\r\n"), 200},
     {"bare LF at the end", RAW("GET /pool HTTP/1.1\r\nHost: h\r\nX: y\n\n"), 200},
