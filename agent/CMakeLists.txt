@@ -1,6 +1,7 @@
 # One library per folder, lowest layer first. ARCHITECTURE.md lists what each may use.
 add_subdirectory(base)
 add_subdirectory(state)
+add_subdirectory(entry)
 add_subdirectory(control)
 add_subdirectory(config)
 add_subdirectory(net)

@@ -21,11 +21,12 @@ struct output {
     char line[GLBP_PROGRAM_TEXT_SIZE - sizeof("exit code 255: ")]; /* the first line, truncated */
     size_t len, total;
     bool line_ended;
+    int whole_fd; /* stdout, if it is captured apart from stderr; else -1 */
 };
 
 /* ---- starting ---- */
 
-static int spawn(char *const *argv, int out, pid_t *ret_pid)
+static int spawn(char *const *argv, int out, int err, pid_t *ret_pid)
 {
     sigset_t none;
     (void)sigemptyset(&none);
@@ -41,7 +42,7 @@ static int spawn(char *const *argv, int out, pid_t *ret_pid)
     posix_spawn_file_actions_t files;
     (void)posix_spawn_file_actions_init(&files);
     bool full = (out >= 0 && (posix_spawn_file_actions_adddup2(&files, out, 1) != 0 ||
-                              posix_spawn_file_actions_adddup2(&files, out, 2) != 0)) ||
+                              posix_spawn_file_actions_adddup2(&files, err, 2) != 0)) ||
                 posix_spawn_file_actions_addopen(&files, 0, "/dev/null", O_RDONLY, 0) != 0 ||
                 posix_spawn_file_actions_addclosefrom_np(&files, 3) != 0;
     int error = full ? ENOMEM : posix_spawn(ret_pid, argv[0], &files, &attr, argv, environ);
@@ -100,26 +101,47 @@ static bool has_exited(pid_t pid)
     return waitid(P_PID, (id_t)pid, &info, WEXITED | WNOHANG | WNOWAIT) != 0 || info.si_signo != 0;
 }
 
+/* Returns false once there is nothing to read. */
+static bool collect_whole(struct glbp_program *program, struct pollfd *fd, struct output *output)
+{
+    char bytes[4096];
+    ssize_t n = fd->revents != 0 ? read(fd->fd, bytes, sizeof(bytes)) : 0;
+    if (n <= 0) {
+        fd->fd = fd->revents != 0 ? -1 : fd->fd;
+        return false;
+    }
+    output->total += (size_t)n;
+    if (output->total <= (size_t)GLBP_PROGRAM_OUTPUT_MAX) {
+        memcpy(program->output + program->output_len, bytes, (size_t)n);
+        program->output_len += (size_t)n;
+    }
+    return true;
+}
+
 /* Returns NULL when the program has exited, or the reason to kill it. `process` is a pidfd. It is
  * -1 before Linux 5.3 and in some sandboxes, where the exit is detected by polling. */
-static const char *watch(pid_t pid, int process, int out, uint32_t limit_ms, struct output *output)
+static const char *watch(struct glbp_program *program, pid_t pid, int process, int out,
+                         uint32_t limit_ms, struct output *output)
 {
-    struct pollfd fds[] = {{.fd = out, .events = POLLIN}, {.fd = process, .events = POLLIN}};
+    struct pollfd fds[] = {{.fd = out, .events = POLLIN},
+                           {.fd = process, .events = POLLIN},
+                           {.fd = output->whole_fd, .events = POLLIN}};
     uint64_t end_ms = glbp_clock_mono_ms() + limit_ms;
     for (uint64_t now_ms; (now_ms = glbp_clock_mono_ms()) < end_ms;) {
         bool exited = has_exited(pid);
         int timeout_ms = process >= 0 ? (int)(end_ms - now_ms) : EXIT_POLL_MS;
-        if (poll(fds, 2, exited ? 0 : timeout_ms) < 0)
+        if (poll(fds, 3, exited ? 0 : timeout_ms) < 0)
             continue;
         /*
          * Drain the output before noticing the exit. Do not wait for EOF, because a grandchild may
          * keep the pipe open.
          */
+        bool more = collect_whole(program, &fds[2], output);
         char bytes[4096];
         ssize_t n = fds[0].revents != 0 ? read(out, bytes, sizeof(bytes)) : 0;
         if (n > 0)
             collect_output(output, bytes, (size_t)n);
-        else if (exited)
+        else if (exited && !more)
             return NULL;
         else if (fds[0].revents != 0)
             fds[0].fd = -1;
@@ -167,17 +189,17 @@ static void describe_result(char *text, int status, const char *killed, struct o
                  output->line[0] != '\0' ? ": " : "", output->line);
 }
 
-static int supervise(struct glbp_program *program, pid_t pid, int out, uint32_t limit_ms,
+static int supervise(struct glbp_program *program, pid_t pid, int out, int whole, uint32_t limit_ms,
                      char *text)
 {
-    struct output output = {.len = 0};
+    struct output output = {.whole_fd = whole};
     int process = (int)syscall(SYS_pidfd_open, pid, 0); /* no wrapper before glibc 2.36 */
     pthread_mutex_lock(&program->lock);
     program->pid = pid;
     if (program->cancelled)
         (void)kill(-pid, SIGKILL);
     pthread_mutex_unlock(&program->lock);
-    const char *killed = watch(pid, process, out, limit_ms, &output);
+    const char *killed = watch(program, pid, process, out, limit_ms, &output);
     int status = kill_and_wait(program, pid);
     if (process >= 0)
         close(process);
@@ -185,17 +207,28 @@ static int supervise(struct glbp_program *program, pid_t pid, int out, uint32_t 
     return status == 0 && killed == NULL ? 0 : 1;
 }
 
+static void close_if_open(int fd)
+{
+    if (fd >= 0)
+        close(fd);
+}
+
 int glbp_program_run(struct glbp_program *program, char *const *argv, uint32_t limit_ms,
                      bool capture, char *ret_text)
 {
-    int out[2] = {-1, -1};
+    int out[2] = {-1, -1}, whole[2] = {-1, -1};
     pid_t pid = 0;
-    int error = capture && pipe2(out, O_CLOEXEC) != 0 ? errno : spawn(argv, out[1], &pid);
-    if (out[1] >= 0)
-        close(out[1]);
-    int result = error == 0 ? supervise(program, pid, out[0], limit_ms, ret_text) : -error;
-    if (out[0] >= 0)
-        close(out[0]);
+    bool apart = capture && program->output != NULL;
+    int error = (capture && pipe2(out, O_CLOEXEC) != 0) || (apart && pipe2(whole, O_CLOEXEC) != 0)
+                    ? errno
+                    : spawn(argv, apart ? whole[1] : out[1], out[1], &pid);
+    close_if_open(out[1]);
+    close_if_open(whole[1]);
+    program->output_len = 0;
+    int result =
+        error == 0 ? supervise(program, pid, out[0], whole[0], limit_ms, ret_text) : -error;
+    close_if_open(out[0]);
+    close_if_open(whole[0]);
     if (result < 0)
         snprintf(ret_text, GLBP_PROGRAM_TEXT_SIZE, "cannot be started: %s",
                  explain_start_failure(argv[0], -result));

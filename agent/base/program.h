@@ -18,6 +18,11 @@ struct glbp_program {
     pthread_mutex_t lock; /* guards the rest */
     pid_t pid;            /* 0 while it is not running */
     bool cancelled;
+
+    /* Optional, and not guarded: GLBP_PROGRAM_OUTPUT_MAX bytes that receive all of stdout. The
+     * first line that is captured is then that of stderr alone. */
+    char *output;
+    size_t output_len;
 };
 
 /*

@@ -17,6 +17,7 @@
 #include <uv.h>
 
 #include "agent/base/holders.h"
+#include "agent/entry/report.h"
 #include "proto/event.h"
 
 #define GLBP_CONTROL_CONNECTIONS 32        /* further connections get an error */
@@ -42,6 +43,7 @@
     X(GLBP_CONTROL_RESIGN, "resign", true, 2)                                                      \
     X(GLBP_CONTROL_FORGET, "forget", true, 0)                                                      \
     X(GLBP_CONTROL_FORWARD, "forward", false, 2)                                                   \
+    X(GLBP_CONTROL_APPLY, "apply", false, 2)                                                       \
     X(GLBP_CONTROL_EVICT, "evict", true, 0)                                                        \
     X(GLBP_CONTROL_PROBE, "probe", false, 0)                                                       \
     X(GLBP_CONTROL_RELOAD, "reload", true, 0)                                                      \
@@ -59,6 +61,7 @@ struct glbp_control_request {
     bool weight_auto;                 /* for weight: the value was "auto" */
     uint32_t weight;                  /* for weight: 0..GLBP_WEIGHT_MAX */
     struct glbp_holders report;       /* for forward */
+    struct glbp_entry_report entry;   /* for apply */
     uint64_t token;                   /* identifies the request to glbp_control_respond() */
     uid_t uid;                        /* uid, gid and pid are the peer's (SO_PEERCRED) */
     gid_t gid;

@@ -116,9 +116,12 @@ static bool read_follow(const json_t *value, struct glbp_control_line *line, cha
 
 static bool read_report(const json_t *value, struct glbp_control_line *line, char *err)
 {
-    if (glbp_holders_decode(value, &line->request.report))
+    struct glbp_control_request *request = &line->request;
+    if (request->command == GLBP_CONTROL_APPLY ? glbp_entry_report_decode(value, &request->entry)
+                                               : glbp_holders_decode(value, &request->report))
         return true;
-    snprintf(err, GLBP_CONTROL_ERROR_SIZE, "forward needs a valid \"report\"");
+    snprintf(err, GLBP_CONTROL_ERROR_SIZE, "%s needs a valid \"report\"",
+             commands[request->command].word);
     return false;
 }
 
@@ -134,7 +137,8 @@ static bool read_field(const char *key, const json_t *value, struct glbp_control
         return read_weight(value, line, err);
     if (strcmp(key, "node") == 0 && takes_node(command))
         return read_node(value, line, err);
-    if (strcmp(key, "report") == 0 && command == GLBP_CONTROL_FORWARD)
+    if (strcmp(key, "report") == 0 &&
+        (command == GLBP_CONTROL_FORWARD || command == GLBP_CONTROL_APPLY))
         return true; /* read_object() decodes it */
     if (strcmp(key, "last") == 0 && command == GLBP_CONTROL_FOLLOW)
         return read_last(value, line, err);
@@ -167,7 +171,8 @@ static bool read_object(json_t *object, struct glbp_control_line *line, char *er
         snprintf(err, GLBP_CONTROL_ERROR_SIZE, "%s needs a \"group\"", word);
         return false;
     }
-    if (line->request.command == GLBP_CONTROL_FORWARD)
+    if (line->request.command == GLBP_CONTROL_FORWARD ||
+        line->request.command == GLBP_CONTROL_APPLY)
         return read_report(json_object_get(object, "report"), line, err);
     if (line->request.command == GLBP_CONTROL_WEIGHT && json_object_get(object, "weight") == NULL) {
         snprintf(err, GLBP_CONTROL_ERROR_SIZE, "weight needs a \"weight\"");

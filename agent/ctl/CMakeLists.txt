@@ -1,5 +1,8 @@
 add_library(glbp-ctl STATIC
     addresses.c
+    apply.c
+    apply_call.c
+    apply_options.c
     client.c
     doctor.c
     findings.c
@@ -7,6 +10,7 @@ add_library(glbp-ctl STATIC
     doctor_local.c
     doctor_page.c
     doctor_status.c
+    entries.c
     evict.c
     genkey.c
     notify.c
@@ -19,7 +23,7 @@ add_library(glbp-ctl STATIC
     wait.c
     format.c
 )
-target_link_libraries(glbp-ctl PUBLIC glbp-config glbp-forward)
+target_link_libraries(glbp-ctl PUBLIC glbp-entry glbp-config glbp-forward)
 
 add_executable(glbpctl main.c)
 target_link_libraries(glbpctl PRIVATE glbp-ctl)

@@ -2,12 +2,14 @@
 #include <errno.h>
 #include <getopt.h>
 #include <inttypes.h>
+#include <limits.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
 #include "agent/base/name.h"
 #include "agent/config/config.h"
+#include "agent/ctl/apply.h"
 #include "agent/ctl/client.h"
 #include "agent/ctl/doctor.h"
 #include "agent/ctl/evict.h"
@@ -44,6 +46,8 @@ static const char usage_text[] =
     "  check-config FILE           validate a configuration file; needs no agent\n"
     "  forward [FILE]              run the forwarder for the configured virtual addresses\n"
     "  forward --cleanup           remove its routes and rules, and restore the ARP settings\n"
+    "  apply GROUP (--one LABEL | --all LABEL | --self) [--turn 10] [--every 60] [--ttl 0]\n"
+    "      PROGRAM [ARG...]        keep a floating IP, DNS records or a route on healthy hosts\n"
     "  notify [--] PROGRAM [ARG...]\n"
     "                              run PROGRAM when the leader or a gateway's state changes\n"
     "  genkey FILE                 generate a key for auth.keys; needs no agent\n"
@@ -291,6 +295,16 @@ static enum glbp_ctl_exit run_notify(const struct command *command,
     return GLBP_CTL_USAGE;
 }
 
+static enum glbp_ctl_exit run_apply(const struct command *command,
+                                    const struct arguments *arguments)
+{
+    struct glbp_apply_options options = {.socket = arguments->socket};
+    (void)command;
+    if (!glbp_apply_parse(arguments->operands_n + 1, arguments->operands - 1, &options))
+        return GLBP_CTL_USAGE;
+    return glbp_apply(&options);
+}
+
 static enum glbp_ctl_exit run_forward(const struct command *command,
                                       const struct arguments *arguments)
 {
@@ -348,23 +362,15 @@ static enum glbp_ctl_exit run_version(const struct command *command,
 }
 
 static const struct command commands[] = {
-    {"status", 0, 0, "bj", run_status},
-    {"pool", 0, 1, "j", run_pool},
-    {"members", 0, 0, "j", run_members},
-    {"events", 0, 0, "fnj", run_events},
-    {"drain", 1, 1, "w", run_drain},
-    {"undrain", 1, 1, "w", run_drain},
-    {"doctor", 0, 1, "o", run_doctor},
-    {"genkey", 1, 1, "", run_genkey},
-    {"forward", 0, 1, "c", run_forward},
-    {"top", 0, 0, "", run_top},
-    {"notify", 1, 32, "", run_notify},
-    {"weight", 2, 2, "", run_weight},
-    {"resign", 1, 1, "", run_group},
-    {"forget", 1, 1, "", run_forget},
-    {"evict", 1, 1, "", run_evict},
-    {"reload", 0, 0, "", run_reload},
-    {"check-config", 1, 1, "", run_check_config},
+    {"status", 0, 0, "bj", run_status},  {"pool", 0, 1, "j", run_pool},
+    {"members", 0, 0, "j", run_members}, {"events", 0, 0, "fnj", run_events},
+    {"drain", 1, 1, "w", run_drain},     {"undrain", 1, 1, "w", run_drain},
+    {"doctor", 0, 1, "o", run_doctor},   {"genkey", 1, 1, "", run_genkey},
+    {"forward", 0, 1, "c", run_forward}, {"apply", 0, INT_MAX, "", run_apply},
+    {"top", 0, 0, "", run_top},          {"notify", 1, 32, "", run_notify},
+    {"weight", 2, 2, "", run_weight},    {"resign", 1, 1, "", run_group},
+    {"forget", 1, 1, "", run_forget},    {"evict", 1, 1, "", run_evict},
+    {"reload", 0, 0, "", run_reload},    {"check-config", 1, 1, "", run_check_config},
     {"version", 0, 0, "", run_version},
 };
 
@@ -411,6 +417,16 @@ static long read_number(const char *name, const char *text, long min, long max)
     return count;
 }
 
+/* The number of words that read_options() must parse. Those after "apply" are its own. */
+static int common_words(int argc, char **argv)
+{
+    int at = 1;
+    while (at < argc && argv[at][0] == '-')
+        at += strcmp(argv[at], "-s") == 0 || strcmp(argv[at], "--socket") == 0 ? 2 : 1;
+    bool is_apply = at + 1 < argc && strcmp(argv[at], "apply") == 0;
+    return is_apply && strcmp(argv[at + 1], "--help") != 0 ? at + 1 : argc;
+}
+
 /* Parses the options, which may appear anywhere. Collects their letters in `ret_flags`. */
 static void read_options(int argc, char **argv, struct arguments *ret, char *ret_flags)
 {
@@ -427,8 +443,8 @@ static void read_options(int argc, char **argv, struct arguments *ret, char *ret
         {"cleanup", no_argument, NULL, 'c'},
         {NULL, 0, NULL, 0},
     };
-    int option;
-    while ((option = getopt_long(argc, argv, ":s:fn:hV", options, NULL)) != -1) {
+    int option, words_n = common_words(argc, argv);
+    while ((option = getopt_long(words_n, argv, ":s:fn:hV", options, NULL)) != -1) {
         if (option == 'h') {
             fputs(usage_text, stdout);
             exit(GLBP_CTL_DONE);

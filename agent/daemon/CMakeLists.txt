@@ -5,6 +5,7 @@ add_library(glbp-daemon STATIC
     deprecated.c
     diagnosis.c
     facts.c
+    entries.c
     forwarder.c
     forwarder_input.c
     input.c

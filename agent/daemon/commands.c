@@ -83,6 +83,8 @@ static int command_group(struct glbp_agent *agent, struct glbp_agent_group *grou
     const struct glbp_group_config *config = glbp_group_config(group->group);
     struct glbp_group_status before;
     glbp_group_status(group->group, &before);
+    if (command == GLBP_CMD_DRAIN)
+        glbp_agent_entries_note_drain(agent, group);
     if (command == GLBP_CMD_UNDRAIN)
         rerun_checks(agent, group);
     int result = glbp_agent_step(agent, group, &input);
@@ -221,6 +223,8 @@ int glbp_agent_command(void *ctx, const struct glbp_control_request *req, json_t
         return forget(agent, req->node, err, errcap);
     case GLBP_CONTROL_FORWARD:
         return glbp_agent_forwarder_report(agent, req, ret_result, err, errcap);
+    case GLBP_CONTROL_APPLY:
+        return glbp_agent_entry_report(agent, req, ret_result, err, errcap);
     case GLBP_CONTROL_EVICT:
         return evict(agent, req->node, err, errcap);
     case GLBP_CONTROL_PROBE:

@@ -14,6 +14,7 @@
 #include "agent/daemon/listeners.h"
 #include "agent/daemon/record.h"
 #include "agent/diagnose/diagnose.h"
+#include "agent/entry/registry.h"
 #include "agent/net/net.h"
 #include "agent/state/state.h"
 #include "proto/core.h"
@@ -37,6 +38,7 @@ struct glbp_agent_group {
     size_t tracks_n;
     struct glbp_track *tracks;
     uint64_t url_mismatches;
+    uint64_t drain_commands; /* each makes the runners read their entries (rule E9) */
     struct glbp_history history;
     struct glbp_member_view *members; /* storage for its facts */
     uint64_t full_ms;                 /* when it last had no room for a member */
@@ -126,6 +128,8 @@ struct glbp_agent {
     uint64_t rejected_ms[GLBP_REJECT_COUNT_]; /* when a datagram was last rejected for a reason */
     char refused[GLBP_ERROR_SIZE];            /* why the last reload failed, or "" */
     bool restart_due;                         /* the last reload had changes that need a restart */
+
+    struct glbp_runners runners; /* of glbpctl apply */
 
     struct glbp_reload reload;
     struct {
@@ -225,6 +229,13 @@ int glbp_agent_command(void *ctx, const struct glbp_control_request *req, json_t
 const char *glbp_agent_command_caveat(const struct glbp_agent_group *group,
                                       enum glbp_command command,
                                       const struct glbp_group_status *before);
+
+/* ---- entries.c ---- */
+/* The control command "apply": stores a runner's report, and responds with its view. */
+int glbp_agent_entry_report(struct glbp_agent *agent, const struct glbp_control_request *req,
+                            json_t **ret_result, char *err, size_t errcap);
+/* Call this for each drain command. */
+void glbp_agent_entries_note_drain(struct glbp_agent *agent, struct glbp_agent_group *group);
 
 /* ---- forwarder.c ---- */
 #define GLBP_REPORT_TTL_MS 4000

@@ -218,6 +218,7 @@ void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret)
     }
     ret->groups_n = agent->groups_n;
     ret->groups = agent->group_views;
+    ret->runners = &agent->runners;
     struct glbp_net_counters net = {0};
     if (agent->net != NULL) /* the first view is built before the UDP socket exists */
         glbp_net_counters(agent->net, &net);

@@ -15,7 +15,7 @@ struct glbp_agent_client {
     bool waiting;               /* for a response */
     uint64_t deadline_ms;       /* of that response, or of the next attempt to connect */
     size_t len;
-    char response[32768]; /* a full roster takes half of it */
+    char response[73728]; /* fits the values of a full pool, for glbpctl apply */
 };
 
 void glbp_agent_client_init(struct glbp_agent_client *client, const char *path);

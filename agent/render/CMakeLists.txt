@@ -2,6 +2,7 @@ add_library(glbp-render STATIC
     addresses.c
     consul.c
     deprecated.c
+    entries.c
     envoy.c
     formats.c
     gateway.c
@@ -13,4 +14,4 @@ add_library(glbp-render STATIC
     prometheus.c
     status.c
 )
-target_link_libraries(glbp-render PUBLIC glbp-diagnose)
+target_link_libraries(glbp-render PUBLIC glbp-entry glbp-diagnose)

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "agent/render/addresses.h"
+#include "agent/render/entries.h"
 #include "agent/render/render.h"
 #include "proto/group/pool.h"
 
@@ -467,6 +468,7 @@ char *glbp_render_metrics(const struct glbp_view *view, size_t *ret_len)
     put_outages(out, view);
     put_checks(out, view);
     glbp_render_address_metrics(out, view);
+    glbp_render_entry_metrics(out, view);
     put_http(out, &view->http);
     bool failed = ferror(out) != 0;
     if (fclose(out) != 0 || failed) {

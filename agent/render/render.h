@@ -11,6 +11,7 @@
 #include "agent/base/holders.h"
 #include "agent/config/config.h"
 #include "agent/diagnose/diagnose.h"
+#include "agent/entry/registry.h"
 #include "agent/render/http_counters.h"
 
 struct glbp_group_view {
@@ -64,6 +65,7 @@ struct glbp_view {
     const struct glbp_missing_peer *missing;
     size_t groups_n;
     const struct glbp_group_view *groups;
+    const struct glbp_runners *runners; /* of glbpctl apply; may be NULL */
     struct glbp_agent_counters counters;
     struct glbp_http_counters http;
 };

@@ -10,6 +10,7 @@
 #include "agent/config/coverage.h"
 #include "agent/render/addresses.h"
 #include "agent/render/deprecated.h"
+#include "agent/render/entries.h"
 #include "agent/render/render.h"
 #include "proto/group/pool.h"
 
@@ -320,6 +321,7 @@ static json_t *render_group(const struct glbp_view *view, const struct glbp_grou
     glbp_fields_uint(&fields, "stall_ms_max", status.stall_ms_max);
     glbp_deprecated_group(&fields, group_view);
     glbp_render_address_status(&fields, group_view);
+    glbp_render_entry_status(&fields, view, glbp_group_config(group)->id);
     return glbp_fields_done(&fields);
 }
 

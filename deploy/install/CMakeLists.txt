@@ -5,6 +5,7 @@ set(GLBP_UNIT_DIR lib/systemd/system CACHE STRING "where systemd looks for units
 configure_file(glbpd.service.in glbpd.service @ONLY)
 configure_file(glbpd-forward.service.in glbpd-forward.service @ONLY)
 configure_file(glbpd-notify.service.in glbpd-notify.service @ONLY)
+configure_file(glbpd-apply@.service.in glbpd-apply@.service @ONLY)
 add_custom_command(OUTPUT gateway.json.5
     COMMAND glbpd --print-keys=mdoc > keys.mdoc
     COMMAND sed -e "/@KEYS@/r keys.mdoc" -e "/@KEYS@/d" ${CMAKE_CURRENT_SOURCE_DIR}/gateway.json.5.in
@@ -15,10 +16,12 @@ add_custom_target(glbpd-manual ALL DEPENDS gateway.json.5)
 install(TARGETS glbpd DESTINATION ${CMAKE_INSTALL_SBINDIR})
 install(TARGETS glbpctl DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/glbpd.service
+    ${CMAKE_CURRENT_BINARY_DIR}/glbpd-apply@.service
     ${CMAKE_CURRENT_BINARY_DIR}/glbpd-forward.service
     ${CMAKE_CURRENT_BINARY_DIR}/glbpd-notify.service DESTINATION ${GLBP_UNIT_DIR})
 install(FILES glbpd.sysusers DESTINATION lib/sysusers.d RENAME glbpd.conf)
 install(FILES gateway.json alerts.yml dashboard.json kubernetes.yml DESTINATION ${CMAKE_INSTALL_DOCDIR}/examples)
+install(PROGRAMS recipes/bgp-anycast recipes/dns-records recipes/floating-ip DESTINATION share/glbpd/recipes)
 # The alerts cite the runbook, which links to the other pages.
 file(GLOB manual CONFIGURE_DEPENDS ${CMAKE_SOURCE_DIR}/docs/*.md ${CMAKE_SOURCE_DIR}/docs/*.schema.json)
 install(FILES ${manual} DESTINATION ${CMAKE_INSTALL_DOCDIR})

@@ -14,18 +14,19 @@ const MUST_NOT = [
 ];
 // What each folder of agent/ may include, besides itself and base/. ARCHITECTURE.md has this table.
 const AGENT_MAY_INCLUDE = {
-  daemon: ['http', 'responder', 'snapshot', 'render', 'diagnose', 'check', 'net', 'forward', 'config', 'control', 'state'],
-  ctl: ['forward', 'config'],
+  daemon: ['entry', 'http', 'responder', 'snapshot', 'render', 'diagnose', 'check', 'net', 'forward', 'config', 'control', 'state'],
+  ctl: ['entry', 'forward', 'config'],
   http: ['snapshot', 'render', 'config'],
   responder: ['snapshot', 'render', 'config'],
   snapshot: ['render', 'config'],
-  render: ['diagnose', 'config'],
+  render: ['entry', 'diagnose', 'config'],
   diagnose: ['config'],
   check: ['config'],
   net: ['config'],
   forward: ['config'],
   config: [],
-  control: [],
+  control: ['entry'],
+  entry: [],
   state: [],
   base: [],
 };
