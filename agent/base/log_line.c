@@ -257,6 +257,8 @@ size_t glbp_log_line_note(uint64_t wall_ms, const struct glbp_note *note, const 
     put_group(&line, group, group_id, json);
     if (json) {
         json_str(&line, "event", note->event);
+        if (note->command != NULL)
+            json_str(&line, "command", note->command);
         if (note->condition != NULL)
             json_str(&line, "condition", note->condition);
         if (note->reason != NULL)

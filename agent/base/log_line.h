@@ -48,8 +48,8 @@ struct glbp_note {
     int severity;
     const char *mnemonic;
     const char *event;
-    const char *condition, *reason, *node; /* optional */
-    uint64_t before, value;                /* omitted if 0 */
+    const char *command, *condition, *reason, *node; /* optional */
+    uint64_t before, value;                          /* omitted if 0 */
     const char *text;
 };
 

@@ -11,6 +11,7 @@
 #include "agent/base/clock.h"
 #include "agent/base/program.h"
 #include "agent/base/systemd.h"
+#include "agent/control/request.h"
 #include "agent/daemon/inside.h"
 
 #define HOUSEKEEPING_MS 5000
@@ -47,8 +48,11 @@ static void request_render(void *ctx)
 static void publish_command(void *ctx, const struct glbp_control_request *request, const char *text)
 {
     struct glbp_agent *agent = ctx;
-    const struct glbp_note note = {
-        .severity = LOG_NOTICE, .mnemonic = "CONTROL", .event = "command", .text = text};
+    const struct glbp_note note = {.severity = LOG_NOTICE,
+                                   .mnemonic = "CONTROL",
+                                   .event = "command",
+                                   .command = glbp_control_command_name(request->command),
+                                   .text = text};
     glbp_record_publish(agent, glbp_agent_find_group(agent, request->group), &note);
 }
 

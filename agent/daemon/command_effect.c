@@ -44,10 +44,13 @@ static const char *of_undrain(const struct glbp_agent_group *group,
     if (has_drain_file(group))
         return "this gateway keeps draining because a check's drain file exists: remove that file";
     if (commands->has_weight && commands->weight < glbp_group_config(group->group)->weight_lower)
-        return "this gateway is not drained, but its manual weight keeps it out of rotation: set "
-               "the weight to auto";
+        return "no drain is set now, but this gateway's manual weight keeps it out of rotation: "
+               "set the weight to auto";
     if (is_down(before))
-        return "this gateway is not drained, but gets no traffic until its checks pass";
+        return commands->drain
+                   ? "the drain is cleared; this gateway gets traffic as soon as its checks pass"
+                   : "nothing changed: this gateway was not drained; it gets traffic as soon as "
+                     "its checks pass";
     return commands->drain ? NULL : "nothing changed: this gateway was not drained";
 }
 

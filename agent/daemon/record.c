@@ -1,6 +1,7 @@
 /* Formats events and notes, and passes them to the log and to event subscribers. */
 #include "agent/daemon/record.h"
 
+#include <string.h>
 #include <syslog.h>
 
 #include "agent/base/clock.h"
@@ -40,6 +41,13 @@ static void send_to_control(struct glbp_agent *agent, const char *json)
         glbp_control_event(agent->control, json);
 }
 
+/* With latency_target_ms or load reports, weights change all the time. */
+static bool is_routine(const struct glbp_event *event)
+{
+    return glbp_feed_topic(event->kind) == GLBP_TOPIC_NONE ||
+           (event->kind == GLBP_EV_WEIGHT && event->before != 0 && event->value != 0);
+}
+
 void glbp_record_event(struct glbp_agent *agent, const struct glbp_agent_group *group,
                        const struct glbp_event *event)
 {
@@ -52,6 +60,8 @@ void glbp_record_event(struct glbp_agent *agent, const struct glbp_agent_group *
     glbp_log_line_event(event, config->name, config->id, true, line);
     size_t index = (size_t)(group - agent->groups);
     glbp_store_event(agent->store, index, event->kind, line);
+    if (!is_routine(event))
+        glbp_store_keep(agent->store);
     send_to_control(agent, line);
     glbp_agent_stream_deprecated(agent, index, event, line);
 }
@@ -66,6 +76,8 @@ void glbp_record_publish(struct glbp_agent *agent, const struct glbp_agent_group
         char line[GLBP_LOG_LINE_SIZE];
         glbp_log_line_note(glbp_clock_now().wall_ms, note, config->name, config->id, true, line);
         glbp_store_append(agent->store, i, GLBP_TOPIC_AGENT, line);
+        if (strcmp(note->event, "peer_weight") != 0)
+            glbp_store_keep(agent->store);
         send_to_control(agent, line);
     }
 }

@@ -69,6 +69,13 @@ bool glbp_diagnose_checks(const struct glbp_group_facts *group, struct glbp_now 
         if (check->rate_limited_ms != 0 && now.mono_ms < check->rate_limited_ms + RATE_LIMITED_MS)
             glbp_conditions_add(list, GLBP_COND_CHECK_RATE_LIMITED,
                                 (struct glbp_finding){.group = name, .subject = check->name});
+        if (check->unresolved)
+            glbp_conditions_add(list, GLBP_COND_CHECK_UNRESOLVED,
+                                (struct glbp_finding){.group = name, .subject = check->name});
+        if (check->inconclusive)
+            glbp_conditions_add(list, GLBP_COND_CHECK_INCONCLUSIVE,
+                                (struct glbp_finding){
+                                    .group = name, .subject = check->name, .detail = check->last});
         if (check->known && !check->up)
             add_down(name, &group->section->checks[i], check, list);
         explained = explained || !check->up;

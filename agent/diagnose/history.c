@@ -280,6 +280,18 @@ static void track_absence(struct glbp_node_history *entry, const struct glbp_eve
         entry->gone_wall_ms = 0;
 }
 
+/* A new leader inherits the flags of its predecessor's table, which may have been a minority's. */
+static bool regains_unlost_majority(const struct glbp_problems *problems,
+                                    const struct glbp_event *event)
+{
+    if (event->kind != GLBP_EV_MINORITY || event->to != 0)
+        return false;
+    for (size_t i = 0; i < problems->n; i++)
+        if (problems->items[i].event.kind == GLBP_EV_MINORITY)
+            return false;
+    return true;
+}
+
 void glbp_history_step(const struct glbp_group_facts *group, const struct glbp_output *out,
                        uint64_t now_ms, const struct glbp_history_sink *sink)
 {
@@ -287,6 +299,8 @@ void glbp_history_step(const struct glbp_group_facts *group, const struct glbp_o
         read_table(group, now_ms, sink);
     for (size_t i = 0; i < out->events_n; i++) {
         struct glbp_event event = out->events[i];
+        if (regains_unlost_majority(&group->history->problems, &event))
+            continue;
         struct glbp_node_history *entry = glbp_history_find(group->history, event.node);
         glbp_problems_note(&group->history->problems, &event);
         track_link(group, &event);

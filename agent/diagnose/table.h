@@ -171,6 +171,12 @@
     X(GLBP_COND_CHECK_RATE_LIMITED, "check_rate_limited", "TRACK", WARNING, LOGGED, \
       "check %s got 429, which counts as healthy and can hide failures", \
       "exempt its path from rate limiting") \
+    X(GLBP_COND_CHECK_UNRESOLVED, "check_unresolved", "TRACK", WARNING, LOGGED, \
+      "check %s uses the last known addresses, because its host name does not resolve", \
+      "check DNS") \
+    X(GLBP_COND_CHECK_INCONCLUSIVE, "check_inconclusive", "TRACK", WARNING, LOGGED, \
+      "check %s keeps its last verdict (%e)", \
+      "correct that on this host; until then, the check cannot detect a failure") \
     X(GLBP_COND_FILE_PRESENT, "file_present", "TRACK", NOTICE, FINDING, \
       "the check %s is down because the file %e exists|" \
       "this gateway is draining because the file %e exists (check %s)", \

@@ -59,6 +59,9 @@ void glbp_stream_start(struct glbp_http_stream *stream, struct glbp_feed *feed,
     char id[LINE_SIZE];
     glbp_feed_cursor_init(feed, watch, last_event_id(request, feed, watch->seen, id),
                           &stream->cursor);
+    stream->cursor.replays = !watch->pools_only &&
+                             glbp_request_parameter(request, "incidents") != NULL &&
+                             glbp_request_header(request, "Last-Event-ID") == NULL;
     char line[LINE_SIZE];
     snprintf(line, sizeof(line), "retry: %" PRIu32 "\n\n",
              RETRY_MS + glbp_random_below(RETRY_JITTER_MS));

@@ -3,6 +3,7 @@
 
 /**
  * @typedef {{ at: number, event?: string, text: string, node?: string, other?: string, reason?: string,
+ *   cause?: string, command?: string, condition?: string, routine?: boolean,
  *   from?: string | number, to?: string | number, check?: string, up?: boolean }} AgentEvent
  * @typedef {{ name: string, avg: string, gateways: { node: string, state: string }[],
  *   members: { node: string, alive: boolean, resigned: boolean }[] }} Group
@@ -20,9 +21,6 @@ const MARKED_EVENTS = ['command', 'start', 'unclean_exit', 'stall', 'member_back
 /** An event explains a change if it is at most this far from it. */
 const CAUSE_MS = 3000
 const ZOOM_FACTOR = 4
-
-/** @type {(event: AgentEvent) => string} The text in the event's outer parentheses. */
-const causeIn = ({ text }) => /\((.*)\)/.exec(text)?.[1] ?? ''
 
 /** Replays a group's events into spans. Each track of a node has at most one open span. */
 class Lanes {
@@ -81,7 +79,7 @@ class Lanes {
     const { node, other } = change
     const own = [node, other].includes(this.self) &&
       this.nearest(change, ({ event, from, to }) => event === 'state' && (node === this.self ? to : from) === 'Active')
-    if (own && own.reason !== 'elected') return causeIn(own)
+    if (own && own.reason !== 'elected') return own.cause ?? ''
     if (!other || other === node) return 'elected'
     const trigger = this.nearest(change, (event) => event.node === other &&
       (/^(member_(lost|resigned|restarted)|oneway)$/.test(event.event) || event.to === 'draining'))
@@ -91,11 +89,13 @@ class Lanes {
   /** @type {(change: AgentEvent) => string} Only the local gateway's checks and commands are known in detail. */
   stateCause(change) {
     const { node, from, to, reason } = change
-    if (reason && reason !== 'said') return causeIn(change)
-    const drains = to !== 'down' && [from, to].includes('draining')
-    const command = drains ? new RegExp(`^command ${to === 'draining' ? 'drain' : 'undrain'}`) : /^command weight/
-    const check = () => this.nearest(change, ({ up }) => up === (to === 'active'))
-    const manual = () => this.nearest(change, ({ text }) => command.test(text))
+    if (reason && reason !== 'said') return change.cause
+    // A drained gateway that restarts goes from `down` to `draining`. That is a recovery, not a new drain.
+    const drains = ![from, to].includes('down') && [from, to].includes('draining')
+    const improves = drains ? to !== 'draining' : to !== 'down'
+    const command = drains ? improves ? 'undrain' : 'drain' : 'weight'
+    const check = () => this.nearest(change, ({ up, routine }) => up === improves && !routine)
+    const manual = () => this.nearest(change, (event) => event.command === command)
     const local = node === this.self && (drains ? manual() ?? check() : check() ?? manual())
     if (local) return local.text
     if (drains) return to === 'draining' ? 'drained on its host' : 'its drain ended'
@@ -105,8 +105,8 @@ class Lanes {
 
   /** @type {(event: AgentEvent) => void} */
   apply(event) {
-    const { at, text, node = this.self, reason } = event
-    const warning = { rival: ['role', 'rival'], indirect: ['contact', 'oneway'] }[reason]
+    const { at, text, node = this.self, condition } = event
+    const warning = { second_leader: ['role', 'rival'], peer_indirect: ['contact', 'oneway'] }[condition]
     if (MARKED_EVENTS.includes(event.event)) this.spans.push({ node, track: 'mark', kind: 'mark', from: at, to: at, cause: text })
     switch (event.event) {
       case 'avg':
@@ -118,7 +118,7 @@ class Lanes {
       case 'gateway_new':
         return this.begin(node, 'state', event.to, at, this.stateCause(event))
       case 'gateway_left':
-        return this.begin(node, 'state', 'removed', at, causeIn(event))
+        return this.begin(node, 'state', 'removed', at, event.cause ?? '')
       case 'member_lost':
       case 'member_resigned':
         this.close(node, 'role', at)

@@ -73,6 +73,8 @@ void glbp_feed_fini(struct glbp_feed *feed)
 {
     for (size_t i = 0; i < GLBP_FEED_KEPT; i++)
         glbp_feed_item_unref(feed->ring[i].item);
+    for (size_t i = 0; i < GLBP_FEED_INCIDENTS; i++)
+        glbp_feed_item_unref(feed->incidents[i].entry.item);
     for (size_t i = 0; i < feed->groups_n; i++)
         glbp_feed_item_unref(feed->groups[i].pool);
     free(feed->groups);
@@ -122,6 +124,22 @@ void glbp_feed_text(struct glbp_feed *feed, size_t group, enum glbp_topic topic,
         return;
     pthread_mutex_lock(&feed->mutex);
     append(feed, group, topic, item);
+    pthread_mutex_unlock(&feed->mutex);
+}
+
+void glbp_feed_keep(struct glbp_feed *feed)
+{
+    pthread_mutex_lock(&feed->mutex);
+    uint64_t number = glbp_feed_number(feed);
+    const struct glbp_feed_entry *entry = &feed->ring[number % GLBP_FEED_KEPT];
+    size_t last = (feed->incidents_n + GLBP_FEED_INCIDENTS - 1) % GLBP_FEED_INCIDENTS;
+    if (entry->item != NULL && feed->incidents[last].number != number) {
+        struct glbp_feed_incident *incident =
+            &feed->incidents[feed->incidents_n++ % GLBP_FEED_INCIDENTS];
+        glbp_feed_item_unref(incident->entry.item);
+        *incident = (struct glbp_feed_incident){.number = number, .entry = *entry};
+        item_ref(entry->item);
+    }
     pthread_mutex_unlock(&feed->mutex);
 }
 
@@ -253,6 +271,24 @@ static struct glbp_feed_item *next_entry(struct glbp_feed *feed, struct glbp_fee
     return NULL;
 }
 
+/* The next kept incident from before the cursor's start, or NULL. */
+static const struct glbp_feed_incident *next_incident(const struct glbp_feed *feed,
+                                                      struct glbp_feed_cursor *cursor)
+{
+    if (feed->incidents_n - cursor->replayed > GLBP_FEED_INCIDENTS)
+        cursor->replayed = feed->incidents_n - GLBP_FEED_INCIDENTS;
+    while (cursor->replays && cursor->replayed < feed->incidents_n) {
+        const struct glbp_feed_incident *incident =
+            &feed->incidents[cursor->replayed++ % GLBP_FEED_INCIDENTS];
+        if (incident->number > cursor->watch.seen)
+            break;
+        if (cursor->watch.group == GLBP_WATCH_ALL || cursor->watch.group == incident->entry.group)
+            return incident;
+    }
+    cursor->replays = false;
+    return NULL;
+}
+
 bool glbp_feed_next(struct glbp_feed *feed, struct glbp_feed_cursor *cursor,
                     struct glbp_feed_item **ret, uint64_t *ret_number)
 {
@@ -260,13 +296,17 @@ bool glbp_feed_next(struct glbp_feed *feed, struct glbp_feed_cursor *cursor,
     pthread_mutex_lock(&feed->mutex);
     if (feed->incarnation == 0 || !can_resume_after(feed, cursor->watch.seen))
         restart_cursor(feed, cursor);
-    if (feed->incarnation != 0)
+    const struct glbp_feed_incident *incident =
+        feed->incarnation != 0 ? next_incident(feed, cursor) : NULL;
+    if (incident != NULL)
+        item = incident->entry.item;
+    else if (feed->incarnation != 0)
         item = next_current(feed, cursor);
     if (item == NULL)
         item = next_entry(feed, &cursor->watch);
     if (item != NULL) {
         *ret = item_ref(item);
-        *ret_number = cursor->watch.seen;
+        *ret_number = incident != NULL ? incident->number : cursor->watch.seen;
     }
     pthread_mutex_unlock(&feed->mutex);
     return item != NULL;

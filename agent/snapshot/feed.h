@@ -17,7 +17,8 @@
 
 #include "proto/event.h"
 
-#define GLBP_FEED_KEPT 1000
+#define GLBP_FEED_KEPT      1000
+#define GLBP_FEED_INCIDENTS 500 /* entries that glbp_feed_keep() preserves beyond the ring */
 
 /* The names of Server-Sent Events. */
 enum glbp_topic {
@@ -44,6 +45,11 @@ struct glbp_feed_entry {
     struct glbp_feed_item *item; /* NULL for a pool, which is stored in its group */
 };
 
+struct glbp_feed_incident {
+    uint64_t number;
+    struct glbp_feed_entry entry;
+};
+
 struct glbp_feed_group {
     struct glbp_feed_item *pool;      /* the newest pool, or NULL */
     atomic_uint_fast64_t pool_number; /* that pool's entry number */
@@ -55,6 +61,8 @@ struct glbp_feed {
     uint64_t incarnation;        /* 0: not known yet */
     atomic_uint_fast64_t number; /* the newest entry's number, or 0 */
     struct glbp_feed_entry ring[GLBP_FEED_KEPT]; /* indexed by number % GLBP_FEED_KEPT */
+    uint64_t incidents_n; /* ever kept; the index is taken modulo GLBP_FEED_INCIDENTS */
+    struct glbp_feed_incident incidents[GLBP_FEED_INCIDENTS];
     size_t groups_n;
     struct glbp_feed_group *groups;
 };
@@ -72,6 +80,8 @@ struct glbp_feed_watch {
 struct glbp_feed_cursor {
     struct glbp_feed_watch watch;
     size_t pools_ahead; /* groups whose current pool is still to be sent first */
+    bool replays;       /* the kept incidents up to watch.seen are still to be sent first */
+    uint64_t replayed;  /* the count of incidents that it has passed */
 };
 
 /* Returns 0, or -1 if out of memory. */
@@ -92,6 +102,9 @@ void glbp_feed_pool(struct glbp_feed *feed, size_t group, const char *json, size
 
 /* Appends any other event as one line of JSON. If memory runs out, the event is lost. */
 void glbp_feed_text(struct glbp_feed *feed, size_t group, enum glbp_topic topic, const char *line);
+
+/* Keeps the newest entry as an incident, so that routine events cannot displace it. */
+void glbp_feed_keep(struct glbp_feed *feed);
 
 /* The topic under which a protocol event is streamed. */
 enum glbp_topic glbp_feed_topic(enum glbp_event_kind kind);

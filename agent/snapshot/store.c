@@ -89,6 +89,11 @@ void glbp_store_append(struct glbp_store *store, size_t index, enum glbp_topic t
     wake_readers(store);
 }
 
+void glbp_store_keep(struct glbp_store *store)
+{
+    glbp_feed_keep(&store->feed);
+}
+
 void glbp_store_event(struct glbp_store *store, size_t index, enum glbp_event_kind kind,
                       const char *line)
 {

@@ -37,10 +37,13 @@ groups:
           runbook: "runbook.md#glbpagentdown"
 
       - alert: GlbpNoGateway
+        # While hosts take turns in a deploy, all may be draining, but one of them keeps its weight.
         expr: |
           max by (glbp_cluster, group) (
-            glbp_degraded * on (job, instance) group_left (glbp_cluster) glbp_cluster_info
-            or on (job, instance) glbp_degraded
+            (
+              glbp_degraded * on (job, instance) group_left (glbp_cluster) glbp_cluster_info
+              or on (job, instance) glbp_degraded
+            ) unless on (job, instance, group) glbp_gateway_weight > 0
           ) == 1
         for: 10s
         labels: { severity: critical }

@@ -56,7 +56,7 @@ clusterTest('a gateway flaps 24 times', OPTIONS, async (cluster, t) => {
     await sees(witness, flapper, 'active');
   }
   const { page, bars, shows, draws, review } = await statusPage(t, witness);
-  await shows('#troubles', new RegExp(`${flapper.name} is flapping\\s+It went down 24 times`));
+  await shows('#troubles', new RegExp(`${flapper.name} is flapping \\(24 outages`));
   await draws(flapper, 'down', /^(?:.*its agent reports it unhealthy or at weight 0\n){24}$/m);
   await draws(flapper, 'state', /healthy from .* so far.*\n$/);
   await shows('.timeline', /Events begin .* UTC, when this agent started/);

@@ -2,6 +2,20 @@
 rule_files: [ ../../../deploy/install/alerts.yml ]
 evaluation_interval: 15s
 tests:
+  - name: all gateways drain for a deploy and one keeps serving, until it fails
+    interval: 1m
+    input_series:
+      - { series: 'glbp_degraded{group="web",instance="bff-1"}', values: '1+0x9' }
+      - { series: 'glbp_gateway_weight{group="web",instance="bff-1",node="bff-1",state="draining"}', values: '0+0x9' }
+      - { series: 'glbp_gateway_weight{group="web",instance="bff-1",node="bff-2",state="draining"}', values: '100+0x4 0+0x4' }
+      - { series: 'glbp_gateway_weight{group="api",instance="bff-1",node="bff-2",state="active"}', values: '100+0x9' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: GlbpNoGateway }
+      - eval_time: 8m
+        alertname: GlbpNoGateway
+        exp_alerts:
+          - exp_labels: { severity: critical, group: web }
+            exp_annotations: { summary: "web: every gateway is down or draining", runbook: "runbook.md#glbpnogateway" }
   - interval: 1m
     input_series:
       - { series: 'glbp_degraded{group="web",instance="bff-1"}', values: '1+0x4' }

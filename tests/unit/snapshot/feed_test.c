@@ -209,6 +209,33 @@ START_TEST(every_event_kind_has_topic)
 }
 END_TEST
 
+START_TEST(routine_events_do_not_displace_incidents)
+{
+    start();
+    glbp_feed_begin(&feed, INCARNATION);
+    for (size_t group = 0; group < 2; group++) {
+        put_check(group, "outage");
+        glbp_feed_keep(&feed);
+        glbp_feed_keep(&feed);
+    }
+    for (int i = 0; i < 2000; i++)
+        put_check(0, "weight");
+    put_check(0, "recovery");
+    glbp_feed_keep(&feed);
+    struct glbp_feed_cursor cursor = cursor_of(0, false, "7-2001");
+    cursor.replays = true;
+    ck_assert_str_eq(drain(&cursor), "1:outage 2002:weight 2003:recovery");
+
+    for (int i = 0; i < GLBP_FEED_INCIDENTS - 1; i++) {
+        put_check(1, "outage");
+        glbp_feed_keep(&feed);
+    }
+    cursor = cursor_of(0, false, NULL);
+    cursor.replays = true;
+    ck_assert_str_eq(drain(&cursor), "2003:recovery");
+}
+END_TEST
+
 Suite *feed_suite(void)
 {
     Suite *suite = suite_create("feed");
@@ -220,6 +247,7 @@ Suite *feed_suite(void)
     tcase_add_test(tcase, cursor_resumes_after_last_id);
     tcase_add_test(tcase, lagging_reader_restarts_with_current_pool);
     tcase_add_test(tcase, every_event_kind_has_topic);
+    tcase_add_test(tcase, routine_events_do_not_displace_incidents);
     suite_add_tcase(suite, tcase);
     return suite;
 }

@@ -1,0 +1,159 @@
+/* Which conditions follow from the facts, and how they begin, change and end. */
+#include <stdio.h>
+#include <string.h>
+
+#include "agent/config/certificate.h"
+#include "tests/unit/diagnose/fixture.h"
+
+#define DAY_MS UINT64_C(86400000)
+
+START_TEST(a_healthy_group_has_no_conditions)
+{
+    ck_assert_str_eq(diagnose(), "");
+    ck_assert_str_eq(world.log, "");
+}
+END_TEST
+
+START_TEST(a_certificate_that_expires_is_one_condition_that_changes)
+{
+    struct glbp_now began = world.facts.now;
+    struct glbp_certificate certificate = {.cert_path = "/tls/cert.pem",
+                                           .from_ms = began.wall_ms - 89 * DAY_MS,
+                                           .until_ms = began.wall_ms + DAY_MS};
+    world.config.http.certificate = &certificate;
+    ck_assert_str_eq(diagnose(),
+                     "http.tls: certificate expires on 2027-01-16; renew /tls/cert.pem\n");
+    diagnose();
+    pass_ms(DAY_MS);
+    ck_assert_str_eq(diagnose(),
+                     "http.tls: certificate expired on 2027-01-16; renew /tls/cert.pem\n");
+    ck_assert_uint_eq(world.active.items[0].since.wall_ms, began.wall_ms);
+    certificate.until_ms += 90 * DAY_MS;
+    ck_assert_str_eq(diagnose(), "");
+    ck_assert_str_eq(world.log, "began certificate\nchanged certificate\ncleared certificate\n");
+}
+END_TEST
+
+static const struct {
+    uint32_t status;
+    const char *cause;
+} responses[] = {{0, "start the gateway"}, {503, "start the gateway"}, {301, "redirects"},
+                 {308, "redirects"},       {400, "Host header"},       {401, "needs a login"},
+                 {403, "needs a login"},   {404, "no such path"}};
+
+START_TEST(a_failing_check_names_its_likely_cause)
+{
+    world.check.up = false;
+    world.check.status = responses[_i].status;
+    world.gateways[0].state = GLBP_GATEWAY_DOWN;
+    ASSERT_HAS(diagnose(), responses[_i].cause);
+    ck_assert_uint_eq(world.active.n, 1);
+    ck_assert_uint_eq(world.active.warnings_n, 0);
+}
+END_TEST
+
+START_TEST(a_drain_file_is_named)
+{
+    world.check.up = false;
+    world.check_config = (struct glbp_check_config){
+        .kind = GLBP_CHECK_FILE, .target = "/run/%n|drain", .drain = true};
+    ck_assert_str_eq(diagnose(),
+                     "group web: this gateway is draining because the file /run/%n|drain exists "
+                     "(check health): remove it when the maintenance is over\n");
+}
+END_TEST
+
+START_TEST(a_check_that_cannot_measure_is_a_warning)
+{
+    world.check.unresolved = world.check.inconclusive = true;
+    ASSERT_HAS(diagnose(), "check health keeps its last verdict (result)");
+    ck_assert_str_eq(world.log, "began check_unresolved\nbegan check_inconclusive\n");
+    ck_assert_uint_eq(world.active.warnings_n, 2);
+}
+END_TEST
+
+START_TEST(only_a_leader_in_the_majority_advises_to_forget_a_host)
+{
+    world.members[0].alive = world.members[0].direct = false;
+    world.gateways[1].state = GLBP_GATEWAY_DOWN;
+    world.gateways[1].agent = GLBP_AGENT_LOST;
+    ASSERT_HAS(diagnose(), "glbpctl forget bff-2");
+    ASSERT_HAS(diagnose(), "the gateway of bff-2 is down");
+    world.group.status.minority = true;
+    ck_assert_str_eq(diagnose(), "group web: the agent of bff-2 is silent: start it, or open UDP "
+                                 "port 3222 between both hosts\n");
+}
+END_TEST
+
+START_TEST(rejected_datagrams_explain_why_a_node_is_alone)
+{
+    world.group.status.members_n = 0;
+    ASSERT_HAS(diagnose(), "no other agent found");
+    world.facts.rejected_ms[GLBP_REJECT_CLUSTER] = world.facts.now.mono_ms;
+    ck_assert_str_eq(diagnose(), "datagrams from other agents are rejected (cluster): if this host "
+                                 "belongs with them, give it the same cluster\n");
+    world.group.status.members_n = 2;
+    ck_assert_str_eq(diagnose(), "");
+    world.facts.rejected_ms[GLBP_REJECT_BAD_MAC] = world.facts.now.mono_ms;
+    ASSERT_HAS(diagnose(), "(bad_mac): give all hosts the same auth.keys");
+    pass_ms(HOLD_MS);
+    ck_assert_str_eq(diagnose(), "");
+}
+END_TEST
+
+START_TEST(a_full_group_does_not_blame_the_firewall)
+{
+    happen((struct glbp_event){.kind = GLBP_EV_ONEWAY, .node = "bff-2", .to = 1});
+    ASSERT_HAS(diagnose(), "firewalls");
+    world.group.full_ms = world.facts.now.mono_ms;
+    ck_assert_str_eq(diagnose(), "group web: there are more agents than max_members (3) allows: "
+                                 "raise it on every host and restart the agents\n");
+    ck_assert_uint_eq(world.active.warnings_n, 1);
+}
+END_TEST
+
+START_TEST(a_url_problem_ends_when_it_is_unchecked_or_its_node_is_gone)
+{
+    happen((struct glbp_event){.kind = GLBP_EV_URL, .node = "bff-2"});
+    ASSERT_HAS(diagnose(), "the URL of bff-2 does not respond");
+    world.group.status.state = GLBP_LISTEN;
+    ck_assert_ptr_null(strstr(diagnose(), "URL"));
+    ASSERT_HAS(world.log, "unchecked url_fails");
+    world.members[0].alive = false;
+    diagnose();
+    ASSERT_HAS(world.log, "inapplicable url_fails");
+    ck_assert_uint_eq(world.history.problems.n, 0);
+}
+END_TEST
+
+START_TEST(warnings_and_findings_do_not_displace_each_other)
+{
+    static struct glbp_conditions list;
+    for (int i = 0; i < 100; i++) {
+        char node[16];
+        snprintf(node, sizeof(node), "n%d", i / 2);
+        glbp_conditions_add(&list, GLBP_COND_GATEWAY_DOWN, (struct glbp_finding){.node = node});
+    }
+    glbp_conditions_add(&list, GLBP_COND_NO_KEYS, (struct glbp_finding){0});
+    ck_assert_str_eq(list.items[1].node, "n1");
+    ck_assert_uint_eq(list.n, GLBP_FINDINGS_MAX + 1);
+    ck_assert_uint_eq(list.warnings_n, 1);
+}
+END_TEST
+
+TCase *condition_tests(void)
+{
+    TCase *tcase = tcase_create("conditions");
+    tcase_add_test(tcase, a_healthy_group_has_no_conditions);
+    tcase_add_test(tcase, a_certificate_that_expires_is_one_condition_that_changes);
+    tcase_add_loop_test(tcase, a_failing_check_names_its_likely_cause, 0,
+                        sizeof(responses) / sizeof(*responses));
+    tcase_add_test(tcase, a_drain_file_is_named);
+    tcase_add_test(tcase, a_check_that_cannot_measure_is_a_warning);
+    tcase_add_test(tcase, only_a_leader_in_the_majority_advises_to_forget_a_host);
+    tcase_add_test(tcase, rejected_datagrams_explain_why_a_node_is_alone);
+    tcase_add_test(tcase, a_full_group_does_not_blame_the_firewall);
+    tcase_add_test(tcase, a_url_problem_ends_when_it_is_unchecked_or_its_node_is_gone);
+    tcase_add_test(tcase, warnings_and_findings_do_not_displace_each_other);
+    return tcase;
+}

@@ -1,0 +1,144 @@
+/* What counts as an outage, whose it is, and when a series of them is flapping. */
+#include <string.h>
+
+#include "tests/unit/diagnose/fixture.h"
+
+/* index: of the gateway, so bff-2 is 1. */
+static void change(size_t index, enum glbp_gateway_state to)
+{
+    struct glbp_gateway *gateway = &world.gateways[index];
+    struct glbp_event event = {.kind = GLBP_EV_GATEWAY, .from = gateway->state, .to = (uint8_t)to};
+    memcpy(event.node, gateway->node, sizeof(event.node));
+    gateway->state = (uint8_t)to;
+    happen(event);
+}
+
+static void fail_once(void)
+{
+    change(1, GLBP_GATEWAY_DOWN);
+    change(1, GLBP_GATEWAY_ACTIVE);
+}
+
+static void set_contact(size_t index, bool alive)
+{
+    struct glbp_member_view *member = &world.members[index - 1];
+    struct glbp_event event = {.kind = alive ? GLBP_EV_MEMBER_BACK : GLBP_EV_MEMBER_LOST};
+    memcpy(event.node, member->node, sizeof(event.node));
+    member->alive = member->direct = alive;
+    member->age_ms = alive ? 0 : HOLD_MS;
+    happen(event);
+    change(index, alive ? GLBP_GATEWAY_ACTIVE : GLBP_GATEWAY_DOWN);
+}
+
+static struct glbp_outages outages(void)
+{
+    return glbp_history_outages(&world.history, "bff-2");
+}
+
+START_TEST(a_drained_stop_is_no_outage)
+{
+    change(1, GLBP_GATEWAY_DRAINING);
+    fail_once();
+    ck_assert_uint_eq(outages().total, 0);
+    fail_once();
+    ck_assert_uint_eq(outages().total, 1);
+}
+END_TEST
+
+START_TEST(a_quiet_period_ends_a_series_of_outages)
+{
+    fail_once();
+    fail_once();
+    pass_ms(GLBP_STABLE_MS);
+    fail_once();
+    ck_assert_uint_eq(outages().total, 3);
+    ck_assert_uint_eq(outages().recent, 1);
+    ck_assert_str_eq(diagnose(), "");
+}
+END_TEST
+
+START_TEST(three_outages_are_flapping_until_a_quiet_period_has_passed)
+{
+    for (int i = 0; i < 3; i++) {
+        fail_once();
+        pass_ms(GLBP_STABLE_MS - 1);
+        glbp_history_expire(&world.history, world.facts.now.mono_ms, &sink);
+    }
+    ASSERT_HAS(diagnose(), "bff-2 is flapping (3 outages, the last 14 min 59 s ago)");
+    pass_ms(1);
+    glbp_history_expire(&world.history, world.facts.now.mono_ms, &sink);
+    ASSERT_HAS(world.log, "bff-2 stopped flapping");
+    ck_assert_str_eq(diagnose(), "");
+}
+END_TEST
+
+START_TEST(a_host_that_loses_all_peers_at_once_blames_its_own_link)
+{
+    for (int i = 0; i < 3; i++) {
+        world.members[1].age_ms = HOLD_MS - 250; /* its last hello came later */
+        set_contact(1, false);
+        set_contact(2, false);
+        set_contact(1, true);
+        set_contact(2, true);
+    }
+    ck_assert_str_eq(diagnose(),
+                     "group web: this host's link is flapping: it lost contact with the other "
+                     "agents 3 times; check its cable, switch port and firewall\n");
+    ck_assert_uint_eq(outages().total, 0);
+    ck_assert_uint_eq(glbp_history_outages(&world.history, "bff-3").total, 0);
+}
+END_TEST
+
+START_TEST(a_peer_that_is_lost_on_its_own_flaps)
+{
+    enum { THIRD_IS_HEALTHY, NO_THIRD, THIRD_IS_LONG_DEAD };
+    if (_i == NO_THIRD)
+        world.group.status.members_n = 1;
+    if (_i == THIRD_IS_LONG_DEAD) {
+        set_contact(2, false);
+        world.members[1].age_ms = 60000;
+    }
+    for (int i = 0; i < 3; i++) {
+        set_contact(1, false);
+        set_contact(1, true);
+    }
+    ASSERT_HAS(diagnose(), "the gateway of bff-2 is flapping");
+    ck_assert_ptr_null(strstr(diagnose(), "link"));
+}
+END_TEST
+
+START_TEST(of_two_hosts_the_one_that_cannot_send_blames_its_own_link)
+{
+    world.group.status.members_n = 1;
+    world.group.status.cut_off = true;
+    for (int i = 0; i < 3; i++) {
+        set_contact(1, false);
+        set_contact(1, true);
+    }
+    ASSERT_HAS(diagnose(), "this host's link is flapping");
+    ck_assert_uint_eq(outages().total, 0);
+}
+END_TEST
+
+START_TEST(only_a_majority_that_was_lost_is_regained)
+{
+    happen((struct glbp_event){.kind = GLBP_EV_MINORITY, .to = 0});
+    ck_assert_str_eq(world.log, "");
+    happen((struct glbp_event){.kind = GLBP_EV_MINORITY, .to = 1});
+    happen((struct glbp_event){.kind = GLBP_EV_MINORITY, .to = 0});
+    ASSERT_HAS(world.log, "in the majority again");
+}
+END_TEST
+
+TCase *history_tests(void)
+{
+    TCase *tcase = tcase_create("history");
+    tcase_add_test(tcase, a_drained_stop_is_no_outage);
+    tcase_add_test(tcase, a_quiet_period_ends_a_series_of_outages);
+    tcase_add_test(tcase, three_outages_are_flapping_until_a_quiet_period_has_passed);
+    tcase_add_test(tcase, a_host_that_loses_all_peers_at_once_blames_its_own_link);
+    tcase_add_loop_test(tcase, a_peer_that_is_lost_on_its_own_flaps, 0, 3);
+    tcase_add_test(tcase, of_two_hosts_the_one_that_cannot_send_blames_its_own_link);
+    tcase_add_test(tcase, only_a_majority_that_was_lost_is_regained);
+    return tcase;
+}
