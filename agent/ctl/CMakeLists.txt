@@ -6,6 +6,7 @@ add_library(glbp-ctl STATIC
     client.c
     doctor.c
     findings.c
+    doctor_conditions.c
     doctor_gateway.c
     doctor_local.c
     doctor_page.c

@@ -26,6 +26,9 @@ void glbp_doctor_page(json_t *findings, const char *url, const char *origin);
 /* Adds findings from two samples of the agent's status, taken at least one hello apart. */
 void glbp_doctor_host(json_t *findings, const json_t *before, const json_t *now);
 
+/* What glbp_doctor_host() does for an agent that reports no conditions. */
+void glbp_doctor_old_agent(json_t *findings, const json_t *before, const json_t *now);
+
 /* Prints past trouble that needs no action now: gateways that had several outages. */
 void glbp_doctor_notes(FILE *out, const json_t *status);
 

@@ -1,4 +1,5 @@
-/* Findings that follow from the agent's /status alone. */
+/* Findings for an agent before 0.4.0, whose /status has no conditions. New ones belong in
+ * agent/diagnose. */
 #include <stdio.h>
 #include <string.h>
 
@@ -7,7 +8,6 @@
 
 #define FORGET_SIZE      512
 #define FLAPPING_OUTAGES 3
-#define DAY_MS           86400000
 #define SAME_KEYS        "give all hosts the same auth.keys and the same cluster"
 
 static bool is_rising(const json_t *before, const json_t *now, const char *reason)
@@ -218,7 +218,7 @@ static bool check_capacity(json_t *findings, const json_t *before, const json_t 
     return true;
 }
 
-void glbp_doctor_host(json_t *findings, const json_t *before, const json_t *now)
+void glbp_doctor_old_agent(json_t *findings, const json_t *before, const json_t *now)
 {
     const json_t *groups = json_object_get(now, "groups");
     bool full = false, alone = false;
@@ -244,27 +244,5 @@ void glbp_doctor_host(json_t *findings, const json_t *before, const json_t *now)
             check_members(findings, item, rejecting);
         check_gateways(findings, item, glbp_fmt_text(now, "node"), check_health(findings, item));
         check_flapping(findings, item);
-    }
-}
-
-void glbp_doctor_notes(FILE *out, const json_t *status)
-{
-    const json_t *group, *gateway;
-    size_t i, k;
-    json_array_foreach(json_object_get(status, "groups"), i, group)
-    {
-        json_array_foreach(json_object_get(group, "gateways"), k, gateway)
-        {
-            json_int_t outages = glbp_fmt_number(gateway, "outages");
-            json_int_t age_ms = glbp_fmt_number(gateway, "last_outage_age_ms");
-            char ago[GLBP_FMT_SIZE];
-            if (outages >= FLAPPING_OUTAGES && age_ms < DAY_MS &&
-                !glbp_fmt_yes(gateway, "flapping"))
-                fprintf(out,
-                        "note: %s: the gateway of %s had %lld outages since this agent started, "
-                        "the last %s ago\n",
-                        glbp_fmt_text(group, "name"), glbp_fmt_text(gateway, "node"),
-                        (long long)outages, glbp_fmt_ago(age_ms, ago));
-        }
     }
 }

@@ -103,6 +103,9 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
     track->view.last_ms = glbp_clock_mono_ms();
     if (report->rate_limited)
         track->view.rate_limited_ms = track->view.last_ms;
+    track->view.status = report->status;
+    track->view.unresolved = report->unresolved;
+    track->view.inconclusive = report->inconclusive;
     track->view.changes = report->changes;
     track->view.has_load = report->load.known;
     track->view.load = report->load.percent;
@@ -112,7 +115,8 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
     const struct glbp_group_config *config = glbp_group_config(group->group);
     int severity = track->view.up ? LOG_INFO : LOG_WARNING;
     char text[GLBP_LOG_TEXT_SIZE];
-    if (was_known == track->view.known && was_up == track->view.up) /* only its load changed */
+    bool only_load = was_known == track->view.known && was_up == track->view.up;
+    if (only_load)
         (void)snprintf(text, sizeof(text), "check %s: %s", track->name, track->last);
     else
         (void)snprintf(text, sizeof(text), "check %s %s -> %s (%s)", track->name,
@@ -125,6 +129,8 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
     glbp_log_line_check(glbp_clock_now().wall_ms, severity, config->name, config->id, track->name,
                         track->view.up, text, line);
     glbp_store_check(agent->store, (size_t)(group - agent->groups), line);
+    if (!only_load)
+        glbp_store_keep(agent->store);
     if (agent->control != NULL)
         glbp_control_event(agent->control, line);
     agent->snapshot_stale = true;
