@@ -6,6 +6,7 @@ add_library(glbp-forward STATIC
     forward.c
     group.c
     host.c
+    lease.c
     link.c
     membership.c
     netlink.c

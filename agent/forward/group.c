@@ -295,6 +295,8 @@ static void step_address(struct glbp_forward_group *group, size_t index, bool ca
         glbp_hold_reset(hold, now_ms);
         return;
     }
+    if (group->states[index].claim_until_ms == 0 && glbp_addr_is_v4(&group->addresses.items[index]))
+        glbp_hold_queue(hold, &group->plan, index, group->arp_budget, now_ms);
     enum glbp_hold_action action = glbp_hold_step(hold, &group->plan, index, caught_up, now_ms);
     if (action == GLBP_HOLD_WAIT)
         return;

@@ -215,6 +215,21 @@ enum glbp_hold_action glbp_hold_step(struct glbp_hold *hold, const struct glbp_p
     return next_packet(hold, must_probe(plan, index), now_ms);
 }
 
+void glbp_hold_queue(struct glbp_hold *hold, const struct glbp_plan *plan, size_t index,
+                     struct glbp_arp_budget *budget, uint64_t now_ms)
+{
+    bool takes =
+        plan->owned[index] != GLBP_HOLD_NONE || now_ms >= glbp_hold_deadline_ms(hold, plan);
+    if (hold->queued || hold->reason != GLBP_HOLD_NONE || !takes)
+        return;
+    hold->queued = true;
+    hold->announcements = BURST_GAPS;
+    hold->due_ms = now_ms > budget->first_free_ms ? now_ms : budget->first_free_ms;
+    budget->first_free_ms = hold->due_ms + (uint64_t)(must_probe(plan, index) ? 2 : 1) * ARP_GAP_MS;
+    if (budget->free_ms < budget->first_free_ms)
+        budget->free_ms = budget->first_free_ms;
+}
+
 static bool grant_repeat(struct glbp_arp_budget *budget, unsigned packets, uint64_t now_ms)
 {
     if (now_ms >= budget->repeats_until_ms)

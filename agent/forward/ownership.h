@@ -1,5 +1,5 @@
-/* Rules V3 to V7 and V9 of docs/forwarders.md: which addresses this host owns and holds, and where
- * it is in the ring. Pure: time is an input, and packets to send are outputs. */
+/* Rules V3 to V7 and V9 of docs/forwarder-rules.md: which addresses this host owns and holds, and
+ * where it is in the ring. Pure: time is an input, and packets to send are outputs. */
 #ifndef GLBP_FORWARD_OWNERSHIP_H
 #define GLBP_FORWARD_OWNERSHIP_H
 
@@ -40,6 +40,7 @@ bool glbp_plan_is_lost(const struct glbp_plan *plan, const struct glbp_roster_ho
 /* This host's hold on one address. */
 struct glbp_hold {
     enum glbp_hold_reason reason; /* GLBP_HOLD_NONE: not held */
+    bool queued;                  /* its first packet has a turn in the ARP budget */
     bool probed;                  /* since the last announcement */
     unsigned announcements;       /* of the initial burst */
     uint64_t heard_ms;            /* start of the current silence */
@@ -70,10 +71,16 @@ enum glbp_hold_action glbp_hold_step(struct glbp_hold *hold, const struct glbp_p
 
 /* The ARP budget of the whole host (rule V4). Zeroed at first. */
 struct glbp_arp_budget {
-    uint64_t free_ms; /* the earliest time that no periodic announcement has reserved */
+    uint64_t free_ms;       /* the earliest time that no periodic announcement has reserved */
+    uint64_t first_free_ms; /* likewise, for the first packets of glbp_hold_queue() */
     uint64_t repeats_until_ms;
     unsigned repeats; /* packets granted to bursts until then */
 };
+
+/* Call it before each step for an IPv4 address that no host has announced since startup. Taking it
+ * is no takeover, so its first packet waits for a turn in the budget, and is not repeated early. */
+void glbp_hold_queue(struct glbp_hold *hold, const struct glbp_plan *plan, size_t index,
+                     struct glbp_arp_budget *budget, uint64_t now_ms);
 
 /* Call it after announcing an IPv4 address. Postpones the next announcement to fit the budget. */
 void glbp_hold_pace(struct glbp_hold *hold, const struct glbp_plan *plan, size_t index,

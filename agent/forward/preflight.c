@@ -1,6 +1,7 @@
 #include "agent/forward/preflight.h"
 
 #include <errno.h>
+#include <fcntl.h>
 #include <ifaddrs.h>
 #include <poll.h>
 #include <string.h>
@@ -11,14 +12,17 @@
 #include "agent/base/addr.h"
 #include "agent/base/log.h"
 #include "agent/forward/netlink.h"
+#include "agent/forward/ownership.h"
 
 #define PROBES         3
 #define PROBE_GAP_MS   100
+#define FEW_ADDRESSES  4  /* their holder can respond to probes and stay within its ARP budget */
 #define PROBE_ATTEMPTS 40 /* a new interface needs about 2 s before it can send IPv6 */
 
 struct survey {
     const struct glbp_host *host;
     bool pending[GLBP_GROUPS_MAX * GLBP_ADDRESSES_MAX]; /* to be probed */
+    bool claimed[GLBP_GROUPS_MAX * GLBP_ADDRESSES_MAX]; /* by a forwarder; needs no more probes */
     bool conflict;
     glbp_link_packet_fn *on_claim;
     void *ctx;
@@ -41,10 +45,41 @@ static bool require(unsigned capability, const char *name)
     return false;
 }
 
+/* Capabilities count only in the network namespaces that their user namespace owns. */
+static bool controls_network(void)
+{
+    int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
+    bool refused = fd < 0 && errno == EPERM;
+    if (fd >= 0)
+        close(fd);
+    if (refused)
+        glbp_log(LOG_ERR, "FORWARD",
+                 "CAP_NET_ADMIN and CAP_NET_RAW do not apply to this network, as in a rootless "
+                 "container on its host's network; run the forwarder on the host, or in a "
+                 "container without a user namespace");
+    return !refused;
+}
+
 bool glbp_preflight_privileges(void)
 {
     bool admin = require(CAP_NET_ADMIN, "CAP_NET_ADMIN");
-    return require(CAP_NET_RAW, "CAP_NET_RAW") && admin;
+    return require(CAP_NET_RAW, "CAP_NET_RAW") && admin && controls_network();
+}
+
+/* Only the initial user namespace maps all 4294967295 user IDs. */
+void glbp_preflight_explain_container(void)
+{
+    char map[64] = "";
+    int fd = open("/proc/self/uid_map", O_RDONLY | O_CLOEXEC);
+    bool mapped =
+        fd >= 0 && read(fd, map, sizeof(map) - 1) > 0 && strstr(map, "4294967295") == NULL;
+    if (fd >= 0)
+        close(fd);
+    if (mapped)
+        glbp_log(LOG_ERR, "FORWARD",
+                 "this is an unprivileged container: relaying needs nftables rules that change the "
+                 "TTL, which recent kernels forbid in a user namespace; run the forwarder in a "
+                 "privileged container or a virtual machine");
 }
 
 static bool open_link(struct glbp_interface *link, const struct glbp_addr *own)
@@ -131,6 +166,8 @@ static void on_packet(void *ctx, const struct glbp_packet *packet)
     if (packet->kind != GLBP_PACKET_CLAIM)
         return;
     if (packet->reason != GLBP_HOLD_FOREIGN) {
+        for (size_t i = 0; i < survey->host->addresses_n; i++)
+            survey->claimed[i] |= glbp_addr_cmp(&survey->host->addresses[i], &packet->addr) == 0;
         survey->on_claim(survey->ctx, packet);
         return;
     }
@@ -149,28 +186,44 @@ static void on_packet(void *ctx, const struct glbp_packet *packet)
     }
 }
 
-static int send_probes(const struct survey *survey)
+static void listen_for(struct glbp_interface *link, struct survey *survey, int duration_ms)
+{
+    (void)poll(NULL, 0, duration_ms);
+    (void)glbp_link_receive(link, on_packet, survey);
+}
+
+/* One round. ARP probes are spaced out for switches that limit their rate (rule V4). */
+static int send_probes(struct glbp_interface *link, struct survey *survey)
 {
     const struct glbp_host *host = survey->host;
-    int result = host->link.up ? 0 : -ENETDOWN;
+    int result = link->up ? 0 : -ENETDOWN;
+    bool sent_arp = false;
     for (size_t i = 0; i < host->addresses_n && result == 0; i++) {
         struct glbp_packet probe = {
             .kind = GLBP_PACKET_PROBE, .addr = host->addresses[i], .reason = GLBP_HOLD_UNKNOWN};
-        if (survey->pending[i])
-            result = glbp_link_send(&host->link, probe);
+        if (!survey->pending[i] || survey->claimed[i])
+            continue;
+        if (sent_arp && glbp_addr_is_v4(&probe.addr))
+            listen_for(link, survey, PROBE_GAP_MS);
+        sent_arp |= glbp_addr_is_v4(&probe.addr);
+        result = glbp_link_send(link, probe);
     }
     return result;
 }
 
 static bool are_unused(struct glbp_interface *link, struct survey *survey)
 {
+    size_t v4_n = 0;
+    for (size_t i = 0; i < survey->host->addresses_n; i++)
+        v4_n += survey->pending[i] && glbp_addr_is_v4(&survey->host->addresses[i]);
+    if (v4_n > FEW_ADDRESSES) /* the holders' announcements make most probes unnecessary */
+        listen_for(link, survey, GLBP_ANNOUNCE_MS);
     int result = 0;
     for (int attempt = 0, sent = 0; attempt < PROBE_ATTEMPTS && sent < PROBES; attempt++) {
         (void)glbp_link_refresh(link);
-        result = send_probes(survey);
+        result = send_probes(link, survey);
         sent += result == 0;
-        (void)poll(NULL, 0, PROBE_GAP_MS);
-        (void)glbp_link_receive(link, on_packet, survey);
+        listen_for(link, survey, PROBE_GAP_MS);
     }
     if (result != 0)
         glbp_log(LOG_ERR, "FORWARD", "cannot check on %s whether the addresses are unused: %s",

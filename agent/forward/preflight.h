@@ -17,4 +17,7 @@ bool glbp_preflight_privileges(void);
 bool glbp_preflight_network(struct glbp_host *host, const struct glbp_addr *own,
                             glbp_link_packet_fn *on_claim, void *ctx);
 
+/* Call it after nftables refused the rules. In a user namespace, it logs what is missing there. */
+void glbp_preflight_explain_container(void);
+
 #endif

@@ -6,7 +6,9 @@
 
 #include "agent/base/clock.h"
 #include "agent/forward/firewall.h"
+#include "agent/forward/lease.h"
 #include "agent/forward/nft.h"
+#include "agent/forward/preflight.h"
 #include "agent/forward/relay_probe.h"
 
 #define RENEW_MS   5000
@@ -66,6 +68,7 @@ bool glbp_renewal_check(struct glbp_renewal *renewal)
         return true;
     if (!supports(renewal, 0)) {
         glbp_log(LOG_ERR, "FORWARD", "%s", renewal->error);
+        glbp_preflight_explain_container();
         return false;
     }
     for (size_t i = 0; i < sizeof(optional_features) / sizeof(*optional_features); i++) {
@@ -100,11 +103,14 @@ static const struct glbp_steering *wanted_steering(const struct glbp_forward_gro
     return group->ports.n > 0 && !group->blocked ? &group->plan.steering : &none;
 }
 
+static bool is_same_ring(const struct glbp_ring *a, const struct glbp_ring *b)
+{
+    return a->size == b->size && glbp_addr_cmp(&a->next, &b->next) == 0;
+}
+
 static bool has_new_ring(const struct glbp_forward_group *group)
 {
-    const struct glbp_ring *ring = &group->plan.ring;
-    return group->plan.current && (ring->size != group->written.size ||
-                                   glbp_addr_cmp(&ring->next, &group->written.next) != 0);
+    return group->plan.current && !is_same_ring(&group->plan.ring, &group->written);
 }
 
 static bool has_new_steering(const struct glbp_forward_group *group)
@@ -146,6 +152,22 @@ static bool write_rules(struct glbp_renewal *renewal, uint64_t now_ms)
     return run_nft(renewal, relays, false);
 }
 
+/* Rule V10: while nft fails, the rules that it last wrote stay valid if their ring is still right.
+ * With an outdated ring they expire. */
+static void keep_correct_rules(struct glbp_renewal *renewal, bool written)
+{
+    for (size_t i = 0; i < renewal->groups_n; i++) {
+        const struct glbp_forward_group *group = &renewal->groups[i];
+        if (!group->plan.current)
+            continue;
+        struct glbp_relay relay = describe(renewal, group);
+        if (written)
+            renewal->installed[i] = group->plan.ring;
+        else if (is_same_ring(&renewal->installed[i], &group->plan.ring))
+            (void)glbp_lease_extend(&relay); /* the failure of nft is reported anyway */
+    }
+}
+
 /* Other hosts relay to the agent's address, which may have changed since startup. */
 static void follow_agent_address(struct glbp_renewal *renewal)
 {
@@ -167,6 +189,7 @@ bool glbp_renewal_run(struct glbp_renewal *renewal)
     renewal->error[0] = '\0';
     follow_agent_address(renewal);
     bool written = write_rules(renewal, now.mono_ms);
+    keep_correct_rules(renewal, written);
     if (!written)
         renewal->rewrite_due_ms = 0;
     renewal->link = renewal->host->link;

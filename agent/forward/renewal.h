@@ -16,7 +16,8 @@ struct glbp_renewal {
     struct glbp_interface link; /* as the rules describe it */
     uint64_t renewed_ms;        /* wall clock, which the rules expire by */
     uint64_t rewrite_due_ms;    /* monotonic; until then, unchanged rules only get a new expiry */
-    char error[GLBP_HOLDERS_WARNING_SIZE]; /* of the last renewal, or "" */
+    struct glbp_ring installed[GLBP_GROUPS_MAX]; /* by group, as of the last success of nft */
+    char error[GLBP_HOLDERS_WARNING_SIZE];       /* of the last renewal, or "" */
     struct glbp_log_limit error_log;
 };
 

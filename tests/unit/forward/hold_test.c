@@ -233,6 +233,36 @@ START_TEST(the_steady_arp_rate_stays_below_15_a_second)
 }
 END_TEST
 
+START_TEST(addresses_that_nobody_has_announced_are_taken_one_by_one)
+{
+    bool owned = _i == 1; /* otherwise they are taken after silence, with probes */
+    struct glbp_plan lone = {.willing = true};
+    struct glbp_hold holds[8] = {{.reason = GLBP_HOLD_NONE}};
+    struct glbp_arp_budget budget = {.free_ms = 0};
+    bool announced[8] = {false};
+    uint64_t sent_ms[200];
+    size_t sent_n = 0;
+    for (size_t i = 0; i < 8 && owned; i++)
+        lone.owned[i] = GLBP_HOLD_HOME;
+    for (uint64_t step = 8; step < 8 * 8000; step++) {
+        uint64_t at_ms = step / 8;
+        size_t i = step % 8;
+        if (!announced[i])
+            glbp_hold_queue(&holds[i], &lone, i, &budget, at_ms);
+        enum glbp_hold_action action = glbp_hold_step(&holds[i], &lone, i, true, at_ms);
+        if (action != GLBP_HOLD_WAIT)
+            sent_ms[sent_n++] = at_ms;
+        if (action == GLBP_HOLD_ANNOUNCE)
+            glbp_hold_pace(&holds[i], &lone, i, &budget, at_ms);
+        announced[i] |= action == GLBP_HOLD_ANNOUNCE;
+    }
+    for (size_t i = 0; i < 8; i++)
+        ck_assert(announced[i]);
+    for (size_t k = 12; k < sent_n; k++)
+        ck_assert_uint_ge(sent_ms[k] - sent_ms[k - 12], 1000);
+}
+END_TEST
+
 TCase *forward_hold_tests(void)
 {
     TCase *tcase = tcase_create("hold");
@@ -243,5 +273,6 @@ TCase *forward_hold_tests(void)
     tcase_add_test(tcase, an_owner_that_may_be_cut_off_stays_quiet_while_a_lost_host_responds);
     tcase_add_test(tcase, a_holder_yields_to_a_lost_host_only_without_a_quorum);
     tcase_add_loop_test(tcase, the_steady_arp_rate_stays_below_15_a_second, 0, 2 * PACED_MAX);
+    tcase_add_loop_test(tcase, addresses_that_nobody_has_announced_are_taken_one_by_one, 0, 2);
     return tcase;
 }
