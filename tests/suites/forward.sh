@@ -1,7 +1,7 @@
 # Virtual addresses: forwarders in network namespaces, under faults and deploys.
 root=yes
 builds=(asan-ubsan)
-packages=(nodejs iproute2 nftables procps util-linux curl openssl iputils-arping ndisc6)
+packages=(nodejs iproute2 nftables procps util-linux curl openssl iputils-arping ndisc6 conntrack)
 
 run() {
     local status=0
