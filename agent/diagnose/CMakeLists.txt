@@ -3,6 +3,7 @@ add_library(glbp-diagnose STATIC
     compare.c
     condition.c
     diagnose.c
+    entries.c
     forwarder.c
     history.c
     host.c
@@ -10,4 +11,4 @@ add_library(glbp-diagnose STATIC
     pool.c
     problems.c
 )
-target_link_libraries(glbp-diagnose PUBLIC glbp-config)
+target_link_libraries(glbp-diagnose PUBLIC glbp-entry glbp-config)

@@ -32,5 +32,6 @@ void glbp_diagnose(const struct glbp_facts *facts, struct glbp_host_history *his
         bool explained = glbp_diagnose_checks(group, facts->now, list);
         glbp_diagnose_pool(group, facts->now, explained, list);
         glbp_diagnose_forwarder(facts, group, list);
+        glbp_diagnose_entries(facts, group, list);
     }
 }

@@ -36,6 +36,10 @@ void glbp_diagnose_pool(const struct glbp_group_facts *group, struct glbp_now no
 /* Whether `glbpctl forget` is good advice for the node. */
 bool glbp_diagnose_may_forget(const struct glbp_group_facts *group, const char *node);
 
+/* ---- entries.c ---- */
+void glbp_diagnose_entries(const struct glbp_facts *facts, const struct glbp_group_facts *group,
+                           struct glbp_conditions *list);
+
 /* ---- forwarder.c ---- */
 void glbp_diagnose_forwarder(const struct glbp_facts *facts, const struct glbp_group_facts *group,
                              struct glbp_conditions *list);

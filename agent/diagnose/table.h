@@ -187,6 +187,22 @@
     X(GLBP_COND_WEIGHT_ZERO, "weight_zero", "WEIGHT", NOTICE, FINDING, \
       "the weight was set to 0 manually", \
       "clear that with glbpctl weight %g auto") \
+    /* ---- entries.c ---- */ \
+    X(GLBP_COND_ENTRY_LOST, "entry_lost", "ENTRY", WARNING, LOGGED, \
+      "the runner of entry %s has died or hangs", \
+      "start it again, or restart the agent to forget it") \
+    X(GLBP_COND_ENTRY_NO_LABEL, "entry_no_label", "ENTRY", WARNING, LOGGED, \
+      "entry %s needs the label %e, for which this host has no valid value", \
+      "add it to groups[].labels, and run glbpctl reload") \
+    X(GLBP_COND_ENTRY_FAILING, "entry_failing", "ENTRY", WARNING, LOGGED, \
+      "entry %s: %e", \
+      "check its program, and the credentials that it uses") \
+    X(GLBP_COND_ENTRY_WRONG, "entry_wrong", "ENTRY", WARNING, LOGGED, \
+      "entry %s has been wrong for three turns: %e", \
+      "see the runners' logs on all hosts") \
+    X(GLBP_COND_ENTRY_SHARED, "entry_shared", "ENTRY", WARNING, LOGGED, \
+      "entry %s cannot tell two hosts apart, because both have the value %e", \
+      "give each host its own value in groups[].labels") \
     /* ---- forwarder.c ---- */ \
     X(GLBP_COND_NO_FORWARDER, "no_forwarder", "FORWARD", WARNING, LOGGED, \
       "no forwarder is running for its addresses", \

@@ -20,7 +20,7 @@ const AGENT_MAY_INCLUDE = {
   responder: ['snapshot', 'render', 'config'],
   snapshot: ['render', 'config'],
   render: ['entry', 'diagnose', 'config'],
-  diagnose: ['config'],
+  diagnose: ['entry', 'config'],
   check: ['config'],
   net: ['config'],
   forward: ['config'],
