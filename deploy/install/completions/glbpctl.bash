@@ -11,19 +11,20 @@ _glbpctl() {
     done
     COMPREPLY=()
     if [[ ${COMP_WORDS[COMP_CWORD - 1]} == -s || $command == @(check-config|genkey|notify) ||
-        ($command == forward && $current != -*) ]]; then
+        ($command == forward && $current != -*) || ($command == apply && $current == [./]*) ]]; then
         compopt -o filenames
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
         return
     fi
     case $command in
-    '') words='status top pool members events drain undrain weight resign forget evict reload doctor check-config forward notify genkey version' ;;
+    '') words='status top pool members events drain undrain weight resign forget evict reload doctor check-config forward apply notify genkey version' ;;
     status) words='--brief --json' ;;
     members) words='--json' ;;
     doctor) words='--origin' ;;
     events) words='-f -n --json' ;;
     pool) words="--json $(_glbpctl_groups)" ;;
     drain | undrain) words="--wait all $(_glbpctl_groups)" ;;
+    apply) words="--one --all --self --turn --every --ttl $(_glbpctl_groups)" ;;
     forward) words='--cleanup' ;;
     forget | evict) words=$(glbpctl members 2>/dev/null | awk 'NR > 1 { print $2 }') ;;
     resign) words=$(_glbpctl_groups) ;;

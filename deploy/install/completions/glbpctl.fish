@@ -27,16 +27,23 @@ complete -c glbpctl -n $first -a reload -d 'reload the configuration'
 complete -c glbpctl -n $first -a doctor -d 'diagnose problems'
 complete -c glbpctl -n $first -a check-config -d 'validate a configuration file'
 complete -c glbpctl -n $first -a forward -d 'run the forwarder for virtual addresses'
+complete -c glbpctl -n $first -a apply -d 'keep a floating IP, DNS records or a route on healthy hosts'
 complete -c glbpctl -n $first -a notify -d 'run a program on each state change'
 complete -c glbpctl -n $first -a genkey -d 'generate a key for auth.keys'
 complete -c glbpctl -n $first -a version -d 'print the versions of glbpctl and the agent'
 
-complete -c glbpctl -n '__fish_seen_subcommand_from pool drain undrain weight resign' -a '(__glbpctl_groups)'
+complete -c glbpctl -n '__fish_seen_subcommand_from apply pool drain undrain weight resign' -a '(__glbpctl_groups)'
 complete -c glbpctl -n '__fish_seen_subcommand_from drain undrain' -a all
 complete -c glbpctl -n '__fish_seen_subcommand_from drain undrain' -l wait -d 'until all agents and clients have the change'
 complete -c glbpctl -n '__fish_seen_subcommand_from weight' -a auto
-complete -c glbpctl -n '__fish_seen_subcommand_from check-config forward genkey notify' -F
+complete -c glbpctl -n '__fish_seen_subcommand_from apply check-config forward genkey notify' -F
 complete -c glbpctl -n '__fish_seen_subcommand_from forward' -l cleanup -d 'remove routes and rules'
+complete -c glbpctl -n '__fish_seen_subcommand_from apply' -l one -x -d 'label of the one holder'
+complete -c glbpctl -n '__fish_seen_subcommand_from apply' -l all -x -d 'label of all hosts in rotation'
+complete -c glbpctl -n '__fish_seen_subcommand_from apply' -l self -d 'the entry is for this host alone'
+complete -c glbpctl -n '__fish_seen_subcommand_from apply' -l turn -x -d 'seconds before the next host writes'
+complete -c glbpctl -n '__fish_seen_subcommand_from apply' -l every -x -d 'longest pause between reads'
+complete -c glbpctl -n '__fish_seen_subcommand_from apply' -l ttl -x -d 'seconds that clients cache the entry'
 complete -c glbpctl -n '__fish_seen_subcommand_from forget evict' -a '(__glbpctl_nodes)'
 complete -c glbpctl -n '__fish_seen_subcommand_from doctor' -l origin -x -d 'origin of the web app'
 complete -c glbpctl -n '__fish_seen_subcommand_from status' -l brief -d 'one line per group'

@@ -24,6 +24,7 @@ _glbpctl() {
         'doctor:diagnose problems'
         'check-config:validate a configuration file'
         'forward:run the forwarder for virtual addresses'
+        'apply:keep a floating IP, DNS records or a route on healthy hosts'
         'notify:run a program on each state change'
         'genkey:generate a key for auth.keys'
         'version:print the versions of glbpctl and the agent'
@@ -42,6 +43,8 @@ _glbpctl() {
         resign) _arguments '1:group:_glbpctl_groups' ;;
         weight) _arguments '1:group:_glbpctl_groups' '2:weight:(auto)' ;;
         forget | evict) compadd -- ${(f)"$(glbpctl members 2>/dev/null | awk 'NR > 1 { print $2 }')"} ;;
+        apply) _arguments '--one:label: ' '--all:label: ' --self '--turn:seconds: ' '--every:seconds: ' '--ttl:seconds: ' \
+            '1:group:_glbpctl_groups' '*:program:_files' ;;
         forward) _arguments --cleanup '1:configuration file:_files' ;;
         check-config | genkey | notify) _files ;;
         esac

@@ -1,0 +1,9 @@
+# glbpctl apply and its recipes, with Knot, unbound, BIRD and a mock of a provider's API.
+root=yes
+builds=(asan-ubsan)
+packages=(nodejs iproute2 nftables procps util-linux curl jq)
+servers=(knot knot-dnsutils unbound bird2)
+
+run() {
+    GLBPD=build/asan-ubsan/bin/glbpd node --test-reporter=tap tests/system/entry/entry.test.mjs
+}

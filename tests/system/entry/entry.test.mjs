@@ -1,0 +1,149 @@
+// glbpctl apply with real agents and the installed recipes. Only the provider's API is a mock.
+import assert from 'node:assert/strict';
+import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+import { GLBPCTL } from '../../support/addresses/host.mjs';
+import { eventually } from '../../support/addresses/site.mjs';
+import { ADDRESS, allRight, heldBy, recipe, ROUTER, withEntrySite } from '../../support/entry/site.mjs';
+
+const warns = (host, pattern) => eventually(async () => assert.match((await host.status()).warnings.join('\n'), pattern));
+
+function write(dir, name, text, mode = 0o644) {
+  writeFileSync(join(dir, name), text, { mode });
+  return join(dir, name);
+}
+
+async function failover(site, provider) {
+  const [first, ...others] = site.hosts;
+  for (const host of site.hosts) host.applyFloatingIp();
+  await allRight(site.hosts);
+  await Promise.all(site.hosts.map((host) => host.restart('agent')));
+  await allRight(site.hosts);
+  assert.equal((await provider.ask({})).writes, 0);
+
+  await first.cutPower();
+  const { holder, writes } = await heldBy(provider, others);
+  assert.equal(writes, 1);
+  assert.equal(await site.network.client.run('curl', '-sSf', '--noproxy', '*', `http://${ADDRESS}:3000/`), String(holder - 100));
+  await provider.ask({ holder: first.server });
+  await heldBy(provider, others);
+}
+
+async function drain(site, provider) {
+  const [first, second] = site.hosts;
+  for (const host of site.hosts) host.applyFloatingIp('--ttl', '3');
+  await allRight(site.hosts);
+  await provider.ask({ status: 500 });
+  const { code, output } = await first.attempt(GLBPCTL, 'drain', 'web', '--wait=2');
+  assert.equal(code, 1);
+  assert.match(output, /TTL of 3 s[^]*entry ip may still lead to this host.*stop its runner/);
+  await warns(first, /entry ip: get failed: exit code 22: .*500/);
+  assert.match((await first.attempt(GLBPCTL, 'doctor')).output, /entry ip: get failed/);
+
+  await provider.ask({ status: 200, delayMs: 4000 });
+  await first.ctl('drain', 'web', '--wait');
+  assert.equal((await provider.ask({})).holder, second.server);
+  assert.match(await first.ctl('status'), /Entry ip is right, last read as 102/);
+}
+
+async function badPrograms({ hosts: [host], dir }) {
+  const written = join(dir, 'written');
+  const script = (name, get, mode = 0o755) => write(dir, name, `#!/bin/sh\n[ "$1" = set ] && exec touch ${written}\n${get}\n`, mode);
+  const plain = await host.attempt(GLBPCTL, 'apply', 'web', '--self', script('plain', 'echo out', 0o644));
+  assert.equal(plain.code, 2);
+  assert.match(plain.output, /plain is not executable: chmod \+x/);
+  const typo = await host.attempt(GLBPCTL, 'apply', 'wbe', '--self', script('out', 'echo out'));
+  assert.equal(typo.code, 1);
+  assert.match(typo.output, /this agent has no group wbe/);
+
+  host.apply('label', ['--one', 'absent', script('null', 'echo null')]);
+  host.apply('hangs', ['--self', '--turn', '1', script('hangs', 'echo out; sleep 60')]);
+  host.apply('garbage', ['--all', 'ip', script('garbage', 'echo "<html>"')]);
+  host.apply('floods', ['--all', 'ip', script('floods', 'yes')]);
+  host.apply('dies', ['--self', script('dies', '[ "$1 $2" = "--json get" ] && echo in; echo noise >&2'), '--json']);
+  await warns(host, /entry label needs the label absent/);
+  await warns(host, /entry hangs: get failed: killed: timed out/);
+  await warns(host, /entry garbage: get failed: it printed '<html>'/);
+  await warns(host, /entry floods: get failed: killed: too much output/);
+  assert.match(await host.get(8081, '/metrics'), /^glbp_entry_ok\{group="web",entry="garbage"\} 0$/m);
+  assert.ok(!existsSync(written));
+
+  await host.stop('dies', 'SIGKILL');
+  await warns(host, /the runner of entry dies has died/);
+  host.start('dies');
+  for (const name of ['label', 'hangs', 'garbage', 'floods']) assert.equal(await host.stop(name), 0);
+  await allRight([host]);
+  assert.doesNotMatch((await host.status()).warnings.join(), /entry/);
+}
+
+function startNameServers(site) {
+  const { dir } = site;
+  const secret = Buffer.alloc(32, 1).toString('base64');
+  write(dir, 'shop.test.zone', '@ 1 SOA ns hostmaster 1 60 60 60 1\n@ 1 NS ns\nns 1 A 10.0.0.254\n');
+  site.startOnRouter('knotd', '-c', write(dir, 'knot.conf', [
+    'server:', `  rundir: ${dir}`, `  listen: ${ROUTER}@53`, 'log:', '  - target: stderr', '    any: info', 'database:', `  storage: ${dir}`,
+    'key:', '  - id: entry', '    algorithm: hmac-sha256', `    secret: ${secret}`,
+    'acl:', '  - id: update', '    key: entry', '    action: update',
+    'zone:', '  - domain: shop.test', `    storage: ${dir}`, '    acl: update', ''].join('\n')));
+  site.startOnRouter('unbound', '-d', '-c', write(dir, 'unbound.conf', [
+    'server:', 'interface: 10.9.0.254', 'access-control: 10.9.0.0/24 allow', 'username: ""', 'chroot: ""', 'pidfile: ""', 'use-syslog: no',
+    `directory: "${dir}"`, 'module-config: "iterator"', 'local-zone: "test." nodefault',
+    'stub-zone:', 'name: "shop.test"', `stub-addr: ${ROUTER}`, 'forward-zone:', 'name: "."', `forward-addr: ${ROUTER}`, ''].join('\n')));
+  return [`SERVER=${ROUTER}`, 'ZONE=shop.test', 'NAME=www.shop.test', `KEY=${write(dir, 'tsig', `hmac-sha256:entry:${secret}\n`)}`];
+}
+
+async function dns(site) {
+  const env = startNameServers(site);
+  const resolves = (type, expected) => eventually(async () => {
+    const output = await site.network.client.run('kdig', '+short', '@10.9.0.254', 'www.shop.test', type);
+    assert.deepEqual(output.trim().split('\n').sort(), expected);
+  });
+  for (const host of site.hosts) {
+    host.apply('a', ['--all', 'ip', '--ttl', '1', recipe('dns-records')], env);
+    host.apply('aaaa', ['--all', 'ip6', '--ttl', '1', recipe('dns-records'), 'AAAA'], env);
+  }
+  await allRight(site.hosts, 2);
+  await resolves('A', ['10.0.0.1', '10.0.0.2']);
+  await resolves('AAAA', ['fd00::1', 'fd00::2']);
+  await site.hosts[0].stop('app', 'SIGKILL');
+  await resolves('A', ['10.0.0.2']);
+  await resolves('AAAA', ['fd00::2']);
+  const refused = await site.hosts[1].attempt('env', ...env, 'NAME=www.other.test', recipe('dns-records'), 'get');
+  assert.equal(refused.code, 1);
+}
+
+async function bgp(site) {
+  const bird = (dir, config) => ['bird', '-f', '-s', join(dir, 'bird.ctl'), '-c', write(dir, 'bird.conf', `protocol device {}\n${config}\n`)];
+  const session = (local, neighbour, policy) => `protocol bgp { local as ${local}; neighbor ${neighbour}; connect delay time 1; ipv4 { ${policy} }; }`;
+  const routes = (expected) => eventually(async () =>
+    assert.deepEqual((await site.network.router.ip(`route show ${ADDRESS}`)).match(/10\.0\.0\.\d/g), expected));
+  await site.network.router.ip(`route delete ${ADDRESS}`);
+  site.startOnRouter(...bird(site.dir, `router id ${ROUTER}; protocol kernel { merge paths on; ipv4 { export all; }; }
+    ${site.hosts.map(({ number }) => session(65000, `10.0.0.${number} as 65001`, 'import all; export none;')).join('\n')}`));
+  for (const host of site.hosts) {
+    host.commands.bird = bird(host.dir, `router id 10.0.0.${host.number}; protocol static entry { ipv4; include "${host.dir}/routes*/*.conf"; }
+      ${session(65001, `${ROUTER} as 65000`, 'import none; export all;')}`);
+    host.start('bird');
+    await eventually(() => assert.ok(existsSync(join(host.dir, 'bird.ctl'))));
+    mkdirSync(join(host.dir, 'routes'));
+    host.apply('bgp', ['--self', recipe('bgp-anycast')],
+      [`PREFIX=${ADDRESS}/32`, `RUNTIME_DIRECTORY=${host.dir}/routes`, `BIRD_SOCKET=${host.dir}/bird.ctl`]);
+  }
+  await routes(['10.0.0.1', '10.0.0.2']);
+  await site.hosts[0].stop('app', 'SIGKILL');
+  await routes(['10.0.0.2']);
+  site.hosts[0].start('app');
+  await routes(['10.0.0.1', '10.0.0.2']);
+  for (const host of site.hosts) assert.deepEqual((await host.entries()).map(({ failures }) => failures), [0]);
+}
+
+describe('the entry point', { concurrency: 5 }, () => {
+  for (const [name, hosts, run] of [
+    ['a floating IP stays through restarts of the agents, and leaves a dead host with one write', 3, failover],
+    ['drain --wait fails while the API does, and then waits until the address has moved', 2, drain],
+    ['a missing label, and programs that hang or print garbage, cause warnings and no write', 2, badPrograms],
+    ['A and AAAA records at Knot follow the pool, as unbound sees them', 2, dns],
+    ['BIRD announces a route only while the gateway is in rotation', 2, bgp],
+  ]) test(name, { timeout: 180000 }, () => withEntrySite({ hosts }, run));
+});
