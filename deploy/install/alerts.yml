@@ -152,6 +152,14 @@ groups:
           summary: "{{ $labels.instance }}: the configuration is invalid; a restart would fail"
           runbook: "runbook.md#glbpreloadrefused"
 
+      - alert: GlbpEntryFailing
+        expr: glbp_entry_ok == 0
+        for: 2m
+        labels: { severity: warning }
+        annotations:
+          summary: "{{ $labels.instance }}: the runner of entry {{ $labels.entry }} has a problem"
+          runbook: "runbook.md#glbpentryfailing"
+
       - alert: GlbpKeyEnds
         expr: glbp_key_until_seconds - time() < 7 * 86400
         labels: { severity: warning }

@@ -22,7 +22,8 @@ export class EntryHost extends Host {
 
   configure(labels = { server: String(this.server), ip: `10.0.0.${this.number}`, ip6: `fd00--${this.number}` }) {
     const checks = [{ url: 'http://127.0.0.1:3000/health', timeout_ms: 2000 }];
-    super.configure({ groups: [{ name: 'web', url: `http://10.0.0.${this.number}:3000`, labels, checks, ...this.site.options.group }] });
+    const transport = { peers: ['10.0.0.1', '10.0.0.2', '10.0.0.3'].slice(0, this.site.options.hosts) };
+    super.configure({ transport, groups: [{ name: 'web', url: `http://10.0.0.${this.number}:3000`, labels, checks, ...this.site.options.group }] });
   }
 
   command(service) {

@@ -122,7 +122,9 @@ async function bgp(site) {
   site.startOnRouter(...bird(site.dir, `router id ${ROUTER}; protocol kernel { merge paths on; ipv4 { export all; }; }
     ${site.hosts.map(({ number }) => session(65000, `10.0.0.${number} as 65001`, 'import all; export none;')).join('\n')}`));
   for (const host of site.hosts) {
-    host.commands.bird = bird(host.dir, `router id 10.0.0.${host.number}; protocol static entry { ipv4; include "${host.dir}/routes*/*.conf"; }
+    host.commands.bird = bird(host.dir, `router id 10.0.0.${host.number}; protocol static entry { ipv4;
+      include "${host.dir}/routes*/*.conf";
+      }
       ${session(65001, `${ROUTER} as 65000`, 'import none; export all;')}`);
     host.start('bird');
     await eventually(() => assert.ok(existsSync(join(host.dir, 'bird.ctl'))));

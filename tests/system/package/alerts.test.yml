@@ -127,6 +127,16 @@ tests:
             exp_annotations: { summary: "bff-1: the signing key expires in 1d 0h 0m 0s", runbook: "runbook.md#glbpkeyends" }
   - interval: 1m
     input_series:
+      - { series: 'glbp_entry_ok{instance="bff-1",group="web",entry="ip"}', values: '1 0 1 0+0x4' }
+    alert_rule_test:
+      - { eval_time: 4m, alertname: GlbpEntryFailing }
+      - eval_time: 6m
+        alertname: GlbpEntryFailing
+        exp_alerts:
+          - exp_labels: { severity: warning, instance: bff-1, group: web, entry: ip }
+            exp_annotations: { summary: "bff-1: the runner of entry ip has a problem", runbook: "runbook.md#glbpentryfailing" }
+  - interval: 1m
+    input_series:
       - { series: 'glbp_certificate_until_seconds{instance="bff-1"}', values: '86640+0x8' }
     alert_rule_test:
       - eval_time: 4m
