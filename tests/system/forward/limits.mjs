@@ -97,7 +97,7 @@ export const cases = [
     addresses: ipv4(1),
     slow: true,
     async run(site, t) {
-      await monitored(site);
+      await Promise.all([monitored(site), open(site, 1)]);
       const victim = site.holderOf(site.addresses[0]);
       const ports = [4001, 4002, 4003, 4004, 4005];
       const start = (net, ...args) => new Talker(net.argv(process.execPath, CROWD, ...args), { log: join(site.dir, 'crowd.log') });
@@ -125,6 +125,7 @@ export const cases = [
   {
     name: 'in an unprivileged container, the error says what is missing',
     hosts: 1,
+    addresses: ipv4(1),
     services: [],
     async run({ hosts: [host] }, t) {
       if ((await host.attempt('unshare', '-Ur', 'true')).code !== 0) return t.skip('user namespaces are disabled');
