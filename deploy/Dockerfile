@@ -1,7 +1,8 @@
 # The production image: the agent alone, configured by environment variables. See docs/install.md.
 #
-#   docker build -f deploy/Dockerfile -t glbpd .
+#   docker build --pull --no-cache --target production -f deploy/Dockerfile -t glbpd .
 #
+# `deploy/package image` runs that. A build from the cache would lack the libraries' security fixes.
 # The target `demo`, for docker-compose.yml, adds a shell, the example gateway and the demo page.
 FROM debian:bookworm-slim AS build
 RUN apt-get update && apt-get install -y --no-install-recommends ca-certificates cmake gcc ninja-build pkgconf \
@@ -14,6 +15,17 @@ COPY docs docs
 COPY deploy deploy
 RUN deploy/package archive
 RUN deploy/image/make-root build/package/*.tar.gz /image
+
+FROM scratch AS production
+COPY --from=build /image /
+ENV PATH=/usr/bin
+USER 3222:3222
+# Volumes stay writable when the root is read-only.
+VOLUME ["/run/glbpd", "/var/lib/glbpd"]
+EXPOSE 3222/udp 8080
+# Succeeds if the agent's main loop responds, even while its gateway is down.
+HEALTHCHECK --interval=10s --timeout=5s CMD ["glbpctl", "version"]
+CMD ["glbpd"]
 
 # If the npm registry is unreachable, the demo runs with a page that reports this.
 FROM debian:bookworm-slim AS page
@@ -37,13 +49,5 @@ ENV PATH=/opt/glbpd/bin:$PATH
 USER glbpd
 CMD ["/usr/lib/glbpd/host"]
 
-FROM scratch
-COPY --from=build /image /
-ENV PATH=/usr/bin
-USER 3222:3222
-# Volumes stay writable when the root is read-only.
-VOLUME ["/run/glbpd", "/var/lib/glbpd"]
-EXPOSE 3222/udp 8080
-# Succeeds if the agent's main loop responds, even while its gateway is down.
-HEALTHCHECK --interval=10s --timeout=5s CMD ["glbpctl", "version"]
-CMD ["glbpd"]
+# A build without --target gives the production image too, though the legacy builder then runs the demo's stages.
+FROM production

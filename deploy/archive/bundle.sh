@@ -22,13 +22,25 @@ compile_programs() {
     quietly env -u PKG_CONFIG_PATH PKG_CONFIG_SYSROOT_DIR="$sysroot" \
         PKG_CONFIG_LIBDIR="$sysroot/usr/lib/$triplet/pkgconfig:$sysroot/usr/lib/pkgconfig:$sysroot/usr/share/pkgconfig" \
         cmake -G Ninja -B "$work/obj" "${compiler[@]}" -DCMAKE_BUILD_TYPE=RelWithDebInfo \
-        -DCMAKE_C_FLAGS_RELWITHDEBINFO="-O2 -DNDEBUG -ffile-prefix-map=$PWD/=" \
+        -DCMAKE_C_FLAGS_RELWITHDEBINFO="-O2 -g -DNDEBUG -ffile-prefix-map=$PWD/=" \
         -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSROOT="$sysroot" -DCMAKE_CROSSCOMPILING_EMULATOR="$runner" \
         -DCMAKE_FIND_ROOT_PATH_MODE_{INCLUDE,LIBRARY,PACKAGE}=ONLY -DCMAKE_FIND_ROOT_PATH_MODE_PROGRAM=NEVER \
-        -DCMAKE_EXE_LINKER_FLAGS="-s $link" -DCMAKE_SKIP_RPATH=ON \
+        -DCMAKE_EXE_LINKER_FLAGS="$link" -DCMAKE_SKIP_RPATH=ON \
         -DCMAKE_INSTALL_PREFIX=$PREFIX -DCMAKE_INSTALL_SBINDIR=bin
     quietly cmake --build "$work/obj"
     quietly cmake --install "$work/obj" --prefix "$bundle"
+}
+
+# Moves the programs' debug information to $work/symbols. gdb finds PROGRAM.debug if it lies beside the program.
+split_symbols() {
+    local program symbols
+    rm -rf "$work/symbols"
+    mkdir "$work/symbols"
+    for program in "$bundle"/bin/*; do
+        symbols=$work/symbols/${program##*/}.debug
+        "$triplet-objcopy" --only-keep-debug "$program" "$symbols"
+        "$triplet-objcopy" --strip-all --add-gnu-debuglink="$symbols" "$program"
+    done
 }
 
 # add_library SONAME: copies it and its dependencies, and prints their packages.
@@ -66,6 +78,7 @@ build_bundle() {
     local soname
     rm -rf "$bundle"
     compile_programs
+    split_symbols
     {
         add_dependencies "$bundle"/bin/*
         for soname in "$loader" "${NSS_LIBRARIES[@]}"; do
@@ -75,7 +88,13 @@ build_bundle() {
         package_of "$sysroot/usr/share/llhttp/llhttp.c"
         package_of "$sysroot/usr/include/msgpack/pack.h"
     } | sort -u | add_licenses
+    add_dpkg_records
+    print_sbom >"$bundle/licenses/sbom.cdx.json"
     install -m 644 deploy/archive/NOTICE "$bundle"
     install -m 755 deploy/archive/install "$bundle"
-    install -D -m 755 deploy/archive/services "$bundle/libexec/services"
+    install -D -m 755 -t "$bundle/libexec" deploy/archive/{services,try-programs}
+    install -m 644 deploy/upgrade/check.sh "$bundle/libexec/check-upgrade.sh"
+    # The installer copies only these files.
+    : >"$bundle/manifest"
+    find "$bundle" ! -type d -printf '%P\n' | LC_ALL=C sort -o "$bundle/manifest"
 }

@@ -1,4 +1,4 @@
-# Packages the files of the archive. deploy/package defines glbp_version and glbp_bundle.
+# Packages the files of the archive. deploy/package defines the macros that start with glbp_.
 
 # The bundled libraries stay unmodified, and other packages must not see them.
 %global __os_install_post %{nil}
@@ -10,10 +10,11 @@
 
 Name: glbpd
 Version: %{glbp_version}
-Release: 1
+Release: %{glbp_build}
 Summary: Load balancing and failover agent for BFF gateways
 License: Apache-2.0 AND LicenseRef-bundled-libraries
 AutoReqProv: no
+Requires(pre): coreutils, gzip
 Requires(post): coreutils, sed, /usr/sbin/useradd
 Recommends: ca-certificates
 Suggests: nftables
@@ -25,7 +26,7 @@ libraries that it needs; /opt/glbpd/NOTICE describes their licenses.
 
 %install
 "%{glbp_bundle}/install" --root "%{buildroot}" --prefix /usr
-rm "%{buildroot}/opt/glbpd/install" "%{buildroot}/opt/glbpd/prefix"
+rm "%{buildroot}/opt/glbpd/install" "%{buildroot}/opt/glbpd/manifest" "%{buildroot}/opt/glbpd/prefix"
 mv "%{buildroot}/usr/share/zsh/vendor-completions" "%{buildroot}/usr/share/zsh/site-functions"
 find "%{buildroot}/usr" ! -type d -printf '/usr/%%P\n' >exported
 
@@ -39,8 +40,11 @@ if [ -e /opt/glbpd/prefix ]; then
     echo "glbpd is installed from the archive: run /opt/glbpd/install --remove first" >&2
     exit 1
 fi
+%include %{glbp_upgrade_check}
+[ ! -e /opt/glbpd/bin/glbpctl ] || check_packaged_upgrade /opt/glbpd/bin/glbpctl
 
 %post
+/opt/glbpd/libexec/try-programs /opt/glbpd || :
 if [ "$1" -eq 1 ]; then /opt/glbpd/libexec/services install; else /opt/glbpd/libexec/services upgrade; fi || :
 
 %preun

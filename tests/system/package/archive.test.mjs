@@ -87,7 +87,7 @@ clusterTest("TLS and exec checks work with only RHEL's CA path", { n: 1, started
 });
 
 clusterTest("the image's files run read-only under any UID, from variables", { n: 3, started: false }, async (cluster) => {
-  const stage = read('deploy/Dockerfile').split('FROM scratch')[1];
+  const stage = read('deploy/Dockerfile').split(/^FROM /m).find((text) => text.startsWith('scratch'));
   const instruction = (name) => JSON.parse(new RegExp(`^${name} .*?(\\[.*)`, 'm').exec(stage)[1]);
   const container = `mount --bind "$0" "$0"
     for volume in ${instruction('VOLUME').join(' ')}; do mount --bind "$0$volume" "$0$volume"; done
@@ -113,6 +113,14 @@ clusterTest("the image's files run read-only under any UID, from variables", { n
   first.crash();
   await first.agent.exited;
   assert.notEqual(healthCheck(), 0);
+});
+
+test('the image has the apply command, but not its unit, user or recipes', () => {
+  const root = join(scratch, 'image');
+  run('deploy/image/make-root', [ARCHIVE, root]);
+  assert.match(run('chroot', [root, '/usr/bin/glbpctl', '--help']), /^ +apply /m);
+  assert.deepEqual(filesIn(root).filter((path) => /glbpd-apply|recipes\/|sysusers/.test(path)), []);
+  assert.doesNotMatch(read(root, 'etc/passwd'), /apply/);
 });
 
 test("the manual lists all of the image's variables", () => {
@@ -144,11 +152,34 @@ test('an upgrade drops old files, and removal keeps configuration and state', ()
 });
 
 test('the installer leaves other installations alone', () => {
-  for (const path of ['usr/bin/glbpctl', 'usr/local/bin/glbpctl', 'opt/glbpd/notes']) {
+  for (const path of ['usr/bin/glbpctl', 'usr/local/bin/glbpctl', 'usr/local/lib/systemd/system/glbpd.service', 'opt/glbpd/notes']) {
     const root = mkdtempSync(join(scratch, 'root'));
     write(root, { [path]: '' });
     for (const action of [[], ['--remove']])
       assert.throws(() => run(INSTALL, ['--root', root, ...action]), /was not installed by this script/);
     assert.deepEqual(filesIn(root), [path]);
+  }
+});
+
+test("the installer copies only the archive's files", () => {
+  const [clean, source, root] = ['clean', 'source', 'root'].map((name) => mkdtempSync(join(scratch, name)));
+  run(INSTALL, ['--root', clean]);
+  run('tar', ['-xzf', ARCHIVE, '-C', source, '--strip-components', '1']);
+  write(source, { key: KEY, '.ssh/key': KEY, 'bin/key': KEY });
+  run(join(source, 'install'), ['--root', root]);
+  assert.deepEqual(filesIn(root), filesIn(clean));
+  assert.deepEqual(filesIn(join(root, 'opt/glbpd')), [...filesIn(unpacked), 'prefix'].sort());
+
+  rmSync(join(source, 'lib/libc.so.6'));
+  assert.throws(() => run(join(source, 'install'), ['--root', root]), /libc\.so\.6 is missing/);
+  assert.deepEqual(filesIn(root), filesIn(clean));
+});
+
+test('a prefix that cannot work is refused before anything is installed', () => {
+  const root = mkdtempSync(join(scratch, 'root'));
+  write(root, { file: '' });
+  for (const prefix of ['/', '/opt/glbpd', '//opt//glbpd/bin', '/srv/../opt/glbpd', 'relative', '/file/below']) {
+    assert.throws(() => run(INSTALL, ['--root', root, '--prefix', prefix]), /--prefix (must|needs)|cannot write to/, prefix);
+    assert.deepEqual(filesIn(root), ['file']);
   }
 });
