@@ -7,7 +7,7 @@ agent_pid() {
     on 2 systemctl show -P MainPID glbpd
 }
 is_only_enabled() {
-    on 2 systemctl is-enabled glbpd && [ "$(on 2 systemctl show -P ExecMainStartTimestampMonotonic glbpd)" = 0 ]
+    on 2 systemctl is-enabled glbpd && [ "$(on 2 systemctl show -P ActiveState glbpd)" = inactive ]
 }
 # awaits_configuration COMMAND…: after a first installation. An upgrade does not start the agent either.
 awaits_configuration() {
