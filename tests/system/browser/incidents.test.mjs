@@ -92,6 +92,32 @@ clusterTest('a gateway flaps 24 times', OPTIONS, async (cluster, t) => {
   await draws(cluster.avg(), 'active', /so far: since before the first event/);
 });
 
+clusterTest('a quick deploy has its own causes, and changes of weight do not displace it', OPTIONS, async (cluster, t) => {
+  const [host] = cluster.others(cluster.avg());
+  host.ctl('drain', 'web');
+  await sees(host, host, 'draining');
+  for (const [status, state] of [[503, 'down'], [0, 'draining']]) {
+    await host.fault({ status });
+    await sees(host, host, state);
+  }
+  host.ctl('undrain', 'web');
+  await sees(host, host, 'active');
+  // Each change of the leader's weight is two events on this host: the change, and a new pool.
+  const control = connect(cluster.avg().config.control);
+  const newest = async () => (await host.status()).groups[0].table_version;
+  for (let i = 0, end = await newest() + 300; i % 50 !== 0 || await newest() < end; i++) {
+    control.write(`${JSON.stringify({ cmd: 'weight', group: 'web', weight: 50 + i % 50 })}\n`);
+    await once(control, 'data');
+    await sleep(10);
+  }
+  control.end();
+  const { draws, review } = await statusPage(t, host);
+  await draws(host, 'draining', /^.*command drain web.*\n.*Down -> Up.*\n$/);
+  await draws(host, 'down', /Up -> Down/);
+  await draws(host, 'active', /so far: command undrain web/);
+  await review('deploy');
+});
+
 clusterTest('a firewall drops datagrams in one direction', OPTIONS, async (cluster, t) => {
   const witness = cluster.avg();
   const [deaf, third] = cluster.others(witness);

@@ -83,6 +83,17 @@ START_TEST(a_host_that_finds_most_others_silent_owns_nothing)
 }
 END_TEST
 
+START_TEST(of_two_hosts_the_survivor_takes_over)
+{
+    roster.n = 2;
+    publish(&roster);
+    run_ticks(GLBP_STABLE_TICKS, FIRST);
+    ck_assert_int_eq(plan.owned[0], GLBP_HOLD_NONE);
+    run_ticks(GLBP_SILENT_TICKS, NOBODY);
+    ck_assert_int_eq(plan.owned[0], GLBP_HOLD_DOWN);
+}
+END_TEST
+
 START_TEST(hosts_that_were_shut_down_do_not_count_as_a_silent_majority)
 {
     roster.hosts[0].agent_left = true;
@@ -335,6 +346,7 @@ TCase *forward_membership_tests(void)
     tcase_add_test(tcase, a_withdrawn_host_stays_in_the_ring_while_its_agent_restarts);
     tcase_add_test(tcase, after_a_partition_a_host_waits_for_the_rest_of_the_ring);
     tcase_add_loop_test(tcase, a_verdict_waits_for_the_end_of_a_tolerated_pause, 0, 2);
+    tcase_add_test(tcase, of_two_hosts_the_survivor_takes_over);
     tcase_add_test(tcase, hosts_that_were_shut_down_do_not_count_as_a_silent_majority);
     tcase_add_test(tcase, a_host_that_filters_pings_gets_few_until_it_replies);
     tcase_add_test(tcase, a_gateway_that_responds_loses_only_new_connections);
