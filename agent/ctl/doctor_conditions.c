@@ -17,9 +17,11 @@ static const char *string_of(const json_t *condition, const char *key)
 static void add_condition(json_t *findings, const json_t *condition)
 {
     const char *group = string_of(condition, "group");
-    const char *remedy = string_of(condition, "remedy");
-    glbp_doctor_add_finding(findings, group[0] != '\0' ? group : "this host", "%s%s%s",
-                            string_of(condition, "text"), remedy[0] != '\0' ? ": " : "", remedy);
+    if (glbp_fmt_yes(condition, "warning") || group[0] == '\0')
+        glbp_doctor_add_finding(findings, "this host", "%s", string_of(condition, "message"));
+    else
+        glbp_doctor_add_finding(findings, group, "%s: %s", string_of(condition, "text"),
+                                string_of(condition, "remedy"));
 }
 
 void glbp_doctor_host(json_t *findings, const json_t *before, const json_t *now)

@@ -50,7 +50,6 @@ static void add_down(const struct glbp_group_facts *group, const struct glbp_gat
             glbp_diagnose_may_forget(group, gateway->node) ? AGENT_LEFT_FORGETTABLE : AGENT_LEFT;
     } else {
         finding.variant = REMOTE;
-        finding.secondary = group->status.minority && gateway->agent == GLBP_AGENT_LOST;
     }
     glbp_conditions_add(list, GLBP_COND_GATEWAY_DOWN, finding);
 }

@@ -397,6 +397,8 @@ static json_t *render_condition(const struct glbp_condition *condition)
     glbp_fields_text(&fields, "severity", glbp_severity_name(kind->severity));
     glbp_fields_text(&fields, "text", glbp_condition_text(condition, text));
     glbp_fields_text(&fields, "remedy", glbp_condition_remedy(condition, text));
+    glbp_fields_text(&fields, "message", glbp_condition_message(condition, text));
+    glbp_fields_bool(&fields, "warning", glbp_condition_is_warning(condition));
     glbp_fields_bool(&fields, "secondary", condition->secondary);
     glbp_fields_uint(&fields, "since_ms", condition->since.wall_ms);
     return glbp_fields_done(&fields);

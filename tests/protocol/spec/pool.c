@@ -1,4 +1,4 @@
-/* The pool: slots, weights and removal of entries (rules G1, G2, G6 to G8, G11 and G13). */
+/* The pool: slots, weights and removal of entries (rules G1, G2, G6 to G8, G11, G13, G18). */
 #include <string.h>
 
 #include "fixture.h"
@@ -304,6 +304,23 @@ START_TEST(g11_agents_that_shut_down_do_not_count_for_the_next_leader)
 }
 END_TEST
 
+START_TEST(g18_a_result_for_another_url_is_not_inherited)
+{
+    stand_by(&a);
+    send_hello(&b);
+    wait_with(HOLD, &a, &b);
+    struct glbp_table table = table_of("a", WALL + 1, 2, 1);
+    strcpy(table.gateways[0].node, "b");
+    strcpy(table.gateways[0].url, _i == 0 ? b.msg.report.url : "https://former.example.com");
+    table.gateways[0].reach = GLBP_REACH_RESPONDED;
+    send_table(&a, &table);
+    send_goodbye(&a);
+    wait_with(1, &b);
+    ck_assert_int_eq(state(), GLBP_ACTIVE);
+    ck_assert_uint_eq(gateway("b")->reach, _i == 0 ? GLBP_REACH_RESPONDED : 0);
+}
+END_TEST
+
 TCase *pool_case(void)
 {
     TCase *tcase = spec_case("pool");
@@ -327,5 +344,6 @@ TCase *pool_case(void)
     tcase_add_loop_test(tcase, g13_a_url_that_is_not_allowed_enters_no_table, 0, 2);
     tcase_add_test(tcase, g13_a_url_that_is_not_allowed_is_not_probed);
     tcase_add_test(tcase, g11_agents_that_shut_down_do_not_count_for_the_next_leader);
+    tcase_add_loop_test(tcase, g18_a_result_for_another_url_is_not_inherited, 0, 2);
     return tcase;
 }

@@ -80,8 +80,8 @@ START_TEST(only_a_leader_in_the_majority_advises_to_forget_a_host)
     ASSERT_HAS(diagnose(), "glbpctl forget bff-2");
     ASSERT_HAS(diagnose(), "the gateway of bff-2 is down");
     world.group.status.minority = true;
-    ck_assert_str_eq(diagnose(), "group web: the agent of bff-2 is silent: start it, or open UDP "
-                                 "port 3222 between both hosts\n");
+    ASSERT_HAS(diagnose(), "the agent of bff-2 is silent");
+    ck_assert_ptr_null(strstr(diagnose(), "forget"));
 }
 END_TEST
 

@@ -5,7 +5,15 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "proto/err.h"
+
 struct fixture world;
+
+_Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
+{
+    ck_abort_msg("%s:%d: %s", file, line, what);
+    abort();
+}
 
 static void log_line(const char *prefix, const char *text)
 {
@@ -71,7 +79,6 @@ void set_up(void)
     memset(&world, 0, sizeof(world));
     set_up_hosts();
     world.config.auth.keys_n = 1;
-    world.config.auth.keys = &world.key;
     world.config.auth.mode = GLBP_AUTH_ENFORCE;
     world.config.transport.listen.port = 3222;
     world.section.core = (struct glbp_group_config){

@@ -10,7 +10,6 @@
 
 extern struct fixture {
     struct glbp_config config;
-    struct glbp_key key;
     struct glbp_group_section section;
     struct glbp_check_config check_config;
     struct glbp_check_view check;

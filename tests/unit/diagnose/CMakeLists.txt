@@ -1,0 +1,6 @@
+add_executable(unit-diagnose
+    condition_test.c
+    fixture.c
+    history_test.c
+)
+target_link_libraries(unit-diagnose PRIVATE glbp-diagnose PkgConfig::CHECK)
