@@ -11,7 +11,9 @@
 
 #include <openssl/evp.h>
 
+#include "agent/base/clock.h"
 #include "agent/check/advertise.h"
+#include "agent/config/certificate.h"
 #include "agent/config/ownaddr.h"
 #include "agent/daemon/inside.h"
 
@@ -183,6 +185,9 @@ static const char *apply(struct glbp_agent *agent, struct reading *reading)
         return reading->text != NULL && reading->text_len > 0
                    ? reading->text
                    : "out of memory: the config cannot be read";
+    if (glbp_certificate_is_downgrade(agent->config->http.certificate,
+                                      reading->config->http.certificate, glbp_clock_now().wall_ms))
+        return "http.tls.certificate: the new certificate has expired: install a current one";
     struct glbp_keychain *keychain;
     int result = glbp_agent_keychain(agent->config->cluster, reading->config, &keychain);
     if (result != 0)

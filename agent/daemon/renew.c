@@ -5,6 +5,7 @@
 #include <stdlib.h>
 #include <syslog.h>
 
+#include "agent/base/clock.h"
 #include "agent/config/certificate.h"
 #include "agent/daemon/inside.h"
 
@@ -20,6 +21,12 @@ static void renew(struct glbp_job *job)
 {
     struct renewal *renewal = (struct renewal *)job;
     renewal->after = glbp_certificate_renew(renewal->before, &renewal->error);
+    if (glbp_certificate_is_downgrade(renewal->before, renewal->after, glbp_clock_now().wall_ms)) {
+        glbp_certificate_unref(renewal->after);
+        renewal->after = NULL;
+        renewal->error =
+            (struct glbp_certificate_error){.why = "has expired: install a current certificate"};
+    }
 }
 
 static void drop_renewal(struct glbp_job *job)

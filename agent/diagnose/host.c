@@ -3,6 +3,7 @@
 #include <stdlib.h>
 #include <time.h>
 
+#include "agent/base/url.h"
 #include "agent/config/certificate.h"
 #include "agent/diagnose/parts.h"
 
@@ -145,6 +146,27 @@ static const char *date_text(uint64_t wall_ms, char buf[DATE_SIZE])
     return gmtime_r(&seconds, &tm) != NULL && strftime(buf, DATE_SIZE, "%F", &tm) > 0 ? buf : "?";
 }
 
+/* Clients use the name in http.url. http.hosts may also list names for the admin address, which has
+ * no TLS, so one covered name is enough there. */
+static void check_certificate_names(const struct glbp_config *config, struct glbp_conditions *list)
+{
+    enum { URL, HOSTS };
+    struct glbp_url url;
+    if (config->http.url != NULL && glbp_url_split(config->http.url, &url) == 0 && url.https) {
+        if (!glbp_certificate_covers(config->http.certificate, url.host))
+            glbp_conditions_add(list, GLBP_COND_CERTIFICATE_NAME,
+                                (struct glbp_finding){.subject = url.host, .variant = URL});
+        return;
+    }
+    for (size_t i = 0; i < config->http.hosts_n; i++)
+        if (glbp_certificate_covers(config->http.certificate, config->http.hosts[i]))
+            return;
+    if (config->http.hosts_n > 0)
+        glbp_conditions_add(
+            list, GLBP_COND_CERTIFICATE_NAME,
+            (struct glbp_finding){.subject = config->http.hosts[0], .variant = HOSTS});
+}
+
 static void check_certificate(const struct glbp_facts *facts, struct glbp_conditions *list)
 {
     enum { EXPIRES, EXPIRED, NOT_YET_VALID };
@@ -152,6 +174,7 @@ static void check_certificate(const struct glbp_facts *facts, struct glbp_condit
     uint64_t wall_ms = facts->now.wall_ms;
     if (certificate == NULL)
         return;
+    check_certificate_names(facts->config, list);
     if (facts->renewal_error[0] != '\0')
         glbp_conditions_add(list, GLBP_COND_CERTIFICATE_REJECTED,
                             (struct glbp_finding){.detail = facts->renewal_error});

@@ -210,6 +210,35 @@ clusterTest('the end of a certificate is told before it comes', options, async (
   const end = run('openssl', ['x509', '-in', cert, '-noout', '-enddate']).slice(9);
   assert.equal(until_s, Date.parse(end) / 1000);
   renew(100);
+  await host.agent.end(); // a running agent would keep its valid certificate
+  host.startAgent();
+  await until('the agent', () => host.ctl('status').status === 0);
   await until('another warning', async () => /certificate expired on \d{4}-\d\d-\d\d; renew/
     .test(await warnings(host)));
+});
+
+clusterTest('an expired certificate does not replace a valid one', options, async (cluster) => {
+  const [host] = cluster.hosts;
+  const before = shown(host);
+  replace(host.config.http.tls, makeCertificate(join(host.dir, 'expired'), NAME, { since: 100 }));
+  const { status, stderr } = host.ctl('reload');
+  assert.equal(status, 1);
+  assert.match(stderr, /http\.tls\.certificate: the new certificate has expired/);
+  await until('a warning', async () => /stays in use: .*cert\.pem" has expired/.test(await warnings(host)));
+  assert.equal(shown(host), before);
+});
+
+clusterTest('a certificate for another name raises a warning', options, async (cluster) => {
+  const [host] = cluster.hosts;
+  const install = (name, http) => {
+    replace(host.config.http.tls, makeCertificate(join(host.dir, 'next'), name));
+    Object.assign(host.config.http, http);
+    host.writeConfig();
+    assert.equal(host.ctl('reload').status, 0);
+    return warnings(host);
+  };
+  assert.match(await install('mail.example.com', { url: AGENT }), /does not cover bff-1\.example\.com/);
+  assert.doesNotMatch(await install('*.example.com', {}), /http\.tls/);
+  assert.match(await install('mail.example.com', { url: undefined, hosts: [NAME, 'admin'] }), /covers neither bff-1\.example\.com/);
+  assert.doesNotMatch(await install(NAME, {}), /http\.tls/);
 });

@@ -133,6 +133,22 @@ START_TEST(unusable_files_are_explained)
 }
 END_TEST
 
+START_TEST(names_and_addresses_are_matched_as_in_urls)
+{
+    static const char *const covered[] = {"A.example.com", "a.example.com.", "a.example.com:8443",
+                                          "10.0.0.1", "[2001:db8::1]:443"};
+    static const char *const others[] = {"example.com", "a.b.example.com", "10.0.0.2", "[::1]", ""};
+    struct glbp_certificate *certificate = read_files(
+        "openssl req -x509 -nodes -subj /CN=a -newkey ed25519 -keyout key -out cert -addext "
+        "'subjectAltName=DNS:*.example.com,IP:10.0.0.1,IP:2001:db8::1' 2>/dev/null");
+    for (size_t i = 0; i < sizeof(covered) / sizeof(covered[0]); i++)
+        ck_assert_msg(glbp_certificate_covers(certificate, covered[i]), "%s", covered[i]);
+    for (size_t i = 0; i < sizeof(others) / sizeof(others[0]); i++)
+        ck_assert_msg(!glbp_certificate_covers(certificate, others[i]), "%s", others[i]);
+    glbp_certificate_unref(certificate);
+}
+END_TEST
+
 START_TEST(sessions_resume_until_the_certificate_changes)
 {
     start("issue a; " USE_A);
@@ -272,6 +288,7 @@ Suite *https_suite(void)
     tcase_add_loop_test(tcase, unusable_files_are_explained, 0,
                         sizeof(invalid) / sizeof(invalid[0]));
     tcase_add_loop_test(tcase, sessions_resume_until_the_certificate_changes, 0, 2);
+    tcase_add_test(tcase, names_and_addresses_are_matched_as_in_urls);
     tcase_add_test(tcase, ticket_key_is_replaced_periodically);
     tcase_add_test(tcase, blocked_responses_arrive_intact);
     tcase_add_test(tcase, header_ms_applies_to_handshakes_and_partial_records);

@@ -223,7 +223,7 @@ START_TEST(largest_envoy_request_is_accepted)
 }
 END_TEST
 
-/* At most 32 request bodies may be incomplete at once. Disconnecting frees the quota. */
+/* A client's share of the memory budget holds 32 of the largest bodies. Small ones still pass. */
 START_TEST(concurrent_request_bodies_are_limited)
 {
     static const char head[] = "POST /v3/discovery:endpoints HTTP/1.1\r\nHost: h\r\n"
@@ -234,8 +234,11 @@ START_TEST(concurrent_request_bodies_are_limited)
         fds[i] = rig_connect(rig.port);
         rig_send(fds[i], head, sizeof(head) - 1);
         rig_read(fds[i], false, &reply);
-        ck_assert_int_eq(reply.status, i < 32 ? 100 : 503);
+        ck_assert_int_eq(reply.status, 100);
     }
+    ck_assert(rig_counter_becomes(&rig, GLBP_HTTP_RESPONSES_5XX, 1));
+    post("{\"resource_names\":[\"web\"]}", &reply);
+    ck_assert_int_eq(reply.status, 200);
     for (size_t i = 0; i < 33; i++)
         (void)close(fds[i]);
     ck_assert(rig_becomes_open(&rig, 0));
