@@ -36,7 +36,8 @@ function after(pattern) {
 /^ *↓ / { note("skipped", after("↓ ")) }
 
 /^[0-9]+ passed, [0-9]+ failed(, [0-9]+ skipped)?$/ { passed += $1; failed += $3 }
-/^[0-9]+ seeds, .* [0-9]+ failures$/ { passed += $1 - $(NF - 1); failed += $(NF - 1) }
+# A simulator campaign is one test, however many seeds it has.
+/^[0-9]+ seeds, .* [0-9]+ failures$/ { if ($(NF - 1) > 0) failed++; else passed++ }
 
 # `node --test` indents what a test prints and escapes its "#".
 /^[ #\\]*# skipped: / { skipped++; note("skipped", after("skipped: ")) }

@@ -109,12 +109,38 @@ schedule() {
     each run_suite "${last[@]}"
 }
 
-# run_suites SUITE…: in a process group of their own, so that an interrupt reaches every one of them.
-run_suites() {
+# descendants PID: its children, their children and so on.
+descendants() {
+    local child
+    grep -lsE "^PPid:\s+$1\$" /proc/[0-9]*/status | cut -d / -f 3 | while read -r child; do
+        echo "$child"
+        descendants "$child"
+    done
+}
+
+# end_job PID: ends a process group and its descendants, which may have groups of their own, as under `timeout`.
+# They get 10 s to clean up.
+end_job() {
+    local targets deadline=$((SECONDS + 10))
+    mapfile -t targets < <(descendants "$1")
+    targets+=("-$1")
+    kill -TERM -- "${targets[@]}"
+    while ((SECONDS < deadline)) && kill -0 -- "${targets[@]}"; do
+        sleep 0.1
+    done
+    kill -KILL -- "${targets[@]}"
+} 2>/dev/null
+
+# interruptible COMMAND…: runs it in a process group of its own. A signal to this script ends all that it started.
+interruptible() {
+    local job status
     set -m
-    schedule "$@" </dev/null &
+    "$@" </dev/null &
+    job=$!
     set +m
-    trap 'kill -TERM -- "-$!"; exit 130' INT TERM HUP
-    wait $!
+    trap 'end_job "$job"; exit 130' INT TERM HUP
+    wait "$job"
+    status=$?
     trap - INT TERM HUP
+    return $status
 }

@@ -14,7 +14,8 @@ function run(files, argument = 'all') {
       cpSync(path, join(dir, path), { recursive: true });
     mkdirSync(join(dir, 'tests/suites'));
     for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, 'tests/suites', name), text);
-    const result = spawnSync(join(dir, 'tests/run'), [argument], { encoding: 'utf8', env: { PATH: process.env.PATH } });
+    const result = spawnSync(join(dir, 'tests/run'), [argument],
+      { encoding: 'utf8', env: { PATH: process.env.PATH }, stdio: ['pipe', 'pipe', 'pipe', 'pipe'] });
     return { ...result, total: result.stdout.trimEnd().split('\n').at(-1) };
   } finally {
     rmSync(dir, { recursive: true });
@@ -67,6 +68,20 @@ test('lanes run in order, and prepare runs once', () => {
     'd.sh': 'lane=first; run() { sleep 0.2; check d touch first; }',
   });
   assert.equal(total, '4 passed, 0 failed, 0 skipped');
+});
+
+test('a simulator campaign counts as one test', () => {
+  const campaign = (failures) => `echo "2000 seeds, 9 datagrams delivered, ${failures} failures"`;
+  assert.equal(run({ 'sim.sh': `run() { ${campaign(0)}; ${campaign(7)}; }` }).total, '1 passed, 1 failed, 0 skipped');
+});
+
+// `timeout` starts a process group of its own. The child keeps descriptor 3 open, so run() waits for it.
+test('SIGTERM ends the suites and all that they started', () => {
+  const { status, output } = run({
+    'a.sh': 'run() { timeout 20 bash -c "kill -TERM $$; sleep 10; echo survived >&3"; true; }',
+  });
+  assert.equal(status, 130);
+  assert.equal(output[3], '');
 });
 
 test('an unknown suite is a usage error', () => {
