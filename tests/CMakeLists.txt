@@ -11,3 +11,11 @@ add_subdirectory(protocol/spec)
 add_subdirectory(protocol/sim)
 add_subdirectory(fuzz)
 add_subdirectory(bench)
+
+# Each unit program is one test for ctest.
+get_property(unit_targets DIRECTORY unit PROPERTY BUILDSYSTEM_TARGETS)
+list(FILTER unit_targets INCLUDE REGEX "^unit-")
+foreach(target IN LISTS unit_targets)
+    add_test(NAME ${target} COMMAND ${target} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
+    set_tests_properties(${target} PROPERTIES ENVIRONMENT CK_DEFAULT_TIMEOUT=60)
+endforeach()
