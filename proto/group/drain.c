@@ -5,6 +5,8 @@
  * result into the weights, so that older agents serve it without knowing the rule. */
 #include "proto/group/group.h"
 
+#define FIRST_TICKET 1 /* 0 means that a gateway does not drain */
+
 uint64_t glbp_group_next_drain_ticket(const struct glbp_group *group, struct glbp_now now)
 {
     uint64_t last = now.wall_ms; /* orders drains that cannot see each other */
@@ -14,15 +16,19 @@ uint64_t glbp_group_next_drain_ticket(const struct glbp_group *group, struct glb
     return last < GLBP_UINT53_MAX ? last + 1 : GLBP_UINT53_MAX;
 }
 
-/* A hello has no ticket if its agent is older, has restarted, or drains because of a check. */
-void glbp_drain_update(const struct glbp_group *group, struct glbp_member *member)
+/* A hello has no ticket if its agent is older, has restarted, or drains because of a check. Such a
+ * drain is new only if the gateway was in rotation until now. Otherwise it may have begun long ago,
+ * and the gateway must not take the traffic from the one that keeps it. */
+void glbp_drain_update(const struct glbp_group *group, struct glbp_member *member,
+                       bool was_in_rotation)
 {
     if (!glbp_has_flag(&member->report, GLBP_FLAG_DRAINING))
         member->drain_ticket = 0;
     else if (member->report.drain_ticket != 0)
         member->drain_ticket = member->report.drain_ticket;
     else if (member->drain_ticket == 0)
-        member->drain_ticket = glbp_group_next_drain_ticket(group, group->now);
+        member->drain_ticket =
+            was_in_rotation ? glbp_group_next_drain_ticket(group, group->now) : FIRST_TICKET;
 }
 
 void glbp_drain_learn(const struct glbp_group *group, struct glbp_member *member,
@@ -30,7 +36,7 @@ void glbp_drain_learn(const struct glbp_group *group, struct glbp_member *member
 {
     if (gateway->drain_ticket != 0)
         member->drain_ticket = gateway->drain_ticket;
-    glbp_drain_update(group, member);
+    glbp_drain_update(group, member, false);
 }
 
 /* Entries are sorted by name, so the greater name wins a tie, in every group alike. */

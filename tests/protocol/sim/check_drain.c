@@ -9,16 +9,17 @@ void sim_check_drain_command(struct sim_check *check, struct sim_host *host,
     struct sim_watched *seen = &check->hosts[host->index];
     struct glbp_group_status status;
     sim_host_status(host, &status);
-    if (in->as.command.command == GLBP_CMD_UNDRAIN)
+    if (in->as.command.command == GLBP_CMD_UNDRAIN) {
         seen->drained_ms = 0;
-    else if (in->as.command.command == GLBP_CMD_DRAIN && !status.commands.drain)
+    } else if (in->as.command.command == GLBP_CMD_DRAIN && !status.commands.drain) {
         seen->drained_ms = check->world->now_ms;
+        seen->drain_unlisted = false;
+    }
 }
 
-static bool runs_since(const struct sim_host *host, uint64_t ms)
+static bool is_awake_since(const struct sim_host *host, uint64_t ms)
 {
-    return host->group && !host->stalled && !host->leaving && host->started_ms < ms &&
-           host->resumed_ms < ms;
+    return !host->stalled && host->resumed_ms < ms;
 }
 
 /* True if `first` drained so long before `second` that all three hosts must have known of it. */
@@ -28,14 +29,24 @@ static bool drained_before(const struct sim_check *check, const struct sim_host 
     if (!check->steady_links || !first || !second)
         return false;
     uint64_t first_ms = check->hosts[first->index].drained_ms;
-    return first_ms != 0 &&
-           first_ms + first->config.hold_ms < check->hosts[second->index].drained_ms &&
-           runs_since(first, first_ms) && runs_since(second, first_ms) && runs_since(avg, first_ms);
+    uint64_t second_ms = check->hosts[second->index].drained_ms;
+    return first_ms != 0 && first_ms + first->config.hold_ms < second_ms &&
+           !check->hosts[second->index].drain_unlisted && is_awake_since(first, first_ms) &&
+           is_awake_since(second, first_ms) && is_awake_since(avg, first_ms);
+}
+
+/* A drain that a leader does not list may lose its place, and then ranks first. */
+static void note_unlisted_drains(struct sim_check *check, const struct glbp_table *table)
+{
+    for (size_t i = 0; i < check->world->hosts_n; i++)
+        if (glbp_pool_find(table, check->world->hosts[i].node) == NULL)
+            check->hosts[i].drain_unlisted = true;
 }
 
 void sim_check_drains(struct sim_check *check, struct sim_host *avg, const struct glbp_table *table)
 {
     const struct glbp_gateway *keeper = NULL;
+    note_unlisted_drains(check, table);
     for (size_t i = 0; i < table->n; i++) {
         const struct glbp_gateway *gateway = &table->gateways[i];
         if (gateway->state != GLBP_GATEWAY_DRAINING || glbp_pool_weight(table, gateway) == 0)

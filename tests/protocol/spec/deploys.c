@@ -44,6 +44,24 @@ START_TEST(g8_only_the_last_to_drain_keeps_traffic)
 }
 END_TEST
 
+/* Its first hello shows a stored drain. A drain file shows only once the checks have run. */
+START_TEST(g8_a_drain_that_joins_the_pool_ranks_first)
+{
+    lead_with(&a);
+    set_health(100, 0);
+    drain(&a, 2);
+    if (_i == 1) {
+        b.msg.report.flags = GLBP_FLAG_UNCHECKED;
+        wait_with(HOLD, &a, &b);
+        b.msg.report.flags = GLBP_FLAG_HEALTHY;
+    }
+    drain(&b, 0);
+    wait_with(HOLD, &a, &b);
+    ck_assert_uint_eq(weight_of("a"), 100);
+    ck_assert_uint_eq(weight_of("b"), 0);
+}
+END_TEST
+
 START_TEST(g8_a_gateway_that_cannot_take_traffic_is_skipped)
 {
     lead_without_gateway();
@@ -260,6 +278,7 @@ TCase *deploys_case(void)
     TCase *tcase = spec_case("deploys");
     tcase_add_loop_test(tcase, g8_only_the_last_to_drain_keeps_traffic, 0, 6);
     tcase_add_loop_test(tcase, g8_a_gateway_that_cannot_take_traffic_is_skipped, 0, 2);
+    tcase_add_loop_test(tcase, g8_a_drain_that_joins_the_pool_ranks_first, 0, 2);
     tcase_add_test(tcase, g8_a_drain_keeps_its_ticket_until_it_is_cleared);
     tcase_add_test(tcase, g8_the_next_leader_keeps_the_order_and_the_withheld_weights);
     tcase_add_loop_test(tcase, g14_a_path_that_fails_on_a_healthy_gateway_is_left_out, 0, 4);
