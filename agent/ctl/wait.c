@@ -205,6 +205,34 @@ static struct summary summarize(const json_t *status, const char *word)
     return sum;
 }
 
+/* Lists the agents of the named groups that are lost. They may be running behind a broken link, and
+ * serve another pool. An agent that has shut down serves none. */
+static void name_unreachable(struct glbp_wait *wait, const json_t *status)
+{
+    json_t *names = json_object(); /* a set, since groups share members */
+    const json_t *group, *member;
+    size_t i, k;
+    json_array_foreach(json_object_get(status, "groups"), i, group)
+    {
+        json_array_foreach(json_object_get(group, "members"), k, member)
+        {
+            if (is_named(group, wait->group) && !glbp_fmt_yes(member, "alive") &&
+                !glbp_fmt_yes(member, "resigned"))
+                json_object_set_new(names, glbp_fmt_text(member, "node"), json_null());
+        }
+    }
+    size_t len = 0;
+    const char *name;
+    wait->unreachable[0] = '\0';
+    json_object_foreach(names, name, member)
+    {
+        if (len < sizeof(wait->unreachable))
+            len += (size_t)snprintf(wait->unreachable + len, sizeof(wait->unreachable) - len,
+                                    "%s%s", len > 0 ? ", " : "", name);
+    }
+    json_decref(names);
+}
+
 /* Any new table makes the stamps differ for a moment, so only a lasting difference counts. After
  * the loss of a member, the pool may be about to change. */
 static bool is_interrupted(struct glbp_wait *wait, enum condition condition,
@@ -230,6 +258,7 @@ bool glbp_wait_step(struct glbp_wait *wait, const json_t *status, uint64_t now_m
     }
     wait->alive = sum.alive;
     wait->minority = sum.minority;
+    name_unreachable(wait, status);
     wait->unverified = wait->drained && sum.unverified;
     if (condition != MET)
         return false;
@@ -238,11 +267,35 @@ bool glbp_wait_step(struct glbp_wait *wait, const json_t *status, uint64_t now_m
     return wait->holding && now_ms >= wait->until_ms + sum.silence_ms;
 }
 
+/* The agents that are known to have the new pool. */
+static const char *agreeing_agents(const struct glbp_wait *wait)
+{
+    return wait->unreachable[0] == '\0' ? "all agents" : "the reachable agents";
+}
+
+static void print_success(const struct glbp_wait *wait, uint64_t elapsed_ms)
+{
+    if (wait->unreachable[0] != '\0')
+        fprintf(stderr,
+                "glbpctl: warning: cannot reach %s; an agent that still runs there may serve "
+                "another pool\n",
+                wait->unreachable);
+    if (wait->minority)
+        fputs("glbpctl: warning: most agents are unreachable, and may serve another pool\n",
+              stderr);
+    if (wait->unverified)
+        fputs("glbpctl: warning: the other gateways pass their checks, but their URLs have never "
+              "responded to the agents that probe them\n",
+              stderr);
+    printf("%s and clients have the new pool, after %.1f s\n", agreeing_agents(wait),
+           (double)elapsed_ms / 1000);
+}
+
 static void print_progress(const struct glbp_wait *wait, uint64_t now_ms)
 {
     if (wait->holding)
-        printf("all agents have the new pool; waiting %.1f s for clients to fetch it\n",
-               (double)(wait->until_ms - now_ms) / 1000);
+        printf("%s have the new pool; waiting %.1f s for clients to fetch it\n",
+               agreeing_agents(wait), (double)(wait->until_ms - now_ms) / 1000);
     else
         printf("interrupted: %s\n", wait->why);
     fflush(stdout);
@@ -280,14 +333,6 @@ enum glbp_ctl_exit glbp_wait(const char *socket, const char *group, bool drained
             return GLBP_CTL_REFUSED;
         }
     }
-    if (wait.minority)
-        fputs("glbpctl: warning: most agents are unreachable, and may serve another pool\n",
-              stderr);
-    if (wait.unverified)
-        fputs("glbpctl: warning: the other gateways pass their checks, but their URLs have never "
-              "responded to the agents that probe them\n",
-              stderr);
-    printf("all agents and clients have the new pool, after %.1f s\n",
-           (double)(glbp_clock_mono_ms() - begun_ms) / 1000);
+    print_success(&wait, glbp_clock_mono_ms() - begun_ms);
     return GLBP_CTL_DONE;
 }

@@ -21,8 +21,9 @@ struct glbp_wait {
     uint64_t agreed_ms; /* when all agents last had the same pool */
     size_t alive;       /* live members at the last step */
     bool minority;
-    bool unverified;              /* probes reach none of the gateways that take over */
-    char why[GLBP_WAIT_WHY_SIZE]; /* while not holding: the reason */
+    bool unverified;                      /* probes reach none of the gateways that take over */
+    char unreachable[GLBP_WAIT_WHY_SIZE]; /* the names of lost agents, or "" */
+    char why[GLBP_WAIT_WHY_SIZE];         /* while not holding: the reason */
 };
 
 /* Takes the agent's next /status. Returns true once the wait has succeeded. */

@@ -2,6 +2,7 @@
 
 add_executable(unit-agent
     daemon/agent_test.c
+    daemon/drain_test.c
     daemon/fixture.c
     daemon/start_test.c
 )
@@ -27,6 +28,11 @@ add_executable(unit-ctl
 )
 target_link_libraries(unit-ctl PRIVATE glbp-ctl glbp-daemon PkgConfig::CHECK)
 target_compile_definitions(unit-ctl PRIVATE GLBP_GOLDEN_SHOW="${CMAKE_SOURCE_DIR}/tests/golden/show")
+
+add_executable(unit-wait
+    ctl/wait_test.c
+)
+target_link_libraries(unit-wait PRIVATE glbp-ctl glbp-daemon PkgConfig::CHECK)
 
 add_executable(unit-io
     base/job_test.c

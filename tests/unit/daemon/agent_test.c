@@ -245,6 +245,7 @@ int main(void)
     tcase_add_test(tcase, duplicate_url_warns_until_member_exits);
     tcase_add_test(tcase, clock_jump_causes_warning);
     suite_add_tcase(suite, tcase);
+    suite_add_tcase(suite, agent_drain_tcase());
     suite_add_tcase(suite, agent_start_tcase());
     suite_add_tcase(suite, agent_defaults_tcase());
     srunner_run_all(runner, CK_NORMAL);

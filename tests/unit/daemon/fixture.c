@@ -25,7 +25,8 @@ _Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
     abort();
 }
 
-struct agent_fixture agent_fixture = {.dir = "/tmp/glbp-agentXXXXXX", .hello_ms = 250};
+struct agent_fixture agent_fixture = {
+    .dir = "/tmp/glbp-agentXXXXXX", .more_groups = "", .hello_ms = 250};
 
 struct glbp_now __real_glbp_clock_now(void);
 struct glbp_now __wrap_glbp_clock_now(void);
@@ -50,16 +51,16 @@ unsigned agent_free_port(void)
 /* Writes the config of host 1 or 2, which are each other's peers. Returns its length. */
 static size_t write_config_of(int host, char *text, size_t size)
 {
-    int len =
-        snprintf(text, size,
-                 "{\"node\":\"bff-%d\",\"state_dir\":\"%s/state%s\",\"control\":\"%s%s\","
-                 "\"transport\":{\"listen\":\"127.0.0.%d:%u\",\"peers\":[\"127.0.0.%d:%u\"]},"
-                 "\"http\":{\"listen\":\"%s\",\"admin_listen\":\"\"},"
-                 "\"groups\":[{\"name\":\"web\",\"url\":\"http://127.0.0.1:1\",\"checks\":[],"
-                 "\"timers\":{\"hello_ms\":%u,\"hold_ms\":%u}}]}",
-                 host, agent_fixture.dir, host == 1 ? "" : "2", agent_fixture.socket_path,
-                 host == 1 ? "" : "2", host, agent_fixture.port, 3 - host, agent_fixture.port,
-                 agent_fixture.http_listen, agent_fixture.hello_ms, 4 * agent_fixture.hello_ms);
+    int len = snprintf(text, size,
+                       "{\"node\":\"bff-%d\",\"state_dir\":\"%s/state%s\",\"control\":\"%s%s\","
+                       "\"transport\":{\"listen\":\"127.0.0.%d:%u\",\"peers\":[\"127.0.0.%d:%u\"]},"
+                       "\"http\":{\"listen\":\"%s\",\"admin_listen\":\"\"},"
+                       "\"groups\":[{\"name\":\"web\",\"url\":\"http://127.0.0.1:1\",\"checks\":[],"
+                       "\"timers\":{\"hello_ms\":%u,\"hold_ms\":%u}}%s]}",
+                       host, agent_fixture.dir, host == 1 ? "" : "2", agent_fixture.socket_path,
+                       host == 1 ? "" : "2", host, agent_fixture.port, 3 - host, agent_fixture.port,
+                       agent_fixture.http_listen, agent_fixture.hello_ms,
+                       4 * agent_fixture.hello_ms, agent_fixture.more_groups);
     ck_assert_int_lt(len, (int)size);
     return (size_t)len;
 }

@@ -11,7 +11,8 @@
 struct agent_fixture {
     char dir[32];
     char socket_path[64];
-    char http_listen[32]; /* "": none */
+    char http_listen[32];    /* "": none */
+    const char *more_groups; /* JSON that follows the group "web" */
     unsigned port;
     unsigned hello_ms;
     pid_t pid;
@@ -40,6 +41,7 @@ json_t *agent_status(void);
 json_int_t agent_counter(const char *name);
 bool agent_warns(const char *text); /* whether a warning in its status contains `text` */
 
+TCase *agent_drain_tcase(void);
 TCase *agent_start_tcase(void);
 TCase *agent_defaults_tcase(void);
 

@@ -1,0 +1,94 @@
+/* Tests what --wait concludes from the probes of other gateways, and from lost agents. */
+#include <check.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include "agent/ctl/wait.h"
+#include "proto/err.h"
+
+#define CLIENTS_MS 2000
+
+_Noreturn void glbp_assert_failed(const char *what, const char *file, int line)
+{
+    ck_abort_msg("%s:%d: assert failed: %s", file, line, what);
+    abort();
+}
+
+static json_t *gateway(const char *node, const char *state, const char *probe)
+{
+    return json_pack("{ss, ss, ss, si}", "node", node, "state", state, "probe", probe, "weight",
+                     strcmp(state, "active") == 0 ? 100 : 0);
+}
+
+static bool succeeds(struct glbp_wait *wait, const json_t *status)
+{
+    ck_assert(!glbp_wait_step(wait, status, 0));
+    return glbp_wait_step(wait, status, CLIENTS_MS);
+}
+
+/* bff-1 drains, and bff-2 and bff-3 are in rotation. */
+static const struct {
+    const char *own_state, *own_probe, *second_probe, *third_probe;
+    bool succeeds, unverified;
+} drains[] = {
+    {"draining", "ok", "ok", "stopped", true, false},
+    {"draining", "ok", "stopped", "stopped", false, false},
+    {"draining", "ok", "stopped", "unreachable", false, true},
+    {"draining", "ok", "stopped", "unknown", true, false},
+    {"draining", "ok", "unreachable", "unreachable", true, true},
+    {"draining", "ok", "unreachable", "ok", true, false},
+    /* A gateway that does not work itself has no traffic to protect. */
+    {"draining", "stopped", "stopped", "stopped", true, false},
+    {"down", "ok", "stopped", "stopped", true, false},
+};
+
+START_TEST(a_working_gateway_is_not_drained_in_favour_of_stopped_urls)
+{
+    json_t *status = json_pack("{ss, s[{s[ooo]}]}", "node", "bff-1", "groups", "gateways",
+                               gateway("bff-1", drains[_i].own_state, drains[_i].own_probe),
+                               gateway("bff-2", "active", drains[_i].second_probe),
+                               gateway("bff-3", "active", drains[_i].third_probe));
+    struct glbp_wait wait = {.group = "all", .drained = true};
+    ck_assert_int_eq(succeeds(&wait, status), drains[_i].succeeds);
+    ck_assert_int_eq(wait.unverified, drains[_i].unverified);
+    json_decref(status);
+}
+END_TEST
+
+static json_t *absent(const char *node, bool resigned)
+{
+    return json_pack("{ss, sb, sb}", "node", node, "alive", false, "resigned", resigned);
+}
+
+static const struct {
+    const char *group, *unreachable;
+} groups[] = {{"web", "bff-2"}, {"all", "bff-2, bff-4"}};
+
+START_TEST(lost_agents_are_named_once_and_do_not_block_the_wait)
+{
+    json_t *status =
+        json_pack("{ss, s[{ss, s[oo]}, {ss, s[oo]}]}", "node", "bff-1", "groups", "name", "web",
+                  "members", absent("bff-2", false), absent("bff-3", true), "name", "api",
+                  "members", absent("bff-2", false), absent("bff-4", false));
+    struct glbp_wait wait = {.group = groups[_i].group, .drained = true};
+    ck_assert(succeeds(&wait, status));
+    ck_assert_str_eq(wait.unreachable, groups[_i].unreachable);
+    json_decref(status);
+}
+END_TEST
+
+int main(void)
+{
+    Suite *suite = suite_create("wait");
+    TCase *tcase = tcase_create("wait");
+    SRunner *runner = srunner_create(suite);
+    tcase_add_loop_test(tcase, a_working_gateway_is_not_drained_in_favour_of_stopped_urls, 0,
+                        (int)(sizeof(drains) / sizeof(drains[0])));
+    tcase_add_loop_test(tcase, lost_agents_are_named_once_and_do_not_block_the_wait, 0,
+                        (int)(sizeof(groups) / sizeof(groups[0])));
+    suite_add_tcase(suite, tcase);
+    srunner_run_all(runner, CK_NORMAL);
+    int failed = srunner_ntests_failed(runner);
+    srunner_free(runner);
+    return failed == 0 ? 0 : 1;
+}
