@@ -19,6 +19,36 @@ static const struct {
     [GLBP_HOLD_UNKNOWN] = {"unknown", "no forwarder is running on this host"},
 };
 
+static const struct {
+    const char *name, *text;
+} path_states[GLBP_PATH_STATES] = {
+    [GLBP_PATH_UNTESTED] = {"untested", ""},
+    [GLBP_PATH_WORKS] = {"works", ""},
+    [GLBP_PATH_FIREWALL] = {"firewall", "its firewall drops relayed segments; allow outgoing "
+                                        "packets to and from the virtual addresses"},
+    [GLBP_PATH_QUEUE] =
+        {"queue",
+         "relayed segments do not leave its interface, as happens with the fq queue; use fq_codel "
+         "(tc qdisc replace dev INTERFACE root fq_codel), or check its egress filters"},
+    [GLBP_PATH_NETWORK] =
+        {"network", "the network drops relayed segments, which keep the client's source address; "
+                    "turn off port security or the IP filter for its switch port or VM"},
+    [GLBP_PATH_STATEFUL] = {"stateful",
+                            "a stateful firewall in front of it drops steered connections, whose "
+                            "replies it does not see; let the hypervisor pass invalid segments for "
+                            "the virtual addresses, or remove \"ports\""},
+};
+
+bool glbp_path_is_fault(enum glbp_path_state state)
+{
+    return state != GLBP_PATH_UNTESTED && state != GLBP_PATH_WORKS;
+}
+
+const char *glbp_path_state_text(enum glbp_path_state state)
+{
+    return path_states[state].text;
+}
+
 const char *glbp_hold_reason_name(enum glbp_hold_reason reason)
 {
     return reasons[reason].name;
@@ -67,6 +97,7 @@ static json_t *encode_host(const struct glbp_forwarding_host *host, bool steers)
     glbp_fields_bool(&fields, "local", host->local);
     glbp_fields_bool(&fields, "in_ring", host->in_ring);
     glbp_fields_bool(&fields, "answers_pings", host->answers_pings);
+    glbp_fields_text(&fields, "path", path_states[host->path].name);
     glbp_fields_json(&fields, "share",
                      steers ? json_real((double)host->buckets / GLBP_BUCKETS) : json_null());
     return glbp_fields_done(&fields);
@@ -139,6 +170,10 @@ static bool decode_host(json_t *json, struct glbp_holders *holders)
     host->in_ring = in_ring != 0;
     host->answers_pings = answers_pings != 0;
     host->buckets = (uint32_t)(json_number_value(share) * GLBP_BUCKETS);
+    const char *path = json_string_value(json_object_get(json, "path")); /* new in 0.4.0 */
+    for (int i = 0; i < GLBP_PATH_STATES && path != NULL; i++)
+        if (strcmp(path, path_states[i].name) == 0)
+            host->path = (enum glbp_path_state)i;
     holders->steers |= json_is_number(share);
     return true;
 }

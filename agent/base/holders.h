@@ -29,11 +29,24 @@ struct glbp_holder {
     uint64_t moves;    /* since the forwarder started */
 };
 
+/* What the path test found out about a host's relaying (rule V15). The test's notes carry these
+ * numbers, so add new ones at the end. */
+enum glbp_path_state {
+    GLBP_PATH_UNTESTED,
+    GLBP_PATH_WORKS,
+    GLBP_PATH_FIREWALL, /* the host's own firewall refuses the segments */
+    GLBP_PATH_QUEUE,    /* they do not leave its interface */
+    GLBP_PATH_NETWORK,  /* they leave it, and do not arrive */
+    GLBP_PATH_STATEFUL, /* a SYN arrives, but the client's ACK does not reach the host */
+    GLBP_PATH_STATES,
+};
+
 /* A host that forwards for the group's virtual addresses (rule V2). */
 struct glbp_forwarding_host {
     char node[GLBP_NODE_SIZE];
     struct glbp_addr addr; /* of its agent */
     bool local, in_ring, answers_pings;
+    enum glbp_path_state path;
     uint32_t buckets; /* of GLBP_BUCKETS, those that are steered to it */
 };
 
@@ -54,6 +67,11 @@ struct glbp_holders {
 /* A keyword such as "drain", and the explanation for operators. */
 const char *glbp_hold_reason_name(enum glbp_hold_reason reason);
 const char *glbp_hold_reason_text(enum glbp_hold_reason reason);
+
+bool glbp_path_is_fault(enum glbp_path_state state);
+
+/* The cause of a fault and its remedy, for operators. */
+const char *glbp_path_state_text(enum glbp_path_state state);
 
 /* Adds a warning, if there is room for it. */
 void glbp_holders_warn(struct glbp_holders *holders, const char *format, ...)

@@ -46,9 +46,10 @@ static void report_failure(json_t *findings, const struct relay_path *path, size
         findings, path->hosts[culprit]->node,
         "does not relay segments for %s port %u to %s, so moves break connections; "
         "%sallow outgoing packets to and from that address in its firewall (ufw allow "
-        "out to %s; ufw allow out from %s)",
+        "out to %s; ufw allow out from %s)%s",
         address, service->port, path->hosts[(culprit + path->n - 1) % path->n]->node,
-        error == EPERM ? "" : "check that glbpd-forward runs there, and ", address, address);
+        error == EPERM ? "" : "check that glbpd-forward runs there, and ", address, address,
+        error == EPERM ? "" : "; port security on its switch port and the fq queue drop them too");
 }
 
 /* Each probe starts one host further back and must arrive here, so the first that is lost names
@@ -97,6 +98,33 @@ static const char *reason_to_skip(const struct glbp_holders *report, const struc
     return NULL;
 }
 
+/* Rule V15. The forwarders know causes that a probe cannot tell apart. A fault of this host is
+ * among the agent's warnings already. Returns true if there is one that the trace would misname. */
+static bool report_path_faults(json_t *findings, const struct glbp_holders *report)
+{
+    bool found = false;
+    for (size_t i = 0; i < report->hosts_n; i++) {
+        const struct glbp_forwarding_host *host = &report->hosts[i];
+        if (!glbp_path_is_fault(host->path) || host->path == GLBP_PATH_FIREWALL)
+            continue;
+        found = true;
+        if (!host->local)
+            glbp_doctor_add_finding(findings, host->node, "does not spread connections: %s",
+                                    glbp_path_state_text(host->path));
+    }
+    return found;
+}
+
+/* Not a finding, because connections may be spread all the same. */
+static void print_untested(const char *name, const struct glbp_holders *report)
+{
+    for (size_t i = 0; i < report->hosts_n && report->steers && report->hosts_n > 1; i++)
+        if (report->hosts[i].in_ring && report->hosts[i].path == GLBP_PATH_UNTESTED)
+            printf("%s: steering by %s is untested; the test takes a few seconds, and needs two "
+                   "forwarders of 0.4.0 or later that can connect to each other's ports\n",
+                   name, report->hosts[i].node);
+}
+
 void glbp_ctl_check_relays(json_t *findings, const json_t *group)
 {
     const char *name = glbp_fmt_text(group, "name");
@@ -108,6 +136,9 @@ void glbp_ctl_check_relays(json_t *findings, const json_t *group)
                                 "cannot test the relay path: the status is invalid");
         return;
     }
+    if (report_path_faults(findings, &report))
+        return;
+    print_untested(name, &report);
     if (report.ports.n == 0)
         report.ports.items[report.ports.n++] = url.port;
     struct relay_path path = {.n = 0};

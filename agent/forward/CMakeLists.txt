@@ -13,6 +13,10 @@ add_library(glbp-forward STATIC
     nft.c
     ownership.c
     packet.c
+    path.c
+    path_socket.c
+    path_test.c
+    path_verdict.c
     ping_history.c
     pinger.c
     preflight.c

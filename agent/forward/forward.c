@@ -118,6 +118,7 @@ static void ping(struct forwarder *forwarder, uint64_t now_ms)
         if (caught_up)
             glbp_forward_group_tick(&forwarder->groups[i], now_ms);
         glbp_pinger_send(&forwarder->pinger, &forwarder->groups[i].membership);
+        glbp_path_run(&forwarder->groups[i], now_ms);
     }
 }
 
@@ -252,8 +253,10 @@ static bool serve(struct forwarder *forwarder, const struct glbp_addr *own, int 
     bool ok = run_loop(forwarder, own);
     if (forwarder->renewal.firewall_fd >= 0)
         close(forwarder->renewal.firewall_fd);
-    for (size_t i = 0; i < forwarder->groups_n; i++)
+    for (size_t i = 0; i < forwarder->groups_n; i++) {
+        glbp_path_fini(&forwarder->groups[i].path);
         glbp_forward_group_fini(&forwarder->groups[i]);
+    }
     glbp_pinger_close(&forwarder->pinger);
     glbp_agent_client_fini(&forwarder->client);
     glbp_link_close(&forwarder->host.link);

@@ -8,6 +8,7 @@
 #include "agent/forward/conflict.h"
 #include "agent/forward/link.h"
 #include "agent/forward/membership.h"
+#include "agent/forward/path.h"
 #include "agent/forward/tickle.h"
 
 struct glbp_forward_address {
@@ -36,7 +37,8 @@ struct glbp_forward_group {
     struct glbp_plan plan;
     struct glbp_ring written; /* the ring in nftables */
     struct glbp_steering written_steering;
-    bool blocked; /* this host's firewall drops relayed segments */
+    struct glbp_detours written_detours;
+    struct glbp_path path;
     struct glbp_tickle tickle_v4, tickle_v6;
 
     struct glbp_forward_address states[GLBP_ADDRESSES_MAX];

@@ -127,6 +127,15 @@ enum glbp_route_kind glbp_netlink_lookup(const struct glbp_addr *addr, unsigned 
     return GLBP_ROUTE_ELSEWHERE;
 }
 
+/* Looks up an address that is reserved for documentation, which only a default route covers. */
+bool glbp_netlink_has_default_route(bool v4)
+{
+    static const struct glbp_addr far_v4 = {.ip = {[10] = 0xff, 0xff, 198, 51, 100, 1}};
+    static const struct glbp_addr far_v6 = {.ip = {0x20, 0x01, 0x0d, 0xb8, 0xff, 0xff, [15] = 1}};
+    struct kernel_route route = {.interface = 0};
+    return find_route(v4 ? &far_v4 : &far_v6, &route) != -ENETUNREACH;
+}
+
 static int change_route(uint16_t type, uint16_t flags, const struct glbp_addr *addr)
 {
     struct request request;

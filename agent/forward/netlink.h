@@ -21,6 +21,9 @@ enum glbp_route_kind glbp_netlink_lookup(const struct glbp_addr *addr, unsigned 
 /* The index of the interface on which the address is a neighbour, or 0. */
 unsigned glbp_netlink_link_of(const struct glbp_addr *addr);
 
+/* False if this host has no route to the world at large. A failed lookup counts as a route. */
+bool glbp_netlink_has_default_route(bool v4);
+
 /* Adds `local ADDRESS dev lo`, unless it exists. */
 int glbp_netlink_add_route(const struct glbp_addr *addr);
 

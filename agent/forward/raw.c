@@ -29,6 +29,16 @@ int glbp_raw_send(int fd, const void *bytes, size_t len, const struct glbp_addr 
     return sendto(fd, bytes, len, 0, (struct sockaddr *)&address, address_len) < 0 ? -errno : 0;
 }
 
+/* The Internet checksum of an even number of bytes, in network order. */
+static uint16_t checksum(uint32_t sum, const uint8_t *bytes, size_t len)
+{
+    for (size_t i = 0; i < len; i += 2)
+        sum += (uint32_t)bytes[i] << 8 | bytes[i + 1];
+    while (sum > UINT16_MAX)
+        sum = (sum & UINT16_MAX) + (sum >> 16);
+    return htons((uint16_t)~sum);
+}
+
 static size_t write_ipv4(const struct glbp_raw_segment *segment, uint8_t *ret)
 {
     struct iphdr ip = {.version = 4,
@@ -38,6 +48,7 @@ static size_t write_ipv4(const struct glbp_raw_segment *segment, uint8_t *ret)
                        .protocol = IPPROTO_TCP};
     memcpy(&ip.saddr, segment->from.ip + 12, sizeof(ip.saddr));
     memcpy(&ip.daddr, segment->to.ip + 12, sizeof(ip.daddr));
+    ip.check = checksum(0, (const uint8_t *)&ip, sizeof(ip));
     memcpy(ret, &ip, sizeof(ip));
     return sizeof(ip);
 }
@@ -54,14 +65,6 @@ static size_t write_ipv6(const struct glbp_raw_segment *segment, uint8_t *ret)
     return sizeof(ip);
 }
 
-static uint32_t sum_words(const uint8_t *bytes, size_t len)
-{
-    uint32_t sum = 0;
-    for (size_t i = 0; i < len; i += 2)
-        sum += (uint32_t)bytes[i] << 8 | bytes[i + 1];
-    return sum;
-}
-
 size_t glbp_raw_write_segment(const struct glbp_raw_segment *segment, uint8_t ret[GLBP_SEGMENT_MAX])
 {
     bool v4 = glbp_addr_is_v4(&segment->to);
@@ -69,17 +72,66 @@ size_t glbp_raw_write_segment(const struct glbp_raw_segment *segment, uint8_t re
     struct tcphdr tcp = {.th_sport = htons(segment->from.port),
                          .th_dport = htons(segment->to.port),
                          .th_seq = htonl(segment->sequence),
+                         .th_ack = htonl(segment->acknowledgement),
                          .th_off = sizeof(tcp) / 4,
                          .th_flags = segment->flags,
                          .th_win = htons(segment->window)};
     memcpy(ret + ip_len, &tcp, sizeof(tcp));
     /* Both IP headers end with the two addresses, which the checksum covers. */
     size_t addresses_len = v4 ? 8 : 32;
-    uint32_t sum = IPPROTO_TCP + sizeof(tcp);
-    sum += sum_words(ret + ip_len - addresses_len, addresses_len + sizeof(tcp));
-    while (sum > UINT16_MAX)
-        sum = (sum & UINT16_MAX) + (sum >> 16);
-    tcp.th_sum = htons((uint16_t)~sum);
+    tcp.th_sum = checksum(IPPROTO_TCP + sizeof(tcp), ret + ip_len - addresses_len,
+                          addresses_len + sizeof(tcp));
     memcpy(ret + ip_len, &tcp, sizeof(tcp));
     return ip_len + sizeof(tcp);
+}
+
+/* Both return the header's length, or 0. */
+static size_t read_ipv4(const uint8_t *bytes, size_t len, struct glbp_raw_segment *segment)
+{
+    struct iphdr ip;
+    if (len < sizeof(ip))
+        return 0;
+    memcpy(&ip, bytes, sizeof(ip));
+    if (ip.version != 4 || ip.ihl != sizeof(ip) / 4 || ip.protocol != IPPROTO_TCP ||
+        (ntohs(ip.frag_off) & IP_OFFMASK) != 0)
+        return 0;
+    segment->from = segment->to = (struct glbp_addr){.ip = {[10] = 0xff, [11] = 0xff}};
+    memcpy(segment->from.ip + 12, &ip.saddr, sizeof(ip.saddr));
+    memcpy(segment->to.ip + 12, &ip.daddr, sizeof(ip.daddr));
+    segment->ttl = ip.ttl;
+    return sizeof(ip);
+}
+
+static size_t read_ipv6(const uint8_t *bytes, size_t len, struct glbp_raw_segment *segment)
+{
+    struct ip6_hdr ip;
+    if (len < sizeof(ip))
+        return 0;
+    memcpy(&ip, bytes, sizeof(ip));
+    if (ip.ip6_vfc >> 4 != 6 || ip.ip6_nxt != IPPROTO_TCP)
+        return 0;
+    memcpy(segment->from.ip, &ip.ip6_src, sizeof(ip.ip6_src));
+    memcpy(segment->to.ip, &ip.ip6_dst, sizeof(ip.ip6_dst));
+    segment->ttl = ip.ip6_hlim;
+    return sizeof(ip);
+}
+
+bool glbp_raw_read_segment(const uint8_t *bytes, size_t len, struct glbp_raw_segment *ret)
+{
+    struct glbp_raw_segment segment = {.ttl = 0};
+    size_t ip_len = read_ipv4(bytes, len, &segment);
+    if (ip_len == 0)
+        ip_len = read_ipv6(bytes, len, &segment);
+    struct tcphdr tcp;
+    if (ip_len == 0 || len < ip_len + sizeof(tcp))
+        return false;
+    memcpy(&tcp, bytes + ip_len, sizeof(tcp));
+    segment.from.port = ntohs(tcp.th_sport);
+    segment.to.port = ntohs(tcp.th_dport);
+    segment.sequence = ntohl(tcp.th_seq);
+    segment.acknowledgement = ntohl(tcp.th_ack);
+    segment.window = ntohs(tcp.th_win);
+    segment.flags = tcp.th_flags;
+    *ret = segment;
+    return true;
 }

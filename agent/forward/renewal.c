@@ -9,7 +9,6 @@
 #include "agent/forward/lease.h"
 #include "agent/forward/nft.h"
 #include "agent/forward/preflight.h"
-#include "agent/forward/relay_probe.h"
 
 #define RENEW_MS   5000
 #define LEASE_S    15
@@ -32,6 +31,7 @@ static struct glbp_relay describe(const struct glbp_renewal *renewal,
                                .addresses = &group->addresses,
                                .ports = &group->ports,
                                .steering = &group->written_steering,
+                               .detours = group->path.detours,
                                .link = &renewal->host->link,
                                .features = renewal->features,
                                .expires_s = glbp_clock_now().wall_ms / 1000 + LEASE_S};
@@ -82,25 +82,17 @@ bool glbp_renewal_check(struct glbp_renewal *renewal)
     return true;
 }
 
-/* Rule V11: steering into the host's own firewall would lose every steered connection. */
-static bool is_relaying_blocked(const struct glbp_forward_group *group)
+static bool is_same_detour(const struct glbp_detour *a, const struct glbp_detour *b)
 {
-    struct glbp_relay_probe probe = {.link = group->link, .first = group->plan.ring.next};
-    for (size_t i = 0; i < group->addresses.n && group->plan.ring.size > 1; i++) {
-        probe.service = group->addresses.items[i];
-        for (size_t k = 0; k < group->ports.n; k++) {
-            probe.service.port = group->ports.items[k];
-            if (glbp_relay_probe_send(&probe) == -EPERM)
-                return true;
-        }
-    }
-    return false;
+    return a->resets == b->resets && a->closed_ports == b->closed_ports;
 }
 
+/* Rule V15: steering into a path that does not work would lose every steered connection. */
 static const struct glbp_steering *wanted_steering(const struct glbp_forward_group *group)
 {
     static const struct glbp_steering none;
-    return group->ports.n > 0 && !group->blocked ? &group->plan.steering : &none;
+    bool faulty = glbp_path_is_fault(glbp_path_state(&group->path));
+    return group->ports.n > 0 && !faulty ? &group->plan.steering : &none;
 }
 
 static bool is_same_ring(const struct glbp_ring *a, const struct glbp_ring *b)
@@ -116,7 +108,9 @@ static bool has_new_ring(const struct glbp_forward_group *group)
 static bool has_new_steering(const struct glbp_forward_group *group)
 {
     return group->plan.current &&
-           !glbp_steering_eq(&group->written_steering, wanted_steering(group));
+           (!glbp_steering_eq(&group->written_steering, wanted_steering(group)) ||
+            !is_same_detour(&group->written_detours.v4, &group->path.detours.v4) ||
+            !is_same_detour(&group->written_detours.v6, &group->path.detours.v6));
 }
 
 static bool has_new_link(const struct glbp_renewal *renewal)
@@ -142,12 +136,13 @@ static bool write_rules(struct glbp_renewal *renewal, uint64_t now_ms)
         relays[i].ring = &group->plan.ring;
         relays[i].new_successor = glbp_addr_cmp(&group->written.next, &group->plan.ring.next) != 0;
         if (!renewal->flushed) /* probes need their rule */
-            group->blocked = is_relaying_blocked(group);
+            glbp_path_check_firewall(group);
         relays[i].lease_only = intact && !has_new_ring(group) && !has_new_steering(group);
         if (!relays[i].lease_only)
             group->report_due_ms = 0;
         group->written = group->plan.ring;
         group->written_steering = *wanted_steering(group);
+        group->written_detours = group->path.detours;
     }
     return run_nft(renewal, relays, false);
 }

@@ -21,6 +21,8 @@ static void collect_hosts(struct glbp_forward_group *group)
             .local = local,
             .in_ring = glbp_plan_in_ring(&group->plan, host),
             .answers_pings = local || membership->peers[i].pings.state == GLBP_PING_ANSWERING,
+            .path = local ? glbp_path_state(&group->path)
+                          : glbp_path_state_of(&group->path, host->node),
             .buckets = buckets[host->slot]};
         memcpy(entry->node, host->node, sizeof(entry->node));
     }
@@ -28,10 +30,6 @@ static void collect_hosts(struct glbp_forward_group *group)
 
 static void collect_warnings(struct glbp_forward_group *group, uint64_t now_ms)
 {
-    if (group->blocked)
-        glbp_holders_warn(&group->holders,
-                          "this host's firewall drops relayed segments, so it does not spread "
-                          "connections; allow outgoing packets to and from the virtual addresses");
     if (group->differing[0] != '\0')
         glbp_holders_warn(&group->holders,
                           "%s has a different list of addresses; use the same list, in the same "
@@ -45,6 +43,8 @@ static void collect_warnings(struct glbp_forward_group *group, uint64_t now_ms)
         glbp_addr_text(&group->addresses.items[i], address);
         glbp_holders_warn(&group->holders, "%s %s", address, conflict->warning);
     }
+    for (size_t i = 0; i < group->path.warnings.n; i++)
+        glbp_holders_warn(&group->holders, "%s", group->path.warnings.items[i]);
 }
 
 json_t *glbp_forward_report(struct glbp_forward_group *group, const char *host_error,

@@ -9,8 +9,10 @@
 #include <string.h>
 
 #include "agent/base/addr.h"
+#include "agent/forward/path_test.h"
 #include "proto/err.h"
 
+#define BEFORE_RAW      "priority -310"
 #define BEFORE_TRACKING "priority -300"
 #define BEFORE_DNAT     "priority -150"
 #define AFTER_SNAT      "priority 150"
@@ -87,6 +89,11 @@ static bool has_successor(const struct nft_script *script)
     return script->relay->ring->size > 1 && can_reach(script, &script->relay->ring->next);
 }
 
+static const struct glbp_detour *detour_of(const struct nft_script *script)
+{
+    return script->family->v4 ? &script->relay->detours.v4 : &script->relay->detours.v6;
+}
+
 static void dup_to_successor(const struct nft_script *script)
 {
     put(script, "dup to ");
@@ -150,6 +157,8 @@ static void write_ring(const struct nft_script *script)
     const char *ttl = script->family->ttl;
     size_t lap = script->relay->ring->size + 1;
     begin_chain(script, "ring", NULL);
+    if (detour_of(script)->resets) /* rule V15; doctor's probes still try the path */
+        put(script, "tcp sport != %u return\n", GLBP_RULESET_PROBE_PORT);
     if (has_successor(script)) {
         put(script, "%s > %zu %s set %zu\n", ttl, lap, ttl, lap);
         put(script, "iifname \"%s\" %s > 1 ", script->relay->link->name, ttl);
@@ -208,6 +217,20 @@ static void write_steering(const struct nft_script *script)
     }
 }
 
+/* Rule V15: passes on the connections that this host could not serve. If no host can, the SYN
+ * completes its lap and stays here after all. */
+static void write_detours(const struct nft_script *script)
+{
+    const struct glbp_relay *relay = script->relay;
+    for (size_t i = 0; i < relay->ports->n; i++)
+        if ((detour_of(script)->closed_ports >> i & 1) != 0)
+            put(script, "tcp dport %u goto ring%u\n", relay->ports->items[i], script->id);
+    if ((relay->features & GLBP_RULESET_TTL) != 0) {
+        match_ports(script);
+        put(script, "fib saddr oif missing goto ring%u\n", script->id);
+    }
+}
+
 /* For packets of connections that this host does not know. */
 static void write_unknown(const struct nft_script *script)
 {
@@ -217,6 +240,8 @@ static void write_unknown(const struct nft_script *script)
         GLBP_RULESET_PROBE_PORT);
     if (script->relay->ports->n > 0)
         write_steering(script);
+    if (script->relay->steering->n > 0)
+        write_detours(script);
     put(script, "tcp flags & syn == 0 goto ring%u\n", script->id);
     put(script, "%s goto ring%u\n", script->family->icmp_errors, script->id);
     end_chain(script);
@@ -245,12 +270,45 @@ static void write_incoming(const struct nft_script *script)
     end_chain(script);
 }
 
+static void skip_unmarked(const struct nft_script *script)
+{
+    put(script, "meta l4proto != tcp return\n");
+    put(script, "tcp sport < %u return\n", GLBP_PATH_FIRST_PORT);
+    put(script, "tcp window != { %u, %u } return\n", GLBP_PATH_WINDOW, GLBP_PATH_TRIAL_WINDOW);
+    put(script, "meta length != %d return\n", script->family->v4 ? 40 : 60); /* no data */
+}
+
+/* Rule V15: relays the trials of the path test, also while nothing else is relayed. Its other
+ * segments are for the forwarder's capture alone, except for the direct ones with TTL 1. */
+static void write_path_test(const struct nft_script *script)
+{
+    const char *ttl = script->family->ttl;
+    begin_chain(script, "path", "prerouting " BEFORE_RAW);
+    skip_other_addresses(script, "daddr");
+    skip_unmarked(script);
+    skip_local_and_bridged(script);
+    skip_if_expired(script);
+    if ((script->relay->features & GLBP_RULESET_TTL) != 0)
+        put(script, "fib saddr type local drop\n");
+    put(script, "%s != %u return\n", ttl, GLBP_PATH_ON_LINK_TTL);
+    if (has_successor(script)) {
+        put(script, "iifname \"%s\" tcp window %u %s set 2 ", script->relay->link->name,
+            GLBP_PATH_TRIAL_WINDOW, ttl);
+        dup_to_successor(script);
+        put(script, " device iif\n");
+    }
+    put(script, "drop\n");
+    end_chain(script);
+}
+
 /* Relayed segments leave untracked. A probe must too, so that firewalls and NAT treat it alike. */
 static void write_probes(const struct nft_script *script)
 {
     begin_chain(script, "probe", "output " BEFORE_TRACKING);
     skip_other_addresses(script, "daddr");
     put(script, "tcp sport %u tcp window 0 tcp flags == ack notrack\n", GLBP_RULESET_PROBE_PORT);
+    skip_unmarked(script);
+    put(script, "notrack\n");
     end_chain(script);
 }
 
@@ -295,6 +353,7 @@ static void write_recording(const struct nft_script *script)
     skip_other_addresses(script, "saddr");
     skip_local_and_bridged(script);
     put(script, "fib saddr type != local return\n");
+    put(script, "meta l4proto tcp fib daddr type local drop\n"); /* a response to the path test */
     put(script, "tcp flags & (fin|rst) == 0 update @" GLBP_RULESET_CLIENTS "%u { %s }\n",
         script->id, connection);
     put(script, "tcp flags & (fin|rst) != 0 delete @" GLBP_RULESET_CLIENTS "%u { %s }\n",
@@ -343,6 +402,7 @@ static void write_family(FILE *out, const struct glbp_relay *relay, const struct
     write_ring(&script);
     write_unknown(&script);
     write_incoming(&script);
+    write_path_test(&script);
     if ((relay->features & GLBP_RULESET_TICKLES) != 0) {
         write_copying(&script);
         write_recording(&script);

@@ -18,6 +18,14 @@ enum glbp_ruleset_feature {
     GLBP_RULESET_ALL = (1 << 4) - 1,
 };
 
+/* Where the rules deviate because of the path test (rule V15). */
+struct glbp_detours {
+    struct glbp_detour {
+        bool resets;           /* unknown connections are reset here, and not relayed */
+        uint64_t closed_ports; /* by index: new connections to them go to the next host */
+    } v4, v6;
+};
+
 /* The rules of one group. */
 struct glbp_relay {
     uint32_t group_id;
@@ -25,6 +33,7 @@ struct glbp_relay {
     const struct glbp_ports *ports;
     const struct glbp_ring *ring; /* NULL: track connections, and keep any existing relay rules */
     const struct glbp_steering *steering;
+    struct glbp_detours detours;
     const struct glbp_interface *link;
     unsigned features;
     bool lease_only;    /* the rules are in place, and only their expiry changes; needs a ring */

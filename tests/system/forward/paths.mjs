@@ -1,0 +1,191 @@
+// The path test (rule V15): nothing is steered into a path that does not work, and the cause is named.
+import assert from 'node:assert/strict';
+import { execFileSync } from 'node:child_process';
+import { GLBPCTL } from '../../support/addresses/host.mjs';
+import { eventually, ipv4 } from '../../support/addresses/site.mjs';
+import { Process } from '../../support/cluster/process.mjs';
+import { sleep } from '../../support/cluster/sh.mjs';
+import {
+  assertMovesAreLossless, assertUsable, drainHolder, forwardingHosts, logged, onAll, open, startAll, STEERED, warned,
+} from './steps.mjs';
+
+const hostsReached = async (site, options) => new Set((await open(site, 60, options)).map(({ host }) => host));
+
+/** Waits until the observers report these states of the hosts' paths. */
+const pathsAre = (site, states, observers = site.hosts) => eventually(() => Promise.all(observers.map(async (host) => {
+  const entries = await forwardingHosts(host);
+  assert.deepEqual(site.hosts.map(({ name }) => entries.find(({ node }) => node === name).path), states);
+})));
+
+const allPathsAre = (site, state) => pathsAre(site, site.hosts.map(() => state));
+
+const hasRule = (host, pattern, family = 'ip') =>
+  eventually(async () => assert.match(await host.net.run('nft', '--terse', `list table ${family} glbpd`), pattern));
+
+async function assertDoctorFinds(host, pattern) {
+  const { code, output } = await host.attempt(GLBPCTL, 'doctor');
+  assert.match(output, pattern);
+  assert.doesNotMatch(output, /ufw/);
+  assert.equal(code, 1);
+}
+
+/** Every host names the cause, and one holder serves all new connections. */
+async function assertFallsBack(site, state, cause) {
+  await allPathsAre(site, state);
+  await onAll(site, (host) => Promise.all([logged(host, cause), warned(host, cause)]));
+  await eventually(() => onAll(site, async (host) => assert.equal((await forwardingHosts(host))[0].share, null)));
+  assert.equal((await hostsReached(site)).size, 1);
+  await assertDoctorFinds(site.hosts[0], cause);
+}
+
+/** Like Proxmox: each bridge port tracks connections by itself, and drops invalid segments. */
+async function addStatefulPorts(site) {
+  const { router } = site.network;
+  for (const { number } of site.hosts) {
+    const firewall = await site.network.addNamespace();
+    await firewall.sysctl('net.bridge.bridge-nf-call-iptables=1', 'net.bridge.bridge-nf-call-ip6tables=1');
+    await router.ip(`link set port${number} netns ${firewall.name}`,
+      `link add port${number} up master lan type veth peer name uplink netns ${firewall.name}`);
+    await firewall.ip('link add fwbr up type bridge', `link set port${number} up master fwbr`, 'link set uplink up master fwbr');
+    await dropInvalid(firewall);
+  }
+}
+
+const dropInvalid = (namespace) => namespace.run('nft',
+  'table inet vm { chain forward { type filter hook forward priority 0; meta l4proto tcp ct state invalid drop; }; }');
+
+/** Like OpenStack: a bridge port passes only the host's own addresses and the virtual one. */
+const addPortSecurity = ({ network, hosts }) => network.router.run('nft', `table bridge security {
+  chain ports { type filter hook prerouting priority 0;
+  ${hosts.map(({ number }) => `iifname port${number} ip saddr != { 10.0.0.${number}, 10.0.0.101 } drop;`).join(' ')} }; }`);
+
+/** A second port of the gateway. */
+const listen = (host, port) => new Process(host.net.argv(process.execPath, '-e',
+  `require('http').createServer((_, response) => response.writeHead(200).end('${host.number}')).listen(${port})`), { log: `${host.dir}/second.log` });
+
+const stateful = (hosts) => ({
+  name: `a stateful firewall per bridge port stops steering, and moves stay lossless: ${hosts} hosts`,
+  hosts,
+  slow: hosts === 2,
+  services: [],
+  async run(site) {
+    await addStatefulPorts(site);
+    await startAll(site);
+    await assertFallsBack(site, 'stateful', /a stateful firewall in front of it/);
+    const holder = site.holderOf(site.addresses[0]);
+    await holder.setDrained(true);
+    await site.vacated(holder);
+    await assertUsable(site);
+  },
+});
+
+export const cases = [
+  stateful(3),
+  stateful(2),
+  {
+    name: 'one stateful firewall for all hosts changes nothing, and neither does a port that is closed on all',
+    hosts: 2,
+    group: { ports: [3000, 3001] },
+    services: [],
+    async run(site) {
+      await site.network.router.sysctl('net.bridge.bridge-nf-call-iptables=1', 'net.bridge.bridge-nf-call-ip6tables=1');
+      await dropInvalid(site.network.router);
+      await startAll(site);
+      await allPathsAre(site, 'works');
+      await sleep(5000); // both ports have been tested again
+      assert.equal((await hostsReached(site)).size, 2);
+      for (const host of site.hosts) assert.doesNotMatch(host.log('forwarder'), /does not spread|refuses|no default route/);
+    },
+  },
+  {
+    name: 'port security stops steering, a move then resets connections, and steering resumes after the remedy',
+    addresses: ipv4(1),
+    async run(site) {
+      await addPortSecurity(site);
+      await assertFallsBack(site, 'network', /turn off port security/);
+      await onAll(site, (host) => hasRule(host, /tcp sport != 3222 return/));
+      const holder = site.holderOf(site.addresses[0]);
+      await holder.setDrained(true);
+      await site.vacated(holder);
+      assert.deepEqual([...new Set((await site.connections('use')).map(({ error }) => error))], ['ECONNRESET']);
+      await site.network.router.run('nft', 'delete table bridge security');
+      await allPathsAre(site, 'works');
+      await hasRule(site.holderOf(site.addresses[0]), /jhash/);
+      assert.equal((await hostsReached(site)).size, 2);
+    },
+  },
+  {
+    // Many kernels for tests lack fq. This drops the same segments at the same point: after the firewall, before the capture.
+    name: 'segments that are dropped in the interface\'s queue stop steering on that host alone',
+    addresses: ipv4(1),
+    hosts: 2,
+    async run(site) {
+      const holder = site.holderOf(site.addresses[0]);
+      await holder.net.run('nft', `table netdev fault { chain out { type filter hook egress device eth0 priority 0;
+        ip daddr 10.0.0.101 ip saddr != 10.0.0.${holder.number} drop; }; }`);
+      await pathsAre(site, site.hosts.map((host) => (host === holder ? 'queue' : 'works')));
+      await logged(holder, /as happens with the fq queue/);
+      assert.equal((await hostsReached(site)).size, 1);
+      await onAll(site, (host) => assertDoctorFinds(host, /as happens with the fq queue/));
+    },
+  },
+  {
+    name: 'a host without a default route passes its connections on',
+    async run(site) {
+      const [host, other] = site.others(site.holderOf(site.addresses[0]));
+      await host.net.ip('route delete default', 'route delete ::/0');
+      assert.ok(!(await hostsReached(site)).has(host.number));
+      await assertUsable(site);
+      const cause = new RegExp(`${host.name} has no default route for IPv4`);
+      await Promise.all([logged(host, cause), warned(other, cause)]);
+      await assertDoctorFinds(other, cause);
+    },
+  },
+  {
+    name: 'a host without a listener on one port passes that port\'s connections on, and keeps the others',
+    group: { ports: [3000, 3001] },
+    async run(site) {
+      const [host, other] = site.others(site.holderOf(site.addresses[0]));
+      const listeners = site.others(host).map((each) => listen(each, 3001));
+      try {
+        for (const family of ['ip', 'ip6']) await hasRule(host, /tcp dport 3001 goto ring/, family);
+        await onAll(site, (each) => each === host || eventually(() => each.get(3001, '/')));
+        await eventually(async () => assert.doesNotMatch((await other.status()).warnings.join(), new RegExp(`bff-[^${host.number}] refuses`)));
+        assert.ok(!(await hostsReached(site, { port: 3001 })).has(host.number));
+        assert.equal((await hostsReached(site)).size, 3);
+        await assertDoctorFinds(other, new RegExp(`${host.name} refuses connections to 10.0.0.101 port 3001`));
+      } finally {
+        for (const listener of listeners) listener.kill('SIGKILL');
+      }
+    },
+  },
+  {
+    name: 'a test that cannot run changes nothing',
+    hosts: 2,
+    slow: true,
+    services: [],
+    async run(site) {
+      await onAll(site, ({ net }) => net.run('nft', `table inet filter { chain input { type filter hook input priority 0;
+        iif lo accept; ip saddr 10.9.0.1 accept; ip6 saddr fd09::1 accept; tcp dport 3000 drop; }; }`));
+      await startAll(site);
+      await sleep(6000); // a verdict would have been reached
+      await allPathsAre(site, 'untested');
+      assert.equal((await hostsReached(site)).size, 2);
+    },
+  },
+  {
+    name: 'a ring with a forwarder of 0.3.0 is tested, and its moves are lossless',
+    slow: true,
+    services: [],
+    async run(site) {
+      site.hosts[2].glbpd = process.env.GLBPD_030 ?? execFileSync('tests/system/compat/build-release', ['aa2fd497'], { encoding: 'utf8' }).trim();
+      await startAll(site);
+      await pathsAre(site, ['works', 'works', 'untested'], site.hosts.slice(0, 2));
+      await assertMovesAreLossless(site);
+      await drainHolder(site);
+      for (const host of site.hosts) assert.doesNotMatch(host.log('forwarder'), /does not spread|refuses/);
+      await addPortSecurity(site);
+      await pathsAre(site, ['network', 'network', 'untested'], site.hosts.slice(0, 2));
+    },
+  },
+].map((options) => ({ ...STEERED, ...options, name: `path: ${options.name}` }));
