@@ -1,12 +1,15 @@
 /* Prints the holders of virtual addresses, and checks this host's routes and nftables rules. */
 #include "agent/ctl/addresses.h"
 
+#include <fcntl.h>
 #include <string.h>
+#include <unistd.h>
 
 #include "agent/base/addr.h"
 #include "agent/ctl/doctor.h"
 #include "agent/ctl/format.h"
 #include "agent/ctl/relay_check.h"
+#include "agent/forward/firewall.h"
 #include "agent/forward/netlink.h"
 #include "agent/forward/nft.h"
 #include "agent/forward/preflight.h"
@@ -118,18 +121,51 @@ static void print_unanswered_pings(const json_t *group)
     }
 }
 
+#define FLUSH_ADVICE                                                                               \
+    "line %u has \"flush ruleset\", so each reload deletes the forwarder's rules and resets "      \
+    "connections; flush only your own tables (table inet filter; delete table inet filter)"
+
+/* Debian installs such a file with nft, but does not load it. So it is a finding only where the
+ * service is enabled or running. */
+static void check_firewall_files(json_t *findings)
+{
+    static const char *const paths[] = {"/etc/nftables.conf", "/etc/sysconfig/nftables.conf"};
+    bool in_use = false;
+    static const char *const links[] = {
+        "/etc/systemd/system/sysinit.target.wants/nftables.service",
+        "/etc/systemd/system/multi-user.target.wants/nftables.service",
+        "/run/systemd/units/invocation:nftables.service"};
+    for (size_t i = 0; i < sizeof(links) / sizeof(*links); i++)
+        in_use |= faccessat(AT_FDCWD, links[i], F_OK, AT_SYMLINK_NOFOLLOW) == 0;
+    for (size_t i = 0; i < sizeof(paths) / sizeof(*paths); i++) {
+        FILE *script = fopen(paths[i], "re");
+        if (script == NULL)
+            continue;
+        unsigned line = glbp_firewall_find_flush(script);
+        (void)fclose(script);
+        if (line > 0 && in_use)
+            glbp_doctor_add_finding(findings, paths[i], FLUSH_ADVICE, line);
+        else if (line > 0)
+            printf("%s: warning, in case you load this file: " FLUSH_ADVICE "\n", paths[i], line);
+    }
+}
+
 void glbp_ctl_check_addresses(json_t *findings, const json_t *status)
 {
     const json_t *group;
     size_t i;
+    bool forwards = false;
     glbp_doctor_progress("");
     json_array_foreach(json_object_get(status, "groups"), i, group)
     {
         if (glbp_fmt_yes(group, "forwarder")) {
+            forwards = true;
             print_addresses(stdout, "", status, group);
             print_unanswered_pings(group);
             glbp_ctl_check_relays(findings, group);
         }
         check_group(findings, group);
     }
+    if (forwards)
+        check_firewall_files(findings);
 }

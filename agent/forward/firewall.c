@@ -4,6 +4,7 @@
 #include <libmnl/libmnl.h>
 #include <linux/netfilter/nf_tables.h>
 #include <linux/netfilter/nfnetlink.h>
+#include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
 
@@ -65,4 +66,35 @@ bool glbp_firewall_was_flushed(int fd, bool after_write)
             break;
     }
     return changes.table_deleted || (changes.rule_deleted && !after_write);
+}
+
+static bool is_word(const char *word, const char *expected)
+{
+    return word != NULL && strcmp(word, expected) == 0;
+}
+
+static bool is_flush(char *command)
+{
+    static const char spaces[] = " \t\r\n";
+    char *rest;
+    if (!is_word(strtok_r(command, spaces, &rest), "flush") ||
+        !is_word(strtok_r(NULL, spaces, &rest), "ruleset"))
+        return false;
+    const char *family = strtok_r(NULL, spaces, &rest);
+    return family == NULL || is_word(family, "ip") || is_word(family, "ip6");
+}
+
+unsigned glbp_firewall_find_flush(FILE *script)
+{
+    char *line = NULL;
+    size_t size = 0;
+    unsigned found = 0;
+    for (unsigned number = 1; found == 0 && getline(&line, &size, script) >= 0; number++) {
+        line[strcspn(line, "#\"")] = '\0';
+        for (char *rest = line; rest != NULL;)
+            if (is_flush(strsep(&rest, ";")))
+                found = number;
+    }
+    free(line);
+    return found;
 }

@@ -4,6 +4,7 @@
 #define GLBP_FORWARD_FIREWALL_H
 
 #include <stdbool.h>
+#include <stdio.h>
 
 /* A descriptor that becomes readable when the ruleset changes, or -1 with errno set. */
 int glbp_firewall_watch(void);
@@ -12,5 +13,9 @@ int glbp_firewall_watch(void);
  * after_write: the forwarder has just replaced rules itself, which can also overflow the socket, so
  * only a deleted table counts. */
 bool glbp_firewall_was_flushed(int fd, bool after_write);
+
+/* The number of the first line of an nftables script that flushes the whole ruleset, or a family in
+ * which the forwarder has tables. 0 if there is none. Included files are not read. */
+unsigned glbp_firewall_find_flush(FILE *script);
 
 #endif

@@ -1,6 +1,7 @@
 // The path test (rule V15): nothing is steered into a path that does not work, and the cause is named.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { GLBPCTL } from '../../support/addresses/host.mjs';
 import { eventually, ipv4 } from '../../support/addresses/site.mjs';
 import { Process } from '../../support/cluster/process.mjs';
@@ -157,6 +158,25 @@ export const cases = [
       } finally {
         for (const listener of listeners) listener.kill('SIGKILL');
       }
+    },
+  },
+  {
+    name: 'doctor warns of a firewall file with flush ruleset, and its remedy keeps connections',
+    hosts: 2,
+    async run(site) {
+      const holder = site.holderOf(site.addresses[0]);
+      const etc = `${holder.dir}/etc`;
+      const doctor = async () => (await holder.attempt('unshare', '--mount', 'sh', '-c', `mount --bind ${etc} /etc && exec ${GLBPCTL} doctor`)).output;
+      const table = 'table inet filter { chain input { type filter hook input priority 0; }; }\n';
+      mkdirSync(`${etc}/systemd/system/sysinit.target.wants`, { recursive: true });
+      writeFileSync(`${etc}/nftables.conf`, `#!/usr/sbin/nft -f\nflush ruleset\n${table}`);
+      assert.match(await doctor(), /nftables.conf: warning, in case you load this file: line 2 has "flush ruleset"/);
+      symlinkSync('/lib/systemd/system/nftables.service', `${etc}/systemd/system/sysinit.target.wants/nftables.service`);
+      const [, remedy] = /nftables.conf: line 2 has "flush ruleset".* \((.*)\)/.exec(await doctor());
+      writeFileSync(`${etc}/nftables.conf`, `${remedy}\n${table}`);
+      assert.doesNotMatch(await doctor(), /flush ruleset/);
+      await open(site);
+      for (let i = 0; i < 5; i++) await Promise.all([holder.net.run('nft', '-f', `${etc}/nftables.conf`), assertUsable(site)]);
     },
   },
   {
