@@ -7,10 +7,17 @@ import { eventually, ipv4 } from '../../support/addresses/site.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';
 import {
-  assertMovesAreLossless, assertUsable, drainHolder, forwardingHosts, logged, onAll, open, startAll, STEERED, warned,
+  assertMovesAreLossless, assertUsable, forwardingHosts, logged, onAll, open, startAll, STEERED, warned,
 } from './steps.mjs';
 
 const hostsReached = async (site, options) => new Set((await open(site, 60, options)).map(({ host }) => host));
+
+/** The router looks for the holder only when it has traffic for it. */
+async function findHolder(site) {
+  await open(site, 1);
+  await site.connections('close');
+  return site.holderOf(site.addresses[0]);
+}
 
 /** Waits until the observers report these states of the hosts' paths. */
 const pathsAre = (site, states, observers = site.hosts) => eventually(() => Promise.all(observers.map(async (host) => {
@@ -121,11 +128,12 @@ export const cases = [
     addresses: ipv4(1),
     hosts: 2,
     async run(site) {
-      const holder = site.holderOf(site.addresses[0]);
+      const holder = await findHolder(site);
       await holder.net.run('nft', `table netdev fault { chain out { type filter hook egress device eth0 priority 0;
         ip daddr 10.0.0.101 ip saddr != 10.0.0.${holder.number} drop; }; }`);
       await pathsAre(site, site.hosts.map((host) => (host === holder ? 'queue' : 'works')));
       await logged(holder, /as happens with the fq queue/);
+      await eventually(async () => assert.equal((await forwardingHosts(holder))[0].share, null));
       assert.equal((await hostsReached(site)).size, 1);
       await onAll(site, (host) => assertDoctorFinds(host, /as happens with the fq queue/));
     },
@@ -133,7 +141,7 @@ export const cases = [
   {
     name: 'a host without a default route passes its connections on',
     async run(site) {
-      const [host, other] = site.others(site.holderOf(site.addresses[0]));
+      const [host, other] = site.others(await findHolder(site));
       await host.net.ip('route delete default', 'route delete ::/0');
       assert.ok(!(await hostsReached(site)).has(host.number));
       await assertUsable(site);
@@ -146,7 +154,7 @@ export const cases = [
     name: 'a host without a listener on one port passes that port\'s connections on, and keeps the others',
     group: { ports: [3000, 3001] },
     async run(site) {
-      const [host, other] = site.others(site.holderOf(site.addresses[0]));
+      const [host, other] = site.others(await findHolder(site));
       const listeners = site.others(host).map((each) => listen(each, 3001));
       try {
         for (const family of ['ip', 'ip6']) await hasRule(host, /tcp dport 3001 goto ring/, family);
@@ -164,7 +172,7 @@ export const cases = [
     name: 'doctor warns of a firewall file with flush ruleset, and its remedy keeps connections',
     hosts: 2,
     async run(site) {
-      const holder = site.holderOf(site.addresses[0]);
+      const holder = await findHolder(site);
       const etc = `${holder.dir}/etc`;
       const doctor = async () => (await holder.attempt('unshare', '--mount', 'sh', '-c', `mount --bind ${etc} /etc && exec ${GLBPCTL} doctor`)).output;
       const table = 'table inet filter { chain input { type filter hook input priority 0; }; }\n';
@@ -202,7 +210,6 @@ export const cases = [
       await startAll(site);
       await pathsAre(site, ['works', 'works', 'untested'], site.hosts.slice(0, 2));
       await assertMovesAreLossless(site);
-      await drainHolder(site);
       for (const host of site.hosts) assert.doesNotMatch(host.log('forwarder'), /does not spread|refuses/);
       await addPortSecurity(site);
       await pathsAre(site, ['network', 'network', 'untested'], site.hosts.slice(0, 2));
