@@ -10,6 +10,7 @@
 
 #include "agent/base/clock.h"
 #include "agent/base/name.h"
+#include "agent/ctl/entries.h"
 #include "agent/ctl/format.h"
 #include "agent/ctl/probes.h"
 
@@ -156,6 +157,9 @@ static enum condition evaluate(const json_t *status, const char *word, bool drai
             why = "panic mode is on, and no other gateway is known to be healthy";
         if (why == NULL)
             why = blocked_by_probes(group, glbp_fmt_text(status, "node"), drained);
+        char entry[GLBP_WAIT_WHY_SIZE - GLBP_GROUP_NAME_SIZE];
+        if (why == NULL && drained && glbp_ctl_entries_block_drain(group, entry, sizeof(entry)))
+            why = entry;
         const char *node = with_another_pool(group);
         if (why != NULL) {
             snprintf(ret_why, GLBP_WAIT_WHY_SIZE, "group %s: %s", name, why);
@@ -172,6 +176,7 @@ static enum condition evaluate(const json_t *status, const char *word, bool drai
 /* The named groups together. */
 struct summary {
     uint64_t clients_ms; /* until every client has fetched a new pool */
+    uint64_t ttl_ms;     /* until no client has a cached entry (rule E9) */
     uint64_t hold_ms;
     uint64_t silence_ms; /* the longest time since a live member was last known to be alive */
     size_t alive;        /* members */
@@ -190,6 +195,7 @@ static struct summary summarize(const json_t *status, const char *word)
         /* Clients add up to a quarter of jitter. */
         uint64_t refresh_ms = (uint64_t)glbp_fmt_number(group, "refresh_ms");
         sum.clients_ms = MAX(sum.clients_ms, refresh_ms * 5 / 4 + CACHED_MS);
+        sum.ttl_ms = MAX(sum.ttl_ms, glbp_ctl_entries_ttl_ms(group));
         sum.hold_ms = MAX(sum.hold_ms, (uint64_t)glbp_fmt_number(group, "hold_ms"));
         sum.minority |= glbp_fmt_yes(group, "minority");
         struct probes probes = count_probes(group, glbp_fmt_text(status, "node"));
@@ -250,11 +256,12 @@ bool glbp_wait_step(struct glbp_wait *wait, const json_t *status, uint64_t now_m
 {
     enum condition condition = evaluate(status, wait->group, wait->drained, wait->why);
     struct summary sum = summarize(status, wait->group);
+    wait->ttl_ms = wait->drained ? sum.ttl_ms : 0;
     if (wait->holding) {
         wait->holding = !is_interrupted(wait, condition, &sum, now_ms);
     } else if (condition == MET) {
         wait->holding = true;
-        wait->until_ms = now_ms + sum.clients_ms;
+        wait->until_ms = now_ms + MAX(sum.clients_ms, wait->ttl_ms);
     }
     wait->alive = sum.alive;
     wait->minority = sum.minority;
@@ -301,6 +308,13 @@ static void print_progress(const struct glbp_wait *wait, uint64_t now_ms)
     fflush(stdout);
 }
 
+static void print_long_ttl(const struct glbp_wait *wait, unsigned limit_s)
+{
+    printf("an entry has a TTL of %" PRIu64 " s, so this will take longer than the limit of %u s\n",
+           wait->ttl_ms / 1000, limit_s);
+    fflush(stdout);
+}
+
 enum glbp_ctl_exit glbp_wait(const char *socket, const char *group, bool drained, unsigned limit_s)
 {
     uint64_t begun_ms = glbp_clock_mono_ms();
@@ -314,11 +328,14 @@ enum glbp_ctl_exit glbp_wait(const char *socket, const char *group, bool drained
             return result;
         uint64_t now_ms = glbp_clock_mono_ms();
         bool was_holding = wait.holding;
+        uint64_t known_ttl_ms = wait.ttl_ms;
         bool done = glbp_wait_step(&wait, status, now_ms);
         glbp_ctl_request_probes(socket, status);
         json_decref(status);
         if (done)
             break;
+        if (wait.ttl_ms > MAX(known_ttl_ms, 1000ULL * limit_s))
+            print_long_ttl(&wait, limit_s);
         if (wait.holding != was_holding)
             print_progress(&wait, now_ms);
         explained |= wait.holding;

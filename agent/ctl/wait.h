@@ -20,6 +20,7 @@ struct glbp_wait {
     uint64_t until_ms;  /* while holding: when all clients have the pool */
     uint64_t agreed_ms; /* when all agents last had the same pool */
     size_t alive;       /* live members at the last step */
+    uint64_t ttl_ms;    /* the longest --ttl of a runner of glbpctl apply */
     bool minority;
     bool unverified;                      /* probes reach none of the gateways that take over */
     char unreachable[GLBP_WAIT_WHY_SIZE]; /* the names of lost agents, or "" */

@@ -103,6 +103,11 @@ add_executable(unit-group
 )
 target_link_libraries(unit-group PRIVATE glbp-proto PkgConfig::CHECK)
 
+add_executable(unit-entry
+    entry/entry_test.c
+)
+target_link_libraries(unit-entry PRIVATE glbp-entry PkgConfig::CHECK)
+
 add_executable(unit-log
     base/log_test.c
 )
