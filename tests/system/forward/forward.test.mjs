@@ -5,6 +5,7 @@ import { cases as conflicts } from './conflicts.mjs';
 import { cases as faults } from './faults.mjs';
 import { cases as health } from './health.mjs';
 import { cases as hosts } from './hosts.mjs';
+import { cases as limits } from './limits.mjs';
 import { cases as operations } from './operations.mjs';
 import { cases as paths } from './paths.mjs';
 import { cases as setup } from './setup.mjs';
@@ -14,7 +15,7 @@ import { cases as takeover } from './takeover.mjs';
 const only = new RegExp(process.env.GLBP_ONLY ?? '');
 
 describe('virtual addresses', { concurrency: Number(process.env.GLBP_JOBS ?? 4) }, () => {
-  for (const { name, slow, run, ...options } of [...faults, ...health, ...operations, ...conflicts, ...hosts, ...steering, ...paths, ...takeover, ...setup]) {
+  for (const { name, slow, run, ...options } of [...faults, ...health, ...operations, ...conflicts, ...hosts, ...limits, ...steering, ...paths, ...takeover, ...setup]) {
     if (!only.test(name) || (slow && !process.env.GLBP_SLOW)) continue;
     test(name, { timeout: 300000 }, async (t) => {
       const attempt = () => Site.with(options, (site) => run(site, t));
