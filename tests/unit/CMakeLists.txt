@@ -166,3 +166,10 @@ add_executable(unit-forward
     forward/steering_test.c
 )
 target_link_libraries(unit-forward PRIVATE glbp-forward PkgConfig::CHECK)
+
+# These copies count their basic blocks, and take precedence over those in glbp-base.
+add_library(counted-ifaces OBJECT ../../agent/base/ifaces.c ../../agent/base/ifaces_read.c)
+target_link_libraries(counted-ifaces PRIVATE glbp-base PkgConfig::MNL)
+target_compile_options(counted-ifaces PRIVATE -fsanitize-coverage=trace-pc)
+add_executable(unit-ifaces base/ifaces_test.c)
+target_link_libraries(unit-ifaces PRIVATE counted-ifaces glbp-base PkgConfig::MNL PkgConfig::CHECK)

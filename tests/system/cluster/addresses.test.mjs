@@ -1,13 +1,12 @@
 // Hosts with several interfaces or addresses.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { GLBPCTL } from '../../support/cluster/cluster.mjs';
 import { HOLD_MS } from '../../support/cluster/config.mjs';
 import { ip4, ip6 } from '../../support/cluster/net.mjs';
 import { converged, twoAvgs } from '../../support/cluster/predicates.mjs';
 import { now, run } from '../../support/cluster/sh.mjs';
-import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { clusterTest } from '../../support/cluster/testing.mjs';
 
 const ip = (host, ...commands) =>
   run('ip', ['-n', host.cluster.net.namespace(host.i), '-batch', '-'], { input: `${commands.join('\n')}\n` });
@@ -67,19 +66,17 @@ for (const transport of ['multicast', 'unicast'])
     await assertLanAddresses();
   });
 
-clusterTest("a change among 3,000 addresses stays within the protocol thread's budget", { n: 1, started: false, period: 1000 }, async (cluster, t) => {
+// unit-ifaces counts the work of each change.
+clusterTest('an agent keeps serving through changes among 3,000 addresses', { n: 1, started: false, period: 1000 }, async (cluster) => {
   const CHANGES = 10;
   const [host] = cluster.hosts;
   const add = (i) => `addr add 10.1.${i >> 8}.${i & 255}/32 dev lo`;
-  const cpuMs = () => parseInt(readFileSync(`/proc/${host.agent.pid}/schedstat`, 'utf8')) / 1e6; // of the main thread
   ip(host, ...Array.from({ length: 3000 }, (_, i) => add(i)));
   await cluster.revive(host);
-  const before = cpuMs();
   for (let i = 0; i < CHANGES; i++) {
     ip(host, add(3000 + i));
     assert.equal(host.ctl('pool').status, 0); // the thread handles the change before or with this request
   }
-  within(t, 'CPU time per change', (cpuMs() - before) / CHANGES, 10);
 });
 
 clusterTest('a floating IPv6 address is neither advertised nor used as the source', {

@@ -70,7 +70,7 @@ clusterTest('an agent is killed and started ten times: one entry, one number', {
     for (let run = 0; run < ROUNDS; run++) {
       host.kill('SIGKILL');
       await host.agent.exited;
-      await sleep(Math.random() * 150);
+      await sleep(150 * run / ROUNDS);
       host.startAgent();
       await cluster.until(now(), converged(names), { timeout: 10000, what: 'it is back' });
     }
