@@ -162,6 +162,7 @@ add_executable(unit-forward
     forward/hold_test.c
     forward/main.c
     forward/membership_test.c
+    forward/path_test.c
     forward/plan_test.c
     forward/steering_test.c
 )

@@ -1,0 +1,169 @@
+/* Rule V15: the verdict over many rounds, and the path test on a simulated link. */
+#include <netinet/tcp.h>
+
+#include "agent/forward/firewall.h"
+#include "agent/forward/path_test.h"
+#include "tests/unit/forward/forward_test.h"
+
+static const struct {
+    const char *rounds; /* + works, - not tested, n lost in the network, s stateful firewall */
+    enum glbp_path_state state;
+    bool resets;
+} histories[] = {
+    {"------", GLBP_PATH_UNTESTED, false},
+    {"n", GLBP_PATH_UNTESTED, false},
+    {"nn", GLBP_PATH_NETWORK, false},
+    {"+nn+nn+nn", GLBP_PATH_WORKS, false},
+    {"+nnn------------", GLBP_PATH_NETWORK, false},
+    {"+nnnnnnnnn", GLBP_PATH_NETWORK, false},
+    {"+nnnnnnnnnn", GLBP_PATH_NETWORK, true},
+    {"+nnnnnnnnnn+", GLBP_PATH_NETWORK, false},
+    {"+ssssssssssss", GLBP_PATH_STATEFUL, false},
+    {"+nnn++++n++++", GLBP_PATH_NETWORK, false},
+    {"+nnn+++++", GLBP_PATH_WORKS, false},
+    {"+nnn+++++nnn+++++++++", GLBP_PATH_NETWORK, false},
+    {"+nnn+++++nnn++++++++++", GLBP_PATH_WORKS, false},
+};
+
+START_TEST(only_lasting_evidence_changes_the_verdict)
+{
+    struct glbp_path_verdict verdict = {.resets = false};
+    for (const char *at = histories[_i].rounds; *at != '\0'; at++) {
+        enum glbp_path_state fault = *at == 's' ? GLBP_PATH_STATEFUL : GLBP_PATH_NETWORK;
+        enum glbp_path_state other = *at == '+' ? GLBP_PATH_WORKS : GLBP_PATH_UNTESTED;
+        glbp_path_verdict_add(&verdict, *at == 's' || *at == 'n' ? fault : other);
+    }
+    ck_assert_int_eq(verdict.state, histories[_i].state);
+    ck_assert_int_eq(verdict.resets, histories[_i].resets);
+}
+END_TEST
+
+/* The faults are those of the first host. */
+static const struct scenario {
+    size_t n;
+    enum glbp_path_state fault, verdict;
+    unsigned closed, silent; /* bit sets of the hosts that refuse port 443, or ignore all SYNs */
+    uint64_t declined;
+} scenarios[] = {
+    {2, GLBP_PATH_WORKS, GLBP_PATH_WORKS, 0, 0, 0},
+    {3, GLBP_PATH_WORKS, GLBP_PATH_WORKS, 0, 0, 0},
+    {2, GLBP_PATH_QUEUE, GLBP_PATH_QUEUE, 0, 0, 0},
+    {3, GLBP_PATH_NETWORK, GLBP_PATH_NETWORK, 0, 0, 0},
+    {2, GLBP_PATH_STATEFUL, GLBP_PATH_STATEFUL, 0, 0, 0},
+    {3, GLBP_PATH_STATEFUL, GLBP_PATH_STATEFUL, 0, 0, 0},
+    {2, GLBP_PATH_WORKS, GLBP_PATH_WORKS, 1, 0, 2},
+    {3, GLBP_PATH_WORKS, GLBP_PATH_WORKS, 7, 0, 0},
+    {3, GLBP_PATH_NETWORK, GLBP_PATH_UNTESTED, 0, 7, 0},
+};
+
+static const struct scenario *scenario;
+static struct glbp_path_test tests[3];
+
+static void respond(size_t server, const struct glbp_raw_segment *syn)
+{
+    if ((scenario->silent >> server & 1) != 0)
+        return;
+    bool closed = syn->to.port == 443 && (scenario->closed >> server & 1) != 0;
+    struct glbp_raw_segment response = {.from = syn->to,
+                                        .to = syn->from,
+                                        .acknowledgement = syn->sequence + 1,
+                                        .flags = TH_ACK | (closed ? TH_RST : TH_SYN)};
+    glbp_path_test_hear(&tests[syn->from.ip[15] - 1], &response, false);
+}
+
+static void relay(size_t host, struct glbp_raw_segment syn)
+{
+    enum glbp_path_state fault = host == 0 ? scenario->fault : GLBP_PATH_WORKS;
+    size_t next = (host + 1) % scenario->n;
+    syn.ttl = 1;
+    if (fault != GLBP_PATH_QUEUE && tests[host].watch_rounds > 0)
+        glbp_path_test_hear(&tests[host], &syn, true);
+    if (fault == GLBP_PATH_QUEUE || fault == GLBP_PATH_NETWORK)
+        return;
+    glbp_path_test_hear(&tests[next], &syn, false);
+    if (syn.from.ip[15] != next + 1)
+        respond(next, &syn);
+}
+
+/* Each segment is written and read, as on a real link. */
+static int deliver(void *ctx, const struct glbp_raw_segment *sent, const struct glbp_addr *hop)
+{
+    (void)ctx;
+    uint8_t bytes[GLBP_SEGMENT_MAX];
+    struct glbp_raw_segment segment;
+    size_t len = glbp_raw_write_segment(sent, bytes);
+    ck_assert(!glbp_raw_read_segment(bytes, len - 1, &segment));
+    ck_assert(glbp_raw_read_segment(bytes, len, &segment));
+    if (hop == NULL)
+        return 0;
+    size_t host = hop->ip[15] - 1U;
+    if (host == 0 && scenario->fault == GLBP_PATH_STATEFUL && segment.flags == TH_ACK)
+        return 0;
+    glbp_path_test_hear(&tests[host], &segment, false);
+    if (segment.window == GLBP_PATH_TRIAL_WINDOW)
+        relay(host, segment);
+    else if (segment.flags == TH_SYN && segment.ttl == 1)
+        respond(host, &segment);
+    return 0;
+}
+
+START_TEST(a_fault_is_found_on_its_own_host_alone)
+{
+    scenario = &scenarios[_i / 2];
+    static const struct glbp_ports ports = {.n = 2, .items = {80, 443}};
+    struct glbp_addresses addresses = virtual_addresses(1, 1);
+    for (size_t i = 0; i < scenario->n; i++) {
+        struct glbp_roster roster = healthy_roster(scenario->n);
+        struct glbp_plan plan = {.current = false};
+        plan_for(&plan, &addresses, &roster, i);
+        tests[i] = (struct glbp_path_test){
+            .service = addresses.items[_i % 2], .ports = &ports, .send = deliver};
+        glbp_path_test_follow(&tests[i], &roster, &plan, i > 0);
+    }
+    for (uint64_t now_ms = 0; now_ms < 8 * (uint64_t)GLBP_PATH_ROUND_MS; now_ms += 50)
+        for (size_t i = 0; i < scenario->n; i++)
+            if (now_ms >= tests[i].due_ms)
+                glbp_path_test_step(&tests[i], now_ms);
+    ck_assert_int_eq(tests[0].verdict.state, scenario->verdict);
+    ck_assert_int_eq(tests[1].hosts[0].state, scenario->verdict);
+    ck_assert(!glbp_path_is_fault(tests[1].verdict.state));
+    for (size_t i = 0; i < scenario->n; i++) {
+        ck_assert_uint_eq(glbp_path_test_closed_ports(&tests[i], 0), scenario->declined);
+        ck_assert_uint_eq(glbp_path_test_closed_ports(&tests[i], 1), 0);
+        ck_assert(glbp_path_test_lacks_route(&tests[i], 0));
+        ck_assert(!glbp_path_test_lacks_route(&tests[i], 1));
+    }
+}
+END_TEST
+
+static const struct {
+    char script[64];
+    unsigned line;
+} scripts[] = {
+    {"#!/usr/sbin/nft -f\n\nflush ruleset\n", 3},
+    {"table ip a;  flush\truleset ip6 # all", 1},
+    {"# flush ruleset\nflush table inet filter\n", 0},
+    {"flush ruleset inet\ncomment \"a; flush ruleset \"\n", 0},
+};
+
+START_TEST(a_flush_in_a_firewall_file_is_found)
+{
+    char text[sizeof(scripts->script)];
+    memcpy(text, scripts[_i].script, sizeof(text));
+    FILE *script = fmemopen(text, strlen(text), "r");
+    ck_assert_uint_eq(glbp_firewall_find_flush(script), scripts[_i].line);
+    fclose(script);
+}
+END_TEST
+
+TCase *forward_path_tests(void)
+{
+    TCase *tcase = tcase_create("path");
+    tcase_add_loop_test(tcase, only_lasting_evidence_changes_the_verdict, 0,
+                        sizeof(histories) / sizeof(*histories));
+    tcase_add_loop_test(tcase, a_fault_is_found_on_its_own_host_alone, 0,
+                        2 * (sizeof(scenarios) / sizeof(*scenarios)));
+    tcase_add_loop_test(tcase, a_flush_in_a_firewall_file_is_found, 0,
+                        sizeof(scripts) / sizeof(*scripts));
+    return tcase;
+}
