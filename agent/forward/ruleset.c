@@ -222,6 +222,8 @@ static void write_steering(const struct nft_script *script)
 static void write_detours(const struct nft_script *script)
 {
     const struct glbp_relay *relay = script->relay;
+    if (relay->steering->n == 0)
+        return;
     for (size_t i = 0; i < relay->ports->n; i++)
         if ((detour_of(script)->closed_ports >> i & 1) != 0)
             put(script, "tcp dport %u goto ring%u\n", relay->ports->items[i], script->id);
@@ -238,10 +240,10 @@ static void write_unknown(const struct nft_script *script)
     skip_if_expired(script);
     put(script, "%s 1 tcp sport %u tcp window 0 tcp flags == ack drop\n", script->family->ttl,
         GLBP_RULESET_PROBE_PORT);
-    if (script->relay->ports->n > 0)
+    if (script->relay->ports->n > 0) {
         write_steering(script);
-    if (script->relay->steering->n > 0)
         write_detours(script);
+    }
     put(script, "tcp flags & syn == 0 goto ring%u\n", script->id);
     put(script, "%s goto ring%u\n", script->family->icmp_errors, script->id);
     end_chain(script);
