@@ -61,12 +61,32 @@ start_bff() {
     disown # bash would tell of its end
 }
 
-# The agent's log goes to stdout, each line with its node in front. The pipe outlives a Ctrl-C, so that the agents'
-# last lines are seen.
+# show_log N: appends an agent's log to agent.log, and prints the lines that explain what happens: errors and, once
+# the demo has started, its own checks and what it decides as the leader. With `verbose`, it prints every line.
+show_log() {
+    local line leads='' explains
+    while IFS= read -r line; do
+        printf '%s\n' "$line" >>"$dir/bff-$1/agent.log"
+        case $line in
+        *-STATECHANGE:*' -> Active '*) leads=1 explains=1 ;;
+        *-STATECHANGE:*' Active -> '*) leads='' explains=1 ;;
+        *-MEMBER:* | *-GATEWAY:*) explains=$leads ;;
+        *%GLBP-4-TRACK:*) explains=1 ;;
+        *) explains='' ;;
+        esac
+        if [ -n "${verbose:-}" ]; then
+            printf '%s\n' "${colours[$1]}bff-$1$plain $line"
+        elif [[ $line != *%GLBP-[4-7]-* || (-n $explains && -e $dir/started) ]]; then
+            printf '%s\n' "${colours[$1]}bff-$1$plain ${line#????-??-??T}"
+        fi
+    done
+}
+
+# The pipe to show_log outlives a Ctrl-C, so that the agents' last lines are seen.
 start_agent() {
     ! alive "$(pid_of agent "$1")" || return 0
     local log
-    exec {log}> >(trap '' INT && exec sed -u "s/^/${colours[$1]}bff-$1$plain /" 2>/dev/null)
+    exec {log}> >(trap '' INT PIPE && show_log "$1" 2>/dev/null)
     log_pids+=($!)
     "$BIN/glbpd" -c "$dir/bff-$1/gateway.json" </dev/null >/dev/null 2>&"$log" &
     echo $! >"$dir/bff-$1/agent.pid"
