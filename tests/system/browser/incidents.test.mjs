@@ -102,16 +102,15 @@ clusterTest('a quick deploy has its own causes, and changes of weight do not dis
   }
   host.ctl('undrain', 'web');
   await sees(host, host, 'active');
-  // Each change of the leader's weight is two events on this host: the change, and a new pool.
-  const control = connect(cluster.avg().config.control);
-  const newest = async () => (await host.status()).groups[0].table_version;
-  for (let i = 0, end = await newest() + 300; i % 50 !== 0 || await newest() < end; i++) {
-    control.write(`${JSON.stringify({ cmd: 'weight', group: 'web', weight: 50 + i % 50 })}\n`);
-    await once(control, 'data');
-    await sleep(10);
+  for (let weight = 50; weight < 55; weight++) {
+    cluster.avg().ctl('weight', 'web', String(weight));
+    await logs(host, new RegExp(`changed its weight: \\d+ -> ${weight}`));
   }
-  control.end();
-  const { draws, review } = await statusPage(t, host);
+  // Instead of waiting for 500 changes, let the page request so few recent events that these five fill them.
+  const { page, draws, review } = await statusPage(t, host);
+  await page.route(/events\?last=500/, (route) => route.continue({ url: route.request().url().replace('last=500', 'last=4') }));
+  await page.reload();
+  await draws(cluster.avg(), 'mark', /^(?![^]*-> 50\n)[^]*-> 54\n$/);
   await draws(host, 'draining', /^.*command drain web.*\n.*Down -> Up.*\n$/);
   await draws(host, 'down', /Up -> Down/);
   await draws(host, 'active', /so far: command undrain web/);

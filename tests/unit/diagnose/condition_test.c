@@ -101,6 +101,18 @@ START_TEST(rejected_datagrams_explain_why_a_node_is_alone)
 }
 END_TEST
 
+START_TEST(an_unusable_socket_explains_why_there_is_no_leader)
+{
+    world.group.status.follows = false;
+    world.group.status.avg[0] = '\0';
+    world.group.status.state = GLBP_LISTEN;
+    ASSERT_HAS(diagnose(), "no leader is elected");
+    world.group.status.state = GLBP_INITIAL;
+    world.facts.socket_error = "interface eth0 is down";
+    ck_assert_str_eq(diagnose(), "interface eth0 is down\n");
+}
+END_TEST
+
 START_TEST(a_full_group_does_not_blame_the_firewall)
 {
     happen((struct glbp_event){.kind = GLBP_EV_ONEWAY, .node = "bff-2", .to = 1});
@@ -155,5 +167,6 @@ TCase *condition_tests(void)
     tcase_add_test(tcase, a_full_group_does_not_blame_the_firewall);
     tcase_add_test(tcase, a_url_problem_ends_when_it_is_unchecked_or_its_node_is_gone);
     tcase_add_test(tcase, warnings_and_findings_do_not_displace_each_other);
+    tcase_add_test(tcase, an_unusable_socket_explains_why_there_is_no_leader);
     return tcase;
 }

@@ -28,7 +28,7 @@ export const operator = {
     const { page, errors, says } = await open(context, world.nodes.find((node) => node !== avg));
     await says('groups', `Leader: ${avg.name}`);
     await avg.crash();
-    await says('troubles', `No contact with ${avg.name}`);
+    await says('troubles', `The agent of ${avg.name} is silent`);
     await says('groups', 'web: 2 of 3 gateways in rotation');
     await says('groups', 'probes of its URL fail');
     await says('log', `previous leader: ${avg.name}`);
@@ -42,11 +42,14 @@ export const operator = {
     await page.route('**/status', async (route) => {
       const status = await (await route.fetch()).json();
       Object.assign(status.groups[0], { avg: '', standby: '', state: 'Initial' });
-      await route.fulfill({ json: { ...status, warnings: ['interface eth0 is down', ...status.warnings] } });
+      const causes = [{ code: 'socket', severity: 'warning', text: 'interface eth0 is down', remedy: '' },
+        { code: 'no_leader', severity: 'warning', text: 'no leader is elected', remedy: 'wait', secondary: true }];
+      await route.fulfill({ json: { ...status, conditions: [...causes, ...status.conditions] } });
     });
-    await says('troubles', 'No leader elected yet');
+    await says('groups', 'No leader.');
     await says('groups', 'waiting');
     assert.match(await page.locator('#troubles').innerText(), /^Interface eth0 is down/);
+    assert.doesNotMatch(await page.locator('#troubles').innerText(), /leader is elected/);
     await page.unrouteAll({ behavior: 'ignoreErrors' });
     assert.deepEqual(errors, []);
     await page.close();
@@ -70,7 +73,7 @@ export const operator = {
     const { page, errors, says } = await open(context, node);
     for (const { bff } of world.nodes) bff.kill('SIGKILL');
     await says('troubles', 'No gateway is in rotation');
-    await says('troubles', 'fix the failing health check: health: connection refused');
+    await says('troubles', 'The check health is down (connection refused)');
     assert.match(await page.title(), /^✖ bff-1/);
     await node.agent.end();
     await says('live', 'This agent is not responding');
