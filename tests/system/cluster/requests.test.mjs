@@ -39,11 +39,11 @@ function get(host, url, { headers = [], query = '', args = [] }) {
   return spawnSync(command, rest, { encoding: 'utf8' }).stdout;
 }
 
-/** Runs `use` while nginx serves these directives on the host. */
-async function withNginx(host, directives, use) {
+/** Runs `use` while nginx serves these directives on the host. `http` goes before the server block. */
+async function withNginx(host, directives, use, http = '') {
   const file = join(host.dir, 'nginx.conf');
   writeFileSync(file, `daemon off; master_process off; pid ${file}.pid; events {}
-    http { access_log off; ${nginxTempPaths(host.dir)} server { listen ${NGINX_PORT}; ${directives} } }`);
+    http { access_log off; ${nginxTempPaths(host.dir)} ${http} server { listen ${NGINX_PORT}; ${directives} } }`);
   const nginx = new Process(host.argv(['nginx', '-e', 'stderr', '-c', file]), { log: host.log('nginx') });
   try {
     while ((await host.get('/', { port: NGINX_PORT })).code !== 200) assert.ok(!nginx.exit, nginx.text());
@@ -63,10 +63,11 @@ clusterTest('requests that nginx accepts are served', { n: 1 }, async ({ hosts: 
 
 clusterTest('the nginx block of the README publishes the pool and leaves other routes alone', { n: 1 },
   async ({ hosts: [host] }) => {
-    const [, block] = /```nginx\n(.*?)```/s.exec(readFileSync(new URL('../../../README.md', import.meta.url), 'utf8'));
+    const readme = readFileSync(new URL('../../../README.md', import.meta.url), 'utf8');
+    const [[, zones], [, block]] = readme.matchAll(/```nginx\n(.*?)```/gs);
     const body = (path) => get(host, `http://127.0.0.1:${NGINX_PORT}${path}`, {});
     await withNginx(host, `${block} location / { return 200 '{"app"}'; }`, () => {
       for (const path of ['/pool', '/pool/web?wait=1s', '/events/web']) assert.match(body(path), /"gateways"/, path);
       for (const path of ['/pools', '/pool/7', '/events', '/events/7']) assert.match(body(path), /"app"/, path);
-    });
+    }, zones);
   });
