@@ -48,7 +48,8 @@ static size_t write_ipv4(const struct glbp_raw_segment *segment, uint8_t *ret)
                        .protocol = IPPROTO_TCP};
     memcpy(&ip.saddr, segment->from.ip + 12, sizeof(ip.saddr));
     memcpy(&ip.daddr, segment->to.ip + 12, sizeof(ip.daddr));
-    ip.check = checksum(0, (const uint8_t *)&ip, sizeof(ip));
+    memcpy(ret, &ip, sizeof(ip));
+    ip.check = checksum(0, ret, sizeof(ip));
     memcpy(ret, &ip, sizeof(ip));
     return sizeof(ip);
 }
