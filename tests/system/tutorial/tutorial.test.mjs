@@ -1,0 +1,108 @@
+// Types the commands of docs/tutorial.md into two terminals, and compares what they print with the page.
+import assert from 'node:assert/strict';
+import { spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { test } from 'node:test';
+import { setTimeout as sleep } from 'node:timers/promises';
+
+const ROOT = new URL('../../../', import.meta.url);
+const START_MS = 600_000; // the demo may have to build glbpd
+const STEP_MS = 30_000;
+const FINISHED = 'the command has finished';
+
+/** The page's commands, each with its prompt and the lines of its output. */
+function readSteps(page) {
+  return [...page.matchAll(/^```console\n(.*?)^```/gms)]
+    .flatMap(([, block]) => block.split(/^(?=[$>] )/m))
+    .map((step) => {
+      const [command, ...output] = step.trimEnd().split('\n');
+      return { prompt: command[0], command: command.slice(2), output: output.filter((line) => line !== '...') };
+    });
+}
+
+/** Removes what differs between runs: times, durations, terms, counts of requests and the width of columns. */
+function normalize(text) {
+  return text
+    .replaceAll(/\d\d:\d\d:\d\d\.\d+Z|\d{13}(\.bff-\d\.\d+)?|[\d.]+ m?s\b/g, 'N')
+    .replaceAll(/\d+ requests:.* attempts failed/g, 'COUNTS')
+    .replaceAll(/[ \r]+/g, ' ');
+}
+
+function containsInOrder(text, lines) {
+  let rest = normalize(text);
+  return lines.map(normalize).every((line) => {
+    const at = rest.indexOf(line);
+    rest = rest.slice(at + line.length);
+    return at >= 0;
+  });
+}
+
+function openTerminal(program, ...args) {
+  const child = spawn(program, args, { cwd: ROOT, env: { ...process.env, NO_COLOR: '1', SHELL: '/bin/bash' } });
+  const terminal = { child, text: '', closed: once(child, 'close') };
+  for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => { terminal.text += data; });
+  return terminal;
+}
+
+function type(terminal, line) {
+  terminal.text = '';
+  terminal.child.stdin.write(`${line}\n`);
+}
+
+async function untilPrinted(terminal, lines, limitMs = STEP_MS) {
+  for (const end = Date.now() + limitMs; !containsInOrder(terminal.text, lines); await sleep(50)) {
+    const waiting = Date.now() < end && terminal.child.stdout.readable;
+    assert.ok(waiting, `expected:\n${lines.join('\n')}\nprinted:\n${terminal.text}`);
+  }
+}
+
+/** A reader takes seconds for each step, so a command is repeated until the agents have caught up. */
+async function runInShell(shell, { command, output }) {
+  for (const end = Date.now() + STEP_MS; ; await sleep(200)) {
+    type(shell, `${command}; echo ${FINISHED}`);
+    await untilPrinted(shell, [FINISHED]);
+    if (containsInOrder(shell.text, output)) return;
+    assert.ok(Date.now() < end, `${command}\nexpected:\n${output.join('\n')}\nprinted:\n${shell.text}`);
+  }
+}
+
+async function untilPageIsServed(url, demo) {
+  for (const end = Date.now() + START_MS; ; await sleep(200)) {
+    const html = await fetch(url).then((response) => response.text(), () => '');
+    if (html.includes('id="app"')) return;
+    assert.ok(Date.now() < end && !demo.text.includes('the page is not built'), demo.text);
+  }
+}
+
+test('the commands of the tutorial print what it shows', async (t) => {
+  const parent = mkdtempSync(join(tmpdir(), 'glbp-tutorial-'));
+  const dir = join(parent, 'demo');
+  const page = readFileSync(new URL('docs/tutorial.md', ROOT), 'utf8').replaceAll('/tmp/demo', dir);
+  const [start, ...steps] = readSteps(page);
+  assert.equal(steps.at(-1).command, 'q');
+  const demo = openTerminal('script', '--quiet', '--return', '--command', start.command, '/dev/null');
+  const shell = openTerminal('bash');
+  t.after(async () => {
+    shell.child.stdin.end();
+    demo.child.kill();
+    await demo.closed;
+    rmSync(parent, { recursive: true, force: true });
+  });
+
+  await untilPrinted(demo, start.output, START_MS);
+  assert.doesNotMatch(demo.text, /%GLBP-/, 'no log line comes before the pool');
+  await untilPageIsServed(/Open <(.*?)>/.exec(page)[1], demo);
+  for (const step of steps) {
+    if (step.prompt === '$') {
+      await runInShell(shell, step);
+    } else {
+      type(demo, step.command);
+      await untilPrinted(demo, step.output);
+    }
+  }
+  assert.deepEqual(await demo.closed, [0, null]);
+  assert.ok(!existsSync(dir));
+});
