@@ -113,11 +113,15 @@ function compareServers(secure) {
   });
 
   if (!secure) {
-    test('a mutated request that was served is still served', async (t) => {
+    test('a mutated request that was served is still served, unless its Host has a blank or a slash', async (t) => {
       let served = 0;
       for (const text of mutations(request('GET /pool/web?a=b', 'Connection: te\r\nCookie: a=b\r\n'))) {
         const [old, current] = await sendBoth(text);
         if (statuses(old)[0] !== '200') continue;
+        if (/[ \t/]/.test(/^Host:(.*)/m.exec(text)?.[1].trim() ?? '')) {
+          assert.deepEqual(statuses(current), ['400'], label(text));
+          continue;
+        }
         assert.deepEqual(normalize(current), normalize(old), label(text));
         served++;
       }
