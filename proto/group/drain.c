@@ -17,8 +17,8 @@ uint64_t glbp_group_next_drain_ticket(const struct glbp_group *group, struct glb
 }
 
 /* A hello has no ticket if its agent is older, has restarted, or drains because of a check. Such a
- * drain is new only if the gateway was in rotation until now. Otherwise it may have begun long ago,
- * and the gateway must not take the traffic from the one that keeps it. */
+ * drain is new only if the same process had the gateway in rotation until now. Otherwise it may
+ * have begun long ago, and the gateway must not take the traffic from the one that keeps it. */
 void glbp_drain_update(const struct glbp_group *group, struct glbp_member *member,
                        bool was_in_rotation)
 {

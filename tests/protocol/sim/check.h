@@ -35,7 +35,8 @@ struct sim_watched {
     uint64_t tables;        /* published by this host, across restarts */
     uint64_t published_ms;  /* when it last published one */
     uint64_t drained_ms;    /* when its current drain was commanded; 0 none */
-    bool drain_unlisted;    /* a leader's table has lacked its gateway since then */
+    bool drain_unheard;     /* another agent was not running then */
+    bool drain_unlisted;    /* it had no leader then, or a table has lacked it since */
     bool sampled;           /* `shown` was taken just before the current datagram */
     uint64_t shown[SIM_SHOWN];
     uint32_t datagrams;

@@ -3,6 +3,14 @@
 #include "proto/group/pool.h"
 #include "tests/protocol/sim/check.h"
 
+static bool all_agents_run(const struct sim_world *world)
+{
+    for (size_t i = 0; i < world->hosts_n; i++)
+        if (!world->hosts[i].group || world->hosts[i].leaving)
+            return false;
+    return true;
+}
+
 void sim_check_drain_command(struct sim_check *check, struct sim_host *host,
                              const struct glbp_input *in)
 {
@@ -13,13 +21,23 @@ void sim_check_drain_command(struct sim_check *check, struct sim_host *host,
         seen->drained_ms = 0;
     } else if (in->as.command.command == GLBP_CMD_DRAIN && !status.commands.drain) {
         seen->drained_ms = check->world->now_ms;
-        seen->drain_unlisted = false;
+        seen->drain_unheard = !all_agents_run(check->world);
+        seen->drain_unlisted = !status.follows; /* without a table, only its clock orders it */
     }
 }
 
 static bool is_awake_since(const struct sim_host *host, uint64_t ms)
 {
     return !host->stalled && host->resumed_ms < ms;
+}
+
+/* The ticket is in the tables and in the hellos of the process that drained. An agent that was not
+ * running at the time may see neither. */
+static bool has_known_place(const struct sim_check *check, const struct sim_host *host)
+{
+    const struct sim_watched *seen = &check->hosts[host->index];
+    bool same_process = host->group && !host->leaving && host->started_ms <= seen->drained_ms;
+    return !seen->drain_unlisted && (same_process || !seen->drain_unheard);
 }
 
 /* True if `first` drained so long before `second` that all three hosts must have known of it. */
@@ -31,7 +49,7 @@ static bool drained_before(const struct sim_check *check, const struct sim_host 
     uint64_t first_ms = check->hosts[first->index].drained_ms;
     uint64_t second_ms = check->hosts[second->index].drained_ms;
     return first_ms != 0 && first_ms + first->config.hold_ms < second_ms &&
-           !check->hosts[second->index].drain_unlisted && is_awake_since(first, first_ms) &&
+           has_known_place(check, second) && is_awake_since(first, first_ms) &&
            is_awake_since(second, first_ms) && is_awake_since(avg, first_ms);
 }
 
