@@ -35,10 +35,11 @@ async function drain(site, provider) {
   for (const host of site.hosts) host.applyFloatingIp('--ttl', '3');
   await allRight(site.hosts);
   await provider.ask({ status: 500 });
+  await first.ctl('drain', 'web');
+  await warns(first, /entry ip: get failed: exit code 22: .*500/);
   const { code, output } = await first.attempt(GLBPCTL, 'drain', 'web', '--wait=2');
   assert.equal(code, 1);
   assert.match(output, /TTL of 3 s[^]*entry ip may still lead to this host.*stop its runner/);
-  await warns(first, /entry ip: get failed: exit code 22: .*500/);
   assert.match((await first.attempt(GLBPCTL, 'doctor')).output, /entry ip: get failed/);
 
   await provider.ask({ status: 200, delayMs: 4000 });
@@ -66,8 +67,7 @@ async function badPrograms({ hosts: [host], dir }) {
   await warns(host, /entry hangs: get failed: killed: timed out/);
   await warns(host, /entry garbage: get failed: it printed '<html>'/);
   await warns(host, /entry floods: get failed: killed: too much output/);
-  assert.match(await host.get(8081, '/metrics'), /^glbp_entry_ok\{group="web",entry="garbage"\} 0$/m);
-  assert.ok(!existsSync(written));
+  await eventually(async () => assert.match(await host.get(8081, '/metrics'), /^glbp_entry_ok\{group="web",entry="garbage"\} 0$/m));
 
   await host.stop('dies', 'SIGKILL');
   await warns(host, /the runner of entry dies has died/);
@@ -75,6 +75,7 @@ async function badPrograms({ hosts: [host], dir }) {
   for (const name of ['label', 'hangs', 'garbage', 'floods']) assert.equal(await host.stop(name), 0);
   await allRight([host]);
   assert.doesNotMatch((await host.status()).warnings.join(), /entry/);
+  assert.ok(!existsSync(written));
 }
 
 function startNameServers(site) {
