@@ -149,15 +149,21 @@ void rig_put(struct http_rig *rig, size_t index, const struct glbp_table *served
 
 /* ---- client ---- */
 
+/* The port is below the kernel's ephemeral range, so no other socket draws it before it is used. */
 uint16_t rig_free_port(void)
 {
-    struct sockaddr_in addr = {.sin_family = AF_INET, .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
-    socklen_t len = sizeof(addr);
-    int fd = socket(AF_INET, SOCK_STREAM, 0);
-    ck_assert_int_eq(bind(fd, (struct sockaddr *)&addr, len), 0);
-    ck_assert_int_eq(getsockname(fd, (struct sockaddr *)&addr, &len), 0);
-    (void)close(fd);
-    return ntohs(addr.sin_port);
+    enum { FIRST = 20000, PORTS = 10000 };
+    static unsigned tried;
+    for (;;) {
+        ck_assert_uint_lt(tried, PORTS);
+        uint16_t port = (uint16_t)(FIRST + ((unsigned)getpid() * 8 + tried++) % PORTS);
+        struct sockaddr_in addr = {.sin_family = AF_INET, .sin_port = htons(port)};
+        int fd = socket(AF_INET, SOCK_STREAM, 0);
+        int result = bind(fd, (struct sockaddr *)&addr, sizeof(addr));
+        (void)close(fd);
+        if (result == 0)
+            return port;
+    }
 }
 
 int rig_connect(uint16_t port)
