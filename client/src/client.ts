@@ -21,7 +21,7 @@ import { Exchange, type ExchangeContext } from './request/exchange.js'
 import { GlobalFetch } from './request/global-fetch.js'
 import { Retries } from './request/retries.js'
 import type { Env, Explanation, Gateway, Glbp, GlbpInit, GlbpOptions, GlbpSocket, GlbpStream, Pool, Snapshot, Status, Target } from './types.js'
-import { isForeign } from './url.js'
+import { isForeign, isOutsideApi } from './url.js'
 
 const WARNINGS_MAX = 100
 
@@ -167,6 +167,8 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
     // As the global fetch, it also gets the page's requests to third parties.
     if (global.isReplaced && isForeign(targetOf(input), this.registry.list, pageOrigin(this.env)))
       return (init?.glbp?.fetch ?? global.sendOriginal)(input, init)
+    if (isOutsideApi(targetOf(input), this.options.apiPaths, this.registry.list, this.env.page?.window))
+      return (init?.glbp?.fetch ?? this.options.env?.fetch ?? global.sendOriginal)(input, init)
     const request = capture(this, input, init)
     this.retries.requestStarted()
     this.prober.schedule.noteActivity()

@@ -12,10 +12,18 @@ export function defaultEnv(send: typeof fetch): Env {
     random: () => Math.random(),
     fetch: send,
     // Reading the property throws where storage is forbidden.
-    storage: () => localStorage,
+    storage: () => (lacksStorageFile() ? undefined : localStorage),
     page: currentPage(),
     warn: (text) => console.warn(`glbp: ${text}`),
   }
+}
+
+/** Since version 25, Node has a getter `localStorage`, which prints a warning unless Node was given a file for it. */
+function lacksStorageFile(): boolean {
+  const { process } = globalThis as { process?: { execArgv?: string[]; env?: Record<string, string | undefined> } }
+  return typeof document === 'undefined' && /^Node\.js/.test(globalThis.navigator?.userAgent)
+    && 'get' in (Object.getOwnPropertyDescriptor(globalThis, 'localStorage') ?? {})
+    && ![process?.execArgv, process?.env?.['NODE_OPTIONS']].join().includes('--localstorage-file')
 }
 
 /** A worker counts as a page that is always visible: it has an origin, cookies and CORS. */
@@ -49,6 +57,9 @@ export const abortReason = (signal?: AbortSignal | null): unknown => signal?.rea
 
 /** A mock's response may have no status. */
 export const statusOf = ({ status, ok }: Partial<Response>): number => status ?? (ok === false ? 500 : 200)
+
+/** Whether a proxy reports that it cannot reach the BFF. CDNs use 520 to 527 and 530 instead of 502. */
+export const isBadGateway = (status = 0): boolean => status === 502 || (status >= 520 && status <= 527) || status === 530
 
 /** Opens a WebSocket at an HTTP or HTTPS URL. */
 export function dial(env: Env, httpUrl: string, protocols?: string | string[]): Socket {

@@ -22,3 +22,28 @@ export class GlbpError extends Error {
     this.outcomeUnknown = details.outcomeUnknown ?? false
   }
 }
+
+/** What a failed request rejects with, whether or not `nativeErrors` is set. */
+type Failure = Error & Pick<GlbpError, 'code' | 'attempts' | 'outcomeUnknown'>
+
+/** Whether a request of a client got no response. Unlike `instanceof`, this works with `nativeErrors` and across copies of the package. */
+export function isGlbpError(error: unknown): error is Failure {
+  const { attempts, outcomeUnknown } = Object(error) as Partial<Failure>
+  return Array.isArray(attempts) && typeof outcomeUnknown === 'boolean'
+}
+
+/**
+ * The form of `error` for the option `nativeErrors`.
+ * @param original the error of `fetch`. There is none if the client gave up on a lost gateway, or had no pool. Its stand-in has
+ * Chromium's message, because libraries recognize a network error by that.
+ */
+export function toNative(error: GlbpError, original: unknown): Failure {
+  if (error.code === 'ETIMEDOUT') return error
+  const native = typeof original === 'object' && original && Object.isExtensible(original)
+    ? original
+    : Object.assign(new TypeError('Failed to fetch'), { cause: error })
+  // An assignment would fail on a DOMException, whose `code` is read-only.
+  for (const name of ['code', 'attempts', 'outcomeUnknown'] as const)
+    Object.defineProperty(native, name, { value: error[name], enumerable: true, writable: true, configurable: true })
+  return native as Failure
+}

@@ -1,7 +1,7 @@
 import { Client } from './client.js'
 import type { Glbp, GlbpOptions } from './types.js'
 
-export { GlbpError } from './error.js'
+export { GlbpError, isGlbpError } from './error.js'
 export type {
   Attempt, Env, Explanation, Gateway, Glbp, GlbpEvents, GlbpInit, GlbpOptions, GlbpSocket, GlbpStream, Health, Labels, LoadBalancing,
   Pool, PoolGateway, Snapshot, Socket, StaticGateway, Status, Stream, Target,

@@ -9,12 +9,13 @@ export const SHARE_MAX = 65_535
 type ProbeOptions = NonNullable<GlbpOptions['probe']>
 
 /** The options with their defaults, and with absolute URLs. */
-export interface Settings extends Omit<GlbpOptions, 'probe'> {
+export interface Settings extends Omit<GlbpOptions, 'probe' | 'sharedSessions'> {
   agents: string[]
   staticList: PoolGateway[]
   urlRules: UrlRules
   probe: Required<Omit<ProbeOptions, 'intervalMs'>> & { intervalMs: number | undefined }
-  sharedSessions: boolean
+  /** Undefined if the application has not decided. */
+  sharedSessions: boolean | undefined
   deadAfter: number
   /** A lost host is dead at once. A paused VM looks the same, so the option `deadAfter` turns this off. */
   trustsHostLoss: boolean
@@ -102,6 +103,9 @@ export function checkOptions(options: GlbpOptions): void {
       method: word('HEAD', 'GET', 'OPTIONS'),
     }),
     idempotencyKey: word(true, false),
+    apiPaths: list((value, name) => (typeof value === 'string' && /^\/(?!\/)[^?#*]*$/.test(value))
+      || wrong(name, value, 'is not a path such as /api, which includes everything below it')),
+    nativeErrors: word(true, false),
     tries: number(1, 100),
     tryTimeout: timeLimit,
     timeout: timeLimit,
@@ -130,7 +134,7 @@ export function resolveOptions(options: GlbpOptions, env: Env): Settings {
     }),
     urlRules: { allow, secure: env.page?.window?.location?.protocol === 'https:' },
     probe: { path, intervalMs, timeoutMs, expect, method },
-    sharedSessions: options.sharedSessions ?? loadBalancing !== undefined,
+    sharedSessions: options.sharedSessions ?? (loadBalancing && true),
     deadAfter: options.deadAfter ?? DEAD_AFTER_MS,
     trustsHostLoss: options.deadAfter === undefined,
     // Clients of one origin that follow or trust different hosts must not start with each other's pools.

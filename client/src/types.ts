@@ -287,6 +287,18 @@ export interface GlbpOptions {
   }
   /** Sets an `Idempotency-Key` for requests that are not idempotent, so that they may be sent again. */
   idempotencyKey?: boolean
+  /**
+   * The paths of the API, each with everything below it. `glbp.fetch` passes requests for other paths to `fetch` unchanged.
+   * @default all paths
+   * @example ['/api', '/graphql']
+   */
+  apiPaths?: readonly string[]
+  /**
+   * Rejects with the error of `fetch` instead of a `GlbpError`, and adds `code`, `attempts` and `outcomeUnknown` to it.
+   * The client's own timeouts remain `GlbpError`.
+   * @default false
+   */
+  nativeErrors?: boolean
   /** Attempts per request. Default: 2, and a third if a gateway has failed. */
   tries?: number
   /** Milliseconds for one try, but not of an upload. Default: no limit. */

@@ -32,6 +32,21 @@ export function pathOf(target: string, gateways: readonly { url: string }[], ori
   throw new TypeError(`glbp: ${bareUrl(target)} is neither a path nor a url of a gateway (${bases.join(', ')}): give the path alone`)
 }
 
+/** Where a page or worker resolves relative URLs. A server has neither. */
+interface Scope {
+  location?: { origin: string; href?: string } | undefined
+  document?: { baseURI?: string } | undefined
+}
+
+/** Whether `target` belongs to a gateway or the page's origin, but to none of the option `apiPaths`. */
+export function isOutsideApi(target: string, apiPaths: readonly string[] | undefined, gateways: readonly { url: string }[], scope: Scope = {}): boolean {
+  const { location, document } = scope
+  if (!apiPaths || isForeign(target, gateways, location?.origin)) return false
+  const base = ABSOLUTE.test(target) ? undefined : (document?.baseURI ?? location?.href)
+  const { pathname } = new URL(pathOf(target, gateways, location?.origin), base?.startsWith('http') ? base : 'http://gateway')
+  return !apiPaths.some((path) => isUnder(pathname, cut(path)))
+}
+
 /** The urls that a pool may name. */
 export interface UrlRules {
   /** Origins; undefined: any. */

@@ -192,7 +192,7 @@ describe('on a simulated clock', () => {
     expect(ejected(load())).toEqual([home])
   })
 
-  it.each([[false, 20], [true, 6]])('sharedSessions: %s: %i of 20 requests with cookies fail', async (sharedSessions, failed) => {
+  it.each([[false, 5], [true, 6]])('sharedSessions: %s: %i of 20 requests of a new visitor with cookies fail', async (sharedSessions, failed) => {
     expect(await setUp(broken({ status: 500 }), { sharedSessions }).run(20, { credentials: 'include' })).toBe(failed)
   })
 

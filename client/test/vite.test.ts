@@ -102,6 +102,16 @@ describe('the plugin', () => {
       await expect(build({ ...options, build: { write: false, lib: { entry: join(root, 'main.js'), formats: ['es'] } } })).rejects.toThrow(text)
       await expect(createServer(options)).rejects.toThrow(text)
     })
+  it('prefetch names the lazy JS and CSS in a script of the page', async () => {
+    const root = mkdtempSync(join(tmpdir(), 'glbp-prefetch-'))
+    const files = { 'index.html': '<script type="module" src="/main.js"></script>', 'main.js': 'window.about = () => import("./about.js")',
+      'about.js': 'import "./about.css"; console.log(1)', 'about.css': 'p { color: red }' }
+    for (const [name, text] of Object.entries(files)) writeFileSync(join(root, name), text)
+    await build({ root, logLevel: 'silent', configFile: false, plugins: [glbp({ prefetch: true })] })
+    const [, script] = /<script defer src="(.*?)"/.exec(readFileSync(join(root, 'dist/index.html'), 'utf8'))!
+    expect(readFileSync(join(root, 'dist', script!), 'utf8')).toMatch(/\["about-[\w-]+\.js","about-[\w-]+\.css"\]/)
+    rmSync(root, { recursive: true })
+  })
   it('builds the section into the page', async () => {
     const root = folder(GOOD)
     const made = await build({

@@ -1,10 +1,10 @@
 import axios, { type AxiosError, type AxiosRequestConfig, type AxiosResponse, type InternalAxiosRequestConfig } from 'axios'
-import { GlbpError, type Attempt, type Glbp } from '../index.js'
+import { GlbpError, isGlbpError, type Attempt, type Glbp } from '../index.js'
 import { copyBody } from '../request/body.js'
 import type { ProgressOption } from '../request/capture.js'
 import { isSafe } from '../request/policy.js'
-import { bareUrl, isForeign } from '../url.js'
-import { createError, isGlbpError, isNetworkError, isTimeout, withCause } from './errors.js'
+import { bareUrl, isForeign, isOutsideApi } from '../url.js'
+import { createError, isNetworkError, isTimeout, withCause } from './errors.js'
 import { addedKey, plainHeaders, toHeaders, toInit, xsrfHeader, type HeaderValues } from './request.js'
 import { bare, transmit, type Outcome, type Transport } from './transport.js'
 
@@ -52,12 +52,12 @@ export class Call {
     this.#timeout = timeout > 0 && timeout <= TIMER_MAX_MS ? timeout : 0
   }
 
-  async run(glbp: Glbp): Promise<AxiosResponse> {
+  async run(glbp: Glbp, apiPaths?: readonly string[]): Promise<AxiosResponse> {
     const config = this.#config
     const stopListening = this.#listenForCancel()
     // A foreign baseURL is left to the client, which rejects it: it would silently switch off failover for every request.
     const isThirdParty = this.#url === config.url && isForeign(this.#url, glbp.gateways, globalThis.location?.origin)
-    const outcome = await (isThirdParty ? this.#sendDirectly() : this.#route(glbp))
+    const outcome = await (isThirdParty || isOutsideApi(this.#url, apiPaths, glbp.gateways, globalThis) ? this.#sendDirectly() : this.#route(glbp))
     const { response, error } = outcome
     for (const other of this.#responses.values()) if (other !== outcome) this.#discard(other)
     // The signal can still cancel a body that the app reads as a stream.

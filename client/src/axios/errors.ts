@@ -11,18 +11,17 @@ export const isTimeout = ({ code, message }: AxiosError, config: AxiosRequestCon
 export const isNetworkError = (error: AxiosError, config: AxiosRequestConfig): boolean =>
   axios.isAxiosError(error) && !REQUEST_ERROR.test(error.code ?? '') && !isTimeout(error, config)
 
-/** Another copy of the package may have created the client, so `instanceof` is not enough. */
-export const isGlbpError = (error: unknown): error is GlbpError => Array.isArray((error as Partial<GlbpError> | undefined)?.attempts)
+type Failure = Omit<GlbpError, 'name'>
 
 /** The error that axios would throw, for a request that the client gave up on. */
-export function createError(cause: GlbpError, config: InternalAxiosRequestConfig, timeout: number, request: unknown): AxiosError {
+export function createError(cause: Failure, config: InternalAxiosRequestConfig, timeout: number, request: unknown): AxiosError {
   if (cause.code !== 'ETIMEDOUT') return new axios.AxiosError('Network Error', 'ERR_NETWORK', config, request)
   const message = config.timeoutErrorMessage ?? (timeout ? `timeout of ${timeout}ms exceeded` : 'timeout exceeded')
   return new axios.AxiosError(message, config.transitional?.clarifyTimeoutError ? 'ETIMEDOUT' : 'ECONNABORTED', config, request)
 }
 
 /** Inserts the client's error into the chain of causes. */
-export function withCause(error: AxiosError, cause: GlbpError): AxiosError {
+export function withCause(error: AxiosError, cause: Failure): AxiosError {
   const hidden = { writable: true, configurable: true, enumerable: false }
   Object.defineProperty(cause, 'cause', { ...hidden, value: error.cause })
   Object.defineProperty(error, 'cause', { ...hidden, value: cause })

@@ -27,6 +27,6 @@ export function glbpAdapter(glbp: Glbp, { adapter }: GlbpAdapterOptions = {}): A
       warned = true
       console.warn("glbp: axios-retry multiplies the client's own retries: remove it")
     }
-    return new Call(config, { adapter, fetch: config.glbp?.fetch ?? options?.env?.fetch }).run(glbp)
+    return new Call(config, { adapter, fetch: config.glbp?.fetch ?? options?.env?.fetch }).run(glbp, options?.apiPaths)
   }
 }

@@ -21,6 +21,8 @@ export class Choice {
   /** The gateway that the page stays with. */
   #home: Member | undefined
   #returnAt = Infinity
+  /** The gateway of a browser that has no session yet. Only trouble replaces it. */
+  #provisional: Member | undefined
   /** The page's value of the label `stayOn`. */
   #label: string | undefined
 
@@ -29,6 +31,7 @@ export class Choice {
   #candidates: Candidate[] = []
   /** The home, or its stand-in while the home is in doubt. */
   #current: Member | undefined
+  #isPoolUnreachable = false
   #version = -1
   #updatedAt = 0
 
@@ -51,8 +54,19 @@ export class Choice {
     if (options.sharedSessions) return undefined
     const hasCookies = init
       ? init.credentials === 'include' || init.headers?.has('Cookie') || (registry.servesPage && init.credentials !== 'omit')
-      : registry.servesPage || (env.page && this.#sessions.exists(BROWSER_SESSION))
+      : registry.servesPage || (env.page && (this.#provisional ?? this.#sessions.exists(BROWSER_SESSION)))
     return hasCookies ? BROWSER_SESSION : undefined
+  }
+
+  /** Whether this is the browser's session, and no gateway can have its state yet. `tie` ends that. */
+  isProvisional(session: string | undefined): boolean {
+    if (session !== BROWSER_SESSION || this.#methodName === 'host-dependent' || this.#sessions.awaitsPool(session)) return false
+    return this.#claims(session).every((member) => member.isSpare && !this.#sessions.canHold(member))
+  }
+
+  /** Begins the browser's session, unless it has begun. */
+  tie(member: Member): void {
+    if (this.isProvisional(BROWSER_SESSION)) this.#sessions.assign(BROWSER_SESSION, (this.#provisional = member))
   }
 
   /**
@@ -63,7 +77,9 @@ export class Choice {
   pick(session?: string, tried?: ReadonlySet<Member>, proven?: Member): Member | undefined {
     if (session !== undefined) {
       const member = this.peek(session)
-      if (member) this.#sessions.assign(session, member)
+      if (!member) return undefined
+      if (this.isProvisional(session)) this.#visit.use((this.#provisional = member).url)
+      else this.#sessions.assign(session, member)
       return member
     }
     this.#update()
@@ -79,7 +95,7 @@ export class Choice {
   peek(session: string): Member | undefined {
     this.#update()
     return this.#claims(session).find((member) => this.#sessions.canHold(member))
-      ?? (session === BROWSER_SESSION ? this.#current : this.#orderFor(session)[0])
+      ?? (session === BROWSER_SESSION ? this.#provisionalOrCurrent() : this.#orderFor(session)[0])
   }
 
   /** The gateway that has a session now, even if it is about to lose it. */
@@ -141,6 +157,7 @@ export class Choice {
 
   moveTo(member: Member): void {
     this.#home = member
+    this.#provisional &&= member
     this.#core.registry.version++
   }
 
@@ -222,8 +239,8 @@ export class Choice {
     return [
       member.isDown,
       !alive,
-      inDoubt,
-      weight === 0,
+      inDoubt || (this.#isPoolUnreachable && !member.isSpare),
+      weight === 0 && !(this.#isPoolUnreachable && member.isSpare),
       member.pausedUntil > env.now(),
       this.#label !== undefined && labels?.[stayOn] !== this.#label,
     ]
@@ -253,6 +270,13 @@ export class Choice {
     ])
   }
 
+  /** The first pool or a latency may move the page while a response that sets a cookie is on its way. */
+  #provisionalOrCurrent(): Member | undefined {
+    const own = this.#provisional
+    const current = this.#current
+    return own && current && this.#ranked.includes(own) && compareRanks(this.#standing(own), this.#standing(current)) <= 0 ? own : current
+  }
+
   #claims(session: string): Member[] {
     return this.#sessions.claims(session, session === BROWSER_SESSION ? this.#origin() : undefined)
   }
@@ -266,7 +290,8 @@ export class Choice {
 
   /** The previous page's gateway, if it is still among the best. The best tier has only the origin, if that is usable. */
   #storedGateway(): Member | undefined {
-    const url = this.#visit.previous ?? (this.#core.env.page && this.#sessions.claims(BROWSER_SESSION, undefined)[0]?.url)
+    const { env, options } = this.#core
+    const url = this.#visit.previous ?? (env.page && !options.sharedSessions && this.#sessions.claims(BROWSER_SESSION, undefined)[0]?.url)
     return this.#candidates.find(({ member }) => member.url === url && member.latency.slowness === 1)?.member
   }
 
@@ -277,6 +302,7 @@ export class Choice {
     const members = registry.prune()
     this.#version = registry.version
     this.#updatedAt = now
+    this.#isPoolUnreachable = registry.isPoolUnreachable
     const weightOf = ({ entry, latency }: Member): number => (entry.weight || 1) / latency.slowness
     this.#ranked = sortByRank(members, (member) => [...this.#tier(member), rendezvous(this.#pageKey + member.url, weightOf(member))])
     const [first] = this.#ranked

@@ -80,6 +80,11 @@ export class Member {
     return this.entry.agent_state === 'silent' && this.entry.state === 'down'
   }
 
+  /** When it last responded to a probe or a request. */
+  get respondedAt(): number {
+    return Math.max(this.heardAt, this.lastRequest?.ok ? this.lastRequest.at : -Infinity)
+  }
+
   get hasFailed(): boolean {
     return this.health === 'failing' || this.health === 'dead'
   }

@@ -1,4 +1,5 @@
 import type { Core } from '../core.js'
+import { isBadGateway } from '../env.js'
 import { Timer } from '../time.js'
 import type { Health } from '../types.js'
 import { GRADE, type Member } from './member.js'
@@ -126,7 +127,7 @@ export class Monitor {
     member.lastProbe = env.wall()
     member.failures = outcome === 'ok' ? 0 : member.failures + 1
     if (member.failures <= 1 || member.health === 'healthy') this.#failingSince = now
-    const isGone = outcome === 'refused' || status === 502
+    const isGone = outcome === 'refused' || isBadGateway(status)
     member.failureLasts = now - this.#failingSince >= (isGone ? LASTING_GONE_MS : LASTING_MS)
     member.countResult(GRADE[outcome] > 0)
     if (GRADE[outcome] > 0 && status !== 429) member.latency.addProbe(ms, now)

@@ -1,7 +1,7 @@
 import type { Core } from '../core.js'
 import type { Choice } from './choice.js'
 import type { Member } from './member.js'
-import { ANY_ROUTE, CONTROL_SUCCESSES, ROUTES_MAX, Trial, type Result } from './trial.js'
+import { ANY_ROUTE, CONTROL_SUCCESSES, MANY_ROUTES, patternsOf, ROUTES_MAX, Trial, type Result } from './trial.js'
 
 /** A gateway is suspected after this many failures in a row, overall or of one route, or when half of `WINDOW` requests have failed. */
 const CONSECUTIVE_FAILURES = 5
@@ -15,10 +15,12 @@ const RESULT_TTL_MS = 3 * EJECTION_MAX_MS
 /** A route fails everywhere once it has failed at all other gateways, or at this many. It is then ignored for a while. */
 const CONTROLS_MAX = 4
 const IGNORE_MS = 60_000
+/** A request without a response counts as failed after this time, unless its route is known to take long. */
+const OVERDUE_MS = 5000
 
 interface History {
   results: Result[]
-  /** Each route's latest failures since its last success. Those of a rare route do not fit in the window. */
+  /** Each route's and pattern's latest failures since its last success. Those of a rare route do not fit in the window. */
   runs: Map<string, Result[]>
   ejections: number
 }
@@ -34,6 +36,8 @@ export class Outliers {
   readonly #trials = new Map<Member, Trial>()
   /** Routes that fail everywhere, until when they are ignored, and each gateway's successes in a row since. */
   readonly #ignored = new Map<string, { until: number; streaks: Map<Member, number> }>()
+  /** The longest response time of each route that has been overdue and then succeeded. */
+  readonly #slowestMs = new Map<string, number>()
 
   constructor(core: Core, choice: Choice) {
     this.#core = core
@@ -44,9 +48,19 @@ export class Outliers {
   divert(chosen: Member, route: string): Member {
     this.#expire()
     const trial = this.#trials.get(chosen)
-    const failedAt = this.#ignored.has(route) ? undefined : trial?.failedAt(route)
+    const failedAt = this.#isIgnored(route) ? undefined : trial?.failedAt(route)
     if (!trial || !failedAt || trial.takeRecheck(route, this.#core.env.now())) return chosen
     return this.#choice.usable().find((member) => !failedAt.has(member)) ?? chosen
+  }
+
+  overdueMs(route: string): number {
+    return Math.max(OVERDUE_MS, 2 * (this.#slowestMs.get(route) ?? 0))
+  }
+
+  /** An overdue request has been served after all. Its route is slow, like a long poll, so what was held against it is void. */
+  tookLong(route: string, ms: number): void {
+    setRecent(this.#slowestMs, route, Math.max(ms, this.#slowestMs.get(route) ?? 0))
+    this.#drop(route)
   }
 
   record(result: Result): void {
@@ -54,7 +68,7 @@ export class Outliers {
     const { member, route, ok, startedAt } = result
     this.#expire()
     this.#reviewIgnored(result)
-    if (registry.isOffline || member.hasFailed || startedAt < member.ejectedUntil || (!ok && this.#ignored.has(route))) return
+    if (registry.isOffline || member.hasFailed || startedAt < member.ejectedUntil || (!ok && this.#isIgnored(route))) return
     const history = this.#history(member)
     addResult(history, result, env.now())
     for (const [suspect, trial] of this.#trials) if (suspect !== member) this.#compare(trial, result)
@@ -84,7 +98,7 @@ export class Outliers {
   #onFailure({ member, route, startedAt }: Result): void {
     const { env, registry } = this.#core
     const trial = this.#trials.get(member) ?? this.#openTrial(member, route)
-    if (!trial || this.#ignored.has(route)) return
+    if (!trial || this.#isIgnored(route)) return
     if (!trial.isProvenFor(route, startedAt)) return trial.add(route, !this.#ignored.has(ANY_ROUTE))
     const ms = Math.min(EJECTION_MS * 2 ** this.#history(member).ejections++, EJECTION_MAX_MS)
     this.#trials.delete(member)
@@ -93,12 +107,12 @@ export class Outliers {
   }
 
   #openTrial(member: Member, failedRoute: string): Trial | undefined {
-    const failures = suspiciousFailures(this.#history(member), failedRoute)
+    const { failures = [], pattern } = findSuspicion(this.#history(member), failedRoute) ?? {}
     const [first] = failures
     if (!first) return undefined
     const trial = new Trial(member, this.#core.env.now())
     this.#trials.set(member, trial)
-    for (const { route } of failures) trial.add(route, !this.#ignored.has(ANY_ROUTE))
+    for (const { route } of failures) trial.add(pattern ?? route, !this.#ignored.has(ANY_ROUTE))
     // Retries, and clients that spread their requests, have results from other gateways already.
     const controls = this.#choice.usable().filter((other) => other !== member).flatMap((other) =>
       this.#history(other).results.filter(({ route, startedAt }) => trial.has(route) && startedAt >= first.startedAt).slice(-CONTROL_SUCCESSES))
@@ -111,16 +125,25 @@ export class Outliers {
     const failedAt = trial.failedAt(result.route)
     if (result.ok || !failedAt) return
     if (failedAt.size > CONTROLS_MAX || this.#choice.usable().every((member) => failedAt.has(member)))
-      this.#ignore(trial.has(result.route) ? result.route : ANY_ROUTE)
+      this.#ignore(trial.keyOf(result.route) ?? ANY_ROUTE)
   }
 
   #ignore(route: string): void {
-    const { env, registry } = this.#core
-    this.#ignored.set(route, { until: env.now() + IGNORE_MS, streaks: new Map() })
-    for (const trial of this.#trials.values()) trial.drop(route)
-    for (const history of registry.list.map((member) => this.#history(member))) {
-      history.results = history.results.filter((result) => result.route !== route)
-      history.runs.delete(route)
+    this.#ignored.set(route, { until: this.#core.env.now() + IGNORE_MS, streaks: new Map() })
+    this.#drop(route)
+  }
+
+  #isIgnored(route: string): boolean {
+    return this.#ignored.size > 0 && patternsOf(route).some((pattern) => this.#ignored.has(pattern))
+  }
+
+  /** Forgets the results of a route or pattern. */
+  #drop(route: string): void {
+    const isOther = (result: Result): boolean => !patternsOf(result.route).includes(route)
+    for (const trial of this.#trials.values()) trial.drop(trial.keyOf(route) ?? route)
+    for (const history of this.#core.registry.list.map((member) => this.#history(member))) {
+      history.results = history.results.filter(isOther)
+      for (const [pattern, run] of history.runs) history.runs.set(pattern, run.filter(isOther))
     }
     this.#expire()
   }
@@ -149,15 +172,22 @@ export class Outliers {
 
 const unexpired = (results: readonly Result[], now: number): Result[] => results.filter(({ startedAt }) => now - startedAt < RESULT_TTL_MS)
 
+/** Sets an entry, and removes the one that was set longest ago if the map is full. */
+function setRecent<T>(map: Map<string, T>, route: string, value: T): void {
+  map.delete(route)
+  map.set(route, value)
+  const [oldest = route] = map.keys()
+  if (map.size > ROUTES_MAX) map.delete(oldest)
+}
+
 function addResult(history: History, result: Result, now: number): void {
   const { runs } = history
-  const run = runs.get(result.route) ?? []
   history.results = [...unexpired(history.results, now), result].slice(-WINDOW)
-  runs.delete(result.route)
-  if (result.ok) return
-  runs.set(result.route, [...unexpired(run, now), result].slice(-CONSECUTIVE_FAILURES))
-  const [oldest = result.route] = runs.keys()
-  if (runs.size > ROUTES_MAX) runs.delete(oldest)
+  if (result.ok && !runs.size) return
+  for (const pattern of patternsOf(result.route)) {
+    if (result.ok) runs.delete(pattern)
+    else setRecent(runs, pattern, [...unexpired(runs.get(pattern) ?? [], now), result].slice(-CONSECUTIVE_FAILURES))
+  }
 }
 
 function hasRecovered({ results, runs }: History, now: number): boolean {
@@ -165,10 +195,12 @@ function hasRecovered({ results, runs }: History, now: number): boolean {
     && [...runs.values()].every((run) => unexpired(run, now).length < CONSECUTIVE_FAILURES)
 }
 
-/** The failures that justify a trial, or none. */
-function suspiciousFailures({ results, runs }: History, route: string): Result[] {
+/** The failures that justify a trial, if any. If they come from many routes of one pattern, the trial follows the pattern. */
+function findSuspicion({ results, runs }: History, route: string): { failures: Result[]; pattern?: string } | undefined {
   const failures = results.filter(({ ok }) => !ok)
-  if (failures.length >= WINDOW / 2) return failures
+  if (failures.length >= WINDOW / 2) return { failures }
   const latest = results.slice(-CONSECUTIVE_FAILURES).filter(({ ok }) => !ok)
-  return [latest, runs.get(route)].find((run) => run?.length === CONSECUTIVE_FAILURES) ?? []
+  if (latest.length === CONSECUTIVE_FAILURES) return { failures: latest }
+  return patternsOf(route).map((pattern) => ({ pattern, failures: runs.get(pattern) ?? [] })).find(({ pattern, failures: run }) =>
+    run.length === CONSECUTIVE_FAILURES && (pattern === route || new Set(run.map((result) => result.route)).size >= MANY_ROUTES))
 }

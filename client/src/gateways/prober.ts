@@ -161,7 +161,9 @@ export class Prober {
     const isNew = member.failures <= 1 || member.suspected
     const others = this.#choice.ranked().filter((other) => other !== member && (isPromising(other) || (isNew && this.#isStale(other))))
     // A probe in flight costs nothing more. It also keeps a slow network from setting off probes of the whole pool.
-    return sortByRank(others, (other) => [!isPromising(other), !this.#monitor(other).probing])
+    // But if nothing of the pool has ever responded, only a spare can tell an unreachable pool from a slow network.
+    const needsSpare = !this.#core.registry.hasPoolResponded
+    return sortByRank(others, (other) => [!isPromising(other), !(needsSpare && other.isSpare), !this.#monitor(other).probing])
   }
 
   /** Resolves with the first of `members` whose probe is accepted. */

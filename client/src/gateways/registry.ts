@@ -37,6 +37,17 @@ export class Registry {
     return this.offlineAt < Infinity
   }
 
+  /** Whether a gateway of the pool has ever responded. Until then, the pool may list addresses that this client cannot reach. */
+  get hasPoolResponded(): boolean {
+    return this.list.some((member) => !member.isSpare && member.respondedAt > -Infinity)
+  }
+
+  /** Whether only the static list has ever responded, and a probe has found a gateway of the pool in trouble. */
+  get isPoolUnreachable(): boolean {
+    return !this.hasPoolResponded && this.list.some(({ isSpare, health }) => !isSpare && health !== 'healthy')
+      && this.list.some(({ url, outcome }) => outcome === 'ok' && this.#staticUrls.has(url))
+  }
+
   /** Whether any gateway is reachable. Requests count for more than probes, and probes for more than the pool. */
   get isReachable(): boolean {
     const now = this.#env.now()

@@ -7,7 +7,7 @@ const RELIABLE_STREAK = 10
 /** Stands for the routes that have not been tried at the suspect. */
 export const ANY_ROUTE = '*'
 /** With this many failing routes, the suspect probably fails the others too. */
-const MANY_ROUTES = 3
+export const MANY_ROUTES = 3
 export const ROUTES_MAX = 100
 const TRIAL_MS = 60_000
 /** A recheck can hang, or end without a result. The next one follows after this time. */
@@ -25,6 +25,12 @@ export interface Result {
 export function routeOf(method: string, path: string): string {
   const segments = path.replace(/[?#].*/s, '').split('/').filter(Boolean)
   return [method, ...segments.map((segment) => (/\d/.test(segment) && !/^v\d+$/.test(segment) ? ':id' : segment))].join('/')
+}
+
+/** The route, then the patterns that have a wildcard for one of its segments. Any segment may be a name, like the title of a post. */
+export function patternsOf(route: string): string[] {
+  const parts = route.split('/')
+  return parts.map((_, wild) => parts.map((part, index) => (wild && index === wild ? '*' : part)).join('/'))
 }
 
 /** Compares a suspected gateway with the others. As with probes, it must fail both before and after they succeed. */
@@ -47,13 +53,18 @@ export class Trial {
     this.#openedAt = now
   }
 
+  /** The route or pattern under which this trial follows a route, if it does. */
+  keyOf(route: string): string | undefined {
+    return patternsOf(route).find((pattern) => this.#routes.has(pattern))
+  }
+
   has(route: string): boolean {
-    return this.#routes.has(route)
+    return this.keyOf(route) !== undefined
   }
 
   /** The gateways that a request should avoid; undefined if this trial does not concern it. */
   failedAt(route: string): Set<Member> | undefined {
-    return this.#routes.get(route) ?? this.#routes.get(ANY_ROUTE)
+    return this.#routes.get(this.keyOf(route) ?? ANY_ROUTE)
   }
 
   /** Adds a route that has failed at the suspect. @param mayWiden whether the trial may extend to all routes. */
@@ -71,7 +82,7 @@ export class Trial {
   addControl({ member, route, ok, startedAt }: Result): void {
     const failedAt = this.failedAt(route)
     if (!failedAt || failedAt.has(member)) return
-    const key = `${member.url} ${route}`
+    const key = `${member.url} ${this.keyOf(route)}`
     const streak = this.#streaks.get(key) ?? 0
     if (this.has(route)) this.#streaks.set(key, ok ? streak + 1 : 0)
     if (!ok) {
@@ -81,14 +92,14 @@ export class Trial {
       this.#successes = 0
       this.#provenAt = Infinity
     } else if (this.has(route)) {
-      this.#served.add(route)
+      this.#served.add(this.keyOf(route) ?? route)
       if (++this.#successes === CONTROL_SUCCESSES) this.#provenAt = startedAt
     }
   }
 
   /** Whether other gateways were known to serve this route at the given time. */
   isProvenFor(route: string, at: number): boolean {
-    return this.#served.has(route) && at >= this.#provenAt
+    return this.#served.has(this.keyOf(route) ?? route) && at >= this.#provenAt
   }
 
   /** Whether this request should go to the suspect, to decide the trial. */

@@ -157,7 +157,10 @@ export abstract class Connection<T extends Source> {
     if (this.ended) return
     if (!member) return this.#connect()
     const mustLeave = (): boolean => {
-      if (!member.isDown && member.entry.weight > 0) return false
+      const { session } = this
+      // A connection that was opened at the provisional gateway follows the session to where it has begun.
+      const isAstray = session !== undefined && !choice.isProvisional(session) && choice.peek(session) !== member
+      if (!member.isDown && member.entry.weight > 0 && !isAstray) return false
       const next = choice.pick(this.session, new Set([member]))
       return !!next && next !== member && !next.isDown && (member.isDown || next.entry.weight > 0)
     }

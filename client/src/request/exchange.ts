@@ -1,6 +1,6 @@
 import type { Diagnostics } from '../diagnostics.js'
 import { abortReason } from '../env.js'
-import { GlbpError } from '../error.js'
+import { GlbpError, toNative } from '../error.js'
 import type { Member } from '../gateways/member.js'
 import { Timer } from '../time.js'
 import { joinUrl } from '../url.js'
@@ -188,24 +188,30 @@ export class Exchange {
 
   /** Settles with the latest response, or with an error if there was none. */
   #finish(): void {
-    const { diagnostics, registry, retries } = this.#context
+    const { diagnostics, options, registry, retries } = this.#context
     const winner = this.#responded
     this.#cleanUp(winner)
     if (winner?.response) this.#resolve(winner.response)
-    else this.#reject(this.#error())
+    else this.#reject(options.nativeErrors ? toNative(this.#error(), this.#errorOfFetch) : this.#error())
     const ending = winner?.ending ?? this.#latest?.ending ?? 'timeout'
     if (ending === 'cancelled') return
-    if (winner) this.#reportFailover(winner)
+    if (winner) this.#reportWinner(winner)
     registry.lastRequestFailed = isFailure(ending)
     if (!isFailure(ending)) return retries.requestSucceeded()
     retries.requestFailed(symptomOf(ending, this.#latest?.member), this.#startedAt, this.#attempts.length > 1)
     diagnostics.requestFailed(this.#request)
   }
 
-  #reportFailover({ member, ending }: Transmission): void {
+  #reportWinner({ member, ending }: Transmission): void {
     const [first] = this.#attempts
-    const isServed = typeof ending === 'number' && ending < 500
-    if (isServed && first?.verdict && first.member !== member && this.#session === undefined) this.#context.outliers.servedElsewhere(first.member, member)
+    if (typeof ending !== 'number' || ending >= 500) return
+    if (first?.verdict && first.member !== member && this.#session === undefined) this.#context.outliers.servedElsewhere(first.member, member)
+    this.#routing.tieTo(member)
+  }
+
+  /** An attempt that the client ended itself has only the error of that abort. */
+  get #errorOfFetch(): unknown {
+    return this.#attempts.filter(({ ending }) => ending === 'network' || ending === 'cancelled').pop()?.error
   }
 
   #error(): GlbpError {

@@ -1,8 +1,7 @@
 // What happens to a request in flight, as pure functions. docs/client.md gives the reasons.
+import { isBadGateway } from '../env.js'
 
 export const POLICY = {
-  /** Statuses with which a proxy reports a failure of the BFF behind it. */
-  retryStatuses: [502, 503, 504],
   /** Attempts that need no evidence from a probe. */
   freeAttempts: 2,
   /** A request that crashes its BFF takes down this many gateways at most. */
@@ -18,6 +17,8 @@ export const POLICY = {
   poolWaitMs: 15_000,
   /** How long a request waits for the first pool or probe if it has a gateway, but a wrong guess would do harm. */
   evidenceWaitMs: 1000,
+  /** How long a response vouches for a gateway. This exceeds the probe interval, so the writes of a busy page never wait. */
+  evidenceTtlMs: 7500,
 }
 
 /**
@@ -45,7 +46,7 @@ export interface Progress {
 
 export const isSafe = (method: string): boolean => ['GET', 'HEAD', 'OPTIONS'].includes(method)
 export const isIdempotent = (method: string): boolean => isSafe(method) || ['PUT', 'DELETE'].includes(method)
-export const isFailure = (ending: Ending): boolean => typeof ending !== 'number' || POLICY.retryStatuses.includes(ending)
+export const isFailure = (ending: Ending): boolean => typeof ending !== 'number' || isBadGateway(ending) || ending === 503 || ending === 504
 const isSuccess = (ending: Ending): boolean => typeof ending === 'number' && ending >= 200 && ending < 300
 const hasAttemptsLeft = ({ attempts, tries = POLICY.maxAttempts }: Progress): boolean => attempts < tries
 

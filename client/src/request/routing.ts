@@ -9,7 +9,7 @@ import type { PoolSync } from '../pool/sync.js'
 import { Timer } from '../time.js'
 import { isUnder, pathOf } from '../url.js'
 import type { Captured } from './capture.js'
-import { POLICY } from './policy.js'
+import { isSafe, POLICY } from './policy.js'
 
 export interface RoutingContext extends Core {
   readonly choice: Choice
@@ -33,8 +33,22 @@ export class Routing {
     this.#timer = new Timer(context.env)
   }
 
+  /** The session that holds the request to its gateway. Before the browser's session has begun, nothing does. */
   get session(): string | undefined {
+    return this.#isProvisional ? undefined : this.#ownSession
+  }
+
+  get #ownSession(): string | undefined {
     return this.#context.choice.sessionOf(this.#request.glbp.key, this.#request.init)
+  }
+
+  get #isProvisional(): boolean {
+    return this.#request.glbp.key === undefined && this.#context.choice.isProvisional(this.#ownSession)
+  }
+
+  /** The gateway gets a write, or has responded with a status below 500. Either may create a session there. */
+  tieTo(member: Member): void {
+    if (this.#isProvisional) this.#context.choice.tie(member)
   }
 
   /** @throws TypeError for a foreign URL. */
@@ -53,6 +67,7 @@ export class Routing {
   async start(timeoutMs: number, send: (member: Member | undefined) => void): Promise<void> {
     const { registry, sync, choice, prober } = this.#context
     if (!registry.list.length && sync.started) await this.#waitWhile(() => !registry.list.length, POLICY.poolWaitMs)
+    this.#warnIfUndecided()
     const named = this.#namedGateway()
     if (named) return send(named)
     let member = this.#choose()
@@ -61,14 +76,17 @@ export class Routing {
       if (this.#isGuess(member)) {
         await this.#waitWhile(() => {
           if (this.session !== undefined || !member?.passesProbes || registry.isConfirmed) member = this.#choose()
-          if (member?.lastProbe === null) prober.check(member)
+          if (member && !this.#isFresh(member.probedAt)) prober.check(member)
           return this.#isGuess(member)
         }, Math.min(POLICY.evidenceWaitMs, timeoutMs / 4))
       }
       const verdict = this.sessionVerdict()
       if (verdict) await verdict
     }
-    if (!this.#cancelled) send(this.session === undefined ? member : choice.pick(this.session))
+    if (this.#cancelled) return
+    if (this.session !== undefined) member = choice.pick(this.session)
+    else if (member && this.#request.kind !== 'read' && !isSafe(this.#request.init.method)) this.tieTo(member)
+    send(member)
   }
 
   /** If the session's gateway is failing: resolves when it has recovered, or has failed for long enough to lose the session. */
@@ -83,6 +101,14 @@ export class Routing {
     this.#endWait()
   }
 
+  #warnIfUndecided(): void {
+    const { options, pool } = this.#context
+    if (options.sharedSessions !== undefined || pool?.load_balancing === 'host-dependent') return
+    if (this.#request.glbp.key !== undefined || this.#ownSession === undefined) return
+    this.#context.warnOnce('requests that may carry cookies stay with one gateway, which switches off most of the balancing. '
+      + 'Set the option sharedSessions: true if every gateway knows every session, and false otherwise')
+  }
+
   /** A Request that could be lost on its way to another gateway goes where its URL says. In a session, that loss must be certain. */
   #namedGateway(): Member | undefined {
     const { env, choice } = this.#context
@@ -95,18 +121,24 @@ export class Routing {
   #choose(): Member | undefined {
     const { choice, outliers } = this.#context
     if (this.session !== undefined) return choice.peek(this.session)
-    const member = choice.pick()
+    const member = choice.pick(this.#ownSession)
     return member && outliers.divert(member, this.route)
   }
 
-  /** Whether the first pool or probe, which is about to arrive, may speak against this gateway. */
+  /** Whether a pool or probe that is about to arrive may speak against this gateway. */
   #isGuess(member: Member | undefined): boolean {
     const { registry, sync, choice, prober } = this.#context
     if (!member || !sync.started) return false
     if (this.session !== undefined && sync.expectsPool && choice.needsPool(this.session)) return true
-    if (this.#request.kind !== 'once' || registry.list.length < 2 || (member.heardAt > -Infinity && member.grade > 0)) return false
-    if (member.lastRequest?.ok || (registry.isConfirmed && member.entry.alive)) return false
-    return member.lastProbe === null || (member.failures === 1 && prober.isChecking(member))
+    if (this.#request.kind !== 'once' || registry.list.length < 2) return false
+    if (this.#isFresh(member.respondedAt) && (member.grade > 0 || member.lastRequest?.ok)) return false
+    const agentsWatch = registry.isConfirmed && sync.awake && !sync.lost && registry.hasPoolResponded
+    if (agentsWatch && member.entry.alive) return false
+    return !this.#isFresh(member.probedAt) || (member.failures === 1 && prober.isChecking(member))
+  }
+
+  #isFresh(at: number): boolean {
+    return this.#context.env.now() - at < POLICY.evidenceTtlMs
   }
 
   #waitWhile(isNeeded: () => boolean, limitMs: number): Promise<void> {

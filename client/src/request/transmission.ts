@@ -7,7 +7,7 @@ import { Timer } from '../time.js'
 import type { Attempt } from '../types.js'
 import { bareUrl } from '../url.js'
 import { Cancellation } from './cancellation.js'
-import { copyHeaders, type Captured } from './capture.js'
+import { copyHeaders, isUpload, type Captured } from './capture.js'
 import type { Credentials } from './credentials.js'
 import { isFailure, POLICY, type Ending } from './policy.js'
 import { symptomOf, type Retries } from './retries.js'
@@ -42,8 +42,11 @@ export class Transmission {
   readonly #controller = new AbortController()
   readonly #startedAt: number
   readonly #timeout: Timer
+  readonly #overdue: Timer
   readonly #unwatch: () => void
   #cancellation: Cancellation | undefined
+  /** Outlier detection has already counted it as failed. */
+  #isOverdue = false
 
   constructor(context: AttemptContext, member: Member, url: string, route: string, on: AttemptEvents) {
     this.member = member
@@ -54,6 +57,7 @@ export class Transmission {
     this.#on = on
     this.#startedAt = context.env.now()
     this.#timeout = new Timer(context.env)
+    this.#overdue = new Timer(context.env)
     this.#unwatch = context.prober.watch(member, () => {
       if (member.health === 'dead') this.#fail('dead', 'the gateway is lost')
       else on.troubled()
@@ -61,10 +65,11 @@ export class Transmission {
   }
 
   async send(request: Captured, timeoutMs: number): Promise<void> {
-    const { env, credentials, options } = this.#context
+    const { env, credentials, options, outliers } = this.#context
     const { init, glbp, kind, requestBody } = request
     const isCustom = !!(glbp.fetch ?? options.env?.fetch)
     this.#timeout.set(timeoutMs, () => this.#fail('timeout', 'timeout'))
+    if (!isUpload(request)) this.#overdue.set(outliers.overdueMs(this.#route), () => this.#onOverdue())
     this.#cancellation = new Cancellation(env, kind === 'idempotent' || kind === 'keyed')
     try {
       let moved: RequestInit | Promise<RequestInit> = {}
@@ -121,9 +126,16 @@ export class Transmission {
     return env.fetch(copy, { ...(requestBody ? rest : withBody), ...(repeatsHeaders && headers && { headers }) })
   }
 
+  /** The request counts against the gateway, but stays in flight. */
+  #onOverdue(): void {
+    this.#record(false)
+    this.#isOverdue = true
+  }
+
   #onProgress(): void {
     const { env, prober } = this.#context
     if (!this.running) return
+    this.#overdue.clear()
     this.member.transfers.set(this, env.now())
     // Data that comes at once may be from the browser's cache.
     if (env.now() - this.#startedAt >= this.member.latency.lateProbeMs) prober.heard(this.member)
@@ -133,6 +145,7 @@ export class Transmission {
     const status = statusOf(response)
     this.#stop()
     this.record.status = status
+    if (this.#isOverdue && status < 500) this.#context.outliers.tookLong(this.#route, this.record.ms)
     const pauseMs = status === 503 ? 1000 * Number(response.headers?.get?.('Retry-After')) : 0
     if (pauseMs > 0) this.#context.registry.pause(this.member, Math.min(pauseMs, POLICY.retryAfterMaxMs))
     this.#report(status)
@@ -159,6 +172,10 @@ export class Transmission {
 
   #count(ok: boolean): void {
     this.member.countResult(ok)
+    if (!this.#isOverdue) this.#record(ok)
+  }
+
+  #record(ok: boolean): void {
     this.#context.outliers.record({ member: this.member, route: this.#route, ok, startedAt: this.#startedAt })
   }
 
@@ -167,6 +184,7 @@ export class Transmission {
     this.running = false
     this.record.ms = this.#context.env.now() - this.#startedAt
     this.#timeout.clear()
+    this.#overdue.clear()
     this.#unwatch()
     this.#cancellation?.dispose()
     this.member.transfers.delete(this)

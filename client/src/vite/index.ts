@@ -1,6 +1,8 @@
+import { existsSync } from 'node:fs'
 import type { Plugin } from 'vite'
 import { parseFrontend, readFrontend, type Frontend } from './config.js'
 import { configPath } from './path.js'
+import { addPrefetch } from './prefetch.js'
 
 export { configPath, parseFrontend, type Frontend }
 
@@ -12,32 +14,41 @@ const PROXIED = '^/(pool|events)(/|\\?|$)'
 export interface GlbpPluginOptions {
   /** The gateway.json; from Vite's root, `file:`, or a path of Windows. Default `gateway.json`. */
   config?: string
+  /**
+   * Loads the lazy JS and CSS into the browser's cache after the page has loaded, so that lazy routes outlive the page's host.
+   * @default false
+   */
+  prefetch?: boolean
 }
 
 function checkOptions(options: unknown): void {
   if (typeof options !== 'object' || !options) throw new TypeError("glbp: the options are not an object: write glbp({ config: '...' })")
   for (const [name, value] of Object.entries(options)) {
-    if (name !== 'config') throw new TypeError(`glbp.${name} is unknown: use config`)
-    if (value !== undefined && typeof value !== 'string') throw new TypeError(`glbp.config: ${String(value)} is not a string`)
+    if (name !== 'config' && name !== 'prefetch') throw new TypeError(`glbp.${name} is unknown: use config, prefetch`)
+    const type = name === 'config' ? 'string' : 'boolean'
+    if (value !== undefined && typeof value !== type) throw new TypeError(`glbp.${name}: ${String(value)} is not a ${type}`)
   }
 }
 
 /** `import { agents, gateways } from 'virtual:glbp'`: the section `frontend` of a gateway.json. */
 export default function glbp(options: GlbpPluginOptions = {}): Plugin {
   checkOptions(options)
-  const { config = 'gateway.json' } = options
+  const { config = 'gateway.json', prefetch } = options
   let file = ''
   return {
     name: 'glbp',
     config({ root = process.cwd() }, { command }) {
       file = configPath(config, root)
-      const [agent] = command === 'serve' ? readFrontend(file).agents : []
+      // An app that wants only the prefetching needs no such file.
+      const isUnused = prefetch && !options.config && !existsSync(file)
+      const [agent] = command === 'serve' && !isUnused ? readFrontend(file).agents : []
       // In development the page may ask its own origin for the pool and its events, but for nothing else.
       const target = agent?.replace(/\/pool(\/[^/]*)?\/*$/, '')
       return target ? { server: { proxy: { [PROXIED]: { target, changeOrigin: true } } } } : {}
     },
     // The proxy stands in the server's config: as with Vite's own files, a change of this one starts the server anew.
     configResolved: ({ configFileDependencies }) => void configFileDependencies.push(file.replaceAll('\\', '/')),
+    ...(prefetch && { generateBundle: { order: 'post', handler: addPrefetch } }),
     resolveId: (id) => (id === MODULE ? RESOLVED : undefined),
     load(id) {
       if (id !== RESOLVED) return undefined

@@ -155,9 +155,9 @@ test('socket.io: the socket follows the page to another gateway', async (t) => {
   await until('the socket moves', async () => (await host()) === survivor);
 });
 
-test('Nuxt: its $fetch (ofetch) fails over', async (t) => {
+test('the Nuxt plugin's $fetch (ofetch) fails over', async (t) => {
   const shop = await open(t, { script: `import { $fetch } from 'ofetch';
-    Object.assign(window, { $fetch, defineNuxtPlugin: (plugin) => plugin() });
+    Object.assign(window, { $fetch, useRequestHeaders: () => ({}), defineNuxtPlugin: (plugin) => plugin({ vueApp: { use() {} } }) });
     export const { api } = require('./glbp.js').default.provide;` });
   const get = () => tab.evaluate(() => window.app.api('/api/whoami'));
   const survivor = shop.kill(await get());

@@ -66,11 +66,15 @@ export const pages = {
     // With answers of 60 ms, tabs whose requests went one by one would fall behind.
     await Promise.all(world.nodes.map((node) => node.fault({ work_ms: 60 })));
     // 160 requests a second would measure how much two cores can do: one costs Chromium 16 ms of them.
-    const { requests } = await hold(name, { world, context, tabs: 8, rate: 5, act: () => {
-      world.nodes[1].bff.kill('SIGKILL');
+    let victim;
+    const { requests, acted } = await hold(name, { world, context, tabs: 8, rate: 5, act: async ([tab]) => {
+      victim = await world.usedBy(tab);
+      victim.bff.kill('SIGKILL');
       return 'one BFF killed; 5 requests a second in each';
     } });
-    assert.ok(served(requests)['bff-1'] > 0 && served(requests)['bff-3'] > 0, 'the others served nothing');
+    // The tabs of a browser keep to one gateway, so either survivor may serve them all.
+    assert.ok(served(requests)[victim.name] > 0, `${victim.name} served nothing before the fault`);
+    assert.ok(Object.keys(served(requests, acted)).some((node) => node !== victim.name), 'the others served nothing');
   },
 
   async 'offline and back'({ name, world, context }) {
