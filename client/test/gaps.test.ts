@@ -31,7 +31,7 @@ function setUp(api: (isHome: boolean, path: string) => Answer, options: GlbpOpti
     }
     return seconds - served
   }
-  const used = () => new Set(world.calls.filter(({ path }) => path !== '/health').map(({ origin }) => origin))
+  const used = () => new Set(world.calls.filter(({ path }) => !/health|pool/.test(path)).map(({ origin }) => origin))
   return { world, glbp, home, run, used, load }
 }
 
@@ -87,7 +87,7 @@ describe('a session', () => {
   })
 })
 
-it.each<[Answer, GlbpInit]>([['down', {}], ['stall', {}], ['down', COOKIES]])('a POST after a pause avoids a gateway that is %j, with %j', async (answer, init) => {
+it.each<[Answer, GlbpInit]>([['down', {}], ['stall', {}], ['down', COOKIES], [{ status: 502 }, COOKIES]])('a POST after a pause avoids a gateway that is %j, with %j', async (answer, init) => {
   const { world, home, run } = setUp(() => ({}))
   await run(1, init)
   await world.pass(32_000)

@@ -120,7 +120,8 @@ for (const [problem, health] of Object.entries(brokenProbes)) {
 siteTest('a client on a server spreads requests by weight', async (site, expect) => {
   await site.gateways(3, echo)
   const gateways = site.urls.map((url, k) => ({ url, weight: k ? 100 : 200 }))
-  const glbp = createGlbp({ gateways, env: { random: seeded(1) } })
+  // The clock stands still, so that a busy machine makes no gateway look slow.
+  const glbp = createGlbp({ gateways, env: { random: seeded(1), now: () => 0 } })
   for (let k = 0; k < 400; k++) await text(glbp.fetch('/api'))
   for (const { url, weight } of gateways)
     expect(Math.abs(site.calls.filter(({ gateway }) => gateway === url).length - weight)).toBeLessThan(40)

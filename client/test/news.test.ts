@@ -221,6 +221,9 @@ describe('a session', () => {
   })
   it('by a cookie moves within 3 s when the agents confirm that its host is lost', async () => {
     const { world, ask, harm, change } = await begin()
+    // The first response begins the session.
+    await Promise.all([ask(cookies), world.pass(10)])
+    world.calls.length = 0
     harm('stall')
     const calls = Array.from({ length: 5 }, () => ask(cookies))
     await world.pass(1300)

@@ -80,9 +80,8 @@ export class Member {
     return this.entry.agent_state === 'silent' && this.entry.state === 'down'
   }
 
-  /** When it last responded to a probe or a request. */
-  get respondedAt(): number {
-    return Math.max(this.heardAt, this.lastRequest?.ok ? this.lastRequest.at : -Infinity)
+  get hasResponded(): boolean {
+    return this.heardAt > -Infinity || !!this.lastRequest?.ok
   }
 
   get hasFailed(): boolean {

@@ -39,7 +39,7 @@ export class Registry {
 
   /** Whether a gateway of the pool has ever responded. Until then, the pool may list addresses that this client cannot reach. */
   get hasPoolResponded(): boolean {
-    return this.list.some((member) => !member.isSpare && member.respondedAt > -Infinity)
+    return this.list.some((member) => !member.isSpare && member.hasResponded)
   }
 
   /** Whether only the static list has ever responded, and a probe has found a gateway of the pool in trouble. */

@@ -131,10 +131,13 @@ export class Routing {
     if (!member || !sync.started) return false
     if (this.session !== undefined && sync.expectsPool && choice.needsPool(this.session)) return true
     if (this.#request.kind !== 'once' || registry.list.length < 2) return false
-    if (this.#isFresh(member.respondedAt) && (member.grade > 0 || member.lastRequest?.ok)) return false
+    const { lastRequest, heardAt, probedAt, grade, failures, health } = member
+    if ((lastRequest?.ok && this.#isFresh(lastRequest.at)) || (grade > 0 && this.#isFresh(heardAt))) return false
     const agentsWatch = registry.isConfirmed && sync.awake && !sync.lost && registry.hasPoolResponded
     if (agentsWatch && member.entry.alive) return false
-    return !this.#isFresh(member.probedAt) || (member.failures === 1 && prober.isChecking(member))
+    // A verdict takes two failed probes, and is published just after the second.
+    const awaitsVerdict = failures === 1 || (failures === 2 && health === 'healthy')
+    return !this.#isFresh(probedAt) || (awaitsVerdict && prober.isChecking(member))
   }
 
   #isFresh(at: number): boolean {

@@ -61,7 +61,7 @@ test('Express: the rate limit reaches the app, and probes use none of it', async
   const result = await tab.evaluate(async () => {
     const { glbp } = window.app;
     const responses = [];
-    while (responses.length < 101) responses.push(await glbp.fetch('/api/whoami', { method: 'HEAD', credentials: 'include' }));
+    while (responses.length < 101) responses.push(await glbp.fetch('/api/whoami', { method: 'HEAD', glbp: { key: 'one gateway' } }));
     return [responses.findIndex(({ status }) => status === 429), responses.at(-1).headers.has('Retry-After'), glbp.status];
   });
   assert.deepEqual(result, [100, true, 'ok']);
