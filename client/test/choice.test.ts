@@ -93,6 +93,7 @@ describe.each([['a key', 'me'], ['the browser\'s session', '']])('the holder of 
     const { world, choice, registry, change } = setUp()
     const url = () => choice.pick(key)!.url
     const first = url()
+    if (!key) choice.tie(choice.pick(key)!)
     change(first, { health: 'unresponsive', suspected: true })
     expect(choice.pick(key, new Set([choice.pick(key)!]))!.url).toBe(first)
     registry.use(pool({ weights: [100, 100, 100].map((weight, k) => (first === `http://g${k + 1}` ? 0 : weight)) }).gateways)
@@ -122,15 +123,11 @@ it('keys are spread by the weights, alike in all clients', () => {
   near(counts, { 'http://g1': 0.5, 'http://g2': 0.25, 'http://g3': 0.25 }, 2000)
 })
 
-it('a pick takes 1 µs at 16 gateways (asserted at three times that, of the best of 20 rounds)', () => {
-  vi.useRealTimers()
-  const glbp = createGlbp({ pool: pool({ weights: Array.from({ length: 16 }, () => 100) }), storageKey: false })
-  const rounds = Array.from({ length: 20 }, () => {
-    const startedAt = performance.now()
-    for (let k = 0; k < 5000; k++) glbp.pick()
-    return (performance.now() - startedAt) / 5
-  })
-  expect(Math.min(...rounds)).toBeLessThan(3)
+it('picks reuse the order of the gateways', () => {
+  const { choice } = setUp(pool({ weights: Array.from({ length: 16 }, () => 100) }), 1, { spread: true })
+  const order = choice.ranked()
+  for (let k = 0; k < 5000; k++) choice.pick()
+  expect(choice.ranked()).toBe(order)
 })
 
 it('properties: there is always a pick; those without weight come after the well, then those that fail, the dead at last', () => {

@@ -43,7 +43,7 @@ export class Routing {
   }
 
   get #isProvisional(): boolean {
-    return this.#request.glbp.key === undefined && this.#context.choice.isProvisional(this.#ownSession)
+    return this.#context.choice.isProvisional(this.#ownSession)
   }
 
   /** The gateway gets a write, or has responded with a status below 500. Either may create a session there. */

@@ -155,7 +155,7 @@ test('socket.io: the socket follows the page to another gateway', async (t) => {
   await until('the socket moves', async () => (await host()) === survivor);
 });
 
-test('the Nuxt plugin's $fetch (ofetch) fails over', async (t) => {
+test('the $fetch (ofetch) of the Nuxt plugin fails over', async (t) => {
   const shop = await open(t, { script: `import { $fetch } from 'ofetch';
     Object.assign(window, { $fetch, useRequestHeaders: () => ({}), defineNuxtPlugin: (plugin) => plugin({ vueApp: { use() {} } }) });
     export const { api } = require('./glbp.js').default.provide;` });
