@@ -16,7 +16,7 @@ const RESULT_TTL_MS = 3 * EJECTION_MAX_MS
 const CONTROLS_MAX = 4
 const IGNORE_MS = 60_000
 /** A request without a response counts as failed after this time, unless its route is known to take long. */
-const OVERDUE_MS = 5000
+const OVERDUE_MS = 10_000
 
 interface History {
   results: Result[]
