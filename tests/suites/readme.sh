@@ -1,0 +1,13 @@
+# Three hosts built from the README's own text, under small faults, beside three without glbpd.
+root=yes
+packages=(debian-archive-keyring ca-certificates iproute2 openssl curl dnsmasq-base)
+servers=(systemd-container)
+node_modules=(client)
+
+prepare() {
+    deploy/package archive
+}
+
+run() {
+    npm --prefix client run build && tests/system/readme/run
+}

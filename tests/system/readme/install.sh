@@ -1,0 +1,96 @@
+# shellcheck shell=bash
+# Follows the "Install" section of README.md, block by block, as an administrator would.
+: "${dir:?}"
+repository=$PWD
+declare -a hosts
+
+# The README's ssh and scp reach the test hosts, and no others.
+ssh() {
+    [[ $1 == root@bff-[123] ]] && on "${1#root@bff-}" sh -c "cd /root && ${*:2}"
+}
+scp() {
+    local path=${2#*:}
+    # shellcheck disable=SC2029  # the path is meant to expand here
+    ssh "${2%%:*}" "cat >${path:-${1##*/}}" <"$1"
+}
+
+# split_blocks FILE HEADING DIR: writes the section's code blocks to DIR/NN.LANGUAGE.
+split_blocks() {
+    mkdir "$3"
+    awk -v heading="## $2" -v dir="$3" '
+        /^```/ { file = file || !inside ? "" : sprintf("%s/%02d.%s", dir, ++n, substr($0, 4)); next }
+        file { print >file; next }
+        /^##+ / { inside = $0 == heading }' "$1"
+}
+
+# run_script FILE: fails at its first failing command, also where the caller tests the result.
+run_script() {
+    export -f ssh scp on
+    (cd "$dir/admin" && bash -e -o pipefail -c "$(declare -p hosts); . $1")
+}
+
+# The first line of each nginx block says where it belongs.
+add_to_nginx() {
+    local host file
+    case $(head -n 1 "$1") in
+    *' /etc/nginx/'*) file=$(grep -om 1 '/etc/nginx/[a-z./]*' "$1") ;;
+    *'server block'*) file=/etc/nginx/shop.d/glbpd ;;
+    *) echo "an nginx block of the README does not say where it belongs" && return 1 ;;
+    esac
+    for host in 1 2 3; do
+        on $host tee -a "$file" <"$1" >/dev/null && on $host nginx -qt && on $host systemctl reload nginx || return 1
+    done
+}
+
+# The example becomes a module, from which users.mjs takes the client.
+add_to_app() {
+    mkdir -p "$dir/admin/node_modules" && ln -s "$repository/client" "$dir/admin/node_modules/glbp-client" &&
+        { sed 's/^export //' "$1" && echo 'export { glbp }'; } >"$dir/admin/app.mjs"
+}
+
+# The README's last paragraph, and the commands that it links to.
+add_virtual_address() {
+    local host settings
+    # shellcheck disable=SC2016  # Markdown, not a command
+    settings=$(grep -oP 'Add `\K"addresses":[^`]*' README.md) || return 1
+    split_blocks docs/forwarders.md Setup "$dir/forwarder"
+    for host in 1 2 3; do
+        on $host sed -i "s/\"name\": \"web\",/& $settings,/" /etc/glbpd/gateway.json &&
+            on $host sh -ec "$(cat "$dir"/forwarder/*.sh)" </dev/null || return 1
+    done
+    until_true 60 is_whole && until_true 60 is_spread
+}
+
+is_spread() {
+    [ "$(get shop '/api/orders?[1-40]' -H 'Connection: close' | grep -o '"node":"bff-."' | sort -u | wc -l)" = 3 ]
+}
+
+is_active_everywhere() {
+    local host
+    for host in 1 2 3; do
+        [ "$(get bff-$host /pool | grep -o '"state":"active"' | wc -l)" = 3 ] || return 1
+    done
+}
+
+follow_readme() {
+    local block
+    # The suite has built the archive before, so the README's first command only has to name it correctly.
+    mkdir -p "$dir"/admin/{deploy,build}
+    # shellcheck disable=SC2016  # for the script that this writes
+    printf '#!/bin/sh\n[ "$*" = archive ] && ln -sfn %s/build/package build/\n' "$repository" |
+        install /dev/stdin "$dir/admin/deploy/package"
+    split_blocks README.md Install "$dir/readme"
+    for block in "$dir"/readme/*; do
+        echo "--- $(head -n 1 "$block")"
+        ! grep -q 'glbpctl doctor' "$block" || until_true 60 is_active_everywhere || return 1
+        case $block in
+        *.sh) run_script "$block" ;;
+        *.nginx) add_to_nginx "$block" ;;
+        *.ts) add_to_app "$block" ;;
+        *) echo "this suite cannot follow a block in ${block##*.}" && false ;;
+        esac || return 1
+    done
+    [ "$(on 1 curl -so /dev/null -w '%{http_code}' http://10.0.0.2:8080/v1/catalog/nodes)" = 404 ] ||
+        { echo "the public port lists private addresses"; return 1; }
+    add_virtual_address
+}

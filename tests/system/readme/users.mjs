@@ -1,0 +1,59 @@
+// The app's users. Three per mode request a page and the API in turn, at a fixed rate. On SIGTERM, it prints how many
+// requests each mode lost.
+//
+//   users.mjs APP MODE…
+//
+//   plain     each user stays with one host, as with DNS round robin
+//   address   they use the virtual address, with a new connection for each request
+//   client    they use the README's example, which is the module APP
+import { get } from 'node:https';
+import { setTimeout as sleep } from 'node:timers/promises';
+import { createSecureContext } from 'node:tls';
+
+const PERIOD_MS = 250;
+const PATIENCE_MS = 20000;
+const secureContext = createSecureContext(); // one for each connection would cost more than the request
+const [app, ...modes] = process.argv.slice(2);
+
+const request = (url, signal) => new Promise((resolve, reject) => {
+  get(url, { agent: false, secureContext, signal }, (response) => {
+    const { statusCode: status } = response;
+    response.toArray().then((chunks) => resolve(new Response(Buffer.concat(chunks), { status })), reject);
+  }).on('error', reject);
+});
+
+async function makeUser(mode, i) {
+  if (mode !== 'client') {
+    const host = mode === 'plain' ? `bff-${i}` : 'shop';
+    return (path, signal) => request(`https://${host}.example.com${path}`, signal);
+  }
+  const { glbp } = await import(`${app}?user=${i}`);
+  return (path, signal) => glbp.fetch(path, { signal });
+}
+
+/** Why the request was lost, or null. The app's own error during a database outage is a response like any other. */
+async function lossOf(user, path) {
+  try {
+    const response = await user(path, AbortSignal.timeout(PATIENCE_MS));
+    const body = await response.text();
+    return response.ok || body.includes('told to fail') ? null : `status ${response.status}`;
+  } catch (error) {
+    return error.message;
+  }
+}
+
+const groups = await Promise.all(modes.map(async (mode) => (
+  { mode, results: [], users: await Promise.all([1, 2, 3].map((i) => makeUser(mode, i))) })));
+const stop = new AbortController();
+process.once('SIGTERM', () => stop.abort());
+for (let round = 0; !stop.signal.aborted; round++) {
+  for (const { users, results } of groups)
+    results.push(...users.map((user) => lossOf(user, round % 2 ? '/api/orders' : '/index.html')));
+  if (round === 2) console.log('users are ready');
+  await sleep(PERIOD_MS);
+}
+for (const { mode, results } of groups) {
+  const losses = (await Promise.all(results)).filter(Boolean);
+  console.log(`${mode}: lost ${losses.length} of ${[results.length, ...new Set(losses)].join(', ')}`);
+}
+process.exit(0);
