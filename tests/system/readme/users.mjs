@@ -5,7 +5,7 @@
 //
 //   plain     each user stays with one host, as with DNS round robin
 //   address   they use the virtual address, with a new connection for each request
-//   client    they use the README's example, which is the module APP
+//   client    they use the README's example, which is the module APP, and so request only the API
 import { get } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
@@ -28,7 +28,7 @@ async function makeUser(mode, i) {
     return (path, signal) => request(`https://${host}.example.com${path}`, signal);
   }
   const { glbp } = await import(`${app}?user=${i}`);
-  return (path, signal) => glbp.fetch(path, { signal });
+  return (_, signal) => glbp.fetch('/api/orders', { signal, credentials: 'include' });
 }
 
 /** Why the request was lost, or null. The app's own error during a database outage is a response like any other. */
