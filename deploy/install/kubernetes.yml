@@ -44,6 +44,10 @@ metadata: { name: gateway-nginx }
 data:
   default.conf: |
     map $http_upgrade $connection_upgrade { default upgrade; "" close; }
+    # Keeps event streams from using up the connections that the app needs.
+    map $request_uri $glbpd_kind { /pool/web poll; default wait; }
+    limit_conn_zone $glbpd_kind zone=glbpd_total:1m;
+    limit_conn_zone $glbpd_kind$binary_remote_addr zone=glbpd_client:1m;
     server {
         listen 443 ssl;
         ssl_certificate /etc/gateway-tls/tls.crt;
@@ -57,6 +61,8 @@ data:
         proxy_set_header Connection $connection_upgrade;
 
         location ~ ^/(pool|events)/web$ {
+            limit_conn glbpd_total 100;
+            limit_conn glbpd_client 25;
             proxy_pass http://127.0.0.1:8080;
             proxy_read_timeout 75s;  # longer than a long poll
         }
