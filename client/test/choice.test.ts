@@ -1,5 +1,5 @@
 import fc from 'fast-check'
-import { describe, expect, it, vi } from 'vitest'
+import { describe, expect, it } from 'vitest'
 import { Client } from '../src/client.js'
 import { createGlbp } from '../src/index.js'
 import type { Member } from '../src/gateways/member.js'
