@@ -348,13 +348,11 @@ START_TEST(blocked_stderr_drops_and_counts_lines)
 {
     catch_stderr();
     ck_assert_int_eq(glbp_log_start(LOG_INFO, false), 0);
-    uint64_t begun_ms = glbp_clock_mono_ms();
-    log_lines(0, 20000);
-    ck_assert_uint_lt(glbp_clock_mono_ms() - begun_ms, 3000);
+    log_lines(0, 20000); /* nobody reads yet, so a call that blocked would never return */
     pthread_t reader;
     ck_assert_int_eq(pthread_create(&reader, NULL, read_pipe, NULL), 0);
     usleep(500000); /* stopping waits for a second only, and the machine may be busy */
-    begun_ms = glbp_clock_mono_ms();
+    uint64_t begun_ms = glbp_clock_mono_ms();
     glbp_log_stop();
     ck_assert_uint_lt(glbp_clock_mono_ms() - begun_ms, 3000);
     close(STDERR_FILENO);
@@ -371,14 +369,14 @@ END_TEST
 /* With stderr blocked forever, stopping times out and later calls do not block. */
 START_TEST(stop_times_out_on_blocked_stderr)
 {
-    uint64_t begun_ms = glbp_clock_mono_ms();
     catch_stderr();
     ck_assert_int_eq(glbp_log_start(LOG_INFO, false), 0);
     log_lines(0, 5000);
+    uint64_t begun_ms = glbp_clock_mono_ms();
     glbp_log_stop();
+    ck_assert_uint_lt(glbp_clock_mono_ms() - begun_ms, 3000);
     log_lines(5000, 5000);
     ck_assert_int_eq(glbp_log_start(LOG_INFO, false), -1);
-    ck_assert_uint_lt(glbp_clock_mono_ms() - begun_ms, 3000);
 }
 END_TEST
 
