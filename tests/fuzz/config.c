@@ -14,6 +14,7 @@
 #include <unistd.h>
 
 #include "agent/config/config.h"
+#include "agent/config/coverage.h"
 #include "tests/fuzz/fuzz.h"
 
 #define FOLDER_FD 200
@@ -92,6 +93,16 @@ static void check_messages(int errors_n, const char *messages, size_t len, const
     FUZZ_REQUIRE(lines == (size_t)errors_n);
 }
 
+/* The agent compares the targets of the checks with the URL, so it must cope with every accepted
+ * one. */
+static void check_coverage(const struct glbp_group_section *group)
+{
+    bool covered = glbp_checks_cover_url(group);
+    for (size_t i = 0; i < group->checks_n; i++)
+        if (group->checks[i].kind == GLBP_CHECK_EXEC)
+            FUZZ_REQUIRE(covered || !glbp_check_is_decisive(&group->core, &group->checks[i]));
+}
+
 static void check_config(const struct glbp_config *config)
 {
     FUZZ_REQUIRE(glbp_node_valid(config->node, strlen(config->node)));
@@ -109,6 +120,7 @@ static void check_config(const struct glbp_config *config)
                          strcmp(config->groups[k].core.name, group->core.name) != 0);
         for (size_t k = 0; k < group->checks_n; k++)
             FUZZ_REQUIRE(group->checks[k].target[0] != '\0' && group->checks[k].name[0] != '\0');
+        check_coverage(group);
     }
 }
 
