@@ -27,7 +27,7 @@ static void check_script(const struct glbp_relay *relay)
         } else {
             at += strspn(at, "0123456789abcdef.:");
             FUZZ_REQUIRE(starts_with(at, " device iif drop\n") || starts_with(at, " drop\n") ||
-                         starts_with(at, " device oif\n"));
+                         starts_with(at, " device iif\n") || starts_with(at, " device oif\n"));
         }
     }
     free(script);
