@@ -114,7 +114,7 @@ struct glbp_config {
         struct glbp_certificate *certificate; /* for `listen`; NULL: plain HTTP */
         bool admin_on_public;
         bool exports; /* on the public address */
-        char *url; /* NULL if not set */
+        char *url;    /* NULL if not set */
         size_t hosts_n;
         char **hosts;
         uint32_t threads; /* 0: one per core, at most 4 */
