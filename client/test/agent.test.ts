@@ -79,7 +79,7 @@ describe.skipIf(!GLBPD).each(['http', 'https'])('a real agent that speaks %s', (
       node: 'bff-1', state_dir: '', control: '', transport: { listen: `127.0.0.1:${port}`, peers: ['127.0.0.1'] },
       http: { listen: `127.0.0.1:${port}`, admin_listen: '', tls: scheme === 'https' ? makeTls(folder) : undefined },
       groups: [{ name: 'web', id: 10, url: gateway, refresh_ms: 60_000,
-        checks: [{ url: `${gateway}/health`, interval_ms: 100 }] }],
+        checks: [{ url: `${gateway}/health`, interval_ms: 100, timeout_ms: 5000 }] }],
     }))
     agent = spawn(GLBPD!, ['-c', join(folder, 'gateway.json')], { stdio: 'ignore' })
     await vi.waitFor(async () => expect((await fetch(url)).ok).toBe(true), { timeout: 20_000, interval: 50 })
@@ -99,6 +99,8 @@ describe.skipIf(!GLBPD).each(['http', 'https'])('a real agent that speaks %s', (
       // A request of before there is a pool waits for it.
       expect(await (await glbp.fetch('/api')).text()).toBe('hello')
       const version = () => glbp.pool?.version ?? 0
+      // The first pool can precede the first check that passes.
+      await expect.poll(() => glbp.pool?.gateways[0]?.alive, { timeout: 10_000, interval: 20 }).toBe(true)
       for (const next of [false, true, false, true]) {
         const before = version()
         healthy = next
