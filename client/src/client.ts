@@ -1,6 +1,6 @@
 import { Diagnostics } from './diagnostics.js'
 import { Emitter } from './emitter.js'
-import { defaultEnv, isHidden, pageOrigin } from './env.js'
+import { defaultEnv, hasTimers, isHidden, pageOrigin } from './env.js'
 import { Choice } from './gateways/choice.js'
 import type { Member } from './gateways/member.js'
 import { Outliers } from './gateways/outliers.js'
@@ -122,7 +122,8 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
     registry.offlineAt = env.page?.window?.navigator?.onLine === false ? env.now() : Infinity
     if (!this.options.agents.length) this.choice.settleLabel()
     sync.start()
-    if (!isHidden(env)) this.#wake()
+    // A client that cannot work in the background polls and probes only while it makes requests.
+    if (!isHidden(env) && hasTimers(env)) this.#wake()
     // Listeners that are added right after `start` hear of the initial state too.
     void Promise.resolve().then(() => this.#publish())
   }

@@ -37,6 +37,16 @@ export const pageOrigin = (env: Env): string | undefined => env.page?.window?.lo
 
 export const isHidden = (env: Env): boolean => env.page?.document?.visibilityState === 'hidden'
 
+/** workerd forbids timers and requests at module level, and throws. */
+export function hasTimers(env: Env): boolean {
+  try {
+    env.after(0, () => undefined)()
+    return true
+  } catch {
+    return false
+  }
+}
+
 /** Whether this runs in a listener of an event with which the page ends. It may still count as visible then. */
 export const isUnloading = (env: Env): boolean => ['pagehide', 'unload'].includes((env.page?.window as Window | undefined)?.event?.type ?? '')
 

@@ -1,5 +1,6 @@
 import type { Core } from '../core.js'
 import type { Diagnostics } from '../diagnostics.js'
+import { hasTimers } from '../env.js'
 import { Timer } from '../time.js'
 import type { Attempt } from '../types.js'
 import { refreshMs } from './accept.js'
@@ -80,8 +81,8 @@ export class PoolSync {
 
   start(): void {
     this.started = true
-    // Even a hidden page needs a first pool.
-    if (!this.#core.pool) this.#follower.start()
+    // Even a hidden page needs a first pool. Without timers, the first request asks for it.
+    if (!this.#core.pool && hasTimers(this.#core.env)) this.#follower.start()
   }
 
   stop(): void {
