@@ -1,12 +1,15 @@
 // The client in workerd, which forbids timers and requests at module level, and drops those of a request that has ended.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { until } from '../../support/browser/until.mjs';
 import { startSingleAgent } from '../../support/single-agent.mjs';
 import { folder, PROJECT, ROOT, serve, startGateways } from './lib/servers.mjs';
 
+// The binary itself. The package's command can be a wrapper, whose child would outlive the test.
+const WORKERD = createRequire(join(PROJECT, 'package.json'))('workerd').default;
 const [KEEP_ALIVE] = /ctx\.waitUntil.*/.exec(readFileSync(join(ROOT, 'docs/client.md'), 'utf8'));
 
 const worker = (options, start) => `
@@ -44,7 +47,7 @@ async function startWorker(t, options, start) {
     'glbp.js': readFileSync(join(PROJECT, 'node_modules/glbp-client/dist/index.js')),
   });
   const { url } = await serve(t, (port) =>
-    [join(PROJECT, 'node_modules/.bin/workerd'), 'serve', join(dir, 'config.capnp'), `--socket-addr=http=127.0.0.1:${port}`]);
+    [WORKERD, 'serve', join(dir, 'config.capnp'), `--socket-addr=http=127.0.0.1:${port}`]);
   return async (query = '') => {
     const response = await fetch(`${url}/${query}`, { signal: AbortSignal.timeout(20000) });
     assert.equal(response.status, 200);
