@@ -135,7 +135,7 @@ class Site {
   /** Loads the page from `origin`, starts one of its clients with default options, and empties the journal. */
   async open(client, { origin = this.url, withAgents = true } = {}) {
     const gateways = this.hosts.map(({ url }) => url);
-    const options = withAgents ? { gateways, agents: gateways.map((url) => `${url}/pool/web`) } : { gateways };
+    const options = { gateways, sharedSessions: false, ...withAgents && { agents: gateways.map((url) => `${url}/pool/web`) } };
     await this.tab.goto(`${origin}/?${client}`);
     await until('the page loads', () => this.tab.evaluate(() => window.ready));
     await this.tab.evaluate((...args) => window.begin(...args), client, options);
