@@ -4,6 +4,7 @@ add_library(glbp-diagnose STATIC
     condition.c
     diagnose.c
     entries.c
+    facts.c
     forwarder.c
     history.c
     host.c
