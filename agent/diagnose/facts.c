@@ -1,9 +1,13 @@
-/* Looks up members in the facts of a group. */
+/* Simple queries on the facts of a group, which several parts of a diagnosis share. */
 #include "agent/diagnose/facts.h"
 
 #include <string.h>
+#include <sys/param.h>
 
+#include "agent/diagnose/parts.h"
 #include "proto/group/pool.h"
+
+#define RECURS_MIN_MS 1000
 
 const struct glbp_member_view *glbp_facts_member(const struct glbp_group_facts *group,
                                                  const char *node)
@@ -16,4 +20,14 @@ const struct glbp_member_view *glbp_facts_member(const struct glbp_group_facts *
 bool glbp_member_is_listed(const struct glbp_table *table, const struct glbp_member_view *member)
 {
     return member->alive || table->n == 0 || glbp_pool_find(table, member->node) != NULL;
+}
+
+bool glbp_diagnose_recurs(const struct glbp_group_facts *group, uint64_t at_ms, struct glbp_now now)
+{
+    return at_ms != 0 && now.mono_ms < at_ms + MAX(RECURS_MIN_MS, 2 * group->config->hello_ms);
+}
+
+bool glbp_diagnose_is_full(const struct glbp_group_facts *group, struct glbp_now now)
+{
+    return glbp_diagnose_recurs(group, group->full_ms, now);
 }

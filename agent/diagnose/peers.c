@@ -6,18 +6,6 @@
 #include "agent/base/log_line.h"
 #include "agent/diagnose/parts.h"
 
-#define RECURS_MIN_MS 1000
-
-bool glbp_diagnose_recurs(const struct glbp_group_facts *group, uint64_t at_ms, struct glbp_now now)
-{
-    return at_ms != 0 && now.mono_ms < at_ms + MAX(RECURS_MIN_MS, 2 * group->config->hello_ms);
-}
-
-bool glbp_diagnose_is_full(const struct glbp_group_facts *group, struct glbp_now now)
-{
-    return glbp_diagnose_recurs(group, group->full_ms, now);
-}
-
 /* A node with a duplicate name receives datagrams, but takes no part. */
 bool glbp_diagnose_is_alone(const struct glbp_group_facts *group)
 {
