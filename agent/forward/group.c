@@ -76,7 +76,7 @@ static void expect_moves(struct glbp_forward_group *group)
 static void replan(struct glbp_forward_group *group, uint64_t now_ms)
 {
     const struct glbp_roster *roster = &group->membership.roster;
-    bool was_in_ring[GLBP_ROSTER_MAX];
+    bool was_in_ring[GLBP_ROSTER_MAX] = {false};
     for (size_t i = 0; i < roster->n; i++)
         was_in_ring[i] = glbp_plan_in_ring(&group->plan, &roster->hosts[i]);
     glbp_membership_plan(&group->membership, &group->addresses, &group->plan);

@@ -396,8 +396,8 @@ START_TEST(metrics_have_expected_samples)
         "glbp_http_requests_total 7\n",
         "glbp_http_responses_total{class=\"2xx\"} 6\n",
         "glbp_warnings 1\n",
-        "glbp_warning{text=\"no keys: any host that reaches this port can join; set auth.keys\"} "
-        "1\n",
+        ("glbp_warning{text=\"no keys: any host that reaches this port can join; "
+         "set auth.keys\"} 1\n"),
         "glbp_reload_successful 0\n",
         "glbp_key_id 7\n",
         "glbp_key_until_seconds 1800000000.000\n",
