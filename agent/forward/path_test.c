@@ -67,7 +67,7 @@ static void forget_ports_without_weight(struct glbp_path_test *test)
 void glbp_path_test_follow(struct glbp_path_test *test, const struct glbp_roster *roster,
                            const struct glbp_plan *plan, bool has_route)
 {
-    struct glbp_path_host hosts[GLBP_ROSTER_MAX];
+    struct glbp_path_host hosts[GLBP_ROSTER_MAX] = {{.has_weight = false}};
     size_t n = 0;
     for (size_t i = 0; i < roster->n; i++) {
         const struct glbp_roster_host *member = &roster->hosts[i];
