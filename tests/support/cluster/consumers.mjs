@@ -161,9 +161,9 @@ ${extra}`));
   return dig;
 }
 
-/** Its API is on port 9103. */
-export function startPrometheus(tools) {
-  const file = tools.file('prometheus.yml', recipe('tools.md', 'Prometheus', [['interval: 5s', 'interval: 1s']]));
+/** Its API is on port 9103. changes: further replacements in the recipe. */
+export function startPrometheus(tools, changes = []) {
+  const file = tools.file('prometheus.yml', recipe('tools.md', 'Prometheus', [['interval: 5s', 'interval: 1s'], ...changes]));
   tools.start('prometheus', `--config.file=${file}`, `--storage.tsdb.path=${tools.dir}/data`,
     '--web.listen-address=127.0.0.1:9103');
 }

@@ -9,6 +9,11 @@ import { now, sleep } from '../../support/cluster/sh.mjs';
 // Prometheus takes news over once in 5 s.
 const BARS = { haproxy: 2000, nginx: 2000, prometheus: 7000, consul: 2000, envoy: 2000 };
 
+// Prometheus keeps the last list of a lost agent, and shows the labels of a merged target from any one list.
+// A label with the list's URL keeps them apart, so that the test can read the list of an agent that survives.
+const LABEL_BY_AGENT = ['relabel_configs:', 'relabel_configs:\n      - { source_labels: [__meta_url], target_label: agent }'];
+const SURVIVING_AGENT = 'http://10.77.0.1:8080/prometheus/web';
+
 /** What each program makes of a gateway: 'up', 'drain', 'down', 'out' for either, or undefined. */
 const LOOKS = {
   async haproxy(tools, { name }) {
@@ -22,7 +27,7 @@ const LOOKS = {
   },
   async prometheus(tools, { name }) {
     const { data } = JSON.parse(await tools.get('http://127.0.0.1:9103/api/v1/targets') || '{}');
-    const target = data?.activeTargets.find(({ labels }) => labels.node === name);
+    const target = data?.activeTargets.find(({ labels }) => labels.node === name && labels.agent === SURVIVING_AGENT);
     return { active: 'up', suspect: 'up', draining: 'drain', down: 'down' }[
       target?.discoveredLabels.__meta_glbp_state];
   },
@@ -105,7 +110,7 @@ clusterTest('HAProxy, nginx, Prometheus, Consul and Envoy follow a drain and a c
   try {
     startHaproxy(tools);
     await startNginx(tools);
-    startPrometheus(tools);
+    startPrometheus(tools, [LABEL_BY_AGENT]);
     startRegistries(tools);
     for (const host of cluster.hosts) await agree(tools, host, 'up');
     assert.equal(drained.ctl('drain', 'web').status, 0);
