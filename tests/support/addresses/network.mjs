@@ -72,6 +72,8 @@ class Namespace {
   }
 }
 
+/** How long after its return a host may still announce an address whose probe was lost: 50 ms, and a margin. */
+const UNPROBED_MS = 200;
 const MAC_PREFIX = '02:00:00:00:00:0';
 const hostNumbersIn = (text) => [...text.matchAll(new RegExp(`${MAC_PREFIX}(\\d)`, 'g'))].map((match) => Number(match[1]));
 
@@ -124,6 +126,24 @@ export class Network {
   /** state: "down" or "up" for the cable; "nomaster" or "master lan" for a cut that keeps the carrier. */
   setPort(number, state) {
     return this.router.ip(`link set port${number} ${state}`);
+  }
+
+  /**
+   * Undoes setPort(number, cut). A host that kept its carrier can reset connections if it returns between a probe and an
+   * announcement, as docs/forwarders.md states. To leave that case out, the switch drops its announcements for a moment.
+   */
+  async restore(number, cut) {
+    if (cut === 'down') {
+      await this.setPort(number, 'up');
+      return;
+    }
+    await this.router.run('nft', `table bridge returning { chain incoming { type filter hook prerouting priority -400;
+      iifname port${number} arp saddr ip 10.0.0.101-10.0.0.199 drop
+      iifname port${number} ip6 daddr ff02::1 icmpv6 type nd-neighbor-advert drop
+    }; }`);
+    await this.setPort(number, 'master lan');
+    await sleep(UNPROBED_MS);
+    await this.router.run('nft', 'delete table bridge returning');
   }
 
   /** Resolves with the time of the cut. An `ip` that is already running makes that time accurate. */

@@ -28,13 +28,13 @@ const forwarderFails = (fail, recover) => async (site, t) => {
   await assertBackToNormal(site);
 };
 
-const hostIsDisconnected = (cut, restore) => async (site) => {
+const hostIsDisconnected = (cut) => async (site) => {
   const [host] = site.others(await site.leader());
   const lost = site.addressesAt(host);
   await site.network.setPort(host.number, cut);
   await site.vacated(host);
   await Promise.all([assertRecovers(site, lost), sleep(OUTAGE_MS)]);
-  await site.network.setPort(host.number, restore);
+  await site.network.restore(host.number, cut);
   await assertBackToNormal(site);
 };
 
@@ -177,8 +177,8 @@ export const cases = [
       await assertBackToNormal(site);
     },
   },
-  { name: 'a host is unplugged and returns', run: hostIsDisconnected('down', 'up') },
-  { name: 'a host is cut off behind its switch port and returns', run: hostIsDisconnected('nomaster', 'master lan') },
+  { name: 'a host is unplugged and returns', run: hostIsDisconnected('down') },
+  { name: 'a host is cut off behind its switch port and returns', run: hostIsDisconnected('nomaster') },
   { name: 'all IP between the leader and the others is cut', run: async (site) => isolate(site, await site.leader()) },
   { name: 'all IP between a follower and the others is cut', run: async (site) => isolate(site, site.others(await site.leader())[0]) },
   { name: 'power cut while the router hears no ARP for 2 s', run: routerMissesAnnouncements },

@@ -43,7 +43,7 @@ const linkPauses = (durationsMs) => async (site) => {
 };
 
 /** Its ring is empty by then, so it would reset any segment that it attracted. */
-const returnsAfter = (cut, restore) => async (site) => {
+const returnsAfter = (cut) => async (site) => {
   const host = await prepare(site);
   await site.connections('close');
   await site.network.setPort(host.number, cut);
@@ -52,7 +52,7 @@ const returnsAfter = (cut, restore) => async (site) => {
   }));
   await open(site);
   const heal = await host.net.drop('inet', host.hellos);
-  await site.network.setPort(host.number, restore);
+  await site.network.restore(host.number, cut);
   for (let i = 0; i < 25; i++) await Promise.all([assertUsable(site), sleep(100)]);
   await heal();
   await site.settled();
@@ -132,7 +132,7 @@ export const cases = [
       await connectionsReset(site, host);
     },
   },
-  { name: 'an unplugged host returns, and waits for the ring: two hosts', hosts: 2, run: returnsAfter('down', 'up') },
+  { name: 'an unplugged host returns, and waits for the ring: two hosts', hosts: 2, run: returnsAfter('down') },
   ...[2, 3].map((hosts) =>
-    ({ name: `a host that was cut off waits for the ring: ${hosts} hosts`, hosts, slow: true, run: returnsAfter('nomaster', 'master lan') })),
+    ({ name: `a host that was cut off waits for the ring: ${hosts} hosts`, hosts, slow: true, run: returnsAfter('nomaster') })),
 ].map((options) => ({ ...STEERED, ...options, name: `takeover: ${options.name}` }));
