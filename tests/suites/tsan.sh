@@ -1,5 +1,5 @@
 # The unit tests of multithreaded code, under ThreadSanitizer.
-packages=("${BUILD_PACKAGES[@]}" check iproute2 openssl)
+packages=("${BUILD_PACKAGES[@]}" ca-certificates check iproute2 openssl)
 threaded=(unit-http unit-io unit-log unit-state)
 
 prepare() {

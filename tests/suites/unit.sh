@@ -1,7 +1,7 @@
 # Each module on its own, under AddressSanitizer and UBSan.
 lane=first
 builds=(asan-ubsan)
-packages=(iproute2 openssl)
+packages=(ca-certificates iproute2 openssl)
 
 run() {
     mapfile -t list < <(programs asan-ubsan unit)
