@@ -62,7 +62,8 @@ static const char *describe_wrong(const struct glbp_entry *entry, char *ret)
         [GLBP_DELAY_RIVAL] = "a host that this one cannot reach undid its write",
         [GLBP_DELAY_LONE] = "this host has never met another, and does not know that value",
         [GLBP_DELAY_UNLABELLED] = "that value may belong to a host that lacks the label: ",
-        [GLBP_DELAY_PROVIDER] = "the last write has not taken effect",
+        [GLBP_DELAY_PROVIDER] = "the last write has not taken effect, or get does not show it",
+        [GLBP_DELAY_GRACE] = "the failing gateway gets a few seconds to recover",
     };
     char have[GLBP_VALUES_TEXT_SIZE], want[GLBP_VALUES_TEXT_SIZE];
     (void)snprintf(ret, GLBP_ENTRY_PROBLEM_SIZE, "it is %.64s, not %.64s; %.70s%.40s",

@@ -4,6 +4,29 @@
 
 #include "agent/base/clock.h"
 #include "agent/daemon/inside.h"
+#include "proto/group/pool.h"
+
+static void note_report(const struct glbp_table *table, const char *node,
+                        const struct glbp_report *report, bool *gone)
+{
+    const struct glbp_gateway *gateway = glbp_pool_find(table, node);
+    if (gateway != NULL)
+        gone[gateway - table->gateways] = glbp_entry_reports_gone(report);
+}
+
+/* The table does not show how a gateway fails. Its agent's hello does, if it is heard directly. */
+static void find_gone(const struct glbp_group *group, uint64_t now_ms, bool *gone)
+{
+    const struct glbp_table *table = glbp_group_table(group);
+    struct glbp_member_view member;
+    for (size_t i = 0; glbp_group_member(group, (struct glbp_now){.mono_ms = now_ms}, i, &member);
+         i++)
+        if (member.direct)
+            note_report(table, member.node, &member.report, gone);
+    struct glbp_group_status status;
+    glbp_group_status(group, &status);
+    note_report(table, status.node, &status.report, gone);
+}
 
 static void build_view(const struct glbp_agent *agent, const struct glbp_agent_group *group,
                        const struct glbp_entry_report *report, struct glbp_entry_view *ret)
@@ -11,6 +34,8 @@ static void build_view(const struct glbp_agent *agent, const struct glbp_agent_g
     const struct glbp_group_config *config = glbp_group_config(group->group);
     uint64_t confirmed_ms = glbp_group_confirmed_ms(group->group);
     uint64_t now_ms = glbp_clock_mono_ms();
+    bool gone[GLBP_MEMBERS_MAX] = {false};
+    find_gone(group->group, now_ms, gone);
     struct glbp_entry_source source = {
         .table = glbp_group_table(group->group),
         .node = agent->config->node,
@@ -19,6 +44,7 @@ static void build_view(const struct glbp_agent *agent, const struct glbp_agent_g
         .uptime_ms = now_ms - agent->started_ms,
         .pool_age_ms = confirmed_ms != 0 ? now_ms - MIN(confirmed_ms, now_ms) : GLBP_NEVER_MS,
         .drain = agent->started_ms + group->drain_commands, /* differs between agents, too */
+        .gone = gone,
     };
     glbp_entry_view_build(&source, report->mode, report->label, ret);
 }

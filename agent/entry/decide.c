@@ -3,6 +3,7 @@
 
 #include <sys/param.h>
 
+#include "proto/core.h"
 #include "proto/err.h"
 
 #define FIRST_RETRY_MS 1000
@@ -16,10 +17,16 @@ uint32_t glbp_entry_call_limit_ms(const struct glbp_entry_options *options)
     return CALL_TURNS * options->turn_ms;
 }
 
+/* When the first turn begins (rules E3 and E11). The entry must be wrong. */
+static uint64_t first_turn_ms(const struct glbp_entry *entry)
+{
+    return entry->wrong_since_ms + (entry->in_grace ? GLBP_GRACE_MS : 0);
+}
+
 bool glbp_entry_is_overdue(const struct glbp_entry *entry, uint64_t now_ms)
 {
     return entry->reading == GLBP_READING_WRONG && entry->wrong_since_ms != GLBP_NEVER_MS &&
-           now_ms - entry->wrong_since_ms >= OVERDUE_TURNS * (uint64_t)entry->options.turn_ms;
+           now_ms >= first_turn_ms(entry) + OVERDUE_TURNS * (uint64_t)entry->options.turn_ms;
 }
 
 /* ---- when to read (rule E7) ---- */
@@ -58,6 +65,7 @@ void glbp_entry_init(struct glbp_entry *entry, const struct glbp_entry_options *
     entry->view_changed = false;
     entry->reading = GLBP_READING_UNKNOWN;
     entry->delay = GLBP_DELAY_NONE;
+    entry->in_grace = false;
     entry->wrong_since_ms = GLBP_NEVER_MS;
     entry->failing_since_ms = GLBP_NEVER_MS;
     entry->reachable_since_ms = GLBP_NEVER_MS;
@@ -76,9 +84,10 @@ void glbp_entry_see(struct glbp_entry *entry, const struct glbp_entry_view *view
     const struct glbp_entry_view *old = &entry->view;
     bool standing_changed = view->obstacle != old->obstacle || view->standing != old->standing;
     bool moved_up = view->hosts_ahead < old->hosts_ahead && entry->reading == GLBP_READING_WRONG;
+    bool grace_may_end = entry->in_grace && !glbp_values_equal(&view->failing, &old->failing);
     if (standing_changed)
         entry->wrong_since_ms = GLBP_NEVER_MS; /* rule E3 */
-    if (standing_changed || moved_up || view->in_rotation != old->in_rotation ||
+    if (standing_changed || moved_up || grace_may_end || view->in_rotation != old->in_rotation ||
         view->drain != old->drain || !glbp_values_equal(&view->rotation, &old->rotation)) {
         entry->view_changed = true;
         entry->reachable_since_ms = GLBP_NEVER_MS;
@@ -112,12 +121,28 @@ bool glbp_entry_poll(struct glbp_entry *entry, uint64_t now_ms)
 
 /* ---- what to write (rules E1 and E6) ---- */
 
+static bool has_unlisted_value(const struct glbp_entry *entry)
+{
+    for (size_t i = 0; i < entry->have.n; i++)
+        if (!glbp_values_has(&entry->view.listed, entry->have.items[i]))
+            return true;
+    return false;
+}
+
+/* Rule E7. If `get` never shows a write, hosts that each named themselves would move the entry for
+ * good. */
+static bool may_misread(const struct glbp_entry *entry)
+{
+    return entry->options.mode == GLBP_ENTRY_ONE && entry->write == GLBP_WRITE_ACCEPTED &&
+           has_unlisted_value(entry);
+}
+
 static void choose(struct glbp_entry *entry)
 {
     const struct glbp_entry_view *view = &entry->view;
     const struct glbp_values *have = &entry->have;
     if (entry->options.mode == GLBP_ENTRY_ONE) {
-        const char *successor = view->in_rotation ? view->own : view->first;
+        const char *successor = view->in_rotation && !may_misread(entry) ? view->own : view->first;
         bool stays = glbp_values_has(&view->rotation, have->items[0]);
         entry->want.n = 0;
         (void)glbp_values_add(&entry->want, stays ? have->items[0] : successor);
@@ -130,15 +155,21 @@ static void choose(struct glbp_entry *entry)
             (void)glbp_values_add(&entry->want, have->items[i]);
 }
 
-static bool has_unlisted_value(const struct glbp_entry *entry)
-{
-    for (size_t i = 0; i < entry->have.n; i++)
-        if (!glbp_values_has(&entry->view.listed, entry->have.items[i]))
-            return true;
-    return false;
-}
+/* ---- when to write (rules E3 to E7, and E11) ---- */
 
-/* ---- when to write (rules E3 to E7) ---- */
+/* Whether the write would remove a gateway, and only such as may yet recover. */
+static bool removes_only_failing(const struct glbp_entry *entry)
+{
+    bool removes = false;
+    for (size_t i = 0; i < entry->have.n; i++) {
+        if (glbp_values_has(&entry->want, entry->have.items[i]))
+            continue;
+        if (!glbp_values_has(&entry->view.failing, entry->have.items[i]))
+            return false;
+        removes = true;
+    }
+    return removes;
+}
 
 struct earliest {
     uint64_t at_ms;
@@ -159,10 +190,14 @@ static struct earliest earliest_write(const struct glbp_entry *entry, uint64_t n
     bool repeats = glbp_values_equal(&entry->want, &entry->written);
     if (repeats && entry->write == GLBP_WRITE_ACCEPTED)
         not_before(&earliest, entry->written_ms + turn_ms, GLBP_DELAY_PROVIDER);
+    if (may_misread(entry))
+        not_before(&earliest, entry->written_ms + CALL_TURNS * turn_ms, GLBP_DELAY_PROVIDER);
+    if (entry->in_grace)
+        not_before(&earliest, first_turn_ms(entry), GLBP_DELAY_GRACE);
     if (entry->options.mode == GLBP_ENTRY_SELF)
         return earliest; /* no other host writes this entry */
 
-    uint64_t own_turn_ms = entry->wrong_since_ms + view->hosts_ahead * turn_ms;
+    uint64_t own_turn_ms = first_turn_ms(entry) + view->hosts_ahead * turn_ms;
     not_before(&earliest, own_turn_ms, GLBP_DELAY_TURN);
     if (view->standing <= GLBP_STANDING_MINORITY)
         not_before(&earliest, own_turn_ms + MINORITY_TURNS * turn_ms, GLBP_DELAY_MINORITY);
@@ -209,10 +244,11 @@ static void note_vacancy(struct glbp_entry *entry, uint64_t now_ms)
 }
 
 /* Rule E3. Time without a read does not count, or all hosts would write as soon as an API is back.
- * A changed entry shows that another host is at work, so the turns start again. */
-static void note_wrong(struct glbp_entry *entry, bool entry_changed, uint64_t now_ms)
+ * A changed entry shows that another host is at work, so the turns start again. They also do so
+ * when a grace period is cut short. */
+static void note_wrong(struct glbp_entry *entry, bool restarts, uint64_t now_ms)
 {
-    if (entry->wrong_since_ms == GLBP_NEVER_MS || entry_changed)
+    if (entry->wrong_since_ms == GLBP_NEVER_MS || restarts)
         entry->wrong_since_ms = now_ms;
     else if (entry->failing_since_ms != GLBP_NEVER_MS)
         entry->wrong_since_ms += now_ms - entry->failing_since_ms;
@@ -222,15 +258,17 @@ static void take_values(struct glbp_entry *entry, const struct glbp_values *have
 {
     bool entry_changed = !glbp_values_equal(have, &entry->have);
     glbp_values_copy(have, &entry->have);
-    choose(entry);
     confirm_write(entry);
+    choose(entry);
+    bool was_in_grace = entry->in_grace;
+    entry->in_grace = removes_only_failing(entry);
     note_vacancy(entry, now_ms);
     if (glbp_values_equal(have, &entry->want)) {
         entry->reading = GLBP_READING_RIGHT;
         entry->wrong_since_ms = GLBP_NEVER_MS;
     } else {
         entry->reading = GLBP_READING_WRONG;
-        note_wrong(entry, entry_changed, now_ms);
+        note_wrong(entry, entry_changed || (was_in_grace && !entry->in_grace), now_ms);
     }
     entry->failing_since_ms = GLBP_NEVER_MS;
     entry->reachable_since_ms = MIN(entry->reachable_since_ms, now_ms);

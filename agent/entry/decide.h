@@ -1,5 +1,5 @@
 /*
- * Decides when a runner reads and writes its entry (docs/entry.md, rules E1 to E9). Pure: each
+ * Decides when a runner reads and writes its entry (docs/entry-rules.md). Pure: each
  * input carries the monotonic time, and the caller runs the program.
  *
  *   glbp_entry_see()    with every view, and with a new one before glbp_entry_read()
@@ -29,6 +29,7 @@ enum glbp_entry_delay {
     GLBP_DELAY_LONE,        /* rule E6 */
     GLBP_DELAY_UNLABELLED,  /* rule E6 */
     GLBP_DELAY_PROVIDER,    /* rule E7 */
+    GLBP_DELAY_GRACE,       /* rule E11 */
 };
 
 struct glbp_entry {
@@ -43,8 +44,9 @@ struct glbp_entry {
     /* Times are GLBP_NEVER_MS while they do not apply. */
     enum glbp_entry_reading reading;
     enum glbp_entry_delay delay;
-    uint64_t wrong_since_ms;     /* moves forward by the time during which reads fail */
-    uint64_t failing_since_ms;   /* the first of consecutive failed reads */
+    bool in_grace;             /* it is wrong because of gateways that may yet recover (rule E11) */
+    uint64_t wrong_since_ms;   /* moves forward by the time during which reads fail */
+    uint64_t failing_since_ms; /* the first of consecutive failed reads */
     uint64_t reachable_since_ms; /* the first of consecutive successful reads with this view */
 
     enum { GLBP_WRITE_NONE, GLBP_WRITE_FAILED, GLBP_WRITE_ACCEPTED, GLBP_WRITE_CONFIRMED } write;

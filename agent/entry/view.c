@@ -1,4 +1,4 @@
-/* Reduces a table to a runner's view (rules E2 to E4), and converts views to and from JSON. */
+/* Reduces a table to a runner's view (rules E2 to E4 and E11), and converts it to and from JSON. */
 #include "agent/entry/view.h"
 
 #include <stdio.h>
@@ -21,6 +21,7 @@ void glbp_entry_view_block(enum glbp_entry_obstacle obstacle, struct glbp_entry_
     memset(ret, 0, SCALARS_SIZE);
     ret->obstacle = obstacle;
     ret->rotation.n = 0;
+    ret->failing.n = 0;
     ret->listed.n = 0;
 }
 
@@ -28,6 +29,7 @@ void glbp_entry_view_copy(const struct glbp_entry_view *view, struct glbp_entry_
 {
     memcpy(ret, view, SCALARS_SIZE);
     glbp_values_copy(&view->rotation, &ret->rotation);
+    glbp_values_copy(&view->failing, &ret->failing);
     glbp_values_copy(&view->listed, &ret->listed);
 }
 
@@ -124,6 +126,28 @@ static void list_values(const struct selection *selection, bool live, struct glb
     }
 }
 
+bool glbp_entry_reports_gone(const struct glbp_report *report)
+{
+    return !glbp_has_flag(report, GLBP_FLAG_HEALTHY | GLBP_FLAG_UNCHECKED | GLBP_FLAG_RESPONDS |
+                                      GLBP_FLAG_UNCLEAR);
+}
+
+/* Rule E11. With --self, only this host's own gateway counts. */
+static void list_failing(const struct selection *selection, const bool *gone,
+                         const struct glbp_gateway *self, struct glbp_entry_view *ret)
+{
+    char value[GLBP_VALUE_SIZE];
+    for (size_t i = 0; i < selection->table->n; i++) {
+        const struct glbp_gateway *gateway = &selection->table->gateways[i];
+        bool counts = selection->mode != GLBP_ENTRY_SELF || gateway == self;
+        bool may_recover = gateway->agent == GLBP_AGENT_LIVE && !gone[i] &&
+                           (gateway->reported_flags & GLBP_FLAG_DRAINING) == 0;
+        if (counts && may_recover && !is_in_rotation(selection, gateway) &&
+            find_value(selection, gateway->labels, value))
+            (void)glbp_values_add(&ret->failing, value);
+    }
+}
+
 static void line_up(const struct selection *selection, const struct glbp_gateway *self,
                     struct glbp_entry_view *ret)
 {
@@ -184,6 +208,7 @@ void glbp_entry_view_build(const struct glbp_entry_source *source, enum glbp_ent
     ret->hello_ms = source->hello_ms;
     ret->drain = source->drain;
     ret->in_rotation = is_in_rotation(&selection, self);
+    list_failing(&selection, source->gone, self, ret);
     if (mode == GLBP_ENTRY_SELF) {
         ret->rotation.n = 0;
         (void)glbp_values_add(&ret->rotation, ret->in_rotation ? "in" : "out");
@@ -195,12 +220,14 @@ void glbp_entry_view_build(const struct glbp_entry_source *source, enum glbp_ent
 
 /* ---- JSON ---- */
 
-/* Each value is sent once, to keep the response short. `except` may be NULL. */
-static json_t *encode_values(const struct glbp_values *values, const struct glbp_values *except)
+/* To keep the response short, values that `sent` has in rotation or as failing are left out. `sent`
+ * may be NULL. */
+static json_t *encode_values(const struct glbp_values *values, const struct glbp_entry_view *sent)
 {
     json_t *array = json_array();
     for (size_t i = 0; i < values->n; i++) {
-        if (except != NULL && glbp_values_has(except, values->items[i]))
+        if (sent != NULL && (glbp_values_has(&sent->rotation, values->items[i]) ||
+                             glbp_values_has(&sent->failing, values->items[i])))
             continue;
         if (json_array_append_new(array, json_string(values->items[i])) != 0) {
             json_decref(array);
@@ -224,7 +251,8 @@ json_t *glbp_entry_view_encode(const struct glbp_entry_view *view)
     glbp_fields_text(&fields, "first", view->first);
     glbp_fields_text(&fields, "unlabelled", view->unlabelled);
     glbp_fields_json(&fields, "rotation", encode_values(&view->rotation, NULL));
-    glbp_fields_json(&fields, "others", encode_values(&view->listed, &view->rotation));
+    glbp_fields_json(&fields, "failing", encode_values(&view->failing, NULL));
+    glbp_fields_json(&fields, "others", encode_values(&view->listed, view));
     return glbp_fields_done(&fields);
 }
 
@@ -247,11 +275,12 @@ bool glbp_entry_view_decode(json_t *json, struct glbp_entry_view *ret)
     int obstacle, standing, hosts_ahead, hello_ms, in_rotation;
     json_int_t drain;
     const char *own, *first, *unlabelled;
-    json_t *rotation, *others;
-    if (json_unpack(json, "{si si si si sI sb ss ss ss so so}", "obstacle", &obstacle, "standing",
-                    &standing, "hosts_ahead", &hosts_ahead, "hello_ms", &hello_ms, "drain", &drain,
-                    "in_rotation", &in_rotation, "own", &own, "first", &first, "unlabelled",
-                    &unlabelled, "rotation", &rotation, "others", &others) != 0 ||
+    json_t *rotation, *failing, *others;
+    if (json_unpack(json, "{si si si si sI sb ss ss ss so so so}", "obstacle", &obstacle,
+                    "standing", &standing, "hosts_ahead", &hosts_ahead, "hello_ms", &hello_ms,
+                    "drain", &drain, "in_rotation", &in_rotation, "own", &own, "first", &first,
+                    "unlabelled", &unlabelled, "rotation", &rotation, "failing", &failing, "others",
+                    &others) != 0 ||
         obstacle < 0 || obstacle > GLBP_OBSTACLE_EMPTY || standing < 0 ||
         standing > GLBP_STANDING_QUORUM || hosts_ahead < 0 || hello_ms < 0 || drain < 0)
         return false;
@@ -268,5 +297,6 @@ bool glbp_entry_view_decode(json_t *json, struct glbp_entry_view *ret)
     (void)snprintf(ret->unlabelled, sizeof(ret->unlabelled), "%s", unlabelled);
     return glbp_values_is_valid(own, strlen(own)) && glbp_values_is_valid(first, strlen(first)) &&
            decode_values(rotation, &ret->rotation) && ret->rotation.n > 0 &&
-           decode_values(rotation, &ret->listed) && decode_values(others, &ret->listed);
+           decode_values(failing, &ret->failing) && decode_values(rotation, &ret->listed) &&
+           decode_values(failing, &ret->listed) && decode_values(others, &ret->listed);
 }

@@ -37,6 +37,7 @@ struct glbp_entry_source {
     uint64_t uptime_ms;
     uint64_t pool_age_ms; /* since a leader confirmed the table; GLBP_NEVER_MS if none has */
     uint64_t drain;
+    const bool *gone; /* for each gateway of the table: see glbp_entry_reports_gone() */
 };
 
 /* With an obstacle, the other fields are empty. */
@@ -54,8 +55,12 @@ struct glbp_entry_view {
     char unlabelled[GLBP_NODE_SIZE]; /* a gateway that has weight but no value, or "" */
 
     struct glbp_values rotation; /* what the entry may contain; "in" or "out" for --self */
+    struct glbp_values failing;  /* the values of gateways that may yet recover (rule E11) */
     struct glbp_values listed;   /* the values of all gateways in the pool */
 };
+
+/* Whether an agent's current hello shows that its gateway is gone, or was taken out on purpose. */
+bool glbp_entry_reports_gone(const struct glbp_report *report);
 
 /* Makes *ret a view with this obstacle. */
 void glbp_entry_view_block(enum glbp_entry_obstacle obstacle, struct glbp_entry_view *ret);

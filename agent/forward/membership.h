@@ -7,7 +7,7 @@
 #include "agent/forward/ping_history.h"
 
 /* How long a gateway that is down for an unclear reason keeps its connections (rule V9). */
-#define GLBP_GRACE_TICKS (7000 / GLBP_TICK_MS)
+#define GLBP_GRACE_TICKS (GLBP_GRACE_MS / GLBP_TICK_MS)
 
 struct glbp_forward_peer {
     struct glbp_ping_history pings;

@@ -30,7 +30,7 @@ read(PAGE).split('\n').forEach((line, k) => {
 
 // The forwarder's rules can be cited, too. They are tested outside tests/protocol.
 for (const [, rule] of read('docs/forwarder-rules.md').matchAll(/^\*\*(V\d+)\.\*\*/gm)) rules.add(rule);
-for (const [, rule] of read('docs/entry.md').matchAll(/^\*\*(E\d+)\.\*\*/gm)) rules.add(rule);
+for (const [, rule] of read('docs/entry-rules.md').matchAll(/^\*\*(E\d+)\.\*\*/gm)) rules.add(rule);
 
 const texts = files((path) => path !== 'tests/lint/rules.mjs'
   && !/\.(png|bin)$|(^|\/)(LICENSE|package-lock\.json)$/.test(path));

@@ -1,6 +1,6 @@
 // glbpctl apply with real agents and the installed recipes. Only the provider's API is a mock.
 import assert from 'node:assert/strict';
-import { existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { GLBPCTL } from '../../support/addresses/host.mjs';
@@ -46,6 +46,30 @@ async function drain(site, provider) {
   await first.ctl('drain', 'web', '--wait');
   assert.equal((await provider.ask({})).holder, second.server);
   assert.match(await first.ctl('status'), /Entry ip is right, last read as 102/);
+}
+
+/** Each host's health check notices the database's hiccup at another time. */
+async function hiccup(site, provider) {
+  const [first, second] = site.hosts;
+  const sees = (host, state) => eventually(async () =>
+    assert.equal((await host.status()).groups[0].gateways.find(({ node }) => node === host.name).state, state));
+  for (const host of site.hosts) {
+    const route = write(host.dir, 'route', 'in\n');
+    host.applyFloatingIp();
+    host.apply('route', ['--self', write(host.dir, 'route.sh', `#!/bin/sh\n[ "$1" = get ] && exec cat ${route}\necho "$2" >${route}\n`, 0o755)]);
+  }
+  await allRight(site.hosts, 2);
+  for (const [host, status] of [[first, 503], [second, 503], [second, 200], [first, 200]]) {
+    host.setHealth(status);
+    await sees(host, status === 200 ? 'active' : 'down');
+  }
+  await allRight(site.hosts, 2);
+  for (const host of site.hosts) assert.deepEqual((await host.entries()).map(({ writes }) => writes), [0, 0]);
+
+  first.setHealth(503);
+  await heldBy(provider, [second]);
+  await eventually(() => assert.equal(readFileSync(join(first.dir, 'route'), 'utf8'), 'out\n'));
+  assert.match(second.log('ip'), /the failing gateway gets a few seconds to recover/);
 }
 
 async function badPrograms({ hosts: [host], dir }) {
@@ -141,10 +165,11 @@ async function bgp(site) {
   for (const host of site.hosts) assert.deepEqual((await host.entries()).map(({ failures }) => failures), [0]);
 }
 
-describe('the entry point', { concurrency: 5 }, () => {
+describe('the entry point', { concurrency: 6 }, () => {
   for (const [name, hosts, run] of [
     ['a floating IP stays through restarts of the agents, and leaves a dead host with one write', 3, failover],
     ['drain --wait fails while the API does, and then waits until the address has moved', 2, drain],
+    ['a brief 503 on all hosts moves nothing, and a lasting one on the holder does', 2, hiccup],
     ['a missing label, and programs that hang or print garbage, cause warnings and no write', 2, badPrograms],
     ['A and AAAA records at Knot follow the pool, as unbound sees them', 2, dns],
     ['BIRD announces a route only while the gateway is in rotation', 2, bgp],

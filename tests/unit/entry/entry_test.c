@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "agent/entry/decide.h"
+#include "proto/core.h"
 #include "proto/err.h"
 #include "tests/support/rounds.h"
 
@@ -15,6 +16,8 @@
 
 struct host {
     bool powered, healthy, reserve, unlabelled, has_runner, reaches_api;
+    bool responds;                       /* while it is not healthy, as with a 503 */
+    bool gone[HOSTS];                    /* as its agent has heard */
     unsigned side;                       /* of a partition */
     struct glbp_gateway gateways[HOSTS]; /* its agent's table, which follows the truth late */
     uint64_t learns_ms, call_ends_ms;
@@ -29,7 +32,9 @@ static struct {
     uint64_t now_ms, random;
     struct host hosts[HOSTS];
     bool lone;
+    bool misreads;  /* `get` always prints 9 */
     unsigned entry; /* a bit per host */
+    unsigned moves; /* writes that changed the entry */
     unsigned writes, applied, api_delay_ms, failure_percent;
     struct {
         unsigned entry;
@@ -59,7 +64,7 @@ static void heal(void)
 {
     for (struct host *host = world.hosts; host < world.hosts + world.n; host++) {
         host->powered = host->healthy = host->has_runner = host->reaches_api = true;
-        host->reserve = host->unlabelled = false;
+        host->reserve = host->unlabelled = host->responds = false;
         host->side = 0;
     }
     world.failure_percent = 0;
@@ -75,6 +80,7 @@ static void learn(struct host *host)
         gateway->node[0] = (char)('a' + i);
         if (!other->unlabelled)
             snprintf(gateway->labels, sizeof(gateway->labels), "idle=x,id=%zu", i);
+        host->gone[i] = !other->healthy && !other->responds;
         gateway->agent = live ? GLBP_AGENT_LIVE : GLBP_AGENT_LOST;
         gateway->state = live && other->healthy ? GLBP_GATEWAY_ACTIVE
                          : other->reserve       ? GLBP_GATEWAY_SUSPECT
@@ -90,7 +96,8 @@ static void show_view(struct host *host)
     struct glbp_table table = {.head = {.hold_ms = 1000, .flags = world.lone ? GLBP_HEAD_LONE : 0},
                                .n = world.n,
                                .gateways = host->gateways};
-    struct glbp_entry_source source = {&table, self->node, self->labels, 250, world.now_ms, 0, 1};
+    struct glbp_entry_source source = {&table, self->node, self->labels, 250, world.now_ms,
+                                       0,      1,          host->gone};
     glbp_entry_view_build(&source, world.mode, "id", &view);
     glbp_entry_see(&host->entry, &view);
 }
@@ -105,8 +112,9 @@ static void begin_get(struct host *host)
 {
     begin_call(host);
     host->read.n = 0;
+    unsigned entry = world.misreads ? 1U << 9 : world.entry;
     for (unsigned i = 0; i < 10; i++)
-        if ((world.entry >> i & 1) != 0)
+        if ((entry >> i & 1) != 0)
             glbp_values_add(&host->read, (char[]){(char)('0' + i), '\0'});
 }
 
@@ -150,8 +158,11 @@ static void run_ms(uint64_t ms)
 {
     for (uint64_t end_ms = world.now_ms + ms; world.now_ms < end_ms; world.now_ms += STEP_MS) {
         while (world.applied < world.writes &&
-               world.queue[world.applied % QUEUE].at_ms <= world.now_ms)
-            world.entry = world.queue[world.applied++ % QUEUE].entry;
+               world.queue[world.applied % QUEUE].at_ms <= world.now_ms) {
+            unsigned entry = world.queue[world.applied++ % QUEUE].entry;
+            world.moves += entry != world.entry;
+            world.entry = entry;
+        }
         for (size_t i = 0; i < world.n; i++)
             step_host(&world.hosts[i]);
     }
@@ -163,7 +174,8 @@ static void start(size_t n, enum glbp_entry_mode mode, uint64_t seed)
     world.n = n;
     world.mode = mode;
     world.random = seed;
-    world.now_ms = world.writes = world.applied = world.api_delay_ms = 0;
+    world.misreads = false;
+    world.now_ms = world.writes = world.applied = world.moves = world.api_delay_ms = 0;
     world.entry = mode == GLBP_ENTRY_ONE ? 1 : (1U << n) - 1;
     heal();
     for (size_t i = 0; i < n; i++) {
@@ -239,6 +251,69 @@ START_TEST(e6_an_unknown_value_stays_if_the_host_is_lone_or_a_label_is_missing)
     ck_assert_uint_eq(world.writes, 0);
 }
 
+START_TEST(e7_hosts_agree_on_one_holder_if_get_never_shows_their_writes)
+{
+    start(3, GLBP_ENTRY_ONE, 1);
+    world.misreads = true;
+    run_ms(120000);
+    unsigned moves = world.moves;
+    ck_assert_uint_le(moves, 3);
+    run_ms(600000);
+    ck_assert_uint_eq(world.moves, moves);
+    world.hosts[0].powered = false;
+    run_ms(3 * TURN_MS + 2000);
+    ck_assert_uint_eq(world.entry, 2);
+}
+
+/* The hosts' checks notice it one after another, starting with the holder's. */
+static void set_database(bool works)
+{
+    for (size_t i = 0; i < world.n; i++, run_ms(700)) {
+        size_t next = works ? world.n - 1 - i : i;
+        world.hosts[next].healthy = works;
+        world.hosts[next].responds = true;
+    }
+}
+
+START_TEST(e11_an_outage_of_a_shared_database_causes_no_write)
+{
+    start(2 + (size_t)_i % 2, _i / 2 % 2 == 0 ? GLBP_ENTRY_ONE : GLBP_ENTRY_ALL, 1);
+    set_database(false);
+    run_ms(_i < 4 ? 1000 : 60000);
+    set_database(true);
+    run_ms(60000);
+    ck_assert_uint_eq(world.writes, 0);
+}
+
+START_TEST(e11_a_lasting_failure_moves_the_entry_with_one_write)
+{
+    start(3, GLBP_ENTRY_ONE, 1);
+    world.api_delay_ms = 8000;
+    world.hosts[0].healthy = false;
+    world.hosts[0].responds = true;
+    run_ms(GLBP_GRACE_MS);
+    ck_assert_uint_eq(world.writes, 0);
+    run_ms(1500);
+    ck_assert_uint_eq(world.writes, 1);
+    run_ms(60000);
+    ck_assert_uint_eq(world.writes, 1);
+    ck_assert_uint_eq(world.entry, 2);
+}
+
+START_TEST(e11_the_grace_ends_when_the_gateway_is_gone_or_its_host_is_lost)
+{
+    start(3, GLBP_ENTRY_ONE, 1);
+    world.api_delay_ms = 8000;
+    world.hosts[0].healthy = false;
+    world.hosts[0].responds = true;
+    run_ms(4200);
+    *(_i == 0 ? &world.hosts[0].responds : &world.hosts[0].powered) = false;
+    run_ms(1000);
+    ck_assert_uint_eq(world.writes, 1);
+    run_ms(60000);
+    ck_assert_uint_eq(world.writes, 1);
+}
+
 START_TEST(e9_a_host_waits_for_its_own_slow_write)
 {
     start(3, GLBP_ENTRY_ONE, 1);
@@ -270,15 +345,16 @@ START_TEST(e8_only_valid_values_are_read)
 static void inject_fault(void)
 {
     struct host *host = &world.hosts[draw(world.n)];
-    bool *switches[] = {&host->powered, &host->healthy, &host->has_runner, &host->reaches_api};
-    unsigned kind = draw(8);
-    if (kind < 4)
+    bool *switches[] = {&host->powered, &host->healthy, &host->has_runner, &host->reaches_api,
+                        &host->responds};
+    unsigned kind = draw(9);
+    if (kind < 5)
         *switches[kind] = !*switches[kind];
-    else if (kind == 4)
-        host->side = draw(3);
     else if (kind == 5)
-        world.failure_percent = draw(101);
+        host->side = draw(3);
     else if (kind == 6)
+        world.failure_percent = draw(101);
+    else if (kind == 7)
         world.api_delay_ms = draw(12001);
     else
         world.entry = 1U << draw(10); /* an edit, or a late write */
@@ -320,8 +396,13 @@ int main(void)
     tcase_add_test(tests, e5_rivals_stop_writing_and_fail_over_after_the_partition);
     tcase_add_loop_test(tests, e6_an_unknown_value_stays_if_the_host_is_lone_or_a_label_is_missing,
                         0, 3);
+    tcase_add_test(tests, e7_hosts_agree_on_one_holder_if_get_never_shows_their_writes);
     tcase_add_test(tests, e8_only_valid_values_are_read);
     tcase_add_test(tests, e9_a_host_waits_for_its_own_slow_write);
+    tcase_add_loop_test(tests, e11_an_outage_of_a_shared_database_causes_no_write, 0, 8);
+    tcase_add_test(tests, e11_a_lasting_failure_moves_the_entry_with_one_write);
+    tcase_add_loop_test(tests, e11_the_grace_ends_when_the_gateway_is_gone_or_its_host_is_lost, 0,
+                        2);
     tcase_add_test(tests, after_random_faults_the_entry_settles_and_one_write_fails_over);
     suite_add_tcase(suite, tests);
     SRunner *runner = srunner_create(suite);
