@@ -2,8 +2,10 @@
 #include "agent/check/advertise.h"
 
 #include <string.h>
+#include <strings.h>
 
 #include "agent/base/url.h"
+#include "agent/check/target.h"
 #include "agent/config/coverage.h"
 
 /* How well a check describes the gateway's own health, from worst to best. */
@@ -63,6 +65,22 @@ size_t glbp_advertise_main_check(const struct glbp_group_section *section)
         }
     }
     return best;
+}
+
+bool glbp_advertise_is_local(const struct glbp_group_section *section, size_t index)
+{
+    const struct glbp_check_config *check = &section->checks[index];
+    struct glbp_target target;
+    if (check->unix_path != NULL)
+        return true;
+    if (glbp_target_init(&target, check->target) != 0)
+        return false;
+    struct glbp_url gateway;
+    bool is_local =
+        glbp_target_is_loopback(&target) || (glbp_url_split(section->core.url, &gateway) == 0 &&
+                                             strcasecmp(target.host, gateway.host) == 0);
+    glbp_target_fini(&target);
+    return is_local;
 }
 
 struct glbp_peer_check glbp_advertise_check(const struct glbp_group_section *section)

@@ -14,6 +14,7 @@ struct glbp_health_monitor_group {
     bool had_verdicts; /* all checks have had a verdict since the start or the last renewal */
     struct glbp_health ceiling; /* the best health to report while an added check has no verdict */
     size_t main_check;          /* an index, or checks_n */
+    bool main_is_local;
     size_t checks_n;
     struct glbp_check **checks;
 };
@@ -42,7 +43,19 @@ static uint32_t latency_of(const struct glbp_health_monitor_group *group)
     return 0;
 }
 
-/* Only the main check can show that the gateway is gone. Another may test its database. */
+static bool any_server_passes(const struct glbp_health_monitor_group *group)
+{
+    for (size_t i = 0; i < group->checks_n; i++) {
+        enum glbp_check_kind kind = group->checks[i]->run.config->kind;
+        if ((kind == GLBP_CHECK_HTTP || kind == GLBP_CHECK_TCP) &&
+            group->checks[i]->rise_fall.verdict == GLBP_VERDICT_UP)
+            return true;
+    }
+    return false;
+}
+
+/* Only the main check can show that the gateway is gone. Another may test its database, and so may
+ * a main check of another host, if a check that could be the gateway's still passes. */
 static enum glbp_failure worst_failure(const struct glbp_health_monitor_group *group)
 {
     enum glbp_failure worst = GLBP_FAILURE_RESPONDS;
@@ -51,7 +64,8 @@ static enum glbp_failure worst_failure(const struct glbp_health_monitor_group *g
         if (check->rise_fall.verdict != GLBP_VERDICT_DOWN || check->run.config->drain ||
             check->failure == GLBP_FAILURE_RESPONDS)
             continue;
-        if (i == group->main_check && check->failure == GLBP_FAILURE_GONE)
+        if (i == group->main_check && check->failure == GLBP_FAILURE_GONE &&
+            (group->main_is_local || !any_server_passes(group)))
             return GLBP_FAILURE_GONE;
         worst = GLBP_FAILURE_UNCLEAR;
     }
@@ -203,6 +217,8 @@ static struct glbp_health_monitor_group *make_groups(struct glbp_health_monitor 
         }
         groups[i].checks_n = config->groups[i].checks_n;
         groups[i].main_check = glbp_advertise_main_check(&config->groups[i]);
+        groups[i].main_is_local = groups[i].main_check < groups[i].checks_n &&
+                                  glbp_advertise_is_local(&config->groups[i], groups[i].main_check);
     }
     return groups;
 }

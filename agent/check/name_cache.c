@@ -14,9 +14,13 @@
 /* Limits the writes for a name server that answers with other addresses every time. */
 #define SAVE_INTERVAL_MS 60000
 
+/* The system's resolver waits 5 s for one name server before it asks the next. */
+#define SLOW_LOOKUP_MS 6000
+
 struct glbp_cached_name {
     struct glbp_cached_name *next;
-    bool wanted; /* mark for forget_unwanted() */
+    bool wanted;          /* mark for forget_unwanted() */
+    uint64_t resolved_ms; /* of the last successful lookup, or 0 */
     size_t n;
     struct glbp_addr *addrs;
     char host[];
@@ -252,6 +256,7 @@ void glbp_name_cache_put(struct glbp_name_cache *cache, const char *host,
         return;
     if (name->n == 0)
         cache->save_ms = 0; /* a name's first addresses are stored at once */
+    name->resolved_ms = glbp_clock_mono_ms();
     cache->unsaved |= !has_addresses(name, addrs, n);
     set_addresses(name, addrs, n);
     save_if_due(cache);
@@ -265,4 +270,12 @@ size_t glbp_name_cache_get(const struct glbp_name_cache *cache, const char *host
         return 0;
     *ret_addrs = name->addrs;
     return name->n;
+}
+
+bool glbp_name_cache_is_answered(const struct glbp_name_cache *cache, const char *host,
+                                 uint64_t interval_ms)
+{
+    const struct glbp_cached_name *name = find(cache, host);
+    return name != NULL && name->resolved_ms != 0 &&
+           glbp_clock_mono_ms() - name->resolved_ms < interval_ms + SLOW_LOOKUP_MS;
 }

@@ -47,4 +47,8 @@ void glbp_name_cache_put(struct glbp_name_cache *cache, const char *host,
 size_t glbp_name_cache_get(const struct glbp_name_cache *cache, const char *host,
                            const struct glbp_addr **ret_addrs);
 
+/* Whether lookups of a name, which start `interval_ms` apart, still succeed, if only slowly. */
+bool glbp_name_cache_is_answered(const struct glbp_name_cache *cache, const char *host,
+                                 uint64_t interval_ms);
+
 #endif

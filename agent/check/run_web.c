@@ -198,7 +198,11 @@ static void expire(struct glbp_run *run)
 {
     if (run->in_progress == NULL) { /* the lookup is late */
         drop(run);
-        on_name(&run->web.lookup, EAI_AGAIN, NULL, 0);
+        bool only_slow = glbp_name_cache_is_answered(&run->transfers->resolver->cache,
+                                                     run->web.host, run->config->interval_ms);
+        const struct glbp_addr *addrs = NULL;
+        size_t n = only_slow ? last_good_addresses(run, &addrs) : 0;
+        on_name(&run->web.lookup, n > 0 ? 0 : EAI_AGAIN, addrs, n);
         return;
     }
     const char *local_error = glbp_request_local_error(run->in_progress);

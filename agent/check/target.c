@@ -25,6 +25,14 @@ static bool is_address(const char *host)
     return host[0] == '[' || glbp_addr_parse(host, strlen(host), &addr);
 }
 
+bool glbp_target_is_loopback(const struct glbp_target *target)
+{
+    const char *host = target->host + (target->host[0] == '[');
+    struct glbp_addr addr;
+    return is_localhost(host) ||
+           (glbp_addr_parse(host, strcspn(host, "]"), &addr) && glbp_addr_is_loopback(&addr));
+}
+
 /* Literal addresses need no lookup, and libcurl resolves localhost internally. */
 static bool needs_lookup(const struct glbp_target *target)
 {

@@ -16,6 +16,7 @@
 
 #include "agent/base/clock.h"
 #include "agent/base/log.h"
+#include "agent/check/name_cache.h"
 #include "proto/err.h"
 
 struct check_fixture fixture;
@@ -67,8 +68,10 @@ static int look_up(const char *host, struct addrinfo **ret)
 {
     enum fixture_dns state = dns;
     if (strcmp(host, "own.test") == 0) {
-        if (state == FIXTURE_DNS_WORKS || state == FIXTURE_DNS_MOVED)
-            return numeric(state == FIXTURE_DNS_WORKS ? "127.0.0.1" : "127.0.0.5", ret);
+        if (state == FIXTURE_DNS_SLOW)
+            uv_sleep(2 * GLBP_LOOKUP_WAIT_MS);
+        if (state < FIXTURE_DNS_FAILS)
+            return numeric(state == FIXTURE_DNS_MOVED ? "127.0.0.5" : "127.0.0.1", ret);
         if (state != FIXTURE_DNS_HANGS)
             return state == FIXTURE_DNS_FAILS ? EAI_AGAIN : EAI_NONAME;
         host = "hang.test";

@@ -364,6 +364,36 @@ START_TEST(a_refusal_by_a_dependency_does_not_show_that_the_gateway_is_gone)
 }
 END_TEST
 
+START_TEST(a_refusal_of_the_main_check_is_unclear_only_if_it_may_be_a_dependency)
+{
+    static const struct {
+        const char *host;
+        bool other_passes;
+        enum glbp_failure failure;
+    } cases[] = {
+        {"bff.test", true, GLBP_FAILURE_UNCLEAR}, {"bff.test", false, GLBP_FAILURE_GONE},
+        {"127.0.0.2", true, GLBP_FAILURE_GONE},   {"[::ffff:127.0.0.1]", true, GLBP_FAILURE_GONE},
+        {"own.test", true, GLBP_FAILURE_GONE},
+    };
+    static struct server server;
+    static char first[64], second[64];
+    struct glbp_group_config *core = &fixture.groups[0].core;
+    server_open(&server, &fixture.loop);
+    core->weight_max = 10;
+    core->weight_lower = 1;
+    snprintf(core->url, sizeof(core->url), "https://own.test");
+    snprintf(first, sizeof(first), "tcp://%s:%u", cases[_i].host, server_free_port());
+    snprintf(second, sizeof(second), "tcp://127.0.0.1:%u",
+             cases[_i].other_passes ? server.port : server_free_port());
+    fixture_add(0, "first", GLBP_CHECK_TCP, first);
+    fixture_add(0, "second", GLBP_CHECK_TCP, second);
+    fixture_start();
+    fixture_until(9000, fixture.health[0].decrement > 0 && fixture.health[0].unknown == 0);
+    ck_assert(fails_as(cases[_i].failure));
+    server_close(&server);
+}
+END_TEST
+
 Suite *check_kinds_suite(void)
 {
     Suite *suite = suite_create("check kinds");
@@ -385,6 +415,8 @@ Suite *check_kinds_suite(void)
     tcase_add_test(kinds, the_kind_of_failure_follows_the_response);
     tcase_add_loop_test(kinds, a_refusal_after_a_503_may_be_a_graceful_shutdown, 0, 2);
     tcase_add_test(kinds, a_refusal_by_a_dependency_does_not_show_that_the_gateway_is_gone);
+    tcase_add_loop_test(
+        kinds, a_refusal_of_the_main_check_is_unclear_only_if_it_may_be_a_dependency, 0, 5);
     suite_add_tcase(suite, kinds);
     tcase_add_test(state, rise_and_fall);
     tcase_add_test(state, alternating_results_keep_verdict);

@@ -67,7 +67,7 @@ START_TEST(check_keeps_its_last_good_addresses)
     start_own_check();
     fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
     fixture_set_dns((enum fixture_dns)_i);
-    fixture_until(9000, fixture_check("health")->unresolved);
+    fixture_until(15000, fixture_check("health")->unresolved);
     ck_assert_uint_eq(fixture_check("health")->changes, 0);
 
     /* A probe of the same name does not use them, and fails only if the name is gone. */
@@ -86,6 +86,20 @@ START_TEST(check_keeps_its_last_good_addresses)
     fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
     ck_assert_str_eq(fixture_check("health")->text, "connection refused");
     ck_assert(!fixture_check("health")->unresolved);
+    server_close(&server);
+}
+END_TEST
+
+START_TEST(slow_name_server_causes_no_warning)
+{
+    start_own_check();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+    fixture_set_dns(FIXTURE_DNS_SLOW);
+    for (unsigned i = 0, runs = fixture_runs("health"); i < 8; i++) {
+        fixture_until(9000, fixture_runs("health") > runs + i);
+        ck_assert(!fixture_check("health")->unresolved);
+    }
+    ck_assert(fixture_has_verdict("health", GLBP_VERDICT_UP));
     server_close(&server);
 }
 END_TEST
@@ -251,6 +265,7 @@ Suite *check_names_suite(void)
     tcase_add_test(tcase, failed_lookup_is_retried_soon);
     tcase_add_loop_test(tcase, check_keeps_its_last_good_addresses, FIXTURE_DNS_FAILS,
                         FIXTURE_DNS_DENIES + 1);
+    tcase_add_test(tcase, slow_name_server_causes_no_warning);
     tcase_add_test(tcase, name_that_never_resolved_fails_only_if_dns_denies_it);
     tcase_add_loop_test(tcase, addresses_survive_a_restart, FIXTURE_DNS_FAILS,
                         FIXTURE_DNS_DENIES + 1);
