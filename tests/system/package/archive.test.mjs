@@ -161,6 +161,31 @@ test('the installer leaves other installations alone', () => {
   }
 });
 
+test("an upgrade refuses to replace the operator's files at paths that are new to it", () => {
+  for (const [prefix, exported, own] of [
+    ['/usr/local', ['opt/glbpd/share/glbpd', 'usr/local/share/glbpd'], 'usr/local/share/glbpd/notify.sh'],
+    ['/srv/tools', [], 'usr/local/lib/systemd/system/glbpd.service'],
+  ]) {
+    const root = mkdtempSync(join(scratch, 'root'));
+    run(INSTALL, ['--root', root, '--prefix', prefix]);
+    run(INSTALL, ['--root', root]);
+    for (const path of exported) rmSync(join(root, path), { recursive: true }); // as in 0.3.0
+    write(root, { [own]: 'mine' });
+    assert.throws(() => run(INSTALL, ['--root', root]), /was not installed by this script/);
+    assert.equal(read(root, own), 'mine');
+  }
+});
+
+test('a link that a rollback left behind does not stop an installation', () => {
+  const root = mkdtempSync(join(scratch, 'root'));
+  run(INSTALL, ['--root', root]);
+  const installed = filesIn(root);
+  rmSync(join(root, 'opt/glbpd/share/glbpd'), { recursive: true }); // as in 0.3.0
+  run(join(root, 'opt/glbpd/install'), ['--remove', '--root', root]);
+  run(INSTALL, ['--root', root]);
+  assert.deepEqual(filesIn(root), installed);
+});
+
 test("the installer copies only the archive's files", () => {
   const [clean, source, root] = ['clean', 'source', 'root'].map((name) => mkdtempSync(join(scratch, name)));
   run(INSTALL, ['--root', clean]);
