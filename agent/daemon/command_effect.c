@@ -70,9 +70,13 @@ static const char *of_weight(const struct glbp_agent_group *group,
                    ? NULL
                    : "the weight is set, but below weighting.lower, so this gateway is down";
     if (is_down(&after))
-        return "the weight is set, but has no effect until this gateway's checks pass";
+        return commands->has_weight
+                   ? "the weight is set, but has no effect until this gateway's checks pass"
+                   : "the weight is automatic, and stays 0 until this gateway's checks pass";
     if (glbp_has_flag(&after.report, GLBP_FLAG_DRAINING))
-        return "the weight is set, but has no effect while this gateway is draining";
+        return commands->has_weight
+                   ? "the weight is set, but has no effect while this gateway is draining"
+                   : "the weight is automatic, but has no effect while this gateway is draining";
     uint32_t method = glbp_group_table(group->group)->head.load_balancing;
     if (!is_down(before) && (method == GLBP_LB_ROUND_ROBIN || method == GLBP_LB_NONE))
         return "the weight is set, but the group's load_balancing method ignores weights";
