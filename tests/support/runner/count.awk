@@ -1,4 +1,4 @@
-# Reads the log of a suite. Prints "PASSED FAILED SKIPPED RETRIED", then a line for each skip and retry.
+# Reads the log of a suite. Prints "PASSED FAILED SKIPPED RETRIED", then a line for each failure, skip and retry.
 # Understands libcheck, the TAP of `node --test`, Vitest, the simulator and "N passed, N failed".
 
 function note(kind, text) {
@@ -38,6 +38,11 @@ function after(pattern) {
 /^[0-9]+ passed, [0-9]+ failed(, [0-9]+ skipped)?$/ { passed += $1; failed += $3 }
 # A simulator campaign is one test, however many seeds it has.
 /^[0-9]+ seeds, .* [0-9]+ failures$/ { if ($(NF - 1) > 0) failed++; else passed++ }
+
+# The names of failed tests: TAP and `check`, libcheck, and Vitest.
+/^ *not ok / { note("failed", after("not ok [0-9]* ?(- )?")) }
+/^[^ ]+:[0-9]+:[FE]:/ { note("failed", substr(after(":[0-9]+:[FE]:"), 1, 200)) }
+/^ FAIL / { note("failed", after("FAIL +")) }
 
 # `node --test` indents what a test prints and escapes its "#".
 /^[ #\\]*# skipped: / { skipped++; note("skipped", after("skipped: ")) }

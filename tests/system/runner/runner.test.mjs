@@ -53,6 +53,14 @@ test('skips and retries of node --test are listed', () => {
     assert.ok(stdout.split('\n').includes(line), stdout);
 });
 
+test('failed tests are named just above the totals, where a truncated log still has them', () => {
+  const { stdout } = run({
+    'a.sh': 'run() { check one false; echo "x_test.c:7:F:tls:two:0: late"; echo " FAIL  x.test.ts > three"; }',
+  });
+  assert.deepEqual(stdout.trimEnd().split('\n').slice(-5, -2),
+    ['failed: a: one', 'failed: a: tls:two:0: late', 'failed: a: x.test.ts > three']);
+});
+
 test('a libcheck test that returned early does not count as passed', () => {
   const { total } = run({
     'c.sh': 'run() { echo "# skipped test: disk: needs root"; echo "100%: Checks: 3, Failures: 0, Errors: 0"; }',
