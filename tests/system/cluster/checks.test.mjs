@@ -49,8 +49,9 @@ clusterTest('a gateway that reports a high load gets less, but never nothing', {
   const until = (condition, what) => cluster.until(now(), condition, { timeout: 30000, what });
 
   await host.fault({ load: 0.95 });
-  for (const weight of [80, 64, 51, 41, 33, 26, 20])
-    await until(weighs(names, host.name, weight, 'active'), `a weight of ${weight}`);
+  await until(weighs(names, host.name, 20, 'active'), 'a weight of 20');
+  const steps = [...host.ctl('events').stdout.matchAll(/weight \d+ -> (\d+) of 100/g)].map((match) => Number(match[1]));
+  assert.deepEqual(steps.slice(-7), [80, 64, 51, 41, 33, 26, 20]);
   const { groups: [group] } = await host.status();
   assert.equal(group.checks[0].load, 95);
   assert.match(host.ctl('status').stdout, /Weighting 20 .*\n.* 200 in .* ms, load 95 %: weight reduced by 80 %/);

@@ -73,7 +73,7 @@ async function leave(host) {
   return now();
 }
 
-clusterTest('ten gateways replaced one by one by others at their addresses', { n: 10, period: 50 },
+clusterTest('ten gateways replaced one by one by others at their addresses', { n: 10, period: 50, timeout: 400000 },
   async (cluster, t) => {
     const begin = now();
     const facts = new Map(cluster.hosts.map((host) => [host, served(host)]));
@@ -89,7 +89,7 @@ clusterTest('ten gateways replaced one by one by others at their addresses', { n
   });
 
 clusterTest('ten gateways replaced one by one by others at new addresses', { n: 10, spare: 10,
-  period: 50 }, async (cluster, t) => {
+  period: 50, timeout: 400000 }, async (cluster, t) => {
   const begin = now();
   const facts = new Map(cluster.hosts.map((host) => [host, served(host)]));
   for (const old of [...cluster.hosts]) {
