@@ -71,6 +71,7 @@ void glbp_entry_init(struct glbp_entry *entry, const struct glbp_entry_options *
     entry->reachable_since_ms = GLBP_NEVER_MS;
     entry->write = GLBP_WRITE_NONE;
     entry->written_ms = 0;
+    entry->write_unseen = false;
     entry->own_writes_pending = 0;
     entry->own_writes_expire_ms = 0;
     entry->vacated_for = 0;
@@ -129,20 +130,14 @@ static bool has_unlisted_value(const struct glbp_entry *entry)
     return false;
 }
 
-/* Rule E7. If `get` never shows a write, hosts that each named themselves would move the entry for
- * good. */
-static bool may_misread(const struct glbp_entry *entry)
-{
-    return entry->options.mode == GLBP_ENTRY_ONE && entry->write == GLBP_WRITE_ACCEPTED &&
-           has_unlisted_value(entry);
-}
-
 static void choose(struct glbp_entry *entry)
 {
     const struct glbp_entry_view *view = &entry->view;
     const struct glbp_values *have = &entry->have;
     if (entry->options.mode == GLBP_ENTRY_ONE) {
-        const char *successor = view->in_rotation && !may_misread(entry) ? view->own : view->first;
+        /* Rule E7: if `get` never shows a write, hosts that each named themselves would move the
+         * entry for good. */
+        const char *successor = view->in_rotation && !entry->write_unseen ? view->own : view->first;
         bool stays = glbp_values_has(&view->rotation, have->items[0]);
         entry->want.n = 0;
         (void)glbp_values_add(&entry->want, stays ? have->items[0] : successor);
@@ -190,7 +185,8 @@ static struct earliest earliest_write(const struct glbp_entry *entry, uint64_t n
     bool repeats = glbp_values_equal(&entry->want, &entry->written);
     if (repeats && entry->write == GLBP_WRITE_ACCEPTED)
         not_before(&earliest, entry->written_ms + turn_ms, GLBP_DELAY_PROVIDER);
-    if (may_misread(entry))
+    if (entry->options.mode == GLBP_ENTRY_ONE && entry->write_unseen && !repeats &&
+        glbp_values_has(&view->rotation, entry->written.items[0]))
         not_before(&earliest, entry->written_ms + CALL_TURNS * turn_ms, GLBP_DELAY_PROVIDER);
     if (entry->in_grace)
         not_before(&earliest, first_turn_ms(entry), GLBP_DELAY_GRACE);
@@ -259,12 +255,14 @@ static void take_values(struct glbp_entry *entry, const struct glbp_values *have
     bool entry_changed = !glbp_values_equal(have, &entry->have);
     glbp_values_copy(have, &entry->have);
     confirm_write(entry);
+    entry->write_unseen &= !entry_changed;
     choose(entry);
     bool was_in_grace = entry->in_grace;
     entry->in_grace = removes_only_failing(entry);
     note_vacancy(entry, now_ms);
     if (glbp_values_equal(have, &entry->want)) {
         entry->reading = GLBP_READING_RIGHT;
+        entry->write_unseen = false;
         entry->wrong_since_ms = GLBP_NEVER_MS;
     } else {
         entry->reading = GLBP_READING_WRONG;
@@ -313,6 +311,7 @@ void glbp_entry_wrote(struct glbp_entry *entry, bool succeeded, uint64_t now_ms)
     entry->call = GLBP_CALL_NONE;
     entry->write = succeeded ? GLBP_WRITE_ACCEPTED : GLBP_WRITE_FAILED;
     entry->written_ms = now_ms;
+    entry->write_unseen |= succeeded;
     if (entry->own_writes_pending > 0)
         entry->own_writes_expire_ms = now_ms + glbp_entry_call_limit_ms(&entry->options);
     if (succeeded)

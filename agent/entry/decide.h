@@ -51,6 +51,7 @@ struct glbp_entry {
 
     enum { GLBP_WRITE_NONE, GLBP_WRITE_FAILED, GLBP_WRITE_ACCEPTED, GLBP_WRITE_CONFIRMED } write;
     uint64_t written_ms;
+    bool write_unseen; /* since a `set` succeeded, every read has shown the same wrong entry */
 
     /* For drain --wait (rule E9). */
     unsigned own_writes_pending;   /* writes that name this host, less those that a read has seen */

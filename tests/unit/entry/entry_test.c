@@ -32,9 +32,9 @@ static struct {
     uint64_t now_ms, random;
     struct host hosts[HOSTS];
     bool lone;
-    bool misreads;  /* `get` always prints 9 */
-    unsigned entry; /* a bit per host */
-    unsigned moves; /* writes that changed the entry */
+    unsigned misread; /* what `get` always prints, or 0 */
+    unsigned entry;   /* a bit per host */
+    unsigned moves;   /* writes that changed the entry */
     unsigned writes, applied, api_delay_ms, failure_percent;
     struct {
         unsigned entry;
@@ -112,7 +112,7 @@ static void begin_get(struct host *host)
 {
     begin_call(host);
     host->read.n = 0;
-    unsigned entry = world.misreads ? 1U << 9 : world.entry;
+    unsigned entry = world.misread != 0 ? world.misread : world.entry;
     for (unsigned i = 0; i < 10; i++)
         if ((entry >> i & 1) != 0)
             glbp_values_add(&host->read, (char[]){(char)('0' + i), '\0'});
@@ -174,7 +174,7 @@ static void start(size_t n, enum glbp_entry_mode mode, uint64_t seed)
     world.n = n;
     world.mode = mode;
     world.random = seed;
-    world.misreads = false;
+    world.misread = 0;
     world.now_ms = world.writes = world.applied = world.moves = world.api_delay_ms = 0;
     world.entry = mode == GLBP_ENTRY_ONE ? 1 : (1U << n) - 1;
     heal();
@@ -253,16 +253,17 @@ START_TEST(e6_an_unknown_value_stays_if_the_host_is_lone_or_a_label_is_missing)
 
 START_TEST(e7_hosts_agree_on_one_holder_if_get_never_shows_their_writes)
 {
-    start(3, GLBP_ENTRY_ONE, 1);
-    world.misreads = true;
+    start(4, GLBP_ENTRY_ONE, 1);
+    world.misread = _i == 0 ? 1U << 9 : world.entry; /* no host, or the holder that dies */
+    world.hosts[0].healthy = false;
     run_ms(120000);
     unsigned moves = world.moves;
-    ck_assert_uint_le(moves, 3);
+    ck_assert_uint_le(moves, 4);
     run_ms(600000);
     ck_assert_uint_eq(world.moves, moves);
-    world.hosts[0].powered = false;
-    run_ms(3 * TURN_MS + 2000);
-    ck_assert_uint_eq(world.entry, 2);
+    world.hosts[1].powered = false;
+    run_ms(2500);
+    ck_assert_uint_eq(world.entry, 4);
 }
 
 /* The hosts' checks notice it one after another, starting with the holder's. */
@@ -396,7 +397,7 @@ int main(void)
     tcase_add_test(tests, e5_rivals_stop_writing_and_fail_over_after_the_partition);
     tcase_add_loop_test(tests, e6_an_unknown_value_stays_if_the_host_is_lone_or_a_label_is_missing,
                         0, 3);
-    tcase_add_test(tests, e7_hosts_agree_on_one_holder_if_get_never_shows_their_writes);
+    tcase_add_loop_test(tests, e7_hosts_agree_on_one_holder_if_get_never_shows_their_writes, 0, 2);
     tcase_add_test(tests, e8_only_valid_values_are_read);
     tcase_add_test(tests, e9_a_host_waits_for_its_own_slow_write);
     tcase_add_loop_test(tests, e11_an_outage_of_a_shared_database_causes_no_write, 0, 8);
