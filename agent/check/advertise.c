@@ -77,8 +77,8 @@ bool glbp_advertise_is_local(const struct glbp_group_section *section, size_t in
         return false;
     struct glbp_url gateway;
     bool is_local =
-        glbp_target_is_loopback(&target) || (glbp_url_split(section->core.url, &gateway) == 0 &&
-                                             strcasecmp(target.host, gateway.host) == 0);
+        glbp_target_is_local(&target) || (glbp_url_split(section->core.url, &gateway) == 0 &&
+                                          strcasecmp(target.host, gateway.host) == 0);
     glbp_target_fini(&target);
     return is_local;
 }

@@ -5,8 +5,10 @@
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
+#include <unistd.h>
 
 #include "agent/base/addr.h"
+#include "agent/base/ifaces.h"
 #include "agent/base/libcurl.h"
 #include "agent/base/url.h"
 
@@ -25,12 +27,26 @@ static bool is_address(const char *host)
     return host[0] == '[' || glbp_addr_parse(host, strlen(host), &addr);
 }
 
-bool glbp_target_is_loopback(const struct glbp_target *target)
+/* Compares only the first labels, since either name may lack its domain. */
+static bool is_own_name(const char *host)
+{
+    char own[GLBP_NAME_SIZE] = "";
+    size_t len = strcspn(host, ".");
+    return gethostname(own, sizeof(own) - 1) == 0 && strcspn(own, ".") == len &&
+           strncasecmp(host, own, len) == 0;
+}
+
+bool glbp_target_is_local(const struct glbp_target *target)
 {
     const char *host = target->host + (target->host[0] == '[');
     struct glbp_addr addr;
-    return is_localhost(host) ||
-           (glbp_addr_parse(host, strcspn(host, "]"), &addr) && glbp_addr_is_loopback(&addr));
+    if (!glbp_addr_parse(host, strcspn(host, "]"), &addr))
+        return is_localhost(host) || is_own_name(host);
+    struct glbp_ifaces ifaces = {.n = 0};
+    bool is_local = glbp_addr_is_loopback(&addr) ||
+                    (glbp_ifaces_read(&ifaces) == 0 && glbp_ifaces_find(&ifaces, &addr) != NULL);
+    glbp_ifaces_fini(&ifaces);
+    return is_local;
 }
 
 /* Literal addresses need no lookup, and libcurl resolves localhost internally. */

@@ -31,7 +31,8 @@ int glbp_target_init(struct glbp_target *target, const char *url);
  */
 int glbp_target_set_server_name(struct glbp_target *target, const char *host_header);
 
-bool glbp_target_is_loopback(const struct glbp_target *target);
+/* Whether the host is an address or the name of this machine. Looks no name up. */
+bool glbp_target_is_local(const struct glbp_target *target);
 
 /* Also accepts a zeroed target. */
 void glbp_target_fini(struct glbp_target *target);

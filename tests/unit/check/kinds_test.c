@@ -5,7 +5,10 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "agent/base/addr.h"
+#include "agent/base/ifaces.h"
 #include "agent/check/rise_fall.h"
+#include "agent/check/target.h"
 #include "tests/unit/check/fixture.h"
 
 static char dir[] = "/tmp/glbp-check-XXXXXX";
@@ -394,6 +397,37 @@ START_TEST(a_refusal_of_the_main_check_is_unclear_only_if_it_may_be_a_dependency
 }
 END_TEST
 
+static bool is_local(const char *host)
+{
+    char url[300];
+    struct glbp_target target;
+    snprintf(url, sizeof(url), strchr(host, ':') != NULL ? "tcp://[%s]:1" : "tcp://%s:1", host);
+    ck_assert_int_eq(glbp_target_init(&target, url), 0);
+    bool result = glbp_target_is_local(&target);
+    glbp_target_fini(&target);
+    return result;
+}
+
+START_TEST(this_host_is_known_by_its_name_and_its_addresses)
+{
+    char name[256] = "";
+    ck_assert_int_eq(gethostname(name, sizeof(name) - 1), 0);
+    ck_assert(is_local(name));
+    struct glbp_ifaces ifaces = {.n = 0};
+    ck_assert_int_eq(glbp_ifaces_read(&ifaces), 0);
+    for (size_t i = 0; i < ifaces.n; i++) {
+        char address[GLBP_ADDR_TEXT_SIZE];
+        glbp_addr_text(&ifaces.items[i].addr, address);
+        if (ifaces.items[i].has_addr && !glbp_addr_needs_scope(&ifaces.items[i].addr))
+            ck_assert_msg(is_local(address), "%s", address);
+    }
+    glbp_ifaces_fini(&ifaces);
+    ck_assert(is_local("localhost"));
+    ck_assert(!is_local("2001:db8::5432"));
+    ck_assert(!is_local("a-database.test"));
+}
+END_TEST
+
 Suite *check_kinds_suite(void)
 {
     Suite *suite = suite_create("check kinds");
@@ -415,6 +449,7 @@ Suite *check_kinds_suite(void)
     tcase_add_test(kinds, the_kind_of_failure_follows_the_response);
     tcase_add_loop_test(kinds, a_refusal_after_a_503_may_be_a_graceful_shutdown, 0, 2);
     tcase_add_test(kinds, a_refusal_by_a_dependency_does_not_show_that_the_gateway_is_gone);
+    tcase_add_test(kinds, this_host_is_known_by_its_name_and_its_addresses);
     tcase_add_loop_test(
         kinds, a_refusal_of_the_main_check_is_unclear_only_if_it_may_be_a_dependency, 0, 5);
     suite_add_tcase(suite, kinds);
