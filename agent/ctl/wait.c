@@ -181,6 +181,7 @@ struct summary {
     uint64_t silence_ms; /* the longest time since a live member was last known to be alive */
     size_t alive;        /* members */
     bool minority, unverified;
+    bool in_entry; /* an entry may lead to this host */
 };
 
 static struct summary summarize(const json_t *status, const char *word)
@@ -196,6 +197,8 @@ static struct summary summarize(const json_t *status, const char *word)
         uint64_t refresh_ms = (uint64_t)glbp_fmt_number(group, "refresh_ms");
         sum.clients_ms = MAX(sum.clients_ms, refresh_ms * 5 / 4 + CACHED_MS);
         sum.ttl_ms = MAX(sum.ttl_ms, glbp_ctl_entries_ttl_ms(group));
+        char why[GLBP_WAIT_WHY_SIZE];
+        sum.in_entry |= glbp_ctl_entries_block_drain(group, why, sizeof(why));
         sum.hold_ms = MAX(sum.hold_ms, (uint64_t)glbp_fmt_number(group, "hold_ms"));
         sum.minority |= glbp_fmt_yes(group, "minority");
         struct probes probes = count_probes(group, glbp_fmt_text(status, "node"));
@@ -257,11 +260,16 @@ bool glbp_wait_step(struct glbp_wait *wait, const json_t *status, uint64_t now_m
     enum condition condition = evaluate(status, wait->group, wait->drained, wait->why);
     struct summary sum = summarize(status, wait->group);
     wait->ttl_ms = wait->drained ? sum.ttl_ms : 0;
+    /* Only the entry itself starts its TTL again, not an agent that restarts meanwhile. */
+    if (sum.in_entry)
+        wait->expired_ms = 0;
+    else if (condition == MET && wait->ttl_ms > 0 && wait->expired_ms == 0)
+        wait->expired_ms = now_ms + wait->ttl_ms;
     if (wait->holding) {
         wait->holding = !is_interrupted(wait, condition, &sum, now_ms);
     } else if (condition == MET) {
         wait->holding = true;
-        wait->until_ms = now_ms + MAX(sum.clients_ms, wait->ttl_ms);
+        wait->until_ms = MAX(now_ms + sum.clients_ms, wait->expired_ms);
     }
     wait->alive = sum.alive;
     wait->minority = sum.minority;
@@ -344,7 +352,7 @@ enum glbp_ctl_exit glbp_wait(const char *socket, const char *group, bool drained
             fflush(stdout);
             explained = true;
         }
-        if (!wait.holding && now_ms - begun_ms >= 1000ULL * limit_s) {
+        if (!wait.holding && now_ms >= MAX(begun_ms, wait.expired_ms) + 1000ULL * limit_s) {
             fprintf(stderr, "glbpctl: timed out after %u s: %s; the %s stays in effect\n", limit_s,
                     wait.why, drained ? "drain" : "undrain");
             return GLBP_CTL_REFUSED;

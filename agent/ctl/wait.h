@@ -17,10 +17,11 @@ struct glbp_wait {
     bool drained;
     /* The rest starts as zero. */
     bool holding;
-    uint64_t until_ms;  /* while holding: when all clients have the pool */
-    uint64_t agreed_ms; /* when all agents last had the same pool */
-    size_t alive;       /* live members at the last step */
-    uint64_t ttl_ms;    /* the longest --ttl of a runner of glbpctl apply */
+    uint64_t until_ms;   /* while holding: when all clients have the pool */
+    uint64_t agreed_ms;  /* when all agents last had the same pool */
+    size_t alive;        /* live members at the last step */
+    uint64_t ttl_ms;     /* the longest --ttl of a runner of glbpctl apply */
+    uint64_t expired_ms; /* when that TTL ends, counted from the read that showed the drain; or 0 */
     bool minority;
     bool unverified;                      /* probes reach none of the gateways that take over */
     char unreachable[GLBP_WAIT_WHY_SIZE]; /* the names of lost agents, or "" */
@@ -31,7 +32,7 @@ struct glbp_wait {
 bool glbp_wait_step(struct glbp_wait *wait, const json_t *status, uint64_t now_ms);
 
 /* Polls the agent until then. Returns GLBP_CTL_REFUSED if the condition does not hold at any time
- * after limit_s seconds. */
+ * after limit_s seconds, which start again at the end of an entry's TTL. */
 enum glbp_ctl_exit glbp_wait(const char *socket, const char *group, bool drained, unsigned limit_s);
 
 #endif

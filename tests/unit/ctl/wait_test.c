@@ -77,6 +77,31 @@ START_TEST(lost_agents_are_named_once_and_do_not_block_the_wait)
 }
 END_TEST
 
+/* Takes one step, while the entry has a TTL of 20 s. */
+static bool step_with_entry(struct glbp_wait *wait, bool vacated, bool peer_alive, uint64_t now_ms)
+{
+    json_t *status = json_pack("{ss, s[{s[oo], s[{sb, si}], s[{ss, sb}]}]}", "node", "bff-1",
+                               "groups", "gateways", gateway("bff-1", "draining", "ok"),
+                               gateway("bff-2", "active", "ok"), "entries", "vacated", vacated,
+                               "ttl_ms", 20000, "members", "node", "bff-3", "alive", peer_alive);
+    bool done = glbp_wait_step(wait, status, now_ms);
+    json_decref(status);
+    return done;
+}
+
+START_TEST(a_ttl_starts_again_for_the_entry_but_not_for_a_lost_agent)
+{
+    bool entry_returns = _i == 1;
+    uint64_t end_ms = entry_returns ? 30000 : 20000;
+    struct glbp_wait wait = {.group = "all", .drained = true};
+    ck_assert(!step_with_entry(&wait, true, true, 0));
+    ck_assert(!step_with_entry(&wait, !entry_returns, false, 9000));
+    ck_assert(!step_with_entry(&wait, true, true, 10000));
+    ck_assert(!step_with_entry(&wait, true, true, end_ms - 1));
+    ck_assert(step_with_entry(&wait, true, true, end_ms));
+}
+END_TEST
+
 int main(void)
 {
     Suite *suite = suite_create("wait");
@@ -86,6 +111,7 @@ int main(void)
                         (int)(sizeof(drains) / sizeof(drains[0])));
     tcase_add_loop_test(tcase, lost_agents_are_named_once_and_do_not_block_the_wait, 0,
                         (int)(sizeof(groups) / sizeof(groups[0])));
+    tcase_add_loop_test(tcase, a_ttl_starts_again_for_the_entry_but_not_for_a_lost_agent, 0, 2);
     suite_add_tcase(suite, tcase);
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);
