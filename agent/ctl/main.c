@@ -424,7 +424,9 @@ static int common_words(int argc, char **argv)
     while (at < argc && argv[at][0] == '-')
         at += strcmp(argv[at], "-s") == 0 || strcmp(argv[at], "--socket") == 0 ? 2 : 1;
     bool is_apply = at + 1 < argc && strcmp(argv[at], "apply") == 0;
-    return is_apply && strcmp(argv[at + 1], "--help") != 0 ? at + 1 : argc;
+    bool wants_help =
+        is_apply && (strcmp(argv[at + 1], "--help") == 0 || strcmp(argv[at + 1], "-h") == 0);
+    return is_apply && !wants_help ? at + 1 : argc;
 }
 
 /* Parses the options, which may appear anywhere. Collects their letters in `ret_flags`. */

@@ -24,7 +24,12 @@ _glbpctl() {
     events) words='-f -n --json' ;;
     pool) words="--json $(_glbpctl_groups)" ;;
     drain | undrain) words="--wait all $(_glbpctl_groups)" ;;
-    apply) words="--one --all --self --turn --every --ttl $(_glbpctl_groups)" ;;
+    apply)
+        case ${COMP_WORDS[COMP_CWORD - 1]} in
+        --one | --all | --turn | --every | --ttl) words='' ;;
+        *) words="--one --all --self --turn --every --ttl $(_glbpctl_groups)" ;;
+        esac
+        ;;
     forward) words='--cleanup' ;;
     forget | evict) words=$(glbpctl members 2>/dev/null | awk 'NR > 1 { print $2 }') ;;
     resign) words=$(_glbpctl_groups) ;;
