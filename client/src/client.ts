@@ -165,11 +165,11 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
     const isEcho = global.isEcho(input, init)
     global.loops ||= isEcho || globalThis.fetch === this.fetch
     if (isEcho) return global.send(input, init)
+    if (isOutsideApi(targetOf(input), this.options.apiPaths, this.registry.list, this.env.page?.window))
+      return (init?.glbp?.fetch ?? this.options.env?.fetch ?? global.pass)(input, init)
     // As the global fetch, it also gets the page's requests to third parties.
     if (global.isReplaced && isForeign(targetOf(input), this.registry.list, pageOrigin(this.env)))
       return (init?.glbp?.fetch ?? global.sendOriginal)(input, init)
-    if (isOutsideApi(targetOf(input), this.options.apiPaths, this.registry.list, this.env.page?.window))
-      return (init?.glbp?.fetch ?? this.options.env?.fetch ?? global.sendOriginal)(input, init)
     const request = capture(this, input, init)
     this.retries.requestStarted()
     this.prober.schedule.noteActivity()

@@ -38,12 +38,20 @@ interface Scope {
   document?: { baseURI?: string } | undefined
 }
 
-/** Whether `target` belongs to a gateway or the page's origin, but to none of the option `apiPaths`. */
+/** A relative `target` as the path that `fetch` would request. Any other is returned as it is. */
+export function resolvePath(target: string, { location, document }: Scope = {}): string {
+  if (ABSOLUTE.test(target) || target.startsWith('/')) return target
+  const base = document?.baseURI ?? location?.href
+  const { pathname, search } = new URL(target, base?.startsWith('http') ? base : 'http://gateway')
+  return joinUrl('', pathname + search)
+}
+
+/** Whether the option `apiPaths` is set, and `target` is below none of them at a gateway or the page's origin. */
 export function isOutsideApi(target: string, apiPaths: readonly string[] | undefined, gateways: readonly { url: string }[], scope: Scope = {}): boolean {
-  const { location, document } = scope
-  if (!apiPaths || isForeign(target, gateways, location?.origin)) return false
-  const base = ABSOLUTE.test(target) ? undefined : (document?.baseURI ?? location?.href)
-  const { pathname } = new URL(pathOf(target, gateways, location?.origin), base?.startsWith('http') ? base : 'http://gateway')
+  const { location } = scope
+  if (!apiPaths) return false
+  if (isForeign(target, gateways, location?.origin)) return true
+  const { pathname } = new URL(pathOf(resolvePath(target, scope), gateways, location?.origin), 'http://gateway')
   return !apiPaths.some((path) => isUnder(pathname, cut(path)))
 }
 

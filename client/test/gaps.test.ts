@@ -60,6 +60,34 @@ describe('a session', () => {
     expect([glbp.pool?.load_balancing, used(), glbp.pick().url]).toEqual(['round-robin', new Set([home]), home])
   })
 
+  it.each<Answer>([{ status: 503 }, { status: 503, headers: { 'Retry-After': '5' } }, 'down'])('stays with a GET that logs in, although another gets %j', async (answer) => {
+    for (const failures of [1, Infinity]) {
+      let failed = 0
+      const { world, glbp, home, run, used } = setUp((_, path) => (path === '/login' ? { ms: 900 } : path === '/widget' && failed++ < failures ? answer : {}))
+      await world.pass(200)
+      for (const path of ['/login', '/widget']) glbp.fetch(path, COOKIES).catch(() => undefined)
+      await world.pass(3)
+      expect([await run(3, COOKIES), used()]).toEqual([0, new Set([home])])
+    }
+  })
+
+  it('a GET that logs in follows a retry that is in flight', async () => {
+    const { world, glbp, home } = setUp((isHome, path) => (path === '/login' ? { ms: 900 } : isHome ? { status: 503 } : { ms: 500 }))
+    await glbp.socket('/live')
+    void glbp.fetch('/widget', COOKIES)
+    await world.pass(300)
+    void glbp.fetch('/login', COOKIES)
+    await world.pass(2000)
+    expect(glbp.pick().url).not.toBe(home)
+    expect(world.count(glbp.pick().url, /login/)).toBe(1)
+  })
+
+  it('of a new visitor leaves an API that hangs', async () => {
+    const { run } = setUp((isHome) => (isHome ? 'stall' : {}))
+    await run(30, COOKIES)
+    expect(await run(30, COOKIES)).toBe(0)
+  })
+
   it.each<[GlbpOptions, GlbpInit, number]>([
     [{}, COOKIES, 1], [{}, {}, 0], [{}, { ...COOKIES, glbp: { key: 'alice' } }, 0],
     [{ sharedSessions: false }, COOKIES, 0], [{ sharedSessions: true }, COOKIES, 0], [{ loadBalancing: 'host-dependent' }, COOKIES, 0],
@@ -94,6 +122,52 @@ it.each<[Answer, GlbpInit]>([['down', {}], ['stall', {}], ['down', COOKIES], [{ 
   world.hosts.set(home, answer)
   await world.pass(15_000)
   expect(await run(1, { ...init, method: 'POST' })).toBe(0)
+})
+
+it.each([false, true])('writes keep their order while a POST waits for a probe; the second is aborted: %s', async (aborts) => {
+  const { world, glbp, run } = setUp(() => ({}))
+  await run(1)
+  await world.pass(47_000)
+  for (const url of GATEWAYS) world.hosts.set(url, ({ path }) => (path === '/health' ? { ms: 150 } : {}))
+  const controller = new AbortController()
+  for (const method of ['POST', 'PUT', 'DELETE', 'GET']) {
+    glbp.fetch('/cart', { method, ...(method === 'PUT' && { signal: controller.signal }) }).catch(() => undefined)
+    await world.pass(20)
+    if (aborts && method === 'DELETE') controller.abort()
+  }
+  await world.pass(200)
+  expect(world.calls.filter(({ path }) => path === '/cart').map(({ method }) => method)).toEqual(['GET', 'POST', ...(aborts ? [] : ['PUT']), 'DELETE'])
+})
+
+describe('three routes of one pattern that fail everywhere', () => {
+  const isDead = (path: string) => /news|ads|stats/.test(path)
+
+  it('eject nobody, although other routes succeed elsewhere', async () => {
+    const { world, run } = setUp((_, path) => ({ status: isDead(path) ? 500 : 200 }))
+    const names = 'news ads stats user/me news ads orders cart items prices stats orders'.split(' ')
+    await run(10 * names.length, {}, (count) => `/api/${names[count % names.length]}`)
+    expect(world.warnings).toEqual([])
+  })
+
+  it.each(['orders', 'orders news ads stats user/me'])('do not hide a gateway that fails a fourth, among %s', async (list) => {
+    const names = list.split(' ')
+    const { world, home, run } = setUp((isHome, path) => ({ status: isDead(path) || (isHome && path === '/api/orders') ? 500 : 200 }))
+    await run(12, {}, (count) => `/api/${['news', 'ads', 'stats', 'user/me'][count % 4]}`)
+    await run(100 * names.length, {}, (count) => `/api/${names[count % names.length]}`)
+    expect(world.count(home, /orders/)).toBeLessThanOrEqual(names.length > 1 ? 25 : 12)
+    expect(new Set(world.warnings.map((text) => text.split(' ')[0]))).toEqual(new Set([home]))
+  })
+})
+
+it('long polls with names in the path move nothing once the first have returned', async () => {
+  let polls = 0
+  const { world, glbp, home, used } = setUp((_, path) => ({ ms: path.endsWith('/wait') && polls % 5 < 2 ? 60_000 : 200 }))
+  const poll = (): unknown => glbp.fetch(`${slug(++polls)}/wait`).then(poll)
+  for (let k = 0; k < 8; k++) poll()
+  await world.browse(glbp, 100_000, 20_000)
+  world.calls.length = 0
+  await world.browse(glbp, 300_000, 20_000)
+  expect([world.warnings, used()]).toEqual([[], new Set([home])])
 })
 
 describe.each([false, true])('server: %s', (server) => {
@@ -158,6 +232,103 @@ describe('a pool of addresses that do not respond, and a static list that does',
     world.hosts.set('http://g2', {})
     await world.browse(glbp, 20_000)
     expect(glbp.pick().url).toBe('http://g2')
+  })
+})
+
+describe('a session at a gateway of the static list that the pool lacks', () => {
+  const STATIC = ['http://s1', 'http://s2']
+  const origins = (world: World) => [...new Set(world.calls.filter(({ path }) => /^\/(api|browse)/.test(path)).map(({ origin }) => origin))]
+  async function logIn(answer: Answer, waitMs: number) {
+    const world = new World()
+    cluster(world)
+    for (const url of GATEWAYS) world.hosts.set(url, answer)
+    let blips = 0
+    for (const url of STATIC) world.hosts.set(url, ({ path }) => ({ status: path === '/api/blip' && !blips++ ? 503 : 200 }))
+    const load = () => createGlbp(world.options({ gateways: STATIC, sharedSessions: false }))
+    const glbp = load()
+    glbp.start()
+    await world.pass(waitMs)
+    const send = async (path: string, method = 'GET', client = glbp) => {
+      void client.fetch(path, { ...COOKIES, method })
+      await world.pass(3000)
+    }
+    await send('/api/login', 'POST')
+    return { world, send, load }
+  }
+
+  it('stays when a slow pool responds after all, and after a reload', async () => {
+    const { world, send, load } = await logIn({ ms: 1500 }, 600)
+    cluster(world)
+    for (let k = 0; k < 10; k++) await send('/api/me')
+    const next = load()
+    next.start()
+    await send('/api/me', 'GET', next)
+    expect(origins(world)).toEqual([expect.stringMatching(/s[12]$/)])
+  })
+
+  it('survives a 503, and moves when that gateway fails', async () => {
+    const { world, send } = await logIn('down', 3000)
+    for (const path of ['/api/blip', '/api/me']) await send(path)
+    expect(origins(world)).toHaveLength(1)
+    world.hosts.set(origins(world)[0]!, 'down')
+    await send('/api/me')
+    expect(origins(world).sort()).toEqual(STATIC)
+  })
+
+  it("does not replace one in the pool because it is the page's origin", async () => {
+    const world = new World()
+    world.page = fakePage('http://s1').page
+    cluster(world)
+    world.hosts.set('http://s1', {})
+    for (const gateways of [[], ['http://s1']]) {
+      void createGlbp(world.options({ gateways, pool: pool(), storageKey: 'app' })).fetch('/api', COOKIES)
+      await world.pass(100)
+    }
+    expect(origins(world)).toEqual([expect.stringMatching(/g\d$/)])
+  })
+})
+
+describe('with apiPaths', () => {
+  function setUpPage(options: GlbpOptions = { apiPaths: ['/shop/api'] }) {
+    const { page, window } = fakePage()
+    Object.assign(window.location, { href: 'http://page/shop/' })
+    const send = vi.fn((input: unknown) => Promise.resolve(new Response(String(input))))
+    vi.stubGlobal('fetch', send)
+    const glbp = createGlbp({ gateways: ['http://g1'], ...options, env: { page } })
+    return { glbp, send, sentTo: async (target: string, init?: GlbpInit) => (await glbp.fetch(target, init)).text() }
+  }
+
+  it('a relative path is sent as it was matched', async () => {
+    expect(await setUpPage().sentTo('api/orders?a', { method: 'POST' })).toBe('http://g1/shop/api/orders?a')
+    expect(await setUpPage({}).sentTo('api/orders')).toBe('http://g1/api/orders')
+  })
+
+  it("a third party's URL goes to fetch", async () => {
+    expect(await setUpPage().sentTo('http://other/shop/api')).toBe('http://other/shop/api')
+    await expect(setUpPage({}).sentTo('http://other/shop/api')).rejects.toThrow(TypeError)
+  })
+
+  it('a tracer that is installed later sees every request', async () => {
+    const { send, sentTo } = setUpPage()
+    const tracer = vi.fn((input: unknown) => send(input))
+    vi.stubGlobal('fetch', tracer)
+    const { signal } = new AbortController()
+    for (const target of ['/logo.svg', '/logo.svg', 'http://other/x', 'http://page/shop/api']) await sentTo(target, { signal })
+    expect(tracer.mock.calls.map(([input]) => input)).toEqual(['/logo.svg', '/logo.svg', 'http://other/x', 'http://g1/shop/api'])
+  })
+
+  it.each([false, true])('a wrapper around the client causes no loop; it awaits something: %s', async (awaits) => {
+    for (const target of ['/logo.svg', 'logo.svg', 'http://other/x']) {
+      const { glbp, send } = setUpPage()
+      let calls = 0
+      vi.stubGlobal('fetch', async (input: string) => {
+        if (++calls > 2) throw new Error('loop')
+        if (awaits) await Promise.resolve()
+        return glbp.fetch(`${input}?${calls}`)
+      })
+      await fetch(target)
+      expect(send).toHaveBeenCalledOnce()
+    }
   })
 })
 

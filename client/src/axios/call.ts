@@ -55,7 +55,7 @@ export class Call {
   async run(glbp: Glbp, apiPaths?: readonly string[]): Promise<AxiosResponse> {
     const config = this.#config
     const stopListening = this.#listenForCancel()
-    // A foreign baseURL is left to the client, which rejects it: it would silently switch off failover for every request.
+    // Without `apiPaths`, a foreign baseURL is left to the client, which rejects it: it would silently switch off failover for every request.
     const isThirdParty = this.#url === config.url && isForeign(this.#url, glbp.gateways, globalThis.location?.origin)
     const outcome = await (isThirdParty || isOutsideApi(this.#url, apiPaths, glbp.gateways, globalThis) ? this.#sendDirectly() : this.#route(glbp))
     const { response, error } = outcome

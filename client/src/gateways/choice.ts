@@ -91,6 +91,12 @@ export class Choice {
     return proven ?? drawn ?? this.#ranked.find((member) => !tried.has(member)) ?? this.#ranked[0]
   }
 
+  /** The gateway for a retry of a browser that has no session yet. Its later requests follow, since any of them may log in. */
+  pickProvisional(tried: ReadonlySet<Member>, proven?: Member): Member | undefined {
+    if (!this.#mayBeLoggingIn(this.#provisional)) this.#provisional = this.pick(undefined, tried, proven)
+    return this.#provisional
+  }
+
   /** The gateway that `pick` would give a session. */
   peek(session: string): Member | undefined {
     this.#update()
@@ -274,16 +280,22 @@ export class Choice {
   #provisionalOrCurrent(): Member | undefined {
     const own = this.#provisional
     const current = this.#current
-    return own && current && this.#ranked.includes(own) && compareRanks(this.#standing(own), this.#standing(current)) <= 0 ? own : current
+    if (!own || !current || !this.#ranked.includes(own)) return current
+    return this.#mayBeLoggingIn(own) || compareRanks(this.#standing(own), this.#standing(current)) <= 0 ? own : current
+  }
+
+  /** A request in flight may begin the session, so the failure of another one is no reason to leave the gateway. */
+  #mayBeLoggingIn(member: Member | undefined): boolean {
+    return !!member?.attempts && member.passesProbes && member.ejectedUntil <= this.#core.env.now() && this.#sessions.canHold(member)
   }
 
   #claims(session: string): Member[] {
     return this.#sessions.claims(session, session === BROWSER_SESSION ? this.#origin() : undefined)
   }
 
-  /** The gateway at the page's origin, unless `prefer` names a usable other one. */
+  /** The gateway at the page's origin, unless it is a spare or `prefer` names a usable other one. */
   #origin(): Member | undefined {
-    const origin = this.ranked().find(({ sameOrigin }) => sameOrigin)
+    const origin = this.ranked().find(({ sameOrigin, isSpare }) => sameOrigin && !isSpare)
     const [first] = this.#ranked
     return origin && first && compareRanks(this.#labelMismatches(origin), this.#labelMismatches(first)) <= 0 ? origin : undefined
   }

@@ -26,6 +26,8 @@ export class Member {
   readonly latency = new Latency()
   /** One callback per request or connection in flight. It runs whenever a probe finds the gateway in trouble. */
   readonly watchers = new Set<() => void>()
+  /** The attempts in flight. Unlike `watchers`, this leaves out connections. */
+  attempts = 0
   /** When each attempt in flight last transferred a part of a body. */
   readonly transfers = new Map<object, number>()
 

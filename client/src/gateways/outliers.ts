@@ -36,8 +36,8 @@ export class Outliers {
   readonly #trials = new Map<Member, Trial>()
   /** Routes that fail everywhere, until when they are ignored, and each gateway's successes in a row since. */
   readonly #ignored = new Map<string, { until: number; streaks: Map<Member, number> }>()
-  /** The longest response time of each route that has been overdue and then succeeded. */
-  readonly #slowestMs = new Map<string, number>()
+  /** By route and pattern: the longest response time of requests that were overdue and then succeeded, and some of their routes. */
+  readonly #slowest = new Map<string, { ms: number; routes: Set<string> }>()
 
   constructor(core: Core, choice: Choice) {
     this.#core = core
@@ -48,19 +48,24 @@ export class Outliers {
   divert(chosen: Member, route: string): Member {
     this.#expire()
     const trial = this.#trials.get(chosen)
-    const failedAt = this.#isIgnored(route) ? undefined : trial?.failedAt(route)
+    const failedAt = this.#ignored.has(route) ? undefined : trial?.failedAt(route)
     if (!trial || !failedAt || trial.takeRecheck(route, this.#core.env.now())) return chosen
     return this.#choice.usable().find((member) => !failedAt.has(member)) ?? chosen
   }
 
   overdueMs(route: string): number {
-    return Math.max(OVERDUE_MS, 2 * (this.#slowestMs.get(route) ?? 0))
+    return Math.max(OVERDUE_MS, ...this.#slowPatterns(route).map((pattern) => 2 * (this.#slowest.get(pattern)?.ms ?? 0)))
   }
 
   /** An overdue request has been served after all. Its route is slow, like a long poll, so what was held against it is void. */
   tookLong(route: string, ms: number): void {
-    setRecent(this.#slowestMs, route, Math.max(ms, this.#slowestMs.get(route) ?? 0))
-    this.#drop(route)
+    for (const pattern of patternsOf(route)) {
+      const known = this.#slowest.get(pattern) ?? { ms, routes: new Set<string>() }
+      known.ms = Math.max(ms, known.ms)
+      if (known.routes.size < MANY_ROUTES) known.routes.add(route)
+      setRecent(this.#slowest, pattern, known)
+    }
+    for (const pattern of this.#slowPatterns(route)) this.#drop(pattern)
   }
 
   record(result: Result): void {
@@ -68,7 +73,7 @@ export class Outliers {
     const { member, route, ok, startedAt } = result
     this.#expire()
     this.#reviewIgnored(result)
-    if (registry.isOffline || member.hasFailed || startedAt < member.ejectedUntil || (!ok && this.#isIgnored(route))) return
+    if (registry.isOffline || member.hasFailed || startedAt < member.ejectedUntil || (!ok && this.#ignored.has(route))) return
     const history = this.#history(member)
     addResult(history, result, env.now())
     for (const [suspect, trial] of this.#trials) if (suspect !== member) this.#compare(trial, result)
@@ -95,10 +100,16 @@ export class Outliers {
     if (member.ejectedUntil > this.#core.env.now()) this.#core.registry.eject(member, 0)
   }
 
+  /** The route and its patterns, as far as they are known to be slow. As with failures, a pattern needs many routes. */
+  #slowPatterns(route: string): string[] {
+    if (!this.#slowest.size) return []
+    return patternsOf(route).filter((pattern) => (this.#slowest.get(pattern)?.routes.size ?? 0) >= (pattern === route ? 1 : MANY_ROUTES))
+  }
+
   #onFailure({ member, route, startedAt }: Result): void {
     const { env, registry } = this.#core
     const trial = this.#trials.get(member) ?? this.#openTrial(member, route)
-    if (!trial || this.#isIgnored(route)) return
+    if (!trial || this.#ignored.has(route)) return
     if (!trial.isProvenFor(route, startedAt)) return trial.add(route, !this.#ignored.has(ANY_ROUTE))
     const ms = Math.min(EJECTION_MS * 2 ** this.#history(member).ejections++, EJECTION_MAX_MS)
     this.#trials.delete(member)
@@ -113,6 +124,7 @@ export class Outliers {
     const trial = new Trial(member, this.#core.env.now())
     this.#trials.set(member, trial)
     for (const { route } of failures) trial.add(pattern ?? route, !this.#ignored.has(ANY_ROUTE))
+    for (const { route, ok } of [...failures, ...this.#history(member).results]) if (!ok && trial.has(route)) trial.add(route, false)
     // Retries, and clients that spread their requests, have results from other gateways already.
     const controls = this.#choice.usable().filter((other) => other !== member).flatMap((other) =>
       this.#history(other).results.filter(({ route, startedAt }) => trial.has(route) && startedAt >= first.startedAt).slice(-CONTROL_SUCCESSES))
@@ -125,16 +137,14 @@ export class Outliers {
     const failedAt = trial.failedAt(result.route)
     if (result.ok || !failedAt) return
     if (failedAt.size > CONTROLS_MAX || this.#choice.usable().every((member) => failedAt.has(member)))
-      this.#ignore(trial.keyOf(result.route) ?? ANY_ROUTE)
+      this.#ignore(trial.has(result.route) ? result.route : ANY_ROUTE)
   }
 
+  /** A pattern is never ignored, because it may cover routes that work. Its count of failures only starts again. */
   #ignore(route: string): void {
     this.#ignored.set(route, { until: this.#core.env.now() + IGNORE_MS, streaks: new Map() })
     this.#drop(route)
-  }
-
-  #isIgnored(route: string): boolean {
-    return this.#ignored.size > 0 && patternsOf(route).some((pattern) => this.#ignored.has(pattern))
+    for (const member of this.#core.registry.list) for (const pattern of patternsOf(route)) this.#history(member).runs.delete(pattern)
   }
 
   /** Forgets the results of a route or pattern. */

@@ -31,11 +31,13 @@ export class Sessions {
   }
 
   /** Whether a session may stay at this gateway. Only fresh and lasting evidence moves it. */
-  canHold({ health, failureLasts, isHostLost, isSpare, reportedDownAt, entry: { weight, alive } }: Member): boolean {
+  canHold({ health, failureLasts, isHostLost, isSpare, expiresAt, reportedDownAt, entry: { weight, alive } }: Member): boolean {
     const { env, options, registry } = this.#core
     if (health === 'dead' || (health === 'failing' && failureLasts)) return false
     if (registry.isStale) return true
     if ((health === 'failing' && !alive) || (isHostLost && options.trustsHostLoss)) return false
+    // A spare that never expires is on the static list. The pool does not speak for it, so only probes count.
+    if (isSpare && expiresAt === Infinity) return true
     // Agents report a blocked BFF as down within a second or two. A session is worth a longer wait.
     return weight > 0 || ((!alive || isSpare) && env.now() - reportedDownAt < options.deadAfter)
   }

@@ -41,6 +41,8 @@ export class Trial {
   readonly #routes = new Map<string, Set<Member>>()
   /** The routes that other gateways have served. */
   readonly #served = new Set<string>()
+  /** The exact routes that have failed at the suspect, and that no other gateway has served. The success of their pattern says nothing about them. */
+  readonly #unserved = new Set<string>()
   /** How many times in a row each other gateway has served each of those routes. */
   readonly #streaks = new Map<string, number>()
   #successes = 0
@@ -70,6 +72,7 @@ export class Trial {
   /** Adds a route that has failed at the suspect. @param mayWiden whether the trial may extend to all routes. */
   add(route: string, mayWiden: boolean): void {
     if (!this.has(route) && this.#routes.size < ROUTES_MAX) this.#routes.set(route, new Set([this.#suspect]))
+    if (this.keyOf(route) !== route && this.#unserved.size < ROUTES_MAX) this.#unserved.add(route)
     if (mayWiden && this.#routes.size >= MANY_ROUTES) this.add(ANY_ROUTE, false)
   }
 
@@ -93,13 +96,14 @@ export class Trial {
       this.#provenAt = Infinity
     } else if (this.has(route)) {
       this.#served.add(this.keyOf(route) ?? route)
+      this.#unserved.delete(route)
       if (++this.#successes === CONTROL_SUCCESSES) this.#provenAt = startedAt
     }
   }
 
   /** Whether other gateways were known to serve this route at the given time. */
   isProvenFor(route: string, at: number): boolean {
-    return this.#served.has(this.keyOf(route) ?? route) && at >= this.#provenAt
+    return this.#served.has(this.keyOf(route) ?? route) && !this.#unserved.has(route) && at >= this.#provenAt
   }
 
   /** Whether this request should go to the suspect, to decide the trial. */

@@ -1,5 +1,6 @@
 import type { Core } from '../core.js'
 import type { GlbpInit, Target } from '../types.js'
+import { resolvePath } from '../url.js'
 import { copyBody, RequestBody } from './body.js'
 import { classify, isIdempotent, type Kind } from './policy.js'
 
@@ -49,7 +50,7 @@ export function capture({ env, options }: Core, input: Target, given?: GlbpInit)
   // Firefox has no Request.body, so only null means that there is none.
   const inheritsBody = source && source.body !== null && standIn === null
   return {
-    target: targetOf(input),
+    target: options.apiPaths ? resolvePath(targetOf(input), env.page?.window) : targetOf(input),
     init: { ...init, method, headers, ...(init.body && { body: copyBody(init.body) }) },
     givenHeaders: inGivenForm(headers, init.headers),
     isRequestObject: isRequest(input),

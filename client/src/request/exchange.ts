@@ -162,7 +162,7 @@ export class Exchange {
     await this.#routing.sessionVerdict()
     if (!withinBudget && !failed.member.hasFailed) return undefined
     // Probes that pass throughout an outage cannot show which gateway has recovered, so the few retries take turns.
-    return choice.pick(this.#session, this.#tried, retries.isFutile(symptom) ? choice.longestUnused(this.#tried) : undefined)
+    return this.#routing.pickRetry(this.#tried, retries.isFutile(symptom) ? choice.longestUnused(this.#tried) : undefined)
   }
 
   /** The last attempt is not spent on a guess: it goes to a gateway that has just responded to a probe. */
@@ -174,7 +174,7 @@ export class Exchange {
     const search = (): Promise<Member | undefined> => prober.findWorking(choice.ranked().filter((member) => !this.#tried.has(member)))
     const found = (await search()) ?? (await sync.refresh().then(search))
     if (found) await this.#routing.sessionVerdict()
-    return found && choice.pick(this.#session, this.#tried, found)
+    return found && this.#routing.pickRetry(this.#tried, found)
   }
 
   async #gatewayAfterConflict(): Promise<Member | undefined> {

@@ -1,3 +1,6 @@
+import { bareUrl } from '../url.js'
+import { targetOf } from './capture.js'
+
 /** Signals of the requests that clients have sent. A signal survives wrappers that copy `init`. */
 const outgoing = new WeakSet<AbortSignal>()
 /** A client is calling the global `fetch`. This covers wrappers that build a new Request. */
@@ -11,17 +14,25 @@ export class GlobalFetch {
   /** The global `fetch` is known to call this client. */
   loops = false
   readonly #original = globalThis.fetch
+  /** The URLs for which `pass` awaits a replaced `fetch`. */
+  readonly #passing = new Set<string>()
 
   readonly sendOriginal: typeof fetch = (input, init) => this.#original.call(undefined, input, init)
 
   readonly send: typeof fetch = async (input, init) => {
-    const send = this.loops ? this.#original : globalThis.fetch
     if (init?.signal && !this.loops) outgoing.add(init.signal)
-    sending = true
+    return this.#call(input, init)
+  }
+
+  /** Sends the application's request unchanged. It has no signal of the client, so only its URL shows that it has come back. */
+  readonly pass: typeof fetch = async (input, init) => {
+    const url = bareUrl(targetOf(input))
+    if (sending || this.#passing.has(url)) return this.sendOriginal(input, init)
+    this.#passing.add(url)
     try {
-      return send(input, init)
+      return await this.#call(input, init)
     } finally {
-      sending = false
+      this.#passing.delete(url)
     }
   }
 
@@ -35,5 +46,15 @@ export class GlobalFetch {
     // Clients send absolute URLs only. A path comes from a wrapper that makes a request of its own.
     if (typeof input === 'string' && input.startsWith('/')) return false
     return sending || (!!init?.signal && outgoing.has(init.signal))
+  }
+
+  #call(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
+    const send = this.loops ? this.#original : globalThis.fetch
+    sending = true
+    try {
+      return send(input, init)
+    } finally {
+      sending = false
+    }
   }
 }

@@ -16,6 +16,8 @@ export interface RoutingContext extends Core {
   readonly outliers: Outliers
   readonly prober: Prober
   readonly sync: PoolSync
+  /** While writes wait for evidence: resolves when all of them have stopped waiting. */
+  heldWrites?: Promise<unknown> | undefined
 }
 
 /** Finds the gateway for the first attempt of a request. It waits only where a guess could lose a write or a session. */
@@ -25,6 +27,7 @@ export class Routing {
   readonly #timer: Timer
   #path: string | undefined
   #unwatch: (() => void) | undefined
+  #releaseWrite: (() => void) | undefined
   #cancelled = false
 
   constructor(context: RoutingContext, request: Captured) {
@@ -66,6 +69,7 @@ export class Routing {
    */
   async start(timeoutMs: number, send: (member: Member | undefined) => void): Promise<void> {
     const { registry, sync, choice, prober } = this.#context
+    const isWrite = this.#request.kind !== 'read' && !isSafe(this.#request.init.method)
     if (!registry.list.length && sync.started) await this.#waitWhile(() => !registry.list.length, POLICY.poolWaitMs)
     this.#warnIfUndecided()
     const named = this.#namedGateway()
@@ -73,20 +77,36 @@ export class Routing {
     let member = this.#choose()
     // The page may be gone before a wait ends.
     if (!this.#request.init.keepalive) {
-      if (this.#isGuess(member)) {
+      const limitMs = Math.min(POLICY.evidenceWaitMs, timeoutMs / 4)
+      const earlier = isWrite ? this.#context.heldWrites : undefined
+      const isGuess = this.#isGuess(member)
+      if (isWrite && (isGuess || earlier)) this.#holdLaterWrites()
+      if (isGuess) {
         await this.#waitWhile(() => {
           if (this.session !== undefined || !member?.passesProbes || registry.isConfirmed) member = this.#choose()
           if (member && !this.#isFresh(member.probedAt)) prober.check(member)
           return this.#isGuess(member)
-        }, Math.min(POLICY.evidenceWaitMs, timeoutMs / 4))
+        }, limitMs)
       }
+      if (earlier) {
+        await Promise.race([earlier, this.#timer.sleep(limitMs)])
+        this.#timer.clear()
+        if (!member?.passesProbes) member = this.#choose()
+      }
+      this.#releaseWrite?.()
       const verdict = this.sessionVerdict()
       if (verdict) await verdict
     }
     if (this.#cancelled) return
     if (this.session !== undefined) member = choice.pick(this.session)
-    else if (member && this.#request.kind !== 'read' && !isSafe(this.#request.init.method)) this.tieTo(member)
+    else if (member && isWrite) this.tieTo(member)
     send(member)
+  }
+
+  /** The gateway for a retry. The arguments are those of `Choice.pick`. */
+  pickRetry(tried: ReadonlySet<Member>, proven?: Member): Member | undefined {
+    const { choice } = this.#context
+    return this.#isProvisional ? choice.pickProvisional(tried, proven) : choice.pick(this.session, tried, proven)
   }
 
   /** If the session's gateway is failing: resolves when it has recovered, or has failed for long enough to lose the session. */
@@ -99,6 +119,17 @@ export class Routing {
   cancel(): void {
     this.#cancelled = true
     this.#endWait()
+    this.#releaseWrite?.()
+  }
+
+  /** Later writes must not overtake this one while it waits. */
+  #holdLaterWrites(): void {
+    const context = this.#context
+    const released = new Promise<void>((resolve) => (this.#releaseWrite = resolve))
+    const held: Promise<void> = Promise.all([context.heldWrites, released]).then(() => {
+      if (context.heldWrites === held) context.heldWrites = undefined
+    })
+    context.heldWrites = held
   }
 
   #warnIfUndecided(): void {

@@ -58,6 +58,7 @@ export class Transmission {
     this.#startedAt = context.env.now()
     this.#timeout = new Timer(context.env)
     this.#overdue = new Timer(context.env)
+    member.attempts++
     this.#unwatch = context.prober.watch(member, () => {
       if (member.health === 'dead') this.#fail('dead', 'the gateway is lost')
       else on.troubled()
@@ -185,6 +186,7 @@ export class Transmission {
     this.record.ms = this.#context.env.now() - this.#startedAt
     this.#timeout.clear()
     this.#overdue.clear()
+    this.member.attempts--
     this.#unwatch()
     this.#cancellation?.dispose()
     this.member.transfers.delete(this)
