@@ -13,7 +13,7 @@ static enum glbp_transition ending_of(const struct glbp_condition *gone,
                                       const struct glbp_conditions *next)
 {
     bool full = glbp_condition_is_warning(gone) ? next->warnings_n == GLBP_WARNINGS_MAX
-                                                : next->n - next->warnings_n == GLBP_FINDINGS_MAX;
+                                                : next->n - next->warnings_n >= GLBP_FINDINGS_MAX;
     return full ? GLBP_UNCHECKED : GLBP_CLEARED;
 }
 
@@ -23,7 +23,7 @@ void glbp_conditions_update(struct glbp_conditions *active, const struct glbp_co
     for (size_t i = 0; i < active->n; i++)
         if (glbp_conditions_find(next, &active->items[i]) == NULL)
             report(ctx, ending_of(&active->items[i], next), &active->items[i]);
-    struct glbp_now since[GLBP_WARNINGS_MAX + GLBP_FINDINGS_MAX];
+    struct glbp_now since[GLBP_CONDITIONS_MAX];
     for (size_t i = 0; i < next->n; i++) {
         struct glbp_condition current = next->items[i];
         const struct glbp_condition *old = glbp_conditions_find(active, &current);
@@ -37,5 +37,6 @@ void glbp_conditions_update(struct glbp_conditions *active, const struct glbp_co
         active->items[i].since = since[i];
     }
     active->n = next->n;
+    active->truncated = next->truncated;
     active->warnings_n = next->warnings_n;
 }

@@ -62,6 +62,31 @@ const struct glbp_condition *glbp_conditions_find(const struct glbp_conditions *
     return NULL;
 }
 
+/* Lower is more important. doctor and the status page hide secondary conditions. */
+static unsigned rank_of(const struct glbp_condition *condition)
+{
+    return condition->secondary ? GLBP_SEVERITY_NOTICE + 1 : kinds[condition->code].severity;
+}
+
+/* Removes the last of the least important conditions that compete with `wanted`, if that is less
+ * important than `wanted`. Returns whether it did. */
+static bool make_room(struct glbp_conditions *list, const struct glbp_condition *wanted)
+{
+    bool warns = glbp_condition_is_warning(wanted);
+    const struct glbp_condition *least = wanted;
+    for (size_t i = list->n; i-- > 0;)
+        if (glbp_condition_is_warning(&list->items[i]) == warns &&
+            rank_of(&list->items[i]) > rank_of(least))
+            least = &list->items[i];
+    if (least == wanted)
+        return false;
+    size_t at = (size_t)(least - list->items);
+    list->n--;
+    list->warnings_n -= warns;
+    memmove(&list->items[at], &list->items[at + 1], (list->n - at) * sizeof(*list->items));
+    return true;
+}
+
 void glbp_conditions_add(struct glbp_conditions *list, enum glbp_condition_code code,
                          struct glbp_finding finding)
 {
@@ -70,10 +95,19 @@ void glbp_conditions_add(struct glbp_conditions *list, enum glbp_condition_code 
     bool warns = glbp_condition_is_warning(&condition);
     bool full = warns ? list->warnings_n == GLBP_WARNINGS_MAX
                       : list->n - list->warnings_n == GLBP_FINDINGS_MAX;
-    if (full || glbp_conditions_find(list, &condition) != NULL)
+    if (glbp_conditions_find(list, &condition) != NULL)
+        return;
+    list->truncated = list->truncated || full;
+    if (full && !make_room(list, &condition))
         return;
     list->items[list->n++] = condition;
     list->warnings_n += warns;
+}
+
+void glbp_conditions_finish(struct glbp_conditions *list)
+{
+    if (list->truncated)
+        glbp_condition_init(&list->items[list->n++], GLBP_COND_TRUNCATED, (struct glbp_finding){0});
 }
 
 /* ---- text ---- */

@@ -5,8 +5,9 @@
 #include "agent/diagnose/table.h"
 #include "proto/types.h"
 
-#define GLBP_WARNINGS_MAX        32 /* active at one time */
-#define GLBP_FINDINGS_MAX        32 /* conditions that are not warnings */
+#define GLBP_WARNINGS_MAX        32  /* active at one time */
+#define GLBP_FINDINGS_MAX        128 /* conditions that are not warnings; two for each group */
+#define GLBP_CONDITIONS_MAX      (GLBP_WARNINGS_MAX + GLBP_FINDINGS_MAX + 1) /* with `truncated` */
 #define GLBP_PARAMETER_SIZE      256
 #define GLBP_CONDITION_TEXT_SIZE 768
 
@@ -50,7 +51,8 @@ struct glbp_condition {
 
 struct glbp_conditions {
     size_t n, warnings_n;
-    struct glbp_condition items[GLBP_WARNINGS_MAX + GLBP_FINDINGS_MAX];
+    bool truncated; /* a condition was dropped for lack of room */
+    struct glbp_condition items[GLBP_CONDITIONS_MAX];
 };
 
 /* The arguments of glbp_conditions_add(): a condition with borrowed strings, which may be NULL. */
@@ -65,9 +67,13 @@ struct glbp_finding {
 void glbp_condition_init(struct glbp_condition *condition, enum glbp_condition_code code,
                          struct glbp_finding finding);
 
-/* Does nothing if the list is full, or already has a condition of that identity. */
+/* Does nothing if the list has a condition of that identity. A full list drops its least important
+ * condition, which may be the new one. Warnings and findings do not displace each other. */
 void glbp_conditions_add(struct glbp_conditions *list, enum glbp_condition_code code,
                          struct glbp_finding finding);
+
+/* Call it once, after the last addition. A list that dropped a condition then says so. */
+void glbp_conditions_finish(struct glbp_conditions *list);
 
 /* The condition with the same identity as `like`, or NULL. */
 const struct glbp_condition *glbp_conditions_find(const struct glbp_conditions *list,

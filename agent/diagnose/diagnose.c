@@ -7,6 +7,7 @@ void glbp_diagnose(const struct glbp_facts *facts, struct glbp_host_history *his
     struct glbp_conditions *list = &ret->conditions;
     list->n = 0;
     list->warnings_n = 0;
+    list->truncated = false;
     bool rejecting = glbp_diagnose_network(facts, list); /* first, as it causes many others */
     glbp_diagnose_peers(facts, rejecting, ret);
     glbp_diagnose_host(facts, history, list);
@@ -18,4 +19,5 @@ void glbp_diagnose(const struct glbp_facts *facts, struct glbp_host_history *his
         glbp_diagnose_forwarder(facts, group, list);
         glbp_diagnose_entries(facts, group, list);
     }
+    glbp_conditions_finish(list);
 }

@@ -216,7 +216,11 @@
       "run glbpctl reload and systemctl restart glbpd-forward") \
     X(GLBP_COND_FORWARDER, "forwarder", "FORWARD", WARNING, LOGGED, \
       "%s", \
-      "")
+      "") \
+    /* ---- condition.c ---- */ \
+    X(GLBP_COND_TRUNCATED, "truncated", "CONFIG", NOTICE, FINDING, \
+      "more problems are not shown, because the list keeps only the most severe", \
+      "fix these first; glbpctl status shows every group and gateway")
 /* clang-format on */
 
 #endif

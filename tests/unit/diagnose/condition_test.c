@@ -141,7 +141,7 @@ END_TEST
 START_TEST(warnings_and_findings_do_not_displace_each_other)
 {
     static struct glbp_conditions list;
-    for (int i = 0; i < 100; i++) {
+    for (int i = 0; i < 4 * GLBP_FINDINGS_MAX; i++) {
         char node[16];
         snprintf(node, sizeof(node), "n%d", i / 2);
         glbp_conditions_add(&list, GLBP_COND_GATEWAY_DOWN, (struct glbp_finding){.node = node});
@@ -150,6 +150,40 @@ START_TEST(warnings_and_findings_do_not_displace_each_other)
     ck_assert_str_eq(list.items[1].node, "n1");
     ck_assert_uint_eq(list.n, GLBP_FINDINGS_MAX + 1);
     ck_assert_uint_eq(list.warnings_n, 1);
+}
+END_TEST
+
+static void fill(struct glbp_conditions *list, enum glbp_condition_code code, int n)
+{
+    for (int i = 0; i < n; i++) {
+        char group[16];
+        snprintf(group, sizeof(group), "g%d", i);
+        glbp_conditions_add(list, code, (struct glbp_finding){.group = group});
+    }
+}
+
+START_TEST(a_full_list_keeps_the_most_severe_and_says_that_there_are_more)
+{
+    static struct glbp_conditions list;
+    fill(&list, GLBP_COND_DRAINED, 1);
+    fill(&list, GLBP_COND_GATEWAY_DOWN, GLBP_FINDINGS_MAX - 1);
+    fill(&list, GLBP_COND_PANIC, GLBP_WARNINGS_MAX);
+    fill(&list, GLBP_COND_PANIC, 1);
+    ck_assert(!list.truncated);
+    fill(&list, GLBP_COND_NO_GATEWAY, GLBP_GROUPS_MAX);
+    fill(&list, GLBP_COND_CUT_OFF, 1);
+    fill(&list, GLBP_COND_WEIGHT_ZERO, 1);
+    glbp_conditions_finish(&list);
+    size_t counts[GLBP_CONDITION_CODES] = {0};
+    for (size_t i = 0; i < list.n; i++)
+        counts[list.items[i].code]++;
+    ck_assert_uint_eq(counts[GLBP_COND_NO_GATEWAY], GLBP_GROUPS_MAX);
+    ck_assert_uint_eq(counts[GLBP_COND_CUT_OFF], 1);
+    ck_assert_uint_eq(counts[GLBP_COND_DRAINED] + counts[GLBP_COND_WEIGHT_ZERO], 0);
+    ck_assert_uint_eq(list.warnings_n, GLBP_WARNINGS_MAX);
+    ck_assert_uint_eq(list.n, GLBP_CONDITIONS_MAX);
+    ck_assert_str_eq(list.items[0].group, "g0");
+    ck_assert_int_eq(list.items[list.n - 1].code, GLBP_COND_TRUNCATED);
 }
 END_TEST
 
@@ -168,5 +202,6 @@ TCase *condition_tests(void)
     tcase_add_test(tcase, a_url_problem_ends_when_it_is_unchecked_or_its_node_is_gone);
     tcase_add_test(tcase, warnings_and_findings_do_not_displace_each_other);
     tcase_add_test(tcase, an_unusable_socket_explains_why_there_is_no_leader);
+    tcase_add_test(tcase, a_full_list_keeps_the_most_severe_and_says_that_there_are_more);
     return tcase;
 }
