@@ -146,25 +146,24 @@ static const char *date_text(uint64_t wall_ms, char buf[DATE_SIZE])
     return gmtime_r(&seconds, &tm) != NULL && strftime(buf, DATE_SIZE, "%F", &tm) > 0 ? buf : "?";
 }
 
-/* Clients use the name in http.url. http.hosts may also list names for the admin address, which has
- * no TLS, so one covered name is enough there. */
+/* One covered name is enough. A proxy that re-encrypts uses another name than that of http.url, and
+ * http.hosts may also list names for the admin address, which has no TLS. */
 static void check_certificate_names(const struct glbp_config *config, struct glbp_conditions *list)
 {
     enum { URL, HOSTS };
+    for (size_t i = 0; i < config->http.hosts_n; i++)
+        if (glbp_certificate_covers(config->http.certificate, config->http.hosts[i]))
+            return;
     struct glbp_url url;
     if (config->http.url != NULL && glbp_url_split(config->http.url, &url) == 0 && url.https) {
         if (!glbp_certificate_covers(config->http.certificate, url.host))
             glbp_conditions_add(list, GLBP_COND_CERTIFICATE_NAME,
                                 (struct glbp_finding){.subject = url.host, .variant = URL});
-        return;
-    }
-    for (size_t i = 0; i < config->http.hosts_n; i++)
-        if (glbp_certificate_covers(config->http.certificate, config->http.hosts[i]))
-            return;
-    if (config->http.hosts_n > 0)
+    } else if (config->http.hosts_n > 0) {
         glbp_conditions_add(
             list, GLBP_COND_CERTIFICATE_NAME,
             (struct glbp_finding){.subject = config->http.hosts[0], .variant = HOSTS});
+    }
 }
 
 static void check_certificate(const struct glbp_facts *facts, struct glbp_conditions *list)

@@ -60,6 +60,8 @@
     X(GLBP_COND_CERTIFICATE_NAME, "certificate_name", "CONFIG", WARNING, LOGGED, \
       "http.tls: certificate does not cover %s, the host of http.url|" \
       "http.tls: certificate covers neither %s nor any other name in http.hosts", \
+      "install a certificate for that name; behind a proxy, list both that name and the " \
+      "certificate's in http.hosts|" \
       "install a certificate for that name") \
     X(GLBP_COND_CERTIFICATE_REJECTED, "certificate_rejected", "CONFIG", WARNING, LOGGED, \
       "http.tls: the old certificate stays in use: %e", \

@@ -1,4 +1,5 @@
 /* Which conditions follow from the facts, and how they begin, change and end. */
+#include <openssl/x509.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -187,6 +188,30 @@ START_TEST(a_full_list_keeps_the_most_severe_and_says_that_there_are_more)
 }
 END_TEST
 
+START_TEST(a_certificate_may_cover_any_name_of_the_agent)
+{
+    struct glbp_certificate certificate = {.leaf = X509_new(), .until_ms = UINT64_MAX / 2};
+    X509_NAME *name = X509_NAME_new();
+    ck_assert(X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC,
+                                         (const unsigned char *)"bff-1.internal", -1, -1, 0));
+    ck_assert(X509_set_subject_name(certificate.leaf, name));
+    X509_NAME_free(name);
+    char *hosts[] = {"bff-1.example.com", "bff-1.internal"};
+    world.config.http.certificate = &certificate;
+    world.config.http.url = "https://bff-1.example.com";
+    world.config.http.hosts = (void *)hosts;
+    ASSERT_HAS(diagnose(), "does not cover bff-1.example.com");
+    world.config.http.hosts_n = 1;
+    ASSERT_HAS(diagnose(), "the certificate's in http.hosts");
+    world.config.http.hosts_n = 2;
+    ck_assert_str_eq(diagnose(), "");
+    world.config.http.hosts_n = 1;
+    world.config.http.url = "https://bff-1.internal";
+    ck_assert_str_eq(diagnose(), "");
+    X509_free(certificate.leaf);
+}
+END_TEST
+
 TCase *condition_tests(void)
 {
     TCase *tcase = tcase_create("conditions");
@@ -203,5 +228,6 @@ TCase *condition_tests(void)
     tcase_add_test(tcase, warnings_and_findings_do_not_displace_each_other);
     tcase_add_test(tcase, an_unusable_socket_explains_why_there_is_no_leader);
     tcase_add_test(tcase, a_full_list_keeps_the_most_severe_and_says_that_there_are_more);
+    tcase_add_test(tcase, a_certificate_may_cover_any_name_of_the_agent);
     return tcase;
 }
