@@ -151,17 +151,38 @@ static bool is_isolated_from(const struct glbp_group_facts *group, const char *n
     return has_no_link(group) || silent > in_contact;
 }
 
-static void track_link(const struct glbp_group_facts *group, const struct glbp_event *event)
+/* Whether the peer's return shows that the fault was here: it kept running, and its gateway was out
+ * of reach too. */
+static bool confirms_link_failure(const struct glbp_node_history *entry,
+                                  const struct glbp_event *event)
+{
+    return event->kind == GLBP_EV_MEMBER_BACK && event->reason != GLBP_WHY_RESTARTED &&
+           entry != NULL && entry->silence.blames_link;
+}
+
+/* A host that cannot send knows that its link failed. One that loses most agents only suspects it,
+ * because they may have died together. entry: of the event's node, or NULL. */
+static void track_link(const struct glbp_group_facts *group, struct glbp_node_history *entry,
+                       const struct glbp_event *event)
 {
     struct glbp_history *history = group->history;
+    bool isolated = event->kind == GLBP_EV_MEMBER_LOST && is_isolated_from(group, event->node);
+    if (isolated && entry != NULL) {
+        entry->silence.blames_link = true;
+        entry->silence.probed = false;
+    }
+    if (history->link.up && (isolated || event->kind == GLBP_EV_NOSOCKET)) {
+        history->link.up = false;
+        history->link.suspected = true;
+    }
+    bool confirmed = event->kind == GLBP_EV_NOSOCKET || (isolated && has_no_link(group)) ||
+                     confirms_link_failure(entry, event);
+    if (history->link.suspected && confirmed) {
+        history->link.suspected = false;
+        (void)count(&history->link.outages, event->at.mono_ms);
+    }
     if (event->kind == GLBP_EV_MEMBER_BACK || event->kind == GLBP_EV_MEMBER_JOINED)
         history->link.up = true;
-    bool fails = event->kind == GLBP_EV_NOSOCKET ||
-                 (event->kind == GLBP_EV_MEMBER_LOST && is_isolated_from(group, event->node));
-    if (!fails || !history->link.up)
-        return;
-    history->link.up = false;
-    (void)count(&history->link.outages, event->at.mono_ms);
 }
 
 /* Going down after a drain is planned. In panic mode, a failing gateway only becomes suspect. */
@@ -178,10 +199,17 @@ static bool is_outage(const struct glbp_event *event)
 static void track_outages(const struct glbp_group_facts *group, struct glbp_node_history *entry,
                           const struct glbp_event *event, const struct glbp_history_sink *sink)
 {
-    if (entry->in_outage || !is_outage(event))
-        return;
-    entry->in_outage = true;
-    if (!is_isolated_from(group, entry->node) && count(&entry->outages, event->at.mono_ms))
+    bool counts = false;
+    if (event->kind == GLBP_EV_MEMBER_BACK || event->kind == GLBP_EV_MEMBER_JOINED) {
+        /* If the peer has restarted, the outage was its own after all. */
+        counts = entry->silence.uncounted && event->reason == GLBP_WHY_RESTARTED;
+        memset(&entry->silence, 0, sizeof(entry->silence));
+    } else if (!entry->in_outage && is_outage(event)) {
+        entry->in_outage = true;
+        counts = !is_isolated_from(group, entry->node);
+        entry->silence.uncounted = !counts;
+    }
+    if (counts && count(&entry->outages, event->at.mono_ms))
         report_flapping(entry, sink);
 }
 
@@ -196,6 +224,10 @@ void glbp_history_probe(struct glbp_history *history, const char *node, uint32_t
     (void)snprintf(entry->probe.text, sizeof(entry->probe.text), "%s", text);
     entry->probe.failed = status == 0 || status >= 500;
     entry->probe.at_ms = now_ms;
+    /* Only the first result tells: a later response may come from a link that has recovered. */
+    if (!entry->silence.probed && status != 0)
+        entry->silence.blames_link = false;
+    entry->silence.probed = true;
     if (!entry->probe.awaited || !entry->probe.failed)
         return;
     entry->probe.awaited = false;
@@ -303,7 +335,7 @@ void glbp_history_step(const struct glbp_group_facts *group, const struct glbp_o
             continue;
         struct glbp_node_history *entry = glbp_history_find(group->history, event.node);
         glbp_problems_note(&group->history->problems, &event);
-        track_link(group, &event);
+        track_link(group, entry, &event);
         if (entry != NULL) {
             explain(group, entry, &event);
             track_absence(entry, &event);

@@ -35,6 +35,11 @@ struct glbp_node_history {
         bool awaited;                      /* an outage was reported without its cause */
         uint64_t at_ms;
     } probe;
+    struct {
+        bool blames_link; /* nothing has shown yet that this host's link was working */
+        bool probed;      /* a probe of its gateway has ended since */
+        bool uncounted;   /* its gateway went down, and that was put down to this host's link */
+    } silence;            /* of its agent, since it was lost */
     uint64_t indirect_ms; /* since when it is heard only through peers; 0: it is not */
     uint64_t rival_ms;    /* since when it leads although this node has another leader */
 };
@@ -46,6 +51,7 @@ struct glbp_history {
     struct {
         struct glbp_outages outages; /* in which this host, not its peers, lost contact */
         bool up;                     /* it has had contact since the last one */
+        bool suspected; /* it lost most agents, and their return will show whose fault that was */
     } link;
     struct glbp_problems problems;
 };

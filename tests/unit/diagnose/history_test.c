@@ -130,6 +130,47 @@ START_TEST(only_a_majority_that_was_lost_is_regained)
 }
 END_TEST
 
+/* Both peers fall silent together. first_status: of the first probe of each gateway. */
+static void lose_both(uint32_t first_status, enum glbp_reason on_return)
+{
+    world.members[1].age_ms = HOLD_MS - 250;
+    for (size_t i = 0; i < 2; i++) {
+        set_contact(i + 1, false);
+        const char *node = world.members[i].node;
+        uint64_t now_ms = world.facts.now.mono_ms;
+        glbp_history_probe(&world.history, node, first_status, "result", now_ms, &sink);
+        glbp_history_probe(&world.history, node, 200, "result", now_ms, &sink);
+    }
+    for (size_t i = 0; i < 2; i++) {
+        struct glbp_event event = {.kind = GLBP_EV_MEMBER_BACK, .reason = on_return};
+        memcpy(event.node, world.members[i].node, sizeof(event.node));
+        world.members[i].alive = world.members[i].direct = true;
+        world.members[i].age_ms = 0;
+        happen(event);
+        change(i + 1, GLBP_GATEWAY_ACTIVE);
+    }
+}
+
+START_TEST(peers_that_restarted_together_had_their_own_outages)
+{
+    for (int i = 0; i < 3; i++)
+        lose_both(0, GLBP_WHY_RESTARTED);
+    ck_assert_uint_eq(world.history.link.outages.total, 0);
+    ck_assert_uint_eq(outages().total, 3);
+    ASSERT_HAS(diagnose(), "the gateway of bff-3 is flapping");
+}
+END_TEST
+
+START_TEST(a_gateway_that_responds_throughout_shows_that_the_link_works)
+{
+    for (int i = 0; i < 3; i++)
+        lose_both(200, GLBP_WHY_KEPT_RUNNING);
+    ck_assert_uint_eq(world.history.link.outages.total, 0);
+    lose_both(0, GLBP_WHY_KEPT_RUNNING);
+    ck_assert_uint_eq(world.history.link.outages.total, 1);
+}
+END_TEST
+
 TCase *history_tests(void)
 {
     TCase *tcase = tcase_create("history");
@@ -140,5 +181,7 @@ TCase *history_tests(void)
     tcase_add_loop_test(tcase, a_peer_that_is_lost_on_its_own_flaps, 0, 3);
     tcase_add_test(tcase, of_two_hosts_the_one_that_cannot_send_blames_its_own_link);
     tcase_add_test(tcase, only_a_majority_that_was_lost_is_regained);
+    tcase_add_test(tcase, peers_that_restarted_together_had_their_own_outages);
+    tcase_add_test(tcase, a_gateway_that_responds_throughout_shows_that_the_link_works);
     return tcase;
 }
