@@ -5,7 +5,7 @@
 static bool has_changed(const struct glbp_condition *old, const struct glbp_condition *current)
 {
     return old->variant != current->variant || old->value != current->value ||
-           strcmp(old->detail, current->detail) != 0;
+           (!glbp_condition_quotes(current) && strcmp(old->detail, current->detail) != 0);
 }
 
 /* A full list may have had no room for the condition. */

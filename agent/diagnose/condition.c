@@ -183,3 +183,16 @@ const char *glbp_condition_message(const struct glbp_condition *condition, char 
     expand(&text, condition, kind->remedy);
     return ret;
 }
+
+bool glbp_condition_quotes(const struct glbp_condition *condition)
+{
+    return strstr(kinds[condition->code].text, "%q") != NULL;
+}
+
+const char *glbp_condition_stable_message(const struct glbp_condition *condition, char *ret)
+{
+    struct glbp_condition stable = *condition;
+    if (glbp_condition_quotes(condition))
+        copy(stable.detail, sizeof(stable.detail), "...");
+    return glbp_condition_message(&stable, ret);
+}

@@ -89,4 +89,8 @@ const char *glbp_condition_text(const struct glbp_condition *condition, char *re
 const char *glbp_condition_remedy(const struct glbp_condition *condition, char *ret);
 const char *glbp_condition_message(const struct glbp_condition *condition, char *ret);
 
+/* The message with "..." for a quoted result. It stays the same until the condition changes. */
+const char *glbp_condition_stable_message(const struct glbp_condition *condition, char *ret);
+bool glbp_condition_quotes(const struct glbp_condition *condition);
+
 #endif

@@ -5,6 +5,8 @@
 /* Each row has the constant, the code, the log mnemonic, the severity, the way it is reported (see
  * enum glbp_reporting), the text and the remedy. Both may refer to fields of the condition:
  *   %g group    %n node    %s subject    %v value    %e detail
+ *   %q detail that quotes a result, such as a program's error. It may differ on every run, so a new
+ *      one is no change of the condition, and metrics omit it.
  * In a text or remedy of the form "A|B|C", the condition's `variant` selects one, counting from 0.
  * The last one also stands for all later variants. */
 /* clang-format off */
@@ -181,7 +183,7 @@
       "check %s uses the last known addresses, because its host name does not resolve", \
       "check DNS") \
     X(GLBP_COND_CHECK_INCONCLUSIVE, "check_inconclusive", "TRACK", WARNING, LOGGED, \
-      "check %s keeps its last verdict (%e)", \
+      "check %s keeps its last verdict (%q)", \
       "correct that on this host; until then, the check cannot detect a failure") \
     X(GLBP_COND_FILE_PRESENT, "file_present", "TRACK", NOTICE, FINDING, \
       "the check %s is down because the file %e exists|" \
@@ -201,10 +203,10 @@
       "entry %s needs the label %e, for which this host has no valid value", \
       "add it to groups[].labels, and run glbpctl reload") \
     X(GLBP_COND_ENTRY_FAILING, "entry_failing", "ENTRY", WARNING, LOGGED, \
-      "entry %s: %e", \
+      "entry %s: %q", \
       "check its program, and the credentials that it uses") \
     X(GLBP_COND_ENTRY_WRONG, "entry_wrong", "ENTRY", WARNING, LOGGED, \
-      "entry %s has been wrong for three turns: %e", \
+      "entry %s has been wrong for three turns: %q", \
       "see the runners' logs on all hosts") \
     X(GLBP_COND_ENTRY_SHARED, "entry_shared", "ENTRY", WARNING, LOGGED, \
       "entry %s cannot tell two hosts apart, because both have the value %e", \

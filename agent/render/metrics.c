@@ -349,7 +349,8 @@ static void put_warnings(FILE *out, const struct glbp_view *view)
         if (!glbp_condition_is_warning(&conditions->items[i]))
             continue;
         fputs("glbp_warning{", out);
-        put_label(out, "text", glbp_condition_message(&conditions->items[i], message), "} 1\n");
+        put_label(out, "text", glbp_condition_stable_message(&conditions->items[i], message),
+                  "} 1\n");
     }
 }
 

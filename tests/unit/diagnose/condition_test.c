@@ -212,6 +212,30 @@ START_TEST(a_certificate_may_cover_any_name_of_the_agent)
 }
 END_TEST
 
+static struct glbp_runner *add_runner(void)
+{
+    static struct glbp_runners runners;
+    runners = (struct glbp_runners){
+        .n = 1, .items = {{.name = "ip", .reported_ms = world.facts.now.mono_ms}}};
+    world.facts.runners = &runners;
+    return &runners.items[0];
+}
+
+START_TEST(an_error_whose_text_varies_is_one_incident)
+{
+    struct glbp_entry_report *report = &add_runner()->report;
+    char *error = _i == 0 ? report->failure : report->overdue;
+    char first[GLBP_CONDITION_TEXT_SIZE], second[GLBP_CONDITION_TEXT_SIZE];
+    snprintf(error, GLBP_ENTRY_PROBLEM_SIZE, "timed out after 1001 milliseconds");
+    ASSERT_HAS(diagnose(), "after 1001");
+    glbp_condition_stable_message(&world.active.items[0], first);
+    snprintf(error, GLBP_ENTRY_PROBLEM_SIZE, "request af31 was denied");
+    ASSERT_HAS(diagnose(), "af31 was denied");
+    ck_assert_str_eq(glbp_condition_stable_message(&world.active.items[0], second), first);
+    ck_assert_str_eq(world.log, _i == 0 ? "began entry_failing\n" : "began entry_wrong\n");
+}
+END_TEST
+
 TCase *condition_tests(void)
 {
     TCase *tcase = tcase_create("conditions");
@@ -229,5 +253,6 @@ TCase *condition_tests(void)
     tcase_add_test(tcase, an_unusable_socket_explains_why_there_is_no_leader);
     tcase_add_test(tcase, a_full_list_keeps_the_most_severe_and_says_that_there_are_more);
     tcase_add_test(tcase, a_certificate_may_cover_any_name_of_the_agent);
+    tcase_add_loop_test(tcase, an_error_whose_text_varies_is_one_incident, 0, 2);
     return tcase;
 }
