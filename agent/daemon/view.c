@@ -83,6 +83,7 @@ static void count_outages(const struct glbp_agent_group *group, struct glbp_trac
         return;
     track->view.outage_ms = now_ms;
     track->view.recent_outages++;
+    track->view.failure_status = report->status;
     (void)snprintf(track->last_failure, sizeof(track->last_failure), "%s", report->text);
 }
 

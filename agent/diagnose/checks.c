@@ -3,10 +3,11 @@
 
 #define RATE_LIMITED_MS 300000 /* outlasts the pause while a fresh quota is used up */
 
+enum { UNKNOWN, REDIRECT, HOST_HEADER, LOGIN, PATH, UNHEALTHY };
+
 /* The variant of the remedy. A gateway that responds with one of these statuses is running. */
 static unsigned likely_cause(uint32_t status)
 {
-    enum { UNKNOWN, REDIRECT, HOST_HEADER, LOGIN, PATH };
     switch (status) {
     case 301:
     case 302:
@@ -22,6 +23,9 @@ static unsigned likely_cause(uint32_t status)
         return LOGIN;
     case 404:
         return PATH;
+    case 500:
+    case 503: /* 502 and 504 may come from a proxy in front of a stopped gateway */
+        return UNHEALTHY;
     default:
         return UNKNOWN;
     }
@@ -40,6 +44,19 @@ static void add_down(const char *group, const struct glbp_check_config *config,
         finding.detail = check->last;
         glbp_conditions_add(list, GLBP_COND_CHECK_DOWN, finding);
     }
+}
+
+/* A gateway that responded to the failed run had not crashed. */
+static void add_flapping(const char *group, const struct glbp_check_view *check,
+                         struct glbp_conditions *list)
+{
+    glbp_conditions_add(
+        list, GLBP_COND_CHECK_FLAPPING,
+        (struct glbp_finding){.group = group,
+                              .subject = check->name,
+                              .variant = likely_cause(check->failure_status) != UNKNOWN,
+                              .value = check->recent_outages,
+                              .detail = check->last_failure});
 }
 
 static void check_commands(const struct glbp_group_facts *group, struct glbp_conditions *list)
@@ -61,11 +78,7 @@ bool glbp_diagnose_checks(const struct glbp_group_facts *group, struct glbp_now 
     for (size_t i = 0; i < group->checks_n && i < group->section->checks_n; i++) {
         const struct glbp_check_view *check = &group->checks[i];
         if (check->recent_outages >= GLBP_FLAPPING_OUTAGES)
-            glbp_conditions_add(list, GLBP_COND_CHECK_FLAPPING,
-                                (struct glbp_finding){.group = name,
-                                                      .subject = check->name,
-                                                      .value = check->recent_outages,
-                                                      .detail = check->last_failure});
+            add_flapping(name, check, list);
         if (check->rate_limited_ms != 0 && now.mono_ms < check->rate_limited_ms + RATE_LIMITED_MS)
             glbp_conditions_add(list, GLBP_COND_CHECK_RATE_LIMITED,
                                 (struct glbp_finding){.group = name, .subject = check->name});

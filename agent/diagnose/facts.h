@@ -29,6 +29,7 @@ struct glbp_check_view {
     uint32_t recent_outages;  /* runs that failed after one that passed, in the current series */
     uint64_t outage_ms;       /* when the last of them began */
     const char *last_failure; /* the result that began the last outage, or NULL */
+    uint32_t failure_status;  /* of its HTTP response; 0 if there was none */
     bool has_load;            /* the gateway reports its load */
     uint32_t load;            /* percent */
 };

@@ -172,10 +172,12 @@
       "headers, or allow the check's host in the gateway|" \
       "the path probably needs a login; exempt it from authentication, or add credentials to " \
       "the check's headers|" \
-      "the gateway has no such path; add it there, or correct the check's url") \
+      "the gateway has no such path; add it there, or correct the check's url|" \
+      "the gateway runs, but reports itself unhealthy; look at its log and at what it depends on") \
     X(GLBP_COND_CHECK_FLAPPING, "check_flapping", "TRACK", WARNING, FINDING, \
       "the check %s is flapping (%v recent outages, last: %e)", \
-      "the gateway may be in a crash loop, see its log") \
+      "the gateway may be in a crash loop, see its log|" \
+      "the gateway runs, but fails the check at times; look at its log and at what it depends on") \
     X(GLBP_COND_CHECK_RATE_LIMITED, "check_rate_limited", "TRACK", WARNING, LOGGED, \
       "check %s got 429, which counts as healthy and can hide failures", \
       "exempt its path from rate limiting") \

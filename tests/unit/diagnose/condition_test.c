@@ -38,9 +38,15 @@ END_TEST
 static const struct {
     uint32_t status;
     const char *cause;
-} responses[] = {{0, "start the gateway"}, {503, "start the gateway"}, {301, "redirects"},
-                 {308, "redirects"},       {400, "Host header"},       {401, "needs a login"},
-                 {403, "needs a login"},   {404, "no such path"}};
+} responses[] = {{0, "start the gateway"},
+                 {502, "start the gateway"},
+                 {503, "runs, but reports itself unhealthy"},
+                 {301, "redirects"},
+                 {308, "redirects"},
+                 {400, "Host header"},
+                 {401, "needs a login"},
+                 {403, "needs a login"},
+                 {404, "no such path"}};
 
 START_TEST(a_failing_check_names_its_likely_cause)
 {
@@ -236,6 +242,16 @@ START_TEST(an_error_whose_text_varies_is_one_incident)
 }
 END_TEST
 
+START_TEST(a_gateway_that_responds_is_in_no_crash_loop)
+{
+    world.check.recent_outages = GLBP_FLAPPING_OUTAGES;
+    ASSERT_HAS(diagnose(), "crash loop");
+    world.check.failure_status = 503;
+    ASSERT_HAS(diagnose(), "the gateway runs, but fails the check at times");
+    ck_assert_uint_eq(world.active.warnings_n, 0);
+}
+END_TEST
+
 TCase *condition_tests(void)
 {
     TCase *tcase = tcase_create("conditions");
@@ -254,5 +270,6 @@ TCase *condition_tests(void)
     tcase_add_test(tcase, a_full_list_keeps_the_most_severe_and_says_that_there_are_more);
     tcase_add_test(tcase, a_certificate_may_cover_any_name_of_the_agent);
     tcase_add_loop_test(tcase, an_error_whose_text_varies_is_one_incident, 0, 2);
+    tcase_add_test(tcase, a_gateway_that_responds_is_in_no_crash_loop);
     return tcase;
 }
