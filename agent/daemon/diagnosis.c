@@ -6,6 +6,8 @@
 #include "agent/daemon/inside.h"
 #include "proto/text.h"
 
+#define STALL_MS 500 /* a tick that is this late shows that the agent was not running */
+
 /* ---- conditions ---- */
 
 static uint64_t subject_of(const struct glbp_condition *condition)
@@ -86,10 +88,18 @@ static void on_problem_end(void *ctx, enum glbp_transition outcome,
     record(agent, outcome, condition, glbp_record_event_subject(group_of(agent, condition), begin));
 }
 
+void glbp_agent_notice_stall(struct glbp_agent *agent, uint64_t now_ms)
+{
+    if (agent->deadline_ms != GLBP_NEVER_MS && now_ms >= agent->due_ms + STALL_MS)
+        glbp_runners_note_stall(&agent->runners, agent->due_ms, now_ms);
+}
+
 void glbp_agent_diagnose(struct glbp_agent *agent)
 {
     struct glbp_facts facts;
-    glbp_agent_facts(agent, glbp_clock_now(), &facts);
+    struct glbp_now now = glbp_clock_now();
+    glbp_agent_notice_stall(agent, now.mono_ms);
+    glbp_agent_facts(agent, now, &facts);
     for (size_t i = 0; i < facts.groups_n; i++)
         glbp_problems_expire(&facts.groups[i], facts.now, on_problem_end, agent);
     glbp_diagnose(&facts, &agent->history, &agent->diagnosis);

@@ -201,6 +201,10 @@ const struct glbp_group_facts *glbp_agent_group_facts(struct glbp_agent *agent,
 /* ---- diagnosis.c ---- */
 /* Updates agent->conditions, and records those that begin, change or end. */
 void glbp_agent_diagnose(struct glbp_agent *agent);
+
+/* If the next tick is long overdue, the runners' reports went unread too. Call it before judging
+ * the runners, and before the tick is rescheduled. */
+void glbp_agent_notice_stall(struct glbp_agent *agent, uint64_t now_ms);
 /* Records the events of the group's last step. */
 void glbp_agent_record_step(struct glbp_agent *agent, struct glbp_agent_group *group);
 /* Call it before the group gets the result. status: of HTTP, or 0. */

@@ -64,6 +64,7 @@ int glbp_agent_step(struct glbp_agent *agent, struct glbp_agent_group *group,
 {
     uint64_t begun_us = glbp_agent_callback_begins();
     input->now = glbp_clock_now();
+    glbp_agent_notice_stall(agent, input->now.mono_ms);
     int result = glbp_group_step(group->group, input, &agent->out);
     glbp_agent_dispatch(agent, group);
     arm(agent);
@@ -98,6 +99,7 @@ static void on_deadline(uv_timer_t *timer)
         arm(agent);
         return;
     }
+    glbp_agent_notice_stall(agent, now_ms);
     uint64_t late_ms = now_ms - agent->due_ms;
     if (late_ms > agent->counters.loop_late_ms_max)
         agent->counters.loop_late_ms_max = late_ms;

@@ -3,10 +3,11 @@
 
 #include <stdio.h>
 #include <string.h>
+#include <sys/param.h>
 
 bool glbp_runner_is_lost(const struct glbp_runner *runner, uint64_t now_ms)
 {
-    return now_ms > runner->reported_ms + GLBP_RUNNER_TIMEOUT_MS;
+    return now_ms > MAX(runner->reported_ms, runner->resumed_ms) + GLBP_RUNNER_TIMEOUT_MS;
 }
 
 enum glbp_runner_problem glbp_runner_problem(const struct glbp_runner *runner, uint64_t now_ms)
@@ -111,4 +112,11 @@ void glbp_runners_note_drain(struct glbp_runners *runners, uint32_t group_id)
     for (size_t i = 0; i < runners->n; i++)
         if (runners->items[i].group_id == group_id)
             runners->items[i].vacated = false;
+}
+
+void glbp_runners_note_stall(struct glbp_runners *runners, uint64_t begun_ms, uint64_t now_ms)
+{
+    for (size_t i = 0; i < runners->n; i++)
+        if (!glbp_runner_is_lost(&runners->items[i], begun_ms))
+            runners->items[i].resumed_ms = now_ms;
 }

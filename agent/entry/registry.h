@@ -11,6 +11,7 @@ struct glbp_runner {
     char name[GLBP_ENTRY_NAME_SIZE + 2]; /* unique: the reported name, perhaps with ".2" */
     uint32_t group_id;
     uint64_t reported_ms;
+    uint64_t resumed_ms; /* when the agent last resumed after a stall; 0 if it never did */
     struct glbp_entry_report report;
 
     /* From the view that it was last sent. */
@@ -36,6 +37,10 @@ bool glbp_runners_update(struct glbp_runners *runners, uint32_t group_id,
 
 /* After a drain command, earlier reads no longer count. */
 void glbp_runners_note_drain(struct glbp_runners *runners, uint32_t group_id);
+
+/* The agent could read no reports from `begun_ms` until now. Each runner that was not lost by then
+ * gets a full timeout again. */
+void glbp_runners_note_stall(struct glbp_runners *runners, uint64_t begun_ms, uint64_t now_ms);
 
 /* Whether the runner has stopped reporting without being told to exit. */
 bool glbp_runner_is_lost(const struct glbp_runner *runner, uint64_t now_ms);

@@ -218,9 +218,10 @@ START_TEST(a_certificate_may_cover_any_name_of_the_agent)
 }
 END_TEST
 
+static struct glbp_runners runners;
+
 static struct glbp_runner *add_runner(void)
 {
-    static struct glbp_runners runners;
     runners = (struct glbp_runners){
         .n = 1, .items = {{.name = "ip", .reported_ms = world.facts.now.mono_ms}}};
     world.facts.runners = &runners;
@@ -252,6 +253,25 @@ START_TEST(a_gateway_that_responds_is_in_no_crash_loop)
 }
 END_TEST
 
+static void stall(uint64_t ms)
+{
+    pass_ms(ms);
+    glbp_runners_note_stall(&runners, world.facts.now.mono_ms - ms, world.facts.now.mono_ms);
+}
+
+START_TEST(a_stall_of_the_agent_neither_loses_nor_revives_a_runner)
+{
+    add_runner();
+    stall(6000);
+    pass_ms(GLBP_RUNNER_TIMEOUT_MS);
+    ck_assert_str_eq(diagnose(), "");
+    pass_ms(1);
+    ASSERT_HAS(diagnose(), "has died");
+    stall(6000);
+    ASSERT_HAS(diagnose(), "has died");
+}
+END_TEST
+
 TCase *condition_tests(void)
 {
     TCase *tcase = tcase_create("conditions");
@@ -271,5 +291,6 @@ TCase *condition_tests(void)
     tcase_add_test(tcase, a_certificate_may_cover_any_name_of_the_agent);
     tcase_add_loop_test(tcase, an_error_whose_text_varies_is_one_incident, 0, 2);
     tcase_add_test(tcase, a_gateway_that_responds_is_in_no_crash_loop);
+    tcase_add_test(tcase, a_stall_of_the_agent_neither_loses_nor_revives_a_runner);
     return tcase;
 }
