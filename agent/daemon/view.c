@@ -71,8 +71,7 @@ static void count_outages(const struct glbp_agent_group *group, struct glbp_trac
     uint64_t now_ms = glbp_clock_mono_ms();
     bool begins = track->passed && !report->ok;
     track->passed = report->ok;
-    if (now_ms - track->view.outage_ms > GLBP_STABLE_MS)
-        track->view.recent_outages = 0;
+    glbp_check_view_expire(&track->view, now_ms);
     if (!begins)
         return;
     struct glbp_group_status status;

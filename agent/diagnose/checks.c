@@ -2,6 +2,13 @@
 #include "agent/diagnose/parts.h"
 
 #define RATE_LIMITED_MS 300000 /* outlasts the pause while a fresh quota is used up */
+#define SERIES_GAP_MS   300000 /* shorter than for a gateway, since a failed run may harm nobody */
+
+void glbp_check_view_expire(struct glbp_check_view *check, uint64_t now_ms)
+{
+    if (now_ms - check->outage_ms > SERIES_GAP_MS)
+        check->recent_outages = 0;
+}
 
 enum { UNKNOWN, REDIRECT, HOST_HEADER, LOGIN, PATH, UNHEALTHY };
 

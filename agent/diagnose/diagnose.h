@@ -25,6 +25,9 @@ struct glbp_diagnosis {
     struct glbp_missing_peer missing[GLBP_MISSING_PEERS];
 };
 
+/* Ends the check's series of failed runs after a quiet period. Call it for each result. */
+void glbp_check_view_expire(struct glbp_check_view *check, uint64_t now_ms);
+
 /* Evaluates all conditions. Call glbp_problems_expire() for each group first. */
 void glbp_diagnose(const struct glbp_facts *facts, struct glbp_host_history *history,
                    struct glbp_diagnosis *ret);

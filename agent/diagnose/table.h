@@ -174,7 +174,7 @@
       "the check's headers|" \
       "the gateway has no such path; add it there, or correct the check's url|" \
       "the gateway runs, but reports itself unhealthy; look at its log and at what it depends on") \
-    X(GLBP_COND_CHECK_FLAPPING, "check_flapping", "TRACK", WARNING, FINDING, \
+    X(GLBP_COND_CHECK_FLAPPING, "check_flapping", "TRACK", NOTICE, FINDING, \
       "the check %s is flapping (%v recent outages, last: %e)", \
       "the gateway may be in a crash loop, see its log|" \
       "the gateway runs, but fails the check at times; look at its log and at what it depends on") \

@@ -272,6 +272,18 @@ START_TEST(a_stall_of_the_agent_neither_loses_nor_revives_a_runner)
 }
 END_TEST
 
+START_TEST(failed_runs_are_a_notice_for_five_minutes)
+{
+    world.check.recent_outages = GLBP_FLAPPING_OUTAGES;
+    world.check.outage_ms = world.facts.now.mono_ms;
+    glbp_check_view_expire(&world.check, world.check.outage_ms + 300000);
+    ASSERT_HAS(diagnose(), "the check health is flapping");
+    ck_assert_int_eq(glbp_condition_kind(&world.active.items[0])->severity, GLBP_SEVERITY_NOTICE);
+    glbp_check_view_expire(&world.check, world.check.outage_ms + 300001);
+    ck_assert_str_eq(diagnose(), "");
+}
+END_TEST
+
 TCase *condition_tests(void)
 {
     TCase *tcase = tcase_create("conditions");
@@ -292,5 +304,6 @@ TCase *condition_tests(void)
     tcase_add_loop_test(tcase, an_error_whose_text_varies_is_one_incident, 0, 2);
     tcase_add_test(tcase, a_gateway_that_responds_is_in_no_crash_loop);
     tcase_add_test(tcase, a_stall_of_the_agent_neither_loses_nor_revives_a_runner);
+    tcase_add_test(tcase, failed_runs_are_a_notice_for_five_minutes);
     return tcase;
 }
