@@ -31,9 +31,10 @@ const { values: options } = parseArgs({ options: {
   most: { type: 'string', default: '100000' },
   only: { type: 'string', default: 'idle,tls,streams,most' },
 } });
-// The agent reserves some descriptors, and evicts idle connections above 7/8 of its limit.
+// The agent reserves some descriptors, keeps a ninth of the rest for short requests, and evicts idle connections
+// above 7/8 of its limit.
 const files = Number(/^Max open files +\d+ +(\d+)/m.exec(readFileSync('/proc/self/limits', 'utf8'))[1]);
-const possible = Math.floor((files - 560) * 7 / 8 / 1000) * 1000;
+const possible = Math.floor((files - 560) * 8 / 9 * 7 / 8 / 1000) * 1000;
 const count = Number(options.connections);
 const CASES = {
   idle: { what: 'idle', n: count },
