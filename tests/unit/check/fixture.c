@@ -69,7 +69,7 @@ static int look_up(const char *host, struct addrinfo **ret)
     enum fixture_dns state = dns;
     if (strcmp(host, "own.test") == 0) {
         if (state == FIXTURE_DNS_SLOW)
-            uv_sleep(2 * GLBP_LOOKUP_WAIT_MS);
+            uv_sleep(6 * GLBP_LOOKUP_WAIT_MS);
         if (state < FIXTURE_DNS_FAILS)
             return numeric(state == FIXTURE_DNS_MOVED ? "127.0.0.5" : "127.0.0.1", ret);
         if (state != FIXTURE_DNS_HANGS)

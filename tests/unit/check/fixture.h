@@ -114,7 +114,7 @@ void fixture_unhang(void);
 enum fixture_dns {
     FIXTURE_DNS_WORKS,  /* 127.0.0.1 */
     FIXTURE_DNS_MOVED,  /* 127.0.0.5 */
-    FIXTURE_DNS_SLOW,   /* 127.0.0.1, after more than GLBP_LOOKUP_WAIT_MS */
+    FIXTURE_DNS_SLOW,   /* 127.0.0.1, after several runs have stopped waiting */
     FIXTURE_DNS_FAILS,  /* EAI_AGAIN */
     FIXTURE_DNS_HIDDEN, /* DNS is down, but a later source in nsswitch.conf reports EAI_NONAME */
     FIXTURE_DNS_HANGS,
