@@ -20,9 +20,12 @@
  */
 #define SEND_BUFFER 32768
 
-/* Descriptors reserved for UDP, the control socket, checks, probes and the state file. */
+/*
+ * Descriptors reserved for UDP, the control socket, the state file, and two for each connection of
+ * a check or probe.
+ */
 #define RESERVE_MIN 16
-#define RESERVE_MAX 128
+#define RESERVE_MAX 256
 
 static const char *remedy_for(int error)
 {

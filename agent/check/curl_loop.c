@@ -1,13 +1,21 @@
 /* Maps libcurl's socket and timer callbacks to libuv handles. */
 #include "agent/check/curl_loop.h"
 
+#include <fcntl.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 #include "agent/base/clock.h"
 
+/*
+ * libuv needs a descriptor to stay open while it is polled, but libcurl may close its own before it
+ * asks to stop, as 7.88 does with a pending connection. So libuv polls a duplicate.
+ */
 struct watched_socket {
-    uv_poll_t poll; /* must be first: callbacks cast it to the socket */
-    int events;     /* what libcurl waits for */
+    uv_poll_t poll;   /* must be first: callbacks cast it to the socket */
+    curl_socket_t fd; /* libcurl's descriptor */
+    int duplicate;
+    int events; /* what libcurl waits for */
 };
 
 /* Reports finished transfers. The callback may safely start and cancel others. */
@@ -28,12 +36,13 @@ static void reap(struct glbp_curl_loop *transfers)
 static void on_poll(uv_poll_t *poll, int status, int events)
 {
     struct glbp_curl_loop *transfers = poll->data;
+    const struct watched_socket *watched = (struct watched_socket *)poll;
     /*
      * A complete response may precede a reset, and CURL_CSELECT_ERR would discard it. So libcurl
      * reads on until it meets the error itself. libuv stops polling after an error.
      */
     if (status < 0) {
-        events = ((struct watched_socket *)poll)->events;
+        events = watched->events;
         uv_poll_start(poll, events, on_poll);
     }
     int flags = 0;
@@ -41,11 +50,8 @@ static void on_poll(uv_poll_t *poll, int status, int events)
         flags |= CURL_CSELECT_IN;
     if ((events & UV_WRITABLE) != 0)
         flags |= CURL_CSELECT_OUT;
-    uv_os_fd_t fd;
-    if (uv_fileno((uv_handle_t *)poll, &fd) != 0)
-        return;
     int running;
-    curl_multi_socket_action(transfers->multi, fd, flags, &running);
+    curl_multi_socket_action(transfers->multi, watched->fd, flags, &running);
     reap(transfers);
 }
 
@@ -62,50 +68,58 @@ static void on_poll_closed(uv_handle_t *handle)
     free(handle);
 }
 
-static uv_poll_t *watch(struct glbp_curl_loop *transfers, curl_socket_t fd)
+/* Returns NULL if this host lacks memory or descriptors. */
+static struct watched_socket *watch(struct glbp_curl_loop *transfers, curl_socket_t fd)
 {
-    struct watched_socket *watched = malloc(sizeof(*watched));
-    if (watched == NULL)
+    int duplicate = fcntl(fd, F_DUPFD_CLOEXEC, 0);
+    if (duplicate < 0)
         return NULL;
-    uv_poll_t *poll = &watched->poll;
-    if (uv_poll_init_socket(transfers->loop, poll, fd) != 0) {
+    struct watched_socket *watched = malloc(sizeof(*watched));
+    if (watched == NULL || uv_poll_init_socket(transfers->loop, &watched->poll, duplicate) != 0) {
         free(watched);
+        close(duplicate);
         return NULL;
     }
-    poll->data = transfers;
-    curl_multi_assign(transfers->multi, fd, poll);
-    return poll;
+    watched->poll.data = transfers;
+    watched->fd = fd;
+    watched->duplicate = duplicate;
+    curl_multi_assign(transfers->multi, fd, watched);
+    return watched;
+}
+
+static void unwatch(struct glbp_curl_loop *transfers, struct watched_socket *watched)
+{
+    curl_multi_assign(transfers->multi, watched->fd, NULL);
+    uv_poll_stop(&watched->poll);
+    uv_close((uv_handle_t *)&watched->poll, on_poll_closed);
+    close(watched->duplicate);
 }
 
 static int on_socket(CURL *easy, curl_socket_t fd, int what, void *ctx, void *socket_ctx)
 {
     struct glbp_curl_loop *transfers = ctx;
-    uv_poll_t *poll = socket_ctx;
-    int events = 0;
+    struct watched_socket *watched = socket_ctx;
     if (what == CURL_POLL_REMOVE) {
-        if (poll != NULL) {
-            uv_poll_stop(poll);
-            uv_close((uv_handle_t *)poll, on_poll_closed);
-            curl_multi_assign(transfers->multi, fd, NULL);
-        }
+        if (watched != NULL)
+            unwatch(transfers, watched);
         return 0;
     }
-    if (poll == NULL)
-        poll = watch(transfers, fd);
+    if (watched == NULL)
+        watched = watch(transfers, fd);
     /*
      * Returning an error would abort every transfer. Instead this one times out, and its caller
      * learns the reason from glbp_request_local_error().
      */
-    if (poll == NULL) {
+    if (watched == NULL) {
         transfers->on_local_error(easy);
         return 0;
     }
+    watched->events = 0;
     if ((what & CURL_POLL_IN) != 0)
-        events |= UV_READABLE;
+        watched->events |= UV_READABLE;
     if ((what & CURL_POLL_OUT) != 0)
-        events |= UV_WRITABLE;
-    ((struct watched_socket *)poll)->events = events;
-    uv_poll_start(poll, events, on_poll);
+        watched->events |= UV_WRITABLE;
+    uv_poll_start(&watched->poll, watched->events, on_poll);
     return 0;
 }
 

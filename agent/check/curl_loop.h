@@ -14,7 +14,7 @@ struct glbp_curl_loop {
     uv_timer_t timer;
     /* A transfer finished. `easy` has left the multi handle, and the callback must free it. */
     void (*on_done)(CURL *easy, CURLcode code);
-    /* There was no memory to poll this transfer's socket, so it may stall until cancelled. */
+    /* Polling this transfer's socket lacked memory or a descriptor, so it may stall. */
     void (*on_local_error)(CURL *easy);
 };
 

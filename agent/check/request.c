@@ -38,6 +38,8 @@ struct glbp_check_request {
     char error[CURL_ERROR_SIZE];
 };
 
+static const char no_resources[] = "no result: out of memory or file descriptors";
+
 bool glbp_is_exhaustion(int error)
 {
     return error == EMFILE || error == ENFILE || error == ENOBUFS || error == ENOMEM;
@@ -167,7 +169,7 @@ static void set_text(struct glbp_request_result *response, const struct glbp_che
         if (code == CURLE_SSL_CACERT_BADFILE && !is_out_of_descriptors())
             snprintf(text, cap, "no result: the CA file is missing, unreadable or damaged");
         else
-            snprintf(text, cap, "no result: out of memory or file descriptors");
+            snprintf(text, cap, "%s", no_resources);
         return;
     case GLBP_OUTCOME_FAILED:
         break;
@@ -355,7 +357,7 @@ static const char no_name_server[] = "no result: DNS is unavailable";
 const char *glbp_request_lookup_problem(int error)
 {
     if (error == EAI_MEMORY || is_out_of_descriptors())
-        return "no result: out of memory or file descriptors";
+        return no_resources;
     return glbp_lookup_found_nothing(error) ? NULL : no_name_server;
 }
 
@@ -423,7 +425,7 @@ const char *glbp_request_local_error(const struct glbp_check_request *request)
 {
     if (request->lookup.entry != NULL)
         return no_name_server;
-    return request->local_error ? "no result: out of memory" : NULL;
+    return request->local_error ? no_resources : NULL;
 }
 
 /* Asks the socket, since libcurl may report a connection only after the TLS handshake, which a busy

@@ -3,6 +3,7 @@
 
 #include <dirent.h>
 #include <errno.h>
+#include <fcntl.h>
 #include <netdb.h>
 #include <netinet/in.h>
 #include <pthread.h>
@@ -12,7 +13,9 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/eventfd.h>
 #include <sys/stat.h>
+#include <unistd.h>
 
 #include "agent/base/clock.h"
 #include "agent/base/log.h"
@@ -42,6 +45,10 @@ int __real_stat(const char *path, struct stat *st);
 int __wrap_stat(const char *path, struct stat *st);
 int __real_uv_poll_init_socket(uv_loop_t *loop, uv_poll_t *poll, uv_os_sock_t fd);
 int __wrap_uv_poll_init_socket(uv_loop_t *loop, uv_poll_t *poll, uv_os_sock_t fd);
+int __real_uv_poll_stop(uv_poll_t *poll);
+int __wrap_uv_poll_stop(uv_poll_t *poll);
+int __real_fcntl(int fd, int command, ...);
+int __wrap_fcntl(int fd, int command, ...);
 
 static int numeric(const char *text, struct addrinfo **ret)
 {
@@ -158,6 +165,32 @@ unsigned fixture_hanging_stats(void)
 int __wrap_uv_poll_init_socket(uv_loop_t *loop, uv_poll_t *poll, uv_os_sock_t fd)
 {
     return polls_fail ? UV_ENOMEM : __real_uv_poll_init_socket(loop, poll, fd);
+}
+
+/* Every test checks libuv's rule that a descriptor stays open while it is polled. */
+int __wrap_uv_poll_stop(uv_poll_t *poll)
+{
+    uv_os_fd_t fd;
+    if (uv_fileno((uv_handle_t *)poll, &fd) == 0 && __real_fcntl(fd, F_GETFD) < 0)
+        ck_abort_msg("descriptor %d was closed while libuv polled it", fd);
+    return __real_uv_poll_stop(poll);
+}
+
+/*
+ * ThreadSanitizer sees neither F_DUPFD_CLOEXEC nor how libuv closes a socket, so it would take a
+ * duplicate for the test server's socket that last had its number. It does see eventfd().
+ */
+int __wrap_fcntl(int fd, int command, ...)
+{
+    if (command == F_DUPFD_CLOEXEC) {
+        int number = eventfd(0, EFD_CLOEXEC);
+        return number < 0 ? -1 : dup3(fd, number, O_CLOEXEC);
+    }
+    va_list args;
+    va_start(args, command);
+    void *argument = va_arg(args, void *);
+    va_end(args);
+    return __real_fcntl(fd, command, argument);
 }
 
 void fixture_fail_polls(bool shortage)

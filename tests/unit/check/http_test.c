@@ -220,6 +220,22 @@ START_TEST(timeouts_leak_no_descriptors)
 }
 END_TEST
 
+/* libcurl 7.88 closes such a socket before it ends the polling, which the fixture would notice. */
+START_TEST(pending_connections_time_out_and_leak_no_descriptors)
+{
+    struct glbp_check_config *config = fixture_add_http(0, "health", server_full_port());
+    config->timeout_ms = 20;
+    config->interval_ms = config->fast_interval_ms = 2;
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
+    ck_assert_str_eq(fixture_check("health")->text, "no response within 20 ms");
+    unsigned before = fixture_descriptors();
+    unsigned runs = fixture_runs("health");
+    fixture_until(9000, fixture_runs("health") >= runs + 30);
+    ck_assert_uint_le(fixture_descriptors(), before + 10);
+}
+END_TEST
+
 START_TEST(close_without_response_fails)
 {
     server.hang_up = true;
@@ -380,6 +396,7 @@ Suite *check_http_suite(void)
     tcase_add_test(tcase, head_ignores_content_length);
     tcase_add_test(tcase, unresponsive_gateway_fails_at_timeout);
     tcase_add_test(tcase, timeouts_leak_no_descriptors);
+    tcase_add_test(tcase, pending_connections_time_out_and_leak_no_descriptors);
     tcase_add_test(tcase, close_without_response_fails);
     tcase_add_test(tcase, endless_body_is_truncated);
     tcase_add_test(tcase, endless_header_fails);

@@ -169,23 +169,15 @@ START_TEST(group_without_checks_is_healthy)
 }
 END_TEST
 
-/* Lowers the limit so that no descriptor can be opened. Returns the old limit. */
-static rlim_t exhaust_descriptors(void)
+/* Allows only descriptors below `n`. Returns the old limit. */
+static rlim_t limit_descriptors(rlim_t n)
 {
     struct rlimit limit;
     ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &limit), 0);
     rlim_t before = limit.rlim_cur;
-    limit.rlim_cur = 3;
-    ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &limit), 0);
-    return before;
-}
-
-static void restore_descriptors(rlim_t n)
-{
-    struct rlimit limit;
-    ck_assert_int_eq(getrlimit(RLIMIT_NOFILE, &limit), 0);
     limit.rlim_cur = n;
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &limit), 0);
+    return before;
 }
 
 START_TEST(descriptor_exhaustion_keeps_verdict)
@@ -206,8 +198,8 @@ START_TEST(descriptor_exhaustion_keeps_verdict)
     fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP) &&
                             fixture_has_verdict("redis", GLBP_VERDICT_UP) &&
                             fixture_has_verdict("program", GLBP_VERDICT_UP));
-    server_close(&server); /* or libuv would retry a pending accept forever */
-    rlim_t before = exhaust_descriptors();
+    server_close(&server);                /* or libuv would retry a pending accept forever */
+    rlim_t before = limit_descriptors(3); /* none can be opened */
     fixture_until(9000, strncmp(fixture_check("health")->text, "no result", 9) == 0);
     runs = fixture_runs("health");
     fixture_until(9000, fixture_runs("health") >= runs + 5 && fixture_runs("redis") >= runs + 5);
@@ -225,7 +217,28 @@ START_TEST(descriptor_exhaustion_keeps_verdict)
     fixture_until(9000, fixture.probes_n == 2);
     ck_assert_int_eq(fixture.probes[1].result, GLBP_PROBE_NONE);
 
-    restore_descriptors(before);
+    limit_descriptors(before);
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
+}
+END_TEST
+
+/* The socket gets the last descriptor, which leaves none for polling it. */
+START_TEST(a_socket_that_cannot_be_polled_gives_no_verdict)
+{
+    struct glbp_check_config *config = fixture_add_http(0, "health", server_full_port());
+    config->timeout_ms = 20;
+    config->interval_ms = config->fast_interval_ms = 2;
+    fixture.config.groups_n = 0;
+    fixture_start();
+    int lowest = dup(STDERR_FILENO);
+    close(lowest);
+    rlim_t before = limit_descriptors((rlim_t)lowest + 1);
+    fixture.config.groups_n = 1;
+    fixture_reload();
+    fixture_until(9000, fixture_runs("health") >= 5);
+    ck_assert(fixture_has_verdict("health", GLBP_VERDICT_UNKNOWN));
+    ck_assert_str_eq(fixture_check("health")->text, "no result: out of memory or file descriptors");
+    limit_descriptors(before);
     fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
 }
 END_TEST
@@ -445,6 +458,7 @@ Suite *check_kinds_suite(void)
     tcase_add_test(kinds, huge_decrements_do_not_wrap);
     tcase_add_test(kinds, group_without_checks_is_healthy);
     tcase_add_test(kinds, descriptor_exhaustion_keeps_verdict);
+    tcase_add_test(kinds, a_socket_that_cannot_be_polled_gives_no_verdict);
     tcase_add_test(kinds, poll_allocation_failure_keeps_verdict);
     tcase_add_test(kinds, the_kind_of_failure_follows_the_response);
     tcase_add_loop_test(kinds, a_refusal_after_a_503_may_be_a_graceful_shutdown, 0, 2);

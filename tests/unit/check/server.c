@@ -194,3 +194,18 @@ uint16_t server_free_port(void)
     close(fd);
     return ntohs(addr.sin_port);
 }
+
+uint16_t server_full_port(void)
+{
+    struct sockaddr_in addr = {.sin_family = AF_INET};
+    socklen_t len = sizeof(addr);
+    int listener = socket(AF_INET, SOCK_STREAM, 0);
+    addr.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    ck_assert_int_eq(bind(listener, (struct sockaddr *)&addr, sizeof(addr)), 0);
+    ck_assert_int_eq(getsockname(listener, (struct sockaddr *)&addr, &len), 0);
+    ck_assert_int_eq(listen(listener, 0), 0);
+    /* One connection fills the backlog, and the kernel then drops every SYN. */
+    int filler = socket(AF_INET, SOCK_STREAM, 0);
+    ck_assert_int_eq(connect(filler, (struct sockaddr *)&addr, sizeof(addr)), 0);
+    return ntohs(addr.sin_port);
+}

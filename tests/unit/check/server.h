@@ -40,6 +40,9 @@ void server_close(struct server *server);
 /* A port on 127.0.0.1 where nobody listens. */
 uint16_t server_free_port(void);
 
+/* A port on 127.0.0.1 where connections stay pending until the process exits. */
+uint16_t server_full_port(void);
+
 #define SERVER_OK      "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
 #define SERVER_OK_HEAD "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n"
 #define SERVER_503     "HTTP/1.1 503 Service Unavailable\r\nContent-Length: 0\r\n\r\n"
