@@ -113,6 +113,9 @@ static size_t read_ipv6(const uint8_t *bytes, size_t len, struct glbp_raw_segmen
         return 0;
     memcpy(segment->from.ip, &ip.ip6_src, sizeof(ip.ip6_src));
     memcpy(segment->to.ip, &ip.ip6_dst, sizeof(ip.ip6_dst));
+    /* A mapped address would pass for IPv4, and is not valid on a link. */
+    if (glbp_addr_is_v4(&segment->from) || glbp_addr_is_v4(&segment->to))
+        return 0;
     segment->ttl = ip.ip6_hlim;
     return sizeof(ip);
 }

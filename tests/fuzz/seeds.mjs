@@ -175,6 +175,10 @@ put('asks', 'hurried', Buffer.from([3, 0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 4, 10
 const fromHex = (text) => Buffer.from(text.replaceAll(' ', ''), 'hex');
 put('arp', 'announcement', fromHex('0001 0800 06 04 0001 020000000001 0a000065 66a3e08900b1 0a000065'));
 put('ndp', 'announcement', fromHex('88000000 20000000 fd000000000000000000000000000101 0201020000000001 fd0166a3e08900b1'));
+const SYN = 'c0000050 00000001 00000000 5002ffff 00000000';
+put('segment', 'ipv4', fromHex(`45000028 00000000 01060000 0a000001 0a000065 ${SYN}`));
+put('segment', 'ipv6', fromHex(`60000000 00140601 fd000000000000000000000000000001 fd000000000000000000000000000101 ${SYN}`));
+put('segment', 'mapped', fromHex(`60000000 00140601 fd000000000000000000000000000001 00000000000000000000ffff0a000065 ${SYN}`));
 put('roster', 'three', JSON.stringify({ node: 'h1', current: true, quorate: true, hosts: [1, 2, 3].map((slot) => (
   { node: `h${slot}`, label: 'fwd=1', slot, address: `10.0.0.${slot}`, state: slot, has_weight: slot === 1, closing: false })) }));
 put('control', 'forward', JSON.stringify({ cmd: 'forward', group: 'web', report: { warnings: ['text'], addresses: [
