@@ -6,6 +6,7 @@
 #include <unistd.h>
 
 #include "agent/base/clock.h"
+#include "agent/base/libcurl.h"
 
 /*
  * libuv needs a descriptor to stay open while it is polled, but libcurl may close its own before it
@@ -148,6 +149,7 @@ int glbp_curl_loop_init(struct glbp_curl_loop *transfers, uv_loop_t *loop,
     curl_multi_setopt(transfers->multi, CURLMOPT_SOCKETDATA, transfers);
     curl_multi_setopt(transfers->multi, CURLMOPT_TIMERFUNCTION, on_timeout);
     curl_multi_setopt(transfers->multi, CURLMOPT_TIMERDATA, transfers);
+    glbp_curl_bound_leaks(transfers->multi);
     uv_timer_init(loop, &transfers->timer);
     transfers->timer.data = transfers;
     return 0;
