@@ -109,8 +109,8 @@ START_TEST(every_run_uses_new_connection)
     fixture_add_http(0, "health", server.port)->interval_ms = 100;
     fixture_start();
     fixture_until(9000, fixture_runs("health") >= 6);
-    ck_assert_uint_eq(server.connections, server.requests);
-    ck_assert_uint_le(server.open, 1); /* no keep-alive */
+    /* The next run may be under way. With keep-alive, requests would outnumber connections. */
+    fixture_until(9000, server.connections == server.requests && server.open <= 1);
 }
 END_TEST
 

@@ -9,6 +9,7 @@
 #include "agent/base/ifaces.h"
 #include "agent/check/rise_fall.h"
 #include "agent/check/target.h"
+#include "tests/support/old_kernel.h"
 #include "tests/unit/check/fixture.h"
 
 static char dir[] = "/tmp/glbp-check-XXXXXX";
@@ -194,12 +195,14 @@ START_TEST(descriptor_exhaustion_keeps_verdict)
     struct glbp_check_config *program = fixture_add(0, "program", GLBP_CHECK_EXEC, argv[0]);
     program->argv = argv;
     program->argv_n = 1;
+    /* ThreadSanitizer would take a pidfd for the server's socket that last had its number. */
+    use_old_kernel();
     fixture_start();
     fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP) &&
                             fixture_has_verdict("redis", GLBP_VERDICT_UP) &&
                             fixture_has_verdict("program", GLBP_VERDICT_UP));
-    server_close(&server);                /* or libuv would retry a pending accept forever */
     rlim_t before = limit_descriptors(3); /* none can be opened */
+    server_close(&server);                /* or libuv would retry a pending accept forever */
     fixture_until(9000, strncmp(fixture_check("health")->text, "no result", 9) == 0);
     runs = fixture_runs("health");
     fixture_until(9000, fixture_runs("health") >= runs + 5 && fixture_runs("redis") >= runs + 5);
@@ -226,7 +229,7 @@ END_TEST
 START_TEST(a_socket_that_cannot_be_polled_gives_no_verdict)
 {
     struct glbp_check_config *config = fixture_add_http(0, "health", server_full_port());
-    config->timeout_ms = 20;
+    config->timeout_ms = 300;
     config->interval_ms = config->fast_interval_ms = 2;
     fixture.config.groups_n = 0;
     fixture_start();

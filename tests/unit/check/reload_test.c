@@ -39,6 +39,7 @@ START_TEST(unchanged_reload_reports_nothing)
     fixture_start();
     fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP) &&
                             fixture_has_verdict("drain", GLBP_VERDICT_UP));
+    fixture_until(9000, fixture.health_reports[0] > 0 && fixture.health[0].unknown == 0);
     fixture_run(50);
     health_reports = fixture.health_reports[0];
     for (int i = 0; i < 20; i++)

@@ -183,27 +183,29 @@ void server_close(struct server *server)
     uv_close(handle, NULL);
 }
 
+/* The socket stays open until the process exits, so that no other test gets the port. */
+static int bind_any_port(struct sockaddr_in *ret_addr)
+{
+    *ret_addr = (struct sockaddr_in){.sin_family = AF_INET};
+    ret_addr->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    socklen_t len = sizeof(*ret_addr);
+    int fd = socket(AF_INET, SOCK_STREAM, 0);
+    ck_assert_int_eq(bind(fd, (struct sockaddr *)ret_addr, len), 0);
+    ck_assert_int_eq(getsockname(fd, (struct sockaddr *)ret_addr, &len), 0);
+    return fd;
+}
+
 uint16_t server_free_port(void)
 {
-    struct sockaddr_in addr = {.sin_family = AF_INET};
-    socklen_t len = sizeof(addr);
-    int fd = socket(AF_INET, SOCK_STREAM, 0);
-    addr.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    ck_assert_int_eq(bind(fd, (struct sockaddr *)&addr, sizeof(addr)), 0);
-    ck_assert_int_eq(getsockname(fd, (struct sockaddr *)&addr, &len), 0);
-    close(fd);
+    struct sockaddr_in addr;
+    bind_any_port(&addr);
     return ntohs(addr.sin_port);
 }
 
 uint16_t server_full_port(void)
 {
-    struct sockaddr_in addr = {.sin_family = AF_INET};
-    socklen_t len = sizeof(addr);
-    int listener = socket(AF_INET, SOCK_STREAM, 0);
-    addr.sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    ck_assert_int_eq(bind(listener, (struct sockaddr *)&addr, sizeof(addr)), 0);
-    ck_assert_int_eq(getsockname(listener, (struct sockaddr *)&addr, &len), 0);
-    ck_assert_int_eq(listen(listener, 0), 0);
+    struct sockaddr_in addr;
+    ck_assert_int_eq(listen(bind_any_port(&addr), 0), 0);
     /* One connection fills the backlog, and the kernel then drops every SYN. */
     int filler = socket(AF_INET, SOCK_STREAM, 0);
     ck_assert_int_eq(connect(filler, (struct sockaddr *)&addr, sizeof(addr)), 0);

@@ -75,16 +75,20 @@ START_TEST(both_addresses_can_be_disabled)
 }
 END_TEST
 
+/* Returns -1 for a thread that has exited since it was listed. */
 static long nice_of(const char *task)
 {
     char path[300];
     snprintf(path, sizeof(path), "/proc/self/task/%s/stat", task);
     FILE *file = fopen(path, "r");
-    ck_assert_ptr_nonnull(file);
+    if (file == NULL)
+        return -1;
     char text[1024];
     size_t len = fread(text, 1, sizeof(text) - 1, file);
     text[len] = '\0';
     fclose(file);
+    if (len == 0)
+        return -1;
     char *field = strrchr(text, ')') + 2; /* field 3; the nice value is field 19 */
     for (int i = 3; i < 19; i++)
         field = strchr(field, ' ') + 1;
@@ -138,10 +142,10 @@ START_TEST(shutdown_closes_clients_and_leaks_nothing)
         close(fds[i]);
     }
     ck_assert_uint_eq(rig_files(), files);
-    /* A thread that was joined stays in /proc for a moment. */
+    /* A thread that was joined stays in /proc for a moment, as it may have for the first count. */
     for (int i = 0; i < 200 && rig_threads() > threads; i++)
         rig_sleep_ms(5);
-    ck_assert_uint_eq(rig_threads(), threads);
+    ck_assert_uint_le(rig_threads(), threads);
 }
 END_TEST
 

@@ -219,12 +219,13 @@ START_TEST(slow_clients_do_not_delay_others)
         fds[i] = rig_connect(rig.port);
         rig_send(fds[i], "GET /po", 7);
     }
+    ck_assert(rig_becomes_open(&rig, SLOW));
     struct reply reply;
     for (int i = 0; i < 200; i++) {
         uint64_t begun_ms = rig_now_ms();
         rig_get(rig.port, "/pool", "", &reply);
         ck_assert_int_eq(reply.status, 200);
-        ck_assert_uint_lt(rig_now_ms() - begun_ms, 300);
+        ck_assert_uint_lt(rig_now_ms() - begun_ms, 2000); /* a slow client could block for 5 s */
         rig_send(fds[i], "x", 1);
     }
     for (int i = 0; i < SLOW; i++)
@@ -248,7 +249,7 @@ START_TEST(idle_connections_need_no_extra_threads)
         rig_get_pool(fds[i], &reply);
         ck_assert_int_eq(reply.status, 200);
     }
-    ck_assert_uint_eq(rig_threads(), threads);
+    ck_assert_uint_le(rig_threads(), threads); /* the first count may include an exiting thread */
     ck_assert_uint_eq(rig_open_now(&rig), N);
     for (int i = 0; i < N; i++)
         close(fds[i]);

@@ -32,9 +32,9 @@ static void teardown(void)
 
 struct load_reader {
     pthread_t thread;
-    uint64_t responses;
-    uint64_t versions; /* distinct pool versions seen */
-    char wrong[1024];  /* the first inconsistency; "" if none */
+    _Atomic uint64_t responses;
+    _Atomic uint64_t versions; /* distinct pool versions seen */
+    char wrong[1024];          /* the first inconsistency; "" if none */
 };
 
 static uint64_t hash(const char *bytes, size_t len)
@@ -98,6 +98,15 @@ static void *request_in_a_loop(void *arg)
     return NULL;
 }
 
+static bool all_have_read(const struct load_reader *readers, uint64_t responses, uint64_t versions)
+{
+    for (int i = 0; i < READERS; i++) {
+        if (readers[i].responses <= responses || readers[i].versions <= versions)
+            return false;
+    }
+    return true;
+}
+
 START_TEST(responses_are_consistent_while_snapshots_change)
 {
     static struct load_reader readers[READERS];
@@ -107,7 +116,8 @@ START_TEST(responses_are_consistent_while_snapshots_change)
     atomic_store(&churning, true);
     for (int i = 0; i < READERS; i++)
         pthread_create(&readers[i].thread, NULL, request_in_a_loop, &readers[i]);
-    while (rig_now_ms() - begun_ms < CHURN_MS) {
+    /* On a busy machine, a reader may need longer to get its turns. */
+    while (rig_now_ms() - begun_ms < (all_have_read(readers, 50, 10) ? CHURN_MS : 30000)) {
         rig_put(&rig, 0, rig_table(++version));
         glbp_store_confirm(rig.store, 0, glbp_clock_mono_ms(), version % 2 == 0);
         rig_sleep_ms(SWAP_MS);
