@@ -84,8 +84,9 @@ describe.skipIf(!GLBPD).each(['http', 'https'])('a real agent that speaks %s', (
     agent = spawn(GLBPD!, ['-c', join(folder, 'gateway.json')], { stdio: 'ignore' })
     await vi.waitFor(async () => expect((await fetch(url)).ok).toBe(true), { timeout: 20_000, interval: 50 })
   })
-  afterAll(() => {
-    agent.kill()
+  afterAll(async () => {
+    // The next agent uses the same port.
+    if (agent.kill()) await new Promise((resolve) => agent.once('exit', resolve))
     bff.close()
     bff.closeAllConnections()
     rmSync(folder, { recursive: true })

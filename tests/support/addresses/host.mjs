@@ -65,7 +65,7 @@ export class Host {
     const running = this.processes[service];
     delete this.processes[service];
     running.kill(signal);
-    return (await running.end(20000)).code;
+    return (await running.end()).code;
   }
 
   async restart(service) {

@@ -283,7 +283,7 @@ export class Cluster {
     for (const { agent, clockFile } of this.hosts) if (clockFile) agent?.kill('SIGKILL');
     const running = this.hosts.filter(({ agent, clockFile }) => agent && !agent.exit && !clockFile);
     await Promise.all(running.map(async (host) => {
-      const exit = await host.agent.end(20000); // the leak check and the coverage counters take seconds on a busy machine
+      const exit = await host.agent.end();
       if (exit.code !== 0)
         troubles.push(`${host.name}: SIGTERM ended the agent with ${JSON.stringify(exit)}`);
     }));

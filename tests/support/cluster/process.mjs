@@ -40,7 +40,7 @@ export class Process {
   }
 
   /** SIGTERM, then SIGKILL after `patience` ms. Resolves with {code, signal}. */
-  async end(patience = 5000) {
+  async end(patience = 20000) { // a sanitized agent's leak check takes seconds on a busy machine
     this.kill('SIGCONT');
     this.kill('SIGTERM');
     const late = sleep(patience, null, { ref: false });

@@ -234,7 +234,7 @@ clusterTest('reload: a group removed goes on, with its checks, and may come back
     await cluster.until(now(), (world) => world.get(host.name).pool.json.degraded,
       { timeout: 5000, what: 'its checks see the BFF fail' });
     assert.doesNotMatch(reload([web]), /restart/);
-    assert.doesNotMatch((await host.status()).warnings.join('\n'), /restart/);
+    await waitFor('the end of the warning', async () => !/restart/.test((await host.status()).warnings.join('\n')));
     assert.equal((await host.status()).groups.length, 1);
   });
 
@@ -278,7 +278,7 @@ clusterTest('reload: nothing waits for a file that hangs', { n: 1 }, async (clus
   assert.equal((await host.status()).groups[0].priority, 100, 'it was refused, and is');
   host.writeConfig();
   assert.equal(host.ctl('reload').status, 0);
-  assert.equal((await host.status()).groups[0].priority, 120);
+  await waitFor('the new priority', async () => (await host.status()).groups[0].priority === 120);
 
   rmSync(host.file);
   run('mkfifo', [host.file]);

@@ -51,6 +51,7 @@ clusterTest('a command without effect says why, and commands are events', { n: 2
   await logs(host, /check flag Up -> Down/);
   prints('undrain web', /drain file exists/);
   rmSync(file);
+  await sees(host, host, 'active'); // the end of a drain reruns the checks
   await host.fault({ status: 503 });
   await sees(host, host, 'down');
   prints('weight web 70', /no effect until this gateway's checks pass/);

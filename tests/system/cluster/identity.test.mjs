@@ -67,12 +67,15 @@ clusterTest('an agent is killed and started ten times: one entry, one number', {
     const host = cluster.others(cluster.avg())[0];
     const others = cluster.others(host).map(({ name }) => name);
     const at = now();
+    const incarnation = (world) => world.get(host.name).status.d?.incarnation;
     for (let run = 0; run < ROUNDS; run++) {
+      const old = incarnation(timeline.world());
       host.kill('SIGKILL');
       await host.agent.exited;
       await sleep(150 * run / ROUNDS);
       host.startAgent();
-      await cluster.until(now(), converged(names), { timeout: 10000, what: 'it is back' });
+      await cluster.until(now(), (world) => incarnation(world) !== old && converged(names)(world),
+        { timeout: 10000, what: 'it is back' });
     }
     assert.deepEqual(takeovers(timeline, others, at), []);
     assert.deepEqual(moves(timeline, others, at), []);

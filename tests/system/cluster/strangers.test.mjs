@@ -7,7 +7,7 @@ import { clusterTest } from '../../support/cluster/testing.mjs';
 import { GLBPD } from '../../support/cluster/cluster.mjs';
 import { ip4, processUse } from '../../support/cluster/net.mjs';
 import { converged, moves, takeovers } from '../../support/cluster/predicates.mjs';
-import { now, sleep } from '../../support/cluster/sh.mjs';
+import { now, sleep, waitFor } from '../../support/cluster/sh.mjs';
 import { claim, hello, lastHellos, open, seal } from '../../support/cluster/wire.mjs';
 
 // Timers that a busy machine cannot break: a change is no noise then.
@@ -163,6 +163,12 @@ clusterTest('without keys a stranger from elsewhere is not believed',
   { n: 2, spare: 1, ...CALM, peers: [ip4(1), ip4(2)] }, async (cluster, t) => {
     const tap = cluster.tool(3, 'tap.mjs', [GROUP, ip4(3)]);
     const forged = [claim([]), hello({})].map((payload) => seal(payload));
+    // The first probes change the table once more after the cluster has converged.
+    await waitFor('the last table of the cold start', async () => {
+      const [group] = (await cluster.host('bff-1').status()).groups;
+      return group.gateways.every(({ probe }) => probe === 'ok')
+        && cluster.timeline.world().get('bff-1').status.d?.groups[0].version === group.table_version;
+    });
     const before = JSON.stringify(cluster.timeline.world().get('bff-1').status.d);
     for (const to of [ip4(1), ip4(2)])
       await tap.ask({ send: forged.map((d) => d.toString('base64')), to, rounds: 500 });

@@ -235,10 +235,10 @@ clusterTest('a certificate for another name raises a warning', options, async (c
     Object.assign(host.config.http, http);
     host.writeConfig();
     assert.equal(host.ctl('reload').status, 0);
-    return warnings(host);
+    return JSON.parse(host.ctl('status', '--json').stdout).warnings.join('\n'); // /status may be a cached copy
   };
-  assert.match(await install('mail.example.com', { url: AGENT }), /does not cover bff-1\.example\.com/);
-  assert.doesNotMatch(await install('*.example.com', {}), /http\.tls/);
-  assert.match(await install('mail.example.com', { url: undefined, hosts: [NAME, 'admin'] }), /covers neither bff-1\.example\.com/);
-  assert.doesNotMatch(await install(NAME, {}), /http\.tls/);
+  assert.match(install('mail.example.com', { url: AGENT }), /does not cover bff-1\.example\.com/);
+  assert.doesNotMatch(install('*.example.com', {}), /http\.tls/);
+  assert.match(install('mail.example.com', { url: undefined, hosts: [NAME, 'admin'] }), /covers neither bff-1\.example\.com/);
+  assert.doesNotMatch(install(NAME, {}), /http\.tls/);
 });

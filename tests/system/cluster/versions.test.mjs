@@ -29,15 +29,19 @@ clusterTest('agents of two versions lead each other, and restart', { n: 4, perio
   started: false }, async (cluster) => {
   const { names, timeline } = cluster;
   assert.ok(existsSync(NEXT), `${NEXT} is not there: build it`);
-  for (const host of cluster.hosts) host.program = host.i % 2 ? GLBPD : NEXT;
+  for (const host of cluster.hosts) {
+    host.program = host.i % 2 ? GLBPD : NEXT;
+    host.config.groups[0].priority = 100 + host.i; // among equals, whoever is heard first stays the standby
+  }
   const at = now();
   cluster.hosts.forEach((host) => host.startAgent());
   await cluster.until(at, converged(names), { timeout: 20000, stable: HOLD_MS, what: 'all four' });
 
-  const led = [];
-  for (let run = 0; run < 2; run++) {
+  // Any host may lead first. After it, bff-4 and bff-3 take turns.
+  const led = new Set();
+  for (let run = 0; run < 3 && led.size < 2; run++) {
     const avg = cluster.avg();
-    led.push(avg.program);
+    led.add(avg.program);
     await changeOverOthers(cluster, avg);
     const facts = cluster.hosts.map(({ url }) => ({ url, weight: 100, from: now(), to: Infinity }));
     avg.kill('SIGTERM');
@@ -45,5 +49,5 @@ clusterTest('agents of two versions lead each other, and restart', { n: 4, perio
     await cluster.revive(avg);
     assert.deepEqual(wrongs(timeline, names, facts), []);
   }
-  assert.deepEqual(led.sort(), [GLBPD, NEXT].sort(), 'each version led');
+  assert.deepEqual([...led].sort(), [GLBPD, NEXT].sort(), 'each version led');
 });

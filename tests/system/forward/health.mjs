@@ -6,8 +6,8 @@ import { eventually } from '../../support/addresses/site.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
 import {
-  assertUsable, connectionsReset, forwardingHosts, gatewayIs, logged, monitored, onAll, open, outOfRotation, startAll, STEERED,
-  withAndWithoutPorts,
+  assertUsable, connectionsReset, firstHolder, forwardingHosts, gatewayIs, logged, monitored, onAll, open, outOfRotation,
+  startAll, STEERED, withAndWithoutPorts,
 } from './steps.mjs';
 
 /** Longer than a silent gateway keeps its connections. */
@@ -17,7 +17,7 @@ const BEYOND_GRACE_MS = 8000;
 async function prepare(site) {
   await monitored(site);
   await open(site, 30, { firstPort: 20000 });
-  return site.holderOf(site.addresses[0]);
+  return firstHolder(site);
 }
 
 /** Resolves once all hosts see the gateways as down. */

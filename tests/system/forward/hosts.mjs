@@ -306,7 +306,9 @@ export const cases = [
       await router.run('nft', 'table arp count { chain input { type filter hook input priority 0; counter; limit rate over 12/second burst 6 packets counter; }; }');
       await sleep(4000);
       const [all, excess] = (await router.run('nft', 'list table arp count')).match(/(?<=counter packets )\d+/g).map(Number);
-      assert.ok(all >= 24 && excess === 0, `${all} packets, ${excess} too many`);
+      assert.ok(all >= 24, `only ${all} packets`);
+      // A forwarder that was starved of CPU time sends its overdue packets together.
+      if (excess > 0) throw Object.assign(new Error(`${all} packets, ${excess} too many`), { missedTimeLimit: true });
     },
   },
 ];

@@ -205,7 +205,7 @@ export const cases = [
     async run(site) {
       const [home, heir, observer] = site.addresses.map((address) => site.holderOf(address));
       const moves = async () => Number(/glbp_address_moves_total.*101"} (\d+)/.exec(await observer.get(8081, '/metrics'))[1]);
-      const movesBefore = await moves();
+      const movesBefore = await eventually(moves);
       await eventually(() => observer.ctl('doctor'));
       await home.setDrained(true);
       await logged(home, /ADDRESS: web Grp 0 released 10.0.0.101.*(out of rotation|drained)/);
@@ -214,7 +214,11 @@ export const cases = [
       const line = new RegExp(`10.0.0.101 held by ${heir.name} for [\\d:]+: its home gateway is drained`);
       await eventually(async () => assert.match(await observer.ctl('status'), line));
       assert.match((await observer.attempt(GLBPCTL, 'doctor')).output, line);
-      const metrics = (await heir.get(8081, '/metrics')).split('\n');
+      const metrics = await eventually(async () => {
+        const text = await heir.get(8081, '/metrics');
+        assert.match(text, /^glbp_address_info\{.*10\.0\.0\.101.*reason="drain"/m);
+        return text.split('\n');
+      });
       for (const sample of [
         'glbp_forwarder_up{group="web"} 1',
         'glbp_address_held{group="web",address="10.0.0.101"} 1',

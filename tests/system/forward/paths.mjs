@@ -7,7 +7,7 @@ import { eventually, ipv4 } from '../../support/addresses/site.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';
 import {
-  assertMovesAreLossless, assertUsable, forwardingHosts, logged, onAll, open, startAll, STEERED, warned,
+  assertMovesAreLossless, assertUsable, firstHolder, forwardingHosts, logged, onAll, open, startAll, STEERED, warned,
 } from './steps.mjs';
 
 const hostsReached = async (site, options) => new Set((await open(site, 60, options)).map(({ host }) => host));
@@ -16,7 +16,7 @@ const hostsReached = async (site, options) => new Set((await open(site, 60, opti
 async function findHolder(site) {
   await open(site, 1);
   await site.connections('close');
-  return site.holderOf(site.addresses[0]);
+  return firstHolder(site);
 }
 
 /** Waits until the observers report these states of the hosts' paths. */
@@ -159,7 +159,12 @@ export const cases = [
       try {
         for (const family of ['ip', 'ip6']) await hasRule(host, /tcp dport 3001 goto ring/, family);
         await onAll(site, (each) => each === host || eventually(() => each.get(3001, '/')));
-        await eventually(async () => assert.doesNotMatch((await other.status()).warnings.join(), new RegExp(`bff-[^${host.number}] refuses`)));
+        // For one round after their ports open, the other hosts pass connections on too.
+        await eventually(async () => {
+          const warnings = (await other.status()).warnings.join();
+          assert.match(warnings, new RegExp(`${host.name} refuses`));
+          assert.doesNotMatch(warnings, new RegExp(`bff-[^${host.number}] refuses`));
+        });
         assert.ok(!(await hostsReached(site, { port: 3001 })).has(host.number));
         assert.equal((await hostsReached(site)).size, 3);
         await assertDoctorFinds(other, new RegExp(`${host.name} refuses connections to 10.0.0.101 port 3001`));

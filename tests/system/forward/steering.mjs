@@ -100,7 +100,8 @@ export const cases = [
       const [host] = site.hosts;
       await setWeights(site, [75, 25]);
       assert.match(await host.ctl('status'), /New connections to ports 80, 443:\n(.*\n)? +7\d\.\d% to bff-1 \(local\)\n/);
-      assert.match(await host.get(8081, '/metrics'), /^glbp_forwarder_share_ratio{group="web",node="bff-2"} 0\.2\d+$/m);
+      await eventually(async () => assert.match(await host.get(8081, '/metrics'),
+        /^glbp_forwarder_share_ratio{group="web",node="bff-2"} 0\.2\d+$/m));
       assert.equal((await hostsReached(site)).size, 1);
       host.configure({ groups: [{ ...site.group, ports: [80] }] });
       await host.ctl('reload');

@@ -71,6 +71,9 @@ export function assertIntact(connections) {
   return connections;
 }
 
+/** The holder of the first address. The router may report a new neighbour only after the first responses have arrived. */
+export const firstHolder = (site) => eventually(() => site.holderOf(site.addresses[0]));
+
 /** Opens `count` more connections to each address, and resolves with those. */
 export async function open(site, count = 30, options = {}) {
   return assertIntact((await site.connections('open', { count, ...options })).slice(-count * site.addresses.length));

@@ -5,15 +5,15 @@ import { eventually } from '../../support/addresses/site.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
 import {
-  assertUsable, connectionsReset, drainHolder, forwardingHosts, logged, monitored, onAll, open, outOfRotation, STEERED,
-  withAndWithoutPorts,
+  assertUsable, connectionsReset, drainHolder, firstHolder, forwardingHosts, logged, monitored, onAll, open, outOfRotation,
+  STEERED, withAndWithoutPorts,
 } from './steps.mjs';
 
 /** Resolves with the holder of the addresses, once connections are open. */
 async function prepare(site) {
   await monitored(site);
   await open(site, 60);
-  return site.holderOf(site.addresses[0]);
+  return firstHolder(site);
 }
 
 async function powerCut(site, t, victim) {

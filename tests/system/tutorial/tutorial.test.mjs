@@ -93,7 +93,7 @@ test('the commands of the tutorial print what it shows', async (t) => {
   });
 
   await untilPrinted(demo, start.output, START_MS);
-  assert.doesNotMatch(demo.text, /%GLBP-/, 'no log line comes before the pool');
+  assert.doesNotMatch(demo.text.split('every agent serves this pool')[0], /%GLBP-/, 'no log line comes before the pool');
   await untilPageIsServed(/Open <(.*?)>/.exec(page)[1], demo);
   for (const step of steps) {
     if (step.prompt === '$') {

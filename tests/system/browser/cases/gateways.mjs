@@ -6,16 +6,19 @@ import { hold, measure, served } from '../lib/measure.mjs';
 const UNDER_WAY_MS = 300;
 
 /** Harms the gateway that the page uses. It served before, and nothing once the fault had been noticed. */
-const fault = (act, ms = UNDER_WAY_MS) => async ({ name, world, context }) => {
-  let victim;
+const fault = (act) => async ({ name, world, context }) => {
+  let victim, noticed;
   const { requests, acted } = await hold(name, { world, context,
-    note: (all, at) => `afterwards ${Object.entries(served(all, at + ms)).map(([node, n]) => `${node} ${n}`).join(', ')}`,
+    note: (all) => `afterwards ${Object.entries(served(all, noticed)).map(([node, n]) => `${node} ${n}`).join(', ')}`,
     act: async ([tab]) => {
       victim = await world.usedBy(tab);
-      return act(victim, tab);
+      const said = await act(victim, tab);
+      noticed = Date.now() + UNDER_WAY_MS;
+      return said;
     } });
   assert.ok(served(requests, 0, acted)[victim.name] > 0, `${victim.name} served nothing before the fault`);
-  assert.equal(served(requests, acted + ms)[victim.name] ?? 0, 0, `${victim.name} served in spite of the fault`);
+  assert.notDeepEqual(served(requests, noticed), {}, 'nothing was served after the fault');
+  assert.equal(served(requests, noticed)[victim.name] ?? 0, 0, `${victim.name} served in spite of the fault`);
 };
 
 export const gateways = {
@@ -30,7 +33,7 @@ export const gateways = {
     await tab.page.waitForFunction((url) => window.demo.glbp.pool.gateways.some((one) => one.url === url && one.weight === 0), node.url,
       { timeout: 20000 });
     return `the page knew after ${Date.now() - begun} ms`;
-  }, 7000),
+  }),
 
   'one BFF passes its checks, and its API responds 500': async ({ name, world, context }) => {
     const { failed, requests } = await measure(name, { world, context, part: 0.5,

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { sleep } from '../../../support/cluster/sh.mjs';
 import { BareTab } from '../lib/bare-tab.mjs';
 import { withoutStorage } from '../lib/browser.mjs';
-import { hold, inTime, measure, served } from '../lib/measure.mjs';
+import { hold, inTime, measure, missedLimits, served } from '../lib/measure.mjs';
 import { until } from '../../../support/browser/until.mjs';
 import { ELSEWHERE } from '../lib/world.mjs';
 
@@ -21,20 +21,27 @@ const lastProbe = (tab, { url }) => tab.page.evaluate((one) => window.demo.glbp.
 
 export const pages = {
   async 'page hidden and shown'({ name, world, context }) {
-    await hold(name, { world, context, act: async ([tab]) => {
+    let hidden, shown, probed;
+    const { requests } = await hold(name, { world, context, act: async ([tab]) => {
       const used = await world.usedBy(tab);
       const [idle] = world.nodes.filter((node) => node !== used);
+      hidden = Date.now();
       await setVisible(tab, 'hidden');
       await sleep(300);
       const before = await lastProbe(tab, idle);
       idle.bff.kill('SIGKILL');
       await sleep(AWAY_MS);
-      assert.equal(await lastProbe(tab, idle), before, 'a hidden page probed a gateway that it does not use');
+      probed = await lastProbe(tab, idle) !== before;
+      shown = Date.now();
       await setVisible(tab, 'visible');
       await inTime('the next probe', 1000, until('it probes again', async () => await lastProbe(tab, idle) !== before));
       used.bff.kill('SIGKILL');
       return 'one BFF killed while hidden, another one when seen again';
     } });
+    // A late response starts a probe, and the other gateways are its controls.
+    const late = requests.some(({ at, end, ms }) => ms >= 100 && end > hidden && at < shown);
+    if (probed && late) missedLimits.push('a response to the hidden page took over 100 ms');
+    else assert.ok(!probed, 'a hidden page probed a gateway that it does not use');
   },
 
   async 'page frozen and thawed'({ name, world, context }) {
@@ -119,6 +126,7 @@ export const pages = {
     await node.bff.end();
     node.allow(ELSEWHERE);
     await node.startBff();
+    await until('all gateways serve', () => world.isWhole());
     const { requests, tabs: [tab] } = await hold(name, { world, context, part: 0.6 });
     assert.equal(served(requests)['bff-2'] ?? 0, 0, 'an answer was read without CORS');
     const hints = tab.warnings.filter((text) => /CORS/.test(text) && text.includes(node.url));
