@@ -59,6 +59,12 @@ function onePerPart(hosts, cuts, parts) {
   });
 }
 
+/** True if the host has led since before it met another one, which makes its claim the youngest (rule C4). */
+function claimedAlone(host) {
+  const log = host.agentLog();
+  return log.lastIndexOf('-> Active') < log.search(/MEMBER: .* joined/);
+}
+
 /** Of the AVGs of the largest parts the one that leads for longest, by its own word. */
 async function heir(cluster, parts) {
   const size = Math.max(...parts.map(({ length }) => length));
@@ -66,7 +72,7 @@ async function heir(cluster, parts) {
   const avgs = parts.filter(({ length }) => length === size)
     .flatMap((part) => actives(world, part.map(nodeName)));
   const terms = await Promise.all(avgs.map(async (name) => ({ name,
-    since: (await cluster.host(name).status()).groups[0].since_ms })));
+    since: claimedAlone(cluster.host(name)) ? Infinity : (await cluster.host(name).status()).groups[0].since_ms })));
   return terms.sort((a, b) => a.since - b.since)[0]?.name;
 }
 
