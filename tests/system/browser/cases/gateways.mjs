@@ -1,6 +1,6 @@
 // One gateway fails in each way that gateways fail.
 import assert from 'node:assert/strict';
-import { hold, measure, served } from '../lib/measure.mjs';
+import { hold, inTime, measure, served } from '../lib/measure.mjs';
 
 /** A request may be under way to it when it fails. */
 const UNDER_WAY_MS = 300;
@@ -30,8 +30,9 @@ export const gateways = {
   drain: fault(async (node, tab) => {
     node.ctl('drain', 'web');
     const begun = Date.now();
-    await tab.page.waitForFunction((url) => window.demo.glbp.pool.gateways.some((one) => one.url === url && one.weight === 0), node.url,
-      { timeout: 20000 });
+    const known = tab.page.waitForFunction((url) => window.demo.glbp.pool.gateways.some((one) => one.url === url && one.weight === 0),
+      node.url, { timeout: 30000 });
+    await inTime('the news of the drain', 7000 - UNDER_WAY_MS, known);
     return `the page knew after ${Date.now() - begun} ms`;
   }),
 
