@@ -148,6 +148,7 @@ const CASES = {
   aa2fd497: WITH_DRAIN_ORDER,
   a322fe27: WITH_DRAIN_ORDER,
   ccc7eaba: WITH_DRAIN_ORDER,
+  58983889: WITH_DRAIN_ORDER,
 };
 
 function skipReason(release) {
