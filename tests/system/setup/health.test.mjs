@@ -1,10 +1,12 @@
 // The routes of docs/health.md in the light frameworks. Each trap is tried with the page's advice, and without it.
 // ../frameworks/health.test.mjs has Nuxt and Next.
 import assert from 'node:assert/strict';
-import { mkdtempSync, symlinkSync, writeFileSync } from 'node:fs';
+import { exec } from 'node:child_process';
+import { mkdtempSync, readFileSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { promisify } from 'node:util';
 import { transformSync } from 'esbuild';
 import { until } from '../../support/browser/until.mjs';
 import { assertFollowsHealth, IS_READY, section, startAgent, startGateway } from '../../support/health-route.mjs';
@@ -50,22 +52,60 @@ const fastify = (options = '') => `
   console.log('listening')`;
 const OVER_TLS = { origin: 'https://bff-1-1.shop.test' };
 
-const nest = (decorator) => `
-  import 'reflect-metadata'
-  import { Controller, Get, Module, ServiceUnavailableException } from '@nestjs/common'
-  import { APP_GUARD, NestFactory } from '@nestjs/core'
-  import { SkipThrottle, ThrottlerGuard, ThrottlerModule } from '@nestjs/throttler'
-  ${decorator}
-  ${section('NestJS').route}
-  @Module({
-    imports: [ThrottlerModule.forRoot([{ ttl: 600000, limit: 1 }])],
-    controllers: [HealthController],
-    providers: [{ provide: APP_GUARD, useClass: ThrottlerGuard }],
-  })
-  class AppModule {}
-  const app = await NestFactory.create(AppModule)
-  app.${section('NestJS').advice('setGlobalPrefix')}
-  ${LISTEN}`;
+// Each trap is something that an app sets up for all its controllers. `statuses` are those of a controller that is ready, and then is not.
+const NEST_TRAPS = {
+  'a filter that sends every exception with 200': {
+    setup: 'app.useGlobalFilters({ catch: (error, host) => host.switchToHttp().getResponse().status(200).json({ code: 500 }) })',
+    statuses: [200, 200],
+  },
+  'a cache': {
+    imports: 'CacheModule.register({ ttl: 600000 })',
+    providers: '{ provide: APP_INTERCEPTOR, useClass: CacheInterceptor }',
+    statuses: [200, 200],
+  },
+  'a named throttler': {
+    imports: "ThrottlerModule.forRoot([{ name: 'long', ttl: 600000, limit: 1 }])",
+    providers: '{ provide: APP_GUARD, useClass: ThrottlerGuard }',
+    statuses: [200, 429],
+  },
+  'a guard': { setup: 'app.useGlobalGuards({ canActivate: () => false })', statuses: [403, 403] },
+  'a prefix': { setup: "app.setGlobalPrefix('api')", statuses: [404, 404] },
+};
+
+/** An app with these traps, and with /health either as `route` or, without one, as a controller. */
+function nest(traps, route) {
+  const all = (part, separator) => traps.flatMap((trap) => trap[part] ?? []).join(separator);
+  return `
+    import 'reflect-metadata'
+    import { CacheInterceptor, CacheModule } from '@nestjs/cache-manager'
+    import { Controller, Get, Module, ServiceUnavailableException } from '@nestjs/common'
+    import { APP_GUARD, APP_INTERCEPTOR, NestFactory } from '@nestjs/core'
+    import { SkipThrottle, ThrottlerGuard, ThrottlerModule } from '@nestjs/throttler'
+    @SkipThrottle()
+    @Controller('health')
+    class HealthController {
+      @Get()
+      check() {
+        if (!isReady()) throw new ServiceUnavailableException()
+        return 'ready' // an empty response would not be cached
+      }
+    }
+    @Module({ imports: [${all('imports', ',')}], providers: [${all('providers', ',')}], controllers: [${route ? '' : 'HealthController'}] })
+    class AppModule {}
+    const app = await NestFactory.create(AppModule)
+    ${all('setup', '\n')}
+    ${route ?? ''}
+    ${LISTEN}`;
+}
+
+/** What the page's curl prints while the gateway is ready, and then while it is not. */
+async function statusesOf(gateway) {
+  const [command] = /^curl .*/m.exec(readFileSync(new URL('../../../docs/health.md', import.meta.url), 'utf8'));
+  const curl = async () => Number((await promisify(exec)(command.replace('https://bff-1.example.com', gateway.url))).stdout);
+  const ready = await curl();
+  gateway.setReady(false);
+  return [ready, await curl()];
+}
 
 describe('health routes', { concurrency: 3 }, () => {
   test('Express', async (t) => assertFollowsHealth(t, await start(t, express(section('Express').route, SESSIONS))));
@@ -90,11 +130,27 @@ describe('health routes', { concurrency: 3 }, () => {
     await (await startAgent(t, url)).stays('out');
   });
 
-  test('NestJS with a prefix and a throttler that skips the route', async (t) =>
-    assertFollowsHealth(t, await start(t, nest(section('NestJS').advice('SkipThrottle')))));
+  test('NestJS with every trap', async (t) =>
+    assertFollowsHealth(t, await start(t, nest(Object.values(NEST_TRAPS), section('NestJS').route))));
 
-  test('NestJS with a throttled route gets traffic although it is not ready', async (t) => {
-    const gateway = await start(t, nest(''));
+  test('NestJS sends the CORS headers of enableCors() with the route', async (t) => {
+    const { route, advice } = section('NestJS');
+    const { url } = await start(t, nest([{ setup: advice('enableCors') }], route));
+    assert.equal((await fetch(`${url}/health`)).headers.get('access-control-allow-origin'), '*');
+  });
+
+  test('a NestJS controller reports its health while the app has no trap', async (t) => {
+    assert.deepEqual(await statusesOf(await start(t, nest([]))), [200, 503]);
+  });
+
+  for (const [name, trap] of Object.entries(NEST_TRAPS)) {
+    test(`${name} hides the health of a NestJS controller`, async (t) => {
+      assert.deepEqual(await statusesOf(await start(t, nest([trap]))), trap.statuses);
+    });
+  }
+
+  test('a throttled NestJS controller gets traffic although it is not ready', async (t) => {
+    const gateway = await start(t, nest([NEST_TRAPS['a named throttler']]));
     gateway.setReady(false);
     await (await startAgent(t, gateway.url)).stays('in');
   });
