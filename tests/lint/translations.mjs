@@ -1,16 +1,18 @@
 // Each Chinese page has the headings, table rows and code of its English page. Only comments may differ.
-// Its links to English pages are marked as such.
+// Its links to English pages are marked as such. The runbook's last section, the table of conditions, is not translated.
 import { files, finish, read } from './files.mjs';
 
 const BLOCK = /^ *```.*?^ *```/gms;
+const UNTRANSLATED = /^## Conditions$.*/ms;
 
 const withoutComments = (code) => code.replaceAll(/(^|\s)(#|\/\/) .*/gm, '');
 const outline = (text) => text.replaceAll(BLOCK, '').match(/^(#+ |\|)/gm)?.join('');
+const translatedPart = (path) => path === 'docs/runbook.md' ? read(path).replace(UNTRANSLATED, '') : read(path);
 const lineAt = (text, index) => text.slice(0, index).split('\n').length;
 
 function compare(path) {
   const original = path.replace('.zh.md', '.md');
-  const [english, chinese] = [original, path].map(read);
+  const [english, chinese] = [translatedPart(original), read(path)];
   const [expected, found] = [english, chinese].map((text) => [...text.matchAll(BLOCK)]);
   if (found.length !== expected.length)
     return [{ path, line: 1, text: `${found.length} code blocks, but ${original} has ${expected.length}: update the translation` }];
