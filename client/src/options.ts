@@ -92,6 +92,7 @@ export function checkOptions(options: GlbpOptions): void {
       || wrong(name, value, 'is not https://host or https://*.host')),
     loadBalancing: word('weighted', 'round-robin', 'host-dependent', 'best', 'two-choices'),
     sharedSessions: word(true, false),
+    credentials: (value, name) => value === 'include' || wrong(name, value, 'is not "include": write that, or leave the option out'),
     prefer: labels,
     stayOn: text,
     follow: word('poll', 'long-poll', 'events'),
@@ -135,6 +136,8 @@ export function resolveOptions(options: GlbpOptions, env: Env): Settings {
     urlRules: { allow, secure: env.page?.window?.location?.protocol === 'https:' },
     probe: { path, intervalMs, timeoutMs, expect, method },
     sharedSessions: options.sharedSessions ?? (loadBalancing && true),
+    // A server has no cookies of its own, and all its users would count as one session.
+    credentials: env.page && options.credentials,
     deadAfter: options.deadAfter ?? DEAD_AFTER_MS,
     trustsHostLoss: options.deadAfter === undefined,
     // Clients of one origin that follow or trust different hosts must not start with each other's pools.

@@ -259,6 +259,11 @@ export interface GlbpOptions {
    */
   sharedSessions?: boolean
   /**
+   * Sends cookies to the gateways with every request that does not say `credentials: 'omit'`. Set it if the app relies on
+   * cookies and the gateways are not the page's origin. Their CORS must allow credentials. Servers ignore it.
+   */
+  credentials?: 'include' | undefined
+  /**
    * Labels of the gateways to ask first: `{ site: 'fra' }`. The others are asked only while none of these serves. Of several
    * labels the first one counts most.
    */

@@ -31,6 +31,8 @@ describe('an option that cannot be meant', () => {
   })
   it.each([
     [{ loadBalancing: 'roundrobin' }, 'options.loadBalancing: "roundrobin" is not one of weighted, round-robin, host-dependent'],
+    [{ credentials: true }, 'options.credentials: true is not "include": write that, or leave the option out'],
+    [{ credentials: 'omit' }, 'options.credentials: "omit" is not "include"'], [{ withCredentials: true }, 'sharedSessions, credentials'],
     [{ follow: 'stream' }, 'options.follow: "stream" is not one of poll, long-poll, events'],
     [{ probe: { intervalMs: '5s' } }, 'options.probe.intervalMs: "5s" is not a whole number from 100 to 86400000'],
     [{ probe: { intervalMs: 1 } }, 'options.probe.intervalMs: 1 is not a whole number from 100 to 86400000'],

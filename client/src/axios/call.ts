@@ -92,7 +92,7 @@ export class Call {
     const timer = this.#timeout ? setTimeout(() => this.#expire(), this.#timeout) : undefined
     const hasOwnTimeout = this.#timeout > 0 || Boolean(this.#config.timeout)
     try {
-      const init = toInit(this.#config, { ...this.#headers, ...this.#xsrf }, this.#data)
+      const init = toInit(this.#config, this.#transport, { ...this.#headers, ...this.#xsrf }, this.#data)
       const chosen = await glbp.fetch(this.#url, {
         ...init,
         signal: this.#controller.signal,

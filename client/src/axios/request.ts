@@ -2,6 +2,7 @@
 import type { AxiosRequestConfig } from 'axios'
 import type { GlbpInit } from '../index.js'
 import { IDEMPOTENCY_KEY } from '../request/capture.js'
+import { isFetchAdapter, type Transport } from './transport.js'
 
 export type HeaderValues = Record<string, unknown>
 
@@ -46,7 +47,7 @@ export function xsrfHeader(url: string, { withXSRFToken, xsrfCookieName, xsrfHea
 }
 
 /** What the client needs to route a request and to decide whether it may be retried. */
-export function toInit({ method = 'get', withCredentials, glbp }: AxiosRequestConfig, headers: HeaderValues, data: unknown): GlbpInit {
+export function toInit({ method = 'get', withCredentials, glbp }: AxiosRequestConfig, transport: Transport, headers: HeaderValues, data: unknown): GlbpInit {
   // fetch rejects a GET with a body, and axios does not.
   const hasBody = Boolean(data) && !/^(get|head)$/i.test(method) && !isStream(data)
   return {
@@ -54,6 +55,8 @@ export function toInit({ method = 'get', withCredentials, glbp }: AxiosRequestCo
     headers: toHeaders(headers),
     ...(hasBody && { body: data as BodyInit }),
     ...(withCredentials && { credentials: 'include' }),
+    // With XMLHttpRequest, `false` is the default, and still sends cookies to the page's origin.
+    ...(withCredentials === false && isFetchAdapter(transport) && { credentials: 'omit' }),
     glbp: { ...glbp, ...(isStream(data) && { retry: false }) },
   }
 }

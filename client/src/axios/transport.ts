@@ -19,6 +19,12 @@ const defaultAdapter = axios.defaults.adapter
 /** An instance without defaults or interceptors: the app's instance has applied its own already. */
 export const bare = (): Axios => new axios.Axios({})
 
+/** Whether axios would send with `fetch` in a page or worker without the client. Of a list, it takes the first that is available. */
+export function isFetchAdapter({ adapter = defaultAdapter }: Transport): boolean {
+  const unavailable: unknown[] = typeof XMLHttpRequest === 'undefined' ? ['http', 'xhr'] : ['http']
+  return [adapter].flat().find((name) => !unavailable.includes(name)) === 'fetch'
+}
+
 function isAtLeast1(wantedMinor: number): boolean {
   const [major = 0, minor = 0] = axios.VERSION.split('.').map(Number)
   return major > 1 || (major === 1 && minor >= wantedMinor)

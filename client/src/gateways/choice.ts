@@ -54,7 +54,7 @@ export class Choice {
     if (options.sharedSessions) return undefined
     const hasCookies = init
       ? init.credentials === 'include' || init.headers?.has('Cookie') || (registry.servesPage && init.credentials !== 'omit')
-      : registry.servesPage || (env.page && (this.#provisional ?? this.#sessions.exists(BROWSER_SESSION)))
+      : registry.servesPage || !!options.credentials || (env.page && (this.#provisional ?? this.#sessions.exists(BROWSER_SESSION)))
     return hasCookies ? BROWSER_SESSION : undefined
   }
 

@@ -23,7 +23,7 @@ export class LiveEvents extends Connection<Source> implements GlbpStream {
   constructor(context: LiveContext, path: string, withCredentials = false) {
     super(context)
     this.#path = path
-    this.withCredentials = withCredentials
+    this.withCredentials = withCredentials || !!context.options.credentials
   }
 
   /** Listeners of `error` read this to learn whether the stream will reconnect. */

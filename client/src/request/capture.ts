@@ -46,6 +46,8 @@ export function capture({ env, options }: Core, input: Target, given?: GlbpInit)
   const { method, headers } = new Request('http://gateway', { ...init, body: standIn, signal: null })
   if (options.idempotencyKey && !isIdempotent(method) && !glbp.read && !headers.has(IDEMPOTENCY_KEY))
     headers.set(IDEMPOTENCY_KEY, `${env.random()}${env.random()}`)
+  // A mode that suited the page's own origin would block the request to a gateway, or hide its response.
+  if (options.credentials && init.credentials !== 'omit') Object.assign(init, { credentials: 'include', mode: 'cors' })
   const source = [given as Target, input].find(isRequest)
   // Firefox has no Request.body, so only null means that there is none.
   const inheritsBody = source && source.body !== null && standIn === null
