@@ -95,7 +95,8 @@ export class Diagnostics {
       this.#allowOrigin,
     ].filter(Boolean).join(', ')
     this.#core.warnOnce(`a ${method} to ${member.url} failed although the gateway is healthy. `
-      + `Unless the connection broke, CORS blocked it: this request needs ${needed}`, needed)
+      + `Unless the connection broke, CORS blocked it: this request needs ${needed}. `
+      + 'If the API sends these already, look for a redirect, such as to a login page, and respond with 401 instead', needed)
   }
 
   /** A request has failed for good. */
