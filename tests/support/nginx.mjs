@@ -1,3 +1,23 @@
-// Directives for the `http` block of an nginx that a test starts. An unpacked nginx has no /var/lib/nginx.
+// What tests need to start nginx, with or without the files of deploy/install/nginx.
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+
+/** Directives for the `http` block. An unpacked nginx has no /var/lib/nginx. */
 export const nginxTempPaths = (dir) => ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
   .map((kind) => `${kind}_temp_path ${dir}/${kind}_temp;`).join('\n');
+
+/** The text of the shipped files, by name. */
+export const shippedNginxFiles = Object.fromEntries(['glbpd.conf', 'glbpd-headers.conf', 'glbpd-server.conf']
+  .map((name) => [name, readFileSync(new URL(`../../deploy/install/nginx/${name}`, import.meta.url), 'utf8')]));
+
+/**
+ * Writes the shipped files, changed by `edit(text, name)`, to the directory of nginx's main file.
+ * That file's `http` block needs `include glbpd.conf;`.
+ */
+export function writeNginxFiles(dir, edit = (text) => text) {
+  for (const [name, text] of Object.entries(shippedNginxFiles)) writeFileSync(join(dir, name), edit(text, name));
+}
+
+/** Replaces the manual's names, also in patterns, with those that browser/isolate provides for the site `id`. */
+export const withSiteNames = (text, id) => text.replaceAll('shop.example.com', `www-${id}.shop.test`)
+  .replaceAll('.example.com', `-${id}.shop.test`).replaceAll('\\.example\\.com', `-${id}\\.shop\\.test`);

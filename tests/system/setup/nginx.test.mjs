@@ -1,24 +1,16 @@
-// The nginx file and the rehearsal of docs/setup.md, as written and with the mistakes that the page warns of.
+// Steps 4 to 7 of docs/setup.md, as written and with a /health that misses the BFF, and the page's section "Without the client".
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { test } from 'node:test';
+import { promisify } from 'node:util';
 import { launch } from '../../support/browser/engines.mjs';
 import { until } from '../../support/browser/until.mjs';
+import { shippedNginxFiles } from '../../support/nginx.mjs';
 import { buildApp } from './lib/build-app.mjs';
-import { blocks } from './lib/page.mjs';
-import { startSite } from './lib/site.mjs';
+import { block, blocks, change, section, siteFile } from './lib/page.mjs';
+import { Site, startSite } from './lib/site.mjs';
 
-/** Undoes the change that the page marks for /health. */
-function withoutHealth(config) {
-  const edited = config.replace(/# CHANGE: was "(.*)"\n.*/, '$1 {');
-  assert.doesNotMatch(edited, /health/);
-  return edited;
-}
-
-const withFixedHealth = (config) => config.replace('location / {', 'location = /health { return 200; } $&');
-
-/** The page's advice for a proxy_pass with a path. */
-const withCopiedLocation = (config) => withoutHealth(config).replace(/location \/api\/(.*?^ {4}\})/ms,
-  (api, body) => `${api.replace(':3000;', ':3000/api/v2/;')} location = /health${body}`);
+const HEALTH_LOCATION = /^location = \/health \{.*?^\}/ms;
 
 /** Runs the first half of step 7, and resolves with the status's line about the check. */
 async function rehearse(site) {
@@ -63,11 +55,24 @@ async function killBffUnderApp(t, site) {
   `${victim.url}/api/orders`), 502);
 }
 
+test('the lines that the page shows are the marked lines of the shipped files', () => {
+  for (const [name, text] of Object.entries(shippedNginxFiles)) {
+    const marked = [...text.matchAll(/# EDIT.*\n *(.*\n)/g)].map(([, line]) => line).join('');
+    const shown = new RegExp(`^# in ${name}.*\n([^\`]*)`, 'm').exec(section('4. '))?.[1] ?? '';
+    assert.equal(shown, marked);
+  }
+});
+
 test('the page as written', async (t) => {
   const site = await startSite(t, { build: buildApp });
 
   await t.test('doctor finds nothing', async () => {
     assert.match(await site.run(blocks(5, site.id)[0]), /nothing is wrong/);
+  });
+
+  await t.test('curl prints what the page shows', async () => {
+    const { stdout } = await promisify(execFile)('bash', ['-ec', block(5, site.id, 'curl')]);
+    assert.equal(stdout.replaceAll(/ ?\r/g, ''), block(5, site.id, 'HTTP/2'));
   });
 
   await t.test('in the rehearsal, the check goes Down, and the host comes back', async () => {
@@ -81,10 +86,10 @@ test('the page as written', async (t) => {
   await t.test('a built Vue app loses no GET when its BFF is killed', (step) => killBffUnderApp(step, site));
 });
 
-test('a different nginx file on each host', async (t) => {
-  const edits = { 'bff-1': withFixedHealth, 'bff-2': withoutHealth, 'bff-3': withCopiedLocation };
-  const site = await startSite(t, { edit: (config, { name }) => edits[name](config) });
-  const [, unrouted, copied] = site.hosts;
+test('a different /health on each host', async (t) => {
+  const locations = { 'bff-1': 'location = /health { return 200; }', 'bff-2': '', 'bff-3': '$&' };
+  const site = await startSite(t, { editShipped: (text, _file, { name }) => text.replace(HEALTH_LOCATION, locations[name]) });
+  const [, unrouted, shipped] = site.hosts;
 
   await t.test('without /health, doctor objects while all is well', async () => {
     const { status, output } = await unrouted.ctl('doctor');
@@ -92,14 +97,33 @@ test('a different nginx file on each host', async (t) => {
     assert.equal(status, 1);
   });
 
-  await t.test('of two dead BFFs, the one with a copy of the location loses its weight, and the one without /health keeps it', async () => {
-    for (const { bff } of [unrouted, copied]) bff.kill('SIGKILL');
-    await site.untilOnlyOut(copied);
-    await copied.startBff();
+  await t.test('of two dead BFFs, the one with the shipped location loses its weight, and the one without /health keeps it', async () => {
+    for (const { bff } of [unrouted, shipped]) bff.kill('SIGKILL');
+    await site.untilOnlyOut(shipped);
+    await shipped.startBff();
     await site.untilOnlyOut();
   });
 
   await t.test('with a fixed 200, the rehearsal shows the check Up, although the weight is 0', async () => {
     assert.match(await rehearse(site), /state Up/);
   });
+});
+
+test('without the client, a plain doctor passes once http.url is omitted', async (t) => {
+  const site = new Site(t);
+  const [omitted, , kept] = site.hosts;
+  const withoutPool = (text, name) => (name === 'glbpd-server.conf' ? change(text, /^if .* rewrite .*/m, '') : text);
+  const withoutUrl = (config) => ({ ...config, http: { ...config.http, url: undefined } });
+  await Promise.all(site.hosts.flatMap((host) => [host.startBff(), host.startNginx(siteFile(site.id), withoutPool)]));
+  for (const host of site.hosts) host.startAgent(host === kept ? undefined : withoutUrl);
+  await Promise.all(site.hosts.map((host) => host.untilInRotation(true)));
+  assert.match(await (await fetch(`${omitted.url}/pool/web`)).text(), /<title>shop/);
+
+  assert.match(await omitted.run('glbpctl doctor'), /nothing is wrong/);
+  const { status, output } = await kept.ctl('doctor');
+  assert.match(output, /not a pool/);
+  assert.equal(status, 1);
+
+  await omitted.bff.end();
+  await omitted.untilInRotation(false);
 });

@@ -1,13 +1,33 @@
-// The code blocks of docs/setup.md, with the names that tests/support/browser/isolate provides.
+// The text of docs/setup.md, with the names that tests/support/browser/isolate provides.
+import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
+import { withSiteNames } from '../../../support/nginx.mjs';
 
 export const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
 const page = readFileSync(`${ROOT}/docs/setup.md`, 'utf8');
 
-/** The blocks of a step, for the site `id`. */
+/** The section whose heading starts with `heading`. */
+export const section = (heading) => page.split(/^## /m).find((part) => part.startsWith(heading));
+
+/** The code blocks of a step, for the site `id`. */
 export function blocks(step, id) {
-  const text = page.split(/^## /m).find((part) => part.startsWith(`${step}. `))
-    .replaceAll('shop.example.com', `www-${id}.shop.test`).replaceAll('.example.com', `-${id}.shop.test`);
-  return [...text.matchAll(/^```\w+\n(.*?)^```$/gms)].map(([, code]) => code);
+  return [...withSiteNames(section(`${step}. `), id).matchAll(/^```\w+\n(.*?)^```$/gms)].map(([, code]) => code);
+}
+
+/** The code block of a step that contains `text`. */
+export function block(step, id, text) {
+  const found = blocks(step, id).filter((code) => code.includes(text));
+  assert.equal(found.length, 1, `step ${step} must have one block with "${text}"`);
+  return found[0];
+}
+
+/** The page's example of a site's file, with the include. */
+export const siteFile = (id) => block(4, id, '/conf.d/shop.conf');
+
+/** Replaces `pattern`, which `text` must contain. */
+export function change(text, pattern, replacement) {
+  const changed = text.replace(pattern, replacement);
+  assert.notEqual(changed, text, `no ${pattern} in:\n${text}`);
+  return changed;
 }

@@ -1,19 +1,31 @@
-// The three hosts of docs/setup.md, from the page's gateway.json and nginx file. They share one network, so each has a loopback
+// The hosts of docs/setup.md, from the page's blocks and the shipped nginx files. They share one network, so each has a loopback
 // address in place of 127.0.0.1. Beyond that, only names and paths are replaced. To be run under tests/support/browser/isolate.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { once } from 'node:events';
 import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { connect } from 'node:net';
 import { join } from 'node:path';
 import { until } from '../../../support/browser/until.mjs';
 import { Process } from '../../../support/cluster/process.mjs';
 import { run, sleep } from '../../../support/cluster/sh.mjs';
-import { nginxTempPaths } from '../../../support/nginx.mjs';
-import { blocks, ROOT } from './page.mjs';
+import { nginxTempPaths, withSiteNames, writeNginxFiles } from '../../../support/nginx.mjs';
+import { blocks, ROOT, siteFile } from './page.mjs';
 
 const { GLBPD, SITE_DIR } = process.env;
 const GLBPCTL = join(GLBPD, '../glbpctl');
 const START_MS = 60000;
 let sites = 0;
+
+const unchanged = (value) => value;
+
+async function isListening(address, port) {
+  const socket = connect(port, address);
+  const isOpen = await once(socket, 'connect').then(() => true, () => false);
+  socket.destroy();
+  return isOpen;
+}
 
 class Host {
   constructor(site, index) {
@@ -31,31 +43,52 @@ class Host {
     return child;
   }
 
-  /** It sends CORS headers of its own, which a browser rejects if nginx doubles them. */
+  /** Serves the site's `app` in this process. Like a child process, it ends with end() or kill(). */
+  async #serveApp() {
+    const server = createServer();
+    server.on('request', this.site.app(this, server));
+    const end = () => server.close().closeAllConnections();
+    this.bff = { end, kill: end };
+    this.site.t.after(end);
+    await once(server.listen(3000, this.address), 'listening');
+  }
+
+  /** The demo's BFF sends CORS headers of its own, which a browser rejects if nginx doubles them. */
   startBff() {
+    if (this.site.app) return this.#serveApp();
     this.bff = this.#spawn('bff', [process.execPath, join(ROOT, 'deploy/bff/bff.mjs'),
       '--host', this.address, '--name', this.name, '--origin', this.site.url]);
     return until(`the BFF of ${this.name} listens`, () => this.bff.text().includes(`pid ${this.bff.pid}`), START_MS);
   }
 
-  /** bff-1 also has the address of the site's shared name. */
-  startNginx(config) {
+  /** Replaces names, addresses and paths. bff-1 also has the address of the site's shared name. */
+  #localise(config) {
     const addresses = [this.address, ...(this.name === 'bff-1' ? [`127.0.${this.site.id}.100`] : [])];
-    const local = config.replace(/listen (.*)/, (_, rest) => addresses.map((address) => `listen ${address}:${rest}`).join(' '))
-      .replaceAll('127.0.0.1', this.address).replaceAll('/etc/ssl', SITE_DIR).replace('/srv/shop', this.site.root);
-    const file = join(this.dir, 'nginx.conf');
-    writeFileSync(file, `daemon off; master_process off; pid ${file}.pid; events {}
-      http { access_log off; types { text/html html; text/javascript js; } ${nginxTempPaths(this.dir)}\n${local} }`);
-    const nginx = this.#spawn('nginx', ['nginx', '-e', 'stderr', '-c', file]);
-    return until(`nginx listens on ${this.name}`, () => {
-      assert.ok(!nginx.exit, nginx.text());
-      return fetch(this.url, { method: 'HEAD' }).catch(() => false);
+    return withSiteNames(config, this.site.id)
+      .replaceAll(/listen (\d+[ ;].*)/g, (_, rest) => addresses.map((address) => `listen ${address}:${rest}`).join(' '))
+      .replaceAll('//127.0.0.1', `//${this.address}`).replaceAll('/etc/ssl', SITE_DIR).replaceAll('/srv/shop', this.site.root)
+      .replaceAll('/var/cache/nginx', join(this.dir, 'cache'));
+  }
+
+  /** Starts or restarts nginx with the site's file `config`. `editShipped(text, name)` changes the shipped files; null omits them. */
+  async startNginx(config, editShipped = unchanged) {
+    await this.nginx?.end();
+    if (editShipped) writeNginxFiles(this.dir, (text, name) => this.#localise(editShipped(text, name)));
+    this.nginxFile = join(this.dir, 'nginx.conf');
+    writeFileSync(this.nginxFile, `daemon off; master_process off; user root; pid ${this.nginxFile}.pid; events {}
+      http { access_log off; types { text/html html; text/javascript js; } ${nginxTempPaths(this.dir)}
+      ${editShipped ? 'include glbpd.conf;' : ''}\n${this.#localise(config)}\n}`);
+    this.nginx = this.#spawn('nginx', ['nginx', '-e', 'stderr', '-c', this.nginxFile]);
+    await until(`nginx listens on ${this.name}`, () => {
+      assert.ok(!this.nginx.exit, this.nginx.text());
+      return isListening(this.address, 443);
     }, START_MS);
   }
 
-  startAgent() {
+  /** `edit(config)` returns a changed copy of step 3's configuration. */
+  startAgent(edit = unchanged) {
     const [, text] = /<<'EOF'\n(.*?)EOF/s.exec(blocks(3, this.site.id)[0]);
-    const config = JSON.parse(text.replaceAll('127.0.0.1', this.address).replace('/etc/glbpd', this.site.dir));
+    const config = edit(JSON.parse(text.replaceAll('127.0.0.1', this.address).replace('/etc/glbpd', this.site.dir)));
     const file = join(this.dir, 'gateway.json');
     writeFileSync(file, JSON.stringify({
       ...config,
@@ -65,7 +98,7 @@ class Host {
       transport: { listen: `${this.address}:3222`, peers: this.site.hosts.map(({ address }) => address) },
       http: { ...config.http, listen: `${this.address}:8080`, admin_listen: `${this.address}:8081` },
     }));
-    this.#spawn('agent', [GLBPD, '-c', file], { HOSTNAME: this.name });
+    this.agent = this.#spawn('agent', [GLBPD, '-c', file], { HOSTNAME: this.name });
   }
 
   /** Resolves with { status, output }. */
@@ -91,6 +124,14 @@ class Host {
     return '';
   }
 
+  /** Waits for this gateway's state in its own agent's pool, which it reads past nginx. */
+  untilInRotation(expected) {
+    return until(`${this.name} is ${expected ? 'in' : 'out of'} rotation (${this.dir})`, async () => {
+      const pool = await fetch(`http://${this.address}:8081/pool/web`).then((response) => response.json()).catch(() => ({}));
+      return pool.gateways?.find(({ id }) => id === this.name)?.state === (expected ? 'active' : 'down');
+    }, START_MS);
+  }
+
   /** The weights in the pool that this host publishes, by name. */
   async weights() {
     const pool = await fetch(`${this.url}/pool/web`).then((response) => response.json()).catch(() => ({}));
@@ -98,15 +139,19 @@ class Host {
   }
 }
 
-class Site {
-  constructor(t) {
+/** A site on which nothing runs yet. What its hosts start lasts as long as the test `t`. */
+export class Site {
+  constructor(t, { size = 3, app } = {}) {
     this.t = t;
+    this.app = app;
     this.id = ++sites;
     this.url = `https://www-${this.id}.shop.test`;
     this.dir = join(SITE_DIR, `site-${this.id}`);
     this.root = join(this.dir, 'dist');
     mkdirSync(this.root, { recursive: true });
-    this.hosts = [1, 2, 3].map((index) => new Host(this, index));
+    cpSync(new URL('../app/index.html', import.meta.url), join(this.root, 'index.html'));
+    run(GLBPCTL, ['genkey', join(this.dir, 'key')]);
+    this.hosts = [1, 2, 3].slice(0, size).map((index) => new Host(this, index));
   }
 
   /** Runs a block of `ssh root@HOST COMMAND && …` lines. Resolves with their output. */
@@ -128,15 +173,19 @@ class Site {
 }
 
 /**
- * Starts a site that lasts as long as the test `t`.
- * `edit(text, host)` changes a host's nginx file, and `build(site)` replaces the bare page with an app.
+ * Starts three hosts that last as long as the test `t`.
+ *
+ * - `edit(text, host)` changes a host's site file, and `editShipped(text, name, host)` the shipped files.
+ * - `build(site)` replaces the bare page with an app.
+ * - `app(host, server)` returns a request listener that replaces the demo's BFF. It must serve /health.
  */
-export async function startSite(t, { edit = (config) => config, build } = {}) {
-  const site = new Site(t);
-  if (build) await build(site);
-  else cpSync(new URL('../app/index.html', import.meta.url), join(site.root, 'index.html'));
-  run(GLBPCTL, ['genkey', join(site.dir, 'key')]);
-  await Promise.all(site.hosts.flatMap((host) => [host.startBff(), host.startNginx(edit(blocks(4, site.id)[0], host))]));
+export async function startSite(t, { edit = unchanged, editShipped = unchanged, build, app } = {}) {
+  const site = new Site(t, { app });
+  await build?.(site);
+  await Promise.all(site.hosts.flatMap((host) => [
+    host.startBff(),
+    host.startNginx(edit(siteFile(site.id), host), (text, name) => editShipped(text, name, host)),
+  ]));
   for (const host of site.hosts) host.startAgent();
   await site.untilOnlyOut();
   return site;
