@@ -198,17 +198,17 @@ describe('getGateway() before the first pool', () => {
     expect(world.warnings).toEqual([WARNING])
   })
 
-  it('warns of an interceptor while a template and a watcher use it too', async () => {
+  it.each([[false, [WARNING]], [true, []]])('warns of an interceptor beside a template, unless a watcher calls again too: %s', async (hasWatcher, warnings) => {
     const get = withInterceptor(() => useGLBP().getGateway().url)
     mount({
       setup() {
-        watchEffect(link)
+        if (hasWatcher) watchEffect(link)
         onMounted(get)
         return link
       },
     })
     await world.pass(100)
-    expect(world.warnings).toEqual([WARNING])
+    expect(world.warnings).toEqual(warnings)
   })
 
   it('warns if a hook builds a URL from it', async () => {
@@ -230,16 +230,16 @@ describe('getGateway() before the first pool', () => {
       setup() {
         const isLoading = ref(true)
         const href = computed(link)
-        expect(href.value).toBe('/1.pdf')
         onMounted(() => (isLoading.value = false))
         return () => [link(), ' ', href.value, isLoading.value && h(Splash)]
       },
     })
+    expect(page.textContent).toBe('/1.pdf /1.pdf/1.pdf')
     await world.pass(100)
     expect([page.textContent, world.warnings]).toEqual([`${link()} ${link()}`, []])
   })
 
-  it('does not warn of a watcher whose component is gone at once', async () => {
+  it('warns of a watcher whose component is gone before the pool arrives', async () => {
     const Redirect: Component = { setup: () => void watchEffect(link), render: () => null }
     mount({
       setup() {
@@ -249,7 +249,7 @@ describe('getGateway() before the first pool', () => {
       },
     })
     await world.pass(100)
-    expect(world.warnings).toEqual([])
+    expect(world.warnings).toEqual([WARNING])
   })
 
   const watchers: Record<string, (source: () => unknown) => unknown> = {
@@ -267,7 +267,6 @@ describe('getGateway() before the first pool', () => {
       mount(place === 'in a component' ? { setup, render: () => null } : EMPTY)
       if (place === 'in a module') scope.run(setup)
       await nextTick()
-      // The first change comes while the check of the first run is under way.
       id.value++
       await world.pass(0)
       id.value++

@@ -21,7 +21,7 @@ export function createEarly(): Early {
     activeGateway: computed(() => bound.value?.activeGateway.value),
     aliveCount: computed(() => bound.value?.aliveCount.value ?? 0),
     status: computed(() => bound.value?.status.value ?? 'starting'),
-    getGateway: orNoGateway((key) => bound.value?.getGateway(key), warn),
+    getGateway: orNoGateway((key) => bound.value?.getGateway(key), bound, warn),
     fetch: lateFetch(() => bound.value?.fetch),
   })) as UseGlbp
   return { use, bind: (plugin) => (bound.value = plugin) }

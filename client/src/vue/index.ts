@@ -71,7 +71,7 @@ function observe(glbp: Glbp): Shared {
       getGateway: orNoGateway((key) => {
         void serving.value
         return glbp.active && glbp.pick(key)
-      }, () => warnOnce(glbp, NO_POOL_YET)),
+      }, serving, () => warnOnce(glbp, NO_POOL_YET)),
       fetch: glbp.fetch,
     },
   }
