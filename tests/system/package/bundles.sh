@@ -64,6 +64,7 @@ check_archive() {
     [ -d "$dir/preload" ] || make_preloaded_library
     check "the archive names a preloaded library that breaks it" archive_names_preloaded_library
     check "the archive installs, waits to be started, and joins the pool" bundle_installs /srv/unpacked/install
+    check "the archive has the nginx files" ships_nginx_files /usr/local
     check "the archive's unit does not start without its file" needs_its_file
     check "the archive stops before an upgrade that would break the agent" \
         refuses_upgrade /opt/glbpd/bin/glbpctl /srv/unpacked/install
@@ -83,6 +84,7 @@ check_rpm() {
     on 2 tee /srv/old.rpm <"${GLBP_OLDER_RPM:?}" >/dev/null
     [ -d "$dir/preload" ] || make_preloaded_library
     check "the RPM installs, waits to be started, and joins the pool" bundle_installs "${install[@]}"
+    check "the RPM has the nginx files" ships_nginx_files /usr
     check "the RPM's unit does not start without its file" needs_its_file
     check "the RPM stops before an upgrade that would break the agent" refuses_upgrade /opt/glbpd/bin/glbpctl "${upgrade[@]}"
     check "a rebuilt RPM is an upgrade" bundle_upgrades "${upgrade[@]}"

@@ -18,6 +18,13 @@ starts_if_configured() {
     ! on 2 systemctl is-active glbpd && on 2 test -f /etc/glbpd/gateway.json && on 2 "$@" &&
         on 2 systemctl is-enabled glbpd && until_true 20 all_in_pool 2
 }
+# ships_nginx_files PREFIX: unchanged and uncompressed, so that the owner can copy them.
+ships_nginx_files() {
+    local file
+    for file in deploy/install/nginx/*; do
+        on 2 cat "$1/share/doc/glbpd/examples/nginx/${file##*/}" | cmp - "$file" || return 1
+    done
+}
 needs_its_file() {
     on 2 bash -c 'mv /etc/glbpd/gateway.json /srv; ! systemctl restart glbpd &&
             [ "$(systemctl show -P ExecMainStatus glbpd)" = 2 ] && glbpd --check
