@@ -1,7 +1,7 @@
 // With default limits, the agent accepts the requests of real clients that a default nginx accepts.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { cpSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Process } from '../../support/cluster/process.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
@@ -61,14 +61,15 @@ clusterTest('requests that nginx accepts are served', { n: 1 }, async ({ hosts: 
   });
 });
 
-clusterTest('the nginx block of docs/setup.md publishes the pool and leaves other routes alone', { n: 1 },
+clusterTest("the nginx files publish the pool at the hosts' names, and leave other routes alone", { n: 1 },
   async ({ hosts: [host] }) => {
-    const readme = readFileSync(new URL('../../../docs/setup.md', import.meta.url), 'utf8');
-    const [, zones] = /```nginx\n(.*?)^server \{/ms.exec(readme);
-    const [block] = /location ~ \^\/\(pool.*?\}/s.exec(readme);
-    const body = (path) => get(host, `http://127.0.0.1:${NGINX_PORT}${path}`, {});
-    await withNginx(host, `${block} location / { return 200 '{"app"}'; }`, () => {
-      for (const path of ['/pool', '/pool/web?wait=1s', '/events/web']) assert.match(body(path), /"gateways"/, path);
-      for (const path of ['/pools', '/pool/7', '/events', '/events/7']) assert.match(body(path), /"app"/, path);
-    }, zones);
+    cpSync(new URL('../../../deploy/install/nginx', import.meta.url), host.dir, { recursive: true });
+    const body = (name, path) => get(host, `http://127.0.0.1:${NGINX_PORT}${path}`, { headers: [`Host: ${name}.example.com`] });
+    await withNginx(host, `server_name shop.example.com; include glbpd-server.conf; location / { return 200 '{"app"}'; }`, () => {
+      for (const path of ['/pool', '/pool/web?wait=1s', '/events/web']) {
+        assert.match(body('bff-1', path), /"gateways"/, path);
+        assert.match(body('shop', path), /"app"/, path);
+      }
+      for (const path of ['/pools', '/pool/7', '/events', '/events/7']) assert.match(body('bff-1', path), /"app"/, path);
+    }, 'include glbpd.conf;');
   });
