@@ -1,5 +1,6 @@
 // A gateway that responds with its host's name. Its health route fails while /run/unhealthy exists, and logs each failure's time.
-import { existsSync } from 'node:fs';
+// Its other routes below /api/ return the status in /run/api, or hang if that is 0.
+import { existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { hostname } from 'node:os';
 
@@ -9,6 +10,9 @@ createServer((request, response) => {
   response.setHeader('Access-Control-Allow-Origin', '*');
   if (request.url === '/api/host') {
     response.end(hostname());
+  } else if (request.url.startsWith('/api/')) {
+    const status = existsSync('/run/api') ? Number(readFileSync('/run/api', 'utf8')) : 200;
+    if (status) response.writeHead(status).end();
   } else if (request.url !== HEALTH_PATH) {
     response.writeHead(404).end();
   } else if (existsSync('/run/unhealthy')) {

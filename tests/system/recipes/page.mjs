@@ -1,19 +1,22 @@
-// The code blocks of docs/recipes.md, and the comparison of a command's output with what the page shows.
+// The code blocks of docs/recipes.md and the runbook, and the comparison of a command's output with what the page shows.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 
-const PAGE = readFileSync(new URL('../../../docs/recipes.md', import.meta.url), 'utf8');
-const SECTIONS = new Map(PAGE.split(/^## /m).slice(1).map((text) => [text.split('\n')[0], text]));
+function sectionsOf(page) {
+  const markdown = readFileSync(new URL(`../../../docs/${page}`, import.meta.url), 'utf8');
+  return new Map(markdown.split(/^## /m).slice(1).map((text) => [text.split('\n')[0], text]));
+}
 
-export const TITLES = [...SECTIONS.keys()];
+export const TITLES = [...sectionsOf('recipes.md').keys()];
 
 export class Recipe {
   /** The blocks that the test has not taken yet, in the page's order. */
   unused;
 
-  constructor(title) {
-    assert.ok(SECTIONS.has(title), `docs/recipes.md has no heading "${title}"`);
-    this.unused = [...SECTIONS.get(title).matchAll(/^```(\w*)\n(.*?)^```/gms)].map(([, language, text]) => ({ language, text }));
+  constructor(title, page = 'recipes.md') {
+    this.text = sectionsOf(page).get(title);
+    assert.ok(this.text, `docs/${page} has no heading "${title}"`);
+    this.unused = [...this.text.matchAll(/^```(\w*)\n(.*?)^```/gms)].map(([, language, text]) => ({ language, text }));
   }
 
   /** The text of the next block in that language. */

@@ -8,18 +8,11 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { pathOf, Recipe, stepsOf, TITLES } from './page.mjs';
-import { eventually, Site } from './site.mjs';
+import { NGINX_CONFIG, reloadNginx, startNginx, startPrometheus } from './servers.mjs';
+import { eventually, PLAIN_CONFIG, Site } from './site.mjs';
 
 const yaml = createRequire(import.meta.url)('/usr/share/nodejs/js-yaml');
 const inRepository = (path) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
-
-/** For the recipes that show no configuration of their own. */
-const PLAIN_CONFIG = `// /etc/glbpd/gateway.json
-{
-  "auth": { "keys": [ { "id": 1, "file": "/etc/glbpd/key" } ] },
-  "transport": { "peers": [ "bff-1", "bff-2", "bff-3" ] },
-  "groups": [ { "name": "web" } ]
-}`;
 
 const WEEKEND = 'Keep a host out over a weekend';
 
@@ -44,14 +37,19 @@ function replace(text, from, to) {
   return text.replaceAll(from, to);
 }
 
-/** Runs a recipe's client code for each user. Resolves with the hosts that each of them reached. */
-async function visit(host, code, { users, requests }) {
+/** Bundles a recipe's client code. Resolves with the file's path. */
+async function buildApp(site, code) {
   const { outputFiles: [bundle] } = await build({
     stdin: { contents: code, resolveDir: inRepository('') },
     alias: { 'glbp-client': inRepository('client/src/index.ts') },
     bundle: true, globalName: 'app', write: false,
   });
-  const app = host.site.share('app.js', bundle.text);
+  return site.share('app.js', bundle.text);
+}
+
+/** Runs a recipe's client code for each user. Resolves with the hosts that each of them reached. */
+async function visit(host, code, { users, requests }) {
+  const app = await buildApp(host.site, code);
   const visitors = host.root.start('users', `exec node /run/tools/users.mjs '${app}' ${users} ${requests}`);
   assert.equal((await visitors.exited).code, 0);
   return JSON.parse(visitors.text());
@@ -139,6 +137,71 @@ describe('recipes', { concurrency: 4 }, () => {
     await pair[0].untilWeights([100, 0]);
     await pair[1].untilWeights([0, 100]);
     await untilRunsOn(pair, pair);
+  });
+
+  recipeTest('Close the API for maintenance', async (recipe, site) => {
+    const [bff1] = await site.install(NGINX_CONFIG);
+    await site.each(startNginx);
+    await site.start();
+    await site.each((host) => host.untilWeights([100, 100, 100]));
+    const query = await startPrometheus(bff1);
+    const app = await buildApp(site, `import { createGlbp } from 'glbp-client'
+      export const glbp = createGlbp({ agents: ['http://bff-1.example.com/pool/web'], sharedSessions: true })
+      glbp.start()`);
+    const page = bff1.root.start('page', `exec node /run/tools/open-page.mjs '${app}'`);
+    const nextResults = async (count) => {
+      const results = () => page.text().split('\n').slice(0, -1);
+      const inFlight = results().length;
+      await eventually(() => assert.ok(results().length > inFlight + count));
+      return [...new Set(results().slice(inFlight + 1))];
+    };
+    const fromPage = (options) => bff1.root.run(`curl -si -H 'Origin: https://shop.example.com' ${options} http://bff-2.example.com/api/orders`);
+    assert.deepEqual(await nextResults(5), ['200']);
+
+    const [lines, startedAt] = [recipe.take('nginx'), Date.now()];
+    await site.each((host) => reloadNginx(host, lines));
+    assert.deepEqual(await nextResults(50), ['503']);
+    assert.match(await fromPage(''), /^HTTP\S+ 503 .*^Access-Control-Allow-Origin: https:\/\/shop/ms);
+    assert.match(await fromPage("-X OPTIONS -H 'Access-Control-Request-Method: PUT'"), /^HTTP\S+ 204 /);
+    await site.each((host) => reloadNginx(host));
+    assert.deepEqual(await nextResults(20), ['200']);
+    assert.deepEqual(await query(`count_over_time(ALERTS[${Date.now() - startedAt}ms])`), [], 'no alert was even pending');
+
+    // The controls are what the recipe warns of: a 503 for the whole server, and stopped BFFs after a drain.
+    const untilNoGateway = (alerts) => eventually(async () => assert.equal((await query('ALERTS{alertname="GlbpNoGateway"}')).length, alerts));
+    await site.each((host) => reloadNginx(host, lines.replace(/^if .*/m, 'return 503;')));
+    await untilNoGateway(1);
+    await site.each((host) => reloadNginx(host));
+    await untilNoGateway(0);
+    await site.each((host) => host.root.run('glbpctl drain all'));
+    await site.each((host) => host.stopGateway());
+    await untilNoGateway(1);
+  });
+
+  recipeTest('Monitor without Prometheus', async (recipe, site) => {
+    const [bff1, bff2, bff3] = await site.install(PLAIN_CONFIG);
+    const block = recipe.take('console');
+    const [{ command }] = stepsOf(block);
+    const fails = async (line) => assert.notEqual((await bff2.root.attempt(line)).code, 0, line);
+    await fails(command);
+    await site.start();
+    await bff2.root.type(block);
+
+    // An unknown group, JSON that is not a pool, an HTML page, and an empty 200.
+    await bff2.root.save('<!doctype html>', '/run/index.html');
+    for (const url of ['http://bff-1:8080/pool/shop', 'http://bff-1:8080/ready', 'file:///run/index.html', 'http://bff-1:3000/api/orders'])
+      await fails(command.replace(/http\S+/, url));
+
+    await bff3.stopGateway();
+    await bff1.untilWeights([100, 100, 0]);
+    await bff2.root.run(command);
+    await bff2.root.run('glbpctl drain all');
+    await bff1.untilWeights([100, 0, 0]);
+    await fails(command);
+    await Promise.all([bff1.stopGateway(), bff2.stopGateway()]);
+    await bff1.untilWeights([0, 0, 0]);
+    await fails(command);
+    for (const path of ['health', 'ready', 'pool']) await bff2.root.run(`curl -fsS http://bff-1:8080/${path}`);
   });
 
   recipeTest('Switch from blue to green', async (recipe, site) => {
@@ -371,16 +434,21 @@ describe('recipes', { concurrency: 4 }, () => {
   });
 
   recipeTest('Send one user in twenty to a canary', async (recipe, site, t) => {
-    const [bff1, , bff3] = await site.install(recipe.take('jsonc'));
+    const [bff1, bff2, bff3] = await site.install(recipe.take('jsonc'));
+    const client = recipe.take('js');
     await bff3.root.save(recipe.take('sh'));
     await site.start();
     await bff1.root.type(recipe.take('console'));
-    const visits = await visit(bff1, recipe.take('js'), { users: 300, requests: 3 });
+    const visits = await visit(bff1, client, { users: 300, requests: 3 });
     const canaries = visits.filter((hosts) => hosts.includes('bff-3'));
     t.diagnostic(`${canaries.length} of 300 users reached the canary`);
     // 15 are expected. Chance leaves this range in fewer than one run in a million.
     assert.ok(canaries.length >= 1 && canaries.length <= 38);
     assert.deepEqual([...new Set(canaries.flat())], ['bff-3'], 'no user sees both versions');
+
+    await Promise.all([bff1, bff2].flatMap((host) => [host.agent.end(), host.stopGateway()]));
+    await bff3.untilWeights([0, 0, 10]);
+    assert.deepEqual(await visit(bff3, client, { users: 1, requests: 1 }), [['bff-3']], 'a new user finds the last host');
   });
 
   recipeTest('Keep a backup host', async (recipe, site) => {

@@ -14,6 +14,14 @@ const HERE = fileURLToPath(new URL('.', import.meta.url));
 const BIN = dirname(resolve(process.env.GLBPD ?? 'build/release/bin/glbpd'));
 const STEP_MS = 30_000;
 
+/** For the recipes that show no configuration of their own. */
+export const PLAIN_CONFIG = `// /etc/glbpd/gateway.json
+{
+  "auth": { "keys": [ { "id": 1, "file": "/etc/glbpd/key" } ] },
+  "transport": { "peers": [ "bff-1", "bff-2", "bff-3" ] },
+  "groups": [ { "name": "web" } ]
+}`;
+
 /** userdel sees the processes of all hosts, so no two hosts have the same user IDs. */
 let firstUid = 40_000;
 

@@ -1,0 +1,67 @@
+// nginx with the shipped files of deploy/install/nginx, and Prometheus with the shipped alerts, on the hosts of a recipe.
+import assert from 'node:assert/strict';
+import { fileURLToPath } from 'node:url';
+import { run } from '../../support/cluster/sh.mjs';
+import { nginxTempPaths } from '../../support/nginx.mjs';
+import { eventually } from './site.mjs';
+
+const INSTALL = fileURLToPath(new URL('../../../deploy/install', import.meta.url));
+
+/** The check goes through nginx, and Prometheus can reach the agents. */
+export const NGINX_CONFIG = `// /etc/glbpd/gateway.json
+{
+  "expand_env": true,
+  "auth": { "keys": [ { "id": 1, "file": "/etc/glbpd/key" } ] },
+  "transport": { "peers": [ "bff-1", "bff-2", "bff-3" ] },
+  "http": { "admin_listen": "0.0.0.0:8081" },
+  "groups": [ { "name": "web", "url": "http://\${HOSTNAME}.example.com" } ]
+}`;
+
+/** A host's PATH lacks the unpacked servers. */
+const pathOfProgram = (name) => run('which', [name]).trim();
+
+function saveSite(host, lines = 'include glbpd-server.conf;') {
+  return host.root.save(`# /etc/nginx/conf.d/shop.conf
+    server {
+      listen 80;
+      server_name shop.example.com;
+      ${lines}
+      location /api/ { proxy_pass http://127.0.0.1:3000; }
+    }`);
+}
+
+export async function startNginx(host) {
+  await host.root.run(`rm -rf /etc/nginx; mkdir -p /etc/nginx/conf.d /run/nginx
+    ln -s '${pathOfProgram('nginx')}' /usr/local/bin/nginx
+    cd '${INSTALL}/nginx'; cp glbpd.conf /etc/nginx/conf.d; cp glbpd-headers.conf glbpd-server.conf /etc/nginx`);
+  await host.root.save(`# /etc/nginx/nginx.conf
+    user dev; pid /run/nginx.pid; error_log stderr; events {}
+    http { access_log /run/nginx/access.log; ${nginxTempPaths('/run/nginx')} include conf.d/*.conf; }`);
+  await saveSite(host);
+  host.root.start('nginx', "exec nginx -g 'daemon off;'");
+  await eventually(() => host.root.run('curl -s http://127.0.0.1'));
+}
+
+/** Puts these lines in place of the site's `include`, or else restores that. Resolves when the old worker has exited. */
+export async function reloadNginx(host, lines) {
+  const worker = Number(await host.root.run('pgrep -P "$(cat /run/nginx.pid)"'));
+  await saveSite(host, lines);
+  await host.root.run('nginx -s reload');
+  await eventually(() => host.root.run(`test ! -e /proc/${worker}`));
+}
+
+/** Resolves, once it has scraped all agents, with a function that runs a query. */
+export async function startPrometheus(host) {
+  const targets = host.site.hosts.map(({ name }) => `${name}:8081`);
+  await host.root.save(JSON.stringify({
+    global: { scrape_interval: '1s', evaluation_interval: '1s' },
+    rule_files: [`${INSTALL}/alerts.yml`],
+    scrape_configs: [{ job_name: 'glbpd', static_configs: [{ targets }] }],
+  }), 'prometheus.yml');
+  host.root.start('prometheus', `exec '${pathOfProgram('prometheus')}' --config.file=prometheus.yml --storage.tsdb.path=/run/prometheus`);
+  const query = async (text) => (await host.getJson(`http://127.0.0.1:9090/api/v1/query?query=${encodeURIComponent(text)}`)).data.result;
+  await eventually(async () => assert.equal((await query('up == 1')).length, targets.length));
+  // GlbpNoAgent is pending until the first scrape.
+  await eventually(async () => assert.deepEqual(await query('ALERTS'), []));
+  return query;
+}
