@@ -59,6 +59,7 @@ static const char *of_gateway(json_t *group, const json_t *event, struct glbp_no
     json_t *left_as = child_of(group, "left_as");
     const char *node = glbp_fmt_text(event, "node");
     bool known = glbp_fmt_is(event, "event", "gateway");
+    (void)json_object_set(child_of(group, "states"), node, json_object_get(event, "to"));
     if (!known)
         (void)json_object_del(left_as, node);
     bool before = known && is_in_rotation(event, "from");
@@ -74,6 +75,22 @@ static const char *of_gateway(json_t *group, const json_t *event, struct glbp_no
     return !glbp_fmt_yes(group, "leads") ? NULL : before ? "out" : "in";
 }
 
+/*
+ * The event of a removal has no state, so every node remembers those of all gateways. A gateway
+ * that was renamed stays in the pool under its new name.
+ */
+static const char *of_removal(json_t *group, const json_t *event, struct glbp_notification *notice)
+{
+    json_t *states = child_of(group, "states");
+    const char *node = glbp_fmt_text(event, "node");
+    bool goes_out = is_in_rotation(states, node) && !glbp_fmt_is(event, "reason", "renamed");
+    notice->state = "down";
+    notice->previous_state = glbp_fmt_is(states, node, "active") ? "active" : "suspect";
+    (void)json_object_del(states, node);
+    (void)json_object_del(child_of(group, "left_as"), node);
+    return goes_out && glbp_fmt_yes(group, "leads") ? "out" : NULL;
+}
+
 bool glbp_notify_select(json_t *groups, const json_t *event, struct glbp_notification *ret)
 {
     const char *kind = glbp_fmt_text(event, "event");
@@ -85,10 +102,14 @@ bool glbp_notify_select(json_t *groups, const json_t *event, struct glbp_notific
         .state = "",
         .previous_state = "",
     };
-    notice.what = strcmp(kind, "state") == 0         ? of_state(group, event)
-                  : strcmp(kind, "pool") == 0        ? of_pool(group, event)
-                  : strncmp(kind, "gateway", 7) == 0 ? of_gateway(group, event, &notice)
-                                                     : NULL;
+    if (strcmp(kind, "state") == 0)
+        notice.what = of_state(group, event);
+    else if (strcmp(kind, "pool") == 0)
+        notice.what = of_pool(group, event);
+    else if (strcmp(kind, "gateway_left") == 0)
+        notice.what = of_removal(group, event, &notice);
+    else if (strncmp(kind, "gateway", 7) == 0)
+        notice.what = of_gateway(group, event, &notice);
     if (notice.what == NULL)
         return false;
     *ret = notice;
@@ -106,6 +127,8 @@ json_t *glbp_notify_initial_state(const json_t *status)
         json_array_foreach(json_object_get(group, "gateways"), k, gateway)
         {
             has_weight = has_weight || glbp_fmt_number(gateway, "weight") > 0;
+            (void)json_object_set(child_of(learned, "states"), glbp_fmt_text(gateway, "node"),
+                                  json_object_get(gateway, "state"));
         }
         (void)json_object_set_new(learned, "leads",
                                   json_boolean(glbp_fmt_is(group, "state", "Active")));

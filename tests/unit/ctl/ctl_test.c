@@ -346,6 +346,9 @@ static const struct {
 } notices[] = {
     {"{'event':'gateway','group':'web','node':'bff-2','from':'active','to':'down'}", ""},
     {"{'event':'pool','group':'web'}", ""}, /* this node is not the leader */
+    {"{'event':'gateway_new','group':'web','node':'bff-7','from':'active','to':'active'}", ""},
+    {"{'event':'gateway_new','group':'web','node':'bff-8','from':'active','to':'active'}", ""},
+    {"{'event':'gateway_left','group':'web','node':'bff-8','reason':'removed'}", ""},
     {"{'event':'state','group':'web','from':'Listen','to':'Standby'}", ""},
     {"{'event':'state','group':'web','node':'bff-2','from':'Standby','to':'Active'}",
      "leads web -"},
@@ -368,6 +371,22 @@ static const struct {
     {"{'event':'gateway','group':'web','node':'bff-4','from':'draining','to':'active'}",
      "in web bff-4 draining -> active"},
     {"{'event':'gateway','group':'api','node':'bff-3','from':'active','to':'down'}", ""},
+    /* Removals. The states of bff-5 and bff-6 are known only from the initial status. */
+    {"{'event':'gateway_left','group':'web','node':'bff-5','reason':'left'}",
+     "out web bff-5 active -> down"},
+    {"{'event':'gateway_left','group':'web','node':'bff-6','reason':'left'}", ""},
+    {"{'event':'gateway','group':'web','node':'bff-2','from':'active','to':'suspect'}", ""},
+    {"{'event':'gateway_left','group':'web','node':'bff-2','reason':'silent'}",
+     "out web bff-2 suspect -> down"},
+    {"{'event':'gateway_new','group':'web','node':'bff-2','from':'active','to':'active'}",
+     "in web bff-2 (new) -> active"},
+    {"{'event':'gateway_left','group':'web','node':'bff-2','reason':'evicted'}",
+     "out web bff-2 active -> down"},
+    {"{'event':'gateway_left','group':'web','node':'bff-3','reason':'evicted'}", ""}, /* was down */
+    {"{'event':'gateway_left','group':'web','node':'bff-4','reason':'renamed'}", ""},
+    /* It joined while this node was a follower. */
+    {"{'event':'gateway_left','group':'web','node':'bff-7','reason':'forgotten'}",
+     "out web bff-7 active -> down"},
     /* All gateways drain, and later the one that kept the traffic fails. */
     {"{'event':'pool','group':'web','draining':1}", ""},
     {"{'event':'pool','group':'web','value':1}", ""},
@@ -387,8 +406,9 @@ static const struct {
 
 START_TEST(only_significant_events_cause_notifications)
 {
-    json_t *status = json_pack("{s[{ss, ss, s[{si}]}]}", "groups", "name", "web", "state", "Listen",
-                               "gateways", "weight", 100);
+    json_t *status = json_pack("{s[{ss, ss, s[{ss, ss, si}, {ss, ss}]}]}", "groups", "name", "web",
+                               "state", "Listen", "gateways", "node", "bff-5", "state", "active",
+                               "weight", 100, "node", "bff-6", "state", "draining");
     json_t *groups = glbp_notify_initial_state(status);
     for (size_t i = 0; i < sizeof(notices) / sizeof(notices[0]); i++) {
         char text[256], actual[256] = "";
