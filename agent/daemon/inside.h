@@ -28,7 +28,6 @@
 struct glbp_track {
     char name[GLBP_TRACK_NAME_SIZE];
     char last[128], last_failure[128];
-    bool passed;                 /* the last run succeeded */
     struct glbp_check_view view; /* its strings point into this struct */
 };
 

@@ -69,8 +69,8 @@ static void count_outages(const struct glbp_agent_group *group, struct glbp_trac
                           const struct glbp_check_report *report)
 {
     uint64_t now_ms = glbp_clock_mono_ms();
-    bool begins = track->passed && !report->ok;
-    track->passed = report->ok;
+    bool begins = track->view.passed && !report->ok;
+    track->view.passed = report->ok;
     glbp_check_view_expire(&track->view, now_ms);
     if (!begins)
         return;

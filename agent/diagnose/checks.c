@@ -4,7 +4,6 @@
 #include <strings.h>
 #include <sys/param.h>
 
-#include "agent/base/addr.h"
 #include "agent/base/url.h"
 #include "agent/base/utf8.h"
 #include "agent/diagnose/parts.h"
@@ -36,7 +35,7 @@ const char *glbp_check_label(const struct glbp_group_section *section, size_t in
     return ret;
 }
 
-/* The remedy for a failed request, or none if the gateway seems to have stopped. */
+/* The remedy for a failed request, or none if nothing responded. */
 static enum glbp_variant likely_cause(uint32_t status, enum glbp_check_fault fault)
 {
     if (fault == GLBP_FAULT_CERTIFICATE)
@@ -49,7 +48,6 @@ static enum glbp_variant likely_cause(uint32_t status, enum glbp_check_fault fau
         return GLBP_VARIANT_NO_SUCH_NAME;
     switch (status) {
     case 0:
-    case 502: /* from a proxy in front of a stopped gateway */
         return GLBP_VARIANT_NONE;
     case 301:
     case 302:
@@ -61,11 +59,15 @@ static enum glbp_variant likely_cause(uint32_t status, enum glbp_check_fault fau
     case 421:
         return GLBP_VARIANT_HOST_HEADER;
     case 401:
-    case 403:
         return GLBP_VARIANT_LOGIN;
+    case 403:
+        return GLBP_VARIANT_ACCESS_DENIED;
     case 404:
         return GLBP_VARIANT_NO_SUCH_PATH;
     case 500:
+        return GLBP_VARIANT_SERVER_ERROR;
+    case 502: /* from a proxy in front of a stopped gateway */
+        return GLBP_VARIANT_BAD_GATEWAY;
     case 503:
         return GLBP_VARIANT_UNHEALTHY;
     case 504:
@@ -75,55 +77,31 @@ static enum glbp_variant likely_cause(uint32_t status, enum glbp_check_fault fau
     }
 }
 
-/* host: as in a URL. */
-static bool is_loopback(const char *host)
-{
-    size_t bracket = host[0] == '[';
-    struct glbp_addr addr;
-    return strcasecmp(host, "localhost") == 0 ||
-           (glbp_addr_parse(host + bracket, strcspn(host + bracket, "]"), &addr) &&
-            glbp_addr_is_loopback(&addr));
-}
-
-/* Whether an HTTP check connects to an address other than loopback, as the default check does. The
- * same request to localhost may then succeed. Writes the host and the port to `ret`. */
-static bool avoids_loopback(const struct glbp_check_config *config,
-                            char ret[GLBP_SUBJECT_LABEL_SIZE])
-{
-    struct glbp_url url;
-    if (config->unix_path != NULL || glbp_url_split(config->target, &url) != 0 ||
-        is_loopback(url.host))
-        return false;
-    (void)snprintf(ret, GLBP_SUBJECT_LABEL_SIZE, "%.*s:%u", TARGET_SHOWN, url.host, url.port);
-    return true;
-}
-
 static void add_down(const struct glbp_check_config *config, const struct glbp_check_view *check,
                      struct glbp_finding finding, struct glbp_conditions *list)
 {
-    if (config->kind == GLBP_CHECK_FILE) {
+    bool is_file = config->kind == GLBP_CHECK_FILE;
+    finding.detail = check->last;
+    if (check->passed) {
+        finding.variant = GLBP_VARIANT_RECOVERING;
+        finding.value = config->rise;
+    } else if (is_file) {
         finding.variant = config->drain ? GLBP_VARIANT_DRAIN_FILE : GLBP_VARIANT_NONE;
         finding.detail = config->target;
-        glbp_conditions_add(list, GLBP_COND_FILE_PRESENT, finding);
-        return;
+    } else if (config->kind == GLBP_CHECK_EXEC) {
+        finding.variant = GLBP_VARIANT_PROGRAM;
+    } else {
+        finding.variant = likely_cause(check->status, check->fault);
     }
-    char address[GLBP_SUBJECT_LABEL_SIZE];
-    finding.variant = config->kind == GLBP_CHECK_EXEC ? GLBP_VARIANT_PROGRAM
-                                                      : likely_cause(check->status, check->fault);
-    if (finding.variant == GLBP_VARIANT_NONE && check->status == 0 &&
-        avoids_loopback(config, address)) {
-        finding.variant = GLBP_VARIANT_NOT_LOOPBACK;
-        finding.address = address;
-    }
-    finding.detail = check->last;
-    glbp_conditions_add(list, GLBP_COND_CHECK_DOWN, finding);
+    glbp_conditions_add(list, is_file ? GLBP_COND_FILE_PRESENT : GLBP_COND_CHECK_DOWN, finding);
 }
 
 /* A gateway that responded to the failed run, or was only slow, had not crashed. */
 static void add_flapping(const struct glbp_check_view *check, struct glbp_finding finding,
                          struct glbp_conditions *list)
 {
-    if (likely_cause(check->failure_status, check->failure_fault) != GLBP_VARIANT_NONE)
+    enum glbp_variant cause = likely_cause(check->failure_status, check->failure_fault);
+    if (cause != GLBP_VARIANT_NONE && cause != GLBP_VARIANT_BAD_GATEWAY)
         finding.variant = GLBP_VARIANT_FAILS_AT_TIMES;
     finding.value = check->recent_outages;
     finding.detail = check->last_failure;

@@ -55,7 +55,6 @@ void glbp_condition_init(struct glbp_condition *condition, enum glbp_condition_c
     copy(condition->node, sizeof(condition->node), finding.node);
     copy(condition->subject, sizeof(condition->subject), finding.subject);
     copy(condition->label, sizeof(condition->label), finding.label);
-    copy(condition->address, sizeof(condition->address), finding.address);
     copy(condition->detail, sizeof(condition->detail), finding.detail);
 }
 
@@ -148,9 +147,6 @@ static void put_field(struct glbp_text *text, const struct glbp_condition *condi
         break;
     case 'l':
         glbp_text_str(text, condition->label[0] != '\0' ? condition->label : condition->subject);
-        break;
-    case 'a':
-        glbp_text_str(text, condition->address);
         break;
     case 'v':
         (void)snprintf(number, sizeof(number), "%" PRId64, condition->value);

@@ -45,7 +45,6 @@ struct glbp_condition {
     /* Its parameters, which may change while it lasts. */
     enum glbp_variant variant;
     char label[GLBP_SUBJECT_LABEL_SIZE];
-    char address[GLBP_SUBJECT_LABEL_SIZE];
     int64_t value;
     char detail[GLBP_PARAMETER_SIZE];
     bool secondary; /* another condition is its likely cause, so its remedy would mislead */
@@ -63,7 +62,7 @@ struct glbp_conditions {
 struct glbp_finding {
     const char *group, *node, *subject;
     enum glbp_variant variant;
-    const char *label, *address;
+    const char *label;
     int64_t value;
     const char *detail;
     bool secondary;

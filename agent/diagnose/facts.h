@@ -21,6 +21,7 @@ struct glbp_check_view {
     const char *name;
     bool known; /* it has a verdict */
     bool up;
+    bool passed;                 /* the last run succeeded, whatever the verdict */
     const char *last;            /* the last result, such as "200 in 1.8 ms", or "" */
     uint64_t last_ms;            /* of the last result */
     uint32_t status;             /* of the last result's HTTP response; 0 if there was none */

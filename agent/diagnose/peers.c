@@ -52,9 +52,8 @@ static void add_missing(const struct glbp_missing_peer *peer, uint64_t gone_wall
         glbp_conditions_add(list, GLBP_COND_PEER_NEVER_HEARD, finding);
         return;
     }
-    /* A clone gets a few hellos from its peers, but never joins them. */
-    finding.variant =
-        peer->node[0] != '\0' ? GLBP_VARIANT_PEER_NAMED : GLBP_VARIANT_PEER_NEVER_JOINED;
+    if (peer->node[0] != '\0')
+        finding.variant = GLBP_VARIANT_PEER_NAMED;
     if (gone_wall_ms != 0) {
         glbp_log_line_time(gone_wall_ms, since);
         finding.variant = GLBP_VARIANT_PEER_DATED;

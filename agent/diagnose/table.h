@@ -10,7 +10,6 @@
  *
  * Texts and remedies may refer to fields of the condition:
  *   %g group    %n node    %s subject    %v value    %e detail
- *   %a the host and port to which a check connects
  *   %l the label, which describes the subject to people; the subject if there is none
  *   %q detail that quotes a result, such as a program's error. It may differ on every run, so a new
  *      one is no change of the condition, and metrics omit it. */
@@ -18,9 +17,7 @@
 #define GLBP_OR_FORGET ", or run glbpctl forget %n if that host is gone for good"
 #define GLBP_IF_CLONE "; if this host is a clone, give it a new host name"
 #define GLBP_AND_DNS "; also check that the URL's DNS record has the host's current address"
-#define GLBP_RESTORE_PEER "restore that host, or remove it from transport.peers and reload"
-#define GLBP_START_BOTH \
-    "start the gateway, and any server in front of it; if they run, see their logs"
+#define GLBP_IF_MOVED "; if its address has changed, update transport.peers or its DNS record"
 #define GLBP_CONDITIONS(X, V) \
     /* ---- host.c: the network ---- */ \
     X(GLBP_COND_SOCKET, "socket", "NOSOCKET", WARNING, MODULE_LOGS, \
@@ -135,11 +132,10 @@
     X(GLBP_COND_PEER_NEVER_HEARD, "peer_never_heard", "NOSOCKET", WARNING, LOGGED, \
       "peer %s has never responded since this agent started", \
       "run glbpd there, list this host in its transport.peers, and allow UDP in the firewalls" \
-      GLBP_IF_CLONE) \
+      GLBP_IF_MOVED) \
     X(GLBP_COND_PEER_MISSING, "peer_missing", "MEMBER", WARNING, LOGGED, \
       "peer %s is missing", \
-      GLBP_RESTORE_PEER) \
-    V(GLBP_VARIANT_PEER_NEVER_JOINED, SAME, GLBP_RESTORE_PEER GLBP_IF_CLONE) \
+      "restore that host, or remove it from transport.peers and reload" GLBP_IF_MOVED) \
     V(GLBP_VARIANT_PEER_NAMED, \
       "peer %n at %s is missing", SAME) \
     V(GLBP_VARIANT_PEER_DATED, \
@@ -240,9 +236,13 @@
     /* ---- checks.c ---- */ \
     X(GLBP_COND_CHECK_DOWN, "check_down", "TRACK", WARNING, FINDING, \
       "the check %l is down (%e)", \
-      GLBP_START_BOTH ", or correct the check") \
-    V(GLBP_VARIANT_NOT_LOOPBACK, SAME, \
-      GLBP_START_BOTH ", and check that one of them listens on %a, not only on loopback") \
+      "start the gateway, and any server in front of it; if they run, see their logs, or correct " \
+      "the check") \
+    V(GLBP_VARIANT_RECOVERING, /* also of file_present */ \
+      "the check %l is recovering (%e)", \
+      "wait until it has passed %v times in a row, as its rise requires") \
+    V(GLBP_VARIANT_BAD_GATEWAY, SAME, \
+      "start the gateway; if it runs, see its log, and that of the server in front of it") \
     V(GLBP_VARIANT_SOCKET_DENIED, SAME, \
       "the agent's user, normally glbpd, may not open the check's Unix socket; let it write to " \
       "the socket and enter its directories") \
@@ -263,11 +263,15 @@
     V(GLBP_VARIANT_LOGIN, SAME, \
       "the path probably needs a login; exempt it from authentication, or add credentials to " \
       "the check's headers") \
+    V(GLBP_VARIANT_ACCESS_DENIED, SAME, \
+      "access is denied, by a login or by nginx's allow and deny; let this host request the " \
+      "path without a login") \
     V(GLBP_VARIANT_NO_SUCH_PATH, SAME, \
       "the gateway has no such path; add it there, or correct the check's url") \
+    V(GLBP_VARIANT_SERVER_ERROR, SAME, \
+      "see the error in the log of the gateway, or of any server in front of it") \
     V(GLBP_VARIANT_UNHEALTHY, SAME, \
-      "the gateway runs, but reports itself unhealthy; look at its log and at what it depends " \
-      "on, and at the log of any server in front of it, which may be out of connections") \
+      "the gateway runs, but reports itself unhealthy; look at its log and at what it depends on") \
     V(GLBP_VARIANT_UNEXPECTED, SAME, \
       "the gateway runs, but does not respond as the check expects; compare its response with " \
       "the check's expect and body") \

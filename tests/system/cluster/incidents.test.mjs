@@ -9,6 +9,7 @@ import { consumerTest } from '../../support/cluster/consumers.mjs';
 import { writeKey } from '../../support/cluster/faults.mjs';
 import {
   configureNginx, dropIncoming, glbpctl, HOSTS, namesFile, patch, publicName, replaceCertificate, start, startNginx, TO_AGENT,
+  TO_GATEWAY,
 } from '../../support/cluster/installed.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { eventually } from '../../support/cluster/operator.mjs';
@@ -72,7 +73,7 @@ const INCIDENTS = {
     here: NAME_SHARED, others: NAME_SHARED, weight: 100,
     async afterwards(host, leader) {
       const clone = host.cluster.hosts.at(-1);
-      assert.match(await glbpctl(clone, 'doctor'), /^.*; if this host is a clone, give it a new host name\n/);
+      assert.match(await glbpctl(clone, 'doctor'), /receives no UDP.*; if this host is a clone, give it a new host name\n/);
       assert.match(await metrics(leader), /^glbp_warnings 1$/m);
       assert.match(await metrics(leader), /^glbp_duplicate_name\{group="web"\} 0$/m);
 
@@ -90,7 +91,7 @@ const INCIDENTS = {
   },
   'the gateway crashes': {
     inject: (host) => host.bff.kill('SIGKILL'),
-    here: checkDown('502', 'start the gateway'), others: GATEWAY_DOWN, weight: 0,
+    here: checkDown('502', 'start the gateway; if it runs'), others: GATEWAY_DOWN, weight: 0,
   },
   'nginx is stopped': {
     inject: (host) => host.nginx.end(),
@@ -133,7 +134,7 @@ const INCIDENTS = {
     },
     here: {
       first: /the gateway accepts connections on loopback .* but not at http:\/\/10\.77\.0\.3:3000/,
-      codes: ['check_down'], says: new RegExp(`${START_BOTH}, and check that one of them listens on 10\\.77\\.0\\.3:3000, not only on loopback`),
+      codes: ['check_down'], says: new RegExp(`${START_BOTH}, or correct the check`),
     },
     others: { ...GATEWAY_DOWN, log: null }, weight: 0,
   },
@@ -144,6 +145,24 @@ const INCIDENTS = {
   'the gateway loses its database': {
     inject: (host) => host.fault({ status: 503 }),
     here: checkDown('503', 'the gateway runs, but reports itself unhealthy'), others: GATEWAY_DOWN, weight: 0,
+  },
+  'nginx denies the check': {
+    inject(host, tools) {
+      configureNginx(tools, host, `location /health { allow 192.0.2.0/24; deny all; } ${TO_GATEWAY} ${TO_AGENT}`);
+      host.nginx.kill('SIGHUP');
+    },
+    here: checkDown('403', "access is denied, by a login or by nginx's allow and deny"), others: GATEWAY_DOWN, weight: 0,
+  },
+  'the check passes again, but has not reached rise': {
+    async inject(host) {
+      Object.assign(host.config.groups[0].checks[0], { rise: 100, interval_ms: 1000, fast_interval_ms: 1000 });
+      await reload(host);
+      await host.fault({ status: 503 });
+      await eventually(() => host.agentLog(), /Up -> Down/);
+      await host.fault({ status: 0 });
+    },
+    here: { codes: ['check_down'], says: /is recovering \(200 in .*\): wait until it has passed 100 times in a row/ },
+    others: GATEWAY_DOWN, weight: 0,
   },
   'the host loses power': {
     inject(host) {
@@ -219,7 +238,7 @@ const INCIDENTS = {
       writeFileSync(namesFile(cluster), readFileSync(namesFile(cluster), 'utf8').replace(`${ip4(i)} ${publicName(i)}\n`, ''));
     },
     here: {
-      first: /cannot connect to https:\/\/bff-3\.example\.com .*: correct groups\[\]\.url or DNS/,
+      first: /cannot connect to https:\/\/bff-3\.example\.com .*: correct groups\[\]\.url or DNS(?!, or start)/,
       codes: ['url_stopped'], says: /the checks pass, but \S+ has stopped responding .* DNS record/,
     },
     others: {

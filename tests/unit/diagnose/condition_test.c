@@ -45,8 +45,8 @@ static const struct {
     {.fault = GLBP_FAULT_CERTIFICATE, .cause = "rejects its certificate"},
     {.fault = GLBP_FAULT_SOCKET_DENIED, .cause = "the agent's user"},
     {.fault = GLBP_FAULT_NO_SUCH_NAME, .cause = "add the DNS record"},
-    {.status = 500, .cause = "the log of any server in front of it"},
-    {.status = 502, .cause = "start the gateway"},
+    {.status = 500, .cause = "the log of the gateway, or of any server in front of it"},
+    {.status = 502, .cause = "start the gateway; if it runs"},
     {.status = 503, .cause = "runs, but reports itself unhealthy"},
     {.status = 504, .cause = "the gateway hangs"},
     {.status = 200, .cause = "the check's expect and body"},
@@ -54,7 +54,7 @@ static const struct {
     {.status = 308, .cause = "redirects"},
     {.status = 400, .cause = "Host header"},
     {.status = 401, .cause = "needs a login"},
-    {.status = 403, .cause = "needs a login"},
+    {.status = 403, .cause = "access is denied, by a login or by nginx's allow and deny"},
     {.status = 404, .cause = "no such path"},
 };
 

@@ -218,29 +218,64 @@ START_TEST(a_check_without_a_name_is_described_by_its_target)
 }
 END_TEST
 
+START_TEST(a_crash_under_the_default_check_is_not_blamed_on_loopback)
+{
+    world.check_config.target = "http://10.0.0.1:3000/health";
+    world.check.status = 0;
+    world.check.up = false;
+    ck_assert_str_eq(
+        diagnose(),
+        "group web: the check health is down (result): start the gateway, and any server "
+        "in front of it; if they run, see their logs, or correct the check\n");
+}
+END_TEST
+
 static const struct {
-    char *target, *unix_path;
-    uint32_t status;
-    const char *remedy;
-} unreachable[] = {
-    {"http://10.0.0.1:3000/health", .remedy = "listens on 10.0.0.1:3000, not only on loopback"},
-    {"http://[fd00::1]/health", .remedy = "listens on [fd00::1]:80, not only on loopback"},
-    {"https://bff-1.test/health?token=secret", .remedy = "listens on bff-1.test:443, not only"},
-    {"http://10.0.0.1:3000/health", .status = 502, .remedy = "their logs, or correct the check"},
-    {"http://bff/health", "/run/bff.sock", .remedy = "their logs, or correct the check"},
-    {"http://127.0.1.1/health", .remedy = "their logs, or correct the check"},
-    {"http://[::1]:3000/health", .remedy = "their logs, or correct the check"},
-    {"http://LocalHost:3000/health", .remedy = "their logs, or correct the check"},
+    enum glbp_check_kind kind;
+    enum glbp_condition_code code;
+} recovering[] = {
+    {GLBP_CHECK_HTTP, GLBP_COND_CHECK_DOWN},
+    {GLBP_CHECK_TCP, GLBP_COND_CHECK_DOWN},
+    {GLBP_CHECK_EXEC, GLBP_COND_CHECK_DOWN},
+    {GLBP_CHECK_FILE, GLBP_COND_FILE_PRESENT},
 };
 
-START_TEST(a_check_that_cannot_connect_names_its_address_unless_that_is_loopback)
+START_TEST(a_check_that_passes_is_recovering_until_it_is_up)
 {
-    world.check_config.target = unreachable[_i].target;
-    world.check_config.unix_path = unreachable[_i].unix_path;
-    world.check.status = unreachable[_i].status;
+    world.check_config.kind = recovering[_i].kind;
+    world.check_config.rise = 5;
+    world.check.passed = true;
     world.check.up = false;
-    ASSERT_HAS(diagnose(), "start the gateway, and any server in front of it");
-    ASSERT_HAS(diagnose(), unreachable[_i].remedy);
+    ck_assert_str_eq(
+        diagnose(),
+        "group web: the check health is recovering (result): wait until it has passed 5 "
+        "times in a row, as its rise requires\n");
+    ck_assert_int_eq(world.active.items[0].code, recovering[_i].code);
+    world.check.up = true;
+    ck_assert_str_eq(diagnose(), "");
+}
+END_TEST
+
+static const struct {
+    uint64_t heard_ms;
+    const char *text;
+} missing[] = {
+    {0, "peer 10.0.0.9 port 3222 has never responded"},
+    {1, "peer 10.0.0.9 port 3222 is missing"},
+};
+
+START_TEST(a_missing_peer_may_have_moved_and_makes_this_host_no_clone)
+{
+    pass_ms(2 * HOLD_MS);
+    world.facts.silent_n = 1;
+    world.facts.silent[0] = (struct glbp_missing_peer){.addr = world.members[0].report.addr,
+                                                       .heard_ms = missing[_i].heard_ms};
+    ck_assert_str_eq(diagnose(), "");
+    ck_assert(glbp_addr_parse("10.0.0.9", strlen("10.0.0.9"), &world.facts.silent[0].addr));
+    world.facts.silent[0].addr.port = 3222;
+    ASSERT_HAS(diagnose(), missing[_i].text);
+    ASSERT_HAS(diagnose(), "if its address has changed, update transport.peers or its DNS record");
+    ck_assert_ptr_null(strstr(diagnose(), "clone"));
 }
 END_TEST
 
@@ -297,9 +332,11 @@ TCase *incident_tests(void)
     tcase_add_loop_test(tcase, the_gateways_certificate_warns_in_proportion_to_its_lifetime, 0,
                         ROWS(certificates));
     tcase_add_loop_test(tcase, a_check_without_a_name_is_described_by_its_target, 0, ROWS(unnamed));
-    tcase_add_loop_test(tcase,
-                        a_check_that_cannot_connect_names_its_address_unless_that_is_loopback, 0,
-                        ROWS(unreachable));
+    tcase_add_test(tcase, a_crash_under_the_default_check_is_not_blamed_on_loopback);
+    tcase_add_loop_test(tcase, a_check_that_passes_is_recovering_until_it_is_up, 0,
+                        ROWS(recovering));
+    tcase_add_loop_test(tcase, a_missing_peer_may_have_moved_and_makes_this_host_no_clone, 0,
+                        ROWS(missing));
     tcase_add_loop_test(tcase, a_passing_check_that_gets_a_page_is_a_finding_unless_it_asks_for_one,
                         0, ROWS(pages));
     return tcase;
