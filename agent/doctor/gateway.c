@@ -83,6 +83,7 @@ static void explain_failure(json_t *findings, const json_t *group, const struct 
     /* The last attempt rules out a gateway that has started in between. */
     bool only_loopback = connection.os_error == ECONNREFUSED && listens_on_loopback(url->port) &&
                          try_connect(url->host, url->port).code != CURLE_OK;
+    bool unresolved = connection.code == CURLE_COULDNT_RESOLVE_HOST;
     json_t *found = json_array();
     if (only_loopback)
         glbp_doctor_add_finding(
@@ -93,10 +94,11 @@ static void explain_failure(json_t *findings, const json_t *group, const struct 
     else if (glbp_fmt_yes(group, "eligible"))
         glbp_doctor_add_finding(found, name,
                                 "the checks pass, but this host cannot connect to %s (%s): correct "
-                                "groups[].url or DNS, or start the server in front of the gateway",
-                                text, curl_easy_strerror(connection.code));
+                                "groups[].url or DNS%s",
+                                text, curl_easy_strerror(connection.code),
+                                unresolved ? "" : ", or start the server in front of the gateway");
     /* A known cause goes before the agent's conditions, which only describe its effects. */
-    bool is_cause = only_loopback || connection.code == CURLE_COULDNT_RESOLVE_HOST;
+    bool is_cause = only_loopback || unresolved;
     if (json_array_size(found) > 0)
         json_array_insert(findings, is_cause ? 0 : json_array_size(findings),
                           json_array_get(found, 0));

@@ -120,8 +120,10 @@ static bool check_url(const struct page *page, const char *url, const char *path
         return false;
     }
     if (ret->code != CURLE_OK) {
-        glbp_doctor_add_finding(page->findings, where,
-                                "no response (%s): check its URL, DNS or firewall", ret->error);
+        glbp_doctor_add_finding(page->findings, where, "no response (%s): check %s", ret->error,
+                                glbp_doctor_request_is_unresolved(ret)
+                                    ? GLBP_DOCTOR_CHECK_DNS
+                                    : "its URL, DNS or firewall");
         return false;
     }
     check_server(page, where, ret);
@@ -167,7 +169,7 @@ static json_t *check_pool(const struct page *page, const char *url, struct glbp_
     if (json_array_size(json_object_get(pool, "gateways")) > 0)
         (void)check_cors(page, ret);
     else
-        glbp_doctor_add_not_pool(page->findings, ret);
+        glbp_doctor_add_not_pool(page->findings, ret, "");
     return pool;
 }
 
@@ -240,11 +242,13 @@ static void check_gateway(const struct page *page, const char *url,
     glbp_doctor_origin_of(url, where);
     struct glbp_doctor_request error;
     fetch(page, url, NO_SUCH, &error);
-    /* A web server may respond to every unknown path with the app's index.html. */
+    /* A web server may respond to every unknown path with the app's index.html. An error is only a
+     * note, because a site may send CORS headers for its API alone. */
     if (error.code == CURLE_OK && error.status >= 400 && !may_read(page, where, &error))
-        glbp_doctor_add_finding(page->findings, where,
-                                "CORS blocks its error responses: send %s with every status",
-                                ALLOW);
+        glbp_doctor_add_finding(page->notes, where,
+                                "CORS blocks its %ld response to " NO_SUCH ". If the API's error "
+                                "responses lack %s too, send that with every status",
+                                error.status, ALLOW);
     glbp_doctor_request_fini(&error);
     if (page->cookies)
         check_cookies(page, where, health);

@@ -16,6 +16,7 @@
 
 #define SERVED_BY "GLBP-Served-By"
 #define ADDR_BITS 128
+#define IF_UNUSED "; if no page uses the client, remove http.url instead"
 
 /* What belongs to one request. */
 struct visit {
@@ -88,10 +89,11 @@ static void report_other_name(const struct visitor *visitor, const struct visit 
     curl_easy_getinfo(request->easy, CURLINFO_PRIMARY_IP, &ip);
     if (request->distrust[0] == '\0' ||
         (is_in_cluster(visit->group, request) && !went_to_loopback(request)))
-        glbp_doctor_add_finding(visitor->findings, visit->origin,
-                                "the server at %s has a certificate for another name, so browsers "
-                                "reject it: install one for %s there, or correct the DNS record",
-                                ip, host);
+        glbp_doctor_add_finding(
+            visitor->findings, visit->origin,
+            "the server at %s has a certificate for another name, so browsers "
+            "reject it: install one for %s there, or correct the DNS record" IF_UNUSED,
+            ip, host);
     else
         glbp_doctor_add_finding(visitor->notes, visit->origin,
                                 "could not be verified from this host: %s has an untrusted "
@@ -120,10 +122,12 @@ static bool check_server(const struct visitor *visitor, const struct visit *visi
         return true;
     /* A gateway that is known to be down needs no further word. */
     if (!request->head || glbp_fmt_yes(visit->group, "eligible"))
-        glbp_doctor_add_finding(visitor->notes, visit->origin,
-                                "could not be verified from this host (%s). Behind NAT that is "
-                                "normal; otherwise check the DNS record and the server",
-                                request->error);
+        glbp_doctor_add_finding(
+            visitor->notes, visit->origin, "could not be verified from this host (%s). %s",
+            request->error,
+            glbp_doctor_request_is_unresolved(request)
+                ? "Check " GLBP_DOCTOR_CHECK_DNS
+                : "Behind NAT that is normal; otherwise check the DNS record and the server");
     return false;
 }
 
@@ -172,21 +176,25 @@ static void check_response(const struct visitor *visitor, const json_t *group,
                            const struct glbp_doctor_request *request)
 {
     json_t *pool = glbp_doctor_request_pool(request);
+    bool fails = request->status >= 500 && request->status != 501; /* 501: it has no HEAD */
     if (request->code != CURLE_OK)
         glbp_doctor_add_finding(visitor->notes, request->url, "could not be verified (%s)",
                                 request->error);
-    else if (request->head && request->status >= 502 && glbp_fmt_yes(group, "eligible"))
+    else if (request->head && fails && glbp_fmt_yes(group, "eligible"))
         glbp_doctor_add_finding(visitor->notes, request->url,
                                 "could not be verified: it returned %ld, although the checks pass",
                                 request->status);
+    else if (!request->head && glbp_doctor_request_is_denied(request))
+        glbp_doctor_add_not_pool(visitor->notes, request, IF_UNUSED);
     else if (!request->head && request->status / 100 != 2)
         glbp_doctor_add_finding(visitor->notes, request->url,
                                 "could not be verified: it returned %ld. Check that the web server "
                                 "proxies this path to the agent",
                                 request->status);
     else if (!request->head && pool == NULL)
-        glbp_doctor_add_not_pool(
-            is_surely_ours(group, request) ? visitor->findings : visitor->notes, request);
+        glbp_doctor_add_not_pool(is_surely_ours(group, request) ? visitor->findings
+                                                                : visitor->notes,
+                                 request, IF_UNUSED);
     else if (pool != NULL)
         check_source(visitor, group, request, pool);
     json_decref(pool);

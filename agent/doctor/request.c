@@ -34,6 +34,7 @@ static void prepare(struct glbp_doctor_request *request)
     curl_easy_setopt(easy, CURLOPT_URL, request->url);
     curl_easy_setopt(easy, CURLOPT_PRIVATE, request);
     glbp_curl_restrict(easy);
+    curl_easy_setopt(easy, CURLOPT_USERAGENT, GLBP_USER_AGENT);
     (void)glbp_curl_use_system_ca(easy);
     curl_easy_setopt(easy, CURLOPT_HEADERFUNCTION, glbp_curl_collect_header);
     curl_easy_setopt(easy, CURLOPT_HEADERDATA, &request->headers);
@@ -137,6 +138,19 @@ bool glbp_doctor_request_address(const struct glbp_doctor_request *request, CURL
     return ip != NULL && glbp_value_is_address(ip, ret);
 }
 
+bool glbp_doctor_request_is_unresolved(const struct glbp_doctor_request *request)
+{
+    curl_off_t lookup_us = 0; /* stays 0 until the lookup has completed */
+    curl_easy_getinfo(request->easy, CURLINFO_NAMELOOKUP_TIME_T, &lookup_us);
+    return request->code == CURLE_COULDNT_RESOLVE_HOST ||
+           (request->code == CURLE_OPERATION_TIMEDOUT && lookup_us == 0);
+}
+
+bool glbp_doctor_request_is_denied(const struct glbp_doctor_request *request)
+{
+    return request->status == 401 || request->status == 403;
+}
+
 bool glbp_doctor_request_got_html(const struct glbp_doctor_request *request)
 {
     return request->status / 100 == 2 &&
@@ -152,17 +166,24 @@ json_t *glbp_doctor_request_pool(const struct glbp_doctor_request *request)
     return NULL;
 }
 
-void glbp_doctor_add_not_pool(json_t *findings, const struct glbp_doctor_request *request)
+void glbp_doctor_add_not_pool(json_t *findings, const struct glbp_doctor_request *request,
+                              const char *alternative)
 {
-    if (glbp_doctor_request_got_html(request))
+    if (glbp_doctor_request_is_denied(request))
+        glbp_doctor_add_finding(findings, request->url,
+                                "access is denied (status %ld), by a login or by nginx's allow and "
+                                "deny: let browsers request this path without a login%s",
+                                request->status, alternative);
+    else if (glbp_doctor_request_got_html(request))
         glbp_doctor_add_finding(findings, request->url,
                                 "the response is an HTML page, such as the app's index.html, and "
-                                "not a pool: let the web server proxy this path to the agent");
+                                "not a pool: let the web server proxy this path to the agent%s",
+                                alternative);
     else
         glbp_doctor_add_finding(findings, request->url,
                                 "the response (status %ld) is not a pool with gateways: use an "
-                                "agent's /pool/GROUP URL, and let the web server proxy it there",
-                                request->status);
+                                "agent's /pool/GROUP URL, and let the web server proxy it there%s",
+                                request->status, alternative);
 }
 
 void glbp_doctor_origin_of(const char *url, char ret[GLBP_DOCTOR_URL_SIZE])

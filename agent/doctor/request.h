@@ -8,7 +8,8 @@
 
 #include "proto/types.h"
 
-#define GLBP_DOCTOR_URL_SIZE 1024
+#define GLBP_DOCTOR_URL_SIZE  1024
+#define GLBP_DOCTOR_CHECK_DNS "this host's resolver, and the DNS record"
 
 /* The zero value, with a URL, is a GET that verifies the certificate as a browser does. */
 struct glbp_doctor_request {
@@ -54,14 +55,22 @@ const char *glbp_doctor_request_header(const struct glbp_doctor_request *request
 bool glbp_doctor_request_address(const struct glbp_doctor_request *request, CURLINFO end,
                                  struct glbp_addr *ret);
 
+/* Whether the request failed because the name lookup failed or timed out. */
+bool glbp_doctor_request_is_unresolved(const struct glbp_doctor_request *request);
+
+/* Whether the response is a 401 or a 403. */
+bool glbp_doctor_request_is_denied(const struct glbp_doctor_request *request);
+
 /* Whether the response is a 2xx with an HTML document. */
 bool glbp_doctor_request_got_html(const struct glbp_doctor_request *request);
 
 /* The pool in the response, as a new reference, or NULL. */
 json_t *glbp_doctor_request_pool(const struct glbp_doctor_request *request);
 
-/* Adds the finding that the response should have been a pool, and says what it is instead. */
-void glbp_doctor_add_not_pool(json_t *findings, const struct glbp_doctor_request *request);
+/* Adds the finding that the response should have been a pool, and says what it is instead.
+ * `alternative` is appended to the remedy. */
+void glbp_doctor_add_not_pool(json_t *findings, const struct glbp_doctor_request *request,
+                              const char *alternative);
 
 /* "https://bff-1.example.com:443/api" -> "https://bff-1.example.com:443" */
 void glbp_doctor_origin_of(const char *url, char ret[GLBP_DOCTOR_URL_SIZE]);

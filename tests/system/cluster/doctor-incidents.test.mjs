@@ -17,8 +17,11 @@ const INDEX = 'default_type text/html; return 200 "<!DOCTYPE html><title>Shop</t
 const CORS = 'add_header Access-Control-Allow-Origin * always;';
 const AS_BROWSER = [`https://${publicName(3)}/pool/web`, '--origin', 'https://shop.example.com'];
 const HEALTHY = /^nothing is wrong$/;
+const IF_UNUSED = '; if no page uses the client, remove http.url instead$';
+const DENIED = String.raw`\S+/pool/web: access is denied \(status 40[13]\), by a login or by nginx's allow and deny`;
+const TO_HEALTH = 'location /health { proxy_pass http://127.0.0.1:3000; }';
 const otherName = (i) => new RegExp(String.raw`^https://bff-3\S+ the server at ${ip4(i)} has a certificate for another name, `
-  + 'so browsers reject it: install one for bff-3.example.com there, or correct the DNS record$');
+  + `so browsers reject it: install one for bff-3.example.com there, or correct the DNS record${IF_UNUSED}`);
 
 const workersOf = ({ nginx: { pid } }) => readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? [];
 
@@ -41,10 +44,10 @@ const present = (options) => (host) => {
 
 const onStandby = (inject) => (host, tools) => inject(host.cluster.hosts[1], tools);
 
-/** Only glbpctl on that host gets the new address, so the peers' probes still pass. */
+/** Only glbpctl on that host gets the new address, or none, so the peers' probes still pass. */
 function resolveTo(host, address) {
   const file = join(host.dir, 'hosts');
-  writeFileSync(file, `${address} ${publicName(host.i)}\n`);
+  writeFileSync(file, address ? `${address} ${publicName(host.i)}\n` : '');
   host.wrap = host.wrap.map((word) => (word === namesFile(host.cluster) ? file : word));
 }
 
@@ -61,6 +64,8 @@ function omitIntermediate(host) {
 }
 
 const pool = (group, id) => `location = /pool/web { return 200 '${JSON.stringify({ group, gateways: [{ id, url: `https://${id}` }] })}'; }`;
+
+const restrictPool = (rule) => serve(`${TO_GATEWAY} location = /pool/web { ${rule} proxy_pass http://127.0.0.1:8080; }`);
 
 const INCIDENTS = {
   'nothing has happened': { code: 0, lines: [HEALTHY] },
@@ -131,10 +136,38 @@ const INCIDENTS = {
       certify(host, { trusted: false });
       return serve(`location /health { proxy_pass http://127.0.0.1:3000; } location / { ${INDEX} }`)(host, tools);
     },
-    code: 1, lines: [/^https:\/\/bff-3.example.com\/pool\/web: the response is an HTML page.* not a pool/, /^note: \S+ its certificate/],
+    code: 1,
+    lines: [new RegExp(`^https://bff-3.example.com/pool/web: the response is an HTML page.* not a pool.*${IF_UNUSED}`), /^note: \S+ its certificate/],
   },
   'the location of the pool is lost, and the gateway has no such path': {
     inject: serve(TO_GATEWAY), code: 0, lines: [/^note: \S+\/pool\/web: could not be verified: it returned 404/, HEALTHY],
+  },
+  'a deploy loses index.html': {
+    inject: (host, tools) => serve(`${TO_AGENT} ${TO_HEALTH} location / { root ${host.dir}/dist; try_files $uri /index.html; }`)(host, tools),
+    code: 0, lines: [/^note: https:\/\/bff-3.example.com: .* it returned 500, although the checks pass/, HEALTHY],
+  },
+  'the gateway does not implement HEAD': {
+    inject: serve(`${TO_AGENT} ${TO_HEALTH} location / { return 501; }`), code: 0, lines: [HEALTHY],
+  },
+  'the site rejects requests without a User-Agent': {
+    inject: serve(`if ($http_user_agent = "") { return 403; } ${TO_GATEWAY} ${TO_AGENT}`), args: AS_BROWSER, code: 0, lines: [HEALTHY],
+  },
+  'nginx allows only some addresses to read the pool': {
+    inject: restrictPool('allow 192.0.2.0/24; deny all;'), code: 0, lines: [new RegExp(`^note: ${DENIED}`), HEALTHY],
+  },
+  'a browser needs a login for the pool': {
+    inject: restrictPool('auth_basic shop; auth_basic_user_file /dev/null;'), args: AS_BROWSER, code: 1, lines: [new RegExp(`^${DENIED}`)],
+  },
+  "this host's resolver fails": {
+    inject: (host) => resolveTo(host, null),
+    code: 0, lines: [/^note: \S+ could not be verified from this host \(.*\)\. Check this host's resolver, and the DNS record$/, HEALTHY],
+  },
+  "the resolver fails for the pool's URL": {
+    inject: (host) => resolveTo(host, null), args: AS_BROWSER, code: 1, lines: [/no response .*: check this host's resolver, and the DNS record$/],
+  },
+  'only the API has CORS': {
+    inject: serve(`${TO_AGENT} ${TO_HEALTH} location / { return 401; }`),
+    args: AS_BROWSER, code: 0, lines: [/^note: https:\/\/bff-3.example.com: CORS blocks its 401 response to \/glbpctl-doctor/, HEALTHY],
   },
   "nginx serves another group's pool": {
     inject: serve(TO_GATEWAY + pool('api', 'bff-3')), code: 0, lines: [/^note: \S+ it serves the pool of the group api/, HEALTHY],
@@ -147,7 +180,7 @@ const INCIDENTS = {
   },
   'a browser gets index.html instead of the pool': {
     inject: serve(`${TO_GATEWAY} location /pool { ${INDEX} }`),
-    args: AS_BROWSER, code: 1, lines: [/^\S+\/pool\/web: the response is an HTML page, such as the app's index.html, and not a pool/],
+    args: AS_BROWSER, code: 1, lines: [/^\S+\/pool\/web: the response is an HTML page, such as the app's index.html, and not a pool.*the agent$/],
   },
   'a browser gets index.html instead of /health': {
     inject: onStandby(serve(`${TO_AGENT} location / { ${INDEX} }`)),

@@ -147,6 +147,7 @@ clusterTest('doctor waits 5 s for the URLs of all groups together, even if DNS h
   const { output } = await attempt(host, 'doctor');
   within(t, 'doctor', now() - from, 5000);
   assert.deepEqual(output.match(/^note: \S+ could not be verified/gm), ['note: https://bff-1.example.com: could not be verified']);
+  assert.match(output, /^note: .*\. Check this host's resolver, and the DNS record$/m);
 });
 
 clusterTest("doctor accepts another agent's pool at a URL that all agents share", { n: 2, patch(config) {

@@ -101,7 +101,7 @@ const PLANTED = {
   'a private address': /bff-4\S*: it has a private address/,
   'a certificate that ends': /bff-4\S*: its certificate expires in 2 days/,
   'no CORS': /bff-5\S*: CORS blocks \/health/,
-  'no CORS on errors': /bff-6\S*: CORS blocks its error responses/,
+  'no CORS on errors': /^note: \S+bff-6\S*: CORS blocks its 404 response to \/glbpctl-doctor/,
   'a cookie of one host': /bff-6\S*: other gateways do not get its cookie sid:/,
   'a clock that is wrong': /bff-6\S*: its clock is 6\d\d s behind/,
   'a dead url': /bff-7\S*: no response/,
