@@ -318,7 +318,8 @@ const struct glbp_setting glbp_settings[] = {
     {"groups[].checks[].fall", UINT(1, 100, 2), CHECK(check.fall),
      .help = "consecutive failures that mark the check down"},
     {"groups[].checks[].method", ENUM(methods, 0, GLBP_METHOD_GET), CHECK(check.method),
-     .help = "HTTP only. A rejected HEAD switches to GET; only the default GET falls back to HEAD"},
+     .help = "HTTP only. If you set HEAD and the route rejects it, the check switches to GET. If "
+             "you set none and the route rejects GET, that run is repeated with HEAD"},
     {"groups[].checks[].expect", .kind = GLBP_KIND_UINTS, .min = 100, .max = 599, CHECK(expect),
      SHOWN("any 2xx"), .example = "200, 204",
      .help = "HTTP only: statuses that count as success; 429 always does, with a warning"},
