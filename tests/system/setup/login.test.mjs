@@ -1,0 +1,66 @@
+// An app with cookies that adopts the client as docs/setup.md says, in Chromium. The control is the same app without the client.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { launch } from '../../support/browser/engines.mjs';
+import { until } from '../../support/browser/until.mjs';
+import { startSite } from './lib/site.mjs';
+import { createBff } from './login/bff.mjs';
+import { buildPages } from './login/pages.mjs';
+
+const READ = { fetch: 'alice', request: 'alice', sameOriginMode: 'alice', xhr: 'alice', xhrWithFalse: 'alice', viaFetch: 'alice', events: 'alice' };
+const WRITTEN = { xhr: ['tea'], viaFetch: ['tea', 'rice'], withoutToken: 403 };
+
+test('an app that had one origin', async (t) => {
+  const site = await startSite(t, { build: buildPages, app: createBff });
+  const tab = await launch('chromium');
+  t.after(tab.close);
+  const shop = (name, ...args) => tab.evaluate((method, given) => window.shop[method](...given), name, args);
+  const warnings = () => tab.evaluate(() => window.warnings.filter((text) => text.includes('CORS')));
+
+  async function open(page) {
+    await tab.goto(`${site.url}/${page}.html`);
+    await until('the app starts', () => tab.evaluate(() => Boolean(window.shop)), 60000);
+  }
+
+  for (const [page, how] of [['plain', 'without the client'], ['client', 'with the client']]) {
+    await t.test(`logs in, reads, writes and logs out ${how}`, async () => {
+      await open(page);
+      assert.equal(await shop('logIn'), 'welcome');
+      assert.deepEqual(await shop('read'), READ);
+      assert.deepEqual(await shop('readAsGuest'), { fetch: 'guest', viaFetch: 'guest' });
+      assert.deepEqual(await shop('write'), WRITTEN);
+      assert.equal(await shop('visit', '/api/to-path'), '/login');
+      await shop('logOut');
+      assert.equal((await shop('read')).fetch, 'guest');
+      assert.deepEqual(await warnings(), []);
+    });
+  }
+
+  await t.test('without the option credentials, its login succeeds and is lost', async () => {
+    await open('forgetful');
+    assert.equal(await shop('logIn'), 'welcome');
+    assert.deepEqual(Object.values(await shop('read')).filter((user) => user === 'alice'), []);
+    assert.deepEqual(await shop('write'), { xhr: 403, viaFetch: 403, withoutToken: 403 });
+  });
+
+  await t.test("cannot follow a redirect to the site's own name, and the warning mentions that", async () => {
+    await open('plain');
+    assert.equal(await shop('visit', '/api/to-site'), '/login');
+    await open('client');
+    assert.equal(await shop('visit', '/api/to-site'), 'Network Error');
+    await until('a warning', async () => (await warnings()).length);
+    assert.match((await warnings())[0], /look for a redirect/);
+  });
+
+  await t.test('stays logged in when its gateway is killed', async () => {
+    await open('client');
+    await until('the app has a pool', () => tab.evaluate(() => Boolean(window.glbp.pool)), 60000);
+    await shop('logIn');
+    const name = await shop('host');
+    const { nginx, bff, agent } = site.hosts.find((host) => host.name === name);
+    for (const part of [nginx, bff, agent]) part.kill('SIGKILL');
+    assert.deepEqual(await shop('read'), READ);
+    assert.deepEqual(await shop('write'), WRITTEN);
+    assert.notEqual(await shop('host'), name);
+  });
+});
