@@ -385,7 +385,7 @@ static const struct {
     {"{'event':'gateway_left','group':'web','node':'bff-3','reason':'evicted'}", ""}, /* was down */
     {"{'event':'gateway_left','group':'web','node':'bff-4','reason':'renamed'}", ""},
     /* It joined while this node was a follower. */
-    {"{'event':'gateway_left','group':'web','node':'bff-7','reason':'forgotten'}",
+    {"{'event':'gateway_left','group':'web','node':'bff-7','reason':'left'}",
      "out web bff-7 active -> down"},
     /* All gateways drain, and later the one that kept the traffic fails. */
     {"{'event':'pool','group':'web','draining':1}", ""},
