@@ -57,16 +57,17 @@ for (const name of versions) {
   test(`${name} in a browser: the XSRF token goes where the cookies go`, async () => {
     const tokens = await tab.evaluate(async (module, other) => {
       const { axios, createGlbp, glbpAdapter } = await import(module);
-      const token = async (url, config) => {
-        const { data } = await axios.post('/echo', {}, { adapter: glbpAdapter(createGlbp({ gateways: [url] })), ...config });
+      const token = async (url, config, options) => {
+        const { data } = await axios.post('/echo', {}, { adapter: glbpAdapter(createGlbp({ gateways: [url], ...options })), ...config });
         return Object.fromEntries(data.headers)['x-xsrf-token'] ?? null;
       };
       document.cookie = 'XSRF-TOKEN=a%3Db';
-      const sent = [await token(location.origin), await token(other, { withCredentials: true }), await token(other)];
+      const sent = [await token(location.origin), await token(other, { withCredentials: true }), await token(other),
+        await token(other, {}, { credentials: 'include' }), await token(other, { withCredentials: false }, { credentials: 'include' })];
       document.cookie = 'XSRF-TOKEN=; Max-Age=0';
       return sent;
     }, `/${name}`, gateway.url);
-    assert.deepEqual(tokens, ['a=b', 'a=b', null]);
+    assert.deepEqual(tokens, ['a=b', 'a=b', null, 'a=b', 'a=b']);
   });
 }
 

@@ -43,9 +43,7 @@ function login(app) {
 for (const [where, options] of Object.entries({
   'its own host, with the nginx recipe': {},
   'its own host, with a plain nginx': { nginx: plainProxy },
-  'a gateway, without withCredentials': {
-    nginx: plainProxy, fromGateway: true, script: "import { http } from './http.js'; delete http.defaults.withCredentials",
-  },
+  'a gateway, without the option credentials': { nginx: plainProxy, fromGateway: true, withoutCredentials: true },
 })) {
   test(`Express: session and CSRF token survive a failover; page from ${where}`, async (t) => {
     const shop = await open(t, { ...options, routes: login });

@@ -1,22 +1,24 @@
-// The deployment of client/recipes.md, run from the code blocks in that file and the nginx file of docs/setup.md: two hosts with
+// The deployment of client/recipes.md, run from the code blocks in that file and the nginx files of docs/setup.md: two hosts with
 // nginx and Express, and a server for the page. Runs under tests/support/browser/isolate.
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { mkdtempSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { until } from '../../../support/browser/until.mjs';
 import { Process } from '../../../support/cluster/process.mjs';
-import { nginxTempPaths } from '../../../support/nginx.mjs';
+import { nginxTempPaths, shippedNginxFiles, withSiteNames, writeNginxFiles } from '../../../support/nginx.mjs';
 import { bundle, folder, library, ROOT } from './project.mjs';
 import { listen } from './server.mjs';
 
 const { SITE_DIR } = process.env;
 const express = library('express');
 const manual = ['client/README.md', 'client/recipes.md', 'docs/setup.md'].map((path) => readFileSync(join(ROOT, path), 'utf8')).join('');
+const INCLUDE = /include glbpd-server\.conf;/;
 let shops = 0;
 
 /** The code blocks that start with a file name. Each shop has its own origins, and so its own storage in the browser. */
 export function recipesFor(id) {
-  const text = manual.replace(/(bff-\d)\.example\.com/g, `$1-${id}.shop.test`)
+  // A site has only three hosts' names, so the third stands for the second pool.
+  const text = manual.replaceAll('billing-1.', 'bff-3.').replace(/(bff-\d)\.example\.com/g, `$1-${id}.shop.test`)
     .replaceAll('shop.example.com', `www-${id}.shop.test`).replaceAll('example.com', 'shop.test')
     .replaceAll('/etc/ssl', SITE_DIR).replaceAll('10.0.0.', `127.0.${id}.`);
   return Object.fromEntries([...text.matchAll(/^```\w+\n(?:\/\/|#) (?:\/[\w./]+\/)?([\w.]+)\n(.*?)^```$/gms)].map(([, name, code]) => [name, code]));
@@ -28,39 +30,45 @@ function change(text, pattern, replacement) {
   return text.replace(pattern, replacement);
 }
 
-/** The setup's file, changed as the nginx recipe says for a BFF that serves the page too. */
-const gatewayConfig = (setup) => change(change(setup, /location \/ \{.*?\}/s, ''), /location ~ \S*health\S*/, 'location /');
+/** The setup's example, for a BFF that serves the page too. */
+const gatewayConfig = (setup) => change(change(setup, /location \/ \{.*?\}/s, ''), /location \/api\//, 'location /');
 
-/** The recipe for one domain, with the parts that it takes from the setup's file, and a location for the page. */
-function oneDomainConfig(recipe, setup) {
-  const pool = change(/location ~ \S*pool.*?\}/s.exec(setup)[0], /proxy_pass .*/, 'proxy_pass http://agents;');
-  const limits = setup.match(/^.*\$glbpd_kind.*\n/gm).join('');
-  return limits + change(recipe, /# the pool's location.*/, () => `${pool} location / { proxy_pass http://127.0.0.1:3000; }`);
+/** The recipe for one domain, with the lines that it takes from glbpd.conf, and a location for the page. */
+function oneDomainConfig(recipe) {
+  const limits = shippedNginxFiles['glbpd.conf'].match(/^.*\$glbpd_kind.*\n/gm);
+  assert.equal(limits.length, 3);
+  return limits.join('') + change(recipe, /location \/bff-1/, 'location / { proxy_pass http://127.0.0.1:3000; } $&');
 }
 
-async function startNginx(t, dir, address, config) {
+/** Starts nginx with the site's file `config`, and with the shipped files if it includes them. */
+async function startNginx(t, id, address, config) {
   const port = /listen (\d+)/.exec(config)[1];
-  const file = join(dir, `${address}-${port}.conf`);
-  const bound = config.replace('listen ', `listen ${address}:`).replaceAll('127.0.0.1', address);
-  writeFileSync(file, `daemon off; master_process off; pid ${file}.pid; events {} http { access_log off; ${nginxTempPaths(dir)} ${bound} }`);
+  const dir = mkdtempSync(join(SITE_DIR, `nginx-${address}-`));
+  const file = join(dir, 'nginx.conf');
+  const localise = (text) => withSiteNames(text, id).replaceAll('127.0.0.1', address);
+  writeNginxFiles(dir, localise);
+  writeFileSync(file, `daemon off; master_process off; pid ${file}.pid; events {} http { access_log off; ${nginxTempPaths(dir)}
+    ${INCLUDE.test(config) ? 'include glbpd.conf;' : ''} ${localise(config.replace('listen ', `listen ${address}:`))} }`);
   const nginx = new Process(['nginx', '-e', 'stderr', '-c', file], { log: `${file}.log` });
   t.after(() => nginx.end());
   await until(`nginx listens (${nginx.log})`, () => fetch(`http://${address}:${port}/health`, { method: 'HEAD' }).catch(() => false));
 }
 
-/** nginx as people set it up without the recipe: it leaves CORS to the BFF. */
-export const plainProxy = (config) => config.replace(/^ *(add_header|proxy_hide_header|if) .*$/gm, '');
+/** nginx as people set it up without the recipe: it publishes the pool, and leaves CORS to the BFF. */
+export const plainProxy = (config) => change(config, INCLUDE, 'location /pool { proxy_pass http://127.0.0.1:8080; }');
 
 /**
  * Starts a shop that lasts as long as the test `t`.
  *
  * - `script`: the page's module, whose exports become `window.app`. Its warnings collect in `window.warnings`.
+ * - `withoutCredentials` removes the option `credentials` from the README's client.
  * - `createApp` replaces the Express recipe, `nginx` edits the nginx recipe, and `routes(app, host)` adds to each BFF.
  */
-export async function startShop(t, { script = '', createApp, nginx = (config) => config, routes } = {}) {
+export async function startShop(t, { script = '', withoutCredentials, createApp, nginx = (config) => config, routes } = {}) {
   const id = ++shops;
   const recipes = recipesFor(id);
   const proxy = gatewayConfig(recipes['shop.conf']);
+  if (withoutCredentials) recipes['http.ts'] = change(recipes['http.ts'], /credentials: 'include',/, '');
   const dir = folder(recipes);
   const code = bundle(dir, `import { glbp } from './http.js'; export * from './http.js'; glbp.start(); ${script}`, {
     format: 'iife',
@@ -75,7 +83,7 @@ export async function startShop(t, { script = '', createApp, nginx = (config) =>
     const address = `127.0.${id}.${index}`;
     const { server, kill } = await listen(app, address, 3000);
     t.after(kill);
-    await startNginx(t, dir, address, config);
+    await startNginx(t, id, address, config);
     return { name, url: `https://${name}-${id}.shop.test`, address, server, kill };
   }
 
@@ -104,7 +112,7 @@ export async function startShop(t, { script = '', createApp, nginx = (config) =>
     },
     /** Serves the page over HTTP with the recipe for one domain. Returns its URL. */
     async startOneDomain() {
-      await startNginx(t, dir, `127.0.${id}.100`, oneDomainConfig(recipes['domain.conf'], recipes['shop.conf']));
+      await startNginx(t, id, `127.0.${id}.100`, oneDomainConfig(recipes['domain.conf']));
       return url.replace('https', 'http');
     },
   };
