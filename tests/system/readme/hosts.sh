@@ -32,10 +32,11 @@ END
     printf '[Service]\nExecStart=sh -c "sleep 3; exec node /srv/bff.mjs --origin %s"\n' \
         https://shop.example.com >etc/systemd/system/bff.service
     echo 'server { listen 443 ssl default_server; ssl_reject_handshake on; }' >etc/nginx/sites-enabled/other-names
+    # Users of the control reach a host by its name. With glbpd, the page's include adds that name.
     cat >etc/nginx/conf.d/shop.conf <<END
 server {
-    listen 443 ssl;
-    server_name bff-$1.example.com shop.example.com;
+    listen 443 ssl http2;
+    server_name shop.example.com$(has_glbpd || echo " bff-$1.example.com");
     ssl_certificate /etc/ssl/site.pem;
     ssl_certificate_key /etc/ssl/site.key;
     location / { root /srv/shop; try_files \$uri /index.html; }

@@ -26,26 +26,40 @@ split_blocks() {
 # run_script FILE: fails at its first failing command, also where the caller tests the result.
 run_script() {
     export -f ssh scp on
-    (cd "$dir/admin" && bash -e -o pipefail -c "$(declare -p hosts); . $1")
+    (cd "$dir/admin" && CURL_CA_BUNDLE=$dir/ca.crt no_proxy='*' bash -e -o pipefail -c "$(declare -p hosts); . $1")
 }
 
-# The first line of each nginx block says where it belongs.
-add_to_nginx() {
-    local host file append=()
-    case $(head -n 1 "$1") in
-    '# /etc/nginx/'*) ;;
-    '# at the end of /etc/nginx/'*) append=(-a) ;;
-    *) echo "an nginx block of the page does not say where it belongs" && return 1 ;;
-    esac
-    file=$(grep -om 1 '/etc/nginx/[a-z./]*' "$1")
-    for host in 1 2 3; do
-        on $host tee "${append[@]}" "$file" <"$1" >/dev/null && on $host nginx -qt && on $host systemctl reload nginx || return 1
+# has_lines FILE: it has every line of the input, apart from indentation.
+has_lines() {
+    local line
+    while read -r line; do
+        grep -qF -- "$line" "$1" || { echo "${1##*/} lacks: $line"; return 1; }
     done
 }
 
-# printed FILE: the last script printed this line, up to its duration.
+# add_to_nginx BLOCK: its first line says where it belongs.
+add_to_nginx() {
+    local host file command
+    file=$(grep -oPm 1 '[a-z./-]+\.conf' "$1")
+    case $(head -n 1 "$1") in
+    '# in '*) # The hosts have the page's names, so the lines to edit must be right already.
+        tail -n +2 "$1" | has_lines "$dir/admin/$file"
+        return
+        ;;
+    '# /etc/nginx/'*) # The hosts have a site file, which gets only the include.
+        command=(sed -i "/server_name/a $(grep -m 1 include "$1")" "$file")
+        ;;
+    '# at the end of /etc/nginx/'*) command=(tee -a "$file") ;;
+    *) echo "an nginx block of the page does not say where it belongs" && return 1 ;;
+    esac
+    for host in 1 2 3; do
+        on $host "${command[@]}" <"$1" >/dev/null && on $host nginx -qt && on $host systemctl reload nginx || return 1
+    done
+}
+
+# printed FILE: the last script printed these lines, up to their durations.
 printed() {
-    grep -F "$(sed 's/ in [0-9.]* ms.*//' "$1")" "$dir/output"
+    sed 's/ in [0-9.]* ms.*//' "$1" | has_lines "$dir/output"
 }
 
 # The example becomes a module, from which users.mjs takes the client.

@@ -1,34 +1,36 @@
 // The app's users. Three per mode request a page and the API in turn, at a fixed rate. On SIGTERM, it prints how many
 // requests each mode lost.
 //
-//   users.mjs APP MODE…
+//   users.mjs APP METHOD MODE…
+//
+// METHOD is that of the API's requests. The modes are:
 //
 //   plain     each user stays with one host, as with DNS round robin
 //   address   they use the virtual address, with a new connection for each request
 //   client    they use the page's example, which is the module APP, and so request only the API
-import { get } from 'node:https';
+import { request } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
 
 const PERIOD_MS = 250;
 const PATIENCE_MS = 20000;
 const secureContext = createSecureContext(); // one for each connection would cost more than the request
-const [app, ...modes] = process.argv.slice(2);
+const [app, method, ...modes] = process.argv.slice(2);
 
-const request = (url, signal) => new Promise((resolve, reject) => {
-  get(url, { agent: false, secureContext, signal }, (response) => {
+const send = (url, signal) => new Promise((resolve, reject) => {
+  request(url, { method: url.includes('/api/') ? method : 'GET', agent: false, secureContext, signal }, (response) => {
     const { statusCode: status } = response;
     response.toArray().then((chunks) => resolve(new Response(Buffer.concat(chunks), { status })), reject);
-  }).on('error', reject);
+  }).on('error', reject).end();
 });
 
 async function makeUser(mode, i) {
   if (mode !== 'client') {
     const host = mode === 'plain' ? `bff-${i}` : 'shop';
-    return (path, signal) => request(`https://${host}.example.com${path}`, signal);
+    return (path, signal) => send(`https://${host}.example.com${path}`, signal);
   }
   const { glbp } = await import(`${app}?user=${i}`);
-  return (_, signal) => glbp.fetch('/api/orders', { signal, credentials: 'include' });
+  return (_, signal) => glbp.fetch('/api/orders', { method, signal, credentials: 'include' });
 }
 
 /** Why the request was lost, or null. The app's own error during a database outage is a response like any other. */
