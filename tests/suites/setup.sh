@@ -1,7 +1,7 @@
-# The nginx file of docs/setup.md with a Vue app in Chromium, and the routes of docs/health.md in their frameworks.
+# The nginx files of docs/setup.md in many existing sites, with Chromium, and the routes of docs/health.md in their frameworks.
 root=yes
 builds=(release)
-packages=(chromium dbus-x11 libnss3-tools iproute2 openssl)
+packages=(chromium curl dbus-x11 libnss3-tools iproute2 openssl)
 servers=(nginx)
 node_modules=(tests client/example tests/system/setup)
 

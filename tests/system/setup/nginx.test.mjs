@@ -1,6 +1,7 @@
 // Steps 4 to 7 of docs/setup.md, as written and with a /health that misses the BFF, and the page's section "Without the client".
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
+import { get } from 'node:https';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { launch } from '../../support/browser/engines.mjs';
@@ -107,6 +108,29 @@ test('a different /health on each host', async (t) => {
   await t.test('with a fixed 200, the rehearsal shows the check Up, although the weight is 0', async () => {
     assert.match(await rehearse(site), /state Up/);
   });
+});
+
+test('the limits of the site and of the pool leave each other, polls and the check alone', async (t) => {
+  const site = new Site(t, { size: 1 });
+  const [host] = site.hosts;
+  const limited = change(siteFile(site.id), 'location /api/',
+    'limit_conn site 1; proxy_ignore_client_abort on; location = /events { proxy_pass http://127.0.0.1:3000; proxy_buffering off; } $&');
+  await Promise.all([host.startBff(), host.startNginx(`limit_conn_zone $server_name zone=site:1m; ${limited}`)]);
+  host.startAgent();
+  await host.untilInRotation(true);
+  const open = (path) => new Promise((resolve, reject) => {
+    const request = get(host.url + path, { agent: false }, resolve).on('error', reject);
+    t.after(() => request.destroy());
+  });
+  const status = async (path) => (await open(path)).statusCode;
+
+  const streams = await Promise.all(Array.from({ length: 30 }, () => open('/events/web')));
+  assert.equal(streams.filter(({ statusCode }) => statusCode === 200).length, 25);
+  assert.equal(await status('/events'), 200);
+  assert.deepEqual(await Promise.all(['/api/orders', '/health', '/pool/web'].map(status)), [503, 200, 200]);
+
+  for (const stream of streams) stream.destroy();
+  await until('closed streams free their places', async () => (await status('/events/web')) === 200, 10000);
 });
 
 test('without the client, a plain doctor passes once http.url is omitted', async (t) => {

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, writeFileSync } from 'node:fs';
+import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { connect } from 'node:net';
 import { join } from 'node:path';
@@ -65,7 +65,7 @@ class Host {
   #localise(config) {
     const addresses = [this.address, ...(this.name === 'bff-1' ? [`127.0.${this.site.id}.100`] : [])];
     return withSiteNames(config, this.site.id)
-      .replaceAll(/listen (\d+[ ;].*)/g, (_, rest) => addresses.map((address) => `listen ${address}:${rest}`).join(' '))
+      .replaceAll(/listen (\d+ [^;]*;)/g, (_, rest) => addresses.map((address) => `listen ${address}:${rest}`).join(' '))
       .replaceAll('//127.0.0.1', `//${this.address}`).replaceAll('/etc/ssl', SITE_DIR).replaceAll('/srv/shop', this.site.root)
       .replaceAll('/var/cache/nginx', join(this.dir, 'cache'));
   }
@@ -73,6 +73,7 @@ class Host {
   /** Starts or restarts nginx with the site's file `config`. `editShipped(text, name)` changes the shipped files; null omits them. */
   async startNginx(config, editShipped = unchanged) {
     await this.nginx?.end();
+    rmSync(join(this.dir, 'cache'), { recursive: true, force: true });
     if (editShipped) writeNginxFiles(this.dir, (text, name) => this.#localise(editShipped(text, name)));
     this.nginxFile = join(this.dir, 'nginx.conf');
     writeFileSync(this.nginxFile, `daemon off; master_process off; user root; pid ${this.nginxFile}.pid; events {}
@@ -146,7 +147,7 @@ export class Site {
     this.app = app;
     this.id = ++sites;
     this.url = `https://www-${this.id}.shop.test`;
-    this.dir = join(SITE_DIR, `site-${this.id}`);
+    this.dir = mkdtempSync(join(SITE_DIR, `site-${this.id}-`));
     this.root = join(this.dir, 'dist');
     mkdirSync(this.root, { recursive: true });
     cpSync(new URL('../app/index.html', import.meta.url), join(this.root, 'index.html'));

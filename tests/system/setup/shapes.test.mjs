@@ -1,0 +1,22 @@
+// Existing sites adopt glbpd by step 4 of docs/setup.md, and behave as before. The sites are in shapes/table.mjs.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { startBrowser } from './shapes/browser.mjs';
+import { without } from './shapes/steps.mjs';
+import { SHAPES } from './shapes/table.mjs';
+import { tryShape } from './shapes/trial.mjs';
+
+// A trial mostly waits for its agent.
+test('an existing site', { concurrency: 8 }, async (t) => {
+  const visit = await startBrowser(t);
+  await Promise.all(Object.entries(SHAPES).flatMap(([name, shape]) => {
+    const { steps = [], needs = {}, otherwise } = shape;
+    const fails = (omitted, taken, error) =>
+      t.test(`${name}: fails without ${omitted}`, (trial) => assert.rejects(tryShape(trial, shape, taken, visit), error));
+    return [
+      t.test(name, (trial) => tryShape(trial, shape, steps, visit)),
+      ...steps.map((_, index) => fails(`the owner's step ${index + 1}`, steps.toSpliced(index, 1), otherwise)),
+      ...Object.entries(needs).map(([line, error]) => fails(`our ${line}`, [...steps, without(line)], error)),
+    ];
+  }));
+});

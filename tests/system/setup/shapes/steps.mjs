@@ -1,0 +1,32 @@
+// What step 4 of docs/setup.md asks of an owner. A step changes the site's file (`site`), the shipped files (`shipped`), or both.
+// `listed` is a line of the site's file that the page's grep command must list.
+import { change } from '../lib/page.mjs';
+
+const inServerFile = (pattern, replacement) => (text, name) => (name === 'glbpd-server.conf' ? change(text, pattern, replacement) : text);
+
+/** Every site takes this step. */
+export const addInclude = (config) => change(config, 'server_name shop.example.com;', '$&\ninclude glbpd-server.conf;');
+
+export const includeHeaders = {
+  listed: /add_header/,
+  site: (config) => change(config, /(?<=server \{.*)(add_header [^;]*;\s*)+/gs, '$& include glbpd-headers.conf;\n'),
+};
+
+/** The advice in the comment of glbpd-headers.conf. */
+export const replaceStar = {
+  listed: /Allow-Origin \*/,
+  site: (config) => `map $glbpd_cors $any_origin { 1 ""; default *; }\n${change(config, 'Allow-Origin *', 'Allow-Origin $any_origin')}`,
+};
+
+export const treatHostsLikeSite = (rule, replacement) => ({ listed: /\$host/, site: (config) => change(config, rule, replacement) });
+
+export const repeatAccessRules = (rules) => ({ listed: /deny all/, shipped: inServerFile(/#(allow 127\.0\.0\.1;).*/g, `$1 ${rules}`) });
+
+export const removeOwnHealth = { listed: /= \/health/, site: (config) => change(config, /location = \/health \{.*?\}/, '') };
+
+export const replaceBffOrigin = { shipped: inServerFile(/^#(?=proxy_hide_header|set )/gm, '') };
+
+export const useActuator = { shipped: inServerFile(':3000/health;', ':3000/actuator/health;') };
+
+/** Not for owners: removes a line of glbpd-server.conf, to show that a shape needs it. */
+export const without = (line) => ({ shipped: inServerFile(new RegExp(`^ *${line}.*`, 'gm'), '') });

@@ -1,0 +1,94 @@
+// Runs a site on one host, first as its owner wrote it and then with glbpd, and compares the two.
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { run } from '../../../support/cluster/sh.mjs';
+import { block } from '../lib/page.mjs';
+import { Site } from '../lib/site.mjs';
+import { createBff } from './bff.mjs';
+import { send, survey } from './requests.mjs';
+import { addInclude } from './steps.mjs';
+
+/** The lines that the page's grep command lists for the running nginx. */
+function listLines({ site, nginxFile }) {
+  const command = block(4, site.id, 'nginx -T').replace('ssh root@bff-1 nginx', `nginx -e stderr -q -c ${nginxFile}`);
+  return run('sh', ['-c', command]);
+}
+
+/** Resolves with what the site does without glbpd. nginx is restarted to reset its rate limits and caches. */
+async function runControl(host, { file, login, socket, before = {}, read = 200 }, visit) {
+  const { site } = host;
+  await host.startBff();
+  await host.startNginx(file, null);
+  const lines = listLines(host);
+  const responses = await survey(site, login);
+  for (const [name, status] of Object.entries(before)) assert.equal(responses[name].status, status, name);
+
+  await host.startNginx(file, null);
+  const { app } = await visit({ site, origin: site.url, login, socket });
+  assert.equal(app.read.status, read);
+  assert.equal(app.socket, socket);
+  if (read === 200) {
+    assert.match(app.write.body, /"PUT".*"session=alice".*"north"/);
+    assert.deepEqual([app.read.etag, app.write.status, app.conflict.status], ['"7"', 200, 412]);
+  }
+  return { lines, responses, app };
+}
+
+/** The status of /health, requested as the check does. */
+const healthStatus = async (host, url) => (await send(url, { headers: { Host: new URL(host.url).host } })).status;
+
+/** Step 5's doctor may object only to the host being alone. */
+async function assertDoctorIsQuiet(host) {
+  const [, args] = /glbpctl (doctor.*)/.exec(block(5, host.site.id, 'doctor'));
+  const { output } = await host.ctl(...args.split(' '));
+  assert.deepEqual(output.trim().split('\n').filter((line) => !/^note:|: no peers:|: no other agent found:/.test(line)), []);
+}
+
+async function assertCheckFollowsBff(host, url) {
+  host.isUnready = true;
+  assert.equal(await healthStatus(host, url), 503, 'a BFF\'s 503 arrives at the check');
+  await host.untilInRotation(false);
+  host.isUnready = false;
+  await host.untilInRotation(true);
+
+  await host.bff.end();
+  assert.equal(await healthStatus(host, url), 502, 'a dead BFF fails the check');
+  await host.untilInRotation(false);
+}
+
+/** Tries a row of table.mjs with these steps of the owner's. `visit` comes from startBrowser(). */
+export async function tryShape(t, shape, steps, visit) {
+  const site = new Site(t, { size: 1, app: createBff(shape.bff) });
+  const [host] = site.hosts;
+  const checkAddress = shape.checkAddress?.(host) ?? host.address;
+  const file = checkAddress === host.address ? shape.file : shape.file.replace('root ', `listen ${checkAddress}:443 ssl; $&`);
+  writeFileSync(join(site.root, 'passwords'), 'alice:{PLAIN}secret\n');
+  const control = await runControl(host, { ...shape, file }, visit);
+  for (const { listed } of steps.filter((step) => step.listed)) assert.match(control.lines, listed);
+
+  const startAdopted = () => host.startNginx(
+    steps.reduce((text, step) => step.site?.(text) ?? text, addInclude(file)),
+    (shipped, name) => steps.reduce((text, step) => step.shipped?.(text, name) ?? text, shipped),
+  );
+  await host.startBff();
+  await startAdopted();
+  assert.deepEqual(await survey(site, shape.login), control.responses);
+
+  // The survey has used up the site's rate limit, if it has one.
+  const url = `https://${checkAddress}/health`;
+  assert.equal(await healthStatus(host, url), 200, 'a healthy BFF passes the check');
+  host.startAgent((config) => ({ ...config, groups: config.groups.map((group) => ({ ...group, checks: [{ ...group.checks[0], url }] })) }));
+  await host.untilInRotation(true);
+  const { headers } = await send(`${host.url}/pool/web`);
+  assert.match(headers.filter((line) => line.startsWith('Cache-Control')).join(), /max-age=1,/, 'the pool is cached for a second only');
+  await assertDoctorIsQuiet(host);
+  await assertCheckFollowsBff(host, url);
+
+  await host.startBff();
+  await startAdopted();
+  await host.untilInRotation(true);
+  const actual = await visit({ ...shape, site, origin: host.url });
+  const expected = { app: control.app, routes: { stream: 'pool', pool: 200, probe: 200 } };
+  assert.deepEqual(actual, expected, `the browser gets the same at a gateway: ${JSON.stringify({ actual, expected }, null, 1)}`);
+}
