@@ -106,6 +106,23 @@ describe('useGLBP() at the top of a module', () => {
     expect(world.warnings).toEqual([expect.stringMatching(/called before the plugin was installed.*glbpAdapter/)])
   })
 
+  it('warns once if the plugin is never installed', async () => {
+    const { getGateway } = useGLBP()
+    const send = withInterceptor(() => getGateway().url)
+    expect([await send(), await send()]).toEqual(['', ''])
+    await world.pass(30000)
+    expect(world.warnings).toEqual([expect.stringContaining('call app.use(')])
+  })
+
+  it('does not warn of a watcher if the plugin follows after some seconds', async () => {
+    const { getGateway } = useGLBP()
+    scope.run(() => watchEffect(() => void getGateway()))
+    await world.pass(5000)
+    mount()
+    await world.pass(30000)
+    expect(world.warnings).toEqual([])
+  })
+
   it('stays with its plugin when another app starts, and when its own is unmounted', async () => {
     const { fetch, gatewayPool } = useGLBP()
     mount(EMPTY, { agents: [], gateways: ['http://g1'] })

@@ -1,9 +1,12 @@
 import { computed, effectScope, shallowRef } from 'vue'
+import type { Gateway } from '../index.js'
 import type { UseGlbp } from './index.js'
 import { orNoGateway } from './no-gateway.js'
 
 const TOO_EARLY = 'before the plugin was installed: call app.use(createGlbpPlugin(...)) before the first request'
 const INSTEAD = 'Do not keep its result as a baseURL: glbpAdapter chooses the gateway for each request, and fails over'
+/** An app may await something before `app.use()`. After this time, it has probably forgotten the plugin. */
+const NO_PLUGIN_MS = 10_000
 
 /** What `useGLBP()` returns before there is a plugin, as at the top of a module that main.ts imports. */
 export interface Early {
@@ -15,16 +18,25 @@ export interface Early {
 export function createEarly(): Early {
   const bound = shallowRef<UseGlbp>()
   const warn = (): void => console.warn(`glbp: getGateway() returned an empty URL, because it was called ${TOO_EARLY}. ${INSTEAD}`)
+  let noPlugin: ReturnType<typeof setTimeout> | undefined
+  function find(key?: string): Gateway | undefined {
+    if (!bound.value) noPlugin ??= setTimeout(warn, NO_PLUGIN_MS)
+    return bound.value?.getGateway(key)
+  }
+  function bind(plugin: UseGlbp): void {
+    clearTimeout(noPlugin)
+    bound.value = plugin
+  }
   // The scope is detached, because the refs outlive the store or scope that happened to ask first.
   const use = effectScope(true).run((): UseGlbp => ({
     gatewayPool: computed(() => bound.value?.gatewayPool.value ?? []),
     activeGateway: computed(() => bound.value?.activeGateway.value),
     aliveCount: computed(() => bound.value?.aliveCount.value ?? 0),
     status: computed(() => bound.value?.status.value ?? 'starting'),
-    getGateway: orNoGateway((key) => bound.value?.getGateway(key), bound, warn),
+    getGateway: orNoGateway(find, bound, warn),
     fetch: lateFetch(() => bound.value?.fetch),
   })) as UseGlbp
-  return { use, bind: (plugin) => (bound.value = plugin) }
+  return { use, bind }
 }
 
 function lateFetch(target: () => UseGlbp['fetch'] | undefined): UseGlbp['fetch'] {
