@@ -167,9 +167,9 @@ describe('recipes', { concurrency: 4 }, () => {
     assert.deepEqual(await nextResults(20), ['200']);
     assert.deepEqual(await query(`count_over_time(ALERTS[${Date.now() - startedAt}ms])`), [], 'no alert was even pending');
 
-    // The controls are what the recipe warns of: a 503 for the whole server, and stopped BFFs after a drain.
+    // The controls are what the recipe warns of: a 503 that reaches /health too, and stopped BFFs after a drain.
     const untilNoGateway = (alerts) => eventually(async () => assert.equal((await query('ALERTS{alertname="GlbpNoGateway"}')).length, alerts));
-    await site.each((host) => reloadNginx(host, lines.replace(/^if .*/m, 'return 503;')));
+    await site.each((host) => reloadNginx(host, `return 503;\n${lines}`));
     await untilNoGateway(1);
     await site.each((host) => reloadNginx(host));
     await untilNoGateway(0);

@@ -136,7 +136,7 @@ test('the limits of the site and of the pool leave each other, polls and the che
 test('without the client, a plain doctor passes once http.url is omitted', async (t) => {
   const site = new Site(t);
   const [omitted, , kept] = site.hosts;
-  const withoutPool = (text, name) => (name === 'glbpd-server.conf' ? change(text, /^if .* rewrite .*/m, '') : text);
+  const withoutPool = (text, name) => (name === 'glbpd-server.conf' ? change(text, /^# The pool.*/ms, '') : text);
   const withoutUrl = (config) => ({ ...config, http: { ...config.http, url: undefined } });
   await Promise.all(site.hosts.flatMap((host) => [host.startBff(), host.startNginx(siteFile(site.id), withoutPool)]));
   for (const host of site.hosts) host.startAgent(host === kept ? undefined : withoutUrl);

@@ -29,4 +29,4 @@ export const replaceBffOrigin = { shipped: inServerFile(/^#(?=proxy_hide_header|
 export const useActuator = { shipped: inServerFile(':3000/health;', ':3000/actuator/health;') };
 
 /** Not for owners: removes a line of glbpd-server.conf, to show that a shape needs it. */
-export const without = (line) => ({ shipped: inServerFile(new RegExp(`^ *${line}.*`, 'gm'), '') });
+export const without = (line) => ({ shipped: inServerFile(new RegExp(`^ *${line.replace(/[($]/g, '\\$&')}.*`, 'gm'), '') });

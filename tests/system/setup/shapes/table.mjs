@@ -15,6 +15,7 @@ const BFF = 'proxy_pass http://127.0.0.1:3000';
 const CACHE_ZONE = 'proxy_cache_path /var/cache/nginx keys_zone=api:1m;';
 const STALE_CACHE = 'proxy_cache api; proxy_cache_valid 200 1h; proxy_cache_use_stale error http_503; proxy_ignore_headers Cache-Control;';
 const TLS = 'ssl_certificate /etc/ssl/site.pem; ssl_certificate_key /etc/ssl/site.key;';
+const ALICE = { Authorization: `Basic ${btoa('alice:secret')}` };
 const BROWSER = /the browser gets the same/;
 const DOCTOR = /CORS blocks \/health/;
 const HEALTHY = /a healthy BFF passes/;
@@ -71,6 +72,14 @@ const LOCATIONS = {
     before: { 'GET /pool': 200, 'GET /glbpd/status': 200 },
   },
   'a hash router, so no try_files': { file: siteWith({ page: 'location / { index index.html; }' }), before: { 'GET /orders/42': 404 } },
+  'a rewrite to index.html in the server block': {
+    file: siteWith({ server: 'if (!-e $request_filename) { rewrite ^/(?!api/) /index.html last; }' }),
+    needs: { 'if ($uri = /health': /an HTML page/ },
+  },
+  'a rewrite that removes a language prefix': {
+    file: siteWith({ server: 'rewrite ^/(?:en|zh)/(.*)$ /$1 last;', page: 'location / { index index.html; }' }),
+    needs: { 'if ($glbpd_is_pool =': /the agent is closed/ },
+  },
   'a pattern for static files': {
     file: siteWith({ server: 'location ~* \\.(png|js)$ { expires 30d; }' }),
     before: { 'GET /api/logo.png': 404 },
@@ -114,12 +123,27 @@ const ACCESS = {
     needs: { limit_req: HEALTHY },
   },
   'return 503 for maintenance': { file: siteWith({ api: `return 503; ${BFF};` }), read: 503 },
+  'return 503 for maintenance in the server block': {
+    file: siteWith({ server: 'if ($uri != /) { return 503; }', page: 'location = / { try_files /index.html =404; }' }),
+    read: 503,
+    needs: { 'if ($uri = /health': HEALTHY },
+  },
+  'satisfy any, with an address or a password': {
+    file: siteWith({
+      server: 'satisfy any; allow 192.0.2.1; deny all; auth_basic shop; auth_basic_user_file /srv/shop/passwords;',
+      page: 'location / { allow all; try_files $uri /index.html; }',
+    }),
+    login: ALICE,
+    before: { 'GET /api/orders as a guest': 401 },
+    steps: [repeatAccessRules('allow all;')],
+    otherwise: HEALTHY,
+  },
   'basic auth': {
     file: siteWith({
       server: 'auth_basic shop; auth_basic_user_file /srv/shop/passwords;',
       page: 'location / { auth_basic off; try_files $uri /index.html; }',
     }),
-    login: { Authorization: `Basic ${btoa('alice:secret')}` },
+    login: ALICE,
     before: { 'GET /api/orders as a guest': 401 },
     needs: { auth_basic: HEALTHY },
   },
@@ -142,7 +166,7 @@ const ACCESS = {
     file: siteWith({ server: 'if ($host != shop.example.com) { return 301 https://$server_name$request_uri; }' }),
     before: { 'GET /api/orders at another name': 301 },
     steps: [treatHostsLikeSite('!= shop.example.com', '!~ ^(shop.example.com|bff-\\d+\\.example\\.com)$')],
-    otherwise: HEALTHY,
+    otherwise: BROWSER,
   },
   'a route that is closed only at the public name': {
     file: siteWith({

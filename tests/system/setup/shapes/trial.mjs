@@ -45,6 +45,14 @@ async function assertDoctorIsQuiet(host) {
   assert.deepEqual(output.trim().split('\n').filter((line) => !/^note:|: no peers:|: no other agent found:/.test(line)), []);
 }
 
+/** The internal location leads to all of the agent's routes, so neither a request nor an owner's rewrite may reach it. */
+async function assertAgentIsClosed({ url, site }) {
+  for (const target of [`${site.url}/glbpd-agent/pool/web`, `${site.url}/zh/glbpd-agent/pool/web`, `${url}/zh/glbpd-agent/pool/web`]) {
+    const { headers } = await send(target);
+    assert.deepEqual(headers.filter((line) => line.startsWith('GLBP-')), [], `the agent is closed at ${target}`);
+  }
+}
+
 async function assertCheckFollowsBff(host, url) {
   host.isUnready = true;
   assert.equal(await healthStatus(host, url), 503, 'a BFF\'s 503 arrives at the check');
@@ -82,6 +90,7 @@ export async function tryShape(t, shape, steps, visit) {
   await host.untilInRotation(true);
   const { headers } = await send(`${host.url}/pool/web`);
   assert.match(headers.filter((line) => line.startsWith('Cache-Control')).join(), /max-age=1,/, 'the pool is cached for a second only');
+  await assertAgentIsClosed(host);
   await assertDoctorIsQuiet(host);
   await assertCheckFollowsBff(host, url);
 
