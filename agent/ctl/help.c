@@ -150,7 +150,8 @@ static const struct form forms[] = {
          "\n"
          "Only the leader reports the last four. For \"out\", $GLBP_GATEWAY_STATE is\n"
          "\"draining\" or \"down\"; a gateway that is removed from the pool counts as down.\n"
-         "For \"in\", $GLBP_GATEWAY_PREVIOUS_STATE is the state with which the gateway left.\n",
+         "For \"in\", $GLBP_GATEWAY_PREVIOUS_STATE is the state with which the gateway left,\n"
+         "and may be empty if it is new or had been removed.\n",
      .example = "  glbpctl notify -- /bin/sh -c 'echo \"$3 is $1: $GLBP_GATEWAY_STATE\"' hook\n"},
     {.usage = "genkey FILE",
      .summary = "generate a key for auth.keys; needs no agent",
