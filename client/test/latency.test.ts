@@ -23,7 +23,9 @@ siteTest('real servers: a gateway that turns slow loses the POSTs of 60 pages, a
   // The ports are random, and so is the share at the start. The next tests check shares and times exactly.
   const before = await slowShare()
   expect(before).toBeGreaterThan(0)
-  slowMs = 400
+  // A busy machine adds hundreds of milliseconds to every round trip, and the share follows the ratio of the latencies.
+  // This delay keeps that ratio large, and is below the probes' timeout.
+  slowMs = 1500
   await until(async () => (await slowShare()) <= before / 2 && pages.filter((page) => page.explain()[2]!.latencyFactor < 1).length > 30)
   slowMs = 20
   await until(async () => (await slowShare()) >= before * 0.8)
