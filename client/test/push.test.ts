@@ -195,6 +195,34 @@ describe('a long poll', () => {
     await world.pass(100)
     expect(waits(world).at(-1)!.path).toContain('stamp=1000.bff-1.2')
   })
+  it.each([2, 3])('goes on at once after bringing version 2, although a poll has brought version %i first', async (known) => {
+    const world = new World()
+    let version = 1
+    cluster(world)
+    world.hosts.set('http://a1', ({ path }) => {
+      if (path.endsWith('stamp=1000.bff-1.1')) return { body: pool({ version: 2, refresh_ms: 60_000 }), ms: 5000 }
+      return path.endsWith(`stamp=1000.bff-1.${version}`) ? 'stall' : { body: pool({ version, refresh_ms: 60_000 }) }
+    })
+    const client = await begin(world, 'long-poll', { agents: ['http://a1/pool/web'] })
+    await world.pass(3300)
+    version = known
+    // A failed gateway causes a poll.
+    world.hosts.set(client.pick().url, 'down')
+    await world.browse(client, 500, 500)
+    expect(client.pool).toMatchObject({ version: known })
+    expect(waits(world)).toHaveLength(1)
+    await world.pass(1000)
+    expect(waits(world).at(-1)!.path).toContain(`stamp=1000.bff-1.${known}`)
+  })
+  it('does not loop between two pools that one URL serves by turns, as a load balancer may in a partition', async () => {
+    const world = new World()
+    cluster(world)
+    world.hosts.set('http://a1', ({ path }) => ({ body: path.endsWith('stamp=1000.bff-1.1') ? pool({ version: 9, majority: false }) : pool() }))
+    const client = await begin(world, 'long-poll', { agents: ['http://a1/pool/web'] })
+    await world.pass(60_000)
+    expect(client.pool).toMatchObject({ version: 1 })
+    expect(waits(world).length).toBeLessThan(30)
+  })
   it('does not ask in a circle: an answer that is not newer, or a 304 at once, costs refresh_ms', async () => {
     for (const answer of [{ body: pool() }, { status: 304 }]) {
       const world = new World()

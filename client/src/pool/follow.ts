@@ -1,4 +1,4 @@
-import { Acceptor, compareStamps, holdMs, refreshMs, stampOf } from './accept.js'
+import { Acceptor, compareStamps, holdMs, refreshMs } from './accept.js'
 import type { Core } from '../core.js'
 import { fetchOrAbort } from '../env.js'
 import { parsePool } from './parse.js'
@@ -35,7 +35,6 @@ export interface FollowerEvents {
 interface Served {
   pool: Pool
   doubtful: boolean
-  newer: boolean
 }
 
 /** Keeps up with the pool that the agents publish. */
@@ -116,8 +115,8 @@ export class Follower {
     return this.#polled
   }
 
-  /** A stream or a long poll has brought a pool of `agent`. @returns its stamp, if that is a newer one. */
-  pushed(value: unknown, agent: string): string | undefined {
+  /** A stream or a long poll has brought a pool of `agent`. @returns that pool, if it is valid. */
+  pushed(value: unknown, agent: string): Pool | undefined {
     if (!this.#running) return undefined
     try {
       const served = this.#read(value, agent)
@@ -128,7 +127,7 @@ export class Follower {
         this.#pushed = served
         this.poll()
       }
-      return served.newer ? stampOf(served.pool) : undefined
+      return served.pool
     } catch (error) {
       this.#core.warnOnce(`${agent}: ${(error as Error).message}`)
       return undefined
@@ -310,7 +309,7 @@ export class Follower {
     if (order <= 0) this.#notBefore.set(agent, this.#core.env.now() + refreshMs(pool))
     const doubtful = age > holdMs(pool) + ROUNDED_MS || !pool.majority || pool.lone || order < 0
     if (!doubtful) this.#preferred = agent
-    return { pool, doubtful, newer: order > 0 }
+    return { pool, doubtful }
   }
 }
 

@@ -1,9 +1,9 @@
-import { refreshMs, stampOf } from './accept.js'
+import { compareStamps, refreshMs, stampOf } from './accept.js'
 import type { Follower } from './follow.js'
 import type { Core } from '../core.js'
 import { fetchOrAbort } from '../env.js'
 import { jitter, within } from '../time.js'
-import type { GlbpOptions, Source } from '../types.js'
+import type { GlbpOptions, Pool, Source } from '../types.js'
 
 const WAIT_S = 30
 /** The agent's jitter, and a way there and back. */
@@ -25,8 +25,8 @@ export class Push {
   #failures = 0
   #agent: string | undefined
   #last: string | undefined
-  /** Of the last table that this agent gave, believed or not. */
-  #stamp: string | undefined
+  /** The last table that this agent gave, believed or not. */
+  #given: Pool | undefined
   #newsAt = -Infinity
   #end: (() => void) | undefined
   #cancelCheck: (() => void) | undefined
@@ -73,7 +73,7 @@ export class Push {
     const agents = this.#follower.agents()
     const agent = agents.find((one) => one !== this.#last) ?? agents[0]
     if (agent === undefined) return
-    if (agent !== this.#agent) this.#stamp = undefined
+    if (agent !== this.#agent) this.#given = undefined
     this.#last = undefined
     this.#agent = agent
     this.#run(agent)
@@ -90,7 +90,7 @@ export class Push {
     if (this.#running) this.#end = this.#core.env.after(jitter(this.#core.env, ms, 0.2), () => this.#next())
   }
 
-  #news(value: unknown, agent: string): string | undefined {
+  #news(value: unknown, agent: string): Pool | undefined {
     this.open = true
     this.#failures = 0
     this.#newsAt = this.#core.env.now()
@@ -101,10 +101,10 @@ export class Push {
     const { env } = this.#core
     const startedAt = env.now()
     const { kept } = this.#follower
-    const stamp = this.#stamp ?? (kept && stampOf(kept))
+    const asked = this.#given ?? kept
     const abort = new AbortController()
     const end = (this.#end = () => abort.abort())
-    const url = `${agent}?wait=${WAIT_S}s&stamp=${encodeURIComponent(stamp ?? '')}`
+    const url = `${agent}?wait=${WAIT_S}s&stamp=${encodeURIComponent(asked ? stampOf(asked) : '')}`
     try {
       const [status, value] = await within(env, LATE_MS, async (signal) => {
         const answer = await fetchOrAbort(env, url, { cache: 'no-store', credentials: 'omit', signal })
@@ -114,8 +114,10 @@ export class Push {
       if (status !== 200 && status !== 304) return this.#failed(agent)
       this.open = true
       this.#failures = 0
-      const newer = status === 200 && this.#news(value, agent)
-      if (newer) this.#stamp = newer
+      const pool = status === 200 && this.#news(value, agent)
+      // A poll may have brought the same pool meanwhile, so it is compared with those from before the request.
+      const newer = pool && [asked, kept].some((old) => !old || compareStamps(pool, old) > 0)
+      if (newer) this.#given = pool
       // One that says at once that it has nothing newer is not to be asked in a circle.
       const waited = status === 304 && env.now() - startedAt > AGAIN_MS
       this.#again(newer || waited ? 0 : refreshMs(kept))
