@@ -13,7 +13,7 @@ export const shippedNginxFiles = Object.fromEntries(readdirSync(SHIPPED).map((na
 
 /**
  * Writes the shipped files, changed by `edit(text, name)`, to the directory of nginx's main file.
- * That file's `http` block needs `include glbpd.conf;`.
+ * That file's `http` block needs `include glbpd.conf;` for the client's files, and `include glbpd-health.conf;` for port 8008.
  */
 export function writeNginxFiles(dir, edit = (text) => text) {
   for (const [name, text] of Object.entries(shippedNginxFiles)) writeFileSync(join(dir, name), edit(text, name));

@@ -57,7 +57,7 @@ async function killBffUnderApp(t, site) {
 }
 
 test('the lines that the page shows are the marked lines of the shipped files', () => {
-  for (const [name, text] of Object.entries(shippedNginxFiles)) {
+  for (const [name, text] of Object.entries(shippedNginxFiles).filter(([file]) => file !== 'glbpd-health.conf')) {
     const marked = [...text.matchAll(/# EDIT.*\n *(.*\n)/g)].map(([, line]) => line).join('');
     const shown = section(4).codes('nginx').find((code) => code.startsWith(`# in ${name}`)) ?? '';
     assert.equal(shown.replace(/.*\n/, ''), marked);

@@ -1,8 +1,7 @@
 // A site that followed the setup of an earlier release keeps working, and the changelog's upgrade steps cure what that setup caused.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
+import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
-import { shippedNginxFiles } from '../../support/nginx.mjs';
 import { block, change, siteFile, withoutHostStep } from './lib/page.mjs';
 import { Site } from './lib/site.mjs';
 import { createBff } from './shapes/bff.mjs';
@@ -19,16 +18,22 @@ const undoMarkedChanges = (config) => change(change(config, /^( *)# ADD.*\n(\1.+
 
 const takeHostSteps = (config) => HOST_STEPS.reduce((text, step) => step.site(text), config);
 
+/** A file of an earlier release. It is empty if that release lacked it. */
+function fileOf(version, name) {
+  const file = new URL(`nginx-${version}/${name}`, import.meta.url);
+  return existsSync(file) ? readFileSync(file, 'utf8') : '';
+}
+
 /** The three files of 0.7.0, in place of the shipped ones. */
-const filesOf070 = (_text, name) => (name === 'glbpd-proxy.conf' ? '' : readFileSync(new URL(`nginx-0.7.0/${name}`, import.meta.url), 'utf8'));
+const filesOf070 = (_text, name) => fileOf('0.7.0', name);
 
 /** Those files with the first `count` of the upgrade's edits. */
 function upgradedFiles(count) {
-  const [maps] = /^# EDIT: the name at which.*?\$glbpd_redirect_host \{.*?^\}\n/ms.exec(shippedNginxFiles['glbpd.conf']);
+  const [maps] = /^# EDIT: the name at which.*?\$glbpd_redirect_host \{.*?^\}\n/ms.exec(fileOf('0.8.0', 'glbpd.conf'));
   const edits = Object.fromEntries([
     ['glbpd.conf', (old) => old + maps],
     ['glbpd-server.conf', (old) => change(old, 'Host $host;', 'Host $glbpd_host;')],
-    ['glbpd-proxy.conf', () => shippedNginxFiles['glbpd-proxy.conf']],
+    ['glbpd-proxy.conf', () => fileOf('0.8.0', 'glbpd-proxy.conf')],
   ].slice(0, count));
   return (text, name) => edits[name]?.(filesOf070(text, name)) ?? filesOf070(text, name);
 }

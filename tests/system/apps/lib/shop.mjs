@@ -35,9 +35,9 @@ function change(text, pattern, replacement) {
 /** The setup's example, for a BFF that serves the page too. */
 const gatewayConfig = (setup) => change(change(setup, /location \/ \{.*?\}/s, ''), /location \/api\//, 'location /');
 
-/** The recipe for one domain, with the lines that it takes from glbpd.conf, and a location for the page. */
+/** The recipe for one domain, with the lines that it takes from the shipped files, and a location for the page. */
 function oneDomainConfig(recipe) {
-  const limits = shippedNginxFiles['glbpd.conf'].match(/^.*\$glbpd_kind.*\n/gm);
+  const limits = (shippedNginxFiles['glbpd.conf'] + shippedNginxFiles['glbpd-maps.conf']).match(/^.*\$glbpd_kind.*\n/gm);
   assert.equal(limits.length, 3);
   return limits.join('') + change(recipe, /location \/bff-1/, 'location / { proxy_pass http://127.0.0.1:3000; } $&');
 }
