@@ -46,6 +46,7 @@ static void on_due(uv_timer_t *timer)
     check->run.load = -1;
     check->run.rate_limited = false;
     check->run.failure = GLBP_FAILURE_UNCLEAR;
+    check->run.timed_out = false;
     check->run.status = 0;
     check->run.fault = GLBP_FAULT_OTHER;
     check->run.unresolved = false;
@@ -96,13 +97,26 @@ static void report_run(struct glbp_check *check, bool changed, const char *text)
 }
 
 /* A gateway that shuts down gracefully first fails its check with a response. It then closes its
- * listener, although it still has responses to finish. */
+ * listener, although it still has responses to finish. One that has also hung may as well have
+ * crashed, and must not keep its clients for all of hang_grace_ms (rule V16). */
+static bool may_be_shutting_down(const struct glbp_check *check)
+{
+    bool overdue = check->has_hung && check->begun_ms - check->gone_since_ms >= GLBP_GRACE_MS;
+    return check->warned && !overdue;
+}
+
 static void record_failure(struct glbp_check *check, bool ok)
 {
     check->failure = ok ? GLBP_FAILURE_RESPONDS : check->run.failure;
+    check->hung = !ok && check->run.timed_out;
+    check->has_hung = !ok && (check->has_hung || check->hung);
+    if (check->failure != GLBP_FAILURE_GONE)
+        check->gone_since_ms = 0;
+    else if (check->gone_since_ms == 0)
+        check->gone_since_ms = check->begun_ms;
     if (check->failure == GLBP_FAILURE_RESPONDS)
         check->warned = !ok;
-    else if (check->warned)
+    else if (check->failure == GLBP_FAILURE_GONE && may_be_shutting_down(check))
         check->failure = GLBP_FAILURE_UNCLEAR;
 }
 

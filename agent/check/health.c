@@ -74,9 +74,19 @@ static enum glbp_failure worst_failure(const struct glbp_health_monitor_group *g
     return worst;
 }
 
+/* Another check may time out because of a database, while the gateway responds (rule V16). */
+static bool is_hung(const struct glbp_health_monitor_group *group)
+{
+    if (group->main_check == group->checks_n)
+        return false;
+    const struct glbp_check *check = group->checks[group->main_check];
+    return check->rise_fall.verdict == GLBP_VERDICT_DOWN && check->hung;
+}
+
 static struct glbp_health summarize(const struct glbp_health_monitor_group *group)
 {
-    struct glbp_health health = {.latency_us = latency_of(group), .failure = worst_failure(group)};
+    struct glbp_health health = {
+        .latency_us = latency_of(group), .failure = worst_failure(group), .hung = is_hung(group)};
     for (size_t i = 0; i < group->checks_n; i++) {
         const struct glbp_check *check = group->checks[i];
         uint32_t room = UINT32_MAX - health.decrement;
@@ -116,8 +126,10 @@ static struct glbp_health conclude(struct glbp_health_monitor_group *group)
     health.drain = health.drain || group->ceiling.drain;
     health.maintenance = health.maintenance || group->ceiling.maintenance;
     health.held = group->ceiling.held;
-    if (health.decrement < health.held)
+    if (health.decrement < health.held) {
         health.failure = group->ceiling.failure;
+        health.hung = group->ceiling.hung;
+    }
     return health;
 }
 
@@ -138,7 +150,8 @@ static void report_health(struct glbp_health_monitor_group *group)
     }
     bool urgent = !group->reported || health.decrement != group->health.decrement ||
                   health.unknown != group->health.unknown || health.drain != group->health.drain ||
-                  health.failure != group->health.failure || health.held != group->health.held;
+                  health.failure != group->health.failure || health.hung != group->health.hung ||
+                  health.held != group->health.held;
 
     if (!urgent && health.latency_us == group->health.latency_us)
         return;

@@ -111,6 +111,7 @@ static void on_response(void *ctx, const struct glbp_request_result *response)
     run->status = answered ? response->status : 0;
     run->fault = response->fault;
     run->failure = classify_failure(response);
+    run->timed_out = run->status == GATEWAY_TIMEOUT;
     if (result == GLBP_RUN_GOOD && !run->rate_limited)
         run->web.html_document = response->status / 100 == 2 && response->html_document;
     char text[GLBP_REQUEST_TEXT_SIZE + 48];
@@ -255,6 +256,7 @@ static void expire(struct glbp_run *run)
     const char *local_error = glbp_request_local_error(run->in_progress);
     drop(run);
     run->fault = local_error != NULL ? GLBP_FAULT_OTHER : GLBP_FAULT_TIMEOUT;
+    run->timed_out = local_error == NULL;
     char text[64];
     snprintf(text, sizeof(text), "no response within %u ms", (unsigned)run->config->timeout_ms);
     run->done(run, local_error != NULL ? GLBP_RUN_NONE : GLBP_RUN_BAD, 0,

@@ -16,6 +16,8 @@
 #include "proto/core.h"
 #include "proto/wire/envelope.h"
 
+#define GLBP_HANG_GRACE_MS_MAX 3600000
+
 enum glbp_check_kind { GLBP_CHECK_HTTP, GLBP_CHECK_TCP, GLBP_CHECK_FILE, GLBP_CHECK_EXEC };
 enum glbp_check_method {
     GLBP_METHOD_HEAD,
@@ -58,6 +60,7 @@ struct glbp_group_section {
     char prefer[GLBP_LABELS_SIZE]; /* one of core.labels, such as "site=fra", or "" */
     struct glbp_addresses addresses;
     struct glbp_ports ports;
+    uint32_t hang_grace_ms;
     size_t checks_n;
     struct glbp_check_config *checks;
     struct { /* without effect; only reported in /status */

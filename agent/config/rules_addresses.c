@@ -130,5 +130,8 @@ void glbp_rules_addresses(struct glbp_draft *draft, struct glbp_errors *errors)
         add_ports(&section->ports, &groups[i], GLBP_AT(path, "ports"), errors);
         if (texts->n > 0)
             check_labels(section->core.labels, GLBP_AT(path, "labels"), errors);
+        else if (glbp_draft_given(groups[i].json, NULL, "hang_grace_ms") != NULL)
+            glbp_notice(errors, GLBP_AT(path, "hang_grace_ms"),
+                        "applies only to virtual addresses, so it has no effect in this group");
     }
 }

@@ -38,6 +38,6 @@ int glbp_agent_forwarder_report(struct glbp_agent *agent, const struct glbp_cont
     group->forwarder.until_ms = glbp_clock_mono_ms() + GLBP_REPORT_TTL_MS;
     refresh_label(agent, group);
     *ret_result = glbp_roster_encode(group->group, main_check_recovery_ms(group->section),
-                                     glbp_clock_mono_ms());
+                                     group->section->hang_grace_ms, glbp_clock_mono_ms());
     return 0;
 }

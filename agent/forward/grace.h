@@ -4,7 +4,7 @@
 
 #include "agent/config/config.h"
 
-/* Clients of a hung gateway wait for the whole grace period. */
+/* Clients of a failing gateway get errors for the whole grace period. */
 #define GLBP_GRACE_MAX_MS 20000
 
 /* The time from a check's last failed run until it passes again. */

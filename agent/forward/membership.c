@@ -1,6 +1,7 @@
 #include "agent/forward/membership.h"
 
 #include <string.h>
+#include <sys/param.h>
 
 #include "agent/forward/grace.h"
 
@@ -83,6 +84,13 @@ static bool is_any_in_rotation(const struct glbp_membership *membership)
     return false;
 }
 
+/* Rule V16: a gateway that wakes up responds for a while before it is up again, and works through
+ * the requests that have waited. A reset would make a browser send those again. */
+static void track_hang(struct glbp_forward_peer *peer, const struct glbp_roster_host *host)
+{
+    peer->has_hung = host->state == GLBP_GATEWAY_DOWN && (peer->has_hung || host->hung);
+}
+
 /* Rule V9. The grace period starts only when clients have somewhere to go, because gateways that
  * stalled together recover one by one. */
 static void track_grace(struct glbp_forward_peer *peer, const struct glbp_roster_host *host,
@@ -144,6 +152,7 @@ bool glbp_membership_tick(struct glbp_membership *membership, const struct glbp_
 {
     bool any_in_rotation = is_any_in_rotation(membership);
     uint32_t grace_ms = glbp_grace_period_ms(membership->roster.recovery_ms);
+    uint32_t hang_ms = MAX(grace_ms, membership->roster.hang_grace_ms);
     for (size_t i = 0; i < membership->roster.n; i++) {
         struct glbp_forward_peer *peer = &membership->peers[i];
         const struct glbp_roster_host *host = &membership->roster.hosts[i];
@@ -151,7 +160,8 @@ bool glbp_membership_tick(struct glbp_membership *membership, const struct glbp_
         if (!membership->fresh)
             expire_if_silent(membership, i);
         track_pause(peer, glbp_plan_in_ring(plan, host), membership->roster.hold_ms);
-        track_grace(peer, host, any_in_rotation, grace_ms);
+        track_hang(peer, host);
+        track_grace(peer, host, any_in_rotation, peer->has_hung ? hang_ms : grace_ms);
         peer->lost_ticks = strands_clients(peer, host, plan) ? peer->lost_ticks + 1 : 0;
         if (peer->pings.missed_ticks >= GLBP_SILENT_TICKS)
             peer->restart_ticks = 0;

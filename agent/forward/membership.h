@@ -1,5 +1,5 @@
-/* Combines a group's tables with the pings into the plan (rules V7, V9, V12), and decides when the
- * clients of a lost host are tickled (rule V13). Pure. */
+/* Combines a group's tables with the pings into the plan (rules V7, V9, V12, V16), and decides when
+ * the clients of a lost host are tickled (rule V13). Pure. */
 #ifndef GLBP_FORWARD_MEMBERSHIP_H
 #define GLBP_FORWARD_MEMBERSHIP_H
 
@@ -14,6 +14,7 @@ struct glbp_forward_peer {
     unsigned pause_ticks;      /* for how long it may stay in the ring after a short silence */
     unsigned grace_ticks;      /* how much of its grace period is used up */
     bool grace_over;           /* a reload that lengthens the period does not resume it */
+    bool has_hung;             /* at some time since its gateway went down (rule V16) */
     uint64_t lost_ticks;       /* for how long its clients have been waiting in vain (rule V13) */
 };
 

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "agent/base/json.h"
+#include "agent/config/config.h"
 #include "proto/group/pool.h"
 
 #define DEFAULT_HOLD_MS 1000
@@ -66,6 +67,8 @@ static json_t *encode_host(const struct glbp_table *table, const struct glbp_gat
     bool drains = (gateway->reported_flags & GLBP_FLAG_DRAINING) != 0;
     glbp_fields_bool(&fields, "closing", live && (drains || is_withdrawn(gateway, member)));
     glbp_fields_uint(&fields, "failure", reported_failure(member));
+    glbp_fields_bool(&fields, "hung",
+                     member->direct && glbp_has_flag(&member->report, GLBP_FLAG_HUNG));
     glbp_fields_bool(&fields, "agent_live", live);
     glbp_fields_bool(&fields, "agent_left", gateway->agent == GLBP_AGENT_LEFT);
     glbp_fields_bool(&fields, "direct", member->direct);
@@ -91,7 +94,8 @@ static bool hears_majority(const struct glbp_group *group, uint64_t now_ms)
     return 2 * silent <= agents;
 }
 
-json_t *glbp_roster_encode(const struct glbp_group *group, uint32_t recovery_ms, uint64_t now_ms)
+json_t *glbp_roster_encode(const struct glbp_group *group, uint32_t recovery_ms,
+                           uint32_t hang_grace_ms, uint64_t now_ms)
 {
     const struct glbp_table *table = glbp_group_table(group);
     json_t *hosts = json_array();
@@ -113,10 +117,10 @@ json_t *glbp_roster_encode(const struct glbp_group *group, uint32_t recovery_ms,
     bool quorate =
         (table->head.flags & (GLBP_HEAD_MAJORITY | GLBP_HEAD_LONE)) == GLBP_HEAD_MAJORITY &&
         hears_majority(group, now_ms);
-    return json_pack("{ss, sb, sb, so, si, si, si}", "node", status.node, "current", current,
+    return json_pack("{ss, sb, sb, so, si, si, si, si}", "node", status.node, "current", current,
                      "quorate", quorate, "hosts", hosts, "hold_ms", (int)table->head.hold_ms,
                      "load_balancing", (int)table->head.load_balancing, "recovery_ms",
-                     (int)recovery_ms);
+                     (int)recovery_ms, "hang_grace_ms", (int)hang_grace_ms);
 }
 
 static bool copy_node(const char *node, char ret[GLBP_NODE_SIZE])
@@ -143,6 +147,7 @@ static bool decode_details(json_t *json, struct glbp_roster_host *host)
     host->agent_live = agent_live != 0;
     host->direct = direct != 0;
     host->agent_left = json_is_true(json_object_get(json, "agent_left"));
+    host->hung = json_is_true(json_object_get(json, "hung"));
     return true;
 }
 
@@ -175,17 +180,21 @@ bool glbp_roster_decode(json_t *json, struct glbp_roster *ret)
 {
     const char *node;
     int current, quorate, hold_ms = DEFAULT_HOLD_MS, load_balancing = GLBP_LB_WEIGHTED;
-    int recovery_ms = 0; /* an agent before 0.6.0 omits it */
+    int recovery_ms = 0;   /* an agent before 0.6.0 omits it */
+    int hang_grace_ms = 0; /* likewise before 0.9.0 */
     json_t *hosts;
-    if (json_unpack(json, "{ss, sb, sb, so, s?i, s?i, s?i}", "node", &node, "current", &current,
-                    "quorate", &quorate, "hosts", &hosts, "hold_ms", &hold_ms, "load_balancing",
-                    &load_balancing, "recovery_ms", &recovery_ms) != 0 ||
-        hold_ms < 0 || load_balancing < 0 || recovery_ms < 0)
+    if (json_unpack(json, "{ss, sb, sb, so, s?i, s?i, s?i, s?i}", "node", &node, "current",
+                    &current, "quorate", &quorate, "hosts", &hosts, "hold_ms", &hold_ms,
+                    "load_balancing", &load_balancing, "recovery_ms", &recovery_ms, "hang_grace_ms",
+                    &hang_grace_ms) != 0 ||
+        hold_ms < 0 || load_balancing < 0 || recovery_ms < 0 || hang_grace_ms < 0 ||
+        hang_grace_ms > GLBP_HANG_GRACE_MS_MAX)
         return false;
     struct glbp_roster roster = {.current = current != 0,
                                  .quorate = quorate != 0,
                                  .hold_ms = (uint32_t)hold_ms,
                                  .recovery_ms = (uint32_t)recovery_ms,
+                                 .hang_grace_ms = (uint32_t)hang_grace_ms,
                                  .load_balancing = (uint32_t)load_balancing,
                                  .n = json_array_size(hosts)};
     if (roster.n > GLBP_ROSTER_MAX || !copy_node(node, roster.node))

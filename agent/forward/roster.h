@@ -19,6 +19,7 @@ struct glbp_roster_host {
     uint32_t weight; /* in the pool */
     bool closing;    /* its agent is alive, and an operator took the gateway out of rotation */
     enum glbp_failure failure; /* as its agent reports it; GONE without a report */
+    bool hung;                 /* its agent reports that the main check times out */
     bool agent_live;
     bool agent_left; /* it shut down cleanly */
     bool direct;     /* the local agent hears its agent without a relay */
@@ -36,13 +37,15 @@ struct glbp_roster {
     bool quorate;              /* the agent is neither lone nor in a minority */
     uint32_t hold_ms;
     uint32_t recovery_ms;    /* of the main check of this host (grace.h); 0 if unknown */
+    uint32_t hang_grace_ms;  /* the setting of this host's agent; 0 if unknown */
     uint32_t load_balancing; /* GLBP_LB_* */
     size_t n;
     struct glbp_roster_host hosts[GLBP_ROSTER_MAX]; /* ascending by slot */
 };
 
 /* Lists the gateways that have the label "fwd". A new reference, or NULL when out of memory. */
-json_t *glbp_roster_encode(const struct glbp_group *group, uint32_t recovery_ms, uint64_t now_ms);
+json_t *glbp_roster_encode(const struct glbp_group *group, uint32_t recovery_ms,
+                           uint32_t hang_grace_ms, uint64_t now_ms);
 
 /* Returns false if anything is malformed or out of range. */
 bool glbp_roster_decode(json_t *json, struct glbp_roster *ret);

@@ -166,6 +166,22 @@ START_TEST(g16_only_a_failed_gateway_reports_how_it_fails)
 }
 END_TEST
 
+/* Agents before 0.9.0 know only the first flag. */
+START_TEST(g16_a_hung_gateway_also_reports_an_unclear_failure)
+{
+    const uint32_t both = GLBP_FLAG_UNCLEAR | GLBP_FLAG_HUNG;
+    struct glbp_health health = {.decrement = 50, .failure = GLBP_FAILURE_UNCLEAR, .hung = true};
+    report_own(health);
+    ck_assert_uint_eq(status().report.flags & both, 0);
+    health.decrement = 100;
+    report_own(health);
+    ck_assert_uint_eq(status().report.flags & both, 1024 + 2048);
+    health.hung = false;
+    report_own(health);
+    ck_assert_uint_eq(status().report.flags & both, 1024);
+}
+END_TEST
+
 START_TEST(g16_the_operator_decides_what_a_gateway_offers)
 {
     report_own((struct glbp_health){.decrement = 100, .maintenance = true});
@@ -270,6 +286,7 @@ TCase *weights_case(void)
     tcase_add_test(tcase, g16_unhealthy_gateways_are_probed_at_once_and_every_hold);
     tcase_add_test(tcase, g16_a_drain_causes_no_panic);
     tcase_add_test(tcase, g16_only_a_failed_gateway_reports_how_it_fails);
+    tcase_add_test(tcase, g16_a_hung_gateway_also_reports_an_unclear_failure);
     tcase_add_test(tcase, g16_the_operator_decides_what_a_gateway_offers);
     tcase_add_test(tcase, g17_a_recovered_gateway_gets_its_weight_in_steps);
     tcase_add_test(tcase, g17_new_and_undrained_gateways_start_slowly_but_above_zero);

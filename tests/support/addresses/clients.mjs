@@ -51,7 +51,7 @@ const CLIENTS = {
     const order = async ([path, ms]) => (await fetch(path, { method: 'POST', signal: AbortSignal.timeout(ms) })).text();
     return () => page.evaluate(order, [orderPath(), timeoutMs]);
   },
-  // A hung gateway keeps its connections for about 12 s: until its checks have failed, and then for the grace period.
+  // With hang_grace_ms 0, a hung gateway keeps its connections for about 12 s: until it is down, and then for the grace period.
   pageWithHeartbeat: (host) => CLIENTS.page(host, { heartbeat: true, timeoutMs: 2 * TIMEOUT_MS }),
   async reload(host) {
     const page = await openPage(host);

@@ -205,7 +205,7 @@ export const cases = [
   { name: 'a gateway hangs', run: gatewayHangs },
   inChromium('power cut', async (site, t) => powerCut(site, t, await site.leader())),
   inChromium('the router hears no ARP for 2 s', routerMissesAnnouncements),
-  inChromium('a gateway hangs', gatewayHangs),
+  { ...inChromium('a gateway hangs, with hang_grace_ms 0', gatewayHangs), group: { hang_grace_ms: 0 } },
   {
     name: 'the forwarder exits when its interface is removed',
     hosts: 1,

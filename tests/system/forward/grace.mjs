@@ -1,12 +1,13 @@
-// The grace period grows with the time that the main check needs to pass again (rule V9).
+// The grace period grows with the time that the main check needs to pass again (rule V9), and when the gateway hangs (rule V16).
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { promisify } from 'node:util';
-import { now } from '../../support/cluster/sh.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
 import { eventually } from '../../support/wait.mjs';
 import {
-  assertUsable, connectionsReset, failHealth, forwardingHosts, keepUsing, leftRing, onAll, prepare, recover, startAll, STEERED,
+  assertUsable, connectionsReset, failHealth, forwardingHosts, hang, keepUsing, leftRing, onAll, open, outOfRotation, prepare, recover,
+  startAll, STEERED,
 } from './steps.mjs';
 
 /** The check of the recipe "Check every 5 s, and fail after three tries". It needs 10 s to pass again. */
@@ -17,17 +18,20 @@ const DEFAULT_GRACE_MS = 7000;
 const PATIENT_GRACE_MS = 15750;
 /** Between the two, with a margin for a busy machine. */
 const BETWEEN_MS = 11000;
+const HANG_GRACE_MS = 75000;
 
 const withChecks = (...checks) => ({ ...STEERED.group, checks });
 
-const reloadChecks = (site, ...checks) => onAll(site, (host) => {
-  host.configure({ groups: [{ ...site.group, checks }] });
+const reloadGroup = (site, settings) => onAll(site, (host) => {
+  host.configure({ groups: [{ ...site.group, ...settings }] });
   return host.ctl('reload');
 });
 
+const isInRing = async (observer, host) => (await forwardingHosts(observer)).find(({ node }) => node === host.name).in_ring;
+
 /** Resolves with the time at which the observer's forwarder has dropped the host from its ring. */
 const droppedAt = (observer, host) => eventually(async () => {
-  assert.equal((await forwardingHosts(observer)).find(({ node }) => node === host.name).in_ring, false);
+  assert.equal(await isInRing(observer, host), false);
   return now();
 }, 3 * PATIENT_GRACE_MS);
 
@@ -40,6 +44,8 @@ function replaceService(host, service, glbpd) {
     return command(name);
   };
 }
+
+const buildRelease = async (commit) => (await promisify(execFile)('tests/system/compat/build-release', [commit])).stdout.trim();
 
 export const cases = [
   {
@@ -56,7 +62,7 @@ export const cases = [
     name: 'after a reload to a patient check, a lasting 503 resets connections later, even if an agent restarts',
     async run(site, t) {
       const host = await prepare(site);
-      await reloadChecks(site, { url: 'tcp://127.0.0.1:3000' }, PATIENT);
+      await reloadGroup(site, { checks: [{ url: 'tcp://127.0.0.1:3000' }, PATIENT] });
       await failHealth(site, [host], 503);
       const verdict = now();
       await keepUsing(site, DEFAULT_GRACE_MS + 1000);
@@ -84,10 +90,10 @@ export const cases = [
     group: withChecks(SLOW_TO_RISE),
     services: [],
     async run(site, t) {
-      const { stdout } = await promisify(execFile)('tests/system/compat/build-release', ['ccc7eaba']);
+      const glbpd = await buildRelease('ccc7eaba');
       const [oldAgent, oldForwarder, failing] = site.hosts;
-      replaceService(oldAgent, 'agent', stdout.trim());
-      replaceService(oldForwarder, 'forwarder', stdout.trim());
+      replaceService(oldAgent, 'agent', glbpd);
+      replaceService(oldForwarder, 'forwarder', glbpd);
       await startAll(site);
       await prepare(site);
       await failHealth(site, [failing], 503);
@@ -100,6 +106,81 @@ export const cases = [
       assert.ok(graces[2] - Math.max(graces[0], graces[1]) > BETWEEN_MS - DEFAULT_GRACE_MS);
       await site.connections('use');
       await connectionsReset(site, failing);
+    },
+  },
+  {
+    name: 'a stall beyond the grace period breaks no connection, even if the gateway wakes up with a 503',
+    async run(site) {
+      const host = await prepare(site);
+      const verdict = await hang(site, host);
+      await outOfRotation(site, host);
+      assert.ok((await open(site, 10)).every((connection) => connection.host !== host.number));
+      await sleep(verdict + DEFAULT_GRACE_MS - now());
+      host.setHealth(503);
+      host.processes.app.kill('SIGCONT');
+      await keepUsing(site, 3000);
+      await recover(site);
+      await assertUsable(site);
+    },
+  },
+  {
+    name: 'a hang ends with a reset after hang_grace_ms, which a reload changes',
+    async run(site, t) {
+      const host = await prepare(site);
+      const verdict = await hang(site, host);
+      await reloadGroup(site, { hang_grace_ms: BETWEEN_MS });
+      await leftRing(site, host);
+      assert.ok(now() - verdict > DEFAULT_GRACE_MS + 1000);
+      within(t, 'waiting clients are reset', await connectionsReset(site, host) - verdict, BETWEEN_MS + 3000);
+    },
+  },
+  {
+    name: 'a hang keeps connections for 75 s, even if the agents restart',
+    slow: true,
+    async run(site, t) {
+      const host = await prepare(site);
+      const verdict = await hang(site, host);
+      for (const each of site.hosts) {
+        await sleep(BETWEEN_MS);
+        await each.restart('agent');
+      }
+      await sleep(verdict + HANG_GRACE_MS - 5000 - now());
+      assert.deepEqual(await onAll(site, (observer) => isInRing(observer, host)), [true, true, true]);
+      await leftRing(site, host);
+      within(t, 'waiting clients are reset', await connectionsReset(site, host) - verdict, HANG_GRACE_MS + 5000);
+    },
+  },
+  ...[['crashes', (host) => host.stop('app', 'SIGKILL')], ['loses power', (host) => host.cutPower()]].map(([fault, inject]) => ({
+    name: `a hang ends at once if the gateway ${fault}`,
+    slow: true,
+    async run(site, t) {
+      const host = await prepare(site);
+      await hang(site, host);
+      await inject(host);
+      const start = now();
+      await leftRing(site, host);
+      within(t, 'the host leaves the ring', now() - start, 3000);
+    },
+  })),
+  {
+    name: 'a hang gets 7 s where an agent or a forwarder of 0.8.0 reports or judges it',
+    services: [],
+    slow: true,
+    async run(site) {
+      const glbpd = await buildRelease('c1f49d09');
+      const [oldAgent, oldForwarder, current] = site.hosts;
+      replaceService(oldAgent, 'agent', glbpd);
+      replaceService(oldForwarder, 'forwarder', glbpd);
+      await startAll(site);
+      await prepare(site);
+      for (const [hung, observers] of [[current, [oldAgent, oldForwarder]], [oldAgent, [current]]]) {
+        const verdict = await hang(site, hung);
+        for (const at of await Promise.all(observers.map((observer) => droppedAt(observer, hung))))
+          assert.ok(at - verdict > DEFAULT_GRACE_MS / 2);
+        assert.equal(await isInRing(current, hung), hung === current);
+        hung.processes.app.kill('SIGCONT');
+        await site.settled();
+      }
     },
   },
 ].map((options) => ({ ...STEERED, ...options, name: `grace: ${options.name}` }));

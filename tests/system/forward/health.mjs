@@ -129,7 +129,8 @@ export const cases = [
     },
   },
   {
-    name: 'a stall of 6 s breaks no connection, and a lasting hang resets the waiting clients',
+    name: 'with hang_grace_ms 0, a stall of 6 s breaks no connection, and a lasting hang resets the waiting clients after 7 s',
+    group: { ...STEERED.group, hang_grace_ms: 0 },
     async run(site, t) {
       const host = await prepare(site);
       await Promise.all([stall(site, [host]), keepUsing(site, 8000)]);

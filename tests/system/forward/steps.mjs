@@ -134,6 +134,13 @@ export async function failHealth(site, hosts, status) {
   await onAll(site, (observer) => Promise.all(hosts.map((host) => gatewayIs(observer, host, 'down'))));
 }
 
+/** Stops the gateway's process. Resolves with the time at which all hosts see it as down. */
+export async function hang(site, host) {
+  host.processes.app.kill('SIGSTOP');
+  await onAll(site, (observer) => gatewayIs(observer, host, 'down'));
+  return now();
+}
+
 export async function recover(site) {
   for (const host of site.hosts) host.setHealth(200);
   await site.settled();

@@ -342,11 +342,12 @@ START_TEST(the_kind_of_failure_follows_the_response)
     static const struct {
         const char *response;
         enum glbp_failure failure;
+        bool hung;
     } steps[] = {
-        {"HTTP/1.1 502 Bad Gateway\r\n\r\n", GLBP_FAILURE_GONE},
-        {"HTTP/1.1 504 Gateway Timeout\r\n\r\n", GLBP_FAILURE_UNCLEAR},
-        {SERVER_503, GLBP_FAILURE_RESPONDS},
-        {NULL, GLBP_FAILURE_UNCLEAR},
+        {"HTTP/1.1 502 Bad Gateway\r\n\r\n", GLBP_FAILURE_GONE, false},
+        {"HTTP/1.1 504 Gateway Timeout\r\n\r\n", GLBP_FAILURE_UNCLEAR, true},
+        {SERVER_503, GLBP_FAILURE_RESPONDS, false},
+        {NULL, GLBP_FAILURE_UNCLEAR, true},
     };
     static struct server server;
     server_open(&server, &fixture.loop);
@@ -355,6 +356,7 @@ START_TEST(the_kind_of_failure_follows_the_response)
     for (size_t i = 0; i < sizeof(steps) / sizeof(*steps); i++) {
         server.head = steps[i].response;
         fixture_until(9000, fails_as(steps[i].failure));
+        ck_assert(fixture.health[0].hung == steps[i].hung);
     }
     server_close(&server);
 }
@@ -395,6 +397,41 @@ START_TEST(a_refusal_after_a_503_may_be_a_graceful_shutdown)
     unsigned runs = fixture_runs("app");
     fixture_until(9000, fixture_runs("app") > runs + 1);
     ck_assert(fails_as(recovers_first ? GLBP_FAILURE_GONE : GLBP_FAILURE_UNCLEAR));
+    ck_assert(!fixture.health[0].hung);
+}
+END_TEST
+
+START_TEST(refusals_after_a_hang_and_a_503_show_a_crash_once_the_grace_period_has_passed)
+{
+    static struct server server;
+    server_open(&server, &fixture.loop);
+    server.head = NULL;
+    add_main_check(server.port);
+    fixture_start();
+    fixture_until(9000, fixture.health[0].hung);
+    server.head = SERVER_503;
+    fixture_until(9000, fails_as(GLBP_FAILURE_RESPONDS));
+    uint64_t closed_ms = fixture_now_ms();
+    server_close(&server);
+    fixture_until(3 * GLBP_GRACE_MS, fails_as(GLBP_FAILURE_GONE));
+    ck_assert_uint_ge(fixture_now_ms() - closed_ms, GLBP_GRACE_MS - 500);
+}
+END_TEST
+
+START_TEST(a_dependency_that_times_out_does_not_show_that_the_gateway_hangs)
+{
+    static struct server gateway, database;
+    server_open(&gateway, &fixture.loop);
+    server_open(&database, &fixture.loop);
+    gateway.head = SERVER_OK_HEAD;
+    database.head = NULL;
+    fixture_add_http(0, "database", database.port)->timeout_ms = 100;
+    add_main_check(gateway.port);
+    fixture_start();
+    fixture_until(9000, fails_as(GLBP_FAILURE_UNCLEAR));
+    ck_assert(!fixture.health[0].hung);
+    server_close(&gateway);
+    server_close(&database);
 }
 END_TEST
 
@@ -496,6 +533,9 @@ Suite *check_kinds_suite(void)
     tcase_add_test(kinds, the_kind_of_failure_follows_the_response);
     add_namespace_test(kinds, localhost_refuses_although_ipv6_is_disabled);
     tcase_add_loop_test(kinds, a_refusal_after_a_503_may_be_a_graceful_shutdown, 0, 2);
+    tcase_add_test(kinds,
+                   refusals_after_a_hang_and_a_503_show_a_crash_once_the_grace_period_has_passed);
+    tcase_add_test(kinds, a_dependency_that_times_out_does_not_show_that_the_gateway_hangs);
     tcase_add_test(kinds, a_refusal_by_a_dependency_does_not_show_that_the_gateway_is_gone);
     tcase_add_test(kinds, this_host_is_known_by_its_name_and_its_addresses);
     tcase_add_loop_test(

@@ -1,4 +1,5 @@
-/* Rule V9: the length of the grace period, from a check's settings and from the agent's roster. */
+/* Rules V9 and V16: the length of the grace period, from a check's settings and from the agent's
+ * roster. */
 #include "agent/forward/grace.h"
 #include "tests/unit/forward/forward_test.h"
 
@@ -56,11 +57,32 @@ START_TEST(v9_the_agent_can_set_the_grace_period_only_within_its_limits)
 }
 END_TEST
 
+/* Takes over the reference to `setting`, which may be NULL. Returns -1 for an invalid roster. */
+static int64_t hang_grace_from_roster_ms(json_t *setting)
+{
+    json_t *json = json_pack("{ss, sb, sb, s[], so*}", "node", "bff-1", "current", 1, "quorate", 1,
+                             "hosts", "hang_grace_ms", setting);
+    struct glbp_roster roster;
+    bool ok = glbp_roster_decode(json, &roster);
+    json_decref(json);
+    return ok ? (int64_t)roster.hang_grace_ms : -1;
+}
+
+START_TEST(v16_the_agent_sets_hang_grace_ms_and_an_older_one_leaves_it_at_0)
+{
+    ck_assert_int_eq(hang_grace_from_roster_ms(json_integer(3600000)), 3600000);
+    ck_assert_int_eq(hang_grace_from_roster_ms(NULL), 0);
+    ck_assert_int_eq(hang_grace_from_roster_ms(json_integer(3600001)), -1);
+    ck_assert_int_eq(hang_grace_from_roster_ms(json_integer(-1)), -1);
+}
+END_TEST
+
 TCase *forward_grace_tests(void)
 {
     TCase *tcase = tcase_create("grace");
     tcase_add_loop_test(tcase, v9_the_grace_period_grows_with_the_time_to_pass_again_from_7_to_20_s,
                         0, sizeof(checks) / sizeof(*checks));
     tcase_add_test(tcase, v9_the_agent_can_set_the_grace_period_only_within_its_limits);
+    tcase_add_test(tcase, v16_the_agent_sets_hang_grace_ms_and_an_older_one_leaves_it_at_0);
     return tcase;
 }

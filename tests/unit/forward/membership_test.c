@@ -1,5 +1,5 @@
-/* Rules V7, V9, V10, V12 and V13, as the second of three hosts applies them. The first host is its
- * predecessor, and the home of the only address. */
+/* Rules V7, V9, V10, V12, V13 and V16, as the second of three hosts applies them. The first host is
+ * its predecessor, and the home of the only address. */
 #include "agent/forward/membership.h"
 #include "tests/unit/forward/forward_test.h"
 
@@ -7,6 +7,8 @@
 #define GRACE_TICKS         (7000 / GLBP_TICK_MS)
 #define PATIENT_GRACE_TICKS (15750 / GLBP_TICK_MS)
 #define PATIENT_RECOVERY_MS 10000
+#define HANG_GRACE_MS       75000
+#define HANG_GRACE_TICKS    (HANG_GRACE_MS / GLBP_TICK_MS)
 
 enum { NOBODY = 0, FIRST = 1 << 0, THIRD = 1 << 2, BOTH = FIRST | THIRD };
 
@@ -53,6 +55,7 @@ static void set_up(void)
     roster = healthy_roster(3);
     memcpy(roster.node, "bff-2", sizeof("bff-2"));
     roster.hold_ms = 1000;
+    roster.hang_grace_ms = HANG_GRACE_MS;
     memset(&membership, 0, sizeof(membership));
     memset(&plan, 0, sizeof(plan));
     forwarders_run = true;
@@ -248,6 +251,7 @@ static void fail_checks(size_t index, enum glbp_failure failure)
 {
     set_state(&roster.hosts[index], GLBP_GATEWAY_DOWN);
     roster.hosts[index].failure = failure;
+    roster.hosts[index].hung = false;
     publish(&roster);
 }
 
@@ -255,6 +259,7 @@ static void recover(size_t index)
 {
     set_state(&roster.hosts[index], GLBP_GATEWAY_ACTIVE);
     roster.hosts[index].failure = GLBP_FAILURE_GONE;
+    roster.hosts[index].hung = false;
     publish(&roster);
 }
 
@@ -459,6 +464,171 @@ START_TEST(v7_a_host_without_an_agent_owns_nothing)
 }
 END_TEST
 
+static void hang(size_t index)
+{
+    fail_checks(index, GLBP_FAILURE_UNCLEAR);
+    roster.hosts[index].hung = true;
+    publish(&roster);
+}
+
+static void set_hang_grace(uint32_t hang_grace_ms)
+{
+    roster.hang_grace_ms = hang_grace_ms;
+    publish(&roster);
+}
+
+START_TEST(v16_a_hung_gateway_loses_new_connections_at_once_and_open_ones_after_hang_grace_ms)
+{
+    hang(0);
+    EXPECT(GLBP_HOLD_DOWN, 2, 3);
+    expect_grace_left(HANG_GRACE_TICKS);
+}
+END_TEST
+
+START_TEST(v16_a_hang_never_shortens_the_grace_period)
+{
+    set_hang_grace(_i == 0 ? 0 : 10000);
+    set_recovery(_i == 0 ? 0 : PATIENT_RECOVERY_MS);
+    hang(0);
+    expect_grace_left(_i == 0 ? GRACE_TICKS : PATIENT_GRACE_TICKS);
+}
+END_TEST
+
+/* A gateway that wakes up responds before it is up, and a restarted agent has no results yet. */
+START_TEST(v16_the_verdict_outlasts_other_failures)
+{
+    hang(0);
+    run_ticks(2 * GRACE_TICKS, BOTH);
+    fail_checks(0, (enum glbp_failure)_i);
+    expect_grace_left(HANG_GRACE_TICKS - 2 * GRACE_TICKS);
+}
+END_TEST
+
+START_TEST(v16_the_verdict_ends_when_the_gateway_is_up)
+{
+    hang(0);
+    run_ticks(100, BOTH);
+    recover(0);
+    run_ticks(1, BOTH);
+    fail_checks(0, GLBP_FAILURE_RESPONDS);
+    expect_grace_left(GRACE_TICKS);
+}
+END_TEST
+
+START_TEST(v16_a_check_that_flaps_without_passing_does_not_renew_the_period)
+{
+    for (int flaps = 0; flaps < 10; flaps++) {
+        hang(0);
+        run_ticks(100, BOTH);
+        fail_checks(0, GLBP_FAILURE_RESPONDS);
+        run_ticks(100, BOTH);
+    }
+    expect_grace_left(HANG_GRACE_TICKS - 2000);
+}
+END_TEST
+
+START_TEST(v16_a_hang_lengthens_the_period_of_a_503_unless_it_is_over)
+{
+    fail_checks(0, GLBP_FAILURE_RESPONDS);
+    run_ticks(GRACE_TICKS - 1, BOTH);
+    hang(0);
+    expect_grace_left(HANG_GRACE_TICKS - GRACE_TICKS + 1);
+    recover(0);
+    run_ticks(1, BOTH);
+    fail_checks(0, GLBP_FAILURE_RESPONDS);
+    run_ticks(GRACE_TICKS, BOTH);
+    hang(0);
+    run_ticks(1, BOTH);
+    EXPECT(GLBP_HOLD_DOWN, 2, 2);
+}
+END_TEST
+
+START_TEST(v16_a_hung_gateway_that_crashes_leaves_at_once)
+{
+    hang(0);
+    run_ticks(100, BOTH);
+    fail_checks(0, GLBP_FAILURE_GONE);
+    EXPECT(GLBP_HOLD_DOWN, 2, 2);
+}
+END_TEST
+
+START_TEST(v16_a_hung_gateway_outlasts_an_agent_restart_but_not_a_power_cut)
+{
+    hang(0);
+    run_ticks(2 * GRACE_TICKS, BOTH);
+    hang(0); /* the agent's last report, from which its time to restart counts */
+    roster.hosts[0].hung = false;
+    lose(0);
+    run_ticks(5000 / GLBP_TICK_MS, BOTH);
+    EXPECT(GLBP_HOLD_DOWN, 2, 3);
+    run_ticks(42, THIRD);
+    EXPECT(GLBP_HOLD_DOWN, 2, 2);
+}
+END_TEST
+
+START_TEST(v16_a_drain_keeps_the_connections_of_a_hung_gateway)
+{
+    hang(0);
+    run_ticks(100, BOTH);
+    roster.hosts[0].closing = true;
+    publish(&roster);
+    ck_assert_uint_eq(run_ticks(2 * HANG_GRACE_TICKS, BOTH), 0);
+    EXPECT(GLBP_HOLD_DRAIN, 2, 3);
+}
+END_TEST
+
+START_TEST(v16_if_all_gateways_hang_the_period_starts_when_the_first_is_up)
+{
+    for (size_t i = 0; i < roster.n; i++)
+        hang(i);
+    ck_assert_uint_eq(run_ticks(2 * HANG_GRACE_TICKS, BOTH), 0);
+    fail_checks(0, GLBP_FAILURE_RESPONDS);
+    recover(1);
+    recover(2);
+    expect_grace_left(HANG_GRACE_TICKS);
+}
+END_TEST
+
+START_TEST(v16_a_forwarder_that_restarts_begins_the_period_again)
+{
+    hang(0);
+    run_ticks(1000, BOTH);
+    memset(&membership, 0, sizeof(membership));
+    memset(&plan, 0, sizeof(plan));
+    publish(&roster);
+    expect_grace_left(HANG_GRACE_TICKS);
+}
+END_TEST
+
+START_TEST(v16_a_reload_changes_a_period_that_is_running)
+{
+    hang(0);
+    run_ticks(100, BOTH);
+    set_hang_grace(2 * HANG_GRACE_MS);
+    run_ticks(HANG_GRACE_TICKS, BOTH);
+    set_hang_grace(0);
+    expect_grace_left(1);
+}
+END_TEST
+
+static void add_hang_tests(TCase *tcase)
+{
+    tcase_add_test(
+        tcase, v16_a_hung_gateway_loses_new_connections_at_once_and_open_ones_after_hang_grace_ms);
+    tcase_add_loop_test(tcase, v16_a_hang_never_shortens_the_grace_period, 0, 2);
+    tcase_add_loop_test(tcase, v16_the_verdict_outlasts_other_failures, GLBP_FAILURE_UNCLEAR,
+                        FAILURES_END);
+    tcase_add_test(tcase, v16_the_verdict_ends_when_the_gateway_is_up);
+    tcase_add_test(tcase, v16_a_check_that_flaps_without_passing_does_not_renew_the_period);
+    tcase_add_test(tcase, v16_a_hang_lengthens_the_period_of_a_503_unless_it_is_over);
+    tcase_add_test(tcase, v16_a_hung_gateway_that_crashes_leaves_at_once);
+    tcase_add_test(tcase, v16_a_hung_gateway_outlasts_an_agent_restart_but_not_a_power_cut);
+    tcase_add_test(tcase, v16_a_drain_keeps_the_connections_of_a_hung_gateway);
+    tcase_add_test(tcase, v16_if_all_gateways_hang_the_period_starts_when_the_first_is_up);
+    tcase_add_test(tcase, v16_a_forwarder_that_restarts_begins_the_period_again);
+    tcase_add_test(tcase, v16_a_reload_changes_a_period_that_is_running);
+}
+
 TCase *forward_membership_tests(void)
 {
     TCase *tcase = tcase_create("membership");
@@ -500,5 +670,6 @@ TCase *forward_membership_tests(void)
     tcase_add_test(tcase, v9_the_grace_period_does_not_run_while_the_other_hosts_are_silent);
     tcase_add_test(tcase, v9_without_a_table_a_host_leaves_after_3_s_plus_hold_ms);
     tcase_add_test(tcase, v7_a_host_without_an_agent_owns_nothing);
+    add_hang_tests(tcase);
     return tcase;
 }
