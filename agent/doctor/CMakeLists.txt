@@ -10,6 +10,7 @@ add_library(glbp-doctor STATIC
     public.c
     relay_check.c
     request.c
+    site.c
     status.c
 )
 target_link_libraries(glbp-doctor PUBLIC glbp-cli glbp-forward)

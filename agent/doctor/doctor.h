@@ -23,6 +23,9 @@ void glbp_doctor_progress(const char *whom);
  */
 void glbp_doctor_page(json_t *findings, json_t *notes, const char *url, const char *origin);
 
+/* Adds a note if `origin` resolves to only one of a pool's `gateways`. Blocks for name lookups. */
+void glbp_doctor_site(json_t *notes, const json_t *gateways, const char *origin);
+
 /*
  * If the agent has http.url, requests its pools and gateways at their public URLs. `notes` is like
  * `findings`, but gets what a healthy site can cause too. Blocks for at most 5 s.

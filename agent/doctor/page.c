@@ -300,5 +300,6 @@ void glbp_doctor_page(json_t *findings, json_t *notes, const char *url, const ch
         json_decref(check_pool(&page, glbp_fmt_item(agent), &reply));
         glbp_doctor_request_fini(&reply);
     }
+    glbp_doctor_site(notes, json_object_get(pool, "gateways"), origin);
     json_decref(pool);
 }

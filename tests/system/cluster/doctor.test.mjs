@@ -1,7 +1,7 @@
 // glbpctl doctor: each mistake is planted, and has to be found; without one it finds nothing.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { appendFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { makeCertificate } from '../../support/cluster/certificate.mjs';
@@ -20,7 +20,7 @@ const outside = (i) => `203.0.113.${i}`;
 function worldOf(cluster) {
   const hosts = join(cluster.dir, 'hosts');
   const trusted = join(cluster.dir, 'trusted.crt');
-  writeFileSync(hosts, `127.0.0.1 localhost\n${outside(1)} shop.example.com\n`);
+  writeFileSync(hosts, `127.0.0.1 localhost\n${outside(100)} shop.example.com\n`);
   writeFileSync(trusted, '');
   const wrap = ['unshare', '--mount', 'sh', '-c', 'mount --bind "$0" /etc/hosts'
     + ' && mount --bind "$1" /etc/ssl/certs/ca-certificates.crt && shift && exec "$@"',
@@ -90,6 +90,38 @@ for (const [what, headers] of Object.entries({ 'with cookies': COOKIES,
       assert.deepEqual(doctor(cluster.hosts[0], ...args),
         { status: 0, lines: ['nothing is wrong'] });
   });
+
+clusterTest('glbpctl doctor notes a page that depends on one host', { n: 2, started: false, patch(config, i) {
+  patch(config, i);
+  const key = join(config.state_dir, '../../key');
+  if (i === 1) run(GLBPCTL, ['genkey', key]);
+  config.auth = { keys: [{ id: 1, file: key }] };
+} }, async (cluster) => {
+  const world = worldOf(cluster);
+  const [first, second] = cluster.hosts;
+  for (const host of cluster.hosts) await startFront(cluster, world, host);
+  const gatewayRecords = readFileSync(world.hosts, 'utf8').replace(/.*shop.*\n/, '');
+  const diagnose = (site, otherRecords = '') => {
+    writeFileSync(world.hosts, gatewayRecords + otherRecords + site.map((address) => `${address} shop.example.com\n`).join(''));
+    return doctor(first, `https://${name(1)}/pool/web`, '--origin', PAGE);
+  };
+  first.startAgent();
+  await cluster.until(now(), converged([first.name]), { timeout: 20000, what: 'a pool of one' });
+  assert.doesNotMatch(diagnose([outside(1)]).lines.join('\n'), /depends on one host/);
+  await cluster.revive(second);
+
+  const healthy = { status: 0, lines: ['nothing is wrong'] };
+  const noted = { status: 0, lines: [`note: ${PAGE}: the page depends on one host, bff-2, unless DNS moves it. `
+    + 'Give the site an address that survives any host, as in step 2 of docs/setup.md', ...healthy.lines] };
+  assert.deepEqual(diagnose([outside(2)]), noted);
+  assert.deepEqual(diagnose([outside(2), '2001:db8::2'], `2001:db8::2 ${name(2)}\n`), noted, 'one host with two addresses');
+  assert.deepEqual(diagnose([outside(1), outside(2)]), healthy, 'a record for each host');
+  assert.deepEqual(diagnose([outside(2), outside(100)]), healthy, 'a host and a virtual address');
+  assert.deepEqual(diagnose([outside(2)], `${outside(2)} ${name(1)}\n`).lines.filter((line) => line.includes('one host')), [],
+    'gateways that share an address');
+  assert.deepEqual(diagnose(['127.0.1.1'], `127.0.1.1 ${name(1)}\n`), healthy, "Debian's entry for the host's own name");
+  assert.deepEqual(diagnose([]), healthy, 'a name that does not resolve here');
+});
 
 // Only agents that lead, or may soon, ask the urls of others.
 const KNOWN_TO_SOME = /^this host: group web: the URL of bff-7 does not respond/;
