@@ -1,4 +1,5 @@
 // A gateway that responds with its host's name. Its health route fails while /run/unhealthy exists, and logs each failure's time.
+// It logs each request for /api/order, and exits at one for /api/crash.
 // Its other routes below /api/ return the status in /run/api, or hang if that is 0.
 import { existsSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
@@ -10,6 +11,11 @@ createServer((request, response) => {
   response.setHeader('Access-Control-Allow-Origin', '*');
   if (request.url === '/api/host') {
     response.end(hostname());
+  } else if (request.url.startsWith('/api/order?')) {
+    console.log(request.method, request.url);
+    response.end();
+  } else if (request.url.startsWith('/api/crash')) {
+    process.exit(1);
   } else if (request.url.startsWith('/api/')) {
     const status = existsSync('/run/api') ? Number(readFileSync('/run/api', 'utf8')) : 200;
     if (status) response.writeHead(status).end();

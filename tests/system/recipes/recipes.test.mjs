@@ -10,7 +10,7 @@ import { sleep } from '../../support/cluster/sh.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { pathOf, Recipe, stepsOf, TITLES } from './page.mjs';
-import { NGINX_CONFIG, reloadNginx, startNginx, startPrometheus } from './servers.mjs';
+import { HEALTH_PORT_CONFIG, NGINX_CONFIG, reloadNginx, startNginx, startPrometheus } from './servers.mjs';
 import { PLAIN_CONFIG, Site } from './site.mjs';
 
 const yaml = createRequire(import.meta.url)('/usr/share/nodejs/js-yaml');
@@ -479,18 +479,49 @@ describe('recipes', { concurrency: 4 }, () => {
 
   recipeTest('Share one IP address', async (recipe, site) => {
     const [bff1] = await site.install(recipe.take('jsonc'));
-    // The host that joins first gets the first slot, and with it the address.
-    for (const [index, host] of site.hosts.entries()) {
-      await host.start();
-      await bff1.untilWeights(Array(index + 1).fill(100));
-    }
+    await site.start();
+    await bff1.untilWeights([100, 100, 100]);
     await site.each((host) => host.startForwarder());
-    await bff1.root.type(recipe.take('console'));
     const request = recipe.take('console');
     await bff1.root.type(replace(request, '$ curl', `$ nsenter --net=/proc/${site.network.console.pid}/ns/net curl`));
     await eventually(async () => assert.deepEqual(await hostsBehind(site, 'http://10.0.0.101:3000', 60), ['bff-1', 'bff-2', 'bff-3']));
     await bff1.stopGateway();
     await eventually(async () => assert.deepEqual(await hostsBehind(site, 'http://10.0.0.101:3000', 60), ['bff-2', 'bff-3']));
+  });
+
+  recipeTest("Hide a crash with nginx's backups", async (recipe, site) => {
+    const [bff1, bff2, bff3] = await site.install(HEALTH_PORT_CONFIG);
+    const [upstream, location] = [recipe.take('nginx'), recipe.take('nginx')];
+    const send = async (method, path, count = 1) => (await site.network.client.run('curl', '-s', '--noproxy', '*', '-X', method,
+      '-o', '/dev/null', '-w', '%{http_code} ', `http://10.0.0.1${path}?[1-${count}]`)).trim().split(' ');
+    const ordersOf = ({ gateways }) => gateways.get(3000).text().match(/^POST .*/gm) ?? [];
+    await site.each(startNginx);
+    await site.start();
+    await bff1.untilWeights([100, 100, 100]);
+    await bff1.stopGateway();
+    assert.deepEqual(await send('POST', '/api/order'), ['502'], 'the control has no backups');
+
+    await site.each(async (host) => {
+      await host.root.save(upstream, '/etc/nginx/conf.d/bff.conf');
+      await reloadNginx(host, '', location);
+    });
+    await bff3.root.run('glbpctl drain all');
+    await bff1.untilWeights([0, 100, 0]);
+    assert.deepEqual(await send('POST', '/api/order', 10), Array(10).fill('200'));
+    const orders = [bff2, bff3].flatMap(ordersOf);
+    assert.deepEqual([orders.length, new Set(orders).size], [10, 10], 'each order is applied once');
+    assert.notDeepEqual(ordersOf(bff3), [], 'backups ignore drains');
+    assert.equal(await bff2.root.run("curl -s -o /dev/null -w '%{http_code}' http://bff-1:8008/health"), '502');
+
+    await bff1.startGateway();
+    assert.deepEqual(await hostsBehind(site, 'http://10.0.0.1', 10), ['bff-1'], 'a BFF that is back gets its requests at once');
+
+    // A POST that crashes its BFF is not sent again, but a GET is.
+    assert.deepEqual(await send('POST', '/api/crash'), ['502']);
+    assert.deepEqual(await hostsBehind(site, 'http://10.0.0.1', 10), ['bff-2', 'bff-3']);
+    await bff1.startGateway();
+    assert.deepEqual(await send('GET', '/api/crash'), ['502']);
+    await eventually(() => assert.ok(site.hosts.every(({ gateways }) => gateways.get(3000).exit)));
   });
 
   recipeTest('Prefer one host as the leader', async (recipe, site) => {

@@ -17,23 +17,26 @@ export const NGINX_CONFIG = `// /etc/glbpd/gateway.json
   "groups": [ { "name": "web", "url": "http://\${HOSTNAME}.example.com" } ]
 }`;
 
+/** The check goes through glbpd-health.conf. */
+export const HEALTH_PORT_CONFIG = NGINX_CONFIG.replace('.example.com', ':8008');
+
 /** A host's PATH lacks the unpacked servers. */
 const pathOfProgram = (name) => run('which', [name]).trim();
 
-function saveSite(host, lines = 'include glbpd-server.conf;') {
+function saveSite(host, lines = 'include glbpd-server.conf;', api = 'proxy_pass http://127.0.0.1:3000;') {
   return host.root.save(`# /etc/nginx/conf.d/shop.conf
     server {
       listen 80;
       server_name shop.example.com;
       ${lines}
-      location /api/ { proxy_pass http://127.0.0.1:3000; }
+      location /api/ { ${api} }
     }`);
 }
 
 export async function startNginx(host) {
   await host.root.run(`rm -rf /etc/nginx; mkdir -p /etc/nginx/conf.d /run/nginx
     ln -s '${pathOfProgram('nginx')}' /usr/local/bin/nginx
-    cd '${INSTALL}/nginx'; cp glbpd.conf /etc/nginx/conf.d; cp glbpd-*.conf /etc/nginx`);
+    cd '${INSTALL}/nginx'; cp *.conf /etc/nginx; mv /etc/nginx/glbpd{,-health}.conf /etc/nginx/conf.d`);
   await host.root.save(`# /etc/nginx/nginx.conf
     user dev; pid /run/nginx.pid; error_log stderr; events {}
     http { access_log /run/nginx/access.log; ${nginxTempPaths('/run/nginx')} include conf.d/*.conf; }`);
@@ -42,10 +45,13 @@ export async function startNginx(host) {
   await eventually(() => host.root.run('curl -s http://127.0.0.1'));
 }
 
-/** Puts these lines in place of the site's `include`, or else restores that. Resolves when the old worker has exited. */
-export async function reloadNginx(host, lines) {
+/**
+ * Puts `lines` in place of the site's `include`, and `api` in place of its `proxy_pass`. Whatever is omitted is restored.
+ * Resolves when the old worker has exited.
+ */
+export async function reloadNginx(host, lines, api) {
   const worker = Number(await host.root.run('pgrep -P "$(cat /run/nginx.pid)"'));
-  await saveSite(host, lines);
+  await saveSite(host, lines, api);
   await host.root.run('nginx -s reload');
   await eventually(() => host.root.run(`test ! -e /proc/${worker}`));
 }
