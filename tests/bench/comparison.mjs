@@ -12,7 +12,8 @@ export async function requestRate(namespace, ...argv) {
   return Number(/Requests\/sec:\s*(\S+)/.exec(output)[1]);
 }
 
-function select(list, known) {
+/** The names in a comma-separated option, or all that are known. Exits on an unknown one. */
+export function select(list, known) {
   const names = list?.split(',') ?? Object.keys(known);
   const unknown = names.find((name) => !Object.hasOwn(known, name));
   if (unknown === undefined) return names;

@@ -1,0 +1,168 @@
+// Hosts on which nginx serves a shop over HTTP/2, in front of a BFF that records what it applies.
+import assert from 'node:assert/strict';
+import { writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { Host } from '../../addresses/host.mjs';
+import { KeepalivedHost } from '../../addresses/keepalived.mjs';
+import { sleep } from '../../cluster/sh.mjs';
+import { nginxTempPaths, writeNginxFiles } from '../../nginx.mjs';
+import { eventually } from '../../wait.mjs';
+
+export const SHOP = 'shop.example.com';
+const BFF = fileURLToPath(new URL('../../browser/journal-bff.mjs', import.meta.url));
+/** The process groups of the running nginxes. A worker survives the SIGKILL of its master. */
+const nginxGroups = new Set();
+
+function killNginx(group) {
+  if (!nginxGroups.delete(group)) return;
+  try {
+    process.kill(-group, 'SIGKILL');
+  } catch (error) {
+    if (error.code !== 'ESRCH') throw error;
+  }
+}
+
+process.on('exit', () => nginxGroups.forEach(killNginx));
+
+/** The lines of the `http` block and of the API's location. */
+function upstream(backups) {
+  if (!backups) return { http: '', location: 'proxy_pass http://127.0.0.1:3000;' };
+  return {
+    http: `upstream bff { server 127.0.0.1:3000 max_fails=0; ${[1, 2, 3].map((n) => `server 10.0.0.${n}:3000 backup;`).join(' ')} }`,
+    location: 'proxy_pass http://bff; proxy_connect_timeout 1s;',
+  };
+}
+
+/** Adds nginx and the BFF to a class of hosts. `nginxLines` has what a setup adds to each block of the site. */
+const withShop = (Base) => class extends Base {
+  nginxLines = { http: '', server: '', location: 'proxy_set_header Host $host;' };
+
+  #writeNginxConfig() {
+    const { dir, site, nginxLines } = this;
+    const api = upstream(site.options.backups);
+    writeNginxFiles(dir);
+    writeFileSync(join(dir, 'nginx.conf'), `
+      daemon off; user root; pid ${dir}/nginx.pid;
+      events { worker_connections 4096; }
+      http {
+        ${nginxTempPaths(dir)}
+        access_log ${dir}/access.log;
+        types { text/html html; text/javascript js; }
+        ${nginxLines.http}
+        ${api.http}
+        server {
+          listen 443 ssl http2;
+          server_name ${SHOP};
+          ${nginxLines.server}
+          ssl_certificate ${site.dir}/tls.crt;
+          ssl_certificate_key ${site.dir}/tls.key;
+          location / { root ${site.dir}/page; }
+          location /api/ {
+            ${api.location}
+            ${nginxLines.location}
+          }
+        }
+      }\n`);
+  }
+
+  get nginx() {
+    return ['nginx', '-e', 'stderr', '-c', join(this.dir, 'nginx.conf')];
+  }
+
+  command(service) {
+    if (service === 'app') return [process.execPath, BFF, this.name, '0.0.0.0', 3000, join(this.site.dir, 'journal')];
+    return service === 'nginx' ? ['setsid', ...this.nginx] : super.command(service);
+  }
+
+  start(...services) {
+    if (services.includes('nginx')) this.#writeNginxConfig();
+    super.start(...services);
+    if (!services.includes('nginx')) return;
+    const { pid, exited } = this.processes.nginx;
+    nginxGroups.add(pid);
+    void exited.then(() => killNginx(pid));
+  }
+
+  /** The BFF finishes its requests before it exits. */
+  async restartBff() {
+    await this.restart('app');
+    await eventually(() => this.get(3000, '/health'));
+  }
+};
+
+/** keepalived has its default timers. */
+export class KeepalivedShop extends withShop(KeepalivedHost) {
+  services = ['app', 'nginx', 'keepalived'];
+
+  /** The backups serve meanwhile, so the address need not move. */
+  deploy() {
+    return this.restartBff();
+  }
+}
+
+class GlbpdShop extends withShop(Host) {
+  /** `group` has the settings that an experiment adds. */
+  configure(group) {
+    const { http, ...own } = this.settings();
+    super.configure({ http, groups: [{ name: 'web', ...own, ...this.site.options.group, ...group }] });
+  }
+
+  async assertSettled() {
+    const [{ gateways }] = (await this.status()).groups;
+    assert.deepEqual(gateways.map(({ state }) => state), this.site.hosts.map(() => 'active'));
+    await super.assertSettled();
+  }
+
+  async deploy() {
+    await this.ctl('drain', 'all', '--wait');
+    await this.closeConnections?.();
+    await this.restartBff();
+    await this.ctl('undrain', 'all', '--wait');
+  }
+}
+
+/** A virtual address, with the site's own files unchanged. */
+export class AddressShop extends GlbpdShop {
+  services = ['app', 'nginx', 'forwarder', 'agent'];
+  nginxLines = { ...this.nginxLines, http: 'include glbpd-health.conf;' };
+
+  settings() {
+    const checks = ['http://127.0.0.1:8008/health', 'tcp://127.0.0.1:443'];
+    return { http: { listen: '127.0.0.1:8080' }, url: `http://10.0.0.${this.number}:8008`, checks, addresses: this.site.addresses, ports: [443] };
+  }
+
+  /** As in "Behind nginx" of docs/deploys.md. */
+  async closeConnections() {
+    await this.net.run(...this.nginx, '-s', 'reload');
+    await sleep(2000);
+  }
+}
+
+/** The browser client's host, with the shipped nginx files. */
+export class ClientShop extends GlbpdShop {
+  services = ['app', 'nginx', 'agent'];
+  nginxLines = {
+    http: 'include glbpd.conf;',
+    server: 'include glbpd-server.conf;',
+    location: 'proxy_set_header Host $glbpd_host; include glbpd-proxy.conf;',
+  };
+
+  get domain() {
+    return `${this.name}.example.com`;
+  }
+
+  settings() {
+    const url = `https://${this.domain}`;
+    const checks = [{ url: 'https://127.0.0.1/health', headers: { Host: this.domain }, verify: false }];
+    return { http: { url, cors: [`https://${SHOP}`] }, url, checks };
+  }
+
+  /** Agents probe each other's URLs, so they get the site's names and certificate in a mount namespace of their own. */
+  command(service) {
+    if (service !== 'agent') return super.command(service);
+    writeFileSync(join(this.dir, 'hosts'), this.site.hosts.map(({ number, domain }) => `10.0.0.${number} ${domain}\n`).join(''));
+    const script = 'mount --bind "$1" /etc/hosts && mount --bind "$2" /etc/ssl/certs/ca-certificates.crt && shift 2 && exec "$@"';
+    return ['unshare', '--mount', 'sh', '-c', script, 'sh', join(this.dir, 'hosts'), join(this.site.dir, 'tls.crt'), ...super.command(service)];
+  }
+}

@@ -1,0 +1,38 @@
+// An app that sends POSTs without an idempotency key, through fetch or through glbp-client, and never retries.
+import { createGlbp } from '../../../../client/src/index.ts';
+
+const POSTS_PER_SECOND = 10;
+const requests = [];
+let send = (path, init) => fetch(path, init);
+let timer;
+
+/** Sends one POST. Its entry in `requests` gets `ms` when it ends, and `node` or `error`. */
+async function post(path) {
+  const request = { id: crypto.randomUUID(), path, sentAt: Date.now() };
+  requests.push(request);
+  try {
+    const response = await send(path, { method: 'POST', headers: { 'Content-Type': 'application/json' }, body: JSON.stringify(request.id) });
+    if (response.ok) request.node = (await response.json()).node;
+    else request.error = String(response.status);
+  } catch (error) {
+    request.error = error.outcomeUnknown ? 'outcome unknown' : error.message;
+  }
+  request.ms = Date.now() - request.sentAt;
+  return request;
+}
+
+window.app = {
+  post,
+  requests: () => requests,
+  useClient(options) {
+    const glbp = createGlbp(options);
+    glbp.start();
+    send = (path, init) => glbp.fetch(path, init);
+    window.app.hasPool = () => Boolean(glbp.pool);
+  },
+  startOrders(path) {
+    requests.length = 0;
+    timer = setInterval(() => post(path), 1000 / POSTS_PER_SECOND);
+  },
+  stopOrders: () => clearInterval(timer),
+};

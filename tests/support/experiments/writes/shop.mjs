@@ -1,0 +1,98 @@
+// A site of three hosts, and a page in Chromium that orders from it.
+import assert from 'node:assert/strict';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { build } from 'esbuild';
+import { makeCertificate } from '../../cluster/certificate.mjs';
+import { Talker } from '../../cluster/process.mjs';
+import { sleep } from '../../cluster/sh.mjs';
+import { eventually, until } from '../../wait.mjs';
+import { SHOP } from './hosts.mjs';
+
+const TAB = fileURLToPath(new URL('tab.mjs', import.meta.url));
+const PAGE = fileURLToPath(new URL('page.js', import.meta.url));
+/** Longer than nginx's timeout and the longest grace period together. */
+const LONGEST_WAIT_MS = 150_000;
+
+export class Shop {
+  /** The host that served the page before the fault. */
+  host;
+
+  constructor(site) {
+    this.site = site;
+    this.usesClient = Boolean(site.hosts[0].domain);
+  }
+
+  async start() {
+    const { site } = this;
+    const { cert } = makeCertificate(join(site.dir, 'tls'), '*.example.com');
+    await build({ entryPoints: [PAGE], bundle: true, format: 'esm', outdir: join(site.dir, 'page') });
+    writeFileSync(join(site.dir, 'page/index.html'), '<!doctype html><script type="module" src="/page.js"></script>\n');
+    for (const host of site.hosts) host.start(...host.services);
+
+    const names = this.usesClient
+      ? [`${SHOP}=10.0.0.1`, ...site.hosts.map(({ domain, number }) => `${domain}=10.0.0.${number}`)]
+      : [`${SHOP}=${site.addresses[0]}`];
+    site.clients = new Talker(site.network.client.argv(process.execPath, TAB, cert, ...names), { log: join(site.dir, 'tab.log') });
+    await site.settled();
+    await this.openPage();
+  }
+
+  /** Calls a function of page.js. */
+  async page(command, argument) {
+    return (await this.site.clients.ask({ command, argument })).result;
+  }
+
+  async openPage() {
+    assert.equal(await this.page('open', `https://${SHOP}/`), 'h2');
+    if (this.usesClient) {
+      const gateways = this.site.hosts.map(({ domain }) => `https://${domain}`);
+      await this.page('useClient', { gateways, agents: gateways.map((url) => `${url}/pool/web`), credentials: 'include', sharedSessions: true });
+      await until('the client has a pool', () => this.page('hasPool'));
+    }
+    const { node, error } = await this.page('post', '/api/orders');
+    assert.equal(error, undefined);
+    this.host = this.site.hosts.find(({ name }) => name === node);
+  }
+
+  /** Arranges the slowest case for a power cut: the page's host is also the leader, and holds any address. */
+  async concentrate() {
+    const { site } = this;
+    if (!this.usesClient) {
+      const holder = await eventually(() => site.holderOf(site.addresses[0]));
+      for (let pages = 1; this.host !== holder; pages++) {
+        assert.ok(pages < 50, 'no page was served by the holder');
+        await this.openPage();
+      }
+    }
+    if (!this.host.processes.agent) return;
+    this.host.configure({ priority: 200, preempt: { enabled: true } });
+    await this.host.ctl('reload');
+    await until('the host leads', async () => await site.leader() === this.host);
+    await site.settled();
+  }
+
+  /** Stops ordering, and resolves with all requests once each has ended. `applied` counts a request's entries in the journal. */
+  async finish() {
+    await this.page('stopOrders');
+    const requests = await until('every request ends', async () => {
+      const all = await this.page('requests');
+      if (all.every(({ ms }) => ms !== undefined)) return all;
+      return sleep(500);
+    }, LONGEST_WAIT_MS);
+    const applied = (await this.#finalJournal()).split('\n').filter(Boolean).map((line) => JSON.parse(JSON.parse(line).body));
+    return requests.map((request) => ({ ...request, applied: applied.filter((id) => id === request.id).length }));
+  }
+
+  /** A BFF may still apply copies for which nobody waits, so this waits until each one responds and the journal stops growing. */
+  #finalJournal() {
+    const read = () => readFileSync(join(this.site.dir, 'journal'), 'utf8');
+    return until('the BFFs are idle', async () => {
+      await Promise.all(this.site.hosts.filter(({ processes }) => processes.app).map((host) => host.get(3000, '/health')));
+      const before = read();
+      await sleep(500);
+      return read() === before && before;
+    });
+  }
+}
