@@ -28,6 +28,7 @@ struct glbp_net {
     struct glbp_local_address binding; /* what the sockets are opened for */
     bool open;                         /* the sockets are open */
     uint64_t gone_since_ms;            /* since when open sockets have no usable address, or 0 */
+    uint64_t changed_ms;               /* when the kernel last reported a change */
     bool must_reopen;                  /* the multicast membership may have been lost */
     /* The logged reason for having no socket, or "". */
     char why[sizeof((struct glbp_local_address *)NULL)->why];

@@ -4,6 +4,7 @@
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/param.h>
 #include <syslog.h>
 
 #include "agent/base/addr.h"
@@ -285,11 +286,15 @@ static void report_link(struct glbp_net *net)
     callbacks->on_link(callbacks->ctx, link, own);
 }
 
+/* An overlay network gets its address first and its routes a little later, and the watch ignores
+ * such routes. So after a change the checks are a hello apart, and their interval then doubles. */
 static void schedule_check(struct glbp_net *net)
 {
     bool waits = !net->open || net->gone_since_ms != 0 || net->failing_since_ms != 0 ||
                  (has_no_peers(net) && net->peerless_ticks < PEERLESS_TICKS);
-    check_in(net, waits ? hello_ms(net->config) : CHECK_MS);
+    uint64_t soon_ms = hello_ms(net->config);
+    uint64_t unchanged_ms = glbp_clock_mono_ms() - net->changed_ms;
+    check_in(net, waits ? soon_ms : MIN(MAX(soon_ms, unchanged_ms), CHECK_MS));
 }
 
 static void on_tick(uv_timer_t *timer)
@@ -307,6 +312,7 @@ static void on_tick(uv_timer_t *timer)
 static void on_change(void *ctx, bool lost)
 {
     struct glbp_net *net = ctx;
+    net->changed_ms = glbp_clock_mono_ms();
     net->must_reopen = net->must_reopen || lost;
     settle_or_log(net);
     build_unicast(net); /* zones and this host's addresses may have changed */
@@ -450,6 +456,7 @@ int glbp_net_new(uv_loop_t *loop, const struct glbp_config *config,
     net->loop = loop;
     net->config = glbp_config_ref(config);
     net->callbacks = *callbacks;
+    net->changed_ms = glbp_clock_mono_ms(); /* at boot, one may just have happened */
     net->unicast_callbacks = (struct glbp_udp_callbacks){net, on_unicast, on_broken};
     net->multicast_callbacks = (struct glbp_udp_callbacks){net, on_multicast, on_broken};
     int result = glbp_watch_init(&net->watch, loop, on_change, net);
