@@ -14,6 +14,16 @@
 
 /* ---- results of checks ---- */
 
+/* A corrected check keeps its verdict, but not the 429s and outages of its former request. */
+static void carry_over(struct glbp_track *track, const struct glbp_track *old, bool same_request)
+{
+    *track = *old;
+    if (same_request)
+        return;
+    track->view.rate_limited_ms = 0;
+    track->view.recent_outages = 0;
+}
+
 /* Creates one track per configured check, with the results that it had in `before`. */
 static bool rebuild_tracks(struct glbp_agent *agent, size_t index, const struct glbp_config *before)
 {
@@ -30,7 +40,9 @@ static bool rebuild_tracks(struct glbp_agent *agent, size_t index, const struct 
         size_t known =
             before != NULL ? glbp_check_find(&before->groups[index], section, i) : SIZE_MAX;
         if (known < group->tracks_n)
-            tracks[i] = group->tracks[known];
+            carry_over(&tracks[i], &group->tracks[known],
+                       glbp_check_is_same_request(&before->groups[index].checks[known],
+                                                  &section->checks[i]));
         (void)snprintf(tracks[i].name, sizeof(tracks[i].name), "%s", section->checks[i].name);
         tracks[i].view.name = tracks[i].name;
         tracks[i].view.last = tracks[i].last;

@@ -81,6 +81,13 @@ static bool had_died(const struct glbp_event *event, const struct glbp_member_vi
            now.mono_ms < event->at.mono_ms + DYING_MS;
 }
 
+/* The protocol drops a warning without an event when the member gets another URL, or returns. */
+static bool is_withdrawn(const struct glbp_event *event, const struct glbp_member_view *member)
+{
+    return (event->kind == GLBP_EV_URL && !member->url_warned) ||
+           (event->kind == GLBP_EV_ONEWAY && !member->oneway_warned);
+}
+
 static bool is_over(const struct glbp_group_facts *group, const struct glbp_event *event,
                     struct glbp_now now)
 {
@@ -90,7 +97,8 @@ static bool is_over(const struct glbp_group_facts *group, const struct glbp_even
         event->kind != GLBP_EV_CONFIG_DIFFERS)
         return false;
     const struct glbp_member_view *member = glbp_facts_member(group, event->node);
-    return member == NULL || !member->alive || had_died(event, member, now) ||
+    return member == NULL || !member->alive || is_withdrawn(event, member) ||
+           had_died(event, member, now) ||
            (event->kind == GLBP_EV_CONFIG_DIFFERS && !still_differs(group, event, member));
 }
 

@@ -132,7 +132,7 @@
     X(GLBP_COND_PEER_NEVER_HEARD, "peer_never_heard", "NOSOCKET", WARNING, LOGGED, \
       "peer %s has never responded since this agent started", \
       "run glbpd there, list this host in its transport.peers, and allow UDP in the firewalls" \
-      GLBP_IF_MOVED) \
+      GLBP_IF_MOVED "; if it is this host's own address behind NAT, set transport.advertise to it") \
     X(GLBP_COND_PEER_MISSING, "peer_missing", "MEMBER", WARNING, LOGGED, \
       "peer %s is missing", \
       "restore that host, or remove it from transport.peers and reload" GLBP_IF_MOVED) \

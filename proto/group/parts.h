@@ -17,6 +17,7 @@ struct glbp_probing {
     bool dead;             /* a probe was refused or too many failed, and none has passed since */
     bool failed;           /* probes marked it down, and its agent has not reported since */
     bool warned;           /* a warning about the unresponsive URL is in effect */
+    bool inconclusive;     /* the last probe had no result, because of a fault on this host */
     bool closed;           /* the last probe found nothing there that could take requests */
     bool outlived;         /* it responded after its agent fell silent */
     bool path_works;       /* the health path has passed since the gateway last became healthy */

@@ -10,7 +10,7 @@
 #include "proto/text.h"
 
 #define IDLE_MS           60000 /* between probes while the agent reports */
-#define STOPPED_MS        10000 /* the same, while its URL has stopped responding */
+#define TROUBLED_MS       10000 /* the same, while an operator may be correcting a fault */
 #define REQUESTED_MS      1000  /* the same, while a node requests probes (rule G18) */
 #define REQUEST_HOLDS     3     /* a request for probes outlasts an election */
 #define FALL              2     /* consecutive failures that take a gateway down, by default */
@@ -81,11 +81,11 @@ static uint64_t idle_interval_ms(const struct glbp_group *group, const struct gl
     bool failing = (member->probing.reach & GLBP_REACH_FAILING) != 0;
     const struct glbp_gateway *gateway =
         requested || failing ? glbp_pool_find(&group->table, member->node) : NULL;
-    if (gateway == NULL)
-        return IDLE_MS;
-    if (requested && (failing || glbp_pool_weight(&group->table, gateway) > 0))
+    if (gateway != NULL && requested && (failing || glbp_pool_weight(&group->table, gateway) > 0))
         return REQUESTED_MS;
-    return glbp_pool_url_stopped(gateway) ? STOPPED_MS : IDLE_MS;
+    bool stopped = gateway != NULL && glbp_pool_url_stopped(gateway);
+    return stopped || member->probing.warned || member->probing.inconclusive ? TROUBLED_MS
+                                                                             : IDLE_MS;
 }
 
 /* Queues a probe of the member if one is due. Returns when to check again. */
@@ -297,9 +297,14 @@ void glbp_probe_record(struct glbp_group *group, const char *node, enum glbp_pro
                        uint32_t status)
 {
     struct glbp_member *member = glbp_member_find(group, node);
-    if (member == NULL || result == GLBP_PROBE_NONE)
+    if (member == NULL)
         return;
     struct glbp_probing *probing = &member->probing;
+    probing->inconclusive = result == GLBP_PROBE_NONE;
+    if (probing->inconclusive) {
+        group->probes.due_ms = 0; /* the next probe may now be due sooner */
+        return;
+    }
     struct glbp_probing before = *probing;
     bool unconfirmed = is_unconfirmed(group, member);
     if (result == GLBP_PROBE_ANSWERED && passes(member, status, unconfirmed))

@@ -127,6 +127,12 @@ void happen(struct glbp_event event)
     static struct glbp_output out = {.table_changed = true, .events_n = 1};
     event.at = world.facts.now;
     out.events[0] = event;
+    /* The protocol marks the member when it emits one of these warnings. */
+    struct glbp_member_view *member = &world.members[strcmp(event.node, "bff-3") == 0];
+    if (event.kind == GLBP_EV_URL)
+        member->url_warned = event.to == 0;
+    if (event.kind == GLBP_EV_ONEWAY)
+        member->oneway_warned = event.to != 0;
     glbp_history_step(&world.group, &out, event.at.mono_ms, &sink);
 }
 

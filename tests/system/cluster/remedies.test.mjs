@@ -1,0 +1,206 @@
+// Each row causes a fault, waits for its conditions, applies the remedy, and waits until no host reports anything.
+// The suites `forward` and `entry` have the conditions of those modes, and tests/unit/diagnose those that end after a set time.
+import { copyFileSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { describe } from 'node:test';
+import { makeCertificate } from '../../support/cluster/certificate.mjs';
+import { writeKey } from '../../support/cluster/faults.mjs';
+import { glbpctl } from '../../support/cluster/installed.mjs';
+import { ip4 } from '../../support/cluster/net.mjs';
+import { Process } from '../../support/cluster/process.mjs';
+import { now } from '../../support/cluster/sh.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { until } from '../../support/wait.mjs';
+
+const AT_ONCE_MS = 3000;
+const NEXT_RETRY_MS = 10000;
+const PAST = '2020-01-01T00:00:00Z';
+const [LEADER, THIRD] = [0, 2];
+
+function reload(host) {
+  host.writeConfig();
+  return glbpctl(host, 'reload');
+}
+
+async function stop(host, signal) {
+  host.kill(signal);
+  await host.agent.exited;
+}
+
+async function restart(host) {
+  await stop(host, 'SIGTERM');
+  host.startAgent();
+}
+
+function firewall({ cluster: { net }, i }, hook, match) {
+  net.run(net.namespace(i), ['nft', '-f', '-'],
+    { input: `table ip firewall { chain rules { type filter hook ${hook} priority 0; ${match} drop; }; }\n` });
+}
+
+const openFirewall = ({ cluster: { net }, i }) => net.run(net.namespace(i), ['nft', 'delete table ip firewall']);
+const ip = ({ cluster: { net }, i }, command) => net.run(net.namespace(i), ['ip', ...command.split(' ')]);
+const group = (settings) => (config) => Object.assign(config.groups[0], settings);
+const check = (settings) => (config) => Object.assign(config.groups[0].checks[0], settings);
+const wrongPort = (config) => { config.groups[0].url = config.groups[0].url.replace(':3000', ':3001'); };
+const tlsFiles = (host, name, options) => {
+  const { cert, key } = makeCertificate(join(host.dir, `${name}-${options?.since ?? 0}`), name, options);
+  return { certificate: cert, key };
+};
+
+/** A wrong setting, which is corrected with each of `by`. `starts`: the agent reads it only when it starts. */
+function mistake(codes, edit, { starts = false, by = starts ? [restart] : [reload, restart], on = THIRD } = {}) {
+  return by.map((apply) => {
+    let correct;
+    return {
+      codes, on, how: apply.name,
+      cause(host) {
+        correct = structuredClone(host.config);
+        edit(host.config, host);
+        return starts ? restart(host) : reload(host);
+      },
+      remedy(host) {
+        host.config = correct;
+        return apply(host);
+      },
+    };
+  });
+}
+
+const fault = (codes, cause, remedy, options) => ({ codes, cause, remedy, on: THIRD, how: 'repair', ...options });
+
+const GATEWAYS = [
+  mistake(['url_fails'], wrongPort),
+  mistake(['url_fails'], wrongPort, { on: LEADER }),
+  mistake(['check_down', 'gateway_down'], check({ url: 'http://127.0.0.1:3001/health' })),
+  mistake(['check_inconclusive'], (config, host) => {
+    writeFileSync(join(host.dir, 'ca.pem'), '');
+    check({ url: 'https://127.0.0.1:3000/health', ca: join(host.dir, 'ca.pem') })(config);
+  }, { by: [reload] }),
+  mistake(['check_rate_limited'], check({ url: 'http://127.0.0.1:3429/health' })),
+  mistake(['check_gets_page'], check({ url: 'http://127.0.0.1:3200/health' }), { by: [reload] }),
+  mistake(['file_present'], (config) => config.groups[0].checks.push({ file: '/dev/null' }), { by: [reload] }),
+  fault(['drained'], (host) => glbpctl(host, 'drain', 'web'), (host) => glbpctl(host, 'undrain', 'web')),
+  fault(['weight_zero'], (host) => glbpctl(host, 'weight', 'web', '0'), (host) => glbpctl(host, 'weight', 'web', 'auto')),
+  fault(['no_gateway'], ({ cluster }) => Promise.all(cluster.hosts.map((host) => host.fault({ status: 503 }))),
+    ({ cluster }) => Promise.all(cluster.hosts.map((host) => host.fault({ status: 0 })))),
+  fault(['url_fails'], (host) => {
+    ip(host, `address add ${ip4(33)}/24 dev eth0`);
+    firewall(host, 'input', `ip daddr ${ip4(33)}`);
+    host.config.groups[0].url = `http://${ip4(33)}:3000`;
+    return reload(host);
+  }, openFirewall, { bar: NEXT_RETRY_MS }),
+  fault(['url_stopped'], (host) => {
+    firewall(host, 'input', `ip daddr ${ip4(33)}`);
+    return glbpctl(host, 'doctor'); // makes the others probe now
+  }, (host) => {
+    host.config.groups[0].url = `http://${ip4(host.i)}:3000`;
+    return reload(host);
+  }, { how: 'reload' }),
+];
+
+const SETTINGS = [
+  mistake(['peer_differs', 'leader_differs'], group({ timers: { hello_ms: 500, hold_ms: 3000 } })),
+  mistake(['leader_differs'], group({ refresh_ms: 7000 }), { on: LEADER }),
+  mistake(['peer_differs'], group({ url: `http://${ip4(1)}:3000` })),
+  mistake(['peer_differs'], (config) => { config.url_allow = [`http://${ip4(3)}:*`, config.http.url]; }),
+  mistake(['group_name'], group({ name: 'shop' }), { starts: true }),
+  mistake(['too_many_agents'], group({ max_members: 2 }), { starts: true }),
+  mistake(['duplicate_name'], (config) => { config.node = 'bff-2'; }, { starts: true }),
+  mistake(['reload_failed'], (config) => { config.nod = 1; }),
+  mistake(['restart_needed'], (config) => { config.http.threads = 1; }),
+  mistake(['listener'], (config) => { config.http.haproxy_agent = '0.0.0.0:3000'; }, { starts: true }),
+  mistake(['permissive'], (config) => { config.auth.mode = 'permissive'; }),
+  mistake(['no_keys', 'rejected'], (config) => { delete config.auth; }),
+  mistake(['rejected'], (config, host) => { config.auth.keys[0].file = writeKey(host.dir, 1, 'another'); }),
+  mistake(['key_pending'], (config, host) => config.auth.keys.push({ id: 2, file: writeKey(host.dir, 2, 'next') })),
+  mistake(['key_expired'], (config) => { config.auth.keys[0].send_until = PAST; }),
+];
+
+const HOST = [
+  mistake(['socket'], (config) => { config.transport.listen = `${ip4(99)}:3222`; }, { starts: true }),
+  mistake(['peer_never_heard'], (config) => config.transport.peers.push(ip4(99)), { by: [reload] }),
+  fault(['agent_stopped'], (host) => stop(host, 'SIGTERM'), (host) => host.startAgent()),
+  fault(['agent_silent'], (host) => stop(host, 'SIGKILL'), (host) => host.startAgent()),
+  fault(['minority', 'peer_deaf', 'second_leader'], (host) => firewall(host, 'input', 'udp dport 3222'), openFirewall),
+  fault(['peer_deaf', 'peer_indirect'], (host) => firewall(host, 'input', `ip saddr ${ip4(2)} udp dport 3222`), (host) => {
+    openFirewall(host);
+    return restart(host);
+  }, { how: 'restart' }),
+  fault(['filtered'], (host) => firewall(host, 'output', 'udp dport 3222'), openFirewall, { bar: NEXT_RETRY_MS }),
+  fault(['cut_off'], (host) => ip(host, 'route del 10.77.0.0/24'), (host) => ip(host, 'route add 10.77.0.0/24 dev eth0')),
+  fault(['state_file'], async (host) => {
+    renameSync(host.config.state_dir, `${host.config.state_dir}.away`);
+    writeFileSync(host.config.state_dir, '');
+    await glbpctl(host, 'weight', 'web', '50');
+  }, (host) => {
+    rmSync(host.config.state_dir);
+    mkdirSync(host.config.state_dir);
+  }, { bar: NEXT_RETRY_MS }),
+  mistake(['certificate'], (config, host) => { config.http.tls = tlsFiles(host, 'bff.test', { since: 89 }); }),
+  mistake(['certificate_name'], (config, host) => { config.http.tls = tlsFiles(host, 'other.test'); }),
+  fault(['certificate_rejected'], (host) => {
+    copyFileSync(host.config.http.tls.certificate, join(host.dir, 'good.crt'));
+    writeFileSync(host.config.http.tls.certificate, 'garbage');
+  }, (host) => {
+    host.config.http.tls.certificate = join(host.dir, 'good.crt');
+    return reload(host);
+  }, { how: 'reload', bar: NEXT_RETRY_MS }),
+];
+
+/** The codes that any running agent reports. The rows together are a series of outages, which is remembered on purpose. */
+async function reported({ hosts }) {
+  const codes = await Promise.all(hosts.filter(({ agent }) => !agent.exit).map(async (host) => {
+    const { code, body } = await host.get('/status', { port: 8081 });
+    return code === 200 ? JSON.parse(body).conditions.map((condition) => condition.code) : ['(no status)'];
+  }));
+  return codes.flat().filter((code) => !code.endsWith('_flapping'));
+}
+
+async function untilHealthy(cluster, what) {
+  let codes;
+  await until(() => `${what}; still ${codes}`, async () => {
+    codes = await reported(cluster);
+    if (codes.length > 0) return false;
+    const { avg, standby, gateways } = (await cluster.hosts[LEADER].status()).groups[0];
+    return avg === 'bff-1' && standby === 'bff-2' && gateways.filter(({ state }) => state === 'active').length === 3;
+  });
+}
+
+function patch(config, i) {
+  const dir = join(config.state_dir, '..');
+  config.auth = { keys: [{ id: 1, file: writeKey(join(dir, '..'), 1, 'shared') }] };
+  config.http.url = 'https://bff.test';
+  config.http.tls = tlsFiles({ dir }, 'bff.test');
+  Object.assign(config.groups[0], { priority: 200 - i, preempt: { enabled: true, delay_ms: 0 } });
+}
+
+/** A port 3xxx responds with the status xxx, and an HTML page. */
+const OTHER_SERVERS = `for (const status of [200, 429])
+  http.createServer((_, response) => response.writeHead(status, { 'Content-Type': 'text/html' }).end('<!DOCTYPE html>')).listen(3000 + status)`;
+
+describe('a condition ends after its remedy', { concurrency: 3 }, () => {
+  for (const [name, rows] of Object.entries({ gateways: GATEWAYS, settings: SETTINGS, 'the host': HOST })) {
+    clusterTest(name, { n: 3, started: false, period: 1000, timeout: 400000, peers: [1, 2, 3].map(ip4), patch }, async (cluster, t) => {
+      cluster.tools.push(new Process(cluster.hosts[THIRD].argv(['node', '-e', OTHER_SERVERS]), { log: join(cluster.dir, 'servers.log') }));
+      for (const host of cluster.hosts) {
+        host.config.transport.peers = [...host.config.transport.peers];
+        host.startAgent();
+      }
+      await untilHealthy(cluster, 'the start');
+      for (const { codes, on, how, cause, remedy, bar = AT_ONCE_MS } of rows.flat()) {
+        const host = cluster.hosts[on];
+        const what = `${codes} to end after a ${how} of ${host.name}`;
+        await cause(host);
+        let seen;
+        await until(() => `${codes} among ${seen}`, async () => {
+          seen = await reported(cluster);
+          return codes.every((code) => seen.includes(code));
+        });
+        await remedy(host);
+        const at = now();
+        await untilHealthy(cluster, what);
+        within(t, what, now() - at, bar);
+      }
+    });
+  }
+});
