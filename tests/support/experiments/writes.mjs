@@ -22,13 +22,11 @@ const FAILOVER_MS = 8000;
 // A fault has inject(shop), which hits the host that serves the page, and may have prepare(shop).
 // With `orderMs`, a BFF works on each order for that long before it applies it.
 
-/** The BFF is killed, and nginx stays up. The result has the time by which it was gone, as `crashedAt`. */
+/** The BFF is killed, and nginx stays up. */
 export const crash = {
   async inject({ host }) {
     await host.stop('app', 'SIGKILL');
-    const crashedAt = Date.now();
     await sleep(FAILOVER_MS);
-    return { crashedAt };
   },
 };
 

@@ -6,6 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { Host } from '../../addresses/host.mjs';
 import { KeepalivedHost } from '../../addresses/keepalived.mjs';
 import { sleep } from '../../cluster/sh.mjs';
+import { readPage } from '../../markdown.mjs';
 import { nginxTempPaths, writeNginxFiles } from '../../nginx.mjs';
 import { eventually } from '../../wait.mjs';
 
@@ -28,10 +29,8 @@ process.on('exit', () => nginxGroups.forEach(killNginx));
 /** The lines of the `http` block and of the API's location. */
 function upstream(backups) {
   if (!backups) return { http: '', location: 'proxy_pass http://127.0.0.1:3000;' };
-  return {
-    http: `upstream bff { server 127.0.0.1:3000 max_fails=0; ${[1, 2, 3].map((n) => `server 10.0.0.${n}:3000 backup;`).join(' ')} }`,
-    location: 'proxy_pass http://bff; proxy_connect_timeout 1s;',
-  };
+  const recipe = readPage('docs/recipes.md').section("Hide a crash with nginx's backups");
+  return { http: recipe.code({ containing: 'upstream bff' }), location: recipe.code({ containing: 'proxy_connect_timeout' }) };
 }
 
 /** Adds nginx and the BFF to a class of hosts. `nginxLines` has what a setup adds to each block of the site. */
