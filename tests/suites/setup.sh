@@ -2,7 +2,9 @@
 root=yes
 builds=(release)
 packages=(chromium curl dbus-x11 libnss3-tools iproute2 openssl)
-servers=(nginx)
+php=8.4
+! grep -q '^12' /etc/debian_version || php=8.2
+servers=(nginx "php$php-fpm")
 node_modules=(tests client/example tests/system/setup)
 
 run() {

@@ -59,10 +59,23 @@ test("at a host's name", async (t) => {
     assert.ok((await send(`${host.url}/api/redirect`)).headers.includes(`Location: ${orders}`));
   });
 
-  await t.test('redirects to other names stay as they are', async () => {
-    for (const [from, to] of [[host.url, `${site.url}.other.test/`], [host.url, `${site.url}:8443/`], [site.url, 'https:///orders']]) {
-      const { headers } = await send(`${from}/api/elsewhere?to=${to}`);
-      assert.ok(headers.includes(`Location: ${to}`), headers.join('\n'));
+  async function assertRedirects(from, to, expected, headers) {
+    const response = await send(`${from}/api/elsewhere?to=${encodeURIComponent(to)}`, { headers });
+    assert.deepEqual(response.headers.filter((line) => line.startsWith('Location')), [`Location: ${expected}`]);
+  }
+
+  await t.test("a redirect to the site's origin without a slash stays at the host, except in a navigation", async () => {
+    for (const rest of ['', '?from=logout', '#/login', ':443']) {
+      await assertRedirects(host.url, site.url + rest, host.url + rest);
+      await assertRedirects(host.url, site.url + rest, site.url + rest, { 'Sec-Fetch-Mode': 'navigate' });
+      await assertRedirects(site.url, site.url + rest, site.url + rest);
     }
+    await assertRedirects(host.url, site.url.replace('https', 'http'), host.url);
+  });
+
+  await t.test('redirects to other names stay as they are', async () => {
+    for (const rest of ['.other.test/', '.other.test', 'ing?from=logout', '@other.test', ':8443/', ':8443', ':4430'])
+      await assertRedirects(host.url, site.url + rest, site.url + rest);
+    await assertRedirects(site.url, 'https:///orders', 'https:///orders');
   });
 });

@@ -36,6 +36,7 @@ export function authPage(fetch) {
   return {
     gateway,
     logIn: async (user) => pathOf(await post('/api/auth/callback/credentials', { user, callbackUrl: '/api/auth/session' })),
+    logOut: async () => pathOf(await post('/api/auth/signout', { callbackUrl: location.origin })),
     write: async (data) => (await post('/api/auth/session', { data })).status,
     read: () => get('/api/auth/session'),
     async link() {

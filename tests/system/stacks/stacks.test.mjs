@@ -88,6 +88,13 @@ for (const [name, stack] of Object.entries(STACKS)) {
   });
 }
 
+test("Auth.js logs out with a redirect to the site's origin, which has no slash", async (t) => {
+  const { user } = await openAdopted(t, STACKS['Auth.js']);
+  await user('logIn', 'alice');
+  assert.equal(await user('logOut'), '/');
+  assert.equal(await user('read'), null);
+});
+
 test('Auth.js cannot log in if a cookie gets a Domain and keeps its __Host- prefix', async (t) => {
   const { user } = await openAdopted(t, STACKS['Auth.js'], { env: { KEEP_HOST_PREFIX: '1' } });
   assert.equal(await user('logIn', 'alice'), '/api/auth/signin');

@@ -28,9 +28,10 @@ function statusOf({ method, headers }, path, allowed) {
  * - `health`: the path of that route. `host.healthPath` overrides it.
  * - `cors(origin, site)` returns the value of Access-Control-Allow-Origin, if any.
  * - `ownOrigin(request, host)` returns the origin in its absolute redirect from …/redirect to …/orders.
+ * - `landing` replaces the path of that redirect.
  * - `needsHttps`: it redirects requests that nginx has not marked as HTTPS.
  */
-export const createBff = ({ health = '/health', cors, ownOrigin = originFromHost, needsHttps } = {}) => (host, server) => {
+export const createBff = ({ health = '/health', cors, ownOrigin = originFromHost, landing, needsHttps } = {}) => (host, server) => {
   server.on('upgrade', greetWebSocket);
   return (request, response) => {
     const { method, headers } = request;
@@ -45,7 +46,7 @@ export const createBff = ({ health = '/health', cors, ownOrigin = originFromHost
     if (path === (host.healthPath ?? health)) return response.writeHead(host.isUnready ? 503 : 200).end();
     if (path.endsWith('/health')) return response.writeHead(404).end();
     if (path.endsWith('/redirect'))
-      return response.writeHead(302, { Location: ownOrigin(request, host) + path.replace(/redirect$/, 'orders') }).end();
+      return response.writeHead(302, { Location: ownOrigin(request, host) + (landing ?? path.replace(/redirect$/, 'orders')) }).end();
     const received = siteHeaders(headers);
     response.setHeader('X-Received', new URLSearchParams(received).toString());
     response.writeHead(statusOf(request, path, allowed), {

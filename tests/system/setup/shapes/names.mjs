@@ -89,6 +89,15 @@ const REDIRECTS = {
     steps: [adaptRedirect('/new/;', `$& proxy_set_header Host $glbpd_host; ${INCLUDE}`)],
     otherwise: LOST_REDIRECT,
   },
+  "a redirect to the site's origin without a slash": {
+    file: siteWith({}),
+    bff: { landing: '' },
+    needs: { 'proxy_redirect $glbpd_bare_site': LOST_REDIRECT },
+  },
+  "a redirect to the site's origin with its port and a query, but without a slash": {
+    file: siteWith({ headers: 'proxy_set_header Host $host:$server_port;' }),
+    bff: { landing: '?from=logout' },
+  },
   'a BFF that redirects to its own port': {
     file: siteWith({}),
     bff: redirectsToItsPort,

@@ -19,10 +19,12 @@ export const includeProxy = {
 /** Nearly every site takes these. */
 export const HOST_STEPS = [renameHost, includeProxy];
 
+export const takeHostSteps = (config) => HOST_STEPS.reduce((text, step) => step.site(text), config);
+
 /** `lines` are shared with other sites, so the site's block gets a changed copy in place of `target`. */
 export const copySharedHeaders = (lines, target) => ({
   listed: renameHost.listed,
-  site: (config) => change(config, target, () => HOST_STEPS.reduce((text, step) => step.site(text), lines)),
+  site: (config) => change(config, target, () => takeHostSteps(lines)),
 });
 
 /** The advice in the comment of glbpd-proxy.conf. */

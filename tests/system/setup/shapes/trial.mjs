@@ -16,6 +16,9 @@ function listLines({ site, nginxFile }) {
   return run('sh', ['-c', command]);
 }
 
+/** The response to a write at the site's own name. A visit has ended the BFF, so nginx cannot deliver it. */
+const writeInOutage = (site, login) => send(`${site.url}/api/cart`, { method: 'POST', headers: { Origin: site.url, ...login } });
+
 /** Resolves with what the site does without glbpd. nginx is restarted to reset its rate limits and caches. */
 async function runControl(host, { file, login, socket, before = {}, read = 200 }, visit) {
   const { site } = host;
@@ -33,7 +36,7 @@ async function runControl(host, { file, login, socket, before = {}, read = 200 }
     assert.match(app.write.body, /"PUT".*"session=alice".*"north"/);
     assert.deepEqual([app.read.etag, app.write.status, app.conflict.status], ['"7"', 200, 412]);
   }
-  return { lines, responses, app };
+  return { lines, responses, app, outage: await writeInOutage(site, login) };
 }
 
 /** The status of /health, requested as the check does. */
@@ -113,4 +116,5 @@ export async function tryShape(t, shape, ownSteps, visit) {
   await host.untilInRotation(true);
   const actual = await visit({ ...shape, site, origin: host.url });
   assertSameVisit(actual, { app: control.app, routes: { stream: 'pool', pool: 200, probe: 200 } });
+  assert.deepEqual(await writeInOutage(site, shape.login), control.outage);
 }
