@@ -150,6 +150,7 @@ const CASES = {
   ccc7eaba: WITH_DRAIN_ORDER,
   58983889: WITH_DRAIN_ORDER,
   '30775f16': WITH_DRAIN_ORDER,
+  c1f49d09: WITH_DRAIN_ORDER,
 };
 
 function skipReason(release) {
