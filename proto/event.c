@@ -95,7 +95,7 @@ static uint64_t number_of(char code, const struct glbp_event *event)
         return event->silent_ms;
     default:
         GLBP_ASSERT(code == 'l');
-        return event->limit_ms;
+        return event->limit;
     }
 }
 

@@ -8,7 +8,7 @@
 /* Each row has the constant, the log mnemonic, the syslog severity (3 error, 4 warning, 5 notice, 6
  * info, 7 debug) and the message. A message may refer to fields of the event:
  *   %n node        %o other        %k slot       %a addr       %p stamp
- *   %t term        %v value        %b before     %s silent_ms  %l limit_ms
+ *   %t term        %v value        %b before     %s silent_ms  %l limit
  *   %f %g          from and to, as states of a node
  *   %x %y          from and to, as states of a gateway
  *   %w             the reason in parentheses, if there is one
@@ -124,7 +124,8 @@ struct glbp_event {
     uint64_t term;
     uint64_t value, before;
     uint64_t draining; /* of GLBP_EV_POOL: the draining gateways that keep their traffic */
-    uint64_t silent_ms, limit_ms;
+    uint64_t silent_ms;
+    uint64_t limit; /* a hold time in ms, a full weight or a number of members; JSON: limit_ms */
     const char *detail; /* NULL; the caller may set it to the error of a probe */
 };
 

@@ -197,7 +197,7 @@ static void json_fields(struct glbp_text *line, const struct glbp_event *event)
         uint64_t value;
     } numbers[] = {{"slot", event->slot},           {"term", event->term},
                    {"value", event->value},         {"before", event->before},
-                   {"silent_ms", event->silent_ms}, {"limit_ms", event->limit_ms},
+                   {"silent_ms", event->silent_ms}, {"limit_ms", event->limit},
                    {"draining", event->draining}};
     json_event_name(line, event->kind);
     if (event->reason != GLBP_WHY_NONE)

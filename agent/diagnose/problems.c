@@ -111,7 +111,7 @@ static struct glbp_finding finding_of(const struct glbp_group_facts *group,
     detail[0] = '\0';
     if (event->kind == GLBP_EV_MINORITY)
         (void)snprintf(detail, GLBP_PARAMETER_SIZE, "%" PRIu64 " of %" PRIu64, event->value,
-                       event->limit_ms);
+                       event->limit);
     if (event->kind == GLBP_EV_ONEWAY) {
         const struct glbp_node_history *entry = glbp_history_find(group->history, event->node);
         finding.value = entry != NULL ? entry->addr.port : group->status.report.addr.port;

@@ -15,7 +15,7 @@ add_library(glbp-forward STATIC
     packet.c
     path.c
     path_socket.c
-    path_test.c
+    path_tester.c
     path_verdict.c
     ping_history.c
     pinger.c

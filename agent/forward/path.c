@@ -31,7 +31,7 @@ enum glbp_path_state glbp_path_state_of(const struct glbp_path *path, const char
 {
     enum glbp_path_state state = GLBP_PATH_UNTESTED;
     for (size_t family = 0; family < GLBP_PATH_FAMILIES; family++) {
-        const struct glbp_path_test *test = &path->tests[family];
+        const struct glbp_path_tester *test = &path->tests[family];
         for (size_t i = 0; i < test->n; i++)
             if (strcmp(test->hosts[i].node, node) == 0)
                 state = worse(state, test->hosts[i].state);
@@ -73,10 +73,10 @@ __attribute__((format(printf, 2, 3))) static void warn(struct glbp_path_warnings
 static void warn_of_ports(const struct glbp_path *path, size_t family, size_t host,
                           struct glbp_path_warnings *warnings)
 {
-    const struct glbp_path_test *test = &path->tests[family];
-    uint64_t closed = glbp_path_test_closed_ports(test, host);
+    const struct glbp_path_tester *test = &path->tests[family];
+    uint64_t closed = glbp_path_tester_closed_ports(test, host);
     if (family > 0 && host < path->tests[0].n)
-        closed &= ~glbp_path_test_closed_ports(&path->tests[0], host);
+        closed &= ~glbp_path_tester_closed_ports(&path->tests[0], host);
     if (closed == 0)
         return;
     char address[GLBP_ADDR_TEXT_SIZE];
@@ -93,10 +93,10 @@ static void collect_warnings(const struct glbp_path *path, struct glbp_path_warn
     if (glbp_path_is_fault(state))
         warn(warnings, "this host does not spread connections: %s", glbp_path_state_text(state));
     for (size_t family = 0; family < GLBP_PATH_FAMILIES; family++) {
-        const struct glbp_path_test *test = &path->tests[family];
+        const struct glbp_path_tester *test = &path->tests[family];
         for (size_t i = 0; i < test->n; i++) {
             warn_of_ports(path, family, i, warnings);
-            if (glbp_path_test_lacks_route(test, i))
+            if (glbp_path_tester_lacks_route(test, i))
                 warn(warnings,
                      "%s has no default route for %s, so it passes clients that it cannot reach on "
                      "to another host; restore the route",
@@ -129,20 +129,20 @@ static void update_warnings(struct glbp_forward_group *group)
 
 static void update_detour(struct glbp_forward_group *group, size_t family)
 {
-    const struct glbp_path_test *test = &group->path.tests[family];
+    const struct glbp_path_tester *test = &group->path.tests[family];
     struct glbp_detour *detour = family == 0 ? &group->path.detours.v4 : &group->path.detours.v6;
     if (detour->resets != test->verdict.resets)
         glbp_log(LOG_NOTICE, "FORWARD", "%s Grp %u %s %s connections that this host does not know",
                  group->name, group->id, test->verdict.resets ? "resets" : "again relays",
                  family_names[family]);
     detour->resets = test->verdict.resets;
-    detour->closed_ports = glbp_path_test_closed_ports(test, test->self);
+    detour->closed_ports = glbp_path_tester_closed_ports(test, test->self);
 }
 
 /* Returns false if the group has no address of that IP version. */
 static bool prepare_test(struct glbp_forward_group *group, size_t family)
 {
-    struct glbp_path_test *test = &group->path.tests[family];
+    struct glbp_path_tester *test = &group->path.tests[family];
     for (size_t i = 0; i < group->addresses.n && test->ports == NULL; i++) {
         if (glbp_addr_is_v4(&group->addresses.items[i]) != (family == 0))
             continue;
@@ -158,7 +158,7 @@ static bool prepare_test(struct glbp_forward_group *group, size_t family)
 
 static void step(struct glbp_forward_group *group, size_t family, uint64_t now_ms)
 {
-    struct glbp_path_test *test = &group->path.tests[family];
+    struct glbp_path_tester *test = &group->path.tests[family];
     int result = glbp_path_socket_open(&group->path.sockets[family], group->link, &test->service);
     if (result != 0) {
         glbp_log_limited(&group->path.error_log, now_ms, LOG_WARNING, "FORWARD",
@@ -166,9 +166,9 @@ static void step(struct glbp_forward_group *group, size_t family, uint64_t now_m
         test->due_ms = now_ms + GLBP_PATH_ROUND_MS;
         return;
     }
-    glbp_path_test_follow(test, &group->membership.roster, &group->plan,
-                          glbp_netlink_has_default_route(family == 0));
-    glbp_path_test_step(test, now_ms);
+    glbp_path_tester_follow(test, &group->membership.roster, &group->plan,
+                            glbp_netlink_has_default_route(family == 0));
+    glbp_path_tester_step(test, now_ms);
     update_detour(group, family);
 }
 
@@ -178,7 +178,7 @@ void glbp_path_run(struct glbp_forward_group *group, uint64_t now_ms)
     bool can_step = group->ports.n > 0 && group->plan.current && group->written.size > 0;
     bool stepped = false;
     for (size_t family = 0; family < GLBP_PATH_FAMILIES; family++) {
-        struct glbp_path_test *test = &group->path.tests[family];
+        struct glbp_path_tester *test = &group->path.tests[family];
         if (group->path.sockets[family].link != NULL)
             glbp_path_socket_receive(&group->path.sockets[family], test);
         if (can_step && now_ms >= test->due_ms && prepare_test(group, family)) {

@@ -19,7 +19,7 @@ struct glbp_path_warnings {
 /* Zeroed at first. */
 struct glbp_path {
     struct glbp_path_socket sockets[GLBP_PATH_FAMILIES]; /* IPv4, IPv6 */
-    struct glbp_path_test tests[GLBP_PATH_FAMILIES];
+    struct glbp_path_tester tests[GLBP_PATH_FAMILIES];
     bool blocked; /* this host's firewall drops relayed segments for some address and port */
     struct glbp_detours detours; /* what the rules should be */
     struct glbp_path_warnings warnings;

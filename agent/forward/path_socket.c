@@ -129,12 +129,12 @@ static bool has_overflowed(const struct glbp_path_socket *path)
            counters.tp_drops > 0;
 }
 
-void glbp_path_socket_receive(struct glbp_path_socket *path, struct glbp_path_test *test)
+void glbp_path_socket_receive(struct glbp_path_socket *path, struct glbp_path_tester *test)
 {
     bool overflowed = has_overflowed(path);
     for (int i = 0; i < READS_MAX; i++) {
         if (overflowed)
-            glbp_path_test_overflow(test);
+            glbp_path_tester_overflow(test);
         uint8_t bytes[GLBP_SEGMENT_MAX];
         struct sockaddr_ll from = {0};
         socklen_t from_len = sizeof(from);
@@ -146,7 +146,7 @@ void glbp_path_socket_receive(struct glbp_path_socket *path, struct glbp_path_te
         struct glbp_raw_segment segment;
         if ((outgoing || from.sll_pkttype == PACKET_HOST) &&
             glbp_raw_read_segment(bytes, (size_t)len, &segment))
-            glbp_path_test_hear(test, &segment, outgoing);
+            glbp_path_tester_hear(test, &segment, outgoing);
     }
     if (path->watching != (test->watch_rounds > 0))
         (void)watch_outgoing(path, !path->watching); /* it worked when the socket was opened */

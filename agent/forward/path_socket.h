@@ -4,7 +4,7 @@
 #define GLBP_FORWARD_PATH_SOCKET_H
 
 #include "agent/forward/link.h"
-#include "agent/forward/path_test.h"
+#include "agent/forward/path_tester.h"
 
 /* Zeroed at first. */
 struct glbp_path_socket {
@@ -24,6 +24,6 @@ void glbp_path_socket_close(struct glbp_path_socket *path);
 glbp_path_send_fn glbp_path_socket_send;
 
 /* Passes a bounded number of captured segments to the test. */
-void glbp_path_socket_receive(struct glbp_path_socket *path, struct glbp_path_test *test);
+void glbp_path_socket_receive(struct glbp_path_socket *path, struct glbp_path_tester *test);
 
 #endif

@@ -9,7 +9,7 @@
 #include <string.h>
 
 #include "agent/base/addr.h"
-#include "agent/forward/path_test.h"
+#include "agent/forward/path_tester.h"
 #include "proto/err.h"
 
 #define BEFORE_RAW      "priority -310"

@@ -185,7 +185,7 @@ static void explain_loss(struct glbp_group *group, struct glbp_event *event)
     if (avg == NULL)
         return;
     event->silent_ms = group->tick_ms - avg->claim.announced_ms;
-    event->limit_ms = avg->report.hold_ms;
+    event->limit = avg->report.hold_ms;
     if (avg->resigned)
         event->reason = GLBP_WHY_AVG_RESIGNED;
     else if (avg->claim.since == 0)
@@ -206,7 +206,7 @@ static void explain(struct glbp_group *group, enum glbp_reason why, struct glbp_
         memcpy(event->node, group->me.node, sizeof(event->node));
     } else if (why == GLBP_WHY_STALLED) {
         event->silent_ms = group->now.mono_ms - group->stall.begun_ms;
-        event->limit_ms = group->config.hold_ms;
+        event->limit = group->config.hold_ms;
     }
 }
 

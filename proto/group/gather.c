@@ -29,7 +29,7 @@ static void warn_too_large(struct glbp_group *group)
     memcpy(event->node, claims->avg, sizeof(event->node));
     event->reason = GLBP_WHY_MAX_MEMBERS;
     event->value = group->msg.total;
-    event->limit_ms = group->config.max_members;
+    event->limit = group->config.max_members;
 }
 
 enum glbp_reject glbp_gather_check(struct glbp_group *group)

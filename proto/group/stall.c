@@ -19,7 +19,7 @@ bool glbp_stall_notice(struct glbp_group *group)
         stall->begun_ms = before_ms;
     struct glbp_event *event = glbp_emit(group, GLBP_EV_STALL);
     event->value = gap_ms;
-    event->limit_ms = group->config.hold_ms;
+    event->limit = group->config.hold_ms;
     return true;
 }
 

@@ -89,7 +89,7 @@ START_TEST(event_as_text)
     lost.to = GLBP_ACTIVE;
     lost.reason = GLBP_WHY_AVG_LOST;
     lost.silent_ms = 1003;
-    lost.limit_ms = 1000;
+    lost.limit = 1000;
     lost.term = 1796000000000;
     memcpy(lost.node, "bff-1", 6);
     char line[GLBP_LOG_LINE_SIZE];

@@ -36,7 +36,7 @@ END_TEST
 static void lose_majority(uint32_t status)
 {
     world.group.status.minority = true;
-    happen((struct glbp_event){.kind = GLBP_EV_MINORITY, .to = 1, .value = 2, .limit_ms = 3});
+    happen((struct glbp_event){.kind = GLBP_EV_MINORITY, .to = 1, .value = 2, .limit = 3});
     for (size_t i = 0; i < 2; i++) {
         lose_agent(i, status == 0 ? GLBP_GATEWAY_DOWN : GLBP_GATEWAY_SUSPECT);
         glbp_history_probe(&world.history, world.members[i].node, status, GLBP_FAULT_OTHER,

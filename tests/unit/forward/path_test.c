@@ -2,7 +2,7 @@
 #include <netinet/tcp.h>
 
 #include "agent/forward/firewall.h"
-#include "agent/forward/path_test.h"
+#include "agent/forward/path_tester.h"
 #include "tests/unit/forward/forward_test.h"
 
 static const struct {
@@ -77,7 +77,7 @@ static const struct scenario {
 };
 
 static const struct scenario *scenario;
-static struct glbp_path_test tests[3];
+static struct glbp_path_tester tests[3];
 static uint64_t now_ms;
 
 static void respond(size_t server, const struct glbp_raw_segment *syn)
@@ -89,7 +89,7 @@ static void respond(size_t server, const struct glbp_raw_segment *syn)
                                         .to = syn->from,
                                         .acknowledgement = syn->sequence + 1,
                                         .flags = TH_ACK | (closed ? TH_RST : TH_SYN)};
-    glbp_path_test_hear(&tests[syn->from.ip[15] - 1], &response, false);
+    glbp_path_tester_hear(&tests[syn->from.ip[15] - 1], &response, false);
 }
 
 static void relay(size_t host, struct glbp_raw_segment syn)
@@ -98,10 +98,10 @@ static void relay(size_t host, struct glbp_raw_segment syn)
     size_t next = (host + 1) % scenario->n;
     syn.ttl = 1;
     if (fault != GLBP_PATH_QUEUE && tests[host].watch_rounds > 0)
-        glbp_path_test_hear(&tests[host], &syn, true);
+        glbp_path_tester_hear(&tests[host], &syn, true);
     if (fault == GLBP_PATH_QUEUE || fault == GLBP_PATH_NETWORK)
         return;
-    glbp_path_test_hear(&tests[next], &syn, false);
+    glbp_path_tester_hear(&tests[next], &syn, false);
     if (syn.from.ip[15] != next + 1)
         respond(next, &syn);
 }
@@ -120,7 +120,7 @@ static int deliver(void *ctx, const struct glbp_raw_segment *sent, const struct 
     size_t host = hop->ip[15] - 1U;
     if (host == 0 && scenario->fault == GLBP_PATH_STATEFUL && segment.flags == TH_ACK)
         return 0;
-    glbp_path_test_hear(&tests[host], &segment, false);
+    glbp_path_tester_hear(&tests[host], &segment, false);
     if (segment.window == GLBP_PATH_TRIAL_WINDOW)
         relay(host, segment);
     else if (segment.flags == TH_SYN && segment.ttl == 1)
@@ -139,9 +139,9 @@ static void start(const struct scenario *chosen, bool v6, unsigned routed)
         struct glbp_roster roster = healthy_roster(scenario->n);
         struct glbp_plan plan = {.current = false};
         plan_for(&plan, &addresses, &roster, i);
-        tests[i] = (struct glbp_path_test){
+        tests[i] = (struct glbp_path_tester){
             .service = addresses.items[v6 ? 1 : 0], .ports = &ports, .send = deliver};
-        glbp_path_test_follow(&tests[i], &roster, &plan, (routed >> i & 1) != 0);
+        glbp_path_tester_follow(&tests[i], &roster, &plan, (routed >> i & 1) != 0);
     }
 }
 
@@ -150,7 +150,7 @@ static void run_rounds(uint64_t rounds)
     for (uint64_t end_ms = now_ms + rounds * GLBP_PATH_ROUND_MS; now_ms < end_ms; now_ms += 50)
         for (size_t i = 0; i < scenario->n; i++)
             if (now_ms >= tests[i].due_ms)
-                glbp_path_test_step(&tests[i], now_ms);
+                glbp_path_tester_step(&tests[i], now_ms);
 }
 
 START_TEST(v15_a_fault_is_found_on_its_own_host_alone)
@@ -161,10 +161,10 @@ START_TEST(v15_a_fault_is_found_on_its_own_host_alone)
     ck_assert_int_eq(tests[1].hosts[0].state, scenario->verdict);
     ck_assert(!glbp_path_is_fault(tests[1].verdict.state));
     for (size_t i = 0; i < scenario->n; i++) {
-        ck_assert_uint_eq(glbp_path_test_closed_ports(&tests[i], 0), scenario->declined);
-        ck_assert_uint_eq(glbp_path_test_closed_ports(&tests[i], 1), 0);
-        ck_assert(glbp_path_test_lacks_route(&tests[i], 0));
-        ck_assert(!glbp_path_test_lacks_route(&tests[i], 1));
+        ck_assert_uint_eq(glbp_path_tester_closed_ports(&tests[i], 0), scenario->declined);
+        ck_assert_uint_eq(glbp_path_tester_closed_ports(&tests[i], 1), 0);
+        ck_assert(glbp_path_tester_lacks_route(&tests[i], 0));
+        ck_assert(!glbp_path_tester_lacks_route(&tests[i], 1));
     }
 }
 END_TEST
@@ -185,9 +185,9 @@ START_TEST(v15_a_port_is_closed_after_two_refusals)
     static const struct scenario first_refuses = {.n = 3, .fault = GLBP_PATH_WORKS, .closed = 1};
     start(&first_refuses, false, ~0U);
     run_rounds(1);
-    ck_assert_uint_eq(glbp_path_test_closed_ports(&tests[1], 0), 0);
+    ck_assert_uint_eq(glbp_path_tester_closed_ports(&tests[1], 0), 0);
     run_rounds(1);
-    ck_assert_uint_eq(glbp_path_test_closed_ports(&tests[1], 0), 2);
+    ck_assert_uint_eq(glbp_path_tester_closed_ports(&tests[1], 0), 2);
 }
 END_TEST
 
@@ -195,8 +195,8 @@ START_TEST(v15_a_default_route_is_not_missed_if_no_host_has_one)
 {
     start(&scenarios[0], false, 0);
     run_rounds(3);
-    ck_assert(!glbp_path_test_lacks_route(&tests[0], 0));
-    ck_assert(!glbp_path_test_lacks_route(&tests[0], 1));
+    ck_assert(!glbp_path_tester_lacks_route(&tests[0], 0));
+    ck_assert(!glbp_path_tester_lacks_route(&tests[0], 1));
 }
 END_TEST
 

@@ -12,8 +12,8 @@
  *
  * So a host learns about its own path without any other host having to relay. No handshake reaches
  * a gateway: the relaying host drops the ACK, and the client resets the half-open connection. */
-#ifndef GLBP_FORWARD_PATH_TEST_H
-#define GLBP_FORWARD_PATH_TEST_H
+#ifndef GLBP_FORWARD_PATH_TESTER_H
+#define GLBP_FORWARD_PATH_TESTER_H
 
 #include "agent/forward/ownership.h"
 #include "agent/forward/path_verdict.h"
@@ -71,7 +71,7 @@ typedef int glbp_path_send_fn(void *ctx, const struct glbp_raw_segment *segment,
                               const struct glbp_addr *hop);
 
 /* The owner sets the first block of fields, and zeroes the rest. */
-struct glbp_path_test {
+struct glbp_path_tester {
     struct glbp_addr service; /* a virtual address */
     const struct glbp_ports *ports;
     uint32_t secret; /* random, so that responses are hard to forge */
@@ -93,23 +93,23 @@ struct glbp_path_test {
 };
 
 /* Adopts the current ring and weights, and whether this host has a default route. */
-void glbp_path_test_follow(struct glbp_path_test *test, const struct glbp_roster *roster,
-                           const struct glbp_plan *plan, bool has_route);
+void glbp_path_tester_follow(struct glbp_path_tester *test, const struct glbp_roster *roster,
+                             const struct glbp_plan *plan, bool has_route);
 
 /* Takes the next step, which is due at test->due_ms. Pass on all captured segments first. */
-void glbp_path_test_step(struct glbp_path_test *test, uint64_t now_ms);
+void glbp_path_tester_step(struct glbp_path_tester *test, uint64_t now_ms);
 
 /* Handles a segment that arrived at the interface, or left it. */
-void glbp_path_test_hear(struct glbp_path_test *test, const struct glbp_raw_segment *segment,
-                         bool outgoing);
+void glbp_path_tester_hear(struct glbp_path_tester *test, const struct glbp_raw_segment *segment,
+                           bool outgoing);
 
 /* The capture lost segments, so those that are missing now are no evidence. */
-void glbp_path_test_overflow(struct glbp_path_test *test);
+void glbp_path_tester_overflow(struct glbp_path_tester *test);
 
 /* The ports that are closed at a host although they are open at another. */
-uint64_t glbp_path_test_closed_ports(const struct glbp_path_test *test, size_t host);
+uint64_t glbp_path_tester_closed_ports(const struct glbp_path_tester *test, size_t host);
 
 /* True if a host has no default route although another has one. */
-bool glbp_path_test_lacks_route(const struct glbp_path_test *test, size_t host);
+bool glbp_path_tester_lacks_route(const struct glbp_path_tester *test, size_t host);
 
 #endif

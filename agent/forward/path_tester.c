@@ -1,4 +1,4 @@
-#include "agent/forward/path_test.h"
+#include "agent/forward/path_tester.h"
 
 #include <errno.h>
 #include <netinet/tcp.h>
@@ -35,7 +35,7 @@ static bool is_same_host(const struct glbp_addr *a, const struct glbp_addr *b)
     return memcmp(a->ip, b->ip, sizeof(a->ip)) == 0;
 }
 
-static struct glbp_path_host *find_host(struct glbp_path_test *test, const struct glbp_addr *addr)
+static struct glbp_path_host *find_host(struct glbp_path_tester *test, const struct glbp_addr *addr)
 {
     for (size_t i = 0; i < test->n; i++)
         if (is_same_host(&test->hosts[i].addr, addr))
@@ -44,14 +44,14 @@ static struct glbp_path_host *find_host(struct glbp_path_test *test, const struc
 }
 
 /* The index of the host to which another relays. */
-static size_t successor(const struct glbp_path_test *test, size_t host)
+static size_t successor(const struct glbp_path_tester *test, size_t host)
 {
     size_t next = (host + 1) % test->n;
     return next == test->self && !test->self_in_ring ? (next + 1) % test->n : next;
 }
 
 /* A gateway without weight may be restarting, so its closed ports mean nothing afterwards. */
-static void forget_ports_without_weight(struct glbp_path_test *test)
+static void forget_ports_without_weight(struct glbp_path_tester *test)
 {
     for (size_t i = 0; i < test->n; i++) {
         struct glbp_path_host *host = &test->hosts[i];
@@ -64,8 +64,8 @@ static void forget_ports_without_weight(struct glbp_path_test *test)
     }
 }
 
-void glbp_path_test_follow(struct glbp_path_test *test, const struct glbp_roster *roster,
-                           const struct glbp_plan *plan, bool has_route)
+void glbp_path_tester_follow(struct glbp_path_tester *test, const struct glbp_roster *roster,
+                             const struct glbp_plan *plan, bool has_route)
 {
     struct glbp_path_host hosts[GLBP_ROSTER_MAX] = {{.has_weight = false}};
     size_t n = 0;
@@ -91,7 +91,7 @@ void glbp_path_test_follow(struct glbp_path_test *test, const struct glbp_roster
 }
 
 /* Sequence numbers grow with time, as firewalls expect when a source port is used again. */
-static struct glbp_path_attempt new_attempt(struct glbp_path_test *test, uint64_t now_ms)
+static struct glbp_path_attempt new_attempt(struct glbp_path_tester *test, uint64_t now_ms)
 {
     uint32_t offset = (test->secret + test->attempts++) % SOURCE_PORTS;
     return (struct glbp_path_attempt){.source_port = (uint16_t)(GLBP_PATH_FIRST_PORT + offset),
@@ -99,7 +99,7 @@ static struct glbp_path_attempt new_attempt(struct glbp_path_test *test, uint64_
 }
 
 /* With TTL 1, the receiving host neither steers nor relays it. */
-static struct glbp_raw_segment syn_of(const struct glbp_path_test *test,
+static struct glbp_raw_segment syn_of(const struct glbp_path_tester *test,
                                       const struct glbp_path_attempt *attempt)
 {
     struct glbp_raw_segment syn = {.from = test->hosts[test->self].addr,
@@ -113,7 +113,7 @@ static struct glbp_raw_segment syn_of(const struct glbp_path_test *test,
     return syn;
 }
 
-static void send_note(struct glbp_path_test *test, const struct glbp_path_host *host,
+static void send_note(struct glbp_path_tester *test, const struct glbp_path_host *host,
                       uint64_t now_ms)
 {
     struct glbp_path_attempt attempt = new_attempt(test, now_ms);
@@ -133,7 +133,7 @@ static void send_note(struct glbp_path_test *test, const struct glbp_path_host *
     (void)test->send(test->ctx, &note, &host->addr); /* a lost note is a round without outcome */
 }
 
-static void end_round(struct glbp_path_test *test, uint64_t now_ms)
+static void end_round(struct glbp_path_tester *test, uint64_t now_ms)
 {
     glbp_path_verdict_add(&test->verdict, test->outcome);
     test->outcome = GLBP_PATH_UNTESTED;
@@ -157,7 +157,7 @@ static void end_round(struct glbp_path_test *test, uint64_t now_ms)
 
 /* The SYNs pass this host's firewall as relayed segments do, so its refusal is an outcome that
  * needs no other forwarder. */
-static void send_direct(struct glbp_path_test *test, uint64_t now_ms)
+static void send_direct(struct glbp_path_tester *test, uint64_t now_ms)
 {
     for (size_t i = 0; i < test->n; i++) {
         struct glbp_path_host *host = &test->hosts[i];
@@ -174,7 +174,7 @@ static void send_direct(struct glbp_path_test *test, uint64_t now_ms)
     }
 }
 
-static void send_trials(struct glbp_path_test *test, uint64_t now_ms)
+static void send_trials(struct glbp_path_tester *test, uint64_t now_ms)
 {
     for (size_t i = 0; i < test->n; i++) {
         struct glbp_path_host *host = &test->hosts[i];
@@ -192,7 +192,7 @@ static void send_trials(struct glbp_path_test *test, uint64_t now_ms)
     }
 }
 
-void glbp_path_test_step(struct glbp_path_test *test, uint64_t now_ms)
+void glbp_path_tester_step(struct glbp_path_tester *test, uint64_t now_ms)
 {
     if (test->trials_due) {
         send_trials(test, now_ms);
@@ -205,7 +205,7 @@ void glbp_path_test_step(struct glbp_path_test *test, uint64_t now_ms)
         now_ms + (test->trials_due ? TRIAL_DELAY_MS : GLBP_PATH_ROUND_MS - TRIAL_DELAY_MS);
 }
 
-static void reset_attempt(struct glbp_path_test *test, const struct glbp_path_attempt *attempt,
+static void reset_attempt(struct glbp_path_tester *test, const struct glbp_path_attempt *attempt,
                           const struct glbp_path_host *server)
 {
     struct glbp_raw_segment reset = syn_of(test, attempt);
@@ -214,7 +214,7 @@ static void reset_attempt(struct glbp_path_test *test, const struct glbp_path_at
     (void)test->send(test->ctx, &reset, &server->addr); /* or the half-open connection expires */
 }
 
-static void acknowledge_trial(struct glbp_path_test *test, const struct glbp_path_host *host,
+static void acknowledge_trial(struct glbp_path_tester *test, const struct glbp_path_host *host,
                               const struct glbp_raw_segment *syn_ack)
 {
     struct glbp_raw_segment ack = syn_of(test, &host->trial);
@@ -225,7 +225,7 @@ static void acknowledge_trial(struct glbp_path_test *test, const struct glbp_pat
     (void)test->send(test->ctx, &ack, &host->addr); /* the next round tries again */
 }
 
-static void record_port(struct glbp_path_test *test, struct glbp_path_host *host)
+static void record_port(struct glbp_path_tester *test, struct glbp_path_host *host)
 {
     uint64_t port = bit(test->port);
     if (host->direct.response == GLBP_PATH_ACCEPTED) {
@@ -247,7 +247,7 @@ static bool awaits(const struct glbp_path_attempt *attempt, uint16_t source_port
            attempt->sequence == sequence && attempt->response == GLBP_PATH_SILENCE;
 }
 
-static void hear_response(struct glbp_path_test *test, const struct glbp_raw_segment *segment)
+static void hear_response(struct glbp_path_tester *test, const struct glbp_raw_segment *segment)
 {
     bool accepted = (segment->flags & (TH_SYN | TH_RST)) == TH_SYN;
     enum glbp_path_response response = accepted ? GLBP_PATH_ACCEPTED : GLBP_PATH_REFUSED;
@@ -274,7 +274,7 @@ static void hear_response(struct glbp_path_test *test, const struct glbp_raw_seg
 /* The client is also the successor, as in a ring of two, and so plays the server as well. Its
  * switch port sees the SYN-ACK, as that of a real server would, and the relaying host's does not.
  */
-static void hear_own_trial(struct glbp_path_test *test, const struct glbp_raw_segment *syn)
+static void hear_own_trial(struct glbp_path_tester *test, const struct glbp_raw_segment *syn)
 {
     for (size_t i = 0; i < test->n; i++) {
         struct glbp_path_host *host = &test->hosts[i];
@@ -294,7 +294,7 @@ static void hear_own_trial(struct glbp_path_test *test, const struct glbp_raw_se
 }
 
 /* A successor that does not respond to this host is a matter for rule V12. */
-static enum glbp_path_state judge_trial(const struct glbp_path_test *test,
+static enum glbp_path_state judge_trial(const struct glbp_path_tester *test,
                                         const struct glbp_path_sighting *seen, uint32_t note)
 {
     if (!seen->syn_arrived)
@@ -318,7 +318,7 @@ static unsigned progress(enum glbp_path_state outcome)
     return ranks[outcome];
 }
 
-static void hear_note(struct glbp_path_test *test, struct glbp_path_host *host,
+static void hear_note(struct glbp_path_tester *test, struct glbp_path_host *host,
                       const struct glbp_raw_segment *segment)
 {
     uint32_t note = segment->sequence, state = note & NOTE_STATE;
@@ -339,7 +339,7 @@ static void hear_note(struct glbp_path_test *test, struct glbp_path_host *host,
         test->watch_rounds = WATCH_ROUNDS;
 }
 
-static void hear_client(struct glbp_path_test *test, struct glbp_path_host *host,
+static void hear_client(struct glbp_path_tester *test, struct glbp_path_host *host,
                         const struct glbp_raw_segment *segment)
 {
     bool on_link = segment->ttl == GLBP_PATH_ON_LINK_TTL;
@@ -357,8 +357,8 @@ static void hear_client(struct glbp_path_test *test, struct glbp_path_host *host
     }
 }
 
-void glbp_path_test_hear(struct glbp_path_test *test, const struct glbp_raw_segment *segment,
-                         bool outgoing)
+void glbp_path_tester_hear(struct glbp_path_tester *test, const struct glbp_raw_segment *segment,
+                           bool outgoing)
 {
     if (!outgoing && is_same_host(&segment->from, &test->service)) {
         hear_response(test, segment);
@@ -376,7 +376,7 @@ void glbp_path_test_hear(struct glbp_path_test *test, const struct glbp_raw_segm
         hear_client(test, host, segment);
 }
 
-void glbp_path_test_overflow(struct glbp_path_test *test)
+void glbp_path_tester_overflow(struct glbp_path_tester *test)
 {
     test->incomplete = true;
     for (size_t i = 0; i < test->n; i++)
@@ -384,7 +384,7 @@ void glbp_path_test_overflow(struct glbp_path_test *test)
 }
 
 /* A host cannot send itself a SYN by way of the link, so it relies on the others' notes. */
-static struct glbp_path_ports ports_at(const struct glbp_path_test *test, size_t host)
+static struct glbp_path_ports ports_at(const struct glbp_path_tester *test, size_t host)
 {
     if (host != test->self)
         return test->hosts[host].ports;
@@ -397,7 +397,7 @@ static struct glbp_path_ports ports_at(const struct glbp_path_test *test, size_t
     return ports;
 }
 
-uint64_t glbp_path_test_closed_ports(const struct glbp_path_test *test, size_t host)
+uint64_t glbp_path_tester_closed_ports(const struct glbp_path_tester *test, size_t host)
 {
     uint64_t open = 0;
     for (size_t i = 0; i < test->n; i++)
@@ -405,7 +405,7 @@ uint64_t glbp_path_test_closed_ports(const struct glbp_path_test *test, size_t h
     return ports_at(test, host).closed & open;
 }
 
-bool glbp_path_test_lacks_route(const struct glbp_path_test *test, size_t host)
+bool glbp_path_tester_lacks_route(const struct glbp_path_tester *test, size_t host)
 {
     bool any = false;
     for (size_t i = 0; i < test->n; i++)
