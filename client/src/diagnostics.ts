@@ -3,6 +3,7 @@ import { fetchOrAbort, pageOrigin } from './env.js'
 import type { Member } from './gateways/member.js'
 import type { ProbeResult } from './gateways/probe.js'
 import { IDEMPOTENCY_KEY, type Captured } from './request/capture.js'
+import { staysAtGateway } from './request/policy.js'
 import { within } from './time.js'
 import type { PoolGateway } from './types.js'
 import { isMixedContent, isUnder, joinUrl } from './url.js'
@@ -105,7 +106,7 @@ export class Diagnostics {
 
   /** A request has failed for good. */
   requestFailed({ init: { method, headers }, kind, glbp }: Captured): void {
-    if (kind !== 'once' || glbp.retry === false || !['POST', 'PATCH'].includes(method) || headers.has(IDEMPOTENCY_KEY)) return
+    if (!staysAtGateway(kind) || glbp.retry === false || !['POST', 'PATCH'].includes(method) || headers.has(IDEMPOTENCY_KEY)) return
     this.#core.warnOnce(`a ${method} without an Idempotency-Key is not retried, because a gateway may have applied it. `
       + 'If it only reads, pass glbp: { read: true } with the request. For a write, see the option idempotencyKey, '
       + "which needs the gateways' support: unless they together apply each key once, a retry runs the write twice")

@@ -17,7 +17,10 @@ export interface Settings extends Omit<GlbpOptions, 'probe' | 'sharedSessions'> 
   /** Undefined if the application has not decided. */
   sharedSessions: boolean | undefined
   deadAfter: number
-  /** A lost host is dead at once. A paused VM looks the same, so the option `deadAfter` turns this off. */
+  /**
+   * A lost host is dead at once, and a write waits for longer at one that is not lost. A paused VM looks like a lost host, so the
+   * option `deadAfter` turns this off.
+   */
   trustsHostLoss: boolean
   storageKey: string | false
   /** Where the first release stored the pool. It is only read. */

@@ -312,7 +312,8 @@ export interface GlbpOptions {
   timeout?: number
   /**
    * Milliseconds for which a silent gateway keeps its sessions and its requests in flight, whatever the agents report.
-   * Default: 10000, or until the agents report that its host is lost.
+   * Default: 10000, or until the agents report that its host is lost. A write that cannot be sent elsewhere then waits for up to
+   * 75 s, while the agents report that only the BFF is down.
    */
   deadAfter?: number
   /** The pool to begin with: that of a server's client, which it handed to the page. */
@@ -327,7 +328,7 @@ export interface GlbpOptions {
 /** The options of `glbp.fetch`: fetch's own, and `glbp`. */
 export interface GlbpInit extends RequestInit {
   glbp?: {
-    /** Allows that a request which is not idempotent is sent again. Default: only with `Idempotency-Key`. */
+    /** Allows that a request which is not idempotent is sent again. Default: only with `Idempotency-Key`, or after `GLBP-Unsent`. */
     retry?: boolean
     /** Declares that the request changes nothing, like a GraphQL query sent by POST. It is then treated like a GET. */
     read?: boolean

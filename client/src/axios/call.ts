@@ -3,6 +3,7 @@ import { GlbpError, isGlbpError, type Attempt, type Glbp } from '../index.js'
 import { copyBody } from '../request/body.js'
 import type { ProgressOption } from '../request/capture.js'
 import { isSafe } from '../request/policy.js'
+import { isUnsent, UNSENT, unsentValue } from '../request/unsent.js'
 import { bareUrl, isForeign, isOutsideApi } from '../url.js'
 import { createError, isNetworkError, isTimeout, withCause } from './errors.js'
 import { addedKey, plainHeaders, toHeaders, toInit, xsrfHeader, type HeaderValues } from './request.js'
@@ -131,9 +132,9 @@ export class Call {
     attempt.ms = performance.now() - sentAt
 
     if (outcome.response) {
-      const { status, headers } = outcome.response
+      const { status } = outcome.response
       attempt.status = status
-      const summary = new Response(null, { status: Math.min(status, STATUS_MAX), headers: toHeaders(headers) })
+      const summary = new Response(null, { status: Math.min(status, STATUS_MAX), headers: this.#headersOf(outcome, url, init.method) })
       this.#responses.set(summary, outcome)
       return summary
     }
@@ -145,6 +146,17 @@ export class Call {
     else if (!init.signal?.aborted && !isNetworkError(error, this.#config)) this.#controller.abort(error)
     else if (this.#expired) this.#expire()
     throw new TypeError(error.message)
+  }
+
+  /** The client knows neither `params` nor the redirects, so `GLBP-Unsent` is checked here, and then names the URL that it knows. */
+  #headersOf({ response, redirected = false }: Outcome, url: string, method = 'GET'): Headers {
+    const headers = toHeaders(response?.headers)
+    if (!headers.has(UNSENT)) return headers
+    const sentUrl = bare().getUri({ ...this.#config, baseURL: '', url })
+    const { responseURL = '' } = Object(response?.request) as Partial<XMLHttpRequest>
+    if (isUnsent({ headers, redirected, url: responseURL }, method, sentUrl)) headers.set(UNSENT, unsentValue(method, url))
+    else headers.delete(UNSENT)
+    return headers
   }
 
   #attemptConfig(url: string, init: RequestInit): AxiosRequestConfig {

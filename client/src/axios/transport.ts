@@ -1,5 +1,6 @@
 // Sends one attempt with axios's own adapter. Uses only the default export, since axios 0.27 and 1.0 have no other.
 import axios, { type Axios, type AxiosError, type AxiosRequestConfig, type AxiosResponse } from 'axios'
+import { isSafe } from '../request/policy.js'
 
 /** What the app chose in place of axios's default adapter. */
 export interface Transport {
@@ -11,6 +12,8 @@ export interface Transport {
 export interface Outcome {
   response?: AxiosResponse
   error?: AxiosError
+  /** The transport has followed a redirect. XMLHttpRequest does not tell. */
+  redirected?: boolean
 }
 
 /** Read on import, because an app may replace the default with `glbpAdapter(...)`. */
@@ -75,6 +78,22 @@ function progressSettings({ adapter, responseType, onDownloadProgress, onUploadP
   return settings
 }
 
+/** Makes Node's adapter and the fetch adapter report redirects, which their responses do not show. */
+function redirectSettings({ adapter, beforeRedirect, env, fetchOptions }: AxiosRequestConfig, onRedirect: () => void): object {
+  if (typeof adapter === 'function' && adapter !== defaultAdapter) return {}
+  const { send: next = env?.fetch as typeof fetch | undefined } = (fetchOptions ?? {}) as { send?: typeof fetch }
+  const send: typeof fetch = async (input, init) => {
+    const response = await (next ?? fetch)(input, init)
+    if (response.redirected) onRedirect()
+    return response
+  }
+  const noteRedirect: typeof beforeRedirect = (...details) => {
+    onRedirect()
+    beforeRedirect?.(...details)
+  }
+  return { beforeRedirect: noteRedirect, ...(hasFetchAdapter() && { env: { ...env, fetch: delegate }, fetchOptions: { ...fetchOptions, send } }) }
+}
+
 async function request(config: AxiosRequestConfig): Promise<Outcome> {
   try {
     return { response: await bare().request(config) }
@@ -99,11 +118,14 @@ async function requestBinary(config: AxiosRequestConfig): Promise<Outcome> {
 
 /**
  * @param given with an absolute URL and a body that is already transformed.
- * @param onProgress runs while a body is being transferred.
+ * @param onProgress runs while a body is being transferred. A request that goes to no gateway has none, and is not observed.
  */
-export function transmit(given: AxiosRequestConfig, transport: Transport, onProgress?: () => void): Promise<Outcome> {
+export async function transmit(given: AxiosRequestConfig, transport: Transport, onProgress?: () => void): Promise<Outcome> {
   const config = { ...given, baseURL: '', transformRequest: [], transformResponse: [], ...adapterSettings(given, transport) } as AxiosRequestConfig
   if (onProgress) Object.assign(config, progressSettings(config, onProgress))
+  let redirected = false
+  if (onProgress && !isSafe(config.method?.toUpperCase() ?? 'GET')) Object.assign(config, redirectSettings(config, () => (redirected = true)))
   const usesNode = typeof XMLHttpRequest === 'undefined' && config.adapter === defaultAdapter
-  return usesNode && ['blob', 'formdata'].includes(config.responseType ?? '') ? requestBinary(config) : request(config)
+  const outcome = await (usesNode && ['blob', 'formdata'].includes(config.responseType ?? '') ? requestBinary(config) : request(config))
+  return { ...outcome, redirected }
 }

@@ -82,6 +82,11 @@ export class Member {
     return this.entry.agent_state === 'silent' && this.entry.state === 'down'
   }
 
+  /** The agents report its BFF as down, and still hear its host. */
+  get isStalled(): boolean {
+    return this.entry.state === 'down' && !this.isHostLost
+  }
+
   get hasResponded(): boolean {
     return this.heardAt > -Infinity || !!this.lastRequest?.ok
   }

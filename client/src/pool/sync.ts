@@ -35,6 +35,8 @@ export class PoolSync {
   started = false
   /** Started, and the page is visible. */
   awake = false
+  /** When an agent last served the pool in use. */
+  confirmedAt = -Infinity
   readonly #core: Core
   readonly #diagnostics: Diagnostics
   readonly #follower: Follower
@@ -181,6 +183,7 @@ export class PoolSync {
     if (this.awake) this.#upToDateUntil = env.now() + refreshMs(pool) * this.#pace * OVERDUE_INTERVALS + RESPONSE_MS
     registry.markCurrent(this.#upToDateUntil)
     this.#neededSince = Infinity
+    this.confirmedAt = env.now()
   }
 
   /** Only the leading tab receives pushed updates. */

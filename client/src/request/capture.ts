@@ -2,7 +2,7 @@ import type { Core } from '../core.js'
 import type { GlbpInit, Target } from '../types.js'
 import { resolvePath } from '../url.js'
 import { copyBody, RequestBody } from './body.js'
-import { classify, isIdempotent, type Kind } from './policy.js'
+import { classify, isIdempotent, isSafe, type Kind } from './policy.js'
 
 export const IDEMPOTENCY_KEY = 'Idempotency-Key'
 const UPLOAD_BYTES = 65_536
@@ -27,6 +27,8 @@ export interface Captured {
   initHasHeaders: boolean
   requestBody: RequestBody | undefined
   kind: Kind
+  /** It may change something at the BFF. */
+  isWrite: boolean
   glbp: NonNullable<GlbpInit['glbp']> & ProgressOption
 }
 
@@ -51,6 +53,7 @@ export function capture({ env, options }: Core, input: Target, given?: GlbpInit)
   const source = [given as Target, input].find(isRequest)
   // Firefox has no Request.body, so only null means that there is none.
   const inheritsBody = source && source.body !== null && standIn === null
+  const kind = classify({ ...glbp, method, streams, hasKey: headers.has(IDEMPOTENCY_KEY) })
   return {
     target: options.apiPaths ? resolvePath(targetOf(input), env.page?.window) : targetOf(input),
     init: { ...init, method, headers, ...(init.body && { body: copyBody(init.body) }) },
@@ -58,7 +61,8 @@ export function capture({ env, options }: Core, input: Target, given?: GlbpInit)
     isRequestObject: isRequest(input),
     initHasHeaders: !!overrides.headers,
     requestBody: inheritsBody ? new RequestBody(source, !!init.keepalive && !!env.page) : undefined,
-    kind: classify({ ...glbp, method, streams, hasKey: headers.has(IDEMPOTENCY_KEY) }),
+    kind,
+    isWrite: kind !== 'read' && !isSafe(method),
     glbp: { ...glbp },
   }
 }

@@ -5,7 +5,7 @@ import type { Member } from '../gateways/member.js'
 import { Timer } from '../time.js'
 import { joinUrl } from '../url.js'
 import { isUpload, type Captured } from './capture.js'
-import { decide, isFailure, isSafe, mayCopy, POLICY, type Action, type Ending, type Progress } from './policy.js'
+import { decide, isFailure, mayCopy, POLICY, type Action, type Ending, type Progress } from './policy.js'
 import { symptomOf } from './retries.js'
 import { Routing, type RoutingContext } from './routing.js'
 import { Transmission, type AttemptContext } from './transmission.js'
@@ -98,6 +98,11 @@ export class Exchange {
     const context = this.#context
     const { path, route } = this.#routing
     const previous = this.#latest?.record
+    // That response says that the write was not applied, which this attempt may make untrue.
+    if (this.#request.isWrite && this.#responded?.isUnsent) {
+      this.#responded.discard()
+      this.#responded = undefined
+    }
     const attempt: Transmission = new Transmission(context, member, joinUrl(member.url, path), route, {
       troubled: () => this.#planCopy(member),
       ended: (ending) => this.#onEnd(attempt, ending),
@@ -133,7 +138,7 @@ export class Exchange {
       this.#responded?.discard()
       this.#responded = attempt
     }
-    this.#act(decide(useHeld ? held : ending, this.#progress), attempt, ending).catch(this.#abandon)
+    this.#act(decide(useHeld ? held : ending, this.#progress, attempt.isUnsent), attempt, ending).catch(this.#abandon)
   }
 
   async #act(action: Action, attempt: Transmission, ending: Ending): Promise<void> {
@@ -199,7 +204,7 @@ export class Exchange {
     registry.lastRequestFailed = isFailure(ending)
     if (!isFailure(ending)) return retries.requestSucceeded()
     retries.requestFailed(symptomOf(ending, this.#latest?.member), this.#startedAt, this.#attempts.length > 1)
-    diagnostics.requestFailed(this.#request)
+    if (!winner?.isUnsent) diagnostics.requestFailed(this.#request)
   }
 
   #reportWinner({ member, ending }: Transmission): void {
@@ -218,7 +223,7 @@ export class Exchange {
     const last = this.#latest
     if (!last && this.#context.registry.list.length) return Object.assign(new GlbpError('the request timed out before it was sent', []), { code: 'ETIMEDOUT' })
     if (!last) return new GlbpError('there is no pool yet', this.#context.sync.failures())
-    const outcomeUnknown = this.#request.kind !== 'read' && !isSafe(this.#request.init.method)
+    const outcomeUnknown = this.#request.isWrite
     const message = outcomeUnknown && last.member.health === 'dead'
       ? 'no gateway answered: the gateway was lost, and the outcome of the request is unknown'
       : 'no gateway answered'

@@ -19,15 +19,18 @@ export const POLICY = {
   evidenceWaitMs: 1000,
   /** How long a response vouches for a gateway. This exceeds the probe interval, so the writes of a busy page never wait. */
   evidenceTtlMs: 7500,
+  /** How long a write that cannot be sent elsewhere waits at a stalled BFF. nginx's own 60 s end it first. */
+  stallMs: 75_000,
 }
 
 /**
  * - `read`: changes nothing.
  * - `keyed`: a write that the gateways apply once per `Idempotency-Key`.
  * - `idempotent`: may be retried, but a concurrent copy could overwrite a later write.
+ * - `unsafe`: sent again only if the gateway's proxy reports that it has not delivered it.
  * - `once`: never sent twice.
  */
-export type Kind = 'read' | 'keyed' | 'idempotent' | 'once'
+export type Kind = 'read' | 'keyed' | 'idempotent' | 'unsafe' | 'once'
 
 /** The status of a response, or why there is none. */
 export type Ending = number | 'network' | 'timeout' | 'dead' | 'cancelled'
@@ -47,6 +50,8 @@ export interface Progress {
 export const isSafe = (method: string): boolean => ['GET', 'HEAD', 'OPTIONS'].includes(method)
 export const isIdempotent = (method: string): boolean => isSafe(method) || ['PUT', 'DELETE'].includes(method)
 export const isFailure = (ending: Ending): boolean => typeof ending !== 'number' || isBadGateway(ending) || ending === 503 || ending === 504
+/** A gateway that has got such a request is the only one that can serve it. */
+export const staysAtGateway = (kind: Kind): boolean => kind === 'unsafe' || kind === 'once'
 const isSuccess = (ending: Ending): boolean => typeof ending === 'number' && ending >= 200 && ending < 300
 const hasAttemptsLeft = ({ attempts, tries = POLICY.maxAttempts }: Progress): boolean => attempts < tries
 
@@ -54,7 +59,7 @@ export function classify(request: { method: string; streams: boolean; hasKey: bo
   if (request.streams || request.retry === false) return 'once'
   if (request.read ?? isSafe(request.method)) return 'read'
   if (request.hasKey) return 'keyed'
-  return request.retry || isIdempotent(request.method) ? 'idempotent' : 'once'
+  return request.retry || isIdempotent(request.method) ? 'idempotent' : 'unsafe'
 }
 
 /** Whether a copy may be sent while the request waits at an unresponsive gateway. */
@@ -62,8 +67,11 @@ export function mayCopy(progress: Progress, { session, upload }: { session: bool
   return (progress.kind === 'read' || progress.kind === 'keyed') && !session && !upload && hasAttemptsLeft(progress)
 }
 
-/** What to do when an attempt has ended. */
-export function decide(ending: Ending, progress: Progress): Action {
+/**
+ * What to do when an attempt has ended.
+ * @param isUnsent no BFF has seen that attempt.
+ */
+export function decide(ending: Ending, progress: Progress, isUnsent: boolean): Action {
   const { kind, attempts, tries, pending } = progress
   if (isSuccess(ending) || ending === 'cancelled') return 'finish'
   // The copy's gateway may not know the user, or may have found the write in progress.
@@ -71,6 +79,6 @@ export function decide(ending: Ending, progress: Progress): Action {
   if (ending === 409 && kind === 'keyed' && attempts > 1) return pending ? 'wait' : 'retry-conflict'
   if (!isFailure(ending)) return 'finish'
   if (pending) return 'wait'
-  if (kind === 'once' || !hasAttemptsLeft(progress)) return 'finish'
+  if (kind === 'once' || (kind === 'unsafe' && !isUnsent) || !hasAttemptsLeft(progress)) return 'finish'
   return attempts < (tries ?? POLICY.freeAttempts) ? 'retry' : 'retry-if-gateway-failed'
 }

@@ -9,7 +9,7 @@ import type { PoolSync } from '../pool/sync.js'
 import { Timer } from '../time.js'
 import { isUnder, pathOf } from '../url.js'
 import type { Captured } from './capture.js'
-import { isSafe, POLICY } from './policy.js'
+import { POLICY, staysAtGateway } from './policy.js'
 
 export interface RoutingContext extends Core {
   readonly choice: Choice
@@ -69,7 +69,7 @@ export class Routing {
    */
   async start(timeoutMs: number, send: (member: Member | undefined) => void): Promise<void> {
     const { registry, sync, choice, prober } = this.#context
-    const isWrite = this.#request.kind !== 'read' && !isSafe(this.#request.init.method)
+    const { isWrite } = this.#request
     if (!registry.list.length && sync.started) await this.#waitWhile(() => !registry.list.length, POLICY.poolWaitMs)
     this.#warnIfUndecided()
     const named = this.#namedGateway()
@@ -161,7 +161,7 @@ export class Routing {
     const { registry, sync, prober } = this.#context
     if (!member || !sync.started) return false
     if (this.session !== undefined && this.#needsEvidence(this.session)) return true
-    if (this.#request.kind !== 'once' || registry.list.length < 2) return false
+    if (!staysAtGateway(this.#request.kind) || registry.list.length < 2) return false
     const { lastRequest, heardAt, probedAt, grade, failures, health } = member
     if ((lastRequest?.ok && this.#isFresh(lastRequest.at)) || (grade > 0 && this.#isFresh(heardAt))) return false
     if (sync.isUpToDate && registry.hasPoolResponded && member.entry.alive) return false

@@ -1,19 +1,18 @@
-import type { Core } from '../core.js'
 import { statusOf } from '../env.js'
 import type { Member } from '../gateways/member.js'
 import type { Outliers } from '../gateways/outliers.js'
-import type { Prober } from '../gateways/prober.js'
 import { Timer } from '../time.js'
 import type { Attempt } from '../types.js'
 import { bareUrl } from '../url.js'
 import { Cancellation } from './cancellation.js'
 import { copyHeaders, isUpload, type Captured } from './capture.js'
 import type { Credentials } from './credentials.js'
-import { isFailure, POLICY, type Ending } from './policy.js'
+import { isFailure, POLICY, staysAtGateway, type Ending } from './policy.js'
 import { symptomOf, type Retries } from './retries.js'
+import { StallWait, type StallContext } from './stall.js'
+import { isUnsent } from './unsent.js'
 
-export interface AttemptContext extends Core {
-  readonly prober: Prober
+export interface AttemptContext extends StallContext {
   readonly credentials: Credentials
   readonly outliers: Outliers
   readonly retries: Retries
@@ -33,6 +32,8 @@ export class Transmission {
   response: Response | undefined
   error: unknown
   ending: Ending | undefined
+  /** The gateway's proxy has reported that it could not deliver this attempt. */
+  isUnsent = false
   /** After a failure: resolves when the gateway has been probed. */
   verdict: Promise<void> | undefined
   readonly #context: AttemptContext
@@ -45,6 +46,7 @@ export class Transmission {
   readonly #overdue: Timer
   readonly #unwatch: () => void
   #cancellation: Cancellation | undefined
+  #stallWait: StallWait | undefined
   /** Outlier detection has already counted it as failed. */
   #isOverdue = false
 
@@ -60,8 +62,9 @@ export class Transmission {
     this.#overdue = new Timer(context.env)
     member.attempts++
     this.#unwatch = context.prober.watch(member, () => {
-      if (member.health === 'dead') this.#fail('dead', 'the gateway is lost')
-      else on.troubled()
+      if (member.health !== 'dead') on.troubled()
+      else if (this.#stallWait) this.#stallWait.begin()
+      else this.#onLost()
     })
   }
 
@@ -72,6 +75,7 @@ export class Transmission {
     this.#timeout.set(timeoutMs, () => this.#fail('timeout', 'timeout'))
     if (!isUpload(request)) this.#overdue.set(outliers.overdueMs(this.#route), () => this.#onOverdue())
     this.#cancellation = new Cancellation(env, kind === 'idempotent' || kind === 'keyed')
+    this.#allowStall(request)
     try {
       let moved: RequestInit | Promise<RequestInit> = {}
       if (credentials.leavesOrigin(this.member, init))
@@ -86,7 +90,7 @@ export class Transmission {
       this.#fail(this.#cancellation.happened ? 'cancelled' : 'network', String(error))
       return
     }
-    if (this.running) this.#receive(this.response)
+    if (this.running) this.#receive(this.response, init.method)
     else this.discard()
   }
 
@@ -127,6 +131,17 @@ export class Transmission {
     return env.fetch(copy, { ...(requestBody ? rest : withBody), ...(repeatsHeaders && headers && { headers }) })
   }
 
+  #allowStall(request: Captured): void {
+    const { options } = this.#context
+    if (!request.isWrite || !staysAtGateway(request.kind) || !options.trustsHostLoss) return
+    const hasTimeout = !!request.glbp.timeout || (!isUpload(request) && !!(options.timeout ?? options.tryTimeout))
+    this.#stallWait = new StallWait(this.#context, this.member, hasTimeout ? Infinity : POLICY.stallMs, () => this.#onLost())
+  }
+
+  #onLost(): void {
+    this.#fail('dead', 'the gateway is lost')
+  }
+
   /** The request counts against the gateway, but stays in flight. */
   #onOverdue(): void {
     this.#record(false)
@@ -142,10 +157,11 @@ export class Transmission {
     if (env.now() - this.#startedAt >= this.member.latency.lateProbeMs) prober.heard(this.member)
   }
 
-  #receive(response: Response): void {
+  #receive(response: Response, method: string): void {
     const status = statusOf(response)
     this.#stop()
     this.record.status = status
+    this.isUnsent = isFailure(status) && isUnsent(response, method, this.#url)
     if (this.#isOverdue && status < 500) this.#context.outliers.tookLong(this.#route, this.record.ms)
     const pauseMs = status === 503 ? 1000 * Number(response.headers?.get?.('Retry-After')) : 0
     if (pauseMs > 0) this.#context.registry.pause(this.member, Math.min(pauseMs, POLICY.retryAfterMaxMs))
@@ -189,6 +205,7 @@ export class Transmission {
     this.member.attempts--
     this.#unwatch()
     this.#cancellation?.dispose()
+    this.#stallWait?.end()
     this.member.transfers.delete(this)
   }
 }

@@ -1,0 +1,74 @@
+import type { Core } from '../core.js'
+import type { Member } from '../gateways/member.js'
+import type { Prober } from '../gateways/prober.js'
+import type { PoolSync } from '../pool/sync.js'
+import { Timer } from '../time.js'
+
+const POLL_MS = 1000
+/** Without a pool for this long, nothing shows that the host is still alive. */
+const NO_POOL_MS = 10_000
+
+export interface StallContext extends Core {
+  readonly prober: Prober
+  readonly sync: PoolSync
+}
+
+/**
+ * Lets a write that cannot be sent elsewhere wait at a dead gateway while the pool shows that only the BFF has stalled.
+ * That BFF will probably apply the write when it wakes up, so a rejection would only invite the user to repeat it.
+ */
+export class StallWait {
+  readonly #context: StallContext
+  readonly #member: Member
+  readonly #limitMs: number
+  readonly #onLost: () => void
+  readonly #sentAt: number
+  readonly #timer: Timer
+  #isWaiting = false
+  /** When the polls began that have brought no pool yet. */
+  #askedAt = Infinity
+  /** Since when the pool no longer shows the stall. */
+  #endedAt = Infinity
+
+  /** @param limitMs how long the gateway may be silent. */
+  constructor(context: StallContext, member: Member, limitMs: number, onLost: () => void) {
+    this.#context = context
+    this.#member = member
+    this.#limitMs = limitMs
+    this.#onLost = onLost
+    this.#sentAt = context.env.now()
+    this.#timer = new Timer(context.env)
+  }
+
+  /** The gateway is dead. Calls `onLost` now or later, unless the gateway recovers. */
+  begin(): void {
+    if (this.#isWaiting) return
+    const { env, registry, sync } = this.#context
+    if (!this.#member.isStalled || !registry.isConfirmed) return this.#onLost()
+    this.#isWaiting = true
+    this.#askedAt = sync.lost || !sync.started ? sync.confirmedAt : env.now()
+    this.#look()
+  }
+
+  end(): void {
+    this.#timer.clear()
+    this.#isWaiting = false
+  }
+
+  #look(): void {
+    const { env, options, prober, sync } = this.#context
+    const member = this.#member
+    const now = env.now()
+    if (member.health !== 'dead') return this.end()
+    // A hidden tab's timers can be a minute late, so only the time since a poll counts against the agents.
+    if (sync.confirmedAt > this.#askedAt) this.#askedAt = now
+    this.#endedAt = member.isStalled ? Infinity : Math.min(this.#endedAt, now)
+    // The agents may see a recovery first. The stall has ended without one if a probe that began afterwards has failed too.
+    const isUnreachable = member.probedAt >= this.#endedAt + options.probe.timeoutMs
+    const isOverdue = now - Math.max(this.#sentAt, member.heardAt) >= this.#limitMs
+    if (member.isHostLost || isUnreachable || isOverdue || now - this.#askedAt >= NO_POOL_MS) return this.#onLost()
+    this.#timer.set(POLL_MS, () => this.#look())
+    void sync.refresh(POLL_MS / 2)
+    if (!member.isStalled) prober.check(member)
+  }
+}
