@@ -53,7 +53,7 @@ export const agents = {
     let degradedMs;
     const { requests, failed } = await measure(name, { world, context,
       // From the kill to the page's word that all is well again nobody can serve for sure.
-      excuse: ({ at, end }) => end >= down && (at <= up || end <= back),
+      excuse: ({ at, end }) => end >= down && at <= back,
       act: async ([tab]) => {
         down = Date.now();
         await Promise.all(world.nodes.map((node) => node.crash()));
