@@ -145,7 +145,7 @@ START_TEST(t5_replay_state_outlives_the_member)
     (void)send_hello(&a);
     a.msg.report.flags |= GLBP_FLAG_LEAVES;
     (void)send_goodbye(&a);
-    wait_with(3 * HOLD, &b);
+    wait_with(4 * HOLD, &b);
     struct glbp_member_view view;
     ck_assert(!view_of("a", &view));
     ck_assert_int_eq(send_with_seq(&a, 1), GLBP_REJECT_RESIGNED);

@@ -71,7 +71,19 @@ START_TEST(c2_a_leaders_latest_announcement_counts)
 }
 END_TEST
 
-START_TEST(c2_an_announcement_is_remembered_for_only_one_hold)
+START_TEST(c2_a_delayed_hello_does_not_withdraw_a_later_claim)
+{
+    struct peer before = c;
+    leads(&c, WALL, 1);
+    c.msg.seq = 8;
+    follows(&b, &c);
+    (void)send_hello(&b);
+    ck_assert_int_eq(send_hello(&before), GLBP_ACCEPTED);
+    ck_assert_str_eq(avg(), "c");
+}
+END_TEST
+
+START_TEST(c2_a_bogus_incarnation_is_remembered_for_only_one_hold)
 {
     leads(&c, WALL, 1);
     follows(&b, &c);
@@ -84,6 +96,35 @@ START_TEST(c2_an_announcement_is_remembered_for_only_one_hold)
     (void)send_hello(&c);
     wait_hello();
     ck_assert_uint_eq(fixture.hello.follows.incarnation, c.msg.incarnation);
+}
+END_TEST
+
+START_TEST(c2_a_bogus_seq_is_remembered_for_only_three_holds)
+{
+    leads(&c, WALL, 9);
+    follows(&b, &c);
+    b.msg.follows.seq = GLBP_UINT53_MAX;
+    (void)send_hello(&b);
+    wait_ms(3 * HOLD - 1);
+    (void)send_hello(&c);
+    ck_assert_str_ne(avg(), "c");
+    wait_ms(2 * HELLO);
+    (void)send_hello(&c);
+    ck_assert_str_eq(avg(), "c");
+}
+END_TEST
+
+/* Only the announcement keeps m's record of c. */
+START_TEST(c2_the_announcement_of_a_leader_that_was_never_heard_is_remembered)
+{
+    leads(&c, WALL, 9);
+    c.msg.seq = 8;
+    follows(&b, &c);
+    (void)send_hello(&b);
+    ck_assert_str_eq(avg(), "c");
+    wait_ms(2 * HOLD);
+    (void)send_hello(&b);
+    ck_assert_str_ne(avg(), "c");
 }
 END_TEST
 
@@ -196,6 +237,25 @@ START_TEST(c5_followers_cannot_keep_a_dead_leaders_claim_alive)
         wait_with(HELLO, &b);
         ck_assert_int_eq(strcmp(avg(), "a") == 0, i < 2);
     }
+}
+END_TEST
+
+/* b read a's last hello late, or in the second run the one before it, and so still repeats it. */
+START_TEST(c5_a_new_leader_does_not_yield_to_an_expired_announcement)
+{
+    stand_by(&a);
+    a.msg.follows.followers = 2;
+    (void)send_hello(&a);
+    follows(&b, &a);
+    b.msg.follows.seq = a.msg.seq - 1 - (uint64_t)_i;
+    b.msg.follows.age_ms = HOLD - 100;
+    wait_ms(HOLD);
+    ck_assert_int_eq(state(), GLBP_ACTIVE);
+    (void)send_hello(&b);
+    ck_assert_int_eq(state(), GLBP_ACTIVE);
+    b.msg.follows.seq = a.msg.seq; /* a is alive after all */
+    (void)send_hello(&b);
+    ck_assert_str_eq(avg(), "a");
 }
 END_TEST
 
@@ -315,7 +375,10 @@ TCase *claims_case(void)
     tcase_add_test(tcase, c1_a_new_follower_counts_after_hello_ms);
     tcase_add_test(tcase, c2_an_indirect_claim_is_followed_and_repeated);
     tcase_add_test(tcase, c2_a_leaders_latest_announcement_counts);
-    tcase_add_test(tcase, c2_an_announcement_is_remembered_for_only_one_hold);
+    tcase_add_test(tcase, c2_a_delayed_hello_does_not_withdraw_a_later_claim);
+    tcase_add_test(tcase, c2_a_bogus_incarnation_is_remembered_for_only_one_hold);
+    tcase_add_test(tcase, c2_a_bogus_seq_is_remembered_for_only_three_holds);
+    tcase_add_test(tcase, c2_the_announcement_of_a_leader_that_was_never_heard_is_remembered);
     tcase_add_test(tcase, c3_a_claim_from_a_non_neighbour_is_ignored);
     tcase_add_test(tcase, c3_without_neighbours_any_claim_counts);
     tcase_add_loop_test(tcase, c4_claims_rank_by_signature_followers_term_and_name, 0, 4);
@@ -323,6 +386,7 @@ TCase *claims_case(void)
     tcase_add_test(tcase, c4_a_claim_made_before_meeting_any_node_is_the_youngest);
     tcase_add_test(tcase, c5_a_claim_expires_after_its_leaders_hold);
     tcase_add_test(tcase, c5_followers_cannot_keep_a_dead_leaders_claim_alive);
+    tcase_add_loop_test(tcase, c5_a_new_leader_does_not_yield_to_an_expired_announcement, 0, 2);
     tcase_add_loop_test(tcase, c5_a_claim_is_dropped_when_its_leader_quits_or_hears_nobody, 0, 3);
     tcase_add_test(tcase, c9_a_new_term_exceeds_known_terms_and_is_not_below_the_clock);
     tcase_add_test(tcase, c9_a_leader_raises_its_term_above_a_followers);

@@ -239,8 +239,10 @@ START_TEST(g10_a_node_that_the_leader_does_not_hear_relays_its_hellos)
     leads(&a, WALL, 1);
     a.hears_m = false;
     hears(&a, &b, 0);
-    follows(&b, &a);
-    wait_with(6 * HELLO, &a, &b);
+    for (int i = 0; i < 6; i++) {
+        follows(&b, &a); /* a's latest announcement */
+        wait_with(HELLO, &a, &b);
+    }
     reset_counters();
     wait_hello();
     ck_assert_uint_eq(fixture.relays, 1);
