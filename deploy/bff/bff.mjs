@@ -18,7 +18,7 @@
 //                                    to do. load is what /health reports. Status 500 is for /api alone, as
 //                                    after a bad release
 import { createHash, randomUUID } from 'node:crypto';
-import { createReadStream } from 'node:fs';
+import { createReadStream, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { hostname } from 'node:os';
 import { extname, join } from 'node:path';
@@ -44,7 +44,13 @@ function settings() {
     name: { type: 'string', default: process.env.NAME || hostname().toLowerCase() },
     origin: { type: 'string', default: '*' },
     root: { type: 'string' },
+    help: { type: 'boolean', short: 'h' },
   } });
+  if (values.help) {
+    const [comment] = /^(?:\/\/.*\n)+/m.exec(readFileSync(process.argv[1], 'utf8'));
+    process.stdout.write(comment.replaceAll(/^\/\/ ?/gm, ''));
+    process.exit(0);
+  }
   if (!/^\d{1,5}$/.test(values.port) || Number(values.port) > 65535)
     throw new Error(`--port ${values.port}: 0 to 65535`);
   return { ...values, port: Number(values.port) };

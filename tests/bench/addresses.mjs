@@ -3,6 +3,7 @@
 // Needs root, a release build, `npm ci` in tests/, and the packages chromium, libfaketime and iputils-arping.
 //
 //   tests/bench/addresses.mjs [--runs 5] [--rows power,deploy,hellos,throughput,idle] [--systems NAME,…]
+import '../support/script.mjs';
 import { readFileSync } from 'node:fs';
 import { KeepalivedHost } from '../support/addresses/keepalived.mjs';
 import { ipv4, Site } from '../support/addresses/site.mjs';

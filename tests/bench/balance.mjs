@@ -3,6 +3,7 @@
 // and with 0.2.0, which has no `ports`. Needs what addresses.mjs needs, and the Git history.
 //
 //   tests/bench/balance.mjs [--runs 5] [--rows shares,power,pauses,throughput] [--systems NAME,…]
+import '../support/script.mjs';
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';

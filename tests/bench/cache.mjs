@@ -7,6 +7,7 @@
 //   GLBPD   the agent (default build/release/bin/glbpd)
 //
 // Needs root.
+import '../support/script.mjs';
 import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
 import { Cluster } from '../support/cluster/cluster.mjs';

@@ -1,6 +1,7 @@
 // What a page loses with glbp-client, compared with axios-retry in the same run. `tests/run engines` installs what it needs.
 //
 //   tests/support/browser/isolate node tests/bench/client.mjs [--engine chromium|firefox|webkit] [--runs N] [--only REGEX]
+import '../support/script.mjs';
 import { parseArgs } from 'node:util';
 import { launch } from '../support/browser/engines.mjs';
 import { withSite } from '../support/browser/site.mjs';

@@ -9,6 +9,7 @@
 // Each connection makes one request and stays open. nginx allocates its connection table at startup, so its growth is
 // counted from an nginx with a minimal table. It has no event streams, so those are compared with its idle connections.
 // Kernel memory is not counted.
+import '../support/script.mjs';
 import { once } from 'node:events';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import net from 'node:net';

@@ -11,6 +11,7 @@
 //
 // Every single one-way cut among three, random one-way cuts among four, and partitions. Browsers
 // reach every gateway all the time. Prints a line for each, and ends with 1 if a rule did not hold.
+import '../support/script.mjs';
 import { parseArgs } from 'node:util';
 import { Cluster } from '../support/cluster/cluster.mjs';
 import { HELLO_MS, HOLD_MS } from '../support/cluster/config.mjs';

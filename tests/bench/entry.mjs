@@ -5,6 +5,7 @@
 //   tests/bench/entry.mjs [--runs 1] [--rows gateway,power3,power2,partition,edit,restart,two,deploy,flap,hiccups] [--systems NAME,…]
 //
 // The rows `two`, `deploy`, `flap` and `hiccups` take another 8 minutes, and run only if they are named.
+import '../support/script.mjs';
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -8,6 +8,7 @@
 //   --only   start, crash, cut, stop, bff, pause, loss, load, churn; default: all
 //   --runs   how often each AVG is lost (default 20; all else a quarter of it)
 //   GLBPD    the agent to measure (default build/release/bin/glbpd)
+import '../support/script.mjs';
 import { parseArgs } from 'node:util';
 import { Cluster, GLBPD } from '../support/cluster/cluster.mjs';
 import { HELLO_MS, HOLD_MS } from '../support/cluster/config.mjs';

@@ -7,6 +7,7 @@
 //   GLBPD   the agent to measure (default build/release/bin/glbpd)
 //
 // Other work on the machine spoils the requests per second. The CPU time of a request stays nearly right.
+import '../support/script.mjs';
 import { spawnSync } from 'node:child_process';
 import { chmodSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import dgram from 'node:dgram';

@@ -1,10 +1,13 @@
 #!/usr/bin/env node
 // The share of POSTs that a slow gateway gets from 60 pages, compared with plain fetch over a fixed list.
 // Three gateways respond in 20 ms; one turns to 400 ms, and later recovers. Needs `npm run build` in client/.
+import '../support/script.mjs';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
-import { createGlbp } from '../../client/dist/index.js';
 import { sleep } from '../support/cluster/sh.mjs';
+
+// Imported late, so that --help works before the client is built.
+const { createGlbp } = await import('../../client/dist/index.js');
 
 const PAGES = 60;
 const WINDOW_S = 5;

@@ -7,6 +7,7 @@
 //
 //   --hello   ms; keepalived announces itself as often. Without it, glbpd has its default timers
 //   GLBPD     the agent to measure (default build/release/bin/glbpd)
+import '../support/script.mjs';
 import { spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';

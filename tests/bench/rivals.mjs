@@ -10,6 +10,7 @@
 //
 // Three hosts, each with a BFF; each program at its defaults. A frontend calls a gateway and, when
 // that fails, once another one: of glbpd's pool, or else the virtual address again.
+import '../support/script.mjs';
 import { chmodSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';

@@ -8,6 +8,7 @@
 //   GLBPD      the agent (default build/release/bin/glbpd)
 //
 // Needs root, and client/dist: npm ci && npm run build in client/. Ends with 1 if a request failed.
+import '../support/script.mjs';
 import { parseArgs } from 'node:util';
 import { Cluster } from '../support/cluster/cluster.mjs';
 import { now } from '../support/cluster/sh.mjs';

@@ -10,6 +10,7 @@
 //
 // The client runs on the same machine and reads all of them in one thread: its time is in the
 // figures. It connects from 127.0.0.2 and up, each within http.limits.per_address.
+import '../support/script.mjs';
 import { spawn, spawnSync } from 'node:child_process';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import net from 'node:net';

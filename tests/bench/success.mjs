@@ -6,7 +6,8 @@
 //   tests/bench/success.mjs [--seconds N] [--client FILE]
 //
 //   --seconds   how long each fault lasts; default 90
-//   --client    the dist/index.js of another release
+//   --client    the dist/index.js of another release; a relative path starts at the repository root
+import '../support/script.mjs';
 import { once } from 'node:events';
 import { createServer } from 'node:http';
 import { pathToFileURL } from 'node:url';

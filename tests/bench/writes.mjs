@@ -5,6 +5,7 @@
 //   tests/bench/writes.mjs [--at-once 4] [--rows crash,slow,stall20,stall90,export,power,deploy] [--systems NAME,…]
 //
 // Each cell runs once, on a site of its own. They mostly wait, so --at-once runs several at a time.
+import '../support/script.mjs';
 import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
 import { blockingExport, crash, deploy, measureWrites, powerCut, SETUPS, stall } from '../support/experiments/writes.mjs';

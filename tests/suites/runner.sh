@@ -1,7 +1,7 @@
-# How tests/run itself selects tests, and counts and reports results.
+# How tests/run itself selects tests, and counts and reports results; --help of every script.
 lane=idle
 packages=(gcc libc6-dev pkgconf check)
-node_modules=(client)
+node_modules=(client tests)
 
 run() {
     node --test --test-reporter=tap tests/system/runner/*.test.mjs

@@ -2,6 +2,7 @@
 // Records the fixtures of a release in tests/golden/releases/COMMIT, by running it. Needs root.
 //
 //   GLBPD=$(tests/system/compat/build-release COMMIT) tests/system/compat/record.mjs COMMIT
+import '../../support/script.mjs';
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { Cluster, GLBPD } from '../../support/cluster/cluster.mjs';
 import { equalPools, outOfPools } from '../../support/cluster/predicates.mjs';

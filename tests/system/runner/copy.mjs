@@ -14,7 +14,7 @@ import { join } from 'node:path';
 export function run(files, args = ['all'], env = {}) {
   const dir = mkdtempSync(join(tmpdir(), 'glt-'));
   try {
-    for (const path of ['tests/run', 'tests/support/runner', 'deploy/lib/packages.sh'])
+    for (const path of ['tests/run', 'tests/support/runner', 'deploy/lib/help.sh', 'deploy/lib/packages.sh'])
       cpSync(path, join(dir, path), { recursive: true });
     mkdirSync(join(dir, 'tests/suites'));
     for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, 'tests/suites', name), text);
