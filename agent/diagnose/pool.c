@@ -76,7 +76,13 @@ static void check_flapping(const struct glbp_group_facts *group, const char *nod
     char ago[GLBP_PARAMETER_SIZE];
     struct glbp_text text;
     glbp_text_init(&text, ago, sizeof(ago));
-    glbp_text_duration(&text, now.mono_ms - outages.last_ms);
+    uint64_t age_ms = now.mono_ms - outages.last_ms;
+    if (age_ms < 10000) { /* glbp_text_duration() would print milliseconds */
+        glbp_text_uint(&text, age_ms < 1000 ? 1 : (age_ms + 500) / 1000);
+        glbp_text_str(&text, " s");
+    } else {
+        glbp_text_duration(&text, age_ms);
+    }
     glbp_conditions_add(
         list, GLBP_COND_GATEWAY_FLAPPING,
         (struct glbp_finding){

@@ -79,7 +79,9 @@ class Lanes {
     const { node, other } = change
     const own = [node, other].includes(this.self) &&
       this.nearest(change, ({ event, from, to }) => event === 'state' && (node === this.self ? to : from) === 'Active')
-    if (own && own.reason !== 'elected') return own.cause ?? ''
+    if (own && node === this.self && own.reason !== 'elected') return own.cause ?? ''
+    // This agent stepped down. Its reason appears in the successor's lane, where "this node" would mean the successor.
+    if (own && node !== this.self) return `took over from ${other}: ${own.cause.replace('this node', other)}`
     if (!other || other === node) return 'elected'
     const trigger = this.nearest(change, (event) => event.node === other &&
       (/^(member_(lost|resigned|restarted)|oneway)$/.test(event.event) || event.to === 'draining'))
@@ -167,7 +169,7 @@ function spanView(span, range, now, selected) {
   const layer = span.kind === 'active' ? 0 : 101 - Math.round(right - left)
   const style = `left:${left.toFixed(2)}%;width:${(right - left).toFixed(2)}%;z-index:${layer}`
   return el('button', { class: `${span.track} ${span.kind}`, style, title, 'aria-label': title, 'aria-pressed': selected, 'data-span': spanKey(span) },
-    right - left > 8 && `${SPAN_NAMES[span.kind]}: ${span.cause}`)
+    span.kind !== 'mark' && [el('span', {}, SPAN_NAMES[span.kind]), span.cause && el('span', {}, `: ${span.cause}`)])
 }
 
 /** @type {(group: Group, events: AgentEvent[], self: string, statusTime: number) => HTMLElement} */

@@ -72,6 +72,18 @@ START_TEST(three_outages_are_flapping_until_a_quiet_period_has_passed)
 }
 END_TEST
 
+START_TEST(the_age_of_the_last_outage_is_in_whole_seconds)
+{
+    for (int i = 0; i < 3; i++)
+        fail_once();
+    ASSERT_HAS(diagnose(), "the last 1 s ago");
+    pass_ms(6914);
+    ASSERT_HAS(diagnose(), "the last 7 s ago");
+    pass_ms(3086);
+    ASSERT_HAS(diagnose(), "the last 10 s ago");
+}
+END_TEST
+
 START_TEST(a_host_that_loses_all_peers_at_once_blames_its_own_link)
 {
     for (int i = 0; i < 3; i++) {
@@ -178,6 +190,7 @@ TCase *history_tests(void)
     tcase_add_test(tcase, a_drained_stop_is_no_outage);
     tcase_add_test(tcase, a_quiet_period_ends_a_series_of_outages);
     tcase_add_test(tcase, three_outages_are_flapping_until_a_quiet_period_has_passed);
+    tcase_add_test(tcase, the_age_of_the_last_outage_is_in_whole_seconds);
     tcase_add_test(tcase, a_host_that_loses_all_peers_at_once_blames_its_own_link);
     tcase_add_loop_test(tcase, a_peer_that_is_lost_on_its_own_flaps, 0, 3);
     tcase_add_test(tcase, of_two_hosts_the_one_that_cannot_send_blames_its_own_link);

@@ -21,6 +21,18 @@ async function open(context, node) {
   return { page, errors, says };
 }
 
+/** The text in each bar of the timeline that can be seen. A part that the bar's edge cuts off ends in CUT. */
+const visibleLabels = (page) => page.locator('.lane button').evaluateAll((bars) => bars.map((bar) => {
+  const box = bar.getBoundingClientRect();
+  return [...bar.childNodes].map((part) => {
+    const range = document.createRange();
+    range.selectNode(part);
+    const { top, bottom, right } = range.getBoundingClientRect();
+    if (top >= box.bottom - 1) return '';
+    return part.textContent + (right > box.right + 1 || bottom > box.bottom + 1 ? 'CUT' : '');
+  }).join('');
+}));
+
 export const operator = {
   async 'the operator sees a host die'({ world, context }) {
     const pool = await (await fetch(world.agents[0])).json();
@@ -66,6 +78,31 @@ export const operator = {
     assert.ok(await page.evaluate(() => document.documentElement.scrollWidth <= innerWidth), 'the page is too wide');
     node.ctl('undrain', 'web');
     await says('groups', 'web: 3 of 3 gateways in rotation');
+    assert.deepEqual(errors, []);
+    await page.close();
+  },
+
+  async 'the operator sees who took over from a drained leader, in labels that are never cut'({ world, context }) {
+    const leader = await world.avg();
+    const { page, errors, says } = await open(context, leader);
+    leader.ctl('drain', 'web');
+    const cause = `took over from ${leader.name}: ${leader.name} is draining`;
+    await says('groups', `leader: ${cause}`);
+    const successor = await world.avg();
+    const bar = page.locator(`.lane[aria-label="${successor.name}"] .leader`).last();
+    assert.match(await bar.getAttribute('title'), new RegExp(`so far: ${cause}$`));
+
+    // A bar's length depends on the time, so the test sets it.
+    const style = await page.addStyleTag({ content: '/* replaced below */' });
+    const labelsAt = async (width) => {
+      await style.evaluate((sheet, px) => { sheet.textContent = `.lane button { width: ${px}px !important }`; }, width);
+      const labels = await visibleLabels(page);
+      assert.deepEqual(labels.filter((label) => label.includes('CUT')), [], `in bars of ${width} px`);
+      return labels;
+    };
+    assert.ok((await labelsAt(600)).includes(`leader: ${cause}`));
+    assert.ok((await labelsAt(80)).includes('leader'));
+    assert.equal((await labelsAt(20)).join(''), '');
     assert.deepEqual(errors, []);
     await page.close();
   },
