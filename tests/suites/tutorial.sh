@@ -1,7 +1,7 @@
-# deploy/demo and the commands of docs/tutorial.md.
+# deploy/demo and the commands and clicks of docs/tutorial.md.
 root=yes
-packages=("${BUILD_PACKAGES[@]}" curl openssl iproute2 bsdutils)
-node_modules=(client/example)
+packages=("${BUILD_PACKAGES[@]}" curl openssl iproute2 bsdutils chromium dbus-x11 fonts-dejavu-core)
+node_modules=(tests client/example)
 
 prepare() {
     cmake -G Ninja -B build/demo >/dev/null && cmake --build build/demo --target glbpd glbpctl >/dev/null
@@ -9,5 +9,5 @@ prepare() {
 
 # In a network namespace, so that the tutorial's ports are free.
 run() {
-    unshare --net sh -c 'ip link set lo up && exec node --test --test-reporter=tap tests/system/tutorial/*.test.mjs'
+    unshare --net sh -ec '. tests/support/browser/uplink.sh; exec node --test --test-reporter=tap tests/system/tutorial/*.test.mjs'
 }

@@ -3,10 +3,12 @@ import { computed, onScopeDispose, ref, type Ref } from 'vue'
 import type { Glbp } from 'glbp-client'
 import { useGLBP } from 'glbp-client/vue'
 import { Cards } from './cards'
-import { busy, complaint, order, rollingRestart } from './control'
+import { complaint } from './control'
 import type { EventLog } from './events'
 import EventList from './EventList.vue'
+import FaultPanel from './FaultPanel.vue'
 import GatewayCard from './GatewayCard.vue'
+import KillPrompt from './KillPrompt.vue'
 import StatusBanner from './StatusBanner.vue'
 import { Traffic } from './traffic'
 import TrafficStrip from './TrafficStrip.vue'
@@ -41,40 +43,42 @@ const pool = computed(() => {
   void gatewayPool.value
   return glbp.pool
 })
-const best = computed(() => activeGateway.value && cards.nameOf(activeGateway.value.url))
+const inUse = computed(() => {
+  const card = cards.list.value.find(({ url }) => url === activeGateway.value?.url)
+  return status.value === 'ok' && card?.alive ? card.name : undefined
+})
+const anyDown = computed(() => status.value === 'degraded' || cards.list.value.some(({ alive }) => !alive))
 const isWhole = () => aliveCount.value === names.length
 </script>
 
 <template>
   <header>
     <h1>glbpd</h1>
-    <p v-if="pool?.group" class="group">
-      group <b>{{ pool.group }}</b> · leader (AVG) <b>{{ pool.avg }}</b> · standby <b>{{ pool.standby || 'none' }}</b>
-      <span class="quiet wide"> · term {{ pool.term }} · version {{ pool.version }}</span>
-    </p>
-    <p v-else class="group">no agent has responded yet: the static list is in use</p>
     <span class="badge" :class="status" data-test="status">{{ status }}</span>
   </header>
 
+  <TrafficStrip :traffic :cards="cards.list.value" :in-use>
+    <KillPrompt :nodes="names" :in-use :any-down />
+    <p v-if="complaint" class="bad" role="alert">{{ complaint }}</p>
+  </TrafficStrip>
   <StatusBanner :status :hints="hints.value" :gateways="gatewayPool.length" />
+  <FaultPanel v-if="names.length" :nodes="names" :in-use :is-whole />
 
   <section aria-label="Gateways">
     <div class="cards">
       <GatewayCard
         v-for="card in cards.list.value" :key="card.url" :card
         :served="traffic.shown.value && (traffic.byUrl.get(card.url) ?? 0)"
-        :best="card.name === best" :status :controlled="card.name in nodes"
+        :best="card.name === inUse" :status
       />
     </div>
-    <p v-if="names.length" class="all">
-      <button :disabled="busy" @click="rollingRestart(names, isWhole)">Rolling restart</button>
-      <button :disabled="busy" @click="order(names, 'off')">All off</button>
-      <button :disabled="busy" @click="order(names, 'mend')">Restore all</button>
-      <span v-if="complaint" class="complaint" role="alert">{{ complaint }}</span>
+    <p v-if="pool?.group" class="group">
+      group <b>{{ pool.group }}</b> · leader (AVG) <b>{{ pool.avg }}</b> · standby <b>{{ pool.standby || 'none' }}</b>
+      <span class="quiet wide"> · term {{ pool.term }} · version {{ pool.version }}</span>
     </p>
+    <p v-else class="group">no agent has responded yet: the static list is in use</p>
   </section>
 
-  <TrafficStrip :traffic :cards="cards.list.value" />
   <EventList :lines="events.lines.value" />
 
   <footer>

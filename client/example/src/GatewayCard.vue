@@ -2,9 +2,8 @@
 import { computed } from 'vue'
 import type { Status } from 'glbp-client'
 import type { Card } from './cards'
-import { ACTIONS, busy, MEND, order } from './control'
 
-const { card, status } = defineProps<{ card: Card; served: number; best: boolean; status: Status; controlled: boolean }>()
+const { card, status } = defineProps<{ card: Card; served: number; best: boolean; status: Status }>()
 
 const STATES: Record<string, string> = {
   out: 'not in the pool',
@@ -40,12 +39,5 @@ const latency = computed(() => (card.latency === null ? '–' : `${card.latency 
       </p>
       <div class="bar" aria-hidden="true"><div :style="{ width: `${100 * card.share}%` }" /></div>
     </div>
-    <menu v-if="controlled">
-      <button
-        v-for="{ what, label, title } in ACTIONS" :key="what" :title :disabled="busy"
-        @click="order([card.name], what)"
-      >{{ label }}</button>
-      <button class="mend" :title="MEND.title" :disabled="busy" @click="order([card.name], MEND.what)">{{ MEND.label }}</button>
-    </menu>
   </article>
 </template>

@@ -1,4 +1,5 @@
 import type { Card } from './cards'
+import type { Outage } from './outages'
 import type { Served } from './traffic'
 
 /** As many seconds as a strip of that width (pixels of CSS) has room for. */
@@ -7,7 +8,7 @@ export const secondsIn = (width: number): number => (width < 500 ? 12 : 30)
 const GAP = 3
 
 /** One lane a gateway, time to the right: a mark for each request, in the lane of who answered; failed ones go through all. */
-export function drawStrip(canvas: HTMLCanvasElement, served: readonly Served[], cards: readonly Card[]): void {
+export function drawStrip(canvas: HTMLCanvasElement, served: readonly Served[], cards: readonly Card[], outages: readonly Outage[]): void {
   const scale = devicePixelRatio
   const width = Math.round(canvas.clientWidth * scale)
   const height = Math.round(canvas.clientHeight * scale)
@@ -25,6 +26,17 @@ export function drawStrip(canvas: HTMLCanvasElement, served: readonly Served[], 
   const now = performance.now()
   const windowMs = secondsIn(canvas.clientWidth) * 1000
   const x = (at: number) => width * (1 - (now - at) / windowMs)
+  for (const { url, from, to = now } of outages) {
+    const lane = lanes.get(url)
+    if (!lane) continue
+    const left = Math.max(x(from), 0)
+    pen.fillStyle = colourOf('--down')
+    if (x(to) > left) pen.fillRect(left, lane.k * tall + gap, x(to) - left, tall - 2 * gap)
+    pen.fillStyle = colourOf('--bad')
+    pen.font = `600 ${13 * scale}px system-ui, sans-serif`
+    pen.textBaseline = 'middle'
+    if (x(to) - left > pen.measureText('down').width + 4 * gap) pen.fillText('down', left + 2 * gap, (lane.k + 0.5) * tall)
+  }
   for (let k = served.length - 1; k >= 0; k--) {
     const { at, ms, url } = served[k]!
     const right = x(at + ms)

@@ -8,6 +8,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Markdown, readPage } from '../../support/markdown.mjs';
 import { until } from '../../support/wait.mjs';
+import { followPageSteps } from './demo-page.mjs';
 
 const ROOT = new URL('../../../', import.meta.url);
 const START_MS = 600_000; // the demo may have to build glbpd
@@ -97,6 +98,7 @@ test('the commands of the tutorial print what it shows', async (t) => {
   assert.doesNotMatch(demo.text.split('every agent serves this pool')[0], /%GLBP-/, 'no log line comes before the pool');
   await untilPageIsServed(/Open <(.*?)>/.exec(page)[1], demo);
   for (const step of steps) {
+    if (step === steps.at(-1)) await followPageSteps(t, readPage('docs/tutorial.md').section('6. Watch a page fail over').text);
     if (step.prompt === '$') {
       await runInShell(shell, step);
     } else {
