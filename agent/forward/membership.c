@@ -22,7 +22,9 @@ static void replace_roster(struct glbp_membership *membership, const struct glbp
         if (host->agent_live) {
             glbp_ping_history_hear_agent(&peers[i].pings, host->age_ms, host->direct);
             peers[i].closing = host->closing;
-            peers[i].failure = host->failure;
+            /* Rule V9: a local agent that has just started hears no other agent directly yet. */
+            if (host->direct || host->state != GLBP_GATEWAY_DOWN)
+                peers[i].failure = host->failure;
             peers[i].restart_ticks = AGENT_RESTART_TICKS;
         }
     }
@@ -163,7 +165,8 @@ bool glbp_membership_tick(struct glbp_membership *membership, const struct glbp_
         track_hang(peer, host);
         track_grace(peer, host, any_in_rotation, peer->has_hung ? hang_ms : grace_ms);
         peer->lost_ticks = strands_clients(peer, host, plan) ? peer->lost_ticks + 1 : 0;
-        if (peer->pings.missed_ticks >= GLBP_SILENT_TICKS)
+        if (peer->pings.missed_ticks >= GLBP_SILENT_TICKS &&
+            !glbp_roster_is_self(&membership->roster, i))
             peer->restart_ticks = 0;
         else if (peer->restart_ticks > 0)
             peer->restart_ticks--;

@@ -250,6 +250,7 @@ END_TEST
 static void fail_checks(size_t index, enum glbp_failure failure)
 {
     set_state(&roster.hosts[index], GLBP_GATEWAY_DOWN);
+    roster.hosts[index].direct = true;
     roster.hosts[index].failure = failure;
     roster.hosts[index].hung = false;
     publish(&roster);
@@ -566,6 +567,36 @@ START_TEST(v16_a_hung_gateway_outlasts_an_agent_restart_but_not_a_power_cut)
 }
 END_TEST
 
+/* A local agent that has just started gets the table before it hears the hung gateway's agent. */
+START_TEST(v9_the_last_direct_report_counts_until_the_gateway_is_up)
+{
+    hang(0);
+    roster.hosts[0].direct = false;
+    roster.hosts[0].failure = GLBP_FAILURE_GONE;
+    publish(&roster);
+    run_ticks(2 * GRACE_TICKS, BOTH);
+    EXPECT(GLBP_HOLD_DOWN, 2, 3);
+    recover(0);
+    set_state(&roster.hosts[0], GLBP_GATEWAY_DOWN);
+    publish(&roster);
+    EXPECT(GLBP_HOLD_DOWN, 2, 2);
+}
+END_TEST
+
+/* An agent that is shutting down can still send a table in which it has left. */
+START_TEST(v9_the_local_agent_has_time_to_restart_too)
+{
+    hang(1);
+    run_ticks(100, BOTH);
+    lose(1);
+    publish(NULL);
+    run_ticks(5000 / GLBP_TICK_MS, BOTH);
+    ck_assert(glbp_plan_in_ring(&plan, &roster.hosts[1]));
+    run_ticks(5000 / GLBP_TICK_MS, BOTH);
+    ck_assert(!glbp_plan_in_ring(&plan, &roster.hosts[1]));
+}
+END_TEST
+
 START_TEST(v16_a_drain_keeps_the_connections_of_a_hung_gateway)
 {
     hang(0);
@@ -623,6 +654,8 @@ static void add_hang_tests(TCase *tcase)
     tcase_add_test(tcase, v16_a_hang_lengthens_the_period_of_a_503_unless_it_is_over);
     tcase_add_test(tcase, v16_a_hung_gateway_that_crashes_leaves_at_once);
     tcase_add_test(tcase, v16_a_hung_gateway_outlasts_an_agent_restart_but_not_a_power_cut);
+    tcase_add_test(tcase, v9_the_last_direct_report_counts_until_the_gateway_is_up);
+    tcase_add_test(tcase, v9_the_local_agent_has_time_to_restart_too);
     tcase_add_test(tcase, v16_a_drain_keeps_the_connections_of_a_hung_gateway);
     tcase_add_test(tcase, v16_if_all_gateways_hang_the_period_starts_when_the_first_is_up);
     tcase_add_test(tcase, v16_a_forwarder_that_restarts_begins_the_period_again);
