@@ -48,13 +48,19 @@ const waiting = [...cells];
 
 async function work() {
   for (let cell; (cell = waiting.shift());) {
-    const result = await measureWrites(SETUPS[cell.system], ROWS[cell.row].fault);
-    cell.text = describe(result);
-    console.error(`${cell.row}, ${cell.system}: ${cell.text} (${details(result)})`);
+    try {
+      const result = await measureWrites(SETUPS[cell.system], ROWS[cell.row].fault);
+      cell.text = describe(result);
+      console.error(`${cell.row}, ${cell.system}: ${cell.text} (${details(result)})`);
+    } catch (error) {
+      cell.text = 'ERROR';
+      process.exitCode = 1;
+      console.error(`${cell.row}, ${cell.system}: ${error.message}`);
+    }
   }
 }
 await Promise.all(Array.from({ length: Number(options['at-once']) }, work));
 
 console.log(`| fault | ${systems.join(' | ')} |\n| --- |${' ---: |'.repeat(systems.length)}`);
 for (const row of rows) console.log(`| ${ROWS[row].title} | ${cells.filter((cell) => cell.row === row).map((cell) => cell.text).join(' | ')} |`);
-process.exit(0);
+process.exit();

@@ -6,5 +6,5 @@ servers=(nginx)
 node_modules=(tests client)
 
 run() {
-    node --test --test-reporter=tap tests/system/writes/writes.test.mjs
+    node --test --test-reporter=tap tests/system/writes/*.test.mjs
 }

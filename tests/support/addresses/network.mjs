@@ -130,7 +130,7 @@ export class Network {
 
   /**
    * Undoes setPort(number, cut). A host that kept its carrier can reset connections if it returns between a probe and an
-   * announcement, as docs/forwarders.md states. To leave that case out, the switch drops its announcements for a moment.
+   * announcement, as rule V5 states. To leave that case out, the switch drops its announcements for a moment.
    * tests/system/forward/window.mjs measures that window, and restores the port without this filter.
    */
   async restore(number, cut) {

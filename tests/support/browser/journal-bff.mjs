@@ -35,4 +35,4 @@ const server = createServer((request, response) => {
     () => response.destroy());
 });
 server.listen(Number(port), address);
-process.once('SIGTERM', () => server.close());
+process.on('SIGTERM', () => server.close());

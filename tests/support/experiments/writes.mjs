@@ -3,14 +3,15 @@
 //   const { failed, twice, longestMs } = await measureWrites({ ...SETUPS.address, group: { hang_grace_ms: 0 } }, stall(20_000));
 import { ipv4, Site } from '../addresses/site.mjs';
 import { sleep } from '../cluster/sh.mjs';
-import { AddressShop, ClientShop, KeepalivedShop } from './writes/hosts.mjs';
+import { AddressShop, BackupsShop, ClientShop, KeepalivedShop, ReloadingShop } from './writes/hosts.mjs';
 import { Shop } from './writes/shop.mjs';
 
 /** Options of Site. `backups` adds nginx's backup servers, and `group` adds settings to the agents' group. */
 export const SETUPS = {
   keepalived: { HostClass: KeepalivedShop, config: [], backups: true },
   address: { HostClass: AddressShop },
-  backups: { HostClass: AddressShop, backups: true },
+  backups: { HostClass: BackupsShop, backups: true },
+  reload: { HostClass: ReloadingShop },
   client: { HostClass: ClientShop },
 };
 

@@ -1,5 +1,5 @@
 // A host that is cut off behind its switch port takes the address, and probes before each announcement (rule V5). It can
-// divert traffic only if it returns between the two. docs/forwarders.md states how long that window is.
+// divert traffic only if it returns between the two. Rule V5 states how long that window is.
 import assert from 'node:assert/strict';
 import { ipv4 } from '../../support/addresses/site.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';

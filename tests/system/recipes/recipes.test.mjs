@@ -491,7 +491,7 @@ describe('recipes', { concurrency: 4 }, () => {
 
   recipeTest("Hide a crash with nginx's backups", async (recipe, site) => {
     const [bff1, bff2, bff3] = await site.install(HEALTH_PORT_CONFIG);
-    const [upstream, location] = [recipe.take('nginx'), recipe.take('nginx')];
+    const [upstream, location, hung] = [recipe.take('nginx'), recipe.take('nginx'), recipe.take('nginx')];
     const send = async (method, path, count = 1) => (await site.network.client.run('curl', '-s', '--noproxy', '*', '-X', method,
       '-o', '/dev/null', '-w', '%{http_code} ', `http://10.0.0.1${path}?[1-${count}]`)).trim().split(' ');
     const ordersOf = ({ gateways }) => gateways.get(3000).text().match(/^POST .*/gm) ?? [];
@@ -511,7 +511,16 @@ describe('recipes', { concurrency: 4 }, () => {
     const orders = [bff2, bff3].flatMap(ordersOf);
     assert.deepEqual([orders.length, new Set(orders).size], [10, 10], 'each order is applied once');
     assert.notDeepEqual(ordersOf(bff3), [], 'backups ignore drains');
-    assert.equal(await bff2.root.run("curl -s -o /dev/null -w '%{http_code}' http://bff-1:8008/health"), '502');
+
+    // The suite `writes` runs the step for a virtual address with a browser.
+    const health = (host) => bff2.root.run(`curl -s -o /dev/null -w '%{http_code}' http://${host.name}:8008/health`);
+    assert.equal(await health(bff1), '502');
+    await site.each(async (host) => {
+      await host.root.save(hung, '/etc/nginx/hung.conf');
+      await host.root.run("sed -i '/^server {/r /etc/nginx/hung.conf' /etc/nginx/conf.d/glbpd-health.conf");
+      await reloadNginx(host, '', location);
+    });
+    assert.deepEqual([await health(bff1), await health(bff2)], ['504', '200']);
 
     await bff1.startGateway();
     assert.deepEqual(await hostsBehind(site, 'http://10.0.0.1', 10), ['bff-1'], 'a BFF that is back gets its requests at once');

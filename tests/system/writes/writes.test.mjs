@@ -3,7 +3,8 @@ import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
-import { blockingExport, measureWrites, SETUPS, stall } from '../../support/experiments/writes.mjs';
+import { sleep } from '../../support/cluster/sh.mjs';
+import { blockingExport, crash, measureWrites, SETUPS, stall } from '../../support/experiments/writes.mjs';
 import { until } from '../../support/wait.mjs';
 
 /** Outlasts the 10 s after which the client gives up on a dead host, and the 12 s after which a 503 or `hang_grace_ms: 0` resets. */
@@ -20,6 +21,26 @@ const crashBetweenOrders = {
     await shop.page('startOrders', '/api/orders');
     await until('20 more POSTs', async () => (await shop.page('requests')).length >= 20);
     return { accessLog: readFileSync(join(shop.host.dir, 'access.log'), 'utf8') };
+  },
+};
+
+/** The backups serve the page for longer than a 503's grace period. The pool must see the crash all the same. */
+const crashWithSlowOrders = {
+  orderMs: 500,
+  async inject(shop) {
+    await crash.inject(shop);
+    const [{ gateways }] = (await shop.host.status()).groups;
+    return { crashed: gateways.find(({ node }) => node === shop.host.name) };
+  },
+};
+
+/** The wait ends before hang_grace_ms does, so only a reload can move the page. */
+const stallUntilThePageMoves = {
+  async inject(shop) {
+    shop.host.processes.app.kill('SIGSTOP');
+    const isElsewhere = ({ node }) => node && node !== shop.host.name;
+    await until('another host serves the page', async () => (await shop.page('requests')).some(isElsewhere) || sleep(500), 50_000);
+    shop.host.processes.app.kill('SIGCONT');
   },
 };
 
@@ -54,6 +75,18 @@ describe('POSTs without a key', { concurrency: true, timeout: 300_000 }, () => {
     const { twice } = await measure(SETUPS.address, stall(STALL_MS), { hang_grace_ms: 0 });
     t.diagnostic(`${twice.length} were applied twice`);
     assert.notEqual(twice.length, 0);
+  });
+
+  test("with nginx's backups, a crash doubles none, and fails only those that the BFF had", async () => {
+    const { requests, failed, twice, crashed } = await measure(SETUPS.backups, crashWithSlowOrders);
+    assert.deepEqual(twice, []);
+    assert.deepEqual(failed.filter(({ error }) => error !== '502'), []);
+    assert.equal(crashed.state, 'down');
+    assertEachAppliedOnce(requests.slice(-50));
+  });
+
+  test('with the recipe that reloads nginx, a page leaves a hung BFF and repeats none', async () => {
+    assertEachAppliedOnce((await measure(SETUPS.reload, stallUntilThePageMoves)).requests);
   });
 
   test('with the client, an export that blocks the BFF gets its response', async () => {

@@ -1,14 +1,14 @@
 // Hosts on which nginx serves a shop over HTTP/2, in front of a BFF that records what it applies.
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { Host } from '../../addresses/host.mjs';
+import { GLBPCTL, Host, withCapabilities } from '../../addresses/host.mjs';
 import { KeepalivedHost } from '../../addresses/keepalived.mjs';
 import { sleep } from '../../cluster/sh.mjs';
-import { readPage } from '../../markdown.mjs';
 import { nginxTempPaths, writeNginxFiles } from '../../nginx.mjs';
 import { eventually } from '../../wait.mjs';
+import { backupsRecipe, installReloadRecipe } from './recipes.mjs';
 
 export const SHOP = 'shop.example.com';
 const BFF = fileURLToPath(new URL('../../browser/journal-bff.mjs', import.meta.url));
@@ -26,20 +26,13 @@ function killNginx(group) {
 
 process.on('exit', () => nginxGroups.forEach(killNginx));
 
-/** The lines of the `http` block and of the API's location. */
-function upstream(backups) {
-  if (!backups) return { http: '', location: 'proxy_pass http://127.0.0.1:3000;' };
-  const recipe = readPage('docs/recipes.md').section("Hide a crash with nginx's backups");
-  return { http: recipe.code({ containing: 'upstream bff' }), location: recipe.code({ containing: 'proxy_connect_timeout' }) };
-}
-
 /** Adds nginx and the BFF to a class of hosts. `nginxLines` has what a setup adds to each block of the site. */
 const withShop = (Base) => class extends Base {
   nginxLines = { http: '', server: '', location: 'proxy_set_header Host $host;' };
 
-  #writeNginxConfig() {
+  writeNginxConfig() {
     const { dir, site, nginxLines } = this;
-    const api = upstream(site.options.backups);
+    const api = site.options.backups ? backupsRecipe() : { http: '', location: 'proxy_pass http://127.0.0.1:3000;' };
     writeNginxFiles(dir);
     writeFileSync(join(dir, 'nginx.conf'), `
       daemon off; user root; pid ${dir}/nginx.pid;
@@ -75,7 +68,7 @@ const withShop = (Base) => class extends Base {
   }
 
   start(...services) {
-    if (services.includes('nginx')) this.#writeNginxConfig();
+    if (services.includes('nginx')) this.writeNginxConfig();
     super.start(...services);
     if (!services.includes('nginx')) return;
     const { pid, exited } = this.processes.nginx;
@@ -136,6 +129,39 @@ export class AddressShop extends GlbpdShop {
     await this.net.run(...this.nginx, '-s', 'reload');
     await sleep(2000);
   }
+}
+
+/** Adds what the recipe for nginx's backups requires at a virtual address. */
+export class BackupsShop extends AddressShop {
+  settings() {
+    return { ...super.settings(), ...backupsRecipe().group };
+  }
+
+  writeNginxConfig() {
+    super.writeNginxConfig();
+    const file = join(this.dir, 'glbpd-health.conf');
+    writeFileSync(file, readFileSync(file, 'utf8').replace(/^server \{\n/m, `$&${backupsRecipe().health}\n`));
+  }
+}
+
+/** Adds the manual's recipe that reloads nginx when the gateway goes down. It starts the runner itself, in place of systemd. */
+export class ReloadingShop extends AddressShop {
+  services = [...this.services, 'reloader'];
+
+  command(service) {
+    if (service !== 'reloader') return super.command(service);
+    const { flags, script, capability } = installReloadRecipe(this.dir);
+    return [...withCapabilities(capability), GLBPCTL, '-s', this.control, 'apply', ...flags, script];
+  }
+
+  async assertSettled() {
+    await super.assertSettled();
+    const [{ entries }] = (await this.status()).groups;
+    assert.deepEqual(entries.map(({ state, values }) => [state, values]), [['right', 'in']]);
+  }
+
+  /** The drain has already reloaded nginx. */
+  closeConnections() {}
 }
 
 /** The browser client's host, with the shipped nginx files. */

@@ -14,6 +14,8 @@ const TAB = fileURLToPath(new URL('tab.mjs', import.meta.url));
 const PAGE = fileURLToPath(new URL('page.js', import.meta.url));
 /** Longer than nginx's timeout and the longest grace period together. */
 const LONGEST_WAIT_MS = 150_000;
+/** Many sites start at once, each with a browser, and their checks time out until the machine is calm again. */
+const BOOT_MS = 90_000;
 
 export class Shop {
   /** The host that served the page before the fault. */
@@ -35,7 +37,7 @@ export class Shop {
       ? [`${SHOP}=10.0.0.1`, ...site.hosts.map(({ domain, number }) => `${domain}=10.0.0.${number}`)]
       : [`${SHOP}=${site.addresses[0]}`];
     site.clients = new Talker(site.network.client.argv(process.execPath, TAB, cert, ...names), { log: join(site.dir, 'tab.log') });
-    await site.settled();
+    await eventually(() => site.settled(), BOOT_MS);
     await this.openPage();
   }
 
