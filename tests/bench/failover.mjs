@@ -5,7 +5,7 @@
 //
 //   tests/bench/failover.mjs [--only start,crash,…] [--runs 20]
 //
-//   --only   start, crash, cut, stop, bff, pause, loss, load, churn; default: all
+//   --only   start, crash, busy, cut, stop, bff, pause, loss, load, churn; default: all
 //   --runs   how often each AVG is lost (default 20; all else a quarter of it)
 //   GLBPD    the agent to measure (default build/release/bin/glbpd)
 import '../support/script.mjs';
@@ -14,7 +14,7 @@ import { Cluster, GLBPD } from '../support/cluster/cluster.mjs';
 import { HELLO_MS, HOLD_MS } from '../support/cluster/config.mjs';
 import { Figure, table } from './stats.mjs';
 import {
-  coldStart, crashAvg, cutAvg, loseBff, pauseAvg, restartAvg, stopAvg,
+  coldStart, crashAvg, crashBusyAvg, cutAvg, loseBff, pauseAvg, restartAvg, stopAvg,
 } from '../support/experiments/failover.mjs';
 import { loss } from '../support/experiments/partition.mjs';
 import { churn } from '../support/experiments/churn.mjs';
@@ -26,6 +26,7 @@ const { values: options } = parseArgs({ options: {
 const RUNS = Number(options.runs);
 const FEW = Math.max(1, Math.round(RUNS / 4));
 const LOSS_MS = 60000;
+const BUSY_PAUSE_MS = 200;
 const NEW_AVG = { med: 1000, max: 1200 };
 const OUT = { max: 1300 };
 
@@ -85,6 +86,23 @@ const rows = {
 
   async crash() {
     for (const n of [3, 5]) await lost(`the AVG's host of ${n} crashes`, crashAvg, { n });
+  },
+
+  async busy() {
+    const what = `the AVG's host of 5 crashes, all pause for up to ${BUSY_PAUSE_MS} ms`;
+    // A pause can delay the last hello's arrival, the takeover, and the new table's arrival.
+    const bar = { max: OUT.max + 3 * BUSY_PAUSE_MS };
+    const avg = figure(`${what}: all follow the new AVG`, bar);
+    const out = figure('… its gateway is out of every pool', bar);
+    const needless = count(`… needless takeovers in ${RUNS} crashes`);
+    let takeovers = 0;
+    await withCluster({ n: 5 }, (cluster) => times(RUNS, async () => {
+      const result = await crashBusyAvg(cluster, BUSY_PAUSE_MS);
+      avg.add(result.avg_ms);
+      out.add(result.pool_ms);
+      takeovers += result.takeovers;
+    }));
+    needless.add(takeovers - RUNS);
   },
 
   cut: () => lost('the AVG\'s host is cut off without a word', cutAvg),

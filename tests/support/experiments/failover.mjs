@@ -50,6 +50,41 @@ export async function crashAvg(cluster) {
   return result;
 }
 
+/** Stops the host's agent for up to `ms` again and again, until the signal aborts. */
+async function keepPausing(host, ms, signal) {
+  while (!signal.aborted) {
+    await sleep(20 + Math.random() * 480);
+    host.kill('SIGSTOP');
+    await sleep(Math.random() * ms);
+    host.kill('SIGCONT');
+  }
+}
+
+/** From the logs, because a poller can miss a leader that yields within milliseconds. */
+const loggedTakeovers = (hosts) =>
+  hosts.flatMap((host) => host.agentLog().match(/ -> Active /g) ?? []).length;
+
+/** As crashAvg(), while every agent keeps pausing for up to `ms`.
+ *  avg_ms: until all follow one AVG for good; takeovers: how many that took */
+export async function crashBusyAvg(cluster, ms) {
+  const { timeline, hold } = cluster;
+  const old = cluster.avg();
+  const others = cluster.others(old);
+  const before = loggedTakeovers(others);
+  const busy = new AbortController();
+  const pausing = cluster.hosts.map((host) => keepPausing(host, ms, busy.signal));
+  await sleep(hold);
+  const at = old.crash();
+  await sleep(3 * hold);
+  busy.abort();
+  await Promise.all(pausing);
+  const { pool_ms } = await failover(cluster, at, old);
+  const avg_ms = timeline.settled(at, oneAvg(namesOf(others))) - at;
+  const result = { avg_ms, pool_ms, takeovers: loggedTakeovers(others) - before };
+  await cluster.revive(old);
+  return result;
+}
+
 /** The cable of the AVG's host is pulled out. Its processes live on. */
 export async function cutAvg(cluster) {
   const old = cluster.avg();
