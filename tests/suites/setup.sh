@@ -1,4 +1,4 @@
-# The nginx files of docs/setup.md in many existing sites, with Chromium, and the routes of docs/health.md in their frameworks.
+# The nginx files of the setup in many existing sites, with Chromium, and the routes of docs/health.md in their frameworks.
 root=yes
 builds=(release)
 packages=(chromium curl dbus-x11 libnss3-tools iproute2 openssl)

@@ -38,9 +38,9 @@ async function startBehindProxies(cluster, tools, server) {
   await startAgents(cluster, 'ok');
 }
 
-consumerTest('the checks of docs/setup.md notice when nginx dies', hosts(2, 'https'), async (cluster, tools) => {
-  const [checks, translated] = ['docs/setup.md', 'docs/setup.zh.md'].map((name) =>
-    JSON.parse(/<<'EOF'\n(.*?)EOF/s.exec(readPage(name).section(/^3\. /).code({ containing: '"checks"' }))[1]).groups[0].checks);
+consumerTest('the checks of docs/setup-client.md notice when nginx dies', hosts(2, 'https'), async (cluster, tools) => {
+  const [checks, translated] = ['docs/setup-client.md', 'docs/setup-client.zh.md'].map((name) =>
+    JSON.parse(`{${readPage(name).code({ containing: '"checks"' })}}`).checks);
   assert.deepEqual(translated, checks);
   const { cert, key } = makeCertificate(join(tools.dir, 'site'), 'bff.example.com');
   for (const host of cluster.hosts) {

@@ -1,4 +1,4 @@
-// Steps 4 to 7 of docs/setup.md, as written and with a /health that misses the BFF, and the page's section "Without the client".
+// The steps of docs/setup-client.md, as written and with a /health that misses the BFF.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { get } from 'node:https';
@@ -8,14 +8,17 @@ import { launch } from '../../support/browser/engines.mjs';
 import { until } from '../../support/wait.mjs';
 import { shippedNginxFiles } from '../../support/nginx.mjs';
 import { buildApp } from './lib/build-app.mjs';
-import { block, blocks, change, section, siteFile } from './lib/page.mjs';
+import { block, change, pages, siteFile } from './lib/page.mjs';
 import { Site, startSite } from './lib/site.mjs';
 
 const HEALTH_LOCATION = /^location = \/health \{.*?^\}/ms;
 
-/** Runs the first half of step 7, and resolves with the status's line about the check. */
+/** The rehearsal's commands: doctor, one that stops a BFF, and one that starts it again. */
+const rehearsal = (site) => block(site.id, 'systemctl stop bff').split('\n');
+
+/** Stops the BFF, and resolves with the status's line about the check. */
 async function rehearse(site) {
-  const output = await site.run(blocks(7, site.id)[0]);
+  const output = await site.run(rehearsal(site)[1]);
   await site.untilOnlyOut(site.hosts[0]);
   return /^ *Track check .*/m.exec(output)[0];
 }
@@ -57,9 +60,9 @@ async function killBffUnderApp(t, site) {
 }
 
 test('the lines that the page shows are the marked lines of the shipped files', () => {
-  for (const [name, text] of Object.entries(shippedNginxFiles).filter(([file]) => file !== 'glbpd-health.conf')) {
+  for (const [name, text] of Object.entries(shippedNginxFiles)) {
     const marked = [...text.matchAll(/# EDIT.*\n *(.*\n)/g)].map(([, line]) => line).join('');
-    const shown = section(4).codes('nginx').find((code) => code.startsWith(`# in ${name}`)) ?? '';
+    const shown = pages.codes('nginx').find((code) => code.startsWith(`# in ${name}`)) ?? '';
     assert.equal(shown.replace(/.*\n/, ''), marked);
   }
 });
@@ -68,19 +71,19 @@ test('the page as written', async (t) => {
   const site = await startSite(t, { build: buildApp });
 
   await t.test('doctor finds nothing', async () => {
-    assert.match(await site.run(blocks(5, site.id)[0]), /nothing is wrong/);
+    assert.match(await site.run(block(site.id, '--origin')), /nothing is wrong/);
   });
 
   await t.test('curl prints what the page shows', async () => {
-    const { stdout } = await promisify(execFile)('bash', ['-ec', block(5, site.id, 'curl')]);
-    assert.equal(stdout.replaceAll(/ ?\r/g, ''), block(5, site.id, 'HTTP/2'));
+    const { stdout } = await promisify(execFile)('bash', ['-ec', block(site.id, 'curl -si')]);
+    assert.equal(stdout.replaceAll(/ ?\r/g, ''), block(site.id, 'HTTP/2'));
   });
 
   await t.test('in the rehearsal, the check goes Down, and the host comes back', async () => {
-    const [, shown, undo] = blocks(7, site.id);
+    const shown = block(site.id, 'Track check');
     const withoutNumbers = (line) => line.replace(/[\d.]+ ms.*/s, '');
     assert.equal(withoutNumbers(await rehearse(site)), withoutNumbers(shown));
-    await site.run(undo);
+    await site.run(rehearsal(site)[2]);
     await site.untilOnlyOut();
   });
 
@@ -133,7 +136,7 @@ test('the limits of the site and of the pool leave each other, polls and the che
   await until('closed streams free their places', async () => (await status('/events/web')) === 200, 10000);
 });
 
-test('without the client, a plain doctor passes once http.url is omitted', async (t) => {
+test('with an earlier setup without the client, a plain doctor passes once http.url is omitted', async (t) => {
   const site = new Site(t);
   const [omitted, , kept] = site.hosts;
   const withoutPool = (text, name) => (name === 'glbpd-server.conf' ? change(text, /^# The pool.*/ms, '') : text);

@@ -64,7 +64,7 @@ test('a site with the nginx file of 0.6.0', async (t) => {
   await site.untilOnlyOut();
 
   await t.test('passes doctor, and has the open route that the upgrade steps describe', async () => {
-    assert.match(await site.run(block(5, site.id, 'doctor')), /nothing is wrong/);
+    assert.match(await site.run(block(site.id, '--origin')), /nothing is wrong/);
     assert.deepEqual(await statuses(first, ['/api/internal/users']), [200]);
   });
 
@@ -100,7 +100,7 @@ test('a site with the three files of 0.7.0', async (t) => {
   await site.untilOnlyOut();
 
   await t.test("passes doctor, and its BFF sees the host's name", async () => {
-    assert.match(await site.run(block(5, site.id, 'doctor')), /nothing is wrong/);
+    assert.match(await site.run(block(site.id, '--origin')), /nothing is wrong/);
     assert.deepEqual(await seenByBff(first), [first.url, 'same-site']);
   });
 

@@ -1,4 +1,4 @@
-// Runs an app on the hosts of docs/setup.md, and opens its page in Chromium. To be run under tests/support/browser/isolate.
+// Runs an app on the hosts of docs/setup-client.md, and opens its page in Chromium. To be run under tests/support/browser/isolate.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -68,7 +68,7 @@ export async function openAdopted(t, stack, { size = 1, edit = (text) => text, e
   const config = edit(siteFile(site.id));
   await Promise.all([
     // The example's last line requests a route that these apps do not have.
-    buildPage(site, stack, block(6, site.id, 'createGlbp').replace(/^const orders.*/m, '')),
+    buildPage(site, stack, block(site.id, 'createGlbp').replace(/^const orders.*/m, '')),
     ...site.hosts.flatMap((host) => [startApp(host, stack, { COOKIE_DOMAIN: 'shop.test', ...env }), host.startNginx(config)]),
   ]);
   for (const host of site.hosts) host.startAgent();

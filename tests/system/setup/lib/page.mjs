@@ -1,23 +1,29 @@
-// The text of docs/setup.md, with the names that tests/support/browser/isolate provides.
+// The text of docs/setup.md and docs/setup-client.md, with the names that tests/support/browser/isolate provides.
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
-import { readPage } from '../../../support/markdown.mjs';
+import { Markdown, readPage } from '../../../support/markdown.mjs';
 import { withSiteNames } from '../../../support/nginx.mjs';
 
 export const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
-const page = readPage('docs/setup.md');
 
-/** The section of the step with this number. */
-export const section = (step) => page.section(new RegExp(`^${step}\\. `));
+/** Both pages, as one. */
+export const pages = new Markdown(['setup', 'setup-client'].map((name) => readPage(`docs/${name}.md`).text).join(''), 'the setup');
 
-/** The code blocks of a step, for the site `id`. */
-export const blocks = (step, id) => section(step).codes().map((code) => withSiteNames(code, id));
+/** The only code block that contains `text`, for the site `id`. */
+export const block = (id, text) => withSiteNames(pages.code({ containing: text }), id);
 
-/** The code block of a step that contains `text`. */
-export const block = (step, id, text) => withSiteNames(section(step).code({ containing: text }), id);
+/** The first page's gateway.json. */
+export const firstConfig = () => JSON.parse(/<<'EOF'\n(.*?)EOF/s.exec(pages.code({ containing: 'cat >gateway.json' }))[1]);
+
+/** That file with the second page's changes. */
+export function clientConfig() {
+  const [top, group] = pages.codes('json').map((members) => JSON.parse(`{${members.replace(/,\s*$/, '')}}`));
+  const config = firstConfig();
+  return { ...config, ...top, groups: [{ ...config.groups[0], ...group }] };
+}
 
 /** The page's example of a site's file, with both includes. */
-export const siteFile = (id) => block(4, id, '/conf.d/shop.conf');
+export const siteFile = (id) => block(id, '/conf.d/shop.conf');
 
 /** That file, if its owner forgot the step for the Host line. */
 export const withoutHostStep = (config) => change(change(config, '$glbpd_host', '$host'), /^ *include glbpd-proxy.conf;.*\n/m, '');

@@ -1,4 +1,4 @@
-// The hosts of docs/setup.md, from the page's blocks and the shipped nginx files. They share one network, so each has a loopback
+// The hosts of docs/setup-client.md, from its blocks and the shipped nginx files. They share one network, so each has a loopback
 // address in place of 127.0.0.1. Beyond that, only names and paths are replaced. To be run under tests/support/browser/isolate.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
@@ -11,7 +11,7 @@ import { Process } from '../../../support/cluster/process.mjs';
 import { run, sleep } from '../../../support/cluster/sh.mjs';
 import { nginxTempPaths, withSiteNames, writeNginxFiles } from '../../../support/nginx.mjs';
 import { until } from '../../../support/wait.mjs';
-import { blocks, ROOT, siteFile } from './page.mjs';
+import { clientConfig, ROOT, siteFile } from './page.mjs';
 
 const { GLBPD, SITE_DIR } = process.env;
 const GLBPCTL = join(GLBPD, '../glbpctl');
@@ -86,9 +86,9 @@ class Host {
     }, START_MS);
   }
 
-  /** `edit(config)` returns a changed copy of step 3's configuration. */
+  /** `edit(config)` returns a changed copy of the page's configuration. */
   startAgent(edit = unchanged) {
-    const [, text] = /<<'EOF'\n(.*?)EOF/s.exec(blocks(3, this.site.id)[0]);
+    const text = withSiteNames(JSON.stringify(clientConfig()), this.site.id);
     const config = edit(JSON.parse(text.replaceAll('127.0.0.1', this.address).replace('/etc/glbpd', this.site.dir)));
     const file = join(this.dir, 'gateway.json');
     writeFileSync(file, JSON.stringify({
@@ -115,6 +115,7 @@ class Host {
     const [program, ...args] = command.split(' ');
     if (command === 'systemctl stop bff') await this.bff.end();
     else if (command === 'systemctl start bff') await this.startBff();
+    else if (command === 'nginx -s reload') return ''; // only a shared address needs it, and these hosts have none
     else if (program === 'sleep') await sleep(1000 * args[0]);
     else {
       assert.equal(program, 'glbpctl', `this suite cannot run "${command}"`);

@@ -1,4 +1,4 @@
-// Builds ./shop.js three times: as it was, with the client of step 6, and with that client but without its option `credentials`.
+// Builds ./shop.js three times: as it was, with the setup's client, and with that client but without its option `credentials`.
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { build } from 'esbuild';
@@ -20,7 +20,7 @@ const withClient = (client) => `import { glbpAdapter } from 'glbp-client/axios';
   });`;
 
 export async function buildPages({ id, root }) {
-  const client = block(6, id, 'createGlbp');
+  const client = block(id, 'createGlbp');
   const pages = { plain: PLAIN, client: withClient(client), forgetful: withClient(change(client, /^ *credentials: .*\n/m, '')) };
   for (const [name, code] of Object.entries(pages)) {
     await build({

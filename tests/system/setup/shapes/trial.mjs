@@ -12,7 +12,7 @@ import { addInclude, HOST_STEPS } from './steps.mjs';
 
 /** The lines that the page's grep command lists for the running nginx. */
 function listLines({ site, nginxFile }) {
-  const command = block(4, site.id, 'nginx -T').replace('ssh root@bff-1 nginx', `nginx -e stderr -q -c ${nginxFile}`);
+  const command = block(site.id, 'nginx -T').replace('ssh root@bff-1 nginx', `nginx -e stderr -q -c ${nginxFile}`);
   return run('sh', ['-c', command]);
 }
 
@@ -42,9 +42,9 @@ async function runControl(host, { file, login, socket, before = {}, read = 200 }
 /** The status of /health, requested as the check does. */
 const healthStatus = async (host, url) => (await send(url, { headers: { Host: new URL(host.url).host } })).status;
 
-/** Step 5's doctor may object only to the host being alone. */
+/** The page's doctor may object only to the host being alone. */
 async function assertDoctorIsQuiet(host) {
-  const [, args] = /glbpctl (doctor.*)/.exec(block(5, host.site.id, 'doctor'));
+  const [, args] = /glbpctl (doctor.*)/.exec(block(host.site.id, '--origin'));
   const { output } = await host.ctl(...args.split(' '));
   assert.deepEqual(output.trim().split('\n').filter((line) => !/^note:|: no peers:|: no other agent found:/.test(line)), []);
 }
