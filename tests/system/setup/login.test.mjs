@@ -5,7 +5,7 @@ import { launch } from '../../support/browser/engines.mjs';
 import { until } from '../../support/wait.mjs';
 import { siteFile, withoutHostStep } from './lib/page.mjs';
 import { startSite } from './lib/site.mjs';
-import { createBff } from './login/bff.mjs';
+import { createBff, received } from './login/bff.mjs';
 import { buildPages } from './login/pages.mjs';
 
 const READ = { fetch: 'alice', request: 'alice', sameOriginMode: 'alice', xhr: 'alice', xhrWithFalse: 'alice', viaFetch: 'alice', events: 'alice' };
@@ -56,15 +56,30 @@ test('an app that had one origin', async (t) => {
     assert.match((await warnings())[0], /look for a redirect/);
   });
 
-  await t.test('stays logged in when its gateway is killed', async () => {
+  await t.test('retries a POST that a dying BFF received only if the interceptor marks it as a read', async () => {
+    await open('client');
+    const post = (path) => tab.evaluate((url) => window.http.post(url).then(({ status }) => status, (error) => error.response?.status), path);
+    assert.equal(await post('/api/products/search'), 200);
+    assert.equal(new Set(received.get('/api/products/search')).size, 2);
+    assert.equal(await post('/api/products'), 502);
+    assert.equal(received.get('/api/products').length, 1);
+  });
+
+  await t.test("stays logged in when its gateway is killed, but a refresh token's cookie needs a Domain", async () => {
     await open('client');
     await until('the app has a pool', () => tab.evaluate(() => Boolean(window.glbp.pool)), 60000);
     await shop('logIn');
+    for (const scope of ['domain', 'host']) {
+      await shop('getTokens', scope);
+      assert.deepEqual(await shop('useTokens', scope), { access: 200, refresh: 200 });
+    }
     const name = await shop('host');
     const { nginx, bff, agent } = site.hosts.find((host) => host.name === name);
     for (const part of [nginx, bff, agent]) part.kill('SIGKILL');
     assert.deepEqual(await shop('read'), READ);
     assert.deepEqual(await shop('write'), WRITTEN);
     assert.notEqual(await shop('host'), name);
+    assert.deepEqual(await shop('useTokens', 'domain'), { access: 200, refresh: 200 });
+    assert.deepEqual(await shop('useTokens', 'host'), { access: 200, refresh: 401 });
   });
 });

@@ -20,6 +20,25 @@ function addToCart(request, response) {
   response.json(cart);
 }
 
+/** The hosts that received each request to `dieOnce`, by its path. */
+export const received = new Map();
+
+/** The first host that gets this request closes the connection, as if it had crashed. */
+function dieOnce(host, request, response) {
+  const hosts = [...received.get(request.path) ?? [], host.name];
+  received.set(request.path, hosts);
+  if (hosts.length === 1) request.socket.destroy();
+  else response.json('done');
+}
+
+/** A login with a bearer token. Its refresh token's cookie has a Domain if the path says so. */
+function issueTokens({ params: { scope } }, response) {
+  const domain = scope === 'domain' ? cookie.domain : undefined;
+  response.cookie('refresh', 'valid', { ...cookie, domain, httpOnly: true, path: `/api/token/${scope}` }).json('access');
+}
+
+const allowIf = (isAllowed) => (request, response) => response.sendStatus(isAllowed(request) ? 200 : 401);
+
 export const createBff = (host) => express()
   .set('trust proxy', 1)
   .get('/health', (_request, response) => response.end())
@@ -27,6 +46,10 @@ export const createBff = (host) => express()
   .post('/api/login', logIn)
   .post('/api/logout', (request, response) => request.session.destroy(() => response.json('goodbye')))
   .post('/api/cart', addToCart)
+  .post(['/api/products', '/api/products/search'], (request, response) => dieOnce(host, request, response))
+  .post('/api/token/:scope/login', issueTokens)
+  .get('/api/token/:scope/use', allowIf((request) => request.get('Authorization') === 'Bearer access'))
+  .post('/api/token/:scope/refresh', allowIf((request) => request.get('Cookie')?.includes('refresh=valid')))
   .get('/api/me', (request, response) => response.json(userOf(request)))
   .get('/api/events', (request, response) => response.type('text/event-stream').end(`data: ${userOf(request)}\n\n`))
   .get('/api/orders', (_request, response) => response.json([]))

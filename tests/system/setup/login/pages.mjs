@@ -8,19 +8,19 @@ const PLAIN = `window.shop = createShop({
   fetch, xhr: axios.create(), viaFetch: axios.create({ adapter: 'fetch' }), events: (path) => new EventSource(path),
 });`;
 
-const withClient = (client) => `import { glbpAdapter } from 'glbp-client/axios';
-  ${client}
+const withClient = (client) => `${client}
   window.glbp = glbp;
+  window.http = http;
   window.fetch = glbp.fetch;
   window.shop = createShop({
     fetch,
-    xhr: axios.create({ adapter: glbpAdapter(glbp) }),
+    xhr: http,
     viaFetch: axios.create({ adapter: glbpAdapter(glbp, { adapter: 'fetch' }) }),
     events: (path) => glbp.events(path),
   });`;
 
 export async function buildPages({ id, root }) {
-  const client = block(id, 'createGlbp');
+  const client = block(id, 'createGlbp') + change(block(id, 'glbpAdapter'), /^import axios .*\n/m, '');
   const pages = { plain: PLAIN, client: withClient(client), forgetful: withClient(change(client, /^ *credentials: .*\n/m, '')) };
   for (const [name, code] of Object.entries(pages)) {
     await build({

@@ -12,11 +12,19 @@ export function createShop({ fetch, xhr, viaFetch, events }) {
     return message.data;
   }
 
+  const tokens = {};
+
   return {
     logIn: () => json('/api/login', { method: 'POST' }),
     logOut: () => json('/api/logout', { method: 'POST' }),
     host: () => json('/api/host'),
     visit: (path) => xhr.get(path).then(({ request }) => new URL(request.responseURL).pathname, (error) => error.message),
+
+    getTokens: async (scope) => { tokens[scope] = await json(`/api/token/${scope}/login`, { method: 'POST' }); },
+    useTokens: async (scope) => ({
+      access: (await fetch(`/api/token/${scope}/use`, { headers: { Authorization: `Bearer ${tokens[scope]}` } })).status,
+      refresh: (await fetch(`/api/token/${scope}/refresh`, { method: 'POST' })).status,
+    }),
 
     read: async () => ({
       fetch: await json('/api/me'),
