@@ -1,7 +1,7 @@
-# Three hosts built from docs/setup.md under small faults, beside three without glbpd.
+# Three hosts built from both pages of the setup under small faults, beside three without glbpd.
 root=yes
 builds=(release)
-packages=(debian-archive-keyring ca-certificates iproute2 nftables openssl curl dnsmasq-base)
+packages=(debian-archive-keyring ca-certificates iproute2 nftables openssl curl jq dnsmasq-base)
 servers=(systemd-container)
 node_modules=(client)
 

@@ -68,6 +68,18 @@ run_host() {
     done
 }
 
+# power_on N
+power_on() {
+    run_host "$1" >>"$dir/boot$1" 2>&1 &
+    containers[$1]=$!
+}
+
+# power_off N: the link goes first, so that the dying processes send no goodbye and no reset.
+power_off() {
+    ip link set "vb-bff-$1" down && kill -KILL "${hosts[$1]:?}" || return 1
+    wait "${containers[$1]}" || true
+}
+
 # Writes a new key and certificate to shop.pem.
 issue_certificate() {
     openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -CA "$dir/ca.crt" -CAkey "$dir/ca.key" \
@@ -97,8 +109,7 @@ start_site() {
         mount -t overlay overlay "$dir/root$host" \
             -o "lowerdir=$dir/../tools:/,upperdir=$dir/upper$host,workdir=$dir/work$host" &&
             (cd "$dir/root$host" && write_host_files $host) || return 1
-        run_host $host >"$dir/boot$host" 2>&1 &
-        containers[host]=$!
+        power_on $host
     done
     for host in 1 2 3; do
         until_true 120 is_settled $host || return 1

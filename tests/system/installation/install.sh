@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Follows docs/setup.md, block by block, as an administrator would.
+# Follows docs/setup.md and docs/setup-client.md, block by block, as an administrator would.
 : "${dir:?}"
 repository=$PWD
 declare -a hosts
@@ -59,57 +59,96 @@ printed() {
     sed 's/ in [0-9.]* ms.*//' "$1" | has_lines "$dir/output"
 }
 
-# The example becomes a module, from which users.mjs takes the client.
+# add_to_config BLOCK: it replaces members of gateway.json, or of its group if it begins with the group's URL.
+add_to_config() {
+    local members where=. file=$dir/admin/gateway.json
+    ! grep -q '^"url"' "$1" || where='.groups[0]'
+    members=$(<"$1")
+    jq "$where += { ${members%,} }" "$file" >"$file.new" && mv "$file.new" "$file"
+}
+
+# The examples become one module, from which users.mjs takes the client.
 add_to_app() {
-    mkdir -p "$dir/admin/node_modules" && ln -s "$repository/client" "$dir/admin/node_modules/glbp-client" &&
-        { sed 's/^export //' "$1" && echo 'export { glbp }'; } >"$dir/admin/app.mjs"
+    mkdir -p "$dir/admin/node_modules" && ln -sfn "$repository/client" "$dir/admin/node_modules/glbp-client" &&
+        ln -sfn "$repository/client/node_modules/axios" "$dir/admin/node_modules/axios" &&
+        sed 's/^const /export const /' "$1" >>"$dir/admin/app.mjs"
 }
 
-# The page's last paragraph, and the commands that it links to.
-add_virtual_address() {
-    local host settings
-    # shellcheck disable=SC2016  # Markdown, not a command
-    settings=$(grep -oP 'Add `\K"addresses":[^`]*' docs/setup.md) || return 1
-    split_blocks docs/forwarders.md Setup "$dir/forwarder"
-    for host in 1 2 3; do
-        on $host sed -i "s/\"name\": \"web\",/& $settings,/" /etc/glbpd/gateway.json &&
-            on $host sh -ec "$(cat "$dir"/forwarder/*.sh)" </dev/null || return 1
-    done
-    until_true 60 is_whole && until_true 60 is_spread
+# has_active HOST COUNT: that host's pool has so many active gateways.
+has_active() {
+    [ "$(on "$1" glbpctl pool | grep -cw active)" = "$2" ]
 }
 
-# The address spreads connections, and HTTP/2 would send all requests over one.
+# is_spread COUNT: so many hosts serve the address. It spreads connections, and HTTP/2 would send all requests over one.
 is_spread() {
-    [ "$(get shop '/api/orders?[1-40]' --http1.1 -H 'Connection: close' | grep -o '"node":"bff-."' | sort -u | wc -l)" = 3 ]
+    [ "$(get shop '/api/orders?[1-40]' --http1.1 -H 'Connection: close' | grep -o '"node":"bff-."' | sort -u | wc -l)" = "$1" ]
 }
 
-is_active_everywhere() {
-    local host
-    for host in 1 2 3; do
-        [ "$(get bff-$host /pool | grep -o '"state":"active"' | wc -l)" = 3 ] || return 1
+is_in_service() {
+    has_active 1 3 && has_active 2 3 && has_active 3 3 && is_spread 3
+}
+
+# without_holder COMMAND…: cuts the power of the host that holds the site's address, runs the command, and starts that host again.
+without_holder() {
+    local holder
+    until_true 60 is_in_service && holder=$(on 1 glbpctl status | grep -oP '10\.0\.0\.101.* held by bff-\K\d') || return 1
+    echo "--- bff-$holder loses power"
+    power_off "$holder" && "$@" && until_true 10 is_spread 2 || return 1
+    ! get "bff-$holder" / -m 0.5 || { echo "bff-$holder still responds"; return 1; }
+    power_on "$holder" && until_true 120 is_up "$holder" && until_true 60 is_in_service
+}
+
+# follow_block FILE
+follow_block() {
+    echo "--- $(head -n 1 "$1")"
+    ! grep -q 'glbpctl doctor' "$1" || until_true 60 is_in_service || return 1
+    case $1 in
+    *.sh) if grep -q -- --resolve "$1"; then without_holder run_script "$1"; else run_script "$1" | tee "$dir/output"; fi ;;
+    *.text) printed "$1" ;;
+    *.nginx) add_to_nginx "$1" ;;
+    *.json) add_to_config "$1" ;;
+    *.ts) add_to_app "$1" ;;
+    *) echo "this suite cannot follow a block in ${1##*.}" && false ;;
+    esac
+}
+
+# follow PAGE PATTERN NAME: follows the sections with such a heading, and keeps their blocks in the folder NAME.
+follow() {
+    local block
+    split_blocks "$1" "$2" "$dir/$3" || return 1
+    for block in "$dir/$3"/*; do
+        follow_block "$block" || return 1
     done
+}
+
+site_files() {
+    on 1 find /etc/nginx /srv -type f ! -name glbpd-health.conf -exec sha256sum {} + | sort
+}
+
+# A new page reads, searches and saves with the examples.
+use_app() {
+    (cd "$dir/admin" && NODE_EXTRA_CA_CERTS=$dir/ca.crt node --input-type=module -e "
+        const { http } = await import('./app.mjs');
+        for (const path of ['/api/orders/search', '/api/orders']) console.log(path, (await http.post(path)).data.node);
+        process.exit(0);")
 }
 
 follow_setup() {
-    local block
+    local before
     # The suite has built the archive before, so the page's first command only has to name it correctly.
     mkdir -p "$dir"/admin/{deploy,build}
     # shellcheck disable=SC2016  # for the script that this writes
     printf '#!/bin/sh\n[ "$*" = archive ] && ln -sfn %s/build/package build/\n' "$repository" |
         install /dev/stdin "$dir/admin/deploy/package"
-    split_blocks docs/setup.md '[1-7][.] .*' "$dir/blocks"
-    for block in "$dir"/blocks/*; do
-        echo "--- $(head -n 1 "$block")"
-        ! grep -q 'glbpctl doctor' "$block" || until_true 60 is_active_everywhere || return 1
-        case $block in
-        *.sh) run_script "$block" | tee "$dir/output" ;;
-        *.text) printed "$block" ;;
-        *.nginx) add_to_nginx "$block" ;;
-        *.ts) add_to_app "$block" ;;
-        *) echo "this suite cannot follow a block in ${block##*.}" && false ;;
-        esac || return 1
-    done
-    [ "$(on 1 curl -so /dev/null -w '%{http_code}' http://10.0.0.2:8080/v1/catalog/nodes)" = 404 ] ||
-        { echo "the public port lists private addresses"; return 1; }
-    add_virtual_address
+    before=$(site_files)
+    follow docs/setup.md '\d[.] .*' blocks || return 1
+    diff <(echo "$before") <(site_files) || { echo "the first page changed the site's files"; return 1; }
+
+    follow docs/setup-client.md '\d[.] .*' client-blocks || return 1
+    ! on 1 curl -s -m 1 http://10.0.0.2:8080/v1/catalog/nodes || { echo "the agent's port is open to other hosts"; return 1; }
+
+    # The second page's last sentences have no code: remove the first page's nginx file, and repeat both rehearsals.
+    on_all sh -c 'rm /etc/nginx/conf.d/glbpd-health.conf && nginx -s reload' || return 1
+    split_blocks docs/setup.md '5[.] .*' "$dir/rehearsal" &&
+        follow_block "$dir/rehearsal/01.sh" && follow_block "$dir/rehearsal/02.text" && without_holder use_app
 }
