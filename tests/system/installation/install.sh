@@ -125,10 +125,17 @@ site_files() {
     on 1 find /etc/nginx /srv -type f ! -name glbpd-health.conf -exec sha256sum {} + | sort
 }
 
-# A new page reads, searches and saves with the examples.
+is_down() {
+    on $(($1 % 3 + 1)) glbpctl pool | grep -E "bff-$1 +down"
+}
+
+# A new page reads, searches and saves with the examples. A POST to a host that has just died would be rejected, so it waits for the pool.
 use_app() {
+    until_true 30 is_down "${holder:?}" || return 1
     (cd "$dir/admin" && NODE_EXTRA_CA_CERTS=$dir/ca.crt node --input-type=module -e "
-        const { http } = await import('./app.mjs');
+        const { glbp, http } = await import('./app.mjs');
+        const { until } = await import('$repository/tests/support/wait.mjs');
+        await until('the page has a pool', () => glbp.pool, 30000);
         for (const path of ['/api/orders/search', '/api/orders']) console.log(path, (await http.post(path)).data.node);
         process.exit(0);")
 }
