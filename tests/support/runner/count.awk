@@ -40,9 +40,9 @@ function after(pattern) {
 # A simulator campaign is one test, however many seeds it has.
 /^[0-9]+ seeds, .* [0-9]+ failures$/ { if ($(NF - 1) > 0) failed++; else passed++ }
 
-# The names of failed tests: TAP and `check`, libcheck, and Vitest.
+# The names of failed tests: TAP and `check`, libcheck (S is a failure in or after a fixture), and Vitest.
 /^ *not ok / { note("failed", after("not ok [0-9]* ?(- )?")) }
-/^[^ ]+:[0-9]+:[FE]:/ { note("failed", substr(after(":[0-9]+:[FE]:"), 1, 200)) }
+/^[^ ]+:[0-9]+:[FES]:/ { note("failed", substr(after(":[0-9]+:[FES]:"), 1, 200)) }
 /^ FAIL / { note("failed", after("FAIL +")) }
 
 # `node --test` indents what a test prints and escapes its "#".

@@ -20,6 +20,9 @@ report() {
     if ((failed == 0)) && [[ $2 -ne 0 || ($((passed + skipped)) -eq 0 && -z ${TEST_ONLY:-}) ]]; then
         failed=1
     fi
+    if ((failed > 0)) && ! grep -q '^failed: ' "$logs/$1.notes"; then
+        echo "failed: $1: exited with status $2 after $passed passed tests, and named no failed one" >>"$logs/$1.notes"
+    fi
     echo "$passed $failed $skipped" >"$logs/$1.counts"
     printf '%-12s %5d passed %3d failed %3d skipped %2d retried %5d s\n' \
         "$1" "$passed" "$failed" "$skipped" "$retried" "$3"
@@ -43,7 +46,11 @@ summarize() {
     local suite passed failed skipped all_passed=0 all_failed=0 all_skipped=0
     for suite in "$@"; do
         # A suite that was killed left no counts.
-        read -r passed failed skipped <"$logs/$suite.counts" || passed=0 failed=1 skipped=0
+        if [ ! -e "$logs/$suite.counts" ]; then
+            echo "0 1 0" >"$logs/$suite.counts"
+            echo "failed: $suite: did not finish" >"$logs/$suite.notes"
+        fi
+        read -r passed failed skipped <"$logs/$suite.counts"
         [ "$failed" -eq 0 ] || show_failures "$logs/$suite.log"
         ((all_passed += passed, all_failed += failed, all_skipped += skipped))
     done

@@ -13,10 +13,11 @@ for (const [name, suite] of Object.entries({
   'a killed suite': 'run() { check a true; kill -KILL $BASHPID; }',
   'an unknown lane': 'lane=fast; run() { check a true; }',
 })) {
-  test(`${name} fails the run`, () => {
-    const { status, total } = run({ 'bad.sh': suite, 'good.sh': 'run() { check a true; }' });
+  test(`${name} fails the run, and the summary says so`, () => {
+    const { status, stdout, total } = run({ 'bad.sh': suite, 'good.sh': 'run() { check a true; }' });
     assert.equal(status, 1);
     assert.match(total, /^[12] passed, 1 failed, 0 skipped$/);
+    assert.equal(stdout.match(/^failed: bad: /gm)?.length, 1, stdout);
   });
 }
 
@@ -40,6 +41,26 @@ test('failed tests are named just above the totals, where a truncated log still 
   });
   assert.deepEqual(stdout.trimEnd().split('\n').slice(-5, -2),
     ['failed: a: one', 'failed: a: tls:two:0: late', 'failed: a: x.test.ts > three']);
+});
+
+// ThreadSanitizer ends a process like this, after the test and its teardown have passed.
+test('a libcheck test that exits with an error status after its teardown is named', () => {
+  const { stdout } = run({
+    'c.sh': 'run() { cc -o unit tests/suites/exit.c $(pkgconf --cflags --libs check) && ./unit; }',
+    'exit.c': `#include <check.h>
+      #include <unistd.h>
+      START_TEST(races) {} END_TEST
+      static void teardown(void) { ck_assert(1); _exit(66); }
+      int main(void) {
+        Suite *suite = suite_create("check");
+        TCase *tcase = tcase_create("exec");
+        tcase_add_checked_fixture(tcase, NULL, teardown);
+        tcase_add_test(tcase, races);
+        suite_add_tcase(suite, tcase);
+        srunner_run_all(srunner_create(suite), CK_NORMAL);
+      }`,
+  });
+  assert.match(stdout, /^failed: c: exec:races:0: .* 66$/m);
 });
 
 test('a libcheck test that returned early does not count as passed', () => {
