@@ -1,6 +1,7 @@
 // clusterTest(): one test with one cluster, cleared away whatever happens.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { retryMissedLimits } from '../retry.mjs';
 import { Cluster } from './cluster.mjs';
 
 /** Times in tests are asserted at three times their bar, so that a busy machine fails nobody; the
@@ -10,16 +11,15 @@ export const SLACK = 3;
 /** The time limits that the current attempt of a test has missed, by test context. */
 const missedLimits = new WeakMap();
 
-/** Runs attempt() to its end, and once more if it failed nothing but a limit of within(): a busy
- *  machine is slow now and then, a slow agent always. */
+/** Runs attempt() to its end, and once more if it failed nothing but a limit of within(). */
 export async function retryIfSlow(t, attempt) {
-  const missed = [];
-  missedLimits.set(t, missed);
-  await attempt();
-  if (missed.length === 0) return;
-  t.diagnostic(`retried: ${t.name}: ${missed.join('; ')}`);
-  missedLimits.delete(t);
-  await attempt();
+  await retryMissedLimits(t, async (isRetry) => {
+    const missed = [];
+    if (isRetry) missedLimits.delete(t);
+    else missedLimits.set(t, missed);
+    await attempt();
+    return missed;
+  });
 }
 
 /** run(cluster, t): the body. options: those of Cluster, and `started: false` to begin before any

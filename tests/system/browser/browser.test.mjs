@@ -1,6 +1,7 @@
 // The example app in Chromium, on real agents and BFFs: what its users notice of a fault.
 import assert from 'node:assert/strict';
 import { after, before, test } from 'node:test';
+import { retryMissedLimits } from '../../support/retry.mjs';
 import { agents } from './cases/agents.mjs';
 import { gateways } from './cases/gateways.mjs';
 import { labels } from './cases/labels.mjs';
@@ -34,17 +35,13 @@ async function runOnce(name, run) {
     await context.close();
     await world.mend();
   }
+  return missedLimits;
 }
 
-// A busy machine may miss a time limit once. Nothing else is retried.
 for (const [name, run] of Object.entries({ ...gateways, ...agents, ...starts, ...pages, ...labels, ...operator }))
   test(name, { timeout: 240000 }, async (t) => {
     try {
-      await runOnce(name, run);
-      if (missedLimits.length === 0) return;
-      t.diagnostic(`retried: ${name}: ${missedLimits.join('; ')}`);
-      await runOnce(name, run);
-      assert.deepEqual(missedLimits, []);
+      assert.deepEqual(await retryMissedLimits(t, () => runOnce(name, run)), []);
     } catch (error) {
       failed = true;
       throw error;

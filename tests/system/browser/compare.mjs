@@ -1,6 +1,7 @@
 // The rows of tests/system/browser/compare. Each one has a bar for glbp-client; axios-retry is measured in the same run.
 import { run, sleep } from '../../support/cluster/sh.mjs';
 import { Chromium } from './lib/browser.mjs';
+import { retryMissedLimits } from '../../support/retry.mjs';
 import { until } from '../../support/wait.mjs';
 import { World } from './lib/world.mjs';
 
@@ -188,12 +189,12 @@ try {
   await browser.start();
   for (const row of args.length ? args : Object.keys(rows)) {
     const first = table.length;
-    await rows[row]();
-    const verdicts = table.slice(first).map((line) => line.at(-1));
-    if (LONG || verdicts.includes('FAILED') || !verdicts.includes('SLOW')) continue;
-    console.log(`# retried: compare row ${row}: a time limit was missed`);
-    table.length = first;
-    await rows[row]();
+    await retryMissedLimits({ name: `compare row ${row}`, diagnostic: (line) => console.log(`# ${line}`) }, async () => {
+      table.length = first;
+      await rows[row]();
+      const judgedAs = (verdict) => table.slice(first).filter((line) => line.at(-1) === verdict);
+      return LONG || judgedAs('FAILED').length ? [] : judgedAs('SLOW').map(([, what, , said]) => `${what}: ${said}`);
+    });
   }
 } finally {
   await browser.stop();
