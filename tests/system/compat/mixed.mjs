@@ -1,4 +1,5 @@
 // Signed clusters that mix the current build with real releases, built from git history.
+// The releases are divided among mixed-*.test.mjs, so that they run in parallel.
 import assert from 'node:assert/strict';
 import { execFileSync, spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
@@ -134,7 +135,8 @@ const WITH_DRAIN_ORDER = {
   ...EVERY_RELEASE,
   'drains keep their order while it leads': (cluster, old) => drainAll(cluster, [old, GLBPD, GLBPD], 0),
 };
-const CASES = {
+/** The cases of releases that need others than WITH_DRAIN_ORDER. */
+const EARLY_CASES = {
   '97ecadd': {
     ...BEFORE_DRAIN_ORDER,
     'it follows panic mode and slow start': applyNewRules,
@@ -145,12 +147,6 @@ const CASES = {
     'evict works while it leads': (cluster, old) => evictAcrossVersions(cluster, old, GLBPD),
     'evict works while it follows': (cluster, old) => evictAcrossVersions(cluster, GLBPD, old),
   },
-  aa2fd497: WITH_DRAIN_ORDER,
-  a322fe27: WITH_DRAIN_ORDER,
-  ccc7eaba: WITH_DRAIN_ORDER,
-  58983889: WITH_DRAIN_ORDER,
-  '30775f16': WITH_DRAIN_ORDER,
-  c1f49d09: WITH_DRAIN_ORDER,
 };
 
 function skipReason(release) {
@@ -161,13 +157,14 @@ function skipReason(release) {
   return false;
 }
 
-for (const [release, cases] of Object.entries(CASES)) {
+/** Adds the tests of a release, given by its commit. */
+export function testMixedWith(release) {
   const skip = skipReason(release);
   if (skip) {
     test(`a cluster mixed with ${release}`, { skip });
-    continue;
+    return;
   }
   const old = execFileSync(join(HERE, 'build-release'), [release], { encoding: 'utf8', stdio: 'pipe' }).trim();
-  for (const [name, run] of Object.entries(cases))
+  for (const [name, run] of Object.entries(EARLY_CASES[release] ?? WITH_DRAIN_ORDER))
     clusterTest(`${release}: ${name}`, { n: 3, started: false }, (cluster) => run(cluster, old));
 }
