@@ -1,6 +1,6 @@
 # Real agents in network namespaces, and the third-party servers that read them.
 root=yes
-builds=(asan-ubsan release)
+builds=(asan-ubsan client release)
 packages=(iproute2 nftables procps curl openssl libfaketime dnsmasq-base bind9-dnsutils node-js-yaml)
 servers=(nginx haproxy prometheus unbound)
 node_modules=(client tests)

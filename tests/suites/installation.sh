@@ -1,7 +1,7 @@
 # Three hosts built from both pages of the setup under small faults, beside three without glbpd.
 root=yes
-builds=(release)
 packages=(debian-archive-keyring ca-certificates iproute2 nftables openssl curl jq dnsmasq-base)
+builds=(client release)
 servers=(systemd-container)
 node_modules=(client)
 
@@ -10,7 +10,6 @@ prepare() {
 }
 
 run() {
-    npm --prefix client run build || return 1
     # The lock keeps the package suite from replacing the archive meanwhile.
     flock --close build/package/lock tests/system/installation/run
 }

@@ -16,6 +16,14 @@ build() (
     return 1
 )
 
+# build_client: writes client/dist, and prints only errors.
+build_client() {
+    npm --prefix client run build >"$logs/build-client.log" 2>&1 && return
+    head -80 "$logs/build-client.log"
+    echo "not ok - build client: see $logs/build-client.log"
+    return 1
+}
+
 # check NAME COMMAND…: counts the command as one test.
 check() {
     is_selected "$1" || return 0

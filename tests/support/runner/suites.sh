@@ -29,14 +29,15 @@ declared() {
 }
 
 install_requirements() {
-    local list
+    local list presets
     mapfile -t list < <(declared packages "$@")
-    [ -z "$(declared builds "$@")" ] || list+=("${BUILD_PACKAGES[@]}" check)
+    presets=$(declared builds "$@" | grep -vx client)
+    [ -z "$presets" ] || list+=("${BUILD_PACKAGES[@]}" check)
     [ -z "$(declared node_modules "$@")" ] || list+=(nodejs npm ca-certificates)
     [[ " ${list[*]} " != *" nodejs "* ]] || list+=(node-markdown-it) # for tests/support/markdown.mjs
     install_missing "${list[@]}" || return 1
     [[ " ${list[*]} " != *" nodejs "* ]] || require_node || return 1
-    [ -z "$(declared builds "$@")" ] || require_version cmake 3.25 || return 1
+    [ -z "$presets" ] || require_version cmake 3.25 || return 1
     mapfile -t list < <(declared servers "$@")
     [ ${#list[@]} -eq 0 ] || tests/support/unpack "${list[@]}" || return 1
     mapfile -t list < <(declared node_modules "$@")
@@ -47,10 +48,11 @@ build_requirements() {
     local preset
     for preset in $(declared builds "$@"); do
         case $preset in
+        client) build_client ;;
         release) build release glbpd glbpctl ;;
         *) build "$preset" ;;
         esac || return 1
-        find "build/$preset" -name '*.gcda' -delete
+        [ "$preset" = client ] || find "build/$preset" -name '*.gcda' -delete
     done
 }
 

@@ -207,10 +207,8 @@ clusterTest('four of five agents are dead for longer than timeout_ms: all five g
 
 clusterTest('three hosts rolled: no request of a page fails', { n: 3, spare: 2,
   patch: ({ groups: [group] }) => { group.refresh_ms = 1000; } }, async (cluster, t) => {
-  // The frontend package is there when its own suite has run.
-  if (!isBuilt()) t.diagnostic('skipped: rolling deploy with glbp-client: client/dist is not built');
-  const pages = (isBuilt() ? ['plain', 'package'] : ['plain'])
-    .map((kind, k) => startPage(cluster, 4 + k, kind));
+  assert.ok(isBuilt(), 'client/dist is missing: run npm ci && npm run build in client/');
+  const pages = ['plain', 'package'].map((kind, k) => startPage(cluster, 4 + k, kind));
   await roll(cluster);
   const busy = cluster.timeline.lateness(0) > HOLD_MS; // requests wait for seconds then
   for (const page of pages) {
