@@ -202,8 +202,10 @@ static int supervise(struct glbp_program *program, pid_t pid, int out, int whole
     pthread_mutex_unlock(&program->lock);
     const char *killed = watch(program, pid, process, out, limit_ms, &output);
     int status = kill_and_wait(program, pid);
+    /* ThreadSanitizer did not see the raw call that opened it. It would take close() for a race
+     * with the last user of that number, if libuv closed that descriptor by a raw call too. */
     if (process >= 0)
-        close(process);
+        (void)syscall(SYS_close, process);
     describe_result(text, status, killed, &output);
     return status == 0 && killed == NULL ? 0 : 1;
 }
