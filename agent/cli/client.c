@@ -2,6 +2,7 @@
 #include "agent/cli/client.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdbool.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -47,7 +48,7 @@ static enum glbp_ctl_exit report_no_agent(const struct glbp_ctl_client *client, 
 static void set_timeout(struct glbp_ctl_client *client, int seconds)
 {
     struct timeval limit = {.tv_sec = seconds};
-    setsockopt(client->fd, SOL_SOCKET, SO_RCVTIMEO, &limit, sizeof(limit));
+    client->timeout_s = seconds;
     setsockopt(client->fd, SOL_SOCKET, SO_SNDTIMEO, &limit, sizeof(limit));
 }
 
@@ -108,10 +109,12 @@ static bool receive(struct glbp_ctl_client *client)
         client->buf = buf;
         client->cap += CHUNK;
     }
-    ssize_t n;
-    do {
-        n = recv(client->fd, client->buf + client->len, CHUNK, 0);
-    } while (n < 0 && errno == EINTR);
+    /* A socket's own timeout would start again each time that a stopped process continues. */
+    struct pollfd input = {.fd = client->fd, .events = POLLIN};
+    int timeout_ms = client->timeout_s > 0 ? client->timeout_s * 1000 : -1;
+    if (TEMP_FAILURE_RETRY(poll(&input, 1, timeout_ms)) <= 0)
+        return false;
+    ssize_t n = recv(client->fd, client->buf + client->len, CHUNK, 0);
     if (n <= 0)
         return false;
     client->len += (size_t)n;

@@ -15,6 +15,7 @@ enum glbp_ctl_exit {
 struct glbp_ctl_client {
     const char *path; /* socket path; borrowed */
     int fd;
+    int timeout_s; /* 0: none */
     char *buf; /* heap buffer of unparsed input */
     size_t len, cap;
 };
