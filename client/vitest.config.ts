@@ -24,7 +24,7 @@ export default defineConfig({
   test: {
     include: ['test/**/*.test.{ts,mjs}'],
     // The clock of most tests is a fake one; a busy machine must not fail them.
-    testTimeout: 120_000,
+    testTimeout: 300_000,
     hookTimeout: 120_000,
     // The others mostly wait. Vitest's default on two cores is a single worker.
     maxWorkers: Math.max(3, availableParallelism() - 1),

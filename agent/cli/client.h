@@ -16,7 +16,7 @@ struct glbp_ctl_client {
     const char *path; /* socket path; borrowed */
     int fd;
     int timeout_s; /* 0: none */
-    char *buf; /* heap buffer of unparsed input */
+    char *buf;     /* heap buffer of unparsed input */
     size_t len, cap;
 };
 

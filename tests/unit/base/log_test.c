@@ -11,11 +11,11 @@
 #include <syslog.h>
 #include <unistd.h>
 
-#include "agent/base/clock.h"
 #include "agent/base/log.h"
 #include "agent/base/log_line.h"
 #include "agent/base/log_throttle.h"
 #include "proto/err.h"
+#include "tests/support/libcheck/stopwatch.h"
 #include "tests/unit/base/suites.h"
 
 #define WALL_MS UINT64_C(1796000460123) /* 2026-11-30T01:01:00.123Z */
@@ -346,10 +346,10 @@ START_TEST(blocked_stderr_drops_and_counts_lines)
     log_lines(0, 20000); /* nobody reads yet, so a call that blocked would never return */
     pthread_t reader;
     ck_assert_int_eq(pthread_create(&reader, NULL, read_pipe, NULL), 0);
-    usleep(500000); /* stopping waits for a second only, and the machine may be busy */
-    uint64_t begun_ms = glbp_clock_mono_ms();
+    stopwatch_sleep_ms(500); /* stopping waits for a second only, and the machine may be busy */
+    stopwatch_start();
     glbp_log_stop();
-    ck_assert_uint_lt(glbp_clock_mono_ms() - begun_ms, 3000);
+    ck_assert_uint_lt(stopwatch_stop_ms(), 3000);
     close(STDERR_FILENO);
     char *text;
     pthread_join(reader, (void **)&text);
@@ -367,9 +367,9 @@ START_TEST(stop_times_out_on_blocked_stderr)
     catch_stderr();
     ck_assert_int_eq(glbp_log_start(LOG_INFO, false), 0);
     log_lines(0, 5000);
-    uint64_t begun_ms = glbp_clock_mono_ms();
+    stopwatch_start();
     glbp_log_stop();
-    ck_assert_uint_lt(glbp_clock_mono_ms() - begun_ms, 3000);
+    ck_assert_uint_lt(stopwatch_stop_ms(), 3000);
     log_lines(5000, 5000);
     ck_assert_int_eq(glbp_log_start(LOG_INFO, false), -1);
 }

@@ -4,6 +4,7 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "tests/support/libcheck/stopwatch.h"
 #include "tests/support/rounds.h"
 #include "tests/unit/check/fixture.h"
 
@@ -91,16 +92,19 @@ START_TEST(fast_interval_applies_only_while_unsettled)
     config->interval_ms = 500;
     config->fast_interval_ms = 20;
     config->fall = 8;
+    uint64_t begun_ms = fixture_now_ms();
     fixture_start();
     fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
     runs = fixture_runs("health");
-    fixture_run(1200);
-    ck_assert_uint_ge(fixture_runs("health") - runs, 1);
-    ck_assert_uint_le(fixture_runs("health") - runs, 3);
+    stopwatch_start();
+    fixture_until(9000, fixture_runs("health") >= runs + 2);
+    ck_assert_uint_ge(fixture_now_ms() - begun_ms, 2 * 400);
+    ck_assert_uint_lt(stopwatch_stop_ms(), 2 * 1200);
     server.head = SERVER_503;
     fixture_until(9000, fixture_check("health")->text[0] == '5');
-    fixture_until(2000,
-                  fixture_has_verdict("health", GLBP_VERDICT_DOWN)); /* 7 x 20 ms, not 7 x 500 */
+    stopwatch_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
+    ck_assert_uint_lt(stopwatch_stop_ms(), 2000); /* 7 x 20 ms, not 7 x 500 */
 }
 END_TEST
 
@@ -180,10 +184,10 @@ END_TEST
 
 START_TEST(head_ignores_content_length)
 {
-    fixture_add_http(0, "health", server.port)->timeout_ms = 5000;
+    fixture_add_http(0, "health", server.port)->timeout_ms = 30000;
     server.head = "HTTP/1.1 200 OK\r\nContent-Length: 1000000\r\n\r\n";
     fixture_start();
-    fixture_until(4000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
 }
 END_TEST
 
@@ -194,9 +198,10 @@ START_TEST(unresponsive_gateway_fails_at_timeout)
     server.head = NULL;
     uint64_t begun_ms = fixture_now_ms();
     fixture_start();
+    stopwatch_start();
     fixture_until(9000, fixture_runs("health") == 1);
     ck_assert_uint_ge(fixture_now_ms() - begun_ms, 300);
-    ck_assert_uint_le(fixture_now_ms() - begun_ms, 300 + 3 * 100);
+    ck_assert_uint_le(stopwatch_stop_ms(), 300 + 3 * 100);
     ck_assert_str_eq(fixture_check("health")->text, "no response within 300 ms");
     fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
     /* Runs did not overlap: two have finished, and the third may have started. */
@@ -337,7 +342,7 @@ START_TEST(latency_is_moving_average)
     fixture_add_http(0, "health", server.port)->interval_ms = 50;
     fixture_start();
     fixture_until(9000, fixture_runs("health") >= 4);
-    ck_assert_uint_lt(fixture.health[0].latency_us, 200000);
+    fixture_until(9000, fixture.health[0].latency_us < 200000);
     server.delay_ms = 400;
     runs = fixture_runs("health");
     fixture_until(9000, fixture_runs("health") == runs + 2); /* one may have been in progress */

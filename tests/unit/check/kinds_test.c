@@ -13,8 +13,8 @@
 #include "agent/base/ifaces.h"
 #include "agent/check/rise_fall.h"
 #include "agent/check/target.h"
-#include "tests/support/old_kernel.h"
 #include "tests/support/skip.h"
+#include "tests/support/old_kernel.h"
 #include "tests/unit/check/fixture.h"
 
 static char dir[] = "/tmp/glbp-check-XXXXXX";
@@ -409,12 +409,12 @@ START_TEST(refusals_after_a_hang_and_a_503_show_a_crash_once_the_grace_period_ha
     add_main_check(server.port);
     fixture_start();
     fixture_until(9000, fixture.health[0].hung);
+    uint64_t responds_ms = fixture_now_ms();
     server.head = SERVER_503;
     fixture_until(9000, fails_as(GLBP_FAILURE_RESPONDS));
-    uint64_t closed_ms = fixture_now_ms();
     server_close(&server);
     fixture_until(3 * GLBP_GRACE_MS, fails_as(GLBP_FAILURE_GONE));
-    ck_assert_uint_ge(fixture_now_ms() - closed_ms, GLBP_GRACE_MS - 500);
+    ck_assert_uint_ge(fixture_now_ms() - responds_ms, GLBP_GRACE_MS);
 }
 END_TEST
 

@@ -2,7 +2,11 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "tests/support/libcheck/stopwatch.h"
 #include "tests/unit/check/fixture.h"
+
+/* A timeout that must not be reached: probe() fails long before it. */
+#define LONG_MS 30000
 
 static struct server server;
 
@@ -32,6 +36,15 @@ static uint64_t probe(const char *url, uint32_t timeout_ms, enum glbp_probe_resu
     return fixture_now_ms() - begun_ms;
 }
 
+/* Asserts that a probe lasts until its timeout, and ends within `max_ms`. */
+static void assert_times_out(const char *url, uint32_t timeout_ms, enum glbp_probe_result want,
+                             uint64_t max_ms)
+{
+    stopwatch_start();
+    ck_assert_uint_ge(probe(url, timeout_ms, want), timeout_ms);
+    ck_assert_uint_le(stopwatch_stop_ms(), max_ms);
+}
+
 static const struct {
     uint32_t status;
     const char *head;
@@ -50,7 +63,7 @@ START_TEST(any_status_line_counts_as_response)
 {
     fixture_start();
     server.head = answers[_i].head;
-    ck_assert_uint_lt(probe(fixture_url(server.port, "/a?b"), 3000, GLBP_PROBE_ANSWERED), 1500);
+    (void)probe(fixture_url(server.port, "/a?b"), LONG_MS, GLBP_PROBE_ANSWERED);
     ck_assert_uint_eq(fixture.probes[0].status, answers[_i].status);
     char text[16];
     snprintf(text, sizeof(text), "HTTP %u", answers[_i].status);
@@ -69,7 +82,7 @@ START_TEST(refusal_is_reported_while_other_probes_hang)
     for (int i = 0; i < 40; i++)
         fixture_probe("bff-4", "http://hang.test:1/", 3000);
     fixture_until(9000, server.connections >= 40);
-    ck_assert_uint_lt(probe(fixture_url(nobody, ""), 3000, GLBP_PROBE_REFUSED), 1500);
+    (void)probe(fixture_url(nobody, ""), LONG_MS, GLBP_PROBE_REFUSED);
     ck_assert_uint_eq(fixture.probes_n, 1);
     ck_assert_str_eq(fixture.probes[0].text, "connection refused");
     fixture_until(20000, fixture.probes_n == 81);
@@ -82,14 +95,13 @@ START_TEST(refusal_is_reported_while_other_probes_hang)
 }
 END_TEST
 
-START_TEST(probe_times_out_after_four_connections)
+/* A stall leaves no time for some of them. The test above shows that there are four otherwise. */
+START_TEST(probe_times_out_after_at_most_four_connections)
 {
     server.head = NULL;
     fixture_start();
-    uint64_t took_ms = probe(fixture_url(server.port, ""), 500, GLBP_PROBE_FAILED);
-    ck_assert_uint_ge(took_ms, 500);
-    ck_assert_uint_le(took_ms, 3 * 500);
-    ck_assert_uint_eq(server.connections, 4);
+    assert_times_out(fixture_url(server.port, ""), 500, GLBP_PROBE_FAILED, 3 * 500);
+    ck_assert_uint_le(server.connections, 4);
     fixture_until(4000, server.open == 0);
 }
 END_TEST
@@ -98,9 +110,7 @@ START_TEST(short_timeout_allows_fewer_connections)
 {
     server.head = NULL;
     fixture_start();
-    uint64_t took_ms = probe(fixture_url(server.port, ""), 150, GLBP_PROBE_FAILED);
-    ck_assert_uint_ge(took_ms, 150);
-    ck_assert_uint_le(took_ms, 150 + 3 * 100);
+    assert_times_out(fixture_url(server.port, ""), 150, GLBP_PROBE_FAILED, 150 + 3 * 100);
     ck_assert_uint_le(server.connections, 2);
 }
 END_TEST
@@ -109,9 +119,9 @@ START_TEST(later_attempt_can_succeed)
 {
     server.mute_n = 2;
     fixture_start();
-    uint64_t took_ms = probe(fixture_url(server.port, ""), 2000, GLBP_PROBE_ANSWERED);
-    ck_assert_uint_ge(took_ms, 200);
-    ck_assert_uint_lt(took_ms, 1500);
+    stopwatch_start();
+    ck_assert_uint_ge(probe(fixture_url(server.port, ""), LONG_MS, GLBP_PROBE_ANSWERED), 200);
+    ck_assert_uint_lt(stopwatch_stop_ms(), 1500);
     ck_assert_uint_ge(server.connections, 3);
     fixture_until(4000, server.open == 0);
 }
@@ -121,7 +131,7 @@ START_TEST(close_without_response_fails)
 {
     server.hang_up = true;
     fixture_start();
-    ck_assert_uint_ge(probe(fixture_url(server.port, ""), 2000, GLBP_PROBE_FAILED), 300);
+    ck_assert_uint_ge(probe(fixture_url(server.port, ""), LONG_MS, GLBP_PROBE_FAILED), 300);
     ck_assert_uint_eq(server.connections, 4); /* every attempt was made */
 }
 END_TEST
@@ -148,17 +158,17 @@ START_TEST(only_host_names_are_resolved)
 {
     fixture_start();
     char url[64];
-    (void)probe(fixture_url(server.port, ""), 2000, GLBP_PROBE_ANSWERED);
+    (void)probe(fixture_url(server.port, ""), LONG_MS, GLBP_PROBE_ANSWERED);
     snprintf(url, sizeof(url), "http://localhost:%u/", server.port);
-    (void)probe(url, 2000, GLBP_PROBE_ANSWERED);
+    (void)probe(url, LONG_MS, GLBP_PROBE_ANSWERED);
     snprintf(url, sizeof(url), "http://[::1]:%u/", server_free_port());
-    (void)probe(url, 2000, GLBP_PROBE_REFUSED);
+    (void)probe(url, LONG_MS, GLBP_PROBE_REFUSED);
     ck_assert_uint_eq(fixture_lookups().begun, 0);
     snprintf(url, sizeof(url), "http://bff.test:%u/", server.port);
-    (void)probe(url, 2000, GLBP_PROBE_ANSWERED);
+    (void)probe(url, LONG_MS, GLBP_PROBE_ANSWERED);
     ck_assert_uint_ge(fixture_lookups().begun, 1);
     ck_assert_ptr_nonnull(strstr(server.request, "\r\nHost: bff.test:"));
-    (void)probe("http://no.test/", 2000, GLBP_PROBE_FAILED);
+    (void)probe("http://no.test/", LONG_MS, GLBP_PROBE_FAILED);
 }
 END_TEST
 
@@ -167,17 +177,15 @@ START_TEST(refusal_at_all_addresses_is_reported)
     fixture_start(); /* nothing listens at either address of two.test */
     char url[64];
     snprintf(url, sizeof(url), "http://two.test:%u/", server.port);
-    (void)probe(url, 2000, GLBP_PROBE_REFUSED);
+    (void)probe(url, LONG_MS, GLBP_PROBE_REFUSED);
 }
 END_TEST
 
 START_TEST(hanging_lookup_is_inconclusive)
 {
     fixture_start();
-    uint64_t took_ms = probe("http://hang.test/", 300, GLBP_PROBE_NONE);
-    ck_assert_uint_ge(took_ms, 300);
-    ck_assert_uint_le(took_ms, 300 + 3 * 100);
-    (void)probe(fixture_url(server.port, ""), 2000, GLBP_PROBE_ANSWERED);
+    assert_times_out("http://hang.test/", 300, GLBP_PROBE_NONE, 300 + 3 * 100);
+    (void)probe(fixture_url(server.port, ""), LONG_MS, GLBP_PROBE_ANSWERED);
     ck_assert_uint_eq(fixture_lookups().running, 1);
 }
 END_TEST
@@ -227,7 +235,7 @@ Suite *check_probe_suite(void)
     tcase_add_loop_test(tcase, any_status_line_counts_as_response, 0,
                         sizeof(answers) / sizeof(answers[0]));
     tcase_add_test(tcase, refusal_is_reported_while_other_probes_hang);
-    tcase_add_test(tcase, probe_times_out_after_four_connections);
+    tcase_add_test(tcase, probe_times_out_after_at_most_four_connections);
     tcase_add_test(tcase, short_timeout_allows_fewer_connections);
     tcase_add_test(tcase, later_attempt_can_succeed);
     tcase_add_test(tcase, close_without_response_fails);

@@ -289,6 +289,7 @@ START_TEST(changed_decrement_keeps_current_run)
     server.delay_ms = 300;
     fixture_add_http(0, "health", server.port)->interval_ms = 60000;
     fixture.check_configs[0][0].fast_interval_ms = 60000;
+    fixture.check_configs[0][0].timeout_ms = 30000;
     fixture_start();
     fixture_until(9000, server.requests == 1);
     fixture.check_configs[0][0].decrement = 25;

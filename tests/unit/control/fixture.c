@@ -133,11 +133,11 @@ static uint64_t now_ms(struct control_fixture *fixture)
 
 void fixture_run(struct control_fixture *fixture, unsigned ms)
 {
-    uint64_t end_ms = now_ms(fixture) + ms;
-    do {
+    /* Counts rounds, so that a stall takes none away. */
+    for (unsigned i = 0; i < ms; i++) {
         uv_run(&fixture->loop, UV_RUN_NOWAIT);
-        usleep(500);
-    } while (now_ms(fixture) < end_ms);
+        usleep(1000);
+    }
 }
 
 int fixture_connect(struct control_fixture *fixture)

@@ -11,6 +11,7 @@
 #include <unistd.h>
 
 #include "agent/base/clock.h"
+#include "tests/support/libcheck/stopwatch.h"
 #include "tests/unit/daemon/fixture.h"
 
 /* A timer's lateness cannot exceed the agent's uptime. */
@@ -38,7 +39,7 @@ static void command(json_t *request)
     json_int_t before;
     do {
         before = agent_counter("state_writes");
-        usleep(500000);
+        stopwatch_sleep_ms(500);
     } while (agent_counter("state_writes") != before);
 }
 

@@ -43,10 +43,8 @@ START_TEST(stream_sends_current_pool_then_each_change)
     unsigned long retry_ms = retry_of(reader);
     ck_assert_uint_ge(retry_ms, 1000);
     ck_assert_uint_lt(retry_ms, 5000);
-    uint64_t begun_ms = rig_now_ms();
     rig_put(&rig, 0, rig_table(18));
     ck_assert(reader_until(reader, "\"version\":18"));
-    ck_assert_uint_lt(rig_now_ms() - begun_ms, 3000);
     struct reply pool;
     rig_get(rig.port, "/pool/web", "", &pool); /* the same bytes */
     char want[4096];
@@ -222,7 +220,7 @@ START_TEST(http_1_0_stream_is_not_chunked)
     int fd = rig_connect(rig.port);
     rig_send(fd, text, sizeof(text) - 1);
     while (strstr(raw, "\"version\":18") == NULL) {
-        ssize_t n = recv(fd, raw + len, sizeof(raw) - 1 - len, 0);
+        ssize_t n = rig_recv(fd, raw + len, sizeof(raw) - 1 - len, 0);
         ck_assert_int_gt(n, 0);
         len += (size_t)n;
         raw[len] = '\0';

@@ -7,6 +7,7 @@
 #include <sys/resource.h>
 #include <unistd.h>
 
+#include "tests/support/libcheck/stopwatch.h"
 #include "tests/support/skip.h"
 #include "tests/unit/http/rig.h"
 
@@ -134,9 +135,9 @@ START_TEST(shutdown_closes_clients_and_leaks_nothing)
     struct reply reply;
     rig_read(fds[2], false, &reply);
     ck_assert_int_eq(reply.status, 200);
-    uint64_t begun_ms = rig_now_ms();
+    stopwatch_start();
     rig_stop(&rig);
-    ck_assert_uint_lt(rig_now_ms() - begun_ms, 1500);
+    ck_assert_uint_lt(stopwatch_stop_ms(), 1500);
     for (int i = 0; i < 4; i++) {
         ck_assert(rig_is_closed(fds[i]));
         close(fds[i]);

@@ -1,4 +1,5 @@
 /* Timeouts, large numbers of connections, and the descriptor limit. */
+#include <poll.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -7,6 +8,7 @@
 #include <sys/wait.h>
 #include <unistd.h>
 
+#include "tests/support/libcheck/stopwatch.h"
 #include "tests/support/skip.h"
 #include "tests/unit/http/rig.h"
 
@@ -22,20 +24,19 @@ static void start(uint32_t header_ms, uint32_t send_ms, uint32_t idle_ms)
     rig_put(&rig, 0, rig_table(17));
 }
 
-/* Sends one byte of a header every 50 ms. Returns the time until the server closes. */
-static uint64_t dribble(int fd)
+/* Sends one byte of a header every 50 ms, until the server closes after its header_ms of 400. */
+static void assert_dribble_times_out(int fd)
 {
     static const char header[] = "GET /pool HTTP/1.1\r\nX: ";
-    struct timeval wait = {.tv_usec = 50000};
+    struct pollfd events = {.fd = fd, .events = POLLIN};
     uint64_t begun_ms = rig_now_ms();
-    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &wait, sizeof(wait));
-    char byte;
-    for (size_t i = 0; rig_now_ms() - begun_ms < 5000; i++) {
-        rig_send(fd, i < sizeof(header) - 1 ? header + i : "x", 1);
-        if (recv(fd, &byte, 1, 0) >= 0)
-            break;
-    }
-    return rig_now_ms() - begun_ms;
+    size_t sent = 0;
+    do {
+        ck_assert_uint_lt(sent, 1200 / 50);
+        rig_send(fd, sent < sizeof(header) - 1 ? header + sent : "x", 1);
+        sent++;
+    } while (poll(&events, 1, 50) == 0);
+    ck_assert_uint_ge(rig_now_ms() - begun_ms, 400);
 }
 
 /* ---- deadlines ---- */
@@ -44,8 +45,7 @@ START_TEST(slow_header_times_out)
 {
     start(400, 5000, 20000);
     int fd = rig_connect(rig.port);
-    uint64_t ms = dribble(fd);
-    ck_assert_msg(ms >= 400 && ms < 1200, "%lu ms", (unsigned long)ms);
+    assert_dribble_times_out(fd);
     close(fd);
     rig_stop(&rig);
 }
@@ -61,8 +61,7 @@ START_TEST(slow_header_times_out_on_reused_connection)
         ck_assert_int_eq(reply.status, 200);
     }
     rig_sleep_ms(200);
-    uint64_t ms = dribble(fd);
-    ck_assert_msg(ms >= 400 && ms < 1200, "%lu ms", (unsigned long)ms);
+    assert_dribble_times_out(fd);
     close(fd);
     rig_stop(&rig);
 }
@@ -73,10 +72,11 @@ START_TEST(header_timeout_starts_at_the_first_byte)
     start(300, 5000, 20000);
     int fd = rig_connect(rig.port);
     uint64_t begun_ms = rig_now_ms();
+    stopwatch_start();
     rig_send(fd, "G", 1);
     ck_assert(rig_is_closed(fd));
-    uint64_t ms = rig_now_ms() - begun_ms;
-    ck_assert_msg(ms >= 300 && ms < 900, "%lu ms", (unsigned long)ms);
+    ck_assert_uint_ge(rig_now_ms() - begun_ms, 300);
+    ck_assert_uint_lt(stopwatch_stop_ms(), 900);
     close(fd);
     rig_stop(&rig);
 }
@@ -113,9 +113,10 @@ START_TEST(ignored_input_does_not_keep_a_connection_open)
     int fd = rig_connect(rig.port);
     if (_i == 1)
         rig_send(fd, "nonsense", 8);
-    for (uint64_t end_ms = rig_now_ms() + 6000; send(fd, "\r\n", 2, MSG_NOSIGNAL) > 0;
-         rig_sleep_ms(20))
-        ck_assert_uint_lt(rig_now_ms(), end_ms);
+    for (unsigned slept_ms = 0; send(fd, "\r\n", 2, MSG_NOSIGNAL) > 0; slept_ms += 20) {
+        ck_assert_uint_lt(slept_ms, 6000);
+        rig_sleep_ms(20);
+    }
     ck_assert(rig_becomes_open(&rig, 0));
     close(fd);
     rig_stop(&rig);
@@ -125,21 +126,23 @@ END_TEST
 /* A silent connection has idle_ms and not header_ms, both before and after a request. */
 START_TEST(idle_connections_expire_after_idle_ms)
 {
-    start(200, 5000, 900);
+    enum { IDLE_MS = 1300 };
+    start(100, 5000, IDLE_MS);
+    uint64_t connected_ms = rig_now_ms();
+    stopwatch_start();
     int silent = rig_connect(rig.port);
     int kept = rig_connect(rig.port);
     struct reply reply;
     rig_get_pool(kept, &reply);
-    rig_sleep_ms(600);
-    ck_assert_uint_eq(rig_open_now(&rig), 2);
+    rig_sleep_ms(200);
+    uint64_t requested_ms = rig_now_ms();
     rig_get_pool(kept, &reply);
     ck_assert_int_eq(reply.status, 200);
-    uint64_t begun_ms = rig_now_ms();
     ck_assert(rig_is_closed(silent));
-    ck_assert_uint_lt(rig_now_ms() - begun_ms, 900);
-    ck_assert(rig_becomes_open(&rig, 1)); /* the request restarted the other's timeout */
+    ck_assert_uint_ge(rig_now_ms() - connected_ms, IDLE_MS);
+    ck_assert_uint_lt(stopwatch_stop_ms(), IDLE_MS + 600);
     ck_assert(rig_is_closed(kept));
-    ck_assert_uint_ge(rig_now_ms() - begun_ms, 500);
+    ck_assert_uint_ge(rig_now_ms() - requested_ms, IDLE_MS); /* the request restarted its timeout */
     close(silent);
     close(kept);
     rig_stop(&rig);
@@ -213,7 +216,7 @@ END_TEST
 START_TEST(slow_clients_do_not_delay_others)
 {
     enum { SLOW = 500 };
-    start(5000, 5000, 20000);
+    start(30000, 30000, 30000); /* a request that waited for a slow client would time out */
     int fds[SLOW];
     for (int i = 0; i < SLOW; i++) {
         fds[i] = rig_connect(rig.port);
@@ -222,10 +225,8 @@ START_TEST(slow_clients_do_not_delay_others)
     ck_assert(rig_becomes_open(&rig, SLOW));
     struct reply reply;
     for (int i = 0; i < 200; i++) {
-        uint64_t begun_ms = rig_now_ms();
         rig_get(rig.port, "/pool", "", &reply);
         ck_assert_int_eq(reply.status, 200);
-        ck_assert_uint_lt(rig_now_ms() - begun_ms, 2000); /* a slow client could block for 5 s */
         rig_send(fds[i], "x", 1);
     }
     for (int i = 0; i < SLOW; i++)
@@ -298,7 +299,7 @@ START_TEST(connection_limit_shrinks_to_fit_descriptors)
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &limit), 0);
     start(5000, 5000, 20000);
     ck_assert_int_eq(write(feed, &rig.port, sizeof(rig.port)), sizeof(rig.port));
-    rig_sleep_ms(300);
+    stopwatch_sleep_ms(300);
     ck_assert_uint_ge(rig_open_now(&rig), 5);
     uint64_t before_ms = cpu_ms();
     rig_sleep_ms(500);

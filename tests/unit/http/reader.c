@@ -43,11 +43,13 @@ static bool unchunk(struct reader *reader)
 
 bool reader_until(struct reader *reader, const char *want)
 {
-    uint64_t begun_ms = rig_now_ms();
-    while (strstr(reader->text, want) == NULL && rig_now_ms() - begun_ms < 3000) {
+    unsigned silent_ms = 0;
+    while (strstr(reader->text, want) == NULL && silent_ms < 3000) {
         struct pollfd events = {.fd = reader->fd, .events = POLLIN};
-        if (poll(&events, 1, 100) <= 0)
+        if (poll(&events, 1, 100) <= 0) {
+            silent_ms += 100;
             continue;
+        }
         char *to = reader->raw + reader->raw_len;
         ssize_t n = recv(reader->fd, to, sizeof(reader->raw) - 1 - reader->raw_len, 0);
         if (n <= 0)

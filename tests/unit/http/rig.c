@@ -191,20 +191,26 @@ void rig_send(int fd, const char *bytes, size_t len)
     }
 }
 
+/* With a timeout on the socket, recv() fails with EINTR when a stopped process continues. */
+ssize_t rig_recv(int fd, void *bytes, size_t len, int flags)
+{
+    return TEMP_FAILURE_RETRY(recv(fd, bytes, len, flags));
+}
+
 /* Consumes only the header, so that the body and later responses stay in the socket. False if the
  * connection closes or times out first. */
 static bool read_head(int fd, struct reply *ret)
 {
     while (ret->head_len < sizeof(ret->head) - 1) {
         char *from = ret->head + ret->head_len;
-        ssize_t n = recv(fd, from, sizeof(ret->head) - 1 - ret->head_len, MSG_PEEK);
+        ssize_t n = rig_recv(fd, from, sizeof(ret->head) - 1 - ret->head_len, MSG_PEEK);
         if (n <= 0)
             return false;
         from[n] = '\0';
         char *end = strstr(ret->head, "\r\n\r\n");
         if (end != NULL)
             n = end + 4 - from;
-        if (recv(fd, from, (size_t)n, 0) != n)
+        if (rig_recv(fd, from, (size_t)n, 0) != n)
             return false;
         ret->head_len += (size_t)n;
         ret->head[ret->head_len] = '\0';
@@ -227,7 +233,7 @@ void rig_read(int fd, bool to_head, struct reply *ret)
     size_t want = strtoul(length, NULL, 10);
     ck_assert_uint_lt(want, sizeof(ret->body));
     while (ret->body_len < want) {
-        ssize_t n = recv(fd, ret->body + ret->body_len, want - ret->body_len, 0);
+        ssize_t n = rig_recv(fd, ret->body + ret->body_len, want - ret->body_len, 0);
         ck_assert_msg(n > 0, "the body ends after %zu of %zu bytes", ret->body_len, want);
         ret->body_len += (size_t)n;
     }
@@ -236,7 +242,7 @@ void rig_read(int fd, bool to_head, struct reply *ret)
 bool rig_is_closed(int fd)
 {
     char byte;
-    ssize_t n = recv(fd, &byte, 1, 0);
+    ssize_t n = rig_recv(fd, &byte, 1, 0);
     return n == 0 || (n < 0 && errno == ECONNRESET);
 }
 
@@ -323,9 +329,11 @@ uint64_t rig_counter(const struct http_rig *rig, enum glbp_http_counter which)
 
 bool rig_counter_becomes(const struct http_rig *rig, enum glbp_http_counter which, uint64_t value)
 {
-    for (uint64_t end_ms = rig_now_ms() + 3000; rig_counter(rig, which) != value; rig_sleep_ms(5))
-        if (rig_now_ms() >= end_ms)
+    for (unsigned slept_ms = 0; rig_counter(rig, which) != value; slept_ms += 5) {
+        if (slept_ms >= 3000)
             return false;
+        rig_sleep_ms(5);
+    }
     return true;
 }
 

@@ -3,6 +3,7 @@
 #define HTTP_RIG_H
 
 #include <check.h>
+#include <sys/types.h>
 
 #include "agent/daemon/listeners.h"
 
@@ -56,6 +57,9 @@ struct reply {
 uint16_t rig_free_port(void);
 int rig_connect(uint16_t port);
 void rig_send(int fd, const char *bytes, size_t len);
+/* recv(), which gives up after 5 s on a socket of rig_connect(). So a request that asks to wait for
+ * 30 s fails to get a response if it blocks. */
+ssize_t rig_recv(int fd, void *bytes, size_t len, int flags);
 /* Reads one response. to_head: the request was HEAD, so no body follows. */
 void rig_read(int fd, bool to_head, struct reply *ret);
 /* True if the other side closes within 5 s without another byte. */

@@ -5,6 +5,7 @@
 #include <unistd.h>
 
 #include "agent/base/clock.h"
+#include "tests/support/libcheck/stopwatch.h"
 #include "tests/unit/http/rig.h"
 
 static struct http_rig rig;
@@ -459,20 +460,23 @@ START_TEST(status_is_rendered_on_demand)
     get("/pool", &reply);
     get("/status", &reply); /* not served on the public address */
     ck_assert_uint_eq(atomic_load(&wakes), 0);
+    uint64_t begun_ms = glbp_clock_mono_ms();
     rig_get(rig.admin_port, "/status", "", &reply);
-    rig_get(rig.admin_port, "/metrics", "", &reply); /* rendered along with /status */
     ck_assert_uint_eq(atomic_load(&wakes), 1);
+    /* This was rendered along with /status, and is served for 100 ms. */
+    rig_get(rig.admin_port, "/metrics", "", &reply);
+    ck_assert(atomic_load(&wakes) == 1 || glbp_clock_mono_ms() >= begun_ms + 100);
 
     /* Only the first request waits for a stalled protocol thread. */
     glbp_store_on_wanted(rig.store, count_wake, NULL);
     rig.store->fresh.published_ms = 1;
-    uint64_t begun_ms = glbp_clock_mono_ms();
+    begun_ms = glbp_clock_mono_ms();
     rig_get(rig.admin_port, "/status", "", &reply);
     ck_assert_uint_ge(glbp_clock_mono_ms(), begun_ms + 100);
-    begun_ms = glbp_clock_mono_ms();
+    stopwatch_start();
     for (int i = 0; i < 10; i++)
         rig_get(rig.admin_port, "/status", "", &reply);
-    ck_assert_uint_lt(glbp_clock_mono_ms(), begun_ms + 900);
+    ck_assert_uint_lt(stopwatch_stop_ms(), 900);
 }
 END_TEST
 

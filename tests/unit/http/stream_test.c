@@ -1,12 +1,16 @@
 /* Event streams over real sockets: limits, slow readers, idle cost and shutdown. */
 #include <dirent.h>
+#include <errno.h>
 #include <poll.h>
+#include <signal.h>
+#include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "tests/support/libcheck/stopwatch.h"
 #include "tests/unit/http/reader.h"
 
 static struct http_rig rig;
@@ -27,8 +31,7 @@ static uint64_t streams_now(void)
 /* Waits up to `ms` until exactly n streams are open. */
 static bool streams_become(uint64_t n, uint64_t ms)
 {
-    uint64_t begun_ms = rig_now_ms();
-    while (streams_now() != n && rig_now_ms() - begun_ms < ms)
+    for (uint64_t slept_ms = 0; streams_now() != n && slept_ms < ms; slept_ms += 5)
         rig_sleep_ms(5);
     return streams_now() == n;
 }
@@ -158,6 +161,14 @@ static size_t threads_now(long *ret, size_t cap)
     return n;
 }
 
+static atomic_ulong continues;
+
+static void count_continue(int number)
+{
+    (void)number;
+    continues++;
+}
+
 /* An open stream and a long poll wake no thread until the keep-alive comment is due. */
 START_TEST(idle_stream_only_sends_a_comment_every_15_s)
 {
@@ -170,15 +181,19 @@ START_TEST(idle_stream_only_sends_a_comment_every_15_s)
     start();
     int poll_fd = rig_connect(rig.port);
     rig_send(poll_fd, wait, sizeof(wait) - 1);
+    uint64_t begun_ms = rig_now_ms();
     reader_open(&readers[0], rig.port, "/events/web", "");
     ck_assert(reader_until(&readers[0], "\"version\":17"));
-    uint64_t begun_ms = rig_now_ms();
-    rig_sleep_ms(1000);
+    ck_assert(signal(SIGCONT, count_continue) != SIG_ERR);
+    stopwatch_sleep_ms(1000);
     unsigned long before = sleeps(others, others_n);
+    while (rig_now_ms() - begun_ms < 13500)
+        rig_sleep_ms(100);
+    unsigned long wakes = sleeps(others, others_n) - before;
+    /* If something stops the process, each thread sleeps for that, and once more afterwards. */
+    ck_assert_uint_le(wakes, 3 + 2 * continues * (rig_threads() - others_n));
     struct pollfd events = {.fd = readers[0].fd, .events = POLLIN};
-    ck_assert_int_eq(poll(&events, 1, 12500), 0);
-    ck_assert_uint_le(sleeps(others, others_n) - before, 3);
-    ck_assert_int_eq(poll(&events, 1, 16000), 1);
+    ck_assert_int_eq(TEMP_FAILURE_RETRY(poll(&events, 1, 16000)), 1);
     ck_assert_uint_ge(rig_now_ms() - begun_ms, 14500);
     ck_assert(reader_until(&readers[0], "\n\n:\n\n"));
     close(readers[0].fd);
@@ -205,9 +220,9 @@ START_TEST(shutdown_ends_streams_cleanly)
     ck_assert_str_eq(reply.body, "{\"error\":\"the agent is shutting down\"}\n");
     rig_get(rig.port, "/pool/web", "", &reply); /* other paths are still served */
     ck_assert_int_eq(reply.status, 200);
-    uint64_t begun_ms = rig_now_ms();
+    stopwatch_start();
     rig_stop(&rig);
-    ck_assert_uint_lt(rig_now_ms() - begun_ms, 1500);
+    ck_assert_uint_lt(stopwatch_stop_ms(), 1500);
 }
 END_TEST
 
@@ -222,9 +237,9 @@ START_TEST(stalled_reader_does_not_block_shutdown)
     for (int i = 0; i < 200; i++)
         glbp_store_append(rig.store, 0, GLBP_TOPIC_CHECK, line);
     rig_sleep_ms(200);
-    uint64_t begun_ms = rig_now_ms();
+    stopwatch_start();
     rig_stop(&rig);
-    ck_assert_uint_lt(rig_now_ms() - begun_ms, 3000); /* STOP_MS is 1 s */
+    ck_assert_uint_lt(stopwatch_stop_ms(), 3000); /* STOP_MS is 1 s */
     close(readers[0].fd);
 }
 END_TEST

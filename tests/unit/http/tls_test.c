@@ -57,7 +57,10 @@ static void stop(void)
 static SSL *connect_tls(SSL_SESSION *session)
 {
     SSL *tls = SSL_new(client);
-    SSL_set_fd(tls, rig_connect(rig.port));
+    int fd = rig_connect(rig.port);
+    /* With a timeout, OpenSSL's reads would fail when a stopped process continues. */
+    setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){0}, sizeof(struct timeval));
+    SSL_set_fd(tls, fd);
     SSL_set_session(tls, session);
     ck_assert_int_eq(SSL_connect(tls), 1);
     return tls;

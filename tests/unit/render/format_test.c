@@ -139,13 +139,14 @@ START_TEST(consul_query_blocks_until_newer_index)
     uint64_t index = RIG_TERM * UINT64_C(1000) + 17;
     char path[128];
     for (uint64_t has = index - 1; has <= index + 1; has++) {
+        bool blocks = has >= index;
         uint64_t before_ms = rig_now_ms();
-        (void)snprintf(path, sizeof(path), "/v1/health/service/web?index=%" PRIu64 "&wait=300ms",
-                       has);
+        (void)snprintf(path, sizeof(path), "/v1/health/service/web?index=%" PRIu64 "&wait=%s", has,
+                       blocks ? "300ms" : "30s");
         rig_get(rig.port, path, "", &reply);
         ck_assert_int_eq(reply.status, 200);
         ck_assert_uint_eq(strtoull(rig_field(&reply, "X-Consul-Index"), NULL, 10), index);
-        ck_assert_int_eq(rig_now_ms() - before_ms >= 300, has >= index);
+        ck_assert(!blocks || rig_now_ms() - before_ms >= 300);
     }
     rig_get(rig.port, "/v1/health/service/web?index=x", "", &reply);
     ck_assert_int_eq(reply.status, 400);
@@ -289,7 +290,7 @@ START_TEST(haproxy_check_reports_state_and_weight)
     rig_send(fd, checks[_i].line, 2); /* in two pieces */
     rig_send(fd, checks[_i].line + 2, strlen(checks[_i].line) - 2);
     for (ssize_t n = 1; n > 0; len += (size_t)n) {
-        n = recv(fd, answer + len, sizeof(answer) - 1 - len, 0);
+        n = rig_recv(fd, answer + len, sizeof(answer) - 1 - len, 0);
         ck_assert_int_ge(n, 0);
     }
     ck_assert_str_eq(answer, checks[_i].answer);
@@ -381,10 +382,10 @@ START_TEST(consecutive_dns_queries_are_answered)
         uint8_t bytes[600];
         if (udp)
             rig_send(fd, questions + i * len + prefix, len - prefix);
-        ck_assert_int_gt(recv(fd, bytes, 4 - prefix, MSG_WAITALL), 0);
+        ck_assert_int_gt(rig_recv(fd, bytes, 4 - prefix, MSG_WAITALL), 0);
         ck_assert_uint_eq(bytes[3 - prefix], i + 1);
         if (!udp)
-            ck_assert_int_gt(recv(fd, bytes, bytes[0] * 256U + bytes[1] - 2, MSG_WAITALL), 0);
+            ck_assert_int_gt(rig_recv(fd, bytes, bytes[0] * 256U + bytes[1] - 2, MSG_WAITALL), 0);
     }
     (void)close(fd);
 }

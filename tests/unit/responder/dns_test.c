@@ -66,8 +66,8 @@ static void send_query(int fd, bool tcp, ldns_pkt *query)
 static void receive_tcp(int fd)
 {
     static uint8_t bytes[GLBP_RESPONDER_RESPONSE_MAX];
-    ck_assert_int_eq(recv(fd, bytes, 2, MSG_WAITALL), 2);
-    parse_response(bytes, recv(fd, bytes, ldns_read_uint16(bytes), MSG_WAITALL));
+    ck_assert_int_eq(rig_recv(fd, bytes, 2, MSG_WAITALL), 2);
+    parse_response(bytes, rig_recv(fd, bytes, ldns_read_uint16(bytes), MSG_WAITALL));
 }
 
 static void connect_to_responder(int fd)
@@ -84,7 +84,7 @@ static void exchange(ldns_pkt *query)
     int fd = socket(AF_INET, SOCK_DGRAM, 0);
     connect_to_responder(fd);
     send_query(fd, false, query);
-    parse_response(bytes, recv(fd, bytes, sizeof(bytes), 0));
+    parse_response(bytes, rig_recv(fd, bytes, sizeof(bytes), 0));
     (void)close(fd);
 }
 

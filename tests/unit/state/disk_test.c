@@ -9,8 +9,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
-#include "agent/base/clock.h"
 #include "agent/base/writer.h"
+#include "tests/support/libcheck/stopwatch.h"
 #include "tests/support/skip.h"
 #include "tests/unit/state/state_test.h"
 
@@ -103,7 +103,7 @@ START_TEST(hung_disk_does_not_block_caller)
     write_old_file();
     ck_assert_int_eq(mkfifo(fixture_temp_path, 0600), 0);
     fixture_capture_log();
-    uint64_t begun_ms = glbp_clock_mono_ms();
+    stopwatch_start();
     struct glbp_state_store *store = fixture_open(WALL_MS + 10);
     usleep(100000);
     for (uint64_t version = 1; version <= 100; version++)
@@ -112,7 +112,7 @@ START_TEST(hung_disk_does_not_block_caller)
     glbp_state_status(store, &status);
     ck_assert_uint_eq(status.writes, 0);
     glbp_state_stop(store);
-    ck_assert_uint_lt(glbp_clock_mono_ms() - begun_ms, 3000);
+    ck_assert_uint_lt(stopwatch_stop_ms(), 3000);
     ck_assert_uint_eq(fixture_log_count("the write timed out"), 1);
 }
 END_TEST
@@ -120,7 +120,7 @@ END_TEST
 /* ---- an abandoned writer thread ---- */
 
 static pthread_key_t at_end;
-static atomic_bool has_ended;
+static atomic_bool is_abandoned, has_ended;
 
 static void on_end(void *value)
 {
@@ -132,7 +132,8 @@ static void write_slowly(struct glbp_writer *writer)
 {
     pthread_setspecific(at_end, writer);
     pthread_mutex_unlock(&writer->lock);
-    usleep(1500000);
+    while (!is_abandoned)
+        usleep(1000);
     pthread_mutex_lock(&writer->lock);
 }
 
@@ -143,7 +144,8 @@ START_TEST(abandoned_writer_thread_never_exits)
     ck_assert_int_eq(pthread_key_create(&at_end, on_end), 0);
     ck_assert_int_eq(glbp_writer_start(&writer, write_slowly), 0);
     ck_assert(!glbp_writer_stop(&writer));
-    usleep(1000000);
+    is_abandoned = true;
+    stopwatch_sleep_ms(500);
     ck_assert(!has_ended);
 }
 END_TEST
@@ -155,13 +157,13 @@ START_TEST(updates_are_coalesced)
     for (uint64_t version = 1; version <= 1000; version++)
         fixture_put(store, 10, 7, version);
     fixture_await(store, 2, 0, 0);
-    usleep(300000);
+    stopwatch_sleep_ms(300);
     struct glbp_state_status status;
     glbp_state_status(store, &status);
     ck_assert_uint_le(status.writes, 20);
     for (int i = 0; i < 100; i++)
         fixture_put(store, 10, 7, 1000);
-    usleep(300000);
+    stopwatch_sleep_ms(300);
     struct glbp_state_status later;
     glbp_state_status(store, &later);
     ck_assert_uint_eq(later.writes, status.writes);
