@@ -2,7 +2,7 @@
 root=yes
 builds=(asan-ubsan client release)
 packages=(iproute2 nftables procps curl openssl libfaketime dnsmasq-base bind9-dnsutils node-js-yaml)
-servers=(nginx haproxy prometheus unbound)
+servers=(nginx caddy haproxy prometheus unbound)
 node_modules=(client tests)
 
 prepare() {

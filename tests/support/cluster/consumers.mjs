@@ -202,6 +202,13 @@ export function startDnsmasq(tools) {
     `--conf-file=${tools.file('dnsmasq.conf', recipe('tools.md', 'DNS', [], 1))}`);
 }
 
+/** Proxies on port 80. It needs startDnsmasq(). */
+export function startCaddy(tools) {
+  const file = tools.file('Caddyfile', `{\nadmin off\n}\n${recipe('tools.md', 'Caddy', [['127.0.0.1:53', '127.0.0.1:5353']])}`);
+  Object.assign(process.env, { XDG_CONFIG_HOME: tools.dir, XDG_DATA_HOME: tools.dir });
+  tools.start('caddy', 'run', '--config', file);
+}
+
 /** HAProxy in front of the agents, for Consul clients that take one address. */
 export async function startAgentProxy(tools, changes = []) {
   const config = recipe('tools.md', 'Consul', changes, 1);

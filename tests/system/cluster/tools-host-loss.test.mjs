@@ -3,13 +3,17 @@
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import {
-  consumerTest, isInstalled, startAgentProxy, startConsulWatch, startDnsmasq, startHaproxy, startNginx, startPrometheus,
-  startRegistries, startTraefik, startUnbound,
+  consumerTest, isInstalled, startAgentProxy, startCaddy, startConsulWatch, startDnsmasq, startHaproxy, startNginx,
+  startPrometheus, startRegistries, startTraefik, startUnbound,
 } from '../../support/cluster/consumers.mjs';
+import { attempt } from '../../support/cluster/installed.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { until } from '../../support/wait.mjs';
 
-const OPTIONS = { patch: (config) => Object.assign(config, { dns: { listen: '0.0.0.0:5300' } }) };
+const OPTIONS = { patch(config) {
+  config.dns = { listen: '0.0.0.0:5300' };
+  config.groups[0].refresh_ms = 2000; // shortens drain --wait
+} };
 
 /** readers: for each program, a function that returns text with the names or addresses of the gateways it uses. */
 function untilUsing(cluster, readers, expected) {
@@ -59,6 +63,20 @@ async function httpClients(cluster, tools, lost) {
     JSON.parse(await tools.get('http://127.0.0.1:9103/api/v1/targets') || '{}').data?.activeTargets.length === 3, 30000);
 }
 
+async function caddy(cluster, tools, lost) {
+  const [drained, kept] = cluster.hosts.filter(({ i }) => i !== lost);
+  const answers = () => tools.get('http://127.0.0.1/api/who?[1-30]');
+  startDnsmasq(tools);
+  startCaddy(tools);
+  // A DNS response need not have every gateway.
+  await until('Caddy to use the host', async () => (await answers()).includes(`bff-${lost}`), 30000);
+  cluster.net.cable(lost, 'down');
+  assert.equal(await tools.burst(80, 60), '200 '.repeat(60));
+  await until('Caddy to use the gateway', async () => (await answers()).includes(drained.name), 30000);
+  assert.equal((await attempt(drained, 'drain', 'web', '--wait')).code, 0);
+  assert.deepEqual((await answers()).match(/bff-\d/g), Array(30).fill(kept.name));
+}
+
 const OPTIONAL = {
   async traefik(cluster, tools, lost) {
     startTraefik(tools);
@@ -79,6 +97,7 @@ for (const lost of (process.env.GLBP_LOSE ?? '1').split(',').map(Number)) {
   const add = (name, run) => consumerTest(`${name}: host ${lost} is lost`, OPTIONS, (...both) => run(...both, lost));
   add('unbound, dnsmasq and HAProxy with DNS', dnsClients);
   add('Consul clients, Envoy, Prometheus and nginx', httpClients);
+  add('Caddy', caddy);
   for (const [program, run] of Object.entries(OPTIONAL)) {
     if (isInstalled(program)) add(program, run);
     else test(program, { skip: `${program} is not installed` });

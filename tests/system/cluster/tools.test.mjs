@@ -1,10 +1,13 @@
 // Load balancers and registries follow the pool, with the configs of docs/tools.md.
 import assert from 'node:assert/strict';
 import {
-  haproxyServer, startHaproxy, startNginx, startPrometheus, startRegistries, Tools,
+  haproxyServer, nginxConfig, startHaproxy, startNginx, startPrometheus, startRegistries, Tools,
 } from '../../support/cluster/consumers.mjs';
+import { recipe } from '../../support/cluster/recipe.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
+import { readPage } from '../../support/markdown.mjs';
+import { until } from '../../support/wait.mjs';
 
 // Prometheus takes news over once in 5 s.
 const BARS = { haproxy: 2000, nginx: 2000, prometheus: 7000, consul: 2000, envoy: 2000 };
@@ -57,6 +60,16 @@ async function leaves(tools, { name }) {
     others = who === '' || who.includes(name) ? 0 : others + 1;
     assert.ok(now() - at < 10000, `nginx goes on to send requests to ${name}`);
   }
+}
+
+/** Starts a second nginx, with the page's lines for WebSockets. Resolves with the status of a handshake. */
+function openWebSocket(tools) {
+  const [, lines] = /for WebSockets, replace the `Connection` line with\s+`(.*?)`/.exec(readPage('docs/tools.md').text);
+  const changes = [['/etc/nginx', tools.dir], ['listen 80', 'listen 9106'], ['proxy_set_header Connection close;', lines]];
+  tools.start('nginx', '-c', nginxConfig(tools, 'sockets', recipe('tools.md', 'nginx', changes, 1)));
+  const headers = ['Connection: Upgrade', 'Upgrade: websocket', 'Sec-WebSocket-Version: 13', `Sec-WebSocket-Key: ${'A'.repeat(22)}==`];
+  return until('a response to the handshake', async () => /^HTTP\/1\.1 (\d+)/.exec(
+    await tools.output(['curl', '-si', '-m', '1', ...headers.flatMap((header) => ['-H', header]), 'http://127.0.0.1:9106/live']))?.[1]);
 }
 
 const HOSTS = { n: 3, spare: 1, patch: ({ http }) => { http.haproxy_agent = '0.0.0.0:8082'; } };
@@ -112,6 +125,7 @@ clusterTest('HAProxy, nginx, Prometheus, Consul and Envoy follow a drain and a c
     await startNginx(tools);
     startPrometheus(tools, [LABEL_BY_AGENT]);
     startRegistries(tools);
+    assert.equal(await openWebSocket(tools), '101');
     for (const host of cluster.hosts) await agree(tools, host, 'up');
     assert.equal(drained.ctl('drain', 'web').status, 0);
     for (const [name, ms] of Object.entries(await agree(tools, drained, 'drain')))
