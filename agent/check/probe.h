@@ -34,7 +34,8 @@ void glbp_prober_init(struct glbp_prober *prober, struct glbp_curl_loop *transfe
                       glbp_probe_cb on_result, void *ctx);
 
 /* Starts a probe at once. on_result is called once, maybe before this returns, or never if the
- * probe is skipped (see struct glbp_probe). spec: copied. timeout_ms: >= 1. */
+ * probe is skipped (see struct glbp_probe), or if a probe of the node at another origin replaces
+ * it. spec: copied. timeout_ms: >= 1. */
 void glbp_prober_start(struct glbp_prober *prober, uint32_t group_id, const struct glbp_probe *spec,
                        uint32_t timeout_ms);
 

@@ -95,6 +95,22 @@ START_TEST(refusal_is_reported_while_other_probes_hang)
 }
 END_TEST
 
+/* A probe of another path on the same server, as in rule G14, drops nothing. */
+START_TEST(a_probe_of_a_former_url_has_no_result)
+{
+    bool moved = _i == 0;
+    server.head = NULL;
+    fixture_start();
+    fixture_probe("bff-2", fixture_url(server.port, "/health"), 500);
+    fixture_probe("bff-3", fixture_url(server.port, ""), 1500);
+    fixture_probe("bff-2", fixture_url(moved ? server_free_port() : server.port, ""), 500);
+    fixture_until(9000, fixture.probes_n > 0 &&
+                            strcmp(fixture.probes[fixture.probes_n - 1].node, "bff-3") == 0);
+    ck_assert_uint_eq(fixture.probes_n, moved ? 2 : 3);
+    ck_assert_int_eq(fixture.probes[0].result, moved ? GLBP_PROBE_REFUSED : GLBP_PROBE_FAILED);
+}
+END_TEST
+
 /* A stall leaves no time for some of them. The test above shows that there are four otherwise. */
 START_TEST(probe_times_out_after_at_most_four_connections)
 {
@@ -235,6 +251,7 @@ Suite *check_probe_suite(void)
     tcase_add_loop_test(tcase, any_status_line_counts_as_response, 0,
                         sizeof(answers) / sizeof(answers[0]));
     tcase_add_test(tcase, refusal_is_reported_while_other_probes_hang);
+    tcase_add_loop_test(tcase, a_probe_of_a_former_url_has_no_result, 0, 2);
     tcase_add_test(tcase, probe_times_out_after_at_most_four_connections);
     tcase_add_test(tcase, short_timeout_allows_fewer_connections);
     tcase_add_test(tcase, later_attempt_can_succeed);
