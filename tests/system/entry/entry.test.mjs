@@ -179,6 +179,39 @@ async function badPrograms({ hosts: [host], dir }) {
   assert.ok(!existsSync(written));
 }
 
+async function remedies({ hosts, dir }) {
+  const [host, other] = hosts;
+  const holder = write(dir, 'holder', '101\n');
+  const program = write(dir, 'forgets', `#!/bin/sh\n[ "$1" = set ] || cat ${holder}\n`, 0o755);
+  const recovers = () => eventually(async () => {
+    for (const each of hosts) assert.doesNotMatch((await each.status()).warnings.join(), /entry/);
+  });
+  host.apply('ip', ['--one', 'server', '--turn', '1', program]);
+  await allRight([host]);
+
+  for (const apply of [(each) => each.ctl('reload'), (each) => each.restart('agent')]) {
+    for (const [each, labels, warning] of [[host, {}, /needs the label server/], [other, { server: '101' }, /both have the value 101/]]) {
+      each.configure(labels);
+      await eventually(() => each.ctl('reload'));
+      await warns(host, warning);
+      each.configure();
+      await apply(each);
+      await allRight([host]);
+      await recovers();
+    }
+  }
+
+  write(dir, 'holder', 'none\n');
+  await warns(host, /has been wrong for three turns/);
+  write(dir, 'holder', '101\n');
+  await recovers();
+
+  await host.stop('ip', 'SIGKILL');
+  await warns(host, /the runner of entry ip has died/);
+  await host.restart('agent');
+  await recovers();
+}
+
 function startNameServers(site) {
   const { dir } = site;
   const secret = Buffer.alloc(32, 1).toString('base64');
@@ -288,6 +321,7 @@ describe('the entry point', { concurrency: 9 }, () => {
     ['the rehearsal in entry.md makes every host write, and shows a read-only token', 2, rehearsal, { refresh_ms: 200 }],
     ['a missing program causes a warning until it is there, and SIGHUP stops a runner unless it is ignored', 2, missingProgram],
     ['a missing label, and programs that hang or print garbage, cause warnings and no write', 2, badPrograms],
+    ['each warning ends after its remedy', 2, remedies],
     ['A and AAAA records at Knot follow the pool, as unbound sees them, and a wrong key causes a warning', 2, dns],
     ['a name that is a CNAME causes a warning that names its target', 2, alias],
     ['BIRD announces a route only while the gateway is in rotation', 2, bgp],

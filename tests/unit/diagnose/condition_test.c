@@ -270,6 +270,29 @@ START_TEST(failed_runs_are_a_notice_for_five_minutes)
 }
 END_TEST
 
+static void assert_lasts(const char *text, uint64_t ms)
+{
+    ASSERT_HAS(diagnose(), text);
+    pass_ms(ms - 1);
+    ASSERT_HAS(diagnose(), text);
+    pass_ms(1);
+    ck_assert_str_eq(diagnose(), "");
+}
+
+START_TEST(a_past_event_is_a_warning_for_a_set_time)
+{
+    ck_assert_str_eq(diagnose(), "");
+    world.facts.refused[0] = 1;
+    assert_lasts("clients are being rejected", 60000);
+    world.facts.probe_failed_ms = world.facts.now.mono_ms;
+    assert_lasts("cannot probe", 120000);
+    world.check.rate_limited_ms = world.facts.now.mono_ms;
+    assert_lasts("got 429", 300000);
+    world.facts.now.wall_ms += 5000;
+    assert_lasts("jumped by 5 s", 600000);
+}
+END_TEST
+
 TCase *condition_tests(void)
 {
     TCase *tcase = tcase_create("conditions");
@@ -289,5 +312,6 @@ TCase *condition_tests(void)
     tcase_add_test(tcase, a_gateway_that_responds_is_in_no_crash_loop);
     tcase_add_test(tcase, a_stall_of_the_agent_neither_loses_nor_revives_a_runner);
     tcase_add_test(tcase, failed_runs_are_a_notice_for_five_minutes);
+    tcase_add_test(tcase, a_past_event_is_a_warning_for_a_set_time);
     return tcase;
 }
