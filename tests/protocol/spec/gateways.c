@@ -219,6 +219,36 @@ START_TEST(g5_an_unresponsive_url_causes_a_warning)
 }
 END_TEST
 
+START_TEST(g5_a_url_that_fails_or_cannot_be_probed_is_probed_every_10_s)
+{
+    lead_with(&b);
+    for (int i = 0; i < 2; i++) /* a single failure is checked again after a hello */
+        probe_result("b", _i == 0 ? GLBP_PROBE_REFUSED : GLBP_PROBE_NONE, 0);
+    reset_counters();
+    wait_with(30000, &b);
+    ck_assert_uint_eq(fixture.probes, 3);
+    probe_result("b", GLBP_PROBE_ANSWERED, 200);
+    reset_counters();
+    wait_with(60000, &b);
+    ck_assert_uint_eq(fixture.probes, 1);
+}
+END_TEST
+
+START_TEST(g5_the_warning_is_raised_again_after_the_agent_returns)
+{
+    struct glbp_member_view view;
+    lead_with(&b, &c);
+    probe_result("b", GLBP_PROBE_REFUSED, 0);
+    ck_assert(view_of("b", &view) && view.url_warned);
+    wait_with(2 * HOLD, &c);
+    ck_assert(!is_alive("b"));
+    wait_with(HOLD, &b, &c);
+    ck_assert(view_of("b", &view) && !view.url_warned);
+    probe_result("b", GLBP_PROBE_REFUSED, 0);
+    ck_assert_uint_eq(fixture.seen[GLBP_EV_URL], 2);
+}
+END_TEST
+
 START_TEST(g9_a_goodbye_reports_whether_the_gateway_leaves)
 {
     fixture.config.leaves = _i == 1;
@@ -388,6 +418,8 @@ TCase *gateways_case(void)
     tcase_add_loop_test(tcase, g5_failed_probes_count_early_if_the_url_responded_recently, 0, 4);
     tcase_add_test(tcase, g5_the_standby_probes_a_dead_leaders_gateway_before_taking_over);
     tcase_add_test(tcase, g5_an_unresponsive_url_causes_a_warning);
+    tcase_add_loop_test(tcase, g5_a_url_that_fails_or_cannot_be_probed_is_probed_every_10_s, 0, 2);
+    tcase_add_test(tcase, g5_the_warning_is_raised_again_after_the_agent_returns);
     tcase_add_loop_test(tcase, g9_a_goodbye_reports_whether_the_gateway_leaves, 0, 2);
     tcase_add_test(tcase, g10_a_node_that_the_leader_does_not_hear_relays_its_hellos);
     tcase_add_test(tcase, g10_a_relayed_hello_is_forwarded_towards_the_leader);

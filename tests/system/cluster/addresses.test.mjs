@@ -5,8 +5,9 @@ import { GLBPCTL } from '../../support/cluster/cluster.mjs';
 import { HOLD_MS } from '../../support/cluster/config.mjs';
 import { ip4, ip6 } from '../../support/cluster/net.mjs';
 import { converged, twoAvgs } from '../../support/cluster/predicates.mjs';
-import { now, run } from '../../support/cluster/sh.mjs';
-import { clusterTest } from '../../support/cluster/testing.mjs';
+import { now, run, sleep } from '../../support/cluster/sh.mjs';
+import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { eventually, until } from '../../support/wait.mjs';
 
 const ip = (host, ...commands) =>
   run('ip', ['-n', host.cluster.net.namespace(host.i), '-batch', '-'], { input: `${commands.join('\n')}\n` });
@@ -31,6 +32,58 @@ clusterTest('a host with a second NIC joins when its LAN comes up late', { n: 2,
   const { gateways } = await first.json('/pool');
   assert.deepEqual(gateways.map(({ url }) => url).sort(), [1, 2].map((i) => `http://${ip4(i)}:3000`));
   assert.match(late.agentLog(), /address of this node is now 10.77.0.2 port 3222 on eth0/);
+});
+
+clusterTest('an overlay that gets its address and then its routes is used at once', {
+  n: 2, started: false, peers: [1, 2].map(ip4), patch(config) {
+    delete config.groups[0].url;
+  } }, async (cluster, t) => {
+  const [first, late] = cluster.hosts;
+  cluster.net.flush(late.i);
+  // eth0 is the overlay. Like Tailscale, it has its routes in a table of its own.
+  ip(late, 'link add lan type veth peer name router', 'link set lan addrgenmode none', 'link set router addrgenmode none',
+    'addr add 192.168.5.2/24 dev lan', 'link set lan up', 'link set router up', 'route add default via 192.168.5.1', 'rule add table 52');
+  for (const host of cluster.hosts) host.startAgent();
+  await cluster.until(now(), twoAvgs(cluster.names), { timeout: 20000, what: 'two leaders' });
+  ip(late, `addr add ${ip4(late.i)}/32 dev eth0`);
+  await sleep(300); // the agent looks at the routes, and finds none
+  ip(late, `route add ${ip4(first.i)} dev eth0 table 52`);
+  const at = now();
+  await until("the overlay's address in the pool", async () =>
+    (await first.json('/pool')).gateways.some(({ url }) => url === `http://${ip4(late.i)}:3000`));
+  within(t, "the overlay's address is in the pool", now() - at, 1000);
+});
+
+const publicIp = (i) => `203.0.113.${i}`;
+
+clusterTest('behind NAT without hairpin, the remedy for the own address among the peers works', {
+  n: 2, started: false, peers: [1, 2].map(publicIp), patch(config, i) {
+    config.groups[0].url = `http://${publicIp(i)}:3000`;
+  } }, async (cluster) => {
+  const key = join(cluster.dir, 'key');
+  run(GLBPCTL, ['genkey', key]);
+  for (const host of cluster.hosts) {
+    const { i } = host;
+    ip(host, `route add ${publicIp(3 - i)} via ${ip4(3 - i)}`, `route add default via ${ip4(254)}`);
+    cluster.net.run(cluster.net.namespace(i), ['nft', '-f', '-'], { input: `table ip nat {
+      chain inward { type nat hook prerouting priority dstnat; ip daddr ${publicIp(i)} dnat to ${ip4(i)}; }
+      chain outward { type nat hook postrouting priority srcnat; oifname eth0 snat to ${publicIp(i)}; }; }\n` });
+    host.config.auth = { keys: [{ id: 1, file: key }] };
+    host.startAgent();
+  }
+  await converge(cluster);
+  for (const host of cluster.hosts) {
+    const remedy = new RegExp(`peer ${publicIp(host.i)} .* has never responded.*set transport.advertise to it`);
+    await eventually(async () => assert.match((await host.status()).warnings.join('\n'), remedy));
+    host.config.transport.advertise = publicIp(host.i);
+  }
+  const [reloaded, restarted] = cluster.hosts;
+  reloaded.writeConfig();
+  assert.equal(reloaded.ctl('reload').status, 0);
+  await restarted.agent.end();
+  restarted.startAgent();
+  await converge(cluster);
+  for (const host of cluster.hosts) await eventually(async () => assert.deepEqual((await host.status()).conditions, []));
 });
 
 for (const transport of ['multicast', 'unicast'])

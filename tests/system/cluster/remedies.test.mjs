@@ -1,5 +1,7 @@
 // Each row causes a fault, waits for its conditions, applies the remedy, and waits until no host reports anything.
-// The suites `forward` and `entry` have the conditions of those modes, and tests/unit/diagnose those that end after a set time.
+// The suites `forward` and `entry` have the conditions of those modes, incidents.test.mjs has name_shared and gateway_certificate,
+// and tests/unit/diagnose those that end after a set time.
+import assert from 'node:assert/strict';
 import { copyFileSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe } from 'node:test';
@@ -117,7 +119,7 @@ const SETTINGS = [
 ];
 
 const HOST = [
-  mistake(['socket'], (config) => { config.transport.listen = `${ip4(99)}:3222`; }, { starts: true }),
+  mistake(['socket', 'no_leader'], (config) => { config.transport.listen = `${ip4(99)}:3222`; }, { starts: true }),
   mistake(['peer_never_heard'], (config) => config.transport.peers.push(ip4(99)), { by: [reload] }),
   fault(['agent_stopped'], (host) => stop(host, 'SIGTERM'), (host) => host.startAgent()),
   fault(['agent_silent'], (host) => stop(host, 'SIGKILL'), (host) => host.startAgent()),
@@ -147,19 +149,95 @@ const HOST = [
   }, { how: 'reload', bar: NEXT_RETRY_MS }),
 ];
 
+const NAMED_URL = 'http://gateway.test:3000';
+const setDns = ({ cluster: { dns } }, works) => dns.ask({ names: works ? { 'gateway.test': [ip4(3)] } : {} });
+const onAll = ({ cluster }, act) => Promise.all(cluster.hosts.map(act));
+
+/** Removes the host from the peers of the others, waits until they report nothing, and brings it back for the next row. */
+const retire = (apply) => async (host) => {
+  const { cluster } = host;
+  const setPeers = (peers, by) => Promise.all(cluster.others(host).map((other) => {
+    other.config.transport.peers = peers.map(ip4);
+    return by(other);
+  }));
+  await setPeers([1, 2], apply);
+  await until('the others to report nothing', async () => (await reported(cluster)).length === 0, 3 * AT_ONCE_MS);
+  await setPeers([1, 2, 3], reload);
+  host.startAgent();
+};
+
+async function vanish(host) {
+  await stop(host, 'SIGTERM');
+  await glbpctl(host.cluster.hosts[LEADER], 'evict', host.name);
+}
+
+function reloadCheck(host, settings) {
+  check(settings)(host.config);
+  return reload(host);
+}
+
+const GROUP = [
+  fault(['no_peers', 'alone'], async (host) => {
+    await stop(host, 'SIGTERM');
+    rmSync(host.config.state_dir, { recursive: true });
+    firewall(host, 'input', 'udp dport 3222'); // or it would discover the others
+    host.config.transport.peers = [];
+    host.startAgent();
+  }, async (host) => {
+    host.config.transport.peers = [1, 2, 3].map(ip4);
+    await reload(host);
+    await until('no_peers to end', async () => !(await reported(host.cluster)).includes('no_peers'));
+    openFirewall(host);
+  }, { how: 'reload' }),
+  fault(['peer_missing'], vanish, (host) => host.startAgent()),
+  [reload, restart].map((apply) => fault(['peer_missing'], vanish, retire(apply), { how: apply.name })),
+  fault(['panic'], (host) => onAll(host, async (each) => {
+    each.config.groups[0].panic_threshold = 50;
+    await reload(each);
+    await each.fault({ status: 503 });
+  }), (host) => onAll(host, (each) => each.fault({ status: 0 }))),
+  fault(['check_flapping'], (host) => reloadCheck(host, { url: 'http://127.0.0.1:3999/health', fall: 5 }), async (host) => {
+    await reloadCheck(host, { fall: 6 });
+    assert.deepEqual(await reported(host.cluster, ['check_flapping']), ['check_flapping'], 'the request is still the same');
+    await reloadCheck(host, { url: 'http://127.0.0.1:3000/health' });
+  }, { how: 'reload' }),
+];
+
+async function checkByName(host) {
+  await setDns(host, true);
+  host.config.groups[0].url = `http://${ip4(host.i)}:3000`;
+  host.config.groups[0].checks[1] = { name: 'named', url: `${NAMED_URL}/health`, interval_ms: 200 };
+  await reload(host);
+  await until('the check', async () => (await host.status()).groups[0].checks.every(({ up }) => up));
+  await setDns(host, false);
+}
+
+const NAMES = [
+  mistake(['cannot_probe'], group({ url: NAMED_URL })),
+  fault(['cannot_probe'], (host) => {
+    host.config.groups[0].url = NAMED_URL;
+    return reload(host);
+  }, (host) => setDns(host, true), { bar: NEXT_RETRY_MS }),
+  fault(['check_unresolved'], checkByName, (host) => setDns(host, true)),
+  fault(['check_unresolved'], checkByName, (host) => {
+    Object.assign(host.config.groups[0].checks[1], { url: 'http://127.0.0.1:3000/health' });
+    return reload(host);
+  }, { how: 'reload' }),
+];
+
 /** The codes that any running agent reports. The rows together are a series of outages, which is remembered on purpose. */
-async function reported({ hosts }) {
+async function reported({ hosts }, expected = []) {
   const codes = await Promise.all(hosts.filter(({ agent }) => !agent.exit).map(async (host) => {
     const { code, body } = await host.get('/status', { port: 8081 });
     return code === 200 ? JSON.parse(body).conditions.map((condition) => condition.code) : ['(no status)'];
   }));
-  return codes.flat().filter((code) => !code.endsWith('_flapping'));
+  return codes.flat().filter((code) => expected.includes(code) || !code.endsWith('_flapping'));
 }
 
-async function untilHealthy(cluster, what) {
+async function untilHealthy(cluster, what, expected) {
   let codes;
   await until(() => `${what}; still ${codes}`, async () => {
-    codes = await reported(cluster);
+    codes = await reported(cluster, expected);
     if (codes.length > 0) return false;
     const { avg, standby, gateways } = (await cluster.hosts[LEADER].status()).groups[0];
     return avg === 'bff-1' && standby === 'bff-2' && gateways.filter(({ state }) => state === 'active').length === 3;
@@ -174,15 +252,19 @@ function patch(config, i) {
   Object.assign(config.groups[0], { priority: 200 - i, preempt: { enabled: true, delay_ms: 0 } });
 }
 
-/** A port 3xxx responds with the status xxx, and an HTML page. */
-const OTHER_SERVERS = `for (const status of [200, 429])
+/** A port 3xxx responds with the status xxx, and an HTML page. Port 3999 fails every other request. */
+const OTHER_SERVERS = `let n = 0;
+http.createServer((_, response) => response.writeHead(n++ % 2 ? 503 : 200).end()).listen(3999);
+for (const status of [200, 429])
   http.createServer((_, response) => response.writeHead(status, { 'Content-Type': 'text/html' }).end('<!DOCTYPE html>')).listen(3000 + status)`;
 
-describe('a condition ends after its remedy', { concurrency: 3 }, () => {
-  for (const [name, rows] of Object.entries({ gateways: GATEWAYS, settings: SETTINGS, 'the host': HOST })) {
+describe('a condition ends after its remedy', { concurrency: 5 }, () => {
+  for (const [name, rows] of Object.entries({ gateways: GATEWAYS, settings: SETTINGS, 'the host': HOST, 'the group': GROUP, names: NAMES })) {
     clusterTest(name, { n: 3, started: false, period: 1000, timeout: 400000, peers: [1, 2, 3].map(ip4), patch }, async (cluster, t) => {
       cluster.tools.push(new Process(cluster.hosts[THIRD].argv(['node', '-e', OTHER_SERVERS]), { log: join(cluster.dir, 'servers.log') }));
+      cluster.dns = cluster.tool(1, 'dns.mjs', [ip4(1)]);
       for (const host of cluster.hosts) {
+        host.resolveBy(ip4(1));
         host.config.transport.peers = [...host.config.transport.peers];
         host.startAgent();
       }
@@ -193,12 +275,12 @@ describe('a condition ends after its remedy', { concurrency: 3 }, () => {
         await cause(host);
         let seen;
         await until(() => `${codes} among ${seen}`, async () => {
-          seen = await reported(cluster);
+          seen = await reported(cluster, codes);
           return codes.every((code) => seen.includes(code));
         });
         await remedy(host);
         const at = now();
-        await untilHealthy(cluster, what);
+        await untilHealthy(cluster, what, codes);
         within(t, what, now() - at, bar);
       }
     });

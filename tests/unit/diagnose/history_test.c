@@ -98,6 +98,9 @@ START_TEST(a_host_that_loses_all_peers_at_once_blames_its_own_link)
                      "agents 3 times; check its cable, switch port and firewall\n");
     ck_assert_uint_eq(outages().total, 0);
     ck_assert_uint_eq(glbp_history_outages(&world.history, "bff-3").total, 0);
+    pass_ms(GLBP_STABLE_MS);
+    glbp_history_expire(&world.history, world.facts.now.mono_ms, &sink);
+    ck_assert_str_eq(diagnose(), "");
 }
 END_TEST
 
