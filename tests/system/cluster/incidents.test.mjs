@@ -186,6 +186,10 @@ const INCIDENTS = {
     inject: (host) => replaceCertificate(host, { days: 90, since: 80 }),
     here: certificateWarning(/the gateway's certificate for bff-3\.example\.com expires on 2[-\d]+: renew it/),
     others: NOTHING, weight: 100,
+    async afterwards(host) {
+      replaceCertificate(host);
+      await untilMatch(() => glbpctl(host, 'doctor'), /^nothing is wrong/);
+    },
   },
   'the certificate has expired': {
     inject: (host) => replaceCertificate(host, { days: 90, since: 91 }),

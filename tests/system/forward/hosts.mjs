@@ -7,8 +7,8 @@ import { ipv4 } from '../../support/addresses/site.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { eventually } from '../../support/wait.mjs';
 import {
-  assertMovesAreLossless, assertUsable, connectionsReset, drainHolder, gatewayIs, logged, monitored, onAll, open, outOfRotation,
-  startAll, STEERED, warned, withAndWithoutPorts,
+  assertMovesAreLossless, assertUsable, cleared, connectionsReset, drainHolder, gatewayIs, logged, monitored, onAll, open,
+  outOfRotation, startAll, STEERED, warned, withAndWithoutPorts,
 } from './steps.mjs';
 
 /** The gateway runs in a namespace behind a bridge and DNAT, like a container with a published port. */
@@ -273,6 +273,8 @@ export const cases = [
       await onAll(site, denyOutgoing);
       await onAll(site, (host) => warned(host, /firewall drops relayed segments/));
       assert.equal(new Set((await open(site)).map(({ host }) => host)).size, 1);
+      await onAll(site, ({ net }) => net.run('nft', 'delete table inet filter'));
+      await onAll(site, (host) => cleared(host, /does not spread/));
     },
   },
   {

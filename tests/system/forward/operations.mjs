@@ -7,7 +7,7 @@ import { ipv4, ipv6 } from '../../support/addresses/site.mjs';
 import { now } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
 import { eventually } from '../../support/wait.mjs';
-import { assertBackToNormal, drainAndUndrain, gatewayIs, logged, onAll, open, warned } from './steps.mjs';
+import { assertBackToNormal, cleared, drainAndUndrain, gatewayIs, logged, onAll, open, warned } from './steps.mjs';
 
 const drainWith = (name, prepare, port) => ({
   name: `drain with ${name}`,
@@ -114,6 +114,9 @@ export const cases = [
       await host.net.ip('link add eth1 up type veth peer name eth2', 'link set eth2 up',
         'address add 10.1.0.1/24 dev eth1', 'route replace default dev eth1');
       await warned(host, /the agent's address is not on eth0/);
+      host.configure({ transport: { advertise: '10.0.0.1' } });
+      await host.ctl('reload');
+      await cleared(host, /is not on eth0/);
     },
   },
   {
@@ -198,7 +201,7 @@ export const cases = [
       assert.deepEqual(await site.network.responders('10.0.0.103'), []);
       assert.doesNotMatch(await first.net.ip('route show table local'), /10\.0\.0\.103/);
       await assertBackToNormal(site);
-      await eventually(async () => assert.doesNotMatch((await first.status()).warnings.join(), /different/));
+      await cleared(first, /different/);
     },
   },
   {

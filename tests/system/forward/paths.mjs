@@ -8,7 +8,7 @@ import { Process } from '../../support/cluster/process.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { eventually } from '../../support/wait.mjs';
 import {
-  assertMovesAreLossless, assertUsable, firstHolder, forwardingHosts, logged, onAll, open, startAll, STEERED, warned,
+  assertMovesAreLossless, assertUsable, cleared, firstHolder, forwardingHosts, logged, onAll, open, startAll, STEERED, warned,
 } from './steps.mjs';
 
 const hostsReached = async (site, options) => new Set((await open(site, 60, options)).map(({ host }) => host));
@@ -119,6 +119,7 @@ export const cases = [
       assert.deepEqual([...new Set((await site.connections('use')).map(({ error }) => error))], ['ECONNRESET']);
       await site.network.router.run('nft', 'delete table bridge security');
       await allPathsAre(site, 'works');
+      await onAll(site, (host) => cleared(host, /port security/));
       await hasRule(site.holderOf(site.addresses[0]), /jhash/);
       assert.equal((await hostsReached(site)).size, 2);
     },
@@ -149,6 +150,8 @@ export const cases = [
       const cause = new RegExp(`${host.name} has no default route for IPv4`);
       await Promise.all([logged(host, cause), warned(other, cause)]);
       await assertDoctorFinds(other, cause);
+      await host.net.ip('route add default via 10.0.0.254');
+      await cleared(other, cause);
     },
   },
   {
@@ -169,6 +172,8 @@ export const cases = [
         assert.ok(!(await hostsReached(site, { port: 3001 })).has(host.number));
         assert.equal((await hostsReached(site)).size, 3);
         await assertDoctorFinds(other, new RegExp(`${host.name} refuses connections to 10.0.0.101 port 3001`));
+        listeners.push(listen(host, 3001));
+        await cleared(other, /refuses/);
       } finally {
         for (const listener of listeners) listener.kill('SIGKILL');
       }

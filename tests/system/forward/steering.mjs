@@ -6,7 +6,8 @@ import { ipv4, ipv6 } from '../../support/addresses/site.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { eventually } from '../../support/wait.mjs';
 import {
-  assertMovesAreLossless, assertUsable, drainHolder, forwardingHosts, monitored, onAll, open, outOfRotation, startAll, STEERED, warned,
+  assertMovesAreLossless, assertUsable, cleared, drainHolder, forwardingHosts, logged, monitored, onAll, open, outOfRotation, startAll,
+  STEERED, warned,
 } from './steps.mjs';
 
 function assertNear(actual, expected) {
@@ -107,6 +108,9 @@ export const cases = [
       host.configure({ groups: [{ ...site.group, ports: [80] }] });
       await host.ctl('reload');
       await warned(host, /the agent and the forwarder have different ports/);
+      await host.restart('forwarder');
+      await logged(host, /started on eth0[^]*started on eth0/);
+      await cleared(host, /forwarder/);
     },
   },
   {

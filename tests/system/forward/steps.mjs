@@ -12,6 +12,8 @@ export const logged = (host, pattern) => eventually(() => assert.match(host.log(
 
 export const warned = (host, pattern) => eventually(async () => assert.match((await host.status()).warnings.join('\n'), pattern));
 
+export const cleared = (host, pattern) => eventually(async () => assert.doesNotMatch((await host.status()).warnings.join('\n'), pattern));
+
 export const gatewayIs = (observer, host, state) => eventually(async () => {
   assert.equal((await observer.status()).groups[0].gateways.find(({ node }) => node === host.name).state, state);
 });
