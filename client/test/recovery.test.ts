@@ -74,6 +74,22 @@ it.each([['a network error', 0], ['CORS', 1]])('a poll that fails from %s causes
   expect(world.warnings.filter((text) => text.includes('CORS'))).toHaveLength(count)
 })
 
+it('a page that loads while offline reads its probes once the network returns, and does not warn about CORS', async () => {
+  const world = new World()
+  const { page, window } = fakePage()
+  world.page = page
+  const glbp = createGlbp(world.options({ agents: [], gateways: ['http://g1', 'http://g2'] }))
+  glbp.start()
+  await world.browse(glbp, 1000)
+  cluster(world)
+  world.calls.length = 0
+  window.dispatchEvent(new Event('online'))
+  await world.browse(glbp, 50_000)
+  const modes = world.calls.filter(({ path }) => path === '/health').map(({ init }) => init.mode ?? 'cors')
+  expect(new Set(modes)).toEqual(new Set(['cors']))
+  expect(world.warnings.filter((text) => text.includes('CORS'))).toEqual([])
+})
+
 it('stop() ends the checks of CORS that a failed poll and an abandoned request have begun', async () => {
   const world = new World()
   world.page = fakePage('http://g1').page

@@ -87,16 +87,17 @@ export class Probe {
   async #classify(signal: AbortSignal): Promise<ProbeResult> {
     const { env } = this.#core
     const { sameOrigin, passesProbes, suspected } = this.#member
-    if (env.now() >= this.#opaqueUntil || !passesProbes || suspected) {
+    const triesToRead = env.now() >= this.#opaqueUntil || !passesProbes || suspected
+    if (triesToRead) {
       try {
         return await this.#readStatus(signal)
       } catch (error) {
         if (signal.aborted || sameOrigin || !pageOrigin(env)) throw error
-        if (!this.#wasReadable) this.#opaqueUntil = env.now() + OPAQUE_MS
       }
     }
-    // Browsers report a CORS failure like a refused connection. Only a no-cors request tells them apart.
+    // Browsers report a CORS failure like a refused connection. Only the response to a no-cors request tells them apart.
     const { ms } = await this.#request({ signal, mode: 'no-cors', method: this.#method === 'HEAD' ? 'HEAD' : 'GET' })
+    if (triesToRead && !this.#wasReadable) this.#opaqueUntil = env.now() + OPAQUE_MS
     return { outcome: this.#wasReadable ? 'error' : 'opaque', ms }
   }
 
