@@ -15,6 +15,8 @@ const BACKOFF_MAX_MS = 30_000
 const STABLE_MS = 5000
 /** A draining gateway is left at a random moment within this time. */
 const DRAIN_MS = 2000
+/** A gateway can pass its probes, and still refuse connections or close them at once. It is then no reason to leave another for this long. */
+const REFUSAL_MS = 30_000
 
 export interface LiveContext extends Core {
   readonly choice: Choice
@@ -40,6 +42,8 @@ export abstract class Connection<T extends Source> {
   protected ended = false
   /** Gateways that have failed since the last successful connection. */
   readonly #tried = new Set<Member>()
+  /** When each gateway has last failed a connection that had not become stable. */
+  readonly #refusedAt = new WeakMap<Member, number>()
   readonly #timer: Timer
   readonly #drainTimer: Timer
   #subscriptions: (() => void)[] = []
@@ -95,12 +99,22 @@ export abstract class Connection<T extends Source> {
     return this.#detach()
   }
 
-  /** Connects again, at another gateway if possible: at once the first time, then with exponential back-off. */
+  /** The current connection has failed. */
   protected reconnect(minDelayMs = 0): void {
+    if (this.member && !this.#isStable) this.#refusedAt.set(this.member, this.context.env.now())
+    this.#move(minDelayMs)
+  }
+
+  get #isStable(): boolean {
+    return this.context.env.now() - this.#openedAt >= STABLE_MS
+  }
+
+  /** Connects again, at another gateway if possible: at once the first time, then with exponential back-off. */
+  #move(minDelayMs = 0): void {
     const { env, prober, registry } = this.context
     const { member } = this
     if (!member) return
-    if (env.now() - this.#openedAt >= STABLE_MS) this.#failures = 0
+    if (this.#isStable) this.#failures = 0
     this.#detach()?.close()
     this.#tried.add(member)
     if (this.#tried.size >= registry.list.length) this.#tried.clear()
@@ -154,24 +168,34 @@ export abstract class Connection<T extends Source> {
 
   /** Reacts to a change of the pool or of a gateway's health. */
   #review(): void {
-    const { env, choice } = this.context
+    const { env } = this.context
     const { member } = this
     if (this.ended) return
     if (!member) return this.#connect()
-    const mustLeave = (): boolean => {
-      const { session } = this
-      // A connection that was opened at the provisional gateway follows the session to where it has begun.
-      const isAstray = session !== undefined && !choice.isProvisional(session) && choice.peek(session) !== member
-      if (!member.isDown && member.entry.weight > 0 && !isAstray) return false
-      const next = session === undefined ? choice.pick(undefined, new Set([member])) : choice.peek(session)
-      return !!next && next !== member && !next.isDown && (member.isDown || next.entry.weight > 0)
-    }
-    if ((this.#isLeaving && !member.isDown) || !mustLeave()) return
-    this.#isLeaving = true
-    this.#drainTimer.set(member.isDown ? 0 : env.random() * DRAIN_MS, () => {
+    if (this.#isLeaving && !member.isDown) return
+    const waitMs = this.#stayMs(member)
+    if (waitMs === Infinity) return
+    this.#isLeaving = !waitMs
+    this.#drainTimer.set(member.isDown ? 0 : waitMs + env.random() * DRAIN_MS, () => {
       this.#isLeaving = false
-      if (mustLeave()) this.reconnect()
+      if (this.#stayMs(member)) this.#review()
+      else this.#move()
     })
+  }
+
+  /** For how long the connection stays at its gateway, unless something changes. Infinity if there is no reason to look again. */
+  #stayMs(member: Member): number {
+    const { env, choice, registry } = this.context
+    const { session } = this
+    // A connection that was opened at the provisional gateway follows the session to where it has begun.
+    const isAstray = session !== undefined && !choice.isProvisional(session) && choice.peek(session) !== member
+    if (!member.isDown && member.entry.weight > 0 && !isAstray) return Infinity
+    const avoidMs = (other: Member): number => (this.#refusedAt.get(other) ?? -Infinity) + REFUSAL_MS - env.now()
+    const refusing = member.isDown || session !== undefined ? [] : registry.list.filter((other) => avoidMs(other) > 0)
+    const excluded = new Set([member, ...refusing])
+    const next = session === undefined ? choice.pick(undefined, excluded) : choice.peek(session)
+    const isBetter = next && !excluded.has(next) && !next.isDown && (member.isDown || next.entry.weight > 0)
+    return isBetter ? 0 : Math.min(...refusing.map(avoidMs))
   }
 
   #detach(): T | undefined {
