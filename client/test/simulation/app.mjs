@@ -8,7 +8,7 @@ const SLOW_WORK_MS = 3000
 export class App extends Tab {
   /** The pools that agents or other tabs have given it: `{ at, pool }`. */
   pools = []
-  /** What `socket()` and `events()` have returned. */
+  /** `{ path, from, live }`, where `live` is what `socket()` or `events()` has returned. */
   connections = []
   /** When the app began to shut down. */
   stoppedAt = Infinity
@@ -36,30 +36,31 @@ export class App extends Tab {
     this.glbp.start()
   }
 
-  /** The flags are cookies, key (an Idempotency-Key), keepalive and slow. */
+  /** The flags are cookies, key (an Idempotency-Key), keepalive, slow and redirect (the BFF applies it, and responds with 303). */
   send(method, flags) {
     const { clock, history, setup } = this.#world
     const id = history.requests.length
     const [wantsCookies, hasKey, keepalive, isSlow] = ['cookies', 'key', 'keepalive', 'slow'].map((flag) => flags.includes(flag))
     const request = {
       name: `${method} ${id} of ${this.name}`, tab: this, method, wantsCookies, hasKey, keepalive,
-      workMs: isSlow ? SLOW_WORK_MS : 0, from: clock.now, to: Infinity, attempts: [],
+      workMs: isSlow ? SLOW_WORK_MS : 0, redirects: flags.includes('redirect'), from: clock.now, to: Infinity, attempts: [],
     }
     history.requests.push(request)
     // A page from a gateway relies on the default, as it did when it had one origin.
     const withCookies = setup.origin === 'cdn' ? 'include' : 'same-origin'
     const settle = (result) => {
       Object.assign(request, result, { to: clock.now })
-      history.note(`${request.name} ${result.error ? `rejects: ${result.error.message}` : `is served by ${result.host}`}`)
+      history.note(`${request.name} ${result.error ? `rejects: ${result.error.message}` : `gets ${result.status} from ${result.host}`}`)
     }
     this.#pending.push(this.glbp.fetch(`/api/${id}`, {
       method, keepalive, credentials: wantsCookies ? withCookies : 'omit', headers: hasKey ? { 'Idempotency-Key': `${id}` } : {},
-    }).then(({ url }) => settle({ host: hostOf(url) }), (error) => settle({ error })))
+    }).then(({ url, status }) => settle({ host: hostOf(url), status }), (error) => settle({ error })))
   }
 
   /** The kind is socket or events. */
   async connect(kind) {
-    this.connections.push(await this.glbp[kind]('/live'))
+    const path = `/live/${this.connections.length}`
+    this.connections.push({ path, from: this.#world.clock.now, live: await this.glbp[kind](path) })
   }
 
   /** Records what the client shows, without making it active. */
@@ -67,7 +68,7 @@ export class App extends Tab {
     this.inspection = {
       at: this.#world.clock.now,
       unhealthy: this.glbp.gateways.filter(({ health }) => health !== 'healthy').map(({ url, health }) => `${hostOf(url)} is ${health}`),
-      isConnected: this.connections.every(({ readyState }) => readyState === 1),
+      isConnected: this.connections.every(({ live }) => live.readyState === 1),
     }
   }
 
@@ -76,7 +77,7 @@ export class App extends Tab {
     const { clock } = this.#world
     const moment = () => new Promise((resolve) => clock.after(1, resolve))
     this.stoppedAt = clock.now
-    for (const connection of this.connections) connection.close()
+    for (const { live } of this.connections) live.close()
     await Promise.all(this.#pending)
     await moment()
     this.glbp.stop()

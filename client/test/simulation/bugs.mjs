@@ -6,7 +6,12 @@ import { randomStory } from './stories.mjs'
 
 const BUGS = {
   settles: { file: 'request/exchange.ts', right: "this.#deadline.set(this.#limit('timeout')", wrong: 'this.#deadline.set(Infinity' },
-  attempts: { file: 'request/policy.ts', right: "kind === 'once' || ", wrong: '' },
+  attempts: { file: 'request/policy.ts', right: "(kind === 'unsafe' && !isUnsent) || ", wrong: '' },
+  // The header counts whichever request it names, so also the GET that has followed a redirect.
+  appliedOnce: { file: 'request/unsent.ts', right: 'unsentValue(namedMethod,', wrong: 'unsentValue(method,' },
+  lastResponse: { file: 'request/exchange.ts', right: 'this.#responded?.isUnsent', wrong: 'false' },
+  crashHidden: { file: 'request/policy.ts', right: ' && !isUnsent)', wrong: ')' },
+  stallAwaited: { file: 'request/policy.ts', right: 'stallMs: 75_000', wrong: 'stallMs: 15_000' },
   outcomeUnknown: { file: 'error.ts', right: 'details.outcomeUnknown ?? false', wrong: 'false' },
   calm: { file: 'request/policy.ts', right: 'poolWaitMs: 15_000', wrong: 'poolWaitMs: 15' },
   cookies: { file: 'request/credentials.ts', right: 'if (allowed) return', wrong: 'if (!allowed) return' },
@@ -21,6 +26,7 @@ const BUGS = {
       const pool = given && compareStamps(given, inUse) > 0 && given`,
   },
   connectionsLeave: { file: 'live/connection.ts', right: 'DRAIN_MS = 2000', wrong: 'DRAIN_MS = 60_000' },
+  connectionsStay: { file: 'live/connection.ts', right: 'REFUSAL_MS = 30_000', wrong: 'REFUSAL_MS = 0' },
   drainRemembered: { file: 'gateways/choice.ts', right: 'weight === 0 && !(', wrong: 'false && !(' },
   majority: { file: 'pool/follow.ts', right: '|| !pool.majority', wrong: '' },
   recovery: { file: 'live/socket.ts', right: 'else this.reconnect()', wrong: 'else this.end()' },

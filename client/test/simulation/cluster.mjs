@@ -10,8 +10,8 @@ export const gatewayUrl = (name) => `https://${name}.test`
 export const agentUrl = (name) => `https://${name}.test:8443/pool/web`
 
 class Host {
-  /** The state of a server is up, refusing, hanging or off. */
-  gateway = { host: this, state: 'up' }
+  /** The state of a server is up, refusing, hanging or off. A hanging gateway is a stalled BFF, whose agent still runs. */
+  gateway = { host: this, state: 'up', refusesLive: false }
   agent = { host: this, state: 'up', pool: undefined, subscribers: new Set() }
   isCutOff = false
   isDraining = false

@@ -91,6 +91,32 @@ export const FIXED_STORIES = {
       ...Array(4).fill(['late agents 300', 'drain g0', 'open B', 'wait 1500', 'close B', 'drain g1', 'wait 6000', 'undrain g0', 'undrain g1', 'wait 6000']).flat(),
     ],
   },
+  'a crash behind a proxy fails no POST': {
+    setup: { proxy: true },
+    steps: ['open A', ...atG0('post A cookies'), 'wait 80000', 'get A cookies', 'wait 100', 'refuse g0', 'post A cookies', 'wait 3000', 'expect A g1 g2'],
+  },
+  'a POST is not repeated if its BFF redirects it, and then crashes': {
+    setup: { proxy: true },
+    steps: ['open A', ...atG0('post A cookies'), 'post A cookies redirect', 'wait 30', 'refuse g0', 'wait 3000'],
+  },
+  'the retry of an unsent POST meets a power cut': {
+    setup: { proxy: true },
+    steps: [
+      'open A', ...atG0('post A cookies'), 'drain g2', 'wait 9000', 'get A cookies', 'wait 100',
+      'refuse g0', 'post A cookies slow', 'wait 2000', 'power-off g1', 'wait 20000',
+    ],
+  },
+  'a POST of a visible tab outlasts a stall of a minute': {
+    steps: ['open A', ...atG0('post A cookies'), 'hang g0', 'post A cookies', 'wait 60000', 'restore g0', 'wait 1000', 'expect A g0'],
+  },
+  'connections stay at a drained gateway while the other one refuses them': {
+    setup: { hosts: 2, sharedSessions: true },
+    steps: ['refuse-live g1', 'open A', 'socket A', 'events A', 'wait 6000', 'drain g0', 'wait 300000'],
+  },
+  'connections leave a drained gateway once the other one accepts them': {
+    setup: { hosts: 2, sharedSessions: true },
+    steps: ['refuse-live g1', 'drain g0', 'open A', 'socket A', 'events A', 'wait 20000', 'restore g1', 'wait 60000'],
+  },
 }
 
 export const fixedStories = (name) => SEEDS.map((seed) => ({ name, seed, setup: {}, ...FIXED_STORIES[name] }))

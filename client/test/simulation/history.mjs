@@ -5,7 +5,7 @@ export const AGENT_FAULTS = ['hang-agent', 'cut-off', 'power-off']
 export const NETWORK_FAULTS = ['offline', 'dropout', 'late-network']
 /** Those that can keep a tab from all agents. */
 export const PATH_FAULTS = [...NETWORK_FAULTS, 'late-agents']
-export const FAULTS = [...GATEWAY_FAULTS, ...AGENT_FAULTS, ...PATH_FAULTS, 'drop']
+export const FAULTS = [...GATEWAY_FAULTS, ...AGENT_FAULTS, ...PATH_FAULTS, 'drop', 'refuse-live']
 
 /** A failed gateway is probed at least every 30 s, and then takes a moment to count as healthy. */
 export const RECOVERY_MS = 40_000
@@ -13,9 +13,12 @@ export const RECOVERY_MS = 40_000
 export class History {
   /** States that lasted for a time: `{ kind, subject, from, to }`. Apart from faults, the kinds are drain, absent, lost and hidden. */
   spans = []
-  /** `{ name, tab, method, wantsCookies, hasKey, keepalive, from, to, host, error, attempts: [{ host, hasCookies, from, to, result }] }` */
+  /**
+   * `{ name, tab, method, wantsCookies, hasKey, keepalive, from, to, host, status, error, attempts }`.
+   * An attempt is `{ host, hasCookies, from, to, firstTurn, lastTurn, result, isApplied, isUnsent }`.
+   */
   requests = []
-  /** Each underlying socket or stream of the app: `{ tab, host, from, to }`. */
+  /** Each underlying socket or stream of the app: `{ tab, path, host, from, to }`. */
   connections = []
   /** One per page load. */
   tabs = []
@@ -27,6 +30,11 @@ export class History {
 
   constructor(clock) {
     this.#clock = clock
+  }
+
+  /** Orders what happens within one millisecond. */
+  get turn() {
+    return this.log.length
   }
 
   note(text) {

@@ -34,6 +34,11 @@ export class Network {
     for (const wire of [...this.wires].filter(affects)) wire.reset()
   }
 
+  /** The server's process ends. */
+  crash(server) {
+    for (const wire of [...this.wires].filter((one) => one.server === server)) wire.onCrash()
+  }
+
   /** Returns for how long late responses can arrive. */
   delay(affects, mostMs) {
     this.#delays.push({ affects, mostMs, until: this.#world.clock.now + LATE_FOR_MS })
@@ -58,17 +63,24 @@ export class Wire {
   #onReset
   #lastArrival = 0
 
-  /** `onAccept` runs at the server, and `onReset` in the browser. */
-  constructor({ clock, network }, tab, server, { onAccept, onReset }) {
+  /**
+   * `onArrive` runs at the server, and then `onAccept` if the browser still waits. `onReset` runs in the browser.
+   * A proxy keeps the connection open while its server is down, so it replaces `onRefuse` and `onCrash`.
+   */
+  constructor({ clock, network }, tab, server, { onArrive, onAccept, onReset, onRefuse = () => this.reset(), onCrash = () => this.reset() }) {
     this.#clock = clock
     this.#network = network
     this.#onReset = onReset
     this.tab = tab
     this.server = server
+    this.onCrash = onCrash
     network.wires.add(this)
     const arrive = () => {
-      if (server.state === 'refusing') this.reset()
-      else if (this.isOpen && !this.isBroken) onAccept()
+      if (server.state === 'refusing') onRefuse()
+      else if (!this.isBroken) {
+        onArrive?.()
+        if (this.isOpen) onAccept()
+      }
     }
     if (network.state === 'offline') this.reset()
     else clock.after(network.latency(), () => network.when(() => network.state !== 'dropout' && responds(server), arrive))

@@ -34,24 +34,47 @@ function recordAttempt({ clock, history }, tab, url, { method, credentials }) {
   if (!request) return undefined
   const host = hostOf(url)
   const hasCookies = credentials === 'include' || (credentials !== 'omit' && host === tab.origin)
-  const attempt = { request, host, hasCookies, from: clock.now, to: Infinity }
+  const attempt = { request, host, hasCookies, from: clock.now, to: Infinity, firstTurn: history.turn }
   request.attempts.push(attempt)
   history.note(`${request.name} is sent to ${host}`)
   return attempt
 }
 
+/**
+ * Sends one HTTP request, and returns its wire. With `setup.proxy`, gateways are behind a proxy like nginx: it responds with 502
+ * while the BFF is down, and adds GLBP-Unsent if the BFF has not seen the request.
+ */
+function send(world, tab, { method, url, attempt }, { onResponse, onReset }) {
+  const respond = (status, body, headers = NO_HEADERS) => wire.reply(() => onResponse({ status, body, headers }))
+  let hasArrived = false
+  const onArrive = () => {
+    hasArrived = true
+    if (attempt) attempt.isApplied = true
+  }
+  const onAccept = () => {
+    if (isAgent(url)) servePool(world, wire, url, respond)
+    else world.clock.after(attempt?.request.workMs ?? 0, () => respond(attempt?.request.redirects ? 303 : 200))
+  }
+  const proxy = world.setup.proxy && !isAgent(url) && {
+    onRefuse: () => respond(502, undefined, new Headers({ 'GLBP-Unsent': `${method} ${new URL(url).pathname}` })),
+    onCrash: () => hasArrived && respond(502),
+  }
+  const wire = new Wire(world, tab, serverAt(world, url), { onArrive, onAccept, onReset, ...proxy })
+  return wire
+}
+
 export function fetch(world, tab, url, init) {
   const { clock, history } = world
-  const { signal } = init
+  const { signal, method = 'GET' } = init
   if (signal.aborted) return Promise.reject(signal.reason)
   const attempt = recordAttempt(world, tab, url, init)
   const sentAt = clock.now
   return new Promise((resolve, reject) => {
-    const end = (result) => {
+    const end = (result, isUnsent = false) => {
       wire.close()
       signal.removeEventListener('abort', onAbort)
-      if (attempt) Object.assign(attempt, { to: clock.now, result })
-      history.note(`  ${tab.name}: ${init.method ?? 'GET'} ${url}: ${result} after ${clock.now - sentAt} ms`)
+      if (attempt) Object.assign(attempt, { to: clock.now, lastTurn: history.turn, result, isUnsent })
+      history.note(`  ${tab.name}: ${method} ${url}: ${result}${isUnsent ? ' (unsent)' : ''} after ${clock.now - sentAt} ms`)
     }
     const onAbort = () => {
       end('aborted')
@@ -61,15 +84,17 @@ export function fetch(world, tab, url, init) {
       end('reset')
       reject(new TypeError('Failed to fetch'))
     }
-    const respond = (status, body) => wire.reply(() => {
-      end(status)
-      resolve({ url, status, ok: status === 200, headers: NO_HEADERS, json: async () => body })
-    })
-    const onAccept = () => {
-      if (isAgent(url)) servePool(world, wire, url, respond)
-      else clock.after(attempt?.request.workMs ?? 0, () => respond(200))
+    // Like XMLHttpRequest, this does not show that it has followed a redirect to the same URL.
+    const onResponse = ({ status, body, headers }) => {
+      if (status === 303) {
+        wire.close()
+        wire = send(world, tab, { method: 'GET', url }, { onResponse, onReset })
+        return
+      }
+      end(status, status === 502 && !!headers.get('GLBP-Unsent')?.startsWith(`${method} `))
+      resolve({ url, status, ok: status === 200, headers, json: async () => body })
     }
-    const wire = new Wire(world, tab, serverAt(world, url), { onAccept, onReset })
+    let wire = send(world, tab, { method, url, attempt }, { onResponse, onReset })
     signal.addEventListener('abort', onAbort)
   })
 }
@@ -87,7 +112,7 @@ class Live extends EventTarget {
 
   connect() {
     this.wire = new Wire(this.world, this.tab, serverAt(this.world, this.url), {
-      onAccept: () => this.accept(),
+      onAccept: () => (this.wire.server.refusesLive ? this.wire.reset() : this.accept()),
       onReset: () => {
         this.disconnect()
         this.lost()
@@ -100,7 +125,7 @@ class Live extends EventTarget {
     const { clock, history } = this.world
     this.wire.reply(() => {
       history.note(`${this.tab.name} is connected to ${this.url}`)
-      this.#record = { tab: this.tab, host: hostOf(this.url), from: clock.now, to: Infinity }
+      this.#record = { tab: this.tab, path: new URL(this.url).pathname, host: hostOf(this.url), from: clock.now, to: Infinity }
       if (!isAgent(this.url)) history.connections.push(this.#record)
       this.readyState = 1
       this.fire('open')

@@ -56,9 +56,11 @@ function clusterSteps(random, kind, host) {
 
 export function randomStory(seed) {
   const random = new Random(seed, 'story')
-  const setup = randomSetup(random)
+  const gateways = new Random(seed, 'gateways')
+  const setup = { ...randomSetup(random), proxy: gateways.next() < 0.5 }
   // A fault excuses much, so each story has only some kinds of them, and a few stories have none.
   const kinds = ['drain', ...(setup.joiner ? ['join'] : []), ...FAULTS.filter(() => random.next() < 0.25)]
+  if (gateways.next() < 0.15) kinds.push('refuse-live')
   const steps = []
   const open = new Set()
   const undoing = []
@@ -76,5 +78,5 @@ export function randomStory(seed) {
     const pauseMs = random.below(random.pick(PAUSES_MS))
     if (pauseMs) steps.push(`wait ${pauseMs}`)
   }
-  return { seed, setup, steps }
+  return { seed, setup, steps: steps.map((step) => (step.startsWith('post') && gateways.next() < 0.2 ? `${step} redirect` : step)) }
 }

@@ -11,7 +11,7 @@ export const CALM_MS = 80_000
 /** Long enough for the late responses that are still on their way when a story ends. */
 const LATE_RESPONSES_MS = 15_000
 
-const DEFAULT_SETUP = { hosts: 3, origin: 'cdn', follow: 'poll', staticList: false, sharedSessions: false }
+const DEFAULT_SETUP = { hosts: 3, origin: 'cdn', follow: 'poll', staticList: false, sharedSessions: false, proxy: false }
 
 const inTab = (run) => (world, name, ...rest) => world.tabs.has(name) && run(world.tabs.get(name), rest, world)
 
@@ -48,15 +48,16 @@ const STEPS = {
   inspect: inTab((tab) => tab.inspect()),
   /** The tab's latest request has been served, by one of these gateways. */
   expect: inTab((tab, hosts, { history }) => {
-    const { name, host } = history.requests.findLast((request) => request.tab === tab)
-    if (!hosts.includes(host)) history.surprises.push(`${name} was served by ${host ?? 'no gateway'} instead of ${hosts.join(' or ')}`)
+    const { name, host, status } = history.requests.findLast((request) => request.tab === tab)
+    const server = status === 200 ? host : 'no gateway'
+    if (!hosts.includes(server)) history.surprises.push(`${name} was served by ${server} instead of ${hosts.join(' or ')}`)
   }),
 
   refuse: onHost((host, { cluster, history, network }) => {
     if (host.gateway.state !== 'up') return
     history.begin('refuse', host.name)
     cluster.setGateway(host, 'refusing')
-    network.reset(({ server }) => server === host.gateway)
+    network.crash(host.gateway)
   }),
   hang: onHost((host, { cluster, history }) => {
     if (host.gateway.state !== 'up') return
@@ -68,6 +69,12 @@ const STEPS = {
     if (host.gateway.state !== 'up') return
     history.begin('drop', host.name, 0)
     network.reset(({ server, isLive }) => server === host.gateway && isLive)
+  }),
+  /** The gateway refuses new sockets and streams, and passes its probes. */
+  'refuse-live': onHost((host, { history }) => {
+    if (host.gateway.refusesLive) return
+    history.begin('refuse-live', host.name)
+    host.gateway.refusesLive = true
   }),
   'power-off': onHost((host, { cluster, history }) => {
     if (!cluster.canLoseAgent) return
@@ -87,7 +94,8 @@ const STEPS = {
   }),
   restore: onHost((host, { cluster, history, network }) => {
     const hasBooted = host.agent.state === 'off'
-    history.end(['refuse', 'hang', 'power-off', 'hang-agent', 'cut-off'], host.name)
+    history.end(['refuse', 'refuse-live', 'hang', 'power-off', 'hang-agent', 'cut-off'], host.name)
+    host.gateway.refusesLive = false
     cluster.setGateway(host, 'up')
     cluster.setAgent(host, 'up')
     if (host.isCutOff) cluster.reconnect(host)

@@ -36,7 +36,7 @@ function waitReturnsAt(history, drain) {
 /** Whether a gateway other than `host` has been in rotation and reachable for long enough that every tab can know. */
 function isAnotherUsable(history, host, from, to) {
   return !history.any(NETWORK_FAULTS, from - RECOVERY_MS, to) && history.hosts.some((other) => other !== host
-    && !history.any(GATEWAY_FAULTS, from - RECOVERY_MS, to, other) && !history.any(['drain', 'absent'], from - DRAIN_WAIT_MS, to, other))
+    && !history.any([...GATEWAY_FAULTS, 'refuse-live'], from - RECOVERY_MS, to, other) && !history.any(['drain', 'absent'], from - DRAIN_WAIT_MS, to, other))
 }
 
 const drainsOf = (history) => history.during(['drain'], 0, Infinity)

@@ -15,18 +15,12 @@ export function* settles(history) {
   }
 }
 
-/** A POST without a key is sent once, a PUT is never copied, and there is no fourth attempt. */
+/** A POST without a key is sent again only after GLBP-Unsent, a PUT is never copied, and there is no fourth attempt. */
 export function* attempts(history) {
   for (const { name, method, hasKey, attempts } of history.requests) {
-    if (attempts.length > (method === 'POST' && !hasKey ? 1 : ATTEMPTS_MAX)) yield `${name} was sent ${attempts.length} times`
+    const mayRepeat = method !== 'POST' || hasKey || attempts.slice(0, -1).every(({ isUnsent }) => isUnsent)
+    if (attempts.length > (mayRepeat ? ATTEMPTS_MAX : 1)) yield `${name} was sent ${attempts.length} times`
     if (method === 'PUT' && attempts.some(({ from }, index) => from < attempts[index - 1]?.to)) yield `${name} was copied`
-  }
-}
-
-/** A write that was sent and then rejects says that it may have been applied. */
-export function* outcomeUnknown(history) {
-  for (const { name, method, attempts, error } of history.requests) {
-    if (method !== 'GET' && attempts.length && error && !error.outcomeUnknown) yield `${name} rejects without outcomeUnknown`
   }
 }
 

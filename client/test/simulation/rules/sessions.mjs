@@ -31,26 +31,28 @@ function isStatedLimit(history, host, { request: { tab, keepalive, from }, from:
 
 /** Tabs share one session, but each page from a gateway starts at its origin, wherever the others are. */
 function attemptsBySession({ setup, requests, tabs }) {
-  const attempts = requests.filter(({ wantsCookies }) => wantsCookies).flatMap((request) => request.attempts).sort((a, b) => a.from - b.from)
+  const attempts = requests.filter(({ wantsCookies }) => wantsCookies).flatMap((request) => request.attempts)
+    .sort((a, b) => a.firstTurn - b.firstTurn)
   return setup.origin === 'cdn' ? [attempts] : tabs.map((tab) => attempts.filter(({ request }) => request.tab === tab))
 }
 
 /** "When a session begins": when a write is sent, or a response arrives. */
-const beginsAt = ({ request, from, to, result }) => (request.method !== 'GET' ? from : result === 200 ? to : Infinity)
+const beginsAt = ({ request, firstTurn, lastTurn, result }) => (request.method !== 'GET' ? firstTurn : result === 200 ? lastTurn : Infinity)
 
 /** A session never leaves a gateway that has been healthy and in rotation since the session was last used. */
 export function* session(history) {
   if (history.setup.sharedSessions) return
   for (const attempts of attemptsBySession(history)) {
     const [first] = attempts.toSorted((a, b) => beginsAt(a) - beginsAt(b))
-    let previous = first
-    for (const attempt of attempts.filter(({ from }) => from >= beginsAt(first))) {
+    // The latest attempt at each gateway that may have the session. There are two if an attempt has either moved it or missed it.
+    let holders = [first]
+    // A stated limit: what another tab has sent before the session began, even in the same millisecond, can have gone elsewhere.
+    for (const attempt of attempts.filter(({ firstTurn }) => firstTurn >= beginsAt(first))) {
       const { host, from, request } = attempt
-      if (host !== previous.host && !mayLoseSession(history, previous.host, previous.from - NEWS_MS, from)) {
-        if (isStatedLimit(history, previous.host, attempt)) continue
-        yield `${request.name} took the session from the healthy ${previous.host} to ${host} at ${from} ms`
-      }
-      previous = attempt
+      const mayHaveSession = holders.some((holder) => holder.host === host || mayLoseSession(history, holder.host, holder.from - NEWS_MS, from))
+      const missed = holders.filter((holder) => holder.host !== host && isStatedLimit(history, holder.host, attempt))
+      if (!mayHaveSession && !missed.length) yield `${request.name} took the session from the healthy ${holders[0].host} to ${host} at ${from} ms`
+      holders = mayHaveSession || !missed.length ? [attempt, ...missed] : missed
     }
   }
 }
