@@ -274,7 +274,7 @@ export interface GlbpOptions {
    */
   stayOn?: string
   /**
-   * How news of the pool arrives. Beside the other two, polling goes on at a quarter of its pace. Default `poll`, which is also
+   * How news of the pool arrives. Beside the other two, polling goes on at its usual pace. Default `poll`, which is also
    * all that pages of http have, except on localhost: browsers give them no locks.
    */
   follow?: 'poll' | 'long-poll' | 'events'
@@ -312,8 +312,8 @@ export interface GlbpOptions {
   timeout?: number
   /**
    * Milliseconds for which a silent gateway keeps its sessions and its requests in flight, whatever the agents report.
-   * Default: 10000, or until the agents report that its host is lost. A write that cannot be sent elsewhere then waits for up to
-   * 75 s, while the agents report that only the BFF is down.
+   * Default: 10000, or until the agents report that its host is lost. Only with the default, a write that cannot be sent elsewhere
+   * waits for up to 75 s while the agents report that just the BFF is down.
    */
   deadAfter?: number
   /** The pool to begin with: that of a server's client, which it handed to the page. */
