@@ -111,7 +111,7 @@ START_TEST(a_probe_of_a_former_url_has_no_result)
 }
 END_TEST
 
-/* A stall leaves no time for some of them. The test above shows that there are four otherwise. */
+/* A stall leaves no time for some of them. The test with 40 hanging probes counts exactly four. */
 START_TEST(probe_times_out_after_at_most_four_connections)
 {
     server.head = NULL;
