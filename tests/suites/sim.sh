@@ -20,6 +20,8 @@ run() {
     build/release/bin/glbp-sim --seeds 1..2 --nodes 60 --jobs "$(nproc)" || status=1
     # With two nodes, all gateways often drain at once (rule G8).
     build/release/bin/glbp-sim --seeds 1..330 --nodes 2 --class any --faults drain,shutdown || status=1
+    # Each event on busy hosts may cause only the takeover that it needs.
+    build/release/bin/glbp-sim --seeds 1..500 --class busy --jobs "$(nproc)" || status=1
     check "a seed gives the same trace with every compiler and build type" traces_match
     return $status
 }

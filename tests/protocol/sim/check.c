@@ -53,6 +53,7 @@ void sim_check_init(struct sim_check *check, struct sim_world *world)
     check->hosts = sim_alloc(world->hosts_n * sizeof(check->hosts[0]));
     for (size_t i = 0; i < world->hosts_n; i++) {
         check->hosts[i].evidence = sim_alloc(world->hosts_n * sizeof(struct sim_evidence));
+        check->hosts[i].repeated = sim_alloc(world->hosts_n * sizeof(struct sim_repeated));
         check->hosts[i].resigned = sim_alloc(world->hosts_n * sizeof(uint64_t));
         check->hosts[i].slots = sim_alloc(world->hosts_n * sizeof(uint32_t));
     }
@@ -89,6 +90,7 @@ void sim_check_life(struct sim_check *check, struct sim_host *host)
     seen->had_pool = false;
     seen->sampled = false;
     memset(seen->evidence, 0, check->world->hosts_n * sizeof(struct sim_evidence));
+    memset(seen->repeated, 0, check->world->hosts_n * sizeof(struct sim_repeated));
     memset(seen->resigned, 0, check->world->hosts_n * sizeof(uint64_t));
 }
 
@@ -301,6 +303,7 @@ void sim_check_after(struct sim_check *check, struct sim_host *host, const struc
     if (out->events_dropped > 0 && check->world->hosts_n <= 64)
         sim_fail(check->world, "%s dropped %zu events", host->label, out->events_dropped);
     check_held(check, host, out);
+    sim_check_claims(check, host, out);
     if (in->kind == GLBP_IN_DATAGRAM && result != 0 && result != GLBP_E_REJECT)
         sim_fail(check->world, "%s: a datagram gave %s", host->label, glbp_strerror(result));
 }

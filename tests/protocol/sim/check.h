@@ -15,6 +15,13 @@ struct sim_evidence {
     uint64_t at_ms;          /* time of the last probe; 0 none */
 };
 
+/* The last announcement of one leader that a host repeated in its hellos. */
+struct sim_repeated {
+    uint64_t incarnation, seq;
+    uint64_t announced_ms; /* by the host's monotonic clock */
+    bool expired;          /* the host has been without a leader since, or has led */
+};
+
 /* A group's visible state is compared as three hashes: table, status and members. */
 #define SIM_SHOWN 3
 
@@ -26,6 +33,7 @@ struct sim_watched {
     uint64_t *resigned;            /* per host: the incarnation whose goodbye this host received */
     uint32_t *slots;               /* per host: its slot in this host's previous table; 0 none */
     struct sim_evidence *evidence; /* per host */
+    struct sim_repeated *repeated; /* per host */
     bool up;
     uint64_t ended_ms;      /* when its last process exited, if that ran for 2 hellos */
     bool served;            /* it was in rotation at the last poll */
@@ -97,6 +105,10 @@ void sim_check_probed(struct sim_check *check, struct sim_host *host,
                       const struct sim_probe *probe);
 /* Called when a process starts or exits. */
 void sim_check_life(struct sim_check *check, struct sim_host *host);
+
+/* ---- check_claim.c: the claims in the hellos that `host` is about to send ---- */
+void sim_check_claims(const struct sim_check *check, const struct sim_host *host,
+                      const struct glbp_output *out);
 
 /* ---- check_table.c: the contents of tables ---- */
 

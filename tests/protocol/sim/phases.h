@@ -19,6 +19,7 @@ enum call {
     CALL_WATCH,   /* checks the leaders while random links are cut */
     CALL_QUIET_END,
     CALL_POLL,
+    CALL_PAUSE, /* argument: host */
 };
 
 enum shape {
@@ -27,12 +28,23 @@ enum shape {
     SHAPE_PATTERN    /* random cuts remain */
 };
 
+/* The event in progress, in a run of the class `busy`. */
+struct busy {
+    char event[128];             /* its description; "" before the first, and in other classes */
+    bool hits_leader;            /* so it needs one takeover */
+    bool needs_takeover;         /* which has not happened yet */
+    bool *knows_successor;       /* per host: it has followed a new leader since, or been one */
+    bool had_simultaneous;       /* two hosts have claimed simultaneously in this run */
+    const struct sim_host *dead; /* the only host whose gateway may be down, or NULL */
+};
+
 struct run {
     const struct sim_options *options;
     struct sim_setup setup;
     struct sim_world *world;
     struct sim_check check;
     struct sim_faults faults;
+    struct busy busy;
     bool over;
     uint64_t phase; /* calls scheduled in an earlier phase are ignored */
 
@@ -69,6 +81,15 @@ void recovery_restart(struct run *run);
 /* Heals the partition, sometimes restarts an agent, and starts another recovery phase. */
 void recovery_reunite(struct run *run);
 void recovery_end(struct run *run);
+
+/* ---- busy.c: the class `busy`, which has events instead of phases ---- */
+
+/* Starts the agents, and runs events until the run's time is over. */
+void busy_run(struct run *run);
+/* Pauses the host briefly, and schedules its next pause. */
+void busy_pause(struct run *run, size_t index);
+/* Called after each step: checks its takeovers and its table. */
+void busy_check(struct run *run, const struct sim_host *host, const struct glbp_output *out);
 
 /* ---- sides.c: connectivity ---- */
 

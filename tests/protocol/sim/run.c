@@ -76,6 +76,8 @@ static void on_call(void *ctx, uint64_t value)
         recovery_restart(run);
     else if (call == CALL_REUNITE)
         recovery_reunite(run);
+    else if (call == CALL_PAUSE)
+        busy_pause(run, argument);
     else if (call == CALL_WATCH)
         recovery_watch(run);
     else
@@ -104,6 +106,7 @@ static void after(void *ctx, struct sim_host *host, const struct glbp_input *in,
                out->sends[i].to_all ? "all" : "one", text);
     }
     sim_check_after(&run->check, host, in, result, out);
+    busy_check(run, host, out);
 }
 
 static void probed(void *ctx, struct sim_host *host, const struct sim_probe *probe)
@@ -133,6 +136,13 @@ static void cold_start(struct run *run)
     run_call_at(run, last_ms, CALL_POLL, 0);
 }
 
+static void run_phases(struct run *run)
+{
+    cold_start(run);
+    while (!run->over)
+        sim_world_run(run->world, run->world->now_ms + 1000);
+}
+
 static void describe(const struct run *run)
 {
     const struct sim_world *world = run->world;
@@ -142,7 +152,7 @@ static void describe(const struct run *run)
            world->unicast ? ", unicast" : "", run->setup.sparse ? " sparse" : "",
            run->check.preempts ? ", preempt" : "");
     printf(", class %s", sim_class_name(run->setup.class));
-    printf(", faults");
+    printf("%s", run->faults.kinds ? ", faults" : "");
     for (int kind = 0; kind < SIM_FAULT_KINDS; kind++) {
         if (run->faults.kinds & SIM_FAULT_BIT(kind))
             printf(" %s", sim_fault_name((enum sim_fault_kind)kind));
@@ -178,9 +188,10 @@ void sim_run(const struct sim_options *options, struct sim_result *ret)
     if (setjmp(world->on_fail) == 0) {
         if (run->setup.real_signatures)
             sim_world_sign(world);
-        cold_start(run);
-        while (!run->over)
-            sim_world_run(world, world->now_ms + 1000);
+        if (run->setup.class == SIM_CLASS_BUSY)
+            busy_run(run);
+        else
+            run_phases(run);
     } else {
         ret->failed = true;
         ret->failed_ms = world->now_ms;

@@ -42,7 +42,7 @@ static uint32_t draw_nodes(struct sim_rng *rng, enum sim_class class)
         return (uint32_t)sim_rng_range(rng, 3, 10);
     if (class == SIM_CLASS_UNLISTED)
         return (uint32_t)sim_rng_range(rng, 3, 16);
-    if (dice < 90)
+    if (dice < 90 || class == SIM_CLASS_BUSY)
         return (uint32_t)sim_rng_range(rng, 2, 8);
     return (uint32_t)(dice < 98 ? sim_rng_range(rng, 9, 16) : sim_rng_range(rng, 17, 50));
 }
@@ -66,6 +66,20 @@ struct traits {
     bool preempt; /* some hosts preempt */
     bool mixed;   /* some hosts have shorter timers */
 };
+
+/* The pauses of the class `busy` are sized for the default timers. Its events are the only reason
+ * for a takeover, and none of them lasts long enough to remove a gateway. */
+static void keep_defaults(struct glbp_group_config *group, struct traits *traits,
+                          const struct glbp_group_config *defaults,
+                          const struct sim_options *options)
+{
+    if (options->hello_ms == 0) {
+        group->hello_ms = defaults->hello_ms;
+        group->hold_ms = defaults->hold_ms;
+    }
+    group->timeout_ms = defaults->timeout_ms;
+    traits->preempt = traits->mixed = false;
+}
 
 static void draw_host(struct sim_rng *rng, struct sim_host *host,
                       const struct glbp_group_config *group, const struct traits *traits)
@@ -140,6 +154,8 @@ static uint64_t draw_kinds(struct sim_rng *rng, enum sim_class class)
     uint64_t dice = sim_rng_below(rng, 10),
              one = SIM_FAULT_BIT(sim_rng_below(rng, SIM_FAULT_KINDS));
     uint64_t other = SIM_FAULT_BIT(sim_rng_below(rng, SIM_FAULT_KINDS));
+    if (class == SIM_CLASS_BUSY) /* it has its own events */
+        return 0;
     if (class == SIM_CLASS_HANDOVER)
         return handover;
     if (class == SIM_CLASS_ONEWAYS)
@@ -162,15 +178,16 @@ static void draw_world(struct sim_rng *rng, struct sim_world *world, struct sim_
 {
     bool oneways = setup->class == SIM_CLASS_ONEWAYS;
     bool unlisted = setup->class == SIM_CLASS_UNLISTED;
+    bool busy = setup->class == SIM_CLASS_BUSY;
     world->is_signed = sim_rng_permille(rng, 500) || oneways || unlisted;
     setup->real_signatures = sim_rng_below(rng, 16) == 0;
     world->is_signed = world->is_signed || setup->real_signatures;
     world->unicast = sim_rng_permille(rng, 250) || unlisted;
     setup->sparse = unlisted || (world->unicast && world->is_signed && sim_rng_permille(rng, 250) &&
-                                 !oneways && setup->class != SIM_CLASS_PARTIAL);
+                                 !oneways && !busy && setup->class != SIM_CLASS_PARTIAL);
     draw_peers(rng, world, setup);
     world->disk_lag_ms = sim_rng_permille(rng, 500) ? 0 : (uint32_t)sim_rng_below(rng, 200);
-    world->probes_blocked = sim_rng_permille(rng, 150);
+    world->probes_blocked = sim_rng_permille(rng, 150) && !busy;
     world->net.delay_ms = (uint32_t)sim_rng_below(rng, 3);
 }
 
@@ -201,6 +218,8 @@ struct sim_world *sim_setup(const struct sim_options *options, struct sim_faults
     if (class == SIM_CLASS_LONG) {
         group.timeout_ms = group.hold_ms * (uint32_t)sim_rng_range(&rng, 1, 6);
     }
+    if (class == SIM_CLASS_BUSY)
+        keep_defaults(&group, &traits, &world->hosts[0].config, options);
     draw_world(&rng, world, ret);
     world->check_ms = sim_rng_permille(&rng, 500) ? 2 * group.hello_ms : 0;
     for (size_t i = 0; i < nodes; i++) {
@@ -237,7 +256,7 @@ struct sim_world *sim_setup(const struct sim_options *options, struct sim_faults
     check->replays = (faults->kinds & SIM_FAULT_BIT(SIM_FAULT_REPLAY)) != 0;
     check->reloads = (faults->kinds & SIM_FAULT_BIT(SIM_FAULT_RELOAD)) != 0;
     check->mixed = traits.mixed || check->reloads;
-    if (faults->kinds & network_kinds())
+    if ((faults->kinds & network_kinds()) || class == SIM_CLASS_BUSY)
         check->steady_links = false;
     draw_policies(&rng, world, group.hello_ms);
     return world;
