@@ -79,7 +79,7 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
         this.registry.isStale &&= !isCurrent
         // A stored pool may be a week old, so only a served one fixes the label.
         this.choice.settleLabel()
-        if (isCurrent) this.choice.followDrain()
+        if (isCurrent) this.choice.sessions.followDrain()
         if (isCurrent) this.diagnostics.checkLabels(this.pool?.gateways ?? [])
         this.#publish()
       },
@@ -167,7 +167,7 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
   }
 
   pick(key?: string): Gateway {
-    const member = this.choice.pick(this.choice.sessionOf(key))
+    const member = this.choice.pick(this.choice.sessions.sessionOf(key))
     if (!member) throw new Error('glbp: there is no pool yet')
     this.prober.schedule.noteActivity()
     return member.view
@@ -211,7 +211,7 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
   }
 
   explain(): Explanation[] {
-    return this.choice.explain()
+    return this.choice.ranking.explain()
   }
 
   use(pool: Pool): void {

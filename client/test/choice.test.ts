@@ -15,8 +15,7 @@ function setUp(from: Pool = pool(), seed = 1, { spread = false, origin = '', ...
   /** The gateway of the next request, and a change of one gateway. */
   const home = () => choice.pick(undefined)!.url
   const change = (url: string, what: Partial<Member>) => {
-    Object.assign(registry.list.find((one) => one.url === url)!, what)
-    registry.version++
+    registry.list.find((one) => one.url === url)!.set(what)
   }
   return { world, registry, choice, home, change }
 }
@@ -93,7 +92,7 @@ describe.each([['a key', 'me'], ['the browser\'s session', '']])('the holder of 
     const { world, choice, registry, change } = setUp()
     const url = () => choice.pick(key)!.url
     const first = url()
-    if (!key) choice.tie(choice.pick(key)!)
+    if (!key) choice.sessions.tie(choice.pick(key)!)
     change(first, { health: 'unresponsive', suspected: true })
     expect(choice.pick(key, new Set([choice.pick(key)!]))!.url).toBe(first)
     registry.use(pool({ weights: [100, 100, 100].map((weight, k) => (first === `http://g${k + 1}` ? 0 : weight)) }).gateways)
@@ -125,9 +124,9 @@ it('keys are spread by the weights, alike in all clients', () => {
 
 it('picks reuse the order of the gateways', () => {
   const { choice } = setUp(pool({ weights: Array.from({ length: 16 }, () => 100) }), 1, { spread: true })
-  const order = choice.ranked()
+  const order = choice.ranking.ranked()
   for (let k = 0; k < 5000; k++) choice.pick()
-  expect(choice.ranked()).toBe(order)
+  expect(choice.ranking.ranked()).toBe(order)
 })
 
 it('properties: there is always a pick; those without weight come after the well, then those that fail, the dead at last', () => {

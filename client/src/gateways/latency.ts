@@ -17,12 +17,28 @@ const clamp = (value: number, min: number, max: number): number => Math.min(Math
 export class Latency {
   /** The smoothed round-trip time of probes, in ms. */
   smoothed: number | null = null
-  /** How many times slower than the fastest gateway it counts. Its weight is divided by this. */
-  slowness = 1
   /** The latest probe disagrees with `slowness`, so the next one should come soon. */
   unsettled = false
   #samples: { ms: number; at: number }[] = []
   #responseTimes: number[] = []
+  #slowness = 1
+  readonly #onChange: () => void
+
+  /** @param onChange is called when `slowness` changes. */
+  constructor(onChange: () => void) {
+    this.#onChange = onChange
+  }
+
+  /** How many times slower than the fastest gateway it counts. Its weight is divided by this. */
+  get slowness(): number {
+    return this.#slowness
+  }
+
+  set slowness(value: number) {
+    if (value === this.#slowness) return
+    this.#slowness = value
+    this.#onChange()
+  }
 
   addProbe(ms: number, at: number): void {
     this.smoothed = this.smoothed === null ? ms : this.smoothed + DECAY * (ms - this.smoothed)

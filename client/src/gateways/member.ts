@@ -19,11 +19,14 @@ export const GRADE: Record<Outcome, number> = { ok: 2, unexpected: 1, opaque: 1,
 
 const SUCCESS_DECAY = 0.15
 
+/** The fields on which the ranking depends. They are read-only, so that no change can miss its cache. */
+type RankedFields = Pick<Member, 'entry' | 'pausedUntil' | 'ejectedUntil' | 'health' | 'outcome' | 'failures' | 'suspected' | 'recoveredAt'>
+
 /** A known gateway: its entry in the pool, and what this client has observed. Times are those of `Env.now`, unless noted. */
 export class Member {
   readonly url: string
   readonly sameOrigin: boolean
-  readonly latency = new Latency()
+  readonly latency: Latency
   /** One callback per request or connection in flight. It runs whenever a probe finds the gateway in trouble. */
   readonly watchers = new Set<() => void>()
   /** The attempts in flight. Unlike `watchers`, this leaves out connections. */
@@ -32,44 +35,53 @@ export class Member {
   readonly transfers = new Map<object, number>()
 
   // Written by the registry.
-  entry: PoolGateway
+  readonly entry: PoolGateway
   /** When a spare is removed, in Unix ms. */
   expiresAt = Infinity
   /** When the pool last changed it to `down`. */
   reportedDownAt = -Infinity
   /** From the Retry-After of a 503. */
-  pausedUntil = -Infinity
+  readonly pausedUntil: number = -Infinity
   /** From outlier detection. */
-  ejectedUntil = -Infinity
+  readonly ejectedUntil: number = -Infinity
 
   // Written by the prober.
-  health: Health = 'healthy'
+  readonly health: Health = 'healthy'
   /** The outcome of the latest probe, and since when probes have ended that way. */
-  outcome: Outcome | undefined
+  readonly outcome: Outcome | undefined
   outcomeSince = -Infinity
   /** Consecutive probes that were not `ok`. */
-  failures = 0
+  readonly failures: number = 0
   /** Those failures span enough time to move a session. */
   failureLasts = false
   probedAt = -Infinity
   /** The same in Unix ms. */
   lastProbe: number | null = null
   /** A request has failed, and the probe that follows has not ended. */
-  suspected = false
+  readonly suspected: boolean = false
   /** The latest request failed, and the probe that followed was opaque. */
   corsBlocked = false
-  recoveredAt = -Infinity
+  readonly recoveredAt: number = -Infinity
   /** The latest response or message of any kind. */
   heardAt = -Infinity
   lastRequest: { ok: boolean; at: number } | undefined
   successRate = 1
 
+  readonly #onChange: () => void
   #view: Gateway | undefined
 
-  constructor(entry: PoolGateway, sameOrigin: boolean) {
+  /** @param onChange is called after each change that can affect the ranking. */
+  constructor(entry: PoolGateway, sameOrigin: boolean, onChange: () => void) {
     this.url = entry.url
     this.entry = entry
     this.sameOrigin = sameOrigin
+    this.latency = new Latency(onChange)
+    this.#onChange = onChange
+  }
+
+  set(fields: Partial<RankedFields>): void {
+    Object.assign(this, fields)
+    this.#onChange()
   }
 
   /** It has left the pool, or is only in the static list. */

@@ -1,4 +1,5 @@
 // The load balancing methods that choose anew for each request.
+import type { Core } from '../core.js'
 import type { Env } from '../types.js'
 import { FLOOR_MS } from './latency.js'
 import type { Member } from './member.js'
@@ -39,7 +40,7 @@ export const weighted: Method = (candidates, env) => {
 }
 
 /** Smooth: weights of 5 and 1 do not give five requests in a row. */
-export const roundRobin: Method = (candidates) => {
+const roundRobin: Method = (candidates) => {
   let next: Candidate | undefined
   for (const candidate of candidates) {
     candidate.credit += candidate.weight
@@ -49,11 +50,27 @@ export const roundRobin: Method = (candidates) => {
   return next
 }
 
-export const best: Method = (candidates) => candidates.reduce(better, undefined)
+const best: Method = (candidates) => candidates.reduce(better, undefined)
 
-export const twoChoices: Method = (candidates, env) => {
+const twoChoices: Method = (candidates, env) => {
   const count = candidates.length
   const first = Math.floor(env.random() * count)
   const second = (first + 1 + Math.floor(env.random() * (count - 1))) % count
   return better(candidates[first], candidates[second])
+}
+
+export const methodName = ({ options, pool }: Core): string | undefined => options.loadBalancing ?? pool?.load_balancing
+
+/** Undefined if the client stays with one gateway. */
+export function methodOf(core: Core): Method | undefined {
+  switch (methodName(core)) {
+    case 'round-robin':
+      return roundRobin
+    case 'best':
+      return best
+    case 'two-choices':
+      return twoChoices
+    default:
+      return core.env.page ? undefined : weighted
+  }
 }

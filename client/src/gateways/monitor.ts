@@ -109,8 +109,7 @@ export class Monitor {
 
   /** Discards observations that have become too old. */
   reset(): void {
-    this.#member.outcome = undefined
-    this.#member.failures = 0
+    this.#member.set({ outcome: undefined, failures: 0 })
     this.#wasDown = false
     this.#setHealth('healthy')
   }
@@ -122,10 +121,9 @@ export class Monitor {
     const { outcome, ms, status } = result
     const now = env.now()
     if (outcome !== member.outcome) member.outcomeSince = now
-    member.outcome = outcome
+    member.set({ outcome, failures: outcome === 'ok' ? 0 : member.failures + 1 })
     member.probedAt = now
     member.lastProbe = env.wall()
-    member.failures = outcome === 'ok' ? 0 : member.failures + 1
     if (member.failures <= 1 || member.health === 'healthy') this.#failingSince = now
     const isGone = outcome === 'refused' || isBadGateway(status)
     member.failureLasts = now - this.#failingSince >= (isGone ? LASTING_GONE_MS : LASTING_MS)
@@ -283,7 +281,7 @@ export class Monitor {
   }
 
   #setSuspected(suspected: boolean): void {
-    this.#member.suspected = suspected
+    this.#member.set({ suspected })
     this.#publish()
   }
 
@@ -291,8 +289,8 @@ export class Monitor {
     const { env, registry } = this.#core
     const member = this.#member
     if (health !== 'healthy' && registry.isOffline) return
-    if (health === 'healthy' && member.hasFailed) member.recoveredAt = env.now()
-    member.health = health
+    if (health === 'healthy' && member.hasFailed) member.set({ recoveredAt: env.now() })
+    member.set({ health })
     if (!this.#isSilent) this.#silentSince = Infinity
     this.#publish()
     if (health !== 'healthy') for (const notify of [...member.watchers]) notify()
@@ -302,7 +300,6 @@ export class Monitor {
     const wasDown = this.#wasDown
     this.#wasDown = this.#member.isDown
     this.#member.updateView()
-    this.#core.registry.version++
     this.#host.changed(this.#member, wasDown)
   }
 }

@@ -50,7 +50,7 @@ export class Outliers {
     const trial = this.#trials.get(chosen)
     const failedAt = this.#ignored.has(route) ? undefined : trial?.failedAt(route)
     if (!trial || !failedAt || trial.takeRecheck(route, this.#core.env.now())) return chosen
-    return this.#choice.usable().find((member) => !failedAt.has(member)) ?? chosen
+    return this.#choice.ranking.usable().find((member) => !failedAt.has(member)) ?? chosen
   }
 
   overdueMs(route: string): number {
@@ -88,7 +88,7 @@ export class Outliers {
    */
   servedElsewhere(member: Member, servedBy: Member): void {
     const { env, registry } = this.#core
-    if (!this.#choice.staysWith(member) || member.ejectedUntil > env.now()) return
+    if (!this.#choice.ranking.staysWith(member) || member.ejectedUntil > env.now()) return
     registry.eject(member, BRIEF_EJECTION_MS)
     this.#choice.moveTo(servedBy)
   }
@@ -126,7 +126,7 @@ export class Outliers {
     for (const { route } of failures) trial.add(pattern ?? route, !this.#ignored.has(ANY_ROUTE))
     for (const { route, ok } of [...failures, ...this.#history(member).results]) if (!ok && trial.has(route)) trial.add(route, false)
     // Retries, and clients that spread their requests, have results from other gateways already.
-    const controls = this.#choice.usable().filter((other) => other !== member).flatMap((other) =>
+    const controls = this.#choice.ranking.usable().filter((other) => other !== member).flatMap((other) =>
       this.#history(other).results.filter(({ route, startedAt }) => trial.has(route) && startedAt >= first.startedAt).slice(-CONTROL_SUCCESSES))
     for (const result of controls.sort((a, b) => a.startedAt - b.startedAt)) this.#compare(trial, result)
     return this.#trials.get(member)
@@ -136,7 +136,7 @@ export class Outliers {
     trial.addControl(result)
     const failedAt = trial.failedAt(result.route)
     if (result.ok || !failedAt) return
-    if (failedAt.size > CONTROLS_MAX || this.#choice.usable().every((member) => failedAt.has(member)))
+    if (failedAt.size > CONTROLS_MAX || this.#choice.ranking.usable().every((member) => failedAt.has(member)))
       this.#ignore(trial.has(result.route) ? result.route : ANY_ROUTE)
   }
 

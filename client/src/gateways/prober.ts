@@ -159,7 +159,7 @@ export class Prober {
   /** The gateways to compare `member` with. When its trouble is new, those that failed earlier get another chance. */
   #controls(member: Member, isPromising: (other: Member) => boolean): Member[] {
     const isNew = member.failures <= 1 || member.suspected
-    const others = this.#choice.ranked().filter((other) => other !== member && (isPromising(other) || (isNew && this.#isStale(other))))
+    const others = this.#choice.ranking.ranked().filter((other) => other !== member && (isPromising(other) || (isNew && this.#isStale(other))))
     // A probe in flight costs nothing more. It also keeps a slow network from setting off probes of the whole pool.
     // But if nothing of the pool has ever responded, only a spare can tell an unreachable pool from a slow network.
     const needsSpare = !this.#core.registry.hasPoolResponded
@@ -199,9 +199,10 @@ export class Prober {
     this.schedule.noteProbe(member, result.status)
     if (hasResponse(result)) this.#noteOnline(result.ms)
     const peers = this.#core.registry.list.filter((one) => one.passesProbes && one.entry.weight > 0).map(({ latency }) => latency)
+    const { ranking } = this.#choice
     // A gateway with an open question may have been waiting for this measurement.
     for (const latency of peers.filter(({ unsettled }) => unsettled))
-      if (latency.compareWith(peers.filter((peer) => peer !== latency))) this.#choice.rebalance()
+      if (latency.compareWith(peers.filter((peer) => peer !== latency))) ranking.setHome(ranking.ranked()[0])
     this.#on.probed(member, result)
   }
 }

@@ -14,9 +14,6 @@ const CURRENT_MS = 1000
 
 /** All known gateways: those of the pool in use, then the spares. */
 export class Registry {
-  list: Member[] = []
-  /** Increases with every change that can affect the choice of a gateway. */
-  version = 0
   /** When the browser reported that it is offline; `Infinity` while it is online. */
   offlineAt = Infinity
   /** A gateway has, or had, the origin of the page. */
@@ -31,11 +28,27 @@ export class Registry {
   lastRequestFailed = false
   readonly #env: Env
   readonly #staticUrls: Set<string>
+  #list: readonly Member[] = []
+  #version = 0
 
   constructor(env: Env, staticList: readonly PoolGateway[]) {
     this.#env = env
     this.#staticUrls = new Set(staticList.map(({ url }) => url))
     this.use(staticList)
+  }
+
+  get list(): readonly Member[] {
+    return this.#list
+  }
+
+  set list(members: readonly Member[]) {
+    this.#list = members
+    this.#version++
+  }
+
+  /** Increases with each change of the list, or of a gateway's state, that can affect the ranking. */
+  get version(): number {
+    return this.#version
   }
 
   get isOffline(): boolean {
@@ -75,23 +88,23 @@ export class Registry {
     const env = this.#env
     const origin = pageOrigin(env)
     const absent = new Map(this.list.map((member) => [member.url, member]))
-    this.list = onePerUrl(entries).map((entry) => {
-      const member = absent.get(entry.url) ?? new Member(entry, !!origin && isUnder(entry.url, origin))
+    const list = onePerUrl(entries).map((entry) => {
+      const member = absent.get(entry.url) ?? new Member(entry, !!origin && isUnder(entry.url, origin), () => this.#version++)
       absent.delete(entry.url)
       if (member.entry.alive && !entry.alive) member.reportedDownAt = env.now()
-      member.entry = entry
+      member.set({ entry })
       member.expiresAt = Infinity
       return member
     })
     for (const member of absent.values()) {
       if (!member.isSpare && !this.#staticUrls.has(member.url)) member.expiresAt = env.wall() + SPARE_MS
-      member.entry = { ...member.entry, slot: 0, weight: 0, alive: true, state: 'spare' }
-      if (this.list.length < MEMBERS_MAX || member.expiresAt === Infinity) this.list.push(member)
+      member.set({ entry: { ...member.entry, slot: 0, weight: 0, alive: true, state: 'spare' } })
+      if (list.length < MEMBERS_MAX || member.expiresAt === Infinity) list.push(member)
     }
+    this.list = list
     if (this.isOutdated) this.markCurrent()
     this.servesPage ||= this.list.some(({ sameOrigin }) => sameOrigin)
     for (const member of this.list) member.updateView()
-    this.version++
   }
 
   /** The pool in use has just arrived. @param followedUntil when the next one is overdue, if the page follows the agents. */
@@ -100,25 +113,20 @@ export class Registry {
   }
 
   /** Removes expired spares. @returns the remaining gateways. */
-  prune(): Member[] {
+  prune(): readonly Member[] {
     const wall = this.#env.wall()
-    if (this.list.some(({ expiresAt }) => expiresAt <= wall)) {
-      this.list = this.list.filter(({ expiresAt }) => expiresAt > wall)
-      this.version++
-    }
+    if (this.list.some(({ expiresAt }) => expiresAt <= wall)) this.list = this.list.filter(({ expiresAt }) => expiresAt > wall)
     return this.list
   }
 
   /** New requests avoid the gateway for `ms`, except those of its sessions and keys. */
   eject(member: Member, ms: number): void {
-    member.ejectedUntil = this.#env.now() + ms
-    this.version++
+    member.set({ ejectedUntil: this.#env.now() + ms })
   }
 
   /** New requests avoid the gateway for `ms`. */
   pause(member: Member, ms: number): void {
-    member.pausedUntil = this.#env.now() + ms
-    this.version++
+    member.set({ pausedUntil: this.#env.now() + ms })
   }
 }
 

@@ -90,7 +90,7 @@ export class Schedule {
     const slow = registry.list.find((member) => member.passesProbes && member.latency.slowness > 1 && env.now() - member.probedAt >= this.#intervalMs)
     if (!slow || this.budget.msUntil(2) > 0) return
     this.#probes.check(slow)
-    const fast = this.#choice.ranked().find(({ latency }) => latency.slowness === 1)
+    const fast = this.#choice.ranking.ranked().find(({ latency }) => latency.slowness === 1)
     if (fast) this.#probes.check(fast)
   }
 

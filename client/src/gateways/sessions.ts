@@ -1,47 +1,134 @@
 import type { Core } from '../core.js'
 import { isHidden } from '../env.js'
-import { readItem, writeItem } from '../pool/storage.js'
+import { BROWSER_SESSION, type Holders } from './holders.js'
 import type { Member } from './member.js'
-import { rendezvous, sortByRank } from './order.js'
+import { methodName } from './methods.js'
+import type { Ranking } from './ranking.js'
+import type { Visit } from './visit.js'
 
-/** The key of the session that the browser's cookies belong to. */
-export const BROWSER_SESSION = ''
-const SESSIONS_MAX = 1000
-const STORED_MAX = 32
 const VERDICT_TTL_MS = 7500
-/** The first release stored a random ID under this key, and hashed it to a slot. */
-const CLIENT_ID_KEY = 'glbp-client'
 
-/** Remembers the gateway of each session. Tabs share the browser's session through localStorage. */
+/** Decides which requests belong to a session, where a session begins, and when it moves. */
 export class Sessions {
   readonly #core: Core
-  readonly #urls = new Map<string, string>()
-  /** The gateways at which earlier pages left the browser's session. */
-  readonly #inherited: readonly string[]
+  readonly #ranking: Ranking
+  readonly #holders: Holders
+  readonly #visit: Visit
+  /** A new visitor has no session yet, but any request may log in. So they all go to this gateway, until it has trouble. */
+  #provisional: Member | undefined
 
-  constructor(core: Core) {
+  constructor(core: Core, ranking: Ranking, holders: Holders, visit: Visit) {
     this.#core = core
-    this.#inherited = this.#stored(BROWSER_SESSION)
+    this.#ranking = ranking
+    this.#holders = holders
+    this.#visit = visit
   }
 
   /**
-   * The gateways that have a claim to a session, in order: the page's origin, then the stored gateway. Form logins and OAuth
-   * redirects set their cookies at the origin, so a page starts there wherever earlier pages have failed over to. From then
-   * on it follows the other tabs, except to or from its origin.
+   * The key of the session that a request belongs to, if any. Scripts cannot see HttpOnly cookies, so every request that
+   * could carry one counts.
+   * @param init left out for links and live connections, which follow the browser's session if it has one.
    */
-  claims(key: string, origin: Member | undefined): Member[] {
-    const stored = this.#storedMember(key)
-    const own = this.#memberAt(this.#urls.get(key)) ?? origin
-    return (stored?.sameOrigin === own?.sameOrigin ? [stored, own] : [own, stored]).filter((member) => !!member)
+  sessionOf(key?: string, init?: { credentials?: RequestCredentials; headers?: Headers }): string | undefined {
+    const { env, options, registry } = this.#core
+    if (key !== undefined) return key
+    if (methodName(this.#core) === 'host-dependent') return BROWSER_SESSION
+    if (options.sharedSessions) return undefined
+    const hasCookies = init
+      ? init.credentials === 'include' || init.headers?.has('Cookie') || (registry.servesPage && init.credentials !== 'omit')
+      : registry.servesPage || !!options.credentials || (env.page && (this.#provisional ?? this.#holders.has(BROWSER_SESSION)))
+    return hasCookies ? BROWSER_SESSION : undefined
+  }
+
+  /** Whether this is the browser's session, and no gateway can have its state yet. `tie` ends that. */
+  isProvisional(session: string | undefined): boolean {
+    if (session !== BROWSER_SESSION || methodName(this.#core) === 'host-dependent' || this.#awaitsPool(session)) return false
+    return this.#claims(session).every((member) => member.isSpare && !this.#canHold(member))
+  }
+
+  /** Begins the browser's session, unless it has begun. */
+  tie(member: Member): void {
+    if (this.isProvisional(BROWSER_SESSION)) this.#assign(BROWSER_SESSION, (this.#provisional = member))
+  }
+
+  /** The gateway that has a session now, even if it is about to lose it. */
+  holder(session: string): Member | undefined {
+    return this.#claims(session)[0]
+  }
+
+  /** The gateway that `pick` would give a session. */
+  peek(session: string): Member | undefined {
+    const { current } = this.#ranking
+    return this.#claims(session).find((member) => this.#canHold(member, session))
+      ?? (session === BROWSER_SESSION ? this.#provisionalOr(current) : this.#ranking.orderFor(session)[0])
+  }
+
+  /** The gateway for a session's next request. The session moves there, if it has begun. */
+  pick(session: string): Member | undefined {
+    const member = this.peek(session)
+    if (!member) return undefined
+    if (this.isProvisional(session)) this.#visit.use((this.#provisional = member).url)
+    else this.#assign(session, member)
+    return member
+  }
+
+  /** A new visitor's request has failed, and needs a gateway for its retry. Later requests follow, since any of them may log in. */
+  pickProvisional(tried: ReadonlySet<Member>, proven?: Member): Member | undefined {
+    if (!this.#mayBeLoggingIn(this.#provisional)) this.#provisional = this.#ranking.pick(tried, proven)
+    return this.#provisional
+  }
+
+  /** A connection may have been opened before its session began, or before it moved. @returns whether that is at another gateway now. */
+  isElsewhere(session: string, member: Member): boolean {
+    return !this.isProvisional(session) && this.peek(session) !== member
+  }
+
+  /** Whether only a current pool can tell if a session may stay where it is. */
+  needsPool(session: string): boolean {
+    return this.#awaitsPool(session) || (this.#core.registry.isOutdated && this.holder(session)?.entry.weight === 0)
+  }
+
+  /**
+   * A session's next request may come from a hidden tab, and be unable to wait for a pool. So the browser's session leaves a
+   * drained gateway now, while the pool is current.
+   */
+  followDrain(): void {
+    const session = this.sessionOf(undefined, { credentials: 'include' })
+    if (session === undefined) return
+    const holder = this.holder(session)
+    if (!holder?.entry.alive || holder.entry.weight > 0) return
+    const next = this.peek(session)
+    if (next && next.entry.weight > 0) this.#assign(session, next)
+  }
+
+  /** The page has moved to another gateway. A new visitor moves with it, and a session that has begun does not. */
+  followPage(member: Member): void {
+    this.#provisional &&= member
+  }
+
+  /**
+   * The first pool does not tell for how long a gateway has been down. Sessions wait for it only if it may have their state: an
+   * earlier page has used it, or it has responded to this one. Being the page's origin is not enough.
+   * @param foundOrigin only this pool has revealed that the page's origin is a gateway, so the browser's session starts there.
+   */
+  restart(foundOrigin: boolean): void {
+    for (const member of this.#core.registry.list)
+      if (!member.hasResponded && !this.#holders.inherited.includes(member.url)) member.reportedDownAt = -Infinity
+    if (foundOrigin) this.#holders.forget(BROWSER_SESSION)
+  }
+
+  /** The gateways that may have a session's state, the likeliest first. */
+  #claims(session: string): Member[] {
+    return this.#holders.list(session, session === BROWSER_SESSION ? this.#ranking.origin() : undefined)
   }
 
   /** Whether a session may stay at this gateway. Only fresh and lasting evidence moves it. */
-  canHold(member: Member, key = BROWSER_SESSION): boolean {
+  #canHold(member: Member, session = BROWSER_SESSION): boolean {
     const { env, options, registry } = this.#core
     const { health, failureLasts, isHostLost, isSpare, expiresAt, reportedDownAt, entry: { weight, alive } } = member
     if (health === 'dead' || (health === 'failing' && failureLasts)) return false
     // Another tab may have begun the browser's session since this one last saw the pool. Keys are not shared.
-    if (key === BROWSER_SESSION ? registry.isOutdated : registry.isStale) return true
+    if (session === BROWSER_SESSION ? registry.isOutdated : registry.isStale) return true
     if ((health === 'failing' && !alive) || (isHostLost && options.trustsHostLoss)) return false
     // A spare that never expires is on the static list. The pool does not speak for it, so only probes count.
     if (isSpare && expiresAt === Infinity) return true
@@ -49,41 +136,19 @@ export class Sessions {
     return weight > 0 || ((!alive || isSpare) && env.now() - reportedDownAt < options.deadAfter)
   }
 
-  /** Whether this page or an earlier one has used the session. */
-  exists(key: string): boolean {
-    return this.#urls.has(key) || this.#stored(key).some((url) => this.#memberAt(url))
-  }
-
   /** Whether the stored gateway is unknown, and a current pool may list it. */
-  awaitsPool(key: string): boolean {
+  #awaitsPool(session: string): boolean {
     const { options, registry } = this.#core
     const mayBeMissing = options.agents.length > 0 && (!registry.isConfirmed || registry.isOutdated)
-    return mayBeMissing && this.#stored(key).length > 0 && !this.#storedMember(key)
+    return mayBeMissing && this.#holders.storedUrls(session).length > 0 && !this.#holders.stored(session)
   }
 
-  assign(key: string, member: Member): void {
-    // A Map keeps the order of insertion, so the first key is the least recently used.
-    this.#urls.delete(key)
-    this.#urls.set(key, member.url)
-    const [oldest = key] = this.#urls.keys()
-    if (this.#urls.size > SESSIONS_MAX) this.#urls.delete(oldest)
-    const stored = this.#storedMember(key)
+  #assign(session: string, member: Member): void {
+    this.#holders.remember(session, member)
+    const stored = this.#holders.stored(session)
     // Other tabs may still use the stored gateway.
-    if (stored ? stored !== member && !this.canHold(stored) && !this.#mayBeBack(stored) : !this.awaitsPool(key)) this.#store(key, member)
-  }
-
-  /**
-   * The first pool does not tell for how long a gateway has been down. Sessions wait for it only if it may have their state: an
-   * earlier page has used it, or it has responded to this one. Being the page's origin is not enough.
-   */
-  endUnfoundedWaits(): void {
-    for (const member of this.#core.registry.list)
-      if (!member.hasResponded && !this.#inherited.includes(member.url)) member.reportedDownAt = -Infinity
-  }
-
-  /** Lets the page start anew. */
-  release(key: string): void {
-    this.#urls.delete(key)
+    const replacesStored = stored ? stored !== member && !this.#canHold(stored) && !this.#mayBeBack(stored) : !this.#awaitsPool(session)
+    if (replacesStored) this.#holders.store(session, member)
   }
 
   /** A hidden tab sends no routine probes, so another tab may have logged in at a gateway that this one found down long ago. */
@@ -92,39 +157,18 @@ export class Sessions {
     return hasFailed && isHidden(env) && env.now() - probedAt >= VERDICT_TTL_MS
   }
 
-  #store(key: string, { url }: Member): void {
-    const ofOtherClients = this.#stored(key).filter((stored) => !this.#memberAt(stored))
-    writeItem(this.#core.env, this.#storageKey(key), [url, ...ofOtherClients].slice(0, STORED_MAX).join(' '))
+  /**
+   * The first pool or a latency may move the page while a response that sets a cookie is on its way. So a new visitor follows
+   * only to a gateway with less trouble.
+   */
+  #provisionalOr(current: Member | undefined): Member | undefined {
+    const own = this.#provisional
+    if (!own || !current || !this.#ranking.ranked().includes(own)) return current
+    return this.#mayBeLoggingIn(own) || !this.#ranking.isWorse(own, current) ? own : current
   }
 
-  #storedMember(key: string): Member | undefined {
-    if (!this.#storageKey(key)) return undefined
-    const urls = this.#stored(key)
-    return urls.length ? urls.map((url) => this.#memberAt(url)).find(Boolean) : this.#migrate()
-  }
-
-  /** Clients with different gateways can have the same storage key, so the item lists one URL for each, the newest first. */
-  #stored(key: string): string[] {
-    return readItem(this.#core.env, this.#storageKey(key))?.split(' ') ?? []
-  }
-
-  #memberAt(url: string | undefined): Member | undefined {
-    return this.#core.registry.list.find((member) => member.url === url)
-  }
-
-  #storageKey(key: string): string | false {
-    const { storageKey } = this.#core.options
-    return key === BROWSER_SESSION && storageKey !== false && `${storageKey} holder`
-  }
-
-  #migrate(): Member | undefined {
-    const { env, pool, registry } = this.#core
-    const id = readItem(env, CLIENT_ID_KEY)
-    if (!id) return undefined
-    const entries = pool?.gateways ?? registry.list.map(({ entry }) => entry)
-    const [first] = sortByRank(entries, ({ slot, weight }) => [!weight, rendezvous(`${id} ${slot}`, weight)])
-    const member = this.#memberAt(first?.url)
-    if (member) this.#store(BROWSER_SESSION, member)
-    return member
+  /** A request in flight may begin the session, so the failure of another one is no reason to leave the gateway. */
+  #mayBeLoggingIn(member: Member | undefined): boolean {
+    return !!member?.attempts && member.passesProbes && member.ejectedUntil <= this.#core.env.now() && this.#canHold(member)
   }
 }

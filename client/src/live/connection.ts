@@ -64,7 +64,7 @@ export abstract class Connection<T extends Source> {
   protected abstract handle(event: Event): void
 
   protected get session(): string | undefined {
-    return this.context.choice.sessionOf()
+    return this.context.choice.sessions.sessionOf()
   }
 
   /** Vue wraps only plain objects in a proxy, through which private fields could not be read. */
@@ -187,13 +187,12 @@ export abstract class Connection<T extends Source> {
   #stayMs(member: Member): number {
     const { env, choice, registry } = this.context
     const { session } = this
-    // A connection that was opened at the provisional gateway follows the session to where it has begun.
-    const isAstray = session !== undefined && !choice.isProvisional(session) && choice.peek(session) !== member
+    const isAstray = session !== undefined && choice.sessions.isElsewhere(session, member)
     if (!member.isDown && member.entry.weight > 0 && !isAstray) return Infinity
     const avoidMs = (other: Member): number => (this.#refusedAt.get(other) ?? -Infinity) + REFUSAL_MS - env.now()
     const refusing = member.isDown || session !== undefined ? [] : registry.list.filter((other) => avoidMs(other) > 0)
     const excluded = new Set([member, ...refusing])
-    const next = session === undefined ? choice.pick(undefined, excluded) : choice.peek(session)
+    const next = session === undefined ? choice.pick(undefined, excluded) : choice.sessions.peek(session)
     const isBetter = next && !excluded.has(next) && !next.isDown && (member.isDown || next.entry.weight > 0)
     return isBetter ? 0 : Math.min(...refusing.map(avoidMs))
   }

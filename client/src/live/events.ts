@@ -37,7 +37,7 @@ export class LiveEvents extends Connection<Source> implements GlbpStream {
   }
 
   protected override get session(): string | undefined {
-    return this.context.choice.sessionOf(undefined, this.withCredentials ? { credentials: 'include' } : undefined)
+    return this.context.choice.sessions.sessionOf(undefined, this.withCredentials ? { credentials: 'include' } : undefined)
   }
 
   /** Many servers send the headers only with the first event. Probes detect a dead gateway. */
@@ -79,7 +79,7 @@ export class LiveEvents extends Connection<Source> implements GlbpStream {
     if (FINAL.includes(status)) return true
     if (status >= 500 || TRY_LATER.includes(status)) return false
     this.#refusedBy.add(member)
-    return this.#refusedBy.size > 1 && this.context.choice.usable().every((other) => this.#refusedBy.has(other))
+    return this.#refusedBy.size > 1 && this.context.choice.ranking.usable().every((other) => this.#refusedBy.has(other))
   }
 
   #onError(): void {

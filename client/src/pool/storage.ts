@@ -80,7 +80,6 @@ export function restoreLatencies({ registry }: Core, latency: Stored['latency'],
     member.latency.restore(ms, fastestMs, slow.includes(member.url))
     member.updateView()
   }
-  registry.version++
 }
 
 function load({ env, options }: Core, key: string | false): Stored | undefined {

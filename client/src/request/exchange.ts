@@ -122,7 +122,7 @@ export class Exchange {
     if (this.#copyPlanned || !isStuck() || !mayCopy(this.#progress, traits)) return
     this.#copyPlanned = true
     this.#pause.set(kind === 'keyed' ? POLICY.keyedCopyDelayMs : 0, () => {
-      const other = isStuck() && this.#context.choice.alternative(this.#tried)
+      const other = isStuck() && this.#context.choice.ranking.alternative(this.#tried)
       if (other) this.#send(other)
       else this.#copyPlanned = false
     })
@@ -167,7 +167,7 @@ export class Exchange {
     await this.#routing.sessionVerdict()
     if (!withinBudget && !failed.member.hasFailed) return undefined
     // Probes that pass throughout an outage cannot show which gateway has recovered, so the few retries take turns.
-    return this.#routing.pickRetry(this.#tried, retries.isFutile(symptom) ? choice.longestUnused(this.#tried) : undefined)
+    return this.#routing.pickRetry(this.#tried, retries.isFutile(symptom) ? choice.ranking.longestUnused(this.#tried) : undefined)
   }
 
   /** The last attempt is not spent on a guess: it goes to a gateway that has just responded to a probe. */
@@ -176,7 +176,7 @@ export class Exchange {
     for (const { verdict } of this.#attempts) await verdict
     const isOut = ({ health, outcome }: Member): boolean => health !== 'healthy' || outcome === 'refused' || outcome === 'error'
     if (this.#done || ![...this.#tried].some(isOut)) return undefined
-    const search = (): Promise<Member | undefined> => prober.findWorking(choice.ranked().filter((member) => !this.#tried.has(member)))
+    const search = (): Promise<Member | undefined> => prober.findWorking(choice.ranking.ranked().filter((member) => !this.#tried.has(member)))
     const found = (await search()) ?? (await sync.refresh().then(search))
     if (found) await this.#routing.sessionVerdict()
     return found && this.#routing.pickRetry(this.#tried, found)

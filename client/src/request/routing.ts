@@ -42,16 +42,16 @@ export class Routing {
   }
 
   get #ownSession(): string | undefined {
-    return this.#context.choice.sessionOf(this.#request.glbp.key, this.#request.init)
+    return this.#context.choice.sessions.sessionOf(this.#request.glbp.key, this.#request.init)
   }
 
   get #isProvisional(): boolean {
-    return this.#context.choice.isProvisional(this.#ownSession)
+    return this.#context.choice.sessions.isProvisional(this.#ownSession)
   }
 
   /** The gateway gets a write, or has responded with a status below 500. Either may create a session there. */
   tieTo(member: Member): void {
-    if (this.#isProvisional) this.#context.choice.tie(member)
+    if (this.#isProvisional) this.#context.choice.sessions.tie(member)
   }
 
   /** @throws TypeError for a foreign URL. */
@@ -106,13 +106,13 @@ export class Routing {
   /** The gateway for a retry. The arguments are those of `Choice.pick`. */
   pickRetry(tried: ReadonlySet<Member>, proven?: Member): Member | undefined {
     const { choice } = this.#context
-    return this.#isProvisional ? choice.pickProvisional(tried, proven) : choice.pick(this.session, tried, proven)
+    return this.#isProvisional ? choice.sessions.pickProvisional(tried, proven) : choice.pick(this.session, tried, proven)
   }
 
   /** If the session's gateway is failing: resolves when it has recovered, or has failed for long enough to lose the session. */
   sessionVerdict(): Promise<void> | undefined {
     const { choice, prober } = this.#context
-    const holder = this.session === undefined ? undefined : choice.holder(this.session)
+    const holder = this.session === undefined ? undefined : choice.sessions.holder(this.session)
     return holder && prober.confirmFailure(holder)
   }
 
@@ -145,13 +145,13 @@ export class Routing {
     const { env, choice } = this.#context
     const { requestBody, target } = this.#request
     if (!requestBody?.isTiedToUrl) return undefined
-    return isUnloading(env) || this.session === undefined ? choice.usable().find(({ url }) => isUnder(target, url)) : undefined
+    return isUnloading(env) || this.session === undefined ? choice.ranking.usable().find(({ url }) => isUnder(target, url)) : undefined
   }
 
   /** This starts no session yet. */
   #choose(): Member | undefined {
     const { choice, outliers } = this.#context
-    if (this.session !== undefined) return choice.peek(this.session)
+    if (this.session !== undefined) return choice.sessions.peek(this.session)
     const member = choice.pick(this.#ownSession)
     return member && outliers.divert(member, this.route)
   }
@@ -173,11 +173,11 @@ export class Routing {
   /** Asks for a pool or probe if the session would otherwise be placed by an old one. @returns whether to wait for that. */
   #needsEvidence(session: string): boolean {
     const { sync, choice, prober } = this.#context
-    const holder = choice.holder(session)
+    const holder = choice.sessions.holder(session)
     // A hidden tab sends no routine probes, and another tab may have logged in there since.
     const mayBeBack = !sync.awake && !!holder?.hasFailed && !this.#isFresh(holder.probedAt)
     if (mayBeBack) prober.check(holder)
-    return (choice.needsPool(session) && sync.requestPool()) || mayBeBack
+    return (choice.sessions.needsPool(session) && sync.requestPool()) || mayBeBack
   }
 
   #isFresh(at: number): boolean {

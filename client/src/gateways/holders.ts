@@ -1,0 +1,89 @@
+import type { Core } from '../core.js'
+import { readItem, writeItem } from '../pool/storage.js'
+import type { Member } from './member.js'
+import { rendezvous, sortByRank } from './order.js'
+
+/** The key of the session that the browser's cookies belong to. */
+export const BROWSER_SESSION = ''
+const SESSIONS_MAX = 1000
+const STORED_MAX = 32
+/** The first release stored a random ID under this key, and hashed it to a slot. */
+const CLIENT_ID_KEY = 'glbp-client'
+
+/** Records which gateway holds each session: in memory for this page, and in localStorage for the other tabs. Only `Sessions` writes here. */
+export class Holders {
+  /** The URLs of the gateways at which earlier pages left the browser's session. */
+  readonly inherited: readonly string[]
+  readonly #core: Core
+  readonly #urls = new Map<string, string>()
+
+  constructor(core: Core) {
+    this.#core = core
+    this.inherited = this.storedUrls(BROWSER_SESSION)
+  }
+
+  /**
+   * This page's gateway for a session, or else `origin`, and the stored gateway. Form logins and OAuth redirects set their cookies
+   * at the origin, so a page starts there wherever earlier pages have failed over to. From then on it follows the other tabs,
+   * except to or from its origin. The gateway to follow comes first.
+   */
+  list(key: string, origin?: Member): Member[] {
+    const stored = this.stored(key)
+    const own = this.#memberAt(this.#urls.get(key)) ?? origin
+    return (stored?.sameOrigin === own?.sameOrigin ? [stored, own] : [own, stored]).filter((member) => !!member)
+  }
+
+  remember(key: string, member: Member): void {
+    // A Map keeps the order of insertion, so the first key is the least recently used.
+    this.#urls.delete(key)
+    this.#urls.set(key, member.url)
+    const [oldest = key] = this.#urls.keys()
+    if (this.#urls.size > SESSIONS_MAX) this.#urls.delete(oldest)
+  }
+
+  forget(key: string): void {
+    this.#urls.delete(key)
+  }
+
+  /** Whether this page or an earlier one has used the session. */
+  has(key: string): boolean {
+    return this.#urls.has(key) || this.storedUrls(key).some((url) => this.#memberAt(url))
+  }
+
+  /** The gateway that the tabs share. Only the browser's session has one. */
+  stored(key: string): Member | undefined {
+    if (!this.#storageKey(key)) return undefined
+    const urls = this.storedUrls(key)
+    return urls.length ? urls.map((url) => this.#memberAt(url)).find(Boolean) : this.#migrate()
+  }
+
+  store(key: string, { url }: Member): void {
+    const ofOtherClients = this.storedUrls(key).filter((stored) => !this.#memberAt(stored))
+    writeItem(this.#core.env, this.#storageKey(key), [url, ...ofOtherClients].slice(0, STORED_MAX).join(' '))
+  }
+
+  /** Clients with different gateways can have the same storage key, so the item lists one URL for each, the newest first. */
+  storedUrls(key: string): string[] {
+    return readItem(this.#core.env, this.#storageKey(key))?.split(' ') ?? []
+  }
+
+  #memberAt(url: string | undefined): Member | undefined {
+    return this.#core.registry.list.find((member) => member.url === url)
+  }
+
+  #storageKey(key: string): string | false {
+    const { storageKey } = this.#core.options
+    return key === BROWSER_SESSION && storageKey !== false && `${storageKey} holder`
+  }
+
+  #migrate(): Member | undefined {
+    const { env, pool, registry } = this.#core
+    const id = readItem(env, CLIENT_ID_KEY)
+    if (!id) return undefined
+    const entries = pool?.gateways ?? registry.list.map(({ entry }) => entry)
+    const [first] = sortByRank(entries, ({ slot, weight }) => [!weight, rendezvous(`${id} ${slot}`, weight)])
+    const member = this.#memberAt(first?.url)
+    if (member) this.store(BROWSER_SESSION, member)
+    return member
+  }
+}

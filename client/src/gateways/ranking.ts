@@ -1,0 +1,238 @@
+import type { Core } from '../core.js'
+import type { Explanation } from '../types.js'
+import { BROWSER_SESSION, type Holders } from './holders.js'
+import type { Member } from './member.js'
+import { effectiveWeight, methodOf, slowStart, totalWeight, weighted, type Candidate } from './methods.js'
+import { compareRanks, rendezvous, sortByRank, type Rank } from './order.js'
+import type { Visit } from './visit.js'
+
+/** After a failover, a page returns at a random moment within this time, so that not all pages return at once. */
+const RETURN_MS = 300_000
+/** The order also depends on time, through pauses, slow start and spares. */
+const CACHE_MS = 100
+
+/** Orders the gateways for requests outside a session. A page starts at its origin, else at the stored gateway, else at the best one. */
+export class Ranking {
+  readonly #core: Core
+  readonly #holders: Holders
+  readonly #visit: Visit
+  /** The page's key for rendezvous hashing. */
+  readonly #pageKey: string
+  /** The gateway that the page stays with. */
+  #home: Member | undefined
+  #returnAt = Infinity
+  #label: string | undefined
+
+  // Cached by #update.
+  #ranked: Member[] = []
+  #candidates: Candidate[] = []
+  #current: Member | undefined
+  #isPoolUnreachable = false
+  /** The registry's version that the cache is for. Undefined after a change of the home or the label. */
+  #version: number | undefined
+  #updatedAt = 0
+
+  constructor(core: Core, holders: Holders, visit: Visit) {
+    this.#core = core
+    this.#holders = holders
+    this.#visit = visit
+    this.#pageKey = String(visit.seed)
+  }
+
+  /** The page's value of the label `stayOn`. */
+  get label(): string | undefined {
+    return this.#label
+  }
+
+  set label(value: string | undefined) {
+    this.#label = value
+    this.#version = undefined
+  }
+
+  /** Makes this the gateway that the page stays with. Without one, the page chooses its start again. */
+  setHome(member: Member | undefined): void {
+    this.#home = member
+    this.#version = undefined
+  }
+
+  /** The page's home, or its stand-in while the home is in doubt. */
+  get current(): Member | undefined {
+    this.#update()
+    return this.#current
+  }
+
+  /** The gateway that requests go to, or the best one where they are spread. Unlike `pick`, this takes no turn. */
+  get favourite(): Member | undefined {
+    const { current } = this
+    return methodOf(this.#core) ? sortByRank(this.#candidates, ({ member }) => [-effectiveWeight(member)])[0]?.member : current
+  }
+
+  /**
+   * The gateway for the next request.
+   * @param tried gateways to avoid, unless no other is left.
+   * @param proven a gateway that is known to work, or is due for a try. It is taken for a retry.
+   * @returns undefined only if no gateway is known.
+   */
+  pick(tried?: ReadonlySet<Member>, proven?: Member): Member | undefined {
+    this.#update()
+    const method = methodOf(this.#core)
+    if (!method && this.#home) this.#visit.use(this.#home.url)
+    if (!tried?.size) return method ? method(this.#candidates, this.#core.env)?.member : this.#current
+    const untried = this.#candidates.filter(({ member }) => !tried.has(member))
+    const drawn = method && weighted(untried, this.#core.env)?.member
+    return proven ?? drawn ?? this.#ranked.find((member) => !tried.has(member)) ?? this.#ranked[0]
+  }
+
+  /** All gateways, in the order in which this page would use them. */
+  ranked(): readonly Member[] {
+    this.#update()
+    return this.#ranked
+  }
+
+  /** Those that pass their probes, have weight and the page's label, and are neither paused nor ejected. */
+  usable(): Member[] {
+    return this.ranked().filter((member) => !this.#standing(member, !member.passesProbes).some(Boolean))
+  }
+
+  /** A request is stuck, and needs a gateway for its copy. That is a usable one where no request has just failed, preferably one that has responded since. */
+  alternative(tried: ReadonlySet<Member>): Member | undefined {
+    const fit = this.ranked().filter((member) => !tried.has(member) && !this.#standing(member).some(Boolean))
+    const lastHeard = Math.max(...[...tried].map(({ heardAt }) => heardAt))
+    return fit.find(({ heardAt }) => heardAt > lastHeard) ?? fit[0]
+  }
+
+  /** The usable gateway whose latest request is the oldest. */
+  longestUnused(tried: ReadonlySet<Member>): Member | undefined {
+    return sortByRank(this.usable().filter((member) => !tried.has(member)), ({ lastRequest }) => [lastRequest?.at ?? -Infinity])[0]
+  }
+
+  /** The gateways whose latency and health matter most: the `active` one, and the best alternatives. */
+  shortlist(count: number, active: Member | undefined): Member[] {
+    const ranked = this.ranked()
+    if (methodOf(this.#core) && this.#candidates.length > count) return this.#candidates.map(({ member }) => member)
+    // The page must notice when a gateway that it left for its latency has recovered.
+    const [natural] = this.orderFor(this.#pageKey)
+    return [...new Set([active, this.#current, natural, ...ranked])].filter((member) => !!member).slice(0, count)
+  }
+
+  /** The order that docs/internals/writing-a-client.md specifies for a key. Latency has no part in it, so all clients agree. */
+  orderFor(key: string): Member[] {
+    return sortByRank(this.#core.registry.prune(), (member) => [
+      ...this.#fitness(member, member.grade === 0),
+      ...this.#labelMismatches(member),
+      !member.sameOrigin,
+      rendezvous(key + member.url, member.entry.weight),
+    ])
+  }
+
+  /** The gateway at the page's origin, unless it is a spare or `prefer` names a usable other one. */
+  origin(): Member | undefined {
+    const origin = this.ranked().find(({ sameOrigin, isSpare }) => sameOrigin && !isSpare)
+    const [first] = this.#ranked
+    return origin && first && compareRanks(this.#labelMismatches(origin), this.#labelMismatches(first)) <= 0 ? origin : undefined
+  }
+
+  /** Whether this is the page's home. A client that spreads its requests has none. */
+  staysWith(member: Member): boolean {
+    this.#update()
+    return !methodOf(this.#core) && member === this.#home
+  }
+
+  /** Whether `member` has graver trouble than `other`. Latency does not count. */
+  isWorse(member: Member, other: Member): boolean {
+    return compareRanks(this.#standing(member), this.#standing(other)) > 0
+  }
+
+  explain(): Explanation[] {
+    this.#update()
+    const total = totalWeight(this.#candidates)
+    return this.#core.registry.list.filter(({ isSpare }) => !isSpare).map((member) => {
+      const candidate = this.#candidates.find((one) => one.member === member)
+      return {
+        ...member.view,
+        eligible: !!candidate,
+        share: (candidate?.weight ?? 0) / total,
+        effectiveWeight: effectiveWeight(member),
+        latencyFactor: 1 / member.latency.slowness,
+        slowStart: this.#slowStart(member),
+        ejectedMs: Math.max(0, Math.ceil(member.ejectedUntil - this.#updatedAt)),
+      }
+    })
+  }
+
+  #slowStart(member: Member): number {
+    return methodOf(this.#core) ? slowStart(member, this.#updatedAt) : 1
+  }
+
+  /**
+   * The reasons to avoid a gateway, the gravest first. docs/internals/client-internals.md has them as a table.
+   * @param inDoubt whether trouble is suspected that no probe has confirmed yet.
+   */
+  #fitness(member: Member, inDoubt = member.suspected || !member.passesProbes): Rank {
+    const { env, options: { stayOn = '' } } = this.#core
+    const { alive, weight, labels } = member.entry
+    return [
+      member.isDown,
+      !alive,
+      inDoubt || (this.#isPoolUnreachable && !member.isSpare),
+      weight === 0 && !(this.#isPoolUnreachable && member.isSpare),
+      member.pausedUntil > env.now(),
+      this.#label !== undefined && labels?.[stayOn] !== this.#label,
+    ]
+  }
+
+  /** Fitness, and the verdict of outlier detection, which does not apply to keys. */
+  #standing(member: Member, inDoubt?: boolean): Rank {
+    return [...this.#fitness(member, inDoubt), member.ejectedUntil > this.#updatedAt]
+  }
+
+  #labelMismatches({ entry }: Member): Rank {
+    return Object.entries(this.#core.options.prefer ?? {}).map(([name, value]) => entry.labels?.[name] !== value)
+  }
+
+  /** Gateways of the best tier share the traffic. The page's own origin needs no preflight, so it comes first unless it is slow. */
+  #tier(member: Member): Rank {
+    return [...this.#standing(member), ...this.#labelMismatches(member), !member.sameOrigin || member.latency.slowness > 1]
+  }
+
+  /** The previous page's gateway, if it is still among the best. The best tier has only the origin, if that is usable. */
+  #storedGateway(): Member | undefined {
+    const { env, options } = this.#core
+    const url = this.#visit.previous ?? (env.page && !options.sharedSessions && this.#holders.list(BROWSER_SESSION)[0]?.url)
+    return this.#candidates.find(({ member }) => member.url === url && member.latency.slowness === 1)?.member
+  }
+
+  #update(): void {
+    const { env, registry } = this.#core
+    const now = env.now()
+    if (this.#version === registry.version && now - this.#updatedAt < CACHE_MS) return
+    const members = registry.prune()
+    this.#version = registry.version
+    this.#updatedAt = now
+    this.#isPoolUnreachable = registry.isPoolUnreachable
+    const weightOf = ({ entry, latency }: Member): number => (entry.weight || 1) / latency.slowness
+    this.#ranked = sortByRank(members, (member) => [...this.#tier(member), rendezvous(this.#pageKey + member.url, weightOf(member))])
+    const [first] = this.#ranked
+    if (!first) return
+    const bestTier = this.#tier(first)
+    const credits = new Map(this.#candidates.map(({ member, credit }) => [member, credit]))
+    // Each page starts its round-robin at its own gateway, so that short visits are spread too.
+    if (env.page && !credits.size) credits.set(first, Math.max(...members.map(weightOf)))
+    this.#candidates = members
+      .filter((member) => compareRanks(this.#tier(member), bestTier) === 0)
+      .map((member) => ({ member, weight: weightOf(member) * this.#slowStart(member), credit: credits.get(member) ?? 0 }))
+    const home = (this.#home = this.#nextHome(first, now))
+    this.#current = this.isWorse(home, first) ? first : home
+  }
+
+  /** The page leaves its home at once for confirmed trouble, and otherwise only after a random delay. */
+  #nextHome(first: Member, now: number): Member {
+    const home = this.#home ?? this.#storedGateway()
+    if (home && home !== first && this.#ranked.includes(home) && compareRanks(this.#standing(home, false), this.#standing(first, false)) <= 0) {
+      if (this.#returnAt === Infinity) this.#returnAt = now + this.#core.env.random() * RETURN_MS
+      if (now < this.#returnAt) return home
+    }
+    this.#returnAt = Infinity
+    return first
+  }
+}
