@@ -1,4 +1,5 @@
 # The npm package as apps install and use it: axios versions, build tools, and the recipes in Chromium.
+lane=left
 root=yes
 packages=(chromium dbus-x11 libnss3-tools iproute2 openssl git)
 servers=(nginx)

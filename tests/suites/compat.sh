@@ -1,4 +1,5 @@
 # Earlier releases: their public names, configs and state files, and mixed clusters.
+lane=right
 root=yes
 builds=(asan-ubsan)
 packages=(nodejs iproute2 nftables procps curl git libfaketime)

@@ -1,4 +1,5 @@
 # Builds and tests in a Debian 13 root, then installs the package on three hosts that boot from it.
+lane=right
 root=yes
 packages=(debootstrap debian-archive-keyring nodejs node-js-yaml iproute2)
 servers=(prometheus systemd-container)

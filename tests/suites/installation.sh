@@ -1,4 +1,5 @@
 # Three hosts built from both pages of the setup under small faults, beside three without glbpd.
+lane=right
 root=yes
 packages=(debian-archive-keyring ca-certificates iproute2 nftables openssl curl jq dnsmasq-base)
 builds=(client release)

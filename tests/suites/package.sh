@@ -1,4 +1,5 @@
 # A whole release: its packages on systemd hosts, and the archive and the image's files in empty roots.
+lane=right
 root=yes
 builds=(release)
 packages=(debhelper lintian rpm debian-archive-keyring ca-certificates nodejs iproute2 nftables libfaketime gpg gpg-agent

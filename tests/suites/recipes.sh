@@ -1,4 +1,5 @@
 # The examples of the README, docs/recipes.md and the runbook, on hosts in namespaces.
+lane=left
 root=yes
 builds=(release)
 packages=(nodejs iproute2 nftables procps util-linux passwd curl jq node-js-yaml)

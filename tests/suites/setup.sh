@@ -1,4 +1,5 @@
 # The nginx files of the setup in many existing sites, with Chromium, and the routes of docs/health.md in their frameworks.
+lane=left
 root=yes
 builds=(release)
 packages=(chromium curl dbus-x11 libnss3-tools iproute2 openssl)

@@ -1,4 +1,5 @@
 # The unit tests of multithreaded code, under ThreadSanitizer.
+lane=right
 packages=("${BUILD_PACKAGES[@]}" ca-certificates check iproute2 openssl)
 threaded=(unit-{base,check,http,net,render,responder,snapshot,state})
 

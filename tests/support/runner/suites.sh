@@ -92,19 +92,21 @@ when_idle() (
 )
 
 schedule() {
-    local suite first=() serial=() prepared=() idle=() last=()
+    local suite first=() serial=() prepared=() left=() right=() idle=() last=()
     for suite in "$@"; do
         rm -f "$logs/$suite".{log,counts,notes,prepared}
         case $(load_suite "$suite"; echo "$lane $(declare -F prepare)") in
         first\ *) first+=("$suite") ;;
         idle\ *) idle+=("$suite") ;;
+        left\ *) left+=("$suite") ;;
+        right\ *) right+=("$suite") ;;
         last\ *) last+=("$suite") ;;
         serial\ prepare) prepared+=("$suite") ;;
         serial\ *) serial+=("$suite") ;;
-        *) echo "tests/suites/$suite.sh: lane must be first, serial, idle or last" >"$logs/$suite.log" ;;
+        *) echo "tests/suites/$suite.sh: lane must be first, serial, left, right, idle or last" >"$logs/$suite.log" ;;
         esac
     done
-    when_idle each prepare_suite "${prepared[@]}" &
+    when_idle each prepare_suite "${prepared[@]}" "${left[@]}" "${right[@]}" &
     when_idle each run_suite "${idle[@]}" &
     (
         for suite in "${first[@]}"; do
@@ -113,6 +115,8 @@ schedule() {
         wait
     )
     each run_suite "${serial[@]}" "${prepared[@]}"
+    each run_suite "${left[@]}" &
+    each run_suite "${right[@]}"
     wait
     each run_suite "${last[@]}"
 }

@@ -80,6 +80,16 @@ test('lanes run in order, and prepare runs once', () => {
   assert.equal(total, '4 passed, 0 failed, 0 skipped');
 });
 
+test('the left and right lanes overlap, after the serial one', () => {
+  const meets = (own, other) => `test -e serial && touch ${own} && check ${own} timeout 30 sh -c 'until test -e ${other}; do sleep 0.05; done'`;
+  const { total } = run({
+    'a.sh': `lane=left; run() { ${meets('left', 'right')}; }`,
+    'b.sh': `lane=right; run() { ${meets('right', 'left')}; }`,
+    'c.sh': 'run() { sleep 0.2; check c touch serial; }',
+  });
+  assert.equal(total, '3 passed, 0 failed, 0 skipped');
+});
+
 test('a simulator campaign counts as one test', () => {
   const campaign = (failures) => `echo "2000 seeds, 9 datagrams delivered, ${failures} failures"`;
   assert.equal(run({ 'sim.sh': `run() { ${campaign(0)}; ${campaign(7)}; }` }).total, '1 passed, 1 failed, 0 skipped');
