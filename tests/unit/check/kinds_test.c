@@ -13,8 +13,8 @@
 #include "agent/base/ifaces.h"
 #include "agent/check/rise_fall.h"
 #include "agent/check/target.h"
-#include "tests/support/skip.h"
 #include "tests/support/old_kernel.h"
+#include "tests/support/skip.h"
 #include "tests/unit/check/fixture.h"
 
 static char dir[] = "/tmp/glbp-check-XXXXXX";
