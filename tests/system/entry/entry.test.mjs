@@ -115,7 +115,7 @@ async function rehearsal(site, provider) {
   for (const host of site.hosts) host.applyFloatingIp('--turn', '2');
   await provider.ask({ readOnly: '10.0.0.2' });
   await allRight(site.hosts);
-  const ssh = `ssh() { dir=${site.dir}/$1; shift; GLBPD_CONTROL=$dir/control.sock PATH=${dirname(GLBPCTL)} "$@"; }`;
+  const ssh = `ssh() { dir=${site.dir}/\${1#root@}; shift; GLBPD_CONTROL=$dir/control.sock PATH=${dirname(GLBPCTL)} "$@"; }`;
   const script = fromPage('serves the site', { ' bff-3"': '"', 'https://shop.example.com/': `http://${ADDRESS}:3000/` });
   const shell = new Process(site.network.client.argv('env', 'no_proxy=*', 'sh', '-ec', `${ssh}\n${script}`), { log: join(site.dir, 'rehearsal.log') });
   const { code } = await shell.exited;
@@ -238,7 +238,7 @@ async function dns(site) {
   const [first] = site.hosts;
   const lowerTtl = fromPage('GLBP_TTL=', {
     '/etc/glbpd/apply-dns.conf': write(site.dir, 'apply-dns.conf', `${env.join('\n')}\n`),
-    '/usr/share/glbpd/recipes/dns-records': recipe('dns-records'),
+    '/usr/local/share/glbpd/recipes/dns-records': recipe('dns-records'),
     'GLBP_TTL=30': 'GLBP_TTL=1',
   });
   const records = async () => (await first.net.run('kdig', '+noall', '+answer', `@${ROUTER}`, 'www.shop.test')).match(/\d+(?=\s+IN\s+A\s)/g);

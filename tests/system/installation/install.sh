@@ -103,7 +103,7 @@ follow_block() {
     echo "--- $(head -n 1 "$1")"
     ! grep -q 'glbpctl doctor' "$1" || until_true 60 is_in_service || return 1
     case $1 in
-    *.sh) if grep -q -- --resolve "$1"; then without_holder run_script "$1"; else run_script "$1" | tee "$dir/output"; fi ;;
+    *.sh) if grep -q '^curl -f https://shop' "$1"; then without_holder run_script "$1"; else run_script "$1" | tee "$dir/output"; fi ;;
     *.text) printed "$1" ;;
     *.nginx) add_to_nginx "$1" ;;
     *.json) add_to_config "$1" ;;
@@ -152,10 +152,12 @@ follow_setup() {
     diff <(echo "$before") <(site_files) || { echo "the first page changed the site's files"; return 1; }
 
     follow docs/setup-client.md '\d[.] .*' client-blocks || return 1
+    ! run_script "$dir/client-blocks/01.sh" | grep glbpd-health || { echo "the page lists lines of glbpd-health.conf as the site's"; return 1; }
     ! on 1 curl -s -m 1 http://10.0.0.2:8080/v1/catalog/nodes || { echo "the agent's port is open to other hosts"; return 1; }
 
     # The second page's last sentences have no code: remove the first page's nginx file, and repeat both rehearsals.
     on_all sh -c 'rm /etc/nginx/conf.d/glbpd-health.conf && nginx -s reload' || return 1
     split_blocks docs/setup.md '5[.] .*' "$dir/rehearsal" &&
-        follow_block "$dir/rehearsal/01.sh" && follow_block "$dir/rehearsal/02.text" && without_holder use_app
+        follow_block "$dir/rehearsal/01.sh" && follow_block "$dir/rehearsal/02.sh" && follow_block "$dir/rehearsal/03.text" &&
+        without_holder use_app
 }

@@ -13,12 +13,12 @@ import { Site, startSite } from './lib/site.mjs';
 
 const HEALTH_LOCATION = /^location = \/health \{.*?^\}/ms;
 
-/** The rehearsal's commands: doctor, one that stops a BFF, and one that starts it again. */
+/** The rehearsal's commands: one that stops a BFF, and one that starts it again. */
 const rehearsal = (site) => block(site.id, 'systemctl stop bff').split('\n');
 
 /** Stops the BFF, and resolves with the status's line about the check. */
 async function rehearse(site) {
-  const output = await site.run(rehearsal(site)[1]);
+  const output = await site.run(rehearsal(site)[0]);
   await site.untilOnlyOut(site.hosts[0]);
   return /^ *Track check .*/m.exec(output)[0];
 }
@@ -83,7 +83,7 @@ test('the page as written', async (t) => {
     const shown = block(site.id, 'Track check');
     const withoutNumbers = (line) => line.replace(/[\d.]+ ms.*/s, '');
     assert.equal(withoutNumbers(await rehearse(site)), withoutNumbers(shown));
-    await site.run(rehearsal(site)[2]);
+    await site.run(rehearsal(site)[1]);
     await site.untilOnlyOut();
   });
 
