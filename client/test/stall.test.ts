@@ -200,6 +200,14 @@ describe('which requests wait', () => {
       expect(await send(init)).toEqual({ servedBy: expect.not.stringContaining(home), seconds: between(10, 13) })
     })
 
+  it.each<GlbpInit>([{ method: 'PUT' }, { headers: { 'Idempotency-Key': '7' } }])('%j waits if it has no attempt left', async (init) => {
+    const { home, stall, report, send, sentTo } = await setUp({ tries: 1 })
+    stall(20_000)
+    report(DOWN, 3000)
+    expect(await send(init)).toEqual({ servedBy: home, seconds: between(20, 21) })
+    expect(sentTo()).toEqual([home])
+  })
+
   it('a GET with retry: false is still rejected after 10 s', async () => {
     const { send } = await stalledFor20s()
     expect(await send({ method: 'GET', glbp: { retry: false } })).toMatchObject({ outcomeUnknown: false, seconds: between(10, 13) })

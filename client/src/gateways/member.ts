@@ -94,7 +94,7 @@ export class Member {
     return this.entry.agent_state === 'silent' && this.entry.state === 'down'
   }
 
-  /** The agents report its BFF as down, and still hear its host. */
+  /** The pool shows it as down, and the agents still hear its host. Maintenance and weight 0 look the same as a stall. */
   get isStalled(): boolean {
     return this.entry.state === 'down' && !this.isHostLost
   }

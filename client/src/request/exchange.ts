@@ -5,7 +5,7 @@ import type { Member } from '../gateways/member.js'
 import { Timer } from '../time.js'
 import { joinUrl } from '../url.js'
 import { isUpload, type Captured } from './capture.js'
-import { decide, isFailure, mayCopy, POLICY, type Action, type Ending, type Progress } from './policy.js'
+import { decide, isFailure, isFinal, mayCopy, POLICY, type Action, type Ending, type Progress } from './policy.js'
 import { symptomOf } from './retries.js'
 import { Routing, type RoutingContext } from './routing.js'
 import { Transmission, type AttemptContext } from './transmission.js'
@@ -109,7 +109,7 @@ export class Exchange {
     })
     this.#attempts.push(attempt)
     this.#tried.add(member)
-    attempt.send(this.#request, this.#limit('tryTimeout')).catch(this.#abandon)
+    attempt.send(this.#request, this.#limit('tryTimeout'), isFinal(this.#progress)).catch(this.#abandon)
     if (previous && !this.#conflicts)
       context.emit('failover', { from: previous.url, to: member.url, reason: String(previous.status ?? previous.error ?? 'slow') })
   }

@@ -54,6 +54,8 @@ export const isFailure = (ending: Ending): boolean => typeof ending !== 'number'
 export const staysAtGateway = (kind: Kind): boolean => kind === 'unsafe' || kind === 'once'
 const isSuccess = (ending: Ending): boolean => typeof ending === 'number' && ending >= 200 && ending < 300
 const hasAttemptsLeft = ({ attempts, tries = POLICY.maxAttempts }: Progress): boolean => attempts < tries
+/** Whether the latest attempt cannot be followed by one at another gateway, should its own stay silent. */
+export const isFinal = (progress: Progress): boolean => staysAtGateway(progress.kind) || !hasAttemptsLeft(progress)
 
 export function classify(request: { method: string; streams: boolean; hasKey: boolean; retry?: boolean; read?: boolean }): Kind {
   if (request.streams || request.retry === false) return 'once'

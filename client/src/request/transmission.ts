@@ -7,7 +7,7 @@ import { bareUrl } from '../url.js'
 import { Cancellation } from './cancellation.js'
 import { copyHeaders, isUpload, type Captured } from './capture.js'
 import type { Credentials } from './credentials.js'
-import { isFailure, POLICY, staysAtGateway, type Ending } from './policy.js'
+import { isFailure, POLICY, type Ending } from './policy.js'
 import { symptomOf, type Retries } from './retries.js'
 import { StallWait, type StallContext } from './stall.js'
 import { isUnsent } from './unsent.js'
@@ -68,14 +68,15 @@ export class Transmission {
     })
   }
 
-  async send(request: Captured, timeoutMs: number): Promise<void> {
+  /** @param isFinal the request cannot be sent elsewhere after this attempt. */
+  async send(request: Captured, timeoutMs: number, isFinal: boolean): Promise<void> {
     const { env, credentials, options, outliers } = this.#context
     const { init, glbp, kind, requestBody } = request
     const isCustom = !!(glbp.fetch ?? options.env?.fetch)
     this.#timeout.set(timeoutMs, () => this.#fail('timeout', 'timeout'))
     if (!isUpload(request)) this.#overdue.set(outliers.overdueMs(this.#route), () => this.#onOverdue())
     this.#cancellation = new Cancellation(env, kind === 'idempotent' || kind === 'keyed')
-    this.#allowStall(request)
+    if (request.isWrite && isFinal && options.trustsHostLoss) this.#allowStall(request)
     try {
       let moved: RequestInit | Promise<RequestInit> = {}
       if (credentials.leavesOrigin(this.member, init))
@@ -133,7 +134,6 @@ export class Transmission {
 
   #allowStall(request: Captured): void {
     const { options } = this.#context
-    if (!request.isWrite || !staysAtGateway(request.kind) || !options.trustsHostLoss) return
     const hasTimeout = !!request.glbp.timeout || (!isUpload(request) && !!(options.timeout ?? options.tryTimeout))
     this.#stallWait = new StallWait(this.#context, this.member, hasTimeout ? Infinity : POLICY.stallMs, () => this.#onLost())
   }
