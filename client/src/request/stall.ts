@@ -44,7 +44,9 @@ export class StallWait {
   begin(): void {
     if (this.#isWaiting) return
     const { env, registry, sync } = this.#context
-    if (!this.#member.isStalled || !registry.isConfirmed) return this.#onLost()
+    // A hidden tab's last pool may be older than the stall.
+    const mayBeStalled = this.#member.isStalled || registry.isOutdated
+    if (!mayBeStalled || !registry.isConfirmed) return this.#onLost()
     this.#isWaiting = true
     this.#askedAt = sync.lost || !sync.started ? sync.confirmedAt : env.now()
     this.#look()

@@ -109,6 +109,10 @@ export const FIXED_STORIES = {
   'a POST of a visible tab outlasts a stall of a minute': {
     steps: ['open A', ...atG0('post A cookies'), 'hang g0', 'post A cookies', 'wait 60000', 'restore g0', 'wait 1000', 'expect A g0'],
   },
+  'a POST outlasts a stall that a hidden tab has not seen in any pool': {
+    setup: { hosts: 2 },
+    steps: ['wait 813', 'open A', 'hang g0', 'hide A', 'post A cookies keepalive', 'wait 60000'],
+  },
   'connections stay at a drained gateway while the other one refuses them': {
     setup: { hosts: 2, sharedSessions: true },
     steps: ['refuse-live g1', 'open A', 'socket A', 'events A', 'wait 6000', 'drain g0', 'wait 300000'],
