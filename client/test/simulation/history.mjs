@@ -5,7 +5,9 @@ export const AGENT_FAULTS = ['hang-agent', 'cut-off', 'power-off']
 export const NETWORK_FAULTS = ['offline', 'dropout', 'late-network']
 /** Those that can keep a tab from all agents. */
 export const PATH_FAULTS = [...NETWORK_FAULTS, 'late-agents']
-export const FAULTS = [...GATEWAY_FAULTS, ...AGENT_FAULTS, ...PATH_FAULTS, 'drop', 'refuse-live']
+/** Those that hit only live connections. The client then suspects their gateway until it has probed it. */
+export const LIVE_FAULTS = ['drop', 'refuse-live']
+export const FAULTS = [...GATEWAY_FAULTS, ...AGENT_FAULTS, ...PATH_FAULTS, ...LIVE_FAULTS]
 
 /** A failed gateway is probed at least every 30 s, and then takes a moment to count as healthy. */
 export const RECOVERY_MS = 40_000

@@ -1,6 +1,6 @@
 // The promises about drains and pools: docs/deploys.md, docs/pool.md, and "Live connections" in docs/client.md.
 import { SPREAD_MS } from '../cluster.mjs'
-import { AGENT_FAULTS, GATEWAY_FAULTS, NETWORK_FAULTS, PATH_FAULTS, RECOVERY_MS } from '../history.mjs'
+import { AGENT_FAULTS, GATEWAY_FAULTS, LIVE_FAULTS, NETWORK_FAULTS, PATH_FAULTS, RECOVERY_MS } from '../history.mjs'
 import { CALM_MS } from '../world.mjs'
 
 /** `drain --wait` gives clients 1.25 × refresh_ms + 2 s, once all agents have the pool. */
@@ -89,7 +89,7 @@ export function* drainRemembered(history) {
     const { host } = first
     const knowsBetter = (time) => entryAt(tab, time, host)?.state === 'draining'
       && history.hosts.some((other) => other !== host && entryAt(tab, time, other)?.weight > 0)
-    const mayBlameOthers = history.any([...GATEWAY_FAULTS, ...NETWORK_FAULTS, 'drop'], history.lastAwake(tab, from) - CALM_MS, first.from)
+    const mayBlameOthers = history.any([...GATEWAY_FAULTS, ...NETWORK_FAULTS, ...LIVE_FAULTS], history.lastAwake(tab, from) - CALM_MS, first.from)
     const [drain] = history.during(['drain'], from, from, host)
     const hasSeenThisDrain = drain && tab.pools.some(({ at }) => at > drain.from && at < from)
     if (hasSeenThisDrain && knowsBetter(from - 1) && knowsBetter(first.from) && !mayBlameOthers)

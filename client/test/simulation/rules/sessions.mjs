@@ -12,22 +12,31 @@ function mayLoseSession(history, host, from, to) {
   // A limit under "Sessions that are not shared": the network holds up the news of a drain until after that has ended.
   if (history.during(PATH_FAULTS, from, to).some((fault) => history.any(['drain'], fault.from - NEWS_MS, to, host))) return true
   const silences = history.during(['hang', 'late-gateway'], from, to, host)
-  return silences.length > 0 && Math.min(Math.max(...silences.map((span) => span.to)), to) - silences[0].from >= SILENCE_MS
+  if (!silences.length) return false
+  const endedAt = Math.max(...silences.map((span) => span.to))
+  // Another limit: a recovery goes unnoticed for as long as the user's network is out.
+  const noticedAt = Math.max(endedAt, ...history.during(['offline', 'dropout'], endedAt, endedAt).map((fault) => fault.to))
+  return Math.min(noticedAt, to) - silences[0].from >= SILENCE_MS
 }
 
-/** The limits under "Sessions that are not shared" by which one request misses the session at `host`, while that stays. */
-function isStatedLimit(history, host, { request: { tab, keepalive, from }, from: sentAt }) {
+/** A limit under "Rare cases of sessions": the gateway joined while this tab was hidden or offline, and the tab gets no pool in time. */
+function hasMissedJoin(history, host, { request: { tab, keepalive, from }, from: sentAt }) {
   // A request that follows `show` at once is no better informed than one of the hidden tab.
   const asleepSince = history.during(['hidden'], from - NEWS_MS, from, tab)[0]?.from ?? from
-  // The gateway joined while this tab was hidden, and the tab cannot get a pool in time, or had lost the agents before.
-  const hasMissedJoin = history.any(['absent'], asleepSince - NEWS_MS, from, host)
-  const lacksPool = history.any(PATH_FAULTS, from, sentAt) || history.any(PATH_FAULTS, asleepSince - NEWS_MS, asleepSince)
-  if (hasMissedJoin && (keepalive || lacksPool)) return true
-  // A hidden tab found the gateway down earlier, and no probe shows in time that it is back.
+  const lostAgents = history.during(PATH_FAULTS, asleepSince - NEWS_MS, asleepSince)
+  const blindSince = Math.min(asleepSince, ...lostAgents.map((fault) => fault.from))
+  return history.any(['absent'], blindSince - NEWS_MS, from, host) && (keepalive || lostAgents.length > 0 || history.any(PATH_FAULTS, from, sentAt))
+}
+
+/** Another one: a hidden tab found the gateway down earlier, and no probe shows in time that it is back. */
+function hasMissedRecovery(history, host, { request: { tab, keepalive, from }, from: sentAt }) {
   const isHidden = history.any(['hidden'], from, from, tab)
   const mayBlame = isHidden && history.any(GATEWAY_FAULTS, history.lastAwake(tab, from) - RECOVERY_MS, from - NEWS_MS, host)
   return mayBlame && (keepalive || history.any(GATEWAY_FAULTS, from, sentAt, host) || history.any(NETWORK_FAULTS, from, sentAt))
 }
+
+/** The request had its gateway, and was waiting for the check of cookies, when the session had to leave that gateway. */
+const isOvertaken = (history, holder, { host, request }) => request.from < holder.from && mayLoseSession(history, host, request.from, holder.from)
 
 /** Tabs share one session, but each page from a gateway starts at its origin, wherever the others are. */
 function attemptsBySession({ setup, requests, tabs }) {
@@ -49,8 +58,12 @@ export function* session(history) {
     // A stated limit: what another tab has sent before the session began, even in the same millisecond, can have gone elsewhere.
     for (const attempt of attempts.filter(({ firstTurn }) => firstTurn >= beginsAt(first))) {
       const { host, from, request } = attempt
-      const mayHaveSession = holders.some((holder) => holder.host === host || mayLoseSession(history, holder.host, holder.from - NEWS_MS, from))
-      const missed = holders.filter((holder) => holder.host !== host && isStatedLimit(history, holder.host, attempt))
+      const others = holders.filter((holder) => holder.host !== host)
+      const blamed = others.filter((holder) => hasMissedRecovery(history, holder.host, attempt))
+      const missed = others.filter((holder) => blamed.includes(holder) || hasMissedJoin(history, holder.host, attempt) || isOvertaken(history, holder, attempt))
+      // If the hidden tab's probe times out, it also moves the session. A keepalive request waits for no probe.
+      const mayHaveSession = (blamed.length > 0 && !request.keepalive)
+        || holders.some((holder) => holder.host === host || mayLoseSession(history, holder.host, holder.from - NEWS_MS, from))
       if (!mayHaveSession && !missed.length) yield `${request.name} took the session from the healthy ${holders[0].host} to ${host} at ${from} ms`
       holders = mayHaveSession || !missed.length ? [attempt, ...missed] : missed
     }
