@@ -194,7 +194,15 @@ void rig_send(int fd, const char *bytes, size_t len)
 /* With a timeout on the socket, recv() fails with EINTR when a stopped process continues. */
 ssize_t rig_recv(int fd, void *bytes, size_t len, int flags)
 {
-    return TEMP_FAILURE_RETRY(recv(fd, bytes, len, flags));
+    ssize_t got = TEMP_FAILURE_RETRY(recv(fd, bytes, len, flags));
+    /* MSG_WAITALL returns a part if the process is stopped and continued. */
+    while ((flags & MSG_WAITALL) != 0 && got > 0 && (size_t)got < len) {
+        ssize_t n = TEMP_FAILURE_RETRY(recv(fd, (char *)bytes + got, len - (size_t)got, flags));
+        if (n <= 0)
+            break;
+        got += n;
+    }
+    return got;
 }
 
 /* Consumes only the header, so that the body and later responses stay in the socket. False if the
