@@ -1,5 +1,5 @@
 # The lint checks of the documents: links, translations, and the tables that must match the source.
-lane=idle
+lane=first
 builds=(asan-ubsan)
 packages=(nodejs)
 

@@ -1,5 +1,5 @@
 # Scripted faults on simulated hosts, compared with recorded timelines.
-lane=idle
+lane=first
 builds=(asan-ubsan)
 
 run() {
