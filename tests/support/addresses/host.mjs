@@ -64,7 +64,8 @@ export class Host {
   async stop(service, signal = 'SIGTERM') {
     const running = this.processes[service];
     delete this.processes[service];
-    running.kill(signal);
+    // end() sends SIGTERM. A second one could kill a process that has removed its handler, and is about to exit.
+    if (signal !== 'SIGTERM') running.kill(signal);
     return (await running.end()).code;
   }
 
