@@ -109,13 +109,17 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
     if (index >= group->tracks_n)
         return;
     struct glbp_track *track = &group->tracks[index];
-    count_outages(group, track, report);
+    /* A result may still be queued when a reload corrects its request. */
+    bool same_request = glbp_check_is_same_request(&report->section->checks[report->index],
+                                                   &group->section->checks[index]);
+    if (same_request)
+        count_outages(group, track, report);
     bool was_known = track->view.known;
     bool was_up = track->view.up;
     track->view.known = report->verdict != GLBP_VERDICT_UNKNOWN;
     track->view.up = report->verdict == GLBP_VERDICT_UP;
     track->view.last_ms = glbp_clock_mono_ms();
-    if (report->rate_limited)
+    if (report->rate_limited && same_request)
         track->view.rate_limited_ms = track->view.last_ms;
     track->view.status = report->status;
     track->view.fault = report->fault;
