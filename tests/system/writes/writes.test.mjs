@@ -86,7 +86,10 @@ describe('POSTs without a key', { concurrency: true, timeout: 300_000 }, () => {
   });
 
   test('with the recipe that reloads nginx, a page leaves a hung BFF and repeats none', async () => {
-    assertEachAppliedOnce((await measure(SETUPS.reload, stallUntilThePageMoves)).requests);
+    const { requests, failed } = await measure(SETUPS.reload, stallUntilThePageMoves);
+    assertEachAppliedOnce(requests.filter(({ error }) => !error));
+    // With or without glbpd, Chromium can fail a request that begins just as nginx closes its HTTP/2 connection.
+    assert.ok(failed.length <= 1 && failed.every(({ error, applied }) => error === 'Failed to fetch' && !applied), JSON.stringify(failed));
   });
 
   test('with the client, an export that blocks the BFF gets its response', async () => {
@@ -96,7 +99,9 @@ describe('POSTs without a key', { concurrency: true, timeout: 300_000 }, () => {
   });
 
   test('with the client, a crash fails none that was not in flight', async () => {
-    const { requests, accessLog } = await measure(SETUPS.client, crashBetweenOrders);
+    // A routine probe or poll could find the crash before a POST does.
+    const setup = { ...SETUPS.client, client: { probe: { intervalMs: 600_000 } } };
+    const { requests, accessLog } = await measure(setup, crashBetweenOrders, { refresh_ms: 60_000 });
     assertEachAppliedOnce(requests);
     assert.match(accessLog, /"POST [^"]+" 502 /, 'no POST went to the crashed BFF, so none had to be retried');
   });

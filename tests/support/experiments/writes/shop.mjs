@@ -50,7 +50,8 @@ export class Shop {
     assert.equal(await this.page('open', `https://${SHOP}/`), 'h2');
     if (this.usesClient) {
       const gateways = this.site.hosts.map(({ domain }) => `https://${domain}`);
-      await this.page('useClient', { gateways, agents: gateways.map((url) => `${url}/pool/web`), credentials: 'include', sharedSessions: true });
+      const agents = gateways.map((url) => `${url}/pool/web`);
+      await this.page('useClient', { gateways, agents, credentials: 'include', sharedSessions: true, ...this.site.options.client });
       await until('the client has a pool', () => this.page('hasPool'));
     }
     const { node, error } = await this.page('post', '/api/orders');
