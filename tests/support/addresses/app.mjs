@@ -40,7 +40,8 @@ function handle(request, response) {
   request.resume().on('end', () => (order ? setTimeout(respond, WORK_MS) : respond()));
 }
 
-const servers = [createServer({ keepAliveTimeout: 60000 }, handle).listen(3000)];
+// Idle connections must outlast the longest grace period.
+const servers = [createServer({ keepAliveTimeout: 180_000 }, handle).listen(3000)];
 if (existsSync(`${dir}/tls.crt`)) {
   const tls = { cert: readFileSync(`${dir}/tls.crt`), key: readFileSync(`${dir}/tls.key`) };
   servers.push(createSecureServer(tls, handle).listen(3443).on('session', (session) => {
