@@ -13,6 +13,13 @@ enum glbp_check_fault {
     GLBP_FAULT_NO_SUCH_NAME,  /* DNS denies the URL's name, and no earlier address applies */
 };
 
+/* What the handshakes of a tls:// check show. It never changes the check's verdict. */
+enum glbp_handshake {
+    GLBP_HANDSHAKE_FINE, /* also before the first, and for other checks */
+    GLBP_HANDSHAKE_FAILS,
+    GLBP_HANDSHAKE_OTHER_NAME, /* the certificate does not cover server_name */
+};
+
 /* The validity period of a certificate, in Unix time. All zero: there is no certificate. */
 struct glbp_validity {
     uint64_t from_ms, until_ms;

@@ -167,6 +167,7 @@ static void start_over(struct glbp_check *check)
     check->running = false;
     check->rise_fall.streak = 0;
     check->begun_ms = 0;
+    check->run.web.certificate_due_ms = 0;
 }
 
 void glbp_check_configure(struct glbp_check *check, const struct glbp_check_config *config,
@@ -189,6 +190,8 @@ void glbp_check_set_public_url(struct glbp_check *check, const char *url)
     struct glbp_run *run = &check->run;
     struct glbp_url parts;
     const char *host = glbp_url_split(url, &parts) == 0 ? parts.host : "";
+    if (run->config->server_name != NULL)
+        host = run->config->server_name;
     if (strcmp(host, run->public_host) == 0)
         return;
     memcpy(run->public_host, host, strlen(host) + 1);

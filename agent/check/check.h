@@ -53,7 +53,8 @@ struct glbp_check *glbp_check_new(struct glbp_curl_loop *transfers, struct glbp_
 void glbp_check_configure(struct glbp_check *check, const struct glbp_check_config *config,
                           void *ctx);
 
-/* Sets the gateway's URL. The check reports only certificates that cover its host. */
+/* Sets the gateway's URL. The check reports only certificates that cover its host, unless the
+ * check has a server_name. */
 void glbp_check_set_public_url(struct glbp_check *check, const char *url);
 
 /* Discards the verdict and starts a new run immediately. */

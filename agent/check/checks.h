@@ -40,7 +40,8 @@ struct glbp_check_report {
     bool html_document; /* the latest passing response, 429 aside, was a 2xx with a whole page */
     struct glbp_load load;
     enum glbp_check_fault fault;
-    struct glbp_validity certificate; /* the last one received, if it covers the gateway's URL */
+    struct glbp_validity certificate; /* the last one received, if it covers the expected name */
+    enum glbp_handshake handshake;
 };
 
 /* Each may be NULL. Pointers are borrowed for the call. */

@@ -181,6 +181,7 @@ static void on_run(void *ctx, struct glbp_check *check, bool changed, const char
         .load = check->load,
         .fault = check->run.fault,
         .certificate = check->run.web.certificate,
+        .handshake = check->run.web.handshake,
     };
     callbacks->on_check(callbacks->ctx, &report);
     group->reported &= !changed; /* forces a report, as only shed_percent may differ */

@@ -31,7 +31,8 @@ bool glbp_check_is_same_request(const struct glbp_check_config *a,
     return a->kind == b->kind && a->method == b->method && a->verify == b->verify &&
            same_text(a->target, b->target) && same_text(a->body, b->body) &&
            same_text(a->unix_path, b->unix_path) && same_text(a->ca, b->ca) &&
-           same_statuses(a, b) && same_texts(a->headers, a->headers_n, b->headers, b->headers_n) &&
+           same_text(a->server_name, b->server_name) && same_statuses(a, b) &&
+           same_texts(a->headers, a->headers_n, b->headers, b->headers_n) &&
            same_texts(a->argv, a->argv_n, b->argv, b->argv_n);
 }
 

@@ -18,7 +18,8 @@ struct glbp_check_request;
 
 /* What to request. Pointers need to be valid only during glbp_request_start(). */
 struct glbp_request_spec {
-    const char *url; /* HTTP or HTTPS; tcp://host:port only connects */
+    const char *url;         /* HTTP or HTTPS; tcp:// and tls://host:port only connect */
+    const char *server_name; /* with tls://: also try a handshake for this name; may be NULL */
     /* GLBP_METHOD_DEFAULT is a GET whose body may break off or never end, and is not timed. */
     enum glbp_check_method method;
     bool first_line;  /* stop after the status line */
@@ -44,14 +45,15 @@ enum glbp_outcome {
 
 struct glbp_request_result {
     enum glbp_outcome outcome;
-    enum glbp_check_fault fault;       /* why there is no response */
-    uint32_t status;                   /* HTTP status, or 0 */
-    bool body_matches;                 /* also true if no text was specified */
-    bool html_document;                /* the body is a whole web page */
-    bool has_certificate;              /* with certificate_for: the server presented one */
-    struct glbp_validity certificate;  /* all zero unless it covers certificate_for */
-    int load;                          /* the server's reported load in percent, or -1 */
-    uint64_t time_us;                  /* duration, excluding the name lookup */
+    enum glbp_check_fault fault;      /* why there is no response */
+    uint32_t status;                  /* HTTP status, or 0 */
+    bool body_matches;                /* also true if no text was specified */
+    bool html_document;               /* the body is a whole web page */
+    bool has_certificate;             /* with certificate_for: the server presented one */
+    struct glbp_validity certificate; /* all zero unless it covers certificate_for */
+    bool handshake_failed; /* with server_name: connected, but `text` says why TLS failed */
+    int load;              /* the server's reported load in percent, or -1 */
+    uint64_t time_us;      /* duration, excluding the name lookup */
     char text[GLBP_REQUEST_TEXT_SIZE]; /* "200 in 1.8 ms", "connection refused", ... */
 };
 
@@ -78,10 +80,11 @@ const char *glbp_request_local_error(const struct glbp_check_request *request);
 const char *glbp_request_lookup_problem(int error);
 
 /*
- * Completes a request of GLBP_METHOD_DEFAULT that lacks only the rest of its body, and calls
- * on_done. Returns false for any other request, which continues.
+ * Completes a request that lacks only an optional part, and calls on_done: the rest of the body
+ * with GLBP_METHOD_DEFAULT, or the handshake with server_name. Returns false for any other request,
+ * which continues.
  */
-bool glbp_request_skip_body(struct glbp_check_request *request);
+bool glbp_request_cut_short(struct glbp_check_request *request);
 
 /* True once a connection is established. */
 bool glbp_request_is_connected(const struct glbp_check_request *request);

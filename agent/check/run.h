@@ -8,6 +8,7 @@
 #include "agent/base/check_result.h"
 #include "agent/base/job.h"
 #include "agent/check/curl_loop.h"
+#include "agent/check/request.h"
 #include "agent/check/target.h"
 #include "agent/check/trust.h"
 #include "agent/config/config.h"
@@ -26,6 +27,9 @@ struct glbp_web_run {
     struct glbp_ca_watch ca_watch;
     struct glbp_validity certificate; /* the last one received, if it covers public_host */
     uint64_t certificate_due_ms;      /* when to read it again */
+    enum glbp_handshake handshake;
+    bool handshake_failed; /* the last one did, with this error: */
+    char handshake_error[GLBP_REQUEST_TEXT_SIZE];
     /* The rest describes the current run. */
     uint32_t get_status; /* not 0: GET was rejected with this status, so the run tries HEAD */
     bool reads_certificate;
@@ -41,7 +45,7 @@ struct glbp_run {
     struct glbp_curl_loop *transfers;
     struct glbp_jobs *jobs;
     const struct glbp_check_config *config;
-    char public_host[GLBP_URL_SIZE]; /* the host of the gateway's URL, or "" */
+    char public_host[GLBP_URL_SIZE]; /* server_name, the host of the gateway's URL, or "" */
     /* Reports the result. `time_us` is the gateway's response time; `text` is borrowed. */
     void (*done)(struct glbp_run *run, enum glbp_run_result result, uint64_t time_us,
                  const char *text);
@@ -65,7 +69,7 @@ struct glbp_run_kind {
     void (*drop)(struct glbp_run *run);   /* cancels any run without calling done() */
 };
 
-extern const struct glbp_run_kind glbp_run_web;  /* HTTP and TCP */
+extern const struct glbp_run_kind glbp_run_web;  /* HTTP, TCP and TLS */
 extern const struct glbp_run_kind glbp_run_file; /* whether a file exists */
 extern const struct glbp_run_kind glbp_run_exec; /* the exit code of a program */
 

@@ -1,6 +1,6 @@
 /*
- * The HTTP and TCP checks. A run looks up the URL's name, and then sends a request. Each step has a
- * timeout of its own, so that a slow name server cannot use up the gateway's time.
+ * The HTTP, TCP and TLS checks. A run looks up the URL's name, and then sends a request. Each step
+ * has a timeout of its own, so that a slow name server cannot use up the gateway's time.
  */
 #include <netdb.h>
 #include <stdio.h>
@@ -15,7 +15,8 @@
 #define BAD_GATEWAY       502
 #define GATEWAY_TIMEOUT   504
 
-/* Decoding a certificate takes time, which would count as the gateway's latency in every run. */
+/* Decoding a certificate takes time, which would count as the gateway's latency in every run. A
+ * tls:// check only connects in between, since a handshake costs both sides milliseconds of CPU. */
 #define CERTIFICATE_PERIOD_MS 5000
 
 static bool is_expected(const struct glbp_check_config *config,
@@ -60,6 +61,44 @@ static enum glbp_failure classify_failure(const struct glbp_request_result *resp
     return GLBP_FAILURE_RESPONDS;
 }
 
+/* ---- The handshake of a tls:// check ---- */
+
+/* A restart of the server can break one handshake, so a failure counts only if the next run repeats
+ * it. Nothing is known about the certificate from then on. */
+static void record_handshake(struct glbp_web_run *web, const struct glbp_request_result *response)
+{
+    if (response->outcome != GLBP_OUTCOME_ANSWERED) {
+        web->certificate_due_ms = 0; /* the server may return with another certificate */
+        web->handshake_failed = false;
+        return;
+    }
+    if (!web->reads_certificate)
+        return;
+    if (!response->handshake_failed) {
+        bool other_name = response->has_certificate && response->certificate.until_ms == 0;
+        web->handshake = other_name ? GLBP_HANDSHAKE_OTHER_NAME : GLBP_HANDSHAKE_FINE;
+    } else if (web->handshake_failed) {
+        web->handshake = GLBP_HANDSHAKE_FAILS;
+        web->certificate = (struct glbp_validity){0};
+        memcpy(web->handshake_error, response->text, sizeof(web->handshake_error));
+    } else {
+        web->certificate_due_ms = 0;
+    }
+    web->handshake_failed = response->handshake_failed;
+}
+
+/* Every run shows a lasting failure, although most of them only connect. */
+static void report_tls_run(struct glbp_run *run, const struct glbp_request_result *response)
+{
+    const char *error = response->handshake_failed                   ? response->text
+                        : run->web.handshake == GLBP_HANDSHAKE_FAILS ? run->web.handshake_error
+                                                                     : NULL;
+    char text[GLBP_REQUEST_TEXT_SIZE + 48];
+    if (error != NULL)
+        snprintf(text, sizeof(text), "no handshake: %s", error);
+    run->done(run, GLBP_RUN_GOOD, response->time_us, error != NULL ? text : response->text);
+}
+
 /* ---- The request ---- */
 
 static void send_request(struct glbp_run *run);
@@ -98,6 +137,13 @@ static void on_response(void *ctx, const struct glbp_request_result *response)
     run->in_progress = NULL;
     if (response->has_certificate)
         run->web.certificate = response->certificate;
+    if (run->config->server_name != NULL) {
+        record_handshake(&run->web, response);
+        if (answered) {
+            report_tls_run(run, response);
+            return;
+        }
+    }
     if (adapt_request(run, response)) {
         send_request(run);
         return;
@@ -137,12 +183,13 @@ static void send_request(struct glbp_run *run)
         trust.file = config->ca; /* a reload during the run frees the earlier copy of the path */
     const struct glbp_request_spec spec = {
         .url = config->target,
+        .server_name = run->web.reads_certificate ? config->server_name : NULL,
         .method = next_method(run),
         .body = config->body,
         .headers_n = config->headers_n,
         .headers = config->headers,
         .unix_path = config->unix_path,
-        .verify = config->verify,
+        .verify = config->verify && config->server_name == NULL,
         .trust = trust,
         .certificate_for = run->web.reads_certificate ? run->public_host : NULL,
         .addrs_n = run->web.addrs_n,
@@ -170,8 +217,9 @@ static void connect_to(struct glbp_run *run, const struct glbp_addr *addrs, size
     bool https = strncasecmp(config->target, "https:", 6) == 0;
     if (https && config->verify)
         web->trust = glbp_trust_choose(&web->ca_watch, config->ca, now_ms);
+    bool has_tls = https || config->server_name != NULL;
     web->reads_certificate =
-        https && run->public_host[0] != '\0' && now_ms >= web->certificate_due_ms;
+        has_tls && run->public_host[0] != '\0' && now_ms >= web->certificate_due_ms;
     if (web->reads_certificate)
         web->certificate_due_ms = now_ms + CERTIFICATE_PERIOD_MS;
     run->set_timeout(run, config->timeout_ms);
@@ -251,7 +299,7 @@ static void expire(struct glbp_run *run)
         on_name(&run->web.lookup, n > 0 ? 0 : EAI_AGAIN, addrs, n);
         return;
     }
-    if (glbp_request_skip_body(run->in_progress))
+    if (glbp_request_cut_short(run->in_progress))
         return;
     const char *local_error = glbp_request_local_error(run->in_progress);
     drop(run);

@@ -59,11 +59,13 @@ static bool needs_lookup(const struct glbp_target *target)
 int glbp_target_init(struct glbp_target *target, const char *url)
 {
     static const char tcp[] = "tcp://";
+    static const char tls[] = "tls://";
     static const char http[] = "http://";
     memset(target, 0, sizeof(*target));
-    target->connect_only = strncmp(url, tcp, sizeof(tcp) - 1) == 0;
+    target->connect_only =
+        strncmp(url, tcp, sizeof(tcp) - 1) == 0 || strncmp(url, tls, sizeof(tls) - 1) == 0;
     if (target->connect_only)
-        url += sizeof(tcp) - 1;
+        url = strstr(url, "//") + 2;
     size_t size = sizeof(http) + strlen(url);
     target->url = malloc(size);
     if (target->url == NULL)
@@ -96,6 +98,21 @@ static bool name_in(const char *host_header, char ret[GLBP_NAME_SIZE])
     return true;
 }
 
+/* Puts `name` into an HTTPS URL that still connects to the target's host. */
+static int rename_host(struct glbp_target *target, const char *name, const char *path)
+{
+    char route[sizeof(":::") + sizeof(target->host) + sizeof(target->port)];
+    snprintf(route, sizeof(route), "::%s:%s", target->host, target->port);
+    target->connect_to = curl_slist_append(NULL, route);
+    char *url;
+    if (target->connect_to == NULL ||
+        asprintf(&url, "https://%s:%s%s", name, target->port, path) < 0)
+        return UV_ENOMEM;
+    free(target->url);
+    target->url = url;
+    return 0;
+}
+
 int glbp_target_set_server_name(struct glbp_target *target, const char *host_header)
 {
     char name[GLBP_NAME_SIZE];
@@ -108,16 +125,12 @@ int glbp_target_set_server_name(struct glbp_target *target, const char *host_hea
     bool has_zone = memchr(target->url, '%', (size_t)(parts.rest - target->url)) != NULL;
     if (!parts.https || has_zone)
         return 0;
-    char route[sizeof(":::") + sizeof(target->host) + sizeof(target->port)];
-    snprintf(route, sizeof(route), "::%s:%s", target->host, target->port);
-    target->connect_to = curl_slist_append(NULL, route);
-    char *url;
-    if (target->connect_to == NULL ||
-        asprintf(&url, "https://%s:%s%s", name, target->port, parts.rest) < 0)
-        return UV_ENOMEM;
-    free(target->url);
-    target->url = url;
-    return 0;
+    return rename_host(target, name, parts.rest);
+}
+
+int glbp_target_add_handshake(struct glbp_target *target, const char *server_name)
+{
+    return rename_host(target, server_name, "");
 }
 
 void glbp_target_fini(struct glbp_target *target)

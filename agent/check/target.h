@@ -11,7 +11,7 @@
 
 struct glbp_target {
     char *url;                 /* the URL passed to libcurl */
-    bool connect_only;         /* the original URL was tcp://host:port */
+    bool connect_only;         /* the original URL was tcp:// or tls://host:port */
     bool needs_lookup;         /* the host is neither an address nor localhost */
     char host[GLBP_NAME_SIZE]; /* as normalized by libcurl */
     char port[8];
@@ -30,6 +30,9 @@ int glbp_target_init(struct glbp_target *target, const char *url);
  * it does if `host_header` (the value, or NULL) holds no name. Returns 0 or UV_ENOMEM.
  */
 int glbp_target_set_server_name(struct glbp_target *target, const char *host_header);
+
+/* Makes a connect_only target begin TLS with this server name. Returns 0 or UV_ENOMEM. */
+int glbp_target_add_handshake(struct glbp_target *target, const char *server_name);
 
 /* Whether the host is an address or the name of this machine. Looks no name up. */
 bool glbp_target_is_local(const struct glbp_target *target);

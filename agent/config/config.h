@@ -32,7 +32,7 @@ struct glbp_check_config {
     char *name;      /* unique in the group; if given, identifies the check across reloads */
     bool is_unnamed; /* the file gives no name, so `name` is generated */
     enum glbp_check_kind kind;
-    char *target;   /* URL, tcp://host:port, or the path of the file or program */
+    char *target;   /* URL, tcp:// or tls://host:port, or the path of the file or program */
     char *url_path; /* if not NULL, `target` is the group's URL with this appended (ownaddr.h) */
     enum glbp_check_method method;
     uint32_t interval_ms, fast_interval_ms, timeout_ms;
@@ -51,6 +51,7 @@ struct glbp_check_config {
     char *unix_path; /* Unix socket to connect to, or NULL */
     char *ca;        /* CA file; NULL for the system's */
     bool verify;
+    char *server_name; /* not NULL: a tls:// check, which is a TCP check that also shakes hands */
 };
 
 struct glbp_group_section {

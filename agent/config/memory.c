@@ -91,6 +91,7 @@ static void walk_check(struct config_walk *walk, struct glbp_check_config *check
     walk_text(walk, &check->body);
     walk_text(walk, &check->unix_path);
     walk_text(walk, &check->ca);
+    walk_text(walk, &check->server_name);
     walk_texts(walk, &check->headers, check->headers_n);
     walk_texts(walk, &check->argv, check->argv_n);
     check->expect = leave(walk, enter(walk, check->expect, check->expect_n * sizeof(uint32_t)));

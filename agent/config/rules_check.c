@@ -19,6 +19,11 @@ static bool given(const struct glbp_check_draft *draft, const char *key)
     return glbp_draft_given(draft->json, NULL, key) != NULL;
 }
 
+static bool is_tls(const struct glbp_check_draft *draft)
+{
+    return draft->url != NULL && strncmp(draft->url, "tls:", 4) == 0;
+}
+
 /* Rejects settings that do not apply to this kind of check, as the user expects them to work. */
 static void reject_inapplicable_settings(const struct glbp_check_draft *draft,
                                          const struct glbp_path *path, struct glbp_errors *errors)
@@ -35,6 +40,10 @@ static void reject_inapplicable_settings(const struct glbp_check_draft *draft,
         if (given(draft, http[i]))
             glbp_errors_add_key(errors, GLBP_AT(path, http[i]),
                                 "applies to https:// URLs only: remove it");
+    if (given(draft, "server_name") && !is_tls(draft))
+        glbp_errors_add_key(errors, GLBP_AT(path, "server_name"), "applies to tls:// URLs only: %s",
+                            is_http ? "write \"headers\": { \"Host\": ... } instead"
+                                    : "remove it, or write tls://");
     if (given(draft, "drain") && draft->check.kind != GLBP_CHECK_FILE)
         glbp_errors_add_key(errors, GLBP_AT(path, "drain"),
                             "applies to file checks only: remove it");
@@ -59,6 +68,25 @@ static const char *validate_http_url(const char *url)
     return glbp_value_url(bare);
 }
 
+/* The site's name is not taken from the URL. It leads to whichever host serves the site's address,
+ * so each agent would report the certificate of that host instead of its own. */
+static void finalize_tls(struct glbp_check_draft *draft, const struct glbp_path *path,
+                         struct glbp_errors *errors)
+{
+    const char *name = draft->check.server_name;
+    const char *bad_url = glbp_value_tls(draft->url);
+    const char *bad_name = name != NULL ? glbp_value_server_name(name) : NULL;
+    draft->check.kind = GLBP_CHECK_TCP;
+    if (!given(draft, "server_name"))
+        glbp_errors_add_text(errors, GLBP_AT(path, "url"), draft->url,
+                             "needs this host's address and the site's name: write { \"url\": "
+                             "\"tls://127.0.0.1:443\", \"server_name\": \"shop.example.com\" }");
+    else if (bad_url != NULL)
+        glbp_errors_add_text(errors, GLBP_AT(path, "url"), draft->url, "%s", bad_url);
+    if (bad_name != NULL)
+        glbp_errors_add_text(errors, GLBP_AT(path, "server_name"), name, "%s", bad_name);
+}
+
 static void finalize_url(struct glbp_check_draft *draft, const struct glbp_path *path,
                          struct glbp_errors *errors)
 {
@@ -70,8 +98,8 @@ static void finalize_url(struct glbp_check_draft *draft, const struct glbp_path 
         why = glbp_value_tcp(draft->url);
     else
         why = is_http ? validate_http_url(draft->url)
-                      : "is not a URL to check: begin it with http://, https:// or tcp://, or with "
-                        "/ for a path on the gateway";
+                      : "is not a URL to check: begin it with http://, https://, tcp:// or "
+                        "tls://, or with / for a path on the gateway";
     if (why != NULL)
         glbp_errors_add_text(errors, GLBP_AT(path, "url"), draft->url, "%s", why);
 }
@@ -139,7 +167,10 @@ static void finalize_target(struct glbp_check_draft *draft, const char *group_ur
     } else if (is_path_check(draft)) {
         finalize_path(draft, group_url, path, errors);
     } else if (draft->url != NULL) {
-        finalize_url(draft, path, errors);
+        if (is_tls(draft))
+            finalize_tls(draft, path, errors);
+        else
+            finalize_url(draft, path, errors);
         check->target = glbp_errors_copy(errors, draft->url);
     } else if (targets == 0) {
         glbp_errors_add(

@@ -298,8 +298,8 @@ const struct glbp_setting glbp_settings[] = {
      .help = "name, unique in the group; identifies the check across reloads"},
     {"groups[].checks[].url", TEXT(1, 2000), CHECK(url), SHOWN("url, file or exec is required"),
      FORM(URL),
-     .help = "HTTP or HTTPS URL, tcp://host:port, or a path such as /healthz, which is appended to "
-             "the group's url"},
+     .help = "HTTP or HTTPS URL, tcp://host:port, tls://host:port, or a path such as /healthz, "
+             "which is appended to the group's url"},
     {"groups[].checks[].file", PATH(1, PATH_MAX_), CHECK(file), SHOWN("none"),
      .help = "the check is down while this file exists"},
     {"groups[].checks[].exec", TEXTS(64), CHECK(exec), SHOWN("none"), FORM(COMMAND),
@@ -338,6 +338,10 @@ const struct glbp_setting glbp_settings[] = {
      .help = "HTTPS only: file with the certificates to trust"},
     {"groups[].checks[].verify", BOOL(1), CHECK(check.verify),
      .help = "HTTPS only: verify the certificate"},
+    {"groups[].checks[].server_name", TEXT(1, 253), CHECK(check.server_name),
+     SHOWN("required with tls://"),
+     .help = "tls:// only: the site's name, which the handshake sends (SNI) and the certificate "
+             "must cover"},
 
     {"frontend", OBJECT(GLBP_SCOPE_DRAFT),
      .help = "settings for the Vite plugin of glbp-client; the agent only validates them"},

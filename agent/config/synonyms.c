@@ -21,7 +21,8 @@
 /* Settings with these names get a hint in another object only from an entry below. */
 #define GENERAL_SETTINGS                                                                           \
     "name id url file key mode format level listen group ttl domain hosts addresses ports "        \
-    "limits tls threads enabled delay_ms max timeout_ms interval_ms method body headers verify"
+    "limits tls threads enabled delay_ms max timeout_ms interval_ms method body headers verify "   \
+    "server_name"
 
 #define BIND_WORDS "host address addr ip bind bind_addr"
 #define KEY_EXAMPLE                                                                                \
@@ -70,8 +71,10 @@ const struct glbp_synonym glbp_synonyms[] = {
     {"path uri http http_get httpchk endpoint", IN(CHECK),
      .advice = "write the path or the whole URL as \"url\", such as \"url\": \"/healthz\""},
     {"type protocol scheme", IN(CHECK),
-     .advice = "remove it: \"url\" (http://, https:// or tcp://), \"file\" or \"exec\" determines "
-               "the kind of check"},
+     .advice = "remove it: \"url\" (http://, https://, tcp:// or tls://), \"file\" or \"exec\" "
+               "determines the kind of check"},
+    {"sni servername tls_server_name ssl_server_name check_sni", IN(CHECK),
+     .setting = CHECK "server_name"},
     {"tcp", IN(GROUP), .anywhere = "tcp_check tcp_socket",
      .advice = "in a group, write \"checks\": \"tcp://127.0.0.1:PORT\""},
     {"check", IN(TOP), .advice = CHECK_ADVICE},

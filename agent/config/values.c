@@ -133,6 +133,25 @@ const char *glbp_value_tcp(const char *text)
     return port <= 0 ? form : NULL;
 }
 
+const char *glbp_value_tls(const char *text)
+{
+    char host[GLBP_HOST_SIZE];
+    int port;
+    if (strncmp(text, "tls://", 6) != 0 || glbp_value_endpoint(text + 6, host, &port) != NULL ||
+        port <= 0 || strchr(host, '%') != NULL)
+        return "is not a tls check: write tls://host:port, such as tls://127.0.0.1:443";
+    return NULL;
+}
+
+const char *glbp_value_server_name(const char *text)
+{
+    char host[GLBP_HOST_SIZE];
+    int port;
+    return glbp_value_is_word(text) && glbp_value_endpoint(text, host, &port) == NULL
+               ? NULL
+               : "is not a host name: write one name of the site, such as shop.example.com";
+}
+
 const char *glbp_value_group_name(const char *text)
 {
     if (!glbp_node_valid(text, strlen(text)))

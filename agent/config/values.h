@@ -32,6 +32,10 @@ const char *glbp_value_origin_pattern(const char *text);
 /* A pattern of url_allow (struct glbp_url_rule). */
 const char *glbp_value_url_rule(const char *text);
 
+/* tls://host:port, and the name that such a check sends. */
+const char *glbp_value_tls(const char *text);
+const char *glbp_value_server_name(const char *text);
+
 /* tcp://host:port. */
 const char *glbp_value_tcp(const char *text);
 

@@ -124,6 +124,7 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
     track->view.status = report->status;
     track->view.fault = report->fault;
     track->view.certificate = report->certificate;
+    track->view.handshake = report->handshake;
     track->view.unresolved = report->unresolved;
     track->view.inconclusive = report->inconclusive;
     track->view.html_document = report->html_document;

@@ -36,9 +36,10 @@ struct glbp_check_view {
     const char *last_failure;    /* the result that began the last outage, or NULL */
     uint32_t failure_status;     /* of its HTTP response; 0 if there was none */
     enum glbp_check_fault failure_fault;
-    struct glbp_validity certificate; /* for the host of the gateway's URL */
-    bool has_load;                    /* the gateway reports its load */
-    uint32_t load;                    /* percent */
+    struct glbp_validity certificate; /* for server_name, or else the host of the gateway's URL */
+    enum glbp_handshake handshake;
+    bool has_load; /* the gateway reports its load */
+    uint32_t load; /* percent */
 };
 
 /* An address of transport.peers that is silent. */

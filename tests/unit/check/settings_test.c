@@ -12,7 +12,7 @@
 
 #define PREFIX "groups[].checks[]."
 
-enum target { HTTPS = 1, HTTP = 2, TCP = 4, A_FILE = 8, EXEC = 16, ANY = 31 };
+enum target { HTTPS = 1, HTTP = 2, TCP = 4, A_FILE = 8, EXEC = 16, TLS = 32, ANY = 63 };
 
 static const struct {
     enum target target;
@@ -20,7 +20,7 @@ static const struct {
 } targets[] = {
     {HTTPS, "\"url\": \"https://a/\""}, {HTTP, "\"url\": \"http://a/\""},
     {TCP, "\"url\": \"tcp://a:1\""},    {A_FILE, "\"file\": \"/a\""},
-    {EXEC, "\"exec\": [\"/a\"]"},
+    {EXEC, "\"exec\": [\"/a\"]"},       {TLS, "\"url\": \"tls://a:1\""},
 };
 
 static const struct setting {
@@ -47,6 +47,7 @@ static const struct setting {
     {"unix", "\"/a\"", "\"/b\"", HTTP | HTTPS, true},
     {"ca", "\"/dev/null\"", "\"/dev/zero\"", HTTPS, true},
     {"verify", "true", "false", HTTPS, true},
+    {"server_name", "\"a\"", "\"b\"", TLS, true},
 };
 
 #define TARGETS_N  (sizeof(targets) / sizeof(*targets))
@@ -56,9 +57,10 @@ static const struct setting {
 static struct glbp_config *parse(const char *target, const char *name, const char *value)
 {
     char text[256];
+    bool lacks_name = strstr(target, "tls://") != NULL && strcmp(name, "server_name") != 0;
     snprintf(text, sizeof(text),
-             "{\"node\": \"a\", \"groups\": [{\"checks\": [{\"%s\": %s, %s}]}]}", name, value,
-             target);
+             "{\"node\": \"a\", \"groups\": [{\"checks\": [{%s\"%s\": %s, %s}]}]}",
+             lacks_name ? "\"server_name\": \"a\", " : "", name, value, target);
     char messages[1024];
     FILE *errors = fmemopen(messages, sizeof(messages), "w");
     struct glbp_config *config = NULL;

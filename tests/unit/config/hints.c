@@ -76,9 +76,8 @@ static const struct {
     {"transport.", "timeout tcp retries mode url addresses ssl tls"},
     {"dns.", "timeout ttl primary master server tcp hosts"},
     {"log.", "path file name server tags timeout disabled backup"},
-    {"groups[].", "mode enabled delay listen domain format file https cert origins"},
-    {"groups[].checks[].",
-     "id enabled delay max disabled state server tags https cert server_name"},
+    {"groups[].", "mode enabled delay listen domain format file https cert origins server_name"},
+    {"groups[].checks[].", "id enabled delay max disabled state server tags https cert"},
     {"groups[].timers.", "interval retries down name"},
     {"frontend.", "timeout retries path probe strategy origins"},
 };
