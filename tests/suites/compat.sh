@@ -7,7 +7,7 @@ packages+=(libmicrohttpd-dev libgnutls28-dev) # to build the releases up to 0.2.
 
 prepare() {
     local release
-    for release in 97ecadd de962f2 aa2fd497 a322fe27 ccc7eaba 58983889 30775f16 c1f49d09; do
+    for release in 97ecadd de962f2 aa2fd497 a322fe27 ccc7eaba 58983889 30775f16 c1f49d09 6423773b; do
         ! git cat-file -e $release 2>/dev/null || tests/system/compat/build-release $release || return 1
     done
 }

@@ -1,4 +1,4 @@
-// Clusters mixed with 0.3.0 to 0.5.0.
+// Clusters mixed with 0.4.0 to 0.6.0.
 import { testMixedWith } from './mixed.mjs';
 
-for (const release of ['aa2fd497', 'a322fe27', 'ccc7eaba']) testMixedWith(release);
+for (const release of ['a322fe27', 'ccc7eaba', '58983889']) testMixedWith(release);
