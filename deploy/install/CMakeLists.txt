@@ -4,6 +4,7 @@ set(GLBP_UNIT_DIR lib/systemd/system CACHE STRING "where systemd looks for units
 
 configure_file(glbpd.service.in glbpd.service @ONLY)
 configure_file(glbpd-forward.service.in glbpd-forward.service @ONLY)
+configure_file(glbpd-handover.service.in glbpd-handover.service @ONLY)
 configure_file(glbpd-notify.service.in glbpd-notify.service @ONLY)
 configure_file(glbpd-apply@.service.in glbpd-apply@.service @ONLY)
 add_custom_command(OUTPUT gateway.json.5
@@ -21,6 +22,7 @@ install(TARGETS glbpctl DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/glbpd.service
     ${CMAKE_CURRENT_BINARY_DIR}/glbpd-apply@.service
     ${CMAKE_CURRENT_BINARY_DIR}/glbpd-forward.service
+    ${CMAKE_CURRENT_BINARY_DIR}/glbpd-handover.service
     ${CMAKE_CURRENT_BINARY_DIR}/glbpd-notify.service DESTINATION ${GLBP_UNIT_DIR})
 install(FILES glbpd.sysusers DESTINATION lib/sysusers.d RENAME glbpd.conf)
 install(PROGRAMS recipes/bgp-anycast recipes/dns-records recipes/floating-ip DESTINATION share/glbpd/recipes)

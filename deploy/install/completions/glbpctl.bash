@@ -10,14 +10,14 @@ _glbpctl() {
         esac
     done
     COMPREPLY=()
-    if [[ ${COMP_WORDS[COMP_CWORD - 1]} == -s || $command == @(check-config|genkey|notify) ||
+    if [[ ${COMP_WORDS[COMP_CWORD - 1]} == @(-s|--pid-file) || $command == @(check-config|genkey|notify) ||
         ($command == forward && $current != -*) || ($command == apply && $current == [./]*) ]]; then
         compopt -o filenames
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
         return
     fi
     case $command in
-    '' | help) words='status top pool members events drain undrain weight resign forget evict reload doctor check-config forward apply notify genkey version help' ;;
+    '' | help) words='status top pool members events drain undrain weight resign forget evict reload doctor check-config forward handover apply notify genkey version help' ;;
     status) words='--brief --json' ;;
     members) words='--json' ;;
     doctor) words='--origin' ;;
@@ -31,6 +31,7 @@ _glbpctl() {
         esac
         ;;
     forward) words='--cleanup' ;;
+    handover) words='--pid-file' ;;
     forget | evict) words=$(glbpctl members 2>/dev/null | awk 'NR > 1 { print $2 }') ;;
     resign) words=$(_glbpctl_groups) ;;
     weight) [[ ${COMP_WORDS[COMP_CWORD - 1]} == weight ]] && words=$(_glbpctl_groups) || words=auto ;;

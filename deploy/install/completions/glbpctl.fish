@@ -28,6 +28,7 @@ complete -c glbpctl -n $first -a reload -d 'reload the configuration'
 complete -c glbpctl -n $first -a doctor -d 'diagnose problems'
 complete -c glbpctl -n $first -a check-config -d 'validate a configuration file'
 complete -c glbpctl -n $first -a forward -d 'run the forwarder for virtual addresses'
+complete -c glbpctl -n $first -a handover -d 'reload nginx when this gateway leaves the rotation'
 complete -c glbpctl -n $first -a apply -d 'keep a floating IP, DNS records or a route on healthy hosts'
 complete -c glbpctl -n $first -a notify -d 'run a program on each state change'
 complete -c glbpctl -n $first -a genkey -d 'generate a key for auth.keys'
@@ -40,6 +41,7 @@ complete -c glbpctl -n '__fish_seen_subcommand_from drain undrain' -l wait -d 'u
 complete -c glbpctl -n '__fish_seen_subcommand_from weight' -a auto
 complete -c glbpctl -n '__fish_seen_subcommand_from apply check-config forward genkey notify' -F
 complete -c glbpctl -n '__fish_seen_subcommand_from forward' -l cleanup -d 'remove routes and rules'
+complete -c glbpctl -n '__fish_seen_subcommand_from handover' -l pid-file -r -F -d 'PID file of nginx'
 complete -c glbpctl -n '__fish_seen_subcommand_from apply' -l one -x -d 'label of the one holder'
 complete -c glbpctl -n '__fish_seen_subcommand_from apply' -l all -x -d 'label of all hosts in rotation'
 complete -c glbpctl -n '__fish_seen_subcommand_from apply' -l self -d 'the entry is for this host alone'

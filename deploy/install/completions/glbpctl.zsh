@@ -24,6 +24,7 @@ _glbpctl() {
         'doctor:diagnose problems'
         'check-config:validate a configuration file'
         'forward:run the forwarder for virtual addresses'
+        'handover:reload nginx when this gateway leaves the rotation'
         'apply:keep a floating IP, DNS records or a route on healthy hosts'
         'notify:run a program on each state change'
         'genkey:generate a key for auth.keys'
@@ -48,6 +49,7 @@ _glbpctl() {
         apply) _arguments '--one:label: ' '--all:label: ' --self '--turn:seconds: ' '--every:seconds: ' '--ttl:seconds: ' \
             '1:group:_glbpctl_groups' '*:program:_files' ;;
         forward) _arguments --cleanup '1:configuration file:_files' ;;
+        handover) _arguments '--pid-file[PID file of nginx]:file:_files' ;;
         check-config | genkey | notify) _files ;;
         esac
         ;;
