@@ -244,7 +244,7 @@ static enum glbp_ctl_exit run_forward(const struct glbp_ctl_arguments *arguments
         [GLBP_FORWARD_BAD_CONFIG] = GLBP_CTL_USAGE,
     };
     if (arguments->cleanup)
-        return codes[glbp_forward_cleanup()];
+        return codes[glbp_forward_cleanup(arguments->socket)];
     const char *path = arguments->operands_n > 0 ? arguments->operands[0] : GLBP_CONFIG_PATH;
     return codes[glbp_forward_run(path, arguments->socket_given ? arguments->socket : NULL)];
 }

@@ -118,7 +118,8 @@ static const struct form forms[] = {
      .details = "Runs the forwarder, which keeps the virtual addresses of groups[].addresses on\n"
                 "healthy hosts. It needs root, and is normally started by the glbpd-forward\n"
                 "service. FILE defaults to " GLBP_CONFIG_PATH ". --cleanup removes its\n"
-                "routes and rules, and restores the ARP settings.\n",
+                "routes and rules, and restores the ARP settings. Run that before you stop the\n"
+                "agent, which tells the other hosts to stop relaying connections to this one.\n",
      .example = "  systemctl stop glbpd-forward && glbpctl forward --cleanup\n"},
     {.usage = "forward --cleanup",
      .summary = "remove its routes and rules, and restore the ARP settings"},

@@ -199,6 +199,8 @@ int glbp_agent_command(void *ctx, const struct glbp_control_request *req, json_t
     struct glbp_agent_group *group = &agent->groups[0];
     switch (req->command) {
     case GLBP_CONTROL_STATUS:
+        glbp_agent_forwarder_refresh(agent); /* forward --cleanup relies on this (rule V17) */
+        return show_status(agent, ret_result);
     case GLBP_CONTROL_MEMBERS:
         return show_status(agent, ret_result);
     case GLBP_CONTROL_VERSION:

@@ -1,5 +1,6 @@
 add_library(glbp-forward STATIC
     admission.c
+    cleanup.c
     conflict.c
     firewall.c
     forward.c

@@ -16,7 +16,6 @@
 #include "agent/cli/agent_client.h"
 #include "agent/forward/admission.h"
 #include "agent/forward/firewall.h"
-#include "agent/forward/nft.h"
 #include "agent/forward/pinger.h"
 #include "agent/forward/preflight.h"
 #include "agent/forward/renewal.h"
@@ -357,21 +356,4 @@ enum glbp_forward_exit glbp_forward_run(const char *path, const char *control)
     glbp_log_stop();
     close(signal_fd);
     return result;
-}
-
-enum glbp_forward_exit glbp_forward_cleanup(void)
-{
-    struct glbp_host host = {.addresses_n = 0};
-    if (!glbp_preflight_privileges() || !glbp_host_lock(&host))
-        return GLBP_FORWARD_FAILED;
-    bool ok = glbp_host_restore(&host);
-    char why[GLBP_NFT_ERROR_SIZE];
-    if (!glbp_nft_remove(why)) {
-        glbp_log(LOG_ERR, "FORWARD", "cannot remove the nftables tables: %s", why);
-        ok = false;
-    }
-    glbp_host_unlock(&host);
-    if (ok)
-        puts("removed the forwarder's routes and nftables tables, and restored the ARP settings");
-    return ok ? GLBP_FORWARD_DONE : GLBP_FORWARD_FAILED;
 }

@@ -13,7 +13,9 @@ enum glbp_forward_exit {
  *   control  path of the control socket, or NULL for that in the file */
 enum glbp_forward_exit glbp_forward_run(const char *path, const char *control);
 
-/* Undoes all changes to the host. Needs no config file. */
-enum glbp_forward_exit glbp_forward_cleanup(void);
+/* Undoes all changes to the host. Needs no config file. Returns when the agent has taken the host
+ * out of the ring, or after a warning that it has not.
+ *   control  path of the control socket */
+enum glbp_forward_exit glbp_forward_cleanup(const char *control);
 
 #endif

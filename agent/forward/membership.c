@@ -32,12 +32,41 @@ static void replace_roster(struct glbp_membership *membership, const struct glbp
     membership->roster = *roster;
 }
 
+static bool lists_address(const struct glbp_roster *roster, const struct glbp_addr *addr)
+{
+    for (size_t i = 0; i < roster->n; i++)
+        if (glbp_addr_cmp(&roster->hosts[i].addr, addr) == 0)
+            return true;
+    return false;
+}
+
+/* Rule V17. Only the missing pings of its forwarder tell a removal from routes that were deleted by
+ * accident, so a host that filters pings does not count. */
+static void track_departure(struct glbp_membership *membership, const struct glbp_roster *next)
+{
+    const struct glbp_roster *roster = &membership->roster;
+    size_t self = glbp_roster_find(roster, roster->node);
+    if (lists_address(next, &membership->departure.addr))
+        membership->departure.unlisted = false;
+    for (size_t back = 1; back < roster->n; back++) {
+        size_t i = (self + roster->n - back) % roster->n;
+        if (!membership->peers[i].in_ring)
+            continue;
+        const struct glbp_addr *addr = &roster->hosts[i].addr;
+        if (!lists_address(next, addr) && membership->peers[i].pings.state == GLBP_PING_ANSWERING)
+            membership->departure = (struct glbp_departure){.unlisted = true, .addr = *addr};
+        return;
+    }
+}
+
 void glbp_membership_update(struct glbp_membership *membership, const struct glbp_roster *roster)
 {
     membership->fresh = roster != NULL && roster->current &&
                         glbp_roster_find(roster, roster->node) != GLBP_ROSTER_NONE;
-    if (membership->fresh)
-        replace_roster(membership, roster);
+    if (!membership->fresh)
+        return;
+    track_departure(membership, roster);
+    replace_roster(membership, roster);
 }
 
 void glbp_membership_hear(struct glbp_membership *membership, const struct glbp_addr *from,
@@ -47,6 +76,8 @@ void glbp_membership_hear(struct glbp_membership *membership, const struct glbp_
     for (size_t i = 0; i < roster->n; i++)
         if (glbp_addr_cmp(&roster->hosts[i].addr, from) == 0 && !glbp_roster_is_self(roster, i))
             glbp_ping_history_hear(&membership->peers[i].pings, is_reply);
+    if (!is_reply && glbp_addr_cmp(&membership->departure.addr, from) == 0)
+        membership->departure.quiet_ticks = 0;
 }
 
 /* Rule V9: without a table, nothing else would take a dead host out of the ring. The wait is longer
@@ -147,7 +178,7 @@ static bool are_tickles_due(const struct glbp_membership *membership, const stru
         if (starts_round(membership->peers[i].lost_ticks))
             return true;
     }
-    return false;
+    return membership->departure.unlisted && starts_round(membership->departure.quiet_ticks);
 }
 
 bool glbp_membership_tick(struct glbp_membership *membership, const struct glbp_plan *plan)
@@ -161,7 +192,8 @@ bool glbp_membership_tick(struct glbp_membership *membership, const struct glbp_
         glbp_ping_history_tick(&peer->pings);
         if (!membership->fresh)
             expire_if_silent(membership, i);
-        track_pause(peer, glbp_plan_in_ring(plan, host), membership->roster.hold_ms);
+        peer->in_ring = glbp_plan_in_ring(plan, host);
+        track_pause(peer, peer->in_ring, membership->roster.hold_ms);
         track_hang(peer, host);
         track_grace(peer, host, any_in_rotation, peer->has_hung ? hang_ms : grace_ms);
         peer->lost_ticks = strands_clients(peer, host, plan) ? peer->lost_ticks + 1 : 0;
@@ -173,6 +205,7 @@ bool glbp_membership_tick(struct glbp_membership *membership, const struct glbp_
     }
     if (membership->rejoin_ticks > 0)
         membership->rejoin_ticks--;
+    membership->departure.quiet_ticks++;
     return are_tickles_due(membership, plan);
 }
 

@@ -1,5 +1,5 @@
 /* Combines a group's tables with the pings into the plan (rules V7, V9, V12, V16), and decides when
- * the clients of a lost host are tickled (rule V13). Pure. */
+ * the clients of a lost or removed host are tickled (rules V13, V17). Pure. */
 #ifndef GLBP_FORWARD_MEMBERSHIP_H
 #define GLBP_FORWARD_MEMBERSHIP_H
 
@@ -15,7 +15,15 @@ struct glbp_forward_peer {
     unsigned grace_ticks;      /* how much of its grace period is used up */
     bool grace_over;           /* a reload that lengthens the period does not resume it */
     bool has_hung;             /* at some time since its gateway went down (rule V16) */
+    bool in_ring;              /* at the last tick */
     uint64_t lost_ticks;       /* for how long its clients have been waiting in vain (rule V13) */
+};
+
+/* Rule V17: a former predecessor in the ring, which the roster no longer lists. */
+struct glbp_departure {
+    bool unlisted;
+    struct glbp_addr addr;
+    uint64_t quiet_ticks; /* since then, or since the last ping from its forwarder */
 };
 
 /* Zeroed at first. */
@@ -24,6 +32,7 @@ struct glbp_membership {
     struct glbp_forward_peer peers[GLBP_ROSTER_MAX]; /* in the order of roster.hosts */
     bool fresh;                                      /* the agent still confirms that roster */
     unsigned rejoin_ticks; /* left for lost hosts to reappear after a partition */
+    struct glbp_departure departure;
 };
 
 /* roster: only the gateways that take part; NULL without an agent. */

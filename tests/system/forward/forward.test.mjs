@@ -11,6 +11,7 @@ import { cases as hosts } from './hosts.mjs';
 import { cases as limits } from './limits.mjs';
 import { cases as operations } from './operations.mjs';
 import { cases as paths } from './paths.mjs';
+import { cases as removal } from './removal.mjs';
 import { cases as setup } from './setup.mjs';
 import { cases as steering } from './steering.mjs';
 import { cases as takeover } from './takeover.mjs';
@@ -18,7 +19,7 @@ import { cases as window } from './window.mjs';
 
 const { GLBP_JOBS = 4, GLBP_SLOW, TEST_ONLY = '' } = process.env;
 const cases = [...faults, ...grace, ...health, ...operations, ...deploys, ...conflicts, ...hosts, ...limits, ...steering, ...paths,
-  ...takeover, ...window, ...setup].map((each) => each.slow ? { ...each, name: `${each.name} [slow]` } : each);
+  ...takeover, ...window, ...setup, ...removal].map((each) => each.slow ? { ...each, name: `${each.name} [slow]` } : each);
 
 const isSelected = (name) => [name, 'tests/system/forward/forward.test.mjs'].some((text) => text.includes(TEST_ONLY));
 const omitted = cases.filter(({ name, slow }) => slow && !GLBP_SLOW && isSelected(name));

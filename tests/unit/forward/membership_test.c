@@ -1,5 +1,5 @@
-/* Rules V7, V9, V10, V12, V13 and V16, as the second of three hosts applies them. The first host is
- * its predecessor, and the home of the only address. */
+/* Rules V7, V9, V10, V12, V13, V16 and V17, as the second of three hosts applies them. The first
+ * host is its predecessor, and the home of the only address. */
 #include "agent/forward/membership.h"
 #include "tests/unit/forward/forward_test.h"
 
@@ -642,6 +642,66 @@ START_TEST(v16_a_reload_changes_a_period_that_is_running)
 }
 END_TEST
 
+/* Publishes the roster without one host, which may go on answering pings. */
+static void unlist(size_t index)
+{
+    struct glbp_roster table = roster;
+    table.n--;
+    memmove(&table.hosts[index], &table.hosts[index + 1], (table.n - index) * sizeof(*table.hosts));
+    publish(&table);
+}
+
+START_TEST(v17_the_successor_tickles_once_the_forwarder_of_an_unlisted_host_has_stopped)
+{
+    unlist(0);
+    ck_assert_uint_eq(plan.ring.size, 2);
+    ck_assert_uint_eq(run_ticks(1000, BOTH), 0);
+    forwarders_run = false;
+    ck_assert_uint_eq(run_ticks(28, BOTH), 0);
+    ck_assert_uint_eq(run_ticks(1, BOTH), 1);
+    ck_assert_uint_eq(run_ticks(1000, BOTH), 2);
+}
+END_TEST
+
+START_TEST(v17_no_tickles_for_a_host_that_is_listed_again)
+{
+    unlist(0);
+    publish(&roster);
+    forwarders_run = false;
+    ck_assert_uint_eq(run_ticks(1000, BOTH), 0);
+}
+END_TEST
+
+START_TEST(v17_only_the_successor_in_the_ring_tickles)
+{
+    forwarders_run = false;
+    unlist(2);
+    ck_assert_uint_eq(run_ticks(1000, BOTH), 0);
+    lose(0);
+    ck_assert_uint_eq(run_ticks(1000, BOTH), 0);
+    unlist(2);
+    ck_assert_uint_eq(run_ticks(1000, BOTH), 3);
+}
+END_TEST
+
+START_TEST(v17_no_tickles_for_a_host_that_filters_pings)
+{
+    run_ticks(2 * GLBP_FILTERED_TICKS, THIRD);
+    publish(&roster);
+    unlist(0);
+    ck_assert_uint_eq(run_ticks(1000, THIRD), 0);
+}
+END_TEST
+
+static void add_removal_tests(TCase *tcase)
+{
+    tcase_add_test(tcase,
+                   v17_the_successor_tickles_once_the_forwarder_of_an_unlisted_host_has_stopped);
+    tcase_add_test(tcase, v17_no_tickles_for_a_host_that_is_listed_again);
+    tcase_add_test(tcase, v17_only_the_successor_in_the_ring_tickles);
+    tcase_add_test(tcase, v17_no_tickles_for_a_host_that_filters_pings);
+}
+
 static void add_hang_tests(TCase *tcase)
 {
     tcase_add_test(
@@ -704,5 +764,6 @@ TCase *forward_membership_tests(void)
     tcase_add_test(tcase, v9_without_a_table_a_host_leaves_after_3_s_plus_hold_ms);
     tcase_add_test(tcase, v7_a_host_without_an_agent_owns_nothing);
     add_hang_tests(tcase);
+    add_removal_tests(tcase);
     return tcase;
 }
