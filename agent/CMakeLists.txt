@@ -2,6 +2,7 @@
 add_subdirectory(base)
 add_subdirectory(state)
 add_subdirectory(entry)
+add_subdirectory(handover)
 add_subdirectory(control)
 add_subdirectory(config)
 add_subdirectory(net)

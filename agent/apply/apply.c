@@ -3,11 +3,9 @@
 
 #include <errno.h>
 #include <poll.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/param.h>
-#include <sys/signalfd.h>
 #include <syslog.h>
 #include <unistd.h>
 
@@ -17,6 +15,7 @@
 #include "agent/base/random.h"
 #include "agent/cli/agent_client.h"
 #include "agent/cli/format.h"
+#include "agent/cli/signals.h"
 #include "agent/entry/report.h"
 
 #define REPORT_MS 1000
@@ -245,38 +244,15 @@ static void serve(struct runner *runner, int signal_fd)
     }
 }
 
-static void await_response(struct glbp_agent_client *agent)
-{
-    while (agent->waiting) {
-        struct pollfd fd = {.fd = agent->requests_fd, .events = POLLIN};
-        (void)poll(&fd, 1, REPORT_MS);
-        json_decref(glbp_agent_client_receive(agent, glbp_clock_mono_ms()));
-    }
-}
-
 /* Without this, the agent would warn about a runner that has crashed (rule E10). */
 static void sign_off(struct runner *runner)
 {
-    await_response(&runner->agent);
+    glbp_agent_client_discard_response(&runner->agent);
     runner->report.exiting = true;
     if (glbp_agent_client_is_connected(&runner->agent))
         send_report(runner, glbp_clock_mono_ms());
-    await_response(&runner->agent);
+    glbp_agent_client_discard_response(&runner->agent);
     glbp_log(LOG_NOTICE, "ENTRY", "runner %s exits; the entry stays as it is", runner->report.name);
-}
-
-static int watch_signals(void)
-{
-    sigset_t signals;
-    (void)signal(SIGPIPE, SIG_IGN);
-    (void)sigemptyset(&signals);
-    (void)sigaddset(&signals, SIGTERM);
-    (void)sigaddset(&signals, SIGINT);
-    struct sigaction hangup; /* ignored under nohup */
-    if (sigaction(SIGHUP, NULL, &hangup) == 0 && hangup.sa_handler != SIG_IGN)
-        (void)sigaddset(&signals, SIGHUP);
-    (void)pthread_sigmask(SIG_BLOCK, &signals, NULL);
-    return signalfd(-1, &signals, SFD_CLOEXEC);
 }
 
 static void init(struct runner *runner, const struct glbp_apply_options *options)
@@ -297,7 +273,7 @@ enum glbp_ctl_exit glbp_apply(const struct glbp_apply_options *options)
 {
     static struct runner runner; /* large, but mostly untouched */
     init(&runner, options);
-    int signal_fd = watch_signals();
+    int signal_fd = glbp_signals_watch();
     if (!glbp_apply_call_init(&runner.call, options) || signal_fd < 0 ||
         glbp_log_start(LOG_INFO, false) != 0) {
         fprintf(stderr, "glbpctl: apply cannot start: %s\n", strerror(errno));

@@ -5,5 +5,6 @@ add_library(glbp-cli STATIC
     format.c
     probes.c
     service.c
+    signals.c
 )
 target_link_libraries(glbp-cli PUBLIC glbp-config)

@@ -1,11 +1,13 @@
 #include "agent/cli/agent_client.h"
 
 #include <errno.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "agent/base/clock.h"
 #include "agent/base/json.h"
 
 #define RETRY_MS   200
@@ -109,4 +111,13 @@ json_t *glbp_agent_client_receive(struct glbp_agent_client *client, uint64_t now
     if (response == NULL)
         disconnect(client, EBADMSG, now_ms);
     return response;
+}
+
+void glbp_agent_client_discard_response(struct glbp_agent_client *client)
+{
+    while (client->waiting) {
+        struct pollfd fd = {.fd = client->requests_fd, .events = POLLIN};
+        (void)poll(&fd, 1, TIMEOUT_MS);
+        json_decref(glbp_agent_client_receive(client, glbp_clock_mono_ms()));
+    }
 }

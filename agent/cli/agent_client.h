@@ -1,4 +1,4 @@
-/* The client of the control socket for the forwarder and the runner. It never blocks, so a stalled
+/* The client of the control socket for the services of glbpctl. It never blocks, so a stalled
  * agent cannot delay ARP. One connection follows the events; the other carries one request at a
  * time. */
 #ifndef GLBP_CLI_AGENT_CLIENT_H
@@ -32,5 +32,8 @@ void glbp_agent_client_send(struct glbp_agent_client *client, json_t *request, u
 
 /* The response as a new reference, or NULL if there is none yet. Disconnects if it is late. */
 json_t *glbp_agent_client_receive(struct glbp_agent_client *client, uint64_t now_ms);
+
+/* For a service that exits: blocks until any response has come or is late, and drops it. */
+void glbp_agent_client_discard_response(struct glbp_agent_client *client);
 
 #endif

@@ -5,4 +5,4 @@ add_library(glbp-control STATIC
     ring.c
     socket.c
 )
-target_link_libraries(glbp-control PUBLIC glbp-entry)
+target_link_libraries(glbp-control PUBLIC glbp-entry glbp-handover)

@@ -278,6 +278,14 @@ void glbp_control_respond(struct glbp_control *control, uint64_t token, json_t *
     json_decref(result);
 }
 
+bool glbp_control_is_open(const struct glbp_control *control, uint64_t token)
+{
+    for (const struct glbp_connection *c = control->connections; c != NULL; c = c->next)
+        if (c->state != GLBP_CONNECTION_CLOSING && c->request.token == token)
+            return true;
+    return false;
+}
+
 void glbp_control_event(struct glbp_control *control, const char *line)
 {
     const char *copy = glbp_control_ring_add(&control->ring, line);

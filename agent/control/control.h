@@ -18,6 +18,7 @@
 
 #include "agent/base/holders.h"
 #include "agent/entry/report.h"
+#include "agent/handover/messages.h"
 #include "proto/event.h"
 
 #define GLBP_CONTROL_CONNECTIONS 32        /* further connections get an error */
@@ -45,6 +46,7 @@
     X(GLBP_CONTROL_FORGET, "forget", true, 0)                                                      \
     X(GLBP_CONTROL_FORWARD, "forward", false, 2)                                                   \
     X(GLBP_CONTROL_APPLY, "apply", false, 2)                                                       \
+    X(GLBP_CONTROL_HANDOVER, "handover", false, 0)                                                 \
     X(GLBP_CONTROL_EVICT, "evict", true, 0)                                                        \
     X(GLBP_CONTROL_PROBE, "probe", false, 0)                                                       \
     X(GLBP_CONTROL_RELOAD, "reload", true, 0)                                                      \
@@ -57,14 +59,15 @@ enum glbp_control_command { GLBP_CONTROL_COMMANDS(GLBP_CONTROL_ENUM) };
 /* A well-formed request. The callback must still check that the group exists. */
 struct glbp_control_request {
     enum glbp_control_command command;
-    char group[GLBP_GROUP_NAME_SIZE]; /* name, ID or ""; drain and undrain also take "all" */
-    char node[GLBP_NODE_SIZE];        /* for forget and evict */
-    bool weight_auto;                 /* for weight: the value was "auto" */
-    uint32_t weight;                  /* for weight: 0..GLBP_WEIGHT_MAX */
-    struct glbp_holders report;       /* for forward */
-    struct glbp_entry_report entry;   /* for apply */
-    uint64_t token;                   /* identifies the request to glbp_control_respond() */
-    uid_t uid;                        /* uid, gid and pid are the peer's (SO_PEERCRED) */
+    char group[GLBP_GROUP_NAME_SIZE];     /* name, ID or ""; drain and undrain also take "all" */
+    char node[GLBP_NODE_SIZE];            /* for forget and evict */
+    bool weight_auto;                     /* for weight: the value was "auto" */
+    uint32_t weight;                      /* for weight: 0..GLBP_WEIGHT_MAX */
+    struct glbp_holders report;           /* for forward */
+    struct glbp_entry_report entry;       /* for apply */
+    struct glbp_handover_report handover; /* for handover */
+    uint64_t token;                       /* identifies the request to glbp_control_respond() */
+    uid_t uid;                            /* uid, gid and pid are the peer's (SO_PEERCRED) */
     gid_t gid;
     pid_t pid;
 };
@@ -114,6 +117,9 @@ int glbp_control_new(uv_loop_t *loop, const struct glbp_control_options *options
  */
 void glbp_control_respond(struct glbp_control *control, uint64_t token, json_t *result,
                           const char *error);
+
+/* Whether the connection of that request is still open, and has sent no other since. */
+bool glbp_control_is_open(const struct glbp_control *control, uint64_t token);
 
 /*
  * Adds an event to the history for `glbpctl events` and sends it to subscribers. `line` is a JSON

@@ -114,11 +114,25 @@ static bool read_follow(const json_t *value, struct glbp_control_line *line, cha
     return true;
 }
 
+static bool takes_report(enum glbp_control_command command)
+{
+    return command == GLBP_CONTROL_FORWARD || command == GLBP_CONTROL_APPLY ||
+           command == GLBP_CONTROL_HANDOVER;
+}
+
+static bool decode_report(const json_t *value, struct glbp_control_request *request)
+{
+    if (request->command == GLBP_CONTROL_APPLY)
+        return glbp_entry_report_decode(value, &request->entry);
+    if (request->command == GLBP_CONTROL_HANDOVER)
+        return glbp_handover_report_decode(value, &request->handover);
+    return glbp_holders_decode(value, &request->report);
+}
+
 static bool read_report(const json_t *value, struct glbp_control_line *line, char *err)
 {
     struct glbp_control_request *request = &line->request;
-    if (request->command == GLBP_CONTROL_APPLY ? glbp_entry_report_decode(value, &request->entry)
-                                               : glbp_holders_decode(value, &request->report))
+    if (decode_report(value, request))
         return true;
     snprintf(err, GLBP_CONTROL_ERROR_SIZE, "%s needs a valid \"report\"",
              commands[request->command].word);
@@ -137,8 +151,7 @@ static bool read_field(const char *key, const json_t *value, struct glbp_control
         return read_weight(value, line, err);
     if (strcmp(key, "node") == 0 && takes_node(command))
         return read_node(value, line, err);
-    if (strcmp(key, "report") == 0 &&
-        (command == GLBP_CONTROL_FORWARD || command == GLBP_CONTROL_APPLY))
+    if (strcmp(key, "report") == 0 && takes_report(command))
         return true; /* read_object() decodes it */
     if (strcmp(key, "last") == 0 && command == GLBP_CONTROL_FOLLOW)
         return read_last(value, line, err);
@@ -171,8 +184,7 @@ static bool read_object(json_t *object, struct glbp_control_line *line, char *er
         snprintf(err, GLBP_CONTROL_ERROR_SIZE, "%s needs a \"group\"", word);
         return false;
     }
-    if (line->request.command == GLBP_CONTROL_FORWARD ||
-        line->request.command == GLBP_CONTROL_APPLY)
+    if (takes_report(line->request.command))
         return read_report(json_object_get(object, "report"), line, err);
     if (line->request.command == GLBP_CONTROL_WEIGHT && json_object_get(object, "weight") == NULL) {
         snprintf(err, GLBP_CONTROL_ERROR_SIZE, "weight needs a \"weight\"");

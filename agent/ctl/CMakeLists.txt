@@ -3,14 +3,16 @@ add_library(glbp-ctl STATIC
     entries.c
     evict.c
     genkey.c
+    handover.c
     help.c
+    nginx.c
     notify.c
     show.c
     show_status.c
     top.c
     wait.c
 )
-target_link_libraries(glbp-ctl PUBLIC glbp-apply glbp-doctor)
+target_link_libraries(glbp-ctl PUBLIC glbp-apply glbp-doctor glbp-handover)
 
 add_executable(glbpctl main.c)
 target_link_libraries(glbpctl PRIVATE glbp-ctl)

@@ -13,6 +13,7 @@
 #include "agent/config/config.h"
 #include "agent/ctl/evict.h"
 #include "agent/ctl/genkey.h"
+#include "agent/ctl/handover.h"
 #include "agent/ctl/notify.h"
 #include "agent/ctl/show.h"
 #include "agent/ctl/top.h"
@@ -249,6 +250,12 @@ static enum glbp_ctl_exit run_forward(const struct glbp_ctl_arguments *arguments
     return codes[glbp_forward_run(path, arguments->socket_given ? arguments->socket : NULL)];
 }
 
+static enum glbp_ctl_exit run_handover(const struct glbp_ctl_arguments *arguments)
+{
+    const char *pid_file = arguments->pid_file != NULL ? arguments->pid_file : GLBP_NGINX_PID_FILE;
+    return glbp_ctl_handover(arguments->socket, pid_file);
+}
+
 static enum glbp_ctl_exit run_top(const struct glbp_ctl_arguments *arguments)
 {
     return glbp_top(arguments->socket, show_on_stdout().colour);
@@ -294,7 +301,7 @@ static const struct glbp_ctl_command commands[] = {
     {"weight", 2, 2, "", run_weight},    {"resign", 1, 1, "", run_group},
     {"forget", 1, 1, "", run_forget},    {"evict", 1, 1, "", run_evict},
     {"reload", 0, 0, "", run_reload},    {"check-config", 1, 1, "", run_check_config},
-    {"version", 0, 0, "", run_version},
+    {"version", 0, 0, "", run_version},  {"handover", 0, 0, "p", run_handover},
 };
 
 const struct glbp_ctl_command *glbp_ctl_find_command(const char *name)

@@ -18,7 +18,7 @@ void glbp_ctl_show_entries(FILE *out, const json_t *group)
     }
 }
 
-static bool has_gateway_in_rotation(const json_t *group)
+bool glbp_ctl_has_gateway_in_rotation(const json_t *group)
 {
     const json_t *gateway;
     size_t i;
@@ -42,7 +42,7 @@ static const char *reason_of(const json_t *entry)
 bool glbp_ctl_entries_block_drain(const json_t *group, char *ret_why, size_t size)
 {
     /* If all gateways are down, the entry has nowhere to go, and a deploy may be the cure. */
-    if (!has_gateway_in_rotation(group))
+    if (!glbp_ctl_has_gateway_in_rotation(group))
         return false;
     const json_t *entry;
     size_t i;

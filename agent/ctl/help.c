@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "agent/base/paths.h"
+#include "agent/ctl/handover.h"
 
 #define USAGE_WIDTH 27 /* of the list's first column */
 #define GUESSES_MAX 2
@@ -123,6 +124,14 @@ static const struct form forms[] = {
      .example = "  systemctl stop glbpd-forward && glbpctl forward --cleanup\n"},
     {.usage = "forward --cleanup",
      .summary = "remove its routes and rules, and restore the ARP settings"},
+    {.usage = "handover [--pid-file FILE]",
+     .guesses = {"nginx"},
+     .summary = "reload nginx when this gateway leaves the rotation",
+     .details = "Reloads nginx when this host's gateway fails or is drained while another is in\n"
+                "rotation. Open pages then move to other hosts, and repeat no request. It needs\n"
+                "CAP_KILL, and is normally started by the glbpd-handover service. FILE is nginx's\n"
+                "PID file, by default " GLBP_NGINX_PID_FILE ".\n",
+     .example = "  glbpctl handover --pid-file /usr/local/nginx/logs/nginx.pid\n"},
     {.usage =
          "apply GROUP (--one LABEL | --all LABEL | --self) [--turn 10] [--every 60] [--ttl 0]\n"
          "      PROGRAM [ARG...]",

@@ -181,7 +181,8 @@ struct summary {
     uint64_t silence_ms; /* the longest time since a live member was last known to be alive */
     size_t alive;        /* members */
     bool minority, unverified;
-    bool in_entry; /* an entry may lead to this host */
+    bool in_entry;  /* an entry may lead to this host */
+    bool has_pages; /* nginx has yet to move them to other hosts (rule H7) */
 };
 
 static struct summary summarize(const json_t *status, const char *word)
@@ -199,6 +200,8 @@ static struct summary summarize(const json_t *status, const char *word)
         sum.ttl_ms = MAX(sum.ttl_ms, glbp_ctl_entries_ttl_ms(group));
         char why[GLBP_WAIT_WHY_SIZE];
         sum.in_entry |= glbp_ctl_entries_block_drain(group, why, sizeof(why));
+        sum.has_pages |=
+            glbp_fmt_yes(group, "handover_pending") && glbp_ctl_has_gateway_in_rotation(group);
         sum.hold_ms = MAX(sum.hold_ms, (uint64_t)glbp_fmt_number(group, "hold_ms"));
         sum.minority |= glbp_fmt_yes(group, "minority");
         struct probes probes = count_probes(group, glbp_fmt_text(status, "node"));
@@ -255,6 +258,18 @@ static bool is_interrupted(struct glbp_wait *wait, enum condition condition,
     return sum->alive < wait->alive;
 }
 
+static void explain_handover(struct glbp_wait *wait, const json_t *status)
+{
+    const json_t *handover = json_object_get(status, "handover");
+    const char *advice = "see glbpctl doctor, or stop glbpd-handover to proceed without it";
+    if (glbp_fmt_is(handover, "state", "failed"))
+        advice = "run nginx -t, correct what it reports, and run nginx -s reload";
+    else if (glbp_fmt_is(handover, "state", "lost"))
+        advice = "run systemctl restart glbpd-handover, or restart the agent to forget it";
+    snprintf(wait->why, sizeof(wait->why),
+             "nginx has not reloaded, so open pages may still use this host; %s", advice);
+}
+
 bool glbp_wait_step(struct glbp_wait *wait, const json_t *status, uint64_t now_ms)
 {
     enum condition condition = evaluate(status, wait->group, wait->drained, wait->why);
@@ -275,11 +290,17 @@ bool glbp_wait_step(struct glbp_wait *wait, const json_t *status, uint64_t now_m
     wait->minority = sum.minority;
     name_unreachable(wait, status);
     wait->unverified = wait->drained && sum.unverified;
+    wait->awaits_reload = false;
     if (condition != MET)
         return false;
     wait->agreed_ms = now_ms;
     /* A host that died just now still counts as alive, so each must be heard from after the end. */
-    return wait->holding && now_ms >= wait->until_ms + sum.silence_ms;
+    if (!wait->holding || now_ms < wait->until_ms + sum.silence_ms)
+        return false;
+    wait->awaits_reload = wait->drained && sum.has_pages;
+    if (wait->awaits_reload)
+        explain_handover(wait, status);
+    return !wait->awaits_reload;
 }
 
 /* The agents that are known to have the new pool. */
@@ -316,6 +337,12 @@ static void print_progress(const struct glbp_wait *wait, uint64_t now_ms)
     fflush(stdout);
 }
 
+static void print_reason(const struct glbp_wait *wait)
+{
+    printf("waiting: %s\n", wait->why);
+    fflush(stdout);
+}
+
 static void print_long_ttl(const struct glbp_wait *wait, unsigned limit_s)
 {
     printf("an entry has a TTL of %" PRIu64 " s, so this will take longer than the limit of %u s\n",
@@ -327,7 +354,7 @@ enum glbp_ctl_exit glbp_wait(const char *socket, const char *group, bool drained
 {
     uint64_t begun_ms = glbp_clock_mono_ms();
     struct glbp_wait wait = {.group = group, .drained = drained};
-    bool explained = false;
+    bool explained = false, reload_explained = false;
     for (;; usleep(POLL_US)) {
         json_t *status = NULL;
         enum glbp_ctl_exit result =
@@ -348,11 +375,15 @@ enum glbp_ctl_exit glbp_wait(const char *socket, const char *group, bool drained
             print_progress(&wait, now_ms);
         explained |= wait.holding;
         if (!explained && now_ms - begun_ms >= EXPLAIN_MS) {
-            printf("waiting: %s\n", wait.why);
-            fflush(stdout);
+            print_reason(&wait);
             explained = true;
         }
-        if (!wait.holding && now_ms >= MAX(begun_ms, wait.expired_ms) + 1000ULL * limit_s) {
+        if (!reload_explained && wait.awaits_reload && now_ms - wait.until_ms >= EXPLAIN_MS) {
+            print_reason(&wait);
+            reload_explained = true;
+        }
+        bool is_blocked = !wait.holding || wait.awaits_reload;
+        if (is_blocked && now_ms >= MAX(begun_ms, wait.expired_ms) + 1000ULL * limit_s) {
             fprintf(stderr, "glbpctl: timed out after %u s: %s; the %s stays in effect\n", limit_s,
                     wait.why, drained ? "drain" : "undrain");
             return GLBP_CTL_REFUSED;

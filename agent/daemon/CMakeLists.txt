@@ -8,6 +8,7 @@ add_library(glbp-daemon STATIC
     entries.c
     forwarder.c
     forwarder_input.c
+    handover.c
     input.c
     listeners.c
     output.c

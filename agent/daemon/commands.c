@@ -82,8 +82,10 @@ static int command_group(struct glbp_agent *agent, struct glbp_agent_group *grou
     const struct glbp_group_config *config = glbp_group_config(group->group);
     struct glbp_group_status before;
     glbp_group_status(group->group, &before);
-    if (command == GLBP_CMD_DRAIN)
+    if (command == GLBP_CMD_DRAIN) {
         glbp_agent_entries_note_drain(agent, group);
+        glbp_handover_note_drain(&group->handover);
+    }
     if (command == GLBP_CMD_UNDRAIN)
         rerun_checks(agent, group);
     int result = glbp_agent_step(agent, group, &input);
@@ -228,6 +230,8 @@ int glbp_agent_command(void *ctx, const struct glbp_control_request *req, json_t
         return glbp_agent_forwarder_report(agent, req, ret_result, err, errcap);
     case GLBP_CONTROL_APPLY:
         return glbp_agent_entry_report(agent, req, ret_result, err, errcap);
+    case GLBP_CONTROL_HANDOVER:
+        return glbp_agent_handover_report(agent, req, ret_result);
     case GLBP_CONTROL_EVICT:
         return evict(agent, req->node, err, errcap);
     case GLBP_CONTROL_PROBE:

@@ -75,6 +75,7 @@ void glbp_agent_facts(struct glbp_agent *agent, struct glbp_now now, struct glbp
         .state_error = state_file.error != 0 ? strerror(state_file.error) : NULL,
         .probe_failed_ms = agent->probe_failed_ms,
         .runners = &agent->runners,
+        .handover = &agent->handover.link,
         .forwarder_due = now.mono_ms >= agent->started_ms + GLBP_REPORT_TTL_MS,
     };
     for (size_t i = 0; i < agent->groups_n; i++)

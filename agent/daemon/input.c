@@ -147,6 +147,7 @@ static void end_if_done(struct glbp_agent *agent)
 void glbp_agent_on_pass(uv_prepare_t *prepare)
 {
     struct glbp_agent *agent = prepare->data;
+    glbp_agent_handover_update(agent);
     if (agent->peers_stale || glbp_clock_mono_ms() >= agent->newcomers_until_ms) {
         agent->peers_stale = false;
         glbp_agent_learn_peers(agent);

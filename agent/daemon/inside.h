@@ -16,6 +16,7 @@
 #include "agent/daemon/record.h"
 #include "agent/diagnose/diagnose.h"
 #include "agent/entry/registry.h"
+#include "agent/handover/stage.h"
 #include "agent/net/net.h"
 #include "agent/state/state.h"
 #include "proto/core.h"
@@ -46,6 +47,8 @@ struct glbp_agent_group {
         struct glbp_holders holders; /* the last report */
         uint64_t until_ms;           /* when that report expires */
     } forwarder;
+    struct glbp_handover handover;
+    enum glbp_handover_promise promise; /* as the group last got it */
 };
 
 struct glbp_reload_waiters {
@@ -130,6 +133,11 @@ struct glbp_agent {
     bool restart_due;              /* the last reload had changes that need a restart */
 
     struct glbp_runners runners; /* of glbpctl apply */
+    struct {
+        struct glbp_handover_link link;
+        uint64_t token;        /* of the control request with the last report */
+        uint64_t last_request; /* of any group */
+    } handover;
 
     struct glbp_reload reload;
     struct {
@@ -242,6 +250,14 @@ int glbp_agent_entry_report(struct glbp_agent *agent, const struct glbp_control_
                             json_t **ret_result, char *err, size_t errcap);
 /* Call this for each drain command. */
 void glbp_agent_entries_note_drain(struct glbp_agent *agent, struct glbp_agent_group *group);
+
+/* ---- handover.c ---- */
+/* Follows the pool and the service. Call it after each pass of the loop. */
+void glbp_agent_handover_update(struct glbp_agent *agent);
+/* The control command "handover": stores the report, and responds with the request. */
+int glbp_agent_handover_report(struct glbp_agent *agent, const struct glbp_control_request *req,
+                               json_t **ret_result);
+bool glbp_agent_handover_is_connected(const struct glbp_agent *agent);
 
 /* ---- forwarder.c ---- */
 #define GLBP_REPORT_TTL_MS 4000

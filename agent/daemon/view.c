@@ -241,11 +241,13 @@ void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret)
             .url_mismatches = group->url_mismatches,
             .holders = glbp_agent_forwarder_holders(group),
             .history = &group->history,
+            .handover_pending = glbp_handover_is_pending(&group->handover, &agent->handover.link),
         };
     }
     ret->groups_n = agent->groups_n;
     ret->groups = agent->group_views;
     ret->runners = &agent->runners;
+    ret->handover = &agent->handover.link;
     struct glbp_net_counters net = {0};
     if (agent->net != NULL) /* the first view is built before the UDP socket exists */
         glbp_net_counters(agent->net, &net);

@@ -7,6 +7,7 @@ add_library(glbp-diagnose STATIC
     entries.c
     facts.c
     forwarder.c
+    handover.c
     history.c
     host.c
     names.c
@@ -15,4 +16,4 @@ add_library(glbp-diagnose STATIC
     problems.c
     rejections.c
 )
-target_link_libraries(glbp-diagnose PUBLIC glbp-entry glbp-config)
+target_link_libraries(glbp-diagnose PUBLIC glbp-entry glbp-handover glbp-config)

@@ -25,5 +25,6 @@ void glbp_diagnose(const struct glbp_facts *facts, struct glbp_host_history *his
         glbp_diagnose_forwarder(facts, group, list);
         glbp_diagnose_entries(facts, group, list);
     }
+    glbp_diagnose_handover(facts, list);
     glbp_conditions_finish(list);
 }

@@ -7,6 +7,7 @@
 #include "agent/base/holders.h"
 #include "agent/config/config.h"
 #include "agent/entry/registry.h"
+#include "agent/handover/link.h"
 
 #define GLBP_SILENT_PEERS     64 /* that are examined */
 #define GLBP_MISSING_PEERS    8  /* of them, reported at one time */
@@ -102,7 +103,8 @@ struct glbp_facts {
     uint64_t probe_failed_ms; /* when a probe last failed on this host's side */
     bool forwarder_due;       /* the agent has run long enough for a forwarder to report */
 
-    const struct glbp_runners *runners; /* of glbpctl apply; may be NULL */
+    const struct glbp_runners *runners;        /* of glbpctl apply; may be NULL */
+    const struct glbp_handover_link *handover; /* may be NULL */
 };
 
 /* The member of that name, or NULL. */

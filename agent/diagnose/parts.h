@@ -65,6 +65,9 @@ void glbp_diagnose_pool(const struct glbp_group_facts *group, struct glbp_now no
 void glbp_diagnose_entries(const struct glbp_facts *facts, const struct glbp_group_facts *group,
                            struct glbp_conditions *list);
 
+/* ---- handover.c ---- */
+void glbp_diagnose_handover(const struct glbp_facts *facts, struct glbp_conditions *list);
+
 /* ---- forwarder.c ---- */
 void glbp_diagnose_forwarder(const struct glbp_facts *facts, const struct glbp_group_facts *group,
                              struct glbp_conditions *list);

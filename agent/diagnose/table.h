@@ -308,6 +308,28 @@
     X(GLBP_COND_WEIGHT_ZERO, "weight_zero", "WEIGHT", NOTICE, FINDING, \
       "the weight was set to 0 manually", \
       "clear that with glbpctl weight %g auto") \
+    /* ---- handover.c ---- */ \
+    X(GLBP_COND_HANDOVER_LOST, "handover_lost", "HANDOVER", WARNING, LOGGED, \
+      "the handover service has died or hangs, so a failing gateway can apply POSTs twice", \
+      "run systemctl restart glbpd-handover, or restart the agent to forget the service") \
+    X(GLBP_COND_HANDOVER_FAILING, "handover_failing", "HANDOVER", WARNING, LOGGED, \
+      "nginx did not reload, so a failing gateway can apply POSTs twice", \
+      "run nginx -t, correct what it or nginx's error log reports, and run nginx -s reload") \
+    V(GLBP_VARIANT_NGINX_INACCESSIBLE, \
+      "the handover service cannot reload nginx (%q)", \
+      "let it read the PID file, and run it with CAP_KILL, as glbpd-handover.service does") \
+    V(GLBP_VARIANT_NGINX_ABSENT, \
+      "the handover service finds no nginx (%q)", \
+      "start nginx; if it runs, write HANDOVER=\"--pid-file PATH\" to /etc/glbpd/handover.conf " \
+      "and restart glbpd-handover; on a host without nginx, disable that service") \
+    X(GLBP_COND_OLD_WORKERS, "old_workers", "HANDOVER", WARNING, LOGGED, \
+      "long connections keep old workers of nginx alive, and the handover will soon stop " \
+      "reloading it", \
+      "set worker_shutdown_timeout 10m in nginx.conf, then drain this host and restart nginx") \
+    V(GLBP_VARIANT_TOO_MANY_WORKERS, \
+      "nginx has so many old workers that only a drain reloads it, so a failing gateway can " \
+      "apply POSTs twice", \
+      SAME) \
     /* ---- entries.c ---- */ \
     X(GLBP_COND_ENTRY_LOST, "entry_lost", "ENTRY", WARNING, LOGGED, \
       "the runner of entry %s has died or hangs", \

@@ -74,6 +74,7 @@ static struct glbp_runner *add_runner(struct glbp_runners *runners, const char *
     if (runners->n == GLBP_RUNNERS_MAX)
         return NULL;
     struct glbp_runner *runner = &runners->items[runners->n];
+    runner->vacated = false;
     (void)snprintf(runner->name, sizeof(runner->name), "%s", name);
     for (char number = '2'; is_name_taken(runners, runner->name); number++)
         (void)snprintf(runner->name, sizeof(runner->name), "%s.%c", name, number);
@@ -102,9 +103,23 @@ bool glbp_runners_update(struct glbp_runners *runners, uint32_t group_id,
     runner->report = *report;
     runner->obstacle = view->obstacle;
     memcpy(runner->shared, view->shared, sizeof(runner->shared));
+    if (!runner->vacated)
+        runner->cached_until_ms = now_ms + 1000ULL * report->ttl_s;
     runner->vacated = view->obstacle == GLBP_OBSTACLE_NONE && !view->in_rotation &&
                       report->vacated_for == view->drain;
     return true;
+}
+
+bool glbp_runners_may_be_cached(const struct glbp_runners *runners, uint32_t group_id,
+                                uint64_t now_ms)
+{
+    for (size_t i = 0; i < runners->n; i++) {
+        const struct glbp_runner *runner = &runners->items[i];
+        if (runner->group_id == group_id && runner->report.ttl_s > 0 &&
+            (!runner->vacated || now_ms < runner->cached_until_ms))
+            return true;
+    }
+    return false;
 }
 
 void glbp_runners_note_drain(struct glbp_runners *runners, uint32_t group_id)

@@ -19,6 +19,7 @@ struct glbp_runner {
     char shared[GLBP_VALUE_SIZE];
 
     bool vacated; /* a read since the last drain has found that the entry avoids this host */
+    uint64_t cached_until_ms; /* until when clients may have cached this host, once vacated */
 };
 
 /* A zeroed registry is empty. */
@@ -41,6 +42,10 @@ void glbp_runners_note_drain(struct glbp_runners *runners, uint32_t group_id);
 /* The agent could read no reports from `begun_ms` until now. Each runner that was not lost by then
  * gets a full timeout again. */
 void glbp_runners_note_stall(struct glbp_runners *runners, uint64_t begun_ms, uint64_t now_ms);
+
+/* Whether an entry of the group that has a TTL may still lead clients to this host. */
+bool glbp_runners_may_be_cached(const struct glbp_runners *runners, uint32_t group_id,
+                                uint64_t now_ms);
 
 /* Whether the runner has stopped reporting without being told to exit. */
 bool glbp_runner_is_lost(const struct glbp_runner *runner, uint64_t now_ms);

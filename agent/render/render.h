@@ -23,6 +23,7 @@ struct glbp_group_view {
     uint64_t url_mismatches;            /* deprecated */
     const struct glbp_holders *holders; /* NULL: no forwarder is running */
     const struct glbp_history *history; /* may be NULL */
+    bool handover_pending;              /* pages may stay here until nginx has reloaded */
 };
 
 /* Counters of the agent as a whole, since startup. Each group has its own as well. */
@@ -67,7 +68,8 @@ struct glbp_view {
     const struct glbp_missing_peer *missing;
     size_t groups_n;
     const struct glbp_group_view *groups;
-    const struct glbp_runners *runners; /* of glbpctl apply; may be NULL */
+    const struct glbp_runners *runners;        /* of glbpctl apply; may be NULL */
+    const struct glbp_handover_link *handover; /* may be NULL */
     struct glbp_agent_counters counters;
     struct glbp_http_counters http;
 };

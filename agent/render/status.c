@@ -288,6 +288,11 @@ static void add_state(struct glbp_fields *fields, const struct glbp_view *view,
                      number_or_null(status->commands.has_weight, status->commands.weight));
 }
 
+static bool has_handover(const struct glbp_view *view)
+{
+    return view->handover != NULL && view->handover->presence != GLBP_HANDOVER_UNUSED;
+}
+
 static json_t *render_group(const struct glbp_view *view, const struct glbp_group_view *group_view)
 {
     const struct glbp_group *group = group_view->group;
@@ -326,6 +331,8 @@ static json_t *render_group(const struct glbp_view *view, const struct glbp_grou
     glbp_deprecated_group(&fields, group_view);
     glbp_render_address_status(&fields, group_view);
     glbp_render_entry_status(&fields, view, glbp_group_config(group)->id);
+    if (has_handover(view))
+        glbp_fields_bool(&fields, "handover_pending", group_view->handover_pending);
     return glbp_fields_done(&fields);
 }
 
@@ -445,6 +452,17 @@ static json_t *render_location(const struct glbp_location *location)
     return glbp_fields_done(&fields);
 }
 
+static json_t *render_handover(const struct glbp_view *view)
+{
+    if (!has_handover(view))
+        return json_null();
+    struct glbp_fields fields;
+    glbp_fields_init(&fields);
+    glbp_fields_text(&fields, "state", glbp_handover_link_state_name(view->handover));
+    glbp_fields_uint(&fields, "old_workers", view->handover->report.old_workers);
+    return glbp_fields_done(&fields);
+}
+
 json_t *glbp_render_ready(const struct glbp_view *view)
 {
     struct glbp_fields fields;
@@ -477,6 +495,7 @@ json_t *glbp_render_status(const struct glbp_view *view)
     glbp_fields_json(&fields, "http", render_http(view));
     glbp_fields_json(&fields, "missing_peers", render_missing_peers(view));
     glbp_fields_json(&fields, "conditions", render_conditions(view->conditions));
+    glbp_fields_json(&fields, "handover", render_handover(view));
     if (view->config_file != NULL)
         glbp_fields_json(&fields, "config_file", render_location(view->config_file));
     return glbp_fields_done(&fields);

@@ -14,22 +14,23 @@ const MUST_NOT = [
 ];
 // What each folder of agent/ may include, besides itself and base/. ARCHITECTURE.md has this table.
 const AGENT_MAY_INCLUDE = {
-  daemon: ['entry', 'http', 'responder', 'snapshot', 'render', 'diagnose', 'check', 'net', 'forward', 'config', 'control', 'state'],
-  ctl: ['apply', 'doctor', 'forward', 'cli', 'config'],
+  daemon: ['entry', 'handover', 'http', 'responder', 'snapshot', 'render', 'diagnose', 'check', 'net', 'forward', 'config', 'control', 'state'],
+  ctl: ['apply', 'doctor', 'forward', 'handover', 'cli', 'config'],
   apply: ['entry', 'cli'],
   doctor: ['forward', 'cli', 'config'],
   http: ['snapshot', 'render', 'config'],
   responder: ['snapshot', 'render', 'config'],
   snapshot: ['render', 'config'],
-  render: ['entry', 'diagnose', 'config'],
-  diagnose: ['entry', 'config'],
+  render: ['entry', 'handover', 'diagnose', 'config'],
+  diagnose: ['entry', 'handover', 'config'],
   check: ['config'],
   net: ['config'],
   forward: ['cli', 'config'],
   cli: ['config'],
   config: [],
-  control: ['entry'],
+  control: ['entry', 'handover'],
   entry: [],
+  handover: [],
   state: [],
   base: [],
 };

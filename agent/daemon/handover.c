@@ -1,0 +1,107 @@
+/* Feeds agent/handover: takes the reports of glbpctl handover, and responds with requests. */
+#include <sys/param.h>
+#include <syslog.h>
+
+#include "agent/base/clock.h"
+#include "agent/daemon/inside.h"
+
+bool glbp_agent_handover_is_connected(const struct glbp_agent *agent)
+{
+    return agent->handover.link.presence == GLBP_HANDOVER_CONNECTED;
+}
+
+/* The event also makes the service ask for the request at once. */
+static void record_stage(struct glbp_agent *agent, const struct glbp_agent_group *group)
+{
+    bool is_done = group->handover.stage == GLBP_STAGE_DONE;
+    const struct glbp_note note = {
+        .severity = LOG_NOTICE,
+        .mnemonic = "HANDOVER",
+        .event = is_done ? "handover_done" : "handover",
+        .text = is_done ? "nginx has reloaded, so open pages move to other hosts"
+                        : "the gateway has left the rotation; asking nginx to reload"};
+    glbp_record_note(agent, group, glbp_record_subject(group, "handover", ""), &note);
+}
+
+/* Only forwarders need the promise. It would make an entry wait after a crash (rule E11). */
+static void update_promise(struct glbp_agent *agent, struct glbp_agent_group *group)
+{
+    enum glbp_handover_promise promise =
+        group->section->addresses.n > 0
+            ? glbp_handover_promise(&group->handover, &agent->handover.link)
+            : GLBP_PROMISE_NONE;
+    if (promise == group->promise)
+        return;
+    group->promise = promise;
+    struct glbp_input input = {.kind = GLBP_IN_HANDOVER, .as.promise = promise};
+    (void)glbp_agent_step(agent, group, &input);
+}
+
+static void update_group(struct glbp_agent *agent, struct glbp_agent_group *group, uint64_t now_ms)
+{
+    const struct glbp_table *table = glbp_group_table(group->group);
+    uint64_t confirmed_ms = glbp_group_confirmed_ms(group->group);
+    bool is_current = confirmed_ms != 0 && now_ms <= confirmed_ms + table->head.hold_ms;
+    struct glbp_group_status status;
+    glbp_group_status(group->group, &status);
+    const struct glbp_handover_facts facts = {
+        .table = is_current ? table : NULL,
+        .node = agent->config->node,
+        .report = &status.report,
+        .holders = glbp_agent_forwarder_holders(group),
+        .cached = glbp_runners_may_be_cached(&agent->runners, glbp_group_config(group->group)->id,
+                                             now_ms),
+        .link = &agent->handover.link,
+        /* The clock keeps the numbers growing when the agent restarts. */
+        .next_request = MAX(now_ms, agent->handover.last_request + 1),
+    };
+    const struct glbp_handover before = group->handover;
+    glbp_handover_update(&group->handover, &facts);
+    agent->handover.last_request =
+        MAX(agent->handover.last_request, group->handover.request.number);
+    bool has_progressed =
+        group->handover.request.number != before.request.number ||
+        (group->handover.stage == GLBP_STAGE_DONE && before.stage != GLBP_STAGE_DONE);
+    if (has_progressed && glbp_agent_handover_is_connected(agent))
+        record_stage(agent, group);
+    update_promise(agent, group);
+}
+
+void glbp_agent_handover_update(struct glbp_agent *agent)
+{
+    if (agent->stopping || agent->control == NULL)
+        return;
+    uint64_t now_ms = glbp_clock_mono_ms();
+    glbp_handover_link_watch(&agent->handover.link,
+                             glbp_control_is_open(agent->control, agent->handover.token), now_ms);
+    for (size_t i = 0; i < agent->groups_n; i++)
+        update_group(agent, &agent->groups[i], now_ms);
+}
+
+/* One reload serves all groups. */
+static struct glbp_handover_request merge_requests(const struct glbp_agent *agent)
+{
+    struct glbp_handover_request merged = {.number = 0};
+    for (size_t i = 0; i < agent->groups_n; i++) {
+        const struct glbp_handover *handover = &agent->groups[i].handover;
+        if (handover->stage != GLBP_STAGE_DUE)
+            continue;
+        merged.number = MAX(merged.number, handover->request.number);
+        merged.for_drain |= handover->request.for_drain;
+    }
+    return merged;
+}
+
+int glbp_agent_handover_report(struct glbp_agent *agent, const struct glbp_control_request *req,
+                               json_t **ret_result)
+{
+    bool has_changed = req->handover.state != agent->handover.link.report.state;
+    agent->handover.token = req->token;
+    glbp_handover_link_take(&agent->handover.link, &req->handover, glbp_clock_mono_ms());
+    glbp_agent_handover_update(agent);
+    if (has_changed)
+        glbp_agent_diagnose(agent);
+    struct glbp_handover_request request = merge_requests(agent);
+    *ret_result = glbp_handover_request_encode(&request);
+    return 0;
+}

@@ -1,0 +1,107 @@
+#include "agent/handover/stage.h"
+
+#include <string.h>
+
+#include "proto/group/pool.h"
+
+/* Where a page goes when nginx closes its connection. */
+enum destination {
+    GOES_UNKNOWN,
+    GOES_HERE,      /* the gateway is in rotation */
+    GOES_BACK,      /* it is not, but new connections still come to this host */
+    GOES_ELSEWHERE, /* to a gateway in rotation */
+};
+
+/* Rule H1. A leader also lists a healthy gateway as down, such as after a pause of its link or a
+ * restart of its agent, so the table alone is no reason to reload. */
+static bool has_withdrawn(const struct glbp_report *report)
+{
+    if (glbp_has_flag(report, GLBP_FLAG_DRAINING))
+        return true;
+    return !glbp_has_flag(report, GLBP_FLAG_UNCHECKED) &&
+           (!glbp_has_flag(report, GLBP_FLAG_HEALTHY) || report->weight == 0);
+}
+
+/* Rule H1. The forwarder needs a moment to follow the table. A page that came back in that moment
+ * would reach a new worker, and stay. */
+static bool takes_connections(const struct glbp_holders *holders)
+{
+    for (size_t i = 0; holders != NULL && i < holders->n; i++)
+        if (holders->items[i].local)
+            return true;
+    for (size_t i = 0; holders != NULL && i < holders->hosts_n; i++)
+        if (holders->hosts[i].local && holders->hosts[i].buckets > 0)
+            return true;
+    return false;
+}
+
+static enum destination find_destination(const struct glbp_handover_facts *facts)
+{
+    if (facts->table == NULL)
+        return GOES_UNKNOWN;
+    bool has_other = false;
+    for (size_t i = 0; i < facts->table->n; i++) {
+        const struct glbp_gateway *gateway = &facts->table->gateways[i];
+        if (glbp_pool_weight(facts->table, gateway) == 0)
+            continue;
+        if (strcmp(gateway->node, facts->node) == 0)
+            return GOES_HERE;
+        has_other = true;
+    }
+    if (!has_other || takes_connections(facts->holders))
+        return GOES_BACK;
+    return has_withdrawn(facts->report) ? GOES_ELSEWHERE : GOES_UNKNOWN;
+}
+
+static bool needs_reload(const struct glbp_handover *handover, bool cached)
+{
+    return handover->stage == GLBP_STAGE_SERVING ||
+           (handover->stage != GLBP_STAGE_IDLE && handover->repeats && !cached);
+}
+
+void glbp_handover_update(struct glbp_handover *handover, const struct glbp_handover_facts *facts)
+{
+    enum destination destination = find_destination(facts);
+    /* Rule H2: pages may come back, so an earlier reload is void. */
+    if (destination == GOES_HERE ||
+        (destination == GOES_BACK && handover->stage != GLBP_STAGE_IDLE))
+        handover->stage = GLBP_STAGE_SERVING;
+    if (destination == GOES_ELSEWHERE && glbp_handover_link_lacks_nginx(facts->link))
+        handover->stage = GLBP_STAGE_IDLE;
+    if (destination == GOES_ELSEWHERE && needs_reload(handover, facts->cached)) {
+        handover->stage = GLBP_STAGE_DUE;
+        handover->request.number = facts->next_request;
+        handover->repeats = facts->cached;
+    }
+    handover->request.for_drain = glbp_has_flag(facts->report, GLBP_FLAG_DRAINING);
+    if (handover->stage == GLBP_STAGE_DUE &&
+        facts->link->report.confirmed >= handover->request.number)
+        handover->stage = GLBP_STAGE_DONE;
+}
+
+/* Rule H7. After an agent's restart nothing is known of the pages, and a failed reload deserves
+ * another try. */
+void glbp_handover_note_drain(struct glbp_handover *handover)
+{
+    if (handover->stage != GLBP_STAGE_DONE)
+        handover->stage = GLBP_STAGE_SERVING;
+}
+
+enum glbp_handover_promise glbp_handover_promise(const struct glbp_handover *handover,
+                                                 const struct glbp_handover_link *link)
+{
+    if (handover->stage == GLBP_STAGE_DONE)
+        return GLBP_PROMISE_MOVED;
+    if (handover->stage != GLBP_STAGE_IDLE && glbp_handover_link_can_act(link))
+        return GLBP_PROMISE_WILL_MOVE;
+    return GLBP_PROMISE_NONE;
+}
+
+bool glbp_handover_is_pending(const struct glbp_handover *handover,
+                              const struct glbp_handover_link *link)
+{
+    if (link->presence == GLBP_HANDOVER_UNUSED || glbp_handover_link_lacks_nginx(link))
+        return false;
+    return handover->stage == GLBP_STAGE_DONE ? handover->repeats
+                                              : handover->stage != GLBP_STAGE_IDLE;
+}

@@ -1,0 +1,47 @@
+/* Decides when a group needs a reload of nginx, and what its hello may promise. Pure. */
+#ifndef GLBP_HANDOVER_STAGE_H
+#define GLBP_HANDOVER_STAGE_H
+
+#include "agent/base/holders.h"
+#include "agent/handover/link.h"
+#include "proto/core.h"
+
+enum glbp_handover_stage {
+    GLBP_STAGE_IDLE,    /* the gateway has not been in rotation since the agent or nginx started */
+    GLBP_STAGE_SERVING, /* pages may be connected to nginx's current workers */
+    GLBP_STAGE_DUE,     /* a reload is requested */
+    GLBP_STAGE_DONE,    /* nginx has reloaded, and no page has come since */
+};
+
+/* One for each group; zeroed at first. */
+struct glbp_handover {
+    enum glbp_handover_stage stage;
+    struct glbp_handover_request request; /* the last one */
+    bool repeats; /* clients still had this host in their DNS caches at that time (rule H3) */
+};
+
+/* The state of the agent. Pointers are borrowed. */
+struct glbp_handover_facts {
+    const struct glbp_table *table; /* NULL unless a leader has confirmed it lately */
+    const char *node;
+    const struct glbp_report *report;   /* this host's hello */
+    const struct glbp_holders *holders; /* NULL: no forwarder is running */
+    bool cached;                        /* an entry with a TTL may still lead clients here */
+    const struct glbp_handover_link *link;
+    uint64_t next_request; /* higher than the number of any earlier request */
+};
+
+void glbp_handover_update(struct glbp_handover *handover, const struct glbp_handover_facts *facts);
+
+/* Call this for each drain command. */
+void glbp_handover_note_drain(struct glbp_handover *handover);
+
+/* What the hello of a failed gateway tells the forwarders (rule H5). */
+enum glbp_handover_promise glbp_handover_promise(const struct glbp_handover *handover,
+                                                 const struct glbp_handover_link *link);
+
+/* Whether `drain --wait` must wait for a reload (rule H7). */
+bool glbp_handover_is_pending(const struct glbp_handover *handover,
+                              const struct glbp_handover_link *link);
+
+#endif
