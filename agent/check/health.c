@@ -4,6 +4,7 @@
 #include <stdlib.h>
 #include <sys/param.h>
 
+#include "agent/base/clock.h"
 #include "agent/check/advertise.h"
 #include "agent/check/identity.h"
 
@@ -83,6 +84,15 @@ static bool is_hung(const struct glbp_health_monitor_group *group)
     return check->rise_fall.verdict == GLBP_VERDICT_DOWN && check->hung;
 }
 
+/* Only a tls:// check asks for this (rule G19). A certificate that is not valid yet does not count,
+ * since it is more likely that this host's clock is behind. */
+static bool saw_expired_certificate(const struct glbp_check *check)
+{
+    uint64_t until_ms = check->run.web.certificate.until_ms;
+    return check->run.config->server_name != NULL && until_ms != 0 &&
+           glbp_clock_now().wall_ms >= until_ms;
+}
+
 static struct glbp_health summarize(const struct glbp_health_monitor_group *group)
 {
     struct glbp_health health = {
@@ -93,6 +103,7 @@ static struct glbp_health summarize(const struct glbp_health_monitor_group *grou
         uint32_t decrement = check->run.config->decrement;
         if (check->load.taken > health.shed_percent)
             health.shed_percent = check->load.taken;
+        health.expired = health.expired || saw_expired_certificate(check);
         enum glbp_verdict verdict = glbp_rise_fall_confirmed(&check->rise_fall);
         if (verdict == GLBP_VERDICT_UNKNOWN)
             health.unknown++;
@@ -116,6 +127,8 @@ static struct glbp_health conclude(struct glbp_health_monitor_group *group)
 {
     static const struct glbp_health nothing = {.decrement = 0};
     struct glbp_health health = summarize(group);
+    if (health.unknown > 0 && group->health.expired)
+        health.expired = true; /* a check that has not run yet may see the same certificate */
     if (health.unknown == 0) {
         group->had_verdicts = true;
         group->ceiling = nothing;
@@ -151,7 +164,7 @@ static void report_health(struct glbp_health_monitor_group *group)
     bool urgent = !group->reported || health.decrement != group->health.decrement ||
                   health.unknown != group->health.unknown || health.drain != group->health.drain ||
                   health.failure != group->health.failure || health.hung != group->health.hung ||
-                  health.held != group->health.held;
+                  health.held != group->health.held || health.expired != group->health.expired;
 
     if (!urgent && health.latency_us == group->health.latency_us)
         return;

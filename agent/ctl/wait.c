@@ -25,6 +25,26 @@ static bool is_named(const json_t *group, const char *word)
                                    (uint32_t)glbp_fmt_number(group, "id"));
 }
 
+/* The gateway would have weight, if its certificate had not expired (rule G19). */
+static bool is_sidelined(const json_t *gateway)
+{
+    return glbp_fmt_yes(gateway, "certificate_expired") &&
+           glbp_fmt_is(gateway, "state", "active") && glbp_fmt_number(gateway, "weight") == 0;
+}
+
+/* Whether that applies to this host's gateway (`own`), or else to another. */
+static bool has_sidelined(const json_t *group, const char *node, bool own)
+{
+    const json_t *gateway;
+    size_t i;
+    json_array_foreach(json_object_get(group, "gateways"), i, gateway)
+    {
+        if (is_sidelined(gateway) && glbp_fmt_is(gateway, "node", node) == own)
+            return true;
+    }
+    return false;
+}
+
 /* Why this agent's pool does not meet the condition, or NULL if it does. */
 static const char *missing_here(const json_t *group, const char *node, bool drained)
 {
@@ -43,6 +63,11 @@ static const char *missing_here(const json_t *group, const char *node, bool drai
             continue;
         if ((glbp_fmt_number(gateway, "weight") == 0) == drained)
             return NULL;
+        if (!drained && is_sidelined(gateway))
+            return NULL; /* waiting would not help, and the other gateways serve its clients */
+        if (drained && glbp_fmt_is(gateway, "state", "draining") &&
+            has_sidelined(group, node, false))
+            return "the other gateways' certificates have expired, so this one keeps its traffic";
         if (glbp_fmt_is(gateway, "state", "draining"))
             return drained ? "no other gateway is in rotation, so this one keeps its traffic"
                            : "the gateway is still draining";
@@ -180,7 +205,7 @@ struct summary {
     uint64_t hold_ms;
     uint64_t silence_ms; /* the longest time since a live member was last known to be alive */
     size_t alive;        /* members */
-    bool minority, unverified;
+    bool minority, unverified, sidelined;
     bool in_entry;  /* an entry may lead to this host */
     bool has_pages; /* nginx has yet to move them to other hosts (rule H7) */
 };
@@ -203,6 +228,7 @@ static struct summary summarize(const json_t *status, const char *word)
         sum.has_pages |=
             glbp_fmt_yes(group, "handover_pending") && glbp_ctl_has_gateway_in_rotation(group);
         sum.hold_ms = MAX(sum.hold_ms, (uint64_t)glbp_fmt_number(group, "hold_ms"));
+        sum.sidelined |= has_sidelined(group, glbp_fmt_text(status, "node"), true);
         sum.minority |= glbp_fmt_yes(group, "minority");
         struct probes probes = count_probes(group, glbp_fmt_text(status, "node"));
         sum.unverified |= probes.unreachable > 0 && probes.ok == 0;
@@ -288,6 +314,7 @@ bool glbp_wait_step(struct glbp_wait *wait, const json_t *status, uint64_t now_m
     }
     wait->alive = sum.alive;
     wait->minority = sum.minority;
+    wait->sidelined = !wait->drained && sum.sidelined;
     name_unreachable(wait, status);
     wait->unverified = wait->drained && sum.unverified;
     wait->awaits_reload = false;
@@ -318,6 +345,9 @@ static void print_success(const struct glbp_wait *wait, uint64_t elapsed_ms)
                 wait->unreachable);
     if (wait->minority)
         fputs("glbpctl: warning: most agents are unreachable, and may serve another pool\n",
+              stderr);
+    if (wait->sidelined)
+        fputs("glbpctl: warning: the gateway gets no traffic until its certificate is renewed\n",
               stderr);
     if (wait->unverified)
         fputs("glbpctl: warning: the other gateways pass their checks, but their URLs have never "

@@ -23,8 +23,9 @@ struct glbp_wait {
     uint64_t ttl_ms;     /* the longest --ttl of a runner of glbpctl apply */
     uint64_t expired_ms; /* when that TTL ends, counted from the read that showed the drain; or 0 */
     bool minority;
-    bool awaits_reload;                   /* only nginx has yet to move the open pages */
-    bool unverified;                      /* probes reach none of the gateways that take over */
+    bool sidelined;     /* undrained, but its expired certificate costs its weight */
+    bool awaits_reload; /* only nginx has yet to move the open pages */
+    bool unverified;    /* probes reach none of the gateways that take over */
     char unreachable[GLBP_WAIT_WHY_SIZE]; /* the names of lost agents, or "" */
     char why[GLBP_WAIT_WHY_SIZE];         /* the reason, while not holding or awaiting that */
 };

@@ -1,10 +1,11 @@
-/* Conditions of certificates: the agent's own, and those that the gateway presents to its checks.
- */
+/* Conditions of certificates: the agent's own, those that the gateway presents to its checks, and
+ * those that other agents report as expired. */
 #include <time.h>
 
 #include "agent/base/url.h"
 #include "agent/config/certificate.h"
 #include "agent/diagnose/parts.h"
+#include "proto/group/pool.h"
 
 #define DATE_SIZE sizeof("2027-03-01")
 
@@ -73,19 +74,76 @@ void glbp_diagnose_tls(const struct glbp_facts *facts, struct glbp_conditions *l
                    (struct glbp_finding){.subject = certificate->cert_path}, list);
 }
 
-/* The subject is the host, so checks that receive the same certificate cause one condition. */
-void glbp_diagnose_gateway_certificate(const struct glbp_group_facts *group, struct glbp_now now,
-                                       struct glbp_conditions *list)
+/* The subject is the name, so checks that receive the same certificate cause one condition. */
+static void check_own_gateway(const struct glbp_group_facts *group, size_t index, uint64_t wall_ms,
+                              struct glbp_conditions *list)
 {
     static const struct wording wording = {.code = GLBP_COND_GATEWAY_CERTIFICATE,
                                            .expired = GLBP_VARIANT_GATEWAY_EXPIRED,
                                            .not_yet_valid = GLBP_VARIANT_GATEWAY_NOT_YET_VALID};
-    for (size_t i = 0; i < group->checks_n; i++) {
-        struct glbp_validity validity = group->checks[i].certificate;
-        struct glbp_url url;
-        if (validity.until_ms != 0 && glbp_url_split(group->config->url, &url) == 0)
-            check_validity(validity, now.wall_ms, wording,
-                           (struct glbp_finding){.group = group->config->name, .subject = url.host},
-                           list);
+    struct glbp_validity validity = group->checks[index].certificate;
+    const char *name = group->section->checks[index].server_name;
+    struct glbp_url url;
+    if (name == NULL && glbp_url_split(group->config->url, &url) == 0)
+        name = url.host;
+    if (validity.until_ms != 0 && name != NULL)
+        check_validity(validity, wall_ms, wording,
+                       (struct glbp_finding){.group = group->config->name, .subject = name}, list);
+}
+
+static bool any_check_down(const struct glbp_group_facts *group)
+{
+    for (size_t i = 0; i < group->checks_n; i++)
+        if (group->checks[i].known && !group->checks[i].up)
+            return true;
+    return false;
+}
+
+/* A server that hangs completes no handshake either, and fails another check too. */
+static void check_handshake(const struct glbp_group_facts *group, size_t index,
+                            struct glbp_conditions *list)
+{
+    const struct glbp_check_view *check = &group->checks[index];
+    const char *name = group->section->checks[index].server_name;
+    if (check->handshake == GLBP_HANDSHAKE_FINE || name == NULL || !check->up)
+        return;
+    bool fails = check->handshake == GLBP_HANDSHAKE_FAILS;
+    char label[GLBP_SUBJECT_LABEL_SIZE];
+    glbp_conditions_add(
+        list, GLBP_COND_HANDSHAKE,
+        (struct glbp_finding){.group = group->config->name,
+                              .subject = check->name,
+                              .label = glbp_check_label(group->section, index, label),
+                              .variant = fails ? GLBP_VARIANT_NONE : GLBP_VARIANT_OTHER_NAME,
+                              .detail = fails ? check->last : name,
+                              .secondary = fails && any_check_down(group)});
+}
+
+/* A member's flags come from its hellos, so this also works under a leader that ignores them. */
+static void check_other_gateways(const struct glbp_group_facts *group, struct glbp_conditions *list)
+{
+    for (size_t i = 0; i < group->status.members_n; i++) {
+        const struct glbp_member_view *member = &group->members[i];
+        const struct glbp_gateway *gateway = glbp_pool_find(group->table, member->node);
+        if (!glbp_has_flag(&member->report, GLBP_FLAG_EXPIRED) || gateway == NULL ||
+            !glbp_pool_alive(gateway))
+            continue;
+        bool has_traffic = glbp_pool_weight(group->table, gateway) > 0;
+        glbp_conditions_add(list, GLBP_COND_CERTIFICATE_EXPIRED,
+                            (struct glbp_finding){.group = group->config->name,
+                                                  .node = member->node,
+                                                  .variant = has_traffic
+                                                                 ? GLBP_VARIANT_EXPIRED_IN_ROTATION
+                                                                 : GLBP_VARIANT_NONE});
     }
+}
+
+void glbp_diagnose_gateway_certificate(const struct glbp_group_facts *group, struct glbp_now now,
+                                       struct glbp_conditions *list)
+{
+    for (size_t i = 0; i < group->checks_n && i < group->section->checks_n; i++) {
+        check_own_gateway(group, i, now.wall_ms, list);
+        check_handshake(group, i, list);
+    }
+    check_other_gateways(group, list);
 }

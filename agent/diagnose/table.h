@@ -98,10 +98,25 @@
       "the gateway's certificate for %s expires on %e", \
       "renew it, and reload the server that presents it") \
     V(GLBP_VARIANT_GATEWAY_EXPIRED, \
-      "the gateway's certificate for %s expired on %e, so clients reject it", SAME) \
+      "the gateway's certificate for %s expired on %e, so clients reject it", \
+      "renew it, and reload the server that presents it; if that date is still to come, correct " \
+      "this host's clock") \
     V(GLBP_VARIANT_GATEWAY_NOT_YET_VALID, \
       "the gateway's certificate for %s is not valid before %e", \
       "check this host's clock, and the certificate") \
+    X(GLBP_COND_CERTIFICATE_EXPIRED, "certificate_expired", "GATEWAY", WARNING, FINDING, \
+      "the certificate of %n has expired, so it gets no new traffic", \
+      "on that host, renew it and reload the server that presents it; glbpctl doctor there shows " \
+      "the name and the date") \
+    V(GLBP_VARIANT_EXPIRED_IN_ROTATION, \
+      "the certificate of %n has expired, so clients reject it", SAME) \
+    X(GLBP_COND_HANDSHAKE, "handshake", "TRACK", WARNING, LOGGED, \
+      "check %l connects, but cannot read the certificate (%q)", \
+      "compare its server_name with the site's name; if that port expects the PROXY protocol, " \
+      "let the server listen without it on the check's address") \
+    V(GLBP_VARIANT_OTHER_NAME, \
+      "check %l gets a certificate that does not cover %e", \
+      "install the site's certificate on this host, or correct the check's server_name") \
     X(GLBP_COND_CERTIFICATE_NAME, "certificate_name", "CONFIG", WARNING, LOGGED, \
       "http.tls: certificate does not cover %s, the host of http.url", \
       "install a certificate for that name; behind a proxy, list both that name and the " \

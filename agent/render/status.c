@@ -160,6 +160,8 @@ static json_t *render_gateway(const struct glbp_group_view *view,
     glbp_fields_uint(&fields, "latency_us", gateway->latency_us);
     glbp_fields_text(&fields, "agent", agent_name(gateway->agent));
     glbp_fields_text(&fields, "probe", probe_name(view->group, gateway));
+    if (glbp_pool_is_expired(gateway))
+        glbp_fields_bool(&fields, "certificate_expired", true);
     if (outages.total > 0) {
         glbp_fields_uint(&fields, "outages", outages.total);
         glbp_fields_uint(&fields, "recent_outages", outages.recent);

@@ -47,12 +47,6 @@ static bool takes_over(const struct glbp_gateway *gateway, const struct glbp_gat
     return gateway->drain_ticket >= keeper->drain_ticket;
 }
 
-static void withhold(struct glbp_gateway *gateway)
-{
-    gateway->withheld_weight = gateway->weight;
-    gateway->weight = 0;
-}
-
 void glbp_drain_apply(struct glbp_table *draft)
 {
     if (glbp_pool_serving(draft) > 0)
@@ -66,5 +60,5 @@ void glbp_drain_apply(struct glbp_table *draft)
     }
     for (size_t i = 0; i < draft->n; i++)
         if (draft->gateways[i].state == GLBP_GATEWAY_DRAINING && &draft->gateways[i] != keeper)
-            withhold(&draft->gateways[i]);
+            glbp_pool_withhold(&draft->gateways[i]);
 }

@@ -86,13 +86,15 @@ static bool is_valid(const struct glbp_table *table)
 static void adopt_entry(struct glbp_group *group, struct glbp_member *member,
                         const struct glbp_gateway *gateway)
 {
-    member->report.flags = gateway->reported_flags;
+    member->report.flags = gateway->reported_flags & ~GLBP_REPORTED_EXPIRED;
+    if (glbp_pool_is_expired(gateway))
+        member->report.flags |= GLBP_FLAG_EXPIRED;
     member->report.weight = gateway->ramp_step != 0 ? gateway->full_weight : gateway->weight;
     if (gateway->withheld_weight != 0)
         member->report.weight = gateway->withheld_weight;
     member->report.drain_ticket = 0; /* the table has a more recent one */
     if (glbp_pool_is_reserve(gateway))
-        member->report.panic_weight = gateway->weight;
+        member->report.panic_weight = gateway->weight + gateway->withheld_weight;
     if (member->heard_hello)
         return;
     member->resigned = gateway->agent == GLBP_AGENT_LEFT;

@@ -81,6 +81,7 @@ struct glbp_member {
     struct glbp_probing probing;
     struct glbp_ramp ramp;
     uint64_t drain_ticket; /* 0 unless it drains (rule G8) */
+    uint64_t withhold_ms;  /* from when its expired certificate costs its weight (rule G19) */
     bool expired;          /* silent for timeout_ms; seek.c */
     /* Warnings in effect, so that each is logged once: a one-way link, different timers, and the
      * same URL as this node. */

@@ -18,6 +18,12 @@ bool glbp_pool_is_reserve(const struct glbp_gateway *gateway);
 /* True if the gateway's URL used to pass probes, and now fails them (rule G18). */
 bool glbp_pool_url_stopped(const struct glbp_gateway *gateway);
 
+/* Its agent last reported that its certificate has expired (rule G19). */
+bool glbp_pool_is_expired(const struct glbp_gateway *gateway);
+
+/* Sets its weight to 0, and keeps the original for the next leader. May be repeated. */
+void glbp_pool_withhold(struct glbp_gateway *gateway);
+
 /* The number of active or suspect gateways with a weight above 0. */
 size_t glbp_pool_serving(const struct glbp_table *table);
 

@@ -2,8 +2,9 @@
 lane=right
 root=yes
 builds=(asan-ubsan)
-packages=(nodejs iproute2 nftables procps curl git libfaketime)
+packages=(nodejs iproute2 nftables procps curl git openssl libfaketime)
 packages+=(libmicrohttpd-dev libgnutls28-dev) # to build the releases up to 0.2.0
+servers=(nginx)
 
 prepare() {
     local release

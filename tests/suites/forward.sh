@@ -1,7 +1,7 @@
 # Virtual addresses: forwarders in network namespaces, under faults and deploys.
 root=yes
 builds=(asan-ubsan)
-packages=(nodejs iproute2 nftables procps util-linux curl openssl iputils-arping ndisc6 conntrack)
+packages=(nodejs iproute2 nftables procps util-linux curl openssl libfaketime iputils-arping ndisc6 conntrack)
 servers=(nginx)
 
 # Two cases mix in the programs of 0.3.0 and 0.5.0.

@@ -134,6 +134,7 @@ TCase *states_case(void);
 TCase *agentless_case(void);
 TCase *weights_case(void);
 TCase *deploys_case(void);
+TCase *certificates_case(void);
 TCase *clusters_case(void);
 TCase *events_case(void);
 TCase *interface_case(void);

@@ -18,6 +18,7 @@ int main(void)
     suite_add_tcase(suite, agentless_case());
     suite_add_tcase(suite, weights_case());
     suite_add_tcase(suite, deploys_case());
+    suite_add_tcase(suite, certificates_case());
     suite_add_tcase(suite, clusters_case());
     suite_add_tcase(suite, events_case());
     suite_add_tcase(suite, interface_case());

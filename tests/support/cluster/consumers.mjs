@@ -87,12 +87,12 @@ export class Tools {
   }
 }
 
-/** clusterTest() with three agents and a spare host. run(cluster, tools). */
+/** clusterTest() with three agents and a spare host. run(cluster, tools, t). */
 export function consumerTest(name, options, run) {
-  clusterTest(name, { n: 3, spare: 1, ...options }, async (cluster) => {
+  clusterTest(name, { n: 3, spare: 1, ...options }, async (cluster, t) => {
     const tools = new Tools(cluster);
     try {
-      await run(cluster, tools);
+      await run(cluster, tools, t);
     } finally {
       await tools.stop();
     }

@@ -242,6 +242,7 @@ static void on_check(void *ctx, const struct glbp_check_report *report)
     check->html_document = report->html_document;
     check->fault = report->fault;
     check->certificate = report->certificate;
+    check->handshake = report->handshake;
     check->at_ms = fixture_now_ms();
     snprintf(check->text, sizeof(check->text), "%s", report->text);
 }

@@ -22,6 +22,7 @@ struct fixture_check { /* the last reported state of a check */
     bool unresolved, inconclusive, html_document;
     enum glbp_check_fault fault;
     struct glbp_validity certificate;
+    enum glbp_handshake handshake;
     uint64_t at_ms; /* of the last run */
 };
 

@@ -1,7 +1,8 @@
 /*
- * Tests HTTPS: checks verify certificates as configured, and probes accept any. The server is one
- * thread with a self-signed certificate for "bff.test".
+ * Tests HTTPS: checks verify certificates as configured, probes accept any, and tls:// checks only
+ * read them. The server is one thread with a self-signed certificate for "bff.test".
  */
+#include <limits.h>
 #include <netinet/in.h>
 #include <openssl/ssl.h>
 #include <openssl/x509v3.h>
@@ -20,7 +21,12 @@ static uint16_t port;
 static uv_thread_t thread;
 static char ca_path[] = "/tmp/glbp-ca-XXXXXX";
 
-static X509 *make_certificate(EVP_PKEY *key)
+static atomic_uint connections, handshakes;
+static atomic_uint to_reject;   /* the next handshakes */
+static atomic_bool has_expired; /* present `expired_tls` */
+static SSL_CTX *expired_tls;
+
+static X509 *make_certificate(EVP_PKEY *key, long left_s)
 {
     X509 *cert = X509_new();
     X509_NAME *name = X509_get_subject_name(cert);
@@ -28,7 +34,7 @@ static X509 *make_certificate(EVP_PKEY *key)
     X509_set_version(cert, X509_VERSION_3);
     ASN1_INTEGER_set(X509_get_serialNumber(cert), 1);
     X509_gmtime_adj(X509_getm_notBefore(cert), -60);
-    X509_gmtime_adj(X509_getm_notAfter(cert), 3600);
+    X509_gmtime_adj(X509_getm_notAfter(cert), left_s);
     X509_NAME_add_entry_by_txt(name, "CN", MBSTRING_ASC, (const unsigned char *)"bff.test", -1, -1,
                                0);
     X509_set_issuer_name(cert, name);
@@ -39,19 +45,40 @@ static X509 *make_certificate(EVP_PKEY *key)
     return cert;
 }
 
+static int on_client_hello(SSL *ssl, int *alert, void *arg)
+{
+    (void)ssl;
+    (void)arg;
+    handshakes++;
+    if (to_reject == 0)
+        return SSL_CLIENT_HELLO_SUCCESS;
+    to_reject--;
+    *alert = SSL_AD_UNRECOGNIZED_NAME;
+    return SSL_CLIENT_HELLO_ERROR;
+}
+
+/* Frees the certificate. */
+static SSL_CTX *new_context(X509 *cert, EVP_PKEY *key)
+{
+    SSL_CTX *context = SSL_CTX_new(TLS_server_method());
+    ck_assert_int_eq(SSL_CTX_use_certificate(context, cert), 1);
+    ck_assert_int_eq(SSL_CTX_use_PrivateKey(context, key), 1);
+    SSL_CTX_set_client_hello_cb(context, on_client_hello, NULL);
+    X509_free(cert);
+    return context;
+}
+
 static void make_context(void)
 {
     EVP_PKEY *key = EVP_EC_gen("P-256");
-    X509 *cert = make_certificate(key);
+    X509 *cert = make_certificate(key, 3600);
     int fd = mkstemp(ca_path);
     FILE *file = fdopen(fd, "w");
     ck_assert_ptr_nonnull(file);
     ck_assert_int_eq(PEM_write_X509(file, cert), 1);
     fclose(file);
-    tls = SSL_CTX_new(TLS_server_method());
-    ck_assert_int_eq(SSL_CTX_use_certificate(tls, cert), 1);
-    ck_assert_int_eq(SSL_CTX_use_PrivateKey(tls, key), 1);
-    X509_free(cert);
+    tls = new_context(cert, key);
+    expired_tls = new_context(make_certificate(key, -30), key);
     EVP_PKEY_free(key);
 }
 
@@ -63,7 +90,8 @@ static void serve(void *arg)
     char in[4096];
     int fd;
     while ((fd = accept(listener, NULL, NULL)) >= 0) {
-        SSL *ssl = SSL_new(tls);
+        connections++;
+        SSL *ssl = SSL_new(has_expired ? expired_tls : tls);
         SSL_set_fd(ssl, fd);
         if (SSL_accept(ssl) == 1 && SSL_read(ssl, in, sizeof(in)) > 0)
             (void)SSL_write(ssl, text, sizeof(text) - 1);
@@ -95,6 +123,7 @@ static void close_tls(void)
     uv_thread_join(&thread);
     close(listener);
     SSL_CTX_free(tls);
+    SSL_CTX_free(expired_tls);
     unlink(ca_path);
 }
 
@@ -203,6 +232,124 @@ START_TEST(missing_ca_file_is_inconclusive)
 }
 END_TEST
 
+/* ---- tls:// ---- */
+
+static struct glbp_check_config *add_tls(const char *host, uint16_t to_port, char *server_name)
+{
+    char target[64];
+    snprintf(target, sizeof(target), "tls://%s:%u", host, to_port);
+    struct glbp_check_config *check = fixture_add(0, "tls", GLBP_CHECK_TCP, target);
+    check->server_name = server_name;
+    check->timeout_ms = 9000;
+    return check;
+}
+
+static void wait_for_runs(unsigned n)
+{
+    unsigned runs = fixture_runs("tls");
+    fixture_until(20000, fixture_runs("tls") >= runs + n);
+}
+
+START_TEST(tls_check_shakes_hands_once_in_five_seconds)
+{
+    uint64_t begun_ms = fixture_now_ms();
+    add_tls(_i == 0 ? "127.0.0.1" : "bff.test", port, "bff.test");
+    fixture_start();
+    wait_for_runs(8);
+    unsigned seen = handshakes;
+    ck_assert_uint_le(seen, 1 + (fixture_now_ms() - begun_ms) / 5000);
+    fixture_until(9000, connections >= 8);
+    ck_assert(fixture_has_verdict("tls", GLBP_VERDICT_UP));
+    ck_assert_uint_ne(fixture_check("tls")->certificate.until_ms, 0);
+    ck_assert_int_eq(fixture_check("tls")->handshake, GLBP_HANDSHAKE_FINE);
+    ck_assert(!fixture.health[0].expired);
+}
+END_TEST
+
+START_TEST(tls_check_fails_at_a_closed_port_between_handshakes)
+{
+    add_tls("127.0.0.1", port, "bff.test");
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("tls", GLBP_VERDICT_UP));
+    shutdown(listener, SHUT_RDWR);
+    unsigned runs = fixture_runs("tls");
+    fixture_until(9000, fixture_has_verdict("tls", GLBP_VERDICT_DOWN));
+    ck_assert_uint_le(fixture_runs("tls") - runs, 8); /* a handshake is due only every 25 runs */
+    ck_assert_str_eq(fixture_check("tls")->text, "connection refused");
+}
+END_TEST
+
+START_TEST(expiry_is_reported_with_the_first_verdict_and_fails_no_check)
+{
+    has_expired = true;
+    add_tls("127.0.0.1", port, "bff.test")->rise = 1;
+    fixture_start();
+    fixture_until(9000, fixture.health_reports[0] > 0 && fixture.health[0].unknown == 0);
+    ck_assert(fixture.health[0].expired);
+    ck_assert_uint_eq(fixture.health[0].decrement, 0);
+    has_expired = false;
+    ck_assert_int_eq(glbp_checks_rerun(fixture.checks, fixture.groups[0].core.id), 0);
+    fixture_until(9000, !fixture.health[0].expired);
+}
+END_TEST
+
+START_TEST(expiry_is_held_until_a_changed_check_has_run)
+{
+    has_expired = true;
+    struct glbp_check_config *check = add_tls("127.0.0.1", port, "bff.test");
+    fixture_start();
+    fixture_until(9000, fixture.health[0].expired && fixture.health[0].unknown == 0);
+    to_reject = UINT_MAX;
+    check->timeout_ms++;
+    check->rise = 100;
+    fixture_reload();
+    fixture_until(9000, fixture_check("tls")->handshake == GLBP_HANDSHAKE_FAILS);
+    ck_assert(fixture.health[0].expired);
+    check->rise = 1;
+    fixture_reload();
+    fixture_until(9000, !fixture.health[0].expired);
+}
+END_TEST
+
+START_TEST(certificate_for_another_name_is_not_evaluated)
+{
+    has_expired = true;
+    add_tls("127.0.0.1", port, "other.test");
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("tls", GLBP_VERDICT_UP));
+    ck_assert_int_eq(fixture_check("tls")->handshake, GLBP_HANDSHAKE_OTHER_NAME);
+    wait_for_runs(1);
+    ck_assert(!fixture.health[0].expired);
+}
+END_TEST
+
+START_TEST(rejected_handshake_counts_only_if_it_is_repeated)
+{
+    to_reject = _i == 0 ? 1 : UINT_MAX;
+    add_tls("127.0.0.1", port, "bff.test");
+    fixture_start();
+    wait_for_runs(4);
+    ck_assert(fixture_has_verdict("tls", GLBP_VERDICT_UP));
+    ck_assert_int_eq(fixture_check("tls")->handshake,
+                     _i == 0 ? GLBP_HANDSHAKE_FINE : GLBP_HANDSHAKE_FAILS);
+    ck_assert_int_eq(fixture_check("tls")->certificate.until_ms != 0, _i == 0);
+    ck_assert_int_eq(strstr(fixture_check("tls")->text, "no handshake: ") != NULL, _i == 1);
+}
+END_TEST
+
+START_TEST(handshake_that_times_out_fails_no_check)
+{
+    struct server server;
+    server_open(&server, &fixture.loop); /* it waits for an HTTP request */
+    add_tls("127.0.0.1", server.port, "bff.test")->timeout_ms = 300;
+    fixture_start();
+    fixture_until(9000, fixture_check("tls")->handshake == GLBP_HANDSHAKE_FAILS &&
+                            fixture_has_verdict("tls", GLBP_VERDICT_UP));
+    ck_assert_uint_eq(fixture_check("tls")->changes, 0);
+    server_close(&server);
+}
+END_TEST
+
 Suite *check_tls_suite(void)
 {
     Suite *suite = suite_create("check tls");
@@ -215,6 +362,13 @@ Suite *check_tls_suite(void)
     tcase_add_test(tcase, check_reports_only_a_certificate_for_the_gateways_url);
     tcase_add_test(tcase, bundle_is_cached_only_since_its_last_change);
     tcase_add_test(tcase, missing_ca_file_is_inconclusive);
+    tcase_add_loop_test(tcase, tls_check_shakes_hands_once_in_five_seconds, 0, 2);
+    tcase_add_test(tcase, tls_check_fails_at_a_closed_port_between_handshakes);
+    tcase_add_test(tcase, expiry_is_reported_with_the_first_verdict_and_fails_no_check);
+    tcase_add_test(tcase, expiry_is_held_until_a_changed_check_has_run);
+    tcase_add_test(tcase, certificate_for_another_name_is_not_evaluated);
+    tcase_add_loop_test(tcase, rejected_handshake_counts_only_if_it_is_repeated, 0, 2);
+    tcase_add_test(tcase, handshake_that_times_out_fails_no_check);
     suite_add_tcase(suite, tcase);
     return suite;
 }

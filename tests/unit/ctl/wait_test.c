@@ -50,6 +50,35 @@ START_TEST(a_working_gateway_is_not_drained_in_favour_of_stopped_urls)
 }
 END_TEST
 
+static json_t *expired(const char *node)
+{
+    return json_pack("{ss, ss, si, sb}", "node", node, "state", "active", "weight", 0,
+                     "certificate_expired", true);
+}
+
+START_TEST(an_expired_certificate_does_not_hold_up_an_undrain)
+{
+    json_t *status = json_pack("{ss, s[{s[oo]}]}", "node", "bff-1", "groups", "gateways",
+                               expired("bff-1"), gateway("bff-2", "active", "ok"));
+    struct glbp_wait wait = {.group = "all", .drained = false};
+    ck_assert(succeeds(&wait, status));
+    ck_assert(wait.sidelined);
+    json_decref(status);
+}
+END_TEST
+
+START_TEST(the_last_valid_certificate_holds_up_a_drain)
+{
+    json_t *status =
+        json_pack("{ss, s[{s[{ss, ss, si}o]}]}", "node", "bff-1", "groups", "gateways", "node",
+                  "bff-1", "state", "draining", "weight", 100, expired("bff-2"));
+    struct glbp_wait wait = {.group = "all", .drained = true};
+    ck_assert(!succeeds(&wait, status));
+    ck_assert_ptr_nonnull(strstr(wait.why, "the other gateways' certificates have expired"));
+    json_decref(status);
+}
+END_TEST
+
 static json_t *absent(const char *node, bool resigned)
 {
     return json_pack("{ss, sb, sb}", "node", node, "alive", false, "resigned", resigned);
@@ -106,6 +135,8 @@ Suite *wait_suite(void)
     tcase_add_loop_test(tcase, lost_agents_are_named_once_and_do_not_block_the_wait, 0,
                         (int)(sizeof(groups) / sizeof(groups[0])));
     tcase_add_loop_test(tcase, a_ttl_starts_again_for_the_entry_but_not_for_a_lost_agent, 0, 2);
+    tcase_add_test(tcase, an_expired_certificate_does_not_hold_up_an_undrain);
+    tcase_add_test(tcase, the_last_valid_certificate_holds_up_a_drain);
     suite_add_tcase(suite, tcase);
     return suite;
 }

@@ -1,4 +1,5 @@
 add_unit_test(unit-diagnose
+    certificate_test.c
     condition_test.c
     fixture.c
     history_test.c

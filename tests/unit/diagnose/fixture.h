@@ -43,6 +43,7 @@ const char *diagnose(void);
 #define ASSERT_HAS(text, part)                                                                     \
     ck_assert_msg(strstr(text, part) != NULL, "no \"%s\" in: %s", part, text)
 
+TCase *certificate_tests(void);
 TCase *condition_tests(void);
 TCase *incident_tests(void);
 TCase *history_tests(void);
