@@ -59,14 +59,6 @@ printed() {
     sed 's/ in [0-9.]* ms.*//' "$1" | has_lines "$dir/output"
 }
 
-# add_to_config BLOCK: it replaces members of gateway.json, or of its group if it begins with the group's URL.
-add_to_config() {
-    local members where=. file=$dir/admin/gateway.json
-    ! grep -q '^"url"' "$1" || where='.groups[0]'
-    members=$(<"$1")
-    jq "$where += { ${members%,} }" "$file" >"$file.new" && mv "$file.new" "$file"
-}
-
 # The examples become one module, from which users.mjs takes the client.
 add_to_app() {
     mkdir -p "$dir/admin/node_modules" && ln -sfn "$repository/client" "$dir/admin/node_modules/glbp-client" &&
@@ -106,7 +98,7 @@ follow_block() {
     *.sh) if grep -q '^curl -f https://shop' "$1"; then without_holder run_script "$1"; else run_script "$1" | tee "$dir/output"; fi ;;
     *.text) printed "$1" ;;
     *.nginx) add_to_nginx "$1" ;;
-    *.json) add_to_config "$1" ;;
+    *.json) cp "$1" "$dir/admin/gateway.json" ;;
     *.ts) add_to_app "$1" ;;
     *) echo "this suite cannot follow a block in ${1##*.}" && false ;;
     esac
@@ -151,8 +143,9 @@ follow_setup() {
     follow docs/setup.md '\d[.] .*' blocks || return 1
     diff <(echo "$before") <(site_files) || { echo "the first page changed the site's files"; return 1; }
 
+    follow docs/setup-client.md 'Sites that need more' listing || return 1
     follow docs/setup-client.md '\d[.] .*' client-blocks || return 1
-    ! run_script "$dir/client-blocks/01.sh" | grep glbpd-health || { echo "the page lists lines of glbpd-health.conf as the site's"; return 1; }
+    ! run_script "$dir/listing/01.sh" | grep glbpd-health || { echo "the page lists lines of glbpd-health.conf as the site's"; return 1; }
     ! on 1 curl -s -m 1 http://10.0.0.2:8080/v1/catalog/nodes || { echo "the agent's port is open to other hosts"; return 1; }
 
     # The second page's last sentences have no code: remove the first page's nginx file, and repeat both rehearsals.

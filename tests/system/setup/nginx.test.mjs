@@ -8,7 +8,7 @@ import { launch } from '../../support/browser/engines.mjs';
 import { until } from '../../support/wait.mjs';
 import { shippedNginxFiles } from '../../support/nginx.mjs';
 import { buildApp } from './lib/build-app.mjs';
-import { block, change, pages, siteFile } from './lib/page.mjs';
+import { block, change, clientConfig, firstConfig, pages, siteFile } from './lib/page.mjs';
 import { Site, startSite } from './lib/site.mjs';
 
 const HEALTH_LOCATION = /^location = \/health \{.*?^\}/ms;
@@ -65,6 +65,15 @@ test('the lines that the page shows are the marked lines of the shipped files', 
     const shown = pages.codes('nginx').find((code) => code.startsWith(`# in ${name}`)) ?? '';
     assert.equal(shown.replace(/.*\n/, ''), marked);
   }
+});
+
+test("the finished gateway.json differs from the first page's only by the three changes that the page names", () => {
+  const [expected, finished] = [firstConfig(), clientConfig()];
+  const [[group], [{ url, checks }]] = [expected.groups, finished.groups];
+  Object.assign(expected.http, { url: finished.http.url, cors: finished.http.cors });
+  group.url = url;
+  group.checks[0] = checks[0];
+  assert.deepEqual(finished, expected);
 });
 
 test('the page as written', async (t) => {

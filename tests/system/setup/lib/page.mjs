@@ -15,11 +15,11 @@ export const block = (id, text) => withSiteNames(pages.code({ containing: text }
 /** The first page's gateway.json. */
 export const firstConfig = () => JSON.parse(/<<'EOF'\n(.*?)EOF/s.exec(pages.code({ containing: 'cat >gateway.json' }))[1]);
 
-/** That file with the second page's changes. */
+/** The second page's gateway.json, without the virtual address, which the hosts of these tests lack. */
 export function clientConfig() {
-  const [top, group] = pages.codes('json').map((members) => JSON.parse(`{${members.replace(/,\s*$/, '')}}`));
-  const config = firstConfig();
-  return { ...config, ...top, groups: [{ ...config.groups[0], ...group }] };
+  const config = JSON.parse(pages.code({ language: 'json', containing: '"cors"' }));
+  for (const name of ['addresses', 'ports']) delete config.groups[0][name];
+  return config;
 }
 
 /** The page's example of a site's file, with both includes. */
