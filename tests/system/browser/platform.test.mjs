@@ -28,7 +28,7 @@ siteTest('a CSP without WebSockets: GETs leave a silent gateway', { csp: true },
 });
 
 siteTest('a CSP without WebSockets: GETs that fill all HTTP/1.1 connections are not copied', {
-  csp: true, http1: true, skip: ENGINE === 'webkit' && 'WebKit has one connection pool per host; see the limits in docs/client.md',
+  csp: true, http1: true, skip: ENGINE === 'webkit' && 'WebKit has one connection pool per host; see the limits in docs/internals/client-internals.md',
 }, async (site) => {
   await site.open();
   site.api = ({ response }) => sleep(site.calls.length > 6 ? 0 : 3000).then(() => response.end('{}'));

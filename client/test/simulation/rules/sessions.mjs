@@ -35,7 +35,7 @@ function hasMissedRecovery(history, host, { request: { tab, keepalive, from }, f
   return mayBlame && (keepalive || history.any(GATEWAY_FAULTS, from, sentAt, host) || history.any(NETWORK_FAULTS, from, sentAt))
 }
 
-/** The request had its gateway, and was waiting for the check of cookies, when the session had to leave that gateway. */
+/** Another one: the request had its gateway, and was waiting for the check of cookies, when the session had to leave that gateway. */
 const isOvertaken = (history, holder, { host, request }) => request.from < holder.from && mayLoseSession(history, host, request.from, holder.from)
 
 /** Tabs share one session, but each page from a gateway starts at its origin, wherever the others are. */
