@@ -1,4 +1,4 @@
-// "A report that blocks its BFF" of client/recipes.md, with three gateways whose event loops really block.
+// "A report that makes its BFF hang" of client/recipes.md, with three gateways whose event loops really block.
 import assert from 'node:assert/strict';
 import { fork } from 'node:child_process';
 import { once } from 'node:events';
