@@ -2,7 +2,7 @@
 lane=left
 root=yes
 builds=(release)
-packages=(nodejs iproute2 nftables procps util-linux passwd curl jq node-js-yaml)
+packages=(nodejs iproute2 nftables procps util-linux passwd curl openssl jq node-js-yaml)
 servers=(nginx prometheus)
 node_modules=(tests client client/example)
 

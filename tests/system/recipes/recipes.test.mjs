@@ -9,6 +9,7 @@ import { build } from 'esbuild';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
+import { blocksOf, bootHosts, installFiles, pasteAndSucceed } from './first-page.mjs';
 import { pathOf, Recipe, stepsOf, TITLES } from './page.mjs';
 import { HEALTH_PORT_CONFIG, NGINX_CONFIG, reloadNginx, startNginx, startPrometheus } from './servers.mjs';
 import { PLAIN_CONFIG, Site } from './site.mjs';
@@ -62,6 +63,21 @@ async function hostsBehind(site, url, connections) {
   const names = await site.network.client.run('curl', '-sSf', '--noproxy', '*', '-H', 'Connection: close', '-w', '\\n',
     ...Array(connections).fill(`${url}/api/host`));
   return [...new Set(names.trim().split('\n'))].sort();
+}
+
+/** Follows docs/setup.md on three hosts, and then the recipe for a fourth, which must get its share of the address. */
+async function addHostToSetup(recipe) {
+  const site = new Site();
+  try {
+    const hosts = await bootHosts(site, 4);
+    await site.each(installFiles);
+    await site.each((host) => host.root.run('nginx'));
+    await pasteAndSucceed(site, [2, 3, 4].flatMap(blocksOf).join('') + recipe.take('sh'));
+    await hosts[0].root.type(recipe.take('console'));
+    await eventually(async () => assert.deepEqual(await hostsBehind(site, 'http://10.0.0.101', 60), hosts.map(({ name }) => name)));
+  } finally {
+    await site.remove();
+  }
 }
 
 /** The commands that the systemd drop-in and the Ansible play of docs/deploys.md run once the gateway has started. */
@@ -270,6 +286,8 @@ describe('recipes', { concurrency: 4 }, () => {
   });
 
   recipeTest('Add, clone or replace a host', async (recipe, site) => {
+    await addHostToSetup(recipe);
+
     const [bff1, bff2, bff3, bff4] = await site.install(PLAIN_CONFIG, 4);
     const untilUrlOfBff3 = (url) =>
       eventually(async () => assert.equal((await bff1.pool()).gateways.find(({ id }) => id === 'bff-3').url, url));
@@ -281,7 +299,7 @@ describe('recipes', { concurrency: 4 }, () => {
     await Promise.all([bff1, bff2, bff3].map((host) => host.start()));
     await bff1.untilWeights([100, 100, 100]);
     await bff4.start();
-    await bff1.root.type(recipe.take('console'));
+    await bff1.untilWeights([100, 100, 100, 100]);
 
     // A new name is all that a clone needs: it ignores the original's state, here a manual weight.
     await bff3.root.run('glbpctl weight web 40');

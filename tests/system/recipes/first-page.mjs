@@ -1,0 +1,106 @@
+// Hosts that meet the prerequisites of docs/setup.md, and an administrator who types that page's commands.
+import assert from 'node:assert/strict';
+import { mkdirSync } from 'node:fs';
+import { join } from 'node:path';
+import { fileURLToPath } from 'node:url';
+import { run } from '../../support/cluster/sh.mjs';
+import { readPage } from '../../support/markdown.mjs';
+import { nginxTempPaths } from '../../support/nginx.mjs';
+import { eventually } from '../../support/wait.mjs';
+
+const HERE = fileURLToPath(new URL('.', import.meta.url));
+const INSTALL = join(HERE, '../../../deploy/install');
+const EXAMPLES = '/opt/glbpd/share/doc/glbpd/examples';
+
+const quoted = (word) => `'${word.replaceAll("'", "'\\''")}'`;
+
+/** The shell blocks of a numbered step. */
+export const blocksOf = (step) => readPage('docs/setup.md').section(new RegExp(`^${step}\\. `)).codes('sh');
+
+/** Writes a CA, and the certificates valid.pem, expired.pem and other-name.pem with their keys, into the site's folder. */
+function issueCertificates(site) {
+  site.share('ca.conf', `[ca]\ndefault_ca=own\n[own]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\ndefault_md=sha256
+    unique_subject=no\ncopy_extensions=copy\npolicy=names\n[names]\ncommonName=supplied\n`);
+  return site.network.client.run('bash', '-ec', `cd ${site.dir}; touch index
+    new_key='-nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256'
+    issue() {
+      openssl req $new_key -subj /CN=$2 -addext subjectAltName=DNS:$2 -keyout $1.pem -out request
+      openssl ca -batch -notext -config ca.conf -cert ca.crt -keyfile ca.key -in request -startdate 20200101000000Z $3 >>$1.pem
+    }
+    openssl req -x509 $new_key -subj /CN=ca -keyout ca.key -out ca.crt
+    issue valid shop.example.com '-days 90'
+    issue expired shop.example.com '-enddate 20200401000000Z'
+    issue other-name www.example.org '-days 90'`);
+}
+
+/** Writes nginx's files. As on Debian, the host's own name resolves to a loopback address. */
+async function prepare(host) {
+  await host.root.run(`rm -rf /etc/nginx /etc/nftables.conf; mkdir -p /etc/nginx/conf.d /run/{nginx,units,logs} /run/layers/opt/{upper,work}
+    mount --bind ${host.site.dir} /run/logs
+    mount -t overlay -o lowerdir=/opt,upperdir=/run/layers/opt/upper,workdir=/run/layers/opt/work overlay /opt
+    ln -s '${run('which', ['nginx']).trim()}' '${HERE}/systemctl' /usr/local/bin
+    ln -s /bin/true /usr/local/bin/apt # the suite has installed the packages
+    sed -i '/ ${host.name}$/s/^[0-9.]*/127.0.1.1/' /etc/hosts
+    cp ${host.site.dir}/valid.pem /etc/nginx/site.pem`);
+  await host.root.save(`# /etc/nginx/nginx.conf
+    user dev; pid /run/nginx.pid; error_log /run/logs/${host.name}-nginx.log; events {}
+    http { access_log off; ${nginxTempPaths('/run/nginx')} include conf.d/*.conf; }`);
+  await host.root.save(`# /etc/nginx/conf.d/shop.conf
+    server {
+      listen 80;
+      listen 443 ssl;
+      server_name shop.example.com;
+      ssl_certificate site.pem;
+      ssl_certificate_key site.pem;
+      location / { default_type text/html; return 200 '<!doctype html><title>shop</title>'; }
+      location /api/ { proxy_pass http://127.0.0.1:3000; }
+    }`);
+  await host.startGateway();
+}
+
+/** Boots hosts that run a BFF, and have nginx's files. */
+export async function bootHosts(site, count) {
+  await site.boot(count);
+  await issueCertificates(site);
+  await site.each(prepare);
+  mkdirSync(join(site.dir, 'admin'));
+  return site.hosts;
+}
+
+/** Leaves what step 1 leaves. tests/system/installation installs the real archive. */
+export function installFiles(host) {
+  return host.root.run(`install -d /etc/glbpd; install -d -o glbpd -m 0750 /var/lib/glbpd
+    cp '${INSTALL}/gateway.json' /etc/glbpd; cp '${INSTALL}'/*.service.in /run/units
+    install -D -t ${EXAMPLES}/nginx '${INSTALL}/nginx/glbpd-health.conf'`);
+}
+
+/**
+ * Pastes the script into the administrator's shell, which goes on after a command has failed. Resolves with the output,
+ * and with code 1 if any failed. A host's `typo`, a sed script, changes the commands and the files that it receives.
+ */
+export function paste(site, script) {
+  const cases = site.hosts.map((host) => `root@${host.name}) typo=${quoted(host.typo ?? '')}
+    enter=(${host.net.argv(...host.root.prefix).map(quoted).join(' ')}) ;;`);
+  return site.network.client.attempt('bash', '-c', `cd ${site.dir}/admin
+    export CURL_CA_BUNDLE=${site.dir}/ca.crt no_proxy='*'
+    choose() { case $1 in ${cases.join('\n')} *) echo "ssh: $1 is not a host of this test" >&2; return 255 ;; esac; }
+    ssh() { choose "$1" && "\${enter[@]}" bash -c "$(sed "$typo" <<<"\${*:2}")"; }
+    scp() { choose "\${2%%:*}" && sed "$typo" "$1" | "\${enter[@]}" sh -c 'cat >"$0"' "\${2#*:}"; }
+    failed=0; trap failed=1 ERR
+    ${script}
+    exit $failed`);
+}
+
+export async function pasteAndSucceed(site, script) {
+  const { code, output } = await paste(site, script);
+  assert.equal(code, 0, `${script}\nprinted:\n${output}`);
+  return output;
+}
+
+/** Waits until every running agent is old enough to have missed its forwarder, and to have told the others. */
+export function untilSettled(hosts) {
+  return Promise.all(hosts.map((host) => eventually(async () => {
+    const { code, output } = await host.root.attempt('glbpctl status --json');
+    assert.ok(code !== 0 || JSON.parse(output).uptime_ms > 5000, `the agent of ${host.name} has just started`);
+  })));
+}
