@@ -11,6 +11,7 @@ enum glbp_check_fault {
     GLBP_FAULT_CERTIFICATE,   /* it failed verification */
     GLBP_FAULT_SOCKET_DENIED, /* the agent's user may not open the check's Unix socket */
     GLBP_FAULT_NO_SUCH_NAME,  /* DNS denies the URL's name, and no earlier address applies */
+    GLBP_FAULT_REFUSED,       /* nothing listens there */
 };
 
 /* What the handshakes of a tls:// check show. It never changes the check's verdict. */

@@ -155,7 +155,7 @@ static void on_response(void *ctx, const struct glbp_request_result *response)
     run->rate_limited = answered && response->status == TOO_MANY_REQUESTS;
     run->load = response->load;
     run->status = answered ? response->status : 0;
-    run->fault = response->fault;
+    run->fault = response->outcome == GLBP_OUTCOME_REFUSED ? GLBP_FAULT_REFUSED : response->fault;
     run->failure = classify_failure(response);
     run->timed_out = run->status == GATEWAY_TIMEOUT;
     if (result == GLBP_RUN_GOOD && !run->rate_limited)

@@ -1,5 +1,6 @@
 add_library(glbp-daemon STATIC
     agent.c
+    announce.c
     command_effect.c
     commands.c
     deprecated.c

@@ -5,6 +5,8 @@
 
 #include "agent/daemon/inside.h"
 
+#define FIRST_LOOKUP_MS 3000 /* the time that the names of the peers get to resolve */
+
 static_assert(GLBP_LISTENER_FACTS == GLBP_LISTENERS, "each listener has a fact");
 
 const struct glbp_group_facts *glbp_agent_group_facts(struct glbp_agent *agent,
@@ -37,11 +39,13 @@ static void collect_network(const struct glbp_agent *agent, struct glbp_facts *f
     facts->socket_error = problems.socket_error;
     facts->no_peers = problems.no_peers;
     facts->filtered = problems.filtered;
+    if (facts->now.mono_ms >= agent->started_ms + FIRST_LOOKUP_MS)
+        facts->unresolved_peer = problems.unresolved;
     struct glbp_silent_peer peer;
     for (size_t i = 0; glbp_net_next_silent_peer(agent->net, &i, &peer); i++)
         if (facts->silent_n < GLBP_SILENT_PEERS)
-            facts->silent[facts->silent_n++] =
-                (struct glbp_missing_peer){.addr = peer.addr, .heard_ms = peer.heard_ms};
+            facts->silent[facts->silent_n++] = (struct glbp_missing_peer){
+                .addr = peer.addr, .heard_ms = peer.heard_ms, .awaited = peer.awaited};
 }
 
 static void collect_http(const struct glbp_agent *agent, struct glbp_facts *facts)

@@ -34,6 +34,8 @@ int glbp_agent_forwarder_report(struct glbp_agent *agent, const struct glbp_cont
                        req->group);
         return GLBP_E_REFUSED;
     }
+    if (glbp_agent_forwarder_holders(group) == NULL)
+        agent->snapshot_stale = true; /* so that the other agents learn of it at once */
     group->forwarder.holders = req->report;
     group->forwarder.until_ms = glbp_clock_mono_ms() + GLBP_REPORT_TTL_MS;
     refresh_label(agent, group);

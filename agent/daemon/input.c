@@ -168,6 +168,7 @@ void glbp_agent_on_pass(uv_prepare_t *prepare)
                                status.state == GLBP_ACTIVE);
         }
     }
+    glbp_agent_announce(agent);
     end_if_done(agent);
 }
 

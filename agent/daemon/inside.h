@@ -39,6 +39,7 @@ struct glbp_agent_group {
     struct glbp_track *tracks;
     uint64_t url_mismatches;
     uint64_t drain_commands; /* each makes the runners read their entries (rule E9) */
+    uint32_t announced;      /* the flags that its hellos carry, of GLBP_ANNOUNCED_FLAGS */
     struct glbp_history history;
     struct glbp_member_view *members; /* storage for its facts */
     uint64_t full_ms;                 /* when it last had no room for a member */
@@ -258,6 +259,10 @@ void glbp_agent_handover_update(struct glbp_agent *agent);
 int glbp_agent_handover_report(struct glbp_agent *agent, const struct glbp_control_request *req,
                                json_t **ret_result);
 bool glbp_agent_handover_is_connected(const struct glbp_agent *agent);
+
+/* ---- announce.c ---- */
+/* Updates what the hellos say about this host. Call it after each pass of the loop. */
+void glbp_agent_announce(struct glbp_agent *agent);
 
 /* ---- forwarder.c ---- */
 #define GLBP_REPORT_TTL_MS 4000

@@ -1,4 +1,5 @@
 add_library(glbp-diagnose STATIC
+    announcement.c
     certificates.c
     checks.c
     compare.c

@@ -9,6 +9,7 @@
 #include "agent/diagnose/parts.h"
 
 #define TARGET_SHOWN    100    /* bytes */
+#define HEALTH_PORT     8008   /* of glbpd-health.conf */
 #define RATE_LIMITED_MS 300000 /* outlasts the pause while a fresh quota is used up */
 #define SERIES_GAP_MS   300000 /* shorter than for a gateway, since a failed run may harm nobody */
 
@@ -77,9 +78,38 @@ static enum glbp_variant likely_cause(uint32_t status, enum glbp_check_fault fau
     }
 }
 
-static void add_down(const struct glbp_check_config *config, const struct glbp_check_view *check,
+/* The TCP port that a check connects to, or 0 if it has none. */
+static uint16_t port_of(const struct glbp_check_config *config)
+{
+    bool connects = config->kind == GLBP_CHECK_HTTP || config->kind == GLBP_CHECK_TCP;
+    const char *authority =
+        connects && config->unix_path == NULL ? strstr(config->target, "://") : NULL;
+    if (authority == NULL)
+        return 0;
+    char text[GLBP_URL_SIZE];
+    struct glbp_url url;
+    (void)snprintf(text, sizeof(text), "http%s", authority); /* tcp:// always has a port */
+    return glbp_url_split(config->kind == GLBP_CHECK_HTTP ? config->target : text, &url) == 0
+               ? url.port
+               : 0;
+}
+
+/* While another port responds, advice to start the gateway and its proxy would mislead. */
+static enum glbp_variant refusal_cause(const struct glbp_group_facts *group, uint16_t port)
+{
+    if (port == HEALTH_PORT)
+        return GLBP_VARIANT_NO_HEALTH_FILE;
+    for (size_t i = 0; port != 0 && i < group->checks_n && i < group->section->checks_n; i++)
+        if (group->checks[i].passed && port_of(&group->section->checks[i]) != 0)
+            return GLBP_VARIANT_NOT_LISTENING;
+    return GLBP_VARIANT_NONE;
+}
+
+static void add_down(const struct glbp_group_facts *group, size_t index,
                      struct glbp_finding finding, struct glbp_conditions *list)
 {
+    const struct glbp_check_config *config = &group->section->checks[index];
+    const struct glbp_check_view *check = &group->checks[index];
     bool is_file = config->kind == GLBP_CHECK_FILE;
     finding.detail = check->last;
     if (check->passed) {
@@ -90,6 +120,10 @@ static void add_down(const struct glbp_check_config *config, const struct glbp_c
         finding.detail = config->target;
     } else if (config->kind == GLBP_CHECK_EXEC) {
         finding.variant = GLBP_VARIANT_PROGRAM;
+    } else if (check->fault == GLBP_FAULT_REFUSED) {
+        uint16_t port = port_of(config);
+        finding.variant = refusal_cause(group, port);
+        finding.value = port;
     } else {
         finding.variant = likely_cause(check->status, check->fault);
     }
@@ -148,7 +182,7 @@ bool glbp_diagnose_checks(const struct glbp_group_facts *group, struct glbp_now 
                                        .subject = check->name,
                                        .label = glbp_check_label(group->section, i, label)};
         if (check->known && !check->up)
-            add_down(&group->section->checks[i], check, finding, list);
+            add_down(group, i, finding, list);
         if (check->recent_outages >= GLBP_FLAPPING_OUTAGES)
             add_flapping(check, finding, list);
         if (check->up && check->html_document && !is_meant_for_page(&group->section->checks[i]))

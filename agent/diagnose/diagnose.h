@@ -41,6 +41,9 @@ void glbp_rejections_note(struct glbp_rejections *rejections, enum glbp_reject r
 void glbp_names_note_duplicate(const struct glbp_group_facts *group, const char *node,
                                const struct glbp_addr *addr, uint64_t now_ms);
 
+/* The flags with which the hellos of that group announce these conditions. */
+uint32_t glbp_conditions_flags(const struct glbp_conditions *list, const char *group);
+
 /* Evaluates all conditions. Call glbp_problems_expire() for each group first. */
 void glbp_diagnose(const struct glbp_facts *facts, struct glbp_host_history *history,
                    struct glbp_diagnosis *ret);

@@ -48,6 +48,7 @@ struct glbp_missing_peer {
     char node[GLBP_NODE_SIZE]; /* "" if unknown */
     struct glbp_addr addr;
     uint64_t heard_ms;
+    bool awaited; /* never heard, but it may still be starting */
 };
 
 struct glbp_rejected_sender {
@@ -80,9 +81,10 @@ struct glbp_facts {
     size_t groups_n;
     const struct glbp_group_facts *groups;
 
-    const char *socket_error; /* why the UDP socket is unusable, or NULL */
-    bool no_peers;            /* there is no address to send to */
-    bool filtered;            /* the local firewall drops our datagrams */
+    const char *socket_error;    /* why the UDP socket is unusable, or NULL */
+    bool no_peers;               /* there is no address to send to */
+    bool filtered;               /* the local firewall drops our datagrams */
+    const char *unresolved_peer; /* a name of transport.peers without an address, or NULL */
     size_t silent_n;
     struct glbp_missing_peer silent[GLBP_SILENT_PEERS]; /* without names */
     const struct glbp_rejections *rejections;

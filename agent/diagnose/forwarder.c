@@ -1,4 +1,4 @@
-/* Conditions of this host's forwarder. */
+/* Conditions of this host's forwarder, and of those that other hosts lack. */
 #include <string.h>
 
 #include "agent/diagnose/parts.h"
@@ -17,11 +17,24 @@ static bool has_ports(const struct glbp_holders *holders, const struct glbp_port
            memcmp(wanted->items, holders->ports.items, wanted->n * sizeof(*wanted->items)) == 0;
 }
 
+/* A host without addresses, or with an agent before 0.10.0, never sets the flag. */
+static void check_members(const struct glbp_group_facts *group, struct glbp_conditions *list)
+{
+    for (size_t i = 0; i < group->status.members_n; i++) {
+        const struct glbp_member_view *member = &group->members[i];
+        if (member->alive && glbp_has_flag(&member->report, GLBP_FLAG_NO_FORWARDER))
+            glbp_conditions_add(
+                list, GLBP_COND_PEER_NO_FORWARDER,
+                (struct glbp_finding){.group = group->config->name, .node = member->node});
+    }
+}
+
 void glbp_diagnose_forwarder(const struct glbp_facts *facts, const struct glbp_group_facts *group,
                              struct glbp_conditions *list)
 {
     const struct glbp_holders *holders = group->holders;
     const char *name = group->config->name;
+    check_members(group, list);
     if (group->section->addresses.n == 0)
         return;
     if (holders == NULL) {

@@ -49,7 +49,8 @@ static void add_missing(const struct glbp_missing_peer *peer, uint64_t gone_wall
     (void)snprintf(address, sizeof(address), "%s port %u", ip, peer->addr.port);
     struct glbp_finding finding = {.node = peer->node, .subject = address, .secondary = secondary};
     if (peer->heard_ms == 0) {
-        glbp_conditions_add(list, GLBP_COND_PEER_NEVER_HEARD, finding);
+        glbp_conditions_add(
+            list, peer->awaited ? GLBP_COND_PEER_AWAITED : GLBP_COND_PEER_NEVER_HEARD, finding);
         return;
     }
     if (peer->node[0] != '\0')
@@ -77,13 +78,14 @@ static void check_configured_peers(const struct glbp_facts *facts, struct glbp_d
             is_member(facts, peer))
             continue;
         const struct glbp_node_history *last = last_node_at(facts, &peer->addr);
-        struct glbp_missing_peer *missing = &diagnosis->missing[diagnosis->missing_n++];
-        *missing = *peer;
+        struct glbp_missing_peer missing = *peer;
         if (last != NULL)
-            memcpy(missing->node, last->node, sizeof(missing->node));
+            memcpy(missing.node, last->node, sizeof(missing.node));
+        if (!peer->awaited)
+            diagnosis->missing[diagnosis->missing_n++] = missing;
         bool secondary =
             (full && peer->heard_ms == 0) || glbp_diagnose_is_rejected(facts, &peer->addr);
-        add_missing(missing, last != NULL ? last->gone_wall_ms : 0, secondary,
+        add_missing(&missing, last != NULL ? last->gone_wall_ms : 0, secondary,
                     &diagnosis->conditions);
     }
 }
@@ -167,6 +169,9 @@ static void check_members(const struct glbp_facts *facts, const struct glbp_grou
 
 void glbp_diagnose_peers(const struct glbp_facts *facts, struct glbp_diagnosis *diagnosis)
 {
+    if (facts->unresolved_peer != NULL && !facts->no_peers)
+        glbp_conditions_add(&diagnosis->conditions, GLBP_COND_PEER_UNRESOLVED,
+                            (struct glbp_finding){.subject = facts->unresolved_peer});
     check_configured_peers(facts, diagnosis);
     for (size_t i = 0; i < facts->groups_n; i++)
         check_members(facts, &facts->groups[i], &diagnosis->conditions);

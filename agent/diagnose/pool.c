@@ -36,6 +36,7 @@ static void add_down(const struct glbp_group_facts *group, const struct glbp_gat
             return;
         finding.variant = GLBP_VARIANT_OWN_GATEWAY_DOWN;
     } else if (gateway->agent == GLBP_AGENT_LEFT) {
+        finding.value = gateway->addr.port;
         finding.variant = glbp_diagnose_may_forget(group, gateway->node)
                               ? GLBP_VARIANT_STOPPED_FORGETTABLE
                               : GLBP_VARIANT_BOTH_STOPPED;
@@ -118,7 +119,9 @@ void glbp_diagnose_pool(const struct glbp_group_facts *group, struct glbp_now no
         if (gateway->state == GLBP_GATEWAY_SUSPECT && gateway->agent == GLBP_AGENT_LEFT &&
             strcmp(gateway->node, group->status.node) != 0)
             glbp_conditions_add(list, GLBP_COND_AGENT_STOPPED,
-                                (struct glbp_finding){.group = name, .node = gateway->node});
+                                (struct glbp_finding){.group = name,
+                                                      .node = gateway->node,
+                                                      .value = gateway->addr.port});
         check_url(group, gateway, list);
         check_flapping(group, gateway->node, now, list);
     }

@@ -17,6 +17,7 @@
 #define GLBP_OR_FORGET ", or run glbpctl forget %n if that host is gone for good"
 #define GLBP_IF_CLONE "; if this host is a clone, give it a new host name"
 #define GLBP_AND_DNS "; also check that the URL's DNS record has the host's current address"
+#define GLBP_IF_RUNNING "; if the agent runs again, open UDP port %v between the hosts"
 #define GLBP_IF_MOVED "; if its address has changed, update transport.peers or its DNS record"
 #define GLBP_CONDITIONS(X, V) \
     /* ---- host.c: the network ---- */ \
@@ -144,6 +145,12 @@
       "cannot probe gateway URLs", \
       "check DNS, memory and file descriptors") \
     /* ---- peers.c ---- */ \
+    X(GLBP_COND_PEER_UNRESOLVED, "peer_unresolved", "NOSOCKET", WARNING, FINDING, \
+      "the name %s in transport.peers does not resolve", \
+      "add it to DNS or to /etc/hosts, or correct it") \
+    X(GLBP_COND_PEER_AWAITED, "peer_awaited", "NOSOCKET", NOTICE, FINDING, \
+      "peer %s has not responded yet", \
+      "unless it is still starting, run glbpd there, and allow UDP in the firewalls") \
     X(GLBP_COND_PEER_NEVER_HEARD, "peer_never_heard", "NOSOCKET", WARNING, LOGGED, \
       "peer %s has never responded since this agent started", \
       "run glbpd there, list this host in its transport.peers, and allow UDP in the firewalls" \
@@ -230,10 +237,10 @@
       "see its weight and state in glbpctl status, and the cause in glbpctl events") \
     V(GLBP_VARIANT_BOTH_STOPPED, \
       "the gateway of %n is down, and its agent has shut down", \
-      "start both") \
+      "start both" GLBP_IF_RUNNING) \
     V(GLBP_VARIANT_STOPPED_FORGETTABLE, \
       "the gateway of %n is down, and its agent has shut down", \
-      "start both" GLBP_OR_FORGET) \
+      "start both" GLBP_OR_FORGET GLBP_IF_RUNNING) \
     X(GLBP_COND_URL_STOPPED, "url_stopped", "URL", WARNING, FINDING, \
       "the checks of %n pass, but %e has stopped responding to the other hosts", \
       "on that host, check the firewall and the server in front of the gateway" GLBP_AND_DNS) \
@@ -244,7 +251,7 @@
       "check this host's firewall, and the server in front of the gateway" GLBP_AND_DNS) \
     X(GLBP_COND_AGENT_STOPPED, "agent_stopped", "MEMBER", WARNING, FINDING, \
       "the agent of %n has shut down, but its gateway still gets traffic", \
-      "start glbpd there, or run glbpctl evict %n") \
+      "start glbpd there, or run glbpctl evict %n" GLBP_IF_RUNNING) \
     X(GLBP_COND_GATEWAY_FLAPPING, "gateway_flapping", "FLAPPING", WARNING, FINDING, \
       "the gateway of %n is flapping (%v outages, the last %e ago)", \
       "see glbpctl events and the gateway's log on that host") \
@@ -258,6 +265,13 @@
       "wait until it has passed %v times in a row, as its rise requires") \
     V(GLBP_VARIANT_BAD_GATEWAY, SAME, \
       "start the gateway; if it runs, see its log, and that of the server in front of it") \
+    V(GLBP_VARIANT_NO_HEALTH_FILE, SAME, \
+      "nothing listens on port %v, which nginx opens for the setup's glbpd-health.conf; put that " \
+      "file in a directory that nginx includes, such as /etc/nginx/conf.d, and reload or start " \
+      "nginx") \
+    V(GLBP_VARIANT_NOT_LISTENING, SAME, \
+      "nothing listens on port %v of that address; start the server for that port, or let it " \
+      "listen on all addresses; if it does, correct the check") \
     V(GLBP_VARIANT_SOCKET_DENIED, SAME, \
       "the agent's user, normally glbpd, may not open the check's Unix socket; let it write to " \
       "the socket and enter its directories") \
@@ -364,7 +378,11 @@
     /* ---- forwarder.c ---- */ \
     X(GLBP_COND_NO_FORWARDER, "no_forwarder", "FORWARD", WARNING, LOGGED, \
       "no forwarder is running for its addresses", \
-      "run systemctl restart glbpd-forward") \
+      "run systemctl enable --now glbpd-forward; if that fails, see journalctl -u glbpd-forward") \
+    X(GLBP_COND_PEER_NO_FORWARDER, "peer_no_forwarder", "FORWARD", WARNING, FINDING, \
+      "%n runs no forwarder, so it cannot take over its virtual addresses", \
+      "run systemctl enable --now glbpd-forward there; if that fails, see journalctl -u " \
+      "glbpd-forward") \
     X(GLBP_COND_FORWARDER_DIFFERS, "forwarder_differs", "FORWARD", WARNING, LOGGED, \
       "the agent and the forwarder have different %s", \
       "run glbpctl reload and systemctl restart glbpd-forward") \

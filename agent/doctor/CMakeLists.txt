@@ -6,10 +6,13 @@ add_library(glbp-doctor STATIC
     findings.c
     gateway.c
     local.c
+    members.c
     page.c
     public.c
+    reach.c
     relay_check.c
     request.c
+    resolve.c
     site.c
     status.c
 )

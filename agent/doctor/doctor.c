@@ -31,8 +31,9 @@ static uint64_t sample_ms(const json_t *status)
     return (uint64_t)MIN(ms, SAMPLE_MAX_MS);
 }
 
-/* `notes` is NULL if the public URLs are requested later anyway. */
-static enum glbp_ctl_exit check_host(json_t *findings, json_t *notes, const char *socket)
+/* with_public: false if the public URLs are requested later anyway. */
+static enum glbp_ctl_exit check_host(json_t *findings, json_t *notes, const char *socket,
+                                     bool with_public)
 {
     struct glbp_ctl_client client;
     json_t *before = NULL, *now = NULL;
@@ -45,7 +46,7 @@ static enum glbp_ctl_exit check_host(json_t *findings, json_t *notes, const char
     if (result == GLBP_CTL_DONE) {
         glbp_ctl_request_probes(socket, before);
         uint64_t until_ms = glbp_clock_mono_ms() + sample_ms(before);
-        if (notes != NULL) /* while the sample runs, so that a healthy host loses no time */
+        if (with_public) /* while the sample runs, so that a healthy host loses no time */
             glbp_doctor_public(public_findings, notes, before);
         uint64_t now_ms = glbp_clock_mono_ms();
         if (now_ms < until_ms)
@@ -55,11 +56,16 @@ static enum glbp_ctl_exit check_host(json_t *findings, json_t *notes, const char
     if (result == GLBP_CTL_DONE) {
         glbp_doctor_progress("");
         glbp_doctor_notes(stdout, now);
+        glbp_doctor_reach(findings, now); /* first, because it names the cause of url_fails */
         glbp_doctor_host(findings, before, now);
         glbp_doctor_config_file(findings, now);
         glbp_doctor_local(findings, now);
         json_array_extend(findings, public_findings);
         glbp_ctl_check_addresses(findings, now);
+        glbp_doctor_members(findings, notes, now);
+        /* Most faults cause warnings on several hosts, which would only repeat a finding. */
+        if (json_array_size(findings) == 0)
+            glbp_doctor_remote_warnings(findings, now);
     }
     glbp_ctl_client_close(&client);
     json_decref(public_findings);
@@ -104,7 +110,7 @@ static enum glbp_ctl_exit diagnose(const char *socket, const char *url, const ch
         return GLBP_CTL_USAGE;
     }
     json_t *findings = json_array(), *notes = json_array();
-    enum glbp_ctl_exit result = check_host(findings, url == NULL ? notes : NULL, socket);
+    enum glbp_ctl_exit result = check_host(findings, notes, socket, url == NULL);
     if (result == GLBP_CTL_NO_AGENT)
         check_config(findings);
     size_t n =

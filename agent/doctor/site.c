@@ -1,34 +1,8 @@
 /* Finds out whether the site's own address leads to a single host of the pool. */
-#include <netdb.h>
-#include <string.h>
-
 #include "agent/base/addr.h"
-#include "agent/base/url.h"
 #include "agent/cli/format.h"
 #include "agent/doctor/doctor.h"
-
-/* Returns the addresses of the URL's host, or NULL. Release them with freeaddrinfo(). */
-static struct addrinfo *resolve(const char *text)
-{
-    struct glbp_url url;
-    if (glbp_url_split(text, &url) != 0)
-        return NULL;
-    char *host = url.host + (url.host[0] == '[');
-    host[strcspn(host, "]")] = '\0';
-    glbp_doctor_progress(host);
-    const struct addrinfo hints = {.ai_family = AF_UNSPEC, .ai_socktype = SOCK_STREAM};
-    struct addrinfo *found = NULL;
-    return getaddrinfo(host, NULL, &hints, &found) == 0 ? found : NULL;
-}
-
-static bool contains(const struct addrinfo *list, const struct glbp_addr *wanted)
-{
-    struct glbp_addr addr;
-    for (; list != NULL; list = list->ai_next)
-        if (glbp_addr_from_sockaddr(list->ai_addr, &addr) && glbp_addr_cmp(&addr, wanted) == 0)
-            return true;
-    return false;
-}
+#include "agent/doctor/resolve.h"
 
 enum overlap { OVERLAP_NONE, OVERLAP_SOME, OVERLAP_ALL };
 
@@ -36,14 +10,14 @@ enum overlap { OVERLAP_NONE, OVERLAP_SOME, OVERLAP_ALL };
  * machine, or an entry in /etc/hosts that hides the DNS record. */
 static enum overlap overlap_with(const struct addrinfo *site, const char *url)
 {
-    struct addrinfo *gateway = resolve(url);
+    struct addrinfo *gateway = glbp_doctor_resolve(url);
     if (gateway == NULL)
         return OVERLAP_NONE;
     bool any = false, all = true;
     for (; site != NULL; site = site->ai_next) {
         struct glbp_addr addr;
         bool shared = glbp_addr_from_sockaddr(site->ai_addr, &addr) &&
-                      !glbp_addr_is_loopback(&addr) && contains(gateway, &addr);
+                      !glbp_addr_is_loopback(&addr) && glbp_doctor_has_address(gateway, &addr);
         any = any || shared;
         all = all && shared;
     }
@@ -71,7 +45,7 @@ static const json_t *only_host(const struct addrinfo *site, const json_t *gatewa
 /* Only a note, because a DNS record that follows the pool may hold one host's address too. */
 void glbp_doctor_site(json_t *notes, const json_t *gateways, const char *origin)
 {
-    struct addrinfo *site = json_array_size(gateways) > 1 ? resolve(origin) : NULL;
+    struct addrinfo *site = json_array_size(gateways) > 1 ? glbp_doctor_resolve(origin) : NULL;
     if (site == NULL)
         return;
     const json_t *gateway = only_host(site, gateways);

@@ -26,6 +26,7 @@ static uint32_t hello_ms(const struct glbp_config *config)
 }
 
 #define PEERLESS_TICKS 2
+#define AWAITED_MS     3000 /* a running peer has responded long before */
 
 static void log_reason(struct glbp_net *net, const char *why)
 {
@@ -382,6 +383,7 @@ struct glbp_net_problems glbp_net_problems(const struct glbp_net *net)
         .socket_error = net->why[0] != '\0' ? net->why : NULL,
         .no_peers = has_no_peers(net) && net->peerless_ticks >= PEERLESS_TICKS,
         .filtered = net->filtered_ms != 0 && glbp_clock_mono_ms() <= net->filtered_ms + CHECK_MS,
+        .unresolved = glbp_unicast_unresolved(&net->unicast),
     };
 }
 
@@ -392,10 +394,11 @@ bool glbp_net_next_silent_peer(const struct glbp_net *net, size_t *index,
     for (; *index < net->unicast.set_n; ++*index) {
         const struct glbp_destination *to = &net->unicast.set[*index];
         uint64_t since_ms = to->heard_ms != 0 ? to->heard_ms : to->first_sent_ms;
-        if (since_ms == 0 || now_ms < since_ms + CHECK_MS ||
+        if (since_ms == 0 || now_ms < since_ms + (to->heard_ms != 0 ? CHECK_MS : AWAITED_MS) ||
             !glbp_unicast_is_configured(&net->unicast, &to->addr))
             continue;
-        *ret = (struct glbp_silent_peer){.addr = to->addr, .heard_ms = to->heard_ms};
+        *ret = (struct glbp_silent_peer){
+            .addr = to->addr, .heard_ms = to->heard_ms, .awaited = now_ms < since_ms + CHECK_MS};
         return true;
     }
     return false;

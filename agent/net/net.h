@@ -86,6 +86,7 @@ struct glbp_net_problems {
     const char *socket_error; /* such as "this host has no interface eth0", or NULL; borrowed */
     bool no_peers;            /* there is no address to send to */
     bool filtered;            /* the local firewall has recently dropped a datagram */
+    const char *unresolved;   /* a name of transport.peers without an address, or NULL; borrowed */
 };
 
 struct glbp_net_problems glbp_net_problems(const struct glbp_net *net);
@@ -93,6 +94,7 @@ struct glbp_net_problems glbp_net_problems(const struct glbp_net *net);
 struct glbp_silent_peer {
     struct glbp_addr addr;
     uint64_t heard_ms; /* 0 never */
+    bool awaited;      /* never heard, but for so short a time that it may still be starting */
 };
 
 /* Finds the first address of transport.peers, from *index on, that has been silent for some

@@ -93,6 +93,15 @@ void glbp_unicast_resolved(struct glbp_unicast *unicast, const char *host,
     }
 }
 
+const char *glbp_unicast_unresolved(const struct glbp_unicast *unicast)
+{
+    for (size_t i = 0; i < unicast->peers_n; i++) {
+        if (unicast->peers[i].addrs_n == 0)
+            return unicast->peers[i].host;
+    }
+    return NULL;
+}
+
 bool glbp_unicast_learn(struct glbp_unicast *unicast, const struct glbp_addr *addrs, size_t n,
                         bool trusted)
 {

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agent/base/addresses.h"
 #include "agent/base/json.h"
 #include "agent/config/coverage.h"
 #include "agent/render/addresses.h"
@@ -82,6 +83,10 @@ static json_t *render_member(const struct glbp_member_view *member)
     glbp_fields_uint(&fields, "hold_ms", member->report.hold_ms);
     glbp_fields_uint(&fields, "latency_us", member->report.latency_us);
     glbp_fields_text(&fields, "url", member->report.url);
+    glbp_fields_bool(&fields, "forwards", glbp_addresses_find_label(member->report.labels) != NULL);
+    glbp_fields_bool(&fields, "lacks_handover",
+                     glbp_has_flag(&member->report, GLBP_FLAG_NO_HANDOVER));
+    glbp_fields_bool(&fields, "warns", glbp_has_flag(&member->report, GLBP_FLAG_WARNS));
     return glbp_fields_done(&fields);
 }
 

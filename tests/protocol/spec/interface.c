@@ -38,6 +38,20 @@ static void invalidate(struct glbp_group_config *config, int which)
         config->url_allow_n = GLBP_URL_RULES_MAX + 1;
 }
 
+START_TEST(hellos_carry_the_announced_flags_and_no_others)
+{
+    lead_with(&a);
+    ck_assert_int_eq(command(GLBP_CMD_ANNOUNCE, GLBP_FLAG_WARNS), 0);
+    ck_assert_int_eq(command(GLBP_CMD_ANNOUNCE, GLBP_FLAG_DRAINING), GLBP_E_ARG);
+    wait_with(HOLD, &a);
+    ck_assert_uint_eq(fixture.hello.report.flags & GLBP_ANNOUNCED_FLAGS, GLBP_FLAG_WARNS);
+    ck_assert(!glbp_has_flag(&fixture.hello.report, GLBP_FLAG_DRAINING));
+    ck_assert_int_eq(command(GLBP_CMD_ANNOUNCE, 0), 0);
+    wait_with(HOLD, &a);
+    ck_assert_uint_eq(fixture.hello.report.flags & GLBP_ANNOUNCED_FLAGS, 0);
+}
+END_TEST
+
 START_TEST(a_config_out_of_range_is_rejected)
 {
     struct glbp_group *group = NULL;
@@ -195,6 +209,7 @@ END_TEST
 TCase *interface_case(void)
 {
     TCase *tcase = spec_case("interface");
+    tcase_add_test(tcase, hellos_carry_the_announced_flags_and_no_others);
     tcase_add_loop_test(tcase, a_config_out_of_range_is_rejected, 0, 17);
     tcase_add_loop_test(tcase, a_reload_cannot_change_id_name_or_max_members, 0, 3);
     tcase_add_loop_test(tcase, an_invalid_identity_is_rejected, 0, 3);

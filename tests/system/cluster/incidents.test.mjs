@@ -45,6 +45,7 @@ const addressOf = async (host, node) => (await host.status()).groups[0].members.
 const metrics = async (host) => (await host.get('/metrics', { port: 8081 })).body;
 
 const NOTHING = { codes: [] };
+const REFERRAL = { codes: [], first: /bff-3: its agent reports a problem: run glbpctl doctor on that host/ };
 const GATEWAY_DOWN = {
   log: /GATEWAY: .* gateway bff-3, slot \d: active -> down \(reported by its agent/,
   codes: ['gateway_down'], says: /the gateway of bff-3 is down and gets no traffic: run glbpctl doctor on that host/,
@@ -185,7 +186,7 @@ const INCIDENTS = {
   'the certificate is about to expire': {
     inject: (host) => replaceCertificate(host, { days: 90, since: 80 }),
     here: certificateWarning(/the gateway's certificate for bff-3\.example\.com expires on 2[-\d]+: renew it/),
-    others: NOTHING, weight: 100,
+    others: REFERRAL, weight: 100,
     async afterwards(host) {
       replaceCertificate(host);
       await untilMatch(() => glbpctl(host, 'doctor'), /^nothing is wrong/);
@@ -301,7 +302,7 @@ async function assertDiagnosis(host, { log, first, codes, hidden = [], says }, l
   if (log) assert.match((await untilMatch(logged, WARNING))[0], log);
 
   const own = first ? `.*${first.source}.*\n` : '';
-  const lines = says ? `${own}.*${says.source}.*\n(.+\n){${codes.length - 1}}(note: .*\n)*` : 'nothing is wrong\n';
+  const lines = says ? `${own}.*${says.source}.*\n(.+\n){${codes.length - 1}}(note: .*\n)*` : own || 'nothing is wrong\n';
   await untilMatch(() => glbpctl(host, 'doctor'), new RegExp(`^${lines}$`));
 
   const { conditions } = await host.status();

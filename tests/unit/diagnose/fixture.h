@@ -48,5 +48,6 @@ TCase *condition_tests(void);
 TCase *incident_tests(void);
 TCase *history_tests(void);
 TCase *names_tests(void);
+TCase *setup_tests(void);
 
 #endif

@@ -1,0 +1,31 @@
+/* Sums up this host's conditions in the flags of a hello. */
+#include <string.h>
+
+#include "agent/diagnose/diagnose.h"
+
+/* Whether the operator of another host should come and look. Most findings either show on every
+ * host, or are the operator's own doing. */
+static bool needs_visit(const struct glbp_condition *condition)
+{
+    if (condition->secondary)
+        return false;
+    if (condition->code == GLBP_COND_URL_FAILS) /* the table has it, and NAT can cause it */
+        return false;
+    return glbp_condition_is_warning(condition) || condition->code == GLBP_COND_CHECK_GETS_PAGE ||
+           condition->code == GLBP_COND_PEER_UNRESOLVED;
+}
+
+uint32_t glbp_conditions_flags(const struct glbp_conditions *list, const char *group)
+{
+    uint32_t flags = 0;
+    for (size_t i = 0; i < list->n; i++) {
+        const struct glbp_condition *condition = &list->items[i];
+        if (condition->group[0] != '\0' && strcmp(condition->group, group) != 0)
+            continue;
+        if (condition->code == GLBP_COND_NO_FORWARDER)
+            flags |= GLBP_FLAG_NO_FORWARDER;
+        else if (needs_visit(condition))
+            flags |= GLBP_FLAG_WARNS;
+    }
+    return flags;
+}

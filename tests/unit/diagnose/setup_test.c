@@ -1,0 +1,106 @@
+/* Mistakes in the setup: what this host reports, and what it announces to the others. */
+#include <string.h>
+
+#include "tests/unit/diagnose/fixture.h"
+
+START_TEST(a_member_that_announces_no_forwarder_is_named_while_it_is_alive)
+{
+    ck_assert_str_eq(diagnose(), "");
+    world.members[1].report.flags |= GLBP_FLAG_NO_FORWARDER;
+    ASSERT_HAS(diagnose(), "bff-3 runs no forwarder");
+    ASSERT_HAS(diagnose(), "systemctl enable --now glbpd-forward there");
+    ck_assert_uint_eq(glbp_conditions_flags(&world.active, "web"), 0);
+    lose_agent(1, GLBP_GATEWAY_SUSPECT);
+    ck_assert_ptr_null(strstr(diagnose(), "forwarder"));
+}
+END_TEST
+
+static const struct {
+    enum glbp_condition_code code;
+    struct glbp_finding finding;
+    uint32_t flags;
+} announcements[] = {
+    {GLBP_COND_NO_FORWARDER, {.group = "web"}, GLBP_FLAG_NO_FORWARDER},
+    {GLBP_COND_NO_FORWARDER, {.group = "admin"}, 0},
+    {GLBP_COND_LISTENER, {.group = NULL}, GLBP_FLAG_WARNS},
+    {GLBP_COND_CHECK_GETS_PAGE, {.group = "web"}, GLBP_FLAG_WARNS},
+    {GLBP_COND_PEER_UNRESOLVED, {.group = NULL}, GLBP_FLAG_WARNS},
+    {GLBP_COND_PEER_NEVER_HEARD, {.secondary = true}, 0},
+    {GLBP_COND_URL_FAILS, {.group = "web"}, 0},
+    {GLBP_COND_DRAINED, {.group = "web"}, 0},
+};
+
+START_TEST(only_problems_that_others_cannot_see_are_announced)
+{
+    glbp_conditions_add(&world.active, announcements[_i].code, announcements[_i].finding);
+    ck_assert_uint_eq(glbp_conditions_flags(&world.active, "web"), announcements[_i].flags);
+}
+END_TEST
+
+static const struct {
+    char *target;
+    uint32_t status; /* 0: the connection is refused */
+    bool other_passes;
+    const char *remedy;
+} refusals[] = {
+    {"http://127.0.0.1:8008/health", 0, true, "nothing listens on port 8008, which nginx opens"},
+    {"http://127.0.0.1:8008/health", 0, false, "and reload or start nginx"},
+    {"http://127.0.0.1:8008/health", 502, true, "): start the gateway; if it runs"},
+    {"https://127.0.0.1/health", 0, true, "nothing listens on port 443 of that address"},
+    {"https://127.0.0.1/health", 0, false, "): start the gateway, and any server in front"},
+};
+
+START_TEST(a_refused_check_names_its_port_unless_everything_has_stopped)
+{
+    struct glbp_check_config configs[] = {
+        {.name = "health", .kind = GLBP_CHECK_HTTP, .target = refusals[_i].target},
+        {.name = "port", .kind = GLBP_CHECK_TCP, .target = "tcp://127.0.0.1:80"}};
+    struct glbp_check_view checks[] = {world.check, world.check};
+    checks[0].up = checks[0].passed = false;
+    checks[0].status = refusals[_i].status;
+    checks[0].fault = refusals[_i].status == 0 ? GLBP_FAULT_REFUSED : GLBP_FAULT_OTHER;
+    checks[1].passed = refusals[_i].other_passes;
+    world.section.checks = configs;
+    world.group.checks = checks;
+    world.section.checks_n = world.group.checks_n = 2;
+    ASSERT_HAS(diagnose(), refusals[_i].remedy);
+}
+END_TEST
+
+START_TEST(an_agent_that_has_shut_down_may_have_restarted_behind_a_firewall)
+{
+    world.members[1].alive = false;
+    world.members[1].resigned = true;
+    world.gateways[2].agent = GLBP_AGENT_LEFT;
+    world.gateways[2].state = _i == 0 ? GLBP_GATEWAY_SUSPECT : GLBP_GATEWAY_DOWN;
+    ASSERT_HAS(diagnose(), "; if the agent runs again, open UDP port 3222 between the hosts");
+}
+END_TEST
+
+START_TEST(a_peer_that_may_still_be_starting_is_a_finding_but_no_warning)
+{
+    world.facts.silent_n = 1;
+    world.facts.silent[0] =
+        (struct glbp_missing_peer){.addr = world.members[0].report.addr, .awaited = true};
+    ck_assert_str_eq(diagnose(), "");
+    world.facts.silent[0].addr.ip[15] = 9;
+    ASSERT_HAS(diagnose(), "peer 10.0.0.9 port 3222 has not responded yet");
+    ck_assert_uint_eq(world.active.warnings_n, 0);
+}
+END_TEST
+
+#define ROWS(table) (sizeof(table) / sizeof(*(table)))
+
+TCase *setup_tests(void)
+{
+    TCase *tcase = tcase_create("setup");
+    tcase_add_test(tcase, a_member_that_announces_no_forwarder_is_named_while_it_is_alive);
+    tcase_add_loop_test(tcase, only_problems_that_others_cannot_see_are_announced, 0,
+                        ROWS(announcements));
+    tcase_add_loop_test(tcase, a_refused_check_names_its_port_unless_everything_has_stopped, 0,
+                        ROWS(refusals));
+    tcase_add_loop_test(tcase, an_agent_that_has_shut_down_may_have_restarted_behind_a_firewall, 0,
+                        2);
+    tcase_add_test(tcase, a_peer_that_may_still_be_starting_is_a_finding_but_no_warning);
+    return tcase;
+}
