@@ -1,24 +1,26 @@
 #!/usr/bin/env node
-// What a page in Chromium loses during faults while it sends POSTs, compared with keepalived and nginx's backups.
+// What a page in Chromium loses during faults while it sends POSTs, compared with keepalived in two forms.
 // Needs root, Chromium, and what `tests/run writes` installs.
 //
-//   tests/bench/writes.mjs [--at-once 4] [--rows crash,slow,stall20,stall90,export,power,deploy] [--systems NAME,…]
+//   tests/bench/writes.mjs [--at-once 4] [--rows database,restart,crash,slow,hang20,hang90,export,power,deploy] [--systems NAME,…]
 //
 // Each cell runs once, on a site of its own. They mostly wait, so --at-once runs several at a time.
 import '../support/script.mjs';
 import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
-import { blockingExport, crash, deploy, measureWrites, powerCut, SETUPS, stall } from '../support/experiments/writes.mjs';
+import { blockingExport, crash, databaseHang, deploy, hang, measureWrites, powerCut, restart, SETUPS } from '../support/experiments/writes.mjs';
 import { useServers } from '../support/servers.mjs';
 import { select } from './comparison.mjs';
 
 const ROWS = {
-  crash: { title: 'the BFF crashes', fault: crash },
+  database: { title: 'its database hangs for 20 s', fault: databaseHang(20_000) },
+  restart: { title: 'it restarts without a drain, with POSTs of 2 s', fault: restart },
+  crash: { title: 'it crashes', fault: crash },
   slow: { title: 'the same, with POSTs of 0.5 s', fault: { ...crash, orderMs: 500 } },
-  stall20: { title: 'it stalls for 20 s', fault: stall(20_000) },
-  stall90: { title: 'it stalls for 90 s', fault: stall(90_000) },
-  export: { title: 'an export blocks it for 20 s', fault: blockingExport(20_000) },
-  power: { title: 'power cut', fault: powerCut },
+  hang20: { title: 'it hangs for 20 s', fault: hang(20_000) },
+  hang90: { title: 'it hangs for 90 s', fault: hang(90_000) },
+  export: { title: 'an export makes it hang for 20 s', fault: blockingExport(20_000) },
+  power: { title: 'its host loses power', fault: powerCut },
   deploy: { title: 'rolling deploy', fault: deploy },
 };
 
@@ -61,6 +63,6 @@ async function work() {
 }
 await Promise.all(Array.from({ length: Number(options['at-once']) }, work));
 
-console.log(`| fault | ${systems.join(' | ')} |\n| --- |${' ---: |'.repeat(systems.length)}`);
+console.log(`| fault of the BFF | ${systems.join(' | ')} |\n| --- |${' ---: |'.repeat(systems.length)}`);
 for (const row of rows) console.log(`| ${ROWS[row].title} | ${cells.filter((cell) => cell.row === row).map((cell) => cell.text).join(' | ')} |`);
 process.exit();

@@ -1,4 +1,4 @@
-// The rules of the protocol, the entry point and the forwarder: each has a test that is named after it, and a mutant
+// The rules of the protocol, the entry point, the forwarder and the handover: each has a test that is named after it, and a mutant
 // that takes it out. A comment that cites a rule or a page cites one that is there.
 import { basename } from 'node:path';
 import { files, finish, read } from './files.mjs';
@@ -7,6 +7,7 @@ const RULE_SETS = [
   { page: 'docs/internals/protocol.md', folder: 'tests/protocol/spec', list: 'tests/protocol/mutants/mutants.txt' },
   { page: 'docs/internals/entry-rules.md', folder: 'tests/unit/entry', list: 'tests/protocol/mutants/entry.txt' },
   { page: 'docs/internals/forwarder-rules.md', folder: 'tests/unit/forward', list: 'tests/protocol/mutants/forward.txt' },
+  { page: 'docs/internals/handover-rules.md', folder: 'tests/unit/handover', list: 'tests/protocol/mutants/handover.txt' },
 ];
 // A list names each rule that no pure code decides, and the test that covers it instead.
 const EXEMPTION = /^# ([A-Z]\d+) is not decided by pure code: \S/gm;

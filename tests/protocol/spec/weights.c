@@ -182,6 +182,31 @@ START_TEST(g16_a_hung_gateway_also_reports_an_unclear_failure)
 }
 END_TEST
 
+static void promise(enum glbp_handover_promise value)
+{
+    ck_assert_int_eq(step(&(struct glbp_input){.kind = GLBP_IN_HANDOVER, .as.promise = value}), 0);
+}
+
+/* Forwarders remember the flag for a hang, so it must wait for the reload (rule H5). */
+START_TEST(g16_a_handover_replaces_the_flags_of_any_failure)
+{
+    const uint32_t all = GLBP_FLAG_RESPONDS | GLBP_FLAG_UNCLEAR | GLBP_FLAG_HUNG;
+    const uint32_t plain[] = {
+        [GLBP_FAILURE_GONE] = 0, [GLBP_FAILURE_UNCLEAR] = 1024, [GLBP_FAILURE_RESPONDS] = 512};
+    for (enum glbp_failure failure = 0; failure <= GLBP_FAILURE_RESPONDS; failure++) {
+        promise(GLBP_PROMISE_WILL_MOVE);
+        set_health(0, 0);
+        ck_assert_uint_eq(status().report.flags & all, 0);
+        report_own((struct glbp_health){.decrement = 100, .failure = failure});
+        ck_assert_uint_eq(status().report.flags & all, 1024);
+        promise(GLBP_PROMISE_MOVED);
+        ck_assert_uint_eq(status().report.flags & all, 1024 + 2048);
+        promise(GLBP_PROMISE_NONE);
+        ck_assert_uint_eq(status().report.flags & all, plain[failure]);
+    }
+}
+END_TEST
+
 START_TEST(g16_the_operator_decides_what_a_gateway_offers)
 {
     report_own((struct glbp_health){.decrement = 100, .maintenance = true});
@@ -287,6 +312,7 @@ TCase *weights_case(void)
     tcase_add_test(tcase, g16_a_drain_causes_no_panic);
     tcase_add_test(tcase, g16_only_a_failed_gateway_reports_how_it_fails);
     tcase_add_test(tcase, g16_a_hung_gateway_also_reports_an_unclear_failure);
+    tcase_add_test(tcase, g16_a_handover_replaces_the_flags_of_any_failure);
     tcase_add_test(tcase, g16_the_operator_decides_what_a_gateway_offers);
     tcase_add_test(tcase, g17_a_recovered_gateway_gets_its_weight_in_steps);
     tcase_add_test(tcase, g17_new_and_undrained_gateways_start_slowly_but_above_zero);

@@ -4,8 +4,11 @@
 //
 //   /api/ANYTHING?wait=MS&block=MS&status=N   waits, or blocks the event loop, before it carries the request out
 //   /api/login, /api/me                       a cookie session that only this process knows
+//
+// While the file JOURNAL-NAME exists, its database has a fault, and /health returns 503. API requests then wait if the file
+// holds "hangs", and otherwise get 503 too.
 import { randomUUID } from 'node:crypto';
-import { appendFileSync } from 'node:fs';
+import { appendFileSync, readFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { sleep } from '../cluster/sh.mjs';
@@ -13,13 +16,23 @@ import { sleep } from '../cluster/sh.mjs';
 const [node, address, port, journal] = process.argv.slice(2);
 const cookie = `session=${randomUUID()}`;
 
+function databaseFault() {
+  try {
+    return readFileSync(`${journal}-${node}`, 'utf8') || 'hangs'; // empty while it is being written
+  } catch {
+    return undefined;
+  }
+}
+
 /** Returns the status of the response. */
 async function handle(request, response) {
   const { pathname: path, searchParams } = new URL(request.url, 'http://bff');
   const parameter = (name) => Number(searchParams.get(name));
   const body = await text(request);
-  if (!path.startsWith('/api/')) return 200;
+  if (!path.startsWith('/api/')) return path === '/health' && databaseFault() ? 503 : 200;
 
+  while (databaseFault() === 'hangs') await sleep(50);
+  if (databaseFault()) return 503;
   await sleep(parameter('wait'));
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, parameter('block'));
   appendFileSync(journal, `${JSON.stringify({ node, method: request.method, url: request.url, body })}\n`);

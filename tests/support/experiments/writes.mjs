@@ -1,17 +1,17 @@
 // What a page loses during a fault, while it sends ten POSTs a second without an idempotency key. Needs root.
 //
-//   const { failed, twice, longestMs } = await measureWrites({ ...SETUPS.address, group: { hang_grace_ms: 0 } }, stall(20_000));
+//   const { failed, twice, longestMs } = await measureWrites({ ...SETUPS.address, group: { hang_grace_ms: 0 } }, hang(20_000));
 import { ipv4, Site } from '../addresses/site.mjs';
 import { sleep } from '../cluster/sh.mjs';
-import { AddressShop, BackupsShop, ClientShop, KeepalivedShop, ReloadingShop } from './writes/hosts.mjs';
+import { AddressShop, ClientShop, KeepalivedShop, TrackingShop } from './writes/hosts.mjs';
 import { Shop } from './writes/shop.mjs';
 
-/** Options of Site. `backups` adds nginx's backup servers, and `group` adds settings to the agents' group. */
+/** Options of Site. `backups` adds nginx's backup servers, `location` adds lines to the API's location, and `group` settings to the agents' group. */
 export const SETUPS = {
   keepalived: { HostClass: KeepalivedShop, config: [], backups: true },
+  track_script: { HostClass: TrackingShop, config: [] },
   address: { HostClass: AddressShop },
-  backups: { HostClass: BackupsShop, backups: true },
-  reload: { HostClass: ReloadingShop },
+  backups: { HostClass: AddressShop, backups: true },
   client: { HostClass: ClientShop },
 };
 
@@ -32,13 +32,31 @@ export const crash = {
 };
 
 /** The BFF stops, and later goes on with the requests that have reached it. */
-export const stall = (ms) => ({
+export const hang = (ms) => ({
   async inject({ host }) {
     host.processes.app.kill('SIGSTOP');
     await sleep(ms);
     host.processes.app.kill('SIGCONT');
   },
 });
+
+/** /health returns 503, and the BFF applies its POSTs when the database is back. */
+export const databaseHang = (ms) => ({
+  async inject({ host }) {
+    host.setDatabase('hangs');
+    await sleep(ms);
+    host.setDatabase();
+  },
+});
+
+/** As `systemctl restart bff` without a drain. The BFF first finishes its POSTs, which take 2 s. */
+export const restart = {
+  orderMs: 2000,
+  async inject({ host }) {
+    await host.restartBff();
+    await sleep(FAILOVER_MS / 2);
+  },
+};
 
 /** Nothing is broken: one more POST, to /api/export, blocks the event loop of the BFF that gets it. */
 export const blockingExport = (ms) => ({
@@ -64,7 +82,7 @@ export const deploy = {
 
 /**
  * Runs one fault on a new site. Resolves with all `requests`, those that `failed`, those that were applied `twice` or more,
- * the longest wait, and whatever inject() returned. A request is { path, sentAt, ms, applied }, with `node` or `error`.
+ * the longest wait, the hosts' `logs`, and whatever inject() returned. A request is { path, sentAt, ms, applied }, with `node` or `error`.
  */
 export function measureWrites(setup, fault) {
   return Site.with({ addresses: ipv4(1), clients: [], services: [], ...setup }, async (site) => {
@@ -81,6 +99,7 @@ export function measureWrites(setup, fault) {
       failed: requests.filter(({ error }) => error),
       twice: requests.filter(({ applied }) => applied > 1),
       longestMs: Math.max(...requests.map(({ ms }) => ms)),
+      logs: shop.logs(),
       ...observed,
     };
   });

@@ -16,7 +16,7 @@ const STARTUP_MS = 1000;
 const dropIn = (setting) => MANUAL.match(new RegExp(`(?<=^${setting}=\\+-).*`, 'gm'));
 
 class NginxHost extends Host {
-  services = ['app', 'nginx', 'forwarder', 'agent'];
+  services = ['app', 'nginx', 'forwarder', 'agent', 'handover'];
 
   constructor(site, number) {
     super(site, number);
@@ -30,6 +30,7 @@ class NginxHost extends Host {
   }
 
   command(service) {
+    if (service === 'handover') return [GLBPCTL, '-s', this.control, 'handover', '--pid-file', join(this.dir, 'nginx.pid')];
     return service === 'nginx' ? [join(this.dir, 'nginx')] : super.command(service);
   }
 
@@ -81,6 +82,8 @@ function failuresOf(t, results) {
   return failures;
 }
 
+const stopHandover = (site) => Promise.all(site.hosts.map((host) => host.stop('handover')));
+
 export const cases = [
   {
     name: 'behind nginx, the drop-in loses no request',
@@ -94,11 +97,20 @@ export const cases = [
     },
   },
   {
-    name: 'behind nginx, a drain without a reload leaves clients with 502',
+    name: 'behind nginx, a drain without the handover leaves clients with 502',
     slow: true,
     async run(site, t) {
-      const results = await deploy(site, dropIn('ExecStop').filter((command) => command.startsWith('glbpctl')));
+      await stopHandover(site);
+      const results = await deploy(site, dropIn('ExecStop'));
       assert.deepEqual([...new Set(failuresOf(t, results))], [502]);
+    },
+  },
+  {
+    name: 'without the handover, a reload and a pause after the drain lose no request',
+    slow: true,
+    async run(site, t) {
+      await stopHandover(site);
+      assert.deepEqual(failuresOf(t, await deploy(site, [...dropIn('ExecStop'), 'nginx -s reload', 'sleep 2'])), []);
     },
   },
 ].map((options) => ({

@@ -509,14 +509,17 @@ describe('recipes', { concurrency: 4 }, () => {
 
   recipeTest("Hide a crash with nginx's backups", async (recipe, site) => {
     const [bff1, bff2, bff3] = await site.install(HEALTH_PORT_CONFIG);
-    const [upstream, location, hung] = [recipe.take('nginx'), recipe.take('nginx'), recipe.take('nginx')];
+    const [reach, upstream, location] = [recipe.take('sh'), recipe.take('nginx'), recipe.take('nginx')];
     const send = async (method, path, count = 1) => (await site.network.client.run('curl', '-s', '--noproxy', '*', '-X', method,
       '-o', '/dev/null', '-w', '%{http_code} ', `http://10.0.0.1${path}?[1-${count}]`)).trim().split(' ');
     const ordersOf = ({ gateways }) => gateways.get(3000).text().match(/^POST .*/gm) ?? [];
     await site.each(startNginx);
     await site.start();
     await bff1.untilWeights([100, 100, 100]);
+    const reachable = async () => (await bff2.root.run(reach)).match(/\S+(?= is reachable)/g);
+    assert.deepEqual(await reachable(), ['10.0.0.1', '10.0.0.2', '10.0.0.3']);
     await bff1.stopGateway();
+    assert.deepEqual(await reachable(), ['10.0.0.2', '10.0.0.3']);
     assert.deepEqual(await send('POST', '/api/order'), ['502'], 'the control has no backups');
 
     await site.each(async (host) => {
@@ -530,15 +533,9 @@ describe('recipes', { concurrency: 4 }, () => {
     assert.deepEqual([orders.length, new Set(orders).size], [10, 10], 'each order is applied once');
     assert.notDeepEqual(ordersOf(bff3), [], 'backups ignore drains');
 
-    // The suite `writes` runs the step for a virtual address with a browser.
+    // The suite `writes` runs the recipe at a virtual address, with a browser.
     const health = (host) => bff2.root.run(`curl -s -o /dev/null -w '%{http_code}' http://${host.name}:8008/health`);
     assert.equal(await health(bff1), '502');
-    await site.each(async (host) => {
-      await host.root.save(hung, '/etc/nginx/hung.conf');
-      await host.root.run("sed -i '/^server {/r /etc/nginx/hung.conf' /etc/nginx/conf.d/glbpd-health.conf");
-      await reloadNginx(host, '', location);
-    });
-    assert.deepEqual([await health(bff1), await health(bff2)], ['504', '200']);
 
     await bff1.startGateway();
     assert.deepEqual(await hostsBehind(site, 'http://10.0.0.1', 10), ['bff-1'], 'a BFF that is back gets its requests at once');

@@ -1,17 +1,42 @@
-// A stalled BFF doubles no POST, and a crashed one fails none. The cases mostly wait, so they run at the same time.
+// Whatever happens to a BFF, the default setup applies no POST twice. The same faults without the handover are the controls.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { sleep } from '../../support/cluster/sh.mjs';
-import { blockingExport, crash, measureWrites, SETUPS, stall } from '../../support/experiments/writes.mjs';
+import { blockingExport, crash, databaseHang, deploy, hang, restart, SETUPS } from '../../support/experiments/writes.mjs';
 import { until } from '../../support/wait.mjs';
+import {
+  assertEachAppliedOnce, assertHandedOver, assertSomeDoubled, conditionOf, measure, pageMoves, PATIENT, SIDE_BY_SIDE, WITHOUT_HANDOVER,
+} from './lib/orders.mjs';
 
 /** Outlasts the 10 s after which the client gives up on a dead host, and the 12 s after which a 503 or `hang_grace_ms: 0` resets. */
-const STALL_MS = 20_000;
+const HANG_MS = 20_000;
 
-/** On a busy machine, an agent that is falsely declared down would lose its connections, which is not the subject here. */
-const measure = (setup, fault, group) => measureWrites({ ...setup, group: { timers: { hold_ms: 4000 }, ...group } }, fault);
+/** Like a hang of 90 s with the defaults: nginx's timeout is shorter than hang_grace_ms, and the hang is longer than both. */
+const SHORT_TIMERS = { setup: { location: 'proxy_read_timeout 4s;' }, group: { hang_grace_ms: 10_000 } };
+
+/** Adds the requirement that the page moves while the fault lasts. */
+const andThePageMoves = (fault) => ({
+  ...fault,
+  async inject(shop) {
+    const ended = fault.inject(shop).then(() => Date.now());
+    await pageMoves(shop);
+    const movedAt = Date.now();
+    assert.ok(movedAt < await ended, 'the page moved only after the fault');
+  },
+});
+
+const hangThen503 = (observe) => ({
+  async inject(shop) {
+    shop.host.setDatabase('fails');
+    shop.host.processes.app.kill('SIGSTOP');
+    await until('the pool has the hang', () => conditionOf(shop.host, 'check_down'));
+    await sleep(1000); // for the hello with flag 2048
+    shop.host.processes.app.kill('SIGCONT');
+    await observe(shop);
+  },
+});
 
 /** A POST in flight may fail, and would move the client before its next one. So the page pauses for the crash. */
 const crashBetweenOrders = {
@@ -24,7 +49,7 @@ const crashBetweenOrders = {
   },
 };
 
-/** The backups serve the page for longer than a 503's grace period. The pool must see the crash all the same. */
+/** The backups serve the page until it has moved. The pool must see the crash all the same. */
 const crashWithSlowOrders = {
   orderMs: 500,
   async inject(shop) {
@@ -34,66 +59,98 @@ const crashWithSlowOrders = {
   },
 };
 
-/** The wait ends before hang_grace_ms does, so only a reload can move the page. */
-const stallUntilThePageMoves = {
-  async inject(shop) {
-    shop.host.processes.app.kill('SIGSTOP');
-    const isElsewhere = ({ node }) => node && node !== shop.host.name;
-    await until('another host serves the page', async () => (await shop.page('requests')).some(isElsewhere) || sleep(500), 50_000);
-    shop.host.processes.app.kill('SIGCONT');
-  },
-};
-
-/** Every request got 200, and was applied exactly once. */
-function assertEachAppliedOnce(requests) {
-  assert.deepEqual(requests.filter(({ error, applied }) => error || applied !== 1), []);
-}
-
 function assertOnlyWaited({ requests, longestMs }) {
   assertEachAppliedOnce(requests);
-  assert.ok(longestMs > STALL_MS / 2, `no request waited for the BFF: the longest took ${longestMs} ms`);
+  assert.ok(longestMs > HANG_MS / 2, `no request waited for the BFF: the longest took ${longestMs} ms`);
 }
 
 function assertExportRanOnce({ requests }) {
   const [{ error, applied, ms }] = requests.filter(({ path }) => path.startsWith('/api/export'));
   assert.deepEqual({ error, applied }, { error: undefined, applied: 1 });
-  assert.ok(ms >= STALL_MS);
+  assert.ok(ms >= HANG_MS);
 }
 
-describe('POSTs without a key', { concurrency: true, timeout: 300_000 }, () => {
-  test('at a virtual address, an export that blocks the BFF runs once', async () => {
-    const result = await measure(SETUPS.address, blockingExport(STALL_MS));
+describe('POSTs without a key', SIDE_BY_SIDE, () => {
+  test('a rolling deploy needs no reload or pause of its own', async () => {
+    assertHandedOver(await measure(SETUPS.address, deploy), { reloads: 3 });
+  });
+
+  test('a database that hangs doubles none, and the page moves', async () => {
+    assertHandedOver(await measure(SETUPS.address, andThePageMoves(databaseHang(HANG_MS))));
+  });
+
+  test('control: without the handover, that database doubles some', async (t) => {
+    assertSomeDoubled(t, await measure(WITHOUT_HANDOVER, databaseHang(HANG_MS), PATIENT));
+  });
+
+  test('a graceful restart doubles none', async () => {
+    assertHandedOver(await measure(SETUPS.address, restart), { statuses: ['502'] });
+  });
+
+  test('control: without the handover, that restart doubles some', async (t) => {
+    // The POSTs must still be in progress when the check has failed, even on a busy machine.
+    assertSomeDoubled(t, await measure(WITHOUT_HANDOVER, { ...restart, orderMs: 6000 }, PATIENT));
+  });
+
+  test('a hang doubles none, and the page moves', async () => {
+    assertHandedOver(await measure(SETUPS.address, andThePageMoves(hang(HANG_MS))));
+  });
+
+  test('without the handover, a hang doubles none, and the page waits', async () => {
+    assertOnlyWaited(await measure(WITHOUT_HANDOVER, hang(HANG_MS)));
+  });
+
+  test('control: with hang_grace_ms 0 as well, that hang doubles some', async (t) => {
+    assertSomeDoubled(t, await measure(WITHOUT_HANDOVER, hang(HANG_MS), { hang_grace_ms: 0 }));
+  });
+
+  test('a hang that outlasts hang_grace_ms doubles none', async () => {
+    const result = await measure({ ...SETUPS.address, ...SHORT_TIMERS.setup }, hang(HANG_MS + 5000), SHORT_TIMERS.group);
+    assertHandedOver(result, { statuses: ['504'] });
+  });
+
+  test('control: without the handover, that long hang doubles some', async (t) => {
+    assertSomeDoubled(t, await measure({ ...WITHOUT_HANDOVER, ...SHORT_TIMERS.setup }, hang(HANG_MS + 5000), SHORT_TIMERS.group));
+  });
+
+  test('after a hang that turns into 503, the page moves', async () => {
+    assertHandedOver(await measure(SETUPS.address, hangThen503(pageMoves)), { statuses: ['503'] });
+  });
+
+  test('control: without the handover, the page stays with those 503s', async () => {
+    const { requests } = await measure(WITHOUT_HANDOVER, hangThen503(() => sleep(10_000)));
+    assert.deepEqual(new Set(requests.slice(-50).map(({ error }) => error)), new Set(['503']));
+  });
+
+  test('a crash doubles none, the page moves, and the log and doctor name the 502', async () => {
+    const result = await measure(SETUPS.address, {
+      async inject(shop) {
+        await shop.host.stop('app', 'SIGKILL');
+        await pageMoves(shop);
+        return { log: shop.host.log('agent'), doctor: await shop.host.ctl('doctor').catch(String) };
+      },
+    }, PATIENT);
+    assertHandedOver(result, { statuses: ['502'] });
+    assert.match(result.log, /Down.*502/);
+    assert.match(result.doctor, /502/);
+    assert.doesNotMatch(result.doctor, /hang|time(d )?out/);
+  });
+
+  test('an export that makes the BFF hang runs once', async () => {
+    const result = await measure(SETUPS.address, blockingExport(HANG_MS));
     assertExportRanOnce(result);
-    assertOnlyWaited(result);
-  });
-
-  test('at a virtual address, a stall doubles none', async () => {
-    assertOnlyWaited(await measure(SETUPS.address, stall(STALL_MS)));
-  });
-
-  test('control: with hang_grace_ms 0, the same stall doubles some', async (t) => {
-    const { twice } = await measure(SETUPS.address, stall(STALL_MS), { hang_grace_ms: 0 });
-    t.diagnostic(`${twice.length} were applied twice`);
-    assert.notEqual(twice.length, 0);
+    assertHandedOver(result);
   });
 
   test("with nginx's backups, a crash doubles none, and fails only those that the BFF had", async () => {
-    const { requests, failed, twice, crashed } = await measure(SETUPS.backups, crashWithSlowOrders);
-    assert.deepEqual(twice, []);
-    assert.deepEqual(failed.filter(({ error }) => error !== '502'), []);
-    assert.equal(crashed.state, 'down');
-    assertEachAppliedOnce(requests.slice(-50));
+    const result = await measure(SETUPS.backups, crashWithSlowOrders);
+    assertHandedOver(result, { statuses: ['502'] });
+    assert.equal(result.crashed.state, 'down');
+    assertEachAppliedOnce(result.requests.slice(-30));
   });
 
-  test('with the recipe that reloads nginx, a page leaves a hung BFF and repeats none', async () => {
-    const { requests, failed } = await measure(SETUPS.reload, stallUntilThePageMoves);
-    assertEachAppliedOnce(requests.filter(({ error }) => !error));
-    // With or without glbpd, Chromium can fail a request that begins just as nginx closes its HTTP/2 connection.
-    assert.ok(failed.length <= 1 && failed.every(({ error, applied }) => error === 'Failed to fetch' && !applied), JSON.stringify(failed));
-  });
-
-  test('with the client, an export that blocks the BFF gets its response', async () => {
-    const result = await measure(SETUPS.client, blockingExport(STALL_MS));
+  test('with the client, an export that makes the BFF hang gets its response', async () => {
+    const result = await measure(SETUPS.client, blockingExport(HANG_MS));
     assertExportRanOnce(result);
     assertOnlyWaited(result);
   });

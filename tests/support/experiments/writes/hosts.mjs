@@ -1,14 +1,13 @@
 // Hosts on which nginx serves a shop over HTTP/2, in front of a BFF that records what it applies.
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { GLBPCTL, Host, withCapabilities } from '../../addresses/host.mjs';
 import { KeepalivedHost } from '../../addresses/keepalived.mjs';
-import { sleep } from '../../cluster/sh.mjs';
 import { nginxTempPaths, writeNginxFiles } from '../../nginx.mjs';
 import { eventually } from '../../wait.mjs';
-import { backupsRecipe, installReloadRecipe } from './recipes.mjs';
+import { backupsRecipe } from './recipes.mjs';
 
 export const SHOP = 'shop.example.com';
 const BFF = fileURLToPath(new URL('../../browser/journal-bff.mjs', import.meta.url));
@@ -35,7 +34,7 @@ const withShop = (Base) => class extends Base {
     const api = site.options.backups ? backupsRecipe() : { http: '', location: 'proxy_pass http://127.0.0.1:3000;' };
     writeNginxFiles(dir);
     writeFileSync(join(dir, 'nginx.conf'), `
-      daemon off; user root; pid ${dir}/nginx.pid;
+      daemon off; user root; pid ${this.pidFile};
       events { worker_connections 4096; }
       http {
         ${nginxTempPaths(dir)}
@@ -53,9 +52,14 @@ const withShop = (Base) => class extends Base {
           location /api/ {
             ${api.location}
             ${nginxLines.location}
+            ${site.options.location ?? ''}
           }
         }
       }\n`);
+  }
+
+  get pidFile() {
+    return join(this.dir, 'nginx.pid');
   }
 
   get nginx() {
@@ -76,6 +80,13 @@ const withShop = (Base) => class extends Base {
     void exited.then(() => killNginx(pid));
   }
 
+  /** fault: 'hangs', 'fails', or nothing for a database that works. */
+  setDatabase(fault) {
+    const file = join(this.site.dir, `journal-${this.name}`);
+    if (fault) writeFileSync(file, fault);
+    else rmSync(file, { force: true });
+  }
+
   /** The BFF finishes its requests before it exits. */
   async restartBff() {
     await this.restart('app');
@@ -93,6 +104,35 @@ export class KeepalivedShop extends withShop(KeepalivedHost) {
   }
 }
 
+/** keepalived without backups, which gives up the address when the BFF's health route fails twice. */
+export class TrackingShop extends KeepalivedShop {
+  configure() {
+    super.configure(['track_script {', 'bff', '}']);
+    const file = join(this.dir, 'keepalived.conf');
+    writeFileSync(file, `
+      global_defs {
+        script_user root
+      }
+      vrrp_script bff {
+        script "/usr/bin/curl -sf -m 1 --noproxy 127.0.0.1 -o /dev/null http://127.0.0.1:3000/health"
+        interval 1
+        timeout 2
+        fall 2
+        rise 2
+      }
+      ${readFileSync(file, 'utf8')}`);
+  }
+
+  /** The address moves before the BFF stops, and returns by itself. */
+  async deploy() {
+    this.setDrained(true);
+    await this.site.vacated(this);
+    await this.restartBff();
+    this.setDrained(false);
+    await this.site.settled();
+  }
+}
+
 class GlbpdShop extends withShop(Host) {
   /** `group` has the settings that an experiment adds. */
   configure(group) {
@@ -100,73 +140,44 @@ class GlbpdShop extends withShop(Host) {
     super.configure({ http, groups: [{ name: 'web', ...own, ...this.site.options.group, ...group }] });
   }
 
+  command(service) {
+    if (service !== 'handover') return super.command(service);
+    return [...withCapabilities('kill'), GLBPCTL, '-s', this.control, 'handover', '--pid-file', this.pidFile];
+  }
+
   async assertSettled() {
-    const [{ gateways }] = (await this.status()).groups;
+    const { groups: [{ gateways }], handover } = await this.status();
+    if (this.processes.handover) assert.equal(handover?.state, 'ready');
     assert.deepEqual(gateways.map(({ state }) => state), this.site.hosts.map(() => 'active'));
     await super.assertSettled();
   }
 
   async deploy() {
     await this.ctl('drain', 'all', '--wait');
-    await this.closeConnections?.();
     await this.restartBff();
     await this.ctl('undrain', 'all', '--wait');
   }
 }
 
-/** A virtual address, with the site's own files unchanged. */
+/** The default setup: a virtual address and the handover, with the site's own files unchanged. */
 export class AddressShop extends GlbpdShop {
-  services = ['app', 'nginx', 'forwarder', 'agent'];
+  services = ['app', 'nginx', 'forwarder', 'agent', 'handover'];
   nginxLines = { ...this.nginxLines, http: 'include glbpd-health.conf;' };
 
   settings() {
-    const checks = ['http://127.0.0.1:8008/health', 'tcp://127.0.0.1:443'];
+    const checks = ['http://127.0.0.1:8008/health', { url: 'tls://127.0.0.1:443', server_name: SHOP }];
     return { http: { listen: '127.0.0.1:8080' }, url: `http://10.0.0.${this.number}:8008`, checks, addresses: this.site.addresses, ports: [443] };
   }
-
-  /** As in "Behind nginx" of docs/deploys.md. */
-  async closeConnections() {
-    await this.net.run(...this.nginx, '-s', 'reload');
-    await sleep(2000);
-  }
 }
 
-/** Adds what the recipe for nginx's backups requires at a virtual address. */
-export class BackupsShop extends AddressShop {
-  settings() {
-    return { ...super.settings(), ...backupsRecipe().group };
-  }
-
-  writeNginxConfig() {
-    super.writeNginxConfig();
-    const file = join(this.dir, 'glbpd-health.conf');
-    writeFileSync(file, readFileSync(file, 'utf8').replace(/^server \{\n/m, `$&${backupsRecipe().health}\n`));
-  }
-}
-
-/** Adds the manual's recipe that reloads nginx when the gateway goes down. It starts the runner itself, in place of systemd. */
-export class ReloadingShop extends AddressShop {
-  services = [...this.services, 'reloader'];
-
-  command(service) {
-    if (service !== 'reloader') return super.command(service);
-    const { flags, script, capability } = installReloadRecipe(this.dir);
-    return [...withCapabilities(capability), GLBPCTL, '-s', this.control, 'apply', ...flags, script];
-  }
-
-  async assertSettled() {
-    await super.assertSettled();
-    const [{ entries }] = (await this.status()).groups;
-    assert.deepEqual(entries.map(({ state, values }) => [state, values]), [['right', 'in']]);
-  }
-
-  /** The drain has already reloaded nginx. */
-  closeConnections() {}
+/** The control: the same, with glbpd-handover stopped. */
+export class ResettingShop extends AddressShop {
+  services = ['app', 'nginx', 'forwarder', 'agent'];
 }
 
 /** The browser client's host, with the shipped nginx files. */
 export class ClientShop extends GlbpdShop {
-  services = ['app', 'nginx', 'agent'];
+  services = ['app', 'nginx', 'agent', 'handover'];
   nginxLines = {
     http: 'include glbpd.conf;',
     server: 'include glbpd-server.conf;',

@@ -15,7 +15,14 @@ const PAGE = fileURLToPath(new URL('page.js', import.meta.url));
 /** Longer than nginx's timeout and the longest grace period together. */
 const LONGEST_WAIT_MS = 150_000;
 /** Many sites start at once, each with a browser, and their checks time out until the machine is calm again. */
-const BOOT_MS = 90_000;
+export const BOOT_MS = 90_000;
+
+/** Starts the services of all hosts. Returns the path of their certificate. */
+export function startHosts(site) {
+  const { cert } = makeCertificate(join(site.dir, 'tls'), '*.example.com');
+  for (const host of site.hosts) host.start(...host.services);
+  return cert;
+}
 
 export class Shop {
   /** The host that served the page before the fault. */
@@ -28,10 +35,9 @@ export class Shop {
 
   async start() {
     const { site } = this;
-    const { cert } = makeCertificate(join(site.dir, 'tls'), '*.example.com');
     await build({ entryPoints: [PAGE], bundle: true, format: 'esm', outdir: join(site.dir, 'page') });
     writeFileSync(join(site.dir, 'page/index.html'), '<!doctype html><script type="module" src="/page.js"></script>\n');
-    for (const host of site.hosts) host.start(...host.services);
+    const cert = startHosts(site);
 
     const names = this.usesClient
       ? [`${SHOP}=10.0.0.1`, ...site.hosts.map(({ domain, number }) => `${domain}=10.0.0.${number}`)]
@@ -59,16 +65,22 @@ export class Shop {
     this.host = this.site.hosts.find(({ name }) => name === node);
   }
 
+  holder() {
+    return eventually(() => this.site.holderOf(this.site.addresses[0]));
+  }
+
+  /** Opens new pages until that host serves one. */
+  async openPageAt(host) {
+    for (let pages = 1; this.host !== host; pages++) {
+      assert.ok(pages < 50, `no page was served by ${host.name}`);
+      await this.openPage();
+    }
+  }
+
   /** Arranges the slowest case for a power cut: the page's host is also the leader, and holds any address. */
   async concentrate() {
     const { site } = this;
-    if (!this.usesClient) {
-      const holder = await eventually(() => site.holderOf(site.addresses[0]));
-      for (let pages = 1; this.host !== holder; pages++) {
-        assert.ok(pages < 50, 'no page was served by the holder');
-        await this.openPage();
-      }
-    }
+    if (!this.usesClient) await this.openPageAt(await this.holder());
     if (!this.host.processes.agent) return;
     this.host.configure({ priority: 200, preempt: { enabled: true } });
     await this.host.ctl('reload');
@@ -88,11 +100,18 @@ export class Shop {
     return requests.map((request) => ({ ...request, applied: applied.filter((id) => id === request.id).length }));
   }
 
+  /** The lines of glbpd's services on all hosts, by time. */
+  logs() {
+    const linesOf = (host) => ['agent', 'forwarder', 'handover'].filter((service) => host.services.includes(service))
+      .flatMap((service) => host.log(service).trim().split('\n').map((line) => `${line} [${host.name} ${service}]`));
+    return this.site.hosts.flatMap(linesOf).sort().join('\n');
+  }
+
   /** A BFF may still apply copies for which nobody waits, so this waits until each one responds and the journal stops growing. */
   #finalJournal() {
     const read = () => readFileSync(join(this.site.dir, 'journal'), 'utf8');
     return until('the BFFs are idle', async () => {
-      await Promise.all(this.site.hosts.filter(({ processes }) => processes.app).map((host) => host.get(3000, '/health')));
+      await Promise.all(this.site.hosts.filter(({ processes }) => processes.app).map((host) => host.get(3000, '/idle')));
       const before = read();
       await sleep(500);
       return read() === before && before;

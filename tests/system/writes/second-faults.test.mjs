@@ -1,0 +1,138 @@
+// The handover does no harm when something else is wrong too, or when the cluster is unusual.
+import assert from 'node:assert/strict';
+import { appendFileSync, existsSync, readFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { describe, test } from 'node:test';
+import { sleep } from '../../support/cluster/sh.mjs';
+import { databaseHang, SETUPS } from '../../support/experiments/writes.mjs';
+import { until } from '../../support/wait.mjs';
+import { assertHandedOver, conditionOf, measure, pageMoves, PATIENT, servedBy, SIDE_BY_SIDE } from './lib/orders.mjs';
+
+const RELEASE_0_9_0 = resolve('build/releases/6423773b/build/bin/glbpd');
+
+/** Outlasts the grace period after which a 503 would reset the connections. */
+const FAULT_MS = 12_000;
+
+const gatewaysInRotation = async (host) => (await host.status()).groups[0].gateways.filter(({ weight }) => weight > 0).length;
+
+const ordersSeenBy = (host) => readFileSync(join(host.dir, 'access.log'), 'utf8').split('"POST ').length - 1;
+
+/** 0.9.0 knows neither the handover nor tls://. */
+async function rollBack(host) {
+  for (const service of ['handover', 'forwarder', 'agent']) await host.stop(service);
+  host.glbpd = RELEASE_0_9_0;
+  host.configure({ checks: ['http://127.0.0.1:8008/health', 'tcp://127.0.0.1:443'] });
+  host.start('agent', 'forwarder');
+  await host.site.settled();
+  assert.equal((await host.status()).version, '0.9.0');
+}
+
+describe('the handover and a second fault', SIDE_BY_SIDE, () => {
+  test("if nginx's configuration is invalid, a reset moves the page, and the agent warns until nginx has reloaded", async () => {
+    await measure(SETUPS.address, {
+      async inject(shop) {
+        const { host } = shop;
+        appendFileSync(join(host.dir, 'nginx.conf'), 'no_such_directive;\n');
+        host.setDatabase('fails');
+        await pageMoves(shop);
+        assert.match((await conditionOf(host, 'handover_failing')).remedy, /nginx -t/);
+        assert.match(host.log('agent'), /HANDOVER: nginx did not reload/);
+        host.writeNginxConfig();
+        await host.net.run(...host.nginx, '-s', 'reload');
+        await until('the warning ends', async () => !await conditionOf(host, 'handover_failing'));
+      },
+    }, PATIENT);
+  });
+
+  test('a page that returns while all gateways are down moves again when one recovers', async () => {
+    const result = await measure({ ...SETUPS.address, hosts: 2 }, {
+      async inject(shop) {
+        const { site, host: first } = shop;
+        first.setDatabase('fails');
+        const second = await pageMoves(shop);
+        second.setDatabase('fails');
+        await until('no gateway is in rotation', async () => await gatewaysInRotation(first) === 0);
+
+        // The holder of the address now gets all new connections.
+        await second.stop('forwarder');
+        await site.vacated(second);
+        second.start('forwarder');
+        const before = ordersSeenBy(first);
+        await second.net.run(...second.nginx, '-s', 'reload');
+        await until('the page is back at the host that has reloaded', () => ordersSeenBy(first) > before + 5);
+        second.setDatabase();
+        await servedBy(shop, (host) => host === second);
+      },
+    });
+    assertHandedOver(result, { statuses: ['503'], reloads: 3 });
+  });
+
+  test('if the service dies with the BFF, the reset comes at once', async () => {
+    await measure(SETUPS.address, {
+      async inject(shop) {
+        const { host } = shop;
+        await Promise.all(['handover', 'app'].map((service) => host.stop(service, 'SIGKILL')));
+        const isOut = async () => (await host.status()).groups[0].forwarding_hosts.some(({ local, in_ring: inRing }) => local && !inRing);
+        await until('the gateway is down', async () => await gatewaysInRotation(host) === 2);
+        await until('its host has left the ring, well before a grace period would end', isOut, 5000);
+        await pageMoves(shop);
+      },
+    }, PATIENT);
+  });
+
+  test('an agent that has just restarted hands the page over', async () => {
+    assertHandedOver(await measure(SETUPS.address, {
+      async inject(shop) {
+        const { host } = shop;
+        await host.restart('agent');
+        await until('the agent knows the pool and the service', async () => (await host.status().catch(() => {}))?.groups[0].handover_pending);
+        await databaseHang(FAULT_MS).inject(shop);
+      },
+    }));
+  });
+
+  test('a database that hangs for all hosts doubles none', async () => {
+    assertHandedOver(await measure(SETUPS.address, {
+      inject: ({ site }) => Promise.all(site.hosts.map((host) => databaseHang(FAULT_MS).inject({ host }))),
+    }), { reloads: 4 });
+  });
+
+  test('with two hosts, a database that hangs doubles none, and the page moves', async () => {
+    assertHandedOver(await measure({ ...SETUPS.address, hosts: 2 }, {
+      inject: (shop) => Promise.all([databaseHang(FAULT_MS).inject(shop), pageMoves(shop)]),
+    }));
+  });
+
+  test('if nginx hangs, the page waits, and the agent reports the reload until it has happened', async () => {
+    assertHandedOver(await measure(SETUPS.address, {
+      async inject({ host }) {
+        process.kill(-host.processes.nginx.pid, 'SIGSTOP');
+        try {
+          await Promise.all([until('the agent warns', () => conditionOf(host, 'handover_failing'), 40_000), sleep(FAULT_MS + 4000)]);
+        } finally {
+          process.kill(-host.processes.nginx.pid, 'SIGCONT');
+        }
+        await until('the warning ends', async () => !await conditionOf(host, 'handover_failing'));
+      },
+    }));
+  });
+
+  for (const [fault, inject, statuses] of [
+    ['a database that hangs', databaseHang(FAULT_MS).inject, []],
+    ['a graceful restart', ({ host }) => host.restartBff(), ['502']],
+  ]) {
+    test(`if a host of 0.9.0 holds the address, ${fault} on another doubles none`, async (t) => {
+      if (!existsSync(RELEASE_0_9_0)) return t.skip('needs the Git history, to build 0.9.0');
+      assertHandedOver(await measure(SETUPS.address, {
+        orderMs: 4000,
+        async prepare(shop) {
+          const holder = await shop.holder();
+          await rollBack(holder);
+          await shop.openPageAt(shop.site.others(holder)[0]);
+          assert.equal(await shop.holder(), holder);
+        },
+        inject: (shop) => Promise.all([inject(shop), pageMoves(shop)]),
+      }), { statuses });
+    });
+  }
+});

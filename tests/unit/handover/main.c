@@ -1,0 +1,11 @@
+/* unit-handover: the rules of docs/internals/handover-rules.md. */
+#include "tests/unit/handover/world.h"
+
+int main(void)
+{
+    Suite *suite = suite_create("handover");
+    suite_add_tcase(suite, stage_tests());
+    suite_add_tcase(suite, reloader_tests());
+    suite_add_tcase(suite, story_tests());
+    return run_suites((Suite *[]){suite, NULL});
+}
