@@ -1,4 +1,4 @@
-# Three hosts built from both pages of the setup under small faults, beside three without glbpd.
+# Three hosts built from both pages of the setup under small faults, beside three without glbpd; and the handover under systemd.
 lane=right
 root=yes
 packages=(debian-archive-keyring ca-certificates iproute2 nftables openssl curl jq dnsmasq-base)

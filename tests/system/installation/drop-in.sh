@@ -1,14 +1,33 @@
 # shellcheck shell=bash
-# A planned reboot of bff-1, whose BFF has the drop-in of docs/deploys.md. Users send POSTs, which the client does not retry.
+# Reboots of bff-1 with other drop-ins than the setup's. Users send POSTs, which the client does not retry.
 : "${dir:?}"
 DROP_IN=/etc/systemd/system/bff.service.d/drain.conf
 
-# reboot_with_drop_in SED_SCRIPT: the script edits the page's drop-in. Returns when the BFF has started, and undrained its gateway.
+# Replaces the drop-in of bff-1 with the input.
+install_drop_in() {
+    on 1 tee $DROP_IN >/dev/null && on 1 systemctl daemon-reload
+}
+
+# with_drop_in COMMAND…: runs it while bff-1 has the input as its drop-in.
+with_drop_in() {
+    install_drop_in && "$@"
+    local status=$?
+    install_drop_in <"$dir/admin/drain.conf" && return $status
+}
+
+# Returns when the BFF has started, and undrained its gateway.
+reboot_and_undrain() {
+    local unit
+    reboot_host || return 1
+    for unit in bff nginx glbpd glbpd-forward glbpd-handover; do
+        on 1 systemctl -q is-active $unit || { echo "$unit is not running"; return 1; }
+    done
+}
+
+# reboot_with_drop_in SED_SCRIPT: the script edits the drop-in of docs/deploys.md.
 reboot_with_drop_in() {
     [ -d "$dir/deploys" ] || split_blocks docs/deploys.md systemd "$dir/deploys"
-    sed "$1" "$dir"/deploys/*.ini | on 1 install -D -m 644 /dev/stdin $DROP_IN && on 1 systemctl daemon-reload &&
-        fault_reboot && on 1 systemctl is-active bff nginx glbpd glbpd-forward &&
-        on 1 rm $DROP_IN && on 1 systemctl daemon-reload
+    with_drop_in reboot_and_undrain < <(sed "$1" "$dir"/deploys/*.ini)
 }
 
 fault_drained_reboot() {

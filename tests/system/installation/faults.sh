@@ -57,13 +57,18 @@ fault_greedy_client() {
 }
 
 # The host that the page's client asks first.
-fault_reboot() {
+reboot_host() {
     local before=${hosts[1]:?}
     on 1 systemctl reboot
     until_true 60 test ! -e "/proc/$before" && until_true 60 is_up 1
 }
 
-# The page's first step again, which replaces the files and restarts the agent and the forwarder.
+# Without a drain, like the control's.
+fault_reboot() {
+    if has_glbpd; then with_drop_in reboot_host </dev/null; else reboot_host; fi
+}
+
+# The page's first step again, which replaces the files and restarts the services.
 fault_upgrade() {
     has_glbpd || { sleep 3; return; }
     local before

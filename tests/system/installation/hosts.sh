@@ -31,6 +31,7 @@ END
     # Like most apps, it takes a while to start.
     printf '[Service]\nExecStart=sh -c "sleep 3; exec node /srv/bff.mjs --origin %s"\n' \
         https://shop.example.com >etc/systemd/system/bff.service
+    echo 'error_log /run/nginx-notices.log notice;' >etc/nginx/modules-enabled/notices.conf # shows each reload
     echo 'server { listen 443 ssl default_server; ssl_reject_handshake on; }' >etc/nginx/sites-enabled/other-names
     # Users of the control reach a host by its name. With glbpd, the page's include adds that name.
     cat >etc/nginx/conf.d/shop.conf <<END

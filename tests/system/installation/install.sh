@@ -132,7 +132,7 @@ use_app() {
         process.exit(0);")
 }
 
-follow_setup() {
+follow_first_page() {
     local before
     # The suite has built the archive before, so the page's first command only has to name it correctly.
     mkdir -p "$dir"/admin/{deploy,build}
@@ -142,7 +142,10 @@ follow_setup() {
     before=$(site_files)
     follow docs/setup.md '\d[.] .*' blocks || return 1
     diff <(echo "$before") <(site_files) || { echo "the first page changed the site's files"; return 1; }
+}
 
+follow_second_page() {
+    local block
     follow docs/setup-client.md 'Sites that need more' listing || return 1
     follow docs/setup-client.md '\d[.] .*' client-blocks || return 1
     ! run_script "$dir/listing/01.sh" | grep glbpd-health || { echo "the page lists lines of glbpd-health.conf as the site's"; return 1; }
@@ -150,7 +153,8 @@ follow_setup() {
 
     # The second page's last sentences have no code: remove the first page's nginx file, and repeat both rehearsals.
     on_all sh -c 'rm /etc/nginx/conf.d/glbpd-health.conf && nginx -s reload' || return 1
-    split_blocks docs/setup.md '5[.] .*' "$dir/rehearsal" &&
-        follow_block "$dir/rehearsal/01.sh" && follow_block "$dir/rehearsal/02.sh" && follow_block "$dir/rehearsal/03.text" &&
-        without_holder use_app
+    split_blocks docs/setup.md '5[.] .*' "$dir/rehearsal" || return 1
+    for block in "$dir"/rehearsal/*; do
+        if grep -q '^curl -f https://shop' "$block"; then without_holder use_app; else follow_block "$block"; fi || return 1
+    done
 }

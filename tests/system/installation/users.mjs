@@ -7,10 +7,12 @@
 //
 //   plain     each user stays with one host, as with DNS round robin
 //   address   they use the virtual address, with a new connection for each request
+//   page      each has a page open at the virtual address, and requests only the API
 //   client    they use the page's example, which is the module APP, and so request only the API
 import { request } from 'node:https';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { createSecureContext } from 'node:tls';
+import { openPage } from './page.mjs';
 
 const PERIOD_MS = 250;
 const PATIENCE_MS = 20000;
@@ -25,6 +27,10 @@ const send = (url, signal) => new Promise((resolve, reject) => {
 });
 
 async function makeUser(mode, i) {
+  if (mode === 'page') {
+    const post = openPage(`bff-${i}`, secureContext);
+    return (_, signal) => post(signal);
+  }
   if (mode !== 'client') {
     const host = mode === 'plain' ? `bff-${i}` : 'shop';
     return (path, signal) => send(`https://${host}.example.com${path}`, signal);

@@ -18,6 +18,10 @@ bundle_upgrades() {
     on 2 sed -i '1i // edited' /etc/glbpd/gateway.json && on 2 "$@" && [ "$(agent_pid)" != "$before" ] &&
         until_true 20 all_in_pool 2 && on 2 grep edited /etc/glbpd/gateway.json
 }
+# The file gets the mark that bundle_removes expects.
+bundle_forwards() {
+    start_forwarder 2 && on 2 sed -i '1i // edited' /etc/glbpd/gateway.json
+}
 # bundle_removes COMMAND…
 bundle_removes() {
     on 2 "$@" && ! on 2 systemctl is-active glbpd && on 2 grep -r edited /etc/glbpd && on 2 test -f /var/lib/glbpd/state &&
@@ -70,9 +74,13 @@ check_archive() {
         refuses_upgrade /opt/glbpd/bin/glbpctl /srv/unpacked/install
     check "the archive upgrades" bundle_upgrades /srv/unpacked/install
     check "the archive's runner starts" runner_starts /usr/local/share/glbpd/recipes
-    check "the archive's upgrade restarts the runner" runner_upgrades /srv/unpacked/install
-    check "the archive is removed" bundle_removes /opt/glbpd/install --remove
+    check "the archive's handover starts" handover_starts
+    check "the archive's upgrade restarts the runner and the handover" \
+        upgrade_restarts_handover runner_upgrades /srv/unpacked/install
+    check "the archive's forwarder starts" bundle_forwards
+    check "the archive is removed, and the host leaves the ring" leaves_ring bundle_removes /opt/glbpd/install --remove
     check "the archive's removal stops the runner" runner_is_stopped
+    check "the archive's removal stops the handover" handover_is_stopped
     check "the archive starts a configured agent, with any prefix" archive_takes_any_prefix
     check "a purge of the Debian package leaves the archive enabled, and never without its key" archive_survives_purge
 }
@@ -89,9 +97,13 @@ check_rpm() {
     check "the RPM stops before an upgrade that would break the agent" refuses_upgrade /opt/glbpd/bin/glbpctl "${upgrade[@]}"
     check "a rebuilt RPM is an upgrade" bundle_upgrades "${upgrade[@]}"
     check "the RPM's runner starts" runner_starts /usr/share/glbpd/recipes
-    check "the RPM's upgrade restarts the runner" runner_upgrades rpm --reinstall --nodeps /srv/new.rpm
-    check "the RPM is removed" bundle_removes rpm --erase glbpd
+    check "the RPM's handover starts" handover_starts
+    check "the RPM's upgrade restarts the runner and the handover" \
+        upgrade_restarts_handover runner_upgrades rpm --reinstall --nodeps /srv/new.rpm
+    check "the RPM's forwarder starts" bundle_forwards
+    check "the RPM is removed, and the host leaves the ring" leaves_ring bundle_removes rpm --erase glbpd
     check "the RPM's removal stops the runner" runner_is_stopped
+    check "the RPM's removal stops the handover" handover_is_stopped
     check "the RPM names a preloaded library that breaks it" names_preloaded_library "${install[@]}"
     on 2 rpm --erase glbpd >/dev/null 2>&1
     on 2 mv /etc/glbpd/gateway.json{.rpmsave,}

@@ -32,6 +32,17 @@ forwarder_is_confined() {
         on 2 systemd-analyze verify glbpd-forward.service &&
         on 2 systemd-analyze security --offline=true --threshold=25 glbpd-forward.service
 }
+# As host 3 sees it.
+host_2_is_in_ring() {
+    on 3 nft list table ip glbpd | grep -q 'dup to 10.77.0.2 '
+}
+host_2_left_ring() {
+    ! host_2_is_in_ring
+}
+# leaves_ring COMMAND…: the command removes glbpd from host 2, whose forwarder runs.
+leaves_ring() {
+    until_true 20 host_2_is_in_ring && "$@" && until_true 5 host_2_left_ring
+}
 # After the package was removed from host 2. Host 1 never ran a forwarder.
 forwarder_left_nothing() {
     local show='ip route show table local protocol 222; nft list tables; cat /proc/sys/net/ipv4/conf/host0/arp_*'

@@ -1,0 +1,123 @@
+# shellcheck shell=bash
+# glbpd-handover.service on the hosts of docs/setup.md alone. Each function fails unless nginx was reloaded exactly where it should be.
+: "${dir:?}" "${DROP_IN:?}" "${RELEASE_0_9:?}"
+
+# Prints how often each host's nginx has got SIGHUP since it booted.
+count_reloads() {
+    local host
+    for host in 1 2 3; do
+        on $host grep -c 'SIGHUP) received' /run/nginx-notices.log
+    done | xargs
+}
+
+# reloads 'N1 N2 N3' COMMAND…: the command causes so many reloads on the three hosts.
+reloads() {
+    local before after
+    read -ra before < <(count_reloads)
+    "${@:2}" && until_true 60 is_whole && read -ra after < <(count_reloads) || return 1
+    local seen="$((after[0] - before[0])) $((after[1] - before[1])) $((after[2] - before[2]))"
+    echo "reloads by ${*:2}: $seen; expected: $1"
+    # shellcheck disable=SC2053  # a pattern
+    [[ $seen == $1 ]]
+}
+
+# page_is 'at home'|away: the page that belongs on bff-1.
+page_is() {
+    [ "$(grep '^the page of bff-1 ' "${log:?}" | tail -n 1)" = "the page of bff-1 is $1" ]
+}
+
+restart_bff() {
+    until_true 30 page_is 'at home' && on 1 systemctl restart bff
+}
+
+# fail_bff [COMMAND…]: /health says 503 until the page has left, and the command has succeeded.
+fail_bff() {
+    until_true 30 page_is 'at home' && on 1 curl -sSf -d '{"status":503}' http://127.0.0.1:3000/fault &&
+        until_true 30 page_is away && until_true 30 "${@:-true}"
+    local status=$?
+    on 1 curl -sSf -d '{"status":0}' http://127.0.0.1:3000/fault && return $status
+}
+
+fault_bff_restart() {
+    reloads '1 0 0' restart_bff
+}
+
+# The control: the page stays on the drained host.
+fault_bff_restart_without_handover() {
+    on 1 systemctl disable --now glbpd-handover && reloads '0 0 0' restart_bff
+    local status=$?
+    on 1 systemctl enable --now glbpd-handover && return $status
+}
+
+fault_failing_bff() {
+    reloads '1 0 0' fail_bff
+}
+
+# The pause gives a wrong reload time to happen.
+settle() {
+    until_true 60 is_whole && sleep 2
+}
+restart_services() {
+    on 1 systemctl restart glbpd && settle && on_all systemctl restart glbpd && settle &&
+        on_all systemctl restart glbpd-handover && settle && on_all systemctl kill -s KILL glbpd-handover && settle
+}
+fault_service_restarts() {
+    reloads '0 0 0' restart_services
+}
+
+upgrade_handover() {
+    local before
+    before=$(on 3 systemctl show -P MainPID glbpd-handover)
+    fault_upgrade && [ "$(on 3 systemctl show -P MainPID glbpd-handover)" != "$before" ]
+}
+fault_handover_upgrade() {
+    reloads '0 0 0' upgrade_handover
+}
+
+# boots_quietly COMMAND…: it reboots bff-1, whose BFF starts 3 s after nginx. No host reloads from then on.
+boots_quietly() {
+    until_true 30 page_is 'at home' && reloads '* 0 0' "$@" && settle && [[ $(count_reloads) == '0 '* ]]
+}
+
+fault_planned_reboot() {
+    boots_quietly reboot_and_undrain
+}
+
+# The gateway is not drained when the host returns.
+fault_undrained_reboot() {
+    boots_quietly fault_reboot
+}
+
+# block_of_0_9 PAGE SECTION
+block_of_0_9() {
+    git show "$RELEASE_0_9:$1" >"$dir/old-page.md" && node tests/support/code-blocks.mjs "$dir/old-page.md" --section "$2"
+}
+
+# old_recipe_says in|out
+old_recipe_says() {
+    [ "$(on 1 cat /run/glbpd-apply-nginx/rotation 2>/dev/null)" = "$1" ]
+}
+
+# run_upgrade_step TEXT: the changelog's block with that text, on bff-1.
+run_upgrade_step() {
+    local step
+    step=$(node tests/support/code-blocks.mjs CHANGELOG.md --containing "$1") && on 1 sh -ec "$step"
+}
+
+# Only the order of the units in After= may differ from the setup's drop-in.
+remove_old_recipes() {
+    run_upgrade_step /etc/glbpd/reload-nginx && run_upgrade_step 'sleep 2/d' &&
+        diff <(on 1 cat "$DROP_IN" | tr '= ' '\n' | sort) <(tr '= ' '\n' <"$dir/admin/drain.conf" | sort) &&
+        ! on 1 find /etc -name '*apply*nginx*' -o -name reload-nginx | grep . && until_true 30 on 1 glbpctl doctor
+}
+
+# The reload recipe and the drop-in of 0.9.0 work beside the unit, until the changelog's steps remove them.
+fault_old_recipes() {
+    local recipe
+    recipe=$(block_of_0_9 docs/forwarders.md 'Reload nginx when the gateway goes down') && on 1 sh -ec "$recipe" &&
+        block_of_0_9 docs/deploys.md systemd | install_drop_in &&
+        reloads '2 0 0' fail_bff old_recipe_says out && until_true 30 old_recipe_says in &&
+        reloads '[23] 0 0' restart_bff && until_true 30 on 1 glbpctl doctor &&
+        until_true 30 page_is 'at home' && reboot_and_undrain && until_true 60 is_whole &&
+        remove_old_recipes && reloads '1 0 0' restart_bff
+}
