@@ -55,6 +55,7 @@ struct glbp_rejected_sender {
     struct glbp_addr addr;
     uint32_t key_id; /* in the header of its last datagram; not authenticated */
     uint64_t at_ms;
+    uint64_t since_ms; /* start of the current series; set by glbp_rejections_note() */
 };
 
 struct glbp_rejections {

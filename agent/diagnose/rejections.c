@@ -1,4 +1,7 @@
-/* Conditions of datagrams that arrive, but are rejected because a setting differs. */
+/* Conditions of datagrams that arrive, but are rejected: a setting differs, or their sender does
+ * not hear this host. */
+#include <sys/param.h>
+
 #include "agent/diagnose/parts.h"
 #include "proto/text.h"
 
@@ -25,6 +28,9 @@ static const struct cause {
 
 #define CAUSES (sizeof(causes) / sizeof(*causes))
 
+#define SERIES_GAP_MS 5000 /* a longer pause ends a sender's series of rejected datagrams */
+#define PROOF_MIN_MS  3000 /* a sender that hears this host proves that well within this time */
+
 void glbp_rejections_note(struct glbp_rejections *rejections, enum glbp_reject reason,
                           struct glbp_rejected_sender sender)
 {
@@ -37,6 +43,9 @@ void glbp_rejections_note(struct glbp_rejections *rejections, enum glbp_reject r
         if (senders[i].at_ms < entry->at_ms)
             entry = &senders[i];
     }
+    bool continues = entry->at_ms != 0 && glbp_addr_eq(&entry->addr, &sender.addr) &&
+                     sender.at_ms <= entry->at_ms + SERIES_GAP_MS;
+    sender.since_ms = continues ? entry->since_ms : sender.at_ms;
     *entry = sender;
 }
 
@@ -101,8 +110,29 @@ static void check_cause(const struct glbp_facts *facts, const struct cause *caus
                                                   .detail = addresses});
 }
 
+/* A new sender is trusted once it shows that it hears this host (rule T3). One behind a firewall
+ * never becomes a member, and is not silent either, so no other condition names it. */
+static void check_unproven(const struct glbp_facts *facts, const struct glbp_group_facts *group,
+                           struct glbp_conditions *list)
+{
+    const struct glbp_rejected_sender *senders = facts->rejections->senders[GLBP_REJECT_UNPROVEN];
+    uint64_t limit_ms = MAX(PROOF_MIN_MS, 2 * (uint64_t)group->config->hold_ms);
+    for (size_t i = 0; i < GLBP_REJECTED_SENDERS; i++) {
+        if (!glbp_diagnose_recurs(group, senders[i].at_ms, facts->now) ||
+            senders[i].at_ms < senders[i].since_ms + limit_ms)
+            continue;
+        char ip[GLBP_ADDR_TEXT_SIZE];
+        glbp_addr_text(&senders[i].addr, ip);
+        glbp_conditions_add(
+            list, GLBP_COND_PEER_UNPROVEN,
+            (struct glbp_finding){.subject = ip, .value = facts->config->transport.listen.port});
+    }
+}
+
 void glbp_diagnose_rejections(const struct glbp_facts *facts, struct glbp_conditions *list)
 {
     for (size_t c = 0; c < CAUSES; c++)
         check_cause(facts, &causes[c], list);
+    for (size_t i = 0; i < facts->groups_n; i++)
+        check_unproven(facts, &facts->groups[i], list);
 }

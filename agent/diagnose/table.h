@@ -56,6 +56,9 @@
       "if this host belongs with them, give it the same groups[].id") \
     V(GLBP_VARIANT_OTHER_PROTOCOL, SAME, \
       "they use another protocol version; upgrade all hosts") \
+    X(GLBP_COND_PEER_UNPROVEN, "peer_unproven", "ONEWAY", WARNING, FINDING, \
+      "the agent at %s cannot join, because it does not hear this host", \
+      "let its firewall accept UDP port %v; if it does, add it to transport.peers here") \
     /* ---- names.c ---- */ \
     X(GLBP_COND_NAME_SHARED, "name_shared", "DUPNODE", WARNING, LOGGED, \
       "two hosts use the node name %n, at %e", \

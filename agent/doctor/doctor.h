@@ -56,9 +56,6 @@ void glbp_doctor_members(json_t *findings, json_t *notes, const json_t *status);
 /* Names the other hosts on which doctor has something to report. */
 void glbp_doctor_remote_warnings(json_t *findings, const json_t *status);
 
-/* The item for that node in a list of the group's status, such as "members". Borrowed, or NULL. */
-const json_t *glbp_doctor_find_node(const json_t *group, const char *list, const char *node);
-
 /*
  * Prints all findings, and returns GLBP_CTL_REFUSED if there are any. If `url` and `origin` are
  * NULL, checks only this host.

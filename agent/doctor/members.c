@@ -21,28 +21,11 @@ static void add_name(struct names *names, const char *node)
     (void)snprintf(names->text + len, NAMES_SIZE - len, "%s%s", names->n++ > 0 ? ", " : "", node);
 }
 
-const json_t *glbp_doctor_find_node(const json_t *group, const char *list, const char *node)
-{
-    const json_t *items = json_object_get(group, list);
-    for (size_t i = 0; i < json_array_size(items); i++)
-        if (glbp_fmt_is(json_array_get(items, i), "node", node))
-            return json_array_get(items, i);
-    return NULL;
-}
-
 /* ---- virtual addresses ---- */
 
 static bool has_addresses(const json_t *group)
 {
     return json_object_get(group, "addresses") != NULL;
-}
-
-/* Only a forwarder knows which hosts have the same addresses as this one. */
-static bool shares_addresses(const json_t *group, const json_t *member)
-{
-    if (!glbp_fmt_yes(group, "forwarder"))
-        return glbp_fmt_yes(member, "forwards");
-    return glbp_doctor_find_node(group, "forwarding_hosts", glbp_fmt_text(member, "node")) != NULL;
 }
 
 static bool has_condition(const json_t *status, const char *code, const json_t *group)
@@ -70,7 +53,7 @@ static void check_forwarders(json_t *findings, json_t *notes, const json_t *stat
     size_t i;
     json_array_foreach(json_object_get(group, "members"), i, member)
     {
-        if (shares_addresses(group, member))
+        if (glbp_fmt_yes(member, "forwards"))
             add_name(&with, glbp_fmt_text(member, "node"));
         else if (glbp_fmt_yes(member, "alive"))
             add_name(&without, glbp_fmt_text(member, "node"));

@@ -66,8 +66,9 @@ END_TEST
 
 static void reject(enum glbp_reject reason, struct glbp_addr from)
 {
-    glbp_rejections_note(&world.rejections, reason,
-                         (struct glbp_rejected_sender){from, 7, world.facts.now.mono_ms});
+    glbp_rejections_note(
+        &world.rejections, reason,
+        (struct glbp_rejected_sender){.addr = from, .key_id = 7, .at_ms = world.facts.now.mono_ms});
 }
 
 START_TEST(rejected_datagrams_explain_why_a_node_is_alone)

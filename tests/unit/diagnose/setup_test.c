@@ -89,6 +89,30 @@ START_TEST(a_peer_that_may_still_be_starting_is_a_finding_but_no_warning)
 }
 END_TEST
 
+static void reject_unproven_for(uint64_t ms)
+{
+    for (uint64_t passed_ms = 0; passed_ms < ms; passed_ms += 250) {
+        pass_ms(250);
+        glbp_rejections_note(&world.rejections, GLBP_REJECT_UNPROVEN,
+                             (struct glbp_rejected_sender){.addr = world.members[1].report.addr,
+                                                           .at_ms = world.facts.now.mono_ms});
+    }
+}
+
+START_TEST(a_sender_that_stays_unproven_does_not_hear_this_host)
+{
+    for (int restarts = 0; restarts < 3; restarts++) {
+        pass_ms(6000);
+        reject_unproven_for(1000);
+        ck_assert_str_eq(diagnose(), "");
+    }
+    reject_unproven_for(3000);
+    ASSERT_HAS(diagnose(), "the agent at 10.0.0.3 cannot join, because it does not hear this host");
+    pass_ms(2 * HOLD_MS);
+    ck_assert_str_eq(diagnose(), "");
+}
+END_TEST
+
 #define ROWS(table) (sizeof(table) / sizeof(*(table)))
 
 TCase *setup_tests(void)
@@ -102,5 +126,6 @@ TCase *setup_tests(void)
     tcase_add_loop_test(tcase, an_agent_that_has_shut_down_may_have_restarted_behind_a_firewall, 0,
                         2);
     tcase_add_test(tcase, a_peer_that_may_still_be_starting_is_a_finding_but_no_warning);
+    tcase_add_test(tcase, a_sender_that_stays_unproven_does_not_hear_this_host);
     return tcase;
 }
