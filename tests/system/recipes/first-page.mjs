@@ -3,14 +3,14 @@ import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { run } from '../../support/cluster/sh.mjs';
+import { run, sleep } from '../../support/cluster/sh.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { nginxTempPaths } from '../../support/nginx.mjs';
-import { eventually } from '../../support/wait.mjs';
 
 const HERE = fileURLToPath(new URL('.', import.meta.url));
 const INSTALL = join(HERE, '../../../deploy/install');
 const EXAMPLES = '/opt/glbpd/share/doc/glbpd/examples';
+const SETTLED_MS = 5000;
 
 const quoted = (word) => `'${word.replaceAll("'", "'\\''")}'`;
 
@@ -97,10 +97,10 @@ export async function pasteAndSucceed(site, script) {
   return output;
 }
 
-/** Waits until every running agent is old enough to have missed its forwarder, and to have told the others. */
+/** Waits until every running agent is old enough to have missed its forwarder and its peers, so that its silence counts. */
 export function untilSettled(hosts) {
-  return Promise.all(hosts.map((host) => eventually(async () => {
+  return Promise.all(hosts.map(async (host) => {
     const { code, output } = await host.root.attempt('glbpctl status --json');
-    assert.ok(code !== 0 || JSON.parse(output).uptime_ms > 5000, `the agent of ${host.name} has just started`);
-  })));
+    if (code === 0) await sleep(Math.max(0, SETTLED_MS - JSON.parse(output).uptime_ms));
+  }));
 }

@@ -1,0 +1,15 @@
+# Each step and prerequisite of the setup omitted or spoiled, on hosts in namespaces; and healthy clusters as controls.
+lane=left
+root=yes
+builds=(release)
+packages=(nodejs iproute2 nftables procps util-linux curl openssl git)
+servers=(nginx)
+node_modules=(tests)
+
+prepare() {
+    ! git cat-file -e 6423773b 2>/dev/null || tests/system/compat/build-release 6423773b
+}
+
+run() {
+    node --test --test-reporter=tap tests/system/mistakes/*.test.mjs
+}

@@ -1,0 +1,33 @@
+// The steps of docs/entry.md that prepare a host. tests/system/entry tests the runners and their programs.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { readPage } from '../../support/markdown.mjs';
+import { eventually } from '../../support/wait.mjs';
+import { bootHosts, pasteAndSucceed } from './first-page.mjs';
+import { PLAIN_CONFIG, Site } from './site.mjs';
+
+const page = readPage('docs/entry.md');
+
+test("the check names the hosts that have not run the floating IP's unit", async (t) => {
+  const site = new Site();
+  t.after(() => site.remove());
+  const [bff1, bff2] = await bootHosts(site, 3);
+  const [, command] = /^ExecStart=(.*)/m.exec(page.code({ containing: 'floating-ip.service' }));
+  await Promise.all([bff1, bff2].map((host) => host.root.run(command)));
+  const output = await pasteAndSucceed(site, page.code({ containing: 'lacks the floating IP' }));
+  assert.match(output, /^(lo .* 203\.0\.113\.10\/32 *\n){2}bff-3 lacks the floating IP\n$/);
+
+  await site.network.router.ip('route add 203.0.113.10 via 10.0.0.2');
+  assert.equal(await site.network.client.run('curl', '-sSf', '--noproxy', '*', 'http://203.0.113.10:3000/api/host'), 'bff-2');
+});
+
+test('the example of the label ip publishes the address in /etc/default/glbpd', async (t) => {
+  const site = new Site();
+  t.after(() => site.remove());
+  const recipe = page.section('DNS records');
+  const config = PLAIN_CONFIG.replace('"groups"', '"expand_env": true, $&').replace('"web"', () => `"web", ${recipe.code({ language: 'json' })}`);
+  const [host] = await site.install(config, 1);
+  await host.root.save(recipe.spans.find((span) => span.startsWith('PUBLIC_IP=')), '/etc/default/glbpd');
+  await host.start();
+  await eventually(async () => assert.deepEqual((await host.pool()).gateways[0].labels, { ip: '192.0.2.1' }));
+});
