@@ -236,7 +236,7 @@ END_TEST
 
 static struct glbp_check_config *add_tls(const char *host, uint16_t to_port, char *server_name)
 {
-    char target[64];
+    static char target[64]; /* the fixture borrows it */
     snprintf(target, sizeof(target), "tls://%s:%u", host, to_port);
     struct glbp_check_config *check = fixture_add(0, "tls", GLBP_CHECK_TCP, target);
     check->server_name = server_name;
