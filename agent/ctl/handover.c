@@ -49,7 +49,8 @@ static void note_state(struct service *service)
         [GLBP_NGINX_ABSENT] = "waiting for nginx: ",
     };
     const struct glbp_handover_report *report = &service->reloader.report;
-    note(service, texts[report->state], report->detail);
+    note(service, texts[report->state],
+         report->state >= GLBP_NGINX_INACCESSIBLE ? report->detail : "");
 }
 
 static void watch_nginx(struct service *service, uint64_t now_ms)

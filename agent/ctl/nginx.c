@@ -149,6 +149,8 @@ void glbp_nginx_count(struct glbp_nginx *nginx, struct glbp_nginx_census *ret)
     ret->detail[0] = '\0';
     ret->old_n = ret->current_n = 0;
     ret->state = inspect(nginx, ret);
+    if (ret->state == GLBP_NGINX_READY && ret->current_n == 0)
+        (void)snprintf(ret->detail, sizeof(ret->detail), "it is starting or quitting");
 }
 
 int glbp_nginx_reload(const struct glbp_nginx *nginx)

@@ -15,7 +15,7 @@ enum glbp_nginx_state {
     GLBP_NGINX_FULL,         /* it does so only for a drain (rule H6) */
     GLBP_NGINX_UNCONFIRMED,  /* the last reload has not replaced the workers (rule H4) */
     GLBP_NGINX_INACCESSIBLE, /* the service may not read the PID file, or signal the master */
-    GLBP_NGINX_ABSENT,       /* the PID file names no master process */
+    GLBP_NGINX_ABSENT,       /* the PID file names no master process, or one without workers */
     GLBP_NGINX_STATES,
 };
 

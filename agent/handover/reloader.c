@@ -1,7 +1,6 @@
 #include "agent/handover/reloader.h"
 
 #include <string.h>
-#include <sys/param.h>
 
 /* Rule H6: old workers, in multiples of the current ones. */
 #define GENERATIONS_WARNING 6
@@ -29,7 +28,7 @@ static bool has_replaced_workers(const struct glbp_nginx_census *before,
 
 static bool has_generations(const struct glbp_nginx_census *census, size_t generations)
 {
-    return census->old_n >= generations * MAX(census->current_n, 1);
+    return census->old_n >= generations * census->current_n;
 }
 
 /* Rule H6. A reload for which nginx has no room would retire the workers and start none. */
@@ -40,10 +39,13 @@ static bool may_reload(const struct glbp_nginx_census *census, bool for_drain)
 }
 
 static enum glbp_nginx_state find_state(const struct glbp_reloader *reloader,
-                                        const struct glbp_nginx_census *census)
+                                        const struct glbp_nginx_census *census, bool is_waiting)
 {
     if (census->state != GLBP_NGINX_READY)
         return census->state;
+    /* It is starting or quitting. In a reload, the new workers may only lack their titles. */
+    if (census->current_n == 0)
+        return is_waiting ? reloader->report.state : GLBP_NGINX_ABSENT;
     if (reloader->has_failed)
         return GLBP_NGINX_UNCONFIRMED;
     if (!may_reload(census, false))
@@ -66,11 +68,10 @@ bool glbp_reloader_step(struct glbp_reloader *reloader, const struct glbp_nginx_
     bool is_waiting = glbp_reloader_is_waiting(reloader, now_ms);
     reloader->has_failed =
         report->confirmed < reloader->signalled && (reloader->has_failed || !is_waiting);
-    report->state = find_state(reloader, census);
+    report->state = find_state(reloader, census, is_waiting);
     report->old_workers = (uint32_t)census->old_n;
     memcpy(report->detail, census->detail, sizeof(report->detail));
 
-    /* A master without workers is still starting, and has no pages to move. */
     if (request->number <= reloader->signalled || is_waiting || census->current_n == 0 ||
         !may_reload(census, request->for_drain))
         return false;

@@ -23,11 +23,12 @@ static bool has_withdrawn(const struct glbp_report *report)
 }
 
 /* Rule H1. The forwarder needs a moment to follow the table. A page that came back in that moment
- * would reach a new worker, and stay. */
+ * would reach a new worker, and stay. The router keeps sending a released address here until
+ * another host announces it, which matters unless this one steers those connections away. */
 static bool takes_connections(const struct glbp_holders *holders)
 {
     for (size_t i = 0; holders != NULL && i < holders->n; i++)
-        if (holders->items[i].local)
+        if (holders->items[i].local || (holders->items[i].node[0] == '\0' && !holders->steers))
             return true;
     for (size_t i = 0; holders != NULL && i < holders->hosts_n; i++)
         if (holders->hosts[i].local && holders->hosts[i].buckets > 0)
@@ -66,7 +67,8 @@ void glbp_handover_update(struct glbp_handover *handover, const struct glbp_hand
     if (destination == GOES_HERE ||
         (destination == GOES_BACK && handover->stage != GLBP_STAGE_IDLE))
         handover->stage = GLBP_STAGE_SERVING;
-    if (destination == GOES_ELSEWHERE && glbp_handover_link_lacks_nginx(facts->link))
+    if (destination == GOES_ELSEWHERE && handover->stage != GLBP_STAGE_DONE &&
+        glbp_handover_link_lacks_nginx(facts->link))
         handover->stage = GLBP_STAGE_IDLE;
     if (destination == GOES_ELSEWHERE && needs_reload(handover, facts->cached)) {
         handover->stage = GLBP_STAGE_DUE;

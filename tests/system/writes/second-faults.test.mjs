@@ -75,6 +75,7 @@ describe('the handover and a second fault', SIDE_BY_SIDE, () => {
         const isOut = async () => (await host.status()).groups[0].forwarding_hosts.some(({ local, in_ring: inRing }) => local && !inRing);
         await until('the gateway is down', async () => await gatewaysInRotation(host) === 2);
         await until('its host has left the ring, well before a grace period would end', isOut, 5000);
+        assert.doesNotMatch(host.log('agent'), /asking nginx/, 'the closed connection shows at once that the service has died');
         await pageMoves(shop);
       },
     }, PATIENT);

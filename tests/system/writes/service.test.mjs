@@ -105,6 +105,16 @@ describe('the handover service', { concurrency: 6, timeout: 600_000 }, () => {
     assert.equal(await stateOf(host), 'ready');
   }));
 
+  test('an nginx that is quitting does not block drain --wait either', (t) => withHost(async (host) => {
+    const curl = await holdWorker(t, host, 'stream');
+    host.processes.nginx.kill('SIGQUIT');
+    await until('the service has noticed', async () => await stateOf(host) === 'no_nginx');
+    await host.ctl('drain', 'all', '--wait=20');
+    assert.equal(curl.exit, null);
+    await curl.end();
+    await host.processes.nginx.exited;
+  }));
+
   test('drain --wait fails with the remedy if the reload does, and succeeds after it', () => withHost(async (host) => {
     appendFileSync(join(host.dir, 'nginx.conf'), 'no_such_directive;\n');
     const { code, output } = await host.attempt(GLBPCTL, 'drain', 'all', '--wait=12');

@@ -27,6 +27,9 @@ const andThePageMoves = (fault) => ({
   },
 });
 
+/** The POSTs must still be in progress when the check has failed, even on a busy machine. */
+const slowRestart = { ...restart, orderMs: 6000 };
+
 const hangThen503 = (observe) => ({
   async inject(shop) {
     shop.host.setDatabase('fails');
@@ -84,12 +87,11 @@ describe('POSTs without a key', SIDE_BY_SIDE, () => {
   });
 
   test('a graceful restart doubles none', async () => {
-    assertHandedOver(await measure(SETUPS.address, restart), { statuses: ['502'] });
+    assertHandedOver(await measure(SETUPS.address, slowRestart, PATIENT), { statuses: ['502'] });
   });
 
   test('control: without the handover, that restart doubles some', async (t) => {
-    // The POSTs must still be in progress when the check has failed, even on a busy machine.
-    assertSomeDoubled(t, await measure(WITHOUT_HANDOVER, { ...restart, orderMs: 6000 }, PATIENT));
+    assertSomeDoubled(t, await measure(WITHOUT_HANDOVER, slowRestart, PATIENT));
   });
 
   test('a hang doubles none, and the page moves', async () => {

@@ -91,6 +91,18 @@ START_TEST(h6_not_even_a_drain_exceeds_the_processes_of_nginx)
 }
 END_TEST
 
+START_TEST(h7_an_nginx_that_is_quitting_counts_as_stopped)
+{
+    world.nginx.current_n = 0;
+    world.nginx.old_n = 8;
+    set_state(0, GLBP_GATEWAY_DRAINING);
+    pass_ms(1000);
+    ck_assert_str_eq(glbp_handover_link_state_name(&world.link), "no_nginx");
+    ck_assert(!is_pending());
+    ck_assert_uint_eq(world.signals, 0);
+}
+END_TEST
+
 START_TEST(a_malformed_message_is_rejected)
 {
     const char *const texts[] = {
@@ -119,6 +131,7 @@ TCase *reloader_tests(void)
     tcase_add_test(tests, h4_a_failure_lasts_until_a_reload_succeeds);
     tcase_add_test(tests, h6_old_workers_are_bounded_except_for_a_drain);
     tcase_add_test(tests, h6_not_even_a_drain_exceeds_the_processes_of_nginx);
+    tcase_add_test(tests, h7_an_nginx_that_is_quitting_counts_as_stopped);
     tcase_add_test(tests, a_malformed_message_is_rejected);
     return tests;
 }

@@ -72,6 +72,7 @@ START_TEST(h1_the_reload_waits_until_the_forwarder_takes_no_connection)
     pass_ms(1000);
     ck_assert_uint_eq(world.signals, 0);
     world.holders.items[0].local = false;
+    world.holders.steers = true;
     world.holders.hosts_n = 2;
     world.holders.hosts[0] = (struct glbp_forwarding_host){.local = true, .buckets = 512};
     world.holders.hosts[1].buckets = 512;
@@ -79,6 +80,18 @@ START_TEST(h1_the_reload_waits_until_the_forwarder_takes_no_connection)
     ck_assert_uint_eq(world.signals, 0);
     world.holders.hosts[0].buckets = 0;
     pass_ms(1000);
+    ck_assert_uint_eq(world.signals, 1);
+}
+END_TEST
+
+START_TEST(h1_without_steering_the_reload_waits_for_another_holder)
+{
+    world.holders.n = 1;
+    set_state(0, GLBP_GATEWAY_DOWN);
+    pass_ms(3000);
+    ck_assert_uint_eq(world.signals, 0);
+    world.holders.items[0] = (struct glbp_holder){.node = "bff-2"};
+    pass_ms(STEP_MS);
     ck_assert_uint_eq(world.signals, 1);
 }
 END_TEST
@@ -217,6 +230,7 @@ TCase *stage_tests(void)
     tcase_add_test(tests, h1_the_table_alone_is_no_reason);
     tcase_add_test(tests, h1_a_stale_table_is_no_reason);
     tcase_add_test(tests, h1_the_reload_waits_until_the_forwarder_takes_no_connection);
+    tcase_add_test(tests, h1_without_steering_the_reload_waits_for_another_holder);
     tcase_add_test(tests, h2_a_reload_is_void_while_no_gateway_is_in_rotation);
     tcase_add_test(tests, h3_nginx_reloads_again_when_the_caches_have_expired);
     tcase_add_test(tests, h5_the_long_grace_period_needs_a_confirmed_reload);
