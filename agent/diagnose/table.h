@@ -357,7 +357,7 @@
     X(GLBP_COND_OLD_WORKERS, "old_workers", "HANDOVER", WARNING, LOGGED, \
       "long connections keep old workers of nginx alive, and the handover will soon stop " \
       "reloading it", \
-      "set worker_shutdown_timeout 10m in nginx.conf, then drain this host and restart nginx") \
+      "set worker_shutdown_timeout 5m in nginx.conf, then drain this host and restart nginx") \
     V(GLBP_VARIANT_TOO_MANY_WORKERS, \
       "nginx has so many old workers that only a drain reloads it, so a failing gateway can " \
       "apply POSTs twice", \
