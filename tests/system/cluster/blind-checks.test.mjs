@@ -62,7 +62,7 @@ describe('checks that cannot fail', { concurrency: 3 }, () => {
     assert.deepEqual((await host.status()).conditions.map(({ code, warning }) => [code, warning]), [['check_gets_page', false]]);
     assert.match((await host.get('/metrics', { port: 8081 })).body, /^glbp_warnings 0$/m);
     assert.equal(await weightOf(host, other), '100');
-    assert.deepEqual(await attempt(other, 'doctor'), HEALTHY);
+    assert.deepEqual(await attempt(other, 'doctor'), { code: 1, output: `${host.name}: its agent reports a problem: run glbpctl doctor on that host\n` });
 
     configureSite(tools, 'location = /health { proxy_pass http://127.0.0.1:3000; }');
     nginx.kill('SIGHUP');

@@ -192,10 +192,16 @@ const INCIDENTS = {
   },
   'a browser gets index.html instead of /health': {
     inject: onStandby(serve(`${TO_AGENT} location / { ${INDEX} }`)),
-    args: AS_BROWSER, code: 1, lines: [/^https:\/\/bff-2.example.com\/health: the response is an HTML page/, /CORS blocks \/health/],
+    args: AS_BROWSER, code: 1,
+    lines: [/^bff-2: its agent reports a problem/, /^https:\/\/bff-2.example.com\/health: the response is an HTML page/, /CORS blocks \/health/],
   },
   'the gateway has a health page in HTML': {
-    inject: onStandby(serve(`${TO_AGENT} location / { ${CORS} ${INDEX} }`)),
+    inject: onStandby(async (host, tools) => {
+      await serve(`${TO_AGENT} location / { ${CORS} ${INDEX} }`)(host, tools);
+      host.config.groups[0].checks[0].body = '<title>'; // tells its own agent that the page is intended
+      host.writeConfig();
+      await attempt(host, 'reload');
+    }),
     args: AS_BROWSER, code: 0, lines: [/^note: \S+\/health: the response is an HTML page/, HEALTHY],
   },
   'nginx serves index.html at every unknown path': {

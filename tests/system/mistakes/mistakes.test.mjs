@@ -124,6 +124,8 @@ const MISTAKES = [
 
 /** [name, variation, judge] */
 const SINGLE_MISTAKES = [
+  // Its forwarder would never report that it is ready, so step 4 would fail, but only at systemd's time limit.
+  ['one host has the name of another', { on: ONE, before: 'hostname bff-2', omit: [4] }, doctorSays(/two hosts use the node name bff-2.*new host name/)],
   ['two of three hosts never enable the forwarder', { on: [2, 3], typo: 's/ glbpd-forward//' }, doctorSays(noForwarder('bff-2'), noForwarder('bff-3'))],
   ['two of three hosts omit step 4', { on: [2, 3], omit: [4] },
     everyDoctorSays(/only bff-1 serves its virtual addresses, so they cannot fail over: on bff-\d, bff-\d, set the same groups\[\]\.addresses/)],
@@ -135,13 +137,12 @@ const SINGLE_MISTAKES = [
     doctorSays(/the agent of bff-3 has shut down.*; if the agent runs again, open UDP port 3222/)],
   ['the site has a server block on port 8008', { on: ONE, before: inSiteFile('s/listen 80;/& listen 8008;/') }, portIsTaken],
   ['nginx is not running', { on: ONE, typo: 's/^nginx -s reload/nginx -s stop; while [ -e \\/run\\/nginx.pid ]; do sleep 0.1; done; &/' }, stepFails(3, /nginx\.pid/)],
-  ['one host has the name of another', { on: ONE, before: 'hostname bff-2' }, doctorSays(/two hosts use the node name bff-2.*new host name/)],
 ];
 
-describe('a mistake in the setup is not silent', { concurrency: 4 }, () => {
+describe('a mistake in the setup is not silent', { concurrency: 5 }, () => {
+  for (const mistake of SINGLE_MISTAKES) trial(...mistake);
   for (const [name, variation, one, all] of MISTAKES) {
     trial(`${name}, on one host`, { ...variation, on: ONE }, one);
     trial(`${name}, on all hosts`, variation, all);
   }
-  for (const mistake of SINGLE_MISTAKES) trial(...mistake);
 });
