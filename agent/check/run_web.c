@@ -64,7 +64,9 @@ static enum glbp_failure classify_failure(const struct glbp_request_result *resp
 /* ---- The handshake of a tls:// check ---- */
 
 /* A restart of the server can break one handshake, so a failure counts only if the next run repeats
- * it. Nothing is known about the certificate from then on. */
+ * it. The certificate may be renewed unseen from then on, so it is forgotten. An expiry that was
+ * seen stays, or this gateway would take the traffic of others that have expired with it (rule
+ * G19). */
 static void record_handshake(struct glbp_web_run *web, const struct glbp_request_result *response)
 {
     if (response->outcome != GLBP_OUTCOME_ANSWERED) {
@@ -79,7 +81,8 @@ static void record_handshake(struct glbp_web_run *web, const struct glbp_request
         web->handshake = other_name ? GLBP_HANDSHAKE_OTHER_NAME : GLBP_HANDSHAKE_FINE;
     } else if (web->handshake_failed) {
         web->handshake = GLBP_HANDSHAKE_FAILS;
-        web->certificate = (struct glbp_validity){0};
+        if (web->certificate.until_ms > glbp_clock_now().wall_ms)
+            web->certificate = (struct glbp_validity){0};
         memcpy(web->handshake_error, response->text, sizeof(web->handshake_error));
     } else {
         web->certificate_due_ms = 0;

@@ -311,6 +311,19 @@ START_TEST(expiry_is_held_until_a_changed_check_has_run)
 }
 END_TEST
 
+START_TEST(failed_handshakes_do_not_erase_an_expiry)
+{
+    has_expired = true;
+    add_tls("127.0.0.1", port, "bff.test");
+    fixture_start();
+    fixture_until(9000, fixture.health[0].expired && fixture.health[0].unknown == 0);
+    to_reject = UINT_MAX;
+    fixture_until(20000, fixture_check("tls")->handshake == GLBP_HANDSHAKE_FAILS);
+    wait_for_runs(2);
+    ck_assert(fixture.health[0].expired);
+}
+END_TEST
+
 START_TEST(certificate_for_another_name_is_not_evaluated)
 {
     has_expired = true;
@@ -366,6 +379,7 @@ Suite *check_tls_suite(void)
     tcase_add_test(tcase, tls_check_fails_at_a_closed_port_between_handshakes);
     tcase_add_test(tcase, expiry_is_reported_with_the_first_verdict_and_fails_no_check);
     tcase_add_test(tcase, expiry_is_held_until_a_changed_check_has_run);
+    tcase_add_test(tcase, failed_handshakes_do_not_erase_an_expiry);
     tcase_add_test(tcase, certificate_for_another_name_is_not_evaluated);
     tcase_add_loop_test(tcase, rejected_handshake_counts_only_if_it_is_repeated, 0, 2);
     tcase_add_test(tcase, handshake_that_times_out_fails_no_check);
