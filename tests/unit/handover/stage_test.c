@@ -67,11 +67,11 @@ END_TEST
 START_TEST(h1_the_reload_waits_until_the_forwarder_takes_no_connection)
 {
     world.holders.n = 1;
-    world.holders.items[0].local = true;
+    world.holders.items[0] = (struct glbp_holder){.node = "bff-1", .local = true};
     set_state(0, GLBP_GATEWAY_DOWN);
     pass_ms(1000);
     ck_assert_uint_eq(world.signals, 0);
-    world.holders.items[0].local = false;
+    world.holders.items[0] = (struct glbp_holder){.node = "bff-2"};
     world.holders.steers = true;
     world.holders.hosts_n = 2;
     world.holders.hosts[0] = (struct glbp_forwarding_host){.local = true, .buckets = 512};
