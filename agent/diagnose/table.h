@@ -160,7 +160,8 @@
       GLBP_IF_MOVED "; if it is this host's own address behind NAT, set transport.advertise to it") \
     X(GLBP_COND_PEER_MISSING, "peer_missing", "MEMBER", WARNING, LOGGED, \
       "peer %s is missing", \
-      "restore that host, or remove it from transport.peers and reload" GLBP_IF_MOVED) \
+      "restore that host, or remove it from transport.peers and reload" GLBP_IF_MOVED \
+      "; if its agent runs, run glbpctl doctor there") \
     V(GLBP_VARIANT_PEER_NAMED, \
       "peer %n at %s is missing", SAME) \
     V(GLBP_VARIANT_PEER_DATED, \

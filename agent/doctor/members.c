@@ -53,9 +53,10 @@ static void check_forwarders(json_t *findings, json_t *notes, const json_t *stat
     size_t i;
     json_array_foreach(json_object_get(group, "members"), i, member)
     {
-        if (glbp_fmt_yes(member, "forwards"))
+        const json_t *forwards = json_object_get(member, "forwards"); /* since 0.10.0 */
+        if (json_is_true(forwards))
             add_name(&with, glbp_fmt_text(member, "node"));
-        else if (glbp_fmt_yes(member, "alive"))
+        else if (json_is_false(forwards) && glbp_fmt_yes(member, "alive"))
             add_name(&without, glbp_fmt_text(member, "node"));
     }
     if (with.n == 0 || without.n == 0)

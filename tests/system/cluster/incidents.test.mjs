@@ -195,7 +195,7 @@ const INCIDENTS = {
   'the certificate has expired': {
     inject: (host) => replaceCertificate(host, { days: 90, since: 91 }),
     here: certificateWarning(/the gateway's certificate for bff-3\.example\.com expired on 2[-\d]+, so clients reject it: renew/),
-    others: NOTHING, weight: 100,
+    others: REFERRAL, weight: 100,
     async afterwards(host, leader) {
       const [, until] = /^glbp_gateway_certificate_until_seconds\{group="web",check="check1"\} (.*)/m.exec(await metrics(host));
       assert.equal(Math.round((Date.now() / 1000 - Number(until)) / 3600), 24);

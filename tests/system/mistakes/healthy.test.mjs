@@ -65,6 +65,7 @@ describe('a healthy cluster is quiet', { concurrency: 3 }, () => {
   trial('three hosts', {}, passesStep5);
   trial('two hosts', { hosts: 2, edit: (script) => script.replace(', "bff-3"', '') }, passesStep5);
   trial('a forwarder restarts, and then an agent', {}, staysQuietDuringRestarts);
+  trial("no handover, and no sign of nginx's master process", { typo: 's/ glbpd-handover//', after: 'rm /run/nginx.pid' }, isQuiet);
   trial('a cloud, where step 4 does not apply', { omit: [4] }, isQuiet);
   trial('a NAT, whose public addresses the hosts cannot reach', {
     omit: [4],

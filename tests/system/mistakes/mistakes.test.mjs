@@ -45,9 +45,9 @@ const requestFails = (pattern) => afterSteps(async (site) => {
   assert.match(output, pattern);
 });
 
-/** A second forwarder finds the address taken, and step 4 advises to run doctor. */
+/** Step 4 fails too, and advises to run doctor, if another forwarder has taken the address by then. */
 const clusterIsSplit = (pattern) => (site, failure) => {
-  stepFails(4, /in use by another cluster .* run glbpctl doctor if that host should be in this pool/)(site, failure);
+  if (failure) stepFails(4, /in use by another cluster .* run glbpctl doctor if that host should be in this pool/)(site, failure);
   return doctorPrints(site.hosts[0], 1, pattern);
 };
 
@@ -122,10 +122,26 @@ const MISTAKES = [
   ['another machine has the address', { typo: 's/10.0.0.101/10.0.0.254/' }, stepFails(4, /in use by another machine/), stepFails(4, /in use by another machine/)],
 ];
 
+/** In place of step 4, bff-1 runs `glbpctl apply --all`, with a file as the entry. */
+const WITH_DNS_RECORDS = {
+  omit: [4],
+  typo: 's/"name": "web",/& "labels": { "ip": "${HOSTNAME}" },/',
+  async after({ root, number }) {
+    if (number !== 1) return;
+    await root.save('#!/bin/sh\nif [ $1 = get ]; then cat /run/records; else shift; echo "$@" >/run/records; fi\n', '/usr/local/bin/records');
+    await root.run('chmod +x /usr/local/bin/records; echo bff-1 >/run/records');
+    root.start('runner', 'exec glbpctl apply web --all ip /usr/local/bin/records');
+  },
+};
+
 /** [name, variation, judge] */
 const SINGLE_MISTAKES = [
   // Its forwarder would never report that it is ready, so step 4 would fail, but only at systemd's time limit.
-  ['one host has the name of another', { on: ONE, before: 'hostname bff-2', omit: [4] }, doctorSays(/two hosts use the node name bff-2.*new host name/)],
+  ['one host has the name of another', { on: ONE, before: 'hostname bff-2', omit: [4] }, afterSteps(async ({ hosts }) => {
+    const referral = /peer 10\.0\.0\.(\d) .*run glbpctl doctor there/;
+    const [, number] = referral.exec(await doctorPrints(hosts[0], 1, referral));
+    await doctorPrints(hosts[number - 1], 1, /duplicate node name bff-2, .* new host name/);
+  })],
   ['two of three hosts never enable the forwarder', { on: [2, 3], typo: 's/ glbpd-forward//' }, doctorSays(noForwarder('bff-2'), noForwarder('bff-3'))],
   ['two of three hosts omit step 4', { on: [2, 3], omit: [4] },
     everyDoctorSays(/only bff-1 serves its virtual addresses, so they cannot fail over: on bff-\d, bff-\d, set the same groups\[\]\.addresses/)],
@@ -135,6 +151,7 @@ const SINGLE_MISTAKES = [
   ['UDP port 3222 is closed on a host whose agent then restarts',
     { on: ONE, after: `until [ "$(glbpctl pool | grep -cw active)" = 3 ]; do sleep 0.1; done; systemctl stop glbpd; ${firewall('udp dport 3222')}; systemctl start glbpd` },
     doctorSays(/the agent of bff-3 has shut down.*; if the agent runs again, open UDP port 3222/)],
+  ['the handover is not enabled beside DNS records', WITH_DNS_RECORDS, doctorNotes(/note: web: glbpd-handover does not run on bff-1, bff-2, bff-3\./)],
   ['the site has a server block on port 8008', { on: ONE, before: inSiteFile('s/listen 80;/& listen 8008;/') }, portIsTaken],
   ['nginx is not running', { on: ONE, typo: 's/^nginx -s reload/nginx -s stop; while [ -e \\/run\\/nginx.pid ]; do sleep 0.1; done; &/' }, stepFails(3, /nginx\.pid/)],
 ];

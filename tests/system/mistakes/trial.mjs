@@ -5,7 +5,6 @@ import { eventually } from '../../support/wait.mjs';
 import { blocksOf, bootHosts, installFiles, paste, untilSettled } from '../recipes/first-page.mjs';
 import { Site } from '../recipes/site.mjs';
 
-const DOCTOR_MS = 60_000; // the agents take half a minute to be sure that two hosts share a name
 const HOST_LIST = /(?<=for host in )[^;]*/g;
 
 /** The script of a step, without the hosts that leave it out. */
@@ -68,7 +67,7 @@ export function doctorPrints(host, code, ...patterns) {
     assert.equal(result.code, code, message);
     for (const pattern of patterns) assert.match(result.output, pattern, `no ${pattern}: ${message}`);
     return result.output;
-  }, DOCTOR_MS);
+  });
 }
 
 /** Types the first block of step 5: doctor on bff-1, and a request to the address. */
