@@ -1,7 +1,7 @@
 # Builds and tests in a Debian 13 root, then installs the package on three hosts that boot from it.
 lane=right
 root=yes
-packages=(debootstrap debian-archive-keyring nodejs node-js-yaml iproute2)
+packages=(debootstrap debian-archive-keyring nodejs node-js-yaml iproute2 jq)
 servers=(prometheus systemd-container)
 
 prepare() {

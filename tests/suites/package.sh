@@ -3,7 +3,7 @@ lane=right
 root=yes
 builds=(release)
 packages=(debhelper lintian rpm debian-archive-keyring ca-certificates nodejs iproute2 nftables libfaketime gpg gpg-agent
-    node-js-yaml)
+    node-js-yaml jq)
 packages+=(clang qemu-user binutils-{aarch64,x86-64}-linux-gnu) # for the other architecture
 node_modules=(client)
 servers=(prometheus systemd-container)

@@ -32,16 +32,15 @@ forwarder_is_confined() {
         on 2 systemd-analyze verify glbpd-forward.service &&
         on 2 systemd-analyze security --offline=true --threshold=25 glbpd-forward.service
 }
-# As host 3 sees it.
-host_2_is_in_ring() {
-    on 3 nft list table ip glbpd | grep -q 'dup to 10.77.0.2 '
-}
-host_2_left_ring() {
-    ! host_2_is_in_ring
+# ring_is NODE…: as host 3 sees it.
+ring_is() {
+    local ring
+    ring=$(on 3 glbpctl status --json | jq -r '.groups[0].forwarding_hosts[] | select(.in_ring) | .node' | sort | xargs)
+    [ "$ring" = "$*" ]
 }
 # leaves_ring COMMAND…: the command removes glbpd from host 2, whose forwarder runs.
 leaves_ring() {
-    until_true 20 host_2_is_in_ring && "$@" && until_true 5 host_2_left_ring
+    until_true 20 ring_is bff-2 bff-3 && "$@" && until_true 10 ring_is bff-3
 }
 # After the package was removed from host 2. Host 1 never ran a forwarder.
 forwarder_left_nothing() {
