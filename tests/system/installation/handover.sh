@@ -90,7 +90,7 @@ fault_undrained_reboot() {
 
 # block_of_0_9 PAGE SECTION
 block_of_0_9() {
-    git show "$RELEASE_0_9:$1" >"$dir/old-page.md" && node tests/support/code-blocks.mjs "$dir/old-page.md" --section "$2"
+    git show "$RELEASE_0_9:$1" >"$dir/old-page" && node tests/support/code-blocks.mjs "$dir/old-page" --section "$2"
 }
 
 # old_recipe_says in|out
