@@ -5,8 +5,6 @@
 
 #include "agent/daemon/inside.h"
 
-#define FIRST_LOOKUP_MS 3000 /* the time that the names of the peers get to resolve */
-
 static_assert(GLBP_LISTENER_FACTS == GLBP_LISTENERS, "each listener has a fact");
 
 const struct glbp_group_facts *glbp_agent_group_facts(struct glbp_agent *agent,
@@ -39,8 +37,7 @@ static void collect_network(const struct glbp_agent *agent, struct glbp_facts *f
     facts->socket_error = problems.socket_error;
     facts->no_peers = problems.no_peers;
     facts->filtered = problems.filtered;
-    if (facts->now.mono_ms >= agent->started_ms + FIRST_LOOKUP_MS)
-        facts->unresolved_peer = problems.unresolved;
+    facts->unresolved_peer = glbp_net_unresolved_peer(agent->net, agent->config->node);
     struct glbp_silent_peer peer;
     for (size_t i = 0; glbp_net_next_silent_peer(agent->net, &i, &peer); i++)
         if (facts->silent_n < GLBP_SILENT_PEERS)

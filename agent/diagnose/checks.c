@@ -9,9 +9,10 @@
 #include "agent/diagnose/parts.h"
 
 #define TARGET_SHOWN    100    /* bytes */
-#define HEALTH_PORT     8008   /* of glbpd-health.conf */
 #define RATE_LIMITED_MS 300000 /* outlasts the pause while a fresh quota is used up */
 #define SERIES_GAP_MS   300000 /* shorter than for a gateway, since a failed run may harm nobody */
+
+#define HEALTH_FILE_URL "http://127.0.0.1:8008/health" /* what glbpd-health.conf serves */
 
 void glbp_check_view_expire(struct glbp_check_view *check, uint64_t now_ms)
 {
@@ -95,9 +96,10 @@ static uint16_t port_of(const struct glbp_check_config *config)
 }
 
 /* While another port responds, advice to start the gateway and its proxy would mislead. */
-static enum glbp_variant refusal_cause(const struct glbp_group_facts *group, uint16_t port)
+static enum glbp_variant refusal_cause(const struct glbp_group_facts *group, const char *target,
+                                       uint16_t port)
 {
-    if (port == HEALTH_PORT)
+    if (strcmp(target, HEALTH_FILE_URL) == 0)
         return GLBP_VARIANT_NO_HEALTH_FILE;
     for (size_t i = 0; port != 0 && i < group->checks_n && i < group->section->checks_n; i++)
         if (group->checks[i].passed && port_of(&group->section->checks[i]) != 0)
@@ -122,7 +124,7 @@ static void add_down(const struct glbp_group_facts *group, size_t index,
         finding.variant = GLBP_VARIANT_PROGRAM;
     } else if (check->fault == GLBP_FAULT_REFUSED) {
         uint16_t port = port_of(config);
-        finding.variant = refusal_cause(group, port);
+        finding.variant = refusal_cause(group, config->target, port);
         finding.value = port;
     } else {
         finding.variant = likely_cause(check->status, check->fault);

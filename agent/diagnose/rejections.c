@@ -28,7 +28,7 @@ static const struct cause {
 
 #define CAUSES (sizeof(causes) / sizeof(*causes))
 
-#define SERIES_GAP_MS 5000 /* a longer pause ends a sender's series of rejected datagrams */
+#define SERIES_GAP_MS 2000 /* a longer pause ends a sender's series of rejected datagrams */
 #define PROOF_MIN_MS  3000 /* a sender that hears this host proves that well within this time */
 
 void glbp_rejections_note(struct glbp_rejections *rejections, enum glbp_reject reason,
@@ -110,6 +110,14 @@ static void check_cause(const struct glbp_facts *facts, const struct cause *caus
                                                   .detail = addresses});
 }
 
+static bool has_live_member_at(const struct glbp_group_facts *group, const struct glbp_addr *addr)
+{
+    for (size_t i = 0; i < group->status.members_n; i++)
+        if (group->members[i].alive && glbp_addr_eq(&group->members[i].report.addr, addr))
+            return true;
+    return false;
+}
+
 /* A new sender is trusted once it shows that it hears this host (rule T3). One behind a firewall
  * never becomes a member, and is not silent either, so no other condition names it. */
 static void check_unproven(const struct glbp_facts *facts, const struct glbp_group_facts *group,
@@ -119,7 +127,8 @@ static void check_unproven(const struct glbp_facts *facts, const struct glbp_gro
     uint64_t limit_ms = MAX(PROOF_MIN_MS, 2 * (uint64_t)group->config->hold_ms);
     for (size_t i = 0; i < GLBP_REJECTED_SENDERS; i++) {
         if (!glbp_diagnose_recurs(group, senders[i].at_ms, facts->now) ||
-            senders[i].at_ms < senders[i].since_ms + limit_ms)
+            senders[i].at_ms < senders[i].since_ms + limit_ms ||
+            has_live_member_at(group, &senders[i].addr))
             continue;
         char ip[GLBP_ADDR_TEXT_SIZE];
         glbp_addr_text(&senders[i].addr, ip);

@@ -383,8 +383,12 @@ struct glbp_net_problems glbp_net_problems(const struct glbp_net *net)
         .socket_error = net->why[0] != '\0' ? net->why : NULL,
         .no_peers = has_no_peers(net) && net->peerless_ticks >= PEERLESS_TICKS,
         .filtered = net->filtered_ms != 0 && glbp_clock_mono_ms() <= net->filtered_ms + CHECK_MS,
-        .unresolved = glbp_unicast_unresolved(&net->unicast),
     };
+}
+
+const char *glbp_net_unresolved_peer(const struct glbp_net *net, const char *own_node)
+{
+    return glbp_unicast_unresolved(&net->unicast, own_node, glbp_clock_mono_ms());
 }
 
 bool glbp_net_next_silent_peer(const struct glbp_net *net, size_t *index,

@@ -86,10 +86,13 @@ struct glbp_net_problems {
     const char *socket_error; /* such as "this host has no interface eth0", or NULL; borrowed */
     bool no_peers;            /* there is no address to send to */
     bool filtered;            /* the local firewall has recently dropped a datagram */
-    const char *unresolved;   /* a name of transport.peers without an address, or NULL; borrowed */
 };
 
 struct glbp_net_problems glbp_net_problems(const struct glbp_net *net);
+
+/* The first name of transport.peers that has had no address for some seconds, apart from this
+ * node's own, or NULL. Borrowed. */
+const char *glbp_net_unresolved_peer(const struct glbp_net *net, const char *own_node);
 
 struct glbp_silent_peer {
     struct glbp_addr addr;

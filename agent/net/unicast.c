@@ -7,9 +7,13 @@
 #include <uv.h>
 
 #include "agent/base/addr.h"
+#include "agent/base/clock.h"
 #include "agent/config/values.h"
 
+#define FIRST_LOOKUP_MS 3000 /* the time that a new name gets to resolve */
+
 struct glbp_unicast_peer {
+    uint64_t added_ms;
     char *host;
     uint16_t port;
     bool literal; /* `host` is an IP address, not a name */
@@ -58,6 +62,7 @@ static bool fill(struct glbp_unicast_peer *peer, const struct glbp_peer_config *
     if (peer->host == NULL)
         return false;
     peer->port = config->port;
+    peer->added_ms = before != NULL ? before->added_ms : glbp_clock_mono_ms();
     struct glbp_addr addr;
     peer->literal = glbp_value_is_address(config->host, &addr);
     if (peer->literal)
@@ -93,11 +98,21 @@ void glbp_unicast_resolved(struct glbp_unicast *unicast, const char *host,
     }
 }
 
-const char *glbp_unicast_unresolved(const struct glbp_unicast *unicast)
+/* "bff-1" and "bff-1.example.com" both name the node bff-1. */
+static bool names_node(const char *host, const char *node)
+{
+    size_t len = strlen(node);
+    return strncmp(host, node, len) == 0 && (host[len] == '\0' || host[len] == '.');
+}
+
+const char *glbp_unicast_unresolved(const struct glbp_unicast *unicast, const char *own_node,
+                                    uint64_t now_ms)
 {
     for (size_t i = 0; i < unicast->peers_n; i++) {
-        if (unicast->peers[i].addrs_n == 0)
-            return unicast->peers[i].host;
+        const struct glbp_unicast_peer *peer = &unicast->peers[i];
+        if (peer->addrs_n == 0 && now_ms >= peer->added_ms + FIRST_LOOKUP_MS &&
+            !names_node(peer->host, own_node))
+            return peer->host;
     }
     return NULL;
 }

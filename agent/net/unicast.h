@@ -66,8 +66,9 @@ bool glbp_unicast_heard(struct glbp_unicast *unicast, const struct glbp_addr *fr
 bool glbp_unicast_is_due(const struct glbp_unicast *unicast, const struct glbp_destination *to,
                          const struct glbp_group_config *timers, uint64_t now_ms);
 
-/* The first name among the peers that has no address, or NULL. Borrowed. */
-const char *glbp_unicast_unresolved(const struct glbp_unicast *unicast);
+/* See glbp_net_unresolved_peer(). */
+const char *glbp_unicast_unresolved(const struct glbp_unicast *unicast, const char *own_node,
+                                    uint64_t now_ms);
 
 /* True if a configured peer has this address, with any port. */
 bool glbp_unicast_has_peer(const struct glbp_unicast *unicast, const struct glbp_addr *addr);

@@ -21,9 +21,14 @@ const VERSION_0_9 = {
   typo: 's|{ "url": "tls:.* }|"tcp://127.0.0.1:443"|; s/ glbpd-handover//; s|^apt |sed -i "s,@[A-Z_]*@,/run/old," /run/units/*; &|',
 };
 
+/** It is not repeated, so a false problem fails the test even if it would pass. */
+async function assertDoctorIsQuiet(host) {
+  assert.doesNotMatch(await host.root.run('glbpctl doctor'), /^note:/m);
+}
+
 async function isQuiet(site, failure) {
   assert.equal(failure, null, failure?.output);
-  await site.each(async (host) => assert.doesNotMatch(await doctorPrints(host, 0, /^nothing is wrong$/m), /^note:/m));
+  await site.each(assertDoctorIsQuiet);
 }
 
 async function passesStep5(site, failure) {
@@ -39,13 +44,12 @@ async function passesStep5(site, failure) {
 async function staysQuietDuringRestarts(site, failure) {
   await isQuiet(site, failure);
   const [bff1, , bff3] = site.hosts;
-  for (const unit of ['glbpd-forward', 'glbpd']) {
-    await bff3.root.run(`systemctl stop ${unit}`);
-    const sampled = bff1.root.run('for _ in {1..30}; do glbpctl status --json; sleep 0.1; done');
-    await bff3.root.run(`sleep 1; systemctl start ${unit}`);
-    assert.doesNotMatch(await sampled, /peer_no_forwarder/);
-    await doctorPrints(bff1, 0);
-  }
+  const restart = (unit) => bff3.root.run(`systemctl stop ${unit}; sleep 1; systemctl start ${unit}`);
+  await Promise.all([restart('glbpd-forward'), assertDoctorIsQuiet(bff1)]);
+
+  const sampled = bff1.root.run('for _ in {1..60}; do glbpctl status --json; sleep 0.1; done');
+  for (let restarts = 0; restarts < 3; restarts++) await restart('glbpd');
+  assert.doesNotMatch(await sampled, /peer_no_forwarder|peer_unproven/);
 }
 
 /** As in 0.9.0, the hosts that probe warn that they cannot verify the URLs. Nothing is added to that. */
@@ -64,8 +68,12 @@ async function addsNothing(site, failure) {
 describe('a healthy cluster is quiet', { concurrency: 3 }, () => {
   trial('three hosts', {}, passesStep5);
   trial('two hosts', { hosts: 2, edit: (script) => script.replace(', "bff-3"', '') }, passesStep5);
+  trial('steps 3 and 4 are repeated', { edit: (script) => script.includes('genkey') ? script : script + script }, passesStep5);
   trial('a forwarder restarts, and then an agent', {}, staysQuietDuringRestarts);
   trial("no handover, and no sign of nginx's master process", { typo: 's/ glbpd-handover//', after: 'rm /run/nginx.pid' }, isQuiet);
+  trial("a host's own name in transport.peers does not resolve there", {
+    on: [1], typo: 's/\\[ "bff-1"/[ "bff-1.internal"/',
+  }, isQuiet);
   trial('a cloud, where step 4 does not apply', { omit: [4] }, isQuiet);
   trial('a NAT, whose public addresses the hosts cannot reach', {
     omit: [4],

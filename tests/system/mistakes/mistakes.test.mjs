@@ -153,6 +153,7 @@ const SINGLE_MISTAKES = [
     doctorSays(/the agent of bff-3 has shut down.*; if the agent runs again, open UDP port 3222/)],
   ['the handover is not enabled beside DNS records', WITH_DNS_RECORDS, doctorNotes(/note: web: glbpd-handover does not run on bff-1, bff-2, bff-3\./)],
   ['the site has a server block on port 8008', { on: ONE, before: inSiteFile('s/listen 80;/& listen 8008;/') }, portIsTaken],
+  ['ss is missing, so the port cannot be checked', { on: ONE, typo: 's/^ss /no-ss /' }, stepFails(3, /no-ss: command not found/)],
   ['nginx is not running', { on: ONE, typo: 's/^nginx -s reload/nginx -s stop; while [ -e \\/run\\/nginx.pid ]; do sleep 0.1; done; &/' }, stepFails(3, /nginx\.pid/)],
 ];
 

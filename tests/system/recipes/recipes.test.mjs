@@ -72,7 +72,8 @@ async function addHostToSetup(recipe) {
     const hosts = await bootHosts(site, 4);
     await site.each(installFiles);
     await site.each((host) => host.root.run('nginx'));
-    await pasteAndSucceed(site, [2, 3, 4].flatMap(blocksOf).join('') + recipe.take('sh'));
+    await pasteAndSucceed(site, [2, 3, 4].flatMap(blocksOf).join(''));
+    await pasteAndSucceed(site, recipe.take('sh') + replace(blocksOf(3).at(-1) + blocksOf(4).join(''), 'bff-3; do', 'bff-3 bff-4; do'));
     await hosts[0].root.type(recipe.take('console'));
     await eventually(async () => assert.deepEqual(await hostsBehind(site, 'http://10.0.0.101', 60), hosts.map(({ name }) => name)));
   } finally {

@@ -46,6 +46,7 @@ static const struct {
     {"http://127.0.0.1:8008/health", 0, true, "nothing listens on port 8008, which nginx opens"},
     {"http://127.0.0.1:8008/health", 0, false, "and reload or start nginx"},
     {"http://127.0.0.1:8008/health", 502, true, "): start the gateway; if it runs"},
+    {"http://10.0.0.1:8008/health", 0, false, "): start the gateway, and any server in front"},
     {"https://127.0.0.1/health", 0, true, "nothing listens on port 443 of that address"},
     {"https://127.0.0.1/health", 0, false, "): start the gateway, and any server in front"},
 };
@@ -94,15 +95,18 @@ static void reject_unproven_for(uint64_t ms)
     for (uint64_t passed_ms = 0; passed_ms < ms; passed_ms += 250) {
         pass_ms(250);
         glbp_rejections_note(&world.rejections, GLBP_REJECT_UNPROVEN,
-                             (struct glbp_rejected_sender){.addr = world.members[1].report.addr,
+                             (struct glbp_rejected_sender){.addr = world.gateways[2].addr,
                                                            .at_ms = world.facts.now.mono_ms});
     }
 }
 
 START_TEST(a_sender_that_stays_unproven_does_not_hear_this_host)
 {
+    reject_unproven_for(4000);
+    ck_assert_str_eq(diagnose(), ""); /* it has joined */
+    world.members[1].report.addr.ip[15] = 9;
     for (int restarts = 0; restarts < 3; restarts++) {
-        pass_ms(6000);
+        pass_ms(3000);
         reject_unproven_for(1000);
         ck_assert_str_eq(diagnose(), "");
     }
