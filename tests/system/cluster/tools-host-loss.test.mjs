@@ -94,7 +94,7 @@ const OPTIONAL = {
 };
 
 for (const lost of (process.env.GLBP_LOSE ?? '1').split(',').map(Number)) {
-  const add = (name, run) => consumerTest(`${name}: host ${lost} is lost`, OPTIONS, (...both) => run(...both, lost));
+  const add = (name, run) => consumerTest(`${name}: host ${lost} is lost`, OPTIONS, (cluster, tools) => run(cluster, tools, lost));
   add('unbound, dnsmasq and HAProxy with DNS', dnsClients);
   add('Consul clients, Envoy, Prometheus and nginx', httpClients);
   add('Caddy', caddy);
