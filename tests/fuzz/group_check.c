@@ -148,8 +148,12 @@ static void check_deadline(struct fuzz_world *world, bool tick)
 static void trace(const struct fuzz_world *world, enum glbp_input_kind kind, int result,
                   const struct glbp_group_status *status)
 {
-    static const char *const kinds[] = {"tick",  "link",    "datagram", "health",
-                                        "probe", "command", "config"};
+    static const char *const kinds[] = {
+        [GLBP_IN_TICK] = "tick",         [GLBP_IN_LINK] = "link",
+        [GLBP_IN_DATAGRAM] = "datagram", [GLBP_IN_HEALTH] = "health",
+        [GLBP_IN_PROBE] = "probe",       [GLBP_IN_COMMAND] = "command",
+        [GLBP_IN_HANDOVER] = "handover", [GLBP_IN_CONFIG] = "config",
+    };
     const struct glbp_stamp *stamp = &glbp_group_table(world->group)->stamp;
     if (getenv("FUZZ_TRACE") == NULL)
         return;
