@@ -148,7 +148,7 @@ describe('POSTs without a key', SIDE_BY_SIDE, () => {
     const result = await measure(SETUPS.backups, crashWithSlowOrders);
     assertHandedOver(result, { statuses: ['502'] });
     assert.equal(result.crashed.state, 'down');
-    assertEachAppliedOnce(result.requests.slice(-30));
+    assertEachAppliedOnce(result.requests.slice(-50));
   });
 
   test('with the client, an export that makes the BFF hang gets its response', async () => {
