@@ -94,6 +94,21 @@ start_name_server() {
     name_server=$!
 }
 
+# await_boot N…: leaves the file "booted" if any of these hosts has booted, and "exited" if the container of any has exited instead.
+await_boot() {
+    local host status=0
+    for host; do
+        if until_true 120 is_settled "$host" && is_up "$host"; then
+            touch "$dir/booted"
+            continue
+        fi
+        status=1
+        kill -0 "${containers[$host]}" 2>/dev/null || touch "$dir/exited"
+        echo "bff-$host does not boot:" && tail -n 5 "$dir/boot$host"
+    done
+    return $status
+}
+
 start_site() {
     local host
     printf '%s\n' '127.0.0.1 localhost' '10.0.0.101 shop.example.com' >"$dir/hosts"
@@ -112,10 +127,7 @@ start_site() {
             (cd "$dir/root$host" && write_host_files $host) || return 1
         power_on $host
     done
-    for host in 1 2 3; do
-        until_true 120 is_settled $host || return 1
-        is_up $host || { touch "$dir/cannot-boot"; return 1; }
-    done
+    await_boot 1 2 3
 }
 
 stop_site() {
