@@ -9,7 +9,9 @@ add_library(glbp-ctl STATIC
     notify.c
     show.c
     show_status.c
+    systemctl.c
     top.c
+    unit_drain.c
     wait.c
 )
 target_link_libraries(glbp-ctl PUBLIC glbp-apply glbp-doctor glbp-handover)

@@ -17,6 +17,7 @@
 #include "agent/ctl/notify.h"
 #include "agent/ctl/show.h"
 #include "agent/ctl/top.h"
+#include "agent/ctl/unit_drain.h"
 #include "agent/ctl/wait.h"
 #include "agent/doctor/doctor.h"
 #include "agent/forward/forward.h"
@@ -175,15 +176,29 @@ static enum glbp_ctl_exit run_evict(const struct glbp_ctl_arguments *arguments)
     return glbp_ctl_evict(arguments->socket, name_argument(arguments));
 }
 
+static enum glbp_ctl_exit run_unit_drain(const struct glbp_ctl_arguments *arguments, bool drained)
+{
+    const struct glbp_unit_drain request = {
+        .socket = arguments->socket, .group = name_argument(arguments), .unit = arguments->unit};
+    if (drained)
+        return glbp_unit_drain(&request, (unsigned)arguments->wait_s);
+    if (arguments->wait_s == 0)
+        return glbp_unit_undrain(&request);
+    fputs("glbpctl: undrain takes --wait or --unit, not both\n", stderr);
+    return GLBP_CTL_USAGE;
+}
+
 static enum glbp_ctl_exit run_drain(const struct glbp_ctl_arguments *arguments)
 {
     bool drained = strcmp(arguments->command, "drain") == 0;
+    if (arguments->unit != NULL)
+        return run_unit_drain(arguments, drained);
     enum glbp_ctl_exit result = run_group(arguments);
     if (result != GLBP_CTL_DONE || arguments->wait_s == 0)
         return result;
     fflush(stdout);
-    return glbp_wait(arguments->socket, name_argument(arguments), drained,
-                     (unsigned)arguments->wait_s);
+    struct glbp_wait wait = {.group = name_argument(arguments), .drained = drained};
+    return glbp_wait(arguments->socket, &wait, (unsigned)arguments->wait_s);
 }
 
 static enum glbp_ctl_exit run_weight(const struct glbp_ctl_arguments *arguments)
@@ -294,7 +309,7 @@ static enum glbp_ctl_exit run_version(const struct glbp_ctl_arguments *arguments
 static const struct glbp_ctl_command commands[] = {
     {"status", 0, 0, "bj", run_status},  {"pool", 0, 1, "j", run_pool},
     {"members", 0, 0, "j", run_members}, {"events", 0, 0, "fnj", run_events},
-    {"drain", 1, 1, "w", run_drain},     {"undrain", 1, 1, "w", run_drain},
+    {"drain", 1, 1, "wu", run_drain},    {"undrain", 1, 1, "wu", run_drain},
     {"doctor", 0, 1, "o", run_doctor},   {"genkey", 1, 1, "", run_genkey},
     {"forward", 0, 1, "c", run_forward}, {"apply", 0, INT_MAX, "", run_apply},
     {"top", 0, 0, "", run_top},          {"notify", 1, 32, "", run_notify},

@@ -8,7 +8,7 @@
 
 struct glbp_ctl_arguments {
     const char *command;
-    const char *socket, *origin, *pid_file;
+    const char *socket, *origin, *pid_file, *unit;
     bool socket_given; /* by -s or the environment */
     bool cleanup, brief, json, follow, help;
     long last;       /* -n; -1 if absent */

@@ -53,18 +53,29 @@ static const struct form forms[] = {
     {.usage = "drain GROUP|all [--wait]",
      .guesses = {"maintenance", "disable"},
      .summary = "take this gateway out of rotation, unless it is the last",
-     .details = "Takes this host's gateway out of rotation, unless it is the last one. The drain\n"
-                "lasts until glbpctl undrain, even across restarts. --wait[=SECONDS] returns once\n"
-                "all agents and clients have the change, or fails after SECONDS (default 60).\n",
+     .details =
+         "Takes this host's gateway out of rotation, unless it is the last one. The drain\n"
+         "lasts until glbpctl undrain, even across restarts. --wait[=SECONDS] returns once\n"
+         "all agents and clients have the change, or fails after SECONDS (default 60).\n"
+         "\n"
+         "The service glbpd-drain@UNIT adds --unit. The command then drains only if systemd\n"
+         "is about to stop UNIT, and drains and waits only while the gateway is healthy.\n",
      .example =
          "  glbpctl drain web --wait && systemctl restart bff && glbpctl undrain web --wait\n"},
+    {.usage = "drain GROUP|all [--wait] --unit UNIT",
+     .summary = "the same, if systemd is about to stop UNIT"},
     {.usage = "undrain GROUP|all [--wait]",
      .guesses = {"enable"},
      .summary = "put it back into rotation",
-     .details = "Clears a drain, so that this host's gateway gets traffic while its checks pass.\n"
-                "--wait[=SECONDS] returns once it is healthy and all agents and clients have the\n"
-                "change, or fails after SECONDS (default 60).\n",
+     .details =
+         "Clears a drain, so that this host's gateway gets traffic while its checks pass.\n"
+         "--wait[=SECONDS] returns once it is healthy and all agents and clients have the\n"
+         "change, or fails after SECONDS (default 60).\n"
+         "\n"
+         "The service glbpd-drain@UNIT adds --unit. The command then clears only the drains\n"
+         "that drain --unit has set for UNIT.\n",
      .example = "  glbpctl undrain web --wait\n"},
+    {.usage = "undrain GROUP|all --unit UNIT", .summary = "clear only what drain --unit has set"},
     {.usage = "weight GROUP N",
      .summary = "set the weight of this gateway while it is healthy",
      .details = "Sets the weight of this host's gateway while its checks pass. Traffic is shared\n"

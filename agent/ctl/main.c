@@ -67,12 +67,19 @@ static int common_words(int argc, char **argv, bool *ret_help)
 static void read_options(int argc, char **argv, struct glbp_ctl_arguments *ret, char *ret_flags)
 {
     static const struct option options[] = {
-        {"socket", required_argument, NULL, 's'},   {"brief", no_argument, NULL, 'b'},
-        {"json", no_argument, NULL, 'j'},           {"follow", no_argument, NULL, 'f'},
-        {"last", required_argument, NULL, 'n'},     {"origin", required_argument, NULL, 'o'},
-        {"help", no_argument, NULL, 'h'},           {"wait", optional_argument, NULL, 'w'},
-        {"version", no_argument, NULL, 'V'},        {"cleanup", no_argument, NULL, 'c'},
-        {"pid-file", required_argument, NULL, 'p'}, {NULL, 0, NULL, 0},
+        {"socket", required_argument, NULL, 's'},
+        {"brief", no_argument, NULL, 'b'},
+        {"json", no_argument, NULL, 'j'},
+        {"follow", no_argument, NULL, 'f'},
+        {"last", required_argument, NULL, 'n'},
+        {"origin", required_argument, NULL, 'o'},
+        {"help", no_argument, NULL, 'h'},
+        {"wait", optional_argument, NULL, 'w'},
+        {"version", no_argument, NULL, 'V'},
+        {"cleanup", no_argument, NULL, 'c'},
+        {"pid-file", required_argument, NULL, 'p'},
+        {"unit", required_argument, NULL, 'u'},
+        {NULL, 0, NULL, 0},
     };
     int option, words_n = common_words(argc, argv, &ret->help);
     while ((option = getopt_long(words_n, argv, ":s:fn:hV", options, NULL)) != -1) {
@@ -94,6 +101,8 @@ static void read_options(int argc, char **argv, struct glbp_ctl_arguments *ret, 
             ret->origin = optarg;
         if (option == 'p')
             ret->pid_file = optarg;
+        if (option == 'u')
+            ret->unit = optarg;
         ret->help |= option == 'h';
         ret->brief |= option == 'b';
         ret->cleanup |= option == 'c';

@@ -25,6 +25,22 @@ static bool is_named(const json_t *group, const char *word)
                                    (uint32_t)glbp_fmt_number(group, "id"));
 }
 
+static size_t keep_groups(json_t *status, const char *word, bool only_healthy)
+{
+    json_t *groups = json_object_get(status, "groups");
+    for (size_t i = json_array_size(groups); i-- > 0;) {
+        const json_t *group = json_array_get(groups, i);
+        if (!is_named(group, word) || (only_healthy && !glbp_fmt_yes(group, "eligible")))
+            json_array_remove(groups, i);
+    }
+    return json_array_size(groups);
+}
+
+size_t glbp_wait_keep_named(json_t *status, const char *word)
+{
+    return keep_groups(status, word, false);
+}
+
 /* The gateway would have weight, if its certificate had not expired (rule G19). */
 static bool is_sidelined(const json_t *gateway)
 {
@@ -357,6 +373,18 @@ static void print_success(const struct glbp_wait *wait, uint64_t elapsed_ms)
            (double)elapsed_ms / 1000);
 }
 
+/* The wait does not block on an nginx that cannot be found, but open pages may stay on it. */
+static void print_handover_warning(const json_t *status)
+{
+    const json_t *condition;
+    size_t i;
+    json_array_foreach(json_object_get(status, "conditions"), i, condition)
+    {
+        if (glbp_fmt_is(condition, "code", "handover_failing"))
+            fprintf(stderr, "glbpctl: warning: %s\n", glbp_fmt_text(condition, "message"));
+    }
+}
+
 static void print_progress(const struct glbp_wait *wait, uint64_t now_ms)
 {
     if (wait->holding)
@@ -380,10 +408,9 @@ static void print_long_ttl(const struct glbp_wait *wait, unsigned limit_s)
     fflush(stdout);
 }
 
-enum glbp_ctl_exit glbp_wait(const char *socket, const char *group, bool drained, unsigned limit_s)
+enum glbp_ctl_exit glbp_wait(const char *socket, struct glbp_wait *wait, unsigned limit_s)
 {
     uint64_t begun_ms = glbp_clock_mono_ms();
-    struct glbp_wait wait = {.group = group, .drained = drained};
     bool explained = false, reload_explained = false;
     for (;; usleep(POLL_US)) {
         json_t *status = NULL;
@@ -391,34 +418,41 @@ enum glbp_ctl_exit glbp_wait(const char *socket, const char *group, bool drained
             glbp_ctl_request(socket, json_pack("{ss}", "cmd", "status"), &status);
         if (result != GLBP_CTL_DONE)
             return result;
+        if (wait->while_healthy && keep_groups(status, wait->group, true) == 0) {
+            json_decref(status);
+            puts("the gateway is no longer healthy, so there is nothing to wait for");
+            return GLBP_CTL_DONE;
+        }
         uint64_t now_ms = glbp_clock_mono_ms();
-        bool was_holding = wait.holding;
-        uint64_t known_ttl_ms = wait.ttl_ms;
-        bool done = glbp_wait_step(&wait, status, now_ms);
+        bool was_holding = wait->holding;
+        uint64_t known_ttl_ms = wait->ttl_ms;
+        bool done = glbp_wait_step(wait, status, now_ms);
         glbp_ctl_request_probes(socket, status);
+        if (done && wait->drained)
+            print_handover_warning(status);
         json_decref(status);
         if (done)
             break;
-        if (wait.ttl_ms > MAX(known_ttl_ms, 1000ULL * limit_s))
-            print_long_ttl(&wait, limit_s);
-        if (wait.holding != was_holding)
-            print_progress(&wait, now_ms);
-        explained |= wait.holding;
+        if (wait->ttl_ms > MAX(known_ttl_ms, 1000ULL * limit_s))
+            print_long_ttl(wait, limit_s);
+        if (wait->holding != was_holding)
+            print_progress(wait, now_ms);
+        explained |= wait->holding;
         if (!explained && now_ms - begun_ms >= EXPLAIN_MS) {
-            print_reason(&wait);
+            print_reason(wait);
             explained = true;
         }
-        if (!reload_explained && wait.awaits_reload && now_ms - wait.until_ms >= EXPLAIN_MS) {
-            print_reason(&wait);
+        if (!reload_explained && wait->awaits_reload && now_ms - wait->until_ms >= EXPLAIN_MS) {
+            print_reason(wait);
             reload_explained = true;
         }
-        bool is_blocked = !wait.holding || wait.awaits_reload;
-        if (is_blocked && now_ms >= MAX(begun_ms, wait.expired_ms) + 1000ULL * limit_s) {
+        bool is_blocked = !wait->holding || wait->awaits_reload;
+        if (is_blocked && now_ms >= MAX(begun_ms, wait->expired_ms) + 1000ULL * limit_s) {
             fprintf(stderr, "glbpctl: timed out after %u s: %s; the %s stays in effect\n", limit_s,
-                    wait.why, drained ? "drain" : "undrain");
+                    wait->why, wait->drained ? "drain" : "undrain");
             return GLBP_CTL_REFUSED;
         }
     }
-    print_success(&wait, glbp_clock_mono_ms() - begun_ms);
+    print_success(wait, glbp_clock_mono_ms() - begun_ms);
     return GLBP_CTL_DONE;
 }

@@ -15,6 +15,7 @@
 struct glbp_wait {
     const char *group; /* a name, an ID, or "all" */
     bool drained;
+    bool while_healthy; /* groups whose gateway fails its checks are not waited for */
     /* The rest starts as zero. */
     bool holding;
     uint64_t until_ms;   /* while holding: when all clients have the pool */
@@ -30,11 +31,14 @@ struct glbp_wait {
     char why[GLBP_WAIT_WHY_SIZE];         /* the reason, while not holding or awaiting that */
 };
 
+/* Removes the groups that `word` does not name from a /status. Returns how many are left. */
+size_t glbp_wait_keep_named(json_t *status, const char *word);
+
 /* Takes the agent's next /status. Returns true once the wait has succeeded. */
 bool glbp_wait_step(struct glbp_wait *wait, const json_t *status, uint64_t now_ms);
 
 /* Polls the agent until then. Returns GLBP_CTL_REFUSED if the condition does not hold at any time
  * after limit_s seconds, which start again at the end of an entry's TTL. */
-enum glbp_ctl_exit glbp_wait(const char *socket, const char *group, bool drained, unsigned limit_s);
+enum glbp_ctl_exit glbp_wait(const char *socket, struct glbp_wait *wait, unsigned limit_s);
 
 #endif

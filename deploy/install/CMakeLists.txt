@@ -7,6 +7,7 @@ configure_file(glbpd-forward.service.in glbpd-forward.service @ONLY)
 configure_file(glbpd-handover.service.in glbpd-handover.service @ONLY)
 configure_file(glbpd-notify.service.in glbpd-notify.service @ONLY)
 configure_file(glbpd-apply@.service.in glbpd-apply@.service @ONLY)
+configure_file(glbpd-drain@.service.in glbpd-drain@.service @ONLY)
 add_custom_command(OUTPUT gateway.json.5
     COMMAND glbpd --print-keys=mdoc > keys.mdoc
     COMMAND sed -e "/@KEYS@/r keys.mdoc" -e "/@KEYS@/d" ${CMAKE_CURRENT_SOURCE_DIR}/gateway.json.5.in
@@ -21,6 +22,7 @@ install(TARGETS glbpd DESTINATION ${CMAKE_INSTALL_SBINDIR})
 install(TARGETS glbpctl DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/glbpd.service
     ${CMAKE_CURRENT_BINARY_DIR}/glbpd-apply@.service
+    ${CMAKE_CURRENT_BINARY_DIR}/glbpd-drain@.service
     ${CMAKE_CURRENT_BINARY_DIR}/glbpd-forward.service
     ${CMAKE_CURRENT_BINARY_DIR}/glbpd-handover.service
     ${CMAKE_CURRENT_BINARY_DIR}/glbpd-notify.service DESTINATION ${GLBP_UNIT_DIR})

@@ -23,7 +23,7 @@ _glbpctl() {
     doctor) words='--origin' ;;
     events) words='-f -n --json' ;;
     pool) words="--json $(_glbpctl_groups)" ;;
-    drain | undrain) words="--wait all $(_glbpctl_groups)" ;;
+    drain | undrain) [[ ${COMP_WORDS[COMP_CWORD - 1]} == --unit ]] && words='' || words="--wait --unit all $(_glbpctl_groups)" ;;
     apply)
         case ${COMP_WORDS[COMP_CWORD - 1]} in
         --one | --all | --turn | --every | --ttl) words='' ;;

@@ -38,6 +38,7 @@ complete -c glbpctl -n __fish_use_subcommand -a help -d 'explain a command, with
 complete -c glbpctl -n '__fish_seen_subcommand_from apply pool drain undrain weight resign' -a '(__glbpctl_groups)'
 complete -c glbpctl -n '__fish_seen_subcommand_from drain undrain' -a all
 complete -c glbpctl -n '__fish_seen_subcommand_from drain undrain' -l wait -d 'until all agents and clients have the change'
+complete -c glbpctl -n '__fish_seen_subcommand_from drain undrain' -l unit -x -d 'only for the stop of this service'
 complete -c glbpctl -n '__fish_seen_subcommand_from weight' -a auto
 complete -c glbpctl -n '__fish_seen_subcommand_from apply check-config forward genkey notify' -F
 complete -c glbpctl -n '__fish_seen_subcommand_from forward' -l cleanup -d 'remove routes and rules'

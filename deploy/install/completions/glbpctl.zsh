@@ -42,7 +42,7 @@ _glbpctl() {
         doctor) _arguments '--origin[origin of the web app]:origin: ' '1:pool URL: ' ;;
         events) _arguments -f '-n:number: ' --json ;;
         pool) _arguments --json '1:group:_glbpctl_groups' ;;
-        drain | undrain) _arguments --wait '1:group:_glbpctl_groups all' ;;
+        drain | undrain) _arguments --wait '--unit[only for the stop of this service]:unit:' '1:group:_glbpctl_groups all' ;;
         resign) _arguments '1:group:_glbpctl_groups' ;;
         weight) _arguments '1:group:_glbpctl_groups' '2:weight:(auto)' ;;
         forget | evict) compadd -- ${(f)"$(glbpctl members 2>/dev/null | awk 'NR > 1 { print $2 }')"} ;;
