@@ -1,5 +1,5 @@
 add_library(glbp-proto STATIC
-    core.c err.c event.c text.c types.c view.c
+    core.c err.c event.c grace.c text.c types.c view.c
     group/balance.c group/claim.c group/due.c group/election.c group/fetch.c group/gather.c group/hello.c
     group/liveness.c group/member.c group/pool.c group/probe.c group/receive.c group/relay.c group/self.c
     group/sender.c group/spread.c group/stall.c group/step.c group/table.c group/url.c group/verify.c group/weight.c

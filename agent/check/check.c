@@ -45,8 +45,7 @@ static void on_due(uv_timer_t *timer)
     check->running = true;
     check->run.load = -1;
     check->run.rate_limited = false;
-    check->run.failure = GLBP_FAILURE_UNCLEAR;
-    check->run.timed_out = false;
+    check->run.grace = GLBP_GRACE_SHORT;
     check->run.status = 0;
     check->run.fault = GLBP_FAULT_OTHER;
     check->run.unresolved = false;
@@ -101,23 +100,24 @@ static void report_run(struct glbp_check *check, bool changed, const char *text)
  * crashed, and must not keep its clients for all of hang_grace_ms (rule V16). */
 static bool may_be_shutting_down(const struct glbp_check *check)
 {
-    bool overdue = check->has_hung && check->begun_ms - check->gone_since_ms >= GLBP_GRACE_MS;
+    bool overdue = check->longest_grace == GLBP_GRACE_LONG &&
+                   check->begun_ms - check->gone_since_ms >= GLBP_GRACE_MS;
     return check->warned && !overdue;
 }
 
 static void record_failure(struct glbp_check *check, bool ok)
 {
-    check->failure = ok ? GLBP_FAILURE_RESPONDS : check->run.failure;
-    check->hung = !ok && check->run.timed_out;
-    check->has_hung = !ok && (check->has_hung || check->hung);
-    if (check->failure != GLBP_FAILURE_GONE)
+    check->grace = ok ? GLBP_GRACE_RESPONDING : check->run.grace;
+    check->longest_grace =
+        ok ? GLBP_GRACE_NONE : glbp_grace_max(check->longest_grace, check->grace);
+    if (check->grace != GLBP_GRACE_NONE)
         check->gone_since_ms = 0;
     else if (check->gone_since_ms == 0)
         check->gone_since_ms = check->begun_ms;
-    if (check->failure == GLBP_FAILURE_RESPONDS)
+    if (check->grace == GLBP_GRACE_RESPONDING)
         check->warned = !ok;
-    else if (check->failure == GLBP_FAILURE_GONE && may_be_shutting_down(check))
-        check->failure = GLBP_FAILURE_UNCLEAR;
+    else if (check->grace == GLBP_GRACE_NONE && may_be_shutting_down(check))
+        check->grace = GLBP_GRACE_SHORT;
 }
 
 static void on_done(struct glbp_run *run, enum glbp_run_result result, uint64_t time_us,

@@ -57,31 +57,23 @@ static bool any_server_passes(const struct glbp_health_monitor_group *group)
     return false;
 }
 
-/* Only the main check can show that the gateway is gone. Another may test its database, and so may
- * a main check of another host, if a check that could be the gateway's still passes. */
-static enum glbp_failure worst_failure(const struct glbp_health_monitor_group *group)
+/* Only the main check can show that the gateway is gone or hangs (rules V9 and V16). Another may
+ * test its database, and so may a main check of another host, if a check that could be the
+ * gateway's still passes. */
+static enum glbp_grace wanted_grace(const struct glbp_health_monitor_group *group)
 {
-    enum glbp_failure worst = GLBP_FAILURE_RESPONDS;
+    enum glbp_grace wanted = GLBP_GRACE_RESPONDING;
     for (size_t i = 0; i < group->checks_n; i++) {
         const struct glbp_check *check = group->checks[i];
         if (check->rise_fall.verdict != GLBP_VERDICT_DOWN || check->run.config->drain ||
-            check->failure == GLBP_FAILURE_RESPONDS)
+            check->grace == GLBP_GRACE_RESPONDING)
             continue;
-        if (i == group->main_check && check->failure == GLBP_FAILURE_GONE &&
-            (group->main_is_local || !any_server_passes(group)))
-            return GLBP_FAILURE_GONE;
-        worst = GLBP_FAILURE_UNCLEAR;
+        if (i == group->main_check &&
+            (check->grace != GLBP_GRACE_NONE || group->main_is_local || !any_server_passes(group)))
+            return check->grace;
+        wanted = GLBP_GRACE_SHORT;
     }
-    return worst;
-}
-
-/* Another check may time out because of a database, while the gateway responds (rule V16). */
-static bool is_hung(const struct glbp_health_monitor_group *group)
-{
-    if (group->main_check == group->checks_n)
-        return false;
-    const struct glbp_check *check = group->checks[group->main_check];
-    return check->rise_fall.verdict == GLBP_VERDICT_DOWN && check->hung;
+    return wanted;
 }
 
 /* Only a tls:// check asks for this (rule G19). A certificate that is not valid yet does not count,
@@ -95,8 +87,7 @@ static bool saw_expired_certificate(const struct glbp_check *check)
 
 static struct glbp_health summarize(const struct glbp_health_monitor_group *group)
 {
-    struct glbp_health health = {
-        .latency_us = latency_of(group), .failure = worst_failure(group), .hung = is_hung(group)};
+    struct glbp_health health = {.latency_us = latency_of(group), .grace = wanted_grace(group)};
     for (size_t i = 0; i < group->checks_n; i++) {
         const struct glbp_check *check = group->checks[i];
         uint32_t room = UINT32_MAX - health.decrement;
@@ -139,10 +130,8 @@ static struct glbp_health conclude(struct glbp_health_monitor_group *group)
     health.drain = health.drain || group->ceiling.drain;
     health.maintenance = health.maintenance || group->ceiling.maintenance;
     health.held = group->ceiling.held;
-    if (health.decrement < health.held) {
-        health.failure = group->ceiling.failure;
-        health.hung = group->ceiling.hung;
-    }
+    if (health.decrement < health.held)
+        health.grace = group->ceiling.grace;
     return health;
 }
 
@@ -163,8 +152,8 @@ static void report_health(struct glbp_health_monitor_group *group)
     }
     bool urgent = !group->reported || health.decrement != group->health.decrement ||
                   health.unknown != group->health.unknown || health.drain != group->health.drain ||
-                  health.failure != group->health.failure || health.hung != group->health.hung ||
-                  health.held != group->health.held || health.expired != group->health.expired;
+                  health.grace != group->health.grace || health.held != group->health.held ||
+                  health.expired != group->health.expired;
 
     if (!urgent && health.latency_us == group->health.latency_us)
         return;

@@ -58,8 +58,7 @@ struct glbp_run {
     int load;                    /* the load reported in this run, in percent, or -1 */
     uint32_t status;             /* the HTTP status of this run, or 0 */
     enum glbp_check_fault fault; /* why this run got no response */
-    enum glbp_failure failure;   /* if this run is bad; preset to GLBP_FAILURE_UNCLEAR */
-    bool timed_out;              /* the request of this run got no response in time, or a 504 */
+    enum glbp_grace grace; /* what this run asks for if it is bad; preset to GLBP_GRACE_SHORT */
 };
 
 /* The operations of a kind. start() and expire() call done(), immediately or later. */

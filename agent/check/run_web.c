@@ -52,13 +52,13 @@ static bool may_reject_get(const struct glbp_check_config *config,
 }
 
 /* With 502 and 504, a proxy reports that the gateway behind it is gone or silent. */
-static enum glbp_failure classify_failure(const struct glbp_request_result *response)
+static enum glbp_grace grace_for(const struct glbp_request_result *response)
 {
     if (response->outcome == GLBP_OUTCOME_REFUSED || response->status == BAD_GATEWAY)
-        return GLBP_FAILURE_GONE;
-    if (response->outcome != GLBP_OUTCOME_ANSWERED || response->status == GATEWAY_TIMEOUT)
-        return GLBP_FAILURE_UNCLEAR;
-    return GLBP_FAILURE_RESPONDS;
+        return GLBP_GRACE_NONE;
+    if (response->outcome != GLBP_OUTCOME_ANSWERED)
+        return GLBP_GRACE_SHORT;
+    return response->status == GATEWAY_TIMEOUT ? GLBP_GRACE_LONG : GLBP_GRACE_RESPONDING;
 }
 
 /* ---- The handshake of a tls:// check ---- */
@@ -159,8 +159,7 @@ static void on_response(void *ctx, const struct glbp_request_result *response)
     run->load = response->load;
     run->status = answered ? response->status : 0;
     run->fault = response->outcome == GLBP_OUTCOME_REFUSED ? GLBP_FAULT_REFUSED : response->fault;
-    run->failure = classify_failure(response);
-    run->timed_out = run->status == GATEWAY_TIMEOUT;
+    run->grace = grace_for(response);
     if (result == GLBP_RUN_GOOD && !run->rate_limited)
         run->web.html_document = response->status / 100 == 2 && response->html_document;
     char text[GLBP_REQUEST_TEXT_SIZE + 48];
@@ -307,7 +306,7 @@ static void expire(struct glbp_run *run)
     const char *local_error = glbp_request_local_error(run->in_progress);
     drop(run);
     run->fault = local_error != NULL ? GLBP_FAULT_OTHER : GLBP_FAULT_TIMEOUT;
-    run->timed_out = local_error == NULL;
+    run->grace = GLBP_GRACE_LONG;
     char text[64];
     snprintf(text, sizeof(text), "no response within %u ms", (unsigned)run->config->timeout_ms);
     run->done(run, local_error != NULL ? GLBP_RUN_NONE : GLBP_RUN_BAD, 0,

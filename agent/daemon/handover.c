@@ -23,17 +23,16 @@ static void record_stage(struct glbp_agent *agent, const struct glbp_agent_group
     glbp_record_note(agent, group, glbp_record_subject(group, "handover", ""), &note);
 }
 
-/* Only forwarders need the promise. It would make an entry wait after a crash (rule E11). */
-static void update_promise(struct glbp_agent *agent, struct glbp_agent_group *group)
+/* Only forwarders need the grace period. It would make an entry wait after a crash (rule E11). */
+static void update_grace(struct glbp_agent *agent, struct glbp_agent_group *group)
 {
-    enum glbp_handover_promise promise =
-        group->section->addresses.n > 0
-            ? glbp_handover_promise(&group->handover, &agent->handover.link)
-            : GLBP_PROMISE_NONE;
-    if (promise == group->promise)
+    enum glbp_grace grace = group->section->addresses.n > 0
+                                ? glbp_handover_grace(&group->handover, &agent->handover.link)
+                                : GLBP_GRACE_NONE;
+    if (grace == group->handover_grace)
         return;
-    group->promise = promise;
-    struct glbp_input input = {.kind = GLBP_IN_HANDOVER, .as.promise = promise};
+    group->handover_grace = grace;
+    struct glbp_input input = {.kind = GLBP_IN_HANDOVER, .as.handover_grace = grace};
     (void)glbp_agent_step(agent, group, &input);
 }
 
@@ -64,7 +63,7 @@ static void update_group(struct glbp_agent *agent, struct glbp_agent_group *grou
         (group->handover.stage == GLBP_STAGE_DONE && before.stage != GLBP_STAGE_DONE);
     if (has_progressed && glbp_agent_handover_is_connected(agent))
         record_stage(agent, group);
-    update_promise(agent, group);
+    update_grace(agent, group);
 }
 
 void glbp_agent_handover_update(struct glbp_agent *agent)

@@ -49,7 +49,7 @@ struct glbp_agent_group {
         uint64_t until_ms;           /* when that report expires */
     } forwarder;
     struct glbp_handover handover;
-    enum glbp_handover_promise promise; /* as the group last got it */
+    enum glbp_grace handover_grace; /* as the group last got it */
 };
 
 struct glbp_reload_waiters {

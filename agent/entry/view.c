@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "agent/base/json.h"
+#include "proto/grace.h"
 #include "proto/group/pool.h"
 
 #define SCALARS_SIZE offsetof(struct glbp_entry_view, rotation)
@@ -128,8 +129,8 @@ static void list_values(const struct selection *selection, bool live, struct glb
 
 bool glbp_entry_reports_gone(const struct glbp_report *report)
 {
-    return !glbp_has_flag(report, GLBP_FLAG_HEALTHY | GLBP_FLAG_UNCHECKED | GLBP_FLAG_RESPONDS |
-                                      GLBP_FLAG_UNCLEAR);
+    return !glbp_has_flag(report, GLBP_FLAG_HEALTHY) &&
+           glbp_grace_from_hello(report->flags) == GLBP_GRACE_NONE;
 }
 
 /* Rule E11. With --self, only this host's own gateway counts. */

@@ -24,7 +24,7 @@ static void replace_roster(struct glbp_membership *membership, const struct glbp
             peers[i].closing = host->closing;
             /* Rule V9: a local agent that has just started hears no other agent directly yet. */
             if (host->direct || host->state != GLBP_GATEWAY_DOWN)
-                peers[i].failure = host->failure;
+                peers[i].grace = host->grace;
             peers[i].restart_ticks = AGENT_RESTART_TICKS;
         }
     }
@@ -119,9 +119,11 @@ static bool is_any_in_rotation(const struct glbp_membership *membership)
 
 /* Rule V16: a gateway that wakes up responds for a while before it is up again, and works through
  * the requests that have waited. A reset would make a browser send those again. */
-static void track_hang(struct glbp_forward_peer *peer, const struct glbp_roster_host *host)
+static void track_longest_grace(struct glbp_forward_peer *peer, const struct glbp_roster_host *host)
 {
-    peer->has_hung = host->state == GLBP_GATEWAY_DOWN && (peer->has_hung || host->hung);
+    bool is_down = host->state == GLBP_GATEWAY_DOWN;
+    peer->longest_grace =
+        is_down ? glbp_grace_max(peer->longest_grace, host->grace) : GLBP_GRACE_NONE;
 }
 
 /* Rule V9. The grace period starts only when clients have somewhere to go, because gateways that
@@ -132,7 +134,7 @@ static void track_grace(struct glbp_forward_peer *peer, const struct glbp_roster
     if (host->state != GLBP_GATEWAY_DOWN || peer->closing || !any_in_rotation) {
         peer->grace_ticks = 0;
         peer->grace_over = false;
-    } else if (peer->failure == GLBP_FAILURE_GONE) {
+    } else if (peer->grace == GLBP_GRACE_NONE) {
         peer->grace_over = true;
     } else if (!peer->grace_over) {
         peer->grace_ticks++;
@@ -146,7 +148,7 @@ static bool is_spared(const struct glbp_forward_peer *peer, const struct glbp_ro
 {
     if (!host->agent_live && peer->restart_ticks == 0)
         return false;
-    return !any_in_rotation || (peer->failure != GLBP_FAILURE_GONE && !peer->grace_over);
+    return !any_in_rotation || (peer->grace != GLBP_GRACE_NONE && !peer->grace_over);
 }
 
 /* Rule V13: a dead host never ends its connections, nor does a gateway that hangs or responds
@@ -156,7 +158,7 @@ static bool strands_clients(const struct glbp_forward_peer *peer,
 {
     if (glbp_plan_is_lost(plan, host))
         return peer->pings.missed_ticks >= GLBP_SILENT_TICKS;
-    return !glbp_plan_in_ring(plan, host) && peer->failure != GLBP_FAILURE_GONE;
+    return !glbp_plan_in_ring(plan, host) && peer->grace != GLBP_GRACE_NONE;
 }
 
 /* The first round leaves a paused host time to return. Linux answers only one tickle in 0.5 s. The
@@ -194,8 +196,9 @@ bool glbp_membership_tick(struct glbp_membership *membership, const struct glbp_
             expire_if_silent(membership, i);
         peer->in_ring = glbp_plan_in_ring(plan, host);
         track_pause(peer, peer->in_ring, membership->roster.hold_ms);
-        track_hang(peer, host);
-        track_grace(peer, host, any_in_rotation, peer->has_hung ? hang_ms : grace_ms);
+        track_longest_grace(peer, host);
+        track_grace(peer, host, any_in_rotation,
+                    peer->longest_grace == GLBP_GRACE_LONG ? hang_ms : grace_ms);
         peer->lost_ticks = strands_clients(peer, host, plan) ? peer->lost_ticks + 1 : 0;
         if (peer->pings.missed_ticks >= GLBP_SILENT_TICKS &&
             !glbp_roster_is_self(&membership->roster, i))

@@ -8,15 +8,15 @@
 
 struct glbp_forward_peer {
     struct glbp_ping_history pings;
-    bool closing;              /* as last reported by a live agent */
-    enum glbp_failure failure; /* likewise */
-    unsigned restart_ticks;    /* for how long that report still applies while its agent restarts */
-    unsigned pause_ticks;      /* for how long it may stay in the ring after a short silence */
-    unsigned grace_ticks;      /* how much of its grace period is used up */
-    bool grace_over;           /* a reload that lengthens the period does not resume it */
-    bool has_hung;             /* at some time since its gateway went down (rule V16) */
-    bool in_ring;              /* at the last tick */
-    uint64_t lost_ticks;       /* for how long its clients have been waiting in vain (rule V13) */
+    bool closing;           /* as last reported by a live agent */
+    enum glbp_grace grace;  /* likewise */
+    unsigned restart_ticks; /* for how long that report still applies while its agent restarts */
+    unsigned pause_ticks;   /* for how long it may stay in the ring after a short silence */
+    unsigned grace_ticks;   /* how much of its grace period is used up */
+    bool grace_over;        /* a reload that lengthens the period does not resume it */
+    enum glbp_grace longest_grace; /* asked for since its gateway went down (rule V16) */
+    bool in_ring;                  /* at the last tick */
+    uint64_t lost_ticks; /* for how long its clients have been waiting in vain (rule V13) */
 };
 
 /* Rule V17: a former predecessor in the ring, which the roster no longer lists. */

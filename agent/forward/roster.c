@@ -9,6 +9,10 @@
 
 #define DEFAULT_HOLD_MS 1000
 
+/* The fields "failure" and "hung" carry a grace period. An agent and its forwarder may have
+ * different versions, so these numbers stay. */
+enum failure { FAILURE_GONE, FAILURE_UNCLEAR, FAILURE_RESPONDS };
+
 /* Zeroed for a node that is not a member. This host counts as heard directly. */
 static struct glbp_member_view find_member(const struct glbp_group *group, const char *node,
                                            uint64_t now_ms)
@@ -35,14 +39,15 @@ static bool is_withdrawn(const struct glbp_gateway *gateway, const struct glbp_m
            (member->direct || (member->report.flags & GLBP_FLAG_HEALTHY) == 0);
 }
 
-/* Rule V9. An agent before 0.4.0 sets neither flag, and a hello is current only if it is direct. */
-static enum glbp_failure reported_failure(const struct glbp_member_view *member)
+/* Rule V9. A hello is current only if it is direct. */
+static void encode_grace(struct glbp_fields *fields, const struct glbp_member_view *member)
 {
-    uint32_t flags = member->direct ? member->report.flags : 0;
-    if ((flags & GLBP_FLAG_RESPONDS) != 0)
-        return GLBP_FAILURE_RESPONDS;
-    return (flags & (GLBP_FLAG_UNCLEAR | GLBP_FLAG_UNCHECKED)) != 0 ? GLBP_FAILURE_UNCLEAR
-                                                                    : GLBP_FAILURE_GONE;
+    enum glbp_grace grace = glbp_grace_from_hello(member->direct ? member->report.flags : 0);
+    glbp_fields_uint(fields, "failure",
+                     grace == GLBP_GRACE_NONE         ? FAILURE_GONE
+                     : grace == GLBP_GRACE_RESPONDING ? FAILURE_RESPONDS
+                                                      : FAILURE_UNCLEAR);
+    glbp_fields_bool(fields, "hung", grace == GLBP_GRACE_LONG);
 }
 
 static json_t *encode_host(const struct glbp_table *table, const struct glbp_gateway *gateway,
@@ -66,9 +71,7 @@ static json_t *encode_host(const struct glbp_table *table, const struct glbp_gat
     glbp_fields_uint(&fields, "weight", glbp_pool_weight(table, gateway));
     bool drains = (gateway->reported_flags & GLBP_FLAG_DRAINING) != 0;
     glbp_fields_bool(&fields, "closing", live && (drains || is_withdrawn(gateway, member)));
-    glbp_fields_uint(&fields, "failure", reported_failure(member));
-    glbp_fields_bool(&fields, "hung",
-                     member->direct && glbp_has_flag(&member->report, GLBP_FLAG_HUNG));
+    encode_grace(&fields, member);
     glbp_fields_bool(&fields, "agent_live", live);
     glbp_fields_bool(&fields, "agent_left", gateway->agent == GLBP_AGENT_LEFT);
     glbp_fields_bool(&fields, "direct", member->direct);
@@ -131,23 +134,32 @@ static bool copy_node(const char *node, char ret[GLBP_NODE_SIZE])
     return true;
 }
 
+static enum glbp_grace decode_grace(enum failure failure, bool hung)
+{
+    static const enum glbp_grace graces[] = {
+        [FAILURE_GONE] = GLBP_GRACE_NONE,
+        [FAILURE_UNCLEAR] = GLBP_GRACE_SHORT,
+        [FAILURE_RESPONDS] = GLBP_GRACE_RESPONDING,
+    };
+    return hung ? GLBP_GRACE_LONG : graces[failure];
+}
+
 /* An agent of 0.2.0 omits these fields, and one of 0.3.0 omits "failure". */
 static bool decode_details(json_t *json, struct glbp_roster_host *host)
 {
-    json_int_t weight = host->weight, age_ms = 0, failure = GLBP_FAILURE_GONE;
+    json_int_t weight = host->weight, age_ms = 0, failure = FAILURE_GONE;
     int agent_live = host->state == GLBP_GATEWAY_ACTIVE || host->closing, direct = true;
     if (json_unpack(json, "{s?I, s?I, s?b, s?b, s?I}", "weight", &weight, "age_ms", &age_ms,
                     "agent_live", &agent_live, "direct", &direct, "failure", &failure) != 0 ||
-        failure < 0 || failure > GLBP_FAILURE_RESPONDS || weight < 0 || weight > GLBP_WEIGHT_MAX ||
+        failure < 0 || failure > FAILURE_RESPONDS || weight < 0 || weight > GLBP_WEIGHT_MAX ||
         age_ms < 0 || age_ms > UINT32_MAX)
         return false;
     host->weight = (uint32_t)weight;
     host->age_ms = (uint32_t)age_ms;
-    host->failure = (enum glbp_failure)failure;
+    host->grace = decode_grace((enum failure)failure, json_is_true(json_object_get(json, "hung")));
     host->agent_live = agent_live != 0;
     host->direct = direct != 0;
     host->agent_left = json_is_true(json_object_get(json, "agent_left"));
-    host->hung = json_is_true(json_object_get(json, "hung"));
     return true;
 }
 

@@ -18,8 +18,7 @@ struct glbp_roster_host {
     enum glbp_gateway_state state;
     uint32_t weight; /* in the pool */
     bool closing;    /* its agent is alive, and an operator took the gateway out of rotation */
-    enum glbp_failure failure; /* as its agent reports it; GONE without a report */
-    bool hung;                 /* its agent reports that the main check times out */
+    enum glbp_grace grace; /* what its agent asks for; NONE without a direct hello */
     bool agent_live;
     bool agent_left; /* it shut down cleanly */
     bool direct;     /* the local agent hears its agent without a relay */

@@ -89,14 +89,14 @@ void glbp_handover_note_drain(struct glbp_handover *handover)
         handover->stage = GLBP_STAGE_SERVING;
 }
 
-enum glbp_handover_promise glbp_handover_promise(const struct glbp_handover *handover,
-                                                 const struct glbp_handover_link *link)
+enum glbp_grace glbp_handover_grace(const struct glbp_handover *handover,
+                                    const struct glbp_handover_link *link)
 {
     if (handover->stage == GLBP_STAGE_DONE)
-        return GLBP_PROMISE_MOVED;
+        return GLBP_GRACE_LONG;
     if (handover->stage != GLBP_STAGE_IDLE && glbp_handover_link_can_act(link))
-        return GLBP_PROMISE_WILL_MOVE;
-    return GLBP_PROMISE_NONE;
+        return GLBP_GRACE_SHORT;
+    return GLBP_GRACE_NONE;
 }
 
 bool glbp_handover_is_pending(const struct glbp_handover *handover,

@@ -1,4 +1,5 @@
-/* Decides when a group needs a reload of nginx, and what its hello may promise. Pure. */
+/* Decides when a group needs a reload of nginx, and the grace period that its hello asks for. Pure.
+ */
 #ifndef GLBP_HANDOVER_STAGE_H
 #define GLBP_HANDOVER_STAGE_H
 
@@ -36,9 +37,9 @@ void glbp_handover_update(struct glbp_handover *handover, const struct glbp_hand
 /* Call this for each drain command. */
 void glbp_handover_note_drain(struct glbp_handover *handover);
 
-/* What the hello of a failed gateway tells the forwarders (rule H5). */
-enum glbp_handover_promise glbp_handover_promise(const struct glbp_handover *handover,
-                                                 const struct glbp_handover_link *link);
+/* The grace period to ask for if the gateway fails (rule H5). */
+enum glbp_grace glbp_handover_grace(const struct glbp_handover *handover,
+                                    const struct glbp_handover_link *link);
 
 /* Whether `drain --wait` must wait for a reload (rule H7). */
 bool glbp_handover_is_pending(const struct glbp_handover *handover,

@@ -150,7 +150,7 @@ struct glbp_weighting {
     bool below; /* the weight fell below `lower`, and has not reached `upper` since */
     struct glbp_commands commands;
     uint64_t drain_ticket; /* of the drain command; 0 none */
-    enum glbp_handover_promise promise;
+    enum glbp_grace handover_grace;
 };
 
 /* State carried from one hello to the next; hello.c. */

@@ -154,14 +154,14 @@ END_TEST
 
 START_TEST(g16_only_a_failed_gateway_reports_how_it_fails)
 {
-    const uint32_t both = GLBP_FLAG_RESPONDS | GLBP_FLAG_UNCLEAR;
-    report_own((struct glbp_health){.decrement = 50, .failure = GLBP_FAILURE_RESPONDS});
+    const uint32_t both = GLBP_FLAG_RESPONDING | GLBP_FLAG_SHORT_GRACE;
+    report_own((struct glbp_health){.decrement = 50, .grace = GLBP_GRACE_RESPONDING});
     ck_assert_uint_eq(status().report.flags & both, 0);
-    report_own((struct glbp_health){.decrement = 100, .failure = GLBP_FAILURE_RESPONDS});
-    ck_assert_uint_eq(status().report.flags & both, GLBP_FLAG_RESPONDS);
-    report_own((struct glbp_health){.decrement = 100, .failure = GLBP_FAILURE_UNCLEAR});
-    ck_assert_uint_eq(status().report.flags & both, GLBP_FLAG_UNCLEAR);
-    report_own((struct glbp_health){.decrement = 100, .failure = GLBP_FAILURE_GONE});
+    report_own((struct glbp_health){.decrement = 100, .grace = GLBP_GRACE_RESPONDING});
+    ck_assert_uint_eq(status().report.flags & both, GLBP_FLAG_RESPONDING);
+    report_own((struct glbp_health){.decrement = 100, .grace = GLBP_GRACE_SHORT});
+    ck_assert_uint_eq(status().report.flags & both, GLBP_FLAG_SHORT_GRACE);
+    report_own((struct glbp_health){.decrement = 100, .grace = GLBP_GRACE_NONE});
     ck_assert_uint_eq(status().report.flags & both, 0);
 }
 END_TEST
@@ -169,40 +169,48 @@ END_TEST
 /* Agents before 0.9.0 know only the first flag. */
 START_TEST(g16_a_hung_gateway_also_reports_an_unclear_failure)
 {
-    const uint32_t both = GLBP_FLAG_UNCLEAR | GLBP_FLAG_HUNG;
-    struct glbp_health health = {.decrement = 50, .failure = GLBP_FAILURE_UNCLEAR, .hung = true};
+    const uint32_t both = GLBP_FLAG_SHORT_GRACE | GLBP_FLAG_LONG_GRACE;
+    struct glbp_health health = {.decrement = 50, .grace = GLBP_GRACE_LONG};
     report_own(health);
     ck_assert_uint_eq(status().report.flags & both, 0);
     health.decrement = 100;
     report_own(health);
     ck_assert_uint_eq(status().report.flags & both, 1024 + 2048);
-    health.hung = false;
+    health.grace = GLBP_GRACE_SHORT;
     report_own(health);
     ck_assert_uint_eq(status().report.flags & both, 1024);
 }
 END_TEST
 
-static void promise(enum glbp_handover_promise value)
+static void handover_asks(enum glbp_grace grace)
 {
-    ck_assert_int_eq(step(&(struct glbp_input){.kind = GLBP_IN_HANDOVER, .as.promise = value}), 0);
+    struct glbp_input input = {.kind = GLBP_IN_HANDOVER, .as.handover_grace = grace};
+    ck_assert_int_eq(step(&input), 0);
 }
 
-/* Forwarders remember the flag for a hang, so it must wait for the reload (rule H5). */
-START_TEST(g16_a_handover_replaces_the_flags_of_any_failure)
+/* Forwarders remember the long period, so it must wait for the reload (rule H5). */
+START_TEST(g16_the_greater_grace_of_the_checks_and_the_handover_applies)
 {
-    const uint32_t all = GLBP_FLAG_RESPONDS | GLBP_FLAG_UNCLEAR | GLBP_FLAG_HUNG;
-    const uint32_t plain[] = {
-        [GLBP_FAILURE_GONE] = 0, [GLBP_FAILURE_UNCLEAR] = 1024, [GLBP_FAILURE_RESPONDS] = 512};
-    for (enum glbp_failure failure = 0; failure <= GLBP_FAILURE_RESPONDS; failure++) {
-        promise(GLBP_PROMISE_WILL_MOVE);
+    const uint32_t all = 512 + 1024 + 2048;
+    static const struct {
+        enum glbp_grace checks;
+        uint32_t alone, before_reload;
+    } cases[] = {
+        {GLBP_GRACE_NONE, 0, 1024},
+        {GLBP_GRACE_RESPONDING, 512, 1024},
+        {GLBP_GRACE_SHORT, 1024, 1024},
+        {GLBP_GRACE_LONG, 1024 + 2048, 1024 + 2048},
+    };
+    for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
+        handover_asks(GLBP_GRACE_SHORT);
         set_health(0, 0);
         ck_assert_uint_eq(status().report.flags & all, 0);
-        report_own((struct glbp_health){.decrement = 100, .failure = failure});
-        ck_assert_uint_eq(status().report.flags & all, 1024);
-        promise(GLBP_PROMISE_MOVED);
+        report_own((struct glbp_health){.decrement = 100, .grace = cases[i].checks});
+        ck_assert_uint_eq(status().report.flags & all, cases[i].before_reload);
+        handover_asks(GLBP_GRACE_LONG);
         ck_assert_uint_eq(status().report.flags & all, 1024 + 2048);
-        promise(GLBP_PROMISE_NONE);
-        ck_assert_uint_eq(status().report.flags & all, plain[failure]);
+        handover_asks(GLBP_GRACE_NONE);
+        ck_assert_uint_eq(status().report.flags & all, cases[i].alone);
     }
 }
 END_TEST
@@ -312,7 +320,7 @@ TCase *weights_case(void)
     tcase_add_test(tcase, g16_a_drain_causes_no_panic);
     tcase_add_test(tcase, g16_only_a_failed_gateway_reports_how_it_fails);
     tcase_add_test(tcase, g16_a_hung_gateway_also_reports_an_unclear_failure);
-    tcase_add_test(tcase, g16_a_handover_replaces_the_flags_of_any_failure);
+    tcase_add_test(tcase, g16_the_greater_grace_of_the_checks_and_the_handover_applies);
     tcase_add_test(tcase, g16_the_operator_decides_what_a_gateway_offers);
     tcase_add_test(tcase, g17_a_recovered_gateway_gets_its_weight_in_steps);
     tcase_add_test(tcase, g17_new_and_undrained_gateways_start_slowly_but_above_zero);

@@ -332,22 +332,21 @@ static void add_main_check(uint16_t port)
     fixture_add_http(0, "app", port)->timeout_ms = 500;
 }
 
-static bool fails_as(enum glbp_failure failure)
+static bool fails_as(enum glbp_grace grace)
 {
-    return fixture.health[0].decrement > 0 && fixture.health[0].failure == failure;
+    return fixture.health[0].decrement > 0 && fixture.health[0].grace == grace;
 }
 
 START_TEST(the_kind_of_failure_follows_the_response)
 {
     static const struct {
         const char *response;
-        enum glbp_failure failure;
-        bool hung;
+        enum glbp_grace grace;
     } steps[] = {
-        {"HTTP/1.1 502 Bad Gateway\r\n\r\n", GLBP_FAILURE_GONE, false},
-        {"HTTP/1.1 504 Gateway Timeout\r\n\r\n", GLBP_FAILURE_UNCLEAR, true},
-        {SERVER_503, GLBP_FAILURE_RESPONDS, false},
-        {NULL, GLBP_FAILURE_UNCLEAR, true},
+        {"HTTP/1.1 502 Bad Gateway\r\n\r\n", GLBP_GRACE_NONE},
+        {"HTTP/1.1 504 Gateway Timeout\r\n\r\n", GLBP_GRACE_LONG},
+        {SERVER_503, GLBP_GRACE_RESPONDING},
+        {NULL, GLBP_GRACE_LONG},
     };
     static struct server server;
     server_open(&server, &fixture.loop);
@@ -355,8 +354,7 @@ START_TEST(the_kind_of_failure_follows_the_response)
     fixture_start();
     for (size_t i = 0; i < sizeof(steps) / sizeof(*steps); i++) {
         server.head = steps[i].response;
-        fixture_until(9000, fails_as(steps[i].failure));
-        ck_assert(fixture.health[0].hung == steps[i].hung);
+        fixture_until(9000, fails_as(steps[i].grace));
     }
     server_close(&server);
 }
@@ -387,7 +385,7 @@ START_TEST(a_refusal_after_a_503_may_be_a_graceful_shutdown)
     server.head = SERVER_503;
     add_main_check(server.port);
     fixture_start();
-    fixture_until(9000, fails_as(GLBP_FAILURE_RESPONDS));
+    fixture_until(9000, fails_as(GLBP_GRACE_RESPONDING));
     if (recovers_first) {
         server.head = SERVER_OK_HEAD;
         fixture_until(9000, fixture.health[0].decrement == 0);
@@ -396,8 +394,7 @@ START_TEST(a_refusal_after_a_503_may_be_a_graceful_shutdown)
     fixture_until(9000, strcmp(fixture_check("app")->text, "connection refused") == 0);
     unsigned runs = fixture_runs("app");
     fixture_until(9000, fixture_runs("app") > runs + 1);
-    ck_assert(fails_as(recovers_first ? GLBP_FAILURE_GONE : GLBP_FAILURE_UNCLEAR));
-    ck_assert(!fixture.health[0].hung);
+    ck_assert(fails_as(recovers_first ? GLBP_GRACE_NONE : GLBP_GRACE_SHORT));
 }
 END_TEST
 
@@ -408,12 +405,12 @@ START_TEST(refusals_after_a_hang_and_a_503_show_a_crash_once_the_grace_period_ha
     server.head = NULL;
     add_main_check(server.port);
     fixture_start();
-    fixture_until(9000, fixture.health[0].hung);
+    fixture_until(9000, fails_as(GLBP_GRACE_LONG));
     uint64_t responds_ms = fixture_now_ms();
     server.head = SERVER_503;
-    fixture_until(9000, fails_as(GLBP_FAILURE_RESPONDS));
+    fixture_until(9000, fails_as(GLBP_GRACE_RESPONDING));
     server_close(&server);
-    fixture_until(3 * GLBP_GRACE_MS, fails_as(GLBP_FAILURE_GONE));
+    fixture_until(3 * GLBP_GRACE_MS, fails_as(GLBP_GRACE_NONE));
     ck_assert_uint_ge(fixture_now_ms() - responds_ms, GLBP_GRACE_MS);
 }
 END_TEST
@@ -428,8 +425,7 @@ START_TEST(a_dependency_that_times_out_does_not_show_that_the_gateway_hangs)
     fixture_add_http(0, "database", database.port)->timeout_ms = 100;
     add_main_check(gateway.port);
     fixture_start();
-    fixture_until(9000, fails_as(GLBP_FAILURE_UNCLEAR));
-    ck_assert(!fixture.health[0].hung);
+    fixture_until(9000, fails_as(GLBP_GRACE_SHORT));
     server_close(&gateway);
     server_close(&database);
 }
@@ -444,7 +440,7 @@ START_TEST(a_refusal_by_a_dependency_does_not_show_that_the_gateway_is_gone)
     add_main_check(server.port);
     fixture_start();
     fixture_until(9000, fixture.health[0].decrement > 0);
-    ck_assert(fails_as(GLBP_FAILURE_UNCLEAR));
+    ck_assert(fails_as(GLBP_GRACE_SHORT));
     server_close(&server);
 }
 END_TEST
@@ -454,11 +450,11 @@ START_TEST(a_refusal_of_the_main_check_is_unclear_only_if_it_may_be_a_dependency
     static const struct {
         const char *host;
         bool other_passes;
-        enum glbp_failure failure;
+        enum glbp_grace grace;
     } cases[] = {
-        {"bff.test", true, GLBP_FAILURE_UNCLEAR}, {"bff.test", false, GLBP_FAILURE_GONE},
-        {"127.0.0.2", true, GLBP_FAILURE_GONE},   {"[::ffff:127.0.0.1]", true, GLBP_FAILURE_GONE},
-        {"own.test", true, GLBP_FAILURE_GONE},
+        {"bff.test", true, GLBP_GRACE_SHORT}, {"bff.test", false, GLBP_GRACE_NONE},
+        {"127.0.0.2", true, GLBP_GRACE_NONE}, {"[::ffff:127.0.0.1]", true, GLBP_GRACE_NONE},
+        {"own.test", true, GLBP_GRACE_NONE},
     };
     static struct server server;
     static char first[64], second[64];
@@ -474,7 +470,7 @@ START_TEST(a_refusal_of_the_main_check_is_unclear_only_if_it_may_be_a_dependency
     fixture_add(0, "second", GLBP_CHECK_TCP, second);
     fixture_start();
     fixture_until(9000, fixture.health[0].decrement > 0 && fixture.health[0].unknown == 0);
-    ck_assert(fails_as(cases[_i].failure));
+    ck_assert(fails_as(cases[_i].grace));
     server_close(&server);
 }
 END_TEST

@@ -247,32 +247,31 @@ START_TEST(v9_a_withdrawn_host_stays_in_the_ring_while_its_agent_restarts)
 }
 END_TEST
 
-static void fail_checks(size_t index, enum glbp_failure failure)
+static void fail_checks(size_t index, enum glbp_grace grace)
 {
     set_state(&roster.hosts[index], GLBP_GATEWAY_DOWN);
     roster.hosts[index].direct = true;
-    roster.hosts[index].failure = failure;
-    roster.hosts[index].hung = false;
+    roster.hosts[index].grace = grace;
     publish(&roster);
 }
 
 static void recover(size_t index)
 {
     set_state(&roster.hosts[index], GLBP_GATEWAY_ACTIVE);
-    roster.hosts[index].failure = GLBP_FAILURE_GONE;
-    roster.hosts[index].hung = false;
+    roster.hosts[index].grace = GLBP_GRACE_NONE;
     publish(&roster);
 }
 
-/* Loop tests run with both failures from which a gateway may recover: unclear, and a response. */
-#define FAILURES_END (GLBP_FAILURE_RESPONDS + 1)
+/* Loop tests run with each value that asks for the short period. */
+#define SHORT_BEGIN GLBP_GRACE_RESPONDING
+#define SHORT_END   GLBP_GRACE_LONG
 
 START_TEST(v9_each_failure_has_a_grace_period_of_7_s)
 {
     for (int failures = 0; failures < 2; failures++) {
         recover(0);
         run_ticks(1, BOTH);
-        fail_checks(0, (enum glbp_failure)_i);
+        fail_checks(0, (enum glbp_grace)_i);
         run_ticks(6950 / GLBP_TICK_MS, BOTH);
         EXPECT(GLBP_HOLD_DOWN, 2, 3);
     }
@@ -283,7 +282,7 @@ END_TEST
 
 START_TEST(v13_clients_are_tickled_after_the_grace_period)
 {
-    fail_checks(0, (enum glbp_failure)_i);
+    fail_checks(0, (enum glbp_grace)_i);
     ck_assert_uint_eq(run_ticks(GRACE_TICKS, BOTH), 0);
     ck_assert_uint_eq(run_ticks(1000, BOTH), 3);
 }
@@ -309,19 +308,19 @@ START_TEST(v9_a_patient_check_lengthens_each_grace_period)
 {
     set_recovery(PATIENT_RECOVERY_MS);
     for (int failures = 0; failures < 2; failures++) {
-        fail_checks(0, (enum glbp_failure)_i);
+        fail_checks(0, (enum glbp_grace)_i);
         expect_grace_left(PATIENT_GRACE_TICKS);
         recover(0);
         run_ticks(1, BOTH);
     }
-    fail_checks(0, GLBP_FAILURE_GONE);
+    fail_checks(0, GLBP_GRACE_NONE);
     EXPECT(GLBP_HOLD_DOWN, 2, 2);
 }
 END_TEST
 
 START_TEST(v9_a_reload_lengthens_a_grace_period_unless_it_is_over)
 {
-    fail_checks(0, GLBP_FAILURE_RESPONDS);
+    fail_checks(0, GLBP_GRACE_RESPONDING);
     run_ticks(100, BOTH);
     set_recovery(PATIENT_RECOVERY_MS);
     run_ticks(PATIENT_GRACE_TICKS - 101, BOTH);
@@ -337,7 +336,7 @@ END_TEST
 START_TEST(v9_a_reload_to_a_quicker_check_ends_a_grace_period_that_is_overdue)
 {
     set_recovery(PATIENT_RECOVERY_MS);
-    fail_checks(0, GLBP_FAILURE_RESPONDS);
+    fail_checks(0, GLBP_GRACE_RESPONDING);
     run_ticks(GRACE_TICKS + 100, BOTH);
     set_recovery(0);
     expect_grace_left(1);
@@ -347,7 +346,7 @@ END_TEST
 START_TEST(v9_the_grace_period_keeps_its_length_without_the_local_agent)
 {
     set_recovery(PATIENT_RECOVERY_MS);
-    fail_checks(0, GLBP_FAILURE_RESPONDS);
+    fail_checks(0, GLBP_GRACE_RESPONDING);
     publish(NULL);
     expect_grace_left(PATIENT_GRACE_TICKS);
 }
@@ -356,9 +355,9 @@ END_TEST
 /* The agent reports a 502 that follows a 503 as unclear. */
 START_TEST(v9_a_502_after_a_503_gets_the_rest_of_the_grace_period)
 {
-    fail_checks(0, GLBP_FAILURE_RESPONDS);
+    fail_checks(0, GLBP_GRACE_RESPONDING);
     run_ticks(100, BOTH);
-    fail_checks(0, GLBP_FAILURE_UNCLEAR);
+    fail_checks(0, GLBP_GRACE_SHORT);
     run_ticks(GRACE_TICKS - 101, BOTH);
     EXPECT(GLBP_HOLD_DOWN, 2, 3);
     run_ticks(1, BOTH);
@@ -368,9 +367,9 @@ END_TEST
 
 START_TEST(v9_a_gateway_that_is_gone_leaves_at_once_and_closes_its_own_connections)
 {
-    fail_checks(0, GLBP_FAILURE_RESPONDS);
+    fail_checks(0, GLBP_GRACE_RESPONDING);
     run_ticks(1, BOTH);
-    fail_checks(0, GLBP_FAILURE_GONE);
+    fail_checks(0, GLBP_GRACE_NONE);
     EXPECT(GLBP_HOLD_DOWN, 2, 2);
     ck_assert_uint_eq(run_ticks(1000, BOTH), 0);
 }
@@ -378,12 +377,12 @@ END_TEST
 
 START_TEST(v9_the_grace_period_of_a_withdrawn_gateway_starts_when_it_is_put_back)
 {
-    fail_checks(0, (enum glbp_failure)_i);
+    fail_checks(0, (enum glbp_grace)_i);
     roster.hosts[0].closing = true;
     publish(&roster);
     ck_assert_uint_eq(run_ticks(10 * GRACE_TICKS, BOTH), 0);
     EXPECT(GLBP_HOLD_DRAIN, 2, 3);
-    fail_checks(0, (enum glbp_failure)_i);
+    fail_checks(0, (enum glbp_grace)_i);
     run_ticks(GRACE_TICKS - 1, BOTH);
     EXPECT(GLBP_HOLD_DOWN, 2, 3);
 }
@@ -391,18 +390,18 @@ END_TEST
 
 START_TEST(v9_a_gateway_that_was_gone_gets_no_grace_period)
 {
-    fail_checks(0, GLBP_FAILURE_GONE);
+    fail_checks(0, GLBP_GRACE_NONE);
     run_ticks(1, BOTH);
-    fail_checks(0, GLBP_FAILURE_UNCLEAR);
+    fail_checks(0, GLBP_GRACE_SHORT);
     EXPECT(GLBP_HOLD_DOWN, 2, 2);
 }
 END_TEST
 
 START_TEST(v9_nobody_is_pushed_off_while_no_gateway_has_weight)
 {
-    fail_checks(0, (enum glbp_failure)_i);
-    fail_checks(1, (enum glbp_failure)_i);
-    fail_checks(2, GLBP_FAILURE_GONE);
+    fail_checks(0, (enum glbp_grace)_i);
+    fail_checks(1, (enum glbp_grace)_i);
+    fail_checks(2, GLBP_GRACE_NONE);
     run_ticks(10 * GRACE_TICKS, BOTH);
     EXPECT(GLBP_HOLD_NONE, 0, 3);
     recover(1);
@@ -414,8 +413,8 @@ END_TEST
 
 START_TEST(v9_a_failing_gateway_outlasts_an_agent_restart_but_not_a_power_cut)
 {
-    fail_checks(0, GLBP_FAILURE_RESPONDS);
-    roster.hosts[0].failure = GLBP_FAILURE_GONE;
+    fail_checks(0, GLBP_GRACE_RESPONDING);
+    roster.hosts[0].grace = GLBP_GRACE_NONE;
     lose(0);
     run_ticks(5000 / GLBP_TICK_MS, BOTH);
     EXPECT(GLBP_HOLD_DOWN, 2, 3);
@@ -440,7 +439,7 @@ END_TEST
 
 START_TEST(v9_the_grace_period_does_not_run_while_the_other_hosts_are_silent)
 {
-    fail_checks(1, GLBP_FAILURE_RESPONDS);
+    fail_checks(1, GLBP_GRACE_RESPONDING);
     run_ticks(2 * GRACE_TICKS, NOBODY);
     ck_assert(glbp_plan_in_ring(&plan, &roster.hosts[1]));
 }
@@ -458,7 +457,7 @@ END_TEST
 
 START_TEST(v7_a_host_without_an_agent_owns_nothing)
 {
-    fail_checks(0, GLBP_FAILURE_GONE);
+    fail_checks(0, GLBP_GRACE_NONE);
     EXPECT(GLBP_HOLD_DOWN, 2, 2);
     publish(NULL);
     EXPECT(GLBP_HOLD_NONE, 2, 2);
@@ -467,9 +466,7 @@ END_TEST
 
 static void hang(size_t index)
 {
-    fail_checks(index, GLBP_FAILURE_UNCLEAR);
-    roster.hosts[index].hung = true;
-    publish(&roster);
+    fail_checks(index, GLBP_GRACE_LONG);
 }
 
 static void set_hang_grace(uint32_t hang_grace_ms)
@@ -500,7 +497,7 @@ START_TEST(v16_the_verdict_outlasts_other_failures)
 {
     hang(0);
     run_ticks(2 * GRACE_TICKS, BOTH);
-    fail_checks(0, (enum glbp_failure)_i);
+    fail_checks(0, (enum glbp_grace)_i);
     expect_grace_left(HANG_GRACE_TICKS - 2 * GRACE_TICKS);
 }
 END_TEST
@@ -511,7 +508,7 @@ START_TEST(v16_the_verdict_ends_when_the_gateway_is_up)
     run_ticks(100, BOTH);
     recover(0);
     run_ticks(1, BOTH);
-    fail_checks(0, GLBP_FAILURE_RESPONDS);
+    fail_checks(0, GLBP_GRACE_RESPONDING);
     expect_grace_left(GRACE_TICKS);
 }
 END_TEST
@@ -521,7 +518,7 @@ START_TEST(v16_a_check_that_flaps_without_passing_does_not_renew_the_period)
     for (int flaps = 0; flaps < 10; flaps++) {
         hang(0);
         run_ticks(100, BOTH);
-        fail_checks(0, GLBP_FAILURE_RESPONDS);
+        fail_checks(0, GLBP_GRACE_RESPONDING);
         run_ticks(100, BOTH);
     }
     expect_grace_left(HANG_GRACE_TICKS - 2000);
@@ -530,13 +527,13 @@ END_TEST
 
 START_TEST(v16_a_hang_lengthens_the_period_of_a_503_unless_it_is_over)
 {
-    fail_checks(0, GLBP_FAILURE_RESPONDS);
+    fail_checks(0, GLBP_GRACE_RESPONDING);
     run_ticks(GRACE_TICKS - 1, BOTH);
     hang(0);
     expect_grace_left(HANG_GRACE_TICKS - GRACE_TICKS + 1);
     recover(0);
     run_ticks(1, BOTH);
-    fail_checks(0, GLBP_FAILURE_RESPONDS);
+    fail_checks(0, GLBP_GRACE_RESPONDING);
     run_ticks(GRACE_TICKS, BOTH);
     hang(0);
     run_ticks(1, BOTH);
@@ -548,7 +545,7 @@ START_TEST(v16_a_hung_gateway_that_crashes_leaves_at_once)
 {
     hang(0);
     run_ticks(100, BOTH);
-    fail_checks(0, GLBP_FAILURE_GONE);
+    fail_checks(0, GLBP_GRACE_NONE);
     EXPECT(GLBP_HOLD_DOWN, 2, 2);
 }
 END_TEST
@@ -558,7 +555,7 @@ START_TEST(v16_a_hung_gateway_outlasts_an_agent_restart_but_not_a_power_cut)
     hang(0);
     run_ticks(2 * GRACE_TICKS, BOTH);
     hang(0); /* the agent's last report, from which its time to restart counts */
-    roster.hosts[0].hung = false;
+    roster.hosts[0].grace = GLBP_GRACE_NONE;
     lose(0);
     run_ticks(5000 / GLBP_TICK_MS, BOTH);
     EXPECT(GLBP_HOLD_DOWN, 2, 3);
@@ -571,8 +568,9 @@ END_TEST
 START_TEST(v9_the_last_direct_report_counts_until_the_gateway_is_up)
 {
     hang(0);
+    run_ticks(1, BOTH);
     roster.hosts[0].direct = false;
-    roster.hosts[0].failure = GLBP_FAILURE_GONE;
+    roster.hosts[0].grace = GLBP_GRACE_NONE;
     publish(&roster);
     run_ticks(2 * GRACE_TICKS, BOTH);
     EXPECT(GLBP_HOLD_DOWN, 2, 3);
@@ -613,7 +611,7 @@ START_TEST(v16_if_all_gateways_hang_the_period_starts_when_the_first_is_up)
     for (size_t i = 0; i < roster.n; i++)
         hang(i);
     ck_assert_uint_eq(run_ticks(2 * HANG_GRACE_TICKS, BOTH), 0);
-    fail_checks(0, GLBP_FAILURE_RESPONDS);
+    fail_checks(0, GLBP_GRACE_RESPONDING);
     recover(1);
     recover(2);
     expect_grace_left(HANG_GRACE_TICKS);
@@ -707,8 +705,7 @@ static void add_hang_tests(TCase *tcase)
     tcase_add_test(
         tcase, v16_a_hung_gateway_loses_new_connections_at_once_and_open_ones_after_hang_grace_ms);
     tcase_add_loop_test(tcase, v16_a_hang_never_shortens_the_grace_period, 0, 2);
-    tcase_add_loop_test(tcase, v16_the_verdict_outlasts_other_failures, GLBP_FAILURE_UNCLEAR,
-                        FAILURES_END);
+    tcase_add_loop_test(tcase, v16_the_verdict_outlasts_other_failures, SHORT_BEGIN, SHORT_END);
     tcase_add_test(tcase, v16_the_verdict_ends_when_the_gateway_is_up);
     tcase_add_test(tcase, v16_a_check_that_flaps_without_passing_does_not_renew_the_period);
     tcase_add_test(tcase, v16_a_hang_lengthens_the_period_of_a_503_unless_it_is_over);
@@ -742,23 +739,22 @@ TCase *forward_membership_tests(void)
     tcase_add_test(tcase, v12_of_two_hosts_the_survivor_takes_over);
     tcase_add_test(tcase, v12_hosts_that_were_shut_down_do_not_count_as_a_silent_majority);
     tcase_add_test(tcase, v12_a_host_that_filters_pings_gets_few_until_it_replies);
-    tcase_add_loop_test(tcase, v9_each_failure_has_a_grace_period_of_7_s, GLBP_FAILURE_UNCLEAR,
-                        FAILURES_END);
-    tcase_add_loop_test(tcase, v13_clients_are_tickled_after_the_grace_period, GLBP_FAILURE_UNCLEAR,
-                        FAILURES_END);
+    tcase_add_loop_test(tcase, v9_each_failure_has_a_grace_period_of_7_s, SHORT_BEGIN, SHORT_END);
+    tcase_add_loop_test(tcase, v13_clients_are_tickled_after_the_grace_period, SHORT_BEGIN,
+                        SHORT_END);
     tcase_add_loop_test(tcase,
                         v9_the_grace_period_of_a_withdrawn_gateway_starts_when_it_is_put_back,
-                        GLBP_FAILURE_UNCLEAR, FAILURES_END);
-    tcase_add_loop_test(tcase, v9_a_patient_check_lengthens_each_grace_period, GLBP_FAILURE_UNCLEAR,
-                        FAILURES_END);
+                        SHORT_BEGIN, SHORT_END);
+    tcase_add_loop_test(tcase, v9_a_patient_check_lengthens_each_grace_period, SHORT_BEGIN,
+                        SHORT_END);
     tcase_add_test(tcase, v9_a_reload_lengthens_a_grace_period_unless_it_is_over);
     tcase_add_test(tcase, v9_a_reload_to_a_quicker_check_ends_a_grace_period_that_is_overdue);
     tcase_add_test(tcase, v9_the_grace_period_keeps_its_length_without_the_local_agent);
     tcase_add_test(tcase, v9_a_502_after_a_503_gets_the_rest_of_the_grace_period);
     tcase_add_test(tcase, v9_a_gateway_that_is_gone_leaves_at_once_and_closes_its_own_connections);
     tcase_add_test(tcase, v9_a_gateway_that_was_gone_gets_no_grace_period);
-    tcase_add_loop_test(tcase, v9_nobody_is_pushed_off_while_no_gateway_has_weight,
-                        GLBP_FAILURE_UNCLEAR, FAILURES_END);
+    tcase_add_loop_test(tcase, v9_nobody_is_pushed_off_while_no_gateway_has_weight, SHORT_BEGIN,
+                        SHORT_END);
     tcase_add_test(tcase, v9_a_failing_gateway_outlasts_an_agent_restart_but_not_a_power_cut);
     tcase_add_test(tcase, v9_the_grace_period_does_not_run_while_the_other_hosts_are_silent);
     tcase_add_test(tcase, v9_without_a_table_a_host_leaves_after_3_s_plus_hold_ms);

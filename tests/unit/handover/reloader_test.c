@@ -54,11 +54,11 @@ START_TEST(h4_a_failure_lasts_until_a_reload_succeeds)
     set_state(0, GLBP_GATEWAY_DOWN);
     pass_ms(1000);
     ck_assert_uint_eq(world.signals, 2);
-    ck_assert_int_eq(promise(), GLBP_PROMISE_NONE);
+    ck_assert_int_eq(asked_grace(), GLBP_GRACE_NONE);
     replace_workers();
     pass_ms(STEP_MS);
     ck_assert_str_eq(glbp_handover_link_state_name(&world.link), "ready");
-    ck_assert_int_eq(promise(), GLBP_PROMISE_MOVED);
+    ck_assert_int_eq(asked_grace(), GLBP_GRACE_LONG);
 }
 END_TEST
 
@@ -71,7 +71,7 @@ START_TEST(h6_old_workers_are_bounded_except_for_a_drain)
         ck_assert_str_eq(glbp_handover_link_state_name(&world.link), flaps < 6   ? "ready"
                                                                      : flaps < 8 ? "crowded"
                                                                                  : "full");
-        ck_assert_int_eq(promise(), flaps < 8 ? GLBP_PROMISE_WILL_MOVE : GLBP_PROMISE_NONE);
+        ck_assert_int_eq(asked_grace(), flaps < 8 ? GLBP_GRACE_SHORT : GLBP_GRACE_NONE);
     }
     set_state(0, GLBP_GATEWAY_DRAINING);
     pass_ms(1000);

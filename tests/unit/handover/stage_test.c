@@ -1,4 +1,4 @@
-/* When the agent requests a reload, and what it promises. */
+/* When the agent requests a reload, and the grace period that it asks for. */
 #include "tests/unit/handover/world.h"
 
 START_TEST(h1_a_gateway_that_leaves_gets_one_reload_at_once)
@@ -34,7 +34,7 @@ START_TEST(h1_a_gateway_that_is_slow_to_boot_gets_none)
     set_state(1, GLBP_GATEWAY_ACTIVE);
     pass_ms(1000);
     ck_assert_uint_eq(world.signals, 0);
-    ck_assert_int_eq(promise(), GLBP_PROMISE_NONE);
+    ck_assert_int_eq(asked_grace(), GLBP_GRACE_NONE);
 }
 END_TEST
 
@@ -104,11 +104,11 @@ START_TEST(h2_a_reload_is_void_while_no_gateway_is_in_rotation)
     set_state(1, GLBP_GATEWAY_DOWN);
     pass_ms(1000);
     ck_assert_uint_eq(world.signals, 1);
-    ck_assert_int_eq(promise(), GLBP_PROMISE_WILL_MOVE);
+    ck_assert_int_eq(asked_grace(), GLBP_GRACE_SHORT);
     set_state(1, GLBP_GATEWAY_ACTIVE);
     pass_ms(1000);
     ck_assert_uint_eq(world.signals, 2);
-    ck_assert_int_eq(promise(), GLBP_PROMISE_MOVED);
+    ck_assert_int_eq(asked_grace(), GLBP_GRACE_LONG);
 }
 END_TEST
 
@@ -128,16 +128,16 @@ END_TEST
 
 START_TEST(h5_the_long_grace_period_needs_a_confirmed_reload)
 {
-    ck_assert_int_eq(promise(), GLBP_PROMISE_WILL_MOVE);
+    ck_assert_int_eq(asked_grace(), GLBP_GRACE_SHORT);
     world.ignores_reloads = true;
     set_state(0, GLBP_GATEWAY_DOWN);
     pass_ms(GLBP_RELOAD_LIMIT_MS);
-    ck_assert_int_eq(promise(), GLBP_PROMISE_WILL_MOVE);
+    ck_assert_int_eq(asked_grace(), GLBP_GRACE_SHORT);
     pass_ms(STEP_MS);
-    ck_assert_int_eq(promise(), GLBP_PROMISE_NONE);
+    ck_assert_int_eq(asked_grace(), GLBP_GRACE_NONE);
     replace_workers();
     pass_ms(STEP_MS);
-    ck_assert_int_eq(promise(), GLBP_PROMISE_MOVED);
+    ck_assert_int_eq(asked_grace(), GLBP_GRACE_LONG);
 }
 END_TEST
 
@@ -145,7 +145,7 @@ START_TEST(h5_a_dead_service_stops_counting_at_once)
 {
     world.service = SERVICE_DEAD;
     pass_ms(STEP_MS);
-    ck_assert_int_eq(promise(), GLBP_PROMISE_NONE);
+    ck_assert_int_eq(asked_grace(), GLBP_GRACE_NONE);
     ck_assert(!glbp_handover_link_is_steady(&world.link, world.now_ms));
     pass_ms(GLBP_HANDOVER_WARNING_MS);
     ck_assert(glbp_handover_link_is_steady(&world.link, world.now_ms));
@@ -157,9 +157,9 @@ START_TEST(h5_a_hung_service_stops_counting_after_3_s)
 {
     world.service = SERVICE_HANGS;
     pass_ms(3000);
-    ck_assert_int_eq(promise(), GLBP_PROMISE_WILL_MOVE);
+    ck_assert_int_eq(asked_grace(), GLBP_GRACE_SHORT);
     pass_ms(STEP_MS);
-    ck_assert_int_eq(promise(), GLBP_PROMISE_NONE);
+    ck_assert_int_eq(asked_grace(), GLBP_GRACE_NONE);
 }
 END_TEST
 
@@ -170,12 +170,12 @@ START_TEST(h5_a_confirmed_reload_outlives_the_service)
     ck_assert_uint_eq(world.signals, 1);
     world.service = SERVICE_DEAD;
     pass_ms(1000);
-    ck_assert_int_eq(promise(), GLBP_PROMISE_MOVED);
+    ck_assert_int_eq(asked_grace(), GLBP_GRACE_LONG);
     world.reloader = (struct glbp_reloader){.signalled = 0};
     world.service = SERVICE_RUNS;
     pass_ms(1000);
     ck_assert_uint_eq(world.signals, 1);
-    ck_assert_int_eq(promise(), GLBP_PROMISE_MOVED);
+    ck_assert_int_eq(asked_grace(), GLBP_GRACE_LONG);
 }
 END_TEST
 

@@ -33,7 +33,7 @@ static void change_something(unsigned *seed)
 
 START_TEST(no_story_reloads_a_healthy_host_or_strands_a_page)
 {
-    unsigned seed = (unsigned)_i, promises = 0;
+    unsigned seed = (unsigned)_i, handovers = 0;
     pid_t worker_with_pages = 0;
     for (int step = 0; step < STEPS; step++) {
         change_something(&seed);
@@ -43,12 +43,12 @@ START_TEST(no_story_reloads_a_healthy_host_or_strands_a_page)
         unsigned signals = world.signals;
         pass_ms(STEP_MS);
         ck_assert_msg(may_leave || world.signals == signals, "a needless reload at step %d", step);
-        if (promise() != GLBP_PROMISE_MOVED)
+        if (asked_grace() != GLBP_GRACE_LONG)
             continue;
-        promises++;
+        handovers++;
         ck_assert_msg(world.nginx.current[0] != worker_with_pages, "pages stay at step %d", step);
     }
-    ck_assert_uint_gt(promises, 0);
+    ck_assert_uint_gt(handovers, 0);
 }
 END_TEST
 

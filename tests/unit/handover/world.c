@@ -95,9 +95,9 @@ void pass_ms(uint64_t ms)
     }
 }
 
-enum glbp_handover_promise promise(void)
+enum glbp_grace asked_grace(void)
 {
-    return glbp_handover_promise(&world.handover, &world.link);
+    return glbp_handover_grace(&world.handover, &world.link);
 }
 
 bool is_pending(void)

@@ -44,7 +44,7 @@ void replace_workers(void);
 /* In each step, the service reports and acts on the response, and the agent follows the pool. */
 void pass_ms(uint64_t ms);
 
-enum glbp_handover_promise promise(void);
+enum glbp_grace asked_grace(void);
 bool is_pending(void);
 
 TCase *stage_tests(void);
