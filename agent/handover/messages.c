@@ -19,13 +19,14 @@ json_t *glbp_handover_report_encode(const struct glbp_handover_report *report)
     glbp_fields_text(&fields, "detail", report->detail);
     glbp_fields_uint(&fields, "confirmed", report->confirmed);
     glbp_fields_uint(&fields, "old_workers", report->old_workers);
+    glbp_fields_uint(&fields, "master_pid", report->master_pid);
     glbp_fields_bool(&fields, "exiting", report->exiting);
     return glbp_fields_done(&fields);
 }
 
 bool glbp_handover_report_decode(const json_t *json, struct glbp_handover_report *ret)
 {
-    json_int_t state, confirmed, old_workers;
+    json_int_t state, confirmed, old_workers, pid;
     const char *detail = json_string_value(json_object_get(json, "detail"));
     if (detail == NULL || !read_number(json, "state", GLBP_NGINX_STATES - 1, &state) ||
         !read_number(json, "confirmed", INT64_MAX, &confirmed) ||
@@ -35,6 +36,7 @@ bool glbp_handover_report_decode(const json_t *json, struct glbp_handover_report
     (void)snprintf(ret->detail, sizeof(ret->detail), "%s", detail);
     ret->confirmed = (uint64_t)confirmed;
     ret->old_workers = (uint32_t)old_workers;
+    ret->master_pid = read_number(json, "master_pid", INT32_MAX, &pid) ? (uint32_t)pid : 0;
     ret->exiting = json_is_true(json_object_get(json, "exiting"));
     return true;
 }
