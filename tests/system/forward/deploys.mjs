@@ -1,19 +1,17 @@
-// The systemd drop-in of docs/deploys.md, with nginx in front of each gateway and curl as a keep-alive client.
+// The deploy command of docs/deploys.md, with nginx in front of each gateway and curl as a keep-alive client.
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { GLBPCTL, Host } from '../../support/addresses/host.mjs';
 import { ipv4 } from '../../support/addresses/site.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';
+import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 
-const MANUAL = readFileSync(new URL('../../../docs/deploys.md', import.meta.url), 'utf8');
+const [DRAIN, , UNDRAIN] = readPage('docs/deploys.md').blocks[0].code.replaceAll(/#.*/g, '').split('&&').map((step) => step.trim());
 const CLIENTS = 6;
 const STARTUP_MS = 1000;
-
-/** The commands of one setting of the drop-in. */
-const dropIn = (setting) => MANUAL.match(new RegExp(`(?<=^${setting}=\\+-).*`, 'gm'));
 
 class NginxHost extends Host {
   services = ['app', 'nginx', 'forwarder', 'agent', 'handover'];
@@ -56,7 +54,7 @@ function progress(clients) {
   return eventually(() => clients.forEach((client, i) => assert.ok(resultsOf(client).length > counts[i] + 3)));
 }
 
-/** Restarts each gateway in turn, as systemd would. Resolves with the results of each client. */
+/** Restarts each gateway in turn. Resolves with the results of each client. */
 async function deploy(site, stopCommands) {
   await site.oneHolderEach();
   const clients = Array.from({ length: CLIENTS }, (_, i) => startClient(site, i));
@@ -67,7 +65,7 @@ async function deploy(site, stopCommands) {
       await host.stop('app', 'SIGKILL');
       await sleep(STARTUP_MS);
       host.start('app');
-      await host.runAll(dropIn('ExecStartPost'));
+      await host.runAll([UNDRAIN]);
     }
     await progress(clients);
   } finally {
@@ -86,9 +84,9 @@ const stopHandover = (site) => Promise.all(site.hosts.map((host) => host.stop('h
 
 export const cases = [
   {
-    name: 'behind nginx, the drop-in loses no request',
+    name: 'behind nginx, the deploy command loses no request',
     async run(site, t) {
-      const results = await deploy(site, dropIn('ExecStop'));
+      const results = await deploy(site, [DRAIN]);
       assert.deepEqual(failuresOf(t, results), []);
       for (const client of results) {
         const connections = client.filter(({ connects }) => connects > 0).length;
@@ -101,7 +99,7 @@ export const cases = [
     slow: true,
     async run(site, t) {
       await stopHandover(site);
-      const results = await deploy(site, dropIn('ExecStop'));
+      const results = await deploy(site, [DRAIN]);
       assert.deepEqual([...new Set(failuresOf(t, results))], [502]);
     },
   },
@@ -110,7 +108,7 @@ export const cases = [
     slow: true,
     async run(site, t) {
       await stopHandover(site);
-      assert.deepEqual(failuresOf(t, await deploy(site, [...dropIn('ExecStop'), 'nginx -s reload', 'sleep 2'])), []);
+      assert.deepEqual(failuresOf(t, await deploy(site, [DRAIN, 'nginx -s reload', 'sleep 2'])), []);
     },
   },
 ].map((options) => ({

@@ -1,40 +1,55 @@
 # shellcheck shell=bash
-# Reboots of bff-1 with other drop-ins than the setup's. Users send POSTs, which the client does not retry.
+# Reboots of bff-1 with and without glbpd-drain@bff, and the drop-ins of earlier releases. Users send POSTs, which the client does not retry.
 : "${dir:?}"
 DROP_IN=/etc/systemd/system/bff.service.d/drain.conf
 
-# Replaces the drop-in of bff-1 with the input.
-install_drop_in() {
-    on 1 tee $DROP_IN >/dev/null && on 1 systemctl daemon-reload
-}
-
-# with_drop_in COMMAND…: runs it while bff-1 has the input as its drop-in.
-with_drop_in() {
-    install_drop_in && "$@"
+# without_drain_unit COMMAND…: runs it while no host has the unit.
+without_drain_unit() {
+    on_all systemctl -q disable --now glbpd-drain@bff && "$@"
     local status=$?
-    install_drop_in <"$dir/admin/drain.conf" && return $status
+    on_all systemctl -q enable --now glbpd-drain@bff && return $status
 }
 
-# Returns when the BFF has started, and undrained its gateway.
+# block_of_release COMMIT PAGE SECTION
+block_of_release() {
+    git show "$1:$2" >"$dir/old-page" && node tests/support/code-blocks.mjs "$dir/old-page" --section "$3"
+}
+
+# install_drop_in COMMIT: that release's, on bff-1.
+install_drop_in() {
+    block_of_release "$1" docs/deploys.md systemd | on 1 install -Dm 644 /dev/stdin $DROP_IN && on 1 systemctl daemon-reload
+}
+
+# run_upgrade_step TEXT: the changelog's block with that text, on bff-1.
+run_upgrade_step() {
+    local step
+    step=$(node tests/support/code-blocks.mjs CHANGELOG.md --containing "$1") && on 1 sh -ec "$step"
+}
+
+# The changelog's steps for 0.11.0.
+replace_drop_in() {
+    run_upgrade_step 'enable --now glbpd-drain@bff' && on 1 systemctl -q is-active glbpd-drain@bff &&
+        ! on 1 systemctl show bff | grep glbpctl
+}
+
+# Returns when the gateway is back in rotation.
 reboot_and_undrain() {
     local unit
-    reboot_host || return 1
+    reboot_host && until_true 60 has_active 1 3 || return 1
     for unit in bff nginx glbpd glbpd-forward glbpd-handover; do
         on 1 systemctl -q is-active $unit || { echo "$unit is not running"; return 1; }
     done
 }
 
-# reboot_with_drop_in SED_SCRIPT: the script edits the drop-in of docs/deploys.md.
-reboot_with_drop_in() {
-    [ -d "$dir/deploys" ] || split_blocks docs/deploys.md systemd "$dir/deploys"
-    with_drop_in reboot_and_undrain < <(sed "$1" "$dir"/deploys/*.ini)
-}
-
 fault_drained_reboot() {
-    reboot_with_drop_in ''
+    reboot_and_undrain
 }
 
 # The control: without the ordering, systemd stops nginx and the forwarder while the drain runs.
 fault_unordered_reboot() {
-    reboot_with_drop_in 's/^After=.*/After=glbpd.service/'
+    local copy=/etc/systemd/system/glbpd-drain@bff.service status
+    on 1 sh -c "sed 's/^After=.*/After=%i.service glbpd.service/' /usr/local/lib/systemd/system/glbpd-drain@.service >$copy" &&
+        on 1 systemctl daemon-reload && reboot_and_undrain
+    status=$?
+    on 1 rm $copy && on 1 systemctl daemon-reload && return $status
 }

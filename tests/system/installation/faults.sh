@@ -65,7 +65,7 @@ reboot_host() {
 
 # Without a drain, like the control's.
 fault_reboot() {
-    if has_glbpd; then with_drop_in reboot_host </dev/null; else reboot_host; fi
+    if has_glbpd; then without_drain_unit reboot_host; else reboot_host; fi
 }
 
 # The page's first step again, which replaces the files and restarts the services.

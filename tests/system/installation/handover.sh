@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # glbpd-handover.service on the hosts of docs/setup.md alone. Each function fails unless nginx was reloaded exactly where it should be.
-: "${dir:?}" "${DROP_IN:?}" "${RELEASE_0_9:?}"
+: "${dir:?}" "${DROP_IN:?}" "${RELEASE_0_9:?}" "${RELEASE_0_10:?}"
 
 # Prints how often each host's nginx has got SIGHUP since it booted.
 count_reloads() {
@@ -88,36 +88,25 @@ fault_undrained_reboot() {
     boots_quietly fault_reboot
 }
 
-# block_of_0_9 PAGE SECTION
-block_of_0_9() {
-    git show "$RELEASE_0_9:$1" >"$dir/old-page" && node tests/support/code-blocks.mjs "$dir/old-page" --section "$2"
-}
-
 # old_recipe_says in|out
 old_recipe_says() {
     [ "$(on 1 cat /run/glbpd-apply-nginx/rotation 2>/dev/null)" = "$1" ]
 }
 
-# run_upgrade_step TEXT: the changelog's block with that text, on bff-1.
-run_upgrade_step() {
-    local step
-    step=$(node tests/support/code-blocks.mjs CHANGELOG.md --containing "$1") && on 1 sh -ec "$step"
-}
-
-# Only the order of the units in After= may differ from the setup's drop-in.
+# The changelog's steps for 0.10.0. Only the order of the units in After= may differ from that release's drop-in.
 remove_old_recipes() {
     run_upgrade_step /etc/glbpd/reload-nginx && run_upgrade_step 'sleep 2/d' &&
-        diff <(on 1 cat "$DROP_IN" | tr '= ' '\n' | sort) <(tr '= ' '\n' <"$dir/admin/drain.conf" | sort) &&
+        diff <(on 1 cat "$DROP_IN" | tr '= ' '\n' | sort) <(block_of_release "$RELEASE_0_10" docs/deploys.md systemd | tr '= ' '\n' | sort) &&
         ! on 1 find /etc -name '*apply*nginx*' -o -name reload-nginx | grep . && until_true 30 on 1 glbpctl doctor
 }
 
-# The reload recipe and the drop-in of 0.9.0 work beside the unit, until the changelog's steps remove them.
+# The reload recipe and the drop-in of 0.9.0 work beside the handover, until the changelog's steps replace them.
 fault_old_recipes() {
     local recipe
-    recipe=$(block_of_0_9 docs/forwarders.md 'Reload nginx when the gateway goes down') && on 1 sh -ec "$recipe" &&
-        block_of_0_9 docs/deploys.md systemd | install_drop_in &&
+    recipe=$(block_of_release "$RELEASE_0_9" docs/forwarders.md 'Reload nginx when the gateway goes down') && on 1 sh -ec "$recipe" &&
+        on 1 systemctl -q disable --now glbpd-drain@bff && install_drop_in "$RELEASE_0_9" &&
         reloads '2 0 0' fail_bff old_recipe_says out && until_true 30 old_recipe_says in &&
         reloads '[23] 0 0' restart_bff && until_true 30 on 1 glbpctl doctor &&
         until_true 30 page_is 'at home' && reboot_and_undrain && until_true 60 is_whole &&
-        remove_old_recipes && reloads '1 0 0' restart_bff
+        remove_old_recipes && replace_drop_in && reloads '1 0 0' restart_bff
 }

@@ -81,11 +81,10 @@ async function addHostToSetup(recipe) {
   }
 }
 
-/** The commands that the systemd drop-in and the Ansible play of docs/deploys.md run once the gateway has started. */
-function commandsAfterStart() {
-  const page = readPage('docs/deploys.md');
-  const [play] = yaml.load(page.section('Ansible').code({ language: 'yaml' }));
-  return new Set([/^ExecStartPost=\+-(.*)/m.exec(page.text)[1], play.tasks.at(-1).command]);
+/** The command that the Ansible play of docs/deploys.md runs once the gateway has started. */
+function commandAfterStart() {
+  const [play] = yaml.load(readPage('docs/deploys.md').section('Ansible').code({ language: 'yaml' }));
+  return play.tasks.at(-1).command;
 }
 
 /** Runs the job of a file in /etc/cron.d on each host, as cron does. Resolves with what the hosts printed. */
@@ -276,11 +275,9 @@ describe('recipes', { concurrency: 4 }, () => {
     await bff1.start();
     await eventually(async () => assert.match(await bff1.root.run('glbpctl status'), /check health state Up/));
     // The limit is shorter than the default, but long enough for an undrain that works.
-    for (const command of commandsAfterStart()) {
-      const { code, output } = await bff1.root.attempt(replace(command, '--wait', '--wait=12'));
-      assert.equal(code, 1, output);
-      assert.match(output, /drain file exists/);
-    }
+    const { code, output } = await bff1.root.attempt(replace(commandAfterStart(), '--wait', '--wait=12'));
+    assert.equal(code, 1, output);
+    assert.match(output, /drain file exists/);
     await bff2.untilWeights([0, 100, 100]);
     await bff1.root.run('rm /etc/glbpd/drain');
     await bff2.untilWeights([100, 100, 100]);

@@ -1,7 +1,7 @@
 // When glbpctl handover reloads a real nginx, and when it must not.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { appendFileSync, chmodSync, copyFileSync, readFileSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, chmodSync, copyFileSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { GLBPCTL } from '../../support/addresses/host.mjs';
@@ -35,6 +35,13 @@ const reloadsOf = (host) => host.log('handover').match(/nginx has reloaded/g)?.l
 const stateOf = async (host) => (await host.status()).handover?.state;
 const isInRotation = async (host) => (await host.status()).groups[0].gateways.some(({ node, weight }) => node === host.name && weight > 0);
 const untilOut = (host) => until('the gateway is out of rotation', async () => !await isInRotation(host));
+
+/** Resolves with what a successful `drain --wait` has printed. */
+async function drain(host) {
+  const { code, output } = await host.attempt(GLBPCTL, 'drain', 'all', '--wait');
+  assert.equal(code, 0, output);
+  return output;
+}
 
 function workersOf(host) {
   const { pid } = host.processes.nginx;
@@ -80,13 +87,13 @@ describe('the handover service', { concurrency: 6, timeout: 600_000 }, () => {
   test('drain --wait waits for one reload, but not for a long request', (t) => withHost(async (host) => {
     const [worker] = workersOf(host);
     const curl = await holdWorker(t, host, 'stream');
-    await host.ctl('drain', 'all', '--wait');
+    assert.doesNotMatch(await drain(host), /warning/);
     assert.match(readFileSync(`/proc/${worker}/cmdline`, 'utf8'), /is shutting down/);
     assert.equal(curl.exit, null);
     assert.match(await host.ctl('status'), /Handover state is ready, old workers of nginx 1/);
 
     await host.restart('handover');
-    await host.ctl('drain', 'all', '--wait'); // as the drop-in does, after the deploy command's own drain
+    await host.ctl('drain', 'all', '--wait'); // as glbpd-drain@ does, after the deploy command's own drain
     await host.stop('app', 'SIGKILL');
     await until('the check is down', () => conditionOf(host, 'check_down'));
     assert.equal(reloadsOf(host), 1);
@@ -135,8 +142,32 @@ describe('the handover service', { concurrency: 6, timeout: 600_000 }, () => {
     const { text, remedy } = await until('the agent warns', () => conditionOf(host, 'handover_failing'));
     assert.match(text, /nginx\.pid names no running master process/);
     assert.match(remedy, /--pid-file/);
-    await host.ctl('drain', 'all', '--wait');
+    assert.match(await drain(host), /warning: the handover service finds no nginx/);
     assert.equal(other.exit, null, 'SIGHUP would have ended it');
+  }));
+
+  test('drain --wait warns if the PID file is gone', () => withHost(async (host) => {
+    rmSync(host.pidFile);
+    await until('the agent warns', () => conditionOf(host, 'handover_failing'));
+    assert.match(await drain(host), /warning: the handover service finds no nginx .*No such file.*--pid-file/);
+    assert.equal(reloadsOf(host), 0);
+  }));
+
+  test("drain --wait warns about an nginx in a container, and reloads it once the file has the host's PID", () => withHost(async (host) => {
+    await host.stop('nginx');
+    host.command = () => ['setsid', 'unshare', '--pid', '--fork', '--kill-child', ...host.nginx];
+    host.start('nginx');
+    await until('the agent warns', () => conditionOf(host, 'handover_failing'));
+    assert.equal(readFileSync(host.pidFile, 'utf8'), '1\n');
+    assert.match(await drain(host), /warning: the handover service finds no nginx/);
+    assert.equal(reloadsOf(host), 0);
+
+    await host.ctl('undrain', 'all', '--wait');
+    const [master] = workersOf(host); // the child of unshare
+    writeFileSync(host.pidFile, `${master}\n`);
+    await until('the service has found nginx', async () => await stateOf(host) === 'ready');
+    assert.doesNotMatch(await drain(host), /warning/);
+    assert.equal(reloadsOf(host), 1);
   }));
 
   test('without CAP_KILL, the agent warns before a reload is needed; with it, an ordinary user can reload', () => withHost(async (host, site) => {
