@@ -278,6 +278,9 @@ const char *glbp_hints_other_setting(const struct glbp_setting *row, const json_
     if (strcmp(row->path, "groups[].url") == 0 && is_unix_url(text))
         return "cannot name a Unix socket: write the URL that clients use. To check a socket, set "
                "\"unix\" in a check";
+    if (strcmp(row->path, "groups[].port") == 0 && json_is_array(value))
+        return "must be one number, the port of the gateway's URL: for the ports of virtual "
+               "addresses, write \"ports\"";
     bool is_weight = strcmp(row->path, "groups[].weight") == 0 ||
                      strcmp(row->path, "groups[].weighting.max") == 0;
     if (is_weight && json_is_integer(value) && json_integer_value(value) == 0)

@@ -1,6 +1,7 @@
 /* Finds the node's address from the config, the routing table and the interfaces. */
 #include "agent/config/ownaddr.h"
 
+#include <inttypes.h>
 #include <net/if.h>
 #include <netinet/in.h>
 #include <stdio.h>
@@ -18,7 +19,6 @@
 #endif
 
 #define DISCARD_PORT 9
-#define BFF_PORT     3000
 
 /* The source address that the kernel would take towards `to`: connecting a UDP socket asks the
  * routing table, and sends nothing. */
@@ -119,13 +119,13 @@ enum glbp_ownaddr_basis glbp_ownaddr_choose(const struct glbp_config *config,
 }
 
 /* The default gateway URL for this address. */
-static void make_url(const struct glbp_addr *own, char ret[GLBP_URL_SIZE])
+static void make_url(const struct glbp_addr *own, uint32_t port, char ret[GLBP_URL_SIZE])
 {
     char text[GLBP_ADDR_TEXT_SIZE];
     bool bare = glbp_addr_is_v4(own);
     glbp_addr_text(own, text);
-    snprintf(ret, GLBP_URL_SIZE, "http://%s%s%s:%d", bare ? "" : "[", text, bare ? "" : "]",
-             BFF_PORT);
+    snprintf(ret, GLBP_URL_SIZE, "http://%s%s%s:%" PRIu32, bare ? "" : "[", text, bare ? "" : "]",
+             port);
 }
 
 /* Sets the target of a check that is given as a path. Returns false if out of memory. */
@@ -146,7 +146,7 @@ bool glbp_ownaddr_apply(struct glbp_config *config, const struct glbp_addr *own)
     for (size_t i = 0; i < config->groups_n; i++) {
         struct glbp_group_section *group = &config->groups[i];
         if (group->url_default)
-            make_url(own, group->core.url);
+            make_url(own, group->port, group->core.url);
         for (size_t k = 0; k < group->checks_n; k++)
             if (group->checks[k].url_path != NULL &&
                 !make_target(group->core.url, &group->checks[k]))

@@ -101,7 +101,8 @@ static void add_ports(struct glbp_ports *ports, const struct glbp_group_draft *g
     if (group->ports.n > 0 && group->addresses.n == 0)
         glbp_errors_add(
             errors, path,
-            "applies only to virtual addresses: add \"addresses\", or remove the setting");
+            "applies only to virtual addresses: add \"addresses\", or remove the setting; "
+            "the port of the gateway's URL is \"port\"");
     GLBP_ASSERT(group->ports.n <= GLBP_PORTS_MAX); /* the reader rejects longer arrays */
     for (size_t i = 0; i < group->ports.n; i++) {
         uint16_t port = (uint16_t)group->ports.items[i]; /* 0: invalid, and already reported */

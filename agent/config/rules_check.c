@@ -12,7 +12,7 @@
 #define TIMEOUT_MAX_MS 60000
 #define DEFAULT_PATH   "/health"
 /* Stands for the default URL of a group, which changes with the node's address. */
-#define LONGEST_DEFAULT_URL "http://[ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff]:3000"
+#define LONGEST_DEFAULT_URL "http://[ffff:ffff:ffff:ffff:ffff:ffff:ffff:ffff]:65535"
 
 static bool given(const struct glbp_check_draft *draft, const char *key)
 {

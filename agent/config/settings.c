@@ -223,8 +223,10 @@ const struct glbp_setting glbp_settings[] = {
      .help = "name, for GET /pool/NAME: 1 to 63 of a-z 0-9 . _ -, not a number"},
     {"groups[].id", UINT(0, GLBP_GROUP_ID_MAX, 0), CORE(id),
      .help = "group ID, the same on every node"},
-    {"groups[].url", .kind = GLBP_KIND_URL, GROUP(url), SHOWN("http://NODE-ADDRESS:3000"),
+    {"groups[].url", .kind = GLBP_KIND_URL, GROUP(url), SHOWN("http://NODE-ADDRESS:PORT"),
      .help = "public URL of the gateway on this host"},
+    {"groups[].port", UINT(1, 65535, 3000), GROUP(section.port),
+     .help = "port of the default URL; not together with url"},
     {"groups[].addresses", TEXTS(GLBP_ADDRESSES_MAX), GROUP(addresses), SHOWN("none"),
      FORM(ADDRESS), .example = "\"10.0.0.100\"",
      .help = "virtual IP addresses that glbpctl forward keeps on healthy hosts: up to 8 per IP "

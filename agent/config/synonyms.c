@@ -20,7 +20,7 @@
 
 /* Settings with these names get a hint in another object only from an entry below. */
 #define GENERAL_SETTINGS                                                                           \
-    "name id url file key mode format level listen group ttl domain hosts addresses ports "        \
+    "name id url file key mode format level listen group ttl domain hosts addresses port ports "   \
     "limits tls threads enabled delay_ms max timeout_ms interval_ms method body headers verify "   \
     "server_name"
 
@@ -42,10 +42,8 @@ const struct glbp_synonym glbp_synonyms[] = {
     {BIND_WORDS, IN("http."), .advice = "write \"listen\": \"ADDRESS:8080\""},
     {BIND_WORDS, IN("dns."), .advice = "write \"listen\": \"ADDRESS:5300\""},
     {BIND_WORDS, IN("transport."), .advice = "write \"listen\": \"ADDRESS:3222\""},
-    {"port", IN(GROUP),
-     .advice = "the gateway's port is part of its URL: write \"url\": \"http://HOST:PORT\" "
-               "(\"ports\" is for virtual addresses)"},
-    {"host server upstream backend target proxy_pass target_port", IN(GROUP),
+    {"target_port", IN(GROUP), .setting = GROUP "port"},
+    {"host server upstream backend target proxy_pass", IN(GROUP),
      .advice = "name the gateway by its URL: write \"url\": \"http://HOST:PORT\""},
     {"address ip", IN(GROUP),
      .advice = "write \"url\": \"http://HOST:3000\" for the gateway's own address, or "
@@ -53,7 +51,10 @@ const struct glbp_synonym glbp_synonyms[] = {
     {"url", IN(TOP),
      .advice = "for the gateway's URL, write \"groups\": [ { \"url\": ... } ]; the agent's own is "
                "http.url"},
-    {"port listen host bind server", IN(TOP),
+    {"port", IN(TOP),
+     .advice = "for the gateway, write \"groups\": [ { \"port\": PORT } ]; for the agent, "
+               "\"http\": { \"listen\": PORT }"},
+    {"listen host bind server", IN(TOP),
      .advice = "for the gateway, write \"groups\": [ { \"url\": \"http://HOST:PORT\" } ]; for the "
                "agent, \"http\": { \"listen\": PORT }"},
     {"addresses", IN(TOP), .anywhere = "vip vips virtual_ip virtual_ipaddress virtual_address",

@@ -173,6 +173,7 @@ static const struct {
     const char *url, *target;
 } derived[] = {
     {"{}", "http://10.1.2.3:3000", "http://10.1.2.3:3000/health"},
+    {"{\"port\":8008}", "http://10.1.2.3:8008", "http://10.1.2.3:8008/health"},
     {"{\"checks\":[{\"url\":\"http://b/x\"}]}", "http://10.1.2.3:3000", "http://b/x"},
     {"{\"url\":\"http://a/app/\"}", "http://a/app/", "http://a/app/health"},
     {"{\"url\":\"http://a\",\"checks\":[{\"file\":\"/f\"}]}", "http://a", "/f"},
@@ -214,6 +215,16 @@ START_TEST(reload_keeps_node_address)
 }
 END_TEST
 
+START_TEST(reload_applies_a_new_port)
+{
+    struct glbp_config *config = reloaded("{" AT_9 ",\"groups\":[{\"port\":8008}]}",
+                                          "{" AT_9 ",\"groups\":[{\"port\":65535}]}");
+    ck_assert_str_eq(config->groups[0].core.url, "http://127.0.0.9:65535");
+    ck_assert_str_eq(config->groups[0].checks[0].target, "http://127.0.0.9:65535/health");
+    glbp_config_unref(config);
+}
+END_TEST
+
 /* The default check's URL may exceed GLBP_URL_MAX. */
 START_TEST(the_longest_url_has_a_default_check)
 {
@@ -242,6 +253,7 @@ TCase *config_reload(void)
     tcase_add_loop_test(tcase, new_node_address_changes_only_defaults, 0,
                         sizeof(derived) / sizeof(*derived));
     tcase_add_test(tcase, reload_keeps_node_address);
+    tcase_add_test(tcase, reload_applies_a_new_port);
     tcase_add_test(tcase, the_longest_url_has_a_default_check);
     return tcase;
 }
