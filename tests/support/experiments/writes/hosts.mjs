@@ -1,10 +1,11 @@
 // Hosts on which nginx serves a shop over HTTP/2, in front of a BFF that records what it applies.
 import assert from 'node:assert/strict';
-import { readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { join } from 'node:path';
+import { cpSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { dirname, join } from 'node:path';
 import { fileURLToPath } from 'node:url';
-import { GLBPCTL, Host, withCapabilities } from '../../addresses/host.mjs';
+import { Host, withCapabilities } from '../../addresses/host.mjs';
 import { KeepalivedHost } from '../../addresses/keepalived.mjs';
+import { sleep } from '../../cluster/sh.mjs';
 import { nginxTempPaths, writeNginxFiles } from '../../nginx.mjs';
 import { eventually } from '../../wait.mjs';
 import { backupsRecipe } from './recipes.mjs';
@@ -28,13 +29,17 @@ process.on('exit', () => nginxGroups.forEach(killNginx));
 /** Adds nginx and the BFF to a class of hosts. `nginxLines` has what a setup adds to each block of the site. */
 const withShop = (Base) => class extends Base {
   nginxLines = { http: '', server: '', location: 'proxy_set_header Host $host;' };
+  /** The folder with another release's nginx files. */
+  nginxFiles;
 
   writeNginxConfig() {
     const { dir, site, nginxLines } = this;
     const api = site.options.backups ? backupsRecipe() : { http: '', location: 'proxy_pass http://127.0.0.1:3000;' };
-    writeNginxFiles(dir);
+    if (this.nginxFiles) cpSync(this.nginxFiles, dir, { recursive: true });
+    else writeNginxFiles(dir);
     writeFileSync(join(dir, 'nginx.conf'), `
       daemon off; user root; pid ${this.pidFile};
+      error_log stderr notice;
       events { worker_connections 4096; }
       http {
         ${nginxTempPaths(dir)}
@@ -49,6 +54,7 @@ const withShop = (Base) => class extends Base {
           ssl_certificate ${site.dir}/tls.crt;
           ssl_certificate_key ${site.dir}/tls.key;
           location / { root ${site.dir}/page; }
+          location = /host { access_log off; return 200 ${this.name}; }
           location /api/ {
             ${api.location}
             ${nginxLines.location}
@@ -89,8 +95,40 @@ const withShop = (Base) => class extends Base {
 
   /** The BFF finishes its requests before it exits. */
   async restartBff() {
-    await this.restart('app');
+    assert.equal(await this.stop('app'), 0);
+    await this.startBff();
+  }
+
+  async startBff() {
+    this.start('app');
     await eventually(() => this.get(3000, '/health'));
+  }
+
+  /** Stops these services for a while, and with nginx its workers. */
+  async pause(services, ms) {
+    const pids = services.map((service) => (service === 'nginx' ? -1 : 1) * this.processes[service].pid);
+    for (const pid of pids) process.kill(pid, 'SIGSTOP');
+    await sleep(ms);
+    for (const pid of pids) process.kill(pid, 'SIGCONT');
+  }
+
+  /** While `body` runs, nginx's master acts on the first request to reload only after `ms`. Its workers serve as usual. */
+  async withSlowReloads(ms, body) {
+    const master = this.processes.nginx;
+    const hasSighup = () => /^ShdPnd:.*[13579bdf]$/m.test(readFileSync(`/proc/${master.pid}/status`, 'utf8'));
+    let ended = false;
+    master.kill('SIGSTOP');
+    const running = body().finally(() => { ended = true; });
+    await Promise.all([running, (async () => {
+      while (!ended && !hasSighup()) await sleep(50);
+      if (!ended) await sleep(ms);
+      master.kill('SIGCONT');
+    })()]);
+  }
+
+  /** How often nginx has begun to reload, at anyone's request. */
+  reloads() {
+    return this.log('nginx').match(/: reconfiguring$/gm)?.length ?? 0;
   }
 };
 
@@ -140,9 +178,17 @@ class GlbpdShop extends withShop(Host) {
     super.configure({ http, groups: [{ name: 'web', ...own, ...this.site.options.group, ...group }] });
   }
 
+  get glbpctl() {
+    return [join(dirname(this.glbpd), 'glbpctl'), '-s', this.control];
+  }
+
+  ctl(...args) {
+    return this.net.run(...this.glbpctl, ...args);
+  }
+
   command(service) {
     if (service !== 'handover') return super.command(service);
-    return [...withCapabilities('kill'), GLBPCTL, '-s', this.control, 'handover', '--pid-file', this.pidFile];
+    return [...withCapabilities('kill'), ...this.glbpctl, 'handover', '--pid-file', this.pidFile];
   }
 
   async assertSettled() {
@@ -152,8 +198,12 @@ class GlbpdShop extends withShop(Host) {
     await super.assertSettled();
   }
 
-  async deploy() {
+  async drain() {
     await this.ctl('drain', 'all', '--wait');
+  }
+
+  async deploy() {
+    await this.drain();
     await this.restartBff();
     await this.ctl('undrain', 'all', '--wait');
   }

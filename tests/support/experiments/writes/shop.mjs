@@ -11,33 +11,50 @@ import { eventually, until } from '../../wait.mjs';
 import { SHOP } from './hosts.mjs';
 
 const TAB = fileURLToPath(new URL('tab.mjs', import.meta.url));
+const CROWD = fileURLToPath(new URL('keep-alive.mjs', import.meta.url));
 const PAGE = fileURLToPath(new URL('page.js', import.meta.url));
 /** Longer than nginx's timeout and the longest grace period together. */
 const LONGEST_WAIT_MS = 150_000;
 /** Many sites start at once, each with a browser, and their checks time out until the machine is calm again. */
 export const BOOT_MS = 90_000;
+export const CROWD_SIZE = 60;
+/** The default of a check's interval_ms. */
+const CHECK_INTERVAL_MS = 1000;
 
-/** Starts the services of all hosts. Returns the path of their certificate. */
-export function startHosts(site) {
+/** Starts the services of all hosts, but for those in `later`. Returns the path of their certificate. */
+export function startHosts(site, later = []) {
   const { cert } = makeCertificate(join(site.dir, 'tls'), '*.example.com');
-  for (const host of site.hosts) host.start(...host.services);
+  for (const host of site.hosts) host.start(...host.services.filter((service) => !later.includes(service)));
+  return cert;
+}
+
+/** A check that passes from its first run keeps the phase at which its agent started. */
+async function startOutOfStep(site) {
+  const later = ['forwarder', 'agent', 'handover'];
+  const cert = startHosts(site, later);
+  await Promise.all(site.hosts.map((host) => eventually(() => host.get(8008, '/health'), BOOT_MS)));
+  for (const host of site.hosts) {
+    host.start(...host.services.filter((service) => later.includes(service)));
+    await sleep(CHECK_INTERVAL_MS / site.hosts.length);
+  }
   return cert;
 }
 
 export class Shop {
   /** The host that served the page before the fault. */
   host;
+  #crowd;
 
   constructor(site) {
     this.site = site;
     this.usesClient = Boolean(site.hosts[0].domain);
   }
 
-  async start() {
+  async start({ outOfStep } = {}) {
     const { site } = this;
     await build({ entryPoints: [PAGE], bundle: true, format: 'esm', outdir: join(site.dir, 'page') });
     writeFileSync(join(site.dir, 'page/index.html'), '<!doctype html><script type="module" src="/page.js"></script>\n');
-    const cert = startHosts(site);
+    const cert = outOfStep ? await startOutOfStep(site) : startHosts(site);
 
     const names = this.usesClient
       ? [`${SHOP}=10.0.0.1`, ...site.hosts.map(({ domain, number }) => `${domain}=10.0.0.${number}`)]
@@ -77,6 +94,18 @@ export class Shop {
     }
   }
 
+  /** Arranges that the page's host neither leads nor holds the address, so that two runs differ less. */
+  async openPageAtBystander() {
+    const busy = [await this.site.leader(), await this.holder()];
+    await this.openPageAt([this.host, ...this.site.hosts].find((host) => !busy.includes(host)));
+  }
+
+  /** Waits until that share of the interval has passed since the last run of the main check on the page's host. */
+  async untilCheckPhase(share) {
+    const [{ checks: [{ age_ms: ageMs }] }] = (await this.host.status()).groups;
+    await sleep(((1 + share) * CHECK_INTERVAL_MS - ageMs % CHECK_INTERVAL_MS) % CHECK_INTERVAL_MS);
+  }
+
   /** Arranges the slowest case for a power cut: the page's host is also the leader, and holds any address. */
   async concentrate() {
     const { site } = this;
@@ -86,6 +115,25 @@ export class Shop {
     await this.host.ctl('reload');
     await until('the host leads', async () => await site.leader() === this.host);
     await site.settled();
+  }
+
+  async startCrowd() {
+    const { network, addresses, dir, hosts } = this.site;
+    const argv = network.client.argv(process.execPath, CROWD, addresses[0], CROWD_SIZE / hosts.length, ...hosts.map(({ name }) => name));
+    this.#crowd = new Talker(argv, { log: join(dir, 'crowd.log') });
+    await this.#crowd.ask({});
+  }
+
+  async crowdShares() {
+    const { clients } = await this.#crowd.ask({});
+    return {
+      moved: clients.filter(({ first, last }) => first !== last).length,
+      largestShare: Math.max(...this.site.hosts.map(({ name }) => clients.filter(({ last }) => last === name).length)),
+    };
+  }
+
+  async stop() {
+    await this.#crowd?.end();
   }
 
   /** Stops ordering, and resolves with all requests once each has ended. `applied` counts a request's entries in the journal. */
