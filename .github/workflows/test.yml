@@ -20,13 +20,12 @@ jobs:
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: tests/run all
+      - run: .ci/run all --allowed-skips .github/allowed-skips.txt
   # The job above has no container engine, and skips this suite.
   compose:
     runs-on: ubuntu-latest
     timeout-minutes: 30
     steps:
       - uses: actions/checkout@v5
-      # Without an engine, the suite would be skipped and the job would pass.
-      - run: docker info && docker compose version
-      - run: tests/run compose
+      # This job allows no skip, so it fails without an engine.
+      - run: tests/run compose --allowed-skips /dev/null

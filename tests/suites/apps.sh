@@ -10,6 +10,6 @@ prepare() {
 }
 
 run() {
-    ! is_selected tests/system/frameworks/run || echo "# skipped: Nuxt, Next and workerd are large: run tests/system/frameworks/run"
+    ! is_selected tests/system/frameworks/run || echo "# skipped: Nuxt, Next and workerd are large: run tests/run long/frameworks"
     tests/system/apps/run --installed
 }

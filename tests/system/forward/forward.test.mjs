@@ -24,7 +24,7 @@ const cases = [...faults, ...grace, ...health, ...operations, ...deploys, ...con
 
 const isSelected = (name) => [name, 'tests/system/forward/forward.test.mjs'].some((text) => text.includes(TEST_ONLY));
 const omitted = cases.filter(({ name, slow }) => slow && !GLBP_SLOW && isSelected(name));
-if (omitted.length) console.log(`# skipped: ${omitted.length} of ${cases.length} cases are slow: run tests/system/forward/run --slow`);
+if (omitted.length) console.log(`# skipped: ${omitted.length} of ${cases.length} cases are slow: run tests/run long/forward`);
 
 describe('virtual addresses', { concurrency: Number(GLBP_JOBS) }, () => {
   for (const { name, slow, run, ...options } of cases) {

@@ -9,16 +9,17 @@ import { join } from 'node:path';
  * @param {Record<string, string>} files maps names in tests/suites to their contents
  * @param {string[]} args
  * @param {Record<string, string>} env
+ * @param {string} script tests/run or .ci/run
  * @returns {import('node:child_process').SpawnSyncReturns<string> & { total: string }}
  */
-export function run(files, args = ['all'], env = {}) {
+export function run(files, args = ['all'], env = {}, script = 'tests/run') {
   const dir = mkdtempSync(join(tmpdir(), 'glt-'));
   try {
-    for (const path of ['tests/run', 'tests/support/runner', 'deploy/lib/help.sh', 'deploy/lib/packages.sh'])
+    for (const path of ['.ci', 'tests/run', 'tests/support/runner', 'deploy/lib/help.sh', 'deploy/lib/packages.sh'])
       cpSync(path, join(dir, path), { recursive: true });
-    mkdirSync(join(dir, 'tests/suites'));
+    mkdirSync(join(dir, 'tests/suites/long'), { recursive: true });
     for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, 'tests/suites', name), text);
-    const result = spawnSync(join(dir, 'tests/run'), args,
+    const result = spawnSync(join(dir, script), args,
       { encoding: 'utf8', env: { PATH: process.env.PATH, ...env }, stdio: ['pipe', 'pipe', 'pipe', 'pipe'] });
     return { ...result, total: result.stdout.trimEnd().split('\n').at(-1) };
   } finally {

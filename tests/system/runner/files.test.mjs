@@ -9,7 +9,7 @@ const expand = (patterns) =>
   execFileSync('bash', ['-O', 'globstar', '-O', 'nullglob', '-c', `printf '%s\\n' ${patterns}`], { encoding: 'utf8' }).trim().split('\n');
 
 test('each test file of tests/system is named by a suite, or by the run script of its folder', () => {
-  const scripts = expand('tests/suites/*.sh tests/system/*/run').map((path) => readFileSync(path, 'utf8').replaceAll(/^ *#.*/gm, ''));
+  const scripts = expand('tests/suites/**/*.sh tests/system/*/run').map((path) => readFileSync(path, 'utf8').replaceAll(/^ *#.*/gm, ''));
   const named = expand(scripts.join('\n').match(/tests\/system\/[\w/{},*-]+\.test\.mjs/g).join(' '));
   const files = expand('tests/system/**/*.test.mjs').filter((path) => !path.includes('/node_modules/'));
   assert.ok(files.includes('tests/system/runner/files.test.mjs'));

@@ -90,6 +90,16 @@ test('the left and right lanes overlap, after the serial one', () => {
   assert.equal(total, '3 passed, 0 failed, 0 skipped');
 });
 
+test('"long" runs the suites of tests/suites/long, and "all" the others', () => {
+  const files = { 'a.sh': 'run() { check a true; }', 'long/a.sh': 'run() { check one false; }', 'long/b.sh': 'run() { check two true; }' };
+  assert.equal(run(files).total, '1 passed, 0 failed, 0 skipped');
+  assert.equal(run(files, ['long/b']).total, '1 passed, 0 failed, 0 skipped');
+  const { status, stdout, total } = run(files, ['long']);
+  assert.deepEqual([status, total], [1, '1 passed, 1 failed, 0 skipped']);
+  assert.match(stdout, /^long\/a +0 passed +1 failed.*\nlong\/b +1 passed +0 failed/m);
+  assert.match(stdout, /^failed: long\/a: one$/m);
+});
+
 test('a simulator campaign counts as one test', () => {
   const campaign = (failures) => `echo "2000 seeds, 9 datagrams delivered, ${failures} failures"`;
   assert.equal(run({ 'sim.sh': `run() { ${campaign(0)}; ${campaign(7)}; }` }).total, '1 passed, 1 failed, 0 skipped');
