@@ -89,9 +89,9 @@ clean() {
     umount -l "$dir" && rmdir "$dir"
 }
 
-# Fails if this machine cannot run systemd in a container.
+# Fails unless all hosts boot.
 boot_hosts() {
-    local host
+    local host status=0
     unshare --net sleep infinity &
     switch=$!
     while [ "/proc/$switch/ns/net" -ef /proc/self/ns/net ]; do sleep 0.01; done
@@ -101,6 +101,27 @@ boot_hosts() {
         containers[host]=$!
     done
     for host in 1 2 3; do
-        until_true 120 is_settled $host && is_up $host || return 1
+        until_true 120 is_settled $host && is_up $host && continue
+        status=1
+        echo "bff-$host does not boot:" && tail -n 5 "$dir/boot$host"
     done
+    return $status
+}
+
+# After boot_hosts has failed: true if the machine is to blame. A boot that times out may be our fault, and so may
+# a root that does not boot where the machine's own files do.
+machine_cannot_boot() {
+    local container
+    for container in "${containers[@]}"; do
+        ! kill -0 "$container" 2>/dev/null || return 1
+    done
+    [ "$base" = / ] || own_files_cannot_boot
+}
+own_files_cannot_boot() {
+    local base=/ dir containers=() switch='' status
+    dir=$(mktemp -d) && mount -t tmpfs tmpfs "$dir" || return 1
+    install_tools && ! boot_hosts && machine_cannot_boot
+    status=$?
+    clean
+    return $status
 }
