@@ -48,12 +48,14 @@ async function runOnce(options, run, t) {
 }
 
 /** ms within SLACK times the bar; prints the measured value. In the first attempt of retryIfSlow(),
- *  a miss is only recorded, so that the assertions after it still run. */
+ *  a miss is only recorded, so that the assertions after it still run. Returns false then: an
+ *  assertion that holds only in time can be left to the second attempt, in which a miss throws. */
 export function within(t, what, ms, bar) {
   t.diagnostic(`${what}: ${Math.round(ms)} ms (bar ${Math.round(bar)} ms)`);
   assert.ok(Number.isFinite(ms), `${what}: never happened`);
-  if (ms <= bar * SLACK) return;
+  if (ms <= bar * SLACK) return true;
   const miss = `${what}: ${Math.round(ms)} ms, over ${SLACK} x ${Math.round(bar)} ms`;
   assert.ok(missedLimits.has(t), miss);
   missedLimits.get(t).push(miss);
+  return false;
 }

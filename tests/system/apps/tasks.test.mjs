@@ -69,7 +69,9 @@ for (const [way, path, expected] of [['object', '/api/whoami', 'TypeError'], ['u
   });
 }
 
-test('downloads: an attachment and a blob keep the app open, and a plain link leaves it', { skip: ENGINE !== 'chromium' }, async (t) => {
+test('downloads: an attachment and a blob keep the app open, and a plain link leaves it', {
+  skip: ENGINE !== 'chromium' && "the test knows only Chromium's folder for downloads",
+}, async (t) => {
   const crash = crashOnce('/files/blob');
   const shop = await open(t, {
     script: "export * from './download.js'",

@@ -3,7 +3,7 @@
 import assert from 'node:assert/strict';
 import { rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { clusterTest, SLACK, within } from '../../support/cluster/testing.mjs';
 import { converged, weighs, wrongs } from '../../support/cluster/predicates.mjs';
 import { isBuilt, roll, startPage } from '../../support/experiments/rolls.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
@@ -209,13 +209,14 @@ clusterTest('three hosts rolled: no request of a page fails', { n: 3, spare: 2,
   patch: ({ groups: [group] }) => { group.refresh_ms = 1000; } }, async (cluster, t) => {
   assert.ok(isBuilt(), 'client/dist is missing: run npm ci && npm run build in client/');
   const pages = ['plain', 'package'].map((kind, k) => startPage(cluster, 4 + k, kind));
+  const start = now();
   await roll(cluster);
-  const busy = cluster.timeline.lateness(0) > HOLD_MS; // requests wait for seconds then
+  // After a stall of over the hold time, requests wait for seconds.
+  const isInTime = within(t, 'the longest stall of the machine', cluster.timeline.lateness(start), HOLD_MS / SLACK);
   for (const page of pages) {
     const { sent, lost, gateways } = await page.count();
     t.diagnostic(`${page.kind}: ${lost} of ${sent} failed`);
-    if (busy) t.diagnostic(`skipped: failed requests of the ${page.kind} client: the machine stalled`);
-    else assert.deepEqual(page.failures, []);
+    if (isInTime) assert.deepEqual(page.failures, []);
     assert.ok(Object.keys(gateways).length > 1, `${page.kind}: it stayed at one gateway`);
   }
 });

@@ -10,8 +10,7 @@ async function runAttempts(times, check = () => {}) {
   const t = { name: 'sample', diagnostic() {} };
   let attempts = 0;
   const error = await retryIfSlow(t, () => {
-    within(t, 'the move', times[attempts++], FAST);
-    check();
+    check(within(t, 'the move', times[attempts++], FAST));
   }).catch(({ message }) => message);
   return { attempts, error };
 }
@@ -24,4 +23,10 @@ test('a test that missed only a time limit is retried once', async () => {
 
 test('a failure after a missed time limit is not retried', async () => {
   assert.deepEqual(await runAttempts([SLOW, FAST], () => assert.fail('lost a request')), { attempts: 1, error: 'lost a request' });
+});
+
+test('no test passes without an assertion that it makes only when it is in time', async () => {
+  const check = (isInTime) => isInTime && assert.fail('an address moved');
+  assert.deepEqual(await runAttempts([SLOW, FAST], check), { attempts: 2, error: 'an address moved' });
+  assert.deepEqual(await runAttempts([SLOW, SLOW], check), { attempts: 2, error: 'the move: 1000 ms, over 3 x 10 ms' });
 });

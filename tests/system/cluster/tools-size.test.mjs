@@ -101,3 +101,6 @@ test(`every recipe follows a pool of ${HOSTS} gateways`, { timeout: 300000 }, as
   }
   assert.deepEqual(troubles, []);
 });
+
+for (const program of ['traefik', 'consul'].filter((name) => !isInstalled(name)))
+  test(`${program} follows a pool of ${HOSTS} gateways`, { skip: `${program} is not installed` });

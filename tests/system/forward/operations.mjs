@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { GLBPCTL } from '../../support/addresses/host.mjs';
 import { ipv4, ipv6 } from '../../support/addresses/site.mjs';
 import { now } from '../../support/cluster/sh.mjs';
-import { within } from '../../support/cluster/testing.mjs';
+import { SLACK, within } from '../../support/cluster/testing.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { assertBackToNormal, cleared, drainAndUndrain, gatewayIs, logged, onAll, open, warned } from './steps.mjs';
 
@@ -163,11 +163,11 @@ export const cases = [
         const [before, start] = [routerView(), now()];
         await host.restart('forwarder');
         await logged(host, /stopped.*took/s);
-        const overdue = now() - start >= 3000; // the address then has to move (rule V6)
+        // After 3 s, the address has to move (rule V6).
+        const isInTime = within(t, `the forwarder of ${host.name} restarts`, now() - start, 3000 / SLACK);
         await host.restart('agent');
         await site.settled();
-        if (overdue) t.diagnostic(`skipped: the check for moves: restarting the forwarder of ${host.name} took over 3 s`);
-        else assert.deepEqual(routerView(), before);
+        if (isInTime) assert.deepEqual(routerView(), before);
       }
       await assertBackToNormal(site);
     },
