@@ -130,6 +130,16 @@ static const struct glbp_ctl_command *require_command(const char *name)
     return command;
 }
 
+/* Runs before the options are parsed, because those of glbpd-setup would be errors. */
+static void point_to_setup(const char *word)
+{
+    if (strcmp(word, "setup") != 0 && strcmp(word, "init") != 0)
+        return;
+    fprintf(stderr, "glbpctl: no such command: %s\n", word);
+    fputs("To set up this host, run glbpd-setup as root; see glbpd-setup --help.\n", stderr);
+    exit(GLBP_CTL_USAGE);
+}
+
 /* Explains the command in "help COMMAND" or "COMMAND --help", or lists them all. */
 static int print_help(char **words, int words_n)
 {
@@ -148,6 +158,8 @@ int main(int argc, char **argv)
     arguments.socket_given = arguments.socket != NULL && arguments.socket[0] != '\0';
     if (!arguments.socket_given)
         arguments.socket = glbp_paths_default()->control;
+    if (argc > 1)
+        point_to_setup(argv[1]);
     read_options(argc, argv, &arguments, flags);
     if (arguments.help || (arguments.operands_n > 0 && strcmp(arguments.operands[0], "help") == 0))
         return print_help(arguments.operands, arguments.operands_n);

@@ -36,7 +36,7 @@ split_symbols() {
     local program symbols
     rm -rf "$work/symbols"
     mkdir "$work/symbols"
-    for program in "$bundle"/bin/*; do
+    for program in "$bundle"/bin/{glbpctl,glbpd}; do
         symbols=$work/symbols/${program##*/}.debug
         "$triplet-objcopy" --only-keep-debug "$program" "$symbols"
         "$triplet-objcopy" --strip-all --add-gnu-debuglink="$symbols" "$program"
@@ -80,7 +80,7 @@ build_bundle() {
     compile_programs
     split_symbols
     {
-        add_dependencies "$bundle"/bin/*
+        add_dependencies "$bundle"/bin/{glbpctl,glbpd}
         for soname in "$loader" "${NSS_LIBRARIES[@]}"; do
             add_library "$soname"
         done

@@ -18,6 +18,7 @@ add_custom_target(glbpd-manual ALL
     COMMAND ${CMAKE_CURRENT_SOURCE_DIR}/copy-manual system doc
     DEPENDS gateway.json.5 VERBATIM)
 
+add_subdirectory(setup)
 install(TARGETS glbpd DESTINATION ${CMAKE_INSTALL_SBINDIR})
 install(TARGETS glbpctl DESTINATION ${CMAKE_INSTALL_BINDIR})
 install(FILES ${CMAKE_CURRENT_BINARY_DIR}/glbpd.service

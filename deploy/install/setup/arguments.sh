@@ -1,0 +1,80 @@
+# shellcheck shell=sh disable=SC2034  # the other parts read the variables
+# Part of glbpd-setup: reads the command line into variables that are named like the options.
+
+OCTET='(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])'
+IPV4="($OCTET\\.){3}$OCTET"
+NAME='[A-Za-z0-9][A-Za-z0-9._-]*'
+PORT='([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])'
+HEALTH_URL="http://(127\\.0\\.0\\.1|localhost):$PORT/[A-Za-z0-9._/-]*"
+
+site='' hosts='' address='' unit='' key='' health='' port='' only_check=false
+
+# matches TEXT PATTERN: as a whole, even if the text has several lines.
+matches() {
+    printf %s "$1" | grep -Eqzx -- "$2"
+}
+
+# expect OPTION VALUE PATTERN DESCRIPTION
+expect() {
+    matches "$2" "$3" || problem "$1 needs $4${2:+, not \"$2\"}"
+}
+
+set_option() {
+    case $1 in
+    --site) site=$2 ;;
+    --hosts) hosts=$2 ;;
+    --address) address=$2 ;;
+    --unit) unit=${2%.service} ;;
+    --key) key=$2 ;;
+    --health) health=$2 ;;
+    --port) port=$2 ;;
+    *) die "unknown argument '$1'; see glbpd-setup --help" ;;
+    esac
+}
+
+# The values are written into nginx's and the agent's files, so they may have no character that is special there.
+validate_options() {
+    expect --site "$site" "https?://$NAME(:$PORT)?/?" "a URL without a path, such as https://shop.example.com"
+    expect --hosts "$hosts" "$NAME(,$NAME)*" "a list of names or IPv4 addresses, such as 10.0.0.1,10.0.0.2"
+    expect --address "$address" "$IPV4|none" "an unused IPv4 address such as 10.0.0.101, or none in a cloud"
+    expect --unit "$unit" '[A-Za-z0-9][A-Za-z0-9._@-]*' "the name of the BFF's systemd unit, or none"
+    [ -z "$health" ] || expect --health "$health" "$HEALTH_URL" "a URL on this host, such as http://127.0.0.1:3000/health"
+    [ -z "$port" ] || expect --port "$port" "$PORT" "a number from 1 to 65535"
+    [ "$key" != - ] || [ ! -t 0 ] || problem "--key - reads standard input: add <FILE to the command"
+}
+
+# Sets scheme, authority, site_name, site_port, and site_ports, which the virtual address serves.
+split_site() {
+    site=${site%/}
+    scheme=${site%%:*}
+    authority=${site#*//}
+    case $scheme:$authority in
+    https:*:443 | http:*:80) authority=${authority%:*} ;;
+    esac
+    site_name=${authority%:*}
+    case $scheme:$authority in
+    *:*:*) site_port=${authority#*:} site_ports=${authority#*:} ;;
+    https:*) site_port=443 site_ports='80, 443' ;;
+    *) site_port=80 site_ports=80 ;;
+    esac
+}
+
+read_arguments() {
+    [ $# -gt 0 ] || die "--site, --hosts, --address, --unit and --key are needed; see glbpd-setup --help"
+    while [ $# -gt 0 ]; do
+        case $1 in
+        -h | --help) sed -n '2,/^set /s/^# \{0,1\}//p' "$0" && exit ;;
+        --check) only_check=true ;;
+        --*=*) set_option "${1%%=*}" "${1#*=}" ;;
+        *)
+            set_option "$1" "${2:-}"
+            case ${2:-} in '' | --*) die "$1 needs a value; see glbpd-setup --help" ;; esac
+            shift
+            ;;
+        esac
+        shift
+    done
+    validate_options
+    stop_at_problems
+    split_site
+}

@@ -1,0 +1,120 @@
+# shellcheck shell=sh disable=SC2154  # the other parts set the variables
+# Part of glbpd-setup: checks the other hosts and the virtual address. It changes nothing.
+# A host cannot see its own firewall, so each host tests those of the others.
+
+CERTIFICATE_EXPIRED=10 # OpenSSL's verdict
+CURL_BAD_CERTIFICATE=60
+
+others='' # the addresses of the other hosts, each after a space
+link=''   # the interface that leads to them
+
+# site_at IP: prints the front page's status there, or 000, and the verdict on the certificate, which is 0 if it is trusted.
+site_at() {
+    get --insecure --write-out '%{http_code} %{ssl_verify_result}' --connect-to "::$1:" "$site/" || true
+}
+
+# check_certificate HOST IP VERDICT: a private CA passes, and doctor checks its certificates later.
+check_certificate() {
+    [ "$scheme" = https ] || return 0
+    if [ "$3" = $CERTIFICATE_EXPIRED ]; then
+        problem "the certificate of $1 has expired: renew it, and reload nginx there"
+    elif [ "$3" = 0 ]; then
+        get --connect-to "::$2:" "$site/" || [ $? != $CURL_BAD_CERTIFICATE ] ||
+            problem "the certificate of $1 does not cover $site_name: install the site's certificate there, or correct --site"
+    fi
+}
+
+# serves_health_route IP: glbpd-health.conf returns 404 for every other path, whatever the state of the BFF.
+serves_health_route() {
+    [ "$(status_of "http://$1:$port/")" = 404 ]
+}
+
+# check_health_port HOST IP: a host that is not set up yet refuses the connection.
+check_health_port() {
+    case $(status_of --verbose "http://$2:$port/" 2>"$work/error") in
+    404) ;;
+    000) grep -Eq 'refused|Connected to|Established' "$work/error" ||
+        problem "$1 does not respond on TCP port $port: open it and UDP port 3222 to the other hosts in its firewall" ;;
+    *) problem "another service has TCP port $port on $1: choose a free port, and pass it as --port on all hosts" ;;
+    esac
+}
+
+# check_other_host HOST IP
+check_other_host() {
+    theirs=$(site_at "$2")
+    if [ "${theirs% *}" = 000 ]; then
+        problem "$1 does not serve $site to this host: check its address, its nginx, and port $site_port in its firewall"
+        return
+    fi
+    before=$problems
+    check_certificate "$1" "$2" "${theirs#* }"
+    if $comparable && [ "${theirs% *}" != "${ours% *}" ]; then
+        problem "$site/ returns ${theirs% *} on $1, but ${ours% *} on this host: all hosts must serve the same site"
+    elif $comparable && [ "$problems" = "$before" ] && [ "$theirs" != "$ours" ]; then
+        problem "only one of the certificates of $1 and this host is trusted: install the same certificate and chain on both"
+    fi
+    ! uses_health_port || check_health_port "$1" "$2"
+}
+
+# check_own_site IP: asks at the address that the others use, since a site may treat 127.0.0.1 differently.
+check_own_site() {
+    ours=$(site_at "$1")
+    before=$problems
+    if [ "${ours% *}" = 000 ]; then
+        problem "this host does not serve $site at $1: check --site, and nginx's server block for it"
+    else
+        check_certificate "this host" "$1" "${ours#* }"
+    fi
+    if [ "$problems" = "$before" ]; then comparable=true; else comparable=false; fi
+}
+
+# route_field ROUTE NAME: prints the word after NAME in a line of "ip route".
+route_field() {
+    echo "$1" | sed -n "s/.* $2 \\([^ ]*\\).*/\\1/p"
+}
+
+check_hosts() {
+    unreachable=false
+    for host in $(echo "$hosts" | tr , ' '); do
+        ip=$(getent ahostsv4 "$host" | awk '{ print $1; exit }')
+        if [ -z "$ip" ]; then
+            problem "$host does not resolve to an IPv4 address: write its address in --hosts"
+            unreachable=true
+        elif [ "$ip" = "$address" ]; then
+            problem "$address is the address of a host: --address needs an unused one"
+        elif ! route=$(ip -o route get "$ip" 2>/dev/null); then
+            problem "this host has no route to $host: correct --hosts"
+            unreachable=true
+        elif [ "${route%% *}" != local ] && ! echo "$others" | grep -Fqw "$ip"; then
+            if [ -z "$others" ]; then
+                link=$(route_field "$route" dev)
+                check_own_site "$(route_field "$route" src)"
+            fi
+            others="$others $ip"
+            check_other_host "$host" "$ip"
+        fi
+    done
+    [ -n "$others" ] || $unreachable || problem "--hosts names no other host: a cluster needs at least two"
+}
+
+# A connection attempt makes the kernel ask who has the address. If that machine serves the site, it is probably this cluster.
+# The forwarder makes sure before it takes the address.
+is_address_foreign() {
+    get --connect-timeout 0.5 "http://$address:$site_port/" || true
+    ip neighbour show "$address" | grep -q REACHABLE && [ "$(site_at "$address" | cut -d ' ' -f 1)" = 000 ]
+}
+
+check_address() {
+    if [ "$address" = none ] || is_set_up; then return; fi
+    has nft || problem "nft is missing, which a virtual address needs: install the package nftables"
+    [ -n "$link" ] || return 0
+    route=$(ip -o route get "$address" 2>/dev/null) || route=''
+    if [ "${route%% *}" = local ]; then
+        systemctl --quiet is-active glbpd-forward || problem "this host has $address already: --address needs an unused address"
+    elif [ "$(route_field "$route" dev)" != "$link" ] || [ -n "$(route_field "$route" via)" ]; then
+        problem "$address is not in the subnet of $link, which leads to the other hosts: choose an unused address there," \
+            "or list the hosts by their addresses in its subnet; in a cloud, pass --address none"
+    elif is_address_foreign; then
+        problem "another machine has $address: --address needs an unused address"
+    fi
+}

@@ -1,0 +1,79 @@
+# shellcheck shell=sh disable=SC2154  # the other parts set the variables
+# Part of glbpd-setup: checks this host's tools, ports and BFF. It changes nothing.
+
+has() {
+    [ -x "$(command -v "$1")" ]
+}
+
+# need PROGRAM PACKAGE
+need() {
+    has "$1" || problem "$1 is missing: install the package $2"
+}
+
+check_tools() {
+    has systemctl || unsupported_layout "this host has no systemd"
+    need glbpctl glbpd
+    need curl curl
+    need ip "iproute2 (or iproute)"
+    need ss "iproute2 (or iproute)"
+    need pgrep "procps (or procps-ng)"
+}
+
+check_ports() {
+    if lacks_nginx_file; then
+        owner=$(programs_on tcp "$port" | head -n 1)
+        [ -z "$owner" ] || problem "$owner has TCP port $port: choose a free port, and pass it as --port on all hosts"
+    fi
+    owner=$(programs_on udp 3222 | grep -vx glbpd | head -n 1)
+    [ -z "$owner" ] || is_configured || unsupported_layout "$owner has UDP port 3222, so the agents need another"
+}
+
+# Prints the systemd unit of the process that listens on the health route's port.
+bff_unit() {
+    bff_port=${health##*:}
+    pid=$(listeners tcp "${bff_port%%/*}" | sed -n '1s/.*pid=\([0-9]*\).*/\1/p')
+    [ -z "$pid" ] || ps -o unit:256= -p "$pid" | tr -d ' '
+}
+
+# A wrong unit would go unnoticed until a restart fails requests.
+check_unit() {
+    owner=$(bff_unit)
+    case $owner in
+    "$unit.service" | docker.service | containerd.service) ;;
+    *.service)
+        problem "the BFF runs in $owner, not in $unit.service: pass --unit ${owner%.service}"
+        return
+        ;;
+    esac
+    systemctl --quiet is-active "$unit" ||
+        problem "$unit.service is not running: pass the unit that runs the BFF as --unit, or none"
+}
+
+# ask_bff URL FILE: as nginx will. Prints the status, and saves the body.
+ask_bff() {
+    request --write-out '%{http_code}' --output "$2" -H "Host: $authority" -H "X-Forwarded-Proto: $scheme" "$1" || true
+}
+
+# A single-page app's server returns the page for any unknown path.
+is_fallback_page() {
+    grep -Eqis '<!doctype html|<html' "$work/health" && ask_bff "$health-no-such-route" "$work/other" >/dev/null &&
+        [ "$(cat "$work/health")" = "$(cat "$work/other" 2>/dev/null)" ]
+}
+
+check_bff() {
+    status=$(ask_bff "$health" "$work/health")
+    case $status in
+    2??) ! is_fallback_page || problem "$health returns the same HTML page as any other path: pass the BFF's health route as --health" ;;
+    000) problem "$health does not respond: start the BFF, or pass its health route as --health" ;;
+    *) problem "$health returns $status: pass a route that returns 200 as --health; health.md shows how to add one" ;;
+    esac
+    [ "$unit" = none ] || check_unit
+}
+
+# The forwarder spreads only TCP, so HTTP/3 connections stay with the address's holder, and break when the address moves.
+note_http3() {
+    [ "$scheme" = https ] || return 0
+    owner=$(programs_on udp "$site_port" | head -n 1)
+    [ -z "$owner" ] || note "$owner listens on UDP port $site_port, probably for HTTP/3. Turn HTTP/3 off:" \
+        "with it, browsers can send a POST twice when the host that holds the site's address is drained."
+}

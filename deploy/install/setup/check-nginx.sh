@@ -1,0 +1,83 @@
+# shellcheck shell=sh disable=SC2154  # the other parts set the variables
+# Part of glbpd-setup: checks that this host's nginx has the site's port, and that a reload is safe. It changes nothing.
+
+NGINX_PID_FILE=/run/nginx.pid
+
+# The handover reloads the nginx of that PID file, which moves users only if they are connected to it.
+check_front() {
+    master=$(cat $NGINX_PID_FILE 2>/dev/null) || master=''
+    front=$(programs_on tcp "$site_port" | head -n 1)
+    if [ -n "$front" ] && [ "$front" != nginx ]; then
+        unsupported_layout "$front has port $site_port, instead of this host's nginx"
+    elif ! has nginx; then
+        unsupported_layout "nginx is not installed on this host, or runs in a container"
+    elif [ -z "$front" ]; then
+        problem "nothing listens on port $site_port: start nginx, or correct --site"
+    elif ! listeners tcp "$site_port" | grep -q "pid=$master,"; then
+        unsupported_layout "the nginx on port $site_port is not the one in $NGINX_PID_FILE; it may run in a container"
+    else
+        return 0
+    fi
+    return 1
+}
+
+# The agent's check connects to 127.0.0.1, and users connect to the virtual address.
+check_listen_address() {
+    listeners tcp "$site_port" | grep -Eq " (0\.0\.0\.0|\*):$site_port " ||
+        problem "nginx listens on port $site_port of some addresses only: remove the address from its \"listen\" lines, and restart it"
+}
+
+loaded_files() {
+    sed -n 's/^# configuration file \(.*\):$/\1/p' "$work/nginx"
+}
+
+# Prints the arguments of all include directives, as absolute paths.
+included_patterns() {
+    base=$(dirname "$(loaded_files | head -n 1)")
+    sed 's/#.*//' "$work/nginx" | tr -d "\"'" | grep -Eo '(^|[;{[:space:]])include\s+[^; ]+' |
+        awk -v base="$base" '{ print ($NF ~ /^\//) ? $NF : base "/" $NF }'
+}
+
+includes_nginx_file() {
+    included_patterns | while read -r pattern; do
+        # shellcheck disable=SC2254  # it is a pattern
+        case $NGINX_FILE in $pattern) echo "$pattern" ;; esac
+    done | grep -q .
+}
+
+# Prints when nginx last read its files, in seconds since 1970: a reload starts new workers.
+# The kernel counts in hundredths of a second, so the result is rounded up by two of them.
+loaded_at() {
+    started=$(sed 's/.*) //' "/proc/$(pgrep --newest --parent "$master")/stat" | cut -d ' ' -f 20)
+    read -r uptime _ </proc/uptime
+    echo "$started $(getconf CLK_TCK) $uptime $(date +%s.%N)" | awk '{ printf "%.2f", $4 - $3 + $1 / $2 + 0.02 }'
+}
+
+# Prints the files that were edited since then, and the directories in which one was added or removed.
+pending_edits() {
+    since=$(loaded_at)
+    {
+        loaded_files
+        included_patterns | sed -n 's#/[^/]*\*[^/]*$##p'
+    } | sort -u | while read -r path; do
+        case $path in
+        "$NGINX_FILE") continue ;;
+        "${NGINX_FILE%/*}") if [ -e "$NGINX_FILE" ] || [ -e "$NGINX_FILE.new" ]; then continue; fi ;; # an interrupted run
+        esac
+        find -L "$path" -maxdepth 0 -newerct "@$since" 2>/dev/null || true
+    done
+}
+
+check_nginx() {
+    check_front || return 0
+    check_listen_address
+    if ! nginx -T >"$work/nginx" 2>"$work/error"; then
+        problem "nginx -t fails, so nginx cannot be reloaded; correct this first: $(grep -m 1 -v '\[warn\]' "$work/error")"
+        return
+    fi
+    ! uses_health_port || includes_nginx_file ||
+        problem "nginx would not read $NGINX_FILE: add \"include ${NGINX_FILE%/*}/glbpd*.conf;\" to its http block, and reload it"
+    edits=$(pending_edits | paste -s -d ' ')
+    [ -z "$edits" ] ||
+        problem "nginx has not loaded your changes to $edits, and a reload would apply them: review them, and reload nginx yourself"
+}

@@ -1,0 +1,125 @@
+# shellcheck shell=sh disable=SC2154  # the other parts set the variables
+# Part of glbpd-setup: the steps that change the host. Each skips what is done, so a run completes an interrupted one.
+
+# Prints the units that run beside the agent. The forwarder is the last, because it brings users.
+units() {
+    echo glbpd-handover
+    [ "$unit" = none ] || echo "glbpd-drain@$unit"
+    [ "$address" = none ] || echo glbpd-forward
+}
+
+# Version 0.10.0 had users add this to the BFF's unit.
+has_drop_in() {
+    [ "$unit" != none ] && systemctl cat "$unit" 2>/dev/null | grep -q '^ExecStartPost=.*glbpctl undrain'
+}
+
+# The last step enables all units at once. So if only some are enabled, the operator has chosen that.
+is_set_up() {
+    is_configured || return 1
+    for name in $(units); do
+        ! systemctl --quiet is-enabled "$name" 2>/dev/null || return 0
+    done
+    has_drop_in
+}
+
+note_stopped_units() {
+    echo "This host is set up already."
+    for name in glbpd $(units); do
+        systemctl --quiet is-active "$name" || note "$name is not running. To use it, run: systemctl enable --now $name"
+    done
+    ! has_drop_in || note "a drop-in of $unit.service runs glbpctl undrain, which can delay the restart of a crashed BFF by a minute." \
+        "Replace it with glbpd-drain@$unit, as CHANGELOG.md describes for 0.11.0."
+}
+
+reload_nginx() {
+    nginx -s reload 2>"$work/error" || die "nginx was not reloaded: $(cat "$work/error")"
+}
+
+serve_health_route() {
+    if [ ! -e "$NGINX_FILE" ]; then
+        on_failure "nginx -s reload; within 5 eval '! serves_health_route 127.0.0.1'"
+        create "$NGINX_FILE" root 644 print_nginx_file
+    fi
+    nginx -t 2>"$work/error" || die "nginx refuses $NGINX_FILE: $(grep -m 1 -v '\[warn\]' "$work/error"). Follow \"By hand\" in setup.md"
+    [ -n "$(listeners tcp "$port")" ] || reload_nginx
+    within 10 get --fail "http://127.0.0.1:$port/health" ||
+        die "nginx does not serve the BFF's health route on port $port; see its error log." \
+            "With SELinux, run: semanage port -a -t http_port_t -p tcp $port"
+}
+
+start_agent() {
+    [ -e "$KEY" ] || [ -z "$key" ] || create "$KEY" glbpd 400 cat "$work/key"
+    if ! is_configured; then
+        if systemctl --quiet is-active glbpd; then # a reboot has started it with the sample
+            on_failure "systemctl start glbpd"
+            systemctl stop glbpd
+        fi
+        create "$CONFIG" root 644 print_config
+    fi
+    start glbpd
+}
+
+# hears IP
+hears() {
+    glbpctl members 2>/dev/null | grep -F " $1:" | grep -Eq ' (directly|by others) '
+}
+
+# is_heard_or_absent IP: the setup may be running there too, and be undone meanwhile.
+is_heard_or_absent() {
+    hears "$1" || ! serves_health_route "$1"
+}
+
+# A host that cannot hear the cluster must not answer for its address.
+await_cluster() {
+    for ip in $others; do
+        uses_health_port || within 3 hears "$ip" || true
+        within 15 is_heard_or_absent "$ip" && continue
+        glbpctl doctor >&2 || true
+        die "$ip is set up, but its agent is not heard. Check that glbpd runs there, that UDP port 3222 is open on both hosts," \
+            "and that --key and --site are the same. If that host's $CONFIG was written by hand, copy it here first"
+    done
+}
+
+start_units() {
+    [ "$address" = none ] || systemctl --quiet is-active glbpd-forward || on_failure "glbpctl forward --cleanup"
+    for name in $(units); do
+        start "$name"
+    done
+    keep_changes # the host may have users now, and undoing would reset their connections
+    # shellcheck disable=SC2046  # a list
+    systemctl --quiet enable glbpd $(units)
+}
+
+# The forwarders need a few seconds to test the path between them.
+doctor_passes() {
+    glbpctl doctor >"$work/doctor" 2>&1 && ! grep -q 'is untested' "$work/doctor"
+}
+
+print_next_steps() {
+    if [ "$address" = none ]; then
+        echo "Next, give the site a floating IP or DNS records, as entry.md describes."
+    else
+        echo "Test the address from a user's machine, then point $site_name at $address:"
+        echo "  curl -fsS --fail-early -m 5 -o /dev/null --http1.1 -H 'Connection: close' --connect-to ::$address: '$site/?[1-30]'"
+    fi
+}
+
+conclude() {
+    case $unit in
+    none | pm2*) echo "Deploy with: glbpctl drain all --wait && YOUR_RESTART && glbpctl undrain all --wait" ;;
+    esac
+    remaining=''
+    for ip in $others; do
+        hears "$ip" || serves_health_route "$ip" || remaining="$remaining $ip"
+    done
+    if [ -n "$remaining" ]; then
+        echo "This host is ready. Run the same command on:$remaining"
+        return
+    fi
+    within 15 doctor_passes || glbpctl doctor >"$work/doctor" 2>&1 || {
+        cat "$work/doctor"
+        die "this host is set up, but doctor finds a problem"
+    }
+    cat "$work/doctor"
+    print_next_steps
+}
