@@ -1,4 +1,4 @@
-# Each step and prerequisite of the setup omitted or spoiled, on hosts in namespaces; and healthy clusters as controls.
+# glbpd-setup on hosts in namespaces: its checks, second runs, mistakes after it, and healthy clusters as controls.
 lane=left
 root=yes
 builds=(release)

@@ -1,166 +1,131 @@
-// Omits or spoils each step and each prerequisite of docs/setup.md, on one host and on all. No mistake may be silent.
-import assert from 'node:assert/strict';
+// What goes wrong after glbpd-setup has run, on one host or on all: doctor must notice it. healthy.test.mjs has the controls.
 import { describe } from 'node:test';
-import { eventually } from '../../support/wait.mjs';
-import { blocksOf, pasteAndSucceed } from '../recipes/first-page.mjs';
-import { check, doctorPrints, trial } from './trial.mjs';
+import { doctorPrints, fails, firewall, inConfig, inSiteFile, RELOAD, setUp, setUpAtOnce, STOP_NGINX, trial, useCertificate } from './trial.mjs';
 
 const ONE = [3];
+const TWO = [2, 3];
+const ALL = [1, 2, 3];
 
-const firewall = (match) => `nft 'table inet firewall { chain input { type filter hook input priority 0; iifname eth0 ${match} drop; }; }'`;
-const inSiteFile = (script) => `sed -i '${script}' /etc/nginx/conf.d/shop.conf`;
-const useCertificate = (name) => `cp /run/logs/${name}.pem /etc/nginx/site.pem`;
+const HEALTH_FILE = '/etc/nginx/conf.d/glbpd-health.conf';
+const reconfigure = (script) => `${inConfig(script)}; systemctl restart glbpd`;
+const listenOn = (address) => `${STOP_NGINX}; ${inSiteFile(`s/listen 443/listen ${address}:443/`)}; nginx`;
+const replaceCertificate = (name) => `${useCertificate(name)}; ${RELOAD}`;
+const inHealthFile = (script) => `sed -i '${script}' ${HEALTH_FILE}; ${RELOAD}`;
+const DROP_ADDRESSES = `systemctl disable --now glbpd-forward glbpd-handover; ${reconfigure('s/"addresses.*//')}`;
 
-// ---- What must happen. Each function returns the judge of a trial. ----
+// ---- What must happen. Each function returns a judge of the hosts. ----
 
-/** That step fails where it is typed. */
-const stepFails = (step, pattern) => (site, failure) => {
-  assert.equal(failure?.step, step, failure?.output);
-  assert.match(failure.output, pattern);
-};
-
-/** The steps pass, and `judge` applies. */
-const afterSteps = (judge) => (site, failure) => {
-  assert.equal(failure, null, failure?.output);
-  return judge(site);
-};
-
-const doctorSays = (...patterns) => afterSteps(({ hosts }) => doctorPrints(hosts[0], 1, ...patterns));
+const doctorSays = (...patterns) => (hosts) => doctorPrints(hosts[0], 1, ...patterns);
 
 /** Whichever hosts are the leader and the standby. */
-const everyDoctorSays = (...patterns) => afterSteps((site) => site.each((host) => doctorPrints(host, 1, ...patterns)));
+const everyDoctorSays = (...patterns) => (hosts) => Promise.all(hosts.map((host) => doctorPrints(host, 1, ...patterns)));
 
 /** doctor on bff-1 names bff-3, where doctor prints the pattern. */
-const doctorRefers = (pattern) => afterSteps(({ hosts }) => Promise.all([
+const doctorRefers = (pattern) => (hosts) => Promise.all([
   doctorPrints(hosts[0], 1, /bff-3.*run glbpctl doctor on that host/), doctorPrints(hosts[2], 1, pattern),
-]));
+]);
 
 /** For what may be intended, or is no fault. */
-const doctorNotes = (pattern) => afterSteps(({ hosts }) => doctorPrints(hosts[0], 0, pattern));
-
-/** doctor cannot know, but the request of step 5 fails. */
-const requestFails = (pattern) => afterSteps(async (site) => {
-  const { code, output } = await check(site);
-  assert.equal(code, 1, output);
-  assert.match(output, pattern);
-});
-
-/** Step 4 fails too, and advises to run doctor, if another forwarder has taken the address by then. */
-const clusterIsSplit = (pattern) => (site, failure) => {
-  if (failure) stepFails(4, /in use by another cluster .* run glbpctl doctor if that host should be in this pool/)(site, failure);
-  return doctorPrints(site.hosts[0], 1, pattern);
-};
-
-/** Step 3 has installed nothing, and works with another port, also when it is repeated. */
-async function portIsTaken(site, failure) {
-  stepFails(3, /Port 8008 is taken on bff-\d\. Replace 8008 in glbpd-health\.conf, in gateway\.json/)(site, failure);
-  await site.each((host) => host.root.run('test ! -e /etc/nginx/conf.d/glbpd-health.conf'));
-  const install = blocksOf(3).at(-1).replaceAll('8008', '8009');
-  await pasteAndSucceed(site, `sed -i s/8008/8009/ glbpd-health.conf gateway.json\n${install}${install}`);
-  await eventually(() => site.hosts[0].untilWeights([100, 100, 100]));
-  await doctorPrints(site.hosts[0], 0);
-}
+const doctorNotes = (pattern) => (hosts) => doctorPrints(hosts[0], 0, pattern);
 
 const NO_HEALTH_FILE = /connection refused\): nothing listens on port 8008, which nginx opens for the setup's glbpd-health\.conf/;
 const NOT_ON_LOOPBACK = /127\.0\.0\.1:443 .* nothing listens on port 443 of that address; .* listen on all addresses/;
-const UNRESOLVED = /the name bff-2 in transport\.peers does not resolve: add it to DNS/;
-const UNKNOWN_NAME = /the URL of web-3 is http:\/\/web-3:8008, but that name does not resolve here: add it to DNS/;
+const UNRESOLVED = /the name bff-9 in transport\.peers does not resolve: add it to DNS/;
+const UNKNOWN_NAME = /the URL of bff-3 is http:\/\/web-3:8008, but that name does not resolve here: add it to DNS/;
 const NO_BFF = /is down \(502.*start the gateway; if it runs/;
 const NO_ROUTE = /is down \(404.*no such path/;
 const GETS_PAGE = /gets an HTML page, so it may pass while the gateway is down/;
 const PORT_8080 = /127\.0\.0\.1:8080: Address already in use; .* choose another port/;
 const OTHER_NAME = /gets a certificate that does not cover shop\.example\.com: install/;
-const closed = (node) => new RegExp(`cannot reach ${node} at http://${node}:8008, .*: open TCP port 8008 between the hosts`);
+const closed = (number) => new RegExp(`cannot reach bff-${number} at http://10.0.0.${number}:8008, .*: open TCP port 8008 between the hosts`);
 const noForwarder = (node) => new RegExp(`${node} runs no forwarder, .*: run systemctl enable --now glbpd-forward there`);
 
-/** Each applies to bff-3, and then to all hosts: [name, variation, judge for one, judge for all]. */
+async function takePort8080(host) {
+  await host.root.run('systemctl stop glbpd');
+  await host.startGateway(8080);
+  await host.root.run('systemctl start glbpd');
+}
+
+/** [name, script or function of a host, then pairs of hosts and judge]. The mistake spreads: each pair adds hosts to those before. */
 const MISTAKES = [
-  // ---- The prerequisites ----
-  ['the name of a host does not resolve', { before: "sed -i '/^10.0.0.2 /d' /etc/hosts" },
-    doctorRefers(UNRESOLVED), doctorSays(UNRESOLVED)],
-  ['the host name is not the one that the others know', { before: 'hostname web-$(hostname | tr -dc 0-9)' },
-    doctorSays(UNKNOWN_NAME), doctorSays(UNKNOWN_NAME)],
-  ['UDP port 3222 is closed', { before: firewall('udp dport 3222') }, clusterIsSplit(/10\.0\.0\.3 cannot join, .*: let its firewall accept UDP port 3222/), clusterIsSplit(/allow UDP/)],
-  ['TCP port 8008 is closed', { before: firewall('tcp dport 8008') },
-    everyDoctorSays(closed('bff-3')), everyDoctorSays(closed('bff-1'), closed('bff-2'), closed('bff-3'))],
-  ['TCP port 443 is closed', { before: firewall('tcp dport 443') }, requestFails(/curl: \(28\)/), requestFails(/curl: \(28\)/)],
-  ["nginx listens only on the host's address", { before: (host) => host.root.run(inSiteFile(`s/listen 443/listen 10.0.0.${host.number}:443/`)) },
-    doctorRefers(NOT_ON_LOOPBACK), doctorSays(NOT_ON_LOOPBACK)],
-  ['nginx listens only on loopback', { before: inSiteFile('s/listen 443/listen 127.0.0.1:443/') },
-    doctorSays(/bff-3 refuses connections to 10\.0\.0\.101 port 443.* on the wildcard address/), requestFails(/curl: \(7\)/)],
-  ['the certificate has expired', { before: useCertificate('expired') },
-    doctorSays(/the certificate of bff-3 has expired, so it gets no new traffic: on that host, renew it/),
-    doctorSays(/certificate for shop\.example\.com expired on 2020-04-01.*renew it/)],
-  ['the certificate is for another name', { before: useCertificate('other-name') }, doctorRefers(OTHER_NAME), doctorSays(OTHER_NAME)],
-  ['the BFF does not run', { before: (host) => host.stopGateway() }, doctorRefers(NO_BFF), doctorSays(NO_BFF)],
+  // ---- The network ----
+  ['UDP port 3222 is closed, and the agent restarts', `systemctl stop glbpd; ${firewall('udp dport 3222')}; systemctl start glbpd`,
+    [ONE, doctorSays(/the agent of bff-3 has shut down.*; if the agent runs again, open UDP port 3222/)], [ALL, doctorSays(/allow UDP/)]],
+  ['TCP port 8008 is closed', firewall('tcp dport 8008'),
+    [ONE, everyDoctorSays(closed(3))], [ALL, everyDoctorSays(closed(1), closed(2), closed(3))]],
+  ['TCP port 8008 is closed on bff-1', firewall('tcp dport 8008'), [[1], everyDoctorSays(closed(1))]],
 
-  // ---- Steps 1 and 2 ----
-  ['step 1 is omitted', { omit: [1] }, stepFails(2, /\/etc\/glbpd\/key.*No such file/), stepFails(2, /\/etc\/glbpd.*No such file/)],
-  ['step 2 is omitted', { omit: [2] }, stepFails(3, /\/etc\/glbpd\/key/), stepFails(3, /\/etc\/glbpd\/key/)],
-  ['a key is generated instead of copied', { typo: 's|^install .*/dev/stdin|glbpctl genkey|' },
-    clusterIsSplit(/10\.0\.0\.3 .*key 1 is not the same there and here: copy/), clusterIsSplit(/key 1 is not the same there and here: copy/)],
+  // ---- nginx and the BFF ----
+  ["nginx listens only on the host's address", (host) => host.root.run(listenOn(`10.0.0.${host.number}`)),
+    [ONE, doctorRefers(NOT_ON_LOOPBACK)], [ALL, doctorSays(NOT_ON_LOOPBACK)]],
+  ['nginx listens only on loopback', listenOn('127.0.0.1'),
+    [ONE, doctorSays(/bff-3 refuses connections to 10\.0\.0\.101 port 443.* on the wildcard address/)]],
+  ['the certificate has expired', replaceCertificate('expired'),
+    [ONE, doctorSays(/the certificate of bff-3 has expired, so it gets no new traffic: on that host, renew it/)],
+    [ALL, doctorSays(/certificate for shop\.example\.com expired on 2020-04-01.*renew it/)]],
+  ['the certificate is for another name', replaceCertificate('other-name'), [ONE, doctorRefers(OTHER_NAME)], [ALL, doctorSays(OTHER_NAME)]],
+  ['the BFF does not run', (host) => host.stopGateway(), [ONE, doctorRefers(NO_BFF)], [ALL, doctorSays(NO_BFF)]],
+  ['the health file is deleted', `rm ${HEALTH_FILE}; ${RELOAD}`, [ONE, doctorRefers(NO_HEALTH_FILE)], [ALL, doctorSays(NO_HEALTH_FILE)]],
+  ['the health file names a route that the BFF lacks', inHealthFile('s|3000/health|3000/healthz|'),
+    [ONE, doctorRefers(NO_ROUTE)], [ALL, doctorSays(NO_ROUTE)]],
+  ["the health file leads to the site's page", inHealthFile('s|3000/health|80/health|'), [ONE, doctorRefers(GETS_PAGE)], [ALL, doctorSays(GETS_PAGE)]],
 
-  // ---- Step 3 ----
-  ['step 3 is omitted', { omit: [3] }, doctorRefers(NO_HEALTH_FILE), stepFails(4, /gateway\.json: No such file/)],
-  ['nginx does not include conf.d', { before: "sed -i 's|conf.d/[*]|conf.d/shop|' /etc/nginx/nginx.conf" },
-    doctorRefers(NO_HEALTH_FILE), doctorSays(NO_HEALTH_FILE)],
-  ['the health file names a route that the BFF lacks', { typo: 's|3000/health|3000/healthz|' }, doctorRefers(NO_ROUTE), doctorSays(NO_ROUTE)],
-  ["the health file leads to the site's page", { typo: 's|3000/health|80/health|' }, doctorRefers(GETS_PAGE), doctorSays(GETS_PAGE)],
-  ['another service has port 8008, and serves /health', { before: (host) => host.startGateway(8008) }, portIsTaken, portIsTaken],
-  ['another service has port 8080', { before: (host) => host.startGateway(8080) }, doctorRefers(PORT_8080), doctorSays(PORT_8080)],
+  // ---- The agent ----
+  ['a name in transport.peers does not resolve', reconfigure('s/"peers": \\[/& "bff-9",/'), [ONE, doctorRefers(UNRESOLVED)], [ALL, doctorSays(UNRESOLVED)]],
+  ['the URL has a name that the others do not know', reconfigure('s|"port": 8008|"url": "http://web-3:8008"|'), [ONE, doctorSays(UNKNOWN_NAME)]],
+  ['the key is replaced', 'openssl rand -hex 32 >/etc/glbpd/key; systemctl restart glbpd',
+    [ONE, doctorSays(/10\.0\.0\.3 .*key 1 is not the same there and here: copy/)]],
+  ['another service takes port 8080', takePort8080, [ONE, doctorRefers(PORT_8080)], [ALL, doctorSays(PORT_8080)]],
 
-  // ---- Step 4 ----
-  ['step 4 is omitted', { omit: [4] },
-    doctorNotes(/note: web: the virtual addresses send no connections to bff-3\. .* enable --now glbpd-forward/), requestFails(/curl: \(7\)/)],
-  ['the forwarder is not enabled', { typo: 's/ glbpd-forward//' },
-    doctorSays(noForwarder('bff-3')), doctorSays(/no forwarder is running .*: run systemctl enable --now glbpd-forward/, noForwarder('bff-2'))],
-  ['the handover is not enabled', { typo: 's/ glbpd-handover//' },
-    doctorNotes(/note: web: glbpd-handover does not run on bff-3\. .* enable --now glbpd-handover/),
-    doctorNotes(/note: web: glbpd-handover does not run on bff-1, bff-2, bff-3\./)],
-  ['nftables could not be installed', { before: 'mount --bind /dev/null /usr/sbin/nft' }, stepFails(4, /nft/), stepFails(4, /nft/)],
-  ['the address is outside the subnet', { typo: 's/10.0.0.101/10.0.1.101/' }, stepFails(4, /10\.0\.1\.101/), stepFails(4, /10\.0\.1\.101/)],
-  ['another machine has the address', { typo: 's/10.0.0.101/10.0.0.254/' }, stepFails(4, /in use by another machine/), stepFails(4, /in use by another machine/)],
+  // ---- The address ----
+  ['the forwarder is disabled', 'systemctl disable --now glbpd-forward; systemctl restart glbpd',
+    [ONE, doctorSays(noForwarder('bff-3'))], [TWO, doctorSays(noForwarder('bff-2'), noForwarder('bff-3'))],
+    [ALL, doctorSays(/no forwarder is running .*: run systemctl enable --now glbpd-forward/, noForwarder('bff-2'))]],
+  ['the handover is disabled', 'systemctl disable --now glbpd-handover',
+    [ONE, doctorNotes(/note: web: glbpd-handover does not run on bff-3\. .* enable --now glbpd-handover/)],
+    [ALL, doctorNotes(/note: web: glbpd-handover does not run on bff-1, bff-2, bff-3\./)]],
+  ['the address is removed', DROP_ADDRESSES,
+    [ONE, doctorNotes(/note: web: the virtual addresses send no connections to bff-3\. .* enable --now glbpd-forward/)],
+    [TWO, everyDoctorSays(/only bff-1 serves its virtual addresses, so they cannot fail over: on bff-\d, bff-\d, set the same groups\[\]\.addresses/)]],
 ];
 
-/** In place of step 4, bff-1 runs `glbpctl apply --all`, with a file as the entry. */
-const WITH_DNS_RECORDS = {
-  omit: [4],
-  typo: 's/"name": "web",/& "labels": { "ip": "${HOSTNAME}" },/',
-  async after({ root, number }) {
-    if (number !== 1) return;
-    await root.save('#!/bin/sh\nif [ $1 = get ]; then cat /run/records; else shift; echo "$@" >/run/records; fi\n', '/usr/local/bin/records');
-    await root.run('chmod +x /usr/local/bin/records; echo bff-1 >/run/records');
-    root.start('runner', 'exec glbpctl apply web --all ip /usr/local/bin/records');
-  },
-};
+describe('a mistake after the setup is not silent', { concurrency: 5 }, () => {
+  for (const [name, action, ...stages] of MISTAKES) {
+    trial(name, {}, async (hosts, site) => {
+      await setUpAtOnce(site);
+      await doctorPrints(hosts[0], 0, /the relay path through 3 hosts works/);
+      let affected = [];
+      for (const [numbers, judge] of stages) {
+        const added = hosts.filter(({ number }) => numbers.includes(number) && !affected.includes(number));
+        await Promise.all(added.map((host) => typeof action === 'string' ? host.root.run(action) : action(host)));
+        await judge(hosts);
+        affected = numbers;
+      }
+    });
+  }
 
-/** [name, variation, judge] */
-const SINGLE_MISTAKES = [
-  // Its forwarder would never report that it is ready, so step 4 would fail, but only at systemd's time limit.
-  ['one host has the name of another', { on: ONE, before: 'hostname bff-2', omit: [4] }, afterSteps(async ({ hosts }) => {
+  trial('the last host gets another address', {}, async ([bff1, bff2, bff3]) => {
+    await setUp([bff1, bff2]);
+    await fails(bff3, { address: '10.0.0.102' }, /different list of addresses; use the same list/, /this host is set up, but doctor finds a problem/);
+    await doctorPrints(bff1, 1, /bff-3 has a different list of addresses; use the same list/);
+  });
+
+  trial('a clone has the name of its original', { options: { address: 'none' } }, async (hosts, site) => {
+    await setUpAtOnce(site);
+    await hosts[2].root.run('systemctl stop glbpd; hostname bff-2; systemctl start glbpd');
     const referral = /peer 10\.0\.0\.(\d) .*run glbpctl doctor there/;
     const [, number] = referral.exec(await doctorPrints(hosts[0], 1, referral));
     await doctorPrints(hosts[number - 1], 1, /duplicate node name bff-2, .* new host name/);
-  })],
-  ['two of three hosts never enable the forwarder', { on: [2, 3], typo: 's/ glbpd-forward//' }, doctorSays(noForwarder('bff-2'), noForwarder('bff-3'))],
-  ['two of three hosts omit step 4', { on: [2, 3], omit: [4] },
-    everyDoctorSays(/only bff-1 serves its virtual addresses, so they cannot fail over: on bff-\d, bff-\d, set the same groups\[\]\.addresses/)],
-  ['one host omits steps 3 and 4', { on: ONE, omit: [3, 4] }, doctorSays(/peer 10\.0\.0\.3 port 3222 has (not|never) responded.*run glbpd there/)],
-  ['one host has another address', { on: ONE, typo: 's/10.0.0.101/10.0.0.102/' }, doctorSays(/bff-3 has a different list of addresses; use the same list/)],
-  ['TCP port 8008 is closed on bff-1', { on: [1], before: firewall('tcp dport 8008') }, everyDoctorSays(closed('bff-1'))],
-  ['UDP port 3222 is closed on a host whose agent then restarts',
-    { on: ONE, after: `until [ "$(glbpctl pool | grep -cw active)" = 3 ]; do sleep 0.1; done; systemctl stop glbpd; ${firewall('udp dport 3222')}; systemctl start glbpd` },
-    doctorSays(/the agent of bff-3 has shut down.*; if the agent runs again, open UDP port 3222/)],
-  ['the handover is not enabled beside DNS records', WITH_DNS_RECORDS, doctorNotes(/note: web: glbpd-handover does not run on bff-1, bff-2, bff-3\./)],
-  ['the site has a server block on port 8008', { on: ONE, before: inSiteFile('s/listen 80;/& listen 8008;/') }, portIsTaken],
-  ['ss is missing, so the port cannot be checked', { on: ONE, typo: 's/^ss /no-ss /' }, stepFails(3, /no-ss: command not found/)],
-  ['nginx is not running', { on: ONE, typo: 's/^nginx -s reload/nginx -s stop; while [ -e \\/run\\/nginx.pid ]; do sleep 0.1; done; &/' }, stepFails(3, /nginx\.pid/)],
-];
+  });
 
-describe('a mistake in the setup is not silent', { concurrency: 5 }, () => {
-  for (const mistake of SINGLE_MISTAKES) trial(...mistake);
-  for (const [name, variation, one, all] of MISTAKES) {
-    trial(`${name}, on one host`, { ...variation, on: ONE }, one);
-    trial(`${name}, on all hosts`, variation, all);
-  }
+  // bff-1 runs `glbpctl apply --all`, with a file as the entry.
+  trial('the handover is disabled beside DNS records', { options: { address: 'none' } }, async ([host], site) => {
+    await setUpAtOnce(site);
+    await site.each(({ root }) => root.run(`systemctl disable --now glbpd-handover
+      ${inConfig('s/"name": "web",/& "labels": { "ip": "${HOSTNAME}" },/')}; glbpctl reload`));
+    await host.root.save('#!/bin/sh\nif [ $1 = get ]; then cat /run/records; else shift; echo "$@" >/run/records; fi\n', '/usr/local/bin/records');
+    await host.root.run('chmod +x /usr/local/bin/records; echo bff-1 >/run/records');
+    host.root.start('runner', 'exec glbpctl apply web --all ip /usr/local/bin/records');
+    await doctorPrints(host, 0, /note: web: glbpd-handover does not run on bff-1, bff-2, bff-3\./);
+  });
 });

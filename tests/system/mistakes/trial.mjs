@@ -1,74 +1,114 @@
-// One attempt at docs/setup.md, with a mistake or in an unusual environment.
+// One attempt at glbpd-setup, with a mistake or in an unusual environment.
 import assert from 'node:assert/strict';
+import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { eventually } from '../../support/wait.mjs';
-import { blocksOf, bootHosts, installFiles, paste, untilSettled } from '../recipes/first-page.mjs';
+import { bootHosts, installFiles, untilSettled } from '../recipes/first-page.mjs';
 import { Site } from '../recipes/site.mjs';
 
-const HOST_LIST = /(?<=for host in )[^;]*/g;
+/** What the command may change: files, and enabled and running units. */
+const STATE = `find /etc/glbpd /etc/nginx /etc/default /etc/systemd -type f -exec sha256sum {} + | sort -k 2
+  for unit in glbpd glbpd-{forward,handover,drain@bff}; do
+    if systemctl is-active $unit; then echo $unit; fi
+  done`;
+const PROCESSES = 'cat /run/glbpd*.pid 2>/dev/null || true; pgrep --newest --parent "$(cat /run/nginx.pid)" 2>/dev/null || true';
 
-/** The script of a step, without the hosts that leave it out. */
-function scriptOf(step, hosts) {
-  const script = blocksOf(step).join('');
-  return script.replaceAll(HOST_LIST, (list) => list.split(' ').filter((name) => hosts.some((host) => host.name === name)).join(' '));
+/** Why a trial of that release cannot run. */
+export const lacks = (release) => spawnSync('git', ['cat-file', '-e', release]).status !== 0 && `${release} is not in this checkout's history`;
+
+export const firewall = (match) =>
+  `nft 'table inet firewall { chain input { type filter hook input priority 0; iifname eth0 ${match} drop; }; }'`;
+export const inSiteFile = (script) => `sed -i '${script}' /etc/nginx/conf.d/shop.conf`;
+export const inConfig = (script) => `sed -i '${script}' /etc/glbpd/gateway.json`;
+export const useCertificate = (name) => `cp /run/logs/${name}.pem /etc/nginx/site.pem`;
+
+export const STOP_NGINX = 'nginx -s stop; while [ -e /run/nginx.pid ]; do sleep 0.05; done';
+
+/** Returns once nginx has only workers with its new files. */
+export const RELOAD = `old=$(pgrep --parent "$(cat /run/nginx.pid)"); nginx -s reload
+  for pid in $old; do while [ -e /proc/$pid ]; do sleep 0.05; done; done`;
+
+/** The command of docs/setup.md. `options` replace its own, or the site's; null leaves one out, and true is a flag. */
+export function commandOf({ site }, options = {}) {
+  const all = {
+    site: 'https://shop.example.com', hosts: site.hosts.map(({ number }) => `10.0.0.${number}`).join(), address: '10.0.0.101',
+    unit: 'bff', key: '-', ...site.options, ...options,
+  };
+  const words = Object.entries(all).filter(([, value]) => value !== null).map(([name, value]) => value === true ? `--${name}` : `--${name} '${value}'`);
+  return `glbpd-setup ${words.join(' ')} </run/logs/key`;
 }
 
-/** Resolves with the first step that fails, as { step, output }, or with null. */
-async function follow(site, affected, { omit = [], edit = (script) => script }) {
-  const hostsOf = (step) => site.hosts.filter((host) => !omit.includes(step) || !affected.includes(host));
-  await Promise.all(hostsOf(1).map(installFiles));
-  for (const step of [2, 3, 4]) {
-    if (hostsOf(step).length === 0) continue;
-    const { code, output } = await paste(site, edit(scriptOf(step, hostsOf(step))));
-    if (code !== 0) return { step, output };
-  }
-  return null;
+function assertResult({ code, output }, expected, patterns) {
+  assert.equal(code, expected, output);
+  for (const pattern of patterns) assert.match(output, pattern, `no ${pattern} in:\n${output}`);
+  return output;
+}
+
+/** Runs the command, and resolves with its output. */
+export async function succeeds(host, options, ...patterns) {
+  return assertResult(await host.root.attempt(commandOf(host, options)), 0, patterns);
+}
+
+export async function fails(host, options, ...patterns) {
+  return assertResult(await host.root.attempt(commandOf(host, options)), 1, patterns);
+}
+
+/** The host's files and units are the same after the action. */
+export async function restores(host, action, state = STATE) {
+  const before = await host.root.run(state);
+  const result = await action();
+  assert.equal(await host.root.run(state), before, result);
+  return result;
+}
+
+/** Nor was a unit restarted, or nginx reloaded. */
+export const changesNothing = (host, action) => restores(host, action, `${STATE}\n${PROCESSES}`);
+
+/** The command lists exactly these problems, and changes nothing. */
+export async function refuses(host, options, ...problems) {
+  const output = await changesNothing(host, () => fails(host, options, ...problems, /^glbpd-setup: nothing was changed\n$/m));
+  assert.equal(output.match(/^problem: /gm).length, problems.length, output);
+}
+
+/** Runs the command on one host after another. Resolves with the last output. */
+export async function setUp(hosts, options) {
+  let output;
+  for (const host of hosts) output = await succeeds(host, options);
+  return output;
+}
+
+/** As Ansible or cloud-init would. */
+export const setUpAtOnce = (site) => site.each((host) => succeeds(host));
+
+/** Waits until doctor on that host exits with `code`, and has printed all these patterns. Resolves with its output. */
+export async function doctorPrints(host, code, ...patterns) {
+  await untilSettled([host]);
+  return eventually(async () => assertResult(await host.root.attempt('glbpctl doctor'), code, patterns));
 }
 
 /**
- * Follows steps 1 to 4, and calls `judge(site, failure)`. The variation may have:
+ * Calls `story(hosts, site)` with hosts that have glbpd installed, and run nginx and a BFF. The variation may have:
  *   hosts      how many there are, 3 by default
- *   on         the numbers of the hosts that it affects, all by default
- *   before     a script that runs on those hosts before nginx starts, or a function of the host
- *   omit       the steps that those hosts miss
- *   typo       a sed script for the commands and files that those hosts receive
- *   edit       a function that changes the text of each step
- *   after      like `before`, but after step 4
+ *   before     a script that runs on each before nginx starts, or a function of the host
+ *   options    the options that differ from those of docs/setup.md
  *   skip       why the trial cannot run
  */
-export function trial(name, variation, judge) {
-  test(name, { timeout: 180_000, skip: variation.skip }, async (t) => {
-    const site = new Site();
+export function trial(name, { hosts: count = 3, before = ':', options, skip }, story) {
+  test(name, { timeout: 300_000, skip }, async (t) => {
+    const site = Object.assign(new Site(), { options });
     t.after(() => site.remove());
-    const hosts = await bootHosts(site, variation.hosts ?? 3);
-    const affected = hosts.filter(({ number }) => variation.on?.includes(number) ?? true);
-    const apply = (action = ':') => Promise.all(affected.map((host) => typeof action === 'string' ? host.root.run(action) : action(host)));
-    for (const host of affected) host.typo = variation.typo;
+    const hosts = await bootHosts(site, count);
+    site.share('key', `${site.key}\n`);
     try {
-      await apply(variation.before);
-      await site.each((host) => host.root.run('nginx'));
-      const failure = await follow(site, affected, variation);
-      if (!failure) {
-        await apply(variation.after);
-        await untilSettled(hosts);
-      }
-      await judge(site, failure);
+      await site.each(async (host) => {
+        await installFiles(host);
+        await host.root.run('cat /run/logs/ca.crt >/etc/ssl/certs/ca-certificates.crt');
+        await (typeof before === 'string' ? host.root.run(before) : before(host));
+        await host.root.run('nginx');
+      });
+      await story(hosts, site);
     } catch (error) {
       throw new Error(`${error.stack}\n${site.logs()}`, { cause: error });
     }
   });
 }
-
-/** Waits until doctor on that host exits with `code`, and has printed all these patterns. Resolves with its output. */
-export function doctorPrints(host, code, ...patterns) {
-  return eventually(async () => {
-    const result = await host.root.attempt('glbpctl doctor');
-    const message = `doctor on ${host.name} exited with ${result.code}, after:\n${result.output}`;
-    assert.equal(result.code, code, message);
-    for (const pattern of patterns) assert.match(result.output, pattern, `no ${pattern}: ${message}`);
-    return result.output;
-  });
-}
-
-/** Types the first block of step 5: doctor on bff-1, and a request to the address. */
-export const check = (site) => paste(site, blocksOf(5)[0]);

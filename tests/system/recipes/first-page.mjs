@@ -40,6 +40,7 @@ async function prepare(host) {
     mount -t overlay -o lowerdir=/opt,upperdir=/run/layers/opt/upper,workdir=/run/layers/opt/work overlay /opt
     ln -s '${run('which', ['nginx']).trim()}' '${HERE}/systemctl' /usr/local/bin
     ln -s /bin/true /usr/local/bin/apt # the suite has installed the packages
+    printf '#!/bin/sh\\nexec "$@"\\n' | install /dev/stdin /usr/local/bin/sudo
     sed -i '/ ${host.name}$/s/^[0-9.]*/127.0.1.1/' /etc/hosts
     cp ${host.site.dir}/valid.pem /etc/nginx/site.pem`);
   await host.root.save(`# /etc/nginx/nginx.conf
@@ -56,6 +57,7 @@ async function prepare(host) {
       location /api/ { proxy_pass http://127.0.0.1:3000; }
     }`);
   await host.startGateway();
+  await host.root.run(`echo ${host.gateways.get(3000).pid} >/run/bff.pid`);
 }
 
 /** Boots hosts that run a BFF, and have nginx's files. */
@@ -71,7 +73,10 @@ export async function bootHosts(site, count) {
 export function installFiles(host) {
   return host.root.run(`install -d /etc/glbpd; install -d -o glbpd -m 0750 /var/lib/glbpd
     cp '${INSTALL}/gateway.json' /etc/glbpd; cp '${INSTALL}'/*.service.in /run/units
-    install -D -t ${EXAMPLES}/nginx '${INSTALL}/nginx/glbpd-health.conf'`);
+    install -D -t ${EXAMPLES}/nginx '${INSTALL}/nginx/glbpd-health.conf'
+    cd '${INSTALL}'
+    install -D -t /opt/glbpd/bin setup/glbpd-setup; ln -s /opt/glbpd/bin/glbpd-setup /usr/local/bin
+    install -D -t /opt/glbpd/share/glbpd/setup setup/*.sh gateway.json nginx/glbpd-health.conf`);
 }
 
 /**
@@ -79,7 +84,7 @@ export function installFiles(host) {
  * and with code 1 if any failed. A host's `typo`, a sed script, changes the commands and the files that it receives.
  */
 export function paste(site, script) {
-  const cases = site.hosts.map((host) => `root@${host.name}) typo=${quoted(host.typo ?? '')}
+  const cases = site.hosts.map((host) => `${host.name} | root@${host.name}) typo=${quoted(host.typo ?? '')}
     enter=(${host.net.argv(...host.root.prefix).map(quoted).join(' ')}) ;;`);
   return site.network.client.attempt('bash', '-c', `cd ${site.dir}/admin
     export CURL_CA_BUNDLE=${site.dir}/ca.crt no_proxy='*'

@@ -1,0 +1,150 @@
+// glbpd-setup lists each unmet prerequisite with its remedy, and changes nothing. healthy.test.mjs has the controls.
+import assert from 'node:assert/strict';
+import { describe } from 'node:test';
+import { eventually } from '../../support/wait.mjs';
+import { changesNothing, commandOf, firewall, inSiteFile, refuses, RELOAD, STOP_NGINX, succeeds, trial, useCertificate } from './trial.mjs';
+
+const byHand = (cause) => new RegExp(`${cause}.*follow "By hand" in setup\\.md`);
+const pending = (path) => new RegExp(`nginx has not loaded your changes to ${path}, and a reload would apply them: .*reload nginx yourself`);
+const hide = (program) => `mount --bind /dev/null "$(readlink -f "$(which ${program})")"`;
+const meetsPrerequisites = (host, options) => changesNothing(host, () => succeeds(host, { check: true, ...options }, /^The prerequisites are met\..*\n$/));
+
+/** Starts a program other than nginx, which listens on that port. */
+const listen = (protocol, port) => async ({ root }) => {
+  const code = protocol === 'tcp' ? `net.createServer((socket) => socket.end()).listen(${port})` : `dgram.createSocket('udp4').bind(${port})`;
+  root.start(`${protocol}-${port}`, `exec node -e "process.title = 'other'; ${code}"`);
+  await eventually(() => root.run(`ss -Hln --${protocol} sport = :${port} | grep .`));
+};
+
+/** [options, problem…] */
+const BAD_OPTIONS = [
+  [{ site: 'shop.example.com' }, /--site needs a URL without a path, such as https:.*, not "shop\.example\.com"/],
+  [{ site: 'https://shop.example.com/app' }, /--site needs a URL without a path/],
+  [{ site: 'https://shop.example.com\nhttps://b' }, /--site needs/],
+  [{ hosts: '10.0.0.1 10.0.0.2' }, /--hosts needs a list/],
+  [{ address: '10.0.0.101/24' }, /--address needs an unused IPv4 address such as 10\.0\.0\.101, or none/],
+  [{ address: '10.0.0.256' }, /--address needs/],
+  [{ port: '65536' }, /--port needs a number from 1 to 65535/],
+  [{ health: 'http://127.0.0.1:3000/a; deny all' }, /--health needs a URL on this host/],
+  [{ unit: '$(touch /etc/glbpd/x)' }, /--unit needs .*, not "\$\(touch \/etc\/glbpd\/x\)"/],
+  [{ site: null, address: null, unit: null }, /--site needs/, /--address needs/, /--unit needs/],
+  [{ key: null }, /--key is missing: pass a copy of another host's \/etc\/glbpd\/key, or .* openssl rand -hex 32/],
+  [{ key: '/no/key' }, /--key: .*\/no\/key.*No such file/],
+  [{ key: '/etc/hosts' }, /--key needs a file with 64 hex digits/],
+  [{ hosts: '10.0.0.1' }, /--hosts names no other host/],
+  [{ hosts: 'bff-1,bff-9' }, /bff-9 does not resolve to an IPv4 address: write its address/],
+  [{ hosts: '10.0.0.2,10.0.0.9' }, /10\.0\.0\.9 does not serve https:\/\/shop\.example\.com to this host: check its address/],
+  [{ address: '10.0.1.101' }, /10\.0\.1\.101 is not in the subnet of eth0, .* in a cloud, pass --address none/],
+  [{ address: '10.0.0.254' }, /another machine has 10\.0\.0\.254: --address needs an unused address/],
+  [{ address: '10.0.0.2' }, /10\.0\.0\.2 is the address of a host/],
+  [{ address: '10.0.0.1', hosts: '10.0.0.2' }, /this host has 10\.0\.0\.1 already/],
+  [{ unit: 'shop' }, /shop\.service is not running: pass the unit that runs the BFF/],
+  [{ health: 'http://127.0.0.1:3000/healthz' }, /\/healthz returns 404: pass a route that returns 200 as --health/],
+  [{ health: 'http://127.0.0.1:80/health' }, /returns the same HTML page as any other path/],
+  [{ port: '3000' }, /has TCP port 3000: choose a free port/],
+  [{ site: 'https://www.example.org' }, /certificate of this host does not cover www\.example\.org/, /certificate of 10\.0\.0\.2 does not cover/],
+  [{ unit: 'shop', key: null, address: '10.0.1.101' }, /shop\.service/, /--key is missing/, /not in the subnet/],
+];
+
+/** [name, script or function for this host, problem…] */
+const ON_THIS_HOST = [
+  ['curl and ss are missing', `${hide('curl')}; ${hide('ss')}`, /curl is missing: install the package curl/, /ss is missing: install the package iproute2/],
+  ['nftables is missing', hide('nft'), /nft is missing, .*: install the package nftables/],
+  ['the BFF does not run', (host) => host.stopGateway(), /3000\/health does not respond: start the BFF/, /bff\.service is not running/],
+  ['another service has port 8008', (host) => host.startGateway(8008), /has TCP port 8008: .* pass it as --port on all hosts/],
+  ['the site has a server block on port 8008', `${inSiteFile('s/listen 80;/& listen 8008;/')}; ${RELOAD}`, /nginx has TCP port 8008/],
+  ['nginx is not running', STOP_NGINX, /nothing listens on port 443: start nginx/, /this host does not serve https:.* at 10\.0\.0\.1/],
+  ["nginx listens only on the host's address", `${STOP_NGINX}; ${inSiteFile('s/listen 443/listen 10.0.0.1:443/')}; nginx`,
+    /nginx listens on port 443 of some addresses only: remove the address from its "listen" lines/],
+  ['nginx does not include conf.d', `sed -i 's|conf.d/[*]|conf.d/shop|' /etc/nginx/nginx.conf; ${RELOAD}`,
+    /nginx would not read .*: add "include \/etc\/nginx\/conf\.d\/glbpd\*\.conf;" to its http block/],
+  ["nginx's files are invalid", 'echo nonsense\\; >/etc/nginx/conf.d/new.conf', /nginx -t fails, .*unknown directive "nonsense"/],
+
+  // ---- Layouts that it does not serve ----
+  ['there is no systemd', 'rm /usr/local/bin/systemctl; for file in $(which -a systemctl); do mount --bind /dev/null $file; done', byHand('no systemd')],
+  ['another program has UDP port 3222', listen('udp', 3222), byHand('other has UDP port 3222')],
+  ["another program has the site's port", async (host) => {
+    await host.root.run(STOP_NGINX);
+    await listen('tcp', 443)(host);
+  }, byHand("other has port 443, instead of this host's nginx"), /this host does not serve/],
+  ["nginx runs in a container on the host's network", `${STOP_NGINX}; unshare --mount sh -c 'mount -t tmpfs tmpfs /run; mkdir /run/nginx /run/logs; nginx'`,
+    byHand('the nginx on port 443 is not the one in /run/nginx\\.pid; it may run in a container')],
+  ['nginx is only in a container', hide('nginx'), byHand('nginx is not installed on this host, or runs in a container')],
+];
+
+/** [name, script or function for bff-2, problem…] */
+const ON_ANOTHER_HOST = [
+  ['its firewall drops port 443', firewall('tcp dport 443'), /10\.0\.0\.2 does not serve .* port 443 in its firewall/],
+  ['its firewall drops port 8008', firewall('tcp dport 8008'), /10\.0\.0\.2 does not respond on TCP port 8008: open it and UDP port 3222/],
+  ['its firewall rejects port 8008, as firewalld does', firewall('tcp dport 8008').replace('drop', 'reject with icmpx admin-prohibited'),
+    /10\.0\.0\.2 does not respond on TCP port 8008/],
+  ['another service has port 8008 there', `${inSiteFile('s/listen 80;/& listen 8008;/')}; ${RELOAD}`, /another service has TCP port 8008 on 10\.0\.0\.2/],
+  ['it serves another site', `${inSiteFile('s/return 200/return 403/')}; ${RELOAD}`, /returns 403 on 10\.0\.0\.2, but 200 on this host/],
+  ['its certificate has expired', `${useCertificate('expired')}; ${RELOAD}`, /the certificate of 10\.0\.0\.2 has expired: renew it/],
+  ['its certificate is for another name', `${useCertificate('other-name')}; ${RELOAD}`, /the certificate of 10\.0\.0\.2 does not cover shop\.example\.com/],
+  ['its certificate is self-signed', `openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=shop.example.com \
+    -keyout - -out - >/etc/nginx/site.pem; ${RELOAD}`, /only one of the certificates of 10\.0\.0\.2 and this host is trusted/],
+];
+
+/** [edit, the path that is named] */
+const PENDING_EDITS = [
+  [inSiteFile('s/shop</sale</'), '/etc/nginx/conf.d /etc/nginx/conf.d/shop.conf'],
+  ['echo >>/etc/nginx/nginx.conf', '/etc/nginx/nginx.conf'],
+  ['ln -s /etc/nginx/old /etc/nginx/conf.d/old.conf', '/etc/nginx/conf.d'],
+  ['rm /etc/nginx/conf.d/old.conf', '/etc/nginx/conf.d'],
+];
+
+const apply = (host, action) => typeof action === 'string' ? host.root.run(action) : action(host);
+
+describe('the command refuses, and changes nothing', { concurrency: 4 }, () => {
+  trial('wrong arguments', { hosts: 2 }, async ([host]) => {
+    await meetsPrerequisites(host);
+    for (const [options, ...problems] of BAD_OPTIONS) await refuses(host, options, ...problems);
+  });
+
+  trial('a wrong command line, another user, or another run', { hosts: 2 }, ([host]) => changesNothing(host, async () => {
+    for (const [shell, command, message] of [
+      [host.root, 'glbpd-setup', /are needed; see glbpd-setup --help/],
+      [host.root, `${commandOf(host)} --force`, /unknown argument '--force'/],
+      [host.root, 'glbpd-setup --site --hosts bff-2', /--site needs a value/],
+      [host.root, `script -qec "${commandOf(host).replace(/<.*/, '')}" /dev/null`, /--key - reads standard input: add <FILE/],
+      [host.root, `flock /run/glbpd-setup.lock ${commandOf(host)}`, /another glbpd-setup is running/],
+      [host.shell('dev'), commandOf(host).replace(/<.*/, '</dev/null'), /run this as root, for example with sudo/],
+    ]) {
+      const { code, output } = await shell.attempt(command);
+      assert.equal(code, 1, output);
+      assert.match(output, message);
+    }
+    assert.match(await host.shell('dev').run('glbpd-setup --help'), /^Sets this host up.*--check .*man glbpd-setup/s);
+    assert.match(await host.root.run(`${commandOf(host).replace('--unit ', '--unit=')} --check`), /prerequisites are met/);
+  }));
+
+  trial('an edit that nginx has not loaded', { hosts: 2, before: 'touch /etc/nginx/old' }, async ([host]) => {
+    for (const [edit, path] of PENDING_EDITS) {
+      await host.root.run(`sleep 0.2; ${edit}`); // the kernel dates a process to a few hundredths of a second
+      await refuses(host, { address: 'none' }, pending(path));
+      await host.root.run(RELOAD);
+      await meetsPrerequisites(host, { address: 'none' });
+    }
+  });
+
+  for (const [name, action, ...problems] of ON_THIS_HOST) {
+    trial(name, { hosts: 2 }, async ([host]) => {
+      await apply(host, action);
+      await refuses(host, {}, ...problems);
+    });
+  }
+
+  for (const [name, action, ...problems] of ON_ANOTHER_HOST) {
+    trial(`another host: ${name}`, { hosts: 2 }, async ([host, other]) => {
+      await apply(other, action);
+      await refuses(host, {}, ...problems);
+    });
+  }
+
+  trial('a UDP listener on the site\'s port gets a note, and is no problem', { hosts: 2 }, async ([host]) => {
+    await listen('udp', 443)(host);
+    await changesNothing(host, () => succeeds(host, { check: true }, /^note: other listens on UDP port 443, .*Turn HTTP\/3 off: .*POST twice/));
+    await meetsPrerequisites(host, { site: 'http://shop.example.com' });
+  });
+});

@@ -1,0 +1,144 @@
+// A second run of glbpd-setup changes nothing, or completes a run that failed or was killed.
+import assert from 'node:assert/strict';
+import { describe } from 'node:test';
+import { run } from '../../support/cluster/sh.mjs';
+import { pasteAndSucceed } from '../recipes/first-page.mjs';
+import {
+  changesNothing, commandOf, doctorPrints, fails, firewall, inConfig, lacks, refuses, RELOAD, restores, setUp, succeeds, trial,
+} from './trial.mjs';
+
+const RELEASE_0_10 = '7336aee9';
+const HEALTH_FILE = '/etc/nginx/conf.d/glbpd-health.conf';
+const UNDONE = /^glbpd-setup: the changes of this run were undone\n$/m;
+const NOT_HEARD = /10\.0\.0\.1 is set up, but its agent is not heard\. .*UDP port 3222 .* --key and --site are the same/;
+const WORKS = /^nothing is wrong$/m;
+
+const repeats = (host, options, ...patterns) => changesNothing(host, () => succeeds(host, options, /^This host is set up already/, ...patterns));
+
+async function isUndone(host, options, ...patterns) {
+  await restores(host, () => fails(host, options, ...patterns, UNDONE));
+  assert.equal(await host.root.run('ss -Hltn sport = :8008; nft list tables | grep glbp || true'), '');
+}
+
+/** The command gets the signal in place of its first call of the program with these arguments. */
+async function interrupt(host, signal, program, pattern) {
+  await host.root.save(`#!/bin/sh
+    case "$*" in ${pattern}) rm "$0"; kill -${signal} $(cat /run/setup.pid); exit 1 ;; esac
+    PATH=\${PATH#*:} exec ${program} "$@"`, '/run/interrupter');
+  const { code, output } = await host.root.attempt(`install -D /run/interrupter /run/trap/${program}
+    (echo $BASHPID >/run/setup.pid; PATH=/run/trap:$PATH exec ${commandOf(host)}) || exit`);
+  await host.root.run(`test ! -e /run/trap/${program}`);
+  return { code, output };
+}
+
+/** Where a run can end: [program, arguments]. Each comes after the one before. */
+const MOMENTS = [
+  ['mv', '*glbpd-health.conf'], ['nginx', '*reload'], ['mv', '*/key'], ['mv', '*gateway.json'], ['systemctl', "'start glbpd'"],
+  ['systemctl', "'start glbpd-handover'"], ['systemctl', "'start glbpd-forward'"], ['systemctl', "*' enable '*"],
+];
+
+describe('a second run', { concurrency: 4 }, () => {
+  trial('changes nothing on a host that is healthy, drained, or edited by hand', { hosts: 2 }, async (hosts) => {
+    const [host] = hosts;
+    await setUp(hosts);
+    await repeats(host, {}, WORKS);
+    await repeats(host, { key: null, hosts: 'bff-2', site: 'https://shop.example.com:443/', unit: 'bff.service' }, WORKS);
+
+    await host.root.run('glbpctl drain all --wait');
+    await repeats(host);
+    await host.root.run('glbpctl status --json | grep -Eq \'"commanded_drain": ?true\'; glbpctl undrain all --wait');
+
+    await host.stopGateway();
+    await host.startGateway(3001, '/up');
+    await host.root.run(`sed -i 's|3000/health|3001/up|' ${HEALTH_FILE}; ${RELOAD}
+      ${inConfig('s/"name": "web",/& "labels": { "rack": "a" },/')}; glbpctl reload; systemctl disable --now glbpd-handover`);
+    await repeats(host, {}, /^note: glbpd-handover is not running\. To use it, run: systemctl enable --now glbpd-handover$/m, WORKS);
+  });
+
+  trial('writes the nginx file again only if the agent still uses it', { hosts: 2 }, async (hosts, site) => {
+    const [host] = hosts;
+    await setUp(hosts);
+    await restores(host, async () => {
+      await host.root.run(`rm ${HEALTH_FILE}; ${RELOAD}`);
+      await succeeds(host, {}, /^wrote .*glbpd-health\.conf$/m, WORKS);
+    });
+    await site.each(({ root }) => root.run(`${inConfig('s/8008/3000/')}; glbpctl reload; rm ${HEALTH_FILE}; ${RELOAD}`));
+    await repeats(host, {}, WORKS);
+  });
+
+  trial('changes nothing on a host that followed the page of 0.10.0', { skip: lacks(RELEASE_0_10) }, async ([host], site) => {
+    const page = run('git', ['show', `${RELEASE_0_10}:docs/setup.md`]);
+    const steps = page.slice(page.indexOf('## 2. '), page.indexOf('## 5. ')) + page.slice(page.indexOf('## 6. '));
+    const script = [...steps.matchAll(/^```sh\n(.*?)^```/gms)].map(([, code]) => code).join('');
+    await pasteAndSucceed(site, script.replace(/! systemctl show .* &&$/m, '').replace(' && systemctl daemon-reload', ''));
+    await repeats(host, { key: '/etc/glbpd/key' }, /^note: a drop-in of bff\.service .* Replace it with glbpd-drain@bff/m, WORKS);
+  });
+
+  trial('refuses an argument that contradicts a file', { hosts: 2 }, async ([host]) => {
+    await succeeds(host);
+    const inNginxFile = (option, given, found) => new RegExp(`${option} gives ${given}, but ${HEALTH_FILE} has ${found}: correct the argument, or edit the file`);
+    await host.root.run('openssl rand -hex 32 >/run/other-key');
+    await refuses(host, { key: '/run/other-key' }, /--key differs from \/etc\/glbpd\/key: leave out --key/);
+    await refuses(host, { address: '10.0.0.10' }, /--address gives 10\.0\.0\.10, but \/etc\/glbpd\/gateway\.json does not have that address/);
+    await refuses(host, { address: 'none' }, /--address is none, but .*gateway\.json has addresses/);
+    await refuses(host, { port: '8009' }, inNginxFile('--port', 8009, 8008), /--port gives 8009, but .*gateway\.json does not use that port/);
+    await refuses(host, { health: 'http://127.0.0.1:3000/up' }, inNginxFile('--health', '.*/up', '.*/health'));
+    await refuses(host, { site: 'http://shop.example.com' }, inNginxFile('--site', 'http', 'https'));
+    await refuses(host, { site: 'http://www.example.com' }, inNginxFile('--site', 'www.example.com', 'shop.example.com'), /gives http,/);
+  });
+
+  trial('completes a run that was killed at any step', { hosts: 2 }, async ([first, host]) => {
+    await succeeds(first);
+    for (const moment of MOMENTS) {
+      const { code, output } = await interrupt(host, 'KILL', ...moment);
+      assert.equal(code, 137, output);
+    }
+    await succeeds(host, {}, WORKS);
+    await host.root.run(`for unit in glbpd glbpd-{forward,handover,drain@bff}; do systemctl is-enabled $unit; systemctl is-active $unit; done
+      test -z "$(find /etc/glbpd /etc/nginx -name '*.new')"`);
+  });
+});
+
+describe('a failure is undone, and the next run works', { concurrency: 4 }, () => {
+  trial('the key is another, so the forwarder never starts', { hosts: 2 }, async ([first, host]) => {
+    await succeeds(first);
+    await host.root.run('openssl rand -hex 32 >/run/other-key');
+    await isUndone(host, { key: '/run/other-key' }, NOT_HEARD, /key 1 is not the same there and here/);
+    await host.root.run('test ! -e /run/glbpd-forward');
+    await succeeds(host, {}, WORKS);
+  });
+
+  trial('UDP port 3222 is closed', { hosts: 2 }, async ([first, host]) => {
+    await succeeds(first);
+    await host.root.run(firewall('udp dport 3222'));
+    await isUndone(host, {}, NOT_HEARD);
+    await host.root.run('nft delete table inet firewall');
+    await succeeds(host, {}, WORKS);
+  });
+
+  trial('the host has the name of another', { hosts: 2 }, async ([first, host]) => {
+    await succeeds(first);
+    await host.root.run('hostname bff-1');
+    await isUndone(host, {}, /duplicate node name bff-1, .* new host name/);
+    await host.root.run('hostname bff-2');
+    await succeeds(host, {}, WORKS);
+  });
+
+  trial('nginx refuses the new file', { hosts: 2, before: 'echo \'limit_req_zone $uri zone=glbpd_health_rate:1m rate=1r/s;\' >/etc/nginx/conf.d/a.conf' }, async ([host]) => {
+    await isUndone(host, {}, /nginx refuses .*glbpd-health\.conf: .*already bound/);
+    await host.root.run(`rm /etc/nginx/conf.d/a.conf; ${RELOAD}`);
+    await succeeds(host);
+  });
+
+  trial('the forwarder refuses an address at which another machine serves the site', {}, async ([host, , other]) => {
+    await isUndone(host, { hosts: '10.0.0.2', address: '10.0.0.3' }, /in use by another machine/, /glbpd-forward did not start/);
+    await succeeds(host, { hosts: other.name });
+    await doctorPrints(host, 1, /peer 10\.0\.0\.3 port 3222 has (not|never) responded.*run glbpd there/);
+  });
+
+  trial('the operator interrupts it, on a host whose agent ran with the sample', { hosts: 2 }, async ([host]) => {
+    await host.root.run('systemctl start glbpd');
+    await restores(host, async () => assert.match((await interrupt(host, 'TERM', 'systemctl', "'start glbpd-forward'")).output, UNDONE));
+    await succeeds(host, {}, /^wrote \/etc\/glbpd\/gateway\.json\nstarted glbpd$/m);
+  });
+});
