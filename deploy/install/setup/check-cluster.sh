@@ -2,26 +2,25 @@
 # Part of glbpd-setup: checks the other hosts and the virtual address. It changes nothing.
 # A host cannot see its own firewall, so each host tests those of the others.
 
-CERTIFICATE_EXPIRED=10 # OpenSSL's verdict
-CURL_BAD_CERTIFICATE=60
-
 others='' # the addresses of the other hosts, each after a space
 link=''   # the interface that leads to them
 
-# site_at IP: prints the front page's status there, or 000, and the verdict on the certificate, which is 0 if it is trusted.
-site_at() {
-    get --insecure --write-out '%{http_code} %{ssl_verify_result}' --connect-to "::$1:" "$site/" || true
+# site_status IP: prints the front page's status there, or 000.
+site_status() {
+    status_of --insecure --connect-to "::$1:" "$site/"
 }
 
-# check_certificate HOST IP VERDICT: a private CA passes, and doctor checks its certificates later.
+# check_certificate HOST IP: sets `trust` to yes or no, or empties it after a problem.
+# Being untrusted is no problem by itself, because a site may have a private CA. doctor checks those certificates later.
 check_certificate() {
+    trust=''
     [ "$scheme" = https ] || return 0
-    if [ "$3" = $CERTIFICATE_EXPIRED ]; then
-        problem "the certificate of $1 has expired: renew it, and reload nginx there"
-    elif [ "$3" = 0 ]; then
-        get --connect-to "::$2:" "$site/" || [ $? != $CURL_BAD_CERTIFICATE ] ||
-            problem "the certificate of $1 does not cover $site_name: install the site's certificate there, or correct --site"
-    fi
+    case $(get --show-error --connect-to "::$2:" "$site/" 2>&1) in
+    *'has expired'*) problem "the certificate of $1 has expired: renew it, and reload nginx there" ;;
+    *'subject name'*) problem "the certificate of $1 does not cover $site_name: install the site's certificate there, or correct --site" ;;
+    'curl: (60)'* | 'curl: (77)'*) trust=no ;;
+    '') trust=yes ;;
+    esac
 }
 
 # serves_health_route IP: glbpd-health.conf returns 404 for every other path, whatever the state of the BFF.
@@ -39,33 +38,31 @@ check_health_port() {
     esac
 }
 
+# check_own_site IP: asks at the address that the others use, since a site may treat 127.0.0.1 differently.
+check_own_site() {
+    own_status=$(site_status "$1") own_trust=''
+    if [ "$own_status" = 000 ]; then
+        problem "this host does not serve $site at $1: check --site, and nginx's server block for it"
+        return
+    fi
+    check_certificate "this host" "$1"
+    own_trust=$trust
+}
+
 # check_other_host HOST IP
 check_other_host() {
-    theirs=$(site_at "$2")
-    if [ "${theirs% *}" = 000 ]; then
+    status=$(site_status "$2")
+    if [ "$status" = 000 ]; then
         problem "$1 does not serve $site to this host: check its address, its nginx, and port $site_port in its firewall"
         return
     fi
-    before=$problems
-    check_certificate "$1" "$2" "${theirs#* }"
-    if $comparable && [ "${theirs% *}" != "${ours% *}" ]; then
-        problem "$site/ returns ${theirs% *} on $1, but ${ours% *} on this host: all hosts must serve the same site"
-    elif $comparable && [ "$problems" = "$before" ] && [ "$theirs" != "$ours" ]; then
-        problem "only one of the certificates of $1 and this host is trusted: install the same certificate and chain on both"
-    fi
+    [ "$own_status" = 000 ] || [ "$status" = "$own_status" ] ||
+        problem "$site/ returns $status on $1, but $own_status on this host: all hosts must serve the same site"
+    check_certificate "$1" "$2"
+    case $trust:$own_trust in
+    yes:no | no:yes) problem "only one of the certificates of $1 and this host is trusted: install the same certificate and chain on both" ;;
+    esac
     ! uses_health_port || check_health_port "$1" "$2"
-}
-
-# check_own_site IP: asks at the address that the others use, since a site may treat 127.0.0.1 differently.
-check_own_site() {
-    ours=$(site_at "$1")
-    before=$problems
-    if [ "${ours% *}" = 000 ]; then
-        problem "this host does not serve $site at $1: check --site, and nginx's server block for it"
-    else
-        check_certificate "this host" "$1" "${ours#* }"
-    fi
-    if [ "$problems" = "$before" ]; then comparable=true; else comparable=false; fi
 }
 
 # route_field ROUTE NAME: prints the word after NAME in a line of "ip route".
@@ -74,17 +71,15 @@ route_field() {
 }
 
 check_hosts() {
-    unreachable=false
+    earlier_problems=$problems
     for host in $(echo "$hosts" | tr , ' '); do
         ip=$(getent ahostsv4 "$host" | awk '{ print $1; exit }')
         if [ -z "$ip" ]; then
             problem "$host does not resolve to an IPv4 address: write its address in --hosts"
-            unreachable=true
         elif [ "$ip" = "$address" ]; then
             problem "$address is the address of a host: --address needs an unused one"
         elif ! route=$(ip -o route get "$ip" 2>/dev/null); then
             problem "this host has no route to $host: correct --hosts"
-            unreachable=true
         elif [ "${route%% *}" != local ] && ! echo "$others" | grep -Fqw "$ip"; then
             if [ -z "$others" ]; then
                 link=$(route_field "$route" dev)
@@ -94,14 +89,14 @@ check_hosts() {
             check_other_host "$host" "$ip"
         fi
     done
-    [ -n "$others" ] || $unreachable || problem "--hosts names no other host: a cluster needs at least two"
+    [ -n "$others" ] || [ "$problems" != "$earlier_problems" ] || problem "--hosts names no other host: a cluster needs at least two"
 }
 
 # A connection attempt makes the kernel ask who has the address. If that machine serves the site, it is probably this cluster.
 # The forwarder makes sure before it takes the address.
 is_address_foreign() {
     get --connect-timeout 0.5 "http://$address:$site_port/" || true
-    ip neighbour show "$address" | grep -q REACHABLE && [ "$(site_at "$address" | cut -d ' ' -f 1)" = 000 ]
+    ip neighbour show "$address" | grep -q REACHABLE && [ "$(site_status "$address")" = 000 ]
 }
 
 check_address() {

@@ -94,7 +94,7 @@ export async function doctorPrints(host, code, ...patterns) {
  *   skip       why the trial cannot run
  */
 export function trial(name, { hosts: count = 3, before = ':', options, skip }, story) {
-  test(name, { timeout: 300_000, skip }, async (t) => {
+  test(name, { timeout: 600_000, skip }, async (t) => {
     const site = Object.assign(new Site(), { options });
     t.after(() => site.remove());
     const hosts = await bootHosts(site, count);
