@@ -31,7 +31,7 @@ bundle_removes() {
 # systemd does not search that prefix for units.
 archive_takes_any_prefix() {
     starts_if_configured /srv/unpacked/install --prefix /srv/tools/ && on 2 /srv/tools/bin/glbpctl version &&
-        bundle_upgrades /srv/unpacked/install && bundle_removes /opt/glbpd/install --remove &&
+        bundle_upgrades /srv/unpacked/install && removal_clears_drain bundle_removes /opt/glbpd/install --remove &&
         ! on 2 find /srv/tools ! -type d | grep .
 }
 # The Debian package is removed, the archive takes over its files, and then the package is purged.
@@ -75,13 +75,14 @@ check_archive() {
     check "the archive upgrades" bundle_upgrades /srv/unpacked/install
     check "the archive's runner starts" runner_starts /usr/local/share/glbpd/recipes
     check "the archive's handover starts" handover_starts
-    check "the archive's upgrade restarts the runner and the handover" \
-        upgrade_restarts_handover runner_upgrades /srv/unpacked/install
+    check "the archive's upgrade restarts the runner and the handover, and drains nothing" \
+        upgrade_keeps_drain_unit upgrade_restarts_handover runner_upgrades /srv/unpacked/install
     check "the archive's forwarder starts" bundle_forwards
     check "the archive is removed, and the host leaves the ring" leaves_ring bundle_removes /opt/glbpd/install --remove
     check "the archive's removal stops the runner" runner_is_stopped
     check "the archive's removal stops the handover" handover_is_stopped
-    check "the archive starts a configured agent, with any prefix" archive_takes_any_prefix
+    check "the archive's removal stops the drain unit, without a drain" drain_unit_is_stopped
+    check "the archive starts a configured agent, with any prefix, and clears the drain of a stopped BFF" archive_takes_any_prefix
     check "a purge of the Debian package leaves the archive enabled, and never without its key" archive_survives_purge
 }
 
@@ -98,14 +99,16 @@ check_rpm() {
     check "a rebuilt RPM is an upgrade" bundle_upgrades "${upgrade[@]}"
     check "the RPM's runner starts" runner_starts /usr/share/glbpd/recipes
     check "the RPM's handover starts" handover_starts
-    check "the RPM's upgrade restarts the runner and the handover" \
-        upgrade_restarts_handover runner_upgrades rpm --reinstall --nodeps /srv/new.rpm
+    check "the RPM's upgrade restarts the runner and the handover, and drains nothing" \
+        upgrade_keeps_drain_unit upgrade_restarts_handover runner_upgrades rpm --reinstall --nodeps /srv/new.rpm
     check "the RPM's forwarder starts" bundle_forwards
     check "the RPM is removed, and the host leaves the ring" leaves_ring bundle_removes rpm --erase glbpd
     check "the RPM's removal stops the runner" runner_is_stopped
     check "the RPM's removal stops the handover" handover_is_stopped
+    check "the RPM's removal stops the drain unit, without a drain" drain_unit_is_stopped
     check "the RPM names a preloaded library that breaks it" names_preloaded_library "${install[@]}"
     on 2 rpm --erase glbpd >/dev/null 2>&1
     on 2 mv /etc/glbpd/gateway.json{.rpmsave,}
     check "the RPM starts an agent that is already configured" starts_if_configured "${install[@]}"
+    check "the RPM's removal clears the drain of a stopped BFF" removal_clears_drain on 2 rpm --erase glbpd
 }
