@@ -44,7 +44,8 @@ static void note_state(struct service *service)
         [GLBP_NGINX_READY] = "ready to reload nginx",
         [GLBP_NGINX_CROWDED] = "ready to reload nginx, but its old workers are piling up",
         [GLBP_NGINX_FULL] = "nginx has too many old workers, so only a drain reloads it",
-        [GLBP_NGINX_UNCONFIRMED] = "nginx did not reload; run nginx -t, and see its error log",
+        [GLBP_NGINX_UNCONFIRMED] = "nginx did not reload in time: its files are invalid, or slow "
+                                   "to load; run nginx -t, and see its error log",
         [GLBP_NGINX_INACCESSIBLE] = "cannot reload nginx: ",
         [GLBP_NGINX_ABSENT] = "waiting for nginx: ",
     };
@@ -60,6 +61,8 @@ static void watch_nginx(struct service *service, uint64_t now_ms)
     struct glbp_nginx_census census;
     glbp_nginx_count(&service->nginx, &census);
     bool signals = glbp_reloader_step(reloader, &census, &service->request, now_ms);
+    reloader->report.master_pid =
+        census.state == GLBP_NGINX_READY ? (uint32_t)service->nginx.pid : 0;
     if (reloader->report.confirmed != before.confirmed)
         glbp_log(LOG_NOTICE, "HANDOVER", "nginx has reloaded");
     if (reloader->report.confirmed != before.confirmed || reloader->report.state != before.state)

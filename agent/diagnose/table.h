@@ -346,8 +346,9 @@
       "the handover service has died or hangs, so a failing gateway can apply POSTs twice", \
       "run systemctl restart glbpd-handover, or restart the agent to forget the service") \
     X(GLBP_COND_HANDOVER_FAILING, "handover_failing", "HANDOVER", WARNING, LOGGED, \
-      "nginx did not reload, so a failing gateway can apply POSTs twice", \
-      "run nginx -t, correct what it or nginx's error log reports, and run nginx -s reload") \
+      "nginx did not reload in time, so a failing gateway can apply POSTs twice", \
+      "run nginx -t, correct what it or nginx's error log reports, and run nginx -s reload; if " \
+      "nginx -t is only slow, look for host names in nginx's files that DNS is slow to resolve") \
     V(GLBP_VARIANT_NGINX_INACCESSIBLE, \
       "the handover service cannot reload nginx (%q)", \
       "let it read the PID file, and run it with CAP_KILL, as glbpd-handover.service does") \

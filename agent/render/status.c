@@ -467,6 +467,8 @@ static json_t *render_handover(const struct glbp_view *view)
     glbp_fields_init(&fields);
     glbp_fields_text(&fields, "state", glbp_handover_link_state_name(view->handover));
     glbp_fields_uint(&fields, "old_workers", view->handover->report.old_workers);
+    uint32_t master_pid = view->handover->report.master_pid;
+    glbp_fields_json(&fields, "master_pid", number_or_null(master_pid != 0, master_pid));
     return glbp_fields_done(&fields);
 }
 
