@@ -54,6 +54,22 @@ clusterTest('an overlay that gets its address and then its routes is used at onc
   within(t, "the overlay's address is in the pool", now() - at, 1000);
 });
 
+clusterTest('with two NICs, peers that include the host itself choose the address, and `port` completes the URL', {
+  n: 2, started: false, patch(config) {
+    config.transport = { peers: [1, 2].map(ip4) };
+    config.groups[0] = { ...config.groups[0], url: null, port: 8008, checks: [] };
+  } }, async (cluster) => {
+  for (const host of cluster.hosts) {
+    ip(host, 'link add wan type veth peer name router', `addr add 192.168.5.${host.i}/24 dev wan`, 'link set wan up', 'link set router up',
+      'route replace default via 192.168.5.254');
+    host.startAgent();
+  }
+  await eventually(async () => {
+    const { gateways } = await cluster.hosts[0].json('/pool');
+    assert.deepEqual(gateways.map(({ url }) => url).sort(), [1, 2].map((i) => `http://${ip4(i)}:8008`));
+  });
+});
+
 const publicIp = (i) => `203.0.113.${i}`;
 
 clusterTest('behind NAT without hairpin, the remedy for the own address among the peers works', {
