@@ -2,12 +2,16 @@ add_library(glbp-doctor STATIC
     addresses.c
     conditions.c
     config_file.c
+    connect.c
     doctor.c
     findings.c
+    front.c
     gateway.c
+    listeners.c
     local.c
     members.c
     page.c
+    ports.c
     public.c
     reach.c
     relay_check.c

@@ -62,6 +62,7 @@ static enum glbp_ctl_exit check_host(json_t *findings, json_t *notes, const char
         glbp_doctor_local(findings, now);
         json_array_extend(findings, public_findings);
         glbp_ctl_check_addresses(findings, now);
+        glbp_doctor_ports(findings, notes, now);
         glbp_doctor_members(findings, notes, now);
         /* Most faults cause warnings on several hosts, which would only repeat a finding. */
         if (json_array_size(findings) == 0)

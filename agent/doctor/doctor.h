@@ -50,7 +50,10 @@ void glbp_doctor_local(json_t *findings, const json_t *status);
 /* Reports gateways that the other hosts have never reached, but should. Blocks for name lookups. */
 void glbp_doctor_reach(json_t *findings, const json_t *status);
 
-/* Reports the hosts that take no part in the virtual addresses, or lack the handover. */
+/* Reports the ports of virtual addresses on which users cannot connect to a host. Blocks. */
+void glbp_doctor_ports(json_t *findings, json_t *notes, const json_t *status);
+
+/* Reports the hosts that take no part in the virtual addresses, or lack a working handover. */
 void glbp_doctor_members(json_t *findings, json_t *notes, const json_t *status);
 
 /* Names the other hosts on which doctor has something to report. */

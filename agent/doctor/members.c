@@ -5,6 +5,7 @@
 
 #include "agent/cli/format.h"
 #include "agent/doctor/doctor.h"
+#include "agent/doctor/front.h"
 
 #define NGINX_PID_FILE "/run/nginx.pid"
 #define NAMES_SIZE     400
@@ -90,7 +91,7 @@ static bool has_dns_records(const json_t *group)
 }
 
 /* The unit helps where a page keeps its connection to the nginx of a failed gateway: at a virtual
- * address, and with DNS records. The other hosts are taken to run nginx if this one does. */
+ * address, and with DNS records. The other hosts are taken to be like this one. */
 static void suggest_handover(json_t *notes, const json_t *status, const json_t *group)
 {
     const json_t *handover = json_object_get(status, "handover"), *member;
@@ -107,13 +108,22 @@ static void suggest_handover(json_t *notes, const json_t *status, const json_t *
             (dns || glbp_fmt_yes(member, "forwards")))
             add_name(&lacking, glbp_fmt_text(member, "node"));
     }
-    if (lacking.n > 0)
+    if (lacking.n > 0 && !glbp_doctor_front_is_not_nginx(group))
         glbp_doctor_add_finding(
             notes, glbp_fmt_text(group, "name"),
             "glbpd-handover does not run on %s. It moves open pages away from a drained "
             "or failing gateway, without repeating their POSTs: run systemctl "
             "enable --now glbpd-handover there",
             lacking.text);
+}
+
+static void check_front(json_t *notes, const json_t *status, const json_t *group)
+{
+    const json_t *handover = json_object_get(status, "handover");
+    if (json_is_object(handover) && (has_addresses(group) || has_dns_records(group)))
+        glbp_doctor_front_tcp(notes, handover, group);
+    if (has_addresses(group))
+        glbp_doctor_front_udp(notes, group);
 }
 
 void glbp_doctor_members(json_t *findings, json_t *notes, const json_t *status)
@@ -124,6 +134,7 @@ void glbp_doctor_members(json_t *findings, json_t *notes, const json_t *status)
     {
         check_forwarders(findings, notes, status, group);
         suggest_handover(notes, status, group);
+        check_front(notes, status, group);
     }
 }
 

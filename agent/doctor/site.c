@@ -53,7 +53,7 @@ void glbp_doctor_site(json_t *notes, const json_t *gateways, const char *origin)
     if (gateway != NULL)
         glbp_doctor_add_finding(notes, origin,
                                 "the page depends on one host, %s, unless DNS moves it. Give the "
-                                "site an address that survives any host, as in step 4 of "
-                                "docs/setup.md",
+                                "site an address that survives any host, as "
+                                "docs/setup.md describes",
                                 glbp_fmt_text(gateway, "id"));
 }

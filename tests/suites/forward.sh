@@ -2,7 +2,7 @@
 root=yes
 builds=(asan-ubsan)
 packages=(nodejs iproute2 nftables procps util-linux curl openssl libfaketime iputils-arping ndisc6 conntrack)
-servers=(nginx)
+servers=(nginx haproxy)
 
 # Two cases mix in the programs of 0.3.0 and 0.5.0.
 prepare() {

@@ -5,6 +5,7 @@ import { retryIfSlow } from '../../support/cluster/testing.mjs';
 import { cases as certificates } from './certificates.mjs';
 import { cases as conflicts } from './conflicts.mjs';
 import { cases as deploys } from './deploys.mjs';
+import { cases as doctor } from './doctor.mjs';
 import { cases as faults } from './faults.mjs';
 import { cases as grace } from './grace.mjs';
 import { cases as health } from './health.mjs';
@@ -20,7 +21,7 @@ import { cases as window } from './window.mjs';
 
 const { GLBP_JOBS = 4, GLBP_SLOW, TEST_ONLY = '' } = process.env;
 const cases = [...faults, ...grace, ...health, ...operations, ...deploys, ...conflicts, ...hosts, ...limits, ...steering, ...paths,
-  ...takeover, ...window, ...setup, ...removal, ...certificates].map((each) => each.slow ? { ...each, name: `${each.name} [slow]` } : each);
+  ...takeover, ...window, ...setup, ...removal, ...certificates, ...doctor].map((each) => each.slow ? { ...each, name: `${each.name} [slow]` } : each);
 
 const isSelected = (name) => [name, 'tests/system/forward/forward.test.mjs'].some((text) => text.includes(TEST_ONLY));
 const omitted = cases.filter(({ name, slow }) => slow && !GLBP_SLOW && isSelected(name));
