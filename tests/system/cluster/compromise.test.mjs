@@ -37,7 +37,7 @@ clusterTest('a compromised leader loses its traffic after the key is replaced an
     });
     await cluster.until(now(), serve(cluster.names), { timeout: 15000, what: 'a new leader that keeps all three' });
 
-    const [, command] = /^ssh \S+ glbpctl (\w+) bff-3$/m.exec(PAGE);
+    const [, command] = /^ssh \S+ sudo glbpctl (\w+) bff-3$/m.exec(PAGE);
     await until('the eviction', () => rest[0].ctl(command, compromised.name).status === 0);
     await cluster.until(now(), serve(names), { timeout: 15000, what: 'the pool without it' });
     await sleep(3000); // neither its hellos nor its healthy gateway bring it back

@@ -115,7 +115,8 @@ async function rehearsal(site, provider) {
   for (const host of site.hosts) host.applyFloatingIp('--turn', '2');
   await provider.ask({ readOnly: '10.0.0.2' });
   await allRight(site.hosts);
-  const ssh = `ssh() { dir=${site.dir}/\${1#root@}; shift; GLBPD_CONTROL=$dir/control.sock PATH=${dirname(GLBPCTL)} "$@"; }`;
+  // Stands in for `ssh HOST sudo`.
+  const ssh = `ssh() { dir=${site.dir}/$1; shift 2; GLBPD_CONTROL=$dir/control.sock PATH=${dirname(GLBPCTL)} "$@"; }`;
   const script = fromPage('serves the site', { ' bff-3"': '"', 'https://shop.example.com/': `http://${ADDRESS}:3000/` });
   const shell = new Process(site.network.client.argv('env', 'no_proxy=*', 'sh', '-ec', `${ssh}\n${script}`), { log: join(site.dir, 'rehearsal.log') });
   const { code } = await shell.exited;

@@ -14,6 +14,7 @@ write_host_files() {
     printf 'search example.com\nnameserver 10.0.0.254\n' >etc/resolv.conf
     sed -i 's/^hosts:.*/hosts: files dns myhostname/' etc/nsswitch.conf
     cat "$dir/ca.crt" >>etc/ssl/certs/ca-certificates.crt
+    chroot . useradd --create-home deploy && echo 'deploy ALL=(ALL) NOPASSWD: ALL' >etc/sudoers.d/deploy
     mkdir -p srv/shop
     cp "$OLDPWD/deploy/bff/bff.mjs" srv/
     echo '<title>shop</title>' >srv/shop/index.html

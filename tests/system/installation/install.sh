@@ -1,17 +1,17 @@
 # shellcheck shell=bash
 # Follows docs/setup.md and docs/setup-client.md, block by block, as an administrator would.
-: "${dir:?}"
+: "${dir:?}" "${here:?}"
 repository=$PWD
 declare -a hosts
 
-# The page's ssh and scp reach the test hosts, and no others.
+# The page's ssh and scp reach the test hosts, and no others. They log in as a user who has sudo, and never as root.
 ssh() {
-    [[ $1 == root@bff-[123] ]] && on "${1#root@bff-}" sh -c "cd /root && ${*:2}"
+    [[ $1 == bff-[123] ]] || { echo "ssh: $1: permission denied" >&2; return 255; }
+    on "${1#bff-}" setpriv --reuid=deploy --regid=deploy --init-groups --reset-env sh -c "cd && ${*:2}"
 }
 scp() {
-    local path=${2#*:}
-    # shellcheck disable=SC2029  # the path is meant to expand here
-    ssh "${2%%:*}" "cat >${path:-${1##*/}}" <"$1"
+    # shellcheck disable=SC2029  # the name is meant to expand here
+    ssh "${2%:}" "cat >${1##*/}" <"$1"
 }
 
 # split_blocks FILE PATTERN DIR: writes the code blocks of the sections with such a heading to DIR/NN.LANGUAGE.
@@ -90,10 +90,19 @@ without_holder() {
     power_on "$holder" && until_true 120 is_up "$holder" && until_true 60 is_in_service
 }
 
+# refuses_wrong_unit FILE: the block that runs glbpd-setup. Only systemd can tell it which unit has the BFF.
+refuses_wrong_unit() {
+    sed 's/--unit bff/--unit nginx/' "$1" >"$dir/wrong-unit.sh"
+    run_script "$dir/wrong-unit.sh" >"$dir/output" 2>&1
+    printf '%s\n' 'the BFF runs in bff.service, not in nginx.service' 'nothing was changed' | has_lines "$dir/output" ||
+        { cat "$dir/output"; return 1; }
+}
+
 # follow_block FILE
 follow_block() {
     echo "--- $(head -n 1 "$1")"
     ! grep -q 'glbpctl doctor' "$1" || until_true 60 is_in_service || return 1
+    ! grep -q 'glbpd-setup' "$1" || refuses_wrong_unit "$1" || return 1
     case $1 in
     *.sh) if grep -q '^curl -f https://shop' "$1"; then without_holder run_script "$1"; else run_script "$1" | tee "$dir/output"; fi ;;
     *.text) printed "$1" ;;
@@ -132,16 +141,78 @@ use_app() {
         process.exit(0);")
 }
 
+# From the build to a working address, the page has only shell commands, and their output.
+is_short() {
+    local lines
+    lines=$(cat "$dir"/blocks/*.sh | wc -l)
+    echo "the steps have $lines lines of shell"
+    [ "$lines" -le 10 ] && ! find "$dir/blocks" -type f ! -name '*.sh' ! -name '*.text' | grep .
+}
+
+# with_old_users COMMAND…: meanwhile, the site's users send POSTs to each host's own address, and must lose none.
+with_old_users() {
+    local users status log=$dir/old-users.log
+    NODE_EXTRA_CA_CERTS=$dir/ca.crt node "$here/users.mjs" '' POST direct >"$log" 2>&1 &
+    users=$!
+    until_true 30 grep -q '^users are ready' "$log" && "$@"
+    status=$?
+    kill $users && wait $users && cat "$log" && grep -q '^direct: lost 0 ' "$log" && return $status
+}
+
+# serves_site N: at its own address.
+serves_site() {
+    get shop /api/orders --connect-to "::10.0.0.$1:" >/dev/null
+}
+
+normalize_config() {
+    jq -S '.transport.peers |= sort'
+}
+
+# The section "By hand" shows what the command has left on bff-1. On the others, only the peers differ.
+matches_by_hand() {
+    local host unit
+    split_blocks docs/setup.md 'By hand' "$dir/by-hand" || return 1
+    for host in 1 2 3; do
+        diff <(sed "s/\"10.0.0.$host\"/\"10.0.0.1\"/" "$dir"/by-hand/*.json | normalize_config) <(on $host grep -v '^ *//' /etc/glbpd/gateway.json | normalize_config) &&
+            on $host cat /etc/nginx/conf.d/glbpd-health.conf >"$dir/glbpd-health.conf" &&
+            tail -n +2 "$dir"/by-hand/*.nginx | has_lines "$dir/glbpd-health.conf" &&
+            [ "$(on $host stat -c '%U %a' /etc/glbpd/key)" = 'glbpd 400' ] || return 1
+        for unit in glbpd{,-forward,-handover,-drain@bff}; do
+            on $host sh -c "systemctl -q is-enabled $unit && systemctl -q is-active $unit" || { echo "bff-$host lacks $unit"; return 1; }
+        done
+    done
+}
+
 follow_first_page() {
-    local before
+    local before host
     # The suite has built the archive before, so the page's first command only has to name it correctly.
     mkdir -p "$dir"/admin/{deploy,build}
     # shellcheck disable=SC2016  # for the script that this writes
     printf '#!/bin/sh\n[ "$*" = archive ] && ln -sfn %s/build/package build/\n' "$repository" |
         install /dev/stdin "$dir/admin/deploy/package"
     before=$(site_files)
-    follow docs/setup.md '\d[.] .*' blocks || return 1
+    for host in 1 2 3; do
+        until_true 60 serves_site $host || return 1
+    done
+    with_old_users follow docs/setup.md '\d[.] .*' blocks && is_short || return 1
+    get shop /api/orders >/dev/null || { echo "the address does not work after the last step"; return 1; }
+    matches_by_hand && follow docs/setup.md 'Check and rehearse' rehearsal || return 1
     diff <(echo "$before") <(site_files) || { echo "the first page changed the site's files"; return 1; }
+}
+
+config_files() {
+    local host
+    for host in 1 2 3; do
+        on $host find /etc/glbpd /etc/nginx -type f -exec sha256sum {} + | sort
+    done
+}
+
+# The first page's last step accepts the files as they are now, and ends with doctor on every host.
+repeats_without_change() {
+    local before
+    before=$(config_files)
+    run_script "$dir/blocks/03.sh" | tee "$dir/output" && [ "$(grep -c '^nothing is wrong' "$dir/output")" = 3 ] &&
+        diff <(echo "$before") <(config_files)
 }
 
 follow_second_page() {
@@ -153,7 +224,7 @@ follow_second_page() {
 
     # The second page's last sentences have no code: remove the first page's nginx file, and repeat both rehearsals.
     on_all sh -c 'rm /etc/nginx/conf.d/glbpd-health.conf && nginx -s reload' || return 1
-    split_blocks docs/setup.md '5[.] .*' "$dir/rehearsal" || return 1
+    until_true 60 is_in_service && repeats_without_change || return 1
     for block in "$dir"/rehearsal/*; do
         if grep -q '^curl -f https://shop' "$block"; then without_holder use_app; else follow_block "$block"; fi || return 1
     done

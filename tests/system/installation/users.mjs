@@ -6,6 +6,7 @@
 // METHOD is that of the API's requests. The modes are:
 //
 //   plain     each user stays with one host, as with DNS round robin
+//   direct    the same, but under the site's name, as before the site has a virtual address
 //   address   they use the virtual address, with a new connection for each request
 //   page      each has a page open at the virtual address, and requests only the API
 //   client    they use the page's example, which is the module APP, and so request only the API
@@ -19,8 +20,8 @@ const PATIENCE_MS = 20000;
 const secureContext = createSecureContext(); // one for each connection would cost more than the request
 const [app, method, ...modes] = process.argv.slice(2);
 
-const send = (url, signal) => new Promise((resolve, reject) => {
-  request(url, { method: url.includes('/api/') ? method : 'GET', agent: false, secureContext, signal }, (response) => {
+const send = (url, signal, options) => new Promise((resolve, reject) => {
+  request(url, { method: url.includes('/api/') ? method : 'GET', agent: false, secureContext, signal, ...options }, (response) => {
     const { statusCode: status } = response;
     response.toArray().then((chunks) => resolve(new Response(Buffer.concat(chunks), { status })), reject);
   }).on('error', reject).end();
@@ -31,6 +32,8 @@ async function makeUser(mode, i) {
     const post = openPage(`bff-${i}`, secureContext);
     return (_, signal) => post(signal);
   }
+  if (mode === 'direct')
+    return (path, signal) => send(`https://bff-${i}.example.com${path}`, signal, { headers: { Host: 'shop.example.com' } });
   if (mode !== 'client') {
     const host = mode === 'plain' ? `bff-${i}` : 'shop';
     return (path, signal) => send(`https://${host}.example.com${path}`, signal);

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
-import { bootHosts, pasteAndSucceed } from './first-page.mjs';
-import { PLAIN_CONFIG, Site } from './site.mjs';
+import { blocksOf, bootHosts, installFiles, pasteAndSucceed } from './first-page.mjs';
+import { Site } from './site.mjs';
 
 const page = readPage('docs/entry.md');
 
@@ -21,13 +21,20 @@ test("the check names the hosts that have not run the floating IP's unit", async
   assert.equal(await site.network.client.run('curl', '-sSf', '--noproxy', '*', 'http://203.0.113.10:3000/api/host'), 'bff-2');
 });
 
-test('the example of the label ip publishes the address in /etc/default/glbpd', async (t) => {
+test('after the setup for a cloud, the example of the label ip publishes the address in /etc/default/glbpd', async (t) => {
   const site = new Site();
   t.after(() => site.remove());
+  const [host] = await bootHosts(site, 3);
+  await site.each(installFiles);
+  await site.each(({ root }) => root.run('nginx'));
+  const setup = [2, 3].flatMap(blocksOf).join('').replace('--address 10.0.0.101', page.spans.find((span) => span.startsWith('--address')));
+  assert.match(await pasteAndSucceed(site, setup), /^nothing is wrong$/m);
+
   const recipe = page.section('DNS records');
-  const config = PLAIN_CONFIG.replace('"groups"', '"expand_env": true, $&').replace('"web"', () => `"web", ${recipe.code({ language: 'json' })}`);
-  const [host] = await site.install(config, 1);
+  const config = await host.root.run('cat /etc/glbpd/gateway.json');
+  await host.root.save(config.replace('"web"', () => `"web", ${recipe.code({ language: 'json' })}`), '/etc/glbpd/gateway.json');
   await host.root.save(recipe.spans.find((span) => span.startsWith('PUBLIC_IP=')), '/etc/default/glbpd');
-  await host.start();
-  await eventually(async () => assert.deepEqual((await host.pool()).gateways[0].labels, { ip: '192.0.2.1' }));
+  await host.root.run('systemctl stop glbpd');
+  host.startAgent();
+  await eventually(async () => assert.deepEqual((await host.pool()).gateways.find(({ id }) => id === host.name).labels, { ip: '192.0.2.1' }));
 });

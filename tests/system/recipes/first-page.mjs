@@ -81,16 +81,16 @@ export function installFiles(host) {
 
 /**
  * Pastes the script into the administrator's shell, which goes on after a command has failed. Resolves with the output,
- * and with code 1 if any failed. A host's `typo`, a sed script, changes the commands and the files that it receives.
+ * and with code 1 if any failed. `root@` is for the pages of earlier releases.
  */
 export function paste(site, script) {
-  const cases = site.hosts.map((host) => `${host.name} | root@${host.name}) typo=${quoted(host.typo ?? '')}
+  const cases = site.hosts.map((host) => `${host.name} | root@${host.name})
     enter=(${host.net.argv(...host.root.prefix).map(quoted).join(' ')}) ;;`);
   return site.network.client.attempt('bash', '-c', `cd ${site.dir}/admin
     export CURL_CA_BUNDLE=${site.dir}/ca.crt no_proxy='*'
     choose() { case $1 in ${cases.join('\n')} *) echo "ssh: $1 is not a host of this test" >&2; return 255 ;; esac; }
-    ssh() { choose "$1" && "\${enter[@]}" bash -c "$(sed "$typo" <<<"\${*:2}")"; }
-    scp() { choose "\${2%%:*}" && sed "$typo" "$1" | "\${enter[@]}" sh -c 'cat >"$0"' "\${2#*:}"; }
+    ssh() { choose "$1" && "\${enter[@]}" bash -c "\${*:2}"; }
+    scp() { choose "\${2%%:*}" && "\${enter[@]}" sh -c 'cat >"$0"' "\${2#*:}" <"$1"; }
     failed=0; trap failed=1 ERR
     ${script}
     exit $failed`);

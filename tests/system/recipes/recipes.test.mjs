@@ -9,7 +9,7 @@ import { build } from 'esbuild';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
-import { blocksOf, bootHosts, installFiles, pasteAndSucceed } from './first-page.mjs';
+import { blocksOf, bootHosts, installFiles, paste, pasteAndSucceed } from './first-page.mjs';
 import { pathOf, Recipe, stepsOf, TITLES } from './page.mjs';
 import { HEALTH_PORT_CONFIG, NGINX_CONFIG, reloadNginx, startNginx, startPrometheus } from './servers.mjs';
 import { PLAIN_CONFIG, Site } from './site.mjs';
@@ -72,8 +72,17 @@ async function addHostToSetup(recipe) {
     const hosts = await bootHosts(site, 4);
     await site.each(installFiles);
     await site.each((host) => host.root.run('nginx'));
-    await pasteAndSucceed(site, [2, 3, 4].flatMap(blocksOf).join(''));
-    await pasteAndSucceed(site, recipe.take('sh') + replace(blocksOf(3).at(-1) + blocksOf(4).join(''), 'bff-3; do', 'bff-3 bff-4; do'));
+    assert.match(await pasteAndSucceed(site, [2, 3].flatMap(blocksOf).join('')), /^nothing is wrong$/m);
+
+    const check = recipe.take('sh');
+    await hosts[3].root.run("nft 'add table ip closed; add chain ip closed in { type filter hook input priority 0; }; add rule ip closed in tcp dport 443 reject'");
+    const { code, output } = await paste(site, check);
+    assert.match(output, /10\.0\.0\.4 .* port 443/);
+    assert.equal(code, 1);
+    await hosts[3].root.run('nft delete table ip closed');
+    await pasteAndSucceed(site, check);
+
+    await pasteAndSucceed(site, recipe.take('sh'));
     await hosts[0].root.type(recipe.take('console'));
     await eventually(async () => assert.deepEqual(await hostsBehind(site, 'http://10.0.0.101', 60), hosts.map(({ name }) => name)));
   } finally {

@@ -67,10 +67,12 @@ test('the lines that the page shows are the marked lines of the shipped files', 
   }
 });
 
-test("the finished gateway.json differs from the first page's only by the three changes that the page names", () => {
+test("the finished gateway.json differs from the first page's only by the four changes that the page names", () => {
   const [expected, finished] = [firstConfig(), clientConfig()];
   const [[group], [{ url, checks }]] = [expected.groups, finished.groups];
+  expected.transport.peers.unshift('10.0.0.1');
   Object.assign(expected.http, { url: finished.http.url, cors: finished.http.cors });
+  delete group.port;
   group.url = url;
   group.checks[0] = checks[0];
   assert.deepEqual(finished, expected);

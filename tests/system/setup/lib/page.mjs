@@ -12,8 +12,8 @@ export const pages = new Markdown(['setup', 'setup-client'].map((name) => readPa
 /** The only code block that contains `text`, for the site `id`. */
 export const block = (id, text) => withSiteNames(pages.code({ containing: text }), id);
 
-/** The first page's gateway.json. */
-export const firstConfig = () => JSON.parse(/<<'EOF'\n(.*?)EOF/s.exec(pages.code({ containing: 'cat >gateway.json' }))[1]);
+/** The first page's gateway.json. tests/system/installation compares it with what glbpd-setup writes. */
+export const firstConfig = () => JSON.parse(pages.section('By hand').code({ language: 'json' }));
 
 /** The second page's gateway.json, without the virtual address, which the hosts of these tests lack. */
 export function clientConfig() {

@@ -156,11 +156,11 @@ export class Site {
     this.hosts = [1, 2, 3].slice(0, size).map((index) => new Host(this, index));
   }
 
-  /** Runs a block of `ssh root@HOST COMMAND && …` lines. Resolves with their output. */
+  /** Runs a block of `ssh HOST sudo COMMAND && …` lines. Resolves with their output. */
   async run(block) {
     let output = '';
     for (const line of block.trim().split('\n')) {
-      const [, name, commands] = /^ssh root@(\S+) '?(.*?)'?$/.exec(line);
+      const [, name, commands] = /^ssh (\S+) '?(.*?)'?$/.exec(line.replaceAll('sudo ', ''));
       for (const command of commands.split(' && ')) output += await this.hosts.find((host) => host.name === name).run(command);
     }
     return output;

@@ -12,7 +12,7 @@ import { addInclude, HOST_STEPS } from './steps.mjs';
 
 /** The lines that the page's grep command lists for the running nginx. */
 function listLines({ site, nginxFile }) {
-  const command = block(site.id, 'nginx -T').replace('ssh root@bff-1 nginx', `nginx -e stderr -q -c ${nginxFile}`);
+  const command = block(site.id, 'nginx -T').replace('ssh bff-1 sudo nginx', `nginx -e stderr -q -c ${nginxFile}`);
   return run('sh', ['-c', command]);
 }
 
