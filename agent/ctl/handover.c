@@ -44,8 +44,7 @@ static void note_state(struct service *service)
         [GLBP_NGINX_READY] = "ready to reload nginx",
         [GLBP_NGINX_CROWDED] = "ready to reload nginx, but its old workers are piling up",
         [GLBP_NGINX_FULL] = "nginx has too many old workers, so only a drain reloads it",
-        [GLBP_NGINX_UNCONFIRMED] = "nginx did not reload in time: its files are invalid, or slow "
-                                   "to load; run nginx -t, and see its error log",
+        [GLBP_NGINX_UNCONFIRMED] = "nginx did not reload in time; see nginx -t and its error log",
         [GLBP_NGINX_INACCESSIBLE] = "cannot reload nginx: ",
         [GLBP_NGINX_ABSENT] = "waiting for nginx: ",
     };
