@@ -90,9 +90,14 @@ start_units() {
     systemctl --quiet enable glbpd $(units)
 }
 
-# The forwarders need a few seconds to test the path between them.
+# doctor counts a drain as a problem, but a deploy may run this command while it has drained the host.
 doctor_passes() {
-    glbpctl doctor >"$work/doctor" 2>&1 && ! grep -q 'is untested' "$work/doctor"
+    glbpctl doctor >"$work/doctor" 2>&1 || grep -q 'this gateway was drained manually' "$work/doctor"
+}
+
+# The forwarders need a few seconds to test the path between them.
+is_verified() {
+    doctor_passes && ! grep -q 'is untested' "$work/doctor"
 }
 
 print_next_steps() {
@@ -116,10 +121,10 @@ conclude() {
         echo "This host is ready. Run the same command on:$remaining"
         return
     fi
-    within 15 doctor_passes || glbpctl doctor >"$work/doctor" 2>&1 || {
+    if ! within 20 is_verified && ! doctor_passes; then
         cat "$work/doctor"
         die "this host is set up, but doctor finds a problem"
-    }
+    fi
     cat "$work/doctor"
     print_next_steps
 }

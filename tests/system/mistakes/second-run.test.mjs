@@ -45,8 +45,8 @@ describe('a second run', { concurrency: 4 }, () => {
     await repeats(host, { key: null, hosts: 'bff-2', site: 'https://shop.example.com:443/', unit: 'bff.service' }, WORKS);
 
     await host.root.run('glbpctl drain all --wait');
-    await repeats(host);
-    await host.root.run('glbpctl status --json | grep -Eq \'"commanded_drain": ?true\'; glbpctl undrain all --wait');
+    await repeats(host, {}, /this gateway was drained manually/);
+    await host.root.run('glbpctl undrain all --wait');
 
     await host.stopGateway();
     await host.startGateway(3001, '/up');
