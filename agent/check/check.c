@@ -117,7 +117,7 @@ static void record_failure(struct glbp_check *check, bool ok)
     if (check->grace == GLBP_GRACE_RESPONDING)
         check->warned = !ok;
     else if (check->grace == GLBP_GRACE_NONE && may_be_shutting_down(check))
-        check->grace = GLBP_GRACE_SHORT;
+        check->grace = GLBP_GRACE_CLOSING;
 }
 
 static void on_done(struct glbp_run *run, enum glbp_run_result result, uint64_t time_us,

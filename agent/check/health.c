@@ -68,8 +68,8 @@ static enum glbp_grace wanted_grace(const struct glbp_health_monitor_group *grou
         if (check->rise_fall.verdict != GLBP_VERDICT_DOWN || check->run.config->drain ||
             check->grace == GLBP_GRACE_RESPONDING)
             continue;
-        if (i == group->main_check &&
-            (check->grace != GLBP_GRACE_NONE || group->main_is_local || !any_server_passes(group)))
+        if (i == group->main_check && (!glbp_grace_is_closed(check->grace) ||
+                                       group->main_is_local || !any_server_passes(group)))
             return check->grace;
         wanted = GLBP_GRACE_SHORT;
     }

@@ -19,7 +19,7 @@ void glbp_agent_forwarder_refresh(struct glbp_agent *agent)
         refresh_label(agent, &agent->groups[i]);
 }
 
-static uint32_t main_check_recovery_ms(const struct glbp_group_section *section)
+uint32_t glbp_agent_recovery_ms(const struct glbp_group_section *section)
 {
     size_t index = glbp_advertise_main_check(section);
     return index < section->checks_n ? glbp_grace_recovery_ms(&section->checks[index]) : 0;
@@ -38,8 +38,10 @@ int glbp_agent_forwarder_report(struct glbp_agent *agent, const struct glbp_cont
         agent->snapshot_stale = true; /* so that the other agents learn of it at once */
     group->forwarder.holders = req->report;
     group->forwarder.until_ms = glbp_clock_mono_ms() + GLBP_REPORT_TTL_MS;
+    group->forwarder.reports++;
     refresh_label(agent, group);
-    *ret_result = glbp_roster_encode(group->group, main_check_recovery_ms(group->section),
+    glbp_agent_handover_update(agent); /* it must see each table that the forwarder gets */
+    *ret_result = glbp_roster_encode(group->group, glbp_agent_recovery_ms(group->section),
                                      group->section->hang_grace_ms, glbp_clock_mono_ms());
     return 0;
 }

@@ -4,10 +4,18 @@
 
 #include "agent/base/clock.h"
 #include "agent/daemon/inside.h"
+#include "agent/forward/grace.h"
 
 bool glbp_agent_handover_is_connected(const struct glbp_agent *agent)
 {
     return agent->handover.link.presence == GLBP_HANDOVER_CONNECTED;
+}
+
+void glbp_agent_handover_note_health(struct glbp_agent_group *group,
+                                     const struct glbp_health *health)
+{
+    group->checks_grace = health->grace;
+    group->reload_wait_ms = glbp_grace_reload_wait_ms(glbp_agent_recovery_ms(group->section));
 }
 
 /* The event also makes the service ask for the request at once. */
@@ -47,10 +55,14 @@ static void update_group(struct glbp_agent *agent, struct glbp_agent_group *grou
         .table = is_current ? table : NULL,
         .node = agent->config->node,
         .report = &status.report,
+        .checks_grace = group->checks_grace,
         .holders = glbp_agent_forwarder_holders(group),
+        .reports = group->forwarder.reports,
         .cached = glbp_runners_may_be_cached(&agent->runners, glbp_group_config(group->group)->id,
                                              now_ms),
         .link = &agent->handover.link,
+        .wait_ms = group->reload_wait_ms,
+        .now_ms = now_ms,
         /* The clock keeps the numbers growing when the agent restarts. */
         .next_request = MAX(now_ms, agent->handover.last_request + 1),
     };

@@ -101,6 +101,7 @@ void glbp_agent_on_health(void *ctx, uint32_t group_id, const struct glbp_health
     if (group == NULL)
         return;
     input.as.health = *health;
+    glbp_agent_handover_note_health(group, health);
     (void)glbp_agent_step(agent, group, &input);
 }
 

@@ -47,8 +47,11 @@ struct glbp_agent_group {
         bool has_route;              /* the first virtual address has its local route */
         struct glbp_holders holders; /* the last report */
         uint64_t until_ms;           /* when that report expires */
+        uint64_t reports;            /* since the agent started */
     } forwarder;
     struct glbp_handover handover;
+    uint32_t reload_wait_ms;        /* rule H9; set with each health, which follows each reload */
+    enum glbp_grace checks_grace;   /* of the last health */
     enum glbp_grace handover_grace; /* as the group last got it */
 };
 
@@ -258,6 +261,8 @@ void glbp_agent_handover_update(struct glbp_agent *agent);
 /* The control command "handover": stores the report, and responds with the request. */
 int glbp_agent_handover_report(struct glbp_agent *agent, const struct glbp_control_request *req,
                                json_t **ret_result);
+void glbp_agent_handover_note_health(struct glbp_agent_group *group,
+                                     const struct glbp_health *health);
 bool glbp_agent_handover_is_connected(const struct glbp_agent *agent);
 
 /* ---- announce.c ---- */
@@ -277,6 +282,8 @@ void glbp_agent_forwarder_label(struct glbp_agent_group *group,
 const struct glbp_holders *glbp_agent_forwarder_holders(const struct glbp_agent_group *group);
 
 /* ---- forwarder_input.c ---- */
+/* The recovery time of a group's main check (rule V9); 0 if it has none. */
+uint32_t glbp_agent_recovery_ms(const struct glbp_group_section *section);
 /* Adds or removes the label where the route has changed. */
 void glbp_agent_forwarder_refresh(struct glbp_agent *agent);
 /* The control command "forward": stores the report, and responds with the roster. */

@@ -14,4 +14,8 @@ uint32_t glbp_grace_recovery_ms(const struct glbp_check_config *check);
  * GLBP_GRACE_MS to GLBP_GRACE_MAX_MS. */
 uint32_t glbp_grace_period_ms(uint32_t recovery_ms);
 
+/* How long the handover waits for a gateway to recover (rule H9), for the same argument. It ends
+ * early enough for nginx to reload within the grace period. */
+uint32_t glbp_grace_reload_wait_ms(uint32_t recovery_ms);
+
 #endif

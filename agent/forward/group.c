@@ -106,8 +106,10 @@ void glbp_forward_group_follow(struct glbp_forward_group *group, const json_t *r
         group->current_since_ms = now_ms;
     struct glbp_roster participants = group->roster;
     select_participants(group, &participants);
-    if (!has_same_rotation(&participants, &group->membership.roster))
+    if (!has_same_rotation(&participants, &group->membership.roster)) {
         expect_moves(group);
+        group->report_due_ms = now_ms; /* the handover waits for it (rule H1) */
+    }
     glbp_membership_update(&group->membership, &participants);
     replan(group, now_ms);
 }

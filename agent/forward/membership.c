@@ -117,36 +117,62 @@ static bool is_any_in_rotation(const struct glbp_membership *membership)
     return false;
 }
 
+/* Rule V18: probes cannot tell a host that has paused from one that is lost, but pings can. A host
+ * that has left the ring may have booted since, and would swallow segments. */
+static enum glbp_grace probed_grace(const struct glbp_membership *membership, size_t index)
+{
+    const struct glbp_forward_peer *peer = &membership->peers[index];
+    bool answers = peer->pings.missed_ticks < GLBP_SILENT_TICKS ||
+                   glbp_roster_is_self(&membership->roster, index);
+    return answers && peer->in_ring ? membership->roster.hosts[index].probed_grace
+                                    : GLBP_GRACE_NONE;
+}
+
 /* Rule V16: a gateway that wakes up responds for a while before it is up again, and works through
  * the requests that have waited. A reset would make a browser send those again. */
-static void track_longest_grace(struct glbp_forward_peer *peer, const struct glbp_roster_host *host)
+static void track_outage(struct glbp_forward_peer *peer, const struct glbp_roster_host *host,
+                         enum glbp_grace probed, bool any_in_rotation)
 {
     bool is_down = host->state == GLBP_GATEWAY_DOWN;
-    peer->longest_grace =
-        is_down ? glbp_grace_max(peer->longest_grace, host->grace) : GLBP_GRACE_NONE;
+    enum glbp_grace asked = glbp_grace_max(host->grace, probed);
+    peer->longest_grace = is_down ? glbp_grace_max(peer->longest_grace, asked) : GLBP_GRACE_NONE;
+    peer->is_outage_shared = is_down && (peer->is_outage_shared || !any_in_rotation);
+}
+
+/* Rule V9. After a shared outage the handover waits longer, and must still precede the reset. */
+static uint32_t period_ms(const struct glbp_forward_peer *peer, const struct glbp_roster *roster)
+{
+    uint32_t short_ms = glbp_grace_period_ms(roster->recovery_ms) +
+                        (peer->is_outage_shared ? GLBP_SHARED_OUTAGE_MS : 0);
+    return peer->longest_grace == GLBP_GRACE_LONG ? MAX(short_ms, roster->hang_grace_ms) : short_ms;
 }
 
 /* Rule V9. The grace period starts only when clients have somewhere to go, because gateways that
  * stalled together recover one by one. */
-static void track_grace(struct glbp_forward_peer *peer, const struct glbp_roster_host *host,
-                        bool any_in_rotation, uint32_t period_ms)
+static void track_grace(struct glbp_membership *membership, size_t index, bool any_in_rotation)
 {
+    struct glbp_forward_peer *peer = &membership->peers[index];
+    const struct glbp_roster_host *host = &membership->roster.hosts[index];
+    enum glbp_grace probed = probed_grace(membership, index);
+    track_outage(peer, host, probed, any_in_rotation);
     if (host->state != GLBP_GATEWAY_DOWN || peer->closing || !any_in_rotation) {
         peer->grace_ticks = 0;
         peer->grace_over = false;
-    } else if (peer->grace == GLBP_GRACE_NONE) {
+    } else if (glbp_grace_max(peer->grace, probed) == GLBP_GRACE_NONE) {
         peer->grace_over = true;
     } else if (!peer->grace_over) {
         peer->grace_ticks++;
-        peer->grace_over = peer->grace_ticks >= period_ms / GLBP_TICK_MS;
+        peer->grace_over = peer->grace_ticks >= period_ms(peer, &membership->roster) / GLBP_TICK_MS;
     }
 }
 
 /* Rule V9: whether a gateway that is down keeps its connections. */
-static bool is_spared(const struct glbp_forward_peer *peer, const struct glbp_roster_host *host,
-                      bool any_in_rotation)
+static bool is_spared(const struct glbp_membership *membership, size_t index, bool any_in_rotation)
 {
-    if (!host->agent_live && peer->restart_ticks == 0)
+    const struct glbp_forward_peer *peer = &membership->peers[index];
+    if (probed_grace(membership, index) != GLBP_GRACE_NONE)
+        return !any_in_rotation || !peer->grace_over;
+    if (!membership->roster.hosts[index].agent_live && peer->restart_ticks == 0)
         return false;
     return !any_in_rotation || (peer->grace != GLBP_GRACE_NONE && !peer->grace_over);
 }
@@ -186,8 +212,6 @@ static bool are_tickles_due(const struct glbp_membership *membership, const stru
 bool glbp_membership_tick(struct glbp_membership *membership, const struct glbp_plan *plan)
 {
     bool any_in_rotation = is_any_in_rotation(membership);
-    uint32_t grace_ms = glbp_grace_period_ms(membership->roster.recovery_ms);
-    uint32_t hang_ms = MAX(grace_ms, membership->roster.hang_grace_ms);
     for (size_t i = 0; i < membership->roster.n; i++) {
         struct glbp_forward_peer *peer = &membership->peers[i];
         const struct glbp_roster_host *host = &membership->roster.hosts[i];
@@ -196,9 +220,7 @@ bool glbp_membership_tick(struct glbp_membership *membership, const struct glbp_
             expire_if_silent(membership, i);
         peer->in_ring = glbp_plan_in_ring(plan, host);
         track_pause(peer, peer->in_ring, membership->roster.hold_ms);
-        track_longest_grace(peer, host);
-        track_grace(peer, host, any_in_rotation,
-                    peer->longest_grace == GLBP_GRACE_LONG ? hang_ms : grace_ms);
+        track_grace(membership, i, any_in_rotation);
         peer->lost_ticks = strands_clients(peer, host, plan) ? peer->lost_ticks + 1 : 0;
         if (peer->pings.missed_ticks >= GLBP_SILENT_TICKS &&
             !glbp_roster_is_self(&membership->roster, i))
@@ -234,7 +256,7 @@ void glbp_membership_plan(struct glbp_membership *membership,
     bool any_in_rotation = is_any_in_rotation(membership);
     for (size_t i = 0; i < view.n; i++) {
         const struct glbp_forward_peer *peer = &membership->peers[i];
-        view.hosts[i].spared = is_spared(peer, &view.hosts[i], any_in_rotation);
+        view.hosts[i].spared = is_spared(membership, i, any_in_rotation);
         if (glbp_roster_is_self(&view, i))
             continue;
         correct_host(&view.hosts[i], peer, membership->fresh);

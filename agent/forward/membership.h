@@ -1,5 +1,5 @@
-/* Combines a group's tables with the pings into the plan (rules V7, V9, V12, V16), and decides when
- * the clients of a lost or removed host are tickled (rules V13, V17). Pure. */
+/* Combines a group's tables with the pings into the plan (rules V7, V9, V12, V16, V18), and decides
+ * when the clients of a lost or removed host are tickled (rules V13, V17). Pure. */
 #ifndef GLBP_FORWARD_MEMBERSHIP_H
 #define GLBP_FORWARD_MEMBERSHIP_H
 
@@ -15,6 +15,7 @@ struct glbp_forward_peer {
     unsigned grace_ticks;   /* how much of its grace period is used up */
     bool grace_over;        /* a reload that lengthens the period does not resume it */
     enum glbp_grace longest_grace; /* asked for since its gateway went down (rule V16) */
+    bool is_outage_shared;         /* no gateway had weight at some time since then */
     bool in_ring;                  /* at the last tick */
     uint64_t lost_ticks; /* for how long its clients have been waiting in vain (rule V13) */
 };

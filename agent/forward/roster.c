@@ -72,6 +72,7 @@ static json_t *encode_host(const struct glbp_table *table, const struct glbp_gat
     bool drains = (gateway->reported_flags & GLBP_FLAG_DRAINING) != 0;
     glbp_fields_bool(&fields, "closing", live && (drains || is_withdrawn(gateway, member)));
     encode_grace(&fields, member);
+    glbp_fields_uint(&fields, "entry_flags", gateway->reported_flags);
     glbp_fields_bool(&fields, "agent_live", live);
     glbp_fields_bool(&fields, "agent_left", gateway->agent == GLBP_AGENT_LEFT);
     glbp_fields_bool(&fields, "direct", member->direct);
@@ -144,7 +145,8 @@ static enum glbp_grace decode_grace(enum failure failure, bool hung)
     return hung ? GLBP_GRACE_LONG : graces[failure];
 }
 
-/* An agent of 0.2.0 omits these fields, and one of 0.3.0 omits "failure". */
+/* An agent of 0.2.0 omits these fields, one of 0.3.0 "failure", and one before 0.11.0
+ * "entry_flags". */
 static bool decode_details(json_t *json, struct glbp_roster_host *host)
 {
     json_int_t weight = host->weight, age_ms = 0, failure = FAILURE_GONE;
@@ -157,6 +159,8 @@ static bool decode_details(json_t *json, struct glbp_roster_host *host)
     host->weight = (uint32_t)weight;
     host->age_ms = (uint32_t)age_ms;
     host->grace = decode_grace((enum failure)failure, json_is_true(json_object_get(json, "hung")));
+    host->probed_grace =
+        glbp_grace_from_entry((uint8_t)json_integer_value(json_object_get(json, "entry_flags")));
     host->agent_live = agent_live != 0;
     host->direct = direct != 0;
     host->agent_left = json_is_true(json_object_get(json, "agent_left"));

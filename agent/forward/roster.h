@@ -18,7 +18,8 @@ struct glbp_roster_host {
     enum glbp_gateway_state state;
     uint32_t weight; /* in the pool */
     bool closing;    /* its agent is alive, and an operator took the gateway out of rotation */
-    enum glbp_grace grace; /* what its agent asks for; NONE without a direct hello */
+    enum glbp_grace grace;        /* what its agent asks for; NONE without a direct hello */
+    enum glbp_grace probed_grace; /* what the leader's probes ask for (rule G20) */
     bool agent_live;
     bool agent_left; /* it shut down cleanly */
     bool direct;     /* the local agent hears its agent without a relay */

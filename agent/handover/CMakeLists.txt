@@ -1,6 +1,7 @@
 add_library(glbp-handover STATIC
     link.c
     messages.c
+    outage.c
     reloader.c
     stage.c
 )

@@ -43,10 +43,12 @@ static enum glbp_nginx_state find_state(const struct glbp_reloader *reloader,
 {
     if (census->state != GLBP_NGINX_READY)
         return census->state;
-    /* It is starting or quitting. In a reload, the new workers may only lack their titles. */
-    if (census->current_n == 0)
-        return is_waiting ? reloader->report.state : GLBP_NGINX_ABSENT;
-    if (reloader->has_failed)
+    /* During a reload, the workers of two generations may look current, or none. */
+    if (is_waiting)
+        return reloader->report.state;
+    if (census->current_n == 0) /* it is starting or quitting */
+        return GLBP_NGINX_ABSENT;
+    if (reloader->report.confirmed < reloader->signalled)
         return GLBP_NGINX_UNCONFIRMED;
     if (!may_reload(census, false))
         return GLBP_NGINX_FULL;
@@ -66,8 +68,6 @@ bool glbp_reloader_step(struct glbp_reloader *reloader, const struct glbp_nginx_
     if (has_replaced_workers(&reloader->before, census))
         report->confirmed = reloader->signalled;
     bool is_waiting = glbp_reloader_is_waiting(reloader, now_ms);
-    reloader->has_failed =
-        report->confirmed < reloader->signalled && (reloader->has_failed || !is_waiting);
     report->state = find_state(reloader, census, is_waiting);
     report->old_workers = (uint32_t)census->old_n;
     memcpy(report->detail, census->detail, sizeof(report->detail));

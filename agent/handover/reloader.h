@@ -23,7 +23,6 @@ struct glbp_reloader {
     struct glbp_handover_report report;
     uint64_t signalled;    /* the number of the last request for which nginx got a signal */
     uint64_t signalled_ms; /* when */
-    bool has_failed;       /* a reload was not confirmed in time, nor since */
     struct glbp_nginx_census before; /* at that signal */
 };
 

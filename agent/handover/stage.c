@@ -6,7 +6,7 @@
 
 /* Where a page goes when nginx closes its connection. */
 enum destination {
-    GOES_UNKNOWN,
+    GOES_UNKNOWN,   /* or it should stay for now */
     GOES_HERE,      /* the gateway is in rotation */
     GOES_BACK,      /* it is not, but new connections still come to this host */
     GOES_ELSEWHERE, /* to a gateway in rotation */
@@ -36,22 +36,56 @@ static bool takes_connections(const struct glbp_holders *holders)
     return false;
 }
 
-static enum destination find_destination(const struct glbp_handover_facts *facts)
+/* Rule H9. Only a gateway that has failed its checks offers a panic weight (rule G16). */
+static bool is_certain(const struct glbp_handover_facts *facts)
 {
-    if (facts->table == NULL)
-        return GOES_UNKNOWN;
-    bool has_other = false;
+    return glbp_has_flag(facts->report, GLBP_FLAG_DRAINING) || facts->report->panic_weight == 0 ||
+           glbp_grace_is_closed(facts->checks_grace);
+}
+
+static struct glbp_outage_facts describe_outage(const struct glbp_handover_facts *facts)
+{
+    struct glbp_outage_facts outage = {
+        .panics = (facts->table->head.flags & GLBP_HEAD_PANIC) != 0,
+        .has_withdrawn = has_withdrawn(facts->report),
+        .is_certain = is_certain(facts),
+        .wait_ms = facts->wait_ms,
+        .now_ms = facts->now_ms,
+    };
     for (size_t i = 0; i < facts->table->n; i++) {
         const struct glbp_gateway *gateway = &facts->table->gateways[i];
         if (glbp_pool_weight(facts->table, gateway) == 0)
             continue;
         if (strcmp(gateway->node, facts->node) == 0)
-            return GOES_HERE;
-        has_other = true;
+            outage.has_weight = true;
+        else
+            outage.other_has_weight = true;
     }
-    if (!has_other || takes_connections(facts->holders))
+    return outage;
+}
+
+/* Rule H1. The first report after a change of the table only fetches that table. The second shows
+ * what the forwarder has made of it. */
+static bool has_forwarder_followed(const struct glbp_handover *handover,
+                                   const struct glbp_handover_facts *facts)
+{
+    return facts->holders == NULL || facts->reports >= handover->reports_before + 2;
+}
+
+static enum destination track_destination(struct glbp_handover *handover,
+                                          const struct glbp_handover_facts *facts)
+{
+    if (facts->table == NULL)
+        return GOES_UNKNOWN;
+    const struct glbp_outage_facts outage = describe_outage(facts);
+    bool should_move = glbp_outage_update(&handover->outage, &outage);
+    if (outage.has_weight || !outage.other_has_weight) {
+        handover->reports_before = facts->reports;
+        return outage.has_weight ? GOES_HERE : GOES_BACK;
+    }
+    if (takes_connections(facts->holders))
         return GOES_BACK;
-    return has_withdrawn(facts->report) ? GOES_ELSEWHERE : GOES_UNKNOWN;
+    return should_move && has_forwarder_followed(handover, facts) ? GOES_ELSEWHERE : GOES_UNKNOWN;
 }
 
 static bool needs_reload(const struct glbp_handover *handover, bool cached)
@@ -62,7 +96,7 @@ static bool needs_reload(const struct glbp_handover *handover, bool cached)
 
 void glbp_handover_update(struct glbp_handover *handover, const struct glbp_handover_facts *facts)
 {
-    enum destination destination = find_destination(facts);
+    enum destination destination = track_destination(handover, facts);
     /* Rule H2: pages may come back, so an earlier reload is void. */
     if (destination == GOES_HERE ||
         (destination == GOES_BACK && handover->stage != GLBP_STAGE_IDLE))

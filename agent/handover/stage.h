@@ -5,6 +5,7 @@
 
 #include "agent/base/holders.h"
 #include "agent/handover/link.h"
+#include "agent/handover/outage.h"
 #include "proto/core.h"
 
 enum glbp_handover_stage {
@@ -19,6 +20,8 @@ struct glbp_handover {
     enum glbp_handover_stage stage;
     struct glbp_handover_request request; /* the last one */
     bool repeats; /* clients still had this host in their DNS caches at that time (rule H3) */
+    struct glbp_outage outage;
+    uint64_t reports_before; /* `reports` when the table last sent new connections here */
 };
 
 /* The state of the agent. Pointers are borrowed. */
@@ -26,9 +29,13 @@ struct glbp_handover_facts {
     const struct glbp_table *table; /* NULL unless a leader has confirmed it lately */
     const char *node;
     const struct glbp_report *report;   /* this host's hello */
+    enum glbp_grace checks_grace;       /* what the checks that are down ask for */
     const struct glbp_holders *holders; /* NULL: no forwarder is running */
-    bool cached;                        /* an entry with a TTL may still lead clients here */
+    uint64_t reports; /* how often the forwarder has reported; each response has the table */
+    bool cached;      /* an entry with a TTL may still lead clients here */
     const struct glbp_handover_link *link;
+    uint32_t wait_ms; /* for a failure that may be brief (rule H9) */
+    uint64_t now_ms;
     uint64_t next_request; /* higher than the number of any earlier request */
 };
 

@@ -86,7 +86,7 @@ static bool is_valid(const struct glbp_table *table)
 static void adopt_entry(struct glbp_group *group, struct glbp_member *member,
                         const struct glbp_gateway *gateway)
 {
-    member->report.flags = gateway->reported_flags & ~GLBP_REPORTED_EXPIRED;
+    member->report.flags = gateway->reported_flags & GLBP_REPORTED_FLAGS;
     if (glbp_pool_is_expired(gateway))
         member->report.flags |= GLBP_FLAG_EXPIRED;
     member->report.weight = gateway->ramp_step != 0 ? gateway->full_weight : gateway->weight;
@@ -127,7 +127,7 @@ void glbp_gather_adopt_members(struct glbp_group *group)
         if (!heard) /* includes this node itself, when it restores the state file */
             adopt_entry(group, member, gateway);
         if (!heard || !dead)
-            glbp_probe_learn(member, dead);
+            glbp_probe_learn(member, dead, glbp_grace_from_entry(gateway->reported_flags));
         glbp_drain_learn(group, member, gateway);
         glbp_reach_learn(group, member, gateway);
     }

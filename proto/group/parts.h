@@ -24,6 +24,7 @@ struct glbp_probing {
     bool fall_back;        /* the health path has just failed, so the URL itself is tried next */
     bool sent_bare;        /* the last probe left out the health path */
     uint8_t reach;         /* GLBP_REACH_*, by this node's probes or the table */
+    enum glbp_grace grace; /* what the failures ask for, while it is `dead` (rule G20) */
     uint32_t failures;     /* consecutive failed probes */
     uint32_t status;       /* usual HTTP status, seen while reported healthy; 0 unknown */
     uint64_t responded_ms; /* last passed probe while its agent was reporting; 0 never */

@@ -16,6 +16,7 @@
 #define FALL              2     /* consecutive failures that take a gateway down, by default */
 #define GRACE_LATENCIES   4
 #define TOO_MANY_REQUESTS 429
+#define GATEWAY_TIMEOUT   504
 
 /* How long a member may be silent before probes take over. By then its agent has missed two
  * queries. */
@@ -59,10 +60,11 @@ static bool is_prober(const struct glbp_group *group)
            group->role.state == GLBP_SPEAK;
 }
 
-void glbp_probe_learn(struct glbp_member *member, bool dead)
+void glbp_probe_learn(struct glbp_member *member, bool dead, enum glbp_grace grace)
 {
     struct glbp_probing *probing = &member->probing;
     probing->dead = probing->unconfirmed = probing->failed = dead;
+    probing->grace = grace;
 }
 
 /* Clears `failed` once a gateway has recovered without an agent, so that it stays in rotation when
@@ -94,7 +96,8 @@ static uint64_t settle_member(struct glbp_group *group, struct glbp_member *memb
     struct glbp_probing *probing = &member->probing;
     bool unconfirmed = is_unconfirmed(group, member);
     if (unconfirmed != probing->unconfirmed) {
-        glbp_probe_learn(member, false); /* results from before this change do not count */
+        /* Results from before this change do not count. */
+        glbp_probe_learn(member, false, GLBP_GRACE_NONE);
         probing->unconfirmed = unconfirmed;
         probing->outlived = false;
         probing->failures = 0;
@@ -227,6 +230,26 @@ static bool is_closed(const struct glbp_member *member, enum glbp_probe_result r
            (is_gone(status) && !(status == 503 && uses_health_path(member)));
 }
 
+/* Rule G20. Only a refusal shows that no request is in progress; a host that has paused gives no
+ * response at all. */
+static enum glbp_grace grace_for(const struct glbp_member *member, enum glbp_probe_result result,
+                                 uint32_t status)
+{
+    if (result == GLBP_PROBE_FAILED || result == GLBP_PROBE_LATE || status == GATEWAY_TIMEOUT)
+        return GLBP_GRACE_LONG;
+    return is_closed(member, result, status) ? GLBP_GRACE_NONE : GLBP_GRACE_SHORT;
+}
+
+/* Forwarders neither shorten a grace period nor resume one that a refusal has ended, so other
+ * changes would only cost new tables. */
+static void note_grace(struct glbp_probing *probing, enum glbp_grace grace)
+{
+    if (!probing->dead || grace == GLBP_GRACE_NONE)
+        probing->grace = grace;
+    else if (probing->grace != GLBP_GRACE_NONE)
+        probing->grace = glbp_grace_max(probing->grace, grace);
+}
+
 /* After the path was hidden, one success may be a late response from the URL itself. */
 static void note_reached(struct glbp_group *group, struct glbp_member *member)
 {
@@ -276,6 +299,7 @@ static void count_failure(struct glbp_group *group, struct glbp_member *member,
     bool by_check = result != GLBP_PROBE_FAILED && member->report.check.timeout_ms != 0;
     uint32_t fall = by_check ? member->report.check.fall : FALL;
     probing->failures++;
+    note_grace(probing, grace_for(member, result, status));
     /* Rule G14: the health path may exist only on another port. */
     probing->fall_back = is_vouched(group, member) && uses_health_path(member) &&
                          !probing->path_works && !is_closed(member, result, status);
@@ -317,7 +341,7 @@ void glbp_probe_record(struct glbp_group *group, const char *node, enum glbp_pro
         is_closed(member, result, status) || (result == GLBP_PROBE_FAILED && unconfirmed);
     if (probing->reach != before.reach && glbp_reach_is_reported(group, member))
         glbp_due_hello(group, 0);
-    if (probing->dead != before.dead ||
+    if (probing->dead != before.dead || (probing->dead && probing->grace != before.grace) ||
         (probing->closed != before.closed && member->report.panic_weight > 0))
         glbp_due_change(group);
 }

@@ -42,7 +42,8 @@ static bool is_ramp_right(const struct sim_host *avg, const struct glbp_gateway 
     if (avg->config.slow_start_ms == 0)
         return gateway->ramp_step == 0;
     if (gateway->state == GLBP_GATEWAY_DOWN)
-        return gateway->reported_flags != 0 || gateway->ramp_step == 1;
+        return glbp_grace_to_entry(gateway->reported_flags, GLBP_GRACE_NONE) != 0 ||
+               gateway->ramp_step == 1;
     if (gateway->state == GLBP_GATEWAY_DRAINING)
         return gateway->ramp_step == 1;
     uint32_t exact = gateway->full_weight * gateway->ramp_step;

@@ -196,6 +196,62 @@ START_TEST(g15_unknown_gateways_and_those_with_an_agent_are_refused)
 }
 END_TEST
 
+static void fail_probes(enum glbp_probe_result result, uint32_t status)
+{
+    for (uint32_t i = 0; i < CHECK.fall; i++)
+        probe_result("a", result, status);
+    wait_ms(0);
+}
+
+START_TEST(g20_the_table_has_the_grace_period_that_the_probes_ask_for)
+{
+    static const struct {
+        enum glbp_probe_result result;
+        uint32_t status, flag;
+    } cases[] = {
+        {GLBP_PROBE_REFUSED, 0, 0},    {GLBP_PROBE_ANSWERED, 502, 0},
+        {GLBP_PROBE_ANSWERED, 503, 1}, {GLBP_PROBE_ANSWERED, 504, 32},
+        {GLBP_PROBE_LATE, 0, 32},      {GLBP_PROBE_FAILED, 0, 32},
+    };
+    stop_agent_with_check();
+    fail_probes(cases[_i].result, cases[_i].status);
+    ck_assert_int_eq(state_of("a"), GLBP_GATEWAY_DOWN);
+    ck_assert_uint_eq(gateway("a")->reported_flags, GLBP_FLAG_HEALTHY + cases[_i].flag);
+    probe_result("a", GLBP_PROBE_ANSWERED, 200);
+    wait_ms(0);
+    ck_assert_uint_eq(gateway("a")->reported_flags, GLBP_FLAG_HEALTHY);
+}
+END_TEST
+
+START_TEST(g20_the_period_only_grows_until_a_refusal_ends_it)
+{
+    stop_agent_with_check();
+    fail_probes(GLBP_PROBE_ANSWERED, 503);
+    fail_probes(GLBP_PROBE_LATE, 0);
+    fail_probes(GLBP_PROBE_ANSWERED, 503);
+    ck_assert_int_eq(glbp_grace_from_entry(gateway("a")->reported_flags), GLBP_GRACE_LONG);
+    fail_probes(GLBP_PROBE_REFUSED, 0);
+    ck_assert_int_eq(glbp_grace_from_entry(gateway("a")->reported_flags), GLBP_GRACE_NONE);
+    fail_probes(GLBP_PROBE_LATE, 0);
+    ck_assert_int_eq(glbp_grace_from_entry(gateway("a")->reported_flags), GLBP_GRACE_NONE);
+}
+END_TEST
+
+START_TEST(g20_the_next_leader_continues_the_period)
+{
+    struct glbp_table table = follow_with_agentless_gateway();
+    table.stamp.version++;
+    table.gateways[0].state = GLBP_GATEWAY_DOWN;
+    table.gateways[0].reported_flags |= GLBP_PROBED_LONG_GRACE;
+    send_table(&a, &table);
+    send_goodbye(&a);
+    wait_ms(2 * (uint64_t)HOLD);
+    ck_assert_int_eq(state(), GLBP_ACTIVE);
+    ck_assert_str_eq(current_table()->stamp.avg, "m");
+    ck_assert_int_eq(glbp_grace_from_entry(gateway("n0")->reported_flags), GLBP_GRACE_LONG);
+}
+END_TEST
+
 TCase *agentless_case(void)
 {
     TCase *tcase = spec_case("agentless");
@@ -213,5 +269,8 @@ TCase *agentless_case(void)
     tcase_add_test(tcase, g15_the_leader_carries_out_the_request_of_a_member);
     tcase_add_loop_test(tcase, g15_a_request_is_repeated_until_it_is_done_or_expires, 0, 2);
     tcase_add_test(tcase, g15_unknown_gateways_and_those_with_an_agent_are_refused);
+    tcase_add_loop_test(tcase, g20_the_table_has_the_grace_period_that_the_probes_ask_for, 0, 6);
+    tcase_add_test(tcase, g20_the_period_only_grows_until_a_refusal_ends_it);
+    tcase_add_test(tcase, g20_the_next_leader_continues_the_period);
     return tcase;
 }

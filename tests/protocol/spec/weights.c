@@ -198,6 +198,7 @@ START_TEST(g16_the_greater_grace_of_the_checks_and_the_handover_applies)
     } cases[] = {
         {GLBP_GRACE_NONE, 0, 1024},
         {GLBP_GRACE_RESPONDING, 512, 1024},
+        {GLBP_GRACE_CLOSING, 1024, 1024},
         {GLBP_GRACE_SHORT, 1024, 1024},
         {GLBP_GRACE_LONG, 1024 + 2048, 1024 + 2048},
     };

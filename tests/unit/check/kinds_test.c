@@ -394,7 +394,7 @@ START_TEST(a_refusal_after_a_503_may_be_a_graceful_shutdown)
     fixture_until(9000, strcmp(fixture_check("app")->text, "connection refused") == 0);
     unsigned runs = fixture_runs("app");
     fixture_until(9000, fixture_runs("app") > runs + 1);
-    ck_assert(fails_as(recovers_first ? GLBP_GRACE_NONE : GLBP_GRACE_SHORT));
+    ck_assert(fails_as(recovers_first ? GLBP_GRACE_NONE : GLBP_GRACE_CLOSING));
 }
 END_TEST
 

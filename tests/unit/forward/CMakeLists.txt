@@ -7,7 +7,9 @@ add_unit_test(unit-forward
     main.c
     membership_test.c
     path_test.c
+    pause_test.c
     plan_test.c
+    ring.c
     steering_test.c
 )
 target_link_libraries(unit-forward PRIVATE glbp-forward)

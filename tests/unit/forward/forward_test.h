@@ -12,6 +12,7 @@ TCase *forward_arp_tests(void);
 TCase *forward_format_tests(void);
 TCase *forward_steering_tests(void);
 TCase *forward_membership_tests(void);
+TCase *forward_pause_tests(void);
 TCase *forward_conflict_tests(void);
 TCase *forward_grace_tests(void);
 TCase *forward_path_tests(void);

@@ -35,6 +35,18 @@ START_TEST(v9_the_grace_period_grows_with_the_time_to_pass_again_from_7_to_20_s)
 }
 END_TEST
 
+START_TEST(h9_the_wait_outlasts_a_recovery_and_leaves_nginx_5_s_of_the_grace_period)
+{
+    ck_assert_uint_eq(glbp_grace_reload_wait_ms(0), 1500);
+    ck_assert_uint_eq(glbp_grace_reload_wait_ms(1250), 1500);
+    ck_assert_uint_eq(glbp_grace_reload_wait_ms(125), 375);
+    ck_assert_uint_eq(glbp_grace_reload_wait_ms(6250), 6500);
+    ck_assert_uint_eq(glbp_grace_reload_wait_ms(UINT32_MAX), 14500);
+    for (uint32_t ms = 0; ms < 30000; ms += 50)
+        ck_assert_uint_lt(glbp_grace_reload_wait_ms(ms) + 5000, glbp_grace_period_ms(ms));
+}
+END_TEST
+
 /* Takes over the reference to `recovery`, which may be NULL. Returns 0 for an invalid roster. */
 static uint32_t period_from_roster_ms(json_t *recovery)
 {
@@ -77,6 +89,28 @@ START_TEST(v16_the_agent_sets_hang_grace_ms_and_an_older_one_leaves_it_at_0)
 }
 END_TEST
 
+/* Takes over the reference to `flags`, which may be NULL. */
+static enum glbp_grace probed_grace_from_roster(json_t *flags)
+{
+    json_t *json = json_pack("{ss, sb, sb, s[{ss, ss, si, ss, si, sb, sb, so*}]}", "node", "bff-1",
+                             "current", 1, "quorate", 1, "hosts", "node", "bff-1", "label", "",
+                             "slot", 1, "address", "10.0.0.1", "state", GLBP_GATEWAY_DOWN,
+                             "has_weight", 0, "closing", 0, "entry_flags", flags);
+    struct glbp_roster roster;
+    ck_assert(glbp_roster_decode(json, &roster));
+    json_decref(json);
+    return roster.hosts[0].probed_grace;
+}
+
+START_TEST(v18_the_agent_passes_on_what_the_probes_ask_for_and_an_older_one_nothing)
+{
+    ck_assert_int_eq(probed_grace_from_roster(json_integer(8 + 32)), GLBP_GRACE_LONG);
+    ck_assert_int_eq(probed_grace_from_roster(json_integer(8 + 1)), GLBP_GRACE_SHORT);
+    ck_assert_int_eq(probed_grace_from_roster(json_integer(8)), GLBP_GRACE_NONE);
+    ck_assert_int_eq(probed_grace_from_roster(NULL), GLBP_GRACE_NONE);
+}
+END_TEST
+
 TCase *forward_grace_tests(void)
 {
     TCase *tcase = tcase_create("grace");
@@ -84,5 +118,7 @@ TCase *forward_grace_tests(void)
                         0, sizeof(checks) / sizeof(*checks));
     tcase_add_test(tcase, v9_the_agent_can_set_the_grace_period_only_within_its_limits);
     tcase_add_test(tcase, v16_the_agent_sets_hang_grace_ms_and_an_older_one_leaves_it_at_0);
+    tcase_add_test(tcase, h9_the_wait_outlasts_a_recovery_and_leaves_nginx_5_s_of_the_grace_period);
+    tcase_add_test(tcase, v18_the_agent_passes_on_what_the_probes_ask_for_and_an_older_one_nothing);
     return tcase;
 }

@@ -54,10 +54,11 @@ void set_state(struct glbp_roster_host *host, enum glbp_gateway_state state)
 int main(void)
 {
     Suite *suite = suite_create("forward");
-    TCase *cases[] = {
-        forward_plan_tests(),     forward_hold_tests(),       forward_format_tests(),
-        forward_steering_tests(), forward_membership_tests(), forward_conflict_tests(),
-        forward_path_tests(),     forward_arp_tests(),        forward_grace_tests()};
+    TCase *cases[] = {forward_plan_tests(),       forward_hold_tests(),
+                      forward_format_tests(),     forward_steering_tests(),
+                      forward_membership_tests(), forward_conflict_tests(),
+                      forward_path_tests(),       forward_arp_tests(),
+                      forward_grace_tests(),      forward_pause_tests()};
     for (size_t i = 0; i < sizeof(cases) / sizeof(*cases); i++) {
         tcase_set_timeout(cases[i], 600);
         suite_add_tcase(suite, cases[i]);

@@ -1,74 +1,5 @@
-/* Rules V7, V9, V10, V12, V13, V16 and V17, as the second of three hosts applies them. The first
- * host is its predecessor, and the home of the only address. */
-#include "agent/forward/membership.h"
-#include "tests/unit/forward/forward_test.h"
-
-/* The grace period with the default check, and with one that needs 10 s to pass again. */
-#define GRACE_TICKS         (7000 / GLBP_TICK_MS)
-#define PATIENT_GRACE_TICKS (15750 / GLBP_TICK_MS)
-#define PATIENT_RECOVERY_MS 10000
-#define HANG_GRACE_MS       75000
-#define HANG_GRACE_TICKS    (HANG_GRACE_MS / GLBP_TICK_MS)
-
-enum { NOBODY = 0, FIRST = 1 << 0, THIRD = 1 << 2, BOTH = FIRST | THIRD };
-
-static struct glbp_addresses addresses;
-static struct glbp_roster roster;
-static struct glbp_membership membership;
-static struct glbp_plan plan;
-static bool forwarders_run;
-
-static void publish(const struct glbp_roster *table)
-{
-    glbp_membership_update(&membership, table);
-    glbp_membership_plan(&membership, &addresses, &plan);
-}
-
-/* Returns the number of rounds of tickles. */
-static unsigned run_ticks(unsigned ticks, unsigned answering)
-{
-    unsigned rounds = 0;
-    while (ticks-- > 0) {
-        for (size_t i = 0; i < roster.n; i++) {
-            if ((answering & 1U << i) == 0)
-                continue;
-            glbp_membership_hear(&membership, &roster.hosts[i].addr, true);
-            if (forwarders_run)
-                glbp_membership_hear(&membership, &roster.hosts[i].addr, false);
-        }
-        rounds += glbp_membership_tick(&membership, &plan);
-        glbp_membership_plan(&membership, &addresses, &plan);
-    }
-    return rounds;
-}
-
-static void lose(size_t index)
-{
-    set_state(&roster.hosts[index], GLBP_GATEWAY_DOWN);
-    roster.hosts[index].agent_live = false;
-    publish(&roster);
-}
-
-static void set_up(void)
-{
-    addresses = virtual_addresses(1, 0);
-    roster = healthy_roster(3);
-    memcpy(roster.node, "bff-2", sizeof("bff-2"));
-    roster.hold_ms = 1000;
-    roster.hang_grace_ms = HANG_GRACE_MS;
-    memset(&membership, 0, sizeof(membership));
-    memset(&plan, 0, sizeof(plan));
-    forwarders_run = true;
-    publish(&roster);
-    run_ticks(GLBP_STABLE_TICKS, BOTH);
-}
-
-#define EXPECT(reason, targets_n, ring_size)                                                       \
-    do {                                                                                           \
-        ck_assert_int_eq(plan.owned[0], reason);                                                   \
-        ck_assert_uint_eq(plan.steering.n, targets_n);                                             \
-        ck_assert_uint_eq(plan.ring.size, ring_size);                                              \
-    } while (0)
+/* Rules V7, V9, V10, V12, V13, V16 and V17. */
+#include "tests/unit/forward/ring.h"
 
 START_TEST(v12_silence_moves_traffic_but_keeps_the_ring)
 {
@@ -247,21 +178,6 @@ START_TEST(v9_a_withdrawn_host_stays_in_the_ring_while_its_agent_restarts)
 }
 END_TEST
 
-static void fail_checks(size_t index, enum glbp_grace grace)
-{
-    set_state(&roster.hosts[index], GLBP_GATEWAY_DOWN);
-    roster.hosts[index].direct = true;
-    roster.hosts[index].grace = grace;
-    publish(&roster);
-}
-
-static void recover(size_t index)
-{
-    set_state(&roster.hosts[index], GLBP_GATEWAY_ACTIVE);
-    roster.hosts[index].grace = GLBP_GRACE_NONE;
-    publish(&roster);
-}
-
 /* Loop tests run with each value that asks for the short period. */
 #define SHORT_BEGIN GLBP_GRACE_RESPONDING
 #define SHORT_END   GLBP_GRACE_LONG
@@ -292,16 +208,6 @@ static void set_recovery(uint32_t recovery_ms)
 {
     roster.recovery_ms = recovery_ms;
     publish(&roster);
-}
-
-/* The first host must stay in the ring for exactly that long, and only then lose its clients. */
-static void expect_grace_left(unsigned ticks)
-{
-    ck_assert_uint_eq(run_ticks(ticks - 1, BOTH), 0);
-    ck_assert_uint_eq(plan.ring.size, 3);
-    ck_assert_uint_eq(run_ticks(1, BOTH), 0);
-    ck_assert_uint_eq(plan.ring.size, 2);
-    ck_assert_uint_eq(run_ticks(1000, BOTH), 3);
 }
 
 START_TEST(v9_a_patient_check_lengthens_each_grace_period)
@@ -408,6 +314,21 @@ START_TEST(v9_nobody_is_pushed_off_while_no_gateway_has_weight)
     run_ticks(GRACE_TICKS - 1, BOTH);
     ck_assert(glbp_plan_in_ring(&plan, &roster.hosts[0]));
     ck_assert(!glbp_plan_in_ring(&plan, &roster.hosts[2]));
+}
+END_TEST
+
+START_TEST(v9_the_period_after_a_shared_outage_is_longer_by_the_handovers_extra_wait)
+{
+    for (size_t i = 0; i < roster.n; i++)
+        fail_checks(i, GLBP_GRACE_SHORT);
+    run_ticks(100, BOTH);
+    recover(1);
+    recover(2);
+    expect_grace_left(10500 / GLBP_TICK_MS);
+    recover(0);
+    run_ticks(1, BOTH);
+    fail_checks(0, GLBP_GRACE_SHORT);
+    expect_grace_left(GRACE_TICKS);
 }
 END_TEST
 
@@ -755,6 +676,8 @@ TCase *forward_membership_tests(void)
     tcase_add_test(tcase, v9_a_gateway_that_was_gone_gets_no_grace_period);
     tcase_add_loop_test(tcase, v9_nobody_is_pushed_off_while_no_gateway_has_weight, SHORT_BEGIN,
                         SHORT_END);
+    tcase_add_test(tcase,
+                   v9_the_period_after_a_shared_outage_is_longer_by_the_handovers_extra_wait);
     tcase_add_test(tcase, v9_a_failing_gateway_outlasts_an_agent_restart_but_not_a_power_cut);
     tcase_add_test(tcase, v9_the_grace_period_does_not_run_while_the_other_hosts_are_silent);
     tcase_add_test(tcase, v9_without_a_table_a_host_leaves_after_3_s_plus_hold_ms);

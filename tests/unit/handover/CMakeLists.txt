@@ -1,5 +1,7 @@
 add_unit_test(unit-handover
+    hiccup_test.c
     main.c
+    outage_test.c
     reloader_test.c
     stage_test.c
     story_test.c

@@ -6,6 +6,8 @@ int main(void)
     Suite *suite = suite_create("handover");
     suite_add_tcase(suite, stage_tests());
     suite_add_tcase(suite, reloader_tests());
+    suite_add_tcase(suite, outage_tests());
+    suite_add_tcase(suite, hiccup_tests());
     suite_add_tcase(suite, story_tests());
     return run_suites((Suite *[]){suite, NULL});
 }

@@ -80,6 +80,21 @@ START_TEST(h6_old_workers_are_bounded_except_for_a_drain)
 }
 END_TEST
 
+/* nginx starts the new workers 100 ms before it retires the others. */
+START_TEST(h6_the_warning_lasts_through_a_reload)
+{
+    world.nginx.old_n = 12;
+    world.ignores_reloads = true;
+    set_state(0, GLBP_GATEWAY_DOWN);
+    pass_ms(STEP_MS);
+    ck_assert_uint_eq(world.signals, 1);
+    while (world.nginx.current_n < 4)
+        world.nginx.current[world.nginx.current_n++] = ++world.last_pid;
+    pass_ms(STEP_MS);
+    ck_assert_str_eq(glbp_handover_link_state_name(&world.link), "crowded");
+}
+END_TEST
+
 START_TEST(h6_not_even_a_drain_exceeds_the_processes_of_nginx)
 {
     world.nginx.current_n = 128;
@@ -130,6 +145,7 @@ TCase *reloader_tests(void)
     tcase_add_test(tests, h4_one_reload_runs_at_a_time);
     tcase_add_test(tests, h4_a_failure_lasts_until_a_reload_succeeds);
     tcase_add_test(tests, h6_old_workers_are_bounded_except_for_a_drain);
+    tcase_add_test(tests, h6_the_warning_lasts_through_a_reload);
     tcase_add_test(tests, h6_not_even_a_drain_exceeds_the_processes_of_nginx);
     tcase_add_test(tests, h7_an_nginx_that_is_quitting_counts_as_stopped);
     tcase_add_test(tests, a_malformed_message_is_rejected);

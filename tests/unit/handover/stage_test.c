@@ -96,6 +96,26 @@ START_TEST(h1_without_steering_the_reload_waits_for_another_holder)
 }
 END_TEST
 
+/* The gateway is drained just after its return, while the forwarder's report of the address that it
+ * has taken back is still on its way. */
+START_TEST(h1_a_report_that_predates_the_table_does_not_count)
+{
+    world.forwarder_lags = true;
+    set_state(0, GLBP_GATEWAY_DRAINING);
+    pass_ms(STEP_MS);
+    world.reports++;
+    pass_ms(STEP_MS);
+    ck_assert_uint_eq(world.signals, 0);
+    world.holders.n = 1;
+    world.holders.items[0] = (struct glbp_holder){.node = "bff-1", .local = true};
+    world.forwarder_lags = false;
+    pass_ms(STEP_MS);
+    world.holders.items[0] = (struct glbp_holder){.node = "bff-2"};
+    pass_ms(1000);
+    ck_assert_uint_eq(world.signals, 1);
+}
+END_TEST
+
 START_TEST(h2_a_reload_is_void_while_no_gateway_is_in_rotation)
 {
     set_state(0, GLBP_GATEWAY_DOWN);
@@ -231,6 +251,7 @@ TCase *stage_tests(void)
     tcase_add_test(tests, h1_a_stale_table_is_no_reason);
     tcase_add_test(tests, h1_the_reload_waits_until_the_forwarder_takes_no_connection);
     tcase_add_test(tests, h1_without_steering_the_reload_waits_for_another_holder);
+    tcase_add_test(tests, h1_a_report_that_predates_the_table_does_not_count);
     tcase_add_test(tests, h2_a_reload_is_void_while_no_gateway_is_in_rotation);
     tcase_add_test(tests, h3_nginx_reloads_again_when_the_caches_have_expired);
     tcase_add_test(tests, h5_the_long_grace_period_needs_a_confirmed_reload);

@@ -28,6 +28,8 @@ static void change_something(unsigned *seed)
         memset(&world.link, 0, sizeof(world.link));
     } else if (choice == 11) {
         replace_workers();
+    } else if (choice == 12) {
+        fail_checks(GLBP_GRACE_RESPONDING);
     }
 }
 

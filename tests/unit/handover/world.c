@@ -12,6 +12,14 @@ void set_state(size_t gateway, enum glbp_gateway_state state)
     world.report.weight = state == GLBP_GATEWAY_DOWN ? 0 : 100;
     world.report.flags = (state == GLBP_GATEWAY_DOWN ? 0 : GLBP_FLAG_HEALTHY) |
                          (state == GLBP_GATEWAY_DRAINING ? GLBP_FLAG_DRAINING : 0);
+    world.report.panic_weight = 100 - world.report.weight;
+    world.checks_grace = GLBP_GRACE_NONE;
+}
+
+void fail_checks(enum glbp_grace grace)
+{
+    set_state(0, GLBP_GATEWAY_DOWN);
+    world.checks_grace = grace;
 }
 
 void replace_workers(void)
@@ -49,9 +57,13 @@ static void update_agent(void)
     const struct glbp_handover_facts facts = {.table = world.is_stale ? NULL : &world.table,
                                               .node = "bff-1",
                                               .report = &world.report,
+                                              .checks_grace = world.checks_grace,
                                               .holders = &world.holders,
+                                              .reports = world.reports,
                                               .cached = world.cached,
                                               .link = &world.link,
+                                              .wait_ms = WAIT_MS,
+                                              .now_ms = world.now_ms,
                                               .next_request = world.now_ms};
     glbp_handover_link_watch(&world.link, world.service != SERVICE_DEAD, world.now_ms);
     glbp_handover_update(&world.handover, &facts);
@@ -89,6 +101,7 @@ void pass_ms(uint64_t ms)
 {
     for (uint64_t end_ms = world.now_ms + ms; world.now_ms < end_ms;) {
         world.now_ms += STEP_MS;
+        world.reports += world.forwarder_lags ? 0 : 2;
         update_agent();
         if (world.service == SERVICE_RUNS)
             run_service();

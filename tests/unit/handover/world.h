@@ -9,6 +9,7 @@
 #include "tests/support/libcheck/libcheck.h"
 
 #define STEP_MS 100
+#define WAIT_MS 1500 /* of rule H9, with the default check */
 
 extern struct world {
     uint64_t now_ms;
@@ -16,7 +17,10 @@ extern struct world {
     struct glbp_table table;
     bool is_stale, cached;
     struct glbp_report report;
+    enum glbp_grace checks_grace;
     struct glbp_holders holders;
+    uint64_t reports;
+    bool forwarder_lags; /* otherwise it fetches the table and reports on it in every step */
     struct glbp_handover handover;
     struct glbp_handover_link link;
 
@@ -35,8 +39,11 @@ void boot(void);
 /* The same, and then both gateways become healthy. */
 void start_healthy(void);
 
-/* Changes the table, and for gateway 0 also the hello. */
+/* Changes the table, and for gateway 0 also the hello. It goes down by a crash. */
 void set_state(size_t gateway, enum glbp_gateway_state state);
+
+/* Gateway 0 goes down, and its checks ask for this. */
+void fail_checks(enum glbp_grace grace);
 
 /* What a reload by anyone does. */
 void replace_workers(void);
@@ -49,6 +56,8 @@ bool is_pending(void);
 
 TCase *stage_tests(void);
 TCase *reloader_tests(void);
+TCase *outage_tests(void);
+TCase *hiccup_tests(void);
 TCase *story_tests(void);
 
 #endif
