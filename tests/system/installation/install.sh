@@ -68,7 +68,7 @@ add_to_app() {
 
 # has_active HOST COUNT: that host's pool has so many active gateways.
 has_active() {
-    [ "$(on "$1" glbpctl pool | grep -cw active)" = "$2" ]
+    [ "$(on "$1" glbpctl pool web | grep -cw active)" = "$2" ]
 }
 
 # is_spread COUNT: so many hosts serve the address. It spreads connections, and HTTP/2 would send all requests over one.

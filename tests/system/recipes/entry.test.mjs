@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
-import { blocksOf, bootHosts, installFiles, pasteAndSucceed } from './first-page.mjs';
+import { bootHosts, followSetup, pasteAndSucceed } from './first-page.mjs';
 import { Site } from './site.mjs';
 
 const page = readPage('docs/entry.md');
@@ -25,10 +25,7 @@ test('after the setup for a cloud, the example of the label ip publishes the add
   const site = new Site();
   t.after(() => site.remove());
   const [host] = await bootHosts(site, 3);
-  await site.each(installFiles);
-  await site.each(({ root }) => root.run('nginx'));
-  const setup = [2, 3].flatMap(blocksOf).join('').replace('--address 10.0.0.101', page.spans.find((span) => span.startsWith('--address')));
-  assert.match(await pasteAndSucceed(site, setup), /^nothing is wrong$/m);
+  await followSetup(site, page.spans.find((span) => span.startsWith('--address')));
 
   const recipe = page.section('DNS records');
   const config = await host.root.run('cat /etc/glbpd/gateway.json');

@@ -14,9 +14,6 @@ const SETTLED_MS = 5000;
 
 const quoted = (word) => `'${word.replaceAll("'", "'\\''")}'`;
 
-/** The shell blocks of a numbered step. */
-export const blocksOf = (step) => readPage('docs/setup.md').section(new RegExp(`^${step}\\. `)).codes('sh');
-
 /** Writes a CA, and the certificates valid.pem, expired.pem and other-name.pem with their keys, into the site's folder. */
 function issueCertificates(site) {
   site.share('ca.conf', `[ca]\ndefault_ca=own\n[own]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\ndefault_md=sha256
@@ -100,6 +97,20 @@ export async function pasteAndSucceed(site, script) {
   const { code, output } = await paste(site, script);
   assert.equal(code, 0, `${script}\nprinted:\n${output}`);
   return output;
+}
+
+/**
+ * Installs glbpd on all hosts, and follows steps 2 and 3 on the first three, with this option for the address.
+ * Each turn of the loop is pasted by itself, because a command has a time limit.
+ */
+export async function followSetup(site, addressOption = '$&') {
+  const [createKey, loop] = [/^2\. /, /^3\. /].map((step) => readPage('docs/setup.md').section(step).code({ language: 'sh' }));
+  await site.each(installFiles);
+  await site.each((host) => host.root.run('nginx'));
+  let output = await pasteAndSucceed(site, createKey);
+  for (const { name } of site.hosts.slice(0, 3))
+    output += await pasteAndSucceed(site, loop.replace('bff-1 bff-2 bff-3', name).replace(/--address \S+/, addressOption));
+  assert.match(output, /^nothing is wrong$/m);
 }
 
 /** Waits until every running agent is old enough to have missed its forwarder and its peers, so that its silence counts. */

@@ -9,7 +9,7 @@ import { build } from 'esbuild';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
-import { blocksOf, bootHosts, installFiles, paste, pasteAndSucceed } from './first-page.mjs';
+import { bootHosts, followSetup, paste, pasteAndSucceed } from './first-page.mjs';
 import { pathOf, Recipe, stepsOf, TITLES } from './page.mjs';
 import { HEALTH_PORT_CONFIG, NGINX_CONFIG, reloadNginx, startNginx, startPrometheus } from './servers.mjs';
 import { PLAIN_CONFIG, Site } from './site.mjs';
@@ -70,9 +70,7 @@ async function addHostToSetup(recipe) {
   const site = new Site();
   try {
     const hosts = await bootHosts(site, 4);
-    await site.each(installFiles);
-    await site.each((host) => host.root.run('nginx'));
-    assert.match(await pasteAndSucceed(site, [2, 3].flatMap(blocksOf).join('')), /^nothing is wrong$/m);
+    await followSetup(site);
 
     const check = recipe.take('sh');
     await hosts[3].root.run("nft 'add table ip closed; add chain ip closed in { type filter hook input priority 0; }; add rule ip closed in tcp dport 443 reject'");
