@@ -8,7 +8,7 @@ servers=(nginx)
 
 prepare() {
     local release
-    for release in 97ecadd de962f2 aa2fd497 a322fe27 ccc7eaba 58983889 30775f16 c1f49d09 6423773b; do
+    for release in 97ecadd de962f2 aa2fd497 a322fe27 ccc7eaba 58983889 30775f16 c1f49d09 6423773b 7336aee9; do
         ! git cat-file -e $release 2>/dev/null || tests/system/compat/build-release $release || return 1
     done
 }
