@@ -1,6 +1,6 @@
 # Virtual addresses: forwarders in network namespaces, under faults and deploys.
 root=yes
-builds=(asan-ubsan)
+builds=(asan-ubsan release)
 packages=(nodejs iproute2 nftables procps util-linux curl openssl libfaketime iputils-arping ndisc6 conntrack)
 servers=(nginx haproxy)
 

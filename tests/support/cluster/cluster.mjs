@@ -13,7 +13,9 @@ import { Timeline } from './timeline.mjs';
 
 const ROOT = resolve(fileURLToPath(import.meta.url), '../../../..');
 const LIB = join(ROOT, 'tests/support/cluster');
-export const GLBPD = resolve(process.env.GLBPD ?? join(ROOT, 'build/release/bin/glbpd'));
+/** For what a sanitizer would distort, whichever agent is under test. */
+export const RELEASE = join(ROOT, 'build/release/bin/glbpd');
+export const GLBPD = resolve(process.env.GLBPD ?? RELEASE);
 export const GLBPCTL = join(GLBPD, '../glbpctl');
 const BFF = join(ROOT, 'deploy/bff/bff.mjs');
 const PERIOD_MS = 40;
@@ -36,7 +38,7 @@ class Host {
     cluster.options.patch?.(this.config, i);
     this.env = {};
     this.wrap = [];
-    this.program = GLBPD;
+    this.program = cluster.options.release?.includes(i) ? RELEASE : GLBPD;
   }
 
   argv(argv) {
@@ -187,6 +189,7 @@ export class Cluster {
    *   n       hosts with an agent and a BFF
    *   spare   further hosts with neither, for strangers and late comers
    *   patch   function (config, i) that changes a host's config
+   *   release the numbers of the hosts that run RELEASE instead of GLBPD
    *   period  how often a poller asks, ms
    */
   constructor(options) {

@@ -5,7 +5,7 @@ import { spawn } from 'node:child_process';
 import { closeSync, constants, mkdirSync, openSync, readdirSync, readFileSync, rmSync,
   writeSync } from 'node:fs';
 import { join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { RELEASE } from '../../support/cluster/cluster.mjs';
 import { converged } from '../../support/cluster/predicates.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
@@ -13,8 +13,6 @@ import { ip4 } from '../../support/cluster/net.mjs';
 import { now, run, sleep } from '../../support/cluster/sh.mjs';
 
 const PATIENCE_MS = 20000;
-// The sanitizer build ends when a callback takes long, and with 4,096 checks it does.
-const RELEASE = fileURLToPath(new URL('../../../build/release/bin/glbpd', import.meta.url));
 
 /** Waits until test() is true. */
 async function eventually(what, test, patience = PATIENCE_MS) {
@@ -192,6 +190,7 @@ clusterTest('SIGTERM ends an agent with 64 groups of 64 checks', { n: 1, started
     ({ name: `group-${id}`, id, url: `http://10.77.0.1:${3000 + id}`, checks }));
 } }, async (cluster, t) => {
   const [host] = cluster.hosts;
+  // The sanitizer build ends when a callback takes long, and with 4,096 checks it does.
   host.program = RELEASE;
   host.startAgent();
   await eventually('glbpctl is answered', () => host.ctl('version').status === 0,

@@ -1,16 +1,13 @@
 // What an agent costs while nothing happens. Its CPU time depends on the machine: tests/bench/rest.mjs
 // measures that beside keepalived.
 import assert from 'node:assert/strict';
-import { resolve } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { RELEASE } from '../../support/cluster/cluster.mjs';
 import { converged } from '../../support/cluster/predicates.mjs';
 import { restUse } from '../../support/cluster/net.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
 
 const SECONDS = 8;
-// Whatever the others test, for a sanitizer costs more than the agent.
-const RELEASE = resolve(fileURLToPath(import.meta.url), '../../../../build/release/bin/glbpd');
 
 /** CPU, wake-ups, and what an agent must wake for: datagrams, and a check a second. */
 function look(host) {
@@ -23,7 +20,7 @@ clusterTest('an agent at rest wakes for datagrams and checks, and takes little m
     patch(config) { delete config.groups[0].checks[0].interval_ms; } },
   async (cluster, t) => {
     for (const host of cluster.hosts) {
-      host.program = RELEASE;
+      host.program = RELEASE; // a sanitizer costs more than the agent
       host.startAgent();
     }
     await cluster.until(now(), converged(cluster.names), { timeout: 30000, what: 'the cold start' });

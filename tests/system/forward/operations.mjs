@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { existsSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { GLBPCTL } from '../../support/addresses/host.mjs';
+import { GLBPCTL, Host } from '../../support/addresses/host.mjs';
 import { ipv4, ipv6 } from '../../support/addresses/site.mjs';
+import { RELEASE } from '../../support/cluster/cluster.mjs';
 import { now } from '../../support/cluster/sh.mjs';
 import { SLACK, within } from '../../support/cluster/testing.mjs';
 import { eventually } from '../../support/wait.mjs';
@@ -157,6 +158,8 @@ export const cases = [
   },
   {
     name: 'restarting each agent and forwarder moves nothing',
+    // The sanitizers would take most of the time that a restart may take.
+    HostClass: class extends Host { glbpd = RELEASE; },
     async run(site, t) {
       const routerView = () => site.addresses.map((address) => site.network.neighbours.get(address));
       for (const host of site.hosts) {
