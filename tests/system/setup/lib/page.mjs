@@ -12,15 +12,18 @@ export const pages = new Markdown(['setup', 'setup-client'].map((name) => readPa
 /** The only code block that contains `text`, for the site `id`. */
 export const block = (id, text) => withSiteNames(pages.code({ containing: text }), id);
 
-/** The first page's gateway.json. tests/system/installation compares it with what glbpd-setup writes. */
-export const firstConfig = () => JSON.parse(pages.section('By hand').code({ language: 'json' }));
-
-/** The second page's gateway.json, without the virtual address, which the hosts of these tests lack. */
-export function clientConfig() {
-  const config = JSON.parse(pages.code({ language: 'json', containing: '"cors"' }));
+/** A page's gateway.json, without the virtual address, which the hosts of these tests lack. */
+function configWith(text) {
+  const config = JSON.parse(pages.code({ language: 'json', containing: text }));
   for (const name of ['addresses', 'ports']) delete config.groups[0][name];
   return config;
 }
+
+/** The first page's. tests/system/installation compares it with what glbpd-setup writes. */
+export const firstConfig = () => configWith('"port"');
+
+/** The second page's. */
+export const clientConfig = () => configWith('"cors"');
 
 /** The page's example of a site's file, with both includes. */
 export const siteFile = (id) => block(id, '/conf.d/shop.conf');
