@@ -45,7 +45,7 @@ function downgrade(host) {
     systemctl start glbpd glbpd-forward`);
 }
 
-describe('a healthy cluster is set up, and quiet', { concurrency: 3 }, () => {
+describe('a healthy cluster is set up, and quiet', { concurrency: 4 }, () => {
   trial('three hosts, which stay quiet while a forwarder restarts, and then an agent', {}, async ([bff1, bff2, bff3], site) => {
     await succeeds(bff1, {}, /^This host is ready\. Run the same command on: 10\.0\.0\.2 10\.0\.0\.3\n$/m);
     await succeeds(bff2, {}, /^This host is ready\. Run the same command on: 10\.0\.0\.3\n$/m);

@@ -4,7 +4,7 @@ import { describe } from 'node:test';
 import { run } from '../../support/cluster/sh.mjs';
 import { pasteAndSucceed } from '../recipes/first-page.mjs';
 import {
-  changesNothing, commandOf, doctorPrints, fails, firewall, inConfig, lacks, refuses, RELOAD, restores, setUp, succeeds, trial,
+  attempt, changesNothing, commandOf, doctorPrints, fails, firewall, inConfig, lacks, refuses, RELOAD, restores, setUp, succeeds, trial,
 } from './trial.mjs';
 
 const RELEASE_0_10 = '7336aee9';
@@ -25,7 +25,7 @@ async function interrupt(host, signal, program, pattern) {
   await host.root.save(`#!/bin/sh
     case "$*" in ${pattern}) rm "$0"; kill -${signal} $(cat /run/setup.pid); exit 1 ;; esac
     PATH=\${PATH#*:} exec ${program} "$@"`, '/run/interrupter');
-  const { code, output } = await host.root.attempt(`install -D /run/interrupter /run/trap/${program}
+  const { code, output } = await attempt(host, `install -D /run/interrupter /run/trap/${program}
     (echo $BASHPID >/run/setup.pid; PATH=/run/trap:$PATH exec ${commandOf(host)}) || exit`);
   await host.root.run(`test ! -e /run/trap/${program}`);
   return { code, output };
@@ -37,7 +37,7 @@ const MOMENTS = [
   ['systemctl', "'start glbpd-handover'"], ['systemctl', "'start glbpd-forward'"], ['systemctl', "*' enable '*"],
 ];
 
-describe('a second run', { concurrency: 4 }, () => {
+describe('a second run', { concurrency: 6 }, () => {
   trial('changes nothing on a host that is healthy, drained, or edited by hand', { hosts: 2 }, async (hosts) => {
     const [host] = hosts;
     await setUp(hosts);
@@ -69,8 +69,7 @@ describe('a second run', { concurrency: 4 }, () => {
   trial('changes nothing on a host that followed the page of 0.10.0', { skip: lacks(RELEASE_0_10) }, async ([host], site) => {
     const page = run('git', ['show', `${RELEASE_0_10}:docs/setup.md`]);
     const steps = page.slice(page.indexOf('## 2. '), page.indexOf('## 5. ')) + page.slice(page.indexOf('## 6. '));
-    const script = [...steps.matchAll(/^```sh\n(.*?)^```/gms)].map(([, code]) => code).join('');
-    await pasteAndSucceed(site, script.replace(/! systemctl show .* &&$/m, '').replace(' && systemctl daemon-reload', ''));
+    for (const [, block] of steps.matchAll(/^```sh\n(.*?)^```/gms)) await pasteAndSucceed(site, block);
     await repeats(host, { key: '/etc/glbpd/key' }, /^note: a drop-in of bff\.service .* Replace it with glbpd-drain@bff/m, WORKS);
   });
 
@@ -97,10 +96,10 @@ describe('a second run', { concurrency: 4 }, () => {
     await host.root.run(`for unit in glbpd glbpd-{forward,handover,drain@bff}; do systemctl is-enabled $unit; systemctl is-active $unit; done
       test -z "$(find /etc/glbpd /etc/nginx -name '*.new')"`);
   });
-});
 
-describe('a failure is undone, and the next run works', { concurrency: 4 }, () => {
-  trial('the key is another, so the forwarder never starts', { hosts: 2 }, async ([first, host]) => {
+  // ---- A failure is undone, and the next run works ----
+
+  trial('works after a failure: the key is another, so the forwarder never starts', { hosts: 2 }, async ([first, host]) => {
     await succeeds(first);
     await host.root.run('openssl rand -hex 32 >/run/other-key');
     await isUndone(host, { key: '/run/other-key' }, NOT_HEARD, /key 1 is not the same there and here/);
@@ -108,7 +107,7 @@ describe('a failure is undone, and the next run works', { concurrency: 4 }, () =
     await succeeds(host, {}, WORKS);
   });
 
-  trial('UDP port 3222 is closed', { hosts: 2 }, async ([first, host]) => {
+  trial('works after a failure: UDP port 3222 is closed', { hosts: 2 }, async ([first, host]) => {
     await succeeds(first);
     await host.root.run(firewall('udp dport 3222'));
     await isUndone(host, {}, NOT_HEARD);
@@ -116,7 +115,7 @@ describe('a failure is undone, and the next run works', { concurrency: 4 }, () =
     await succeeds(host, {}, WORKS);
   });
 
-  trial('the host has the name of another', { hosts: 2 }, async ([first, host]) => {
+  trial('works after a failure: the host has the name of another', { hosts: 2 }, async ([first, host]) => {
     await succeeds(first);
     await host.root.run('hostname bff-1');
     await isUndone(host, {}, /duplicate node name bff-1, .* new host name/);
@@ -124,19 +123,19 @@ describe('a failure is undone, and the next run works', { concurrency: 4 }, () =
     await succeeds(host, {}, WORKS);
   });
 
-  trial('nginx refuses the new file', { hosts: 2, before: 'echo \'limit_req_zone $uri zone=glbpd_health_rate:1m rate=1r/s;\' >/etc/nginx/conf.d/a.conf' }, async ([host]) => {
+  trial('works after a failure: nginx refuses the new file', { hosts: 2, before: 'echo \'limit_req_zone $uri zone=glbpd_health_rate:1m rate=1r/s;\' >/etc/nginx/conf.d/a.conf' }, async ([host]) => {
     await isUndone(host, {}, /nginx refuses .*glbpd-health\.conf: .*already bound/);
     await host.root.run(`rm /etc/nginx/conf.d/a.conf; ${RELOAD}`);
     await succeeds(host);
   });
 
-  trial('the forwarder refuses an address at which another machine serves the site', {}, async ([host, , other]) => {
+  trial('works after a failure: the forwarder refuses an address at which another machine serves the site', {}, async ([host, , other]) => {
     await isUndone(host, { hosts: '10.0.0.2', address: '10.0.0.3' }, /in use by another machine/, /glbpd-forward did not start/);
     await succeeds(host, { hosts: other.name });
     await doctorPrints(host, 1, /peer 10\.0\.0\.3 port 3222 has (not|never) responded.*run glbpd there/);
   });
 
-  trial('the operator interrupts it, on a host whose agent ran with the sample', { hosts: 2 }, async ([host]) => {
+  trial('works after a failure: the operator interrupts it, on a host whose agent ran with the sample', { hosts: 2 }, async ([host]) => {
     await host.root.run('systemctl start glbpd');
     await restores(host, async () => assert.match((await interrupt(host, 'TERM', 'systemctl', "'start glbpd-forward'")).output, UNDONE));
     await succeeds(host, {}, /^wrote \/etc\/glbpd\/gateway\.json\nstarted glbpd$/m);

@@ -44,13 +44,22 @@ function assertResult({ code, output }, expected, patterns) {
   return output;
 }
 
+let runs = 0;
+
+/** Like `host.root.attempt()`, but without its time limit, since the command waits for several things in turn. */
+export async function attempt(host, script) {
+  const command = host.root.start(`setup-${runs++}`, script);
+  await command.exited;
+  return { code: command.exit.code, output: command.text() };
+}
+
 /** Runs the command, and resolves with its output. */
 export async function succeeds(host, options, ...patterns) {
-  return assertResult(await host.root.attempt(commandOf(host, options)), 0, patterns);
+  return assertResult(await attempt(host, commandOf(host, options)), 0, patterns);
 }
 
 export async function fails(host, options, ...patterns) {
-  return assertResult(await host.root.attempt(commandOf(host, options)), 1, patterns);
+  return assertResult(await attempt(host, commandOf(host, options)), 1, patterns);
 }
 
 /** The host's files and units are the same after the action. */
