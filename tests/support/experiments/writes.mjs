@@ -28,6 +28,7 @@ async function runFault(shop, fault) {
   await shop.page('startOrders', `/api/orders?wait=${fault.orderMs ?? 0}`);
   await sleep(MARGIN_MS);
   await (fault.awaitStart?.(shop) ?? sleep(1000 * Math.random())); // at any phase of the checks and hellos
+  const earlierReloads = shop.reloads();
   const observed = await fault.inject(shop);
   await sleep(MARGIN_MS);
   const requests = await shop.finish();
@@ -36,7 +37,7 @@ async function runFault(shop, fault) {
     failed: requests.filter(({ error }) => error),
     twice: requests.filter(({ applied }) => applied > 1),
     longestMs: Math.max(...requests.map(({ ms }) => ms)),
-    reloads: shop.site.hosts.reduce((sum, host) => sum + host.reloads(), 0),
+    reloads: shop.reloads() - earlierReloads,
     ...fault.crowd && await shop.crowdShares(),
     logs: shop.logs(),
     ...observed,
@@ -45,9 +46,9 @@ async function runFault(shop, fault) {
 
 /**
  * Runs one fault on a new site. Resolves with all `requests`, those that `failed`, those that were applied `twice` or more,
- * the longest wait, the `reloads` of all nginxes, the hosts' `logs`, and whatever inject() returned. A request is
- * { path, sentAt, ms, applied }, with `node` or `error`. With a crowd, the result also has the number of its clients that have
- * `moved` to another host, and the `largestShare` that one host has in the end.
+ * the longest wait, the `reloads` of all nginxes since the fault began, the hosts' `logs`, and whatever inject() returned.
+ * A request is { path, sentAt, ms, applied }, with `node` or `error`. With a crowd, the result also has the number of its
+ * clients that have `moved` to another host, and the `largestShare` that one host has in the end.
  */
 export function measureWrites(setup, fault) {
   return Site.with({ addresses: ipv4(1), clients: [], services: [], ...setup }, async (site) => {

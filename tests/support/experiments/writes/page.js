@@ -24,6 +24,7 @@ async function post(path) {
 window.app = {
   post,
   requests: () => requests,
+  closeConnections: () => window.chrome.benchmarking.closeConnections(),
   useClient(options) {
     const glbp = createGlbp(options);
     glbp.start();

@@ -77,6 +77,10 @@ export class Shop {
       await this.page('useClient', { gateways, agents, credentials: 'include', sharedSessions: true, ...this.site.options.client });
       await until('the client has a pool', () => this.page('hasPool'));
     }
+    await this.#findHost();
+  }
+
+  async #findHost() {
     const { node, error } = await this.page('post', '/api/orders');
     assert.equal(error, undefined);
     this.host = this.site.hosts.find(({ name }) => name === node);
@@ -86,11 +90,12 @@ export class Shop {
     return eventually(() => this.site.holderOf(this.site.addresses[0]));
   }
 
-  /** Opens new pages until that host serves one. */
+  /** Makes the page reconnect until that host serves it. */
   async openPageAt(host) {
-    for (let pages = 1; this.host !== host; pages++) {
-      assert.ok(pages < 50, `no page was served by ${host.name}`);
-      await this.openPage();
+    for (let connections = 1; this.host !== host; connections++) {
+      assert.ok(connections < 50, `no connection led to ${host.name}`);
+      await this.page('closeConnections');
+      await this.#findHost();
     }
   }
 
@@ -130,6 +135,10 @@ export class Shop {
       moved: clients.filter(({ first, last }) => first !== last).length,
       largestShare: Math.max(...this.site.hosts.map(({ name }) => clients.filter(({ last }) => last === name).length)),
     };
+  }
+
+  reloads() {
+    return this.site.hosts.reduce((sum, host) => sum + host.reloads(), 0);
   }
 
   async stop() {

@@ -13,6 +13,9 @@ const rules = [...names.map((pair) => `MAP ${pair.replace('=', ' ')}`), 'MAP * ~
 const browser = await launchChromium([
   `--ignore-certificate-errors-spki-list=${createHash('sha256').update(publicKey).digest('base64')}`,
   `--host-resolver-rules=${rules.join()}`,
+  '--enable-net-benchmarking', // lets the page close its connections
+  // The popups of the address bar take almost half of the CPU time of a start.
+  '--disable-features=WebUIOmniboxPopup,WebUIOmniboxAimPopup,WebUIOmniboxFullPopup,MediaRouter,OptimizationHints',
 ]);
 let page;
 
