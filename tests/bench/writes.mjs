@@ -1,68 +1,55 @@
 #!/usr/bin/env node
-// What a page in Chromium loses during faults while it sends POSTs, compared with keepalived in two forms.
+// What a page in Chromium loses during faults while it sends POSTs, compared with keepalived in two forms, or with another release.
 // Needs root, Chromium, and what `tests/run writes` installs.
 //
-//   tests/bench/writes.mjs [--at-once 4] [--rows database,restart,crash,slow,hang20,hang90,export,power,deploy] [--systems NAME,…]
+//   tests/bench/writes.mjs [--at-once 4] [--rows NAME,…] [--systems NAME,…]
+//   tests/bench/writes.mjs --against COMMIT [--release COMMIT] [--at-once 2] [--rows NAME,…]
 //
-// Each cell runs once, on a site of its own. They mostly wait, so --at-once runs several at a time.
+// The first form runs each cell once, on a site of its own. They mostly wait, so --at-once runs several at a time.
+//
+// --against builds that commit, and runs its default setup beside that of this tree, or of --release. --at-once then counts rows,
+// each with two sites. It marks each figure that got worse in three runs of three, and exits with 1 if there is one.
+//
+// The rows are in tests/bench/writes/rows.mjs, and an unknown name lists them.
 import '../support/script.mjs';
-import { loadavg } from 'node:os';
 import { parseArgs } from 'node:util';
-import { blockingExport, crash, databaseHang, deploy, hang, measureWrites, powerCut, restart, SETUPS } from '../support/experiments/writes.mjs';
+import { SETUPS } from '../support/experiments/writes.mjs';
 import { useServers } from '../support/servers.mjs';
 import { select } from './comparison.mjs';
+import { buildCommit, buildTree } from './writes/builds.mjs';
+import { comparePeers } from './writes/peers.mjs';
+import { compareReleases } from './writes/releases.mjs';
+import { PEER_ROWS, RELEASE_ROWS } from './writes/rows.mjs';
 
-const ROWS = {
-  database: { title: 'its database hangs for 20 s', fault: databaseHang(20_000) },
-  restart: { title: 'it restarts without a drain, with POSTs of 2 s', fault: restart },
-  crash: { title: 'it crashes', fault: crash },
-  slow: { title: 'the same, with POSTs of 0.5 s', fault: { ...crash, orderMs: 500 } },
-  hang20: { title: 'it hangs for 20 s', fault: hang(20_000) },
-  hang90: { title: 'it hangs for 90 s', fault: hang(90_000) },
-  export: { title: 'an export makes it hang for 20 s', fault: blockingExport(20_000) },
-  power: { title: 'its host loses power', fault: powerCut },
-  deploy: { title: 'rolling deploy', fault: deploy },
-};
-
-function describe({ failed, twice, longestMs }) {
-  const seconds = (longestMs / 1000).toFixed(longestMs < 9950 ? 1 : 0);
-  return [failed.length && `${failed.length} failed`, twice.length && `**${twice.length} twice**`, `${seconds} s`].filter(Boolean).join(', ');
+function refuse(message) {
+  console.error(message);
+  process.exit(2);
 }
 
-function details({ requests, failed }) {
-  const errors = [...new Set(failed.map(({ error }) => error))].map((kind) => `${failed.filter(({ error }) => error === kind).length} with ${kind}`);
-  const slow = requests.filter(({ ms }) => ms > 1000).length;
-  const applied = failed.filter((request) => request.applied > 0).length;
-  return [`${requests.length} sent`, `${slow} took over 1 s`, ...errors, `${applied} failed but were applied`, `load ${loadavg()[0]}`].join(', ');
+function orRefuse(attempt) {
+  try {
+    return attempt();
+  } catch (error) {
+    return refuse(error.message);
+  }
 }
 
 const text = { type: 'string' };
-const { values: options } = parseArgs({ options: { 'at-once': { ...text, default: '4' }, rows: text, systems: text } });
-const [rows, systems] = [select(options.rows, ROWS), select(options.systems, SETUPS)];
-if (!/^[1-9]\d*$/.test(options['at-once'])) {
-  console.error(`--at-once takes the number of cells that run at a time, such as 4, not "${options['at-once']}"`);
-  process.exit(2);
+const { values: options } = orRefuse(() => parseArgs({ options: { 'at-once': text, rows: text, systems: text, against: text, release: text } }));
+const comparesReleases = options.against !== undefined;
+const { 'at-once': atOnce = comparesReleases ? '2' : '4' } = options;
+if (!/^[1-9]\d*$/.test(atOnce)) refuse(`--at-once takes the number of cells that run at a time, such as 4, not "${atOnce}"`);
+
+if (comparesReleases) {
+  if (options.systems !== undefined) refuse('--against compares only the default setup; leave out --systems');
+  const rows = select(options.rows, RELEASE_ROWS);
+  const setups = orRefuse(() => [buildCommit(options.against), options.release === undefined ? buildTree() : buildCommit(options.release)]);
+  useServers('nginx');
+  await compareReleases({ rows, setups, atOnce: Number(atOnce) });
+} else {
+  if (options.release !== undefined) refuse('--release needs a release to compare it with; add --against COMMIT');
+  const [rows, systems] = [select(options.rows, PEER_ROWS), select(options.systems, SETUPS)];
+  useServers('keepalived', 'nginx');
+  await comparePeers({ rows, systems, atOnce: Number(atOnce) });
 }
-useServers('keepalived', 'nginx');
-
-const cells = rows.flatMap((row) => systems.map((system) => ({ row, system })));
-const waiting = [...cells];
-
-async function work() {
-  for (let cell; (cell = waiting.shift());) {
-    try {
-      const result = await measureWrites(SETUPS[cell.system], ROWS[cell.row].fault);
-      cell.text = describe(result);
-      console.error(`${cell.row}, ${cell.system}: ${cell.text} (${details(result)})`);
-    } catch (error) {
-      cell.text = 'ERROR';
-      process.exitCode = 1;
-      console.error(`${cell.row}, ${cell.system}: ${error.message}`);
-    }
-  }
-}
-await Promise.all(Array.from({ length: Number(options['at-once']) }, work));
-
-console.log(`| fault of the BFF | ${systems.join(' | ')} |\n| --- |${' ---: |'.repeat(systems.length)}`);
-for (const row of rows) console.log(`| ${ROWS[row].title} | ${cells.filter((cell) => cell.row === row).map((cell) => cell.text).join(' | ')} |`);
 process.exit();
