@@ -106,11 +106,13 @@ void glbp_forward_group_follow(struct glbp_forward_group *group, const json_t *r
         group->current_since_ms = now_ms;
     struct glbp_roster participants = group->roster;
     select_participants(group, &participants);
-    if (!has_same_rotation(&participants, &group->membership.roster)) {
+    bool has_changed = !has_same_rotation(&participants, &group->membership.roster);
+    if (has_changed)
         expect_moves(group);
-        group->report_due_ms = now_ms; /* the handover waits for it (rule H1) */
-    }
     glbp_membership_update(&group->membership, &participants);
+    /* The handover waits for this report (rule H1). A roster that is not used differs for good. */
+    if (has_changed && group->membership.fresh)
+        group->report_due_ms = now_ms;
     replan(group, now_ms);
 }
 

@@ -139,12 +139,14 @@ static void track_outage(struct glbp_forward_peer *peer, const struct glbp_roste
     peer->is_outage_shared = is_down && (peer->is_outage_shared || !any_in_rotation);
 }
 
-/* Rule V9. After a shared outage the handover waits longer, and must still precede the reset. */
+/* Pages send requests to a hung gateway until the handover's wait is over, so hang_grace_ms counts
+ * from then (rule V16). After a shared outage, that wait is longer (rule H9). */
 static uint32_t period_ms(const struct glbp_forward_peer *peer, const struct glbp_roster *roster)
 {
-    uint32_t short_ms = glbp_grace_period_ms(roster->recovery_ms) +
-                        (peer->is_outage_shared ? GLBP_SHARED_OUTAGE_MS : 0);
-    return peer->longest_grace == GLBP_GRACE_LONG ? MAX(short_ms, roster->hang_grace_ms) : short_ms;
+    uint32_t short_ms = glbp_grace_period_ms(roster->recovery_ms);
+    uint32_t long_ms = glbp_grace_reload_wait_ms(roster->recovery_ms) + roster->hang_grace_ms;
+    uint32_t extra_ms = peer->is_outage_shared ? GLBP_SHARED_OUTAGE_MS : 0;
+    return extra_ms + (peer->longest_grace == GLBP_GRACE_LONG ? MAX(short_ms, long_ms) : short_ms);
 }
 
 /* Rule V9. The grace period starts only when clients have somewhere to go, because gateways that
@@ -155,7 +157,8 @@ static void track_grace(struct glbp_membership *membership, size_t index, bool a
     const struct glbp_roster_host *host = &membership->roster.hosts[index];
     enum glbp_grace probed = probed_grace(membership, index);
     track_outage(peer, host, probed, any_in_rotation);
-    if (host->state != GLBP_GATEWAY_DOWN || peer->closing || !any_in_rotation) {
+    bool is_closing = peer->closing && (host->agent_live || peer->restart_ticks > 0);
+    if (host->state != GLBP_GATEWAY_DOWN || is_closing || !any_in_rotation) {
         peer->grace_ticks = 0;
         peer->grace_over = false;
     } else if (glbp_grace_max(peer->grace, probed) == GLBP_GRACE_NONE) {

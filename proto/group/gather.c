@@ -122,12 +122,14 @@ void glbp_gather_adopt_members(struct glbp_group *group)
                          ? group->role.state != GLBP_DISABLED
                          : member->report_ms != 0 &&
                                member->report_ms + member->report.hold_ms > group->now.mono_ms;
-        bool dead = gateway->state == GLBP_GATEWAY_DOWN &&
-                    (gateway->reported_flags & GLBP_FLAG_HEALTHY) != 0;
+        enum glbp_grace grace = glbp_grace_from_entry(gateway->reported_flags);
+        bool dead =
+            gateway->state == GLBP_GATEWAY_DOWN &&
+            ((gateway->reported_flags & GLBP_FLAG_HEALTHY) != 0 || grace != GLBP_GRACE_NONE);
         if (!heard) /* includes this node itself, when it restores the state file */
             adopt_entry(group, member, gateway);
         if (!heard || !dead)
-            glbp_probe_learn(member, dead, glbp_grace_from_entry(gateway->reported_flags));
+            glbp_probe_learn(member, dead, grace);
         glbp_drain_learn(group, member, gateway);
         glbp_reach_learn(group, member, gateway);
     }

@@ -242,7 +242,7 @@ START_TEST(g20_the_next_leader_continues_the_period)
     struct glbp_table table = follow_with_agentless_gateway();
     table.stamp.version++;
     table.gateways[0].state = GLBP_GATEWAY_DOWN;
-    table.gateways[0].reported_flags |= GLBP_PROBED_LONG_GRACE;
+    table.gateways[0].reported_flags = GLBP_PROBED_LONG_GRACE | (_i == 0 ? GLBP_FLAG_HEALTHY : 0);
     send_table(&a, &table);
     send_goodbye(&a);
     wait_ms(2 * (uint64_t)HOLD);
@@ -271,6 +271,6 @@ TCase *agentless_case(void)
     tcase_add_test(tcase, g15_unknown_gateways_and_those_with_an_agent_are_refused);
     tcase_add_loop_test(tcase, g20_the_table_has_the_grace_period_that_the_probes_ask_for, 0, 6);
     tcase_add_test(tcase, g20_the_period_only_grows_until_a_refusal_ends_it);
-    tcase_add_test(tcase, g20_the_next_leader_continues_the_period);
+    tcase_add_loop_test(tcase, g20_the_next_leader_continues_the_period, 0, 2);
     return tcase;
 }

@@ -19,6 +19,8 @@ const PATIENT_GRACE_MS = 15750;
 /** Between the two, with a margin for a busy machine. */
 const BETWEEN_MS = 11000;
 const HANG_GRACE_MS = 75000;
+/** hang_grace_ms counts from the end of the handover's wait. */
+const RELOAD_WAIT_MS = 1500;
 
 const withChecks = (...checks) => ({ ...STEERED.group, checks });
 
@@ -131,7 +133,7 @@ export const cases = [
       await reloadGroup(site, { hang_grace_ms: BETWEEN_MS });
       await leftRing(site, host);
       assert.ok(now() - verdict > DEFAULT_GRACE_MS + 1000);
-      within(t, 'waiting clients are reset', await connectionsReset(site, host) - verdict, BETWEEN_MS + 3000);
+      within(t, 'waiting clients are reset', await connectionsReset(site, host) - verdict, RELOAD_WAIT_MS + BETWEEN_MS + 3000);
     },
   },
   {
@@ -147,7 +149,7 @@ export const cases = [
       await sleep(verdict + HANG_GRACE_MS - 5000 - now());
       assert.deepEqual(await onAll(site, (observer) => isInRing(observer, host)), [true, true, true]);
       await leftRing(site, host);
-      within(t, 'waiting clients are reset', await connectionsReset(site, host) - verdict, HANG_GRACE_MS + 5000);
+      within(t, 'waiting clients are reset', await connectionsReset(site, host) - verdict, RELOAD_WAIT_MS + HANG_GRACE_MS + 5000);
     },
   },
   ...[['crashes', (host) => host.stop('app', 'SIGKILL')], ['loses power', (host) => host.cutPower()]].map(([fault, inject]) => ({

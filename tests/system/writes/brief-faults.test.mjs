@@ -5,9 +5,12 @@ import { sleep } from '../../support/cluster/sh.mjs';
 import { flapping, hostPause, oneStaysStalled, SETUPS, sharedHiccup } from '../../support/experiments/writes.mjs';
 import { assertEachAppliedOnce, assertHandedOver, measure, SIDE_BY_SIDE } from './lib/orders.mjs';
 
+const assertAllWereDown = ({ logs }) => assert.match(logs, /no gateway is in rotation/);
+
 describe('brief faults', SIDE_BY_SIDE, () => {
   test("a shared database's hiccup reloads nothing and moves nobody, although one BFF recovers 2 s early", async () => {
     const result = await measure(SETUPS.address, sharedHiccup({ lateMs: 2000 }));
+    assertAllWereDown(result);
     assert.deepEqual({ reloads: result.reloads, moved: result.moved }, { reloads: 0, moved: 0 }, result.logs);
     assertHandedOver(result, { statuses: ['503'], reloads: 0 });
   });
@@ -21,6 +24,7 @@ describe('brief faults', SIDE_BY_SIDE, () => {
 
   test('if one host stays stalled after a shared stall, its slow reload still precedes the reset', async () => {
     const result = await measure(SETUPS.address, oneStaysStalled(20_000));
+    assertAllWereDown(result);
     assertHandedOver(result);
     assert.notEqual(result.reloads, 0, result.logs);
   });

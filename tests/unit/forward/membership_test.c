@@ -406,7 +406,7 @@ END_TEST
 
 START_TEST(v16_a_hang_never_shortens_the_grace_period)
 {
-    set_hang_grace(_i == 0 ? 0 : 10000);
+    set_hang_grace(_i == 0 ? 0 : 5000);
     set_recovery(_i == 0 ? 0 : PATIENT_RECOVERY_MS);
     hang(0);
     expect_grace_left(_i == 0 ? GRACE_TICKS : PATIENT_GRACE_TICKS);
@@ -535,7 +535,7 @@ START_TEST(v16_if_all_gateways_hang_the_period_starts_when_the_first_is_up)
     fail_checks(0, GLBP_GRACE_RESPONDING);
     recover(1);
     recover(2);
-    expect_grace_left(HANG_GRACE_TICKS);
+    expect_grace_left((5000 + HANG_GRACE_MS) / GLBP_TICK_MS);
 }
 END_TEST
 

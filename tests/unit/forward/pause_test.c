@@ -28,6 +28,19 @@ START_TEST(v18_a_host_that_answers_pings_stays_for_the_period_that_the_probes_as
 }
 END_TEST
 
+START_TEST(v18_a_drained_host_whose_agent_is_gone_for_good_leaves_too)
+{
+    set_state(&roster.hosts[0], GLBP_GATEWAY_DRAINING);
+    roster.hosts[0].closing = true;
+    publish(&roster);
+    probe_down(0, GLBP_GRACE_SHORT);
+    run_ticks(10000 / GLBP_TICK_MS, BOTH);
+    ck_assert(is_in_ring(0));
+    run_ticks(GRACE_TICKS + 1, BOTH);
+    ck_assert(!is_in_ring(0));
+}
+END_TEST
+
 START_TEST(v18_a_refusal_ends_the_period)
 {
     probe_down(0, GLBP_GRACE_LONG);
@@ -107,6 +120,7 @@ TCase *forward_pause_tests(void)
     tcase_add_checked_fixture(tcase, set_up, NULL);
     tcase_add_loop_test(
         tcase, v18_a_host_that_answers_pings_stays_for_the_period_that_the_probes_ask_for, 0, 2);
+    tcase_add_test(tcase, v18_a_drained_host_whose_agent_is_gone_for_good_leaves_too);
     tcase_add_test(tcase, v18_a_refusal_ends_the_period);
     tcase_add_test(tcase, v18_missing_pings_end_the_period);
     tcase_add_test(tcase, v18_a_host_that_has_left_does_not_return_by_answering_pings);

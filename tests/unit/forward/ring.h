@@ -11,7 +11,7 @@
 #define PATIENT_GRACE_TICKS (15750 / GLBP_TICK_MS)
 #define PATIENT_RECOVERY_MS 10000
 #define HANG_GRACE_MS       75000
-#define HANG_GRACE_TICKS    (HANG_GRACE_MS / GLBP_TICK_MS)
+#define HANG_GRACE_TICKS    ((1500 + HANG_GRACE_MS) / GLBP_TICK_MS) /* after the handover's wait */
 
 enum { NOBODY = 0, FIRST = 1 << 0, THIRD = 1 << 2, BOTH = FIRST | THIRD };
 
