@@ -5,7 +5,7 @@ import { sleep } from '../../support/cluster/sh.mjs';
 import { flapping, hostPause, oneStaysStalled, SETUPS, sharedHiccup } from '../../support/experiments/writes.mjs';
 import { assertEachAppliedOnce, assertHandedOver, measure, SIDE_BY_SIDE } from './lib/orders.mjs';
 
-const assertAllWereDown = ({ logs }) => assert.match(logs, /no gateway is in rotation/);
+const assertAllWereDown = ({ logs }) => assert.match(logs, /gateways in rotation: 3[^]*gateways in rotation: 0/);
 
 describe('brief faults', SIDE_BY_SIDE, () => {
   test("a shared database's hiccup reloads nothing and moves nobody, although one BFF recovers 2 s early", async () => {
