@@ -51,6 +51,7 @@ split_site() {
     case $scheme:$authority in
     https:*:443 | http:*:80) authority=${authority%:*} ;;
     esac
+    site=$scheme://$authority
     site_name=${authority%:*}
     case $scheme:$authority in
     *:*:*) site_port=${authority#*:} site_ports=${authority#*:} ;;

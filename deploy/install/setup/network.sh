@@ -16,9 +16,14 @@ status_of() {
     get --write-out '%{http_code}' "$@" || true
 }
 
-# listeners tcp|udp PORT
+# ss reads the descriptors of every process to name the programs, which is slow on a busy host. So it runs once.
+record_listeners() {
+    ss -Hlnp --tcp --udp >"$work/listeners"
+}
+
+# listeners tcp|udp PORT: prints the lines of ss, as they were before any change.
 listeners() {
-    ss -Hlnp "--$1" "sport = :$2"
+    awk -v protocol="$1" -v port=":$2\$" '$1 == protocol && $5 ~ port' "$work/listeners"
 }
 
 # programs_on tcp|udp PORT: prints their names, one on each line.
