@@ -25,7 +25,7 @@ struct glbp_handover_report {
     uint64_t confirmed;                     /* the newest request for which nginx has reloaded */
     uint32_t old_workers;
     uint32_t master_pid; /* 0 without an nginx, and from a service before 0.11.0 */
-    bool exiting; /* the service was told to stop */
+    bool exiting;        /* the service was told to stop */
 };
 
 struct glbp_handover_request {

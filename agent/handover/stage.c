@@ -6,7 +6,7 @@
 
 /* Where a page goes when nginx closes its connection. */
 enum destination {
-    GOES_UNKNOWN,   /* or it should stay for now */
+    GOES_UNKNOWN,   /* or the wait of rule H9 is not over */
     GOES_HERE,      /* the gateway is in rotation */
     GOES_BACK,      /* it is not, but new connections still come to this host */
     GOES_ELSEWHERE, /* to a gateway in rotation */
