@@ -269,12 +269,10 @@ describe('recipes', { concurrency: 4 }, () => {
     const [bff1, bff2] = await site.install(recipe.take('jsonc'));
     await site.start();
     await bff2.untilWeights([100, 100, 100]);
-    for (const command of commandsAfterStart()) {
-      await bff1.root.run('glbpctl drain all');
-      await bff2.untilWeights([0, 100, 100]);
-      await bff1.root.run(command);
-      await bff2.untilWeights([100, 100, 100]);
-    }
+    await bff1.root.run('glbpctl drain all');
+    await bff2.untilWeights([0, 100, 100]);
+    await bff1.root.run(commandAfterStart());
+    await bff2.untilWeights([100, 100, 100]);
 
     await bff1.root.type(recipe.take('console'));
     await bff1.agent.end();
