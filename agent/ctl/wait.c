@@ -305,7 +305,8 @@ static void explain_handover(struct glbp_wait *wait, const json_t *status)
     const json_t *handover = json_object_get(status, "handover");
     const char *advice = "see glbpctl doctor, or stop glbpd-handover to proceed without it";
     if (glbp_fmt_is(handover, "state", "failed"))
-        advice = "run nginx -t, correct what it reports, and run nginx -s reload";
+        advice = "run nginx -t, correct what it reports, and run nginx -s reload; if it is only "
+                 "slow, see glbpctl doctor";
     else if (glbp_fmt_is(handover, "state", "lost"))
         advice = "run systemctl restart glbpd-handover, or restart the agent to forget it";
     snprintf(wait->why, sizeof(wait->why),

@@ -158,8 +158,10 @@ fault_failed_start() {
     is_not_delayed fail_one_start
 }
 
+# bff-1 fails last, so it keeps the address, and a drain would never finish.
 restart_during_outage() {
-    say_503 1 2 3 && until_true 30 groups_are .eligible pages && timed bring_back restart && recover_others
+    say_503 2 3 && until_true 30 has_active 1 1 && until_true 30 groups_are '.addresses[0].local' web && say_503 1 &&
+        until_true 30 groups_are .eligible pages && timed bring_back restart && recover_others
 }
 fault_restart_in_outage() {
     is_not_delayed restart_during_outage
