@@ -168,6 +168,8 @@ describe('the handover service', { concurrency: 6, timeout: 600_000 }, () => {
     await until('the service has found nginx', async () => await stateOf(host) === 'ready');
     assert.doesNotMatch(await drain(host), /warning/);
     assert.equal(reloadsOf(host), 1);
+    process.kill(Number(master), 'SIGTERM'); // unshare passes no signal on
+    await host.processes.nginx.exited;
   }));
 
   test('without CAP_KILL, the agent warns before a reload is needed; with it, an ordinary user can reload', () => withHost(async (host, site) => {
