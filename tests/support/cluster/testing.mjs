@@ -54,8 +54,16 @@ export function within(t, what, ms, bar) {
   t.diagnostic(`${what}: ${Math.round(ms)} ms (bar ${Math.round(bar)} ms)`);
   assert.ok(Number.isFinite(ms), `${what}: never happened`);
   if (ms <= bar * SLACK) return true;
-  const miss = `${what}: ${Math.round(ms)} ms, over ${SLACK} x ${Math.round(bar)} ms`;
+  missLimit(t, `${what}: ${Math.round(ms)} ms, over ${SLACK} x ${Math.round(bar)} ms`);
+  return false;
+}
+
+/**
+ * Earns the test its retry, or fails it if it has had one.
+ * @param {import('node:test').TestContext} t
+ * @param {string} miss
+ */
+export function missLimit(t, miss) {
   assert.ok(missedLimits.has(t), miss);
   missedLimits.get(t).push(miss);
-  return false;
 }

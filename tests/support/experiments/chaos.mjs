@@ -35,7 +35,7 @@ class Chaos {
   constructor(cluster, { minutes, clients, seed, print }) {
     Object.assign(this, { cluster, minutes, seed, print, begin: now(), round: 0 });
     this.result = { rounds: 0, judgedCuts: 0, avgChanges: 0, avg_ms: [], pools_ms: [],
-      violations: [], late_ms: 0 };
+      violations: [], late_ms: 0, unjudgedCalms: 0 };
     this.clientLate = [];
     const wrong = (kind, what) => this.wrong(kind, what);
     this.faults = new Faults(cluster, { seed, wrong, say: (line) => this.say(line),
@@ -144,11 +144,13 @@ class Chaos {
     const calm = now();
     await sleep(quiet_ms);
     const changes = takeovers(timeline, names, calm);
-    if (changes.length > 0 && this.late(calm) < BUSY_MS)
-      this.wrong('an AVG without a fault', JSON.stringify(changes));
     const moved = moves(timeline, names, calm);
-    if (moved.length > 0 && this.late(calm) < BUSY_MS)
-      this.wrong('a weight changed without a fault', moved.join('; '));
+    if (changes.length + moved.length > 0 && this.late(calm) >= BUSY_MS) {
+      result.unjudgedCalms++;
+      return;
+    }
+    if (changes.length > 0) this.wrong('an AVG without a fault', JSON.stringify(changes));
+    if (moved.length > 0) this.wrong('a weight changed without a fault', moved.join('; '));
   }
 
   /** The harness itself failed: what comes after tells nothing. */
@@ -218,6 +220,7 @@ export function summary(result) {
     ['client calls, of them with a second try', `${clients.calls}, ${clients.retried}`],
     [`failed within ${PATIENCE_MS} ms of a fault, outside`, `${failed.inside}, ${failed.outside}`],
     ['weights taken away: judged, not (machine too busy)', `${lost.judged}, ${lost.untold}`],
+    ['calms with a change, not judged (machine too busy)', result.unjudgedCalms],
     ['the machine was late by at most', `${result.late_ms} ms`],
     ['violations', result.violations.length === 0 ? 0
       : [...wrong].map(([kind, n]) => `${kind} ${n}`).join(', ')],

@@ -1,6 +1,6 @@
 // Half a minute of chaos: faults of all kinds from one seed, judged as tests/system/cluster/chaos judges them.
 import assert from 'node:assert/strict';
-import { clusterTest } from '../../support/cluster/testing.mjs';
+import { clusterTest, missLimit } from '../../support/cluster/testing.mjs';
 import { chaos, options, summary } from '../../support/experiments/chaos.mjs';
 
 const seed = Number(process.env.GLBP_SEED ?? 1);
@@ -16,4 +16,6 @@ clusterTest(`chaos, seed ${seed}: half a minute of faults, four nodes, six front
     for (const line of summary(result)) t.diagnostic(line);
     assert.deepEqual(result.violations, [], lines.join('\n'));
     assert.ok(result.clients.calls > 50, 'the frontends did not call');
+    if (result.lost.untold + result.unjudgedCalms > 0)
+      missLimit(t, `a change without a fault was not judged, because the machine stalled for ${result.late_ms} ms`);
   });

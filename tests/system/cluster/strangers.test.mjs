@@ -4,7 +4,6 @@ import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { clusterTest } from '../../support/cluster/testing.mjs';
-import { GLBPD } from '../../support/cluster/cluster.mjs';
 import { ip4, processUse } from '../../support/cluster/net.mjs';
 import { converged, moves, takeovers } from '../../support/cluster/predicates.mjs';
 import { now, sleep, waitFor } from '../../support/cluster/sh.mjs';
@@ -182,28 +181,30 @@ clusterTest('with the key, a node that is on no list of peers becomes a member',
     assert.ok(converged(cluster.names)(cluster.timeline.world()));
   });
 
-clusterTest('a flood of datagrams with a bad signature changes no role', keyed,
+clusterTest('a flood of datagrams with a bad signature changes no role', { ...keyed, release: [3] },
   async (cluster, t) => {
     const { names, timeline } = cluster;
     const seconds = Number(process.env.GLBP_FLOOD_S ?? 5);
     const tap = startTap(cluster);
     const bad = Array.from({ length: 200 }, () => seal(hello({}), { key: randomBytes(32) })
       .toString('base64'));
-    const before = cluster.hosts.map(({ agent }) => processUse(agent.pid).rss_kb);
+    // The address sanitizer keeps freed memory back, so only the release build's figures count.
+    const memoryKb = () => processUse(cluster.hosts[2].agent.pid).rss_kb;
+    const before = memoryKb();
     const at = now();
     const { sent } = await tap.ask({ send: bad, rate: 20000, rounds: seconds * 100 });
     t.diagnostic(`${Math.round((sent * 1000) / (now() - at))} datagrams/s`);
     assert.deepEqual(takeovers(timeline, names, at), []);
     assert.deepEqual(moves(timeline, names, at), []);
-    for (const [k, host] of cluster.hosts.entries()) {
+    for (const host of cluster.hosts) {
       const { groups: [{ members }] } = await host.status();
       for (const { node, alive, max_gap_ms } of members.filter((member) => member.alive)) {
         assert.ok(alive);
         t.diagnostic(`${node} at ${host.name}: longest silence ${max_gap_ms} ms`);
         assert.ok(max_gap_ms < CALM.hold, `${node} at ${host.name}: ${max_gap_ms} ms`);
       }
-      const grown = processUse(host.agent.pid).rss_kb - before[k];
-      // The address sanitizer keeps freed memory back: its figures say nothing about ours.
-      if (!GLBPD.includes('asan')) assert.ok(grown < 4096, `${host.name}: ${grown} kB more`);
     }
+    const grown = memoryKb() - before;
+    t.diagnostic(`memory grew by ${grown} kB`);
+    assert.ok(grown < 4096, `${grown} kB more`);
   });
