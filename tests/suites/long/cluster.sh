@@ -1,7 +1,7 @@
 # The rest of what the cluster suite samples: every failed allocation, and the loss of each host under docs/tools.md.
 # shellcheck source=tests/suites/cluster.sh
 . tests/suites/cluster.sh
-lane=right
+lane=left
 
 run() {
     MEMORY_STEP=1 GLBP_LOSE=2,3 GLBPD=build/asan-ubsan/bin/glbpd \
