@@ -1,6 +1,7 @@
 # The unit tests of multithreaded code, under ThreadSanitizer.
 lane=right
 packages=("${BUILD_PACKAGES[@]}" ca-certificates check iproute2 openssl)
+servers=(prometheus) # for promtool
 threaded=(unit-{base,check,http,net,render,responder,snapshot,state})
 
 prepare() {

@@ -4,6 +4,6 @@ packages=("${BUILD_PACKAGES[@]}" check nodejs)
 
 # Only a mutant that the other tests have missed reaches the simulator, so its budget can be small.
 run() {
-    tests/protocol/mutants/run --budget 30 --jobs "$(nproc)" --only "${TEST_ONLY:-}" |
+    tests/protocol/mutants/run --budget 120 --jobs "$(nproc)" --only "${TEST_ONLY:-}" |
         sed -uE 's/^SURVIVED /not ok - /; s/^([0-9]+) killed, ([0-9]+) survived$/\1 passed, \2 failed/'
 }

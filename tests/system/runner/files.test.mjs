@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync } from 'node:fs';
+import { basename } from 'node:path';
 import { test } from 'node:test';
 
 /** The files that these shell patterns match. */
@@ -15,3 +16,13 @@ test('each test file of tests/system is named by a suite, or by the run script o
   assert.ok(files.includes('tests/system/runner/files.test.mjs'));
   assert.deepEqual(files.filter((path) => !named.includes(path)), []);
 });
+
+for (const [importer, patterns] of [['forward/forward.test.mjs', 'forward/*.mjs'], ['browser/browser.test.mjs', 'browser/cases/*.mjs']]) {
+  test(`${importer} imports each file of cases`, () => {
+    const source = readFileSync(`tests/system/${importer}`, 'utf8');
+    const files = expand(`tests/system/${patterns}`)
+      .filter((path) => path.includes('/cases/') || /^export const cases\b/m.test(readFileSync(path, 'utf8')));
+    assert.ok(files.length > 0);
+    assert.deepEqual(files.filter((path) => !source.includes(`/${basename(path)}';`)), []);
+  });
+}
