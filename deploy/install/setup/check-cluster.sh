@@ -2,6 +2,8 @@
 # Part of glbpd-setup: checks the other hosts and the virtual address. It changes nothing.
 # A host cannot see its own firewall, so each host tests those of the others.
 
+CURL_TIMED_OUT=28
+
 others='' # the addresses of the other hosts, each after a space
 link=''   # the interface that leads to them
 
@@ -38,6 +40,13 @@ check_health_port() {
     esac
 }
 
+# note_closed_http_port HOST IP: the address of an HTTPS site serves port 80 too. It may be closed on all hosts on purpose.
+note_closed_http_port() {
+    if [ "$address" = none ] || [ "$site_ports" = "$site_port" ] || [ -z "$(listeners tcp 80)" ]; then return; fi
+    get --connect-timeout 3 "http://$2/" || [ $? != $CURL_TIMED_OUT ] ||
+        note "$1 does not respond on port 80. If users open http://$site_name, open that port in its firewall."
+}
+
 # check_own_site IP: asks at the address that the others use, since a site may treat 127.0.0.1 differently.
 check_own_site() {
     own_status=$(site_status "$1") own_trust=''
@@ -63,6 +72,7 @@ check_other_host() {
     yes:no | no:yes) problem "only one of the certificates of $1 and this host is trusted: install the same certificate and chain on both" ;;
     esac
     ! uses_health_port || check_health_port "$1" "$2"
+    note_closed_http_port "$1" "$2"
 }
 
 # route_field ROUTE NAME: prints the word after NAME in a line of "ip route".
@@ -72,6 +82,8 @@ route_field() {
 
 check_hosts() {
     earlier_problems=$problems
+    # Once this host is set up, another host's outage or deploy is no reason to refuse.
+    if is_set_up && ! $only_check; then check_sites=false; else check_sites=true; fi
     for host in $(echo "$hosts" | tr , ' '); do
         ip=$(getent ahostsv4 "$host" | awk '{ print $1; exit }')
         if [ -z "$ip" ]; then
@@ -83,10 +95,10 @@ check_hosts() {
         elif [ "${route%% *}" != local ] && ! echo "$others" | grep -Fqw "$ip"; then
             if [ -z "$others" ]; then
                 link=$(route_field "$route" dev)
-                check_own_site "$(route_field "$route" src)"
+                ! $check_sites || check_own_site "$(route_field "$route" src)"
             fi
             others="$others $ip"
-            check_other_host "$host" "$ip"
+            ! $check_sites || check_other_host "$host" "$ip"
         fi
     done
     [ -n "$others" ] || [ "$problems" != "$earlier_problems" ] || problem "--hosts names no other host: a cluster needs at least two"

@@ -16,7 +16,7 @@ check_tools() {
     need curl curl
     need ip "iproute2 (or iproute)"
     need ss "iproute2 (or iproute)"
-    need pgrep "procps (or procps-ng)"
+    need ps "procps (or procps-ng)"
 }
 
 check_ports() {
@@ -40,6 +40,10 @@ check_unit() {
     owner=$(bff_unit)
     case $owner in
     "$unit.service" | docker.service | containerd.service) ;;
+    user@*)
+        problem "the BFF runs in a user's own systemd, whose restarts the host's systemd does not see: pass --unit none"
+        return
+        ;;
     *.service)
         problem "the BFF runs in $owner, not in $unit.service: pass --unit ${owner%.service}"
         return

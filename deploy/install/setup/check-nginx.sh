@@ -45,10 +45,16 @@ includes_nginx_file() {
     done | grep -q .
 }
 
-# Prints when nginx last read its files, in seconds since 1970: a reload starts new workers.
+# A reload replaces all workers. A younger one has only replaced one that crashed.
+oldest_worker() {
+    ps -o pid=,args= --sort=start_time --ppid "$master" |
+        awk -v pid="$master" '/worker process/ && !/shutting down/ { pid = $1; exit } END { print pid }'
+}
+
+# Prints when nginx last read its files, in seconds since 1970.
 # The kernel counts in hundredths of a second, so the result is rounded up by two of them.
 loaded_at() {
-    started=$(sed 's/.*) //' "/proc/$(pgrep --newest --parent "$master")/stat" | cut -d ' ' -f 20)
+    started=$(sed 's/.*) //' "/proc/$(oldest_worker)/stat" | cut -d ' ' -f 20)
     read -r uptime _ </proc/uptime
     echo "$started $(getconf CLK_TCK) $uptime $(date +%s.%N)" | awk '{ printf "%.2f", $4 - $3 + $1 / $2 + 0.02 }'
 }

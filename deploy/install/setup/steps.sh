@@ -55,6 +55,10 @@ start_agent() {
             systemctl stop glbpd
         fi
         create "$CONFIG" root 644 print_config
+        for usual in 8080 8081; do
+            [ "$(local_port $usual)" = $usual ] ||
+                note "port $usual is taken, so this host's agent has port $(local_port $usual). Use that wherever the manual has $usual."
+        done
     fi
     start glbpd
 }
@@ -73,7 +77,7 @@ is_heard_or_absent() {
 await_cluster() {
     for ip in $others; do
         uses_health_port || within 3 hears "$ip" || true
-        within 15 is_heard_or_absent "$ip" && continue
+        within 30 is_heard_or_absent "$ip" && continue
         glbpctl doctor 2>&1 | grep -Ev 'glbpd-(forward|handover)' >&2 || true # without its advice to start those
         die "$ip is set up, but its agent is not heard. Check that glbpd runs there, that UDP port 3222 is open on both hosts," \
             "and that --key and --site are the same. If that host's $CONFIG was written by hand, copy it here first"

@@ -128,6 +128,17 @@ describe('the command refuses, and changes nothing', { concurrency: 4 }, () => {
     }
   });
 
+  trial('a worker that has crashed since the edit does not hide it', { hosts: 2, before: "printf '\\nworker_processes 2;' >>/etc/nginx/nginx.conf" }, async ([host]) => {
+    await host.root.run('sleep 0.2; echo >>/etc/nginx/nginx.conf; sleep 0.2; kill -KILL $(pgrep --newest --parent $(cat /run/nginx.pid))');
+    await eventually(() => host.root.run('test $(pgrep --count --full --parent $(cat /run/nginx.pid) "worker process") = 2'));
+    await refuses(host, {}, pending('/etc/nginx/nginx.conf'));
+  });
+
+  trial("another host's closed port 80 gets a note", { hosts: 2 }, async ([host, other]) => {
+    await other.root.run(firewall('tcp dport 80'));
+    await succeeds(host, { check: true }, /^note: 10\.0\.0\.2 does not respond on port 80\. .* open that port in its firewall/);
+  });
+
   for (const [name, action, ...problems] of ON_THIS_HOST) {
     trial(name, { hosts: 2 }, async ([host]) => {
       await apply(host, action);

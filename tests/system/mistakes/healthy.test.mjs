@@ -72,7 +72,9 @@ describe('a healthy cluster is set up, and quiet', { concurrency: 4 }, () => {
     options: { port: '8009', health: 'http://localhost:8008/actuator/health' },
     before: (host) => Promise.all([8008, 8080, 8081].map((port) => host.startGateway(port, '/actuator/health'))),
   }, async (hosts, site) => {
-    await plainly(hosts, site);
+    const moved = /^note: port 8080 is taken, .* has port 8180\..*\nnote: port 8081 is taken, .* has port 8181\..*\n/m;
+    await succeeds(hosts[0], {}, moved);
+    await works(site, (await succeeds(hosts[1])).replace(moved, ''));
     await hosts[0].root.run('curl -fs http://127.0.0.1:8180/pool/web http://127.0.0.1:8181/status');
   });
 

@@ -52,8 +52,7 @@ const MISTAKES = [
   ['UDP port 3222 is closed, and the agent restarts', `systemctl stop glbpd; ${firewall('udp dport 3222')}; systemctl start glbpd`,
     [ONE, doctorSays(/the agent of bff-3 has shut down.*; if the agent runs again, open UDP port 3222/)], [ALL, doctorSays(/allow UDP/)]],
   ['TCP port 8008 is closed', firewall('tcp dport 8008'),
-    [ONE, everyDoctorSays(closed(3))], [ALL, everyDoctorSays(closed(1), closed(2), closed(3))]],
-  ['TCP port 8008 is closed on bff-1', firewall('tcp dport 8008'), [[1], everyDoctorSays(closed(1))]],
+    [ONE, doctorSays(/http:\/\/10\.0\.0\.3:8008 has stopped responding to the other hosts: on that host, check the firewall/)]],
 
   // ---- nginx and the BFF ----
   ["nginx listens only on the host's address", (host) => host.root.run(listenOn(`10.0.0.${host.number}`)),
@@ -103,6 +102,13 @@ describe('a mistake after the setup is not silent', { concurrency: 5 }, () => {
       }
     });
   }
+
+  trial('TCP port 8008 is closed on all hosts, and the agents restart', { options: { address: 'none' } }, async (hosts, site) => {
+    await setUpAtOnce(site);
+    await site.each(({ root }) => root.run(`systemctl stop glbpd; ${firewall('tcp dport 8008')}`));
+    await site.each(({ root }) => root.run('systemctl start glbpd'));
+    await everyDoctorSays(closed(1), closed(2), closed(3))(hosts);
+  });
 
   trial('the last host gets another address', {}, async ([bff1, bff2, bff3]) => {
     await setUp([bff1, bff2]);

@@ -4,7 +4,7 @@ import { describe } from 'node:test';
 import { run } from '../../support/cluster/sh.mjs';
 import { pasteAndSucceed } from '../recipes/first-page.mjs';
 import {
-  attempt, changesNothing, commandOf, doctorPrints, fails, firewall, inConfig, lacks, refuses, RELOAD, restores, setUp, succeeds, trial,
+  attempt, changesNothing, commandOf, doctorPrints, fails, firewall, inConfig, lacks, refuses, RELOAD, restores, setUp, STOP_NGINX, succeeds, trial,
 } from './trial.mjs';
 
 const RELEASE_0_10 = '7336aee9';
@@ -71,6 +71,13 @@ describe('a second run', { concurrency: 6 }, () => {
     const steps = page.slice(page.indexOf('## 2. '), page.indexOf('## 5. ')) + page.slice(page.indexOf('## 6. '));
     for (const [, block] of steps.matchAll(/^```sh\n(.*?)^```/gms)) await pasteAndSucceed(site, block);
     await repeats(host, { key: '/etc/glbpd/key' }, /^note: a drop-in of bff\.service .* Replace it with glbpd-drain@bff/m, WORKS);
+  });
+
+  trial('is not stopped by a host that is down, unlike --check', { hosts: 2 }, async ([host, other]) => {
+    await succeeds(host);
+    await other.root.run(STOP_NGINX);
+    await repeats(host, {}, /Run the same command on: 10\.0\.0\.2$/m);
+    await refuses(host, { check: true }, /10\.0\.0\.2 does not serve/);
   });
 
   trial('refuses an argument that contradicts a file', { hosts: 2 }, async ([host]) => {
