@@ -1,6 +1,6 @@
 // What goes wrong after glbpd-setup has run, on one host or on all: doctor must notice it. healthy.test.mjs has the controls.
 import { describe } from 'node:test';
-import { doctorPrints, fails, firewall, inConfig, inSiteFile, RELOAD, setUp, setUpAtOnce, STOP_NGINX, trial, useCertificate } from './trial.mjs';
+import { doctorPrints, fails, firewall, inConfig, inSiteFile, RELOAD, setUp, setUpAtOnce, STOP_NGINX, succeeds, trial, useCertificate } from './trial.mjs';
 
 const ONE = [3];
 const TWO = [2, 3];
@@ -116,9 +116,10 @@ describe('a mistake after the setup is not silent', { concurrency: 5 }, () => {
     await doctorPrints(bff1, 1, /bff-3 has a different list of addresses; use the same list/);
   });
 
-  trial('a clone has the name of its original', { options: { address: 'none' } }, async (hosts, site) => {
-    await setUpAtOnce(site);
-    await hosts[2].root.run('systemctl stop glbpd; hostname bff-2; systemctl start glbpd');
+  trial('a clone has the name of its original', { options: { address: 'none' } }, async (hosts) => {
+    await Promise.all(hosts.slice(0, 2).map((host) => succeeds(host)));
+    await hosts[1].root.run(`tar -cPf /run/logs/disk /etc/glbpd ${HEALTH_FILE}`);
+    await hosts[2].root.run(`tar -xPf /run/logs/disk; hostname bff-2; ${RELOAD}; systemctl start glbpd`);
     const referral = /peer 10\.0\.0\.(\d) .*run glbpctl doctor there/;
     const [, number] = referral.exec(await doctorPrints(hosts[0], 1, referral));
     await doctorPrints(hosts[number - 1], 1, /duplicate node name bff-2, .* new host name/);
