@@ -1,5 +1,5 @@
 // The tables of two releases in the default setup.
-import { loadavg } from 'node:os';
+import { availableParallelism, loadavg } from 'node:os';
 import { measureWrites } from '../../support/experiments/writes.mjs';
 import { FIGURES, figuresOf, findWorse } from '../../support/experiments/writes/verdict.mjs';
 import { measureCells, printTable, seconds } from './cells.mjs';
@@ -7,6 +7,8 @@ import { RELEASE_ROWS } from './rows.mjs';
 
 const NAMES = Object.keys(FIGURES);
 const [OLD, NEW] = [0, 1];
+/** Beyond this load average, stalls of the machine drown those of the faults. */
+const LOAD_MAX = 4 * availableParallelism();
 
 /** Runs a fault on both releases at the same time, so that they have the same load, and at the same phase of their checks. */
 async function runBoth(setups, fault) {
@@ -55,15 +57,19 @@ function printNewRelease(cells, setups) {
 /** `setups` has the old release and the new one. */
 export async function compareReleases({ rows, setups, atOnce }) {
   const cells = rows.map((name) => ({ name }));
+  let highestLoad = 0;
   await measureCells(cells, atOnce, async (cell) => {
     Object.assign(cell, await findWorse(async () => {
       const run = await runBoth(setups, RELEASE_ROWS[cell.name].fault);
-      console.error(`${cell.name}: ${NAMES.map((name) => `${FIGURES[name].title} ${change([run], name)}`).join(', ')}, load ${loadavg()[0]}`);
+      const [load] = loadavg();
+      highestLoad = Math.max(highestLoad, load);
+      console.error(`${cell.name}: ${NAMES.map((name) => `${FIGURES[name].title} ${change([run], name)}`).join(', ')}, load ${load}`);
       return run;
     }));
   });
   printComparison(cells, setups);
   printNewRelease(cells, setups);
+  if (highestLoad > LOAD_MAX) console.log(`\nwarning: the load average reached ${highestLoad}; stop other work or lower --at-once, and run this again`);
 
   const list = (isListed) => cells.filter(isListed).map(({ name }) => name).join();
   const [worse, unmeasured] = [list((cell) => cell.worse?.length > 0), list((cell) => cell.error)];

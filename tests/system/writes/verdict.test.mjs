@@ -39,6 +39,11 @@ test('only a figure that is worse in all three runs is marked', async () => {
   assert.deepEqual(await worseIn([{}, { twice: 1, reloads: 1 }], [{}, { twice: 1, reloads: 1 }], [{}, { reloads: 1 }]), ['reloads']);
 });
 
+test('a figure is not marked if the old release has done as badly in another run', async () => {
+  assert.deepEqual(await worseIn([{ reloads: 1 }, { reloads: 2 }], [{ reloads: 2 }, { reloads: 3 }]), []);
+  assert.deepEqual(await worseIn([{ failed: 3 }, { failed: 18 }], [{ failed: 13 }, { failed: 28 }], [{ failed: 8 }, { failed: 23 }]), ['failed']);
+});
+
 test('the figures count the requests of a result', () => {
   const requests = [{ ms: 1000, error: '502' }, { ms: 1001, applied: 2 }, { ms: 3000, applied: 2 }, { ms: 2000 }];
   const result = { requests, failed: requests.slice(0, 1), twice: requests.slice(1, 3), longestMs: 3000, reloads: 4, largestShare: 60 };

@@ -21,9 +21,12 @@ function looksWorse(name, [before, after]) {
   return after[name] > before[name] * (1 + share) + slack;
 }
 
+/** A figure that varies can look worse three times by chance, but then its ranges tend to overlap. */
+const rangesOverlap = (name, runs) => runs.some(([before]) => runs.some(([, after]) => after[name] <= before[name]));
+
 /**
- * Calls `runBoth`, which resolves with the figures of the old and the new release, until no figure has looked worse in every run,
- * or RUNS_MAX times. Resolves with those `runs`, and the names of the figures that were `worse` in all of them.
+ * Calls `runBoth`, which resolves with the figures of the old and the new release, until noise explains every figure, or RUNS_MAX times.
+ * Resolves with those `runs`, and the names of the figures that are `worse`.
  */
 export async function findWorse(runBoth) {
   const runs = [];
@@ -31,7 +34,7 @@ export async function findWorse(runBoth) {
   while (worse.length > 0 && runs.length < RUNS_MAX) {
     const run = await runBoth();
     runs.push(run);
-    worse = worse.filter((name) => looksWorse(name, run));
+    worse = worse.filter((name) => looksWorse(name, run) && !rangesOverlap(name, runs));
   }
   return { runs, worse };
 }
