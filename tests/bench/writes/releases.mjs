@@ -11,8 +11,7 @@ const [OLD, NEW] = [0, 1];
 const LOAD_MAX = 4 * availableParallelism();
 
 /** Runs a fault on both releases at the same time, so that they have the same load, and at the same phase of their checks. */
-async function runBoth(setups, fault) {
-  const phase = Math.random();
+async function runBoth(setups, fault, phase) {
   const arrive = [];
   const bothReady = Promise.all(setups.map(() => new Promise((resolve) => { arrive.push(resolve); })));
   const outcomes = await Promise.allSettled(setups.map((setup, side) => measureWrites(setup, {
@@ -59,8 +58,9 @@ export async function compareReleases({ rows, setups, atOnce }) {
   const cells = rows.map((name) => ({ name }));
   let highestLoad = 0;
   await measureCells(cells, atOnce, async (cell) => {
+    const phase = Math.random(); // a repeat keeps it, because harm may depend on it
     Object.assign(cell, await findWorse(async () => {
-      const run = await runBoth(setups, RELEASE_ROWS[cell.name].fault);
+      const run = await runBoth(setups, RELEASE_ROWS[cell.name].fault, phase);
       const [load] = loadavg();
       highestLoad = Math.max(highestLoad, load);
       console.error(`${cell.name}: ${NAMES.map((name) => `${FIGURES[name].title} ${change([run], name)}`).join(', ')}, load ${load}`);
@@ -73,7 +73,6 @@ export async function compareReleases({ rows, setups, atOnce }) {
 
   const list = (isListed) => cells.filter(isListed).map(({ name }) => name).join();
   const [worse, unmeasured] = [list((cell) => cell.worse?.length > 0), list((cell) => cell.error)];
-  console.log(`\nworse: ${worse || 'none'}`);
-  if (unmeasured) console.log(`not measured: ${unmeasured}`);
+  console.log(`\nworse: ${worse || 'none'}${unmeasured && `; not measured: ${unmeasured}`}`);
   if (worse) process.exitCode = 1;
 }

@@ -48,7 +48,7 @@ async function runFault(shop, fault) {
  * Runs one fault on a new site. Resolves with all `requests`, those that `failed`, those that were applied `twice` or more,
  * the longest wait, the `reloads` of all nginxes since the fault began, the hosts' `logs`, and whatever inject() returned.
  * A request is { path, sentAt, ms, applied }, with `node` or `error`. With a crowd, the result also has the number of its
- * clients that have `moved` to another host, and the `largestShare` that one host has in the end.
+ * clients that have `moved` to another host or are `stranded` without responses, and the `largestShare` that one host has in the end.
  */
 export function measureWrites(setup, fault) {
   return Site.with({ addresses: ipv4(1), clients: [], services: [], ...setup }, async (site) => {

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { figuresOf, findWorse } from '../../support/experiments/writes/verdict.mjs';
 
-const CALM = { failed: 0, twice: 0, slow: 0, longestMs: 100, reloads: 0, largestShare: 20 };
+const CALM = { failed: 0, twice: 0, slow: 0, longestMs: 100, reloads: 0, largestShare: 20, stranded: 0 };
 
 /** Each run is what the old and the new release had, beyond CALM. All of them must be used. */
 async function worseIn(...runs) {
@@ -22,7 +22,7 @@ test('a cell that is the same or better runs once, and is not marked', async () 
 test('each figure is marked just beyond its margin, and not within it', async () => {
   for (const [name, before, limit] of [
     ['failed', 0, 5], ['failed', 100, 115], ['twice', 0, 0], ['twice', 12, 15], ['slow', 20, 27],
-    ['longestMs', 20_000, 22_500], ['reloads', 3, 3], ['largestShare', 30, 36],
+    ['longestMs', 20_000, 22_500], ['reloads', 3, 3], ['largestShare', 30, 36], ['stranded', 0, 3],
   ]) {
     assert.deepEqual(await worseIn([{ [name]: before }, { [name]: limit }]), []);
     assert.deepEqual(await thrice({ [name]: before }, { [name]: limit + 1 }), [name]);
@@ -46,6 +46,6 @@ test('a figure is not marked if the old release has done as badly in another run
 
 test('the figures count the requests of a result', () => {
   const requests = [{ ms: 1000, error: '502' }, { ms: 1001, applied: 2 }, { ms: 3000, applied: 2 }, { ms: 2000 }];
-  const result = { requests, failed: requests.slice(0, 1), twice: requests.slice(1, 3), longestMs: 3000, reloads: 4, largestShare: 60 };
-  assert.deepEqual(figuresOf(result), { failed: 1, twice: 2, slow: 3, longestMs: 3000, reloads: 4, largestShare: 60 });
+  const result = { requests, failed: requests.slice(0, 1), twice: requests.slice(1, 3), longestMs: 3000, reloads: 4, largestShare: 60, stranded: 5 };
+  assert.deepEqual(figuresOf(result), { failed: 1, twice: 2, slow: 3, longestMs: 3000, reloads: 4, largestShare: 60, stranded: 5 });
 });

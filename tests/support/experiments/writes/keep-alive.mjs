@@ -1,6 +1,6 @@
 // Clients that each keep a connection to nginx, ask once a second which host it leads to, and reconnect when it closes.
 // It runs in the client's namespace. Once each host has COUNT clients, it answers each line on stdin with every client's
-// first and last host.
+// first and last host, and the time of its last response.
 //
 //   keep-alive.mjs ADDRESS COUNT HOST…
 import { once } from 'node:events';
@@ -8,7 +8,7 @@ import { Agent, get } from 'node:https';
 import readline from 'node:readline';
 import { text } from 'node:stream/consumers';
 import { createSecureContext } from 'node:tls';
-import { sleep } from '../../cluster/sh.mjs';
+import { now, sleep } from '../../cluster/sh.mjs';
 
 const PAUSE_MS = 1000;
 const ATTEMPTS_MAX = 1000;
@@ -24,7 +24,7 @@ async function askHost(agent) {
 async function keepAsking(client, agent) {
   await sleep(PAUSE_MS * Math.random());
   for (;;) {
-    client.last = await askHost(agent).catch(() => client.last);
+    await askHost(agent).then((host) => Object.assign(client, { last: host, servedAt: now() }), () => {});
     await sleep(PAUSE_MS);
   }
 }
@@ -34,7 +34,7 @@ for (let attempts = 0; clients.length < count * hosts.length; attempts++) {
   const agent = new Agent({ keepAlive: true, secureContext, rejectUnauthorized: false });
   const host = await askHost(agent);
   if (clients.filter(({ first }) => first === host).length < count) {
-    clients.push({ first: host, last: host });
+    clients.push({ first: host, last: host, servedAt: now() });
     void keepAsking(clients.at(-1), agent);
   } else {
     agent.destroy();

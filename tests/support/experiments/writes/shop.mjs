@@ -6,7 +6,7 @@ import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { makeCertificate } from '../../cluster/certificate.mjs';
 import { Talker } from '../../cluster/process.mjs';
-import { sleep } from '../../cluster/sh.mjs';
+import { now, sleep } from '../../cluster/sh.mjs';
 import { eventually, until } from '../../wait.mjs';
 import { SHOP } from './hosts.mjs';
 
@@ -17,7 +17,9 @@ const PAGE = fileURLToPath(new URL('page.js', import.meta.url));
 const LONGEST_WAIT_MS = 150_000;
 /** Many sites start at once, each with a browser, and their checks time out until the machine is calm again. */
 export const BOOT_MS = 90_000;
-export const CROWD_SIZE = 60;
+const CROWD_SIZE = 60;
+/** A client of the crowd is stranded if it has had no response for this long. */
+const STRANDED_MS = 5000;
 /** The default of a check's interval_ms. */
 const CHECK_INTERVAL_MS = 1000;
 
@@ -133,6 +135,7 @@ export class Shop {
     const { clients } = await this.#crowd.ask({});
     return {
       moved: clients.filter(({ first, last }) => first !== last).length,
+      stranded: clients.filter(({ servedAt }) => now() - servedAt > STRANDED_MS).length,
       largestShare: Math.max(...this.site.hosts.map(({ name }) => clients.filter(({ last }) => last === name).length)),
     };
   }

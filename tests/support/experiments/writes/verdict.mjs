@@ -8,13 +8,14 @@ export const FIGURES = {
   longestMs: { title: 'longest wait', slack: 500, share: 0.1 },
   reloads: { title: 'reloads', slack: 0, share: 0 },
   largestShare: { title: 'largest share', slack: 6, share: 0 },
+  stranded: { title: 'stranded', slack: 3, share: 0 },
 };
 
 export const RUNS_MAX = 3;
 
 /** The figures of a result of measureWrites(). */
-export const figuresOf = ({ requests, failed, twice, longestMs, reloads, largestShare }) =>
-  ({ failed: failed.length, twice: twice.length, slow: requests.filter(({ ms }) => ms > 1000).length, longestMs, reloads, largestShare });
+export const figuresOf = ({ requests, failed, twice, longestMs, reloads, largestShare, stranded }) =>
+  ({ failed: failed.length, twice: twice.length, slow: requests.filter(({ ms }) => ms > 1000).length, longestMs, reloads, largestShare, stranded });
 
 function looksWorse(name, [before, after]) {
   const { slack, share } = FIGURES[name];
