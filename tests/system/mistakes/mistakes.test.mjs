@@ -1,6 +1,8 @@
 // What goes wrong after glbpd-setup has run, on one host or on all: doctor must notice it. healthy.test.mjs has the controls.
+import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { doctorPrints, fails, firewall, inConfig, inSiteFile, RELOAD, setUp, setUpAtOnce, STOP_NGINX, succeeds, trial, useCertificate } from './trial.mjs';
+import { eventually } from '../../support/wait.mjs';
+import { doctorPrints, fails, firewall, inConfig, inSiteFile, RELOAD, setUp, setUpAtOnce, STOP_NGINX, trial, useCertificate } from './trial.mjs';
 
 const ONE = [3];
 const TWO = [2, 3];
@@ -117,12 +119,15 @@ describe('a mistake after the setup is not silent', { concurrency: 5 }, () => {
   });
 
   trial('a clone has the name of its original', { options: { address: 'none' } }, async (hosts) => {
-    await Promise.all(hosts.slice(0, 2).map((host) => succeeds(host)));
+    await setUp(hosts.slice(0, 2));
     await hosts[1].root.run(`tar -cPf /run/logs/disk /etc/glbpd ${HEALTH_FILE}`);
     await hosts[2].root.run(`tar -xPf /run/logs/disk; hostname bff-2; ${RELOAD}; systemctl start glbpd`);
-    const referral = /peer 10\.0\.0\.(\d) .*run glbpctl doctor there/;
-    const [, number] = referral.exec(await doctorPrints(hosts[0], 1, referral));
-    await doctorPrints(hosts[number - 1], 1, /duplicate node name bff-2, .* new host name/);
+    // Which host sees the duplicate depends on which one leads. A host that does not see it refers to another.
+    await doctorPrints(hosts[0], 1, /two hosts use the node name bff-2|run glbpctl doctor (there|on that host)/);
+    await eventually(async () => {
+      const results = await Promise.all(hosts.map(({ root }) => root.attempt('glbpctl doctor')));
+      assert.match(results.map(({ output }) => output).join(''), /(duplicate|two hosts use the) node name bff-2, .* new host name/);
+    });
   });
 
   // bff-1 runs `glbpctl apply --all`, with a file as the entry.
