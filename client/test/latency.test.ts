@@ -13,7 +13,7 @@ siteTest('real servers: a gateway that turns slow loses the POSTs of 60 pages, a
   await site.gateways(3, respond, respond)
   const pages: Glbp[] = []
   for (let seed = 0; seed < 60; seed++) {
-    pages.push(site.client({ env: { random: seeded(seed) } }))
+    pages.push(site.client({ probe: { timeoutMs: 20_000 }, env: { random: seeded(seed) } }))
     await sleep(20)
   }
   const slowShare = async () => {
@@ -24,8 +24,8 @@ siteTest('real servers: a gateway that turns slow loses the POSTs of 60 pages, a
   const before = await slowShare()
   expect(before).toBeGreaterThan(0)
   // A busy machine adds hundreds of milliseconds to every round trip, and the share follows the ratio of the latencies.
-  // This delay keeps that ratio large, and is below the probes' timeout.
-  slowMs = 1500
+  // This delay keeps that ratio large, and the pages' long timeout keeps a late probe from being discarded.
+  slowMs = 4000
   await until(async () => (await slowShare()) <= before / 2 && pages.filter((page) => page.explain()[2]!.latencyFactor < 1).length > 30)
   slowMs = 20
   await until(async () => (await slowShare()) >= before * 0.8)
