@@ -2,7 +2,9 @@
 #include <string.h>
 
 #include "agent/base/clock.h"
+#include "agent/check/advertise.h"
 #include "agent/daemon/inside.h"
+#include "agent/forward/grace.h"
 #include "agent/forward/netlink.h"
 
 void glbp_agent_forwarder_look_up(struct glbp_agent_group *group,
@@ -31,4 +33,10 @@ void glbp_agent_forwarder_label(struct glbp_agent_group *group,
 const struct glbp_holders *glbp_agent_forwarder_holders(const struct glbp_agent_group *group)
 {
     return glbp_clock_mono_ms() < group->forwarder.until_ms ? &group->forwarder.holders : NULL;
+}
+
+uint32_t glbp_agent_recovery_ms(const struct glbp_group_section *section)
+{
+    size_t index = glbp_advertise_main_check(section);
+    return index < section->checks_n ? glbp_grace_recovery_ms(&section->checks[index]) : 0;
 }

@@ -1,8 +1,6 @@
 /* Applies the forwarder's reports, and changes of its routes, to the groups. */
 #include "agent/base/clock.h"
-#include "agent/check/advertise.h"
 #include "agent/daemon/inside.h"
-#include "agent/forward/grace.h"
 #include "agent/forward/roster.h"
 
 static void refresh_label(struct glbp_agent *agent, struct glbp_agent_group *group)
@@ -17,12 +15,6 @@ void glbp_agent_forwarder_refresh(struct glbp_agent *agent)
 {
     for (size_t i = 0; i < agent->groups_n; i++)
         refresh_label(agent, &agent->groups[i]);
-}
-
-uint32_t glbp_agent_recovery_ms(const struct glbp_group_section *section)
-{
-    size_t index = glbp_advertise_main_check(section);
-    return index < section->checks_n ? glbp_grace_recovery_ms(&section->checks[index]) : 0;
 }
 
 int glbp_agent_forwarder_report(struct glbp_agent *agent, const struct glbp_control_request *req,

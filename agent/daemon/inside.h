@@ -271,6 +271,8 @@ void glbp_agent_announce(struct glbp_agent *agent);
 
 /* ---- forwarder.c ---- */
 #define GLBP_REPORT_TTL_MS 4000
+/* The recovery time of a group's main check (rule V9); 0 if it has none. */
+uint32_t glbp_agent_recovery_ms(const struct glbp_group_section *section);
 /* Updates group->forwarder.has_route. */
 void glbp_agent_forwarder_look_up(struct glbp_agent_group *group,
                                   const struct glbp_addresses *addresses);
@@ -282,8 +284,6 @@ void glbp_agent_forwarder_label(struct glbp_agent_group *group,
 const struct glbp_holders *glbp_agent_forwarder_holders(const struct glbp_agent_group *group);
 
 /* ---- forwarder_input.c ---- */
-/* The recovery time of a group's main check (rule V9); 0 if it has none. */
-uint32_t glbp_agent_recovery_ms(const struct glbp_group_section *section);
 /* Adds or removes the label where the route has changed. */
 void glbp_agent_forwarder_refresh(struct glbp_agent *agent);
 /* The control command "forward": stores the report, and responds with the roster. */
