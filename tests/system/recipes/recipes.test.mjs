@@ -348,12 +348,15 @@ describe('recipes', { concurrency: 4 }, () => {
     await user.run('glbpctl -s glbpd.sock undrain all');
     await bff1.untilWeights([100, 100, 100]);
 
-    // A configuration error is logged once. Without stop_exit_codes, pm2 would try again every second.
+    // A configuration error stops the agent once. Without stop_exit_codes, pm2 would try again every second.
+    // The log cannot show that, because pm2 may lose the output of a process that exits at once.
     await user.run('echo "{ broken" >gateway.json; pm2 restart glbpd');
-    const errors = async () => (await user.run('cat .pm2/logs/glbpd-*')).match(/gateway\.json:1:/g)?.length;
-    await eventually(async () => assert.equal(await errors(), 1));
+    const agent = async () => JSON.parse(await user.run('pm2 jlist')).find(({ name }) => name === 'glbpd').pm2_env;
+    await eventually(async () => assert.equal((await agent()).exit_code, 2));
+    const { pm_uptime: startedAt } = await agent();
     await sleep(2500);
-    assert.equal(await errors(), 1);
+    assert.equal((await agent()).pm_uptime, startedAt);
+    assert.match(await user.run('glbpctl check-config gateway.json 2>&1 || true'), /gateway\.json:1:/);
   });
 
   // The package suite runs the commands that remove the programs.
