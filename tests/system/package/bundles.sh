@@ -32,7 +32,8 @@ bundle_removes() {
 archive_takes_any_prefix() {
     starts_if_configured /srv/unpacked/install --prefix /srv/tools/ && on 2 /srv/tools/bin/glbpctl version &&
         bundle_upgrades /srv/unpacked/install && removal_clears_drain bundle_removes /opt/glbpd/install --remove &&
-        ! on 2 find /srv/tools ! -type d | grep .
+        ! on 2 find /srv/tools ! -type d | grep . &&
+        starts_if_configured /srv/unpacked/install && bundle_removes /opt/glbpd/install --remove
 }
 # The Debian package is removed, the archive takes over its files, and then the package is purged.
 archive_survives_purge() {

@@ -24,6 +24,7 @@ drain_unit_is_stopped() {
     ! on 2 systemctl is-active glbpd-drain@bff && on 2 systemctl is-active bff && ! is_left_drained
 }
 # removal_clears_drain COMMAND…: it removes glbpd while the BFF is stopped. The signal only shortens the drain's wait.
+# The agent may last have reported its gateway down, so the pool is whole again only after the next installation.
 removal_clears_drain() {
     drain_unit_starts && on 2 systemctl stop --no-block bff && until_true 30 is_left_drained &&
         on 2 systemctl kill glbpd-drain@bff && on 2 systemctl stop bff && is_left_drained &&
