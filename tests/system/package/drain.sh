@@ -1,8 +1,9 @@
 # shellcheck shell=bash
 # glbpd-drain@bff on host 2, through an upgrade and a removal. The suite `installation` tests its rules.
 
+# With another prefix, man does not find the unit's page; unit_is_good checks that link.
 drain_unit_starts() {
-    on 2 systemd-analyze verify glbpd-drain@bff.service &&
+    on 2 systemd-analyze verify --man=no glbpd-drain@bff.service &&
         on 2 sh -ec "$(node tests/support/code-blocks.mjs docs/deploys.md --containing 'enable --now glbpd-drain@')" &&
         until_true 30 drain_unit_is_idle
 }
