@@ -91,6 +91,12 @@ when_idle() (
     "$@"
 )
 
+# before_idle COMMAND…: the same, but it gets most of that time when it competes with when_idle.
+before_idle() (
+    renice --priority 19 --pid "$BASHPID" >/dev/null
+    "$@"
+)
+
 schedule() {
     local suite first=() serial=() prepared=() left=() right=() idle=() last=()
     for suite in "$@"; do
@@ -106,7 +112,8 @@ schedule() {
         *) echo "tests/suites/$suite.sh: lane must be first, serial, left, right, idle or last" >"$logs/$suite.log" ;;
         esac
     done
-    when_idle each prepare_suite "${prepared[@]}" "${left[@]}" "${right[@]}" &
+    # Suites that mostly wait can overlap the idle lane, but only once they are prepared.
+    before_idle each prepare_suite "${prepared[@]}" "${left[@]}" "${right[@]}" &
     when_idle each run_suite "${idle[@]}" &
     (
         for suite in "${first[@]}"; do
