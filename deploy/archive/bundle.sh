@@ -28,7 +28,9 @@ compile_programs() {
         -DCMAKE_EXE_LINKER_FLAGS="$link" -DCMAKE_SKIP_RPATH=ON \
         -DCMAKE_INSTALL_PREFIX=$PREFIX -DCMAKE_INSTALL_SBINDIR=bin
     quietly cmake --build "$work/obj"
-    quietly cmake --install "$work/obj" --prefix "$bundle"
+    rm -rf "$work/staged"
+    quietly env DESTDIR="$work/staged" cmake --install "$work/obj"
+    mv "$work/staged$PREFIX" "$bundle"
 }
 
 # Moves the programs' debug information to $work/symbols. gdb finds PROGRAM.debug if it lies beside the program.

@@ -2,12 +2,18 @@
 include(GNUInstallDirs)
 set(GLBP_UNIT_DIR lib/systemd/system CACHE STRING "where systemd looks for units")
 
-configure_file(glbpd.service.in glbpd.service @ONLY)
-configure_file(glbpd-forward.service.in glbpd-forward.service @ONLY)
-configure_file(glbpd-handover.service.in glbpd-handover.service @ONLY)
-configure_file(glbpd-notify.service.in glbpd-notify.service @ONLY)
-configure_file(glbpd-apply@.service.in glbpd-apply@.service @ONLY)
-configure_file(glbpd-drain@.service.in glbpd-drain@.service @ONLY)
+# install_unit(NAME): fills in NAME.in during the installation, because --prefix can still change the programs' paths.
+function(install_unit name)
+    string(CONFIGURE [[
+        get_filename_component(prefix "${CMAKE_INSTALL_PREFIX}/" ABSOLUTE)
+        get_filename_component(CMAKE_INSTALL_FULL_BINDIR "@CMAKE_INSTALL_BINDIR@" ABSOLUTE BASE_DIR "${prefix}")
+        get_filename_component(CMAKE_INSTALL_FULL_SBINDIR "@CMAKE_INSTALL_SBINDIR@" ABSOLUTE BASE_DIR "${prefix}")
+        configure_file("@CMAKE_CURRENT_SOURCE_DIR@/@name@.in" "@CMAKE_CURRENT_BINARY_DIR@/@name@" @ONLY)
+    ]] code @ONLY)
+    install(CODE "${code}" COMPONENT units)
+    install(FILES ${CMAKE_CURRENT_BINARY_DIR}/${name} DESTINATION ${GLBP_UNIT_DIR} COMPONENT units)
+endfunction()
+
 add_custom_command(OUTPUT gateway.json.5
     COMMAND glbpd --print-keys=mdoc > keys.mdoc
     COMMAND sed -e "/@KEYS@/r keys.mdoc" -e "/@KEYS@/d" ${CMAKE_CURRENT_SOURCE_DIR}/gateway.json.5.in
@@ -21,12 +27,9 @@ add_custom_target(glbpd-manual ALL
 add_subdirectory(setup)
 install(TARGETS glbpd DESTINATION ${CMAKE_INSTALL_SBINDIR})
 install(TARGETS glbpctl DESTINATION ${CMAKE_INSTALL_BINDIR})
-install(FILES ${CMAKE_CURRENT_BINARY_DIR}/glbpd.service
-    ${CMAKE_CURRENT_BINARY_DIR}/glbpd-apply@.service
-    ${CMAKE_CURRENT_BINARY_DIR}/glbpd-drain@.service
-    ${CMAKE_CURRENT_BINARY_DIR}/glbpd-forward.service
-    ${CMAKE_CURRENT_BINARY_DIR}/glbpd-handover.service
-    ${CMAKE_CURRENT_BINARY_DIR}/glbpd-notify.service DESTINATION ${GLBP_UNIT_DIR})
+foreach(unit glbpd glbpd-apply@ glbpd-drain@ glbpd-forward glbpd-handover glbpd-notify)
+    install_unit(${unit}.service)
+endforeach()
 install(FILES glbpd.sysusers DESTINATION lib/sysusers.d RENAME glbpd.conf)
 install(PROGRAMS recipes/bgp-anycast recipes/dns-records recipes/floating-ip DESTINATION share/glbpd/recipes)
 install(DIRECTORY ${CMAKE_CURRENT_BINARY_DIR}/doc/ DESTINATION ${CMAKE_INSTALL_DOCDIR})
