@@ -34,11 +34,12 @@ function deadLinks(dir) {
   }).map((link) => `${from}: ${link}`));
 }
 
-/** Each page of docs/ is in `dir` with its code, its pictures and its links to the changelog and to other pages. */
-function assertWhole(dir) {
+/** Each page of docs/ is in `dir` with its code, its pictures and its links to the changelog and to other pages.
+ *  `contents` is the name of docs/README.md there. */
+function assertWhole(dir, contents = 'contents.md') {
   const kept = ({ links }) => links.filter((link) => /^[\w.-]+\.(md|svg|png)|CHANGELOG/.test(link)).map((link) => link.split('/').at(-1));
   for (const name of readdirSync('docs').filter((each) => each.endsWith('.md'))) {
-    const [source, copy] = [readPage(`docs/${name}`), readPage(join(dir, name))];
+    const [source, copy] = [readPage(`docs/${name}`), readPage(join(dir, name === 'README.md' ? contents : name))];
     assert.deepEqual([copy.outline, copy.codes()], [source.outline, source.codes()], name);
     assert.deepEqual(kept(source).filter((link) => !kept(copy).includes(link)), [], name);
   }
@@ -64,7 +65,7 @@ for (const [name, command, file, folder] of [
 test("the client's tarball has the manual, and no link is dead", () => {
   const dir = unpack('tar -xzf "$0" -C "$1"', inRelease(/^glbp-client-.*\.tgz$/), 'package');
   assert.deepEqual(deadLinks(dir), []);
-  assertWhole(join(dir, 'docs'));
+  assertWhole(join(dir, 'docs'), 'README.md');
   assert.ok(readPage(join(dir, 'README.md')).links.includes('docs/client.md'));
 });
 
