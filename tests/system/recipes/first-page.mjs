@@ -30,15 +30,22 @@ function issueCertificates(site) {
     issue other-name www.example.org '-days 90'`);
 }
 
-/** Writes nginx's files. As on Debian, the host's own name resolves to a loopback address. */
-async function prepare(host) {
-  await host.root.run(`rm -rf /etc/nginx /etc/nftables.conf; mkdir -p /etc/nginx/conf.d /run/{nginx,units,logs} /run/layers/opt/{upper,work}
+/** Gives the host a sudo, a systemctl and its own /opt. As on Debian, its own name resolves to a loopback address. */
+export function addStandIns(host) {
+  return host.root.run(`mkdir -p /run/{units,logs} /run/layers/opt/{upper,work}
     mount --bind ${host.site.dir} /run/logs
     mount -t overlay -o lowerdir=/opt,upperdir=/run/layers/opt/upper,workdir=/run/layers/opt/work overlay /opt
-    ln -s '${run('which', ['nginx']).trim()}' '${HERE}/systemctl' /usr/local/bin
+    ln -s '${HERE}/systemctl' /usr/local/bin
     ln -s /bin/true /usr/local/bin/apt # the suite has installed the packages
     printf '#!/bin/sh\\nexec "$@"\\n' | install /dev/stdin /usr/local/bin/sudo
-    sed -i '/ ${host.name}$/s/^[0-9.]*/127.0.1.1/' /etc/hosts
+    sed -i '/ ${host.name}$/s/^[0-9.]*/127.0.1.1/' /etc/hosts`);
+}
+
+/** Writes nginx's files, and starts the BFF. */
+async function prepare(host) {
+  await addStandIns(host);
+  await host.root.run(`rm -rf /etc/nginx /etc/nftables.conf; mkdir -p /etc/nginx/conf.d /run/nginx
+    ln -s '${run('which', ['nginx']).trim()}' /usr/local/bin
     cp ${host.site.dir}/valid.pem /etc/nginx/site.pem`);
   await host.root.save(`# /etc/nginx/nginx.conf
     user dev; pid /run/nginx.pid; error_log /run/logs/${host.name}-nginx.log; events {}
