@@ -6,7 +6,8 @@ import { isSafe } from '../request/policy.js'
 import { isUnsent, UNSENT, unsentValue } from '../request/unsent.js'
 import { bareUrl, isForeign, isOutsideApi } from '../url.js'
 import { createError, isNetworkError, isTimeout, withCause } from './errors.js'
-import { addedKey, plainHeaders, toHeaders, toInit, xsrfHeader, type HeaderValues } from './request.js'
+import { RequestKey } from './key.js'
+import { plainHeaders, toHeaders, toInit, xsrfHeader, type HeaderValues } from './request.js'
 import { bare, transmit, type Outcome, type Transport } from './transport.js'
 
 const TIMER_MAX_MS = 2 ** 31 - 1
@@ -31,6 +32,7 @@ export class Call {
   readonly #headers: HeaderValues
   readonly #xsrf: HeaderValues
   readonly #data: unknown
+  readonly #key: RequestKey
   /** Milliseconds for all attempts together; 0: no limit. */
   readonly #timeout: number
   readonly #startedAt = performance.now()
@@ -49,6 +51,7 @@ export class Call {
     this.#headers = plainHeaders(config)
     this.#xsrf = xsrfHeader(this.#url, config)
     this.#data = copyBody(config.data)
+    this.#key = new RequestKey(config, this.#url, this.#data)
     const timeout = config.glbp?.timeout ?? Number(config.timeout)
     this.#timeout = timeout > 0 && timeout <= TIMER_MAX_MS ? timeout : 0
   }
@@ -93,7 +96,7 @@ export class Call {
     const timer = this.#timeout ? setTimeout(() => this.#expire(), this.#timeout) : undefined
     const hasOwnTimeout = this.#timeout > 0 || Boolean(this.#config.timeout)
     try {
-      const init = toInit(this.#config, this.#transport, { ...this.#headers, ...this.#xsrf }, this.#data)
+      const init = toInit(this.#config, this.#transport, { ...this.#headers, ...this.#key.header, ...this.#xsrf }, this.#data)
       const chosen = await glbp.fetch(this.#url, {
         ...init,
         signal: this.#controller.signal,
@@ -124,6 +127,7 @@ export class Call {
   readonly #send = async (url: string, init: RequestInit, onProgress?: () => void): Promise<Response> => {
     const sentAt = performance.now()
     const attempt: Attempt = { url: bareUrl(url), ms: 0 }
+    this.#key.adopt(init)
     const pending = transmit(this.#attemptConfig(url, init), this.#transport, onProgress)
     this.#attempts.push(attempt)
     this.#inFlight.add(pending)
@@ -168,7 +172,7 @@ export class Call {
       ...config,
       url,
       data: this.#data,
-      headers: { ...this.#headers, ...addedKey(this.#headers, init), ...(hasCookies && this.#xsrf) },
+      headers: { ...this.#headers, ...this.#key.header, ...(hasCookies && this.#xsrf) },
       signal: init.signal,
       timeout: this.#timeout && remaining,
       ...(hasCookies && { withCredentials: true }),

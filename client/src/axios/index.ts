@@ -2,6 +2,7 @@ import type { AxiosAdapter, AxiosRequestConfig } from 'axios'
 import type { Glbp, GlbpInit, GlbpOptions } from '../index.js'
 import { bareUrl, isAllOutsideApi } from '../url.js'
 import { Call } from './call.js'
+import { isKeyed } from './key.js'
 
 declare module 'axios' {
   interface AxiosRequestConfig {
@@ -33,9 +34,10 @@ export function glbpAdapter(glbp: Glbp, { adapter }: GlbpAdapterOptions = {}): A
   const { options } = client
   let warned = false
   return async (config) => {
-    if ('axios-retry' in config && !warned) {
+    // A write with a key may have to outlast an outage of the database, which the client's few attempts do not.
+    if ('axios-retry' in config && !warned && !isKeyed(config, options)) {
       warned = true
-      console.warn("glbp: axios-retry multiplies the client's own retries: remove it")
+      console.warn("glbp: axios-retry multiplies the client's own retries: remove it, or use it only on an instance whose requests all have an Idempotency-Key")
     }
     const warning = baseUrlWarning(glbp, config, options)
     if (warning) client.warnOnce?.(warning, 'baseURL')

@@ -1,7 +1,6 @@
 // Translates between axios's config and the RequestInit that the client works with.
 import type { AxiosRequestConfig } from 'axios'
 import type { GlbpInit } from '../index.js'
-import { IDEMPOTENCY_KEY } from '../request/capture.js'
 import { isFetchAdapter, type Transport } from './transport.js'
 
 export type HeaderValues = Record<string, unknown>
@@ -59,10 +58,4 @@ export function toInit({ method = 'get', withCredentials, glbp }: AxiosRequestCo
     ...(withCredentials === false && isFetchAdapter(transport) && { credentials: 'omit' }),
     glbp: { ...glbp, ...(isStream(data) && { retry: false }) },
   }
-}
-
-/** The header that the client's option `idempotencyKey` has added to an attempt. */
-export function addedKey(headers: HeaderValues, init: RequestInit): HeaderValues {
-  const key = new Headers(init.headers).get(IDEMPOTENCY_KEY)
-  return key === null || toHeaders(headers).has(IDEMPOTENCY_KEY) ? {} : { [IDEMPOTENCY_KEY]: key }
 }

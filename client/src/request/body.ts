@@ -24,6 +24,20 @@ export function copyBody<T>(body: T): T | BodyInit {
   }
 }
 
+/** The bytes or the fields of a body, or else the body itself. */
+function partsOf(body: unknown): ArrayLike<unknown> {
+  if (ArrayBuffer.isView(body)) return new Uint8Array(body.buffer, body.byteOffset, body.byteLength)
+  if (typeName(body) === 'ArrayBuffer') return new Uint8Array(body as ArrayBuffer)
+  const hasFields = ['FormData', 'URLSearchParams'].includes(typeName(body)) && Symbol.iterator in Object(body)
+  return hasFields ? [...(body as FormData)].flat() : [body]
+}
+
+/** Whether two bodies have the same content. A Blob or a stream equals only itself. */
+export function isSameBody(one: unknown, other: unknown): boolean {
+  const [parts, otherParts] = [partsOf(one), partsOf(other)]
+  return parts.length === otherParts.length && Array.prototype.every.call(parts, (part, index) => part === otherParts[index])
+}
+
 /** The body of a Request object, which can only be read asynchronously. A page that is unloading runs no further task for that. */
 export class RequestBody {
   /** The request has `keepalive`, so the page may be unloading. */

@@ -2,9 +2,9 @@ import type { Core } from '../core.js'
 import type { GlbpInit, Target } from '../types.js'
 import { resolvePath } from '../url.js'
 import { copyBody, RequestBody } from './body.js'
-import { classify, isIdempotent, isSafe, type Kind } from './policy.js'
+import { IDEMPOTENCY_KEY, needsKey, newKey } from './key.js'
+import { classify, isSafe, type Kind } from './policy.js'
 
-export const IDEMPOTENCY_KEY = 'Idempotency-Key'
 const UPLOAD_BYTES = 65_536
 /** The properties of a Request that are also options of `fetch`, apart from its body. */
 const REQUEST_OPTIONS = [
@@ -46,8 +46,7 @@ export function capture({ env, options }: Core, input: Target, given?: GlbpInit)
   // The constructor validates and normalizes. An empty stand-in for the body saves a copy, and adds no Content-Type.
   const standIn = init.body && !streams ? new Uint8Array() : (init.body ?? null)
   const { method, headers } = new Request('http://gateway', { ...init, body: standIn, signal: null })
-  if (options.idempotencyKey && !isIdempotent(method) && !glbp.read && !headers.has(IDEMPOTENCY_KEY))
-    headers.set(IDEMPOTENCY_KEY, `${env.random()}${env.random()}`)
+  if (options.idempotencyKey && needsKey(method, glbp) && !headers.has(IDEMPOTENCY_KEY)) headers.set(IDEMPOTENCY_KEY, newKey(env))
   // A mode that suited the page's own origin would block the request to a gateway, or hide its response.
   if (options.credentials && init.credentials !== 'omit') Object.assign(init, { credentials: 'include', mode: 'cors' })
   const source = [given as Target, input].find(isRequest)

@@ -5,7 +5,7 @@ import type { Member } from '../gateways/member.js'
 import { Timer } from '../time.js'
 import { joinUrl } from '../url.js'
 import { isUpload, type Captured } from './capture.js'
-import { decide, isFailure, isFinal, mayCopy, POLICY, type Action, type Ending, type Progress } from './policy.js'
+import { decide, isFailure, isFinal, mayCopy, POLICY, prefersHeld, type Action, type Ending, type Progress } from './policy.js'
 import { symptomOf } from './retries.js'
 import { Routing, type RoutingContext } from './routing.js'
 import { Transmission, type AttemptContext } from './transmission.js'
@@ -131,9 +131,8 @@ export class Exchange {
   #onEnd(attempt: Transmission, ending: Ending): void {
     if (this.#done) return
     if (ending === 'network') void attempt.verdict?.then(() => this.#context.diagnostics.networkError(attempt.member, this.#request))
-    // The response of a copy was held back for the original. It counts now if the original has failed.
     const held = this.#responded?.record.status
-    const useHeld = isFailure(ending) && held !== undefined && !isFailure(held) && !this.#conflicts
+    const useHeld = held !== undefined && !this.#conflicts && prefersHeld(held, ending, attempt === this.#latest ? 'copy' : 'original')
     if (attempt.response && !useHeld) {
       this.#responded?.discard()
       this.#responded = attempt

@@ -70,6 +70,15 @@ export function mayCopy(progress: Progress, { session, upload }: { session: bool
 }
 
 /**
+ * Whether a response that was held back for another attempt counts, now that this attempt has ended.
+ * A copy's response counts only if the original has failed. The original's counts unless the copy has succeeded, or caused its 409.
+ */
+export function prefersHeld(held: number, ending: Ending, ended: 'original' | 'copy'): boolean {
+  if (isFailure(held) || isSuccess(ending)) return false
+  return isFailure(ending) || (ended === 'copy' && held !== 409)
+}
+
+/**
  * What to do when an attempt has ended.
  * @param isUnsent no BFF has seen that attempt.
  */
@@ -78,7 +87,9 @@ export function decide(ending: Ending, progress: Progress, isUnsent: boolean): A
   if (isSuccess(ending) || ending === 'cancelled') return 'finish'
   // The copy's gateway may not know the user, or may have found the write in progress.
   if (pending === 'original') return 'wait'
-  if (ending === 409 && kind === 'keyed' && attempts > 1) return pending ? 'wait' : 'retry-conflict'
+  // The copy of a write may still be applied, whatever became of the original.
+  if (pending && kind === 'keyed') return 'wait'
+  if (ending === 409 && kind === 'keyed' && attempts > 1) return 'retry-conflict'
   if (!isFailure(ending)) return 'finish'
   if (pending) return 'wait'
   if (kind === 'once' || (kind === 'unsafe' && !isUnsent) || !hasAttemptsLeft(progress)) return 'finish'
