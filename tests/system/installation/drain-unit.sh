@@ -225,7 +225,7 @@ fault_one_group() {
     on 1 rm /etc/glbpd/drain-bff.conf && return $status
 }
 
-# The drop-in of 0.10.0 works beside the unit, until the changelog's steps remove it. Then its step for a rollback.
+# The drop-in of 0.10.0 works beside the unit, until the upgrade steps remove it. Then the step for a rollback.
 fault_old_drop_in() {
     install_drop_in "$RELEASE_0_10" && restart_drains 2 &&
         on 1 systemctl -q disable --now glbpd-drain@bff && never_drains replace_drop_in && restart_drains 1 &&

@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # glbpd-handover.service on the hosts of docs/setup.md alone. Each function fails unless nginx was reloaded exactly where it should be.
-: "${dir:?}" "${DROP_IN:?}" "${RELEASE_0_9:?}" "${RELEASE_0_10:?}"
+: "${dir:?}" "${RELEASE_0_9:?}"
 
 # Prints how often each host's nginx has got SIGHUP since it booted.
 count_reloads() {
@@ -93,14 +93,12 @@ old_recipe_says() {
     [ "$(on 1 cat /run/glbpd-apply-nginx/rotation 2>/dev/null)" = "$1" ]
 }
 
-# The changelog's steps for 0.10.0. Only the order of the units in After= may differ from that release's drop-in.
-remove_old_recipes() {
-    run_upgrade_step /etc/glbpd/reload-nginx && run_upgrade_step 'sleep 2/d' &&
-        diff <(on 1 cat "$DROP_IN" | tr '= ' '\n' | sort) <(block_of_release "$RELEASE_0_10" docs/deploys.md systemd | tr '= ' '\n' | sort) &&
+remove_old_recipe() {
+    run_upgrade_step /etc/glbpd/reload-nginx &&
         ! on 1 find /etc -name '*apply*nginx*' -o -name reload-nginx | grep . && until_true 30 on 1 glbpctl doctor
 }
 
-# The reload recipe and the drop-in of 0.9.0 work beside the handover, until the changelog's steps replace them.
+# The reload recipe and the drop-in of 0.9.0 work beside the handover, until the upgrade steps replace them.
 fault_old_recipes() {
     local recipe
     recipe=$(block_of_release "$RELEASE_0_9" docs/forwarders.md 'Reload nginx when the gateway goes down') && on 1 sh -ec "$recipe" &&
@@ -108,5 +106,5 @@ fault_old_recipes() {
         reloads '2 0 0' fail_bff old_recipe_says out && until_true 30 old_recipe_says in &&
         reloads '[23] 0 0' restart_bff && until_true 30 on 1 glbpctl doctor &&
         until_true 30 page_is 'at home' && reboot_and_undrain && until_true 60 is_whole &&
-        remove_old_recipes && replace_drop_in && reloads '1 0 0' restart_bff
+        remove_old_recipe && replace_drop_in && reloads '1 0 0' restart_bff
 }

@@ -1,4 +1,4 @@
-// A site that followed the setup of an earlier release keeps working, and the changelog's upgrade steps cure what that setup caused.
+// A site that followed the setup of an earlier release keeps working, and the steps of docs/compatibility.md cure what that setup caused.
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -31,7 +31,7 @@ const filesOf070 = (_text, name) => fileOf('0.7.0', name);
 /** The four files of 0.8.0, whose owner has added a header to the list in glbpd.conf. */
 const filesOf080 = (_text, name) => fileOf('0.8.0', name).replace('X-Total-Count', '$&, X-Tenant');
 
-/** The files that the upgrade to 0.9.0 copies, in its order. */
+/** The files that the upgrade copies, in its order. */
 const NEW_FILES = ['glbpd-maps.conf', 'glbpd.conf', 'glbpd-headers.conf', 'glbpd-proxy.conf'];
 
 /** Replaces each map in the new glbpd.conf with the owner's map of that name. */
