@@ -1,0 +1,15 @@
+import type { ErrorRequestHandler } from 'express'
+
+// A response other than success. Below 500, the app has rejected the request.
+export class HttpError extends Error {
+  constructor(readonly status: number, message: string, options?: ErrorOptions) {
+    super(message, options)
+  }
+}
+
+// Any other error is left to Express, which responds with 500.
+export const sendError: ErrorRequestHandler = (error, _request, response, next) => {
+  if (!(error instanceof HttpError)) return next(error)
+  if (error.cause) console.error(`${error.message}: ${error.cause}`)
+  response.status(error.status).json({ error: error.message })
+}

@@ -1,0 +1,17 @@
+# The example of docs/idempotency.md with PostgreSQL: its rules, and a page's orders during a crash and a power cut.
+lane=left
+root=yes
+builds=(release)
+packages=(chromium iproute2 nftables procps util-linux curl openssl)
+postgresql=17
+! grep -q '^12' /etc/debian_version || postgresql=15
+servers=(nginx "postgresql-$postgresql")
+node_modules=(tests deploy/orders)
+
+prepare() {
+    npm run --silent --prefix deploy/orders build
+}
+
+run() {
+    node --test --test-concurrency=1 --test-reporter=tap tests/system/orders/*.test.mjs
+}
