@@ -1,0 +1,88 @@
+// The app of docs/start.md: built by Vite, and open in Chromium on a machine outside the hosts' network.
+import assert from 'node:assert/strict';
+import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join, resolve } from 'node:path';
+import { chromium } from 'playwright-core';
+import { Process } from '../../support/cluster/process.mjs';
+import { run } from '../../support/cluster/sh.mjs';
+import { eventually } from '../../support/wait.mjs';
+import { BFF_MODULES } from './start-hosts.mjs';
+
+const EXAMPLE = resolve('client/example');
+const INDEX = '<!doctype html><div id="app"></div><script type="module" src="/src/main.js"></script>';
+const NAMES = ['MAP shop.example.com 127.0.0.1', ...[1, 2, 3].map((number) => `MAP bff-${number}.example.com 10.0.0.${number}`)];
+
+/** Serves the built app at the dev server's port, and over HTTPS. */
+const WEB_SERVER = `
+  const express = require(${JSON.stringify(join(BFF_MODULES, 'express'))});
+  const [cert, key] = ['cert', 'key'].map((name) => fs.readFileSync('admin/' + name + '.pem'));
+  const app = express().use(express.static('shop/dist', { etag: false, lastModified: false }));
+  app.listen(5173, () => https.createServer({ cert, key }, app).listen(443));`;
+
+export class App {
+  #site;
+  #root;
+  #server;
+  #browser;
+  #tab;
+
+  constructor(site) {
+    this.#site = site;
+    this.#root = join(site.dir, 'shop');
+    mkdirSync(join(this.#root, 'src'), { recursive: true });
+    symlinkSync(join(EXAMPLE, 'node_modules'), join(this.#root, 'node_modules'));
+  }
+
+  /** `sources` has the text of each file, by its path. */
+  async build(sources) {
+    for (const [path, text] of Object.entries({ 'index.html': INDEX, ...sources })) writeFileSync(join(this.#root, path), text);
+    const vite = await import(createRequire(join(EXAMPLE, 'package.json')).resolve('vite'));
+    const alias = { 'glbp-client/axios': resolve('client/src/axios/index.ts'), axios: resolve('tests/node_modules/axios') };
+    await vite.build({ root: this.#root, configFile: join(EXAMPLE, 'vite.config.ts'), resolve: { alias }, logLevel: 'error' });
+  }
+
+  /** Starts the web server, and a browser that trusts the site's CA. */
+  async start() {
+    const { dir, network: { client } } = this.#site;
+    this.#server = new Process(client.argv('env', '-C', dir, process.execPath, '-e', WEB_SERVER), { log: join(dir, 'web-server.log') });
+    const [home, executablePath] = [join(dir, 'home'), join(dir, 'chromium')];
+    mkdirSync(join(home, '.pki/nssdb'), { recursive: true });
+    run('certutil', ['-d', `sql:${home}/.pki/nssdb`, '-N', '--empty-password']);
+    run('certutil', ['-d', `sql:${home}/.pki/nssdb`, '-A', '-n', 'ca', '-t', 'C,,', '-i', join(dir, 'ca.crt')]);
+    writeFileSync(executablePath, `#!/bin/sh\nHOME=${home} exec ${client.argv('chromium').join(' ')} "$@"\n`, { mode: 0o755 });
+    this.#browser = await chromium.launch({ executablePath, args: ['--no-proxy-server', `--host-resolver-rules=${NAMES.join()}`] });
+    await eventually(() => client.run('bash', '-c', ': </dev/tcp/127.0.0.1/443'));
+  }
+
+  /** Opens the app as a new visitor, who has no stored pool. */
+  async open(url = this.#tab.url()) {
+    await this.#tab?.close();
+    this.#tab = await this.#browser.newPage();
+    await this.#tab.goto(url);
+  }
+
+  /** Presses the button once, and resolves with the line that this adds. */
+  async press() {
+    const replies = this.#tab.locator('li');
+    const earlier = await replies.count();
+    await this.#tab.getByRole('button', { name: 'Greet' }).click();
+    return replies.nth(earlier).textContent();
+  }
+
+  /** The request must succeed. Resolves with the host that replied. */
+  async greet() {
+    const reply = await this.press();
+    assert.match(reply, /^Hello from bff-\d$/);
+    return reply.split(' ').at(-1);
+  }
+
+  untilGateways(count) {
+    return eventually(async () => assert.equal(await this.#tab.locator('p').textContent(), `Gateways: ${count}`));
+  }
+
+  async close() {
+    await this.#browser?.close();
+    await this.#server?.end();
+  }
+}
