@@ -145,11 +145,24 @@ static void on_connection(uv_stream_t *listener, int status)
     uv_read_start(&connection->as.stream, on_alloc, on_read);
 }
 
+/* The socket stays open until the process exits, so that no other test gets the port. */
+static int bind_any_port(struct sockaddr_in *ret_addr)
+{
+    *ret_addr = (struct sockaddr_in){.sin_family = AF_INET};
+    ret_addr->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    socklen_t len = sizeof(*ret_addr);
+    int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
+    const int on = 1; /* lets a listener share the port */
+    ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on)), 0);
+    ck_assert_int_eq(bind(fd, (struct sockaddr *)ret_addr, len), 0);
+    ck_assert_int_eq(getsockname(fd, (struct sockaddr *)ret_addr, &len), 0);
+    return fd;
+}
+
 void server_open(struct server *server, uv_loop_t *loop)
 {
     signal(SIGPIPE, SIG_IGN); /* for the server; the checks thread blocks it itself */
     struct sockaddr_in addr;
-    int len = sizeof(addr);
     memset(server, 0, sizeof(*server));
     /* Long enough to reach our limit on bytes before libcurl's on the number of headers. */
     static const char line[] = "x-filler: 012345678901234567\r\n";
@@ -158,11 +171,10 @@ void server_open(struct server *server, uv_loop_t *loop)
     server->loop = loop;
     uv_tcp_init(loop, &server->tcp);
     server->tcp.data = server;
-    ck_assert_int_eq(uv_ip4_addr("127.0.0.1", 0, &addr), 0);
+    bind_any_port(&addr); /* so that the port refuses connections after server_close() */
     ck_assert_int_eq(uv_tcp_bind(&server->tcp, (struct sockaddr *)&addr, 0), 0);
     ck_assert_int_eq(uv_listen((uv_stream_t *)&server->tcp, SERVER_CONNECTIONS_MAX, on_connection),
                      0);
-    ck_assert_int_eq(uv_tcp_getsockname(&server->tcp, (struct sockaddr *)&addr, &len), 0);
     server->port = ntohs(addr.sin_port);
 }
 
@@ -181,18 +193,6 @@ void server_close(struct server *server)
     uv_handle_t *handle =
         server->port == 0 ? (uv_handle_t *)&server->pipe : (uv_handle_t *)&server->tcp;
     uv_close(handle, NULL);
-}
-
-/* The socket stays open until the process exits, so that no other test gets the port. */
-static int bind_any_port(struct sockaddr_in *ret_addr)
-{
-    *ret_addr = (struct sockaddr_in){.sin_family = AF_INET};
-    ret_addr->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
-    socklen_t len = sizeof(*ret_addr);
-    int fd = socket(AF_INET, SOCK_STREAM, 0);
-    ck_assert_int_eq(bind(fd, (struct sockaddr *)ret_addr, len), 0);
-    ck_assert_int_eq(getsockname(fd, (struct sockaddr *)ret_addr, &len), 0);
-    return fd;
 }
 
 uint16_t server_free_port(void)
