@@ -235,8 +235,8 @@ const struct glbp_setting glbp_settings[] = {
      .example = "80, 443",
      .help = "TCP ports of the virtual addresses whose connections are spread by weight"},
     {"groups[].hang_grace_ms", UINT(0, GLBP_HANG_GRACE_MS_MAX, 75000), GROUP(section.hang_grace_ms),
-     .help = "how long a hung gateway keeps its connections to the virtual addresses; 0: as long "
-             "as one that returns 503"},
+     .help = "how long a failed gateway keeps its connections to the virtual addresses: after any "
+             "failure with the handover, and after a hang without it; 0: only the grace period"},
     {"groups[].labels", .kind = GLBP_KIND_LABELS, .max = GLBP_LABELS_MAX, CORE(labels),
      SHOWN("none"),
      .help = "labels that clients can select gateways by, such as { \"site\": \"fra\" }"},
