@@ -109,19 +109,18 @@ function startNginx(host) {
   host.processes.nginx = new Process(host.net.argv('nginx', '-e', 'stderr', '-c', file), { log: join(host.dir, 'nginx.log') });
 }
 
-/** Everything shares one core, so a rate reflects the CPU time of the whole path. */
+/** Everything shares one core, so a rate reflects the CPU time of the whole path. One round, so that the systems take turns. */
 async function throughput(site, record) {
   site.hosts.forEach(startNginx);
   await sleep(1500);
   for (const { pid } of site.hosts.flatMap(({ processes }) => Object.values(processes))) run('taskset', ['-apc', '0', String(pid)]);
   const port = site.options.HostClass === HaproxyHost ? proxyPort(80) : 80;
   for (const [name, ...flags] of [['keep-alive'], ['new connections', '-H', 'Connection: close']]) {
-    const rate = (url) => requestRate(site.network.client, 'taskset', '-c', '0', 'wrk', '-t1', '-c64', '-d1s', ...flags, url);
-    for (let round = 0; round < 5; round++) {
-      const [own, virtual] = [await rate('http://10.0.0.1/'), await rate(`http://${ADDRESS}:${port}/`)];
-      record(`${name}: requests/s`, virtual);
-      record(`${name}: ratio to a host's own address`, virtual / own);
-    }
+    const rate = (url) => requestRate(site.network.client, 'taskset', '-c', '0', 'wrk', '-t1', '-c64', '-d2s', ...flags, url);
+    const [own, virtual] = [await rate('http://10.0.0.1/'), await rate(`http://${ADDRESS}:${port}/`)];
+    record(`${name}: requests/s`, virtual);
+    record(`${name}: requests/s at a host's own address`, own);
+    record(`${name}: ratio to a host's own address`, virtual / own);
   }
 }
 
@@ -146,7 +145,7 @@ function measure(row, system, record) {
 
 await compare({
   rows: { shares, power, pauses, throughput },
-  once: ['shares', 'throughput'],
+  once: ['shares'],
   systems: SYSTEMS,
   servers: ['keepalived', 'haproxy', 'nginx', 'wrk'],
   measure,
