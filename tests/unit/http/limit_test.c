@@ -235,6 +235,56 @@ START_TEST(slow_clients_do_not_delay_others)
 }
 END_TEST
 
+/* ---- the start and the end of a connection ---- */
+
+/* As after a browser's preconnect. */
+START_TEST(a_client_that_sends_after_3_s_is_served)
+{
+    start(100, 5000, 60000);
+    int fd = rig_connect(rig.port);
+    rig_sleep_ms(3000);
+    struct reply reply;
+    rig_get_pool(fd, &reply);
+    ck_assert_int_eq(reply.status, 200);
+    close(fd);
+    rig_stop(&rig);
+}
+END_TEST
+
+/* A load balancer's TCP check connects, and then closes or resets. */
+START_TEST(a_tcp_check_succeeds_and_leaves_nothing)
+{
+    const struct linger reset = {.l_onoff = _i};
+    start(20000, 20000, 20000);
+    for (int i = 0; i < 50; i++) {
+        int fd = rig_connect(rig.port);
+        setsockopt(fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
+        close(fd);
+    }
+    struct reply reply;
+    rig_get(rig.port, "/pool", "", &reply);
+    ck_assert_int_eq(reply.status, 200);
+    ck_assert(rig_becomes_open(&rig, 0));
+    ck_assert_uint_eq(expired() + rig_counter(&rig, GLBP_HTTP_REFUSED_REQUEST), 0);
+    rig_stop(&rig);
+}
+END_TEST
+
+/* The input exceeds one read, so the server's close resets the connection. */
+START_TEST(a_last_response_is_sent_although_input_is_unread)
+{
+    static char bytes[20000] = "GET /pool HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n";
+    start(20000, 20000, 20000);
+    int fd = rig_connect(rig.port);
+    rig_send(fd, bytes, sizeof(bytes));
+    struct reply reply;
+    rig_read(fd, false, &reply);
+    ck_assert_int_eq(reply.status, 200);
+    close(fd);
+    rig_stop(&rig);
+}
+END_TEST
+
 /* ---- connections and descriptors ---- */
 
 START_TEST(idle_connections_need_no_extra_threads)
@@ -376,6 +426,9 @@ Suite *limit_suite(void)
     tcase_add_test(tcase, slow_but_steady_reader_is_served);
     tcase_add_test(tcase, hang_up_within_a_header_closes_the_connection);
     tcase_add_test(tcase, slow_clients_do_not_delay_others);
+    tcase_add_test(tcase, a_client_that_sends_after_3_s_is_served);
+    tcase_add_loop_test(tcase, a_tcp_check_succeeds_and_leaves_nothing, 0, 2);
+    tcase_add_test(tcase, a_last_response_is_sent_although_input_is_unread);
     suite_add_tcase(suite, tcase);
     tcase = tcase_create("numbers");
     tcase_set_timeout(tcase, 60);
