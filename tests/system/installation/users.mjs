@@ -27,6 +27,18 @@ const send = (url, signal, options) => new Promise((resolve, reject) => {
   }).on('error', reject).end();
 });
 
+/**
+ * A reload of nginx closes idle connections, and a request may be sent on one in that moment. A browser then uses HTTP/2, and
+ * repeats what the server has not seen. Node's fetch fails instead, so the client's POSTs each get a connection of their own.
+ */
+const nodeFetch = globalThis.fetch;
+globalThis.fetch = (url, init) => {
+  if (init?.method !== 'POST' || !String(url).includes('/api/')) return nodeFetch(url, init);
+  return send(String(url), init.signal).catch((cause) => {
+    throw init.signal?.aborted ? init.signal.reason : new TypeError(`fetch failed: ${cause.code}`, { cause });
+  });
+};
+
 async function makeUser(mode, i) {
   if (mode === 'page') {
     const post = openPage(`bff-${i}`, secureContext);
