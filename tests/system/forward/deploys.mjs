@@ -1,6 +1,6 @@
 // The deploy command of docs/deploys.md, with nginx in front of each gateway and curl as a keep-alive client.
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { GLBPCTL, Host } from '../../support/addresses/host.mjs';
 import { ipv4 } from '../../support/addresses/site.mjs';
@@ -10,6 +10,7 @@ import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 
 const [DRAIN, , UNDRAIN] = readPage('docs/deploys.md').blocks[0].code.replaceAll(/#.*/g, '').split('&&').map((step) => step.trim());
+const UNBUFFERED = readPage('docs/deploys.md').section('A slow upload').code({ language: 'nginx' });
 const CLIENTS = 6;
 const STARTUP_MS = 1000;
 
@@ -21,7 +22,11 @@ class NginxHost extends Host {
     const temporary = ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi'].map((kind) => `${kind}_temp_path ${this.dir}/temp;`);
     writeFileSync(join(this.dir, 'nginx.conf'), `daemon off; user root; pid ${this.dir}/nginx.pid; events {}
       http { access_log off; keepalive_requests 100000; ${temporary.join(' ')}
-        server { listen 80; location / { proxy_pass http://127.0.0.1:3000; } } }`);
+        server {
+          listen 80;
+          location / { proxy_pass http://127.0.0.1:3000; }
+          location /order/unbuffered { proxy_pass http://127.0.0.1:3000; ${UNBUFFERED} }
+        } }`);
     writeFileSync(join(this.dir, 'nginx'), `#!/bin/sh
       PATH='${process.env.PATH}' exec nginx -e stderr -c '${this.dir}/nginx.conf' "$@"
     `, { mode: 0o755 });
@@ -82,6 +87,21 @@ function failuresOf(t, results) {
 
 const stopHandover = (site) => Promise.all(site.hosts.map((host) => host.stop('handover')));
 
+/** Starts an upload of two bytes, and resolves once nginx reads its body. The result sends the last byte, and resolves with the status. */
+async function startUpload(site, name, headers = []) {
+  const curl = new Process(site.network.client.argv('curl', '-sv', '--noproxy', '*', '-X', 'POST', '-T', '-', '-o', '/dev/null',
+    '-w', '%{stderr}\nresult %{http_code} %{num_connects}\n', '--expect100-timeout', '60',
+    ...['Expect: 100-continue', ...headers].flatMap((header) => ['-H', header]), `http://${site.addresses[0]}/order/${name}`,
+  ), { log: join(site.dir, `${name}.log`), talk: true });
+  curl.child.stdin.write('a');
+  await eventually(() => assert.match(curl.text(), /^< HTTP\S+ 100 /m));
+  return async () => {
+    curl.child.stdin.end('b');
+    await curl.exited;
+    return resultsOf(curl)[0].status;
+  };
+}
+
 export const cases = [
   {
     name: 'behind nginx, the deploy command loses no request',
@@ -92,6 +112,26 @@ export const cases = [
         const connections = client.filter(({ connects }) => connects > 0).length;
         assert.ok(connections === 2 || connections === 3, `a client should reconnect only at a reload, but had ${connections} connections`);
       }
+    },
+  },
+  {
+    name: 'a slow upload outlives a graceful stop only if nginx does not buffer it',
+    group: { ports: [80], refresh_ms: 100 },
+    async run(site) {
+      const [host, other] = site.hosts;
+      await other.runAll([DRAIN]); // so that all uploads reach the same host
+      const withLength = ['Content-Length: 2', 'Transfer-Encoding:'];
+      const uploads = await Promise.all([startUpload(site, 'buffered', withLength),
+        startUpload(site, 'unbuffered', withLength), startUpload(site, 'unbuffered-chunks')]);
+      const received = () => readFileSync(join(site.dir, 'orders'), 'utf8').trim().split('\n').sort();
+      await eventually(() => assert.deepEqual(received(), ['unbuffered', 'unbuffered-chunks']));
+
+      await other.setDrained(false);
+      await host.runAll([DRAIN]);
+      host.processes.app.kill('SIGUSR2'); // closes its listener, and finishes its requests
+      await eventually(() => assert.rejects(host.get(3000, '/health')));
+      assert.deepEqual(await Promise.all(uploads.map((finish) => finish())), [502, 200, 200]);
+      assert.deepEqual(received(), ['unbuffered', 'unbuffered-chunks']);
     },
   },
   {

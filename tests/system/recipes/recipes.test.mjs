@@ -562,14 +562,35 @@ describe('recipes', { concurrency: 4 }, () => {
     bff3.startAgent();
     await bff1.untilWeights([100, 100]);
     bff2.startAgent();
-    await bff1.root.type(recipe.take('console'));
+    const leads = recipe.take('console');
+    await bff1.root.type(leads);
+
+    // Either of the other hosts may be the standby.
+    const anyOther = (text) => text.replaceAll('bff-1', 'bff-3');
+    const untilLogged = (hosts, block) => eventually(() => {
+      const log = anyOther(hosts.map((host) => host.agent.text()).join(''));
+      assert.deepEqual(block.trim().split('\n').filter((line) => !log.includes(line)), []);
+    });
+    await bff2.root.run('glbpctl drain all');
+    await untilLogged([bff2], readPage('docs/deploys.md').section('The leader changes').code());
+    await eventually(async () => assert.notEqual((await bff1.pool()).avg, 'bff-2'));
+    await bff2.root.run('glbpctl undrain all');
+    await bff1.root.type(leads);
+    await untilLogged([bff1, bff3], recipe.take('text'));
   });
 
   recipeTest('Run two apps on the same hosts', async (recipe, site) => {
-    const [bff1] = await site.install(recipe.take('jsonc'));
+    const [bff1] = await site.install(replace(recipe.take('jsonc'), '"id": 0,', '"id": 0, "refresh_ms": 100,')); // shortens --wait
     await site.each((host) => host.startGateway(4000));
     await site.start();
     await bff1.untilWeights([100, 100, 100]);
+
+    // In place of the restart, the deploy of one app prints both pools.
+    const deploy = readPage('docs/deploys.md').section('One of two apps').code({ containing: 'systemctl' });
+    const pools = await bff1.root.run(replace(deploy, 'systemctl restart bff', 'glbpctl pool web && glbpctl pool admin'));
+    assert.match(pools, /bff-1 +draining +0 .*:3000$/m);
+    assert.match(pools, /bff-1 +active +100 .*:4000$/m);
+
     await bff1.root.type(recipe.take('console'));
   });
 
