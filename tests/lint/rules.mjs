@@ -40,7 +40,8 @@ for (const { page, folder, list } of RULE_SETS) {
 
 const texts = files((path) => path !== 'tests/lint/rules.mjs'
   && !/\.(png|bin)$|(^|\/)(LICENSE|package-lock\.json)$/.test(path));
-const pages = new Set(texts.map((path) => basename(path)));
+/** In a package, docs/README.md is named contents.md. */
+const pages = new Set([...texts.map((path) => basename(path)), 'contents.md']);
 
 /** Pairs of a pattern that finds citations, and a function that says what is wrong with one. */
 const CITATIONS = [
