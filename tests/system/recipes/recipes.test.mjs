@@ -584,6 +584,7 @@ describe('recipes', { concurrency: 4 }, () => {
     await site.each((host) => host.startGateway(4000));
     await site.start();
     await bff1.untilWeights([100, 100, 100]);
+    await eventually(async () => assert.match(await bff1.root.run('glbpctl pool admin'), /bff-1 +active +100 /));
 
     // In place of the restart, the deploy of one app prints both pools.
     const deploy = readPage('docs/deploys.md').section('One of two apps').code({ containing: 'systemctl' });
