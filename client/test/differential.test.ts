@@ -118,7 +118,8 @@ for (const seed of SEEDS) {
     const operations = fc.sample(operation, { seed, numRuns: 100, unbiased: true })
     const [control, subject] = [new Run(operations), new Run(operations)]
     await site.gateways(3, (call) => (call.request.url!.startsWith('/control') ? control : subject).serve(call))
-    const glbp = site.client(seed % 2 ? {} : { env: { page: undefined } })
+    // On a busy machine, a probe that times out would cause a copy.
+    const glbp = site.client({ probe: { timeoutMs: 20_000 }, ...(seed % 2 === 0 && { env: { page: undefined } }) })
     const [expected, actual] = await Promise.all([control.play(fetch, `${site.urls[0]}/control`), subject.play(glbp.fetch, `${site.urls[0]}/subject`)])
     expect(actual).toEqual(expected)
     expect(subject.store).toEqual(control.store)
