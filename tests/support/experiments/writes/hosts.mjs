@@ -144,6 +144,10 @@ export class KeepalivedShop extends withShop(KeepalivedHost) {
 
 /** keepalived without backups, which gives up the address when the BFF's health route fails twice. */
 export class TrackingShop extends KeepalivedShop {
+  get healthUrl() {
+    return 'http://127.0.0.1:3000/health';
+  }
+
   configure() {
     super.configure(['track_script {', 'bff', '}']);
     const file = join(this.dir, 'keepalived.conf');
@@ -152,7 +156,7 @@ export class TrackingShop extends KeepalivedShop {
         script_user root
       }
       vrrp_script bff {
-        script "/usr/bin/curl -sf -m 1 --noproxy 127.0.0.1 -o /dev/null http://127.0.0.1:3000/health"
+        script "/usr/bin/curl -sf -m 1 --noproxy 127.0.0.1 -o /dev/null ${this.healthUrl}"
         interval 1
         timeout 2
         fall 2

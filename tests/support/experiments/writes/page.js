@@ -6,6 +6,11 @@ const requests = [];
 let send = (path, init) => fetch(path, init);
 let timer;
 
+/** Replaces fetch, for a page that builds on this one. */
+export function sendWith(replacement) {
+  send = replacement;
+}
+
 /** Sends one POST. Its entry in `requests` gets `ms` when it ends, and `node` or `error`. */
 async function post(path) {
   const request = { id: crypto.randomUUID(), path, sentAt: Date.now() };
@@ -31,9 +36,11 @@ window.app = {
     send = (path, init) => glbp.fetch(path, init);
     window.app.hasPool = () => Boolean(glbp.pool);
   },
-  startOrders(path) {
+  /** Several paths take turns. */
+  startOrders(pathOrPaths) {
+    const paths = [pathOrPaths].flat();
     requests.length = 0;
-    timer = setInterval(() => post(path), 1000 / POSTS_PER_SECOND);
+    timer = setInterval(() => post(paths[requests.length % paths.length]), 1000 / POSTS_PER_SECOND);
   },
   stopOrders: () => clearInterval(timer),
 };

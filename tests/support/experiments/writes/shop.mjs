@@ -45,6 +45,8 @@ async function startOutOfStep(site) {
 export class Shop {
   /** The host that served the page before the fault. */
   host;
+  /** esbuild's options for the page's script. */
+  script = { entryPoints: [PAGE] };
   #crowd;
 
   constructor(site) {
@@ -54,7 +56,7 @@ export class Shop {
 
   async start({ outOfStep } = {}) {
     const { site } = this;
-    await build({ entryPoints: [PAGE], bundle: true, format: 'esm', outdir: join(site.dir, 'page') });
+    await build({ ...this.script, bundle: true, format: 'esm', outdir: join(site.dir, 'page') });
     writeFileSync(join(site.dir, 'page/index.html'), '<!doctype html><script type="module" src="/page.js"></script>\n');
     const cert = outOfStep ? await startOutOfStep(site) : startHosts(site);
 
@@ -148,7 +150,7 @@ export class Shop {
     await this.#crowd?.end();
   }
 
-  /** Stops ordering, and resolves with all requests once each has ended. `applied` counts a request's entries in the journal. */
+  /** Stops ordering, and resolves with all requests once each has ended. `applied` counts how often a request was applied. */
   async finish() {
     await this.page('stopOrders');
     const requests = await until('every request ends', async () => {
@@ -156,8 +158,13 @@ export class Shop {
       if (all.every(({ ms }) => ms !== undefined)) return all;
       return sleep(500);
     }, LONGEST_WAIT_MS);
-    const applied = (await this.#finalJournal()).split('\n').filter(Boolean).map((line) => JSON.parse(JSON.parse(line).body));
+    const applied = await this.appliedIds();
     return requests.map((request) => ({ ...request, applied: applied.filter((id) => id === request.id).length }));
+  }
+
+  /** A request's ID for each time that it was applied. */
+  async appliedIds() {
+    return (await this.#finalJournal()).split('\n').filter(Boolean).map((line) => JSON.parse(JSON.parse(line).body));
   }
 
   /** The lines of glbpd's services on all hosts, by time. */
