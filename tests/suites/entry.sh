@@ -6,5 +6,6 @@ packages=(nodejs iproute2 nftables procps util-linux curl jq)
 servers=(knot knot-dnsutils unbound bird2)
 
 run() {
+    unset NODE_EXTRA_CA_CERTS # slows down every start of node
     GLBPD=build/asan-ubsan/bin/glbpd node --test-reporter=tap tests/system/entry/entry.test.mjs
 }

@@ -11,5 +11,6 @@ prepare() {
 }
 
 run() {
+    unset NODE_EXTRA_CA_CERTS # slows down every start of node
     node --test --test-reporter=tap tests/system/mistakes/*.test.mjs
 }

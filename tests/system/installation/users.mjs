@@ -28,8 +28,8 @@ const send = (url, signal, options) => new Promise((resolve, reject) => {
 });
 
 /**
- * A reload of nginx closes idle connections, and a request may be sent on one in that moment. A browser then uses HTTP/2, and
- * repeats what the server has not seen. Node's fetch fails instead, so the client's POSTs each get a connection of their own.
+ * A reload of nginx closes idle HTTP/1.1 connections, and a request may be sent on one in that moment. A browser repeats it,
+ * but Node's fetch fails. So the client's POSTs each get a connection of their own.
  */
 const nodeFetch = globalThis.fetch;
 globalThis.fetch = (url, init) => {
