@@ -2,6 +2,7 @@
 import axios, { type AxiosError, type AxiosRequestConfig } from 'axios'
 import axiosRetry from 'axios-retry'
 import { describe, onTestFinished, vi } from 'vitest'
+import { reactive } from 'vue'
 import { glbpAdapter } from '../src/axios/index.js'
 import { siteTest, sleep, until, type Call, type Site } from './support/servers.js'
 
@@ -69,6 +70,13 @@ describe('an axios request that is sent again', () => {
       expect([second === first, third]).toEqual([false, second])
     })
   }
+
+  siteTest("keeps its key after a stay in Vue's state", async (site, expect) => {
+    const { send } = await rejecting(site)
+    const queue = reactive([await send(ORDER)])
+    await send(queue[0] as AxiosRequestConfig)
+    expect(keysAt(site)).toEqual([expect.stringMatching(UUID_V4), keysAt(site)[0]])
+  })
 
   siteTest('is told from a second call with the same arguments', async (site, expect) => {
     const { send } = await rejecting(site)

@@ -6,8 +6,8 @@ import { IDEMPOTENCY_KEY, needsKey } from '../request/key.js'
 import { plainHeaders, toHeaders, type HeaderValues } from './request.js'
 import { bare } from './transport.js'
 
-/** axios passes unknown settings on to a resend, and does not clone instances of classes. */
-type Config = AxiosRequestConfig & { glbpKey?: unknown }
+/** axios passes unknown settings on to a resend. Unlike an object, a function survives deep clones and Vue's proxies. */
+type Config = AxiosRequestConfig & { glbpKey?: () => unknown }
 
 const hasOwnKey = (config: AxiosRequestConfig): boolean => toHeaders(plainHeaders(config)).has(IDEMPOTENCY_KEY)
 
@@ -32,7 +32,7 @@ export class RequestKey {
     this.#config = config
     this.#url = url
     this.#data = data
-    const earlier = config.glbpKey
+    const earlier = config.glbpKey?.()
     if (earlier instanceof RequestKey && earlier.#target === this.#currentTarget() && isSameBody(earlier.#data, data)) this.#keep(earlier.#value)
   }
 
@@ -49,7 +49,7 @@ export class RequestKey {
     if (!value || hasOwnKey(this.#config)) return
     this.#value = value
     this.#target = this.#currentTarget()
-    this.#config.glbpKey = this
+    this.#config.glbpKey = () => this
   }
 
   #currentTarget(): string {
