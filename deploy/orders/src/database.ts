@@ -14,7 +14,8 @@ function createPool(settings: pg.PoolConfig): pg.Pool {
 const pool = createPool({
   max: 20,
   idle_in_transaction_session_timeout: 5000, // frees the keys of a dead or hung host
-  query_timeout: 7000, // longer, so that a repeat can wait for that
+  statement_timeout: 6500, // longer, so that a repeat can wait for that
+  query_timeout: 7000, // for a database that does not respond at all
   connectionTimeoutMillis: 7000,
 })
 

@@ -7,7 +7,8 @@ export const orders = Router()
 
 function itemOf(request: Request): string {
   const item: unknown = request.body?.item
-  if (typeof item !== 'string') throw new HttpError(400, 'send JSON such as {"item": "tea"}')
+  // PostgreSQL's text cannot hold a NUL.
+  if (typeof item !== 'string' || item.includes('\0')) throw new HttpError(400, 'send JSON such as {"item": "tea"}')
   return item
 }
 

@@ -41,6 +41,7 @@ const order = (item, options) => post('/api/orders', item, options);
 const rowsOf = async (item, table = 'orders') => (await database.query(`SELECT FROM ${table} WHERE item = $1`, [item])).length;
 const restock = (item, available) =>
   database.query('INSERT INTO stock VALUES ($1, $2) ON CONFLICT (item) DO UPDATE SET available = $2', [item, available]);
+const waitingSessions = async () => (await database.query("SELECT FROM pg_stat_activity WHERE wait_event_type = 'Lock'")).length;
 const health = async () => (await fetch(`${bff.url}/health`)).status;
 
 async function newItem(available = 10) {
@@ -53,8 +54,7 @@ async function newItem(available = 10) {
 const whileLocked = (item, body) => database.withSession(async (query) => {
   await query('BEGIN');
   await query('SELECT FROM stock WHERE item = $1 FOR UPDATE', [item]);
-  const waiting = () => database.query("SELECT pid FROM pg_stat_activity WHERE wait_event_type = 'Lock'");
-  return body((count) => until(`${count} sessions wait`, async () => (await waiting()).length >= count));
+  return body((count) => until(`${count} sessions wait`, async () => await waitingSessions() >= count));
 });
 
 /** A stall of this machine can exceed the example's timeouts, so a 503 is retried, as the page would. */
@@ -111,7 +111,7 @@ for (const table of ['preorders', 'orders']) {
     const item = await newItem();
     for (const key of [null, '', 'k'.repeat(256)])
       assert.deepEqual(await send(item, { key }), { status: 400, text: '{"error":"send an Idempotency-Key of 1 to 255 characters"}' });
-    for (const body of ['', '{', '{"item":1}']) assert.equal((await send(item, { body })).status, 400);
+    for (const body of ['', '{', '{"item":1}', '{"item":"\\u0000"}']) assert.equal((await send(item, { body })).status, 400);
     assert.equal(await rowsOf(item, table), 0);
     assert.equal((await send(item, { key: 'k'.repeat(255) })).status, 201);
   });
@@ -190,6 +190,15 @@ test('a repeat takes over from a BFF that hangs, which survives that and applies
   hung.kill('SIGCONT');
   assert.deepEqual([repeat.status, (await first).status], [201, 503]);
   assert.deepEqual([await order(item, { at: hung }), await rowsOf(item)], [repeat, 1]);
+});
+
+test('an order that waits too long for a lock gets 503, and leaves no session waiting', async () => {
+  const item = await newItem();
+  await whileLocked(item, async () => {
+    assert.equal((await order(item)).status, 503);
+    await until('no session waits', async () => await waitingSessions() === 0);
+  });
+  assert.deepEqual([(await settled(order(item), item)).status, await rowsOf(item)], [201, 1]);
 });
 
 test('while the database is down, orders and /health get 503', async () => {
