@@ -14,27 +14,28 @@ const WAITING = "SELECT FROM pg_stat_activity WHERE application_name = $1 AND wa
 
 /**
  * Holds back orders until one host has some of every path in both states: committed but unanswered, and uncommitted.
- * Resolves with that host. Those that wait in one round are committed for the next.
+ * Resolves with that host, and the IDs of its unanswered orders. Those that wait in one round are committed for the next.
  */
 async function holdOrders(shop, query) {
   shop.holdResponses(true);
   const [{ last }] = await query('SELECT max(id) AS last FROM orders');
-  const hasEnough = async (sql, ...values) => (await query(sql, values)).length >= ORDERS_HELD;
   return until('a host has orders in both states', async () => {
     await query('SELECT pg_advisory_lock(1)');
     const host = await until('a host has uncommitted orders', async () => {
-      for (const each of shop.site.hosts) if (await hasEnough(WAITING, each.name)) return each;
+      for (const each of shop.site.hosts) if ((await query(WAITING, [each.name])).length >= ORDERS_HELD) return each;
     });
-    if (await hasEnough(COMMITTED, host.name, last)) return host;
+    const unanswered = (await query(COMMITTED, [host.name, last])).map(({ item }) => item);
+    if (unanswered.length >= ORDERS_HELD) return { host, unanswered };
     await query('SELECT pg_advisory_unlock(1)');
   }, 60_000);
 }
 
-/** The fault hits a host with such orders, however busy the machine is. */
-const amidOrders = (fault) => ({
+/** The fault hits a host with such orders, however busy the machine is. `hit` gets the result of holdOrders(). */
+const amidOrders = (fault, hit) => ({
   ...fault,
   inject: (shop) => shop.database.withSession(async (query) => {
-    shop.host = await holdOrders(shop, query);
+    Object.assign(hit, await holdOrders(shop, query));
+    shop.host = hit.host;
     const { exited } = shop.host.processes.app;
     await Promise.all([fault.inject(shop), exited.then(async () => {
       shop.holdResponses(false);
@@ -49,12 +50,15 @@ describe('orders during faults', { concurrency: 2, timeout: 600_000 }, () => {
     test(how, (t) => withOrderShop({ ...SETUPS[system], group: { timers: { hold_ms: 4000 } } }, async (shop) => {
       for (const fault of [FAULTS.crash, FAULTS.power]) {
         await t.test(`${fault.title}: each order is applied once, but not by the controls`, async (step) => {
-          const orders = await measureOrders(shop, amidOrders(fault), PATHS);
+          const hit = {};
+          const orders = await measureOrders(shop, amidOrders(fault, hit), PATHS);
           const [example, with409, withoutKeys] = PATHS.map((path) => orders.filter((order) => order.path === path));
           const conflicts = with409.filter(({ error, applied }) => error === '409' && applied === 0);
           const twice = withoutKeys.filter(({ applied }) => applied > 1);
           step.diagnostic(`${example.length} orders for each; with 409, ${conflicts.length} failed; without keys, ${twice.length} were applied twice`);
           assert.deepEqual(example.filter(({ error, applied }) => error || applied !== 1), []);
+          const replayed = example.filter(({ id, node }) => hit.unanswered.includes(id) && node !== hit.host.name);
+          assert.notEqual(replayed.length, 0, 'no other host responded for an order that the failed host had committed');
           assert.notEqual(conflicts.length, 0, 'the fault hit no uncommitted order');
           assert.notEqual(twice.length, 0, 'the fault lost no response');
         });
