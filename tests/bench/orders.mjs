@@ -4,7 +4,7 @@
 //
 //   tests/bench/orders.mjs [--rows NAME,…] [--systems NAME,…]
 //
-// Each system has one site, which gets the faults in turn. The sites run side by side, for about five minutes.
+// Each system has one site, which gets the faults in turn. The sites run side by side, for about three minutes.
 // An unknown name lists the rows or the systems. The exit code is 1 if an order failed or was not applied exactly once.
 import '../support/script.mjs';
 import { execFileSync } from 'node:child_process';
