@@ -50,6 +50,8 @@ export const cases = [
     group: { ...STEERED.group, slow_start_ms: 10000 },
     slow: true,
     async run(site) {
+      // An app that starts after its agent gets a slow start too.
+      await eventually(async () => assert.deepEqual((await site.hosts[0].status()).groups[0].gateways.map(({ weight }) => weight), [100, 100]));
       await open(site);
       const host = await drainHolder(site);
       await host.setDrained(false);
