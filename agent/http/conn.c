@@ -168,7 +168,6 @@ static void take_step(struct glbp_http_conn *conn, enum glbp_exchange_step step)
         break;
     case GLBP_EXCHANGE_SEND:
         enter(conn, GLBP_CONN_SENDING);
-        conn->socket.is_closing = glbp_exchange_closes_next(conn->exchange);
         watch_backlog(conn);
         break;
     case GLBP_EXCHANGE_WAIT:

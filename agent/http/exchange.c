@@ -205,12 +205,6 @@ enum glbp_exchange_step glbp_exchange_next(struct glbp_http_exchange *exchange)
     return exchange->parser.complete ? serve(exchange) : GLBP_EXCHANGE_READ;
 }
 
-bool glbp_exchange_closes_next(const struct glbp_http_exchange *exchange)
-{
-    return exchange->responded && !exchange->streaming &&
-           exchange->last_step == GLBP_EXCHANGE_CLOSE;
-}
-
 /* ---- receiving ---- */
 
 /* Counts a forwarded request among the connections of its client. A proxy's own requests have no

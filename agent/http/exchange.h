@@ -58,7 +58,4 @@ enum glbp_exchange_step glbp_exchange_reject(struct glbp_http_exchange *exchange
 
 enum glbp_exchange_step glbp_exchange_next(struct glbp_http_exchange *exchange);
 
-/* Whether glbp_exchange_next() is going to return GLBP_EXCHANGE_CLOSE. */
-bool glbp_exchange_closes_next(const struct glbp_http_exchange *exchange);
-
 #endif

@@ -51,9 +51,8 @@ bool glbp_socket_has_partial_input(const struct glbp_http_socket *socket)
 enum glbp_io glbp_socket_write(struct glbp_http_socket *socket, const char *bytes, size_t len,
                                size_t *ret_len)
 {
-    int flags = MSG_NOSIGNAL | (socket->is_closing ? MSG_MORE : 0);
     if (socket->tls == NULL)
-        return tcp_outcome(send(socket->fd, bytes, len, flags), GLBP_IO_WANT_WRITE, ret_len);
+        return tcp_outcome(send(socket->fd, bytes, len, MSG_NOSIGNAL), GLBP_IO_WANT_WRITE, ret_len);
     ERR_clear_error();
     return tls_outcome(socket->tls, SSL_write_ex(socket->tls, bytes, len, ret_len));
 }
@@ -99,9 +98,6 @@ void glbp_socket_drop_backlog(const struct glbp_http_socket *socket)
 
 void glbp_socket_close(struct glbp_http_socket *socket)
 {
-    /* With unread input, close() alone would discard what MSG_MORE has held back. */
-    if (socket->is_closing && socket->tls == NULL)
-        (void)shutdown(socket->fd, SHUT_WR);
     end_tls(socket);
     close(socket->fd);
 }

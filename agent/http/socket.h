@@ -13,7 +13,6 @@
 
 struct glbp_http_socket {
     int fd;
-    bool is_closing;    /* it is closed after the current output, whose end may wait for the FIN */
     struct ssl_st *tls; /* NULL: plain TCP */
 };
 
