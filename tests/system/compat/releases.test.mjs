@@ -72,12 +72,15 @@ const slots = ({ gateways }) => gateways.map(({ slot, owner, id }) => [slot, own
 /** Starts the agent with timers so long that it serves only what it restored, and stops it again. */
 async function restored(host) {
   host.config.groups[0].timers = { hello_ms: 60000, hold_ms: 600000 };
+  const readState = () => readFileSync(join(host.config.state_dir, 'state'));
+  const before = readState();
   host.startAgent();
   await until('the agent to start', async () => {
     assert.ok(!host.agent.exit);
     return (await host.get('/status', { port: 8081 })).code === 200;
   });
   const result = { pool: await host.json('/pool'), status: await host.status() };
+  await until('the new incarnation is on the disk', () => !readState().equals(before)); // the agent does not wait for a slow disk
   host.kill('SIGKILL');
   await host.agent.exited;
   delete host.config.groups[0].timers;
