@@ -5,6 +5,7 @@ import { createSecureServer } from 'node:http2';
 import { createServer } from 'node:https';
 import { join } from 'node:path';
 import { text } from 'node:stream/consumers';
+import { sleep } from '../cluster/sh.mjs';
 import { until } from '../wait.mjs';
 
 const file = (name) => readFileSync(join(process.env.SITE_DIR, name));
@@ -49,6 +50,7 @@ class PlainSite {
     if (this.silent.has(gateway)) return undefined;
     response.setHeader('Access-Control-Allow-Origin', headers.origin ?? '*');
     response.setHeader('Access-Control-Allow-Methods', 'PUT');
+    if (url === '/health' && this.#options.probeMs) await sleep(this.#options.probeMs);
     if (url === '/health' || method === 'OPTIONS') return response.end();
     if (url === '/main.js') return response.writeHead(200, { 'Content-Type': 'text/javascript' }).end(file('page/main.js'));
     if (url.startsWith('/api/')) {
@@ -80,7 +82,7 @@ class PlainSite {
   }
 }
 
-/** Runs `use(site)`. Options: `http1`, and `csp` for a policy that allows the gateways but no WebSocket. */
+/** Runs `use(site)`. Options: `http1`, `probeMs` for the latency of /health, and `csp` for a policy that allows the gateways but no WebSocket. */
 export async function withPlainSite(tab, options, use) {
   const site = new PlainSite(tab, options);
   try {
