@@ -438,7 +438,7 @@ Suite *ctl_command_suite(void)
 {
     Suite *suite = suite_create("glbpctl");
     TCase *tcase = tcase_create("commands");
-    tcase_set_timeout(tcase, 30);
+    tcase_set_timeout(tcase, 300); /* one test starts glbpctl about 40 times */
     tcase_add_checked_fixture(tcase, open_fixture, close_fixture);
     tcase_add_loop_test(tcase, commands_and_their_exit_codes, 0,
                         (int)(sizeof(runs) / sizeof(runs[0])));
