@@ -19,8 +19,9 @@
 
 #define START_MS 20000 /* startup timeout, generous for a busy machine */
 
+/* The directory is in memory, so that a busy disk does not delay the state file. */
 struct agent_fixture agent_fixture = {
-    .dir = "/tmp/glbp-agentXXXXXX", .more_groups = "", .hello_ms = 250};
+    .dir = "/dev/shm/glbp-agentXXXXXX", .more_groups = "", .hello_ms = 250};
 
 struct glbp_now __real_glbp_clock_now(void);
 struct glbp_now __wrap_glbp_clock_now(void);

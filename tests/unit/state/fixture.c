@@ -9,8 +9,10 @@
 
 #include "agent/base/clock.h"
 
-#define WALL_MS      STATE_WALL_MS
-#define DIR_TEMPLATE "/tmp/glbp-stateXXXXXX"
+#define WALL_MS STATE_WALL_MS
+
+/* In memory, because the store waits at most 1 s for a write, and a busy disk can take longer. */
+#define DIR_TEMPLATE "/dev/shm/glbp-stateXXXXXX"
 
 char fixture_dir[] = DIR_TEMPLATE;
 char fixture_file_path[64], fixture_temp_path[64];
