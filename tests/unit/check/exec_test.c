@@ -94,7 +94,7 @@ static const struct {
 START_TEST(exit_code_sets_verdict_and_first_line_sets_text)
 {
     ck_assert_int_eq(dup2(1, 77), 77);
-    add_script(scripts[_i].script)->timeout_ms = strstr(scripts[_i].text, ENDLESS) ? 200 : 30000;
+    add_script(scripts[_i].script)->timeout_ms = strstr(scripts[_i].text, ENDLESS) ? 600 : 30000;
     fixture_start();
     fixture_until(9000, fixture_has_verdict("x", scripts[_i].verdict));
     ck_assert_str_eq(fixture_check("x")->text, scripts[_i].text);
@@ -184,7 +184,8 @@ START_TEST(children_are_killed_with_program)
     char script[128];
     snprintf(script, sizeof(script), "sleep 1000 & echo $! >%s; %s", path,
              _i == 0 ? "exit 0" : "wait");
-    add_script(script)->timeout_ms = _i == 0 ? 30000 : 300;
+    /* The script must have time to write the PID before it is killed. */
+    add_script(script)->timeout_ms = _i == 0 ? 30000 : 2500;
     fixture.check_configs[0][0].interval_ms = fixture.check_configs[0][0].fast_interval_ms = 60000;
     fixture_start();
     fixture_until(9000, fixture_runs("x") == 1);

@@ -49,7 +49,8 @@ START_TEST(gateway_down_at_startup_is_never_healthy)
 {
     char url[64];
     snprintf(url, sizeof(url), "http://127.0.0.1:%u/health", server_free_port());
-    fixture_add(0, "health", GLBP_CHECK_HTTP, url);
+    /* No third run follows, however late this thread reads the reports. */
+    fixture_add(0, "health", GLBP_CHECK_HTTP, url)->interval_ms = 60000;
     fixture_start();
     fixture_until(9000, fixture.health_reports[0] > 0);
     while (!fixture_has_verdict("health", GLBP_VERDICT_DOWN)) {

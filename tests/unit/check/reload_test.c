@@ -314,6 +314,8 @@ START_TEST(hung_file_check_can_become_http_check)
     fixture_until(9000, fixture_has_verdict("x", GLBP_VERDICT_DOWN));
     ck_assert_str_eq(fixture_check("x")->text, "no response within 100 ms");
     fixture_until(9000, server.connections >= 8 && server.open <= 1);
+    fixture.check_configs[0][0].timeout_ms = 30000; /* the remaining runs must all succeed */
+    reload();
     server.head = SERVER_OK_HEAD;
     fixture_until(9000, fixture_has_verdict("x", GLBP_VERDICT_UP));
     fixture_unhang();

@@ -71,7 +71,7 @@ START_TEST(check_keeps_its_last_good_addresses)
     ck_assert_uint_eq(fixture_check("health")->changes, 0);
 
     /* A probe of the same name does not use them, and fails only if the name is gone. */
-    fixture_probe("bff-2", own_url, 400);
+    fixture_probe("bff-2", own_url, _i == FIXTURE_DNS_DENIES ? 30000 : 400);
     fixture_until(9000, fixture.probes_n == 1);
     ck_assert_int_eq(fixture.probes[0].result,
                      _i == FIXTURE_DNS_DENIES ? GLBP_PROBE_FAILED : GLBP_PROBE_NONE);

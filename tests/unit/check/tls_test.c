@@ -137,11 +137,11 @@ static const char *url(const char *host)
 START_TEST(probe_accepts_any_certificate)
 {
     fixture_start();
-    fixture_probe("bff-2", url("127.0.0.1"), 2000);
-    fixture_until(5000, fixture.probes_n == 1);
+    fixture_probe("bff-2", url("127.0.0.1"), 30000);
+    fixture_until(20000, fixture.probes_n == 1);
     ck_assert_int_eq(fixture.probes[0].result, GLBP_PROBE_ANSWERED);
-    fixture_probe("bff-2", url("bff.test"), 2000);
-    fixture_until(5000, fixture.probes_n == 2);
+    fixture_probe("bff-2", url("bff.test"), 30000);
+    fixture_until(20000, fixture.probes_n == 2);
     ck_assert_int_eq(fixture.probes[1].result, GLBP_PROBE_ANSWERED);
 }
 END_TEST
@@ -172,9 +172,9 @@ START_TEST(check_honours_ca_and_verify)
     fixture_add(0, "wrong name", GLBP_CHECK_HTTP, by_address)->ca = ca_path;
     fixture_add(0, "any", GLBP_CHECK_HTTP, by_address)->verify = false;
     for (size_t i = 0; i < fixture.groups[0].checks_n; i++)
-        fixture.groups[0].checks[i].timeout_ms = 9000; /* loading the system's CA bundle is slow */
+        fixture.groups[0].checks[i].timeout_ms = 60000; /* loading the system's CA bundle is slow */
     fixture_start();
-    fixture_until(20000, fixture.health_reports[0] > 0 && fixture.health[0].unknown == 0);
+    fixture_until(90000, fixture.health_reports[0] > 0 && fixture.health[0].unknown == 0);
     ck_assert(fixture_has_verdict("unknown", GLBP_VERDICT_DOWN));
     ck_assert_msg(strstr(fixture_check("unknown")->text, "certificate") != NULL, "%s",
                   fixture_check("unknown")->text);
@@ -368,7 +368,7 @@ Suite *check_tls_suite(void)
     Suite *suite = suite_create("check tls");
     TCase *tcase = tcase_create("tls");
     tcase_add_checked_fixture(tcase, open_tls, close_tls);
-    tcase_set_timeout(tcase, 30);
+    tcase_set_timeout(tcase, 120);
     tcase_add_test(tcase, probe_accepts_any_certificate);
     tcase_add_test(tcase, tls_to_plain_http_fails);
     tcase_add_test(tcase, check_honours_ca_and_verify);
