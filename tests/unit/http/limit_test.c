@@ -349,7 +349,9 @@ START_TEST(connection_limit_shrinks_to_fit_descriptors)
     ck_assert_int_eq(setrlimit(RLIMIT_NOFILE, &limit), 0);
     start(5000, 5000, 20000);
     ck_assert_int_eq(write(feed, &rig.port, sizeof(rig.port)), sizeof(rig.port));
-    stopwatch_sleep_ms(300);
+    for (unsigned slept_ms = 0; rig_open_now(&rig) < 5 && slept_ms < 9000; slept_ms += 5)
+        rig_sleep_ms(5);
+    stopwatch_sleep_ms(300); /* the remaining clients connect */
     ck_assert_uint_ge(rig_open_now(&rig), 5);
     uint64_t before_ms = cpu_ms();
     rig_sleep_ms(500);

@@ -337,10 +337,14 @@ uint64_t rig_counter(const struct http_rig *rig, enum glbp_http_counter which)
 
 bool rig_counter_becomes(const struct http_rig *rig, enum glbp_http_counter which, uint64_t value)
 {
-    for (unsigned slept_ms = 0; rig_counter(rig, which) != value; slept_ms += 5) {
-        if (slept_ms >= 3000)
+    uint64_t last = rig_counter(rig, which);
+    for (unsigned still_ms = 0; last != value;) {
+        if (still_ms >= 3000)
             return false;
         rig_sleep_ms(5);
+        uint64_t now = rig_counter(rig, which);
+        still_ms = now == last ? still_ms + 5 : 0;
+        last = now;
     }
     return true;
 }

@@ -77,10 +77,10 @@ const char *rig_field(const struct reply *reply, const char *name);
 /* GET /pool on an open connection. */
 void rig_get_pool(int fd, struct reply *ret);
 uint64_t rig_counter(const struct http_rig *rig, enum glbp_http_counter which);
-/* Waits up to 3 s for that value. */
+/* Waits for that value. Gives up once the counter has not changed for 3 s. */
 bool rig_counter_becomes(const struct http_rig *rig, enum glbp_http_counter which, uint64_t value);
 uint64_t rig_open_now(const struct http_rig *rig);             /* connections */
-bool rig_becomes_open(const struct http_rig *rig, uint64_t n); /* within 3 s */
+bool rig_becomes_open(const struct http_rig *rig, uint64_t n); /* waits in the same way */
 
 uint64_t rig_now_ms(void);
 void rig_sleep_ms(uint64_t ms);
