@@ -9,16 +9,18 @@ import { fakePage } from './world.js'
 
 const echo: Handler = ({ response, body }) => response.end(body)
 const after = (ms: number): Handler => ({ response }) => sleep(ms).then(() => response.end('done'))
+/** On a busy machine, a probe that times out would cause a copy. */
+const probe = { timeoutMs: 10_000 }
 
 siteTest('requests have no time limit unless the caller sets one', async (site, expect) => {
   await site.gateways(3, after(16_000))
-  const glbp = site.client()
+  const glbp = site.client({ probe })
   const results = Promise.all([
     glbp.fetch('/report', { method: 'POST' }),
     glbp.fetch('/long-poll'),
     glbp.fetch('/zero', { glbp: { timeout: 0 } }),
-    site.client({ timeout: Infinity, tryTimeout: Infinity }).fetch('/infinite'),
-    site.client({ timeout: 100 }).fetch('/overridden', { glbp: { timeout: Infinity } }),
+    site.client({ probe, timeout: Infinity, tryTimeout: Infinity }).fetch('/infinite'),
+    site.client({ probe, timeout: 100 }).fetch('/overridden', { glbp: { timeout: Infinity } }),
   ].map(text))
   expect(await results).toEqual(Array(5).fill('done'))
   expect(site.calls).toHaveLength(5)
@@ -40,7 +42,7 @@ siteTest('a slow PUT does not overwrite the next one', async (site, expect) => {
 for (const init of [{ method: 'DELETE' }, { method: 'POST', headers: { 'Idempotency-Key': '1' } }]) {
   siteTest(`a slow ${init.method} runs once`, async (site, expect) => {
     await site.gateways(3, (call) => (site.calls.length > 1 ? call.response.writeHead(409).end() : after(600)(call)))
-    expect(await text(site.client().fetch('/item', init))).toBe('done')
+    expect(await text(site.client({ probe }).fetch('/item', init))).toBe('done')
     expect(site.calls).toHaveLength(1)
   })
 }

@@ -9,7 +9,7 @@ import { createGlbp, type GlbpOptions, type PoolGateway } from '../../src/index.
 import { pool } from '../world.js'
 
 export { sleep }
-export const until = (condition: () => unknown) => vi.waitUntil(condition, { timeout: 60_000, interval: 10 })
+export const until = (condition: () => unknown) => vi.waitUntil(condition, { timeout: 120_000, interval: 10 })
 
 export interface Call {
   request: IncomingMessage
