@@ -10,5 +10,5 @@ prepare() {
 }
 
 run() {
-    GLBPD=build/asan-ubsan/bin/glbpd tests/system/cluster/run
+    GLBP_IN_MEMORY=1 GLBPD=build/asan-ubsan/bin/glbpd tests/system/cluster/run
 }

@@ -14,5 +14,5 @@ prepare() {
 }
 
 run() {
-    GLBPD=build/asan-ubsan/bin/glbpd tests/system/cluster/run tests/system/compat/*.test.mjs
+    GLBP_IN_MEMORY=1 GLBPD=build/asan-ubsan/bin/glbpd tests/system/cluster/run tests/system/compat/*.test.mjs
 }
