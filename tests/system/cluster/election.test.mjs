@@ -41,18 +41,21 @@ clusterTest('SIGTERM of the AVG', { n: 3, period: 10 }, async (cluster, t) => {
   }
 });
 
-clusterTest('preempt off, a pause of half a hold changes nothing', { n: 3 },
+// With the default timers, a process that is 200 ms late would put a pause on the other side of the hold time.
+const STRETCHED = { hello: 3 * HELLO_MS, hold: 3 * HOLD_MS };
+
+clusterTest('preempt off, a pause of half a hold changes nothing', { n: 3, ...STRETCHED },
   async (cluster) => {
-    const result = await pauseAvg(cluster, 0.5 * HOLD_MS);
+    const result = await pauseAvg(cluster, 0.5 * cluster.hold);
     assert.equal(result.avg, result.old);
     assert.deepEqual(result.takeovers, []);
     assert.deepEqual(result.moves, []);
   });
 
-for (const factor of [1.2, 3]) {
+for (const [factor, timers] of [[1.2, STRETCHED], [3, {}]]) {
   clusterTest(`preempt off, a pause of ${factor} hold gives the role away`,
-    { n: 3, patch: ranked }, async (cluster, t) => {
-      const result = await pauseAvg(cluster, factor * HOLD_MS);
+    { n: 3, patch: ranked, ...timers }, async (cluster, t) => {
+      const result = await pauseAvg(cluster, factor * cluster.hold);
       assert.notEqual(result.avg, result.old);
       assert.equal(result.takeovers.length, 1, JSON.stringify(result.takeovers));
       assert.equal(result.returned, false, 'the old AVG took the role back');
