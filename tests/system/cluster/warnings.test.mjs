@@ -86,8 +86,8 @@ clusterTest('a link that is gone, and a firewall in one direction, are warnings 
 clusterTest('a gateway that died leaves no warning of its url', { n: 3, started: false,
   patch(config, i) {
     config.groups[0].priority = 200 - 10 * i;
-    // Slow checks: its url is asked before they know.
-    if (i === 1) Object.assign(config.groups[0].checks[0], { interval_ms: 2000, fall: 1 });
+    // The check does not notice the death until a reload shortens its interval, so its url is asked first.
+    if (i === 1) Object.assign(config.groups[0].checks[0], { interval_ms: 300000, fall: 1, rise: 1 });
   } }, async (cluster) => {
   const [dies, leads, asks] = cluster.hosts;
   // The third one neither leads nor stands by, so it asks no url before the first one is gone.
@@ -98,6 +98,9 @@ clusterTest('a gateway that died leaves no warning of its url', { n: 3, started:
   dies.bff.kill('SIGKILL');
   leads.kill('SIGTERM');
   await warns(asks, /the URL of bff-1 does not respond/);
+  dies.config.groups[0].checks[0].interval_ms = 200;
+  dies.writeConfig();
+  assert.equal(dies.ctl('reload').status, 0);
   await warns(asks, /the URL of bff-1/, { over: true });
   assert.doesNotMatch(asks.agentLog(), /the URL of bff-1 responds/, 'it was not asked again');
 });
