@@ -4,10 +4,11 @@ import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { RELEASE } from '../../support/cluster/cluster.mjs';
 import { HELLO_MS } from '../../support/cluster/config.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { converged, takeovers, wrongs } from '../../support/cluster/predicates.mjs';
-import { now, sleep, waitFor } from '../../support/cluster/sh.mjs';
+import { now, run, sleep, waitFor } from '../../support/cluster/sh.mjs';
 
 const KEYS = [1, 2].map(() => randomBytes(32).toString('hex'));
 
@@ -102,7 +103,8 @@ clusterTest('a dead host is forgotten at once, and comes back as any other', { n
     assert.ok(listed(cluster.timeline.world()));
     assert.match(other.ctl('forget', dead.name).stderr, new RegExp(`run this on ${avg.name}`));
     const at = now();
-    assert.equal(avg.ctl('forget', dead.name).status, 0);
+    // The start of a sanitized glbpctl alone can exceed the limit.
+    run(join(RELEASE, '../glbpctl'), ['--socket', avg.config.control, 'forget', dead.name]);
     const gone = await cluster.until(at, (world) => !listed(world), { timeout: 5000, what: 'gone' });
     within(t, 'the dead host is out of every pool', gone - at, HELLO_MS);
     for (const host of [avg, other]) {
