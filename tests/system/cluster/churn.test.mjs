@@ -1,6 +1,8 @@
 // Joins, leaves, kills and reloads in a row; the survivors' memory and descriptors level
 // off. Leaks are the sanitizer's to find when the agents of this run end.
 import assert from 'node:assert/strict';
+import { processUse } from '../../support/cluster/net.mjs';
+import { waitFor } from '../../support/cluster/sh.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
 import { churn } from '../../support/experiments/churn.mjs';
 
@@ -13,7 +15,8 @@ clusterTest(`${COUNT} joins, leaves, kills and reloads`, { n: 4, hello: 50, hold
   for (const { name, early, late } of result.survivors) {
     t.diagnostic(`${name}: ${early.fds} -> ${late.fds} descriptors, ${early.rss_kb} -> `
       + `${late.rss_kb} kB`);
-    assert.ok(late.fds <= early.fds + 3, `${name}: descriptors grow`);
+    // Probes, checks and the state file each take descriptors for a moment. A leak stays.
+    await waitFor(`the descriptors of ${name} to level off`, () => processUse(cluster.host(name).agent.pid).fds <= early.fds + 3, 3000);
   }
   // The address sanitizer keeps freed memory back, so only the release build's figures count.
   const { name, early, late } = result.survivors[1];

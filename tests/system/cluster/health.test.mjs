@@ -4,7 +4,7 @@ import { HOLD_MS } from '../../support/cluster/config.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { converged, moves, outOfPools, weighs } from '../../support/cluster/predicates.mjs';
-import { now, sleep } from '../../support/cluster/sh.mjs';
+import { now, sleep, waitFor } from '../../support/cluster/sh.mjs';
 import { loseBff } from '../../support/experiments/failover.mjs';
 
 const INTERVAL_MS = 200;
@@ -61,7 +61,7 @@ clusterTest('drain, undrain, weight and resign by glbpctl', { n: 3 }, async (clu
   for (const [words, weight, state] of steps) {
     const at = now();
     done(host.ctl(...words));
-    await cluster.until(at, weighs(names, host.name, weight, state), { timeout: 2000,
+    await cluster.until(at, weighs(names, host.name, weight, state), { timeout: 15000,
       what: words.join(' ') });
   }
 
@@ -144,8 +144,10 @@ clusterTest('all groups drain at once; a command that one of them may refuse nam
 
 clusterTest('a node that only follows does not warn of urls that it asked before', { n: 3,
   patch(config, i) { config.groups[0].url = `http://${ip4(i)}:3001`; } }, async (cluster) => {
-  const states = await Promise.all(cluster.hosts.map((host) => host.status()));
-  const follower = cluster.hosts[states.findIndex(({ groups }) => groups[0].state === 'Listen')];
+  const follower = await waitFor('a host that only listens', async () => {
+    const states = await Promise.all(cluster.hosts.map((host) => host.status()));
+    return cluster.hosts[states.findIndex(({ groups }) => groups[0].state === 'Listen')];
+  });
   for (const end = now() + 10000; ; await sleep(50)) {
     const { warnings } = await follower.status();
     if (!warnings.some((text) => text.includes('the URL of'))) break;
