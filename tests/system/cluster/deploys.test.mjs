@@ -99,6 +99,10 @@ clusterTest('ten gateways replaced one by one by others at new addresses', { n: 
     const left = await leave(old);
     facts.set(`${old.name} gone`, { url: old.url, weight: 0, from: left + HOLD_MS + 2000,
       to: Infinity });
+    // Its poller would go on connecting in vain, at the expense of the agents.
+    await cluster.until(left, (world) => Object.values(world.get(old.name)).every(({ code }) => code === 0),
+      { timeout: 20000, what: `no response from ${old.name}` });
+    old.poller.kill('SIGKILL');
   }
   await sleep(HOLD_MS + 3000);
   assertSound(cluster, begin, [...facts.values()]);
