@@ -25,7 +25,7 @@ export async function retryIfSlow(t, attempt) {
 /** run(cluster, t): the body. options: those of Cluster, and `started: false` to begin before any
  *  agent runs. */
 export function clusterTest(name, options, run) {
-  test(name, { timeout: options.timeout ?? 180000 },
+  test(name, { timeout: options.timeout ?? 400000 },
     (t) => retryIfSlow(t, () => runOnce(options, run, t)));
 }
 

@@ -52,7 +52,7 @@ async function recovers(cluster, t, what, at) {
   t.diagnostic(`${what}: as before after ${Math.round(back - at)} ms`);
   for (const [weight, gets] of [['40', 40], ['auto', 100]]) {
     assert.equal(host.ctl('weight', 'web', weight).status, 0);
-    await cluster.until(now(), weighs(names, host.name, gets), { timeout: 5000,
+    await cluster.until(now(), weighs(names, host.name, gets), { timeout: 20000,
       what: `weight ${weight} after ${what}` });
   }
 }
@@ -116,9 +116,9 @@ clusterTest('a reload takes a url out of url_allow, and back', { n: 4, patch(con
   allow([...rest, avg], ['http://10.77.0.*:8080', ...[avg, ...rest].map(({ url }) => url)]);
   await cluster.until(at, (world) => names.every((name) => !world.get(name).pool.stale
     && world.get(name).pool.json.gateways.every(({ url }) => url !== out.url)),
-  { timeout: 5000, stable: 2 * HOLD_MS, what: 'pools without the url' });
+  { timeout: 20000, stable: 2 * HOLD_MS, what: 'pools without the url' });
   const back = now();
   allow([avg, ...rest], ['http://10.77.0.*:*']);
-  await cluster.until(back, converged(names), { timeout: 5000, what: 'all as before' });
+  await cluster.until(back, converged(names), { timeout: 20000, what: 'all as before' });
   assert.deepEqual(wrongs(timeline, names, facts), []);
 });

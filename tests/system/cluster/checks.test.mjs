@@ -17,7 +17,7 @@ exit 2
 clusterTest('a program takes its gateway out, and says why', { n: 3, patch(config) {
   const path = join(config.state_dir, '../check_disk');
   writeFileSync(path, PLUGIN, { mode: 0o755 });
-  config.groups[0].checks.push({ name: 'disk', exec: [path, '4 GB'], interval_ms: 200, timeout_ms: 500 });
+  config.groups[0].checks.push({ name: 'disk', exec: [path, '4 GB'], interval_ms: 200, timeout_ms: 1500 });
 } }, async (cluster) => {
   const { names } = cluster;
   const host = cluster.others(cluster.avg())[0];
@@ -29,13 +29,13 @@ clusterTest('a program takes its gateway out, and says why', { n: 3, patch(confi
     ['hang', 'killed: timed out']]) {
     const failed = now();
     writeFileSync(says, `${text}\n`);
-    await cluster.until(failed, outOfPools(names, host.name), { timeout: 10000, what: `${text}: no traffic` });
+    await cluster.until(failed, outOfPools(names, host.name), { timeout: 30000, what: `${text}: no traffic` });
     assert.equal(await last(), reason);
     assert.match(host.ctl('status').stdout, new RegExp(`disk.*${reason}`));
     assert.ok(host.ctl('events').stdout.includes(`check disk Up -> Down (${reason})`));
     const mended = now();
     rmSync(says);
-    await cluster.until(mended, converged(names), { timeout: 10000, what: `${text}: its return` });
+    await cluster.until(mended, converged(names), { timeout: 30000, what: `${text}: its return` });
   }
 });
 

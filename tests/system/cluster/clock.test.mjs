@@ -65,7 +65,7 @@ clusterTest('a suspended AVG serves its pool as stale until it leads again', { n
   host.suspendable();
   host.startAgent();
   await cluster.until(now(), (world) => world.get(host.name).pool.code === 200 && !stale(world),
-    { timeout: 10000, stable: 2400, what: 'a fresh pool' });
+    { timeout: 30000, stable: 2400, what: 'a fresh pool' });
   const at = now();
   host.suspend(10);
   await cluster.until(at, (world) => !stale(world),

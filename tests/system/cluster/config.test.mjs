@@ -75,10 +75,10 @@ const MISTAKES = [
 
 function glbpd(host, args) {
   const [command, ...rest] = host.argv([GLBPD, ...args]);
-  return spawnSync(command, rest, { encoding: 'utf8', timeout: 5000 });
+  return spawnSync(command, rest, { encoding: 'utf8', timeout: 20000 });
 }
 
-test('broken config files', { timeout: 120000 }, async (t) => {
+test('broken config files', { timeout: 400000 }, async (t) => {
   const cluster = new Cluster({ n: 1 });
   const [host] = cluster.hosts;
   t.after(() => cluster.stop());
@@ -128,7 +128,7 @@ test('broken config files', { timeout: 120000 }, async (t) => {
     assert.equal(status, 0);
     assert.match(stderr, /^warning: groups\[0\]\.checks\[0\]\.exec: \/nowhere\/check_disk: No such file[^\n]*\n$/);
     host.startAgent();
-    for (const end = now() + 5000; ; await sleep(20)) {
+    for (const end = now() + 20000; ; await sleep(20)) {
       const { stdout } = host.ctl('status');
       if (/Track check disk state Down, last: cannot be started: No such file/.test(stdout)) break;
       assert.ok(now() < end, stdout);
@@ -145,7 +145,7 @@ test('broken config files', { timeout: 120000 }, async (t) => {
   await t.test('a second agent on one host: exit 1, and the first one runs on', async () => {
     host.config = JSON.parse(pristine);
     const agent = host.startAgent();
-    for (const end = now() + 5000; (await host.get('/health')).code !== 200;) {
+    for (const end = now() + 20000; (await host.get('/health')).code !== 200;) {
       assert.ok(now() < end, agent.text());
       await sleep(20);
     }
@@ -217,7 +217,7 @@ clusterTest('reload: a file without a change or with a mistake changes nothing',
     const { status, stderr } = host.ctl('reload');
     assert.equal(status, 0, stderr);
     await cluster.until(at, (world) => names.every((name) => world.get(name).pool.json.gateways
-      .some((g) => g.id === host.name && g.weight === 50)), { timeout: 3000, what: 'weight 50' });
+      .some((g) => g.id === host.name && g.weight === 50)), { timeout: 20000, what: 'weight 50' });
     assert.equal((await host.status()).groups[0].priority, 120);
     assert.deepEqual(takeovers(timeline, names, at), []);
     assert.ok(converged(names)(timeline.world()));

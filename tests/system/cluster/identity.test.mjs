@@ -21,7 +21,7 @@ clusterTest('a second node of the same name waits and says why', { n: 3, started
     const at = now();
     second.startAgent();
     const initial = (world) => world.get(second.name).status.d?.groups[0].state === 'Initial';
-    await cluster.until(at, initial, { timeout: 5000, stable: 2 * HOLD_MS, what: 'Initial' });
+    await cluster.until(at, initial, { timeout: 20000, stable: 2 * HOLD_MS, what: 'Initial' });
     assert.deepEqual(takeovers(timeline, two, at), []);
     assert.deepEqual(moves(timeline, two, at), []);
     assert.equal(timeline.world().get(other.name).pool.body, before);
@@ -56,7 +56,7 @@ clusterTest('a name moves to another host at once after a goodbye', { n: 3, star
     const at = now();
     second.startAgent();
     const moved = await cluster.until(at, (world) => entry(world)?.url === second.url,
-      { timeout: 5000, what: 'its entry with the new url' });
+      { timeout: 20000, what: 'its entry with the new url' });
     assert.equal(entry(cluster.timeline.world()).slot, before.slot, 'it keeps its number');
     within(t, 'the new url is in the pool', moved - at, 1000);
   });

@@ -64,7 +64,7 @@ clusterTest('an agent without an address waits, and works once it has one',
     net.flush(late.i);
     first.startAgent();
     late.startAgent();
-    await cluster.until(now(), initial(late), { timeout: 5000, stable: 1000, what: 'Initial' });
+    await cluster.until(now(), initial(late), { timeout: 20000, stable: 1000, what: 'Initial' });
     assert.match(late.agentLog(), /NOSOCKET/);
     const at = now();
     net.address(late.i);

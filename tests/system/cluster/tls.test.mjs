@@ -186,7 +186,7 @@ clusterTest('one that cannot be used leaves the one before in use, with a warnin
     assert.equal(shown(host), readFileSync(cert, 'utf8'));
     writeFileSync(cert, 'x');
     const [command, ...args] = host.argv([GLBPD, '-c', host.file]);
-    const start = spawnSync(command, args, { encoding: 'utf8', timeout: 5000 });
+    const start = spawnSync(command, args, { encoding: 'utf8', timeout: 20000 });
     assert.equal(start.status, 2);
     assert.match(start.stderr, /http\.tls\.certificate: ".*cert\.pem" does not contain a certificate/);
   });

@@ -77,7 +77,9 @@ function compareServers(secure) {
   before(async () => {
     const old = execFileSync(join(HERE, 'build-release'), [RELEASE], { encoding: 'utf8', stdio: 'pipe' }).trim();
     const { cert: certificate, key } = makeCertificate(join(dir, 'tls'), 'localhost');
-    const http = { limits: { header_ms: 30000 }, ...(secure && { tls: { certificate, key }, cors: ['https://*.example.com'] }) };
+    // Over TLS, the requests that are sent byte by byte can take half a minute.
+    const limits = { header_ms: 300000, idle_ms: 300000 };
+    const http = { limits, ...(secure && { tls: { certificate, key }, cors: ['https://*.example.com'] }) };
     servers = await Promise.all([old, GLBPD].map(async (program) => ({ ...await startSingleAgent(program, dir, http), secure })));
   });
 
