@@ -5,7 +5,7 @@ import { join, resolve } from 'node:path';
 import { describe, test } from 'node:test';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { databaseHang, SETUPS } from '../../support/experiments/writes.mjs';
-import { until } from '../../support/wait.mjs';
+import { eventually, until } from '../../support/wait.mjs';
 import { assertHandedOver, conditionOf, measure, pageMoves, PATIENT, servedBy, SIDE_BY_SIDE } from './lib/orders.mjs';
 
 const RELEASE_0_9_0 = resolve('build/releases/6423773b/build/bin/glbpd');
@@ -35,8 +35,9 @@ describe('the handover and a second fault', SIDE_BY_SIDE, () => {
         appendFileSync(join(host.dir, 'nginx.conf'), 'no_such_directive;\n');
         host.setDatabase('fails');
         await pageMoves(shop);
-        assert.match((await conditionOf(host, 'handover_failing')).remedy, /nginx -t/);
-        assert.match(host.log('agent'), /HANDOVER: nginx did not reload/);
+        // The reload counts as failed only half a second before the reset, so the warning may come second.
+        assert.match((await until('the agent warns', () => conditionOf(host, 'handover_failing'))).remedy, /nginx -t/);
+        await eventually(() => assert.match(host.log('agent'), /HANDOVER: nginx did not reload/));
         host.writeNginxConfig();
         await host.net.run(...host.nginx, '-s', 'reload');
         await until('the warning ends', async () => !await conditionOf(host, 'handover_failing'));

@@ -53,9 +53,9 @@ async function holdWorker(t, host, name) {
   const argv = host.net.argv('curl', '-vk', '--noproxy', '*', '--http1.1', 'https://127.0.0.1/api/stream?wait=600000');
   const curl = new Process(argv, { log: join(host.dir, `${name}.log`) });
   t.after(() => curl.end());
-  const isAtTheBff = async () => (await host.net.run('ss', '-Htn', 'dport = 3000')).includes('ESTAB');
-  await until('the request is in progress', async () => curl.text().includes('> GET') && await isAtTheBff());
-  await sleep(200); // the BFF must have read it before its database fails
+  await until('the request has been sent', () => curl.text().includes('> GET'));
+  // The BFF must have read it before its database fails. It has once it responds to a later request through nginx's only worker.
+  await host.net.run('curl', '-sSfk', '--noproxy', '*', 'https://127.0.0.1/api/later');
   return curl;
 }
 
@@ -185,6 +185,7 @@ describe('the handover service', { concurrency: 6, timeout: 600_000 }, () => {
     await runAsNobody('-all');
     assert.match((await until('the agent warns', () => conditionOf(host, 'handover_failing'))).message, /not permitted.*CAP_KILL/);
     await runAsNobody('+kill');
+    await until('the service can act', async () => await stateOf(host) === 'ready');
     await host.ctl('drain', 'all', '--wait');
     assert.equal(reloadsOf(host), 1);
     assert.equal(await conditionOf(host, 'handover_failing'), undefined);
@@ -193,7 +194,7 @@ describe('the handover service', { concurrency: 6, timeout: 600_000 }, () => {
   test('a service that has died is reported and blocks drain --wait, but one that was stopped does neither', () => withHost(async (host) => {
     await host.stop('handover', 'SIGKILL');
     await until('the agent warns', () => conditionOf(host, 'handover_lost'));
-    assert.match((await host.attempt(GLBPCTL, 'drain', 'all', '--wait=6')).output, /timed out .*restart glbpd-handover/);
+    assert.match((await host.attempt(GLBPCTL, 'drain', 'all', '--wait=10')).output, /timed out .*restart glbpd-handover/);
     host.start('handover');
     await until('it makes up for the reload', () => reloadsOf(host) === 1);
     await host.ctl('undrain', 'all', '--wait');
