@@ -4,7 +4,7 @@ import { ipv4, ipv6 } from '../../support/addresses/site.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
 import { eventually } from '../../support/wait.mjs';
-import { assertBackToNormal, assertRecovers, drainAndUndrain, gatewayIs, logged, powerCut } from './steps.mjs';
+import { assertBackToNormal, assertRecovers, drainAndUndrain, gatewayIs, logged, powerCut, PromptHost } from './steps.mjs';
 
 /** Long enough for any takeover after silence (rule V6). */
 const OUTAGE_MS = 5000;
@@ -179,7 +179,8 @@ export const cases = [
     },
   },
   { name: 'a host is unplugged and returns', run: hostIsDisconnected('down') },
-  { name: 'a host is cut off behind its switch port and returns', run: hostIsDisconnected('nomaster') },
+  // The owners have 50 ms to respond to the returning host's probes (rule V5).
+  { name: 'a host is cut off behind its switch port and returns', HostClass: PromptHost, run: hostIsDisconnected('nomaster') },
   { name: 'all IP between the leader and the others is cut', run: async (site) => isolate(site, await site.leader()) },
   { name: 'all IP between a follower and the others is cut', run: async (site) => isolate(site, site.others(await site.leader())[0]) },
   { name: 'power cut while the router hears no ARP for 2 s', run: routerMissesAnnouncements },

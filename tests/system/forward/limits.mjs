@@ -8,7 +8,7 @@ import { ipv4 } from '../../support/addresses/site.mjs';
 import { Talker } from '../../support/cluster/process.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { eventually } from '../../support/wait.mjs';
-import { assertUsable, drainHolder, logged, monitored, onAll, open, startAll, STEERED, warned } from './steps.mjs';
+import { assertUsable, drainHolder, logged, monitored, onAll, open, PromptHost, startAll, STEERED, warned } from './steps.mjs';
 
 const CROWD = fileURLToPath(new URL('../../support/addresses/crowd.mjs', import.meta.url));
 /** Longer than the rules last without a renewal (rule V10). */
@@ -50,6 +50,7 @@ const startsQuietly = (hosts) => ({
   hosts,
   addresses: ipv4(8),
   services: [],
+  HostClass: PromptHost, // a stall of the forwarder bunches its packets (rule V4)
   slow: hosts === 1,
   async run(site, t) {
     const peak = await countArp(site);

@@ -66,6 +66,7 @@ export const cases = [
   },
   {
     name: 'a rolling deploy loses no request',
+    group: { ...STEERED.group, refresh_ms: 1000 }, // shortens each --wait; these clients fetch no pool
     clients: ['keepalive', 'fresh'],
     async run(site) {
       for (const host of site.hosts) {

@@ -1,8 +1,16 @@
 // Steps that several cases share.
 import assert from 'node:assert/strict';
+import { Host } from '../../support/addresses/host.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
-import { eventually } from '../../support/wait.mjs';
+import { eventually, until } from '../../support/wait.mjs';
+
+/** For cases in which the forwarder must act within milliseconds. It and its nft do not queue for the CPU behind other cases. */
+export class PromptHost extends Host {
+  command(service) {
+    return [...service === 'forwarder' ? ['nice', '-n', '-10'] : [], ...super.command(service)];
+  }
+}
 
 /** The number of the host that answered a client's latest request. */
 export const lastHost = (results, kind, address) =>
@@ -77,9 +85,11 @@ export function assertIntact(connections) {
 /** The holder of the first address. The router may report a new neighbour only after the first responses have arrived. */
 export const firstHolder = (site) => eventually(() => site.holderOf(site.addresses[0]));
 
-/** Opens `count` more connections to each address, and resolves with those. */
+/** Opens `count` more connections to each address, and resolves with those. Afterwards, site.holderOf() knows each address. */
 export async function open(site, count = 30, options = {}) {
-  return assertIntact((await site.connections('open', { count, ...options })).slice(-count * site.addresses.length));
+  const connections = assertIntact((await site.connections('open', { count, ...options })).slice(-count * site.addresses.length));
+  await until('the router has reported each holder', () => site.addresses.every((address) => site.network.neighbours.has(address)));
+  return connections;
 }
 
 /** Every open connection still gets a response. */

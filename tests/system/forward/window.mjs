@@ -5,7 +5,7 @@ import { ipv4 } from '../../support/addresses/site.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
 import { eventually } from '../../support/wait.mjs';
-import { assertUsable, firstHolder, monitored, open, STEERED } from './steps.mjs';
+import { assertUsable, firstHolder, monitored, open, PromptHost, STEERED } from './steps.mjs';
 
 const WINDOW_MS = 50;
 /** The kernel's clock for set elements ticks at least this often. */
@@ -40,6 +40,7 @@ export const cases = [{
   ...STEERED,
   name: 'window: a returning host can divert traffic only in the 50 ms between a probe and an announcement',
   addresses: ipv4(1),
+  HostClass: PromptHost,
   async run(site, t) {
     await monitored(site);
     await open(site, 1);
