@@ -3,9 +3,8 @@
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { once } from 'node:events';
-import { cpSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { cpSync, existsSync, mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
-import { connect } from 'node:net';
 import { join } from 'node:path';
 import { Process } from '../../../support/cluster/process.mjs';
 import { run, sleep } from '../../../support/cluster/sh.mjs';
@@ -20,12 +19,9 @@ let sites = 0;
 
 const unchanged = (value) => value;
 
-async function isListening(address, port) {
-  const socket = connect(port, address);
-  const isOpen = await once(socket, 'connect').then(() => true, () => false);
-  socket.destroy();
-  return isOpen;
-}
+// All sites share one key. Its fsync can take seconds, and would block the BFFs that run in this process.
+const KEY_DIR = mkdtempSync(join(SITE_DIR, 'key-'));
+run(GLBPCTL, ['genkey', join(KEY_DIR, 'key')]);
 
 class Host {
   constructor(site, index) {
@@ -76,20 +72,23 @@ class Host {
     rmSync(join(this.dir, 'cache'), { recursive: true, force: true });
     if (editShipped) writeNginxFiles(this.dir, (text, name) => this.#localise(editShipped(text, name)));
     this.nginxFile = join(this.dir, 'nginx.conf');
-    writeFileSync(this.nginxFile, `daemon off; master_process off; user root; pid ${this.nginxFile}.pid; events {}
+    const pidFile = `${this.nginxFile}.pid`;
+    rmSync(pidFile, { force: true });
+    writeFileSync(this.nginxFile, `daemon off; master_process off; user root; pid ${pidFile}; events {}
       http { access_log off; types { text/html html; text/javascript js; } ${nginxTempPaths(this.dir)}
       ${editShipped ? 'include glbpd.conf;' : ''}\n${this.#localise(config)}\n}`);
     this.nginx = this.#spawn('nginx', ['nginx', '-e', 'stderr', '-c', this.nginxFile]);
+    // nginx opens its addresses one by one, and writes this file after the last.
     await until(`nginx listens on ${this.name}`, () => {
       assert.ok(!this.nginx.exit, this.nginx.text());
-      return isListening(this.address, 443);
+      return existsSync(pidFile);
     }, START_MS);
   }
 
   /** `edit(config)` returns a changed copy of the page's configuration. */
   startAgent(edit = unchanged) {
     const text = withSiteNames(JSON.stringify(clientConfig()), this.site.id);
-    const config = edit(JSON.parse(text.replaceAll('127.0.0.1', this.address).replace('/etc/glbpd', this.site.dir)));
+    const config = edit(JSON.parse(text.replaceAll('127.0.0.1', this.address).replace('/etc/glbpd', KEY_DIR)));
     const file = join(this.dir, 'gateway.json');
     writeFileSync(file, JSON.stringify({
       ...config,
@@ -152,7 +151,6 @@ export class Site {
     this.root = join(this.dir, 'dist');
     mkdirSync(this.root, { recursive: true });
     cpSync(new URL('../app/index.html', import.meta.url), join(this.root, 'index.html'));
-    run(GLBPCTL, ['genkey', join(this.dir, 'key')]);
     this.hosts = [1, 2, 3].slice(0, size).map((index) => new Host(this, index));
   }
 

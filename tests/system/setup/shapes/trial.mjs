@@ -1,8 +1,9 @@
 // Runs a site on one host, first as its owner wrote it and then with glbpd, and compares the two.
 import assert from 'node:assert/strict';
+import { exec } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { run } from '../../../support/cluster/sh.mjs';
+import { promisify } from 'node:util';
 import { block } from '../lib/page.mjs';
 import { Site } from '../lib/site.mjs';
 import { createBff } from './bff.mjs';
@@ -10,10 +11,10 @@ import { send, survey } from './requests.mjs';
 import { PROXY_PARAMS } from './site-file.mjs';
 import { addInclude, HOST_STEPS } from './steps.mjs';
 
-/** The lines that the page's grep command lists for the running nginx. */
-function listLines({ site, nginxFile }) {
+/** The lines that the page's grep command lists for the running nginx. It must not block the BFFs of concurrent trials. */
+async function listLines({ site, nginxFile }) {
   const command = block(site.id, 'nginx -T').replace('ssh bff-1 sudo nginx', `nginx -e stderr -q -c ${nginxFile}`);
-  return run('sh', ['-c', command]);
+  return (await promisify(exec)(command)).stdout;
 }
 
 /** The response to a write at the site's own name. A visit has ended the BFF, so nginx cannot deliver it. */
@@ -24,7 +25,7 @@ async function runControl(host, { file, login, socket, before = {}, read = 200 }
   const { site } = host;
   await host.startBff();
   await host.startNginx(file, null);
-  const lines = listLines(host);
+  const lines = await listLines(host);
   const responses = await survey(site, login);
   for (const [name, status] of Object.entries(before)) assert.equal(responses[name].status, status, name);
 
