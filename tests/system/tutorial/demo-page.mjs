@@ -8,14 +8,26 @@ const PHONE = { width: 360, height: 740 };
 const lastServedBy = (page) => page.evaluate(() => window.demo.traffic.served.at(-1)?.node);
 const fitsWidth = (page) => page.evaluate(() => document.documentElement.scrollWidth <= innerWidth);
 
+/** Runs in the page. A late response can move the page at any time, so the mark is read in the click's own event. */
+function noteMarkAtClick() {
+  addEventListener('click', () => {
+    const lane = [...document.querySelectorAll('.strip li')].find(({ textContent }) => textContent.includes('in use'));
+    window.markedAtClick = lane?.firstChild.textContent.trim();
+  }, { capture: true, once: true });
+}
+
 async function killTheGatewayInUse(page, label) {
-  const victim = await until('a request is served', () => lastServedBy(page));
+  await until('the gateway that serves is marked', async () => {
+    const node = await lastServedBy(page);
+    return node && page.locator('.strip li', { hasText: node }).getByText('in use').isVisible();
+  });
   assert.deepEqual(await page.getByRole('button').allInnerTexts(), [label], 'a newcomer sees one button');
   const lanes = await page.locator('canvas').boundingBox();
   assert.ok(lanes.y + lanes.height <= PHONE.height, 'the lanes are on the first screen');
-  await page.locator('.strip li', { hasText: victim }).getByText('in use').waitFor();
 
+  await page.evaluate(noteMarkAtClick);
   await page.getByRole('button', { name: label }).click();
+  const victim = await page.evaluate(() => window.markedAtClick);
   await page.locator(`[data-gateway="${victim}"].lost`).waitFor();
   await until('another gateway serves', async () => ![victim, undefined].includes(await lastServedBy(page)));
   assert.equal(await page.locator('.card.lost').count(), 1);
