@@ -67,7 +67,8 @@ for (const from of ['a gateway', 'another origin'])
     assert.ok(site.calls.every(({ gateway }) => site.gateways.includes(gateway)));
   });
 
-siteTest('a GET after a PUT and a reload is not served from an outdated cache', {}, async (site) => {
+// A page leaves a stored gateway whose probes took four times as long as another's. With fast probes, one late handshake is enough.
+siteTest('a GET after a PUT and a reload is not served from an outdated cache', { probeMs: 250 }, async (site) => {
   let value = '0';
   site.api = ({ method, body, response }) => {
     if (method === 'PUT') value = body;
