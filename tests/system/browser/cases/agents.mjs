@@ -9,14 +9,15 @@ const RECOVERS_MS = 6000;
 
 export const agents = {
   async 'an agent killed with its host'({ name, world, context }) {
-    let victim;
+    let victim, killed;
     const { requests, acted } = await hold(name, { world, context, act: async ([tab]) => {
       victim = await world.usedBy(tab);
       await victim.crash();
+      killed = Date.now();
       return victim.name;
     } });
     assert.ok(served(requests, 0, acted)[victim.name] > 0, 'it served nothing before');
-    assert.equal(served(requests, acted + 300)[victim.name] ?? 0, 0, 'it served though it was dead');
+    assert.equal(served(requests, killed + 300)[victim.name] ?? 0, 0, 'it served though it was dead');
   },
 
   async 'rolling restart of all three'({ name, world, context }) {
