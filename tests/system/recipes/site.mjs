@@ -137,16 +137,21 @@ class Host {
     });
   }
 
-  /** Also ends what the page's commands left in the background, such as the daemon of pm2. */
-  halt() {
+  /**
+   * Also ends what the page's commands left in the background, such as the daemon of pm2. It looks again until it finds no
+   * new process, because nginx's master replaces a worker that is killed before it.
+   */
+  halt(killed = []) {
     if (!this.net) return;
-    for (const pid of run('ip', ['netns', 'pids', this.net.name]).split('\n').filter(Boolean)) {
+    const pids = run('ip', ['netns', 'pids', this.net.name]).split('\n').filter((pid) => pid && !killed.includes(pid));
+    for (const pid of pids) {
       try {
         process.kill(Number(pid), 'SIGKILL');
       } catch (error) {
         if (error.code !== 'ESRCH') throw error;
       }
     }
+    if (pids.length > 0) this.halt([...killed, ...pids]);
   }
 }
 
