@@ -1,8 +1,9 @@
 // What goes wrong after glbpd-setup has run, on one host or on all: doctor must notice it. healthy.test.mjs has the controls.
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { eventually } from '../../support/wait.mjs';
-import { doctorPrints, fails, firewall, inConfig, inSiteFile, RELOAD, setUp, setUpAtOnce, STOP_NGINX, trial, useCertificate } from './trial.mjs';
+import {
+  doctorPrints, fails, firewall, inConfig, inSiteFile, RELOAD, setUp, setUpAtOnce, STOP_NGINX, trial, untilDiagnosed, useCertificate,
+} from './trial.mjs';
 
 const ONE = [3];
 const TWO = [2, 3];
@@ -124,7 +125,7 @@ describe('a mistake after the setup is not silent', { concurrency: 5 }, () => {
     await hosts[2].root.run(`tar -xPf /run/logs/disk; hostname bff-2; ${RELOAD}; systemctl start glbpd`);
     // Which host sees the duplicate depends on which one leads. A host that does not see it refers to another.
     await doctorPrints(hosts[0], 1, /two hosts use the node name bff-2|run glbpctl doctor (there|on that host)/);
-    await eventually(async () => {
+    await untilDiagnosed(async () => {
       const results = await Promise.all(hosts.map(({ root }) => root.attempt('glbpctl doctor')));
       assert.match(results.map(({ output }) => output).join(''), /(duplicate|two hosts use the) node name bff-2, .* new host name/);
     });

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
+import { sleep } from '../../support/cluster/sh.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { bootHosts, installFiles, untilSettled } from '../recipes/first-page.mjs';
 import { Site } from '../recipes/site.mjs';
@@ -89,10 +90,21 @@ export async function setUp(hosts, options) {
 /** As Ansible or cloud-init would. */
 export const setUpAtOnce = (site) => site.each((host) => succeeds(host));
 
+/**
+ * Like `eventually()`, for assertions that run doctor, which is too expensive to run ten times a second.
+ * An agent reports a duplicate name only after 30 s, so the usual timeout is too short.
+ */
+export function untilDiagnosed(assertions) {
+  return eventually(() => assertions().catch(async (error) => {
+    await sleep(400);
+    throw error;
+  }), 120_000);
+}
+
 /** Waits until doctor on that host exits with `code`, and has printed all these patterns. Resolves with its output. */
 export async function doctorPrints(host, code, ...patterns) {
   await untilSettled([host]);
-  return eventually(async () => assertResult(await host.root.attempt('glbpctl doctor'), code, patterns));
+  return untilDiagnosed(async () => assertResult(await host.root.attempt('glbpctl doctor'), code, patterns));
 }
 
 /**
