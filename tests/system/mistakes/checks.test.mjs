@@ -94,6 +94,9 @@ const PENDING_EDITS = [
   ['rm /etc/nginx/conf.d/old.conf', '/etc/nginx/conf.d'],
 ];
 
+/** The command dates nginx's workers with two clocks. A stall between their readings makes the workers seem that much younger. */
+const AGE_WORKERS = 'sleep 3';
+
 const apply = (host, action) => typeof action === 'string' ? host.root.run(action) : action(host);
 
 describe('the command refuses, and changes nothing', { concurrency: 4 }, () => {
@@ -121,7 +124,7 @@ describe('the command refuses, and changes nothing', { concurrency: 4 }, () => {
 
   trial('an edit that nginx has not loaded', { hosts: 2, before: 'touch /etc/nginx/old' }, async ([host]) => {
     for (const [edit, path] of PENDING_EDITS) {
-      await host.root.run(`sleep 0.2; ${edit}`); // the kernel dates a process to a few hundredths of a second
+      await host.root.run(`${AGE_WORKERS}; ${edit}`);
       await refuses(host, { address: 'none' }, pending(path));
       await host.root.run(RELOAD);
       await meetsPrerequisites(host, { address: 'none' });
@@ -129,7 +132,7 @@ describe('the command refuses, and changes nothing', { concurrency: 4 }, () => {
   });
 
   trial('a worker that has crashed since the edit does not hide it', { hosts: 2, before: "printf '\\nworker_processes 2;' >>/etc/nginx/nginx.conf" }, async ([host]) => {
-    await host.root.run('sleep 0.2; echo >>/etc/nginx/nginx.conf; sleep 0.2; kill -KILL $(pgrep --newest --parent $(cat /run/nginx.pid))');
+    await host.root.run(`${AGE_WORKERS}; echo >>/etc/nginx/nginx.conf; sleep 0.2; kill -KILL $(pgrep --newest --parent $(cat /run/nginx.pid))`);
     await eventually(() => host.root.run('test $(pgrep --count --full --parent $(cat /run/nginx.pid) "worker process") = 2'));
     await refuses(host, {}, pending('/etc/nginx/nginx.conf'));
   });

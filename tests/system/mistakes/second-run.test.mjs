@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { run } from '../../support/cluster/sh.mjs';
+import { eventually } from '../../support/wait.mjs';
 import { pasteAndSucceed } from '../recipes/first-page.mjs';
 import {
   attempt, changesNothing, commandOf, doctorPrints, fails, firewall, inConfig, lacks, refuses, RELOAD, restores, setUp, STOP_NGINX, succeeds, trial,
@@ -19,6 +20,10 @@ async function isUndone(host, options, ...patterns) {
   await restores(host, () => fails(host, options, ...patterns, UNDONE));
   assert.equal(await host.root.run('ss -Hltn sport = :8008; nft list tables | grep glbp || true'), '');
 }
+
+/** The handover reloads nginx once the check has failed, which would replace the worker that the command is looking at. */
+const untilHandedOver = ({ root }) =>
+  eventually(async () => assert.equal(JSON.parse(await root.run('glbpctl status --json')).groups[0].handover_pending, false));
 
 /** The command gets the signal in place of its first call of the program with these arguments. */
 async function interrupt(host, signal, program, pattern) {
@@ -60,6 +65,7 @@ describe('a second run', { concurrency: 6 }, () => {
     await setUp(hosts);
     await restores(host, async () => {
       await host.root.run(`rm ${HEALTH_FILE}; ${RELOAD}`);
+      await untilHandedOver(host);
       await succeeds(host, {}, /^wrote .*glbpd-health\.conf$/m, WORKS);
     });
     await site.each(({ root }) => root.run(`${inConfig('s/8008/3000/')}; glbpctl reload; rm ${HEALTH_FILE}; ${RELOAD}`));
