@@ -8,7 +8,7 @@ import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { pasteAndSucceed } from './first-page.mjs';
 import { pathOf, Recipe, shows, stepsOf } from './page.mjs';
-import { Site } from './site.mjs';
+import { Site, withLongHold } from './site.mjs';
 import { App } from './start-app.mjs';
 import { bootPlainHosts, deployBff } from './start-hosts.mjs';
 
@@ -31,9 +31,8 @@ class Reader {
     this.app = new App(site);
   }
 
-  /** With the default hold time, a stall of the machine would cause an election. No step of the page waits for that time. */
   saveConfig(file) {
-    writeFileSync(join(this.site.dir, 'admin', pathOf(file)), file.replace('"name": "web",', '$& "timers": { "hold_ms": 10000 },'));
+    writeFileSync(join(this.site.dir, 'admin', pathOf(file)), withLongHold(file));
   }
 
   paste(script) {
