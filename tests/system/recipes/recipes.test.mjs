@@ -342,8 +342,10 @@ describe('recipes', { concurrency: 4 }, () => {
     assert.notEqual(await user.run('cat .pm2/pids/bff-*.pid'), gateway);
     await bff1.untilWeights([100, 100, 100]);
 
-    // pm2 restarts an agent that crashes, and the drain survives that.
-    await user.run('glbpctl -s glbpd.sock drain all; kill -KILL "$(cat .pm2/pids/glbpd-*.pid)"');
+    // pm2 restarts an agent that crashes, and the drain survives that. The agent writes its state after it has responded.
+    await user.run(`cp glbpd-state/state undrained; glbpctl -s glbpd.sock drain all
+      while cmp -s glbpd-state/state undrained; do sleep 0.1; done
+      kill -KILL "$(cat .pm2/pids/glbpd-*.pid)"`);
     await bff1.untilWeights([0, 100, 100]);
     await user.run('glbpctl -s glbpd.sock undrain all');
     await bff1.untilWeights([100, 100, 100]);
