@@ -74,8 +74,8 @@ never_drains() {
 # restart_drains COUNT: a restart of the BFF of bff-1 sends so many drain commands, and leaves no drain.
 restart_drains() {
     local before
-    until_true 60 is_whole && before=$(count_drains)
-    on 1 systemctl restart bff && until_true 60 is_whole && until_true 30 drained_are && [ "$(count_drains)" = $((before + $1)) ]
+    await 60 is_whole && before=$(count_drains)
+    on 1 systemctl restart bff && await 60 is_whole && until_true 30 drained_are && [ "$(count_drains)" = $((before + $1)) ]
 }
 
 # The unit has run its start command to the end.
@@ -120,7 +120,7 @@ timed() {
 # is_not_delayed FUNCTION: it sets elapsed_ms, on the same hosts without the unit and with it.
 is_not_delayed() {
     local without
-    without_drain_unit "$1" && without=$elapsed_ms && until_true 60 is_whole && "$1" || return 1
+    without_drain_unit "$1" && without=$elapsed_ms && await 60 is_whole && "$1" || return 1
     echo "took $elapsed_ms ms; without the unit: $without ms"
     [ $elapsed_ms -le $((without + DELAY_MAX_MS)) ]
 }

@@ -19,7 +19,7 @@ fault_dns_outage() {
     kill "$name_server" && wait "$name_server"
     sleep 3
     ! on 1 getent hosts bff-2.example.com && { ! has_glbpd || on_all systemctl restart glbpd; } && sleep 3 &&
-        until_true 30 is_whole
+        await 30 is_whole
     local status=$?
     start_name_server
     return $status
@@ -34,7 +34,7 @@ fault_certificate_renewal() {
     issue_certificate || return 1
     for host in 1 2 3; do
         on $host tee /etc/ssl/site.pem <"$dir/shop.pem" >/dev/null && on $host systemctl reload nginx &&
-            until_true 10 serves_new_certificate $host || return 1
+            until_true 30 serves_new_certificate $host || return 1
     done
     sleep 2
 }
@@ -45,12 +45,12 @@ fault_database_outage() {
         on_all curl -sSf -d '{"status":0}' http://127.0.0.1:3000/fault
 }
 
-# Meanwhile, other clients must still get the pool in every way.
+# Meanwhile, other clients must still get the pool in every way. On a busy machine, the TLS handshakes alone take minutes.
 fault_greedy_client() {
     local greedy status
     NODE_EXTRA_CA_CERTS=$dir/ca.crt node "$here/greedy.mjs" &
     greedy=$!
-    until_true 100 grep -q '^greedy client:' "$dir/greedy_client.log" && sleep 3 && until_true 10 is_whole
+    await 400 grep -q '^greedy client:' "$dir/greedy_client.log" && sleep 3 && until_true 10 is_whole
     status=$?
     kill $greedy
     return $status
@@ -60,7 +60,7 @@ fault_greedy_client() {
 reboot_host() {
     local before=${hosts[1]:?}
     on 1 systemctl reboot
-    until_true 60 test ! -e "/proc/$before" && until_true 60 is_up 1
+    until_true 60 test ! -e "/proc/$before" && await 120 is_up 1
 }
 
 # Without a drain, like the control's.

@@ -14,7 +14,7 @@ count_reloads() {
 reloads() {
     local before after
     read -ra before < <(count_reloads)
-    "${@:2}" && until_true 60 is_whole && read -ra after < <(count_reloads) || return 1
+    "${@:2}" && await 60 is_whole && read -ra after < <(count_reloads) || return 1
     local seen="$((after[0] - before[0])) $((after[1] - before[1])) $((after[2] - before[2]))"
     echo "reloads by ${*:2}: $seen; expected: $1"
     # shellcheck disable=SC2053  # a pattern
@@ -55,7 +55,7 @@ fault_failing_bff() {
 
 # The pause gives a wrong reload time to happen.
 settle() {
-    until_true 60 is_whole && sleep 2
+    await 60 is_whole && sleep 2
 }
 restart_services() {
     on 1 systemctl restart glbpd && settle && on_all systemctl restart glbpd && settle &&
@@ -105,6 +105,6 @@ fault_old_recipes() {
         on 1 systemctl -q disable --now glbpd-drain@bff && install_drop_in "$RELEASE_0_9" &&
         reloads '2 0 0' fail_bff old_recipe_says out && until_true 30 old_recipe_says in &&
         reloads '[23] 0 0' restart_bff && until_true 30 on 1 glbpctl doctor &&
-        until_true 30 page_is 'at home' && reboot_and_undrain && until_true 60 is_whole &&
+        until_true 30 page_is 'at home' && reboot_and_undrain && await 60 is_whole &&
         remove_old_recipe && replace_drop_in && reloads '1 0 0' restart_bff
 }

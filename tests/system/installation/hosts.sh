@@ -4,6 +4,14 @@
 : "${dir:?}"
 name_server=
 
+# await SECONDS COMMAND…: like until_true, with longer pauses, for a condition that is expensive or takes long to come true.
+await() {
+    until_true "$1" or_pause "${@:2}"
+}
+or_pause() {
+    "$@" || { sleep 0.3; return 1; }
+}
+
 # Hosts look names up as on RHEL, where a DNS outage looks like a name that does not exist.
 write_host_files() {
     rm -rf etc/systemd/system/*.wants etc/fstab usr/sbin/policy-rc.d var/lib/man-db/auto-update etc/{resolv.conf,hosts}
@@ -99,7 +107,7 @@ start_name_server() {
 await_boot() {
     local host status=0
     for host; do
-        if until_true 120 is_settled "$host" && is_up "$host"; then
+        if await 120 is_settled "$host" && is_up "$host"; then
             touch "$dir/booted"
             continue
         fi

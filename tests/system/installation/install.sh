@@ -83,11 +83,11 @@ is_in_service() {
 # without_holder COMMAND…: cuts the power of the host that holds the site's address, runs the command, and starts that host again.
 without_holder() {
     local holder
-    until_true 60 is_in_service && holder=$(on 1 glbpctl status | grep -oP '10\.0\.0\.101.* held by bff-\K\d') || return 1
+    await 60 is_in_service && holder=$(on 1 glbpctl status | grep -oP '10\.0\.0\.101.* held by bff-\K\d') || return 1
     echo "--- bff-$holder loses power"
     power_off "$holder" && "$@" && until_true 10 is_spread 2 || return 1
     ! get "bff-$holder" / -m 0.5 || { echo "bff-$holder still responds"; return 1; }
-    power_on "$holder" && until_true 120 is_up "$holder" && until_true 60 is_in_service
+    power_on "$holder" && await 120 is_up "$holder" && await 60 is_in_service
 }
 
 # refuses_wrong_unit FILE: the block that runs glbpd-setup. Only systemd can tell it which unit has the BFF.
@@ -101,7 +101,7 @@ refuses_wrong_unit() {
 # follow_block FILE
 follow_block() {
     echo "--- $(head -n 1 "$1")"
-    ! grep -q 'glbpctl doctor' "$1" || until_true 60 is_in_service || return 1
+    ! grep -q 'glbpctl doctor' "$1" || await 60 is_in_service || return 1
     ! grep -q 'glbpd-setup' "$1" || refuses_wrong_unit "$1" || return 1
     case $1 in
     *.sh) if grep -q '^curl -f https://shop' "$1"; then without_holder run_script "$1"; else run_script "$1" | tee "$dir/output"; fi ;;
@@ -224,7 +224,7 @@ follow_second_page() {
 
     # The second page's last sentences have no code: remove the first page's nginx file, and repeat both rehearsals.
     on_all sh -c 'rm /etc/nginx/conf.d/glbpd-health.conf && nginx -s reload' || return 1
-    until_true 60 is_in_service && repeats_without_change || return 1
+    await 60 is_in_service && repeats_without_change || return 1
     for block in "$dir"/rehearsal/*; do
         if grep -q '^curl -f https://shop' "$block"; then without_holder use_app; else follow_block "$block"; fi || return 1
     done

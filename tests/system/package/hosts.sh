@@ -16,6 +16,7 @@ mount -t proc proc proc
 mount --rbind /dev dev
 cp --remove-destination /etc/hosts /etc/resolv.conf etc/
 printf '#!/bin/sh\nexit 101\n' | install -m 755 /dev/stdin usr/sbin/policy-rc.d
+rm -f var/lib/man-db/auto-update # indexing the manual pages is slow, and no host needs it
 chroot . env -u NO_INSTALL PATH=/usr/local/bin:/usr/sbin:/usr/bin \\
     bash -c '. /opt/packages.sh && install_missing ${HOST_PACKAGES[*]}' </dev/null
 END
