@@ -5,6 +5,7 @@ const POSTS_PER_SECOND = 10;
 const requests = [];
 let send = (path, init) => fetch(path, init);
 let timer;
+let maxWaiting = Infinity;
 
 /** Replaces fetch, for a page that builds on this one. */
 export function sendWith(replacement) {
@@ -36,11 +37,17 @@ window.app = {
     send = (path, init) => glbp.fetch(path, init);
     window.app.hasPool = () => Boolean(glbp.pool);
   },
-  /** Several paths take turns. */
+  /** Several paths take turns. The page sends nothing while `maxWaiting` requests have no response. */
   startOrders(pathOrPaths) {
     const paths = [pathOrPaths].flat();
     requests.length = 0;
-    timer = setInterval(() => post(paths[requests.length % paths.length]), 1000 / POSTS_PER_SECOND);
+    timer = setInterval(() => {
+      if (requests.filter(({ ms }) => ms === undefined).length < maxWaiting) post(paths[requests.length % paths.length]);
+    }, 1000 / POSTS_PER_SECOND);
+  },
+  /** @param {number} limit */
+  setMaxWaiting(limit) {
+    maxWaiting = limit;
   },
   stopOrders: () => clearInterval(timer),
 };

@@ -17,8 +17,12 @@ const MOVE_MS = 40_000;
 /** Settings for a fault that must not look like a hang, even on a busy machine. */
 export const PATIENT = { checks: [{ url: 'http://127.0.0.1:8008/health', timeout_ms: 20_000 }] };
 
+/** nginx's default. Chromium queues any further requests, and a reload can fail those: see docs/handover.md. */
+const MAX_CONCURRENT_STREAMS = 128;
+
 /** On a busy machine, an agent that is falsely declared down would lose its connections, which is not the subject here. */
-export const measure = (setup, fault, group) => measureWrites({ ...setup, group: { timers: { hold_ms: 4000 }, ...group } }, fault);
+export const measure = (setup, fault, group) =>
+  measureWrites({ ...setup, group: { timers: { hold_ms: 4000 }, ...group } }, { maxWaiting: MAX_CONCURRENT_STREAMS, ...fault });
 
 /** Waits until a host for which `isWanted` holds has served a request that the page sent after this call. Resolves with that host. */
 export async function servedBy(shop, isWanted) {
