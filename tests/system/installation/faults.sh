@@ -45,7 +45,7 @@ fault_database_outage() {
         on_all curl -sSf -d '{"status":0}' http://127.0.0.1:3000/fault
 }
 
-# Meanwhile, other clients must still get the pool in every way. On a busy machine, the TLS handshakes alone take minutes.
+# Meanwhile, other clients must still get the pool in every way. On a busy machine, the TLS handshakes alone can take minutes.
 fault_greedy_client() {
     local greedy status
     NODE_EXTRA_CA_CERTS=$dir/ca.crt node "$here/greedy.mjs" &

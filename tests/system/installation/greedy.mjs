@@ -4,7 +4,7 @@ import { createSecureContext } from 'node:tls';
 
 const STREAMS = 900;
 const LANES = 10;
-const options = { agent: false, localAddress: '10.0.0.253', secureContext: createSecureContext() };
+const options = { agent: false, localAddress: '10.0.0.253', secureContext: createSecureContext({ ecdhCurve: 'X25519' }) };
 const outcomes = {};
 
 const open = () => new Promise((resolve) => {

@@ -17,7 +17,8 @@ import { openPage } from './page.mjs';
 
 const PERIOD_MS = 250;
 const PATIENCE_MS = 20000;
-const secureContext = createSecureContext(); // one for each connection would cost more than the request
+// One context for each connection would cost more than the request. So would P-384, which a system may prefer to a browser's curve.
+const secureContext = createSecureContext({ ecdhCurve: 'X25519' });
 const [app, method, ...modes] = process.argv.slice(2);
 
 const send = (url, signal, options) => new Promise((resolve, reject) => {
@@ -65,13 +66,19 @@ async function lossOf(user, path) {
   }
 }
 
+/** @param {string | null} loss */
+function logLoss(loss) {
+  if (loss) console.log(`${new Date().toISOString()} ${loss}`);
+  return loss;
+}
+
 const groups = await Promise.all(modes.map(async (mode) => (
   { mode, results: [], users: await Promise.all([1, 2, 3].map((i) => makeUser(mode, i))) })));
 const stop = new AbortController();
 process.once('SIGTERM', () => stop.abort());
 for (let round = 0; !stop.signal.aborted; round++) {
   for (const { users, results } of groups)
-    results.push(...users.map((user) => lossOf(user, round % 2 ? '/api/orders' : '/index.html')));
+    results.push(...users.map((user) => lossOf(user, round % 2 ? '/api/orders' : '/index.html').then(logLoss)));
   if (round === 2) console.log('users are ready');
   await sleep(PERIOD_MS);
 }
