@@ -1,5 +1,5 @@
 # A plain CMake build: the paths in the units that it installs, and how it gets tests for ctest.
-lane=idle
+lane=right
 packages=("${BUILD_PACKAGES[@]}" check nodejs)
 
 run() {

@@ -1,5 +1,4 @@
 # The client in Chromium, Firefox and WebKit, over HTTPS and HTTP/2.
-lane=left
 root=yes
 builds=(release)
 packages=(chromium dbus-x11 firefox-esr webkit2gtk-driver xvfb libnss3-tools fonts-dejavu-core iproute2 nftables openssl)

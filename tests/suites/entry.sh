@@ -1,5 +1,4 @@
 # glbpctl apply and its recipes, with Knot, unbound, BIRD and a mock of a provider's API.
-lane=left
 root=yes
 builds=(asan-ubsan)
 packages=(nodejs iproute2 nftables procps util-linux curl jq)

@@ -1,5 +1,5 @@
 # The Dockerfile's stage that builds the demo page, run without a container engine.
-lane=idle
+lane=right
 packages=(nodejs npm ca-certificates)
 
 run() {

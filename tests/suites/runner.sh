@@ -1,5 +1,5 @@
 # How tests/run itself selects tests, and counts and reports results; --help of every script.
-lane=idle
+lane=right
 packages=(gcc libc6-dev pkgconf check)
 node_modules=(client tests)
 

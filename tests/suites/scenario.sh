@@ -1,5 +1,5 @@
 # Scripted faults on simulated hosts, compared with recorded timelines.
-lane=first
+lane=idle
 builds=(asan-ubsan)
 
 run() {

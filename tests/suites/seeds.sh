@@ -1,5 +1,5 @@
 # A short simulation: the seeds that once found a bug, under the sanitizers.
-lane=first
+lane=idle
 cases=no
 builds=(asan-ubsan)
 

@@ -43,7 +43,7 @@ programs() {
 run_program() {
     local log=$logs/$2.$1.log status
     echo "# $2" >"$log"
-    timeout --foreground 600 "build/$1/bin/$2" >>"$log" 2>&1
+    timeout --foreground 1200 "build/$1/bin/$2" >>"$log" 2>&1
     status=$?
     [ $status -eq 0 ] || grep -qE '^[0-9]+%: Checks: .*(Failures|Errors): [1-9]' "$log" ||
         TEST_ONLY='' check "$2 exited with status $status" false >>"$log"

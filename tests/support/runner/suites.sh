@@ -85,18 +85,6 @@ each() {
     done
 }
 
-# when_idle COMMAND…: gives it only the CPU time that timing-sensitive suites leave.
-when_idle() (
-    chrt --idle --pid 0 "$BASHPID"
-    "$@"
-)
-
-# before_idle COMMAND…: the same, but it gets most of that time when it competes with when_idle.
-before_idle() (
-    renice --priority 19 --pid "$BASHPID" >/dev/null
-    "$@"
-)
-
 schedule() {
     local suite first=() serial=() prepared=() left=() right=() idle=() last=()
     for suite in "$@"; do
@@ -113,8 +101,9 @@ schedule() {
         esac
     done
     # Suites that mostly wait can overlap the idle lane, but only once they are prepared.
-    before_idle each prepare_suite "${prepared[@]}" "${left[@]}" "${right[@]}" &
-    when_idle each run_suite "${idle[@]}" &
+    local to_prepare=("${prepared[@]}" "${left[@]}" "${right[@]}")
+    # shellcheck disable=SC2154  # skips.sh sets skip_lists
+    setsid --wait bash tests/support/runner/spare.sh "$logs" "${to_prepare[*]}" "${idle[*]}" "${skip_lists[@]}" &
     (
         for suite in "${first[@]}"; do
             run_suite "$suite" &

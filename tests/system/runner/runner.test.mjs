@@ -1,5 +1,6 @@
 // Runs a copy of tests/run on small suites. A runner that hides a failure would make every other test worthless.
 import assert from 'node:assert/strict';
+import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { run } from './copy.mjs';
 
@@ -80,6 +81,18 @@ test('lanes run in order, and prepare runs once', () => {
   assert.equal(total, '4 passed, 0 failed, 0 skipped');
 });
 
+test('preparations and the idle lane yield to other sessions, such as that of a browser', (t) => {
+  if (!existsSync('/proc/self/autogroup')) return t.skip('this kernel does not share the CPU by session');
+  const { stdout } = run({
+    'a.sh': 'prepare() { cat /proc/self/autogroup >prepare; }; run() { check a cp /proc/self/autogroup serial; }',
+    'b.sh': 'lane=idle; run() { check b cp /proc/self/autogroup idle; }',
+    'c.sh': 'lane=first; run() { check c timeout 60 sh -c "until test -s prepare; do sleep 0.05; done"; }',
+    'd.sh': 'lane=last; run() { grep . prepare idle serial; false; }',
+  });
+  assert.match(stdout, /^prepare:(\S+ nice 10)\nidle:\1$/m);
+  assert.ok(stdout.includes(`\nserial:${readFileSync('/proc/self/autogroup', 'utf8')}`), stdout);
+});
+
 test('the left and right lanes overlap, after the serial one', () => {
   const meets = (own, other) => `test -e serial && touch ${own} && check ${own} timeout 30 sh -c 'until test -e ${other}; do sleep 0.05; done'`;
   const { total } = run({
@@ -106,13 +119,16 @@ test('a simulator campaign counts as one test', () => {
 });
 
 // `timeout` starts a process group of its own. The child keeps descriptor 3 open, so run() waits for it.
-test('SIGTERM ends the suites and all that they started', () => {
-  const { status, output } = run({
-    'a.sh': 'run() { timeout 20 bash -c "kill -TERM $$; sleep 10; echo survived >&3"; true; }',
+for (const lane of ['serial', 'idle']) {
+  test(`SIGTERM ends the suites of the ${lane} lane and all that they started`, () => {
+    const { status, output } = run({
+      'a.sh': 'lane=last; run() { true; }; [ -e runner.pid ] || echo $$ >runner.pid',
+      'b.sh': `lane=${lane}; run() { timeout 20 bash -c "kill -TERM $(<runner.pid); sleep 10; echo survived >&3"; true; }`,
+    });
+    assert.equal(status, 130);
+    assert.equal(output[3], '');
   });
-  assert.equal(status, 130);
-  assert.equal(output[3], '');
-});
+}
 
 test('an unknown suite is a usage error', () => {
   const { status, stderr } = run({ 'unit.sh': '' }, ['unti']);

@@ -21,6 +21,12 @@ test('a suite that only skips fails .ci/run, and passes tests/run', () => {
   assert.match(user.stdout, /^skipped: package: systemd does not boot$/m);
 });
 
+test('the list applies in the idle lane too', () => {
+  const { stdout, total } = runCi({ 'compose.sh': `lane=idle; ${skipping('no container engine', 'no curl')}` });
+  assert.deepEqual(unlisted(stdout), ['compose: no curl']);
+  assert.equal(total, '0 passed, 1 failed, 1 skipped');
+});
+
 test('a listed skip passes .ci/run, and is still reported', () => {
   const { status, stdout, total } = runCi({ 'compose.sh': skipping('no container engine') });
   assert.deepEqual([status, total], [0, '0 passed, 0 failed, 1 skipped']);
