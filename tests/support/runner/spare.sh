@@ -22,7 +22,11 @@ for list in "${@:4}"; do
 done
 
 # Not 19, because a starved process may hold a lock in the kernel. Without autogroups, the priorities below are enough.
-{ echo 10 >/proc/self/autogroup; } 2>/dev/null
+# Unless root asks, the kernel accepts one such change in 0.1 s for the whole machine.
+for _ in {1..30}; do
+    { [ ! -w /proc/self/autogroup ] || echo 10 >/proc/self/autogroup; } 2>/dev/null && break
+    sleep 0.1
+done
 
 # Other suites wait for the preparations, so those get most of the time.
 (

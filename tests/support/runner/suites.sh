@@ -126,12 +126,12 @@ descendants() {
     done
 }
 
-# end_job PID: ends a process group and its descendants, which may have groups of their own, as under `timeout`.
+# end_job PID: ends a process group, its descendants, and the groups that those lead, as under `timeout` or `setsid`.
 # They get 10 s to clean up.
 end_job() {
     local targets deadline=$((SECONDS + 10))
     mapfile -t targets < <(descendants "$1")
-    targets+=("-$1")
+    targets+=("${targets[@]/#/-}" "-$1")
     kill -TERM -- "${targets[@]}"
     while ((SECONDS < deadline)) && kill -0 -- "${targets[@]}"; do
         sleep 0.1
