@@ -27,6 +27,19 @@ async function rollBack(host) {
   assert.equal((await host.status()).version, '0.9.0');
 }
 
+/** A page that keeps sending has 160 requests waiting by its end. */
+const nginxHang = {
+  async inject({ host }) {
+    process.kill(-host.processes.nginx.pid, 'SIGSTOP');
+    try {
+      await Promise.all([until('the agent warns', () => conditionOf(host, 'handover_failing'), 40_000), sleep(FAULT_MS + 4000)]);
+    } finally {
+      process.kill(-host.processes.nginx.pid, 'SIGCONT');
+    }
+    await until('the warning ends', async () => !await conditionOf(host, 'handover_failing'));
+  },
+};
+
 describe('the handover and a second fault', SIDE_BY_SIDE, () => {
   test("if nginx's configuration is invalid, a reset moves the page, and the agent warns until nginx has reloaded", async () => {
     await measure(SETUPS.address, {
@@ -106,17 +119,11 @@ describe('the handover and a second fault', SIDE_BY_SIDE, () => {
   });
 
   test('if nginx hangs, the page waits, and the agent reports the reload until it has happened', async () => {
-    assertHandedOver(await measure(SETUPS.address, {
-      async inject({ host }) {
-        process.kill(-host.processes.nginx.pid, 'SIGSTOP');
-        try {
-          await Promise.all([until('the agent warns', () => conditionOf(host, 'handover_failing'), 40_000), sleep(FAULT_MS + 4000)]);
-        } finally {
-          process.kill(-host.processes.nginx.pid, 'SIGCONT');
-        }
-        await until('the warning ends', async () => !await conditionOf(host, 'handover_failing'));
-      },
-    }));
+    assertHandedOver(await measure(SETUPS.address, nginxHang));
+  });
+
+  test('if nginx hangs until the browser queues requests, none is doubled, and those that fail are not applied', async () => {
+    assertHandedOver(await measure(SETUPS.address, { ...nginxHang, maxWaiting: undefined }), { reloads: Infinity });
   });
 
   for (const [fault, inject, statuses] of [
