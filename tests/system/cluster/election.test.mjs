@@ -61,7 +61,7 @@ for (const [factor, timers] of [[1.2, STRETCHED], [3, {}]]) {
       assert.equal(result.returned, false, 'the old AVG took the role back');
       assert.equal(result.servedOldAsFresh, false, 'an old pool was served as fresh');
       assert.deepEqual(result.moves, [], 'its BFF served all the time');
-      within(t, 'one AVG after the pause', result.back_ms, HOLD_MS + 2 * HELLO_MS);
+      within(t, 'one AVG after the pause', result.back_ms, cluster.hold + 2 * cluster.hello);
     });
 }
 

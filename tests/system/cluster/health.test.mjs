@@ -52,7 +52,7 @@ clusterTest('all BFFs die: the pool says degraded and lists them', { n: 2 }, asy
   await cluster.until(back, converged(names), { timeout: 8000, what: 'the recovery' });
 });
 
-clusterTest('drain, undrain, weight and resign by glbpctl', { n: 3 }, async (cluster) => {
+clusterTest('drain, undrain, weight and resign by glbpctl', { n: 3 }, async (cluster, t) => {
   const { names } = cluster;
   const avg = cluster.avg();
   const host = cluster.others(avg)[0];
@@ -61,8 +61,10 @@ clusterTest('drain, undrain, weight and resign by glbpctl', { n: 3 }, async (clu
   for (const [words, weight, state] of steps) {
     const at = now();
     done(host.ctl(...words));
-    await cluster.until(at, weighs(names, host.name, weight, state), { timeout: 15000,
+    const accepted = now();
+    const served = await cluster.until(at, weighs(names, host.name, weight, state), { timeout: 15000,
       what: words.join(' ') });
+    within(t, `every pool after ${words.join(' ')}`, Math.max(0, served - accepted), HOLD_MS / 2);
   }
 
   const at = now();
