@@ -53,6 +53,7 @@ oldest_worker() {
 
 # Prints when nginx last read its files, in seconds since 1970.
 # The kernel counts in hundredths of a second, so the result is rounded up by two of them.
+# It is later still by the time that getconf and date take to start, so a busy host can miss an edit made right after a reload.
 loaded_at() {
     started=$(sed 's/.*) //' "/proc/$(oldest_worker)/stat" | cut -d ' ' -f 20)
     read -r uptime _ </proc/uptime

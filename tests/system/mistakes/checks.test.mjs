@@ -94,7 +94,7 @@ const PENDING_EDITS = [
   ['rm /etc/nginx/conf.d/old.conf', '/etc/nginx/conf.d'],
 ];
 
-/** The command dates nginx's workers with two clocks. A stall between their readings makes the workers seem that much younger. */
+/** Precedes an edit. The command dates nginx's workers with two clocks, and a stall between their readings hides an edit made that soon after a reload. */
 const AGE_WORKERS = 'sleep 3';
 
 const apply = (host, action) => typeof action === 'string' ? host.root.run(action) : action(host);
