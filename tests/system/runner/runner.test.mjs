@@ -83,14 +83,16 @@ test('lanes run in order, and prepare runs once', () => {
 
 test('preparations and the idle lane yield to other sessions, such as that of a browser', (t) => {
   if (!existsSync('/proc/self/autogroup')) return t.skip('this kernel does not share the CPU by session');
+  // The file is empty for a process that belongs to no session, such as a CI job that init started.
+  const own = readFileSync('/proc/self/autogroup', 'utf8').trim();
   const { stdout } = run({
     'a.sh': 'prepare() { cat /proc/self/autogroup >prepare; }; run() { check a cp /proc/self/autogroup serial; }',
     'b.sh': 'lane=idle; run() { check b cp /proc/self/autogroup idle; }',
     'c.sh': 'lane=first; run() { check c timeout 60 sh -c "until test -s prepare; do sleep 0.05; done"; }',
-    'd.sh': 'lane=last; run() { grep . prepare idle serial; false; }',
+    'd.sh': 'lane=last; run() { for step in prepare idle serial; do echo "$step:$(cat $step)"; done; false; }',
   });
   assert.match(stdout, /^prepare:(\S+ nice 10)\nidle:\1$/m);
-  assert.ok(stdout.includes(`\nserial:${readFileSync('/proc/self/autogroup', 'utf8')}`), stdout);
+  assert.ok(stdout.includes(`\nserial:${own}\n`), stdout);
 });
 
 test('the left and right lanes overlap, after the serial one', () => {
