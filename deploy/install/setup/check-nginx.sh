@@ -52,12 +52,13 @@ oldest_worker() {
 }
 
 # Prints when nginx last read its files, in seconds since 1970.
-# The kernel counts in hundredths of a second, so the result is rounded up by two of them.
-# It is later still by the time that getconf and date take to start, so a busy host can miss an edit made right after a reload.
+# The new file has the time of day at which the uptime is read. No program starts between the two, as that is slow on a busy host.
+# Both clocks count in steps of up to a hundredth of a second, so the result is rounded up by two of them.
 loaded_at() {
     started=$(sed 's/.*) //' "/proc/$(oldest_worker)/stat" | cut -d ' ' -f 20)
+    : >"$work/now"
     read -r uptime _ </proc/uptime
-    echo "$started $(getconf CLK_TCK) $uptime $(date +%s.%N)" | awk '{ printf "%.2f", $4 - $3 + $1 / $2 + 0.02 }'
+    echo "$started $(getconf CLK_TCK) $uptime $(date -r "$work/now" +%s.%N)" | awk '{ printf "%.2f", $4 - $3 + $1 / $2 + 0.02 }'
 }
 
 # Prints the files that were edited since then, and the directories in which one was added or removed.

@@ -94,8 +94,13 @@ const PENDING_EDITS = [
   ['rm /etc/nginx/conf.d/old.conf', '/etc/nginx/conf.d'],
 ];
 
-/** Precedes an edit. The command dates nginx's workers with two clocks, and a stall between their readings hides an edit made that soon after a reload. */
-const AGE_WORKERS = 'sleep 3';
+/** Precedes an edit. The command dates nginx's workers with two coarse clocks, so it can miss an edit made at the moment of a reload. */
+const AGE_WORKERS = 'sleep 1';
+
+/** The program starts 5 s late from then on. */
+const delay = (program) => `real=$(readlink -f "$(which ${program})"); cp "$real" /etc/real-${program}
+  printf '#!/bin/sh\\nsleep 5\\nexec /etc/real-${program} "$@"\\n' >/etc/slow-${program}
+  chmod +x /etc/slow-${program}; mount --bind /etc/slow-${program} "$real"`;
 
 const apply = (host, action) => typeof action === 'string' ? host.root.run(action) : action(host);
 
@@ -135,6 +140,13 @@ describe('the command refuses, and changes nothing', { concurrency: 4 }, () => {
     await host.root.run(`${AGE_WORKERS}; echo >>/etc/nginx/nginx.conf; sleep 0.2; kill -KILL $(pgrep --newest --parent $(cat /run/nginx.pid))`);
     await eventually(() => host.root.run('test $(pgrep --count --full --parent $(cat /run/nginx.pid) "worker process") = 2'));
     await refuses(host, {}, pending('/etc/nginx/nginx.conf'));
+  });
+
+  trial('a program that starts late, as on a busy host, hides no edit and invents none', { hosts: 2 }, async ([host]) => {
+    await host.root.run(`${delay('getconf')}; ${RELOAD}; ${AGE_WORKERS}; echo >>/etc/nginx/nginx.conf`);
+    await refuses(host, { address: 'none' }, pending('/etc/nginx/nginx.conf'));
+    await host.root.run(`echo >>/etc/nginx/nginx.conf; ${RELOAD}`);
+    await meetsPrerequisites(host, { address: 'none' });
   });
 
   trial("another host's closed port 80 gets a note", { hosts: 2 }, async ([host, other]) => {
