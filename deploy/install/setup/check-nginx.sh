@@ -51,14 +51,23 @@ oldest_worker() {
         awk -v pid="$master" '/worker process/ && !/shutting down/ { pid = $1; exit } END { print pid }'
 }
 
+# Prints the uptime and the time of day at the same moment.
+# Starting date takes long on a busy host, so a file's timestamp records the time. A reading that was interrupted is repeated.
+read_clocks() {
+    for _ in 1 2 3 4 5; do
+        read -r uptime _ </proc/uptime
+        echo >"$work/now"
+        read -r uptime_after _ </proc/uptime
+        [ "$uptime_after" != "$uptime" ] || break
+    done
+    echo "$uptime $(date -r "$work/now" +%s.%N)"
+}
+
 # Prints when nginx last read its files, in seconds since 1970.
-# The new file has the time of day at which the uptime is read. No program starts between the two, as that is slow on a busy host.
-# Both clocks count in steps of up to a hundredth of a second, so the result is rounded up by two of them.
+# The kernel counts in hundredths of a second, so the result is rounded up by two of them.
 loaded_at() {
     started=$(sed 's/.*) //' "/proc/$(oldest_worker)/stat" | cut -d ' ' -f 20)
-    : >"$work/now"
-    read -r uptime _ </proc/uptime
-    echo "$started $(getconf CLK_TCK) $uptime $(date -r "$work/now" +%s.%N)" | awk '{ printf "%.2f", $4 - $3 + $1 / $2 + 0.02 }'
+    echo "$started $(getconf CLK_TCK) $(read_clocks)" | awk '{ printf "%.2f", $4 - $3 + $1 / $2 + 0.02 }'
 }
 
 # Prints the files that were edited since then, and the directories in which one was added or removed.

@@ -94,13 +94,13 @@ const PENDING_EDITS = [
   ['rm /etc/nginx/conf.d/old.conf', '/etc/nginx/conf.d'],
 ];
 
-/** Precedes an edit. The command dates nginx's workers with two coarse clocks, so it can miss an edit made at the moment of a reload. */
-const AGE_WORKERS = 'sleep 1';
+/** Precedes an edit, which counts as loaded if it is older than nginx's workers. A busy nginx starts those late. */
+const AGE_WORKERS = 'sleep 3';
 
-/** The program starts 5 s late from then on. */
-const delay = (program) => `real=$(readlink -f "$(which ${program})"); cp "$real" /etc/real-${program}
-  printf '#!/bin/sh\\nsleep 5\\nexec /etc/real-${program} "$@"\\n' >/etc/slow-${program}
-  chmod +x /etc/slow-${program}; mount --bind /etc/slow-${program} "$real"`;
+/** Makes date start 5 s late, and record that in /run/late. */
+const SLOW_DATE = `real=$(readlink -f "$(which date)"); cp "$real" /etc/real-date
+  printf '#!/bin/sh\\necho >>/run/late\\nsleep 5\\nexec /etc/real-date "$@"\\n' >/etc/slow-date
+  chmod +x /etc/slow-date; mount --bind /etc/slow-date "$real"`;
 
 const apply = (host, action) => typeof action === 'string' ? host.root.run(action) : action(host);
 
@@ -143,10 +143,11 @@ describe('the command refuses, and changes nothing', { concurrency: 4 }, () => {
   });
 
   trial('a program that starts late, as on a busy host, hides no edit and invents none', { hosts: 2 }, async ([host]) => {
-    await host.root.run(`${delay('getconf')}; ${RELOAD}; ${AGE_WORKERS}; echo >>/etc/nginx/nginx.conf`);
+    await host.root.run(`${SLOW_DATE}; ${RELOAD}; ${AGE_WORKERS}; echo >>/etc/nginx/nginx.conf`);
     await refuses(host, { address: 'none' }, pending('/etc/nginx/nginx.conf'));
     await host.root.run(`echo >>/etc/nginx/nginx.conf; ${RELOAD}`);
     await meetsPrerequisites(host, { address: 'none' });
+    await host.root.run('test -s /run/late');
   });
 
   trial("another host's closed port 80 gets a note", { hosts: 2 }, async ([host, other]) => {

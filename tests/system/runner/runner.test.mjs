@@ -89,7 +89,7 @@ test('preparations and the idle lane yield to other sessions, such as that of a 
     'a.sh': 'prepare() { cat /proc/self/autogroup >prepare; }; run() { check a cp /proc/self/autogroup serial; }',
     'b.sh': 'lane=idle; run() { check b cp /proc/self/autogroup idle; }',
     'c.sh': 'lane=first; run() { check c timeout 60 sh -c "until test -s prepare; do sleep 0.05; done"; }',
-    'd.sh': 'lane=last; run() { for step in prepare idle serial; do echo "$step:$(cat $step)"; done; false; }',
+    'd.sh': 'lane=last; run() { for step in prepare idle serial; do text=$(cat $step) && echo "$step:$text"; done; false; }',
   });
   assert.match(stdout, /^prepare:(\S+ nice 10)\nidle:\1$/m);
   assert.ok(stdout.includes(`\nserial:${own}\n`), stdout);
