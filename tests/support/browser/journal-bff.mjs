@@ -41,11 +41,14 @@ async function handle(request, response) {
   return parameter('status') || 200;
 }
 
+/** Without a length, nginx waits for the close, so a SIGSTOP between the write and the close would cut off a response that has begun. */
+function respond(request, response, status) {
+  const body = JSON.stringify({ node, protocol: request.headers['x-protocol'] });
+  response.writeHead(status, { 'Content-Type': 'application/json', 'Content-Length': Buffer.byteLength(body), 'Cache-Control': 'no-store' }).end(body);
+}
+
 const server = createServer((request, response) => {
-  handle(request, response).then(
-    (status) => response.writeHead(status, { 'Content-Type': 'application/json', 'Cache-Control': 'no-store' })
-      .end(JSON.stringify({ node, protocol: request.headers['x-protocol'] })),
-    () => response.destroy());
+  handle(request, response).then((status) => respond(request, response, status), () => response.destroy());
 });
 server.listen(Number(port), address);
 process.on('SIGTERM', () => server.close());
