@@ -24,6 +24,15 @@ function databaseFault() {
   }
 }
 
+/** Waits while the database hangs, and resolves with any other fault. */
+async function faultAfterHang() {
+  for (;;) {
+    const fault = databaseFault();
+    if (fault !== 'hangs') return fault;
+    await sleep(50);
+  }
+}
+
 /** Returns the status of the response. */
 async function handle(request, response) {
   const { pathname: path, searchParams } = new URL(request.url, 'http://bff');
@@ -31,8 +40,7 @@ async function handle(request, response) {
   const body = await text(request);
   if (!path.startsWith('/api/')) return path === '/health' && databaseFault() ? 503 : 200;
 
-  while (databaseFault() === 'hangs') await sleep(50);
-  if (databaseFault()) return 503;
+  if (await faultAfterHang()) return 503;
   await sleep(parameter('wait'));
   Atomics.wait(new Int32Array(new SharedArrayBuffer(4)), 0, 0, parameter('block'));
   appendFileSync(journal, `${JSON.stringify({ node, method: request.method, url: request.url, body })}\n`);
