@@ -152,7 +152,7 @@ is_short() {
 # with_old_users COMMAND…: meanwhile, the site's users send POSTs to each host's own address, and must lose none.
 with_old_users() {
     local users status log=$dir/old-users.log
-    NODE_EXTRA_CA_CERTS=$dir/ca.crt node "$here/users.mjs" '' POST direct >"$log" 2>&1 &
+    NODE_EXTRA_CA_CERTS=$dir/ca.crt node "$here/users.mjs" '' POST 3 direct >"$log" 2>&1 &
     users=$!
     until_true 30 grep -q '^users are ready' "$log" && "$@"
     status=$?

@@ -1,7 +1,7 @@
-// The app's users. Three per mode request a page and the API in turn, at a fixed rate. On SIGTERM, it prints how many
+// The app's users. COUNT per mode request a page and the API in turn, at a fixed rate. On SIGTERM, it prints how many
 // requests each mode lost.
 //
-//   users.mjs APP METHOD MODE…
+//   users.mjs APP METHOD COUNT MODE…
 //
 // METHOD is that of the API's requests. The modes are:
 //
@@ -19,7 +19,7 @@ const PERIOD_MS = 250;
 const PATIENCE_MS = 20000;
 // One context for each connection would cost more than the request. So would P-384, which a system may prefer to a browser's curve.
 const secureContext = createSecureContext({ ecdhCurve: 'X25519' });
-const [app, method, ...modes] = process.argv.slice(2);
+const [app, method, count, ...modes] = process.argv.slice(2);
 
 const send = (url, signal, options) => new Promise((resolve, reject) => {
   request(url, { method: url.includes('/api/') ? method : 'GET', agent: false, secureContext, signal, ...options }, (response) => {
@@ -73,7 +73,7 @@ function logLoss(loss) {
 }
 
 const groups = await Promise.all(modes.map(async (mode) => (
-  { mode, results: [], users: await Promise.all([1, 2, 3].map((i) => makeUser(mode, i))) })));
+  { mode, results: [], users: await Promise.all(Array.from({ length: Number(count) }, (_, i) => makeUser(mode, i + 1))) })));
 const stop = new AbortController();
 process.once('SIGTERM', () => stop.abort());
 for (let round = 0; !stop.signal.aborted; round++) {
