@@ -4,6 +4,7 @@ import { fork } from 'node:child_process';
 import { once } from 'node:events';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { folder } from './lib/project.mjs';
 import { recipesFor } from './lib/shop.mjs';
 
@@ -26,7 +27,7 @@ async function runReport(t, edit) {
   return { result: await report().then((response) => response.text(), ({ name }) => name), blocked };
 }
 
-describe('a report that blocks its BFF', { concurrency: true }, () => {
+describe('a report that blocks its BFF', SIDE_BY_SIDE, () => {
   test('is sent once and completes with the recipe', async (t) => {
     assert.deepEqual(await runReport(t, (code) => code), { result: 'report', blocked: 1 });
   });

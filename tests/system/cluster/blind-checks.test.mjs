@@ -8,6 +8,7 @@ import { writeKey } from '../../support/cluster/faults.mjs';
 import { attempt } from '../../support/cluster/installed.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { untilMatch } from '../../support/cluster/operator.mjs';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { until } from '../../support/wait.mjs';
 
 const PAGE = '<!doctype html>\n<html lang="en"><head><title>Shop</title></head><body><div id="app"></div></body></html>\n';
@@ -50,7 +51,7 @@ async function useChecks(host, checks, settings = {}) {
 
 const weightOf = async (host, other) => String((await other.status()).groups[0].gateways.find(({ node }) => node === host.name).weight);
 
-describe('checks that cannot fail', { concurrency: 3 }, () => {
+describe('checks that cannot fail', SIDE_BY_SIDE, () => {
   consumerTest('doctor reports a health route that falls through to index.html, until it is routed', OPTIONS, async ({ hosts: [host, other] }, tools) => {
     const nginx = await startSite(tools, host);
     await useChecks(host, [{ name: 'site', url: '/health', ...PATIENT }], { url: `http://${ip4(host.i)}` });

@@ -9,6 +9,7 @@ import {
   doctorSays, EXPIRED, nothingIsWrong, OPTIONS, present, SITE, startWith, weightsAre,
 } from '../../support/cluster/site-certificates.mjs';
 import { within } from '../../support/cluster/testing.mjs';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 
@@ -32,7 +33,7 @@ async function restartAgent(host) {
   await eventually(async () => assert.deepEqual((await host.status()).groups[0].checks.map(({ up }) => up), [true, true]));
 }
 
-describe('certificates', { concurrency: 3 }, () => {
+describe('certificates', SIDE_BY_SIDE, () => {
   consumerTest('a host with an expired certificate gets no traffic until it is renewed', OPTIONS, async (cluster, tools) => {
     const [first, second, third] = cluster.hosts;
     await startWith(cluster, tools, [{}, EXPIRED, {}]);

@@ -11,6 +11,7 @@ import {
 } from '../../support/cluster/installed.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { run } from '../../support/cluster/sh.mjs';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { until } from '../../support/wait.mjs';
 
 const ROUTER = 4;
@@ -221,7 +222,7 @@ const INCIDENTS = {
   },
 };
 
-describe('doctor', { concurrency: 3 }, () => {
+describe('doctor', SIDE_BY_SIDE, () => {
   for (const [name, { inject, args = [], code, lines }] of Object.entries(INCIDENTS)) {
     consumerTest(name, { started: false, period: 500, peers: HOSTS.map(ip4), patch }, async (cluster, tools) => {
       await start(cluster, tools);

@@ -15,6 +15,7 @@ import { ip4 } from '../../support/cluster/net.mjs';
 import { untilMatch } from '../../support/cluster/operator.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { until } from '../../support/wait.mjs';
 
 const CHECK = String.raw`https://127\.0\.0\.1/health \(check1\)`;
@@ -339,7 +340,7 @@ async function moveNames(cluster, tools) {
   return [multiHomed, moved, successor];
 }
 
-describe('incidents', { concurrency: 3 }, () => {
+describe('incidents', SIDE_BY_SIDE, () => {
   consumerTest('a host that restarts, gets a new address, has two or is replaced is no clone', { ...OPTIONS, spare: 1 }, async (cluster, tools) => {
     const hosts = await moveNames(cluster, tools);
     await sleep(CLONE_WARNING_MS + 3000);

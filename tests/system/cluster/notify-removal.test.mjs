@@ -6,6 +6,7 @@ import { attempt } from '../../support/cluster/installed.mjs';
 import { logs, sees } from '../../support/cluster/operator.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { until } from '../../support/wait.mjs';
 
 const HOOK = 'echo "hook: $1 $3 $GLBP_GATEWAY_PREVIOUS_STATE>$GLBP_GATEWAY_STATE"';
@@ -64,7 +65,7 @@ async function evict(host, by) {
   await until('the eviction', async () => (await attempt(by, 'evict', host.name)).code === 0);
 }
 
-describe('notify', { concurrency: 3 }, () => {
+describe('notify', SIDE_BY_SIDE, () => {
   hookTest('the timeout sends out, before the in of the return', { timers: { timeout_ms: 2000 } }, async (leader, standby, host) => {
     await stopAgent(host);
     await sees(leader, host, 'none');

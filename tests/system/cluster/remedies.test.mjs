@@ -12,6 +12,7 @@ import { ip4 } from '../../support/cluster/net.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { now } from '../../support/cluster/sh.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { until } from '../../support/wait.mjs';
 
 const AT_ONCE_MS = 3000;
@@ -258,7 +259,7 @@ http.createServer((_, response) => response.writeHead(n++ % 2 ? 503 : 200).end()
 for (const status of [200, 429])
   http.createServer((_, response) => response.writeHead(status, { 'Content-Type': 'text/html' }).end('<!DOCTYPE html>')).listen(3000 + status)`;
 
-describe('a condition ends after its remedy', { concurrency: 5 }, () => {
+describe('a condition ends after its remedy', SIDE_BY_SIDE, () => {
   for (const [name, rows] of Object.entries({ gateways: GATEWAYS, settings: SETTINGS, 'the host': HOST, 'the group': GROUP, names: NAMES })) {
     clusterTest(name, { n: 3, started: false, period: 1000, timeout: 400000, peers: [1, 2, 3].map(ip4), patch }, async (cluster, t) => {
       cluster.tools.push(new Process(cluster.hosts[THIRD].argv(['node', '-e', OTHER_SERVERS]), { log: join(cluster.dir, 'servers.log') }));

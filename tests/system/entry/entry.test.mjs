@@ -5,6 +5,7 @@ import { dirname, join } from 'node:path';
 import { describe, test } from 'node:test';
 import { GLBPCTL } from '../../support/addresses/host.mjs';
 import { Process } from '../../support/cluster/process.mjs';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { ADDRESS, allRight, heldBy, recipe, ROUTER, withEntrySite } from '../../support/entry/site.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
@@ -312,7 +313,7 @@ async function bgp(site) {
   for (const host of site.hosts) assert.deepEqual((await host.entries()).map(({ failures }) => failures), [0]);
 }
 
-describe('the entry point', { concurrency: 9 }, () => {
+describe('the entry point', SIDE_BY_SIDE, () => {
   for (const [name, hosts, run, group] of [
     ['a floating IP stays through restarts of the agents, and leaves a dead host with one write', 3, failover],
     ['drain --wait fails while the API does, and then waits until the address has moved', 2, drain],

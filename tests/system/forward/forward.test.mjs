@@ -2,6 +2,7 @@
 import { describe, test } from 'node:test';
 import { Site } from '../../support/addresses/site.mjs';
 import { retryIfSlow } from '../../support/cluster/testing.mjs';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { cases as certificates } from './certificates.mjs';
 import { cases as conflicts } from './conflicts.mjs';
 import { cases as deploys } from './deploys.mjs';
@@ -19,7 +20,7 @@ import { cases as steering } from './steering.mjs';
 import { cases as takeover } from './takeover.mjs';
 import { cases as window } from './window.mjs';
 
-const { GLBP_JOBS = 4, GLBP_SLOW, TEST_ONLY = '' } = process.env;
+const { GLBP_SLOW, TEST_ONLY = '' } = process.env;
 const cases = [...faults, ...grace, ...health, ...operations, ...deploys, ...conflicts, ...hosts, ...limits, ...steering, ...paths,
   ...takeover, ...window, ...setup, ...removal, ...certificates, ...doctor].map((each) => each.slow ? { ...each, name: `${each.name} [slow]` } : each);
 
@@ -27,7 +28,7 @@ const isSelected = (name) => [name, 'tests/system/forward/forward.test.mjs'].som
 const omitted = cases.filter(({ name, slow }) => slow && !GLBP_SLOW && isSelected(name));
 if (omitted.length) console.log(`# skipped: ${omitted.length} of ${cases.length} cases are slow: run tests/run long/forward`);
 
-describe('virtual addresses', { concurrency: Number(GLBP_JOBS) }, () => {
+describe('virtual addresses', SIDE_BY_SIDE, () => {
   for (const { name, slow, run, ...options } of cases) {
     if (slow && !GLBP_SLOW) continue;
     test(name, { timeout: 300000 }, (t) => retryIfSlow(t, () => Site.with(options, (site) => run(site, t))));

@@ -1,6 +1,7 @@
 // glbpd-setup lists each unmet prerequisite with its remedy, and changes nothing. healthy.test.mjs has the controls.
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { changesNothing, commandOf, firewall, inSiteFile, refuses, RELOAD, STOP_NGINX, succeeds, trial, useCertificate } from './trial.mjs';
 
@@ -104,7 +105,7 @@ const SLOW_DATE = `real=$(readlink -f "$(which date)"); cp "$real" /etc/real-dat
 
 const apply = (host, action) => typeof action === 'string' ? host.root.run(action) : action(host);
 
-describe('the command refuses, and changes nothing', { concurrency: 4 }, () => {
+describe('the command refuses, and changes nothing', SIDE_BY_SIDE, () => {
   trial('wrong arguments', { hosts: 2 }, async ([host]) => {
     await meetsPrerequisites(host);
     for (const [options, ...problems] of BAD_OPTIONS) await refuses(host, options, ...problems);

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { dirname } from 'node:path';
 import { describe } from 'node:test';
 import { run } from '../../support/cluster/sh.mjs';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { pasteAndSucceed, untilSettled } from '../recipes/first-page.mjs';
 import { doctorPrints, inConfig, inSiteFile, lacks, setUp, setUpAtOnce, succeeds, trial } from './trial.mjs';
@@ -45,7 +46,7 @@ function downgrade(host) {
     systemctl start glbpd glbpd-forward`);
 }
 
-describe('a healthy cluster is set up, and quiet', { concurrency: 4 }, () => {
+describe('a healthy cluster is set up, and quiet', SIDE_BY_SIDE, () => {
   trial('three hosts, which stay quiet while a forwarder restarts, and then an agent', {}, async ([bff1, bff2, bff3], site) => {
     await succeeds(bff1, {}, /^This host is ready\. Run the same command on: 10\.0\.0\.2 10\.0\.0\.3\n$/m);
     await succeeds(bff2, {}, /^This host is ready\. Run the same command on: 10\.0\.0\.3\n$/m);

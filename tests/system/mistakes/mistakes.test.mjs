@@ -1,6 +1,7 @@
 // What goes wrong after glbpd-setup has run, on one host or on all: doctor must notice it. healthy.test.mjs has the controls.
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import {
   doctorPrints, fails, firewall, inConfig, inSiteFile, RELOAD, setUp, setUpAtOnce, STOP_NGINX, trial, untilDiagnosed, useCertificate,
 } from './trial.mjs';
@@ -91,7 +92,7 @@ const MISTAKES = [
     [TWO, everyDoctorSays(/only bff-1 serves its virtual addresses, so they cannot fail over: on bff-\d, bff-\d, set the same groups\[\]\.addresses/)]],
 ];
 
-describe('a mistake after the setup is not silent', { concurrency: 5 }, () => {
+describe('a mistake after the setup is not silent', SIDE_BY_SIDE, () => {
   for (const [name, action, ...stages] of MISTAKES) {
     trial(name, {}, async (hosts, site) => {
       await setUpAtOnce(site);

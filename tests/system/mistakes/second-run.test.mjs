@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { run } from '../../support/cluster/sh.mjs';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { pasteAndSucceed } from '../recipes/first-page.mjs';
 import {
@@ -42,7 +43,7 @@ const MOMENTS = [
   ['systemctl', "'start glbpd-handover'"], ['systemctl', "'start glbpd-forward'"], ['systemctl', "*' enable '*"],
 ];
 
-describe('a second run', { concurrency: 6 }, () => {
+describe('a second run', SIDE_BY_SIDE, () => {
   trial('changes nothing on a host that is healthy, drained, or edited by hand', { hosts: 2 }, async (hosts) => {
     const [host] = hosts;
     await setUp(hosts);

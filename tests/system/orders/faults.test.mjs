@@ -2,6 +2,7 @@
 // controls, which the same fault hits: one responds with 409 while the first attempt runs, and one ignores keys.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { FAULTS, measureOrders, SETUPS, withOrderShop } from '../../support/experiments/orders.mjs';
 import { until } from '../../support/wait.mjs';
 
@@ -44,7 +45,7 @@ const amidOrders = (fault, hit) => ({
   }),
 });
 
-describe('orders during faults', { concurrency: 2, timeout: 600_000 }, () => {
+describe('orders during faults', SIDE_BY_SIDE, () => {
   for (const [system, how] of [['client', 'with the client'], ['address', 'at a virtual address']]) {
     // On a busy machine, the default hold_ms would declare healthy agents down.
     test(how, (t) => withOrderShop({ ...SETUPS[system], group: { timers: { hold_ms: 4000 } } }, async (shop) => {

@@ -7,6 +7,7 @@ import { describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { build } from 'esbuild';
 import { sleep } from '../../support/cluster/sh.mjs';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { bootHosts, followSetup, paste, pasteAndSucceed } from './first-page.mjs';
@@ -108,7 +109,7 @@ async function findings(shell, glbpctl = 'glbpctl') {
 }
 
 // The recipes mostly wait for timers, so several run at once.
-describe('recipes', { concurrency: 4 }, () => {
+describe('recipes', SIDE_BY_SIDE, () => {
   recipeTest('Check every 5 s, and fail after three tries', async (recipe, site) => {
     const [bff1] = await site.install(withLongHold(recipe.take('jsonc')));
     await site.start();

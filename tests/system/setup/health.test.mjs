@@ -8,6 +8,7 @@ import { describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { transformSync } from 'esbuild';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { assertFollowsHealth, IS_READY, section, startAgent, startGateway } from '../../support/health-route.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { until } from '../../support/wait.mjs';
@@ -108,7 +109,7 @@ async function statusesOf(gateway) {
   return [ready, await curl()];
 }
 
-describe('health routes', { concurrency: 3 }, () => {
+describe('health routes', SIDE_BY_SIDE, () => {
   test('Express', async (t) => assertFollowsHealth(t, await start(t, express(section('Express').route, SESSIONS))));
 
   test('Express stores sessions for checks only if the route comes after express-session', async (t) => {

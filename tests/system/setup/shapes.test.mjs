@@ -1,13 +1,13 @@
 // Existing sites adopt glbpd by step 1 of docs/setup-client.md, and behave as before. The sites are in shapes/table.mjs.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { startBrowser } from './shapes/browser.mjs';
 import { without } from './shapes/steps.mjs';
 import { SHAPES } from './shapes/table.mjs';
 import { tryShape } from './shapes/trial.mjs';
 
-// A trial mostly waits for its agent.
-test('an existing site', { concurrency: 8 }, async (t) => {
+test('an existing site', SIDE_BY_SIDE, async (t) => {
   const visit = await startBrowser(t);
   await Promise.all(Object.entries(SHAPES).flatMap(([name, shape]) => {
     const { steps = [], needs = {}, otherwise } = shape;

@@ -2,8 +2,9 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { sleep } from '../../support/cluster/sh.mjs';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { flapping, hostPause, oneStaysStalled, SETUPS, sharedHiccup } from '../../support/experiments/writes.mjs';
-import { assertEachAppliedOnce, assertHandedOver, measure, SIDE_BY_SIDE } from './lib/orders.mjs';
+import { assertEachAppliedOnce, assertHandedOver, measure } from './lib/orders.mjs';
 
 const assertAllWereDown = ({ logs }) => assert.match(logs, /gateways in rotation: 3[^]*gateways in rotation: 0/);
 

@@ -4,9 +4,10 @@ import { appendFileSync, existsSync, readFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { describe, test } from 'node:test';
 import { sleep } from '../../support/cluster/sh.mjs';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { databaseHang, SETUPS } from '../../support/experiments/writes.mjs';
 import { eventually, until } from '../../support/wait.mjs';
-import { assertHandedOver, conditionOf, measure, pageMoves, PATIENT, servedBy, SIDE_BY_SIDE } from './lib/orders.mjs';
+import { assertHandedOver, conditionOf, measure, pageMoves, PATIENT, servedBy } from './lib/orders.mjs';
 
 const RELEASE_0_9_0 = resolve('build/releases/6423773b/build/bin/glbpd');
 

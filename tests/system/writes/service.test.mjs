@@ -8,6 +8,7 @@ import { GLBPCTL } from '../../support/addresses/host.mjs';
 import { ipv4, Site } from '../../support/addresses/site.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { SETUPS } from '../../support/experiments/writes.mjs';
 import { BOOT_MS, startHosts } from '../../support/experiments/writes/shop.mjs';
 import { eventually, until } from '../../support/wait.mjs';
@@ -59,7 +60,7 @@ async function holdWorker(t, host, name) {
   return curl;
 }
 
-describe('the handover service', { concurrency: 6, timeout: 600_000 }, () => {
+describe('the handover service', SIDE_BY_SIDE, () => {
   test('a healthy system is never reloaded: not at boot, nor when an agent or the service restarts', () => withHost(async (host, site) => {
     const workers = site.hosts.map(workersOf);
     for (const service of ['handover', 'agent', 'forwarder']) {

@@ -4,10 +4,11 @@ import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { sleep } from '../../support/cluster/sh.mjs';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { blockingExport, crash, databaseHang, deploy, hang, restart, SETUPS } from '../../support/experiments/writes.mjs';
 import { until } from '../../support/wait.mjs';
 import {
-  assertEachAppliedOnce, assertHandedOver, assertSomeDoubled, conditionOf, measure, pageMoves, PATIENT, SIDE_BY_SIDE, WITHOUT_HANDOVER,
+  assertEachAppliedOnce, assertHandedOver, assertSomeDoubled, conditionOf, measure, pageMoves, PATIENT, WITHOUT_HANDOVER,
 } from './lib/orders.mjs';
 
 /** Outlasts the 10 s after which the client gives up on a dead host, and the 12 s after which a 503 or `hang_grace_ms: 0` resets. */

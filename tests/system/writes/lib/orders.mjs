@@ -5,9 +5,6 @@ import { measureWrites, SETUPS } from '../../../support/experiments/writes.mjs';
 import { ResettingShop } from '../../../support/experiments/writes/hosts.mjs';
 import { until } from '../../../support/wait.mjs';
 
-/** The cases mostly wait, so several run at a time. Each has a browser and a dozen processes. */
-export const SIDE_BY_SIDE = { concurrency: 4, timeout: 900_000 };
-
 /** The control: the default setup, with the handover service stopped. */
 export const WITHOUT_HANDOVER = { ...SETUPS.address, HostClass: ResettingShop };
 
