@@ -61,7 +61,8 @@ for (const [factor, timers] of [[1.2, STRETCHED], [3, {}]]) {
       assert.equal(result.returned, false, 'the old AVG took the role back');
       assert.equal(result.servedOldAsFresh, false, 'an old pool was served as fresh');
       assert.deepEqual(result.moves, [], 'its BFF served all the time');
-      within(t, 'one AVG after the pause', result.back_ms, cluster.hold + 2 * cluster.hello);
+      // It solicits a hello when it wakes up (rules L5 and L6), so no timer has to expire.
+      within(t, 'one AVG after the pause', result.back_ms, HANDOVER_MS);
     });
 }
 
