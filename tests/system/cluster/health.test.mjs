@@ -4,8 +4,9 @@ import { HOLD_MS } from '../../support/cluster/config.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { converged, moves, outOfPools, weighs } from '../../support/cluster/predicates.mjs';
-import { now, sleep, waitFor } from '../../support/cluster/sh.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
 import { loseBff } from '../../support/experiments/failover.mjs';
+import { until } from '../../support/wait.mjs';
 
 const INTERVAL_MS = 200;
 const RISE = 2;
@@ -109,18 +110,28 @@ clusterTest('a reload that adds or renames a check changes no weight, until the 
       what: 'pools without it, by a check that failed from its first run on' });
   });
 
-clusterTest('no checks: an agent that is killed and back changes no weight',
-  { n: 3, patch: (config) => { config.groups[0].checks = []; } }, async (cluster) => {
-    const { timeline, names } = cluster;
-    const host = cluster.others(cluster.avg())[0];
-    const at = now();
-    host.kill('SIGKILL');
-    await host.agent.exited;
-    host.startAgent();
-    await cluster.until(now(), converged(names),
-      { timeout: 10000, stable: HOLD_MS, what: 'its return' });
-    assert.deepEqual(moves(timeline, cluster.others(host).map(({ name }) => name), at), []);
-  });
+// Neither case depends on how long a restart takes. In the first, the hold time outlasts any. In the second, the
+// restart waits until the agent is lost, so probes keep the gateway's weight, and their timeout is not the subject.
+for (const [when, timers, awaitsLoss] of [
+  ['within the hold time', { hold_ms: 30 * HOLD_MS }, false],
+  ['after it was lost', { witness_timeout_ms: 10000 }, true],
+]) {
+  clusterTest(`no checks: an agent that is killed and back ${when} changes no weight`,
+    { n: 3, patch: ({ groups }) => Object.assign(groups[0], { checks: [], timers }) }, async (cluster) => {
+      const { timeline, names } = cluster;
+      const host = cluster.others(cluster.avg())[0];
+      const others = cluster.others(host).map(({ name }) => name);
+      const { incarnation } = await host.status();
+      const isLost = (world) => others.every((name) => world.get(name).status.d?.groups[0].alive.includes(host.name) === false);
+      const isBack = (world) => converged(names)(world) && world.get(host.name).status.d.incarnation !== incarnation;
+      const at = host.kill('SIGKILL');
+      await host.agent.exited;
+      if (awaitsLoss) await cluster.until(at, isLost, { timeout: 30000, what: 'its loss' });
+      host.startAgent();
+      await cluster.until(now(), isBack, { timeout: 30000, stable: HOLD_MS, what: 'its return' });
+      assert.deepEqual(moves(timeline, others, at), []);
+    });
+}
 
 clusterTest('all groups drain at once; a command that one of them may refuse names one', { n: 1,
   patch: ({ groups }) => groups.push({ ...structuredClone(groups[0]), name: 'mob', id: 11,
@@ -146,7 +157,7 @@ clusterTest('all groups drain at once; a command that one of them may refuse nam
 
 clusterTest('a node that only follows does not warn of urls that it asked before', { n: 3,
   patch(config, i) { config.groups[0].url = `http://${ip4(i)}:3001`; } }, async (cluster) => {
-  const follower = await waitFor('a host that only listens', async () => {
+  const follower = await until('a host that only listens', async () => {
     const states = await Promise.all(cluster.hosts.map((host) => host.status()));
     return cluster.hosts[states.findIndex(({ groups }) => groups[0].state === 'Listen')];
   });
