@@ -2,11 +2,12 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { mkdirSync, mkdtempSync, readdirSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
+import { mkdirSync, mkdtempSync, readdirSync, readFileSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { fileURLToPath } from 'node:url';
+import { makeCertificate } from '../../support/cluster/certificate.mjs';
 import { GLBPD } from '../../support/cluster/cluster.mjs';
 import { converged } from '../../support/cluster/predicates.mjs';
 import { now } from '../../support/cluster/sh.mjs';
@@ -91,9 +92,12 @@ for (const release of RELEASES) {
   test(`the configs of ${release} are valid`, (t) => {
     const dir = mkdtempSync(join(tmpdir(), 'glbp-compat-'));
     t.after(() => rmSync(dir, { recursive: true }));
-    for (const key of ['1', '2']) writeFileSync(join(dir, key), randomBytes(32).toString('hex'), { mode: 0o600 });
+    for (const key of ['1', '2', 'key']) writeFileSync(join(dir, key), randomBytes(32).toString('hex'), { mode: 0o600 });
+    const tls = makeCertificate(join(dir, 'tls'), 'bff-1.example.com');
+    renameSync(tls.cert, join(dir, 'cert.pem'));
+    renameSync(tls.key, join(dir, 'key.pem'));
     for (const name of readdirSync(join(GOLDEN, release, 'configs'))) {
-      writeFileSync(join(dir, name), String(fixture(release, `configs/${name}`)).replaceAll('/etc/glbpd/keys', dir));
+      writeFileSync(join(dir, name), String(fixture(release, `configs/${name}`)).replace(/\/etc\/glbpd(\/keys)?/g, dir));
       const { status, stderr } = spawnSync(GLBPD, ['--check', '-c', join(dir, name)], { encoding: 'utf8' });
       assert.equal(status, 0, stderr);
     }
