@@ -72,6 +72,8 @@ static void on_datagram(void *ctx, const uint8_t *bytes, size_t len, const struc
             note_duplicate(agent, group, &input);
         if (is_signed)
             glbp_agent_note_newcomer(agent, group, agent->out.reject, from);
+    } else {
+        glbp_rejections_note_accepted(&agent->rejections, from);
     }
 }
 

@@ -37,6 +37,10 @@ const char *glbp_check_label(const struct glbp_group_section *section, size_t in
 void glbp_rejections_note(struct glbp_rejections *rejections, enum glbp_reject reason,
                           struct glbp_rejected_sender sender);
 
+/* Ends the sender's series of unproven datagrams. Call it when a group accepts a datagram. */
+void glbp_rejections_note_accepted(struct glbp_rejections *rejections,
+                                   const struct glbp_addr *from);
+
 /* Call it for each hello that is rejected as duplicate_name, with its name and its address. */
 void glbp_names_note_duplicate(const struct glbp_group_facts *group, const char *node,
                                const struct glbp_addr *addr, uint64_t now_ms);

@@ -49,6 +49,16 @@ void glbp_rejections_note(struct glbp_rejections *rejections, enum glbp_reject r
     *entry = sender;
 }
 
+/* Each new process is unproven at first (rule T3), so quick restarts would add up to one series.
+ * The other reasons stay: a sender can be accepted in one group and rejected in another. */
+void glbp_rejections_note_accepted(struct glbp_rejections *rejections, const struct glbp_addr *from)
+{
+    struct glbp_rejected_sender *senders = rejections->senders[GLBP_REJECT_UNPROVEN];
+    for (size_t i = 0; i < GLBP_REJECTED_SENDERS; i++)
+        if (glbp_addr_eq(&senders[i].addr, from))
+            senders[i] = (struct glbp_rejected_sender){0};
+}
+
 static bool has_silent_member_at(const struct glbp_group_facts *group, const struct glbp_addr *addr)
 {
     for (size_t i = 0; i < group->status.members_n; i++)

@@ -117,6 +117,46 @@ START_TEST(a_sender_that_stays_unproven_does_not_hear_this_host)
 }
 END_TEST
 
+START_TEST(restarts_do_not_add_up_if_each_process_is_accepted)
+{
+    world.members[1].report.addr.ip[15] = 9; /* no live member has the sender's address */
+    for (int restarts = 0; restarts < 8; restarts++) {
+        reject_unproven_for(250);
+        ck_assert_str_eq(diagnose(), "");
+        glbp_rejections_note_accepted(&world.rejections, &world.gateways[2].addr);
+        pass_ms(1000);
+    }
+    reject_unproven_for(3000);
+    ck_assert_str_eq(diagnose(), "");
+    reject_unproven_for(250);
+    ASSERT_HAS(diagnose(), "the agent at 10.0.0.3 cannot join");
+}
+END_TEST
+
+START_TEST(only_an_accepted_datagram_of_that_sender_ends_its_series)
+{
+    world.members[1].report.addr.ip[15] = 9;
+    struct glbp_addr other_port = world.gateways[2].addr;
+    other_port.port++;
+    reject_unproven_for(4000);
+    glbp_rejections_note_accepted(&world.rejections, &world.gateways[1].addr);
+    glbp_rejections_note_accepted(&world.rejections, &other_port);
+    ASSERT_HAS(diagnose(), "the agent at 10.0.0.3 cannot join");
+    glbp_rejections_note_accepted(&world.rejections, &world.gateways[2].addr);
+    ck_assert_str_eq(diagnose(), "");
+}
+END_TEST
+
+START_TEST(an_accepted_datagram_does_not_hide_other_rejections)
+{
+    glbp_rejections_note(&world.rejections, GLBP_REJECT_URL,
+                         (struct glbp_rejected_sender){.addr = world.gateways[2].addr,
+                                                       .at_ms = world.facts.now.mono_ms});
+    glbp_rejections_note_accepted(&world.rejections, &world.gateways[2].addr);
+    ASSERT_HAS(diagnose(), "url_allow");
+}
+END_TEST
+
 #define ROWS(table) (sizeof(table) / sizeof(*(table)))
 
 TCase *setup_tests(void)
@@ -131,5 +171,8 @@ TCase *setup_tests(void)
                         2);
     tcase_add_test(tcase, a_peer_that_may_still_be_starting_is_a_finding_but_no_warning);
     tcase_add_test(tcase, a_sender_that_stays_unproven_does_not_hear_this_host);
+    tcase_add_test(tcase, restarts_do_not_add_up_if_each_process_is_accepted);
+    tcase_add_test(tcase, only_an_accepted_datagram_of_that_sender_ends_its_series);
+    tcase_add_test(tcase, an_accepted_datagram_does_not_hide_other_rejections);
     return tcase;
 }
