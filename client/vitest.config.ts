@@ -26,8 +26,8 @@ export default defineConfig({
     // The clock of most tests is a fake one; a busy machine must not fail them.
     testTimeout: 300_000,
     hookTimeout: 120_000,
-    // The others mostly wait. Vitest's default on two cores is a single worker.
-    maxWorkers: Math.max(3, availableParallelism() - 1),
+    // Vitest's default on two cores is a single worker, which would wait for that file.
+    maxWorkers: Math.max(2, availableParallelism() - 1),
     sequence: { sequencer: LongestFirst },
   },
 })

@@ -1,15 +1,15 @@
 # The npm package as apps install and use it: axios versions, build tools, and the recipes in Chromium.
-lane=left
 root=yes
+jobs=(tests/system/apps/*.test.mjs)
 packages=(chromium dbus-x11 libnss3-tools iproute2 openssl git)
 servers=(nginx)
 node_modules=(tests)
 
 prepare() {
+    ! is_selected tests/system/frameworks/run || echo "# skipped: Nuxt, Next and workerd are large: run tests/run long/frameworks"
     tests/system/apps/install
 }
 
 run() {
-    ! is_selected tests/system/frameworks/run || echo "# skipped: Nuxt, Next and workerd are large: run tests/run long/frameworks"
-    tests/system/apps/run --installed
+    tests/system/apps/run --installed "$1"
 }

@@ -1,14 +1,18 @@
 # Real agents in network namespaces, and the third-party servers that read them.
 root=yes
-builds=(asan-ubsan client release)
+jobs=(tests/system/cluster/*.test.mjs)
+builds=("$preset" client release)
 packages=(iproute2 nftables procps curl openssl libfaketime dnsmasq-base bind9-dnsutils node-js-yaml)
-servers=(nginx caddy haproxy prometheus unbound)
+servers=(nginx haproxy prometheus) # the last also gives the unit tests promtool
 node_modules=(client tests)
 
-prepare() {
-    tests/support/conda traefik=3.7 consul=1.7
-}
+if wants 'tools*' unbound; then
+    servers+=(caddy unbound)
+    prepare() {
+        tests/support/conda traefik=3.7 consul=1.7
+    }
+fi
 
 run() {
-    GLBP_IN_MEMORY=1 GLBPD=build/asan-ubsan/bin/glbpd tests/system/cluster/run
+    GLBP_IN_MEMORY=1 GLBPD=build/$preset/bin/glbpd tests/system/cluster/run "$1"
 }

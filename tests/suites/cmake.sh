@@ -1,7 +1,7 @@
 # A plain CMake build: the paths in the units that it installs, and how it gets tests for ctest.
-lane=right
+phase=compute
 packages=("${BUILD_PACKAGES[@]}" check nodejs)
 
 run() {
-    node --test --test-reporter=tap tests/system/cmake/*.test.mjs
+    run_node_test tests/system/cmake/*.test.mjs
 }

@@ -1,8 +1,8 @@
 # Coverage gates: the lines of proto/ and agent/ that the other suites ran.
-lane=last
+phase=last
 cases=no
 packages=(gcovr)
 
 run() {
-    tests/coverage lines build/asan-ubsan
+    tests/coverage lines build/asan-coverage
 }

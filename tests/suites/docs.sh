@@ -1,8 +1,9 @@
 # The lint checks of the documents: links, translations, and the tables that must match the source.
-lane=first
-builds=(asan-ubsan)
+phase=compute
+urgent=yes
+builds=("$preset")
 packages=(nodejs)
 
 run() {
-    GLBPD=build/asan-ubsan/bin/glbpd tests/lint/run docs translations rules keys mnemonics conditions metrics
+    GLBPD=build/$preset/bin/glbpd tests/lint/run docs translations rules keys mnemonics conditions metrics
 }

@@ -1,7 +1,10 @@
 # The client in Chromium, Firefox and WebKit, over HTTPS and HTTP/2.
 root=yes
+jobs=(chromium firefox webkit network)
 builds=(release)
-packages=(chromium dbus-x11 firefox-esr webkit2gtk-driver xvfb libnss3-tools fonts-dejavu-core iproute2 nftables openssl)
+packages=(chromium dbus-x11 libnss3-tools fonts-dejavu-core iproute2 nftables openssl)
+! wants firefox || packages+=(firefox-esr)
+! wants webkit || packages+=(webkit2gtk-driver xvfb)
 servers=(nginx)
 node_modules=(tests client)
 
@@ -11,19 +14,11 @@ has_no_link_local_address() {
     addresses=$(tests/support/browser/isolate ip -oneline address show) && [[ $addresses == *uplink* && $addresses != *fe80:* ]]
 }
 
-# The tests mostly wait, so the engines run in parallel.
 run() {
-    local engine pid pids=() status=0
-    check "the browsers' network has no link-local address" has_no_link_local_address
-    for engine in chromium firefox webkit; do
-        tests/support/browser/isolate env ENGINE=$engine \
-            node --test --test-concurrency=1 --test-reporter=tap \
-            tests/system/browser/{engines,platform,prefetch}.test.mjs >"build/tests/engine-$engine.log" 2>&1 &
-        pids+=($!)
-    done
-    for pid in "${pids[@]}"; do
-        wait "$pid" || status=1
-    done
-    cat build/tests/engine-*.log
-    return $status
+    if [ "$1" = network ]; then
+        check "the browsers' network has no link-local address" has_no_link_local_address
+    else
+        tests/support/browser/isolate env ENGINE="$1" \
+            node --test --test-concurrency=1 --test-reporter=tap tests/system/browser/{engines,platform,prefetch}.test.mjs
+    fi
 }

@@ -1,5 +1,4 @@
 # Three hosts built from both pages of the setup under small faults, beside three without glbpd; and the handover under systemd.
-lane=right
 root=yes
 packages=(debian-archive-keyring ca-certificates iproute2 nftables openssl curl jq dnsmasq-base)
 builds=(client release)
@@ -11,6 +10,5 @@ prepare() {
 }
 
 run() {
-    # The lock keeps the package suite from replacing the archive meanwhile.
-    flock --close build/package/lock tests/system/installation/run
+    tests/system/installation/run
 }

@@ -1,9 +1,12 @@
 # Formatting, static analysis, layering and documentation checks.
-lane=idle
+phase=compute
+urgent=yes
+jobs=(quick tidy cppcheck)
 builds=(release)
-packages=(clang-format clang-tidy cppcheck shellcheck)
+packages=(clang-format clang-tidy shellcheck)
+! wants cppcheck || packages+=(cppcheck)
 node_modules=(tests/lint)
 
 run() {
-    tests/lint/run
+    tests/lint/run "$1"
 }

@@ -1,8 +1,7 @@
 # Election, failover and drain of three agent processes on loopback.
-lane=first
-builds=(asan-ubsan)
+builds=("$preset")
 packages=(nodejs)
 
 run() {
-    GLBPD=build/asan-ubsan/bin/glbpd node --test --test-reporter=tap tests/system/loopback/*.test.mjs
+    GLBPD=build/$preset/bin/glbpd run_node_test tests/system/loopback/*.test.mjs
 }

@@ -1,9 +1,10 @@
 # proto/ in a 32-bit build, compared with the 64-bit build.
-lane=idle
+phase=compute
 cases=no
-builds=(release)
+targets=(glbp-sim fuzz-{hello,slice,resign,relay,group})
+builds=("release ${targets[*]}")
 packages=(gcc-multilib qemu-user nodejs)
 
 run() {
-    build release glbp-sim fuzz-{hello,slice,resign,relay,group} && tests/protocol/m32/run build/release
+    tests/protocol/m32/run build/release
 }

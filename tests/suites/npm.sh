@@ -1,5 +1,5 @@
 # The npm package: its build, its size and its packaging.
-lane=first
+phase=compute
 builds=(client)
 node_modules=(client)
 

@@ -1,6 +1,6 @@
 # The example of docs/idempotency.md with PostgreSQL: its rules, and a page's orders during a crash and a power cut.
-lane=left
 root=yes
+jobs=(tests/system/orders/*.test.mjs)
 builds=(release)
 packages=(chromium iproute2 nftables procps util-linux curl openssl)
 postgresql=17
@@ -13,5 +13,5 @@ prepare() {
 }
 
 run() {
-    node --test --test-concurrency=1 --test-reporter=tap tests/system/orders/*.test.mjs
+    run_node_test "$1"
 }

@@ -1,6 +1,6 @@
 # A whole release: its packages on systemd hosts, and the archive and the image's files in empty roots.
-lane=right
 root=yes
+jobs=(hosts tests/system/package/{archive,manual,release}.test.mjs)
 builds=(release)
 packages=(debhelper lintian rpm debian-archive-keyring ca-certificates nodejs iproute2 nftables libfaketime gpg gpg-agent
     node-js-yaml jq)
@@ -19,13 +19,13 @@ prepare() {
 }
 
 run() {
-    local status=0 release=build/package/release
+    local release=build/package/release
     GLBP_ARCHIVE=$(ls $release/glbpd-*-linux-"$(dpkg --print-architecture)".tar.gz) &&
         GLBP_RPM=$(ls $release/glbpd-*."$(uname -m)".rpm) || return 1
     export GLBP_ARCHIVE GLBP_RPM GLBP_OLDER_RPM=build/package/older-rpm
-    tests/system/cluster/run tests/system/package/{archive,manual,release}.test.mjs >"$logs/package-archive.log" &
-    run_script tests/system/package/run $release/glbpd_*.deb || status=1
-    wait $! || status=1
-    cat "$logs/package-archive.log"
-    return $status
+    if [ "$1" = hosts ]; then
+        run_script tests/system/package/run $release/glbpd_*.deb
+    else
+        tests/system/cluster/run "$1"
+    fi
 }

@@ -1,7 +1,7 @@
 # The Dockerfile's stage that builds the demo page, run without a container engine.
-lane=right
+phase=compute
 packages=(nodejs npm ca-certificates)
 
 run() {
-    node --test --test-reporter=tap tests/system/compose/page.test.mjs
+    run_node_test tests/system/compose/page.test.mjs
 }

@@ -1,8 +1,9 @@
 # How tests/run itself selects tests, and counts and reports results; --help of every script.
-lane=right
+phase=compute
+jobs=(tests/system/runner/*.test.mjs)
 packages=(gcc libc6-dev pkgconf check)
 node_modules=(client tests)
 
 run() {
-    node --test --test-reporter=tap tests/system/runner/*.test.mjs
+    run_node_test "$1"
 }

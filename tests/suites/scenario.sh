@@ -1,10 +1,10 @@
 # Scripted faults on simulated hosts, compared with recorded timelines.
-lane=idle
-builds=(asan-ubsan)
+phase=compute
+builds=("$preset")
 
 run() {
     local file
     for file in tests/protocol/scenario/*.txt; do
-        [ "${file##*/}" = CMakeLists.txt ] || check "$file" build/asan-ubsan/bin/glbp-scenario "$file"
+        [ "${file##*/}" = CMakeLists.txt ] || check "$file" "build/$preset/bin/glbp-scenario" "$file"
     done
 }

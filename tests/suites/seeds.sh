@@ -1,8 +1,8 @@
 # A short simulation: the seeds that once found a bug, under the sanitizers.
-lane=idle
+phase=compute
 cases=no
-builds=(asan-ubsan)
+builds=("$preset")
 
 run() {
-    build/asan-ubsan/bin/glbp-sim --file tests/protocol/sim/seeds/seeds.txt --jobs "$(nproc)"
+    "build/$preset/bin/glbp-sim" --file tests/protocol/sim/seeds/seeds.txt --jobs "$(nproc)"
 }

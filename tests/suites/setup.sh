@@ -1,13 +1,14 @@
 # The nginx files of the setup in many existing sites, with Chromium, and the routes of docs/health.md in their frameworks.
-lane=left
 root=yes
+jobs=(tests/system/setup/*.test.mjs)
 builds=(release)
 packages=(chromium curl dbus-x11 libnss3-tools iproute2 openssl)
 php=8.4
 ! grep -q '^12' /etc/debian_version || php=8.2
-servers=(nginx "php$php-fpm")
+servers=(nginx)
+! wants fastcgi || servers+=("php$php-fpm")
 node_modules=(tests client/example tests/system/setup)
 
 run() {
-    tests/support/browser/isolate node --test --test-concurrency=1 --test-reporter=tap tests/system/setup/*.test.mjs
+    tests/support/browser/isolate node --test --test-reporter=tap "$1"
 }

@@ -1,20 +1,19 @@
 # Random faults on 2 to 60 simulated hosts.
-lane=idle
+phase=compute
 cases=no
-builds=(asan-ubsan release)
+builds=("$preset" 'release glbp-sim' 'fuzz glbp-sim')
 packages=(clang libclang-rt-dev)
 
 traces_match() {
-    local preset
-    for preset in asan-ubsan release fuzz; do
-        "build/$preset/bin/glbp-sim" --seeds 1..10 --minutes 2 --hash | grep hash >"$logs/hash-$preset" &&
-            cmp "$logs/hash-asan-ubsan" "$logs/hash-$preset" || return 1
+    local build
+    for build in "$preset" release fuzz; do
+        "build/$build/bin/glbp-sim" --seeds 1..10 --minutes 2 --hash | grep hash >"$logs/hash-$build" &&
+            cmp "$logs/hash-$preset" "$logs/hash-$build" || return 1
     done
 }
 
 run() {
     local status=0
-    build release glbp-sim && build fuzz glbp-sim || return 1
     build/release/bin/glbp-sim --seeds "${SIM_SEEDS:-1..2000}" --jobs "$(nproc)" || status=1
     # With this many nodes the `heard` list of a hello has to rotate.
     build/release/bin/glbp-sim --seeds 1..2 --nodes 60 --jobs "$(nproc)" || status=1

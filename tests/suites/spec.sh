@@ -1,8 +1,8 @@
 # Each rule of the protocol.
-lane=first
-builds=(asan-ubsan)
+phase=compute
+mapfile -t jobs < <(programs "$preset" spec)
+builds=("$preset")
 
 run() {
-    mapfile -t list < <(programs asan-ubsan spec)
-    run_programs asan-ubsan "${list[@]}"
+    "build/$preset/bin/$1"
 }

@@ -1,5 +1,4 @@
 # deploy/demo and the commands and clicks of docs/tutorial.md.
-lane=left
 root=yes
 packages=("${BUILD_PACKAGES[@]}" curl openssl iproute2 bsdutils chromium dbus-x11 fonts-dejavu-core)
 node_modules=(tests client/example)

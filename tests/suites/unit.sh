@@ -1,9 +1,10 @@
-# Each module on its own, under AddressSanitizer and UBSan.
-lane=first
-builds=(asan-ubsan)
+# Each module on its own.
+phase=compute
+mapfile -t jobs < <(programs "$preset" unit)
+waiting=(unit-{check,daemon,http})
+builds=("$preset")
 packages=(ca-certificates iproute2 openssl)
 
 run() {
-    mapfile -t list < <(programs asan-ubsan unit)
-    run_programs asan-ubsan "${list[@]}"
+    "build/$preset/bin/$1"
 }

@@ -1,5 +1,4 @@
 # Ten minutes of faults in five real hosts, while clients send requests.
-lane=left
 root=yes
 cases=no
 builds=(release)

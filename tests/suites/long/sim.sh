@@ -1,5 +1,5 @@
 # Three minutes of simulated faults, from seeds that no run has tried.
-lane=idle
+phase=compute
 cases=no
 packages=("${BUILD_PACKAGES[@]}" check)
 

@@ -1,4 +1,4 @@
-# Reads the log of a suite. Prints "PASSED FAILED SKIPPED RETRIED", then a line for each failure, skip and retry.
+# Reads the log of a job. Prints "PASSED FAILED SKIPPED RETRIED", then a line for each failure, skip and retry.
 # Understands libcheck, the TAP of `node --test`, Vitest, the simulator and "N passed, N failed".
 
 function note(kind, text) {

@@ -22,14 +22,15 @@ run_script() {
     ! is_selected "$1" || "$@"
 }
 
-# run_vitest FOLDER: Vitest cannot select by path or name in one run, so the names get a second one.
+# run_vitest FOLDER [FILTER…]: the filters are Vitest's arguments that choose files.
+# Vitest cannot select by path or name in one run, so the names get a second one.
 run_vitest() (
     local folder=$1 file escaped whole=() others=() status=0
     cd "$folder" || return 1
-    [ -n "${TEST_ONLY:-}" ] || exec node_modules/.bin/vitest run
+    [ -n "${TEST_ONLY:-}" ] || exec node_modules/.bin/vitest run "${@:2}"
     while read -r file; do
         if is_selected "$folder/$file"; then whole+=("$file"); else others+=("$file"); fi
-    done < <(node_modules/.bin/vitest list --filesOnly)
+    done < <(node_modules/.bin/vitest list --filesOnly "${@:2}")
     [ ${#whole[@]} -eq 0 ] || node_modules/.bin/vitest run "${whole[@]}" || status=1
     # Finding names takes an import of every file. A pattern that is clearly a path is spared that.
     [[ ${#others[@]} -gt 0 && (${#whole[@]} -eq 0 || $TEST_ONLY != */*) ]] || return $status

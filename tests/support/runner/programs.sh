@@ -30,34 +30,24 @@ check() {
     if "${@:2}"; then
         printf 'ok - %s\n1 passed, 0 failed\n' "$1"
     else
-        printf 'not ok - %s\n0 passed, 1 failed\n' "$1"
+        printf '# select with: %s\nnot ok - %s\n0 passed, 1 failed\n' "$1" "$1"
     fi
 }
 
-# programs PRESET PREFIX: the names of the build's programs PREFIX-*.
+# build_releases COMMIT…: builds earlier releases. Without the Git history, their tests report a skip.
+build_releases() {
+    local release
+    for release in "$@"; do
+        ! git cat-file -e "$release" 2>/dev/null || tests/system/compat/build-release "$release" || return 1
+    done
+}
+
+# programs PRESET PREFIX: the names of the build's programs PREFIX-*. There are none until it is configured.
 programs() {
-    ninja -C "build/$1" -t targets all | sed -nE "s#^bin/($2-[a-z0-9_-]+): .*#\1#p" | sort -u
+    ninja -C "build/$1" -t targets all 2>/dev/null | sed -nE "s#^bin/($2-[a-z0-9_-]+): .*#\1#p" | sort -u
 }
 
-# run_program PRESET NAME: runs one libcheck program. A missing or crashed program is a failed test.
-run_program() {
-    local log=$logs/$2.$1.log status
-    echo "# $2" >"$log"
-    timeout --foreground 1200 "build/$1/bin/$2" >>"$log" 2>&1
-    status=$?
-    [ $status -eq 0 ] || grep -qE '^[0-9]+%: Checks: .*(Failures|Errors): [1-9]' "$log" ||
-        TEST_ONLY='' check "$2 exited with status $status" false >>"$log"
+# run_node_test FILE…
+run_node_test() {
+    node --test --test-reporter=tap "$@"
 }
-
-# run_programs PRESET NAME…: runs them in parallel, since they mostly wait, and prints their logs in order.
-run_programs() (
-    local preset=$1 program
-    shift
-    for program in "$@"; do
-        run_program "$preset" "$program" &
-    done
-    wait
-    for program in "$@"; do
-        cat "$logs/$program.$preset.log"
-    done
-)

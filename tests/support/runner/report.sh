@@ -1,72 +1,140 @@
 # shellcheck shell=bash
-# What tests/run prints: a line per suite, excerpts of failed logs, and the summary.
+# shellcheck disable=SC2154  # selection.sh sets the variables
+# What tests/run prints: each failure at once, a line per suite, and the summary.
+#
+# A job leaves these files: .log, its output; .notes, a line for each failure, skip and retry; .repeat, the commands that
+# repeat its failures; and .counts, "PASSED FAILED SKIPPED RETRIED SECONDS".
 : "${logs:?}"
 # shellcheck source=tests/support/runner/skips.sh
 . tests/support/runner/skips.sh
 
-# setup_step NAME COMMAND…: runs the command and prints how long it took.
-setup_step() {
+# timed_step NAME COMMAND…: runs the command and prints how long it took.
+timed_step() {
     local started=$SECONDS
     "${@:2}" && printf '%-62s %5d s\n' "$1" $((SECONDS - started))
 }
 
-# report SUITE STATUS SECONDS: prints the suite's line and stores its counts for the summary.
-report() {
-    local passed failed skipped retried unlisted
+# may_be_empty JOB: with --only, the match may be in another job.
+may_be_empty() {
+    [ -n "${TEST_ONLY:-}" ] || is_preparation "$1"
+}
+
+# count_job JOB STATUS: writes its notes, and prints its counts. Ending without a test, or with an error but without naming
+# a failed test, is one failure.
+count_job() {
+    local name=${job_names[$1]} pattern=${job_patterns[$1]} notes=${job_files[$1]}.notes passed failed skipped retried unlisted
     {
         read -r passed failed skipped retried
-        sed "s|: |: $1: |" | fail_unlisted_skips >"$logs/$1.notes"
-    } < <(awk -f tests/support/runner/count.awk "$logs/$1.log")
-    # A suite that ran nothing, or failed without naming a test, counts as one failure. With --only, the match may be
-    # in another suite.
-    if ((failed == 0)) && [[ $2 -ne 0 || ($((passed + skipped)) -eq 0 && -z ${TEST_ONLY:-}) ]]; then
+        sed "s|: |: ${job_suites[$1]}: |" | fail_unlisted_skips >"$notes"
+    } < <(awk -f tests/support/runner/count.awk "${job_files[$1]}.log")
+    if grep -aq '^failed: ' "$notes"; then
+        ((failed > 0)) || failed=1
+    elif ((failed > 0 || $2 != 0)); then
+        echo "failed: $name: exited with status $2 after $passed passed tests, and named no failed one" >>"$notes"
+        ((failed > 0)) || failed=1
+    elif ((passed + skipped == 0)) && ! may_be_empty "$1"; then
+        echo "failed: $name: ran no test${pattern:+, because none matches \"$pattern\" of $selection_file}" >>"$notes"
         failed=1
     fi
-    if ((failed > 0)) && ! grep -q '^failed: ' "$logs/$1.notes"; then
-        echo "failed: $1: exited with status $2 after $passed passed tests, and named no failed one" >>"$logs/$1.notes"
-    fi
-    unlisted=$(grep -ac "^$UNLISTED_SKIP" "$logs/$1.notes")
-    ((failed += unlisted, skipped = skipped > unlisted ? skipped - unlisted : 0))
-    echo "$passed $failed $skipped" >"$logs/$1.counts"
-    printf '%-15s %5d passed %3d failed %3d skipped %2d retried %5d s\n' \
-        "$1" "$passed" "$failed" "$skipped" "$retried" "$3"
+    unlisted=$(grep -ac "^$UNLISTED_SKIP" "$notes")
+    echo "$passed $((failed + unlisted)) $((skipped > unlisted ? skipped - unlisted : 0)) $retried"
 }
 
-# show_failures LOG: a short log whole; of a long one, the failures and the end.
-show_failures() {
-    echo "---- $1"
-    if [ "$(wc -l <"$1")" -le 200 ]; then
-        cat "$1"
-    else
-        grep -anE -A 30 '^ *not ok|:[0-9]+:[FES]:|^ ?FAIL|Sanitizer' "$1" | head -200
-        echo "---- last lines"
-        tail -40 "$1"
+# repeat_commands JOB: a command for each failed test, or for the whole job if a failure cannot be selected.
+repeat_commands() {
+    local name=${job_names[$1]} pattern patterns=()
+    mapfile -t patterns < <(awk -f tests/support/runner/patterns.awk "${job_files[$1]}.log")
+    if [ ${#patterns[@]} -eq 0 ] || is_preparation "$1" || ! has_cases "${job_suites[$1]}"; then
+        patterns=("${job_patterns[$1]:-${TEST_ONLY:-}}")
     fi
-    echo "----"
+    for pattern in "${patterns[@]}"; do
+        printf 'repeat with: %s' "${SUDO_USER:+sudo }tests/run ${name%:prepare}"
+        [ "$preset" = "$DEFAULT_PRESET" ] || printf ' --preset %s' "$preset"
+        echo "${pattern:+ --only ${pattern@Q}}"
+    done
 }
 
-# summarize SUITE…: fails if any test failed.
+# sum_counts JOB…: fails if one of them has not finished.
+sum_counts() {
+    local job files=()
+    for job in "$@"; do
+        files+=("${job_files[job]}.counts")
+        [ -e "${files[-1]}" ] || return 1
+    done
+    awk '{ for (i = 1; i <= 5; i++) sum[i] += $i } END { print sum[1], sum[2], sum[3], sum[4], sum[5] }' "${files[@]}"
+}
+
+# report_suite SUITE: prints its line, if all of its jobs have finished. Its time is the sum of theirs.
+report_suite() {
+    local job own=() counts
+    for job in "${!job_suites[@]}"; do
+        [ "${job_suites[job]}" != "$1" ] || own+=("$job")
+    done
+    read -ra counts < <(sum_counts "${own[@]}") || return 0
+    printf '%-15s %5d passed %3d failed %3d skipped %2d retried %5d s\n' "$1" "${counts[@]}"
+}
+
+# finish_job JOB PASSED FAILED SKIPPED RETRIED SECONDS: jobs take turns, so that their output does not mix.
+finish_job() (
+    local file=${job_files[$1]}
+    exec 9>"$logs/report.lock" && flock 9
+    if (($3 > 0)); then
+        repeat_commands "$1" >"$file.repeat"
+        echo "---- ${job_names[$1]} failed; its log is $file.log"
+        awk -f tests/support/runner/excerpt.awk "$file.log"
+        cat "$file.repeat"
+        echo "----"
+    fi
+    echo "${*:2}" >"$file.counts"
+    report_suite "${job_suites[$1]}"
+)
+
+# report_job JOB STATUS SECONDS
+report_job() {
+    local counts
+    read -ra counts < <(count_job "$1" "$2")
+    finish_job "$1" "${counts[@]}" "$3"
+}
+
+report_omitted_job() {
+    finish_job "$1" 0 0 0 0 0
+}
+
+# print_all EXTENSION: that file of each job that has one.
+print_all() {
+    local file
+    for file in "${job_files[@]}"; do
+        [ ! -e "$file.$1" ] || cat "$file.$1"
+    done
+}
+
+# Writes the jobs' times in the format of tests/suites/seconds.txt.
+record_seconds() {
+    local job
+    for job in "${!job_files[@]}"; do
+        echo "$(cut -d ' ' -f 5 "${job_files[job]}.counts") ${job_names[job]}"
+    done | sort -nr >"$logs/seconds.txt"
+}
+
+# Fails if any test failed.
 summarize() {
-    local suite passed failed skipped all_passed=0 all_failed=0 all_skipped=0
-    for suite in "$@"; do
-        # A suite that was killed left no counts.
-        if [ ! -e "$logs/$suite.counts" ]; then
-            echo "0 1 0" >"$logs/$suite.counts"
-            echo "failed: $suite: did not finish" >"$logs/$suite.notes"
-        fi
-        read -r passed failed skipped <"$logs/$suite.counts"
-        [ "$failed" -eq 0 ] || show_failures "$logs/$suite.log"
-        ((all_passed += passed, all_failed += failed, all_skipped += skipped))
+    local job passed failed skipped
+    for job in "${!job_files[@]}"; do
+        # A job that was killed left no counts.
+        [ ! -e "${job_files[job]}.counts" ] || continue
+        echo "0 1 0 0 0" >"${job_files[job]}.counts"
+        echo "failed: ${job_names[job]}: did not finish" >"${job_files[job]}.notes"
     done
-    for suite in "$@"; do
-        uniq -c "$logs/$suite.notes" | sed -E 's/^ *1 //; s/^ *([0-9]+) (.*)/\2 (\1 times)/'
-    done
-    explain_unlisted_skips "$@"
-    if ((all_passed + all_failed + all_skipped == 0)); then
+    read -r passed failed skipped _ < <(sum_counts "${!job_files[@]}")
+    record_seconds
+    print_all notes | uniq -c | sed -E 's/^ *1 //; s/^ *([0-9]+) (.*)/\2 (\1 times)/'
+    print_all notes | explain_unlisted_skips
+    print_all repeat
+    if ((passed + failed + skipped == 0)); then
         echo "failed: no test has '${TEST_ONLY:-}' in its name or in the path of its file"
-        all_failed=1
+        failed=1
     fi
     echo "took $SECONDS s; logs are in $logs/"
-    echo "$all_passed passed, $all_failed failed, $all_skipped skipped"
-    [ "$all_failed" -eq 0 ]
+    echo "$passed passed, $failed failed, $skipped skipped"
+    [ "$failed" -eq 0 ]
 }

@@ -34,7 +34,7 @@ is_allowed_skip() {
     return 1
 }
 
-# fail_unlisted_skips: copies the notes of a suite, and turns those skips into failures.
+# fail_unlisted_skips: copies the notes of a job, and turns those skips into failures.
 fail_unlisted_skips() {
     local note
     while IFS= read -r note; do
@@ -43,12 +43,7 @@ fail_unlisted_skips() {
     done
 }
 
-# explain_unlisted_skips SUITE…: says what to do, if they had any.
+# explain_unlisted_skips: reads notes, and says what to do if they have any.
 explain_unlisted_skips() {
-    local suite
-    for suite in "$@"; do
-        grep -aq "^$UNLISTED_SKIP" "$logs/$suite.notes" || continue
-        echo "make each skipped test run, or list it with a reason in ${skip_lists[-1]}"
-        return
-    done
+    ! grep -aq "^$UNLISTED_SKIP" || echo "make each skipped test run, or list it with a reason in ${skip_lists[-1]}"
 }

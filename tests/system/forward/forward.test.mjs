@@ -1,4 +1,5 @@
-// Runs each case on a site of its own, several at a time. A case has a name, run(site, t), and options for Site.
+// Runs each case on a site of its own. A case has a name, run(site, t), and options for Site.
+import { basename } from 'node:path';
 import { describe, test } from 'node:test';
 import { Site } from '../../support/addresses/site.mjs';
 import { retryIfSlow } from '../../support/cluster/testing.mjs';
@@ -20,13 +21,15 @@ import { cases as steering } from './steering.mjs';
 import { cases as takeover } from './takeover.mjs';
 import { cases as window } from './window.mjs';
 
-const { GLBP_SLOW, TEST_ONLY = '' } = process.env;
-const cases = [...faults, ...grace, ...health, ...operations, ...deploys, ...conflicts, ...hosts, ...limits, ...steering, ...paths,
-  ...takeover, ...window, ...setup, ...removal, ...certificates, ...doctor].map((each) => each.slow ? { ...each, name: `${each.name} [slow]` } : each);
+const FILES = { faults, grace, health, operations, deploys, conflicts, hosts, limits, steering, paths, takeover, window, setup, removal,
+  certificates, doctor };
+const { GLBP_CASES, GLBP_SLOW, TEST_ONLY = '' } = process.env;
+const cases = (GLBP_CASES ? FILES[basename(GLBP_CASES, '.mjs')] : Object.values(FILES).flat())
+  .map((each) => each.slow ? { ...each, name: `${each.name} [slow]` } : each);
 
 const isSelected = (name) => [name, 'tests/system/forward/forward.test.mjs'].some((text) => text.includes(TEST_ONLY));
-const omitted = cases.filter(({ name, slow }) => slow && !GLBP_SLOW && isSelected(name));
-if (omitted.length) console.log(`# skipped: ${omitted.length} of ${cases.length} cases are slow: run tests/run long/forward`);
+if (!GLBP_SLOW && cases.some(({ name, slow }) => slow && isSelected(name)))
+  console.log('# skipped: some cases are slow: run tests/run long/forward');
 
 describe('virtual addresses', SIDE_BY_SIDE, () => {
   for (const { name, slow, run, ...options } of cases) {

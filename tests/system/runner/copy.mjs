@@ -18,7 +18,7 @@ export function run(files, args = ['all'], env = {}, script = 'tests/run') {
     for (const path of ['.ci', 'tests/run', 'tests/support/runner', 'deploy/lib/help.sh', 'deploy/lib/packages.sh'])
       cpSync(path, join(dir, path), { recursive: true });
     mkdirSync(join(dir, 'tests/suites/long'), { recursive: true });
-    for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, 'tests/suites', name), text);
+    for (const [name, text] of Object.entries({ 'seconds.txt': '', ...files })) writeFileSync(join(dir, 'tests/suites', name), text);
     const result = spawnSync(join(dir, script), args,
       { encoding: 'utf8', env: { PATH: process.env.PATH, ...env }, stdio: ['pipe', 'pipe', 'pipe', 'pipe'] });
     return { ...result, total: result.stdout.trimEnd().split('\n').at(-1) };

@@ -82,8 +82,8 @@ test('--only selects checks by name and scripts by path, in any of the suites', 
 });
 
 test('--only hides no program that is missing', () => {
-  const { total } = run({ 'a.sh': 'run() { check one true; run_programs dev unit-missing; }' }, ['a', '--only', 'one']);
-  assert.equal(total, '1 passed, 1 failed, 0 skipped');
+  const { total } = run({ 'a.sh': 'jobs=(one two); run() { [ $1 = two ] || check one true; build/unit-$1; }' }, ['a', '--only', 'one']);
+  assert.equal(total, '1 passed, 2 failed, 0 skipped');
 });
 
 test('a suite without cases says so', () => {

@@ -1,6 +1,5 @@
 // Runs a copy of tests/run on small suites. A runner that hides a failure would make every other test worthless.
 import assert from 'node:assert/strict';
-import { existsSync, readFileSync } from 'node:fs';
 import { test } from 'node:test';
 import { run } from './copy.mjs';
 
@@ -9,16 +8,17 @@ for (const [name, suite] of Object.entries({
   'an error status after passing tests': 'run() { check a true; return 3; }',
   'a suite without tests': 'run() { true; }',
   'a failed prepare step': 'prepare() { false; }; run() { check a true; }',
-  'a missing test program': 'run() { check a true; run_programs dev unit-missing; }',
-  'a failure in the idle lane': 'lane=idle; run() { check a false; }',
+  'a missing test program': 'run() { check a true; build/dev/bin/unit-missing; }',
+  'a failure in the compute phase': 'phase=compute; run() { check a false; }',
   'a killed suite': 'run() { check a true; kill -KILL $BASHPID; }',
-  'an unknown lane': 'lane=fast; run() { check a true; }',
+  'a job without tests': 'jobs=(one two); run() { [ $1 = two ] || check a true; }',
+  'a hang': 'timeout_s=1; run() { sleep 600; }',
 })) {
   test(`${name} fails the run, and the summary says so`, () => {
     const { status, stdout, total } = run({ 'bad.sh': suite, 'good.sh': 'run() { check a true; }' });
     assert.equal(status, 1);
     assert.match(total, /^[12] passed, 1 failed, 0 skipped$/);
-    assert.equal(stdout.match(/^failed: bad: /gm)?.length, 1, stdout);
+    assert.equal(stdout.match(/^failed: bad:/gm)?.length, 1, stdout);
   });
 }
 
@@ -39,9 +39,11 @@ test('skips and retries of node --test are listed', () => {
 test('failed tests are named just above the totals, where a truncated log still has them', () => {
   const { stdout } = run({
     'a.sh': 'run() { check one false; echo "x_test.c:7:F:tls:two:0: late"; echo " FAIL  x.test.ts > three"; }',
-  });
-  assert.deepEqual(stdout.trimEnd().split('\n').slice(-5, -2),
-    ['failed: a: one', 'failed: a: tls:two:0: late', 'failed: a: x.test.ts > three']);
+  }, ['a']);
+  assert.deepEqual(stdout.trimEnd().split('\n').slice(-8, -2), [
+    'failed: a: one', 'failed: a: tls:two:0: late', 'failed: a: x.test.ts > three',
+    ...['one', 'two', 'x.test.ts'].map((pattern) => `repeat with: tests/run a --only '${pattern}'`),
+  ]);
 });
 
 // ThreadSanitizer ends a process like this, after the test and its teardown have passed.
@@ -71,47 +73,14 @@ test('a libcheck test that returned early does not count as passed', () => {
   assert.equal(total, '2 passed, 0 failed, 1 skipped');
 });
 
-test('lanes run in order, and prepare runs once', () => {
-  const { total } = run({
-    'a.sh': 'lane=last; run() { check a test -e serial -a -e idle; }',
-    'b.sh': 'prepare() { mkdir prepared; }; run() { check b test -e first -a -e prepared; touch serial; }',
-    'c.sh': 'lane=idle; run() { sleep 0.5; check c touch idle; }',
-    'd.sh': 'lane=first; run() { sleep 0.2; check d touch first; }',
-  });
-  assert.equal(total, '4 passed, 0 failed, 0 skipped');
-});
-
-test('preparations and the idle lane yield to other sessions, such as that of a browser', (t) => {
-  if (!existsSync('/proc/self/autogroup')) return t.skip('this kernel does not share the CPU by session');
-  // The file is empty for a process that belongs to no session, such as a CI job that init started.
-  const own = readFileSync('/proc/self/autogroup', 'utf8').trim();
-  const { stdout } = run({
-    'a.sh': 'prepare() { cat /proc/self/autogroup >prepare; }; run() { check a cp /proc/self/autogroup serial; }',
-    'b.sh': 'lane=idle; run() { check b cp /proc/self/autogroup idle; }',
-    'c.sh': 'lane=first; run() { check c timeout 60 sh -c "until test -s prepare; do sleep 0.05; done"; }',
-    'd.sh': 'lane=last; run() { for step in prepare idle serial; do text=$(cat $step) && echo "$step:$text"; done; false; }',
-  });
-  assert.match(stdout, /^prepare:(\S+ nice 10)\nidle:\1$/m);
-  assert.ok(stdout.includes(`\nserial:${own}\n`), stdout);
-});
-
-test('the left and right lanes overlap, after the serial one', () => {
-  const meets = (own, other) => `test -e serial && touch ${own} && check ${own} timeout 30 sh -c 'until test -e ${other}; do sleep 0.05; done'`;
-  const { total } = run({
-    'a.sh': `lane=left; run() { ${meets('left', 'right')}; }`,
-    'b.sh': `lane=right; run() { ${meets('right', 'left')}; }`,
-    'c.sh': 'run() { sleep 0.2; check c touch serial; }',
-  });
-  assert.equal(total, '3 passed, 0 failed, 0 skipped');
-});
-
 test('"long" runs the suites of tests/suites/long, and "all" the others', () => {
   const files = { 'a.sh': 'run() { check a true; }', 'long/a.sh': 'run() { check one false; }', 'long/b.sh': 'run() { check two true; }' };
   assert.equal(run(files).total, '1 passed, 0 failed, 0 skipped');
   assert.equal(run(files, ['long/b']).total, '1 passed, 0 failed, 0 skipped');
   const { status, stdout, total } = run(files, ['long']);
   assert.deepEqual([status, total], [1, '1 passed, 1 failed, 0 skipped']);
-  assert.match(stdout, /^long\/a +0 passed +1 failed.*\nlong\/b +1 passed +0 failed/m);
+  assert.match(stdout, /^long\/a +0 passed +1 failed/m);
+  assert.match(stdout, /^long\/b +1 passed +0 failed/m);
   assert.match(stdout, /^failed: long\/a: one$/m);
 });
 
@@ -119,18 +88,6 @@ test('a simulator campaign counts as one test', () => {
   const campaign = (failures) => `echo "2000 seeds, 9 datagrams delivered, ${failures} failures"`;
   assert.equal(run({ 'sim.sh': `run() { ${campaign(0)}; ${campaign(7)}; }` }).total, '1 passed, 1 failed, 0 skipped');
 });
-
-// `timeout` starts a process group of its own. The child keeps descriptor 3 open, so run() waits for it.
-for (const lane of ['serial', 'idle']) {
-  test(`SIGTERM ends the suites of the ${lane} lane and all that they started`, () => {
-    const { status, output } = run({
-      'a.sh': 'lane=last; run() { true; }; [ -e runner.pid ] || echo $$ >runner.pid',
-      'b.sh': `lane=${lane}; run() { timeout 20 bash -c "kill -TERM $(<runner.pid); sleep 10; echo survived >&3"; true; }`,
-    });
-    assert.equal(status, 130);
-    assert.equal(output[3], '');
-  });
-}
 
 test('an unknown suite is a usage error', () => {
   const { status, stderr } = run({ 'unit.sh': '' }, ['unti']);

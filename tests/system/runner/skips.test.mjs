@@ -6,7 +6,7 @@ import { run } from './copy.mjs';
 const ALLOWING = ['all', '--allowed-skips', 'tests/suites/list.txt'];
 const UNLISTED = 'failed, because this skip is not allowed: ';
 const skipping = (...reasons) => `run() { ${reasons.map((reason) => `echo '# skipped: ${reason}';`).join(' ')} }`;
-const runCi = (files, args = []) => run(files, args, {}, '.ci/run');
+const runCi = (files, args = ['all']) => run(files, args, {}, '.ci/run');
 const unlisted = (stdout) => stdout.split('\n').filter((line) => line.startsWith(UNLISTED)).map((line) => line.slice(UNLISTED.length));
 
 test('a suite that only skips fails .ci/run, and passes tests/run', () => {
@@ -21,8 +21,8 @@ test('a suite that only skips fails .ci/run, and passes tests/run', () => {
   assert.match(user.stdout, /^skipped: package: systemd does not boot$/m);
 });
 
-test('the list applies in the idle lane too', () => {
-  const { stdout, total } = runCi({ 'compose.sh': `lane=idle; ${skipping('no container engine', 'no curl')}` });
+test('the list applies in the compute phase too', () => {
+  const { stdout, total } = runCi({ 'compose.sh': `phase=compute; ${skipping('no container engine', 'no curl')}` });
   assert.deepEqual(unlisted(stdout), ['compose: no curl']);
   assert.equal(total, '0 passed, 1 failed, 1 skipped');
 });

@@ -1,0 +1,58 @@
+# shellcheck shell=bash
+# Ends a command together with all that it started, after a signal or a timeout.
+
+# descendants PID: its children, their children and so on.
+descendants() {
+    local child
+    grep -lsE "^PPid:\s+$1\$" /proc/[0-9]*/status | cut -d / -f 3 | while read -r child; do
+        echo "$child"
+        descendants "$child"
+    done
+}
+
+# end_tree PID: ends a process group, its descendants, and the groups that those lead, as under `timeout` or `setsid`.
+# They get 10 s to clean up.
+end_tree() {
+    local targets deadline=$((SECONDS + 10))
+    mapfile -t targets < <(descendants "$1")
+    targets+=("${targets[@]/#/-}" "-$1")
+    kill -TERM -- "${targets[@]}"
+    while ((SECONDS < deadline)) && kill -0 -- "${targets[@]}"; do
+        sleep 0.1
+    done
+    kill -KILL -- "${targets[@]}"
+} 2>/dev/null
+
+# interruptible COMMAND…: runs it in a process group of its own. A signal to this script ends all that it started.
+interruptible() {
+    local job status
+    set -m
+    "$@" </dev/null &
+    job=$!
+    set +m
+    trap 'end_tree "$job"; exit 130' INT TERM HUP
+    wait "$job"
+    status=$?
+    trap - INT TERM HUP
+    return $status
+}
+
+# with_timeout SECONDS COMMAND…: reports a command that takes longer as a failed test, and ends all that it started.
+with_timeout() {
+    local command watchdog status
+    "${@:2}" &
+    command=$!
+    # The watchdog reads from a pipe to which nobody writes, because a `sleep` would outlive it.
+    (
+        read -rt "$1" <> <(:)
+        echo "not ok - timed out after $1 s"
+        trap '' TERM
+        end_tree "$command"
+    ) &
+    watchdog=$!
+    wait "$command"
+    status=$?
+    kill "$watchdog" 2>/dev/null
+    wait "$watchdog"
+    return $status
+}

@@ -1,0 +1,71 @@
+// What each command of tests/run includes, and which build it tests.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { run } from './copy.mjs';
+
+const SUITES = {
+  'a.sh': 'jobs=(folder/one.test.mjs two); run() { check "$1 first case" true; check "$1 second case" true; }',
+  'b.sh': 'run() { check b true; }',
+  'c.sh': 'run() { check c false; }',
+  'gate.sh': 'cases=no; run() { check gate true; }',
+};
+const runCi = (selection, files = SUITES) => run({ ...files, 'ci.txt': selection }, [], {}, '.ci/run');
+
+test('.ci/run runs the suites, jobs and cases of ci.txt, and nothing else', () => {
+  const { status, total } = runCi('# A comment.\n\nb\na:one\na:two   second case');
+  assert.deepEqual([status, total], [0, '4 passed, 0 failed, 0 skipped']);
+});
+
+test('a job can be listed with several patterns', () => {
+  assert.equal(runCi('a:two first\na:two second\n').total, '2 passed, 0 failed, 0 skipped');
+});
+
+test('a pattern that matches nothing fails, even if another of its job matches', () => {
+  const { status, stdout, total } = runCi('a:two first\na:two third\n');
+  assert.deepEqual([status, total], [1, '1 passed, 1 failed, 0 skipped']);
+  assert.match(stdout, /^failed: a:two: ran no test, because none matches "third" of tests\/suites\/ci\.txt$/m);
+});
+
+for (const [entry, message] of [
+  ['d', "unknown suite 'd'; see tests/run --list"],
+  ['a:three', "the suite 'a' has no job 'three'; its jobs are: one two"],
+  ['b:one', "the suite 'b' has no job 'one'; its jobs are: none, so name the suite alone"],
+  ['a first', 'a pattern applies to one job, so write a:JOB, with one of: one two'],
+  ['gate first', "the suite 'gate' has no cases to select; remove 'first'"],
+]) {
+  test(`the entry "${entry}" is an error with its line`, () => {
+    const { status, stderr } = runCi(`b\n${entry}\n`);
+    assert.deepEqual([status, stderr], [2, `tests/suites/ci.txt:2: ${message}\n`]);
+  });
+}
+
+test('a job that is named twice runs once', () => {
+  assert.equal(run(SUITES, ['a:one', 'a', 'b', 'b']).total, '5 passed, 0 failed, 0 skipped');
+});
+
+test('ci takes no --only', () => {
+  const { status, stderr } = run({ ...SUITES, 'ci.txt': 'b\n' }, ['ci', '--only', 'b']);
+  assert.equal(status, 2);
+  assert.match(stderr, /with --only, name a suite/);
+});
+
+test('a suite requires only what its chosen jobs need', () => {
+  const files = {
+    'a.sh': `jobs=(small large-1); ! wants 'large*' || packages=(large)
+      run() { echo "\${packages[*]}" >&3; check a true; }`,
+    'b.sh': 'jobs=(large-1); run() { check b true; }',
+  };
+  const required = (...args) => run(files, args, { NO_INSTALL: '1' }).output[3].split('\n')[0];
+  assert.deepEqual([required('a:small', 'b'), required('a:large-1'), required('a')], ['', 'large', 'large']);
+});
+
+test('the quick run tests the plain build, ci the sanitized one, and only all measures coverage', () => {
+  const suite = 'jobs=(quick); run() { echo $preset >&3; check a true; }';
+  const names = ['unit', 'spec', 'scenario', 'client', 'loopback', 'docs', 'coverage'];
+  const files = { ...Object.fromEntries(names.map((name) => [`${name}.sh`, suite])), 'ci.txt': 'unit' };
+  for (const [args, preset] of [
+    [[], 'dev'], [['ci'], 'asan-ubsan'], [['unit'], 'asan-ubsan'], [['all'], 'asan-coverage'], [['unit', 'coverage'], 'asan-coverage'],
+    [['unit', '--preset', 'dev'], 'dev'],
+  ]) assert.deepEqual(new Set(run(files, args).output[3].trim().split('\n')), new Set([preset]), args.join(' '));
+  assert.match(run(files, ['--preset', 'fast']).stderr, /--preset takes dev, /);
+});
