@@ -17,10 +17,11 @@ import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
 import { GLBPD } from '../support/cluster/cluster.mjs';
 import { killAll, Process, Talker } from '../support/cluster/process.mjs';
-import { now, run, sleep, waitFor } from '../support/cluster/sh.mjs';
+import { now, run, sleep } from '../support/cluster/sh.mjs';
 import { nginxTempPaths } from '../support/nginx.mjs';
 import { Figure, median, table } from './stats.mjs';
 import { useServers } from '../support/servers.mjs';
+import { until } from '../support/wait.mjs';
 
 useServers('nginx', 'haproxy', 'wrk');
 
@@ -64,8 +65,10 @@ async function startAgent(pin = false) {
   }));
   const agent = new Process(['prlimit', '--nofile=20000', ...(pin ? ['taskset', '-c', '0'] : []),
     GLBPD, '-c', config], { log: join(dir, 'glbpd.log') });
-  for (const end = now() + 20000; get(PORTS.glbpd).status !== '200'; await sleep(100))
-    if (agent.exit || now() > end) throw new Error(`the agent serves no pool\n${agent.text()}`);
+  await until(() => `the agent to serve a pool\n${agent.text()}`, () => {
+    if (agent.exit) throw new Error(`the agent serves no pool\n${agent.text()}`);
+    return get(PORTS.glbpd).status === '200';
+  });
   return agent;
 }
 
@@ -147,7 +150,7 @@ async function rates() {
   const etag = pool.head.find(([name]) => name === 'ETag')[1];
   const [nginx, haproxy] = [startNginx(pool), startHaproxy(pool)];
   const servers = { glbpd: agent, 'nginx, return': nginx, 'nginx, file': nginx, HAProxy: haproxy };
-  await waitFor('all servers', () => Object.values(PORTS).every((port) => get(port).status === '200'), 60000);
+  await until('all servers', () => Object.values(PORTS).every((port) => get(port).status === '200'), 60000);
   const fileTag = get(PORTS['nginx, file']).head.find(([name]) => name === 'ETag')[1];
   const tagOf = (name) => `If-None-Match: ${name === 'nginx, file' ? fileTag : etag}`;
   for (const [name, port] of Object.entries(PORTS)) {

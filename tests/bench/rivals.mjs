@@ -25,6 +25,7 @@ import { cutAvg } from '../support/experiments/failover.mjs';
 import { loss } from '../support/experiments/partition.mjs';
 import { median } from './stats.mjs';
 import { useServers } from '../support/servers.mjs';
+import { until } from '../support/wait.mjs';
 
 useServers('keepalived', 'ucarp');
 
@@ -116,17 +117,15 @@ class Virtual {
 
   /** The one that has it, when all others have given it back. */
   async leader() {
-    for (const end = now() + 30000; now() < end; await sleep(20))
-      if (this.holders.size === 1) return [...this.holders][0];
-    throw new Error(`${this.name}: hosts ${[...this.holders]} have ${VIP}; see ${this.dir}`);
+    await until(() => `one holder in ${this.name}: hosts ${[...this.holders]} have ${VIP}; see ${this.dir}`,
+      () => this.holders.size === 1);
+    return [...this.holders][0];
   }
 
   async newLeader(from, old) {
-    for (const end = from + 30000; now() < end; await sleep(2)) {
-      const step = this.taken.find(({ t, i }) => t >= from && i !== old);
-      if (step) return step.t - from;
-    }
-    throw new Error(`${this.name}: nobody took ${VIP} over; see ${this.dir}`);
+    const step = await until(`a host of ${this.name} to take ${VIP} over; see ${this.dir}`,
+      () => this.taken.find(({ t, i }) => t >= from && i !== old));
+    return step.t - from;
   }
 
   agents() {

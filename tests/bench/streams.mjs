@@ -18,6 +18,7 @@ import { availableParallelism, loadavg, tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { parseArgs } from 'node:util';
+import { until } from '../support/wait.mjs';
 import { Figure, median, table } from './stats.mjs';
 
 const ROOT = resolve(fileURLToPath(import.meta.url), '../../..');
@@ -128,10 +129,8 @@ async function change(weight, request) {
   begun = performance.now();
   const ctl = spawn(GLBPCTL, ['--socket', control, 'weight', 'web', String(weight)],
     { stdio: 'ignore' });
-  for (const end = begun + PATIENCE_MS; arrived.length < N && performance.now() < end;)
-    await sleep(5);
+  await until(() => `the change, which only ${arrived.length} of ${N} have`, () => arrived.length >= N, PATIENCE_MS);
   if (ctl.exitCode === null) await new Promise((done) => { ctl.once('exit', done); });
-  if (arrived.length < N) throw new Error(`only ${arrived.length} of ${N} have the change`);
   return arrived;
 }
 
@@ -139,7 +138,7 @@ const requestOf = async () => (options.polls
   ? `GET /pool/web?wait=60s&stamp=${(await ask()).stamp} HTTP/1.1\r\nHost: h\r\n\r\n`
   : 'GET /events/web HTTP/1.1\r\nHost: h\r\n\r\n');
 
-for (const end = Date.now() + 20000; !(await ask()) && Date.now() < end;) await sleep(100);
+await until('the agent to serve a pool', ask);
 await sleep(1000);
 const what = options.polls ? 'long polls' : 'streams';
 const before = resident();

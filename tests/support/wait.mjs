@@ -2,10 +2,12 @@
 import { now, sleep } from './cluster/sh.mjs';
 
 const TIMEOUT_MS = 30_000;
+// Some tests time their waits, so the pause is also the resolution of those measurements.
+const PAUSE_MS = 20;
 
 /** Repeats `attempt` until it resolves with `{ value }`. After the timeout, throws its last `{ error }`. */
-async function poll(attempt, timeoutMs, pauseMs) {
-  for (const end = now() + timeoutMs; ; await sleep(pauseMs)) {
+async function poll(attempt, timeoutMs) {
+  for (const end = now() + timeoutMs; ; await sleep(PAUSE_MS)) {
     const outcome = await attempt();
     if ('value' in outcome) return outcome.value;
     if (now() > end) throw outcome.error;
@@ -21,7 +23,7 @@ export function until(what, condition, timeoutMs = TIMEOUT_MS) {
     const value = await condition();
     if (value) return { value };
     return { error: new Error(`timed out after ${timeoutMs} ms waiting for ${typeof what === 'function' ? what() : what}`) };
-  }, timeoutMs, 50);
+  }, timeoutMs);
 }
 
 /** Waits until `assertions` no longer throws, and resolves with its result. After the timeout, throws its last error. */
@@ -32,7 +34,7 @@ export async function eventually(assertions, timeoutMs = TIMEOUT_MS) {
     } catch (error) {
       return { error };
     }
-  }, timeoutMs, 100);
+  }, timeoutMs);
   if (result === false) throw new TypeError('eventually() takes assertions; to wait for a boolean, use until()');
   return result;
 }

@@ -4,11 +4,12 @@ import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 import { spawnSync } from 'node:child_process';
+import { until } from '../wait.mjs';
 import { HELLO_MS, HOLD_MS, hostConfig, nodeName } from './config.mjs';
 import { downAll, Network, sweepLeftovers } from './net.mjs';
 import { converged } from './predicates.mjs';
 import { killAll, Process, Talker } from './process.mjs';
-import { now, run, sleep } from './sh.mjs';
+import { now, run } from './sh.mjs';
 import { Timeline } from './timeline.mjs';
 
 const ROOT = resolve(fileURLToPath(import.meta.url), '../../../..');
@@ -116,12 +117,11 @@ class Host {
   async startBff() {
     this.bff = new Process(this.argv(['node', BFF, '--port', '3000', '--name', this.name]),
       { log: this.log('bff') });
-    for (const end = now() + 30000; ;) {
-      if ((await this.get('/health', { port: 3000 })).code === 200) return;
-      if (this.bff.exit || now() > end)
-        throw new Error(`${this.name}: the BFF does not answer\n${this.bff.text()}`);
-      await sleep(20);
-    }
+    await until(() => `the BFF of ${this.name}\n${this.bff.text()}`, async () => {
+      if ((await this.get('/health', { port: 3000 })).code === 200) return true;
+      if (this.bff.exit) throw new Error(`${this.name}: the BFF does not answer\n${this.bff.text()}`);
+      return false;
+    });
   }
 
   startPoller() {

@@ -7,6 +7,7 @@ import { promisify } from 'node:util';
 import { GLBPCTL } from './cluster.mjs';
 import { now, sleep } from './sh.mjs';
 import { components, random } from '../experiments/partition.mjs';
+import { until } from '../wait.mjs';
 
 const exec = promisify(execFile);
 const PAST = '2020-01-01T00:00:00Z';
@@ -98,10 +99,8 @@ function oneWays({ cluster: { hosts } }, x) {
 
 /** Until it answers: on a busy machine a program takes seconds to start. */
 async function answering(host) {
-  for (const end = now() + START_MS; (await host.get('/status', { port: 8081 })).code !== 200;) {
-    if (now() > end) throw new Error(`${host.name}: the agent does not answer`);
-    await sleep(20);
-  }
+  await until(`the agent of ${host.name} to answer`,
+    async () => (await host.get('/status', { port: 8081 })).code === 200, START_MS);
 }
 
 function startAgent(chaos, host) {

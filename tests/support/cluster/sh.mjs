@@ -6,15 +6,6 @@ export const now = () => Number(process.hrtime.bigint()) / 1e6;
 
 export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
-/** Polls until condition() is truthy and returns its value. Throws after `timeout` ms. */
-export async function waitFor(what, condition, timeout = 15000) {
-  for (const end = now() + timeout; ; await sleep(20)) {
-    const value = await condition();
-    if (value) return value;
-    if (now() > end) throw new Error(`timed out after ${timeout} ms waiting for ${what}`);
-  }
-}
-
 /** Runs a program to its end; throws with its stderr when it fails. */
 export function run(command, args, { input } = {}) {
   const done = spawnSync(command, args, { input, encoding: 'utf8' });

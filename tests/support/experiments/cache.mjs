@@ -6,6 +6,7 @@ import { Process } from '../cluster/process.mjs';
 import { recipe } from '../cluster/recipe.mjs';
 import { now, sleep } from '../cluster/sh.mjs';
 import { nginxTempPaths } from '../nginx.mjs';
+import { until } from '../wait.mjs';
 
 const ON = 4;
 const ORIGIN = 'https://shop.example.com';
@@ -14,11 +15,6 @@ const HUNG_MS = 1500;
 
 /** Options of the cluster. */
 export const CACHED = { n: 3, spare: 1, period: 100, patch(config) { config.http.cors = [ORIGIN]; } };
-
-async function until(condition, what) {
-  for (const end = now() + 30000; !condition(); await sleep(20))
-    if (now() > end) throw new Error(`${what} did not begin`);
-}
 
 /** nginx, which notes the agents that it asks in the file `asked`. */
 async function startNginx(cluster) {
@@ -39,7 +35,7 @@ http {
     access_log ${asked} asked;
 ${recipe('guide.md', 'Behind a proxy or a CDN', [['/var/cache/nginx/glbp', `${dir}/cache`]])}}`);
   const process = new Process(cluster.net.argv(ON, ['nginx', '-c', file]), { log: join(dir, 'out.log') });
-  await until(() => existsSync(join(dir, 'nginx.pid')), 'nginx'); // written when it listens
+  await until('nginx to start', () => existsSync(join(dir, 'nginx.pid'))); // written when it listens
   return { process, asked };
 }
 
@@ -56,7 +52,7 @@ export async function readCached(cluster, reads, seconds) {
   const readers = cluster.tool(ON, 'readers.mjs', ['127.0.0.1', 80, '/pool/web', ORIGIN],
     (line) => said.push({ at: now(), ...line }));
   const done = readers.ask({ read: reads, seconds });
-  await until(() => said.length > 0, 'the readers');
+  await until('the readers to start', () => said.length > 0);
   const begun = now();
   const avg = cluster.avg();
   await sleep(CALM_MS);

@@ -2,6 +2,7 @@
 // idle connections.
 import { ip4, ip6 } from '../cluster/net.mjs';
 import { sleep } from '../cluster/sh.mjs';
+import { until } from '../wait.mjs';
 import { crashAvg } from './failover.mjs';
 
 const IDLE = 2000;
@@ -9,12 +10,7 @@ const PARALLEL = 16;
 
 /** The standby as the AVG names it; it may come a hello after the pools are equal. */
 async function standbyOf(cluster, avg) {
-  for (let tries = 0; tries < 100; tries++) {
-    const { groups: [{ standby }] } = await avg.status();
-    if (standby) return cluster.host(standby);
-    await sleep(50);
-  }
-  throw new Error(`${avg.name} names no standby`);
+  return cluster.host(await until(`${avg.name} to name a standby`, async () => (await avg.status()).groups[0].standby));
 }
 
 export async function loadedCrash(cluster) {

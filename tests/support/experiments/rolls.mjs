@@ -4,7 +4,7 @@ import { existsSync } from 'node:fs';
 import { fileURLToPath } from 'node:url';
 import { GLBPCTL } from '../cluster/cluster.mjs';
 import { Process } from '../cluster/process.mjs';
-import { now, sleep } from '../cluster/sh.mjs';
+import { until } from '../wait.mjs';
 
 const RATE = 50; // requests a second, of each kind of page
 const NO_AGENT = 3;
@@ -31,8 +31,8 @@ async function glbpctl(host, ...words) {
 async function command(host, word, group) {
   let code;
   // An agent that has just started does not listen yet; systemd would wait for it.
-  for (const end = now() + 10000; (code = await glbpctl(host, word, group, '--wait')) === NO_AGENT
-    && now() < end;) await sleep(50);
+  await until(`the agent of ${host.name} to accept glbpctl ${word}`,
+    async () => (code = await glbpctl(host, word, group, '--wait')) !== NO_AGENT);
   if (code !== 0) throw new Error(`${host.name}: glbpctl ${word}: exit ${code}`);
 }
 

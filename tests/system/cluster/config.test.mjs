@@ -9,7 +9,8 @@ import { ip4 } from '../../support/cluster/net.mjs';
 import { converged, moves, takeovers } from '../../support/cluster/predicates.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
-import { now, run, sleep, waitFor } from '../../support/cluster/sh.mjs';
+import { now, run, sleep } from '../../support/cluster/sh.mjs';
+import { eventually, until } from '../../support/wait.mjs';
 
 const DIGITS = 'c0ffee00'.repeat(8);
 
@@ -128,11 +129,8 @@ test('broken config files', { timeout: 400000 }, async (t) => {
     assert.equal(status, 0);
     assert.match(stderr, /^warning: groups\[0\]\.checks\[0\]\.exec: \/nowhere\/check_disk: No such file[^\n]*\n$/);
     host.startAgent();
-    for (const end = now() + 20000; ; await sleep(20)) {
-      const { stdout } = host.ctl('status');
-      if (/Track check disk state Down, last: cannot be started: No such file/.test(stdout)) break;
-      assert.ok(now() < end, stdout);
-    }
+    await eventually(() => assert.match(host.ctl('status').stdout,
+      /Track check disk state Down, last: cannot be started: No such file/));
     assert.equal((await host.agent.end()).code, 0);
   });
 
@@ -145,10 +143,7 @@ test('broken config files', { timeout: 400000 }, async (t) => {
   await t.test('a second agent on one host: exit 1, and the first one runs on', async () => {
     host.config = JSON.parse(pristine);
     const agent = host.startAgent();
-    for (const end = now() + 20000; (await host.get('/health')).code !== 200;) {
-      assert.ok(now() < end, agent.text());
-      await sleep(20);
-    }
+    await until(() => `the first agent:\n${agent.text()}`, async () => (await host.get('/health')).code === 200);
     const config = JSON.parse(pristine);
     config.control = join(cluster.dir, 'other.sock');
     config.state_dir = join(cluster.dir, 'other');
@@ -206,7 +201,7 @@ clusterTest('reload: a file without a change or with a mistake changes nothing',
     host.config.groups[0].priority = 'high';
     host.writeConfig();
     assert.equal(host.ctl('reload').status, 1, 'a mistake is refused');
-    await waitFor('the error in the log', () => /groups\[0\]\.priority/.test(host.agentLog()));
+    await until('the error in the log', () => /groups\[0\]\.priority/.test(host.agentLog()));
     await sleep(500); // time for a wrong takeover to show
     assert.deepEqual(takeovers(timeline, names, at), []);
     assert.deepEqual(moves(timeline, names, at), []);
@@ -242,7 +237,7 @@ clusterTest('reload: a group removed goes on, with its checks, and may come back
     await cluster.until(now(), (world) => world.get(host.name).pool.json.degraded,
       { timeout: 5000, what: 'its checks see the BFF fail' });
     assert.doesNotMatch(reload([web]), /restart/);
-    await waitFor('the end of the warning', async () => !/restart/.test((await host.status()).warnings.join('\n')));
+    await until('the end of the warning', async () => !/restart/.test((await host.status()).warnings.join('\n')));
     assert.equal((await host.status()).groups.length, 1);
   });
 
@@ -286,7 +281,7 @@ clusterTest('reload: nothing waits for a file that hangs', { n: 1 }, async (clus
   assert.equal((await host.status()).groups[0].priority, 100, 'it was refused, and is');
   host.writeConfig();
   assert.equal(host.ctl('reload').status, 0);
-  await waitFor('the new priority', async () => (await host.status()).groups[0].priority === 120);
+  await until('the new priority', async () => (await host.status()).groups[0].priority === 120);
 
   rmSync(host.file);
   run('mkfifo', [host.file]);

@@ -10,6 +10,7 @@ import { HOLD_MS } from '../../support/cluster/config.mjs';
 import { converged } from '../../support/cluster/predicates.mjs';
 import { now, run, sleep } from '../../support/cluster/sh.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
+import { eventually } from '../../support/wait.mjs';
 
 const PAGE = 'https://shop.example.com';
 const COOKIES = { 'Access-Control-Allow-Origin': PAGE, 'Access-Control-Allow-Credentials': 'true' };
@@ -165,11 +166,10 @@ clusterTest('glbpctl doctor finds each planted mistake, and nothing else', { n: 
   let seen;
   const misses = () => Object.entries(PLANTED)
     .filter(([, text]) => !seen.lines.some((line) => text.test(line))).map(([what]) => what);
-  for (const end = now() + 20000; now() < end;) {
+  await eventually(() => {
     seen = doctor(first, `https://${name(1)}/pool/web`, '--origin', PAGE);
-    if (misses().length === 0) break;
-  }
-  assert.deepEqual(misses(), [], seen.lines.join('\n'));
+    assert.deepEqual(misses(), [], seen.lines.join('\n'));
+  });
   assert.equal(seen.status, 1);
   const more = seen.lines.filter((line) => ![...Object.values(PLANTED), KNOWN_TO_SOME]
     .some((text) => text.test(line)));
@@ -185,13 +185,11 @@ clusterTest('glbpctl doctor advises to forget a dead host, but not in a minority
   async (cluster) => {
     const avg = cluster.avg();
     const [down, other] = cluster.others(avg);
-    const finds = async (wanted) => {
-      for (const end = now() + 15000; ; await sleep(100)) {
-        const { stdout } = avg.ctl('doctor');
-        if (wanted.every((text) => stdout.includes(text))) return stdout;
-        assert.ok(now() < end, stdout);
-      }
-    };
+    const finds = (wanted) => eventually(() => {
+      const { stdout } = avg.ctl('doctor');
+      assert.ok(wanted.every((text) => stdout.includes(text)), stdout);
+      return stdout;
+    });
     const isDown = `web: the gateway of ${down.name} is down and gets no traffic`;
     const isDead = `web: ${down.name} does not respond at all`;
     down.bff.kill('SIGKILL');

@@ -11,16 +11,11 @@ import { Process } from '../../support/cluster/process.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { now, run, sleep } from '../../support/cluster/sh.mjs';
+import { until } from '../../support/wait.mjs';
 
 const PATIENCE_MS = 20000;
 
-/** Waits until test() is true. */
-async function eventually(what, test, patience = PATIENCE_MS) {
-  for (const end = now() + patience; !(await test()); await sleep(50))
-    assert.ok(now() < end, `never: ${what}`);
-}
-
-const says = (host, text) => eventually(`"${text}" in the log of ${host.name}`,
+const says = (host, text) => until(`"${text}" in the log of ${host.name}`,
   () => host.agentLog().includes(text));
 const fifo = (path) => run('mkfifo', ['-m', '600', path]);
 const limit = (pid, soft) => run('prlimit', ['--pid', String(pid), `--nofile=${soft}:`]);
@@ -48,8 +43,8 @@ clusterTest('no descriptor is left: the AVG goes on, clients and checks wait',
     limit(pid, before);
     await cluster.until(at, converged(cluster.names), { timeout: PATIENCE_MS, stable: 500,
       what: 'all as before' });
-    await eventually('glbpctl is answered', () => host.ctl('version').status === 0);
-    await eventually('HTTP is answered', async () => (await host.get('/pool')).code === 200);
+    await until('glbpctl is answered', () => host.ctl('version').status === 0);
+    await until('HTTP is answered', async () => (await host.get('/pool')).code === 200);
     const after = readdirSync(`/proc/${pid}/fd`).length;
     assert.ok(after <= descriptors.length + 8, `${descriptors.length} before, ${after} now`);
   });
@@ -79,11 +74,11 @@ clusterTest('a log that nobody reads stops no agent, and comes when it is read',
     assert.equal((await host.get('/pool')).code, 200);
     // Now somebody reads.
     const cat = new Process(['cat', path], { log: join(host.dir, 'read.log') });
-    await eventually('the lines that waited', () => /STATECHANGE: web/.test(cat.text()));
+    await until('the lines that waited', () => /STATECHANGE: web/.test(cat.text()));
     closeSync(reader); // not before cat has it open: a pipe without a reader takes nothing
     assert.ok(cat.text().length > filled);
     assert.equal(host.ctl('drain', 'web').status, 0);
-    await eventually('new lines', () => (cat.text().match(/command drain web/g) ?? []).length >= 4);
+    await until('new lines', () => (cat.text().match(/command drain web/g) ?? []).length >= 4);
     host.ctl('undrain', 'web');
     await host.agent.end();
     host.agent = null;
@@ -107,7 +102,7 @@ clusterTest('a reader of the log that is stopped stops no agent', { n: 2, starte
     await cluster.until(stopped, converged(cluster.names), { timeout: PATIENCE_MS, stable: 1000,
       what: 'both, while it is stopped' });
     cat.kill('SIGCONT');
-    await eventually('all lines', () =>
+    await until('all lines', () =>
       (cat.text().match(/command undrain web/g) ?? []).length === 10);
     await host.agent.end();
     host.agent = null;
@@ -144,13 +139,13 @@ clusterTest('a disk that is full: the agent says so once, and writes when there 
     + 'dd if=/dev/zero of="$0"/filler bs=4k count=8 2>/dev/null; exec "$@"', host.config.state_dir];
   host.startAgent();
   await says(host, 'cannot be written: No space left');
-  await eventually('it leads', () => leads(cluster, host));
-  await eventually('the failure is counted', async () =>
+  await until('it leads', () => leads(cluster, host));
+  await until('the failure is counted', async () =>
     (await host.status()).counters.state_failures > 0);
   rmSync(`/proc/${host.agent.pid}/root${host.config.state_dir}/filler`);
   await says(host, 'is writable again');
   assert.equal(host.agentLog().match(/cannot be written/g).length, 1);
-  await eventually('the write is counted', async () =>
+  await until('the write is counted', async () =>
     (await host.status()).counters.state_writes > 0);
 });
 
@@ -167,7 +162,7 @@ clusterTest('a name server that never answers: the agent leads alone, stops at o
     host.resolveBy(ip4(3));
     host.startAgent();
   }
-  await eventually('each leads alone', () => cluster.hosts.every((host) => leads(cluster, host)));
+  await until('each leads alone', () => cluster.hosts.every((host) => leads(cluster, host)), PATIENCE_MS);
   t.diagnostic(`alone after ${Math.round(now() - at)} ms`);
   await says(first, 'agents.test');
   // One that is waiting for an answer ends all the same.
@@ -193,7 +188,7 @@ clusterTest('SIGTERM ends an agent with 64 groups of 64 checks', { n: 1, started
   // The sanitizer build ends when a callback takes long, and with 4,096 checks it does.
   host.program = RELEASE;
   host.startAgent();
-  await eventually('glbpctl is answered', () => host.ctl('version').status === 0,
+  await until('glbpctl is answered', () => host.ctl('version').status === 0,
     4 * PATIENCE_MS);
   await sleep(3000); // of 4096 checks a second
   const at = host.kill('SIGTERM');

@@ -8,7 +8,8 @@ import { RELEASE } from '../../support/cluster/cluster.mjs';
 import { HELLO_MS } from '../../support/cluster/config.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { converged, takeovers, wrongs } from '../../support/cluster/predicates.mjs';
-import { now, run, sleep, waitFor } from '../../support/cluster/sh.mjs';
+import { now, run, sleep } from '../../support/cluster/sh.mjs';
+import { eventually, until } from '../../support/wait.mjs';
 
 const KEYS = [1, 2].map(() => randomBytes(32).toString('hex'));
 
@@ -35,13 +36,11 @@ const restart = async (host) => {
 };
 
 async function signsWith(cluster, key) {
-  for (const end = now() + 10000; ;) {
+  await eventually(async () => {
     const keys = await Promise.all(cluster.hosts.map((host) =>
       host.status().then(({ key }) => key, () => 'nothing: it does not answer')));
-    if (keys.every((used) => used === key)) return;
-    assert.ok(now() < end, `signs with ${keys}, not with ${key}`);
-    await sleep(50);
-  }
+    assert.ok(keys.every((used) => used === key), `signs with ${keys}, not with ${key}`);
+  }, 10000);
 }
 
 for (const [how, apply, n] of [['reload', reload, 3], ['restart', restart, 2]])
@@ -96,7 +95,7 @@ clusterTest('a dead host is forgotten at once, and comes back as any other', { n
     assert.match(avg.ctl('forget', dead.name).stderr, /still in rotation: stop it first/);
     dead.crash();
     await sleep(2500); // a dead host must stay listed until it is forgotten
-    await waitFor('the dead gateway to leave rotation', async () => (await avg.json('/pool')).gateways
+    await until('the dead gateway to leave rotation', async () => (await avg.json('/pool')).gateways
       .some(({ id, alive }) => id === dead.name && !alive));
     const listed = (world) => cluster.names.some((name) => name !== dead.name
       && world.get(name).pool.json.gateways.some(({ id }) => id === dead.name));

@@ -3,8 +3,8 @@ import assert from 'node:assert/strict';
 import { HELLO_MS, HOLD_MS } from '../../support/cluster/config.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { loadedCrash } from '../../support/experiments/load.mjs';
-import { now } from '../../support/cluster/sh.mjs';
 import { processUse } from '../../support/cluster/net.mjs';
+import { eventually } from '../../support/wait.mjs';
 
 const limits = (config) => { config.http.limits = { per_address: 4000 }; };
 
@@ -27,11 +27,9 @@ clusterTest('clients that reset their connections cost nothing', { n: 1 },
     const before = processUse(host.agent.pid).fds;
     const tool = cluster.tool(1, 'load.mjs', ['127.0.0.1', 8080]);
     await tool.ask({ reset: 2000 });
-    const at = now();
-    let fds;
-    do {
-      fds = processUse(host.agent.pid).fds;
-    } while (fds > before + 2 && now() - at < 3000);
-    assert.ok(fds <= before + 2, `${before} descriptors before, ${fds} after`);
+    await eventually(() => {
+      const { fds } = processUse(host.agent.pid);
+      assert.ok(fds <= before + 2, `${before} descriptors before, ${fds} after`);
+    }, 3000);
     assert.equal((await host.get('/pool')).code, 200);
   });

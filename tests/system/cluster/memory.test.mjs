@@ -9,7 +9,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { Cluster, GLBPD } from '../../support/cluster/cluster.mjs';
 import { Process } from '../../support/cluster/process.mjs';
-import { now, sleep } from '../../support/cluster/sh.mjs';
+import { until } from '../../support/wait.mjs';
 
 const NOMEM = join(GLBPD, '../glbpd-nomem');
 const STEP = Number(process.env.MEMORY_STEP ?? 5);
@@ -82,11 +82,12 @@ function start(host, memory, log) {
 
 /** Waits until the agent answers, or ended. Returns true if it answers. */
 async function answers(host, agent) {
-  for (const end = now() + PATIENCE_MS; !agent.exit && now() < end; await sleep(10))
-    if (existsSync(host.config.control) && await ask(host.config.control, { cmd: 'version' }))
-      return true;
-  assert.ok(agent.exit, `it neither answers nor ends: ${agent.log}\n${agent.text()}`);
-  return false;
+  let answer = null;
+  await until(() => `the agent to answer or end: ${agent.log}\n${agent.text()}`, async () => {
+    if (!agent.exit && existsSync(host.config.control)) answer = await ask(host.config.control, { cmd: 'version' });
+    return answer || agent.exit;
+  }, PATIENCE_MS);
+  return Boolean(answer);
 }
 
 test('memory: each allocation of a start fails once', { timeout: 1200000 }, (t) => oneHost(t,

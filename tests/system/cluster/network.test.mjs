@@ -6,7 +6,8 @@ import { HELLO_MS, HOLD_MS } from '../../support/cluster/config.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { ip4, ip6 } from '../../support/cluster/net.mjs';
 import { converged, equalPools, oneAvg } from '../../support/cluster/predicates.mjs';
-import { now, sleep, waitFor } from '../../support/cluster/sh.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
+import { eventually, until } from '../../support/wait.mjs';
 
 const SETTLE_MS = HOLD_MS + 3 * HELLO_MS;
 
@@ -131,7 +132,7 @@ clusterTest('no peer at all: says so, and never falls back to multicast',
   { n: 1, peers: [], started: false }, async (cluster) => {
     const [host] = cluster.hosts;
     host.startAgent();
-    await waitFor('the warning', () => /NOSOCKET.*no peers/.test(host.agentLog()));
+    await until('the warning', () => /NOSOCKET.*no peers/.test(host.agentLog()));
     await sleep(2000); // time for a wrong datagram to show
     assert.equal(cluster.net.sent(1), 0);
   });
@@ -167,17 +168,11 @@ clusterTest('two groups on the same agents know nothing of each other', {
   const [host, other] = cluster.hosts;
   const served = async (group) => (await other.json(`/pool/${group}`, 8080)).gateways
     .map((g) => `${g.id}=${g.weight}`).join();
-  for (const end = now() + 5000; (await served('mobile')) !== 'bff-1=100,bff-2=100';) {
-    assert.ok(now() < end, await served('mobile'));
-    await sleep(50);
-  }
+  await eventually(async () => assert.equal(await served('mobile'), 'bff-1=100,bff-2=100'), 5000);
   const web = await served('web');
   const file = host.config.groups[1].checks[0].file;
   writeFileSync(file, '');
-  for (const end = now() + 5000; (await served('mobile')) !== 'bff-1=0,bff-2=100';) {
-    assert.ok(now() < end, await served('mobile'));
-    await sleep(50);
-  }
+  await eventually(async () => assert.equal(await served('mobile'), 'bff-1=0,bff-2=100'), 5000);
   assert.equal(await served('web'), web);
   rmSync(file);
 });

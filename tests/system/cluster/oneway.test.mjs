@@ -5,6 +5,7 @@ import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { oneAvg, weighs } from '../../support/cluster/predicates.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { cutAgents, loss, randomCuts } from '../../support/experiments/partition.mjs';
+import { until } from '../../support/wait.mjs';
 
 // An AVG that hears a node no more lists it for a hold, and its claim lives for another one.
 const PARTED_MS = 2 * HOLD_MS + 5 * HELLO_MS;
@@ -73,8 +74,7 @@ clusterTest('a member that its AVG does not hear: what it says is in every pool 
     const hears = async () => (await avg.status()).groups[0].members
       .find(({ node }) => node === host.name).direct;
     cluster.net.cut([[host.i, avg.i]]);
-    for (const end = now() + 10000; await hears(); await sleep(50))
-      assert.ok(now() < end, 'the AVG hears it still');
+    await until('the AVG to stop hearing it', async () => !(await hears()), 10000);
     await sleep(HOLD_MS); // it takes four hellos of the AVG that do not list it
 
     const steps = [

@@ -5,6 +5,7 @@ import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { converged } from '../../support/cluster/predicates.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { between, cutAgents } from '../../support/experiments/partition.mjs';
+import { until } from '../../support/wait.mjs';
 
 const CUT_MS = 5000;
 
@@ -50,15 +51,15 @@ clusterTest('a follower that was alone has no warning left after the heal', { n:
   async (cluster) => {
     const alone = cluster.others(cluster.avg())[0];
     const others = cluster.others(alone).map(({ i }) => i);
-    const until = async (wanted) => {
-      for (const end = now() + 10000; ; await sleep(20)) {
-        const { conditions, warnings } = await alone.status();
-        if (conditions.some(({ code }) => code === 'minority') === wanted) return;
-        assert.ok(now() < end, warnings.join());
-      }
+    const untilMinority = (wanted) => {
+      let status;
+      return until(() => `the condition "minority" to ${wanted ? 'begin' : 'end'}: ${status.warnings.join()}`, async () => {
+        status = await alone.status();
+        return status.conditions.some(({ code }) => code === 'minority') === wanted;
+      }, 10000);
     };
     cluster.net.partition([[alone.i], others]);
-    await until(true);
+    await untilMinority(true);
     // The others hear it first, so that it follows their AVG at its first word.
     const pairs = others.map((i) => `"port${i}" . "port${alone.i}"`).join(', ');
     cluster.net.nft(`flush set bridge glt cut_udp\nadd element bridge glt cut_udp { ${pairs} }`);
@@ -66,5 +67,5 @@ clusterTest('a follower that was alone has no warning left after the heal', { n:
     const at = now();
     cluster.net.uncut();
     await cluster.until(at, converged(cluster.names), { timeout: 10000, what: 'one pool' });
-    await until(false);
+    await untilMinority(false);
   });

@@ -4,7 +4,8 @@ import { HANDOVER_MS } from '../../support/cluster/config.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { oneAvg } from '../../support/cluster/predicates.mjs';
-import { now, sleep } from '../../support/cluster/sh.mjs';
+import { now } from '../../support/cluster/sh.mjs';
+import { until } from '../../support/wait.mjs';
 
 // Timers that a busy machine cannot break: no member is to be lost.
 const CALM = { hello: 200, hold: 3000 };
@@ -12,13 +13,10 @@ const BAR_MS = 1000;
 const READER = 2;
 
 /** Asks until `test` of it holds; fails after 10 s. */
-async function eventually(what, look, test) {
+async function untilSeen(what, look, test) {
   let seen;
-  for (const end = now() + 10000; now() < end; await sleep(20)) {
-    seen = await look();
-    if (test(seen)) return seen;
-  }
-  return assert.fail(`${what}: ${JSON.stringify(seen)}`);
+  await until(() => `${what}: ${JSON.stringify(seen)}`, async () => test(seen = await look()), 10000);
+  return seen;
 }
 
 const http = async (host) => (await host.status()).http;
@@ -26,8 +24,8 @@ const weightOf = ({ data }) => JSON.parse(data).gateways.map(({ weight }) => wei
 const pools = ({ events }) => events.filter(({ event }) => event === 'pool');
 
 /** Events of a stream once `test` of them holds. */
-const until = (tool, name, what, test) =>
-  eventually(what, () => tool.ask({ events: name }), test);
+const untilEvents = (tool, name, what, test) =>
+  untilSeen(what, () => tool.ask({ events: name }), test);
 
 clusterTest('long polls and streams have a change within a second', { n: 1, spare: 1, ...CALM },
   async (cluster, t) => {
@@ -36,24 +34,24 @@ clusterTest('long polls and streams have a change within a second', { n: 1, spar
     const admin = cluster.tool(1, 'push.mjs', ['127.0.0.1', 8081]);
     assert.equal((await tool.ask({ stream: 'a', path: '/events/web' })).code, 200);
     assert.equal((await admin.ask({ stream: 'all', path: '/events' })).code, 200);
-    await until(tool, 'a', 'the current pool', (seen) => pools(seen).length === 1);
+    await untilEvents(tool, 'a', 'the current pool', (seen) => pools(seen).length === 1);
     const { headers } = await host.get('/pool/web');
     const stamp = headers['glbp-stamp'];
     const waiting = tool.ask({ poll: `/pool/web?wait=30s&stamp=${stamp}` });
-    await eventually('the poll waits', () => http(host), ({ polls }) => polls === 1);
+    await untilSeen('the poll waits', () => http(host), ({ polls }) => polls === 1);
     const at = now();
     assert.equal(host.ctl('weight', 'web', '40').status, 0);
     const polled = await waiting;
     assert.equal(polled.code, 200);
     assert.notEqual(polled.stamp, stamp);
     within(t, 'a long poll has the change', polled.t - at, BAR_MS);
-    const streamed = await until(tool, 'a', 'the change', (seen) =>
+    const streamed = await untilEvents(tool, 'a', 'the change', (seen) =>
       pools(seen).some((event) => weightOf(event) === '40'));
     within(t, 'a stream has the change', pools(streamed).at(-1).t - at, BAR_MS);
     assert.deepEqual([...new Set(streamed.events.filter(({ event }) => event)
       .map(({ event }) => event))], ['pool'], 'pools only for the public');
     assert.equal(pools(streamed).at(-1).data, (await host.get('/pool/web')).body);
-    const told = await until(admin, 'all', 'the weight', ({ events }) =>
+    const told = await untilEvents(admin, 'all', 'the weight', ({ events }) =>
       events.some(({ event }) => event === 'check'));
     assert.equal(JSON.parse(told.events.find(({ event }) => event === 'check').data).event,
       'weight');
@@ -68,14 +66,14 @@ clusterTest('Last-Event-ID resumes; a restart gives new ids', { n: 1, ...CALM },
     const [host] = cluster.hosts;
     const tool = cluster.tool(1, 'push.mjs', ['127.0.0.1', 8081]);
     await tool.ask({ stream: 'a', path: '/events/web' });
-    const first = await until(tool, 'a', 'the current pool', (seen) => pools(seen).length === 1);
+    const first = await untilEvents(tool, 'a', 'the current pool', (seen) => pools(seen).length === 1);
     await tool.ask({ close: 'a' });
     host.ctl('weight', 'web', '40');
     host.ctl('weight', 'web', '50');
-    await eventually('both changes', () => host.json('/pool/web'),
+    await untilSeen('both changes', () => host.json('/pool/web'),
       ({ gateways }) => gateways[0].weight === 50);
     await tool.ask({ stream: 'b', path: '/events/web', last: pools(first)[0].id });
-    const { events } = await until(tool, 'b', 'what was missed', (seen) =>
+    const { events } = await untilEvents(tool, 'b', 'what was missed', (seen) =>
       pools(seen).some((event) => weightOf(event) === '50'));
     const missed = events.filter(({ event }) => event).map((event) =>
       (event.event === 'pool' ? weightOf(event) : JSON.parse(event.data).text.replace(/ by uid \d+ pid \d+/, '')));
@@ -89,7 +87,7 @@ clusterTest('Last-Event-ID resumes; a restart gives new ids', { n: 1, ...CALM },
     assert.notEqual((await tool.ask({ events: 'b' })).ended, null);
     await cluster.revive(host);
     await tool.ask({ stream: 'c', path: '/events/web', last });
-    const again = await until(tool, 'c', 'the current pool', (seen) => pools(seen).length > 0);
+    const again = await untilEvents(tool, 'c', 'the current pool', (seen) => pools(seen).length > 0);
     const life = (id) => BigInt(id.split('-')[0]);
     assert.ok(life(pools(again)[0].id) > life(last), `${pools(again)[0].id} after ${last}`);
   });
@@ -112,11 +110,11 @@ clusterTest('a client that hangs up, stalls or vanishes is dropped',
     await stalling.ask({ stream: 'stalls', path });
     await stalling.ask({ stream: 'reads', path });
     await vanishing.ask({ stream: 'vanishes', path });
-    await eventually('all are open', () => http(host), ({ streams }) => streams === 4);
+    await untilSeen('all are open', () => http(host), ({ streams }) => streams === 4);
 
     const closed = now();
     await stalling.ask({ close: 'closes' });
-    await eventually('the hang-up is seen', () => http(host), ({ streams }) => streams === 3);
+    await untilSeen('the hang-up is seen', () => http(host), ({ streams }) => streams === 3);
     within(t, 'a hang-up is seen', now() - closed, BAR_MS);
 
     await stalling.ask({ stall: 'stalls' });
@@ -124,9 +122,9 @@ clusterTest('a client that hangs up, stalls or vanishes is dropped',
     for (let weight = 1; weight <= 30; weight++)
       assert.equal(host.ctl('weight', 'web', String(weight)).status, 0);
     const told = now();
-    await eventually('both are dropped', () => http(host), ({ streams }) => streams === 1);
+    await untilSeen('both are dropped', () => http(host), ({ streams }) => streams === 1);
     within(t, 'a stalled and a vanished reader are dropped', now() - told, 3000);
-    await until(stalling, 'reads', 'the last weight', (seen) =>
+    await untilEvents(stalling, 'reads', 'the last weight', (seen) =>
       pools(seen).some((event) => weightOf(event) === '30'));
   });
 
@@ -139,7 +137,7 @@ clusterTest('an AVG that stops ends its streams at once, and hands over as quick
     const names = Array.from({ length: 200 }, (_, k) => `s${k}`);
     await Promise.all(names.map((name) => tool.ask({ stream: name, path: '/events/web' })));
     await other.ask({ stream: 'all', path: '/events/web' });
-    await until(other, 'all', 'the current pool', (seen) => pools(seen).length === 1);
+    await untilEvents(other, 'all', 'the current pool', (seen) => pools(seen).length === 1);
 
     const at = avg.kill('SIGTERM');
     const taken = await cluster.until(at, oneAvg(others.map(({ name }) => name)),
@@ -150,11 +148,11 @@ clusterTest('an AVG that stops ends its streams at once, and hands over as quick
       (await tool.ask({ events: name })).ended));
     assert.ok(ends.every((end) => end !== null), 'a stream is open yet');
     within(t, 'the last of 200 streams ended', Math.max(...ends) - at, 300);
-    const { events } = await until(other, 'all', 'the new AVG', ({ events: list }) =>
+    const { events } = await untilEvents(other, 'all', 'the new AVG', ({ events: list }) =>
       list.some(({ event, data }) => event === 'election' && JSON.parse(data).event === 'avg'));
     const elected = events.find(({ event, data }) => event === 'election'
       && JSON.parse(data).event === 'avg');
     within(t, 'a stream elsewhere tells the new AVG', elected.t - at, BAR_MS);
-    await until(other, 'all', 'a pool of the new AVG', (seen) =>
+    await untilEvents(other, 'all', 'a pool of the new AVG', (seen) =>
       pools(seen).some(({ data }) => JSON.parse(data).avg !== avg.name));
   });

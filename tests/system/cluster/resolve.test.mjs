@@ -6,7 +6,8 @@ import { join } from 'node:path';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { weighs } from '../../support/cluster/predicates.mjs';
 import { Process } from '../../support/cluster/process.mjs';
-import { now, sleep, waitFor } from '../../support/cluster/sh.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
+import { until } from '../../support/wait.mjs';
 
 const ON = 4;
 const PYTHON = 'import sys, urllib.request; '
@@ -30,8 +31,7 @@ clusterTest('dig, curl and Python find gateways by DNS, through a resolver', { n
   };
   const dig = (...args) => ask('dig', '+short', ...args).text.split('\n').filter(Boolean).sort();
   try {
-    for (const end = now() + 10000; dig('web.glbp').length === 0; await sleep(100))
-      assert.ok(now() < end, 'the resolver does not answer');
+    await until('the resolver to answer', () => dig('web.glbp').length > 0);
     assert.deepEqual(dig('bff-2.web.glbp'), ['10.77.0.2']);
     assert.deepEqual(dig('web.glbp', 'SRV'),
       [1, 2, 3].map((i) => `0 25600 3000 bff-${i}.web.glbp.`));
@@ -39,7 +39,7 @@ clusterTest('dig, curl and Python find gateways by DNS, through a resolver', { n
     assert.match(ask('dig', 'none.glbp').text, /NXDOMAIN/);
     const dead = cluster.hosts[2];
     const at = dead.crash();
-    await waitFor('the SRV records to change', () => dig('@10.77.0.1', '-p', '5300', 'web.glbp', 'SRV').length !== 3);
+    await until('the SRV records to change', () => dig('@10.77.0.1', '-p', '5300', 'web.glbp', 'SRV').length !== 3);
     within(t, 'the dead host has left DNS', now() - at, 1300);
     await sleep(2500); // as long as the resolver may remember it
     for (let i = 0; i < 20; i++) {

@@ -6,8 +6,9 @@ import { join } from 'node:path';
 import { clusterTest } from '../../support/cluster/testing.mjs';
 import { ip4, processUse } from '../../support/cluster/net.mjs';
 import { converged, moves, takeovers } from '../../support/cluster/predicates.mjs';
-import { now, sleep, waitFor } from '../../support/cluster/sh.mjs';
+import { now, sleep } from '../../support/cluster/sh.mjs';
 import { claim, hello, lastHellos, open, seal } from '../../support/cluster/wire.mjs';
+import { until } from '../../support/wait.mjs';
 
 // Timers that a busy machine cannot break: a change is no noise then.
 const CALM = { hello: 200, hold: 1500 };
@@ -163,7 +164,7 @@ clusterTest('without keys a stranger from elsewhere is not believed',
     const tap = cluster.tool(3, 'tap.mjs', [GROUP, ip4(3)]);
     const forged = [claim([]), hello({})].map((payload) => seal(payload));
     // The first probes change the table once more after the cluster has converged.
-    await waitFor('the last table of the cold start', async () => {
+    await until('the last table of the cold start', async () => {
       const [group] = (await cluster.host('bff-1').status()).groups;
       return group.gateways.every(({ probe }) => probe === 'ok')
         && cluster.timeline.world().get('bff-1').status.d?.groups[0].version === group.table_version;

@@ -8,6 +8,7 @@ import { GLBPD } from '../../support/cluster/cluster.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { now, run, sleep } from '../../support/cluster/sh.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { until } from '../../support/wait.mjs';
 
 const NAME = 'bff-1.example.com';
 const AGENT = `https://${NAME}:8080`;
@@ -45,12 +46,9 @@ function trust(host, ...certs) {
   writeFileSync(join(host.dir, 'any.crt'), certs.map((file) => readFileSync(file)).join(''));
 }
 
-async function until(what, is, ms = 20000) {
+async function msUntil(what, condition) {
   const at = now();
-  while (!(await is())) {
-    assert.ok(now() < at + ms, `not within ${ms} ms: ${what}`);
-    await sleep(50);
-  }
+  await until(what, condition);
   return now() - at;
 }
 
@@ -145,7 +143,7 @@ clusterTest('a certificate is replaced under load, and no request fails', option
     await until('a stream', () => clients.stream.text().includes('event: pool'));
     for (const [k, renew] of [hook, links, reload].entries()) {
       renew(host, next[k]);
-      const ms = await until(renew.name, () => shown(host) === readFileSync(next[k].cert, 'utf8'));
+      const ms = await msUntil(renew.name, () => shown(host) === readFileSync(next[k].cert, 'utf8'));
       within(t, `found after ${renew.name}`, ms, renew === reload ? 500 : LOOK_MS);
     }
     const { headers } = await host.get('/pool/web', { port: 8081 });
@@ -155,7 +153,7 @@ clusterTest('a certificate is replaced under load, and no request fails', option
     assert.equal(poll.exit, null, poll.text());
     assert.equal(host.ctl('weight', 'web', '50').status, 0);
     const streamed = () => clients.stream.text().includes('"weight":50');
-    within(t, 'the stream has the news', await until('the news', streamed), 300);
+    within(t, 'the stream has the news', await msUntil('the news', streamed), 300);
     assert.equal((await poll.exited).code, 0);
     assert.match(poll.text(), /"weight":50/);
     const [kept, fresh] = await clients.stop();

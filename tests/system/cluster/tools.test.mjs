@@ -5,9 +5,9 @@ import {
 } from '../../support/cluster/consumers.mjs';
 import { recipe } from '../../support/cluster/recipe.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
-import { now, sleep } from '../../support/cluster/sh.mjs';
+import { now } from '../../support/cluster/sh.mjs';
 import { readPage } from '../../support/markdown.mjs';
-import { until } from '../../support/wait.mjs';
+import { eventually, until } from '../../support/wait.mjs';
 
 // Prometheus takes news over once in 5 s.
 const BARS = { haproxy: 2000, nginx: 2000, prometheus: 7000, consul: 2000, envoy: 2000 };
@@ -43,11 +43,11 @@ async function agree(tools, host, state, looks = LOOKS) {
   const at = now();
   const took = {};
   await Promise.all(Object.entries(looks).map(async ([name, look]) => {
-    for (let said; said !== state && !(said === 'out' && state !== 'up'); await sleep(50)) {
-      said = await look(tools, host);
-      took[name] = now() - at;
-      assert.ok(took[name] < 30000, `${name} does not know that ${host.name} is ${state}`);
-    }
+    await until(`${name} to know that ${host.name} is ${state}`, async () => {
+      const said = await look(tools, host);
+      return said === state || (said === 'out' && state !== 'up');
+    });
+    took[name] = now() - at;
   }));
   return took;
 }
@@ -94,14 +94,11 @@ clusterTest('HAProxy finds the hosts by DNS', { n: 3, spare: 1, patch: (config) 
   async (cluster) => {
     const [kept, drained, dead] = cluster.hosts;
     const tools = new Tools(cluster);
-    const weighs = async (weight) => {
-      const end = now() + 10000;
-      for (let said; said !== weight; await sleep(50)) {
-        assert.ok(now() < end, `HAProxy has a weight of ${said} in all, not ${weight}`);
-        const rows = (await tools.get('http://127.0.0.1:9101/;csv')).split('\n');
-        said = Number(rows.find((row) => row.startsWith('web,BACKEND,'))?.split(',')[18]);
-      }
-    };
+    const weighs = (weight) => eventually(async () => {
+      const rows = (await tools.get('http://127.0.0.1:9101/;csv')).split('\n');
+      const said = Number(rows.find((row) => row.startsWith('web,BACKEND,'))?.split(',')[18]);
+      assert.equal(said, weight, `HAProxy has a weight of ${said} in all, not ${weight}`);
+    }, 10000);
     try {
       startHaproxy(tools, 1);
       await weighs(300);

@@ -5,18 +5,17 @@ import { converged, servedBy } from '../../support/cluster/predicates.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
 import { now, run, sleep } from '../../support/cluster/sh.mjs';
 import { hello, seal } from '../../support/cluster/wire.mjs';
+import { until } from '../../support/wait.mjs';
 
 const WARNS_MS = 60000;
 
 /** Waits until a warning of the host matches, or with `over` until none does. */
 async function warns(host, pattern, { over = false } = {}) {
-  for (const end = now() + WARNS_MS; ;) {
-    const { warnings } = await host.status();
-    if (warnings.some((text) => pattern.test(text)) !== over) return;
-    assert.ok(now() < end,
-      `${host.name} ${over ? 'still' : 'never'} warns of ${pattern}: ${warnings.join()}`);
-    await sleep(100);
-  }
+  let warnings;
+  await until(() => `${host.name} to ${over ? 'stop warning' : 'warn'} of ${pattern}: ${warnings.join()}`, async () => {
+    ({ warnings } = await host.status());
+    return warnings.some((text) => pattern.test(text)) !== over;
+  }, WARNS_MS);
 }
 
 const NAME = /calls group 10/;
@@ -129,10 +128,7 @@ clusterTest('urls that the AVG cannot ask are a warning until it can', { n: 2 },
   const limit = (soft) => run('prlimit', ['--pid', String(host.agent.pid), `--nofile=${soft}:`]);
   limit(3); // every number that is free is beyond it
   other.kill('SIGKILL'); // its gateway lives: the AVG asks the url
-  for (const end = now() + WARNS_MS; !/cannot probe gateway URLs/.test(host.agentLog());) {
-    assert.ok(now() < end, 'the log never says it');
-    await sleep(100);
-  }
+  await until('the failed probe in the log', () => /cannot probe gateway URLs/.test(host.agentLog()), WARNS_MS);
   limit(1024);
   await warns(host, /cannot probe/, { over: true });
 });

@@ -1,6 +1,6 @@
 // A tab that playwright knows nothing of: its own tabs count as seen and in focus whatever stands before them, and
 // Chromium freezes only what is not seen.
-import { sleep } from '../../../support/cluster/sh.mjs';
+import { until } from '../../../support/wait.mjs';
 import { Tab } from './browser.mjs';
 
 /** As much of playwright's Page as Tab needs, over nested messages of the browser's own session. */
@@ -40,11 +40,8 @@ class BarePage {
     return result.value;
   }
 
-  async waitForFunction(run, _argument, { timeout = 20000 } = {}) {
-    for (let waited = 0; !(await this.evaluate(run)); waited += 50) {
-      if (waited > timeout) throw new Error(`not within ${timeout} ms: ${run}`);
-      await sleep(50);
-    }
+  async waitForFunction(run, _argument, { timeout } = {}) {
+    await until(String(run), () => this.evaluate(run), timeout);
   }
 
   close() {
