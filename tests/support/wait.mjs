@@ -2,15 +2,19 @@
 import { now, sleep } from './cluster/sh.mjs';
 
 const TIMEOUT_MS = 30_000;
-// Some tests time their waits, so the pause is also the resolution of those measurements.
-const PAUSE_MS = 20;
+
+/** Some tests time their waits, so a quick condition is polled often. A slow one, which may start a program, gets a longer pause. */
+const pauseAfter = (attemptMs) => Math.min(Math.max(2 * attemptMs, 20), 100);
 
 /** Repeats `attempt` until it resolves with `{ value }`. After the timeout, throws its last `{ error }`. */
 async function poll(attempt, timeoutMs) {
-  for (const end = now() + timeoutMs; ; await sleep(PAUSE_MS)) {
+  const end = now() + timeoutMs;
+  for (;;) {
+    const started = now();
     const outcome = await attempt();
     if ('value' in outcome) return outcome.value;
     if (now() > end) throw outcome.error;
+    await sleep(pauseAfter(now() - started));
   }
 }
 
