@@ -1,7 +1,7 @@
 # Virtual addresses: forwarders in network namespaces, under faults and deploys.
 root=yes
-mapfile -t jobs < <(grep -l '^export const cases\b' tests/system/forward/*.mjs)
-jobs+=(demo)
+mapfile -t case_files < <(grep -l '^export const cases\b' tests/system/forward/*.mjs)
+jobs=("${case_files[@]}" demo)
 builds=("$preset" release)
 packages=(nodejs iproute2 nftables procps util-linux curl openssl libfaketime iputils-arping ndisc6 conntrack)
 servers=(nginx haproxy)

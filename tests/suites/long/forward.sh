@@ -1,7 +1,8 @@
 # The slow cases for virtual addresses: pauses of a link, long hangs, crowds of clients, and setups without ports.
 # shellcheck source=tests/suites/forward.sh
 . tests/suites/forward.sh
-mapfile -t jobs < <(grep -l 'slow: ' tests/system/forward/*.mjs)
+jobs=("${case_files[@]}")
+empty_jobs=yes # not every file has a slow case
 builds=(release)
 packages+=(git libmicrohttpd-dev libgnutls28-dev) # to build 0.2.0
 packages+=(chromium wrk)

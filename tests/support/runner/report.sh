@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# shellcheck disable=SC2154  # selection.sh sets the variables
+# shellcheck disable=SC2154  # selection.sh and load_suite set the variables
 # What tests/run prints: each failure at once, a line per suite, and the summary.
 #
 # A job leaves these files: .log, its output; .notes, a line for each failure, skip and retry; .repeat, the commands that
@@ -15,9 +15,10 @@ timed_step() {
 }
 
 # may_be_empty JOB: with --only, the match may be in another job.
-may_be_empty() {
-    [ -n "${TEST_ONLY:-}" ] || is_preparation "$1"
-}
+may_be_empty() (
+    load_suite "${job_suites[$1]}"
+    [[ -n ${TEST_ONLY:-} || $empty_jobs == yes ]] || is_preparation "$1"
+)
 
 # count_job JOB STATUS: writes its notes, and prints its counts. Ending without a test, or with an error but without naming
 # a failed test, is one failure.

@@ -5,7 +5,7 @@
 # load_suite SUITE: defines its variables and functions. Call it in a subshell.
 # shellcheck disable=SC2034  # the other parts of the runner read them
 load_suite() {
-    loaded_suite=$1 phase=system root=no cases=yes urgent=no timeout_s=2400
+    loaded_suite=$1 phase=system root=no cases=yes urgent=no empty_jobs=no timeout_s=2400
     jobs=() waiting=() packages=() servers=() node_modules=() builds=()
     # shellcheck source=/dev/null
     . "tests/suites/$1.sh"

@@ -178,7 +178,7 @@ export const connectionsReset = (site, { number }) => eventually(async () => {
 /** Site options: one address per IP version, whose connections are spread by weight. */
 export const STEERED = { addresses: ['10.0.0.101', 'fd00::101'], group: { ports: [3000] }, clients: [] };
 
-/** Runs a case with and without `ports`. CI runs only the first, which uses every rule of the second. */
+/** Runs a case with and without `ports`. The second is slow, since the first uses all of its rules. */
 export const withAndWithoutPorts = (options) => [
   { ...STEERED, ...options, name: `${options.name}, with ports` },
   { ...STEERED, ...options, name: `${options.name}, without ports`, group: {}, slow: true },

@@ -22,6 +22,11 @@ for (const [name, suite] of Object.entries({
   });
 }
 
+test('a suite can allow jobs without tests', () => {
+  const { total } = run({ 'a.sh': 'jobs=(one two); empty_jobs=yes; run() { [ $1 = two ] || check a true; }' });
+  assert.equal(total, '1 passed, 0 failed, 0 skipped');
+});
+
 test('skips and retries of node --test are listed', () => {
   const { status, stdout, total } = run({
     'tap.sh': 'run() { node --test --test-reporter=tap tests/suites/sample.mjs; }',
