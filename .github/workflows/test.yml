@@ -3,12 +3,18 @@ on:
   push:
     branches: [main]
   pull_request:
+  schedule:
+    - cron: "17 2 * * *"
 permissions:
   contents: read
 jobs:
   test:
+    strategy:
+      fail-fast: false
+      matrix:
+        tests: ${{ fromJSON(github.event_name == 'schedule' && '["all", "long"]' || '["ci"]') }}
     runs-on: ubuntu-latest
-    timeout-minutes: 90
+    timeout-minutes: 180
     container:
       image: debian:12
       # The tests create namespaces and boot systemd.
@@ -20,8 +26,8 @@ jobs:
         with:
           fetch-depth: 0
       - run: git config --global --add safe.directory "$GITHUB_WORKSPACE"
-      - run: .ci/run all --allowed-skips .github/allowed-skips.txt
-  # The job above has no container engine, and skips this suite.
+      - run: .ci/run ${{ matrix.tests }} --allowed-skips .github/allowed-skips.txt
+  # The job above has no container engine, which this suite needs.
   compose:
     runs-on: ubuntu-latest
     timeout-minutes: 30
