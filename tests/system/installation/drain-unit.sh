@@ -2,9 +2,11 @@
 # shellcheck disable=SC2016  # single quotes hold text for a host's shell
 # glbpd-drain@bff must lose no request in a planned restart, never prolong an outage, and never leave a host drained.
 : "${dir:?}" "${RELEASE_0_10:?}"
-# A start that waits for the gateway takes 60 s longer. A busy machine adds much less.
-DELAY_MAX_MS=20000
-elapsed_ms=0
+# Targets for the time that the unit adds; the limit is three times the target. Where the unit has nothing to wait for, two
+# runs still differ by up to a second. In an outage, it waits for the drain of the second group, which is healthy.
+NO_WAIT_MS=1000
+ONE_DRAIN_MS=4000
+elapsed_ms=0 delay_ms=0
 
 # The BFF fails its next start if /srv/fails-once exists, and never becomes healthy if /srv/hangs does.
 write_bff_unit() {
@@ -117,12 +119,22 @@ timed() {
     "$@" && elapsed_ms=$(((${EPOCHREALTIME/./} - begun) / 1000))
 }
 
-# is_not_delayed FUNCTION: it sets elapsed_ms, on the same hosts without the unit and with it.
-is_not_delayed() {
+# measure_delay FUNCTION: it sets elapsed_ms, on the same hosts without the unit and with it. Sets delay_ms to the difference.
+measure_delay() {
     local without
     without_drain_unit "$1" && without=$elapsed_ms && await 60 is_whole && "$1" || return 1
     echo "took $elapsed_ms ms; without the unit: $without ms"
-    [ $elapsed_ms -le $((without + DELAY_MAX_MS)) ]
+    delay_ms=$((elapsed_ms - without))
+}
+
+# is_not_delayed TARGET_MS FUNCTION: a missed limit is retried once, and no other failure is.
+is_not_delayed() {
+    local limit_ms=$((3 * $1))
+    measure_delay "$2" || return 1
+    [ $delay_ms -gt $limit_ms ] || return 0
+    echo "retried: the unit added $delay_ms ms, over 3 x $1 ms"
+    await 60 is_whole && measure_delay "$2" || return 1
+    [ $delay_ms -le $limit_ms ] || { echo "the unit again added $delay_ms ms, over 3 x $1 ms"; return 1; }
 }
 
 runs_another_process() {
@@ -144,7 +156,7 @@ crash_twice() {
     crash 1 2 3 && sleep 2 && timed crash 1 2 3
 }
 fault_two_crashes() {
-    never_drains is_not_delayed crash_twice
+    never_drains is_not_delayed $NO_WAIT_MS crash_twice
 }
 
 # bring_back start|restart
@@ -155,7 +167,7 @@ fail_one_start() {
     on 1 systemctl stop bff && on 1 touch /srv/fails-once && timed bring_back start && on 1 test ! -e /srv/fails-once
 }
 fault_failed_start() {
-    is_not_delayed fail_one_start
+    is_not_delayed $NO_WAIT_MS fail_one_start
 }
 
 # bff-1 fails last, so it keeps the address, and a drain would never finish.
@@ -164,7 +176,7 @@ restart_during_outage() {
         until_true 30 groups_are .eligible pages && timed bring_back restart && recover_others
 }
 fault_restart_in_outage() {
-    is_not_delayed restart_during_outage
+    is_not_delayed $ONE_DRAIN_MS restart_during_outage
 }
 
 # With the unit, the restart waits for another gateway. Without it, it is over at once.
@@ -176,7 +188,7 @@ crash_last_healthy() {
         until_true 30 is_waiting_or_restarted && timed crash 1 && recover_others
 }
 fault_last_healthy_crashes() {
-    is_not_delayed crash_last_healthy
+    is_not_delayed $ONE_DRAIN_MS crash_last_healthy
 }
 
 # The BFF does not become healthy after the boot, so a unit that waited for it would hold the boot up.
@@ -189,6 +201,9 @@ boot_without_bff() {
 }
 
 # An entry's runner is still there when the drain of a shutdown ends.
+boot_with_runner() {
+    on 1 rm -f /srv/drain-at-stop && boot_without_bff && on 1 grep -x inactive /srv/drain-at-stop
+}
 fault_boot() {
     on 1 install -m 755 /dev/stdin /srv/route <<'END' || return 1
 #!/bin/sh
@@ -197,8 +212,8 @@ END
     on 1 tee /etc/glbpd/apply-route.conf <<<'APPLY="web --self /srv/route"' &&
         on 1 install -Dm 644 /dev/stdin /etc/systemd/system/glbpd-apply@route.service.d/test.conf \
             <<<$'[Service]\nExecStopPost=+-sh -c "systemctl is-active glbpd-drain@bff >/srv/drain-at-stop"' &&
-        on 1 systemctl -q enable --now glbpd-apply@route && is_not_delayed boot_without_bff &&
-        on 1 grep -x inactive /srv/drain-at-stop && on 1 systemctl -q disable --now glbpd-apply@route
+        on 1 systemctl -q enable --now glbpd-apply@route && is_not_delayed $NO_WAIT_MS boot_with_runner &&
+        on 1 systemctl -q disable --now glbpd-apply@route
 }
 
 # ---- It drains in time ----
