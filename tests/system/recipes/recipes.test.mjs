@@ -13,7 +13,7 @@ import { eventually } from '../../support/wait.mjs';
 import { bootHosts, followSetup, paste, pasteAndSucceed } from './first-page.mjs';
 import { pathOf, Recipe, stepsOf, TITLES } from './page.mjs';
 import { HEALTH_PORT_CONFIG, NGINX_CONFIG, reloadNginx, startNginx, startPrometheus } from './servers.mjs';
-import { PLAIN_CONFIG, Site, withLongHold } from './site.mjs';
+import { PLAIN_CONFIG, Site } from './site.mjs';
 
 const yaml = createRequire(import.meta.url)('/usr/share/nodejs/js-yaml');
 const inRepository = (path) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
@@ -111,7 +111,7 @@ async function findings(shell, glbpctl = 'glbpctl') {
 // The recipes mostly wait for timers, so several run at once.
 describe('recipes', SIDE_BY_SIDE, () => {
   recipeTest('Check every 5 s, and fail after three tries', async (recipe, site) => {
-    const [bff1] = await site.install(withLongHold(recipe.take('jsonc')));
+    const [bff1] = await site.install(recipe.take('jsonc'));
     await site.start();
     await bff1.untilWeights([100, 100, 100]);
     await bff1.root.run('touch /run/unhealthy');
@@ -166,7 +166,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Close the API for maintenance', async (recipe, site) => {
-    const [bff1] = await site.install(withLongHold(NGINX_CONFIG));
+    const [bff1] = await site.install(NGINX_CONFIG);
     await site.each(startNginx);
     await site.start();
     await site.each((host) => host.untilWeights([100, 100, 100]));
@@ -628,7 +628,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Send a chat message', async (recipe, site) => {
-    const [bff1, bff2, bff3] = await site.install(withLongHold(PLAIN_CONFIG));
+    const [bff1, bff2, bff3] = await site.install(PLAIN_CONFIG);
     const hook = replace(recipe.take('sh'), "url='https://", "url='http://127.0.0.1:9000/");
     const chats = await site.each(async (host) => {
       const chat = host.root.start('chat', 'exec node /run/tools/webhook.mjs');

@@ -22,15 +22,6 @@ export const PLAIN_CONFIG = `// /etc/glbpd/gateway.json
   "groups": [ { "name": "web" } ]
 }`;
 
-/**
- * With the default hold time, a stall of the machine causes extra probes, an election and an alert.
- * For tests that never wait for a silent agent to be lost.
- */
-export function withLongHold(config) {
-  assert.match(config, /"name": "web"/);
-  return config.replace('"name": "web"', '$&, "timers": { "hold_ms": 10000 }');
-}
-
 /** userdel sees the processes of all hosts, so no two hosts have the same user IDs. */
 let firstUid = 40_000;
 

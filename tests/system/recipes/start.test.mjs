@@ -8,7 +8,7 @@ import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { pasteAndSucceed } from './first-page.mjs';
 import { pathOf, Recipe, shows, stepsOf } from './page.mjs';
-import { Site, withLongHold } from './site.mjs';
+import { Site } from './site.mjs';
 import { App } from './start-app.mjs';
 import { bootPlainHosts, deployBff } from './start-hosts.mjs';
 
@@ -32,7 +32,7 @@ class Reader {
   }
 
   saveConfig(file) {
-    writeFileSync(join(this.site.dir, 'admin', pathOf(file)), withLongHold(file));
+    writeFileSync(join(this.site.dir, 'admin', pathOf(file)), file);
   }
 
   paste(script) {
