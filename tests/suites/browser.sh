@@ -7,7 +7,7 @@ node_modules=(tests client client/example)
 
 prepare() {
     check "the types of client/example" npm --prefix client/example run types
-    deploy/lib/build-page.sh build/browser/page
+    ! wants cases || deploy/lib/build-page.sh build/browser/page
 }
 
 run() {

@@ -1,6 +1,6 @@
 # Virtual addresses: forwarders in network namespaces, under faults and deploys.
 root=yes
-mapfile -t case_files < <(grep -l '^export const cases\b' tests/system/forward/*.mjs)
+mapfile -t case_files < <(sed -n "s|^import { cases as .* from '\./\(.*\)';$|\1|p" tests/system/forward/forward.test.mjs)
 jobs=("${case_files[@]}" demo)
 builds=("$preset" release)
 packages=(nodejs iproute2 nftables procps util-linux curl openssl libfaketime iputils-arping ndisc6 conntrack)

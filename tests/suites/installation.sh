@@ -5,8 +5,9 @@ builds=(client release)
 servers=(systemd-container)
 node_modules=(client)
 
+# The package suite builds the same archive, in the same folder.
 prepare() {
-    deploy/package archive
+    [[ " ${suites[*]} " == *" package "* ]] || deploy/package archive
 }
 
 run() {

@@ -1,6 +1,6 @@
 # Removes each rule from the code, and checks that a test fails.
 phase=compute
-timeout_s=10800
+timeout_s=7200
 packages=("${BUILD_PACKAGES[@]}" check nodejs)
 
 # Only a mutant that the other tests have missed reaches the simulator, so its budget can be small.

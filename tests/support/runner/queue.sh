@@ -79,11 +79,7 @@ system_phase() {
 }
 
 run_phases() {
-    local suite queue
-    for suite in "${suites[@]}"; do
-        rm -rf "${logs:?}/$suite" "$logs/$suite".{log,counts,notes,repeat}
-        mkdir -p "$logs/$suite"
-    done
+    local queue
     timed_step 'compute phase' compute_phase
     timed_step 'system phase' system_phase
     mapfile -t queue < <(jobs_in last)

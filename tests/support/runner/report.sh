@@ -14,6 +14,15 @@ timed_step() {
     "${@:2}" && printf '%-62s %5d s\n' "$1" $((SECONDS - started))
 }
 
+# Removes what an earlier run left, which would otherwise be counted again. It keeps the folders, so that a run as root does not take them over.
+clear_results() {
+    local suite
+    for suite in "${suites[@]}"; do
+        mkdir -p "$logs/$suite" && [ -w "$logs/$suite" ] &&
+            rm -f "$logs/$suite"/* "$logs/$suite".{log,counts,notes,repeat} "$logs/seconds.txt" || return 1
+    done
+}
+
 # may_be_empty JOB: with --only, the match may be in another job.
 may_be_empty() (
     load_suite "${job_suites[$1]}"
@@ -33,8 +42,11 @@ count_job() {
     elif ((failed > 0 || $2 != 0)); then
         echo "failed: $name: exited with status $2 after $passed passed tests, and named no failed one" >>"$notes"
         ((failed > 0)) || failed=1
+    elif ((passed == 0)) && [ -n "$pattern" ]; then
+        echo "failed: $name: \"$pattern\" of $selection_file matches no test that runs" >>"$notes"
+        failed=1
     elif ((passed + skipped == 0)) && ! may_be_empty "$1"; then
-        echo "failed: $name: ran no test${pattern:+, because none matches \"$pattern\" of $selection_file}" >>"$notes"
+        echo "failed: $name: ran no test" >>"$notes"
         failed=1
     fi
     unlisted=$(grep -ac "^$UNLISTED_SKIP" "$notes")
@@ -45,12 +57,13 @@ count_job() {
 repeat_commands() {
     local name=${job_names[$1]} pattern patterns=()
     mapfile -t patterns < <(awk -f tests/support/runner/patterns.awk "${job_files[$1]}.log")
-    if [ ${#patterns[@]} -eq 0 ] || is_preparation "$1" || ! has_cases "${job_suites[$1]}"; then
+    if [ ${#patterns[@]} -eq 0 ] || ! has_cases "${job_suites[$1]}"; then
         patterns=("${job_patterns[$1]:-${TEST_ONLY:-}}")
     fi
     for pattern in "${patterns[@]}"; do
         printf 'repeat with: %s' "${SUDO_USER:+sudo }tests/run ${name%:prepare}"
         [ "$preset" = "$DEFAULT_PRESET" ] || printf ' --preset %s' "$preset"
+        ! grep -aq "^$UNLISTED_SKIP" "${job_files[$1]}.notes" || printf ' --allowed-skips %q' "${skip_lists[@]}"
         echo "${pattern:+ --only ${pattern@Q}}"
     done
 }
@@ -62,23 +75,30 @@ sum_counts() {
         files+=("${job_files[job]}.counts")
         [ -e "${files[-1]}" ] || return 1
     done
-    awk '{ for (i = 1; i <= 5; i++) sum[i] += $i } END { print sum[1], sum[2], sum[3], sum[4], sum[5] }' "${files[@]}"
+    awk '{ for (i = 1; i <= 5; i++) sum[i] += $i } END { printf "%d %d %d %d %d\n", sum[1], sum[2], sum[3], sum[4], sum[5] }' \
+        "${files[@]}" </dev/null
 }
 
-# report_suite SUITE: prints its line, if all of its jobs have finished. Its time is the sum of theirs.
-report_suite() {
-    local job own=() counts
+# counts_of_suite SUITE: the sums of its jobs, if all have finished.
+counts_of_suite() {
+    local job own=()
     for job in "${!job_suites[@]}"; do
         [ "${job_suites[job]}" != "$1" ] || own+=("$job")
     done
-    read -ra counts < <(sum_counts "${own[@]}") || return 0
+    sum_counts "${own[@]}"
+}
+
+# report_suite SUITE: prints its line after its last job.
+report_suite() {
+    local counts
+    read -ra counts < <(counts_of_suite "$1") || return 0
     printf '%-15s %5d passed %3d failed %3d skipped %2d retried %5d s\n' "$1" "${counts[@]}"
 }
 
 # finish_job JOB PASSED FAILED SKIPPED RETRIED SECONDS: jobs take turns, so that their output does not mix.
 finish_job() (
     local file=${job_files[$1]}
-    exec 9>"$logs/report.lock" && flock 9
+    exec 9<"$logs" && flock 9
     if (($3 > 0)); then
         repeat_commands "$1" >"$file.repeat"
         echo "---- ${job_names[$1]} failed; its log is $file.log"
@@ -119,7 +139,7 @@ record_seconds() {
 
 # Fails if any test failed.
 summarize() {
-    local job passed failed skipped
+    local job suite passed failed skipped
     for job in "${!job_files[@]}"; do
         # A job that was killed left no counts.
         [ ! -e "${job_files[job]}.counts" ] || continue
@@ -131,6 +151,11 @@ summarize() {
     print_all notes | uniq -c | sed -E 's/^ *1 //; s/^ *([0-9]+) (.*)/\2 (\1 times)/'
     print_all notes | explain_unlisted_skips
     print_all repeat
+    for suite in "${suites[@]}"; do
+        [[ -z ${TEST_ONLY:-} && $(counts_of_suite "$suite") == '0 0 0 '* ]] || continue
+        echo "failed: $suite: ran no test"
+        failed=$((failed + 1))
+    done
     if ((passed + failed + skipped == 0)); then
         echo "failed: no test has '${TEST_ONLY:-}' in its name or in the path of its file"
         failed=1

@@ -50,7 +50,7 @@ wants() {
 }
 
 # list_jobs SUITE: prints "QUEUE NAME ARGUMENT" for each job, or only the queue if the suite is not divided.
-# A file is named without its folder and extension.
+# A file is named without its folder, and without .mjs or .test.mjs.
 # shellcheck disable=SC2154  # load_suite sets the variables
 list_jobs() (
     local queue argument name
@@ -60,9 +60,9 @@ list_jobs() (
     [ "$urgent" = no ] || queue=urgent
     [ ${#jobs[@]} -gt 0 ] || echo "$queue"
     for argument in "${jobs[@]}"; do
-        name=${argument##*/}
+        name=${argument##*/} name=${name%.mjs}
         if [[ " ${waiting[*]} " == *" $argument "* ]]; then echo -n waiting; else echo -n "$queue"; fi
-        echo " ${name%%.*} $argument"
+        echo " ${name%.test} $argument"
     done
 )
 

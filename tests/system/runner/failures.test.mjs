@@ -56,6 +56,12 @@ test('the command names the build that failed, and keeps the pattern of the sele
   assert.deepEqual(repeatCommands(run(files, ['ci'])), [['a', '--only', 'some cases']]);
 });
 
+test('the command repeats a skip that is not allowed', () => {
+  const files = { 'a.sh': 'run() { echo "# skipped: no engine"; }' };
+  const [command] = repeatCommands(run(files, ['a', '--allowed-skips', '/dev/null']));
+  assert.equal(run(files, command).total, '0 passed, 1 failed, 0 skipped');
+});
+
 test('a failure is printed at once, before later jobs run', () => {
   const { stdout } = run({
     'lint.sh': 'phase=compute; urgent=yes; run() { check style sh -c "echo x.c:1: the reason; false"; }',

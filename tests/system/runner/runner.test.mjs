@@ -12,6 +12,7 @@ for (const [name, suite] of Object.entries({
   'a failure in the compute phase': 'phase=compute; run() { check a false; }',
   'a killed suite': 'run() { check a true; kill -KILL $BASHPID; }',
   'a job without tests': 'jobs=(one two); run() { [ $1 = two ] || check a true; }',
+  'a suite whose jobs may be empty, and all are': 'jobs=(one two); empty_jobs=yes; run() { true; }',
   'a hang': 'timeout_s=1; run() { sleep 600; }',
 })) {
   test(`${name} fails the run, and the summary says so`, () => {
@@ -21,6 +22,13 @@ for (const [name, suite] of Object.entries({
     assert.equal(stdout.match(/^failed: bad:/gm)?.length, 1, stdout);
   });
 }
+
+test('results that an earlier run left, and that cannot be removed, are not counted', () => {
+  const { status, stdout, stderr } = run({ 'a.sh': 'mkdir -p build/tests/a/one.counts; jobs=(one); run() { check a true; }' });
+  assert.equal(status, 1);
+  assert.match(stderr, /cannot write to build\/tests; after a run as root/);
+  assert.doesNotMatch(stdout, /passed/);
+});
 
 test('a suite can allow jobs without tests', () => {
   const { total } = run({ 'a.sh': 'jobs=(one two); empty_jobs=yes; run() { [ $1 = two ] || check a true; }' });

@@ -23,7 +23,16 @@ test('a job can be listed with several patterns', () => {
 test('a pattern that matches nothing fails, even if another of its job matches', () => {
   const { status, stdout, total } = runCi('a:two first\na:two third\n');
   assert.deepEqual([status, total], [1, '1 passed, 1 failed, 0 skipped']);
-  assert.match(stdout, /^failed: a:two: ran no test, because none matches "third" of tests\/suites\/ci\.txt$/m);
+  assert.match(stdout, /^failed: a:two: "third" of tests\/suites\/ci\.txt matches no test that runs$/m);
+});
+
+test('a pattern fails if its tests are skipped, even where that skip is allowed', () => {
+  const { total } = runCi('compose engine', { 'compose.sh': 'run() { echo "# skipped: no container engine"; }' });
+  assert.equal(total, '0 passed, 1 failed, 1 skipped');
+});
+
+test('files whose names differ only after a dot are separate jobs', () => {
+  assert.equal(run({ 'a.sh': 'jobs=(a.test.mjs a.more.test.mjs); run() { check a true; }' }).total, '2 passed, 0 failed, 0 skipped');
 });
 
 for (const [entry, message] of [

@@ -76,6 +76,7 @@ test("only the hosted workflow's list allows Traefik and Consul to be missing", 
   };
   assert.equal(runCi(files).total, '0 passed, 2 failed, 1 skipped');
   assert.equal(runCi(files, ['all', '--allowed-skips', `${process.cwd()}/.github/allowed-skips.txt`]).total, '0 passed, 0 failed, 3 skipped');
+  assert.equal(runCi({ 'long/cluster.sh': files['cluster.sh'] }, ['long', '--allowed-skips', `${process.cwd()}/.github/allowed-skips.txt`]).status, 0);
 });
 
 test('the tests that --only leaves out are no skips', () => {
