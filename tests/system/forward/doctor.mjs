@@ -80,7 +80,7 @@ async function assertSays(host, pattern, options) {
 const fetchAddress = (site) => site.network.client.attempt('curl', '-sSf', '--noproxy', '*', '-m', '5', `http://${site.addresses[0]}:443/`);
 
 /** No host uses port 80. */
-const SITE = { HostClass: ProxyHost, addresses: ipv4(1), clients: [], group: { ports: [80, 443], timers: { hold_ms: 4000 } } };
+const SITE = { HostClass: ProxyHost, addresses: ipv4(1), clients: [], group: { ports: [80, 443] } };
 const DROP = 'tcp dport { 80, 443 } drop';
 
 export const cases = [
