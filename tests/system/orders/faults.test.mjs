@@ -47,8 +47,7 @@ const amidOrders = (fault, hit) => ({
 
 describe('orders during faults', SIDE_BY_SIDE, () => {
   for (const [system, how] of [['client', 'with the client'], ['address', 'at a virtual address']]) {
-    // On a busy machine, the default hold_ms would declare healthy agents down.
-    test(how, (t) => withOrderShop({ ...SETUPS[system], group: { timers: { hold_ms: 4000 } } }, async (shop) => {
+    test(how, (t) => withOrderShop(SETUPS[system], async (shop) => {
       for (const fault of [FAULTS.crash, FAULTS.power]) {
         await t.test(`${fault.title}: each order is applied once, but not by the controls`, async (step) => {
           const hit = {};

@@ -16,7 +16,7 @@ describe('brief faults', SIDE_BY_SIDE, () => {
     assertHandedOver(result, { statuses: ['503'], reloads: 0 });
   });
 
-  // The pause outlasts both the tests' hold_ms and the short grace period.
+  // The pause outlasts both hold_ms and the short grace period.
   test('a host whose processes all pause doubles none', async () => {
     const { requests, logs } = await measure(SETUPS.address, hostPause(12_000));
     assert.match(logs, /is lost/, 'the other hosts did not notice the pause');

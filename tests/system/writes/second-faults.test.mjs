@@ -7,7 +7,7 @@ import { sleep } from '../../support/cluster/sh.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { databaseHang, SETUPS } from '../../support/experiments/writes.mjs';
 import { eventually, until } from '../../support/wait.mjs';
-import { assertHandedOver, conditionOf, measure, pageMoves, PATIENT, servedBy } from './lib/orders.mjs';
+import { assertHandedOver, conditionOf, measure, pageMoves, servedBy } from './lib/orders.mjs';
 
 const RELEASE_0_9_0 = resolve('build/releases/6423773b/build/bin/glbpd');
 
@@ -56,7 +56,7 @@ describe('the handover and a second fault', SIDE_BY_SIDE, () => {
         await host.net.run(...host.nginx, '-s', 'reload');
         await until('the warning ends', async () => !await conditionOf(host, 'handover_failing'));
       },
-    }, PATIENT);
+    });
   });
 
   test('a page that returns while all gateways are down moves again when one recovers', async () => {
@@ -93,7 +93,7 @@ describe('the handover and a second fault', SIDE_BY_SIDE, () => {
         assert.doesNotMatch(host.log('agent'), /asking nginx/, 'the closed connection shows at once that the service has died');
         await pageMoves(shop);
       },
-    }, PATIENT);
+    });
   });
 
   test('an agent that has just restarted hands the page over', async () => {

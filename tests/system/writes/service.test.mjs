@@ -12,10 +12,10 @@ import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { SETUPS } from '../../support/experiments/writes.mjs';
 import { BOOT_MS, startHosts } from '../../support/experiments/writes/shop.mjs';
 import { eventually, until } from '../../support/wait.mjs';
-import { conditionOf, PATIENT } from './lib/orders.mjs';
+import { conditionOf } from './lib/orders.mjs';
 
-/** A busy machine must not fail a healthy gateway's check. `drain --wait` is as short as it can be. */
-const GROUP = { timers: { hold_ms: 4000 }, refresh_ms: 1000, ...PATIENT };
+/** `drain --wait` is as short as it can be. */
+const GROUP = { refresh_ms: 1000 };
 
 /** The agent warns only about a state that has lasted for 4 s. */
 const QUIET_MS = 6000;

@@ -8,7 +8,7 @@ import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { blockingExport, crash, databaseHang, deploy, hang, restart, SETUPS } from '../../support/experiments/writes.mjs';
 import { until } from '../../support/wait.mjs';
 import {
-  assertEachAppliedOnce, assertHandedOver, assertSomeDoubled, conditionOf, measure, pageMoves, PATIENT, WITHOUT_HANDOVER,
+  assertEachAppliedOnce, assertHandedOver, assertSomeDoubled, conditionOf, measure, pageMoves, WITHOUT_HANDOVER,
 } from './lib/orders.mjs';
 
 /** Outlasts the 10 s after which the client gives up on a dead host, and the 12 s after which a 503 or `hang_grace_ms: 0` resets. */
@@ -84,15 +84,15 @@ describe('POSTs without a key', SIDE_BY_SIDE, () => {
   });
 
   test('control: without the handover, that database doubles some', async (t) => {
-    assertSomeDoubled(t, await measure(WITHOUT_HANDOVER, databaseHang(HANG_MS), PATIENT));
+    assertSomeDoubled(t, await measure(WITHOUT_HANDOVER, databaseHang(HANG_MS)));
   });
 
   test('a graceful restart doubles none', async () => {
-    assertHandedOver(await measure(SETUPS.address, slowRestart, PATIENT), { statuses: ['502'] });
+    assertHandedOver(await measure(SETUPS.address, slowRestart), { statuses: ['502'] });
   });
 
   test('control: without the handover, that restart doubles some', async (t) => {
-    assertSomeDoubled(t, await measure(WITHOUT_HANDOVER, slowRestart, PATIENT));
+    assertSomeDoubled(t, await measure(WITHOUT_HANDOVER, slowRestart));
   });
 
   test('a hang doubles none, and the page moves', async () => {
@@ -132,7 +132,7 @@ describe('POSTs without a key', SIDE_BY_SIDE, () => {
         await pageMoves(shop);
         return { log: shop.host.log('agent'), doctor: await shop.host.ctl('doctor').catch(String) };
       },
-    }, PATIENT);
+    });
     assertHandedOver(result, { statuses: ['502'] });
     assert.match(result.log, /Down.*502/);
     assert.match(result.doctor, /502/);

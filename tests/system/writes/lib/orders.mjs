@@ -11,15 +11,24 @@ export const WITHOUT_HANDOVER = { ...SETUPS.address, HostClass: ResettingShop };
 /** Far less than the default hang_grace_ms, whose reset would also move the page. */
 const MOVE_MS = 40_000;
 
-/** Settings for a fault that must not look like a hang, even on a busy machine. */
-export const PATIENT = { checks: [{ url: 'http://127.0.0.1:8008/health', timeout_ms: 20_000 }] };
-
 /** nginx's default. Chromium queues any further requests, and a reload can fail those: see docs/handover.md. */
 const MAX_CONCURRENT_STREAMS = 128;
 
-/** On a busy machine, an agent that is falsely declared down would lose its connections, which is not the subject here. */
-export const measure = (setup, fault, group) =>
-  measureWrites({ ...setup, group: { timers: { hold_ms: 4000 }, ...group } }, { maxWaiting: MAX_CONCURRENT_STREAMS, ...fault });
+/** So many requests at the end of an experiment show whether the site has recovered. */
+export const LAST_REQUESTS = 10;
+
+/** Runs the fault. However slow the page is, it sends its last requests only after inject() has ended. */
+export const measure = (setup, fault, group) => measureWrites({ ...setup, group }, {
+  maxWaiting: MAX_CONCURRENT_STREAMS,
+  ...fault,
+  async inject(shop) {
+    const observed = await fault.inject(shop);
+    const countSent = async () => (await shop.page('requests')).length;
+    const wanted = await countSent() + LAST_REQUESTS;
+    await until('the page goes on ordering', async () => await countSent() >= wanted || sleep(300));
+    return observed;
+  },
+});
 
 /** Waits until a host for which `isWanted` holds has served a request that the page sent after this call. Resolves with that host. */
 export async function servedBy(shop, isWanted) {
@@ -32,17 +41,22 @@ export async function servedBy(shop, isWanted) {
 
 export const pageMoves = (shop) => servedBy(shop, (host) => host !== shop.host);
 
-/** Every request got 200, and was applied exactly once. */
+/** There are requests, and each got 200 and was applied exactly once. */
 export function assertEachAppliedOnce(requests) {
+  assert.notEqual(requests.length, 0, 'the page sent no request');
   assert.deepEqual(requests.filter(({ error, applied }) => error || applied !== 1), []);
 }
 
 /**
  * None was applied twice, and all got 200 but those that failed with one of `statuses`. With or without glbpd, Chromium
  * can also fail a request that begins just as nginx closes its HTTP/2 connection, so `reloads` of those are allowed.
+ * Neither excuse holds for the last requests.
  */
 export function assertHandedOver({ requests, failed, twice, logs }, { statuses = [], reloads = 1 } = {}) {
   assert.equal(twice.length, 0, `${twice.length} were applied twice\n${logs}`);
+  assert.ok(requests.length >= LAST_REQUESTS, `the page sent only ${requests.length} requests\n${logs}`);
+  const lastErrors = requests.slice(-LAST_REQUESTS).map(({ error }) => error).filter(Boolean);
+  assert.equal(lastErrors.length, 0, `${lastErrors.length} of the last ${LAST_REQUESTS} requests failed: ${lastErrors.join(', ')}\n${logs}`);
   assertEachAppliedOnce(requests.filter(({ error }) => !error));
   const others = failed.filter(({ error }) => !statuses.includes(error));
   assert.ok(others.length <= reloads && others.every(({ error, applied }) => error === 'Failed to fetch' && !applied), `${JSON.stringify(others)}\n${logs}`);
