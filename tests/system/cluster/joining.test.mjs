@@ -43,11 +43,14 @@ async function runOnce(host, peer, what, condition) {
 clusterTest('an agent that restarts several times in a row is not said to be unable to join', TWO_HOSTS, async (cluster) => {
   const [peer, host] = cluster.hosts;
   await startFirst(cluster);
-  for (const end = now() + 2 * REPORTED_AFTER_MS; now() < end;) {
+  let since = now();
+  await until('a long series of processes that are unproven at first', async () => {
     const before = await unproven(peer);
     assert.deepEqual(await runOnce(host, peer, 'the agent to join', () => hasMember(peer, host)), []);
-    assert.ok(await unproven(peer) > before, 'each process is unproven at first');
-  }
+    // A process that hears its peer before it sends its first hello is proven at once.
+    if (await unproven(peer) === before) since = now();
+    return now() - since > 2 * REPORTED_AFTER_MS;
+  }, 180_000);
 });
 
 for (const [groups, name] of [[1, 'one group'], [2, 'two groups']]) {
