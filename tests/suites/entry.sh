@@ -2,7 +2,7 @@
 root=yes
 builds=("$preset")
 packages=(nodejs iproute2 nftables procps util-linux curl jq)
-servers=(knot knot-dnsutils unbound bird2)
+! wants '*' || servers=(knot knot-dnsutils unbound bird2)
 
 run() {
     unset NODE_EXTRA_CA_CERTS # slows down every start of node

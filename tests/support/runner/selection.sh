@@ -36,11 +36,12 @@ read_selection() {
 }
 
 # wants JOB…: for a suite's definition. True if the run includes one of these jobs; * matches any text.
+# An entry with a pattern does not count: it chooses cases that need no more than every job of their suite.
 wants() {
     local entry job
     for entry in "${!entry_suites[@]}"; do
         # shellcheck disable=SC2154  # load_suite sets it
-        [ "${entry_suites[entry]}" = "$loaded_suite" ] || continue
+        [[ ${entry_suites[entry]} == "$loaded_suite" && -z ${entry_patterns[entry]} ]] || continue
         for job in "$@"; do
             # shellcheck disable=SC2053  # compares with a pattern
             [[ -n ${entry_jobs[entry]} && ${entry_jobs[entry]} != $job ]] || return 0

@@ -63,9 +63,10 @@ test('a suite requires only what its chosen jobs need', () => {
     'a.sh': `jobs=(small large-1); ! wants 'large*' || packages=(large)
       run() { echo "\${packages[*]}" >&3; check a true; }`,
     'b.sh': 'jobs=(large-1); run() { check b true; }',
+    'ci.txt': 'a:large-1 a',
   };
   const required = (...args) => run(files, args, { NO_INSTALL: '1' }).output[3].split('\n')[0];
-  assert.deepEqual([required('a:small', 'b'), required('a:large-1'), required('a')], ['', 'large', 'large']);
+  assert.deepEqual([required('a:small', 'b'), required('ci'), required('a:large-1'), required('a')], ['', '', 'large', 'large']);
 });
 
 test('the quick run tests the plain build, ci the sanitized one, and only all measures coverage', () => {
