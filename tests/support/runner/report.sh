@@ -18,8 +18,7 @@ timed_step() {
 clear_results() {
     local suite
     for suite in "${suites[@]}"; do
-        mkdir -p "$logs/$suite" && [ -w "$logs/$suite" ] &&
-            rm -f "$logs/$suite"/* "$logs/$suite".{log,counts,notes,repeat} "$logs/seconds.txt" || return 1
+        mkdir -p "$logs/$suite" && [ -w "$logs/$suite" ] && rm -f "$logs/$suite"/* "$logs/seconds.txt" || return 1
     done
 }
 

@@ -69,7 +69,7 @@ list_jobs() (
 
 # add_job SUITE NAME ARGUMENT QUEUE [PATTERN LINE]: unless the run has it already.
 add_job() {
-    local file=$logs/$1${2:+/$2}${5:+-line-$6}
+    local file=$logs/$1/${2:-run}${5:+-line-$6}
     [[ " ${job_files[*]} " != *" $file "* ]] || return 0
     job_suites+=("$1") job_names+=("$1${2:+:$2}") job_arguments+=("$3") job_queues+=("$4") job_patterns+=("${5:-}") job_files+=("$file")
 }

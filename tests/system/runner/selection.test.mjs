@@ -48,6 +48,16 @@ for (const [entry, message] of [
   });
 }
 
+test('a second run in the same folder reports nothing of the first', () => {
+  const { output } = run({
+    'a.sh': 'prepare() { true; }; run() { check case test ! -e ran; touch ran; }',
+    'ci.txt': 'a case',
+    'twice.sh': 'run() { tests/run ci; tests/run ci >&3; }',
+  }, ['twice']);
+  assert.equal(output[3].match(/^a +\d+ passed/gm).length, 1, output[3]);
+  assert.match(output[3], /^0 passed, 1 failed, 0 skipped$/m);
+});
+
 test('a job that is named twice runs once', () => {
   assert.equal(run(SUITES, ['a:one', 'a', 'b', 'b']).total, '5 passed, 0 failed, 0 skipped');
 });
