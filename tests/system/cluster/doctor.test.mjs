@@ -70,6 +70,7 @@ function patchWell(config, i) {
     .map((end) => join(config.state_dir, `../front.${end}`));
   config.http.tls = { certificate, key };
   config.http.url = `https://${name(i)}:8080`;
+  config.groups[0].checks.push({ url: 'tcp://127.0.0.1:443' });
 }
 
 // Browsers send no cookies where any origin is allowed: those gateways agree, too.
@@ -90,6 +91,8 @@ for (const [what, headers] of Object.entries({ 'with cookies': COOKIES,
     for (const args of [[], ...urls.map((url) => [url, '--origin', PAGE])])
       assert.deepEqual(doctor(cluster.hosts[0], ...args),
         { status: 0, lines: ['nothing is wrong'] });
+    // This host's agent has a certificate for its public name only, and doctor also requests the pool locally.
+    assert.deepEqual(doctor(cluster.hosts[1]), { status: 0, lines: ['nothing is wrong'] });
   });
 
 clusterTest('glbpctl doctor notes a page that depends on one host', { n: 2, started: false, patch(config, i) {

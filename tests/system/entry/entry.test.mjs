@@ -43,6 +43,10 @@ async function failover(site, provider) {
   assert.equal(await site.network.client.run('curl', '-sSf', '--noproxy', '*', `http://${ADDRESS}:3000/`), String(holder - 100));
   await provider.ask({ holder: first.server });
   await heldBy(provider, others);
+
+  // A runner that was stopped is no longer listed. One that died would be, with a warning.
+  assert.equal(await others[0].stop('ip'), 0);
+  await eventually(async () => assert.deepEqual(await others[0].entries(), []));
 }
 
 async function drain(site, provider) {

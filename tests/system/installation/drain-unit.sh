@@ -27,13 +27,16 @@ END
 }
 
 # Like the setup's, but with a short refresh_ms, so that a drain takes 3 s, and with a second app: nginx's own pages.
+# The address is a variable, which the units of the agent and of the forwarder must both load.
 write_agent_config() {
+    on "$1" tee /etc/default/glbpd >/dev/null <<<ADDRESS=10.0.0.101
     on "$1" tee /etc/glbpd/gateway.json >/dev/null <<END
 {
+  "expand_env": true,
   "transport": { "peers": [ "10.0.0.1", "10.0.0.2", "10.0.0.3" ] },
   "http": { "listen": "127.0.0.1:8080" },
   "groups": [
-    { "name": "web", "id": 1, "refresh_ms": 1000, "addresses": [ "10.0.0.101" ], "ports": [ 443 ] },
+    { "name": "web", "id": 1, "refresh_ms": 1000, "addresses": [ "\${ADDRESS}" ], "ports": [ 443 ] },
     { "name": "pages", "id": 2, "refresh_ms": 1000, "url": "http://10.0.0.$1", "checks": [ "tcp://127.0.0.1:80" ] }
   ]
 }
@@ -204,12 +207,15 @@ boot_without_bff() {
 boot_with_runner() {
     on 1 rm -f /srv/drain-at-stop && boot_without_bff && on 1 grep -x inactive /srv/drain-at-stop
 }
-fault_boot() {
+write_runner() {
     on 1 install -m 755 /dev/stdin /srv/route <<'END' || return 1
 #!/bin/sh
 if [ "$1" = set ]; then echo "$2" >"$RUNTIME_DIRECTORY/route"; else cat "$RUNTIME_DIRECTORY/route" 2>/dev/null || echo in; fi
 END
-    on 1 tee /etc/glbpd/apply-route.conf <<<'APPLY="web --self /srv/route"' &&
+    on 1 tee /etc/glbpd/apply-route.conf <<<'APPLY="web --self /srv/route"'
+}
+fault_boot() {
+    write_runner &&
         on 1 install -Dm 644 /dev/stdin /etc/systemd/system/glbpd-apply@route.service.d/test.conf \
             <<<$'[Service]\nExecStopPost=+-sh -c "systemctl is-active glbpd-drain@bff >/srv/drain-at-stop"' &&
         on 1 systemctl -q enable --now glbpd-apply@route && is_not_delayed $NO_WAIT_MS boot_with_runner &&

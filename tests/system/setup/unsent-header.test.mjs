@@ -32,4 +32,11 @@ test('while the BFF is dead', async (t) => {
       ['Access-Control-Expose-Headers: GLBP-Unsent', 'GLBP-Unsent: POST /shops/north?id=7', 'X-Shop: north']);
     assert.equal((await write(`${host.url}/stores/north`)).status, 503);
   });
+
+  await t.test('a page that sends cookies may read the error', async () => {
+    const { status, headers } = await write(`${host.url}/shops/north`);
+    assert.equal(status, 502);
+    assert.deepEqual(headers.filter((line) => line.startsWith('Access-Control-Allow-')).sort(),
+      ['Access-Control-Allow-Credentials: true', `Access-Control-Allow-Origin: ${site.url}`]);
+  });
 });
