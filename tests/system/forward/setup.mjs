@@ -10,7 +10,9 @@ const listing = (...addresses) => ({ groups: [{ name: 'web', addresses }] });
 /** Everything that a forwarder might change. */
 async function snapshot({ net }) {
   await eventually(async () => assert.match(await net.ip('route show table all'), /local fe80::ff:/));
-  return Promise.all([net.ip('route show table all', 'address show'), net.run('nft', 'list ruleset'), net.run('sysctl', 'net.ipv4.conf')]);
+  // In its full format, ip looks up the namespace of a link's peer, and prints an error if another test is just creating one.
+  return Promise.all([net.ip('route show table all'), net.run('ip', '-oneline', 'address'), net.run('ip', '-brief', 'link'),
+    net.run('nft', 'list ruleset'), net.run('sysctl', 'net.ipv4.conf')]);
 }
 
 const REFUSALS = [
