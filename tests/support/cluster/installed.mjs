@@ -28,7 +28,6 @@ export function patch(config, i) {
     url: `https://${publicName(i)}`,
     priority: 200 - i, // bff-1 leads, bff-2 is the standby, and bff-3 has the incident
     preempt: { enabled: true, delay_ms: 0 },
-    timers: { hello_ms: 500, hold_ms: 2000, witness_timeout_ms: 1000 }, // patient, since the rows share the machine
     checks: [{ url: 'https://127.0.0.1/health?token=secret', headers: { Host: publicName(i) }, verify: false, rise: 1, timeout_ms: 2000 }],
   });
 }

@@ -12,9 +12,9 @@ export const TLS_CHECK = JSON.parse(`{${readPage('docs/config.md').section('Chec
 export const SITE = TLS_CHECK.server_name;
 export const EXPIRED = { days: 90, since: 91 };
 
-/** Options for consumerTest(). bff-1 leads, and the timers are patient, since tests share the machine. */
+/** Options for consumerTest(). bff-1 leads. */
 export const OPTIONS = {
-  spare: 0, started: false, period: 200, hello: 500, hold: 2000,
+  spare: 0, started: false, period: 200,
   patch(config, i) {
     config.auth = { keys: [{ id: 1, file: writeKey(join(config.state_dir, '..'), 1, 'shared') }] };
     Object.assign(config.groups[0], { priority: 200 - i, preempt: { enabled: true, delay_ms: 0 }, refresh_ms: 200 });
