@@ -6,7 +6,7 @@ import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { converged, moves, outOfPools, weighs } from '../../support/cluster/predicates.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { loseBff } from '../../support/experiments/failover.mjs';
-import { until } from '../../support/wait.mjs';
+import { eventually, until } from '../../support/wait.mjs';
 
 const INTERVAL_MS = 200;
 const RISE = 2;
@@ -87,13 +87,8 @@ clusterTest('a reload that adds or renames a check changes no weight, until the 
       host.writeConfig();
       done(host.ctl('reload'));
     };
-    const judged = async (name) => {
-      for (const end = now() + 5000; ; await sleep(20)) {
-        const { checks } = (await host.status()).groups[0];
-        if (checks.some((check) => check.name === name && check.up)) return;
-        assert.ok(now() < end, `${name} is not up`);
-      }
-    };
+    const judged = (name) => until(`${name} to be up`,
+      async () => (await host.status()).groups[0].checks.some((check) => check.name === name && check.up));
     const [health] = host.config.groups[0].checks;
     const slow = { ...health, interval_ms: 1000 };
     const at = now();
@@ -161,9 +156,5 @@ clusterTest('a node that only follows does not warn of urls that it asked before
     const states = await Promise.all(cluster.hosts.map((host) => host.status()));
     return cluster.hosts[states.findIndex(({ groups }) => groups[0].state === 'Listen')];
   });
-  for (const end = now() + 10000; ; await sleep(50)) {
-    const { warnings } = await follower.status();
-    if (!warnings.some((text) => text.includes('the URL of'))) break;
-    assert.ok(now() < end, warnings.join());
-  }
+  await eventually(async () => assert.doesNotMatch((await follower.status()).warnings.join(), /the URL of/), 10000);
 });

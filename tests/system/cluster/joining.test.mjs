@@ -31,10 +31,10 @@ const hasMember = async (host, { name }) =>
 const unproven = async (host) => (await host.status()).counters.rejected.unproven;
 
 /** Runs the agent of `host` until `condition` holds. Returns what `peer` reports while it is down. */
-async function runOnce(host, peer, what, condition) {
+async function runOnce(host, peer, what, condition, signal = 'SIGTERM') {
   host.startAgent();
   await until(what, condition);
-  host.kill('SIGTERM');
+  host.kill(signal);
   await host.agent.exited;
   await sleep(DOWN_MS);
   return reports(peer);
@@ -73,9 +73,9 @@ clusterTest('an agent that keeps restarting behind a firewall cannot join', TWO_
   await startFirst(cluster);
   await runOnce(host, peer, 'the agent to join', () => hasMember(peer, host));
   cluster.net.cut([[peer.i, host.i]]);
-  // Each process is stopped as soon as it is heard, so only their sum can cause the report.
+  // Each process is killed as soon as it is heard, so only their sum can cause the report. A slow exit would end the series.
   await until('the report', async () => {
     const before = await unproven(peer);
-    return (await runOnce(host, peer, 'a hello', async () => await unproven(peer) > before)).length > 0;
-  });
+    return (await runOnce(host, peer, 'a hello', async () => await unproven(peer) > before, 'SIGKILL')).length > 0;
+  }, 180_000);
 });

@@ -108,7 +108,6 @@ async function findings(shell, glbpctl = 'glbpctl') {
   return output.trim().split('\n').filter((line) => !line.startsWith('note:'));
 }
 
-// The recipes mostly wait for timers, so several run at once.
 describe('recipes', SIDE_BY_SIDE, () => {
   recipeTest('Check every 5 s, and fail after three tries', async (recipe, site) => {
     const [bff1] = await site.install(recipe.take('jsonc'));

@@ -109,7 +109,11 @@ describe('the handover and a second fault', SIDE_BY_SIDE, () => {
 
   test('a database that hangs for all hosts doubles none', async () => {
     assertHandedOver(await measure(SETUPS.address, {
-      inject: ({ site }) => Promise.all(site.hosts.map((host) => databaseHang(FAULT_MS).inject({ host }))),
+      async inject({ site }) {
+        await Promise.all(site.hosts.map((host) => databaseHang(FAULT_MS).inject({ host })));
+        // Until then, a late host may still be reloaded.
+        await until('all gateways are in rotation', async () => await gatewaysInRotation(site.hosts[0]) === site.hosts.length);
+      },
     }), { reloads: 4 });
   });
 
