@@ -13,7 +13,7 @@ const require = createRequire(new URL('../../deploy/orders/', import.meta.url));
 export const postgresPackage = () => `postgresql-${readFileSync('/etc/debian_version', 'utf8').startsWith('12') ? 15 : 17}`;
 
 /** PostgreSQL refuses to run as root. In a user namespace it has another ID, and can still read a checkout in root's home. */
-const UNPRIVILEGED = process.getuid() === 0 ? ['unshare', '--user', '--map-user=65534', '--map-group=65534'] : [];
+export const UNPRIVILEGED = process.getuid() === 0 ? ['unshare', '--user', '--map-user=65534', '--map-group=65534'] : [];
 const SETTINGS = ['fsync=off', 'jit=off', 'shared_buffers=16MB', 'dynamic_shared_memory_type=mmap'];
 const START_MS = 90_000;
 

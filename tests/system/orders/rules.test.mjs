@@ -83,7 +83,9 @@ after(async () => {
 test("the page's code is the example's", () => {
   const files = ['schema.sql', ...readdirSync(join(EXAMPLE, 'src')).map((name) => `src/${name}`)];
   const sources = files.map((file) => readFileSync(join(EXAMPLE, file), 'utf8'));
-  const blocks = [...page.codes('ts'), ...page.codes('sql')];
+  // pgbouncer.test.mjs runs the code of that section.
+  const forPgBouncer = page.section('With PgBouncer').codes();
+  const blocks = [...page.codes('ts'), ...page.codes('sql')].filter((code) => !forPgBouncer.includes(code));
   assert.ok(blocks.length > 5);
   assert.deepEqual(blocks.filter((code) => !sources.some((source) => source.includes(code))), []);
 });
