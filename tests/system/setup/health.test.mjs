@@ -103,7 +103,7 @@ function nest(traps, route) {
 /** What the page's curl prints while the gateway is ready, and then while it is not. */
 async function statusesOf(gateway) {
   const command = readPage('docs/health.md').code({ language: 'sh', containing: 'curl' });
-  const curl = async () => Number((await promisify(exec)(command.replace('https://bff-1.example.com', gateway.url))).stdout);
+  const curl = async () => Number((await promisify(exec)(command.replace(/https?:\/\/[^/]+/, gateway.url))).stdout);
   const ready = await curl();
   gateway.setReady(false);
   return [ready, await curl()];
