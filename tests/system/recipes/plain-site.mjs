@@ -1,0 +1,14 @@
+// The site of docs/start.md after its third step, for the pages that continue from there.
+import { readPage } from '../../support/markdown.mjs';
+import { Site } from './site.mjs';
+
+/** Resolves with a site whose three gateways are in rotation. It is removed when the test ends. */
+export async function startPlainSite(t) {
+  const site = new Site();
+  t.after(() => site.remove());
+  const config = readPage('docs/start.md').section(/^3\. /).code({ containing: '// gateway.json' });
+  await site.install(config.replace('// gateway.json', '// /etc/glbpd/gateway.json'));
+  await site.start();
+  await site.each((host) => host.untilWeights([100, 100, 100]));
+  return site;
+}
