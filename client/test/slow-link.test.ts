@@ -1,0 +1,341 @@
+// Long round trips and a full uplink are no outage, and real faults are still found behind them.
+import { afterEach, describe, expect, it, vi } from 'vitest'
+import { createGlbp, type GlbpError, type GlbpInit, type GlbpOptions, type PoolGateway } from '../src/index.js'
+import { fakePage, pool, World, type Answer } from './world.js'
+
+afterEach(() => {
+  vi.clearAllTimers()
+  vi.useRealTimers()
+})
+
+const GATEWAYS = ['http://g1', 'http://g2', 'http://g3']
+const LOST = { state: 'down', alive: false, weight: 0, agent_state: 'silent' } as const
+const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8]
+const NO_AGENTS = { agents: [], gateways: GATEWAYS }
+const MODES = [['with agents', {}], ['without agents', NO_AGENTS]] as const
+const UPLOAD = { method: 'POST', body: new Uint8Array(100_000) }
+
+/**
+ * A browser behind a link. Host k has the gateway gk and the agent ak. A page's first request to each takes three round trips.
+ * While an upload runs, each round trip also waits in the uplink's queue, and requests to the upload's gateway take `behindBodyMs`, if given.
+ */
+function site({ rttMs = 150, seed = 1, hosts = 3 }, options: GlbpOptions = {}) {
+  const world = new World(seed)
+  const served = pool({ weights: Array<number>(hosts).fill(100) })
+  const agents = served.gateways.map((_, index) => `http://a${index + 1}/pool/web`)
+  const silent = new Set<string>()
+  const connectedAt = new Map<string, number>()
+  let load = { origin: '', until: 0, queueMs: 0, behindBodyMs: 0 }
+  world.page = fakePage().page
+
+  const answer = (origin: string, path: string, body: unknown): Answer => {
+    const isFull = Date.now() < load.until
+    // The handshakes of a knock outlast its probe.
+    if (silent.has(origin) || (path === '/live' && isFull)) return 'stall'
+    const tripMs = rttMs + (isFull ? load.queueMs : 0)
+    if (!connectedAt.has(origin)) connectedAt.set(origin, Date.now() + 2 * tripMs)
+    if (path === '/upload') {
+      load.origin = origin
+      return { body, ms: load.until - Date.now() }
+    }
+    if (isFull && origin === load.origin && load.behindBodyMs) return { body, ms: load.behindBodyMs }
+    return { body, ms: Math.max(0, connectedAt.get(origin)! - Date.now()) + tripMs }
+  }
+  for (const [index, { url }] of served.gateways.entries()) {
+    const agent = new URL(agents[index]!).origin
+    world.hosts.set(url, ({ path }) => answer(url, path, url))
+    world.hosts.set(agent, ({ path }) => answer(agent, path, served))
+  }
+
+  const open = () => {
+    connectedAt.clear()
+    const glbp = createGlbp(world.options({ agents, sharedSessions: true, ...options }))
+    const statuses = new Set<string>()
+    glbp.on('update', () => statuses.add(glbp.status))
+    glbp.start()
+    /** The result has `gateway` or `error`, and `ms`, once the request has ended. */
+    const send = (path: string, init: GlbpInit = {}) => {
+      const result: { gateway?: string; error?: GlbpError; ms?: number } = {}
+      const startedAt = Date.now()
+      void glbp.fetch(path, init).then(
+        async (response) => Object.assign(result, { ms: Date.now() - startedAt }, { gateway: await response.text() }),
+        (error: GlbpError) => Object.assign(result, { ms: Date.now() - startedAt, error }))
+      return result
+    }
+    const upload = (ms: number, queue: { queueMs: number; behindBodyMs?: number }, init: GlbpInit = {}) => {
+      load = { origin: '', until: Date.now() + ms, behindBodyMs: 0, ...queue }
+      return send('/upload', { ...UPLOAD, ...init })
+    }
+    return { glbp, statuses, send, upload }
+  }
+  const report = (url: string, change: Partial<PoolGateway>) => {
+    Object.assign(served.gateways.find((gateway) => gateway.url === url)!, change)
+    served.version++
+  }
+  /** The route to a host is lost. Its upload no longer fills the queue. */
+  const cut = (url: string) => {
+    silent.add(url).add(url.replace('//g', '//a'))
+    load.until = 0
+  }
+  const polls = () => world.calls.filter(({ origin, init }) => origin.startsWith('http://a') && init.cache === 'no-cache')
+  return { world, silent, open, report, cut, polls, uploadGateway: () => load.origin }
+}
+
+/** A page that has been in use for 10 s. */
+async function inUse(...args: Parameters<typeof site>) {
+  const fixture = site(...args)
+  const page = fixture.open()
+  await fixture.world.browse(page.glbp, 10_000)
+  return { ...fixture, ...page }
+}
+
+/** The time until `isDone` holds, or Infinity after a minute. */
+async function timeUntil(world: World, isDone: () => unknown): Promise<number> {
+  for (let ms = 0; ms < 60_000; ms += 100) {
+    if (isDone()) return ms
+    await world.pass(100)
+  }
+  return Infinity
+}
+
+describe.each(MODES)('a late reply is still a reply, %s', (_, options) => {
+  it.each([2500, 4000, 8000])('an upload goes on while probes wait %i ms behind its body', async (behindBodyMs) => {
+    for (const seed of SEEDS) {
+      const { world, glbp, upload, statuses } = await inUse({ seed }, options)
+      const result = upload(60_000, { queueMs: 700, behindBodyMs })
+      await world.pass(61_000)
+      expect(result).toEqual({ gateway: expect.stringMatching(/g\d/), ms: 60_000 })
+      expect(world.calls.filter(({ path }) => path === '/upload')).toHaveLength(1)
+      expect(statuses).not.toContain('degraded')
+      glbp.stop()
+    }
+  })
+
+  it.each([2000, 2600])('the page is never degraded while an upload fills a queue of %i ms', async (queueMs) => {
+    for (const seed of SEEDS) {
+      const { world, glbp, upload, statuses } = await inUse({ seed }, options)
+      const result = upload(45_000, { queueMs }, { credentials: 'include' })
+      expect(await timeUntil(world, () => glbp.status === 'degraded')).toBe(Infinity)
+      expect(statuses).not.toContain('degraded')
+      expect(result.ms).toBe(45_000)
+      glbp.stop()
+    }
+  })
+
+  it('probes and knocks send no credentials during an upload with cookies', async () => {
+    const { world, upload } = await inUse({}, { ...options, credentials: 'include' })
+    upload(45_000, { queueMs: 2600, behindBodyMs: 6000 })
+    const before = world.calls.length
+    await world.pass(46_000)
+    const probes = world.calls.slice(before).filter(({ path }) => path === '/health')
+    expect(new Set(probes.map(({ init }) => init.credentials))).toEqual(new Set(['omit']))
+  })
+
+  it.each([['busy', 0], ['idle', 90_000]])('a silent outage of all gateways shows within 15 s of a request on a page that is %s', async (_, idleMs) => {
+    for (const seed of SEEDS) {
+      const { world, glbp, silent, send } = await inUse({ seed }, options)
+      await world.pass(idleMs)
+      for (const url of GATEWAYS) silent.add(url)
+      send('/api')
+      expect(await timeUntil(world, () => glbp.status === 'degraded')).toBeLessThanOrEqual(15_000)
+      expect(await timeUntil(world, () => glbp.status !== 'degraded')).toBe(Infinity)
+      silent.clear()
+      expect(await timeUntil(world, () => glbp.status === 'ok')).toBeLessThanOrEqual(6000)
+      glbp.stop()
+    }
+  })
+
+  it('a gateway that replies late without a transfer is still avoided', async () => {
+    const { world, glbp, send } = await inUse({ rttMs: 20 }, options)
+    const { url } = glbp.pick()
+    world.hosts.set(url, ({ path }) => (path === '/live' ? 'stall' : { body: url, ms: 3000 }))
+    const results = []
+    for (let count = 0; count < 20; count++) {
+      results.push(send('/api'))
+      await world.pass(1000)
+    }
+    expect(results.filter(({ gateway }) => !gateway || gateway === url)).toEqual([])
+  })
+})
+
+describe.each([4000, 120_000])('a fault after %i ms of an upload', (afterMs) => {
+  it.each([
+    ['a power cut', {}, true, 8500, 8500],
+    ['a power cut without agents', NO_AGENTS, false, 12_000, 22_000],
+    ['a lost route', {}, false, 12_000, 22_000],
+  ] as const)('after %s, GETs move on and the upload ends', async (_, options, isReported, getMs, uploadMs) => {
+    for (const seed of SEEDS) {
+      const { world, glbp, upload, send, cut, report, uploadGateway } = await inUse({ seed }, options)
+      const result = upload(600_000, { queueMs: 700, behindBodyMs: 3000 })
+      await world.pass(afterMs + seed * 700)
+      expect(result).toEqual({})
+      cut(uploadGateway())
+      if (isReported) report(uploadGateway(), LOST)
+      const get = send('/api')
+      expect(await timeUntil(world, () => result.error)).toBeLessThanOrEqual(uploadMs)
+      expect(result.error).toMatchObject({ outcomeUnknown: true })
+      expect(get.gateway).not.toBe(uploadGateway())
+      expect(get.ms).toBeLessThanOrEqual(getMs)
+      glbp.stop()
+    }
+  })
+})
+
+describe('the probe that stays open', () => {
+  const openProbes = (world: World, url: string, since: number) =>
+    world.calls.filter(({ origin, path, at, init }) => origin === url && path === '/health' && at >= since && !init.signal!.aborted)
+
+  it('is the only one of its gateway, and stop() ends it', async () => {
+    const { world, glbp, silent } = await inUse({ rttMs: 20 })
+    const { url } = glbp.pick()
+    const since = Date.now()
+    silent.add(url)
+    let most = 0
+    for (let count = 0; count < 300; count++) {
+      await world.browse(glbp, 100)
+      most = Math.max(most, openProbes(world, url, since).filter(({ at }) => Date.now() - at > 2000).length)
+    }
+    expect(most).toBe(1)
+    glbp.stop()
+    await world.pass(100)
+    expect(openProbes(world, url, since)).toEqual([])
+  })
+
+  it('ends when a later probe gets a response', async () => {
+    const { world, glbp, silent, send } = await inUse({ rttMs: 20 })
+    const { url } = glbp.pick()
+    const since = Date.now()
+    silent.add(url)
+    send('/api')
+    await world.pass(1000)
+    silent.clear()
+    const [stuck] = openProbes(world, url, since)
+    await world.pass(4000)
+    expect(stuck!.init.signal!.aborted).toBe(true)
+  })
+
+  it('causes no outage when HEAD gets 404 and the GET that follows it hangs', async () => {
+    const { world, open } = site({}, NO_AGENTS)
+    for (const url of GATEWAYS) world.hosts.set(url, ({ method }) => (method === 'HEAD' ? { status: 404 } : 'stall'))
+    const { glbp } = open()
+    expect(await timeUntil(world, () => glbp.status === 'degraded')).toBe(Infinity)
+    expect(world.warnings.join()).toContain('404')
+  })
+})
+
+describe('a write that cannot be retried', () => {
+  /** The page is opened again after its gateway's host has died. */
+  async function revisit(link: { rttMs: number; seed: number }, options: GlbpOptions) {
+    const fixture = await inUse(link, options)
+    const { url } = fixture.glbp.pick()
+    fixture.glbp.stop()
+    fixture.cut(url)
+    fixture.report(url, LOST)
+    return { world: fixture.world, dead: url, ...fixture.open() }
+  }
+
+  describe.each(MODES)('%s', (_, options) => {
+    it.each([[40, 1100], [400, 2500], [600, 3200]])('avoids the dead gateway of the last visit at %i ms', async (rttMs, limitMs) => {
+      for (const seed of SEEDS) {
+        const { world, glbp, dead, send } = await revisit({ rttMs, seed }, options)
+        const results = [send('/first', { method: 'POST' }), send('/second', { method: 'POST', headers: { 'Idempotency-Key': 'k' } })]
+        await world.pass(10_000)
+        const writes = world.calls.filter(({ method }) => method === 'POST')
+        expect(writes.map(({ path }) => path)).toEqual(['/first', '/second'])
+        expect(writes.map(({ origin }) => origin)).not.toContain(dead)
+        for (const { ms } of results) expect(ms).toBeLessThanOrEqual(limitMs)
+        glbp.stop()
+      }
+    })
+  })
+
+  it('keeps three quarters of its timeout for the request', async () => {
+    const { world, open } = site({ rttMs: 2000 }, NO_AGENTS)
+    const startedAt = Date.now()
+    open().send('/api', { method: 'POST', glbp: { timeout: 6000 } })
+    await world.pass(3000)
+    expect(world.calls.filter(({ path }) => path === '/api').map(({ at }) => at - startedAt)).toEqual([1500])
+  })
+
+  it('is never sent if it is aborted during the wait', async () => {
+    const { world, open } = site({ rttMs: 600 }, NO_AGENTS)
+    const controller = new AbortController()
+    const result = open().send('/api', { method: 'POST', signal: controller.signal })
+    await world.pass(1400)
+    controller.abort()
+    await world.pass(5000)
+    expect(result).toMatchObject({ ms: 1400, error: { name: 'AbortError' } })
+    expect(world.calls.filter(({ path }) => path === '/api')).toEqual([])
+  })
+})
+
+describe('polls', () => {
+  describe.each([3, 5])('with %i agents', (hosts) => {
+    it.each([40, 400, 600])('an idle page sends at most 12 a minute at %i ms, also after a failover', async (rttMs) => {
+      const { world, glbp, send, silent, polls } = await inUse({ rttMs, hosts })
+      const inOneMinute = async () => {
+        const before = polls().length
+        await world.pass(60_000)
+        return polls().length - before
+      }
+      expect(await inOneMinute()).toBeLessThanOrEqual(12)
+      silent.add(glbp.pick().url)
+      send('/api')
+      await world.pass(10_000)
+      silent.clear()
+      await world.pass(30_000)
+      expect(await inOneMinute()).toBeLessThanOrEqual(12)
+    })
+  })
+
+  it.each([20, 400])('at %i ms, the next agent is asked 150 ms after the response was due', async (rttMs) => {
+    const { world, silent, polls } = await inUse({ rttMs })
+    await world.pass(20_000)
+    silent.add(polls().at(-1)!.origin)
+    const before = polls().length
+    await world.pass(7000)
+    const [first, second] = polls().slice(before)
+    expect(second!.at - first!.at).toBe(rttMs + 150)
+  })
+})
+
+describe('on a fast link', () => {
+  it.each([0, 1, 2])('a first request waits only for the hedge past %i dead agents', async (dead) => {
+    for (const seed of SEEDS) {
+      const { world, silent, open } = site({ rttMs: 10, seed })
+      for (let k = 1; k <= dead; k++) silent.add(`http://a${k}`)
+      const { glbp, send } = open()
+      const results = [send('/api'), send('/api', { method: 'POST' })]
+      await world.pass(2000)
+      for (const { ms } of results) expect(ms).toBeLessThanOrEqual(dead * 150 + 70)
+      glbp.stop()
+    }
+  })
+
+  it.each(['GET', 'POST'])("a session's %s waits only 1 s for a pool when all agents are dead", async (method) => {
+    const { world, glbp, silent, open, report } = await inUse({ rttMs: 10 }, { loadBalancing: 'host-dependent' })
+    // Only a current pool can tell whether a stored drain still holds.
+    for (const url of GATEWAYS) report(url, { state: 'draining', weight: 0 })
+    await world.pass(7000)
+    glbp.stop()
+    for (const k of [1, 2, 3]) silent.add(`http://a${k}`)
+    const result = open().send('/api', { method })
+    await world.pass(3000)
+    expect(result.ms).toBe(1010)
+  })
+
+  it('after a power cut, a GET is served within 0.5 s and a POST is rejected within 1 s', async () => {
+    for (const seed of SEEDS) {
+      const { world, glbp, send, cut, report } = await inUse({ rttMs: 10, seed })
+      const { url } = glbp.pick()
+      cut(url)
+      report(url, LOST)
+      const [get, post] = [send('/api'), send('/api', { method: 'POST' })]
+      await world.pass(3000)
+      expect([get.error, post.error?.outcomeUnknown]).toEqual([undefined, true])
+      expect(get.ms).toBeLessThanOrEqual(500)
+      expect(post.ms).toBeLessThanOrEqual(1000)
+      glbp.stop()
+    }
+  })
+})
