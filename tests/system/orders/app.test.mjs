@@ -77,13 +77,15 @@ test('an order gets eleven attempts, also when it is resent', async (t) => {
   assert.deepEqual([await statusOf(writes(config)), lost.left], ['ECONNRESET', 1]);
 });
 
-test('a cancelled order is not sent again', async (t) => {
-  const { writes } = app.openPage(t);
+test('an order that is cancelled between two attempts is not sent again', async (t) => {
+  const { writes } = app.openPage(t, PAGES['with the client']);
   const item = await app.newItem();
   const cancel = new AbortController();
-  app.loseResponses(item, 1, () => setTimeout(() => cancel.abort(), 300)); // during the pause before the retry
+  const send = t.mock.fn(writes.defaults.adapter);
+  writes.defaults.adapter = (config) => send(config).finally(() => cancel.abort());
+  app.loseResponses(item, Infinity);
   assert.equal(await statusOf(writes.post('/api/orders', { item }, { signal: cancel.signal })), 'ERR_CANCELED');
-  assert.deepEqual(app.statusesFor(item), []);
+  assert.equal(send.mock.callCount(), 1);
 });
 
 describe('payments', () => {
