@@ -3,6 +3,7 @@ find_library(MSGPACK_LIBRARY NAMES msgpack-c msgpackc REQUIRED)
 link_libraries(${MSGPACK_LIBRARY})
 
 add_subdirectory(support/libcheck)
+add_subdirectory(support/link)
 add_subdirectory(support/nomem)
 add_subdirectory(support/future_version)
 add_subdirectory(unit)

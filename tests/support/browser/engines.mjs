@@ -30,14 +30,23 @@ async function withPuppeteer(options) {
   };
 }
 
-function chromium() {
+/** The options that start Chromium through a command such as nsenter. Its debugging port would be out of reach, so it gets a pipe. */
+const startedBy = ([program, ...args], flags) => ({
+  executablePath: onPath(program),
+  args: [...args, 'chromium', ...puppeteer.defaultArgs({ args: flags })],
+  ignoreDefaultArgs: true,
+  pipe: true,
+});
+
+/** `prefix` is an optional command that starts the browser in another network. */
+export function launchChromium(prefix) {
   const home = mkdtempSync(join(HOME, 'chromium-'));
   trustCa(join(home, '.pki/nssdb'));
+  const args = ['--disable-gpu', '--disable-quic', '--disable-background-networking', '--disable-component-update',
+    ...(process.getuid() === 0 ? ['--no-sandbox'] : [])];
   return withPuppeteer({
     env: { ...process.env, HOME: home },
-    executablePath: onPath('chromium'),
-    args: ['--disable-gpu', '--disable-quic', '--disable-background-networking', '--disable-component-update',
-      ...(process.getuid() === 0 ? ['--no-sandbox'] : [])],
+    ...(prefix ? startedBy(prefix, args) : { executablePath: onPath('chromium'), args }),
   });
 }
 
@@ -86,7 +95,7 @@ async function webkit() {
   };
 }
 
-const ENGINES = { chromium, firefox, webkit };
+const ENGINES = { chromium: launchChromium, firefox, webkit };
 
 export function launch(engine) {
   if (!Object.hasOwn(ENGINES, engine)) throw new Error(`unknown engine "${engine}": use ${Object.keys(ENGINES).join(', ')}`);

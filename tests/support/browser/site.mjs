@@ -1,6 +1,6 @@
 // A site as in production: on each host nginx serves HTTPS and HTTP/2 in front of a BFF and an agent with default timers.
 // Every site has names and addresses of its own, so a browser carries no connection, cookie or storage over to the next.
-// To be run under ./isolate.
+// To be run under ./isolate. The browser may be behind the slow link of ./link.mjs.
 import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -19,7 +19,7 @@ process.on('exit', killAll);
 
 const responds = (url) => fetch(url, { method: 'HEAD' }).then(({ ok }) => ok, () => false);
 
-function startNginx(dir, address, locations = '') {
+function startNginx(dir, address, { locations = '', http2 = true } = {}) {
   writeFileSync(join(dir, 'nginx.conf'), `
     daemon off; master_process off; pid ${dir}/nginx.pid;
     events {}
@@ -28,9 +28,11 @@ function startNginx(dir, address, locations = '') {
       access_log ${dir}/access.log;
       types { text/html html; text/javascript js; }
       server {
-        listen ${address}:443 ssl http2;
+        listen ${address}:443 ssl ${http2 ? 'http2' : ''};
+        ssl_protocols TLSv1.3;
         ssl_certificate ${SITE_DIR}/site.pem;
         ssl_certificate_key ${SITE_DIR}/site.key;
+        client_max_body_size 10m;
         root ${SITE_DIR}/page;
         ${locations}
       }
@@ -44,8 +46,13 @@ class Host {
     this.name = `bff-${index}`;
     this.address = `127.0.${site.id}.${index}`;
     this.url = `https://${this.name}-${site.id}.shop.test`;
+    this.agentUrl = site.likeStartPage ? `${this.url}:8443` : this.url;
     this.dir = join(site.dir, this.name);
     mkdirSync(this.dir);
+  }
+
+  get poolUrl() {
+    return `${this.agentUrl}/pool/web`;
   }
 
   get processes() {
@@ -53,19 +60,20 @@ class Host {
   }
 
   async start() {
-    this.nginx = startNginx(this.dir, this.address, `
+    const locations = `
       location /pool { proxy_pass http://${this.address}:8080; }
       location ~ ^/(api/|health) {
         add_header Access-Control-Allow-Origin $http_origin always;
         add_header Access-Control-Allow-Credentials true always;
         add_header Access-Control-Allow-Methods "PUT, DELETE" always;
-        add_header Access-Control-Allow-Headers "Content-Type, Idempotency-Key" always;
+        add_header Access-Control-Allow-Headers "Authorization, Content-Type, Idempotency-Key" always;
         add_header Access-Control-Max-Age 600 always;
         if ($request_method = OPTIONS) { return 204; }
         proxy_set_header X-Protocol $server_protocol;
         proxy_read_timeout 120s;
         proxy_pass http://${this.address}:3000;
-      }`);
+      }`;
+    this.nginx = startNginx(this.dir, this.address, { locations, http2: !this.site.likeStartPage });
     await this.startBff();
     this.startAgent();
   }
@@ -79,12 +87,15 @@ class Host {
   startAgent() {
     const peers = this.site.hosts.filter((host) => host !== this).map(({ address }) => `${address}:3222`);
     const file = join(this.dir, 'gateway.json');
+    const listener = this.site.likeStartPage
+      ? { listen: `${this.address}:8443`, tls: { certificate: join(SITE_DIR, 'site.pem'), key: join(SITE_DIR, 'site.key') } }
+      : { listen: `${this.address}:8080` };
     writeFileSync(file, JSON.stringify({
       node: this.name,
       state_dir: this.dir,
       control: join(this.dir, 'control.sock'),
       transport: { listen: `${this.address}:3222`, peers },
-      http: { listen: `${this.address}:8080`, admin_listen: `${this.address}:8081`, url: this.url },
+      http: { ...listener, admin_listen: `${this.address}:8081`, url: this.agentUrl },
       groups: [{ name: 'web', url: this.url, checks: [{ url: `http://${this.address}:3000/health` }] }],
     }));
     this.agent = new Process([GLBPD, '-c', file], { log: join(this.dir, 'agent.log') });
@@ -96,7 +107,7 @@ class Host {
 
   /** The pool that this host serves, or undefined. */
   pool() {
-    return fetch(`${this.url}/pool/web`).then((response) => response.json()).catch(() => undefined);
+    return fetch(this.poolUrl).then((response) => response.json()).catch(() => undefined);
   }
 
   /** Drops the host's packets before its processes die, so that nobody gets a reset. */
@@ -109,8 +120,9 @@ class Host {
 }
 
 class Site {
-  constructor(tab, count) {
+  constructor(tab, count, { likeStartPage = false }) {
     this.tab = tab;
+    this.likeStartPage = likeStartPage;
     this.id = ++sites;
     this.dir = join(SITE_DIR, `site-${this.id}`);
     this.url = `https://www-${this.id}.shop.test`;
@@ -132,12 +144,27 @@ class Site {
       async () => (await Promise.all(this.hosts.map((host) => host.pool()))).every(isComplete), 60000);
   }
 
-  /** Loads the page from `origin`, starts one of its clients with default options, and empties the journal. */
-  async open(client, { origin = this.url, withAgents = true } = {}) {
-    const gateways = this.hosts.map(({ url }) => url);
-    const options = { gateways, sharedSessions: false, ...withAgents && { agents: gateways.map((url) => `${url}/pool/web`) } };
-    await this.tab.goto(`${origin}/?${client}`);
+  /** The client's options `gateways` and `agents`. */
+  get urls() {
+    return { gateways: this.hosts.map(({ url }) => url), agents: this.hosts.map(({ poolUrl }) => poolUrl) };
+  }
+
+  /** Loads the page, which has no client yet. */
+  async load(url = this.url) {
+    await this.tab.goto(url);
     await until('the page loads', () => this.tab.evaluate(() => window.ready));
+  }
+
+  /** Loads the page from `origin`, and calls `begin`. */
+  async open(client, { origin = this.url, withAgents } = {}) {
+    await this.load(`${origin}/?${client}`);
+    await this.begin(client, { withAgents });
+  }
+
+  /** Starts one of the page's clients with default options, and empties the journal. */
+  async begin(client, { withAgents = true } = {}) {
+    const { gateways, agents } = this.urls;
+    const options = { gateways, sharedSessions: false, ...withAgents && { agents } };
     await this.tab.evaluate((...args) => window.begin(...args), client, options);
     if (withAgents) await until('the client has a pool', () => this.tab.evaluate(() => Boolean(!window.glbp || window.glbp.pool)));
     writeFileSync(this.journalFile, '');
@@ -165,9 +192,12 @@ class Site {
   }
 }
 
-/** Runs `use(site)` on a new site of `count` hosts, up to three. */
-export async function withSite(tab, count, use) {
-  const site = new Site(tab, count);
+/**
+ * Runs `use(site)` on a new site of `count` hosts, up to three. With the option `likeStartPage`, the browser sees the HTTPS site
+ * of docs/start.md: each agent serves its pool itself, on port 8443, and the gateways have only HTTP/1.1.
+ */
+export async function withSite(tab, count, use, options = {}) {
+  const site = new Site(tab, count, options);
   try {
     await site.start();
     return await use(site);

@@ -49,3 +49,9 @@ export function slowResponses(site, timesMs) {
   return site.send(timesMs.flatMap((ms) =>
     Object.values(KINDS).map((init, kind) => [`/api/report?wait=${ms}&kind=${kind}`, init])));
 }
+
+/** POSTs a file with a bearer token and no cookies, so that it shares its HTTP/2 connection with the client's probes. */
+export function upload(site, bytes) {
+  return site.tab.evaluate((size) => window.one('/api/upload',
+    { method: 'POST', headers: { Authorization: 'Bearer token' }, body: new Blob(['x'.repeat(size)]) }), bytes);
+}
