@@ -3,6 +3,7 @@
 
 OCTET='(25[0-5]|2[0-4][0-9]|1[0-9][0-9]|[1-9]?[0-9])'
 IPV4="($OCTET\\.){3}$OCTET"
+IPV6='\[?[0-9A-Fa-f]*:[0-9A-Fa-f]*:[0-9A-Fa-f:.]*\]?'
 NAME='[A-Za-z0-9][A-Za-z0-9._-]*'
 PORT='([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])'
 HEALTH_URL="http://(127\\.0\\.0\\.1|localhost):$PORT/[A-Za-z0-9._/-]*"
@@ -17,6 +18,24 @@ matches() {
 # expect OPTION VALUE PATTERN DESCRIPTION
 expect() {
     matches "$2" "$3" || problem "$1 needs $4${2:+, not \"$2\"}"
+}
+
+# expect_ipv4 OPTION VALUE PATTERN DESCRIPTION: the command checks and configures only IPv4.
+expect_ipv4() {
+    if matches "$2" "(.*[/,])?$IPV6([:/,].*)?"; then
+        problem_or_by_hand "$1 needs $4, not the IPv6 address in \"$2\""
+    else
+        expect "$@"
+    fi
+}
+
+validate_health() {
+    wanted='a URL on this host, such as http://127.0.0.1:3000/health'
+    if ! matches "$health" "$HEALTH_URL" && matches "$health" "https://.*|(http://)?unix:.*|http://($IPV4|$IPV6|$NAME):$PORT/[A-Za-z0-9._/-]*"; then
+        problem_or_by_hand "--health needs $wanted, with plain HTTP at that address, not \"$health\""
+    else
+        expect --health "$health" "$HEALTH_URL" "$wanted"
+    fi
 }
 
 set_option() {
@@ -34,11 +53,11 @@ set_option() {
 
 # The values are written into nginx's and the agent's files, so they may have no character that is special there.
 validate_options() {
-    expect --site "$site" "https?://$NAME(:$PORT)?/?" "a URL without a path, such as https://shop.example.com"
-    expect --hosts "$hosts" "$NAME(,$NAME)*" "a list of names or IPv4 addresses, such as 10.0.0.1,10.0.0.2"
-    expect --address "$address" "$IPV4|none" "an unused IPv4 address such as 10.0.0.101, or none in a cloud"
+    expect_ipv4 --site "$site" "https?://$NAME(:$PORT)?/?" "a URL without a path, such as https://shop.example.com"
+    expect_ipv4 --hosts "$hosts" "$NAME(,$NAME)*" "a list of names or IPv4 addresses, such as 10.0.0.1,10.0.0.2"
+    expect_ipv4 --address "$address" "$IPV4|none" "an unused IPv4 address such as 10.0.0.101, or none in a cloud"
     expect --unit "$unit" '[A-Za-z0-9][A-Za-z0-9._@-]*' "the name of the BFF's systemd unit, or none"
-    [ -z "$health" ] || expect --health "$health" "$HEALTH_URL" "a URL on this host, such as http://127.0.0.1:3000/health"
+    [ -z "$health" ] || validate_health
     [ -z "$port" ] || expect --port "$port" "$PORT" "a number from 1 to 65535"
     [ "$key" != - ] || [ ! -t 0 ] || problem "--key - reads standard input: add <FILE to the command"
 }

@@ -47,6 +47,23 @@ note_closed_http_port() {
         note "$1 does not respond on port 80. If users open http://$site_name, open that port in its firewall."
 }
 
+# note_redirect IP: the users of such a site connect to another port than that of --site.
+# It is no problem, because a CDN in front of the hosts may end HTTPS, and connect by HTTP.
+note_redirect() {
+    [ "$scheme" = http ] || return 0
+    target=$(get --write-out '%{redirect_url}' --connect-to "::$1:" "$site/" | cut -d / -f 1-3)
+    matches "$target" "https://$NAME(:$PORT)?" || return 0
+    case $target in
+    https://*:*) https_port=${target##*:} ;;
+    *) https_port=443 ;;
+    esac
+    if ! programs_on tcp "$https_port" | grep -qx nginx || spreads_port "$https_port"; then return; fi
+    effect="the agent does not check port $https_port"
+    [ "$address" = none ] || effect="one host gets all connections to port $https_port"
+    note "$site redirects to HTTPS, so $effect. Unless a CDN connects to the hosts by HTTP, pass --site $target." \
+        "If the host is set up by then, see \"Other sites and hosts\" in setup.md."
+}
+
 # check_own_site IP: asks at the address that the others use, since a site may treat 127.0.0.1 differently.
 check_own_site() {
     own_status=$(site_status "$1") own_trust=''
@@ -56,6 +73,7 @@ check_own_site() {
     fi
     check_certificate "this host" "$1"
     own_trust=$trust
+    note_redirect "$1"
 }
 
 # check_other_host HOST IP
@@ -87,7 +105,7 @@ check_hosts() {
     for host in $(echo "$hosts" | tr , ' '); do
         ip=$(getent ahostsv4 "$host" | awk '{ print $1; exit }')
         if [ -z "$ip" ]; then
-            problem "$host does not resolve to an IPv4 address: write its address in --hosts"
+            problem_or_by_hand "$host does not resolve to an IPv4 address: write its address in --hosts"
         elif [ "$ip" = "$address" ]; then
             problem "$address is the address of a host: --address needs an unused one"
         elif ! route=$(ip -o route get "$ip" 2>/dev/null); then
@@ -119,7 +137,7 @@ check_address() {
     if [ "${route%% *}" = local ]; then
         systemctl --quiet is-active glbpd-forward || problem "this host has $address already: --address needs an unused address"
     elif [ "$(route_field "$route" dev)" != "$link" ] || [ -n "$(route_field "$route" via)" ]; then
-        problem "$address is not in the subnet of $link, which leads to the other hosts: choose an unused address there," \
+        problem_or_by_hand "$address is not in the subnet of $link, which leads to the other hosts: choose an unused address there," \
             "or list the hosts by their addresses in its subnet; in a cloud, pass --address none"
     elif is_address_foreign; then
         problem "another machine has $address: --address needs an unused address"

@@ -10,21 +10,33 @@ check_front() {
     if [ -n "$front" ] && [ "$front" != nginx ]; then
         unsupported_layout "$front has port $site_port, instead of this host's nginx"
     elif ! has nginx; then
-        unsupported_layout "nginx is not installed on this host, or runs in a container"
+        unsupported_layout "this host has no command nginx, as with OpenResty, a control panel or a container"
     elif [ -z "$front" ]; then
         problem "nothing listens on port $site_port: start nginx, or correct --site"
+    elif [ -z "$master" ]; then
+        unsupported_layout "the nginx on port $site_port has no $NGINX_PID_FILE, as with OpenResty, a control panel or a container"
     elif ! listeners tcp "$site_port" | grep -q "pid=$master,"; then
-        unsupported_layout "the nginx on port $site_port is not the one in $NGINX_PID_FILE; it may run in a container"
+        unsupported_layout "the nginx on port $site_port is not the one in $NGINX_PID_FILE; it may belong to OpenResty, a control panel or a container"
     else
         return 0
     fi
     return 1
 }
 
-# The agent's check connects to 127.0.0.1, and users connect to the virtual address.
+# check_listen_address PORT: the agent's check connects to 127.0.0.1, and users connect to the virtual address.
+# One server block without an address, such as Debian's default site, makes nginx listen on all. So the sockets alone prove nothing.
 check_listen_address() {
-    listeners tcp "$site_port" | grep -Eq " (0\.0\.0\.0|\*):$site_port " ||
-        problem "nginx listens on port $site_port of some addresses only: remove the address from its \"listen\" lines, and restart it"
+    lines=$(narrow_listens "$1")
+    remedy="remove the address from such lines, or add \"listen $1\" beside one for IPv6"
+    if ! listeners tcp "$1" | grep -Eq " (0\.0\.0\.0|\*):$1 "; then
+        [ "$1" = "$site_port" ] || [ -n "$lines" ] || return 0
+        problem_or_by_hand "nginx listens on port $1 of some addresses only${lines:+, because of $lines}: $remedy, and restart nginx"
+    elif [ -n "$lines" ] && [ "$address" != none ]; then
+        problem_or_by_hand "port $1 of $address may lead to another server block than the site's, because of $lines: $remedy." \
+            "Make sure that the site's server_name has $site_name, and reload nginx"
+    elif [ -n "$lines" ]; then
+        note "a floating IP may lead to another server block than the site's, because of $lines. Before you add one, $remedy."
+    fi
 }
 
 loaded_files() {
@@ -87,13 +99,14 @@ pending_edits() {
 
 check_nginx() {
     check_front || return 0
-    check_listen_address
     if ! nginx -T >"$work/nginx" 2>"$work/error"; then
         problem "nginx -t fails, so nginx cannot be reloaded; correct this first: $(grep -m 1 -v '\[warn\]' "$work/error")"
         return
     fi
+    check_listen_address "$site_port"
+    [ "$address" = none ] || [ "$site_ports" = "$site_port" ] || check_listen_address 80
     ! uses_health_port || includes_nginx_file ||
-        problem "nginx would not read $NGINX_FILE: add \"include ${NGINX_FILE%/*}/glbpd*.conf;\" to its http block, and reload it"
+        problem_or_by_hand "nginx would not read $NGINX_FILE: add \"include ${NGINX_FILE%/*}/glbpd*.conf;\" to its http block, and reload it"
     edits=$(pending_edits | paste -s -d ' ')
     [ -z "$edits" ] ||
         problem "nginx has not loaded your changes to $edits, and a reload would apply them: review them, and reload nginx yourself"

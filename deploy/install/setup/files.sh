@@ -14,6 +14,11 @@ config_has() {
     without_comments "$CONFIG" | grep -Fqw -- "$1"
 }
 
+# spreads_port PORT: the configuration has it in "ports".
+spreads_port() {
+    is_configured && without_comments "$CONFIG" | tr -d '\n' | grep -Eio '"ports"\s*:\s*(\[[^]]*|[^,}]*)' | grep -qw "$1"
+}
+
 # After the client's setup, the agents check the site itself, and the nginx file may be gone.
 uses_health_port() {
     ! is_configured || config_has "$port"
@@ -38,6 +43,21 @@ contradicts_config() {
     problem "$1, but $CONFIG $2: correct the argument, or edit the file"
 }
 
+# Without "ports", the address works, but only its holder serves. That may be intended.
+check_config_address() {
+    if [ "$address" = none ]; then
+        ! config_has '"addresses"' || contradicts_config "--address is none" "has addresses"
+    elif ! config_has "$address"; then
+        problem "--address gives $address, but $CONFIG does not have that address: correct the argument, or give the file's group" \
+            "\"addresses\": [ \"$address\" ], \"ports\": [ $site_ports ]"
+    elif ! is_set_up; then
+        spreads_port "$site_port" || note "$CONFIG does not have $site_port in \"ports\", so one host gets all connections to $address." \
+            "To spread them, give its group \"ports\": [ $site_ports ]"
+    elif agent_lacks_address; then
+        problem "$CONFIG has $address, but the running agent does not: run glbpctl reload && systemctl restart glbpd-forward"
+    fi
+}
+
 # A file that exists is kept, so an argument that contradicts it must not pass in silence.
 # The nginx file also supplies --health and --port if they are left out.
 check_existing_files() {
@@ -50,11 +70,7 @@ check_existing_files() {
     if is_configured; then
         [ -z "$port" ] || config_has "$port" || contradicts_config "--port gives $port" "does not use that port"
         [ -z "$key" ] || config_has "$KEY" || contradicts_config "--key is for $KEY" "does not use that file"
-        if [ "$address" = none ]; then
-            ! config_has '"addresses"' || contradicts_config "--address is none" "has addresses"
-        else
-            config_has "$address" || contradicts_config "--address gives $address" "does not have that address"
-        fi
+        check_config_address
     fi
     health=${health:-${file_health:-http://127.0.0.1:3000/health}}
     port=${port:-${file_port:-8008}}
@@ -82,8 +98,6 @@ local_port() {
 print_site_check() {
     if [ "$scheme" = http ]; then
         echo "\"tcp://127.0.0.1:$site_port\""
-    elif matches "$site_name" "$IPV4"; then
-        echo "\"tls://127.0.0.1:$site_port\""
     else
         echo "{ \"url\": \"tls://127.0.0.1:$site_port\", \"server_name\": \"$site_name\" }"
     fi
@@ -112,6 +126,17 @@ print_config() {
   } ]
 }
 END
+}
+
+# The key may not be installed yet, so the copy that is validated names the one in $work.
+check_new_config() {
+    ! is_configured || return 0
+    [ -e "$work/key" ] || cp "$KEY" "$work/key"
+    chmod 400 "$work/key"
+    print_config | sed "s#$KEY#$work/key#" >"$work/gateway.json"
+    glbpctl check-config "$work/gateway.json" >"$work/error" 2>&1 ||
+        problem "the agent would reject the $CONFIG that these arguments give on this host:" \
+            "$(sed "s#^$work/gateway.json[:0-9]* ##; s#$work/key#$KEY#" "$work/error")"
 }
 
 print_nginx_file() {

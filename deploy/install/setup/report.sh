@@ -14,6 +14,11 @@ problem() {
     problems=$((problems + 1))
 }
 
+# problem_or_by_hand TEXT…: for a layout that the operator can change, or else set up without this command.
+problem_or_by_hand() {
+    problem "$*. To keep that layout, follow \"By hand\" in setup.md"
+}
+
 unsupported_layout() {
     problem "$*. This command does not serve that layout: follow \"By hand\" in setup.md"
 }

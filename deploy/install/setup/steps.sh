@@ -47,6 +47,14 @@ serve_health_route() {
             "With SELinux, run: semanage port -a -t http_port_t -p tcp $port"
 }
 
+# The file may have been edited. If it has an error, a restart would leave the host without an agent.
+reload_agent() {
+    glbpctl reload || die "the agent has not loaded $CONFIG, and keeps its old configuration: correct the file, and run this command again"
+    [ "$address" = none ] || ! agent_lacks_address ||
+        die "the agent does not have $address after a reload. If it asks for a restart above, run systemctl restart glbpd;" \
+            "otherwise correct \"addresses\" in $CONFIG. Then run this command again"
+}
+
 start_agent() {
     [ -e "$KEY" ] || [ -z "$key" ] || create "$KEY" glbpd 400 cat "$work/key"
     if ! is_configured; then
@@ -59,13 +67,10 @@ start_agent() {
             [ "$(local_port $usual)" = $usual ] ||
                 note "port $usual is taken, so this host's agent has port $(local_port $usual). Use that wherever the manual has $usual."
         done
+    elif systemctl --quiet is-active glbpd; then
+        reload_agent
     fi
     start glbpd
-}
-
-# hears IP
-hears() {
-    glbpctl members 2>/dev/null | grep -F " $1:" | grep -Eq ' (directly|by others) '
 }
 
 # is_heard_or_absent IP: the setup may be running there too, and be undone meanwhile.
@@ -92,43 +97,4 @@ start_units() {
     keep_changes # the host may have users now, and undoing would reset their connections
     # shellcheck disable=SC2046  # a list
     systemctl --quiet enable glbpd $(units)
-}
-
-# doctor counts a drain as a problem, but a deploy may run this command while it has drained the host.
-doctor_passes() {
-    glbpctl doctor >"$work/doctor" 2>&1 || grep -q 'this gateway was drained manually' "$work/doctor"
-}
-
-# The forwarders need a few seconds to test the path between them.
-is_verified() {
-    doctor_passes && ! grep -q 'is untested' "$work/doctor"
-}
-
-print_next_steps() {
-    if [ "$address" = none ]; then
-        echo "Next, give the site a floating IP or DNS records, as entry.md describes."
-    else
-        echo "Test the address from a user's machine, then point $site_name at $address:"
-        echo "  curl -fsS --fail-early -m 5 -o /dev/null --http1.1 -H 'Connection: close' --connect-to ::$address: '$site/?[1-30]'"
-    fi
-}
-
-conclude() {
-    case $unit in
-    none | pm2*) echo "Deploy with: glbpctl drain all --wait && YOUR_RESTART && glbpctl undrain all --wait" ;;
-    esac
-    remaining=''
-    for ip in $others; do
-        hears "$ip" || serves_health_route "$ip" || remaining="$remaining $ip"
-    done
-    if [ -n "$remaining" ]; then
-        echo "This host is ready. Run the same command on:$remaining"
-        return
-    fi
-    if ! within 20 is_verified && ! doctor_passes; then
-        cat "$work/doctor"
-        die "this host is set up, but doctor finds a problem"
-    fi
-    cat "$work/doctor"
-    print_next_steps
 }

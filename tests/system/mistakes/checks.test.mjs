@@ -3,12 +3,12 @@ import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { eventually } from '../../support/wait.mjs';
-import { changesNothing, commandOf, firewall, inSiteFile, refuses, RELOAD, STOP_NGINX, succeeds, trial, useCertificate } from './trial.mjs';
+import {
+  byHand, changesNothing, commandOf, firewall, inSiteFile, meetsPrerequisites, refuses, RELOAD, STOP_NGINX, succeeds, trial, useCertificate,
+} from './trial.mjs';
 
-const byHand = (cause) => new RegExp(`${cause}.*follow "By hand" in setup\\.md`);
 const pending = (path) => new RegExp(`nginx has not loaded your changes to ${path}, and a reload would apply them: .*reload nginx yourself`);
 const hide = (program) => `mount --bind /dev/null "$(readlink -f "$(which ${program})")"`;
-const meetsPrerequisites = (host, options) => changesNothing(host, () => succeeds(host, { check: true, ...options }, /^The prerequisites are met\..*\n$/));
 
 /** Starts a program other than nginx, which listens on that port. */
 const listen = (protocol, port) => async ({ root }) => {
@@ -22,6 +22,14 @@ const BAD_OPTIONS = [
   [{ site: 'shop.example.com' }, /--site needs a URL without a path, such as https:.*, not "shop\.example\.com"/],
   [{ site: 'https://shop.example.com/app' }, /--site needs a URL without a path/],
   [{ site: 'https://shop.example.com\nhttps://b' }, /--site needs/],
+  ...['https://[2001:db8::1]', 'https://[2001:db8::1]:8443', 'http://[::1]:8000/', 'https://2001:db8::1']
+    .map((site) => [{ site }, byHand('--site needs .*, not the IPv6 address in')]),
+  [{ site: 'https://shop.example.com:80:80/app' }, /--site needs a URL without a path, .*, not "https:.*"$/m],
+  [{ site: 'https://10.0.0.101:65536' }, /--site needs .*, not "https:.*"$/m],
+  [{ hosts: '10.0.0.1,2001:db8::2' }, byHand('--hosts needs .*, not the IPv6 address in')],
+  [{ address: '2001:db8::101' }, byHand('--address needs .*, not the IPv6 address in')],
+  ...['https://127.0.0.1:3000/health', 'http://172.17.0.2:3000/health', 'http://[::1]:3000/health', 'http://unix:/run/bff.sock:/health']
+    .map((health) => [{ health }, byHand('--health needs a URL on this host')]),
   [{ hosts: '10.0.0.1 10.0.0.2' }, /--hosts needs a list/],
   [{ address: '10.0.0.101/24' }, /--address needs an unused IPv4 address such as 10\.0\.0\.101, or none/],
   [{ address: '10.0.0.256' }, /--address needs/],
@@ -33,9 +41,9 @@ const BAD_OPTIONS = [
   [{ key: '/no/key' }, /--key: .*\/no\/key.*No such file/],
   [{ key: '/etc/hosts' }, /--key needs a file with 64 hex digits/],
   [{ hosts: '10.0.0.1' }, /--hosts names no other host/],
-  [{ hosts: 'bff-1,bff-9' }, /bff-9 does not resolve to an IPv4 address: write its address/],
+  [{ hosts: 'bff-1,bff-9' }, byHand('bff-9 does not resolve to an IPv4 address: write its address')],
   [{ hosts: '10.0.0.2,10.0.0.9' }, /10\.0\.0\.9 does not serve https:\/\/shop\.example\.com to this host: check its address/],
-  [{ address: '10.0.1.101' }, /10\.0\.1\.101 is not in the subnet of eth0, .* in a cloud, pass --address none/],
+  [{ address: '10.0.1.101' }, byHand('10\\.0\\.1\\.101 is not in the subnet of eth0, .* in a cloud, pass --address none')],
   [{ address: '10.0.0.254' }, /another machine has 10\.0\.0\.254: --address needs an unused address/],
   [{ address: '10.0.0.2' }, /10\.0\.0\.2 is the address of a host/],
   [{ address: '10.0.0.1', hosts: '10.0.0.2' }, /this host has 10\.0\.0\.1 already/],
@@ -56,9 +64,9 @@ const ON_THIS_HOST = [
   ['the site has a server block on port 8008', `${inSiteFile('s/listen 80;/& listen 8008;/')}; ${RELOAD}`, /nginx has TCP port 8008/],
   ['nginx is not running', STOP_NGINX, /nothing listens on port 443: start nginx/, /this host does not serve https:.* at 10\.0\.0\.1/],
   ["nginx listens only on the host's address", `${STOP_NGINX}; ${inSiteFile('s/listen 443/listen 10.0.0.1:443/')}; nginx`,
-    /nginx listens on port 443 of some addresses only: remove the address from its "listen" lines/],
+    byHand('nginx listens on port 443 of some addresses only, because of "listen 10\\.0\\.0\\.1:443 ssl" .*: remove the address .* restart nginx')],
   ['nginx does not include conf.d', `sed -i 's|conf.d/[*]|conf.d/shop|' /etc/nginx/nginx.conf; ${RELOAD}`,
-    /nginx would not read .*: add "include \/etc\/nginx\/conf\.d\/glbpd\*\.conf;" to its http block/],
+    byHand('nginx would not read .*: add "include /etc/nginx/conf\\.d/glbpd\\*\\.conf;" to its http block')],
   ["nginx's files are invalid", 'echo nonsense\\; >/etc/nginx/conf.d/new.conf', /nginx -t fails, .*unknown directive "nonsense"/],
 
   // ---- Layouts that it does not serve ----
@@ -69,8 +77,12 @@ const ON_THIS_HOST = [
     await listen('tcp', 443)(host);
   }, byHand("other has port 443, instead of this host's nginx"), /this host does not serve/],
   ["nginx runs in a container on the host's network", `${STOP_NGINX}; unshare --mount sh -c 'mount -t tmpfs tmpfs /run; mkdir /run/nginx /run/logs; nginx'`,
-    byHand('the nginx on port 443 is not the one in /run/nginx\\.pid; it may run in a container')],
-  ['nginx is only in a container', hide('nginx'), byHand('nginx is not installed on this host, or runs in a container')],
+    byHand('the nginx on port 443 has no /run/nginx\\.pid, as with OpenResty, a control panel or a container')],
+  ['nginx has another PID file, as OpenResty does', `${STOP_NGINX}; sed -i 's|/run/nginx.pid|/run/nginx/own.pid|' /etc/nginx/nginx.conf; nginx`,
+    byHand('the nginx on port 443 has no /run/nginx\\.pid, as with OpenResty')],
+  ['the PID file belongs to another process', 'cp /run/bff.pid /run/nginx.pid',
+    byHand('the nginx on port 443 is not the one in /run/nginx\\.pid; it may belong to OpenResty')],
+  ['nginx is only in a container', hide('nginx'), byHand('this host has no command nginx, as with OpenResty, a control panel or a container')],
 ];
 
 /** [name, script or function for bff-2, problem…] */

@@ -6,7 +6,8 @@ import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { pasteAndSucceed } from '../recipes/first-page.mjs';
 import {
-  attempt, changesNothing, commandOf, doctorPrints, fails, firewall, inConfig, lacks, refuses, RELOAD, restores, setUp, STOP_NGINX, succeeds, trial,
+  attempt, changesNothing, commandOf, doctorPrints, fails, firewall, inConfig, lacks, refuses, RELOAD, restores, setUp, setUpAtOnce, STOP_NGINX,
+  succeeds, trial,
 } from './trial.mjs';
 
 const RELEASE_0_10 = '7336aee9';
@@ -59,6 +60,25 @@ describe('a second run', SIDE_BY_SIDE, () => {
     await host.root.run(`sed -i 's|3000/health|3001/up|' ${HEALTH_FILE}; ${RELOAD}
       ${inConfig('s/"name": "web",/& "labels": { "rack": "a" },/')}; glbpctl reload; systemctl disable --now glbpd-handover`);
     await repeats(host, {}, /^note: glbpd-handover is not running\. To use it, run: systemctl enable --now glbpd-handover$/m, WORKS);
+  });
+
+  trial('excuses a drain, but no other problem beside it', {}, async ([host, other], site) => {
+    const DRAINED = /this gateway was drained manually/;
+    const FAILS = /this host is set up, but doctor finds a problem/;
+    await setUpAtOnce(site);
+    // These add remarks to doctor's output, which are no problems.
+    await host.root.run("echo 'flush ruleset' >/etc/nftables.conf; glbpctl drain all --wait");
+    await other.root.run('systemctl stop glbpd-handover');
+    await doctorPrints(host, 1, DRAINED, /^note: /m);
+    await repeats(host, {}, DRAINED, /^note: /m, /in case you load this file/);
+
+    await host.root.run('cp /etc/glbpd/gateway.json /run/good.json; echo } >>/etc/glbpd/gateway.json');
+    await fails(host, {}, DRAINED, /has a syntax error/, FAILS);
+    await host.root.run('cp /run/good.json /etc/glbpd/gateway.json');
+
+    await other.root.run(`${inConfig('s/"peers": \\[/& "bff-9",/')}; systemctl restart glbpd`);
+    await eventually(async () => assert.match(await host.root.run('glbpctl members --json'), /"warns": true/));
+    await fails(host, {}, DRAINED, /^10\.0\.0\.2: its agent reports a problem: run glbpctl doctor on that host$/m, FAILS);
   });
 
   trial('writes the nginx file again only if the agent still uses it', { hosts: 2 }, async (hosts, site) => {

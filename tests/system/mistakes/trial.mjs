@@ -4,7 +4,7 @@ import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { eventually } from '../../support/wait.mjs';
-import { bootHosts, installFiles, untilSettled } from '../recipes/first-page.mjs';
+import { bootHosts, installFiles, paste, untilSettled } from '../recipes/first-page.mjs';
 import { Site } from '../recipes/site.mjs';
 
 /** What the command may change: files, and enabled and running units. */
@@ -78,6 +78,21 @@ export const changesNothing = (host, action) => restores(host, action, `${STATE}
 export async function refuses(host, options, ...problems) {
   const output = await changesNothing(host, () => fails(host, options, ...problems, /^glbpd-setup: nothing was changed\n$/m));
   assert.equal(output.match(/^problem: /gm).length, problems.length, output);
+}
+
+/** `--check` finds no problem, and has no note. */
+export const meetsPrerequisites = (host, options) =>
+  changesNothing(host, () => succeeds(host, { check: true, ...options }, /^The prerequisites are met\..*\n$/));
+
+/** The refusal of a layout. */
+export const byHand = (cause) => new RegExp(`${cause}.*follow "By hand" in setup\\.md`);
+
+/** Opens 60 connections to the virtual address from a user's machine, and asserts that all succeed. Resolves with the hosts that responded. */
+export async function hostsBehindAddress(site, origin = 'https://shop.example.com') {
+  const { output } = await paste(site, `curl -sS -m 5 --fail-early -w '\\n' -H 'Connection: close' --connect-to ::10.0.0.101: '${origin}/api/host#[1-60]'`);
+  const names = output.match(/^bff-\d$/gm) ?? [];
+  assert.equal(names.length, 60, output);
+  return [...new Set(names)].sort();
 }
 
 /** Runs the command on one host after another. Resolves with the last output. */

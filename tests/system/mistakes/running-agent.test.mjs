@@ -1,0 +1,76 @@
+// glbpd-setup gives a virtual address to hosts whose agents run already, with a file that the operator edits.
+import assert from 'node:assert/strict';
+import { describe } from 'node:test';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
+import { readPage } from '../../support/markdown.mjs';
+import { eventually } from '../../support/wait.mjs';
+import { changesNothing, fails, hostsBehindAddress, inConfig, meetsPrerequisites, refuses, setUp, STOP_NGINX, succeeds, trial } from './trial.mjs';
+
+const SETTINGS = '"addresses": [ "10.0.0.101" ], "ports": [ 80, 443 ]';
+const addToGroup = (settings) => inConfig(`s/"name": "web",/& ${settings},/`);
+const agentPids = (site) => site.each(({ root }) => root.run('cat /run/glbpd.pid'));
+
+/** Leaves what docs/start.md leaves. */
+async function startAgents(site) {
+  const config = readPage('docs/start.md').section(/^3\. /).code({ containing: '"peers"' });
+  await site.each(async (host) => {
+    await host.install();
+    await host.root.save(config, '/etc/glbpd/gateway.json');
+    await host.root.run('systemctl enable --now glbpd');
+  });
+  await site.each((host) => host.untilWeights(site.hosts.map(() => 100)));
+}
+
+describe('a running agent gets the address', SIDE_BY_SIDE, () => {
+  trial('a cluster of docs/start.md follows the advice, and every host serves the address', {}, async ([bff1, bff2, bff3], site) => {
+    await startAgents(site);
+    const pids = await agentPids(site);
+    const [, advice] = /give the file's group (.*)/.exec(await changesNothing(bff1, () => fails(bff1, {}, /does not have that address/)));
+    assert.equal(advice, SETTINGS);
+
+    const { spans } = readPage('docs/setup.md').section('Other sites and hosts');
+    assert.ok(spans.includes(advice));
+    const check = spans.find((span) => span.startsWith('"tcp:'));
+    await site.each(({ root }) => root.run(`${addToGroup(advice)}; ${inConfig(`s|"/health"|&, ${check}|`)}`));
+    await meetsPrerequisites(bff1);
+    await succeeds(bff1, {}, /^This host is ready\. Run the same command on: 10\.0\.0\.2 10\.0\.0\.3$/m);
+    await succeeds(bff1, {}, /^This host is set up already\.\nThis host is ready\. Run the same command on: 10\.0\.0\.2 10\.0\.0\.3$/m);
+    await succeeds(bff2, {}, /^This host is ready\. Run the same command on: 10\.0\.0\.3$/m);
+    await succeeds(bff3, {}, /^web: the relay path through 3 hosts works\nnothing is wrong$/m);
+    for (const origin of ['https://shop.example.com', 'http://shop.example.com'])
+      assert.deepEqual(await hostsBehindAddress(site, origin), ['bff-1', 'bff-2', 'bff-3']);
+    assert.deepEqual(await agentPids(site), pids);
+
+    await bff3.root.run(STOP_NGINX);
+    await eventually(async () => assert.deepEqual(await hostsBehindAddress(site), ['bff-1', 'bff-2']));
+  });
+
+  trial('a file that the agent does not load stops the command, and the pool stays', { hosts: 2 }, async ([host], site) => {
+    await startAgents(site);
+    await host.root.run('cp /etc/glbpd/gateway.json /run/original.json');
+    const edit = (script) => host.root.run(`cp /run/original.json /etc/glbpd/gateway.json; ${script}`);
+
+    await edit(addToGroup(`${SETTINGS}, "wieght": 50`));
+    await changesNothing(host, () => fails(host, {}, /wieght.*unknown setting/, /the agent has not loaded .*, and keeps its old configuration/));
+    await host.untilWeights([100, 100]);
+
+    await edit(`${addToGroup(SETTINGS)}; ${inConfig('s/"web"/"shop"/')}`);
+    await changesNothing(host, () => fails(host, {}, /^group web .*restart the agent/m, /the agent does not have 10\.0\.0\.101 after a reload/));
+    await host.untilWeights([100, 100]);
+
+    for (const ports of ['', ', "ports": [ 80, 8443 ]']) {
+      await edit(addToGroup(`"addresses": [ "10.0.0.101" ]${ports}`));
+      await succeeds(host, { check: true }, /^note: .* does not have 443 in "ports", so one host gets all connections .* "ports": \[ 80, 443 \]$/m);
+    }
+  });
+
+  trial('hosts that were set up without an address are told to load the new one', { hosts: 2 }, async (hosts, site) => {
+    await setUp(hosts, { address: 'none' });
+    await site.each(({ root }) => root.run(addToGroup(SETTINGS)));
+    const advice = 'glbpctl reload && systemctl restart glbpd-forward';
+    await refuses(hosts[0], {}, new RegExp(`has 10\\.0\\.0\\.101, but the running agent does not: run ${advice}`));
+    await site.each(({ root }) => root.run(advice));
+    await eventually(async () => assert.deepEqual(await hostsBehindAddress(site), ['bff-1', 'bff-2']));
+    await succeeds(hosts[0], {}, /^nothing is wrong$/m);
+  });
+});
