@@ -1,6 +1,7 @@
 // Runs what README and recipes show: each block that begins with a file's name.
 import { createServer } from 'node:http'
 import type { AddressInfo } from 'node:net'
+import type { AxiosInstance } from 'axios'
 import { Window } from 'happy-dom'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { createSSRApp, h, nextTick } from 'vue'
@@ -141,6 +142,14 @@ describe('the recipes\'', () => {
     const { world } = setUp()
     const { fake } = await load<{ fake: Glbp }>('fake.ts')
     expect(await (await settle(world, fake.fetch('/api'))).json()).toEqual(['an order'])
+    expect(world.calls).toEqual([])
+  })
+  it('fake also answers the requests of the app\'s axios', async () => {
+    const { world } = setUp()
+    await load('fake.ts')
+    const { http } = await same<{ http: AxiosInstance }>('http.ts')
+    expect((await settle(world, http.get('/api/orders'))).data).toEqual(['an order'])
+    expect((await settle(world, http.post('/api/orders', { item: 1 }))).data).toEqual(['an order'])
     expect(world.calls).toEqual([])
   })
   it('maintenance page is there while nothing answers', async () => {

@@ -1,6 +1,6 @@
 // The recipes with the real libraries, and the warnings that the client gives when a recipe is not followed.
 import assert from 'node:assert/strict';
-import { writeFileSync } from 'node:fs';
+import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { launch } from '../../support/browser/engines.mjs';
@@ -115,6 +115,41 @@ test('development: the same code uses a local backend under vite dev, and the ga
   assert.equal(await whoami(), 'local');
   await until('the backend is probed', () => probes.length);
   assert.deepEqual((await requested()).filter((name) => !name.startsWith(url)), []);
+});
+
+test('development: a login with cookies needs the dev server as the gateway, and cookieDomainRewrite', async (t) => {
+  const shop = await startShop(t, {
+    // As in docs/start.md, the BFF allows the dev server's origin.
+    createApp: (options) => express().set('trust proxy', 1).use(openCors).get('/health', (_request, response) => response.end())
+      .use(library('express-session')({ ...options, resave: false, saveUninitialized: false, cookie: { domain: 'shop.test', secure: true } })),
+    nginx: plainProxy,
+    routes(app) {
+      app.post('/api/login', (request, response) => response.json(request.session.user = 'alice'));
+      app.get('/api/me', ({ session }, response) => response.sendStatus(session.user ? 200 : 401));
+    },
+  });
+  const vite = await import(library.resolve('vite'));
+  const recipe = readFileSync(join(shop.dir, 'vite.config.js'), 'utf8').replace('http://localhost:3000', shop.hosts[0].url);
+
+  /** Logs in under vite dev with the client of that file. Returns the statuses of the login and of the next request. */
+  async function logIn(client, config) {
+    // The page of an earlier dev server would reload itself when the next one starts.
+    await tab.goto(shop.url);
+    writeFileSync(join(shop.dir, 'index.html'), `<script type="module">import { glbp } from "./${client}"; window.glbp = glbp</script>`);
+    writeFileSync(join(shop.dir, 'vite.config.js'), config);
+    const server = await (await vite.createServer({ root: shop.dir, cacheDir: join(shop.dir, `.vite-${client}`), logLevel: 'error' })).listen();
+    try {
+      await tab.goto(server.resolvedUrls.local[0]);
+      await until('the app starts', () => tab.evaluate(() => !!window.glbp));
+      return await tab.evaluate(async () =>
+        [(await window.glbp.fetch('/api/login', { method: 'POST' })).status, (await window.glbp.fetch('/api/me')).status]);
+    } finally {
+      await server.close();
+    }
+  }
+  assert.deepEqual(await logIn('http.ts', recipe), [200, 401], 'with the production gateways');
+  assert.deepEqual(await logIn('api.ts', recipe.replace(", cookieDomainRewrite: ''", '')), [200, 401], 'without cookieDomainRewrite');
+  assert.deepEqual(await logIn('api.ts', recipe), [200, 200]);
 });
 
 test('nginx: the page can read the 502 of a dead BFF', async (t) => {
