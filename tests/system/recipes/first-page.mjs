@@ -37,7 +37,7 @@ export function addStandIns(host) {
     mount -t overlay -o lowerdir=/opt,upperdir=/run/layers/opt/upper,workdir=/run/layers/opt/work overlay /opt
     ln -s '${HERE}/systemctl' /usr/local/bin
     ln -s /bin/true /usr/local/bin/apt # the suite has installed the packages
-    printf '#!/bin/sh\\nexec "$@"\\n' | install /dev/stdin /usr/local/bin/sudo
+    printf '#!/bin/sh\\nexec "$@"\\n' >/usr/local/bin/sudo; chmod +x /usr/local/bin/sudo
     sed -i '/ ${host.name}$/s/^[0-9.]*/127.0.1.1/' /etc/hosts`);
 }
 

@@ -27,6 +27,12 @@ export function pathOf(file) {
   return /^(?:\/\/|#) (\S+)$/m.exec(file)[1];
 }
 
+/** Replaces `from`, which the page's text must contain. */
+export function replace(text, from, to) {
+  assert.ok(text.includes(from), `the recipe contains ${from}`);
+  return text.replaceAll(from, to);
+}
+
 /** The commands of a console block, each with the lines of its output. */
 export function stepsOf(block) {
   return block.split(/^\$ /m).slice(1).map((step) => {

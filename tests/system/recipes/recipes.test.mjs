@@ -11,7 +11,7 @@ import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { bootHosts, followSetup, paste, pasteAndSucceed } from './first-page.mjs';
-import { pathOf, Recipe, stepsOf, TITLES } from './page.mjs';
+import { pathOf, Recipe, replace, stepsOf, TITLES } from './page.mjs';
 import { HEALTH_PORT_CONFIG, NGINX_CONFIG, reloadNginx, startNginx, startPrometheus } from './servers.mjs';
 import { PLAIN_CONFIG, Site } from './site.mjs';
 
@@ -34,11 +34,6 @@ function recipeTest(title, follow) {
     }
     assert.deepEqual(recipe.unused, [], 'the test runs every block of the recipe');
   });
-}
-
-function replace(text, from, to) {
-  assert.ok(text.includes(from), `the recipe contains ${from}`);
-  return text.replaceAll(from, to);
 }
 
 /** Bundles a recipe's client code. Resolves with the file's path. */
@@ -82,8 +77,16 @@ async function addHostToSetup(recipe) {
     await pasteAndSucceed(site, check);
 
     await pasteAndSucceed(site, recipe.take('sh'));
-    await hosts[0].root.type(recipe.take('console'));
+    const [doctor, curl] = [recipe.take('console'), recipe.take('sh')];
+    await hosts[0].root.type(doctor);
     await eventually(async () => assert.deepEqual(await hostsBehind(site, 'http://10.0.0.101', 60), hosts.map(({ name }) => name)));
+    assert.equal(await pasteAndSucceed(site, curl), '');
+
+    // Only curl finds a firewall that admits just the host's own address.
+    await hosts[3].root.run(`nft 'add table ip closed; add chain ip closed in { type filter hook input priority 0; }
+      add rule ip closed in iifname != lo ip daddr != 10.0.0.4 tcp dport 443 drop'`);
+    await eventually(async () => assert.match((await paste(site, curl)).output, /^curl: \(28\)/));
+    await hosts[0].root.type(doctor);
   } finally {
     await site.remove();
   }
@@ -289,6 +292,8 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Add, clone or replace a host', async (recipe, site) => {
+    // start.test.mjs adds a host to its own cluster, which has no nginx.
+    for (const { language } of new Recipe('Add a host').unused) recipe.take(language);
     await addHostToSetup(recipe);
 
     const [bff1, bff2, bff3, bff4] = await site.install(PLAIN_CONFIG, 4);

@@ -92,7 +92,7 @@ class Host {
   /** Leaves what a package and the shared key leave on a host. */
   install() {
     return this.root.run(`install -d /etc/glbpd; install -d -o glbpd -m 0750 /var/lib/glbpd /run/glbpd
-      echo ${this.site.key} | install -o glbpd -m 0400 /dev/stdin /etc/glbpd/key`);
+      (umask 377; echo ${this.site.key} >/etc/glbpd/key); chown glbpd /etc/glbpd/key`);
   }
 
   async startGateway(port = 3000, healthPath = '/health') {

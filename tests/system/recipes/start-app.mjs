@@ -1,8 +1,10 @@
-// The app of docs/start.md: built by Vite, and open in Chromium on a machine outside the hosts' network.
+// The app of docs/start.md: checked by vue-tsc, built by Vite, and open in Chromium on a machine outside the hosts' network.
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
+import { promisify } from 'node:util';
 import { chromium } from 'playwright-core';
 import { Process } from '../../support/cluster/process.mjs';
 import { run } from '../../support/cluster/sh.mjs';
@@ -10,8 +12,23 @@ import { eventually } from '../../support/wait.mjs';
 import { BFF_MODULES } from './start-hosts.mjs';
 
 const EXAMPLE = resolve('client/example');
-const INDEX = '<!doctype html><div id="app"></div><script type="module" src="/src/main.js"></script>';
-const NAMES = ['MAP shop.example.com 127.0.0.1', ...[1, 2, 3].map((number) => `MAP bff-${number}.example.com 10.0.0.${number}`)];
+const INDEX = '<!doctype html><div id="app"></div><script type="module" src="/src/main.ts"></script>';
+const NAMES = ['MAP shop.example.com 127.0.0.1', ...[1, 2, 3, 4].map((number) => `MAP bff-${number}.example.com 10.0.0.${number}`)];
+
+/** The example's strict settings. As in its build, the client's sources stand for the package. */
+const TSCONFIG = JSON.stringify({
+  extends: join(EXAMPLE, 'tsconfig.json'),
+  compilerOptions: {
+    paths: {
+      'glbp-client': [resolve('client/src/index.ts')],
+      'glbp-client/*': [resolve('client/src/*/index.ts')],
+      axios: [resolve('client/node_modules/axios/index.d.ts')],
+      vue: [join(EXAMPLE, 'node_modules/vue')],
+    },
+  },
+  vueCompilerOptions: { strictTemplates: true },
+  include: ['src'],
+});
 
 /** Serves the built app at the dev server's port, and over HTTPS. */
 const WEB_SERVER = `
@@ -21,6 +38,8 @@ const WEB_SERVER = `
   app.listen(5173, () => https.createServer({ cert, key }, app).listen(443));`;
 
 export class App {
+  /** How many of the app's requests have met a closed port. */
+  refused = 0;
   #site;
   #root;
   #server;
@@ -30,13 +49,16 @@ export class App {
   constructor(site) {
     this.#site = site;
     this.#root = join(site.dir, 'shop');
-    mkdirSync(join(this.#root, 'src'), { recursive: true });
+    mkdirSync(join(this.#root, 'src/components'), { recursive: true });
     symlinkSync(join(EXAMPLE, 'node_modules'), join(this.#root, 'node_modules'));
   }
 
   /** `sources` has the text of each file, by its path. */
   async build(sources) {
-    for (const [path, text] of Object.entries({ 'index.html': INDEX, ...sources })) writeFileSync(join(this.#root, path), text);
+    const files = { 'index.html': INDEX, 'tsconfig.json': TSCONFIG, ...sources };
+    for (const [path, text] of Object.entries(files)) writeFileSync(join(this.#root, path), text);
+    await promisify(execFile)(join(EXAMPLE, 'node_modules/.bin/vue-tsc'), ['--project', this.#root])
+      .catch((error) => assert.fail(`${error.message}${error.stdout}`));
     const vite = await import(createRequire(join(EXAMPLE, 'package.json')).resolve('vite'));
     const alias = { 'glbp-client/axios': resolve('client/src/axios/index.ts'), axios: resolve('tests/node_modules/axios') };
     await vite.build({ root: this.#root, configFile: join(EXAMPLE, 'vite.config.ts'), resolve: { alias }, logLevel: 'error' });
@@ -59,6 +81,9 @@ export class App {
   async open(url = this.#tab.url()) {
     await this.#tab?.close();
     this.#tab = await this.#browser.newPage();
+    this.#tab.on('requestfailed', (request) => {
+      if (request.url().includes('/api/') && request.failure().errorText === 'net::ERR_CONNECTION_REFUSED') this.refused++;
+    });
     await this.#tab.goto(url);
   }
 

@@ -13,17 +13,19 @@ const JOURNALCTL = `#!/bin/sh
 
 const BFF_UNIT = '[Service]\nExecStart=/usr/bin/env --chdir=/run/bff node server.mjs\n';
 
-/** Writes ca.crt, and gives the administrator cert.pem and key.pem for *.example.com. */
+/** Writes ca.crt, and gives the administrator key.pem for *.example.com, and cert.pem with its chain. */
 function issueCertificate(site) {
   return site.network.client.run('bash', '-ec', `cd ${site.dir}
     certify() { openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -days 90 "$@"; }
     certify -subj /CN=ca -keyout ca.key -out ca.crt
-    certify -subj /CN=example.com -keyout admin/key.pem -out admin/cert.pem -CA ca.crt -CAkey ca.key \\
-      -addext 'subjectAltName=DNS:*.example.com' -addext basicConstraints=CA:FALSE`);
+    certify -subj /CN=issuer -keyout issuer.key -out issuer.crt -CA ca.crt -CAkey ca.key
+    certify -subj /CN=example.com -keyout admin/key.pem -out admin/cert.pem -CA issuer.crt -CAkey issuer.key \\
+      -addext 'subjectAltName=DNS:*.example.com' -addext basicConstraints=CA:FALSE
+    cat issuer.crt >>admin/cert.pem`);
 }
 
-export async function bootPlainHosts(site) {
-  await site.boot(3);
+export async function bootPlainHosts(site, count = 3) {
+  await site.boot(count);
   mkdirSync(join(site.dir, 'admin'));
   await issueCertificate(site);
   await site.each(async (host) => {
@@ -32,15 +34,16 @@ export async function bootPlainHosts(site) {
     await host.root.save(JOURNALCTL, '/usr/local/bin/journalctl');
     await host.root.save(BFF_UNIT, '/run/units/bff.service.in');
     await host.root.run(`chmod +x /usr/local/bin/journalctl
+      ln -s '${resolve('tests/system/recipes/docker')}' /usr/local/bin
       cat ${site.dir}/ca.crt >>/etc/ssl/certs/ca-certificates.crt
       mkdir /run/bff; cp ${site.dir}/admin/*.pem /run/bff; ln -s '${BFF_MODULES}' /run/bff`);
   });
 }
 
-export function deployBff(site, code) {
+export function deployBff(site, code, port = 3000) {
   return site.each(async (host) => {
     await host.root.save(code, '/run/bff/server.mjs');
     await host.root.run('systemctl restart bff');
-    await eventually(() => host.root.run('ss -Hltn sport = 3000 | grep -q .'));
+    await eventually(() => host.root.run(`ss -Hltnp sport = ${port} | grep -q "pid=$(cat /run/bff.pid),"`));
   });
 }
