@@ -7,7 +7,7 @@
 //
 // The first form runs each cell once, on a site of its own. They mostly wait, so --at-once runs several at a time.
 //
-// --against builds that commit, and runs its default setup beside that of this tree, or of --release. --at-once then counts rows,
+// --against builds that commit, and runs its virtual address beside that of this tree, or of --release. --at-once then counts rows,
 // each with two sites. It marks each figure that got worse in three runs of three, and exits with 1 if there is one.
 //
 // The rows are in tests/bench/writes/rows.mjs, and an unknown name lists them.
@@ -41,7 +41,7 @@ const { 'at-once': atOnce = comparesReleases ? '2' : '4' } = options;
 if (!/^[1-9]\d*$/.test(atOnce)) refuse(`--at-once takes the number of cells that run at a time, such as 4, not "${atOnce}"`);
 
 if (comparesReleases) {
-  if (options.systems !== undefined) refuse('--against compares only the default setup; leave out --systems');
+  if (options.systems !== undefined) refuse('--against compares only the virtual address with the handover; leave out --systems');
   const rows = select(options.rows, RELEASE_ROWS);
   const setups = orRefuse(() => [buildCommit(options.against), options.release === undefined ? buildTree() : buildCommit(options.release)]);
   useServers('nginx');

@@ -5,5 +5,5 @@ builds=("$preset")
 packages=(nodejs)
 
 run() {
-    GLBPD=build/$preset/bin/glbpd tests/lint/run docs translations rules keys mnemonics conditions metrics
+    GLBPD=build/$preset/bin/glbpd tests/lint/run docs translations rules keys mnemonics causes conditions metrics
 }

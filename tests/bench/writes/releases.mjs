@@ -1,4 +1,4 @@
-// The tables of two releases in the default setup.
+// The tables of two releases at a virtual address.
 import { availableParallelism, loadavg } from 'node:os';
 import { measureWrites } from '../../support/experiments/writes.mjs';
 import { FIGURES, figuresOf, findWorse } from '../../support/experiments/writes/verdict.mjs';

@@ -1,4 +1,4 @@
-// The default setup of any release from 0.9.0, as its own manual describes it.
+// The site behind nginx of any release from 0.9.0, as its own manual describes it.
 import { execFileSync } from 'node:child_process';
 import { join } from 'node:path';
 import { sleep } from '../../cluster/sh.mjs';

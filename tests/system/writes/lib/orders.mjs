@@ -5,7 +5,7 @@ import { measureWrites, SETUPS } from '../../../support/experiments/writes.mjs';
 import { ResettingShop } from '../../../support/experiments/writes/hosts.mjs';
 import { until } from '../../../support/wait.mjs';
 
-/** The control: the default setup, with the handover service stopped. */
+/** The control: the site of docs/setup.md, with the handover service stopped. */
 export const WITHOUT_HANDOVER = { ...SETUPS.address, HostClass: ResettingShop };
 
 /** Far less than the default hang_grace_ms, whose reset would also move the page. */
