@@ -12,7 +12,8 @@
 
 #include "agent/base/addr.h"
 
-#define BACKLOG 1024
+#define BACKLOG   1024
+#define HOST_SIZE (GLBP_ADDR_TEXT_SIZE + 2) /* with brackets */
 
 /* Not 1, because the default admin port follows the public one. */
 #define PORT_STEP 10
@@ -48,18 +49,33 @@ unsigned glbp_listen_other_port(unsigned port)
     return port <= UINT16_MAX - PORT_STEP ? port + PORT_STEP : port - PORT_STEP;
 }
 
+static void format_host(const struct glbp_addr *addr, char ret[HOST_SIZE])
+{
+    char ip[GLBP_ADDR_TEXT_SIZE];
+    glbp_addr_text(addr, ip);
+    snprintf(ret, HOST_SIZE, strchr(ip, ':') != NULL ? "[%s]" : "%s", ip);
+}
+
+const char *glbp_listen_example(const struct glbp_addr *addr, const char *key,
+                                char ret[GLBP_LISTEN_EXAMPLE_SIZE])
+{
+    char host[HOST_SIZE];
+    format_host(addr, host);
+    const char *dot = strchr(key, '.');
+    ret[0] = '\0';
+    if (dot != NULL)
+        snprintf(ret, GLBP_LISTEN_EXAMPLE_SIZE, ", such as \"%.*s\": {\"%s\": \"%s:%u\"}",
+                 (int)(dot - key), key, dot + 1, host, glbp_listen_other_port(addr->port));
+    return ret;
+}
+
 static void explain(const struct glbp_addr *addr, const char *key, int error, char *text,
                     size_t cap)
 {
-    char ip[GLBP_ADDR_TEXT_SIZE], host[GLBP_ADDR_TEXT_SIZE + 2], example[128] = "";
-    glbp_addr_text(addr, ip);
-    snprintf(host, sizeof(host), strchr(ip, ':') != NULL ? "[%s]" : "%s", ip);
-    const char *dot = strchr(key, '.');
-    if (error == EADDRINUSE && dot != NULL)
-        snprintf(example, sizeof(example), ", such as \"%.*s\": {\"%s\": \"%s:%u\"}",
-                 (int)(dot - key), key, dot + 1, host, glbp_listen_other_port(addr->port));
+    char host[HOST_SIZE], example[GLBP_LISTEN_EXAMPLE_SIZE];
+    format_host(addr, host);
     snprintf(text, cap, "%s: %s:%u: %s; %s%s", key, host, addr->port, strerror(error),
-             remedy_for(error), example);
+             remedy_for(error), error == EADDRINUSE ? glbp_listen_example(addr, key, example) : "");
 }
 
 int glbp_listen(const struct glbp_addr *addr, int type, const char *key, char *error, size_t errcap,
@@ -68,6 +84,7 @@ int glbp_listen(const struct glbp_addr *addr, int type, const char *key, char *e
     struct sockaddr_storage bound;
     socklen_t len = glbp_addr_to_sockaddr(addr, &bound);
     struct glbp_addr got = {.port = 0};
+    int cause;
     int on = 1;
     int off = 0;
     int send_buffer = SEND_BUFFER;
@@ -88,10 +105,11 @@ int glbp_listen(const struct glbp_addr *addr, int type, const char *key, char *e
     *ret_port = got.port;
     return fd;
 fail:
-    explain(addr, key, errno, error, errcap);
+    cause = errno;
+    explain(addr, key, cause, error, errcap);
     if (fd >= 0)
         close(fd);
-    return -1;
+    return -cause;
 }
 
 /* ---- descriptors ---- */

@@ -23,7 +23,7 @@ static void on_housekeeping(uv_timer_t *timer)
     struct glbp_agent *agent = timer->data;
     glbp_service_alive();
     glbp_program_reap();
-    glbp_listeners_retry(agent->listeners);
+    glbp_listeners_retry(agent->listeners, agent->config);
     glbp_agent_renew(agent);
     glbp_agent_forwarder_refresh(agent);
     glbp_agent_diagnose(agent);

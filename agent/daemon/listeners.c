@@ -8,7 +8,9 @@
 #include <syslog.h>
 #include <unistd.h>
 
+#include "agent/base/listen.h"
 #include "agent/base/log.h"
+#include "agent/config/clash.h"
 #include "agent/responder/responder.h"
 
 #define NICE 5
@@ -22,7 +24,10 @@ struct listener {
     const struct glbp_responder_kind *kind; /* responders only */
     struct glbp_responder *responder;
     bool up;
+    bool was_taken;  /* see glbp_clash_leaves_port() */
     char error[256]; /* of the last failed start */
+    enum glbp_clash clash;
+    char clash_error[256]; /* "" if the clash does no harm */
 };
 
 struct glbp_listeners {
@@ -60,6 +65,59 @@ static bool is_down(const struct listener *listener)
     return listener->listen.enabled && !listener->up;
 }
 
+/* ---- a gateway's port ---- */
+
+static bool is_left_to_gateway(const struct listener *listener)
+{
+    return is_down(listener) && glbp_clash_leaves_port(listener->clash, listener->was_taken);
+}
+
+static void find_clash(struct listener *listener, const struct glbp_config *config)
+{
+    struct glbp_ifaces ifaces = {.n = 0};
+    listener->clash = glbp_clash_find(config, &ifaces, &listener->listen.addr);
+    /* Most agents have no clash, and need not read their interfaces. */
+    if (listener->clash != GLBP_CLASH_NONE && glbp_ifaces_read(&ifaces) == 0)
+        listener->clash = glbp_clash_find(config, &ifaces, &listener->listen.addr);
+    glbp_ifaces_fini(&ifaces);
+    listener->was_taken = listener->was_taken || is_left_to_gateway(listener);
+}
+
+/* Returns NULL if the clash does no harm. A reload closes no listener, so one with a gateway's port
+ * can be up. */
+static const char *harm_of(const struct listener *listener)
+{
+    if (is_left_to_gateway(listener))
+        return listener->clash == GLBP_CLASH_PORT
+                   ? "is the gateway's port, so the agent does not listen there"
+                   : "was in use, probably by the gateway, so the agent does not retry it";
+    if (listener->up && listener->clash == GLBP_CLASH_PORT)
+        return "is the gateway's port, but the agent still listens there";
+    if (listener->up && listener->clash == GLBP_CLASH_CHECK)
+        return "is also the port of a check, which reaches the agent instead of the gateway";
+    return NULL;
+}
+
+static void describe_clash(struct listener *listener)
+{
+    const struct glbp_addr *addr = &listener->listen.addr;
+    const char *harm = harm_of(listener);
+    char example[GLBP_LISTEN_EXAMPLE_SIZE];
+    listener->clash_error[0] = '\0';
+    if (harm != NULL)
+        (void)snprintf(listener->clash_error, sizeof(listener->clash_error),
+                       "%s: %u %s; choose another port%s, also in the agent's URLs, and restart it",
+                       listener->key, addr->port, harm,
+                       glbp_listen_example(addr, listener->key, example));
+}
+
+/* ---- starting ---- */
+
+static bool is_due(const struct listener *listener)
+{
+    return is_down(listener) && !is_left_to_gateway(listener);
+}
+
 /* Runs in a short-lived thread. The server threads inherit its nice value and signal mask. */
 static void *run_starter(void *arg)
 {
@@ -72,10 +130,12 @@ static void *run_starter(void *arg)
         all->http_error = glbp_http_new(all->store, all->started_ms, &all->http);
     for (size_t i = 0; all->http != NULL && i < GLBP_LISTENERS; i++) {
         struct listener *listener = &all->table[i];
-        if (!is_down(listener))
+        if (!is_due(listener))
             continue;
         bool retry = listener->error[0] != '\0';
-        listener->up = listener->start(all, listener) == 0;
+        int result = listener->start(all, listener);
+        listener->up = result == 0;
+        listener->was_taken = result == -EADDRINUSE;
         if (listener->up && retry)
             glbp_log(LOG_NOTICE, "HTTP", "%s: the address became available; now listening",
                      listener->key);
@@ -92,6 +152,20 @@ static int start_missing(struct glbp_listeners *all)
         return result;
     pthread_join(thread, NULL);
     return all->http_error;
+}
+
+/* Brings the listeners in line with the groups of `config`. Returns 0 or an errno. */
+static int update(struct glbp_listeners *all, const struct glbp_config *config)
+{
+    bool has_work = all->http == NULL;
+    for (size_t i = 0; i < GLBP_LISTENERS; i++) {
+        find_clash(&all->table[i], config);
+        has_work = has_work || is_due(&all->table[i]);
+    }
+    int result = has_work ? start_missing(all) : 0;
+    for (size_t i = 0; i < GLBP_LISTENERS; i++)
+        describe_clash(&all->table[i]);
+    return result;
 }
 
 int glbp_listeners_start(struct glbp_store *store, uint64_t started_ms, struct glbp_listeners **ret)
@@ -116,7 +190,7 @@ int glbp_listeners_start(struct glbp_store *store, uint64_t started_ms, struct g
             },
     };
     (void)signal(SIGPIPE, SIG_IGN);
-    int result = start_missing(all);
+    int result = update(all, config);
     if (result != 0) {
         free(all);
         return result;
@@ -125,14 +199,10 @@ int glbp_listeners_start(struct glbp_store *store, uint64_t started_ms, struct g
     return 0;
 }
 
-void glbp_listeners_retry(struct glbp_listeners *listeners)
+void glbp_listeners_retry(struct glbp_listeners *listeners, const struct glbp_config *config)
 {
-    for (size_t i = 0; i < GLBP_LISTENERS; i++) {
-        if (is_down(&listeners->table[i])) {
-            (void)start_missing(listeners);
-            return;
-        }
-    }
+    if (listeners != NULL)
+        (void)update(listeners, config);
 }
 
 void glbp_listeners_stop(struct glbp_listeners *listeners)
@@ -154,7 +224,9 @@ const char *glbp_listeners_setting(const struct glbp_listeners *listeners, enum 
 const char *glbp_listeners_error(const struct glbp_listeners *listeners, enum glbp_listener which)
 {
     const struct listener *listener = &listeners->table[which];
-    return is_down(listener) ? listener->error : NULL;
+    if (listener->clash_error[0] != '\0')
+        return listener->clash_error;
+    return is_down(listener) && listener->error[0] != '\0' ? listener->error : NULL;
 }
 
 struct glbp_http *glbp_listeners_http(const struct glbp_listeners *listeners)

@@ -1,7 +1,8 @@
 /* The agent's four listeners: public HTTP, admin HTTP, HAProxy's agent check, and DNS.
  *
  * A failed bind is recorded and retried. It does not stop the agent, because a healthy gateway
- * would then lose its traffic over a port conflict. All functions belong to the protocol thread. */
+ * would then lose its traffic over a port conflict. A gateway's own port is left to the gateway,
+ * see agent/config/clash.h. All functions belong to the protocol thread. */
 #ifndef GLBP_LISTENERS_H
 #define GLBP_LISTENERS_H
 
@@ -24,8 +25,9 @@ struct glbp_listeners;
 int glbp_listeners_start(struct glbp_store *store, uint64_t started_ms,
                          struct glbp_listeners **ret);
 
-/* Retries failed binds. Call it every few seconds. */
-void glbp_listeners_retry(struct glbp_listeners *listeners);
+/* Compares the listeners with the groups of `config`, and retries failed binds. Call it every few
+ * seconds, and when the config changes. Does nothing if `listeners` is NULL. */
+void glbp_listeners_retry(struct glbp_listeners *listeners, const struct glbp_config *config);
 
 /* Waits up to 1 s for responses in flight, stops all threads, and frees. NULL is allowed. */
 void glbp_listeners_stop(struct glbp_listeners *listeners);
@@ -34,7 +36,7 @@ void glbp_listeners_stop(struct glbp_listeners *listeners);
 const char *glbp_listeners_setting(const struct glbp_listeners *listeners,
                                    enum glbp_listener which);
 
-/* Why a listener is down, and what to do. NULL if it is up or disabled. */
+/* Why a listener is down or in a gateway's way, and what to do; or NULL. */
 const char *glbp_listeners_error(const struct glbp_listeners *listeners, enum glbp_listener which);
 
 /* Valid until glbp_listeners_stop(), even if both HTTP addresses are disabled. */

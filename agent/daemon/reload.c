@@ -127,6 +127,7 @@ static void configure(struct glbp_agent *agent, const struct glbp_config *config
         glbp_log(LOG_WARNING, "MEMORY", "out of memory: the results of new checks are not shown");
     if (glbp_checks_reload(agent->checks, agent->config) != 0)
         glbp_log(LOG_WARNING, "MEMORY", "out of memory: keeping the previous checks");
+    glbp_listeners_retry(agent->listeners, agent->config);
     glbp_config_unref(before);
 }
 

@@ -95,7 +95,7 @@ struct glbp_facts {
 
     struct {
         const char *setting;
-        const char *error; /* NULL if it is up or disabled */
+        const char *error; /* NULL if nothing is wrong with it */
     } listeners[GLBP_LISTENER_FACTS];
     uint64_t refused[GLBP_HTTP_LIMITS]; /* clients, by connections, per_address and quotas */
     const char *renewal_error;          /* why a new certificate is unusable, or "" */

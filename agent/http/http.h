@@ -23,8 +23,8 @@ struct glbp_http;
  * Returns 0 or an errno. */
 int glbp_http_new(struct glbp_store *store, uint64_t started_ms, struct glbp_http **ret);
 
-/* Serves http.listen, or http.admin_listen. Returns 0, or -1 with the cause and a remedy in
- * `error`; the call can then be retried. */
+/* Serves http.listen, or http.admin_listen. Returns 0, or a negative errno with the cause and a
+ * remedy in `error`; the call can then be retried. */
 int glbp_http_listen(struct glbp_http *http, bool admin, char *error, size_t errcap);
 
 /* Closes event streams, answers waiting long polls, and parks no new ones. Other requests are still

@@ -8,8 +8,8 @@
 struct glbp_server;
 
 /* Binds, listens and serves. `context` is borrowed until glbp_server_stop(). The threads inherit
- * the caller's nice value and signal mask. Returns 0, or -1 with the cause and a remedy in `error`.
- */
+ * the caller's nice value and signal mask. Returns 0, or a negative errno with the cause and a
+ * remedy in `error`. */
 int glbp_server_start(struct glbp_http_context *context, const struct glbp_server_options *options,
                       char *error, size_t errcap, struct glbp_server **ret);
 

@@ -281,7 +281,7 @@ int glbp_responder_start(const struct glbp_responder_kind *kind, struct glbp_sna
     struct glbp_responder *responder = calloc(1, sizeof(*responder));
     (void)snprintf(error, errcap, "%s: out of memory", kind->key);
     if (responder == NULL)
-        return -1;
+        return -ENOMEM;
     responder->kind = kind;
     responder->cell = cell;
     responder->udp = -1;
@@ -291,10 +291,16 @@ int glbp_responder_start(const struct glbp_responder_kind *kind, struct glbp_sna
         responder->udp = glbp_listen(&at, SOCK_DGRAM, kind->key, error, errcap, &at.port);
     (void)setsockopt(responder->udp, IPPROTO_IP, IP_PKTINFO, &on, sizeof(on));
     (void)setsockopt(responder->udp, IPPROTO_IPV6, IPV6_RECVPKTINFO, &on, sizeof(on));
-    if (responder->end < 0 || responder->tcp < 0 || (kind->udp && responder->udp < 0) ||
-        pthread_create(&responder->thread, NULL, run, responder) != 0) {
+    int result = 0;
+    if (responder->tcp < 0)
+        result = responder->tcp;
+    else if (kind->udp && responder->udp < 0)
+        result = responder->udp;
+    else if (responder->end < 0 || pthread_create(&responder->thread, NULL, run, responder) != 0)
+        result = -ENOMEM;
+    if (result != 0) {
         close_all(responder);
-        return -1;
+        return result;
     }
     *ret = responder;
     return 0;

@@ -34,7 +34,7 @@ struct glbp_responder;
 
 /*
  * Binds `listen` and starts the thread. `cell` is borrowed until glbp_responder_stop(). Returns 0,
- * or -1 with the cause and remedy in `error`.
+ * or a negative errno with the cause and remedy in `error`.
  */
 int glbp_responder_start(const struct glbp_responder_kind *kind, struct glbp_snapshot_cell *cell,
                          const struct glbp_addr *listen, char *error, size_t errcap,

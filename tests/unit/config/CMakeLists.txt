@@ -1,4 +1,5 @@
 add_unit_test(unit-config
+    clash.c
     forms.c
     golden.c
     helpers.c

@@ -6,6 +6,7 @@
 #include <stdbool.h>
 
 TCase *config_golden(bool rewrite_files);
+TCase *config_clash(void);
 TCase *config_forms(void);
 TCase *config_helpers(void);
 TCase *config_hints(void);

@@ -11,6 +11,7 @@ int main(int argc, char **argv)
     Suite *suite = suite_create("config");
     SRunner *runner = srunner_create(suite);
     suite_add_tcase(suite, config_golden(argc > 1 && strcmp(argv[1], "--rewrite") == 0));
+    suite_add_tcase(suite, config_clash());
     suite_add_tcase(suite, config_forms());
     suite_add_tcase(suite, config_helpers());
     suite_add_tcase(suite, config_hints());

@@ -7,6 +7,7 @@ add_unit_test(unit-http
     cors_test.c
     crowd_test.c
     events_test.c
+    gateway_port_test.c
     life_test.c
     limit_test.c
     load_test.c

@@ -99,6 +99,7 @@ Suite *limit_suite(void);
 Suite *crowd_suite(void);
 Suite *load_suite(void);
 Suite *life_suite(void);
+Suite *gateway_port_suite(void);
 Suite *next_suite(void);
 Suite *wait_suite(void);
 Suite *events_suite(void);
