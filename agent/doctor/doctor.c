@@ -59,7 +59,7 @@ static enum glbp_ctl_exit check_host(json_t *findings, json_t *notes, const char
         glbp_doctor_reach(findings, now); /* first, because it names the cause of url_fails */
         glbp_doctor_host(findings, before, now);
         glbp_doctor_config_file(findings, now);
-        glbp_doctor_local(findings, now);
+        glbp_doctor_local(findings, notes, now);
         json_array_extend(findings, public_findings);
         glbp_ctl_check_addresses(findings, now);
         glbp_doctor_ports(findings, notes, now);

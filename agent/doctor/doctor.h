@@ -45,7 +45,7 @@ void glbp_doctor_old_agent(json_t *findings, const json_t *before, const json_t 
 void glbp_doctor_notes(FILE *out, const json_t *status);
 
 /* Requests the agent's own /pool, and connects to the URLs of its gateways. Blocks. */
-void glbp_doctor_local(json_t *findings, const json_t *status);
+void glbp_doctor_local(json_t *findings, json_t *notes, const json_t *status);
 
 /* Reports gateways that the other hosts have never reached, but should. Blocks for name lookups. */
 void glbp_doctor_reach(json_t *findings, const json_t *status);

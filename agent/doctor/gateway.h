@@ -4,7 +4,7 @@
 
 #include <jansson.h>
 
-/* Adds the findings for one group in the status of `node`. Connects to its URL, and so blocks. */
-void glbp_doctor_gateway(json_t *findings, const json_t *group, const char *node);
+/* Adds the findings for one group of `status`. Connects to its URL, and so blocks. */
+void glbp_doctor_gateway(json_t *findings, const json_t *status, const json_t *group);
 
 #endif

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "agent/base/addr.h"
+#include "agent/base/url.h"
 #include "agent/cli/format.h"
 #include "agent/config/values.h"
 #include "agent/doctor/doctor.h"
@@ -107,13 +108,35 @@ static void probe_pool(json_t *findings, const json_t *http, const json_t *group
             url, response.status);
 }
 
-void glbp_doctor_local(json_t *findings, const json_t *status)
+/* Without http.url, clients probably reach the agent at the same host as its gateway. They may use
+ * another name, so this is only a note. */
+static void probe_host_header(json_t *notes, const json_t *http, const json_t *group)
+{
+    char url[TEXT_SIZE], host[TEXT_SIZE];
+    struct glbp_addr listen;
+    struct glbp_url gateway;
+    if (json_object_get(http, "host") == NULL ||
+        json_string_length(json_object_get(group, "agent_url")) > 0 ||
+        glbp_value_address(glbp_fmt_text(http, "listen"), 0, &listen) != NULL ||
+        glbp_url_split(glbp_fmt_text(group, "url"), &gateway) != 0 ||
+        !pool_url(http, "listen", glbp_fmt_text(group, "name"), url))
+        return;
+    snprintf(host, sizeof(host), "%s:%u", gateway.host, listen.port);
+    if (!glbp_addr_is_loopback(&listen) && get_pool(url, host).status == 421)
+        glbp_doctor_add_finding(notes, "this host",
+                                "the agent rejects requests for %s (status 421). If clients fetch "
+                                "the pool there, add %s to http.hosts, or remove that setting",
+                                host, gateway.host);
+}
+
+void glbp_doctor_local(json_t *findings, json_t *notes, const json_t *status)
 {
     const json_t *group;
     size_t i;
     json_array_foreach(json_object_get(status, "groups"), i, group)
     {
         probe_pool(findings, json_object_get(status, "http"), group);
-        glbp_doctor_gateway(findings, group, glbp_fmt_text(status, "node"));
+        probe_host_header(notes, json_object_get(status, "http"), group);
+        glbp_doctor_gateway(findings, status, group);
     }
 }

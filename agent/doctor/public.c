@@ -14,7 +14,6 @@
 #include "agent/doctor/doctor.h"
 #include "agent/doctor/request.h"
 
-#define SERVED_BY "GLBP-Served-By"
 #define ADDR_BITS 128
 #define IF_UNUSED "; if no page uses the client, remove http.url instead"
 
@@ -55,7 +54,7 @@ static void plan(struct visitor *visitor, const json_t *group, bool is_pool)
 static bool is_in_cluster(const json_t *group, const struct glbp_doctor_request *request)
 {
     struct glbp_addr server, addr;
-    if (glbp_doctor_request_header(request, SERVED_BY)[0] != '\0')
+    if (glbp_doctor_request_agent(request)[0] != '\0')
         return true;
     if (!glbp_doctor_request_address(request, CURLINFO_PRIMARY_IP, &server))
         return false;
@@ -147,7 +146,7 @@ static bool lists_gateway(const json_t *pool, const json_t *group, const char *n
 static void check_source(const struct visitor *visitor, const json_t *group,
                          const struct glbp_doctor_request *request, const json_t *pool)
 {
-    const char *server = glbp_doctor_request_header(request, SERVED_BY);
+    const char *server = glbp_doctor_request_agent(request);
     bool url_is_shared = json_array_size(json_object_get(pool, "agents")) == 1;
     if (!glbp_fmt_is(pool, "group", glbp_fmt_text(group, "name")))
         glbp_doctor_add_finding(visitor->notes, request->url,
@@ -186,6 +185,8 @@ static void check_response(const struct visitor *visitor, const json_t *group,
                                 request->status);
     else if (!request->head && glbp_doctor_request_is_denied(request))
         glbp_doctor_add_not_pool(visitor->notes, request, IF_UNUSED);
+    else if (!request->head && glbp_doctor_request_is_misdirected(request))
+        glbp_doctor_add_not_pool(visitor->findings, request, "");
     else if (!request->head && request->status / 100 != 2)
         glbp_doctor_add_finding(visitor->notes, request->url,
                                 "could not be verified: it returned %ld. Check that the web server "

@@ -153,6 +153,16 @@ bool glbp_doctor_request_is_denied(const struct glbp_doctor_request *request)
     return request->status == 401 || request->status == 403;
 }
 
+const char *glbp_doctor_request_agent(const struct glbp_doctor_request *request)
+{
+    return glbp_doctor_request_header(request, "GLBP-Served-By");
+}
+
+bool glbp_doctor_request_is_misdirected(const struct glbp_doctor_request *request)
+{
+    return request->status == 421 && glbp_doctor_request_agent(request)[0] != '\0';
+}
+
 bool glbp_doctor_request_got_html(const struct glbp_doctor_request *request)
 {
     return request->status / 100 == 2 &&
@@ -176,6 +186,12 @@ void glbp_doctor_add_not_pool(json_t *findings, const struct glbp_doctor_request
                                 "access is denied (status %ld), by a login or by nginx's allow and "
                                 "deny: let browsers request this path without a login%s",
                                 request->status, alternative);
+    else if (glbp_doctor_request_is_misdirected(request))
+        glbp_doctor_add_finding(findings, request->url,
+                                "the agent of %s rejects this URL (status 421), so clients get no "
+                                "pool: add its host, or the Host that a proxy sends instead, to "
+                                "http.hosts there, or remove that setting",
+                                glbp_doctor_request_agent(request));
     else if (glbp_doctor_request_got_html(request))
         glbp_doctor_add_finding(findings, request->url,
                                 "the response is an HTML page, such as the app's index.html, and "

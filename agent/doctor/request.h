@@ -61,6 +61,12 @@ bool glbp_doctor_request_is_unresolved(const struct glbp_doctor_request *request
 /* Whether the response is a 401 or a 403. */
 bool glbp_doctor_request_is_denied(const struct glbp_doctor_request *request);
 
+/* The name of the agent that sent the response, or "". Borrowed. */
+const char *glbp_doctor_request_agent(const struct glbp_doctor_request *request);
+
+/* Whether the response is an agent's 421, for a Host that http.hosts lacks. */
+bool glbp_doctor_request_is_misdirected(const struct glbp_doctor_request *request);
+
 /* Whether the response is a 2xx with an HTML document. */
 bool glbp_doctor_request_got_html(const struct glbp_doctor_request *request);
 

@@ -303,6 +303,15 @@ static bool is_misdirected(const struct glbp_http_request *request)
            !glbp_host_listed(request->host, config->http.hosts, config->http.hosts_n);
 }
 
+/* The first name in http.hosts also makes the public address reject all others, so that setting is
+ * no advice for the admin address. */
+static const char *advice_on_host(const struct glbp_http_request *request)
+{
+    return request->admin ? "Host is not allowed: use localhost or an IP address; behind a proxy, "
+                            "let it send Host: localhost"
+                          : "Host is not allowed: add it to http.hosts";
+}
+
 /* Our own client causes no preflight, but a page may add headers to its requests. */
 static void serve_options(struct glbp_http_response *ret)
 {
@@ -331,8 +340,7 @@ void glbp_route(struct glbp_http_request *request, struct glbp_http_response *re
     const char *rest = "";
     split_absolute(request);
     if (is_misdirected(request)) {
-        glbp_response_error(ret, HTTP_STATUS_MISDIRECTED_REQUEST,
-                            "Host is not allowed: add it to http.hosts");
+        glbp_response_error(ret, HTTP_STATUS_MISDIRECTED_REQUEST, advice_on_host(request));
         return;
     }
     int format = glbp_export_find(request, &rest);

@@ -397,6 +397,9 @@ START_TEST(admin_address_rejects_dns_rebinding)
         ck_assert_int_eq(reply.status, i == 0 ? 200 : 421);
         close(fd);
     }
+    /* With a name in http.hosts, the public address would reject its clients. */
+    ck_assert_ptr_null(strstr(reply.body, "http.hosts"));
+    ck_assert_ptr_nonnull(strstr(reply.body, "let it send Host: localhost"));
 }
 END_TEST
 
