@@ -12,6 +12,8 @@ enum glbp_check_fault {
     GLBP_FAULT_SOCKET_DENIED, /* the agent's user may not open the check's Unix socket */
     GLBP_FAULT_NO_SUCH_NAME,  /* DNS denies the URL's name, and no earlier address applies */
     GLBP_FAULT_REFUSED,       /* nothing listens there */
+    GLBP_FAULT_NO_HANDSHAKE,  /* it connected, but the TLS handshake failed */
+    GLBP_FAULT_NO_HTTP,       /* it connected, but got nothing, or something other than HTTP */
 };
 
 /* What the handshakes of a tls:// check show. It never changes the check's verdict. */

@@ -107,6 +107,19 @@ static enum glbp_variant refusal_cause(const struct glbp_group_facts *group, con
     return GLBP_VARIANT_NONE;
 }
 
+/* The remedy for a check that may have the wrong scheme, or none. A proxy in front of a stopped
+ * gateway can look the same. nginx, Tomcat and Go respond to plain HTTP on a TLS port with 400. */
+static enum glbp_variant scheme_cause(const char *target, const struct glbp_check_view *check)
+{
+    if (check->fault == GLBP_FAULT_NO_HANDSHAKE)
+        return GLBP_VARIANT_MAY_BE_HTTP;
+    if (strncasecmp(target, "http:", strlen("http:")) != 0 || strcmp(target, HEALTH_FILE_URL) == 0)
+        return GLBP_VARIANT_NONE;
+    if (check->fault == GLBP_FAULT_NO_HTTP)
+        return GLBP_VARIANT_MAY_BE_HTTPS;
+    return check->status == 400 ? GLBP_VARIANT_HTTPS_OR_HOST : GLBP_VARIANT_NONE;
+}
+
 static void add_down(const struct glbp_group_facts *group, size_t index,
                      struct glbp_finding finding, struct glbp_conditions *list)
 {
@@ -127,7 +140,9 @@ static void add_down(const struct glbp_group_facts *group, size_t index,
         finding.variant = refusal_cause(group, config->target, port);
         finding.value = port;
     } else {
-        finding.variant = likely_cause(check->status, check->fault);
+        finding.variant = scheme_cause(config->target, check);
+        if (finding.variant == GLBP_VARIANT_NONE)
+            finding.variant = likely_cause(check->status, check->fault);
     }
     glbp_conditions_add(list, is_file ? GLBP_COND_FILE_PRESENT : GLBP_COND_CHECK_DOWN, finding);
 }

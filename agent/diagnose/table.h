@@ -19,6 +19,12 @@
 #define GLBP_AND_DNS "; also check that the URL's DNS record has the host's current address"
 #define GLBP_IF_RUNNING "; if the agent runs again, open UDP port %v between the hosts"
 #define GLBP_IF_MOVED "; if its address has changed, update transport.peers or its DNS record"
+#define GLBP_IN_CHECK_URL " in the check's url, or in the group's if the check is a path"
+#define GLBP_OR_START "; otherwise start the gateway, and see its log and that of any server in " \
+    "front of it"
+#define GLBP_BAD_HOST "the gateway probably rejects its Host header; with glbpd's nginx files, " \
+    "set $glbpd_host in glbpd.conf to the site's name and pass it as Host; otherwise add the " \
+    "public name to the check's headers, or allow the check's host in the gateway"
 #define GLBP_CONDITIONS(X, V) \
     /* ---- host.c: the network ---- */ \
     X(GLBP_COND_SOCKET, "socket", "NOSOCKET", WARNING, MODULE_LOGS, \
@@ -287,13 +293,18 @@
     V(GLBP_VARIANT_UNTRUSTED, SAME, \
       "the gateway runs, but the check rejects its certificate; renew that if it has expired, " \
       "or else compare it with the check's url and ca") \
+    V(GLBP_VARIANT_MAY_BE_HTTP, SAME, \
+      "the port accepts connections, but the TLS handshake fails; if it serves plain HTTP, write " \
+      "http://" GLBP_IN_CHECK_URL GLBP_OR_START) \
+    V(GLBP_VARIANT_MAY_BE_HTTPS, SAME, \
+      "the port accepts connections, but sends no HTTP response; if it serves HTTPS, write " \
+      "https://" GLBP_IN_CHECK_URL GLBP_OR_START) \
+    V(GLBP_VARIANT_HTTPS_OR_HOST, SAME, \
+      "if the port serves HTTPS, write https://" GLBP_IN_CHECK_URL "; if not, " GLBP_BAD_HOST) \
     V(GLBP_VARIANT_REDIRECT, SAME, \
       "the gateway redirects it, probably to HTTPS or to a login page; checks follow no " \
       "redirects, so check the final URL, or exempt the path from the redirect") \
-    V(GLBP_VARIANT_HOST_HEADER, SAME, \
-      "the gateway probably rejects its Host header; with glbpd's nginx files, set $glbpd_host " \
-      "in glbpd.conf to the site's name and pass it as Host; otherwise add the public name to " \
-      "the check's headers, or allow the check's host in the gateway") \
+    V(GLBP_VARIANT_HOST_HEADER, SAME, GLBP_BAD_HOST) \
     V(GLBP_VARIANT_LOGIN, SAME, \
       "the path probably needs a login; exempt it from authentication, or add credentials to " \
       "the check's headers") \

@@ -2,6 +2,7 @@
 import assert from 'node:assert/strict';
 import { chmodSync, copyFileSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { makeCertificate } from '../../support/cluster/certificate.mjs';
 import { attempt, glbpctl } from '../../support/cluster/installed.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { now } from '../../support/cluster/sh.mjs';
@@ -84,6 +85,31 @@ clusterTest('doctor requests /pool from its own agent', { n: 1 }, async (cluster
   await diagnosis(host, /GET http:\/\/127.0.0.1:8080\/pool\/web failed/);
   filter('nat', 'redirect to :3000');
   await diagnosis(host, /GET http:\/\/127.0.0.1:8080\/pool\/web returned \d+ instead of the pool/);
+});
+
+clusterTest('doctor notices an agent that rejects its own URL', { n: 1 }, async ({ hosts: [host] }) => {
+  const after = (settings) => {
+    Object.assign(host.config.http, settings);
+    host.writeConfig();
+    assert.equal(host.ctl('reload').status, 0);
+    return glbpctl(host, 'doctor');
+  };
+  assert.match(await after({ hosts: ['status.example.com'] }),
+    /^http:\/\/10.77.0.1:8080\/pool\/web: the agent of bff-1 rejects this URL \(status 421\).* http.hosts/m);
+  assert.doesNotMatch(await after({ hosts: ['status.example.com', ip4(1)] }), /421/);
+  assert.doesNotMatch(await after({ url: null }), /421/);
+  assert.match(await after({ hosts: ['status.example.com'] }), /^note: this host: the agent rejects requests for 10.77.0.1:8080 /m);
+  assert.doesNotMatch(await after({ hosts: null }), /421/);
+});
+
+clusterTest('doctor names the scheme for a check that has the wrong one', { n: 1, started: false }, async ({ hosts: [host] }) => {
+  const { cert, key } = makeCertificate(join(host.dir, 'site'), 'bff.test');
+  const server = `https.createServer({ cert: fs.readFileSync('${cert}'), key: fs.readFileSync('${key}') }, (_, r) => r.end()).listen(3443)`;
+  host.cluster.tools.push(new Process(host.argv(['node', '-e', server]), { log: host.log('https') }));
+  host.config.groups[0].checks = ['http://127.0.0.1:3443/health', 'https://127.0.0.1:3000/health'];
+  host.startAgent();
+  await diagnosis(host, /:3443\/health .* is down .*if it serves HTTPS, write https:\/\//);
+  await diagnosis(host, /:3000\/health .* is down .*if it serves plain HTTP, write http:\/\//);
 });
 
 const BROKEN = '{ "node": secret }';

@@ -248,6 +248,7 @@ START_TEST(close_without_response_fails)
     fixture_start();
     fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
     ck_assert_str_eq(fixture_check("health")->text, "closed without a response");
+    ck_assert_int_eq(fixture_check("health")->fault, GLBP_FAULT_NO_HTTP);
 }
 END_TEST
 

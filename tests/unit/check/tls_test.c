@@ -161,6 +161,26 @@ START_TEST(tls_to_plain_http_fails)
 }
 END_TEST
 
+START_TEST(check_reports_a_missing_handshake_or_response)
+{
+    struct server alerting;
+    server_open(&alerting, &fixture.loop);
+    alerting.head = "\x15\x03\x03\x01\x02\x02\x0a"; /* begins like a TLS alert */
+    to_reject = UINT_MAX;
+    fixture_add(0, "rejected", GLBP_CHECK_HTTP, url("127.0.0.1"))->verify = false;
+    fixture_add_http(0, "to tls", port);
+    fixture_add_http(0, "to alerting", alerting.port);
+    for (size_t i = 0; i < fixture.groups[0].checks_n; i++)
+        fixture.groups[0].checks[i].timeout_ms = 30000;
+    fixture_start();
+    fixture_until(60000, fixture.health_reports[0] > 0 && fixture.health[0].unknown == 0);
+    ck_assert_int_eq(fixture_check("rejected")->fault, GLBP_FAULT_NO_HANDSHAKE);
+    ck_assert_int_eq(fixture_check("to tls")->fault, GLBP_FAULT_NO_HTTP);
+    ck_assert_int_eq(fixture_check("to alerting")->fault, GLBP_FAULT_NO_HTTP);
+    server_close(&alerting);
+}
+END_TEST
+
 START_TEST(check_honours_ca_and_verify)
 {
     char by_name[64];
@@ -371,6 +391,7 @@ Suite *check_tls_suite(void)
     tcase_set_timeout(tcase, 120);
     tcase_add_test(tcase, probe_accepts_any_certificate);
     tcase_add_test(tcase, tls_to_plain_http_fails);
+    tcase_add_test(tcase, check_reports_a_missing_handshake_or_response);
     tcase_add_test(tcase, check_honours_ca_and_verify);
     tcase_add_test(tcase, check_reports_only_a_certificate_for_the_gateways_url);
     tcase_add_test(tcase, bundle_is_cached_only_since_its_last_change);

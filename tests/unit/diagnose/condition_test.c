@@ -71,6 +71,36 @@ START_TEST(a_failing_check_names_its_likely_cause)
 }
 END_TEST
 
+static const struct {
+    char *target;
+    uint32_t status;
+    enum glbp_check_fault fault;
+    const char *scheme; /* that the remedy suggests, or NULL */
+} schemes[] = {
+    {"http://10.0.0.1:3000/health", 0, GLBP_FAULT_NO_HTTP, "write https://"},
+    {"http://10.0.0.1:443/health", 400, GLBP_FAULT_OTHER, "write https://"},
+    {"https://10.0.0.1:3000/health", 0, GLBP_FAULT_NO_HANDSHAKE, "write http://"},
+    {"https://10.0.0.1/health", 0, GLBP_FAULT_NO_HTTP, NULL},
+    {"https://10.0.0.1/health", 400, GLBP_FAULT_OTHER, NULL},
+    {"https://10.0.0.1/health", 0, GLBP_FAULT_CERTIFICATE, NULL},
+    {"http://10.0.0.1:3000/health", 0, GLBP_FAULT_REFUSED, NULL},
+    {"http://10.0.0.1:3000/health", 421, GLBP_FAULT_OTHER, NULL},
+    {"http://127.0.0.1:8008/health", 400, GLBP_FAULT_OTHER, NULL},
+};
+
+START_TEST(the_other_scheme_is_named_only_if_it_may_help)
+{
+    world.check.up = false;
+    world.check.status = schemes[_i].status;
+    world.check.fault = schemes[_i].fault;
+    world.check_config.target = schemes[_i].target;
+    if (schemes[_i].scheme != NULL)
+        ASSERT_HAS(diagnose(), schemes[_i].scheme);
+    else
+        ck_assert_ptr_null(strstr(diagnose(), "write http"));
+}
+END_TEST
+
 START_TEST(a_drain_file_is_named)
 {
     world.check.up = false;
@@ -300,6 +330,8 @@ TCase *condition_tests(void)
     tcase_add_test(tcase, a_certificate_that_expires_is_one_condition_that_changes);
     tcase_add_loop_test(tcase, a_failing_check_names_its_likely_cause, 0,
                         sizeof(responses) / sizeof(*responses));
+    tcase_add_loop_test(tcase, the_other_scheme_is_named_only_if_it_may_help, 0,
+                        sizeof(schemes) / sizeof(*schemes));
     tcase_add_test(tcase, a_drain_file_is_named);
     tcase_add_test(tcase, a_check_that_cannot_measure_is_a_warning);
     tcase_add_test(tcase, a_full_group_does_not_blame_the_firewall);
