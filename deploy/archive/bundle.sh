@@ -96,6 +96,7 @@ build_bundle() {
     install -m 755 deploy/archive/install "$bundle"
     install -D -m 755 -t "$bundle/libexec" deploy/archive/{services,try-programs}
     install -m 644 deploy/upgrade/check.sh "$bundle/libexec/check-upgrade.sh"
+    install -m 644 deploy/install/taken-ports.sh "$bundle/libexec"
     # The installer copies only these files.
     : >"$bundle/manifest"
     find "$bundle" ! -type d -printf '%P\n' | LC_ALL=C sort -o "$bundle/manifest"

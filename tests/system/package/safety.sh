@@ -9,6 +9,16 @@ agent_pid() {
 is_only_enabled() {
     on 2 systemctl is-enabled glbpd && [ "$(on 2 systemctl show -P ActiveState glbpd)" = inactive ]
 }
+# warns_of_taken_port COMMAND…: a first installation, while another program has port 8080 and none has 8081.
+warns_of_taken_port() {
+    local status
+    on 2 systemd-run --quiet --unit other node /opt/bff.mjs --port 8080 || return 1
+    until_true 30 on 2 curl -s http://127.0.0.1:8080/health && "$@" >"$dir/installation" 2>&1
+    status=$?
+    on 2 systemctl stop other
+    cat "$dir/installation"
+    [ $status = 0 ] && [ "$(grep -o 'warning: .* on port [0-9]*' "$dir/installation")" = 'warning: another program listens on port 8080' ]
+}
 # awaits_configuration COMMAND…: after a first installation. An upgrade does not start the agent either.
 awaits_configuration() {
     is_only_enabled && on 2 "$@" && is_only_enabled
