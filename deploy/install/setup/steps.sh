@@ -28,7 +28,7 @@ note_stopped_units() {
         systemctl --quiet is-active "$name" || note "$name is not running. To use it, run: systemctl enable --now $name"
     done
     ! has_drop_in || note "a drop-in of $unit.service runs glbpctl undrain, which can delay the restart of a crashed BFF by a minute." \
-        "Replace it with glbpd-drain@$unit, as compatibility.md describes."
+        "Replace it with glbpd-drain@$unit, as compatibility.md#the-drop-in-drainconf describes."
 }
 
 reload_nginx() {
