@@ -7,6 +7,7 @@
 #include <signal.h>
 #include <spawn.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <string.h>
 #include <sys/stat.h>
 #include <sys/syscall.h>
@@ -26,8 +27,37 @@ struct output {
 
 /* ---- starting ---- */
 
+/* True for a variable of systemd's notification protocol, which is meant for this process alone. */
+static bool is_for_service(const char *variable)
+{
+    static const char *const prefixes[] = {"NOTIFY_SOCKET=", "WATCHDOG_PID=", "WATCHDOG_USEC="};
+    for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++)
+        if (strncmp(variable, prefixes[i], strlen(prefixes[i])) == 0)
+            return true;
+    return false;
+}
+
+/* The environment for a child, or NULL if out of memory. Free the array, but not its strings. */
+static char **child_environment(void)
+{
+    size_t n = 0;
+    while (environ[n] != NULL)
+        n++;
+    char **variables = calloc(n + 1, sizeof(*variables));
+    if (variables == NULL)
+        return NULL;
+    size_t kept = 0;
+    for (size_t i = 0; i < n; i++)
+        if (!is_for_service(environ[i]))
+            variables[kept++] = environ[i];
+    return variables;
+}
+
 static int spawn(char *const *argv, int out, int err, pid_t *ret_pid)
 {
+    char **variables = child_environment();
+    if (variables == NULL)
+        return ENOMEM;
     sigset_t none;
     (void)sigemptyset(&none);
     sigset_t ignored;
@@ -45,7 +75,8 @@ static int spawn(char *const *argv, int out, int err, pid_t *ret_pid)
                               posix_spawn_file_actions_adddup2(&files, err, 2) != 0)) ||
                 posix_spawn_file_actions_addopen(&files, 0, "/dev/null", O_RDONLY, 0) != 0 ||
                 posix_spawn_file_actions_addclosefrom_np(&files, 3) != 0;
-    int error = full ? ENOMEM : posix_spawn(ret_pid, argv[0], &files, &attr, argv, environ);
+    int error = full ? ENOMEM : posix_spawn(ret_pid, argv[0], &files, &attr, argv, variables);
+    free(variables);
     (void)posix_spawn_file_actions_destroy(&files);
     (void)posix_spawnattr_destroy(&attr);
     return error;

@@ -1,6 +1,7 @@
 /*
  * Runs a program without a shell, in its own process group, with only descriptors 0 to 2 open. When
- * it exits, the rest of the group is killed.
+ * it exits, the rest of the group is killed. It inherits the environment, except for the variables
+ * with which it could notify systemd in this service's name.
  */
 #ifndef GLBP_PROGRAM_H
 #define GLBP_PROGRAM_H

@@ -101,6 +101,22 @@ START_TEST(exit_code_sets_verdict_and_first_line_sets_text)
 }
 END_TEST
 
+START_TEST(program_inherits_the_environment_but_cannot_notify_systemd)
+{
+    setenv("NOTIFY_SOCKET", "/nonexistent/notify", 1);
+    setenv("WATCHDOG_PID", "1", 1);
+    setenv("WATCHDOG_USEC", "30000000", 1);
+    setenv("NOTIFY_SOCKET_OF_APP", "kept", 1);
+    add_script("echo ${NOTIFY_SOCKET-no} ${WATCHDOG_PID-no} ${WATCHDOG_USEC-no} "
+               "$NOTIFY_SOCKET_OF_APP")
+        ->timeout_ms = 30000;
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("x", GLBP_VERDICT_UP));
+    ck_assert_str_eq(fixture_check("x")->text, "exit code 0: no no no kept");
+    ck_assert_pstr_eq(getenv("NOTIFY_SOCKET"), "/nonexistent/notify"); /* for the watchdog */
+}
+END_TEST
+
 START_TEST(long_output_is_truncated_at_character_boundary)
 {
     char wide[] = "for i in 1 2 3 4 5; do printf 'x\xc3\xa4\xc3\xb6\xc3\xbc\xc3\xa4\xc3\xb6\xc3\xbc"
@@ -234,6 +250,7 @@ Suite *check_exec_suite(void)
     tcase_set_timeout(tcase, 30);
     tcase_add_loop_test(tcase, exit_code_sets_verdict_and_first_line_sets_text, 0,
                         sizeof(scripts) / sizeof(scripts[0]));
+    tcase_add_test(tcase, program_inherits_the_environment_but_cannot_notify_systemd);
     tcase_add_test(tcase, long_output_is_truncated_at_character_boundary);
     tcase_add_loop_test(tcase, start_failure_is_down_with_reason, 0,
                         sizeof(files) / sizeof(files[0]));
