@@ -2,6 +2,7 @@ add_library(glbp-net STATIC
     dedup.c
     net.c
     local_address.c
+    ration.c
     send.c
     udp.c
     unicast.c

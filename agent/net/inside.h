@@ -36,6 +36,8 @@ struct glbp_net {
     bool tried[GLBP_FAMILIES]; /* an open was attempted since the sockets were last closed */
     struct glbp_udp *multicast_sock;
     struct glbp_unicast unicast;
+    struct glbp_destination unlisted; /* stands for all addresses outside the unicast set */
+    size_t turn;                      /* the index in that set at which the next round begins */
     struct glbp_dedup dedup;
 
     bool reported; /* on_link() has been called, last with the two values below */

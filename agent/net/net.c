@@ -399,7 +399,7 @@ bool glbp_net_next_silent_peer(const struct glbp_net *net, size_t *index,
         const struct glbp_destination *to = &net->unicast.set[*index];
         uint64_t since_ms = to->heard_ms != 0 ? to->heard_ms : to->first_sent_ms;
         if (since_ms == 0 || now_ms < since_ms + (to->heard_ms != 0 ? CHECK_MS : AWAITED_MS) ||
-            !glbp_unicast_is_configured(&net->unicast, &to->addr))
+            !glbp_unicast_is_missed(&net->unicast, to, now_ms - MIN(now_ms, CHECK_MS)))
             continue;
         *ret = (struct glbp_silent_peer){
             .addr = to->addr, .heard_ms = to->heard_ms, .awaited = now_ms < since_ms + CHECK_MS};

@@ -51,7 +51,10 @@ void glbp_net_free(struct glbp_net *net);
 
 /* Sends 1..GLBP_DATAGRAM_MAX bytes to the multicast group, if any, and to the unicast destinations
  * that need it; see glbp_unicast_is_due(). Errors are counted. Once sending has failed for every
- * destination for a whole hello, the link is CUT_OFF until a send succeeds. */
+ * destination for a whole hello, the link is CUT_OFF until a send succeeds.
+ *
+ * This function and the next skip silent destinations while the send buffer is filling; see
+ * ration.h. That is not an error. */
 void glbp_net_send_all(struct glbp_net *net, const uint8_t *bytes, size_t len);
 
 /* Sends to one address. A link-local one without a scope goes to each link on which it is known, or
@@ -101,7 +104,7 @@ struct glbp_silent_peer {
 };
 
 /* Finds the first address of transport.peers, from *index on, that has been silent for some
- * seconds. Returns false if there is none. */
+ * seconds; see glbp_unicast_is_missed() for names. Returns false if there is none. */
 bool glbp_net_next_silent_peer(const struct glbp_net *net, size_t *index,
                                struct glbp_silent_peer *ret);
 

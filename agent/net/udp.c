@@ -5,6 +5,7 @@
 #include <netinet/in.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/ioctl.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -12,6 +13,10 @@
 
 /* The receive buffer to request, which holds the backlog of a stall. The kernel may grant less. */
 #define RECEIVE_BYTES (1024 * 1024)
+
+/* The send buffer to request. This is the usual default size, and also the usual limit for a
+ * request. The kernel doubles it, so rationing begins where a default buffer would be full. */
+#define SEND_BYTES 212992
 
 /* Linux 4.20; absent from glibc's headers. */
 #ifndef IPV6_MULTICAST_ALL
@@ -23,6 +28,7 @@
 struct glbp_udp {
     uv_poll_t poll;
     int fd; /* -1: closed */
+    size_t send_size;
     bool reading;
     const struct glbp_udp_callbacks *callbacks;
     struct mmsghdr msgs[GLBP_UDP_BATCH];
@@ -37,6 +43,14 @@ static int set_int(int fd, int level, int option, int value)
     if (setsockopt(fd, level, option, &value, sizeof(value)) != 0)
         return uv_translate_sys_error(errno);
     return 0;
+}
+
+/* The size of the send buffer, or 0 if it is unknown. */
+static size_t send_size_of(int fd)
+{
+    int size = 0;
+    socklen_t len = sizeof(size);
+    return getsockopt(fd, SOL_SOCKET, SO_SNDBUF, &size, &len) == 0 && size > 0 ? (size_t)size : 0;
 }
 
 /* Receive only the groups that this socket joined, and only on the interface where it did. */
@@ -58,6 +72,8 @@ static int make_socket(bool v4)
         return result;
     }
     (void)set_int(fd, SOL_SOCKET, SO_RCVBUF, RECEIVE_BYTES);
+    if (send_size_of(fd) / 2 < SEND_BYTES) /* a host's larger default stays */
+        (void)set_int(fd, SOL_SOCKET, SO_SNDBUF, SEND_BYTES);
     (void)set_int(fd, v4 ? IPPROTO_IP : IPPROTO_IPV6, v4 ? IP_PKTINFO : IPV6_RECVPKTINFO, 1);
     return fd;
 }
@@ -120,6 +136,7 @@ static int watch(uv_loop_t *loop, int fd, const struct glbp_udp_callbacks *callb
         goto err;
     udp->poll.data = udp;
     udp->fd = fd;
+    udp->send_size = send_size_of(fd);
     udp->callbacks = callbacks;
     for (size_t i = 0; i < GLBP_UDP_BATCH; i++) {
         udp->iovs[i].iov_base = udp->bytes[i];
@@ -260,6 +277,14 @@ int glbp_udp_send(struct glbp_udp *udp, const struct glbp_addr *source, const st
     if (sendmsg(udp->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) < 0)
         return uv_translate_sys_error(errno);
     return 0;
+}
+
+struct glbp_send_buffer glbp_udp_send_buffer(const struct glbp_udp *udp)
+{
+    int used = 0;
+    if (udp == NULL || udp->send_size == 0 || ioctl(udp->fd, TIOCOUTQ, &used) != 0)
+        return (struct glbp_send_buffer){.size = 0};
+    return (struct glbp_send_buffer){.size = udp->send_size, .used = (size_t)used};
 }
 
 int glbp_udp_share_port(struct glbp_udp *udp, bool share)

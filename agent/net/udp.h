@@ -6,6 +6,7 @@
 
 #include <uv.h>
 
+#include "agent/net/ration.h"
 #include "proto/types.h"
 
 /* Datagrams per read. An agent has at most three sockets, which stays within GLBP_NET_READ_MAX. */
@@ -45,6 +46,10 @@ bool glbp_udp_read(struct glbp_udp *udp);
 /* Sends without blocking. `source` is an IPv6 address of this host, or NULL. Returns 0 or UV_E*. */
 int glbp_udp_send(struct glbp_udp *udp, const struct glbp_addr *source, const struct glbp_addr *to,
                   const uint8_t *bytes, size_t len);
+
+/* The size of the send buffer, and how much of it holds datagrams that have not left. Accepts
+ * NULL. */
+struct glbp_send_buffer glbp_udp_send_buffer(const struct glbp_udp *udp);
 
 /* Closes the socket at once. The memory is freed once the loop has closed the handle. Accepts
  * NULL. */

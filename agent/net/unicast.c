@@ -168,11 +168,21 @@ static size_t deduplicate(struct glbp_destination *set, size_t n, glbp_unicast_i
     return kept;
 }
 
-static struct glbp_destination *find_in_set(const struct glbp_unicast *unicast,
-                                            const struct glbp_addr *addr)
+struct glbp_destination *glbp_unicast_find(const struct glbp_unicast *unicast,
+                                           const struct glbp_addr *addr)
 {
-    for (size_t i = 0; i < unicast->set_n; i++) {
-        if (glbp_addr_same_endpoint(&unicast->set[i].addr, addr))
+    /* The set is sorted by IP address first, so bisect to the first entry with this one. */
+    const struct glbp_destination *set = unicast->set;
+    size_t low = 0;
+    for (size_t high = unicast->set_n; low < high;) {
+        size_t middle = low + (high - low) / 2;
+        if (glbp_addr_cmp(&set[middle].addr, addr) < 0)
+            low = middle + 1;
+        else
+            high = middle;
+    }
+    for (size_t i = low; i < unicast->set_n && glbp_addr_cmp(&set[i].addr, addr) == 0; i++) {
+        if (glbp_addr_same_endpoint(&set[i].addr, addr))
             return &unicast->set[i];
     }
     return NULL;
@@ -182,12 +192,13 @@ static struct glbp_destination *find_in_set(const struct glbp_unicast *unicast,
 static void carry_over(const struct glbp_unicast *unicast, struct glbp_destination *set, size_t n)
 {
     for (size_t i = 0; i < n; i++) {
-        const struct glbp_destination *before = find_in_set(unicast, &set[i].addr);
+        const struct glbp_destination *before = glbp_unicast_find(unicast, &set[i].addr);
         if (before == NULL)
             continue;
         set[i].heard_ms = before->heard_ms;
         set[i].unicast_ms = before->unicast_ms;
         set[i].first_sent_ms = before->first_sent_ms;
+        set[i].sent_ms = before->sent_ms;
         set[i].trusted = set[i].trusted || before->trusted;
     }
 }
@@ -245,14 +256,14 @@ static bool is_verified(const struct glbp_destination *to)
 
 bool glbp_unicast_is_verified(const struct glbp_unicast *unicast, const struct glbp_addr *addr)
 {
-    const struct glbp_destination *to = find_in_set(unicast, addr);
+    const struct glbp_destination *to = glbp_unicast_find(unicast, addr);
     return unicast->learned_trusted || (to != NULL && is_verified(to));
 }
 
 bool glbp_unicast_heard(struct glbp_unicast *unicast, const struct glbp_addr *from, bool multicast,
                         uint64_t now_ms)
 {
-    struct glbp_destination *sender = find_in_set(unicast, from);
+    struct glbp_destination *sender = glbp_unicast_find(unicast, from);
     if (sender == NULL)
         return false;
     sender->heard_ms = now_ms;
@@ -286,12 +297,44 @@ bool glbp_unicast_has_peer(const struct glbp_unicast *unicast, const struct glbp
     return false;
 }
 
-bool glbp_unicast_is_configured(const struct glbp_unicast *unicast, const struct glbp_addr *addr)
+static bool has_endpoint(const struct glbp_unicast_peer *peer, const struct glbp_addr *addr)
 {
-    for (size_t i = 0; i < unicast->peers_n; i++)
-        for (size_t j = 0; j < unicast->peers[i].addrs_n; j++)
-            if (glbp_addr_eq(&unicast->peers[i].addrs[j], addr))
-                return true;
+    for (size_t i = 0; i < peer->addrs_n; i++)
+        if (glbp_addr_eq(&peer->addrs[i], addr))
+            return true;
+    return false;
+}
+
+/* True if another address of the peer's name answers for a silent one. Several addresses of one IP
+ * version may be several hosts, so each of those counts on its own once it has responded. */
+static bool is_covered(const struct glbp_unicast *unicast, const struct glbp_unicast_peer *peer,
+                       const struct glbp_destination *silent, uint64_t recent_ms)
+{
+    bool several = false;
+    bool other_was_heard = false;
+    bool other_works = false;
+    for (size_t i = 0; i < peer->addrs_n; i++) {
+        const struct glbp_addr *addr = &peer->addrs[i];
+        if (glbp_addr_eq(addr, &silent->addr))
+            continue;
+        const struct glbp_destination *other = glbp_unicast_find(unicast, addr);
+        bool own = other == NULL; /* the set has all other addresses of peers */
+        bool heard = !own && other->heard_ms != 0;
+        several = several || glbp_addr_is_v4(addr) == glbp_addr_is_v4(&silent->addr);
+        other_was_heard = other_was_heard || heard;
+        other_works = other_works || own || (heard && other->heard_ms >= recent_ms);
+    }
+    return (silent->heard_ms == 0 && other_was_heard) || (!several && other_works);
+}
+
+bool glbp_unicast_is_missed(const struct glbp_unicast *unicast,
+                            const struct glbp_destination *silent, uint64_t recent_ms)
+{
+    for (size_t i = 0; i < unicast->peers_n; i++) {
+        const struct glbp_unicast_peer *peer = &unicast->peers[i];
+        if (has_endpoint(peer, &silent->addr) && !is_covered(unicast, peer, silent, recent_ms))
+            return true;
+    }
     return false;
 }
 

@@ -17,6 +17,7 @@ struct glbp_destination {
     uint64_t heard_ms;      /* last datagram from it; 0 never */
     uint64_t unicast_ms;    /* last unicast datagram from it */
     uint64_t first_sent_ms; /* when this agent first sent to it */
+    uint64_t sent_ms;       /* when it last did; 0 never */
 };
 
 /* Zero it before the first use. */
@@ -56,6 +57,10 @@ bool glbp_unicast_is_verified(const struct glbp_unicast *unicast, const struct g
  * change. */
 void glbp_unicast_build(struct glbp_unicast *unicast, glbp_unicast_is_own is_own, void *ctx);
 
+/* The destination with that address, or NULL. Valid until the next glbp_unicast_build(). */
+struct glbp_destination *glbp_unicast_find(const struct glbp_unicast *unicast,
+                                           const struct glbp_addr *addr);
+
 /* Records a datagram from that address. Returns false if the address is not in the set. */
 bool glbp_unicast_heard(struct glbp_unicast *unicast, const struct glbp_addr *from, bool multicast,
                         uint64_t now_ms);
@@ -73,8 +78,11 @@ const char *glbp_unicast_unresolved(const struct glbp_unicast *unicast, const ch
 /* True if a configured peer has this address, with any port. */
 bool glbp_unicast_has_peer(const struct glbp_unicast *unicast, const struct glbp_addr *addr);
 
-/* True if a configured peer has this address and port. */
-bool glbp_unicast_is_configured(const struct glbp_unicast *unicast, const struct glbp_addr *addr);
+/* True if the silence of this destination means that a configured peer is missing. It does not if
+ * the peer is a name, and another of its addresses answers for it. An address heard at or after
+ * `recent_ms` counts as responding. */
+bool glbp_unicast_is_missed(const struct glbp_unicast *unicast,
+                            const struct glbp_destination *silent, uint64_t recent_ms);
 
 void glbp_unicast_fini(struct glbp_unicast *unicast);
 

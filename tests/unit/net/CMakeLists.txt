@@ -4,6 +4,7 @@ add_unit_test(unit-net
     local_address_test.c
     main.c
     net_test.c
+    ration_test.c
     unicast_test.c
     wire.c
 )

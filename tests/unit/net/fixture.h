@@ -45,6 +45,7 @@ struct glbp_addr net_addr(const char *text, uint16_t port);
 
 Suite *net_suite(void);
 Suite *net_unicast_suite(void);
+Suite *net_ration_suite(void);
 Suite *net_link_suite(void);
 Suite *net_address_suite(void);
 

@@ -4,7 +4,7 @@
 
 int main(void)
 {
-    Suite *const suites[] = {net_suite(), net_unicast_suite(), net_link_suite(),
-                             net_address_suite(), NULL};
+    Suite *const suites[] = {net_suite(),      net_unicast_suite(), net_ration_suite(),
+                             net_link_suite(), net_address_suite(), NULL};
     return run_suites(suites);
 }

@@ -175,6 +175,100 @@ START_TEST(learning_the_same_addresses_reports_no_change)
 }
 END_TEST
 
+START_TEST(each_destination_is_found_by_address_port_and_link)
+{
+    struct glbp_addr addrs[] = {net_addr("10.0.0.13", 3222), net_addr("10.0.0.13", 3223),
+                                net_addr("10.0.0.2", 3222),  net_addr("fe80::1", 3222),
+                                net_addr("fe80::1", 3222),   net_addr("fd00::1", 3222)};
+    size_t n = sizeof(addrs) / sizeof(addrs[0]);
+    addrs[3].scope = 1;
+    addrs[4].scope = 2;
+    ck_assert_ptr_null(glbp_unicast_find(&unicast, &addrs[0]));
+    ck_assert(glbp_unicast_learn(&unicast, addrs, n, true));
+    glbp_unicast_build(&unicast, is_own, NULL);
+    for (size_t i = 0; i < n; i++) {
+        const struct glbp_destination *found = glbp_unicast_find(&unicast, &addrs[i]);
+        ck_assert(found != NULL && glbp_addr_eq(&found->addr, &addrs[i]));
+        ck_assert_uint_eq(found->addr.scope, addrs[i].scope);
+    }
+    const struct glbp_addr absent[] = {net_addr("10.0.0.1", 3222), net_addr("10.0.0.13", 3224),
+                                       net_addr("fe80::2", 3222)};
+    for (size_t i = 0; i < sizeof(absent) / sizeof(absent[0]); i++)
+        ck_assert_ptr_null(glbp_unicast_find(&unicast, &absent[i]));
+}
+END_TEST
+
+enum { NEVER = 0, LONG_AGO = 1000, RECENTLY = 50000 };
+
+/* The addresses of one name, and when each was heard. The first is the silent one. */
+static const struct {
+    const char *addrs[4];
+    uint64_t heard_ms[4];
+    bool missed;
+} names[] = {
+    {{"10.0.0.12"}, {NEVER}, true},
+    {{"10.0.0.12"}, {LONG_AGO}, true},
+    /* One host, of which one address works or has worked. */
+    {{"fd00::12", "10.0.0.12"}, {NEVER, RECENTLY}, false},
+    {{"10.0.0.12", "fd00::12"}, {NEVER, RECENTLY}, false},
+    {{"fd00::12", "10.0.0.12"}, {LONG_AGO, RECENTLY}, false},
+    {{"fd00::12", "fd01::12", "10.0.0.12"}, {NEVER, NEVER, RECENTLY}, false},
+    {{"10.1.0.12", "10.0.0.12"}, {NEVER, RECENTLY}, false},
+    /* That host is gone: only the address that has worked is reported. */
+    {{"fd00::12", "10.0.0.12"}, {NEVER, LONG_AGO}, false},
+    {{"10.0.0.12", "fd00::12"}, {LONG_AGO, NEVER}, true},
+    {{"10.0.0.12", "fd00::12"}, {LONG_AGO, LONG_AGO}, true},
+    {{"10.0.0.12", "fd00::12"}, {NEVER, NEVER}, true},
+    /* This agent's own name. */
+    {{"fd00::11", "10.0.0.11"}, {NEVER, NEVER}, false},
+    /* A name for several hosts. */
+    {{"10.0.0.12", "10.0.0.13"}, {LONG_AGO, RECENTLY}, true},
+    {{"10.0.0.12", "10.0.0.13", "fd00::13"}, {LONG_AGO, RECENTLY, RECENTLY}, true},
+    {{"10.0.0.12", "10.0.0.11"}, {NEVER, NEVER}, true},
+};
+
+static bool is_missed(const char *text)
+{
+    struct glbp_addr addr = net_addr(text, 3222);
+    return glbp_unicast_is_missed(&unicast, glbp_unicast_find(&unicast, &addr), RECENTLY);
+}
+
+static void hear(const char *text, uint64_t now_ms)
+{
+    struct glbp_addr addr = net_addr(text, 3222);
+    ck_assert(glbp_unicast_heard(&unicast, &addr, false, now_ms));
+}
+
+START_TEST(one_address_of_a_name_is_enough)
+{
+    static const char *const hosts[] = {"a.internal", "10.0.0.99"};
+    size_t n = 0;
+    while (names[_i].addrs[n] != NULL)
+        n++;
+    configure(2, hosts);
+    resolved("a.internal", n, names[_i].addrs);
+    hear("10.0.0.99", RECENTLY); /* another peer answers for nobody */
+    for (size_t i = 0; i < n; i++)
+        if (names[_i].heard_ms[i] != NEVER)
+            hear(names[_i].addrs[i], names[_i].heard_ms[i]);
+    ck_assert_int_eq(is_missed(names[_i].addrs[0]), names[_i].missed);
+}
+END_TEST
+
+START_TEST(a_listed_address_is_missed_despite_its_name_and_a_mere_member_is_not)
+{
+    static const char *const hosts[] = {"a.internal", "10.0.0.12"};
+    static const char *const answer[] = {"10.0.0.12", "10.0.0.13"};
+    static const char *const members[] = {"10.0.0.14"};
+    configure(2, hosts);
+    resolved("a.internal", 2, answer);
+    learn(1, members);
+    hear("10.0.0.13", RECENTLY);
+    ck_assert(is_missed("10.0.0.12"));
+    ck_assert(!is_missed("10.0.0.14"));
+}
+END_TEST
+
 /* ---- The same over real sockets. ---- */
 
 static void open_loop(void)
@@ -279,6 +373,9 @@ Suite *net_unicast_suite(void)
     tcase_add_test(pure, a_reload_keeps_the_addresses_of_remaining_names);
     tcase_add_test(pure, zones_become_scopes);
     tcase_add_test(pure, learning_the_same_addresses_reports_no_change);
+    tcase_add_test(pure, each_destination_is_found_by_address_port_and_link);
+    tcase_add_loop_test(pure, one_address_of_a_name_is_enough, 0, sizeof(names) / sizeof(names[0]));
+    tcase_add_test(pure, a_listed_address_is_missed_despite_its_name_and_a_mere_member_is_not);
     suite_add_tcase(suite, pure);
     tcase_add_checked_fixture(net, open_loop, close_loop);
     tcase_set_timeout(net, 30);
