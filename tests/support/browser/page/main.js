@@ -59,9 +59,9 @@ function withFetch({ gateways }) {
 const clients = { 'glbp-client': withGlbp, 'axios-retry': withAxios, fetch: withFetch };
 let keys = 0;
 
-/** Begins with one of the clients. @param more options; with `gateways` nobody else is asked for any */
+/** Begins with one of the clients. @param more options; with `gateways` or `agents` nobody else is asked for any */
 window.begin = async (name, more) => {
-  const options = more.gateways ? {} : await (await fetch('/config.json')).json();
+  const options = more.gateways || more.agents?.length ? {} : await (await fetch('/config.json')).json();
   Object.assign(window, clients[name]({ ...options, ...more }));
 };
 

@@ -1,0 +1,129 @@
+// What a long round trip costs a page in Chromium, behind a link that delays real packets. `tests/run engines` installs and builds what it needs.
+//
+//   tests/support/browser/isolate node tests/bench/distance.mjs [--round-trips 40,400] [--runs N] [--only failover,visit,idle] [--trace]
+//
+// With --trace, each run also lists the page's requests, with their start and end in round trips.
+import '../support/script.mjs';
+import { parseArgs } from 'node:util';
+import { recordCalls } from '../support/browser/calls.mjs';
+import { withLink } from '../support/browser/link.mjs';
+import { withSite } from '../support/browser/site.mjs';
+import { sleep } from '../support/cluster/sh.mjs';
+import { failures, KINDS, powerCut } from '../support/experiments/client.mjs';
+import { until } from '../support/wait.mjs';
+import { median } from './stats.mjs';
+
+/** So fast that only the round trip counts. */
+const RATES = { upKbitS: 100_000, downKbitS: 100_000, queueMs: 200 };
+const HOSTS = 3;
+const PROBE_INTERVAL_MS = 5000;
+const IDLE_MS = 60_000;
+const START_PAGE = { likeStartPage: true };
+
+const { values: options } = parseArgs({ options: {
+  'round-trips': { type: 'string', default: '40,400' },
+  runs: { type: 'string', default: '3' },
+  only: { type: 'string', default: 'failover,visit,idle' },
+  trace: { type: 'boolean', default: false },
+} });
+const runs = Number(options.runs);
+
+async function trace({ tab, roundTripMs }, since) {
+  if (!options.trace) return;
+  const inRoundTrips = (at) => (at ? ((at - since) / roundTripMs).toFixed(1) : '').padStart(6);
+  for (const { url, start, end, result = 'open' } of await tab.evaluate(() => window.calls))
+    if (!(end < since)) console.error(`${inRoundTrips(start)} ${inRoundTrips(end)}  ${url} ${result}`);
+  console.error();
+}
+
+/** The median of the times that `run(index)` resolves with, and their range. */
+async function timeRuns({ roundTripMs }, run) {
+  const times = [];
+  while (times.length < runs) times.push(Math.round(await run(times.length)));
+  return `${median(times)} ms (${Math.min(...times)} to ${Math.max(...times)}), ${(median(times) / roundTripMs).toFixed(1)} round trips`;
+}
+
+/** The slowest of 12 GETs after the host in use has lost power. */
+async function failover(user, client) {
+  const all = [];
+  const time = await timeRuns(user, (index) => withSite(user.tab, HOSTS, async (site) => {
+    await site.load();
+    await user.tab.evaluate(recordCalls);
+    await site.begin(client);
+    // A routine probe that happens to be due gives the client a head start, so the runs spread their cuts over its interval.
+    await sleep(PROBE_INTERVAL_MS * index / runs);
+    const results = await powerCut(site, KINDS.GET);
+    await trace(user, results[0].at);
+    all.push(...results);
+    return Math.max(...results.map(({ ms }) => ms));
+  }));
+  return `${time}; ${failures(all).length} of ${all.length} failed`;
+}
+
+/** Runs in the page. As in docs/start.md, the client's request goes through axios. */
+async function startAndGet(client, clientOptions) {
+  const startedAt = performance.now();
+  await window.begin(client, clientOptions);
+  const { status } = await (window.http ? window.http.get('/api/hello') : window.send('/api/hello'));
+  return { status, at: performance.timeOrigin + startedAt, ms: performance.now() - startedAt };
+}
+
+/** Opens the page on a site that the browser has never visited, and sends a GET as soon as the client has started. */
+async function visit(site, client, urlOptions) {
+  await site.load();
+  await site.tab.evaluate(recordCalls);
+  const urls = Object.fromEntries(urlOptions.map((name) => [name, site.urls[name]]));
+  const result = await site.tab.evaluate(startAndGet, client, { ...urls, sharedSessions: true });
+  if (result.status !== 200) throw new Error(`the first request of ${client} got the status ${result.status}`);
+  return result;
+}
+
+/** From the script's start to the first response. */
+function firstVisit(user, client, urlOptions) {
+  return timeRuns(user, () => withSite(user.tab, HOSTS, async (site) => {
+    const { at, ms } = await visit(site, client, urlOptions);
+    await trace(user, at);
+    return ms;
+  }, START_PAGE));
+}
+
+/** The minute after a visible page's only request. The bytes are those of both directions, with IP headers. */
+function idlePage(user) {
+  const { tab, link } = user;
+  return withSite(tab, HOSTS, async (site) => {
+    await visit(site, 'glbp-client', ['agents']);
+    await until('all gateways are probed', () => tab.evaluate(() => window.glbp.gateways.every(({ latency }) => latency !== null)));
+    const since = await tab.evaluate(() => performance.timeOrigin + performance.now());
+    await link.count();
+    await sleep(IDLE_MS);
+    const { upBytes, downBytes } = await link.count();
+    const calls = (await tab.evaluate(() => window.calls)).filter(({ start }) => start >= since);
+    const polls = calls.filter(({ url }) => site.urls.agents.includes(url)).length;
+    await trace(user, since);
+    return `${polls} polls, ${calls.length - polls} probes and ${Math.round((upBytes + downBytes) / 1000)} kB a minute`;
+  }, START_PAGE);
+}
+
+const CASES = {
+  failover: {
+    'power cut, GET: glbp-client': (user) => failover(user, 'glbp-client'),
+    'power cut, GET: axios-retry': (user) => failover(user, 'axios-retry'),
+  },
+  visit: {
+    'first visit: agents': (user) => firstVisit(user, 'glbp-client', ['agents']),
+    'first visit: agents and gateways': (user) => firstVisit(user, 'glbp-client', ['agents', 'gateways']),
+    'first visit: fetch to a fixed origin': (user) => firstVisit(user, 'fetch', ['gateways']),
+  },
+  idle: { 'idle page': idlePage },
+};
+
+const cases = options.only.split(',').flatMap((name) => {
+  if (!Object.hasOwn(CASES, name)) throw new Error(`unknown case "${name}" in --only: use ${Object.keys(CASES).join(', ')}`);
+  return Object.entries(CASES[name]);
+});
+
+console.log('| round trip | case | result |\n| ---: | --- | --- |');
+for (const roundTripMs of options['round-trips'].split(',').map(Number))
+  await withLink({ roundTripMs, ...RATES }, async (tab, link) => {
+    for (const [name, measure] of cases) console.log(`| ${roundTripMs} ms | ${name} | ${await measure({ tab, link, roundTripMs })} |`);
+  });
