@@ -1,5 +1,7 @@
 // Long round trips and a full uplink are no outage, and real faults are still found behind them.
+import axios from 'axios'
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { glbpAdapter } from '../src/axios/index.js'
 import { createGlbp, type GlbpError, type GlbpInit, type GlbpOptions, type PoolGateway } from '../src/index.js'
 import { fakePage, pool, World, type Answer } from './world.js'
 
@@ -13,7 +15,7 @@ const LOST = { state: 'down', alive: false, weight: 0, agent_state: 'silent' } a
 const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8]
 const NO_AGENTS = { agents: [], gateways: GATEWAYS }
 const MODES = [['with agents', {}], ['without agents', NO_AGENTS]] as const
-const UPLOAD = { method: 'POST', body: new Uint8Array(100_000) }
+const UPLOAD = { method: 'POST', body: new Blob([new Uint8Array(3_000_000)]) }
 
 /**
  * A browser behind a link. Host k has the gateway gk and the agent ak. A page's first request to each takes three round trips.
@@ -122,6 +124,35 @@ describe.each(MODES)('a late reply is still a reply, %s', (_, options) => {
     }
   })
 
+  it('nor is it degraded by a request that failed before the upload', async () => {
+    const { world, glbp, send, upload } = await inUse({}, options)
+    const { url } = glbp.pick()
+    const healthy = world.hosts.get(url)!
+    world.hosts.set(url, { status: 503 })
+    send('/api', { method: 'POST' })
+    world.hosts.set(url, healthy)
+    await world.pass(3000)
+    upload(45_000, { queueMs: 2400 })
+    expect(await timeUntil(world, () => glbp.status === 'degraded')).toBe(Infinity)
+  })
+
+  it('a form with a large file goes on too', async () => {
+    const { world, upload } = await inUse({}, options)
+    const body = new FormData()
+    body.set('photo', UPLOAD.body)
+    const result = upload(60_000, { queueMs: 700, behindBodyMs: 4000 }, { body })
+    await world.pass(61_000)
+    expect(result).toEqual({ gateway: expect.stringMatching(/g\d/), ms: 60_000 })
+  })
+
+  it.each([['a small form', new FormData(), 11_000], ['100 kB', new Uint8Array(100_000), 45_000]])(
+    'an upload of %s does not keep an overloaded gateway healthy for long', async (_, body, limitMs) => {
+      const { world, glbp, send } = await inUse({ rttMs: 20 }, options)
+      world.hosts.set(glbp.pick().url, ({ path }) => (path === '/health' ? { ms: 9000 } : 'stall'))
+      const result = send('/api', { method: 'PUT', body })
+      expect(await timeUntil(world, () => result.gateway)).toBeLessThanOrEqual(limitMs)
+    })
+
   it('probes and knocks send no credentials during an upload with cookies', async () => {
     const { world, upload } = await inUse({}, { ...options, credentials: 'include' })
     upload(45_000, { queueMs: 2600, behindBodyMs: 6000 })
@@ -214,12 +245,13 @@ describe('the probe that stays open', () => {
     expect(stuck!.init.signal!.aborted).toBe(true)
   })
 
-  it('causes no outage when HEAD gets 404 and the GET that follows it hangs', async () => {
+  it('leaves a 404 standing when the GET that follows it hangs', async () => {
     const { world, open } = site({}, NO_AGENTS)
-    for (const url of GATEWAYS) world.hosts.set(url, ({ method }) => (method === 'HEAD' ? { status: 404 } : 'stall'))
-    const { glbp } = open()
-    expect(await timeUntil(world, () => glbp.status === 'degraded')).toBe(Infinity)
-    expect(world.warnings.join()).toContain('404')
+    for (const url of GATEWAYS) world.hosts.set(url, ({ method, path }) => (path !== '/health' ? {} : method === 'HEAD' ? { status: 404 } : 'stall'))
+    const { glbp, statuses } = open()
+    await world.browse(glbp, 120_000)
+    expect(new Set(world.calls.filter(({ path }) => path === '/browse').map(({ origin }) => origin)).size).toBe(1)
+    expect(statuses).not.toContain('degraded')
   })
 })
 
@@ -249,10 +281,13 @@ describe('a write that cannot be retried', () => {
     })
   })
 
-  it('keeps three quarters of its timeout for the request', async () => {
+  it.each(['the client', 'axios'])('keeps three quarters of the timeout of %s for the request', async (owner) => {
     const { world, open } = site({ rttMs: 2000 }, NO_AGENTS)
     const startedAt = Date.now()
-    open().send('/api', { method: 'POST', glbp: { timeout: 6000 } })
+    const { glbp, send } = open()
+    const http = axios.create({ adapter: glbpAdapter(glbp, { adapter: 'fetch' }), env: { fetch: world.env().fetch!, Request: null as never } })
+    if (owner === 'axios') void http.post('/api', null, { timeout: 6000 })
+    else send('/api', { method: 'POST', glbp: { timeout: 6000 } })
     await world.pass(3000)
     expect(world.calls.filter(({ path }) => path === '/api').map(({ at }) => at - startedAt)).toEqual([1500])
   })

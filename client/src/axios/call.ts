@@ -1,7 +1,7 @@
 import axios, { type AxiosError, type AxiosRequestConfig, type AxiosResponse, type InternalAxiosRequestConfig } from 'axios'
 import { GlbpError, isGlbpError, type Attempt, type Glbp } from '../index.js'
 import { copyBody } from '../request/body.js'
-import type { ProgressOption } from '../request/capture.js'
+import type { AdapterOptions } from '../request/capture.js'
 import { isSafe } from '../request/policy.js'
 import { isUnsent, UNSENT, unsentValue } from '../request/unsent.js'
 import { bareUrl, isForeign, isOutsideApi } from '../url.js'
@@ -12,7 +12,6 @@ import { bare, transmit, type Outcome, type Transport } from './transport.js'
 
 const TIMER_MAX_MS = 2 ** 31 - 1
 const STATUS_MAX = 599
-const WITH_PROGRESS: ProgressOption = { reportsProgress: true }
 
 /** The data of a response with `responseType: 'stream'`: a Node stream or a web stream. */
 interface BodyStream {
@@ -95,13 +94,14 @@ export class Call {
   async #route(glbp: Glbp): Promise<Outcome> {
     const timer = this.#timeout ? setTimeout(() => this.#expire(), this.#timeout) : undefined
     const hasOwnTimeout = this.#timeout > 0 || Boolean(this.#config.timeout)
+    const adapterOptions: AdapterOptions = { reportsProgress: true, ...(this.#timeout > 0 && { callerTimeoutMs: this.#timeout }) }
     try {
       const init = toInit(this.#config, this.#transport, { ...this.#headers, ...this.#key.header, ...this.#xsrf }, this.#data)
       const chosen = await glbp.fetch(this.#url, {
         ...init,
         signal: this.#controller.signal,
         // The request's own timeout replaces those in the client's options.
-        glbp: { ...init.glbp, ...WITH_PROGRESS, ...(hasOwnTimeout && { timeout: Infinity }), fetch: this.#send as typeof fetch },
+        glbp: { ...init.glbp, ...adapterOptions, ...(hasOwnTimeout && { timeout: Infinity }), fetch: this.#send as typeof fetch },
       })
       return this.#responses.get(chosen) as Outcome
     } catch (error) {

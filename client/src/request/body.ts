@@ -32,6 +32,13 @@ function partsOf(body: unknown): ArrayLike<unknown> {
   return hasFields ? [...(body as FormData)].flat() : [body]
 }
 
+/** About how many bytes a body has; Infinity for a stream. */
+export function sizeOf(body: unknown): number {
+  const { length, byteLength, size } = Object(body) as Partial<Record<string, number>>
+  if (typeName(body) !== 'FormData' || !(Symbol.iterator in Object(body))) return size ?? byteLength ?? length ?? Infinity
+  return [...(body as FormData)].flat().reduce((sum: number, part) => sum + sizeOf(part), 0)
+}
+
 /** Whether two bodies have the same content. A Blob or a stream equals only itself. */
 export function isSameBody(one: unknown, other: unknown): boolean {
   const [parts, otherParts] = [partsOf(one), partsOf(other)]

@@ -11,9 +11,12 @@ const REQUEST_OPTIONS = [
   'method', 'headers', 'mode', 'credentials', 'cache', 'redirect', 'referrer', 'referrerPolicy', 'integrity', 'keepalive', 'signal',
 ] as const
 
-/** An internal option for a `glbp.fetch` that resolves only after the body. It gets a callback for progress as its third argument. */
-export interface ProgressOption {
+/** Internal options of a request, for the axios adapter. */
+export interface AdapterOptions {
+  /** Its `glbp.fetch` resolves only after the body, and gets a callback for progress as its third argument. */
   reportsProgress?: boolean
+  /** A time limit that the caller enforces itself. */
+  callerTimeoutMs?: number
 }
 
 /** A request as it was at the call. Later changes to the caller's objects do not affect it. */
@@ -29,7 +32,7 @@ export interface Captured {
   kind: Kind
   /** It may change something at the BFF. */
   isWrite: boolean
-  glbp: NonNullable<GlbpInit['glbp']> & ProgressOption
+  glbp: NonNullable<GlbpInit['glbp']> & AdapterOptions
 }
 
 const isRequest = (input: Target): input is Request => 'clone' in Object(input)

@@ -59,7 +59,7 @@ export class Exchange {
       for (const attempt of this.#running) attempt.expire()
       this.#finish()
     })
-    await this.#routing.start(this.#limit('timeout'), (member) => this.#send(member))
+    await this.#routing.start(this.#request.glbp.callerTimeoutMs ?? this.#limit('timeout'), (member) => this.#send(member))
   }
 
   get #session(): string | undefined {
@@ -192,7 +192,7 @@ export class Exchange {
 
   /** Settles with the latest response, or with an error if there was none. */
   #finish(): void {
-    const { diagnostics, options, registry, retries } = this.#context
+    const { diagnostics, env, options, registry, retries } = this.#context
     const winner = this.#responded
     this.#cleanUp(winner)
     if (winner?.response) this.#resolve(winner.response)
@@ -200,7 +200,7 @@ export class Exchange {
     const ending = winner?.ending ?? this.#latest?.ending ?? 'timeout'
     if (ending === 'cancelled') return
     if (winner) this.#reportWinner(winner)
-    registry.lastRequestFailed = isFailure(ending)
+    registry.requestFailedAt = isFailure(ending) ? env.now() : -Infinity
     if (!isFailure(ending)) return retries.requestSucceeded()
     retries.requestFailed(symptomOf(ending, this.#latest?.member), this.#startedAt, this.#attempts.length > 1)
     if (!winner?.isUnsent) diagnostics.requestFailed(this.#request)
