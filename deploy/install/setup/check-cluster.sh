@@ -130,7 +130,7 @@ is_address_foreign() {
 }
 
 check_address() {
-    if [ "$address" = none ] || is_set_up; then return; fi
+    is_address_new || return 0
     has nft || problem "nft is missing, which a virtual address needs: install the package nftables"
     [ -n "$link" ] || return 0
     route=$(ip -o route get "$address" 2>/dev/null) || route=''

@@ -27,13 +27,17 @@ check_front() {
 # One server block without an address, such as Debian's default site, makes nginx listen on all. So the sockets alone prove nothing.
 check_listen_address() {
     lines=$(narrow_listens "$1")
-    remedy="remove the address from such lines, or add \"listen $1\" beside one for IPv6"
+    # A quoted line may belong to an internal block, which would become public without its address.
+    remedy="make sure that the site's block has $site_name in its server_name. In that block only,"
+    case $lines in
+    *"\"listen $address"[:\"\ ]*) remedy="$remedy add \"listen $address:$1\"" ;;
+    *) remedy="$remedy remove the address from \"listen\", or add \"listen $1\" beside a line for IPv6" ;;
+    esac
     if ! listeners tcp "$1" | grep -Eq " (0\.0\.0\.0|\*):$1 "; then
         [ "$1" = "$site_port" ] || [ -n "$lines" ] || return 0
-        problem_or_by_hand "nginx listens on port $1 of some addresses only${lines:+, because of $lines}: $remedy, and restart nginx"
+        problem_or_by_hand "nginx listens on port $1 of some addresses only${lines:+, because of $lines}: $remedy. Then restart nginx"
     elif [ -n "$lines" ] && [ "$address" != none ]; then
-        problem_or_by_hand "port $1 of $address may lead to another server block than the site's, because of $lines: $remedy." \
-            "Make sure that the site's server_name has $site_name, and reload nginx"
+        problem_or_by_hand "port $1 of $address may lead to another server block than the site's, because of $lines: $remedy. Then reload nginx"
     elif [ -n "$lines" ]; then
         note "a floating IP may lead to another server block than the site's, because of $lines. Before you add one, $remedy."
     fi
@@ -97,14 +101,22 @@ pending_edits() {
     done
 }
 
-check_nginx() {
-    check_front || return 0
-    if ! nginx -T >"$work/nginx" 2>"$work/error"; then
-        problem "nginx -t fails, so nginx cannot be reloaded; correct this first: $(grep -m 1 -v '\[warn\]' "$work/error")"
-        return
-    fi
+# Leaves nginx's configuration in $work/nginx. False after a problem.
+read_nginx() {
+    check_front || return 1
+    nginx -T >"$work/nginx" 2>"$work/error" && return
+    problem "nginx -t fails, so nginx cannot be reloaded; correct this first: $(grep -m 1 -v '\[warn\]' "$work/error")"
+    return 1
+}
+
+check_listen_addresses() {
     check_listen_address "$site_port"
     [ "$address" = none ] || [ "$site_ports" = "$site_port" ] || check_listen_address 80
+}
+
+check_nginx() {
+    read_nginx || return 0
+    check_listen_addresses
     ! uses_health_port || includes_nginx_file ||
         problem_or_by_hand "nginx would not read $NGINX_FILE: add \"include ${NGINX_FILE%/*}/glbpd*.conf;\" to its http block, and reload it"
     edits=$(pending_edits | paste -s -d ' ')

@@ -53,8 +53,14 @@ check_config_address() {
     elif ! is_set_up; then
         spreads_port "$site_port" || note "$CONFIG does not have $site_port in \"ports\", so one host gets all connections to $address." \
             "To spread them, give its group \"ports\": [ $site_ports ]"
-    elif agent_lacks_address; then
-        problem "$CONFIG has $address, but the running agent does not: run glbpctl reload && systemctl restart glbpd-forward"
+    fi
+}
+
+# Its remedy brings users to the address, so this runs only once the other checks have passed.
+check_loaded_address() {
+    if [ "$address" != none ] && is_set_up && agent_lacks_address; then
+        problem "$CONFIG has $address, but the running agent does not:" \
+            "run glbpctl reload && systemctl enable glbpd-forward && systemctl restart glbpd-forward"
     fi
 }
 

@@ -76,7 +76,8 @@ server_directives() {
 # narrow_listens PORT: quotes the "listen" lines that keep the virtual address from reaching the site's server block on that port.
 #
 # nginx chooses among the blocks that list a connection's own address, or if there are none, among those that list no address.
-# Only then does it compare names. If no block has the site's name, any block on an IPv4 address other than loopback may be the site's.
+# Only then does it compare names, and it prefers an exact name to a wildcard.
+# If no block has the site's name, any block on an IPv4 address other than loopback may be the site's, unless it has a name of its own.
 narrow_listens() {
     server_directives | awk -F '\t' -v port="$1" -v site_port="$site_port" -v address="$address" -v site="$site_name" '
         function is_site(name) {
@@ -107,25 +108,32 @@ narrow_listens() {
         BEGIN { wanted = "*" }
         $4 == "server" { unbound[$1] = 1 }
         $4 == "server_name" {
-            for (i = 5; i <= NF; i++)
+            for (i = 5; i <= NF; i++) {
+                if (tolower($i) == tolower(site)) exact[$1] = 1
                 if (is_site($i)) named[$1] = 1
+                else if ($i != "_" && $i !~ /^~/) has_other_name[$1] = 1
+            }
         }
         $4 == "listen" {
             delete unbound[$1]
             text = $4
             for (i = 5; i <= NF; i++) text = text " " $i
-            add_listen($5, text)
+            if (text !~ / quic( |$)/) add_listen($5, text) # QUIC uses UDP
         }
         END {
             for (block in unbound) # without "listen", a block has port 80 of all addresses
                 if (port == 80) { hosts[++n] = "*"; blocks[n] = block }
+            for (i = 1; i <= n; i++)
+                if (blocks[i] in exact) has_exact = 1
             for (i = 1; i <= n; i++) {
+                if (has_exact && !(blocks[i] in exact)) delete named[blocks[i]]
                 if (is_reached(hosts[i])) reached[blocks[i]] = 1
                 if (blocks[i] in named) has_name = 1
                 if (blocks[i] in named && is_reached(hosts[i])) exit
             }
             for (i = 1; i <= n; i++) {
                 if (has_name) is_cause = wanted == address ? hosts[i] == address : blocks[i] in named
+                else if (blocks[i] in has_other_name) is_cause = 0
                 else is_cause = port == site_port && !(blocks[i] in reached) && hosts[i] !~ /^(\*|127\.|localhost$|\[)/
                 if (is_cause) printf "%s%s", causes++ ? ", " : "", quotes[i]
             }

@@ -8,24 +8,36 @@ units() {
     [ "$address" = none ] || echo glbpd-forward
 }
 
+is_enabled() {
+    systemctl --quiet is-enabled "$1" 2>/dev/null
+}
+
 # Version 0.10.0 had users add this to the BFF's unit.
 has_drop_in() {
     [ "$unit" != none ] && systemctl cat "$unit" 2>/dev/null | grep -q '^ExecStartPost=.*glbpctl undrain'
 }
 
 # The last step enables all units at once. So if only some are enabled, the operator has chosen that.
+# The hosts of start.md drain too, so the drain unit and the drop-in count only beside the nginx file.
 is_set_up() {
     is_configured || return 1
-    for name in $(units); do
-        ! systemctl --quiet is-enabled "$name" 2>/dev/null || return 0
-    done
-    has_drop_in
+    if is_enabled glbpd-handover || { [ "$address" != none ] && is_enabled glbpd-forward; }; then return; fi
+    [ -e "$NGINX_FILE" ] && [ "$unit" != none ] && { is_enabled "glbpd-drain@$unit" || has_drop_in; }
+}
+
+# A host that was set up with "--address none" may get an address later.
+is_address_new() {
+    [ "$address" != none ] && ! { is_configured && is_enabled glbpd-forward; }
 }
 
 note_stopped_units() {
     echo "This host is set up already."
     for name in glbpd $(units); do
-        systemctl --quiet is-active "$name" || note "$name is not running. To use it, run: systemctl enable --now $name"
+        if ! systemctl --quiet is-active "$name"; then
+            note "$name is not running. To use it, run: systemctl enable --now $name"
+        elif ! is_enabled "$name"; then
+            note "$name is running, but is not enabled. To keep it after a reboot, run: systemctl enable $name"
+        fi
     done
     ! has_drop_in || note "a drop-in of $unit.service runs glbpctl undrain, which can delay the restart of a crashed BFF by a minute." \
         "Replace it with glbpd-drain@$unit, as compatibility.md#the-drop-in-drainconf describes."

@@ -50,9 +50,10 @@ print_next_steps() {
 }
 
 # is_done IP: in a cluster that ran before the setup, an agent is heard before its host has a forwarder.
+# A host may also run none on purpose, so a second run leaves that to doctor.
 is_done() {
     serves_health_route "$1" && return
-    hears "$1" && { [ "$address" = none ] || members_with forwards | grep -Fqx "$1"; }
+    hears "$1" && { $was_set_up || [ "$address" = none ] || members_with forwards | grep -Fqx "$1"; }
 }
 
 conclude() {

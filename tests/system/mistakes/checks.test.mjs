@@ -64,7 +64,7 @@ const ON_THIS_HOST = [
   ['the site has a server block on port 8008', `${inSiteFile('s/listen 80;/& listen 8008;/')}; ${RELOAD}`, /nginx has TCP port 8008/],
   ['nginx is not running', STOP_NGINX, /nothing listens on port 443: start nginx/, /this host does not serve https:.* at 10\.0\.0\.1/],
   ["nginx listens only on the host's address", `${STOP_NGINX}; ${inSiteFile('s/listen 443/listen 10.0.0.1:443/')}; nginx`,
-    byHand('nginx listens on port 443 of some addresses only, because of "listen 10\\.0\\.0\\.1:443 ssl" .*: remove the address .* restart nginx')],
+    byHand('nginx listens on port 443 of some addresses only, because of "listen 10\\.0\\.0\\.1:443 ssl" .* In that block only, remove the address .* restart nginx')],
   ['nginx does not include conf.d', `sed -i 's|conf.d/[*]|conf.d/shop|' /etc/nginx/nginx.conf; ${RELOAD}`,
     byHand('nginx would not read .*: add "include /etc/nginx/conf\\.d/glbpd\\*\\.conf;" to its http block')],
   ["nginx's files are invalid", 'echo nonsense\\; >/etc/nginx/conf.d/new.conf', /nginx -t fails, .*unknown directive "nonsense"/],

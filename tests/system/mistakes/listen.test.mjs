@@ -1,6 +1,10 @@
 // glbpd-setup refuses a site that the virtual address would not reach. For each layout, nginx itself shows whether it would.
 import assert from 'node:assert/strict';
-import { describe } from 'node:test';
+import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { tmpdir } from 'node:os';
+import { join } from 'node:path';
+import { describe, test } from 'node:test';
+import { run } from '../../support/cluster/sh.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { byHand, hostsBehindAddress, inSiteFile, meetsPrerequisites, refuses, RELOAD, setUp, STOP_NGINX, succeeds, trial } from './trial.mjs';
 
@@ -16,7 +20,8 @@ const WELCOME = server('Welcome to nginx!',
   'listen 80 default_server; listen [::]:80 default_server; listen 443 ssl default_server; listen 8000; server_name _;');
 
 const literally = (text) => text.replace(/[.*[\]()]/g, '\\$&');
-const quoting = (line, place = `${FILE}:2`) => byHand(`because of ${literally(`"${line}" (${place})`)}: remove the address`);
+const quoting = (line, place = `${FILE}:2`, step = 'remove the address') =>
+  byHand(`because of ${literally(`"${line}" (${place})`)}: make sure that the site's block has \\S+ in its server_name\\. In that block only, ${step}`);
 
 /** [site, its file beside the default site, problem, the URL that does not reach it] */
 const BROKEN = [
@@ -31,7 +36,8 @@ const BROKEN = [
   [HTTP, shop('listen 10.0.0.1:80;', '_'), quoting('listen 10.0.0.1:80')],
   [HTTP, shop('listen 10.0.0.1:80;', '~^shop'), quoting('listen 10.0.0.1:80')],
   [HTTP, shop('listen [::]:80;', '*.Example.com'), quoting('listen [::]:80')],
-  [HTTP, other('listen 10.0.0.101:80;') + shop('listen 80; listen [::]:80;'), quoting('listen 10.0.0.101:80')],
+  [HTTP, other('listen 10.0.0.101:80;') + shop('listen 80; listen [::]:80;'), quoting('listen 10.0.0.101:80', `${FILE}:2`, 'add "listen 10.0.0.101:80"')],
+  [HTTP, shop('listen 10.0.0.1:80;') + server('other', 'listen 80; server_name *.example.com;'), quoting('listen 10.0.0.1:80')],
   [`${HTTP}:8000`, shop('listen 80; listen 10.0.0.1:8000;'), quoting('listen 10.0.0.1:8000')],
   [HTTPS, shop('listen 80; listen 10.0.0.1:443 ssl;'), quoting('listen 10.0.0.1:443 ssl')],
   [HTTPS, shop('listen 10.0.0.1:80;') + shop('listen 443 ssl;'), quoting('listen 10.0.0.1:80'), HTTP],
@@ -48,7 +54,17 @@ const HEALTHY = [
   [HTTP, shop('listen 80; listen 10.0.0.1:8000; listen 10.0.0.1:8080; # listen 10.0.0.1:80;\n')],
   [HTTP, shop('set $a "} listen 10.0.0.1:80; #"; set $b ${a}x; location /a { } listen 80;', '.example.com') + other('listen 10.0.0.1:80;')],
   [HTTP, shop('listen 80;', '~^shop') + other('listen 127.0.0.1:80; listen [::1]:80;')],
+  [HTTP, shop('listen 80;', '~^shop') + other('listen 10.0.0.1:80;')],
+  [HTTP, shop('listen 80;', '*.example.com') + other('listen 10.0.0.1:80;') + shop('listen 10.0.0.1:8000;')],
+  [HTTP, other('listen 10.0.0.101:80;') + shop('listen 80; listen 10.0.0.101:80;')],
   [HTTPS, shop('listen 443 ssl; listen 127.0.0.1:80;')],
+];
+
+/** [site, its file], without the default site */
+const HEALTHY_ALONE = [
+  [HTTP, shop('listen [::]:80 ipv6only=off;')],
+  [HTTP, shop('listen 80 default_server;', '_') + other('listen 10.0.0.1:80;')],
+  ['http://10.0.0.101', shop('listen 80;') + other('listen 10.0.0.1:80;')],
 ];
 
 async function install({ root }, text) {
@@ -59,6 +75,12 @@ async function install({ root }, text) {
 /** What nginx serves at the virtual address, which the host has for that one request. */
 const servedAtAddress = ({ root }, url) =>
   root.run(`ip address add 10.0.0.101/32 dev lo; curl -s --connect-to ::10.0.0.101: ${url}; ip address del 10.0.0.101/32 dev lo`);
+
+async function isAccepted(host, [site, text]) {
+  await install(host, text);
+  assert.equal(await servedAtAddress(host, site), 'shop', text);
+  await meetsPrerequisites(host, { site });
+}
 
 async function addDefaultSite({ root, number }) {
   await root.save(WELCOME, '/etc/nginx/conf.d/default.conf');
@@ -75,15 +97,9 @@ describe('the site beside a default site', SIDE_BY_SIDE, () => {
   });
 
   trial('other listen lines are no problem', { hosts: 2, before: addDefaultSite }, async ([host]) => {
-    for (const [site, text] of HEALTHY) {
-      await install(host, text);
-      assert.equal(await servedAtAddress(host, site), 'shop', text);
-      await meetsPrerequisites(host, { site });
-    }
+    for (const layout of HEALTHY) await isAccepted(host, layout);
     await host.root.run('rm /etc/nginx/conf.d/default.conf');
-    await install(host, shop('listen [::]:80 ipv6only=off;'));
-    assert.equal(await servedAtAddress(host, HTTP), 'shop');
-    await meetsPrerequisites(host, { site: HTTP });
+    for (const layout of HEALTHY_ALONE) await isAccepted(host, layout);
   });
 
   trial('without a virtual address it is a note, and with the remedy every host serves the site', {
@@ -100,4 +116,17 @@ describe('the site beside a default site', SIDE_BY_SIDE, () => {
     await setUp(hosts);
     assert.deepEqual(await hostsBehindAddress(site, HTTP), ['bff-1', 'bff-2']);
   });
+});
+
+// The suite's nginx has no QUIC, so this gives the rule the text that "nginx -T" would print.
+test('a listen line for QUIC does not count, because it has no TCP port', (t) => {
+  const work = mkdtempSync(join(tmpdir(), 'glbpd-listen-'));
+  t.after(() => rmSync(work, { recursive: true }));
+  function quotedLines(listens) {
+    writeFileSync(join(work, 'nginx'), `# configuration file ${FILE}:\nhttp { ${shop(listens)}${WELCOME} }\n`);
+    return run('sh', ['-euc', `work=$0 address=10.0.0.101 site_name=shop.example.com site_port=443
+      . deploy/install/setup/nginx-servers.sh; narrow_listens 443`, work]);
+  }
+  assert.equal(quotedLines('listen 10.0.0.1:443 ssl; listen 443 quic;'), `"listen 10.0.0.1:443 ssl" (${FILE}:2)`);
+  assert.equal(quotedLines('listen 443 ssl; listen 10.0.0.101:443 quic reuseport;'), '');
 });

@@ -4,7 +4,9 @@ import { describe } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
-import { changesNothing, fails, hostsBehindAddress, inConfig, meetsPrerequisites, refuses, setUp, STOP_NGINX, succeeds, trial } from './trial.mjs';
+import {
+  changesNothing, fails, hostsBehindAddress, inConfig, inSiteFile, meetsPrerequisites, refuses, RELOAD, setUp, STOP_NGINX, succeeds, trial,
+} from './trial.mjs';
 
 const SETTINGS = '"addresses": [ "10.0.0.101" ], "ports": [ 80, 443 ]';
 const addToGroup = (settings) => inConfig(`s/"name": "web",/& ${settings},/`);
@@ -34,7 +36,6 @@ describe('a running agent gets the address', SIDE_BY_SIDE, () => {
     await site.each(({ root }) => root.run(`${addToGroup(advice)}; ${inConfig(`s|"/health"|&, ${check}|`)}`));
     await meetsPrerequisites(bff1);
     await succeeds(bff1, {}, /^This host is ready\. Run the same command on: 10\.0\.0\.2 10\.0\.0\.3$/m);
-    await succeeds(bff1, {}, /^This host is set up already\.\nThis host is ready\. Run the same command on: 10\.0\.0\.2 10\.0\.0\.3$/m);
     await succeeds(bff2, {}, /^This host is ready\. Run the same command on: 10\.0\.0\.3$/m);
     await succeeds(bff3, {}, /^web: the relay path through 3 hosts works\nnothing is wrong$/m);
     for (const origin of ['https://shop.example.com', 'http://shop.example.com'])
@@ -67,10 +68,41 @@ describe('a running agent gets the address', SIDE_BY_SIDE, () => {
   trial('hosts that were set up without an address are told to load the new one', { hosts: 2 }, async (hosts, site) => {
     await setUp(hosts, { address: 'none' });
     await site.each(({ root }) => root.run(addToGroup(SETTINGS)));
-    const advice = 'glbpctl reload && systemctl restart glbpd-forward';
+    const advice = 'glbpctl reload && systemctl enable glbpd-forward && systemctl restart glbpd-forward';
     await refuses(hosts[0], {}, new RegExp(`has 10\\.0\\.0\\.101, but the running agent does not: run ${advice}`));
     await site.each(({ root }) => root.run(advice));
     await eventually(async () => assert.deepEqual(await hostsBehindAddress(site), ['bff-1', 'bff-2']));
-    await succeeds(hosts[0], {}, /^nothing is wrong$/m);
+    await site.each(({ root }) => root.run('systemctl is-enabled glbpd-forward'));
+    assert.doesNotMatch(await succeeds(hosts[0], {}, /^nothing is wrong$/m), /^note:/m);
+
+    await hosts[0].root.run('systemctl disable glbpd-forward');
+    await succeeds(hosts[0], {}, /^note: glbpd-forward is running, but is not enabled\..* systemctl enable glbpd-forward$/m);
+  });
+
+  trial('a host that was set up without an address checks the new one before it advises the forwarder', { hosts: 2 }, async ([host]) => {
+    await succeeds(host, { address: 'none' });
+    await host.root.run(addToGroup(SETTINGS.replace('10.0.0.101', '10.0.9.101')));
+    await refuses(host, { address: '10.0.9.101' }, /10\.0\.9\.101 is not in the subnet/);
+
+    await host.root.save('server { listen 80 default_server; }\n', '/etc/nginx/conf.d/default.conf');
+    await host.root.run(`${inConfig('s/10.0.9.101/10.0.0.101/')}; ${inSiteFile('s/listen 80/listen 10.0.0.1:80/')}; ${RELOAD}`);
+    await refuses(host, {}, /because of "listen 10\.0\.0\.1:80"/);
+  });
+
+  trial('a cluster of docs/start.md with the drain unit is set up like any other', {}, async (hosts, site) => {
+    await startAgents(site);
+    await site.each(({ root }) => root.run(`systemctl enable --now glbpd-drain@bff; ${addToGroup(SETTINGS)}`));
+    await succeeds(hosts[0], {}, /^started glbpd-forward\nThis host is ready\. Run the same command on: 10\.0\.0\.2 10\.0\.0\.3$/m);
+    assert.match(await setUp(hosts.slice(1)), /^nothing is wrong$/m);
+    await site.each(({ root }) => root.run('systemctl is-enabled glbpd-handover && systemctl is-enabled glbpd-forward'));
+    assert.deepEqual(await hostsBehindAddress(site), ['bff-1', 'bff-2', 'bff-3']);
+  });
+
+  trial('a second run asks doctor, although a peer runs no forwarder', { hosts: 2 }, async ([host], site) => {
+    await startAgents(site);
+    await host.root.run(addToGroup(SETTINGS));
+    await succeeds(host, {}, /Run the same command on: 10\.0\.0\.2$/m);
+    await host.root.run('echo } >>/etc/glbpd/gateway.json');
+    await fails(host, {}, /^This host is set up already/, /has a syntax error/, /doctor finds a problem/);
   });
 });
