@@ -36,6 +36,7 @@ describe('a running agent gets the address', SIDE_BY_SIDE, () => {
     await site.each(({ root }) => root.run(`${addToGroup(advice)}; ${inConfig(`s|"/health"|&, ${check}|`)}`));
     await meetsPrerequisites(bff1);
     await succeeds(bff1, {}, /^This host is ready\. Run the same command on: 10\.0\.0\.2 10\.0\.0\.3$/m);
+    await fails(bff1, {}, /^This host is set up already/, /only bff-1 serves its virtual addresses/);
     await succeeds(bff2, {}, /^This host is ready\. Run the same command on: 10\.0\.0\.3$/m);
     await succeeds(bff3, {}, /^web: the relay path through 3 hosts works\nnothing is wrong$/m);
     for (const origin of ['https://shop.example.com', 'http://shop.example.com'])
