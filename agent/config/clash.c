@@ -81,12 +81,23 @@ static bool uses_tcp(const struct glbp_check_config *check)
            check->unix_path == NULL;
 }
 
+/* Until the host has an address, one that comes late looks like one behind NAT. */
+static bool awaits_address(const struct listener *listener)
+{
+    const struct glbp_ifaces *ifaces = listener->ifaces;
+    return glbp_addr_is_any(listener->addr) && ifaces->n > 0 &&
+           glbp_ifaces_best(ifaces, NULL, true) == NULL &&
+           glbp_ifaces_best(ifaces, NULL, false) == NULL;
+}
+
 /* A `url` is what clients use, so even one with a local address may be mapped to another port. */
 static enum glbp_clash compare_group(const struct listener *listener,
                                      const struct glbp_group_section *group)
 {
     enum glbp_clash strongest = compare_url(
         listener, group->core.url, group->url_default ? GLBP_CLASH_PORT : GLBP_CLASH_NUMBER);
+    if (strongest == GLBP_CLASH_NUMBER && group->url_default && awaits_address(listener))
+        strongest = GLBP_CLASH_UNDECIDED;
     for (size_t i = 0; i < group->checks_n; i++) {
         if (!uses_tcp(&group->checks[i]))
             continue;
@@ -110,5 +121,5 @@ enum glbp_clash glbp_clash_find(const struct glbp_config *config, const struct g
 
 bool glbp_clash_leaves_port(enum glbp_clash clash, bool was_taken)
 {
-    return clash == GLBP_CLASH_PORT || (clash != GLBP_CLASH_NONE && was_taken);
+    return clash >= GLBP_CLASH_UNDECIDED || (clash != GLBP_CLASH_NONE && was_taken);
 }

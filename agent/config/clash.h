@@ -14,9 +14,10 @@
 /* From weakest to strongest. */
 enum glbp_clash {
     GLBP_CLASH_NONE,
-    GLBP_CLASH_NUMBER, /* a group's port, URL or check has the listener's number */
-    GLBP_CLASH_CHECK,  /* a check connects to the listener */
-    GLBP_CLASH_PORT,   /* the default URL, which has groups[].port, leads to the listener */
+    GLBP_CLASH_NUMBER,    /* a group's port, URL or check has the listener's number */
+    GLBP_CLASH_CHECK,     /* a check connects to the listener */
+    GLBP_CLASH_UNDECIDED, /* GLBP_CLASH_PORT may follow once the host has an address */
+    GLBP_CLASH_PORT,      /* the default URL, which has groups[].port, leads to the listener */
 };
 
 /* The strongest clash of any group with the listener at `listen`. Resolves no name but localhost,
@@ -24,8 +25,8 @@ enum glbp_clash {
 enum glbp_clash glbp_clash_find(const struct glbp_config *config, const struct glbp_ifaces *ifaces,
                                 const struct glbp_addr *listen);
 
-/* Whether a closed listener must stay closed. `was_taken`: its last bind found the port in use, or
- * it was already left to the gateway. A retry would take the port while the gateway restarts. */
+/* Whether a closed listener must stay closed. `was_taken`: its last bind found the port in use.
+ * A retry would take the port while the gateway restarts. */
 bool glbp_clash_leaves_port(enum glbp_clash clash, bool was_taken);
 
 #endif

@@ -80,13 +80,14 @@ static void find_clash(struct listener *listener, const struct glbp_config *conf
     if (listener->clash != GLBP_CLASH_NONE && glbp_ifaces_read(&ifaces) == 0)
         listener->clash = glbp_clash_find(config, &ifaces, &listener->listen.addr);
     glbp_ifaces_fini(&ifaces);
-    listener->was_taken = listener->was_taken || is_left_to_gateway(listener);
 }
 
 /* Returns NULL if the clash does no harm. A reload closes no listener, so one with a gateway's port
  * can be up. */
 static const char *harm_of(const struct listener *listener)
 {
+    if (is_down(listener) && listener->clash == GLBP_CLASH_UNDECIDED)
+        return "may be the gateway's port, so the agent waits until this host has an address";
     if (is_left_to_gateway(listener))
         return listener->clash == GLBP_CLASH_PORT
                    ? "is the gateway's port, so the agent does not listen there"

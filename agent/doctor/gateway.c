@@ -122,7 +122,8 @@ static bool leads_to_agent(const char *url, const char *node)
 }
 
 /* Returns whether the agent may be in the gateway's way. It is also on another address, unless the
- * gateway binds only its own. The finding precedes the conditions, which are its effects. */
+ * gateway binds only its own. A proven cause precedes the conditions, which are its effects. A
+ * possible one follows them, since the gateway may merely be stopped. */
 static bool check_agent_listener(json_t *findings, const json_t *status, const json_t *group,
                                  const struct agent_listener *listener,
                                  struct connection connection)
@@ -130,21 +131,23 @@ static bool check_agent_listener(json_t *findings, const json_t *status, const j
     if (agent_warns_of(status, listener))
         return true;
     const char *url = glbp_fmt_text(group, "url"), *harm;
-    if (connection.code == CURLE_OK && leads_to_agent(url, glbp_fmt_text(status, "node")))
-        harm = "leads to the agent itself";
+    bool is_cause =
+        connection.code == CURLE_OK && leads_to_agent(url, glbp_fmt_text(status, "node"));
+    if (is_cause)
+        harm = "leads to the agent itself;";
     else if (connection.os_error == ECONNREFUSED && !glbp_fmt_yes(group, "eligible") &&
              !glbp_addr_is_any(&listener->addr))
-        harm = "refuses connections, and a gateway that listens on all addresses cannot start";
+        harm = "refuses connections; if the gateway binds all addresses, it cannot start, because";
     else
         return false;
     char example[GLBP_LISTEN_EXAMPLE_SIZE];
     json_t *found = json_array();
     glbp_doctor_add_finding(found, glbp_fmt_text(group, "name"),
-                            "the gateway's URL %s %s; %s has port %u: choose another "
+                            "the gateway's URL %s %s %s has port %u: choose another "
                             "port%s, also in the agent's URLs, and restart it",
                             url, harm, listener->setting, listener->addr.port,
                             glbp_listen_example(&listener->addr, listener->setting, example));
-    json_array_insert(findings, 0, json_array_get(found, 0));
+    json_array_insert(findings, is_cause ? 0 : json_array_size(findings), json_array_get(found, 0));
     json_decref(found);
     return true;
 }

@@ -5,6 +5,7 @@ import { writeKey } from '../../support/cluster/faults.mjs';
 import { attempt, glbpctl } from '../../support/cluster/installed.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { Process } from '../../support/cluster/process.mjs';
+import { run } from '../../support/cluster/sh.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
 import { eventually, until } from '../../support/wait.mjs';
 
@@ -71,11 +72,46 @@ clusterTest('doctor tells who has the port, and accepts a gateway on another add
 
   await restart(host, '127.0.0.1:8080', { port: 8080 });
   await untilWeight(host, 0);
-  assert.doesNotMatch(await diagnosis(host, /^web: .* a gateway that listens on all addresses cannot start; http.listen has port 8080/),
+  assert.doesNotMatch(await diagnosis(host,
+    /^web: .*connection refused.*\n(.*\n)*web: .* if the gateway binds all addresses, it cannot start, because http.listen has port 8080/),
     /bind it to 0.0.0.0/);
   await startGateway(host, ip4(1));
   await diagnosis(host, HEALTHY);
 
   await restart(host, '0.0.0.0:8080', { url });
   await diagnosis(host, /^this host: http.listen: 8080 was in use, probably by the gateway, .*\n$/);
+});
+
+const untilWarning = (host, pattern) => eventually(async () => assert.match((await host.status()).warnings.join('\n'), pattern));
+const untilPool = (host) => eventually(async () => {
+  assert.match(run('ip', ['netns', 'exec', host.cluster.net.namespace(host.i), 'ss', '-Hltnp', 'sport = :8080']), /"glbpd"/);
+  assert.doesNotMatch((await host.status()).warnings.join('\n'), /http.listen/);
+});
+
+/** The host gets its address after the agent has started, as from DHCP. */
+async function bootBeforeAddress(host, listen, advertise) {
+  await host.agent.end();
+  host.cluster.net.flush(host.i);
+  host.config.transport.advertise = advertise;
+  await restart(host, listen, { port: 8080 });
+  await untilWarning(host, /http.listen: 8080 .* the gateway's port, so the agent (does not listen|waits)/);
+  host.cluster.net.address(host.i);
+}
+
+clusterTest('a late address opens a listener on loopback', { n: 1, patch }, async ({ hosts: [host] }) => {
+  await bootBeforeAddress(host, '127.0.0.1:8080');
+  await untilPool(host);
+  await startGateway(host, ip4(1));
+  await untilWeight(host, 100);
+});
+
+clusterTest('a late address that is advertised keeps its port for the gateway, unless it is behind NAT', { n: 1, patch }, async ({ hosts: [host] }) => {
+  await bootBeforeAddress(host, '0.0.0.0:8080', ip4(200));
+  await untilPool(host);
+
+  await bootBeforeAddress(host, '0.0.0.0:8080', ip4(1));
+  await untilWarning(host, /http.listen: 8080 is the gateway's port, so the agent does not listen there/);
+  await untilWeight(host, 0);
+  await startGateway(host);
+  await untilWeight(host, 100);
 });

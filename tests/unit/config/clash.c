@@ -7,10 +7,11 @@
 #include "agent/config/values.h"
 #include "tests/unit/config/config_test.h"
 
-#define NONE   GLBP_CLASH_NONE
-#define NUMBER GLBP_CLASH_NUMBER
-#define CHECK  GLBP_CLASH_CHECK
-#define PORT   GLBP_CLASH_PORT
+#define NONE      GLBP_CLASH_NONE
+#define NUMBER    GLBP_CLASH_NUMBER
+#define CHECK     GLBP_CLASH_CHECK
+#define UNDECIDED GLBP_CLASH_UNDECIDED
+#define PORT      GLBP_CLASH_PORT
 
 #define ANY     "0.0.0.0:8080"
 #define ON_3000 "'checks': 'http://127.0.0.1:3000/health'"
@@ -107,6 +108,10 @@ static enum glbp_clash find(const struct glbp_config *config, const char *listen
     struct glbp_iface items[] = {{.has_addr = true, .addr = address("10.0.0.1")},
                                  {.has_addr = true, .addr = address("10.0.1.1")},
                                  {.has_addr = true, .addr = address("fd00::1")}};
+    for (size_t i = 0; i < 3; i++) {
+        items[i].up = true;
+        items[i].grade = GLBP_GRADE_STABLE;
+    }
     struct glbp_addr addr = address(listen);
     return glbp_clash_find(config, &(struct glbp_ifaces){.n = 3, .items = items}, &addr);
 }
@@ -120,6 +125,29 @@ START_TEST(clash_depends_on_where_a_url_leads)
     struct glbp_addr addr = address(rows[_i].listen);
     enum glbp_clash without_ifaces = glbp_clash_find(config, &(struct glbp_ifaces){.n = 0}, &addr);
     ck_assert_int_eq(without_ifaces == NONE, clash == NONE);
+    glbp_config_unref(config);
+}
+END_TEST
+
+static const struct row rows_without_address[] = {
+    {ANY, "'port': 8080", UNDECIDED, .transport = "'advertise': '10.0.0.1'"},
+    {ANY, "'port': 8080", UNDECIDED, .own = "::1"},
+    {ANY, "'port': 8080", PORT, .own = "127.0.0.1"},
+    {ANY, "'port': 3000", NONE, .transport = "'advertise': '10.0.0.1'"},
+    {ANY, "'url': 'http://203.0.113.7:8080'", .clash = NUMBER},
+    {"127.0.0.1:8080", "'port': 8080", NUMBER, .transport = "'advertise': '10.0.0.1'"},
+};
+
+START_TEST(only_a_port_that_may_reach_the_listener_waits_for_an_address)
+{
+    const struct row *row = &rows_without_address[_i];
+    struct glbp_iface items[] = {
+        {.up = true, .has_addr = true, .addr = address("127.0.0.1"), .grade = GLBP_GRADE_STABLE},
+        {.up = true, .has_addr = true, .addr = address("fe80::1"), .grade = GLBP_GRADE_LINK_LOCAL}};
+    struct glbp_config *config = load(row);
+    struct glbp_addr addr = address(row->listen);
+    ck_assert_int_eq(glbp_clash_find(config, &(struct glbp_ifaces){.n = 2, .items = items}, &addr),
+                     row->clash);
     glbp_config_unref(config);
 }
 END_TEST
@@ -143,7 +171,7 @@ END_TEST
 START_TEST(only_a_port_is_left_to_the_gateway_without_a_try)
 {
     for (enum glbp_clash clash = NONE; clash <= PORT; clash++) {
-        ck_assert_int_eq(glbp_clash_leaves_port(clash, false), clash == PORT);
+        ck_assert_int_eq(glbp_clash_leaves_port(clash, false), clash == PORT || clash == UNDECIDED);
         ck_assert_int_eq(glbp_clash_leaves_port(clash, true), clash != NONE);
     }
 }
@@ -153,6 +181,8 @@ TCase *config_clash(void)
 {
     TCase *tcase = tcase_create("clash");
     tcase_add_loop_test(tcase, clash_depends_on_where_a_url_leads, 0, sizeof(rows) / sizeof(*rows));
+    tcase_add_loop_test(tcase, only_a_port_that_may_reach_the_listener_waits_for_an_address, 0,
+                        sizeof(rows_without_address) / sizeof(*rows_without_address));
     tcase_add_test(tcase, clash_follows_the_groups_that_a_reload_applies);
     tcase_add_test(tcase, only_a_port_is_left_to_the_gateway_without_a_try);
     return tcase;

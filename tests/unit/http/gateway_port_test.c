@@ -69,9 +69,6 @@ START_TEST(groups_port_is_not_opened_until_a_reload_changes_it)
     retry();
     ck_assert(port_is_free());
     assert_error("is the gateway's port, so the agent does not listen there");
-    set_gateway(AS_URL, port); /* the same gateway */
-    retry();
-    ck_assert(port_is_free());
     set_gateway(AS_PORT, 3000);
     retry();
     ck_assert(!port_is_free());
@@ -79,6 +76,22 @@ START_TEST(groups_port_is_not_opened_until_a_reload_changes_it)
     set_gateway(AS_PORT, port);
     retry();
     assert_error("the agent still listens there");
+    rig_stop(&rig);
+}
+END_TEST
+
+START_TEST(listener_opens_when_the_nodes_address_leaves_loopback)
+{
+    prepare(_i);
+    close(other);
+    set_gateway(AS_PORT, port);
+    rig_start(&rig);
+    retry();
+    ck_assert(port_is_free());
+    snprintf(rig.sections[1].core.url, GLBP_URL_SIZE, "http://10.0.0.1:%u", port);
+    retry();
+    ck_assert(!port_is_free());
+    assert_error(NULL);
     rig_stop(&rig);
 }
 END_TEST
@@ -137,6 +150,8 @@ Suite *gateway_port_suite(void)
     Suite *suite = suite_create("gateway port");
     TCase *tcase = tcase_create("gateway port");
     tcase_add_loop_test(tcase, groups_port_is_not_opened_until_a_reload_changes_it, 0,
+                        GLBP_LISTENERS);
+    tcase_add_loop_test(tcase, listener_opens_when_the_nodes_address_leaves_loopback, 0,
                         GLBP_LISTENERS);
     tcase_add_loop_test(tcase, port_with_the_gateways_number_is_not_retried, 0, GLBP_LISTENERS);
     tcase_add_loop_test(tcase, port_of_an_unrelated_program_is_retried, 0, GLBP_LISTENERS);
