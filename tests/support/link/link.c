@@ -37,12 +37,14 @@ struct packet {
     unsigned char data[MTU];
 };
 
+STAILQ_HEAD(packets, packet);
+
 struct direction {
     int from, to;
     int64_t rate_kbit_s, delay_us, queue_us;
-    int64_t idle_at_us;              /* when the last queued packet will have been sent */
-    STAILQ_HEAD(, packet) in_flight; /* in the order of arrival */
-    int64_t bytes, longest_wait_us;  /* the counters */
+    int64_t idle_at_us;             /* when the last queued packet will have been sent */
+    struct packets in_flight;       /* in the order of arrival */
+    int64_t bytes, longest_wait_us; /* the counters */
 };
 
 static int64_t now_us(void)
