@@ -13,8 +13,10 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/config/clash.h"
 #include "agent/config/config.h"
 #include "agent/config/coverage.h"
+#include "agent/config/values.h"
 #include "tests/fuzz/fuzz.h"
 
 #define FOLDER_FD 200
@@ -103,6 +105,25 @@ static void check_coverage(const struct glbp_group_section *group)
             FUZZ_REQUIRE(covered || !glbp_check_is_decisive(&group->core, &group->checks[i]));
 }
 
+/* It also compares them with its listeners. Whether they clash depends on the port alone, and a
+ * listener that does not clash is always opened. */
+static void check_clashes(const struct glbp_config *config)
+{
+    static const char *const hosts[] = {"0.0.0.0", "::", "127.0.0.1", "192.0.2.1"};
+    struct glbp_iface loopback = {.name = "lo", .up = true, .loopback = true};
+    const struct glbp_ifaces ifaces = {.n = 1, .items = &loopback};
+    size_t clashes = 0;
+    for (size_t i = 0; i < sizeof(hosts) / sizeof(hosts[0]); i++) {
+        struct glbp_addr listen;
+        FUZZ_REQUIRE(glbp_value_is_address(hosts[i], &listen));
+        listen.port = config->http.listen.addr.port;
+        enum glbp_clash clash = glbp_clash_find(config, &ifaces, &listen);
+        FUZZ_REQUIRE(glbp_clash_leaves_port(clash, true) == (clash != GLBP_CLASH_NONE));
+        clashes += clash != GLBP_CLASH_NONE;
+        FUZZ_REQUIRE(clashes == 0 || clashes == i + 1);
+    }
+}
+
 static void check_config(const struct glbp_config *config)
 {
     FUZZ_REQUIRE(glbp_node_valid(config->node, strlen(config->node)));
@@ -122,6 +143,7 @@ static void check_config(const struct glbp_config *config)
             FUZZ_REQUIRE(group->checks[k].target[0] != '\0' && group->checks[k].name[0] != '\0');
         check_coverage(group);
     }
+    check_clashes(config);
 }
 
 /* Notices and warnings are whole lines without control characters. */
