@@ -12,7 +12,7 @@ const INTERNAL = [
   /^deploy\/archive\/(services|try-programs)$/,
   /^tests\/lint\/(?!run$|eslint$|tidy$)/,
   /^tests\/(fuzz\/seeds\.mjs|support\/browser\/isolate)$/,
-  /^tests\/system\/(debian13\/inside|installation\/site|package\/source-repository|recipes\/(boot|systemctl))$/,
+  /^tests\/system\/(debian13\/inside|installation\/site|package\/source-repository|recipes\/(boot|docker|systemctl))$/,
 ];
 const lines = (command) => execFileSync('bash', ['-c', command], { encoding: 'utf8' }).trim().split('\n');
 const scripts = lines('find .ci deploy tests -name node_modules -prune -o -type f -perm -u+x -print')
