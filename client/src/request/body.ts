@@ -1,6 +1,9 @@
 /** Unlike `instanceof`, this recognizes objects from other frames. */
 const typeName = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1)
 
+/** The package form-data has the same type name, but is a stream. */
+export const isForm = (body: unknown): body is FormData => typeName(body) === 'FormData' && Symbol.iterator in Object(body)
+
 /** Copies a mutable body, so that every attempt sends what the caller passed. */
 export function copyBody<T>(body: T): T | BodyInit {
   switch (typeName(body)) {
@@ -12,10 +15,9 @@ export function copyBody<T>(body: T): T | BodyInit {
     case 'URLSearchParams':
       return new URLSearchParams(body as URLSearchParams)
     case 'FormData': {
-      // The package form-data has the same type name, but is a stream.
-      if (!(Symbol.iterator in Object(body))) return body
+      if (!isForm(body)) return body
       const copy = new FormData()
-      for (const [name, value] of body as FormData) copy.append(name, value)
+      for (const [name, value] of body) copy.append(name, value)
       return copy
     }
     default:
@@ -34,9 +36,9 @@ function partsOf(body: unknown): ArrayLike<unknown> {
 
 /** About how many bytes a body has; Infinity for a stream. */
 export function sizeOf(body: unknown): number {
+  if (isForm(body)) return [...body].flat().reduce((sum: number, part) => sum + sizeOf(part), 0)
   const { length, byteLength, size } = Object(body) as Partial<Record<string, number>>
-  if (typeName(body) !== 'FormData' || !(Symbol.iterator in Object(body))) return size ?? byteLength ?? length ?? Infinity
-  return [...(body as FormData)].flat().reduce((sum: number, part) => sum + sizeOf(part), 0)
+  return size ?? byteLength ?? length ?? Infinity
 }
 
 /** Whether two bodies have the same content. A Blob or a stream equals only itself. */

@@ -1,7 +1,7 @@
 import type { Core } from '../core.js'
 import type { GlbpInit, Target } from '../types.js'
 import { resolvePath } from '../url.js'
-import { copyBody, RequestBody } from './body.js'
+import { copyBody, isForm, RequestBody, sizeOf } from './body.js'
 import { IDEMPOTENCY_KEY, needsKey, newKey } from './key.js'
 import { classify, isSafe, type Kind } from './policy.js'
 
@@ -100,8 +100,7 @@ function inGivenForm(all: Headers, given: HeadersInit | undefined): HeadersInit 
   return copyHeaders(Array.isArray(given) ? [...given, [IDEMPOTENCY_KEY, key]] : { ...given, [IDEMPOTENCY_KEY]: key })
 }
 
-/** Whether the body is large or of unknown size. */
+/** Whether the body is a form, is large, or is of unknown size. */
 export function isUpload({ init: { body } }: Captured): boolean {
-  const { length, byteLength, size } = Object(body) as Partial<Record<string, number>>
-  return !!body && (size ?? byteLength ?? length ?? Infinity) > UPLOAD_BYTES
+  return !!body && (isForm(body) || sizeOf(body) > UPLOAD_BYTES)
 }
