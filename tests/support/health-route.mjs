@@ -34,7 +34,10 @@ export function section(framework) {
 /** The source of the function that the page leaves to its reader. */
 export const IS_READY = `
 import { existsSync } from 'node:fs'
-const isReady = () => !existsSync(process.env.UNREADY_FILE)
+async function isReady() {
+  if (existsSync(process.env.UNREADY_FILE + '.throws')) throw new Error('no database')
+  return !existsSync(process.env.UNREADY_FILE)
+}
 `;
 
 /** Starts `node script`, which listens on $PORT, and waits until it has logged `started`. */
@@ -52,7 +55,13 @@ export async function startGateway(t, script, { origin = 'http://127.0.0.1', env
     assert.ok(!server.exit, server.text());
     return started.test(server.text());
   }, START_MS);
-  return { url: `${origin}:${port}`, kill, setReady: (ready) => (ready ? rmSync(unready) : writeFileSync(unready, '')) };
+  const setFlag = (file, isSet) => (isSet ? writeFileSync(file, '') : rmSync(file));
+  return {
+    url: `${origin}:${port}`,
+    kill,
+    setReady: (ready) => setFlag(unready, !ready),
+    setThrowing: (throws) => setFlag(`${unready}.throws`, throws),
+  };
 }
 
 /** Starts an agent for the gateway at `url`. Without `checks` it uses the default check. */
@@ -100,14 +109,17 @@ export async function clientFinds(url, expected, probe = {}) {
   }
 }
 
-/** Healthy is in, 503 is out, healthy is in again, and killed is out. */
+/** Healthy is in, 503 is out, healthy is in again, and killed is out. An error of isReady() gives 503 too. */
 export async function assertFollowsHealth(t, gateway, { checks, probe } = {}) {
   const agent = await startAgent(t, gateway.url, { checks });
   const bothFind = (expected) => Promise.all([agent.becomes(expected), clientFinds(gateway.url, expected, probe)]);
   await bothFind('in');
   gateway.setReady(false);
   await bothFind('out');
+  gateway.setThrowing(true);
   gateway.setReady(true);
+  assert.equal((await fetch(gateway.url + (probe?.path ?? '/health'))).status, 503);
+  gateway.setThrowing(false);
   await bothFind('in');
   await gateway.kill();
   await bothFind('out');

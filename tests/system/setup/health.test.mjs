@@ -87,8 +87,8 @@ function nest(traps, route) {
     @Controller('health')
     class HealthController {
       @Get()
-      check() {
-        if (!isReady()) throw new ServiceUnavailableException()
+      async check() {
+        if (!await isReady()) throw new ServiceUnavailableException()
         return 'ready' // an empty response would not be cached
       }
     }
