@@ -212,6 +212,28 @@ describe.each([4000, 120_000])('a fault after %i ms of an upload', (afterMs) => 
   })
 })
 
+describe('the limits of docs/client.md for an upload at a lost host', () => {
+  it.each([
+    [3000, 'with agents', 10_000, {}],
+    [8000, 'with agents', 10_000, {}],
+    [3000, 'without agents', 22_500, NO_AGENTS],
+    [8000, 'without agents', 31_000, NO_AGENTS],
+  ] as const)('behind probes of %i ms and %s, it ends within %i ms', async (behindBodyMs, _, limitMs, options) => {
+    // The wait depends on the moment of the fault between two probes.
+    for (let seed = 1; seed <= 16; seed++) {
+      const { world, glbp, upload, send, cut, report, uploadGateway } = await inUse({ seed }, options)
+      const result = upload(600_000, { queueMs: 700, behindBodyMs })
+      await world.pass(20_000 + seed * 700)
+      expect(result).toEqual({})
+      cut(uploadGateway())
+      report(uploadGateway(), LOST)
+      send('/api')
+      expect(await timeUntil(world, () => result.error)).toBeLessThanOrEqual(limitMs)
+      glbp.stop()
+    }
+  })
+})
+
 describe('the probe that stays open', () => {
   const openProbes = (world: World, url: string, since: number) =>
     world.calls.filter(({ origin, path, at, init }) => origin === url && path === '/health' && at >= since && !init.signal!.aborted)
