@@ -13,13 +13,19 @@ const JOURNALCTL = `#!/bin/sh
 
 const BFF_UNIT = '[Service]\nExecStart=/usr/bin/env --chdir=/run/bff node server.mjs\n';
 
-/** Writes ca.crt, and gives the administrator key.pem for *.example.com, and cert.pem with its chain. */
-function issueCertificate(site) {
+const CERTIFY = 'openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -days 90';
+
+/** Writes ca.crt, and the intermediate issuer.crt. */
+function createAuthority(site) {
   return site.network.client.run('bash', '-ec', `cd ${site.dir}
-    certify() { openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -days 90 "$@"; }
-    certify -subj /CN=ca -keyout ca.key -out ca.crt
-    certify -subj /CN=issuer -keyout issuer.key -out issuer.crt -CA ca.crt -CAkey ca.key
-    certify -subj /CN=example.com -keyout admin/key.pem -out admin/cert.pem -CA issuer.crt -CAkey issuer.key \\
+    ${CERTIFY} -subj /CN=ca -keyout ca.key -out ca.crt
+    ${CERTIFY} -subj /CN=issuer -keyout issuer.key -out issuer.crt -CA ca.crt -CAkey ca.key`);
+}
+
+/** Gives the administrator a new key.pem for *.example.com, and cert.pem with its chain. */
+export function issueCertificate(site) {
+  return site.network.client.run('bash', '-ec', `cd ${site.dir}
+    ${CERTIFY} -subj /CN=example.com -keyout admin/key.pem -out admin/cert.pem -CA issuer.crt -CAkey issuer.key \\
       -addext 'subjectAltName=DNS:*.example.com' -addext basicConstraints=CA:FALSE
     cat issuer.crt >>admin/cert.pem`);
 }
@@ -27,6 +33,7 @@ function issueCertificate(site) {
 export async function bootPlainHosts(site, count = 3) {
   await site.boot(count);
   mkdirSync(join(site.dir, 'admin'));
+  await createAuthority(site);
   await issueCertificate(site);
   await site.each(async (host) => {
     await addStandIns(host);

@@ -7,7 +7,7 @@ import { eventually } from '../../support/wait.mjs';
 import { paste } from './first-page.mjs';
 import { pathOf, Recipe, replace } from './page.mjs';
 import { Site } from './site.mjs';
-import { bootPlainHosts, deployBff } from './start-hosts.mjs';
+import { bootPlainHosts, deployBff, issueCertificate } from './start-hosts.mjs';
 import { Reader } from './start-reader.mjs';
 
 const yaml = createRequire(import.meta.url)('/usr/share/nodejs/js-yaml');
@@ -171,6 +171,32 @@ async function moveToCompose(reader, section) {
   await reader.app.greet();
 }
 
+/** Renews the certificate, and adds bff-4 to the peers. */
+async function changeFilesWithCompose(reader, section) {
+  const [, command, original] = /Write `(.*?)` for `(.*?)`/.exec(section.text);
+  const loop = replace(section.code({ language: 'sh', containing: original }), original, command);
+  const loopFor = (files) => replace(loop, 'key gateway.json cert.pem key.pem', files);
+
+  await issueCertificate(reader.site);
+  await reader.paste(loopFor('cert.pem key.pem'));
+  const serial = await reader.paste('openssl x509 -noout -serial -in cert.pem');
+  for (const address of ['10.0.0.1', '10.0.0.2', '10.0.0.3']) {
+    const served = () => reader.paste(`openssl s_client -connect ${address}:8443 </dev/null 2>/dev/null | openssl x509 -noout -serial`);
+    await eventually(async () => assert.equal(await served(), serial));
+  }
+
+  // A mistake in the file stops the loop at the first host.
+  const config = await reader.paste('cat gateway.json');
+  reader.saveConfig(replace(config, '"listen"', '"lisen"'));
+  assert.match((await paste(reader.site, loopFor('gateway.json'))).output, /lisen/);
+  assert.doesNotMatch(await reader.paste('ssh bff-2 sudo cat /etc/glbpd/gateway.json'), /lisen/);
+
+  reader.saveConfig(replace(config, '"10.0.0.3"', '"10.0.0.3", "10.0.0.4"'));
+  const printed = await reader.paste(loopFor('gateway.json'));
+  assert.deepEqual(printed.trim().split('\n'), Array(3).fill('changed: transport.peers'));
+  await reader.type(withCompose('$ ssh bff-1 sudo glbpctl doctor\nnothing is wrong'));
+}
+
 readerTest('docs/start.md leads from three hosts to a failover in a browser, a fourth host and a deploy', 4, async (reader, site) => {
   const sections = page.headings.filter(({ level }) => level === 2).map(({ title }) => new Recipe(title, 'start.md'));
   const [install, bff, agents, check, client, bffFault, leaderFault, https, compose] = sections;
@@ -212,6 +238,7 @@ readerTest('docs/start.md leads from three hosts to a failover in a browser, a f
   await moveToCompose(reader, compose);
   await addHost(reader, withCompose);
   await deploy(reader, deploys.section('Compose').code({ language: 'sh' }));
+  await changeFilesWithCompose(reader, page.section('Run the agents with Compose'));
   assert.deepEqual(sections.flatMap(({ unused }) => unused), [], 'the test takes every block of the page');
 });
 
@@ -240,4 +267,23 @@ readerTest('docs/start.md works for a BFF on port 8080, also with public names',
   await bff1.root.save(replace(publicConfig, agentPort, bffPort), '/etc/glbpd/gateway.json');
   await bff1.root.run('systemctl stop bff; systemctl restart glbpd; systemctl start bff');
   assert.match(await bff1.root.run(`ss -Hltnp sport = ${bffPort}`), /"glbpd"/);
+});
+
+readerTest('the BFF of docs/start.md finishes a POST after SIGTERM only with the line of docs/deploys.md', 1, async (reader, site) => {
+  const handler = deploys.intro.spans.find((span) => span.includes('SIGTERM'));
+  const server = replace(page.section(/^2\. /).code(), 'app.listen(3000)', `
+    app.post('/api/orders', (request, response) => {
+      process.kill(process.pid, 'SIGTERM')
+      setTimeout(() => response.send('ordered'), 500)
+    })
+    setInterval(() => {}, 1000) // keeps the process alive, as a connection to a database would
+    const server = app.listen(3000)`);
+  const order = async () => (await paste(site, 'curl -sS -X POST http://10.0.0.1:3000/api/orders')).output;
+
+  await deployBff(site, server);
+  assert.match(await order(), /^curl: \(52\)/, 'the control');
+
+  await deployBff(site, server + handler);
+  assert.equal(await order(), 'ordered');
+  await eventually(() => site.hosts[0].root.run('! systemctl is-active bff'));
 });
