@@ -31,12 +31,12 @@ export function section(framework) {
   return { route, file: /^\/\/ (\S+)/.exec(route)?.[1], advice };
 }
 
-/** The source of the function that the page leaves to its reader. */
+/** The source of the function that the page leaves to its reader. It returns both plain values and promises, since a route must take either. */
 export const IS_READY = `
 import { existsSync } from 'node:fs'
-async function isReady() {
-  if (existsSync(process.env.UNREADY_FILE + '.throws')) throw new Error('no database')
-  return !existsSync(process.env.UNREADY_FILE)
+function isReady() {
+  if (existsSync(process.env.UNREADY_FILE + '.throws')) return Promise.reject(new Error('no database'))
+  return existsSync(process.env.UNREADY_FILE) ? Promise.resolve(false) : true
 }
 `;
 
