@@ -86,7 +86,7 @@ static const struct {
     {"kill -PIPE $$; echo alive", GLBP_VERDICT_DOWN, "terminated by signal 13"},
     {"yes | head -c 70000", GLBP_VERDICT_UP, "exit code 0: y"},
     {"yes", GLBP_VERDICT_DOWN, "killed: " ENDLESS},
-    {"trap '' TERM; while :; do sleep 1; done", GLBP_VERDICT_DOWN, "killed: " ENDLESS},
+    {"trap '' TERM; sleep 60", GLBP_VERDICT_DOWN, "killed: " ENDLESS},
     {"[ ! -e /proc/self/fd/77 ]", GLBP_VERDICT_UP, "exit code 0"},
     {"read x; [ $? = 1 ]", GLBP_VERDICT_UP, "exit code 0"},
 };
