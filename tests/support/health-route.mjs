@@ -59,6 +59,7 @@ export async function startGateway(t, script, { origin = 'http://127.0.0.1', env
   return {
     url: `${origin}:${port}`,
     kill,
+    log: () => server.text(),
     setReady: (ready) => setFlag(unready, !ready),
     setThrowing: (throws) => setFlag(`${unready}.throws`, throws),
   };
@@ -109,7 +110,7 @@ export async function clientFinds(url, expected, probe = {}) {
   }
 }
 
-/** Healthy is in, 503 is out, healthy is in again, and killed is out. An error of isReady() gives 503 too. */
+/** Healthy is in, 503 is out, healthy is in again, and killed is out. An error of isReady() gives 503 too, and is logged. */
 export async function assertFollowsHealth(t, gateway, { checks, probe } = {}) {
   const agent = await startAgent(t, gateway.url, { checks });
   const bothFind = (expected) => Promise.all([agent.becomes(expected), clientFinds(gateway.url, expected, probe)]);
@@ -119,6 +120,7 @@ export async function assertFollowsHealth(t, gateway, { checks, probe } = {}) {
   gateway.setThrowing(true);
   gateway.setReady(true);
   assert.equal((await fetch(gateway.url + (probe?.path ?? '/health'))).status, 503);
+  await until('the error is logged', () => gateway.log().includes('Error: no database'));
   gateway.setThrowing(false);
   await bothFind('in');
   await gateway.kill();
