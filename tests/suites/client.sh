@@ -1,10 +1,21 @@
-# The client's code: its types and its Vitest tests.
+# The client's code: its types, its Vitest tests, and a comparison with the last release.
 phase=compute
-jobs=(quick slow types)
+jobs=(quick slow types compare)
 builds=("$preset")
 packages=(openssl)
+! wants compare || packages+=(git)
 node_modules=(client)
 slow=(test/latency.test.ts test/simulation/simulation.test.mjs test/types.test.ts)
+
+compare_with_last_release() {
+    local name="no story is worse than in the last release" last
+    last=$(sed -n 's/^last=//p' tests/suites/compat.sh)
+    if git cat-file -e "$last" 2>/dev/null; then
+        check "$name" node client/test/simulation/compare.mjs "$last"
+    elif is_selected "$name"; then
+        echo "# skipped: $last is not in this checkout's history"
+    fi
+}
 
 run() {
     export GLBPD=$PWD/build/$preset/bin/glbpd NO_COLOR=1
@@ -13,5 +24,6 @@ run() {
     quick) run_vitest client "${slow[@]/#/--exclude=}" ;;
     slow) run_vitest client "${slow[@]}" ;;
     types) check "the types of client/" npm --prefix client run types ;;
+    compare) compare_with_last_release ;;
     esac
 }

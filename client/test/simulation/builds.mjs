@@ -1,0 +1,33 @@
+// Finds the builds of the client that compare.mjs compares.
+import { execFileSync, spawnSync } from 'node:child_process'
+import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { tmpdir } from 'node:os'
+import { join } from 'node:path'
+import { fileURLToPath } from 'node:url'
+import { loadClient } from './load.mjs'
+
+export const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
+
+/** @returns {string} the commit of the last release, which the suite `compat` names. */
+export function lastRelease() {
+  const commit = /^last=(\w+)$/m.exec(readFileSync(join(ROOT, 'tests/suites/compat.sh'), 'utf8'))?.[1]
+  if (!commit) throw new Error('tests/suites/compat.sh has no line last=COMMIT')
+  return commit
+}
+
+/**
+ * @param {string | undefined} name a commit, or a copy of client/src. Without it, the build is that of the working tree.
+ * @returns that build's `createGlbp`.
+ */
+export async function loadBuild(name) {
+  if (name === undefined || existsSync(join(name, 'index.ts'))) return loadClient({ source: name })
+  const archive = spawnSync('git', ['archive', `${name}:client/src`], { cwd: ROOT, maxBuffer: Infinity })
+  if (archive.status !== 0) throw new Error(`${name} is neither a commit in this checkout's history nor a folder with an index.ts`)
+  const source = mkdtempSync(join(tmpdir(), 'glbp-compare-'))
+  try {
+    execFileSync('tar', ['-x', '-C', source], { input: archive.stdout })
+    return await loadClient({ source })
+  } finally {
+    rmSync(source, { recursive: true })
+  }
+}
