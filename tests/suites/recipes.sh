@@ -4,6 +4,7 @@ jobs=(tests/system/recipes/*.test.mjs)
 builds=(release)
 packages=(nodejs iproute2 nftables procps util-linux passwd curl openssl jq node-js-yaml chromium libnss3-tools)
 servers=(nginx)
+! wants start-proxy || servers+=(caddy)
 ! wants recipes || servers+=(prometheus)
 node_modules=(tests client client/example tests/system/setup)
 

@@ -106,7 +106,7 @@ function hook(host, next, name = NAME) {
   copyFileSync(next.cert, join(lineage, 'fullchain.pem'));
   copyFileSync(next.key, join(lineage, 'privkey.pem'));
   run('env', [`RENEWED_LINEAGE=${lineage}`, 'sh', '-c', code.replaceAll('-o glbpd', '')
-    .replaceAll('/etc/glbpd', host.dir).replaceAll('/etc/letsencrypt', host.dir)]);
+    .replaceAll('/etc/glbpd', join(host.dir, 'tls')).replaceAll('/etc/letsencrypt', host.dir)]);
 }
 
 clusterTest("certbot's hook ignores the host's other certificates", options, async ({ hosts: [host] }) => {

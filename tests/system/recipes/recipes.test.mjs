@@ -14,6 +14,10 @@ import { bootHosts, followSetup, paste, pasteAndSucceed } from './first-page.mjs
 import { pathOf, Recipe, replace, stepsOf, TITLES } from './page.mjs';
 import { HEALTH_PORT_CONFIG, NGINX_CONFIG, reloadNginx, startNginx, startPrometheus } from './servers.mjs';
 import { PLAIN_CONFIG, Site } from './site.mjs';
+import { bootPlainHosts, deployBff, issueCertificate } from './start-hosts.mjs';
+import { untilCertificateServed } from './start-https.mjs';
+import { Reader } from './start-reader.mjs';
+import { shopBff } from './start-shop.mjs';
 
 const yaml = createRequire(import.meta.url)('/usr/share/nodejs/js-yaml');
 const inRepository = (path) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
@@ -292,7 +296,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Add, clone or replace a host', async (recipe, site) => {
-    // start.test.mjs adds a host to its own cluster, which has no nginx.
+    // start.test.mjs adds a host to its own cluster, which has no virtual address.
     for (const { language } of new Recipe('Add a host').unused) recipe.take(language);
     await addHostToSetup(recipe);
 
@@ -452,6 +456,35 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await bff1.stopGateway();
     await bff1.root.type(recipe.take('console'));
     await bff1.untilWeights([0, 100, 100]);
+  });
+
+  recipeTest('Serve HTTPS without a proxy', async (recipe, site) => {
+    await bootPlainHosts(site);
+    await site.each((host) => host.install());
+    const [reader, [bff1]] = [new Reader(site), site.hosts];
+    await deployBff(site, shopBff(recipe.take('js')));
+    reader.saveConfig(recipe.take('jsonc'));
+    const loop = recipe.take('sh');
+    await reader.paste(loop);
+    await reader.roles();
+    await bff1.root.type(recipe.take('console'));
+    for (const url of recipe.take('ts').match(/https:[^']+/g)) assert.equal(JSON.parse(await bff1.root.run(`curl -sSf ${url}`)).gateways.length, 3);
+    assert.equal(await bff1.root.run('stat -c "%U %a" /etc/glbpd/key.pem'), 'glbpd 400\n');
+    assert.match(await bff1.root.run('curl -sSi "https://bff-2.example.com:8443/nginx/web?addresses"'), /^HTTP\S+ 404 /);
+    assert.match(await bff1.root.run('curl -sSi https://bff-2.example.com:3000/health'), /^Keep-Alive: timeout=75\b/m);
+
+    await issueCertificate(site);
+    await reader.paste(replace(loop, 'gateway.json ', '').replace(/^.*restart.*\n/m, ''));
+    await untilCertificateServed(reader, 8443);
+
+    // The hook for certbot writes the files that this recipe's agents read.
+    const hook = readPage('docs/config.md').section('HTTPS').code({ containing: 'RENEWED_LINEAGE' });
+    const [lineage] = /\/etc\/letsencrypt\/live\/\S+/.exec(hook);
+    await issueCertificate(site);
+    await site.each((host) => host.root.run(`install -D ${site.dir}/admin/cert.pem ${lineage}/fullchain.pem
+      install -D ${site.dir}/admin/key.pem ${lineage}/privkey.pem
+      RENEWED_LINEAGE=${lineage} sh ${site.share('hook', hook)}`));
+    await untilCertificateServed(reader, 8443);
   });
 
   recipeTest('Give a larger host more traffic', async (recipe, site) => {

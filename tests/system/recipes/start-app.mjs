@@ -12,7 +12,9 @@ import { eventually } from '../../support/wait.mjs';
 import { BFF_MODULES } from './start-hosts.mjs';
 
 const EXAMPLE = resolve('client/example');
-const INDEX = '<!doctype html><div id="app"></div><script type="module" src="/src/main.ts"></script>';
+const BODY = '<div id="app"></div><script type="module" src="/src/main.ts"></script><script type="module" src="/src/test.ts"></script>';
+/** Lets a test send requests of its own through the app's axios. */
+const FOR_TESTS = "import { http } from './http'\nObject.assign(window, { http })\n";
 const NAMES = ['MAP shop.example.com 127.0.0.1', ...[1, 2, 3, 4].map((number) => `MAP bff-${number}.example.com 10.0.0.${number}`)];
 
 /** The example's strict settings. As in its build, the client's sources stand for the package. */
@@ -38,8 +40,8 @@ const WEB_SERVER = `
   app.listen(5173, () => https.createServer({ cert, key }, app).listen(443));`;
 
 export class App {
-  /** How many of the app's requests have met a closed port. */
-  refused = 0;
+  /** How many attempts of the app's requests have failed, even if a retry hid that. */
+  failedAttempts = 0;
   #site;
   #root;
   #server;
@@ -53,9 +55,9 @@ export class App {
     symlinkSync(join(EXAMPLE, 'node_modules'), join(this.#root, 'node_modules'));
   }
 
-  /** `sources` has the text of each file, by its path. */
-  async build(sources) {
-    const files = { 'index.html': INDEX, 'tsconfig.json': TSCONFIG, ...sources };
+  /** `sources` has the text of each file, by its path. `head` goes into index.html. */
+  async build(sources, head = '') {
+    const files = { 'index.html': `<!doctype html><head>${head}</head>${BODY}`, 'src/test.ts': FOR_TESTS, 'tsconfig.json': TSCONFIG, ...sources };
     for (const [path, text] of Object.entries(files)) writeFileSync(join(this.#root, path), text);
     await promisify(execFile)(join(EXAMPLE, 'node_modules/.bin/vue-tsc'), ['--project', this.#root])
       .catch((error) => assert.fail(`${error.message}${error.stdout}`));
@@ -77,14 +79,30 @@ export class App {
     await eventually(() => client.run('bash', '-c', ': </dev/tcp/127.0.0.1/443'));
   }
 
-  /** Opens the app as a new visitor, who has no stored pool. */
-  async open(url = this.#tab.url()) {
+  /** Opens the app. Unless `visitor` has a `storageState`, the visitor is new, and has no cookie and no stored pool. */
+  async open(url = this.#tab.url(), visitor = {}) {
     await this.#tab?.close();
-    this.#tab = await this.#browser.newPage();
+    this.#tab = await this.#browser.newPage(visitor);
     this.#tab.on('requestfailed', (request) => {
-      if (request.url().includes('/api/') && request.failure().errorText === 'net::ERR_CONNECTION_REFUSED') this.refused++;
+      if (request.url().includes('/api/') && request.failure().errorText !== 'net::ERR_ABORTED') this.failedAttempts++;
     });
     await this.#tab.goto(url);
+  }
+
+  /** Closes the page, and resolves with a function that opens it again, with its cookies and its stored pool. */
+  async leave() {
+    const [url, storageState] = [this.#tab.url(), await this.#tab.context().storageState()];
+    await this.#tab.close();
+    return () => this.open(url, { storageState });
+  }
+
+  /** Sends a request through the app's axios. Resolves with the status and the data of the response, or with the error. */
+  send(method, url, bodyBytes = 0) {
+    return this.#tab.evaluate(([method, url, bodyBytes]) =>
+      globalThis.http.request({ method, url, data: bodyBytes ? new Blob([new Uint8Array(bodyBytes)]) : undefined, validateStatus: null }).then(
+        ({ status, data }) => ({ status, data }),
+        ({ message, cause }) => ({ message, outcomeUnknown: cause?.outcomeUnknown }),
+      ), [method, url, bodyBytes]);
   }
 
   /** Presses the button once, and resolves with the line that this adds. */

@@ -2,13 +2,20 @@
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
+import { test } from 'node:test';
 import { eventually } from '../../support/wait.mjs';
 import { pasteAndSucceed } from './first-page.mjs';
 import { pathOf, shows, stepsOf } from './page.mjs';
+import { Site } from './site.mjs';
 import { App } from './start-app.mjs';
+import { bootPlainHosts } from './start-hosts.mjs';
 
 /** Removes from a log what differs between runs, and a check's URL, which differs with HTTPS. */
 const withoutRunValues = (text) => text.replaceAll(/(slot|term|table|check) \S*\w/g, '$1');
+
+/** The files of a new app that step 5 edits. With Pinia or the router, its main.ts has the variable `app`. */
+const NEW_MAIN = "import { createApp } from 'vue'\nimport App from './App.vue'\n\n";
+const NEW_APP = '<script setup lang="ts">\n</script>\n\n<template>\n  <h1>Shop</h1>\n</template>\n';
 
 export class Reader {
   constructor(site) {
@@ -54,4 +61,36 @@ export class Reader {
   clearJournals() {
     return this.site.each((host) => host.root.run(`truncate --size 0 /run/logs/${host.name}-glbpd.log`));
   }
+}
+
+export function readerTest(title, hosts, follow) {
+  test(title, { timeout: 600_000 }, async (t) => {
+    const site = new Site();
+    const reader = new Reader(site);
+    t.after(async () => {
+      await reader.app.close();
+      await site.remove();
+    });
+    try {
+      await bootPlainHosts(site, hosts);
+      await follow(reader, site);
+    } catch (error) {
+      throw new Error(`${error.stack}\n${site.logs()}`, { cause: error });
+    }
+  });
+}
+
+/** Returns the app's files after step 5: one set for each form of main.ts. */
+export function addClient(step) {
+  const [http, forMain, lastLine, forApp] = [step.take('ts'), step.take('ts'), step.take('ts'), step.take('ts')];
+  const [imports, use] = forMain.split('\n\n');
+  const [, component] = /Save this component as `(.*?)`/.exec(step.text);
+  const [, element] = /add `(.*?)` to the template/.exec(step.text);
+  const sources = {
+    [pathOf(http)]: http,
+    [component]: step.take('vue'),
+    'src/App.vue': NEW_APP.replace('</script>', `${forApp}$&`).replace('</template>', `${element}$&`),
+  };
+  return [`const app = createApp(App)\n${use}app.mount('#app')\n`, lastLine]
+    .map((end) => ({ ...sources, 'src/main.ts': `${imports}\n${NEW_MAIN}${end}` }));
 }

@@ -1,67 +1,33 @@
 // Follows docs/start.md, with its BFF in Express and its app in Chromium. Then it adds a fourth host and deploys, as the page's links say.
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
-import { test } from 'node:test';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { paste } from './first-page.mjs';
-import { pathOf, Recipe, replace } from './page.mjs';
-import { Site } from './site.mjs';
-import { bootPlainHosts, deployBff, issueCertificate } from './start-hosts.mjs';
-import { Reader } from './start-reader.mjs';
+import { Recipe, replace } from './page.mjs';
+import { deployBff } from './start-hosts.mjs';
+import {
+  addProxy, allowOnlyPort443, appWith, assertAddressesHidden, crashBff, deploy, HTTPS_SITE, onlyOn, readHttps, renewCertificate, stopBffDuringOrder,
+} from './start-https.mjs';
+import { addClient, readerTest } from './start-reader.mjs';
+import { Customer, SIGTERM_HANDLER } from './start-shop.mjs';
 
 const yaml = createRequire(import.meta.url)('/usr/share/nodejs/js-yaml');
 const page = readPage('docs/start.md');
 const deploys = readPage('docs/deploys.md');
 
 const DEV_SERVER = 'http://localhost:5173';
-const HTTPS_SITE = 'https://shop.example.com';
 
 /** Puts the hosts of this run in place of those that the page names. */
 const rename = (text, names) => text.replaceAll(/bff-\d/g, (name) => names[name] ?? name);
-
-/** The files of a new app that step 5 edits. With Pinia or the router, its main.ts has the variable `app`. */
-const NEW_MAIN = "import { createApp } from 'vue'\nimport App from './App.vue'\n\n";
-const NEW_APP = '<script setup lang="ts">\n</script>\n\n<template>\n  <h1>Shop</h1>\n</template>\n';
-
-function readerTest(title, hosts, follow) {
-  test(title, { timeout: 600_000 }, async (t) => {
-    const site = new Site();
-    const reader = new Reader(site);
-    t.after(async () => {
-      await reader.app.close();
-      await site.remove();
-    });
-    try {
-      await bootPlainHosts(site, hosts);
-      await follow(reader, site);
-    } catch (error) {
-      throw new Error(`${error.stack}\n${site.logs()}`, { cause: error });
-    }
-  });
-}
-
-/** Returns the app's files after step 5: one set for each form of main.ts. */
-function addClient(step) {
-  const [http, forMain, lastLine, forApp] = [step.take('ts'), step.take('ts'), step.take('ts'), step.take('ts')];
-  const [imports, use] = forMain.split('\n\n');
-  const [, component] = /Save this component as `(.*?)`/.exec(step.text);
-  const [, element] = /add `(.*?)` to the template/.exec(step.text);
-  const sources = {
-    [pathOf(http)]: http,
-    [component]: step.take('vue'),
-    'src/App.vue': NEW_APP.replace('</script>', `${forApp}$&`).replace('</template>', `${element}$&`),
-  };
-  return [`const app = createApp(App)\n${use}app.mount('#app')\n`, lastLine]
-    .map((end) => ({ ...sources, 'src/main.ts': `${imports}\n${NEW_MAIN}${end}` }));
-}
 
 /** Only the agent's user may read these files. */
 async function assertPrivate(host, owner, files) {
   assert.equal(await host.root.run(`cd /etc/glbpd; find ${files} ! -perm 400 -o ! -user ${owner}`), '');
 }
 
-async function stopBff(reader, step) {
+/** `reason` is what the log gives for the failed check. */
+async function stopBff(reader, step, reason = 'connection refused)') {
   await reader.roles();
   await reader.app.untilGateways(3);
   const names = { 'bff-3': await reader.app.greet() };
@@ -69,7 +35,7 @@ async function stopBff(reader, step) {
   await reader.paste(rename(step.take('sh'), names));
   assert.notEqual(await reader.app.greet(), names['bff-3']);
   await reader.app.untilGateways(2);
-  await reader.type(rename(step.take('console'), names));
+  await reader.type(rename(replace(step.take('console'), 'connection refused)', reason), names));
   await reader.type(rename(step.take('console'), names));
 }
 
@@ -84,38 +50,42 @@ async function stopLeader(reader, step) {
   await reader.type(rename(step.take('console'), names));
 }
 
-async function addHttps(reader, section, server, sources) {
+async function addHttps(reader, https, sources) {
   const { site } = reader;
   const exported = '/nginx/web?addresses';
   assert.match(await reader.paste(`curl -fsS 'http://10.0.0.1:8080${exported}'`), /10\.0\.0\.2/, 'the control');
 
-  await deployBff(site, replace(server, 'app.listen(3000)\n', section.take('js')));
-  const [config, loop] = [section.take('jsonc'), section.take('sh')];
+  await addProxy(reader, https, 'nginx');
+  assert.equal(await site.hosts[0].root.run('stat -c "%U %a" /etc/ssl/shop/key.pem'), 'root 600\n');
 
-  // A mistake in the file stops the loop at the first host.
-  reader.saveConfig(replace(config, '"listen"', '"lisen"'));
-  assert.match((await paste(site, loop)).output, /glbpd\.service failed/);
+  // A mistake in either file stops its loop at the first host.
+  reader.saveConfig(replace(https.nginx, 'listen', 'lisen'));
+  assert.match((await paste(site, https.loops.nginx)).output, /unknown directive "lisen"/);
+  assert.doesNotMatch(await reader.paste('ssh bff-2 cat /etc/nginx/conf.d/bff.conf'), /lisen/);
+  reader.saveConfig(https.nginx);
+  await reader.paste(https.loops.nginx);
+  reader.saveConfig(replace(https.config, '"listen"', '"lisen"'));
+  assert.match((await paste(site, https.agentsLoop)).output, /glbpd\.service failed/);
   await reader.paste('curl -fsS http://10.0.0.2:8080/pool http://10.0.0.3:8080/pool');
-
-  reader.saveConfig(config);
-  await reader.paste(loop);
-  await assertPrivate(site.hosts[0], 'glbpd', 'key key.pem');
-  await reader.app.build({ ...sources, 'src/http.ts': sources['src/http.ts'].replace(/^ *agents: .*\n/m, section.take('ts')) });
-  await reader.type(section.take('console'));
-  await reader.app.open(HTTPS_SITE);
-
-  const request = (path) => reader.paste(`curl -sSi --resolve bff-1.example.com:8443:10.0.0.1 'https://bff-1.example.com:8443${path}'`);
-  assert.match(await request(exported), /^HTTP\S+ 404 /);
-  const pool = await request('/pool');
-  assert.match(pool, /bff-2\.example\.com/);
-  assert.doesNotMatch(pool, /10\.0\.0\./);
 
   // docs/tools.md says where a consumer gets the exports now.
   const [, setting] = /Add `("admin_listen": .*?)` to its `http`/.exec(readPage('docs/tools.md').text);
-  reader.saveConfig(replace(config, '"http": {', `"http": { ${setting},`));
-  await reader.paste(replace(loop, 'bff-1 bff-2 bff-3', 'bff-1'));
+  reader.saveConfig(replace(https.config, '"http": {', `"http": { ${setting},`));
+  await reader.paste(onlyOn('bff-1', https.agentsLoop));
   await eventually(async () => assert.match(await reader.paste(`curl -fsS 'http://10.0.0.1:8081${exported}'`), /10\.0\.0\.2/));
-  reader.saveConfig(config);
+
+  reader.saveConfig(https.config);
+  await reader.paste(https.agentsLoop);
+  await deployBff(site, https.bff);
+  await reader.type(https.check);
+  await assertAddressesHidden(reader);
+
+  // The control: the app of step 5 cannot reach its ports from an office.
+  await allowOnlyPort443(site);
+  assert.match((await paste(site, 'curl -sS -m 1 http://10.0.0.1:3000/health')).output, /^curl: \(28\)/);
+
+  await reader.app.build(appWith(https.clientLines, sources), https.hints);
+  await reader.app.open(HTTPS_SITE);
 }
 
 /** The page is open before bff-4 comes, and does not list its agent. `adapt` changes the recipe's commands. */
@@ -125,23 +95,6 @@ async function addHost(reader, adapt = (commands) => commands) {
   await reader.paste(adapt(recipe.take('sh')));
   await reader.type(adapt(recipe.take('console')));
   assert.deepEqual(recipe.unused, []);
-  await reader.app.untilGateways(4);
-}
-
-/** Deploys to the host that serves the page, while its user keeps pressing the button. */
-async function deploy(reader, command) {
-  const name = await reader.app.greet();
-  const host = reader.site.hosts.find((candidate) => candidate.name === name);
-  const bffProcess = () => host.root.run('cat /run/bff.pid');
-  const [before, refusedBefore, replies] = [await bffProcess(), reader.app.refused, new Set([name])];
-  let deploying = true;
-  const keepGreeting = async () => {
-    while (deploying) replies.add(await reader.app.greet());
-  };
-  await Promise.all([keepGreeting(), host.root.run(command).finally(() => { deploying = false; })]);
-  assert.notEqual(await bffProcess(), before);
-  assert.ok(replies.size > 1, 'the page moved');
-  assert.equal(reader.app.refused, refusedBefore, 'no request met the stopped BFF');
   await reader.app.untilGateways(4);
 }
 
@@ -163,7 +116,7 @@ async function moveToCompose(reader, section) {
     await host.root.save(file);
   });
   await reader.paste(section.take('sh'));
-  await assertPrivate(site.hosts[0], 3222, 'key key.pem');
+  await assertPrivate(site.hosts[0], 3222, 'key');
   await reader.roles();
   await reader.type(withCompose('$ ssh bff-1 sudo glbpctl doctor\nnothing is wrong'));
   await reader.app.open();
@@ -171,41 +124,31 @@ async function moveToCompose(reader, section) {
   await reader.app.greet();
 }
 
-/** Renews the certificate, and adds bff-4 to the peers. */
-async function changeFilesWithCompose(reader, section) {
+/** Adds bff-4 to the peers. */
+async function changeConfigWithCompose(reader, section) {
   const [, command, original] = /Write `(.*?)` for `(.*?)`/.exec(section.text);
-  const loop = replace(section.code({ language: 'sh', containing: original }), original, command);
-  const loopFor = (files) => replace(loop, 'key gateway.json cert.pem key.pem', files);
-
-  await issueCertificate(reader.site);
-  await reader.paste(loopFor('cert.pem key.pem'));
-  const serial = await reader.paste('openssl x509 -noout -serial -in cert.pem');
-  for (const address of ['10.0.0.1', '10.0.0.2', '10.0.0.3']) {
-    const served = () => reader.paste(`openssl s_client -connect ${address}:8443 </dev/null 2>/dev/null | openssl x509 -noout -serial`);
-    await eventually(async () => assert.equal(await served(), serial));
-  }
+  const loop = replace(replace(section.code({ language: 'sh', containing: original }), original, command), 'in key ', 'in ');
 
   // A mistake in the file stops the loop at the first host.
   const config = await reader.paste('cat gateway.json');
   reader.saveConfig(replace(config, '"listen"', '"lisen"'));
-  assert.match((await paste(reader.site, loopFor('gateway.json'))).output, /lisen/);
+  assert.match((await paste(reader.site, loop)).output, /lisen/);
   assert.doesNotMatch(await reader.paste('ssh bff-2 sudo cat /etc/glbpd/gateway.json'), /lisen/);
 
   reader.saveConfig(replace(config, '"10.0.0.3"', '"10.0.0.3", "10.0.0.4"'));
-  const printed = await reader.paste(loopFor('gateway.json'));
+  const printed = await reader.paste(loop);
   assert.deepEqual(printed.trim().split('\n'), Array(3).fill('changed: transport.peers'));
   await reader.type(withCompose('$ ssh bff-1 sudo glbpctl doctor\nnothing is wrong'));
 }
 
 readerTest('docs/start.md leads from three hosts to a failover in a browser, a fourth host and a deploy', 4, async (reader, site) => {
   const sections = page.headings.filter(({ level }) => level === 2).map(({ title }) => new Recipe(title, 'start.md'));
-  const [install, bff, agents, check, client, bffFault, leaderFault, https, compose] = sections;
+  const [install, bff, agents, check, client, bffFault, leaderFault, httpsSection, compose] = sections;
 
   // tests/system/installation runs this block.
   assert.equal(install.take('sh'), readPage('docs/setup.md').section(/^1\. /).code({ language: 'sh' }));
 
-  const server = bff.take('js');
-  await deployBff(site, server);
+  await deployBff(site, bff.take('js'));
   reader.saveConfig(agents.take('jsonc'));
   agents.take('jsonc'); // the next test runs the lines with `url`
   await reader.paste(agents.take('sh'));
@@ -228,17 +171,28 @@ readerTest('docs/start.md leads from three hosts to a failover in a browser, a f
   await stopBff(reader, bffFault);
   await stopLeader(reader, leaderFault);
 
-  await addHttps(reader, https, server, withoutVariable);
-  await stopBff(reader, new Recipe(/^6\. /, 'start.md'));
+  const https = readHttps(httpsSection);
+  await addHttps(reader, https, withoutVariable);
+  await stopBff(reader, new Recipe(/^6\. /, 'start.md'), /shows `(\d+)` in place of/.exec(httpsSection.text)[1]);
   await stopLeader(reader, new Recipe(/^7\. /, 'start.md'));
+
+  const customer = new Customer(reader);
+  await customer.logIn();
+  await crashBff(customer);
+  await stopBffDuringOrder(customer);
+  await renewCertificate(reader, customer, https.loops.nginx);
+  await deploy(customer, site.hosts.slice(0, 3));
+
+  reader.saveConfig(replace(https.nginx, 'bff-3.example.com', 'bff-3.example.com bff-4.example.com'));
+  await reader.paste(onlyOn('bff-4', https.loops.nginx));
   await addHost(reader);
-  await assertPrivate(site.hosts[3], 'glbpd', 'key key.pem');
-  await deploy(reader, deploys.intro.code({ language: 'sh', containing: 'drain all --wait' }));
+  await assertPrivate(site.hosts[3], 'glbpd', 'key');
 
   await moveToCompose(reader, compose);
   await addHost(reader, withCompose);
-  await deploy(reader, deploys.section('Compose').code({ language: 'sh' }));
-  await changeFilesWithCompose(reader, page.section('Run the agents with Compose'));
+  await customer.logIn();
+  await deploy(customer, [await customer.order()], deploys.section('Compose').code({ language: 'sh' }));
+  await changeConfigWithCompose(reader, page.section('Run the agents with Compose'));
   assert.deepEqual(sections.flatMap(({ unused }) => unused), [], 'the test takes every block of the page');
 });
 
@@ -257,10 +211,11 @@ readerTest('docs/start.md works for a BFF on port 8080, also with public names',
   await deployBff(site, server, bffPort);
   await reader.type(pool);
 
-  const publicConfig = config.replace(/^ *"groups": .*\n/m, () => withUrl);
+  const publicConfig = config.replace(/^ *"http": .*\n *"groups": .*\n/m, () => withUrl);
   reader.saveConfig(publicConfig);
   await reader.paste(loop);
   await reader.type(pool.replaceAll(new RegExp(`10\\.0\\.0\\.(\\d):${bffPort}`, 'g'), `bff-$1.example.com:${bffPort}`));
+  assert.match(await reader.paste(`curl -sSi 'http://10.0.0.1:${agentPort}/nginx/web?addresses'`), /^HTTP\S+ 404 /);
 
   // The control, and the limit that step 3 states: with a `url`, an agent that keeps port 8080 takes it from the BFF.
   const [bff1] = site.hosts;
@@ -269,8 +224,7 @@ readerTest('docs/start.md works for a BFF on port 8080, also with public names',
   assert.match(await bff1.root.run(`ss -Hltnp sport = ${bffPort}`), /"glbpd"/);
 });
 
-readerTest('the BFF of docs/start.md finishes a POST after SIGTERM only with the line of docs/deploys.md', 1, async (reader, site) => {
-  const handler = deploys.intro.spans.find((span) => span.includes('SIGTERM'));
+readerTest('the BFF of docs/start.md finishes a POST after SIGTERM, and then exits, only with the handler of docs/deploys.md', 1, async (reader, site) => {
   const server = replace(page.section(/^2\. /).code(), 'app.listen(3000)', `
     app.post('/api/orders', (request, response) => {
       process.kill(process.pid, 'SIGTERM')
@@ -278,12 +232,17 @@ readerTest('the BFF of docs/start.md finishes a POST after SIGTERM only with the
     })
     setInterval(() => {}, 1000) // keeps the process alive, as a connection to a database would
     const server = app.listen(3000)`);
-  const order = async () => (await paste(site, 'curl -sS -X POST http://10.0.0.1:3000/api/orders')).output;
+  // Like a page, curl sends a heartbeat on the order's connection, three seconds after the order.
+  const orderAndHeartbeat = async () =>
+    (await paste(site, 'curl -sS --rate 20/m -X POST http://10.0.0.1:3000/api/orders --next -sS http://10.0.0.1:3000/health')).output;
 
   await deployBff(site, server);
-  assert.match(await order(), /^curl: \(52\)/, 'the control');
+  assert.match(await orderAndHeartbeat(), /^curl: \(52\)/, 'the control without a handler');
 
-  await deployBff(site, server + handler);
-  assert.equal(await order(), 'ordered');
+  await deployBff(site, server + SIGTERM_HANDLER.replace(/^.*closeIdleConnections.*\n/m, ''));
+  assert.equal(await orderAndHeartbeat(), 'orderedOK', 'the control that keeps idle connections');
+
+  await deployBff(site, server + SIGTERM_HANDLER);
+  assert.match(await orderAndHeartbeat(), /^orderedcurl: \(7\)/);
   await eventually(() => site.hosts[0].root.run('! systemctl is-active bff'));
 });

@@ -1,0 +1,74 @@
+// A site that serves HTTPS without a proxy moves behind one, as docs/compatibility.md says, while its users keep ordering.
+import assert from 'node:assert/strict';
+import { readPage } from '../../support/markdown.mjs';
+import { eventually } from '../../support/wait.mjs';
+import { Recipe, replace } from './page.mjs';
+import { deployBff, deployBffTo } from './start-hosts.mjs';
+import { addProxy, allowOnlyPort443, appWith, HTTPS_SITE, readHttps, stopBffDuringOrder } from './start-https.mjs';
+import { readerTest } from './start-reader.mjs';
+import { Customer, shopBff } from './start-shop.mjs';
+
+const OLD_ORIGINS = readPage('docs/security.md').intro.spans.filter((span) => /^https:.*:\d+$/.test(span));
+
+const withUrlAllow = (config, origins) => replace(config, '"expand_env"', `"url_allow": ${JSON.stringify(origins)}, "expand_env"`);
+
+readerTest('a site on the ports 3000 and 8443 moves behind nginx, with an open page, a stored pool and an old bundle', 3, async (reader, site) => {
+  const { app } = reader;
+  const [old, move] = [new Recipe('Serve HTTPS without a proxy'), new Recipe('HTTPS on the ports 3000 and 8443', 'compatibility.md')];
+  const [oldConfig, https] = [old.take('jsonc'), readHttps()];
+  const origins = [...OLD_ORIGINS, /add `(\S+)` to it on all hosts/.exec(move.text)[1]];
+
+  await site.each((host) => host.install());
+  await deployBff(site, shopBff(old.take('js')));
+  reader.saveConfig(withUrlAllow(oldConfig, OLD_ORIGINS));
+  await reader.paste(old.take('sh'));
+  await reader.roles();
+
+  // Step 1.
+  await site.each(async (host) => {
+    await host.root.save(withUrlAllow(oldConfig, origins), '/etc/glbpd/gateway.json');
+    await host.root.run('glbpctl reload');
+  });
+  await app.build(appWith(`${old.take('ts')}credentials: 'include', allow: ${JSON.stringify(origins)},\n`));
+  await app.start();
+  await app.open(HTTPS_SITE);
+  await app.untilGateways(3);
+  const customer = new Customer(reader);
+  await customer.logIn();
+  await stopBffDuringOrder(customer);
+  const returnWithOldPool = await app.leave();
+  await returnWithOldPool();
+  await reader.roles();
+
+  // Steps 2 and 3.
+  const [oldPool, drainAndMove, undrain] = [move.take('nginx'), move.take('sh'), move.take('sh')];
+  const { hosts, failed } = await customer.orderDuring(async () => {
+    await addProxy(reader, https, 'nginx');
+    reader.saveConfig(withUrlAllow(https.config, origins));
+    reader.saveConfig(oldPool);
+    for (const host of site.hosts) {
+      await reader.paste(replace(drainAndMove, 'bff-1', host.name));
+      await deployBffTo(host, https.bff);
+      await reader.paste(replace(undrain, 'bff-1', host.name));
+    }
+  });
+  assert.deepEqual(failed, []);
+  assert.ok(hosts.size > 1, 'the page moved');
+  assert.deepEqual(move.unused, []);
+  await reader.type(https.check);
+
+  // The old bundle serves a visitor whose stored pool has only the old URLs, and a new visitor.
+  await returnWithOldPool();
+  await customer.order();
+  await app.open();
+  await customer.logIn();
+  await customer.order();
+  await eventually(() => site.hosts[0].root.run('test -s /var/log/nginx/old-pool.log'));
+
+  // Step 4.
+  await app.build(appWith(https.clientLines), https.hints);
+  await site.each((host) => host.root.run('rm /etc/nginx/conf.d/old-pool.conf /etc/glbpd/*.pem; systemctl reload nginx'));
+  await allowOnlyPort443(site);
+  await returnWithOldPool();
+  await customer.order();
+});

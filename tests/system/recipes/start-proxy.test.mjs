@@ -1,0 +1,114 @@
+// The HTTPS site of docs/start.md: its variant with Caddy, the faults of docs/failures.md, and what the lines of its files prevent.
+import assert from 'node:assert/strict';
+import { eventually } from '../../support/wait.mjs';
+import { paste } from './first-page.mjs';
+import { replace } from './page.mjs';
+import { deployBff } from './start-hosts.mjs';
+import {
+  addProxy, allowOnlyPort443, appWith, assertAddressesHidden, crashBff, deploy, HTTPS_SITE, onlyOn, readHttps, renewCertificate, stopBffDuringOrder,
+} from './start-https.mjs';
+import { readerTest } from './start-reader.mjs';
+import { Customer } from './start-shop.mjs';
+
+const https = readHttps();
+const MEGABYTE = 2 ** 20;
+
+/** Follows the section, and resolves with a customer who has logged in from an office. */
+async function openShop(reader, proxy) {
+  const { site, app } = reader;
+  await site.each((host) => host.install());
+  await addProxy(reader, https, proxy);
+  reader.saveConfig(https.config);
+  await reader.paste(https.agentsLoop);
+  await deployBff(site, https.bff);
+  await reader.type(https.check);
+  await allowOnlyPort443(site);
+  await app.build(appWith(https.clientLines), https.hints);
+  await app.start();
+  await app.open(HTTPS_SITE);
+  await app.untilGateways(3);
+  const customer = new Customer(reader);
+  await customer.logIn();
+  return customer;
+}
+
+/** New requests go elsewhere, and the waiting order is applied once, when the BFF wakes up. */
+async function hangBff(customer) {
+  const host = await customer.order();
+  const { id, result } = await customer.orderInFlight(2000);
+  await host.root.run('kill -STOP "$(cat /run/bff.pid)"');
+  assert.notEqual(await customer.app.greet(), host.name);
+  await customer.app.untilGateways(2);
+  assert.notEqual(await customer.order(), host);
+  await host.root.run('kill -CONT "$(cat /run/bff.pid)"');
+  assert.deepEqual([(await result).status, customer.timesApplied(id)], [200, 1]);
+  await customer.app.untilGateways(3);
+}
+
+/** The proxy is away when the browser repeats the order, so that fails. */
+async function stopProxy(customer, proxy) {
+  const host = await customer.order();
+  const { id, result } = await customer.orderInFlight(8000);
+  await host.root.run(`pkill -KILL -s "$(cat /run/${proxy}.pid)"`);
+  assert.deepEqual([(await result).outcomeUnknown, customer.timesApplied(id)], [true, 1]);
+  assert.notEqual(await customer.app.greet(), host.name);
+  await host.root.run(`systemctl start ${proxy}`);
+  await customer.app.untilGateways(3);
+}
+
+/** The limit that docs/failures.md states. As on a slow link, the browser's new connection arrives when the proxy is back. */
+async function restartNginx(customer) {
+  const host = await customer.order();
+  const { id, result } = await customer.orderInFlight(3000);
+  const admitConnections = await host.net.drop('inet', 'ip saddr 10.9.0.1 tcp flags == syn');
+  await host.root.run('systemctl restart nginx');
+  await eventually(() => host.root.run('ss -Hltn sport = 443 | grep -q .'));
+  await admitConnections();
+  assert.deepEqual([(await result).status, customer.timesApplied(id)], [200, 2]);
+}
+
+readerTest('the HTTPS site with Caddy keeps its users through faults, a renewal and a rolling deploy', 3, async (reader, site) => {
+  const customer = await openShop(reader, 'caddy');
+  await assertAddressesHidden(reader);
+  await customer.order({ bytes: 5 * MEGABYTE });
+  await crashBff(customer);
+  await hangBff(customer);
+  await stopBffDuringOrder(customer);
+  await stopProxy(customer, 'caddy');
+  await renewCertificate(reader, customer, https.loops.caddy);
+  await deploy(customer, site.hosts);
+});
+
+readerTest('the HTTPS site with nginx applies an order once in a hang, and twice only if the proxy restarts', 3, async (reader) => {
+  const customer = await openShop(reader, 'nginx');
+  await hangBff(customer);
+  await stopProxy(customer, 'nginx');
+  await restartNginx(customer);
+});
+
+readerTest('the HTTPS site needs its route to the agent, its limit for uploads, and trust proxy', 3, async (reader, site) => {
+  const customer = await openShop(reader, 'nginx');
+  const installNginxFile = (file, loop = https.loops.nginx) => {
+    reader.saveConfig(file);
+    return reader.paste(loop);
+  };
+
+  await customer.order({ bytes: 5 * MEGABYTE });
+  await installNginxFile(https.nginx.replace(/^.*client_max_body_size.*\n/m, ''));
+  await eventually(async () => assert.equal((await customer.startOrder({ bytes: 5 * MEGABYTE }).result).message, 'Network Error'));
+  await installNginxFile(https.nginx);
+
+  await deployBff(site, replace(https.bff, "app.set('trust proxy', 1)", ''));
+  await reader.app.open();
+  await reader.app.untilGateways(3);
+  await customer.logIn();
+  assert.equal((await customer.startOrder().result).status, 401);
+
+  await installNginxFile(https.nginx.replace(/^.*location = .*\n/m, ''), onlyOn('bff-1', https.loops.nginx));
+  const [doctor] = /ssh .* doctor .*/.exec(https.check);
+  await eventually(async () => {
+    const { code, output } = await paste(site, doctor);
+    assert.equal(code, 1, output);
+    assert.match(output, /404/);
+  });
+});
