@@ -18,7 +18,7 @@ export async function playInBoth({ before, after }, story, options) {
 
 /** Plays the story once, and leaves its faults in place at the end. Returns both histories, and the differences. */
 export async function compareOnce(builds, story) {
-  const { before, after } = await playInBoth(builds, { ...story, steps: [...story.steps, `wait ${SETTLING_MS}`] }, { withEnding: false })
+  const { before, after } = await playInBoth(builds, { ...story, steps: [...story.steps, `wait ${SETTLING_MS}`] }, { withEnding: false, fixedDraw: true })
   const differences = (harms, isWorse) => harms.map((harm) => ({ ...harm, isWorse, setup: after.setup, steps: story.steps }))
   return { before, after, differences: [...differences(harmsOf(after, before), true), ...differences(harmsOf(before, after), false)] }
 }

@@ -6,7 +6,7 @@ import { lastingDifferences } from './differences.mjs'
 
 /**
  * @typedef {object} AcceptedHarm
- * @property {string} harm its words, as in harms.mjs
+ * @property {string} harm its words, as in harms/
  * @property {(difference: import('./differences.mjs').Difference) => boolean} when limits the entry to what the sentence covers
  * @property {object} story one that shows the harm, as compare.mjs prints it
  * @property {string} page of the manual, from the repository's root

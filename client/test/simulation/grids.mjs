@@ -1,0 +1,58 @@
+// Stories for every combination of a few values. Some harms need one ratio of two times, which random stories hit too rarely.
+import { ROUND_TRIPS_MS, TIMEOUTS_MS } from './wide-stories.mjs'
+
+const HOSTS = ['g0', 'g1', 'g2']
+
+/** One story for each combination of the values. `make` returns its setup and its steps. */
+function grid(title, values, make) {
+  const combinations = Object.entries(values).reduce(
+    (partial, [name, choices]) => partial.flatMap((combination) => choices.map((choice) => ({ ...combination, [name]: choice }))), [{}])
+  return combinations.map((combination) => {
+    const { setup, steps } = make(combination)
+    const name = [title, ...Object.values(combination).map((value) => value ?? 'none')].join('/').replaceAll(' ', '-')
+    return { name, seed: 1, setup: { http: 2, ...setup }, steps }
+  })
+}
+
+const timeLimit = (api, timeout) => (api === 'axios' ? { axios: { timeout } } : { timeout })
+const repeat = (count, steps) => Array(count).fill(steps).flat()
+
+/** The first write of a return visit. Mostly, the gateway of the last visit has failed meanwhile. */
+const returnVisits = () => grid('return', {
+  step: ['power-off', 'hang', 'refuse', 'restore'],
+  roundTripMs: [...new Set(ROUND_TRIPS_MS)],
+  api: ['fetch', 'axios'],
+  timeout: [...new Set(TIMEOUTS_MS)],
+}, ({ step, roundTripMs, api, timeout }) => ({
+  setup: { roundTripMs, ...timeLimit(api, timeout) },
+  steps: ['open A', 'wait 3000', 'get A', 'wait 4000', 'close A', `${step} used`, 'wait 600000', 'open A', 'post A'],
+}))
+
+/** A gateway fails while it works on a request, and returns before or after each of the client's limits. */
+const interruptions = () => grid('interrupt', {
+  step: ['power-off', 'hang', 'refuse'],
+  request: ['get A', 'get A cookies', 'put A', 'post A', 'post A key'],
+  api: ['fetch', 'axios'],
+  faultMs: [1200, 7000, 40_000],
+}, ({ step, request, api, faultMs }) => ({
+  setup: { proxy: true, ...timeLimit(api) },
+  steps: ['open A', 'wait 1000', 'post A cookies', 'wait 2000', `${request} slow`, 'wait 500', `${step} used`, `wait ${faultMs}`,
+    ...HOSTS.map((host) => `restore ${host}`), 'wait 2000', 'get A cookies'],
+}))
+
+/** The user keeps working through half a minute of trouble at the gateway in use, or at all of them. */
+const outages = () => grid('outage', {
+  step: ['hang HOST', 'refuse HOST', 'overload HOST 5000', 'api-status HOST 500', 'api-status HOST 503', 'probe-status HOST 503'],
+  scope: ['one', 'all'],
+  api: ['fetch', 'axios'],
+  sessions: ['shared', 'separate'],
+}, ({ step, scope, api, sessions }) => {
+  const work = ['get A cookies', 'wait 2000', 'post A cookies', 'wait 2000']
+  const trouble = (scope === 'all' ? HOSTS : ['used']).map((host) => step.replace('HOST', host))
+  return {
+    setup: { sharedSessions: sessions === 'shared', ...timeLimit(api, 3000) },
+    steps: ['open A', 'socket A', ...work, ...trouble, ...repeat(8, work), ...HOSTS.map((host) => `restore ${host}`), ...repeat(2, work)],
+  }
+})
+
+export const gridStories = () => [...returnVisits(), ...interruptions(), ...outages()]

@@ -1,0 +1,12 @@
+// The terms that the harms share.
+
+/** An amount is much more if it is this many times the other build's, plus some slack. */
+const MUCH = 1.5
+const SLACK_MS = 1000
+
+export const isMuchMore = (amount, otherAmount, slack) => amount > MUCH * otherAmount + slack
+export const isMuchLonger = (ms, otherMs) => isMuchMore(ms, otherMs, SLACK_MS)
+
+/** A request that has not settled has neither failed nor succeeded. */
+export const hasFailed = ({ error, status }) => !!error || status >= 500
+export const hasSucceeded = ({ status }) => status === 200
