@@ -49,7 +49,7 @@ async function hangBff(customer) {
 async function stopProxy(customer, proxy) {
   const host = await customer.order();
   const { id, result } = await customer.orderInFlight(8000);
-  await host.root.run(`pkill -KILL -s "$(cat /run/${proxy}.pid)"`);
+  await host.root.run(`master=$(cat /run/${proxy}.pid); kill -KILL $master $(pgrep -P $master)`);
   assert.deepEqual([(await result).outcomeUnknown, customer.timesApplied(id)], [true, 1]);
   assert.notEqual(await customer.app.greet(), host.name);
   await host.root.run(`systemctl start ${proxy}`);
