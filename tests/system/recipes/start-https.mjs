@@ -62,6 +62,13 @@ export async function assertAddressesHidden(reader) {
     assert.doesNotMatch(await request(path), /10\.0\.0\./, path);
 }
 
+/** The BFF trusts its proxy, so that must not pass on a visitor's own claims. */
+export async function assertForwardedHeadersReplaced(reader) {
+  const forged = '-H "X-Forwarded-Proto: http" -H "X-Forwarded-Host: other.test" -H "X-Forwarded-For: 192.0.2.1"';
+  const seen = await reader.paste(`curl -sS ${forged} --resolve bff-1.example.com:443:10.0.0.1 https://bff-1.example.com/api/origin`);
+  assert.deepEqual(JSON.parse(seen), ['https', 'bff-1.example.com', '10.9.0.1']);
+}
+
 /** Kills the BFF that serves the page. Only the order that meets the crash may fail, and the login must survive. */
 export async function crashBff(customer) {
   const host = await customer.order();

@@ -63,7 +63,7 @@ readerTest('a site on the ports 3000 and 8443 moves behind nginx, with an open p
   await app.open();
   await customer.logIn();
   await customer.order();
-  await eventually(() => site.hosts[0].root.run('test -s /var/log/nginx/old-pool.log'));
+  await eventually(async () => assert.match((await site.each((host) => host.root.run('cat /var/log/nginx/old-pool.log'))).join(), /GET \/pool/));
 
   // Step 4.
   await app.build(appWith(https.clientLines), https.hints);

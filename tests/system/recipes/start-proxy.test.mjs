@@ -5,7 +5,8 @@ import { paste } from './first-page.mjs';
 import { replace } from './page.mjs';
 import { deployBff } from './start-hosts.mjs';
 import {
-  addProxy, allowOnlyPort443, appWith, assertAddressesHidden, crashBff, deploy, HTTPS_SITE, onlyOn, readHttps, renewCertificate, stopBffDuringOrder,
+  addProxy, allowOnlyPort443, appWith, assertAddressesHidden, assertForwardedHeadersReplaced, crashBff, deploy, HTTPS_SITE, onlyOn,
+  readHttps, renewCertificate, stopBffDuringOrder,
 } from './start-https.mjs';
 import { readerTest } from './start-reader.mjs';
 import { Customer } from './start-shop.mjs';
@@ -70,7 +71,10 @@ async function restartNginx(customer) {
 readerTest('the HTTPS site with Caddy keeps its users through faults, a renewal and a rolling deploy', 3, async (reader, site) => {
   const customer = await openShop(reader, 'caddy');
   await assertAddressesHidden(reader);
-  await customer.order({ bytes: 5 * MEGABYTE });
+  await assertForwardedHeadersReplaced(reader);
+  const host = await customer.order({ bytes: 5 * MEGABYTE });
+  // Caddy keeps no connection that the BFF could close just as it is reused.
+  await eventually(async () => assert.equal(await host.root.run('ss -Htn state established dport = 3000'), ''));
   await crashBff(customer);
   await hangBff(customer);
   await stopBffDuringOrder(customer);

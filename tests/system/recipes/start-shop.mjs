@@ -21,6 +21,7 @@ class SharedStore extends session.Store {
   set(id, value, done) { files.writeFile('/run/logs/session-' + id, JSON.stringify(value)).then(() => done(), done) }
 }
 app.use(session({ secret: 'shared', store: new SharedStore(), resave: false, saveUninitialized: false, ${COOKIE_OPTION} }))
+app.get('/api/origin', (request, response) => response.json([request.protocol, request.hostname, request.ip]))
 app.post('/api/login', (request, response) => response.json(request.session.user = 'ada'))
 app.post('/api/orders/:id', (request, response) => {
   if (!request.session.user) return response.sendStatus(401)

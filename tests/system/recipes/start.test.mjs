@@ -7,7 +7,8 @@ import { paste } from './first-page.mjs';
 import { Recipe, replace } from './page.mjs';
 import { deployBff } from './start-hosts.mjs';
 import {
-  addProxy, allowOnlyPort443, appWith, assertAddressesHidden, crashBff, deploy, HTTPS_SITE, onlyOn, readHttps, renewCertificate, stopBffDuringOrder,
+  addProxy, allowOnlyPort443, appWith, assertAddressesHidden, assertForwardedHeadersReplaced, crashBff, deploy, HTTPS_SITE, onlyOn,
+  readHttps, renewCertificate, stopBffDuringOrder,
 } from './start-https.mjs';
 import { addClient, readerTest } from './start-reader.mjs';
 import { Customer, SIGTERM_HANDLER } from './start-shop.mjs';
@@ -79,6 +80,7 @@ async function addHttps(reader, https, sources) {
   await deployBff(site, https.bff);
   await reader.type(https.check);
   await assertAddressesHidden(reader);
+  await assertForwardedHeadersReplaced(reader);
 
   // The control: the app of step 5 cannot reach its ports from an office.
   await allowOnlyPort443(site);
