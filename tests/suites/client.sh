@@ -1,11 +1,11 @@
 # The client's code: its types, its Vitest tests, and a comparison with the last release.
 phase=compute
 jobs=(quick slow types compare)
-builds=("$preset")
+! wants quick slow || builds=("$preset")
 packages=(openssl)
 ! wants compare || packages+=(git)
 node_modules=(client)
-slow=(test/latency.test.ts test/simulation/simulation.test.mjs test/types.test.ts)
+slow=(test/latency.test.ts test/simulation/{comparison,simulation}.test.mjs test/types.test.ts)
 
 compare_with_last_release() {
     local name="no story is worse than in the last release" last

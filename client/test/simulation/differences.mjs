@@ -13,7 +13,11 @@ const SETTLING_MS = 15_000
 export async function playInBoth({ before, after }, story, options) {
   // A story never waits for anything real, so the process gets its turn here.
   await new Promise(setImmediate)
-  return { before: await play(before, story, options), after: await play(after, story, options) }
+  try {
+    return { before: await play(before, story, options), after: await play(after, story, options) }
+  } catch (cause) {
+    throw new Error(`this story throws: ${JSON.stringify(story)}`, { cause })
+  }
 }
 
 /** Plays the story once, and leaves its faults in place at the end. Returns both histories, and the differences. */

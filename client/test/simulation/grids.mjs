@@ -2,6 +2,7 @@
 import { ROUND_TRIPS_MS, TIMEOUTS_MS } from './wide-stories.mjs'
 
 const HOSTS = ['g0', 'g1', 'g2']
+const LAST_VISIT = ['open A', 'wait 3000', 'get A', 'wait 4000', 'close A']
 
 /** One story for each combination of the values. `make` returns its setup and its steps. */
 function grid(title, values, make) {
@@ -25,7 +26,17 @@ const returnVisits = () => grid('return', {
   timeout: [...new Set(TIMEOUTS_MS)],
 }, ({ step, roundTripMs, api, timeout }) => ({
   setup: { roundTripMs, ...timeLimit(api, timeout) },
-  steps: ['open A', 'wait 3000', 'get A', 'wait 4000', 'close A', `${step} used`, 'wait 600000', 'open A', 'post A'],
+  steps: [...LAST_VISIT, `${step} used`, 'wait 600000', 'open A', 'post A'],
+}))
+
+/** A return visit begins with several writes, in a healthy system. */
+const firstWrites = () => grid('order', {
+  roundTripMs: [...new Set(ROUND_TRIPS_MS)],
+  api: ['fetch', 'axios'],
+  timeout: [undefined, 2000, 5000],
+}, ({ roundTripMs, api, timeout }) => ({
+  setup: { roundTripMs, ...timeLimit(api, timeout) },
+  steps: [...LAST_VISIT, 'wait 600000', 'open A', 'post A', 'put A', 'post A key'],
 }))
 
 /** A gateway fails while it works on a request, and returns before or after each of the client's limits. */
@@ -55,4 +66,4 @@ const outages = () => grid('outage', {
   }
 })
 
-export const gridStories = () => [...returnVisits(), ...interruptions(), ...outages()]
+export const gridStories = () => [...returnVisits(), ...firstWrites(), ...interruptions(), ...outages()]
