@@ -1,6 +1,6 @@
 // What a long round trip costs a page in Chromium, behind a link that delays real packets. `tests/run engines` installs and builds what it needs.
 //
-//   tests/support/browser/isolate node tests/bench/distance.mjs [--round-trips 40,400] [--runs N] [--only failover,visit,idle] [--trace]
+//   tests/support/browser/isolate node tests/bench/distance.mjs [--round-trips 40,400] [--runs N] [--only failover,idle] [--trace]
 //
 // With --trace, each run also lists the page's requests, with their start and end in round trips.
 import '../support/script.mjs';
@@ -18,12 +18,11 @@ const RATES = { upKbitS: 100_000, downKbitS: 100_000, queueMs: 200 };
 const HOSTS = 3;
 const PROBE_INTERVAL_MS = 5000;
 const IDLE_MS = 60_000;
-const START_PAGE = { likeStartPage: true };
 
 const { values: options } = parseArgs({ options: {
   'round-trips': { type: 'string', default: '40,400' },
   runs: { type: 'string', default: '3' },
-  only: { type: 'string', default: 'failover,visit,idle' },
+  only: { type: 'string', default: 'failover,idle' },
   trace: { type: 'boolean', default: false },
 } });
 const runs = Number(options.runs);
@@ -60,38 +59,19 @@ async function failover(user, client) {
   return `${time}; ${failures(all).length} of ${all.length} failed`;
 }
 
-/** Runs in the page. As in docs/start.md, the client's request goes through axios. */
-async function startAndGet(client, clientOptions) {
-  const startedAt = performance.now();
-  await window.begin(client, clientOptions);
-  const { status } = await (window.http ? window.http.get('/api/hello') : window.send('/api/hello'));
-  return { status, at: performance.timeOrigin + startedAt, ms: performance.now() - startedAt };
-}
-
-/** Opens the page on a site that the browser has never visited, and sends a GET as soon as the client has started. */
-async function visit(site, client, urlOptions) {
-  await site.load();
-  await site.tab.evaluate(recordCalls);
-  const urls = Object.fromEntries(urlOptions.map((name) => [name, site.urls[name]]));
-  const result = await site.tab.evaluate(startAndGet, client, { ...urls, sharedSessions: true });
-  if (result.status !== 200) throw new Error(`the first request of ${client} got the status ${result.status}`);
-  return result;
-}
-
-/** From the script's start to the first response. */
-function firstVisit(user, client, urlOptions) {
-  return timeRuns(user, () => withSite(user.tab, HOSTS, async (site) => {
-    const { at, ms } = await visit(site, client, urlOptions);
-    await trace(user, at);
-    return ms;
-  }, START_PAGE));
+/** Runs in the page. As in docs/start.md, the client knows only the agents, and its request goes through axios. */
+async function startAndGet(agents) {
+  await window.begin('glbp-client', { agents, sharedSessions: true });
+  await window.http.get('/api/hello');
 }
 
 /** The minute after a visible page's only request. The bytes are those of both directions, with IP headers. */
 function idlePage(user) {
   const { tab, link } = user;
   return withSite(tab, HOSTS, async (site) => {
-    await visit(site, 'glbp-client', ['agents']);
+    await site.load();
+    await tab.evaluate(recordCalls);
+    await tab.evaluate(startAndGet, site.urls.agents);
     await until('all gateways are probed', () => tab.evaluate(() => window.glbp.gateways.every(({ latency }) => latency !== null)));
     const since = await tab.evaluate(() => performance.timeOrigin + performance.now());
     await link.count();
@@ -101,18 +81,13 @@ function idlePage(user) {
     const polls = calls.filter(({ url }) => site.urls.agents.includes(url)).length;
     await trace(user, since);
     return `${polls} polls, ${calls.length - polls} probes and ${Math.round((upBytes + downBytes) / 1000)} kB a minute`;
-  }, START_PAGE);
+  }, { likeStartPage: true });
 }
 
 const CASES = {
   failover: {
     'power cut, GET: glbp-client': (user) => failover(user, 'glbp-client'),
     'power cut, GET: axios-retry': (user) => failover(user, 'axios-retry'),
-  },
-  visit: {
-    'first visit: agents': (user) => firstVisit(user, 'glbp-client', ['agents']),
-    'first visit: agents and gateways': (user) => firstVisit(user, 'glbp-client', ['agents', 'gateways']),
-    'first visit: fetch to a fixed origin': (user) => firstVisit(user, 'fetch', ['gateways']),
   },
   idle: { 'idle page': idlePage },
 };

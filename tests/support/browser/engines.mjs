@@ -38,12 +38,12 @@ const startedBy = ([program, ...args], flags) => ({
   pipe: true,
 });
 
-/** `prefix` is an optional command that starts the browser in another network. */
-export function launchChromium(prefix) {
+/** `prefix` is an optional command that starts the browser in another network. With `profile`, a folder, its cache and storage outlast it. */
+export function launchChromium(prefix, profile) {
   const home = mkdtempSync(join(HOME, 'chromium-'));
   trustCa(join(home, '.pki/nssdb'));
   const args = ['--disable-gpu', '--disable-quic', '--disable-background-networking', '--disable-component-update',
-    ...(process.getuid() === 0 ? ['--no-sandbox'] : [])];
+    ...(process.getuid() === 0 ? ['--no-sandbox'] : []), ...(profile ? [`--user-data-dir=${profile}`] : [])];
   return withPuppeteer({
     env: { ...process.env, HOME: home },
     ...(prefix ? startedBy(prefix, args) : { executablePath: onPath('chromium'), args }),

@@ -1,9 +1,12 @@
 // A BFF that appends each API request that it carries out to a journal, which all BFFs of a site share.
 //
-//   node journal-bff.mjs NAME ADDRESS PORT JOURNAL
+//   node journal-bff.mjs NAME ADDRESS PORT JOURNAL [PAGE]
 //
 //   /api/ANYTHING?wait=MS&block=MS&status=N   waits, or blocks the event loop, before it carries the request out
 //   /api/login, /api/me                       a cookie session that only this process knows
+//   /api/private                              401 unless the request has some cookie or token
+//
+// With PAGE, an origin, it sends CORS headers for that page, as the BFF of docs/start.md does.
 //
 // While the file JOURNAL-NAME exists, its database has a fault, and /health returns 503. API requests then wait if the file
 // holds "hangs", and otherwise get 503 too.
@@ -13,7 +16,7 @@ import { createServer } from 'node:http';
 import { text } from 'node:stream/consumers';
 import { sleep } from '../cluster/sh.mjs';
 
-const [node, address, port, journal] = process.argv.slice(2);
+const [node, address, port, journal, page] = process.argv.slice(2);
 const cookie = `session=${randomUUID()}`;
 
 function databaseFault() {
@@ -46,6 +49,7 @@ async function handle(request, response) {
   appendFileSync(journal, `${JSON.stringify({ node, method: request.method, url: request.url, body })}\n`);
   if (path === '/api/login') response.setHeader('Set-Cookie', `${cookie}; Path=/; Secure; HttpOnly`);
   if (path === '/api/me' && request.headers.cookie !== cookie) return 401;
+  if (path === '/api/private' && !request.headers.cookie && !request.headers.authorization) return 401;
   return parameter('status') || 200;
 }
 
@@ -55,7 +59,16 @@ function respond(request, response, status) {
   response.writeHead(status, { 'Content-Type': 'application/json', 'Content-Length': Buffer.byteLength(body), 'Cache-Control': 'no-store' }).end(body);
 }
 
+/** Returns true if it has responded to a preflight. */
+function allowPage(request, response) {
+  response.setHeader('Access-Control-Allow-Origin', page).setHeader('Access-Control-Allow-Credentials', 'true');
+  if (request.method !== 'OPTIONS') return false;
+  response.writeHead(204, { 'Access-Control-Allow-Headers': 'Authorization, Content-Type', 'Access-Control-Max-Age': 7200 }).end();
+  return true;
+}
+
 const server = createServer((request, response) => {
+  if (page && allowPage(request, response)) return;
   handle(request, response).then((status) => respond(request, response, status), () => response.destroy());
 });
 server.listen(Number(port), address);

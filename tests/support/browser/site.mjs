@@ -10,6 +10,7 @@ import { killAll, Process } from '../cluster/process.mjs';
 import { run } from '../cluster/sh.mjs';
 import { nginxTempPaths } from '../nginx.mjs';
 import { until } from '../wait.mjs';
+import { startPageAgent, startPageServer } from './start-page.mjs';
 
 const { GLBPD, SITE_DIR } = process.env;
 const BFF = fileURLToPath(new URL('./journal-bff.mjs', import.meta.url));
@@ -19,7 +20,18 @@ process.on('exit', killAll);
 
 const responds = (url) => fetch(url, { method: 'HEAD' }).then(({ ok }) => ok, () => false);
 
-function startNginx(dir, address, { locations = '', http2 = true } = {}) {
+/** A `server` block that serves the test page. */
+const serverBlock = (address, directives) => `
+  server {
+    listen ${address}:443 ssl http2;
+    ssl_certificate ${SITE_DIR}/site.pem;
+    ssl_certificate_key ${SITE_DIR}/site.key;
+    client_max_body_size 10m;
+    root ${SITE_DIR}/page;
+    ${directives}
+  }`;
+
+function startNginx(dir, server) {
   writeFileSync(join(dir, 'nginx.conf'), `
     daemon off; master_process off; pid ${dir}/nginx.pid;
     events {}
@@ -27,15 +39,8 @@ function startNginx(dir, address, { locations = '', http2 = true } = {}) {
       ${nginxTempPaths(dir)}
       access_log ${dir}/access.log;
       types { text/html html; text/javascript js; }
-      server {
-        listen ${address}:443 ssl ${http2 ? 'http2' : ''};
-        ssl_protocols TLSv1.3;
-        ssl_certificate ${SITE_DIR}/site.pem;
-        ssl_certificate_key ${SITE_DIR}/site.key;
-        client_max_body_size 10m;
-        root ${SITE_DIR}/page;
-        ${locations}
-      }
+      ssl_protocols TLSv1.3;
+      ${server}
     }`);
   return new Process(['nginx', '-e', 'stderr', '-c', join(dir, 'nginx.conf')], { log: join(dir, 'nginx.log') });
 }
@@ -46,13 +51,12 @@ class Host {
     this.name = `bff-${index}`;
     this.address = `127.0.${site.id}.${index}`;
     this.url = `https://${this.name}-${site.id}.shop.test`;
-    this.agentUrl = site.likeStartPage ? `${this.url}:8443` : this.url;
     this.dir = join(site.dir, this.name);
     mkdirSync(this.dir);
   }
 
   get poolUrl() {
-    return `${this.agentUrl}/pool/web`;
+    return `${this.url}/pool/web`;
   }
 
   get processes() {
@@ -73,13 +77,14 @@ class Host {
         proxy_read_timeout 120s;
         proxy_pass http://${this.address}:3000;
       }`;
-    this.nginx = startNginx(this.dir, this.address, { locations, http2: !this.site.likeStartPage });
+    this.nginx = startNginx(this.dir, this.site.likeStartPage ? startPageServer(this) : serverBlock(this.address, locations));
     await this.startBff();
     this.startAgent();
   }
 
   async startBff() {
-    this.bff = new Process(['node', BFF, this.name, this.address, '3000', this.site.journalFile],
+    const corsOrigin = this.site.likeStartPage ? [this.site.url] : [];
+    this.bff = new Process(['node', BFF, this.name, this.address, '3000', this.site.journalFile, ...corsOrigin],
       { log: join(this.dir, 'bff.log') });
     await until(`the BFF of ${this.name} responds`, () => responds(`${this.url}/health`));
   }
@@ -87,16 +92,17 @@ class Host {
   startAgent() {
     const peers = this.site.hosts.filter((host) => host !== this).map(({ address }) => `${address}:3222`);
     const file = join(this.dir, 'gateway.json');
-    const listener = this.site.likeStartPage
-      ? { listen: `${this.address}:8443`, tls: { certificate: join(SITE_DIR, 'site.pem'), key: join(SITE_DIR, 'site.key') } }
-      : { listen: `${this.address}:8080` };
+    const { http, groups } = this.site.likeStartPage ? startPageAgent(this) : {
+      http: { listen: `${this.address}:8080`, url: this.url },
+      groups: [{ name: 'web', url: this.url, checks: [{ url: `http://${this.address}:3000/health` }] }],
+    };
     writeFileSync(file, JSON.stringify({
       node: this.name,
       state_dir: this.dir,
       control: join(this.dir, 'control.sock'),
       transport: { listen: `${this.address}:3222`, peers },
-      http: { ...listener, admin_listen: `${this.address}:8081`, url: this.agentUrl },
-      groups: [{ name: 'web', url: this.url, checks: [{ url: `http://${this.address}:3000/health` }] }],
+      http: { ...http, admin_listen: `${this.address}:8081` },
+      groups,
     }));
     this.agent = new Process([GLBPD, '-c', file], { log: join(this.dir, 'agent.log') });
   }
@@ -120,9 +126,10 @@ class Host {
 }
 
 class Site {
-  constructor(tab, count, { likeStartPage = false }) {
+  constructor(tab, count, { likeStartPage = false, pageDirectives = () => '' }) {
     this.tab = tab;
     this.likeStartPage = likeStartPage;
+    this.pageDirectives = pageDirectives;
     this.id = ++sites;
     this.dir = join(SITE_DIR, `site-${this.id}`);
     this.url = `https://www-${this.id}.shop.test`;
@@ -132,7 +139,7 @@ class Site {
   }
 
   async start() {
-    this.nginx = startNginx(this.dir, `127.0.${this.id}.100`);
+    this.nginx = startNginx(this.dir, serverBlock(`127.0.${this.id}.100`, this.pageDirectives(this)));
     await Promise.all(this.hosts.map((host) => host.start()));
     await until('the page is served', () => responds(this.url));
     await this.untilHealthy();
@@ -193,8 +200,10 @@ class Site {
 }
 
 /**
- * Runs `use(site)` on a new site of `count` hosts, up to three. With the option `likeStartPage`, the browser sees the HTTPS site
- * of docs/start.md: each agent serves its pool itself, on port 8443, and the gateways have only HTTP/1.1.
+ * Runs `use(site)` on a new site of `count` hosts, up to three. The options are:
+ *
+ * - `likeStartPage`: nginx and the agents have the files of the HTTPS site in docs/start.md, and CORS is left to the BFF.
+ * - `pageDirectives(site)`: returns more directives for the `server` block of the page.
  */
 export async function withSite(tab, count, use, options = {}) {
   const site = new Site(tab, count, options);

@@ -1,0 +1,86 @@
+// The ways to deploy the app of ../visit.mjs, and its build.
+import assert from 'node:assert/strict';
+import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { createRequire } from 'node:module';
+import { join, resolve } from 'node:path';
+import { startPageCode } from '../../support/browser/start-page.mjs';
+import { readPage } from '../../support/markdown.mjs';
+
+/** How the page identifies its user. Browsers connect separately for requests with and without cookies, so each needs another hint. */
+export const LOGINS = {
+  cookie: { hintAttribute: '', code: "document.cookie = 'session=1; Domain=shop.test; Path=/; Secure'" },
+  token: { hintAttribute: ' crossorigin', code: "http.defaults.headers.common.Authorization = 'Bearer 1'" },
+};
+
+const withAxios = (config) => `import axios from 'axios'
+  export const http = axios.create(${JSON.stringify(config)})
+  export const plugins = []`;
+
+const withApiHost = (site, login) => withAxios({ baseURL: site.hosts[0].url, withCredentials: login === 'cookie' });
+
+/** The page's `src/http.ts` after its HTTPS section, with `more` options. */
+function withClient(site, login, more = '') {
+  const printed = startPageCode(site, { language: 'ts' });
+  const options = login === 'cookie' ? printed : printed.replace(/^ *credentials: .*\n/m, '');
+  const file = readPage('docs/start.md').code({ language: 'ts', containing: '// src/http.ts' });
+  return `${file.replace(/^ *agents: .*\n/m, options + more)}
+    import { createGlbpPlugin } from 'glbp-client/vue'
+    export const plugins = [createGlbpPlugin(glbp)]`;
+}
+
+const apiHostHint = (site, login) => `<link rel="preconnect" href="${site.hosts[0].url}"${LOGINS[login].hintAttribute}>`;
+
+/** The page's six hints, or without cookies its last three. */
+function clientHints(site, login) {
+  const hints = startPageCode(site, { language: 'html' }).trim().split('\n');
+  assert.equal(hints.length, 6);
+  return hints.slice(login === 'cookie' ? 0 : 3).join('\n');
+}
+
+const withStaticList = (site, login) => withClient(site, login, `gateways: ${JSON.stringify(site.urls.gateways)},\n`);
+
+/** `http` and `hints` take the site and the login, and return the text of `http.ts` and of the hints. */
+export const DEPLOYMENTS = {
+  origin: { title: 'its own origin', hosts: 1, http: () => withAxios({}) },
+  host: { title: 'one API host, with a hint', hosts: 1, http: withApiHost, hints: apiHostHint },
+  'bare-host': { title: 'one API host, without a hint', hosts: 1, http: withApiHost },
+  client: { title: 'glbpd, as in Get started', hosts: 3, http: withClient, hints: clientHints },
+  'bare-client': { title: 'glbpd, without the hints', hosts: 3, http: withClient },
+  'static-list': { title: 'glbpd, with the hints and `gateways`', hosts: 3, http: withStaticList, hints: clientHints },
+};
+
+/** The page's server compresses the app, and lets browsers keep all of it but the HTML. */
+export const pageDirectives = (site) => `
+  gzip on;
+  gzip_comp_level 6;
+  gzip_types text/javascript;
+  location ~ ^/\\w+/assets/ { root ${site.dir}/www; expires 1y; }
+  location ~ ^/\\w+/(index.html)?$ { root ${site.dir}/www; expires -1; }
+  location = /favicon.ico { return 204; }
+  location = /empty { default_type text/html; return 200 ''; }
+  location ^~ /api/ { proxy_pass http://${site.hosts[0].address}:3000; }`;
+
+/** Builds the app with Vite and the client's sources. Resolves with its URL. */
+export async function buildApp(site, { http, hints }, login) {
+  const root = join(site.dir, `app-${login}`);
+  mkdirSync(root);
+  symlinkSync(resolve('client/node_modules'), join(root, 'node_modules'));
+  copyFileSync(new URL('main.js', import.meta.url), join(root, 'main.js'));
+  writeFileSync(join(root, 'http.ts'), `${http(site, login)}\n${LOGINS[login].code}\n`);
+  writeFileSync(join(root, 'index.html'), `<!doctype html>
+    <html><head><meta charset="utf-8">${hints?.(site, login) ?? ''}</head>
+    <body><div id="app"></div><script type="module" src="/main.js"></script></body></html>`);
+
+  const vite = await import(createRequire(resolve('client/package.json')).resolve('vite'));
+  await vite.build({
+    root,
+    base: `/${login}/`,
+    configFile: false,
+    logLevel: 'error',
+    // The defaults of Vue's plugin for Vite.
+    define: { __VUE_OPTIONS_API__: true, __VUE_PROD_DEVTOOLS__: false, __VUE_PROD_HYDRATION_MISMATCH_DETAILS__: false },
+    resolve: { alias: [{ find: /^glbp-client(\/\w+)?$/, replacement: `${resolve('client/src')}$1/index.ts` }] },
+    build: { outDir: join(site.dir, 'www', login) },
+  });
+  return `${site.url}/${login}/`;
+}
