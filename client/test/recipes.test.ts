@@ -9,16 +9,16 @@ import { renderToString } from 'vue/server-renderer'
 import { createGlbp, type Glbp } from '../src/index.js'
 import { createGlbpPlugin, useGLBP } from '../src/vue/index.js'
 import { readme } from './readme.js'
-import { cluster, pool, World } from './world.js'
+import { cluster, fakePage, pool, World } from './world.js'
 
 const { load, same } = readme()
+const HOSTS = ['https://bff-1.example.com', 'https://bff-2.example.com', 'https://bff-3.example.com']
 
 /** Hosts of the README's names on a page of theirs. */
 function setUp() {
   const world = new World()
-  const served = pool({ weights: [100, 100], urls: ['https://bff-1.example.com', 'https://bff-2.example.com'] })
-  const api = (name: string) => ({ path }: { path: string }) => (path === '/pool/web' ? { body: served } : { body: name })
-  for (const name of ['bff-1', 'bff-2']) world.hosts.set(`https://${name}.example.com`, api(name))
+  const served = pool({ weights: [100, 100, 100], urls: HOSTS })
+  for (const host of HOSTS) world.hosts.set(host, ({ path }) => ({ body: path === '/pool/web' ? served : host }))
   const window = Object.assign(new EventTarget(), { location: { origin: 'https://bff-1.example.com', protocol: 'https:' } })
   vi.stubGlobal('window', window)
   vi.stubGlobal('document', Object.assign(new EventTarget(), { visibilityState: 'visible' }))
@@ -46,20 +46,20 @@ describe('the recipes\'', () => {
     const { world, served } = setUp()
     const { request } = await load<{ request: (path: string, login: () => Promise<unknown>) => Promise<Response> }>('session.ts')
     const { glbp } = await same<{ glbp: Glbp }>('http.ts')
-    const hosts = ['https://bff-1.example.com', 'https://bff-2.example.com'] as const
-    const known = new Set<string>([hosts[0]])
+    const [first, ...others] = HOSTS as [string, ...string[]]
+    const known = new Set([first])
     const answer = (host: string) => ({ path }: { path: string }) =>
       path === '/pool/web' ? { body: served } : path === '/health' || known.has(host) ? { body: host } : { status: 401 }
-    for (const host of hosts) world.hosts.set(host, answer(host))
+    for (const host of HOSTS) world.hosts.set(host, answer(host))
     glbp.start()
     await vi.dynamicImportSettled()
     await world.pass(1000)
-    const login = vi.fn(async () => known.add(hosts[1]))
-    expect(await (await settle(world, request('/api', login))).text()).toBe(hosts[0])
+    const login = vi.fn(async () => others.forEach((host) => known.add(host)))
+    expect(await (await settle(world, request('/api', login))).text()).toBe(first)
     expect(world.calls.at(-1)!.init.credentials).toBe('include')
     expect(login).not.toHaveBeenCalled()
-    world.hosts.set(hosts[0], 'down')
-    expect(await (await settle(world, request('/api', login))).text()).toBe(hosts[1])
+    world.hosts.set(first, 'down')
+    expect(others).toContain(await (await settle(world, request('/api', login))).text())
     expect(login).toHaveBeenCalledTimes(1)
     glbp.stop()
   })
@@ -82,7 +82,7 @@ describe('the recipes\'', () => {
   it('page loads the new assets with its next route, once its version is gone', async () => {
     const { world, served } = setUp()
     const versions = (...names: string[]) => names.forEach((version, k) => (served.gateways[k]!.labels = { site: 'fra', version }))
-    versions('1', '1')
+    versions('1', '1', '1')
     const assign = vi.fn()
     vi.stubGlobal('location', { origin: 'https://bff-1.example.com', assign })
     const { glbp, reloadIfOutdated } = await load<{ glbp: Glbp; reloadIfOutdated: (to: { fullPath: string }) => boolean }>('canary.ts')
@@ -90,7 +90,7 @@ describe('the recipes\'', () => {
     await vi.dynamicImportSettled()
     await world.pass(1000)
     expect(reloadIfOutdated({ fullPath: '/orders' })).toBe(true)
-    versions('2', '2')
+    versions('2', '2', '2')
     served.version++
     await world.pass(10_000)
     expect(reloadIfOutdated({ fullPath: '/orders' })).toBe(false)
@@ -136,20 +136,20 @@ describe('the recipes\'', () => {
     const { world } = setUp()
     const { glbp } = await load<{ glbp: Glbp }>('domain.ts')
     await settle(world, glbp.fetch('/api'))
-    expect(world.calls).toMatchObject([{ origin: 'https://bff-1.example.com', path: expect.stringMatching(/^\/bff-[12]\/api$/) as string }])
+    expect(world.calls).toMatchObject([{ origin: 'https://bff-1.example.com', path: expect.stringMatching(/^\/bff-[123]\/api$/) as string }])
   })
   it('fake answers without a network', async () => {
     const { world } = setUp()
     const { fake } = await load<{ fake: Glbp }>('fake.ts')
-    expect(await (await settle(world, fake.fetch('/api'))).json()).toEqual(['an order'])
+    expect(await (await settle(world, fake.fetch('/api'))).json()).toEqual({ host: 'fake' })
     expect(world.calls).toEqual([])
   })
   it('fake also answers the requests of the app\'s axios', async () => {
     const { world } = setUp()
     await load('fake.ts')
     const { http } = await same<{ http: AxiosInstance }>('http.ts')
-    expect((await settle(world, http.get('/api/orders'))).data).toEqual(['an order'])
-    expect((await settle(world, http.post('/api/orders', { item: 1 }))).data).toEqual(['an order'])
+    expect((await settle(world, http.get('/api/orders'))).data).toEqual({ host: 'fake' })
+    expect((await settle(world, http.post('/api/orders', { item: 1 }))).data).toEqual({ host: 'fake' })
     expect(world.calls).toEqual([])
   })
   it('maintenance page is there while nothing answers', async () => {
@@ -168,6 +168,26 @@ describe('the recipes\'', () => {
     cluster(world)
     await world.pass(10_000)
     expect(element.hidden).toBe(true)
+    glbp.stop()
+  })
+  it('maintenance page is there while the browser is offline, also if that began earlier', async () => {
+    const { maintenance } = await load<{ maintenance: (glbp: Glbp, element: { hidden: boolean }) => void }>('maintenance.ts')
+    const world = new World()
+    const { page, window } = fakePage('http://page')
+    world.page = page
+    cluster(world)
+    const glbp = createGlbp(world.options())
+    const [early, late] = [{ hidden: true }, { hidden: true }]
+    maintenance(glbp, early)
+    glbp.start()
+    await world.pass(1000)
+    expect(early.hidden).toBe(true)
+    window.dispatchEvent(new Event('offline'))
+    maintenance(glbp, late)
+    expect([early.hidden, late.hidden]).toEqual([false, false])
+    window.dispatchEvent(new Event('online'))
+    await world.pass(1000)
+    expect([early.hidden, late.hidden]).toEqual([true, true])
     glbp.stop()
   })
 })

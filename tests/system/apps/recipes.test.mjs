@@ -4,10 +4,11 @@ import { readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { launch } from '../../support/browser/engines.mjs';
-import { until } from '../../support/wait.mjs';
+import { readPage } from '../../support/markdown.mjs';
+import { eventually, until } from '../../support/wait.mjs';
 import { library } from './lib/project.mjs';
 import { listen } from './lib/server.mjs';
-import { plainProxy, startShop } from './lib/shop.mjs';
+import { change, plainProxy, startShop } from './lib/shop.mjs';
 
 const [express, cors, helmet] = ['express', 'cors', 'helmet'].map((name) => library(name));
 const tab = await launch(process.env.ENGINE);
@@ -42,7 +43,7 @@ function login(app) {
 
 for (const [where, options] of Object.entries({
   'its own host, with the nginx recipe': {},
-  'its own host, with a plain nginx': { nginx: plainProxy },
+  'its own host, with the nginx of Get started': { nginx: plainProxy },
   'a gateway, without the option credentials': { nginx: plainProxy, fromGateway: true, withoutCredentials: true },
 })) {
   test(`Express: session and CSRF token survive a failover; page from ${where}`, async (t) => {
@@ -50,9 +51,9 @@ for (const [where, options] of Object.entries({
     assert.equal(await send('/api/login', { method: 'post' }), 403);
     await send('/api/csrf');
     assert.equal(await send('/api/login', { method: 'post' }), 'alice');
-    const survivor = shop.kill(await send('/api/whoami'));
+    const survivors = shop.kill(await send('/api/whoami'));
     assert.equal(await send('/api/me', { method: 'put' }), 'alice');
-    assert.equal(await send('/api/whoami', { method: 'post' }), survivor);
+    assert.match(await send('/api/whoami', { method: 'post' }), survivors);
     assert.deepEqual(await warnings(/Content-Security-Policy|cookies/), []);
   });
 }
@@ -102,8 +103,8 @@ test('development: the same code uses a local backend under vite dev, and the ga
   await vite.build({ ...config, base: '/built/' });
   shop.page.use('/built', express.static(join(shop.dir, 'dist')));
   await visit(`${shop.url}/built/`);
-  const survivor = shop.kill(await whoami());
-  assert.equal(await whoami(), survivor);
+  const survivors = shop.kill(await whoami());
+  assert.match(await whoami(), survivors);
   await until('an agent is polled', async () => (await requested()).some((url) => url.endsWith('/pool/web')));
   assert.deepEqual(probes, []);
 
@@ -159,6 +160,15 @@ test('nginx: the page can read the 502 of a dead BFF', async (t) => {
   assert.deepEqual(await warnings(/Access-Control/), []);
 });
 
+test("nginx: with the README's line in bff.conf, the BFF sees the site's name as its Host", async (t) => {
+  const line = readPage('client/README.md').spans.find((span) => span.startsWith('proxy_set_header Host'));
+  const routes = (app) => app.get('/api/host', ({ headers }, response) => response.json(headers.host));
+  await open(t, { routes, nginx: plainProxy });
+  assert.match(await send('/api/host'), /^bff-/, 'the control');
+  const { url } = await open(t, { routes, nginx: () => change(plainProxy(), /proxy_set_header Host \$host/, line) });
+  assert.equal(await send('/api/host'), new URL(url).host);
+});
+
 test('nginx: one domain fails over without CORS', async (t) => {
   const shop = await startShop(t, { createApp: only(express.json()), script: "export { glbp as local } from './domain.js'" });
   await tab.goto(await shop.startOneDomain());
@@ -166,22 +176,22 @@ test('nginx: one domain fails over without CORS', async (t) => {
   t.after(agent.kill);
   assert.equal(await tab.evaluate(async () => (await fetch('/pool')).json()), 'the pool');
   const get = () => tab.evaluate(async () => (await window.app.local.fetch('/api/whoami')).json());
-  const survivor = shop.kill(await get());
-  assert.equal(await get(), survivor);
+  const survivors = shop.kill(await get());
+  assert.match(await get(), survivors);
 });
 
 test("warning: helmet's default CSP", async (t) => {
   const { hosts } = await open(t, { createApp: only(helmet(), openCors), nginx: plainProxy, fromGateway: true });
-  assert.match(await warning(/Content-Security-Policy/), new RegExp(`${hosts[1].url}.*connect-src`));
+  assert.match(await warning(/Content-Security-Policy/), new RegExp(`(${hosts[1].url}|${hosts[2].url}).*connect-src`));
   assert.equal(await send('/api/whoami'), 'bff-1');
   assert.deepEqual(await warnings(/CORS/), []);
 });
 
 test('warning: a dead BFF behind nginx is not blamed on CORS', async (t) => {
   const shop = await open(t, { nginx: plainProxy });
-  await until('both gateways are probed', () => tab.evaluate(() => window.app.glbp.gateways.every(({ latency }) => latency !== null)));
-  const survivor = shop.kill(await send('/api/whoami'));
-  assert.equal(await send('/api/whoami'), survivor);
+  await until('all gateways are probed', () => tab.evaluate(() => window.app.glbp.gateways.every(({ latency }) => latency !== null)));
+  const survivors = shop.kill(await send('/api/whoami'));
+  assert.match(await send('/api/whoami'), survivors);
   assert.doesNotMatch(await warning(/BFF.*down/), /CORS/);
 });
 
@@ -198,11 +208,15 @@ test('React: the hooks follow a failover without a render loop', async (t) => {
     import { useActiveGateway, useGateways, useStatus } from './hooks.js';
     const Status = () => [useStatus(), useGateways().filter(({ alive }) => alive).length, useActiveGateway().url].join(' ');
     createRoot(document.querySelector('main')).render(createElement(StrictMode, null, createElement(Status)));` });
-  const shows = (text) => until(text, async () => (await tab.evaluate(() => document.body.innerText)).startsWith(text));
-  await shows('ok 2');
-  const survivor = shop.kill(await send('/api/whoami'));
+  const shows = (state, names) => eventually(async () => {
+    const [, shownState, name] = /^(.*) https:\/\/(bff-\d)/.exec(await tab.evaluate(() => document.body.innerText));
+    assert.equal(shownState, state);
+    assert.match(name, names);
+  });
+  await shows('ok 3', /bff/);
+  const survivors = shop.kill(await send('/api/whoami'));
   await send('/api/whoami', { withCredentials: false });
-  await shows(`ok 1 https://${survivor}`);
+  await shows('ok 2', survivors);
   assert.deepEqual(await warnings(/getSnapshot|update depth/), []);
 });
 
@@ -223,8 +237,8 @@ test('GraphQL: a query fails over, and a mutation is sent once', async (t) => {
   });
   const request = (text) => tab.evaluate((query) => window.app.client.request(query).catch(({ response }) => response.status), text);
   assert.deepEqual([await request('mutation { pay }'), payments], [502, 1]);
-  const survivor = shop.kill((await request('{ host }')).host);
-  assert.deepEqual(await request('query Named { host }'), { host: survivor });
+  const survivors = shop.kill((await request('{ host }')).host);
+  assert.match((await request('query Named { host }')).host, survivors);
 });
 
 test('socket.io: the socket follows the page to another gateway', async (t) => {
@@ -239,8 +253,8 @@ test('socket.io: the socket follows the page to another gateway', async (t) => {
   });
   const host = () => tab.evaluate(() => window.app.host);
   await until('the socket connects', host);
-  const survivor = shop.kill(await host());
-  await until('the socket moves', async () => (await host()) === survivor);
+  const survivors = shop.kill(await host());
+  await until('the socket moves', async () => survivors.test(await host()));
 });
 
 test('the $fetch (ofetch) of the Nuxt plugin fails over', async (t) => {
@@ -248,8 +262,8 @@ test('the $fetch (ofetch) of the Nuxt plugin fails over', async (t) => {
     Object.assign(window, { $fetch, useRequestHeaders: () => ({}), defineNuxtPlugin: (plugin) => plugin({ vueApp: { use() {} } }) });
     export const { api } = require('./glbp.js').default.provide;` });
   const get = () => tab.evaluate(() => window.app.api('/api/whoami'));
-  const survivor = shop.kill(await get());
-  assert.equal(await get(), survivor);
+  const survivors = shop.kill(await get());
+  assert.match(await get(), survivors);
 });
 
 test('uploads: a PUT with progress restarts at another gateway', async (t) => {
@@ -258,12 +272,24 @@ test('uploads: a PUT with progress restarts at another gateway', async (t) => {
     routes: (app, { name }) => app.put('/api/files', ({ body }, response) => response.json([name, body.includes('x'.repeat(70000))])),
     script: "export * from './upload.js'",
   });
-  const survivor = shop.kill(await send('/api/whoami'));
-  const result = await tab.evaluate(async () => {
+  const survivors = shop.kill(await send('/api/whoami'));
+  const [name, ...result] = await tab.evaluate(async () => {
     const events = [];
     const file = new File(['x'.repeat(70000)], 'a.txt');
     const data = await window.app.upload({ action: '/api/files', method: 'put', filename: 'file', file, onProgress: (event) => events.push(event) });
     return [...data, events.at(-1).percent];
   });
-  assert.deepEqual(result, [survivor, true, 100]);
+  assert.match(name, survivors);
+  assert.deepEqual(result, [true, 100]);
 });
+
+for (const [site, config, expected] of [['Get started', plainProxy, 'Network Error'], ['the setup', (setup) => setup, 413]]) {
+  test(`uploads: with the nginx of ${site}, one over the limit gives ${expected}`, async (t) => {
+    await open(t, {
+      createApp: only(openCors),
+      nginx: (setup) => change(config(setup).replace(/client_max_body_size .*/, ''), /server \{/, '$& client_max_body_size 1k;'),
+    });
+    assert.match(await send('/api/whoami', { method: 'post', data: 'x'.repeat(1000) }), /^bff-/);
+    assert.equal(await send('/api/whoami', { method: 'post', data: 'x'.repeat(2000) }), expected);
+  });
+}

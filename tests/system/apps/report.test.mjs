@@ -36,6 +36,6 @@ describe('a report that blocks its BFF', SIDE_BY_SIDE, () => {
     assert.ok(blocked > 1, `${blocked} blocked`);
   });
   test('fails without deadAfter', async (t) => {
-    assert.deepEqual(await runReport(t, (code) => code.replace(/deadAfter: \w+/, '')), { result: 'GlbpError', blocked: 1 });
+    assert.deepEqual(await runReport(t, (code) => code.replace(/deadAfter: \w+,/, '')), { result: 'GlbpError', blocked: 1 });
   });
 });

@@ -64,7 +64,7 @@ const SCHEDULER_APP = `import axios from 'axios';
 for (const [way, path, expected] of [['object', '/api/whoami', 'TypeError'], ['url', '/api/crash', 502], ['adapter', '/api/crash', 200]]) {
   test(`scheduler: with the client's ${way === 'adapter' ? way : `gateway ${way} as baseURL`}, ${path} gives ${expected}`, async (t) => {
     await open(t, { script: SCHEDULER_APP, routes: crashOnce('/api/crash') });
-    assert.match(await tab.evaluate(() => document.body.innerText), /^2 https:\/\/bff-[12]/);
+    assert.match(await tab.evaluate(() => document.body.innerText), /^3 https:\/\/bff-[123]/);
     assert.equal(await tab.evaluate((...args) => window.app.get(...args), way, path), expected);
   });
 }
@@ -104,7 +104,7 @@ test('downloads: an attachment and a blob keep the app open, and a plain link le
   // Chromium allows a page one download without a user's gesture.
   await tab.goto(shop.url);
   await tab.evaluate(() => window.app.download('/files/blob', 'blob.pdf'));
-  assert.match(await saved('blob.pdf'), /bff-[12]/);
+  assert.match(await saved('blob.pdf'), /bff-[123]/);
   assert.equal(await address(), `${shop.url}/`);
 
   await click('/files/plain');
@@ -169,14 +169,19 @@ test('events: the table lists all, and a retry is a failover with the URL of its
   const [types] = /interface GlbpEvents \{.*?^\}/ms.exec(readFileSync(join(ROOT, 'client/src/types.ts'), 'utf8'));
   assert.deepEqual(listed.toSorted(), types.match(/(?<=^ {2})\w+(?=:)/gm).toSorted());
 
+  let lost;
+  const crash = crashOnce('/api/crash');
   const { hosts } = await open(t, {
-    routes: crashOnce('/api/crash'),
+    routes: (app, host) => crash(app.get('/api/crash', (_request, _response, next) => {
+      lost ??= host;
+      next();
+    }), host),
     script: `export const events = [];
       for (const type of ${JSON.stringify(listed)}) glbp.on(type, (payload) => events.push({ type, ...payload }));`,
   });
   const events = async (wanted) => (await tab.evaluate(() => window.app.events)).filter(({ type }) => type === wanted);
   const name = await tab.evaluate(async () => (await window.app.http.get('/api/crash?token=secret')).data);
-  const [survivor, lost] = name === 'bff-1' ? hosts : hosts.toReversed();
+  const survivor = hosts.find((host) => host.name === name);
   const failover = { type: 'failover', from: `${lost.url}/api/crash`, to: survivor.url, reason: '502' };
   assert.deepEqual(await events('failover'), [failover]);
   await until('the change', async () => (await events('change')).length);
@@ -186,7 +191,7 @@ test('events: the table lists all, and a retry is a failover with the URL of its
 test('events: a gateway that is lost while no request is sent causes a change, and no failover', async (t) => {
   const { hosts } = await open(t, { script: `export const events = [];
     for (const type of ['change', 'failover']) glbp.on(type, ({ url }) => events.push([type, url]));` });
-  await until('both gateways are probed', () => tab.evaluate(() => window.app.glbp.gateways.every(({ latency }) => latency !== null)));
+  await until('all gateways are probed', () => tab.evaluate(() => window.app.glbp.gateways.every(({ latency }) => latency !== null)));
   hosts[0].kill();
   await until('an event', () => tab.evaluate(() => window.app.events.length));
   assert.deepEqual(await tab.evaluate(() => window.app.events), [['change', hosts[0].url]]);
@@ -202,9 +207,9 @@ test('two pools: a plain client keeps the requests apart, and a second plugin ta
       const { fetch } = app.runWithContext(useGLBP);
       return Promise.all([fetch, billing.fetch].map(async (send) => (await send('/api/whoami')).json()));
     }` });
-  await shop.addHost(3);
-  assert.match(String(await tab.evaluate(() => window.app.ask('glbp'))), /^bff-[12],bff-3$/);
-  assert.deepEqual(await tab.evaluate(() => window.app.ask('glbp', 'billing')), ['bff-3', 'bff-3']);
+  await shop.addBilling(express().use(library('cors')()).get(['/health', '/api/whoami'], (_request, response) => response.json('billing')));
+  assert.match(String(await tab.evaluate(() => window.app.ask('glbp'))), /^bff-[123],billing$/);
+  assert.deepEqual(await tab.evaluate(() => window.app.ask('glbp', 'billing')), ['billing', 'billing']);
 });
 
 test('pinning: one gateway without agents, or with allow, gets every request; with agents alone it does not', async (t) => {
@@ -225,10 +230,10 @@ test('pinning: one gateway without agents, or with allow, gets every request; wi
   const visit = (options) => tab.evaluate((given) => window.app.visit(given), options);
   const [agents, gateways] = [[`${urls[0]}/pool/web`], [urls[1]]];
   assert.deepEqual(await visit({ gateways }), ['bff-2']);
-  assert.deepEqual(await visit({ agents, gateways }), ['bff-1', 'bff-2']);
+  assert.deepEqual(await visit({ agents, gateways }), ['bff-1', 'bff-2', 'bff-3']);
   assert.deepEqual(await visit({ agents, gateways, allow: gateways }), ['bff-2']);
 
   shop.kill('bff-2');
   await assert.rejects(visit({ agents, gateways, allow: gateways }), /JSON/, "nginx's 502 is returned");
-  assert.deepEqual(await visit({ agents, gateways: urls, allow: gateways }), ['bff-1'], 'allow does not filter gateways');
+  assert.deepEqual(await visit({ agents, gateways: urls, allow: gateways }), ['bff-1', 'bff-3'], 'allow does not filter gateways');
 });

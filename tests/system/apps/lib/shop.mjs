@@ -1,5 +1,5 @@
-// The deployment of client/recipes.md, run from the code blocks in that file and the nginx files of docs/setup-client.md: two hosts with
-// nginx and Express, and a server for the page. Runs under tests/support/browser/isolate.
+// The deployment of client/recipes.md, run from the code blocks in that file and the nginx files of docs/setup-client.md or
+// docs/start.md: three hosts with nginx and Express, and a server for the page. Runs under tests/support/browser/isolate.
 import assert from 'node:assert/strict';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -14,12 +14,16 @@ const { SITE_DIR } = process.env;
 const express = library('express');
 const blocks = ['client/README.md', 'client/recipes.md', 'docs/setup-client.md'].flatMap((path) => readPage(path).codes());
 const INCLUDE = /include glbpd-server\.conf;/;
+const HOSTS = [1, 2, 3];
 let shops = 0;
+
+/** A site has only three hosts' names, so a shop's second pool takes those of another site. */
+const billingSite = (id) => id + 100;
 
 /** The code blocks that start with a file name. Each shop has its own origins, and so its own storage in the browser. */
 export function recipesFor(id) {
-  // A site has only three hosts' names, so the third stands for the second pool.
-  const localise = (code) => code.replaceAll('billing-1.', 'bff-3.').replace(/(bff-\d)\.example\.com/g, `$1-${id}.shop.test`)
+  const localise = (code) => code.replace(/billing-(\d)\.example\.com/g, `bff-$1-${billingSite(id)}.shop.test`)
+    .replace(/(bff-\d)\.example\.com/g, `$1-${id}.shop.test`)
     .replaceAll('shop.example.com', `www-${id}.shop.test`).replaceAll('example.com', 'shop.test')
     .replaceAll('/etc/ssl', SITE_DIR).replaceAll('10.0.0.', `127.0.${id}.`);
   const files = blocks.map((code) => /^(?:\/\/|#) (?:\/[\w./]+\/)?([\w.]+)\n(.*)/s.exec(code)).filter(Boolean);
@@ -27,7 +31,7 @@ export function recipesFor(id) {
 }
 
 /** Replaces `pattern`, which the manual must still contain. */
-function change(text, pattern, replacement) {
+export function change(text, pattern, replacement) {
   assert.match(text, pattern);
   return text.replace(pattern, replacement);
 }
@@ -56,24 +60,26 @@ async function startNginx(t, id, address, config) {
   await until(`nginx listens (${nginx.log})`, () => fetch(`http://${address}:${port}/health`, { method: 'HEAD' }).catch(() => false));
 }
 
-/** nginx as people set it up without the recipe: it publishes the pool, and leaves CORS to the BFF. */
-export function plainProxy(config) {
-  const withoutHostStep = change(config, /\$glbpd_host;.*\n *include glbpd-proxy\.conf;/, '$host;');
-  return change(withoutHostStep, INCLUDE, 'location /pool { proxy_pass http://127.0.0.1:8080; }');
+/** The `bff.conf` of docs/start.md, which publishes the pool, and leaves CORS to the BFF. */
+export function plainProxy() {
+  return readPage('docs/start.md').code({ language: 'nginx', containing: '# bff.conf' })
+    .replace('/etc/ssl/shop/cert.pem', `${SITE_DIR}/site.pem`).replace('/etc/ssl/shop/key.pem', `${SITE_DIR}/site.key`);
 }
 
 /**
  * Starts a shop that lasts as long as the test `t`.
  *
  * - `script`: the page's module, whose exports become `window.app`. Its warnings collect in `window.warnings`.
+ * - `edit(recipes)` changes the files that the script can import.
  * - `withoutCredentials` removes the option `credentials` from the README's client.
- * - `createApp` replaces the Express recipe, `nginx` edits the nginx recipe, and `routes(app, host)` adds to each BFF.
+ * - `createApp` replaces the Express recipe, `nginx` edits or replaces the setup's nginx file, and `routes(app, host)` adds to each BFF.
  */
-export async function startShop(t, { script = '', withoutCredentials, createApp, nginx = (config) => config, routes } = {}) {
+export async function startShop(t, { script = '', edit, withoutCredentials, createApp, nginx = (config) => config, routes } = {}) {
   const id = ++shops;
   const recipes = recipesFor(id);
   const proxy = gatewayConfig(recipes['shop.conf']);
   if (withoutCredentials) recipes['http.ts'] = change(recipes['http.ts'], /credentials: 'include',/, '');
+  edit?.(recipes);
   const dir = folder(recipes);
   const code = bundle(dir, `import { glbp } from './http.js'; export * from './http.js'; glbp.start(); ${script}`, {
     format: 'iife',
@@ -84,12 +90,12 @@ export async function startShop(t, { script = '', withoutCredentials, createApp,
     .get('/', (_request, response) => response.send('<!doctype html><main></main><script src="/app.js"></script>'))
     .get('/app.js', (_request, response) => response.type('js').send(code));
 
-  async function startHost(name, index, app, config) {
-    const address = `127.0.${id}.${index}`;
+  async function startHost(name, index, app, config, site = id) {
+    const address = `127.0.${site}.${index}`;
     const { server, kill } = await listen(app, address, 3000);
     t.after(kill);
-    await startNginx(t, id, address, config);
-    return { name, url: `https://${name}-${id}.shop.test`, address, server, kill };
+    await startNginx(t, site, address, config);
+    return { name, url: `https://${name}-${site}.shop.test`, address, server, kill };
   }
 
   const create = createApp ?? (await import(join(dir, 'bff.js'))).createApp;
@@ -101,19 +107,19 @@ export async function startShop(t, { script = '', withoutCredentials, createApp,
     routes?.(app, host);
     return host;
   }
-  const hosts = await Promise.all([1, 2].map(addHost));
-  const { url } = await startHost('www', 100, page, plainProxy(proxy));
+  const hosts = await Promise.all(HOSTS.map(addHost));
+  const { url } = await startHost('www', 100, page, plainProxy());
   return {
     url,
     dir,
     hosts,
     page,
-    /** Starts the gateway with this number, beside the two in `hosts`. */
-    addHost,
-    /** Kills one BFF and leaves its nginx running. Returns the name of the other. */
+    /** Starts the gateways of the recipe for two pools, each with this app. */
+    addBilling: (app) => Promise.all(HOSTS.map((index) => startHost(`bff-${index}`, index, app, plainProxy(), billingSite(id)))),
+    /** Kills one BFF and leaves its nginx running. Returns a pattern for the names of the others. */
     kill(name) {
       hosts.find((host) => host.name === name).kill();
-      return hosts.find((host) => host.name !== name).name;
+      return new RegExp(`^(${hosts.map((host) => host.name).filter((other) => other !== name).join('|')})$`);
     },
     /** Serves the page over HTTP with the recipe for one domain. Returns its URL. */
     async startOneDomain() {
