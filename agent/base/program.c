@@ -58,6 +58,8 @@ static int spawn(char *const *argv, int out, int err, pid_t *ret_pid)
     char **variables = child_environment();
     if (variables == NULL)
         return ENOMEM;
+    /* An ignored SIGCHLD is inherited, and makes the kernel discard the exit status of children. */
+    (void)signal(SIGCHLD, SIG_DFL);
     sigset_t none;
     (void)sigemptyset(&none);
     sigset_t ignored;
@@ -185,18 +187,18 @@ static const char *watch(struct glbp_program *program, pid_t pid, int process, i
 
 /* ---- cleanup ---- */
 
-/* Kills the group and returns the wait status. Its ID cannot be reused before waitpid(). */
-static int kill_and_wait(struct glbp_program *program, pid_t pid)
+/* Kills the group, whose ID cannot be reused before waitpid(). Returns false if that fails. */
+static bool kill_and_wait(struct glbp_program *program, pid_t pid, int *ret_status)
 {
-    int status = 0;
     pthread_mutex_lock(&program->lock);
     program->pid = 0;
     (void)kill(-pid, SIGKILL);
     (void)kill(pid, SIGKILL); /* it may have left its group */
     pthread_mutex_unlock(&program->lock);
-    while (waitpid(pid, &status, 0) < 0 && errno == EINTR)
-        continue;
-    return status;
+    while (waitpid(pid, ret_status, 0) < 0)
+        if (errno != EINTR)
+            return false;
+    return true;
 }
 
 /*
@@ -232,11 +234,16 @@ static int supervise(struct glbp_program *program, pid_t pid, int out, int whole
         (void)kill(-pid, SIGKILL);
     pthread_mutex_unlock(&program->lock);
     const char *killed = watch(program, pid, process, out, limit_ms, &output);
-    int status = kill_and_wait(program, pid);
+    int status = 0;
+    bool has_status = kill_and_wait(program, pid, &status);
     /* ThreadSanitizer did not see the raw call that opened it. It would take close() for a race
      * with the last user of that number, if libuv closed that descriptor by a raw call too. */
     if (process >= 0)
         (void)syscall(SYS_close, process);
+    if (!has_status && killed == NULL) {
+        snprintf(text, GLBP_PROGRAM_TEXT_SIZE, "ended, but its exit status was lost");
+        return -ECHILD;
+    }
     describe_result(text, status, killed, &output);
     return status == 0 && killed == NULL ? 0 : 1;
 }
@@ -263,9 +270,9 @@ int glbp_program_run(struct glbp_program *program, char *const *argv, uint32_t l
         error == 0 ? supervise(program, pid, out[0], whole[0], limit_ms, ret_text) : -error;
     close_if_open(out[0]);
     close_if_open(whole[0]);
-    if (result < 0)
+    if (error != 0)
         snprintf(ret_text, GLBP_PROGRAM_TEXT_SIZE, "cannot be started: %s",
-                 explain_start_failure(argv[0], -result));
+                 explain_start_failure(argv[0], error));
     return result;
 }
 

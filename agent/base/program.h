@@ -35,7 +35,8 @@ struct glbp_program {
  *   capture   capture the first line of output; otherwise stdout and stderr are inherited
  *   ret_text  GLBP_PROGRAM_TEXT_SIZE bytes: "exit code 2: DISK CRITICAL"
  *
- * Returns 0 for exit code 0, 1 if the program failed, or -errno if it could not be run.
+ * Returns 0 for exit code 0, 1 if the program failed, -ECHILD if its exit status was lost, or
+ * another -errno if it could not be run. It restores the default action of SIGCHLD.
  */
 int glbp_program_run(struct glbp_program *program, char *const *argv, uint32_t limit_ms,
                      bool capture, char *ret_text);

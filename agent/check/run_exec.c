@@ -29,6 +29,8 @@ static void report_exit(struct glbp_run *run, int result, const char *text)
 {
     if (result == -EAGAIN || glbp_is_exhaustion(-result))
         run->done(run, GLBP_RUN_NONE, 0, "no result: out of memory, processes or file descriptors");
+    else if (result == -ECHILD)
+        run->done(run, GLBP_RUN_NONE, 0, "no result: the program's exit status was lost");
     else
         run->done(run, result == 0 ? GLBP_RUN_GOOD : GLBP_RUN_BAD, 0, text);
 }

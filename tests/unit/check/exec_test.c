@@ -101,6 +101,44 @@ START_TEST(exit_code_sets_verdict_and_first_line_sets_text)
 }
 END_TEST
 
+static void ignore_sigchld(void)
+{
+    ck_assert(signal(SIGCHLD, SIG_IGN) != SIG_ERR);
+}
+
+/* A program that ignored it too would get no status from its own children. */
+START_TEST(program_does_not_inherit_an_ignored_sigchld)
+{
+    static char pattern[] = "^SigIgn:.*[02468ace]....$"; /* bit 16 is clear */
+    static char status[] = "/proc/self/status";
+    struct glbp_check_config *check = add("/bin/grep");
+    argv[1] = pattern;
+    argv[2] = status;
+    check->argv_n = 3;
+    check->timeout_ms = 30000;
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("x", GLBP_VERDICT_UP));
+    ck_assert_ptr_nonnull(strstr(fixture_check("x")->text, "exit code 0: SigIgn:"));
+}
+END_TEST
+
+/* The kernel discards the status of a child that exits while SIGCHLD is ignored. */
+START_TEST(lost_exit_status_is_no_result)
+{
+    char script[256];
+    snprintf(script, sizeof(script), "echo $$ >%s; while [ -e %s ]; do sleep 0.05; done; exit 1",
+             path, path);
+    add_script(script)->timeout_ms = 30000;
+    fixture_start();
+    fixture_until(9000, read_pid() != 0);
+    ignore_sigchld();
+    ck_assert_int_eq(unlink(path), 0);
+    fixture_until(9000, fixture_runs("x") == 1);
+    ck_assert_str_eq(fixture_check("x")->text, "no result: the program's exit status was lost");
+    ck_assert(fixture_has_verdict("x", GLBP_VERDICT_UNKNOWN));
+}
+END_TEST
+
 START_TEST(program_inherits_the_environment_but_cannot_notify_systemd)
 {
     setenv("NOTIFY_SOCKET", "/nonexistent/notify", 1);
@@ -259,7 +297,17 @@ Suite *check_exec_suite(void)
     tcase_add_loop_test(tcase, children_are_killed_with_program, 0, 2);
     tcase_add_loop_test(tcase, cancelled_program_is_killed, 0, 2);
     tcase_add_test(tcase, a_program_that_cannot_be_killed_is_not_started_twice);
+    tcase_add_test(tcase, lost_exit_status_is_no_result);
     suite_add_tcase(suite, tcase);
+
+    TCase *ignored = tcase_create("exec under a parent that ignores SIGCHLD");
+    tcase_add_checked_fixture(ignored, ignore_sigchld, NULL);
+    tcase_add_checked_fixture(ignored, open_dir, close_dir);
+    tcase_set_timeout(ignored, 30);
+    tcase_add_loop_test(ignored, exit_code_sets_verdict_and_first_line_sets_text, 0,
+                        sizeof(scripts) / sizeof(scripts[0]));
+    tcase_add_test(ignored, program_does_not_inherit_an_ignored_sigchld);
+    suite_add_tcase(suite, ignored);
 
     TCase *polled = tcase_create("exec without pidfd");
     tcase_add_checked_fixture(polled, use_old_kernel, NULL);
