@@ -41,14 +41,20 @@ static const struct glbp_node_history *last_node_at(const struct glbp_facts *fac
     return last;
 }
 
-static void add_missing(const struct glbp_missing_peer *peer, uint64_t gone_wall_ms, bool secondary,
-                        struct glbp_conditions *list)
+static void add_missing(const struct glbp_missing_peer *peer, uint16_t own_port,
+                        uint64_t gone_wall_ms, bool secondary, struct glbp_conditions *list)
 {
     char ip[GLBP_ADDR_TEXT_SIZE], address[GLBP_PARAMETER_SIZE], since[GLBP_LOG_TIME_SIZE] = "";
     glbp_addr_text(&peer->addr, ip);
     (void)snprintf(address, sizeof(address), "%s port %u", ip, peer->addr.port);
     struct glbp_finding finding = {.node = peer->node, .subject = address, .secondary = secondary};
     if (peer->heard_ms == 0) {
+        /* Most clusters use one UDP port, so another is likely that of the pool or the gateway. */
+        if (peer->addr.port != own_port) {
+            finding.variant = peer->awaited ? GLBP_VARIANT_AWAITED_AT_OTHER_PORT
+                                            : GLBP_VARIANT_UNHEARD_AT_OTHER_PORT;
+            finding.value = own_port;
+        }
         glbp_conditions_add(
             list, peer->awaited ? GLBP_COND_PEER_AWAITED : GLBP_COND_PEER_NEVER_HEARD, finding);
         return;
@@ -85,8 +91,8 @@ static void check_configured_peers(const struct glbp_facts *facts, struct glbp_d
             diagnosis->missing[diagnosis->missing_n++] = missing;
         bool secondary =
             (full && peer->heard_ms == 0) || glbp_diagnose_is_rejected(facts, &peer->addr);
-        add_missing(&missing, last != NULL ? last->gone_wall_ms : 0, secondary,
-                    &diagnosis->conditions);
+        add_missing(&missing, facts->config->transport.listen.port,
+                    last != NULL ? last->gone_wall_ms : 0, secondary, &diagnosis->conditions);
     }
 }
 

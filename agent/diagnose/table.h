@@ -19,6 +19,11 @@
 #define GLBP_AND_DNS "; also check that the URL's DNS record has the host's current address"
 #define GLBP_IF_RUNNING "; if the agent runs again, open UDP port %v between the hosts"
 #define GLBP_IF_MOVED "; if its address has changed, update transport.peers or its DNS record"
+#define GLBP_RUN_PEER "run glbpd there, list this host in its transport.peers, and allow UDP in the " \
+    "firewalls" GLBP_IF_MOVED "; if it is this host's own address behind NAT, set " \
+    "transport.advertise to it"
+#define GLBP_CORRECT_PORT "correct the port in transport.peers: it must be that agent's UDP port, " \
+    "and this agent's is %v; if the port is right, "
 #define GLBP_IN_CHECK_URL " in the check's url, or in the group's if the check is a path"
 #define GLBP_OR_START "; otherwise start the gateway, and see its log and that of any server in " \
     "front of it"
@@ -160,10 +165,15 @@
     X(GLBP_COND_PEER_AWAITED, "peer_awaited", "NOSOCKET", NOTICE, FINDING, \
       "peer %s has not responded yet", \
       "unless it is still starting, run glbpd there, and allow UDP in the firewalls") \
+    V(GLBP_VARIANT_AWAITED_AT_OTHER_PORT, \
+      SAME, \
+      GLBP_CORRECT_PORT "wait for that agent, or run glbpd there and allow UDP in the firewalls") \
     X(GLBP_COND_PEER_NEVER_HEARD, "peer_never_heard", "NOSOCKET", WARNING, LOGGED, \
       "peer %s has never responded since this agent started", \
-      "run glbpd there, list this host in its transport.peers, and allow UDP in the firewalls" \
-      GLBP_IF_MOVED "; if it is this host's own address behind NAT, set transport.advertise to it") \
+      GLBP_RUN_PEER) \
+    V(GLBP_VARIANT_UNHEARD_AT_OTHER_PORT, \
+      SAME, \
+      GLBP_CORRECT_PORT GLBP_RUN_PEER) \
     X(GLBP_COND_PEER_MISSING, "peer_missing", "MEMBER", WARNING, LOGGED, \
       "peer %s is missing", \
       "restore that host, or remove it from transport.peers and reload" GLBP_IF_MOVED \

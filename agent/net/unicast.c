@@ -305,12 +305,13 @@ static bool has_endpoint(const struct glbp_unicast_peer *peer, const struct glbp
     return false;
 }
 
-/* True if another address of the peer's name answers for a silent one. Several addresses of one IP
- * version may be several hosts, so each of those counts on its own once it has responded. */
+/* True if the other IP version of the peer's name answers for a silent address. Several addresses
+ * of one version may be several hosts, so each counts on its own once any of them has responded. */
 static bool is_covered(const struct glbp_unicast *unicast, const struct glbp_unicast_peer *peer,
                        const struct glbp_destination *silent, uint64_t recent_ms)
 {
     bool several = false;
+    bool version_was_heard = silent->heard_ms != 0;
     bool other_was_heard = false;
     bool other_works = false;
     for (size_t i = 0; i < peer->addrs_n; i++) {
@@ -320,11 +321,15 @@ static bool is_covered(const struct glbp_unicast *unicast, const struct glbp_uni
         const struct glbp_destination *other = glbp_unicast_find(unicast, addr);
         bool own = other == NULL; /* the set has all other addresses of peers */
         bool heard = !own && other->heard_ms != 0;
-        several = several || glbp_addr_is_v4(addr) == glbp_addr_is_v4(&silent->addr);
-        other_was_heard = other_was_heard || heard;
-        other_works = other_works || own || (heard && other->heard_ms >= recent_ms);
+        if (glbp_addr_is_v4(addr) == glbp_addr_is_v4(&silent->addr)) {
+            several = true;
+            version_was_heard = version_was_heard || heard;
+        } else {
+            other_was_heard = other_was_heard || heard;
+            other_works = other_works || own || (heard && other->heard_ms >= recent_ms);
+        }
     }
-    return (silent->heard_ms == 0 && other_was_heard) || (!several && other_works);
+    return (!version_was_heard && other_was_heard) || (!several && other_works);
 }
 
 bool glbp_unicast_is_missed(const struct glbp_unicast *unicast,

@@ -79,8 +79,8 @@ const char *glbp_unicast_unresolved(const struct glbp_unicast *unicast, const ch
 bool glbp_unicast_has_peer(const struct glbp_unicast *unicast, const struct glbp_addr *addr);
 
 /* True if the silence of this destination means that a configured peer is missing. It does not if
- * the peer is a name, and another of its addresses answers for it. An address heard at or after
- * `recent_ms` counts as responding. */
+ * the peer is a name, and its addresses of the other IP version answer for this one. An address
+ * heard at or after `recent_ms` counts as responding. */
 bool glbp_unicast_is_missed(const struct glbp_unicast *unicast,
                             const struct glbp_destination *silent, uint64_t recent_ms);
 

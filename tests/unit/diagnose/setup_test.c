@@ -90,6 +90,22 @@ START_TEST(a_peer_that_may_still_be_starting_is_a_finding_but_no_warning)
 }
 END_TEST
 
+START_TEST(a_silent_peer_with_another_port_may_have_the_wrong_one)
+{
+    world.facts.silent_n = 1;
+    world.facts.silent[0] =
+        (struct glbp_missing_peer){.addr = world.members[0].report.addr, .awaited = _i == 0};
+    world.facts.silent[0].addr.port = 8080;
+    ASSERT_HAS(diagnose(), "correct the port in transport.peers: it must be that agent's UDP port, "
+                           "and this agent's is 3222; if the port is right");
+    ASSERT_HAS(diagnose(), "run glbpd there");
+
+    world.config.transport.listen.port = 8080;
+    ASSERT_HAS(diagnose(), "run glbpd there");
+    ck_assert_ptr_null(strstr(diagnose(), "correct the port"));
+}
+END_TEST
+
 static void reject_unproven_for(uint64_t ms)
 {
     for (uint64_t passed_ms = 0; passed_ms < ms; passed_ms += 250) {
@@ -170,6 +186,7 @@ TCase *setup_tests(void)
     tcase_add_loop_test(tcase, an_agent_that_has_shut_down_may_have_restarted_behind_a_firewall, 0,
                         2);
     tcase_add_test(tcase, a_peer_that_may_still_be_starting_is_a_finding_but_no_warning);
+    tcase_add_loop_test(tcase, a_silent_peer_with_another_port_may_have_the_wrong_one, 0, 2);
     tcase_add_test(tcase, a_sender_that_stays_unproven_does_not_hear_this_host);
     tcase_add_test(tcase, restarts_do_not_add_up_if_each_process_is_accepted);
     tcase_add_test(tcase, only_an_accepted_datagram_of_that_sender_ends_its_series);

@@ -202,8 +202,8 @@ enum { NEVER = 0, LONG_AGO = 1000, RECENTLY = 50000 };
 
 /* The addresses of one name, and when each was heard. The first is the silent one. */
 static const struct {
-    const char *addrs[4];
-    uint64_t heard_ms[4];
+    const char *addrs[5];
+    uint64_t heard_ms[5];
     bool missed;
 } names[] = {
     {{"10.0.0.12"}, {NEVER}, true},
@@ -213,7 +213,6 @@ static const struct {
     {{"10.0.0.12", "fd00::12"}, {NEVER, RECENTLY}, false},
     {{"fd00::12", "10.0.0.12"}, {LONG_AGO, RECENTLY}, false},
     {{"fd00::12", "fd01::12", "10.0.0.12"}, {NEVER, NEVER, RECENTLY}, false},
-    {{"10.1.0.12", "10.0.0.12"}, {NEVER, RECENTLY}, false},
     /* That host is gone: only the address that has worked is reported. */
     {{"fd00::12", "10.0.0.12"}, {NEVER, LONG_AGO}, false},
     {{"10.0.0.12", "fd00::12"}, {LONG_AGO, NEVER}, true},
@@ -225,6 +224,14 @@ static const struct {
     {{"10.0.0.12", "10.0.0.13"}, {LONG_AGO, RECENTLY}, true},
     {{"10.0.0.12", "10.0.0.13", "fd00::13"}, {LONG_AGO, RECENTLY, RECENTLY}, true},
     {{"10.0.0.12", "10.0.0.11"}, {NEVER, NEVER}, true},
+    /* Some of them were never heard, as in a partition that was there from the start. */
+    {{"10.0.0.13", "10.0.0.12"}, {NEVER, RECENTLY}, true},
+    {{"10.0.0.13", "10.0.0.12"}, {NEVER, LONG_AGO}, true},
+    {{"fd00::13", "fd00::12"}, {NEVER, RECENTLY}, true},
+    {{"10.0.0.13", "10.0.0.14", "10.0.0.12", "10.0.0.11"}, {NEVER, NEVER, RECENTLY, NEVER}, true},
+    {{"10.0.0.13", "fd00::13", "10.0.0.12", "fd00::12"}, {NEVER, NEVER, RECENTLY, RECENTLY}, true},
+    /* None of them uses IPv6. */
+    {{"fd00::13", "fd00::12", "10.0.0.13", "10.0.0.12"}, {NEVER, NEVER, RECENTLY, RECENTLY}, false},
 };
 
 static bool is_missed(const char *text)
@@ -239,7 +246,7 @@ static void hear(const char *text, uint64_t now_ms)
     ck_assert(glbp_unicast_heard(&unicast, &addr, false, now_ms));
 }
 
-START_TEST(one_address_of_a_name_is_enough)
+START_TEST(a_silent_address_of_a_name_is_missed_unless_the_other_ip_version_answers)
 {
     static const char *const hosts[] = {"a.internal", "10.0.0.99"};
     size_t n = 0;
@@ -258,12 +265,12 @@ END_TEST
 START_TEST(a_listed_address_is_missed_despite_its_name_and_a_mere_member_is_not)
 {
     static const char *const hosts[] = {"a.internal", "10.0.0.12"};
-    static const char *const answer[] = {"10.0.0.12", "10.0.0.13"};
+    static const char *const answer[] = {"10.0.0.12", "fd00::12"};
     static const char *const members[] = {"10.0.0.14"};
     configure(2, hosts);
     resolved("a.internal", 2, answer);
     learn(1, members);
-    hear("10.0.0.13", RECENTLY);
+    hear("fd00::12", RECENTLY);
     ck_assert(is_missed("10.0.0.12"));
     ck_assert(!is_missed("10.0.0.14"));
 }
@@ -374,7 +381,9 @@ Suite *net_unicast_suite(void)
     tcase_add_test(pure, zones_become_scopes);
     tcase_add_test(pure, learning_the_same_addresses_reports_no_change);
     tcase_add_test(pure, each_destination_is_found_by_address_port_and_link);
-    tcase_add_loop_test(pure, one_address_of_a_name_is_enough, 0, sizeof(names) / sizeof(names[0]));
+    tcase_add_loop_test(pure,
+                        a_silent_address_of_a_name_is_missed_unless_the_other_ip_version_answers, 0,
+                        sizeof(names) / sizeof(names[0]));
     tcase_add_test(pure, a_listed_address_is_missed_despite_its_name_and_a_mere_member_is_not);
     suite_add_tcase(suite, pure);
     tcase_add_checked_fixture(net, open_loop, close_loop);
