@@ -280,7 +280,8 @@ const struct glbp_setting glbp_settings[] = {
      .help = "take the gateway out of the pool when its agent gets SIGTERM; for containers, where "
              "both stop together"},
     {"groups[].load_balancing", ENUM(balancings, 0, 0), CORE(load_balancing),
-     .help = "how GET /next and the forwarder choose a gateway"},
+     .help = "how GET /next, the forwarder and the client choose a gateway; with round-robin, a "
+             "page changes its gateway at each request outside a session"},
     {"groups[].panic_threshold", UINT(0, 100, 0), CORE(panic_threshold),
      .help = "while less than this percentage of the running gateways is healthy, unhealthy ones "
              "stay in rotation; 0: off; the leader's value applies"},
