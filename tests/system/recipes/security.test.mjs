@@ -1,4 +1,4 @@
-// Adds the settings of docs/security.md to the HTTPS site of docs/start.md, and runs that page's commands for a second key.
+// Adds the settings of docs/security.md to the HTTPS site of docs/start.md, and follows that page's steps for a second key.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readPage } from '../../support/markdown.mjs';
@@ -11,6 +11,36 @@ import { Reader } from './start-reader.mjs';
 
 const page = readPage('docs/security.md');
 
+/** Replaces `auth` in the host's file with that line of the page. */
+async function setAuth({ root }, line) {
+  const file = await root.run('cat /etc/glbpd/gateway.json');
+  assert.match(file, /"auth": .*\}/);
+  await root.save(file.replace(/"auth": .*\}/, line.trim()), '/etc/glbpd/gateway.json');
+}
+
+async function followRotation(site) {
+  const section = page.section('Rotate the key');
+  const [addStep, waitStep, removeStep] = section.text.split(/^\d\. /m).slice(1);
+  const [bothKeys, newKey] = section.blocks.filter(({ language }) => language === 'json').map(({ code }) => code);
+  const runOn = ({ name }, step) => pasteAndSucceed(site, `ssh ${name} ${/`(sudo glbpctl \w+)`/.exec(step)[1]}`);
+  const untilShown = (host, text) => eventually(async () => {
+    const status = await runOn(host, waitStep);
+    assert.ok(status.includes(text), status);
+  });
+
+  await pasteAndSucceed(site, section.code({ language: 'sh' }));
+  for (const host of site.hosts) {
+    if (host.name === 'bff-3') await untilShown(site.hosts[0], section.code({ containing: 'Warning' }).trim());
+    await setAuth(host, bothKeys);
+    await runOn(host, addStep);
+  }
+  await site.each((host) => untilShown(host, /shows `(.*?)`/.exec(waitStep)[1]));
+  for (const host of site.hosts) {
+    await setAuth(host, newKey);
+    await runOn(host, removeStep);
+  }
+}
+
 test('Security', { timeout: 180_000 }, async (t) => {
   const site = new Site();
   t.after(() => site.remove());
@@ -21,7 +51,7 @@ test('Security', { timeout: 180_000 }, async (t) => {
   await site.each((host) => host.install());
   reader.saveConfig(https.config.replace('{\n', `{\n${page.intro.code({ language: 'json' })}`));
   await reader.paste(https.agentsLoop);
-  const [bff1, bff2] = site.hosts;
+  const [bff1, bff2, bff3] = site.hosts;
 
   await t.test('url_allow admits the three gateways', () => eventually(async () => {
     const { gateways } = JSON.parse(await bff1.root.run('curl -sSf https://bff-2.example.com/pool/web'));
@@ -47,5 +77,17 @@ test('Security', { timeout: 180_000 }, async (t) => {
     assert.match(original, /^\S{32,}\n$/);
     assert.equal(copy, original);
     assert.equal(await bff2.root.run('stat -c "%U %a" /etc/glbpd/key-2'), 'glbpd 400\n');
+  });
+
+  await t.test('a rotation loses no agent, and ends the old key', async () => {
+    await site.each(({ root }) => root.run('rm -f /etc/glbpd/key-2'));
+    const oldFile = await bff3.root.run('cat /etc/glbpd/gateway.json');
+    await followRotation(site);
+    await site.each(({ root }) => eventually(async () => assert.match(await root.run('glbpctl doctor'), /^nothing is wrong$/m)));
+    await site.each(async ({ root }) => assert.doesNotMatch(await root.run('journalctl -u glbpd -o cat'), /is lost|BADAUTH/));
+
+    await bff3.root.save(oldFile, '/etc/glbpd/gateway.json');
+    await bff3.root.run('glbpctl reload');
+    await eventually(async () => assert.match((await bff1.root.attempt('glbpctl doctor')).output, /datagrams from 10\.0\.0\.3 are rejected/));
   });
 });
