@@ -33,6 +33,13 @@ for (const [name, options, prefix] of [
   });
 }
 
+test('in a shutdown, the drain unit stops before the gateway, glbpd, nginx and Caddy', () => {
+  const stage = mkdtempSync(join(dir, 'stage'));
+  run('cmake', ['--install', build, '--component', 'units', '--prefix', stage]);
+  const [, earlier] = /^After=(.*)/m.exec(readFileSync(join(stage, 'lib/systemd/system/glbpd-drain@.service'), 'utf8'));
+  assert.deepEqual(earlier.split(' '), ['%i', 'glbpd', 'glbpd-forward', 'glbpd-handover', 'nginx', 'caddy'].map((name) => `${name}.service`));
+});
+
 test('a plain configure step prints the command that gives ctest its tests', () => {
   const listed = () => run('ctest', ['--test-dir', build, '--show-only']);
   assert.doesNotMatch(listed(), /unit-wire/);
