@@ -199,8 +199,9 @@ clusterTest('a flood of datagrams with a bad signature changes no role', { ...ke
     assert.deepEqual(moves(timeline, names, at), []);
     for (const host of cluster.hosts) {
       const { groups: [{ members }] } = await host.status();
-      for (const { node, alive, max_gap_ms } of members.filter((member) => member.alive)) {
-        assert.ok(alive);
+      const live = members.filter(({ alive }) => alive);
+      assert.deepEqual(live.map(({ node }) => node).sort(), cluster.others(host).map(({ name }) => name));
+      for (const { node, max_gap_ms } of live) {
         t.diagnostic(`${node} at ${host.name}: longest silence ${max_gap_ms} ms`);
         assert.ok(max_gap_ms < CALM.hold, `${node} at ${host.name}: ${max_gap_ms} ms`);
       }
