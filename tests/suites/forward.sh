@@ -1,6 +1,7 @@
 # Virtual addresses: forwarders in network namespaces, under faults and deploys.
 root=yes
-mapfile -t case_files < <(sed -n "s|^import { cases as .* from '\./\(.*\)';$|\1|p" tests/system/forward/forward.test.mjs)
+# Every other module of the folder is a job, which fails unless forward.test.mjs has its cases.
+mapfile -t case_files < <(basename -a tests/system/forward/*.mjs | grep -vxF -e forward.test.mjs -e status-page.mjs -e steps.mjs)
 jobs=("${case_files[@]}" demo)
 builds=("$preset" release)
 packages=(nodejs iproute2 nftables procps util-linux curl openssl libfaketime iputils-arping ndisc6 conntrack)

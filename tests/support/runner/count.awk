@@ -20,6 +20,8 @@ function after(pattern) {
 
 /^# pass [0-9]+$/ { passed += $3 }
 /^# (fail|cancelled) [0-9]+$/ { failed += $3 }
+# Node reports a file without tests as one test that passed, under the file's path.
+/^ok [0-9]+ - .*\.test\.mjs$/ { passed--; failed++; note("failed", after("ok [0-9]+ - ") " registers no test") }
 / # SKIP not selected$/ { next }
 /^ *(not )?ok .* # (SKIP|TODO)/ {
     sub(/ # (SKIP|TODO)/, ":")

@@ -9,9 +9,7 @@ SITES=$((CORES + 3 < 12 ? CORES + 3 : 12))
 
 # call_suite JOB
 call_suite() {
-    if lacks_root; then
-        echo "# skipped: the whole suite needs root"
-    elif is_preparation "$1"; then
+    if is_preparation "$1"; then
         prepare
     else
         [ -z "${job_patterns[$1]}" ] || select_tests "${job_patterns[$1]}"

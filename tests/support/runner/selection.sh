@@ -89,13 +89,9 @@ expand_entry() {
     fi
 }
 
-# expand_suite SUITE: its preparation is a job too. A suite that cannot run is one job, which says so.
+# expand_suite SUITE: its preparation is a job too.
 expand_suite() {
     local entry
-    if (load_suite "$1"; lacks_root); then
-        add_job "$1" '' '' compute
-        return
-    fi
     if (load_suite "$1"; declare -F prepare >/dev/null); then
         add_job "$1" prepare '' compute
     fi

@@ -11,8 +11,16 @@ load_suite() {
     . "tests/suites/$1.sh"
 }
 
-lacks_root() {
-    [ "$root" = yes ] && [ "$(id -u)" -ne 0 ]
+# require_root SUITE…: fails with a message if one of them needs root, and this is another user.
+require_root() {
+    local suite needy=()
+    [ "$(id -u)" -ne 0 ] || return 0
+    for suite in "$@"; do
+        (load_suite "$suite"; [ "$root" = no ]) || needy+=("$suite")
+    done
+    [ ${#needy[@]} -gt 0 ] || return 0
+    echo "tests/run: these suites need root: ${needy[*]}; use sudo, or name only other suites" >&2
+    return 1
 }
 
 has_cases() (
@@ -20,11 +28,11 @@ has_cases() (
     [ "$cases" = yes ]
 )
 
-# declared ARRAY SUITE…: the union of that array over the suites that can run.
+# declared ARRAY SUITE…: the union of that array over the suites.
 declared() {
     local elements="$1[@]" suite
     for suite in "${@:2}"; do
-        (load_suite "$suite"; lacks_root || printf '%s\n' "${!elements:-}")
+        (load_suite "$suite"; printf '%s\n' "${!elements:-}")
     done | sort -u | grep .
 }
 

@@ -17,6 +17,13 @@ test('each test file of tests/system is named by a suite, or by the run script o
   assert.deepEqual(files.filter((path) => !named.includes(path)), []);
 });
 
+test('the jobs of the suite "forward" are the files that export cases', () => {
+  const script = 'preset=dev; . tests/suites/forward.sh; printf "%s\\n" "${jobs[@]}"';
+  const jobs = execFileSync('bash', ['-c', script], { encoding: 'utf8' }).trim().split('\n');
+  const files = expand('tests/system/forward/*.mjs').filter((path) => /^export const cases\b/m.test(readFileSync(path, 'utf8')));
+  assert.deepEqual(jobs, [...files.map((path) => basename(path)), 'demo']);
+});
+
 for (const [importer, patterns] of [['forward/forward.test.mjs', 'forward/*.mjs'], ['browser/browser.test.mjs', 'browser/cases/*.mjs']]) {
   test(`${importer} imports each file of cases`, () => {
     const source = readFileSync(`tests/system/${importer}`, 'utf8');

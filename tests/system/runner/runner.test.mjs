@@ -23,6 +23,18 @@ for (const [name, suite] of Object.entries({
   });
 }
 
+for (const [name, args] of [['alone', 'tests/suites/empty.test.mjs'], ['beside another', 'tests/suites/*.test.mjs']]) {
+  test(`a Node file that registers no test fails ${name}`, () => {
+    const { status, stdout, total } = run({
+      'a.sh': `run() { run_node_test ${args}; }`,
+      'empty.test.mjs': "import { test } from 'node:test'; for (const name of []) test(name);",
+      'full.test.mjs': "import { test } from 'node:test'; test('one', () => {});",
+    });
+    assert.deepEqual([status, total], [1, `${name === 'alone' ? 0 : 1} passed, 1 failed, 0 skipped`]);
+    assert.match(stdout, /^failed: a: .*empty\.test\.mjs registers no test$/m);
+  });
+}
+
 test('results that an earlier run left, and that cannot be removed, are not counted', () => {
   const { status, stdout, stderr } = run({ 'a.sh': 'mkdir -p build/tests/a/one.counts; jobs=(one); run() { check a true; }' });
   assert.equal(status, 1);

@@ -68,6 +68,18 @@ test('ci takes no --only', () => {
   assert.match(stderr, /with --only, name a suite/);
 });
 
+test('a run that includes a suite for root refuses other users', () => {
+  const files = { 'a.sh': 'root=yes; run() { check a true; }', 'b.sh': SUITES['b.sh'], 'long/c.sh': 'root=yes', 'ci.txt': 'a a\nb' };
+  // Bash imports this function, so the test does not depend on who runs it.
+  const runAs = (uid, word) => run(files, [word], { 'BASH_FUNC_id%%': `() { echo ${uid}; }` });
+  for (const [word, suite] of [['ci', 'a'], ['all', 'a'], ['long', 'long/c'], ['a', 'a']]) {
+    const { status, stderr } = runAs(1000, word);
+    assert.deepEqual([status, stderr], [2, `tests/run: these suites need root: ${suite}; use sudo, or name only other suites\n`]);
+  }
+  assert.equal(runAs(1000, 'b').total, '1 passed, 0 failed, 0 skipped');
+  assert.equal(runAs(0, 'ci').total, '2 passed, 0 failed, 0 skipped');
+});
+
 test('a suite requires only what its chosen jobs need', () => {
   const files = {
     'a.sh': `jobs=(small large-1); ! wants 'large*' || packages=(large)

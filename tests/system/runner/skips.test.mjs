@@ -38,7 +38,6 @@ test('every way to skip is noticed', () => {
   const { stdout, total } = run({
     'c.sh': 'run() { echo "# skipped test: disk: needs root"; echo "100%: Checks: 1, Failures: 0, Errors: 0"; }',
     'prepared.sh': 'prepare() { echo "# skipped: no compiler"; }; run() { check a true; }',
-    'root.sh': 'root=yes; id() { echo 1000; }',
     'tap.sh': 'run() { node --test --test-reporter=tap tests/suites/sample.mjs; }',
     'sample.mjs': `import { describe, test } from 'node:test';
       test('option', { skip: true });
@@ -48,9 +47,9 @@ test('every way to skip is noticed', () => {
       describe('group', { skip: 'no history' }, () => test('inside'));`,
     'vitest.sh': 'run() { echo "      Tests  1 passed | 2 skipped (3)"; }',
   }, ['all', '--allowed-skips=/dev/null']);
-  assert.deepEqual(unlisted(stdout), ['c: disk: needs root', 'prepared: no compiler', 'root: the whole suite needs root',
+  assert.deepEqual(unlisted(stdout), ['c: disk: needs root', 'prepared: no compiler',
     'tap: option:', 'tap: call: no IPv6', 'tap: unfinished: later', 'tap: its assertion', 'tap: group: no history', 'vitest: 2 in Vitest']);
-  assert.match(total, / 9 failed/);
+  assert.match(total, / 8 failed/);
 });
 
 test('an entry matches the whole line, in its own suite, and only * is special', () => {
