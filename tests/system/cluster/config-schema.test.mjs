@@ -27,6 +27,7 @@ test('the schema accepts every valid golden config', () => {
 
 test('the schema accepts the alternative forms of values', () => {
   const cases = JSON.parse(read('tests/golden/config-forms.json')).filter((entry) => entry.same_as);
+  assert.ok(cases.length > 0);
   for (const { name, text, same_as: canonical } of cases) {
     assertValid(name, canonical);
     if (!/comments|commas|letter case/.test(name)) assertValid(name, JSON.parse(text));

@@ -37,7 +37,7 @@ clusterTest('no descriptor is left: the AVG goes on, clients and checks wait',
     const [peer] = cluster.others(host);
     assert.equal((await peer.status()).groups[0].avg, host.name);
     const { gateways } = await peer.json('/pool', 8080);
-    assert.ok(gateways.every(({ weight }) => weight === 100), JSON.stringify(gateways));
+    assert.deepEqual(gateways.map(({ weight }) => weight), cluster.hosts.map(() => 100));
     assert.equal(host.agent.exit, null);
     assert.notEqual(host.ctl('version').status, 0);
     limit(pid, before);

@@ -17,6 +17,7 @@ clusterTest('the AVG dies under two saturating clients and 2,000 idle connection
     assert.equal(result.empty, 0, 'an empty pool was served');
     within(t, 'new AVG', result.avg_ms, 1200);
     within(t, 'its gateway is out of every pool', result.pool_ms, 1300);
+    assert.equal(result.gaps.length, 6, 'each of the three hosts hears both others');
     for (const { pair, ms } of result.gaps) within(t, `max_gap_ms ${pair}`, ms,
       HOLD_MS - HELLO_MS);
   });

@@ -12,6 +12,7 @@ const documented = new Map([...page.matchAll(/^\| `(\w+)` \| (gauge|counter) \|(
 clusterTest('the documented types, labels and reject reasons are those served', { n: 2 }, async ({ hosts: [host] }) => {
   const { code, body } = await host.get('/metrics', { port: 8081 });
   assert.equal(code, 200);
+  assert.match(body, /^# TYPE glbp_state gauge$/m);
   for (const [, name, type] of body.matchAll(/^# TYPE (\w+) (\w+)$/gm)) assert.equal(documented.get(name)?.type, type, name);
   for (const [, name, rest] of body.matchAll(/^(\w+)(.*)$/gm))
     assert.deepEqual(documented.get(name).labels, found(rest, /(\w+)="/g), name);

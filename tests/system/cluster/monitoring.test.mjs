@@ -40,7 +40,9 @@ const gatewaysDown = async (query) => labels(await query('ALERTS{alertname="Glbp
 async function showsOneCluster(query) {
   const [, choices] = /^query_result\((.*)\)$/.exec(templating.list.find(({ name }) => name === 'cluster').query);
   assert.deepEqual(labels(await query(fillIn(choices)), 'glbp_cluster'), [UNNAMED, STAGING]);
-  for (const { title, targets } of panels.filter(({ targets }) => targets[0].legendFormat.includes('{{instance}}'))) {
+  const byInstance = panels.filter(({ targets }) => targets[0].legendFormat.includes('{{instance}}'));
+  assert.ok(byInstance.length > 0);
+  for (const { title, targets } of byInstance) {
     const showsStaging = async (cluster) => new Set(labels(await query(fillIn(targets[0].expr, cluster)), 'instance')
       .map((instance) => instance === `${ip4(4)}:8081`));
     assert.deepEqual(await showsStaging(UNNAMED), new Set([false]), title);
