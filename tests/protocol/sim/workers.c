@@ -3,6 +3,7 @@
 
 #include <inttypes.h>
 #include <malloc.h>
+#include <signal.h>
 #include <stdatomic.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -158,6 +159,7 @@ void sim_batch_run(const struct sim_batch *batch, struct sim_totals *ret)
         exit(3);
     }
     progress->until_s = batch->budget_s ? begun_s + batch->budget_s : 0;
+    (void)signal(SIGCHLD, SIG_DFL); /* if our parent ignored it, a crash would leave no status */
     for (uint32_t job = 0; job < batch->jobs; job++)
         spawn(batch, progress, job);
     int status;
@@ -165,6 +167,10 @@ void sim_batch_run(const struct sim_batch *batch, struct sim_totals *ret)
     while (living > 0 && (pid = await(batch, progress, begun_s, &status)) >= 0) {
         if (pid > 0 && !reap(batch, progress, pid, status))
             living--;
+    }
+    if (living > 0) {
+        perror("wait");
+        exit(3);
     }
     *ret = (struct sim_totals){
         .seeds = progress->seeds,
