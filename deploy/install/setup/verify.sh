@@ -1,10 +1,12 @@
 # shellcheck shell=sh disable=SC2154  # the other parts set the variables
 # Part of glbpd-setup: reads the state of the running agent, and reports the result of the run. It changes nothing.
 
+# tests/lint/remarks.mjs compares these patterns with the source of doctor.
 DRAINED=': this gateway was drained manually: '
+UNTESTED=': steering by [^ ]+ is untested'
 # The lines of doctor that are not problems. Any other line counts as one.
-REMARKS='^note: |^[^ ]+ held by |: the relay path (through [0-9]+ hosts works|was not tested)|: steering by [^ ]+ is untested'
-REMARKS="$REMARKS| does not answer pings; |: warning, in case you load this file: "
+REMARKS='^note: |^[^ ]+ held by |: the relay path (through [0-9]+ hosts works|was not tested)'
+REMARKS="$REMARKS|$UNTESTED| does not answer pings; |: warning, in case you load this file: "
 
 # hears IP
 hears() {
@@ -35,7 +37,7 @@ doctor_passes() {
 
 # The forwarders need a few seconds to test the path between them.
 is_verified() {
-    doctor_passes && ! grep -q 'is untested' "$work/doctor"
+    doctor_passes && ! grep -Eq "$UNTESTED" "$work/doctor"
 }
 
 print_next_steps() {
