@@ -23,23 +23,34 @@ check_front() {
     return 1
 }
 
+# listen_remedy PORT QUOTED_LINES: it only adds lines. If the site's block lost its address, users of that address would get
+# any other block that has it. A quoted line may belong to an internal block, which must not become public.
+listen_remedy() {
+    protocols=''
+    [ "$scheme:$1" != "https:$site_port" ] || protocols=' ssl'
+    case $2 in *' http2'[\"\ ]*) protocols="$protocols http2" ;; esac
+    additions="\"listen $1$protocols;\""
+    case $2 in *"\"listen $address"[:\"\ ]*) additions="$additions and \"listen $address:$1$protocols;\"" ;; esac
+    echo "make sure that the site's block for port $1 has $site_name in its server_name, and has $additions beside its listen lines." \
+        "Remove none of those, and add nothing to other blocks"
+}
+
 # check_listen_address PORT: the agent's check connects to 127.0.0.1, and users connect to the virtual address.
 # One server block without an address, such as Debian's default site, makes nginx listen on all. So the sockets alone prove nothing.
 check_listen_address() {
     lines=$(narrow_listens "$1")
-    # A quoted line may belong to an internal block, which would become public without its address.
-    remedy="make sure that the site's block has $site_name in its server_name. In that block only,"
-    case $lines in
-    *"\"listen $address"[:\"\ ]*) remedy="$remedy add \"listen $address:$1\"" ;;
-    *) remedy="$remedy remove the address from \"listen\", or add \"listen $1\" beside a line for IPv6" ;;
-    esac
+    remedy=$(listen_remedy "$1" "$lines")
     if ! listeners tcp "$1" | grep -Eq " (0\.0\.0\.0|\*):$1 "; then
         [ "$1" = "$site_port" ] || [ -n "$lines" ] || return 0
-        problem_or_by_hand "nginx listens on port $1 of some addresses only${lines:+, because of $lines}: $remedy. Then restart nginx"
+        options=$(socket_options "$1")
+        remedy="$remedy.${options:+ Move $options to the new line, or nginx will not start.} Then run nginx -t, and restart nginx"
+        rival=$(listeners tcp "$1" | awk '$5 !~ /^\[/' | program_names | grep -vx nginx | head -n 1)
+        [ -z "$rival" ] || remedy="first move $rival to another port, or nginx will not start. Next, $remedy"
+        problem_or_by_hand "nginx listens on port $1 of some addresses only${lines:+, because of $lines}: $remedy"
     elif [ -n "$lines" ] && [ "$address" != none ]; then
         problem_or_by_hand "port $1 of $address may lead to another server block than the site's, because of $lines: $remedy. Then reload nginx"
     elif [ -n "$lines" ]; then
-        note "a floating IP may lead to another server block than the site's, because of $lines. Before you add one, $remedy."
+        note "a floating IP may lead to another server block than the site's, because of $lines. Before you add one, $remedy. Then reload nginx."
     fi
 }
 
@@ -47,17 +58,18 @@ loaded_files() {
     sed -n 's/^# configuration file \(.*\):$/\1/p' "$work/nginx"
 }
 
-# Prints the arguments of all include directives, as absolute paths.
-included_patterns() {
-    base=$(dirname "$(loaded_files | head -n 1)")
-    sed 's/#.*//' "$work/nginx" | tr -d "\"'" | grep -Eo '(^|[;{[:space:]])include\s+[^; ]+' |
-        awk -v base="$base" '{ print ($NF ~ /^\//) ? $NF : base "/" $NF }'
+# is_nginx_folder PATH: it is the folder of our file, however it is spelled.
+is_nginx_folder() {
+    [ "$(readlink -m "$1")" = "$(readlink -m "${NGINX_FILE%/*}")" ]
 }
 
 includes_nginx_file() {
     included_patterns | while read -r pattern; do
         # shellcheck disable=SC2254  # it is a pattern
-        case $NGINX_FILE in $pattern) echo "$pattern" ;; esac
+        case ${NGINX_FILE##*/} in ${pattern##*/}) ;; *) continue ;; esac
+        for folder in ${pattern%/*}; do
+            ! is_nginx_folder "$folder" || echo "$pattern"
+        done
     done | grep -q .
 }
 
@@ -93,10 +105,8 @@ pending_edits() {
         loaded_files
         included_patterns | sed -n 's#/[^/]*\*[^/]*$##p'
     } | sort -u | while read -r path; do
-        case $path in
-        "$NGINX_FILE") continue ;;
-        "${NGINX_FILE%/*}") if [ -e "$NGINX_FILE" ] || [ -e "$NGINX_FILE.new" ]; then continue; fi ;; # an interrupted run
-        esac
+        [ "${path##*/}" != "${NGINX_FILE##*/}" ] || continue
+        if { [ -e "$NGINX_FILE" ] || [ -e "$NGINX_FILE.new" ]; } && is_nginx_folder "$path"; then continue; fi # an interrupted run
         find -L "$path" -maxdepth 0 -newerct "@$since" 2>/dev/null || true
     done
 }

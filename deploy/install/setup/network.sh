@@ -26,9 +26,14 @@ listeners() {
     awk -v protocol="$1" -v port=":$2\$" '$1 == protocol && $5 ~ port' "$work/listeners"
 }
 
-# programs_on tcp|udp PORT: prints their names, one on each line.
+# Reads lines of ss, and prints the names of their programs, one on each line.
+program_names() {
+    sed 's/^[^"]*$/"a program"/; s/[^"]*"\([^"]*\)".*/\1/' | sort -u
+}
+
+# programs_on tcp|udp PORT
 programs_on() {
-    listeners "$1" "$2" | sed 's/^[^"]*$/"a program"/; s/[^"]*"\([^"]*\)".*/\1/' | sort -u
+    listeners "$1" "$2" | program_names
 }
 
 # within SECONDS COMMAND…: repeats the command until it succeeds.

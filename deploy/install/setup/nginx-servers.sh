@@ -1,8 +1,8 @@
 # shellcheck shell=sh disable=SC2154  # the other parts set the variables
-# Part of glbpd-setup: reads the server blocks in the output of "nginx -T", which is in $work/nginx.
+# Part of glbpd-setup: reads the output of "nginx -T", which is in $work/nginx. No other part reads directives.
 
-# Prints a line for each directive and each closing brace: the file, the line number and the words, separated by tabs.
-# A directive that opens a block has "{" as its last word.
+# Prints a line for each directive and each closing brace. Its fields, separated by tabs, are the file, the line number,
+# the character that ends the directive, and the words. It leaves out blocks of Lua code.
 nginx_directives() {
     awk '
         function end_word() {
@@ -11,13 +11,29 @@ nginx_directives() {
         }
         function end_directive(last) {
             end_word()
-            print file "\t" number words last
+            if (last == "{" && words ~ /^\t[a-z_]+_by_lua_block/) lua_depth = 1
+            else print file "\t" number "\t" last words
             words = ""
+        }
+        # Returns the length of the Lua token at the start of the text. Braces do not count in strings and comments.
+        function skip_lua(text) {
+            if (lua_end != "") {
+                if (index(text, lua_end) != 1) return 1
+                lua_end = ""
+            } else if (match(text, /^(--)?\[=*\[/)) {
+                lua_end = substr(text, 1, RLENGTH)
+                gsub(/-/, "", lua_end)
+                gsub(/\[/, "]", lua_end)
+                return RLENGTH
+            } else if (match(text, /^(--.*|"([^"\\]|\\.)*"|\047([^\047\\]|\\.)*\047)/)) return RLENGTH
+            else if (text ~ /^[{]/) lua_depth++
+            else if (text ~ /^[}]/) lua_depth--
+            return 1
         }
         /^# configuration file .*:$/ {
             file = substr($0, 22, length($0) - 22)
-            number = 0
-            word = words = quote = ""
+            number = lua_depth = 0
+            word = words = quote = lua_end = ""
             next
         }
         {
@@ -25,15 +41,16 @@ nginx_directives() {
             gsub(/[\t\r]/, " ")
             for (i = 1; i <= length($0); i++) {
                 c = substr($0, i, 1)
-                if (c == "\\") word = word substr($0, i++, 2)
-                else if (c == quote) quote = ""
+                if (lua_depth) i += skip_lua(substr($0, i)) - 1
+                else if (c == "\\") word = word substr($0, i++, 2)
+                else if (c == quote) { quote = ""; end_word() }
                 else if (quote != "") word = word c
                 else if (c == " ") end_word()
-                else if (c == ";") end_directive("")
-                else if (c == "{" && word !~ /\$$/) end_directive("\t{")
+                else if (c == ";") end_directive(c)
+                else if (c == "{" && word !~ /\$$/) end_directive(c)
                 else if (word != "") word = word c
                 else if (c == "#") break
-                else if (c == "}") end_directive("\t}")
+                else if (c == "}") end_directive(c)
                 else if (c == "\"" || c == "\047") quote = c
                 else word = c
             }
@@ -41,25 +58,27 @@ nginx_directives() {
         }' "$work/nginx"
 }
 
-# Prints the directives of the http block's server blocks, also those that they include. Each line begins with its block's number.
+# Prints the directives of the http block's server blocks, also those that they include, and every include with its absolute path.
+# Each line begins with the number of the latest server block.
 server_directives() {
     nginx_directives | awk -F '\t' '
-        function include(pattern,    i) {
+        function include(place, pattern,    i) {
             if (pattern !~ /^\//) pattern = base pattern
+            print place "\tinclude\t" pattern
             gsub(/[.+(){}|^$]/, "\\\\&", pattern)
             gsub(/\*/, "[^/]*", pattern)
             gsub(/\?/, "[^/]", pattern)
             for (i = 1; i <= files; i++)
                 if (paths[i] ~ "^" pattern "$" && !reading[i]) walk(i)
         }
-        function walk(file,    i, n, field) {
+        function walk(file,    i, field) {
             reading[file] = 1
             for (i = 1; i <= count[file]; i++) {
-                n = split(lines[file, i], field, "\t")
-                if (context == "/http" && field[3] == "server") block++
-                if (field[n] == "{") context = context "/" field[3]
-                else if (field[n] == "}") sub(/\/[^\/]*$/, "", context)
-                if (field[3] == "include") include(field[4])
+                split(lines[file, i], field, "\t")
+                if (context == "/http" && field[4] == "server") block++
+                if (field[3] == "{") context = context "/" field[4]
+                else if (field[3] == "}") sub(/\/[^\/]*$/, "", context)
+                if (field[4] == "include") include(block "\t" field[1] "\t" field[2] "\t;", field[5])
                 else if (context == "/http/server") print block "\t" lines[file, i]
             }
             reading[file] = 0
@@ -70,6 +89,21 @@ server_directives() {
             base = paths[1]
             sub(/[^\/]*$/, "", base)
             walk(1)
+        }'
+}
+
+included_patterns() {
+    server_directives | awk -F '\t' '$5 == "include" { print $6 }'
+}
+
+# socket_options PORT: quotes the options of "listen" that give one IPv4 address a socket of its own.
+# Beside such a socket, nginx cannot listen on all addresses. "nginx -t" passes all the same, and the next start fails.
+socket_options() {
+    server_directives | awk -F '\t' -v port="$1" '
+        $5 == "listen" && $6 !~ /^([0-9]+$|\*|0\.0\.0\.0|\[|unix:)/ && ($6 ~ /:/ ? $6 : $6 ":80") ~ ":" port "$" && !/\tquic(\t|$)/ {
+            for (i = 7; i <= NF; i++)
+                if ($i ~ /^(bind|deferred|reuseport|(backlog|fastopen|rcvbuf|sndbuf|so_keepalive)=.*)$/)
+                    printf "%s\"%s\" (%s:%s)", found++ ? ", " : "", $i, $2, $3
         }'
 }
 
@@ -106,19 +140,19 @@ narrow_listens() {
             return host == wanted || (wanted == "*" && host == "[::]" && dual_stack)
         }
         BEGIN { wanted = "*" }
-        $4 == "server" { unbound[$1] = 1 }
-        $4 == "server_name" {
-            for (i = 5; i <= NF; i++) {
+        $5 == "server" { unbound[$1] = 1 }
+        $5 == "server_name" {
+            for (i = 6; i <= NF; i++) {
                 if (tolower($i) == tolower(site)) exact[$1] = 1
                 if (is_site($i)) named[$1] = 1
                 else if ($i != "_" && $i !~ /^~/) has_other_name[$1] = 1
             }
         }
-        $4 == "listen" {
+        $5 == "listen" {
             delete unbound[$1]
-            text = $4
-            for (i = 5; i <= NF; i++) text = text " " $i
-            if (text !~ / quic( |$)/) add_listen($5, text) # QUIC uses UDP
+            text = $5
+            for (i = 6; i <= NF; i++) text = text " " $i
+            if (text !~ / quic( |$)/) add_listen($6, text) # QUIC uses UDP
         }
         END {
             for (block in unbound) # without "listen", a block has port 80 of all addresses

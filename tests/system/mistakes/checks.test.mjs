@@ -1,14 +1,26 @@
-// glbpd-setup lists each unmet prerequisite with its remedy, and changes nothing. healthy.test.mjs has the controls.
+// glbpd-setup lists each unmet prerequisite with its remedy, and changes nothing. The remedies that concern nginx or a firewall
+// are followed, and the site must still serve. healthy.test.mjs has the controls.
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { eventually } from '../../support/wait.mjs';
+import { followListenRemedy, openPort, printed, renewCertificate, withNeighbour } from './remedies.mjs';
 import {
-  byHand, changesNothing, commandOf, firewall, inSiteFile, meetsPrerequisites, refuses, RELOAD, STOP_NGINX, succeeds, trial, useCertificate,
+  byHand, changesNothing, commandOf, firewall, inSiteFile, meetsPrerequisites, refuses, RELOAD, servesAtOldAddresses, STOP_NGINX, succeeds, trial,
+  useCertificate,
 } from './trial.mjs';
 
 const pending = (path) => new RegExp(`nginx has not loaded your changes to ${path}, and a reload would apply them: .*reload nginx yourself`);
-const hide = (program) => `mount --bind /dev/null "$(readlink -f "$(which ${program})")"`;
+
+/** Hides each program of that name in PATH. */
+const hide = (program) => `for file in $(which -a ${program}); do mount --bind /dev/null "$(readlink -f "$file")"; done`;
+
+/** A second nginx in PATH, as on a machine that has Debian's package. */
+const COPY_NGINX = 'install -D -t /run/second /usr/local/bin/nginx; mount -t overlay -o lowerdir=/run/second:/usr/sbin overlay /usr/sbin';
+
+/** @type {import('./remedies.mjs').Remedy} */
+const addInclude = (host, output) =>
+  host.root.run(`sed -i 's|http {|& ${printed(output, /add "(include .*;)" to its http block/)}|' /etc/nginx/nginx.conf; ${RELOAD}`);
 
 /** Starts a program other than nginx, which listens on that port. */
 const listen = (protocol, port) => async ({ root }) => {
@@ -55,22 +67,24 @@ const BAD_OPTIONS = [
   [{ unit: 'shop', key: null, address: '10.0.1.101' }, /shop\.service/, /--key is missing/, /not in the subnet/],
 ];
 
-/** [name, script or function for this host, problem…] */
+/** [name, script or function for this host, problem…, and the remedy if it concerns nginx] */
 const ON_THIS_HOST = [
   ['curl and ss are missing', `${hide('curl')}; ${hide('ss')}`, /curl is missing: install the package curl/, /ss is missing: install the package iproute2/],
   ['nftables is missing', hide('nft'), /nft is missing, .*: install the package nftables/],
   ['the BFF does not run', (host) => host.stopGateway(), /3000\/health does not respond: start the BFF/, /bff\.service is not running/],
   ['another service has port 8008', (host) => host.startGateway(8008), /has TCP port 8008: .* pass it as --port on all hosts/],
   ['the site has a server block on port 8008', `${inSiteFile('s/listen 80;/& listen 8008;/')}; ${RELOAD}`, /nginx has TCP port 8008/],
-  ['nginx is not running', STOP_NGINX, /nothing listens on port 443: start nginx/, /this host does not serve https:.* at 10\.0\.0\.1/],
-  ["nginx listens only on the host's address", `${STOP_NGINX}; ${inSiteFile('s/listen 443/listen 10.0.0.1:443/')}; nginx`,
-    byHand('nginx listens on port 443 of some addresses only, because of "listen 10\\.0\\.0\\.1:443 ssl" .* In that block only, remove the address .* restart nginx')],
+  ['nginx is not running', STOP_NGINX, /nothing listens on port 443: start nginx/, /this host does not serve https:.* at 10\.0\.0\.1/,
+    ({ root }) => root.run('nginx')],
+  ["nginx listens only on the host's address", (host) => host.root.run(`${STOP_NGINX}; ${withNeighbour(host, 443)}; nginx`),
+    byHand('nginx listens on port 443 of some addresses only, because of "listen 10\\.0\\.0\\.1:443 ssl" .* restart nginx'), followListenRemedy],
   ['nginx does not include conf.d', `sed -i 's|conf.d/[*]|conf.d/shop|' /etc/nginx/nginx.conf; ${RELOAD}`,
-    byHand('nginx would not read .*: add "include /etc/nginx/conf\\.d/glbpd\\*\\.conf;" to its http block')],
-  ["nginx's files are invalid", 'echo nonsense\\; >/etc/nginx/conf.d/new.conf', /nginx -t fails, .*unknown directive "nonsense"/],
+    byHand('nginx would not read .*: add "include /etc/nginx/conf\\.d/glbpd\\*\\.conf;" to its http block'), addInclude],
+  ["nginx's files are invalid", 'echo nonsense\\; >/etc/nginx/conf.d/new.conf', /nginx -t fails, .*unknown directive "nonsense"/,
+    ({ root }, output) => root.run(`rm ${printed(output, /"nonsense" in (\S+):1/)}; ${RELOAD}`)],
 
   // ---- Layouts that it does not serve ----
-  ['there is no systemd', 'rm /usr/local/bin/systemctl; for file in $(which -a systemctl); do mount --bind /dev/null $file; done', byHand('no systemd')],
+  ['there is no systemd', hide('systemctl'), byHand('no systemd')],
   ['another program has UDP port 3222', listen('udp', 3222), byHand('other has UDP port 3222')],
   ["another program has the site's port", async (host) => {
     await host.root.run(STOP_NGINX);
@@ -82,21 +96,25 @@ const ON_THIS_HOST = [
     byHand('the nginx on port 443 has no /run/nginx\\.pid, as with OpenResty')],
   ['the PID file belongs to another process', 'cp /run/bff.pid /run/nginx.pid',
     byHand('the nginx on port 443 is not the one in /run/nginx\\.pid; it may belong to OpenResty')],
-  ['nginx is only in a container', hide('nginx'), byHand('this host has no command nginx, as with OpenResty, a control panel or a container')],
+  ['nginx is only in a container', `${COPY_NGINX}; ${hide('nginx')}`,
+    byHand('this host has no command nginx, as with OpenResty, a control panel or a container')],
 ];
 
-/** [name, script or function for bff-2, problem…] */
+/** [name, script or function for bff-2, problem…, and the remedy there] */
 const ON_ANOTHER_HOST = [
-  ['its firewall drops port 443', firewall('tcp dport 443'), /10\.0\.0\.2 does not serve .* port 443 in its firewall/],
-  ['its firewall drops port 8008', firewall('tcp dport 8008'), /10\.0\.0\.2 does not respond on TCP port 8008: open it and UDP port 3222/],
+  ['its firewall drops port 443', firewall('tcp dport 443'), /10\.0\.0\.2 does not serve .* port 443 in its firewall/, openPort('tcp', /port (\d+) in its firewall/)],
+  ['its firewall drops port 8008', firewall('tcp dport 8008'), /10\.0\.0\.2 does not respond on TCP port 8008: open it and UDP port 3222/,
+    openPort('tcp', /TCP port (\d+): open it/)],
   ['its firewall rejects port 8008, as firewalld does', firewall('tcp dport 8008').replace('drop', 'reject with icmpx admin-prohibited'),
-    /10\.0\.0\.2 does not respond on TCP port 8008/],
+    /10\.0\.0\.2 does not respond on TCP port 8008/, openPort('tcp', /TCP port (\d+): open it/)],
   ['another service has port 8008 there', `${inSiteFile('s/listen 80;/& listen 8008;/')}; ${RELOAD}`, /another service has TCP port 8008 on 10\.0\.0\.2/],
-  ['it serves another site', `${inSiteFile('s/return 200/return 403/')}; ${RELOAD}`, /returns 403 on 10\.0\.0\.2, but 200 on this host/],
-  ['its certificate has expired', `${useCertificate('expired')}; ${RELOAD}`, /the certificate of 10\.0\.0\.2 has expired: renew it/],
-  ['its certificate is for another name', `${useCertificate('other-name')}; ${RELOAD}`, /the certificate of 10\.0\.0\.2 does not cover shop\.example\.com/],
+  ['it serves another site', `${inSiteFile('s/return 200/return 403/')}; ${RELOAD}`, /returns 403 on 10\.0\.0\.2, but 200 on this host/,
+    ({ root }) => root.run(`${inSiteFile('s/return 403/return 200/')}; ${RELOAD}`)],
+  ['its certificate has expired', `${useCertificate('expired')}; ${RELOAD}`, /the certificate of 10\.0\.0\.2 has expired: renew it/, renewCertificate],
+  ['its certificate is for another name', `${useCertificate('other-name')}; ${RELOAD}`, /the certificate of 10\.0\.0\.2 does not cover shop\.example\.com/,
+    renewCertificate],
   ['its certificate is self-signed', `openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -subj /CN=shop.example.com \
-    -keyout - -out - >/etc/nginx/site.pem; ${RELOAD}`, /only one of the certificates of 10\.0\.0\.2 and this host is trusted/],
+    -keyout - -out - >/etc/nginx/site.pem; ${RELOAD}`, /only one of the certificates of 10\.0\.0\.2 and this host is trusted/, renewCertificate],
 ];
 
 /** [edit, the path that is named] */
@@ -116,6 +134,18 @@ const SLOW_DATE = `real=$(readlink -f "$(which date)"); cp "$real" /etc/real-dat
   chmod +x /etc/slow-date; mount --bind /etc/slow-date "$real"`;
 
 const apply = (host, action) => typeof action === 'string' ? host.root.run(action) : action(host);
+
+/** Runs a row of the tables above. The fault is on `culprit`, and the command runs on the first host. */
+async function tryRow(site, culprit, [action, ...expected]) {
+  const [host] = site.hosts;
+  const remedy = expected.find((item) => typeof item === 'function');
+  await apply(culprit, action);
+  const output = await refuses(host, {}, ...expected.filter((item) => item !== remedy));
+  if (!remedy) return;
+  await remedy(culprit, output);
+  await servesAtOldAddresses(site);
+  await meetsPrerequisites(host);
+}
 
 describe('the command refuses, and changes nothing', SIDE_BY_SIDE, () => {
   trial('wrong arguments', { hosts: 2 }, async ([host]) => {
@@ -140,11 +170,12 @@ describe('the command refuses, and changes nothing', SIDE_BY_SIDE, () => {
     assert.match(await host.root.run(`${commandOf(host).replace('--unit ', '--unit=')} --check`), /prerequisites are met/);
   }));
 
-  trial('an edit that nginx has not loaded', { hosts: 2, before: 'touch /etc/nginx/old' }, async ([host]) => {
+  trial('an edit that nginx has not loaded', { hosts: 2, before: 'touch /etc/nginx/old' }, async ([host], site) => {
     for (const [edit, path] of PENDING_EDITS) {
       await host.root.run(`${AGE_WORKERS}; ${edit}`);
       await refuses(host, { address: 'none' }, pending(path));
       await host.root.run(RELOAD);
+      await servesAtOldAddresses(site);
       await meetsPrerequisites(host, { address: 'none' });
     }
   });
@@ -163,24 +194,29 @@ describe('the command refuses, and changes nothing', SIDE_BY_SIDE, () => {
     await host.root.run('test -s /run/late');
   });
 
-  trial("another host's closed port 80 gets a note", { hosts: 2 }, async ([host, other]) => {
+  trial("another host's closed port 80 gets a note", { hosts: 2 }, async ([host, other], site) => {
     await other.root.run(firewall('tcp dport 80'));
-    await succeeds(host, { check: true }, /^note: 10\.0\.0\.2 does not respond on port 80\. .* open that port in its firewall/);
+    const output = await succeeds(host, { check: true }, /^note: 10\.0\.0\.2 does not respond on port 80\. .* open that port in its firewall/);
+    await openPort('tcp', /on port (\d+)/)(other, output);
+    await servesAtOldAddresses(site);
   });
 
-  for (const [name, action, ...problems] of ON_THIS_HOST) {
-    trial(name, { hosts: 2 }, async ([host]) => {
-      await apply(host, action);
-      await refuses(host, {}, ...problems);
-    });
-  }
+  for (const [name, ...row] of ON_THIS_HOST) trial(name, { hosts: 2 }, ([host], site) => tryRow(site, host, row));
 
-  for (const [name, action, ...problems] of ON_ANOTHER_HOST) {
-    trial(`another host: ${name}`, { hosts: 2 }, async ([host, other]) => {
-      await apply(other, action);
-      await refuses(host, {}, ...problems);
-    });
-  }
+  for (const [name, ...row] of ON_ANOTHER_HOST) trial(`another host: ${name}`, { hosts: 2 }, ([, other], site) => tryRow(site, other, row));
+
+  trial('an include of conf.d is found however it is spelled, and one of its parent is not', { hosts: 2 }, async ([host], site) => {
+    const include = (pattern) => host.root.run(`sed -i 's|include [^;]*|include ${pattern}|' /etc/nginx/nginx.conf; ${RELOAD}`);
+    await host.root.run('ln -s conf.d /etc/nginx/sites');
+    for (const pattern of ['../nginx/conf.d//*', 'sites/*.conf', '"/etc/nginx/conf*/*.conf"', './conf.d/*.conf']) {
+      await include(pattern);
+      await meetsPrerequisites(host);
+    }
+    await include('conf.d/shop.conf; include /etc/nginx/*-health.conf');
+    await addInclude(host, await refuses(host, {}, /nginx would not read/));
+    await succeeds(host, {}, /^wrote .*glbpd-health\.conf$/m);
+    await servesAtOldAddresses(site);
+  });
 
   trial('a UDP listener on the site\'s port gets a note, and is no problem', { hosts: 2 }, async ([host]) => {
     await listen('udp', 443)(host);

@@ -1,12 +1,13 @@
-// glbpd-setup refuses a site that the virtual address would not reach. For each layout, nginx itself shows whether it would.
+// glbpd-setup refuses a site that the virtual address would not reach. For each layout, nginx itself shows whether it would,
+// and that the remedy leaves every site at its old address.
 import assert from 'node:assert/strict';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
-import { join } from 'node:path';
-import { describe, test } from 'node:test';
-import { run } from '../../support/cluster/sh.mjs';
+import { describe } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
-import { byHand, hostsBehindAddress, inSiteFile, meetsPrerequisites, refuses, RELOAD, setUp, STOP_NGINX, succeeds, trial } from './trial.mjs';
+import { eventually } from '../../support/wait.mjs';
+import { followListenRemedy, withNeighbour } from './remedies.mjs';
+import {
+  byHand, hostsBehindAddress, meetsPrerequisites, refuses, servesAtOldAddresses, setUp, STOP_NGINX, succeeds, trial,
+} from './trial.mjs';
 
 const HTTP = 'http://shop.example.com';
 const HTTPS = 'https://shop.example.com';
@@ -20,8 +21,10 @@ const WELCOME = server('Welcome to nginx!',
   'listen 80 default_server; listen [::]:80 default_server; listen 443 ssl default_server; listen 8000; server_name _;');
 
 const literally = (text) => text.replace(/[.*[\]()]/g, '\\$&');
-const quoting = (line, place = `${FILE}:2`, step = 'remove the address') =>
-  byHand(`because of ${literally(`"${line}" (${place})`)}: make sure that the site's block has \\S+ in its server_name\\. In that block only, ${step}`);
+const quoting = (line, place = `${FILE}:2`) => byHand(`because of ${literally(`"${line}" (${place})`)}: `);
+
+/** It ends with a quoted brace. */
+const JSON_LOG = `log_format json escape=json '{' '"status": "$status"' '}'; `;
 
 /** [site, its file beside the default site, problem, the URL that does not reach it] */
 const BROKEN = [
@@ -36,11 +39,23 @@ const BROKEN = [
   [HTTP, shop('listen 10.0.0.1:80;', '_'), quoting('listen 10.0.0.1:80')],
   [HTTP, shop('listen 10.0.0.1:80;', '~^shop'), quoting('listen 10.0.0.1:80')],
   [HTTP, shop('listen [::]:80;', '*.Example.com'), quoting('listen [::]:80')],
-  [HTTP, other('listen 10.0.0.101:80;') + shop('listen 80; listen [::]:80;'), quoting('listen 10.0.0.101:80', `${FILE}:2`, 'add "listen 10.0.0.101:80"')],
+  [HTTP, other('listen 10.0.0.101:80;') + shop('listen 80; listen [::]:80;'), quoting('listen 10.0.0.101:80')],
+  [HTTP, other('listen 10.0.0.101:80;') + shop(''), quoting('listen 10.0.0.101:80')],
+  [HTTP, shop('listen 10.0.0.1:80;') + other('listen 10.0.0.1:80;'), quoting('listen 10.0.0.1:80')],
+  [HTTP, JSON_LOG + shop('listen 10.0.0.1:80;'), quoting('listen 10.0.0.1:80')],
   [HTTP, shop('listen 10.0.0.1:80;') + server('other', 'listen 80; server_name *.example.com;'), quoting('listen 10.0.0.1:80')],
   [`${HTTP}:8000`, shop('listen 80; listen 10.0.0.1:8000;'), quoting('listen 10.0.0.1:8000')],
   [HTTPS, shop('listen 80; listen 10.0.0.1:443 ssl;'), quoting('listen 10.0.0.1:443 ssl')],
   [HTTPS, shop('listen 10.0.0.1:80;') + shop('listen 443 ssl;'), quoting('listen 10.0.0.1:80'), HTTP],
+  [HTTPS, shop('listen 10.0.0.1:443 ssl http2;') + other('listen 10.0.0.1:443 ssl http2;'), quoting('listen 10.0.0.1:443 ssl http2')],
+];
+
+/** [site, its file, problem], without the default site. nginx then has no socket for all addresses. */
+const BROKEN_ALONE = [
+  [HTTPS, shop('listen 10.0.0.1:443 ssl;') + other('listen 10.0.0.1:443 ssl default_server;'), /and has "listen 443 ssl;" beside .* blocks\. Then run/],
+  [HTTPS, shop('listen 10.0.0.1:443 ssl http2 reuseport;') + other('listen 10.0.0.1:443 ssl http2;'), /"listen 443 ssl http2;" .* Move "reuseport" /],
+  [HTTP, shop('listen 10.0.0.1;') + other('listen 10.0.0.1 deferred backlog=4096;'), /Move "deferred" \S+:4\), "backlog=4096" /],
+  [HTTP, shop('listen 10.0.0.1:80; listen [::]:80 reuseport; listen 10.0.0.1:8000 reuseport;'), /blocks\. Then run/],
 ];
 
 /** [site, its file beside the default site] */
@@ -53,6 +68,7 @@ const HEALTHY = [
   [HTTP, shop('listen 10.0.0.1:80; listen 10.0.0.101:80;')],
   [HTTP, shop('listen 80; listen 10.0.0.1:8000; listen 10.0.0.1:8080; # listen 10.0.0.1:80;\n')],
   [HTTP, shop('set $a "} listen 10.0.0.1:80; #"; set $b ${a}x; location /a { } listen 80;', '.example.com') + other('listen 10.0.0.1:80;')],
+  [HTTP, JSON_LOG + shop('listen 80;') + other('listen 10.0.0.1:80;')],
   [HTTP, shop('listen 80;', '~^shop') + other('listen 127.0.0.1:80; listen [::1]:80;')],
   [HTTP, shop('listen 80;', '~^shop') + other('listen 10.0.0.1:80;')],
   [HTTP, shop('listen 80;', '*.example.com') + other('listen 10.0.0.1:80;') + shop('listen 10.0.0.1:8000;')],
@@ -76,6 +92,25 @@ async function install({ root }, text) {
 const servedAtAddress = ({ root }, url) =>
   root.run(`ip address add 10.0.0.101/32 dev lo; curl -s --connect-to ::10.0.0.101: ${url}; ip address del 10.0.0.101/32 dev lo`);
 
+/** The names and addresses at which nginx serves the block of that name, with the version of HTTP. */
+async function sitesAtOldAddresses({ root }, url) {
+  const output = await root.run(`for name in shop other; do for address in 10.0.0.1 127.0.0.1 127.0.1.1 '[2001:db8::1]'; do
+    curl -sk -w " %{http_version} $name $address\\n" --connect-to "::$address:" ${url.replace('shop', '$name')} || true; done; done`);
+  return output.match(/^(shop|other) \S+ \1 .*/gm) ?? [];
+}
+
+/** The command refuses the layout. Its remedy brings the site to the virtual address, and takes nothing away. */
+async function isCorrected(host, site, problem, url = site) {
+  const before = await sitesAtOldAddresses(host, url);
+  assert.match(before.join(), /shop/);
+  const output = await refuses(host, { site }, problem);
+  await followListenRemedy(host, output);
+  const after = await sitesAtOldAddresses(host, url);
+  assert.deepEqual(before.filter((served) => !after.includes(served)), [], output);
+  assert.equal(await servedAtAddress(host, url), 'shop', output);
+  await meetsPrerequisites(host, { site });
+}
+
 async function isAccepted(host, [site, text]) {
   await install(host, text);
   assert.equal(await servedAtAddress(host, site), 'shop', text);
@@ -92,8 +127,23 @@ describe('the site beside a default site', SIDE_BY_SIDE, () => {
     for (const [site, text, problem, url = site] of BROKEN) {
       await install(host, text);
       assert.match(await servedAtAddress(host, url), /^(Welcome to nginx!|other)$/, text);
-      await refuses(host, { site }, problem);
+      await isCorrected(host, site, problem, url);
     }
+  });
+
+  trial('nginx starts after the remedy for a port without a wildcard socket', { hosts: 2, before: addDefaultSite }, async ([host]) => {
+    await host.root.run('rm /etc/nginx/conf.d/default.conf');
+    for (const [site, text, problem] of BROKEN_ALONE) {
+      await install(host, text);
+      await isCorrected(host, site, problem);
+    }
+
+    await install(host, shop('listen 10.0.0.1:80;'));
+    const rival = host.root.start('rival', `exec node -e "process.title = 'varnishd'; net.createServer().listen(80, '127.0.0.2')"`);
+    await eventually(() => host.root.run('ss -Hltn src 127.0.0.2:80 | grep .'));
+    await refuses(host, { site: HTTP }, /: first move varnishd to another port, or nginx will not start\. Next, make sure/);
+    await rival.end();
+    await isCorrected(host, HTTP, /\): make sure/);
   });
 
   trial('other listen lines are no problem', { hosts: 2, before: addDefaultSite }, async ([host]) => {
@@ -107,26 +157,14 @@ describe('the site beside a default site', SIDE_BY_SIDE, () => {
     options: { site: HTTP },
     async before(host) {
       await addDefaultSite(host);
-      await host.root.run(inSiteFile(`s/listen 80/listen 10.0.0.${host.number}:80/`));
+      await host.root.run(withNeighbour(host, 80));
     },
   }, async (hosts, site) => {
     await succeeds(hosts[0], { address: 'none', check: true }, /^note: a floating IP may lead to another server block .*"listen 10\.0\.0\.1:80"/);
     await refuses(hosts[0], {}, /because of "listen 10\.0\.0\.1:80"/);
-    await site.each(({ root }) => root.run(`${inSiteFile('s/listen [0-9.]*:/listen /')}; ${RELOAD}`));
+    for (const host of hosts) await followListenRemedy(host, await succeeds(host, { address: 'none', check: true }));
     await setUp(hosts);
+    await servesAtOldAddresses(site);
     assert.deepEqual(await hostsBehindAddress(site, HTTP), ['bff-1', 'bff-2']);
   });
-});
-
-// The suite's nginx has no QUIC, so this gives the rule the text that "nginx -T" would print.
-test('a listen line for QUIC does not count, because it has no TCP port', (t) => {
-  const work = mkdtempSync(join(tmpdir(), 'glbpd-listen-'));
-  t.after(() => rmSync(work, { recursive: true }));
-  function quotedLines(listens) {
-    writeFileSync(join(work, 'nginx'), `# configuration file ${FILE}:\nhttp { ${shop(listens)}${WELCOME} }\n`);
-    return run('sh', ['-euc', `work=$0 address=10.0.0.101 site_name=shop.example.com site_port=443
-      . deploy/install/setup/nginx-servers.sh; narrow_listens 443`, work]);
-  }
-  assert.equal(quotedLines('listen 10.0.0.1:443 ssl; listen 443 quic;'), `"listen 10.0.0.1:443 ssl" (${FILE}:2)`);
-  assert.equal(quotedLines('listen 443 ssl; listen 10.0.0.101:443 quic reuseport;'), '');
 });

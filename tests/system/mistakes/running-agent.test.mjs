@@ -4,8 +4,10 @@ import { describe } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
+import { runCommand } from './remedies.mjs';
 import {
-  changesNothing, fails, hostsBehindAddress, inConfig, inSiteFile, meetsPrerequisites, refuses, RELOAD, setUp, STOP_NGINX, succeeds, trial,
+  changesNothing, fails, hostsBehindAddress, inConfig, inSiteFile, meetsPrerequisites, refuses, RELOAD, servesAtOldAddresses, setUp, STOP_NGINX,
+  succeeds, trial,
 } from './trial.mjs';
 
 const SETTINGS = '"addresses": [ "10.0.0.101" ], "ports": [ 80, 443 ]';
@@ -57,8 +59,10 @@ describe('a running agent gets the address', SIDE_BY_SIDE, () => {
     await host.untilWeights([100, 100]);
 
     await edit(`${addToGroup(SETTINGS)}; ${inConfig('s/"web"/"shop"/')}`);
-    await changesNothing(host, () => fails(host, {}, /^group web .*restart the agent/m, /the agent does not have 10\.0\.0\.101 after a reload/));
+    const output = await changesNothing(host, () => fails(host, {}, /^group web .*restart the agent/m, /the agent does not have 10\.0\.0\.101 after a reload/));
     await host.untilWeights([100, 100]);
+    await runCommand(/run (systemctl restart glbpd);/)(host, output);
+    await servesAtOldAddresses(site);
 
     for (const ports of ['', ', "ports": [ 80, 8443 ]']) {
       await edit(addToGroup(`"addresses": [ "10.0.0.101" ]${ports}`));
@@ -77,7 +81,10 @@ describe('a running agent gets the address', SIDE_BY_SIDE, () => {
     assert.doesNotMatch(await succeeds(hosts[0], {}, /^nothing is wrong$/m), /^note:/m);
 
     await hosts[0].root.run('systemctl disable glbpd-forward');
-    await succeeds(hosts[0], {}, /^note: glbpd-forward is running, but is not enabled\..* systemctl enable glbpd-forward$/m);
+    const output = await succeeds(hosts[0], {}, /^note: glbpd-forward is running, but is not enabled\..* systemctl enable glbpd-forward$/m);
+    await runCommand(/after a reboot, run: (.*)/)(hosts[0], output);
+    await hosts[0].root.run('systemctl is-enabled glbpd-forward');
+    await servesAtOldAddresses(site);
   });
 
   trial('a host that was set up without an address checks the new one before it advises the forwarder', { hosts: 2 }, async ([host]) => {

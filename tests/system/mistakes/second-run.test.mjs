@@ -5,9 +5,10 @@ import { run } from '../../support/cluster/sh.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { pasteAndSucceed } from '../recipes/first-page.mjs';
+import { openPort, runCommand } from './remedies.mjs';
 import {
-  attempt, changesNothing, commandOf, doctorPrints, fails, firewall, inConfig, lacks, refuses, RELOAD, restores, setUp, setUpAtOnce, STOP_NGINX,
-  succeeds, trial,
+  attempt, changesNothing, commandOf, doctorPrints, fails, firewall, inConfig, lacks, refuses, RELOAD, restores, servesAtOldAddresses, setUp,
+  setUpAtOnce, STOP_NGINX, succeeds, trial,
 } from './trial.mjs';
 
 const RELEASE_0_10 = '7336aee9';
@@ -19,8 +20,9 @@ const WORKS = /^nothing is wrong$/m;
 const repeats = (host, options, ...patterns) => changesNothing(host, () => succeeds(host, options, /^This host is set up already/, ...patterns));
 
 async function isUndone(host, options, ...patterns) {
-  await restores(host, () => fails(host, options, ...patterns, UNDONE));
+  const output = await restores(host, () => fails(host, options, ...patterns, UNDONE));
   assert.equal(await host.root.run('ss -Hltn sport = :8008; nft list tables | grep glbp || true'), '');
+  return output;
 }
 
 /** The handover reloads nginx once the check has failed, which would replace the worker that the command is looking at. */
@@ -45,7 +47,7 @@ const MOMENTS = [
 ];
 
 describe('a second run', SIDE_BY_SIDE, () => {
-  trial('changes nothing on a host that is healthy, drained, or edited by hand', { hosts: 2 }, async (hosts) => {
+  trial('changes nothing on a host that is healthy, drained, or edited by hand', { hosts: 2 }, async (hosts, site) => {
     const [host] = hosts;
     await setUp(hosts);
     await repeats(host, {}, WORKS);
@@ -59,7 +61,10 @@ describe('a second run', SIDE_BY_SIDE, () => {
     await host.startGateway(3001, '/up');
     await host.root.run(`sed -i 's|3000/health|3001/up|' ${HEALTH_FILE}; ${RELOAD}
       ${inConfig('s/"name": "web",/& "labels": { "rack": "a" },/')}; glbpctl reload; systemctl disable --now glbpd-handover`);
-    await repeats(host, {}, /^note: glbpd-handover is not running\. To use it, run: systemctl enable --now glbpd-handover$/m, WORKS);
+    const output = await repeats(host, {}, /^note: glbpd-handover is not running\. To use it, run: systemctl enable --now glbpd-handover$/m, WORKS);
+    await host.startGateway(); // for the site's own location
+    await runCommand(/To use it, run: (.*)/)(host, output);
+    await servesAtOldAddresses(site);
   });
 
   trial('excuses a drain, but no other problem beside it', {}, async ([host, other], site) => {
@@ -141,12 +146,12 @@ describe('a second run', SIDE_BY_SIDE, () => {
     await succeeds(host, {}, WORKS);
   });
 
-  trial('works after a failure: UDP port 3222 is closed', { hosts: 2 }, async ([first, host]) => {
+  trial('works after a failure: UDP port 3222 is closed', { hosts: 2 }, async ([first, host], site) => {
     await succeeds(first);
     await host.root.run(firewall('udp dport 3222'));
-    await isUndone(host, {}, NOT_HEARD);
-    await host.root.run('nft delete table inet firewall');
+    await openPort('udp', /that UDP port (\d+) is open/)(host, await isUndone(host, {}, NOT_HEARD));
     await succeeds(host, {}, WORKS);
+    await servesAtOldAddresses(site);
   });
 
   trial('works after a failure: the host has the name of another', { hosts: 2 }, async ([first, host]) => {

@@ -74,10 +74,11 @@ export async function restores(host, action, state = STATE) {
 /** Nor was a unit restarted, or nginx reloaded. */
 export const changesNothing = (host, action) => restores(host, action, `${STATE}\n${PROCESSES}`);
 
-/** The command lists exactly these problems, and changes nothing. */
+/** The command lists exactly these problems, and changes nothing. Resolves with its output. */
 export async function refuses(host, options, ...problems) {
   const output = await changesNothing(host, () => fails(host, options, ...problems, /^glbpd-setup: nothing was changed\n$/m));
   assert.equal(output.match(/^problem: /gm).length, problems.length, output);
+  return output;
 }
 
 /** `--check` finds no problem, and has no note. */
@@ -89,10 +90,25 @@ export const byHand = (cause) => new RegExp(`${cause}.*follow "By hand" in setup
 
 /** Opens 60 connections to the virtual address from a user's machine, and asserts that all succeed. Resolves with the hosts that responded. */
 export async function hostsBehindAddress(site, origin = 'https://shop.example.com') {
-  const { output } = await paste(site, `curl -sS -m 5 --fail-early -w '\\n' -H 'Connection: close' --connect-to ::10.0.0.101: '${origin}/api/host#[1-60]'`);
+  const { output } = await paste(site, `curl -sS -m 5 --fail-early --http1.1 -w '\\n' -H 'Connection: close' --connect-to ::10.0.0.101: '${origin}/api/host#[1-60]'`);
   const names = output.match(/^bff-\d$/gm) ?? [];
   assert.equal(names.length, 60, output);
   return [...new Set(names)].sort();
+}
+
+/** From a user's machine, each host's own address leads to the site, by HTTP and by HTTPS. */
+export async function servesAtOldAddresses(site) {
+  const requests = site.hosts.flatMap(({ number }) => ['http', 'https']
+    .map((scheme) => `curl -sS -m 5 -w '\\n' --connect-to ::10.0.0.${number}: ${scheme}://shop.example.com/api/host`));
+  assert.equal((await paste(site, requests.join('\n'))).output, site.hosts.map(({ name }) => `${name}\n${name}\n`).join(''));
+}
+
+/** After a remedy, doctor finds no problem, and the site serves at its old addresses, and from every host at the virtual one. */
+export async function isRepaired(site) {
+  await site.each((host) => doctorPrints(host, 0, /^nothing is wrong$/m));
+  await servesAtOldAddresses(site);
+  if (site.options?.address === 'none') return;
+  await untilDiagnosed(async () => assert.deepEqual(await hostsBehindAddress(site), site.hosts.map(({ name }) => name)));
 }
 
 /** Runs the command on one host after another. Resolves with the last output. */
