@@ -291,7 +291,8 @@
       "nginx") \
     V(GLBP_VARIANT_NOT_LISTENING, SAME, \
       "nothing listens on port %v of that address; start the server for that port, or let it " \
-      "listen on all addresses; if it does, correct the check") \
+      "listen on all addresses too (for nginx, see setup.md#listen-on-all-addresses); if it " \
+      "does, correct the check") \
     V(GLBP_VARIANT_SOCKET_DENIED, SAME, \
       "the agent's user, normally glbpd, may not open the check's Unix socket; let it write to " \
       "the socket and enter its directories") \
@@ -380,7 +381,8 @@
     X(GLBP_COND_OLD_WORKERS, "old_workers", "HANDOVER", WARNING, LOGGED, \
       "long connections keep old workers of nginx alive, and the handover will soon stop " \
       "reloading it", \
-      "set worker_shutdown_timeout 5m in nginx.conf, then drain this host and restart nginx") \
+      "add \"worker_shutdown_timeout 5m;\" at the end of nginx.conf, and run nginx -t; then drain " \
+      "this host, restart nginx, and undrain the host") \
     V(GLBP_VARIANT_TOO_MANY_WORKERS, \
       "nginx has so many old workers that only a drain reloads it, so a failing gateway can " \
       "apply POSTs twice", \

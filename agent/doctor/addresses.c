@@ -82,7 +82,8 @@ static void print_unanswered_pings(const json_t *group)
 
 #define FLUSH_ADVICE                                                                               \
     "line %u has \"flush ruleset\", so each reload deletes the forwarder's rules and resets "      \
-    "connections; flush only your own tables (table inet filter; delete table inet filter)"
+    "connections; replace it with two commands for each table that the file defines "              \
+    "(table inet filter; delete table inet filter)"
 
 /* Debian installs such a file with nft, but does not load it. So it is a finding only where the
  * service is enabled or running. */

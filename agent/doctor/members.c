@@ -67,14 +67,14 @@ static void check_forwarders(json_t *findings, json_t *notes, const json_t *stat
         glbp_doctor_add_finding(
             findings, name,
             "only %s serves its virtual addresses, so they cannot fail over: on %s, set "
-            "the same groups[].addresses, restart glbpd, and run systemctl enable "
+            "the same groups[].addresses and ports, restart glbpd, and run systemctl enable "
             "--now glbpd-forward",
             with.text, without.text);
     else
         glbp_doctor_add_finding(
             notes, name,
             "the virtual addresses send no connections to %s. Unless that is intended, set "
-            "the same groups[].addresses there, restart glbpd, and run systemctl "
+            "the same groups[].addresses and ports there, restart glbpd, and run systemctl "
             "enable --now glbpd-forward",
             without.text);
 }

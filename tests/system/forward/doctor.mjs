@@ -12,13 +12,16 @@ import { forwardingHosts, gatewayIs, onAll, warned } from './steps.mjs';
 class ProxyHost extends Host {
   services = ['app', 'nginx', 'forwarder', 'agent'];
   listen = { nginx: ['443'], front: ['443'] };
+  /** The `listen` lines of another site, which gets the users of an address that the first no longer lists. */
+  neighbour = [];
   /** The nginx whose PID file the handover gets. */
   reloaded = 'nginx';
 
   nginx(name) {
     const file = join(this.dir, `${name}.conf`);
+    const server = (addresses, rest) => addresses.length === 0 ? '' : `server { ${addresses.map((address) => `listen ${address};`).join(' ')} ${rest} }`;
     writeFileSync(file, `daemon off; pid ${this.dir}/${name}.pid; events {} http { access_log off; ${nginxTempPaths(this.dir)}
-      server { ${this.listen[name].map((address) => `listen ${address};`).join(' ')} return 200; } }`);
+      ${server(this.listen[name], 'return 200;')} ${server(this.neighbour, 'server_name other; return 404;')} }`);
     return ['nginx', '-e', 'stderr', '-c', file];
   }
 
@@ -45,7 +48,14 @@ class ProxyHost extends Host {
   async listenAt(...addresses) {
     this.listen.nginx = addresses;
     await this.restart('nginx');
-    await this.listens('--tcp', addresses[0].split(':').at(-1));
+    await this.listens('--tcp', parseInt(addresses[0].split(':').at(-1), 10));
+  }
+
+  /** Follows doctor's advice on `listen` lines. */
+  addListen(advice) {
+    const [, added] = /keep the listen lines, and add "listen (\S+)".* Move options such as reuseport/.exec(advice);
+    const moved = this.listen.nginx.filter((line) => line.endsWith(':443 reuseport')).map(() => ' reuseport').join('');
+    return this.listenAt(added + moved, ...this.listen.nginx.map((line) => line.replace(':443 reuseport', ':443')));
   }
 
   listens(protocol, port) {
@@ -75,9 +85,14 @@ async function assertSays(host, pattern, options) {
   const lines = await host.doctor(options);
   assert.equal(lines.length, 1, lines.join('\n'));
   assert.match(lines[0], pattern);
+  return lines[0];
 }
 
-const fetchAddress = (site) => site.network.client.attempt('curl', '-sSf', '--noproxy', '*', '-m', '5', `http://${site.addresses[0]}:443/`);
+const fetchAddress = (site, address = site.addresses[0]) =>
+  site.network.client.attempt('curl', '-sSf', '--noproxy', '*', '-m', '5', `http://${address}:443/`);
+
+/** The site responds at the host's own address. */
+const assertServes = async (host) => assert.deepEqual(await fetchAddress(host.site, `10.0.0.${host.number}`), { code: 0, output: '' });
 
 /** No host uses port 80. */
 const SITE = { HostClass: ProxyHost, addresses: ipv4(1), clients: [], group: { ports: [80, 443] } };
@@ -125,7 +140,10 @@ export const cases = [
       await allQuiet(site);
       await first.firewall();
       await until('the path test has passed', async () => (await forwardingHosts(first)).find(({ local }) => local).path === 'works');
-      await Promise.all([assertSays(first, /^note: bff-2: does not accept .* port 443 .* Unless .* CDN/), assertQuiet(second)]);
+      const [note] = await Promise.all([assertSays(first, /^note: bff-2: does not accept .* port 443 .* Unless .* CDN/), assertQuiet(second)]);
+      await second.firewall(`tcp dport ${/TCP port (\d+)/.exec(note)[1]} accept`, DROP);
+      await assertQuiet(first);
+      await onAll(site, assertServes);
     },
   },
   {
@@ -137,19 +155,21 @@ export const cases = [
     async run(site) {
       const [first, second] = site.hosts;
       for (const host of site.hosts) {
-        host.listen.nginx = [`10.0.0.${host.number}:443`, '127.0.0.1:443', '[::]:443', '127.0.0.1:80'];
+        host.listen.nginx = [`10.0.0.${host.number}:443 reuseport`, '127.0.0.1:443', '[::]:443', '127.0.0.1:80'];
+        host.neighbour = [`10.0.0.${host.number}:443`];
         host.start(...host.services);
       }
       await site.settled();
       assert.match((await fetchAddress(site)).output, /^curl: \(7\)/);
-      await onAll(site, (host) => assertSays(host, /^this host: 10.0.0.101 refuses connections on port 443, .*"listen 443", and restart/));
+      const [advice] = await onAll(site, (host) => assertSays(host, /^this host: 10.0.0.101 refuses connections on port 443, .* restart .*"listen 443"/));
 
-      await first.listenAt('443', '[::]:443');
+      await first.addListen(advice);
       await onAll(site, (host) => warned(host, /bff-2 refuses/));
       await onAll(site, (host) => assertSays(host, /bff-2 refuses connections to 10.0.0.101 port 443, which other hosts accept/));
-      await second.listenAt('443', '[::]:443');
+      await second.addListen(advice);
       await eventually(() => allQuiet(site), 30_000);
       assert.equal((await fetchAddress(site)).code, 0);
+      await onAll(site, assertServes);
 
       await onAll(site, (host) => host.listenAt('443'));
       await eventually(() => assertSays(first, /^this host: fd00::101 refuses .*"listen \[::\]:443"/), 30_000);
@@ -171,6 +191,7 @@ export const cases = [
       await host.listens('--udp', 443);
       await assertSays(host, /^note: web: quic listens on UDP port 443\. If that is HTTP\/3, turn it off/);
       await host.stop('udp');
+      await assertServes(host);
 
       await host.listenAt('127.0.0.1:8443');
       await reloads('nginx');
@@ -181,6 +202,7 @@ export const cases = [
       await host.restart('handover');
       await reloads('front');
       await assertQuiet(host);
+      await assertServes(host);
 
       host.reloaded = 'nginx';
       await Promise.all([host.restart('handover'), host.stop('front')]);
@@ -188,6 +210,7 @@ export const cases = [
       await Promise.all([reloads('nginx'), host.listens('--tcp', 443)]);
       await assertSays(host, /^note: web: haproxy \(PID \d+\) has TCP port 443, .* systemctl disable --now glbpd-handover$/);
       await host.stop('handover');
+      await assertServes(host);
 
       // Without a program in front, this file would make doctor suggest the handover.
       const withPidFile = { about: /handover/, prefix: ['unshare', '--mount', 'sh', '-c', 'mount -t tmpfs run /run && touch /run/nginx.pid && exec "$@"', 'sh'] };

@@ -1,9 +1,11 @@
-// What goes wrong after glbpd-setup has run, on one host or on all: doctor must notice it. healthy.test.mjs has the controls.
+// What goes wrong after glbpd-setup has run, on one host or on all: doctor must notice it, and a remedy that concerns nginx,
+// a firewall or a unit must do no harm. healthy.test.mjs has the controls.
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
+import { followListenSection, openPort, printed, renewCertificate, runCommand, withNeighbour } from './remedies.mjs';
 import {
-  doctorPrints, fails, firewall, inConfig, inSiteFile, RELOAD, setUp, setUpAtOnce, STOP_NGINX, trial, untilDiagnosed, useCertificate,
+  doctorPrints, fails, firewall, inConfig, inSiteFile, isRepaired, RELOAD, setUp, setUpAtOnce, STOP_NGINX, trial, untilDiagnosed, useCertificate,
 } from './trial.mjs';
 
 const ONE = [3];
@@ -17,7 +19,7 @@ const replaceCertificate = (name) => `${useCertificate(name)}; ${RELOAD}`;
 const inHealthFile = (script) => `sed -i '${script}' ${HEALTH_FILE}; ${RELOAD}`;
 const DROP_ADDRESSES = `systemctl disable --now glbpd-forward glbpd-handover; ${reconfigure('s/"addresses.*//')}`;
 
-// ---- What must happen. Each function returns a judge of the hosts. ----
+// ---- What must happen. Each function returns a judge of the hosts, which resolves with what doctor printed. ----
 
 const doctorSays = (...patterns) => (hosts) => doctorPrints(hosts[0], 1, ...patterns);
 
@@ -50,28 +52,53 @@ async function takePort8080(host) {
   await host.root.run('systemctl start glbpd');
 }
 
-/** [name, script or function of a host, then pairs of hosts and judge]. The mistake spreads: each pair adds hosts to those before. */
+// ---- The remedies ----
+
+/** @type {import('./remedies.mjs').Remedy} */
+const restoreHealthFile = ({ root }, output) => root.run(`cp /run/health.conf ${printed(output, /such as (\S+), and reload/)}/glbpd-health.conf; ${RELOAD}`);
+
+/** @type {import('./remedies.mjs').Remedy} */
+function restoreAddresses({ root }, output) {
+  const values = { addresses: '[ "10.0.0.101" ]', ports: '[ 80, 443 ]' };
+  const settings = printed(output, /set the same groups\[\]\.(.*?)(?: there)?, restart glbpd/).split(' and ').map((name) => `"${name}": ${values[name]},`);
+  return root.run(`${reconfigure(`s/"name": "web",/& ${settings.join(' ')}/`)}; ${printed(output, /restart glbpd, and run (.*)/)}`);
+}
+
+const routeToHealth = ({ root }) => root.run(inHealthFile('s|proxy_pass [^;]*|proxy_pass http://127.0.0.1:3000/health|'));
+
+/**
+ * [name, script or function of a host, then pairs of hosts and judge]. The mistake spreads: each pair adds hosts to those before.
+ * A function at the end is the remedy, which is then followed on those hosts.
+ */
 const MISTAKES = [
   // ---- The network ----
   ['UDP port 3222 is closed, and the agent restarts', `systemctl stop glbpd; ${firewall('udp dport 3222')}; systemctl start glbpd`,
-    [ONE, doctorSays(/the agent of bff-3 has shut down.*; if the agent runs again, open UDP port 3222/)], [ALL, doctorSays(/allow UDP/)]],
+    [ONE, doctorSays(/the agent of bff-3 has shut down.*; if the agent runs again, open UDP port 3222/)], [ALL, doctorSays(/allow UDP/)],
+    openPort('udp', /open UDP port (\d+)/)],
   ['TCP port 8008 is closed', firewall('tcp dport 8008'),
-    [ONE, doctorSays(/http:\/\/10\.0\.0\.3:8008 has stopped responding to the other hosts: on that host, check the firewall/)]],
+    [ONE, doctorSays(/http:\/\/10\.0\.0\.3:8008 has stopped responding to the other hosts: on that host, check the firewall/)],
+    openPort('tcp', /:(\d+) has stopped responding/)],
+  ['TCP port 443 is closed', firewall('tcp dport 443'),
+    [ONE, doctorSays(/bff-3: does not accept connections on TCP port 443 .*: open that port in its firewall/)], openPort('tcp', /on TCP port (\d+)/)],
 
   // ---- nginx and the BFF ----
-  ["nginx listens only on the host's address", (host) => host.root.run(listenOn(`10.0.0.${host.number}`)),
-    [ONE, doctorRefers(NOT_ON_LOOPBACK)], [ALL, doctorSays(NOT_ON_LOOPBACK)]],
+  ["nginx listens only on the host's address", (host) => host.root.run(`${STOP_NGINX}; ${withNeighbour(host, 443)}; nginx`),
+    [ONE, doctorRefers(NOT_ON_LOOPBACK)], [ALL, doctorSays(NOT_ON_LOOPBACK)], followListenSection],
   ['nginx listens only on loopback', listenOn('127.0.0.1'),
-    [ONE, doctorSays(/bff-3 refuses connections to 10\.0\.0\.101 port 443.* on the wildcard address/)]],
+    [ONE, doctorSays(/bff-3 refuses connections to 10\.0\.0\.101 port 443.* on the wildcard address/)],
+    ({ root }) => root.run(`${STOP_NGINX}; ${inSiteFile('s/listen 80;/& listen 443 ssl;/')}; nginx`)],
   ['the certificate has expired', replaceCertificate('expired'),
     [ONE, doctorSays(/the certificate of bff-3 has expired, so it gets no new traffic: on that host, renew it/)],
-    [ALL, doctorSays(/certificate for shop\.example\.com expired on 2020-04-01.*renew it/)]],
-  ['the certificate is for another name', replaceCertificate('other-name'), [ONE, doctorRefers(OTHER_NAME)], [ALL, doctorSays(OTHER_NAME)]],
+    [ALL, doctorSays(/certificate for shop\.example\.com expired on 2020-04-01.*renew it/)], renewCertificate],
+  ['the certificate is for another name', replaceCertificate('other-name'), [ONE, doctorRefers(OTHER_NAME)], [ALL, doctorSays(OTHER_NAME)],
+    renewCertificate],
   ['the BFF does not run', (host) => host.stopGateway(), [ONE, doctorRefers(NO_BFF)], [ALL, doctorSays(NO_BFF)]],
-  ['the health file is deleted', `rm ${HEALTH_FILE}; ${RELOAD}`, [ONE, doctorRefers(NO_HEALTH_FILE)], [ALL, doctorSays(NO_HEALTH_FILE)]],
+  ['the health file is deleted', `mv ${HEALTH_FILE} /run/health.conf; ${RELOAD}`,
+    [ONE, doctorRefers(NO_HEALTH_FILE)], [ALL, doctorSays(NO_HEALTH_FILE)], restoreHealthFile],
   ['the health file names a route that the BFF lacks', inHealthFile('s|3000/health|3000/healthz|'),
     [ONE, doctorRefers(NO_ROUTE)], [ALL, doctorSays(NO_ROUTE)]],
-  ["the health file leads to the site's page", inHealthFile('s|3000/health|80/health|'), [ONE, doctorRefers(GETS_PAGE)], [ALL, doctorSays(GETS_PAGE)]],
+  ["the health file leads to the site's page", inHealthFile('s|3000/health|80/health|'),
+    [ONE, doctorRefers(GETS_PAGE)], [ALL, doctorSays(GETS_PAGE)], routeToHealth],
 
   // ---- The agent ----
   ['a name in transport.peers does not resolve', reconfigure('s/"peers": \\[/& "bff-9",/'), [ONE, doctorRefers(UNRESOLVED)], [ALL, doctorSays(UNRESOLVED)]],
@@ -83,27 +110,34 @@ const MISTAKES = [
   // ---- The address ----
   ['the forwarder is disabled', 'systemctl disable --now glbpd-forward; systemctl restart glbpd',
     [ONE, doctorSays(noForwarder('bff-3'))], [TWO, doctorSays(noForwarder('bff-2'), noForwarder('bff-3'))],
-    [ALL, doctorSays(/no forwarder is running .*: run systemctl enable --now glbpd-forward/, noForwarder('bff-2'))]],
+    [ALL, doctorSays(/no forwarder is running .*: run systemctl enable --now glbpd-forward/, noForwarder('bff-2'))],
+    runCommand(/run (systemctl [^;]*) there/)],
   ['the handover is disabled', 'systemctl disable --now glbpd-handover',
     [ONE, doctorNotes(/note: web: glbpd-handover does not run on bff-3\. .* enable --now glbpd-handover/)],
-    [ALL, doctorNotes(/note: web: glbpd-handover does not run on bff-1, bff-2, bff-3\./)]],
+    [ALL, doctorNotes(/note: web: glbpd-handover does not run on bff-1, bff-2, bff-3\./)], runCommand(/run (systemctl .*) there/)],
   ['the address is removed', DROP_ADDRESSES,
     [ONE, doctorNotes(/note: web: the virtual addresses send no connections to bff-3\. .* enable --now glbpd-forward/)],
-    [TWO, everyDoctorSays(/only bff-1 serves its virtual addresses, so they cannot fail over: on bff-\d, bff-\d, set the same groups\[\]\.addresses/)]],
+    [TWO, everyDoctorSays(/only bff-1 serves its virtual addresses, so they cannot fail over: on bff-\d, bff-\d, set the same groups\[\]\.addresses/)],
+    restoreAddresses],
 ];
 
 describe('a mistake after the setup is not silent', SIDE_BY_SIDE, () => {
   for (const [name, action, ...stages] of MISTAKES) {
+    const remedy = typeof stages.at(-1) === 'function' && stages.pop();
     trial(name, {}, async (hosts, site) => {
       await setUpAtOnce(site);
       await doctorPrints(hosts[0], 0, /the relay path through 3 hosts works/);
       let affected = [];
+      const outputs = [];
       for (const [numbers, judge] of stages) {
         const added = hosts.filter(({ number }) => numbers.includes(number) && !affected.includes(number));
         await Promise.all(added.map((host) => typeof action === 'string' ? host.root.run(action) : action(host)));
-        await judge(hosts);
+        outputs.push(await judge(hosts));
         affected = numbers;
       }
+      if (!remedy) return;
+      for (const number of affected) await remedy(hosts[number - 1], outputs.flat().join(''));
+      await isRepaired(site);
     });
   }
 
@@ -111,7 +145,9 @@ describe('a mistake after the setup is not silent', SIDE_BY_SIDE, () => {
     await setUpAtOnce(site);
     await site.each(({ root }) => root.run(`systemctl stop glbpd; ${firewall('tcp dport 8008')}`));
     await site.each(({ root }) => root.run('systemctl start glbpd'));
-    await everyDoctorSays(closed(1), closed(2), closed(3))(hosts);
+    const [output] = await everyDoctorSays(closed(1), closed(2), closed(3))(hosts);
+    await site.each((host) => openPort('tcp', /open TCP port (\d+)/)(host, output));
+    await isRepaired(site);
   });
 
   trial('the last host gets another address', {}, async ([bff1, bff2, bff3]) => {
