@@ -1,0 +1,133 @@
+// The HTTPS site of docs/start.md follows docs/setup.md and then docs/setup-client.md, while its deployed pages keep working.
+import assert from 'node:assert/strict';
+import { readdirSync } from 'node:fs';
+import { resolve } from 'node:path';
+import { sleep } from '../../support/cluster/sh.mjs';
+import { readPage } from '../../support/markdown.mjs';
+import { eventually } from '../../support/wait.mjs';
+import { paste, pasteAndSucceed } from '../recipes/first-page.mjs';
+import { printed } from './remedies.mjs';
+import { hostsBehindAddress, inConfig, RELOAD, servesAtOldAddresses, setUp, trial, untilDiagnosed } from './trial.mjs';
+
+/** @typedef {import('../recipes/site.mjs').Site} Site */
+
+const ORIGIN = 'https://shop.example.com';
+const SITE_FILE = '/etc/nginx/conf.d/shop.conf';
+const SHIPPED = readdirSync('deploy/install/nginx').map((name) => `'${resolve('deploy/install/nginx', name)}'`);
+
+const start = readPage('docs/start.md').section('Serve an HTTPS page');
+const [bffConf, config] = ['# bff.conf', '// gateway.json'].map((containing) => start.code({ containing }));
+const clientPage = readPage('docs/setup-client.md');
+const [firstStep, differences] = [/^1\. /, 'After Get started'].map((title) => clientPage.section(title));
+
+/** It allows the page's origin, as the BFF of docs/start.md does, and responds with the headers that `trust proxy` reads. */
+const BFF = `http.createServer((request, response) => request.resume().on('end', () => {
+  response.setHeader('Access-Control-Allow-Origin', '${ORIGIN}');
+  response.end(request.url === '/api/host' ? os.hostname() : request.headers['x-forwarded-proto'] + ' ' + request.headers['x-forwarded-for']);
+})).listen(3000, '127.0.0.1')`;
+
+const CERTIFY_ALL_NAMES = `install -d /etc/ssl/shop; cd /etc/ssl/shop
+  openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -days 90 -subj /CN=example.com -addext 'subjectAltName=DNS:*.example.com' \
+    -CA /run/logs/ca.crt -CAkey /run/logs/ca.key -keyout key.pem -out cert.pem`;
+
+/** Leaves what docs/start.md leaves, beside a block that serves only the page. */
+async function buildStartSite(host) {
+  await host.stopGateway();
+  await host.root.save(BFF, '/run/bff.js');
+  host.bff = host.root.start('bff', 'echo $$ >/run/bff.pid; exec node -e "$(cat /run/bff.js)"');
+  await host.root.run(`${CERTIFY_ALL_NAMES}; sed -i '/location .api/d' ${SITE_FILE}; cp ${SHIPPED.join(' ')} /opt/glbpd/share/doc/glbpd/examples/nginx`);
+  await host.root.save(bffConf, '/etc/nginx/conf.d/bff.conf');
+  await host.install();
+  await host.root.save(config, '/etc/glbpd/gateway.json');
+}
+
+/** The example's block, with the site's port 80, and the certificate and the lines that the section asks for. */
+function siteBlock() {
+  const copied = differences.spans.flatMap((name) => /^\w+$/.test(name) && bffConf.match(new RegExp(`^ *${name} .*\n`, 'm')) || []);
+  return firstStep.code({ containing: SITE_FILE })
+    .replace('listen 443', 'listen 80; $&')
+    .replace('/etc/ssl/site.pem', '/etc/ssl/shop/cert.pem').replace('/etc/ssl/site.key', '/etc/ssl/shop/key.pem')
+    .replace('location /api/ {\n', `$&${copied.join('')}`);
+}
+
+/**
+ * A request of the page to a host's name. Resolves with the response's headers and body.
+ * @param {Site} site
+ * @param {number} number
+ * @param {string} path
+ * @param {string} [options]
+ * @returns {Promise<string>}
+ */
+async function request(site, number, path, options = '') {
+  const url = `https://bff-${number}.example.com${path}`;
+  return (await paste(site, `curl -sSi -m 20 --path-as-is -H 'Origin: ${ORIGIN}' --connect-to ::10.0.0.${number}: ${options} '${url}'`)).output;
+}
+
+/** A browser could read the response, which has this body. */
+function assertReadable(response, body) {
+  assert.match(response, /^HTTP\/2 200/);
+  assert.equal(response.match(/^access-control-allow-origin: (\*|https:\/\/shop\.example\.com)\r$/gm)?.length, 1, response);
+  assert.match(response, body);
+}
+
+/** What a deployed page needs of each host: the pool at its old URL, and an upload above nginx's default limit. */
+async function usePage(site) {
+  for (const { number } of site.hosts) {
+    assertReadable(await request(site, number, '/pool/web'), /"url": ?"https:\/\/bff-2\.example\.com"/);
+    assertReadable(await request(site, number, '/api/orders', `--data-binary @${site.dir}/upload`), /\nhttps 10\.9\.0\.1$/);
+  }
+}
+
+/** Uses the page before, during and after the action. */
+async function whileInUse(site, action) {
+  let isOver = false;
+  async function keepUsing() {
+    for (; !isOver; await sleep(200)) await usePage(site);
+    await usePage(site);
+  }
+  await Promise.all([keepUsing(), action().finally(() => { isOver = true; })]);
+}
+
+async function followSetupPage(site) {
+  const { spans } = readPage('docs/setup.md').section('Other sites and hosts');
+  const [settings, check] = ['"addresses"', '"tcp:'].map((prefix) => spans.find((span) => span.startsWith(prefix)));
+  await site.each(({ root }) => root.run(inConfig(`s/"name": "web",/& ${settings},/; s|"/health"|&, ${check}|`)));
+  assert.match(await setUp(site.hosts, { key: null }), /^nothing is wrong$/m);
+  assert.match(await pasteAndSucceed(site, `curl -fsS --connect-to ::10.0.0.101: ${ORIGIN}/`), /<title>shop/);
+}
+
+async function followClientPage(site) {
+  for (const loop of firstStep.codes('sh')) await pasteAndSucceed(site, loop);
+  for (const { root } of site.hosts) {
+    await root.save(siteBlock());
+    assert.match(await root.run(`nginx -t; ${RELOAD}`), /conflicting server name "bff-1\.example\.com"/); // the handover may reload at any time
+    await root.run(printed(differences.text, /`(sudo rm .*?)`/));
+    await root.run(`cat ${site.share('last-line', firstStep.code({ containing: 'worker_shutdown_timeout' }))} >>/etc/nginx/nginx.conf`);
+    assert.doesNotMatch(await root.run(`nginx -t; ${RELOAD}`), /warn/);
+  }
+}
+
+trial('the HTTPS site of docs/start.md gets the address and the nginx files, and loses no request', { before: buildStartSite }, async (hosts, site) => {
+  const agentPids = () => site.each(({ root }) => root.run('cat /run/glbpd.pid'));
+  site.share('upload', 'x'.repeat(1_100_000));
+  await site.each(({ root }) => root.run('systemctl enable --now glbpd'));
+  await site.each((host) => host.untilWeights([100, 100, 100]));
+  const pids = await agentPids();
+
+  await whileInUse(site, async () => {
+    await followSetupPage(site);
+    await followClientPage(site);
+  });
+
+  assert.deepEqual(await agentPids(), pids);
+  await servesAtOldAddresses(site);
+  await eventually(async () => assert.deepEqual(await hostsBehindAddress(site), ['bff-1', 'bff-2', 'bff-3']));
+  const check = clientPage.section(/^3\. /).code({ containing: 'glbpctl doctor' });
+  await untilDiagnosed(async () => assert.match(await pasteAndSucceed(site, check), /^nothing is wrong$/m));
+  for (const path of ['/nginx/web?addresses', '/pool/web/../../nginx/web?addresses', '/v1/health/service/../../../pool/web'])
+    assert.doesNotMatch(await request(site, 1, path), /10\.0\.0\./, path);
+  assert.match((await paste(site, 'curl -sS http://10.0.0.1:8080/pool/web')).output, /^curl: \(7\)/);
+
+  await hosts[0].bff.end();
+  assert.match(await request(site, 1, '/api/orders', '-X POST'), /^glbp-unsent: POST \/api\/orders\r$/m);
+});
