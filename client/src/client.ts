@@ -20,6 +20,7 @@ import { Credentials } from './request/credentials.js'
 import { Exchange, type ExchangeContext } from './request/exchange.js'
 import { GlobalFetch } from './request/global-fetch.js'
 import { Retries } from './request/retries.js'
+import { WriteQueue } from './request/write-queue.js'
 import type { Env, Explanation, Gateway, Glbp, GlbpInit, GlbpOptions, GlbpSocket, GlbpStream, Pool, Snapshot, Status, Target } from './types.js'
 import { isForeign, isOutsideApi } from './url.js'
 
@@ -37,6 +38,7 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
   readonly outliers: Outliers
   readonly diagnostics: Diagnostics = new Diagnostics(this)
   readonly credentials: Credentials = new Credentials(this)
+  readonly writeQueue: WriteQueue = new WriteQueue()
   pool: Pool | undefined
   readonly #globalFetch = new GlobalFetch()
   readonly #warned = new Set<string>()

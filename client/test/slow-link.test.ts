@@ -303,7 +303,7 @@ describe('a write that cannot be retried', () => {
     })
   })
 
-  it.each(['the client', 'axios'])('keeps three quarters of the timeout of %s for the request', async (owner) => {
+  it.each(['the client', 'axios'])('keeps two thirds of the timeout of %s for the request', async (owner) => {
     const { world, open } = site({ rttMs: 2000 }, NO_AGENTS)
     const startedAt = Date.now()
     const { glbp, send } = open()
@@ -311,7 +311,7 @@ describe('a write that cannot be retried', () => {
     if (owner === 'axios') void http.post('/api', null, { timeout: 6000 })
     else send('/api', { method: 'POST', glbp: { timeout: 6000 } })
     await world.pass(3000)
-    expect(world.calls.filter(({ path }) => path === '/api').map(({ at }) => at - startedAt)).toEqual([1500])
+    expect(world.calls.filter(({ path }) => path === '/api').map(({ at }) => at - startedAt)).toEqual([2000])
   })
 
   it('is never sent if it is aborted during the wait', async () => {

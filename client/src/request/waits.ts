@@ -1,0 +1,48 @@
+// What a request waits for before it is sent, as a pure function. docs/client.md gives the reasons.
+import { POLICY } from './policy.js'
+
+/** A probe on a new connection takes three round trips, and the request that follows up to four, plus the BFF's time. */
+const SHARE_OF_TIMEOUT = 1 / 3
+/** A gateway that is silent while another responds would probably lose the request, so it is worth a longer wait. */
+const SHARE_IF_OUTRUN = 1 / 2
+
+/** A request that has not been sent yet. Times are those of `Env.now`. */
+export interface Situation {
+  now: number
+  calledAt: number
+  /** Since when it has had a gateway. Undefined while none is known. */
+  chosenAt: number | undefined
+  /** When its timeout expires, or that of a write behind it, if that is sooner. */
+  expiresAt: number
+  /** The client follows the pool and probes the gateways. */
+  isStarted: boolean
+  keepalive: boolean
+  /** It is a write, and an earlier one still waits. */
+  isBehind: boolean
+  /** An old pool or probe would decide where its session is. */
+  needsEvidence: boolean
+  /** It cannot be retried, and nothing shows yet that its gateway works. */
+  needsProbe: boolean
+  /** Another gateway has passed a probe since `chosenAt`. */
+  isOutrun: boolean
+}
+
+export interface Wait {
+  for: 'first pool' | 'earlier write' | 'probe' | 'evidence'
+  until: number
+}
+
+/** @returns undefined if the request is to be sent now. */
+export function nextWait(situation: Situation): Wait | undefined {
+  const { now, calledAt, chosenAt, expiresAt, isStarted } = situation
+  const wait = (what: Wait['for'], until: number): Wait | undefined => (isStarted && now < until ? { for: what, until } : undefined)
+  if (chosenAt === undefined) return wait('first pool', calledAt + POLICY.poolWaitMs)
+  // The page may be gone before a wait ends.
+  if (situation.keepalive) return undefined
+  // The earlier write leaves in time for this one, through its `expiresAt`.
+  if (situation.isBehind) return { for: 'earlier write', until: Infinity }
+  const affordableMs = (expiresAt - chosenAt) * (situation.isOutrun ? SHARE_IF_OUTRUN : SHARE_OF_TIMEOUT)
+  if (situation.needsProbe) return wait('probe', chosenAt + Math.min(POLICY.probeWaitMs, affordableMs))
+  if (situation.needsEvidence) return wait('evidence', chosenAt + Math.min(POLICY.evidenceWaitMs, affordableMs))
+  return undefined
+}
