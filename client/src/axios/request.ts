@@ -56,6 +56,6 @@ export function toInit({ method = 'get', withCredentials, glbp }: AxiosRequestCo
     ...(withCredentials && { credentials: 'include' }),
     // With XMLHttpRequest, `false` is the default, and still sends cookies to the page's origin.
     ...(withCredentials === false && isFetchAdapter(transport) && { credentials: 'omit' }),
-    glbp: { ...glbp, ...(isStream(data) && { retry: false }) },
+    glbp: { ...glbp, ...(isStream(data) && { retry: false, sendsStream: true }) },
   }
 }

@@ -1,3 +1,6 @@
+/** The boundary and the header of a form's field. */
+const FIELD_BYTES = 100
+
 /** Unlike `instanceof`, this recognizes objects from other frames. */
 const typeName = (value: unknown): string => Object.prototype.toString.call(value).slice(8, -1)
 
@@ -34,11 +37,27 @@ function partsOf(body: unknown): ArrayLike<unknown> {
   return hasFields ? [...(body as FormData)].flat() : [body]
 }
 
-/** About how many bytes a body has; Infinity for a stream. */
+/** About how many bytes a body takes on the wire; Infinity for a stream, or an object of an unknown kind. */
 export function sizeOf(body: unknown): number {
-  if (isForm(body)) return [...body].flat().reduce((sum: number, part) => sum + sizeOf(part), 0)
-  const { length, byteLength, size } = Object(body) as Partial<Record<string, number>>
-  return size ?? byteLength ?? length ?? Infinity
+  if (typeof body === 'string') return utf8Length(body)
+  if (isForm(body)) return [...body].reduce((sum, [name, value]) => sum + FIELD_BYTES + sizeOf(name) + sizeOf(value), 0)
+  const { byteLength, size, type } = Object(body) as { byteLength?: number; size?: number; type?: string }
+  // Only the `size` of a Blob counts bytes. That of URLSearchParams counts entries.
+  const bytes = byteLength ?? (type === undefined ? undefined : size)
+  if (bytes !== undefined) return bytes
+  const text = String(body)
+  return text.startsWith('[object ') ? Infinity : utf8Length(text)
+}
+
+/** Unlike a TextEncoder, this makes no copy. */
+function utf8Length(text: string): number {
+  let bytes = text.length
+  for (let index = 0; index < text.length; index++) {
+    const unit = text.charCodeAt(index)
+    const isSurrogate = unit >= 0xd800 && unit <= 0xdfff
+    if (unit >= 0x80) bytes += unit < 0x800 || isSurrogate ? 1 : 2
+  }
+  return bytes
 }
 
 /** Whether two bodies have the same content. A Blob or a stream equals only itself. */

@@ -17,6 +17,8 @@ export interface AdapterOptions {
   reportsProgress?: boolean
   /** A time limit that the caller enforces itself. */
   callerTimeoutMs?: number
+  /** Its body is a stream, which the caller sends itself. */
+  sendsStream?: boolean
 }
 
 /** A request as it was at the call. Later changes to the caller's objects do not affect it. */
@@ -29,6 +31,8 @@ export interface Captured {
   /** The caller's second argument has headers. */
   initHasHeaders: boolean
   requestBody: RequestBody | undefined
+  /** The size of `init.body`; Infinity if it is unknown. */
+  bodyBytes: number
   kind: Kind
   /** It may change something at the BFF. */
   isWrite: boolean
@@ -63,6 +67,7 @@ export function capture({ env, options }: Core, input: Target, given?: GlbpInit)
     isRequestObject: isRequest(input),
     initHasHeaders: !!overrides.headers,
     requestBody: inheritsBody ? new RequestBody(source, !!init.keepalive && !!env.page) : undefined,
+    bodyBytes: (glbp as AdapterOptions).sendsStream ? Infinity : sizeOf(init.body ?? ''),
     kind,
     isWrite: kind !== 'read' && !isSafe(method),
     glbp: { ...glbp },
@@ -100,7 +105,13 @@ function inGivenForm(all: Headers, given: HeadersInit | undefined): HeadersInit 
   return copyHeaders(Array.isArray(given) ? [...given, [IDEMPOTENCY_KEY, key]] : { ...given, [IDEMPOTENCY_KEY]: key })
 }
 
+/** Puts the body of a Request object into `init`. */
+export async function readBody(request: Captured, body: RequestBody): Promise<void> {
+  request.init.body = await body.read()
+  request.bodyBytes = sizeOf(request.init.body ?? '')
+}
+
 /** Whether the body is a form, is large, or is of unknown size. */
-export function isUpload({ init: { body } }: Captured): boolean {
-  return !!body && (isForm(body) || sizeOf(body) > UPLOAD_BYTES)
+export function isUpload({ init, bodyBytes }: Captured): boolean {
+  return isForm(init.body) || bodyBytes > UPLOAD_BYTES
 }

@@ -4,7 +4,7 @@ import { GlbpError, toNative } from '../error.js'
 import type { Member } from '../gateways/member.js'
 import { Timer } from '../time.js'
 import { joinUrl } from '../url.js'
-import { isUpload, type Captured } from './capture.js'
+import { isUpload, readBody, type Captured } from './capture.js'
 import { decide, isFailure, isFinal, mayCopy, POLICY, prefersHeld, type Action, type Ending, type Progress } from './policy.js'
 import { symptomOf } from './retries.js'
 import { Routing, type RoutingContext } from './routing.js'
@@ -53,7 +53,7 @@ export class Exchange {
     const { init, requestBody } = this.#request
     if (init.signal?.aborted) this.#onAbort()
     else init.signal?.addEventListener('abort', this.#onAbort)
-    if (requestBody && !requestBody.isUrgent) init.body = await requestBody.read()
+    if (requestBody && !requestBody.isUrgent) await readBody(this.#request, requestBody)
     if (this.#done) return
     this.#deadline.set(this.#limit('timeout'), () => {
       for (const attempt of this.#running) attempt.expire()
