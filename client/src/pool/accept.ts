@@ -27,7 +27,9 @@ export class Acceptor {
     const best = served.reduce((a, b) => (preferPool(b, a) > 0 ? b : a))
     const kept = this.kept
     if (kept) {
-      if (served.some((pool) => compareStamps(pool, kept) >= 0)) {
+      // The stamps of lone agents are unrelated, so only its own leader can confirm or revise a lone pool.
+      const successor = served.find((pool) => compareStamps(pool, kept) >= 0 && (!kept.lone || pool.avg === kept.avg))
+      if (successor) {
         this.#without = 0
         this.#servedAt = now
       } else {
@@ -35,17 +37,21 @@ export class Acceptor {
       }
       const forgotten = this.#without >= POLLS_TO_FORGET && now - this.#servedAt >= 2 * holdMs(kept)
       const newer = compareStamps(best, kept)
-      if (newer === 0 || (newer < 0 && !forgotten && !outranks(best, kept))) return undefined
+      const rival = kept.lone && successor ? successor : kept
+      if (newer === 0 || (newer < 0 && !forgotten && !outranks(best, rival))) return undefined
     }
     this.adopt(best, now)
     return best
   }
 }
 
-/** A majority's pool replaces a minority's, and any replaces a lone agent's, whatever their stamps. */
-function outranks(a: Pool, b: Pool): boolean {
-  return a.majority !== b.majority ? a.majority : b.lone && !a.lone
-}
+/** A lone agent knows only its own gateway. Its pool is worth less still if that is out of rotation, and least if it is down. */
+const worth = ({ lone, degraded, gateways }: Pool): number => (lone ? Number(!degraded) + Number(gateways.some(({ alive }) => alive)) : 3)
+
+const compareRanks = (a: Pool, b: Pool): number => Number(a.majority) - Number(b.majority) || worth(a) - worth(b)
+
+/** A majority's pool replaces a minority's, and one of more worth replaces a lone agent's, whatever their stamps. */
+const outranks = (a: Pool, b: Pool): boolean => compareRanks(a, b) > 0
 
 /** The stamp as agents write it, in `GLBP-Stamp` and in a long poll's `stamp=`. */
 export const stampOf = ({ term, avg, version }: Pool): string => `${term}.${avg}.${version}`
@@ -56,9 +62,9 @@ export function compareStamps(a: Pool, b: Pool): number {
   return a.term - b.term || name || a.version - b.version
 }
 
-/** Orders pools that are served at one time: by majority, then by not being lone, then by stamp. */
+/** Orders pools that are served at one time: by majority, then by worth, then by stamp. */
 export function preferPool(a: Pool, b: Pool): number {
-  return Number(a.majority) - Number(b.majority) || Number(b.lone) - Number(a.lone) || compareStamps(a, b)
+  return compareRanks(a, b) || compareStamps(a, b)
 }
 
 /** At least as long as the shortest hold that an agent takes. No wrong answer is believed for longer than minutes. */
