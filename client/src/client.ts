@@ -138,13 +138,19 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
   }
 
   stop(): void {
-    if (!this.#starts || --this.#starts) return
-    this.#unwatchPage?.()
-    this.sync.stop()
+    this.#starts = Math.max(0, this.#starts - 1)
+    if (this.#starts) return
+    if (this.sync.started) {
+      this.#unwatchPage?.()
+      this.sync.stop()
+      this.#visit.save()
+    }
+    // Requests trigger probes even in a client that is not started.
     this.prober.stop()
     this.#stop?.abort()
     this.#stop = undefined
-    this.#visit.save()
+    // No pool or probe will come for the requests that wait for one.
+    this.#notifyWatchers()
   }
 
   /** It is created on demand, because a client for workerd is built at module level. */
@@ -279,6 +285,10 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
       else if (status === 'ok' && before.status !== 'starting') this.emit('recovered', undefined)
     }
     if (status !== before.status || gateways !== before.gateways || active !== before.active) this.emit('update', undefined)
+    this.#notifyWatchers()
+  }
+
+  #notifyWatchers(): void {
     for (const look of [...this.#watchers]) look()
   }
 }

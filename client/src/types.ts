@@ -345,6 +345,7 @@ export interface GlbpInit extends RequestInit {
 export interface Glbp {
   /** Calls are counted: it takes as many calls of `stop` to stop. */
   start(): void
+  /** Ends all polls and probes, even if the client was never started. */
   stop(): void
   readonly status: Status
   /** The agents' pool in use; undefined until there is one. */

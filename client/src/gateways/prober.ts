@@ -29,7 +29,8 @@ export class Prober {
   readonly #choice: Choice
   readonly #on: ProberEvents
   readonly #host: MonitorHost
-  readonly #monitors = new WeakMap<Member, Monitor>()
+  /** It includes those of expired spares until the next pool, since their probes may still be open. */
+  readonly #monitors = new Map<Member, Monitor>()
   /** Increases with each `stop`, which ends the searches in progress. */
   #epoch = 0
 
@@ -62,7 +63,7 @@ export class Prober {
   stop(): void {
     this.#epoch++
     this.schedule.pause()
-    for (const member of this.#core.registry.list) this.#monitor(member).cancel()
+    for (const monitor of this.#monitors.values()) monitor.cancel()
   }
 
   /** Forgets the failures of gateways that nothing has been watching. */
@@ -73,6 +74,11 @@ export class Prober {
   /** Probes the gateways on which the new pool and this client disagree. */
   poolChanged(): void {
     const { list } = this.#core.registry
+    for (const [member, monitor] of this.#monitors) {
+      if (list.includes(member) || member.watchers.size) continue
+      monitor.cancel()
+      this.#monitors.delete(member)
+    }
     for (const member of list) this.#monitor(member).poolChanged()
     this.schedule.hurry(list.filter((member) => !member.isSpare && member.entry.alive !== member.passesProbes))
   }
