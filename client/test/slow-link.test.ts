@@ -1,5 +1,6 @@
 // Long round trips and a full uplink are no outage, and real faults are still found behind them.
-import axios from 'axios'
+import axios, { AxiosError, type AxiosAdapter } from 'axios'
+import { Readable } from 'node:stream'
 import { afterEach, describe, expect, it, vi } from 'vitest'
 import { glbpAdapter } from '../src/axios/index.js'
 import { createGlbp, type GlbpError, type GlbpInit, type GlbpOptions, type PoolGateway } from '../src/index.js'
@@ -16,9 +17,44 @@ const SEEDS = [1, 2, 3, 4, 5, 6, 7, 8]
 const NO_AGENTS = { agents: [], gateways: GATEWAYS }
 const MODES = [['with agents', {}], ['without agents', NO_AGENTS]] as const
 const UPLOAD = { method: 'POST', body: new Blob([new Uint8Array(3_000_000)]) }
+const POST_WITH_COOKIES = { method: 'POST', credentials: 'include' } as const
+/** The client knows the timeouts of these beforehand. It learns of a signal's only when that expires. */
+const KNOWN_OWNERS = ['the client', 'axios'] as const
+const OWNERS = [...KNOWN_OWNERS, 'a signal'] as const
+
+type TimeoutOwner = (typeof OWNERS)[number]
+interface Queue { queueMs: number; behindBodyMs?: number }
+
+/** The result has `gateway` or `error`, and `ms`, once the request has ended. */
+function track(text: Promise<string>) {
+  const result: { gateway?: string; error?: GlbpError; ms?: number } = {}
+  const startedAt = Date.now()
+  void text.then(
+    (gateway) => Object.assign(result, { ms: Date.now() - startedAt, gateway }),
+    (error: GlbpError) => Object.assign(result, { ms: Date.now() - startedAt, error }))
+  return result
+}
+
+function formOf(fields: [string, string | Blob][]): FormData {
+  const form = new FormData()
+  for (const [name, value] of fields) form.append(name, value)
+  return form
+}
+
+/** Stands in for axios's XMLHttpRequest adapter, with its timeout on the fake clock. */
+const xhrIn = (world: World): AxiosAdapter => async (config) => {
+  const { url = '', method = '', signal, timeout, withCredentials } = config
+  const controller = new AbortController()
+  const timer = timeout ? setTimeout(() => controller.abort(new AxiosError(`timeout of ${timeout}ms exceeded`, 'ECONNABORTED', config)), timeout) : undefined
+  signal?.addEventListener?.('abort', () => controller.abort(new axios.CanceledError()))
+  const init: RequestInit = { method: method.toUpperCase(), signal: controller.signal, credentials: withCredentials ? 'include' : 'same-origin' }
+  const response = await world.env().fetch!(url, init).finally(() => clearTimeout(timer))
+  return { status: response.status, statusText: '', headers: {}, data: await response.text(), config }
+}
 
 /**
  * A browser behind a link. Host k has the gateway gk and the agent ak. A page's first request to each takes three round trips.
+ * A request with cookies has connections of its own, and a preflight. The gateways work on each request for `bff.workMs`.
  * While an upload runs, each round trip also waits in the uplink's queue, and requests to the upload's gateway take `behindBodyMs`, if given.
  */
 function site({ rttMs = 150, seed = 1, hosts = 3 }, options: GlbpOptions = {}) {
@@ -28,24 +64,27 @@ function site({ rttMs = 150, seed = 1, hosts = 3 }, options: GlbpOptions = {}) {
   const silent = new Set<string>()
   const connectedAt = new Map<string, number>()
   let load = { origin: '', until: 0, queueMs: 0, behindBodyMs: 0 }
+  const bff = { workMs: 0 }
   world.page = fakePage().page
 
-  const answer = (origin: string, path: string, body: unknown): Answer => {
+  const answer = (origin: string, path: string, body: unknown, hasCookies = false): Answer => {
     const isFull = Date.now() < load.until
     // The handshakes of a knock outlast its probe.
     if (silent.has(origin) || (path === '/live' && isFull)) return 'stall'
     const tripMs = rttMs + (isFull ? load.queueMs : 0)
-    if (!connectedAt.has(origin)) connectedAt.set(origin, Date.now() + 2 * tripMs)
+    const connection = `${origin} ${hasCookies}`
+    if (!connectedAt.has(connection)) connectedAt.set(connection, Date.now() + 2 * tripMs)
     if (path === '/upload') {
       load.origin = origin
       return { body, ms: load.until - Date.now() }
     }
     if (isFull && origin === load.origin && load.behindBodyMs) return { body, ms: load.behindBodyMs }
-    return { body, ms: Math.max(0, connectedAt.get(origin)! - Date.now()) + tripMs }
+    const workMs = origin.startsWith('http://g') ? bff.workMs : 0
+    return { body, ms: Math.max(0, connectedAt.get(connection)! - Date.now()) + (hasCookies ? 2 : 1) * tripMs + workMs }
   }
   for (const [index, { url }] of served.gateways.entries()) {
     const agent = new URL(agents[index]!).origin
-    world.hosts.set(url, ({ path }) => answer(url, path, url))
+    world.hosts.set(url, ({ path, init }) => answer(url, path, url, init.credentials === 'include'))
     world.hosts.set(agent, ({ path }) => answer(agent, path, served))
   }
 
@@ -55,20 +94,24 @@ function site({ rttMs = 150, seed = 1, hosts = 3 }, options: GlbpOptions = {}) {
     const statuses = new Set<string>()
     glbp.on('update', () => statuses.add(glbp.status))
     glbp.start()
-    /** The result has `gateway` or `error`, and `ms`, once the request has ended. */
-    const send = (path: string, init: GlbpInit = {}) => {
-      const result: { gateway?: string; error?: GlbpError; ms?: number } = {}
-      const startedAt = Date.now()
-      void glbp.fetch(path, init).then(
-        async (response) => Object.assign(result, { ms: Date.now() - startedAt }, { gateway: await response.text() }),
-        (error: GlbpError) => Object.assign(result, { ms: Date.now() - startedAt, error }))
-      return result
+    const http = axios.create({ adapter: glbpAdapter(glbp, { adapter: xhrIn(world) }) })
+    const send = (path: string, init: GlbpInit = {}) => track(glbp.fetch(path, init).then((response) => response.text()))
+    /** The same, with a timeout that `owner` enforces. */
+    const sendWithin = (owner: TimeoutOwner, timeout: number, path: string, init: GlbpInit = {}) => {
+      const { method = 'GET', body: data = null, credentials } = init
+      if (owner === 'the client') return send(path, { ...init, glbp: { timeout } })
+      if (owner === 'axios') return track(http({ url: path, method, data, timeout, withCredentials: credentials === 'include' }).then((response) => String(response.data)))
+      // The fake clock does not drive AbortSignal.timeout().
+      const controller = new AbortController()
+      setTimeout(() => controller.abort(new DOMException('timed out', 'TimeoutError')), timeout)
+      return send(path, { ...init, signal: controller.signal })
     }
-    const upload = (ms: number, queue: { queueMs: number; behindBodyMs?: number }, init: GlbpInit = {}) => {
-      load = { origin: '', until: Date.now() + ms, behindBodyMs: 0, ...queue }
+    const fillLink = (ms: number, queue: Queue) => (load = { origin: '', until: Date.now() + ms, behindBodyMs: 0, ...queue })
+    const upload = (ms: number, queue: Queue, init: GlbpInit = {}) => {
+      fillLink(ms, queue)
       return send('/upload', { ...UPLOAD, ...init })
     }
-    return { glbp, statuses, send, upload }
+    return { glbp, http, statuses, send, sendWithin, fillLink, upload }
   }
   const report = (url: string, change: Partial<PoolGateway>) => {
     Object.assign(served.gateways.find((gateway) => gateway.url === url)!, change)
@@ -80,7 +123,7 @@ function site({ rttMs = 150, seed = 1, hosts = 3 }, options: GlbpOptions = {}) {
     load.until = 0
   }
   const polls = () => world.calls.filter(({ origin, init }) => origin.startsWith('http://a') && init.cache === 'no-cache')
-  return { world, silent, open, report, cut, polls, uploadGateway: () => load.origin }
+  return { world, bff, silent, open, report, cut, polls, uploadGateway: () => load.origin }
 }
 
 /** A page that has been in use for 10 s. */
@@ -136,13 +179,27 @@ describe.each(MODES)('a late reply is still a reply, %s', (_, options) => {
     expect(await timeUntil(world, () => glbp.status === 'degraded')).toBe(Infinity)
   })
 
-  it('a form with a large file goes on too', async () => {
+  it.each<[string, () => GlbpInit]>([
+    ['a form with a large file', () => ({ body: formOf([['photo', UPLOAD.body]]) })],
+    ['a form with many short fields', () => ({ body: formOf(Array.from({ length: 4000 }, () => ['id', '7'])) })],
+    ['a string', () => ({ body: 'x'.repeat(3_000_000) })],
+    ['a string of 60,000 Chinese characters', () => ({ body: '字'.repeat(60_000) })],
+    ['URLSearchParams', () => ({ body: new URLSearchParams({ text: 'x'.repeat(3_000_000) }) })],
+    ['an ArrayBuffer', () => ({ body: new ArrayBuffer(3_000_000) })],
+    ['a stream', () => ({ body: UPLOAD.body.stream(), duplex: 'half' })],
+  ])('an upload of %s goes on too', async (_, init) => {
     const { world, upload } = await inUse({}, options)
-    const body = new FormData()
-    body.set('photo', UPLOAD.body)
-    const result = upload(60_000, { queueMs: 700, behindBodyMs: 4000 }, { body })
-    await world.pass(61_000)
-    expect(result).toEqual({ gateway: expect.stringMatching(/g\d/), ms: 60_000 })
+    const result = upload(40_000, { queueMs: 700, behindBodyMs: 4000 }, init())
+    await world.pass(41_000)
+    expect(result).toEqual({ gateway: expect.stringMatching(/g\d/), ms: 40_000 })
+  })
+
+  it('so does a stream that axios sends', async () => {
+    const { world, http, fillLink } = await inUse({}, options)
+    fillLink(40_000, { queueMs: 700, behindBodyMs: 4000 })
+    const result = track(http.post('/upload', Readable.from(['part'])).then(({ data }) => String(data)))
+    await world.pass(41_000)
+    expect(result).toEqual({ gateway: expect.stringMatching(/g\d/), ms: 40_000 })
   })
 
   it.each([['a small form', new FormData(), 11_000], ['100 kB', new Uint8Array(100_000), 45_000]])(
@@ -186,6 +243,89 @@ describe.each(MODES)('a late reply is still a reply, %s', (_, options) => {
       await world.pass(1000)
     }
     expect(results.filter(({ gateway }) => !gateway || gateway === url)).toEqual([])
+  })
+})
+
+describe.each(MODES)('the status, %s', (_, options) => {
+  async function watched(seed: number, rttMs = 150) {
+    const page = await inUse({ seed, rttMs }, options)
+    const events: string[] = []
+    for (const type of ['degraded', 'recovered'] as const) page.glbp.on(type, () => events.push(type))
+    /** Sends a GET each `gapMs`, with a timeout. */
+    const keepAsking = async (owner: TimeoutOwner, timeout: number, ms: number, gapMs: number) => {
+      const results = []
+      for (let passed = 0; passed < ms; passed += gapMs) {
+        results.push(page.sendWithin(owner, timeout, '/api'))
+        await page.world.pass(gapMs)
+      }
+      return results
+    }
+    return { ...page, events, keepAsking }
+  }
+
+  describe.each(OWNERS)('with the timeout of %s', (owner) => {
+    it.each([1000, 10_000])('stays degraded while all BFFs take 5 s and the app allows 3 s, with a request each %i ms', async (gapMs) => {
+      const { world, glbp, bff, events, keepAsking } = await watched(1, 20)
+      bff.workMs = 5000
+      await keepAsking(owner, 3000, 60_000, gapMs)
+      expect(events).toEqual(['degraded'])
+      bff.workMs = 0
+      expect(await timeUntil(world, () => glbp.status === 'ok')).toBeLessThanOrEqual(6000)
+      expect(events).toEqual(['degraded', 'recovered'])
+    })
+
+    it('stays ok while all BFFs take 5 s and the app allows 8 s', async () => {
+      const { bff, events, keepAsking } = await watched(1, 20)
+      bff.workMs = 5000
+      await keepAsking(owner, 8000, 40_000, 4000)
+      expect(events).toEqual([])
+    })
+
+    it.each([1, 2])('stays ok while an upload fills the link, so that other requests time out: seed %i', async (seed) => {
+      const { world, events, upload, keepAsking } = await watched(seed)
+      const result = upload(45_000, { queueMs: 2400 })
+      const results = await keepAsking(owner, 2000, 42_000, 3000)
+      await world.pass(20_000)
+      expect(results.filter(({ error }) => !error)).toEqual([])
+      expect([result.ms, events]).toEqual([45_000, []])
+    })
+
+    it('stays ok if that upload times out itself', async () => {
+      const { world, events, fillLink, sendWithin } = await watched(1)
+      fillLink(30_000, { queueMs: 2400 })
+      const result = sendWithin(owner, 29_000, '/upload', UPLOAD)
+      await world.pass(50_000)
+      expect([result.ms, !!result.error, events]).toEqual([29_000, true, []])
+    })
+  })
+
+  /** All BFFs take 5 s for a probe, and reject requests at once. */
+  const shedLoad = (world: World) => {
+    for (const url of GATEWAYS) world.hosts.set(url, ({ path }) => (path === '/api' ? { status: 503 } : path === '/live' ? 'stall' : { ms: 5000 }))
+  }
+
+  it('stays degraded while probes are late and requests keep failing with 503', async () => {
+    const { world, events, keepAsking } = await watched(1, 20)
+    shedLoad(world)
+    await keepAsking('the client', 3000, 60_000, 2000)
+    expect(events).toEqual(['degraded'])
+  })
+
+  it('is ok after the next late reply if only one request has failed, and not by a timeout', async () => {
+    const { world, glbp, send } = await watched(1, 20)
+    shedLoad(world)
+    send('/api', { method: 'POST' })
+    await world.pass(15_000)
+    expect(await timeUntil(world, () => glbp.status === 'degraded')).toBe(Infinity)
+  })
+
+  it('is ok during an upload that follows a timeout', async () => {
+    const { world, glbp, sendWithin, upload } = await watched(1)
+    sendWithin('axios', 50, '/api')
+    await world.pass(50)
+    upload(45_000, { queueMs: 2400 })
+    await world.pass(15_000)
+    expect(await timeUntil(world, () => glbp.status === 'degraded')).toBe(Infinity)
   })
 })
 
@@ -303,15 +443,59 @@ describe('a write that cannot be retried', () => {
     })
   })
 
-  it.each(['the client', 'axios'])('keeps two thirds of the timeout of %s for the request', async (owner) => {
-    const { world, open } = site({ rttMs: 2000 }, NO_AGENTS)
-    const startedAt = Date.now()
-    const { glbp, send } = open()
-    const http = axios.create({ adapter: glbpAdapter(glbp, { adapter: 'fetch' }), env: { fetch: world.env().fetch!, Request: null as never } })
-    if (owner === 'axios') void http.post('/api', null, { timeout: 6000 })
-    else send('/api', { method: 'POST', glbp: { timeout: 6000 } })
-    await world.pass(3000)
-    expect(world.calls.filter(({ path }) => path === '/api').map(({ at }) => at - startedAt)).toEqual([2000])
+  describe.each(KNOWN_OWNERS)('with the timeout of %s', (owner) => {
+    const sentAt = (world: World, startedAt: number) =>
+      world.calls.filter(({ method }) => ['POST', 'PUT'].includes(method)).map(({ method, at }) => [method, at - startedAt])
+
+    it.each<GlbpOptions>([{}, NO_AGENTS, { sharedSessions: false }])('of 2 s avoids the dead gateway of the last visit at 200 ms, with %j', async (options) => {
+      for (const seed of SEEDS) {
+        const { world, glbp, sendWithin } = await revisit({ rttMs: 200, seed }, options)
+        const result = sendWithin(owner, 2000, '/api', POST_WITH_COOKIES)
+        await world.pass(3000)
+        expect(result).toHaveProperty('gateway')
+        glbp.stop()
+      }
+    })
+
+    it.each(MODES)('of 2 s succeeds on a healthy site at 300 ms, %s', async (_, options) => {
+      for (const seed of SEEDS) {
+        const { world, glbp, open } = await inUse({ rttMs: 300, seed }, options)
+        glbp.stop()
+        const page = open()
+        const result = page.sendWithin(owner, 2000, '/api', POST_WITH_COOKIES)
+        await world.pass(3000)
+        expect(result).toHaveProperty('gateway')
+        page.glbp.stop()
+      }
+    })
+
+    it('keeps two thirds of it for the request', async () => {
+      const { world, open } = site({ rttMs: 2000 }, NO_AGENTS)
+      const startedAt = Date.now()
+      open().sendWithin(owner, 6000, '/api', { method: 'POST' })
+      await world.pass(3000)
+      expect(sentAt(world, startedAt)).toEqual([['POST', 2000]])
+    })
+
+    it.each([[500, 5000], [600, 5000], [500, 2000], [2000, 20_000]])('is not overtaken by a PUT at %i ms, if both have %i ms', async (rttMs, timeout) => {
+      const { world, open } = site({ rttMs }, NO_AGENTS)
+      const { sendWithin } = open()
+      for (const method of ['POST', 'PUT']) sendWithin(owner, timeout, '/api', { method })
+      await world.pass(5000)
+      expect(sentAt(world, 0).map(([method]) => method)).toEqual(['POST', 'PUT'])
+    })
+
+    it('leaves in time for a later write that has less time', async () => {
+      const { world, open } = site({ rttMs: 600 }, NO_AGENTS)
+      const startedAt = Date.now()
+      const { send, sendWithin } = open()
+      send('/api', { method: 'POST' })
+      await world.pass(300)
+      const result = sendWithin(owner, 2100, '/api', { method: 'PUT' })
+      await world.pass(3000)
+      expect(sentAt(world, startedAt)).toEqual([['POST', 800], ['PUT', 800]])
+      expect(result).toHaveProperty('gateway')
+    })
   })
 
   it('is never sent if it is aborted during the wait', async () => {

@@ -192,15 +192,17 @@ export class Exchange {
 
   /** Settles with the latest response, or with an error if there was none. */
   #finish(): void {
-    const { diagnostics, env, options, registry, retries } = this.#context
+    const { diagnostics, options, registry, retries } = this.#context
     const winner = this.#responded
+    const ending = winner?.ending ?? this.#latest?.ending ?? 'timeout'
+    // This comes before the clean-up, so that an upload that has timed out still counts as in flight.
+    if (!isFailure(ending)) registry.requestSucceeded()
+    else if (ending !== 'cancelled') registry.requestFailed(ending === 'timeout')
     this.#cleanUp(winner)
     if (winner?.response) this.#resolve(winner.response)
     else this.#reject(options.nativeErrors ? toNative(this.#error(), this.#errorOfFetch) : this.#error())
-    const ending = winner?.ending ?? this.#latest?.ending ?? 'timeout'
     if (ending === 'cancelled') return
     if (winner) this.#reportWinner(winner)
-    registry.requestFailedAt = isFailure(ending) ? env.now() : -Infinity
     if (!isFailure(ending)) return retries.requestSucceeded()
     retries.requestFailed(symptomOf(ending, this.#latest?.member), this.#startedAt, this.#attempts.length > 1)
     if (!winner?.isUnsent) diagnostics.requestFailed(this.#request)
@@ -233,7 +235,10 @@ export class Exchange {
     const reason = abortReason(this.#request.init.signal)
     // Unlike a user's abort, a timeout says something about the gateway.
     const { name, code } = Object(reason) as { name?: unknown; code?: unknown }
-    if (name === 'TimeoutError' || code === 'ETIMEDOUT') for (const attempt of this.#running) attempt.expire()
+    if (name === 'TimeoutError' || code === 'ETIMEDOUT') {
+      for (const attempt of this.#running) attempt.expire()
+      if (this.#attempts.length) this.#context.registry.requestFailed(true)
+    }
     this.#abandon(reason)
   }
 
