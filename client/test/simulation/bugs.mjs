@@ -3,6 +3,7 @@ import { check, RULES } from './check.mjs'
 import { fixedStories, FIXED_STORIES } from './fixed-stories.mjs'
 import { loadClient, seeds } from './load.mjs'
 import { randomStory } from './stories.mjs'
+import { firstFailure, TESTED_BUGS } from './tested-bugs.mjs'
 
 const BUGS = {
   settles: { file: 'request/exchange.ts', right: "this.#deadline.set(this.#limit('timeout')", wrong: 'this.#deadline.set(Infinity' },
@@ -45,8 +46,8 @@ async function firstViolation(rule) {
   return undefined
 }
 
-for (const rule of process.argv.length > 2 ? process.argv.slice(2) : Object.keys(RULES)) {
-  const found = await firstViolation(rule)
+for (const rule of process.argv.length > 2 ? process.argv.slice(2) : Object.keys({ ...RULES, ...TESTED_BUGS })) {
+  const found = await (TESTED_BUGS[rule] ? firstFailure(TESTED_BUGS[rule]) : firstViolation(rule))
   console.log(found ? `${rule} finds its bug in ${found}` : `${rule} MISSES its bug`)
   if (!found) process.exitCode = 1
 }

@@ -1,0 +1,46 @@
+// Bugs in rules that the simulation's stories do not reach, each with the Vitest tests that must find it. bugs.mjs plants them.
+import { fileURLToPath } from 'node:url'
+import { startVitest } from 'vitest/node'
+
+const CLIENT = fileURLToPath(new URL('../..', import.meta.url))
+
+/** @typedef {{ file: string, right: string, wrong: string, tests: [file: string, name: string] }} TestedBug */
+
+/** @type {Record<string, TestedBug>} */
+export const TESTED_BUGS = {
+  waitTooShort: { file: 'request/waits.ts', right: 'TIMEOUT = 1 / 3', wrong: 'TIMEOUT = 1 / 4', tests: ['slow-link', 'of 2 s avoids'] },
+  waitTooLong: { file: 'request/waits.ts', right: 'TIMEOUT = 1 / 3', wrong: 'TIMEOUT = 1 / 2', tests: ['slow-link', 'of 2 s succeeds'] },
+  outrun: { file: 'request/routing.ts', right: 'isOutrun: isGuess', wrong: 'isOutrun: false', tests: ['slow-link', 'of 2 s avoids'] },
+  writeOrder: { file: 'request/routing.ts', right: 'writeQueue.join(this)', wrong: ';', tests: ['slow-link', 'is not overtaken'] },
+  laterTimeout: { file: 'request/routing.ts', right: 'writeQueue.expiresAt', wrong: 'this.expiresAt', tests: ['slow-link', 'leaves in time'] },
+  steadyStatus: { file: 'gateways/monitor.ts', right: ' && this.#core.registry.isUploading', wrong: '', tests: ['slow-link', 'stays degraded'] },
+  callerTimeout: { file: 'request/exchange.ts', right: 'if (this.#attempts.length) ', wrong: 'if (false) ', tests: ['slow-link', 'stays degraded'] },
+  failureInUpload: { file: 'gateways/registry.ts', right: 'if (this.isUploading) return', wrong: '', tests: ['slow-link', 'stays ok while an upload'] },
+  repeatedFailure: { file: 'gateways/registry.ts', right: 'timedOut || this.#requestFailedAt > -Infinity', wrong: 'timedOut', tests: ['slow-link', 'with 503'] },
+  replyInUpload: { file: 'gateways/monitor.ts', right: 'this.#core.registry.isUploading', wrong: 'false', tests: ['slow-link', 'follows a timeout'] },
+  bodySize: { file: 'request/body.ts', right: '(type === undefined ? undefined : size)', wrong: 'size', tests: ['slow-link', 'URLSearchParams'] },
+  loneRank: { file: 'pool/accept.ts', right: 'outranks(best, rival)', wrong: 'outranks(best, kept)', tests: ['cases', 'lone-agents'] },
+  loneSpares: { file: 'pool/follow.ts', right: 'if (this.kept?.lone)', wrong: 'if (false)', tests: ['lone', 'loses no GET'] },
+  stopUnstarted: { file: 'client.ts', right: 'this.#starts = Math.max(', wrong: 'if (!this.#starts) return; this.#starts = Math.max(', tests: ['stop', 'ends the probes'] },
+}
+
+/**
+ * @param {TestedBug} bug
+ * @returns {Promise<string | undefined>} the name of a test that fails with the bug.
+ */
+export async function firstFailure({ file, right, wrong, tests: [testFile, testNamePattern] }) {
+  let isPlanted = false
+  const transform = (text, path) => {
+    if (!path.endsWith(`/src/${file}`) || !text.includes(right)) return undefined
+    isPlanted = true
+    return text.replace(right, wrong)
+  }
+  // Vitest takes a failed test for a failure of this process.
+  const { exitCode } = process
+  const options = { root: CLIENT, watch: false, bail: 1, testNamePattern, reporters: [{}] }
+  const vitest = await startVitest('test', [`test/${testFile}.test.ts`], options, { plugins: [{ name: 'bug', enforce: 'pre', transform }] })
+  await vitest.close()
+  process.exitCode = exitCode
+  if (!isPlanted) throw new Error(`${file} no longer contains "${right}": update tested-bugs.mjs`)
+  return vitest.state.getTestModules().flatMap(({ children }) => [...children.allTests('failed')])[0]?.fullName
+}
