@@ -1,4 +1,5 @@
 // The HTTPS site of docs/start.md follows docs/setup.md and then docs/setup-client.md, while its deployed pages keep working.
+// doctor's remedies for its proxy keep them working too.
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { resolve } from 'node:path';
@@ -39,6 +40,12 @@ async function buildStartSite(host) {
   await host.root.save(bffConf, '/etc/nginx/conf.d/bff.conf');
   await host.install();
   await host.root.save(config, '/etc/glbpd/gateway.json');
+}
+
+async function startAgents(site) {
+  site.share('upload', 'x'.repeat(1_100_000));
+  await site.each(({ root }) => root.run('systemctl enable --now glbpd'));
+  await site.each((host) => host.untilWeights([100, 100, 100]));
 }
 
 /** The example's block, with the site's port 80, and the certificate and the lines that the section asks for. */
@@ -109,9 +116,7 @@ async function followClientPage(site) {
 
 trial('the HTTPS site of docs/start.md gets the address and the nginx files, and loses no request', { before: buildStartSite }, async (hosts, site) => {
   const agentPids = () => site.each(({ root }) => root.run('cat /run/glbpd.pid'));
-  site.share('upload', 'x'.repeat(1_100_000));
-  await site.each(({ root }) => root.run('systemctl enable --now glbpd'));
-  await site.each((host) => host.untilWeights([100, 100, 100]));
+  await startAgents(site);
   const pids = await agentPids();
 
   await whileInUse(site, async () => {
@@ -130,4 +135,25 @@ trial('the HTTPS site of docs/start.md gets the address and the nginx files, and
 
   await hosts[0].bff.end();
   assert.match(await request(site, 1, '/api/orders', '-X POST'), /^glbp-unsent: POST \/api\/orders\r$/m);
+});
+
+/** [finding, mistake, remedy], as sed scripts for bff.conf. */
+const PROXY_MISTAKES = [
+  [/is not a pool .* let the web server proxy it there/, '/location = .pool/d', '/location \\/ /i location = /pool/web { proxy_pass http://127.0.0.1:8080; }'],
+  [/access is denied .* let browsers request this path/, 's/location = .pool.web {/& deny all;/', 's/deny all;/allow all; &/'],
+  [/twice: let only the web server or the program behind it send that/,
+    `s|location = .pool.web {|& add_header Access-Control-Allow-Origin ${ORIGIN};|`, 's/add_header/proxy_hide_header Access-Control-Allow-Origin; &/'],
+];
+
+trial("doctor's remedies for the pool's route keep the site working", { before: buildStartSite }, async ([host], site) => {
+  const edit = (script) => host.root.run(`sed -i '${script}' /etc/nginx/conf.d/bff.conf; ${RELOAD}`);
+  const doctor = async () => (await host.root.attempt(`glbpctl doctor https://bff-1.example.com/pool/web --origin ${ORIGIN}`)).output;
+  await startAgents(site);
+  for (const [finding, mistake, remedy] of PROXY_MISTAKES) {
+    await edit(mistake);
+    assert.match(await doctor(), finding);
+    await edit(remedy);
+    await untilDiagnosed(async () => assert.match(await doctor(), /^nothing is wrong$/m));
+    await usePage(site);
+  }
 });
