@@ -1,5 +1,7 @@
 // Tests the comparison itself. Most builds here are the working tree's client inside a wrapper that adds one fault.
 import { spawnSync } from 'node:child_process'
+import { readFileSync } from 'node:fs'
+import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
 import { loadBuild, ROOT } from './builds.mjs'
 import { compareOnce, lastingDifferences } from './differences.mjs'
@@ -130,7 +132,7 @@ describe('the list of accepted harms', { timeout: 0 }, () => {
     when: ({ setup }) => setup.proxy,
     story,
     page: 'docs/client.md',
-    sentence: 'This page is the reference for what the client does with a request.',
+    sentence: /^\w[^.\n]+\./m.exec(readFileSync(join(ROOT, 'docs/client.md'), 'utf8'))[0],
   }
 
   it('accepts a harm whose sentence is in the manual', async () => {
