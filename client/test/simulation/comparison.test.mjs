@@ -148,7 +148,7 @@ describe('the list of accepted harms', { timeout: 0 }, () => {
     ['docs/client.md does not contain "POSTs are slow."', { sentence: 'POSTs are slow.' }],
     ['it lacks when and sentence', { when: undefined, sentence: '' }],
     ['docs/internals/client-internals.md is no page of the manual', { page: 'docs/internals/client-internals.md' }],
-    ['docs/clients.md is no page of the manual', { page: 'docs/clients.md' }],
+    ['client/CHANGELOG.md is no page of the manual', { page: 'client/CHANGELOG.md' }],
     ['it accepts nothing in its own story', { story: storyOf([], { proxy: true }) }],
   ])('fails with: %s', async (message, change) => {
     expect(await run(reportHarms, slowPosts, [story], [{ ...entry, ...change }])).toEqual({ passed: false, output: expect.stringContaining(message) })
