@@ -23,34 +23,46 @@ check_front() {
     return 1
 }
 
-# listen_remedy PORT QUOTED_LINES: it only adds lines. If the site's block lost its address, users of that address would get
+# listen_protocols PORT QUOTED_LINES: without ssl, http2 would turn HTTP/1.1 off.
+listen_protocols() {
+    [ "$scheme:$1" = "https:$site_port" ] || return 0
+    case $2 in *' http2'[\"\ ]*) echo ' ssl http2' ;; *) echo ' ssl' ;; esac
+}
+
+# listen_remedy PORT QUOTED_LINES PROTOCOLS: it only adds lines. If the site's block lost its address, users of that address would get
 # any other block that has it. A quoted line may belong to an internal block, which must not become public.
 listen_remedy() {
-    protocols=''
-    [ "$scheme:$1" != "https:$site_port" ] || protocols=' ssl'
-    case $2 in *' http2'[\"\ ]*) protocols="$protocols http2" ;; esac
-    additions="\"listen $1$protocols;\""
-    case $2 in *"\"listen $address"[:\"\ ]*) additions="$additions and \"listen $address:$1$protocols;\"" ;; esac
+    additions="\"listen $1$3;\""
+    case $2 in *"\"listen $address"[:\"\ ]*) additions="$additions and \"listen $address:$1$3;\"" ;; esac
     echo "make sure that the site's block for port $1 has $site_name in its server_name, and has $additions beside its listen lines." \
-        "Remove none of those, and add nothing to other blocks"
+        "Remove none of those, and add no listen line to other blocks"
+}
+
+# rival_on PORT: names an IPv4 socket that does not belong to this nginx, with its program.
+rival_on() {
+    socket=$(listeners tcp "$1" | grep -v "pid=$master," | awk '$5 !~ /^\[/' | head -n 1)
+    [ -z "$socket" ] || echo "$(echo "$socket" | program_names) from $(echo "$socket" | awk '{ print $5 }')"
 }
 
 # check_listen_address PORT: the agent's check connects to 127.0.0.1, and users connect to the virtual address.
 # One server block without an address, such as Debian's default site, makes nginx listen on all. So the sockets alone prove nothing.
 check_listen_address() {
     lines=$(narrow_listens "$1")
-    remedy=$(listen_remedy "$1" "$lines")
+    protocols=$(listen_protocols "$1" "$lines")
+    remedy=$(listen_remedy "$1" "$lines" "$protocols")
+    keep_default="If no block that already listens on all addresses of that port has default_server, first add it to the first such block"
     if ! listeners tcp "$1" | grep -Eq " (0\.0\.0\.0|\*):$1 "; then
         [ "$1" = "$site_port" ] || [ -n "$lines" ] || return 0
         options=$(socket_options "$1")
-        remedy="$remedy.${options:+ Move $options to the new line, or nginx will not start.} Then run nginx -t, and restart nginx"
-        rival=$(listeners tcp "$1" | awk '$5 !~ /^\[/' | program_names | grep -vx nginx | head -n 1)
+        [ -z "$options" ] || remedy="$remedy. Move $options to the line \"listen $1$protocols;\", or nginx will not start"
+        remedy="$remedy. Then run nginx -t, and restart nginx. If it does not start, as when a stream block has the port, undo the edit and start it"
+        rival=$(rival_on "$1")
         [ -z "$rival" ] || remedy="first move $rival to another port, or nginx will not start. Next, $remedy"
         problem_or_by_hand "nginx listens on port $1 of some addresses only${lines:+, because of $lines}: $remedy"
     elif [ -n "$lines" ] && [ "$address" != none ]; then
-        problem_or_by_hand "port $1 of $address may lead to another server block than the site's, because of $lines: $remedy. Then reload nginx"
+        problem_or_by_hand "port $1 of $address may lead to another server block than the site's, because of $lines: $remedy. $keep_default. Then reload nginx"
     elif [ -n "$lines" ]; then
-        note "a floating IP may lead to another server block than the site's, because of $lines. Before you add one, $remedy. Then reload nginx."
+        note "a floating IP may lead to another server block than the site's, because of $lines. Before you add one, $remedy. $keep_default. Then reload nginx."
     fi
 }
 
@@ -63,8 +75,9 @@ is_nginx_folder() {
     [ "$(readlink -m "$1")" = "$(readlink -m "${NGINX_FILE%/*}")" ]
 }
 
+# The shell negates a class with "!" only.
 includes_nginx_file() {
-    included_patterns | while read -r pattern; do
+    included_patterns | sed 's/\[^/[!/g' | while read -r pattern; do
         # shellcheck disable=SC2254  # it is a pattern
         case ${NGINX_FILE##*/} in ${pattern##*/}) ;; *) continue ;; esac
         for folder in ${pattern%/*}; do

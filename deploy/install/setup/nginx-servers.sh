@@ -66,6 +66,7 @@ server_directives() {
             if (pattern !~ /^\//) pattern = base pattern
             print place "\tinclude\t" pattern
             gsub(/[.+(){}|^$]/, "\\\\&", pattern)
+            gsub(/\[(!|\\\^)/, "[^", pattern)
             gsub(/\*/, "[^/]*", pattern)
             gsub(/\?/, "[^/]", pattern)
             for (i = 1; i <= files; i++)

@@ -208,7 +208,7 @@ describe('the command refuses, and changes nothing', SIDE_BY_SIDE, () => {
   trial('an include of conf.d is found however it is spelled, and one of its parent is not', { hosts: 2 }, async ([host], site) => {
     const include = (pattern) => host.root.run(`sed -i 's|include [^;]*|include ${pattern}|' /etc/nginx/nginx.conf; ${RELOAD}`);
     await host.root.run('ln -s conf.d /etc/nginx/sites');
-    for (const pattern of ['../nginx/conf.d//*', 'sites/*.conf', '"/etc/nginx/conf*/*.conf"', './conf.d/*.conf']) {
+    for (const pattern of ['conf.d/[^.]*.conf', '../nginx/conf.d//*', 'sites/*.conf', '"/etc/nginx/conf*/*.conf"', './conf.d/*.conf']) {
       await include(pattern);
       await meetsPrerequisites(host);
     }

@@ -3,6 +3,7 @@
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
+import { nginxTempPaths } from '../../support/nginx.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { followListenRemedy, withNeighbour } from './remedies.mjs';
 import {
@@ -56,6 +57,7 @@ const BROKEN_ALONE = [
   [HTTPS, shop('listen 10.0.0.1:443 ssl http2 reuseport;') + other('listen 10.0.0.1:443 ssl http2;'), /"listen 443 ssl http2;" .* Move "reuseport" /],
   [HTTP, shop('listen 10.0.0.1;') + other('listen 10.0.0.1 deferred backlog=4096;'), /Move "deferred" \S+:4\), "backlog=4096" /],
   [HTTP, shop('listen 10.0.0.1:80; listen [::]:80 reuseport; listen 10.0.0.1:8000 reuseport;'), /blocks\. Then run/],
+  [HTTP, shop('listen 10.0.0.1:80;') + other('listen 10.0.0.101:80 reuseport;'), /"listen 10\.0\.0\.101:80;" .* Move "reuseport" \S+ to the line "listen 80;"/],
 ];
 
 /** [site, its file beside the default site] */
@@ -99,14 +101,20 @@ async function sitesAtOldAddresses({ root }, url) {
   return output.match(/^(shop|other) \S+ \1 .*/gm) ?? [];
 }
 
-/** The command refuses the layout. Its remedy brings the site to the virtual address, and takes nothing away. */
-async function isCorrected(host, site, problem, url = site) {
+/** The command refuses the layout, and its remedy takes nothing away. Resolves with its output. */
+async function isHarmless(host, site, problem, url = site) {
   const before = await sitesAtOldAddresses(host, url);
   assert.match(before.join(), /shop/);
   const output = await refuses(host, { site }, problem);
   await followListenRemedy(host, output);
   const after = await sitesAtOldAddresses(host, url);
   assert.deepEqual(before.filter((served) => !after.includes(served)), [], output);
+  return output;
+}
+
+/** The remedy also brings the site to the virtual address. */
+async function isCorrected(host, site, problem, url = site) {
+  const output = await isHarmless(host, site, problem, url);
   assert.equal(await servedAtAddress(host, url), 'shop', output);
   await meetsPrerequisites(host, { site });
 }
@@ -132,7 +140,7 @@ describe('the site beside a default site', SIDE_BY_SIDE, () => {
   });
 
   trial('nginx starts after the remedy for a port without a wildcard socket', { hosts: 2, before: addDefaultSite }, async ([host]) => {
-    await host.root.run('rm /etc/nginx/conf.d/default.conf');
+    await host.root.run('rm /etc/nginx/conf.d/default.conf; sysctl -w net.ipv4.ip_nonlocal_bind=1');
     for (const [site, text, problem] of BROKEN_ALONE) {
       await install(host, text);
       await isCorrected(host, site, problem);
@@ -141,9 +149,23 @@ describe('the site beside a default site', SIDE_BY_SIDE, () => {
     await install(host, shop('listen 10.0.0.1:80;'));
     const rival = host.root.start('rival', `exec node -e "process.title = 'varnishd'; net.createServer().listen(80, '127.0.0.2')"`);
     await eventually(() => host.root.run('ss -Hltn src 127.0.0.2:80 | grep .'));
-    await refuses(host, { site: HTTP }, /: first move varnishd to another port, or nginx will not start\. Next, make sure/);
+    await refuses(host, { site: HTTP }, /: first move varnishd from 127\.0\.0\.2:80 to another port, or nginx will not start\. Next, make sure/);
     await rival.end();
+
+    await host.root.save(`pid /run/second.pid; events {} http { access_log off; ${nginxTempPaths('/run')} server { listen 127.0.0.2:80; } }`, '/run/second.conf');
+    const second = host.root.start('second', `exec nginx -c /run/second.conf -g 'daemon off;'`);
+    await eventually(() => host.root.run('ss -Hltn src 127.0.0.2:80 | grep .'));
+    await refuses(host, { site: HTTP }, /: first move nginx from 127\.0\.0\.2:80 to another port/);
+    await second.end();
     await isCorrected(host, HTTP, /\): make sure/);
+  });
+
+  trial("the remedy changes neither a plain port's protocol nor its default block", { hosts: 2 }, async ([host]) => {
+    await install(host, shop('listen 80;') + other('listen 10.0.0.101:80 http2;'));
+    await isHarmless(host, HTTP, /has "listen 80;" and "listen 10\.0\.0\.101:80;" beside/);
+
+    await install(host, shop('listen 10.0.0.1:80;') + server('other', 'listen 80; server_name _;'));
+    await isCorrected(host, HTTP, quoting('listen 10.0.0.1:80'));
   });
 
   trial('other listen lines are no problem', { hosts: 2, before: addDefaultSite }, async ([host]) => {

@@ -17,10 +17,12 @@ const WELCOME = 'server { listen 443 ssl default_server; }';
  * Calls a function of the reader.
  * @param {string} call
  * @param {string} http the contents of the http block
+ * @param {Record<string, string>} [included] the other files, by their paths
  * @returns {string}
  */
-function ask(call, http) {
-  writeFileSync(join(work, 'nginx'), `# configuration file ${FILE}:\nhttp { ${http} }\n`);
+function ask(call, http, included = {}) {
+  const files = Object.entries({ [FILE]: `http { ${http} }`, ...included });
+  writeFileSync(join(work, 'nginx'), files.map(([path, text]) => `# configuration file ${path}:\n${text}\n`).join(''));
   return run('sh', ['-euc', `work=$0 address=10.0.0.101 site_name=shop.example.com site_port=443
     . deploy/install/setup/nginx-servers.sh; ${call}`, work]);
 }
@@ -52,6 +54,16 @@ for (const [name, texts] of Object.entries({ quotes: QUOTED, 'Lua blocks': LUA }
     }
   });
 }
+
+test('an include with a negated class reads the files that it matches, and no others', () => {
+  const included = { '/etc/nginx/sites/shop': `${shop('listen 10.0.0.1:443 ssl;')} include conf.d/*.conf;` };
+  for (const negation of '^!') {
+    const include = `include sites/[${negation}.]*;`;
+    assert.equal(ask('narrow_listens 443', include + WELCOME, included), '"listen 10.0.0.1:443 ssl" (/etc/nginx/sites/shop:1)', include);
+    assert.match(ask('included_patterns', include, included), /^\/etc\/nginx\/conf\.d\/\*\.conf$/m, include);
+    assert.equal(ask('narrow_listens 443', `include sites/[${negation}s]*; ${WELCOME}`, included), '', include);
+  }
+});
 
 test('a listen line for QUIC does not count, because it has no TCP port', () => {
   const quotedLines = (listens) => ask('narrow_listens 443; socket_options 443', shop(listens) + WELCOME);

@@ -41,7 +41,7 @@ export function withNeighbour({ number }, port) {
 function addToSite(file, directives) {
   const blocks = file.split(/(?<=server \{)/);
   const index = blocks.findIndex((block, at) => at > 0 && /\bshop\b/.test(block));
-  return blocks.with(index, directives.filter((directive) => !blocks[index].replace(/#.*/g, '').includes(directive)).join(' ') + blocks[index]).join('');
+  return blocks.with(index, directives.filter((directive) => !blocks[index].replace(/#.*| default_server/g, '').includes(directive)).join(' ') + blocks[index]).join('');
 }
 
 /**
@@ -51,9 +51,13 @@ function addToSite(file, directives) {
 export async function followListenRemedy({ root }, output) {
   const lines = printed(output, /, and has (.*) beside its listen lines\. Remove none/).match(/listen [^"]*;/g);
   let file = await root.run(`cat ${SITE_FILE}`);
-  for (const [, option] of /Move (.*) to the new line/.exec(output)?.[1].matchAll(/"([^"]*)"/g) ?? []) {
-    file = file.replace(` ${option}`, '');
-    lines[0] = lines[0].replace(';', ` ${option};`);
+  const [, options = '', target] = /Move (.*) to the line "(.*?)"/.exec(output) ?? [];
+  const moved = [...options.matchAll(/"([^"]*)"/g)].map(([, option]) => ` ${option}`);
+  for (const option of moved) file = file.replace(option, '');
+  if (target) lines[lines.indexOf(target)] = target.replace(';', `${moved.join('')};`);
+  if (/has default_server, first add it to the first such block/.test(output)) {
+    const wildcard = `listen ${printed(output, /block for port (\d+)/)}\\b[^;]*`;
+    if (!new RegExp(`${wildcard} default_server`).test(await root.run('nginx -T'))) file = file.replace(new RegExp(wildcard), '$& default_server');
   }
   await root.save(addToSite(file, [...lines, `server_name ${printed(output, /has (\S+) in its server_name/)};`]), SITE_FILE);
   await root.run({ reload: RELOAD, restart: `nginx -t; ${STOP_NGINX}; nginx` }[printed(output, /(reload|restart) nginx/)]);
