@@ -109,11 +109,9 @@ static void check_own_port(json_t *findings, const struct survey *survey, size_t
         glbp_doctor_add_finding(
             findings, "this host",
             "%s refuses connections on port %u, because the server listens on that port only at "
-            "other addresses: on every host, make it listen on all addresses too, and restart it; "
-            "a reload cannot do that. In the site's block of nginx, keep the listen lines, and add "
-            "\"listen %s%u\", with ssl and http2 if they have those. Move options such as "
-            "reuseport, backlog and deferred from that port's other lines to the new one, or "
-            "nginx will not start",
+            "other addresses: on one host at a time, make it listen on all addresses too. For "
+            "nginx, keep the listen lines, and add \"listen %s%u\" with all the steps of "
+            "setup.md#listen-on-all-addresses, or nginx may not start again",
             address, number, glbp_addr_is_v4(&attempt->to) ? "" : "[::]:", number);
     }
 }

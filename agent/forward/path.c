@@ -82,8 +82,8 @@ static void warn_of_ports(const struct glbp_path *path, size_t family, size_t ho
     char address[GLBP_ADDR_TEXT_SIZE];
     glbp_addr_text(&test->service, address);
     warn(warnings,
-         "%s refuses connections to %s port %u, which other hosts accept; make its gateway listen "
-         "on that port, on the wildcard address",
+         "%s refuses connections to %s port %u, which other hosts accept; make it listen on the "
+         "wildcard address too (for nginx, see setup.md#listen-on-all-addresses)",
          test->hosts[host].node, address, test->ports->items[__builtin_ctzll(closed)]);
 }
 

@@ -4,6 +4,7 @@ import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { GLBPCTL, Host } from '../../support/addresses/host.mjs';
 import { ipv4 } from '../../support/addresses/site.mjs';
+import { readPage } from '../../support/markdown.mjs';
 import { nginxTempPaths } from '../../support/nginx.mjs';
 import { eventually, until } from '../../support/wait.mjs';
 import { forwardingHosts, gatewayIs, onAll, warned } from './steps.mjs';
@@ -51,9 +52,10 @@ class ProxyHost extends Host {
     await this.listens('--tcp', parseInt(addresses[0].split(':').at(-1), 10));
   }
 
-  /** Follows doctor's advice on `listen` lines. */
+  /** Follows doctor's advice on `listen` lines, and the section to which it refers. */
   addListen(advice) {
-    const [, added] = /keep the listen lines, and add "listen (\S+)".* Move options such as reuseport/.exec(advice);
+    const [, added] = /keep the listen lines, and add "listen (\S+)" with all the steps of setup\.md#listen-on-all-addresses/.exec(advice);
+    assert.match(readPage('docs/setup.md').section('Listen on all addresses').text, /Move options such as `reuseport`.*No other program.*nginx -t.*undo the edit/s);
     const moved = this.listen.nginx.filter((line) => line.endsWith(':443 reuseport')).map(() => ' reuseport').join('');
     return this.listenAt(added + moved, ...this.listen.nginx.map((line) => line.replace(':443 reuseport', ':443')));
   }
@@ -161,7 +163,7 @@ export const cases = [
       }
       await site.settled();
       assert.match((await fetchAddress(site)).output, /^curl: \(7\)/);
-      const [advice] = await onAll(site, (host) => assertSays(host, /^this host: 10.0.0.101 refuses connections on port 443, .* restart .*"listen 443"/));
+      const [advice] = await onAll(site, (host) => assertSays(host, /^this host: 10.0.0.101 refuses connections on port 443, .* one host at a time, .*"listen 443"/));
 
       await first.addListen(advice);
       await onAll(site, (host) => warned(host, /bff-2 refuses/));
