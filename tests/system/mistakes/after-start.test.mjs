@@ -50,11 +50,11 @@ async function startAgents(site) {
 
 /** The example's block, with the site's port 80, and the certificate and the lines that the section asks for. */
 function siteBlock() {
-  const copied = differences.spans.flatMap((name) => /^\w+$/.test(name) && bffConf.match(new RegExp(`^ *${name} .*\n`, 'm')) || []);
+  const copied = differences.spans.flatMap((name) => /^\w+_\w+$/.test(name) && bffConf.match(new RegExp(`^ *${name} .*\n`, 'm')) || []);
   return firstStep.code({ containing: SITE_FILE })
     .replace('listen 443', 'listen 80; $&')
     .replace('/etc/ssl/site.pem', '/etc/ssl/shop/cert.pem').replace('/etc/ssl/site.key', '/etc/ssl/shop/key.pem')
-    .replace('location /api/ {\n', `$&${copied.join('')}`);
+    .replace('location /api/ {\n', `$&${copied.join('')}proxy_set_header X-Forwarded-Host $glbpd_host;\n`);
 }
 
 /**
