@@ -306,9 +306,9 @@ export interface GlbpOptions {
   nativeErrors?: boolean
   /** Attempts per request. Default: 2, and a third if a gateway has failed. */
   tries?: number
-  /** Milliseconds for one try, but not of an upload. Default: no limit. */
+  /** Milliseconds for one try, but not of a form or a long body. Default: no limit. */
   tryTimeout?: number
-  /** Milliseconds for all tries of a request, but not of an upload. Default: no limit. */
+  /** Milliseconds for all tries of a request, but not of a form or a long body. Default: no limit. */
   timeout?: number
   /**
    * Milliseconds for which a silent gateway keeps its sessions and its requests in flight, whatever the agents report.

@@ -247,6 +247,11 @@ describe("the caller's timeout", () => {
     expect(await send({ glbp: { timeout: Infinity } })).toMatchObject(rejected(90, 92))
   })
 
+  it('also replaces the 75 s of a text that is over 64 KiB only in UTF-8', async () => {
+    const { send } = await stalled(FOREVER_MS, { timeout: 100_000 })
+    expect(await send({ body: '字'.repeat(25_000) })).toMatchObject({ code: 'ETIMEDOUT', seconds: 100 })
+  })
+
   it('leaves 75 s to an upload, which the options do not limit', async () => {
     const { send } = await stalled(FOREVER_MS, { timeout: 5000 })
     expect(await send({ body: UPLOAD })).toMatchObject(rejected(75, 76))

@@ -49,6 +49,13 @@ export function sizeOf(body: unknown): number {
   return text.startsWith('[object ') ? Infinity : utf8Length(text)
 }
 
+/** A body's own count: the characters of a text, and the bytes of binary data. Infinity if it has none. */
+export function lengthOf(body: unknown): number {
+  if (typeName(body) === 'URLSearchParams') return String(body).length
+  const { length, byteLength, size } = Object(body) as Partial<Record<string, number>>
+  return size ?? byteLength ?? length ?? Infinity
+}
+
 /** Unlike a TextEncoder, this makes no copy. */
 function utf8Length(text: string): number {
   let bytes = text.length

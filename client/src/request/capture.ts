@@ -1,7 +1,7 @@
 import type { Core } from '../core.js'
 import type { GlbpInit, Target } from '../types.js'
 import { resolvePath } from '../url.js'
-import { copyBody, isForm, RequestBody, sizeOf } from './body.js'
+import { copyBody, isForm, lengthOf, RequestBody, sizeOf } from './body.js'
 import { IDEMPOTENCY_KEY, needsKey, newKey } from './key.js'
 import { classify, isSafe, type Kind } from './policy.js'
 
@@ -114,4 +114,9 @@ export async function readBody(request: Captured, body: RequestBody): Promise<vo
 /** Whether the body is a form, is large, or is of unknown size. */
 export function isUpload({ init, bodyBytes }: Captured): boolean {
   return isForm(init.body) || bodyBytes > UPLOAD_BYTES
+}
+
+/** Whether the options `timeout` and `tryTimeout` apply. Programs rely on this rule, so it does not follow `isUpload`. */
+export function takesTimeoutOptions({ init: { body } }: Captured): boolean {
+  return !body || (!isForm(body) && lengthOf(body) <= UPLOAD_BYTES)
 }

@@ -4,7 +4,7 @@ import { GlbpError, toNative } from '../error.js'
 import type { Member } from '../gateways/member.js'
 import { Timer } from '../time.js'
 import { joinUrl } from '../url.js'
-import { isUpload, readBody, type Captured } from './capture.js'
+import { isUpload, readBody, takesTimeoutOptions, type Captured } from './capture.js'
 import { decide, isFailure, isFinal, mayCopy, POLICY, prefersHeld, type Action, type Ending, type Progress } from './policy.js'
 import { symptomOf } from './retries.js'
 import { Routing, type RoutingContext } from './routing.js'
@@ -84,11 +84,11 @@ export class Exchange {
     }
   }
 
-  /** A request's own timeout replaces both options, and the options do not apply to uploads. */
+  /** A request's own timeout replaces both options. */
   #limit(option: 'timeout' | 'tryTimeout'): number {
     const { timeout } = this.#request.glbp
     if (timeout) return timeout
-    return isUpload(this.#request) ? Infinity : (this.#context.options[option] ?? Infinity)
+    return takesTimeoutOptions(this.#request) ? (this.#context.options[option] ?? Infinity) : Infinity
   }
 
   /** Starts an attempt, or finishes if there is no gateway for it. */

@@ -21,6 +21,11 @@ export const TESTED_BUGS = {
   bodySize: { file: 'request/body.ts', right: '(type === undefined ? undefined : size)', wrong: 'size', tests: ['slow-link', 'URLSearchParams'] },
   loneRank: { file: 'pool/accept.ts', right: 'outranks(best, rival)', wrong: 'outranks(best, kept)', tests: ['cases', 'lone-agents'] },
   loneSpares: { file: 'pool/follow.ts', right: 'if (this.kept?.lone)', wrong: 'if (false)', tests: ['lone', 'loses no GET'] },
+  loneMissedPoll: { file: 'pool/accept.ts', right: 'outranks(rival, best)', wrong: 'false', tests: ['lone', 'a missed poll'] },
+  loneDrain: { file: 'gateways/registry.ts', right: ' && !degraded', wrong: '', tests: ['lone', 'that is drained'] },
+  loneGrace: { file: 'gateways/registry.ts', right: 'reportedDownAt = this.#env.now()', wrong: 'reportedDownAt = -Infinity', tests: ['lone', 'a hang of 3 s'] },
+  loneSession: { file: 'gateways/sessions.ts', right: ' || pool?.lone', wrong: '', tests: ['lone', 'never back'] },
+  timeoutInBytes: { file: 'request/capture.ts', right: 'lengthOf(body) <=', wrong: 'sizeOf(body) <=', tests: ['body-timeouts', 'Chinese'] },
   stopUnstarted: { file: 'client.ts', right: 'this.#starts = Math.max(', wrong: 'if (!this.#starts) return; this.#starts = Math.max(', tests: ['stop', 'ends the probes'] },
 }
 
