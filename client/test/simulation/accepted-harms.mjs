@@ -1,12 +1,18 @@
 // What the client does worse than its last release, on purpose. A release empties this list. README.md has an example.
+import { earlierInTab, hasFailed, overtakenBy } from './harms/measures.mjs'
+
+const SOME_SECONDS_MS = 10_000
 
 const timeoutOf = ({ timeout, axios }) => axios?.timeout ?? timeout ?? Infinity
+const followsFailure = (request, history) => earlierInTab(request, history).some((other) => hasFailed(other) && other.to <= request.from)
+/** A dropout holds a request back, so the fault may end while the request is in flight. */
+const followsFault = ({ from, to }, history) => history.during(['overload', 'dropout'], from - SOME_SECONDS_MS, to).some((fault) => fault.to <= to)
 
 /** @type {import('./prices.mjs').AcceptedHarm[]} */
 export const ACCEPTED_HARMS = [
   {
     harm: 'the status is degraded while a request succeeds',
-    when: ({ setup, steps }) => timeoutOf(setup) < Infinity && steps.some((step) => /^(overload|dropout)/.test(step)),
+    when: ({ setup, request, history }) => timeoutOf(setup) < Infinity && followsFailure(request, history) && followsFault(request, history),
     story: {
       seed: 1,
       setup: { hosts: 2, axios: { timeout: 3000 } },
@@ -39,7 +45,8 @@ export const ACCEPTED_HARMS = [
   },
   {
     harm: 'a write leaves before an earlier one',
-    when: ({ setup, steps, request }) => !request.wantsCookies && steps.includes(`power-off ${setup.origin}`),
+    when: ({ setup, steps, request, history }) => !request.wantsCookies && steps.includes(`power-off ${setup.origin}`)
+      && overtakenBy(request, history).every(({ wantsCookies }) => wantsCookies),
     story: {
       seed: 244,
       setup: { origin: 'g0', follow: 'events', timeout: 1000, roundTripMs: 300 },

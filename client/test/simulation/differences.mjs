@@ -2,7 +2,10 @@
 import { harmsOf } from './harms.mjs'
 import { play } from './world.mjs'
 
-/** @typedef {import('./harms.mjs').Harm & { isWorse: boolean, setup: object, steps: string[] }} Difference `isWorse` if the new build does the harm */
+/**
+ * @typedef {import('./harms.mjs').Harm & { isWorse: boolean, setup: object, steps: string[], history: object }} Difference
+ * `isWorse` if the new build does the harm. `history` is that of the new build.
+ */
 
 /** A difference counts if it recurs in all but one of this many replays with other luck, and is never reversed. */
 const REPLAYS = 6
@@ -23,7 +26,7 @@ export async function playInBoth({ before, after }, story, options) {
 /** Plays the story once, and leaves its faults in place at the end. Returns both histories, and the differences. */
 export async function compareOnce(builds, story) {
   const { before, after } = await playInBoth(builds, { ...story, steps: [...story.steps, `wait ${SETTLING_MS}`] }, { withEnding: false, fixedDraw: true })
-  const differences = (harms, isWorse) => harms.map((harm) => ({ ...harm, isWorse, setup: after.setup, steps: story.steps }))
+  const differences = (harms, isWorse) => harms.map((harm) => ({ ...harm, isWorse, setup: after.setup, steps: story.steps, history: after }))
   return { before, after, differences: [...differences(harmsOf(after, before), true), ...differences(harmsOf(before, after), false)] }
 }
 

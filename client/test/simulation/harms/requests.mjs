@@ -1,10 +1,8 @@
 // What can be worse for one request. Each harm takes `{ request, history }` of one build and of the other, and returns its words or false.
-import { hasFailed, hasSucceeded, isMuchLonger } from './measures.mjs'
+import { earlierInTab, hasFailed, hasSucceeded, isMuchLonger, isWrite, overtakenBy } from './measures.mjs'
 
-const isWrite = ({ method }) => method !== 'GET'
 const isKeylessPost = ({ method, hasKey }) => method === 'POST' && !hasKey
 const kindOf = (request) => (!isWrite(request) ? 'a read' : isKeylessPost(request) ? 'a POST' : 'a write that can be retried')
-const earlierInTab = (request, { requests }) => requests.slice(0, requests.indexOf(request)).filter(({ tab }) => tab === request.tab)
 
 /** A request that never settles has waited until its tab closed, or until the story ended. */
 const waitedMs = ({ request: { from, to, tab }, history }) => Math.min(to, tab.to, history.endedAt) - from
@@ -40,11 +38,8 @@ export const losesCookies = harm('a request is sent without its cookies', ({ wan
 export const ignoresDrain = harm('a request is first sent to a drained gateway', ({ attempts: [first] }, history) =>
   !!first && history.any(['drain'], first.from, first.from, first.host))
 
-// The network can reorder any two requests, so only the order in which they leave is the client's doing.
-export const overtakes = harm('a write leaves before an earlier one', (request, history) => {
-  const leavesLater = (other) => isWrite(other) && other.attempts[0]?.firstTurn > request.attempts[0]?.firstTurn
-  return isWrite(request) && !request.keepalive && earlierInTab(request, history).some(leavesLater)
-})
+export const overtakes = harm('a write leaves before an earlier one', (request, history) =>
+  isWrite(request) && !request.keepalive && overtakenBy(request, history).length > 0)
 
 function isFalselyOk({ request, history }) {
   const settled = earlierInTab(request, history).filter(({ to }) => to < request.from).slice(-2)
