@@ -1,15 +1,21 @@
-// The code blocks of docs/recipes.md and the runbook, and the comparison of a command's output with what the page shows.
+// The code blocks of the recipes and the runbook, and the comparison of a command's output with what the page shows.
 import assert from 'node:assert/strict';
 import { readPage } from '../../support/markdown.mjs';
 
-export const TITLES = readPage('docs/recipes.md').headings.filter(({ level }) => level === 2).map(({ title }) => title);
+export const MODES = 'modes/recipes.md';
+
+/** The recipes of both pages that have something to run. */
+export const TITLES = ['recipes.md', MODES].map((page) => readPage(`docs/${page}`)).flatMap((page) =>
+  page.headings.filter(({ level, title }) => level === 2 && page.section(title).blocks.length > 0).map(({ title }) => title));
 
 export class Recipe {
   /** The blocks that the test has not taken yet, in the page's order. */
   unused;
+  #section;
 
   constructor(title, page = 'recipes.md') {
     const section = readPage(`docs/${page}`).section(title);
+    this.#section = section;
     this.text = section.text;
     this.unused = section.blocks;
   }
@@ -20,6 +26,25 @@ export class Recipe {
     assert.notEqual(index, -1, `the recipe has no further ${language} block`);
     return this.unused.splice(index, 1)[0].code;
   }
+
+  /** Leaves the blocks of a subsection to another test. */
+  leave(title) {
+    const { line } = this.#section.headings.find((heading) => heading.title === title);
+    const lines = this.#section.section(title).blocks.map((block) => line + block.line - 1);
+    this.unused = this.unused.filter((block) => !lines.includes(block.line));
+  }
+}
+
+/** The gateway.json of Get started with a recipe's settings, added as the top of docs/recipes.md says. */
+export function configWith(settings) {
+  const config = JSON.parse(readPage('docs/start.md').section(/^3\. /).code({ language: 'jsonc' }).replace(/^\/\/.*/, ''));
+  const { groups, http, ...others } = JSON.parse(`{${settings}}`);
+  const merged = groups.map((group) => {
+    const kept = { ...config.groups.find(({ name }) => name === group.name) };
+    if (group.url) delete kept.port;
+    return { ...kept, ...group };
+  });
+  return `// /etc/glbpd/gateway.json\n${JSON.stringify({ ...config, ...others, http: { ...config.http, ...http }, groups: merged }, null, 2)}\n`;
 }
 
 /** The path that a file's first comment names. */

@@ -1,4 +1,4 @@
-// Follows each recipe of docs/recipes.md on real agents, and compares what its commands print with the page.
+// Follows each recipe of docs/recipes.md and docs/modes/recipes.md on real agents, and compares what its commands print with the page.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
 import { readFileSync, truncateSync } from 'node:fs';
@@ -11,7 +11,7 @@ import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { bootHosts, followSetup, paste, pasteAndSucceed } from './first-page.mjs';
-import { pathOf, Recipe, replace, stepsOf, TITLES } from './page.mjs';
+import { configWith, MODES, pathOf, Recipe, replace, stepsOf, TITLES } from './page.mjs';
 import { HEALTH_PORT_CONFIG, NGINX_CONFIG, reloadNginx, startNginx, startPrometheus } from './servers.mjs';
 import { PLAIN_CONFIG, Site } from './site.mjs';
 import { bootPlainHosts, deployBff, issueCertificate } from './start-hosts.mjs';
@@ -22,14 +22,19 @@ import { shopBff } from './start-shop.mjs';
 const yaml = createRequire(import.meta.url)('/usr/share/nodejs/js-yaml');
 const inRepository = (path) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
 
-const WEEKEND = 'Keep a host out over a weekend';
+const DRAIN_FILE = 'Drain with a file';
+
+/** Subsections with a test of their own. */
+const BLUE_GREEN = 'Switch from blue to green';
+const THREE_AGENTS = 'Run three agents on a laptop';
+const COMPOSE = 'Compose with variables';
 
 const tested = [];
 
-function recipeTest(title, follow) {
+function recipeTest(title, follow, page) {
   tested.push(title);
   test(title, { timeout: 400_000 }, async (t) => {
-    const [recipe, site] = [new Recipe(title), new Site()];
+    const [recipe, site] = [new Recipe(title, page), new Site()];
     t.after(() => site.remove());
     try {
       await follow(recipe, site, t);
@@ -39,6 +44,8 @@ function recipeTest(title, follow) {
     assert.deepEqual(recipe.unused, [], 'the test runs every block of the recipe');
   });
 }
+
+const modesTest = (title, follow) => recipeTest(title, follow, MODES);
 
 /** Bundles a recipe's client code. Resolves with the file's path. */
 async function buildApp(site, code) {
@@ -66,34 +73,29 @@ async function hostsBehind(site, url, connections) {
 }
 
 /** Follows docs/setup.md on three hosts, and then the recipe for a fourth, which must get its share of the address. */
-async function addHostToSetup(recipe) {
-  const site = new Site();
-  try {
-    const hosts = await bootHosts(site, 4);
-    await followSetup(site);
+async function addHostToSetup(recipe, site) {
+  const hosts = await bootHosts(site, 4);
+  await followSetup(site);
 
-    const check = recipe.take('sh');
-    await hosts[3].root.run("nft 'add table ip closed; add chain ip closed in { type filter hook input priority 0; }; add rule ip closed in tcp dport 443 reject'");
-    const { code, output } = await paste(site, check);
-    assert.match(output, /10\.0\.0\.4 .* port 443/);
-    assert.equal(code, 1);
-    await hosts[3].root.run('nft delete table ip closed');
-    await pasteAndSucceed(site, check);
+  const check = recipe.take('sh');
+  await hosts[3].root.run("nft 'add table ip closed; add chain ip closed in { type filter hook input priority 0; }; add rule ip closed in tcp dport 443 reject'");
+  const { code, output } = await paste(site, check);
+  assert.match(output, /10\.0\.0\.4 .* port 443/);
+  assert.equal(code, 1);
+  await hosts[3].root.run('nft delete table ip closed');
+  await pasteAndSucceed(site, check);
 
-    await pasteAndSucceed(site, recipe.take('sh'));
-    const [doctor, curl] = [recipe.take('console'), recipe.take('sh')];
-    await hosts[0].root.type(doctor);
-    await eventually(async () => assert.deepEqual(await hostsBehind(site, 'http://10.0.0.101', 60), hosts.map(({ name }) => name)));
-    assert.equal(await pasteAndSucceed(site, curl), '');
+  await pasteAndSucceed(site, recipe.take('sh'));
+  const [doctor, curl] = [recipe.take('console'), recipe.take('sh')];
+  await hosts[0].root.type(doctor);
+  await eventually(async () => assert.deepEqual(await hostsBehind(site, 'http://10.0.0.101', 60), hosts.map(({ name }) => name)));
+  assert.equal(await pasteAndSucceed(site, curl), '');
 
-    // Only curl finds a firewall that admits just the host's own address.
-    await hosts[3].root.run(`nft 'add table ip closed; add chain ip closed in { type filter hook input priority 0; }
-      add rule ip closed in iifname != lo ip daddr != 10.0.0.4 tcp dport 443 drop'`);
-    await eventually(async () => assert.match((await paste(site, curl)).output, /^curl: \(28\)/));
-    await hosts[0].root.type(doctor);
-  } finally {
-    await site.remove();
-  }
+  // Only curl finds a firewall that admits just the host's own address.
+  await hosts[3].root.run(`nft 'add table ip closed; add chain ip closed in { type filter hook input priority 0; }
+    add rule ip closed in iifname != lo ip daddr != 10.0.0.4 tcp dport 443 drop'`);
+  await eventually(async () => assert.match((await paste(site, curl)).output, /^curl: \(28\)/));
+  await hosts[0].root.type(doctor);
 }
 
 /** The command that the Ansible play of docs/deploys.md runs once the gateway has started. */
@@ -117,7 +119,7 @@ async function findings(shell, glbpctl = 'glbpctl') {
 
 describe('recipes', SIDE_BY_SIDE, () => {
   recipeTest('Check every 5 s, and fail after three tries', async (recipe, site) => {
-    const [bff1] = await site.install(recipe.take('jsonc'));
+    const [bff1] = await site.install(configWith(recipe.take('jsonc')));
     await site.start();
     await bff1.untilWeights([100, 100, 100]);
     await bff1.root.run('touch /run/unhealthy');
@@ -171,7 +173,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await untilRunsOn(pair, pair);
   });
 
-  recipeTest('Close the API for maintenance', async (recipe, site) => {
+  modesTest('Close the API in nginx', async (recipe, site) => {
     const [bff1] = await site.install(NGINX_CONFIG);
     await site.each(startNginx);
     await site.start();
@@ -236,8 +238,8 @@ describe('recipes', SIDE_BY_SIDE, () => {
     for (const path of ['health', 'ready', 'pool']) await bff2.root.run(`curl -fsS http://bff-1:8080/${path}`);
   });
 
-  recipeTest('Switch from blue to green', async (recipe, site) => {
-    const [bff1, bff2, bff3, bff4] = await site.install(new Recipe(WEEKEND).take('jsonc'), 4);
+  recipeTest(BLUE_GREEN, async (recipe, site) => {
+    const [bff1, bff2, bff3, bff4] = await site.install(configWith(new Recipe(DRAIN_FILE).take('jsonc')), 4);
     const [blue, green] = [[bff1, bff2], [bff3, bff4]];
     const preparation = recipe.take('sh');
     const [bringIn, takeOut] = recipe.take('sh').trim().split('\n');
@@ -272,8 +274,9 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await bff1.untilWeights([100, 100, 0, 0]);
   });
 
-  recipeTest(WEEKEND, async (recipe, site) => {
-    const [bff1, bff2] = await site.install(recipe.take('jsonc'));
+  recipeTest(DRAIN_FILE, async (recipe, site) => {
+    recipe.leave(BLUE_GREEN);
+    const [bff1, bff2] = await site.install(configWith(recipe.take('jsonc')));
     await site.start();
     await bff2.untilWeights([100, 100, 100]);
     await bff1.root.run('glbpctl drain all');
@@ -295,10 +298,11 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await bff2.untilWeights([100, 100, 100]);
   });
 
+  modesTest('Add a host at a virtual address', addHostToSetup);
+
   recipeTest('Add, clone or replace a host', async (recipe, site) => {
     // start.test.mjs adds a host to its own cluster, which has no virtual address.
-    for (const { language } of new Recipe('Add a host').unused) recipe.take(language);
-    await addHostToSetup(recipe);
+    recipe.leave('Add a host');
 
     const [bff1, bff2, bff3, bff4] = await site.install(PLAIN_CONFIG, 4);
     const untilUrlOfBff3 = (url) =>
@@ -331,6 +335,13 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await bff3.agent.end();
     await bff3.stopGateway();
     await untilUrlOfBff3('http://10.0.0.4:3000');
+    await bff1.untilWeights([100, 100, 100]);
+
+    // A reload gives the hosts the replacement's address.
+    for (const host of [bff1, bff2, bff4]) {
+      await host.root.save(replace(PLAIN_CONFIG, '"bff-3"', '"10.0.0.4"'));
+      assert.match(await host.root.run('glbpctl reload'), /changed: transport\.peers/);
+    }
     await bff1.untilWeights([100, 100, 100]);
   });
 
@@ -390,7 +401,8 @@ describe('recipes', SIDE_BY_SIDE, () => {
   recipeTest('Validate the configuration in CI', async (recipe, site) => {
     const [runner] = await site.boot(1);
     const user = runner.shell('dev');
-    const config = new Recipe('Give a larger host more traffic').take('jsonc');
+    const settings = new Recipe('Give a larger host more traffic').take('jsonc');
+    const config = configWith(settings);
     const steps = recipe.take('console');
     const rejects = async (command, error) => {
       const { code, output } = await user.attempt(command);
@@ -402,10 +414,18 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await rejects('WEIGHT=10 glbpctl check-config gateway.json', /"\/etc\/glbpd\/key" cannot be opened/);
     await rejects('glbpctl check-config ci.json', /WEIGHT is not set/);
     await user.save(replace(config, '"weight"', '"wieght"'), 'gateway.json');
-    await rejects(`rm ci.key; ${stepsOf(steps).map(({ command }) => command).join('; ')}`, /^ci\.json:6:\d+: groups\[0\]\.wieght/m);
+    const line = config.split('\n').findIndex((text) => text.includes('"weight"')) + 1;
+    await rejects(`rm ci.key; ${stepsOf(steps).map(({ command }) => command).join('; ')}`,
+      new RegExp(`^ci\\.json:${line}:\\d+: groups\\[0\\]\\.wieght`, 'm'));
+
+    // A recipe's settings, pasted as the whole file, cannot start an agent without a key.
+    await user.save(settings, 'gateway.json');
+    await rejects('WEIGHT=10 glbpctl check-config gateway.json', /^gateway\.json:1:/);
   });
 
   recipeTest('Try it on a laptop', async (recipe, site) => {
+    recipe.leave(THREE_AGENTS);
+
     // The programs are already built, so the first two commands are compared with the project's own.
     const [aptGet, cmake, install] = recipe.take('sh').replace(/\\\n +/, '').split('\n');
     const [, packages, olderLlhttp] = /^sudo apt-get install (.*?) +# on Debian 12, .* (\S+)$/.exec(aptGet);
@@ -427,7 +447,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await laptop.untilWeights([0]);
   });
 
-  recipeTest('Run three agents on a laptop', async (recipe, site) => {
+  recipeTest(THREE_AGENTS, async (recipe, site) => {
     const [laptop] = await site.boot(1);
     const user = laptop.shell('dev');
     await Promise.all([3001, 3002, 3003].map((port) => laptop.startGateway(port)));
@@ -441,16 +461,17 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Use another port and health path', async (recipe, site) => {
-    const [bff1] = await site.install(recipe.take('jsonc'));
+    const [bff1] = await site.install(configWith(recipe.take('jsonc')));
     await site.start(4000, '/healthz');
     await bff1.untilWeights([100, 100, 100]);
     await bff1.root.type(recipe.take('console'));
+    assert.match(await bff1.root.run('curl -sSi "http://bff-2.example.com:8080/nginx/web?addresses"'), /^HTTP\S+ 404 /);
     const visits = await visit(bff1, recipe.take('js'), { users: 1, requests: 60 });
     assert.deepEqual(visits.flat().sort(), ['bff-1', 'bff-2', 'bff-3']);
   });
 
   recipeTest('Check a TCP port', async (recipe, site) => {
-    const [bff1] = await site.install(recipe.take('jsonc'));
+    const [bff1] = await site.install(configWith(recipe.take('jsonc')));
     await site.start(3000, '/no-health-route');
     await bff1.untilWeights([100, 100, 100]);
     await bff1.stopGateway();
@@ -488,7 +509,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Give a larger host more traffic', async (recipe, site) => {
-    const [bff1] = await site.install(recipe.take('jsonc'));
+    const [bff1] = await site.install(configWith(recipe.take('jsonc')));
     const variables = recipe.take('sh');
     await site.each((host, index) => host.root.save(replace(variables, '10', [10, 5, 2][index])));
     await site.start();
@@ -500,7 +521,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Send one user in twenty to a canary', async (recipe, site, t) => {
-    const [bff1, bff2, bff3] = await site.install(recipe.take('jsonc'));
+    const [bff1, bff2, bff3] = await site.install(configWith(recipe.take('jsonc')));
     const client = recipe.take('js');
     await bff3.root.save(recipe.take('sh'));
     await site.start();
@@ -518,7 +539,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Keep a backup host', async (recipe, site) => {
-    const config = recipe.take('jsonc');
+    const config = configWith(recipe.take('jsonc'));
     const [bff1, bff2, bff3] = await site.install(config);
     await bff3.root.save(recipe.take('sh'));
     await site.start();
@@ -541,7 +562,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await eventually(async () => assert.deepEqual(await hostsBehind(site, 'http://10.0.0.101:3000', 60), ['bff-3']));
   });
 
-  recipeTest('Share one IP address', async (recipe, site) => {
+  modesTest('Share one IP address', async (recipe, site) => {
     const [bff1] = await site.install(recipe.take('jsonc'));
     await site.start();
     await bff1.untilWeights([100, 100, 100]);
@@ -553,7 +574,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await eventually(async () => assert.deepEqual(await hostsBehind(site, 'http://10.0.0.101:3000', 60), ['bff-2', 'bff-3']));
   });
 
-  recipeTest("Hide a crash with nginx's backups", async (recipe, site) => {
+  modesTest("Hide a crash with nginx's backups", async (recipe, site) => {
     const [bff1, bff2, bff3] = await site.install(HEALTH_PORT_CONFIG);
     const [reach, upstream, location] = [recipe.take('sh'), recipe.take('nginx'), recipe.take('nginx')];
     const send = async (method, path, count = 1) => (await site.network.client.run('curl', '-s', '--noproxy', '*', '-X', method,
@@ -595,7 +616,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Prefer one host as the leader', async (recipe, site) => {
-    const [bff1, bff2, bff3] = await site.install(recipe.take('jsonc'));
+    const [bff1, bff2, bff3] = await site.install(configWith(recipe.take('jsonc')));
     await bff2.root.save(recipe.take('sh'));
     await site.each((host) => host.startGateway());
     bff1.startAgent();
@@ -620,7 +641,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Run two apps on the same hosts', async (recipe, site) => {
-    const [bff1] = await site.install(replace(recipe.take('jsonc'), '"id": 0,', '"id": 0, "refresh_ms": 100,')); // shortens --wait
+    const [bff1] = await site.install(replace(configWith(recipe.take('jsonc')), '"id": 0,', '"id": 0, "refresh_ms": 100,')); // shortens --wait
     await site.each((host) => host.startGateway(4000));
     await site.start();
     await bff1.untilWeights([100, 100, 100]);
@@ -636,7 +657,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Use a second network card', async (recipe, site) => {
-    const [bff1] = await site.install(recipe.take('jsonc'));
+    const [bff1] = await site.install(configWith(recipe.take('jsonc')));
     await site.network.router.ip('link add private up type bridge');
     await site.each(async ({ net, number }) => {
       await site.network.router.ip(`link add private${number} up master private type veth peer name eth1 netns ${net.name}`);
@@ -649,8 +670,9 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   // Without a container engine: the agent gets the image's configuration and user, and the service's variables.
-  recipeTest('Add the agent to your Compose file', async (recipe, site) => {
-    const { bff, glbpd } = yaml.load(recipe.take('yaml')).services;
+  recipeTest(COMPOSE, async (recipe, site) => {
+    const file = readPage('docs/start.md').section('Run the agents with Compose').code({ language: 'yaml' });
+    const { bff, glbpd } = yaml.load(file.replace(/^ {4}volumes:\n(?: {6}.*\n)+/m, recipe.take('yaml'))).services;
     const [bff1] = await site.install();
     assert.equal(glbpd.network_mode, 'host');
     assert.equal(`glbpd ${glbpd.image.split(':')[1]}`, /^glbpd \S+/.exec(await bff1.root.run('glbpd --version'))[0]);
@@ -662,7 +684,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await site.start(Number(bff.ports[0].split(':')[0]));
     await bff1.untilWeights([100, 100, 100]);
     await bff1.shell('glbpd').type(replace(recipe.take('console'), 'docker compose exec glbpd ', ''));
-  });
+  }, 'install.md');
 
   recipeTest('Send a chat message', async (recipe, site) => {
     const [bff1, bff2, bff3] = await site.install(PLAIN_CONFIG);
@@ -731,4 +753,4 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 });
 
-test('every recipe has a test', () => assert.deepEqual(tested.sort(), TITLES.sort()));
+test('every recipe has a test', () => assert.deepEqual(tested.sort(), [...TITLES, BLUE_GREEN, THREE_AGENTS, COMPOSE].sort()));

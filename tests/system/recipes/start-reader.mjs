@@ -5,7 +5,7 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { eventually } from '../../support/wait.mjs';
 import { pasteAndSucceed } from './first-page.mjs';
-import { pathOf, shows, stepsOf } from './page.mjs';
+import { pathOf, Recipe, shows, stepsOf } from './page.mjs';
 import { Site } from './site.mjs';
 import { App } from './start-app.mjs';
 import { bootPlainHosts } from './start-hosts.mjs';
@@ -81,8 +81,8 @@ export function readerTest(title, hosts, follow) {
 }
 
 /** Returns the app's files after step 5: one set for each form of main.ts. */
-export function addClient(step) {
-  const [http, forMain, lastLine, forApp] = [step.take('ts'), step.take('ts'), step.take('ts'), step.take('ts')];
+export function addClient(step, variants = new Recipe('Adapt the steps', 'start.md')) {
+  const [http, forMain, forApp, lastLine] = [step.take('ts'), step.take('ts'), step.take('ts'), variants.take('ts')];
   const [imports, use] = forMain.split('\n\n');
   const [, component] = /Save this component as `(.*?)`/.exec(step.text);
   const [, element] = /add `(.*?)` to the template/.exec(step.text);

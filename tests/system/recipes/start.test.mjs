@@ -145,14 +145,14 @@ async function changeConfigWithCompose(reader, section) {
 
 readerTest('docs/start.md leads from three hosts to a failover in a browser, a fourth host and a deploy', 4, async (reader, site) => {
   const sections = page.headings.filter(({ level }) => level === 2).map(({ title }) => new Recipe(title, 'start.md'));
-  const [install, bff, agents, check, client, bffFault, leaderFault, httpsSection, compose] = sections;
+  const [install, bff, agents, check, client, bffFault, leaderFault, variants, httpsSection, compose] = sections;
 
   // tests/system/installation runs this block.
   assert.equal(install.take('sh'), readPage('docs/setup.md').section(/^1\. /).code({ language: 'sh' }));
 
   await deployBff(site, bff.take('js'));
   reader.saveConfig(agents.take('jsonc'));
-  agents.take('jsonc'); // the next test runs the lines with `url`
+  variants.take('jsonc'); // the next test runs the lines with `url`
   await reader.paste(agents.take('sh'));
   await assertPrivate(site.hosts[0], 'glbpd', 'key');
   const pool = check.take('console');
@@ -161,7 +161,7 @@ readerTest('docs/start.md leads from three hosts to a failover in a browser, a f
 
   const { name, version } = createRequire(import.meta.url)('../../../client/package.json');
   assert.ok(client.take('sh').includes(`./${name}-${version}.tgz`));
-  const [withVariable, withoutVariable] = addClient(client);
+  const [withVariable, withoutVariable] = addClient(client, variants);
   await reader.app.build(withVariable);
   await reader.app.start();
 
@@ -202,7 +202,7 @@ readerTest('docs/start.md works for a BFF on port 8080, also with public names',
   const [, agentPort, bffPort] = /write (\d+) wherever this page has 8080, and then (\d+) wherever it has 3000/.exec(page.text);
   const withPorts = (text) => text.replaceAll('8080', agentPort).replaceAll('3000', bffPort);
   const agents = page.section(/^3\. /);
-  const [config, withUrl] = agents.codes('jsonc').map(withPorts);
+  const [config, withUrl] = [agents, page.section('Hosts with private addresses')].map((section) => withPorts(section.code({ language: 'jsonc' })));
   const [createKey, loop] = agents.code({ language: 'sh' }).split(/(?=^for )/m);
   const pool = withPorts(page.section(/^4\. /).code().replace(/ *AVG is .*\n/, ''));
   const server = withPorts(page.section(/^2\. /).code());
@@ -219,7 +219,7 @@ readerTest('docs/start.md works for a BFF on port 8080, also with public names',
   await reader.type(pool.replaceAll(new RegExp(`10\\.0\\.0\\.(\\d):${bffPort}`, 'g'), `bff-$1.example.com:${bffPort}`));
   assert.match(await reader.paste(`curl -sSi 'http://10.0.0.1:${agentPort}/nginx/web?addresses'`), /^HTTP\S+ 404 /);
 
-  // The control, and the limit that step 3 states: with a `url`, an agent that keeps port 8080 takes it from the BFF.
+  // The control, and the limit that the page states: with a `url`, an agent that keeps port 8080 takes it from the BFF.
   const [bff1] = site.hosts;
   await bff1.root.save(replace(publicConfig, agentPort, bffPort), '/etc/glbpd/gateway.json');
   await bff1.root.run('systemctl stop bff; systemctl restart glbpd; systemctl start bff');
