@@ -20,10 +20,10 @@ install_drop_in() {
     block_of_release "$1" docs/deploys.md systemd | on 1 install -Dm 644 /dev/stdin $DROP_IN && on 1 systemctl daemon-reload
 }
 
-# run_upgrade_step TEXT: the block of docs/compatibility.md with that text, on bff-1.
+# run_upgrade_step TEXT: the block of docs/upgrades/older.md with that text, on bff-1.
 run_upgrade_step() {
     local step
-    step=$(node tests/support/code-blocks.mjs docs/compatibility.md --containing "$1") && on 1 sh -ec "$step"
+    step=$(node tests/support/code-blocks.mjs docs/upgrades/older.md --containing "$1") && on 1 sh -ec "$step"
 }
 
 replace_drop_in() {

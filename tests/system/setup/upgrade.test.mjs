@@ -1,4 +1,4 @@
-// A site that followed the setup of an earlier release keeps working, and the steps of docs/compatibility.md cure what that setup caused.
+// A site that followed the setup of an earlier release keeps working, and the steps of docs/upgrades/older.md cure what that setup caused.
 import assert from 'node:assert/strict';
 import { existsSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
