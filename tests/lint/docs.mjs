@@ -1,10 +1,12 @@
 // Documents: the top-level ones exist, and every relative link leads to a file and, with a fragment, a heading.
-// So does every link to the manual in the product's messages, units, scripts and alerts.
+// So does every link to the manual in the product's messages, units, scripts and alerts, and every anchor that a release has cited.
 import { existsSync } from 'node:fs';
 import { dirname, join } from 'node:path';
 import { files, finish, read, ROOT } from './files.mjs';
 
 const TOP = ['README.md', 'ARCHITECTURE.md', 'CONTRIBUTING.md', 'CHANGELOG.md', 'LICENSE'];
+const CITED = 'tests/lint/cited-anchors.txt';
+const ALERTS = 'deploy/install/alerts.yml';
 
 const PAGE = String.raw`(?<![\w./-])(?<page>\w[\w./-]*\.md)`;
 /** The forms in which the product names a place in the manual. README.md has an example of each. */
@@ -65,4 +67,17 @@ for (const path of files(isProduct))
       if (index < line.length && !isInManual(groups))
         findings.push({ path, line: k + 1, text: `${cited} leads nowhere: restore that place in the manual, or name another` });
   });
+
+const citedAnchors = read(CITED).split('\n');
+citedAnchors.forEach((anchor, k) => {
+  const [page, fragment] = anchor.split('#');
+  if (page && !isInManual({ page, fragment }))
+    findings.push({ path: CITED, line: k + 1, text: `a release cites ${anchor}: keep that anchor on its page, if only above a link` });
+});
+
+read(ALERTS).split('\n').forEach((text, k) => {
+  const anchor = /runbook: "(.+)"/.exec(text)?.[1];
+  if (anchor && !citedAnchors.includes(anchor))
+    findings.push({ path: ALERTS, line: k + 1, text: `users will copy ${anchor}: add it to ${CITED}` });
+});
 finish(findings);
