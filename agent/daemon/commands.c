@@ -1,4 +1,4 @@
-/* Executes the commands of the control socket (docs/http.md, Control socket). */
+/* Executes the commands of the control socket (docs/internals/agent-details.md). */
 #include <string.h>
 
 #include "agent/base/clock.h"

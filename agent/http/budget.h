@@ -1,5 +1,6 @@
 /* The memory that connections hold while they wait: incomplete headers, pipelined requests, long
- * polls, request bodies and responses that were rendered for one client (docs/http.md, Memory).
+ * polls, request bodies and responses that were rendered for one client (see "Memory" in
+ * docs/internals/agent-details.md).
  * Any thread. */
 #ifndef GLBP_HTTP_BUDGET_H
 #define GLBP_HTTP_BUDGET_H

@@ -40,7 +40,7 @@ note_stopped_units() {
         fi
     done
     ! has_drop_in || note "a drop-in of $unit.service runs glbpctl undrain, which can delay the restart of a crashed BFF by a minute." \
-        "Replace it with glbpd-drain@$unit, as compatibility.md#the-drop-in-drainconf describes."
+        "Replace it with glbpd-drain@$unit, as upgrades/older.md#the-drop-in-drainconf describes."
 }
 
 reload_nginx() {

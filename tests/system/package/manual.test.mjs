@@ -34,11 +34,11 @@ function deadLinks(dir) {
   }).map((link) => `${from}: ${link}`));
 }
 
-/** Each page of docs/ is in `dir` with its code, its pictures and its links to the changelog and to other pages.
+/** Each page below docs/ is in `dir` with its code, its pictures and its links to the changelog and to other pages.
  *  `contents` is the name of docs/README.md there. */
 function assertWhole(dir, contents = 'contents.md') {
   const kept = ({ links }) => links.filter((link) => /^[\w.-]+\.(md|svg|png)|CHANGELOG/.test(link)).map((link) => link.split('/').at(-1));
-  for (const name of readdirSync('docs').filter((each) => each.endsWith('.md'))) {
+  for (const name of pagesIn('docs')) {
     const [source, copy] = [readPage(`docs/${name}`), readPage(join(dir, name === 'README.md' ? contents : name))];
     assert.deepEqual([copy.outline, copy.codes()], [source.outline, source.codes()], name);
     assert.deepEqual(kept(source).filter((link) => !kept(copy).includes(link)), [], name);
