@@ -314,7 +314,7 @@ static void read_uints(struct config_reader *reader, const struct glbp_setting *
         take_uint(reader, row, json_array_get(json, i), GLBP_AT_INDEX(path, i), &items[i]);
 }
 
-/* Runners compare labels as text, so an IPv6 address has one spelling (docs/entry.md). */
+/* Runners compare labels as text, so an IPv6 address has one spelling (docs/modes/entry.md). */
 static void wrong_label(struct config_reader *reader, const char *word,
                         const struct glbp_path *path)
 {

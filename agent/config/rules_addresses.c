@@ -1,5 +1,5 @@
-/* groups[].addresses and ports: the virtual addresses of a group (docs/forwarders.md). Whether they
- * fit the host's network is checked by the forwarder when it starts. */
+/* groups[].addresses and ports: the virtual addresses of a group (docs/modes/forwarders.md).
+ * Whether they fit the host's network is checked by the forwarder when it starts. */
 #include <string.h>
 
 #include "agent/base/addr.h"

@@ -291,7 +291,7 @@
       "nginx") \
     V(GLBP_VARIANT_NOT_LISTENING, SAME, \
       "nothing listens on port %v of that address; start the server for that port, or let it " \
-      "listen on all addresses too (for nginx, see setup.md#listen-on-all-addresses); if it " \
+      "listen on all addresses too (for nginx, see modes/setup.md#listen-on-all-addresses); if it " \
       "does, correct the check") \
     V(GLBP_VARIANT_SOCKET_DENIED, SAME, \
       "the agent's user, normally glbpd, may not open the check's Unix socket; let it write to " \

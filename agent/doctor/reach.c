@@ -95,7 +95,7 @@ static void check_gateway(json_t *findings, const json_t *group, const json_t *g
             "the other hosts cannot reach %s at %s, so its gateway would go down whenever its "
             "agent stops: open TCP port %u between the hosts; if it is open, check "
             "that every host resolves that name, and that the server there listens on all "
-            "addresses (for nginx, see setup.md#listen-on-all-addresses)",
+            "addresses (for nginx, see modes/setup.md#listen-on-all-addresses)",
             node, text, url.port);
 }
 

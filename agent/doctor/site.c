@@ -54,6 +54,6 @@ void glbp_doctor_site(json_t *notes, const json_t *gateways, const char *origin)
         glbp_doctor_add_finding(notes, origin,
                                 "the page depends on one host, %s, unless DNS moves it. Give the "
                                 "site an address that survives any host, as "
-                                "docs/setup.md describes",
+                                "docs/modes/setup.md describes",
                                 glbp_fmt_text(gateway, "id"));
 }

@@ -1,4 +1,4 @@
-/* Sets of values: what an entry contains, and what identifies hosts in it (docs/entry.md). */
+/* Sets of values: what an entry contains, and what identifies hosts in it (docs/modes/entry.md). */
 #ifndef GLBP_ENTRY_VALUES_H
 #define GLBP_ENTRY_VALUES_H
 

@@ -1,4 +1,5 @@
-/* glbpctl forward: keeps a group's virtual addresses on healthy hosts (docs/forwarders.md). */
+/* glbpctl forward: keeps a group's virtual addresses on healthy hosts (docs/modes/forwarders.md).
+ */
 #ifndef GLBP_FORWARD_H
 #define GLBP_FORWARD_H
 

@@ -83,7 +83,7 @@ static void warn_of_ports(const struct glbp_path *path, size_t family, size_t ho
     glbp_addr_text(&test->service, address);
     warn(warnings,
          "%s refuses connections to %s port %u, which other hosts accept; make it listen on the "
-         "wildcard address too (for nginx, see setup.md#listen-on-all-addresses)",
+         "wildcard address too (for nginx, see modes/setup.md#listen-on-all-addresses)",
          test->hosts[host].node, address, test->ports->items[__builtin_ctzll(closed)]);
 }
 

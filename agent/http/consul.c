@@ -171,8 +171,9 @@ static bool evaluate(const struct glbp_http_request *request, struct query *quer
                             .group = -1,
                             .index = 1};
     if (query->endpoint == NULL) {
-        glbp_response_error(ret, HTTP_STATUS_NOT_FOUND,
-                            "glbpd does not implement this Consul endpoint; see docs/tools.md");
+        glbp_response_error(
+            ret, HTTP_STATUS_NOT_FOUND,
+            "glbpd does not implement this Consul endpoint; see docs/modes/tools.md");
         return false;
     }
     if (!read_parameters(request, query, ret))

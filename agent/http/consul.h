@@ -1,4 +1,4 @@
-/* Requests to Consul's HTTP API: endpoints, filters and blocking queries (docs/tools.md). */
+/* Requests to Consul's HTTP API: endpoints, filters and blocking queries (docs/modes/tools.md). */
 #ifndef GLBP_HTTP_CONSUL_H
 #define GLBP_HTTP_CONSUL_H
 

@@ -1,4 +1,4 @@
-/* The DNS zone that the pools make up: its names and their records (docs/tools.md). */
+/* The DNS zone that the pools make up: its names and their records (docs/modes/tools.md). */
 #ifndef GLBP_RESPONDER_ZONE_H
 #define GLBP_RESPONDER_ZONE_H
 

@@ -1,5 +1,5 @@
-/* The rule that decides whether a pool may be exported (docs/tools.md). glbp-client compares the
- * pools of several agents; a load balancer or a resolver uses whatever it receives. */
+/* The rule that decides whether a pool may be exported (docs/modes/tools.md). glbp-client compares
+ * the pools of several agents; a load balancer or a resolver uses whatever it receives. */
 #ifndef GLBP_SNAPSHOT_EXPORT_POLICY_H
 #define GLBP_SNAPSHOT_EXPORT_POLICY_H
 

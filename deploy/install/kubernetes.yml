@@ -10,7 +10,7 @@
 #   certificate must then list every name, because a wildcard covers only one label.
 # - The gateway gets NODE.example.com as its Host, and nginx adds no CORS headers. So the gateway must
 #   accept those names, allow the page's origin in CORS and in its CSRF check, and build its links from
-#   a configured URL. The nginx files of setup-client.md avoid all that, but this manifest does not use them.
+#   a configured URL. The nginx files of modes/setup-client.md avoid all that, but this manifest does not use them.
 # - On the nodes, TCP ports 443, 3000, 8080 and 8081 and UDP port 3222 are free. Open 443 to
 #   browsers, and 3222 between the nodes.
 # - The pods use hostNetwork, which the Pod Security levels baseline and restricted forbid: the

@@ -160,4 +160,4 @@ show_request
 show_weights
 show_drain
 show_power_cut "$(holder)"
-heading "no request failed; docs/forwarders.md has the setup for real hosts"
+heading "no request failed; docs/modes/forwarders.md has the setup for real hosts"

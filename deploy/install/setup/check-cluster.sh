@@ -61,7 +61,7 @@ note_redirect() {
     effect="the agent does not check port $https_port"
     [ "$address" = none ] || effect="one host gets all connections to port $https_port"
     note "$site redirects to HTTPS, so $effect. Unless a CDN connects to the hosts by HTTP, pass --site $target." \
-        "If the host is set up by then, see \"Other sites and hosts\" in setup.md."
+        "If the host is set up by then, see \"Other sites and hosts\" in modes/setup.md."
 }
 
 # check_own_site IP: asks at the address that the others use, since a site may treat 127.0.0.1 differently.

@@ -16,11 +16,11 @@ problem() {
 
 # problem_or_by_hand TEXT…: for a layout that the operator can change, or else set up without this command.
 problem_or_by_hand() {
-    problem "$*. To keep that layout, follow \"By hand\" in setup.md"
+    problem "$*. To keep that layout, follow \"By hand\" in modes/setup.md"
 }
 
 unsupported_layout() {
-    problem "$*. This command does not serve that layout: follow \"By hand\" in setup.md"
+    problem "$*. This command does not serve that layout: follow \"By hand\" in modes/setup.md"
 }
 
 stop_at_problems() {

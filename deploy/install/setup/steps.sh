@@ -52,7 +52,7 @@ serve_health_route() {
         on_failure "nginx -s reload; within 5 eval '! serves_health_route 127.0.0.1'"
         create "$NGINX_FILE" root 644 print_nginx_file
     fi
-    nginx -t 2>"$work/error" || die "nginx refuses $NGINX_FILE: $(grep -m 1 -v '\[warn\]' "$work/error"). Follow \"By hand\" in setup.md"
+    nginx -t 2>"$work/error" || die "nginx refuses $NGINX_FILE: $(grep -m 1 -v '\[warn\]' "$work/error"). Follow \"By hand\" in modes/setup.md"
     [ -n "$(listeners tcp "$port")" ] || reload_nginx
     within 10 get --fail "http://127.0.0.1:$port/health" ||
         die "nginx does not serve the BFF's health route on port $port; see its error log." \

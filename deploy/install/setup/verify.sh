@@ -42,7 +42,7 @@ is_verified() {
 
 print_next_steps() {
     if [ "$address" = none ]; then
-        echo "Next, give the site a floating IP or DNS records, as entry.md describes."
+        echo "Next, give the site a floating IP or DNS records, as modes/entry.md describes."
     else
         pointing=", then point $site_name at $address"
         [ "$site_name" != "$address" ] || pointing=''

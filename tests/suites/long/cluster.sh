@@ -1,4 +1,4 @@
-# The rest of what the cluster suite samples: every failed allocation, and the loss of each host under docs/tools.md.
+# The rest of what the cluster suite samples: every failed allocation, and the loss of each host under docs/modes/tools.md.
 # shellcheck source=tests/suites/cluster.sh
 . tests/suites/cluster.sh
 jobs=(tests/system/cluster/{memory,tools-host-loss}.test.mjs)

@@ -1,4 +1,4 @@
-// Third-party programs that read the pool, run on a spare host with the configs of docs/tools.md.
+// Third-party programs that read the pool, run on a spare host with the configs of docs/modes/tools.md.
 import { execFile, spawnSync } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { basename, join } from 'node:path';
@@ -116,7 +116,7 @@ listen stats
 frontend shop
     bind 127.0.0.1:9104
     default_backend web
-${recipe('tools.md', 'HAProxy', changes, nth)}`);
+${recipe('modes/tools.md', 'HAProxy', changes, nth)}`);
   return tools.start('haproxy', '-W', '-db', '-f', file);
 }
 
@@ -149,7 +149,7 @@ http {
 
 /** Proxies on port 9102. The config includes files named extra*. */
 export async function startNginx(tools, trusted = makeCertificate(join(tools.dir, 'ca'), 'ca.test').cert) {
-  const step = (nth, ...changes) => recipe('tools.md', 'nginx', [['/etc/nginx', tools.dir], ...changes], nth);
+  const step = (nth, ...changes) => recipe('modes/tools.md', 'nginx', [['/etc/nginx', tools.dir], ...changes], nth);
   await tools.output(['sh', '-c', step(0)]);
   const server = step(1, ['listen 80', 'listen 127.0.0.1:9102'], ['/etc/ssl/certs/ca-certificates.crt', trusted]);
   tools.start('nginx', '-c', nginxConfig(tools, 'nginx', `include ${tools.dir}/extra*;\n${server}`));
@@ -173,7 +173,7 @@ server:
 stub-zone:
     name: "."  # never the real root servers
     stub-addr: 10.77.0.1@5300
-${recipe('tools.md', 'DNS')}
+${recipe('modes/tools.md', 'DNS')}
 ${extra}`));
   const dig = async (...query) => (await tools.output(['dig', '+short', '@127.0.0.1', ...query]))
     .split('\n').filter(Boolean).sort();
@@ -183,7 +183,7 @@ ${extra}`));
 
 /** Its API is on port 9103. changes: further replacements in the recipe. */
 export function startPrometheus(tools, changes = []) {
-  const file = tools.file('prometheus.yml', recipe('tools.md', 'Prometheus', [['interval: 5s', 'interval: 1s'], ...changes]));
+  const file = tools.file('prometheus.yml', recipe('modes/tools.md', 'Prometheus', [['interval: 5s', 'interval: 1s'], ...changes]));
   tools.start('prometheus', `--config.file=${file}`, `--storage.tsdb.path=${tools.dir}/data`,
     '--web.listen-address=127.0.0.1:9103');
 }
@@ -192,26 +192,26 @@ export function startPrometheus(tools, changes = []) {
 export function startRegistries(tools) {
   const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
   process.env.NODE_PATH = path('../../node_modules');
-  tools.start('node', tools.file('consul.cjs', recipe('tools.md', 'Consul')));
-  tools.start('node', path('envoy.mjs'), tools.file('envoy.json', recipe('tools.md', 'Envoy')));
+  tools.start('node', tools.file('consul.cjs', recipe('modes/tools.md', 'Consul')));
+  tools.start('node', path('envoy.mjs'), tools.file('envoy.json', recipe('modes/tools.md', 'Envoy')));
 }
 
 /** Listens on port 5353. */
 export function startDnsmasq(tools) {
   tools.start('dnsmasq', '--keep-in-foreground', '--port=5353', '--no-resolv', '--pid-file', '--user=root',
-    `--conf-file=${tools.file('dnsmasq.conf', recipe('tools.md', 'DNS', [], 1))}`);
+    `--conf-file=${tools.file('dnsmasq.conf', recipe('modes/tools.md', 'DNS', [], 1))}`);
 }
 
 /** Proxies on port 80. It needs startDnsmasq(). */
 export function startCaddy(tools) {
-  const file = tools.file('Caddyfile', `{\nadmin off\n}\n${recipe('tools.md', 'Caddy', [['127.0.0.1:53', '127.0.0.1:5353']])}`);
+  const file = tools.file('Caddyfile', `{\nadmin off\n}\n${recipe('modes/tools.md', 'Caddy', [['127.0.0.1:53', '127.0.0.1:5353']])}`);
   Object.assign(process.env, { XDG_CONFIG_HOME: tools.dir, XDG_DATA_HOME: tools.dir });
   tools.start('caddy', 'run', '--config', file);
 }
 
 /** HAProxy in front of the agents, for Consul clients that take one address. */
 export async function startAgentProxy(tools, changes = []) {
-  const config = recipe('tools.md', 'Consul', changes, 1);
+  const config = recipe('modes/tools.md', 'Consul', changes, 1);
   tools.start('haproxy', '-db', '-f', tools.file('agents.cfg', config));
   await until('the proxy', () => tools.get(`http://${/bind (\S+)/.exec(config)[1]}/ready`));
 }
@@ -221,12 +221,12 @@ export const isInstalled = (program) => spawnSync('sh', ['-c', 'command -v "$0"'
 
 /** Read its list with lastLine('consul'). */
 export function startConsulWatch(tools, changes = []) {
-  tools.start(...recipe('tools.md', 'Consul', changes, 2).trim().split(' '));
+  tools.start(...recipe('modes/tools.md', 'Consul', changes, 2).trim().split(' '));
 }
 
 /** Proxies on port 80. */
 export function startTraefik(tools) {
-  tools.file('glbpd.yml', recipe('tools.md', 'Traefik', [], 1));
-  const config = recipe('tools.md', 'Traefik', [['/etc/traefik', tools.dir], ['{{ .Name }}.example.com', '127.0.0.1']]);
+  tools.file('glbpd.yml', recipe('modes/tools.md', 'Traefik', [], 1));
+  const config = recipe('modes/tools.md', 'Traefik', [['/etc/traefik', tools.dir], ['{{ .Name }}.example.com', '127.0.0.1']]);
   tools.start('traefik', `--configFile=${tools.file('traefik.yml', `${config}global: { checkNewVersion: false }\n`)}`);
 }

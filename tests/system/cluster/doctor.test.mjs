@@ -116,7 +116,7 @@ clusterTest('glbpctl doctor notes a page that depends on one host', { n: 2, star
 
   const healthy = { status: 0, lines: ['nothing is wrong'] };
   const noted = { status: 0, lines: [`note: ${PAGE}: the page depends on one host, bff-2, unless DNS moves it. `
-    + 'Give the site an address that survives any host, as docs/setup.md describes', ...healthy.lines] };
+    + 'Give the site an address that survives any host, as docs/modes/setup.md describes', ...healthy.lines] };
   assert.deepEqual(diagnose([outside(2)]), noted);
   assert.deepEqual(diagnose([outside(2), '2001:db8::2'], `2001:db8::2 ${name(2)}\n`), noted, 'one host with two addresses');
   assert.deepEqual(diagnose([outside(1), outside(2)]), healthy, 'a record for each host');

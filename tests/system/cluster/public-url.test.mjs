@@ -38,8 +38,8 @@ async function startBehindProxies(cluster, tools, server) {
   await startAgents(cluster, 'ok');
 }
 
-consumerTest('the checks of docs/setup-client.md notice when nginx dies', hosts(2, 'https'), async (cluster, tools) => {
-  const [checks, translated] = ['docs/setup-client.md', 'docs/setup-client.zh.md'].map((name) =>
+consumerTest('the checks of docs/modes/setup-client.md notice when nginx dies', hosts(2, 'https'), async (cluster, tools) => {
+  const [checks, translated] = ['docs/modes/setup-client.md', 'docs/modes/setup-client.zh.md'].map((name) =>
     JSON.parse(readPage(name).code({ containing: '"checks"' })).groups[0].checks);
   assert.deepEqual(translated, checks);
   const { cert, key } = makeCertificate(join(tools.dir, 'site'), 'bff.example.com');

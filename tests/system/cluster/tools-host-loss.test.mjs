@@ -1,4 +1,4 @@
-// The recipes of docs/tools.md keep following the pool after a host loses power. By default that is the first host,
+// The recipes of docs/modes/tools.md keep following the pool after a host loses power. By default that is the first host,
 // which most of them prefer; GLBP_LOSE=1,2,3 tries each.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';

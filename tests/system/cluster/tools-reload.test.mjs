@@ -1,4 +1,4 @@
-// HAProxy forgets the pool when it reloads. Each recipe of docs/tools.md is compared with itself without the lines for that.
+// HAProxy forgets the pool when it reloads. Each recipe of docs/modes/tools.md is compared with itself without the lines for that.
 import assert from 'node:assert/strict';
 import { consumerTest, haproxyServer, haproxyServers, startHaproxy } from '../../support/cluster/consumers.mjs';
 import { eventually, until } from '../../support/wait.mjs';

@@ -1,4 +1,4 @@
-// The recipes of docs/tools.md with the 20 hosts that the page promises. GLBP_HOSTS=64 tries another number.
+// The recipes of docs/modes/tools.md with the 20 hosts that the page promises. GLBP_HOSTS=64 tries another number.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { Cluster } from '../../support/cluster/cluster.mjs';

@@ -1,4 +1,4 @@
-// Load balancers and registries follow the pool, with the configs of docs/tools.md.
+// Load balancers and registries follow the pool, with the configs of docs/modes/tools.md.
 import assert from 'node:assert/strict';
 import {
   haproxyServer, nginxConfig, startHaproxy, startNginx, startPrometheus, startRegistries, Tools,
@@ -64,9 +64,9 @@ async function leaves(tools, { name }) {
 
 /** Starts a second nginx, with the page's lines for WebSockets. Resolves with the status of a handshake. */
 function openWebSocket(tools) {
-  const [, lines] = /for WebSockets, replace the `Connection` line with\s+`(.*?)`/.exec(readPage('docs/tools.md').text);
+  const [, lines] = /for WebSockets, replace the `Connection` line with\s+`(.*?)`/.exec(readPage('docs/modes/tools.md').text);
   const changes = [['/etc/nginx', tools.dir], ['listen 80', 'listen 9106'], ['proxy_set_header Connection close;', lines]];
-  tools.start('nginx', '-c', nginxConfig(tools, 'sockets', recipe('tools.md', 'nginx', changes, 1)));
+  tools.start('nginx', '-c', nginxConfig(tools, 'sockets', recipe('modes/tools.md', 'nginx', changes, 1)));
   const headers = ['Connection: Upgrade', 'Upgrade: websocket', 'Sec-WebSocket-Version: 13', `Sec-WebSocket-Key: ${'A'.repeat(22)}==`];
   return until('a response to the handshake', async () => /^HTTP\/1\.1 (\d+)/.exec(
     await tools.output(['curl', '-si', '-m', '1', ...headers.flatMap((header) => ['-H', header]), 'http://127.0.0.1:9106/live']))?.[1]);

@@ -26,7 +26,7 @@ consumerTest('unbound resolves a mixed pool; it and dnsmasq skip an agent that w
 
   // dnsmasq queries all servers at once, and returns the first response that it accepts.
   tools.start('dnsmasq', '--keep-in-foreground', '--port=5353', '--no-resolv', '--pid-file', '--user=root',
-    `--conf-file=${tools.file('dnsmasq.conf', recipe('tools.md', 'DNS', [], 1))}`);
+    `--conf-file=${tools.file('dnsmasq.conf', recipe('modes/tools.md', 'DNS', [], 1))}`);
   await until('dnsmasq', async () => (await dig('-p', '5353', 'glbp', 'NS')).includes('ns.glbp.'));
   for (let i = 0; i < 15; i++)
     assert.deepEqual(await dig('-p', '5353', `_s${i}._tcp.web.glbp`, 'SRV'), services(2, 3));

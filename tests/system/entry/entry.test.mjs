@@ -14,9 +14,9 @@ const warns = (host, pattern) => eventually(async () => assert.match((await host
 const sees = (host, state) => eventually(async () =>
   assert.equal((await host.status()).groups[0].gateways.find(({ node }) => node === host.name).state, state));
 
-/** The shell code of docs/entry.md that contains `text`, with each of `replacements` made. */
+/** The shell code of docs/modes/entry.md that contains `text`, with each of `replacements` made. */
 function fromPage(text, replacements) {
-  let code = readPage('docs/entry.md').code({ language: 'sh', containing: text });
+  let code = readPage('docs/modes/entry.md').code({ language: 'sh', containing: text });
   for (const [from, to] of Object.entries(replacements)) {
     assert.ok(code.includes(from), from);
     code = code.replaceAll(from, to);
@@ -67,7 +67,7 @@ async function drain(site, provider) {
   assert.match(await first.ctl('status'), /Entry ip is right, last read as 102/);
 }
 
-/** Both scripts use the recipe's function api. One has the lines of entry.md, and the other pipes it into jq. */
+/** Both scripts use the recipe's function api. One has the lines of modes/entry.md, and the other pipes it into jq. */
 async function refusal({ hosts: [host], dir }, provider) {
   const head = readFileSync(recipe('floating-ip'), 'utf8').split('\ncase $1 in')[0];
   const scripts = { page: fromPage('actions/assign', {}), pipe: 'api "$URL" | jq .floating_ip.server\n' };
@@ -321,10 +321,10 @@ describe('the entry point', SIDE_BY_SIDE, () => {
   for (const [name, hosts, run, group] of [
     ['a floating IP stays through restarts of the agents, and leaves a dead host with one write', 3, failover],
     ['drain --wait fails while the API does, and then waits until the address has moved', 2, drain],
-    ["the provider's refusal reaches the warning, from the lines of entry.md and through a pipe", 2, refusal],
+    ["the provider's refusal reaches the warning, from the lines of modes/entry.md and through a pipe", 2, refusal],
     ['a brief 503 on all hosts moves nothing, and a lasting one on the holder does', 2, hiccup],
     ['a holder that fails twice within a minute loses the address', 2, flapping],
-    ['the rehearsal in entry.md makes every host write, and shows a read-only token', 2, rehearsal, { refresh_ms: 200 }],
+    ['the rehearsal in modes/entry.md makes every host write, and shows a read-only token', 2, rehearsal, { refresh_ms: 200 }],
     ['a missing program causes a warning until it is there, and SIGHUP stops a runner unless it is ignored', 2, missingProgram],
     ['a missing label, and programs that hang or print garbage, cause warnings and no write', 2, badPrograms],
     ['each warning ends after its remedy', 2, remedies],

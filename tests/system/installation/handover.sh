@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# glbpd-handover.service on the hosts of docs/setup.md alone. Each function fails unless nginx was reloaded exactly where it should be.
+# glbpd-handover.service on the hosts of docs/modes/setup.md alone. Each function fails unless nginx was reloaded exactly where it should be.
 : "${dir:?}" "${RELEASE_0_9:?}"
 
 # Prints how often each host's nginx has got SIGHUP since it booted.

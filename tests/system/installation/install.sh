@@ -1,5 +1,5 @@
 # shellcheck shell=bash
-# Follows docs/setup.md and docs/setup-client.md, block by block, as an administrator would.
+# Follows docs/modes/setup.md and docs/modes/setup-client.md, block by block, as an administrator would.
 : "${dir:?}" "${here:?}"
 repository=$PWD
 declare -a hosts
@@ -171,7 +171,7 @@ normalize_config() {
 # The section "By hand" shows what the command has left on bff-1. On the others, only the peers differ.
 matches_by_hand() {
     local host unit
-    split_blocks docs/setup.md 'By hand' "$dir/by-hand" || return 1
+    split_blocks docs/modes/setup.md 'By hand' "$dir/by-hand" || return 1
     for host in 1 2 3; do
         diff <(sed "s/\"10.0.0.$host\"/\"10.0.0.1\"/" "$dir"/by-hand/*.json | normalize_config) <(on $host grep -v '^ *//' /etc/glbpd/gateway.json | normalize_config) &&
             on $host cat /etc/nginx/conf.d/glbpd-health.conf >"$dir/glbpd-health.conf" &&
@@ -194,9 +194,9 @@ follow_first_page() {
     for host in 1 2 3; do
         until_true 60 serves_site $host || return 1
     done
-    with_old_users follow docs/setup.md '\d[.] .*' blocks && is_short || return 1
+    with_old_users follow docs/modes/setup.md '\d[.] .*' blocks && is_short || return 1
     get shop /api/orders >/dev/null || { echo "the address does not work after the last step"; return 1; }
-    matches_by_hand && follow docs/setup.md 'Check and rehearse' rehearsal || return 1
+    matches_by_hand && follow docs/modes/setup.md 'Check and rehearse' rehearsal || return 1
     diff <(echo "$before") <(site_files) || { echo "the first page changed the site's files"; return 1; }
 }
 
@@ -217,8 +217,8 @@ repeats_without_change() {
 
 follow_second_page() {
     local block
-    follow docs/setup-client.md 'Sites that need more' listing || return 1
-    follow docs/setup-client.md '\d[.] .*' client-blocks || return 1
+    follow docs/modes/setup-client.md 'Sites that need more' listing || return 1
+    follow docs/modes/setup-client.md '\d[.] .*' client-blocks || return 1
     ! run_script "$dir/listing/01.sh" | grep glbpd-health || { echo "the page lists lines of glbpd-health.conf as the site's"; return 1; }
     ! on 1 curl -s -m 1 http://10.0.0.2:8080/v1/catalog/nodes || { echo "the agent's port is open to other hosts"; return 1; }
 

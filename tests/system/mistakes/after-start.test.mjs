@@ -1,4 +1,4 @@
-// The HTTPS site of docs/start.md follows docs/setup.md and then docs/setup-client.md, while its deployed pages keep working.
+// The HTTPS site of docs/start.md follows docs/modes/setup.md and then docs/modes/setup-client.md, while its deployed pages keep working.
 // doctor's remedies for its proxy keep them working too.
 import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
@@ -18,7 +18,7 @@ const SHIPPED = readdirSync('deploy/install/nginx').map((name) => `'${resolve('d
 
 const start = readPage('docs/start.md').section('Serve an HTTPS page');
 const [bffConf, config] = ['# bff.conf', '// gateway.json'].map((containing) => start.code({ containing }));
-const clientPage = readPage('docs/setup-client.md');
+const clientPage = readPage('docs/modes/setup-client.md');
 const [firstStep, differences] = [/^1\. /, 'After Get started'].map((title) => clientPage.section(title));
 
 /** It allows the page's origin, as the BFF of docs/start.md does, and responds with the headers that `trust proxy` reads. */
@@ -96,7 +96,7 @@ async function whileInUse(site, action) {
 }
 
 async function followSetupPage(site) {
-  const { spans } = readPage('docs/setup.md').section('Other sites and hosts');
+  const { spans } = readPage('docs/modes/setup.md').section('Other sites and hosts');
   const [settings, check] = ['"addresses"', '"tcp:'].map((prefix) => spans.find((span) => span.startsWith(prefix)));
   await site.each(({ root }) => root.run(inConfig(`s/"name": "web",/& ${settings},/; s|"/health"|&, ${check}|`)));
   assert.match(await setUp(site.hosts, { key: null }), /^nothing is wrong$/m);

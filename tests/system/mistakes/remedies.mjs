@@ -64,12 +64,12 @@ export async function followListenRemedy({ root }, output) {
 }
 
 /**
- * Follows the section of docs/setup.md to which doctor refers.
+ * Follows the section of docs/modes/setup.md to which doctor refers.
  * @type {Remedy}
  */
 export async function followListenSection({ root }, output) {
   assert.match(output, /setup\.md#listen-on-all-addresses/);
-  const line = printed(readPage('docs/setup.md').section('Listen on all addresses').code({ language: 'nginx' }), /^(.*;) +# new$/m);
+  const line = printed(readPage('docs/modes/setup.md').section('Listen on all addresses').code({ language: 'nginx' }), /^(.*;) +# new$/m);
   await root.save(addToSite(await root.run(`cat ${SITE_FILE}`), [line]), SITE_FILE);
   await root.run(`${STOP_NGINX}; nginx`);
 }

@@ -32,7 +32,7 @@ describe('a running agent gets the address', SIDE_BY_SIDE, () => {
     const [, advice] = /give the file's group (.*)/.exec(await changesNothing(bff1, () => fails(bff1, {}, /does not have that address/)));
     assert.equal(advice, SETTINGS);
 
-    const { spans } = readPage('docs/setup.md').section('Other sites and hosts');
+    const { spans } = readPage('docs/modes/setup.md').section('Other sites and hosts');
     assert.ok(spans.includes(advice));
     const check = spans.find((span) => span.startsWith('"tcp:'));
     await site.each(({ root }) => root.run(`${addToGroup(advice)}; ${inConfig(`s|"/health"|&, ${check}|`)}`));

@@ -60,7 +60,7 @@ describe('a site that redirects HTTP', SIDE_BY_SIDE, () => {
     await meetsPrerequisites(host);
   });
 
-  trial('is set up all the same, and the edit of docs/setup.md spreads HTTPS', {
+  trial('is set up all the same, and the edit of docs/modes/setup.md spreads HTTPS', {
     hosts: 2, options: { site: HTTP }, before: redirectTo('https://$host$request_uri'),
   }, async (hosts, site) => {
     assert.match(await setUp(hosts), /^note: .* redirects to HTTPS.*^nothing is wrong$/ms);

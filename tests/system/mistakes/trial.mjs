@@ -29,7 +29,7 @@ export const STOP_NGINX = 'nginx -s stop; while [ -e /run/nginx.pid ]; do sleep 
 export const RELOAD = `old=$(pgrep --parent "$(cat /run/nginx.pid)"); nginx -s reload
   for pid in $old; do while [ -e /proc/$pid ]; do sleep 0.05; done; done`;
 
-/** The command of docs/setup.md. `options` replace its own, or the site's; null leaves one out, and true is a flag. */
+/** The command of docs/modes/setup.md. `options` replace its own, or the site's; null leaves one out, and true is a flag. */
 export function commandOf({ site }, options = {}) {
   const all = {
     site: 'https://shop.example.com', hosts: site.hosts.map(({ number }) => `10.0.0.${number}`).join(), address: '10.0.0.101',
@@ -86,7 +86,7 @@ export const meetsPrerequisites = (host, options) =>
   changesNothing(host, () => succeeds(host, { check: true, ...options }, /^The prerequisites are met\..*\n$/));
 
 /** The refusal of a layout. */
-export const byHand = (cause) => new RegExp(`${cause}.*follow "By hand" in setup\\.md`);
+export const byHand = (cause) => new RegExp(`${cause}.*follow "By hand" in modes/setup\\.md`);
 
 /** Opens 60 connections to the virtual address from a user's machine, and asserts that all succeed. Resolves with the hosts that responded. */
 export async function hostsBehindAddress(site, origin = 'https://shop.example.com') {
@@ -142,7 +142,7 @@ export async function doctorPrints(host, code, ...patterns) {
  * Calls `story(hosts, site)` with hosts that have glbpd installed, and run nginx and a BFF. The variation may have:
  *   hosts      how many there are, 3 by default
  *   before     a script that runs on each before nginx starts, or a function of the host
- *   options    the options that differ from those of docs/setup.md
+ *   options    the options that differ from those of docs/modes/setup.md
  *   skip       why the trial cannot run
  */
 export function trial(name, { hosts: count = 3, before = ':', options, skip }, story) {

@@ -123,7 +123,7 @@ test('deploy/version finds each file that disagrees, and sets them all', () => {
   const tree = copySources();
   const version = (...args) => run(join(tree, 'deploy/version'), args).trim();
   assert.equal(version(), VERSION);
-  for (const path of ['package.json', 'client/package.json', 'client/example/package-lock.json', 'docs/setup.md']) {
+  for (const path of ['package.json', 'client/package.json', 'client/example/package-lock.json', 'docs/modes/setup.md']) {
     writeFileSync(join(tree, path), read(path).replaceAll(VERSION, '9.9.9'));
     assert.throws(version, new RegExp(`${path}:\\d+: 9\\.9\\.9, but`));
     assert.throws(() => run(join(tree, 'deploy/package'), ['release']), /9\.9\.9, but/);

@@ -1,4 +1,4 @@
-// The steps of docs/entry.md that prepare a host. tests/system/entry tests the runners and their programs.
+// The steps of docs/modes/entry.md that prepare a host. tests/system/entry tests the runners and their programs.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readPage } from '../../support/markdown.mjs';
@@ -6,7 +6,7 @@ import { eventually } from '../../support/wait.mjs';
 import { bootHosts, followSetup, pasteAndSucceed } from './first-page.mjs';
 import { Site } from './site.mjs';
 
-const page = readPage('docs/entry.md');
+const page = readPage('docs/modes/entry.md');
 
 test("the check names the hosts that have not run the floating IP's unit", async (t) => {
   const site = new Site();

@@ -1,4 +1,4 @@
-// Hosts that meet the prerequisites of docs/setup.md, and an administrator who types that page's commands.
+// Hosts that meet the prerequisites of docs/modes/setup.md, and an administrator who types that page's commands.
 import assert from 'node:assert/strict';
 import { mkdirSync } from 'node:fs';
 import { join } from 'node:path';
@@ -111,7 +111,7 @@ export async function pasteAndSucceed(site, script) {
  * Each turn of the loop is pasted by itself, because a command has a time limit.
  */
 export async function followSetup(site, addressOption = '$&') {
-  const [createKey, loop] = [/^2\. /, /^3\. /].map((step) => readPage('docs/setup.md').section(step).code({ language: 'sh' }));
+  const [createKey, loop] = [/^2\. /, /^3\. /].map((step) => readPage('docs/modes/setup.md').section(step).code({ language: 'sh' }));
   await site.each(installFiles);
   await site.each((host) => host.root.run('nginx'));
   let output = await pasteAndSucceed(site, createKey);

@@ -72,7 +72,7 @@ async function hostsBehind(site, url, connections) {
   return [...new Set(names.trim().split('\n'))].sort();
 }
 
-/** Follows docs/setup.md on three hosts, and then the recipe for a fourth, which must get its share of the address. */
+/** Follows docs/modes/setup.md on three hosts, and then the recipe for a fourth, which must get its share of the address. */
 async function addHostToSetup(recipe, site) {
   const hosts = await bootHosts(site, 4);
   await followSetup(site);

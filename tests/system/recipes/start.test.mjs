@@ -69,8 +69,8 @@ async function addHttps(reader, https, sources) {
   assert.match((await paste(site, https.agentsLoop)).output, /glbpd\.service failed/);
   await reader.paste('curl -fsS http://10.0.0.2:8080/pool http://10.0.0.3:8080/pool');
 
-  // docs/tools.md says where a consumer gets the exports now.
-  const [, setting] = /Add `("admin_listen": .*?)` to its `http`/.exec(readPage('docs/tools.md').text);
+  // docs/modes/tools.md says where a consumer gets the exports now.
+  const [, setting] = /Add `("admin_listen": .*?)` to its `http`/.exec(readPage('docs/modes/tools.md').text);
   reader.saveConfig(replace(https.config, '"http": {', `"http": { ${setting},`));
   await reader.paste(onlyOn('bff-1', https.agentsLoop));
   await eventually(async () => assert.match(await reader.paste(`curl -fsS 'http://10.0.0.1:8081${exported}'`), /10\.0\.0\.2/));
@@ -148,7 +148,7 @@ readerTest('docs/start.md leads from three hosts to a failover in a browser, a f
   const [install, bff, agents, check, client, bffFault, leaderFault, variants, httpsSection, compose] = sections;
 
   // tests/system/installation runs this block.
-  assert.equal(install.take('sh'), readPage('docs/setup.md').section(/^1\. /).code({ language: 'sh' }));
+  assert.equal(install.take('sh'), readPage('docs/modes/setup.md').section(/^1\. /).code({ language: 'sh' }));
 
   await deployBff(site, bff.take('js'));
   reader.saveConfig(agents.take('jsonc'));

@@ -1,4 +1,4 @@
-// Whatever happens to a BFF, the site of docs/setup.md applies no POST twice. The same faults without the handover are the controls.
+// Whatever happens to a BFF, the site of docs/modes/setup.md applies no POST twice. The same faults without the handover are the controls.
 import assert from 'node:assert/strict';
 import { readFileSync } from 'node:fs';
 import { join } from 'node:path';

@@ -213,7 +213,7 @@ class GlbpdShop extends withShop(Host) {
   }
 }
 
-/** The site of docs/setup.md: a virtual address and the handover, with the site's own files unchanged. */
+/** The site of docs/modes/setup.md: a virtual address and the handover, with the site's own files unchanged. */
 export class AddressShop extends GlbpdShop {
   services = ['app', 'nginx', 'forwarder', 'agent', 'handover'];
   nginxLines = { ...this.nginxLines, http: 'include glbpd-health.conf;' };

@@ -1,4 +1,4 @@
-// The deployment of client/recipes.md, run from the code blocks in that file and the nginx files of docs/setup-client.md or
+// The deployment of client/recipes.md, run from the code blocks in that file and the nginx files of docs/modes/setup-client.md or
 // docs/start.md: three hosts with nginx and Express, and a server for the page. Runs under tests/support/browser/isolate.
 import assert from 'node:assert/strict';
 import { mkdtempSync, writeFileSync } from 'node:fs';
@@ -12,7 +12,7 @@ import { listen } from './server.mjs';
 
 const { SITE_DIR } = process.env;
 const express = library('express');
-const blocks = ['client/README.md', 'client/recipes.md', 'docs/setup-client.md'].flatMap((path) => readPage(path).codes());
+const blocks = ['client/README.md', 'client/recipes.md', 'docs/modes/setup-client.md'].flatMap((path) => readPage(path).codes());
 const INCLUDE = /include glbpd-server\.conf;/;
 const HOSTS = [1, 2, 3];
 let shops = 0;

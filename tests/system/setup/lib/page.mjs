@@ -1,4 +1,4 @@
-// The text of docs/setup.md and docs/setup-client.md, with the names that tests/support/browser/isolate provides.
+// The text of docs/modes/setup.md and docs/modes/setup-client.md, with the names that tests/support/browser/isolate provides.
 import assert from 'node:assert/strict';
 import { fileURLToPath } from 'node:url';
 import { Markdown, readPage } from '../../../support/markdown.mjs';
@@ -7,7 +7,7 @@ import { withSiteNames } from '../../../support/nginx.mjs';
 export const ROOT = fileURLToPath(new URL('../../../..', import.meta.url));
 
 /** Both pages, as one. */
-export const pages = new Markdown(['setup', 'setup-client'].map((name) => readPage(`docs/${name}.md`).text).join(''), 'the setup');
+export const pages = new Markdown(['setup', 'setup-client'].map((name) => readPage(`docs/modes/${name}.md`).text).join(''), 'the setup');
 
 /** The only code block that contains `text`, for the site `id`. */
 export const block = (id, text) => withSiteNames(pages.code({ containing: text }), id);

@@ -5,13 +5,13 @@ import { measureWrites, SETUPS } from '../../../support/experiments/writes.mjs';
 import { ResettingShop } from '../../../support/experiments/writes/hosts.mjs';
 import { until } from '../../../support/wait.mjs';
 
-/** The control: the site of docs/setup.md, with the handover service stopped. */
+/** The control: the site of docs/modes/setup.md, with the handover service stopped. */
 export const WITHOUT_HANDOVER = { ...SETUPS.address, HostClass: ResettingShop };
 
 /** Far less than the default hang_grace_ms, whose reset would also move the page. */
 const MOVE_MS = 40_000;
 
-/** nginx's default. Chromium queues any further requests, and a reload can fail those: see docs/handover.md. */
+/** nginx's default. Chromium queues any further requests, and a reload can fail those: see docs/modes/handover.md. */
 const MAX_CONCURRENT_STREAMS = 128;
 
 /** So many requests at the end of an experiment show whether the site has recovered. */
