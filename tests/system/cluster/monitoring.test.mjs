@@ -54,7 +54,7 @@ async function showsOneCluster(query) {
 }
 
 consumerTest('the dashboard and the alerts name the right gateways of the right cluster', { spare: 2, patch }, async (cluster, tools) => {
-  const job = readPage('docs/metrics.md').code({ language: 'yaml' });
+  const job = readPage('docs/metrics.md').code({ language: 'yaml' }).replaceAll('10.0.0.', '10.77.0.');
   const query = startPrometheus(tools, 9103, job);
   const control = startPrometheus(tools, 9106, job.replace('honor_labels: true', ''));
   const staging = await cluster.addHost();
