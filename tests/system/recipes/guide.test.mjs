@@ -8,8 +8,12 @@ import { startPlainSite } from './plain-site.mjs';
 
 const page = readPage('docs/guide.md');
 
-/** Removes what differs between runs. The slots, and so the order of the rows, follow the order in which the hosts joined. */
-const withoutRunValues = (lines) => lines.map((line) => line.replace(/^\d+ +|table \S+/, '').replace(/\d+ ms +/, '')).sort();
+/**
+ * Removes what differs between runs. The slots, and so the order of the rows, follow the order in which the hosts joined.
+ * So does the first leader, and after it has resigned, either of the two other hosts can become the standby (rule C7).
+ */
+const withoutRunValues = (lines) => lines.map((line) => line.replace(/^\d+ +|table \S+/, '').replace(/\d+ ms +/, '')
+  .replace(/(AVG is (bff-\d), standby is) (?!\2)bff-\d/, '$1 another host')).sort();
 
 /** Types the section's commands, with the hosts of this run in place of those that the page names. */
 async function follow(title, host, hosts) {
