@@ -51,6 +51,10 @@ describe('which pool is kept', () => {
     expect(after([lone(2)], worse, worse, worse)).toBe('3.bff-3.2')
   })
 
+  it("a lone pool that no agent serves gives way at once to a cluster's newer pool, even a minority's", () => {
+    expect(after([lone(2)], [pool({ majority: false })])).toBe(stampOf(pool()))
+  })
+
   it('a cluster whose gateways are all down still outranks a lone agent', () => {
     const outage = pool({ term: 1, degraded: true, gateways: lone(1, 'down').gateways })
     expect(after(ALL_WELL, [outage, lone(3)], [outage, lone(3)])).toBe('1.bff-1.1')
@@ -154,6 +158,21 @@ describe('a page', () => {
       world.hosts.set('http://g3', { body: 'g3' })
       served[2] = lone(3, 'active', 3)
       expect(new Set(await ask(30, COOKIES))).toEqual(new Set(['g3']))
+    })
+
+    it('keeps it at a gateway whose agent has stopped', async () => {
+      const { world, glbp, ask } = await logIn(1)
+      world.hosts.set('http://a3', 'down')
+      expect(new Set(await ask(80, COOKIES))).toEqual(new Set(['g3']))
+      expect(glbp.gateways.map(String)).toEqual(['http://g2'])
+    })
+
+    it('moves it when the only host gets another URL, although the old one still works', async () => {
+      const { world, served, ask } = await open({ sharedSessions: false, served: [lone(3), lone(3), lone(3)] })
+      expect(await ask(1, { ...COOKIES, method: 'POST' })).toEqual(['g3'])
+      served.fill({ ...lone(3, 'active', 2), gateways: [{ ...lone(3).gateways[0]!, url: 'http://g1' }] })
+      await world.pass(7000)
+      expect(await ask(1, COOKIES)).toEqual(['g1'])
     })
 
     it('finds it at a spare on the next page', async () => {

@@ -125,13 +125,14 @@ export class Sessions {
   /** Whether a session may stay at this gateway. Only fresh and lasting evidence moves it. */
   #canHold(member: Member, session = BROWSER_SESSION): boolean {
     const { env, options, pool, registry } = this.#core
-    const { health, failureLasts, isHostLost, isSpare, expiresAt, reportedDownAt, entry: { weight, alive } } = member
+    const { health, failureLasts, isHostLost, isSpare, expiresAt, reportedDownAt, entry: { id, weight, alive } } = member
     if (health === 'dead' || (health === 'failing' && failureLasts)) return false
     // Another tab may have begun the browser's session since this one last saw the pool. Keys are not shared.
     if (session === BROWSER_SESSION ? registry.isOutdated : registry.isStale) return true
     if ((health === 'failing' && !alive) || (isHostLost && options.trustsHostLoss)) return false
-    // No pool speaks for a spare of the static list, which never expires, and a lone pool speaks for no spare at all.
-    if (isSpare && alive && (expiresAt === Infinity || pool?.lone)) return true
+    // No pool speaks for a spare of the static list, which never expires, and a lone pool speaks only for its own host.
+    const isOtherLoneHost = pool?.lone && pool.avg !== id
+    if (isSpare && alive && (expiresAt === Infinity || isOtherLoneHost)) return true
     // Agents report a blocked BFF as down within a second or two. A session is worth a longer wait.
     return weight > 0 || ((!alive || isSpare) && env.now() - reportedDownAt < options.deadAfter)
   }

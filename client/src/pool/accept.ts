@@ -38,7 +38,7 @@ export class Acceptor {
       const forgotten = this.#without >= POLLS_TO_FORGET && now - this.#servedAt >= 2 * holdMs(kept)
       const newer = compareStamps(best, kept)
       const rival = kept.lone && successor ? successor : kept
-      if (kept.lone && !forgotten && outranks(rival, best)) return undefined
+      if (kept.lone && best.lone && !forgotten && outranks(rival, best)) return undefined
       if (newer === 0 || (newer < 0 && !forgotten && !outranks(best, rival))) return undefined
     }
     this.adopt(best, now)

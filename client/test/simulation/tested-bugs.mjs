@@ -24,7 +24,9 @@ export const TESTED_BUGS = {
   loneMissedPoll: { file: 'pool/accept.ts', right: 'outranks(rival, best)', wrong: 'false', tests: ['lone', 'a missed poll'] },
   loneDrain: { file: 'gateways/registry.ts', right: ' && !degraded', wrong: '', tests: ['lone', 'that is drained'] },
   loneGrace: { file: 'gateways/registry.ts', right: 'reportedDownAt = this.#env.now()', wrong: 'reportedDownAt = -Infinity', tests: ['lone', 'a hang of 3 s'] },
-  loneSession: { file: 'gateways/sessions.ts', right: ' || pool?.lone', wrong: '', tests: ['lone', 'never back'] },
+  loneSession: { file: 'gateways/sessions.ts', right: ' || isOtherLoneHost', wrong: '', tests: ['lone', 'never back'] },
+  loneOwnHost: { file: 'gateways/sessions.ts', right: ' && pool.avg !== id', wrong: '', tests: ['lone', 'another URL'] },
+  loneBeforeCluster: { file: 'pool/accept.ts', right: ' && best.lone', wrong: '', tests: ['lone', "a cluster's newer pool"] },
   timeoutInBytes: { file: 'request/capture.ts', right: 'lengthOf(body) <=', wrong: 'sizeOf(body) <=', tests: ['body-timeouts', 'Chinese'] },
   stopUnstarted: { file: 'client.ts', right: 'this.#starts = Math.max(', wrong: 'if (!this.#starts) return; this.#starts = Math.max(', tests: ['stop', 'ends the probes'] },
 }
