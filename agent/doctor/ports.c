@@ -110,8 +110,9 @@ static void check_own_port(json_t *findings, const struct survey *survey, size_t
             findings, "this host",
             "%s refuses connections on port %u, because the server listens on that port only at "
             "other addresses: on one host at a time, make it listen on all addresses too. For "
-            "nginx, keep the listen lines, and add \"listen %s%u\" with all the steps of "
-            "modes/setup.md#listen-on-all-addresses, or nginx may not start again",
+            "nginx, keep the listen lines, and add \"listen %s%u\", followed by ssl and http2 if "
+            "they have those. Take all the steps of modes/setup.md#listen-on-all-addresses, or "
+            "nginx may not start again",
             address, number, glbp_addr_is_v4(&attempt->to) ? "" : "[::]:", number);
     }
 }

@@ -54,7 +54,7 @@ class ProxyHost extends Host {
 
   /** Follows doctor's advice on `listen` lines, and the section to which it refers. */
   addListen(advice) {
-    const [, added] = /keep the listen lines, and add "listen (\S+)" with all the steps of modes\/setup\.md#listen-on-all-addresses/.exec(advice);
+    const [, added] = /keep the listen lines, and add "listen (\S+)", followed by ssl and http2 if they have those\. Take all the steps of modes\/setup\.md#listen-on-all-addresses/.exec(advice);
     assert.match(readPage('docs/modes/setup.md').section('Listen on all addresses').text, /Move options such as `reuseport`.*No other program.*nginx -t.*undo the edit/s);
     const moved = this.listen.nginx.filter((line) => line.endsWith(':443 reuseport')).map(() => ' reuseport').join('');
     return this.listenAt(added + moved, ...this.listen.nginx.map((line) => line.replace(':443 reuseport', ':443')));
