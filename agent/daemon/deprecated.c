@@ -1,4 +1,4 @@
-/* Deprecated event names and counters (docs/compatibility.md). */
+/* Deprecated event names and counters (docs/upgrades/older.md). */
 #include <stdlib.h>
 #include <string.h>
 #include <syslog.h>

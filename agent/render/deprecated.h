@@ -1,4 +1,4 @@
-/* The deprecated fields of /status (docs/compatibility.md), derived from the current ones. */
+/* The deprecated fields of /status (docs/upgrades/older.md), derived from the current ones. */
 #ifndef GLBP_RENDER_DEPRECATED_H
 #define GLBP_RENDER_DEPRECATED_H
 

@@ -26,7 +26,7 @@ static json_t *render_labels(const char *labels)
 
 /*
  * Uses only the table, never local state such as the clock, so that equal stamps give equal bytes
- * on all agents. The field order is that of docs/http.md.
+ * on all agents. The field order is that of docs/pool.md.
  */
 json_t *glbp_render_pool_entry(const struct glbp_table *table, size_t index)
 {
