@@ -1,5 +1,6 @@
 // The HTTPS site of docs/start.md: its variant with Caddy, the faults of docs/failures.md, and what the lines of its files prevent.
 import assert from 'node:assert/strict';
+import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { paste } from './first-page.mjs';
 import { replace } from './page.mjs';
@@ -100,6 +101,14 @@ readerTest('the HTTPS site needs its route to the agent, its limit for uploads, 
   await customer.order({ bytes: 5 * MEGABYTE });
   await installNginxFile(https.nginx.replace(/^.*client_max_body_size.*\n/m, ''));
   await eventually(async () => assert.equal((await customer.startOrder({ bytes: 5 * MEGABYTE }).result).message, 'Network Error'));
+
+  // The remedy for a BFF that checks the host's name. Express prefers X-Forwarded-Host to Host.
+  const [, siteName, variable] = /write `(\S+)` for `(\S+)` in both lines/.exec(readPage('client/README.md').text);
+  const request = (path) => reader.paste(`curl -sSf --resolve bff-1.example.com:443:10.0.0.1 https://bff-1.example.com${path}`);
+  await installNginxFile(https.nginx.replaceAll(variable, siteName));
+  await eventually(async () => assert.equal(JSON.parse(await request('/api/origin'))[1], 'shop.example.com'));
+  assert.equal(JSON.parse(await request('/pool/web')).gateways.length, 3);
+  await customer.order();
   await installNginxFile(https.nginx);
 
   await deployBff(site, replace(https.bff, "app.set('trust proxy', 1)", ''));
