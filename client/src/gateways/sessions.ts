@@ -140,7 +140,7 @@ export class Sessions {
   /** Whether the stored gateway is unknown, and a current pool may list it. */
   #awaitsPool(session: string): boolean {
     const { options, registry } = this.#core
-    const mayBeMissing = options.agents.length > 0 && (!registry.isConfirmed || registry.isOutdated)
+    const mayBeMissing = options.agents.length > 0 && registry.mayLackGateways
     return mayBeMissing && this.#holders.storedUrls(session).length > 0 && !this.#holders.stored(session)
   }
 
