@@ -18,7 +18,9 @@ class Connection {
 
   constructor(options) {
     this.socket = connect(options).setEncoding('latin1');
-    this.socket.on('data', (text) => this.#read(text)).on('error', ({ code }) => this.#fail(code)).on('end', () => this.#fail('EOF'));
+    this.socket.on('data', (text) => this.#read(text)).on('error', ({ code }) => this.#fail(code));
+    // Node reports a reset that closely follows a response as the stream's end. But only a socket that was reset has lost its peer.
+    this.socket.on('end', () => this.#fail(this.socket.remoteAddress ? 'EOF' : 'ECONNRESET'));
   }
 
   #read(text) {
