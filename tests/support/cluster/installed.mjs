@@ -42,6 +42,7 @@ export function certify(host, { name = publicName(host.i), trusted = true, ...ag
 /** Takes effect when nginx starts or gets a SIGHUP. */
 export const configureNginx = (tools, host, locations = TO_GATEWAY + TO_AGENT) => nginxConfig(tools, host.name, `server {
     listen 443 ssl; ssl_certificate ${host.dir}/site.crt; ssl_certificate_key ${host.dir}/site.key;
+    access_log ${host.dir}/access.log;
     ${locations}
   }`);
 
@@ -72,7 +73,7 @@ export function attempt(host, ...args) {
 
 export const glbpctl = async (host, ...args) => (await attempt(host, ...args)).output;
 
-/** Returns once nothing is wrong on any host. */
+/** Returns once nothing is wrong on any host, and no first probe of bff-3 is still in flight. */
 export async function start(cluster, tools) {
   writeFileSync(namesFile(cluster), `127.0.0.1 localhost\n${HOSTS.map((i) => `${ip4(i)} ${publicName(i)}\n`).join('')}`);
   const resolver = join(cluster.dir, 'resolv.conf');
@@ -90,4 +91,7 @@ export async function start(cluster, tools) {
     const { conditions, groups: [{ avg, standby, gateways }] } = await host.status();
     return `${avg} ${standby} ${gateways.map(({ probe }) => probe).join()} ${conditions.length}`;
   }, /^bff-1 bff-2 ok,ok,ok 0$/)));
+  // That status has only the leader's results. A fault that met the standby's probe would be logged as one of the URL.
+  const accessLog = join(cluster.hosts[2].dir, 'access.log');
+  await until("the standby's probe", () => readFileSync(accessLog, 'utf8').includes(`${ip4(2)} `));
 }

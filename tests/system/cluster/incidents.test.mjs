@@ -98,7 +98,9 @@ const INCIDENTS = {
   },
   'nginx is stopped': {
     inject: (host) => host.nginx.end(),
-    here: checkDown('connection refused', START_BOTH), others: GATEWAY_DOWN, weight: 0,
+    // nginx keeps its port open until its workers have exited, and then resets the connections that have waited there.
+    here: { ...checkDown('connection refused', START_BOTH), log: checkDown('(connection refused|.*reset by peer)').log },
+    others: GATEWAY_DOWN, weight: 0,
   },
   'nginx is out of connections': {
     inject(host, tools) {
