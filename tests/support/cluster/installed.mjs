@@ -80,7 +80,8 @@ export async function start(cluster, tools) {
   writeFileSync(resolver, 'nameserver 127.0.0.1\n'); // DNS is down, unless a test runs a server there
   await Promise.all(cluster.hosts.map((host) => startNginx(tools, host)));
   for (const host of cluster.hosts) {
-    host.wrap = ['unshare', '--mount', 'sh', '-c',
+    // On a busy machine, a probe's name lookup could otherwise outlast its 500 ms, and the agent would warn of that.
+    host.wrap = ['nice', '-n', '-10', 'unshare', '--mount', 'sh', '-c',
       'mount --bind "$0" /etc/hosts && mount --bind "$1" /etc/ssl/certs/ca-certificates.crt && mount --bind "$2" /etc/resolv.conf'
         + ' && shift 2 && exec "$@"',
       namesFile(cluster), trustFile(cluster), resolver];
