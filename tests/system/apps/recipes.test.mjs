@@ -160,13 +160,13 @@ test('nginx: the page can read the 502 of a dead BFF', async (t) => {
   assert.deepEqual(await warnings(/Access-Control/), []);
 });
 
-test("nginx: with the README's line in bff.conf, the BFF sees the site's name as its Host", async (t) => {
-  const line = readPage('client/README.md').spans.find((span) => span.startsWith('proxy_set_header Host'));
-  const routes = (app) => app.get('/api/host', ({ headers }, response) => response.json(headers.host));
+test("nginx: with the README's change to bff.conf, the BFF sees the site's name in both headers", async (t) => {
+  const [, siteName, variable] = /write `(\S+)` for `(\S+)` in both lines/.exec(readPage('client/README.md').text);
+  const routes = (app) => app.get('/api/host', ({ headers }, response) => response.json([headers.host, headers['x-forwarded-host']]));
   await open(t, { routes, nginx: plainProxy });
-  assert.match(await send('/api/host'), /^bff-/, 'the control');
-  const { url } = await open(t, { routes, nginx: () => change(plainProxy(), /proxy_set_header Host \$host/, line) });
-  assert.equal(await send('/api/host'), new URL(url).host);
+  assert.match((await send('/api/host')).join(), /^bff-.*,bff-/, 'the control');
+  const { url } = await open(t, { routes, nginx: () => plainProxy().replaceAll(variable, siteName) });
+  assert.deepEqual(await send('/api/host'), [new URL(url).host, new URL(url).host]);
 });
 
 test('nginx: one domain fails over without CORS', async (t) => {
