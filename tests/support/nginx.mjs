@@ -22,3 +22,13 @@ export function writeNginxFiles(dir, edit = (text) => text) {
 /** Replaces the manual's names, also in patterns, with those that browser/isolate provides for the site `id`. */
 export const withSiteNames = (text, id) => text.replaceAll('shop.example.com', `www-${id}.shop.test`)
   .replaceAll('.example.com', `-${id}.shop.test`).replaceAll('\\.example\\.com', `-${id}\\.shop\\.test`);
+
+/**
+ * Gives a `server` block of the manual the paths of another certificate.
+ * @param {string} block
+ * @param {string} chain
+ * @param {string} key
+ * @returns {string}
+ */
+export const withCertificate = (block, chain, key) =>
+  block.replace(/(?<=ssl_certificate +)\S+;/, `${chain};`).replace(/(?<=ssl_certificate_key +)\S+;/, `${key};`);

@@ -8,7 +8,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { killAll, Process } from '../cluster/process.mjs';
 import { run } from '../cluster/sh.mjs';
-import { nginxTempPaths } from '../nginx.mjs';
+import { nginxTempPaths, writeNginxFiles } from '../nginx.mjs';
 import { until } from '../wait.mjs';
 import { startPageAgent, startPageServer } from './start-page.mjs';
 
@@ -32,6 +32,7 @@ const serverBlock = (address, directives) => `
   }`;
 
 function startNginx(dir, server) {
+  writeNginxFiles(dir);
   writeFileSync(join(dir, 'nginx.conf'), `
     daemon off; master_process off; pid ${dir}/nginx.pid;
     events {}

@@ -187,8 +187,11 @@ test("warning: helmet's default CSP", async (t) => {
   assert.deepEqual(await warnings(/CORS/), []);
 });
 
+/** Like Caddy, it leaves the preflights to the BFF, and its own errors have no CORS headers. */
+const proxyWithoutCors = () => change(plainProxy(), /include glbpd-errors\.conf;/, '');
+
 test('warning: a dead BFF behind nginx is not blamed on CORS', async (t) => {
-  const shop = await open(t, { nginx: plainProxy });
+  const shop = await open(t, { nginx: proxyWithoutCors });
   await until('all gateways are probed', () => tab.evaluate(() => window.app.glbp.gateways.every(({ latency }) => latency !== null)));
   const survivors = shop.kill(await send('/api/whoami'));
   assert.match(await send('/api/whoami'), survivors);
@@ -196,7 +199,7 @@ test('warning: a dead BFF behind nginx is not blamed on CORS', async (t) => {
 });
 
 test('warning: a header that CORS does not allow', async (t) => {
-  await open(t, { createApp: only(cors({ origin: true, credentials: true, allowedHeaders: 'Content-Type' })), nginx: plainProxy });
+  await open(t, { createApp: only(cors({ origin: true, credentials: true, allowedHeaders: 'Content-Type' })), nginx: proxyWithoutCors });
   assert.equal(await send('/api/whoami', { headers: { 'X-Tenant': '1' } }), 'Network Error');
   assert.match(await warning(/Access-Control-Allow-Headers/), /x-tenant/i);
 });
@@ -283,13 +286,13 @@ test('uploads: a PUT with progress restarts at another gateway', async (t) => {
   assert.deepEqual(result, [true, 100]);
 });
 
-for (const [site, config, expected] of [['Get started', plainProxy, 'Network Error'], ['the setup', (setup) => setup, 413]]) {
-  test(`uploads: with the nginx of ${site}, one over the limit gives ${expected}`, async (t) => {
+for (const [site, config] of [['Get started', plainProxy], ['the setup', (setup) => setup]]) {
+  test(`uploads: with the nginx of ${site}, one over the limit gives 413`, async (t) => {
     await open(t, {
       createApp: only(openCors),
       nginx: (setup) => change(config(setup).replace(/client_max_body_size .*/, ''), /server \{/, '$& client_max_body_size 1k;'),
     });
     assert.match(await send('/api/whoami', { method: 'post', data: 'x'.repeat(1000) }), /^bff-/);
-    assert.equal(await send('/api/whoami', { method: 'post', data: 'x'.repeat(2000) }), expected);
+    assert.equal(await send('/api/whoami', { method: 'post', data: 'x'.repeat(2000) }), 413);
   });
 }

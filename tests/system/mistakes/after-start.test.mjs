@@ -5,6 +5,7 @@ import { readdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { readPage } from '../../support/markdown.mjs';
+import { withCertificate } from '../../support/nginx.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { paste, pasteAndSucceed } from '../recipes/first-page.mjs';
 import { printed } from './remedies.mjs';
@@ -27,6 +28,7 @@ const BFF = `http.createServer((request, response) => request.resume().on('end',
   response.end(request.url === '/api/host' ? os.hostname() : request.headers['x-forwarded-proto'] + ' ' + request.headers['x-forwarded-for']);
 })).listen(3000, '127.0.0.1')`;
 
+const CERTIFICATE = ['/etc/ssl/shop/cert.pem', '/etc/ssl/shop/key.pem'];
 const CERTIFY_ALL_NAMES = `install -d /etc/ssl/shop; cd /etc/ssl/shop
   openssl req -x509 -nodes -newkey ec -pkeyopt ec_paramgen_curve:P-256 -days 90 -subj /CN=example.com -addext 'subjectAltName=DNS:*.example.com' \
     -CA /run/logs/ca.crt -CAkey /run/logs/ca.key -keyout key.pem -out cert.pem`;
@@ -37,7 +39,8 @@ async function buildStartSite(host) {
   await host.root.save(BFF, '/run/bff.js');
   host.bff = host.root.start('bff', 'echo $$ >/run/bff.pid; exec node -e "$(cat /run/bff.js)"');
   await host.root.run(`${CERTIFY_ALL_NAMES}; sed -i '/location .api/d' ${SITE_FILE}; cp ${SHIPPED.join(' ')} /opt/glbpd/share/doc/glbpd/examples/nginx`);
-  await host.root.save(bffConf, '/etc/nginx/conf.d/bff.conf');
+  await host.root.run(`cp '${resolve('deploy/install/nginx/glbpd-errors.conf')}' /etc/nginx`);
+  await host.root.save(withCertificate(bffConf, ...CERTIFICATE), '/etc/nginx/conf.d/bff.conf');
   await host.install();
   await host.root.save(config, '/etc/glbpd/gateway.json');
 }
@@ -51,9 +54,8 @@ async function startAgents(site) {
 /** The example's block, with the site's port 80, and the certificate and the lines that the section asks for. */
 function siteBlock() {
   const copied = differences.spans.flatMap((name) => /^\w+_\w+$/.test(name) && bffConf.match(new RegExp(`^ *${name} .*\n`, 'm')) || []);
-  return firstStep.code({ containing: SITE_FILE })
+  return withCertificate(firstStep.code({ containing: SITE_FILE }), ...CERTIFICATE)
     .replace('listen 443', 'listen 80; $&')
-    .replace('/etc/ssl/site.pem', '/etc/ssl/shop/cert.pem').replace('/etc/ssl/site.key', '/etc/ssl/shop/key.pem')
     .replace('location /api/ {\n', `$&${copied.join('')}proxy_set_header X-Forwarded-Host $glbpd_host;\n`);
 }
 

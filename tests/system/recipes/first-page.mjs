@@ -93,7 +93,7 @@ export function paste(site, script) {
   return site.network.client.attempt('bash', '-c', `cd ${site.dir}/admin
     export CURL_CA_BUNDLE=${site.dir}/ca.crt no_proxy='*'
     choose() { case $1 in ${cases.join('\n')} *) echo "ssh: $1 is not a host of this test" >&2; return 255 ;; esac; }
-    ssh() { choose "$1" && "\${enter[@]}" bash -c "\${*:2}"; }
+    ssh() { [ "$1" != -t ] || shift; choose "$1" && "\${enter[@]}" bash -c "\${*:2}"; }
     scp() { choose "\${2%%:*}" && "\${enter[@]}" sh -c 'cat >"$0"' "\${2#*:}" <"$1"; }
     failed=0; trap failed=1 ERR
     ${script}

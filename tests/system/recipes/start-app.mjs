@@ -1,7 +1,7 @@
 // The app of docs/start.md: checked by vue-tsc, built by Vite, and open in Chromium on a machine outside the hosts' network.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { promisify } from 'node:util';
@@ -9,6 +9,7 @@ import { chromium } from 'playwright-core';
 import { Process } from '../../support/cluster/process.mjs';
 import { run } from '../../support/cluster/sh.mjs';
 import { eventually } from '../../support/wait.mjs';
+import { PEBBLE_ROOT } from './start-acme.mjs';
 import { BFF_MODULES } from './start-hosts.mjs';
 
 const EXAMPLE = resolve('client/example');
@@ -73,7 +74,8 @@ export class App {
     const [home, executablePath] = [join(dir, 'home'), join(dir, 'chromium')];
     mkdirSync(join(home, '.pki/nssdb'), { recursive: true });
     run('certutil', ['-d', `sql:${home}/.pki/nssdb`, '-N', '--empty-password']);
-    run('certutil', ['-d', `sql:${home}/.pki/nssdb`, '-A', '-n', 'ca', '-t', 'C,,', '-i', join(dir, 'ca.crt')]);
+    for (const name of ['ca.crt', PEBBLE_ROOT].filter((file) => existsSync(join(dir, file))))
+      run('certutil', ['-d', `sql:${home}/.pki/nssdb`, '-A', '-n', name, '-t', 'C,,', '-i', join(dir, name)]);
     writeFileSync(executablePath, `#!/bin/sh\nHOME=${home} exec ${client.argv('chromium').join(' ')} "$@"\n`, { mode: 0o755 });
     this.#browser = await chromium.launch({ executablePath, args: ['--no-proxy-server', `--host-resolver-rules=${NAMES.join()}`] });
     await eventually(() => client.run('bash', '-c', ': </dev/tcp/127.0.0.1/443'));

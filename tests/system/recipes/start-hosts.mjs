@@ -1,5 +1,5 @@
 // The hosts of docs/start.md after its first step. They run their BFF as bff.service, and can get a proxy.
-import { mkdirSync } from 'node:fs';
+import { mkdirSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { run } from '../../support/cluster/sh.mjs';
 import { nginxTempPaths } from '../../support/nginx.mjs';
@@ -35,6 +35,7 @@ export function issueCertificate(site) {
 export async function bootPlainHosts(site, count = 3) {
   await site.boot(count);
   mkdirSync(join(site.dir, 'admin'));
+  symlinkSync(resolve('deploy'), join(site.dir, 'admin/deploy')); // the administrator works in the clone
   await createAuthority(site);
   await issueCertificate(site);
   await site.each(async (host) => {
@@ -59,7 +60,7 @@ export function deployBff(site, code, port) {
   return site.each((host) => deployBffTo(host, code, port));
 }
 
-/** Leaves a running nginx with no site, and with the limit on connections that Debian's package has. */
+/** Leaves a running nginx with no site, and with the limits on connections and files that Debian's package has under systemd. */
 export async function installNginx(host) {
   await host.root.run(`rm -rf /etc/nginx; mkdir -p /etc/nginx/conf.d /run/nginx
     mount -t tmpfs tmpfs /var/log; mkdir /var/log/nginx
@@ -68,19 +69,19 @@ export async function installNginx(host) {
     user dev; pid /run/nginx/master.pid; error_log stderr; events { worker_connections 768; }
     http { access_log /var/log/nginx/access.log; ${nginxTempPaths('/run/nginx')} include conf.d/*.conf; }`);
   await host.root.save('[Service]\nExecStart=/run/nginx/start\nExecReload=nginx -s reload\n', '/run/units/nginx.service.in');
-  await host.root.save("#!/bin/sh\nexec nginx -g 'daemon off;'\n", '/run/nginx/start');
+  await host.root.save("#!/bin/sh\nulimit -Sn 1024\nexec nginx -g 'daemon off;'\n", '/run/nginx/start');
   await host.root.run('chmod +x /run/nginx/start; systemctl start nginx');
   await eventually(() => host.root.run('test -s /run/nginx/master.pid'));
 }
 
-/** Leaves a running Caddy with no site, under the unit and the user of Debian's package. */
-export function installCaddy(host) {
+/** Leaves a running Caddy with the welcome page, the unit and the user of Debian's package. */
+export function installCaddy(host, globalOptions) {
   const files = resolve('build/servers/caddy');
   const id = 39_000 + host.number;
   return host.root.run(`sed -i /^caddy:/d /etc/passwd /etc/group
     echo caddy:x:${id}:${id}::/run/home/caddy:/bin/false >>/etc/passwd; echo caddy:x:${id}: >>/etc/group
     install -d -o caddy /run/home/caddy; install -D -m 644 /dev/null /etc/caddy/Caddyfile
-    printf '{\\n}\\n' >/etc/caddy/Caddyfile
+    printf '{\\n${globalOptions}\\n}\\n' | cat - '${files}/etc/caddy/Caddyfile' >/etc/caddy/Caddyfile
     touch /usr/local/bin/caddy; mount --bind '${files}/usr/bin/caddy' /usr/local/bin/caddy
     sed 's|=/usr/bin/caddy|=/usr/bin/env HOME=/run/home/caddy caddy|' '${files}/lib/systemd/system/caddy.service' >/run/units/caddy.service.in
     systemctl start caddy`);

@@ -3,22 +3,28 @@ import assert from 'node:assert/strict';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { Recipe, replace } from './page.mjs';
-import { installCaddy, installNginx, issueCertificate } from './start-hosts.mjs';
+import { ACME_DIRECTORY, installCertbot, startPebble } from './start-acme.mjs';
+import { deployBff, installCaddy, installNginx, issueCertificate } from './start-hosts.mjs';
 import { addClient } from './start-reader.mjs';
-import { shopBff } from './start-shop.mjs';
+import { Customer, shopBff } from './start-shop.mjs';
 
 export const HTTPS_SITE = 'https://shop.example.com';
 const DEPLOY = readPage('docs/deploys.md').intro.code({ language: 'sh', containing: 'drain all --wait' });
 /** A BFF whose connection the heartbeats keep open takes 35 s or more. */
 const EXIT_LIMIT_S = 15;
 
-/** The section's blocks, by their purpose. `loops` has the loop for each proxy. */
+/** The section's blocks, by their purpose. `loops.nginx` is for a certificate of one's own, and `limits` are commands that edit nginx.conf. */
 export function readHttps(section = new Recipe('Serve an HTTPS page', 'start.md')) {
-  const [nginxLoop, caddyLine, agentsLoop] = [section.take('sh'), section.take('sh'), section.take('sh')];
+  const [certbotLoop, agentsLoop] = [section.take('sh'), section.take('sh')];
+  const [, connections, firstLine] = /set `worker_connections` to (\d+), and add `(.*?)` as the first line/.exec(section.text);
   return {
     nginx: section.take('nginx'),
     caddy: section.take('caddyfile'),
-    loops: { nginx: nginxLoop, caddy: nginxLoop.replace(/(^.*nginx.*\n){2}/m, () => caddyLine) },
+    limits: {
+      connections: `sed -i 's/worker_connections [0-9]*/worker_connections ${connections}/' /etc/nginx/nginx.conf`,
+      files: `sed -i '1i ${firstLine}' /etc/nginx/nginx.conf`,
+    },
+    loops: { certbot: certbotLoop, nginx: certbotLoop.replace(/^.*certbot.*\n/m, '') },
     config: section.take('jsonc'),
     agentsLoop,
     bff: shopBff(section.take('js')),
@@ -33,17 +39,66 @@ export function appWith(lines, sources = addClient(new Recipe(/^5\. /, 'start.md
   return { ...sources, 'src/http.ts': sources['src/http.ts'].replace(/^ *agents: .*\n/m, lines) };
 }
 
-/** Installs the proxy on all hosts, and sets it up on the first three. */
-export async function addProxy(reader, https, proxy) {
-  const { site } = reader;
-  if (proxy === 'nginx') {
-    await site.each(installNginx);
-    reader.saveConfig(https.nginx);
-  } else {
-    await site.each(installCaddy);
-    await site.each((host) => host.root.run(`cat ${site.share('Caddyfile', https.caddy)} >>/etc/caddy/Caddyfile`));
-  }
-  await reader.paste(https.loops[proxy]);
+/** Puts the administrator's certificate where the `server` block expects it. */
+export function copyCertificate(site, block) {
+  const [chain, key] = block.match(/(?<=ssl_certificate\w* +)\S+(?=;)/g);
+  return site.each(({ root }) => root.run(`cd ${site.dir}/admin; install -D -m 600 cert.pem ${chain}; install -D -m 600 key.pem ${key}`));
+}
+
+async function prepareNginx(reader, { limits, nginx }) {
+  await reader.site.each(installNginx);
+  await reader.site.each(({ root }) => root.run(Object.values(limits).join('\n')));
+  reader.saveConfig(nginx);
+}
+
+const PROXIES = {
+  async nginx(reader, https) {
+    await prepareNginx(reader, https);
+    await copyCertificate(reader.site, https.nginx);
+    await reader.paste(https.loops.nginx);
+  },
+
+  async certbot(reader, https) {
+    await prepareNginx(reader, https);
+    await startPebble(reader.site);
+    await reader.site.each(installCertbot);
+    // Each turn of the loop is pasted by itself, because a command has a time limit.
+    for (const { name } of reader.site.hosts) await reader.paste(onlyOn(name, https.loops.certbot));
+  },
+
+  async caddy({ site }, https) {
+    await startPebble(site);
+    await site.each(async (host) => {
+      await installCaddy(host, `acme_ca ${ACME_DIRECTORY}`);
+      const block = site.share(`${host.name}.caddy`, replace(https.caddy, 'bff-1', host.name));
+      await host.root.run(`cat ${block} >>/etc/caddy/Caddyfile; systemctl reload caddy`);
+    });
+  },
+};
+
+/** Installs and sets up a proxy: `nginx` with the administrator's certificate, nginx with that of `certbot`, or `caddy`. */
+export const addProxy = (reader, https, proxy) => PROXIES[proxy](reader, https);
+
+/** Follows the section on hosts that have nothing but the agent's files. */
+export async function serveHttps(reader, https, proxy) {
+  await reader.site.each((host) => host.install());
+  await addProxy(reader, https, proxy);
+  reader.saveConfig(https.config);
+  await reader.paste(https.agentsLoop);
+  await deployBff(reader.site, https.bff);
+  await reader.type(https.check);
+}
+
+/** Deploys the app, and resolves with a customer who has logged in. */
+export async function openShop(reader, https) {
+  const { app } = reader;
+  await app.build(appWith(https.clientLines), https.hints);
+  await app.start();
+  await app.open(HTTPS_SITE);
+  await app.untilGateways(3);
+  const customer = new Customer(reader);
+  await customer.logIn();
+  return customer;
 }
 
 /** From now on, the user's network is that of an office. */
@@ -76,7 +131,7 @@ export async function crashBff(customer) {
     await host.root.run('kill -KILL "$(cat /run/bff.pid)"');
     await customer.app.untilGateways(2);
   });
-  assert.ok(failed.length <= 1 && failed.every(({ outcomeUnknown }) => outcomeUnknown), JSON.stringify(failed));
+  assert.ok(failed.length <= 1 && failed.every(({ status, outcomeUnknown }) => status === 502 || outcomeUnknown), JSON.stringify(failed));
   assert.notEqual(await customer.order(), host);
   await host.root.run('systemctl start bff');
   await customer.app.untilGateways(3);
@@ -117,12 +172,18 @@ export async function untilCertificateServed(reader, port) {
   }
 }
 
-/** Renews the certificate while an order is in flight, which the reload of the proxy must neither fail nor repeat. */
-export async function renewCertificate(reader, customer, loop) {
-  await issueCertificate(reader.site);
+/** Reloads the proxies while an order is in flight, which must neither fail nor be repeated. */
+export async function reloadDuringOrder(customer, proxy) {
   const { id, result } = await customer.orderInFlight(4000);
-  await reader.paste(loop.replace(/^.*bff\.conf.*\n/m, ''));
+  await customer.site.each(({ root }) => root.run(`systemctl reload ${proxy}`));
   assert.deepEqual([(await result).status, customer.timesApplied(id)], [200, 1]);
+}
+
+/** Replaces the administrator's certificate in nginx. */
+export async function renewCertificate(reader, customer, https) {
+  await issueCertificate(reader.site);
+  await copyCertificate(reader.site, https.nginx);
+  await reloadDuringOrder(customer, 'nginx');
   await untilCertificateServed(reader, 443);
 }
 

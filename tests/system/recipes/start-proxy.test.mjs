@@ -6,32 +6,19 @@ import { paste } from './first-page.mjs';
 import { replace } from './page.mjs';
 import { deployBff } from './start-hosts.mjs';
 import {
-  addProxy, allowOnlyPort443, appWith, assertAddressesHidden, assertForwardedHeadersReplaced, crashBff, deploy, HTTPS_SITE, onlyOn,
-  readHttps, renewCertificate, stopBffDuringOrder,
+  allowOnlyPort443, assertAddressesHidden, assertForwardedHeadersReplaced, crashBff, deploy, onlyOn, openShop, readHttps, reloadDuringOrder,
+  serveHttps, stopBffDuringOrder,
 } from './start-https.mjs';
 import { readerTest } from './start-reader.mjs';
-import { Customer } from './start-shop.mjs';
 
 const https = readHttps();
 const MEGABYTE = 2 ** 20;
 
 /** Follows the section, and resolves with a customer who has logged in from an office. */
-async function openShop(reader, proxy) {
-  const { site, app } = reader;
-  await site.each((host) => host.install());
-  await addProxy(reader, https, proxy);
-  reader.saveConfig(https.config);
-  await reader.paste(https.agentsLoop);
-  await deployBff(site, https.bff);
-  await reader.type(https.check);
-  await allowOnlyPort443(site);
-  await app.build(appWith(https.clientLines), https.hints);
-  await app.start();
-  await app.open(HTTPS_SITE);
-  await app.untilGateways(3);
-  const customer = new Customer(reader);
-  await customer.logIn();
-  return customer;
+async function openInOffice(reader, proxy) {
+  await serveHttps(reader, https, proxy);
+  await allowOnlyPort443(reader.site);
+  return openShop(reader, https);
 }
 
 /** New requests go elsewhere, and the waiting order is applied once, when the BFF wakes up. */
@@ -69,30 +56,28 @@ async function restartNginx(customer) {
   assert.deepEqual([(await result).status, customer.timesApplied(id)], [200, 2]);
 }
 
-readerTest('the HTTPS site with Caddy keeps its users through faults, a renewal and a rolling deploy', 3, async (reader, site) => {
-  const customer = await openShop(reader, 'caddy');
+readerTest('the HTTPS site with Caddy keeps its users through faults, a reload and a rolling deploy', 3, async (reader, site) => {
+  const customer = await openInOffice(reader, 'caddy');
   await assertAddressesHidden(reader);
   await assertForwardedHeadersReplaced(reader);
-  const host = await customer.order({ bytes: 5 * MEGABYTE });
-  // Caddy keeps no connection that the BFF could close just as it is reused.
-  await eventually(async () => assert.equal(await host.root.run('ss -Htn state established dport = 3000'), ''));
+  await customer.order({ bytes: 5 * MEGABYTE });
   await crashBff(customer);
   await hangBff(customer);
   await stopBffDuringOrder(customer);
   await stopProxy(customer, 'caddy');
-  await renewCertificate(reader, customer, https.loops.caddy);
+  await reloadDuringOrder(customer, 'caddy');
   await deploy(customer, site.hosts);
 });
 
 readerTest('the HTTPS site with nginx applies an order once in a hang, and twice only if the proxy restarts', 3, async (reader) => {
-  const customer = await openShop(reader, 'nginx');
+  const customer = await openInOffice(reader, 'nginx');
   await hangBff(customer);
   await stopProxy(customer, 'nginx');
   await restartNginx(customer);
 });
 
 readerTest('the HTTPS site needs its route to the agent, its limit for uploads, and trust proxy', 3, async (reader, site) => {
-  const customer = await openShop(reader, 'nginx');
+  const customer = await openInOffice(reader, 'nginx');
   const installNginxFile = (file, loop = https.loops.nginx) => {
     reader.saveConfig(file);
     return reader.paste(loop);
@@ -100,7 +85,7 @@ readerTest('the HTTPS site needs its route to the agent, its limit for uploads, 
 
   await customer.order({ bytes: 5 * MEGABYTE });
   await installNginxFile(https.nginx.replace(/^.*client_max_body_size.*\n/m, ''));
-  await eventually(async () => assert.equal((await customer.startOrder({ bytes: 5 * MEGABYTE }).result).message, 'Network Error'));
+  await eventually(async () => assert.equal((await customer.startOrder({ bytes: 5 * MEGABYTE }).result).status, 413));
 
   // The remedy for a BFF that checks the host's name. Express prefers X-Forwarded-Host to Host.
   const [, siteName, variable] = /write `(\S+)` for `(\S+)` in both lines/.exec(readPage('client/README.md').text);

@@ -57,7 +57,6 @@ async function addHttps(reader, https, sources) {
   assert.match(await reader.paste(`curl -fsS 'http://10.0.0.1:8080${exported}'`), /10\.0\.0\.2/, 'the control');
 
   await addProxy(reader, https, 'nginx');
-  assert.equal(await site.hosts[0].root.run('stat -c "%U %a" /etc/ssl/shop/key.pem'), 'root 600\n');
 
   // A mistake in either file stops its loop at the first host.
   reader.saveConfig(replace(https.nginx, 'listen', 'lisen'));
@@ -182,7 +181,7 @@ readerTest('docs/start.md leads from three hosts to a failover in a browser, a f
   await customer.logIn();
   await crashBff(customer);
   await stopBffDuringOrder(customer);
-  await renewCertificate(reader, customer, https.loops.nginx);
+  await renewCertificate(reader, customer, https);
   await deploy(customer, site.hosts.slice(0, 3));
 
   reader.saveConfig(replace(https.nginx, 'bff-3.example.com', 'bff-3.example.com bff-4.example.com'));

@@ -5,7 +5,7 @@ import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Process } from '../../../support/cluster/process.mjs';
 import { readPage } from '../../../support/markdown.mjs';
-import { nginxTempPaths, shippedNginxFiles, withSiteNames, writeNginxFiles } from '../../../support/nginx.mjs';
+import { nginxTempPaths, shippedNginxFiles, withCertificate, withSiteNames, writeNginxFiles } from '../../../support/nginx.mjs';
 import { until } from '../../../support/wait.mjs';
 import { bundle, folder, library } from './project.mjs';
 import { listen } from './server.mjs';
@@ -60,10 +60,10 @@ async function startNginx(t, id, address, config) {
   await until(`nginx listens (${nginx.log})`, () => fetch(`http://${address}:${port}/health`, { method: 'HEAD' }).catch(() => false));
 }
 
-/** The `bff.conf` of docs/start.md, which publishes the pool, and leaves CORS to the BFF. */
+/** The `bff.conf` of docs/start.md. It leaves the CORS headers of the BFF's responses to the BFF. */
 export function plainProxy() {
-  return readPage('docs/start.md').code({ language: 'nginx', containing: '# bff.conf' })
-    .replace('/etc/ssl/shop/cert.pem', `${SITE_DIR}/site.pem`).replace('/etc/ssl/shop/key.pem', `${SITE_DIR}/site.key`);
+  const file = readPage('docs/start.md').code({ language: 'nginx', containing: '# bff.conf' });
+  return withCertificate(file, `${SITE_DIR}/site.pem`, `${SITE_DIR}/site.key`);
 }
 
 /**
