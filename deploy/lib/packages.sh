@@ -61,6 +61,17 @@ choose_packages() {
     done
 }
 
+# is_installed PACKAGE: true if this machine has what we need from that package.
+is_installed() {
+    case $1 in
+    # Node often comes from elsewhere, and Debian's npm conflicts with those builds.
+    nodejs | npm) command -v "${1%js}" >/dev/null && return ;;
+    # Only some versions of this package have the C files.
+    node-llhttp) [[ $(dpkg-query --listfiles "$1" 2>/dev/null) == */usr/share/llhttp/llhttp.c* ]] || return 1 ;;
+    esac
+    [[ $(dpkg-query -W -f '<${db:Status-Status}>' "$1" 2>/dev/null) == *'<installed>'* ]]
+}
+
 # install_missing PACKAGE…: installs those that are missing; A|B means either. Fails if that would remove a package.
 install_missing() {
     local package missing=()
@@ -70,10 +81,7 @@ install_missing() {
         return 0
     fi
     for package in $(printf '%s\n' "$@" | sort -u); do
-        # Node often comes from elsewhere, and Debian's npm conflicts with those builds.
-        case $package in nodejs | npm) command -v "${package%js}" >/dev/null && continue ;; esac
-        [[ $(dpkg-query -W -f '<${db:Status-Status}>' "${package%|*}" "${package#*|}" 2>/dev/null) == *'<installed>'* ]] ||
-            missing+=("$package")
+        is_installed "${package%|*}" || is_installed "${package#*|}" || missing+=("$package")
     done
     [ ${#missing[@]} -gt 0 ] || return 0
     echo "installing ${missing[*]}" >&2

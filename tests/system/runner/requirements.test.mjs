@@ -39,3 +39,22 @@ test('without sudo, the command for root is printed', () => {
   assert.equal(status, 1);
   assert.match(stderr, /as root, run:\s+apt-get install --no-install-recommends absent-c$/m);
 });
+
+/** Installs llhttp on a machine whose node-llhttp holds that file, and whose apt offers libllhttp-dev. */
+function installLlhttpBeside(file) {
+  return runWith({
+    id: 'echo 1000',
+    sudo: 'echo "sudo $*" >&2',
+    'apt-cache': 'echo "Package: $2"',
+    'dpkg-query': `case "$*" in --listfiles*) echo ${file} ;; *node-llhttp) echo '<installed>' ;; esac`,
+  }, '. deploy/lib/packages.sh; install_missing "libllhttp-dev|node-llhttp"');
+}
+
+test('libllhttp-dev is installed where node-llhttp has no C files', () => {
+  assert.match(installLlhttpBeside('/usr/share/nodejs/llhttp/package.json').stderr, /apt-get .* install .* libllhttp-dev$/m);
+});
+
+test('nothing is installed where node-llhttp has the C files', () => {
+  const { status, stderr } = installLlhttpBeside('/usr/share/llhttp/llhttp.c');
+  assert.deepEqual({ status, stderr }, { status: 0, stderr: '' });
+});
