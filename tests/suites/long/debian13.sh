@@ -2,6 +2,7 @@
 root=yes
 jobs=(inside hosts)
 packages=(debootstrap debian-archive-keyring nodejs node-js-yaml iproute2 jq)
+packages+=(systemd) # for the /etc/machine-id that systemd-nspawn needs
 servers=(prometheus systemd-container)
 
 prepare() {
