@@ -1,5 +1,4 @@
 # The tests check our MessagePack reader against msgpack-c's.
-find_library(MSGPACK_LIBRARY NAMES msgpack-c msgpackc REQUIRED)
 link_libraries(${MSGPACK_LIBRARY})
 
 add_subdirectory(support/libcheck)

@@ -2,6 +2,7 @@
 #   1. the C sources in GLBP_LLHTTP_DIR
 #   2. the system's library
 #   3. the C sources of Debian 12's node-llhttp
+# If there is none, it adds llhttp to the error of agent/libraries.cmake.
 set(GLBP_LLHTTP_DIR "" CACHE PATH "An unpacked llhttp release, to compile instead of the system's library")
 
 if(NOT GLBP_LLHTTP_DIR)
@@ -26,12 +27,16 @@ if(llhttp_sources AND llhttp_include)
     list(JOIN llhttp_version . llhttp_version)
 endif()
 if(llhttp_version VERSION_LESS 8.1)
+    cmake_host_system_information(RESULT codename QUERY DISTRIB_VERSION_CODENAME)
+    if(codename STREQUAL bookworm)
+        note_missing("llhttp 8.1 or later" node-llhttp)
+    else()
+        note_missing("llhttp 8.1 or later" libllhttp-dev)
+    endif()
     list(JOIN llhttp_paths ", " llhttp_paths)
-    message(FATAL_ERROR "llhttp 8.1 or later was not found. Looked for llhttp.c and llhttp.h in ${llhttp_paths}.\n"
-        "  Debian 13: apt-get install libllhttp-dev\n"
-        "  Debian 12: apt-get install node-llhttp\n"
-        "  Others: install llhttp's development package, or unpack a release/v* tag of\n"
-        "  https://github.com/nodejs/llhttp and pass -DGLBP_LLHTTP_DIR=FOLDER")
+    string(CONCAT llhttp_hint "Where llhttp has no package, unpack a release/v* tag of https://github.com/nodejs/llhttp "
+        "and pass -DGLBP_LLHTTP_DIR=FOLDER. CMake looked for llhttp.c and llhttp.h in ${llhttp_paths}.")
+    return()
 endif()
 
 message(STATUS "llhttp ${llhttp_version}: sources in ${llhttp_sources}")

@@ -21,7 +21,7 @@ compile_programs() {
     local link="-Wl,-rpath-link,$libraries,--dynamic-linker=$PREFIX/lib/$loader,--disable-new-dtags,-rpath,$PREFIX/lib"
     quietly env -u PKG_CONFIG_PATH PKG_CONFIG_SYSROOT_DIR="$sysroot" \
         PKG_CONFIG_LIBDIR="$sysroot/usr/lib/$triplet/pkgconfig:$sysroot/usr/lib/pkgconfig:$sysroot/usr/share/pkgconfig" \
-        cmake -G Ninja -B "$work/obj" "${compiler[@]}" -DCMAKE_BUILD_TYPE=RelWithDebInfo \
+        cmake -G Ninja -B "$work/obj" "${compiler[@]}" -DCMAKE_BUILD_TYPE=RelWithDebInfo -DGLBP_TESTS=OFF \
         -DCMAKE_C_FLAGS_RELWITHDEBINFO="-O2 -g -DNDEBUG -ffile-prefix-map=$PWD/=" \
         -DCMAKE_SYSTEM_NAME=Linux -DCMAKE_SYSROOT="$sysroot" -DCMAKE_CROSSCOMPILING_EMULATOR="$runner" \
         -DCMAKE_FIND_ROOT_PATH_MODE_{INCLUDE,LIBRARY,PACKAGE}=ONLY -DCMAKE_FIND_ROOT_PATH_MODE_PROGRAM=NEVER \

@@ -1,4 +1,4 @@
-# A plain CMake build: the paths in the units that it installs, and how it gets tests for ctest.
+# A plain CMake build: the paths in the units that it installs, its tests for ctest, and missing libraries.
 phase=compute
 packages=("${BUILD_PACKAGES[@]}" check nodejs)
 

@@ -4,7 +4,7 @@ packages=("${BUILD_PACKAGES[@]}" curl openssl iproute2 bsdutils chromium dbus-x1
 node_modules=(tests client/example)
 
 prepare() {
-    cmake -G Ninja -B build/demo >/dev/null && cmake --build build/demo --target glbpd glbpctl >/dev/null
+    cmake -G Ninja -B build/demo -DGLBP_TESTS=OFF >/dev/null && cmake --build build/demo --target glbpd glbpctl >/dev/null
 }
 
 # In a network namespace, so that the tutorial's ports are free.

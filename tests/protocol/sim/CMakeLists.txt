@@ -12,7 +12,7 @@ add_executable(glbp-false-failovers false_failovers.c)
 target_link_libraries(glbp-false-failovers PRIVATE glbp-simworld m)
 target_compile_definitions(glbp-false-failovers PRIVATE _GNU_SOURCE)
 
+# `tests/run sim` runs the long simulations.
 set(SIM_SEEDS ${CMAKE_CURRENT_SOURCE_DIR}/seeds/seeds.txt)
 add_test(NAME sim.kept COMMAND glbp-sim --file ${SIM_SEEDS})
-add_test(NAME sim.seeds COMMAND glbp-sim --seeds 1..500 --jobs 2)
 add_test(NAME sim.deterministic COMMAND glbp-sim --seeds 1..20 --minutes 3 --hash)
