@@ -56,7 +56,8 @@ struct glbp_check_config {
 
 struct glbp_group_section {
     struct glbp_group_config core;
-    bool url_default; /* core.url is derived from the node's address and `port` */
+    const char *weight_setting; /* what the file calls core.weight_max; a static string */
+    bool url_default;           /* core.url is derived from the node's address and `port` */
     uint32_t port;
     uint32_t witness_timeout_ms;
     char prefer[GLBP_LABELS_SIZE]; /* one of core.labels, such as "site=fra", or "" */

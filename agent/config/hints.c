@@ -303,3 +303,13 @@ void glbp_hints_not_object(struct glbp_errors *errors, const char *prefix,
     (void)fclose(out);
     glbp_errors_add(errors, path, "must be an object, with %s", members);
 }
+
+void glbp_hints_file_is_array(struct glbp_errors *errors, const json_t *array)
+{
+    const json_t *first = json_array_get(array, 0);
+    if (json_is_string(first) || json_object_get(first, "url") != NULL)
+        glbp_errors_add(errors, NULL, "must be an object, not a list of gateways; %s",
+                        glbp_synonyms_find("", "gateways")->advice);
+    else
+        glbp_errors_add(errors, NULL, "must be an object: { \"node\": \"...\" }, not an array");
+}

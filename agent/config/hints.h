@@ -18,6 +18,9 @@ void glbp_hints_unknown(struct glbp_errors *errors, const char *prefix, const js
 void glbp_hints_not_object(struct glbp_errors *errors, const char *prefix,
                            const struct glbp_path *path);
 
+/* Reports that the whole file is an array. For a list of URLs, it adds the hint of "gateways". */
+void glbp_hints_file_is_array(struct glbp_errors *errors, const json_t *array);
+
 /* The milliseconds in a duration such as "1.5s", in ms, s, m or h. 0 for any other text. */
 uint32_t glbp_hints_duration_ms(const char *text);
 

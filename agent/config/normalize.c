@@ -6,6 +6,7 @@
 
 #include <stdlib.h>
 #include <string.h>
+#include <strings.h>
 
 #include "agent/config/settings.h"
 #include "agent/config/spelling.h"
@@ -189,6 +190,15 @@ static json_t *normalize_list(struct glbp_normalizer *normalizer, const struct g
 
 /* ---- objects ---- */
 
+static bool is_ignored(const char *prefix, const char *key)
+{
+    for (size_t i = 0; i < glbp_ignored_members_n; i++)
+        if (strcmp(prefix, glbp_ignored_members[i].prefix) == 0 &&
+            strcasecmp(key, glbp_ignored_members[i].name) == 0)
+            return true;
+    return prefix[0] == '\0' && strcmp(key, "$schema") == 0;
+}
+
 static json_t *normalize_value(struct glbp_normalizer *normalizer, const struct glbp_setting *row,
                                json_t *value, const struct glbp_path *path)
 {
@@ -245,8 +255,7 @@ static json_t *normalize_object(struct glbp_normalizer *normalizer, json_t *obje
     {
         const struct glbp_setting *row = glbp_settings_find(prefix, key);
         const char *name = row != NULL ? row->path + strlen(prefix) : key;
-        if ((row != NULL && is_absent(normalizer, value)) ||
-            (path == NULL && strcmp(key, "$schema") == 0))
+        if ((row != NULL && is_absent(normalizer, value)) || is_ignored(prefix, key))
             continue;
         if (row == NULL)
             set(normalizer, result, key, json_incref(value));

@@ -514,7 +514,7 @@ void glbp_read(struct glbp_draft *draft, struct glbp_errors *errors)
     set_defaults(&reader, GLBP_SCOPE_CONFIG);
     if (json_is_object(draft->json))
         read_object(&reader, draft->json, "", NULL);
-    else if (draft->json != NULL)
-        wrong_type(&reader, draft->json, NULL, "an object: { \"node\": \"...\" }");
+    else if (draft->json != NULL) /* the parser accepts only an object or an array */
+        glbp_hints_file_is_array(errors, draft->json);
     add_defaults(&reader, draft);
 }

@@ -375,3 +375,12 @@ const struct glbp_setting glbp_settings[] = {
 };
 
 const size_t glbp_settings_n = sizeof(glbp_settings) / sizeof(*glbp_settings);
+
+/* A hand-written scheduler's list has these. The Vite plugin accepts it, and reads the same file.
+ */
+const struct glbp_ignored_member glbp_ignored_members[] = {
+    {"frontend.gateways[].", "alive", "ignored: the client probes each gateway itself"},
+    {"frontend.gateways[].", "latency", "ignored: the client measures it"},
+};
+
+const size_t glbp_ignored_members_n = sizeof(glbp_ignored_members) / sizeof(*glbp_ignored_members);

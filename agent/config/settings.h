@@ -85,6 +85,14 @@ struct glbp_setting {
 extern const struct glbp_setting glbp_settings[];
 extern const size_t glbp_settings_n;
 
+/* Members that are no settings, but are accepted with any value and then dropped. */
+struct glbp_ignored_member {
+    const char *prefix, *name, *help;
+};
+
+extern const struct glbp_ignored_member glbp_ignored_members[];
+extern const size_t glbp_ignored_members_n;
+
 /* Finds the row of prefix + key, such as "groups[]." + "name", ignoring case. NULL if unknown. */
 const struct glbp_setting *glbp_settings_find(const char *prefix, const char *key);
 

@@ -145,6 +145,12 @@ static json_t *object_schema(const char *prefix)
         if (is_required(row))
             json_array_append_new(required, json_string(name));
     }
+    for (size_t i = 0; i < glbp_ignored_members_n; i++) {
+        const struct glbp_ignored_member *member = &glbp_ignored_members[i];
+        if (strcmp(member->prefix, prefix) == 0)
+            json_object_set_new(properties, member->name,
+                                json_pack("{ss}", "description", member->help));
+    }
     return json_pack("{s[ss], sb, so, so}", "type", "object", "null", "additionalProperties", 0,
                      "required", required, "properties", properties);
 }

@@ -79,7 +79,7 @@ static const struct form forms[] = {
     {.usage = "weight GROUP N",
      .summary = "set the weight of this gateway while it is healthy",
      .details = "Sets the weight of this host's gateway while its checks pass. Traffic is shared\n"
-                "in proportion to the weights. N is at most the group's weighting.max, by default\n"
+                "in proportion to the weights. N is at most the configured weight, by default\n"
                 "100. The weight persists across restarts, until \"auto\" clears it.\n",
      .example = "  glbpctl weight web 50      # half the traffic of a gateway with weight 100\n"
                 "  glbpctl weight web auto\n"},

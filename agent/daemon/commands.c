@@ -90,8 +90,11 @@ static int command_group(struct glbp_agent *agent, struct glbp_agent_group *grou
         rerun_checks(agent, group);
     int result = glbp_agent_step(agent, group, &input);
     if (result == GLBP_E_ARG) {
-        (void)snprintf(err, errcap, "group %s: the weight must be 0 to %u, its weighting.max",
-                       config->name, (unsigned)config->weight_max);
+        (void)snprintf(err, errcap,
+                       "group %s: the weight must be 0 to %u, the configured weight; for more, "
+                       "raise groups[%td].%s in the config and run glbpctl reload",
+                       config->name, (unsigned)config->weight_max, group - agent->groups,
+                       group->section->weight_setting);
         return GLBP_E_REFUSED;
     }
     if (result != 0)

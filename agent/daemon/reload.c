@@ -159,6 +159,28 @@ bool glbp_agent_adopt(struct glbp_agent *agent, const struct glbp_config *config
     return true;
 }
 
+/* Prints a line if `next` changes the group's weight, but a lower manual weight stays in effect. */
+static void print_overridden_weight(const struct glbp_agent_group *group,
+                                    const struct glbp_config *next, FILE *out)
+{
+    const struct glbp_group_config *running = &group->section->core;
+    struct glbp_group_status status;
+    glbp_group_status(group->group, &status);
+    if (!status.commands.has_weight)
+        return;
+
+    for (size_t i = 0; i < next->groups_n; i++) {
+        const struct glbp_group_config *core = &next->groups[i].core;
+        if (core->id == running->id && core->weight_max != running->weight_max &&
+            status.commands.weight < core->weight_max)
+            (void)fprintf(out,
+                          "groups[%zu].%s: the manual weight %u overrides it; clear that with "
+                          "glbpctl weight %s auto\n",
+                          i, next->groups[i].weight_setting, (unsigned)status.commands.weight,
+                          running->name);
+    }
+}
+
 /*
  * Replaces the job's text with a report: what changed, then what needs a restart or takes effect
  * later. Returns false if out of memory.
@@ -173,6 +195,8 @@ static bool describe_changes(struct glbp_agent *agent, struct reading *reading)
     int result = glbp_config_changes(agent->config, reading->config, out);
     agent->restart_due = glbp_config_needs_restart(agent->config, reading->config, out) > 0;
     glbp_config_print_deferred(agent->config, reading->config, out);
+    for (size_t i = 0; i < agent->groups_n; i++)
+        print_overridden_weight(&agent->groups[i], reading->config, out);
     if (reading->config->notices != NULL)
         (void)fputs(reading->config->notices, out);
     return fclose(out) == 0 && result >= 0;

@@ -95,6 +95,41 @@ START_TEST(short_forms_set_the_weight_and_preemption)
 }
 END_TEST
 
+static const struct {
+    const char *text, *setting;
+} weight_forms[] = {
+    {"{}", "weight"},
+    {"{\"groups\": {\"weight\": 10}}", "weight"},
+    {"{\"groups\": [{\"weight\": 10, \"weighting\": {\"lower\": 5}}]}", "weight"},
+    {"{\"groups\": [{\"weighting\": 10}]}", "weighting"},
+    {"{\"groups\": [{\"weight\": null, \"Weighting\": {\"Max\": 10}}]}", "weighting.max"},
+};
+
+START_TEST(the_weight_keeps_the_name_that_the_file_uses)
+{
+    struct glbp_config *config = parse(weight_forms[_i].text);
+    ck_assert_str_eq(config->groups[0].weight_setting, weight_forms[_i].setting);
+    glbp_config_unref(config);
+}
+END_TEST
+
+#define SCHEDULER "[{\"url\": \"http://a\", \"weight\": 10, \"alive\": true, \"latency\": 50.5}]"
+
+START_TEST(a_schedulers_list_is_accepted_only_for_the_frontend)
+{
+    const char *const misplaced[] = {SCHEDULER, "[\"http://a\"]", "{\"gateways\": " SCHEDULER "}"};
+    for (size_t i = 0; i < sizeof(misplaced) / sizeof(*misplaced); i++) {
+        ck_assert_ptr_null(parse(misplaced[i]));
+        ck_assert_ptr_nonnull(strstr(errors, "; each agent names only its own gateway"));
+    }
+    ck_assert_ptr_null(parse("{\"groups\": [{\"alive\": false}]}"));
+
+    struct glbp_config *config = parse("{\"frontend\": {\"gateways\": " SCHEDULER "}}");
+    ck_assert_msg(config != NULL, "%s", errors);
+    glbp_config_unref(config);
+}
+END_TEST
+
 START_TEST(another_spelling_is_no_change)
 {
     struct glbp_config *before =
@@ -177,6 +212,9 @@ TCase *config_forms(void)
     tcase_add_test(tcase, variables_must_be_utf8);
     tcase_add_loop_test(tcase, default_hold_follows_a_long_hello, 0, 4);
     tcase_add_test(tcase, short_forms_set_the_weight_and_preemption);
+    tcase_add_loop_test(tcase, the_weight_keeps_the_name_that_the_file_uses, 0,
+                        sizeof(weight_forms) / sizeof(*weight_forms));
+    tcase_add_test(tcase, a_schedulers_list_is_accepted_only_for_the_frontend);
     tcase_add_test(tcase, another_spelling_is_no_change);
     tcase_add_test(tcase, a_path_is_appended_to_the_gateway_url);
     tcase_add_test(tcase, a_path_follows_the_address_of_the_node);
