@@ -46,6 +46,15 @@ static void add_down(const struct glbp_group_facts *group, const struct glbp_gat
     glbp_conditions_add(list, GLBP_COND_GATEWAY_DOWN, finding);
 }
 
+/* True if one of this host's checks is down, and its decrement leaves the gateway healthy. */
+static bool is_weight_lowered(const struct glbp_group_facts *group)
+{
+    for (size_t i = 0; i < group->checks_n && i < group->section->checks_n; i++)
+        if (group->checks[i].known && !group->checks[i].up && !group->section->checks[i].drain)
+            return glbp_has_flag(&group->status.report, GLBP_FLAG_HEALTHY);
+    return false;
+}
+
 static enum glbp_variant url_variant(const struct glbp_group_facts *group, const char *node)
 {
     const struct glbp_node_history *entry = glbp_history_find(group->history, node);
@@ -53,7 +62,10 @@ static enum glbp_variant url_variant(const struct glbp_group_facts *group, const
     if (group->status.state > GLBP_LISTEN && entry != NULL &&
         entry->probe.fault == GLBP_FAULT_NO_SUCH_NAME)
         return GLBP_VARIANT_URL_UNRESOLVED;
-    return strcmp(node, group->status.node) == 0 ? GLBP_VARIANT_OWN_URL_STOPPED : GLBP_VARIANT_NONE;
+    if (strcmp(node, group->status.node) != 0)
+        return GLBP_VARIANT_NONE;
+    return is_weight_lowered(group) ? GLBP_VARIANT_ONLY_WEIGHT_LOWERED
+                                    : GLBP_VARIANT_OWN_URL_STOPPED;
 }
 
 static void check_url(const struct glbp_group_facts *group, const struct glbp_gateway *gateway,

@@ -238,8 +238,9 @@
       "values apply", \
       "use the same values on all hosts") \
     X(GLBP_COND_GROUP_NAME, "group_name", "CONFIG", WARNING, LOGGED, \
-      "node %e calls group %v %s", \
-      "give it one name everywhere") \
+      "node %e calls group %v %s, and both share one pool", \
+      "if they are different services, set \"cluster\" to a different name for each; otherwise " \
+      "correct groups[].name or groups[].id; then restart the agents that you changed") \
     X(GLBP_COND_PANIC, "panic", "PANIC", WARNING, EVENTS_LOG, \
       "panic mode keeps unhealthy gateways in rotation", \
       "check what they all depend on") \
@@ -262,13 +263,19 @@
       "the gateway of %n is down, and its agent has shut down", \
       "start both" GLBP_OR_FORGET GLBP_IF_RUNNING) \
     X(GLBP_COND_URL_STOPPED, "url_stopped", "URL", WARNING, FINDING, \
-      "the checks of %n pass, but %e has stopped responding to the other hosts", \
-      "on that host, check the firewall and the server in front of the gateway" GLBP_AND_DNS) \
+      "no check has taken %n out, but %e has stopped responding to the other hosts", \
+      "on that host, check the firewall and the server in front of the gateway, and run glbpctl " \
+      "doctor" GLBP_AND_DNS) \
     V(GLBP_VARIANT_URL_UNRESOLVED, SAME, \
       "its name does not resolve here; restore its DNS record, or correct groups[].url there") \
     V(GLBP_VARIANT_OWN_URL_STOPPED, \
       "the checks pass, but %e has stopped responding to the other hosts", \
       "check this host's firewall, and the server in front of the gateway" GLBP_AND_DNS) \
+    V(GLBP_VARIANT_ONLY_WEIGHT_LOWERED, \
+      "%e has stopped responding to the other hosts, but the failing check's decrement is too " \
+      "small to take the gateway out", \
+      "if that check tests the gateway itself, remove its decrement; otherwise check this host's " \
+      "firewall, and the server in front of the gateway" GLBP_AND_DNS) \
     X(GLBP_COND_AGENT_STOPPED, "agent_stopped", "MEMBER", WARNING, FINDING, \
       "the agent of %n has shut down, but its gateway still gets traffic", \
       "start glbpd there, or run glbpctl evict %n" GLBP_IF_RUNNING) \

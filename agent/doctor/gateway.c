@@ -154,6 +154,15 @@ static bool check_agent_listener(json_t *findings, const json_t *status, const j
 
 /* ---- the gateway ---- */
 
+bool glbp_doctor_checks_pass(const json_t *group)
+{
+    const json_t *checks = json_object_get(group, "checks");
+    for (size_t i = 0; i < json_array_size(checks); i++)
+        if (!glbp_fmt_yes(json_array_get(checks, i), "up"))
+            return false;
+    return true;
+}
+
 static void explain_failure(json_t *findings, const json_t *group, const struct glbp_url *url,
                             struct connection connection, bool agent_has_port)
 {
@@ -173,9 +182,10 @@ static void explain_failure(json_t *findings, const json_t *group, const struct 
             text);
     else if (glbp_fmt_yes(group, "eligible"))
         glbp_doctor_add_finding(found, name,
-                                "the checks pass, but this host cannot connect to %s (%s): correct "
+                                "%sthis host cannot connect to %s (%s): correct "
                                 "groups[].url or DNS%s",
-                                text, curl_easy_strerror(connection.code),
+                                glbp_doctor_checks_pass(group) ? "the checks pass, but " : "", text,
+                                curl_easy_strerror(connection.code),
                                 unresolved ? "" : ", or start the server in front of the gateway");
     /* A known cause goes before the agent's conditions, which only describe its effects. */
     bool is_cause = only_loopback || unresolved;

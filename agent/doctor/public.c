@@ -12,6 +12,7 @@
 #include "agent/config/certificate.h"
 #include "agent/config/values.h"
 #include "agent/doctor/doctor.h"
+#include "agent/doctor/gateway.h"
 #include "agent/doctor/request.h"
 
 #define ADDR_BITS 128
@@ -148,7 +149,10 @@ static void check_source(const struct visitor *visitor, const json_t *group,
 {
     const char *server = glbp_doctor_request_agent(request);
     bool url_is_shared = json_array_size(json_object_get(pool, "agents")) == 1;
-    if (!glbp_fmt_is(pool, "group", glbp_fmt_text(group, "name")))
+    /* The pool has the leader's name for the group. If that differs, the agent warns of it. */
+    bool is_own_pool = glbp_fmt_number(pool, "id") == glbp_fmt_number(group, "id") &&
+                       glbp_fmt_is(pool, "avg", glbp_fmt_text(group, "avg"));
+    if (!is_own_pool && !glbp_fmt_is(pool, "group", glbp_fmt_text(group, "name")))
         glbp_doctor_add_finding(visitor->notes, request->url,
                                 "it serves the pool of the group %s: check the DNS record, and the "
                                 "path that the web server proxies to",
@@ -181,8 +185,8 @@ static void check_response(const struct visitor *visitor, const json_t *group,
                                 request->error);
     else if (request->head && fails && glbp_fmt_yes(group, "eligible"))
         glbp_doctor_add_finding(visitor->notes, request->url,
-                                "could not be verified: it returned %ld, although the checks pass",
-                                request->status);
+                                "could not be verified: it returned %ld%s", request->status,
+                                glbp_doctor_checks_pass(group) ? ", although the checks pass" : "");
     else if (!request->head && glbp_doctor_request_is_denied(request))
         glbp_doctor_add_not_pool(visitor->notes, request, IF_UNUSED);
     else if (!request->head && glbp_doctor_request_is_misdirected(request))

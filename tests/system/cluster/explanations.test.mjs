@@ -57,6 +57,34 @@ clusterTest('a command without effect says why, and commands are events', { n: 2
   prints('weight web 70', /no effect until this gateway's checks pass/);
 });
 
+clusterTest('the remedies work when a weight is too high, overridden, or only lowered by a dead gateway', { n: 2, patch({ groups: [group] }) {
+  group.weight = 10;
+  group.checks[0].decrement = 2;
+} }, async ({ hosts: [host, peer] }) => {
+  const [group] = host.config.groups;
+  const reloadWith = (weight) => {
+    group.weight = weight;
+    return reload(host).stdout;
+  };
+  assert.match(host.ctl('weight', 'web', '20').stderr, /must be 0 to 10, .* raise groups\[0\]\.weight in the config/);
+  assert.doesNotMatch(reloadWith(30), /manual/);
+  assert.equal(host.ctl('weight', 'web', '20').status, 0);
+  assert.equal(reloadWith(30), 'nothing changed\n');
+  assert.doesNotMatch(reloadWith(15), /manual/, 'the lower of the two applies');
+  const [, remedy] = /^groups\[0\]\.weight: the manual weight 20 overrides it; clear that with glbpctl (.*)/m.exec(reloadWith(40));
+  assert.equal(host.ctl(...remedy.split(' ')).status, 0);
+  await logs(peer, /member bff-1 changed its weight: \d+ -> 40/);
+
+  await untilMatch(async () => (await host.status()).groups[0].gateways.find(({ node }) => node === host.name).probe, /^ok$/);
+  await host.bff.end();
+  const { input: here } = await doctorSays(host, /the check health is down[^]*decrement is too small .* remove its decrement/);
+  const { input: there } = await doctorSays(peer, /no check has taken bff-1 out/);
+  assert.doesNotMatch(here + there, /checks.* pass/);
+  delete group.checks[0].decrement;
+  assert.equal(reload(host).status, 0);
+  await sees(peer, host, 'down');
+});
+
 clusterTest('an unclean exit is reported at the next start, and a clean one is not', { n: 2 }, async (cluster) => {
   const [host, peer] = cluster.hosts;
   const marker = join(host.config.state_dir, 'running');

@@ -225,7 +225,7 @@ const INCIDENTS = {
     },
     others: {
       log: /URL: .* the URL of bff-3 does not respond as expected/,
-      codes: ['url_stopped'], says: /the checks of bff-3 pass, but \S+ has stopped responding .*: on that host, check the firewall/,
+      codes: ['url_stopped'], says: /no check has taken bff-3 out, but \S+ has stopped responding .*: on that host, check the firewall/,
     },
     weight: 100,
   },
@@ -254,7 +254,7 @@ const INCIDENTS = {
     },
     others: {
       log: /URL: .* the URL of bff-3 does not respond as expected/,
-      codes: ['url_stopped'], says: /the checks of bff-3 pass, but \S+ has stopped responding .*: its name does not resolve here; restore its DNS record/,
+      codes: ['url_stopped'], says: /no check has taken bff-3 out, but \S+ has stopped responding .*: its name does not resolve here; restore its DNS record/,
     },
     weight: 100,
   },

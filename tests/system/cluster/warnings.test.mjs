@@ -18,7 +18,7 @@ async function warns(host, pattern, { over = false } = {}) {
   }, WARNS_MS);
 }
 
-const NAME = /calls group 10/;
+const NAME = /calls group 10 (shop|web), and both share one pool: if they are different services, set \W+cluster/;
 
 clusterTest('a group with two names is a warning until it has one', { n: 3, patch(config, i) {
   if (i === 2) config.groups[0].name = 'shop';
@@ -29,6 +29,7 @@ clusterTest('a group with two names is a warning until it has one', { n: 3, patc
   const warned = cluster.avg() === odd ? follower : odd;
   await warns(warned, NAME);
   assert.match(warned.ctl('status').stdout, NAME);
+  assert.doesNotMatch(warned.ctl('doctor').stdout, /check the DNS record/);
   for (const path of ['/metrics', '/ready']) {
     const { code, body } = await warned.get(path, { port: 8081 });
     assert.equal(code, 200, path);

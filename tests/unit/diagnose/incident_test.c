@@ -131,10 +131,12 @@ START_TEST(a_url_that_has_stopped_responding_is_one_finding)
     ASSERT_HAS(diagnose(), "the URL of bff-2 does not respond as expected");
     ck_assert_uint_eq(world.active.n, 1);
     gateway->reach |= GLBP_REACH_RESPONDED;
-    ck_assert_str_eq(diagnose(), "group web: the checks of bff-2 pass, but https://bff-2.test has "
-                                 "stopped responding to the other hosts: on that host, check the "
-                                 "firewall and the server in front of the gateway; also check that "
-                                 "the URL's DNS record has the host's current address\n");
+    ck_assert_str_eq(
+        diagnose(),
+        "group web: no check has taken bff-2 out, but https://bff-2.test has "
+        "stopped responding to the other hosts: on that host, check the "
+        "firewall and the server in front of the gateway, and run glbpctl doctor; also check that "
+        "the URL's DNS record has the host's current address\n");
     gateway->reported_flags = 0;
     ck_assert_ptr_null(strstr(diagnose(), "stopped responding"));
 }
