@@ -14,7 +14,9 @@ interface Recorded {
   items: Record<string, string>
 }
 
-describe.each(['c65baf1', '97ecadd', 'de962f2', 'aa2fd497', 'a322fe27', 'ccc7eaba', '58983889', '30775f16', 'c1f49d09', '6423773b', '7336aee9', '36e73321', '5816c11d'])('localStorage written by %s', (release) => {
+const RELEASES = readFileSync(new URL('../../tests/releases.txt', import.meta.url), 'utf8').match(/^[\w.]+/gm)!
+
+describe.each(RELEASES)('localStorage written by %s', (release) => {
   const records: Recorded[] = JSON.parse(readFileSync(new URL(`fixtures/storage-${release}.json`, import.meta.url), 'utf8'))
   it.each(records)('gives the same pool, latencies and session gateway: %#', ({ options, at, session, weights, items }) => {
     const stored = JSON.parse(Object.values(items).find((item) => item.startsWith('{'))!)

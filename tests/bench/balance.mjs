@@ -22,7 +22,7 @@ const WEIGHTS = [60, 30, 10];
 const FAST = ['advert_int 0.05', 'nopreempt', 'garp_master_refresh 1'];
 const SYSTEMS = {
   glbpd: {},
-  'glbpd-0.2.0': { release: 'de962f2' },
+  'glbpd-0.2.0': { release: '0.2.0' },
   'keepalived-default': { HostClass: KeepalivedHost, config: [] },
   'keepalived-50ms': { HostClass: KeepalivedHost, config: FAST },
   haproxy: { HostClass: HaproxyHost, config: FAST },

@@ -9,9 +9,9 @@ slow=(test/latency.test.ts test/simulation/{comparison,simulation}.test.mjs test
 
 compare_with_last_release() {
     local name="no story is worse than in the last release" last
-    last=$(sed -n 's/^last=//p' tests/suites/compat.sh)
-    if git cat-file -e "$last" 2>/dev/null; then
-        check "$name" node client/test/simulation/compare.mjs "$last"
+    last=$(list_releases | tail -n 1)
+    if has_release "$last"; then
+        check "$name" node client/test/simulation/compare.mjs "$(commit_of "$last")"
     elif is_selected "$name"; then
         echo "# skipped: $last is not in this checkout's history"
     fi

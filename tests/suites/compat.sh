@@ -5,9 +5,10 @@ builds=("$preset")
 packages=(nodejs iproute2 nftables procps curl git openssl libfaketime)
 servers=(nginx)
 
-# In order. mixed-last.test.mjs runs the last, and the other files that need programs run those before it.
-earlier=(97ecadd de962f2 aa2fd497 a322fe27 ccc7eaba 58983889 30775f16 c1f49d09 6423773b 7336aee9 36e73321)
-last=5816c11d
+# mixed-last.test.mjs runs the last release, and the other files that need programs run those before it.
+# The first release does not interoperate with later ones, so it is never built.
+mapfile -t earlier < <(list_releases | sed '1d;$d')
+last=$(list_releases | tail -n 1)
 releases=()
 ! wants mixed-last || releases+=("$last")
 if wants certificates http mixed-{early,middle,recent}; then

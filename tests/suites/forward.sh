@@ -9,7 +9,7 @@ servers=(nginx haproxy)
 
 # Two cases mix in the programs of 0.3.0 and 0.5.0.
 prepare() {
-    ! wants grace health paths || build_releases aa2fd497 ccc7eaba
+    ! wants grace health paths || build_releases 0.3.0 0.5.0
 }
 
 run() {

@@ -8,7 +8,7 @@ node_modules=(tests)
 
 # One case mixes in hosts of 0.9.0.
 prepare() {
-    ! wants healthy || build_releases 6423773b
+    ! wants healthy || build_releases 0.9.0
 }
 
 run() {

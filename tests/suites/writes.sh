@@ -8,7 +8,7 @@ node_modules=(tests client)
 
 # Two cases mix in a host of 0.9.0.
 prepare() {
-    ! wants second-faults || build_releases 6423773b
+    ! wants second-faults || build_releases 0.9.0
 }
 
 run() {

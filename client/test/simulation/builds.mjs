@@ -1,18 +1,17 @@
 // Finds the builds of the client that compare.mjs compares.
 import { execFileSync, spawnSync } from 'node:child_process'
-import { existsSync, mkdtempSync, readFileSync, rmSync } from 'node:fs'
+import { existsSync, mkdtempSync, rmSync } from 'node:fs'
 import { tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { fileURLToPath } from 'node:url'
+import { commitOf, RELEASES } from '../../../tests/support/releases.mjs'
 import { loadClient } from './load.mjs'
 
 export const ROOT = fileURLToPath(new URL('../../..', import.meta.url))
 
-/** @returns {string} the commit of the last release, which the suite `compat` names. */
+/** @returns {string} the commit of the last release. */
 export function lastRelease() {
-  const commit = /^last=(\w+)$/m.exec(readFileSync(join(ROOT, 'tests/suites/compat.sh'), 'utf8'))?.[1]
-  if (!commit) throw new Error('tests/suites/compat.sh has no line last=COMMIT')
-  return commit
+  return commitOf(RELEASES.at(-1))
 }
 
 /**

@@ -1,8 +1,8 @@
 // Tests the comparison itself. Most builds here are the working tree's client inside a wrapper that adds one fault.
-import { spawnSync } from 'node:child_process'
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
+import { commitOf, lacks } from '../../../tests/support/releases.mjs'
 import { loadBuild, ROOT } from './builds.mjs'
 import { compareOnce, lastingDifferences } from './differences.mjs'
 import { gridStories } from './grids.mjs'
@@ -155,8 +155,8 @@ describe('the list of accepted harms', { timeout: 0 }, () => {
   })
 })
 
-const RELEASES = ['36e73321', '5816c11d']
-const hasHistory = RELEASES.every((commit) => spawnSync('git', ['cat-file', '-e', commit], { cwd: ROOT }).status === 0)
+const RELEASES = ['0.11.0', '0.12.0']
+const hasHistory = !RELEASES.some(lacks)
 
 describe.runIf(hasHistory)('with the Git history, the comparison of 0.12.0 with 0.11.0', { timeout: 0 }, () => {
   const inGrid = (wanted) => gridStories().find(({ name }) => name === wanted)
@@ -167,7 +167,7 @@ describe.runIf(hasHistory)('with the Git history, the comparison of 0.12.0 with 
     ['the event recovered fires more often', inGrid('outage/overload-HOST-5000/all/fetch/shared')],
     ['the status is ok while requests keep failing', inGrid('outage/overload-HOST-5000/all/axios/shared')],
   ])('finds that %s', async (harm, story) => {
-    const [before, after] = await Promise.all(RELEASES.map(loadBuild))
+    const [before, after] = await Promise.all(RELEASES.map(commitOf).map(loadBuild))
     expect(await worseIn(buildsWith(after, before), story)).toContain(harm)
   })
 })

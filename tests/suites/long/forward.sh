@@ -10,7 +10,7 @@ node_modules=(tests)
 
 # Some cases mix in the programs of earlier releases.
 prepare() {
-    build_releases de962f2 aa2fd497 ccc7eaba c1f49d09
+    build_releases 0.2.0 0.3.0 0.5.0 0.8.0
 }
 
 run() {

@@ -3,6 +3,8 @@
 : "${logs:?}"
 # shellcheck source=tests/support/runner/only.sh
 . tests/support/runner/only.sh
+# shellcheck source=tests/support/releases.sh
+. tests/support/releases.sh
 
 # build PRESET [TARGET…]: prints only errors. Suites may share a preset, so builds of it take turns.
 build() (
@@ -34,11 +36,11 @@ check() {
     fi
 }
 
-# build_releases COMMIT…: builds earlier releases. Without the Git history, their tests report a skip.
+# build_releases NAME…: builds earlier releases. Without the Git history, their tests report a skip.
 build_releases() {
     local release
     for release in "$@"; do
-        ! git cat-file -e "$release" 2>/dev/null || tests/system/compat/build-release "$release" || return 1
+        ! has_release "$release" || tests/system/compat/build-release "$release" || return 1
     done
 }
 

@@ -1,25 +1,22 @@
 // Sends the same bytes to 0.2.0, which used libmicrohttpd, and to the current build, and compares the responses.
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import net from 'node:net';
 import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, before, describe, test } from 'node:test';
 import tls from 'node:tls';
-import { fileURLToPath } from 'node:url';
 import { makeCertificate } from '../../support/cluster/certificate.mjs';
 import { GLBPD } from '../../support/cluster/cluster.mjs';
 import { killAll } from '../../support/cluster/process.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';
+import { buildRelease, lacks } from '../../support/releases.mjs';
 import { startSingleAgent } from '../../support/single-agent.mjs';
 import { AMBIGUOUS, CLOSING, LARGE, PERSISTENT, REJECTED, request } from './http-requests.mjs';
 
-const RELEASE = 'de962f2';
-const HERE = fileURLToPath(new URL('.', import.meta.url));
+const RELEASE = '0.2.0';
 const LAST = request('GET /health', 'Connection: close\r\n');
-const skip = spawnSync('git', ['cat-file', '-e', RELEASE], { cwd: HERE }).status !== 0
-  && `${RELEASE} is not in this checkout's history`;
+const skip = lacks(RELEASE);
 
 /** Sends `text` and a last request. Returns all that arrives until the server closes. */
 async function send({ host, port, secure }, text, slowly = false) {
@@ -75,7 +72,7 @@ function compareServers(secure) {
   }
 
   before(async () => {
-    const old = execFileSync(join(HERE, 'build-release'), [RELEASE], { encoding: 'utf8', stdio: 'pipe' }).trim();
+    const old = await buildRelease(RELEASE);
     const { cert: certificate, key } = makeCertificate(join(dir, 'tls'), 'localhost');
     // Over TLS, the requests that are sent byte by byte can take half a minute.
     const limits = { header_ms: 300000, idle_ms: 300000 };

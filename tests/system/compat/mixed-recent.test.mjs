@@ -1,4 +1,5 @@
 // Clusters mixed with 0.7.0 and later releases, except the last one.
+import { RELEASES } from '../../support/releases.mjs';
 import { testMixedWith } from './mixed.mjs';
 
-for (const release of ['30775f16', 'c1f49d09', '6423773b', '7336aee9', '36e73321']) testMixedWith(release);
+for (const release of RELEASES.slice(RELEASES.indexOf('0.7.0'), -1)) testMixedWith(release);

@@ -1,18 +1,17 @@
 // Signed clusters that mix the current build with real releases, built from git history.
 // The releases are divided among mixed-*.test.mjs, so that they run in parallel.
 import assert from 'node:assert/strict';
-import { execFileSync, spawnSync } from 'node:child_process';
+import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { GLBPD } from '../../support/cluster/cluster.mjs';
 import { oneAvg, outOfPools, servedBy, shares, weighs, wrongs } from '../../support/cluster/predicates.mjs';
 import { now } from '../../support/cluster/sh.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
+import { buildRelease, lacks } from '../../support/releases.mjs';
 
-const HERE = fileURLToPath(new URL('.', import.meta.url));
 const MALFORMED = ['magic', 'bad_mac', 'truncated', 'trailing', 'type', 'range', 'order', 'missing', 'count'];
 
 const until = (cluster, what, predicate) => cluster.until(now(), predicate, { timeout: 30000, stable: 300, what });
@@ -142,7 +141,7 @@ const EARLY_CASES = {
     'it follows panic mode and slow start': applyNewRules,
     'evict fails clearly while it leads': evictUnderOldLeader,
   },
-  de962f2: {
+  '0.2.0': {
     ...BEFORE_DRAIN_ORDER,
     'evict works while it leads': (cluster, old) => evictAcrossVersions(cluster, old, GLBPD),
     'evict works while it follows': (cluster, old) => evictAcrossVersions(cluster, GLBPD, old),
@@ -150,21 +149,18 @@ const EARLY_CASES = {
 };
 
 function skipReason(release) {
-  if (spawnSync('git', ['cat-file', '-e', release], { cwd: HERE }).status !== 0)
-    return `${release} is not in this checkout's history`;
   if (release === '97ecadd' && spawnSync('pkg-config', ['--atleast-version=1', 'libmicrohttpd']).status === 0)
     return `${release} needs libmicrohttpd 0.9.x`;
-  return false;
+  return lacks(release);
 }
 
-/** Adds the tests of a release, given by its commit. */
+/** Adds the tests of a release, given by its name in tests/releases.txt. */
 export function testMixedWith(release) {
   const skip = skipReason(release);
   if (skip) {
     test(`a cluster mixed with ${release}`, { skip });
     return;
   }
-  const old = execFileSync(join(HERE, 'build-release'), [release], { encoding: 'utf8', stdio: 'pipe' }).trim();
   for (const [name, run] of Object.entries(EARLY_CASES[release] ?? WITH_DRAIN_ORDER))
-    clusterTest(`${release}: ${name}`, { n: 3, started: false }, (cluster) => run(cluster, old));
+    clusterTest(`${release}: ${name}`, { n: 3, started: false }, async (cluster) => run(cluster, await buildRelease(release)));
 }

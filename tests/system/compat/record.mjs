@@ -1,7 +1,7 @@
 #!/usr/bin/env node
-// Records the fixtures of a release in tests/golden/releases/COMMIT, by running it. Needs root.
+// Records the fixtures of a release in tests/golden/releases/VERSION, by running it. Needs root.
 //
-//   GLBPD=$(tests/system/compat/build-release COMMIT) tests/system/compat/record.mjs COMMIT
+//   GLBPD=$(tests/system/compat/build-release VERSION) tests/system/compat/record.mjs VERSION
 import '../../support/script.mjs';
 import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
 import { Cluster, GLBPD } from '../../support/cluster/cluster.mjs';

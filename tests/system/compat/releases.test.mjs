@@ -12,11 +12,11 @@ import { GLBPD } from '../../support/cluster/cluster.mjs';
 import { converged } from '../../support/cluster/predicates.mjs';
 import { now } from '../../support/cluster/sh.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
+import { RELEASES } from '../../support/releases.mjs';
 import { until } from '../../support/wait.mjs';
 import { publicNames } from './names.mjs';
 
 const GOLDEN = fileURLToPath(new URL('../../golden/releases', import.meta.url));
-const RELEASES = readdirSync(GOLDEN);
 const fixture = (release, name) => readFileSync(join(GOLDEN, release, name));
 
 // Still in use, but no longer logged at a successful start.
@@ -27,6 +27,10 @@ function covers(current, old) {
   const parts = (name) => name.split(/[{,}]/);
   return current === old || (old.includes('{') && parts(old).every((part) => parts(current).includes(part)));
 }
+
+test('tests/releases.txt lists exactly the recorded releases', () => {
+  assert.deepEqual([...RELEASES].sort(), readdirSync(GOLDEN).sort());
+});
 
 clusterTest('every public name of every release still exists', { n: 3, started: false }, async (cluster) => {
   const current = [...await publicNames(cluster, GLBPD), ...ONLY_ON_ERRORS];

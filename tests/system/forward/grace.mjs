@@ -1,9 +1,8 @@
 // The grace period grows with the time that the main check needs to pass again (rule V9), and when the gateway hangs (rule V16).
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
+import { buildRelease } from '../../support/releases.mjs';
 import { eventually } from '../../support/wait.mjs';
 import {
   assertUsable, connectionsReset, failHealth, forwardingHosts, hang, keepUsing, leftRing, onAll, open, outOfRotation, prepare, recover,
@@ -46,8 +45,6 @@ function replaceService(host, service, glbpd) {
     return command(name);
   };
 }
-
-const buildRelease = async (commit) => (await promisify(execFile)('tests/system/compat/build-release', [commit])).stdout.trim();
 
 export const cases = [
   {
@@ -92,7 +89,7 @@ export const cases = [
     group: withChecks(SLOW_TO_RISE),
     services: [],
     async run(site, t) {
-      const glbpd = await buildRelease('ccc7eaba');
+      const glbpd = await buildRelease('0.5.0');
       const [oldAgent, oldForwarder, failing] = site.hosts;
       replaceService(oldAgent, 'agent', glbpd);
       replaceService(oldForwarder, 'forwarder', glbpd);
@@ -169,7 +166,7 @@ export const cases = [
     services: [],
     slow: true,
     async run(site) {
-      const glbpd = await buildRelease('c1f49d09');
+      const glbpd = await buildRelease('0.8.0');
       const [oldAgent, oldForwarder, current] = site.hosts;
       replaceService(oldAgent, 'agent', glbpd);
       replaceService(oldForwarder, 'forwarder', glbpd);

@@ -1,9 +1,8 @@
 // A failed health check moves new connections at once, and open ones only on evidence (rule V9).
 import assert from 'node:assert/strict';
-import { execFile } from 'node:child_process';
-import { promisify } from 'node:util';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
+import { buildRelease } from '../../support/releases.mjs';
 import {
   assertUsable, connectionsReset, failHealth, gatewayIs, keepUsing, leftRing, logged, open, outOfRotation, prepare, recover,
   startAll, STEERED, withAndWithoutPorts,
@@ -49,8 +48,7 @@ const pushesOff = (fail) => async (site, t) => {
 
 /** Runs release 0.3.0 on the first host. */
 async function startMixed(site) {
-  const { stdout } = await promisify(execFile)('tests/system/compat/build-release', ['aa2fd497']);
-  site.hosts[0].glbpd = stdout.trim();
+  site.hosts[0].glbpd = await buildRelease('0.3.0');
   await startAll(site);
   await prepare(site);
 }

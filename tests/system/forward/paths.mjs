@@ -1,11 +1,11 @@
 // The path test (rule V15): nothing is steered into a path that does not work, and the cause is named.
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { GLBPCTL } from '../../support/addresses/host.mjs';
 import { ipv4 } from '../../support/addresses/site.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';
+import { buildRelease } from '../../support/releases.mjs';
 import { eventually } from '../../support/wait.mjs';
 import {
   assertMovesAreLossless, assertUsable, cleared, firstHolder, forwardingHosts, logged, onAll, open, startAll, STEERED, warned,
@@ -217,7 +217,7 @@ export const cases = [
     slow: true,
     services: [],
     async run(site) {
-      site.hosts[2].glbpd = process.env.GLBPD_030 ?? execFileSync('tests/system/compat/build-release', ['aa2fd497'], { encoding: 'utf8' }).trim();
+      site.hosts[2].glbpd = process.env.GLBPD_030 ?? await buildRelease('0.3.0');
       await startAll(site);
       await pathsAre(site, ['works', 'works', 'untested'], site.hosts.slice(0, 2));
       await assertMovesAreLossless(site);

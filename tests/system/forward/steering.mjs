@@ -1,9 +1,9 @@
 // One address spreads connections by weight (rule V11).
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { GLBPCTL } from '../../support/addresses/host.mjs';
 import { ipv4, ipv6 } from '../../support/addresses/site.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';
+import { buildRelease } from '../../support/releases.mjs';
 import { eventually } from '../../support/wait.mjs';
 import {
   assertMovesAreLossless, assertUsable, cleared, drainHolder, forwardingHosts, logged, monitored, onAll, open, outOfRotation, startAll,
@@ -156,7 +156,7 @@ export const cases = [
     clients: ['keepalive', 'fresh'],
     async run(site) {
       const current = site.hosts[0].glbpd;
-      const old = process.env.GLBPD_OLD ?? execFileSync('tests/system/compat/build-release', ['de962f2'], { encoding: 'utf8' }).trim();
+      const old = process.env.GLBPD_OLD ?? await buildRelease('0.2.0');
       const restart = async (host, service) => {
         await host.restart(service);
         await sleep(1500); // traffic meets each mix of versions

@@ -4,12 +4,12 @@ import { basename, join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { assertFollowsHealth, clientFinds, IS_READY, section, startAgent, startGateway } from '../../support/health-route.mjs';
-import { buildNuxt, folder, PROJECT, ROOT } from './lib/servers.mjs';
+import { buildRelease } from '../../support/releases.mjs';
+import { buildNuxt, folder, PROJECT } from './lib/servers.mjs';
 
 /** The last release whose default check began with HEAD. */
-const RELEASE_0_5_0 = 'ccc7eaba';
 const exec = promisify(execFile);
-const oldAgent = (await exec(join(ROOT, 'tests/system/compat/build-release'), [RELEASE_0_5_0])).stdout.trim();
+const oldAgent = await buildRelease('0.5.0');
 
 /** Serves the page's route at /health, and the same code for GET alone at /get/health. Returns a function that starts the app. */
 async function nuxtWith(config, files) {

@@ -4,11 +4,10 @@ import { dirname } from 'node:path';
 import { describe } from 'node:test';
 import { run } from '../../support/cluster/sh.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
+import { lacks } from '../../support/releases.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { pasteAndSucceed, untilSettled } from '../recipes/first-page.mjs';
-import { doctorPrints, inConfig, inSiteFile, lacks, setUp, setUpAtOnce, succeeds, trial } from './trial.mjs';
-
-const RELEASE_0_9 = '6423773b';
+import { doctorPrints, inConfig, inSiteFile, setUp, setUpAtOnce, succeeds, trial } from './trial.mjs';
 
 /** It is not repeated, so a false problem fails the test even if it would pass. */
 async function assertDoctorIsQuiet(host) {
@@ -39,7 +38,7 @@ async function assertUrls(host, urls) {
 
 /** Replaces the agent and its units with those of 0.9.0, with that version's settings. `glbpctl doctor` stays the current one. */
 function downgrade(host) {
-  const programs = dirname(run('tests/system/compat/build-release', [RELEASE_0_9]).trim());
+  const programs = dirname(run('tests/system/compat/build-release', ['0.9.0']).trim());
   return host.root.run(`systemctl stop glbpd-handover glbpd-forward glbpd
     mkdir /run/old; cp '${programs}'/{glbpd,glbpctl} /run/old; sed -i 's,@[A-Z_]*@,/run/old,' /run/units/*
     ${inConfig(`s|{ "url": "tls:.* }|"tcp://127.0.0.1:443"|; s|"port": 8008|"url": "http://${host.name}:8008"|`)}
@@ -141,7 +140,7 @@ describe('a healthy cluster is set up, and quiet', SIDE_BY_SIDE, () => {
     });
   });
 
-  trial('two hosts of 0.9.0 beside a current one, and then a cluster of 0.9.0', { skip: lacks(RELEASE_0_9) }, async ([bff1, bff2, bff3], site) => {
+  trial('two hosts of 0.9.0 beside a current one, and then a cluster of 0.9.0', { skip: lacks('0.9.0') }, async ([bff1, bff2, bff3], site) => {
     await setUpAtOnce(site);
     for (const hosts of [[bff2, bff3], [bff1]]) {
       for (const host of hosts) await downgrade(host);

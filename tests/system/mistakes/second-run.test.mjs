@@ -3,15 +3,15 @@ import assert from 'node:assert/strict';
 import { describe } from 'node:test';
 import { run } from '../../support/cluster/sh.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
+import { commitOf, lacks } from '../../support/releases.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { pasteAndSucceed } from '../recipes/first-page.mjs';
 import { openPort, runCommand } from './remedies.mjs';
 import {
-  attempt, changesNothing, commandOf, doctorPrints, fails, firewall, inConfig, lacks, refuses, RELOAD, restores, servesAtOldAddresses, setUp,
+  attempt, changesNothing, commandOf, doctorPrints, fails, firewall, inConfig, refuses, RELOAD, restores, servesAtOldAddresses, setUp,
   setUpAtOnce, STOP_NGINX, succeeds, trial,
 } from './trial.mjs';
 
-const RELEASE_0_10 = '7336aee9';
 const HEALTH_FILE = '/etc/nginx/conf.d/glbpd-health.conf';
 const UNDONE = /^glbpd-setup: the changes of this run were undone\n$/m;
 const NOT_HEARD = /10\.0\.0\.1 is set up, but its agent is not heard\. .*UDP port 3222 .* --key and --site are the same/;
@@ -98,8 +98,8 @@ describe('a second run', SIDE_BY_SIDE, () => {
     await repeats(host, {}, WORKS);
   });
 
-  trial('changes nothing on a host that followed the page of 0.10.0', { skip: lacks(RELEASE_0_10) }, async ([host], site) => {
-    const page = run('git', ['show', `${RELEASE_0_10}:docs/setup.md`]);
+  trial('changes nothing on a host that followed the page of 0.10.0', { skip: lacks('0.10.0') }, async ([host], site) => {
+    const page = run('git', ['show', `${commitOf('0.10.0')}:docs/setup.md`]);
     const steps = page.slice(page.indexOf('## 2. '), page.indexOf('## 5. ')) + page.slice(page.indexOf('## 6. '));
     for (const [, block] of steps.matchAll(/^```sh\n(.*?)^```/gms)) await pasteAndSucceed(site, block);
     await repeats(host, { key: '/etc/glbpd/key' }, /^note: a drop-in of bff\.service .* Replace it with glbpd-drain@bff/m, WORKS);

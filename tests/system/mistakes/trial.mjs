@@ -1,6 +1,5 @@
 // One attempt at glbpd-setup, with a mistake or in an unusual environment.
 import assert from 'node:assert/strict';
-import { spawnSync } from 'node:child_process';
 import { test } from 'node:test';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { eventually } from '../../support/wait.mjs';
@@ -13,9 +12,6 @@ const STATE = `find /etc/glbpd /etc/nginx /etc/default /etc/systemd -type f -exe
     if systemctl is-active $unit; then echo $unit; fi
   done`;
 const PROCESSES = 'cat /run/glbpd*.pid 2>/dev/null || true; pgrep --newest --parent "$(cat /run/nginx.pid)" 2>/dev/null || true';
-
-/** Why a trial of that release cannot run. */
-export const lacks = (release) => spawnSync('git', ['cat-file', '-e', release]).status !== 0 && `${release} is not in this checkout's history`;
 
 export const firewall = (match) =>
   `nft 'table inet firewall { chain input { type filter hook input priority 0; iifname eth0 ${match} drop; }; }'`;

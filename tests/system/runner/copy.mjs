@@ -15,7 +15,7 @@ import { join } from 'node:path';
 export function run(files, args = ['all'], env = {}, script = 'tests/run') {
   const dir = mkdtempSync(join(tmpdir(), 'glt-'));
   try {
-    for (const path of ['.ci', 'tests/run', 'tests/support/runner', 'deploy/lib/help.sh', 'deploy/lib/packages.sh'])
+    for (const path of ['.ci', 'tests/run', 'tests/support/runner', 'tests/support/releases.sh', 'deploy/lib/help.sh', 'deploy/lib/packages.sh'])
       cpSync(path, join(dir, path), { recursive: true });
     mkdirSync(join(dir, 'tests/suites/long'), { recursive: true });
     for (const [name, text] of Object.entries({ 'seconds.txt': '', ...files })) writeFileSync(join(dir, 'tests/suites', name), text);

@@ -6,10 +6,11 @@ import { describe, test } from 'node:test';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { databaseHang, SETUPS } from '../../support/experiments/writes.mjs';
+import { commitOf } from '../../support/releases.mjs';
 import { eventually, until } from '../../support/wait.mjs';
 import { assertHandedOver, conditionOf, measure, pageMoves, servedBy } from './lib/orders.mjs';
 
-const RELEASE_0_9_0 = resolve('build/releases/6423773b/build/bin/glbpd');
+const RELEASE_0_9_0 = resolve('build/releases', commitOf('0.9.0'), 'build/bin/glbpd');
 
 /** Outlasts the grace period after which a 503 would reset the connections. */
 const FAULT_MS = 12_000;
