@@ -188,7 +188,7 @@ test("warning: helmet's default CSP", async (t) => {
 });
 
 /** Like Caddy, it leaves the preflights to the BFF, and its own errors have no CORS headers. */
-const proxyWithoutCors = () => change(plainProxy(), /include glbpd-errors\.conf;/, '');
+const proxyWithoutCors = () => change(plainProxy(), /include glbpd-errors\.conf;|error_page .*?;/g, '');
 
 test('warning: a dead BFF behind nginx is not blamed on CORS', async (t) => {
   const shop = await open(t, { nginx: proxyWithoutCors });
