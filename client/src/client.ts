@@ -92,6 +92,7 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
       probe: (message) => this.prober.hear(message),
     })
     this.#published = { status: this.status }
+    this.diagnostics.checkStaticList()
   }
 
   /** Vue wraps only plain objects in a proxy, through which private fields could not be read. */

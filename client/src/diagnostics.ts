@@ -113,6 +113,14 @@ export class Diagnostics {
       + "which needs the gateways' support: unless they together apply each key once, a retry runs the write twice")
   }
 
+  /** Warns if the option `gateways` tries to disable a gateway with `alive: false`. */
+  checkStaticList(): void {
+    const urls = (this.#core.options.gateways ?? []).flatMap((gateway) => (typeof gateway !== 'string' && gateway.alive === false ? [gateway.url] : []))
+    if (!urls.length) return
+    this.#core.warnOnce(`alive: false in the option gateways does not disable ${urls.join(', ')}, because the client probes each gateway itself. `
+      + (this.#core.options.agents.length ? 'To take a gateway out of rotation, run glbpctl drain on its host' : 'To stop using a gateway, remove it from the list'))
+  }
+
   /** Warns if `prefer` or `stayOn` names a label that no gateway has. @param gateways all that the client chooses from. */
   checkLabels(gateways: readonly PoolGateway[]): void {
     const { prefer = {}, stayOn } = this.#core.options

@@ -73,8 +73,10 @@ function absoluteUrl(value: unknown, name: string, origin: string | undefined): 
 /** What begins with a slash belongs to the page's origin, which is not known here. */
 const url: Rule = (value, name) => absoluteUrl(value, name, 'https://page')
 
+const any: Rule = () => true
 const labels = fields(() => text)
-const gateway = object<StaticGateway>({ url, weight: number(0, SHARE_MAX), labels })
+/** Hand-written schedulers keep `alive` and `latency` in their lists. The client replaces both with its own findings. */
+const gateway = object<StaticGateway>({ url, weight: number(0, SHARE_MAX), labels, alive: word(true, false), latency: any })
 
 export const agents = list(url)
 export const gateways = list((value, name) => {
@@ -87,7 +89,6 @@ const timeLimit: Rule = (value, name) => value === Infinity || number(1)(value, 
 
 /** @throws TypeError that names the invalid option and its allowed values. */
 export function checkOptions(options: GlbpOptions): void {
-  const any: Rule = () => true
   object<GlbpOptions>({
     agents,
     gateways,

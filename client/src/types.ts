@@ -47,6 +47,10 @@ export interface StaticGateway {
   /** Default 100. */
   weight?: number
   labels?: Labels
+  /** Ignored, because the client probes each gateway itself. `false` causes a warning. */
+  alive?: boolean
+  /** Ignored, because the client measures it. */
+  latency?: number | null
 }
 
 /**

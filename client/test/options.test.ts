@@ -1,4 +1,5 @@
 import { afterEach, describe, expect, it, vi } from 'vitest'
+import { reactive } from 'vue'
 import { createGlbp, type GlbpOptions } from '../src/index.js'
 import { createGlbpPlugin } from '../src/vue/index.js'
 import { cluster, pool, World } from './world.js'
@@ -49,6 +50,7 @@ describe('an option that cannot be meant', () => {
     [{ gateways: [{ url: 'http://g1', wieght: 5 }] }, 'options.gateways[0].wieght is unknown: use url, weight, labels'],
     [{ gateways: [{ url: 'http://g1', weight: 'x' }] }, 'options.gateways[0].weight: "x" is not a whole number from 0 to 65535'],
     [{ gateways: [{ url: 'http://g1', labels: 'fra' }] }, 'options.gateways[0].labels: "fra" is not an object'],
+    [{ gateways: [{ url: 'http://g1', alive: 'no' }] }, 'options.gateways[0].alive: "no" is not one of true, false'],
     [{ prefer: 'fra' }, 'options.prefer: "fra" is not an object'], [{ prefer: { site: 7 } }, 'options.prefer.site: 7 is not a string'],
     [{ stayOn: { version: '2' } }, 'options.stayOn: [object Object] is not a string'],
   ])('%j is thrown at once too', (options, text) => {
@@ -78,6 +80,20 @@ describe('what may be meant', () => {
     const glbp = createGlbp(options)
     options.tries = 'many' as never
     expect((glbp as never as { options: GlbpOptions }).options.tries).toBe(2)
+  })
+})
+
+describe("a hand-written scheduler's list", () => {
+  it.each([
+    [true, [], []],
+    [false, [], [expect.stringMatching(/^alive: false .* does not disable http:\/\/g2, because .* remove it from the list$/)]],
+    [false, AGENTS, [expect.stringMatching(/does not disable http:\/\/g2, because .* glbpctl drain/)]],
+  ])('counts only by its weights, with alive: %s and the agents %j', (alive, agents, warnings) => {
+    const world = new World()
+    const gateways = reactive([{ url: 'http://g1', weight: 30, alive: true, latency: 900.5 }, { url: 'http://g2', weight: 10, alive, latency: null }])
+    expect(createGlbp(world.options({ agents, gateways })).explain())
+      .toMatchObject([{ share: 0.75, alive: true, latency: null }, { share: 0.25, alive: true, latency: null }])
+    expect(world.warnings).toEqual(warnings)
   })
 })
 

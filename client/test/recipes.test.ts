@@ -4,9 +4,9 @@ import type { AddressInfo } from 'node:net'
 import type { AxiosInstance } from 'axios'
 import { Window } from 'happy-dom'
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { createSSRApp, h, nextTick } from 'vue'
+import { createSSRApp, h, nextTick, type Plugin } from 'vue'
 import { renderToString } from 'vue/server-renderer'
-import { createGlbp, type Glbp } from '../src/index.js'
+import { createGlbp, type Gateway, type Glbp } from '../src/index.js'
 import { createGlbpPlugin, useGLBP } from '../src/vue/index.js'
 import { readme } from './readme.js'
 import { cluster, fakePage, pool, World } from './world.js'
@@ -42,6 +42,18 @@ afterEach(() => {
 })
 
 describe('the recipes\'', () => {
+  it("replacement of a scheduler keeps its list's weights, and shows which gateways are alive", async () => {
+    const { world } = setUp()
+    const { glbpPlugin } = await load<{ glbpPlugin: Plugin }>('after.ts')
+    const { aliveGateways } = await same<{ aliveGateways: () => Gateway[] }>('alive.ts')
+    createSSRApp({}).use(glbpPlugin)
+    expect(aliveGateways().map(({ weight }) => weight)).toEqual([10, 10, 5])
+    world.hosts.set(HOSTS[0]!, 'down')
+    await world.pass(10_000)
+    await vi.dynamicImportSettled()
+    expect(aliveGateways().map(String)).toEqual(HOSTS.slice(1))
+  })
+
   it('session logs in again where its gateway is gone', async () => {
     const { world, served } = setUp()
     const { request } = await load<{ request: (path: string, login: () => Promise<unknown>) => Promise<Response> }>('session.ts')

@@ -49,6 +49,11 @@ describe('the config', () => {
       .toEqual({ agents: [], gateways: [{ url: 'https://g1', weight: 50 }, '/'] })
     expect(() => parseFrontend('[{"url": "g1"}]', 'g.json')).toThrow(/g\.json:1:10: .*gateways\[0\]\.url: "g1" is not a URL/)
   })
+  it("may be a hand-written scheduler's list, whose alive: false reaches the client", () => {
+    const list = [{ url: 'https://g1', weight: 10, alive: true, latency: 50 }, { url: 'https://g2', alive: false, latency: 0.5 }]
+    for (const config of [list, { frontend: { gateways: list } }])
+      expect(parseFrontend(JSON.stringify(config), 'g.json').gateways).toEqual([{ url: 'https://g1', weight: 10 }, { url: 'https://g2', alive: false }])
+  })
   it('the example of the agent\'s tests is read', () => {
     const example = new URL('../../tests/golden/config/03-only-frontend.json', import.meta.url)
     expect(parseFrontend(readFileSync(example, 'utf8'), 'g.json').agents.length).toBeGreaterThan(0)

@@ -152,9 +152,11 @@ export class PoolSync {
 
   /** A hidden page polls only while it makes requests. */
   noteActivity(): void {
-    const { env, options, pool } = this.#core
+    const { env, options, pool, registry } = this.#core
     this.#firstRequestAt = Math.min(this.#firstRequestAt, env.now())
-    if (!this.started && !pool && options.agents.length && env.now() - this.#firstRequestAt >= NOT_STARTED_MS)
+    // An app may use its static list for a moment before it calls start(). Without such a list, this request fails.
+    const graceMs = registry.list.length ? NOT_STARTED_MS : 0
+    if (!this.started && !pool && options.agents.length && env.now() - this.#firstRequestAt >= graceMs)
       this.#core.warnOnce('no agent has ever responded, because the client is not started: call start()')
     if (!this.awake) void this.refresh(refreshMs(this.#core.pool))
   }

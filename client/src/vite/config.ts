@@ -46,12 +46,14 @@ function readLabels(node: Node, path: string): Labels {
 function readGateway(node: Node, index: number): string | StaticGateway {
   const path = `frontend.gateways[${index}]`
   if (node.type === 'string') return readUrl(node, path)
-  const { url, weight, labels } = Object.fromEntries(settings(node, path, ['url', 'weight', 'labels']))
+  const { url, weight, labels, alive } = Object.fromEntries(settings(node, path, ['url', 'weight', 'labels', 'alive', 'latency']))
   if (!url) throw new ConfigError(node, `${path}.url is required`)
   return {
     url: readUrl(url, `${path}.url`),
     ...(weight && { weight: wholeNumber(weight, `${path}.weight`, WEIGHT_MAX) }),
     ...(labels && { labels: readLabels(labels, `${path}.labels`) }),
+    // The client ignores `alive` and `latency`. It needs only `alive: false`, to warn about it.
+    ...(alive && !boolean(alive, `${path}.alive`) && { alive: false }),
   }
 }
 
