@@ -36,6 +36,7 @@ describe.each(['timeout', 'tryTimeout'])('the option %s, at a handler that hangs
     ['a longer string', 'waiting', { body: 'x'.repeat(LIMIT + 1) }],
     ['URLSearchParams of 65,536 characters', 'ETIMEDOUT', { body: paramsOf(LIMIT) }],
     ['longer URLSearchParams', 'waiting', { body: paramsOf(LIMIT + 1) }],
+    ['URLSearchParams of 7,300 Chinese characters', 'waiting', { body: new URLSearchParams({ a: '字'.repeat(7300) }) }],
     ['a Blob of 64 KiB', 'ETIMEDOUT', { body: new Blob([new Uint8Array(LIMIT)]) }],
     ['more bytes', 'waiting', { body: new Float64Array(LIMIT / 8 + 1) }],
     ['a form', 'waiting', { body: new FormData() }],

@@ -304,6 +304,13 @@ describe.each(MODES)('the status, %s', (_, options) => {
     for (const url of GATEWAYS) world.hosts.set(url, ({ path }) => (path === '/api' ? { status: 503 } : path === '/live' ? 'stall' : { ms: 5000 }))
   }
 
+  it.each([[2000, ['degraded']], [10_000, []]])('during an upload to another host, with a timeout of %i ms, fires %j', async (timeout, expected) => {
+    const { events, fillLink, keepAsking } = await watched(1)
+    fillLink(45_000, { queueMs: 2400 })
+    await keepAsking('the client', timeout, 30_000, 3000)
+    expect(events).toEqual(expected)
+  })
+
   it('stays degraded while probes are late and requests keep failing with 503', async () => {
     const { world, events, keepAsking } = await watched(1, 20)
     shedLoad(world)
@@ -498,6 +505,14 @@ describe('a write that cannot be retried', () => {
     })
   })
 
+  it.each([[10_000, false], [1000, true]])('followed by a write with a timeout of %i ms goes to the dead gateway: %s', async (timeout, isLost) => {
+    const { world, dead, send } = await revisit({ rttMs: 600, seed: 1 }, {})
+    send('/first', { method: 'POST' })
+    send('/second', { method: 'PUT', glbp: { timeout } })
+    await world.pass(3000)
+    expect(world.calls.find(({ path }) => path === '/first')!.origin === dead).toBe(isLost)
+  })
+
   it('is never sent if it is aborted during the wait', async () => {
     const { world, open } = site({ rttMs: 600 }, NO_AGENTS)
     const controller = new AbortController()
@@ -507,6 +522,35 @@ describe('a write that cannot be retried', () => {
     await world.pass(5000)
     expect(result).toMatchObject({ ms: 1400, error: { name: 'AbortError' } })
     expect(world.calls.filter(({ path }) => path === '/api')).toEqual([])
+  })
+})
+
+describe('a first visit with cookies at 600 ms', () => {
+  const RTT_MS = 600
+
+  /** The time of its first request. With a proxy, the pool comes from the gateways' origins. Hints open the connections beforehand. */
+  async function roundTrips(method: string, { proxy = true, hints = false, seed = 1, timeout = 10_000 }) {
+    const world = new World(seed)
+    const connectedAt = new Map<string, number>()
+    const agents = GATEWAYS.map((url) => (proxy ? url : `${url}:8443`))
+    for (const origin of [...GATEWAYS, ...agents]) {
+      world.hosts.set(origin, ({ init }) => {
+        const connection = `${origin} ${init.credentials}`
+        if (!connectedAt.has(connection)) connectedAt.set(connection, Date.now() + (hints ? 0 : 2 * RTT_MS))
+        const preflightMs = init.method === 'POST' ? RTT_MS : 0
+        return { body: pool(), ms: Math.max(0, connectedAt.get(connection)! - Date.now()) + preflightMs + RTT_MS }
+      })
+    }
+    const glbp = createGlbp(world.options({ agents: agents.map((url) => `${url}/pool/web`), credentials: 'include', sharedSessions: true, timeout }))
+    glbp.start()
+    const result = track(glbp.fetch('/api', { method }).then((response) => response.text()))
+    await world.pass(timeout)
+    glbp.stop()
+    return result.error ?? Math.round(result.ms! / RTT_MS)
+  }
+
+  it.each([[{ hints: true, timeout: 3000 }, 2, 4], [{}, 6, 8], [{ proxy: false }, 6, 10]])('with %j takes %i round trips for a GET, and %i for a POST', async (setup, get, post) => {
+    for (const seed of [1, 2, 3]) expect([await roundTrips('GET', { ...setup, seed }), await roundTrips('POST', { ...setup, seed })]).toEqual([get, post])
   })
 })
 

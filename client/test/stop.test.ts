@@ -70,6 +70,18 @@ describe('under a fake clock', () => {
     expect(await outcome).toContain('there is no pool yet')
   })
 
+  it.each([['at once', 'served'], ['later', 'there is no pool yet']])('if start() follows %s, the outcome of that request is: %s', async (when, expected) => {
+    const { world, glbp } = setUp()
+    glbp.start()
+    const outcome = glbp.fetch('/api').then(() => 'served', (error: Error) => error.message)
+    glbp.stop()
+    if (when === 'later') await world.pass(0)
+    glbp.start()
+    await world.pass(1000)
+    glbp.stop()
+    expect([await outcome, world.warnings]).toEqual([expected, []])
+  })
+
   it('stop() ends the probe of a spare that has expired meanwhile', async () => {
     const { world, glbp, leftAfterStop } = setUp()
     glbp.start()
