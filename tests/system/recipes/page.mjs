@@ -52,6 +52,12 @@ export function pathOf(file) {
   return /^(?:\/\/|#) (\S+)$/m.exec(file)[1];
 }
 
+/** The user of the job in a file of /etc/cron.d, and a command that runs it as cron does. */
+export function cronJobOf(crontab) {
+  const [, path, user, command] = /^(PATH=.*)\n(?:\S+ ){5}(\S+) (.*)/m.exec(crontab);
+  return { user, command: `${path} /bin/sh -c '${command}'` };
+}
+
 /** Replaces `from`, which the page's text must contain. */
 export function replace(text, from, to) {
   assert.ok(text.includes(from), `the recipe contains ${from}`);

@@ -1,17 +1,19 @@
 // Follows each recipe of docs/recipes.md and docs/modes/recipes.md on real agents, and compares what its commands print with the page.
 import assert from 'node:assert/strict';
 import { execFileSync } from 'node:child_process';
-import { readFileSync, truncateSync } from 'node:fs';
+import { readFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { describe, test } from 'node:test';
 import { fileURLToPath } from 'node:url';
-import { build } from 'esbuild';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
+import { startChat, toLocalChat } from './chat.mjs';
 import { bootHosts, followSetup, paste, pasteAndSucceed } from './first-page.mjs';
-import { configWith, MODES, pathOf, Recipe, replace, stepsOf, TITLES } from './page.mjs';
+import { followMonitoring } from './monitoring.mjs';
+import { buildApp, visit } from './node-app.mjs';
+import { configWith, cronJobOf, MODES, pathOf, Recipe, replace, stepsOf, TITLES } from './page.mjs';
 import { HEALTH_PORT_CONFIG, NGINX_CONFIG, reloadNginx, startNginx, startPrometheus } from './servers.mjs';
 import { PLAIN_CONFIG, Site } from './site.mjs';
 import { bootPlainHosts, deployBff, issueCertificate } from './start-hosts.mjs';
@@ -27,6 +29,7 @@ const DRAIN_FILE = 'Drain with a file';
 /** Subsections with a test of their own. */
 const BLUE_GREEN = 'Switch from blue to green';
 const THREE_AGENTS = 'Run three agents on a laptop';
+const FROM_OUTSIDE = 'Watch from outside';
 const COMPOSE = 'Compose with variables';
 
 const tested = [];
@@ -46,24 +49,6 @@ function recipeTest(title, follow, page) {
 }
 
 const modesTest = (title, follow) => recipeTest(title, follow, MODES);
-
-/** Bundles a recipe's client code. Resolves with the file's path. */
-async function buildApp(site, code) {
-  const { outputFiles: [bundle] } = await build({
-    stdin: { contents: code, resolveDir: inRepository('') },
-    alias: { 'glbp-client': inRepository('client/src/index.ts') },
-    bundle: true, globalName: 'app', write: false,
-  });
-  return site.share('app.js', bundle.text);
-}
-
-/** Runs a recipe's client code for each user. Resolves with the hosts that each of them reached. */
-async function visit(host, code, { users, requests }) {
-  const app = await buildApp(host.site, code);
-  const visitors = host.root.start('users', `exec node /run/tools/users.mjs '${app}' ${users} ${requests}`);
-  assert.equal((await visitors.exited).code, 0);
-  return JSON.parse(visitors.text());
-}
 
 /** Opens that many connections from outside the hosts. Resolves with the names of those that responded. */
 async function hostsBehind(site, url, connections) {
@@ -106,8 +91,8 @@ function commandAfterStart() {
 
 /** Runs the job of a file in /etc/cron.d on each host, as cron does. Resolves with what the hosts printed. */
 async function runCronJob(hosts, crontab) {
-  const [, path, user, command] = /^(PATH=.*)\n(?:\S+ ){5}(\S+) (.*)/m.exec(crontab);
-  const printed = await Promise.all(hosts.map((host) => host.shell(user).run(`${path} /bin/sh -c '${command}'`)));
+  const { user, command } = cronJobOf(crontab);
+  const printed = await Promise.all(hosts.map((host) => host.shell(user).run(command)));
   return printed.join('').split('\n').filter(Boolean);
 }
 
@@ -212,7 +197,12 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await untilNoGateway(1);
   });
 
-  recipeTest('Monitor without Prometheus', async (recipe, site) => {
+  recipeTest('Monitor without Prometheus', (recipe, site, t) => {
+    recipe.leave(FROM_OUTSIDE);
+    return followMonitoring(recipe, site, t);
+  });
+
+  recipeTest(FROM_OUTSIDE, async (recipe, site) => {
     const [bff1, bff2, bff3] = await site.install(PLAIN_CONFIG);
     const block = recipe.take('console');
     const [{ command }] = stepsOf(block);
@@ -381,21 +371,39 @@ describe('recipes', SIDE_BY_SIDE, () => {
     assert.match(await user.run('glbpctl check-config gateway.json 2>&1 || true'), /gateway\.json:1:/);
   });
 
+  recipeTest('Remove a host', async (recipe, site) => {
+    await bootPlainHosts(site, 4);
+    const [bff1, bff2, bff3, bff4] = site.hosts;
+    const configure = (hosts, command) => Promise.all(hosts.map(async ({ root }) => {
+      await root.save(replace(PLAIN_CONFIG, '[ "bff-1", "bff-2", "bff-3" ]', JSON.stringify(hosts.map(({ number }) => `10.0.0.${number}`))));
+      await root.run(command);
+    }));
+    await site.each((host) => host.install());
+    await site.each((host) => host.startGateway());
+    await configure(site.hosts, 'systemctl enable --now glbpd');
+    await bff3.untilWeights([100, 100, 100, 100]);
+
+    const eviction = recipe.take('console');
+    await bff3.root.run(recipe.take('sh'));
+    await configure([bff1, bff2, bff4], 'glbpctl reload');
+    await bff1.root.type(eviction);
+    await bff2.untilWeights([100, 100, 100]);
+
+    // A host that is already dead needs only the steps on the others.
+    bff4.halt();
+    await bff1.untilWeights([100, 100, 0]);
+    await configure([bff1, bff2], 'glbpctl reload');
+    await bff1.root.type(replace(eviction, 'bff-3', 'bff-4'));
+    await bff2.untilWeights([100, 100]);
+    await eventually(() => bff2.root.run('glbpctl doctor'));
+  });
+
   // The package suite runs the commands that remove the programs.
   recipeTest('Uninstall', async (recipe, site) => {
-    const [bff1, bff2, bff3] = await site.install(PLAIN_CONFIG);
-    await site.start();
-    await bff3.untilWeights([100, 100, 100]);
-    await bff3.root.type(recipe.take('console'));
-    await bff3.agent.end();
-    await bff3.root.run(recipe.take('sh'));
-    assert.equal(await bff3.root.run('ls -d /etc/glbp* /var/lib/glbp* 2>/dev/null || true; grep glbp /etc/passwd /etc/group || true'), '');
-    for (const host of [bff1, bff2]) {
-      await host.root.save(replace(PLAIN_CONFIG, ', "bff-3"', ''));
-      await host.root.run('glbpctl reload');
-    }
-    await bff1.root.type(recipe.take('console'));
-    await bff2.untilWeights([100, 100]);
+    const [host] = await site.install(PLAIN_CONFIG, 1);
+    await host.root.run('install -D /dev/null /etc/cron.d/glbpd');
+    await host.root.run(recipe.take('sh'));
+    assert.equal(await host.root.run('ls -d /{etc,etc/cron.d,var/lib}/glbp* 2>/dev/null || true; grep glbp /etc/passwd /etc/group || true'), '');
   });
 
   recipeTest('Validate the configuration in CI', async (recipe, site) => {
@@ -451,10 +459,11 @@ describe('recipes', SIDE_BY_SIDE, () => {
     const [laptop] = await site.boot(1);
     const user = laptop.shell('dev');
     await Promise.all([3001, 3002, 3003].map((port) => laptop.startGateway(port)));
-    await user.save(recipe.take('jsonc'));
+    const file = readPage('README.md').section('Watch an election').code({ language: 'json' });
+    await user.save(replace(file, '"checks": []', /`("checks".*?)`/.exec(recipe.text)[1]), 'three.json');
     user.start('agents', recipe.take('sh'));
-    await laptop.untilWeights([100, 100, 100]);
-    await eventually(async () => assert.match((await findings(user, 'glbpctl -s dev-1.sock')).join('\n'), /^.*no keys.*$/));
+    await laptop.untilWeights([10, 10, 10]);
+    await eventually(async () => assert.match((await findings(user, 'glbpctl -s bff-1.sock')).join('\n'), /^.*no keys.*$/));
     await laptop.stopGateway(3002);
     await user.type(recipe.take('console'));
     assert.equal((await laptop.getJson('http://127.0.0.3:8080/pool/web')).members, 3);
@@ -688,14 +697,8 @@ describe('recipes', SIDE_BY_SIDE, () => {
 
   recipeTest('Send a chat message', async (recipe, site) => {
     const [bff1, bff2, bff3] = await site.install(PLAIN_CONFIG);
-    const hook = replace(recipe.take('sh'), "url='https://", "url='http://127.0.0.1:9000/");
-    const chats = await site.each(async (host) => {
-      const chat = host.root.start('chat', 'exec node /run/tools/webhook.mjs');
-      await eventually(() => host.root.run('curl -s http://127.0.0.1:9000'));
-      return chat;
-    });
-    const messages = () => chats.flatMap((chat) => chat.text().split('\n').filter(Boolean).map((line) => JSON.parse(line)));
-    const forgetMessages = () => chats.forEach((chat) => truncateSync(chat.log));
+    const hook = toLocalChat(recipe.take('sh'));
+    const { messages, forgetMessages } = await startChat(site);
 
     const awkward = '"a\\b", $HOME\n中文';
     for (const url of ['oapi.dingtalk.com/robot/send?access_token=X', 'open.feishu.cn/open-apis/bot/v2/hook/X', 'hooks.slack.com/services/X']) {
@@ -753,4 +756,4 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 });
 
-test('every recipe has a test', () => assert.deepEqual(tested.sort(), [...TITLES, BLUE_GREEN, THREE_AGENTS, COMPOSE].sort()));
+test('every recipe has a test', () => assert.deepEqual(tested.sort(), [...TITLES, BLUE_GREEN, THREE_AGENTS, FROM_OUTSIDE, COMPOSE].sort()));

@@ -4,6 +4,8 @@ import { test } from 'node:test';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { pasteAndSucceed } from './first-page.mjs';
+import { visit } from './node-app.mjs';
+import { replace } from './page.mjs';
 import { Site } from './site.mjs';
 import { bootPlainHosts, deployBff } from './start-hosts.mjs';
 import { addProxy, assertAddressesHidden, readHttps } from './start-https.mjs';
@@ -57,6 +59,16 @@ test('Security', { timeout: 180_000 }, async (t) => {
     const { gateways } = JSON.parse(await bff1.root.run('curl -sSf https://bff-2.example.com/pool/web'));
     assert.deepEqual(gateways.map(({ weight }) => weight), [100, 100, 100]);
   }));
+
+  await t.test("the client's allow admits them, and a pattern for another domain does not", async () => {
+    const allow = page.intro.code({ language: 'ts' });
+    const visitWith = (host, line) => visit(host, `import { createGlbp } from 'glbp-client'
+      export const glbp = createGlbp({ ${https.clientLines} ${line} sharedSessions: true })
+      glbp.start()`, { users: 1, requests: 1 });
+    const [[response]] = await visitWith(bff1, allow);
+    assert.match(response, /Cannot GET \/api\/host/, 'Express got the request');
+    await assert.rejects(visitWith(bff2, replace(allow, 'example.com', 'example.org')), /\ballow\b/);
+  });
 
   await t.test('only the admin address reveals the private addresses', async () => {
     await assertAddressesHidden(reader);
