@@ -32,12 +32,12 @@ size_t glbp_keychain_size(void);
 
 /* Creates a chain of n keys in the caller's storage `mem`. The keys may be in any order, but need
  * distinct ids above 0 and non-empty windows. With n = 0, datagrams are sent and accepted unsigned.
- * The secrets are copied only into libcrypto's contexts; the caller erases its own copy. Returns 0,
- * GLBP_E_ARG or GLBP_E_CRYPTO. */
+ * The secrets are copied into the chain; the caller erases its own copy. Returns 0, GLBP_E_ARG or
+ * GLBP_E_CRYPTO. */
 int glbp_keychain_init(void *mem, const char *cluster, enum glbp_auth_mode mode,
                        const struct glbp_key *keys, size_t n, struct glbp_keychain **ret);
 
-/* Frees the contexts, which erases the secrets. Accepts NULL. */
+/* Frees the contexts and erases the secrets. Accepts NULL. */
 void glbp_keychain_fini(struct glbp_keychain *chain);
 
 /* Which key signs now (rule T10). Of the keys in their send windows, that is the newest up to

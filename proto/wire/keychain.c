@@ -5,6 +5,7 @@
 
 #include <openssl/core.h>
 #include <openssl/core_names.h>
+#include <openssl/crypto.h>
 
 /* Windows are in wall clock time. A wrong clock must not cut a host off, so choose() and
  * is_fallback() fall back to a key outside its window. */
@@ -54,7 +55,7 @@ size_t glbp_keychain_size(void)
     return sizeof(struct glbp_keychain);
 }
 
-/* Each key gets its own context, so that the key is not set up again for every datagram. */
+/* Each key gets its own context, so that none is created for a datagram. */
 static EVP_MAC_CTX *mac_new(EVP_MAC *hmac, const uint8_t *bytes)
 {
     char digest[] = "SHA256";
@@ -101,6 +102,7 @@ static int insert(struct glbp_keychain *chain, EVP_MAC *hmac, const struct glbp_
         .send = {key->send_from_ms, key->send_until_ms},
         .mac = mac,
     };
+    memcpy(chain->keys[at].bytes, key->bytes, GLBP_KEY_LEN);
     chain->n++;
     return 0;
 }
@@ -144,7 +146,7 @@ void glbp_keychain_fini(struct glbp_keychain *chain)
         return;
     for (size_t i = 0; i < chain->n; i++)
         EVP_MAC_CTX_free(chain->keys[i].mac);
-    memset(chain, 0, sizeof *chain);
+    OPENSSL_cleanse(chain, sizeof *chain);
 }
 
 /* True without keys, or in permissive mode while another node has none (rule T10). */
@@ -213,8 +215,8 @@ int glbp_keychain_mac(const struct glbp_keychain *chain, const struct glbp_chain
                       const uint8_t *datagram, size_t len, uint8_t ret[GLBP_MAC_LEN])
 {
     size_t mac_len = 0;
-    /* With a NULL key, EVP_MAC_init() restarts the context with the key that it has. */
-    if (EVP_MAC_init(key->mac, NULL, 0, NULL) != 1 ||
+    /* Before OpenSSL 3.0.3, EVP_MAC_init() restarts the context only if it gets the key again. */
+    if (EVP_MAC_init(key->mac, key->bytes, GLBP_KEY_LEN, NULL) != 1 ||
         EVP_MAC_update(key->mac, (const uint8_t *)chain->label, chain->label_len) != 1 ||
         EVP_MAC_update(key->mac, datagram, GLBP_MAC_AT) != 1 ||
         EVP_MAC_update(key->mac, datagram + GLBP_HEADER_LEN, len - GLBP_HEADER_LEN) != 1 ||

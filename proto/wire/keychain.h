@@ -14,10 +14,11 @@ struct glbp_key_window {
     uint64_t from_ms, until_ms;
 };
 
-/* The secret is stored only in `mac`, which libcrypto erases when it is freed. */
+/* The secret is in `bytes` and in `mac`. glbp_keychain_fini() erases both. */
 struct glbp_chain_key {
     uint32_t id;
     struct glbp_key_window accept, send;
+    uint8_t bytes[GLBP_KEY_LEN];
     EVP_MAC_CTX *mac;
 };
 

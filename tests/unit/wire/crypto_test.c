@@ -1,5 +1,5 @@
-/* Makes each call to libcrypto fail in turn, and checks that nothing leaks or is accepted. The
- * linker's --wrap routes those calls through this file. */
+/* The key chain's use of libcrypto: no failure of a call may leak or accept anything, and all
+ * versions must agree. The linker's --wrap routes those calls through this file. */
 #include <stdlib.h>
 #include <string.h>
 
@@ -8,6 +8,7 @@
 #include "tests/unit/wire/packet.h"
 
 static unsigned calls, failing; /* the call that fails, from 1; 0: none */
+static bool like_openssl_3_0_2; /* where EVP_MAC_init() without a key does nothing */
 
 static bool fails(void)
 {
@@ -32,6 +33,8 @@ int __real_EVP_MAC_init(EVP_MAC_CTX *ctx, const uint8_t *key, size_t len, const 
 int __wrap_EVP_MAC_init(EVP_MAC_CTX *ctx, const uint8_t *key, size_t len, const OSSL_PARAM *params);
 int __wrap_EVP_MAC_init(EVP_MAC_CTX *ctx, const uint8_t *key, size_t len, const OSSL_PARAM *params)
 {
+    if (like_openssl_3_0_2 && key == NULL)
+        return 1;
     return fails() ? 0 : __real_EVP_MAC_init(ctx, key, len, params);
 }
 
@@ -54,12 +57,25 @@ static void *mem;
 
 static void fill_keys(void)
 {
-    for (uint32_t i = 0; i < 3; i++)
+    for (uint32_t i = 0; i < 3; i++) {
         keys[i] = (struct glbp_key){
             .id = 3 - i, .accept_until_ms = UINT64_MAX, .send_until_ms = UINT64_MAX};
+        memset(keys[i].bytes, 0xa0 + (int)i, GLBP_KEY_LEN);
+    }
     mem = malloc(glbp_keychain_size());
     require(mem != NULL);
     calls = failing = 0;
+    like_openssl_3_0_2 = false;
+}
+
+/* How many copies of the secrets the chain's storage holds. */
+static unsigned count_secrets(void)
+{
+    unsigned count = 0;
+    for (size_t at = 0; at + GLBP_KEY_LEN <= glbp_keychain_size(); at++)
+        for (size_t i = 0; i < 3; i++)
+            count += memcmp((const uint8_t *)mem + at, keys[i].bytes, GLBP_KEY_LEN) == 0;
+    return count;
 }
 
 static void free_mem(void)
@@ -74,6 +90,7 @@ START_TEST(a_libcrypto_failure_creates_no_partial_chain)
         calls = 0;
         require(glbp_keychain_init(mem, "shop", 0, keys, 3, &chain) == GLBP_E_CRYPTO);
         require(chain == NULL && calls == failing);
+        ck_assert_uint_eq(count_secrets(), 0);
     }
     calls = 0;
     ck_assert_int_eq(glbp_keychain_init(mem, "shop", 0, keys, 3, &chain), 0);
@@ -108,6 +125,33 @@ START_TEST(a_libcrypto_failure_fails_both_signing_and_verification)
 }
 END_TEST
 
+START_TEST(openssl_3_0_2_signs_and_verifies_like_later_versions)
+{
+    uint8_t expected[GLBP_HEADER_LEN + 8] = {0}, datagram[sizeof(expected)] = {0};
+    struct glbp_keychain *chain = NULL;
+    bool is_signed = false;
+    ck_assert_int_eq(glbp_keychain_init(mem, "shop", 0, keys, 3, &chain), 0);
+    ck_assert_int_gt(glbp_envelope_seal(chain, 1, expected, 8), 0);
+
+    like_openssl_3_0_2 = true;
+    ck_assert_int_gt(glbp_envelope_seal(chain, 1, datagram, 8), 0);
+    ck_assert_mem_eq(datagram, expected, sizeof(expected));
+    assert_reason(glbp_envelope_open(chain, 0, expected, sizeof(expected), &is_signed),
+                  GLBP_ACCEPTED, "a later version's datagram");
+    glbp_keychain_fini(chain);
+}
+END_TEST
+
+START_TEST(fini_erases_the_secrets)
+{
+    struct glbp_keychain *chain = NULL;
+    ck_assert_int_eq(glbp_keychain_init(mem, "shop", 0, keys, 3, &chain), 0);
+    ck_assert_uint_eq(count_secrets(), 3);
+    glbp_keychain_fini(chain);
+    ck_assert_uint_eq(count_secrets(), 0);
+}
+END_TEST
+
 Suite *crypto_suite(void)
 {
     Suite *suite = suite_create("crypto");
@@ -115,6 +159,8 @@ Suite *crypto_suite(void)
     tcase_add_checked_fixture(tcase, fill_keys, free_mem);
     tcase_add_test(tcase, a_libcrypto_failure_creates_no_partial_chain);
     tcase_add_test(tcase, a_libcrypto_failure_fails_both_signing_and_verification);
+    tcase_add_test(tcase, openssl_3_0_2_signs_and_verifies_like_later_versions);
+    tcase_add_test(tcase, fini_erases_the_secrets);
     suite_add_tcase(suite, tcase);
     return suite;
 }

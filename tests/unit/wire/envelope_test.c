@@ -429,17 +429,6 @@ START_TEST(invalid_keys_and_cluster_names_are_rejected)
 }
 END_TEST
 
-START_TEST(the_chain_holds_no_copy_of_a_secret)
-{
-    struct glbp_key key = key_of(9);
-    struct glbp_keychain *chain = chain_of("shop", GLBP_AUTH_ENFORCE, &key, 1);
-    const uint8_t *mem = (const uint8_t *)chain;
-    for (size_t i = 0; i + 8 <= glbp_keychain_size(); i++)
-        require(memcmp(mem + i, key.bytes, 8) != 0);
-    drop(chain);
-}
-END_TEST
-
 Suite *envelope_suite(void)
 {
     Suite *suite = suite_create("envelope");
@@ -460,7 +449,6 @@ Suite *envelope_suite(void)
     tcase_add_test(tcase, the_last_valid_key_stays_in_use);
     tcase_add_test(tcase, the_fallback_signing_key_is_accepted);
     tcase_add_test(tcase, invalid_keys_and_cluster_names_are_rejected);
-    tcase_add_test(tcase, the_chain_holds_no_copy_of_a_secret);
     suite_add_tcase(suite, tcase);
     return suite;
 }
