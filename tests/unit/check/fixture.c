@@ -83,6 +83,10 @@ static int look_up(const char *host, struct addrinfo **ret)
     if (strcmp(host, "bff.test") == 0)
         return numeric("127.0.0.1", ret);
     int result;
+    if (strcmp(host, "localhost") == 0) { /* only with a libcurl that does not resolve it */
+        result = numeric("127.0.0.1", ret);
+        return result != 0 ? result : numeric("::1", &(*ret)->ai_next);
+    }
     if (strcmp(host, "two.test") == 0) {
         result = numeric("127.0.0.3", ret);
         return result != 0 ? result : numeric("127.0.0.2", &(*ret)->ai_next);

@@ -2,6 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agent/base/libcurl.h"
 #include "tests/support/libcheck/stopwatch.h"
 #include "tests/unit/check/fixture.h"
 
@@ -175,14 +176,16 @@ START_TEST(only_host_names_are_resolved)
     fixture_start();
     char url[64];
     (void)probe(fixture_url(server.port, ""), LONG_MS, GLBP_PROBE_ANSWERED);
-    snprintf(url, sizeof(url), "http://localhost:%u/", server.port);
-    (void)probe(url, LONG_MS, GLBP_PROBE_ANSWERED);
     snprintf(url, sizeof(url), "http://[::1]:%u/", server_free_port());
     (void)probe(url, LONG_MS, GLBP_PROBE_REFUSED);
     ck_assert_uint_eq(fixture_lookups().begun, 0);
+    snprintf(url, sizeof(url), "http://localhost:%u/", server.port);
+    (void)probe(url, LONG_MS, GLBP_PROBE_ANSWERED);
+    unsigned localhost_lookups = fixture_lookups().begun;
+    ck_assert((localhost_lookups == 0) == glbp_curl_resolves_localhost());
     snprintf(url, sizeof(url), "http://bff.test:%u/", server.port);
     (void)probe(url, LONG_MS, GLBP_PROBE_ANSWERED);
-    ck_assert_uint_ge(fixture_lookups().begun, 1);
+    ck_assert_uint_gt(fixture_lookups().begun, localhost_lookups);
     ck_assert_ptr_nonnull(strstr(server.request, "\r\nHost: bff.test:"));
     (void)probe("http://no.test/", LONG_MS, GLBP_PROBE_FAILED);
 }
