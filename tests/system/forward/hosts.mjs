@@ -54,7 +54,7 @@ async function martians({ net }) {
 
 /** Like `ufw default deny outgoing`, with exceptions for the agent. */
 const denyOutgoing = ({ net }) => net.run('nft', `table inet filter { chain output { type filter hook output priority 0; policy drop;
-  oif lo accept; ct state established,related accept; meta l4proto { icmp, ipv6-icmp, igmp } accept; udp dport 3222 accept;
+  oif lo accept; ct state established,related accept; meta l4proto { icmp, icmpv6, igmp } accept; udp dport 3222 accept;
   ip daddr 10.0.0.0/28 accept; }; }`);
 
 async function refusal(host) {

@@ -31,7 +31,7 @@ const weightsApply = (weights) => async (site, t) => {
   const shares = sharesOf(site, await open(site, 1500, { firstPort: 20000 }));
   t.diagnostic(`shares: ${shares.map((share) => share.toFixed(1)).join('/')}`);
   assertNear(shares, weights);
-  await setWeights(site, weights.toReversed());
+  await setWeights(site, [...weights].reverse());
   await assertUsable(site);
 };
 
