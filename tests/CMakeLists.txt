@@ -1,6 +1,9 @@
 # The tests check our MessagePack reader against msgpack-c's.
 link_libraries(${MSGPACK_LIBRARY})
 
+# For ctest, as in tests/run: a timeout only catches a hang.
+set(CHECK_TIMEOUTS CK_DEFAULT_TIMEOUT=60 CK_TIMEOUT_MULTIPLIER=5)
+
 add_subdirectory(support/libcheck)
 add_subdirectory(support/link)
 add_subdirectory(support/nomem)

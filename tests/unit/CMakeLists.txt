@@ -3,7 +3,7 @@ function(add_unit_test name)
     add_executable(${name} ${ARGN})
     target_link_libraries(${name} PRIVATE glbp-libcheck)
     add_test(NAME ${name} COMMAND ${name} WORKING_DIRECTORY ${CMAKE_SOURCE_DIR})
-    set_tests_properties(${name} PROPERTIES ENVIRONMENT CK_DEFAULT_TIMEOUT=60)
+    set_tests_properties(${name} PROPERTIES ENVIRONMENT "${CHECK_TIMEOUTS}")
 endfunction()
 
 # Each folder builds the program unit-FOLDER.

@@ -4,3 +4,4 @@ target_link_libraries(spec-protocol PRIVATE glbp-libcheck glbp-proto)
 target_compile_definitions(spec-protocol PRIVATE
     GLBP_STATES_PAGE="${CMAKE_SOURCE_DIR}/docs/internals/protocol.md")
 add_test(NAME spec.protocol COMMAND spec-protocol)
+set_tests_properties(spec.protocol PROPERTIES ENVIRONMENT "${CHECK_TIMEOUTS}")
