@@ -31,11 +31,12 @@ const serverBlock = (address, directives) => `
     ${directives}
   }`;
 
-function startNginx(dir, server) {
+/** `limits` are the `connections` and open `files` of its only process. */
+function startNginx(dir, server, limits) {
   writeNginxFiles(dir);
   writeFileSync(join(dir, 'nginx.conf'), `
     daemon off; master_process off; pid ${dir}/nginx.pid;
-    events {}
+    events { ${limits ? `worker_connections ${limits.connections};` : ''} }
     http {
       ${nginxTempPaths(dir)}
       access_log ${dir}/access.log;
@@ -43,10 +44,11 @@ function startNginx(dir, server) {
       ssl_protocols TLSv1.3;
       ${server}
     }`);
-  return new Process(['nginx', '-e', 'stderr', '-c', join(dir, 'nginx.conf')], { log: join(dir, 'nginx.log') });
+  const prefix = limits ? ['prlimit', `--nofile=${limits.files}`] : [];
+  return new Process([...prefix, 'nginx', '-e', 'stderr', '-c', join(dir, 'nginx.conf')], { log: join(dir, 'nginx.log') });
 }
 
-class Host {
+export class Host {
   constructor(site, index) {
     this.site = site;
     this.name = `bff-${index}`;
@@ -78,9 +80,13 @@ class Host {
         proxy_read_timeout 120s;
         proxy_pass http://${this.address}:3000;
       }`;
-    this.nginx = startNginx(this.dir, this.site.likeStartPage ? startPageServer(this) : serverBlock(this.address, locations));
+    this.startNginx(this.site.likeStartPage ? startPageServer(this) : serverBlock(this.address, locations));
     await this.startBff();
     this.startAgent();
+  }
+
+  startNginx(server, limits) {
+    this.nginx = startNginx(this.dir, server, limits);
   }
 
   async startBff() {
@@ -127,7 +133,7 @@ class Host {
 }
 
 class Site {
-  constructor(tab, count, { likeStartPage = false, pageDirectives = () => '' }) {
+  constructor(tab, count, { likeStartPage = false, pageDirectives = () => '', HostClass = Host }) {
     this.tab = tab;
     this.likeStartPage = likeStartPage;
     this.pageDirectives = pageDirectives;
@@ -136,7 +142,7 @@ class Site {
     this.url = `https://www-${this.id}.shop.test`;
     this.journalFile = join(this.dir, 'journal');
     mkdirSync(this.dir);
-    this.hosts = Array.from({ length: count }, (_, index) => new Host(this, index + 1));
+    this.hosts = Array.from({ length: count }, (_, index) => new HostClass(this, index + 1));
   }
 
   async start() {
@@ -149,7 +155,7 @@ class Site {
   untilHealthy() {
     const isComplete = (pool) => pool?.gateways?.filter(({ state }) => state === 'active').length === this.hosts.length;
     return until('every agent lists every gateway as active',
-      async () => (await Promise.all(this.hosts.map((host) => host.pool()))).every(isComplete), 60000);
+      async () => (await Promise.all(this.hosts.filter(({ agent }) => agent).map((host) => host.pool()))).every(isComplete), 60000);
   }
 
   /** The client's options `gateways` and `agents`. */
@@ -195,16 +201,17 @@ class Site {
   }
 
   async stop() {
-    await this.tab.goto('about:blank');
+    await this.tab?.goto('about:blank');
     await Promise.all([this.nginx, ...this.hosts.flatMap((host) => host.processes)].map((child) => child.end(500)));
   }
 }
 
 /**
- * Runs `use(site)` on a new site of `count` hosts, up to three. The options are:
+ * Runs `use(site)` on a new site of `count` hosts, up to three. `tab` is null for a site without a browser. The options are:
  *
  * - `likeStartPage`: nginx and the agents have the files of the HTTPS site in docs/start.md, and CORS is left to the BFF.
  * - `pageDirectives(site)`: returns more directives for the `server` block of the page.
+ * - `HostClass`: a subclass of `Host`, for other services on the hosts.
  */
 export async function withSite(tab, count, use, options = {}) {
   const site = new Site(tab, count, options);
