@@ -1,7 +1,7 @@
 // Runs a route of docs/health.md as a gateway, with an agent and the client. To be run under browser/isolate.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
-import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
+import { existsSync, mkdtempSync, renameSync, rmSync, writeFileSync } from 'node:fs';
 import { createServer } from 'node:http';
 import { join } from 'node:path';
 import { fileURLToPath } from 'node:url';
@@ -15,26 +15,35 @@ const { GLBPD, SITE_DIR } = process.env;
 const START_MS = 60000;
 /** Three times what the default check needs to change its state. */
 const SETTLE_MS = 4000;
+const SHARED_MS = 200;
 const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
 const page = readPage('docs/health.md');
 let nextPort = 21000;
 
 const client = join(SITE_DIR, 'client.mjs');
 buildSync({ entryPoints: [path('../../client/src/index.ts')], outfile: client, bundle: true, format: 'esm' });
-const { createGlbp } = await import(client);
+export const { createGlbp } = await import(client);
 
-/** A framework's section: its route, the file that the route's first line names, and a lookup of the code in its prose. */
+/** A framework's section: its route below the code that all routes need, the file that the route's first line names, and a lookup of the code in its prose. */
 export function section(framework) {
   const part = page.section(framework);
   const [route] = part.codes();
   const advice = (text) => part.spans.find((span) => span.includes(text)) ?? assert.fail(`${part.name} has no code with "${text}"`);
-  return { route, file: /^\/\/ (\S+)/.exec(route)?.[1], advice };
+  return { route: page.intro.code({ language: 'js' }) + route, file: /^\/\/ (\S+)/.exec(route)?.[1], advice };
 }
 
 /** The source of the function that the page leaves to its reader. It returns both plain values and promises, since a route must take either. */
 export const IS_READY = `
-import { existsSync } from 'node:fs'
+import { existsSync, readFileSync as readFlag, rmSync } from 'node:fs'
 function isReady() {
+  console.log('isReady runs')
+  const next = process.env.UNREADY_FILE + '.next'
+  if (existsSync(next)) {
+    const fault = readFlag(next, 'utf8')
+    rmSync(next)
+    if (fault === 'never ends') return new Promise(() => {})
+    throw new Error('one query failed')
+  }
   if (existsSync(process.env.UNREADY_FILE + '.throws')) return Promise.reject(new Error('no database'))
   return existsSync(process.env.UNREADY_FILE) ? Promise.resolve(false) : true
 }
@@ -62,6 +71,13 @@ export async function startGateway(t, script, { origin = 'http://127.0.0.1', env
     log: () => server.text(),
     setReady: (ready) => setFlag(unready, !ready),
     setThrowing: (throws) => setFlag(`${unready}.throws`, throws),
+    runs: () => server.text().match(/^isReady runs$/gm)?.length ?? 0,
+    /** Resolves once a single run of isReady() has met the fault, which is "fails" or "never ends". */
+    spoilNextRun(fault) {
+      writeFileSync(`${unready}.new`, fault);
+      renameSync(`${unready}.new`, `${unready}.next`);
+      return until(`a run ${fault}`, () => !existsSync(`${unready}.next`));
+    },
   };
 }
 
@@ -84,6 +100,7 @@ export async function startAgent(t, url, { program = GLBPD, checks } = {}) {
   const becomes = (expected) => until(`the gateway is ${expected} (${agent.log})`, async () => (await state()) === expected, START_MS);
   return {
     becomes,
+    outages: () => agent.text().match(/Up -> Down/g)?.length ?? 0,
     async stays(expected) {
       await becomes(expected);
       await sleep(SETTLE_MS);
@@ -110,8 +127,40 @@ export async function clientFinds(url, expected, probe = {}) {
   }
 }
 
-/** Healthy is in, 503 is out, healthy is in again, and killed is out. An error of isReady() gives 503 too, and is logged. */
+/** Sends many probes, and compares the runs of isReady() with the time that they took. */
+async function assertSharesRuns(gateway, url) {
+  const [startedAt, runsBefore] = [performance.now(), gateway.runs()];
+  for (let burst = 0; burst < 10; burst++) {
+    const responses = await Promise.all(Array.from({ length: 10 }, () => fetch(url, { method: 'HEAD' })));
+    for (const { status } of responses) assert.equal(status, 200);
+  }
+  const [runs, elapsedMs] = [gateway.runs() - runsBefore, performance.now() - startedAt];
+  assert.ok(runs >= 1 && runs <= 1 + elapsedMs / SHARED_MS, `100 probes in ${elapsedMs} ms caused ${runs} runs`);
+}
+
+/** A run that fails, or never ends, concerns no request after its 200 ms. */
+async function assertForgetsBadRun(gateway, url, fault) {
+  // A timer can fire a millisecond early.
+  const sharingEnds = () => sleep(SHARED_MS + 5);
+  const status = () => fetch(url, { signal: AbortSignal.timeout(START_MS) }).then((response) => response.status, String);
+  await sharingEnds();
+  const spoiled = gateway.spoilNextRun(fault);
+  const first = status();
+  await spoiled;
+  await sharingEnds();
+  assert.equal(await status(), 200, `after a run that ${fault}`);
+  if (fault === 'fails') assert.equal(await first, 503);
+}
+
+/**
+ * Healthy is in, 503 is out, healthy is in again, and killed is out. An error of isReady() gives 503 too, and is logged.
+ * Requests share its runs, but only briefly.
+ */
 export async function assertFollowsHealth(t, gateway, { checks, probe } = {}) {
+  const url = gateway.url + (probe?.path ?? '/health');
+  await assertSharesRuns(gateway, url);
+  for (const fault of ['fails', 'never ends']) await assertForgetsBadRun(gateway, url, fault);
+
   const agent = await startAgent(t, gateway.url, { checks });
   const bothFind = (expected) => Promise.all([agent.becomes(expected), clientFinds(gateway.url, expected, probe)]);
   await bothFind('in');
@@ -119,8 +168,8 @@ export async function assertFollowsHealth(t, gateway, { checks, probe } = {}) {
   await bothFind('out');
   gateway.setThrowing(true);
   gateway.setReady(true);
-  assert.equal((await fetch(gateway.url + (probe?.path ?? '/health'))).status, 503);
   await until('the error is logged', () => gateway.log().includes('Error: no database'));
+  assert.equal((await fetch(url)).status, 503);
   gateway.setThrowing(false);
   await bothFind('in');
   await gateway.kill();

@@ -36,6 +36,15 @@ const express = (...lines) => `
   ${LISTEN}`;
 const countSessions = async ({ url }) => (await fetch(`${url}/sessions`)).json();
 
+const LONGER_SHARING = {
+  'for 2 s': { fault: 'fails', edit: (route) => route.replace('>= 200', '>= 2000') },
+  'until it ends': {
+    fault: 'never ends',
+    edit: (route) => route.replace('startedAt = performance.now()', 'startedAt = Infinity')
+      .replace('.then(Boolean)', '.finally(() => { startedAt = -Infinity })'),
+  },
+};
+
 const koa = `
   import Router from '@koa/router'
   import Koa from 'koa'
@@ -109,6 +118,17 @@ async function statusesOf(gateway) {
   return [ready, await curl()];
 }
 
+/** The agent repeats a failed check after three times its default pause, so that a busy machine cannot bring the two together. */
+async function isTakenOutByOneRun(t, route, fault) {
+  const gateway = await start(t, express(route));
+  const agent = await startAgent(t, gateway.url, { checks: [{ url: '/health', fast_interval_ms: 750 }] });
+  await agent.becomes('in');
+  await gateway.spoilNextRun(fault);
+  const runs = gateway.runs();
+  await until('two more runs, or an outage', () => gateway.runs() >= runs + 2 || agent.outages() > 0);
+  return agent.outages() > 0;
+}
+
 describe('health routes', SIDE_BY_SIDE, () => {
   test('Express', async (t) => assertFollowsHealth(t, await start(t, express(section('Express').route, SESSIONS))));
 
@@ -119,6 +139,14 @@ describe('health routes', SIDE_BY_SIDE, () => {
     await until('sessions pile up', async () => (await countSessions(after)) >= 3);
     assert.equal(await countSessions(before), 0);
   });
+
+  for (const [name, { fault, edit }] of Object.entries(LONGER_SHARING)) {
+    test(`one run that ${fault} leaves the gateway in, unless it is shared ${name}`, async (t) => {
+      const { route } = section('Express');
+      assert.equal(await isTakenOutByOneRun(t, route, fault), false);
+      assert.equal(await isTakenOutByOneRun(t, edit(route), fault), true);
+    });
+  }
 
   test('Koa', async (t) => assertFollowsHealth(t, await start(t, koa)));
 
