@@ -71,12 +71,13 @@ class Host {
     await this.nginx?.end();
     rmSync(join(this.dir, 'cache'), { recursive: true, force: true });
     if (editShipped) writeNginxFiles(this.dir, (text, name) => this.#localise(editShipped(text, name)));
+    const isFullSetup = editShipped && !config.includes('glbpd-errors.conf');
     this.nginxFile = join(this.dir, 'nginx.conf');
     const pidFile = `${this.nginxFile}.pid`;
     rmSync(pidFile, { force: true });
     writeFileSync(this.nginxFile, `daemon off; master_process off; user root; pid ${pidFile}; events {}
       http { access_log off; types { text/html html; text/javascript js; } ${nginxTempPaths(this.dir)}
-      ${editShipped ? 'include glbpd.conf;' : ''}\n${this.#localise(config)}\n}`);
+      ${isFullSetup ? 'include glbpd.conf;' : ''}\n${this.#localise(config)}\n}`);
     this.nginx = this.#spawn('nginx', ['nginx', '-e', 'stderr', '-c', this.nginxFile]);
     // nginx opens its addresses one by one, and writes this file after the last.
     await until(`nginx listens on ${this.name}`, () => {

@@ -14,9 +14,10 @@ function bodyOf(order, isUpload) {
 
 /**
  * Sends `order` to the first gateway. The client is not started, so no probe reveals a fault before the request does.
- * `via` is glbp.fetch, or the name of the axios adapter that sends each attempt.
+ * `via` is glbp.fetch, or the name of the axios adapter that sends each attempt. With `opensConnection`, the write reuses a connection.
  */
-export async function write(via, { gateways, order, path, params, method = 'POST', isUpload, glbp: options }) {
+export async function write(via, { gateways, order, path, params, method = 'POST', isUpload, opensConnection, glbp: options }) {
+  if (opensConnection) await (await fetch(`${gateways[0]}/health`)).text();
   const glbp = createGlbp({
     gateways: gateways.map((url, index) => ({ url, labels: { place: `${index}` } })),
     prefer: { place: '0' }, sharedSessions: true, storageKey: false, env: { warn: () => undefined },

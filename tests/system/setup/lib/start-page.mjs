@@ -1,0 +1,25 @@
+// The nginx lines of docs/start.md, for `startNginx` of ./site.mjs.
+import assert from 'node:assert/strict';
+import { readPage } from '../../../support/markdown.mjs';
+import { withCertificate } from '../../../support/nginx.mjs';
+import { change } from './page.mjs';
+
+const section = readPage('docs/start.md').section('Serve an HTTPS page');
+
+/** The server block for a new site. */
+export const BFF_CONF = withCertificate(section.code({ containing: '# bff.conf' }), '/etc/ssl/site.pem', '/etc/ssl/site.key');
+
+export const [FIVE_LINES] = /(?<=# glbpd's five lines\n)(?:.+\n){5}/.exec(BFF_CONF);
+
+/** Returns `code`, which that section or the runbook must print. */
+export function advised(code) {
+  const spans = [...section.spans, ...readPage('docs/runbook.md').section('Behind the proxy').spans];
+  assert.ok(spans.includes(code), `the manual no longer has "${code}"`);
+  return code;
+}
+
+/** The page's step for a site that cannot have glbpd-errors.conf. */
+export const withoutInclude = (config) => change(change(config, 'include glbpd-errors.conf;', ''), advised('502 @glbpd'), advised('599 /'));
+
+/** An `editShipped` that breaks glbpd-errors.conf. */
+export const breaking = (pattern, replacement = '') => (text, name) => (name === 'glbpd-errors.conf' ? change(text, pattern, replacement) : text);
