@@ -7,6 +7,7 @@ postgresql=17
 ! grep -q '^12' /etc/debian_version || postgresql=15
 servers=(nginx pgbouncer "postgresql-$postgresql")
 node_modules=(tests deploy/orders)
+! wants faults || node_modules+=(tests/system/setup)
 
 prepare() {
     npm run --silent --prefix deploy/orders build

@@ -6,7 +6,7 @@ import { sleep } from '../cluster/sh.mjs';
 import { OrderShop } from './orders/shop.mjs';
 
 export { FAULTS } from './orders/faults.mjs';
-export { SETUPS } from './orders/hosts.mjs';
+export { SETUPS, START_SETUP } from './orders/hosts.mjs';
 
 /** The page orders for this long before a fault and after it. */
 const MARGIN_MS = 1500;

@@ -163,6 +163,14 @@ describe('a form', () => {
     assert.deepEqual(await app.orders(item), [data]);
   });
 
+  test("retries with its key after a proxy's 502, which can follow an applied order", async (t) => {
+    const submit = app.openPage(t).openOrderForm();
+    const item = await app.newItem();
+    app.replaceResponses(item, 1, 502);
+    const { data } = await submit(item);
+    assert.deepEqual([await app.orders(item), app.statusesFor(item)], [[data], [502, 201]]);
+  });
+
   test('can order another item after "sold out", and a late "sold out" does not renew that key', async (t) => {
     const { writes, openOrderForm } = app.openPage(t);
     const [soldOut, item] = [await app.newItem(0), await app.newItem()];

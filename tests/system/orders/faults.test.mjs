@@ -3,9 +3,10 @@
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
-import { FAULTS, measureOrders, SETUPS, withOrderShop } from '../../support/experiments/orders.mjs';
+import { FAULTS, measureOrders, SETUPS, START_SETUP, withOrderShop } from '../../support/experiments/orders.mjs';
 import { until } from '../../support/wait.mjs';
 
+const SITES = { 'on the site of Get started': START_SETUP, 'with the client': SETUPS.client, 'at a virtual address': SETUPS.address };
 const PATHS = ['/api/orders', '/api/responding-409', '/api/ignoring-keys'];
 /** The paths take turns, so this many orders of one host include each path, even if some overtake others. */
 const ORDERS_HELD = 2 * PATHS.length;
@@ -46,8 +47,8 @@ const amidOrders = (fault, hit) => ({
 });
 
 describe('orders during faults', SIDE_BY_SIDE, () => {
-  for (const [system, how] of [['client', 'with the client'], ['address', 'at a virtual address']]) {
-    test(how, (t) => withOrderShop(SETUPS[system], async (shop) => {
+  for (const [how, setup] of Object.entries(SITES)) {
+    test(how, (t) => withOrderShop(setup, async (shop) => {
       for (const fault of [FAULTS.crash, FAULTS.power]) {
         await t.test(`${fault.title}: each order is applied once, but not by the controls`, async (step) => {
           const hit = {};

@@ -1,10 +1,12 @@
 // The app of deploy/orders on port 3000, with two more routes as controls.
 //
-//   node bff.mjs NAME DIR
+//   node bff.mjs NAME DIR [ORIGIN]
 //
 // Each response names its host, and leaves 0.1 s after the commit, so that a fault can lose it. While the file DIR/hold
-// exists, responses wait.
+// exists, responses wait. With ORIGIN, it allows that page by CORS, and needs the packages of tests/system/setup.
 import { existsSync } from 'node:fs';
+import { createServer } from 'node:http';
+import { createRequire } from 'node:module';
 import { join } from 'node:path';
 import { createApp } from '../../../../deploy/orders/dist/app.js';
 import { query, transaction } from '../../../../deploy/orders/dist/database.js';
@@ -12,7 +14,7 @@ import { keyOf } from '../../../../deploy/orders/dist/once.js';
 import { orders, placeOrder } from '../../../../deploy/orders/dist/orders.js';
 import { sleep } from '../../cluster/sh.mjs';
 
-const [node, dir] = process.argv.slice(2);
+const [node, dir, origin] = process.argv.slice(2);
 const USER = 'ada';
 const RESPONSE_MS = 100;
 
@@ -44,4 +46,10 @@ orders.post('/api/responding-409', async (request, response) => {
   response.status(reply?.status ?? 409).json(reply?.body);
 });
 
-createApp(login).listen(3000, '127.0.0.1');
+function withCors(app) {
+  const cors = createRequire(new URL('../../../system/setup/', import.meta.url))('cors');
+  const allow = cors({ origin: [origin], credentials: true });
+  return (request, response) => allow(request, response, () => app(request, response));
+}
+
+createServer(origin ? withCors(createApp(login)) : createApp(login)).listen(3000, '127.0.0.1');

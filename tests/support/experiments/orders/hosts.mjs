@@ -1,5 +1,7 @@
 // The hosts of ../writes/hosts.mjs, with the example as their BFF.
 import { fileURLToPath } from 'node:url';
+import { readPage } from '../../markdown.mjs';
+import { withCertificate } from '../../nginx.mjs';
 import { AddressShop, ClientShop, TrackingShop } from '../writes/hosts.mjs';
 
 const BFF = fileURLToPath(new URL('bff.mjs', import.meta.url));
@@ -23,7 +25,24 @@ class NginxTrackingShop extends TrackingShop {
   }
 }
 
-/** Options of Site. */
+/** The site of docs/start.md: its nginx block, a BFF with CORS, and no handover. */
+class StartShop extends withExample(ClientShop) {
+  services = ['app', 'nginx', 'agent'];
+
+  writeNginxConfig() {
+    const block = readPage('docs/start.md').code({ containing: '# bff.conf' });
+    this.nginxLines = { http: withCertificate(block, `${this.site.dir}/tls.crt`, `${this.site.dir}/tls.key`), server: '', location: '' };
+    super.writeNginxConfig();
+  }
+
+  command(service) {
+    return service === 'app' ? [...super.command(service), 'https://shop.example.com'] : super.command(service);
+  }
+}
+
+export const START_SETUP = { HostClass: StartShop };
+
+/** Options of Site, for the systems that the benchmark compares. */
 export const SETUPS = {
   keepalived: { HostClass: withExample(NginxTrackingShop), config: [] },
   address: { HostClass: withExample(AddressShop) },

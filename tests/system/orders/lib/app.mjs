@@ -85,6 +85,11 @@ export class App {
     return loss;
   }
 
+  /** The same, but the page gets `status`, as from a proxy. */
+  replaceResponses(item, count, status) {
+    return Object.assign(this.loseResponses(item, count), { status });
+  }
+
   /** `pay` is the payment service during the test `t`. Returns a list that gets the key of each call. */
   onPayment(t, pay) {
     const keys = [];
@@ -145,7 +150,8 @@ export class App {
       if (!loss?.left) return json(body);
       loss.left--;
       await loss.meanwhile?.();
-      response.socket?.destroy();
+      if (loss.status) response.sendStatus(loss.status);
+      else response.socket?.destroy();
     };
   }
 
