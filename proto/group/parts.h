@@ -47,6 +47,12 @@ struct glbp_ramp {
     uint64_t since_ms; /* when the current step began; 0 not yet */
 };
 
+/* The leader's wait before it publishes a member's changed latency (rule R1). */
+struct glbp_latency_wait {
+    uint64_t due_ms;    /* when it ends; 0 while the latency is close to that in the table */
+    uint64_t undone_ms; /* while it is close: when the time waited so far has run back to 0 */
+};
+
 /* One node of the group, this one included (`self`). */
 struct glbp_member {
     char node[GLBP_NODE_SIZE];
@@ -81,6 +87,7 @@ struct glbp_member {
     uint64_t next_query_ms;
     struct glbp_probing probing;
     struct glbp_ramp ramp;
+    struct glbp_latency_wait latency_wait;
     uint64_t drain_ticket; /* 0 unless it drains (rule G8) */
     uint64_t withhold_ms;  /* from when its expired certificate costs its weight (rule G19) */
     bool expired;          /* silent for timeout_ms; seek.c */

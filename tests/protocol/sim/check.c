@@ -88,6 +88,7 @@ void sim_check_life(struct sim_check *check, struct sim_host *host)
         seen->ended_ms = check->world->now_ms; /* a shorter run may have gone unheard */
     seen->stamp = (struct glbp_stamp){0};
     seen->had_pool = false;
+    seen->changed_ms = 0;
     seen->sampled = false;
     memset(seen->evidence, 0, check->world->hosts_n * sizeof(struct sim_evidence));
     memset(seen->repeated, 0, check->world->hosts_n * sizeof(struct sim_repeated));

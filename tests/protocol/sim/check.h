@@ -13,6 +13,8 @@ struct sim_evidence {
     uint64_t listed_down_ms; /* until when its table listed the gateway as down */
     bool failed;             /* probes have failed since another leader last listed it as up */
     uint64_t at_ms;          /* time of the last probe; 0 none */
+    /* Since when its own table has had a latency far from the reported one; 0 if it has not. */
+    uint64_t latency_wrong_ms;
 };
 
 /* The last announcement of one leader that a host repeated in its hellos. */
@@ -42,6 +44,8 @@ struct sim_watched {
     uint64_t state_changes; /* across restarts */
     uint64_t tables;        /* published by this host, across restarts */
     uint64_t published_ms;  /* when it last published one */
+    uint64_t content;       /* the hash of that table without its latencies */
+    uint64_t changed_ms;    /* when it last published within a term, by its monotonic clock */
     uint64_t drained_ms;    /* when its current drain was commanded; 0 none */
     bool drain_unheard;     /* another agent was not running then */
     bool drain_unlisted;    /* it had no leader then, or a table has lacked it since */
@@ -121,6 +125,15 @@ void sim_check_slots(struct sim_check *check, struct sim_host *host,
 /* Checks that healthy gateways get traffic and others do not, whatever happens to their agents. */
 void sim_check_traffic(struct sim_check *check);
 uint64_t sim_check_content(const struct glbp_table *table);
+uint64_t sim_check_content_but_latencies(const struct glbp_table *table);
+
+/* ---- check_latency.c: the latencies in tables ---- */
+
+/* A table that `avg` has just published for latencies alone is silent, and 30 s after the last. */
+void sim_check_latency_version(struct sim_check *check, struct sim_host *avg,
+                               const struct glbp_table *table, const struct glbp_output *out);
+/* No leader lists a latency far from the reported one for much longer than 30 s. */
+void sim_check_latencies(struct sim_check *check);
 
 /* ---- check_steady.c: runs without network faults (check->steady_links) ---- */
 void sim_check_steady_state(struct sim_check *check, struct sim_host *host,

@@ -10,8 +10,7 @@ static uint64_t text(uint64_t hash, const char *words)
     return sim_hash_of(hash, words, strlen(words) + 1);
 }
 
-/* Hashes a table's content, to check that equal stamps mean equal tables. */
-uint64_t sim_check_content(const struct glbp_table *table)
+uint64_t sim_check_content_but_latencies(const struct glbp_table *table)
 {
     const struct glbp_head *head = &table->head;
     uint64_t numbers[5] = {head->flags, head->load_balancing, head->refresh_ms, head->hold_ms,
@@ -21,19 +20,12 @@ uint64_t sim_check_content(const struct glbp_table *table)
     for (size_t i = 0; i < table->n; i++) {
         const struct glbp_gateway *gateway = &table->gateways[i];
         uint64_t words[] = {
-            gateway->slot,
-            gateway->addr.port,
-            gateway->weight,
-            gateway->latency_us,
-            gateway->agent,
-            gateway->state,
-            gateway->reported_flags,
-            gateway->ramp_step,
-            gateway->full_weight,
-            gateway->drain_ticket,
-            gateway->withheld_weight,
-            gateway->reach,
-            gateway->check.timeout_ms,
+            gateway->slot,         gateway->addr.port,
+            gateway->weight,       gateway->agent,
+            gateway->state,        gateway->reported_flags,
+            gateway->ramp_step,    gateway->full_weight,
+            gateway->drain_ticket, gateway->withheld_weight,
+            gateway->reach,        gateway->check.timeout_ms,
             gateway->check.fall,
         };
         hash = text(text(hash, gateway->labels), gateway->check.path);
@@ -41,6 +33,15 @@ uint64_t sim_check_content(const struct glbp_table *table)
         hash = sim_hash_of(hash, gateway->addr.ip, sizeof(gateway->addr.ip));
         hash = sim_hash_of(hash, words, sizeof(words));
     }
+    return hash;
+}
+
+/* Hashes a table's content, to check that equal stamps mean equal tables. */
+uint64_t sim_check_content(const struct glbp_table *table)
+{
+    uint64_t hash = sim_check_content_but_latencies(table);
+    for (size_t i = 0; i < table->n; i++)
+        hash = sim_hash_of(hash, &table->gateways[i].latency_us, sizeof(uint32_t));
     return hash;
 }
 
@@ -155,6 +156,7 @@ void sim_check_table(struct sim_check *check, struct sim_host *host, const struc
     check_states(check, host, table, out);
     sim_check_policies(check, host, table);
     sim_check_drains(check, host, table);
+    sim_check_latency_version(check, host, table, out);
 }
 
 /* ---- which gateways get traffic ---- */

@@ -59,6 +59,7 @@ static void on_call(void *ctx, uint64_t value)
     if (call == CALL_POLL) {
         sim_check_poll(&run->check);
         sim_check_traffic(&run->check);
+        sim_check_latencies(&run->check);
         run_call_at(run, run->world->now_ms + run->setup.hello_ms, CALL_POLL, 0);
         return;
     }

@@ -130,6 +130,7 @@ TCase *liveness_case(void);
 TCase *authentication_case(void);
 TCase *keys_case(void);
 TCase *tables_case(void);
+TCase *latencies_case(void);
 TCase *states_case(void);
 TCase *agentless_case(void);
 TCase *weights_case(void);

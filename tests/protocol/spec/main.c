@@ -14,6 +14,7 @@ int main(void)
     suite_add_tcase(suite, authentication_case());
     suite_add_tcase(suite, keys_case());
     suite_add_tcase(suite, tables_case());
+    suite_add_tcase(suite, latencies_case());
     suite_add_tcase(suite, states_case());
     suite_add_tcase(suite, agentless_case());
     suite_add_tcase(suite, weights_case());

@@ -31,7 +31,7 @@ START_TEST(r1_changed_labels_create_a_new_version)
 }
 END_TEST
 
-START_TEST(r1_weights_create_two_versions_per_hello_and_latency_none)
+START_TEST(r1_weights_create_two_versions_per_hello_and_a_brief_latency_none)
 {
     lead_with(&b);
     struct glbp_stamp before = current_table()->stamp;
@@ -324,7 +324,7 @@ TCase *tables_case(void)
     TCase *tcase = spec_case("tables");
     tcase_add_test(tcase, r1_a_change_is_sent_at_once_as_a_new_version);
     tcase_add_test(tcase, r1_changed_labels_create_a_new_version);
-    tcase_add_test(tcase, r1_weights_create_two_versions_per_hello_and_latency_none);
+    tcase_add_test(tcase, r1_weights_create_two_versions_per_hello_and_a_brief_latency_none);
     tcase_add_test(tcase, r2_the_leader_resends_its_table_while_a_follower_is_behind);
     tcase_add_test(tcase, r2_nothing_is_resent_for_another_leaders_follower);
     tcase_add_test(tcase, r2_a_new_leader_sends_its_claim_before_its_table);
