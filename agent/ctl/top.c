@@ -52,11 +52,24 @@ static void heard_cell(struct glbp_fmt_table *table, const json_t *member)
         glbp_fmt_cell(table, "%s ago", glbp_fmt_ago(age_ms, ago));
 }
 
+/* The latency of the latest hello, or that of the pool if the hellos do not reach this agent. Only
+ * passing checks measure it, so it is 0 for a gateway that is down, suspect or without an agent. */
+static json_int_t current_latency_us(const json_t *group, const json_t *gateway,
+                                     const json_t *member)
+{
+    if (glbp_fmt_is(gateway, "state", "down") || glbp_fmt_is(gateway, "state", "suspect") ||
+        !glbp_fmt_is(gateway, "agent", "live"))
+        return 0;
+    if (member == NULL)
+        return glbp_fmt_number(group, "latency_us");
+    return glbp_fmt_number(glbp_fmt_yes(member, "direct") ? member : gateway, "latency_us");
+}
+
 static void gateway_cells(struct glbp_fmt_table *table, const json_t *group, const json_t *gateway)
 {
     const char *node = glbp_fmt_text(gateway, "node");
     const json_t *member = member_named(group, node);
-    json_int_t latency_us = glbp_fmt_number(gateway, "latency_us");
+    json_int_t latency_us = current_latency_us(group, gateway, member);
     glbp_fmt_cell(table, "%s", node);
     glbp_fmt_cell(table, "%s", glbp_fmt_text(gateway, "state"));
     glbp_fmt_cell(table, "%lld", (long long)glbp_fmt_number(gateway, "weight"));
@@ -173,9 +186,21 @@ void glbp_top_draw(const struct glbp_show *show, const json_t *status, const jso
 
 /* ---- the terminal ---- */
 
+/* A terminal whose size was never set, such as a serial console, reports 0 rows or columns. */
+static struct winsize screen_size(void)
+{
+    struct winsize size = {0};
+    (void)ioctl(STDOUT_FILENO, TIOCGWINSZ, &size);
+    if (size.ws_row == 0)
+        size.ws_row = 24;
+    if (size.ws_col == 0)
+        size.ws_col = 80;
+    return size;
+}
+
 static enum glbp_ctl_exit draw(const char *socket, bool colour)
 {
-    struct winsize size = {.ws_row = 24, .ws_col = 80};
+    struct winsize size = screen_size();
     struct glbp_ctl_client client;
     json_t *status = NULL, *last = NULL;
     char *text = NULL;
@@ -184,7 +209,6 @@ static enum glbp_ctl_exit draw(const char *socket, bool colour)
     enum glbp_ctl_exit result = glbp_ctl_client_open(&client, socket);
     if (result != GLBP_CTL_DONE)
         return result;
-    (void)ioctl(STDOUT_FILENO, TIOCGWINSZ, &size);
     result = glbp_ctl_client_request(&client, json_pack("{ss}", "cmd", "status"), &status);
     if (result == GLBP_CTL_DONE)
         result = glbp_ctl_client_request(

@@ -79,7 +79,7 @@ class Lanes {
     const { node, other } = change
     const own = [node, other].includes(this.self) &&
       this.nearest(change, ({ event, from, to }) => event === 'state' && (node === this.self ? to : from) === 'Active')
-    if (own && node === this.self && own.reason !== 'elected') return own.cause ?? ''
+    if (own && node === this.self && own.reason !== 'elected') return `took over from ${own.node}: ${own.cause}`
     // This agent stepped down. Its reason appears in the successor's lane, where "this node" would mean the successor.
     if (own && node !== this.self) return `took over from ${other}: ${own.cause.replace('this node', other)}`
     if (!other || other === node) return 'elected'
@@ -194,7 +194,7 @@ function timelineView(group, events, self, statusTime) { // eslint-disable-line 
       el('div', { class: 'axis' }, [0, .5, 1].map((part) => el('small', {}, time(range.from + part * (range.to - range.from)))))),
     el('ul', { class: 'legend' }, Object.entries(SPAN_NAMES).filter(([kind]) => spans.some((span) => span.kind === kind))
       .map(([kind, name]) => el('li', {}, el('i', { class: kind }), name))),
-    el('p', { class: chosen ? 'detail' : 'detail dim' }, chosen ? describeSpan(chosen, now) : 'Select a bar to see its cause, or to zoom in on it.'))
+    el('p', { class: chosen ? 'detail' : 'detail dim' }, chosen ? describeSpan(chosen, now) : 'Each bar says why it began. Select one to see its times and cause, or to zoom in on it.'))
 }
 
 document.addEventListener('click', ({ target }) => {

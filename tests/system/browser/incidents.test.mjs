@@ -159,10 +159,32 @@ clusterTest('the leader is lost for longer than the pool lists it', OPTIONS, asy
   await page.reload();
   await shows('h2', /3 of 3 gateways in rotation$/);
   await review('lost');
-  await draws(witness, 'leader', new RegExp(`AVG ${lost.name} is lost`));
+  await draws(witness, 'leader', new RegExp(`took over from ${lost.name}: AVG ${lost.name} is lost`));
   await draws(lost, 'state', /down from .*probes of its URL fail: .*\n.*not in the pool .*its agent is silent\n[^]*healthy .* so far/);
   await draws(lost, 'mark', /restarted, away for \d/);
   await logs(witness, /is lost[^]*: timed out[^]*left the pool[^]*is missing[^]*is back \(restarted[^]*cleared after .* is missing/);
   await logs(lost, /%GLBP-4-START: the previous run did not exit cleanly/);
   await doctorSays(witness, /^nothing is wrong$/m);
+});
+
+clusterTest('the page shows what is true now, and dates what is past', { n: 3, period: 500 }, async (cluster, t) => {
+  const leader = cluster.avg();
+  const witness = cluster.host((await leader.status()).groups[0].standby);
+  const { shows, draws, review } = await statusPage(t, witness);
+  const row = ({ url }) => `tr:has(a[href="${url}"])`;
+  for (const host of [leader, witness]) await host.fault({ slow_ms: 500 });
+  for (const host of [leader, witness]) await shows(row(host), /\s[3-9]\d\d ms$/);
+
+  leader.kill('SIGTERM');
+  await shows(row(leader), /suspect, in rotation\s+its agent has shut down\s[^]*–$/);
+  await draws(witness, 'leader', new RegExp(`so far: took over from ${leader.name}: AVG ${leader.name} shut down`));
+  await shows('#groups', new RegExp(`took this role .* ago \\(AVG ${leader.name} shut down\\)`));
+  await leader.fault({ slow_ms: 0, status: 503 });
+  await shows(row(leader), /its agent has shut down; went down .* ago \(probes of its URL fail: HTTP 503\)/);
+  await review('past');
+
+  // The gateway stays down, so no event reports that the reason is now another.
+  leader.startAgent();
+  await shows(row(leader), /down\s+its health checks do not pass/);
+  await review('present');
 });
