@@ -60,7 +60,8 @@ static void fill_keys(void)
     for (uint32_t i = 0; i < 3; i++) {
         keys[i] = (struct glbp_key){
             .id = 3 - i, .accept_until_ms = UINT64_MAX, .send_until_ms = UINT64_MAX};
-        memset(keys[i].bytes, 0xa0 + (int)i, GLBP_KEY_LEN);
+        for (uint32_t at = 0; at < GLBP_KEY_LEN; at++)
+            keys[i].bytes[at] = (uint8_t)(i * GLBP_KEY_LEN + at + 1);
     }
     mem = malloc(glbp_keychain_size());
     require(mem != NULL);
