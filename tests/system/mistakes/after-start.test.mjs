@@ -139,6 +139,33 @@ trial('the HTTPS site of docs/start.md gets the address and the nginx files, and
   assert.match(await request(site, 1, '/api/orders', '-X POST'), /^glbp-unsent: POST \/api\/orders\r$/m);
 });
 
+const FIVE_LINES = /# glbpd's five lines\n.*?\n\n/s;
+const OWN_BLOCK = withCertificate(bffConf, ...CERTIFICATE).replace('listen 443', 'server_name shop.example.com; listen 80; $&')
+  .replace('location / {', "location / { default_type text/html; return 200 '<!doctype html><title>shop</title>'; } location /api/ {");
+
+async function buildInOwnBlock(host) {
+  await buildStartSite(host);
+  await host.root.run('rm /etc/nginx/conf.d/bff.conf');
+  await host.root.save(OWN_BLOCK, SITE_FILE);
+}
+
+trial("a site with glbpd's five lines in its own block must delete them, and loses no request", { before: buildInOwnBlock }, async (hosts, site) => {
+  const include = 'include glbpd-server.conf;\n';
+  await startAgents(site);
+  await whileInUse(site, async () => {
+    await followSetupPage(site);
+    for (const loop of firstStep.codes('sh')) await pasteAndSucceed(site, loop);
+    for (const { root } of hosts) {
+      await root.save(OWN_BLOCK.replace(FIVE_LINES, `${include}$&`), SITE_FILE);
+      assert.match((await root.attempt('nginx -t')).output, /duplicate location/);
+      await root.save(OWN_BLOCK.replace(FIVE_LINES, include), SITE_FILE);
+      assert.doesNotMatch(await root.run(`nginx -t; ${RELOAD}`), /warn/);
+    }
+  });
+  await hosts[0].bff.end();
+  assert.match(await request(site, 1, '/api/orders', '-X POST'), /^glbp-unsent: POST \/api\/orders\r$/m);
+});
+
 /** [finding, mistake, remedy], as sed scripts for bff.conf. */
 const PROXY_MISTAKES = [
   [/is not a pool .* let the web server proxy it there/, '/location = .pool/d', '/location \\/ /i location = /pool/web { proxy_pass http://127.0.0.1:8080; }'],

@@ -52,19 +52,25 @@ export class App {
   constructor(site) {
     this.#site = site;
     this.#root = join(site.dir, 'shop');
-    mkdirSync(join(this.#root, 'src/components'), { recursive: true });
-    symlinkSync(join(EXAMPLE, 'node_modules'), join(this.#root, 'node_modules'));
   }
 
   /** `sources` has the text of each file, by its path. `head` goes into index.html. */
   async build(sources, head = '') {
+    if (!existsSync(this.#root)) {
+      mkdirSync(join(this.#root, 'src/components'), { recursive: true });
+      symlinkSync(join(EXAMPLE, 'node_modules'), join(this.#root, 'node_modules'));
+    }
     const files = { 'index.html': `<!doctype html><head>${head}</head>${BODY}`, 'src/test.ts': FOR_TESTS, 'tsconfig.json': TSCONFIG, ...sources };
     for (const [path, text] of Object.entries(files)) writeFileSync(join(this.#root, path), text);
-    await promisify(execFile)(join(EXAMPLE, 'node_modules/.bin/vue-tsc'), ['--project', this.#root])
-      .catch((error) => assert.fail(`${error.message}${error.stdout}`));
     const vite = await import(createRequire(join(EXAMPLE, 'package.json')).resolve('vite'));
     const alias = { 'glbp-client/axios': resolve('client/src/axios/index.ts'), axios: resolve('tests/node_modules/axios') };
     await vite.build({ root: this.#root, configFile: join(EXAMPLE, 'vite.config.ts'), resolve: { alias }, logLevel: 'error' });
+  }
+
+  /** Runs vue-tsc on the files of the last build. */
+  checkTypes() {
+    return promisify(execFile)(join(EXAMPLE, 'node_modules/.bin/vue-tsc'), ['--project', this.#root])
+      .catch((error) => assert.fail(`${error.message}${error.stdout}`));
   }
 
   /** Starts the web server, and a browser that trusts the site's CA. */
@@ -91,6 +97,14 @@ export class App {
     await this.#tab.goto(url);
   }
 
+  /** Resolves with the app in a further page, which shares only its cookies with this one. End it with leave(). */
+  async openAnother() {
+    const other = new App(this.#site);
+    other.#browser = this.#browser;
+    await other.open(this.#tab.url(), { storageState: { cookies: await this.#tab.context().cookies() } });
+    return other;
+  }
+
   /** Closes the page, and resolves with a function that opens it again, with its cookies and its stored pool. */
   async leave() {
     const [url, storageState] = [this.#tab.url(), await this.#tab.context().storageState()];
@@ -99,12 +113,12 @@ export class App {
   }
 
   /** Sends a request through the app's axios. Resolves with the status and the data of the response, or with the error. */
-  send(method, url, bodyBytes = 0) {
-    return this.#tab.evaluate(([method, url, bodyBytes]) =>
-      globalThis.http.request({ method, url, data: bodyBytes ? new Blob([new Uint8Array(bodyBytes)]) : undefined, validateStatus: null }).then(
+  send(method, url, bodyBytes = 0, json = undefined) {
+    return this.#tab.evaluate(([method, url, bodyBytes, json]) =>
+      globalThis.http.request({ method, url, data: bodyBytes ? new Blob([new Uint8Array(bodyBytes)]) : json, validateStatus: null }).then(
         ({ status, data }) => ({ status, data }),
         ({ message, cause }) => ({ message, outcomeUnknown: cause?.outcomeUnknown }),
-      ), [method, url, bodyBytes]);
+      ), [method, url, bodyBytes, json]);
   }
 
   /** Presses the button once, and resolves with the line that this adds. */

@@ -17,8 +17,10 @@ const EXIT_LIMIT_S = 15;
 export function readHttps(section = new Recipe('Serve an HTTPS page', 'start.md')) {
   const [certbotLoop, agentsLoop] = [section.take('sh'), section.take('sh')];
   const [, connections, firstLine] = /set `worker_connections` to (\d+), and add `(.*?)` as the first line/.exec(section.text);
+  const nginx = section.take('nginx');
   return {
-    nginx: section.take('nginx'),
+    nginx,
+    fiveLines: /# glbpd's five lines\n(.*?\n)\n/s.exec(nginx)[1],
     caddy: section.take('caddyfile'),
     limits: {
       connections: `sed -i 's/worker_connections [0-9]*/worker_connections ${connections}/' /etc/nginx/nginx.conf`,

@@ -30,6 +30,7 @@ readerTest('a site on the ports 3000 and 8443 moves behind nginx, with an open p
     await host.root.run('glbpctl reload');
   });
   await app.build(appWith(`${old.take('ts')}credentials: 'include', allow: ${JSON.stringify(origins)},\n`));
+  await app.checkTypes();
   await app.start();
   await app.open(HTTPS_SITE);
   await app.untilGateways(3);

@@ -69,6 +69,38 @@ readerTest('the HTTPS site with Caddy keeps its users through faults, a reload a
   await deploy(customer, site.hosts);
 });
 
+const deleteCaddyLine = (site, text) => site.each(({ root }) => root.run(`sed -i '/${text}/d' /etc/caddy/Caddyfile; systemctl reload caddy`));
+
+readerTest("Caddy's lines keep the browser from HTTP/3, and close an idle connection before the BFF does", 3, async (reader, site) => {
+  const { router } = site.network;
+  await router.run('nft', 'table inet quic { chain passing { type filter hook forward priority 0; udp dport 443 counter; }; }');
+  const quicPackets = async () => Number(/packets (\d+)/.exec(await router.run('nft', 'list table inet quic'))[1]);
+  await serveHttps(reader, https, 'caddy');
+  const customer = await openShop(reader, https);
+  await crashBff(customer); // Caddy's own 502 must not offer HTTP/3 either
+  await reloadDuringOrder(customer, 'caddy');
+  await customer.order();
+  assert.equal(await quicPackets(), 0);
+
+  await deleteCaddyLine(site, 'Alt-Svc');
+  await eventually(async () => {
+    await customer.order();
+    assert.notEqual(await quicPackets(), 0, 'the control');
+  });
+
+  // Without probes and checks, a connection becomes idle. The side that closes it first is left in TIME-WAIT.
+  await reader.app.leave();
+  await site.each(({ root }) => root.run('systemctl stop glbpd'));
+  async function firstToClose({ root, name }) {
+    const port = await root.run(`curl -fsS https://${name}.example.com/api/port`);
+    const socket = await eventually(() => root.run(`ss -Htn state time-wait | grep -w 3000 | grep -w ${port}`));
+    return socket.trim().endsWith(':3000') ? 'Caddy' : 'the BFF';
+  }
+  assert.equal(await firstToClose(site.hosts[0]), 'Caddy');
+  await deleteCaddyLine(site, 'keepalive');
+  assert.equal(await firstToClose(site.hosts[0]), 'the BFF', 'the control');
+});
+
 readerTest('the HTTPS site with nginx applies an order once in a hang, and twice only if the proxy restarts', 3, async (reader) => {
   const customer = await openInOffice(reader, 'nginx');
   await hangBff(customer);

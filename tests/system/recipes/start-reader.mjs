@@ -73,7 +73,7 @@ export function readerTest(title, hosts, follow) {
     });
     try {
       await bootPlainHosts(site, hosts);
-      await follow(reader, site);
+      await follow(reader, site, t);
     } catch (error) {
       throw new Error(`${error.stack}\n${site.logs()}`, { cause: error });
     }

@@ -22,6 +22,8 @@ class SharedStore extends session.Store {
 }
 app.use(session({ secret: 'shared', store: new SharedStore(), resave: false, saveUninitialized: false, ${COOKIE_OPTION} }))
 app.get('/api/origin', (request, response) => response.json([request.protocol, request.hostname, request.ip]))
+app.get('/api/port', (request, response) => response.json(request.socket.remotePort))
+app.post('/api/upload', (request, response) => request.resume().on('end', () => response.end()))
 app.post('/api/login', (request, response) => response.json(request.session.user = 'ada'))
 app.post('/api/orders/:id', (request, response) => {
   if (!request.session.user) return response.sendStatus(401)
@@ -38,7 +40,7 @@ export function shopBff(listen) {
 
 /** The user of the open page. */
 export class Customer {
-  #orders = 0;
+  static #orders = 0;
 
   constructor({ site, app }) {
     Object.assign(this, { site, app });
@@ -48,15 +50,19 @@ export class Customer {
     assert.equal((await this.app.send('post', '/api/login')).status, 200);
   }
 
+  async onAnotherDevice() {
+    return new Customer({ site: this.site, app: await this.app.openAnother() });
+  }
+
   timesApplied(id) {
     const journal = join(this.site.dir, 'orders');
     return existsSync(journal) ? readFileSync(journal, 'utf8').split('\n').filter((line) => line === id).length : 0;
   }
 
   /** Sends an order, to which the BFF responds after `ms`. Returns its ID, and the promise of App.send(). */
-  startOrder({ ms = 0, bytes } = {}) {
-    const id = `order-${++this.#orders}`;
-    return { id, result: this.app.send('post', `/api/orders/${id}?ms=${ms}`, bytes) };
+  startOrder({ ms = 0, bytes, json } = {}) {
+    const id = `order-${++Customer.#orders}`;
+    return { id, result: this.app.send('post', `/api/orders/${id}?ms=${ms}`, bytes, json) };
   }
 
   /** Like startOrder(), but resolves when a BFF has applied the order, whose response is then still due. */

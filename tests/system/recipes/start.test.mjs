@@ -86,6 +86,7 @@ async function addHttps(reader, https, sources) {
   assert.match((await paste(site, 'curl -sS -m 1 http://10.0.0.1:3000/health')).output, /^curl: \(28\)/);
 
   await reader.app.build(appWith(https.clientLines, sources), https.hints);
+  await reader.app.checkTypes();
   await reader.app.open(HTTPS_SITE);
 }
 
@@ -162,6 +163,7 @@ readerTest('docs/start.md leads from three hosts to a failover in a browser, a f
   assert.ok(client.take('sh').includes(`./${name}-${version}.tgz`));
   const [withVariable, withoutVariable] = addClient(client, variants);
   await reader.app.build(withVariable);
+  await reader.app.checkTypes();
   await reader.app.start();
 
   // The control: an origin that the BFF does not list.
