@@ -10,8 +10,11 @@ import { startTrial } from './unsent/trial.mjs';
 const DEAD = 'proxy_pass http://127.0.0.1:3001';
 const HIDE = 'proxy_hide_header GLBP-Unsent;';
 
-/** With recursive_error_pages, the 502 of a fallback gets to glbpd's location. Both servers are then in nginx's variables. */
-const FALLS_BACK = 'recursive_error_pages on; error_page 502 =';
+/**
+ * With recursive_error_pages, the 502 of a fallback gets to glbpd's location. Both servers are then in nginx's variables.
+ * Without request buffering, a fallback would wait in vain for the body, with or without glbpd.
+ */
+const FALLS_BACK = 'proxy_request_buffering on; recursive_error_pages on; error_page 502 =';
 
 const FILE = siteWith({ http: ROUTES.http }) + change(BFF_CONF, 'location / {', `${ROUTES.server}
   location @bff { ${BFF}; }
