@@ -143,19 +143,22 @@ START_TEST(adding_first_check_keeps_gateway_in_rotation)
 }
 END_TEST
 
+/* The servers run on the test's loop, so no verdict can end a state before the test has seen it. */
 START_TEST(a_reload_before_the_first_verdicts_still_waits_for_them)
 {
-    server.head = NULL;
-    fixture_add_http(0, "health", server.port);
+    static struct server silent;
+    server_open(&silent, &fixture.loop);
+    fixture_add_http(0, "health", silent.port)->fall = 100; /* so timeouts give no verdict */
     fixture_start();
     fixture_until(9000, fixture.health[0].unknown == 1);
-    fixture_add(0, "more", GLBP_CHECK_FILE, "/nowhere/at/all");
+    fixture_add_http(0, "more", server.port);
     reload();
     fixture_until(9000, fixture.health[0].unknown == 2);
     fixture_until(9000, fixture_has_verdict("more", GLBP_VERDICT_UP));
     fixture_until(9000, fixture.health[0].unknown == 1); /* "health" still gets no response */
-    server.head = SERVER_OK_HEAD;
+    silent.head = SERVER_OK_HEAD;
     fixture_until(9000, fixture.health[0].unknown == 0);
+    server_close(&silent);
 }
 END_TEST
 

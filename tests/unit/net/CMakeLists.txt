@@ -8,4 +8,4 @@ add_unit_test(unit-net
     unicast_test.c
     wire.c
 )
-target_link_libraries(unit-net PRIVATE check-fixture)
+target_link_libraries(unit-net PRIVATE check-fixture glbp-nomem)

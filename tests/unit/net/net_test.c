@@ -8,6 +8,7 @@
 
 #include "agent/base/clock.h"
 #include "agent/base/ifaces.h"
+#include "tests/support/nomem/nomem.h"
 #include "tests/unit/net/fixture.h"
 
 static void open_loop(void)
@@ -214,9 +215,26 @@ START_TEST(a_callback_may_drain_send_and_free)
     nodes[0].on_heard = _i == 0 ? drain_it : free_it;
     for (int i = 0; i < 50; i++)
         ck_assert_int_eq(send(fd, "abc", 3, 0), 3);
-    fixture_run(100);
-    ck_assert_uint_eq(nodes[0].heard, _i == 0 ? 50 : 1);
+    unsigned expected = _i == 0 ? 50 : 1;
+    fixture_until(9000, nodes[0].heard >= expected);
+    fixture_run(50); /* no further datagram may follow */
+    ck_assert_uint_eq(nodes[0].heard, expected);
     close(fd);
+}
+END_TEST
+
+START_TEST(a_reload_without_memory_is_logged_and_keeps_the_peers)
+{
+    start_pair();
+    nodes[0].config.transport.peers_n = 0;
+    const struct glbp_config *config = glbp_config_copy(&nodes[0].config);
+    atomic_store(nomem_left, 1);
+    glbp_net_reload(nodes[0].net, config);
+    glbp_config_unref(config);
+    ck_assert_str_eq(fixture_logged(), "3 MEMORY out of memory: keeping the previous peers");
+
+    node_send(&nodes[0], "hello");
+    fixture_until(9000, node_heard(&nodes[1], "hello"));
 }
 END_TEST
 
@@ -351,6 +369,7 @@ Suite *net_suite(void)
     tcase_add_test(tcase, a_peers_closed_port_causes_no_busy_loop_or_loss);
     tcase_add_test(tcase, pending_datagrams_are_drained_in_bounded_batches);
     tcase_add_loop_test(tcase, a_callback_may_drain_send_and_free, 0, 2);
+    tcase_add_test(tcase, a_reload_without_memory_is_logged_and_keeps_the_peers);
     tcase_add_test(tcase, agents_of_one_host_hear_each_other_and_themselves_once);
     tcase_add_test(tcase, with_peers_and_multicast_each_datagram_is_delivered_once);
     tcase_add_test(tcase, another_multicast_group_is_not_received);
