@@ -31,6 +31,8 @@ clusterTest('a command without effect says why, and commands are events', { n: 2
   prints('reload', /nothing changed/);
   prints('weight web 40', /^done\n$/);
   await logs(peer, /member bff-1 changed its weight: 100 -> 40/);
+  await logs(host, /-5-CONTROL: command weight web 40 by uid 0 pid [1-9]\d*: done$/m);
+  await logs(host, /-6-WEIGHT: web Grp 10 weight 100 -> 40 of 100: this gateway is healthy/);
   prints('weight web 40', /already set to that value/);
   prints('weight web 0', /^done\n$/);
   prints('undrain web', /manual weight keeps it out of rotation/);
@@ -42,6 +44,7 @@ clusterTest('a command without effect says why, and commands are events', { n: 2
   prints('drain web', /already drained/);
   prints('weight web 60', /no effect while this gateway is draining/);
   await sees(peer, host, 'draining');
+  await logs(host, /-5-WEIGHT: web Grp 10 this gateway is draining/);
   assert.match(peer.ctl('drain', 'web').stdout, /keeps its traffic/);
   assert.equal(peer.ctl('undrain', 'web').stdout, 'done\n');
   assert.doesNotMatch(peer.agentLog(), /its weight: \d+ -> 0/);
@@ -135,6 +138,7 @@ clusterTest('at level warning, each trouble still gets a line when it ends', { n
   }
   await untilMatch(() => lastLine(host, /GATEWAY/), /down -> active/);
   assert.doesNotMatch(host.agentLog(), /POOL|STATECHANGE/);
+  await logs(host, /-4-FLAPPING: web Grp 10 gateway bff-2 is flapping: 3 outages/);
 
   for (const [hello, pattern] of [[200, /timers differ/], [250, /no longer applies after .* timers differ/]]) {
     peer.config.groups[0].timers = { hello_ms: hello, hold_ms: 1000 };
@@ -150,8 +154,10 @@ clusterTest('at level warning, each trouble still gets a line when it ends', { n
   await logs(host, /cleared after .* the last reload failed/);
 
   await cluster.tool(3, 'tap.mjs', ['239.255.32.22', ip4(3)]).ask({ send: [btoa('not a hello')] });
-  await logs(host, /BADPACKET: a datagram/);
+  await logs(host, /-4-BADPACKET: a datagram from 10\.77\.0\.3 port \d+ was rejected: .*short/);
   host.suspend(16 * 60);
+  await logs(host, /-4-STALL: web Grp 10 this process stalled for 9[5-9]\d{4} ms, hold 1000 ms/);
+  await logs(host, /-4-CLOCK: the clock of this host jumped by -9[56]\d s/); // the simulated suspend leaves the wall clock behind
   await logs(host, /BADPACKET: cleared/);
   await logs(host, /gateway bff-2 stopped flapping: 3 outages/);
   await doctorSays(host, /^note: web: the gateway of bff-2 had 3 outages .* the last 00:16:\d\d ago/m);

@@ -1,6 +1,7 @@
 // Agents cannot hear each other, but browsers reach every gateway.
 import assert from 'node:assert/strict';
 import { HELLO_MS, HOLD_MS, nodeName } from '../../support/cluster/config.mjs';
+import { logs } from '../../support/cluster/operator.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { converged } from '../../support/cluster/predicates.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
@@ -45,6 +46,8 @@ for (const [what, n, order] of CASES)
     within(t, 'one AVG in each part', result.parted_ms, HOLD_MS + 5 * HELLO_MS);
     within(t, 'one AVG and equal pools after the heal', result.healed_ms, HOLD_MS + 3 * HELLO_MS);
     assert.equal(result.avg, result.heir, 'the AVG after the heal');
+    if (parts[0].length < n / 2) await logs(avg, new RegExp(`-4-MINORITY: web Grp 10 ${n - parts[0].length} of ${n} agents are lost`));
+    else assert.doesNotMatch(avg.agentLog(), /MINORITY/);
   });
 
 clusterTest('a follower that was alone has no warning left after the heal', { n: 3 },

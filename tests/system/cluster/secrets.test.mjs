@@ -5,6 +5,7 @@ import { chmodSync, chownSync, mkdirSync, readFileSync, writeFileSync } from 'no
 import { join } from 'node:path';
 import { spawnSync } from 'node:child_process';
 import { GLBPD } from '../../support/cluster/cluster.mjs';
+import { logs } from '../../support/cluster/operator.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
 import { converged } from '../../support/cluster/predicates.mjs';
 import { now } from '../../support/cluster/sh.mjs';
@@ -26,6 +27,11 @@ const keyed = (config) => {
 clusterTest('the key is in no log, no answer, no core file; a key open to others is refused',
   { n: 2, ...CALM, patch: keyed }, async (cluster) => {
     const [host, other] = cluster.hosts;
+    // A peer with the wrong key makes the agent report on its keys.
+    writeFileSync(other.config.auth.keys[0].file, randomBytes(32).toString('hex'));
+    assert.equal(other.ctl('reload').status, 0);
+    await logs(host, /-4-BADAUTH: a datagram from 10\.77\.0\.2 port 3222 was rejected: wrong signature/);
+
     const said = [];
     for (const path of PATHS) {
       const answer = await host.get(path, { port: path === '/events' ? 8081 : 8080 });

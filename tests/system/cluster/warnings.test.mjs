@@ -1,6 +1,7 @@
 // What is wrong for longer than a moment stands in `status`, `/ready` and the metrics until it is over.
 import assert from 'node:assert/strict';
 import { ip4 } from '../../support/cluster/net.mjs';
+import { logs } from '../../support/cluster/operator.mjs';
 import { converged, servedBy } from '../../support/cluster/predicates.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
 import { now, run, sleep } from '../../support/cluster/sh.mjs';
@@ -74,11 +75,13 @@ clusterTest('a link that is gone, and a firewall in one direction, are warnings 
     const { names, net } = cluster;
     net.unplug(first.i);
     await warns(first, /this host has no interface eth0/);
+    await logs(first, /-4-NOSOCKET: .*this host has no interface eth0/);
     net.plug(first.i);
     await cluster.until(now(), converged(names), { timeout: 10000, what: 'the link is back' });
     await warns(first, /eth0/, { over: true });
     net.cut([[first.i, second.i]]);
     await warns(first, /bff-2 is heard, but does not hear this node/);
+    await logs(first, /-4-ONEWAY: web Grp 10 bff-2 is heard, but does not hear this node/);
     net.heal();
     await warns(first, /bff-2/, { over: true });
   });
@@ -98,6 +101,7 @@ clusterTest('a gateway that died leaves no warning of its url', { n: 3, started:
   dies.bff.kill('SIGKILL');
   leads.kill('SIGTERM');
   await warns(asks, /the URL of bff-1 does not respond/);
+  await logs(asks, /-4-URL: web Grp 10 the URL of bff-1 does not respond .* healthy: connection refused/);
   dies.config.groups[0].checks[0].interval_ms = 200;
   dies.writeConfig();
   assert.equal(dies.ctl('reload').status, 0);
@@ -113,6 +117,7 @@ clusterTest('an agent says how it runs, and which urls and browsers it refuses',
     const crowd = cluster.tool(3, 'load.mjs', [ip4(host.i), 8080]);
     await crowd.ask({ idle: 30 });
     await warns(host, /clients are being rejected: http.limits.per_address is reached/);
+    await logs(host, /-4-HTTP: HTTP clients are being rejected: http.limits.per_address is reached/);
     host.config.url_allow = [`http://${ip4(host.i)}:*`];
     host.writeConfig();
     assert.equal(host.ctl('reload').status, 0);

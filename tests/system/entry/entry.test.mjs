@@ -41,6 +41,8 @@ async function failover(site, provider) {
   const { holder, writes } = await heldBy(provider, others);
   assert.equal(writes, 1);
   assert.equal(await site.network.client.run('curl', '-sSf', '--noproxy', '*', `http://${ADDRESS}:3000/`), String(holder - 100));
+  const story = new RegExp(`-5-ENTRY: the entry is wrong: it is ${first.server}, not ${holder};[^]*-5-ENTRY: set ${holder}$`, 'm');
+  await eventually(() => assert.match(others.map((host) => host.log('ip')).join(''), story));
   await provider.ask({ holder: first.server });
   await heldBy(provider, others);
 

@@ -213,6 +213,7 @@ export const cases = [
       const [home, heir, observer] = site.addresses.map((address) => site.holderOf(address));
       const moves = async () => Number(/glbp_address_moves_total.*101"} (\d+)/.exec(await observer.get(8081, '/metrics'))[1]);
       const movesBefore = await eventually(moves);
+      await logged(home, /-5-FORWARD: forwarder \S+ started on eth0 with 3 addresses/);
       await eventually(() => observer.ctl('doctor'));
       await home.setDrained(true);
       await logged(home, /ADDRESS: web Grp 0 released 10.0.0.101.*(out of rotation|drained)/);

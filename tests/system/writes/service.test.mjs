@@ -92,6 +92,7 @@ describe('the handover service', SIDE_BY_SIDE, () => {
     assert.match(readFileSync(`/proc/${worker}/cmdline`, 'utf8'), /is shutting down/);
     assert.equal(curl.exit, null);
     assert.match(await host.ctl('status'), /Handover state is ready, old workers of nginx 1/);
+    await eventually(() => assert.match(host.log('agent'), /-5-HANDOVER: .* has left the rotation; asking nginx to reload[^]*-5-HANDOVER: .* nginx has reloaded/));
 
     await host.restart('handover');
     await host.ctl('drain', 'all', '--wait'); // as glbpd-drain@ does, after the deploy command's own drain
