@@ -12,6 +12,8 @@ export const PEBBLE_ROOT = 'pebble.crt';
 
 /** Turns off pebble's random delays and faults, and makes it validate the name again at each renewal. */
 const PEBBLE_ENV = 'PEBBLE_VA_NOSLEEP=1 PEBBLE_WFE_NONCEREJECT=0 PEBBLE_AUTHZREUSE=0';
+/** Pebble first generates RSA keys, which takes long on a busy machine. */
+const STARTUP_MS = 120_000;
 
 /**
  * Starts pebble on the first host. The hosts and the administrator then trust its certificates.
@@ -32,7 +34,7 @@ export async function startPebble(site) {
   }));
   root.start('pebble', `${PEBBLE_ENV} exec '${run('which', ['pebble']).trim()}' -config ${config}`);
 
-  const certificate = await eventually(() => root.run('curl -fsS https://bff-1.example.com:15000/roots/0'));
+  const certificate = await eventually(() => root.run('curl -fsS https://bff-1.example.com:15000/roots/0'), STARTUP_MS);
   const file = site.share(PEBBLE_ROOT, certificate);
   appendFileSync(join(site.dir, 'ca.crt'), certificate);
   await site.each((host) => host.root.run(`cat ${file} >>/etc/ssl/certs/ca-certificates.crt`));

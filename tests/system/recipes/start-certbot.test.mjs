@@ -30,10 +30,12 @@ readerTest('certbot gives each host a certificate, and a renewal fails no order'
 
   // The loop can run again, as after an edit of bff.conf, and then orders no certificate.
   const [bff1, bff2] = site.hosts;
-  const serial = await servedSerial(bff1);
   assert.match(await reader.paste(onlyOn('bff-1', https.loops.certbot)), /not yet due for renewal/);
 
-  // The control: without the hook, nginx keeps the old certificate.
+  // This certbot also reloads nginx as its "installer". The hook is enough without that, and the control has neither.
+  await bff1.root.run('sed -i /^installer/d /etc/letsencrypt/renewal/bff.conf');
+  await renew(bff1);
+  const serial = await servedSerial(bff1);
   await bff1.root.run(`sed -i /_hook/d /etc/letsencrypt/renewal/bff.conf; ${RENEW}`);
   assert.equal(await servedSerial(bff1), serial);
 

@@ -3,18 +3,21 @@ import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import http2 from 'node:http2';
 import net from 'node:net';
+import tls from 'node:tls';
 
 const HOST = { host: '10.0.0.1', port: 443 };
 /** nginx leaves a connection waiting when it has no file for it. */
 const TIMEOUT_MS = 10_000;
 const QUIET_MS = 50;
+const PAGES_AT_ONCE = 20;
+const secureContext = tls.createSecureContext();
 
 /**
  * @param {{ host: string, port: number }} address
  * @returns {http2.ClientHttp2Session}
  */
 function connect({ host, port }) {
-  const session = http2.connect(`https://${host}:${port}`, { servername: 'bff-1.example.com' });
+  const session = http2.connect(`https://${host}:${port}`, { servername: 'bff-1.example.com', secureContext });
   return session.on('error', () => undefined); // its requests fail
 }
 
@@ -38,10 +41,11 @@ async function probe(session) {
  */
 async function pages(count) {
   const sessions = [];
-  while (sessions.length < count) {
-    const session = connect(HOST);
-    if (!await probe(session)) break;
-    sessions.push(session);
+  for (let opened = 0; opened < count && sessions.length === opened; opened += PAGES_AT_ONCE) {
+    await Promise.all(Array.from({ length: PAGES_AT_ONCE }, async () => {
+      const session = connect(HOST);
+      if (await probe(session)) sessions.push(session);
+    }));
   }
   return sessions.filter(({ closed, destroyed }) => !closed && !destroyed).length;
 }
