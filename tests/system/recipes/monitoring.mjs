@@ -102,8 +102,20 @@ export async function followMonitoring(recipe, site, t) {
   await install(bff3, dateOf('2030-01-02'));
   assertReports(await runJobs(), expiresOn(bff1), expiresOn(bff3));
 
+  // A crash loop is one fault, although its count and its times change.
+  const crashBff3 = async () => {
+    await bff3.root.run('systemctl stop bff');
+    await bff1.untilWeights([100, 100, 0]);
+    await bff3.root.run('systemctl start bff');
+    await bff1.untilWeights([100, 100, 100]);
+  };
+  for (let crashes = 0; crashes < 3; crashes++) await crashBff3();
+  assertReports(await runJobs([bff1]), /bff-3 is flapping \(3 outages/);
+  await crashBff3();
+  assert.deepEqual(await runJobs([bff1]), []);
+
   // bff-3 drains for a reboot, and never returns. The earlier report must not hide that.
   await bff3.root.run('glbpctl drain all --wait; systemctl stop bff nginx glbpd');
   await site.network.setPort(bff3.number, 'nomaster');
-  assertReports(await runJobs([bff1, bff2]), /^glbpd bff-1: .*bff-3/s, /^glbpd bff-2: .*bff-3/s);
+  assertReports(await runJobs([bff1, bff2]), /^glbpd bff-1: .*bff-3 is down/s, /^glbpd bff-2: .*bff-3 is down/s);
 }
