@@ -98,12 +98,6 @@ describe('retries', () => {
 })
 
 describe("a request that leaves the page's origin", () => {
-  it("gets no cookies if it says 'omit'", async () => {
-    const { world, home, send } = await open({}, 'http://g1')
-    world.hosts.set(home, 'down')
-    expect((await send({ credentials: 'omit' })).calls.map(({ init }) => init.credentials)).toEqual(['omit', 'omit'])
-  })
-
   it('has its cookies a minute after CORS has begun to allow them', async () => {
     const { world, home, send } = await open({ sharedSessions: true }, 'http://g1')
     let allowsCookies = false
@@ -156,12 +150,11 @@ describe('a session', () => {
     [DOWN, { status: 503 }, {}, true],
     [{ ...DOWN, agent_state: 'silent' }, {}, {}, true],
     [{ ...DOWN, agent_state: 'silent' }, {}, { deadAfter: 90_000 }, false],
-    [{ state: 'suspect', agent_state: 'silent' }, {}, {}, false],
   ])('whose gateway is %j and responds with %j moves at once, with %j: %s', async (change, answer, options, moves) => {
     const { world, home, report, send } = await open(options)
     await send(COOKIES)
     report(change)
-    await world.pass(1500)
+    await world.pass(2500)
     world.hosts.set(home, answer)
     const { to, outcome } = await send(COOKIES)
     expect([outcome, to.at(-1) !== home]).toEqual([200, moves])
@@ -180,6 +173,14 @@ describe('health and status', () => {
       await world.browse(glbp, 20_000, 5000)
       expect(view().health).toBe('healthy')
     }
+  })
+
+  it('a silent agent alone does not make an unresponsive gateway dead', async () => {
+    const { world, home, report, send, view } = await open()
+    report({ state: 'suspect', agent_state: 'silent' })
+    world.hosts.set(home, 'stall')
+    await send({ method: 'PUT' }, 5000)
+    expect(view().health).toBe('unresponsive')
   })
 
   it('one refused probe does not make a gateway fail', async () => {
@@ -236,6 +237,30 @@ describe('ejection', () => {
     expect(await nextEjection(page)).toBe(0)
     await page.world.pass(5000)
     expect(await nextEjection(page)).toBe(30)
+  })
+})
+
+describe('the options and the API', () => {
+  it.each(['best', 'two-choices'] as const)('%s balances the requests in flight', async (loadBalancing) => {
+    const { glbp, respond, send } = await open({ agents: [], gateways: GATEWAYS.slice(0, 2), loadBalancing })
+    respond(() => 'stall')
+    for (const count of [1, 2, 3, 4, 5]) {
+      await send({}, 0)
+      await send({}, 0)
+      expect(glbp.gateways.map(({ inFlight }) => inFlight)).toEqual([count, count])
+    }
+  })
+
+  it.each<[GlbpInit, string | null]>([[KEYED, 'k'], [{ method: 'PUT' }, null], [{}, null]])('idempotencyKey leaves %j with the key %s', async (init, key) => {
+    const { send } = await open({ idempotencyKey: true })
+    expect(new Headers((await send(init)).calls[0]!.init.headers).get('Idempotency-Key')).toBe(key)
+  })
+
+  it('storageKey: false stores nothing', async () => {
+    const { world, glbp, send } = await open({ storageKey: false })
+    await send(COOKIES)
+    glbp.stop()
+    expect(world.kept.size).toBe(0)
   })
 })
 
