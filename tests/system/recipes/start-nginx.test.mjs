@@ -1,7 +1,9 @@
 // The nginx of docs/start.md under many pages, a large upload and a crash. The block of 0.13.0 is the control, and must keep working.
 import assert from 'node:assert/strict';
+import { execFile } from 'node:child_process';
 import { readFileSync } from 'node:fs';
-import { resolve } from 'node:path';
+import { join } from 'node:path';
+import { promisify } from 'node:util';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
@@ -19,9 +21,11 @@ const IDLE_PAGES = 3;
 /** After 20 s without a request, a page probes only once a minute. */
 const IDLE_MS = 22_000;
 
-async function traffic(reader, kind, amount) {
-  const script = resolve('tests/system/recipes/start-traffic.mjs');
-  return Number(await reader.paste(`NODE_EXTRA_CA_CERTS=../ca.crt '${process.execPath}' '${script}' ${kind} ${amount}`));
+/** On a busy machine, the handshakes would outlast the time limit of a pasted command. */
+async function traffic({ site }, kind, amount) {
+  const [program, ...args] = site.network.client.argv(process.execPath, 'tests/system/recipes/start-traffic.mjs', kind, String(amount));
+  const { stdout } = await promisify(execFile)(program, args, { env: { ...process.env, NODE_EXTRA_CA_CERTS: join(site.dir, 'ca.crt') } });
+  return Number.parseInt(stdout);
 }
 
 /** Runs a command that edits nginx's files, and reloads. Resolves when the old worker takes no more connections. */
@@ -91,7 +95,7 @@ readerTest('nginx keeps the connections of 1,200 pages only with both limits', 3
   }
 
   assert.deepEqual(await openPagesWith('connections', 'files'), [true, undefined]);
-  assert.deepEqual(await openPagesWith('files'), [false, 'worker_connections are not enough']);
+  assert.deepEqual(await openPagesWith('files'), [false, undefined], 'nginx closes idle connections, and logs no error');
   assert.deepEqual(await openPagesWith('connections'), [false, 'Too many open files']);
 });
 

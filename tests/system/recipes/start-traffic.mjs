@@ -10,14 +10,19 @@ const HOST = { host: '10.0.0.1', port: 443 };
 const TIMEOUT_MS = 10_000;
 const QUIET_MS = 50;
 const PAGES_AT_ONCE = 20;
+/** Like a page, each connection probes again before nginx would close it as idle, after 75 s. */
+const PROBE_EVERY_MS = 45_000;
 const secureContext = tls.createSecureContext();
+/** Later connections resume the first one's TLS session, which saves most of this program's CPU time. */
+let ticket;
 
 /**
  * @param {{ host: string, port: number }} address
  * @returns {http2.ClientHttp2Session}
  */
 function connect({ host, port }) {
-  const session = http2.connect(`https://${host}:${port}`, { servername: 'bff-1.example.com', secureContext });
+  const session = http2.connect(`https://${host}:${port}`, { servername: 'bff-1.example.com', secureContext, session: ticket });
+  session.socket.once('session', (issued) => { ticket ??= issued; });
   return session.on('error', () => undefined); // its requests fail
 }
 
@@ -44,6 +49,7 @@ async function pages(count) {
   for (let opened = 0; opened < count && sessions.length === opened; opened += PAGES_AT_ONCE) {
     await Promise.all(Array.from({ length: PAGES_AT_ONCE }, async () => {
       const session = connect(HOST);
+      setInterval(() => probe(session), PROBE_EVERY_MS);
       if (await probe(session)) sessions.push(session);
     }));
   }
