@@ -115,6 +115,7 @@ static void put(struct glbp_text *text, const char *at, const struct glbp_event 
             glbp_text_char(text, *at);
             continue;
         }
+
         const char *name = name_of(*++at, event);
         if (name != NULL)
             glbp_text_str(text, name);

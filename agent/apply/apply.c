@@ -105,6 +105,7 @@ static void take_get(struct runner *runner, uint64_t now_ms)
     bool writes = glbp_entry_read(entry, valid ? &runner->have : NULL, now_ms);
     runner->result = RESULT_NONE;
     runner->report_due_ms = 0;
+
     if (!valid) {
         if (call->result == 0)
             note_bad_output(runner, err);
@@ -112,6 +113,7 @@ static void take_get(struct runner *runner, uint64_t now_ms)
             note_failure(runner, false, call->text);
         return;
     }
+
     (void)glbp_values_text(&runner->have, runner->report.values);
     if (!runner->set_failed || entry->reading == GLBP_READING_RIGHT)
         runner->report.failure[0] = '\0';
@@ -119,6 +121,7 @@ static void take_get(struct runner *runner, uint64_t now_ms)
         note(runner, LOG_NOTICE, "the entry is right: ", runner->report.values);
     else if (entry->reading == GLBP_READING_WRONG)
         note(runner, LOG_NOTICE, "the entry is wrong: ", describe_wrong(entry, text));
+
     if (writes) {
         runner->report.writes++;
         glbp_apply_call_start(call, &entry->want);

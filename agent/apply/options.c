@@ -93,6 +93,7 @@ bool glbp_apply_parse(int argc, char **argv, struct glbp_apply_options *ret)
         {"turn", required_argument, NULL, 't'},   {"every", required_argument, NULL, 'e'},
         {"ttl", required_argument, NULL, 'T'},    {NULL, 0, NULL, 0},
     };
+
     ret->entry = (struct glbp_entry_options){.turn_ms = 10000, .every_ms = 60000};
     optind = 0;
     for (int option; (option = getopt_long(argc, argv, "-:s:", options, NULL)) != -1;) {
@@ -103,12 +104,14 @@ bool glbp_apply_parse(int argc, char **argv, struct glbp_apply_options *ret)
         if (!read_option(option, argv, ret))
             return false;
     }
+
     if (ret->group == NULL || optind == argc)
         return reject("GROUP or PROGRAM is missing");
     if (ret->label == NULL)
         return reject("give one of --one, --all and --self before PROGRAM");
     if (!glbp_values_is_valid(ret->group, strlen(ret->group)))
         return reject("'%s' is not the name or ID of a group", ret->group);
+
     ret->program = argv + optind;
     ret->program_n = (size_t)(argc - optind);
     return choose_name(ret);

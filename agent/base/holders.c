@@ -165,15 +165,18 @@ static bool decode_host(json_t *json, struct glbp_holders *holders)
         !glbp_addr_parse(address, strlen(address), &host->addr) || json_number_value(share) < 0 ||
         json_number_value(share) > 1)
         return false;
+
     memcpy(host->node, node, strlen(node) + 1);
     host->local = local != 0;
     host->in_ring = in_ring != 0;
     host->answers_pings = answers_pings != 0;
     host->buckets = (uint32_t)(json_number_value(share) * GLBP_BUCKETS);
+
     const char *path = json_string_value(json_object_get(json, "path")); /* new in 0.4.0 */
     for (int i = 0; i < GLBP_PATH_STATES && path != NULL; i++)
         if (strcmp(path, path_states[i].name) == 0)
             host->path = (enum glbp_path_state)i;
+
     holders->steers |= json_is_number(share);
     return true;
 }

@@ -88,22 +88,27 @@ int glbp_listen(const struct glbp_addr *addr, int type, const char *key, char *e
     int on = 1;
     int off = 0;
     int send_buffer = SEND_BUFFER;
+
     int fd = socket(bound.ss_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0)
         goto fail;
+
     /* Allows a restart while the previous process's connections are in TIME_WAIT. */
     if (type == SOCK_STREAM)
         (void)setsockopt(fd, SOL_SOCKET, SO_REUSEADDR, &on, sizeof(on));
     (void)setsockopt(fd, SOL_SOCKET, SO_SNDBUF, &send_buffer, sizeof(send_buffer));
     if (bound.ss_family == AF_INET6)
         (void)setsockopt(fd, IPPROTO_IPV6, IPV6_V6ONLY, &off, sizeof(off));
+
     if (bind(fd, (struct sockaddr *)&bound, len) != 0 ||
         (type == SOCK_STREAM && listen(fd, BACKLOG) != 0) ||
         getsockname(fd, (struct sockaddr *)&bound, &len) != 0)
         goto fail;
+
     (void)glbp_addr_from_sockaddr((struct sockaddr *)&bound, &got);
     *ret_port = got.port;
     return fd;
+
 fail:
     cause = errno;
     explain(addr, key, cause, error, errcap);

@@ -30,6 +30,7 @@ void glbp_log_line_escape(const char *text, char *ret)
         else
             memcpy(piece, c, printable);
         c += printable > 0 ? printable : 1;
+
         /* Leave room for the ellipsis. */
         if (len + strlen(piece) + sizeof("...") > GLBP_LOG_TEXT_SIZE) {
             memcpy(ret + len, "...", 3);
@@ -39,6 +40,7 @@ void glbp_log_line_escape(const char *text, char *ret)
         memcpy(ret + len, piece, strlen(piece));
         len += strlen(piece);
     }
+
     ret[len] = '\0';
 }
 
@@ -199,10 +201,12 @@ static void json_fields(struct glbp_text *line, const struct glbp_event *event)
                    {"value", event->value},         {"before", event->before},
                    {"silent_ms", event->silent_ms}, {"limit_ms", event->limit},
                    {"draining", event->draining}};
+
     json_event_name(line, event->kind);
     if (event->reason != GLBP_WHY_NONE)
         json_reason(line, event);
     json_from_to(line, event);
+
     if (event->node[0] != '\0')
         json_str(line, "node", event->node);
     if (event->other[0] != '\0')
@@ -211,6 +215,7 @@ static void json_fields(struct glbp_text *line, const struct glbp_event *event)
         json_addr(line, &event->addr);
     if (event->stamp.term != 0)
         json_stamp(line, &event->stamp);
+
     for (size_t i = 0; i < sizeof(numbers) / sizeof(*numbers); i++)
         if (numbers[i].value != 0)
             json_uint(line, numbers[i].name, numbers[i].value);

@@ -64,12 +64,14 @@ bool glbp_throttle_write(struct glbp_throttle *throttle, uint64_t subject, uint6
     struct glbp_throttle_subject **link = find(throttle, subject);
     if (*link == NULL && severity > glbp_log_level())
         return false;
+
     struct glbp_log_limit *limit = &throttle->limits[subject % GLBP_THROTTLE_LIMITS];
     bool admitted = glbp_log_admits(limit, mono_ms, glbp_log_level(), GLBP_THROTTLE_BURST);
     if (*link == NULL && (!admitted || needs_follow_up(severity))) {
         *link = calloc(1, sizeof(**link));
         throttle->subjects_n += *link != NULL;
     }
+
     struct glbp_throttle_subject *entry = *link;
     if (entry == NULL) {
         if (admitted)
@@ -77,6 +79,7 @@ bool glbp_throttle_write(struct glbp_throttle *throttle, uint64_t subject, uint6
         throttle->dropped += !admitted;
         return admitted;
     }
+
     entry->hash = subject;
     entry->severity = severity;
     entry->at_ms = mono_ms;
@@ -88,6 +91,7 @@ bool glbp_throttle_write(struct glbp_throttle *throttle, uint64_t subject, uint6
         entry->pending = strdup(line);
         throttle->dropped += entry->pending == NULL;
     }
+
     if (entry->pending == NULL && !needs_follow_up(severity))
         remove_at(throttle, link);
     else if (throttle->subjects_n > GLBP_THROTTLE_SUBJECTS)

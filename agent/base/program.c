@@ -58,25 +58,30 @@ static int spawn(char *const *argv, int out, int err, pid_t *ret_pid)
     char **variables = child_environment();
     if (variables == NULL)
         return ENOMEM;
+
     /* An ignored SIGCHLD is inherited, and makes the kernel discard the exit status of children. */
     (void)signal(SIGCHLD, SIG_DFL);
+
     sigset_t none;
     (void)sigemptyset(&none);
     sigset_t ignored;
     (void)sigemptyset(&ignored);
     (void)sigaddset(&ignored, SIGPIPE); /* the child would inherit the agent's SIG_IGN */
+
     posix_spawnattr_t attr;
     (void)posix_spawnattr_init(&attr);
     (void)posix_spawnattr_setflags(&attr, POSIX_SPAWN_SETPGROUP | POSIX_SPAWN_SETSIGMASK |
                                               POSIX_SPAWN_SETSIGDEF);
     (void)posix_spawnattr_setsigmask(&attr, &none);
     (void)posix_spawnattr_setsigdefault(&attr, &ignored);
+
     posix_spawn_file_actions_t files;
     (void)posix_spawn_file_actions_init(&files);
     bool full = (out >= 0 && (posix_spawn_file_actions_adddup2(&files, out, 1) != 0 ||
                               posix_spawn_file_actions_adddup2(&files, err, 2) != 0)) ||
                 posix_spawn_file_actions_addopen(&files, 0, "/dev/null", O_RDONLY, 0) != 0 ||
                 posix_spawn_file_actions_addclosefrom_np(&files, 3) != 0;
+
     int error = full ? ENOMEM : posix_spawn(ret_pid, argv[0], &files, &attr, argv, variables);
     free(variables);
     (void)posix_spawn_file_actions_destroy(&files);
@@ -161,11 +166,13 @@ static const char *watch(struct glbp_program *program, pid_t pid, int process, i
                            {.fd = process, .events = POLLIN},
                            {.fd = output->whole_fd, .events = POLLIN}};
     uint64_t end_ms = glbp_clock_mono_ms() + limit_ms;
+
     for (uint64_t now_ms; (now_ms = glbp_clock_mono_ms()) < end_ms;) {
         bool exited = has_exited(pid);
         int timeout_ms = process >= 0 ? (int)(end_ms - now_ms) : EXIT_POLL_MS;
         if (poll(fds, 3, exited ? 0 : timeout_ms) < 0)
             continue;
+
         /*
          * Drain the output before noticing the exit. Do not wait for EOF, because a grandchild may
          * keep the pipe open.
@@ -179,6 +186,7 @@ static const char *watch(struct glbp_program *program, pid_t pid, int process, i
             return NULL;
         else if (fds[0].revents != 0)
             fds[0].fd = -1;
+
         if (output->whole_fd >= 0 && output->total > GLBP_PROGRAM_OUTPUT_MAX)
             return "too much output";
     }

@@ -186,6 +186,7 @@ static void on_run(void *ctx, struct glbp_check *check, bool changed, const char
         .handshake = check->run.web.handshake,
     };
     callbacks->on_check(callbacks->ctx, &report);
+
     group->reported &= !changed; /* forces a report, as only shed_percent may differ */
     report_health(group);
 }

@@ -116,9 +116,11 @@ static bool adapt_request(struct glbp_run *run, const struct glbp_request_result
         web->added_directory = true;
         return true;
     }
+
     if (response->outcome != GLBP_OUTCOME_ANSWERED)
         return false;
     web->ca_watch.needs_directory |= web->added_directory;
+
     /* The next run starts with GET again. In some frameworks HEAD misses the health route and gets
      * the app's page, so one stray 404 would otherwise disable the check for good. */
     if (run->config->method == GLBP_METHOD_DEFAULT && web->get_status == 0 &&
@@ -127,6 +129,7 @@ static bool adapt_request(struct glbp_run *run, const struct glbp_request_result
         run->set_timeout(run, run->config->timeout_ms); /* an error page may be slow to render */
         return true;
     }
+
     if (run->config->method != GLBP_METHOD_HEAD || web->use_get)
         return false;
     web->use_get = may_reject_head(run->config, response);
@@ -138,6 +141,7 @@ static void on_response(void *ctx, const struct glbp_request_result *response)
     struct glbp_run *run = ctx;
     bool answered = response->outcome == GLBP_OUTCOME_ANSWERED;
     run->in_progress = NULL;
+
     if (response->has_certificate)
         run->web.certificate = response->certificate;
     if (run->config->server_name != NULL) {
@@ -147,10 +151,12 @@ static void on_response(void *ctx, const struct glbp_request_result *response)
             return;
         }
     }
+
     if (adapt_request(run, response)) {
         send_request(run);
         return;
     }
+
     enum glbp_run_result result =
         answered && is_expected(run->config, response) ? GLBP_RUN_GOOD : GLBP_RUN_BAD;
     if (response->outcome == GLBP_OUTCOME_LOCAL_ERROR)
@@ -162,6 +168,7 @@ static void on_response(void *ctx, const struct glbp_request_result *response)
     run->grace = grace_for(response);
     if (result == GLBP_RUN_GOOD && !run->rate_limited)
         run->web.html_document = response->status / 100 == 2 && response->html_document;
+
     char text[GLBP_REQUEST_TEXT_SIZE + 48];
     int len = snprintf(text, sizeof(text), "%s", response->text);
     if (run->web.get_status != 0 && run->web.get_status != response->status)
@@ -183,6 +190,7 @@ static void send_request(struct glbp_run *run)
     struct glbp_trust trust = run->web.trust;
     if (config->ca != NULL)
         trust.file = config->ca; /* a reload during the run frees the earlier copy of the path */
+
     const struct glbp_request_spec spec = {
         .url = config->target,
         .server_name = run->web.reads_certificate ? config->server_name : NULL,
@@ -197,6 +205,7 @@ static void send_request(struct glbp_run *run)
         .addrs_n = run->web.addrs_n,
         .addrs = run->web.addrs,
     };
+
     struct glbp_check_request *request;
     if (glbp_request_start(run->transfers, &spec, on_response, run, &request) == 0)
         run->in_progress = request;

@@ -61,16 +61,19 @@ int glbp_target_init(struct glbp_target *target, const char *url)
     static const char tcp[] = "tcp://";
     static const char tls[] = "tls://";
     static const char http[] = "http://";
+
     memset(target, 0, sizeof(*target));
     target->connect_only =
         strncmp(url, tcp, sizeof(tcp) - 1) == 0 || strncmp(url, tls, sizeof(tls) - 1) == 0;
     if (target->connect_only)
         url = strstr(url, "//") + 2;
+
     size_t size = sizeof(http) + strlen(url);
     target->url = malloc(size);
     if (target->url == NULL)
         return UV_ENOMEM;
     snprintf(target->url, size, "%s%s", target->connect_only ? http : "", url);
+
     struct glbp_url parts;
     int result = glbp_url_split(target->url, &parts);
     if (result == GLBP_E_FULL) {

@@ -185,11 +185,13 @@ enum glbp_ctl_exit glbp_ctl_client_request(struct glbp_ctl_client *client, json_
     bool reloads = command != NULL && strcmp(command, "reload") == 0;
     json_t *response = NULL;
     enum glbp_ctl_exit result = GLBP_CTL_REFUSED;
+
     json_decref(request);
     if (text == NULL) {
         fprintf(stderr, "glbpctl: an argument is not UTF-8\n");
         return GLBP_CTL_USAGE;
     }
+
     set_timeout(client, reloads ? RELOAD_TIMEOUT_S : TIMEOUT_S);
     /*
      * Ignore send errors: at its connection limit, the agent sends an error and closes without
@@ -198,10 +200,12 @@ enum glbp_ctl_exit glbp_ctl_client_request(struct glbp_ctl_client *client, json_
     send_line(client, text);
     send_line(client, "\n");
     free(text);
+
     result = glbp_ctl_client_next(client, &response);
     if (result != GLBP_CTL_DONE)
         return result;
     set_timeout(client, 0);
+
     if (json_is_true(json_object_get(response, "ok"))) {
         *ret_result = json_incref(json_object_get(response, "result"));
     } else {
@@ -211,6 +215,7 @@ enum glbp_ctl_exit glbp_ctl_client_request(struct glbp_ctl_client *client, json_
         fprintf(stderr, "glbpctl: refused: %s%s", why, len > 0 && why[len - 1] == '\n' ? "" : "\n");
         result = GLBP_CTL_REFUSED;
     }
+
     json_decref(response);
     return result;
 }

@@ -66,6 +66,7 @@ void glbp_draft_fini(struct glbp_draft *draft)
                      draft->dns_listen,
                      draft->tls_certificate,
                      draft->tls_key};
+
     for (size_t i = 0; i < sizeof(texts) / sizeof(*texts); i++)
         free(texts[i]);
     for (size_t i = 0; i < draft->keys.n; i++)
@@ -74,9 +75,11 @@ void glbp_draft_fini(struct glbp_draft *draft)
         fini_group(&groups[i]);
     for (size_t i = 0; i < draft->frontend_gateways.n; i++)
         free(gateways[i].url);
+
     free(keys);
     free(groups);
     free(gateways);
+
     glbp_texts_fini(&draft->peers);
     glbp_texts_fini(&draft->url_allow);
     glbp_texts_fini(&draft->hosts);

@@ -31,6 +31,7 @@ static void add(struct glbp_errors *errors, struct glbp_position position, bool 
         errors->n++;
         return;
     }
+
     struct glbp_errors_entry *grown =
         reallocarray(errors->list, errors->n + 1, sizeof(*errors->list));
     char *what = NULL;
@@ -42,11 +43,13 @@ static void add(struct glbp_errors *errors, struct glbp_position position, bool 
     if (what != NULL && asprintf(&text, "%s%s", before, what) < 0)
         text = NULL;
     free(what);
+
     if (grown == NULL || text == NULL) {
         errors->no_memory = true;
         free(text);
         return;
     }
+
     grown[errors->n] = (struct glbp_errors_entry){
         .position = position, .on_key = on_key, .number = errors->n, .text = text};
     errors->n++;
@@ -196,6 +199,7 @@ int glbp_errors_report(struct glbp_errors *errors, FILE *out)
     size_t stored_n = MIN(errors->n, GLBP_ERRORS_MAX);
     bool stopped = errors->n > stored_n;
     int n = (int)stored_n + stopped + errors->no_memory;
+
     if (stored_n > 0)
         qsort(errors->list, stored_n, sizeof(*errors->list), by_position);
     for (size_t i = 0; i < stored_n; i++) {
@@ -207,12 +211,14 @@ int glbp_errors_report(struct glbp_errors *errors, FILE *out)
         print_escaped(out, entry->text);
         putc('\n', out);
     }
+
     if (stopped) {
         print_escaped(out, errors->name);
         fprintf(out, ": stopped after %d errors: correct these to see the rest\n", GLBP_ERRORS_MAX);
     }
     if (errors->no_memory)
         fputs("out of memory\n", out);
+
     glbp_errors_clear(errors);
     return n;
 }

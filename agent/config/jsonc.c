@@ -101,6 +101,7 @@ json_t *glbp_jsonc_parse(const char *text, size_t len, struct glbp_errors *error
         errors->no_memory = true;
         return NULL;
     }
+
     struct scanner scanner = {.at = text, .end = text + len, .out = plain};
     scanner.line_end = len > 0 && memchr(text, '\n', len) != NULL ? "\n" : "\r";
     if (is_at(&scanner, UTF8_BOM))
@@ -108,6 +109,7 @@ json_t *glbp_jsonc_parse(const char *text, size_t len, struct glbp_errors *error
     make_plain(&scanner);
     errors->text = plain;
     errors->len = (size_t)(scanner.out - plain);
+
     struct glbp_position stop = glbp_position_at(plain, errors->len, strlen(plain));
     if (stop.offset < errors->len) /* a NUL byte */
         glbp_errors_add_at(errors, stop, "is not UTF-8 text (UTF-16?): save the file as UTF-8");

@@ -248,6 +248,7 @@ static json_t *normalize_object(struct glbp_normalizer *normalizer, json_t *obje
 {
     if (!json_is_object(object))
         return json_incref(object);
+
     json_t *result = json_object();
     const char *key;
     json_t *value;
@@ -266,6 +267,7 @@ static json_t *normalize_object(struct glbp_normalizer *normalizer, json_t *obje
             set(normalizer, result, name,
                 normalize_value(normalizer, row, value, GLBP_AT(path, key)));
     }
+
     for (size_t i = 0; i < glbp_settings_n; i++)
         if (glbp_settings[i].short_for != NULL)
             move_short_setting(normalizer, result, &glbp_settings[i], prefix, path);

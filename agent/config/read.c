@@ -231,6 +231,7 @@ static char *take_text(struct config_reader *reader, const struct glbp_setting *
             wrong_type(reader, json, path, "a string");
         return NULL;
     }
+
     if (is_misdirected(reader, row, json, path))
         return NULL;
     if (row->max > 0 && !glbp_settings_is_list(row) && strlen(text) > row->max) {
@@ -239,11 +240,13 @@ static char *take_text(struct config_reader *reader, const struct glbp_setting *
                              row->max);
         return NULL;
     }
+
     const char *why = validate_text(row, text);
     if (why != NULL) {
         glbp_errors_add_text(reader->errors, path, text, "%s", why);
         return NULL;
     }
+
     char *copy = strdup(text);
     reader->errors->no_memory |= copy == NULL;
     return copy;
@@ -348,6 +351,7 @@ static void read_labels(struct config_reader *reader, const struct glbp_setting 
 {
     if (!json_is_object(json))
         glbp_errors_add(reader->errors, path, "must be an object, such as { \"site\": \"fra\" }");
+
     bool fit = true;
     const char *key;
     json_t *value;
@@ -363,6 +367,7 @@ static void read_labels(struct config_reader *reader, const struct glbp_setting 
         else if (!append_label(field(reader, row), row->max, key, word))
             fit = false;
     }
+
     if (!fit)
         glbp_errors_add(
             reader->errors, path,
@@ -417,6 +422,7 @@ static void read_value(struct config_reader *reader, const struct glbp_setting *
     char prefix[GLBP_SETTING_PATH_SIZE];
     if (row->deprecated)
         glbp_notice(reader->errors, path, "%s", row->help);
+
     switch (row->kind) {
     case GLBP_KIND_OBJECT:
         snprintf(prefix, sizeof(prefix), "%s.", row->path);

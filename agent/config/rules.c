@@ -12,6 +12,7 @@ static void finalize_node(struct glbp_draft *draft, struct glbp_errors *errors)
     const struct glbp_path *path = GLBP_AT(NULL, "node");
     char host[256] = "";
     const char *node = draft->node;
+
     if (glbp_draft_given(draft->json, NULL, "node") != NULL) {
         if (node != NULL && !glbp_node_valid(node, strlen(node)))
             glbp_errors_add_text(errors, path, node,
@@ -29,6 +30,7 @@ static void finalize_node(struct glbp_draft *draft, struct glbp_errors *errors)
                 "\"node\"",
                 node);
     }
+
     if (node != NULL && strlen(node) <= GLBP_NODE_MAX)
         memcpy(draft->config->node, node, strlen(node) + 1);
 }

@@ -32,6 +32,7 @@ static void reject_inapplicable_settings(const struct glbp_check_draft *draft,
                                        "unix",   "ca",     "verify"};
     bool is_http = draft->check.kind == GLBP_CHECK_HTTP;
     bool is_https = is_http && strncmp(draft->check.target, "https:", 6) == 0;
+
     for (size_t i = 0; i < sizeof(http) / sizeof(*http) && !is_http; i++)
         if (given(draft, http[i]))
             glbp_errors_add_key(errors, GLBP_AT(path, http[i]),
@@ -40,10 +41,12 @@ static void reject_inapplicable_settings(const struct glbp_check_draft *draft,
         if (given(draft, http[i]))
             glbp_errors_add_key(errors, GLBP_AT(path, http[i]),
                                 "applies to https:// URLs only: remove it");
+
     if (given(draft, "server_name") && !is_tls(draft))
         glbp_errors_add_key(errors, GLBP_AT(path, "server_name"), "applies to tls:// URLs only: %s",
                             is_http ? "write \"headers\": { \"Host\": ... } instead"
                                     : "remove it, or write tls://");
+
     if (given(draft, "drain") && draft->check.kind != GLBP_CHECK_FILE)
         glbp_errors_add_key(errors, GLBP_AT(path, "drain"),
                             "applies to file checks only: remove it");
@@ -158,6 +161,7 @@ static void finalize_target(struct glbp_check_draft *draft, const char *group_ur
         glbp_errors_add(
             errors, path,
             "has more than one of \"url\", \"file\" and \"exec\": use one check for each");
+
     if (given(draft, "exec")) {
         finalize_exec(draft, GLBP_AT(path, "exec"), errors);
     } else if (given(draft, "file")) {

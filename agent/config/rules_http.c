@@ -165,11 +165,13 @@ void glbp_rules_http(struct glbp_draft *draft, struct glbp_errors *errors)
                         &config->http.haproxy.addr);
     config->dns.listen.enabled = finalize_listen(draft, errors, "dns", "listen", draft->dns_listen,
                                                  "", DNS_PORT, &config->dns.listen.addr);
+
     const char *domain = config->dns.domain;
     if (domain != NULL && !glbp_node_valid(domain, strlen(domain)))
         glbp_errors_add_text(errors, GLBP_AT(GLBP_AT(NULL, "dns"), "domain"), domain,
                              "is not a domain: use 1 to 63 of a-z 0-9 . _ -");
     finalize_nameservers(draft, errors);
+
     check_clash(config, errors);
     finalize_tls(draft, errors);
     finalize_hosts(draft, errors);

@@ -112,11 +112,13 @@ static void finalize_multicast(struct glbp_draft *draft, struct glbp_errors *err
     struct glbp_config *config = draft->config;
     struct glbp_addr *group = &config->transport.multicast_group;
     const char *interface = config->transport.multicast_interface;
+
     config->transport.multicast =
         given != NULL || glbp_draft_given(draft->json, "transport", "peers") == NULL;
     if (interface != NULL && interface[strcspn(interface, " /")] != '\0')
         glbp_errors_add_text(errors, GLBP_AT(GLBP_AT(transport, "multicast"), "interface"),
                              interface, "is not the name of an interface");
+
     if (glbp_draft_given(given, NULL, "group") == NULL) {
         glbp_value_address(glbp_addr_is_v4(&config->transport.listen) ? GROUP_V4 : GROUP_V6, 0,
                            group);
@@ -132,6 +134,7 @@ static void finalize_multicast(struct glbp_draft *draft, struct glbp_errors *err
                             "is %s, but transport.listen is not: use one family for both",
                             glbp_addr_is_v4(group) ? "IPv4" : "IPv6");
     }
+
     group->port = config->transport.listen.port;
 }
 
@@ -149,6 +152,7 @@ static void finalize_peer(struct glbp_draft *draft, struct glbp_errors *errors,
                              why != NULL ? why : "has port 0: write that node's port, or none");
         return;
     }
+
     struct glbp_addr addr;
     if (glbp_value_is_address(host, &addr)) {
         if (glbp_addr_is_any(&addr) || is_multicast(&addr))
@@ -156,6 +160,7 @@ static void finalize_peer(struct glbp_draft *draft, struct glbp_errors *errors,
         else
             check_reach(errors, config, &addr, path);
     }
+
     peer->host = glbp_errors_copy(errors, host);
     peer->port = port < 0 ? config->transport.listen.port : (uint16_t)port;
     if (peer->host != NULL)

@@ -64,8 +64,10 @@ size_t glbp_settings_distance(const char *a, const char *b)
     size_t *before = rows[0];
     size_t *last = rows[1];
     size_t *row = rows[2];
+
     for (size_t j = 0; j <= y_len; j++)
         last[j] = j;
+
     for (size_t i = 1; i <= x_len; i++) {
         size_t *spare = before;
         row[0] = i;
@@ -78,5 +80,6 @@ size_t glbp_settings_distance(const char *a, const char *b)
         last = row;
         row = spare;
     }
+
     return last[y_len];
 }

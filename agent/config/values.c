@@ -216,6 +216,7 @@ static bool take_zone(const char **at, int *ret_offset_s)
 const char *glbp_value_time(const char *text, uint64_t *ret_ms)
 {
     static const char form[] = "is not a time with a time zone: write it as 2026-12-31T00:00:00Z";
+
     const char *at = text;
     struct tm tm = {0};
     tm.tm_year = digits(&at, 4) - 1900;
@@ -226,17 +227,20 @@ const char *glbp_value_time(const char *text, uint64_t *ret_ms)
     tm.tm_sec = take(&at, ':') ? digits(&at, 2) : -1;
     int ms = fraction_ms(&at);
     int offset_s;
+
     if (!take_zone(&at, &offset_s) || *at != '\0' || ms < 0 || tm.tm_year < 0 || tm.tm_mon < 0 ||
         tm.tm_mday < 0 || tm.tm_hour < 0 || tm.tm_min < 0 || tm.tm_sec < 0)
         return form;
     if (tm.tm_year < 100)
         return "is before the year 2000";
+
     struct tm back = tm;
     time_t seconds = timegm(&back) - offset_s;
     /* timegm() normalizes invalid dates such as 30 February. */
     if (back.tm_mon != tm.tm_mon || back.tm_mday != tm.tm_mday || back.tm_hour != tm.tm_hour ||
         back.tm_min != tm.tm_min || back.tm_sec != tm.tm_sec)
         return "is not a time: there is no such day or hour";
+
     *ret_ms = (uint64_t)seconds * 1000 + (uint64_t)ms;
     return NULL;
 }

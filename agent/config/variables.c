@@ -92,9 +92,11 @@ static const char *expand_one(const char *text, FILE *out, const struct glbp_pat
                         FIRST_LABEL);
         return NULL;
     }
+
     const char *name = reference.name;
     struct utsname host;
     const char *value = look_up(name, &host);
+
     if (reference.fallback != NULL && (value == NULL || value[0] == '\0'))
         (void)fwrite(reference.fallback, 1, (size_t)(reference.close - reference.fallback), out);
     else if (value == NULL)
@@ -110,6 +112,7 @@ static const char *expand_one(const char *text, FILE *out, const struct glbp_pat
         glbp_errors_add(errors, path, "environment variable %s is not valid UTF-8", name);
     else
         write_value(&reference, value, out, path, errors);
+
     return reference.close + 1;
 }
 

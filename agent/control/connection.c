@@ -156,6 +156,7 @@ static void take_next_line(struct glbp_connection *connection)
         end = memchr(connection->line, '\n', len);
     if (end != NULL)
         len = (size_t)(end - connection->line);
+
     if (len > 0 && connection->subscribed) {
         glbp_connection_close(connection);
     } else if (len > GLBP_CONTROL_LINE_MAX) {

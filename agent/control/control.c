@@ -197,12 +197,15 @@ static void on_connection(uv_stream_t *server, int status)
     uint64_t sweep_ms = control->options.idle_ms / SWEEPS + 1;
     if (status != 0)
         return;
+
     if (!uv_is_active((const uv_handle_t *)&control->sweeper))
         uv_timer_start(&control->sweeper, on_sweep, sweep_ms, sweep_ms);
+
     struct glbp_connection *connection = calloc(1, sizeof(*connection));
     control->accept_pending = connection == NULL;
     if (connection == NULL)
         return;
+
     connection->owner = control;
     connection->on_line = on_line;
     connection->on_closed = on_connection_closed;
@@ -211,6 +214,7 @@ static void on_connection(uv_stream_t *server, int status)
     control->connections = connection;
     control->connections_n++;
     control->handles_n++;
+
     glbp_connection_init(connection, server->loop);
     if (uv_accept(server, (uv_stream_t *)&connection->pipe) != 0) {
         glbp_connection_close(connection);

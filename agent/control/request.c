@@ -173,6 +173,7 @@ static bool read_object(json_t *object, struct glbp_control_line *line, char *er
         snprintf(err, GLBP_CONTROL_ERROR_SIZE, "this agent has no command \"%.64s\"", word);
         return false;
     }
+
     const char *key;
     json_t *value;
     json_object_foreach(object, key, value)
@@ -180,6 +181,7 @@ static bool read_object(json_t *object, struct glbp_control_line *line, char *er
         if (!read_field(key, value, line, err))
             return false;
     }
+
     if (commands[line->request.command].group == GROUP_REQUIRED && line->request.group[0] == '\0') {
         snprintf(err, GLBP_CONTROL_ERROR_SIZE, "%s needs a \"group\"", word);
         return false;

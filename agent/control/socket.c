@@ -100,6 +100,7 @@ static int clear_path(const struct sockaddr_un *address, char *err, size_t errca
         snprintf(err, errcap, "%s: %s", path, strerror(errno));
         return -errno;
     }
+
     if (S_ISLNK(st.st_mode)) {
         snprintf(err, errcap, "%s is a symbolic link: remove it, or name its target", path);
         return UV_EEXIST;
@@ -108,6 +109,7 @@ static int clear_path(const struct sockaddr_un *address, char *err, size_t errca
         snprintf(err, errcap, "%s: a file that is not a socket is there: remove it", path);
         return UV_EEXIST;
     }
+
     int result = probe(address);
     if (result == UV_EADDRINUSE) {
         snprintf(err, errcap,
@@ -115,6 +117,7 @@ static int clear_path(const struct sockaddr_un *address, char *err, size_t errca
                  path);
         return result;
     }
+
     if (result == 0 && unlink(path) != 0)
         result = -errno;
     if (result != 0)

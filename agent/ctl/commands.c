@@ -80,6 +80,7 @@ static enum glbp_ctl_exit run_pool(const struct glbp_ctl_arguments *arguments)
     json_t *status = NULL, *pool = NULL;
     const json_t *group;
     size_t i;
+
     enum glbp_ctl_exit result =
         glbp_ctl_request(arguments->socket, json_pack("{ss}", "cmd", "status"), &status);
     if (result == GLBP_CTL_DONE)
@@ -87,16 +88,19 @@ static enum glbp_ctl_exit run_pool(const struct glbp_ctl_arguments *arguments)
             arguments->socket,
             json_pack("{ss, ss*}", "cmd", arguments->command, "group", name_argument(arguments)),
             &pool);
+
     json_array_foreach(json_object_get(status, "groups"), i, group)
     {
         if (json_equal(json_object_get(group, "id"), json_object_get(pool, "id")))
             json_object_set(pool, "confirmed_age_ms", json_object_get(group, "confirmed_age_ms"));
     }
+
     if (result == GLBP_CTL_DONE)
         print_response(arguments, pool, glbp_show_pool);
     fflush(stdout);
     if (result == GLBP_CTL_DONE && arguments->operands_n == 0 && !arguments->json)
         glbp_show_other_groups(stderr, status);
+
     json_decref(status);
     json_decref(pool);
     return result;
@@ -120,12 +124,14 @@ static enum glbp_ctl_exit run_events(const struct glbp_ctl_arguments *arguments)
     json_t *response = NULL;
     if (arguments->last >= 0)
         json_object_set_new(request, "last", json_integer(arguments->last));
+
     struct glbp_ctl_client client;
     enum glbp_ctl_exit result = glbp_ctl_client_open(&client, arguments->socket);
     if (result != GLBP_CTL_DONE) {
         json_decref(request);
         return result;
     }
+
     result = glbp_ctl_client_request(&client, request, &response);
     json_t *event;
     size_t i;
@@ -136,6 +142,7 @@ static enum glbp_ctl_exit run_events(const struct glbp_ctl_arguments *arguments)
     if (!arguments->json)
         glbp_show_events_begin(stderr, response, arguments->last);
     json_decref(response);
+
     while (result == GLBP_CTL_DONE && arguments->follow && !ferror(stdout)) {
         result = glbp_ctl_client_next(&client, &event);
         if (result != GLBP_CTL_DONE)
@@ -143,6 +150,7 @@ static enum glbp_ctl_exit run_events(const struct glbp_ctl_arguments *arguments)
         print_event(&show, event, arguments->json);
         json_decref(event);
     }
+
     glbp_ctl_client_close(&client);
     return result;
 }

@@ -81,6 +81,7 @@ static void read_options(int argc, char **argv, struct glbp_ctl_arguments *ret, 
         {"unit", required_argument, NULL, 'u'},
         {NULL, 0, NULL, 0},
     };
+
     int option, words_n = common_words(argc, argv, &ret->help);
     while ((option = getopt_long(words_n, argv, ":s:fn:hV", options, NULL)) != -1) {
         if (option == 'V') {
@@ -92,6 +93,7 @@ static void read_options(int argc, char **argv, struct glbp_ctl_arguments *ret, 
             usage_error(option == ':' ? "a value is missing after " : "no such option: ",
                         optopt != 0 ? letter : argv[optind - 1]);
         }
+
         if (option == 's') {
             ret->socket = optarg;
             ret->socket_given = true;
@@ -112,9 +114,11 @@ static void read_options(int argc, char **argv, struct glbp_ctl_arguments *ret, 
             ret->last = read_number("-n", optarg, 0, 1000);
         if (option == 'w')
             ret->wait_s = optarg != NULL ? read_number("--wait", optarg, 1, 86400) : WAIT_S;
+
         if (strchr(ret_flags, option) == NULL)
             ret_flags[strlen(ret_flags)] = (char)option;
     }
+
     ret->operands = argv + optind;
     ret->operands_n = argc - optind;
 }
@@ -158,6 +162,7 @@ int main(int argc, char **argv)
     arguments.socket_given = arguments.socket != NULL && arguments.socket[0] != '\0';
     if (!arguments.socket_given)
         arguments.socket = glbp_paths_default()->control;
+
     if (argc > 1)
         point_to_setup(argv[1]);
     read_options(argc, argv, &arguments, flags);
@@ -165,10 +170,12 @@ int main(int argc, char **argv)
         return print_help(arguments.operands, arguments.operands_n);
     if (arguments.operands_n == 0)
         usage_error("missing command", "");
+
     const struct glbp_ctl_command *command = require_command(arguments.operands[0]);
     arguments.command = command->name;
     arguments.operands++;
     arguments.operands_n--;
+
     if (arguments.operands_n < command->operands_min ||
         arguments.operands_n > command->operands_max)
         command_error("wrong number of arguments after ", command->name);
@@ -176,5 +183,6 @@ int main(int argc, char **argv)
         command_error("an option is not valid for ", command->name);
     if (arguments.brief && arguments.json)
         usage_error("--brief or --json, not both", "");
+
     return (int)command->run(&arguments);
 }

@@ -208,11 +208,13 @@ enum glbp_ctl_exit glbp_notify(const char *socket, char *const *argv, int argc)
     enum glbp_ctl_exit result = glbp_ctl_client_open(&client, socket);
     if (result != GLBP_CTL_DONE)
         return result;
+
     /* Subscribe before fetching the status, so that no change of leader falls between them. */
     result = glbp_ctl_client_request(
         &client, json_pack("{ss, sb, si}", "cmd", "events", "follow", 1, "last", 0), &none);
     if (result == GLBP_CTL_DONE)
         result = glbp_ctl_request(socket, json_pack("{ss}", "cmd", "status"), &status);
+
     json_t *groups = glbp_notify_initial_state(status);
     struct glbp_notification notice;
     json_t *event;
@@ -225,6 +227,7 @@ enum glbp_ctl_exit glbp_notify(const char *socket, char *const *argv, int argc)
         }
         json_decref(event);
     }
+
     json_decref(groups);
     json_decref(status);
     json_decref(none);

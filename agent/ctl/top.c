@@ -163,14 +163,17 @@ void glbp_top_draw(const struct glbp_show *show, const json_t *status, const jso
     struct glbp_show whole = {.colour = show->colour};
     char *text = NULL;
     size_t len, used, n = json_array_size(events);
+
     whole.out = open_memstream(&text, &len);
     if (whole.out == NULL)
         abort();
     draw_status(&whole, status);
     fputc('\n', whole.out);
     fclose(whole.out);
+
     used = put_lines(show->out, text, rows, columns, true);
     free(text);
+
     for (size_t i = n > rows - used ? n - (rows - used) : 0; i < n; i++) {
         const json_t *event = json_array_get(events, i);
         char line[1024];
@@ -181,6 +184,7 @@ void glbp_top_draw(const struct glbp_show *show, const json_t *status, const jso
                  glbp_fmt_text(event, "group"), glbp_fmt_text(event, "text"));
         put_lines(show->out, line, 1, columns, false);
     }
+
     fputs("\033[K\033[J", show->out);
 }
 
@@ -206,6 +210,7 @@ static enum glbp_ctl_exit draw(const char *socket, bool colour)
     char *text = NULL;
     size_t len = 0;
     struct glbp_show show = {.colour = colour};
+
     enum glbp_ctl_exit result = glbp_ctl_client_open(&client, socket);
     if (result != GLBP_CTL_DONE)
         return result;
@@ -214,6 +219,7 @@ static enum glbp_ctl_exit draw(const char *socket, bool colour)
         result = glbp_ctl_client_request(
             &client, json_pack("{ss, si}", "cmd", "events", "last", (int)size.ws_row), &last);
     glbp_ctl_client_close(&client);
+
     show.out = result == GLBP_CTL_DONE ? open_memstream(&text, &len) : NULL;
     if (show.out != NULL) {
         fputs("\033[H", show.out);
@@ -222,6 +228,7 @@ static enum glbp_ctl_exit draw(const char *socket, bool colour)
         (void)!write(STDOUT_FILENO, text, len); /* a single write avoids flicker */
         free(text);
     }
+
     json_decref(status);
     json_decref(last);
     return result;

@@ -214,6 +214,7 @@ enum glbp_ctl_exit glbp_unit_drain(const struct glbp_unit_drain *request, unsign
     struct unit unit;
     if (!name_unit(request->unit, &unit))
         return GLBP_CTL_USAGE;
+
     switch (glbp_systemctl_state(unit.name)) {
     case GLBP_SERVICE_UNKNOWN:
         return GLBP_CTL_REFUSED;
@@ -225,16 +226,19 @@ enum glbp_ctl_exit glbp_unit_drain(const struct glbp_unit_drain *request, unsign
     case GLBP_SERVICE_STOP_QUEUED:
         break;
     }
+
     bool is_healthy = false;
     enum glbp_ctl_exit result = drain_if_healthy(request, &unit, &is_healthy);
     if (result != GLBP_CTL_DONE)
         return result;
     puts(is_healthy ? "drained" : "not drained: the gateway is not healthy");
     fflush(stdout);
+
     if (!is_healthy || wait_s == 0)
         return GLBP_CTL_DONE;
     struct glbp_wait wait = {.group = request->group, .drained = true, .while_healthy = true};
     result = glbp_wait(request->socket, &wait, wait_s);
+
     /* If the job was cancelled meanwhile, no start will follow. */
     if (glbp_systemctl_state(unit.name) == GLBP_SERVICE_OTHER)
         (void)release(request->socket, &unit);

@@ -67,16 +67,19 @@ static const char *missing_here(const json_t *group, const char *node, bool drai
     const json_t *age_ms = json_object_get(group, "confirmed_age_ms");
     if (json_is_null(age_ms) || json_integer_value(age_ms) > glbp_fmt_number(group, "hold_ms"))
         return "this agent's pool is out of date";
+
     /* In panic mode, a gateway has weight even while it is unhealthy. */
     if (!drained && json_is_false(json_object_get(group, "eligible")) &&
         !glbp_fmt_yes(group, "draining"))
         return "the gateway is down, see its checks";
+
     const json_t *gateway;
     size_t i;
     json_array_foreach(json_object_get(group, "gateways"), i, gateway)
     {
         if (!glbp_fmt_is(gateway, "node", node))
             continue;
+
         if ((glbp_fmt_number(gateway, "weight") == 0) == drained)
             return NULL;
         if (!drained && is_sidelined(gateway))
@@ -190,6 +193,7 @@ static enum condition evaluate(const json_t *status, const char *word, bool drai
     {
         if (!is_named(group, word))
             continue;
+
         const char *name = glbp_fmt_text(group, "name");
         const char *why = missing_here(group, glbp_fmt_text(status, "node"), drained);
         if (why == NULL && drained && holds_address(group))
@@ -201,6 +205,7 @@ static enum condition evaluate(const json_t *status, const char *word, bool drai
         char entry[GLBP_WAIT_WHY_SIZE - GLBP_GROUP_NAME_SIZE];
         if (why == NULL && drained && glbp_ctl_entries_block_drain(group, entry, sizeof(entry)))
             why = entry;
+
         const char *node = with_another_pool(group);
         if (why != NULL) {
             snprintf(ret_why, GLBP_WAIT_WHY_SIZE, "group %s: %s", name, why);
@@ -235,19 +240,23 @@ static struct summary summarize(const json_t *status, const char *word)
     {
         if (!is_named(group, word))
             continue;
+
         /* Clients add up to a quarter of jitter. */
         uint64_t refresh_ms = (uint64_t)glbp_fmt_number(group, "refresh_ms");
         sum.clients_ms = MAX(sum.clients_ms, refresh_ms * 5 / 4 + CACHED_MS);
         sum.ttl_ms = MAX(sum.ttl_ms, glbp_ctl_entries_ttl_ms(group));
+
         char why[GLBP_WAIT_WHY_SIZE];
         sum.in_entry |= glbp_ctl_entries_block_drain(group, why, sizeof(why));
         sum.has_pages |=
             glbp_fmt_yes(group, "handover_pending") && glbp_ctl_has_gateway_in_rotation(group);
+
         sum.hold_ms = MAX(sum.hold_ms, (uint64_t)glbp_fmt_number(group, "hold_ms"));
         sum.sidelined |= has_sidelined(group, glbp_fmt_text(status, "node"), true);
         sum.minority |= glbp_fmt_yes(group, "minority");
         struct probes probes = count_probes(group, glbp_fmt_text(status, "node"));
         sum.unverified |= probes.unreachable > 0 && probes.ok == 0;
+
         json_array_foreach(json_object_get(group, "members"), k, member)
         {
             if (!glbp_fmt_yes(member, "alive"))
@@ -275,6 +284,7 @@ static void name_unreachable(struct glbp_wait *wait, const json_t *status)
                 json_object_set_new(names, glbp_fmt_text(member, "node"), json_null());
         }
     }
+
     size_t len = 0;
     const char *name;
     wait->unreachable[0] = '\0';
@@ -318,29 +328,34 @@ bool glbp_wait_step(struct glbp_wait *wait, const json_t *status, uint64_t now_m
     enum condition condition = evaluate(status, wait->group, wait->drained, wait->why);
     struct summary sum = summarize(status, wait->group);
     wait->ttl_ms = wait->drained ? sum.ttl_ms : 0;
+
     /* Only the entry itself starts its TTL again, not an agent that restarts meanwhile. */
     if (sum.in_entry)
         wait->expired_ms = 0;
     else if (condition == MET && wait->ttl_ms > 0 && wait->expired_ms == 0)
         wait->expired_ms = now_ms + wait->ttl_ms;
+
     if (wait->holding) {
         wait->holding = !is_interrupted(wait, condition, &sum, now_ms);
     } else if (condition == MET) {
         wait->holding = true;
         wait->until_ms = MAX(now_ms + sum.clients_ms, wait->expired_ms);
     }
+
     wait->alive = sum.alive;
     wait->minority = sum.minority;
     wait->sidelined = !wait->drained && sum.sidelined;
     name_unreachable(wait, status);
     wait->unverified = wait->drained && sum.unverified;
     wait->awaits_reload = false;
+
     if (condition != MET)
         return false;
     wait->agreed_ms = now_ms;
     /* A host that died just now still counts as alive, so each must be heard from after the end. */
     if (!wait->holding || now_ms < wait->until_ms + sum.silence_ms)
         return false;
+
     wait->awaits_reload = wait->drained && sum.has_pages;
     if (wait->awaits_reload)
         explain_handover(wait, status);
@@ -419,11 +434,13 @@ enum glbp_ctl_exit glbp_wait(const char *socket, struct glbp_wait *wait, unsigne
             glbp_ctl_request(socket, json_pack("{ss}", "cmd", "status"), &status);
         if (result != GLBP_CTL_DONE)
             return result;
+
         if (wait->while_healthy && keep_groups(status, wait->group, true) == 0) {
             json_decref(status);
             puts("the gateway is no longer healthy, so there is nothing to wait for");
             return GLBP_CTL_DONE;
         }
+
         uint64_t now_ms = glbp_clock_mono_ms();
         bool was_holding = wait->holding;
         uint64_t known_ttl_ms = wait->ttl_ms;
@@ -434,6 +451,7 @@ enum glbp_ctl_exit glbp_wait(const char *socket, struct glbp_wait *wait, unsigne
         json_decref(status);
         if (done)
             break;
+
         if (wait->ttl_ms > MAX(known_ttl_ms, 1000ULL * limit_s))
             print_long_ttl(wait, limit_s);
         if (wait->holding != was_holding)
@@ -447,6 +465,7 @@ enum glbp_ctl_exit glbp_wait(const char *socket, struct glbp_wait *wait, unsigne
             print_reason(wait);
             reload_explained = true;
         }
+
         bool is_blocked = !wait->holding || wait->awaits_reload;
         if (is_blocked && now_ms >= MAX(begun_ms, wait->expired_ms) + 1000ULL * limit_s) {
             fprintf(stderr, "glbpctl: timed out after %u s: %s; the %s stays in effect\n", limit_s,
@@ -454,6 +473,7 @@ enum glbp_ctl_exit glbp_wait(const char *socket, struct glbp_wait *wait, unsigne
             return GLBP_CTL_REFUSED;
         }
     }
+
     print_success(wait, glbp_clock_mono_ms() - begun_ms);
     return GLBP_CTL_DONE;
 }

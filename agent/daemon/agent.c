@@ -248,6 +248,7 @@ static int start(struct glbp_agent *agent)
     glbp_startup_create_directories(agent->config);
     if (start_control(agent) != 0)
         return -1;
+
     agent->state =
         glbp_state_open(agent->config->state_dir, agent->config->node, glbp_clock_now().wall_ms);
     agent->store = glbp_store_new(agent->config);
@@ -255,23 +256,28 @@ static int start(struct glbp_agent *agent)
         glbp_log(LOG_ERR, "MEMORY", "out of memory: the agent cannot start");
         return -1;
     }
+
     struct glbp_state_status written;
     glbp_state_status(agent->state, &written);
     glbp_startup_advise_state(agent->config, written.error);
+
     int result = glbp_agent_keychain(agent->config->cluster, agent->config, &agent->keychain);
     if (result != 0) {
         glbp_log(LOG_ERR, "CONFIG", "auth.keys: %s", glbp_strerror(result));
         return result;
     }
+
     if (make_groups(agent) != 0 || start_servers(agent) != 0)
         return -1;
     if (glbp_agent_reload_init(agent) != 0 || glbp_agent_renew_init(agent) != 0) {
         glbp_log(LOG_ERR, "MEMORY", "out of memory: the agent cannot start");
         return -1;
     }
+
     mark_unchecked_healthy(agent);
     if (start_net(agent) != 0 || start_checks(agent) != 0)
         return -1;
+
     start_loop(agent);
     agent->snapshot_stale = true;
     glbp_agent_log_startup(agent);
@@ -334,6 +340,7 @@ int glbp_agent_run(struct glbp_config *config)
         free(agent);
         return 1;
     }
+
     (void)signal(SIGPIPE, SIG_IGN);
     agent->config = config;
     if (config->path != NULL)
@@ -343,9 +350,11 @@ int glbp_agent_run(struct glbp_config *config)
     agent->newcomers_until_ms = GLBP_NEVER_MS;
     (void)uv_timer_init(&agent->loop, &agent->deadline);
     agent->deadline.data = agent;
+
     int result = start(agent);
     if (result == 0)
         (void)uv_run(&agent->loop, UV_RUN_DEFAULT);
+
     stop(agent);
     free(agent);
     return result == 0 ? 0 : 1;

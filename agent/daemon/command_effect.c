@@ -60,11 +60,13 @@ static const char *of_weight(const struct glbp_agent_group *group,
     struct glbp_group_status after;
     glbp_group_status(group->group, &after);
     const struct glbp_commands *commands = &after.commands;
+
     if (!commands->has_weight && !before->commands.has_weight)
         return "nothing changed: the weight was already automatic";
     if (commands->has_weight && before->commands.has_weight &&
         commands->weight == before->commands.weight)
         return "nothing changed: the weight was already set to that value";
+
     if (commands->has_weight && commands->weight < glbp_group_config(group->group)->weight_lower)
         return commands->weight == 0
                    ? NULL
@@ -77,6 +79,7 @@ static const char *of_weight(const struct glbp_agent_group *group,
         return commands->has_weight
                    ? "the weight is set, but has no effect while this gateway is draining"
                    : "the weight is automatic, but has no effect while this gateway is draining";
+
     uint32_t method = glbp_group_table(group->group)->head.load_balancing;
     if (!is_down(before) && (method == GLBP_LB_ROUND_ROBIN || method == GLBP_LB_NONE))
         return "the weight is set, but the group's load_balancing method ignores weights";

@@ -82,12 +82,14 @@ static int command_group(struct glbp_agent *agent, struct glbp_agent_group *grou
     const struct glbp_group_config *config = glbp_group_config(group->group);
     struct glbp_group_status before;
     glbp_group_status(group->group, &before);
+
     if (command == GLBP_CMD_DRAIN) {
         glbp_agent_entries_note_drain(agent, group);
         glbp_handover_note_drain(&group->handover);
     }
     if (command == GLBP_CMD_UNDRAIN)
         rerun_checks(agent, group);
+
     int result = glbp_agent_step(agent, group, &input);
     if (result == GLBP_E_ARG) {
         (void)snprintf(err, errcap,
@@ -101,6 +103,7 @@ static int command_group(struct glbp_agent *agent, struct glbp_agent_group *grou
         return refuse(err, errcap,
                       "group %s: this node is not the AVG, or no standby is ready to take over",
                       config->name);
+
     const char *caveat = glbp_agent_command_caveat(group, command, &before);
     if (caveat != NULL)
         add_caveat(ret_result, config->name, caveat);
@@ -114,6 +117,7 @@ static int change(struct glbp_agent *agent, const struct glbp_control_request *r
     input.as.command.command = command;
     input.as.command.value = req->weight;
     input.as.command.ticket = next_drain_ticket(agent);
+
     if (strcmp(req->group, "all") == 0) {
         /* Other commands can fail, which would leave only some groups changed. */
         if (command != GLBP_CMD_DRAIN && command != GLBP_CMD_UNDRAIN)
@@ -126,6 +130,7 @@ static int change(struct glbp_agent *agent, const struct glbp_control_request *r
         }
         return 0;
     }
+
     struct glbp_agent_group *group = glbp_agent_find_group(agent, req->group);
     if (group == NULL)
         return refuse(err, errcap,
@@ -202,6 +207,7 @@ int glbp_agent_command(void *ctx, const struct glbp_control_request *req, json_t
 {
     struct glbp_agent *agent = ctx;
     struct glbp_agent_group *group = &agent->groups[0];
+
     switch (req->command) {
     case GLBP_CONTROL_STATUS:
         glbp_agent_forwarder_refresh(agent); /* forward --cleanup relies on this (rule V17) */

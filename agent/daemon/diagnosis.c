@@ -51,6 +51,7 @@ static void record(struct glbp_agent *agent, enum glbp_transition transition,
                                            [GLBP_UNCHECKED] = "no longer checked"};
     const struct glbp_condition_kind *kind = glbp_condition_kind(condition);
     bool ends = outcomes[transition] != NULL;
+
     char buf[GLBP_LOG_TEXT_SIZE], message[GLBP_CONDITION_TEXT_SIZE];
     struct glbp_text text;
     glbp_text_init(&text, buf, sizeof(buf));
@@ -61,6 +62,7 @@ static void record(struct glbp_agent *agent, enum glbp_transition transition,
         glbp_text_str(&text, ": ");
     }
     glbp_text_str(&text, glbp_condition_message(condition, message));
+
     const struct glbp_note note = {.severity = LOG_WARNING,
                                    .mnemonic = kind->mnemonic,
                                    .event = ends ? "warning_cleared" : "warning",

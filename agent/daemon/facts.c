@@ -63,6 +63,7 @@ void glbp_agent_facts(struct glbp_agent *agent, struct glbp_now now, struct glbp
     uint32_t newest_key = glbp_agent_newest_key(agent);
     struct glbp_state_status state_file;
     glbp_state_status(agent->state, &state_file);
+
     *ret = (struct glbp_facts){
         .now = now,
         .config = agent->config,
@@ -79,6 +80,7 @@ void glbp_agent_facts(struct glbp_agent *agent, struct glbp_now now, struct glbp
         .handover = &agent->handover.link,
         .forwarder_due = now.mono_ms >= agent->started_ms + GLBP_REPORT_TTL_MS,
     };
+
     for (size_t i = 0; i < agent->groups_n; i++)
         (void)glbp_agent_group_facts(agent, &agent->groups[i], now);
     glbp_keychain_status(agent->keychain, now.wall_ms, newest_key, &ret->keys);

@@ -51,6 +51,7 @@ static void update_group(struct glbp_agent *agent, struct glbp_agent_group *grou
     bool is_current = confirmed_ms != 0 && now_ms <= confirmed_ms + table->head.hold_ms;
     struct glbp_group_status status;
     glbp_group_status(group->group, &status);
+
     const struct glbp_handover_facts facts = {
         .table = is_current ? table : NULL,
         .node = agent->config->node,
@@ -66,15 +67,18 @@ static void update_group(struct glbp_agent *agent, struct glbp_agent_group *grou
         /* The clock keeps the numbers growing when the agent restarts. */
         .next_request = MAX(now_ms, agent->handover.last_request + 1),
     };
+
     const struct glbp_handover before = group->handover;
     glbp_handover_update(&group->handover, &facts);
     agent->handover.last_request =
         MAX(agent->handover.last_request, group->handover.request.number);
+
     bool has_progressed =
         group->handover.request.number != before.request.number ||
         (group->handover.stage == GLBP_STAGE_DONE && before.stage != GLBP_STAGE_DONE);
     if (has_progressed && glbp_agent_handover_is_connected(agent))
         record_stage(agent, group);
+
     update_grace(agent, group);
 }
 

@@ -45,6 +45,7 @@ static void on_datagram(void *ctx, const uint8_t *bytes, size_t len, const struc
         .addr = *from, .key_id = glbp_envelope_key_id(bytes, len), .at_ms = now.mono_ms};
     bool is_signed = false;
     agent->counters.received++;
+
     enum glbp_reject reason =
         glbp_envelope_open(agent->keychain, now.wall_ms, bytes, len, &is_signed);
     enum glbp_kind kind;
@@ -55,17 +56,20 @@ static void on_datagram(void *ctx, const uint8_t *bytes, size_t len, const struc
         reason == GLBP_ACCEPTED ? glbp_agent_group_by_id(agent, id) : NULL;
     if (reason == GLBP_ACCEPTED && group == NULL)
         reason = GLBP_REJECT_GROUP;
+
     if (reason != GLBP_ACCEPTED) {
         if (is_from_other_cluster(agent, reason, bytes, len))
             reason = GLBP_REJECT_CLUSTER;
         reject(agent, NULL, reason, sender);
         return;
     }
+
     input.as.datagram.payload = bytes + GLBP_HEADER_LEN;
     input.as.datagram.len = len - GLBP_HEADER_LEN;
     input.as.datagram.from = *from;
     input.as.datagram.is_signed = is_signed;
     input.as.datagram.known_source = is_signed || glbp_net_known_source(agent->net, from);
+
     if (glbp_agent_step(agent, group, &input) == GLBP_E_REJECT) {
         reject(agent, group, agent->out.reject, sender);
         if (agent->out.reject == GLBP_REJECT_DUPLICATE_NAME)
@@ -155,6 +159,7 @@ void glbp_agent_on_pass(uv_prepare_t *prepare)
         agent->peers_stale = false;
         glbp_agent_learn_peers(agent);
     }
+
     if (agent->snapshot_stale) {
         agent->snapshot_stale = false;
         uint64_t begun_us = glbp_agent_callback_begins();
@@ -171,6 +176,7 @@ void glbp_agent_on_pass(uv_prepare_t *prepare)
                                status.state == GLBP_ACTIVE);
         }
     }
+
     glbp_agent_announce(agent);
     end_if_done(agent);
 }

@@ -175,6 +175,7 @@ int glbp_listeners_start(struct glbp_store *store, uint64_t started_ms, struct g
     struct glbp_listeners *all = malloc(sizeof(*all));
     if (all == NULL)
         return ENOMEM;
+
     *all = (struct glbp_listeners){
         .store = store,
         .started_ms = started_ms,
@@ -190,12 +191,14 @@ int glbp_listeners_start(struct glbp_store *store, uint64_t started_ms, struct g
                                        stop_responder, .kind = &glbp_dns},
             },
     };
+
     (void)signal(SIGPIPE, SIG_IGN);
     int result = update(all, config);
     if (result != 0) {
         free(all);
         return result;
     }
+
     *ret = all;
     return 0;
 }

@@ -64,6 +64,7 @@ static int read_arguments(int argc, char **argv, struct daemon_options *ret)
         {"help", no_argument, NULL, 'h'},
         {NULL, 0, NULL, 0},
     };
+
     int option;
     while ((option = getopt_long(argc, argv, "c:vh", options, NULL)) != -1) {
         switch (option) {
@@ -91,6 +92,7 @@ static int read_arguments(int argc, char **argv, struct daemon_options *ret)
             return EXIT_CONFIG;
         }
     }
+
     if (optind == argc)
         return -1;
     (void)fprintf(stderr,

@@ -205,10 +205,12 @@ void glbp_agent_log_rejection(struct glbp_agent *agent, const struct glbp_agent_
         agent->counters.rejected[reason]++;
     if (reason == GLBP_REJECT_SOURCE) /* may be a new address of a peer name */
         glbp_checks_look_up(agent->checks);
+
     if (is_ordinary(reason))
         return;
     char text[GLBP_ADDR_TEXT_SIZE];
     glbp_addr_text(from, text);
+
     if (reason == GLBP_REJECT_CLUSTER) {
         if (!agent->other_cluster_logged)
             glbp_log(LOG_INFO, "CONFIG",
@@ -217,6 +219,7 @@ void glbp_agent_log_rejection(struct glbp_agent *agent, const struct glbp_agent_
         agent->other_cluster_logged = true;
         return;
     }
+
     const char *name = group != NULL ? glbp_group_config(group->group)->name : "";
     agent->reject_log.last_ms[reason] = glbp_clock_mono_ms();
     glbp_log_limited(&agent->reject_log.limits[reason], glbp_clock_mono_ms(), LOG_WARNING,

@@ -214,10 +214,12 @@ static const char *apply(struct glbp_agent *agent, struct reading *reading)
     if (glbp_certificate_is_downgrade(agent->config->http.certificate,
                                       reading->config->http.certificate, glbp_clock_now().wall_ms))
         return "http.tls.certificate: the new certificate has expired: install a current one";
+
     struct glbp_keychain *keychain;
     int result = glbp_agent_keychain(agent->config->cluster, reading->config, &keychain);
     if (result != 0)
         return glbp_strerror(result);
+
     result = describe_changes(agent, reading)
                  ? glbp_config_keep_running(agent->config, reading->config)
                  : GLBP_E_FULL;
@@ -227,6 +229,7 @@ static const char *apply(struct glbp_agent *agent, struct reading *reading)
         glbp_agent_keychain_free(keychain);
         return glbp_strerror(result);
     }
+
     reading->config = NULL;
     glbp_agent_diagnose(agent);
     agent->snapshot_stale = true;
@@ -280,6 +283,7 @@ static void on_read(struct glbp_job *job)
     bool hung = reload->state == GLBP_RELOAD_HUNG;
     (void)uv_timer_stop(&reload->limit);
     reload->state = GLBP_RELOAD_NONE;
+
     if (hung) { /* already reported as failed, so do not apply it */
         glbp_log(LOG_NOTICE, "CONFIG", "%s can be read again: reload to apply it", path_of(agent));
     } else {
@@ -297,8 +301,10 @@ static void on_read(struct glbp_job *job)
         }
     }
     drop_reading(job);
+
     if (!reload->again)
         return;
+
     /* Requests made during the read may have missed a change, so read once more for all of them. */
     reload->again = false;
     reload->now = reload->next;
@@ -371,12 +377,14 @@ int glbp_agent_reload(struct glbp_agent *agent, uint64_t token, char *err, size_
     struct glbp_reload_waiters *waiters =
         reload->state == GLBP_RELOAD_NONE ? &reload->now : &reload->next;
     const char *error = NULL;
+
     if (reload->state == GLBP_RELOAD_HUNG) {
         (void)snprintf(err, errcap,
                        "%s: an earlier reload still waits for this file: nothing was changed",
                        path_of(agent));
         return GLBP_E_REFUSED;
     }
+
     if (token != 0 && waiters->n == GLBP_RELOAD_WAITERS)
         error = "too many commands wait for a reload: try again later";
     else if (reload->state == GLBP_RELOAD_READING)
@@ -387,6 +395,7 @@ int glbp_agent_reload(struct glbp_agent *agent, uint64_t token, char *err, size_
         (void)snprintf(err, errcap, "%s", error);
         return GLBP_E_REFUSED;
     }
+
     if (token != 0)
         waiters->tokens[waiters->n++] = token;
     return 0;

@@ -103,15 +103,18 @@ static void advise_second_agent(const struct glbp_config *config)
     (void)snprintf(control, sizeof(control), "%s", config->control);
     (void)snprintf(name, sizeof(name), "agent-%hu",
                    (uint16_t)glbp_listen_other_port(config->transport.listen.port));
+
     glbp_log(
         LOG_ERR, "CONFIG",
         "a second agent needs its own gateway (the \"url\" of its group), name and socket, such as "
         "\"node\": \"%s\", \"control\": \"%s/%s.sock\"",
         name, dirname(control), name);
+
     if (config->state_dir != NULL)
         glbp_log(LOG_ERR, "CONFIG",
                  "a second agent needs its own state, such as \"state_dir\": \"%s/%s\"",
                  config->state_dir, name);
+
     advise_own_port(config);
     const struct glbp_http_listen *public = &config->http.listen;
     const struct glbp_http_listen *admin = &config->http.admin_listen;

@@ -99,14 +99,17 @@ static void on_deadline(uv_timer_t *timer)
         arm(agent);
         return;
     }
+
     glbp_agent_notice_stall(agent, now_ms);
     uint64_t late_ms = now_ms - agent->due_ms;
     if (late_ms > agent->counters.loop_late_ms_max)
         agent->counters.loop_late_ms_max = late_ms;
+
     if (!glbp_net_drain(agent->net) && ++agent->drains < DRAINS_MAX) {
         (void)uv_timer_start(timer, on_deadline, 0, 0);
         return;
     }
+
     agent->drains = 0;
     agent->deadline_ms = GLBP_NEVER_MS;
     for (size_t i = 0; i < agent->groups_n; i++) {
@@ -114,5 +117,6 @@ static void on_deadline(uv_timer_t *timer)
         if (glbp_group_next_deadline_ms(agent->groups[i].group) <= now_ms)
             (void)glbp_agent_step(agent, &agent->groups[i], &input);
     }
+
     arm(agent);
 }

@@ -36,6 +36,7 @@ static bool rebuild_tracks(struct glbp_agent *agent, size_t index, const struct 
         free(views);
         return false;
     }
+
     for (size_t i = 0; i < section->checks_n; i++) {
         size_t known =
             before != NULL ? glbp_check_find(&before->groups[index], section, i) : SIZE_MAX;
@@ -48,6 +49,7 @@ static bool rebuild_tracks(struct glbp_agent *agent, size_t index, const struct 
         tracks[i].view.last = tracks[i].last;
         tracks[i].view.last_failure = tracks[i].last_failure;
     }
+
     free(group->tracks);
     free(agent->check_views[index]);
     group->tracks = tracks;
@@ -109,11 +111,13 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
     if (index >= group->tracks_n)
         return;
     struct glbp_track *track = &group->tracks[index];
+
     /* A result may still be queued when a reload corrects its request. */
     bool same_request = glbp_check_is_same_request(&report->section->checks[report->index],
                                                    &group->section->checks[index]);
     if (same_request)
         count_outages(group, track, report);
+
     bool was_known = track->view.known;
     bool was_up = track->view.up;
     track->view.known = report->verdict != GLBP_VERDICT_UNKNOWN;
@@ -132,8 +136,10 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
     track->view.has_load = report->load.known;
     track->view.load = report->load.percent;
     (void)snprintf(track->last, sizeof(track->last), "%s", report->text);
+
     if (!report->changed)
         return;
+
     const struct glbp_group_config *config = glbp_group_config(group->group);
     int severity = track->view.up ? LOG_INFO : LOG_WARNING;
     char text[GLBP_LOG_TEXT_SIZE];
@@ -146,6 +152,7 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
         (void)snprintf(text, sizeof(text), "check %s %s -> %s (%s)", name,
                        verdict_name(was_known, was_up),
                        verdict_name(track->view.known, track->view.up), track->last);
+
     char line[GLBP_LOG_LINE_SIZE];
     (void)snprintf(line, sizeof(line), "%s Grp %u %s", config->name, config->id, text);
     glbp_record_log(agent, glbp_record_subject(group, "check", track->name),
@@ -212,6 +219,7 @@ void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret)
 {
     memset(ret, 0, sizeof(*ret));
     glbp_agent_diagnose(agent);
+
     ret->now = glbp_clock_now();
     ret->node = agent->config->node;
     ret->version = GLBP_VERSION;
@@ -227,6 +235,7 @@ void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret)
     if (agent->config->http.certificate != NULL)
         ret->certificate_until_ms = agent->config->http.certificate->until_ms;
     view_process(agent, ret);
+
     for (size_t i = 0; i < agent->groups_n; i++) {
         struct glbp_agent_group *group = &agent->groups[i];
         struct glbp_group_status status;
@@ -246,8 +255,10 @@ void glbp_agent_view(struct glbp_agent *agent, struct glbp_view *ret)
     }
     ret->groups_n = agent->groups_n;
     ret->groups = agent->group_views;
+
     ret->runners = &agent->runners;
     ret->handover = &agent->handover.link;
+
     struct glbp_net_counters net = {0};
     if (agent->net != NULL) /* the first view is built before the UDP socket exists */
         glbp_net_counters(agent->net, &net);

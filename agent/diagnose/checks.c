@@ -48,6 +48,7 @@ static enum glbp_variant likely_cause(uint32_t status, enum glbp_check_fault fau
         return GLBP_VARIANT_SOCKET_DENIED;
     if (fault == GLBP_FAULT_NO_SUCH_NAME)
         return GLBP_VARIANT_NO_SUCH_NAME;
+
     switch (status) {
     case 0:
         return GLBP_VARIANT_NONE;
@@ -126,6 +127,7 @@ static void add_down(const struct glbp_group_facts *group, size_t index,
     const struct glbp_check_config *config = &group->section->checks[index];
     const struct glbp_check_view *check = &group->checks[index];
     bool is_file = config->kind == GLBP_CHECK_FILE;
+
     finding.detail = check->last;
     if (check->passed) {
         finding.variant = GLBP_VARIANT_RECOVERING;
@@ -144,6 +146,7 @@ static void add_down(const struct glbp_group_facts *group, size_t index,
         if (finding.variant == GLBP_VARIANT_NONE)
             finding.variant = likely_cause(check->status, check->fault);
     }
+
     glbp_conditions_add(list, is_file ? GLBP_COND_FILE_PRESENT : GLBP_COND_CHECK_DOWN, finding);
 }
 
@@ -192,12 +195,14 @@ bool glbp_diagnose_checks(const struct glbp_group_facts *group, struct glbp_now 
 {
     bool explained = group->status.commands.has_weight && group->status.commands.weight == 0;
     check_commands(group, list);
+
     for (size_t i = 0; i < group->checks_n && i < group->section->checks_n; i++) {
         const struct glbp_check_view *check = &group->checks[i];
         char label[GLBP_SUBJECT_LABEL_SIZE];
         struct glbp_finding finding = {.group = group->config->name,
                                        .subject = check->name,
                                        .label = glbp_check_label(group->section, i, label)};
+
         if (check->known && !check->up)
             add_down(group, i, finding, list);
         if (check->recent_outages >= GLBP_FLAPPING_OUTAGES)
@@ -211,6 +216,7 @@ bool glbp_diagnose_checks(const struct glbp_group_facts *group, struct glbp_now 
         finding.detail = check->last;
         if (check->inconclusive)
             glbp_conditions_add(list, GLBP_COND_CHECK_INCONCLUSIVE, finding);
+
         explained = explained || !check->up;
     }
     return explained;

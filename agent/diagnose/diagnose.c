@@ -8,6 +8,7 @@ void glbp_diagnose(const struct glbp_facts *facts, struct glbp_host_history *his
     list->n = 0;
     list->warnings_n = 0;
     list->truncated = false;
+
     /* Faults of the network come first, because they cause many other conditions. */
     glbp_diagnose_network(facts, list);
     glbp_diagnose_rejections(facts, list);
@@ -15,8 +16,10 @@ void glbp_diagnose(const struct glbp_facts *facts, struct glbp_host_history *his
         glbp_diagnose_names(&facts->groups[i], facts->now, list);
         glbp_diagnose_problems(facts, &facts->groups[i], list);
     }
+
     glbp_diagnose_peers(facts, ret);
     glbp_diagnose_host(facts, history, list);
+
     for (size_t i = 0; i < facts->groups_n; i++) {
         const struct glbp_group_facts *group = &facts->groups[i];
         glbp_diagnose_gateway_certificate(group, facts->now, list);
@@ -25,6 +28,7 @@ void glbp_diagnose(const struct glbp_facts *facts, struct glbp_host_history *his
         glbp_diagnose_forwarder(facts, group, list);
         glbp_diagnose_entries(facts, group, list);
     }
+
     glbp_diagnose_handover(facts, list);
     glbp_conditions_finish(list);
 }

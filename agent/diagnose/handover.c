@@ -15,6 +15,7 @@ void glbp_diagnose_handover(const struct glbp_facts *facts, struct glbp_conditio
     const struct glbp_handover_link *link = facts->handover;
     if (link == NULL || link->presence == GLBP_HANDOVER_UNUSED)
         return;
+
     bool is_steady = glbp_handover_link_is_steady(link, facts->now.mono_ms);
     if (link->presence == GLBP_HANDOVER_LOST) {
         if (is_steady)
@@ -22,6 +23,7 @@ void glbp_diagnose_handover(const struct glbp_facts *facts, struct glbp_conditio
                                 (struct glbp_finding){.group = NULL});
         return;
     }
+
     struct glbp_finding finding = {.detail = link->report.detail};
     switch (link->report.state) {
     case GLBP_NGINX_CROWDED:

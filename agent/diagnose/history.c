@@ -210,17 +210,21 @@ void glbp_history_probe(struct glbp_history *history, const char *node, uint32_t
     struct glbp_node_history *entry = glbp_history_find(history, node);
     if (entry == NULL)
         return;
+
     (void)snprintf(entry->probe.text, sizeof(entry->probe.text), "%s", text);
     entry->probe.failed = status == 0 || status >= 500;
     entry->probe.fault = fault;
     entry->probe.at_ms = now_ms;
+
     /* Only the first result tells: a later response may come from a link that has recovered. */
     if (!entry->silence.probed && status != 0)
         entry->silence.blames_link = false;
     entry->silence.probed = true;
+
     if (!entry->probe.awaited || !entry->probe.failed)
         return;
     entry->probe.awaited = false;
+
     char message[GLBP_EVENT_TEXT_SIZE];
     (void)snprintf(message, sizeof(message), "gateway %s fails this node's probes too: %s", node,
                    text);

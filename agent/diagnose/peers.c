@@ -48,6 +48,7 @@ static void add_missing(const struct glbp_missing_peer *peer, uint16_t own_port,
     glbp_addr_text(&peer->addr, ip);
     (void)snprintf(address, sizeof(address), "%s port %u", ip, peer->addr.port);
     struct glbp_finding finding = {.node = peer->node, .subject = address, .secondary = secondary};
+
     if (peer->heard_ms == 0) {
         /* Most clusters use one UDP port, so another is likely that of the pool or the gateway. */
         if (peer->addr.port != own_port) {
@@ -59,6 +60,7 @@ static void add_missing(const struct glbp_missing_peer *peer, uint16_t own_port,
             list, peer->awaited ? GLBP_COND_PEER_AWAITED : GLBP_COND_PEER_NEVER_HEARD, finding);
         return;
     }
+
     if (peer->node[0] != '\0')
         finding.variant = GLBP_VARIANT_PEER_NAMED;
     if (gone_wall_ms != 0) {
@@ -77,18 +79,21 @@ static void check_configured_peers(const struct glbp_facts *facts, struct glbp_d
         hold_ms = MAX(hold_ms, facts->groups[i].config->hold_ms);
         full = full || glbp_diagnose_is_full(&facts->groups[i], facts->now);
     }
+
     diagnosis->missing_n = 0;
     for (size_t i = 0; i < facts->silent_n && diagnosis->missing_n < GLBP_MISSING_PEERS; i++) {
         const struct glbp_missing_peer *peer = &facts->silent[i];
         if ((peer->heard_ms != 0 && facts->now.mono_ms < peer->heard_ms + hold_ms) ||
             is_member(facts, peer))
             continue;
+
         const struct glbp_node_history *last = last_node_at(facts, &peer->addr);
         struct glbp_missing_peer missing = *peer;
         if (last != NULL)
             memcpy(missing.node, last->node, sizeof(missing.node));
         if (!peer->awaited)
             diagnosis->missing[diagnosis->missing_n++] = missing;
+
         bool secondary =
             (full && peer->heard_ms == 0) || glbp_diagnose_is_rejected(facts, &peer->addr);
         add_missing(&missing, facts->config->transport.listen.port,
@@ -145,6 +150,7 @@ static void check_members(const struct glbp_facts *facts, const struct glbp_grou
     bool full = glbp_diagnose_is_full(group, facts->now);
     bool deaf = glbp_diagnose_is_deaf(group);
     bool rejecting = glbp_diagnose_is_rejected(facts, NULL);
+
     if (link->flapping)
         glbp_conditions_add(list, GLBP_COND_LINK_FLAPPING,
                             (struct glbp_finding){.group = name, .value = link->recent});
@@ -157,6 +163,7 @@ static void check_members(const struct glbp_facts *facts, const struct glbp_grou
                             (struct glbp_finding){.group = name,
                                                   .value = facts->config->transport.listen.port,
                                                   .secondary = full || rejecting});
+
     for (size_t i = 0; i < group->status.members_n; i++) {
         const struct glbp_member_view *member = &group->members[i];
         check_one_way(group, member, facts->now, list);

@@ -116,6 +116,7 @@ void glbp_diagnose_pool(const struct glbp_group_facts *group, struct glbp_now no
     const struct glbp_table *table = group->table;
     const char *name = group->config->name;
     check_settings(group, list);
+
     if (!group->status.follows) /* below Listen, the socket or a duplicate name is the cause */
         glbp_conditions_add(
             list, GLBP_COND_NO_LEADER,
@@ -124,6 +125,7 @@ void glbp_diagnose_pool(const struct glbp_group_facts *group, struct glbp_now no
         glbp_conditions_add(list, GLBP_COND_PANIC, (struct glbp_finding){.group = name});
     if (table->n > 0 && !has_traffic(table))
         glbp_conditions_add(list, GLBP_COND_NO_GATEWAY, (struct glbp_finding){.group = name});
+
     for (size_t i = 0; i < table->n; i++) {
         const struct glbp_gateway *gateway = &table->gateways[i];
         if (gateway->state == GLBP_GATEWAY_DOWN)

@@ -100,6 +100,7 @@ static void check_cause(const struct glbp_facts *facts, const struct cause *caus
     char addresses[GLBP_PARAMETER_SIZE];
     struct glbp_text text;
     glbp_text_init(&text, addresses, sizeof(addresses));
+
     const struct glbp_rejected_sender *first = NULL;
     for (size_t i = 0; i < GLBP_REJECTED_SENDERS; i++) {
         if (!is_reported(facts, cause, &senders[i]))
@@ -112,6 +113,7 @@ static void check_cause(const struct glbp_facts *facts, const struct cause *caus
         glbp_addr_text(&senders[i].addr, ip);
         glbp_text_str(&text, ip);
     }
+
     if (first != NULL)
         glbp_conditions_add(list, GLBP_COND_REJECTED,
                             (struct glbp_finding){.subject = glbp_reject_name(cause->reason),

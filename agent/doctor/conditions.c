@@ -55,6 +55,7 @@ void glbp_doctor_notes(FILE *out, const json_t *status)
                     "default check: unless one of its programs tests the gateway, add "
                     "{ \"url\": \"/health\" }\n",
                     glbp_fmt_text(group, "name"));
+
         json_array_foreach(json_object_get(group, "gateways"), k, gateway)
         {
             json_int_t outages = glbp_fmt_number(gateway, "outages");

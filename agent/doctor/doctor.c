@@ -40,6 +40,7 @@ static enum glbp_ctl_exit check_host(json_t *findings, json_t *notes, const char
     enum glbp_ctl_exit result = glbp_ctl_client_open(&client, socket);
     if (result != GLBP_CTL_DONE)
         return result;
+
     json_t *public_findings = json_array();
     glbp_doctor_progress("the agent of this host");
     result = glbp_ctl_client_request(&client, json_pack("{ss}", "cmd", "status"), &before);
@@ -53,6 +54,7 @@ static enum glbp_ctl_exit check_host(json_t *findings, json_t *notes, const char
             usleep((useconds_t)(until_ms - now_ms) * 1000);
         result = glbp_ctl_client_request(&client, json_pack("{ss}", "cmd", "status"), &now);
     }
+
     if (result == GLBP_CTL_DONE) {
         glbp_doctor_progress("");
         glbp_doctor_notes(stdout, now);
@@ -68,6 +70,7 @@ static enum glbp_ctl_exit check_host(json_t *findings, json_t *notes, const char
         if (json_array_size(findings) == 0)
             glbp_doctor_remote_warnings(findings, now);
     }
+
     glbp_ctl_client_close(&client);
     json_decref(public_findings);
     json_decref(before);
@@ -110,20 +113,24 @@ static enum glbp_ctl_exit diagnose(const char *socket, const char *url, const ch
         fprintf(stderr, "glbpctl: %s %s\n", which, error);
         return GLBP_CTL_USAGE;
     }
+
     json_t *findings = json_array(), *notes = json_array();
     enum glbp_ctl_exit result = check_host(findings, notes, socket, url == NULL);
     if (result == GLBP_CTL_NO_AGENT)
         check_config(findings);
     size_t n =
         print_findings(findings, 0); /* first, because they may explain failures of the URLs */
+
     if (url != NULL) {
         glbp_doctor_page(findings, notes, url, origin);
         n = print_findings(findings, n);
     }
+
     for (size_t i = 0; i < json_array_size(notes); i++)
         printf("note: %s\n", json_string_value(json_array_get(notes, i)));
     json_decref(notes);
     json_decref(findings);
+
     if (n == 0 && result == GLBP_CTL_DONE)
         puts("nothing is wrong");
     return n == 0 ? result : GLBP_CTL_REFUSED;

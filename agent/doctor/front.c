@@ -75,6 +75,7 @@ void glbp_doctor_front_tcp(json_t *notes, const json_t *handover, const json_t *
     pid_t master = (pid_t)glbp_fmt_number(handover, "master_pid");
     struct front fronts[GLBP_PORTS_MAX];
     size_t n = find_fronts(group, fronts);
+
     for (size_t i = 0; i < n; i++) {
         const struct glbp_process *process = &fronts[i].process;
         if (!process->is_nginx)

@@ -130,6 +130,7 @@ static bool check_agent_listener(json_t *findings, const json_t *status, const j
 {
     if (agent_warns_of(status, listener))
         return true;
+
     const char *url = glbp_fmt_text(group, "url"), *harm;
     bool is_cause =
         connection.code == CURLE_OK && leads_to_agent(url, glbp_fmt_text(status, "node"));
@@ -140,6 +141,7 @@ static bool check_agent_listener(json_t *findings, const json_t *status, const j
         harm = "refuses connections; if the gateway binds all addresses, it cannot start, because";
     else
         return false;
+
     char example[GLBP_LISTEN_EXAMPLE_SIZE];
     json_t *found = json_array();
     glbp_doctor_add_finding(found, glbp_fmt_text(group, "name"),
@@ -173,6 +175,7 @@ static void explain_failure(json_t *findings, const json_t *group, const struct 
                          listens_on_loopback(url->port) &&
                          try_connect(url->host, url->port).code != CURLE_OK;
     bool unresolved = connection.code == CURLE_COULDNT_RESOLVE_HOST;
+
     json_t *found = json_array();
     if (only_loopback)
         glbp_doctor_add_finding(
@@ -187,6 +190,7 @@ static void explain_failure(json_t *findings, const json_t *group, const struct 
                                 glbp_doctor_checks_pass(group) ? "the checks pass, but " : "", text,
                                 curl_easy_strerror(connection.code),
                                 unresolved ? "" : ", or start the server in front of the gateway");
+
     /* A known cause goes before the agent's conditions, which only describe its effects. */
     bool is_cause = only_loopback || unresolved;
     if (json_array_size(found) > 0)
@@ -219,11 +223,13 @@ void glbp_doctor_gateway(json_t *findings, const json_t *status, const json_t *g
     struct glbp_url url;
     if (glbp_url_split(text, &url) != 0)
         return;
+
     struct agent_listener listener = find_agent_listener(status, url.port);
     bool agent_has_port = listener.setting != NULL;
     struct connection connection = try_connect(url.host, url.port);
     if (agent_has_port && check_agent_listener(findings, status, group, &listener, connection))
         return;
+
     if (is_loopback(url.host)) {
         if (has_remote_member(group))
             glbp_doctor_add_finding(
@@ -234,6 +240,7 @@ void glbp_doctor_gateway(json_t *findings, const json_t *status, const json_t *g
         check_coverage(findings, group, &url, false, agent_has_port);
         return;
     }
+
     bool connects = connection.code == CURLE_OK;
     if (!connects && connection.code != CURLE_OPERATION_TIMEDOUT &&
         !peers_reach(group, glbp_fmt_text(status, "node")))

@@ -42,22 +42,26 @@ static struct response get_pool(const char *url, const char *host)
     FILE *out = open_memstream(&body, &len);
     if (out == NULL)
         abort();
+
     struct curl_slist *headers = NULL;
     if (host != NULL) {
         char line[TEXT_SIZE];
         snprintf(line, sizeof(line), "Host: %s", host);
         headers = curl_slist_append(NULL, line);
     }
+
     CURL *easy = new_request(url);
     curl_easy_setopt(easy, CURLOPT_HTTPHEADER, headers);
     curl_easy_setopt(easy, CURLOPT_WRITEDATA, out);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER, 0L);
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST, 0L);
+
     struct response response = {.code = curl_easy_perform(easy)};
     curl_easy_getinfo(easy, CURLINFO_RESPONSE_CODE, &response.status);
     curl_easy_cleanup(easy);
     curl_slist_free_all(headers);
     fclose(out);
+
     json_t *pool = json_loadb(body, len, 0, NULL);
     response.is_pool = json_is_array(json_object_get(pool, "gateways"));
     json_decref(pool);

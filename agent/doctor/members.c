@@ -48,6 +48,7 @@ static void check_forwarders(json_t *findings, json_t *notes, const json_t *stat
     if (has_condition(status, "no_forwarder", group) ||
         has_condition(status, "peer_no_forwarder", group))
         return;
+
     struct names with = {0}, without = {0};
     add_name(has_addresses(group) ? &with : &without, glbp_fmt_text(status, "node"));
     const json_t *member;
@@ -62,6 +63,7 @@ static void check_forwarders(json_t *findings, json_t *notes, const json_t *stat
     }
     if (with.n == 0 || without.n == 0)
         return;
+
     const char *name = glbp_fmt_text(group, "name");
     if (with.n == 1)
         glbp_doctor_add_finding(

@@ -115,10 +115,12 @@ static bool check_url(const struct page *page, const char *url, const char *path
     char where[GLBP_DOCTOR_URL_SIZE];
     glbp_doctor_origin_of(url, where);
     fetch(page, url, path, ret);
+
     if (strncmp(page->origin, "https:", 6) == 0 && strncmp(url, "http:", 5) == 0)
         glbp_doctor_add_finding(
             page->findings, where,
             "browsers block HTTP requests from an HTTPS page: serve it over HTTPS");
+
     if (ret->code == CURLE_PEER_FAILED_VERIFICATION) {
         glbp_doctor_add_finding(page->findings, where,
                                 "browsers reject its certificate (%s): replace it", ret->error);
@@ -131,6 +133,7 @@ static bool check_url(const struct page *page, const char *url, const char *path
                                     : "its URL, DNS or firewall");
         return false;
     }
+
     check_server(page, where, ret);
     return true;
 }

@@ -113,11 +113,13 @@ static bool check_server(const struct visitor *visitor, const struct visit *visi
         report_other_name(visitor, visit, request, url.host);
         return false;
     }
+
     if (request->distrust[0] != '\0')
         glbp_doctor_add_finding(visitor->notes, visit->origin,
                                 "its certificate could not be verified (%s). Unless browsers trust "
                                 "a CA that this host lacks, check its dates and intermediates",
                                 request->distrust);
+
     if (request->code == CURLE_OK)
         return true;
     /* A gateway that is known to be down needs no further word. */
@@ -180,6 +182,7 @@ static void check_response(const struct visitor *visitor, const json_t *group,
 {
     json_t *pool = glbp_doctor_request_pool(request);
     bool fails = request->status >= 500 && request->status != 501; /* 501: it has no HEAD */
+
     if (request->code != CURLE_OK)
         glbp_doctor_add_finding(visitor->notes, request->url, "could not be verified (%s)",
                                 request->error);
@@ -202,6 +205,7 @@ static void check_response(const struct visitor *visitor, const json_t *group,
                                  request, IF_UNUSED);
     else if (pool != NULL)
         check_source(visitor, group, request, pool);
+
     json_decref(pool);
 }
 
@@ -213,6 +217,7 @@ void glbp_doctor_public(json_t *findings, json_t *notes, const json_t *status)
     visitor->findings = findings;
     visitor->notes = notes;
     visitor->node = glbp_fmt_text(status, "node");
+
     const json_t *groups = json_object_get(status, "groups");
     for (size_t i = 0; i < json_array_size(groups) && i < GLBP_GROUPS_MAX; i++) {
         const json_t *group = json_array_get(groups, i);
@@ -221,6 +226,7 @@ void glbp_doctor_public(json_t *findings, json_t *notes, const json_t *status)
         plan(visitor, group, true);
         plan(visitor, group, false);
     }
+
     glbp_doctor_request_all(visitor->requests, visitor->n);
     for (size_t i = 0; i < visitor->n; i++) {
         struct visit *visit = &visitor->visits[i];
@@ -230,5 +236,6 @@ void glbp_doctor_public(json_t *findings, json_t *notes, const json_t *status)
             check_response(visitor, visit->group, &visitor->requests[i]);
         glbp_doctor_request_fini(&visitor->requests[i]);
     }
+
     free(visitor);
 }

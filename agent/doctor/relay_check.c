@@ -136,9 +136,11 @@ void glbp_ctl_check_relays(json_t *findings, const json_t *group)
                                 "cannot test the relay path: the status is invalid");
         return;
     }
+
     if (report_path_faults(findings, &report))
         return;
     print_untested(name, &report);
+
     if (report.ports.n == 0)
         report.ports.items[report.ports.n++] = url.port;
     struct relay_path path = {.n = 0};
@@ -148,6 +150,7 @@ void glbp_ctl_check_relays(json_t *findings, const json_t *group)
         printf("%s: the relay path was not tested: %s\n", name, skipped);
         return;
     }
+
     int result = glbp_link_open(&path.link, &path.hosts[0]->addr);
     if (result != 0)
         glbp_doctor_add_finding(findings, name, "cannot test the relay path: %s",

@@ -23,6 +23,7 @@ static void prepare(struct glbp_doctor_request *request)
     request->body_stream = request->body == NULL ? NULL : fmemopen(request->body, BODY_SIZE, "w");
     if (easy == NULL || request->body_stream == NULL)
         abort();
+
     if (request->origin != NULL) {
         char line[GLBP_DOCTOR_URL_SIZE];
         snprintf(line, sizeof(line), "Origin: %s", request->origin);
@@ -30,6 +31,7 @@ static void prepare(struct glbp_doctor_request *request)
         if (request->sent_headers == NULL)
             abort();
     }
+
     request->code = CURLE_OPERATION_TIMEDOUT; /* unless it ends before the deadline */
     curl_easy_setopt(easy, CURLOPT_URL, request->url);
     curl_easy_setopt(easy, CURLOPT_PRIVATE, request);
@@ -43,6 +45,7 @@ static void prepare(struct glbp_doctor_request *request)
     curl_easy_setopt(easy, CURLOPT_ERRORBUFFER, request->error);
     curl_easy_setopt(easy, CURLOPT_NOBODY, (long)request->head);
     curl_easy_setopt(easy, CURLOPT_PROXY, request->direct ? "" : NULL);
+
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYPEER,
                      (long)(request->certificate != GLBP_DOCTOR_ACCEPT_ANY));
     curl_easy_setopt(easy, CURLOPT_SSL_VERIFYHOST,

@@ -37,6 +37,7 @@ static bool check_rejections(json_t *findings, const json_t *before, const json_
         {"group", "if this host belongs with them, give it the same groups[].id", true},
         {"magic", "they use another protocol version; upgrade all hosts", true},
     };
+
     bool found = false;
     for (size_t i = 0; i < sizeof(causes) / sizeof(*causes); i++) {
         if ((causes[i].only_if_alone && !alone) ||
@@ -86,6 +87,7 @@ static void check_gateways(json_t *findings, const json_t *group, const char *se
         const char *node = glbp_fmt_text(gateway, "node");
         bool local = strcmp(node, self) == 0;
         char forget[FORGET_SIZE];
+
         if (!local && glbp_fmt_is(gateway, "state", "suspect") &&
             glbp_fmt_is(gateway, "agent", "left"))
             glbp_doctor_add_finding(
@@ -93,6 +95,7 @@ static void check_gateways(json_t *findings, const json_t *group, const char *se
                 "the agent of %s has shut down, but its gateway still gets traffic: "
                 "start glbpd there, or run glbpctl evict %s",
                 node, node);
+
         if (!glbp_fmt_is(gateway, "state", "down") || (local && explained))
             continue;
         if (local)
@@ -162,6 +165,7 @@ static bool check_health(json_t *findings, const json_t *group)
                 "may be in a crash loop, see its log",
                 glbp_fmt_text(check, "name"), (long long)glbp_fmt_number(check, "recent_outages"),
                 glbp_fmt_text(check, "last_failure"));
+
         if (glbp_fmt_yes(check, "up"))
             continue;
         down = true;
@@ -230,12 +234,14 @@ void glbp_doctor_old_agent(json_t *findings, const json_t *before, const json_t 
             check_capacity(findings, json_array_get(json_object_get(before, "groups"), i), item);
         alone |= is_alone(item);
     }
+
     /* Agents without room for a node ignore it, which looks like a firewall between them. */
     json_array_foreach(json_object_get(now, "warnings"), i, item)
     {
         if (!full || strstr(glbp_fmt_item(item), "firewalls") == NULL)
             glbp_doctor_add_finding(findings, "this host", "%s", glbp_fmt_item(item));
     }
+
     bool rejecting = check_rejections(findings, before, now, alone);
     json_array_foreach(groups, i, item)
     {

@@ -140,6 +140,7 @@ static void choose(struct glbp_entry *entry, uint64_t now_ms)
         /* Rule E7: if `get` never shows a write, hosts that each named themselves would move the
          * entry for good. */
         const char *successor = view->in_rotation && !entry->write_unseen ? view->own : view->first;
+
         /* Runners differ in what they remember. Only the first in line acts on it, so that the
          * turns of the others keep their distance (rule E12). */
         const char *refuge =
@@ -147,11 +148,13 @@ static void choose(struct glbp_entry *entry, uint64_t now_ms)
         entry->holder_flaps = refuge != NULL && view->hosts_ahead == 0;
         if (entry->holder_flaps)
             successor = refuge;
+
         bool stays = glbp_values_has(&view->rotation, have->items[0]);
         entry->want.n = 0;
         (void)glbp_values_add(&entry->want, stays ? have->items[0] : successor);
         return;
     }
+
     glbp_values_copy(&view->rotation, &entry->want);
     /* A value that no gateway has may belong to the one that lacks the label. */
     for (size_t i = 0; view->unlabelled[0] != '\0' && i < have->n; i++)
@@ -285,6 +288,7 @@ bool glbp_entry_read(struct glbp_entry *entry, const struct glbp_values *have, u
 {
     GLBP_ASSERT(entry->call == GLBP_CALL_GET);
     GLBP_ASSERT(have == NULL || have->n == 1 || entry->options.mode == GLBP_ENTRY_ALL);
+
     entry->call = GLBP_CALL_NONE;
     entry->delay = GLBP_DELAY_NONE;
     if (have == NULL || entry->view.obstacle != GLBP_OBSTACLE_NONE) {
@@ -294,6 +298,7 @@ bool glbp_entry_read(struct glbp_entry *entry, const struct glbp_values *have, u
         read_after_retry_pause(entry, now_ms, GLBP_NEVER_MS);
         return false;
     }
+
     take_values(entry, have, now_ms);
     if (entry->reading == GLBP_READING_RIGHT) {
         read_after_idle_pause(entry, now_ms);
@@ -301,12 +306,14 @@ bool glbp_entry_read(struct glbp_entry *entry, const struct glbp_values *have, u
             entry->due_ms = MIN(entry->due_ms, entry->own_writes_expire_ms);
         return false;
     }
+
     struct earliest earliest = earliest_write(entry, now_ms);
     entry->delay = earliest.delay;
     if (earliest.delay != GLBP_DELAY_NONE) {
         read_after_retry_pause(entry, now_ms, earliest.at_ms);
         return false;
     }
+
     entry->call = GLBP_CALL_SET;
     entry->view_changed = false; /* the write acts on the newest view */
     glbp_values_copy(&entry->want, &entry->written);

@@ -15,6 +15,7 @@ void glbp_entry_history_note(struct glbp_entry_history *history, const struct gl
      */
     bool continues = old->health_known && view->health_known;
     bool same_hosts = glbp_values_equal(&old->listed, &view->listed);
+
     for (size_t i = 0; i < view->listed.n; i++) {
         struct glbp_entry_record *record = &history->records[i];
         const char *value = view->listed.items[i];
@@ -22,10 +23,12 @@ void glbp_entry_history_note(struct glbp_entry_history *history, const struct gl
             record->in_rotation_since_ms = GLBP_NEVER_MS;
             record->failed_ms = record->failed_before_ms = GLBP_NEVER_MS;
         }
+
         if (glbp_values_has(&view->rotation, value)) {
             record->in_rotation_since_ms = MIN(record->in_rotation_since_ms, now_ms);
             continue;
         }
+
         if (record->in_rotation_since_ms != GLBP_NEVER_MS &&
             glbp_values_has(&view->failing, value)) {
             record->failed_before_ms = record->failed_ms;

@@ -92,12 +92,14 @@ bool glbp_runners_update(struct glbp_runners *runners, uint32_t group_id,
             remove_runner(runners, runner);
         return true;
     }
+
     if (runner == NULL)
         runner = find_predecessor(runners, report, now_ms);
     if (runner == NULL)
         runner = add_runner(runners, report->name, now_ms);
     if (runner == NULL)
         return false;
+
     runner->group_id = group_id;
     runner->reported_ms = now_ms;
     runner->report = *report;

@@ -130,10 +130,12 @@ bool glbp_values_parse(enum glbp_entry_mode mode, const char *text, size_t len,
             at++;
         if (at == start)
             continue;
+
         if (!glbp_values_is_valid(text + start, at - start)) {
             reject_word(text + start, at - start, err);
             return false;
         }
+
         char value[GLBP_VALUE_SIZE] = "";
         memcpy(value, text + start, at - start);
         if (!glbp_values_add(ret, value)) {
@@ -143,5 +145,6 @@ bool glbp_values_parse(enum glbp_entry_mode mode, const char *text, size_t len,
         }
         words++;
     }
+
     return fits_mode(mode, ret, words, err);
 }

@@ -199,6 +199,7 @@ void glbp_entry_view_build(const struct glbp_entry_source *source, enum glbp_ent
     glbp_entry_view_block(find_obstacle(source, &selection, own), ret);
     if (ret->obstacle != GLBP_OBSTACLE_NONE)
         return;
+
     /* Panic mode spreads the load, which an entry with a single holder cannot do. */
     selection.skips_reserve = mode == GLBP_ENTRY_ONE && has_healthy_candidate(&selection);
     const struct glbp_gateway *self = glbp_pool_find(source->table, source->node);
@@ -207,6 +208,7 @@ void glbp_entry_view_build(const struct glbp_entry_source *source, enum glbp_ent
         glbp_entry_view_block(GLBP_OBSTACLE_EMPTY, ret);
         return;
     }
+
     memcpy(ret->own, own, strlen(own) + 1);
     ret->standing = standing_of(source->table);
     ret->hello_ms = source->hello_ms;
@@ -214,6 +216,7 @@ void glbp_entry_view_build(const struct glbp_entry_source *source, enum glbp_ent
     ret->in_rotation = is_in_rotation(&selection, self);
     ret->health_known = selection.skips_reserve;
     list_failing(&selection, source->gone, self, ret);
+
     if (mode == GLBP_ENTRY_SELF) {
         ret->rotation.n = 0;
         (void)glbp_values_add(&ret->rotation, ret->in_rotation ? "in" : "out");
@@ -290,9 +293,11 @@ bool glbp_entry_view_decode(json_t *json, struct glbp_entry_view *ret)
         obstacle < 0 || obstacle > GLBP_OBSTACLE_EMPTY || standing < 0 ||
         standing > GLBP_STANDING_QUORUM || hosts_ahead < 0 || hello_ms < 0 || drain < 0)
         return false;
+
     glbp_entry_view_block((enum glbp_entry_obstacle)obstacle, ret);
     if (ret->obstacle != GLBP_OBSTACLE_NONE)
         return true;
+
     ret->standing = (enum glbp_entry_standing)standing;
     ret->hosts_ahead = (uint32_t)hosts_ahead;
     ret->hello_ms = (uint32_t)hello_ms;
@@ -302,6 +307,7 @@ bool glbp_entry_view_decode(json_t *json, struct glbp_entry_view *ret)
     (void)snprintf(ret->own, sizeof(ret->own), "%s", own);
     (void)snprintf(ret->first, sizeof(ret->first), "%s", first);
     (void)snprintf(ret->unlabelled, sizeof(ret->unlabelled), "%s", unlabelled);
+
     return glbp_values_is_valid(own, strlen(own)) && glbp_values_is_valid(first, strlen(first)) &&
            decode_values(rotation, &ret->rotation) && ret->rotation.n > 0 &&
            decode_values(failing, &ret->failing) && decode_values(rotation, &ret->listed) &&

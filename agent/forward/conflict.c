@@ -35,12 +35,14 @@ void glbp_conflict_hear(struct glbp_conflict *conflict, const struct glbp_packet
 {
     char sender[GLBP_MAC_TEXT_SIZE];
     glbp_packet_sender_text(claim, sender);
+
     if (claim->reason == GLBP_HOLD_FOREIGN) {
         (void)snprintf(conflict->warning, sizeof(conflict->warning),
                        "is also in use by another machine (%s); release it there", sender);
         conflict->until_ms = now_ms + FOREIGN_WARNING_MS;
         return;
     }
+
     bool changed = strcmp(sender, conflict->latest) != 0;
     if (changed) {
         memcpy(conflict->previous, conflict->latest, sizeof(sender));
@@ -48,10 +50,12 @@ void glbp_conflict_hear(struct glbp_conflict *conflict, const struct glbp_packet
     }
     if ((!changed && !outsider) || !extend_streak(conflict, now_ms))
         return;
+
     bool reported = now_ms < conflict->until_ms;
     conflict->until_ms = now_ms + CLUSTER_WARNING_MS;
     if (reported)
         return; /* the agent logs each new text */
+
     if (changed)
         describe_rivals(conflict);
     else

@@ -152,10 +152,12 @@ static enum outcome wait_for_input(struct forwarder *forwarder, uint64_t deadlin
     struct glbp_interface *link = &forwarder->host.link;
     const struct glbp_agent_client *client = &forwarder->client;
     uint64_t now_ms = glbp_clock_mono_ms();
+
     if (now_ms >= forwarder->watchdog_due_ms) {
         glbp_service_alive();
         forwarder->watchdog_due_ms = now_ms + WATCHDOG_MS;
     }
+
     struct pollfd fds[] = {
         {.fd = forwarder->signal_fd, .events = POLLIN},
         {.fd = forwarder->renewal.firewall_fd, .events = POLLIN},
@@ -167,6 +169,7 @@ static enum outcome wait_for_input(struct forwarder *forwarder, uint64_t deadlin
     int wait_ms = deadline_ms > now_ms ? (int)(deadline_ms - now_ms) : 0;
     if (poll(fds, sizeof(fds) / sizeof(*fds), wait_ms) > 0 && fds[0].revents != 0)
         return OUTCOME_STOPPED;
+
     if (glbp_link_refresh(link) != -ENODEV)
         return OUTCOME_CONTINUE;
     glbp_log(LOG_ERR, "FORWARD", "interface %s was removed; exiting", link->name);

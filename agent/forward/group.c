@@ -96,20 +96,24 @@ void glbp_forward_group_follow(struct glbp_forward_group *group, const json_t *r
         glbp_forward_group_lose_agent(group, error != NULL ? error : "invalid response");
         return;
     }
+
     if (group->agent_lost)
         glbp_log(LOG_NOTICE, "FORWARD", "%s Grp %u connected to the agent", group->name, group->id);
     group->agent_lost = false;
     group->roster_until_ms = now_ms + ROSTER_TTL_MS;
+
     if (!group->roster.current)
         group->current_since_ms = 0;
     else if (group->current_since_ms == 0)
         group->current_since_ms = now_ms;
+
     struct glbp_roster participants = group->roster;
     select_participants(group, &participants);
     bool has_changed = !has_same_rotation(&participants, &group->membership.roster);
     if (has_changed)
         expect_moves(group);
     glbp_membership_update(&group->membership, &participants);
+
     /* The handover waits for this report (rule H1). A roster that is not used differs for good. */
     if (has_changed && group->membership.fresh)
         group->report_due_ms = now_ms;

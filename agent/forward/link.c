@@ -157,6 +157,7 @@ static ssize_t send_ndp(const struct glbp_interface *link, const struct glbp_pac
         memcpy(&from.ipi6_addr, packet->addr.ip, sizeof(from.ipi6_addr));
     if (is_unicast(packet) && !glbp_addr_is_any(&packet->peer))
         memcpy(&to.sin6_addr, packet->peer.ip, sizeof(to.sin6_addr));
+
     _Alignas(struct cmsghdr) char control[CMSG_SPACE(sizeof(from))] = {0};
     struct msghdr message = {.msg_name = &to,
                              .msg_namelen = sizeof(to),
@@ -169,6 +170,7 @@ static ssize_t send_ndp(const struct glbp_interface *link, const struct glbp_pac
     header->cmsg_type = IPV6_PKTINFO;
     header->cmsg_len = CMSG_LEN(sizeof(from));
     memcpy(CMSG_DATA(header), &from, sizeof(from));
+
     return sendmsg(link->ndp_fd, &message, 0);
 }
 
@@ -208,13 +210,16 @@ static enum reading read_ndp(int fd, struct glbp_packet *ret)
                              .msg_iovlen = 1,
                              .msg_control = control,
                              .msg_controllen = sizeof(control)};
+
     ssize_t len = recvmsg(fd, &message, 0);
     if (len < 0)
         return READ_NOTHING;
+
     int hop_limit = 0;
     struct cmsghdr *header = CMSG_FIRSTHDR(&message);
     if (header != NULL && header->cmsg_level == IPPROTO_IPV6 && header->cmsg_type == IPV6_HOPLIMIT)
         memcpy(&hop_limit, CMSG_DATA(header), sizeof(hop_limit));
+
     struct glbp_addr from;
     return glbp_addr_from_sockaddr((struct sockaddr *)&sender, &from) &&
                    glbp_packet_read_ndp(bytes, (size_t)len, &from, hop_limit, ret)

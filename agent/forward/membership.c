@@ -257,6 +257,7 @@ void glbp_membership_plan(struct glbp_membership *membership,
     size_t voters_n = 1, silent_n = 0;
     bool ring_is_monitored = true;
     bool any_in_rotation = is_any_in_rotation(membership);
+
     for (size_t i = 0; i < view.n; i++) {
         const struct glbp_forward_peer *peer = &membership->peers[i];
         view.hosts[i].spared = is_spared(membership, i, any_in_rotation);
@@ -270,9 +271,11 @@ void glbp_membership_plan(struct glbp_membership *membership,
         if (peer->pings.state == GLBP_PING_UNKNOWN && glbp_plan_in_ring(plan, &view.hosts[i]))
             ring_is_monitored = false;
     }
+
     view.current = membership->fresh || ring_is_monitored;         /* rule V10 */
     view.quorate &= membership->fresh && 2 * silent_n <= voters_n; /* rule V7 */
     glbp_plan_update(plan, addresses, &view);
+
     /* Hosts reappear one by one. Announcing now would reset the connections of the rest. */
     if (plan->maybe_cut_off)
         membership->rejoin_ticks = REJOIN_TICKS;

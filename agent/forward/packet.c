@@ -66,6 +66,7 @@ bool glbp_packet_read_arp(const uint8_t *bytes, size_t len, struct glbp_packet *
     struct ether_arp arp;
     if (len < sizeof(arp))
         return false;
+
     memcpy(&arp, bytes, sizeof(arp));
     bool request = ntohs(arp.arp_op) == ARPOP_REQUEST;
     bool from_multicast = (arp.arp_sha[0] & 1) != 0;
@@ -73,6 +74,7 @@ bool glbp_packet_read_arp(const uint8_t *bytes, size_t len, struct glbp_packet *
         arp.arp_hln != GLBP_MAC_LEN || arp.arp_pln != V4_LEN || from_multicast ||
         (!request && ntohs(arp.arp_op) != ARPOP_REPLY))
         return false;
+
     struct glbp_addr sender = read_v4(arp.arp_spa), target = read_v4(arp.arp_tpa);
     struct glbp_packet packet = {.addr = target, .peer = sender, .reason = GLBP_HOLD_FOREIGN};
     memcpy(packet.mac, arp.arp_sha, GLBP_MAC_LEN);
@@ -86,6 +88,7 @@ bool glbp_packet_read_arp(const uint8_t *bytes, size_t len, struct glbp_packet *
     } else {
         return false;
     }
+
     *ret = packet;
     return true;
 }

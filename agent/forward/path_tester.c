@@ -78,12 +78,14 @@ void glbp_path_tester_follow(struct glbp_path_tester *test, const struct glbp_ro
         } else if (!in_ring) {
             continue;
         }
+
         struct glbp_addr addr = glbp_ruleset_hop(&member->addr, glbp_addr_is_v4(&test->service));
         const struct glbp_path_host *known = find_host(test, &addr);
         hosts[n] = known != NULL ? *known : (struct glbp_path_host){.addr = addr};
         memcpy(hosts[n].node, member->node, sizeof(member->node));
         hosts[n++].has_weight = member->weight > 0;
     }
+
     memcpy(test->hosts, hosts, n * sizeof(*hosts));
     test->n = n;
     test->hosts[test->self].route = has_route ? GLBP_PATH_ROUTE_PRESENT : GLBP_PATH_ROUTE_MISSING;

@@ -165,12 +165,14 @@ static void on_packet(void *ctx, const struct glbp_packet *packet)
     struct survey *survey = ctx;
     if (packet->kind != GLBP_PACKET_CLAIM)
         return;
+
     if (packet->reason != GLBP_HOLD_FOREIGN) {
         for (size_t i = 0; i < survey->host->addresses_n; i++)
             survey->claimed[i] |= glbp_addr_cmp(&survey->host->addresses[i], &packet->addr) == 0;
         survey->on_claim(survey->ctx, packet);
         return;
     }
+
     for (size_t i = 0; i < survey->host->addresses_n; i++) {
         if (!survey->pending[i] || glbp_addr_cmp(&survey->host->addresses[i], &packet->addr) != 0)
             continue;

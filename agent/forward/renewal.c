@@ -125,6 +125,7 @@ static bool write_rules(struct glbp_renewal *renewal, uint64_t now_ms)
     bool intact = !renewal->flushed && !has_new_link(renewal) && now_ms < renewal->rewrite_due_ms;
     if (!intact)
         renewal->rewrite_due_ms = now_ms + REWRITE_MS;
+
     struct glbp_relay relays[GLBP_GROUPS_MAX];
     for (size_t i = 0; i < renewal->groups_n; i++) {
         struct glbp_forward_group *group = &renewal->groups[i];
@@ -133,6 +134,7 @@ static bool write_rules(struct glbp_renewal *renewal, uint64_t now_ms)
             group->written.size = 0;
             continue;
         }
+
         relays[i].ring = &group->plan.ring;
         relays[i].new_successor = glbp_addr_cmp(&group->written.next, &group->plan.ring.next) != 0;
         if (!renewal->flushed) /* probes need their rule */
@@ -140,10 +142,12 @@ static bool write_rules(struct glbp_renewal *renewal, uint64_t now_ms)
         relays[i].lease_only = intact && !has_new_ring(group) && !has_new_steering(group);
         if (!relays[i].lease_only)
             group->report_due_ms = 0;
+
         group->written = group->plan.ring;
         group->written_steering = *wanted_steering(group);
         group->written_detours = group->path.detours;
     }
+
     return run_nft(renewal, relays, false);
 }
 

@@ -57,12 +57,14 @@ static json_t *encode_host(const struct glbp_table *table, const struct glbp_gat
     glbp_addr_text(&gateway->addr, address);
     char text[GLBP_ADDRESSES_LABEL_SIZE];
     (void)snprintf(text, sizeof(text), "%.*s", (int)strcspn(label, ","), label);
+
     struct glbp_fields fields;
     glbp_fields_init(&fields);
     glbp_fields_text(&fields, "node", gateway->node);
     glbp_fields_text(&fields, "label", text);
     glbp_fields_uint(&fields, "slot", gateway->slot);
     glbp_fields_text(&fields, "address", address);
+
     bool live = gateway->agent == GLBP_AGENT_LIVE;
     /* A live agent vouches for its label, so its gateway may rejoin the ring, as in panic mode. */
     bool vouched = gateway->state == GLBP_GATEWAY_SUSPECT && live;
@@ -73,6 +75,7 @@ static json_t *encode_host(const struct glbp_table *table, const struct glbp_gat
     glbp_fields_bool(&fields, "closing", live && (drains || is_withdrawn(gateway, member)));
     encode_grace(&fields, member);
     glbp_fields_uint(&fields, "entry_flags", gateway->reported_flags);
+
     glbp_fields_bool(&fields, "agent_live", live);
     glbp_fields_bool(&fields, "agent_left", gateway->agent == GLBP_AGENT_LEFT);
     glbp_fields_bool(&fields, "direct", member->direct);
@@ -114,6 +117,7 @@ json_t *glbp_roster_encode(const struct glbp_group *group, uint32_t recovery_ms,
             return NULL;
         }
     }
+
     struct glbp_group_status status;
     glbp_group_status(group, &status);
     uint64_t confirmed_ms = glbp_group_confirmed_ms(group);
@@ -121,6 +125,7 @@ json_t *glbp_roster_encode(const struct glbp_group *group, uint32_t recovery_ms,
     bool quorate =
         (table->head.flags & (GLBP_HEAD_MAJORITY | GLBP_HEAD_LONE)) == GLBP_HEAD_MAJORITY &&
         hears_majority(group, now_ms);
+
     return json_pack("{ss, sb, sb, so, si, si, si, si}", "node", status.node, "current", current,
                      "quorate", quorate, "hosts", hosts, "hold_ms", (int)table->head.hold_ms,
                      "load_balancing", (int)table->head.load_balancing, "recovery_ms",
@@ -206,6 +211,7 @@ bool glbp_roster_decode(json_t *json, struct glbp_roster *ret)
         hold_ms < 0 || load_balancing < 0 || recovery_ms < 0 || hang_grace_ms < 0 ||
         hang_grace_ms > GLBP_HANG_GRACE_MS_MAX)
         return false;
+
     struct glbp_roster roster = {.current = current != 0,
                                  .quorate = quorate != 0,
                                  .hold_ms = (uint32_t)hold_ms,
@@ -215,6 +221,7 @@ bool glbp_roster_decode(json_t *json, struct glbp_roster *ret)
                                  .n = json_array_size(hosts)};
     if (roster.n > GLBP_ROSTER_MAX || !copy_node(node, roster.node))
         return false;
+
     for (size_t i = 0; i < roster.n; i++)
         if (!decode_host(json_array_get(hosts, i), &roster.hosts[i]))
             return false;

@@ -384,6 +384,7 @@ static void write_family(FILE *out, const struct glbp_relay *relay, const struct
 {
     if (glbp_addresses_count(relay->addresses, family->v4) == 0)
         return;
+
     const struct nft_script script = {
         .out = out, .relay = relay, .family = family, .table = family->name, .id = relay->group_id};
     if (family->v4 && (relay->features & GLBP_RULESET_ARP) != 0)
@@ -392,12 +393,14 @@ static void write_family(FILE *out, const struct glbp_relay *relay, const struct
         write_lease(&script);
         return;
     }
+
     put(&script, "add table %s glbpd\n", family->name);
     /* Any rule that mentions connection tracking keeps it on, even if no packet reaches it. */
     put(&script, "add chain %s glbpd track\n", family->name);
     put(&script, "flush chain %s glbpd track\n", family->name);
     put(&script, "add rule %s glbpd track ct state new\n", family->name);
     write_probes(&script);
+
     if (relay->ring == NULL)
         return;
     write_lease(&script);

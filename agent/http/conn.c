@@ -236,6 +236,7 @@ static size_t consume_header(struct glbp_http_conn *conn, const char *bytes, siz
         reject(conn, GLBP_HTTP_UNEXPECTED_TLS);
         return len;
     }
+
     size_t size = glbp_parse_header_size(bytes, len, conn->searched);
     if (size == 0 && len <= conns->options->header_bytes) {
         conn->searched = len;
@@ -243,6 +244,7 @@ static size_t consume_header(struct glbp_http_conn *conn, const char *bytes, siz
             enter(conn, GLBP_CONN_HEADER);
         return 0;
     }
+
     size = size > 0 ? size : len;
     conn->searched = 0;
     conn->exchange = glbp_exchange_new(conns->context, &conns->buffers);

@@ -246,12 +246,14 @@ enum glbp_exchange_step glbp_exchange_start(struct glbp_http_exchange *exchange,
     request->admin = options->admin;
     request->started_ms = exchange->context->started_ms;
     request->turns = exchange->context->turns;
+
     enum glbp_rejection result =
         glbp_parse_header(&exchange->parser, header, len, options->header_bytes);
     if (result == GLBP_HTTP_VALID)
         result = admit(exchange, peer);
     if (result != GLBP_HTTP_VALID)
         return glbp_exchange_reject(exchange, result);
+
     if (exchange->parser.complete)
         return serve(exchange);
     const char *expect = glbp_request_header(request, "Expect");

@@ -55,6 +55,7 @@ static void serve_discovery(const struct glbp_http_request *request, size_t whic
         ret->close = true;
         return;
     }
+
     int group = glbp_snapshot_group(request->snapshot, name);
     const struct glbp_pool_doc *pool = group >= 0 ? request->snapshot->groups[group].pool : NULL;
     serve_plain(request, which, name, ret);
@@ -63,6 +64,7 @@ static void serve_discovery(const struct glbp_http_request *request, size_t whic
         ret->body = NULL;
         ret->write_body = write_as_requested;
     }
+
     bool unchanged = pool != NULL && version != NULL &&
                      strtoull(version, NULL, 10) == glbp_format_index(&pool->stamp);
     if (unchanged || ret->status == HTTP_STATUS_SERVICE_UNAVAILABLE)

@@ -151,6 +151,7 @@ static enum glbp_rejection allocate(struct glbp_http_parser *parser, const char 
         return GLBP_HTTP_LONG_TARGET;
     if (len > header_max)
         return GLBP_HTTP_LONG_HEADER;
+
     const char *query = memchr(bytes, '?', (size_t)(first_lf - bytes));
     size_t parameters = query != NULL ? count_byte(query, first_lf, '&') + 1 : 0;
     size_t lines = count_byte(bytes, bytes + len, '\n');
@@ -159,10 +160,12 @@ static enum glbp_rejection allocate(struct glbp_http_parser *parser, const char 
     size_t fields_max = 128 + header_max / 32;
     if (headers + parameters > fields_max)
         return parameters > headers ? GLBP_HTTP_MANY_PARAMETERS : GLBP_HTTP_LONG_HEADER;
+
     size_t size = (headers + parameters) * sizeof(struct glbp_http_field) + len + lines + 1;
     struct glbp_http_field *fields = malloc(size);
     if (fields == NULL)
         return GLBP_HTTP_NO_MEMORY;
+
     parser->storage = fields;
     parser->allocated = size;
     parser->headers_max = headers;

@@ -103,6 +103,7 @@ static void add_status_line(struct glbp_http_output *output, unsigned status)
         {503, "Service Unavailable"},
         {505, "HTTP Version Not Supported"},
     };
+
     glbp_output_text(output, "HTTP/1.1 ");
     glbp_output_number(output, status, 10);
     glbp_output_text(output, " ");
@@ -203,10 +204,12 @@ static void add_fields(struct glbp_http_output *output, const struct glbp_http_r
     add(output, "Content-Type", response->error != NULL ? GLBP_TYPE_JSON : response->type);
     add(output, "X-Content-Type-Options", "nosniff");
     add(output, "GLBP-Served-By", config->node);
+
     if (!response->admin)
         add_cors(output, allowed_origin(request), response->preflight);
     /* With http.cors, the response to a rejected origin depends on that origin too. */
     add_vary(output, config->http.cors_n > 0 && !response->admin, response->vary_accept);
+
     if (response->pool != NULL)
         add_pool(output, request, response->pool, wall_ms);
     if (response->index != 0) { /* Consul's client libraries parse all three */
@@ -214,6 +217,7 @@ static void add_fields(struct glbp_http_output *output, const struct glbp_http_r
         add(output, "X-Consul-KnownLeader", "true");
         add(output, "X-Consul-LastContact", "0");
     }
+
     add(output, "ETag", response->etag);
     add(output, "Cache-Control", response->cache);
     add(output, "Allow", response->allow);

@@ -51,6 +51,7 @@ static void serve_pool(const struct glbp_http_request *request, const char *name
     struct glbp_group_doc *group = glbp_lookup_pool(request, name, ret);
     if (group == NULL)
         return;
+
     struct glbp_http_wait wait;
     if (!glbp_wait_parse(glbp_request_parameter(request, "wait"),
                          glbp_request_parameter(request, "stamp"), &wait, ret->error_buf,
@@ -58,6 +59,7 @@ static void serve_pool(const struct glbp_http_request *request, const char *name
         glbp_response_error(ret, HTTP_STATUS_BAD_REQUEST, ret->error_buf);
         return;
     }
+
     bool cached = has_etag(request, group->pool->etag);
     bool same = wait.has_stamp ? glbp_stamp_cmp(&wait.stamp, &group->pool->stamp) == 0 : cached;
     ret->etag = group->pool->etag;
@@ -67,6 +69,7 @@ static void serve_pool(const struct glbp_http_request *request, const char *name
         ret->watch.group = (size_t)(group - request->snapshot->groups);
         ret->watch.pools_only = true;
     }
+
     if (same || cached) {
         ret->status = HTTP_STATUS_NOT_MODIFIED;
         return;

@@ -221,22 +221,26 @@ static bool use_automatic(struct glbp_local_address_memory *memory,
     const struct glbp_iface *chosen = glbp_ifaces_find(ifaces, &addr);
     const struct glbp_iface *current = glbp_ifaces_find(ifaces, &memory->address);
     follow_rename(memory, ifaces, chosen);
+
     if (chosen != NULL && basis > GLBP_OWNADDR_GUESS && basis < GLBP_OWNADDR_CONFIGURED) {
         if (is_in_use(memory, current, chosen))
             return use_remembered(memory, binding, ifaces, ret);
         if (chosen->tunnel && !(chosen == current && memory->reached))
             chosen = avoid_tunnel(ifaces, peers, chosen);
     }
+
     if (memory->interface[0] != '\0' &&
         (basis <= GLBP_OWNADDR_GUESS || basis < memory->basis || chosen == NULL || !chosen->up ||
          is_leftover(memory, chosen)))
         return use_remembered(memory, binding, ifaces, ret);
+
     if (basis == GLBP_OWNADDR_NONE && !may_use_loopback(binding, config, ifaces))
         return false;
     if (chosen == NULL)
         return fail_absent(binding, &addr);
     if (!chosen->up)
         return fail_down(binding, chosen);
+
     memory->basis = basis;
     memory->guessed = basis <= GLBP_OWNADDR_GUESS;
     return adopt(memory, is_as_good(current, chosen) ? current : chosen, ret);
@@ -261,6 +265,7 @@ static bool find_multicast(const struct glbp_config *config, const struct glbp_i
     bool v4 = glbp_addr_is_v4(&config->transport.multicast_group);
     const struct glbp_iface *holder = glbp_ifaces_find(ifaces, local);
     const char *name = config->transport.multicast_interface;
+
     /* Use the configured interface, or else the one with the local address. */
     if (name == NULL && holder == NULL)
         return fail_absent(binding, local);
@@ -269,6 +274,7 @@ static bool find_multicast(const struct glbp_config *config, const struct glbp_i
     const struct glbp_iface *iface = find_interface(binding, ifaces, name, v4);
     if (iface == NULL)
         return false;
+
     binding->multicast = true;
     binding->group = config->transport.multicast_group;
     binding->index = iface->index;

@@ -223,11 +223,13 @@ static int settle(struct glbp_net *net)
     int result = glbp_ifaces_read(&net->ifaces);
     if (result != 0)
         return result;
+
     struct glbp_local_address binding;
     glbp_local_address_find(&net->memory, net->config, &net->ifaces, &net->unicast, &binding);
     if (net->open && !binding.usable && is_brief(net))
         return 0;
     net->gone_since_ms = 0;
+
     /* Reopen only when necessary, since closing a socket loses its pending datagrams. */
     bool moved = !glbp_local_address_eq(&net->binding, &binding);
     if (net->open && (moved || net->must_reopen)) {
@@ -235,10 +237,12 @@ static int settle(struct glbp_net *net)
         net->counters.reopened++;
     }
     net->must_reopen = false;
+
     net->binding = binding;
     net->watch.index = binding.index;
     if (moved)
         build_unicast(net);
+
     if (!binding.usable) {
         log_reason(net, binding.why);
         return 0;

@@ -96,6 +96,7 @@ void glbp_net_send_all(struct glbp_net *net, const uint8_t *bytes, size_t len)
     size_t tried = 0;
     size_t sent = 0;
     size_t first = net->turn;
+
     /* An agent without destinations has not failed to send, and is not cut off. */
     for (size_t k = 0; k < net->unicast.set_n; k++) {
         size_t i = (first + k) % net->unicast.set_n;
@@ -107,6 +108,7 @@ void glbp_net_send_all(struct glbp_net *net, const uint8_t *bytes, size_t len)
             sent++; /* the kernel has accepted so many datagrams that there must be a route */
             continue;
         }
+
         /* Silent destinations take turns, in case the buffer has no room for all of them. */
         if (glbp_ration_is_silent(to, timers->hold_ms, now_ms))
             net->turn = i + 1;
@@ -114,10 +116,12 @@ void glbp_net_send_all(struct glbp_net *net, const uint8_t *bytes, size_t len)
             to->first_sent_ms = now_ms;
         sent += send_unicast(net, &to->addr, bytes, len);
     }
+
     if (net->multicast_sock != NULL) {
         tried++;
         sent += send_multicast(net, bytes, len);
     }
+
     if (sent > 0 || tried == 0) {
         net->failing_since_ms = 0;
     } else if (net->failing_since_ms == 0) {

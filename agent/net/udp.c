@@ -260,6 +260,7 @@ int glbp_udp_send(struct glbp_udp *udp, const struct glbp_addr *source, const st
                              .msg_namelen = glbp_addr_to_sockaddr(to, &sa),
                              .msg_iov = &payload,
                              .msg_iovlen = 1};
+
     union {
         struct cmsghdr header;
         char bytes[CONTROL_SIZE];
@@ -274,6 +275,7 @@ int glbp_udp_send(struct glbp_udp *udp, const struct glbp_addr *source, const st
         message.msg_control = &control;
         message.msg_controllen = sizeof(control);
     }
+
     if (sendmsg(udp->fd, &message, MSG_DONTWAIT | MSG_NOSIGNAL) < 0)
         return uv_translate_sys_error(errno);
     return 0;

@@ -229,6 +229,7 @@ void glbp_unicast_build(struct glbp_unicast *unicast, glbp_unicast_is_own is_own
     struct glbp_destination *set = calloc(most + 1, sizeof(*set));
     if (set == NULL)
         return;
+
     for (size_t i = 0; i < unicast->peers_n; i++) {
         struct glbp_unicast_peer *peer = &unicast->peers[i];
         look_up_zone(peer);
@@ -241,9 +242,11 @@ void glbp_unicast_build(struct glbp_unicast *unicast, glbp_unicast_is_own is_own
     for (size_t i = 0; i < unicast->set_n; i++)
         if (is_link_of_member(unicast, &unicast->set[i].addr))
             set[n++] = unicast->set[i];
+
     qsort(set, n, sizeof(*set), order);
     n = deduplicate(set, n, is_own, ctx);
     carry_over(unicast, set, n);
+
     free(unicast->set);
     unicast->set = set;
     unicast->set_n = n;

@@ -93,12 +93,14 @@ int glbp_watch_init(struct glbp_watch *watch, uv_loop_t *loop, glbp_watch_cb on_
         .nl_groups = RTMGRP_LINK | RTMGRP_IPV4_IFADDR | RTMGRP_IPV6_IFADDR | RTMGRP_IPV4_ROUTE |
                      RTMGRP_IPV6_ROUTE,
     };
+
     watch->on_change = on_change;
     watch->ctx = ctx;
     watch->index = 0;
     watch->fd = socket(AF_NETLINK, SOCK_RAW | SOCK_CLOEXEC | SOCK_NONBLOCK, NETLINK_ROUTE);
     if (watch->fd < 0)
         return uv_translate_sys_error(errno);
+
     ignore_specific_routes(watch->fd);
     int result = bind(watch->fd, (const struct sockaddr *)&addr, sizeof(addr));
     if (result != 0)
@@ -109,6 +111,7 @@ int glbp_watch_init(struct glbp_watch *watch, uv_loop_t *loop, glbp_watch_cb on_
         close(watch->fd);
         return result;
     }
+
     watch->poll.data = watch;
     return uv_poll_start(&watch->poll, UV_READABLE, on_readable);
 }

@@ -65,6 +65,7 @@ void glbp_render_entry_metrics(FILE *out, const struct glbp_view *view)
         [METRIC_WRITES] = {"glbp_entry_writes_total", "counter", "Calls of set by the runner."},
         [METRIC_FAILURES] = {"glbp_entry_failures_total", "counter", "Failed calls of get or set."},
     };
+
     if (view->runners == NULL || view->runners->n == 0)
         return;
     for (enum metric m = METRIC_OK; m < METRICS; m++) {

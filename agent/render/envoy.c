@@ -20,12 +20,14 @@ void glbp_envoy_write(const struct glbp_export *pool, const char *cluster, FILE 
                   "{\"@type\":\"" TYPE "\",\"cluster_name\":\"%s\","
                   "\"endpoints\":[{\"lb_endpoints\":[",
                   glbp_format_index(&table->stamp), cluster);
+
     for (size_t i = 0; i < table->n; i++) {
         const struct glbp_gateway *gateway = &table->gateways[i];
         uint32_t weight = glbp_pool_weight(table, gateway);
         struct glbp_addr addr = pool->endpoints[i].addr;
         if (weight == 0)
             continue;
+
         char text[GLBP_ADDR_TEXT_SIZE];
         glbp_addr_text(&addr, text);
         (void)fprintf(out,
@@ -34,6 +36,7 @@ void glbp_envoy_write(const struct glbp_export *pool, const char *cluster, FILE 
                       before, text, (unsigned)addr.port, weight);
         before = ",\n";
     }
+
     (void)fprintf(out, "\n]}]}]}\n");
 }
 

@@ -434,11 +434,13 @@ static void put_agent(FILE *out, const struct glbp_view *view)
              "Always 1; the label gives the name of the cluster.");
     fputs("glbp_cluster_info{", out);
     put_label(out, "glbp_cluster", view->cluster, "} 1\n");
+
     put_plain(out, "glbp_peers_missing", "gauge",
               "Addresses in transport.peers that are silent and in no pool.", view->missing_n);
     put_head(out, "glbp_uptime_seconds", "gauge", "Time since this agent started.");
     fputs("glbp_uptime_seconds", out);
     put_seconds(out, since(view->now.mono_ms, view->started_ms));
+
     put_head(out, "glbp_datagrams_rejected_total", "counter", "Datagrams rejected, by reason.");
     for (int i = GLBP_ACCEPTED + 1; i < GLBP_REJECT_COUNT_; i++) {
         enum glbp_reject reason = (enum glbp_reject)i;
@@ -447,6 +449,7 @@ static void put_agent(FILE *out, const struct glbp_view *view)
     }
     fputs("glbp_datagrams_rejected_total{reason=\"term\"}", out); /* deprecated */
     put_value(out, glbp_view_rejected(view, GLBP_REJECT_FUTURE));
+
     put_plain(out, "glbp_send_errors_total", "counter", "Datagrams that could not be sent.",
               counters->send_errors);
     put_plain(out, "glbp_reloads_total", "counter", "Successful configuration reloads.",
@@ -462,6 +465,7 @@ static void put_agent(FILE *out, const struct glbp_view *view)
               counters->state_writes);
     put_plain(out, "glbp_state_failures_total", "counter", "Failed writes of the state file.",
               counters->state_failures);
+
     put_warnings(out, view);
     put_key(out, view);
     put_certificate(out, view);
@@ -488,6 +492,7 @@ char *glbp_render_metrics(const struct glbp_view *view, size_t *ret_len)
     FILE *out = open_memstream(&text, &len);
     if (out == NULL)
         return NULL;
+
     put_agent(out, view);
     put_process(out, &view->process);
     put_states(out, view);
@@ -503,6 +508,7 @@ char *glbp_render_metrics(const struct glbp_view *view, size_t *ret_len)
     glbp_render_address_metrics(out, view);
     glbp_render_entry_metrics(out, view);
     put_http(out, &view->http);
+
     bool failed = ferror(out) != 0;
     if (fclose(out) != 0 || failed) {
         free(text);

@@ -73,6 +73,7 @@ static json_t *render_agents(const struct glbp_table *table)
     json_t *array = urls != NULL ? json_array() : NULL;
     if (array == NULL)
         goto out;
+
     size_t n = 0;
     for (size_t i = 0; i < table->n; i++) {
         const struct glbp_gateway *gateway = &table->gateways[i];
@@ -80,6 +81,7 @@ static json_t *render_agents(const struct glbp_table *table)
             urls[n++] = gateway->agent_url;
     }
     qsort(urls, n, sizeof(*urls), compare_texts);
+
     for (size_t i = 0; i < n; i++) {
         if (i > 0 && strcmp(urls[i], urls[i - 1]) == 0)
             continue;
@@ -89,6 +91,7 @@ static json_t *render_agents(const struct glbp_table *table)
             break;
         }
     }
+
 out:
     free(urls);
     return array;

@@ -67,6 +67,7 @@ static json_t *render_member(const struct glbp_member_view *member)
     glbp_fields_bool(&fields, "direct", member->direct);
     glbp_fields_json(&fields, "age_ms", number_or_null(member->heard, member->age_ms));
     glbp_fields_uint(&fields, "max_gap_ms", member->max_gap_ms);
+
     glbp_fields_uint(&fields, "weight", member->report.weight);
     glbp_fields_json(&fields, "stamp", render_stamp(&member->report.stamp));
     glbp_fields_uint(&fields, "weight_max", member->report.weight_max);
@@ -77,6 +78,7 @@ static json_t *render_member(const struct glbp_member_view *member)
     glbp_fields_bool(&fields, "resigned", member->resigned);
     glbp_fields_bool(&fields, "hears_us", member->hears_us);
     glbp_fields_bool(&fields, "signed", member->is_signed);
+
     glbp_fields_uint(&fields, "newest_key", member->report.key);
     glbp_fields_text(&fields, "version", member->report.version);
     glbp_fields_uint(&fields, "hello_ms", member->report.hello_ms);
@@ -155,6 +157,7 @@ static json_t *render_gateway(const struct glbp_group_view *view,
 {
     const struct glbp_table *table = glbp_group_table(view->group);
     struct glbp_outages outages = glbp_history_outages(view->history, gateway->node);
+
     struct glbp_fields fields;
     glbp_fields_init(&fields);
     glbp_fields_uint(&fields, "slot", gateway->slot);
@@ -165,6 +168,7 @@ static json_t *render_gateway(const struct glbp_group_view *view,
     glbp_fields_uint(&fields, "latency_us", gateway->latency_us);
     glbp_fields_text(&fields, "agent", agent_name(gateway->agent));
     glbp_fields_text(&fields, "probe", probe_name(view->group, gateway));
+
     if (glbp_pool_is_expired(gateway))
         glbp_fields_bool(&fields, "certificate_expired", true);
     if (outages.total > 0) {
@@ -208,6 +212,7 @@ static json_t *render_checks(const struct glbp_group_view *view, uint64_t mono_m
         glbp_fields_bool(&fields, "up", check->up);
         glbp_fields_text(&fields, "last", check->last);
         glbp_fields_uint(&fields, "changes", check->changes);
+
         glbp_fields_uint(&fields, "recent_outages", check->recent_outages);
         if (check->recent_outages > 0)
             glbp_fields_text(&fields, "last_failure", check->last_failure);
@@ -217,6 +222,7 @@ static json_t *render_checks(const struct glbp_group_view *view, uint64_t mono_m
                          number_or_null(check->last_ms != 0, since(mono_ms, check->last_ms)));
         if (view->section != NULL && i < view->section->checks_n)
             glbp_fields_text(&fields, "kind", kind_name(view->section->checks[i].kind));
+
         if (!append(&array, glbp_fields_done(&fields)))
             break;
     }
@@ -269,6 +275,7 @@ static void add_state(struct glbp_fields *fields, const struct glbp_view *view,
     const struct glbp_table *table = glbp_group_table(group);
     char reason[GLBP_EVENT_TEXT_SIZE];
     glbp_view_reason(status, reason);
+
     glbp_fields_text(fields, "name", config->name);
     glbp_fields_uint(fields, "id", config->id);
     glbp_fields_text(fields, "state", glbp_state_name(status->state));
@@ -278,12 +285,14 @@ static void add_state(struct glbp_fields *fields, const struct glbp_view *view,
     glbp_fields_uint(fields, "state_changes", status->state_changes);
     glbp_fields_uint(fields, "priority", config->priority);
     glbp_fields_bool(fields, "preempt", config->preempt);
+
     glbp_fields_text(fields, "avg", status->avg);
     glbp_fields_text(fields, "standby", status->standby);
     glbp_fields_uint(fields, "term", status->term);
     glbp_fields_uint(fields, "table_version", table->stamp.version);
     glbp_fields_bool(fields, "minority", status->minority);
     glbp_fields_bool(fields, "panic", (table->head.flags & GLBP_HEAD_PANIC) != 0);
+
     glbp_fields_uint(fields, "hello_ms", config->hello_ms);
     glbp_fields_uint(fields, "hold_ms", config->hold_ms);
     glbp_fields_uint(fields, "weight", status->report.weight);
@@ -310,6 +319,7 @@ static json_t *render_group(const struct glbp_view *view, const struct glbp_grou
     glbp_group_status(group, &status);
     char cause[GLBP_EVENT_TEXT_SIZE];
     glbp_event_why(&status.reason, cause, sizeof(cause));
+
     struct glbp_fields fields;
     glbp_fields_init(&fields);
     add_state(&fields, view, group, &status);
@@ -320,6 +330,7 @@ static json_t *render_group(const struct glbp_view *view, const struct glbp_grou
         glbp_fields_bool(&fields, "checks_cover_url", glbp_checks_cover_url(group_view->section));
         glbp_fields_uint(&fields, "witness_timeout_ms", group_view->section->witness_timeout_ms);
     }
+
     glbp_fields_text(&fields, "cause", cause);
     glbp_fields_uint(&fields, "next_hello_ms", until(mono_ms, status.next_hello_ms));
     glbp_fields_json(&fields, "stamp", render_stamp(&table->stamp));
@@ -330,11 +341,13 @@ static json_t *render_group(const struct glbp_view *view, const struct glbp_grou
     glbp_fields_bool(&fields, "duplicate", status.duplicate);
     glbp_fields_uint(&fields, "latency_us", status.report.latency_us);
     add_config(&fields, glbp_group_config(group));
+
     glbp_fields_uint(&fields, "sent", status.sent);
     glbp_fields_uint(&fields, "received", status.received);
     glbp_fields_json(&fields, "rejected", render_rejected(view, group));
     glbp_fields_uint(&fields, "stalls", status.stalls);
     glbp_fields_uint(&fields, "stall_ms_max", status.stall_ms_max);
+
     glbp_deprecated_group(&fields, group_view);
     glbp_render_address_status(&fields, group_view);
     glbp_render_entry_status(&fields, view, glbp_group_config(group)->id);
@@ -488,6 +501,7 @@ json_t *glbp_render_status(const struct glbp_view *view)
         if (!append(&groups, render_group(view, &view->groups[i])))
             break;
     }
+
     struct glbp_fields fields;
     glbp_fields_init(&fields);
     glbp_fields_text(&fields, "node", view->node);
@@ -497,6 +511,7 @@ json_t *glbp_render_status(const struct glbp_view *view)
     glbp_fields_uint(&fields, "as_of_ms", view->now.wall_ms);
     glbp_fields_json(&fields, "groups", groups);
     glbp_fields_json(&fields, "counters", render_counters(view));
+
     glbp_fields_text(&fields, "cluster", view->cluster);
     glbp_fields_text(&fields, "auth", view->auth);
     glbp_fields_uint(&fields, "key", view->key_id);

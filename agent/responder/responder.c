@@ -123,12 +123,14 @@ static void answer_datagrams(struct glbp_responder *responder)
                                  .msg_iovlen = 1,
                                  .msg_control = packet_info,
                                  .msg_controllen = sizeof(packet_info)};
+
         ssize_t n = recvmsg(responder->udp, &message, 0);
         if (n < 0)
             return;
         struct glbp_addr addr;
         if (!glbp_addr_from_sockaddr((struct sockaddr *)&from, &addr))
             continue;
+
         struct glbp_query question = {bytes, (size_t)n, true, is_rate_limited(responder, &addr),
                                       glbp_clock_mono_ms()};
         uint8_t answered[GLBP_RESPONDER_RESPONSE_MAX];
@@ -238,6 +240,7 @@ static void *run(void *arg)
                                           {.fd = responder->tcp, .events = POLLIN},
                                           /* poll() ignores -1. */
                                           {.fd = responder->udp, .events = POLLIN}};
+
     for (;;) {
         size_t n = responder->clients_n;
         for (size_t i = 0; i < n; i++)
@@ -247,11 +250,13 @@ static void *run(void *arg)
         (void)poll(fds, 3 + n, n > 0 ? CLIENT_MS / 4 : -1);
         if (fds[0].revents != 0)
             return NULL;
+
         uint64_t now_ms = glbp_clock_mono_ms();
         for (size_t i = n; i-- > 0;)
             if ((fds[3 + i].revents != 0 && !serve(responder, &responder->clients[i], now_ms)) ||
                 has_timed_out(&responder->clients[i], now_ms))
                 drop(responder, i);
+
         if (fds[1].revents != 0)
             accept_client(responder);
         if (fds[2].revents != 0)
@@ -282,15 +287,18 @@ int glbp_responder_start(const struct glbp_responder_kind *kind, struct glbp_sna
     (void)snprintf(error, errcap, "%s: out of memory", kind->key);
     if (responder == NULL)
         return -ENOMEM;
+
     responder->kind = kind;
     responder->cell = cell;
     responder->udp = -1;
     responder->end = eventfd(0, EFD_CLOEXEC);
+
     responder->tcp = glbp_listen(listen, SOCK_STREAM, kind->key, error, errcap, &at.port);
     if (responder->tcp >= 0 && kind->udp)
         responder->udp = glbp_listen(&at, SOCK_DGRAM, kind->key, error, errcap, &at.port);
     (void)setsockopt(responder->udp, IPPROTO_IP, IP_PKTINFO, &on, sizeof(on));
     (void)setsockopt(responder->udp, IPPROTO_IPV6, IPV6_RECVPKTINFO, &on, sizeof(on));
+
     int result = 0;
     if (responder->tcp < 0)
         result = responder->tcp;
@@ -302,6 +310,7 @@ int glbp_responder_start(const struct glbp_responder_kind *kind, struct glbp_sna
         close_all(responder);
         return result;
     }
+
     *ret = responder;
     return 0;
 }

@@ -67,10 +67,12 @@ static enum match match_group(struct glbp_records *records, size_t index, const 
     char prefix[NAME_SIZE];
     if (!strip(name, group, prefix))
         return is_within(group, name) ? MATCH_NON_TERMINAL : MATCH_NONE;
+
     enum glbp_export_level level = glbp_pool_export_level(pool, mono_ms);
     struct glbp_export exported;
     if (level < GLBP_EXPORT_PARTIAL || !glbp_pool_doc_export(pool, &exported))
         return MATCH_WITHHELD;
+
     records->endpoints = exported.endpoints;
     const struct glbp_gateway *gateway = glbp_pool_find(&pool->table, prefix);
     if (prefix[0] == '\0')

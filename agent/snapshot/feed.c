@@ -26,9 +26,11 @@ static struct glbp_feed_item *item_new(enum glbp_topic topic, const char *text, 
     struct glbp_feed_item *item = malloc(sizeof(*item) + cap);
     if (item == NULL)
         return NULL;
+
     atomic_init(&item->refs, 1);
     char *end = stpcpy(stpcpy(item->bytes, "event: "), topic_names[topic]);
     *end++ = '\n';
+
     for (const char *line = text; line <= text + len;) {
         size_t left = (size_t)(text + len - line);
         const char *stop = memchr(line, '\n', left);
@@ -40,6 +42,7 @@ static struct glbp_feed_item *item_new(enum glbp_topic topic, const char *text, 
         line += n + 1;
     }
     *end++ = '\n';
+
     item->len = (size_t)(end - item->bytes);
     return item;
 }
@@ -172,6 +175,7 @@ enum glbp_topic glbp_feed_topic(enum glbp_event_kind kind)
         [GLBP_EV_WEIGHT] = GLBP_TOPIC_CHECK,
         [GLBP_EV_DRAIN] = GLBP_TOPIC_CHECK,
     };
+
     return topics[kind];
 }
 

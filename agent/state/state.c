@@ -84,14 +84,17 @@ static void write_next(struct glbp_state_store *store)
     bool mark = store->running && !store->marked;
     store->dirty = false;
     pthread_mutex_unlock(&store->writer.lock);
+
     if (mark) /* first, because the write syncs the directory */
         glbp_run_marker_create(store->dir);
     if (error == 0)
         error = glbp_state_file_write(store->dir, bytes, len);
     free(bytes);
+
     lock_again(store);
     pthread_mutex_unlock(&store->writer.lock);
     report(store->dir, before, error);
+
     lock_again(store);
     store->status.error = error;
     if (error == 0) {
@@ -183,6 +186,7 @@ static void load(struct glbp_state_store *store, const char *node, uint64_t wall
                  store->dir, GLBP_STATE_FILE, strerror(result));
         return;
     }
+
     if (glbp_state_decode(bytes, len, &store->loaded) != 0) {
         log_undecodable(store->dir, bytes, len);
     } else if (strcmp(store->loaded.node, node) != 0) {
@@ -195,6 +199,7 @@ static void load(struct glbp_state_store *store, const char *node, uint64_t wall
         glbp_log(LOG_NOTICE, "STATE", "state file %s/%s: migrating from format %u to format %u",
                  store->dir, GLBP_STATE_FILE, glbp_state_format(bytes, len), GLBP_STATE_FORMAT);
     }
+
     discard_future_times(store, wall_ms);
     free(bytes);
 }
@@ -240,6 +245,7 @@ struct glbp_state_store *glbp_state_open(const char *dir, const char *node, uint
     struct glbp_state_store *store = calloc(1, sizeof(*store));
     if (store == NULL)
         return NULL;
+
     if (dir != NULL) {
         store->dir = strdup(dir);
         if (store->dir == NULL) {
@@ -249,11 +255,13 @@ struct glbp_state_store *glbp_state_open(const char *dir, const char *node, uint
         load(store, node, wall_ms);
         store->last_exit = glbp_run_marker_read(dir);
     }
+
     store->incarnation = store->loaded.incarnation + 1;
     if (store->incarnation < wall_ms)
         store->incarnation = wall_ms;
     begin_next(store, node);
     store->dirty = true;
+
     pthread_mutex_init(&store->writer.lock, NULL);
     int result = dir == NULL ? 0 : glbp_writer_start(&store->writer, run);
     if (result != 0) {
@@ -263,6 +271,7 @@ struct glbp_state_store *glbp_state_open(const char *dir, const char *node, uint
         free(store->dir);
         store->dir = NULL;
     }
+
     if (store->dir != NULL)
         wait_for_first_write(store);
     return store;
@@ -356,11 +365,13 @@ void glbp_state_put(struct glbp_state_store *store, uint32_t group_id,
     size_t len = 0;
     if (store->dir == NULL || (last != NULL && is_same(last, &put)))
         return;
+
     uint8_t *bytes = pack(table, &len);
     pthread_mutex_lock(&store->writer.lock);
     /* The next process needs an incarnation above that of every group. */
     if (store->next.incarnation < put.incarnation)
         store->next.incarnation = put.incarnation;
+
     struct glbp_state_record *record = glbp_state_record_get(&store->next, group_id);
     bool taken = record != NULL && (bytes != NULL || table->stamp.term == 0);
     if (record != NULL && record->term < put.term)
@@ -373,9 +384,11 @@ void glbp_state_put(struct glbp_state_store *store, uint32_t group_id,
         record->table_len = len;
         bytes = old;
     }
+
     store->dirty = true;
     pthread_cond_signal(&store->writer.wake);
     pthread_mutex_unlock(&store->writer.lock);
+
     free(bytes);               /* the old table, freed outside the lock */
     if (taken && last != NULL) /* after an allocation failure, the next call retries */
         *last = put;

@@ -120,10 +120,12 @@ uint8_t *glbp_state_encode(const struct glbp_state_content *content, size_t *ret
     uint8_t *bytes = malloc(len);
     if (bytes == NULL)
         return NULL;
+
     uint8_t *at = put(bytes + HEADER_LEN, node_len, 1);
     at = put_bytes(at, content->node, node_len);
     at = put(at, content->incarnation, 8);
     at = put(at, content->records_n, 4);
+
     for (size_t i = 0; i < content->records_n; i++) {
         const struct glbp_state_record *record = &content->records[i];
         at = put(at, record->id, 4);
@@ -134,6 +136,7 @@ uint8_t *glbp_state_encode(const struct glbp_state_content *content, size_t *ret
         at = put(at, record->table_len, 4);
         at = put_bytes(at, record->table, record->table_len);
     }
+
     GLBP_ASSERT(at == bytes + len);
     *ret_len = len;
     return bytes;
@@ -205,15 +208,18 @@ static int decode_record(struct cursor *in, uint32_t format, struct glbp_state_c
     uint32_t weight = format > 1 ? (uint32_t)get(in, 4) : 0;
     size_t table_len = (size_t)get(in, 4);
     const uint8_t *table = get_bytes(in, table_len);
+
     if (in->is_short || id > GLBP_GROUP_ID_MAX || term > GLBP_UINT53_MAX || drain > 1 ||
         has_weight > 1 || weight > GLBP_WEIGHT_MAX || glbp_state_record_find(content, id) != NULL)
         return GLBP_E_CORRUPT;
+
     struct glbp_state_record *record = glbp_state_record_get(content, id);
     if (record == NULL)
         return GLBP_E_FULL;
     record->term = term;
     record->commands = (struct glbp_commands){
         .drain = drain == 1, .has_weight = has_weight == 1, .weight = weight};
+
     if (table_len == 0)
         return 0;
     if (format == 1)

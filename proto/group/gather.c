@@ -111,6 +111,7 @@ void glbp_gather_adopt_members(struct glbp_group *group)
 {
     for (size_t i = 0; i < group->members.n; i++)
         group->members.all[i].slot = 0;
+
     for (size_t i = 0; i < group->table.n; i++) {
         const struct glbp_gateway *gateway = &group->table.gateways[i];
         struct glbp_member *member = glbp_member_add(group, gateway->node);
@@ -118,6 +119,7 @@ void glbp_gather_adopt_members(struct glbp_group *group)
             continue;
         member->slot = gateway->slot;
         glbp_ramp_learn(member, gateway);
+
         bool heard = member->self
                          ? group->role.state != GLBP_DISABLED
                          : member->report_ms != 0 &&
@@ -130,6 +132,7 @@ void glbp_gather_adopt_members(struct glbp_group *group)
             adopt_entry(group, member, gateway);
         if (!heard || !dead)
             glbp_probe_learn(member, dead, grace);
+
         glbp_drain_learn(group, member, gateway);
         glbp_reach_learn(group, member, gateway);
     }

@@ -104,11 +104,13 @@ static uint64_t settle_member(struct glbp_group *group, struct glbp_member *memb
         probing->probed_ms = unconfirmed ? 0 : probing->probed_ms;
     }
     clear_if_recovered(member);
+
     bool reserve =
         group->config.panic_threshold > 0 && member->report.panic_weight > 0; /* rule G16 */
     if (!member->url_allowed || (!member->alive && member->slot == 0) ||
         (member->self && !unconfirmed && !reserve))
         return GLBP_NEVER_MS;
+
     bool undecided = probing->failures == 1 || (probing->failures > 1 && !probing->dead);
     uint64_t idle_ms = reserve ? group->config.hold_ms : idle_interval_ms(group, member);
     uint64_t every_ms = unconfirmed || undecided ? group->config.hello_ms : idle_ms;
@@ -118,6 +120,7 @@ static uint64_t settle_member(struct glbp_group *group, struct glbp_member *memb
         probing->probed_ms = group->tick_ms;
         due_ms = group->tick_ms + every_ms;
     }
+
     uint64_t silent_at_ms = member->alive_ms + silence_limit_ms(member);
     return !member->self && !unconfirmed && silent_at_ms < due_ms ? silent_at_ms : due_ms;
 }
@@ -298,8 +301,10 @@ static void count_failure(struct glbp_group *group, struct glbp_member *member,
     bool unconfirmed = is_unconfirmed(group, member);
     bool by_check = result != GLBP_PROBE_FAILED && member->report.check.timeout_ms != 0;
     uint32_t fall = by_check ? member->report.check.fall : FALL;
+
     probing->failures++;
     note_grace(probing, grace_for(member, result, status));
+
     /* Rule G14: the health path may exist only on another port. */
     probing->fall_back = is_vouched(group, member) && uses_health_path(member) &&
                          !probing->path_works && !is_closed(member, result, status);
@@ -314,6 +319,7 @@ static void count_failure(struct glbp_group *group, struct glbp_member *member,
             glbp_has_flag(&member->report, GLBP_FLAG_HEALTHY))
             warn_url(group, member, false);
     }
+
     group->probes.due_ms = 0; /* the next probe may now be due sooner */
 }
 
@@ -323,12 +329,14 @@ void glbp_probe_record(struct glbp_group *group, const char *node, enum glbp_pro
     struct glbp_member *member = glbp_member_find(group, node);
     if (member == NULL)
         return;
+
     struct glbp_probing *probing = &member->probing;
     probing->inconclusive = result == GLBP_PROBE_NONE;
     if (probing->inconclusive) {
         group->probes.due_ms = 0; /* the next probe may now be due sooner */
         return;
     }
+
     struct glbp_probing before = *probing;
     bool unconfirmed = is_unconfirmed(group, member);
     if (result == GLBP_PROBE_ANSWERED && passes(member, status, unconfirmed))
@@ -339,6 +347,7 @@ void glbp_probe_record(struct glbp_group *group, const char *node, enum glbp_pro
     /* While the agent is heard, a failure to connect may be this node's own problem. */
     probing->closed =
         is_closed(member, result, status) || (result == GLBP_PROBE_FAILED && unconfirmed);
+
     if (probing->reach != before.reach && glbp_reach_is_reported(group, member))
         glbp_due_hello(group, 0);
     if (probing->dead != before.dead || (probing->dead && probing->grace != before.grace) ||

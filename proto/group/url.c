@@ -123,6 +123,7 @@ static bool host_matches(const struct parts *rule, const struct parts *url)
     struct glbp_addr addr;
     if (is_numeric(rule) && !glbp_addr_parse(url->host, url->host_len, &addr))
         return false;
+
     size_t p = 0;
     size_t h = 0;
     size_t star = 0;  /* index in the pattern after the last star */
@@ -143,6 +144,7 @@ static bool host_matches(const struct parts *rule, const struct parts *url)
             return false;
         }
     }
+
     while (p < rule->host_len && rule->host[p] == '*')
         p++;
     return p == rule->host_len;

@@ -61,6 +61,7 @@ static inline struct value_head read_head(struct glbp_mp *mp)
         glbp_mp_fail(mp, GLBP_REJECT_TRUNCATED);
         return head;
     }
+
     uint8_t tag = *at;
     if (tag < 0x80)
         return (struct value_head){UINT, false, tag};
@@ -72,6 +73,7 @@ static inline struct value_head read_head(struct glbp_mp *mp)
         return (struct value_head){STR, false, tag & 0x1f};
     if (tag >= 0xe0)
         return (struct value_head){INT, true, 0};
+
     const struct tag *row = &TAGS[tag - 0xc0];
     at = glbp_cursor_take(&mp->in, row->bytes);
     if (at == NULL) {
@@ -80,6 +82,7 @@ static inline struct value_head read_head(struct glbp_mp *mp)
     }
     if (row->type == INVALID)
         glbp_mp_fail(mp, GLBP_REJECT_TYPE);
+
     head.type = row->type;
     head.negative = row->type == INT && (at[0] & 0x80) != 0;
     head.n = glbp_be_load(at, row->bytes) + row->extra;

@@ -88,6 +88,7 @@ int glbp_table_read_v1(const uint8_t *buf, size_t len, struct glbp_table *ret)
     uint32_t parts = glbp_mp_array(&mp, 3);
     glbp_field_read_stamp(&mp, &ret->stamp);
     glbp_field_read_head(&mp, &ret->head);
+
     ret->n = 0;
     for (uint32_t n = glbp_mp_array(&mp, 0); n > 0 && mp.error == GLBP_ACCEPTED; n--) {
         uint32_t fields = glbp_mp_array(&mp, 1);
@@ -100,6 +101,7 @@ int glbp_table_read_v1(const uint8_t *buf, size_t len, struct glbp_table *ret)
             read_slot(&mp, slot, taken, ret);
         glbp_mp_close(&mp, 0);
     }
+
     if (parts != 3 || mp.error != GLBP_ACCEPTED || glbp_cursor_left(&mp.in) > 0)
         return GLBP_E_CORRUPT;
     assign_free_slots(taken, ret);
