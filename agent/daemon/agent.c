@@ -16,7 +16,7 @@
 #include "agent/daemon/startup.h"
 
 #define HOUSEKEEPING_MS 5000
-#define FLUSH_LINES     16 /* suppressed log lines that are written each time */
+#define FLUSH_LINES     16 /* suppressed log lines that one housekeeping run may write */
 
 static void on_housekeeping(uv_timer_t *timer)
 {

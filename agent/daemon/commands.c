@@ -62,8 +62,10 @@ static void add_caveat(json_t **result, const char *group, const char *caveat)
     *result = json_pack("{s:o}", "text", text);
 }
 
-/* Rule G8. With different tickets per group, two hosts that drain all their groups at the same time
- * could each be last in one of them, and wait for each other. */
+/* Returns one drain ticket for all groups: the highest that any of them would take. Tickets order
+ * the drains, and the gateway that drained last keeps its traffic if no other is in rotation
+ * (rule G8). With different tickets per group, two hosts that drain all their groups at the same
+ * time could each be last in one of them, and wait for each other. */
 static uint64_t next_drain_ticket(const struct glbp_agent *agent)
 {
     uint64_t ticket = 0;
@@ -140,7 +142,8 @@ static int change(struct glbp_agent *agent, const struct glbp_control_request *r
     return command_group(agent, group, input, ret_result, err, errcap);
 }
 
-/* Whether the node's gateway is in rotation. Its agent may be lost merely to a partition. */
+/* Whether the node's gateway is in rotation. It can be even if its agent is lost, for example
+ * beyond a partition. */
 static bool is_in_rotation(const struct glbp_agent_group *group, const char *node)
 {
     const struct glbp_table *table = glbp_group_table(group->group);

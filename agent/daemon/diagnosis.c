@@ -42,7 +42,8 @@ static const struct glbp_agent_group *group_of(const struct glbp_agent *agent,
     return NULL;
 }
 
-/* A change is recorded like a start, with the new text. */
+/* Publishes the start, change or end of a condition, and logs it unless its own module does. A
+ * change is recorded like a start, with the new text. */
 static void record(struct glbp_agent *agent, enum glbp_transition transition,
                    const struct glbp_condition *condition, uint64_t subject)
 {

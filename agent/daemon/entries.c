@@ -14,7 +14,9 @@ static void note_report(const struct glbp_table *table, const char *node,
         gone[gateway - table->gateways] = glbp_entry_reports_gone(report);
 }
 
-/* The table does not show how a gateway fails. Its agent's hello does, if it is heard directly. */
+/* Sets gone[i] if gateway i of the table is gone or was taken out on purpose, so that an entry need
+ * not wait for it to recover (rule E11). The table does not show how a gateway fails, so this reads
+ * our own report and the hellos of the agents that are heard directly. */
 static void find_gone(const struct glbp_group *group, uint64_t now_ms, bool *gone)
 {
     const struct glbp_table *table = glbp_group_table(group);
@@ -43,7 +45,7 @@ static void build_view(const struct glbp_agent *agent, const struct glbp_agent_g
         .hello_ms = config->hello_ms,
         .uptime_ms = now_ms - agent->started_ms,
         .pool_age_ms = confirmed_ms != 0 ? now_ms - MIN(confirmed_ms, now_ms) : GLBP_NEVER_MS,
-        .drain = agent->started_ms + group->drain_commands, /* differs between agents, too */
+        .drain = agent->started_ms + group->drain_commands, /* also changes with a restart */
         .gone = gone,
     };
     glbp_entry_view_build(&source, report->mode, report->label, ret);

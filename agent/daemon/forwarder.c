@@ -1,4 +1,5 @@
-/* What the agent shows of its forwarder: the label of rule V2, and the holders. */
+/* What the agent shows of its forwarder: the label "fwd", which advertises that this host accepts
+ * the virtual addresses (rule V2), and which hosts hold those addresses. */
 #include <string.h>
 
 #include "agent/base/clock.h"

@@ -18,7 +18,8 @@ void glbp_agent_handover_note_health(struct glbp_agent_group *group,
     group->reload_wait_ms = glbp_grace_reload_wait_ms(glbp_agent_recovery_ms(group->section));
 }
 
-/* The event also makes the service ask for the request at once. */
+/* Logs and publishes that a reload of nginx was requested, or is done. The event also prompts
+ * glbpctl handover to fetch the request at once. */
 static void record_stage(struct glbp_agent *agent, const struct glbp_agent_group *group)
 {
     bool is_done = group->handover.stage == GLBP_STAGE_DONE;
@@ -31,7 +32,9 @@ static void record_stage(struct glbp_agent *agent, const struct glbp_agent_group
     glbp_record_note(agent, group, glbp_record_subject(group, "handover", ""), &note);
 }
 
-/* Only forwarders need the grace period. It would make an entry wait after a crash (rule E11). */
+/* Passes the handover's grace period to the group when it changes. A group without virtual
+ * addresses gets none: only forwarders need it, and it would delay the move of an entry after a
+ * crash (rule E11). */
 static void update_grace(struct glbp_agent *agent, struct glbp_agent_group *group)
 {
     enum glbp_grace grace = group->section->addresses.n > 0
@@ -93,7 +96,7 @@ void glbp_agent_handover_update(struct glbp_agent *agent)
         update_group(agent, &agent->groups[i], now_ms);
 }
 
-/* One reload serves all groups. */
+/* Merges the groups' due requests into one, because one reload of nginx serves all groups. */
 static struct glbp_handover_request merge_requests(const struct glbp_agent *agent)
 {
     struct glbp_handover_request merged = {.number = 0};

@@ -7,8 +7,9 @@
 #include "agent/base/clock.h"
 #include "agent/daemon/inside.h"
 
-/* A neighbouring cluster fails our signature and group checks, which is not an error (rule T11).
- * The tag is unauthenticated here, so it only selects the counter and the log line. */
+/* True if a rejected datagram carries another cluster's tag. A neighbouring cluster fails our
+ * signature and group checks, which is not an error (rule T11). The tag is unauthenticated here, so
+ * it only selects how the rejection is counted and reported. */
 static bool is_from_other_cluster(const struct glbp_agent *agent, enum glbp_reject reason,
                                   const uint8_t *bytes, size_t len)
 {
@@ -25,7 +26,8 @@ static void reject(struct glbp_agent *agent, const struct glbp_agent_group *grou
     glbp_agent_log_rejection(agent, group, reason, &sender.addr);
 }
 
-/* The group reports only why it rejected a datagram, so the sender's name is read here. */
+/* Records the name and address in a hello that was rejected for a duplicate name. The group reports
+ * only the reason, so the hello is decoded again here. */
 static void note_duplicate(struct glbp_agent *agent, struct glbp_agent_group *group,
                            const struct glbp_input *input)
 {

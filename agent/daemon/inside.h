@@ -38,7 +38,7 @@ struct glbp_agent_group {
     size_t tracks_n;
     struct glbp_track *tracks;
     uint64_t url_mismatches;
-    uint64_t drain_commands; /* each makes the runners read their entries (rule E9) */
+    uint64_t drain_commands; /* a count; each makes the runners read their entries (rule E9) */
     uint32_t announced;      /* the flags that its hellos carry, of GLBP_ANNOUNCED_FLAGS */
     struct glbp_history history;
     struct glbp_member_view *members; /* storage for its facts */
@@ -50,9 +50,9 @@ struct glbp_agent_group {
         uint64_t reports;            /* since the agent started */
     } forwarder;
     struct glbp_handover handover;
-    uint32_t reload_wait_ms;        /* rule H9; set with each health, which follows each reload */
-    enum glbp_grace checks_grace;   /* of the last health */
-    enum glbp_grace handover_grace; /* as the group last got it */
+    uint32_t reload_wait_ms;        /* how long the handover waits for a recovery (rule H9) */
+    enum glbp_grace checks_grace;   /* from the checks' last health result */
+    enum glbp_grace handover_grace; /* the value last passed to the group */
 };
 
 struct glbp_reload_waiters {
@@ -152,7 +152,8 @@ struct glbp_agent {
 };
 
 /* ---- steps.c ---- */
-/* Time a loop callback. The sanitizer build asserts that callbacks are short. */
+/* These two measure the duration of a loop callback: pass the result of the first to the second.
+ * The sanitizer build asserts that callbacks are short. */
 uint64_t glbp_agent_callback_begins(void);
 void glbp_agent_callback_ends(struct glbp_agent *agent, uint64_t begun_us);
 /* Feeds one input to a group and carries out its output. Returns as glbp_group_step(). */
@@ -215,12 +216,14 @@ const struct glbp_group_facts *glbp_agent_group_facts(struct glbp_agent *agent,
 /* Updates agent->conditions, and records those that begin, change or end. */
 void glbp_agent_diagnose(struct glbp_agent *agent);
 
-/* If the next tick is long overdue, the runners' reports went unread too. Call it before judging
- * the runners, and before the tick is rescheduled. */
+/* Extends the timeouts of the runners (glbpctl apply) if the next tick is long overdue, because a
+ * stalled agent could not read their reports. Call it before evaluating the runners, and before the
+ * tick is rescheduled. */
 void glbp_agent_notice_stall(struct glbp_agent *agent, uint64_t now_ms);
 /* Records the events of the group's last step. */
 void glbp_agent_record_step(struct glbp_agent *agent, struct glbp_agent_group *group);
-/* Call it before the group gets the result. status: of HTTP, or 0. */
+/* Stores a probe's result in the group's history. Call it before the group gets the result, so that
+ * the resulting events can quote it. `status` is the HTTP status, or 0. */
 void glbp_agent_record_probe(struct glbp_agent *agent, struct glbp_agent_group *group,
                              const char *node, uint32_t status, enum glbp_check_fault fault,
                              const char *text);
@@ -252,13 +255,16 @@ const char *glbp_agent_command_caveat(const struct glbp_agent_group *group,
 /* The control command "apply": stores a runner's report, and responds with its view. */
 int glbp_agent_entry_report(struct glbp_agent *agent, const struct glbp_control_request *req,
                             json_t **ret_result, char *err, size_t errcap);
-/* Call this for each drain command. */
+/* Makes the group's runners read their entries again, because only a read after the drain counts
+ * (rule E9). Call it for each drain command. */
 void glbp_agent_entries_note_drain(struct glbp_agent *agent, struct glbp_agent_group *group);
 
 /* ---- handover.c ---- */
-/* Follows the pool and the service. Call it after each pass of the loop. */
+/* Updates each group's handover from its pool and from the state of glbpctl handover. Call it after
+ * each pass of the loop. */
 void glbp_agent_handover_update(struct glbp_agent *agent);
-/* The control command "handover": stores the report, and responds with the request. */
+/* The control command "handover": stores the service's report, and responds with the request to
+ * reload nginx, if one is due. */
 int glbp_agent_handover_report(struct glbp_agent *agent, const struct glbp_control_request *req,
                                json_t **ret_result);
 void glbp_agent_handover_note_health(struct glbp_agent_group *group,
@@ -284,7 +290,8 @@ void glbp_agent_forwarder_label(struct glbp_agent_group *group,
 const struct glbp_holders *glbp_agent_forwarder_holders(const struct glbp_agent_group *group);
 
 /* ---- forwarder_input.c ---- */
-/* Adds or removes the label where the route has changed. */
+/* Adds or removes the label "fwd" in each group whose first virtual address has gained or lost its
+ * local route (rule V2). */
 void glbp_agent_forwarder_refresh(struct glbp_agent *agent);
 /* The control command "forward": stores the report, and responds with the roster. */
 int glbp_agent_forwarder_report(struct glbp_agent *agent, const struct glbp_control_request *req,

@@ -24,7 +24,7 @@ struct listener {
     const struct glbp_responder_kind *kind; /* responders only */
     struct glbp_responder *responder;
     bool up;
-    bool was_taken;  /* see glbp_clash_leaves_port() */
+    bool was_taken;  /* its last bind found the port in use */
     char error[256]; /* of the last failed start */
     enum glbp_clash clash;
     char clash_error[256]; /* "" if the clash does no harm */
@@ -82,8 +82,8 @@ static void find_clash(struct listener *listener, const struct glbp_config *conf
     glbp_ifaces_fini(&ifaces);
 }
 
-/* Returns NULL if the clash does no harm. A reload closes no listener, so one with a gateway's port
- * can be up. */
+/* Describes the effect of the listener's clash with a gateway's port, or returns NULL if it does no
+ * harm. A reload closes no listener, so one with a gateway's port can be up. */
 static const char *harm_of(const struct listener *listener)
 {
     if (is_down(listener) && listener->clash == GLBP_CLASH_UNDECIDED)
@@ -155,7 +155,8 @@ static int start_missing(struct glbp_listeners *all)
     return all->http_error;
 }
 
-/* Brings the listeners in line with the groups of `config`. Returns 0 or an errno. */
+/* Checks each listener for a clash with the gateways of `config`, and starts those that are down
+ * and may use their port. Returns 0 or an errno. */
 static int update(struct glbp_listeners *all, const struct glbp_config *config)
 {
     bool has_work = all->http == NULL;

@@ -25,8 +25,8 @@ struct glbp_listeners;
 int glbp_listeners_start(struct glbp_store *store, uint64_t started_ms,
                          struct glbp_listeners **ret);
 
-/* Compares the listeners with the groups of `config`, and retries failed binds. Call it every few
- * seconds, and when the config changes. Does nothing if `listeners` is NULL. */
+/* Checks the listeners for clashes with the gateways' ports in `config`, and retries failed binds.
+ * Call it every few seconds, and when the config changes. Does nothing if `listeners` is NULL. */
 void glbp_listeners_retry(struct glbp_listeners *listeners, const struct glbp_config *config);
 
 /* Waits up to 1 s for responses in flight, stops all threads, and frees. NULL is allowed. */

@@ -128,10 +128,9 @@ static size_t list_newcomers(struct glbp_agent *agent, uint64_t now_ms, struct g
     return n;
 }
 
-/*
- * Removes a newcomer that has become a member, so that sending stops when the membership does. The
- * same link-local address may belong to another host, so it stays.
- */
+/* Removes a newcomer that has become a member, so that sending stops when the membership does. A
+ * newcomer with a link-local address is not removed, because it may be another host with the same
+ * address. */
 static void forget_newcomer(struct glbp_agent *agent, const struct glbp_addr *addr)
 {
     for (size_t i = 0; i < GLBP_NEWCOMERS; i++)

@@ -48,7 +48,8 @@ void glbp_record_line(struct glbp_agent *agent, size_t index, enum glbp_topic to
         glbp_control_keep(agent->control);
 }
 
-/* With latency_target_ms or load reports, weights change all the time. */
+/* True for events that are not retained as incidents: those without a topic, and changes between
+ * two nonzero weights. With latency_target_ms or load reports, weights change all the time. */
 static bool is_routine(const struct glbp_event *event)
 {
     return glbp_feed_topic(event->kind) == GLBP_TOPIC_NONE ||

@@ -1,4 +1,5 @@
-/* Gives an ordinary user's agent its paths, and a second agent on a host the settings to write. */
+/* Sets the default paths of an agent that an ordinary user runs, and logs which settings to change
+ * when a start fails, for example because another agent runs on the host. */
 #include "agent/daemon/startup.h"
 
 #include <errno.h>
@@ -35,7 +36,8 @@ int glbp_startup_load_config(const char *path, FILE *errors, struct glbp_config 
     int errors_n = glbp_config_load(path, errors, &config);
     if (errors_n != 0)
         return errors_n;
-    /* An agent with its own socket may be the user's second, so it does not share the state. */
+    /* Use the user's default paths, unless the file sets `control`. An agent with its own socket
+     * may be the user's second, and must not share the first one's state. */
     const struct glbp_paths *paths = glbp_paths_default();
     if (paths->are_users && !is_given(config, "control") &&
         !(replace(&config->control, paths->control) &&
@@ -126,7 +128,8 @@ static void advise_second_agent(const struct glbp_config *config)
                  glbp_listen_other_port(admin->addr.port));
 }
 
-/* Without the configuration file, the system's directories may be all that "sudo glbpd" left. */
+/* Suggests removing the system's directories if the default config file is absent. They may then be
+ * left over from "sudo glbpd", and not belong to an installation. */
 static void advise_leftovers(void)
 {
     if (glbp_paths_is_absent(GLBP_CONFIG_PATH))

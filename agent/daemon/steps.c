@@ -10,8 +10,9 @@
  */
 #define DRAINS_MAX 16
 
-/* Reading the CPU time is a system call, so only the sanitizer build does. Other builds measure
- * elapsed time, and assert nothing. */
+/* The CPU time that a callback may use, or 0 for no limit. Reading the CPU time is a system call,
+ * so only the sanitizer build sets a limit. Other builds measure elapsed time, and assert
+ * nothing. */
 #ifndef GLBP_CALLBACK_US_MAX
 #define GLBP_CALLBACK_US_MAX 0
 #endif

@@ -14,7 +14,8 @@
 
 /* ---- results of checks ---- */
 
-/* A corrected check keeps its verdict, but not the 429s and outages of its former request. */
+/* Copies a check's results across a reload. If the reload changed its request, the check keeps its
+ * verdict, but not the 429s and outages of the former request. */
 static void carry_over(struct glbp_track *track, const struct glbp_track *old, bool same_request)
 {
     *track = *old;
@@ -79,8 +80,9 @@ static const char *verdict_name(bool known, bool up)
     return !known ? "Unknown" : up ? "Up" : "Down";
 }
 
-/* Counts single runs, because a gateway may restart faster than `fall` runs take. Outages during a
- * drain are planned. */
+/* Counts an outage when a run fails after one that passed. It does not wait for the verdict,
+ * because a gateway may restart faster than `fall` runs take. Failures of a file check or during a
+ * drain are planned, and do not count. */
 static void count_outages(const struct glbp_agent_group *group, struct glbp_track *track,
                           const struct glbp_check_report *report)
 {
@@ -112,7 +114,8 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
         return;
     struct glbp_track *track = &group->tracks[index];
 
-    /* A result may still be queued when a reload corrects its request. */
+    /* The result may have been queued before a reload changed the check's request. It then counts
+     * neither as an outage nor as a 429. */
     bool same_request = glbp_check_is_same_request(&report->section->checks[report->index],
                                                    &group->section->checks[index]);
     if (same_request)

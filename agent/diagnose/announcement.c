@@ -3,8 +3,9 @@
 
 #include "agent/diagnose/diagnose.h"
 
-/* Whether the operator of another host should come and look. Most findings either show on every
- * host, or are the operator's own doing. */
+/* True if the hellos should announce the condition, so that doctor on other hosts points to this
+ * one. Most findings are left out: they either show on every host, or the operator caused them on
+ * purpose. */
 static bool needs_visit(const struct glbp_condition *condition)
 {
     if (condition->secondary)

@@ -17,7 +17,8 @@ static const char *date_text(uint64_t wall_ms, char buf[DATE_SIZE])
     return gmtime_r(&seconds, &tm) != NULL && strftime(buf, DATE_SIZE, "%F", &tm) > 0 ? buf : "?";
 }
 
-/* A condition about a validity period. Its own text says that the period ends soon. */
+/* The texts for a certificate's validity period. Without a variant, the condition says that the
+ * certificate expires soon. */
 struct wording {
     enum glbp_condition_code code;
     enum glbp_variant expired, not_yet_valid;
@@ -38,8 +39,9 @@ static void check_validity(struct glbp_validity validity, uint64_t wall_ms, stru
     glbp_conditions_add(list, wording.code, finding);
 }
 
-/* One covered name is enough. A proxy that re-encrypts uses another name than that of http.url, and
- * http.hosts may also list names for the admin address, which has no TLS. */
+/* Warns if the agent's certificate covers none of the names in http.hosts and http.url. One covered
+ * name is enough: a proxy that re-encrypts uses another name than that of http.url, and http.hosts
+ * may also list names for the admin address, which has no TLS. */
 static void check_certificate_names(const struct glbp_config *config, struct glbp_conditions *list)
 {
     for (size_t i = 0; i < config->http.hosts_n; i++)
@@ -74,7 +76,8 @@ void glbp_diagnose_tls(const struct glbp_facts *facts, struct glbp_conditions *l
                    (struct glbp_finding){.subject = certificate->cert_path}, list);
 }
 
-/* The subject is the name, so checks that receive the same certificate cause one condition. */
+/* Checks the validity period of the certificate that check `index` received. The condition's
+ * subject is the host name, so several checks of one name cause one condition. */
 static void check_own_gateway(const struct glbp_group_facts *group, size_t index, uint64_t wall_ms,
                               struct glbp_conditions *list)
 {
@@ -99,7 +102,9 @@ static bool any_check_down(const struct glbp_group_facts *group)
     return false;
 }
 
-/* A server that hangs completes no handshake either, and fails another check too. */
+/* Reports a check that is up, but whose TLS handshake fails or yields a certificate for another
+ * name. A failed handshake is secondary while another check is down, because a server that hangs
+ * causes both. */
 static void check_handshake(const struct glbp_group_facts *group, size_t index,
                             struct glbp_conditions *list)
 {
@@ -119,7 +124,8 @@ static void check_handshake(const struct glbp_group_facts *group, size_t index,
                               .secondary = fails && any_check_down(group)});
 }
 
-/* A member's flags come from its hellos, so this also works under a leader that ignores them. */
+/* Reports the other gateways whose certificates have expired. It reads the flag from their hellos,
+ * not from the table, so it also works under a leader that ignores the flag. */
 static void check_other_gateways(const struct glbp_group_facts *group, struct glbp_conditions *list)
 {
     for (size_t i = 0; i < group->status.members_n; i++) {

@@ -9,8 +9,8 @@
 #include "agent/diagnose/parts.h"
 
 #define TARGET_SHOWN    100    /* bytes */
-#define RATE_LIMITED_MS 300000 /* outlasts the pause while a fresh quota is used up */
-#define SERIES_GAP_MS   300000 /* shorter than for a gateway, since a failed run may harm nobody */
+#define RATE_LIMITED_MS 300000 /* how long a 429 is reported; spans the gap after a quota reset */
+#define SERIES_GAP_MS   300000 /* ends a series of failed runs; short, as they may harm nobody */
 
 #define HEALTH_FILE_URL "http://127.0.0.1:8008/health" /* what glbpd-health.conf serves */
 
@@ -96,7 +96,8 @@ static uint16_t port_of(const struct glbp_check_config *config)
                : 0;
 }
 
-/* While another port responds, advice to start the gateway and its proxy would mislead. */
+/* Chooses the remedy for a refused connection. If another check reaches a TCP port, the remedy
+ * names the closed port, because advice to start the gateway and its proxy would mislead. */
 static enum glbp_variant refusal_cause(const struct glbp_group_facts *group, const char *target,
                                        uint16_t port)
 {
@@ -150,7 +151,8 @@ static void add_down(const struct glbp_group_facts *group, size_t index,
     glbp_conditions_add(list, is_file ? GLBP_COND_FILE_PRESENT : GLBP_COND_CHECK_DOWN, finding);
 }
 
-/* A gateway that responded to the failed run, or was only slow, had not crashed. */
+/* Reports a flapping check. The default remedy suspects a crash loop, so another is used if the
+ * last failure suggests a different cause, as a timeout or any response but 502 does. */
 static void add_flapping(const struct glbp_check_view *check, struct glbp_finding finding,
                          struct glbp_conditions *list)
 {
@@ -168,7 +170,8 @@ static bool ends_with(const char *text, size_t len, const char *suffix)
     return len >= suffix_len && strncasecmp(text + len - suffix_len, suffix, suffix_len) == 0;
 }
 
-/* Any other check that gets a page has probably fallen through to a single-page app's index.html,
+/* True if the check may expect an HTML page: it tests the body, or requests "/" or an HTML file.
+ * Any other check that gets a page has probably fallen through to a single-page app's index.html,
  * which the web server delivers without the gateway. */
 static bool is_meant_for_page(const struct glbp_check_config *config)
 {

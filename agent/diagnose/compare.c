@@ -8,7 +8,8 @@ static bool has_changed(const struct glbp_condition *old, const struct glbp_cond
            (!glbp_condition_quotes(current) && strcmp(old->detail, current->detail) != 0);
 }
 
-/* A full list may have had no room for the condition. */
+/* Decides how a condition that is missing from `next` has ended. If that list is full, the
+ * condition may only have been dropped, so it is not reported as cleared. */
 static enum glbp_transition ending_of(const struct glbp_condition *gone,
                                       const struct glbp_conditions *next)
 {

@@ -8,7 +8,7 @@ enum glbp_transition {
     GLBP_BEGAN,
     GLBP_CHANGED, /* the same identity, with other parameters */
     GLBP_CLEARED,
-    GLBP_INAPPLICABLE, /* it is gone, or the peer that it concerned is */
+    GLBP_INAPPLICABLE, /* it ended without an event, for example because its peer is gone */
     GLBP_UNCHECKED,    /* its outcome is unknown */
 };
 

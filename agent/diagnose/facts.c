@@ -52,7 +52,8 @@ struct glbp_node_history *glbp_history_find(const struct glbp_history *history, 
     return found ? &history->nodes[at] : NULL;
 }
 
-/* A node with a duplicate name receives datagrams, but takes no part. */
+/* True if the pool lists no other member, and none is alive. A node with a duplicate name does not
+ * count as alone: it hears the others, but takes no part. */
 bool glbp_diagnose_is_alone(const struct glbp_group_facts *group)
 {
     for (size_t i = 0; i < group->status.members_n; i++)
@@ -89,8 +90,8 @@ bool glbp_diagnose_is_deaf(const struct glbp_group_facts *group)
     return group->status.minority && responding > 1;
 }
 
-/* Only the leader can forget a node. In a minority, silent nodes are probably beyond a partition.
- */
+/* True if the node's gateway has no weight, and this node leads and is not in a minority. Only the
+ * leader can forget a node, and in a minority, silent nodes are probably beyond a partition. */
 bool glbp_diagnose_may_forget(const struct glbp_group_facts *group, const char *node)
 {
     const struct glbp_gateway *gateway = glbp_pool_find(group->table, node);

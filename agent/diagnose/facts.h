@@ -9,8 +9,8 @@
 #include "agent/entry/registry.h"
 #include "agent/handover/link.h"
 
-#define GLBP_SILENT_PEERS     64 /* that are examined */
-#define GLBP_MISSING_PEERS    8  /* of them, reported at one time */
+#define GLBP_SILENT_PEERS     64 /* the most silent peers that a diagnosis examines */
+#define GLBP_MISSING_PEERS    8  /* the most that it reports as missing */
 #define GLBP_LISTENER_FACTS   4
 #define GLBP_HTTP_LIMITS      3 /* kinds of limit that reject clients */
 #define GLBP_REJECTED_SENDERS 4 /* remembered for each reason */
@@ -97,7 +97,7 @@ struct glbp_facts {
         const char *setting;
         const char *error; /* NULL if nothing is wrong with it */
     } listeners[GLBP_LISTENER_FACTS];
-    uint64_t refused[GLBP_HTTP_LIMITS]; /* clients, by connections, per_address and quotas */
+    uint64_t refused[GLBP_HTTP_LIMITS]; /* rejected clients: connections, per_address, quotas */
     const char *renewal_error;          /* why a new certificate is unusable, or "" */
 
     const char *reload_error; /* why the last reload failed, or "" */

@@ -17,7 +17,8 @@ static bool has_ports(const struct glbp_holders *holders, const struct glbp_port
            memcmp(wanted->items, holders->ports.items, wanted->n * sizeof(*wanted->items)) == 0;
 }
 
-/* A host without addresses, or with an agent before 0.10.0, never sets the flag. */
+/* Reports the live members that announce a missing forwarder. A host without virtual addresses, or
+ * with an agent before 0.10.0, never sets that flag. */
 static void check_members(const struct glbp_group_facts *group, struct glbp_conditions *list)
 {
     for (size_t i = 0; i < group->status.members_n; i++) {
@@ -48,7 +49,8 @@ void glbp_diagnose_forwarder(const struct glbp_facts *facts, const struct glbp_g
     if (!has_ports(holders, &group->section->ports))
         glbp_conditions_add(list, GLBP_COND_FORWARDER_DIFFERS,
                             (struct glbp_finding){.group = name, .subject = "ports"});
-    /* The forwarder is another process, possibly of another version. It reports finished texts. */
+    /* Copy the forwarder's own warnings. They arrive as text, not as codes, because it is another
+     * process, possibly of another version. */
     for (size_t i = 0; i < holders->warnings_n; i++)
         glbp_conditions_add(list, GLBP_COND_FORWARDER,
                             (struct glbp_finding){.group = name, .subject = holders->warnings[i]});

@@ -1,7 +1,8 @@
 /* Conditions of this host's handover service (rules H4 to H6). */
 #include "agent/diagnose/parts.h"
 
-/* While nginx is stopped, the checks report that. If they pass, it runs under another PID file. */
+/* True if this host's gateway is healthy in any group. Only then is a missing nginx reported, since
+ * it probably runs under another PID file. If nginx has stopped, the checks report that. */
 static bool is_any_gateway_healthy(const struct glbp_facts *facts)
 {
     for (size_t i = 0; i < facts->groups_n; i++)

@@ -148,8 +148,9 @@ static bool confirms_link_failure(const struct glbp_node_history *entry,
            entry != NULL && entry->silence.blames_link;
 }
 
-/* A host that cannot send knows that its link failed. One that loses most agents only suspects it,
- * because they may have died together. entry: of the event's node, or NULL. */
+/* Counts the outages of this host's own link. If the host cannot send, the outage counts at once.
+ * If it loses most agents, they may have died together, so the outage counts only when a peer's
+ * return confirms it. `entry` is that of the event's node, or NULL. */
 static void track_link(const struct glbp_group_facts *group, struct glbp_node_history *entry,
                        const struct glbp_event *event)
 {
@@ -173,7 +174,8 @@ static void track_link(const struct glbp_group_facts *group, struct glbp_node_hi
         history->link.up = true;
 }
 
-/* Going down after a drain is planned. In panic mode, a failing gateway only becomes suspect. */
+/* True if the event shows an unplanned failure of a gateway; going down after a drain is planned.
+ * In panic mode, a failing gateway only becomes suspect, so that counts too. */
 static bool is_outage(const struct glbp_event *event)
 {
     if (event->kind != GLBP_EV_GATEWAY)
@@ -216,7 +218,8 @@ void glbp_history_probe(struct glbp_history *history, const char *node, uint32_t
     entry->probe.fault = fault;
     entry->probe.at_ms = now_ms;
 
-    /* Only the first result tells: a later response may come from a link that has recovered. */
+    /* A response to the first probe after the agent was lost shows that this host's link works. A
+     * later response shows nothing, because the link may have recovered by then. */
     if (!entry->silence.probed && status != 0)
         entry->silence.blames_link = false;
     entry->silence.probed = true;
@@ -236,7 +239,9 @@ void glbp_history_probe(struct glbp_history *history, const char *node, uint32_t
     sink->note(sink->ctx, "probe", &note);
 }
 
-/* The leader's probes decide. Another node may have no result yet, or a different one. */
+/* Sets the detail of an event about a failed URL or gateway to this node's last probe result. The
+ * leader's probes take a gateway down, so this node may have no result yet, or a different one. It
+ * then sets probe.awaited, and glbp_history_probe() reports the next failure. */
 static void explain(const struct glbp_group_facts *group, struct glbp_node_history *entry,
                     struct glbp_event *event)
 {
@@ -258,8 +263,8 @@ static void explain(const struct glbp_group_facts *group, struct glbp_node_histo
 
 /* ---- steps ---- */
 
-/* Leaves out the steps of slow start, the weights of panic mode, and the drop to 0 of a gateway
- * that is down or drained. */
+/* Reports a change of a peer's weight. It leaves out the steps of slow start, the weights of panic
+ * mode, and the drop to 0 of a gateway that is down or drained. */
 static void report_weight(struct glbp_node_history *entry, const struct glbp_gateway *gateway,
                           const struct glbp_history_sink *sink)
 {
@@ -306,7 +311,8 @@ static void track_absence(struct glbp_node_history *entry, const struct glbp_eve
         entry->gone_wall_ms = 0;
 }
 
-/* A new leader inherits the flags of its predecessor's table, which may have been a minority's. */
+/* True if the event ends a minority whose start this node has not recorded. That happens when a new
+ * leader inherits the minority flag from its predecessor's table. */
 static bool regains_unlost_majority(const struct glbp_problems *problems,
                                     const struct glbp_event *event)
 {

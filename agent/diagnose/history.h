@@ -44,8 +44,8 @@ struct glbp_node_history {
         uint64_t at_ms;
     } probe;
     struct {
-        bool blames_link; /* nothing has shown yet that this host's link was working */
-        bool probed;      /* a probe of its gateway has ended since */
+        bool blames_link; /* this host's link is the suspected cause */
+        bool probed;      /* a probe of its gateway has finished during the silence */
         bool uncounted;   /* its gateway went down, and that was put down to this host's link */
     } silence;            /* of its agent, since it was lost */
     uint64_t indirect_ms; /* since when it is heard only through peers; 0: it is not */
@@ -88,7 +88,8 @@ struct glbp_outages glbp_history_outages(const struct glbp_history *history, con
 void glbp_history_step(const struct glbp_group_facts *group, const struct glbp_output *out,
                        uint64_t now_ms, const struct glbp_history_sink *sink);
 
-/* Call it before the group gets the result. status: of HTTP, or 0. */
+/* Stores the result of a probe of the node's gateway. Call it before the group gets the result, so
+ * that the resulting events can quote it. `status` is the HTTP status, or 0. */
 void glbp_history_probe(struct glbp_history *history, const char *node, uint32_t status,
                         enum glbp_check_fault fault, const char *text, uint64_t now_ms,
                         const struct glbp_history_sink *sink);

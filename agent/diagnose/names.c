@@ -6,8 +6,8 @@
 
 #include "agent/diagnose/parts.h"
 
-#define OVERLAP_MS 30000 /* for which both hosts must have been running */
-#define GAP_MS     10000 /* outlasts lost datagrams, and a restart of either agent */
+#define OVERLAP_MS 30000 /* both hosts must run this long to confirm a conflict */
+#define GAP_MS     10000 /* a pause that ends a conflict; outlasts packet loss or a restart */
 
 static bool goes_on(const struct glbp_group_facts *group, const struct glbp_name_conflict *conflict,
                     uint64_t now_ms)
@@ -41,7 +41,9 @@ void glbp_names_note_duplicate(const struct glbp_group_facts *group, const char 
     if (!involves(conflict, addr))
         return; /* a third host of that name is reported once this conflict has ended */
     conflict->last_ms = now_ms;
-    /* The successor of a host that has died is rejected too, until hold_ms has passed. */
+    /* Confirm the conflict only if the name's holder was still heard OVERLAP_MS after it began. A
+     * rejection alone proves nothing: a dead host's replacement is rejected too, until hold_ms has
+     * passed. */
     if (now_ms >= conflict->first_ms + OVERLAP_MS + (own ? 0 : member->age_ms))
         conflict->confirmed = true;
 }
@@ -59,7 +61,8 @@ static void describe(const struct glbp_addr addrs[2], char ret[GLBP_PARAMETER_SI
                        addrs[1].port);
 }
 
-/* A node has one name in all groups, so the condition names none. */
+/* Reports each confirmed name conflict that is still ongoing. A node has the same name in all
+ * groups, so the condition has no group. */
 void glbp_diagnose_names(const struct glbp_group_facts *group, struct glbp_now now,
                          struct glbp_conditions *list)
 {
@@ -69,7 +72,8 @@ void glbp_diagnose_names(const struct glbp_group_facts *group, struct glbp_now n
             continue;
         char addresses[GLBP_PARAMETER_SIZE];
         describe(entry->conflict.addrs, addresses);
-        /* A node that has withdrawn says the same as duplicate_name. */
+        /* If this node has withdrawn because of the conflict, it already reports duplicate_name, so
+         * this condition is secondary. */
         bool withdrawn = group->status.duplicate && strcmp(entry->node, group->status.node) == 0;
         glbp_conditions_add(list, GLBP_COND_NAME_SHARED,
                             (struct glbp_finding){

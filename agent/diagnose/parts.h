@@ -16,8 +16,8 @@ bool glbp_diagnose_is_deaf(const struct glbp_group_facts *group);
 bool glbp_diagnose_is_alone(const struct glbp_group_facts *group);
 /* Whether the group is rejecting nodes for lack of room, which looks like a firewall. */
 bool glbp_diagnose_is_full(const struct glbp_group_facts *group, struct glbp_now now);
-/* Whether something that recurs with every hello of a peer was last seen so recently, at `at_ms`,
- * that it still goes on. */
+/* Whether a symptom that recurs with each hello of a peer is still current: it was last seen, at
+ * `at_ms`, within two hello intervals or one second, whichever is longer. */
 bool glbp_diagnose_recurs(const struct glbp_group_facts *group, uint64_t at_ms,
                           struct glbp_now now);
 /* Whether the gateway is reported healthy, but its URL no longer responds to probes (rule G18). */

@@ -113,7 +113,8 @@ static uint64_t duration_ms(bool condition, uint64_t now_ms, uint64_t *since_ms)
     return condition ? now_ms - *since_ms : 0;
 }
 
-/* Both conditions occur briefly in any failover, so they count only after a hold time. */
+/* Reports a member that is heard only through peers, or that acts as a second leader. Both occur
+ * briefly in any failover, so they count only after a hold time. */
 static void check_one_way(const struct glbp_group_facts *group,
                           const struct glbp_member_view *member, struct glbp_now now,
                           struct glbp_conditions *list)

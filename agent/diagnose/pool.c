@@ -5,7 +5,8 @@
 #include "proto/group/pool.h"
 #include "proto/text.h"
 
-/* With different group names, /pool/NAME would fail at some agents. */
+/* Reports settings that differ from those in the leader's table. That includes the group's name,
+ * because /pool/NAME would fail at some agents. */
 static void check_settings(const struct glbp_group_facts *group, struct glbp_conditions *list)
 {
     const struct glbp_group_config *config = group->config;

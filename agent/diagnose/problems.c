@@ -67,7 +67,8 @@ static bool still_differs(const struct glbp_group_facts *group, const struct glb
         return strcmp(member->report.url, config->url) == 0;
     if (event->reason == GLBP_WHY_URL_FORBIDDEN)
         return !glbp_url_allowed(config, member->report.url);
-    /* A table above our max_members never arrives. pool.c compares the leader's other settings. */
+    /* A conflict over max_members lasts while we lack the leader's table, because a table above our
+     * limit never arrives. pool.c compares the leader's other settings. */
     return event->reason == GLBP_WHY_MAX_MEMBERS && strcmp(group->status.avg, event->node) == 0 &&
            glbp_stamp_cmp(&group->table->stamp, &member->report.stamp) != 0;
 }
@@ -81,7 +82,8 @@ static bool had_died(const struct glbp_event *event, const struct glbp_member_vi
            now.mono_ms < event->at.mono_ms + DYING_MS;
 }
 
-/* The protocol drops a warning without an event when the member gets another URL, or returns. */
+/* True if the protocol has dropped the warning that `event` began. It does so without an event when
+ * the member gets another URL, or returns. */
 static bool is_withdrawn(const struct glbp_event *event, const struct glbp_member_view *member)
 {
     return (event->kind == GLBP_EV_URL && !member->url_warned) ||
@@ -102,7 +104,7 @@ static bool is_over(const struct glbp_group_facts *group, const struct glbp_even
            (event->kind == GLBP_EV_CONFIG_DIFFERS && !still_differs(group, event, member));
 }
 
-/* detail: storage for the result. */
+/* Builds the finding for the event that began a problem. The result points into `detail`. */
 static struct glbp_finding finding_of(const struct glbp_group_facts *group,
                                       const struct glbp_event *event,
                                       char detail[GLBP_PARAMETER_SIZE])

@@ -5,8 +5,9 @@
 #include "agent/diagnose/parts.h"
 #include "proto/text.h"
 
-/* A neighbouring cluster causes some rejections too. Those are reported only if they explain why
- * this node is alone, or why a member is silent. */
+/* The reasons for rejection that are reported, each with its wording. Those that a neighbouring
+ * cluster can cause are reported only if they explain why this node is alone, or why a member is
+ * silent. */
 static const struct cause {
     enum glbp_reject reason;
     enum glbp_variant variant;
@@ -49,8 +50,9 @@ void glbp_rejections_note(struct glbp_rejections *rejections, enum glbp_reject r
     *entry = sender;
 }
 
-/* Each new process is unproven at first (rule T3), so quick restarts would add up to one series.
- * The other reasons stay: a sender can be accepted in one group and rejected in another. */
+/* Forgets that the sender was rejected as unproven. Each new process is unproven at first
+ * (rule T3), so quick restarts would otherwise add up to one series. The other reasons stay: a
+ * sender can be accepted in one group and rejected in another. */
 void glbp_rejections_note_accepted(struct glbp_rejections *rejections, const struct glbp_addr *from)
 {
     struct glbp_rejected_sender *senders = rejections->senders[GLBP_REJECT_UNPROVEN];
@@ -130,8 +132,9 @@ static bool has_live_member_at(const struct glbp_group_facts *group, const struc
     return false;
 }
 
-/* A new sender is trusted once it shows that it hears this host (rule T3). One behind a firewall
- * never becomes a member, and is not silent either, so no other condition names it. */
+/* Reports senders that stay unproven. A new sender is trusted once it shows that it hears this host
+ * (rule T3). One behind a firewall never becomes a member, and is not silent either, so no other
+ * condition names it. */
 static void check_unproven(const struct glbp_facts *facts, const struct glbp_group_facts *group,
                            struct glbp_conditions *list)
 {
