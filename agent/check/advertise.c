@@ -11,7 +11,8 @@
 /* How well a check describes the gateway's own health, from worst to best. */
 enum relevance { IRRELEVANT, TIMING_ONLY, OTHER_PORT, SAME_PORT };
 
-/* Peers count a 5xx on a health path as a failure. */
+/* True if the check accepts a 5xx. Its path is then not advertised, because peers count a 5xx on a
+ * health path as a failure. */
 static bool expects_server_error(const struct glbp_check_config *check)
 {
     for (size_t i = 0; i < check->expect_n; i++)
@@ -34,6 +35,7 @@ static void copy_path(const char *base, const char *path, struct glbp_peer_check
         memcpy(ret->path, path, len);
 }
 
+/* Returns the check's relevance. Unless it is IRRELEVANT, sets *ret to how peers would probe. */
 static enum relevance describe(const struct glbp_group_config *core,
                                const struct glbp_check_config *check, struct glbp_peer_check *ret)
 {

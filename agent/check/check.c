@@ -53,8 +53,9 @@ static void on_due(uv_timer_t *timer)
     kind_of(check)->start(&check->run);
 }
 
-/* Successes hurry toward a first verdict, for which the group's other checks may be waiting.
- * Failures keep their spacing, or a brief one after a reload would take all hosts out. */
+/* The time from the start of one run to the next. While the check has no verdict, a success caps
+ * the default fast interval at FIRST_RISE_MS, because the group may be waiting for that verdict. A
+ * failure does not, or a brief outage after a reload would take all hosts out. */
 static uint32_t next_interval_ms(const struct glbp_check *check)
 {
     const struct glbp_check_config *config = check->run.config;
@@ -95,9 +96,10 @@ static void report_run(struct glbp_check *check, bool changed, const char *text)
     check->on_run(check->ctx, check, changed, more);
 }
 
-/* A gateway that shuts down gracefully first fails its check with a response. It then closes its
- * listener, although it still has responses to finish. One that has also hung may as well have
- * crashed, and must not keep its clients for all of hang_grace_ms (rule V16). */
+/* True if a gateway that no longer listens may still be finishing its responses. In a graceful
+ * shutdown it first fails its check with a response, and then closes its listener. If it has also
+ * hung, it may have crashed instead. It then counts only for GLBP_GRACE_MS, so that it does not
+ * keep its clients for all of hang_grace_ms (rule V16). */
 static bool may_be_shutting_down(const struct glbp_check *check)
 {
     bool overdue = check->longest_grace == GLBP_GRACE_LONG &&
@@ -105,6 +107,8 @@ static bool may_be_shutting_down(const struct glbp_check *check)
     return check->warned && !overdue;
 }
 
+/* Sets the grace period that the check requests for the gateway's connections, after a run that
+ * passed or failed. Also keeps the history that may_be_shutting_down() needs. */
 static void record_failure(struct glbp_check *check, bool ok)
 {
     check->grace = ok ? GLBP_GRACE_RESPONDING : check->run.grace;
@@ -128,7 +132,8 @@ static void on_done(struct glbp_run *run, enum glbp_run_result result, uint64_t 
     check->running = false;
     check->unresolved_runs = run->unresolved ? check->unresolved_runs + 1 : 0;
     check->inconclusive_runs = result == GLBP_RUN_NONE ? check->inconclusive_runs + 1 : 0;
-    if (result == GLBP_RUN_GOOD && !run->rate_limited) /* a limiter is faster than the gateway */
+    /* Leave a 429 out of the latency, since a rate limiter responds faster than the gateway. */
+    if (result == GLBP_RUN_GOOD && !run->rate_limited)
         smooth(check, time_us);
     if (result != GLBP_RUN_NONE) {
         changed = glbp_rise_fall_record(&check->rise_fall, result == GLBP_RUN_GOOD,

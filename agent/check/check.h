@@ -29,10 +29,10 @@ struct glbp_check {
     struct glbp_load load;
     uint32_t latency_us;           /* moving average of successful runs; 0 before the first */
     uint64_t begun_ms;             /* of the last run; 0 if the next is due at once */
-    enum glbp_grace grace;         /* what the latest result asks for; RESPONDING after a success */
+    enum glbp_grace grace;         /* requested by the last result; RESPONDING after a success */
     enum glbp_grace longest_grace; /* of the results since its last success */
     bool warned;                /* since its last success, the gateway has failed with a response */
-    uint64_t gone_since_ms;     /* the first of consecutive refusals or 502s; 0 after any other */
+    uint64_t gone_since_ms;     /* when consecutive refusals or 502s began; otherwise 0 */
     uint64_t unresolved_runs;   /* consecutive runs that used a name's last good addresses */
     uint64_t inconclusive_runs; /* consecutive runs without a result */
 };

@@ -14,7 +14,7 @@ struct glbp_health_monitor_group {
     uint32_t id;
     bool reported; /* `health` has been reported */
     struct glbp_health health;
-    bool had_verdicts; /* all checks have had a verdict since the start or the last renewal */
+    bool had_verdicts; /* all checks have had a verdict since the start or the last rerun() */
     struct glbp_health ceiling; /* from before a reload; held while a check has no verdict */
     size_t main_check;          /* an index, or checks_n */
     bool main_is_local;
@@ -57,9 +57,10 @@ static bool any_server_passes(const struct glbp_health_monitor_group *group)
     return false;
 }
 
-/* Only the main check can show that the gateway is gone or hangs (rules V9 and V16). Another may
- * test its database, and so may a main check of another host, if a check that could be the
- * gateway's still passes. */
+/* The grace period that the failing checks request for the gateway's connections (rules V9 and
+ * V16). Only the main check can show that the gateway is gone or hangs; another may test its
+ * database, and gets the short period. So does a main check that finds another host closed, while
+ * an HTTP or TCP check that could be the gateway's still passes. */
 static enum glbp_grace wanted_grace(const struct glbp_health_monitor_group *group)
 {
     enum glbp_grace wanted = GLBP_GRACE_RESPONDING;
@@ -76,8 +77,8 @@ static enum glbp_grace wanted_grace(const struct glbp_health_monitor_group *grou
     return wanted;
 }
 
-/* Only a tls:// check asks for this (rule G19). A certificate that is not valid yet does not count,
- * since it is more likely that this host's clock is behind. */
+/* True if this is a tls:// check whose last certificate has expired (rule G19). One that is not
+ * valid yet does not count, since it is more likely that this host's clock is behind. */
 static bool saw_expired_certificate(const struct glbp_check *check)
 {
     uint64_t until_ms = check->run.web.certificate.until_ms;
@@ -201,7 +202,8 @@ static struct glbp_health_monitor_group *find_group(struct glbp_health_monitor *
     return NULL;
 }
 
-/* Returns the element of the old group, which may be NULL, that holds a check of the new one. */
+/* Finds check `index` of the new `group` in the old group `before`, which may be NULL. Returns its
+ * element of before->checks, or NULL if the check is new. */
 static struct glbp_check **find_check(struct glbp_health_monitor_group *before,
                                       const struct glbp_health_monitor_group *group, size_t index)
 {
@@ -279,10 +281,9 @@ static uint32_t rescale(uint32_t decrement, uint32_t max_before, uint32_t max)
     return (decrement * max + max_before - 1) / max_before;
 }
 
-/*
- * Moves existing checks to the new group and reconfigures them. Cannot fail. If a failing check is
- * removed or changed, the health so far becomes the ceiling, as a new check may fail in its place.
- */
+/* Moves existing checks to the new group and reconfigures them. Cannot fail. If a failing check is
+ * removed or changed, the previous drain and decrement are held in `ceiling` until every check has
+ * a verdict, because its replacement may fail too. */
 static void move_known(struct glbp_health_monitor *monitor, struct glbp_health_monitor_group *group)
 {
     struct glbp_health_monitor_group *before = find_group(monitor, group->id);

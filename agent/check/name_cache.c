@@ -14,7 +14,8 @@
 /* Limits the writes for a name server that answers with other addresses every time. */
 #define SAVE_INTERVAL_MS 60000
 
-/* The system's resolver waits 5 s for one name server before it asks the next. */
+/* How long a slow lookup may take and still succeed. The system's resolver waits 5 s for one name
+ * server before it queries the next. */
 #define SLOW_LOOKUP_MS 6000
 
 struct glbp_cached_name {
@@ -92,7 +93,7 @@ static void set_addresses(struct glbp_cached_name *name, const struct glbp_addr 
     name->n = n;
 }
 
-/* Ignores the order, which many name servers rotate. */
+/* True if the name has exactly these addresses, in any order: many name servers rotate them. */
 static bool has_addresses(const struct glbp_cached_name *name, const struct glbp_addr *addrs,
                           size_t n)
 {

@@ -54,11 +54,9 @@ static void add_addr(struct lookup_job *lookup, const struct sockaddr *sa)
     lookup->addrs[lookup->n++] = addr;
 }
 
-/*
- * getaddrinfo() reports the result of the last source in nsswitch.conf. With "files dns
- * myhostname", as on RHEL, every name therefore seems not to exist while the name servers are down.
- * Only a query of its own shows whether they deny the name.
- */
+/* True if the name servers deny the name, in a direct query. getaddrinfo() cannot show that,
+ * because it reports the result of the last source in nsswitch.conf. With "files dns myhostname",
+ * as on RHEL, every name therefore seems not to exist while the name servers are down. */
 static bool dns_denies(const char *host)
 {
     unsigned char response[NS_PACKETSZ];

@@ -28,7 +28,7 @@ struct glbp_web_run {
     struct glbp_validity certificate; /* the last one received, if it covers public_host */
     uint64_t certificate_due_ms;      /* when to read it again */
     enum glbp_handshake handshake;
-    bool handshake_failed; /* the last one did, with this error: */
+    bool handshake_failed; /* the last handshake failed */
     char handshake_error[GLBP_REQUEST_TEXT_SIZE];
     /* The rest describes the current run. */
     uint32_t get_status; /* not 0: GET was rejected with this status, so the run tries HEAD */
@@ -58,7 +58,7 @@ struct glbp_run {
     int load;                    /* the load reported in this run, in percent, or -1 */
     uint32_t status;             /* the HTTP status of this run, or 0 */
     enum glbp_check_fault fault; /* why this run got no response */
-    enum glbp_grace grace; /* what this run asks for if it is bad; preset to GLBP_GRACE_SHORT */
+    enum glbp_grace grace; /* the grace period if this run fails; preset to GLBP_GRACE_SHORT */
 };
 
 /* The operations of a kind. start() and expire() call done(), immediately or later. */

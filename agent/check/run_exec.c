@@ -88,7 +88,8 @@ static void start(struct glbp_run *run)
     run->done(run, GLBP_RUN_NONE, 0, "no result: out of memory or threads");
 }
 
-/* The job's thread kills the program, but a process blocked in the kernel may not exit. */
+/* Fails a run that has timed out. The job's thread kills the program, but a process blocked in the
+ * kernel may not exit, and then the runs that wait for it fail too. */
 static void expire(struct glbp_run *run)
 {
     struct exec_job *exec = run->in_progress;

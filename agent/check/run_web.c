@@ -15,8 +15,9 @@
 #define BAD_GATEWAY       502
 #define GATEWAY_TIMEOUT   504
 
-/* Decoding a certificate takes time, which would count as the gateway's latency in every run. A
- * tls:// check only connects in between, since a handshake costs both sides milliseconds of CPU. */
+/* How often a check reads the certificate. Decoding it in every run would add to the gateway's
+ * latency. A tls:// check only connects in between, since a handshake costs both sides milliseconds
+ * of CPU. */
 #define CERTIFICATE_PERIOD_MS 5000
 
 static bool is_expected(const struct glbp_check_config *config,
@@ -32,8 +33,8 @@ static bool is_expected(const struct glbp_check_config *config,
     return listed && response->body_matches;
 }
 
-/* Routers, filters and handlers reject HEAD with all kinds of statuses. Only 502 to 504 clearly
- * refer to the gateway's health. */
+/* True if the response may mean that the gateway does not support HEAD. Routers, filters and
+ * handlers reject it with all kinds of statuses; only 502 to 504 clearly refer to health. */
 static bool may_reject_head(const struct glbp_check_config *config,
                             const struct glbp_request_result *response)
 {
@@ -43,7 +44,7 @@ static bool may_reject_head(const struct glbp_check_config *config,
            (response->status < 502 || response->status > 504);
 }
 
-/* A gateway whose health route accepts only HEAD responds to GET with one of these. */
+/* True if the response to GET may mean that the health route accepts only HEAD. */
 static bool may_reject_get(const struct glbp_check_config *config,
                            const struct glbp_request_result *response)
 {
@@ -51,7 +52,8 @@ static bool may_reject_get(const struct glbp_check_config *config,
            !is_expected(config, response);
 }
 
-/* With 502 and 504, a proxy reports that the gateway behind it is gone or silent. */
+/* The grace period for the gateway's connections if this response fails the check. A proxy's 502
+ * counts as a refusal by the gateway behind it, and its 504 as a timeout. */
 static enum glbp_grace grace_for(const struct glbp_request_result *response)
 {
     if (response->outcome == GLBP_OUTCOME_REFUSED || response->status == BAD_GATEWAY)
@@ -63,10 +65,10 @@ static enum glbp_grace grace_for(const struct glbp_request_result *response)
 
 /* ---- The handshake of a tls:// check ---- */
 
-/* A restart of the server can break one handshake, so a failure counts only if the next run repeats
- * it. The certificate may be renewed unseen from then on, so it is forgotten. An expiry that was
- * seen stays, or this gateway would take the traffic of others that have expired with it (rule
- * G19). */
+/* Updates the handshake state after a run. A restart of the server can break one handshake, so a
+ * failure counts only if the next run repeats it. The last certificate is then forgotten, since it
+ * may be renewed unseen. One that has expired is remembered, or this gateway would take the traffic
+ * of others that have expired with it (rule G19). */
 static void record_handshake(struct glbp_web_run *web, const struct glbp_request_result *response)
 {
     if (response->outcome != GLBP_OUTCOME_ANSWERED) {
@@ -90,7 +92,8 @@ static void record_handshake(struct glbp_web_run *web, const struct glbp_request
     web->handshake_failed = response->handshake_failed;
 }
 
-/* Every run shows a lasting failure, although most of them only connect. */
+/* Reports a run that connected as passed, even if its handshake failed. While handshakes keep
+ * failing, the text has their error, also in the runs that only connect. */
 static void report_tls_run(struct glbp_run *run, const struct glbp_request_result *response)
 {
     const char *error = response->handshake_failed                   ? response->text
@@ -121,8 +124,8 @@ static bool adapt_request(struct glbp_run *run, const struct glbp_request_result
         return false;
     web->ca_watch.needs_directory |= web->added_directory;
 
-    /* The next run starts with GET again. In some frameworks HEAD misses the health route and gets
-     * the app's page, so one stray 404 would otherwise disable the check for good. */
+    /* Retry a rejected GET as HEAD, in this run only. In some frameworks HEAD misses the health
+     * route and gets the app's page, so after a lasting switch the check would always pass. */
     if (run->config->method == GLBP_METHOD_DEFAULT && web->get_status == 0 &&
         may_reject_get(run->config, response)) {
         web->get_status = response->status;
@@ -244,8 +247,9 @@ static size_t last_good_addresses(const struct glbp_run *run, const struct glbp_
     return glbp_name_cache_get(&run->transfers->resolver->cache, run->web.host, ret_addrs);
 }
 
-/* All hosts share their name servers, so a failed lookup says nothing about this gateway. Only a
- * name that has never resolved, and does not exist, fails the check: it is probably misspelt. */
+/* Connects to the resolved addresses, or to the last good ones if the lookup failed. All hosts
+ * share their name servers, so that failure is no evidence against this gateway. Only a name that
+ * has never resolved, and does not exist, fails the check: it is probably misspelt. */
 static void on_name(struct glbp_lookup *lookup, int error, const struct glbp_addr *addrs, size_t n)
 {
     struct glbp_run *run = lookup->data;

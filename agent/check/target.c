@@ -123,8 +123,8 @@ int glbp_target_set_server_name(struct glbp_target *target, const char *host_hea
         return 0;
     struct glbp_url parts;
     if (glbp_url_split(target->url, &parts) != 0)
-        return UV_ENOMEM; /* glbp_target_init() could split it */
-    /* `host` lacks the zone of a link-local address. */
+        return UV_ENOMEM; /* the URL is valid, since glbp_target_init() has split it */
+    /* Leave a link-local address with a zone unchanged, because `host` lacks the zone. */
     bool has_zone = memchr(target->url, '%', (size_t)(parts.rest - target->url)) != NULL;
     if (!parts.https || has_zone)
         return 0;

@@ -5,7 +5,7 @@
 
 #include "agent/base/libcurl.h"
 
-/* A few certificates are quickly parsed, and caching them would evict the system's bundle. */
+/* A smaller CA file is not cached: it is quickly parsed, and would evict the system's bundle. */
 #define CACHED_BYTES_MIN (16 * 1024)
 
 static bool is_same_file(const struct stat *a, const struct stat *b)
@@ -25,7 +25,7 @@ struct glbp_trust glbp_trust_choose(struct glbp_ca_watch *watch, const char *ca,
         *watch = (struct glbp_ca_watch){.seen = status, .changed_ms = now_ms};
     if (watch->needs_directory || status.st_size < CACHED_BYTES_MIN)
         return uncached;
-    /* Any copy from before the change is at least as old as the change. */
+    /* Accept only a cached copy that is younger than the file's last change. */
     long unchanged_s = (long)((now_ms - watch->changed_ms) / 1000);
     return (struct glbp_trust){.file = file, .max_age_s = unchanged_s};
 }

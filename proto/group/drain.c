@@ -16,9 +16,10 @@ uint64_t glbp_group_next_drain_ticket(const struct glbp_group *group, struct glb
     return last < GLBP_UINT53_MAX ? last + 1 : GLBP_UINT53_MAX;
 }
 
-/* A hello has no ticket if its agent is older, has restarted, or drains because of a check. Such a
- * drain is new only if the same process had the gateway in rotation until now. Otherwise it may
- * have begun long ago, and the gateway must not take the traffic from the one that keeps it. */
+/* Takes the ticket from the member's hello, or assigns one. A hello has no ticket if its agent is
+ * older, has restarted, or drains because of a check. Such a drain ranks last only if the same
+ * process had the gateway in rotation until now. Otherwise it ranks first: it may have begun long
+ * ago, and must not take the traffic from the gateway that keeps it. */
 void glbp_drain_update(const struct glbp_group *group, struct glbp_member *member,
                        bool was_in_rotation)
 {
@@ -39,7 +40,9 @@ void glbp_drain_learn(const struct glbp_group *group, struct glbp_member *member
     glbp_drain_update(group, member, false);
 }
 
-/* Entries are sorted by name, so the greater name wins a tie, in every group alike. */
+/* True if `gateway` should keep the traffic instead of `keeper`. One whose URL has stopped
+ * responding loses, and otherwise the later drain wins. Entries are visited in name order, so the
+ * greater name wins a tie, in every group alike. */
 static bool takes_over(const struct glbp_gateway *gateway, const struct glbp_gateway *keeper)
 {
     if (glbp_pool_url_stopped(gateway) != glbp_pool_url_stopped(keeper))

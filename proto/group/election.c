@@ -303,6 +303,7 @@ bool glbp_election_run(struct glbp_group *group, enum glbp_trigger trigger)
 
 /* ---- deadlines ---- */
 
+/* Lowers *due_ms to at_ms, if that is earlier and still in the future. */
 static void sooner(uint64_t now_ms, uint64_t at_ms, uint64_t *due_ms)
 {
     if (at_ms > now_ms && at_ms < *due_ms)

@@ -82,7 +82,7 @@ void glbp_evict_hear(struct glbp_group *group)
         evict(group, group->msg.report.evict, GLBP_WHY_EVICTED, group->msg.node);
 }
 
-/* Two clusters may use the same node names, so the URL has to match as well. */
+/* Evicts the entry only if its URL matches too, since two clusters may use the same node names. */
 void glbp_evict_foreign(struct glbp_group *group)
 {
     const struct glbp_gateway *gateway = glbp_pool_find(&group->table, group->msg.node);

@@ -6,8 +6,9 @@
  * rule. */
 #include "proto/group/group.h"
 
-/* A draining gateway counts too. It then keeps the traffic by rule G8, so that a deploy waits
- * instead of sending every client to a certificate error. */
+/* True if the gateway is not down and has weight, even if it drains. A draining one then keeps the
+ * traffic by rule G8, so that a deploy waits instead of sending every client to a certificate
+ * error. */
 static bool can_take_traffic(const struct glbp_gateway *gateway)
 {
     return glbp_pool_alive(gateway) && gateway->weight > 0;

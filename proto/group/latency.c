@@ -2,9 +2,10 @@
  * version, so the change must be large, and must last. */
 #include "proto/group/group.h"
 
-/* One slow check has faded from the smoothed latency by then, and a real change has settled. */
+/* How long a change must last. By then one slow check has faded from the smoothed latency, and a
+ * real change has settled. */
 #define LASTING_MS 30000
-/* A latency of a few milliseconds often doubles by chance. */
+/* Smaller changes are ignored, since a latency of a few milliseconds often doubles by chance. */
 #define NOISE_US 20000
 
 /* True if one latency is at least twice the other, beyond noise, or if only one is known. */
@@ -25,8 +26,9 @@ void glbp_latency_update(struct glbp_group *group, struct glbp_member *member)
     bool differs =
         gateway != NULL && differ_materially(gateway->latency_us, member->report.latency_us);
 
-    /* The wait runs backwards while the two are close. If it started again instead, an occasional
-     * slow check could keep a cold start in the table for ever. */
+    /* While the reported latency is close to the table's, the time already waited counts back down
+     * to 0. If it were reset instead, an occasional slow check could keep the high latency of a
+     * cold start in the table for ever. */
     struct glbp_latency_wait *wait = &member->latency_wait;
     uint64_t now_ms = group->now.mono_ms;
     if (!differs && wait->due_ms != 0) {

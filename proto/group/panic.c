@@ -15,7 +15,8 @@ static uint32_t reserve_weight(struct glbp_group *group, const struct glbp_gatew
     return member->report.panic_weight;
 }
 
-/* A healthy gateway that drains counts as healthy, so that draining it cannot cause a panic. */
+/* True if the healthy gateways are less than panic_threshold percent of those that could take
+ * traffic. One that drains still counts as healthy, so that a drain cannot cause a panic. */
 static bool is_below_threshold(struct glbp_group *group)
 {
     const struct glbp_table *draft = &group->decision.draft;

@@ -24,7 +24,7 @@ struct glbp_probing {
     bool fall_back;        /* the health path has just failed, so the URL itself is tried next */
     bool sent_bare;        /* the last probe left out the health path */
     uint8_t reach;         /* GLBP_REACH_*, by this node's probes or the table */
-    enum glbp_grace grace; /* what the failures ask for, while it is `dead` (rule G20) */
+    enum glbp_grace grace; /* grace period for its connections while `dead` (rule G20) */
     uint32_t failures;     /* consecutive failed probes */
     uint32_t status;       /* usual HTTP status, seen while reported healthy; 0 unknown */
     uint64_t responded_ms; /* last passed probe while its agent was reporting; 0 never */
@@ -59,7 +59,7 @@ struct glbp_member {
     bool self;
     bool heard_hello; /* a hello was applied; otherwise known only from a table or claim */
     bool settled;     /* this incarnation sent two hellos, so it may be listed (rule G1) */
-    bool alive;       /* rule L4; always true for self */
+    bool alive;       /* neither lost (rule L4) nor shut down; always true for self */
     bool resigned;
     bool leaves;  /* remove its gateway from the table: leave_on_terminate or `glbpctl forget` */
     bool trusted; /* it has proved not to be a replay since it was last lost (rule T3) */
@@ -67,12 +67,12 @@ struct glbp_member {
     uint64_t incarnation;
     uint64_t id;                         /* glbp_node_id() */
     struct glbp_report report;           /* its last reported state */
-    bool url_allowed, agent_url_allowed; /* by url_allow */
+    bool url_allowed, agent_url_allowed; /* url_allow accepts these URLs */
     bool follows_us;                     /* the last leader that it named is this node */
     uint64_t counts_ms;                  /* when it starts to count as a follower (rule C1) */
     uint64_t met_ms;                     /* since when it is heard with no gap of a hold */
     uint64_t hears_ms;                   /* when it last heard this node; 0 never */
-    uint64_t listing_ms;                 /* from the first to the last hello of its heard list */
+    uint64_t listing_ms;                 /* time that its hellos need to list all it hears */
     struct glbp_claim claim;             /* heard directly, or repeated by others */
     uint64_t alive_ms;                   /* last proof of life; 0 never */
     uint64_t direct_ms;                  /* last fresh datagram from it; 0 never */

@@ -38,7 +38,7 @@ static bool is_starting(const struct glbp_member *member)
     return member->alive && glbp_has_flag(&member->report, GLBP_FLAG_UNCHECKED);
 }
 
-/* Rule G4. */
+/* Which failures count depends on whether the agent is gone, starting or only silent (rule G4). */
 bool glbp_probe_marks_down(const struct glbp_group *group, const struct glbp_member *member)
 {
     const struct glbp_probing *probing = &member->probing;
@@ -75,8 +75,9 @@ static void clear_if_recovered(struct glbp_member *member)
         member->probing.failed && (member->probing.dead || is_starting(member));
 }
 
-/* The interval while the member's agent reports. A request skips gateways without traffic, which
- * may be restarting. */
+/* The time between probes while the member's agent reports. A request for frequent probes
+ * (rule G18) applies only to gateways that have weight or fail their probes; the others may be
+ * restarting. */
 static uint64_t idle_interval_ms(const struct glbp_group *group, const struct glbp_member *member)
 {
     bool requested = group->tick_ms < group->probes.frequent_ms;
@@ -105,8 +106,8 @@ static uint64_t settle_member(struct glbp_group *group, struct glbp_member *memb
     }
     clear_if_recovered(member);
 
-    bool reserve =
-        group->config.panic_threshold > 0 && member->report.panic_weight > 0; /* rule G16 */
+    /* An unhealthy gateway that panic mode could use is probed once per hold (rule G16). */
+    bool reserve = group->config.panic_threshold > 0 && member->report.panic_weight > 0;
     if (!member->url_allowed || (!member->alive && member->slot == 0) ||
         (member->self && !unconfirmed && !reserve))
         return GLBP_NEVER_MS;
@@ -212,8 +213,9 @@ static bool hides_path(const struct glbp_member *member)
     return (member->probing.reach & GLBP_REACH_PATH_HIDDEN) != 0;
 }
 
-/* The public URL may hide the health path or demand a login. So any status passes that it also
- * returned while the agent vouched for the gateway, except a server error. */
+/* True if a response with this status passes the probe (rules G4 and G14). The public URL may hide
+ * the health path or demand a login, so the status need not be 2xx. While no agent reports, it is
+ * compared with the one seen while the gateway was reported healthy. */
 static bool passes(const struct glbp_member *member, uint32_t status, bool unconfirmed)
 {
     uint32_t usual = member->probing.status;
@@ -225,7 +227,8 @@ static bool passes(const struct glbp_member *member, uint32_t status, bool uncon
     return usual == 0 || usual == status || !unconfirmed;
 }
 
-/* Nothing listens there, or behind the proxy. On a health path, 503 comes from the gateway. */
+/* True if the probe shows that nothing listens at the URL, or behind its proxy. A 503 on a health
+ * path does not show that, because it comes from the gateway itself. */
 static bool is_closed(const struct glbp_member *member, enum glbp_probe_result result,
                       uint32_t status)
 {
@@ -233,8 +236,9 @@ static bool is_closed(const struct glbp_member *member, enum glbp_probe_result r
            (is_gone(status) && !(status == 503 && uses_health_path(member)));
 }
 
-/* Rule G20. Only a refusal shows that no request is in progress; a host that has paused gives no
- * response at all. */
+/* The grace period for the gateway's connections after this failed probe (rule G20). There is none
+ * if nothing listens, since no request can be in progress. A missing response gets the long one,
+ * because the host may only have paused. */
 static enum glbp_grace grace_for(const struct glbp_member *member, enum glbp_probe_result result,
                                  uint32_t status)
 {
@@ -243,8 +247,9 @@ static enum glbp_grace grace_for(const struct glbp_member *member, enum glbp_pro
     return is_closed(member, result, status) ? GLBP_GRACE_NONE : GLBP_GRACE_SHORT;
 }
 
-/* Forwarders neither shorten a grace period nor resume one that a refusal has ended, so other
- * changes would only cost new tables. */
+/* Stores the grace period of a failed probe. Once the gateway is `dead`, the period can only grow
+ * or end. Forwarders neither shorten a grace period nor resume one that a refusal has ended, so
+ * other changes would only cost new tables. */
 static void note_grace(struct glbp_probing *probing, enum glbp_grace grace)
 {
     if (!probing->dead || grace == GLBP_GRACE_NONE)
@@ -253,7 +258,9 @@ static void note_grace(struct glbp_probing *probing, enum glbp_grace grace)
         probing->grace = glbp_grace_max(probing->grace, grace);
 }
 
-/* After the path was hidden, one success may be a late response from the URL itself. */
+/* Records that the URL passed a probe. While the agent reports the gateway healthy, also records
+ * whether the health path works or is hidden (rule G14). A hidden path must pass twice to count as
+ * working, because the first success may be a late response to a probe without the path. */
 static void note_reached(struct glbp_group *group, struct glbp_member *member)
 {
     bool hidden = hides_path(member);
@@ -281,8 +288,9 @@ static void count_success(struct glbp_group *group, struct glbp_member *member, 
         warn_url(group, member, true);
 }
 
-/* Rule G18: a node that has never reached the URL and cannot connect may just lack a route to it,
- * so the successes of other nodes do not show that it has stopped. */
+/* Records that the URL fails its probes (rule G18). If this node has never reached it and cannot
+ * connect, the URL also counts as never having passed, whatever other nodes found: this node may
+ * just lack a route to it. */
 static void note_failing(struct glbp_group *group, struct glbp_member *member,
                          enum glbp_probe_result result)
 {
@@ -305,7 +313,8 @@ static void count_failure(struct glbp_group *group, struct glbp_member *member,
     probing->failures++;
     note_grace(probing, grace_for(member, result, status));
 
-    /* Rule G14: the health path may exist only on another port. */
+    /* If the health path has not passed yet, probe the URL without it next. The path may exist only
+     * on another port (rule G14). */
     probing->fall_back = is_vouched(group, member) && uses_health_path(member) &&
                          !probing->path_works && !is_closed(member, result, status);
     if (probing->fall_back) {
@@ -355,9 +364,9 @@ void glbp_probe_record(struct glbp_group *group, const char *node, enum glbp_pro
         glbp_due_change(group);
 }
 
-/* Agent and gateway fell silent together, without a goodbye. The kernel of a frozen host, or a
- * proxy in front of a lost one, still accepts connections; waiting would only delay the failover.
- */
+/* True if agent and gateway fell silent together, without a goodbye. The probe then does not wait
+ * for the check's whole timeout. The kernel of a frozen host, or a proxy in front of a lost one,
+ * still accepts connections, so waiting would only delay the failover. */
 static bool may_be_frozen(const struct glbp_member *member)
 {
     const struct glbp_probing *probing = &member->probing;

@@ -4,8 +4,9 @@
 
 #include <string.h>
 
-/* The gateway is known to get no traffic. Being `down` for want of a first result does not count:
- * that is how an agent restart looks. */
+/* True if the gateway drains, is unhealthy or has failed its probes, and so needs a slow start when
+ * it returns. One that is `down` only because it has no result yet does not count: its agent may
+ * merely have restarted. */
 static bool is_cold(const struct glbp_member *member, const struct glbp_gateway *gateway)
 {
     if (gateway->state != GLBP_GATEWAY_DOWN)
@@ -14,7 +15,8 @@ static bool is_cold(const struct glbp_member *member, const struct glbp_gateway 
            !glbp_has_flag(&member->report, GLBP_FLAG_HEALTHY | GLBP_FLAG_UNCHECKED);
 }
 
-/* Gateways that a leader finds during its first hold were probably running already. */
+/* True if the current table has neither the gateway's name nor its URL. Always false during a
+ * leader's first hold, since the gateways that it finds then were probably running already. */
 static bool is_new(const struct glbp_group *group, const struct glbp_gateway *gateway)
 {
     if (group->now.mono_ms < group->role.since_ms + group->config.hold_ms ||

@@ -3,7 +3,9 @@
  * process that it is meant for, and any other ignores it. */
 #include "proto/group/group.h"
 
-/* Without signatures nothing needs to expire: the other host rejects unknown sources (rule T4). */
+/* Marks a member as expired while it has been silent for timeout_ms, so that it gets seeks instead
+ * of hellos. Only members that sign expire: a host of another cluster rejects unsigned datagrams
+ * from unknown sources anyway (rule T4). */
 static void expire(struct glbp_group *group, struct glbp_member *member)
 {
     bool expired = !member->alive && !member->resigned && member->is_signed &&
@@ -58,7 +60,8 @@ void glbp_seek_settle(struct glbp_group *group)
     }
 }
 
-/* The caller sends hellos to an unproven sender for a while, which is all that a seek asks for. */
+/* Treats a seek for this process as a datagram from an unproven sender. The agent sends hellos to
+ * such a sender for a while, which is all that a seek requests. */
 enum glbp_reject glbp_seek_hear(const struct glbp_group *group)
 {
     bool for_us = group->msg.ask_n == 1 && group->msg.ask[0] == group->me.id;

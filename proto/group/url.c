@@ -104,7 +104,8 @@ static bool read_parts(const char *text, bool wild, struct parts *parts)
     return true;
 }
 
-/* A numeric pattern such as 10.0.0.* must match only addresses, never 10.0.0.example.com. */
+/* True if the pattern's host is numeric, such as 10.0.0.*. It must then match only addresses, never
+ * 10.0.0.example.com. */
 static bool is_numeric(const struct parts *rule)
 {
     bool digits = false;
