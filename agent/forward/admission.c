@@ -4,7 +4,7 @@
 
 #include "agent/forward/netlink.h"
 
-/* A new agent gets this long, and one hold, to find its peers. */
+/* A new agent gets this long, plus hold_ms, to find its peers. */
 #define DISCOVERY_MS 5000
 
 enum glbp_admission glbp_admission_check(const struct glbp_forward_group *group, uint64_t now_ms)

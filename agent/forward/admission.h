@@ -1,5 +1,5 @@
-/* Rule V14: a forwarder joins in an address that is new to its host only if the forwarder that
- * announces it belongs to the same pool. */
+/* Decides whether the forwarder may start. If another forwarder announces an address that is new to
+ * this host, that forwarder must belong to the same pool (rule V14). */
 #ifndef GLBP_FORWARD_ADMISSION_H
 #define GLBP_FORWARD_ADMISSION_H
 

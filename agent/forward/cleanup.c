@@ -44,7 +44,8 @@ static bool await_table(struct glbp_ctl_client *client, json_t *group, json_t *n
     return false;
 }
 
-/* The request for the status makes the agent notice that the routes are gone. */
+/* Waits until this host has lost its label in every group's table. The request for the status lists
+ * the groups, and also makes the agent notice that the routes are gone. */
 static bool await_tables(struct glbp_ctl_client *client)
 {
     json_t *status;
@@ -61,7 +62,8 @@ static bool await_tables(struct glbp_ctl_client *client)
     return left;
 }
 
-/* Only the agent can tell the other hosts, and a removal stops it next. */
+/* Waits for the agent to take this host out of the ring, and warns if it does not. Only the agent
+ * can inform the other hosts, and removing the package stops the agent right after this. */
 static void leave_ring(const char *control)
 {
     struct glbp_ctl_client client;

@@ -54,7 +54,7 @@ void glbp_conflict_hear(struct glbp_conflict *conflict, const struct glbp_packet
     bool reported = now_ms < conflict->until_ms;
     conflict->until_ms = now_ms + CLUSTER_WARNING_MS;
     if (reported)
-        return; /* the agent logs each new text */
+        return; /* keep the text, because the agent would log each change of it */
 
     if (changed)
         describe_rivals(conflict);

@@ -39,7 +39,8 @@ struct forwarder {
 
 enum outcome { OUTCOME_CONTINUE, OUTCOME_STOPPED, OUTCOME_FAILED };
 
-/* The ping socket is bound to the agent's address, which a renewal may change. */
+/* Renews the rules and routes. Also opens the ping socket if it is closed, or if the renewal
+ * adopted a new address of the agent, because the socket is bound to that address. */
 static bool renew(struct forwarder *forwarder)
 {
     const struct glbp_interface *link = &forwarder->host.link;
@@ -107,7 +108,8 @@ static void on_echo(void *ctx, const struct glbp_addr *from, bool is_reply)
         glbp_membership_hear(&forwarder->groups[i].membership, from, is_reply);
 }
 
-/* Rule V12. A tick counts only if no reply can be waiting. */
+/* If a tick is due, reads the replies, sends the next pings and runs the path test (rule V12). The
+ * tick counts towards a host's silence only if all waiting replies have been read. */
 static void ping(struct forwarder *forwarder, uint64_t now_ms)
 {
     if (!glbp_pinger_tick(&forwarder->pinger, now_ms))
@@ -187,7 +189,8 @@ static enum glbp_admission check_admission(const struct forwarder *forwarder, ui
     return worst;
 }
 
-/* Rule V14. Changes nothing on the host. */
+/* Waits while a forwarder that the agent's table does not list announces an address that is new to
+ * this host, and fails if that lasts too long (rule V14). Changes nothing on the host. */
 static enum outcome await_admission(struct forwarder *forwarder)
 {
     enum outcome outcome = OUTCOME_CONTINUE;

@@ -1,6 +1,6 @@
 #include "agent/forward/grace.h"
 
-/* That of the default check, for which GLBP_GRACE_MS was chosen. */
+/* The recovery time of the default check, for which GLBP_GRACE_MS was chosen. */
 #define DEFAULT_RECOVERY_MS 1250
 
 #define TABLE_DELAY_MS 250  /* from a check's result to the next table, on a busy host */
@@ -19,7 +19,8 @@ uint32_t glbp_grace_period_ms(uint32_t recovery_ms)
     return period_ms < GLBP_GRACE_MAX_MS ? (uint32_t)period_ms : GLBP_GRACE_MAX_MS;
 }
 
-/* The recovery time also covers the interval by which the hosts' checks can be out of step. */
+/* The wait is the recovery time plus the table's delay, capped to leave time for the reload. The
+ * recovery time also covers the interval by which the hosts' checks can be out of step. */
 uint32_t glbp_grace_reload_wait_ms(uint32_t recovery_ms)
 {
     uint64_t wait_ms =

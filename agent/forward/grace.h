@@ -10,12 +10,12 @@
 /* The time from a check's last failed run until it passes again. */
 uint32_t glbp_grace_recovery_ms(const struct glbp_check_config *check);
 
-/* The grace period for a main check with that time, or with 0 if the time is unknown. It is from
- * GLBP_GRACE_MS to GLBP_GRACE_MAX_MS. */
+/* The short grace period, from GLBP_GRACE_MS to GLBP_GRACE_MAX_MS. recovery_ms is the result of
+ * glbp_grace_recovery_ms() for the main check, or 0 if that is unknown. */
 uint32_t glbp_grace_period_ms(uint32_t recovery_ms);
 
-/* How long the handover waits for a gateway to recover (rule H9), for the same argument. It ends
- * early enough for nginx to reload within the grace period. */
+/* How long the handover waits for a gateway to recover (rule H9), given the main check's recovery
+ * time or 0. The wait ends early enough for nginx to reload within the grace period. */
 uint32_t glbp_grace_reload_wait_ms(uint32_t recovery_ms);
 
 #endif

@@ -37,8 +37,9 @@ void glbp_forward_group_fini(struct glbp_forward_group *group)
     glbp_tickle_stop(&group->tickle_v6);
 }
 
-/* Rule V2: removes the gateways that do not take part. A different list is expected at another
- * site, but causes a warning on this link. */
+/* Removes the gateways whose first virtual address differs from this host's (rule V2). Also records
+ * a node with a different list of addresses for a warning, if it takes part or is on this link. At
+ * another site, a different list is expected. */
 static void select_participants(struct glbp_forward_group *group, struct glbp_roster *roster)
 {
     char label[GLBP_ADDRESSES_LABEL_SIZE];
@@ -114,7 +115,9 @@ void glbp_forward_group_follow(struct glbp_forward_group *group, const json_t *r
         expect_moves(group);
     glbp_membership_update(&group->membership, &participants);
 
-    /* The handover waits for this report (rule H1). A roster that is not used differs for good. */
+    /* Report a change of rotation at once, because the handover waits for that (rule H1). Skip this
+     * if the membership did not adopt the roster: each response would then look like a change
+     * again, and trigger another report. */
     if (has_changed && group->membership.fresh)
         group->report_due_ms = now_ms;
     replan(group, now_ms);
@@ -203,7 +206,8 @@ static struct glbp_packet own_packet(const struct glbp_forward_group *group, siz
     return packet;
 }
 
-/* A probe gets a claim, whose tag tells the sender that a forwarder has the address. */
+/* Responds to a request or probe for an address that this host holds. A probe gets a claim, whose
+ * tag tells the sender that a forwarder has the address. */
 static void respond(const struct glbp_forward_group *group, size_t index,
                     const struct glbp_packet *request)
 {

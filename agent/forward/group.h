@@ -55,7 +55,8 @@ void glbp_forward_group_fini(struct glbp_forward_group *group);
 void glbp_forward_group_follow(struct glbp_forward_group *group, const json_t *response,
                                uint64_t now_ms);
 
-/* The agent is unavailable (rule V7). */
+/* Logs once that the agent is unavailable, and updates the plan: without an agent, this host owns
+ * no address, but may still hold some (rule V7). */
 void glbp_forward_group_lose_agent(struct glbp_forward_group *group, const char *why);
 
 /* Handles a packet if it is about one of the group's addresses. */

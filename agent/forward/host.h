@@ -25,7 +25,8 @@ void glbp_host_unlock(struct glbp_host *host);
 /* Removes what an earlier forwarder left and this one does not need, and writes the undo file. */
 bool glbp_host_prepare(const struct glbp_host *host);
 
-/* Prepares the host for the agent's current address. False, unlogged: the interface lacks it. */
+/* Prepares the host for the agent's current address. Returns false, without logging, if that
+ * address is not on the forwarder's interface. */
 bool glbp_host_readdress(struct glbp_host *host, const struct glbp_addr *own);
 
 /* Makes the host accept the addresses. Idempotent. Returns 0 or a negative errno. */

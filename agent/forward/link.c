@@ -127,7 +127,8 @@ int glbp_link_watch(struct glbp_interface *link, const struct glbp_addr *addr)
     return result == 0 || errno == EADDRINUSE ? 0 : -errno; /* addresses can share a group */
 }
 
-/* The response to a probe goes only to its sender, so that it redirects no traffic. */
+/* True for a response to a request or probe. The response to a probe goes only to its sender, so
+ * that it redirects no traffic. */
 static bool is_unicast(const struct glbp_packet *packet)
 {
     static const uint8_t none[GLBP_MAC_LEN];

@@ -9,7 +9,9 @@
 #define PAUSE_MARGIN_MS     250
 #define AGENT_RESTART_TICKS (10000 / GLBP_TICK_MS)
 
-/* A peer's history follows its name and address, because another host can inherit its slot. */
+/* Adopts a new roster, and records what the live agents report. A peer keeps its history if its
+ * name and address are unchanged. Its slot would not identify it, as another host can inherit
+ * that. */
 static void replace_roster(struct glbp_membership *membership, const struct glbp_roster *roster)
 {
     struct glbp_forward_peer peers[GLBP_ROSTER_MAX] = {{.lost_ticks = 0}};
@@ -22,7 +24,8 @@ static void replace_roster(struct glbp_membership *membership, const struct glbp
         if (host->agent_live) {
             glbp_ping_history_hear_agent(&peers[i].pings, host->age_ms, host->direct);
             peers[i].closing = host->closing;
-            /* Rule V9: a local agent that has just started hears no other agent directly yet. */
+            /* While the gateway is down, only a direct hello changes its grace period (rule V9). A
+             * local agent that has just started hears none yet, and would end the period. */
             if (host->direct || host->state != GLBP_GATEWAY_DOWN)
                 peers[i].grace = host->grace;
             peers[i].restart_ticks = AGENT_RESTART_TICKS;
@@ -40,8 +43,9 @@ static bool lists_address(const struct glbp_roster *roster, const struct glbp_ad
     return false;
 }
 
-/* Rule V17. Only the missing pings of its forwarder tell a removal from routes that were deleted by
- * accident, so a host that filters pings does not count. */
+/* Records a departure if the next roster omits this host's predecessor in the ring, so that its
+ * clients can be tickled (rule V17). A host that filters pings does not count: only the end of its
+ * forwarder's pings distinguishes a removal from routes that were deleted by accident. */
 static void track_departure(struct glbp_membership *membership, const struct glbp_roster *next)
 {
     const struct glbp_roster *roster = &membership->roster;
@@ -80,8 +84,8 @@ void glbp_membership_hear(struct glbp_membership *membership, const struct glbp_
         membership->departure.quiet_ticks = 0;
 }
 
-/* Rule V9: without a table, nothing else would take a dead host out of the ring. The wait is longer
- * than the agents need for their verdict. */
+/* Marks a host as down once it has missed pings for longer than the agents need to declare it down.
+ * Without a current table, nothing else would take a dead host out of the ring (rule V9). */
 static void expire_if_silent(struct glbp_membership *membership, size_t index)
 {
     const struct glbp_ping_history *pings = &membership->peers[index].pings;
@@ -95,8 +99,9 @@ static void expire_if_silent(struct glbp_membership *membership, size_t index)
     host->agent_live = false;
 }
 
-/* Rule V9: a pause of hold_ms can end just as the agents declare the host down, and they need a
- * moment to revise that. */
+/* Updates pause_ticks, which keeps a host in the ring during a short silence and for REJOIN_TICKS
+ * afterwards (rule V9). A pause of hold_ms can end just as the agents declare the host down, and
+ * they need a moment to revise that. */
 static void track_pause(struct glbp_forward_peer *peer, bool in_ring, uint32_t hold_ms)
 {
     uint64_t missed_ticks = peer->pings.missed_ticks;
@@ -117,8 +122,9 @@ static bool is_any_in_rotation(const struct glbp_membership *membership)
     return false;
 }
 
-/* Rule V18: probes cannot tell a host that has paused from one that is lost, but pings can. A host
- * that has left the ring may have booted since, and would swallow segments. */
+/* The grace period that the leader's probes ask for, provided that the host answers pings and is in
+ * the ring (rule V18). Probes cannot tell a paused host from a lost one, but pings can. A host that
+ * has left the ring may have rebooted since, and would drop relayed segments. */
 static enum glbp_grace probed_grace(const struct glbp_membership *membership, size_t index)
 {
     const struct glbp_forward_peer *peer = &membership->peers[index];
@@ -128,8 +134,10 @@ static enum glbp_grace probed_grace(const struct glbp_membership *membership, si
                                     : GLBP_GRACE_NONE;
 }
 
-/* Rule V16: a gateway that wakes up responds for a while before it is up again, and works through
- * the requests that have waited. A reset would make a browser send those again. */
+/* Records the longest grace period asked for since the gateway went down, and whether all gateways
+ * were out of rotation at some time since then. The long period must last (rule V16), because a
+ * gateway that wakes up works through the waiting requests before it is up again. A reset would
+ * make a browser send those again. */
 static void track_outage(struct glbp_forward_peer *peer, const struct glbp_roster_host *host,
                          enum glbp_grace probed, bool any_in_rotation)
 {
@@ -139,8 +147,9 @@ static void track_outage(struct glbp_forward_peer *peer, const struct glbp_roste
     peer->is_outage_shared = is_down && (peer->is_outage_shared || !any_in_rotation);
 }
 
-/* Pages send requests to a hung gateway until the handover's wait is over, so hang_grace_ms counts
- * from then (rule V16). After a shared outage, that wait is longer (rule H9). */
+/* The length of a peer's grace period. Pages send requests to a hung gateway until the handover's
+ * wait is over, so hang_grace_ms counts from then (rule V16). After a shared outage, that wait is
+ * longer (rule H9). */
 static uint32_t period_ms(const struct glbp_forward_peer *peer, const struct glbp_roster *roster)
 {
     uint32_t short_ms = glbp_grace_period_ms(roster->recovery_ms);
@@ -149,8 +158,9 @@ static uint32_t period_ms(const struct glbp_forward_peer *peer, const struct glb
     return extra_ms + (peer->longest_grace == GLBP_GRACE_LONG ? MAX(short_ms, long_ms) : short_ms);
 }
 
-/* Rule V9. The grace period starts only when clients have somewhere to go, because gateways that
- * stalled together recover one by one. */
+/* Advances a peer's grace period by one tick, and sets grace_over when it expires (rule V9). The
+ * period runs only while some gateway is in rotation, because gateways that stalled together
+ * recover one by one. */
 static void track_grace(struct glbp_membership *membership, size_t index, bool any_in_rotation)
 {
     struct glbp_forward_peer *peer = &membership->peers[index];
@@ -180,8 +190,8 @@ static bool is_spared(const struct glbp_membership *membership, size_t index, bo
     return !any_in_rotation || (peer->grace != GLBP_GRACE_NONE && !peer->grace_over);
 }
 
-/* Rule V13: a dead host never ends its connections, nor does a gateway that hangs or responds
- * with errors. */
+/* True if a host has left the ring and its clients need tickles (rule V13). A dead host never
+ * closes its connections, nor does a gateway that hangs or responds with errors. */
 static bool strands_clients(const struct glbp_forward_peer *peer,
                             const struct glbp_roster_host *host, const struct glbp_plan *plan)
 {
@@ -190,14 +200,16 @@ static bool strands_clients(const struct glbp_forward_peer *peer,
     return !glbp_plan_in_ring(plan, host) && peer->grace != GLBP_GRACE_NONE;
 }
 
-/* The first round leaves a paused host time to return. Linux answers only one tickle in 0.5 s. The
- * last round follows a takeover by rule V6. */
+/* True at the three ticks at which a round of tickles starts (rule V13). The first leaves a paused
+ * host time to return. The second is 0.6 s later, because Linux answers only one tickle in 0.5 s.
+ * The last comes after another host has taken over the unannounced addresses (rule V6). */
 static bool starts_round(uint64_t lost_ticks)
 {
     return lost_ticks == 30 || lost_ticks == 50 || lost_ticks == 138;
 }
 
-/* The hosts between this one and its predecessor in the ring may have sent their copies here. */
+/* True if a round is due for a departed host, or for one outside the ring that lies between this
+ * host and its predecessor. Those may have sent the copies of their segments here (rule V13). */
 static bool are_tickles_due(const struct glbp_membership *membership, const struct glbp_plan *plan)
 {
     const struct glbp_roster *roster = &membership->roster;
@@ -272,11 +284,16 @@ void glbp_membership_plan(struct glbp_membership *membership,
             ring_is_monitored = false;
     }
 
-    view.current = membership->fresh || ring_is_monitored;         /* rule V10 */
-    view.quorate &= membership->fresh && 2 * silent_n <= voters_n; /* rule V7 */
+    /* Without a fresh roster, the last one is still used for the rules if pings monitor the whole
+     * ring (rule V10). Owning addresses needs a fresh one, and at most half of the hosts may be
+     * silent (rule V7). */
+    view.current = membership->fresh || ring_is_monitored;
+    view.quorate &= membership->fresh && 2 * silent_n <= voters_n;
     glbp_plan_update(plan, addresses, &view);
 
-    /* Hosts reappear one by one. Announcing now would reset the connections of the rest. */
+    /* After a partition, own no address until the lost hosts are back or REJOIN_TICKS have passed
+     * (rule V7). They reappear one by one, and announcing now would reset the connections of the
+     * rest. */
     if (plan->maybe_cut_off)
         membership->rejoin_ticks = REJOIN_TICKS;
     else if (plan->lost_n == 0)

@@ -13,7 +13,7 @@ struct glbp_forward_peer {
     unsigned restart_ticks; /* for how long that report still applies while its agent restarts */
     unsigned pause_ticks;   /* for how long it may stay in the ring after a short silence */
     unsigned grace_ticks;   /* how much of its grace period is used up */
-    bool grace_over;        /* a reload that lengthens the period does not resume it */
+    bool grace_over;        /* stays set even if a new configuration lengthens the period */
     enum glbp_grace longest_grace; /* asked for since its gateway went down (rule V16) */
     bool is_outage_shared;         /* no gateway had weight at some time since then */
     bool in_ring;                  /* at the last tick */
@@ -24,7 +24,7 @@ struct glbp_forward_peer {
 struct glbp_departure {
     bool unlisted;
     struct glbp_addr addr;
-    uint64_t quiet_ticks; /* since then, or since the last ping from its forwarder */
+    uint64_t quiet_ticks; /* since it was unlisted, or since its forwarder's last ping */
 };
 
 /* Zeroed at first. */
@@ -36,7 +36,8 @@ struct glbp_membership {
     struct glbp_departure departure;
 };
 
-/* roster: only the gateways that take part; NULL without an agent. */
+/* Adopts the roster if it is current and lists this host, and sets `fresh` accordingly. The roster
+ * must hold only the gateways that take part; it is NULL without an agent. */
 void glbp_membership_update(struct glbp_membership *membership, const struct glbp_roster *roster);
 
 /* Records a ping or a reply. Ignores senders that are not in the roster. */

@@ -43,7 +43,9 @@ static enum glbp_hold_reason reason_for(const struct glbp_roster *roster, size_t
     return host->state == GLBP_GATEWAY_DOWN && !host->closing ? GLBP_HOLD_DOWN : GLBP_HOLD_DRAIN;
 }
 
-/* Rule V3, for one IP version. */
+/* Assigns the addresses of one IP version, and records this host's in plan->owned (rule V3). The
+ * nth address goes to its home gateway, the one in slot n, if that has weight. Otherwise it goes to
+ * the gateway with weight that has the fewest. */
 static void assign(struct glbp_plan *plan, const struct glbp_addresses *addresses, bool v4,
                    const struct glbp_roster *roster, size_t self)
 {
@@ -79,7 +81,8 @@ bool glbp_plan_is_lost(const struct glbp_plan *plan, const struct glbp_roster_ho
     return !glbp_plan_in_ring(plan, host) && !host->agent_live;
 }
 
-/* Rule V9. A host is always in its own ring, so that it knows where to relay. */
+/* Decides which hosts are in the ring, and finds this host's position and successor (rule V9).
+ * plan->ring includes this host even if it has left the ring, so that it knows where to relay. */
 static void build_ring(struct glbp_plan *plan, const struct glbp_roster *roster, size_t self)
 {
     bool was_down[GLBP_MEMBERS_MAX + 1] = {false};
@@ -105,7 +108,7 @@ static void build_ring(struct glbp_plan *plan, const struct glbp_roster *roster,
     plan->maybe_cut_off = 2 * plan->lost_n >= roster->n;
 }
 
-/* Rule V11. */
+/* Lists the hosts to which connections are steered, with their weights (rule V11). */
 static void choose_targets(struct glbp_plan *plan, const struct glbp_roster *roster, size_t self)
 {
     struct glbp_steering *steering = &plan->steering;
@@ -133,7 +136,7 @@ void glbp_plan_update(struct glbp_plan *plan, const struct glbp_addresses *addre
     plan->current = self != GLBP_ROSTER_NONE;
     plan->quorate = plan->current && roster->quorate;
     if (!plan->current)
-        return; /* rule V7 */
+        return; /* own nothing, and keep the last ring and weights (rule V7) */
     build_ring(plan, roster, self);
     choose_targets(plan, roster, self);
     bool any_weight = false;
@@ -141,7 +144,7 @@ void glbp_plan_update(struct glbp_plan *plan, const struct glbp_addresses *addre
         any_weight |= roster->hosts[i].weight > 0;
     plan->willing = roster->hosts[self].weight > 0 || !any_weight;
     if (!plan->quorate)
-        return; /* rule V7 */
+        return; /* own nothing, since this host may be cut off (rule V7) */
     assign(plan, addresses, true, roster, self);
     assign(plan, addresses, false, roster, self);
 }
@@ -155,17 +158,20 @@ void glbp_hold_hear(struct glbp_hold *hold, const struct glbp_plan *plan, size_t
                     enum glbp_rival rival, uint64_t now_ms)
 {
     bool held = hold->reason != GLBP_HOLD_NONE;
-    /* Rule V5: the ring of a lost host lacks this one, so it would reset the connections here. */
+    /* An owner defends its address. With a quorum, so does any holder against a lost host, whose
+     * ring lacks this host and would reset the connections here (rule V5). */
     bool defends =
         plan->owned[index] != GLBP_HOLD_NONE || (held && plan->quorate && rival == GLBP_RIVAL_LOST);
     if (!defends) {
         if (rival != GLBP_RIVAL_OUTRANKED || !held)
-            glbp_hold_reset(hold, now_ms); /* rule V5 */
+            glbp_hold_reset(hold, now_ms); /* yield to the rival (rule V5) */
     } else if (rival == GLBP_RIVAL_LOST && plan->maybe_cut_off) {
-        hold->probed = false; /* rule V7: this host's ring would reset the rival's connections */
+        /* Postpone the announcement and probe again, because this host's ring would reset the
+         * rival's connections (rule V7). */
+        hold->probed = false;
         hold->due_ms = now_ms + GLBP_ANNOUNCE_MS;
     } else if (now_ms >= hold->defend_ms) {
-        hold->due_ms = now_ms; /* rule V4 */
+        hold->due_ms = now_ms; /* announce at once, but at most once a second (rule V4) */
         hold->defend_ms = now_ms + GLBP_ANNOUNCE_MS;
     }
 }
@@ -178,7 +184,8 @@ uint64_t glbp_hold_deadline_ms(const struct glbp_hold *hold, const struct glbp_p
                          : GLBP_NEVER_MS;
 }
 
-/* Rules V5 and V7. After a partition, the probe finds the other holder before this host redirects
+/* True if each announcement needs a probe first: this host is not the owner (rule V5), or may be
+ * cut off (rule V7). After a partition, the probe finds the other holder before this host redirects
  * any traffic to itself. */
 static bool must_probe(const struct glbp_plan *plan, size_t index)
 {
@@ -205,11 +212,11 @@ enum glbp_hold_action glbp_hold_step(struct glbp_hold *hold, const struct glbp_p
     bool held = hold->reason != GLBP_HOLD_NONE;
     bool owned = plan->owned[index] != GLBP_HOLD_NONE;
     if (owned)
-        hold->reason = plan->owned[index]; /* rule V4 */
+        hold->reason = plan->owned[index]; /* an owner takes its address at once (rule V4) */
     else if (held && !plan->willing)
-        glbp_hold_reset(hold, now_ms); /* rule V5 */
+        glbp_hold_reset(hold, now_ms); /* release it to a gateway with weight (rule V5) */
     else if (!held && caught_up && now_ms >= glbp_hold_deadline_ms(hold, plan))
-        hold->reason = GLBP_HOLD_SILENCE; /* rule V6 */
+        hold->reason = GLBP_HOLD_SILENCE; /* take it, since nobody announces it (rule V6) */
     if (hold->reason == GLBP_HOLD_NONE || now_ms < hold->due_ms)
         return GLBP_HOLD_WAIT;
     return next_packet(hold, must_probe(plan, index), now_ms);

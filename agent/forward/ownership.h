@@ -16,7 +16,8 @@ struct glbp_ring {
     struct glbp_addr next; /* agent address of the next host */
 };
 
-/* What follows from the rosters so far. Zeroed at first. */
+/* The decisions derived from the rosters so far: the ring, the steering, and the addresses that
+ * this host owns. Zeroed at first. */
 struct glbp_plan {
     bool current;       /* reliable enough to write the rules from (rule V10) */
     bool quorate;       /* reliable enough to own addresses (rule V7) */
@@ -30,7 +31,8 @@ struct glbp_plan {
     bool in_ring[GLBP_MEMBERS_MAX + 1];              /* by slot */
 };
 
-/* roster: only the gateways that take part; NULL without an agent. */
+/* Recomputes the plan. The roster must hold only the gateways that take part; it is NULL without an
+ * agent. */
 void glbp_plan_update(struct glbp_plan *plan, const struct glbp_addresses *addresses,
                       const struct glbp_roster *roster);
 
@@ -50,7 +52,7 @@ struct glbp_hold {
 
 enum glbp_hold_action { GLBP_HOLD_WAIT, GLBP_HOLD_PROBE, GLBP_HOLD_ANNOUNCE };
 
-/* Not held, and the silence starts now. */
+/* Releases the address, and restarts the timer for how long nobody has announced it. */
 void glbp_hold_reset(struct glbp_hold *hold, uint64_t now_ms);
 
 enum glbp_rival {
@@ -61,7 +63,7 @@ enum glbp_rival {
     GLBP_RIVAL_LOST, /* see glbp_plan_is_lost() */
 };
 
-/* Another host claimed address `index`. */
+/* Handles another host's claim of address `index`: decides whether to yield or to defend it. */
 void glbp_hold_hear(struct glbp_hold *hold, const struct glbp_plan *plan, size_t index,
                     enum glbp_rival rival, uint64_t now_ms);
 

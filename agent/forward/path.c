@@ -172,7 +172,8 @@ static void step(struct glbp_forward_group *group, size_t family, uint64_t now_m
     update_detour(group, family);
 }
 
-/* The test's segments need the rules, which exist once a ring has been written. */
+/* Takes no step until a ring has been written to nftables, because the test's segments need the
+ * rules. */
 void glbp_path_run(struct glbp_forward_group *group, uint64_t now_ms)
 {
     bool can_step = group->ports.n > 0 && group->plan.current && group->written.size > 0;

@@ -95,7 +95,8 @@ void glbp_path_socket_close(struct glbp_path_socket *path)
     path->link = NULL;
 }
 
-/* A switch discards a frame for the port that it came from. */
+/* Sends a frame to this host's own MAC address, so that it gets only as far as the switch. A switch
+ * discards a frame for the port that it came from. */
 static int send_to_own_port(const struct glbp_path_socket *path, const uint8_t *bytes, size_t len)
 {
     struct sockaddr_ll to = {.sll_family = AF_PACKET,
@@ -107,7 +108,8 @@ static int send_to_own_port(const struct glbp_path_socket *path, const uint8_t *
                                                                                            : 0;
 }
 
-/* A raw socket routes by the address that it is given, not by the one in the header. */
+/* The segment goes to `hop` whatever its destination is, because a raw socket routes by the address
+ * given to sendto(), not by the one in the header. */
 int glbp_path_socket_send(void *ctx, const struct glbp_raw_segment *segment,
                           const struct glbp_addr *hop)
 {
@@ -120,7 +122,8 @@ int glbp_path_socket_send(void *ctx, const struct glbp_raw_segment *segment,
     return glbp_raw_send(path->raw_fd, bytes, len, &scoped);
 }
 
-/* Reading the counters clears them. */
+/* True if the capture may have dropped packets since the last call. Reading the counters clears
+ * them. */
 static bool has_overflowed(const struct glbp_path_socket *path)
 {
     struct tpacket_stats counters = {0};

@@ -50,7 +50,8 @@ static size_t successor(const struct glbp_path_tester *test, size_t host)
     return next == test->self && !test->self_in_ring ? (next + 1) % test->n : next;
 }
 
-/* A gateway without weight may be restarting, so its closed ports mean nothing afterwards. */
+/* Clears what is known about the ports of gateways without weight. They may be restarting, so a
+ * port that is closed now may be open when they return. */
 static void forget_ports_without_weight(struct glbp_path_tester *test)
 {
     for (size_t i = 0; i < test->n; i++) {
@@ -92,7 +93,8 @@ void glbp_path_tester_follow(struct glbp_path_tester *test, const struct glbp_ro
     forget_ports_without_weight(test);
 }
 
-/* Sequence numbers grow with time, as firewalls expect when a source port is used again. */
+/* Chooses the source port and sequence number of a SYN, leaving the low byte free for a note.
+ * Sequence numbers grow with time, as firewalls expect when a source port is used again. */
 static struct glbp_path_attempt new_attempt(struct glbp_path_tester *test, uint64_t now_ms)
 {
     uint32_t offset = (test->secret + test->attempts++) % SOURCE_PORTS;
@@ -100,7 +102,8 @@ static struct glbp_path_attempt new_attempt(struct glbp_path_tester *test, uint6
                                       .sequence = (test->secret + (uint32_t)now_ms) << 8};
 }
 
-/* With TTL 1, the receiving host neither steers nor relays it. */
+/* Builds an attempt's SYN for this round's port. With TTL 1, the receiving host neither steers nor
+ * relays it. */
 static struct glbp_raw_segment syn_of(const struct glbp_path_tester *test,
                                       const struct glbp_path_attempt *attempt)
 {
@@ -157,8 +160,9 @@ static void end_round(struct glbp_path_tester *test, uint64_t now_ms)
         test->watch_rounds--;
 }
 
-/* The SYNs pass this host's firewall as relayed segments do, so its refusal is an outcome that
- * needs no other forwarder. */
+/* Sends a direct SYN to every other host. The SYNs pass this host's firewall as relayed segments
+ * do, so -EPERM shows a firewall fault without help from another forwarder. A successful send
+ * clears that verdict. */
 static void send_direct(struct glbp_path_tester *test, uint64_t now_ms)
 {
     for (size_t i = 0; i < test->n; i++) {
@@ -273,9 +277,9 @@ static void hear_response(struct glbp_path_tester *test, const struct glbp_raw_s
     }
 }
 
-/* The client is also the successor, as in a ring of two, and so plays the server as well. Its
- * switch port sees the SYN-ACK, as that of a real server would, and the relaying host's does not.
- */
+/* Handles this host's own trial SYN, which comes back if this host is the successor of the relaying
+ * host, as in a ring of two. It then plays the server too, and sends the SYN-ACK only as far as its
+ * own switch port. As with a real server, that port sees it and the relaying host's does not. */
 static void hear_own_trial(struct glbp_path_tester *test, const struct glbp_raw_segment *syn)
 {
     for (size_t i = 0; i < test->n; i++) {
@@ -295,7 +299,9 @@ static void hear_own_trial(struct glbp_path_tester *test, const struct glbp_raw_
     }
 }
 
-/* A successor that does not respond to this host is a matter for rule V12. */
+/* The outcome of a trial that this host had to relay, from what it captured and from the client's
+ * note. A lost trial does not count if the successor does not respond to this host either: the
+ * pings deal with that (rule V12). */
 static enum glbp_path_state judge_trial(const struct glbp_path_tester *test,
                                         const struct glbp_path_sighting *seen, uint32_t note)
 {
@@ -309,7 +315,8 @@ static enum glbp_path_state judge_trial(const struct glbp_path_tester *test,
     return seen->syn_left ? GLBP_PATH_NETWORK : GLBP_PATH_QUEUE;
 }
 
-/* One client that gets further shows that the others failed for reasons of their own. */
+/* Ranks an outcome by how far the trial got. A round keeps the highest, because one client that
+ * gets further shows that the others failed for reasons of their own. */
 static unsigned progress(enum glbp_path_state outcome)
 {
     static const unsigned ranks[GLBP_PATH_STATES] = {[GLBP_PATH_QUEUE] = 1,
@@ -385,7 +392,8 @@ void glbp_path_tester_overflow(struct glbp_path_tester *test)
         test->hosts[i].seen.syn_arrived = false;
 }
 
-/* A host cannot send itself a SYN by way of the link, so it relies on the others' notes. */
+/* The ports known to be open or closed at a host. For this host they come from the others' notes,
+ * because it cannot send itself a SYN over the link. */
 static struct glbp_path_ports ports_at(const struct glbp_path_tester *test, size_t host)
 {
     if (host != test->self)

@@ -103,7 +103,7 @@ void glbp_path_tester_step(struct glbp_path_tester *test, uint64_t now_ms);
 void glbp_path_tester_hear(struct glbp_path_tester *test, const struct glbp_raw_segment *segment,
                            bool outgoing);
 
-/* The capture lost segments, so those that are missing now are no evidence. */
+/* Call it when the capture has dropped segments, so that missing ones do not count as a fault. */
 void glbp_path_tester_overflow(struct glbp_path_tester *test);
 
 /* The ports that are closed at a host although they are open at another. */

@@ -45,7 +45,8 @@ static bool require(unsigned capability, const char *name)
     return false;
 }
 
-/* Capabilities count only in the network namespaces that their user namespace owns. */
+/* Checks that the capabilities apply to this network, by opening a packet socket. Capabilities
+ * count only in the network namespaces that their user namespace owns. */
 static bool controls_network(void)
 {
     int fd = socket(AF_PACKET, SOCK_DGRAM | SOCK_CLOEXEC, 0);
@@ -66,7 +67,7 @@ bool glbp_preflight_privileges(void)
     return require(CAP_NET_RAW, "CAP_NET_RAW") && admin && controls_network();
 }
 
-/* Only the initial user namespace maps all 4294967295 user IDs. */
+/* Detects a user namespace by its uid_map: only the initial one maps all 4294967295 user IDs. */
 void glbp_preflight_explain_container(void)
 {
     char map[64] = "";

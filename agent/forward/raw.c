@@ -86,7 +86,7 @@ size_t glbp_raw_write_segment(const struct glbp_raw_segment *segment, uint8_t re
     return ip_len + sizeof(tcp);
 }
 
-/* Both return the header's length, or 0. */
+/* read_ipv4() and read_ipv6() return the IP header's length, or 0 if they reject the packet. */
 static size_t read_ipv4(const uint8_t *bytes, size_t len, struct glbp_raw_segment *segment)
 {
     struct iphdr ip;

@@ -23,7 +23,8 @@ static uint32_t sequence_of(const struct glbp_relay_probe *probe)
     return (uint32_t)getpid() << 8 | probe->relays;
 }
 
-/* A raw socket routes by the address that it is given, not by the one in the header. */
+/* The segment is addressed to the service but goes to probe->first, because a raw socket routes by
+ * the address given to sendto(), not by the one in the header. */
 int glbp_relay_probe_send(const struct glbp_relay_probe *probe)
 {
     bool v4 = glbp_addr_is_v4(&probe->service);

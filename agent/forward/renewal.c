@@ -87,7 +87,8 @@ static bool is_same_detour(const struct glbp_detour *a, const struct glbp_detour
     return a->resets == b->resets && a->closed_ports == b->closed_ports;
 }
 
-/* Rule V15: steering into a path that does not work would lose every steered connection. */
+/* The steering to write: the plan's, or none if the group has no ports or the path test found a
+ * fault. Steering into a path that does not work would lose every steered connection (rule V15). */
 static const struct glbp_steering *wanted_steering(const struct glbp_forward_group *group)
 {
     static const struct glbp_steering none;
@@ -137,7 +138,7 @@ static bool write_rules(struct glbp_renewal *renewal, uint64_t now_ms)
 
         relays[i].ring = &group->plan.ring;
         relays[i].new_successor = glbp_addr_cmp(&group->written.next, &group->plan.ring.next) != 0;
-        if (!renewal->flushed) /* probes need their rule */
+        if (!renewal->flushed) /* the check needs the "probe" chain, which a flush deletes */
             glbp_path_check_firewall(group);
         relays[i].lease_only = intact && !has_new_ring(group) && !has_new_steering(group);
         if (!relays[i].lease_only)
@@ -151,8 +152,8 @@ static bool write_rules(struct glbp_renewal *renewal, uint64_t now_ms)
     return run_nft(renewal, relays, false);
 }
 
-/* Rule V10: while nft fails, the rules that it last wrote stay valid if their ring is still right.
- * With an outdated ring they expire. */
+/* If nft succeeded, records the rings that it installed. If it failed, extends the installed rules
+ * over netlink where their ring is still right, and lets the others expire (rule V10). */
 static void keep_correct_rules(struct glbp_renewal *renewal, bool written)
 {
     for (size_t i = 0; i < renewal->groups_n; i++) {
@@ -167,7 +168,8 @@ static void keep_correct_rules(struct glbp_renewal *renewal, bool written)
     }
 }
 
-/* Other hosts relay to the agent's address, which may have changed since startup. */
+/* Adopts the agent's address from the roster. Other hosts relay to that address, and it may have
+ * changed since startup. */
 static void follow_agent_address(struct glbp_renewal *renewal)
 {
     const struct glbp_membership *membership = &renewal->groups[0].membership;

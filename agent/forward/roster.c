@@ -29,9 +29,10 @@ static struct glbp_member_view find_member(const struct glbp_group *group, const
     return (struct glbp_member_view){.alive = false};
 }
 
-/* The table shows weight 0 and maintenance as `down`, like a failed check. The agent's hello tells
- * them apart: only a failed gateway offers a panic weight (rule G16). The table can overtake that
- * hello, so the gateway counts as withdrawn until a hello that is on its way shows a failure. */
+/* True if an operator set the gateway to weight 0 or to maintenance. The table shows both as
+ * `down`, like a failed check. The agent's hello tells them apart: only a failed gateway offers a
+ * panic weight (rule G16). The table can arrive before that hello, so a gateway whose agent is
+ * heard directly counts as withdrawn until a hello shows a failure. */
 static bool is_withdrawn(const struct glbp_gateway *gateway, const struct glbp_member_view *member)
 {
     return (gateway->reported_flags & GLBP_FLAG_HEALTHY) == 0 && member->heard &&
@@ -39,7 +40,8 @@ static bool is_withdrawn(const struct glbp_gateway *gateway, const struct glbp_m
            (member->direct || (member->report.flags & GLBP_FLAG_HEALTHY) == 0);
 }
 
-/* Rule V9. A hello is current only if it is direct. */
+/* Encodes the grace period that the member's hello asks for (rule V9). A member that is not heard
+ * directly gets none, because its last hello may be outdated. */
 static void encode_grace(struct glbp_fields *fields, const struct glbp_member_view *member)
 {
     enum glbp_grace grace = glbp_grace_from_hello(member->direct ? member->report.flags : 0);
@@ -66,7 +68,8 @@ static json_t *encode_host(const struct glbp_table *table, const struct glbp_gat
     glbp_fields_text(&fields, "address", address);
 
     bool live = gateway->agent == GLBP_AGENT_LIVE;
-    /* A live agent vouches for its label, so its gateway may rejoin the ring, as in panic mode. */
+    /* Report a suspect gateway with a live agent as active, so that it may rejoin the ring, as in
+     * panic mode. A live agent sets the label only while its host has the routes (rule V2). */
     bool vouched = gateway->state == GLBP_GATEWAY_SUSPECT && live;
     glbp_fields_uint(&fields, "state", vouched ? GLBP_GATEWAY_ACTIVE : gateway->state);
     glbp_fields_bool(&fields, "has_weight", glbp_pool_weight(table, gateway) > 0);
@@ -83,8 +86,9 @@ static json_t *encode_host(const struct glbp_table *table, const struct glbp_gat
     return glbp_fields_done(&fields);
 }
 
-/* The table's own flag lags by up to two holds (rule G11). In that time, a host that was cut off
- * would find the other gateways down and take their addresses. */
+/* True unless most agents have been silent for half their hold time (rule V7). The table's majority
+ * flag lags by up to two hold times (rule G11). In that time, a host that was cut off would find
+ * the other gateways down and take their addresses. */
 static bool hears_majority(const struct glbp_group *group, uint64_t now_ms)
 {
     const struct glbp_table *table = glbp_group_table(group);
@@ -150,8 +154,8 @@ static enum glbp_grace decode_grace(enum failure failure, bool hung)
     return hung ? GLBP_GRACE_LONG : graces[failure];
 }
 
-/* An agent of 0.2.0 omits these fields, one of 0.3.0 "failure", and one before 0.11.0
- * "entry_flags". */
+/* Decodes the optional fields. An agent of 0.2.0 omits them all, one of 0.3.0 omits "failure", and
+ * one before 0.11.0 omits "entry_flags". */
 static bool decode_details(json_t *json, struct glbp_roster_host *host)
 {
     json_int_t weight = host->weight, age_ms = 0, failure = FAILURE_GONE;

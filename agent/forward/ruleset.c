@@ -110,7 +110,8 @@ static void begin_chain(const struct nft_script *script, const char *name, const
     put(script, "table %s glbpd {\nchain %s%u {\n", script->table, name, script->id);
 }
 
-/* Loading a saved ruleset without a flush appends its rules. The `return` hides them. */
+/* Closes a chain with `return`. Loading a saved ruleset without a flush appends its old rules to
+ * the chain, and the `return` makes them unreachable. */
 static void end_chain(const struct nft_script *script)
 {
     put(script, "return\n}\n}\n");
@@ -151,13 +152,16 @@ static void skip_if_expired(const struct nft_script *script)
     put(script, "jump lease%u\n", script->id);
 }
 
-/* Rule V8. `dup` decrements the TTL, so a segment stops after one lap. */
+/* Writes the chain that relays a packet to the successor (rule V8). It caps the TTL, which `dup`
+ * decrements, so a segment stops after one lap of the ring. */
 static void write_ring(const struct nft_script *script)
 {
     const char *ttl = script->family->ttl;
     size_t lap = script->relay->ring->size + 1;
     begin_chain(script, "ring", NULL);
-    if (detour_of(script)->resets) /* rule V15; doctor's probes still try the path */
+    /* If the path test has stopped relaying (rule V15), relay only probes, so that doctor can still
+     * test the path. */
+    if (detour_of(script)->resets)
         put(script, "tcp sport != %u return\n", GLBP_RULESET_PROBE_PORT);
     if (has_successor(script)) {
         put(script, "%s > %zu %s set %zu\n", ttl, lap, ttl, lap);
@@ -165,8 +169,8 @@ static void write_ring(const struct nft_script *script)
         dup_to_successor(script);
         put(script, " device iif drop\n");
     }
-    /* Linux answers ARP for its own address on every interface, so a relayed segment may arrive on
-     * a second one. */
+    /* Also relay IPv4 from other interfaces. Linux answers ARP for its own address on every
+     * interface, so a relayed segment may arrive on a second one. */
     if (has_successor(script) && script->family->v4) {
         put(script, "%s > 1 ", ttl);
         dup_to_successor(script);
@@ -183,7 +187,8 @@ static void match_ports(const struct nft_script *script)
     put(script, "} ");
 }
 
-/* The target receives the TTL of a full lap, which is too low to be steered again. */
+/* Opens the rule that hashes a segment to a bucket and sends it to that bucket's host. That host
+ * receives the TTL of a full lap, which is too low for the segment to be steered again. */
 static void begin_map(const struct nft_script *script)
 {
     const char *ttl = script->family->ttl;
@@ -194,7 +199,8 @@ static void begin_map(const struct nft_script *script)
         script->relay->steering->by_address ? "" : " . tcp sport", GLBP_BUCKETS);
 }
 
-/* Rule V11. The map omits this host's buckets, so their segments continue with the next rule. */
+/* Writes the map from buckets to hosts (rule V11). It omits this host's buckets, so their segments
+ * continue with the next rule. A host without weight relays what it did not steer. */
 static void write_steering(const struct nft_script *script)
 {
     const struct glbp_steering *steering = script->relay->steering;
@@ -251,8 +257,9 @@ static void write_unknown(const struct nft_script *script)
 
 static void write_incoming(const struct nft_script *script)
 {
-    /* The entry of a closed connection would capture another host's connection with the same ports.
-     * An idle connection needs its entry, however short the host's own timeout is. */
+    /* Track closed connections for 1 s, and open ones for 5 days (rule V8). The entry of a closed
+     * connection would capture another host's connection with the same ports. An idle connection
+     * needs its entry, however short the host's own timeout is. */
     bool timeouts = (script->relay->features & GLBP_RULESET_TIMEOUTS) != 0;
     if (timeouts)
         put(script,
@@ -265,7 +272,8 @@ static void write_incoming(const struct nft_script *script)
     put(script, "ct state new,invalid jump unknown%u\n", script->id);
     if (timeouts)
         put(script, "ct state new meta l4proto tcp ct timeout set \"lifetimes\"\n");
-    /* A packet that stays may still have to be routed, to a container for example. */
+    /* Raise the low TTL of a packet that stays on this host, because it may still have to be
+     * routed, to a container for example. */
     if ((script->relay->features & GLBP_RULESET_TTL) != 0)
         put(script, "%s < %d fib daddr type local %s set %d\n", script->family->ttl, DELIVERY_TTL,
             script->family->ttl, DELIVERY_TTL);
@@ -303,7 +311,8 @@ static void write_path_test(const struct nft_script *script)
     end_chain(script);
 }
 
-/* Relayed segments leave untracked. A probe must too, so that firewalls and NAT treat it alike. */
+/* Exempts outgoing relay probes and path test segments from connection tracking. Relayed segments
+ * leave untracked, and firewalls and NAT must treat the tests in the same way. */
 static void write_probes(const struct nft_script *script)
 {
     begin_chain(script, "probe", "output " BEFORE_TRACKING);

@@ -105,7 +105,8 @@ static int on_message_field(const struct nlattr *attribute, void *ctx)
     return mnl_attr_parse_nested(attribute, on_element, ctx);
 }
 
-/* mnl_cb_run() would abandon the dump whenever the ruleset changes meanwhile. */
+/* Reads the next part of the set's dump, and closes set_fd at its end. It parses the messages
+ * itself, because mnl_cb_run() would abandon the dump whenever the ruleset changes meanwhile. */
 static void read_clients(struct glbp_tickle *tickle)
 {
     _Alignas(struct nlmsghdr) char bytes[32768];
