@@ -28,8 +28,8 @@ static bool is_last_in_rotation(const struct glbp_agent_group *group, const char
     return glbp_pool_serving(table) == (own->state == GLBP_GATEWAY_DRAINING ? 0 : 1);
 }
 
-static const char *of_drain(const struct glbp_agent_group *group,
-                            const struct glbp_group_status *before)
+static const char *drain_caveat(const struct glbp_agent_group *group,
+                                const struct glbp_group_status *before)
 {
     if (is_last_in_rotation(group, before->node))
         return "the drain is set, but this gateway keeps its traffic until another one is in "
@@ -37,8 +37,8 @@ static const char *of_drain(const struct glbp_agent_group *group,
     return before->commands.drain ? "nothing changed: this gateway was already drained" : NULL;
 }
 
-static const char *of_undrain(const struct glbp_agent_group *group,
-                              const struct glbp_group_status *before)
+static const char *undrain_caveat(const struct glbp_agent_group *group,
+                                  const struct glbp_group_status *before)
 {
     const struct glbp_commands *commands = &before->commands;
     if (has_drain_file(group))
@@ -54,8 +54,8 @@ static const char *of_undrain(const struct glbp_agent_group *group,
     return commands->drain ? NULL : "nothing changed: this gateway was not drained";
 }
 
-static const char *of_weight(const struct glbp_agent_group *group,
-                             const struct glbp_group_status *before)
+static const char *weight_caveat(const struct glbp_agent_group *group,
+                                 const struct glbp_group_status *before)
 {
     struct glbp_group_status after;
     glbp_group_status(group->group, &after);
@@ -86,8 +86,8 @@ static const char *of_weight(const struct glbp_agent_group *group,
     return NULL;
 }
 
-static const char *of_resign(const struct glbp_agent_group *group,
-                             const struct glbp_group_status *before)
+static const char *resign_caveat(const struct glbp_agent_group *group,
+                                 const struct glbp_group_status *before)
 {
     const struct glbp_group_config *config = glbp_group_config(group->group);
     struct glbp_member_view member;
@@ -105,14 +105,14 @@ const char *glbp_agent_command_caveat(const struct glbp_agent_group *group,
 {
     switch ((int)command) {
     case GLBP_CMD_DRAIN:
-        return of_drain(group, before);
+        return drain_caveat(group, before);
     case GLBP_CMD_UNDRAIN:
-        return of_undrain(group, before);
+        return undrain_caveat(group, before);
     case GLBP_CMD_WEIGHT:
     case GLBP_CMD_WEIGHT_AUTO:
-        return of_weight(group, before);
+        return weight_caveat(group, before);
     case GLBP_CMD_RESIGN:
-        return of_resign(group, before);
+        return resign_caveat(group, before);
     default:
         return NULL;
     }

@@ -112,8 +112,9 @@ static int command_group(struct glbp_agent *agent, struct glbp_agent_group *grou
     return 0;
 }
 
-static int change(struct glbp_agent *agent, const struct glbp_control_request *req,
-                  enum glbp_command command, json_t **ret_result, char *err, size_t errcap)
+static int command_named_groups(struct glbp_agent *agent, const struct glbp_control_request *req,
+                                enum glbp_command command, json_t **ret_result, char *err,
+                                size_t errcap)
 {
     struct glbp_input input = {.kind = GLBP_IN_COMMAND};
     input.as.command.command = command;
@@ -228,14 +229,15 @@ int glbp_agent_command(void *ctx, const struct glbp_control_request *req, json_t
                           req->group);
         return show_pool(group, ret_result, err, errcap);
     case GLBP_CONTROL_DRAIN:
-        return change(agent, req, GLBP_CMD_DRAIN, ret_result, err, errcap);
+        return command_named_groups(agent, req, GLBP_CMD_DRAIN, ret_result, err, errcap);
     case GLBP_CONTROL_UNDRAIN:
-        return change(agent, req, GLBP_CMD_UNDRAIN, ret_result, err, errcap);
+        return command_named_groups(agent, req, GLBP_CMD_UNDRAIN, ret_result, err, errcap);
     case GLBP_CONTROL_WEIGHT:
-        return change(agent, req, req->weight_auto ? GLBP_CMD_WEIGHT_AUTO : GLBP_CMD_WEIGHT,
-                      ret_result, err, errcap);
+        return command_named_groups(agent, req,
+                                    req->weight_auto ? GLBP_CMD_WEIGHT_AUTO : GLBP_CMD_WEIGHT,
+                                    ret_result, err, errcap);
     case GLBP_CONTROL_RESIGN:
-        return change(agent, req, GLBP_CMD_RESIGN, ret_result, err, errcap);
+        return command_named_groups(agent, req, GLBP_CMD_RESIGN, ret_result, err, errcap);
     case GLBP_CONTROL_FORGET:
         return forget(agent, req->node, err, errcap);
     case GLBP_CONTROL_FORWARD:

@@ -6,8 +6,8 @@
 #include "agent/daemon/inside.h"
 #include "proto/group/pool.h"
 
-static void note_report(const struct glbp_table *table, const char *node,
-                        const struct glbp_report *report, bool *gone)
+static void mark_if_gone(const struct glbp_table *table, const char *node,
+                         const struct glbp_report *report, bool *gone)
 {
     const struct glbp_gateway *gateway = glbp_pool_find(table, node);
     if (gateway != NULL)
@@ -24,10 +24,10 @@ static void find_gone(const struct glbp_group *group, uint64_t now_ms, bool *gon
     for (size_t i = 0; glbp_group_member(group, (struct glbp_now){.mono_ms = now_ms}, i, &member);
          i++)
         if (member.direct)
-            note_report(table, member.node, &member.report, gone);
+            mark_if_gone(table, member.node, &member.report, gone);
     struct glbp_group_status status;
     glbp_group_status(group, &status);
-    note_report(table, status.node, &status.report, gone);
+    mark_if_gone(table, status.node, &status.report, gone);
 }
 
 static void build_view(const struct glbp_agent *agent, const struct glbp_agent_group *group,

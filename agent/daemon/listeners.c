@@ -114,7 +114,7 @@ static void describe_clash(struct listener *listener)
 
 /* ---- starting ---- */
 
-static bool is_due(const struct listener *listener)
+static bool should_start(const struct listener *listener)
 {
     return is_down(listener) && !is_left_to_gateway(listener);
 }
@@ -131,7 +131,7 @@ static void *run_starter(void *arg)
         all->http_error = glbp_http_new(all->store, all->started_ms, &all->http);
     for (size_t i = 0; all->http != NULL && i < GLBP_LISTENERS; i++) {
         struct listener *listener = &all->table[i];
-        if (!is_due(listener))
+        if (!should_start(listener))
             continue;
         bool retry = listener->error[0] != '\0';
         int result = listener->start(all, listener);
@@ -162,7 +162,7 @@ static int update(struct glbp_listeners *all, const struct glbp_config *config)
     bool has_work = all->http == NULL;
     for (size_t i = 0; i < GLBP_LISTENERS; i++) {
         find_clash(&all->table[i], config);
-        has_work = has_work || is_due(&all->table[i]);
+        has_work = has_work || should_start(&all->table[i]);
     }
     int result = has_work ? start_missing(all) : 0;
     for (size_t i = 0; i < GLBP_LISTENERS; i++)

@@ -6,7 +6,7 @@
 /* True if the hellos should announce the condition, so that doctor on other hosts points to this
  * one. Most findings are left out: they either show on every host, or the operator caused them on
  * purpose. */
-static bool needs_visit(const struct glbp_condition *condition)
+static bool should_announce(const struct glbp_condition *condition)
 {
     if (condition->secondary)
         return false;
@@ -25,7 +25,7 @@ uint32_t glbp_conditions_flags(const struct glbp_conditions *list, const char *g
             continue;
         if (condition->code == GLBP_COND_NO_FORWARDER)
             flags |= GLBP_FLAG_NO_FORWARDER;
-        else if (needs_visit(condition))
+        else if (should_announce(condition))
             flags |= GLBP_FLAG_WARNS;
     }
     return flags;

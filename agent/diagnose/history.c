@@ -60,7 +60,7 @@ struct glbp_outages glbp_history_outages(const struct glbp_history *history, con
 }
 
 /* Returns whether flapping begins with this outage. */
-static bool count(struct glbp_outages *outages, uint64_t now_ms)
+static bool count_outage(struct glbp_outages *outages, uint64_t now_ms)
 {
     if (!outages->flapping && now_ms >= outages->last_ms + GLBP_STABLE_MS)
         outages->recent = 0;
@@ -72,7 +72,7 @@ static bool count(struct glbp_outages *outages, uint64_t now_ms)
 }
 
 /* Returns whether flapping ends now. */
-static bool settle(struct glbp_outages *outages, uint64_t now_ms)
+static bool expire_flapping(struct glbp_outages *outages, uint64_t now_ms)
 {
     if (!outages->flapping || now_ms < outages->last_ms + GLBP_STABLE_MS)
         return false;
@@ -101,9 +101,9 @@ static void report_flapping(const struct glbp_node_history *entry,
 void glbp_history_expire(struct glbp_history *history, uint64_t now_ms,
                          const struct glbp_history_sink *sink)
 {
-    (void)settle(&history->link.outages, now_ms);
+    (void)expire_flapping(&history->link.outages, now_ms);
     for (size_t i = 0; i < history->n; i++)
-        if (settle(&history->nodes[i].outages, now_ms))
+        if (expire_flapping(&history->nodes[i].outages, now_ms))
             report_flapping(&history->nodes[i], sink);
 }
 
@@ -168,7 +168,7 @@ static void track_link(const struct glbp_group_facts *group, struct glbp_node_hi
                      confirms_link_failure(entry, event);
     if (history->link.suspected && confirmed) {
         history->link.suspected = false;
-        (void)count(&history->link.outages, event->at.mono_ms);
+        (void)count_outage(&history->link.outages, event->at.mono_ms);
     }
     if (event->kind == GLBP_EV_MEMBER_BACK || event->kind == GLBP_EV_MEMBER_JOINED)
         history->link.up = true;
@@ -199,7 +199,7 @@ static void track_outages(const struct glbp_group_facts *group, struct glbp_node
         counts = !is_isolated_from(group, entry->node);
         entry->silence.uncounted = !counts;
     }
-    if (counts && count(&entry->outages, event->at.mono_ms))
+    if (counts && count_outage(&entry->outages, event->at.mono_ms))
         report_flapping(entry, sink);
 }
 
@@ -242,8 +242,8 @@ void glbp_history_probe(struct glbp_history *history, const char *node, uint32_t
 /* Sets the detail of an event about a failed URL or gateway to this node's last probe result. The
  * leader's probes take a gateway down, so this node may have no result yet, or a different one. It
  * then sets probe.awaited, and glbp_history_probe() reports the next failure. */
-static void explain(const struct glbp_group_facts *group, struct glbp_node_history *entry,
-                    struct glbp_event *event)
+static void add_probe_detail(const struct glbp_group_facts *group, struct glbp_node_history *entry,
+                             struct glbp_event *event)
 {
     if (event->kind == GLBP_EV_URL && event->to == 0 && entry->probe.at_ms != 0)
         event->detail = entry->probe.text;
@@ -313,8 +313,8 @@ static void track_absence(struct glbp_node_history *entry, const struct glbp_eve
 
 /* True if the event ends a minority whose start this node has not recorded. That happens when a new
  * leader inherits the minority flag from its predecessor's table. */
-static bool regains_unlost_majority(const struct glbp_problems *problems,
-                                    const struct glbp_event *event)
+static bool ends_unrecorded_minority(const struct glbp_problems *problems,
+                                     const struct glbp_event *event)
 {
     if (event->kind != GLBP_EV_MINORITY || event->to != 0)
         return false;
@@ -331,13 +331,13 @@ void glbp_history_step(const struct glbp_group_facts *group, const struct glbp_o
         read_table(group, now_ms, sink);
     for (size_t i = 0; i < out->events_n; i++) {
         struct glbp_event event = out->events[i];
-        if (regains_unlost_majority(&group->history->problems, &event))
+        if (ends_unrecorded_minority(&group->history->problems, &event))
             continue;
         struct glbp_node_history *entry = glbp_history_find(group->history, event.node);
         glbp_problems_note(&group->history->problems, &event);
         track_link(group, entry, &event);
         if (entry != NULL) {
-            explain(group, entry, &event);
+            add_probe_detail(group, entry, &event);
             track_absence(entry, &event);
         }
         sink->event(sink->ctx, &event);

@@ -9,8 +9,8 @@
 #define OVERLAP_MS 30000 /* both hosts must run this long to confirm a conflict */
 #define GAP_MS     10000 /* a pause that ends a conflict; outlasts packet loss or a restart */
 
-static bool goes_on(const struct glbp_group_facts *group, const struct glbp_name_conflict *conflict,
-                    uint64_t now_ms)
+static bool is_ongoing(const struct glbp_group_facts *group,
+                       const struct glbp_name_conflict *conflict, uint64_t now_ms)
 {
     return conflict->last_ms != 0 &&
            now_ms < conflict->last_ms + MAX(GAP_MS, group->config->hold_ms);
@@ -31,7 +31,7 @@ void glbp_names_note_duplicate(const struct glbp_group_facts *group, const char 
         return;
     struct glbp_name_conflict *conflict = &entry->conflict;
     const struct glbp_addr *holder = own ? &group->status.report.addr : &member->report.addr;
-    if (!goes_on(group, conflict, now_ms) || !involves(conflict, holder)) {
+    if (!is_ongoing(group, conflict, now_ms) || !involves(conflict, holder)) {
         /* Sorted, because either host may hold the name, and the other may take it over. */
         bool holder_first = glbp_addr_cmp(holder, addr) < 0;
         *conflict = (struct glbp_name_conflict){
@@ -68,7 +68,7 @@ void glbp_diagnose_names(const struct glbp_group_facts *group, struct glbp_now n
 {
     for (size_t i = 0; i < group->history->n; i++) {
         const struct glbp_node_history *entry = &group->history->nodes[i];
-        if (!entry->conflict.confirmed || !goes_on(group, &entry->conflict, now.mono_ms))
+        if (!entry->conflict.confirmed || !is_ongoing(group, &entry->conflict, now.mono_ms))
             continue;
         char addresses[GLBP_PARAMETER_SIZE];
         describe(entry->conflict.addrs, addresses);
