@@ -203,7 +203,7 @@ static bool strands_clients(const struct glbp_forward_peer *peer,
 /* True at the three ticks at which a round of tickles starts (rule V13). The first leaves a paused
  * host time to return. The second is 0.6 s later, because Linux answers only one tickle in 0.5 s.
  * The last comes after another host has taken over the unannounced addresses (rule V6). */
-static bool starts_round(uint64_t lost_ticks)
+static bool starts_tickle_round(uint64_t lost_ticks)
 {
     return lost_ticks == 30 || lost_ticks == 50 || lost_ticks == 138;
 }
@@ -218,10 +218,10 @@ static bool are_tickles_due(const struct glbp_membership *membership, const stru
         size_t i = (self + roster->n - back) % roster->n;
         if (glbp_plan_in_ring(plan, &roster->hosts[i]))
             break;
-        if (starts_round(membership->peers[i].lost_ticks))
+        if (starts_tickle_round(membership->peers[i].lost_ticks))
             return true;
     }
-    return membership->departure.unlisted && starts_round(membership->departure.quiet_ticks);
+    return membership->departure.unlisted && starts_tickle_round(membership->departure.quiet_ticks);
 }
 
 bool glbp_membership_tick(struct glbp_membership *membership, const struct glbp_plan *plan)
@@ -249,8 +249,8 @@ bool glbp_membership_tick(struct glbp_membership *membership, const struct glbp_
     return are_tickles_due(membership, plan);
 }
 
-static void correct_host(struct glbp_roster_host *host, const struct glbp_forward_peer *peer,
-                         bool fresh)
+static void apply_peer_history(struct glbp_roster_host *host, const struct glbp_forward_peer *peer,
+                               bool fresh)
 {
     const struct glbp_ping_history *pings = &peer->pings;
     /* With neither agent nor forwarder, the host may have lost its routes (rule V11). */
@@ -275,7 +275,7 @@ void glbp_membership_plan(struct glbp_membership *membership,
         view.hosts[i].spared = is_spared(membership, i, any_in_rotation);
         if (glbp_roster_is_self(&view, i))
             continue;
-        correct_host(&view.hosts[i], peer, membership->fresh);
+        apply_peer_history(&view.hosts[i], peer, membership->fresh);
         if (!view.hosts[i].agent_left) { /* a host that was shut down is no sign of a partition */
             voters_n++;
             silent_n += view.hosts[i].silent;

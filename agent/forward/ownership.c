@@ -46,8 +46,8 @@ static enum glbp_hold_reason reason_for(const struct glbp_roster *roster, size_t
 /* Assigns the addresses of one IP version, and records this host's in plan->owned (rule V3). The
  * nth address goes to its home gateway, the one in slot n, if that has weight. Otherwise it goes to
  * the gateway with weight that has the fewest. */
-static void assign(struct glbp_plan *plan, const struct glbp_addresses *addresses, bool v4,
-                   const struct glbp_roster *roster, size_t self)
+static void assign_owners(struct glbp_plan *plan, const struct glbp_addresses *addresses, bool v4,
+                          const struct glbp_roster *roster, size_t self)
 {
     size_t indexes[GLBP_ADDRESSES_MAX];
     uint32_t n = 0;
@@ -145,8 +145,8 @@ void glbp_plan_update(struct glbp_plan *plan, const struct glbp_addresses *addre
     plan->willing = roster->hosts[self].weight > 0 || !any_weight;
     if (!plan->quorate)
         return; /* own nothing, since this host may be cut off (rule V7) */
-    assign(plan, addresses, true, roster, self);
-    assign(plan, addresses, false, roster, self);
+    assign_owners(plan, addresses, true, roster, self);
+    assign_owners(plan, addresses, false, roster, self);
 }
 
 void glbp_hold_reset(struct glbp_hold *hold, uint64_t now_ms)

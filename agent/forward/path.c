@@ -39,7 +39,7 @@ enum glbp_path_state glbp_path_state_of(const struct glbp_path *path, const char
     return state;
 }
 
-static bool is_blocked(const struct glbp_forward_group *group)
+static bool firewall_blocks_relaying(const struct glbp_forward_group *group)
 {
     struct glbp_relay_probe probe = {.link = group->link, .first = group->plan.ring.next};
     for (size_t i = 0; i < group->addresses.n && group->plan.ring.size > 1; i++) {
@@ -55,7 +55,7 @@ static bool is_blocked(const struct glbp_forward_group *group)
 
 void glbp_path_check_firewall(struct glbp_forward_group *group)
 {
-    group->path.blocked = is_blocked(group);
+    group->path.blocked = firewall_blocks_relaying(group);
 }
 
 __attribute__((format(printf, 2, 3))) static void warn(struct glbp_path_warnings *warnings,

@@ -24,8 +24,8 @@ static const struct {
     {GLBP_RULESET_TTL, "fib", "clients of containers may hang after a failover"},
 };
 
-static struct glbp_relay describe(const struct glbp_renewal *renewal,
-                                  const struct glbp_forward_group *group)
+static struct glbp_relay rules_of_group(const struct glbp_renewal *renewal,
+                                        const struct glbp_forward_group *group)
 {
     return (struct glbp_relay){.group_id = group->id,
                                .addresses = &group->addresses,
@@ -53,7 +53,7 @@ static bool supports(struct glbp_renewal *renewal, unsigned features)
     const struct glbp_steering steering = {.n = 1, .targets = {{.addr = ring.next, .weight = 1}}};
     struct glbp_relay relays[GLBP_GROUPS_MAX];
     for (size_t i = 0; i < renewal->groups_n; i++) {
-        relays[i] = describe(renewal, &renewal->groups[i]);
+        relays[i] = rules_of_group(renewal, &renewal->groups[i]);
         relays[i].ring = &ring;
         relays[i].steering = &steering;
         relays[i].features = features;
@@ -130,7 +130,7 @@ static bool write_rules(struct glbp_renewal *renewal, uint64_t now_ms)
     struct glbp_relay relays[GLBP_GROUPS_MAX];
     for (size_t i = 0; i < renewal->groups_n; i++) {
         struct glbp_forward_group *group = &renewal->groups[i];
-        relays[i] = describe(renewal, group);
+        relays[i] = rules_of_group(renewal, group);
         if (!group->plan.current) {
             group->written.size = 0;
             continue;
@@ -160,7 +160,7 @@ static void keep_correct_rules(struct glbp_renewal *renewal, bool written)
         const struct glbp_forward_group *group = &renewal->groups[i];
         if (!group->plan.current)
             continue;
-        struct glbp_relay relay = describe(renewal, group);
+        struct glbp_relay relay = rules_of_group(renewal, group);
         if (written)
             renewal->installed[i] = group->plan.ring;
         else if (is_same_ring(&renewal->installed[i], &group->plan.ring))

@@ -280,7 +280,7 @@ static void write_incoming(const struct nft_script *script)
     end_chain(script);
 }
 
-static void skip_unmarked(const struct nft_script *script)
+static void skip_unless_path_test(const struct nft_script *script)
 {
     put(script, "meta l4proto != tcp return\n");
     put(script, "tcp sport < %u return\n", GLBP_PATH_FIRST_PORT);
@@ -295,7 +295,7 @@ static void write_path_test(const struct nft_script *script)
     const char *ttl = script->family->ttl;
     begin_chain(script, "path", "prerouting " BEFORE_RAW);
     skip_other_addresses(script, "daddr");
-    skip_unmarked(script);
+    skip_unless_path_test(script);
     skip_local_and_bridged(script);
     skip_if_expired(script);
     if ((script->relay->features & GLBP_RULESET_TTL) != 0)
@@ -318,7 +318,7 @@ static void write_probes(const struct nft_script *script)
     begin_chain(script, "probe", "output " BEFORE_TRACKING);
     skip_other_addresses(script, "daddr");
     put(script, "tcp sport %u tcp window 0 tcp flags == ack notrack\n", GLBP_RULESET_PROBE_PORT);
-    skip_unmarked(script);
+    skip_unless_path_test(script);
     put(script, "notrack\n");
     end_chain(script);
 }
