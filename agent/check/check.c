@@ -109,7 +109,7 @@ static bool may_be_shutting_down(const struct glbp_check *check)
 
 /* Sets the grace period that the check requests for the gateway's connections, after a run that
  * passed or failed. Also keeps the history that may_be_shutting_down() needs. */
-static void record_failure(struct glbp_check *check, bool ok)
+static void update_grace(struct glbp_check *check, bool ok)
 {
     check->grace = ok ? GLBP_GRACE_RESPONDING : check->run.grace;
     check->longest_grace =
@@ -138,7 +138,7 @@ static void on_done(struct glbp_run *run, enum glbp_run_result result, uint64_t 
     if (result != GLBP_RUN_NONE) {
         changed = glbp_rise_fall_record(&check->rise_fall, result == GLBP_RUN_GOOD,
                                         run->config->rise, run->config->fall);
-        record_failure(check, result == GLBP_RUN_GOOD);
+        update_grace(check, result == GLBP_RUN_GOOD);
     }
     changed |= glbp_load_record(&check->load, run->load, check->begun_ms, run->config->load_ms);
     schedule_next(check);

@@ -115,7 +115,7 @@ static struct glbp_health summarize(const struct glbp_health_monitor_group *grou
  * The health to report. Unknown checks delay only the first entry into rotation, so that a reload
  * never removes a healthy gateway.
  */
-static struct glbp_health conclude(struct glbp_health_monitor_group *group)
+static struct glbp_health health_to_report(struct glbp_health_monitor_group *group)
 {
     static const struct glbp_health nothing = {.decrement = 0};
     struct glbp_health health = summarize(group);
@@ -146,10 +146,10 @@ static void rerun(struct glbp_health_monitor_group *group)
 static void report_health(struct glbp_health_monitor_group *group)
 {
     const struct glbp_checks_callbacks *callbacks = group->monitor->callbacks;
-    struct glbp_health health = conclude(group);
+    struct glbp_health health = health_to_report(group);
     if (group->health.drain && !health.drain && health.unknown == 0) {
         rerun(group);
-        health = conclude(group);
+        health = health_to_report(group);
     }
     bool urgent = !group->reported || health.decrement != group->health.decrement ||
                   health.unknown != group->health.unknown || health.drain != group->health.drain ||

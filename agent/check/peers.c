@@ -148,7 +148,7 @@ static void sweep(struct glbp_peers *peers)
     }
 }
 
-static void keep_all(struct glbp_peers *peers, bool kept)
+static void mark_all(struct glbp_peers *peers, bool kept)
 {
     for (struct glbp_peer_name *name = peers->first; name != NULL; name = name->next)
         name->kept = kept;
@@ -157,7 +157,7 @@ static void keep_all(struct glbp_peers *peers, bool kept)
 int glbp_peers_apply(struct glbp_peers *peers, const struct glbp_peer_config *configs, size_t n)
 {
     struct glbp_peer_name *known = peers->first;
-    keep_all(peers, false);
+    mark_all(peers, false);
     for (size_t i = 0; i < n; i++) {
         struct glbp_peer_name *name = find(peers, configs[i].host);
         struct glbp_addr addr;
@@ -170,7 +170,7 @@ int glbp_peers_apply(struct glbp_peers *peers, const struct glbp_peer_config *co
     return 0;
 
 err:
-    keep_all(peers, true);
+    mark_all(peers, true);
     for (struct glbp_peer_name *name = peers->first; name != known; name = name->next)
         name->kept = false; /* add() puts new ones in front */
     sweep(peers);
@@ -179,6 +179,6 @@ err:
 
 void glbp_peers_fini(struct glbp_peers *peers)
 {
-    keep_all(peers, false);
+    mark_all(peers, false);
     sweep(peers);
 }

@@ -14,7 +14,7 @@ static bool can_take_traffic(const struct glbp_gateway *gateway)
     return glbp_pool_alive(gateway) && gateway->weight > 0;
 }
 
-static bool has_valid(const struct glbp_table *draft)
+static bool has_unexpired_gateway(const struct glbp_table *draft)
 {
     for (size_t i = 0; i < draft->n; i++)
         if (can_take_traffic(&draft->gateways[i]) && !glbp_pool_is_expired(&draft->gateways[i]))
@@ -26,7 +26,7 @@ uint64_t glbp_expiry_apply(struct glbp_group *group)
 {
     struct glbp_table *draft = &group->decision.draft;
     uint64_t next_ms = GLBP_NEVER_MS;
-    if (!has_valid(draft))
+    if (!has_unexpired_gateway(draft))
         return next_ms;
     for (size_t i = 0; i < draft->n; i++) {
         struct glbp_gateway *gateway = &draft->gateways[i];

@@ -189,7 +189,7 @@ static void warn_url(struct glbp_group *group, struct glbp_member *member, bool 
 }
 
 /* True for the statuses with which a proxy reports a missing upstream. */
-static bool is_gone(uint32_t status)
+static bool is_upstream_error(uint32_t status)
 {
     return status >= 502 && status <= 504;
 }
@@ -219,7 +219,7 @@ static bool hides_path(const struct glbp_member *member)
 static bool passes(const struct glbp_member *member, uint32_t status, bool unconfirmed)
 {
     uint32_t usual = member->probing.status;
-    if (is_gone(status) || (uses_health_path(member) && status >= 500))
+    if (is_upstream_error(status) || (uses_health_path(member) && status >= 500))
         return false;
     if (status == TOO_MANY_REQUESTS ||
         (uses_health_path(member) && status / 100 == 2 && usual / 100 == 2))
@@ -233,7 +233,7 @@ static bool is_closed(const struct glbp_member *member, enum glbp_probe_result r
                       uint32_t status)
 {
     return result == GLBP_PROBE_REFUSED ||
-           (is_gone(status) && !(status == 503 && uses_health_path(member)));
+           (is_upstream_error(status) && !(status == 503 && uses_health_path(member)));
 }
 
 /* The grace period for the gateway's connections after this failed probe (rule G20). There is none

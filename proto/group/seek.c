@@ -6,7 +6,7 @@
 /* Marks a member as expired while it has been silent for timeout_ms, so that it gets seeks instead
  * of hellos. Only members that sign expire: a host of another cluster rejects unsigned datagrams
  * from unknown sources anyway (rule T4). */
-static void expire(struct glbp_group *group, struct glbp_member *member)
+static void update_expired(struct glbp_group *group, struct glbp_member *member)
 {
     bool expired = !member->alive && !member->resigned && member->is_signed &&
                    glbp_member_silent_ms(group, member) >= group->config.timeout_ms;
@@ -49,7 +49,7 @@ void glbp_seek_settle(struct glbp_group *group)
     /* The shortest regular interval, so that extra hellos cause no extra seeks. */
     seek->due_ms = group->now.mono_ms + group->config.hello_ms * 9 / 10;
     for (size_t i = 0; i < n; i++)
-        expire(group, &group->members.all[i]);
+        update_expired(group, &group->members.all[i]);
     for (size_t tried = 0; tried < n; tried++) {
         const struct glbp_member *member = &group->members.all[seek->next % n];
         seek->next = seek->next % n + 1;
