@@ -167,6 +167,31 @@ for (const [variable, { request, status, ...parts }] of Object.entries(PREFLIGHT
   });
 }
 
+test('/health opens no other route of the BFF', async (t) => {
+  const paths = [];
+  const recording = () => ({ url }, response) => {
+    paths.push(url);
+    response.end();
+  };
+  const { site, adopt } = await startExisting(t, { server: 'location /admin/ { deny all; }' }, recording);
+  for (const lines of [FIVE_LINES, change(FIVE_LINES, ':3000/health;', ':3000;')]) {
+    await adopt(lines);
+    await send(site.url, { path: '/admin/../health' });
+  }
+  assert.deepEqual(paths, ['/health', '/admin/../health']);
+});
+
+test("with the runbook's line, a second origin may read nginx's errors too", async (t) => {
+  const { site, host, adopt } = await startExisting(t, {});
+  const line = advised('if ($http_origin = https://www.example.com) { set $glbpd_page $http_origin; }');
+  await adopt(change(FIVE_LINES, 'include ', `${change(line, /https:[^)]+/, PARTNER)}\ninclude `));
+  host.bff.end();
+  for (const [Origin, allowed] of [[site.url, site.url], [PARTNER, PARTNER], ['https://other.test', site.url]]) {
+    const response = await send(`${host.url}/api/orders`, { method: 'POST', headers: { Origin } });
+    assert.ok(corsOf(response).includes(`Access-Control-Allow-Origin: ${allowed}`), Origin);
+  }
+});
+
 const CACHE = {
   http: `proxy_cache_path /var/cache/nginx keys_zone=all:1m; proxy_cache all;
     proxy_cache_valid 200 1h; proxy_ignore_headers Cache-Control;`,
@@ -224,7 +249,7 @@ test("a site keeps its own /health, with the runbook's other path for the checks
   const before = await send(`${site.url}/health`);
   await assert.rejects(adopt(), /duplicate location "\/health"/);
 
-  await adopt(change(FIVE_LINES, /location = \/health .*?;/, advised('location = /bff-health { proxy_pass http://127.0.0.1:3000/health;')));
+  await adopt(change(FIVE_LINES, 'location = /health', advised('location = /bff-health')));
   startAgent(host, { checks: ['/bff-health'] });
   await site.untilOnlyOut();
   host.bff.end();
