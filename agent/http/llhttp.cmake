@@ -34,7 +34,7 @@ if(llhttp_version VERSION_LESS 8.1)
         note_missing("llhttp 8.1 or later" libllhttp-dev)
     endif()
     list(JOIN llhttp_paths ", " llhttp_paths)
-    string(CONCAT llhttp_hint "Where llhttp has no package, unpack a release/v* tag of https://github.com/nodejs/llhttp "
+    string(CONCAT llhttp_hint "Where llhttp has no package, leave it out of that command, unpack a release/v* tag of https://github.com/nodejs/llhttp "
         "and pass -DGLBP_LLHTTP_DIR=FOLDER. CMake looked for llhttp.c and llhttp.h in ${llhttp_paths}.")
     return()
 endif()

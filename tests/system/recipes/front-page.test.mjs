@@ -35,8 +35,7 @@ test('the election prints what the page shows, and leaves no agent running', { t
   assert.deepEqual({ ...pick(served, shown), gateways }, shown);
 
   const log = withoutRunValues(await printedBy(killLeader));
-  assert.equal(killLeader.output.length, 2);
-  for (const line of killLeader.output) assert.ok(log.includes(withoutRunValues(line)), `${line}\nis not in:\n${log}`);
+  assert.deepEqual(log.match(/%GLBP.*\)/g), killLeader.output.map(withoutRunValues));
   assert.equal(await user.run('ss -Hlun sport = 3222'), '');
 });
 
