@@ -8,6 +8,12 @@ php=8.4
 servers=(nginx)
 ! wants fastcgi || servers+=("php$php-fpm")
 node_modules=(tests client/example tests/system/setup)
+if wants health-crowd; then
+    postgresql=17
+    ! grep -q '^12' /etc/debian_version || postgresql=15
+    servers+=("postgresql-$postgresql")
+    node_modules+=(deploy/orders)
+fi
 
 run() {
     tests/support/browser/isolate node --test --test-reporter=tap "$1"

@@ -9,7 +9,7 @@ import { eventually } from './wait.mjs';
 
 const require = createRequire(new URL('../../deploy/orders/', import.meta.url));
 
-/** Debian's package for this machine's release. tests/suites/orders.sh makes the same choice. */
+/** Debian's package for this machine's release. orders.sh and setup.sh in tests/suites make the same choice. */
 export const postgresPackage = () => `postgresql-${readFileSync('/etc/debian_version', 'utf8').startsWith('12') ? 15 : 17}`;
 
 /** PostgreSQL refuses to run as root. In a user namespace it has another ID, and can still read a checkout in root's home. */

@@ -1,0 +1,86 @@
+// The HTTPS site of docs/start.md for a crowd of pages: its nginx, its agents, and its Express BFF with the route of docs/health.md.
+// To be run under ../browser/isolate.
+import assert from 'node:assert/strict';
+import { symlinkSync, writeFileSync } from 'node:fs';
+import { join, resolve } from 'node:path';
+import { Host, withSite } from '../browser/site.mjs';
+import { Process } from '../cluster/process.mjs';
+import { section } from '../health-route.mjs';
+import { readPage } from '../markdown.mjs';
+import { withSiteNames } from '../nginx.mjs';
+import { until } from '../wait.mjs';
+
+/** Debian's nginx.conf sets the first, and systemd the second. */
+export const DEBIAN_LIMITS = { connections: 768, files: 1024 };
+
+const ORDERS = `
+const counts = { runs: 0, orders: 0 }
+async function isReady() {
+  counts.runs++
+  await database.test()
+  return true
+}
+app.post('/api/orders', express.json(), async (request, response) => {
+  await database.store(request.body.id)
+  response.json({ number: ++counts.orders })
+})
+app.get('/counts', (request, response) => response.json(counts))
+`;
+
+function replaced(text, pattern, replacement) {
+  assert.match(text, pattern);
+  return text.replace(pattern, replacement);
+}
+
+function bffSource({ site, address }, { route, database }) {
+  const printed = withSiteNames(readPage('docs/start.md').code({ language: 'js', containing: '// server.mjs' }), site.id);
+  const withRoutes = replaced(printed, /^app\.get\('\/health'.*/m, [database, route, ORDERS].join('\n'));
+  return replaced(withRoutes, /listen\(3000\)/, `listen(3000, '${address}')`);
+}
+
+const hostClass = ({
+  withGlbpd = true,
+  limits = DEBIAN_LIMITS,
+  editServer = (server) => server,
+  route = section('Express').route,
+  database = 'const database = { test() {}, store() {} }',
+  env,
+}) => class extends Host {
+  startNginx(server) {
+    super.startNginx(editServer(withGlbpd ? server : replaced(server, /^.*(glbpd|location = ).*\n/gm, ''), this), limits);
+  }
+
+  async startBff() {
+    const file = join(this.dir, 'server.mjs');
+    symlinkSync(resolve('tests/system/setup/node_modules'), join(this.dir, 'node_modules'));
+    writeFileSync(file, bffSource(this, { route, database }));
+    this.bff = new Process([process.execPath, file], { log: join(this.dir, 'bff.log'), env });
+    await until(() => `the BFF of ${this.name}: ${this.bff.text()}`, () => this.counts().catch(() => false));
+  }
+
+  startAgent() {
+    if (withGlbpd) super.startAgent();
+  }
+
+  /** How often the BFF has run isReady(), and how many orders it has applied: `{ runs, orders }`. */
+  async counts() {
+    return (await fetch(`http://${this.address}:3000/counts`)).json();
+  }
+
+  /** Whether its health check has ever taken it out of rotation. */
+  get wasOut() {
+    return Boolean(this.agent?.text().includes('Up -> Down'));
+  }
+};
+
+/**
+ * Runs `use(site)` on three hosts, which take orders as `POST /api/orders` with `{ id }`. The options are:
+ *
+ * - `withGlbpd`: false for a control, which has no agents, and none of glbpd's lines in nginx.
+ * - `limits`, `editServer(text, host)`: nginx's `{ connections, files }`, and a change to its block.
+ * - `route`: the source of another health route.
+ * - `database`, `env`: source that defines `database.test()` and `database.store(id)`, and the BFF's variables.
+ * - `pageDirectives`: as for `withSite`.
+ */
+export const withCrowdSite = (options, use) =>
+  withSite(null, 3, use, { likeStartPage: true, pageDirectives: options.pageDirectives, HostClass: hostClass(options) });
