@@ -25,7 +25,7 @@ const TICKS_PER_S = 100;
 
 const { values: options } = parseArgs({ options: {
   pages: { type: 'string', default: '2000' },
-  seconds: { type: 'string', default: '30' },
+  seconds: { type: 'string', default: '20' },
   'round-trip': { type: 'string', default: '40' },
   only: { type: 'string', default: 'control,printed,debian,connections' },
   record: { type: 'boolean', default: false },

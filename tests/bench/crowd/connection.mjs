@@ -3,7 +3,8 @@ import { connect } from 'node:http2';
 import { connect as connectTls, createSecureContext } from 'node:tls';
 
 const TIMEOUT_MS = 5000;
-const secureContext = createSecureContext();
+/** Chromium offers this curve too. With Node's defaults, a handshake can take three times the CPU time. */
+const secureContext = createSecureContext({ ecdhCurve: 'X25519', minVersion: 'TLSv1.3' });
 
 export class Connection {
   #host;

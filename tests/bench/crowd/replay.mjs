@@ -6,7 +6,7 @@ import { setTimeout as sleep } from 'node:timers/promises';
 import { Connection } from './connection.mjs';
 
 const traffic = JSON.parse(readFileSync(new URL('traffic.json', import.meta.url), 'utf8'));
-const NEW_PAGES_PER_S = 100;
+const BATCH = { pages: 10, pauseMs: 100 };
 const ACTIVE_ONE_IN = 4;
 const SETTLE_MS = 2000;
 
@@ -45,10 +45,10 @@ async function playPage(index, { hosts, origin, withGlbpd }) {
 }
 
 const COMMANDS = {
+  /** On a slow machine, the handshakes delay the next batch, so they do not pile up. */
   async open({ pages, ...site }) {
-    const startMs = performance.now();
     for (let index = 0; index < pages; index++) {
-      await sleep(Math.max(0, startMs + 1000 * index / NEW_PAGES_PER_S - performance.now()));
+      if (index % BATCH.pages === 0) await sleep(BATCH.pauseMs);
       void playPage(index, site);
     }
     await sleep(SETTLE_MS);

@@ -5,6 +5,9 @@ const whole = (value) => Math.round(value).toLocaleString('en');
 const percent = (share) => `${(100 * share).toFixed(1)} %`;
 const percentile99 = (values) => values.toSorted((a, b) => a - b)[Math.floor(0.99 * values.length)];
 
+/** A cell about the times of the POSTs that succeeded. */
+const ofPosts = (cell) => ({ postMs }) => (postMs.length > 0 ? cell(postMs) : 'all failed');
+
 /** `rows` maps each row's title to a function that returns its cell in a column. */
 function printTable(place, corner, columns, rows) {
   console.log(`\nFor ${place}:\n`);
@@ -21,9 +24,9 @@ export function printSites(sites) {
     'open pages': ({ pages }) => whole(pages),
     'failed requests': ({ failed, sent }) => `${whole(failed)} of ${whole(sent)}`,
     'gateways taken out': ({ takenOut }) => takenOut,
-    'a POST, median': ({ postMs }) => `${median(postMs).toFixed(1)} ms`,
-    'ratio to the site without glbpd': ({ postMs }) => (sites.control ? (median(postMs) / median(sites.control.postMs)).toFixed(2) : ''),
-    'a POST, 99th percentile': ({ postMs }) => `${whole(percentile99(postMs))} ms`,
+    'a POST, median': ofPosts((postMs) => `${median(postMs).toFixed(1)} ms`),
+    'ratio to the site without glbpd': ofPosts((postMs) => (sites.control ? (median(postMs) / median(sites.control.postMs)).toFixed(2) : '')),
+    'a POST, 99th percentile': ofPosts((postMs) => `${whole(percentile99(postMs))} ms`),
     "each nginx's CPU time, of one core": ({ perHost }) => percent(perHost.nginxCpu),
     "each nginx's memory": ({ perHost }) => `${whole(perHost.nginxMiB)} MiB`,
     "each BFF's CPU time": ({ perHost }) => percent(perHost.bffCpu),

@@ -16,6 +16,7 @@ const PAGES = 45;
 const ORDERS_PER_PAGE = 3;
 const ORDER_EVERY_MS = 10_000;
 const TIMEOUT_MS = 5000;
+const CHEAP_HANDSHAKE = { ecdhCurve: 'X25519', minVersion: 'TLSv1.3' };
 const UNHARMED = { failed: 0, applied: PAGES * ORDERS_PER_PAGE, doubled: 0, takenOut: 0 };
 
 const ROUTE_OF_0_13_0 = `
@@ -37,7 +38,7 @@ const database = {
 
 /** A fetch that keeps one HTTP/2 connection to each host, as a browser does. Node's own would open a new one after every HEAD. */
 function connectTo({ hosts }) {
-  const sessions = new Map(hosts.map(({ url }) => [url, connect(url).on('error', () => undefined)]));
+  const sessions = new Map(hosts.map(({ url }) => [url, connect(url, CHEAP_HANDSHAKE).on('error', () => undefined)]));
   return async (url, { method = 'GET', headers, body, signal }) => {
     const { origin, pathname } = new URL(url);
     const stream = sessions.get(origin).request({ ...Object.fromEntries(new Headers(headers)), ':method': method, ':path': pathname }, { signal });
