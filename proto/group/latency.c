@@ -2,8 +2,8 @@
  * version, so the change must be large, and must last. */
 #include "proto/group/group.h"
 
-/* How long a change must last. By then one slow check has faded from the smoothed latency, and a
- * real change has settled. */
+/* How long a change must last. At the default check interval, one slow check has faded from the
+ * smoothed latency by then, and a real change has settled. */
 #define LASTING_MS 30000
 /* Smaller changes are ignored, since a latency of a few milliseconds often doubles by chance. */
 #define NOISE_US 20000
