@@ -4,7 +4,7 @@
 //   tests/support/browser/isolate node tests/bench/crowd.mjs [--pages N] [--seconds N] [--round-trip MS] [--only SITE,…]
 //   tests/support/browser/isolate node tests/bench/crowd.mjs --record
 //
-// The sites are control, printed, debian and connections. The last two have lower limits in nginx, and get half of the pages.
+// The sites are control, printed, debian and connections. The last two have lower limits in nginx, and just enough pages to exceed them, whatever --pages is.
 // --record rewrites crowd/traffic.json, which takes five minutes. Do that after a change to the client's probes or polls.
 import '../support/script.mjs';
 import assert from 'node:assert/strict';
@@ -41,12 +41,12 @@ function printedLimit(directive) {
 }
 
 const LIMITS = { connections: printedLimit('worker_connections'), files: printedLimit('worker_rlimit_nofile') };
-const half = Math.ceil(pages / 2);
+// Far beyond a limit, the pages' new handshakes would overload the replay itself.
 const SITES = {
   control: { title: 'without glbpd', pages, limits: DEBIAN_LIMITS, withGlbpd: false },
   printed: { title: 'Get started', pages, limits: LIMITS, withGlbpd: true },
-  debian: { title: "Debian's limits", pages: half, limits: DEBIAN_LIMITS, withGlbpd: true },
-  connections: { title: 'only `worker_connections` raised', pages: half, limits: { ...LIMITS, files: DEBIAN_LIMITS.files }, withGlbpd: true },
+  debian: { title: "Debian's limits", pages: 750, limits: DEBIAN_LIMITS, withGlbpd: true },
+  connections: { title: 'only `worker_connections` raised', pages: 1000, limits: { ...LIMITS, files: DEBIAN_LIMITS.files }, withGlbpd: true },
 };
 const names = options.only.split(',');
 for (const name of names)
@@ -74,7 +74,7 @@ async function readCounters({ hosts }) {
 
 /** Failures count from the first page on. Times and rates are those of the seconds in which all pages are open. */
 async function measure(site, crowd, setup) {
-  const hosts = site.hosts.map(({ url, address }) => ({ url, address }));
+  const hosts = site.hosts.map(({ url, address }) => ({ name: new URL(url).hostname, address }));
   await crowd.ask({ command: 'open', pages: setup.pages, withGlbpd: setup.withGlbpd, hosts, origin: site.url });
   const before = await readCounters(site);
   const { startMs, busy, connections } = await crowd.ask({ command: 'measure', seconds });
@@ -86,9 +86,10 @@ async function measure(site, crowd, setup) {
   const rate = (counter) => (after[counter] - before[counter]) / seconds / hosts.length;
   const posts = results.filter(isPost);
   console.error(`${setup.title}: ${posts.filter(({ ok }) => ok).length} of ${posts.length} POSTs succeeded, and the BFFs applied `
-    + `${(await readCounters(site)).orders}. The replay was busy for ${Math.round(100 * busy)} % of the time.`);
+    + `${(await readCounters(site)).orders}.`);
   return {
     ...setup,
+    busy,
     sent: results.length,
     failed: results.filter(({ ok }) => !ok).length,
     takenOut: site.hosts.filter((host) => host.wasOut).length,

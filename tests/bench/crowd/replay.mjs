@@ -4,6 +4,7 @@ import { readFileSync } from 'node:fs';
 import { createInterface } from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
 import { Connection } from './connection.mjs';
+import { encodeHeaders } from './http2.mjs';
 
 const traffic = JSON.parse(readFileSync(new URL('traffic.json', import.meta.url), 'utf8'));
 const BATCH = { pages: 10, pauseMs: 100 };
@@ -15,16 +16,23 @@ const results = [];
 const connections = [];
 let isOver = false;
 
-async function send(connection, request, origin) {
+/** Each kind of request, ready to be sent to the host with this name. */
+const encodeMessages = (name, origin) => new Map(Object.entries(traffic.headers).map(([request, recorded]) => {
   const [method, path] = request.split(' ');
-  const body = method === 'POST' ? JSON.stringify({ id: randomUUID() }) : undefined;
+  const body = method === 'POST' ? Buffer.from(JSON.stringify({ id: randomUUID() })) : undefined;
+  const headers = { ':method': method, ':scheme': 'https', ':authority': name, ':path': path, ...recorded, origin };
+  if (body) headers['content-length'] = String(body.length);
+  return [request, { headers: encodeHeaders(headers), body }];
+}));
+
+async function send(connection, request) {
   const startMs = performance.now();
-  const ok = await connection.send({ ...traffic.headers[request], origin, ':method': method, ':path': path }, body);
+  const ok = await connection.send(connection.host.messages.get(request));
   return { request, ok, startMs, ms: performance.now() - startMs };
 }
 
 /** Loops through the recording from a random point, with the hosts rotated by `index`. No request waits for an earlier one. */
-async function playPage(index, { hosts, origin, withGlbpd }) {
+async function playPage(index, hosts, withGlbpd) {
   const requests = traffic.pages[index % ACTIVE_ONE_IN === 0 ? 'active' : 'idle'].requests
     .filter(({ request }) => withGlbpd || request.includes(' /api/'));
   if (requests.length === 0) return;
@@ -39,17 +47,18 @@ async function playPage(index, { hosts, origin, withGlbpd }) {
     for (const entry of requests.filter(({ atMs }) => loopMs + atMs >= openedMs)) {
       await sleep(Math.max(0, loopMs + entry.atMs - performance.now()));
       if (isOver) return;
-      results.push(send(own.get(keyOf(entry)), entry.request, origin));
+      results.push(send(own.get(keyOf(entry)), entry.request));
     }
   }
 }
 
 const COMMANDS = {
   /** On a slow machine, the handshakes delay the next batch, so they do not pile up. */
-  async open({ pages, ...site }) {
+  async open({ pages, hosts, origin, withGlbpd }) {
+    for (const host of hosts) host.messages = encodeMessages(host.name, origin);
     for (let index = 0; index < pages; index++) {
       if (index % BATCH.pages === 0) await sleep(BATCH.pauseMs);
-      void playPage(index, site);
+      void playPage(index, hosts, withGlbpd);
     }
     await sleep(SETTLE_MS);
   },

@@ -33,6 +33,7 @@ export function printSites(sites) {
     'connections per host': ({ perHost }) => whole(perHost.connections),
     'requests per host and second': ({ perHost }) => whole(perHost.requests),
     'runs of `isReady()` per host and second': ({ perHost }) => perHost.runs.toFixed(1),
+    'time in which the replay was busy': ({ busy }) => `${whole(100 * busy)} %`,
   });
 }
 
