@@ -18,6 +18,7 @@ it.each<[AxiosRequestConfig, GlbpOptions, boolean, string | undefined]>([
   [{ url: '/api', withCredentials: true }, {}, true, 'a=b'],
   [{ url: '/api', withCredentials: false }, COOKIES, true, 'a=b'],
   [{ url: '/api', withXSRFToken: false }, COOKIES, true, undefined],
+  [{ url: '/api', xsrfCookieName: 'OLD-XSRF-TOKEN' }, COOKIES, true, 'old'],
   [{ url: '/api' }, {}, false, undefined],
   [{ url: 'http://g1/api' }, COOKIES, true, undefined],
   [{ url: 'http://other/api' }, COOKIES, false, undefined],

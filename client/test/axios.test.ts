@@ -98,6 +98,10 @@ describe('errors and timeouts', () => {
       code: 'ECONNABORTED', message: 'timeout of 1000ms exceeded', cause: { code: 'ETIMEDOUT', outcomeUnknown: true },
     })
   })
+  it.each([{ method: 'GET' }, { method: 'POST', glbp: { read: true } }])('the read %j has no unknown outcome after `timeout`', async (request) => {
+    const { http } = await setUp([hang])
+    await expect(http('/x', { ...request, timeout: 200 })).rejects.toMatchObject({ cause: { code: 'ETIMEDOUT', outcomeUnknown: false } })
+  })
   it('`timeout` covers the wait for a pool', async () => {
     const glbp = createGlbp({ agents: (await setUp([hang])).gateways })
     glbp.start()

@@ -53,6 +53,20 @@ describe('a page', () => {
     await pages[0]!.world.pass(5 * MINUTE)
     expect(counts()).toEqual(before)
   })
+  it('returns at a random moment after each failover', async () => {
+    const pages = Array.from({ length: 200 }, (_, seed) => setUp(pool(), seed)).filter(({ home }) => home() === 'http://g1')
+    const shareAtHome = () => pages.filter(({ home }) => home() === 'http://g1').length / pages.length
+    for (let fault = 0; fault < 2; fault++) {
+      for (const health of ['failing', 'healthy'] as const) {
+        for (const { change } of pages) change('http://g1', { health })
+        expect(shareAtHome()).toBe(0)
+      }
+      for (let minutes = 1; minutes <= 5; minutes++) {
+        await pages[0]!.world.pass(MINUTE)
+        expect(Math.abs(shareAtHome() - minutes / 5)).toBeLessThan(0.15)
+      }
+    }
+  })
   it('goes first to the gateway that it comes from, if that has weight', () => {
     for (let seed = 0; seed < 20; seed++) {
       expect(setUp(pool(), seed, { origin: 'http://g2' }).home()).toBe('http://g2')

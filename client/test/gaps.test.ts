@@ -317,6 +317,21 @@ describe('with apiPaths', () => {
     expect(tracer.mock.calls.map(([input]) => input)).toEqual(['/logo.svg', '/logo.svg', 'http://other/x', 'http://g1/shop/api'])
   })
 
+  it('a wrapper around the client does not multiply the retries', async () => {
+    const { glbp, send } = setUpPage()
+    send.mockImplementation(async (url) => new Response(null, { status: String(url).endsWith('/api') ? 503 : 200 }))
+    vi.stubGlobal('fetch', (input: string, init?: RequestInit) => glbp.fetch(input, init))
+    await fetch('/shop/api')
+    glbp.stop()
+    expect(send.mock.calls.filter(([url]) => url === 'http://g1/shop/api')).toHaveLength(2)
+  })
+
+  it('env.fetch gets the other requests too, in place of the global fetch', async () => {
+    const { send } = setUpPage()
+    const glbp = createGlbp({ gateways: ['http://g1'], apiPaths: ['/api'], env: { fetch: async () => new Response('original') } })
+    expect([await (await glbp.fetch('/logo.svg')).text(), send.mock.calls]).toEqual(['original', []])
+  })
+
   it.each([false, true])('a wrapper around the client causes no loop; it awaits something: %s', async (awaits) => {
     for (const target of ['/logo.svg', 'logo.svg', 'http://other/x']) {
       const { glbp, send } = setUpPage()

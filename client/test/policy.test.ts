@@ -18,7 +18,8 @@ const UP = { state: 'active', alive: true, weight: 100 }
 async function open(options: GlbpOptions = {}, origin?: string) {
   const world = new World()
   const served = pool({ refresh_ms: 1000 })
-  world.page = fakePage(origin).page
+  const { page, window } = fakePage(origin)
+  world.page = page
   cluster(world, () => served)
   const { events: _, ...env } = world.env()
   const glbp = createGlbp(world.options({ env, sharedSessions: false, ...options }))
@@ -44,7 +45,7 @@ async function open(options: GlbpOptions = {}, origin?: string) {
     return { to: calls.map((call) => call.origin), calls, outcome }
   }
   const view = () => glbp.explain().find(({ url }) => url === home)!
-  return { world, glbp, home, respond, report, send, view }
+  return { world, window, glbp, home, respond, report, send, view }
 }
 
 describe('retries', () => {
@@ -94,6 +95,38 @@ describe('retries', () => {
     const { world, home, send } = await open(options)
     world.hosts.set(home, 'stall')
     expect((await send({ ...KEYED, ...init }, 5000)).to).toHaveLength(attempts)
+  })
+
+  it("a read is copied only once, although the copy's gateway hangs too", async () => {
+    const { world, home, send } = await open()
+    const hung = new Set([home])
+    for (const url of GATEWAYS) {
+      world.hosts.set(url, ({ path }) => {
+        if (path === '/api') hung.add(url)
+        return hung.has(url) ? 'stall' : {}
+      })
+    }
+    expect(await send({}, 8000)).toMatchObject({ to: { length: 2 }, outcome: 'waiting' })
+  })
+
+  it('every fifth request is still retried when the reserve is used up', async () => {
+    const { world, glbp, respond } = await open()
+    respond(() => ({ status: 503 }))
+    async function retriesOf(requests: number) {
+      world.calls.length = 0
+      for (let sent = 0; sent < requests; sent++) void glbp.fetch('/api')
+      await world.pass(1000)
+      return world.calls.filter(({ path }) => path === '/api').length - requests
+    }
+    expect([await retriesOf(110), await retriesOf(50)]).toEqual([100, 10])
+  })
+
+  it('a write that times out before it is sent has ETIMEDOUT, and a known outcome', async () => {
+    const { world, home, send } = await open()
+    await send(COOKIES)
+    world.hosts.set(home, { status: 503 })
+    await send(COOKIES)
+    expect(await send({ ...COOKIES, method: 'POST', glbp: { timeout: 100 } })).toMatchObject({ to: [], outcome: { code: 'ETIMEDOUT', outcomeUnknown: false } })
   })
 })
 
@@ -159,6 +192,19 @@ describe('a session', () => {
     const { to, outcome } = await send(COOKIES)
     expect([outcome, to.at(-1) !== home]).toEqual([200, moves])
   })
+
+  it('is remembered for the 1,000 most recently used keys', async () => {
+    const { world, glbp, home, report } = await open()
+    const [kept, forgotten] = [...'abcdefghijklmnop'].filter((key) => glbp.pick(key).url === home)
+    report({ weight: 0 })
+    await world.pass(2000)
+    for (const key of [kept, forgotten, kept]) glbp.pick(key)
+    for (let user = 0; user < 999; user++) glbp.pick(`user ${user}`)
+    report(UP)
+    await world.pass(2000)
+    expect(glbp.pick(kept).url).not.toBe(home)
+    expect(glbp.pick(forgotten).url).toBe(home)
+  })
 })
 
 describe('health and status', () => {
@@ -208,6 +254,53 @@ describe('health and status', () => {
     }
     expect(events).toEqual(['degraded', 'recovered', 'degraded', 'recovered', 'degraded'])
   })
+
+  it('the first pool does not fire recovered', async () => {
+    const world = new World()
+    cluster(world)
+    const glbp = createGlbp(world.options())
+    const onRecovered = vi.fn()
+    glbp.on('recovered', onRecovered)
+    glbp.start()
+    await world.pass(100)
+    expect([glbp.status, onRecovered.mock.calls]).toEqual(['ok', []])
+  })
+
+  it('a success outweighs probes that fail after it for 10 s, even if an earlier request has failed', async () => {
+    const { world, glbp, respond, send } = await open({ probe: { intervalMs: 1000 } })
+    for (const status of [503, 200]) {
+      respond(() => ({ status }))
+      await send()
+    }
+    for (const url of GATEWAYS) world.hosts.set(url, 'down')
+    await world.pass(9000)
+    expect(glbp.status).toBe('ok')
+    await world.pass(1000)
+    expect(glbp.status).toBe('degraded')
+  })
+
+  it('a success keeps outweighing probes that were failing before it', async () => {
+    const { world, glbp, send } = await open()
+    for (const url of GATEWAYS) world.hosts.set(url, ({ path }) => (path === '/api' ? {} : 'down'))
+    await world.pass(15_000)
+    expect(glbp.status).toBe('degraded')
+    await send({}, 30_000)
+    expect(glbp.status).toBe('ok')
+  })
+
+  it.each([['online', 'failing'], ['offline', 'healthy']])('if the browser is %s at its second failed probe, a gateway is %s', async (state, health) => {
+    const { world, window, home, send, view } = await open()
+    let probes = 0
+    world.hosts.set(home, ({ path }) => {
+      if (path === '/health' && ++probes === 2) {
+        window.dispatchEvent(new Event(state))
+        for (const url of world.hosts.keys()) world.hosts.set(url, 'down')
+      }
+      return { status: 503 }
+    })
+    await send({ method: 'POST' }, 3000)
+    expect(view().health).toBe(health)
+  })
 })
 
 describe('ejection', () => {
@@ -238,6 +331,15 @@ describe('ejection', () => {
     await page.world.pass(5000)
     expect(await nextEjection(page)).toBe(30)
   })
+
+  it.each([['online', 30], ['offline', 0]])('requests that fail while the browser is %s eject a gateway for %i s', async (state, seconds) => {
+    const page = await open(BEST)
+    page.respond((url) => {
+      page.window.dispatchEvent(new Event(url === page.home ? state : 'online'))
+      return { status: url === page.home ? 500 : 200 }
+    })
+    expect(await nextEjection(page)).toBe(seconds)
+  })
 })
 
 describe('the options and the API', () => {
@@ -254,6 +356,14 @@ describe('the options and the API', () => {
   it.each<[GlbpInit, string | null]>([[KEYED, 'k'], [{ method: 'PUT' }, null], [{}, null]])('idempotencyKey leaves %j with the key %s', async (init, key) => {
     const { send } = await open({ idempotencyKey: true })
     expect(new Headers((await send(init)).calls[0]!.init.headers).get('Idempotency-Key')).toBe(key)
+  })
+
+  it('a new pool replaces only the objects of the gateways that it changes', async () => {
+    const { world, glbp, home, report } = await open({ probe: { intervalMs: 60_000 } })
+    const before = glbp.gateways
+    report({ weight: 200 })
+    await world.pass(2000)
+    expect(glbp.gateways.filter((gateway) => !before.includes(gateway)).join()).toBe(home)
   })
 
   it('storageKey: false stores nothing', async () => {
@@ -283,6 +393,16 @@ describe('live connections', () => {
       await world.pass(1)
       expect(world.sockets).toHaveLength(connections)
     }
+  })
+
+  it('a stream that has opened forgets which gateways have refused it', async () => {
+    const { world, glbp, home, respond } = await open({ agents: [], gateways: GATEWAYS.slice(0, 2) })
+    const atHome: Answer[] = [{ status: 404 }]
+    const atOther: Answer[] = [{ headers: { 'Content-Type': 'text/event-stream' } }, { status: 404 }]
+    respond((url) => (url === home ? atHome : atOther).shift() ?? { status: 500 })
+    const stream = await glbp.events('/api')
+    await world.pass(30_000)
+    expect([atHome, atOther, stream.readyState]).toEqual([[], [], stream.CONNECTING])
   })
 
   it.each([[403, 'CLOSED'], [408, 'CONNECTING'], [429, 'CONNECTING'], [500, 'CONNECTING']] as const)('a stream that gets %i is %s', async (status, state) => {

@@ -135,6 +135,16 @@ describe('a stream of events', () => {
     await world.pass(6500)
     expect(client.pool).toMatchObject({ version: 2 })
   })
+  it.each<[string, boolean, GlbpOptions]>([['locks, as on plain HTTP', false, { follow: 'events' }], ['the option', true, {}]])(
+    'is not opened without %s', async (_, hasLocks, options) => {
+      const world = new World()
+      world.browser = new Browser(hasLocks)
+      cluster(world)
+      glbp = createGlbp(world.options(options))
+      glbp.start()
+      await world.pass(700)
+      expect([glbp.status, world.streams, waits(world)]).toEqual(['ok', [], []])
+    })
   it('is held by one of three tabs, and by another when that one is hidden', async () => {
     const world = new World()
     world.browser = new Browser()

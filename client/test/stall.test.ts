@@ -104,6 +104,16 @@ describe.each(['visible', 'hidden'])('in a %s tab, a POST at a stalled BFF', (vi
     expect(await send()).toMatchObject(rejected(32, 37))
   })
 
+  it('is rejected if the host is lost during a second hang', async () => {
+    const { world, home, stall, report, send } = await stalled()
+    setTimeout(() => world.hosts.set(home, {}), 15_000)
+    report(UP, 15_000)
+    setTimeout(stall, 25_000)
+    report(DOWN, 28_000)
+    report({ agent_state: 'silent' }, 80_000)
+    expect(await send()).toMatchObject(rejected(80, 82))
+  })
+
   it('keeps waiting for a slow response of a BFF that has recovered', async () => {
     const { world, home, report, send } = await stalled()
     world.hosts.set(home, ({ path }) => (path === '/order' ? { body: home, ms: 100_000 } : 'stall'))

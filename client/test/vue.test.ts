@@ -38,6 +38,10 @@ describe('useGLBP', () => {
     expect(activeGateway.value!.alive).toBe(true)
     app.unmount()
   })
+  it('counts a drained gateway as alive', () => {
+    const app = createSSRApp({}).use(createGlbpPlugin(new World().options({ pool: pool({ weights: [100, 0] }) })))
+    expect(app.runWithContext(useGLBP).aliveCount.value).toBe(2)
+  })
   it('getGateway() is the page\'s gateway, and its url as a text', () => {
     const { getGateway, activeGateway } = setUp().use()
     expect(getGateway()).toEqual(activeGateway.value)

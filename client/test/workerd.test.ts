@@ -45,4 +45,21 @@ it('requests keep the pool up to date, and nothing runs between them', async () 
   expect(vi.getTimerCount()).toBe(0)
   await send()
   expect(glbp.gateways.join()).toBe('http://g4')
+  // This poll brings no new pool.
+  await world.pass(10_000)
+  await send()
+  await world.pass(10_000)
+  expect(vi.getTimerCount()).toBe(0)
+})
+
+it('a request brings a repaired gateway back', async () => {
+  const { world, glbp, send } = await startAtModuleLevel({ agents })
+  const countAlive = () => glbp.gateways.filter(({ alive }) => alive).length
+  world.hosts.set(`http://${await send()}`, 'down')
+  await send()
+  cluster(world)
+  await world.pass(31_000)
+  expect(countAlive()).toBe(2)
+  await send()
+  expect(countAlive()).toBe(3)
 })
