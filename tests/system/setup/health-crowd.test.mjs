@@ -11,6 +11,7 @@ import { sleep } from '../../support/cluster/sh.mjs';
 import { withCrowdSite } from '../../support/experiments/crowd.mjs';
 import { createGlbp } from '../../support/health-route.mjs';
 import { Postgres } from '../../support/postgres.mjs';
+import { until } from '../../support/wait.mjs';
 
 const PAGES = 45;
 const ORDERS_PER_PAGE = 3;
@@ -37,8 +38,9 @@ const database = {
 }`;
 
 /** A fetch that keeps one HTTP/2 connection to each host, as a browser does. Node's own would open a new one after every HEAD. */
-function connectTo({ hosts }) {
+async function connectTo({ hosts }) {
   const sessions = new Map(hosts.map(({ url }) => [url, connect(url, CHEAP_HANDSHAKE).on('error', () => undefined)]));
+  await Promise.all([...sessions.values()].map((session) => once(session, 'connect')));
   return async (url, { method = 'GET', headers, body, signal }) => {
     const { origin, pathname } = new URL(url);
     const stream = sessions.get(origin).request({ ...Object.fromEntries(new Headers(headers)), ':method': method, ':path': pathname }, { signal });
@@ -47,15 +49,15 @@ function connectTo({ hosts }) {
   };
 }
 
-/** Returns the fetch of a new page. Without glbpd, the pages are spread evenly over the hosts. */
-function openPage(t, site, index) {
+/** Resolves with the fetch of a new page. Without glbpd, the pages are spread evenly over the hosts. */
+async function openPage(t, site, index, fetch) {
   const host = site.hosts[index % site.hosts.length];
-  const fetch = connectTo(site);
   if (!host.agent) return (path, init) => fetch(host.url + path, init);
   const ownBrowser = { fetch, page: {}, channel: () => new BroadcastChannel(`browser-${index}`) };
   const glbp = createGlbp({ agents: site.urls.agents, sharedSessions: true, env: ownBrowser });
   glbp.start();
   t.after(() => glbp.stop());
+  await until('the page has a pool', () => glbp.pool);
   return glbp.fetch;
 }
 
@@ -67,9 +69,8 @@ const order = (send, id) => send('/api/orders', {
   signal: AbortSignal.timeout(TIMEOUT_MS),
 }).then(({ ok }) => ok, () => false);
 
-async function shop(t, site, index) {
+async function shop(send, index) {
   await sleep(index / PAGES * ORDER_EVERY_MS);
-  const send = openPage(t, site, index);
   return Promise.all(Array.from({ length: ORDERS_PER_PAGE }, async (_, round) => {
     await sleep(round * ORDER_EVERY_MS);
     return order(send, `${index}-${round}`);
@@ -83,8 +84,13 @@ async function shopWithSlowDatabase(t, { queryMs = 150, testPool = 'session', ..
   await postgres.query('CREATE TABLE orders (id text); CREATE TABLE slowness AS SELECT 0::float AS seconds');
 
   return withCrowdSite({ ...options, database: database(testPool), env: postgres.env }, async (site) => {
+    // One process plays all pages, so on a busy machine the start of one would delay the orders of the others.
+    const [fetches, pages] = [[], []];
+    while (fetches.length < PAGES) fetches.push(await connectTo(site));
+    for (const [index, fetch] of fetches.entries()) pages.push(await openPage(t, site, index, fetch));
+
     await postgres.query('UPDATE slowness SET seconds = $1', [queryMs / 1000]);
-    const outcomes = (await Promise.all(Array.from({ length: PAGES }, (_, index) => shop(t, site, index)))).flat();
+    const outcomes = (await Promise.all(pages.map(shop))).flat();
     const [stored] = await postgres.query('SELECT count(*)::int AS applied, (count(*) - count(DISTINCT id))::int AS doubled FROM orders');
     const result = { failed: outcomes.filter((ok) => !ok).length, ...stored, takenOut: site.hosts.filter((host) => host.wasOut).length };
     t.diagnostic(JSON.stringify({ ...result, hosts: await Promise.all(site.hosts.map((host) => host.counts())) }));
