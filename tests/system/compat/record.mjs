@@ -20,6 +20,7 @@ save('names.txt', `${(await publicNames(cluster, GLBPD)).join('\n')}\n`);
 // The stored pool has one gateway of each kind: reweighted, crashed, healthy and drained.
 const [host, crashed] = cluster.hosts;
 const alive = cluster.others(crashed).map(({ name }) => name);
+if ((await host.status()).groups[0].draining) throw new Error(`${host.name} led first, and is drained: record again on an idle machine`);
 host.ctl('weight', 'web', '40');
 await cluster.until(crashed.crash(), (world) => outOfPools(alive, crashed.name)(world) && equalPools(alive)(world),
   { timeout: 30000, stable: STATE_WRITE_MS, what: 'the crash' });
