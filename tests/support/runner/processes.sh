@@ -37,22 +37,28 @@ interruptible() {
     return $status
 }
 
+# watchdog SECONDS PID: reports a failed test and ends the process, unless standard input closes in time.
+watchdog() {
+    read -rt "$1"
+    if (($? > 128)); then
+        echo "not ok - timed out after $1 s"
+        end_tree "$2"
+    fi
+}
+
 # with_timeout SECONDS COMMAND…: reports a command that takes longer as a failed test, and ends all that it started.
 with_timeout() {
-    local command watchdog status
+    local command pipe watchdog status
     "${@:2}" &
     command=$!
-    # The watchdog reads from a pipe to which nobody writes, because a `sleep` would outlive it.
-    (
-        read -rt "$1" <> <(:)
-        echo "not ok - timed out after $1 s"
-        trap '' TERM
-        end_tree "$command"
-    ) &
+    # Closing this pipe stops the watchdog. A signal is not reliable: if it arrives as `read -t` begins, bash acts on it
+    # only after the timeout.
+    exec {pipe}> >(watchdog "$1" "$command")
     watchdog=$!
+
     wait "$command"
     status=$?
-    kill "$watchdog" 2>/dev/null
+    exec {pipe}>&-
     wait "$watchdog"
     return $status
 }

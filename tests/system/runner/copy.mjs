@@ -20,7 +20,8 @@ export function run(files, args = ['all'], env = {}, script = 'tests/run') {
     mkdirSync(join(dir, 'tests/suites/long'), { recursive: true });
     for (const [name, text] of Object.entries({ 'seconds.txt': '', ...files })) writeFileSync(join(dir, 'tests/suites', name), text);
     const result = spawnSync(join(dir, script), args,
-      { encoding: 'utf8', env: { PATH: process.env.PATH, ...env }, stdio: ['pipe', 'pipe', 'pipe', 'pipe'] });
+      { encoding: 'utf8', env: { PATH: process.env.PATH, ...env }, stdio: ['pipe', 'pipe', 'pipe', 'pipe'], timeout: 300_000 });
+    if (result.error) throw result.error;
     return { ...result, total: result.stdout.trimEnd().split('\n').at(-1) };
   } finally {
     rmSync(dir, { recursive: true });

@@ -77,6 +77,11 @@ test('a timeout ends all that the job started', () => {
   assert.match(stdout, /^failed: a: timed out after 1 s$/m);
 });
 
+test('a finished job does not wait for its timeout, even if SIGTERM is lost', () => {
+  const { total } = run({ 'a.sh': `timeout_s=30; trap '' TERM; run() { check a true; }` });
+  assert.equal(total, '1 passed, 0 failed, 0 skipped');
+});
+
 for (const phase of ['compute', 'system']) {
   test(`SIGTERM ends the jobs of the ${phase} phase and all that they started`, () => {
     const { status, output } = run({ 'a.sh': `phase=${phase}; run() { ${surviving('kill -TERM $$')}; }` });
