@@ -59,8 +59,8 @@ static bool any_server_passes(const struct glbp_health_monitor_group *group)
 
 /* The grace period that the failing checks request for the gateway's connections (rules V9 and
  * V16). Only the main check can show that the gateway is gone or hangs; another may test its
- * database, and gets the short period. So does a main check that finds another host closed, while
- * an HTTP or TCP check that could be the gateway's still passes. */
+ * database, and gets at most the short period. A main check of another host may test a database
+ * too, so its refusal also gets the short period while any HTTP or TCP check passes. */
 static enum glbp_grace wanted_grace(const struct glbp_health_monitor_group *group)
 {
     enum glbp_grace wanted = GLBP_GRACE_RESPONDING;
@@ -282,8 +282,8 @@ static uint32_t rescale(uint32_t decrement, uint32_t max_before, uint32_t max)
 }
 
 /* Moves existing checks to the new group and reconfigures them. Cannot fail. If a failing check is
- * removed or changed, the previous drain and decrement are held in `ceiling` until every check has
- * a verdict, because its replacement may fail too. */
+ * removed or changed, its replacement may fail too. So the previous drain, maintenance, decrement
+ * and grace period are held in `ceiling` until every check has a verdict. */
 static void move_known(struct glbp_health_monitor *monitor, struct glbp_health_monitor_group *group)
 {
     struct glbp_health_monitor_group *before = find_group(monitor, group->id);

@@ -14,8 +14,8 @@
 /* Limits the writes for a name server that answers with other addresses every time. */
 #define SAVE_INTERVAL_MS 60000
 
-/* How long a slow lookup may take and still succeed. The system's resolver waits 5 s for one name
- * server before it queries the next. */
+/* A name still counts as answered while its next result is at most this late. The system's resolver
+ * waits 5 s for one name server before it queries the next. */
 #define SLOW_LOOKUP_MS 6000
 
 struct glbp_cached_name {

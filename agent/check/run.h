@@ -28,8 +28,8 @@ struct glbp_web_run {
     struct glbp_validity certificate; /* the last one received, if it covers public_host */
     uint64_t certificate_due_ms;      /* when to read it again */
     enum glbp_handshake handshake;
-    bool handshake_failed; /* the last handshake failed */
-    char handshake_error[GLBP_REQUEST_TEXT_SIZE];
+    bool handshake_failed; /* the last one; a second in a row sets GLBP_HANDSHAKE_FAILS */
+    char handshake_error[GLBP_REQUEST_TEXT_SIZE]; /* valid with GLBP_HANDSHAKE_FAILS */
     /* The rest describes the current run. */
     uint32_t get_status; /* not 0: GET was rejected with this status, so the run tries HEAD */
     bool reads_certificate;

@@ -42,8 +42,8 @@ static const struct glbp_agent_group *group_of(const struct glbp_agent *agent,
     return NULL;
 }
 
-/* Publishes the start, change or end of a condition, and logs it unless its own module does. A
- * change is recorded like a start, with the new text. */
+/* Publishes and logs the start, change or end of a condition. If the module that found it logs it,
+ * only the end is logged here. A change is recorded like a start, with the new text. */
 static void record(struct glbp_agent *agent, enum glbp_transition transition,
                    const struct glbp_condition *condition, uint64_t subject)
 {

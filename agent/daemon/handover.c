@@ -15,6 +15,7 @@ void glbp_agent_handover_note_health(struct glbp_agent_group *group,
                                      const struct glbp_health *health)
 {
     group->checks_grace = health->grace;
+    /* A health result follows each reload of the config, so this stays current. */
     group->reload_wait_ms = glbp_grace_reload_wait_ms(glbp_agent_recovery_ms(group->section));
 }
 

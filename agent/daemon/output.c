@@ -207,6 +207,7 @@ void glbp_agent_log_rejection(struct glbp_agent *agent, const struct glbp_agent_
 
     if (is_ordinary(reason))
         return;
+
     char text[GLBP_ADDR_TEXT_SIZE];
     glbp_addr_text(from, text);
 

@@ -8,9 +8,14 @@
 #include "agent/base/utf8.h"
 #include "agent/diagnose/parts.h"
 
-#define TARGET_SHOWN    100    /* bytes */
-#define RATE_LIMITED_MS 300000 /* how long a 429 is reported; spans the gap after a quota reset */
-#define SERIES_GAP_MS   300000 /* ends a series of failed runs; short, as they may harm nobody */
+#define TARGET_SHOWN 100 /* bytes */
+
+/* How long a 429 is reported. After a quota is reset, none comes until it is used up again. */
+#define RATE_LIMITED_MS 300000
+
+/* This long without a new outage ends a check's series. It is shorter than a gateway's
+ * GLBP_STABLE_MS, since a failed run may harm nobody. */
+#define SERIES_GAP_MS 300000
 
 #define HEALTH_FILE_URL "http://127.0.0.1:8008/health" /* what glbpd-health.conf serves */
 

@@ -16,7 +16,7 @@ static uint32_t reserve_weight(struct glbp_group *group, const struct glbp_gatew
 }
 
 /* True if the healthy gateways are less than panic_threshold percent of those that could take
- * traffic. One that drains still counts as healthy, so that a drain cannot cause a panic. */
+ * traffic. A healthy one counts even while it drains, so that a drain cannot cause a panic. */
 static bool is_below_threshold(struct glbp_group *group)
 {
     const struct glbp_table *draft = &group->decision.draft;

@@ -213,9 +213,10 @@ static bool hides_path(const struct glbp_member *member)
     return (member->probing.reach & GLBP_REACH_PATH_HIDDEN) != 0;
 }
 
-/* True if a response with this status passes the probe (rules G4 and G14). The public URL may hide
- * the health path or demand a login, so the status need not be 2xx. While no agent reports, it is
- * compared with the one seen while the gateway was reported healthy. */
+/* True if a response with this status passes the probe (rules G4 and G14). 502 to 504 always fail,
+ * as does any 5xx on a health path. The public URL may hide that path or demand a login, so the
+ * status need not be 2xx. While no agent reports, it is compared with the one seen while the
+ * gateway was reported healthy. */
 static bool passes(const struct glbp_member *member, uint32_t status, bool unconfirmed)
 {
     uint32_t usual = member->probing.status;
@@ -236,9 +237,9 @@ static bool is_closed(const struct glbp_member *member, enum glbp_probe_result r
            (is_upstream_error(status) && !(status == 503 && uses_health_path(member)));
 }
 
-/* The grace period for the gateway's connections after this failed probe (rule G20). There is none
- * if nothing listens, since no request can be in progress. A missing response gets the long one,
- * because the host may only have paused. */
+/* The grace period for the gateway's connections after this failed probe (rule G20). No response,
+ * or a proxy's 504, gets the long one, because the host may only have paused. Otherwise there is
+ * none if nothing listens, since no request can be in progress. */
 static enum glbp_grace grace_for(const struct glbp_member *member, enum glbp_probe_result result,
                                  uint32_t status)
 {
@@ -313,8 +314,8 @@ static void count_failure(struct glbp_group *group, struct glbp_member *member,
     probing->failures++;
     note_grace(probing, grace_for(member, result, status));
 
-    /* If the health path has not passed yet, probe the URL without it next. The path may exist only
-     * on another port (rule G14). */
+    /* If the agent reports the gateway healthy but its health path has not passed yet, the path may
+     * exist only on another port. Unless the URL is closed, try without it next (rule G14). */
     probing->fall_back = is_vouched(group, member) && uses_health_path(member) &&
                          !probing->path_works && !is_closed(member, result, status);
     if (probing->fall_back) {

@@ -7,8 +7,8 @@ import { assertFollowsHealth, clientFinds, IS_READY, section, startAgent, startG
 import { buildRelease } from '../../support/releases.mjs';
 import { buildNuxt, folder, PROJECT } from './lib/servers.mjs';
 
-/** The last release whose default check began with HEAD. */
 const exec = promisify(execFile);
+/** The last release whose default check began with HEAD. */
 const oldAgent = await buildRelease('0.5.0');
 
 /** Serves the page's route at /health, and the same code for GET alone at /get/health. Returns a function that starts the app. */
