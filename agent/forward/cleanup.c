@@ -18,11 +18,11 @@ static bool has_label(json_t *pool, json_t *node)
 {
     size_t i;
     json_t *gateway;
-    json_array_foreach(
-        json_object_get(pool, "gateways"), i,
-        gateway) if (json_equal(json_object_get(gateway, "id"),
-                                node)) return json_object_get(json_object_get(gateway, "labels"),
-                                                              "fwd") != NULL;
+    json_array_foreach(json_object_get(pool, "gateways"), i, gateway)
+    {
+        if (json_equal(json_object_get(gateway, "id"), node))
+            return json_object_get(json_object_get(gateway, "labels"), "fwd") != NULL;
+    }
     return false;
 }
 
