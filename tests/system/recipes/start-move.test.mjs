@@ -12,6 +12,9 @@ const OLD_ORIGINS = readPage('docs/security.md').intro.spans.filter((span) => /^
 
 const withUrlAllow = (config, origins) => replace(config, '"expand_env"', `"url_allow": ${JSON.stringify(origins)}, "expand_env"`);
 
+/** A site may have limited the agents' `Host` header to its own names, and the move keeps that setting. */
+const withHosts = (config) => replace(config, '"http": {', '"http": { "hosts": [ "bff-1.example.com", "bff-2.example.com", "bff-3.example.com" ],');
+
 readerTest('a site on the ports 3000 and 8443 moves behind nginx, with an open page, a stored pool and an old bundle', 3, async (reader, site) => {
   const { app } = reader;
   const [old, move] = [new Recipe('Serve HTTPS without a proxy'), new Recipe('HTTPS on the ports 3000 and 8443', 'compatibility.md')];
@@ -45,7 +48,7 @@ readerTest('a site on the ports 3000 and 8443 moves behind nginx, with an open p
   const [oldPool, drainAndMove, undrain] = [move.take('nginx'), move.take('sh'), move.take('sh')];
   const { hosts, failed } = await customer.orderDuring(async () => {
     await addProxy(reader, https, 'nginx');
-    reader.saveConfig(withUrlAllow(https.config, origins));
+    reader.saveConfig(withHosts(withUrlAllow(https.config, origins)));
     reader.saveConfig(oldPool);
     for (const host of site.hosts) {
       await reader.paste(replace(drainAndMove, 'bff-1', host.name));
@@ -64,7 +67,7 @@ readerTest('a site on the ports 3000 and 8443 moves behind nginx, with an open p
   await app.open();
   await customer.logIn();
   await customer.order();
-  await eventually(async () => assert.match((await site.each((host) => host.root.run('cat /var/log/nginx/old-pool.log'))).join(), /GET \/pool/));
+  await eventually(async () => assert.match((await site.each((host) => host.root.run('cat /var/log/nginx/old-pool.log'))).join(), /GET \/pool[^"]*" 200 /));
 
   // Step 4.
   await app.build(appWith(https.clientLines), https.hints);
