@@ -99,7 +99,8 @@ START_TEST(each_client_behind_a_proxy_has_its_own_limit)
 }
 END_TEST
 
-#define LONG_POLL "/pool?wait=30s&stamp=1796000000000.bff-1.17"
+/* The longest wait allowed. Filling the memory budget can take 30 s under ThreadSanitizer. */
+#define LONG_POLL "/pool?wait=60s&stamp=1796000000000.bff-1.17"
 
 static int open_stream(uint16_t port)
 {
