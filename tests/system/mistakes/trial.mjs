@@ -21,8 +21,11 @@ export const useCertificate = (name) => `cp /run/logs/${name}.pem /etc/nginx/sit
 
 export const STOP_NGINX = 'nginx -s stop; while [ -e /run/nginx.pid ]; do sleep 0.05; done';
 
-/** Returns once nginx has only workers with its new files. */
-export const RELOAD = `old=$(pgrep --parent "$(cat /run/nginx.pid)"); nginx -s reload
+/**
+ * Returns once nginx has only workers with its new files. The handover may be reloading it too, so the workers are listed
+ * in one read: a scan of /proc can miss both the old worker and the new one.
+ */
+export const RELOAD = `master=$(cat /run/nginx.pid); old=$(cat /proc/$master/task/$master/children); nginx -s reload
   for pid in $old; do while [ -e /proc/$pid ]; do sleep 0.05; done; done`;
 
 /** The command of docs/modes/setup.md. `options` replace its own, or the site's; null leaves one out, and true is a flag. */
