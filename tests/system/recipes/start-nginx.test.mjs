@@ -53,7 +53,9 @@ async function orderAfterCrash(customer) {
   assert.match(await host.root.run('cat /var/log/nginx/access.log'), /\/api\/orders\/.*" 502 /);
   assert.deepEqual(orders.map(({ id }) => customer.timesApplied(id)), responses.map(({ status }) => Number(status === 200)));
 
+  // Agents that resume before the BFF listens can count two outages, and then doctor may report flapping.
   await host.root.run('systemctl start bff');
+  await eventually(() => host.root.run('curl -fsS http://127.0.0.1:3000/health'));
   await customer.site.each(({ root }) => root.run('kill -CONT "$(cat /run/glbpd.pid)"'));
   await Promise.all(others.map(({ app }) => app.leave()));
   return responses.filter(({ status }) => status !== 200);
