@@ -257,10 +257,14 @@ enum glbp_reject glbp_duplicate_hear(struct glbp_group *group, bool is_signed)
     other->addr = msg->report.addr;
     other->hold_ms = msg->report.hold_ms;
     other->proven = other->proven || !is_signed || is_proven(group);
-    if (!other->proven) {
+
+    /* List the other node even after its proof. It needs that entry as proof of this node, and is
+     * never listed as a member. */
+    if (is_signed && !other->present)
         unproven_note(group);
+    if (!other->proven)
         return GLBP_REJECT_DUPLICATE_NAME;
-    }
+
     other->heard_ms = group->now.mono_ms;
     if (!group->senders.duplicate.present && other->advances > 0 &&
         msg->incarnation < group->me.incarnation) {

@@ -222,6 +222,25 @@ START_TEST(t7_the_younger_node_with_a_duplicate_name_withdraws)
 }
 END_TEST
 
+/* The younger node withdraws only after a hello that lists it. Its own proof may be in its first
+ * hello, or in a later one, and the hellos that listed it until then may be lost. */
+START_TEST(t7_a_signed_duplicate_stays_listed_after_its_proof)
+{
+    struct peer younger = peer_of("m", 7);
+    fixture.is_signed = true;
+    younger.msg.incarnation = 110;
+    younger.hears_m = false;
+    if (_i == 1)
+        (void)send_hello(&younger);
+
+    younger.lists_m_unproven = true;
+    wait_with(3 * HOLD, &younger);
+    ck_assert(lists_unproven(&younger));
+    wait_ms(3 * HOLD);
+    ck_assert(!lists_unproven(&younger));
+}
+END_TEST
+
 START_TEST(t7_a_name_moves_when_its_first_owner_is_silent)
 {
     struct peer other = peer_of("a", 2);
@@ -348,6 +367,7 @@ TCase *authentication_case(void)
     tcase_add_test(tcase, t6_a_rejected_sender_is_sent_the_known_incarnation);
     tcase_add_test(tcase, t6_a_rejected_node_switches_to_a_higher_incarnation);
     tcase_add_loop_test(tcase, t7_the_younger_node_with_a_duplicate_name_withdraws, 0, 2);
+    tcase_add_loop_test(tcase, t7_a_signed_duplicate_stays_listed_after_its_proof, 0, 2);
     tcase_add_loop_test(tcase, t7_a_name_moves_when_its_first_owner_is_silent, 0, 2);
     tcase_add_test(tcase, t8_own_datagrams_that_come_back_are_ignored);
     tcase_add_loop_test(tcase, t8_a_seq_that_was_never_sent_starts_a_new_incarnation, 0, 2);
