@@ -42,6 +42,7 @@ watchdog() {
     read -rt "$1"
     if (($? > 128)); then
         echo "not ok - timed out after $1 s"
+        trap '' TERM # finish the cleanup even if the run is interrupted
         end_tree "$2"
     fi
 }
