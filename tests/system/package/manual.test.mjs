@@ -56,7 +56,7 @@ for (const [name, command, file, folder] of [
     assertWhole(dir);
     for (const page of ['README.md', 'CHANGELOG.md', 'client/README.md', 'client/recipes.md'])
       assert.deepEqual(readPage(join(dir, page)).outline, readPage(page).outline, page);
-    assert.match(readPage(join(dir, 'install.md')).text, / packages\.sh \(`deploy\/lib\/packages\.sh` in the sources\) /);
+    assert.match(readPage(join(dir, 'install.md')).text, / `GLBP_LLHTTP_DIR` \(`agent\/http\/llhttp\.cmake` in the sources\)/);
     for (const [nginx, text] of Object.entries(shippedNginxFiles))
       assert.equal(readFileSync(join(dir, 'examples/nginx', nginx), 'utf8'), text);
   });
