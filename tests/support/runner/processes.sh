@@ -10,12 +10,12 @@ descendants() {
     done
 }
 
-# end_tree PID: ends a process group, its descendants, and the groups that those lead, as under `timeout` or `setsid`.
+# end_tree PID: ends a process, its descendants, and the groups that any of them leads, as under `timeout` or `setsid`.
 # They get 10 s to clean up.
 end_tree() {
     local targets deadline=$((SECONDS + 10))
-    mapfile -t targets < <(descendants "$1")
-    targets+=("${targets[@]/#/-}" "-$1")
+    mapfile -t targets < <(echo "$1"; descendants "$1")
+    targets+=("${targets[@]/#/-}")
     kill -TERM -- "${targets[@]}"
     while ((SECONDS < deadline)) && kill -0 -- "${targets[@]}"; do
         sleep 0.1

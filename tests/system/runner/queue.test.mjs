@@ -77,6 +77,11 @@ test('a timeout ends all that the job started', () => {
   assert.match(stdout, /^failed: a: timed out after 1 s$/m);
 });
 
+test('a job that timed out does not start its next command', () => {
+  const { output, total } = run({ 'a.sh': 'timeout_s=1; run() { sleep 30; echo continued >&3; }' });
+  assert.deepEqual([output[3], total], ['', '0 passed, 1 failed, 0 skipped']);
+});
+
 test('a finished job does not wait for its timeout, even if SIGTERM is lost', () => {
   const { total } = run({ 'a.sh': `timeout_s=30; trap '' TERM; run() { check a true; }` });
   assert.equal(total, '1 passed, 0 failed, 0 skipped');
