@@ -143,8 +143,9 @@ clusterTest('a certificate is replaced under load, and no request fails', option
     await until('a stream', () => clients.stream.text().includes('event: pool'));
     for (const [k, renew] of [hook, links, reload].entries()) {
       renew(host, next[k]);
-      const ms = await msUntil(renew.name, () => shown(host) === readFileSync(next[k].cert, 'utf8'));
-      within(t, `found after ${renew.name}`, ms, renew === reload ? 500 : LOOK_MS);
+      const isInUse = () => shown(host) === readFileSync(next[k].cert, 'utf8');
+      if (renew === reload) assert.ok(isInUse(), 'the first connection after a reload gets the new certificate');
+      else within(t, `found after ${renew.name}`, await msUntil(renew.name, isInUse), LOOK_MS);
     }
     const { headers } = await host.get('/pool/web', { port: 8081 });
     const url = `${AGENT}/pool/web?wait=60s&stamp=${headers['glbp-stamp']}`;
