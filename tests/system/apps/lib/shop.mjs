@@ -24,6 +24,7 @@ const billingSite = (id) => id + 100;
 export function recipesFor(id) {
   const localise = (code) => code.replace(/billing-(\d)\.example\.com/g, `bff-$1-${billingSite(id)}.shop.test`)
     .replace(/(bff-\d)\.example\.com/g, `$1-${id}.shop.test`)
+    .replaceAll(String.raw`bff-\d+\.example\.com`, String.raw`bff-\d+-${id}\.shop\.test`)
     .replaceAll('shop.example.com', `www-${id}.shop.test`).replaceAll('example.com', 'shop.test')
     .replaceAll('/etc/ssl', SITE_DIR).replaceAll('10.0.0.', `127.0.${id}.`);
   const files = blocks.map((code) => /^(?:\/\/|#) (?:\/[\w./]+\/)?([\w.]+)\n(.*)/s.exec(code)).filter(Boolean);
@@ -58,6 +59,7 @@ async function startNginx(t, id, address, config) {
   const nginx = new Process(['nginx', '-e', 'stderr', '-c', file], { log: `${file}.log` });
   t.after(() => nginx.end());
   await until(`nginx listens (${nginx.log})`, () => fetch(`http://${address}:${port}/health`, { method: 'HEAD' }).catch(() => false));
+  return nginx;
 }
 
 /** The `bff.conf` of docs/start.md. It leaves the CORS headers of the BFF's responses to the BFF. */
@@ -94,8 +96,8 @@ export async function startShop(t, { script = '', edit, withoutCredentials, crea
     const address = `127.0.${site}.${index}`;
     const { server, kill } = await listen(app, address, 3000);
     t.after(kill);
-    await startNginx(t, site, address, config);
-    return { name, url: `https://${name}-${site}.shop.test`, address, server, kill };
+    const nginxProcess = await startNginx(t, site, address, config);
+    return { name, url: `https://${name}-${site}.shop.test`, address, server, kill, stopNginx: () => nginxProcess.end() };
   }
 
   const create = createApp ?? (await import(join(dir, 'bff.js'))).createApp;
