@@ -7,7 +7,7 @@ import { eventually, until } from '../../support/wait.mjs';
 import { bundle } from './lib/project.mjs';
 import { change, startShop } from './lib/shop.mjs';
 
-/** Registers the route as Workbox's build does for an entry of `runtimeCaching`. */
+/** Registers the route. Workbox's build would copy its functions as text, so they must use no outer variable. */
 const WORKER = `
   import { registerRoute } from 'workbox-routing'
   import * as strategies from 'workbox-strategies'
@@ -61,6 +61,7 @@ test('Workbox: while the browser is online without a gateway, only getOrCached()
   assert.equal(await tab.evaluate(() => window.app.getOrCached('/api/uncached').then(() => 'resolved', () => 'rejected')), 'rejected');
 });
 
+// Keep this test last: when the link returns, Chromium can fail requests with ERR_NETWORK_CHANGED.
 test("Workbox: offline, one gateway's response is served for every gateway", async (t) => {
   const { tab, whoami, hosts, first } = await openCached(t);
   // The gateways are on loopback, so the link alone would not cut them off.

@@ -78,7 +78,8 @@ test('a timeout ends all that the job started', () => {
 });
 
 test('a job that timed out does not start its next command', () => {
-  const { output, total } = run({ 'a.sh': 'timeout_s=1; run() { sleep 30; echo continued >&3; }' });
+  const { output, stdout, total } = run({ 'a.sh': 'timeout_s=1; run() { sleep 30; echo continued >&3; }' });
+  assert.match(stdout, /^failed: a: timed out after 1 s$/m);
   assert.deepEqual([output[3], total], ['', '0 passed, 1 failed, 0 skipped']);
 });
 
