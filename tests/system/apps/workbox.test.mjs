@@ -1,7 +1,7 @@
-// The recipe for Workbox, in a service worker in Chromium.
+// The recipe for Workbox, in a real service worker.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
-import { launchChromium } from '../../support/browser/engines.mjs';
+import { launch } from '../../support/browser/engines.mjs';
 import { run } from '../../support/cluster/sh.mjs';
 import { eventually, until } from '../../support/wait.mjs';
 import { bundle } from './lib/project.mjs';
@@ -22,7 +22,7 @@ async function openCached(t, edit = (code) => code) {
   const worker = bundle(shop.dir, WORKER, { format: 'iife' });
   shop.page.get('/worker.js', (_request, response) => response.type('js').send(worker));
 
-  const tab = await launchChromium();
+  const tab = await launch(process.env.ENGINE);
   t.after(tab.close);
   await tab.goto(shop.url);
   await tab.evaluate(async () => {
@@ -43,7 +43,7 @@ const askDirectly = (tab, host) => tab.evaluate(async (url) => (await fetch(`${u
 test("Workbox: a GET fails over from a dead nginx, although that gateway's response is cached", async (t) => {
   const { tab, whoami, first } = await openCached(t);
   await first.stopNginx();
-  await assert.rejects(askDirectly(tab, first), /Failed to fetch/);
+  await assert.rejects(askDirectly(tab, first), /Failed to fetch|NetworkError|no-response/);
   assert.notEqual(await whoami(), first.name);
 });
 
@@ -61,13 +61,15 @@ test('Workbox: while the browser is online without a gateway, only getOrCached()
   assert.equal(await tab.evaluate(() => window.app.getOrCached('/api/uncached').then(() => 'resolved', () => 'rejected')), 'rejected');
 });
 
-// Keep this test last: when the link returns, Chromium can fail requests with ERR_NETWORK_CHANGED.
-test("Workbox: offline, one gateway's response is served for every gateway", async (t) => {
+// Keep this test last, because it leaves this file's network offline.
+test("Workbox: offline, one gateway's response is served for every gateway", {
+  skip: process.env.ENGINE === 'firefox' && "Firefox does not report that the test's network is offline",
+}, async (t) => {
   const { tab, whoami, hosts, first } = await openCached(t);
   // The gateways are on loopback, so the link alone would not cut them off.
   await Promise.all(hosts.map((host) => host.stopNginx()));
-  run('ip', ['link', 'set', 'nowhere', 'down']);
-  t.after(() => run('ip', ['link', 'set', 'nowhere', 'up']));
+  run('ip', ['link', 'set', 'uplink', 'down']);
+  await until('the browser is offline', () => tab.evaluate(() => !navigator.onLine));
   await eventually(() => askDirectly(tab, first));
 
   for (const host of hosts) assert.equal(await askDirectly(tab, host), first.name);
