@@ -37,7 +37,7 @@ interruptible() {
     return $status
 }
 
-# watchdog SECONDS PID: reports a failed test and ends what the process started, unless standard input closes in time.
+# watchdog SECONDS PID: reports a failed test and ends the process with all that it started, unless standard input closes in time.
 watchdog() {
     read -rt "$1"
     if (($? > 128)); then
