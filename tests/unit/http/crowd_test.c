@@ -99,7 +99,7 @@ START_TEST(each_client_behind_a_proxy_has_its_own_limit)
 }
 END_TEST
 
-/* The longest wait allowed. Filling the memory budget can take 30 s under ThreadSanitizer. */
+/* The longest wait allowed, so that no poll ends while the memory budget fills. */
 #define LONG_POLL "/pool?wait=60s&stamp=1796000000000.bff-1.17"
 
 static int open_stream(uint16_t port)
@@ -188,23 +188,34 @@ static int send_large(size_t kind, uint32_t client)
     return fd;
 }
 
-/* First one client exceeds its share, then many clients exceed the total. */
+/* The number of such requests that fit into `bytes` of the budget. */
+static size_t fitting(size_t kind, size_t bytes)
+{
+    return bytes / (large[kind].held - GLBP_BUDGET_FREE_BYTES);
+}
+
+/* First one client exceeds its share, then many clients exceed the total. POSTs fill most of that,
+ * because parsing so many headers under ThreadSanitizer can take longer than a poll may wait. */
 START_TEST(large_requests_share_one_memory_budget)
 {
-    enum { EXCESS = 20 };
-    static struct pollfd fds[1400];
+    enum { EXCESS = 20, POST = 2 };
+    static struct pollfd fds[600];
     size_t kind = (size_t)_i % 3;
     bool many = _i >= 3;
-    size_t limit = many ? GLBP_BUDGET_TOTAL_BYTES : GLBP_BUDGET_CLIENT_BYTES;
-    size_t n = limit / (large[kind].held - GLBP_BUDGET_FREE_BYTES) + EXCESS;
+    size_t posts = many ? fitting(POST, GLBP_BUDGET_TOTAL_BYTES - GLBP_BUDGET_CLIENT_BYTES) + 1 : 0;
+    /* Any request may be the one refused, so the excess counts in the largest that is sent. */
+    size_t excess_bytes = EXCESS * (large[many ? POST : kind].held - GLBP_BUDGET_FREE_BYTES);
+    size_t n = posts + fitting(kind, GLBP_BUDGET_CLIENT_BYTES + excess_bytes);
     rig_init(&rig);
     rig.config.http.limits.header_bytes = 65536;
     rig.config.http.limits.header_ms = rig.config.http.limits.send_ms = 60000;
     rig_start(&rig);
     rig_put(&rig, 0, rig_table(17));
     for (int round = 0; round < 2; round++) { /* the second shows that closing frees the budget */
-        for (size_t i = 0; i < n; i++)
-            fds[i] = (struct pollfd){send_large(kind, many ? 1 + (uint32_t)i % 100 : 0), POLLIN, 0};
+        for (size_t i = 0; i < n; i++) {
+            uint32_t client = many ? 1 + (uint32_t)i % 100 : 0;
+            fds[i] = (struct pollfd){send_large(i < posts ? POST : kind, client), POLLIN, 0};
+        }
         while (poll(fds, n, -1) < EXCESS)
             rig_sleep_ms(5);
         ck_assert_int_lt(poll(fds, n, 0), (int)n / 2);
