@@ -40,6 +40,8 @@ export const ROWS = {
   two: { ...SPIKE, ...TWO, title: 'a spike on two hosts' },
   six: { ...SPIKE, ...SIX, title: 'a spike on six hosts' },
   'six-lost': { ...LOST, ...SIX, load: 0.85, title: '85 % busy, and one of six hosts is lost' },
+  'six-calm': { ...SITE, ...SIX, load: 0.85, title: '85 % busy on six hosts, and no fault' },
+  'six-lost-75': { ...LOST, ...SIX, load: 0.75, title: '75 % busy, and one of six hosts is lost' },
   unequal: { ...SPIKE, ...UNEQUAL, title: 'a spike, with weights of 150, 100 and 50' },
   ...Object.fromEntries(METHODS.map((loadBalancing) =>
     [loadBalancing, { ...SPIKE, options: { loadBalancing }, needsGlbpd: true, title: `a spike, with \`${loadBalancing}\`` }])),
