@@ -102,16 +102,18 @@ export class Sessions {
   }
 
   /**
-   * Restarts the sessions' wait at each overloaded gateway, since a logout would only lead to another queue. The wait runs on
-   * while the page's usual gateway has room, so that a host that was lost gets its share of the sessions back.
+   * Restarts the sessions' wait at each overloaded gateway, since a logout would only lead to another queue.
+   * Once the page's usual gateway has room, the wait counts from the last restart there. A host gets none while it is lost,
+   * so its share of the sessions returns without a further wait.
    */
   followOverload(): void {
     const { env, registry } = this.#core
     const usual = this.#ranking.usual()
-    if (usual?.entry.alive && usual.passesProbes) return
+    const hasRoom = usual?.entry.alive && usual.passesProbes
     for (const member of registry.list.filter((one) => this.#ranking.isOverloaded(one))) {
       // The gateway may have hung meanwhile, so the wait also runs while a probe has no reply.
-      member.reportedDownAt = Math.max(member.reportedDownAt, Math.min(env.now(), member.unansweredSince))
+      const restartAt = Math.min(env.now(), member.unansweredSince)
+      member.waitRestartedAt = hasRoom ? Math.min(member.waitRestartedAt, usual.waitRestartedAt) : Math.max(member.waitRestartedAt, restartAt)
     }
   }
 
@@ -139,7 +141,7 @@ export class Sessions {
   /** Whether a session may stay at this gateway. Only fresh and lasting evidence moves it. */
   #canHold(member: Member, session = BROWSER_SESSION): boolean {
     const { env, options, pool, registry } = this.#core
-    const { health, failureLasts, isHostLost, isSpare, expiresAt, reportedDownAt, entry: { id, weight, alive } } = member
+    const { health, failureLasts, isHostLost, isSpare, expiresAt, sessionsWaitSince, entry: { id, weight, alive } } = member
     if (health === 'dead' || (health === 'failing' && failureLasts)) return false
     // Only a recent pool moves a session. The browser's session needs a current one, since another tab may have begun it meanwhile.
     // Tabs do not share sessions with a key, so for those any pool but a stored one will do.
@@ -150,7 +152,7 @@ export class Sessions {
     const isOtherLoneHost = pool?.lone && pool.avg !== id
     if (isSpare && alive && (expiresAt === Infinity || isOtherLoneHost)) return true
     // Keep the session for `deadAfter` at a gateway that is reported down. Agents report a BFF that is merely blocked within a second or two.
-    return weight > 0 || ((!alive || isSpare) && env.now() - reportedDownAt < options.deadAfter)
+    return weight > 0 || ((!alive || isSpare) && env.now() - sessionsWaitSince < options.deadAfter)
   }
 
   /** Whether the stored gateway is unknown, and a current pool may list it. */

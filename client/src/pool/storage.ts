@@ -40,8 +40,8 @@ export function writeItem(env: Env, key: string | false, text: string): void {
 export function savePool({ env, options, pool, registry }: Core): void {
   if (!pool) return
   const latency = Object.fromEntries(registry.list.flatMap(({ url, latency: { smoothed } }) => (smoothed ? [[url, Math.round(smoothed)]] : [])))
-  const down = registry.list.filter(({ entry, reportedDownAt }) => !entry.alive && reportedDownAt > -Infinity)
-  const downSince = Object.fromEntries(down.map(({ url, reportedDownAt }) => [url, Math.round(env.wall() + reportedDownAt - env.now())]))
+  const down = registry.list.filter(({ entry, sessionsWaitSince }) => !entry.alive && sessionsWaitSince > -Infinity)
+  const downSince = Object.fromEntries(down.map(({ url, sessionsWaitSince }) => [url, Math.round(env.wall() + sessionsWaitSince - env.now())]))
   const text = JSON.stringify({ schema: SCHEMA, at: env.wall(), pool, latency, ...(down.length && { downSince }) } satisfies Stored)
   if (text.length <= CHARACTERS_MAX) writeItem(env, options.storageKey, text)
 }

@@ -18,15 +18,23 @@ describe('a crowd', { timeout: 0 }, () => {
     expect(warned).toBeGreaterThan(0)
   })
 
-  // Without the rule for an overload, a lost host logs each page out three times, and fails 76 to 234 requests, depending on the seed.
-  it.each([
-    { name: 'sessions-spike', logoutsPerPage: 0.25, failedMax: 100 },
-    { name: 'sessions-lost', logoutsPerPage: 1, failedMax: 234 },
-  ])('has no wave of logouts in the scene $name', async ({ name, logoutsPerPage, failedMax }) => {
-    const { moves, failed, recoveryS } = await playCrowd(createGlbp, SCENES[name], SEED)
-    expect(moves).toBeLessThan(logoutsPerPage * USERS.pages)
-    expect(failed).toBeLessThan(failedMax)
+  it('has no wave of logouts in a spike', async () => {
+    const { moves, failed, recoveryS } = await playCrowd(createGlbp, SCENES['sessions-spike'], SEED)
+    expect(moves).toBeLessThan(0.25 * USERS.pages)
+    expect(failed).toBeLessThan(100)
     expect(recoveryS).toBeLessThan(Infinity)
+  })
+
+  // Sessions can end up too unevenly spread for the site to recover, so one seed says little.
+  // Without the rule for an overload, these seeds log each page out three times, fail 76 to 234 requests, and never recover.
+  it('has no wave of logouts after a lost host', async () => {
+    const outcomes = []
+    for (const seed of [1, 2, 3]) outcomes.push(await playCrowd(createGlbp, SCENES['sessions-lost'], seed))
+    const averageLogouts = outcomes.reduce((sum, { moves }) => sum + moves, 0) / outcomes.length
+    expect(averageLogouts).toBeLessThan(USERS.pages)
+    expect(Math.max(...outcomes.map(({ moves }) => moves))).toBeLessThan(1.5 * USERS.pages)
+    expect(Math.max(...outcomes.map(({ failed }) => failed))).toBeLessThan(76)
+    expect(outcomes.filter(({ recoveryS }) => recoveryS < Infinity).length).toBeGreaterThanOrEqual(2)
   })
 
   it('finds no overload on a busy day', async () => {

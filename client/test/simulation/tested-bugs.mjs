@@ -35,6 +35,8 @@ export const TESTED_BUGS = {
   overloadDead: { file: 'gateways/monitor.ts', right: 'this.#host.isOverloaded(member)', wrong: 'false', tests: ['overload', 'for dead'] },
   overloadSession: { file: 'client.ts', right: 'this.choice.sessions.followOverload()', wrong: '', tests: ['overload', 'keeps its session'] },
   overloadReturn: { file: 'gateways/sessions.ts', right: 'usual?.entry.alive && usual.passesProbes', wrong: 'false', tests: ['overload', 'session back'] },
+  overloadLateReturn: { file: 'gateways/sessions.ts', right: 'usual.waitRestartedAt', wrong: 'Infinity', tests: ['overload', 'session back'] },
+  overloadEarlyReturn: { file: 'gateways/sessions.ts', right: 'usual.waitRestartedAt', wrong: '-Infinity', tests: ['overload', 'a deploy has moved'] },
   overloadLive: { file: 'live/connection.ts', right: ' || choice.ranking.isOverloaded(member)', wrong: '', tests: ['overload', 'keeps its live'] },
   stopUnstarted: { file: 'client.ts', right: 'this.#starts = Math.max(', wrong: 'if (!this.#starts) return; this.#starts = Math.max(', tests: ['stop', 'ends the probes'] },
 }
