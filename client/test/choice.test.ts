@@ -15,7 +15,7 @@ function setUp(from: Pool = pool(), seed = 1, { spread = false, origin = '', ...
   /** The gateway of the next request, and a change of one gateway. */
   const home = () => choice.pick(undefined)!.url
   const change = (url: string, what: Partial<Member>) => {
-    registry.list.find((one) => one.url === url)!.set(what)
+    registry.list.find((one) => one.url === url)!.setEvidence(what)
   }
   return { world, registry, choice, home, change }
 }
@@ -85,9 +85,9 @@ describe('a page', () => {
     }
   })
   it('leaves one that asks for a pause', () => {
-    const { home, change } = setUp()
+    const { home, registry } = setUp()
     const url = home()
-    change(url, { pausedUntil: performance.now() + 5000 })
+    registry.pause(registry.list.find((one) => one.url === url)!, 5000)
     expect(home()).not.toBe(url)
   })
   it('that spreads its requests does so by the weights', () => {

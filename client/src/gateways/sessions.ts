@@ -128,8 +128,9 @@ export class Sessions {
    * @param foundOrigin only this pool has revealed that the page's origin is a gateway, so the browser's session starts there.
    */
   restart(foundOrigin: boolean): void {
-    for (const member of this.#core.registry.list)
-      if (!member.hasResponded && !this.#holders.inherited.includes(member.url)) member.reportedDownAt = -Infinity
+    const { registry } = this.#core
+    for (const member of registry.list)
+      if (!member.hasResponded && !this.#holders.inherited.includes(member.url)) registry.setDownSince(member, -Infinity)
     if (foundOrigin) this.#holders.forget(BROWSER_SESSION)
   }
 

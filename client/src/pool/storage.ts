@@ -64,7 +64,7 @@ export function restorePool(core: Core): void {
   // Restore since when each gateway has been down, so that a reload does not restart a session's wait for it.
   for (const member of core.registry.list) {
     const downMs = env.wall() - Number(stored.downSince?.[member.url])
-    member.reportedDownAt = downMs >= -CLOCK_SKEW_MS ? env.now() - Math.max(downMs, 0) : -Infinity
+    core.registry.setDownSince(member, downMs >= -CLOCK_SKEW_MS ? env.now() - Math.max(downMs, 0) : -Infinity)
   }
   if (env.wall() - stored.at <= HEALTH_MAX_AGE_MS) restoreLatencies(core, stored.latency)
 }

@@ -24,7 +24,7 @@ export const TESTED_BUGS = {
   loneSpares: { file: 'pool/follow.ts', right: 'if (this.kept?.lone)', wrong: 'if (false)', tests: ['lone', 'loses no GET'] },
   loneMissedPoll: { file: 'pool/accept.ts', right: 'outranks(rival, best)', wrong: 'false', tests: ['lone', 'a missed poll'] },
   loneDrain: { file: 'gateways/registry.ts', right: ' && !degraded', wrong: '', tests: ['lone', 'that is drained'] },
-  loneGrace: { file: 'gateways/registry.ts', right: 'reportedDownAt = this.#env.now()', wrong: 'reportedDownAt = -Infinity', tests: ['lone', 'a hang of 3 s'] },
+  loneGrace: { file: 'gateways/registry.ts', right: 'member, this.#env.now())', wrong: 'member, -Infinity)', tests: ['lone', 'a hang of 3 s'] },
   loneSession: { file: 'gateways/sessions.ts', right: ' || isOtherLoneHost', wrong: '', tests: ['lone', 'never back'] },
   loneOwnHost: { file: 'gateways/sessions.ts', right: ' && pool.avg !== id', wrong: '', tests: ['lone', 'another URL'] },
   loneBeforeCluster: { file: 'pool/accept.ts', right: ' && best.lone', wrong: '', tests: ['lone', "a cluster's newer pool"] },
