@@ -4,13 +4,13 @@ _glbpctl() {
     local current=${COMP_WORDS[COMP_CWORD]} command='' i words=''
     for ((i = 1; i < COMP_CWORD; i++)); do
         case ${COMP_WORDS[i]} in
-        -s) i=$((i + 1)) ;;
+        -s | --socket) i=$((i + 1)) ;;
         -*) ;;
         *) command=${COMP_WORDS[i]} && break ;;
         esac
     done
     COMPREPLY=()
-    if [[ ${COMP_WORDS[COMP_CWORD - 1]} == @(-s|--pid-file) || $command == @(check-config|genkey|notify) ||
+    if [[ ${COMP_WORDS[COMP_CWORD - 1]} == @(-s|--socket|--pid-file) || $command == @(check-config|genkey|notify) ||
         ($command == forward && $current != -*) || ($command == apply && $current == [./]*) ]]; then
         compopt -o filenames
         mapfile -t COMPREPLY < <(compgen -f -- "$current")
@@ -21,7 +21,7 @@ _glbpctl() {
     status) words='--brief --json' ;;
     members) words='--json' ;;
     doctor) words='--origin' ;;
-    events) words='-f -n --json' ;;
+    events) words='-f --follow -n --last --json' ;;
     pool) words="--json $(_glbpctl_groups)" ;;
     drain | undrain) [[ ${COMP_WORDS[COMP_CWORD - 1]} == --unit ]] && words='' || words="--wait --unit all $(_glbpctl_groups)" ;;
     apply)
@@ -36,6 +36,7 @@ _glbpctl() {
     resign) words=$(_glbpctl_groups) ;;
     weight) [[ ${COMP_WORDS[COMP_CWORD - 1]} == weight ]] && words=$(_glbpctl_groups) || words=auto ;;
     esac
+    [[ -n $command || $current != -* ]] || words='-s --socket -h --help -V --version'
     mapfile -t COMPREPLY < <(compgen -W "$words" -- "$current")
 }
 

@@ -10,7 +10,8 @@ end
 
 complete -c glbpctl -f
 complete -c glbpctl -s h -l help -d 'explain the command'
-complete -c glbpctl -s s -r -F -d 'control socket'
+complete -c glbpctl -s s -l socket -r -F -d 'control socket'
+complete -c glbpctl -s V -l version -d 'print the version of glbpctl'
 
 set -l first '__fish_use_subcommand; or __fish_seen_subcommand_from help'
 complete -c glbpctl -n $first -a status -d 'show state, checks, members and gateways'
@@ -53,5 +54,5 @@ complete -c glbpctl -n '__fish_seen_subcommand_from forget evict' -a '(__glbpctl
 complete -c glbpctl -n '__fish_seen_subcommand_from doctor' -l origin -x -d 'origin of the web app'
 complete -c glbpctl -n '__fish_seen_subcommand_from status' -l brief -d 'one line per group'
 complete -c glbpctl -n '__fish_seen_subcommand_from status pool members events' -l json
-complete -c glbpctl -n '__fish_seen_subcommand_from events' -s f -d 'follow'
-complete -c glbpctl -n '__fish_seen_subcommand_from events' -s n -x -d 'number of events'
+complete -c glbpctl -n '__fish_seen_subcommand_from events' -s f -l follow -d 'follow'
+complete -c glbpctl -n '__fish_seen_subcommand_from events' -s n -l last -x -d 'number of events'

@@ -31,7 +31,8 @@ _glbpctl() {
         'version:print the versions of glbpctl and the agent'
         'help:explain a command, with an example'
     )
-    _arguments '-s[control socket]:socket:_files' '1: :->command' '*:: :->argument'
+    _arguments {-s,--socket}'[control socket]:socket:_files' {-h,--help}'[list the commands]' \
+        {-V,--version}'[print the version of glbpctl]' '1: :->command' '*:: :->argument'
     case $state in
     command) _describe command commands ;;
     argument)
@@ -40,7 +41,7 @@ _glbpctl() {
         status) _arguments --brief --json ;;
         members) _arguments --json ;;
         doctor) _arguments '--origin[origin of the web app]:origin: ' '1:pool URL: ' ;;
-        events) _arguments -f '-n:number: ' --json ;;
+        events) _arguments -f --follow {-n,--last}':number: ' --json ;;
         pool) _arguments --json '1:group:_glbpctl_groups' ;;
         drain | undrain) _arguments --wait '--unit[only for the stop of this service]:unit:' '1:group:_glbpctl_groups all' ;;
         resign) _arguments '1:group:_glbpctl_groups' ;;
