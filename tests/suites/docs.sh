@@ -1,9 +1,9 @@
-# The lint checks of the documents: links, translations, and the tables that must match the source.
+# The lint checks of the documents: links, translations, what the tests take from them, and the tables that must match the source.
 phase=compute
 urgent=yes
 builds=("$preset")
-packages=(nodejs)
+node_modules=(tests/lint/manual)
 
 run() {
-    GLBPD=build/$preset/bin/glbpd tests/lint/run docs translations rules keys mnemonics causes conditions metrics
+    GLBPD=build/$preset/bin/glbpd tests/lint/run docs translations manual flags rules keys mnemonics causes conditions metrics
 }

@@ -5,7 +5,7 @@ jobs=(quick tidy cppcheck)
 builds=(release)
 packages=(clang-format clang-tidy shellcheck)
 ! wants cppcheck || packages+=(cppcheck)
-node_modules=(tests/lint)
+node_modules=(tests/lint tests/lint/manual)
 
 run() {
     tests/lint/run "$1"

@@ -2,7 +2,7 @@
 phase=compute
 jobs=(tests/system/runner/*.test.mjs)
 packages=(gcc libc6-dev pkgconf check)
-node_modules=(client tests)
+node_modules=(client tests tests/lint/manual)
 
 run() {
     run_node_test "$1"

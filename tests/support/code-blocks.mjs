@@ -6,23 +6,15 @@
 //       writes the blocks of all such sections, without their subsections, to DIR/01.LANGUAGE and so on
 //
 // REGEX must match a whole title.
-import assert from 'node:assert/strict';
 import { mkdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { parseArgs } from 'node:util';
-import { readPage } from './markdown.mjs';
+import { selectBlocks } from './block-selection.mjs';
 
-const text = { type: 'string' };
-const { values: { section, into, ...wanted }, positionals: [file] } =
-  parseArgs({ options: { section: text, language: text, containing: text, into: text }, allowPositionals: true });
-const page = readPage(file);
-const title = new RegExp(`^(?:${section})$`);
+const { blocks, into } = selectBlocks(process.argv.slice(2));
 
 if (into) {
-  const blocks = page.sections(title).flatMap(({ intro }) => intro.blocks);
-  assert.notEqual(blocks.length, 0, `${file} has no code under a heading "${section}"`);
   mkdirSync(into, { recursive: true });
   blocks.forEach(({ language, code }, k) => writeFileSync(join(into, `${String(k + 1).padStart(2, '0')}.${language}`), code));
 } else {
-  process.stdout.write((section ? page.section(title) : page).code(wanted));
+  process.stdout.write(blocks[0].code);
 }

@@ -8,6 +8,7 @@ import { GLBPD } from '../../support/cluster/cluster.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { now, run, sleep } from '../../support/cluster/sh.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
+import { readPage } from '../../support/markdown.mjs';
 import { until } from '../../support/wait.mjs';
 
 const NAME = 'bff-1.example.com';
@@ -99,8 +100,7 @@ class Clients {
 
 /** The hook of docs/config.md for certbot, with the files of this host, and no user of its own. */
 function hook(host, next, name = NAME) {
-  const page = readFileSync(new URL('../../../docs/config.md', import.meta.url), 'utf8');
-  const code = page.split('```').find((part) => part.includes('$RENEWED_LINEAGE')).slice(3);
+  const code = readPage('docs/config.md').code({ language: 'sh', containing: '$RENEWED_LINEAGE' });
   const lineage = join(host.dir, 'live', name);
   mkdirSync(lineage, { recursive: true });
   copyFileSync(next.cert, join(lineage, 'fullchain.pem'));

@@ -250,7 +250,8 @@ fault_one_group() {
 fault_old_drop_in() {
     install_drop_in "$RELEASE_0_10" && restart_drains 2 &&
         on 1 systemctl -q disable --now glbpd-drain@bff && never_drains replace_drop_in && restart_drains 1 &&
-        never_drains run_upgrade_step 'disable --now glbpd-drain@bff' && ! on 1 systemctl -q is-enabled glbpd-drain@bff
+        never_drains run_upgrade_step node tests/support/code-blocks.mjs docs/upgrades/older.md --containing 'disable --now glbpd-drain@bff' &&
+        ! on 1 systemctl -q is-enabled glbpd-drain@bff
     local status=$?
     on 1 systemctl -q enable --now glbpd-drain@bff && return $status
 }

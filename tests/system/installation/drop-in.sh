@@ -12,6 +12,7 @@ without_drain_unit() {
 
 # block_of_release COMMIT PAGE SECTION
 block_of_release() {
+    # lint/manual: the page of a release does not change.
     git show "$1:$2" >"$dir/old-page" && node tests/support/code-blocks.mjs "$dir/old-page" --section "$3"
 }
 
@@ -20,14 +21,15 @@ install_drop_in() {
     block_of_release "$1" docs/deploys.md systemd | on 1 install -Dm 644 /dev/stdin $DROP_IN && on 1 systemctl daemon-reload
 }
 
-# run_upgrade_step TEXT: the block of docs/upgrades/older.md with that text, on bff-1.
+# run_upgrade_step COMMAND…: runs on bff-1 the block that the command prints.
 run_upgrade_step() {
     local step
-    step=$(node tests/support/code-blocks.mjs docs/upgrades/older.md --containing "$1") && on 1 sh -ec "$step"
+    step=$("$@") && on 1 sh -ec "$step"
 }
 
 replace_drop_in() {
-    run_upgrade_step 'enable --now glbpd-drain@bff' && on 1 systemctl -q is-active glbpd-drain@bff &&
+    run_upgrade_step node tests/support/code-blocks.mjs docs/upgrades/older.md --containing 'enable --now glbpd-drain@bff' &&
+        on 1 systemctl -q is-active glbpd-drain@bff &&
         ! on 1 systemctl show bff | grep glbpctl
 }
 

@@ -94,7 +94,7 @@ old_recipe_says() {
 }
 
 remove_old_recipe() {
-    run_upgrade_step /etc/glbpd/reload-nginx &&
+    run_upgrade_step node tests/support/code-blocks.mjs docs/upgrades/older.md --containing /etc/glbpd/reload-nginx &&
         ! on 1 find /etc -name '*apply*nginx*' -o -name reload-nginx | grep . && until_true 30 on 1 glbpctl doctor
 }
 

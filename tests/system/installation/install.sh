@@ -14,11 +14,6 @@ scp() {
     ssh "${2%:}" "cat >${1##*/}" <"$1"
 }
 
-# split_blocks FILE PATTERN DIR: writes the code blocks of the sections with such a heading to DIR/NN.LANGUAGE.
-split_blocks() {
-    node "$repository/tests/support/code-blocks.mjs" "$1" --section "$2" --into "$3"
-}
-
 # run_script FILE: fails at its first failing command, also where the caller tests the result.
 run_script() {
     export -f ssh scp on
@@ -113,11 +108,10 @@ follow_block() {
     esac
 }
 
-# follow PAGE PATTERN NAME: follows the sections with such a heading, and keeps their blocks in the folder NAME.
+# follow NAME: follows the blocks that the folder NAME has.
 follow() {
     local block
-    split_blocks "$1" "$2" "$dir/$3" || return 1
-    for block in "$dir/$3"/*; do
+    for block in "$dir/$1"/*; do
         follow_block "$block" || return 1
     done
 }
@@ -171,7 +165,7 @@ normalize_config() {
 # The section "By hand" shows what the command has left on bff-1. On the others, only the peers differ.
 matches_by_hand() {
     local host unit
-    split_blocks docs/modes/setup.md 'By hand' "$dir/by-hand" || return 1
+    node tests/support/code-blocks.mjs docs/modes/setup.md --section 'By hand' --into "$dir/by-hand" || return 1
     for host in 1 2 3; do
         diff <(sed "s/\"10.0.0.$host\"/\"10.0.0.1\"/" "$dir"/by-hand/*.json | normalize_config) <(on $host grep -v '^ *//' /etc/glbpd/gateway.json | normalize_config) &&
             on $host cat /etc/nginx/conf.d/glbpd-health.conf >"$dir/glbpd-health.conf" &&
@@ -194,9 +188,11 @@ follow_first_page() {
     for host in 1 2 3; do
         until_true 60 serves_site $host || return 1
     done
-    with_old_users follow docs/modes/setup.md '\d[.] .*' blocks && is_short || return 1
+    node tests/support/code-blocks.mjs docs/modes/setup.md --section '\d[.] .*' --into "$dir/blocks" || return 1
+    node tests/support/code-blocks.mjs docs/modes/setup.md --section 'Check and rehearse' --into "$dir/rehearsal" || return 1
+    with_old_users follow blocks && is_short || return 1
     get shop /api/orders >/dev/null || { echo "the address does not work after the last step"; return 1; }
-    matches_by_hand && follow docs/modes/setup.md 'Check and rehearse' rehearsal || return 1
+    matches_by_hand && follow rehearsal || return 1
     diff <(echo "$before") <(site_files) || { echo "the first page changed the site's files"; return 1; }
 }
 
@@ -217,8 +213,9 @@ repeats_without_change() {
 
 follow_second_page() {
     local block
-    follow docs/modes/setup-client.md 'Sites that need more' listing || return 1
-    follow docs/modes/setup-client.md '\d[.] .*' client-blocks || return 1
+    node tests/support/code-blocks.mjs docs/modes/setup-client.md --section 'Sites that need more' --into "$dir/listing" || return 1
+    node tests/support/code-blocks.mjs docs/modes/setup-client.md --section '\d[.] .*' --into "$dir/client-blocks" || return 1
+    follow listing && follow client-blocks || return 1
     ! run_script "$dir/listing/01.sh" | grep glbpd-health || { echo "the page lists lines of glbpd-health.conf as the site's"; return 1; }
     ! on 1 curl -s -m 1 http://10.0.0.2:8080/v1/catalog/nodes || { echo "the agent's port is open to other hosts"; return 1; }
 

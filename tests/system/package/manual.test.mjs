@@ -1,4 +1,5 @@
 // The manual in each package of the release that contains the archive GLBP_ARCHIVE.
+// lint/manual: this file works on copies of the pages.
 import assert from 'node:assert/strict';
 import { existsSync, mkdtempSync, readdirSync, readFileSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
