@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Whether an overload ends when its cause does, on the manual's HTTPS site with BFFs that queue.
+// Whether an overload ends when its cause does, and how fast a busy site is, on the manual's HTTPS site with BFFs that queue.
 // Needs root, and what `tests/run engines:slow-link setup:health` installs.
 //
 //   tests/bench/overload.mjs [--rows NAME,…] [--systems NAME,…] [--runs 1] [--seed 1] [--at-once 2] [--trace]
@@ -12,6 +12,8 @@
 //   --trace     prints each cell's queues, pool and diagnosis over time.
 //   --client    adds a system with this tree's agents and another client, given by its dist/index.js or src/index.ts.
 //   --glbpd     is an agent to use instead of building this tree's. Its glbpctl must be in the same folder.
+//
+// Each cell is printed when it ends. After Ctrl-C or SIGTERM, the table has the cells that had ended.
 import '../support/script.mjs';
 import { execFile } from 'node:child_process';
 import { parseArgs, promisify } from 'node:util';
@@ -47,9 +49,17 @@ const systems = select(options.systems, builders).map((name) => ({ name, ...buil
 useServers('nginx', 'haproxy');
 
 const seeds = Array.from({ length: Number(options.runs) }, (_, run) => Number(options.seed) + run);
+// All cells of a run start before the next run's, and the systems of a row run at about the same time.
 const cells = seeds.flatMap((seed) => rows.flatMap((row) => systems
   .filter((system) => system.glbpd || !ROWS[row].needsGlbpd)
   .map((system) => ({ name: `${row}, ${system.name}, seed ${seed}`, row, system, seed, trace: options.trace }))));
+
+for (const signal of ['SIGINT', 'SIGTERM']) {
+  process.on(signal, () => {
+    printSummary(rows, systems, cells);
+    process.exit(1);
+  });
+}
 
 let nextTurn = Promise.resolve();
 await measureCells(cells, Number(options['at-once']), async (cell) => {

@@ -2,11 +2,12 @@
 import { cpus } from 'node:os';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { clientOptions, Crowd } from './crowd.mjs';
-import { countLogouts, figuresOf } from './figures.mjs';
+import { countLogouts, figuresOf, speedOf } from './figures.mjs';
+import { planRandomTraffic } from './random-traffic.mjs';
 import { ROWS } from './rows.mjs';
 import { withQueueingSite } from './site.mjs';
 import { startTrace } from './trace.mjs';
-import { planRequests, secondsUntilWell, WARM_UP_MS } from './traffic.mjs';
+import { planEvenTraffic, secondsUntilWell } from './traffic.mjs';
 
 const { row: rowName, system, seed, trace } = JSON.parse(process.argv[2]);
 const row = ROWS[rowName];
@@ -36,22 +37,23 @@ async function takeSteps(actions, faultAt) {
   return notes;
 }
 
-/** Sends each request on time, whatever became of the earlier ones, until the steps are over and the verdict is known. */
+/** Sends each request on time, whatever became of the earlier ones, until the steps are over and any verdict on the recovery is known. */
 async function sendRequests(crowd, faultAt, areStepsOver) {
-  const planned = planRequests(row, seed);
+  const { requests: planned, newcomers } = (row.workers ? planRandomTraffic : planEvenTraffic)(row, seed);
   const verdict = () => secondsUntilWell(planned, row.faultS, now() - faultAt);
   const outcomes = [];
   let checkAtMs = 1000 * row.faultS;
   for (const request of planned) {
     if (request.atMs > checkAtMs) {
-      if (areStepsOver() && verdict() !== undefined) break;
+      if (areStepsOver() && (row.workers || verdict() !== undefined)) break;
       checkAtMs += 1000;
     }
+    while (newcomers[0]?.atMs < request.atMs) crowd.replace(newcomers.shift().page);
     await sleepUntil(faultAt + request.atMs);
     request.lateMs = now() - faultAt - request.atMs;
     outcomes.push(crowd.send(request));
   }
-  const wellS = verdict() ?? 'never';
+  const wellS = row.workers ? undefined : verdict() ?? 'never';
   await Promise.all(outcomes);
   return { wellS, requests: planned.slice(0, outcomes.length) };
 }
@@ -59,10 +61,11 @@ async function sendRequests(crowd, faultAt, areStepsOver) {
 async function measure({ site, balancerUrl, actions }) {
   // Puppeteer takes long to load, so the other rows do without it.
   const closeChromium = row.chromium && await (await import('./chromium.mjs')).openChromium(site.url, system.client, clientOptions(site, row));
-  const crowd = new Crowd();
-  await crowd.open({ site, row, seed, client: system.client, balancerUrl });
+  const { createGlbp } = system.client ? await import(system.client) : {};
+  const crowd = new Crowd({ site, row, seed, createGlbp, balancerUrl });
+  await crowd.open();
 
-  const faultAt = now() + WARM_UP_MS;
+  const faultAt = now() + 1000 * row.warmUpS;
   const endTrace = trace && startTrace(site);
   const cpuUse = watchCpu();
   let notes;
@@ -78,7 +81,7 @@ async function measure({ site, balancerUrl, actions }) {
   await Promise.all(site.hosts.map((host) => host.counts()));
   const recording = { faultAt, requests, attempts: crowd.attempts, journal: site.journal() };
   return {
-    ...figuresOf(recording), wellS, cpu, notes, chromium,
+    ...figuresOf(recording), ...row.workers && speedOf(recording), wellS, cpu, notes, chromium,
     logouts: row.options?.sharedSessions === false ? countLogouts(requests) : undefined,
     reconnects: row.live ? crowd.connects - row.pages : undefined,
     trace: endTrace ? [...await endTrace(recording), ...[...crowd.warnings].map((text) => `a page warned: ${text}`)] : [],

@@ -3,11 +3,13 @@ import { lookup } from 'node:dns/promises';
 import { connect, constants } from 'node:http2';
 import { createSecureContext } from 'node:tls';
 import { now, sleep } from '../../support/cluster/sh.mjs';
+import { Reply } from './reply.mjs';
 
 const ONE_WAY_MS = 30;
 /** Chromium pings a connection that has been silent for this long, and closes it after as long again. */
 const SILENCE_MS = 10_000;
-const secureContext = createSecureContext();
+/** Browsers use this curve. With Node 20's default, a handshake costs the driver twice as much, and nginx four times. */
+const secureContext = createSecureContext({ ecdhCurve: 'X25519' });
 /** All pages share the addresses and TLS sessions, by host name, because new connections take much of the driver's time. */
 const addresses = new Map();
 const tlsSessions = new Map();
@@ -51,12 +53,16 @@ class Connection {
       stream.on('error', () => undefined); // `rstCode` has the cause.
       stream.on('close', () => {
         signal?.removeEventListener('abort', cancel);
-        resolve(stream.rstCode ? { code: stream.rstCode } : { headers, body: chunks.length ? Buffer.concat(chunks) : null });
+        resolve(stream.rstCode ? { code: stream.rstCode } : { headers, body: Buffer.concat(chunks) });
       });
       if (body) stream.end(body);
       if (signal?.aborted) cancel();
       else signal?.addEventListener('abort', cancel);
     });
+  }
+
+  close() {
+    this.#session.close();
   }
 
   #hear() {
@@ -75,13 +81,15 @@ class Connection {
 /**
  * @param {string} pageOrigin
  * @param {Attempt[]} attempts gets an entry for each request to the API
- * @returns {typeof fetch}
+ * @returns {{ fetch: typeof fetch, close: () => void }}
  */
-export function createFetch(pageOrigin, attempts) {
+export function createNetwork(pageOrigin, attempts) {
   const connections = new Map();
+  let isClosed = false;
 
   async function send(url, init, mayRepeat = true) {
     await sleep(ONE_WAY_MS);
+    if (isClosed) throw new TypeError('Failed to fetch');
     const { origin, pathname, search } = new URL(url);
     if (!connections.get(origin)?.isOpen) connections.set(origin, new Connection(origin));
     const attempt = { url: origin, sentAt: now() };
@@ -96,14 +104,21 @@ export function createFetch(pageOrigin, attempts) {
     if (code === constants.NGHTTP2_REFUSED_STREAM && mayRepeat && !init.signal?.aborted) return send(url, init, false);
     if (!headers) throw new TypeError('Failed to fetch');
     attempt.isUnsent = 'glbp-unsent' in headers;
-    return new Response(body, { status: headers[':status'], headers: Object.entries(headers).filter(([name]) => name !== ':status') });
+    return new Reply(headers, body);
   }
 
-  return (url, init = {}) => new Promise((resolve, reject) => {
+  const fetch = (url, init = {}) => new Promise((resolve, reject) => {
     const { signal } = init;
     signal?.throwIfAborted();
     const abort = () => reject(signal.reason);
     signal?.addEventListener('abort', abort);
     send(url, init).then(resolve, reject).finally(() => signal?.removeEventListener('abort', abort));
   });
+
+  function close() {
+    isClosed = true;
+    for (const connection of connections.values()) connection.close();
+  }
+
+  return { fetch, close };
 }

@@ -1,4 +1,5 @@
 // The figures of one cell, from what its pages saw and its BFFs applied.
+import { TIMEOUT_MS } from './traffic.mjs';
 
 /**
  * @typedef {object} Recording
@@ -13,6 +14,8 @@ function tally(values) {
   for (const value of values) counts[value] = (counts[value] ?? 0) + 1;
   return counts;
 }
+
+const quantile = (values, share) => Math.round(values.toSorted((a, b) => a - b)[Math.floor(share * values.length)]);
 
 /**
  * A session that lives in one BFF's memory ends whenever another process serves its page.
@@ -34,7 +37,6 @@ export function figuresOf({ requests, attempts, journal }) {
   const failures = requests.filter(({ error }) => error);
   const writes = tally(journal.filter(({ method }) => method === 'POST').map(({ id }) => id));
   const unsent = new Set(attempts.filter(({ isUnsent }) => isUnsent).map(({ sentAt }) => sentAt));
-  const delays = requests.map(({ lateMs }) => lateMs).sort((a, b) => a - b);
   return {
     sent: requests.length,
     failed: failures.length,
@@ -44,6 +46,19 @@ export function figuresOf({ requests, attempts, journal }) {
     failedButWritten: failures.filter(({ id }) => writes[id]).length,
     unsent: unsent.size,
     unsentButApplied: journal.filter(({ sentAt }) => unsent.has(sentAt)).length,
-    lateMs: Math.round(delays[Math.floor(0.99 * delays.length)]),
+    lateMs: quantile(requests.map(({ lateMs }) => lateMs), 0.99),
   };
+}
+
+/**
+ * The figures of the requests after the warm-up. One that failed counts as having taken the whole timeout.
+ * @param {Recording} recording
+ * @returns {{ medianMs: number, p95Ms: number, extraShare: number }}
+ */
+export function speedOf({ requests, journal }) {
+  const measured = requests.filter(({ atMs }) => atMs >= 0);
+  const times = measured.map(({ ms, error }) => (error ? TIMEOUT_MS : ms));
+  const applied = tally(journal.map(({ id }) => id));
+  const extra = measured.reduce((sum, { id }) => sum + (applied[id] ?? 1) - 1, 0);
+  return { medianMs: quantile(times, 0.5), p95Ms: quantile(times, 0.95), extraShare: extra / measured.length };
 }

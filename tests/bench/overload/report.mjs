@@ -5,23 +5,31 @@ import { NEVER_S } from './traffic.mjs';
 
 /** A cell does not count if 1 % of its requests left later than this, or if the machine's cores were busier than this. */
 const LIMITS = { lateMs: 100, machine: 0.9 };
+const LEGENDS = {
+  recovery: `Failed requests; seconds until the site is well ("never" is over ${NEVER_S}); writes that were applied twice.`,
+  speed: 'The median request; extra requests that the BFFs got; failed requests; writes that were applied twice.',
+};
 
 const wasTooBusy = ({ lateMs, cpu }) => lateMs > LIMITS.lateMs || cpu.machine > LIMITS.machine;
 const percent = (share) => `${Math.round(100 * share)} %`;
 
 /** Such as "3", "3 to 7" or "62 or never". */
-function range(values) {
+function range(values, format = String) {
   const numbers = values.filter((value) => value !== 'never');
   if (numbers.length === 0) return 'never';
-  const ends = new Set([Math.min(...numbers), Math.max(...numbers)]);
+  const ends = new Set([Math.min(...numbers), Math.max(...numbers)].map(format));
   return [...ends].join(' to ') + (numbers.length < values.length ? ' or never' : '');
 }
+
+const secondsOf = (results, key) => `${range(results.map((result) => result[key]), (ms) => (ms / 1000).toFixed(2))} s`;
+const extraOf = (results) => `${range(results.map(({ extraShare }) => extraShare), (share) => (100 * share).toFixed(1))} %`;
 
 function describe(results) {
   const rangeOf = (key, list = results) => range(list.map((result) => result[key]));
   const failures = (list) => `${rangeOf('failed', list)} of ${rangeOf('sent', list)}`;
   return [
-    failures(results), rangeOf('wellS'), rangeOf('doubled'),
+    ...'medianMs' in results[0] ? [secondsOf(results, 'medianMs'), extraOf(results), failures(results)] : [failures(results), rangeOf('wellS')],
+    rangeOf('doubled'),
     ...['logouts', 'reconnects'].filter((key) => key in results[0]).map((key) => `${rangeOf(key)} ${key}`),
     ...results[0].chromium ? [`Chromium: ${failures(results.map(({ chromium }) => chromium))}`] : [],
   ].join('; ') + (results.some(wasTooBusy) ? ' BUSY' : '');
@@ -31,15 +39,17 @@ function describe(results) {
 export function printCell({ name, result }) {
   const { errors, applied, failedButWritten, unsent, unsentButApplied, cpu, lateMs, notes, trace } = result;
   const details = [
+    ...'p95Ms' in result ? [`95 % within ${secondsOf([result], 'p95Ms')}`] : [],
     ...Object.entries(errors).map(([error, count]) => `${count} with ${error}`),
     `the BFFs applied ${applied}, including ${failedButWritten} failed POSTs and ${unsentButApplied} of ${unsent} with GLBP-Unsent`,
     `driver ${percent(cpu.driver)}, machine ${percent(cpu.machine)}, ${lateMs} ms late`,
     ...notes,
   ];
-  console.error([`${name}: ${describe([result])} (${details.join('; ')})`, ...trace].join('\n'));
+  console.log([`${name}: ${describe([result])} (${details.join('; ')})`, ...trace].join('\n'));
 }
 
 /**
+ * Prints the cells that have ended, in one table for each kind of row.
  * @param {string[]} rows
  * @param {import('./systems.mjs').System[]} systems
  * @param {{ row: string, system: object, result?: object, error?: Error }[]} cells
@@ -47,12 +57,22 @@ export function printCell({ name, result }) {
 export function printSummary(rows, systems, cells) {
   function textOf(row, system) {
     const runs = cells.filter((cell) => cell.row === row && cell.system === system);
-    if (runs.some(({ error }) => error)) return 'ERROR';
-    return runs.length ? describe(runs.map(({ result }) => result)) : '';
+    const results = runs.map(({ result }) => result).filter(Boolean);
+    return [
+      results.length > 0 && describe(results),
+      results.length > 0 && results.length < runs.length && `(${results.length} of ${runs.length} runs)`,
+      runs.some(({ error }) => error) && 'ERROR',
+    ].filter(Boolean).join(' ');
   }
 
-  console.log(`\nFailed requests; seconds until the site is well ("never" is over ${NEVER_S}); writes that were applied twice.\n`);
-  printTable(['row', ...systems.map(({ name }) => name)], rows.map((row) => [ROWS[row].title, ...systems.map((system) => textOf(row, system))]));
+  function printRows(legend, names) {
+    if (names.length === 0) return;
+    console.log(`\n${legend}\n`);
+    printTable(['row', ...systems.map(({ name }) => name)], names.map((row) => [ROWS[row].title, ...systems.map((system) => textOf(row, system))]));
+  }
+
+  printRows(LEGENDS.recovery, rows.filter((row) => !ROWS[row].workers));
+  printRows(LEGENDS.speed, rows.filter((row) => ROWS[row].workers));
   if (cells.some(({ result }) => result && wasTooBusy(result)))
     console.log('\nThe cells marked BUSY do not count, because the driver or the machine was too busy. Stop other work, or lower --at-once.');
   console.log(`\nThe benchmark took ${Math.round(performance.now() / 1000)} s.`);

@@ -7,7 +7,9 @@
  * @property {number} pages
  * @property {number} load the requests' share of the capacity of all hosts
  * @property {number} [peak] the same during the fault
+ * @property {number} warmUpS how long the pages send requests before the fault
  * @property {number} faultS how long the fault lasts
+ * @property {number} [workers] of each BFF. Such a row has the traffic of ./random-traffic.mjs, and measures the time of the fault instead of the recovery.
  * @property {Record<string, number>} steps the actions of ./site.mjs, each with its second from the start of the fault
  * @property {object} [options] for `createGlbp`
  * @property {boolean} [live] each page also holds a WebSocket
@@ -15,7 +17,7 @@
  * @property {boolean} [needsGlbpd] the load balancers skip this row
  */
 
-const SITE = { weights: [100, 100, 100], pages: 192, faultS: 30, steps: {} };
+const SITE = { weights: [100, 100, 100], pages: 192, warmUpS: 10, faultS: 30, steps: {} };
 const SPIKE = { ...SITE, load: 0.7, peak: 1.3 };
 const LOST = { ...SITE, load: 0.75, steps: { cutPower: 0, boot: 30 } };
 const TWO = { weights: [100, 100], pages: 128 };
@@ -24,6 +26,7 @@ const UNEQUAL = { weights: [150, 100, 50] };
 const SESSIONS = { options: { sharedSessions: false }, needsGlbpd: true };
 /** A reload closes all connections, and the handshakes of more pages would stall the driver. */
 const RELOADABLE = { ...SPIKE, pages: 48 };
+const BUSY = { ...SITE, workers: 8, pages: 200, warmUpS: 30, faultS: 90 };
 const METHODS = ['round-robin', 'host-dependent', 'best', 'two-choices'];
 
 export const DEFAULT_ROWS = ['spike', 'lost', 'drain', 'few'];
@@ -53,6 +56,11 @@ export const ROWS = {
   'spike-crash': { ...SPIKE, steps: { crash: 15, startBff: 30 }, title: 'a BFF crashes during a spike' },
   'spike-lost': { ...SPIKE, steps: { cutPower: 15, boot: 30 }, title: 'a host is lost during a spike' },
   'spike-deploy': { ...SPIKE, steps: { deploy: 15 }, needsGlbpd: true, title: 'a deploy during a spike' },
+
+  'busy-drain': { ...BUSY, load: 0.6, steps: { drain: 0 }, title: '60 % busy, and one is drained' },
+  'busy-80': { ...BUSY, load: 0.8, title: '80 % busy' },
+  'busy-90': { ...BUSY, load: 0.9, title: '90 % busy' },
+  'busy-deploy': { ...BUSY, load: 0.6, steps: { deployAll: 0 }, needsGlbpd: true, title: '60 % busy, and a rolling deploy' },
 
   lasting: { ...RELOADABLE, faultS: 90, title: '130 % for 90 s' },
   'lasting-limit': { ...RELOADABLE, faultS: 90, steps: { limit: 30 }, needsGlbpd: true, title: '130 % for 90 s, with `max_conns` after 30 s' },

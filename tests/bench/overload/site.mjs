@@ -10,16 +10,18 @@ import { workMsAt } from './traffic.mjs';
 
 /** systemd waits this long for a service to exit. */
 const STOP_MS = 90_000;
+const DEPLOYED = 'the deploy succeeded';
 
-function withWork(source, { name, weight, site }) {
-  const options = { host: name, workMs: workMsAt(weight), journalFile: site.journalFile };
-  return `import { addWork } from '${new URL('bff.mjs', import.meta.url)}'\n`
-    + replaced(source, /^app\.listen\(.*\)/m, `addWork(app, $&, ${JSON.stringify(options)})`);
+function withWork(source, { name, weight, site }, workers) {
+  const options = { host: name, journalFile: site.journalFile, workers, workMs: workMsAt(weight) };
+  const withRoute = replaced(source, /^app\.get\('\/health'/m, `addWork(app, ${JSON.stringify(options)})\n$&`);
+  return `import { addSocketAndExit, addWork } from '${new URL('bff.mjs', import.meta.url)}'\n`
+    + replaced(withRoute, /^app\.listen\(.*\)/m, 'addSocketAndExit($&)');
 }
 
-function queueingHost({ weights, steps }, withGlbpd) {
+function queueingHost({ weights, workers, steps }, withGlbpd) {
   const limits = { ...NGINX_LIMITS, ...'limit' in steps && { workers: 2 } };
-  return class extends hostClass({ withGlbpd, limits, route: '$&', editBff: withWork }) {
+  return class extends hostClass({ withGlbpd, limits, route: '$&', editBff: (source, host) => withWork(source, host, workers) }) {
     get weight() {
       return weights[this.site.hosts.indexOf(this)];
     }
@@ -48,7 +50,16 @@ async function deploy(host) {
   }
   await host.bff.end(STOP_MS);
   await host.startBff();
-  return await failureOf('undrain') ?? 'the deploy succeeded';
+  return await failureOf('undrain') ?? DEPLOYED;
+}
+
+/** A loop over the hosts, which stops at the first failure. */
+async function deployAll(hosts) {
+  for (const host of hosts) {
+    const outcome = await deploy(host);
+    if (outcome !== DEPLOYED) return `${host.name}: ${outcome}`;
+  }
+  return DEPLOYED;
 }
 
 /** Faults hit the last host. An action may resolve with a string, which is a note for the report. */
@@ -65,6 +76,7 @@ function actionsAt({ hosts }, balancer) {
     drain: () => (balancer ? balancer.drain(host) : host.ctl('drain', 'all')),
     undrain: () => (balancer ? balancer.undrain(host) : host.ctl('undrain', 'all')),
     deploy: () => deploy(host),
+    deployAll: () => deployAll(hosts),
     limit: () => hosts.forEach(limitRequests),
   };
 }
