@@ -216,7 +216,7 @@ export class DryRun {
       const result = node.type === 'NewExpression' ? Reflect.construct(target, plain(args)) : Reflect.apply(target, plain(self), plain(args));
       return traced(result, origin);
     } catch (error) {
-      const reason = error.generatedMessage === false ? error.message : `${origin?.expression} fails`;
+      const reason = error.generatedMessage === false ? error.message.split('\n')[0] : `${origin?.expression} fails`;
       if (origin) this.#report(`${origin.pages.join(' or ')}: ${shortened(reason)}`, node, scope);
       return UNKNOWN;
     }
@@ -282,7 +282,7 @@ export class DryRun {
       this.#take(origin, self.blocks.filter(({ code }) => [result].flat().includes(code)), Array.isArray(result));
       return traced(result, origin);
     } catch (error) {
-      return this.#report(error.message, node, scope);
+      return this.#report(error.message.split('\n')[0], node, scope);
     }
   }
 

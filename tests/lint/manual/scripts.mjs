@@ -23,7 +23,7 @@ export function checkScript(path, source, needs) {
       if (OTHER_READ.test(text)) throw new Error('the check cannot tell what this takes from the manual: use tests/support/code-blocks.mjs');
       for (const [, words] of text.matchAll(CALL)) checkCall(path, words.match(WORD) ?? [], needs);
     } catch (error) {
-      needs.report({ path, line: index + 1, text: error.message });
+      needs.report({ path, line: index + 1, text: error.message.split('\n')[0] });
     }
   });
 }
