@@ -10,6 +10,21 @@ export function bareUrl(url: string): string {
 
 const ABSOLUTE = /^([\w+.-]+:|\/\/)/
 
+/**
+ * `target` with its origin spelled as those of gateways and pages are: with a scheme, in lower case, and without a default port.
+ * A path, a URL with user info and an invalid URL are returned as they are.
+ */
+export function normalizeOrigin(target: string, pageOrigin?: string): string {
+  return target.replace(/^(https?:)?\/\/[^/\\?#@]+(?=[/?#]|$)/i, (start) => {
+    try {
+      const { protocol, host } = new URL(start, start.startsWith('/') ? pageOrigin : undefined)
+      return `${protocol}//${host}`
+    } catch {
+      return start
+    }
+  })
+}
+
 /** Whether `url` is `base` or lies below it. */
 export const isUnder = (url: string, base: string): boolean => url.startsWith(base) && /^[/?#]?$/.test(url.charAt(base.length))
 

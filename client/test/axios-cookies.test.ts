@@ -19,6 +19,9 @@ it.each<[AxiosRequestConfig, GlbpOptions, boolean, string | undefined]>([
   [{ url: '/api', withCredentials: false }, COOKIES, true, 'a=b'],
   [{ url: '/api', withXSRFToken: false }, COOKIES, true, undefined],
   [{ url: '/api', xsrfCookieName: 'OLD-XSRF-TOKEN' }, COOKIES, true, 'old'],
+  [{ url: '/api', withXSRFToken: null as never }, COOKIES, true, 'a=b'],
+  [{ url: '/api', xsrfCookieName: 'RAW' }, COOKIES, true, '100%'],
+  [{ url: '/x', baseURL: '//page:80/api' }, COOKIES, true, 'a=b'],
   [{ url: '/api' }, {}, false, undefined],
   [{ url: 'http://g1/api' }, COOKIES, true, undefined],
   [{ url: 'http://other/api' }, COOKIES, false, undefined],
@@ -27,7 +30,7 @@ it.each<[AxiosRequestConfig, GlbpOptions, boolean, string | undefined]>([
   const world = new World()
   world.page = fakePage().page
   vi.stubGlobal('location', new URL('http://page/'))
-  vi.stubGlobal('document', { cookie: 'OLD-XSRF-TOKEN=old; XSRF-TOKEN=a%3Db' })
+  vi.stubGlobal('document', { cookie: 'OLD-XSRF-TOKEN=old; XSRF-TOKEN=a%3Db; RAW=100%' })
   const adapter: AxiosAdapter = async (config) => ({ data: config, status: 200, statusText: '', headers: {}, config })
   const glbp = createGlbp({ gateways: ['http://g1'], env: world.env(), ...options })
   const { data: sent } = await axios<InternalAxiosRequestConfig>({ ...request, method: 'POST', adapter: glbpAdapter(glbp, { adapter }) })

@@ -5,17 +5,19 @@ import type { AdapterOptions } from '../request/capture.js'
 import { isSafe } from '../request/policy.js'
 import { isUnsent, UNSENT, unsentValue } from '../request/unsent.js'
 import { bareUrl, isForeign, isOutsideApi } from '../url.js'
+import { afterBody, cancelError, followCancel, isCancelled } from './cancel.js'
 import { createError, isNetworkError, isTimeout, withCause } from './errors.js'
 import { RequestKey } from './key.js'
 import { plainHeaders, toHeaders, toInit, xsrfHeader, type HeaderValues } from './request.js'
-import { bare, transmit, type Outcome, type Transport } from './transport.js'
+import { Target } from './target.js'
+import { transmit, type Outcome, type Transport } from './transport.js'
 
 const TIMER_MAX_MS = 2 ** 31 - 1
+const STATUS_MIN = 200
 const STATUS_MAX = 599
 
 /** The data of a response with `responseType: 'stream'`: a Node stream or a web stream. */
 interface BodyStream {
-  once?(event: 'close', listener: () => void): unknown
   destroy?(): unknown
   cancel?(): Promise<void>
 }
@@ -27,7 +29,7 @@ interface BodyStream {
 export class Call {
   readonly #config: InternalAxiosRequestConfig
   readonly #transport: Transport
-  readonly #url: string
+  readonly #target: Target
   readonly #headers: HeaderValues
   readonly #xsrf: HeaderValues
   readonly #data: unknown
@@ -45,51 +47,37 @@ export class Call {
   constructor(config: InternalAxiosRequestConfig, transport: Transport) {
     this.#config = config
     this.#transport = transport
-    // The transport appends `params`.
-    this.#url = bare().getUri({ ...config, url: config.url ?? '', params: undefined } as AxiosRequestConfig)
+    this.#target = new Target(config)
     this.#headers = plainHeaders(config)
-    this.#xsrf = xsrfHeader(this.#url, config)
+    this.#xsrf = xsrfHeader(this.#target.url, config)
     this.#data = copyBody(config.data)
-    this.#key = new RequestKey(config, this.#url, this.#data)
+    this.#key = new RequestKey(config, this.#target, this.#data)
     const timeout = config.glbp?.timeout ?? Number(config.timeout)
     this.#timeout = timeout > 0 && timeout <= TIMER_MAX_MS ? timeout : 0
   }
 
   async run(glbp: Glbp, apiPaths?: readonly string[]): Promise<AxiosResponse> {
     const config = this.#config
-    const stopListening = this.#listenForCancel()
+    const { url, ignoresBase } = this.#target
+    const stopListening = followCancel(config, this.#controller)
     // A third party's URL bypasses the client only if the request itself names the host. If the host comes from `baseURL` and
     // `apiPaths` is not set, the client rejects the request, because a bypass would silently switch off failover for the whole
     // app.
-    const isThirdParty = this.#url === config.url && isForeign(this.#url, glbp.gateways, globalThis.location?.origin)
-    const outcome = await (isThirdParty || isOutsideApi(this.#url, apiPaths, glbp.gateways, globalThis) ? this.#sendDirectly() : this.#route(glbp))
+    const isThirdParty = ignoresBase && isForeign(url, glbp.gateways, globalThis.location?.origin)
+    const outcome = await (isThirdParty || isOutsideApi(url, apiPaths, glbp.gateways, globalThis) ? this.#sendDirectly() : this.#route(glbp))
     const { response, error } = outcome
     for (const other of this.#responses.values()) if (other !== outcome) this.#discard(other)
-    // The signal can still cancel a body that the app reads as a stream.
-    const stream = this.#streamOf(outcome)
-    if (stream) stream.once?.('close', stopListening)
-    else stopListening()
 
     // Interceptors resend `config`, so it has to be the app's, without a gateway in it.
     if (response) response.config = config
     if (error?.config) error.config = config
+    afterBody(response, this.#controller, stopListening)
     if (error) throw config.cancelToken?.reason ?? error
     return response as AxiosResponse
   }
 
-  #listenForCancel(): () => void {
-    const { signal, cancelToken } = this.#config
-    const cancel = (): void => this.#controller.abort(new axios.CanceledError())
-    signal?.addEventListener?.('abort', cancel)
-    cancelToken?.subscribe(cancel)
-    return () => {
-      signal?.removeEventListener?.('abort', cancel)
-      cancelToken?.unsubscribe(cancel)
-    }
-  }
-
   #sendDirectly(): Promise<Outcome> {
-    const config = this.#attemptConfig(this.#url, { signal: this.#controller.signal })
+    const config = this.#attemptConfig(this.#target.given, { signal: this.#controller.signal })
     return transmit({ ...config, timeout: this.#timeout }, this.#transport)
   }
 
@@ -99,7 +87,7 @@ export class Call {
     const adapterOptions: AdapterOptions = { reportsProgress: true, ...(this.#timeout > 0 && { callerTimeoutMs: this.#timeout }) }
     try {
       const init = toInit(this.#config, this.#transport, { ...this.#headers, ...this.#key.header, ...this.#xsrf }, this.#data)
-      const chosen = await glbp.fetch(this.#url, {
+      const chosen = await glbp.fetch(this.#target.url, {
         ...init,
         signal: this.#controller.signal,
         // The request's own timeout replaces those in the client's options.
@@ -143,7 +131,9 @@ export class Call {
     if (outcome.response) {
       const { status } = outcome.response
       attempt.status = status
-      const summary = new Response(null, { status: Math.min(status, STATUS_MAX), headers: this.#headersOf(outcome, url, init.method) })
+      // A `Response` allows fewer statuses than axios, which takes a mock's response without one for a success.
+      const allowed = status >= STATUS_MIN ? Math.min(status, STATUS_MAX) : STATUS_MIN
+      const summary = new Response(null, { status: allowed, headers: this.#headersOf(outcome, url, init.method) })
       this.#responses.set(summary, outcome)
       return summary
     }
@@ -164,7 +154,7 @@ export class Call {
   #headersOf({ response, redirected = false }: Outcome, url: string, method = 'GET'): Headers {
     const headers = toHeaders(response?.headers)
     if (!headers.has(UNSENT)) return headers
-    const sentUrl = bare().getUri({ ...this.#config, baseURL: '', url })
+    const sentUrl = this.#target.withQuery(url)
     const { responseURL = '' } = Object(response?.request) as Partial<XMLHttpRequest>
     if (isUnsent({ headers, redirected, url: responseURL }, method, sentUrl)) headers.set(UNSENT, unsentValue(method, url))
     else headers.delete(UNSENT)
@@ -178,6 +168,7 @@ export class Call {
     const remaining = Math.max(1, Math.ceil(this.#startedAt + this.#timeout - performance.now()))
     return {
       ...config,
+      ...this.#target.query,
       url,
       data: this.#data,
       headers: { ...this.#headers, ...this.#key.header, ...(hasCookies && this.#xsrf) },
@@ -193,24 +184,21 @@ export class Call {
     await Promise.all(this.#inFlight)
     const config = this.#config
     const last = this.#lastError
-    if (axios.isCancel(reason)) return (axios.isCancel(last) ? last : reason) as AxiosError
+    if (isCancelled(config)) return axios.isCancel(last) ? last : cancelError(config)
     if (!isGlbpError(reason)) return last && reason === last ? last : axios.AxiosError.from(reason, undefined, config)
 
     const matches = reason.code === 'ETIMEDOUT' ? isTimeout : isNetworkError
     // Apps recognize "sent, but no response" by `error.request`.
     if (!last || !matches(last, config)) return withCause(createError(reason, config, this.#timeout, last?.request ?? {}), reason)
-    // Put the whole timeout into the message. axios wrote only the part that was left for the last attempt.
-    last.message = last.message.replace(/^timeout of \d+ms/, `timeout of ${this.#timeout}ms`)
+    // Put the whole timeout into the message. axios wrote only the part that was left for the last attempt. Older fetch
+    // adapters write "timeout 50 of ms".
+    last.message = last.message.replace(/^timeout (of )?\d+(?=ms| of ms)/, `timeout $1${this.#timeout}`)
     return withCause(last, reason)
   }
 
-  #streamOf({ response }: Outcome): BodyStream | undefined {
-    return this.#config.responseType === 'stream' ? (response?.data as BodyStream | undefined) : undefined
-  }
-
   /** Releases the connection of a response that the app never sees. */
-  #discard(outcome: Outcome): void {
-    const stream = this.#streamOf(outcome)
+  #discard({ response }: Outcome): void {
+    const stream = this.#config.responseType === 'stream' ? (response?.data as BodyStream | undefined) : undefined
     stream?.destroy?.()
     stream?.cancel?.().catch(() => undefined)
   }

@@ -16,7 +16,7 @@ type Failure = Omit<GlbpError, 'name'>
 /** The error that axios would throw, for a request that the client gave up on. */
 export function createError(cause: Failure, config: InternalAxiosRequestConfig, timeout: number, request: unknown): AxiosError {
   if (cause.code !== 'ETIMEDOUT') return new axios.AxiosError('Network Error', 'ERR_NETWORK', config, request)
-  const message = config.timeoutErrorMessage ?? (timeout ? `timeout of ${timeout}ms exceeded` : 'timeout exceeded')
+  const message = config.timeoutErrorMessage || (timeout ? `timeout of ${timeout}ms exceeded` : 'timeout exceeded')
   return new axios.AxiosError(message, config.transitional?.clarifyTimeoutError ? 'ETIMEDOUT' : 'ECONNABORTED', config, request)
 }
 

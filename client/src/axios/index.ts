@@ -1,6 +1,6 @@
 import type { AxiosAdapter, AxiosRequestConfig } from 'axios'
 import type { Glbp, GlbpInit, GlbpOptions } from '../index.js'
-import { bareUrl, isAllOutsideApi } from '../url.js'
+import { bareUrl, isAllOutsideApi, normalizeOrigin } from '../url.js'
 import { Call } from './call.js'
 import { isKeyed } from './key.js'
 
@@ -19,8 +19,10 @@ export interface GlbpAdapterOptions {
 /** The warning for a `baseURL` under which no request can use a gateway. */
 function baseUrlWarning(glbp: Glbp, { baseURL }: AxiosRequestConfig, { apiPaths }: GlbpOptions = {}): string | undefined {
   // Before the first pool, the URL of a gateway would look like a third party's.
-  if (!baseURL || !apiPaths || !glbp.gateways.length || !isAllOutsideApi(baseURL, apiPaths, glbp.gateways, globalThis)) return undefined
-  return `requests under the axios baseURL ${bareUrl(baseURL)} use no gateway, because the option apiPaths (${apiPaths.join(', ')}) excludes them. `
+  if (!baseURL || !apiPaths || !glbp.gateways.length) return undefined
+  const base = normalizeOrigin(String(baseURL), globalThis.location?.origin)
+  if (!isAllOutsideApi(base, apiPaths, glbp.gateways, globalThis)) return undefined
+  return `requests under the axios baseURL ${bareUrl(base)} use no gateway, because the option apiPaths (${apiPaths.join(', ')}) excludes them. `
     + 'Set baseURL to a path without a host, and remove apiPaths or add that path to it'
 }
 
@@ -42,6 +44,8 @@ export function glbpAdapter(glbp: Glbp, { adapter }: GlbpAdapterOptions = {}): A
     }
     const warning = baseUrlWarning(glbp, config, options)
     if (warning) client.warnOnce?.(warning, 'baseURL')
+    if (config.timeout && Number.isNaN(Number(config.timeout)))
+      client.warnOnce?.("axios's timeout is not a number, so it sets no limit: give it in milliseconds, as in timeout: 5000", 'axios timeout')
     return new Call(config, { adapter, fetch: config.glbp?.fetch ?? options?.env?.fetch }).run(glbp, options?.apiPaths)
   }
 }

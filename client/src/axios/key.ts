@@ -4,7 +4,7 @@ import type { GlbpOptions } from '../index.js'
 import { isSameBody } from '../request/body.js'
 import { IDEMPOTENCY_KEY, needsKey } from '../request/key.js'
 import { plainHeaders, toHeaders, type HeaderValues } from './request.js'
-import { bare } from './transport.js'
+import type { Target } from './target.js'
 
 /**
  * `glbpKey` carries the `RequestKey` to a resend, since axios copies settings that it does not know. It is a function, because
@@ -24,16 +24,16 @@ export const isKeyed = (config: AxiosRequestConfig, { idempotencyKey = false }: 
  */
 export class RequestKey {
   readonly #config: Config
-  readonly #url: string
+  readonly #destination: Target
   readonly #data: unknown
   /** The method and the URL with its parameters, as they were sent. */
   #target: string | undefined
   #value: string | undefined
 
   /** @param data a copy of the body that the app cannot change. */
-  constructor(config: Config, url: string, data: unknown) {
+  constructor(config: Config, destination: Target, data: unknown) {
     this.#config = config
-    this.#url = url
+    this.#destination = destination
     this.#data = data
     const earlier = config.glbpKey?.()
     if (earlier instanceof RequestKey && earlier.#target === this.#currentTarget() && isSameBody(earlier.#data, data)) this.#keep(earlier.#value)
@@ -56,6 +56,6 @@ export class RequestKey {
   }
 
   #currentTarget(): string {
-    return `${this.#config.method} ${bare().getUri({ ...this.#config, baseURL: '', url: this.#url })}`
+    return `${this.#config.method} ${this.#destination.withQuery(this.#destination.url)}`
   }
 }

@@ -7,7 +7,7 @@ export type HeaderValues = Record<string, unknown>
 
 function isStream(data: unknown): boolean {
   const { pipe, getReader } = Object(data) as { pipe?: unknown; getReader?: unknown }
-  return typeof (pipe ?? getReader) === 'function'
+  return typeof (pipe ?? getReader) === 'function' || Symbol.asyncIterator in Object(data)
 }
 
 /** axios 1.0 and 1.1 reveal default headers only in toJSON(), which leaves out headers that are switched off. */
@@ -29,16 +29,25 @@ export function toHeaders(values: object = {}): Headers {
   return headers
 }
 
+/** A value that is not percent-encoded is used as it is. */
+function decodeCookie(value: string): string {
+  try {
+    return decodeURIComponent(value)
+  } catch {
+    return value
+  }
+}
+
 /**
  * The XSRF header that axios sends to the page's own origin. axios omits it once the URL names a gateway, although the
  * app wrote a path.
  */
 export function xsrfHeader(url: string, { withXSRFToken, xsrfCookieName, xsrfHeaderName }: AxiosRequestConfig): HeaderValues {
-  if (typeof document === 'undefined' || withXSRFToken !== undefined || !xsrfCookieName || !xsrfHeaderName) return {}
+  if (typeof document === 'undefined' || (withXSRFToken ?? null) !== null || !xsrfCookieName || !xsrfHeaderName) return {}
   try {
     if (new URL(url, location.href).origin !== location.origin) return {}
     const token = document.cookie.split('; ').find((cookie) => cookie.startsWith(`${xsrfCookieName}=`))?.slice(xsrfCookieName.length + 1)
-    return token ? { [xsrfHeaderName]: decodeURIComponent(token) } : {}
+    return token ? { [xsrfHeaderName]: decodeCookie(token) } : {}
   } catch {
     // A sandboxed frame cannot read cookies.
     return {}
@@ -49,13 +58,14 @@ export function xsrfHeader(url: string, { withXSRFToken, xsrfCookieName, xsrfHea
 export function toInit({ method = 'get', withCredentials, glbp }: AxiosRequestConfig, transport: Transport, headers: HeaderValues, data: unknown): GlbpInit {
   // fetch rejects a GET with a body, and axios does not.
   const hasBody = Boolean(data) && !/^(get|head)$/i.test(method) && !isStream(data)
+  // With XMLHttpRequest, `false` is the default, and still sends cookies to the page's origin.
+  const omitsCookies = isFetchAdapter(transport) && ([false, 'omit'] as unknown[]).includes(withCredentials)
   return {
     method: method.toUpperCase(),
     headers: toHeaders(headers),
     ...(hasBody && { body: data as BodyInit }),
     ...(withCredentials && { credentials: 'include' }),
-    // With XMLHttpRequest, `false` is the default, and still sends cookies to the page's origin.
-    ...(withCredentials === false && isFetchAdapter(transport) && { credentials: 'omit' }),
+    ...(omitsCookies && { credentials: 'omit' }),
     glbp: { ...glbp, ...(isStream(data) && { retry: false, sendsStream: true }) },
   }
 }

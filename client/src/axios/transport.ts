@@ -43,13 +43,16 @@ const hasFetchAdapter = (): boolean => isAtLeast1(12)
 const delegate = (url: string, { send, ...init }: RequestInit & { send: typeof fetch }): Promise<Response> => send(url, init)
 
 /** Selects axios's fetch adapter for a request that XMLHttpRequest and Node's http cannot serve. */
-function adapterSettings(config: AxiosRequestConfig, { adapter, fetch: custom }: Transport): { adapter: unknown; [setting: string]: unknown } {
+function adapterSettings(config: AxiosRequestConfig, transport: Transport): { adapter: unknown; [setting: string]: unknown } {
+  const { adapter, fetch: custom } = transport
   const hasXhr = typeof XMLHttpRequest !== 'undefined'
   const needsFetch = Boolean(custom ?? config.fetchOptions) || (hasXhr && config.responseType === 'stream')
   const needsXhr = hasXhr && config.onUploadProgress
   if (adapter || needsXhr || !needsFetch || !hasFetchAdapter()) return { adapter: adapter ?? defaultAdapter }
+  // axios's own `env.fetch` applies only where axios would have chosen this adapter itself.
+  const own = isFetchAdapter(transport) ? (config.env?.fetch as typeof fetch | undefined) : undefined
   const send: typeof fetch = (url, init) =>
-    (custom ?? fetch)(url, { ...init, headers: new Headers(init?.headers), ...(config.withCredentials && { credentials: 'include' }) })
+    (custom ?? own ?? fetch)(url, { ...init, headers: new Headers(init?.headers), ...(config.withCredentials && { credentials: 'include' }) })
   return {
     adapter: 'fetch',
     env: { ...config.env, fetch: delegate, Request: null },
@@ -130,7 +133,7 @@ export async function transmit(given: AxiosRequestConfig, transport: Transport, 
   if (onProgress) Object.assign(config, progressSettings(config, onProgress))
   let redirected = false
   if (onProgress && !isSafe(config.method?.toUpperCase() ?? 'GET')) Object.assign(config, redirectSettings(config, () => (redirected = true)))
-  const usesNode = typeof XMLHttpRequest === 'undefined' && config.adapter === defaultAdapter
-  const outcome = await (usesNode && ['blob', 'formdata'].includes(config.responseType ?? '') ? requestBinary(config) : request(config))
+  const usesNodeHttp = typeof XMLHttpRequest === 'undefined' && config.adapter === defaultAdapter && !/^data:/i.test(config.url ?? '')
+  const outcome = await (usesNodeHttp && ['blob', 'formdata'].includes(config.responseType ?? '') ? requestBinary(config) : request(config))
   return { ...outcome, redirected }
 }

@@ -1,6 +1,7 @@
 import type { Core } from '../core.js'
+import { pageOrigin } from '../env.js'
 import type { GlbpInit, Target } from '../types.js'
-import { resolvePath } from '../url.js'
+import { normalizeOrigin, resolvePath } from '../url.js'
 import { copyBody, isForm, lengthOf, RequestBody, sizeOf } from './body.js'
 import { IDEMPOTENCY_KEY, needsKey, newKey } from './key.js'
 import { classify, isSafe, type Kind } from './policy.js'
@@ -61,8 +62,9 @@ export function capture({ env, options }: Core, input: Target, given?: GlbpInit)
   // Firefox has no Request.body, so only null means that there is none.
   const inheritsBody = source && source.body !== null && standIn === null
   const kind = classify({ ...glbp, method, streams, hasKey: headers.has(IDEMPOTENCY_KEY) })
+  const target = normalizeOrigin(targetOf(input), pageOrigin(env))
   return {
-    target: options.apiPaths ? resolvePath(targetOf(input), env.page?.window) : targetOf(input),
+    target: options.apiPaths ? resolvePath(target, env.page?.window) : target,
     init: { ...init, method, headers, ...(init.body && { body: copyBody(init.body) }) },
     givenHeaders: inGivenForm(headers, init.headers),
     isRequestObject: isRequest(input),

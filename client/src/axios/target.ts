@@ -1,0 +1,48 @@
+import axios, { type AxiosRequestConfig } from 'axios'
+import { copyBody } from '../request/body.js'
+import { normalizeOrigin } from '../url.js'
+import { bare } from './transport.js'
+
+/** Where a request goes, as it was at the call. Later changes to the app's objects do not affect it. */
+export class Target {
+  /** `baseURL` and `url`, joined as axios does. The transport appends `params`. */
+  readonly given: string
+  /** The same, in the spelling that the client compares with its gateways. */
+  readonly url: string
+  /** `baseURL` has no part in the URL. */
+  readonly ignoresBase: boolean
+  /** The settings that give each attempt the same query. */
+  readonly query: AxiosRequestConfig
+  /** Undefined if `params` is missing or invalid. The transport reports the latter in its own way. */
+  readonly #queryText: string | undefined
+
+  constructor(config: AxiosRequestConfig) {
+    // XMLHttpRequest and Node also accept a URL object.
+    const url = String(config.url ?? '')
+    this.given = bare().getUri({ ...config, url, baseURL: String(config.baseURL || ''), params: undefined })
+    this.url = normalizeOrigin(this.given, globalThis.location?.origin)
+    this.ignoresBase = this.given === url
+    this.#queryText = serializeParams(config)
+    this.query = this.#queryText === undefined ? {} : querySettings(config, this.#queryText)
+  }
+
+  withQuery(url: string): string {
+    return this.#queryText === undefined ? url : bare().getUri({ ...this.query, url })
+  }
+}
+
+function serializeParams({ params, paramsSerializer }: AxiosRequestConfig): string | undefined {
+  if (!params) return undefined
+  try {
+    return bare().getUri({ url: '', params: params as unknown, paramsSerializer } as AxiosRequestConfig).slice(1)
+  } catch {
+    return undefined
+  }
+}
+
+/** The query stays out of the URL, because Node's adapter would then escape more characters. */
+function querySettings({ params, paramsSerializer }: AxiosRequestConfig, text: string): AxiosRequestConfig {
+  const serialize = (): string => text
+  // axios 0.27 takes only a function. 1.0 knows no `serialize`, and uses the other settings.
+  return { params: copyBody<unknown>(params), paramsSerializer: axios.VERSION.startsWith('0.27.') ? serialize : { ...paramsSerializer, serialize } }
+}
