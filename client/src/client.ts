@@ -8,6 +8,7 @@ import type { ProbeResult } from './gateways/probe.js'
 import { Prober } from './gateways/prober.js'
 import { Registry } from './gateways/registry.js'
 import { Visit } from './gateways/visit.js'
+import { Address } from './live/address.js'
 import { LiveEvents } from './live/events.js'
 import { LiveSocket } from './live/socket.js'
 import { checkOptions, resolveOptions, type Settings } from './options.js'
@@ -208,12 +209,16 @@ export class Client extends Emitter implements Glbp, ExchangeContext {
     }
   }
 
-  socket(path: string, protocols?: string | string[]): Promise<GlbpSocket> {
-    return new Promise((resolve) => resolve(new LiveSocket(this, path, protocols).start()))
+  async socket(path: string | URL, protocols?: string | string[]): Promise<GlbpSocket> {
+    const address = new Address(this, path)
+    if (address.isUnknown) await address.awaitGateway()
+    return new LiveSocket(this, address, protocols).start()
   }
 
-  events(path: string, withCredentials?: boolean): Promise<GlbpStream> {
-    return new Promise((resolve) => resolve(new LiveEvents(this, path, withCredentials).start()))
+  async events(path: string | URL, withCredentials?: boolean): Promise<GlbpStream> {
+    const address = new Address(this, path)
+    if (address.isUnknown) await address.awaitGateway()
+    return new LiveEvents(this, address, withCredentials).start()
   }
 
   snapshot(): Snapshot | undefined {

@@ -364,10 +364,13 @@ export interface Glbp {
   pick(key?: string): Gateway
   /** `fetch` for a path, with failover. It needs no `this`. */
   fetch(this: void, input: Target, init?: GlbpInit): Promise<Response>
-  /** A WebSocket that moves when its gateway fails or drains. Each connection fires `open`, so subscribe there. */
-  socket(path: string, protocols?: string | string[]): Promise<GlbpSocket>
+  /**
+   * A WebSocket that moves when its gateway fails or drains. Each connection fires `open`, so subscribe there.
+   * @param path a path, or a URL of the page's origin or of a gateway. Any other URL rejects with a `TypeError`.
+   */
+  socket(path: string | URL, protocols?: string | string[]): Promise<GlbpSocket>
   /** The same for an EventSource. It resumes with `Last-Event-ID`. */
-  events(path: string, withCredentials?: boolean): Promise<GlbpStream>
+  events(path: string | URL, withCredentials?: boolean): Promise<GlbpStream>
   /** @returns a function that removes the listener. */
   on<K extends keyof GlbpEvents>(type: K, listener: (event: GlbpEvents[K]) => void): () => void
   /** The pool in use, for the option `snapshot` of another client. */

@@ -1,28 +1,34 @@
 import type { Member } from '../gateways/member.js'
 import type { GlbpStream, Source } from '../types.js'
-import { joinUrl } from '../url.js'
-import { CONNECTING, Connection, type LiveContext } from './connection.js'
+import type { Address } from './address.js'
+import { backoffMs, CONNECTING, Connection, type LiveContext } from './connection.js'
 import { FetchedEvents } from './fetched-events.js'
 
 /** Statuses that end the stream for good, because every gateway would send the same. */
 const FINAL = [204, 401, 403]
 const TRY_LATER = [408, 429]
+/** How long Chromium's EventSource waits if the server has named no `retry` time. */
+const DEFAULT_RETRY_MS = 3000
 
 /** An EventSource that fails over, and resumes after the last event that it received. */
 export class LiveEvents extends Connection<Source> implements GlbpStream {
   readonly CLOSED = 2
   readonly withCredentials: boolean
-  readonly #path: string
+  readonly #address: Address
   /** Gateways that have refused the stream since it was last open. */
   readonly #refusedBy = new Set<Member>()
   #lastEventId = ''
+  /** The server's latest `retry` time, which also applies to later connections. */
+  #retryMs: number | undefined
+  /** How many short responses in a row the server has ended in good order. */
+  #shortResponses = 0
   #isOpen = false
   /** An EventSource has given up. It hides the status, so the next connection uses `fetch` to tell a 401 from a 502. */
   #needsStatus = false
 
-  constructor(context: LiveContext, path: string, withCredentials = false) {
+  constructor(context: LiveContext, address: Address, withCredentials = false) {
     super(context)
-    this.#path = path
+    this.#address = address
     this.withCredentials = withCredentials || !!context.options.credentials
   }
 
@@ -47,7 +53,7 @@ export class LiveEvents extends Connection<Source> implements GlbpStream {
 
   protected open(member: Member): Source {
     const { env } = this.context
-    const url = joinUrl(member.url, this.#path)
+    const url = this.#address.at(member)
     const { withCredentials } = this
     this.url = url
     this.#isOpen = false
@@ -87,8 +93,11 @@ export class LiveEvents extends Connection<Source> implements GlbpStream {
     const { current, member } = this
     if (current instanceof FetchedEvents) {
       this.#lastEventId = current.lastEventId
+      this.#retryMs = current.retryMs ?? this.#retryMs
+      if (this.isStable) this.#shortResponses = 0
       if (current.finished) this.close()
-      else this.reconnect(current.delayMs)
+      else if (current.isComplete) this.#onComplete(current)
+      else this.reconnect()
     } else if (member && this.#isOpen && current?.readyState === CONNECTING) {
       // The browser resumes the stream by itself. It moves if that fails, or if the probe does.
       this.#isOpen = false
@@ -97,5 +106,15 @@ export class LiveEvents extends Connection<Source> implements GlbpStream {
       this.#needsStatus = current?.readyState === this.CLOSED
       this.reconnect()
     }
+  }
+
+  /**
+   * The server has ended the response in good order. If that had lasted, the server is probably shutting down. Some servers end
+   * every response at once, as is usual in PHP, so a short one is no failure. If it had no event, the gateway may have nothing new or
+   * be broken, so another one gets a turn.
+   */
+  #onComplete({ hasEvents }: FetchedEvents): void {
+    if (this.isStable) this.reconnect(this.#retryMs)
+    else this.resume(this.#retryMs ?? Math.min(backoffMs(this.#shortResponses++), DEFAULT_RETRY_MS), !hasEvents)
   }
 }

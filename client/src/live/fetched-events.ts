@@ -20,12 +20,14 @@ export class FetchedEvents implements Source {
   lastEventId: string
   /** The server has refused the stream, as with 204 or 401, and another gateway would do the same. */
   finished = false
-  /** The server's `retry` time, if the server ended the stream itself. */
-  delayMs = 0
+  /** The server has ended the stream in good order. */
+  isComplete = false
+  hasEvents = false
+  /** The server's `retry` time, if it has sent one. */
+  retryMs: number | undefined
   readonly #target = new EventTarget()
   readonly #controller = new AbortController()
   readonly #origin: string
-  #retryMs = 0
   /** The event being parsed. */
   #draft: { type: string; data: string[]; id: string }
 
@@ -93,7 +95,7 @@ export class FetchedEvents implements Source {
       rest = lines.pop() ?? ''
       for (const line of lines) this.#parse(line)
     }
-    this.delayMs = this.#retryMs
+    this.isComplete = true
   }
 
   #parse(line: string): void {
@@ -102,13 +104,15 @@ export class FetchedEvents implements Source {
     else if (field === 'data') this.#draft.data.push(value)
     else if (field === 'event') this.#draft.type = value
     else if (field === 'id' && !value.includes('\0')) this.#draft.id = value
-    else if (field === 'retry' && /^\d+$/.test(value)) this.#retryMs = Number(value)
+    else if (field === 'retry' && /^\d+$/.test(value)) this.retryMs = Number(value)
   }
 
   #dispatch(): void {
     const { type, data, id } = this.#draft
     this.lastEventId = id
     this.#draft = { type: '', data: [], id }
-    if (data.length) this.#target.dispatchEvent(new MessageEvent(type || 'message', { data: data.join('\n'), lastEventId: id, origin: this.#origin }))
+    if (!data.length) return
+    this.hasEvents = true
+    this.#target.dispatchEvent(new MessageEvent(type || 'message', { data: data.join('\n'), lastEventId: id, origin: this.#origin }))
   }
 }

@@ -1,7 +1,7 @@
 import { dial, domError } from '../env.js'
 import type { Member } from '../gateways/member.js'
 import type { GlbpSocket, Socket } from '../types.js'
-import { joinUrl } from '../url.js'
+import type { Address } from './address.js'
 import { CONNECTING, Connection, type LiveContext } from './connection.js'
 
 const NORMAL_CLOSURE = 1000
@@ -18,22 +18,29 @@ type Underlying = Socket & Partial<Pick<GlbpSocket, 'binaryType' | 'bufferedAmou
 export class LiveSocket extends Connection<Underlying> implements GlbpSocket {
   readonly CLOSING = 2
   readonly CLOSED = 3
-  onclose: GlbpSocket['onclose'] = null
-  readonly #path: string
+  readonly #address: Address
   readonly #protocols: string | string[] | undefined
   #binaryType: GlbpSocket['binaryType'] | undefined
   #closing = false
   /** The current connection has fired its `close` event. */
   #isReportingClose = false
 
-  constructor(context: LiveContext, path: string, protocols?: string | string[]) {
+  constructor(context: LiveContext, address: Address, protocols?: string | string[]) {
     super(context)
-    this.#path = path
+    this.#address = address
     this.#protocols = protocols
   }
 
   override get readyState(): number {
     return this.#closing ? this.CLOSING : super.readyState
+  }
+
+  get onclose(): GlbpSocket['onclose'] {
+    return this.listeners.handler('close')
+  }
+
+  set onclose(handler: GlbpSocket['onclose']) {
+    this.listeners.setHandler('close', handler)
   }
 
   get binaryType(): GlbpSocket['binaryType'] {
@@ -82,8 +89,8 @@ export class LiveSocket extends Connection<Underlying> implements GlbpSocket {
     current?.close(code, reason)
   }
 
-  protected open({ url }: Member): Underlying {
-    const httpUrl = joinUrl(url, this.#path)
+  protected open(member: Member): Underlying {
+    const httpUrl = this.#address.at(member)
     const socket: Underlying = dial(this.context.env, httpUrl, this.#protocols)
     this.url = httpUrl.replace(/^http/, 'ws')
     if (this.#binaryType) socket.binaryType = this.#binaryType

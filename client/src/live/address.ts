@@ -1,0 +1,86 @@
+// What `socket()` and `events()` take: a path, or a URL of the page's origin or of a gateway.
+import type { Core } from '../core.js'
+import { pageOrigin } from '../env.js'
+import type { Member } from '../gateways/member.js'
+import type { PoolSync } from '../pool/sync.js'
+import { POLICY } from '../request/policy.js'
+import { within } from '../time.js'
+import { bareUrl, isForeign, joinUrl, pathOf } from '../url.js'
+
+/** A path may contain a colon or begin with two slashes, so only a scheme with both marks a URL. */
+const ABSOLUTE = /^\s*[a-z][a-z\d+.-]*:\/\//i
+
+interface AddressContext extends Core {
+  readonly sync: PoolSync
+}
+
+/** Where a live connection goes at each gateway. */
+export class Address {
+  readonly #context: AddressContext
+  readonly #given: string
+  /** The given URL in its normal form, with the scheme of HTTP. Undefined if a path was given. */
+  readonly #url: string | undefined
+  #path: string | undefined
+
+  /** @throws TypeError if `target` is neither a path nor a valid URL of HTTP or WebSocket. */
+  constructor(context: AddressContext, target: string | URL) {
+    if (typeof target !== 'string' && !('href' in Object(target))) throw new TypeError(`glbp: ${String(target)} is neither a path nor a URL: give a path such as /live`)
+    this.#context = context
+    this.#given = String(target)
+    this.#url = ABSOLUTE.test(this.#given) ? toHttp(this.#given) : undefined
+  }
+
+  /** Whether it is a URL of neither the page's origin nor a known gateway. */
+  get isUnknown(): boolean {
+    const { env, registry } = this.#context
+    return this.#url !== undefined && isForeign(this.#url, registry.list, pageOrigin(env))
+  }
+
+  /**
+   * Waits for a pool that lists the URL's gateway, for as long as a request waits for the first pool.
+   * @throws TypeError if there is none.
+   */
+  async awaitGateway(): Promise<void> {
+    const { env, registry, sync, stopSignal } = this.#context
+    if (this.#mayBecomeKnown) {
+      void sync.refresh()
+      await within(env, POLICY.poolWaitMs, (signal) => this.#nextVerdict(signal), stopSignal)
+    }
+    if (!this.isUnknown) return
+    const gateways = registry.list.map(({ url }) => url).join(', ') || `none is known, because ${sync.started ? 'no agent has responded' : 'the client is not started'}`
+    throw new TypeError(`glbp: ${bareUrl(this.#given)} is a URL of neither the page's origin nor a gateway (${gateways}): give the path alone`)
+  }
+
+  /** The HTTP URL at this gateway. The path is taken at the first connection, because the URL of a gateway can have a path of its own. */
+  at(member: Member): string {
+    const { env, registry } = this.#context
+    this.#path ??= this.#url === undefined ? this.#given : pathOf(this.#url, registry.list, pageOrigin(env))
+    return joinUrl(member.url, this.#path)
+  }
+
+  get #mayBecomeKnown(): boolean {
+    const { options, registry } = this.#context
+    return this.isUnknown && options.agents.length > 0 && registry.mayLackGateways
+  }
+
+  #nextVerdict(signal: AbortSignal): Promise<void> {
+    return new Promise((resolve) => {
+      const end = (): void => {
+        unwatch()
+        resolve()
+      }
+      const unwatch = this.#context.watch(() => this.#mayBecomeKnown || end())
+      signal.addEventListener('abort', end)
+    })
+  }
+}
+
+function toHttp(url: string): string {
+  try {
+    const { href, protocol, username, password } = new URL(url.trim().replace(/^ws/i, 'http'))
+    if (/^https?:$/.test(protocol) && !username && !password) return href
+  } catch {
+    // The error below covers an invalid URL too.
+  }
+  throw new TypeError(`glbp: ${bareUrl(url)} is not a valid URL of HTTP or WebSocket, or it has a user name or password: give the path alone`)
+}
