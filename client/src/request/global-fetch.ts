@@ -1,10 +1,14 @@
+import { sharedByCopies } from '../copies.js'
 import { bareUrl } from '../url.js'
 import { targetOf } from './capture.js'
 
-/** The signals of requests that clients have sent, by which `isEcho` recognizes them. A signal survives wrappers of `fetch` that copy `init`. */
-const outgoing = new WeakSet<AbortSignal>()
-/** True during a client's call of the global `fetch`. `isEcho` needs this for wrappers that build a new Request, which has a new signal. */
-let sending = false
+/** What all clients are sending. A client that is the global `fetch` also gets the requests of the others. */
+interface Outgoing {
+  /** The signals of requests that clients have sent, by which `isEcho` recognizes them. A signal survives wrappers of `fetch` that copy `init`. */
+  signals: WeakSet<AbortSignal>
+  /** True during a client's call of the global `fetch`. `isEcho` needs this for wrappers that build a new Request, which has a new signal. */
+  isSending: boolean
+}
 
 /**
  * Sends through the global `fetch` of the moment, so that mocks and tracing that are installed later see the requests.
@@ -14,13 +18,14 @@ export class GlobalFetch {
   /** The global `fetch` is known to call this client. */
   loops = false
   readonly #original = globalThis.fetch
+  readonly #outgoing = sharedByCopies('outgoing requests', (): Outgoing => ({ signals: new WeakSet(), isSending: false }))
   /** The URLs for which `pass` awaits a replaced `fetch`. */
   readonly #passing = new Set<string>()
 
   readonly sendOriginal: typeof fetch = (input, init) => this.#original.call(undefined, input, init)
 
   readonly send: typeof fetch = async (input, init) => {
-    if (init?.signal && !this.loops) outgoing.add(init.signal)
+    if (init?.signal && !this.loops) this.#outgoing.signals.add(init.signal)
     return this.#call(input, init)
   }
 
@@ -30,7 +35,7 @@ export class GlobalFetch {
    */
   readonly pass: typeof fetch = async (input, init) => {
     const url = bareUrl(targetOf(input))
-    if (sending || this.#passing.has(url)) return this.sendOriginal(input, init)
+    if (this.#outgoing.isSending || this.#passing.has(url)) return this.sendOriginal(input, init)
     this.#passing.add(url)
     try {
       return await this.#call(input, init)
@@ -48,16 +53,16 @@ export class GlobalFetch {
   isEcho(input: unknown, init?: RequestInit): boolean {
     // Clients send absolute URLs only. A path comes from a wrapper that makes a request of its own.
     if (typeof input === 'string' && input.startsWith('/')) return false
-    return sending || (!!init?.signal && outgoing.has(init.signal))
+    return this.#outgoing.isSending || (!!init?.signal && this.#outgoing.signals.has(init.signal))
   }
 
   #call(input: RequestInfo | URL, init?: RequestInit): Promise<Response> {
     const send = this.loops ? this.#original : globalThis.fetch
-    sending = true
+    this.#outgoing.isSending = true
     try {
       return send(input, init)
     } finally {
-      sending = false
+      this.#outgoing.isSending = false
     }
   }
 }

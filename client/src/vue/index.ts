@@ -3,8 +3,8 @@ import {
   type App, type InjectionKey, type Plugin,
 } from 'vue'
 import { createGlbp, type Gateway, type Glbp, type GlbpOptions } from '../index.js'
-import { createEarly, type Early } from './early.js'
 import { orNoGateway } from './no-gateway.js'
+import { addPlugin, latestOrNextPlugin, latestPlugin } from './plugins.js'
 import type { UseGlbp } from './types.js'
 
 export type { UseGlbp }
@@ -19,9 +19,14 @@ const warnOnce = (glbp: Glbp, text: string): void => (glbp as { warnOnce?(text: 
 interface Shared {
   glbp: Glbp
   use: UseGlbp
+  /** The `ownKey` of the copy that made it. */
+  copy?: symbol
 }
 
-export const glbpKey: InjectionKey<Shared> = Symbol('glbp')
+/** The same in every copy of this package, so that a component finds the plugin even if its package has another copy. */
+export const glbpKey: InjectionKey<Shared> = Symbol.for('glbp')
+/** If an app has plugins of two copies, each copy finds its own under this key. */
+const ownKey: InjectionKey<Shared> = Symbol('glbp')
 
 /** What was made for a client: a server that has one for all its requests makes an app for each of them. */
 const known = new WeakMap<Glbp, Shared>()
@@ -50,6 +55,7 @@ function observe(glbp: Glbp): Shared {
   for (const type of ['pool', 'change', 'degraded', 'recovered', 'offline', 'update'] as const) glbp.on(type, renew)
   return {
     glbp,
+    copy: ownKey,
     use: {
       gatewayPool: shallowReadonly(pool),
       activeGateway: computed(() => active.value),
@@ -64,10 +70,6 @@ function observe(glbp: Glbp): Shared {
   }
 }
 
-/** One for each app of the page. The last one is for code that runs outside of any: interceptors, plain modules. */
-const running: UseGlbp[] = []
-/** For the calls that came before the next plugin. Never set on a server, where that plugin could be another request's. */
-let early: Early | undefined
 const installed = new WeakMap<App, Shared>()
 
 const isClient = (given: GlbpOptions | Glbp): given is Glbp => 'pick' in (Object(given) as object)
@@ -82,17 +84,15 @@ export function createGlbpPlugin(options: GlbpOptions | Glbp): Plugin {
       const shared = share(isClient(options) ? options : createGlbp(options))
       if ((installed.get(app) ?? shared) !== shared) warnOnce(shared.glbp, TWO_CLIENTS)
       installed.set(app, shared)
-      app.provide(glbpKey, shared)
+      app.provide(glbpKey, shared).provide(ownKey, shared)
       if (typeof window === 'undefined') return
-      running.push(shared.use)
-      early?.bind(shared.use)
-      early = undefined
+      const removePlugin = addPlugin(shared.use)
       shared.glbp.start()
       const { unmount } = app
       app.unmount = () => {
         app.unmount = unmount
         shared.glbp.stop()
-        running.splice(running.indexOf(shared.use), 1)
+        removePlugin()
         unmount()
       }
       try {
@@ -108,14 +108,19 @@ export function createGlbpPlugin(options: GlbpOptions | Glbp): Plugin {
   }
 }
 
+function provided(): UseGlbp | undefined {
+  const shared = inject(glbpKey, undefined)
+  const isOfOtherCopy = !!shared?.copy && shared.copy !== ownKey
+  return (isOfOtherCopy ? inject(ownKey, shared) : shared)?.use
+}
+
 /**
  * The client of the app: in components, router guards, stores and, in a browser, everywhere else. If no plugin is installed yet,
  * as at the top of a module, the members bind to the next one.
  */
 export function useGLBP(): UseGlbp {
-  const use = (hasInjectionContext() ? inject(glbpKey, undefined)?.use : undefined) ?? running[running.length - 1]
-  if (use) return use
-  if (typeof window === 'undefined' || hasInjectionContext())
-    throw new Error('useGLBP: no client: call app.use(createGlbpPlugin({ agents: [...] })) first')
-  return (early ??= createEarly()).use
+  if (typeof window !== 'undefined' && !hasInjectionContext()) return latestOrNextPlugin()
+  const use = (hasInjectionContext() ? provided() : undefined) ?? latestPlugin()
+  if (!use) throw new Error('useGLBP: no client: call app.use(createGlbpPlugin({ agents: [...] })) first')
+  return use
 }
