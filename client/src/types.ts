@@ -141,7 +141,7 @@ export interface GlbpEvents {
 /** The target of `glbp.fetch`: a path, or one of these. */
 export type Target = string | URL | Request
 
-/** Of localStorage. */
+/** Of localStorage and sessionStorage. */
 export interface KeyValues {
   getItem(key: string): string | null
   setItem(key: string, value: string): void
@@ -153,6 +153,7 @@ export interface Page {
   window?: EventTarget & {
     readonly location: { readonly origin: string; readonly protocol: string }
     readonly navigator?: { readonly onLine: boolean }
+    readonly sessionStorage?: KeyValues | null
   }
 }
 
@@ -326,7 +327,7 @@ export interface GlbpOptions {
   pool?: Pool | undefined
   /** The same, as `snapshot()` returns it. */
   snapshot?: Snapshot | undefined
-  /** Key in localStorage; `false` keeps nothing. Default: `glbp` and the agents. */
+  /** Key in localStorage and sessionStorage; `false` keeps nothing. Default: `glbp` and the agents. */
   storageKey?: string | false
   env?: Partial<Env>
 }

@@ -1,5 +1,6 @@
 import type { Core } from '../core.js'
-import { readItem, writeItem } from '../pool/storage.js'
+import { readItem } from '../pool/storage.js'
+import { DurableItem } from './durable-item.js'
 import type { Member } from './member.js'
 import { rendezvous, sortByRank } from './order.js'
 
@@ -9,16 +10,22 @@ const SESSIONS_MAX = 1000
 const STORED_MAX = 32
 /** The first release stored a random ID under this key, and hashed it to a slot. */
 const CLIENT_ID_KEY = 'glbp-client'
+const NO_STORAGE = 'localStorage and sessionStorage are both turned off or full, so a reload can choose another gateway and log the user out. '
+  + "In an Android WebView, call setDomStorageEnabled(true) on its settings. In a browser, allow the site's data, or free some of its storage. "
+  + 'If every gateway knows every session, set the option sharedSessions: true'
 
-/** Records which gateway holds each session: in memory for this page, and in localStorage for the other tabs. Only `Sessions` writes here. */
+/** Records which gateway holds each session: in memory for this page, and in storage for later pages and other tabs. Only `Sessions` writes here. */
 export class Holders {
   /** The URLs of the gateways at which earlier pages left the browser's session. */
   readonly inherited: readonly string[]
   readonly #core: Core
   readonly #urls = new Map<string, string>()
+  readonly #item: DurableItem | undefined
 
   constructor(core: Core) {
+    const { env, options: { storageKey } } = core
     this.#core = core
+    this.#item = storageKey === false ? undefined : new DurableItem(env, `${storageKey} holder`)
     this.inherited = this.storedUrls(BROWSER_SESSION)
   }
 
@@ -39,6 +46,7 @@ export class Holders {
     this.#urls.set(key, member.url)
     const [oldest = key] = this.#urls.keys()
     if (this.#urls.size > SESSIONS_MAX) this.#urls.delete(oldest)
+    this.#itemOf(key)?.repair()
   }
 
   forget(key: string): void {
@@ -52,31 +60,36 @@ export class Holders {
 
   /** The gateway that the tabs share. Only the browser's session has one. */
   stored(key: string): Member | undefined {
-    if (!this.#storageKey(key)) return undefined
+    if (!this.#itemOf(key)) return undefined
     const urls = this.storedUrls(key)
     return urls.length ? urls.map((url) => this.#memberAt(url)).find(Boolean) : this.#migrate()
   }
 
-  store(key: string, { url }: Member): void {
+  store(key: string, { url, sameOrigin }: Member): void {
+    const { options, registry } = this.#core
+    const item = this.#itemOf(key)
+    if (!item) return
     const ofOtherClients = this.storedUrls(key).filter((stored) => !this.#memberAt(stored))
-    writeItem(this.#core.env, this.#storageKey(key), [url, ...ofOtherClients].slice(0, STORED_MAX).join(' '))
+    const isKept = item.write([url, ...ofOtherClients].slice(0, STORED_MAX).join(' '))
+    // A reload needs no storage to find the page's origin, or the only gateway.
+    if (!isKept && !options.sharedSessions && !sameOrigin && registry.list.length > 1) this.#core.warnOnce(NO_STORAGE)
   }
 
   /**
-   * The URLs in localStorage for a session, the newest first. Clients with different gateways can share a storage key, so there
+   * The stored URLs for a session, the newest first. Clients with different gateways can share a storage key, so there
    * is one URL per client.
    */
   storedUrls(key: string): string[] {
-    return readItem(this.#core.env, this.#storageKey(key))?.split(' ') ?? []
+    return this.#itemOf(key)?.read()?.split(' ') ?? []
   }
 
   #memberAt(url: string | undefined): Member | undefined {
     return this.#core.registry.list.find((member) => member.url === url)
   }
 
-  #storageKey(key: string): string | false {
-    const { storageKey } = this.#core.options
-    return key === BROWSER_SESSION && storageKey !== false && `${storageKey} holder`
+  /** Only the browser's session is stored. */
+  #itemOf(key: string): DurableItem | undefined {
+    return key === BROWSER_SESSION ? this.#item : undefined
   }
 
   #migrate(): Member | undefined {
