@@ -112,6 +112,7 @@ async function moveToCompose(reader, section) {
   const [, version] = /^glbpd (\S+)/.exec(await site.hosts[0].root.run('glbpd --version'));
   assert.deepEqual([image, glbpd.image, glbpd.network_mode], [`glbpd:${version}`, image, 'host']);
   assert.ok(glbpd.volumes.includes('/etc/glbpd:/etc/glbpd:ro'));
+  assert.equal(glbpd.pull_policy, 'never', 'the image is in no registry, so `docker compose pull` must skip it');
 
   await site.each(async (host) => {
     await host.root.run('systemctl stop glbpd; rm -r /etc/glbpd /run/glbpd /var/lib/glbpd');
