@@ -1,4 +1,4 @@
-// The recipes for Mock.js and for tests of components, each beside a control that shows the fault which it avoids.
+// The recipes for tests and mocks, each beside a control that shows the fault which it avoids.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { mkdirSync, readFileSync, writeFileSync } from 'node:fs';
@@ -6,6 +6,7 @@ import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { promisify } from 'node:util';
 import { launch } from '../../support/browser/engines.mjs';
+import { run } from '../../support/cluster/sh.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { library, PROJECT } from './lib/project.mjs';
 import { change, plainProxy, startShop } from './lib/shop.mjs';
@@ -96,4 +97,60 @@ test('testing components: it fails without the last line of fake.ts', async (t) 
   const { result: { passed, failed }, output } = await runPrintedTest(t, (code) => change(code, /^http\.defaults.*/m, ''));
   assert.deepEqual({ passed, failed }, { passed: 0, failed: 1 }, output);
   assert.match(output, /to contain 'Hello from fake'/);
+});
+
+/** The app of step 5 in docs/start.md, by file name. Its client has the `production` of the recipe for development, and chooses with `line`. */
+function startPageApp(dir, line) {
+  const step = readPage('docs/start.md').section(/^5\. /);
+  const [http, forMain] = step.codes('ts');
+  const [imports, use] = forMain.split('\n\n');
+  const [production] = /^const production.*?^\}\n/ms.exec(readFileSync(join(dir, 'api.ts'), 'utf8'));
+  return {
+    'package.json': '{ "type": "module" }',
+    'index.html': '<!doctype html><div id="app"></div><script type="module" src="/src/main.ts"></script>',
+    'src/http.ts': change(change(http, /^ *agents: .*\n/m, line), /^export const glbp/m, `${production}$&`),
+    'src/components/GreetButton.vue': step.code({ language: 'vue' }),
+    'src/main.ts': `${imports}
+      import { createApp } from 'vue'
+      import GreetButton from './components/GreetButton.vue'
+      const app = createApp(GreetButton)
+      ${use}app.mount('#app')`,
+  };
+}
+
+/** Runs the recipe's test in Playwright. Vite's configuration has the proxy of the recipe for development if `withProxy` is set. */
+async function runPrintedBrowserTest(t, { line, withProxy }) {
+  const { dir, received } = await startSite(t);
+  const files = {
+    ...startPageApp(dir, line),
+    'proxy.js': readFileSync(join(dir, 'vite.config.js'), 'utf8'),
+    'vite.config.js': `import vue from '@vitejs/plugin-vue'; import proxy from './proxy.js'
+      export default { plugins: [vue()], ${withProxy ? '...proxy' : ''} }`,
+    // This adds only Debian's Chromium, and patience for a busy machine.
+    'debian.config.js': `import printed from './playwright.config.js'
+      const launchOptions = { executablePath: '${run('which', ['chromium']).trim()}' }
+      export default { ...printed, timeout: 0, expect: { timeout: 30_000 }, webServer: { ...printed.webServer, timeout: 300_000 },
+        use: { ...printed.use, launchOptions, ignoreHTTPSErrors: true } }`,
+  };
+  mkdirSync(join(dir, 'src/components'), { recursive: true });
+  for (const [name, text] of Object.entries(files)) writeFileSync(join(dir, name), text);
+
+  const args = ['test', '--config=debian.config.js', '--reporter=json'];
+  const { stdout, stderr } = await promisify(execFile)(join(PROJECT, 'node_modules/.bin/playwright'), args, { cwd: dir }).catch((error) => error);
+  const { expected: passed, unexpected: failed } = JSON.parse(stdout).stats;
+  return { result: { passed, failed, received }, output: stderr + stdout };
+}
+
+const lineOf = (title) => /^.*import\.meta\.env\.DEV.*\n/m.exec(readPage('client/recipes.md').section(title).code({ containing: 'import.meta.env.DEV' }))[0];
+
+for (const [config, withProxy] of [['no proxy', false], ['a proxy to a backend that does not run', true]]) {
+  test(`testing the built app: with ${config}, the printed test passes, and sends nothing to the BFF`, async (t) => {
+    const { result, output } = await runPrintedBrowserTest(t, { line: lineOf('Testing the built app'), withProxy });
+    assert.deepEqual(result, { passed: 1, failed: 0, received: [] }, output);
+  });
+}
+
+test('testing the built app: with the line for development alone, the mocked request reaches the BFF', async (t) => {
+  const { result, output } = await runPrintedBrowserTest(t, { line: lineOf('Development'), withProxy: false });
+  assert.deepEqual(result, { passed: 0, failed: 1, received: ['GET'] }, output);
 });
