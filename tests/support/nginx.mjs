@@ -1,10 +1,23 @@
 // What tests need to start nginx, with or without the files of deploy/install/nginx.
+import { spawnSync } from 'node:child_process';
 import { readdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 
 /** Directives for the `http` block. An unpacked nginx has no /var/lib/nginx. */
 export const nginxTempPaths = (dir) => ['client_body', 'proxy', 'fastcgi', 'uwsgi', 'scgi']
   .map((kind) => `${kind}_temp_path ${dir}/${kind}_temp;`).join('\n');
+
+/**
+ * Whether the nginx in PATH has that version or a later one.
+ * @param {string} version
+ * @returns {boolean}
+ */
+export function isNginxAtLeast(version) {
+  const { stderr, error } = spawnSync('nginx', ['-v'], { encoding: 'utf8' });
+  if (error) throw error;
+  const [, installed] = /nginx\/([\d.]+)/.exec(stderr);
+  return installed.localeCompare(version, 'en', { numeric: true }) >= 0;
+}
 
 const SHIPPED = new URL('../../deploy/install/nginx/', import.meta.url);
 

@@ -1,8 +1,9 @@
 // The existing site and the printed check of docs/https.md. The check must fail where orders fail in Chromium, and pass after the page's remedy.
 import assert from 'node:assert/strict';
-import { describe } from 'node:test';
+import { describe, test } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { readPage } from '../../support/markdown.mjs';
+import { isNginxAtLeast } from '../../support/nginx.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { paste } from './first-page.mjs';
 import { replace, stepsOf } from './page.mjs';
@@ -82,6 +83,8 @@ async function assertVerdict(reader, customer, wrong, origin = HTTPS_SITE) {
 
 const assertDoctorQuiet = (reader) => eventually(async () => assert.equal((await reader.paste(DOCTOR)).trim(), 'nothing is wrong'));
 
+const mergeTest = isNginxAtLeast('1.29.3') ? readerTest : (title) => test(title, { skip: 'this nginx is too old: run tests/run newest-nginx' });
+
 describe('the check of docs/https.md', SIDE_BY_SIDE, () => {
   for (const [place, line] of [["the API's location", 'location /api/ {'], ['the server block', 'server {']]) {
     readerTest(`CORS headers in ${place} fail every request, until those of the BFF are hidden`, 3, async (reader, site) => {
@@ -103,6 +106,22 @@ describe('the check of docs/https.md', SIDE_BY_SIDE, () => {
       await assertVerdict(reader, customer, []);
     });
   }
+
+  mergeTest('with add_header_inherit merge, CORS headers fail every order, until they are in a location', 3, async (reader) => {
+    const [, cors] = ownCors.codes();
+    const merging = addBelow('server {', 'add_header_inherit merge; add_header X-Frame-Options DENY always;');
+    await adopt(reader);
+    const customer = await openShop(reader, https);
+
+    await install(reader, addBelow('server {', cors, merging));
+    assert.deepEqual(await wrongOutputs(reader, RUNNING), [['HTTP/2 204', allows(HTTPS_SITE), CREDENTIALS, allows(HTTPS_SITE), CREDENTIALS]]);
+    const { id, result } = customer.startOrder({ json: { item: 'book' } });
+    assert.deepEqual([(await result).status, customer.timesApplied(id)], [undefined, 0]);
+
+    await install(reader, addBelow('location /api/ {', cors, merging));
+    await assertDoctorQuiet(reader);
+    await assertVerdict(reader, customer, []);
+  });
 
   readerTest("the stock error page fails orders after a crash, until the API's location has the marked line", 3, async (reader) => {
     await adopt(reader);
@@ -138,8 +157,19 @@ describe('the check of docs/https.md', SIDE_BY_SIDE, () => {
     await adopt(reader);
     const withoutStop = STOPPED.filter(({ command }) => !command.startsWith('ssh'));
     assert.deepEqual(await wrongOutputs(reader, withoutStop), [RUNNING[0].output]);
-    assert.deepEqual(await wrongOutputs(reader, RUNNING, WWW), [['HTTP/2 200', CREDENTIALS]]);
-    await eventually(async () => assert.deepEqual((await host.root.run('cat /var/log/nginx/access.log')).match(/\w+(?= \/api\/)/g), ['OPTIONS', 'GET', 'GET']));
+    assert.deepEqual(await wrongOutputs(reader, RUNNING, WWW), [['HTTP/2 200', CREDENTIALS], ['HTTP/2 204', CREDENTIALS]]);
+    const loggedMethods = async () => (await host.root.run('cat /var/log/nginx/access.log')).match(/\w+(?= \/api\/)/g);
+    await eventually(async () => assert.deepEqual(await loggedMethods(), ['OPTIONS', 'GET', 'GET', 'OPTIONS']));
+  });
+
+  readerTest('it notices a preflight that meets a login', 3, async (reader) => {
+    const withLogin = addBelow('location /api/ {', 'if ($cookie_login = "") { return 401; }');
+    const preflight = RUNNING.slice(1);
+    await adopt(reader);
+    await install(reader, replace(withLogin, `$glbpd_page ${HTTPS_SITE}`, `$glbpd_page ${WWW}`));
+    assert.deepEqual(await wrongOutputs(reader, preflight), [['HTTP/2 401']]);
+    await install(reader, withLogin);
+    assert.deepEqual(await wrongOutputs(reader, preflight), []);
   });
 
   readerTest("doctor fails for the site's own /health and for return 444, and passes after each remedy", 3, async (reader, site) => {
