@@ -141,16 +141,18 @@ async function runPrintedBrowserTest(t, { line, withProxy }) {
   return { result: { passed, failed, received }, output: stderr + stdout };
 }
 
-const lineOf = (title) => /^.*import\.meta\.env\.DEV.*\n/m.exec(readPage('client/recipes.md').section(title).code({ containing: 'import.meta.env.DEV' }))[0];
+const page = readPage('client/recipes.md');
+const [DEVELOPMENT_LINE] = /^.*import\.meta\.env\.DEV.*\n/m.exec(page.section('Development').code({ language: 'ts' }));
+const [, CONDITION] = /with the condition `(.*?)`/.exec(page.section('Testing the built app').text);
 
 for (const [config, withProxy] of [['no proxy', false], ['a proxy to a backend that does not run', true]]) {
   test(`testing the built app: with ${config}, the printed test passes, and sends nothing to the BFF`, async (t) => {
-    const { result, output } = await runPrintedBrowserTest(t, { line: lineOf('Testing the built app'), withProxy });
+    const { result, output } = await runPrintedBrowserTest(t, { line: change(DEVELOPMENT_LINE, /import\.meta\.env\.DEV/, CONDITION), withProxy });
     assert.deepEqual(result, { passed: 1, failed: 0, received: [] }, output);
   });
 }
 
 test('testing the built app: with the line for development alone, the mocked request reaches the BFF', async (t) => {
-  const { result, output } = await runPrintedBrowserTest(t, { line: lineOf('Development'), withProxy: false });
+  const { result, output } = await runPrintedBrowserTest(t, { line: DEVELOPMENT_LINE, withProxy: false });
   assert.deepEqual(result, { passed: 0, failed: 1, received: ['GET'] }, output);
 });
