@@ -2,7 +2,6 @@
 #include "agent/base/utf8.h"
 
 #include <stdbool.h>
-#include <stdint.h>
 
 /* RFC 3629: overlong forms, surrogates and values above U+10FFFF are invalid. */
 static size_t decode(const char *text, uint32_t *ret_code)
@@ -43,4 +42,38 @@ size_t glbp_utf8_printable_length(const char *text)
     bool control = code < 0x20 || (code >= 0x7f && code <= 0x9f);
     bool changes_layout = (code >= 0x2028 && code <= 0x202e) || (code >= 0x2066 && code <= 0x2069);
     return control || changes_layout ? 0 : len;
+}
+
+size_t glbp_utf8_invisible_length(const char *text, uint32_t *ret_code)
+{
+    static const struct {
+        uint32_t first, last;
+    } ranges[] = {
+        {0x00a0, 0x00a0},   /* no-break space */
+        {0x00ad, 0x00ad},   /* soft hyphen */
+        {0x034f, 0x034f},   /* grapheme joiner */
+        {0x061c, 0x061c},   /* Arabic letter mark */
+        {0x115f, 0x1160},   /* Hangul fillers */
+        {0x1680, 0x1680},   /* Ogham space */
+        {0x180b, 0x180f},   /* Mongolian selectors and separator */
+        {0x2000, 0x200f},   /* spaces of other widths, joiners, and marks of direction */
+        {0x2028, 0x202f},   /* line separators, overrides of direction, and a narrow space */
+        {0x205f, 0x206f},   /* a mathematical space, the word joiner, and isolates */
+        {0x3000, 0x3000},   /* ideographic space */
+        {0x3164, 0x3164},   /* Hangul filler */
+        {0xfe00, 0xfe0f},   /* variation selectors */
+        {0xfeff, 0xfeff},   /* byte order mark */
+        {0xffa0, 0xffa0},   /* half-width Hangul filler */
+        {0xe0000, 0xe0fff}, /* tags, and more variation selectors */
+    };
+
+    uint32_t code = 0;
+    size_t len = decode(text, &code);
+    for (size_t i = 0; len > 0 && i < sizeof(ranges) / sizeof(ranges[0]); i++) {
+        if (code >= ranges[i].first && code <= ranges[i].last) {
+            *ret_code = code;
+            return len;
+        }
+    }
+    return 0;
 }

@@ -10,6 +10,8 @@
 #include <string.h>
 #include <sys/param.h>
 
+#include "agent/base/utf8.h"
+
 #define PATH_SIZE   200
 #define NOTICE_SIZE 256
 #define SHOWN_MAX   60 /* longer values are truncated */
@@ -181,16 +183,23 @@ static int by_position(const void *a, const void *b)
     return one->number < other->number ? -1 : 1;
 }
 
-/* Escapes control characters, including C1 (0xc2 0x80 to 0x9f). Jansson has validated the UTF-8. */
+/* Escapes control characters, including C1 (0xc2 0x80 to 0x9f), and names invisible ones. Jansson
+ * has validated the UTF-8. */
 static void print_escaped(FILE *out, const char *text)
 {
     for (const uint8_t *c = (const uint8_t *)text; *c != '\0'; c++) {
-        if (*c < 0x20 || *c == 0x7f)
+        uint32_t code = 0;
+        size_t invisible_len = glbp_utf8_invisible_length((const char *)c, &code);
+        if (invisible_len > 0) {
+            fprintf(out, "<U+%04X>", (unsigned)code);
+            c += invisible_len - 1;
+        } else if (*c < 0x20 || *c == 0x7f) {
             fprintf(out, "\\x%02x", *c);
-        else if (*c == 0xc2 && c[1] >= 0x80 && c[1] < 0xa0)
+        } else if (*c == 0xc2 && c[1] >= 0x80 && c[1] < 0xa0) {
             fprintf(out, "\\x%02x", *++c);
-        else
+        } else {
             putc(*c, out);
+        }
     }
 }
 

@@ -5,6 +5,8 @@
 #include <stdbool.h>
 #include <string.h>
 
+#include "agent/base/utf8.h"
+
 /* The text that the parser consumed before it stopped. */
 struct consumed {
     bool in_string;
@@ -60,6 +62,15 @@ static const char *token_hint(struct consumed consumed)
     }
 }
 
+static bool ends_with_invisible(const char *text, size_t len)
+{
+    size_t start = len > 0 ? len - 1 : 0;
+    while (start > 0 && ((unsigned char)text[start] & 0xc0) == 0x80) /* continues a character */
+        start--;
+    uint32_t code = 0;
+    return glbp_utf8_invisible_length(text + start, &code) > 0;
+}
+
 const char *glbp_syntax_hint(const char *text, size_t len, const json_error_t *error)
 {
     enum json_error_code code = json_error_code(error);
@@ -75,5 +86,7 @@ const char *glbp_syntax_hint(const char *text, size_t len, const json_error_t *e
         return ": write \\\\ or / for a single \\ in a path";
     if (consumed.in_string)
         return at < len && strchr("\r\n", text[at]) != NULL ? ": is a closing \" missing?" : "";
+    if (ends_with_invisible(text, at))
+        return ": delete this invisible character, which often comes with pasted text";
     return token_hint(consumed);
 }
