@@ -171,8 +171,8 @@ const struct glbp_setting glbp_settings[] = {
      FIXED(http.threads), .help = "threads that serve requests"},
     {"http.cors", TEXTS(64), DRAFT(cors), SHOWN("any"), FORM(ORIGIN),
      .example = "\"https://shop.example.com\"",
-     .help = "origins that may read the pool, such as https://shop.example.com or "
-             "https://*.example.com"},
+     .help = "origins that may read the pool, such as https://shop.example.com, "
+             "https://*.example.com or capacitor://localhost"},
     {"http.trusted_proxies", TEXTS(GLBP_PROXIES_MAX), DRAFT(proxies), SHOWN("127.0.0.0/8, ::1"),
      FORM(ADDRESS), .example = "\"10.0.0.0/8\"",
      .help = "reverse proxies whose X-Forwarded-For is trusted, as 10.0.0.7 or 10.0.0.0/8"},

@@ -7,6 +7,7 @@
 #include <ctype.h>
 #include <limits.h>
 #include <net/if.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 #include <time.h>
@@ -78,12 +79,37 @@ const char *glbp_value_url_path(const char *text)
                                           : glbp_value_plain(text);
 }
 
+/* The text after the scheme that an app's web view gives its pages, or NULL. */
+static const char *after_app_scheme(const char *text)
+{
+    static const char *const schemes[] = {"capacitor://", "ionic://", "tauri://"};
+    for (size_t i = 0; i < sizeof(schemes) / sizeof(schemes[0]); i++)
+        if (strncmp(text, schemes[i], strlen(schemes[i])) == 0)
+            return text + strlen(schemes[i]);
+    return NULL;
+}
+
+bool glbp_value_is_app_origin(const char *text)
+{
+    return after_app_scheme(text) != NULL;
+}
+
 const char *glbp_value_origin(const char *text)
 {
-    const char *why = glbp_value_url(text);
+    const char *host = glbp_value_is_app_origin(text) ? after_app_scheme(text) : after_scheme(text);
+    if (host == NULL)
+        return "is not an origin: begin it with http:// or https://, or for an app with "
+               "capacitor://, ionic:// or tauri://";
+    if (strlen(text) > GLBP_URL_MAX)
+        return "is too long for an origin: 255 bytes at most";
+
+    /* The rest has the same syntax with every scheme. */
+    char url[GLBP_URL_SIZE];
+    (void)snprintf(url, sizeof(url), "http://%s", host);
+    const char *why = glbp_value_url(url);
     if (why != NULL)
         return why;
-    return strchr(after_scheme(text), '/') != NULL
+    return strchr(host, '/') != NULL
                ? "has a path: an origin is a scheme, a host and a port, without / at its end"
                : NULL;
 }

@@ -28,6 +28,8 @@ const char *glbp_value_origin(const char *text);
 
 /* An origin whose host may begin with "*.", for all subdomains. */
 const char *glbp_value_origin_pattern(const char *text);
+/* Whether the origin is that of an app's web view, such as capacitor://localhost. */
+bool glbp_value_is_app_origin(const char *text);
 
 /* A pattern of url_allow (struct glbp_url_rule). */
 const char *glbp_value_url_rule(const char *text);

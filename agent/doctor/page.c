@@ -127,7 +127,9 @@ static bool check_url(const struct page *page, const char *url, const char *path
 
     if (ret->code == CURLE_PEER_FAILED_VERIFICATION) {
         glbp_doctor_add_finding(page->findings, where,
-                                "browsers reject its certificate (%s): replace it", ret->error);
+                                "browsers reject its certificate (%s): replace it, unless this "
+                                "host's clock is wrong",
+                                ret->error);
         return false;
     }
     if (ret->code != CURLE_OK) {
@@ -222,7 +224,11 @@ static void check_cookies(const struct page *page, const char *where,
             page->findings, where,
             "other gateways accept cookies, this one does not: send %s: true and %s: %s",
             CREDENTIALS, ALLOW, page->origin);
-    if (!share_domain(where, page->origin))
+    if (glbp_value_is_app_origin(page->origin))
+        glbp_doctor_add_finding(page->notes, where,
+                                "an app's web view may block its cookies as third-party ones: if "
+                                "the app logs in, send a token in a header");
+    else if (!share_domain(where, page->origin))
         glbp_doctor_add_finding(
             page->findings, where,
             "browsers do not send it the site's cookies: put both under one domain");

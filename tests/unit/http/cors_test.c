@@ -8,7 +8,8 @@ static struct http_rig rig;
 static char shop[] = "https://shop.example.com";
 static char desk[] = "https://desk.example.com:8443";
 static char previews[] = "https://*.preview.example.com";
-static char *origins[] = {shop, desk, previews};
+static char app[] = "capacitor://localhost";
+static char *origins[] = {shop, desk, previews, app};
 
 /* One request for each kind of response. */
 static const struct {
@@ -54,6 +55,8 @@ static const struct {
     {"https://pr-1.preview.example.com", true, true},
     {"https://pr-2.preview.example.com", true, true},
     {"https://preview.example.com", true, false},
+    {"capacitor://localhost", true, true},
+    {"ionic://localhost", true, false},
     {"null", true, false},
     {"*", true, false},
     {"", true, false},
@@ -67,7 +70,7 @@ static void start(bool listed)
     rig_init(&rig);
     if (listed) {
         rig.config.http.cors = origins;
-        rig.config.http.cors_n = 3;
+        rig.config.http.cors_n = sizeof(origins) / sizeof(origins[0]);
     }
     rig_start(&rig);
     rig_put(&rig, 0, rig_table(17));
