@@ -50,10 +50,11 @@
       "give all hosts the same auth.keys and the same cluster") \
     V(GLBP_VARIANT_KEY_DIFFERS, \
       "datagrams from %e are rejected (%s), because key %v is not the same there and here", \
-      "copy that key's file from a working host to the host that differs, and run glbpctl reload") \
+      "copy that key's file from a working host to any host where it differs, and run glbpctl " \
+      "reload on all hosts") \
     V(GLBP_VARIANT_KEY_UNKNOWN, \
       "datagrams from %e are rejected (%s), because this host does not have key %v", \
-      "give all hosts the same auth.keys") \
+      "give all hosts the same auth.keys, and run glbpctl reload on all of them") \
     V(GLBP_VARIANT_KEY_TIME, \
       "datagrams from %e are rejected (%s), because key %v is not valid here at this time", \
       "check the clocks, and accept_from and accept_until in auth.keys") \
@@ -320,7 +321,7 @@
       "and its load, and restart it if it hangs") \
     V(GLBP_VARIANT_UNTRUSTED, SAME, \
       "the gateway runs, but the check rejects its certificate; renew that if it has expired, " \
-      "or else compare it with the check's url and ca") \
+      "or else check this host's clock, and compare the certificate with the check's url and ca") \
     V(GLBP_VARIANT_MAY_BE_HTTP, SAME, \
       "the port accepts connections, but the TLS handshake fails; if it serves plain HTTP, write " \
       "http://" GLBP_IN_CHECK_URL GLBP_OR_START) \

@@ -141,8 +141,8 @@ START_TEST(the_host_with_another_key_names_all_senders_and_blames_no_firewall)
         reject(GLBP_REJECT_BAD_MAC, world.members[i % 2].report.addr);
     ck_assert_str_eq(diagnose(),
                      "datagrams from 10.0.0.2, 10.0.0.3 are rejected (bad_mac), because key 7 is "
-                     "not the same there and here: copy that key's file from a working host to the "
-                     "host that differs, and run glbpctl reload\n");
+                     "not the same there and here: copy that key's file from a working host to any "
+                     "host where it differs, and run glbpctl reload on all hosts\n");
 }
 END_TEST
 
