@@ -12,7 +12,7 @@ import {
   TO_GATEWAY,
 } from '../../support/cluster/installed.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
-import { untilMatch } from '../../support/cluster/operator.mjs';
+import { sees, untilMatch } from '../../support/cluster/operator.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
@@ -21,6 +21,7 @@ import { until } from '../../support/wait.mjs';
 const CHECK = String.raw`https://127\.0\.0\.1/health \(check1\)`;
 const BFF = fileURLToPath(new URL('../../../deploy/bff/bff.mjs', import.meta.url));
 const CLONE_WARNING_MS = 30000;
+const FIRST_PROBES_MS = 3000;
 
 async function stopAgent(host, signal) {
   host.kill(signal);
@@ -44,6 +45,13 @@ async function startCopy(host) {
 
 const addressOf = async (host, node) => (await host.status()).groups[0].members.find((member) => member.node === node).address;
 const metrics = async (host) => (await host.get('/metrics', { port: 8081 })).body;
+
+/** The states that the log of `host` gives the gateway of `other` since that was last active, as in 'down suspect'. */
+function statesSinceActive(host, other) {
+  const changes = host.agentLog().matchAll(new RegExp(String.raw`gateway ${other.name}, slot \d: \w+ -> (\w+)`, 'g'));
+  const states = [...changes].map(([, state]) => state);
+  return states.slice(states.lastIndexOf('active') + 1).join(' ');
+}
 
 const NOTHING = { codes: [] };
 const REFERRAL = { codes: [], first: /bff-3: its agent reports a problem: run glbpctl doctor on that host/ };
@@ -259,7 +267,21 @@ const INCIDENTS = {
     weight: 100,
   },
   'a firewall drops incoming UDP': {
-    inject: (host) => dropIncoming(host, 'udp dport 3222'),
+    // The first probes of a silent agent's gateway have short timeouts, and overlap. On a busy machine, the deaf host can therefore
+    // see that gateway as down, suspect and down again, and its diagnosis changes with each result. No other pool is affected.
+    async inject(host) {
+      dropIncoming(host, 'udp dport 3222');
+      const others = host.cluster.others(host);
+      await Promise.all(others.map((other) => sees(host, other, 'suspect|down')));
+      await sleep(FIRST_PROBES_MS);
+      await Promise.all(others.map((other) => sees(host, other, 'suspect')));
+    },
+    afterwards(host, leader) {
+      for (const other of host.cluster.others(host)) {
+        assert.match(statesSinceActive(host, other), /^(suspect )?(down suspect )?(down )?suspect$/);
+        assert.equal(statesSinceActive(leader, other), '');
+      }
+    },
     here: {
       log: /MEMBER: .* member bff-[12] is lost/,
       codes: ['minority'], hidden: ['agent_silent'], says: /this host probably receives no UDP; let its firewall accept UDP port 3222/,
