@@ -124,6 +124,20 @@ static void update_grace(struct glbp_check *check, bool ok)
         check->grace = GLBP_GRACE_CLOSING;
 }
 
+/* Records whether a run has timed out, here or in a proxy. Call it after the verdict. */
+static void track_timeouts(struct glbp_check *check, bool ok)
+{
+    if (!ok && check->run.grace == GLBP_GRACE_LONG) {
+        glbp_silence_extend(&check->run.silence, glbp_clock_mono_ms());
+        check->has_timed_out = true;
+        return;
+    }
+
+    glbp_silence_end(&check->run.silence);
+    if (ok && check->rise_fall.verdict == GLBP_VERDICT_UP)
+        check->has_timed_out = false;
+}
+
 static void on_done(struct glbp_run *run, enum glbp_run_result result, uint64_t time_us,
                     const char *text)
 {
@@ -139,6 +153,7 @@ static void on_done(struct glbp_run *run, enum glbp_run_result result, uint64_t 
         changed = glbp_rise_fall_record(&check->rise_fall, result == GLBP_RUN_GOOD,
                                         run->config->rise, run->config->fall);
         update_grace(check, result == GLBP_RUN_GOOD);
+        track_timeouts(check, result == GLBP_RUN_GOOD);
     }
     changed |= glbp_load_record(&check->load, run->load, check->begun_ms, run->config->load_ms);
     schedule_next(check);
@@ -169,6 +184,7 @@ struct glbp_check *glbp_check_new(struct glbp_curl_loop *transfers, struct glbp_
 static void start_over(struct glbp_check *check)
 {
     kind_of(check)->drop(&check->run);
+    glbp_silence_end(&check->run.silence);
     check->running = false;
     check->rise_fall.streak = 0;
     check->begun_ms = 0;
@@ -219,5 +235,6 @@ static void on_closed(uv_handle_t *handle)
 void glbp_check_free(struct glbp_check *check)
 {
     kind_of(check)->drop(&check->run);
+    glbp_silence_end(&check->run.silence);
     uv_close((uv_handle_t *)&check->timer, on_closed);
 }

@@ -33,17 +33,31 @@ void glbp_health_monitor_init(struct glbp_health_monitor *monitor, struct glbp_c
     monitor->groups = NULL;
 }
 
-/* A gateway's latency is that of its first HTTP check, or else its first TCP check. */
-static uint32_t latency_of(const struct glbp_health_monitor_group *group)
+/* The check that measures the gateway's latency: its first HTTP check, or else its first TCP check.
+ * NULL if it has neither. */
+static const struct glbp_check *timed_check(const struct glbp_health_monitor_group *group)
 {
     static const enum glbp_check_kind kinds[] = {GLBP_CHECK_HTTP, GLBP_CHECK_TCP};
     for (size_t k = 0; k < sizeof(kinds) / sizeof(kinds[0]); k++) {
         for (size_t i = 0; i < group->checks_n; i++) {
             if (group->checks[i]->run.config->kind == kinds[k])
-                return group->checks[i]->latency_us;
+                return group->checks[i];
         }
     }
-    return 0;
+    return NULL;
+}
+
+/* True if the check of the latency is up, and no check is down after a timeout. A queue then
+ * explains none of the failures (rule G21). */
+static bool responds_in_time(const struct glbp_health_monitor_group *group)
+{
+    for (size_t i = 0; i < group->checks_n; i++) {
+        const struct glbp_check *check = group->checks[i];
+        if (check->rise_fall.verdict == GLBP_VERDICT_DOWN && check->has_timed_out)
+            return false;
+    }
+    const struct glbp_check *timed = timed_check(group);
+    return timed != NULL && timed->rise_fall.verdict == GLBP_VERDICT_UP;
 }
 
 static bool any_server_passes(const struct glbp_health_monitor_group *group)
@@ -88,7 +102,10 @@ static bool saw_expired_certificate(const struct glbp_check *check)
 
 static struct glbp_health summarize(const struct glbp_health_monitor_group *group)
 {
-    struct glbp_health health = {.latency_us = latency_of(group), .grace = wanted_grace(group)};
+    const struct glbp_check *timed = timed_check(group);
+    struct glbp_health health = {.latency_us = timed != NULL ? timed->latency_us : 0,
+                                 .responsive = responds_in_time(group),
+                                 .grace = wanted_grace(group)};
     for (size_t i = 0; i < group->checks_n; i++) {
         const struct glbp_check *check = group->checks[i];
         uint32_t room = UINT32_MAX - health.decrement;
@@ -154,7 +171,8 @@ static void report_health(struct glbp_health_monitor_group *group)
     bool urgent = !group->reported || health.decrement != group->health.decrement ||
                   health.unknown != group->health.unknown || health.drain != group->health.drain ||
                   health.grace != group->health.grace || health.held != group->health.held ||
-                  health.expired != group->health.expired;
+                  health.expired != group->health.expired ||
+                  health.responsive != group->health.responsive;
 
     if (!urgent && health.latency_us == group->health.latency_us)
         return;
@@ -181,6 +199,7 @@ static void on_run(void *ctx, struct glbp_check *check, bool changed, const char
         .unresolved = check->unresolved_runs >= check->run.config->fall,
         .inconclusive = check->inconclusive_runs >= check->run.config->fall,
         .html_document = check->run.web.html_document,
+        .silent_ms = glbp_silence_ms(&check->run.silence, glbp_clock_mono_ms()),
         .load = check->load,
         .fault = check->run.fault,
         .certificate = check->run.web.certificate,

@@ -9,6 +9,7 @@
 #include "agent/base/job.h"
 #include "agent/check/curl_loop.h"
 #include "agent/check/request.h"
+#include "agent/check/silence.h"
 #include "agent/check/target.h"
 #include "agent/check/trust.h"
 #include "agent/config/config.h"
@@ -52,6 +53,7 @@ struct glbp_run {
     /* Restarts the run's timeout, which begins as the check's timeout_ms. */
     void (*set_timeout)(struct glbp_run *run, uint32_t timeout_ms);
     struct glbp_web_run web;
+    struct glbp_silence silence;
     void *in_progress;           /* the kind's request or job in progress, or NULL */
     bool unresolved;             /* this run used the last good addresses of the URL's name */
     bool rate_limited;           /* this run got a 429 */

@@ -15,8 +15,9 @@
 #include "agent/ctl/entries.h"
 
 #define POLL_US    100000
-#define EXPLAIN_MS 2000 /* a longer wait for the condition prints its reason */
-#define CACHED_MS  2000 /* how long caches serve a pool, see docs/http.md */
+#define EXPLAIN_MS 2000  /* a longer wait for the condition prints its reason */
+#define CACHED_MS  2000  /* how long caches serve a pool, see docs/http.md */
+#define SILENT_MS  10000 /* how long clients wait for a late response from a busy gateway */
 
 static bool is_named(const json_t *group, const char *word)
 {
@@ -182,8 +183,22 @@ static const char *with_another_pool(const json_t *group)
     return NULL;
 }
 
+/* True if that check has had no response for so long that clients leave the gateway. */
+static bool is_silent(const json_t *group, const char *check_name)
+{
+    const json_t *check;
+    size_t i;
+    json_array_foreach(json_object_get(group, "checks"), i, check)
+    {
+        if (glbp_fmt_is(check, "name", check_name))
+            return glbp_fmt_number(check, "silent_ms") >= SILENT_MS;
+    }
+    return false;
+}
+
 /* True if this host's gateway is down because of an overload, which makes its failed check a
- * secondary condition. The state `down` hides a drain, and clients keep using such a gateway. */
+ * secondary condition. The state `down` hides a drain, and clients keep using such a gateway for as
+ * long as it responds. */
 static bool is_overloaded(const json_t *status, const json_t *group)
 {
     const json_t *condition;
@@ -191,7 +206,8 @@ static bool is_overloaded(const json_t *status, const json_t *group)
     json_array_foreach(json_object_get(status, "conditions"), i, condition)
     {
         if (glbp_fmt_is(condition, "code", "check_down") && glbp_fmt_yes(condition, "secondary") &&
-            glbp_fmt_is(condition, "group", glbp_fmt_text(group, "name")))
+            glbp_fmt_is(condition, "group", glbp_fmt_text(group, "name")) &&
+            !is_silent(group, glbp_fmt_text(condition, "subject")))
             return count_probes(group, glbp_fmt_text(status, "node")).own_down;
     }
     return false;

@@ -130,6 +130,7 @@ void glbp_agent_track(struct glbp_agent *agent, const struct glbp_check_report *
         track->view.rate_limited_ms = track->view.last_ms;
     track->view.status = report->status;
     track->view.fault = report->fault;
+    track->view.silent_ms = report->silent_ms;
     track->view.certificate = report->certificate;
     track->view.handshake = report->handshake;
     track->view.unresolved = report->unresolved;

@@ -180,8 +180,8 @@ static void put_latency(FILE *out, const struct glbp_view *view)
         make_row(view, i, &row);
         fputs("glbp_latency_seconds{", out);
         put_label(out, "group", row.config->name, "}");
-        fprintf(out, " %" PRIu32 ".%06" PRIu32 "\n", row.status.report.latency_us / 1000000,
-                row.status.report.latency_us % 1000000);
+        fprintf(out, " %" PRIu32 ".%06" PRIu32 "\n", row.status.latency_us / 1000000,
+                row.status.latency_us % 1000000);
     }
 }
 

@@ -216,6 +216,8 @@ static json_t *render_checks(const struct glbp_group_view *view, uint64_t mono_m
         glbp_fields_uint(&fields, "recent_outages", check->recent_outages);
         if (check->recent_outages > 0)
             glbp_fields_text(&fields, "last_failure", check->last_failure);
+        if (check->silent_ms > 0)
+            glbp_fields_uint(&fields, "silent_ms", check->silent_ms);
         glbp_fields_bool(&fields, "known", check->known);
         glbp_fields_json(&fields, "load", number_or_null(check->has_load, check->load));
         glbp_fields_json(&fields, "age_ms",
@@ -339,7 +341,7 @@ static json_t *render_group(const struct glbp_view *view, const struct glbp_grou
     glbp_fields_bool(&fields, "lone", status.lone);
     glbp_fields_bool(&fields, "cut_off", status.cut_off);
     glbp_fields_bool(&fields, "duplicate", status.duplicate);
-    glbp_fields_uint(&fields, "latency_us", status.report.latency_us);
+    glbp_fields_uint(&fields, "latency_us", status.latency_us);
     add_config(&fields, glbp_group_config(group));
 
     glbp_fields_uint(&fields, "sent", status.sent);

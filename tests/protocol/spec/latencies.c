@@ -1,4 +1,4 @@
-/* The latencies in the table (rule R1). */
+/* The latencies in the table (rules R1 and G21). */
 #include "fixture.h"
 
 #define LASTING 30000
@@ -154,6 +154,67 @@ START_TEST(r1_a_follower_reports_a_table_unless_only_latencies_change)
 }
 END_TEST
 
+#define SLOW_US 250000
+
+static void report_own(struct glbp_health health)
+{
+    health.latency_us = SLOW_US;
+    ck_assert_int_eq(step(&(struct glbp_input){.kind = GLBP_IN_HEALTH, .as.health = health}), 0);
+}
+
+static const struct {
+    struct glbp_health health;
+    bool weight_zero, advertised;
+} causes[] = {
+    {.health = {.responsive = true}, .advertised = true},
+    {.health = {.decrement = 50, .responsive = true, .maintenance = true}, .advertised = true},
+    {.health = {.decrement = 100}, .advertised = true},
+    {.health = {.decrement = 100, .responsive = true}},
+    {.health = {.decrement = 100, .maintenance = true}},
+    {.health = {.decrement = 100}, .weight_zero = true},
+    {.health = {.responsive = true}, .weight_zero = true},
+};
+
+START_TEST(g21_a_gateway_that_is_down_has_a_latency_only_if_it_may_have_a_queue)
+{
+    lead_at(SLOW_US);
+    report_own((struct glbp_health){.responsive = true});
+    report_own(causes[_i].health);
+    if (causes[_i].weight_zero)
+        ck_assert_int_eq(command(GLBP_CMD_WEIGHT, 0), 0);
+
+    uint32_t expected_us = causes[_i].advertised ? SLOW_US : 0;
+    wait_hello();
+    ck_assert_uint_eq(fixture.hello.report.latency_us, expected_us);
+    ck_assert_uint_eq(status().latency_us, SLOW_US);
+    if (state_of("m") == GLBP_GATEWAY_DOWN)
+        ck_assert_uint_eq(gateway("m")->latency_us, expected_us);
+}
+END_TEST
+
+START_TEST(g21_the_latency_of_a_gateway_that_is_already_down_is_withdrawn_at_once)
+{
+    lead_at(SLOW_US);
+    b.msg.report.flags = 0;
+    ck_assert_int_eq(send_hello(&b), GLBP_ACCEPTED);
+    ck_assert_int_eq(state_of("b"), GLBP_GATEWAY_DOWN);
+    ck_assert_uint_eq(gateway("b")->latency_us, SLOW_US);
+
+    b.msg.report.latency_us = 0;
+    ck_assert_int_eq(send_hello(&b), GLBP_ACCEPTED);
+    ck_assert_uint_eq(gateway("b")->latency_us, 0);
+}
+END_TEST
+
+START_TEST(g21_the_latency_returns_with_the_gateway)
+{
+    lead_at(SLOW_US);
+    report_own((struct glbp_health){.decrement = 100, .maintenance = true});
+    report_own((struct glbp_health){.responsive = true});
+    ck_assert_uint_eq(gateway("m")->latency_us, SLOW_US);
+}
+END_TEST
+
 TCase *latencies_case(void)
 {
     TCase *tcase = spec_case("latencies");
@@ -168,5 +229,9 @@ TCase *latencies_case(void)
     tcase_add_test(tcase, r1_another_change_publishes_the_latency_and_ends_its_wait);
     tcase_add_loop_test(tcase, r1_a_follower_reports_a_table_unless_only_latencies_change, 0,
                         OTHER_CHANGES);
+    tcase_add_loop_test(tcase, g21_a_gateway_that_is_down_has_a_latency_only_if_it_may_have_a_queue,
+                        0, sizeof(causes) / sizeof(causes[0]));
+    tcase_add_test(tcase, g21_the_latency_of_a_gateway_that_is_already_down_is_withdrawn_at_once);
+    tcase_add_test(tcase, g21_the_latency_returns_with_the_gateway);
     return tcase;
 }

@@ -1,10 +1,11 @@
-// What operators are told in an overload. tests/unit/diagnose/overload_test.c covers the rule in detail.
+// What operators are told in an overload, and what a deploy does then. tests/unit/diagnose/overload_test.c covers the rule in detail.
 import assert from 'node:assert/strict';
 import { join } from 'node:path';
 import { writeKey } from '../../support/cluster/faults.mjs';
 import { attempt } from '../../support/cluster/installed.mjs';
 import { logs, sees, untilMatch } from '../../support/cluster/operator.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
+import { readPage } from '../../support/markdown.mjs';
 import { until } from '../../support/wait.mjs';
 
 /** @typedef {import('../../support/cluster/cluster.mjs').Cluster['hosts'][number]} Host */
@@ -43,9 +44,11 @@ clusterTest('doctor and the log report an overload once, and two hangs not at al
     for (const kept of ['overload', 'check_flapping', 'gateway_flapping', 'no_gateway']) assert.ok(codes.includes(kept), kept);
   }
 
-  const drain = await attempt(hosts[0], 'drain', 'all', '--wait=12');
+  // Every check times out for longer than a hang would hold up the drain, but the late responses show a queue.
+  const drain = await attempt(hosts[0], 'drain', 'all', '--wait=15');
   assert.equal(drain.code, 1);
   assert.match(drain.output, /may be overloaded, so clients may still use this one/);
+  assert.doesNotMatch(drain.output, /have the new pool/);
   hosts[0].ctl('undrain', 'all');
 
   await delayAll(hosts, 0, 'active');
@@ -53,4 +56,29 @@ clusterTest('doctor and the log report an overload once, and two hangs not at al
     await untilMatch(() => host.agentLog(), /POOL: cleared after .* may be overloaded/, 180_000);
     assert.equal(host.agentLog().match(/may be overloaded/g).length, 2);
   }
+});
+
+/** @type {(host: Host) => Promise<void>} Runs the commands of deploys.md. These hosts have no systemd, so the test restarts the BFF. */
+async function deploy(host) {
+  const script = readPage('docs/deploys.md').section('Deploys').intro.code({ containing: 'systemctl restart bff' });
+  for (const [program, ...args] of script.replaceAll(/#.*/g, '').split('&&').map((command) => command.trim().split(' '))) {
+    if (program === 'systemctl') {
+      host.bff.kill('SIGKILL');
+      await host.bff.exited;
+      await host.startBff();
+    } else {
+      const { code, output } = await attempt(host, ...args);
+      assert.equal(code, 0, `${host.name}: ${program} ${args.join(' ')}: ${output}`);
+    }
+  }
+}
+
+clusterTest('a rollback replaces BFFs that slowed down and then hung', { ...OPTIONS, n: 3 }, async ({ hosts }) => {
+  await delayAll(hosts, QUEUE_MS, 'active');
+  await Promise.all(hosts.map(untilSlow));
+  for (const host of hosts) host.bff.kill('SIGSTOP');
+  await Promise.all(hosts.map((host) => logs(host, /the gateways may be overloaded/)));
+
+  for (const host of hosts) await deploy(host);
+  await Promise.all(hosts.map((host) => sees(hosts[0], host, 'active')));
 });

@@ -17,6 +17,7 @@ add_unit_test(unit-check
     reload_test.c
     resolver_test.c
     settings_test.c
+    timeouts_test.c
     tls_test.c
     worker_test.c
 )

@@ -245,6 +245,7 @@ static void on_check(void *ctx, const struct glbp_check_report *report)
     check->inconclusive = report->inconclusive;
     check->html_document = report->html_document;
     check->fault = report->fault;
+    check->silent_ms = report->silent_ms;
     check->certificate = report->certificate;
     check->handshake = report->handshake;
     check->at_ms = fixture_now_ms();

@@ -23,6 +23,7 @@ struct fixture_check { /* the last reported state of a check */
     enum glbp_check_fault fault;
     struct glbp_validity certificate;
     enum glbp_handshake handshake;
+    uint64_t silent_ms;
     uint64_t at_ms; /* of the last run */
 };
 
@@ -146,6 +147,7 @@ Suite *check_edits_suite(void);
 Suite *check_settings_suite(void);
 Suite *check_probe_suite(void);
 Suite *check_names_suite(void);
+Suite *check_timeouts_suite(void);
 Suite *check_tls_suite(void);
 Suite *check_worker_suite(void);
 

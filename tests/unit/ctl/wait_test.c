@@ -53,21 +53,26 @@ END_TEST
 /* A check of bff-1 is down in `group`. Only an overload makes that secondary. */
 static const struct {
     const char *own_state, *group;
+    int silent_ms;
     bool secondary, succeeds;
 } failed_checks[] = {
-    {"down", "web", true, false},
-    {"down", "web", false, true},
-    {"down", "api", true, true},
-    {"draining", "web", true, true},
+    {"down", "web", 0, true, false},    {"down", "web", 9999, true, false},
+    {"down", "web", 10000, true, true}, /* it hangs, so clients have left it */
+    {"down", "web", 0, false, true},    {"down", "api", 0, true, true},
+    {"draining", "web", 0, true, true},
 };
 
 START_TEST(a_drain_waits_while_an_overload_hides_it)
 {
-    json_t *status =
-        json_pack("{ss, s[{ss, s[oo]}], s[{ss, ss, sb}]}", "node", "bff-1", "groups", "name", "web",
-                  "gateways", gateway("bff-1", failed_checks[_i].own_state, "ok"),
-                  gateway("bff-2", "active", "ok"), "conditions", "code", "check_down", "group",
+    json_t *checks = json_pack("[{ss, si}, {ss, si}]", "name", "database", "silent_ms", 60000,
+                               "name", "health", "silent_ms", failed_checks[_i].silent_ms);
+    json_t *condition =
+        json_pack("{ss, ss, ss, sb}", "code", "check_down", "subject", "health", "group",
                   failed_checks[_i].group, "secondary", failed_checks[_i].secondary);
+    json_t *status =
+        json_pack("{ss, s[{ss, so, s[oo]}], s[o]}", "node", "bff-1", "groups", "name", "web",
+                  "checks", checks, "gateways", gateway("bff-1", failed_checks[_i].own_state, "ok"),
+                  gateway("bff-2", "active", "ok"), "conditions", condition);
     struct glbp_wait wait = {.group = "all", .drained = true};
     ck_assert_int_eq(succeeds(&wait, status), failed_checks[_i].succeeds);
     json_decref(status);
