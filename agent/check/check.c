@@ -49,6 +49,7 @@ static void on_due(uv_timer_t *timer)
     check->run.status = 0;
     check->run.fault = GLBP_FAULT_OTHER;
     check->run.unresolved = false;
+    check->run.is_down = check->rise_fall.verdict == GLBP_VERDICT_DOWN;
     set_timeout(&check->run, check->run.config->timeout_ms);
     kind_of(check)->start(&check->run);
 }
@@ -154,6 +155,8 @@ static void on_done(struct glbp_run *run, enum glbp_run_result result, uint64_t 
                                         run->config->rise, run->config->fall);
         update_grace(check, result == GLBP_RUN_GOOD);
         track_timeouts(check, result == GLBP_RUN_GOOD);
+    } else {
+        glbp_silence_end(&run->silence); /* the next run may need its descriptor */
     }
     changed |= glbp_load_record(&check->load, run->load, check->begun_ms, run->config->load_ms);
     schedule_next(check);

@@ -55,6 +55,7 @@ struct glbp_run {
     struct glbp_web_run web;
     struct glbp_silence silence;
     void *in_progress;           /* the kind's request or job in progress, or NULL */
+    bool is_down;                /* the verdict when this run began */
     bool unresolved;             /* this run used the last good addresses of the URL's name */
     bool rate_limited;           /* this run got a 429 */
     int load;                    /* the load reported in this run, in percent, or -1 */

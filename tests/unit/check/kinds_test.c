@@ -439,7 +439,7 @@ START_TEST(a_refusal_by_a_dependency_does_not_show_that_the_gateway_is_gone)
     fixture_add_http(0, "database", server_free_port());
     add_main_check(server.port);
     fixture_start();
-    fixture_until(9000, fixture.health[0].decrement > 0);
+    fixture_until(9000, fixture.health[0].decrement > 0 && fixture.health[0].unknown == 0);
     ck_assert(fails_as(GLBP_GRACE_SHORT));
     server_close(&server);
 }

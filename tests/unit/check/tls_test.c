@@ -163,7 +163,7 @@ END_TEST
 
 START_TEST(check_reports_a_missing_handshake_or_response)
 {
-    struct server alerting;
+    static struct server alerting; /* its connections may close after this function */
     server_open(&alerting, &fixture.loop);
     alerting.head = "\x15\x03\x03\x01\x02\x02\x0a"; /* begins like a TLS alert */
     to_reject = UINT_MAX;
