@@ -31,7 +31,7 @@ describe('at the page https://shop.test', () => {
     const { viaAxios, viaFetch } = setUp()
     const expected = 'https://g1.test/api/A%2fb?c=//D:443'
     expect(await viaAxios({ baseURL: `${origin}/api`, url: '/A%2fb?c=//D:443' })).toBe(expected)
-    expect(await viaAxios({ url: `${origin}/api/A%2fb?c=//D:443` })).toBe(expected)
+    expect(await setUp({ apiPaths: ['/api'] }).viaAxios({ url: `${origin}/api/A%2fb?c=//D:443` })).toBe(expected)
     expect(await viaFetch(`${origin}/api/A%2fb?c=//D:443`)).toBe(expected)
   })
   it.each(OWN)('with apiPaths, the baseURL %s gets no warning, and only the API uses a gateway', async (baseURL) => {
@@ -39,6 +39,9 @@ describe('at the page https://shop.test', () => {
     expect(await viaAxios({ baseURL, url: '/api/a' })).toBe('https://g1.test/api/a')
     expect(await viaAxios({ baseURL, url: '/logo.svg' })).toBe(`${baseURL}/logo.svg`)
     expect(warn).not.toHaveBeenCalled()
+  })
+  it.each(['//shop.test/config.json', 'https://shop.test:443/config.json'])("without apiPaths, the url %s still reaches the page's own server", async (url) => {
+    expect(await setUp().viaAxios({ url })).toBe(url)
   })
   it.each(FOREIGN)("%s is a third party's", async (origin) => {
     const { viaAxios, viaFetch } = setUp()

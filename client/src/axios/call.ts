@@ -58,12 +58,12 @@ export class Call {
 
   async run(glbp: Glbp, apiPaths?: readonly string[]): Promise<AxiosResponse> {
     const config = this.#config
-    const { url, ignoresBase } = this.#target
+    const { given, url, ignoresBase } = this.#target
     const stopListening = followCancel(config, this.#controller)
     // A third party's URL bypasses the client only if the request itself names the host. If the host comes from `baseURL` and
     // `apiPaths` is not set, the client rejects the request, because a bypass would silently switch off failover for the whole
-    // app.
-    const isThirdParty = ignoresBase && isForeign(url, glbp.gateways, globalThis.location?.origin)
+    // app. Without `apiPaths`, another spelling of the page's origin bypasses it too: only the page's server may have that file.
+    const isThirdParty = ignoresBase && isForeign(apiPaths ? url : given, glbp.gateways, globalThis.location?.origin)
     const outcome = await (isThirdParty || isOutsideApi(url, apiPaths, glbp.gateways, globalThis) ? this.#sendDirectly() : this.#route(glbp))
     const { response, error } = outcome
     for (const other of this.#responses.values()) if (other !== outcome) this.#discard(other)
