@@ -1,9 +1,12 @@
 // The browser's session where localStorage is full, turned off or cleared.
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { createGlbp, type Env, type GlbpOptions } from '../src/index.js'
+import { createGlbp, type GlbpOptions } from '../src/index.js'
 import { cluster, fakePage, World } from './world.js'
 
-afterEach(() => void vi.useRealTimers())
+afterEach(() => {
+  vi.useRealTimers()
+  Reflect.deleteProperty(globalThis, 'localStorage')
+})
 
 class Store {
   readonly items = new Map<string, string>()
@@ -33,7 +36,10 @@ function begin() {
   async function load(local: () => unknown, session: () => unknown, options: Partial<GlbpOptions> = {}, origin?: string) {
     const { page, window } = fakePage(origin)
     Object.defineProperty(window, 'sessionStorage', { get: session })
-    const env = { ...world.env(), page, storage: local as Env['storage'], ...options.env }
+    Object.defineProperty(globalThis, 'localStorage', { get: local, configurable: true })
+    const env = { ...world.env(), page }
+    delete env.storage
+    Object.assign(env, options.env)
     const glbp = createGlbp(world.options({ sharedSessions: false, ...options, env }))
     glbp.start()
     const responses = [1, 2].map(() => glbp.fetch('/me', { credentials: 'include' }))
@@ -136,7 +142,8 @@ it('a missing sessionStorage alone causes no warning', async () => {
 })
 
 it.each<[string, Partial<GlbpOptions>]>([
-  ['storageKey is false', { storageKey: false }], ['env.storage returns undefined', { env: { storage: () => undefined } }], ['sessions are shared', { sharedSessions: true }],
+  ['storageKey is false', { storageKey: false }], ['env.storage returns undefined', { env: { storage: () => undefined } }],
+  ['the app has its own env.storage', { env: { storage: () => new Store() } }], ['sessions are shared', { sharedSessions: true }],
 ])('sessionStorage stays empty, without a warning, if %s', async (_, options) => {
   const { world, load } = begin()
   const tab = new Store()

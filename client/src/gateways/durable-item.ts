@@ -1,3 +1,4 @@
+import type { Core } from '../core.js'
 import { readItem, writeItem } from '../pool/storage.js'
 import type { Env, KeyValues } from '../types.js'
 
@@ -15,10 +16,13 @@ interface TabCopy {
 export class DurableItem {
   readonly #env: Env
   readonly #key: string
+  /** Only a page has sessionStorage. An app that passes its own `env.storage` wants nothing stored elsewhere. */
+  readonly #hasCopy: boolean
 
-  constructor(env: Env, key: string) {
+  constructor({ env, options }: Core, key: string) {
     this.#env = env
     this.#key = key
+    this.#hasCopy = !!env.page?.document && !options.env?.storage
   }
 
   /** The tab's copy counts unless another tab has written to localStorage since. */
@@ -45,16 +49,6 @@ export class DurableItem {
     const text = this.read()
     if (text === undefined || !this.#hasCopy) return
     if (text !== readItem(this.#env, this.#key) || text !== this.#readCopy()?.text) this.write(text)
-  }
-
-  /** Only a page has sessionStorage. An app whose `env.storage` returns undefined wants nothing stored. */
-  get #hasCopy(): boolean {
-    if (!this.#env.page?.document) return false
-    try {
-      return this.#env.storage() !== undefined
-    } catch {
-      return true
-    }
   }
 
   /** @throws where storage is forbidden. */

@@ -23,9 +23,9 @@ export class Holders {
   readonly #item: DurableItem | undefined
 
   constructor(core: Core) {
-    const { env, options: { storageKey } } = core
+    const { storageKey } = core.options
     this.#core = core
-    this.#item = storageKey === false ? undefined : new DurableItem(env, `${storageKey} holder`)
+    this.#item = storageKey === false ? undefined : new DurableItem(core, `${storageKey} holder`)
     this.inherited = this.storedUrls(BROWSER_SESSION)
   }
 
