@@ -63,6 +63,12 @@ it('events arrive although one gateway ends each response without any', async ()
   expect(received.length).toBeGreaterThanOrEqual(5)
 })
 
+it('a stream leaves a gateway that only greets it, and names no retry time', async () => {
+  const { world, requests } = await begin(() => 'event: hello\ndata: x\n\n')
+  await world.pass(50)
+  expect(requests()[1]!.origin).not.toBe(requests()[0]!.origin)
+})
+
 it('a stream without news does not go to a drained gateway', async () => {
   const { world, requests } = await begin(() => 'retry: 1000\n\n', [0, 100])
   await world.pass(10_000)

@@ -110,11 +110,11 @@ export class LiveEvents extends Connection<Source> implements GlbpStream {
 
   /**
    * The server has ended the response in good order. If that had lasted, the server is probably shutting down. Some servers end
-   * every response at once, as is usual in PHP, so a short one is no failure. If it had no event, the gateway may have nothing new or
-   * be broken, so another one gets a turn.
+   * every response at once, as is usual in PHP, so a short one is no failure. But the gateway may also be broken, so another one
+   * gets a turn unless this one has sent an event and a `retry` time.
    */
   #onComplete({ hasEvents }: FetchedEvents): void {
     if (this.isStable) this.reconnect(this.#retryMs)
-    else this.resume(this.#retryMs ?? Math.min(backoffMs(this.#shortResponses++), DEFAULT_RETRY_MS), !hasEvents)
+    else this.resume(this.#retryMs ?? Math.min(backoffMs(this.#shortResponses++), DEFAULT_RETRY_MS), !hasEvents || this.#retryMs === undefined)
   }
 }
