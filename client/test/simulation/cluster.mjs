@@ -25,7 +25,7 @@ class Host {
   weight = 100
   hasJoined = true
   /** What the leader has noticed so far. */
-  seen = { isDown: false, isSilent: false, latencyMs: 2, latencyAt: 0 }
+  seen = { isDown: false, isSilent: false, isInMaintenance: false, latencyMs: 2, latencyAt: 0 }
 
   constructor(name) {
     this.name = name
@@ -42,14 +42,14 @@ export class Cluster {
   #version = 0
   #lastDrained
 
-  constructor(world, { hosts, joiner, healthMs, weights }) {
+  constructor(world, { hosts, joiner, healthMs, weights, speeds }) {
     this.#world = world
     this.hosts = Array.from({ length: hosts }, (_, index) => new Host(`g${index}`))
     if (joiner) {
       this.host(joiner).hasJoined = false
       world.history.begin('absent', joiner)
     }
-    if (healthMs) this.hosts.forEach((host, index) => this.#addQueue(host, weights?.[index]))
+    if (healthMs) this.hosts.forEach((host, index) => this.#addQueue(host, weights?.[index], speeds?.[index]))
     const pool = this.#nextPool()
     for (const { agent } of this.hosts) agent.pool = pool
   }
@@ -117,8 +117,9 @@ export class Cluster {
     gateway.overloadMs = 0
   }
 
-  #addQueue(host, weight = host.weight) {
-    host.gateway.queue = Object.assign(new Queue(this.#world.clock), { speed: weight / host.weight })
+  #addQueue(host, weight = host.weight, speed) {
+    const { clock, setup } = this.#world
+    host.gateway.queue = Object.assign(new Queue(clock, setup.workers), { speed: speed ?? weight / host.weight })
     host.weight = weight
     host.check = new HealthCheck(this.#world, host.gateway, () => this.#onCheck(host))
   }
@@ -126,7 +127,7 @@ export class Cluster {
   #onCheck(host) {
     const { now } = this.#world.clock
     const { check, seen } = host
-    this.#notice(0, () => true, host, { isDown: !check.isUp || host.isInMaintenance })
+    this.#notice(0, () => true, host, { isDown: !check.isUp || host.isInMaintenance, isInMaintenance: host.isInMaintenance })
 
     const [low, high] = [Math.min(seen.latencyMs, check.latencyMs), Math.max(seen.latencyMs, check.latencyMs)]
     if (high < 2 * low || high - low < LATENCY_NOISE_MS) seen.latencyAt = now
@@ -157,11 +158,11 @@ export class Cluster {
     }
     const degraded = members.every(({ seen, isDraining }) => seen.isDown || isDraining)
     const gateways = members.map((host) => {
-      const { name, isDraining, seen: { isDown, isSilent, latencyMs } } = host
+      const { name, isDraining, seen: { isDown, isSilent, isInMaintenance, latencyMs } } = host
       const hasWeight = !isDown && (!isDraining || (degraded && host === this.#lastDrained))
       return {
-        slot: this.hosts.indexOf(host) + 1, id: name, url: gatewayUrl(name), weight: hasWeight ? host.weight : 0, alive: !isDown, latency: latencyMs,
-        state: isDown ? 'down' : isDraining ? 'draining' : isSilent ? 'suspect' : 'active',
+        slot: this.hosts.indexOf(host) + 1, id: name, url: gatewayUrl(name), weight: hasWeight ? host.weight : 0, alive: !isDown,
+        latency: isInMaintenance ? null : latencyMs, state: isDown ? 'down' : isDraining ? 'draining' : isSilent ? 'suspect' : 'active',
         ...(isSilent && { agent_state: 'silent' }),
       }
     })

@@ -43,3 +43,17 @@ export function outcomeOf(history, endedAt, now) {
     reconnections: connections.length - new Set(connections.map(({ tab }) => tab)).size,
   }
 }
+
+export const median = (values) => values.toSorted((a, b) => a - b)[Math.floor(values.length / 2)]
+
+/** How the requests fared that were sent during the scene's steps. `firstPercent` is the share of them that the first host has served. */
+export function speedOf({ requests }, startedAt, endedAt) {
+  const sent = requests.filter(({ from }) => from >= startedAt && from < endedAt)
+  const applied = sent.flatMap(({ attempts }) => attempts).filter(({ isApplied }) => isApplied)
+  const percent = (count) => Math.round((1000 * count) / sent.length) / 10
+  return {
+    medianMs: Math.round(median(sent.map(({ from, to }) => to - from))),
+    extraPercent: percent(applied.length - new Set(applied.map(({ request }) => request)).size),
+    firstPercent: percent(sent.filter(({ host }) => host === 'g0').length),
+  }
+}

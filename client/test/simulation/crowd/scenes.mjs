@@ -5,11 +5,27 @@ const outage = (load, fault, setup) => ({ load, setup, steps: [`${fault} g0`, 'w
 const faultInSpike = (fault) => spike(1.15, {}, ['wait 20000', `${fault} g0`, 'wait 10000', 'restore g0'])
 const SESSIONS = { sharedSessions: false }
 
+/** BFFs like gunicorn or PHP-FPM, whose requests differ in length and come at random. */
+const WORKERS = { workers: 8, serviceMs: 400, serviceSpread: 1, randomArrivals: true, pages: 200, warmUpMs: 30_000 }
+const busy = (load, steps, setup) => ({ load, setup: { ...WORKERS, ...setup }, steps, isSteady: true })
+/** `drain --wait` and `undrain --wait` each give the pages a little over 8 s. */
+const deploy = (host) => [`drain ${host}`, 'wait 8500', `refuse ${host}`, 'wait 1500', `restore ${host}`, 'wait 2000', `undrain ${host}`, 'wait 8500']
+
 export const SCENES = {
   spike: spike(1.3),
   lost: outage(0.75, 'power-off'),
   drain: outage(0.75, 'drain'),
   'few-pages': spike(1.2, { pages: 48 }),
+
+  'busy-drain': busy(0.6, ['drain g0', 'wait 90000']),
+  'busy-80': busy(0.8, ['wait 90000']),
+  'busy-90': busy(0.9, ['wait 90000']),
+  'busy-deploy': busy(0.6, [...['g0', 'g1', 'g2'].flatMap(deploy), 'wait 30000']),
+  'busy-broken': busy(0.8, ['api-status g0 500', 'wait 90000']),
+  'busy-far-host': busy(0.6, ['overload g0 150', 'wait 90000']),
+  'half-speed': { load: 0.7, setup: { speeds: [0.5, 1, 1], randomArrivals: true }, steps: ['wait 90000'], isSteady: true },
+  'lost-at-80': outage(0.8, 'power-off'),
+  'spike-from-85': { load: 0.85, steps: ['load 1.15', 'wait 30000', 'load 0.85'] },
 
   calm: { load: 0.75, steps: ['wait 30000'] },
   'lost-at-60': outage(0.6, 'power-off'),
