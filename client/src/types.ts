@@ -93,7 +93,7 @@ export interface Explanation extends Gateway {
   share: number
   /** weight × 100 / latency, where latency is at least 20 ms. `share` follows it once a large difference persists. */
   effectiveWeight: number
-  /** The factor by which latency reduces its weight in `share`. It is 1 for the fastest gateways. */
+  /** The factor by which latency reduces its weight in `share`. It is 1 for the fastest gateways, unless they have a queue. */
   latencyFactor: number
   /** The factor by which a recent failure reduces it. It is 1 on a page that stays with one gateway. */
   slowStart: number

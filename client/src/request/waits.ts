@@ -2,10 +2,10 @@
 import { POLICY } from './policy.js'
 
 /**
- * The part of its timeout that a request may spend waiting for a probe or pool. It needs the rest itself: a probe on a new
+ * The part of its timeout that a request may spend waiting for a probe or pool, or before its copy. It needs the rest itself: a probe on a new
  * connection takes three round trips, and the request up to four, plus the BFF's time.
  */
-const SHARE_OF_TIMEOUT = 1 / 3
+export const SHARE_OF_TIMEOUT = 1 / 3
 /** The part if another gateway has passed a probe meanwhile. The silent one would probably lose the request, so a longer wait is worth it. */
 const SHARE_IF_OUTRUN = 1 / 2
 

@@ -1,4 +1,4 @@
-// An overload ends when its cause does, although the clients' own traffic fills the queues.
+// An overload ends when its cause does, and a busy site stays fast, although the clients' own traffic fills the queues.
 import { describe, expect, it } from 'vitest'
 import { playWithBalancer } from './crowd/balancer.mjs'
 import { playCrowd, USERS } from './crowd/crowd.mjs'
@@ -35,6 +35,25 @@ describe('a crowd', { timeout: 0 }, () => {
     expect(Math.max(...outcomes.map(({ moves }) => moves))).toBeLessThan(1.5 * USERS.pages)
     expect(Math.max(...outcomes.map(({ failed }) => failed))).toBeLessThan(76)
     expect(outcomes.filter(({ recoveryS }) => recoveryS < Infinity).length).toBeGreaterThanOrEqual(2)
+  })
+
+  // A client that takes each queue for a hang sends over 10 % extra requests here.
+  it('keeps a busy site fast while one host is drained', async () => {
+    const control = await playWithBalancer(SCENES['busy-drain'], SEED)
+    const { medianMs, extraPercent, doubled } = await playCrowd(createGlbp, SCENES['busy-drain'], SEED)
+    expect(medianMs).toBeLessThan(1.6 * control.medianMs)
+    expect(extraPercent).toBeLessThan(8)
+    expect(doubled).toBe(0)
+  })
+
+  it('loses nothing in a rolling deploy of a busy site', async () => {
+    expect(await playCrowd(createGlbp, SCENES['busy-deploy'], SEED)).toMatchObject({ failed: 0, doubled: 0 })
+  })
+
+  it('gives a host of half the speed less traffic, and fails no request there', async () => {
+    const { failed, firstPercent } = await playCrowd(createGlbp, SCENES['half-speed'], SEED)
+    expect(failed).toBe(0)
+    expect(firstPercent).toBeLessThan(27)
   })
 
   it('finds no overload on a busy day', async () => {

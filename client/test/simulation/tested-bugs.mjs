@@ -30,7 +30,7 @@ export const TESTED_BUGS = {
   loneBeforeCluster: { file: 'pool/accept.ts', right: ' && best.lone', wrong: '', tests: ['lone', "a cluster's newer pool"] },
   timeoutInBytes: { file: 'request/capture.ts', right: 'lengthOf(body) <=', wrong: 'sizeOf(body) <=', tests: ['body-timeouts', 'Chinese'] },
   overloadCopy: { file: 'gateways/ranking.ts', right: '[...tried].some((member) => this.isOverloaded(member))', wrong: 'false', tests: ['overload', 'copies no'] },
-  overloadHome: { file: 'gateways/ranking.ts', right: 'this.#overload.isActive', wrong: 'false', tests: ['overload', 'returns'] },
+  overloadHome: { file: 'gateways/ranking.ts', right: 'this.#queues.isBusy', wrong: 'false', tests: ['overload', 'returns'] },
   overloadVerdict: { file: 'gateways/ranking.ts', right: 'member.isDown && !isOverloaded', wrong: 'member.isDown', tests: ['overload', 'returns'] },
   overloadDead: { file: 'gateways/monitor.ts', right: 'this.#host.isOverloaded(member)', wrong: 'false', tests: ['overload', 'for dead'] },
   overloadSession: { file: 'client.ts', right: 'this.choice.sessions.followOverload()', wrong: '', tests: ['overload', 'keeps its session'] },
@@ -38,6 +38,14 @@ export const TESTED_BUGS = {
   overloadLateReturn: { file: 'gateways/sessions.ts', right: 'usual.waitRestartedAt', wrong: 'Infinity', tests: ['overload', 'session back'] },
   overloadEarlyReturn: { file: 'gateways/sessions.ts', right: 'usual.waitRestartedAt', wrong: '-Infinity', tests: ['overload', 'a deploy has moved'] },
   overloadLive: { file: 'live/connection.ts', right: ' || choice.ranking.isOverloaded(member)', wrong: '', tests: ['overload', 'keeps its live'] },
+  queueWeight: { file: 'gateways/ranking.ts', right: 'this.#queues.factorOf(member)', wrong: '1', tests: ['queues', 'moves a few'] },
+  queueCopy: { file: 'request/exchange.ts', right: 'choice.ranking.patienceMs(member)', wrong: '0', tests: ['queues', 'waits longer'] },
+  queueRefusal: { file: 'request/exchange.ts', right: "if (member.outcome === 'refused') return 0", wrong: '', tests: ['queues', 'refuses'] },
+  queueTimeout: { file: 'request/exchange.ts', right: '* SHARE_OF_TIMEOUT', wrong: '', tests: ['queues', 'short timeout'] },
+  queueBroken: { file: 'gateways/ranking.ts', right: ' || now - first.ejectedUntil < RETURN_MS', wrong: '', tests: ['queues', 'keeps its delay'] },
+  queueCrash: { file: 'gateways/ranking.ts', right: 'first.lastRequest?.ok === false', wrong: 'false', tests: ['queues', 'keeps its delay'] },
+  queueRetry: { file: 'request/exchange.ts', right: 'this.#copyAt > this.#context.env.now()', wrong: 'false', tests: ['queues', 'still copied'] },
+  queueOldPool: { file: 'gateways/ranking.ts', right: 'queues.update(measured', wrong: 'queues.update(members', tests: ['queues', 'no longer follows'] },
   stopUnstarted: { file: 'client.ts', right: 'this.#starts = Math.max(', wrong: 'if (!this.#starts) return; this.#starts = Math.max(', tests: ['stop', 'ends the probes'] },
 }
 

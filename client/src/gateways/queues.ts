@@ -1,0 +1,60 @@
+// Tells a queue from a hang. A busy gateway is often silent for a while, and copies of its requests would use up the capacity that is left.
+import type { Latency } from './latency.js'
+import type { Member } from './member.js'
+
+/** A probe has met a queue if it takes this much longer than the gateway's fastest. A health route that shares its runs varies by less. */
+const QUEUE_MIN_MS = 200
+/** Queues come and go on a busy site, so each counts for this long afterwards. */
+const QUEUE_TTL_MS = 60_000
+/**
+ * A queue of this length divides the weight by e. It is about the time between probes, so the pages that leave take no more
+ * work with them than was waiting. A stronger reaction to such old news would only move the queue.
+ */
+const QUEUE_SCALE_MS = 4000
+/** Few waits exceed this many times the average one. */
+const AVERAGE_QUEUES = 8
+/** This much silence is unusual for any gateway, and times out its checks and probes. It is also the most that a real hang costs. */
+const PATIENCE_MAX_MS = 2000
+
+/** What the rule needs to know of a gateway. */
+export type Timing = Pick<Member, 'entry' | 'hasFailed' | 'probeMs'> & { latency: Pick<Latency, 'fastestMs' | 'smoothed'> }
+
+/**
+ * As far as the agent's checks and this client's probes agree on it. Probes can also be late because of a handshake or the user's link,
+ * and checks because they do more than a probe. A health route that is always slow is no queue, since it slows the fastest probe too.
+ */
+function averageQueueMs({ entry, latency }: Timing): number {
+  return Math.max(0, Math.min(entry.latency ?? 0, latency.smoothed ?? 0) - latency.fastestMs)
+}
+
+/** As this client's latest probe has met it. */
+function latestQueueMs({ hasFailed, latency, probeMs }: Timing): number {
+  const ms = probeMs - latency.fastestMs
+  return ms >= QUEUE_MIN_MS && !hasFailed ? ms : 0
+}
+
+/** The rule of docs/internals/client-internals.md#queues. It has no clock or timer, and changes no gateway. */
+export class Queues {
+  #isBusy = false
+  #metAt = -Infinity
+
+  /** Some gateway has a queue on average, and a probe has lately met one. */
+  get isBusy(): boolean {
+    return this.#isBusy
+  }
+
+  /** What the gateway's queue leaves of its weight. With rendezvous hashing, 0.5 s moves about a tenth of its pages. */
+  factorOf(gateway: Timing): number {
+    return this.#isBusy ? Math.exp(-latestQueueMs(gateway) / QUEUE_SCALE_MS) : 1
+  }
+
+  /** For how long a queue can explain the gateway's silence. */
+  patienceMs(gateway: Timing): number {
+    return this.#isBusy ? Math.min(AVERAGE_QUEUES * averageQueueMs(gateway), PATIENCE_MAX_MS) : 0
+  }
+
+  update(gateways: readonly Timing[], now: number): void {
+    if (gateways.some((gateway) => latestQueueMs(gateway) > 0)) this.#metAt = now
+    this.#isBusy = now - this.#metAt < QUEUE_TTL_MS && gateways.some((gateway) => averageQueueMs(gateway) > 0)
+  }
+}
