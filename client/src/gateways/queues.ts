@@ -19,18 +19,15 @@ const PATIENCE_MAX_MS = 2000
 /** What the rule needs to know of a gateway. */
 export type Timing = Pick<Member, 'entry' | 'hasFailed' | 'probeMs'> & { latency: Pick<Latency, 'fastestMs' | 'smoothed'> }
 
-/**
- * As far as the agent's checks and this client's probes agree on it. Probes can also be late because of a handshake or the user's link,
- * and checks because they do more than a probe. A health route that is always slow is no queue, since it slows the fastest probe too.
- */
-function averageQueueMs({ entry, latency }: Timing): number {
-  return Math.max(0, Math.min(entry.latency ?? 0, latency.smoothed ?? 0) - latency.fastestMs)
+/** The part of a latency that is due to a queue. A health route that is always slow has none, because it also slows the client's fastest probe. */
+function queueIn(latencyMs: number | null, { latency }: Timing): number {
+  return Math.max(0, (latencyMs ?? 0) - latency.fastestMs)
 }
 
-/** As this client's latest probe has met it. */
-function latestQueueMs({ hasFailed, latency, probeMs }: Timing): number {
-  const ms = probeMs - latency.fastestMs
-  return ms >= QUEUE_MIN_MS && !hasFailed ? ms : 0
+/** The queue that this client's latest probe has met. */
+function latestQueueMs(gateway: Timing): number {
+  const ms = queueIn(gateway.probeMs, gateway)
+  return ms >= QUEUE_MIN_MS && !gateway.hasFailed ? ms : 0
 }
 
 /** The rule of docs/internals/client-internals.md#queues. It has no clock or timer, and changes no gateway. */
@@ -38,7 +35,7 @@ export class Queues {
   #isBusy = false
   #metAt = -Infinity
 
-  /** Some gateway has a queue on average, and a probe has lately met one. */
+  /** A probe has lately met a queue, and an agent measures one too. Otherwise the cause may be a handshake, or the user's link. */
   get isBusy(): boolean {
     return this.#isBusy
   }
@@ -50,11 +47,13 @@ export class Queues {
 
   /** For how long a queue can explain the gateway's silence. */
   patienceMs(gateway: Timing): number {
-    return this.#isBusy ? Math.min(AVERAGE_QUEUES * averageQueueMs(gateway), PATIENCE_MAX_MS) : 0
+    // The agent's checks may do more than a probe, so only the part counts that the probes confirm.
+    const averageMs = queueIn(Math.min(gateway.entry.latency ?? 0, gateway.latency.smoothed ?? 0), gateway)
+    return this.#isBusy ? Math.min(AVERAGE_QUEUES * averageMs, PATIENCE_MAX_MS) : 0
   }
 
   update(gateways: readonly Timing[], now: number): void {
     if (gateways.some((gateway) => latestQueueMs(gateway) > 0)) this.#metAt = now
-    this.#isBusy = now - this.#metAt < QUEUE_TTL_MS && gateways.some((gateway) => averageQueueMs(gateway) > 0)
+    this.#isBusy = now - this.#metAt < QUEUE_TTL_MS && gateways.some((gateway) => queueIn(gateway.entry.latency, gateway) > 0)
   }
 }

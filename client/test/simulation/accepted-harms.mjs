@@ -14,7 +14,7 @@ export const ACCEPTED_HARMS = [
   {
     harm: 'a read takes much longer',
     when: followsQueue,
-    story: gridStories().find(({ name }) => name === 'latency/after-overload/hang-g2/shared'),
+    story: gridStories().find(({ name }) => name === 'latency/busy/hang-g2/shared'),
     page: 'docs/client.md',
     sentence: 'a read or a write with a key waits up to 2 s longer for its copy',
   },

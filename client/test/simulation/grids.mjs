@@ -75,6 +75,7 @@ const PRELUDES = {
   'slow route': { healthMs: 300, steps: [] },
   'slow route and bad link': { healthMs: 300, steps: ['queue 2500', ...repeat(4, WORK), 'online', ...repeat(2, WORK)] },
   'slow route and hang': { healthMs: 300, steps: ['hang g0', ...repeat(3, WORK)] },
+  busy: { healthMs: 2, steps: [...onAll('overload HOST 400'), ...repeat(20, WORK)] },
   'during overload': { healthMs: 2, steps: OVERLOAD },
   'uneven overload': { healthMs: 2, steps: [...OVERLOAD, 'overload g0 1500', ...repeat(3, WORK)] },
   'just after overload': { healthMs: 2, steps: [...OVERLOAD, ...onAll('restore HOST'), ...repeat(3, WORK)] },
