@@ -129,7 +129,8 @@ static void update_grace(struct glbp_check *check, bool ok)
 static void track_timeouts(struct glbp_check *check, bool ok)
 {
     if (!ok && check->run.grace == GLBP_GRACE_LONG) {
-        glbp_silence_extend(&check->run.silence, glbp_clock_mono_ms());
+        if (glbp_run_awaits_late_response(&check->run))
+            glbp_silence_extend(&check->run.silence, glbp_clock_mono_ms());
         check->has_timed_out = true;
         return;
     }

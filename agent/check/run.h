@@ -64,6 +64,13 @@ struct glbp_run {
     enum glbp_grace grace; /* the grace period if this run fails; preset to GLBP_GRACE_SHORT */
 };
 
+/* True if this run's request may stay open after a timeout, which alone can show a silence. Such a
+ * request holds a descriptor, so none is kept while that could delay the verdict. */
+static inline bool glbp_run_awaits_late_response(const struct glbp_run *run)
+{
+    return run->is_down && run->config->kind == GLBP_CHECK_HTTP;
+}
+
 /* The operations of a kind. start() and expire() call done(), immediately or later. */
 struct glbp_run_kind {
     void (*start)(struct glbp_run *run);

@@ -317,8 +317,7 @@ static void expire(struct glbp_run *run)
     if (glbp_request_cut_short(run->in_progress))
         return;
     const char *local_error = glbp_request_local_error(run->in_progress);
-    /* A late request holds a descriptor, so keep none while that could delay the verdict. */
-    if (local_error == NULL && run->is_down && run->config->kind == GLBP_CHECK_HTTP) {
+    if (local_error == NULL && glbp_run_awaits_late_response(run)) {
         glbp_silence_keep(&run->silence, run->in_progress, glbp_clock_mono_ms());
         run->in_progress = NULL;
     }

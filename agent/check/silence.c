@@ -1,8 +1,7 @@
 /* Tells a server that responds late from one that does not respond. */
 #include "agent/check/silence.h"
 
-#define BAD_GATEWAY     502
-#define GATEWAY_TIMEOUT 504
+#define SERVER_ERROR 500
 
 /* How long a late request stays open before the next one replaces it. drain --wait needs 10 s of
  * silence, and then waits about 8 s for the clients. A response during either must still arrive. */
@@ -13,8 +12,9 @@ static void on_late_response(void *ctx, const struct glbp_request_result *respon
     struct glbp_silence *silence = ctx;
     silence->late = NULL;
 
-    bool is_from_proxy = response->status == BAD_GATEWAY || response->status == GATEWAY_TIMEOUT;
-    if (response->outcome == GLBP_OUTCOME_ANSWERED && !is_from_proxy)
+    /* Clients leave a gateway whose late responses are errors, such as those of a proxy that has
+     * given up, or of a BFF that has waited in vain for its database. */
+    if (response->outcome == GLBP_OUTCOME_ANSWERED && response->status < SERVER_ERROR)
         silence->since_ms = 0;
 }
 

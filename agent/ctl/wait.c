@@ -127,6 +127,7 @@ static bool is_last_healthy(const json_t *group)
 /* What peers' probes found (rule G18). */
 struct probes {
     bool own_stopped, own_down;
+    bool own_has_latency;
     bool other_responds; /* with or without weight */
     size_t others;       /* other gateways with weight, of which: */
     size_t ok, stopped, unreachable;
@@ -142,6 +143,7 @@ static struct probes count_probes(const json_t *group, const char *node)
         if (glbp_fmt_is(gateway, "node", node)) {
             probes.own_stopped = glbp_fmt_is(gateway, "probe", "stopped");
             probes.own_down = glbp_fmt_is(gateway, "state", "down");
+            probes.own_has_latency = glbp_fmt_number(gateway, "latency_us") > 0;
             continue;
         }
         probes.other_responds |=
@@ -198,9 +200,10 @@ static bool is_silent(const json_t *group, const char *check_name)
 
 /* True if this host's gateway is down because of an overload, which makes its failed check a
  * secondary condition. The state `down` hides a drain, and clients keep using such a gateway for as
- * long as it responds. */
+ * long as it responds and has a latency (rule G21). */
 static bool is_overloaded(const json_t *status, const json_t *group)
 {
+    struct probes probes = count_probes(group, glbp_fmt_text(status, "node"));
     const json_t *condition;
     size_t i;
     json_array_foreach(json_object_get(status, "conditions"), i, condition)
@@ -208,7 +211,7 @@ static bool is_overloaded(const json_t *status, const json_t *group)
         if (glbp_fmt_is(condition, "code", "check_down") && glbp_fmt_yes(condition, "secondary") &&
             glbp_fmt_is(condition, "group", glbp_fmt_text(group, "name")) &&
             !is_silent(group, glbp_fmt_text(condition, "subject")))
-            return count_probes(group, glbp_fmt_text(status, "node")).own_down;
+            return probes.own_down && probes.own_has_latency;
     }
     return false;
 }

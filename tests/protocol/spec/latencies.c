@@ -162,6 +162,8 @@ static void report_own(struct glbp_health health)
     ck_assert_int_eq(step(&(struct glbp_input){.kind = GLBP_IN_HEALTH, .as.health = health}), 0);
 }
 
+/* A file check with a small decrement counts as maintenance too once an overload takes the gateway
+ * down. Its pages then leave, which is rare and costs only that gateway's capacity. */
 static const struct {
     struct glbp_health health;
     bool weight_zero, advertised;
@@ -192,7 +194,7 @@ START_TEST(g21_a_gateway_that_is_down_has_a_latency_only_if_it_may_have_a_queue)
 }
 END_TEST
 
-START_TEST(g21_the_latency_of_a_gateway_that_is_already_down_is_withdrawn_at_once)
+START_TEST(g21_the_latency_of_a_down_gateway_goes_and_returns_at_once)
 {
     lead_at(SLOW_US);
     b.msg.report.flags = 0;
@@ -203,6 +205,21 @@ START_TEST(g21_the_latency_of_a_gateway_that_is_already_down_is_withdrawn_at_onc
     b.msg.report.latency_us = 0;
     ck_assert_int_eq(send_hello(&b), GLBP_ACCEPTED);
     ck_assert_uint_eq(gateway("b")->latency_us, 0);
+
+    b.msg.report.latency_us = SLOW_US;
+    ck_assert_int_eq(send_hello(&b), GLBP_ACCEPTED);
+    ck_assert_uint_eq(gateway("b")->latency_us, SLOW_US);
+}
+END_TEST
+
+START_TEST(g21_a_gateway_that_panic_mode_may_use_keeps_its_latency)
+{
+    fixture.config.panic_threshold = 50;
+    lead_at(SLOW_US);
+    report_own((struct glbp_health){.decrement = 100, .responsive = true});
+    ck_assert_uint_eq(status().report.latency_us, SLOW_US);
+    report_own((struct glbp_health){.decrement = 100, .maintenance = true});
+    ck_assert_uint_eq(status().report.latency_us, 0);
 }
 END_TEST
 
@@ -231,7 +248,8 @@ TCase *latencies_case(void)
                         OTHER_CHANGES);
     tcase_add_loop_test(tcase, g21_a_gateway_that_is_down_has_a_latency_only_if_it_may_have_a_queue,
                         0, sizeof(causes) / sizeof(causes[0]));
-    tcase_add_test(tcase, g21_the_latency_of_a_gateway_that_is_already_down_is_withdrawn_at_once);
+    tcase_add_test(tcase, g21_the_latency_of_a_down_gateway_goes_and_returns_at_once);
+    tcase_add_test(tcase, g21_a_gateway_that_panic_mode_may_use_keeps_its_latency);
     tcase_add_test(tcase, g21_the_latency_returns_with_the_gateway);
     return tcase;
 }

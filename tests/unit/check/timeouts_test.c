@@ -37,6 +37,7 @@ START_TEST(a_late_response_ends_the_silence_but_passes_no_check)
 {
     start_impatient_check(SERVER_OK_HEAD, LATE_MS);
     fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_DOWN));
+    ck_assert_uint_eq(fixture_check("health")->silent_ms, 0); /* no request was open so far */
 
     for (int i = 0; i < 3; i++) {
         fixture_until(9000, fixture_check("health")->silent_ms >= TIMEOUT_MS);
@@ -47,11 +48,13 @@ START_TEST(a_late_response_ends_the_silence_but_passes_no_check)
 }
 END_TEST
 
-/* No response, or only that of a proxy which has given up. */
+/* No response, a proxy that has given up, or a late error. */
 static const struct {
     const char *response;
     unsigned delay_ms;
-} hangs[] = {{NULL, 0}, {SERVER_504, 0}, {SERVER_504, LATE_MS}, {SERVER_502, LATE_MS}};
+} hangs[] = {
+    {NULL, 0}, {SERVER_504, 0}, {SERVER_504, LATE_MS}, {SERVER_502, LATE_MS}, {SERVER_503, LATE_MS},
+};
 
 START_TEST(a_hang_is_silent_until_the_gateway_responds)
 {

@@ -54,12 +54,14 @@ END_TEST
 static const struct {
     const char *own_state, *group;
     int silent_ms;
+    int latency_us;
     bool secondary, succeeds;
 } failed_checks[] = {
-    {"down", "web", 0, true, false},    {"down", "web", 9999, true, false},
-    {"down", "web", 10000, true, true}, /* it hangs, so clients have left it */
-    {"down", "web", 0, false, true},    {"down", "api", 0, true, true},
-    {"draining", "web", 0, true, true},
+    {"down", "web", 0, 500000, true, false},    {"down", "web", 9999, 500000, true, false},
+    {"down", "web", 10000, 500000, true, true}, /* it hangs, so clients have left it */
+    {"down", "web", 0, 0, true, true},          /* so they have in maintenance */
+    {"down", "web", 0, 500000, false, true},    {"down", "api", 0, 500000, true, true},
+    {"draining", "web", 0, 500000, true, true},
 };
 
 START_TEST(a_drain_waits_while_an_overload_hides_it)
@@ -69,10 +71,11 @@ START_TEST(a_drain_waits_while_an_overload_hides_it)
     json_t *condition =
         json_pack("{ss, ss, ss, sb}", "code", "check_down", "subject", "health", "group",
                   failed_checks[_i].group, "secondary", failed_checks[_i].secondary);
-    json_t *status =
-        json_pack("{ss, s[{ss, so, s[oo]}], s[o]}", "node", "bff-1", "groups", "name", "web",
-                  "checks", checks, "gateways", gateway("bff-1", failed_checks[_i].own_state, "ok"),
-                  gateway("bff-2", "active", "ok"), "conditions", condition);
+    json_t *own = gateway("bff-1", failed_checks[_i].own_state, "ok");
+    json_object_set_new(own, "latency_us", json_integer(failed_checks[_i].latency_us));
+    json_t *status = json_pack("{ss, s[{ss, so, s[oo]}], s[o]}", "node", "bff-1", "groups", "name",
+                               "web", "checks", checks, "gateways", own,
+                               gateway("bff-2", "active", "ok"), "conditions", condition);
     struct glbp_wait wait = {.group = "all", .drained = true};
     ck_assert_int_eq(succeeds(&wait, status), failed_checks[_i].succeeds);
     json_decref(status);
