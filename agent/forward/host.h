@@ -29,7 +29,8 @@ bool glbp_host_prepare(const struct glbp_host *host);
  * address is not on the forwarder's interface. */
 bool glbp_host_readdress(struct glbp_host *host, const struct glbp_addr *own);
 
-/* Makes the host accept the addresses. Idempotent. Returns 0 or a negative errno. */
+/* Makes the host accept the addresses. Idempotent, and repeated every 5 s, so a change of
+ * all.arp_ignore is followed that late. Returns 0 or a negative errno. */
 int glbp_host_apply(const struct glbp_host *host);
 
 /* Removes all routes, restores the interface and deletes the undo file. Needs only the lock. */

@@ -124,7 +124,12 @@ static bool is_any_in_rotation(const struct glbp_membership *membership)
 
 /* The grace period that the leader's probes ask for, provided that the host answers pings and is in
  * the ring (rule V18). Probes cannot tell a paused host from a lost one, but pings can. A host that
- * has left the ring may have rebooted since, and would drop relayed segments. */
+ * has left the ring may have rebooted since, and would drop relayed segments.
+ *
+ * So a host that filters pings gets no such period, and a forwarder that starts during the pause
+ * grants none. Probes take a reset, a TLS error or an unknown name for no response: if agent and
+ * BFF die together behind a TCP proxy, or at a URL that the leader cannot reach, open pages stay
+ * for hang_grace_ms. */
 static enum glbp_grace probed_grace(const struct glbp_membership *membership, size_t index)
 {
     const struct glbp_forward_peer *peer = &membership->peers[index];
@@ -149,7 +154,7 @@ static void track_outage(struct glbp_forward_peer *peer, const struct glbp_roste
 
 /* The length of a peer's grace period. Pages send requests to a hung gateway until the handover's
  * wait is over, so hang_grace_ms counts from then (rule V16). After a shared outage, that wait is
- * longer (rule H9). */
+ * longer (rule H9). Peers before 0.11.0 omit that, and can reset before a slow reload. */
 static uint32_t period_ms(const struct glbp_forward_peer *peer, const struct glbp_roster *roster)
 {
     uint32_t short_ms = glbp_grace_period_ms(roster->recovery_ms);
@@ -160,7 +165,10 @@ static uint32_t period_ms(const struct glbp_forward_peer *peer, const struct glb
 
 /* Advances a peer's grace period by one tick, and sets grace_over when it expires (rule V9). The
  * period runs only while some gateway is in rotation, because gateways that stalled together
- * recover one by one. */
+ * recover one by one.
+ *
+ * The checks can misjudge a gateway: one that only accepts no new connection looks hung, and a hung
+ * one behind a Unix socket looks crashed once its backlog is full. */
 static void track_grace(struct glbp_membership *membership, size_t index, bool any_in_rotation)
 {
     struct glbp_forward_peer *peer = &membership->peers[index];

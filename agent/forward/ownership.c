@@ -154,6 +154,7 @@ void glbp_hold_reset(struct glbp_hold *hold, uint64_t now_ms)
     *hold = (struct glbp_hold){.heard_ms = now_ms};
 }
 
+/* If only the holder and its heir lose IP contact, both announce the address for about 5 s. */
 void glbp_hold_hear(struct glbp_hold *hold, const struct glbp_plan *plan, size_t index,
                     enum glbp_rival rival, uint64_t now_ms)
 {
@@ -186,7 +187,8 @@ uint64_t glbp_hold_deadline_ms(const struct glbp_hold *hold, const struct glbp_p
 
 /* True if each announcement needs a probe first: this host is not the owner (rule V5), or may be
  * cut off (rule V7). After a partition, the probe finds the other holder before this host redirects
- * any traffic to itself. */
+ * any traffic to itself. It can still reset connections if it returns just as the router asks for
+ * the address. */
 static bool must_probe(const struct glbp_plan *plan, size_t index)
 {
     return plan->owned[index] == GLBP_HOLD_NONE || plan->maybe_cut_off;

@@ -11,7 +11,10 @@
  *           passes every firewall that the other steps pass.
  *
  * So a host learns about its own path without any other host having to relay. No handshake reaches
- * a gateway: the relaying host drops the ACK, and the client resets the half-open connection. */
+ * a gateway: the relaying host drops the ACK, and the client resets the half-open connection.
+ *
+ * The test needs about 5 s to confirm a fault, and longer for a closed port. It misses a dead
+ * default route, one silently dropped port, and filters on the client's address. */
 #ifndef GLBP_FORWARD_PATH_TESTER_H
 #define GLBP_FORWARD_PATH_TESTER_H
 

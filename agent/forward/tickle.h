@@ -1,7 +1,10 @@
 /* Rule V13: makes the clients of a lost host send a segment, which the ring then resets. Their
  * addresses come from an nftables set. The resets delete elements, which would make a dump in
  * progress skip others, so a round reads the whole set before it sends anything. Both steps work in
- * batches, so that the event loop keeps running. */
+ * batches, so that the event loop keeps running.
+ *
+ * The set holds at most 65,536 connections, which take several seconds to reset, and none that has
+ * been idle since the ring changed. Only Linux clients are tested. */
 #ifndef GLBP_FORWARD_TICKLE_H
 #define GLBP_FORWARD_TICKLE_H
 
