@@ -5,7 +5,11 @@
 #define RELAPSE_MS 60000
 
 /* Only a gateway that fails alone is remembered. After a deploy or a shared outage, all hosts would
- * otherwise reload at once in the next hiccup. */
+ * otherwise reload at once in the next hiccup.
+ *
+ * Two shared faults are missed. One that is shorter than the check's interval may reach only some
+ * hosts, which then count as failing alone. And panic mode keeps failed gateways in rotation, so
+ * those that still fail when it ends get the shorter wait. */
 static void classify(struct glbp_outage *outage, const struct glbp_outage_facts *facts)
 {
     if (facts->has_weight && !facts->has_withdrawn) {
@@ -23,7 +27,9 @@ static void classify(struct glbp_outage *outage, const struct glbp_outage_facts 
 
 /* Hosts notice a shared fault one after another, and recover one after another. Without a wait, the
  * pages would gather on the last to fail, and then on the first to return. A gateway that flaps may
- * never fail for a whole wait, so its second failure gets none. */
+ * never fail for a whole wait, so its second failure gets none.
+ *
+ * Nor does a crash, so if all gateways crash together, the first to return gets all busy pages. */
 static uint32_t wait_ms(const struct glbp_outage *outage, const struct glbp_outage_facts *facts)
 {
     bool has_relapsed =

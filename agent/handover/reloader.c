@@ -16,7 +16,9 @@ static bool is_current(const struct glbp_nginx_census *census, pid_t worker)
     return false;
 }
 
-/* Rule H4. One new worker proves nothing, since nginx also replaces a worker that has crashed. */
+/* Rule H4. One new worker proves nothing, since nginx also replaces a worker that has crashed. A
+ * worker that hangs never becomes an old one, so the reload counts as failed until it continues or
+ * is killed. */
 static bool has_replaced_workers(const struct glbp_nginx_census *before,
                                  const struct glbp_nginx_census *census)
 {
@@ -38,6 +40,8 @@ static bool may_reload(const struct glbp_nginx_census *census, bool for_drain)
            (for_drain || !has_generations(census, GENERATIONS_MAX));
 }
 
+/* A service that restarts forgets that a reload has failed. It tries again if the reload is still
+ * due; otherwise the warning ends. */
 static enum glbp_nginx_state find_state(const struct glbp_reloader *reloader,
                                         const struct glbp_nginx_census *census, bool is_waiting)
 {

@@ -88,6 +88,8 @@ static enum destination track_destination(struct glbp_handover *handover,
     return should_move && has_forwarder_followed(handover, facts) ? GOES_ELSEWHERE : GOES_UNKNOWN;
 }
 
+/* An agent that restarts while its gateway is out of rotation cannot tell that from a boot. Until
+ * the gateway is back or drained, it requests no reload, and has forgotten a confirmed one. */
 static bool needs_reload(const struct glbp_handover *handover, bool cached)
 {
     return handover->stage == GLBP_STAGE_SERVING ||
@@ -123,6 +125,10 @@ void glbp_handover_note_drain(struct glbp_handover *handover)
         handover->stage = GLBP_STAGE_SERVING;
 }
 
+/* Forwarders remember the long period while a gateway stays down. So the reset comes only after
+ * hang_grace_ms if a reload becomes void and the next one fails or is not allowed, or if the
+ * group's clients do not pass the one nginx that the service reloads. If the group also has an
+ * entry, the short period keeps that on a crashed gateway too (rule E11). */
 enum glbp_grace glbp_handover_grace(const struct glbp_handover *handover,
                                     const struct glbp_handover_link *link)
 {
@@ -133,6 +139,8 @@ enum glbp_grace glbp_handover_grace(const struct glbp_handover *handover,
     return GLBP_GRACE_NONE;
 }
 
+/* A drain with DNS records ends right after its second reload, so a browser's unused HTTP/1.1
+ * connection may still be open then. */
 bool glbp_handover_is_pending(const struct glbp_handover *handover,
                               const struct glbp_handover_link *link)
 {

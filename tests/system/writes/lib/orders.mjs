@@ -11,7 +11,7 @@ export const WITHOUT_HANDOVER = { ...SETUPS.address, HostClass: ResettingShop };
 /** Far less than the default hang_grace_ms, whose reset would also move the page. */
 const MOVE_MS = 40_000;
 
-/** nginx's default. Chromium queues any further requests, and a reload can fail those: see docs/modes/handover.md. */
+/** nginx's default. Chromium queues any further requests, and a reload can fail those with a network error, unapplied. */
 const MAX_CONCURRENT_STREAMS = 128;
 
 /** So many requests at the end of an experiment show whether the site has recovered. */
