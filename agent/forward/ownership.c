@@ -187,8 +187,8 @@ uint64_t glbp_hold_deadline_ms(const struct glbp_hold *hold, const struct glbp_p
 
 /* True if each announcement needs a probe first: this host is not the owner (rule V5), or may be
  * cut off (rule V7). After a partition, the probe finds the other holder before this host redirects
- * any traffic to itself. It can still reset connections if it returns just as the router asks for
- * the address. */
+ * any traffic to itself. A host that was cut off can still reset connections if it returns just as
+ * the router asks for the address. */
 static bool must_probe(const struct glbp_plan *plan, size_t index)
 {
     return plan->owned[index] == GLBP_HOLD_NONE || plan->maybe_cut_off;

@@ -10,11 +10,11 @@
 #include "agent/forward/nft.h"
 #include "agent/forward/preflight.h"
 
-/* A host that pauses stays in the ring for the long grace period (rule V18), which outlasts this
- * lease. It then resets the segments that it should relay, and its other interfaces on the link
- * answer ARP for the addresses unless they have arp_ignore=1. Making the two periods agree would be
- * worse: with a long lease, an outdated ring strands users in a second fault, and with a short
- * grace period, waiting POSTs are reset and applied twice. */
+/* A host that pauses stays in the ring for the long grace period (rule V18), which outlasts
+ * LEASE_S. With its rules expired, a host resets the segments that it should relay, and its other
+ * interfaces on the link answer ARP for the addresses unless they have arp_ignore=1. Making the two
+ * periods agree would be worse: a long lease strands users in a second fault, and a short grace
+ * period resets waiting POSTs, which are then applied twice. */
 #define RENEW_MS   5000
 #define LEASE_S    15
 #define REWRITE_MS 60000 /* repairs changes that the firewall watch missed */

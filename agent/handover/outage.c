@@ -29,7 +29,8 @@ static void classify(struct glbp_outage *outage, const struct glbp_outage_facts 
  * pages would gather on the last to fail, and then on the first to return. A gateway that flaps may
  * never fail for a whole wait, so its second failure gets none.
  *
- * Nor does a crash, so if all gateways crash together, the first to return gets all busy pages. */
+ * A crash gets no wait either, so if all gateways crash together, the first to return gets all busy
+ * pages. */
 static uint32_t wait_ms(const struct glbp_outage *outage, const struct glbp_outage_facts *facts)
 {
     bool has_relapsed =
