@@ -177,7 +177,7 @@ static bool ends_with(const char *text, size_t len, const char *suffix)
 
 /* True if the check may expect an HTML page: it tests the body, or requests "/" or an HTML file.
  * Any other check that gets a page has probably fallen through to a single-page app's index.html,
- * which the web server delivers without the gateway. */
+ * which the web server delivers without the gateway. A HEAD check never sees that page. */
 static bool is_meant_for_page(const struct glbp_check_config *config)
 {
     struct glbp_url url;
