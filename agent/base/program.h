@@ -2,6 +2,9 @@
  * Runs a program without a shell, in its own process group, with only descriptors 0 to 2 open. When
  * it exits, the rest of the group is killed. It inherits the environment, except for the variables
  * with which it could notify systemd in this service's name.
+ *
+ * A program that starts just as the agent stops can outlive it. systemd and containers then kill
+ * the program; elsewhere, it runs to its end.
  */
 #ifndef GLBP_PROGRAM_H
 #define GLBP_PROGRAM_H

@@ -81,7 +81,9 @@ static bool uses_tcp(const struct glbp_check_config *check)
            check->unix_path == NULL;
 }
 
-/* Until the host has an address, one that comes late looks like one behind NAT. */
+/* Until the host has an address, one that comes late looks like one behind NAT. If `advertise`
+ * arrives later than another address, it still does: the agent then takes a free port, and warns
+ * until it is restarted. */
 static bool awaits_address(const struct listener *listener)
 {
     const struct glbp_ifaces *ifaces = listener->ifaces;

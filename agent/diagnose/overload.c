@@ -2,6 +2,12 @@
  * The condition that a group's gateways may be overloaded. A check waits in the same queue as the
  * requests, so in an overload it slows down before it times out. A gateway that crashes or hangs
  * goes down at its usual latency. An outage of the first kind is called slow here.
+ *
+ * A slow database that all health routes query looks the same, and so can a hang of every gateway,
+ * on a busy day or after a release has made the health route slower. If a gateway crashes while it
+ * is down from the overload, only its own agent reports the crash at once. An overload is missed
+ * if the health route does not wait in the queue, if the checks time out without slowing down
+ * first, or if this agent started during it.
  */
 #include <string.h>
 

@@ -14,7 +14,7 @@
 #include "agent/doctor/addresses.h"
 
 #define SAMPLE_MIN_MS 1000
-#define SAMPLE_MAX_MS 15000
+#define SAMPLE_MAX_MS 15000 /* probes that take longer show their results only in a later run */
 
 /* Long enough for every peer to send a hello, so that counters of rejected datagrams rise, and for
  * the requested probes to end. */
