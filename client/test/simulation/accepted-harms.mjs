@@ -15,6 +15,8 @@ export const ACCEPTED_HARMS = [
     harm: 'a read takes much longer',
     when: followsQueue,
     story: gridStories().find(({ name }) => name === 'latency/busy/hang-g2/shared'),
+    source: 'client/src/gateways/queues.ts',
+    reason: 'copies of its requests would use up the capacity that is left',
     page: 'docs/client.md',
     sentence: 'a read or a write with a key waits up to 2 s longer for its copy',
   },

@@ -127,16 +127,18 @@ describe('the comparison', { timeout: 0 }, () => {
 describe('the list of accepted harms', { timeout: 0 }, () => {
   const slowPosts = buildsWith(delaying(2000, ({ method }) => method === 'POST'))
   const story = storyOf(['post A'], { proxy: true })
-  const entry = {
-    harm: 'a POST takes much longer',
-    when: ({ setup }) => setup.proxy,
-    story,
-    page: 'docs/client.md',
-    sentence: /^\w[^.\n]+\./m.exec(readFileSync(join(ROOT, 'docs/client.md'), 'utf8'))[0],
-  }
+  const read = (path) => readFileSync(join(ROOT, path), 'utf8')
+  const source = 'client/src/request/policy.ts'
+  // The phrase runs over two lines of a comment.
+  const reason = /^ \* (.+)\n \* (.+)/m.exec(read(source)).slice(1).join(' ')
+  const entry = { harm: 'a POST takes much longer', when: ({ setup }) => setup.proxy, story, source, reason }
+  const inManual = { page: 'docs/client.md', sentence: /^\w[^.\n]+\./m.exec(read('docs/client.md'))[0] }
 
-  it('accepts a harm whose sentence is in the manual', async () => {
-    expect(await run(reportHarms, slowPosts, [story], [entry])).toEqual({ passed: true, output: expect.stringMatching(/0 +1 +0 +a POST takes much longer/) })
+  it.each([
+    ['only a reason beside the code', entry],
+    ['a sentence in the manual too', { ...entry, ...inManual }],
+  ])('accepts a harm that has %s', async (_, accepted) => {
+    expect(await run(reportHarms, slowPosts, [story], [accepted])).toEqual({ passed: true, output: expect.stringMatching(/0 +1 +0 +a POST takes much longer/) })
   })
 
   it('accepts neither that harm in other conditions, nor another harm', async () => {
@@ -145,10 +147,16 @@ describe('the list of accepted harms', { timeout: 0 }, () => {
   })
 
   it.each([
-    ['docs/client.md does not contain "POSTs are slow."', { sentence: 'POSTs are slow.' }],
-    ['it lacks when and sentence', { when: undefined, sentence: '' }],
-    ['docs/internals/client-internals.md is no page of the manual', { page: 'docs/internals/client-internals.md' }],
-    ['client/CHANGELOG.md is no page of the manual', { page: 'client/CHANGELOG.md' }],
+    ['it lacks source and reason', { ...inManual, source: undefined, reason: undefined }],
+    ['it lacks when and reason', { when: undefined, reason: '' }],
+    [`${source} does not contain "POSTs are slow."`, { ...inManual, reason: 'POSTs are slow.' }],
+    ['docs/client.md is no source file of the client', { source: inManual.page, reason: inManual.sentence }],
+    ['client/src/gone.ts is no source file of the client', { source: 'client/src/gone.ts' }],
+    ['it lacks sentence', { page: inManual.page }],
+    ['it lacks page', { sentence: inManual.sentence }],
+    ['docs/client.md does not contain "POSTs are slow."', { ...inManual, sentence: 'POSTs are slow.' }],
+    ['docs/internals/client-internals.md is no page of the manual', { ...inManual, page: 'docs/internals/client-internals.md' }],
+    ['client/CHANGELOG.md is no page of the manual', { ...inManual, page: 'client/CHANGELOG.md' }],
     ['it accepts nothing in its own story', { story: storyOf([], { proxy: true }) }],
   ])('fails with: %s', async (message, change) => {
     expect(await run(reportHarms, slowPosts, [story], [{ ...entry, ...change }])).toEqual({ passed: false, output: expect.stringContaining(message) })

@@ -7,17 +7,37 @@ import { lastingDifferences } from './differences.mjs'
 /**
  * @typedef {object} AcceptedHarm
  * @property {string} harm its words, as in harms/
- * @property {(difference: import('./differences.mjs').Difference) => boolean} when limits the entry to what the sentence covers
+ * @property {(difference: import('./differences.mjs').Difference) => boolean} when limits the entry to what the reason covers
  * @property {object} story one that shows the harm, as compare.mjs prints it
- * @property {string} page of the manual, from the repository's root
- * @property {string} sentence of that page, which states the price
+ * @property {string} source the file of client/src that causes the harm, from the repository's root
+ * @property {string} reason a phrase of the comment in that file which tells why the harm is accepted
+ * @property {string} [page] of the manual, if users can act on the harm, or it can lose or double data
+ * @property {string} [sentence] of that page, which states the price
  */
 
-const FIELDS = ['harm', 'when', 'story', 'page', 'sentence']
+const FIELDS = ['harm', 'when', 'story', 'source', 'reason']
+const MANUAL_FIELDS = ['page', 'sentence']
+const SOURCE_FILE = /^client\/src\/([\w-]+\/)*[\w-]+\.ts$/
 /** The pages that users read. Those in docs/internals are for maintainers. */
 const MANUAL_PAGE = /^(docs|client)\/[\w.-]+\.md$/
 
-const inOneLine = (text) => text.replace(/\s+/g, ' ')
+/** Also drops the mark with which a comment continues on a new line. */
+const inOneLine = (text) => text.replace(/\n\s*(\*|\/\/) /g, ' ').replace(/\s+/g, ' ')
+const isFile = (path, pattern) => pattern.test(path) && existsSync(join(ROOT, path))
+const contains = (path, phrase) => inOneLine(readFileSync(join(ROOT, path), 'utf8')).includes(inOneLine(phrase))
+
+/** @param {AcceptedHarm} entry */
+function faultOfSource({ source, reason }) {
+  if (!isFile(source, SOURCE_FILE)) return `${source} is no source file of the client: name one such as client/src/request/policy.ts`
+  return contains(source, reason) ? undefined : `${source} does not contain "${reason}"`
+}
+
+/** @param {AcceptedHarm} entry */
+function faultOfPage({ page, sentence }) {
+  if (!page) return undefined
+  if (!isFile(page, MANUAL_PAGE)) return `${page} is no page of the manual: name one such as docs/client.md`
+  return contains(page, sentence) ? undefined : `${page} does not contain "${sentence}"`
+}
 
 /** @param {AcceptedHarm} entry */
 export const accepts = ({ harm, when }, difference) => difference.isWorse && difference.text === harm && when(difference)
@@ -27,11 +47,11 @@ export const accepts = ({ harm, when }, difference) => difference.isWorse && dif
  * @returns {Promise<string | undefined>} what is wrong with the entry.
  */
 export async function faultOf(builds, entry) {
-  const { page, sentence, story } = entry
-  const missing = FIELDS.filter((field) => !entry[field])
+  const citesManual = MANUAL_FIELDS.some((field) => field in entry)
+  const missing = [...FIELDS, ...(citesManual ? MANUAL_FIELDS : [])].filter((field) => !entry[field])
   if (missing.length) return `it lacks ${missing.join(' and ')}`
-  if (!MANUAL_PAGE.test(page) || !existsSync(join(ROOT, page))) return `${page} is no page of the manual: name one such as docs/client.md`
-  if (!inOneLine(readFileSync(join(ROOT, page), 'utf8')).includes(inOneLine(sentence))) return `${page} does not contain "${sentence}"`
-  const accepted = await lastingDifferences(builds, story, (difference) => accepts(entry, difference))
+  const fault = faultOfSource(entry) ?? faultOfPage(entry)
+  if (fault) return fault
+  const accepted = await lastingDifferences(builds, entry.story, (difference) => accepts(entry, difference))
   return accepted.length ? undefined : 'it accepts nothing in its own story: remove it if the harm is gone, or correct `story` or `when`'
 }

@@ -60,7 +60,7 @@ export async function reportHarms(builds, stories, acceptedHarms, print) {
   }
   const harmed = new Set(kinds.flatMap(({ worse }) => [...worse]))
   print(`${harmed.size} of ${stories.length} stories are worse in the new build`)
-  if (harmed.size) print('Fix each harm, or state its price in the manual and add it to client/test/simulation/accepted-harms.mjs.')
+  if (harmed.size) print('Fix each harm, or give its reason beside the code and add it to client/test/simulation/accepted-harms.mjs.')
   return harmed.size === 0
 }
 
