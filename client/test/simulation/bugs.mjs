@@ -32,7 +32,7 @@ const BUGS = {
   majority: { file: 'pool/follow.ts', right: '|| !pool.majority', wrong: '' },
   recovery: { file: 'live/socket.ts', right: 'else this.reconnect()', wrong: 'else this.end()' },
   stop: { file: 'client.ts', right: 'this.prober.stop()', wrong: '' },
-  expect: { file: 'gateways/holders.ts', right: "return key === BROWSER_SESSION && storageKey !== false &&", wrong: 'return false &&' },
+  expect: { file: 'gateways/holders.ts', right: 'key === BROWSER_SESSION ? this.#item', wrong: 'false ? this.#item' },
 }
 
 const stories = [...seeds().map(randomStory), ...Object.keys(FIXED_STORIES).flatMap(fixedStories)]
