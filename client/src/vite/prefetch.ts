@@ -8,8 +8,8 @@ const MODULE_SCRIPT = /<script(?=[^>]*\stype="module")[^>]*\ssrc="([^"]+)"[^>]*>
 
 /**
  * The page's script. It is a file, because a Content-Security-Policy may forbid inline scripts. `crossOrigin` makes a link's
- * request equal to that of Vite's later import. Safari has no `prefetch`, and gets `preload`. Other browsers would warn about
- * each preloaded file that is not used at once.
+ * request equal to that of Vite's later import. Safari has no `prefetch`, and gets `preload`, which keeps the files for the open page.
+ * Browsers may warn about each preloaded file that is not used at once, so the others do not get it.
  * @param files relative to the script.
  */
 const script = (files: string[]): string => `{
