@@ -359,7 +359,8 @@ describe.each([4000, 120_000])('a fault after %i ms of an upload', (afterMs) => 
   })
 })
 
-describe('the limits of docs/client.md for an upload at a lost host', () => {
+// Late probes are excused for as long as the last one took, so without agents a slower link takes longer to show the loss.
+describe('an upload at a lost host', () => {
   it.each([
     [3000, 'with agents', 10_000, {}],
     [8000, 'with agents', 10_000, {}],
@@ -505,6 +506,7 @@ describe('a write that cannot be retried', () => {
     })
   })
 
+  // Writes leave in order, so a later write's short timeout ends the first one's wait too.
   it.each([[10_000, false], [1000, true]])('followed by a write with a timeout of %i ms goes to the dead gateway: %s', async (timeout, isLost) => {
     const { world, dead, send } = await revisit({ rttMs: 600, seed: 1 }, {})
     send('/first', { method: 'POST' })
@@ -525,6 +527,8 @@ describe('a write that cannot be retried', () => {
   })
 })
 
+// This is why the policy says to allow 10 s. The page first fetches the pool, and a POST then needs a probe and a preflight too.
+// Each new connection costs two more round trips, and browsers open separate ones for requests with cookies.
 describe('a first visit with cookies at 600 ms', () => {
   const RTT_MS = 600
 

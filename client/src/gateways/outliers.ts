@@ -30,7 +30,11 @@ interface History {
 
 /**
  * Outlier detection: ejects a gateway that passes its probes while its requests fail. It sends nothing itself. The application's
- * next requests go to other gateways, and show whether those do better.
+ * next requests go to other gateways, and show whether those do better. It has these limits:
+ * - Five long polls that start at once look like a hanging API until the first returns. If their paths differ by a name, that lasts until
+ *   three have returned, and with two or more names it can recur.
+ * - With only two gateways, frequent errors at the working one delay the ejection of the broken one.
+ * - If one BFF stays broken after a shared outage, its pages stay there for as long as the route is ignored.
  */
 export class Outliers {
   readonly #core: Core

@@ -83,7 +83,7 @@ export class Schedule {
     this.#activeAt = env.now()
     if (wasIdle) this.plan()
     if (this.#running) return
-    // Without routine probes, this is how a failed gateway gets back into use.
+    // Without routine probes, this is how a failed gateway gets back into use. Until then, a hidden page can even prefer a draining one.
     const overdue = registry.prune().find((member) => !member.passesProbes && env.now() - member.probedAt > BACKOFF_MAX_MS)
     if (overdue) this.#probes.check(overdue)
     // Probe a slow gateway together with a fast one, because it regains its share only by comparison.

@@ -83,7 +83,10 @@ export class Sessions {
     return !this.isProvisional(session) && this.peek(session) !== member
   }
 
-  /** Whether only a current pool can tell if a session may stay where it is. */
+  /**
+   * Whether only a current pool can tell if a session may stay where it is. An origin that the static list names needs none, so if its
+   * BFF hangs, the requests that leave before the first pool wait until it is dead.
+   */
   needsPool(session: string): boolean {
     return this.#awaitsPool(session) || (this.#core.registry.isOutdated && this.holder(session)?.entry.weight === 0)
   }
@@ -104,7 +107,10 @@ export class Sessions {
   /**
    * Restarts the sessions' wait at each overloaded gateway, since a logout would only lead to another queue.
    * Once the page's usual gateway has room, the wait counts from the last restart there. A host gets none while it is lost,
-   * so its share of the sessions returns without a further wait.
+   * so its share of the sessions returns without a further wait. A reload keeps the last restart, which can delay that return.
+   *
+   * A session that stays waits in its own queue, even if another is shorter, and its requests fail if that gateway then hangs.
+   * Sessions with a key have no usual gateway of their own, so they all wait while the page's has no room, and can all move once it has.
    */
   followOverload(): void {
     const { env, registry } = this.#core
@@ -149,7 +155,8 @@ export class Sessions {
     if (session === BROWSER_SESSION ? registry.isOutdated : registry.isStale) return true
     if ((health === 'failing' && !alive) || (isHostLost && options.trustsHostLoss)) return false
     // A session stays at a spare if its absence from the pool means nothing: it is in the static list, or the pool comes from a
-    // lone agent, which knows only its own host.
+    // lone agent, which knows only its own host. A spare with that agent's node name counts as its former URL, so the session also moves
+    // between two lone agents of the same name.
     const isOtherLoneHost = pool?.lone && pool.avg !== id
     if (isSpare && alive && (expiresAt === Infinity || isOtherLoneHost)) return true
     // Keep the session for `deadAfter` at a gateway that is reported down. Agents report a BFF that is merely blocked within a second or two.

@@ -20,7 +20,10 @@ interface Stored {
   ejectedUntil: Record<string, unknown>
 }
 
-/** What a page passes on to the next: its gateway, whose responses are in the HTTP cache, and what it has measured. */
+/**
+ * What a page passes on to the next: its gateway, whose responses are in the HTTP cache, and what it has measured. Each gateway has
+ * its own entries there, so a page that moves can find an outdated response.
+ */
 export class Visit {
   /** The browser's key for rendezvous hashing. */
   readonly seed: number

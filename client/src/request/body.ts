@@ -76,6 +76,7 @@ export function isSameBody(one: unknown, other: unknown): boolean {
 /**
  * Reads the body of a Request object, so that it can be sent to any gateway. Reading is asynchronous, and an unloading page
  * runs no further task, so a `keepalive` body is read in microtasks or sent unread.
+ * A library that measures an upload's progress by this reading, as ky does, reports 100 % at once.
  */
 export class RequestBody {
   /** The request has `keepalive`, so the page may be unloading. */

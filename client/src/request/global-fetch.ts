@@ -31,7 +31,8 @@ export class GlobalFetch {
 
   /**
    * Sends a request outside `apiPaths` unchanged. If a wrapper of `fetch` passes it back to the client, it goes to the original
-   * `fetch`. It is recognized by its URL, since it has no signal of the client.
+   * `fetch`. It is recognized by its URL, since it has no signal of the client. So the second of two overlapping requests for one URL
+   * bypasses a wrapper that was installed after the client was created.
    */
   readonly pass: typeof fetch = async (input, init) => {
     const url = bareUrl(targetOf(input))
@@ -49,7 +50,10 @@ export class GlobalFetch {
     return this.loops || globalThis.fetch !== this.#original
   }
 
-  /** Whether a call of `glbp.fetch` is a client's own request that has come back. */
+  /**
+   * Whether a call of `glbp.fetch` is a client's own request that has come back. This misses one whose wrapper awaits something and then
+   * builds a new Request or signal, so such an app must set `env.fetch`.
+   */
   isEcho(input: unknown, init?: RequestInit): boolean {
     // Clients send absolute URLs only. A path comes from a wrapper that makes a request of its own.
     if (typeof input === 'string' && input.startsWith('/')) return false

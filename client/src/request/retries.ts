@@ -10,7 +10,7 @@ const REFILL_MS = 5000
 /** It is an outage when this many requests fail alike, one after the other, without a success or a long gap between them. */
 const OUTAGE_FAILURES = 3
 const OUTAGE_GAP_MS = 10_000
-/** In an outage, one request is retried this often, to find a gateway that has recovered. */
+/** In an outage, one request is retried this often, to find a gateway that has recovered. That can take this long for each other gateway. */
 const OUTAGE_RETRY_MS = 10_000
 
 /** How requests fail in an outage. Undefined for a failure that is no part of one. */

@@ -40,7 +40,10 @@ export class StallWait {
     this.#timer = new Timer(context.env)
   }
 
-  /** The gateway is dead. Calls `onLost` now or later, unless the gateway recovers. */
+  /**
+   * The gateway is dead. Calls `onLost` now or later, unless the gateway recovers. It is now if the pool does not show the gateway as down:
+   * because only this client cannot reach it, the agent's checks are too slow to have found the hang, or panic mode keeps it in rotation.
+   */
   begin(): void {
     if (this.#isWaiting) return
     const { env, registry, sync } = this.#context

@@ -4,6 +4,7 @@ import { POLICY } from './policy.js'
 /**
  * The part of its timeout that a request may spend waiting for a probe or pool, or before its copy. It needs the rest itself: a probe on a new
  * connection takes three round trips, and the request up to four, plus the BFF's time.
+ * With a timeout of 2 s, a quarter would be too little for a probe at round trips of 200 ms, and half too much for a healthy site at 300 ms.
  */
 export const SHARE_OF_TIMEOUT = 1 / 3
 /** The part if another gateway has passed a probe meanwhile. The silent one would probably lose the request, so a longer wait is worth it. */

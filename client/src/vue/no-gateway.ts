@@ -12,6 +12,8 @@ const isTemplate = (): boolean => hasInjectionContext() && !getCurrentScope()
 
 /**
  * Makes a `getGateway()` that returns an empty URL while `find` has no gateway. Templates and watchers get the real one later.
+ * The warning does not tell one caller from another. So a watcher can hide an interceptor's call, and a needless warning can come from
+ * a watcher that is unmounted before the pool arrives, or from a computed value that `setup()` reads and only a template uses afterwards.
  * @param arrival changes when `find` gets its first gateway.
  * @param warn runs if a caller other than a template got the empty URL, and none calls again then, as a watcher would.
  */

@@ -30,7 +30,7 @@ siteTest('a CSP without WebSockets: GETs leave a silent gateway', { csp: true },
 // The client waits four times a probe's latency for a sign of life. At the minimum of 0.2 s, a busy machine can miss that.
 siteTest('a CSP without WebSockets: GETs that fill all HTTP/1.1 connections are not copied', {
   csp: true, http1: true, probeMs: 250,
-  skip: ENGINE === 'webkit' && 'WebKit has one connection pool per host; see the limits in docs/internals/client-internals.md',
+  skip: ENGINE === 'webkit' && 'WebKit has one connection pool per host; see the limits in docs/client.md',
 }, async (site) => {
   await site.open();
   site.api = ({ response }) => sleep(site.calls.length > 6 ? 0 : 5000).then(() => response.end('{}'));

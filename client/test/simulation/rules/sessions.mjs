@@ -9,7 +9,7 @@ const SILENCE_MS = 9500
 /** Whether "When a session moves" lists something that happened to this gateway. */
 function mayLoseSession(history, host, from, to) {
   if (history.any(['refuse', 'power-off', 'lost', 'drain'], from, to, host)) return true
-  // A limit under "Sessions that are not shared": the network holds up the news of a drain until after that has ended.
+  // A limit: if the network holds up the news of a drain until after that has ended, the late pool moves a session that has begun there since.
   if (history.during(PATH_FAULTS, from, to).some((fault) => history.any(['drain'], fault.from - NEWS_MS, to, host))) return true
   const silences = history.during(['hang', 'late-gateway'], from, to, host)
   if (!silences.length) return false
@@ -19,7 +19,7 @@ function mayLoseSession(history, host, from, to) {
   return Math.min(noticedAt, to) - silences[0].from >= SILENCE_MS
 }
 
-/** A limit under "Rare cases of sessions": the gateway joined while this tab was hidden or offline, and the tab gets no pool in time. */
+/** A limit: the gateway joined while this tab was hidden or offline, and the tab gets no pool in time. Its request goes elsewhere, but the session stays. */
 function hasMissedJoin(history, host, { request: { tab, keepalive, from }, from: sentAt }) {
   // A request that follows `show` at once is no better informed than one of the hidden tab.
   const asleepSince = history.during(['hidden'], from - NEWS_MS, from, tab)[0]?.from ?? from
@@ -55,7 +55,7 @@ export function* session(history) {
     const [first] = attempts.toSorted((a, b) => beginsAt(a) - beginsAt(b))
     // The latest attempt at each gateway that may have the session. There are two if an attempt has either moved it or missed it.
     let holders = [first]
-    // A stated limit: what another tab has sent before the session began, even in the same millisecond, can have gone elsewhere.
+    // A limit: what another tab has sent before the session began, even in the same millisecond, can have gone elsewhere.
     for (const attempt of attempts.filter(({ firstTurn }) => firstTurn >= beginsAt(first))) {
       const { host, from, request } = attempt
       const others = holders.filter((holder) => holder.host !== host)
