@@ -125,6 +125,7 @@ export class Outliers {
     if (!trial || this.#ignored.has(route)) return
     if (!trial.isProvenFor(route, startedAt)) return trial.add(route, !this.#ignored.has(ANY_ROUTE))
     const ms = Math.min(EJECTION_MS * 2 ** this.#history(member).ejections++, EJECTION_MAX_MS)
+    // Its history stays, so one more failure after the ejection can eject it again.
     this.#trials.delete(member)
     registry.eject(member, ms)
     env.warn(`${member.url} fails requests that other gateways serve: it is avoided for ${ms / 1000} s`)

@@ -24,7 +24,7 @@ export function* attempts(history) {
   }
 }
 
-/** Without a recent fault no request fails, is retried, or waits beyond the documented second. Drains and joins are no faults. */
+/** Without a recent fault no request fails, is retried, or waits beyond `POLICY.evidenceWaitMs`. Drains and joins are no faults. */
 export function* calm(history) {
   for (const { name, tab, from, to, attempts, error } of history.requests) {
     if (to > tab.to || history.any(FAULTS, from - CALM_MS, to)) continue
