@@ -3,7 +3,7 @@ import { THROTTLE_MS } from '../browser.mjs'
 import { FAULTS } from '../history.mjs'
 import { CALM_MS } from '../world.mjs'
 
-const DOCUMENTED_WAIT_MS = 1000
+const EVIDENCE_WAIT_MS = 1000
 const ATTEMPTS_MAX = 3
 
 /** Every request settles within its limit, or without one once the faults have ended. */
@@ -30,7 +30,7 @@ export function* calm(history) {
     if (to > tab.to || history.any(FAULTS, from - CALM_MS, to)) continue
     if (error) yield `${name} rejects in a healthy system: ${error.message}`
     else if (attempts.length > 1) yield `${name} was retried in a healthy system`
-    else if (attempts[0]?.from - from > DOCUMENTED_WAIT_MS) yield `${name} waited ${attempts[0].from - from} ms in a healthy system`
+    else if (attempts[0]?.from - from > EVIDENCE_WAIT_MS) yield `${name} waited ${attempts[0].from - from} ms in a healthy system`
   }
 }
 
