@@ -215,6 +215,7 @@ END_TEST
 START_TEST(g21_a_gateway_that_panic_mode_may_use_keeps_its_latency)
 {
     fixture.config.panic_threshold = 50;
+    restart();
     lead_at(SLOW_US);
     report_own((struct glbp_health){.decrement = 100, .responsive = true});
     ck_assert_uint_eq(status().report.latency_us, SLOW_US);
