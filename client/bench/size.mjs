@@ -28,5 +28,6 @@ const peer = size(['axios'], [])
 const core = size(['glbp-client'], [])
 const all = size(['glbp-client', 'glbp-client/vue', 'glbp-client/axios'], ['vue', 'axios', '@vue/devtools-api'])
 const rows = { [`axios ${axios.VERSION}`]: peer, 'glbp-client': core, 'with its Vue and axios entries': all }
+console.log('| bundle | size | ratio |\n| --- | ---: | ---: |')
 for (const [name, bytes] of Object.entries(rows))
-  console.log(`${name.padEnd(32)}${(bytes / 1000).toFixed(1)} kB  ${(bytes / peer).toFixed(2)} x axios`)
+  console.log(`| ${name} | ${(bytes / 1000).toFixed(1)} kB | ${(bytes / peer).toFixed(2)} |`)

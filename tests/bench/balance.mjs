@@ -23,9 +23,9 @@ const FAST = ['advert_int 0.05', 'nopreempt', 'garp_master_refresh 1'];
 const SYSTEMS = {
   glbpd: {},
   'glbpd-0.2.0': { release: '0.2.0' },
-  'keepalived-default': { HostClass: KeepalivedHost, config: [] },
-  'keepalived-50ms': { HostClass: KeepalivedHost, config: FAST },
-  haproxy: { HostClass: HaproxyHost, config: FAST },
+  'keepalived-default': { title: 'keepalived, default', HostClass: KeepalivedHost, config: [] },
+  'keepalived-50ms': { title: 'keepalived, 50 ms', HostClass: KeepalivedHost, config: FAST },
+  haproxy: { title: 'HAProxy', HostClass: HaproxyHost, config: FAST },
 };
 const isGlbpd = (site) => !site.options.HostClass;
 

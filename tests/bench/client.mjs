@@ -41,16 +41,17 @@ async function measure(tab, client, { hosts = 3, runs = 1, withAgents, run }) {
   return { ...total, medianMs: median(slowest), maxMs: Math.max(...slowest) };
 }
 
-const cell = ({ sent, failed, executed, medianMs, maxMs }) =>
-  `${failed} of ${sent} failed, ${executed} executed, slowest ${medianMs} ms (max ${maxMs})`;
+const cells = ({ sent, failed, medianMs }) => `${failed} of ${sent} | ${(medianMs / 1000).toFixed(2)} s`;
+const details = (client, { executed, maxMs }) => `${client}: the BFFs executed ${executed}, and the slowest of all took ${maxMs} ms`;
 
 const tab = await launch(options.engine);
 try {
-  console.log(`| ${options.engine} | ${CLIENTS.join(' | ')} | time ratio |\n| --- | --- | --- | ---: |`);
+  console.log(`| case | ${CLIENTS.map((client) => `${client}: failed | slowest`).join(' | ')} | ratio |\n| --- |${' ---: |'.repeat(5)}`);
   for (const one of CASES.filter(({ name }) => new RegExp(options.only).test(name))) {
     const ours = await measure(tab, CLIENTS[0], one);
     const peer = await measure(tab, CLIENTS[1], one);
-    console.log(`| ${one.name} | ${cell(ours)} | ${cell(peer)} | ${(ours.medianMs / peer.medianMs).toFixed(2)} |`);
+    console.log(`| ${one.name} | ${cells(ours)} | ${cells(peer)} | ${(ours.medianMs / peer.medianMs).toFixed(2)} |`);
+    console.error(`${details(CLIENTS[0], ours)}; ${details(CLIENTS[1], peer)}`);
   }
 } finally {
   await tab.close();

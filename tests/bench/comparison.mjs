@@ -1,4 +1,4 @@
-// Runs the rows of a benchmark for several systems in turn, and prints a table with the load average of each figure.
+// Runs the rows of a benchmark for several systems in turn, and prints their table.
 import { loadavg } from 'node:os';
 import { resolve } from 'node:path';
 import { parseArgs } from 'node:util';
@@ -27,7 +27,7 @@ function cell(samples) {
   const sum = (key) => samples.reduce((total, sample) => total + sample[key], 0);
   if (samples[0].of !== undefined) return `${sum('value')} of ${sum('of')}`;
   const values = samples.map(({ value }) => value);
-  const [middle, low, high] = [median(values), Math.min(...values), Math.max(...values)].map((value) => Number(value.toPrecision(3)));
+  const [middle, low, high] = [median(values), Math.min(...values), Math.max(...values)].map((value) => value.toLocaleString('en', { maximumSignificantDigits: 3 }));
   return low === high ? middle : `${middle} (${low} to ${high})`;
 }
 
@@ -38,21 +38,22 @@ export async function compare({ once, servers, measure, ...known }) {
   run('tests/support/unpack', servers);
   process.env.PATH = `${resolve('build/servers/bin')}:${process.env.PATH}`;
 
-  console.log(`| figure | ${systems.join(' | ')} | load |\n| --- |${' ---: |'.repeat(systems.length + 1)}`);
+  const titles = systems.map((system) => known.systems[system].title ?? system);
+  console.log(`| figure | ${titles.join(' | ')} |\n| --- |${' ---: |'.repeat(systems.length)}`);
   for (const row of rows) {
     const samples = [];
     const runs = once.includes(row) ? 1 : Number(options.runs);
     for (let i = 1; i <= runs; i++) {
       for (const system of systems) {
-        console.error(`${row}, run ${i}: ${system}`);
-        const record = (figure, value, of) => samples.push({ figure, system, value, of, load: loadavg()[0] });
+        console.error(`${row}, run ${i}: ${system}, at a load average of ${loadavg()[0]}`);
+        const record = (figure, value, of) => samples.push({ figure, system, value, of });
         await measure(known.rows[row], known.systems[system], record);
       }
     }
     for (const figure of new Set(samples.map((sample) => sample.figure))) {
       const own = samples.filter((sample) => sample.figure === figure);
       const cells = systems.map((system) => cell(own.filter((sample) => sample.system === system)));
-      console.log(`| ${figure} | ${cells.join(' | ')} | ${median(own.map(({ load }) => load)).toFixed(1)} |`);
+      console.log(`| ${figure} | ${cells.join(' | ')} |`);
     }
   }
   process.exit(0);

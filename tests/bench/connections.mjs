@@ -119,5 +119,5 @@ console.log('| glbpd / nginx | memory for the connections, MiB | whole process, 
 console.log('| --- | ---: | ---: | ---: |');
 for (const name of options.only.split(',')) {
   if (!CASES[name]) throw new Error(`--only: no case "${name}"; choose from ${Object.keys(CASES).join(', ')}`);
-  console.log(`| ${CASES[name].n} ${CASES[name].what} | ${(await compare(CASES[name])).join(' | ')} |`);
+  console.log(`| ${CASES[name].n.toLocaleString('en')} ${CASES[name].what} | ${(await compare(CASES[name])).join(' | ')} |`);
 }

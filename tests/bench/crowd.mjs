@@ -5,7 +5,7 @@
 //   tests/support/browser/isolate node tests/bench/crowd.mjs --record
 //
 // The sites are control, printed, debian and connections. The last two have lower limits in nginx, and just enough pages to exceed them, whatever --pages is.
-// --record rewrites crowd/traffic.json, which takes five minutes. Do that after a change to the client's probes or polls.
+// --record rewrites crowd/traffic.json, which takes five minutes, and prints the table of "Sizing" in docs/guide.md. Do that after a change to the client's probes or polls.
 import '../support/script.mjs';
 import assert from 'node:assert/strict';
 import { readFileSync, writeFileSync } from 'node:fs';
@@ -118,10 +118,14 @@ const replayAt = (link, setup) => withCrowdSite(setup, async (site) => {
 const format = (traffic) => `${JSON.stringify(traffic, null, 2).replaceAll(/\{\s+"atMs"[^}]*\}|\[[\d\s,]+\]/g, (part) => part.replaceAll(/\s+/g, ' '))}\n`;
 
 await withLink({ roundTripMs, upKbitS: 1_000_000, downKbitS: 1_000_000, queueMs: 1000 }, async (_tab, link) => {
-  if (options.record) return writeFileSync(TRAFFIC_FILE, format(await record(link)));
+  if (options.record) {
+    const traffic = await record(link);
+    writeFileSync(TRAFFIC_FILE, format(traffic));
+    printTraffic(traffic);
+    return;
+  }
   const sites = {};
   for (const name of names) sites[name] = await replayAt(link, SITES[name]);
   printSites(sites);
 });
-printTraffic(JSON.parse(readFileSync(TRAFFIC_FILE, 'utf8')));
 console.log(`\nThe run took ${Math.round(performance.now() / 1000)} s. The load average of the last five minutes is ${loadavg()[1].toFixed(1)}.`);

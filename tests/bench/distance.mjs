@@ -35,28 +35,32 @@ async function trace({ tab, roundTripMs }, since) {
   console.error();
 }
 
-/** The median of the times that `run(index)` resolves with, and their range. */
-async function timeRuns({ roundTripMs }, run) {
-  const times = [];
-  while (times.length < runs) times.push(Math.round(await run(times.length)));
-  return `${median(times)} ms (${Math.min(...times)} to ${Math.max(...times)}), ${(median(times) / roundTripMs).toFixed(1)} round trips`;
+/** The slowest of 12 GETs after the host in use has lost power, in each run. */
+async function failover(user, client) {
+  const [times, all] = [[], []];
+  for (let index = 0; index < runs; index++)
+    await withSite(user.tab, HOSTS, async (site) => {
+      await site.load();
+      await user.tab.evaluate(recordCalls);
+      await site.begin(client);
+      // A routine probe that happens to be due gives the client a head start, so the runs spread their cuts over its interval.
+      await sleep(PROBE_INTERVAL_MS * index / runs);
+      const results = await powerCut(site, KINDS.GET);
+      await trace(user, results[0].at);
+      all.push(...results);
+      times.push(Math.max(...results.map(({ ms }) => ms)));
+    });
+  return { times, failed: failures(all).length, sent: all.length };
 }
 
-/** The slowest of 12 GETs after the host in use has lost power. */
-async function failover(user, client) {
-  const all = [];
-  const time = await timeRuns(user, (index) => withSite(user.tab, HOSTS, async (site) => {
-    await site.load();
-    await user.tab.evaluate(recordCalls);
-    await site.begin(client);
-    // A routine probe that happens to be due gives the client a head start, so the runs spread their cuts over its interval.
-    await sleep(PROBE_INTERVAL_MS * index / runs);
-    const results = await powerCut(site, KINDS.GET);
-    await trace(user, results[0].at);
-    all.push(...results);
-    return Math.max(...results.map(({ ms }) => ms));
-  }));
-  return `${time}; ${failures(all).length} of ${all.length} failed`;
+async function compareFailovers(user) {
+  const both = [await failover(user, 'glbp-client'), await failover(user, 'axios-retry')];
+  const seconds = (ms) => (ms / 1000).toFixed(2);
+  return [
+    ...both.flatMap(({ times, failed, sent }) =>
+      [`${failed} of ${sent}`, `${seconds(median(times))} s (${seconds(Math.min(...times))} to ${seconds(Math.max(...times))})`]),
+    (median(both[0].times) / median(both[1].times)).toFixed(2),
+  ];
 }
 
 /** Runs in the page. As in docs/start.md, the client knows only the agents, and its request goes through axios. */
@@ -80,25 +84,25 @@ function idlePage(user) {
     const calls = (await tab.evaluate(() => window.calls)).filter(({ start }) => start >= since);
     const polls = calls.filter(({ url }) => site.urls.agents.includes(url)).length;
     await trace(user, since);
-    return `${polls} polls, ${calls.length - polls} probes and ${Math.round((upBytes + downBytes) / 1000)} kB a minute`;
+    return [polls, calls.length - polls, `${Math.round((upBytes + downBytes) / 1000)} kB`];
   }, { likeStartPage: true });
 }
 
 const CASES = {
-  failover: {
-    'power cut, GET: glbp-client': (user) => failover(user, 'glbp-client'),
-    'power cut, GET: axios-retry': (user) => failover(user, 'axios-retry'),
-  },
-  idle: { 'idle page': idlePage },
+  failover: { head: ['glbp-client: failed', 'slowest', 'axios-retry: failed', 'slowest', 'ratio'], measure: compareFailovers },
+  idle: { head: ['polls in an idle minute', 'probes', 'traffic'], measure: idlePage },
 };
 
-const cases = options.only.split(',').flatMap((name) => {
+const cases = options.only.split(',').map((name) => {
   if (!Object.hasOwn(CASES, name)) throw new Error(`unknown case "${name}" in --only: use ${Object.keys(CASES).join(', ')}`);
-  return Object.entries(CASES[name]);
+  return CASES[name];
 });
 
-console.log('| round trip | case | result |\n| ---: | --- | --- |');
-for (const roundTripMs of options['round-trips'].split(',').map(Number))
-  await withLink({ roundTripMs, ...RATES }, async (tab, link) => {
-    for (const [name, measure] of cases) console.log(`| ${roundTripMs} ms | ${name} | ${await measure({ tab, link, roundTripMs })} |`);
-  });
+for (const { head, measure } of cases) {
+  console.log(`| round trip | ${head.join(' | ')} |\n| --- |${' ---: |'.repeat(head.length)}`);
+  for (const roundTripMs of options['round-trips'].split(',').map(Number))
+    await withLink({ roundTripMs, ...RATES }, async (tab, link) => {
+      console.log(`| ${roundTripMs} ms | ${(await measure({ tab, link, roundTripMs })).join(' | ')} |`);
+    });
+  console.log();
+}

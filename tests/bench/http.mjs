@@ -161,18 +161,18 @@ async function rates() {
   }
   console.log(`GET /pool, ${pool.body.length} bytes, medians of ${options.rounds} rounds of ${
     options.seconds} s: requests per second, and CPU time for one\n`);
-  console.log(`| load | ${Object.keys(PORTS).join(' | ')} | glbpd : nginx, return |`);
-  console.log(`| --- |${' ---: |'.repeat(Object.keys(PORTS).length + 1)}`);
+  console.log(`| load | ${Object.keys(PORTS).join(' | ')} | ratio: rate | ratio: CPU time |`);
+  console.log(`| --- |${' ---: |'.repeat(Object.keys(PORTS).length + 2)}`);
   const loads = { 'keep-alive': () => [], 'a connection each': () => ['Connection: close'],
     'a 304': (name) => [tagOf(name)] };
   for (const [load, headers] of Object.entries(loads)) {
     const rounds = Array.from({ length: Number(options.rounds) }, () => Object.entries(PORTS)
       .map(([name, port]) => measure(servers[name], port, headers(name))));
     const of = (pick) => median(rounds.map(pick));
-    const cells = Object.keys(PORTS).map((_, k) => `${Math.round(of((row) => row[k].rate))}, ${
+    const cells = Object.keys(PORTS).map((_, k) => `${Math.round(of((row) => row[k].rate)).toLocaleString('en')}; ${
       of((row) => row[k].us).toFixed(1)} µs`);
-    console.log(`| ${load} | ${cells.join(' | ')} | rate ${
-      of(([glbpd, other]) => glbpd.rate / other.rate).toFixed(2)}, CPU ${
+    console.log(`| ${load} | ${cells.join(' | ')} | ${
+      of(([glbpd, other]) => glbpd.rate / other.rate).toFixed(2)} | ${
       of(([glbpd, other]) => glbpd.us / other.us).toFixed(2)} |`);
   }
   await Promise.all([agent, nginx, haproxy].map((server) => server.end()));

@@ -1,58 +1,60 @@
 #!/usr/bin/env node
-// What an agent costs while nothing happens: three nodes on one network. Beside each of them run keepalived, and a
-// program that only wakes as often and asks the gateway: the least that this machine charges for it. Needs root.
+// What an agent costs while nothing happens, in clusters of several sizes, and whether each cluster works. Beside each agent runs keepalived.
+// Beside the first runs a program that only wakes as often and asks the gateway: the least that this machine charges for it. Needs root.
 //
 //   cmake --preset release -DGLBP_TESTS=ON && cmake --build --preset release
-//   tests/bench/rest.mjs [--seconds 60] [--hello 1000]
+//   tests/bench/rest.mjs [--hosts 3,64] [--seconds 60] [--hello 1000] [--multicast]
 //
-//   --hello   ms; keepalived announces itself as often. Without it, glbpd has its default timers
-//   GLBPD     the agent to measure (default build/release/bin/glbpd)
+//   --hosts       the sizes of the clusters, which run one after the other
+//   --hello       ms; keepalived announces itself as often. Without it, glbpd has its default timers
+//   --multicast   instead of a list of all hosts in `transport.peers`
+//   GLBPD         the agent to measure (default build/release/bin/glbpd)
 import '../support/script.mjs';
-import { spawnSync } from 'node:child_process';
+import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
-import { dirname, join } from 'node:path';
-import { fileURLToPath } from 'node:url';
+import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { GLBPCTL, GLBPD } from '../support/cluster/cluster.mjs';
 import { HELLO_MS, hostConfig } from '../support/cluster/config.mjs';
-import { downAll, Network, restUse } from '../support/cluster/net.mjs';
-import { killAll, Process } from '../support/cluster/process.mjs';
-import { sleep } from '../support/cluster/sh.mjs';
+import { ip4, mac, Network, processUse, restUse } from '../support/cluster/net.mjs';
+import { Process } from '../support/cluster/process.mjs';
+import { now, run, sleep } from '../support/cluster/sh.mjs';
 import { useServers } from '../support/servers.mjs';
+import { until } from '../support/wait.mjs';
+import { median } from './stats.mjs';
+import { printTable } from './writes/cells.mjs';
 
-useServers('keepalived');
+const BFF = 'deploy/bff/bff.mjs';
+const LEAST = 'build/release/bin/bench-least';
+const DEFAULT_MAX_MEMBERS = 64;
+/** The hosts have the addresses from 1 up, and this one follows the last. */
+const KEEPALIVED_ADDRESS = 254;
+const SETTLE_MS = 15_000;
 
 const { values: options } = parseArgs({ options: {
-  seconds: { type: 'string', default: '60' }, hello: { type: 'string' },
+  hosts: { type: 'string', default: '3' },
+  seconds: { type: 'string', default: '60' },
+  hello: { type: 'string' },
+  multicast: { type: 'boolean', default: false },
 } });
-const SECONDS = Number(options.seconds);
+const seconds = Number(options.seconds);
 const hello = options.hello && Number(options.hello);
-const HOSTS = [1, 2, 3];
-const ROOT = join(dirname(fileURLToPath(import.meta.url)), '../..');
-const BFF = join(ROOT, 'deploy/bff/bff.mjs');
-const LEAST = join(ROOT, 'build/release/bin/bench-least');
-/** Its own hello, those of the others, and two for the check. */
-const WAKES = Math.round(HOSTS.length * 1000 / (hello ?? HELLO_MS)) + 2;
+const sizes = options.hosts.split(',').map(Number);
+if (!sizes.every((size) => Number.isInteger(size) && size >= 3 && size < KEEPALIVED_ADDRESS))
+  throw new Error(`--hosts takes numbers from 3 to ${KEEPALIVED_ADDRESS - 1}, such as 3,64, not "${options.hosts}"`);
+useServers('keepalived');
 
-process.on('exit', () => {
-  killAll();
-  downAll();
-});
-
-const dir = mkdtempSync(join(tmpdir(), 'glt-'));
-const net = new Network(HOSTS.length).up();
-
-function startAgent(i) {
-  const config = hostConfig(i, dir, hello ? { hello, hold: 4 * hello } : {});
+function writeAgentConfig({ net, dir }, i) {
+  const config = hostConfig(i, dir, { key: join(dir, 'key'), peers: !options.multicast && net.hosts.map(ip4), ...hello && { hello, hold: 4 * hello } });
   Object.assign(config, { state_dir: join(dir, `state-${i}`), control: join(dir, `control-${i}`) });
-  config.groups[0].checks = [{ url: 'http://127.0.0.1:3000/health' }];
+  Object.assign(config.groups[0], { checks: [{ url: 'http://127.0.0.1:3000/health' }], max_members: Math.max(DEFAULT_MAX_MEMBERS, net.hosts.length) });
   const file = join(dir, `gateway-${i}.json`);
   writeFileSync(file, JSON.stringify(config));
-  return new Process(net.argv(i, [GLBPD, '-c', file]), { log: join(dir, `agent-${i}`) });
+  return file;
 }
 
-function startKeepalived(i) {
+function keepalivedCommand({ dir }, i) {
   const file = join(dir, `keepalived-${i}`);
   writeFileSync(file, `
 global_defs {
@@ -62,15 +64,22 @@ vrrp_instance web {
   state BACKUP
   interface eth0
   virtual_router_id 10
-  priority ${100 + i}
+  priority ${i}
   advert_int ${(hello ?? HELLO_MS) / 1000}
   virtual_ipaddress {
-    10.77.0.100/24
+    ${ip4(KEEPALIVED_ADDRESS)}/24
   }
 }
 `);
-  return new Process(net.argv(i, ['keepalived', '--dont-fork', '--log-console', '--use-file', file,
-    '--pid', `${file}.pid`, '--vrrp_pid', `${file}.vrrp`]), { log: `${file}.log` });
+  return ['keepalived', '--dont-fork', '--log-console', '--use-file', file, '--pid', `${file}.pid`, '--vrrp_pid', `${file}.vrrp`];
+}
+
+/** All namespaces share the kernel's limit of 1,024 learnt neighbours, which 33 hosts exceed. Permanent entries do not count. */
+function addNeighbours(net) {
+  for (const i of net.hosts) {
+    const input = net.hosts.filter((k) => k !== i).map((k) => `neighbour add ${ip4(k)} lladdr ${mac(k)} dev eth0 nud permanent\n`).join('');
+    run('ip', ['-n', net.namespace(i), '-batch', '-'], { input });
+  }
 }
 
 /** The process and its children. */
@@ -80,46 +89,100 @@ function family(pid) {
 }
 
 /** CPU time and wake-ups of all threads, and memory, so far. */
-function use(pid) {
-  const all = family(pid).map(restUse);
-  const sum = (what) => all.reduce((so_far, one) => so_far + one[what], 0);
-  return { cpu_ms: sum('cpu_ms'), wakes: sum('wakes'), anonymous_kb: sum('anonymous_kb') };
+function use({ pid }) {
+  const all = family(pid).map((one) => ({ ...restUse(one), ...processUse(one) }));
+  return Object.fromEntries(Object.keys(all[0]).map((what) => [what, all.reduce((sum, one) => sum + one[what], 0)]));
 }
 
-/** Datagrams sent and received, and runs of the check, so far. */
-function traffic(i) {
-  const [command, ...rest] = net.argv(i, [GLBPCTL, '--socket', join(dir, `control-${i}`), 'status', '--json']);
-  const { stdout, stderr } = spawnSync(command, rest, { encoding: 'utf8' });
-  if (!stdout) throw new Error(stderr);
-  const { counters } = JSON.parse(stdout);
+/** Datagrams that host i has sent and received so far. */
+function traffic({ net, dir }, i) {
+  const { counters } = JSON.parse(net.run(net.namespace(i), [GLBPCTL, '--socket', join(dir, `control-${i}`), 'status', '--json']));
   return counters.sent + counters.received;
 }
 
-const bffs = HOSTS.map((i) => new Process(net.argv(i, ['node', BFF, '--port', '3000', '--name', `bff-${i}`]),
-  { log: join(dir, `bff-${i}`) }));
-await sleep(2000);
-const rows = [];
-for (const i of HOSTS) {
-  rows.push({ what: `glbpd ${i}`, i, pid: startAgent(i).pid });
-  rows.push({ what: `keepalived ${i}`, pid: startKeepalived(i).pid });
-  rows.push({ what: `the least ${i}`,
-    pid: new Process(net.argv(i, [LEAST, '3000', String(WAKES)]), { log: join(dir, `least-${i}`) }).pid });
-}
-await sleep(15000);
-const datagrams = HOSTS.map(traffic);
-await sleep(1000);
-for (const row of rows) row.before = use(row.pid);
-await sleep(SECONDS * 1000);
-for (const row of rows) row.after = use(row.pid);
-const more = HOSTS.map((i, k) => (traffic(i) - datagrams[k]) / (SECONDS + 1));
+const curl = (net, i, url) => net.run(net.namespace(i), ['sh', '-c', 'curl -sf --noproxy "*" "$0" || true', url]);
 
-console.log(`| ${hello ? `hello ${hello} ms` : 'default timers'} | CPU, ms a minute | wake-ups a second | `
-  + 'datagrams a second | anonymous memory, MB |\n| --- | ---: | ---: | ---: | ---: |');
-for (const { what, i, before, after } of rows)
-  console.log(`| ${what} | ${((after.cpu_ms - before.cpu_ms) * 60 / SECONDS).toFixed(0)} | ${
-    ((after.wakes - before.wakes) / SECONDS).toFixed(1)} | ${i ? more[i - 1].toFixed(1) : ''} | ${
-    (after.anonymous_kb / 1024).toFixed(1)} |`);
-bffs.forEach((bff) => bff.kill('SIGKILL'));
-killAll();
-rmSync(dir, { recursive: true, force: true });
+/** Resolves with the leader's number, once each of `hosts` serves a pool with that leader and with all their gateways. */
+function untilAgreed({ net, dir }, hosts) {
+  return until(`the pools of ${hosts.length} agents to agree; see ${dir}`, () => {
+    const pools = hosts.map((i) => JSON.parse(curl(net, i, 'http://127.0.0.1:8080/pool') || '{}'));
+    const isWhole = ({ avg, gateways = [] }) => avg === pools[0].avg && gateways.filter(({ state }) => state === 'active').length === hosts.length;
+    return pools.every(isWhole) && Number(/\d+$/.exec(pools[0].avg)[0]);
+  }, 60_000);
+}
+
+const countInLogs = (agents, pattern) => agents.flatMap((agent) => agent.text().match(pattern) ?? []).length;
+
+async function measureRest(cluster, agents, others) {
+  const processes = [...agents, ...others];
+  const changes = () => countInLogs(agents, /-(STATECHANGE|AVG|MEMBER|GATEWAY):/g);
+  const changesBefore = changes();
+  const [datagramsBefore, start] = [traffic(cluster, 1), now()];
+  const before = processes.map(use);
+  await sleep(seconds * 1000);
+  const uses = new Map(processes.map((process, k) => {
+    const after = use(process);
+    return [process, { ...after, cpu: (after.cpu_ms - before[k].cpu_ms) / seconds, wakes: (after.wakes - before[k].wakes) / seconds }];
+  }));
+  return { uses, datagrams: 1000 * (traffic(cluster, 1) - datagramsBefore) / (now() - start), changes: changes() - changesBefore };
+}
+
+/** Resolves with the time until another agent leads. All must then serve a pool without the old leader's gateway. */
+async function killLeader(cluster, agents, leader) {
+  const takeovers = () => countInLogs(agents, /Standby -> Active/g);
+  const [before, start] = [takeovers(), now()];
+  agents[leader - 1].kill('SIGKILL');
+  await until(`a new leader; see ${cluster.dir}`, () => takeovers() > before);
+  const ms = now() - start;
+  await untilAgreed(cluster, cluster.net.hosts.filter((i) => i !== leader));
+  return ms;
+}
+
+async function measure(size) {
+  const [net, dir] = [new Network(size).up(), mkdtempSync(join(tmpdir(), 'glt-'))];
+  const cluster = { net, dir };
+  const start = (name, i, argv) => new Process(net.argv(i, argv), { log: join(dir, `${name}-${i}.log`) });
+  addNeighbours(net);
+  writeFileSync(join(dir, 'key'), randomBytes(32).toString('hex'), { mode: 0o600 });
+
+  for (const i of net.hosts) {
+    start('bff', i, ['node', BFF, '--port', '3000', '--name', `bff-${i}`]);
+    await until(`the BFF of host ${i}; see ${dir}`, () => curl(net, i, 'http://127.0.0.1:3000/health'));
+  }
+  const agents = net.hosts.map((i) => start('agent', i, [GLBPD, '-c', writeAgentConfig(cluster, i)]));
+  const keepaliveds = net.hosts.map((i) => start('keepalived', i, keepalivedCommand(cluster, i)));
+  // It wakes for its own hello, for those of the others, and twice for the check.
+  const least = start('least', 1, [LEAST, '3000', String(Math.round(size * 1000 / (hello ?? HELLO_MS)) + 2)]);
+  await untilAgreed(cluster, net.hosts);
+  await sleep(SETTLE_MS);
+
+  const { uses, ...rest } = await measureRest(cluster, agents, [...keepaliveds, least]);
+  const leader = await untilAgreed(cluster, net.hosts);
+  const takeoverMs = await killLeader(cluster, agents, leader);
+  net.down();
+  rmSync(dir, { recursive: true, force: true });
+
+  const medianOf = (processes) => (what) => median(processes.map((process) => uses.get(process)[what]));
+  return { ...rest, takeoverMs, agent: medianOf(agents), leader: medianOf([agents[leader - 1]]), keepalived: medianOf(keepaliveds), least: medianOf([least]) };
+}
+
+const share = (msPerSecond) => `${(msPerSecond / 10).toFixed(2)} %`;
+const memory = (of) => `${(of('anonymous_kb') / 1024).toFixed(1)}; ${(of('rss_kb') / 1024).toFixed(1)} MiB`;
+const ROWS = {
+  "an agent's CPU time, of one core": ({ agent }) => share(agent('cpu')),
+  "the leader's": ({ leader }) => share(leader('cpu')),
+  'that of a program that only wakes as often': ({ least }) => share(least('cpu')),
+  "keepalived's": ({ keepalived }) => share(keepalived('cpu')),
+  'ratio of an agent to keepalived': ({ agent, keepalived }) => (agent('cpu') / keepalived('cpu')).toFixed(1),
+  "an agent's memory: anonymous; resident": ({ agent }) => memory(agent),
+  "keepalived's, with both processes": ({ keepalived }) => memory(keepalived),
+  "an agent's wake-ups per second": ({ agent }) => Math.round(agent('wakes')),
+  'datagrams that it sends and receives per second': ({ datagrams }) => Math.round(datagrams),
+  'changes of a leader, member or gateway, in all logs': ({ changes }) => changes,
+  'until another agent leads, after the leader is killed': ({ takeoverMs }) => `${(takeoverMs / 1000).toFixed(2)} s`,
+};
+
+const results = [];
+for (const size of sizes) results.push(await measure(size));
+printTable(['an idle cluster', ...sizes.map((size) => `${size} hosts`)], Object.entries(ROWS).map(([title, cell]) => [title, ...results.map(cell)]));
 process.exit(0);

@@ -213,17 +213,26 @@ async function measure(name) {
     const { calls } = await client.ask({ count: true });
     client.kill('SIGKILL');
     const replaced = await side.lose(LOSS_MS);
-    return [name, Math.round(median(times)), Math.round(Math.max(...times)), failed.length, calls,
-      replaced];
+    return { median: median(times), maximum: Math.max(...times), failed: failed.length, calls, replaced };
   } finally {
     await side.stop();
   }
 }
 
-console.log(`| | host of the leader cut off, ${RUNS} times: another leads, median | most | `
-  + `calls failed twice | of | ${options.minutes} minutes of 20 % loss: leaders replaced that lived |`);
-console.log('| --- | ---: | ---: | ---: | ---: | ---: |');
-for (const name of options.only.split(',')) {
+const names = options.only.split(',');
+for (const name of names)
   if (name !== 'glbpd' && !RIVALS[name]) throw new Error(`no rival ${name}`);
-  console.log(`| ${(await measure(name)).join(' | ')} |`);
-}
+const results = {};
+for (const name of names) results[name] = await measure(name);
+
+const hasRatio = results.glbpd && results.keepalived;
+const print = (title, cell, last = '') =>
+  console.log(`| ${[title, ...names.map(cell), ...hasRatio ? [last] : []].join(' | ')} |`);
+print("the leader's host is cut off", (name) => name, 'ratio to keepalived');
+print('---', () => '---:', '---:');
+for (const figure of ['median', 'maximum'])
+  print(`until another host leads, ${figure}`, (name) => `${(results[name][figure] / 1000).toFixed(2)} s`,
+    hasRatio && (results.glbpd[figure] / results.keepalived[figure]).toFixed(2));
+print('calls that failed twice', (name) => `${results[name].failed} of ${results[name].calls.toLocaleString('en')}`);
+if (LOSS_MS > 0)
+  print(`live leaders replaced in ${options.minutes} minutes of 20 % loss`, (name) => results[name].replaced);

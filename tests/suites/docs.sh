@@ -5,5 +5,5 @@ builds=("$preset")
 node_modules=(tests/lint/manual)
 
 run() {
-    GLBPD=build/$preset/bin/glbpd tests/lint/run docs translations manual flags rules keys mnemonics causes conditions metrics
+    GLBPD=build/$preset/bin/glbpd tests/lint/run docs translations manual flags figures rules keys mnemonics causes conditions metrics
 }

@@ -5,7 +5,7 @@ node_modules=(client)
 
 run() {
     export NO_COLOR=1
-    check "the bundles stay within their size limits" npm --prefix client run size
+    check "the size benchmark can bundle each entry" npm --prefix client run size
     # Skips `prepack`, which would build the client again for each tool. The apps suite tests it.
     check "publint and attw accept the package" env npm_config_ignore_scripts=true npm --prefix client run pack
 }

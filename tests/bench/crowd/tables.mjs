@@ -9,8 +9,7 @@ const percentile99 = (values) => values.toSorted((a, b) => a - b)[Math.floor(0.9
 const ofPosts = (cell) => ({ postMs }) => (postMs.length > 0 ? cell(postMs) : 'all failed');
 
 /** `rows` maps each row's title to a function that returns its cell in a column. */
-function printTable(place, corner, columns, rows) {
-  console.log(`\nFor ${place}:\n`);
+function printTable(corner, columns, rows) {
   const lines = [
     [corner, ...columns.map(({ title }) => title)],
     ['---', ...columns.map(() => '---:')],
@@ -20,7 +19,7 @@ function printTable(place, corner, columns, rows) {
 }
 
 export function printSites(sites) {
-  printTable('"A crowd" in docs/internals/benchmarks.md', 'site', Object.values(sites), {
+  printTable('site', Object.values(sites), {
     'open pages': ({ pages }) => whole(pages),
     'failed requests': ({ failed, sent }) => `${whole(failed)} of ${whole(sent)}`,
     'gateways taken out': ({ takenOut }) => takenOut,
@@ -39,7 +38,7 @@ export function printSites(sites) {
 
 export function printTraffic({ periodMs, pages }) {
   const perSecond = (path) => ({ requests }) => whole(1000 * requests.filter(({ request }) => request.includes(path)).length / (periodMs / 1000));
-  printTable('"Sizing" in docs/guide.md', '1,000 visible pages', Object.entries(pages).map(([title, page]) => ({ title, ...page })), {
+  printTable('1,000 visible pages', Object.entries(pages).map(([title, page]) => ({ title, ...page })), {
     connections: ({ connectionsEvery10s }) => whole(1000 * connectionsEvery10s.at(-1)),
     'probes of `/health` per second': perSecond('/health'),
     'polls of the pool per second': perSecond('/pool'),

@@ -6,9 +6,10 @@ import { NEVER_S } from './traffic.mjs';
 /** A cell does not count if 1 % of its requests left later than this, or if the machine's cores were busier than this. */
 const LIMITS = { lateMs: 100, machine: 0.9 };
 const LEGENDS = {
-  recovery: `Failed requests; seconds until the site is well ("never" is over ${NEVER_S}); writes that were applied twice.`,
-  speed: 'The median request; extra requests that the BFFs got; failed requests; writes that were applied twice.',
+  recovery: `Failed requests; seconds until the site is well ("never" is over ${NEVER_S}).`,
+  speed: 'The median request; extra requests that the BFFs got.',
 };
+const TITLES = { tree: 'glbpd', nginx: 'an nginx `upstream`', haproxy: 'HAProxy with checks' };
 
 const wasTooBusy = ({ lateMs, cpu }) => lateMs > LIMITS.lateMs || cpu.machine > LIMITS.machine;
 const percent = (share) => `${Math.round(100 * share)} %`;
@@ -26,19 +27,19 @@ const extraOf = (results) => `${range(results.map(({ extraShare }) => extraShare
 
 function describe(results) {
   const rangeOf = (key, list = results) => range(list.map((result) => result[key]));
-  const failures = (list) => `${rangeOf('failed', list)} of ${rangeOf('sent', list)}`;
   return [
-    ...'medianMs' in results[0] ? [secondsOf(results, 'medianMs'), extraOf(results), failures(results)] : [failures(results), rangeOf('wellS')],
-    rangeOf('doubled'),
+    ...'medianMs' in results[0] ? [secondsOf(results, 'medianMs'), extraOf(results)] : [rangeOf('failed'), rangeOf('wellS')],
     ...['logouts', 'reconnects'].filter((key) => key in results[0]).map((key) => `${rangeOf(key)} ${key}`),
-    ...results[0].chromium ? [`Chromium: ${failures(results.map(({ chromium }) => chromium))}`] : [],
+    ...results[0].chromium ? [`Chromium: ${rangeOf('failed', results.map(({ chromium }) => chromium))} failed`] : [],
   ].join('; ') + (results.some(wasTooBusy) ? ' BUSY' : '');
 }
 
 /** @param {{ name: string, result: object }} cell */
 export function printCell({ name, result }) {
-  const { errors, applied, failedButWritten, unsent, unsentButApplied, cpu, lateMs, notes, trace } = result;
+  const { failed, sent, doubled, errors, applied, failedButWritten, unsent, unsentButApplied, cpu, lateMs, notes, trace } = result;
   const details = [
+    `${failed} of ${sent} failed`,
+    `${doubled} applied twice`,
     ...'p95Ms' in result ? [`95 % within ${secondsOf([result], 'p95Ms')}`] : [],
     ...Object.entries(errors).map(([error, count]) => `${count} with ${error}`),
     `the BFFs applied ${applied}, including ${failedButWritten} failed POSTs and ${unsentButApplied} of ${unsent} with GLBP-Unsent`,
@@ -52,7 +53,7 @@ export function printCell({ name, result }) {
  * Prints the cells that have ended, in one table for each kind of row.
  * @param {string[]} rows
  * @param {import('./systems.mjs').System[]} systems
- * @param {{ row: string, system: object, result?: object, error?: Error }[]} cells
+ * @param {{ row: string, system: object, seed: number, result?: object, error?: Error }[]} cells
  */
 export function printSummary(rows, systems, cells) {
   function textOf(row, system) {
@@ -65,14 +66,31 @@ export function printSummary(rows, systems, cells) {
     ].filter(Boolean).join(' ');
   }
 
-  function printRows(legend, names) {
-    if (names.length === 0) return;
-    console.log(`\n${legend}\n`);
-    printTable(['row', ...systems.map(({ name }) => name)], names.map((row) => [ROWS[row].title, ...systems.map((system) => textOf(row, system))]));
+  const resultsOf = (system, names) => cells.filter((cell) => cell.system === system && names.includes(cell.row) && cell.result).map(({ result }) => result);
+  const worstOf = (title, key, names) => [title, ...systems.map((system) => Math.max(0, ...resultsOf(system, names).map((result) => result[key])))];
+
+  /** Each run is compared with nginx's run of the same requests. */
+  function ratioOf(row) {
+    const medianOf = (name, seed) => cells.find((cell) => cell.row === row && cell.system.name === name && cell.seed === seed)?.result?.medianMs;
+    const ratios = cells.map(({ seed }) => medianOf('tree', seed) / medianOf('nginx', seed)).filter(Number.isFinite);
+    return ratios.length > 0 ? range(ratios, (ratio) => ratio.toFixed(1)) : '';
   }
 
-  printRows(LEGENDS.recovery, rows.filter((row) => !ROWS[row].workers));
-  printRows(LEGENDS.speed, rows.filter((row) => ROWS[row].workers));
+  const head = ['site', ...systems.map(({ name }) => TITLES[name] ?? name)];
+  const lineOf = (row) => [ROWS[row].title, ...systems.map((system) => textOf(row, system))];
+  const [recovery, speed] = [rows.filter((row) => !ROWS[row].workers), rows.filter((row) => ROWS[row].workers)];
+  if (recovery.length > 0) {
+    console.log(`\n${LEGENDS.recovery}\n`);
+    printTable(head, [...recovery.map(lineOf), worstOf('writes applied twice, in the worst run', 'doubled', recovery)]);
+  }
+  if (speed.length > 0) {
+    console.log(`\n${LEGENDS.speed}\n`);
+    printTable([...head, 'ratio of the medians'], [
+      ...speed.map((row) => [...lineOf(row), ratioOf(row)]),
+      [...worstOf('failed requests, in the worst run', 'failed', speed), ''],
+      [...worstOf('writes applied twice, in the worst run', 'doubled', speed), ''],
+    ]);
+  }
   if (cells.some(({ result }) => result && wasTooBusy(result)))
     console.log('\nThe cells marked BUSY do not count, because the driver or the machine was too busy. Stop other work, or lower --at-once.');
   console.log(`\nThe benchmark took ${Math.round(performance.now() / 1000)} s.`);

@@ -48,7 +48,7 @@ function printComparison(cells, setups) {
 }
 
 function printNewRelease(cells, setups) {
-  console.log(`\n${setups[NEW].name} alone, for docs/internals/benchmarks.md\n`);
+  console.log(`\n${setups[NEW].name} alone\n`);
   printTable(['fault of the BFF', ...NAMES.map((name) => FIGURES[name].title)], cells.map(({ name: row, error, runs }) =>
     [RELEASE_ROWS[row].title, ...error ? ['ERROR'] : NAMES.map((name) => range(runs, NEW, name))]));
 }

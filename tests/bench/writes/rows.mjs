@@ -4,14 +4,14 @@ import {
   hostPause, oneStaysStalled, powerCut, repeated, restart, sharedHiccup, stallWithLateAgent, watched,
 } from '../../support/experiments/writes.mjs';
 
-/** These are compared with keepalived too. */
+/** These are compared with keepalived too. In those that `hangs` marks, it also matters how many POSTs wait. */
 export const PEER_ROWS = {
-  database: { title: 'its database hangs for 20 s', fault: databaseHang(20_000) },
+  database: { title: 'its database hangs for 20 s', fault: databaseHang(20_000), hangs: true },
   restart: { title: 'it restarts without a drain, with POSTs of 2 s', fault: restart },
   crash: { title: 'it crashes', fault: crash },
   slow: { title: 'the same, with POSTs of 0.5 s', fault: { ...crash, orderMs: 500 } },
-  hang20: { title: 'it hangs for 20 s', fault: hang(20_000) },
-  hang90: { title: 'it hangs for 90 s', fault: hang(90_000) },
+  hang20: { title: 'it hangs for 20 s', fault: hang(20_000), hangs: true },
+  hang90: { title: 'it hangs for 90 s', fault: hang(90_000), hangs: true },
   export: { title: 'an export makes it hang for 20 s', fault: blockingExport(20_000) },
   power: { title: 'its host loses power', fault: powerCut },
   deploy: { title: 'rolling deploy', fault: deploy },

@@ -1,0 +1,57 @@
+#!/usr/bin/env node
+// Runs the commands of docs/benchmarks.md, and rewrites its tables and the READMEs' figures. Needs root and an idle machine.
+//
+//   tests/bench/publish.mjs STEP…    a step is the anchor of a section, such as an-election
+//   tests/bench/publish.mjs all      takes about two hours
+//
+// Each step is written when it ends. Read the sentences about its figures again before you commit it.
+import '../support/script.mjs';
+import { execFileSync, spawn } from 'node:child_process';
+import { once } from 'node:events';
+import { readFileSync, writeFileSync } from 'node:fs';
+import { cpus } from 'node:os';
+import { PAGE, READMES, stepsOf, withHeadlines, withTables } from '../support/figures.mjs';
+import { readPage } from '../support/markdown.mjs';
+
+const rewrite = (path, change) => writeFileSync(path, change(readFileSync(path, 'utf8')));
+const stepNamed = (name) => stepsOf(readPage(PAGE)).find((step) => step.name === name);
+
+function refuse(message) {
+  console.error(message);
+  process.exit(2);
+}
+
+/** Shows the output too, so that a run that cannot be written is not lost. */
+async function outputOf(commands) {
+  const shell = spawn('bash', ['-ec', commands], { stdio: ['ignore', 'pipe', 'inherit'] });
+  let output = '';
+  shell.stdout.setEncoding('utf8').on('data', (text) => (output += text)).pipe(process.stdout);
+  const [status, signal] = await once(shell, 'close');
+  if (status !== 0) throw new Error(`its commands ended with ${signal ?? `status ${status}`}`);
+  return output;
+}
+
+const known = stepsOf(readPage(PAGE)).map(({ name }) => name);
+const names = process.argv.slice(2).flatMap((name) => (name === 'all' ? known : [name]));
+if (names.length === 0 || !names.every((name) => known.includes(name))) refuse(`name all, or steps from these: ${known.join(', ')}`);
+const [{ model }] = cpus();
+if (!readPage(PAGE).intro.spans.includes(model))
+  refuse(`${PAGE} was measured on another processor. To use this one, name \`${model}\` there, and run all steps.`);
+
+execFileSync('bash', ['-ec', `cmake --preset release -DGLBP_TESTS=ON
+  cmake --build --preset release --target glbpd glbpctl glbp-link bench-least
+  npm --prefix client run build`], { stdio: 'inherit' });
+const version = execFileSync('deploy/version', { encoding: 'utf8' }).trim();
+
+for (const name of names) {
+  try {
+    const output = await outputOf(stepNamed(name).commands);
+    const step = stepNamed(name);
+    rewrite(PAGE, (text) => text.replace(step.text, () => withTables(step, output)).replace(/(?<=glbpd )\d+\.\d+\.\d+/, version));
+    for (const readme of READMES) rewrite(readme, (text) => withHeadlines(text, readPage(PAGE)));
+    console.error(`${name} is written`);
+  } catch (error) {
+    console.error(`${name} failed: ${error.message}`);
+    process.exitCode = 1;
+  }
+}

@@ -1,0 +1,28 @@
+// The page of benchmarks names one release, and the READMEs repeat its figures exactly.
+// lint/manual: it checks the page itself.
+import { PAGE, READMES, withHeadlines } from '../support/figures.mjs';
+import { readPage } from '../support/markdown.mjs';
+import { commitOf, RELEASES } from '../support/releases.mjs';
+import { finish, read } from './files.mjs';
+
+const page = readPage(PAGE);
+const [, current] = /^project\(\S+ VERSION (\S+)/m.exec(read('CMakeLists.txt'));
+const releaseOf = (word) => [...RELEASES, current].find((name) => name === word) ?? RELEASES.find((name) => word.startsWith(commitOf(name)));
+
+const mentions = page.text.split('\n').flatMap((text, k) =>
+  (text.match(/\w+(?:\.\d+)*/g) ?? []).map(releaseOf).filter(Boolean).map((release) => ({ release, line: k + 1 })));
+const findings = mentions.filter(({ release }) => release !== mentions[0].release).map(({ release, line }) =>
+  ({ path: PAGE, line, text: `names ${release} besides ${mentions[0].release}: measure again with tests/bench/publish.mjs, and compare no releases here` }));
+if (mentions.length === 0) findings.push({ path: PAGE, line: 1, text: 'names no release: say which one was measured' });
+
+for (const path of READMES) {
+  const lines = read(path).split('\n');
+  try {
+    withHeadlines(read(path), page).split('\n').forEach((wanted, k) => {
+      if (wanted !== lines[k]) findings.push({ path, line: k + 1, text: `differs from ${PAGE}: write ${wanted}` });
+    });
+  } catch (error) {
+    findings.push({ path, line: 1, text: `${error.message}: restore that, or adapt tests/support/figures.mjs` });
+  }
+}
+finish(findings);

@@ -1,0 +1,48 @@
+// The tables of docs/benchmarks.md, and the figures that the READMEs repeat from them.
+import assert from 'node:assert/strict';
+
+export const PAGE = 'docs/benchmarks.md';
+export const READMES = ['README.md', 'README.zh.md'];
+
+const TABLE = /^\|.*\|\n\| *:?---.*\|\n(?:\|.*\|\n)+/gm;
+const SECONDS = /\d[\d.]* s\b/g;
+
+/** The READMEs' figures in their order, each as [section, row, column]. A row is named by its first cell, and columns count from there. */
+const HEADLINES = [
+  ['An election', 'until another host leads, median', 1],
+  ['An election', 'until another host leads, median', 2],
+  ['Long round trips', '40 ms', 2],
+  ['Long round trips', '40 ms', 4],
+  ['A first visit', 'glbpd, as in Get started', 2],
+  ['A first visit', 'its own origin', 2],
+];
+
+/** The sections that have commands: [{ name, commands, text }]. The name is the section's anchor, and the text ends before any subsection. */
+export function stepsOf(page) {
+  return page.headings.map(({ title }) => page.section(title).intro).filter((section) => section.codes('sh').length > 0)
+    .map((section) => ({ name: section.anchors[0], commands: section.code({ language: 'sh' }), text: section.text }));
+}
+
+/** The text of a step, with the tables that its commands printed in place of its own. */
+export function withTables({ name, text }, output) {
+  const [printed, own] = [output.match(TABLE) ?? [], text.match(TABLE) ?? []];
+  if (printed.length !== own.length) throw new Error(`${name} has ${own.length} tables in ${PAGE}, but its commands printed ${printed.length}`);
+  const [flaw] = /\b(?:BUSY|ERROR|NaN|undefined)\b|∞/.exec(printed.join('')) ?? [];
+  if (flaw) throw new Error(`a cell of ${name} says ${flaw}, so the run does not count; repeat it on an idle machine`);
+  return text.replaceAll(TABLE, () => printed.shift());
+}
+
+function headline(page, [title, row, column]) {
+  const cells = page.section(title).intro.text.split('\n').find((line) => line.startsWith(`| ${row} |`))?.split('|').slice(1);
+  return cells?.[column]?.match(SECONDS)?.[0] ?? assert.fail(`"${title}" in ${PAGE} needs a time in column ${column} of the row "${row}"`);
+}
+
+/** The text of a README, with the page's times in the table that follows its link to the page. */
+export function withHeadlines(readme, page) {
+  const start = readme.indexOf(`](${PAGE})`);
+  const table = start >= 0 ? readme.slice(start).match(TABLE)?.[0] : undefined;
+  const times = HEADLINES.map((place) => headline(page, place));
+  const cellEnd = new RegExp(`${SECONDS.source}(?= \\|)`, 'g');
+  if (table?.match(cellEnd)?.length !== times.length) throw new Error(`its link to ${PAGE} must precede a table in which ${times.length} cells end with a time`);
+  return readme.replace(table, () => table.replaceAll(cellEnd, () => times.shift()));
+}
