@@ -46,11 +46,12 @@ const details = (client, { executed, maxMs }) => `${client}: the BFFs executed $
 
 const tab = await launch(options.engine);
 try {
-  console.log(`| case | ${CLIENTS.map((client) => `${client}: failed | slowest`).join(' | ')} | ratio |\n| --- |${' ---: |'.repeat(5)}`);
+  console.log(`| case | ${CLIENTS.map((client) => `${client}: failed | ${client}: slowest`).join(' | ')} | ratio |\n| --- |${' ---: |'.repeat(5)}`);
   for (const one of CASES.filter(({ name }) => new RegExp(options.only).test(name))) {
     const ours = await measure(tab, CLIENTS[0], one);
     const peer = await measure(tab, CLIENTS[1], one);
-    console.log(`| ${one.name} | ${cells(ours)} | ${cells(peer)} | ${(ours.medianMs / peer.medianMs).toFixed(2)} |`);
+    const ratio = one.name.startsWith('power cut') ? (ours.medianMs / peer.medianMs).toFixed(2) : '';
+    console.log(`| ${one.name} | ${cells(ours)} | ${cells(peer)} | ${ratio} |`);
     console.error(`${details(CLIENTS[0], ours)}; ${details(CLIENTS[1], peer)}`);
   }
 } finally {

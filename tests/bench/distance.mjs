@@ -89,7 +89,7 @@ function idlePage(user) {
 }
 
 const CASES = {
-  failover: { head: ['glbp-client: failed', 'slowest', 'axios-retry: failed', 'slowest', 'ratio'], measure: compareFailovers },
+  failover: { head: ['glbp-client: failed', 'glbp-client: slowest', 'axios-retry: failed', 'axios-retry: slowest', 'ratio'], measure: compareFailovers },
   idle: { head: ['polls in an idle minute', 'probes', 'traffic'], measure: idlePage },
 };
 

@@ -1,6 +1,7 @@
 #!/usr/bin/env node
 // A floating IP at a mock provider: glbpctl apply at its defaults, compared with keepalived and a notify script that retries.
 // A failover lasts from the fault until the provider routes the address to a healthy host. Needs root, a release build and jq.
+// After a gateway dies, that time depends on when its next check is due, so runs differ by up to a second.
 //
 //   tests/bench/entry.mjs [--runs 1] [--rows gateway,power3,power2,partition,edit,restart,two,deploy,flap,hiccups] [--systems NAME,…]
 //

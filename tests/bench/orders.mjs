@@ -5,6 +5,7 @@
 //   tests/bench/orders.mjs [--rows NAME,…] [--systems NAME,…]
 //
 // Each system has one site, which gets the faults in turn. The sites run side by side, for about three minutes.
+// A wait of about 6 s is an order whose key the failed host had locked, or whose attempt timed out. On an overloaded machine, orders can fail.
 // An unknown name lists the rows or the systems. The exit code is 1 if an order failed or was not applied exactly once.
 import '../support/script.mjs';
 import { execFileSync } from 'node:child_process';

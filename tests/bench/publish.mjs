@@ -5,6 +5,8 @@
 //   tests/bench/publish.mjs all      takes about two hours
 //
 // Each step is written when it ends. Read the sentences about its figures again before you commit it.
+
+// lint/manual: it runs whichever commands the page has.
 import '../support/script.mjs';
 import { execFileSync, spawn } from 'node:child_process';
 import { once } from 'node:events';
@@ -34,20 +36,22 @@ async function outputOf(commands) {
 const known = stepsOf(readPage(PAGE)).map(({ name }) => name);
 const names = process.argv.slice(2).flatMap((name) => (name === 'all' ? known : [name]));
 if (names.length === 0 || !names.every((name) => known.includes(name))) refuse(`name all, or steps from these: ${known.join(', ')}`);
+const { intro } = readPage(PAGE);
 const [{ model }] = cpus();
-if (!readPage(PAGE).intro.spans.includes(model))
-  refuse(`${PAGE} was measured on another processor. To use this one, name \`${model}\` there, and run all steps.`);
+const version = execFileSync('deploy/version', { encoding: 'utf8' }).trim();
+if (!intro.spans.includes(model)) refuse(`${PAGE} was measured on another processor. To use this one, name \`${model}\` there, and run all steps.`);
+if (!intro.text.includes(`glbpd ${version}`)) refuse(`${PAGE} is about another release. Name glbpd ${version} there, and run each step that this release affects.`);
 
+delete process.env.GLBPD; // The programs would measure that instead of this tree.
 execFileSync('bash', ['-ec', `cmake --preset release -DGLBP_TESTS=ON
   cmake --build --preset release --target glbpd glbpctl glbp-link bench-least
   npm --prefix client run build`], { stdio: 'inherit' });
-const version = execFileSync('deploy/version', { encoding: 'utf8' }).trim();
 
 for (const name of names) {
   try {
     const output = await outputOf(stepNamed(name).commands);
     const step = stepNamed(name);
-    rewrite(PAGE, (text) => text.replace(step.text, () => withTables(step, output)).replace(/(?<=glbpd )\d+\.\d+\.\d+/, version));
+    rewrite(PAGE, (text) => text.replace(step.text, () => withTables(step, output)));
     for (const readme of READMES) rewrite(readme, (text) => withHeadlines(text, readPage(PAGE)));
     console.error(`${name} is written`);
   } catch (error) {

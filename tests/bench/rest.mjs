@@ -12,10 +12,10 @@
 import '../support/script.mjs';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { tmpdir } from 'node:os';
+import { cpus, tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
-import { GLBPCTL, GLBPD } from '../support/cluster/cluster.mjs';
+import { GLBPD } from '../support/cluster/cluster.mjs';
 import { HELLO_MS, hostConfig } from '../support/cluster/config.mjs';
 import { ip4, mac, Network, processUse, restUse } from '../support/cluster/net.mjs';
 import { Process } from '../support/cluster/process.mjs';
@@ -31,6 +31,8 @@ const DEFAULT_MAX_MEMBERS = 64;
 /** The hosts have the addresses from 1 up, and this one follows the last. */
 const KEEPALIVED_ADDRESS = 254;
 const SETTLE_MS = 15_000;
+/** On busier cores, an agent would get less CPU time than it needs. */
+const MOST_BUSY = 0.9;
 
 const { values: options } = parseArgs({ options: {
   hosts: { type: 'string', default: '3' },
@@ -38,6 +40,8 @@ const { values: options } = parseArgs({ options: {
   hello: { type: 'string' },
   multicast: { type: 'boolean', default: false },
 } });
+for (const name of ['seconds', 'hello'])
+  if (!/^[1-9]\d*$/.test(options[name] ?? '1')) throw new Error(`--${name} takes a whole number from 1 up, not "${options[name]}"`);
 const seconds = Number(options.seconds);
 const hello = options.hello && Number(options.hello);
 const sizes = options.hosts.split(',').map(Number);
@@ -88,17 +92,15 @@ function family(pid) {
   return [String(pid), ...children.flatMap((child) => family(child))];
 }
 
-/** CPU time and wake-ups of all threads, and memory, so far. */
+/** CPU time and wake-ups of all threads, and memory, so far. A child shares most resident pages, so only the larger set counts. */
 function use({ pid }) {
-  const all = family(pid).map((one) => ({ ...restUse(one), ...processUse(one) }));
-  return Object.fromEntries(Object.keys(all[0]).map((what) => [what, all.reduce((sum, one) => sum + one[what], 0)]));
+  const all = family(pid).map(restUse);
+  const sums = Object.keys(all[0]).map((what) => [what, all.reduce((sum, one) => sum + one[what], 0)]);
+  return { ...Object.fromEntries(sums), rss_kb: Math.max(...family(pid).map((one) => processUse(one).rss_kb)) };
 }
 
-/** Datagrams that host i has sent and received so far. */
-function traffic({ net, dir }, i) {
-  const { counters } = JSON.parse(net.run(net.namespace(i), [GLBPCTL, '--socket', join(dir, `control-${i}`), 'status', '--json']));
-  return counters.sent + counters.received;
-}
+const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length;
+const sentByEach = (net) => net.hosts.map((i) => ({ sent: net.sent(i), at: now() }));
 
 const curl = (net, i, url) => net.run(net.namespace(i), ['sh', '-c', 'curl -sf --noproxy "*" "$0" || true', url]);
 
@@ -113,21 +115,24 @@ function untilAgreed({ net, dir }, hosts) {
 
 const countInLogs = (agents, pattern) => agents.flatMap((agent) => agent.text().match(pattern) ?? []).length;
 
-async function measureRest(cluster, agents, others) {
+async function measureRest(net, agents, others) {
   const processes = [...agents, ...others];
   const changes = () => countInLogs(agents, /-(STATECHANGE|AVG|MEMBER|GATEWAY):/g);
   const changesBefore = changes();
-  const [datagramsBefore, start] = [traffic(cluster, 1), now()];
+  const sentBefore = sentByEach(net);
   const before = processes.map(use);
+  const idleBefore = idleMs();
   await sleep(seconds * 1000);
+  const busy = 1 - (idleMs() - idleBefore) / (seconds * 1000);
   const uses = new Map(processes.map((process, k) => {
     const after = use(process);
     return [process, { ...after, cpu: (after.cpu_ms - before[k].cpu_ms) / seconds, wakes: (after.wakes - before[k].wakes) / seconds }];
   }));
-  return { uses, datagrams: 1000 * (traffic(cluster, 1) - datagramsBefore) / (now() - start), changes: changes() - changesBefore };
+  const datagrams = median(sentByEach(net).map(({ sent, at }, k) => 1000 * (sent - sentBefore[k].sent) / (at - sentBefore[k].at)));
+  return { uses, busy, datagrams, changes: changes() - changesBefore };
 }
 
-/** Resolves with the time until another agent leads. All must then serve a pool without the old leader's gateway. */
+/** Resolves with the time until another agent leads. All others must then agree on their pool. */
 async function killLeader(cluster, agents, leader) {
   const takeovers = () => countInLogs(agents, /Standby -> Active/g);
   const [before, start] = [takeovers(), now()];
@@ -156,7 +161,7 @@ async function measure(size) {
   await untilAgreed(cluster, net.hosts);
   await sleep(SETTLE_MS);
 
-  const { uses, ...rest } = await measureRest(cluster, agents, [...keepaliveds, least]);
+  const { uses, ...rest } = await measureRest(net, agents, [...keepaliveds, least]);
   const leader = await untilAgreed(cluster, net.hosts);
   const takeoverMs = await killLeader(cluster, agents, leader);
   net.down();
@@ -166,23 +171,27 @@ async function measure(size) {
   return { ...rest, takeoverMs, agent: medianOf(agents), leader: medianOf([agents[leader - 1]]), keepalived: medianOf(keepaliveds), least: medianOf([least]) };
 }
 
-const share = (msPerSecond) => `${(msPerSecond / 10).toFixed(2)} %`;
+const share = (msPerSecond) => `${(msPerSecond / 10).toPrecision(2)} %`;
 const memory = (of) => `${(of('anonymous_kb') / 1024).toFixed(1)}; ${(of('rss_kb') / 1024).toFixed(1)} MiB`;
 const ROWS = {
   "an agent's CPU time, of one core": ({ agent }) => share(agent('cpu')),
   "the leader's": ({ leader }) => share(leader('cpu')),
   'that of a program that only wakes as often': ({ least }) => share(least('cpu')),
   "keepalived's": ({ keepalived }) => share(keepalived('cpu')),
-  'ratio of an agent to keepalived': ({ agent, keepalived }) => (agent('cpu') / keepalived('cpu')).toFixed(1),
+  'ratio of an agent to keepalived': ({ agent, keepalived }) => Math.round(agent('cpu') / keepalived('cpu')),
   "an agent's memory: anonymous; resident": ({ agent }) => memory(agent),
   "keepalived's, with both processes": ({ keepalived }) => memory(keepalived),
   "an agent's wake-ups per second": ({ agent }) => Math.round(agent('wakes')),
-  'datagrams that it sends and receives per second': ({ datagrams }) => Math.round(datagrams),
+  'datagrams that it sends per second': ({ datagrams }) => Math.round(datagrams),
   'changes of a leader, member or gateway, in all logs': ({ changes }) => changes,
-  'until another agent leads, after the leader is killed': ({ takeoverMs }) => `${(takeoverMs / 1000).toFixed(2)} s`,
+  'until another agent leads, after the leader is killed': ({ takeoverMs }) => `${(takeoverMs / 1000).toFixed(1)} s`,
+  "time in which the machine's cores were busy": ({ busy }) => `${Math.round(100 * busy)} %${busy > MOST_BUSY ? ' BUSY' : ''}`,
 };
 
 const results = [];
-for (const size of sizes) results.push(await measure(size));
+for (const size of sizes) {
+  results.push(await measure(size));
+  console.error(`${size} hosts: ${Object.values(ROWS).map((cell) => cell(results.at(-1))).join(' | ')}`);
+}
 printTable(['an idle cluster', ...sizes.map((size) => `${size} hosts`)], Object.entries(ROWS).map(([title, cell]) => [title, ...results.map(cell)]));
 process.exit(0);

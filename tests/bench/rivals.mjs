@@ -223,7 +223,10 @@ const names = options.only.split(',');
 for (const name of names)
   if (name !== 'glbpd' && !RIVALS[name]) throw new Error(`no rival ${name}`);
 const results = {};
-for (const name of names) results[name] = await measure(name);
+for (const name of names) {
+  results[name] = await measure(name);
+  console.error(name, results[name]);
+}
 
 const hasRatio = results.glbpd && results.keepalived;
 const print = (title, cell, last = '') =>

@@ -7,7 +7,7 @@ import { finish, read } from './files.mjs';
 
 const page = readPage(PAGE);
 const [, current] = /^project\(\S+ VERSION (\S+)/m.exec(read('CMakeLists.txt'));
-const releaseOf = (word) => [...RELEASES, current].find((name) => name === word) ?? RELEASES.find((name) => word.startsWith(commitOf(name)));
+const releaseOf = (word) => [...RELEASES, current].find((name) => [name, `v${name}`].includes(word)) ?? RELEASES.find((name) => word.startsWith(commitOf(name)));
 
 const mentions = page.text.split('\n').flatMap((text, k) =>
   (text.match(/\w+(?:\.\d+)*/g) ?? []).map(releaseOf).filter(Boolean).map((release) => ({ release, line: k + 1 })));

@@ -7,14 +7,14 @@ export const READMES = ['README.md', 'README.zh.md'];
 const TABLE = /^\|.*\|\n\| *:?---.*\|\n(?:\|.*\|\n)+/gm;
 const SECONDS = /\d[\d.]* s\b/g;
 
-/** The READMEs' figures in their order, each as [section, row, column]. A row is named by its first cell, and columns count from there. */
+/** The READMEs' figures in their order, each as [section, row, column]. A row is named by its first cell. */
 const HEADLINES = [
-  ['An election', 'until another host leads, median', 1],
-  ['An election', 'until another host leads, median', 2],
-  ['Long round trips', '40 ms', 2],
-  ['Long round trips', '40 ms', 4],
-  ['A first visit', 'glbpd, as in Get started', 2],
-  ['A first visit', 'its own origin', 2],
+  ['An election', 'until another host leads, median', 'glbpd'],
+  ['An election', 'until another host leads, median', 'keepalived'],
+  ['Long round trips', '40 ms', 'glbp-client: slowest'],
+  ['Long round trips', '40 ms', 'axios-retry: slowest'],
+  ['A first visit', 'glbpd, as in Get started', 'first visit, cookie'],
+  ['A first visit', 'its own origin', 'first visit, cookie'],
 ];
 
 /** The sections that have commands: [{ name, commands, text }]. The name is the section's anchor, and the text ends before any subsection. */
@@ -27,14 +27,15 @@ export function stepsOf(page) {
 export function withTables({ name, text }, output) {
   const [printed, own] = [output.match(TABLE) ?? [], text.match(TABLE) ?? []];
   if (printed.length !== own.length) throw new Error(`${name} has ${own.length} tables in ${PAGE}, but its commands printed ${printed.length}`);
-  const [flaw] = /\b(?:BUSY|ERROR|NaN|undefined)\b|∞/.exec(printed.join('')) ?? [];
+  const [flaw] = /\b(?:BUSY|ERROR|Infinity|NaN|undefined)\b/.exec(printed.join('')) ?? [];
   if (flaw) throw new Error(`a cell of ${name} says ${flaw}, so the run does not count; repeat it on an idle machine`);
   return text.replaceAll(TABLE, () => printed.shift());
 }
 
 function headline(page, [title, row, column]) {
-  const cells = page.section(title).intro.text.split('\n').find((line) => line.startsWith(`| ${row} |`))?.split('|').slice(1);
-  return cells?.[column]?.match(SECONDS)?.[0] ?? assert.fail(`"${title}" in ${PAGE} needs a time in column ${column} of the row "${row}"`);
+  const rows = page.section(title).intro.text.split('\n').filter((line) => line.startsWith('|')).map((line) => line.split('|').slice(1).map((cell) => cell.trim()));
+  const cell = rows.find(([first]) => first === row)?.[rows[0].indexOf(column)];
+  return cell?.match(SECONDS)?.[0] ?? assert.fail(`"${title}" in ${PAGE} needs a time in the row "${row}" and the column "${column}"`);
 }
 
 /** The text of a README, with the page's times in the table that follows its link to the page. */

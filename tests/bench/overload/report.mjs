@@ -66,8 +66,15 @@ export function printSummary(rows, systems, cells) {
     ].filter(Boolean).join(' ');
   }
 
-  const resultsOf = (system, names) => cells.filter((cell) => cell.system === system && names.includes(cell.row) && cell.result).map(({ result }) => result);
-  const worstOf = (title, key, names) => [title, ...systems.map((system) => Math.max(0, ...resultsOf(system, names).map((result) => result[key])))];
+  /** A row about all runs of the rows `names`. */
+  const overall = (title, key, format) => (names) => [title, ...systems.map((system) => {
+    const values = cells.filter((cell) => cell.system === system && names.includes(cell.row) && cell.result).map(({ result }) => result[key]);
+    return values.length > 0 ? format(values) : '';
+  })];
+  const worst = (values) => Math.max(...values);
+  const sent = overall('requests in a run', 'sent', (values) => range(values, (value) => value.toLocaleString('en')));
+  const failed = overall('failed requests, in the worst run', 'failed', worst);
+  const doubled = overall('writes applied twice, in the worst run', 'doubled', worst);
 
   /** Each run is compared with nginx's run of the same requests. */
   function ratioOf(row) {
@@ -81,14 +88,13 @@ export function printSummary(rows, systems, cells) {
   const [recovery, speed] = [rows.filter((row) => !ROWS[row].workers), rows.filter((row) => ROWS[row].workers)];
   if (recovery.length > 0) {
     console.log(`\n${LEGENDS.recovery}\n`);
-    printTable(head, [...recovery.map(lineOf), worstOf('writes applied twice, in the worst run', 'doubled', recovery)]);
+    printTable(head, [...recovery.map(lineOf), sent(recovery), doubled(recovery)]);
   }
   if (speed.length > 0) {
     console.log(`\n${LEGENDS.speed}\n`);
     printTable([...head, 'ratio of the medians'], [
       ...speed.map((row) => [...lineOf(row), ratioOf(row)]),
-      [...worstOf('failed requests, in the worst run', 'failed', speed), ''],
-      [...worstOf('writes applied twice, in the worst run', 'doubled', speed), ''],
+      ...[sent, failed, doubled].map((line) => [...line(speed), '']),
     ]);
   }
   if (cells.some(({ result }) => result && wasTooBusy(result)))

@@ -12,7 +12,7 @@ export const PEER_ROWS = {
   slow: { title: 'the same, with POSTs of 0.5 s', fault: { ...crash, orderMs: 500 } },
   hang20: { title: 'it hangs for 20 s', fault: hang(20_000), hangs: true },
   hang90: { title: 'it hangs for 90 s', fault: hang(90_000), hangs: true },
-  export: { title: 'an export makes it hang for 20 s', fault: blockingExport(20_000) },
+  export: { title: 'an export makes it hang for 20 s', fault: blockingExport(20_000), hangs: true },
   power: { title: 'its host loses power', fault: powerCut },
   deploy: { title: 'rolling deploy', fault: deploy },
 };

@@ -26,7 +26,7 @@ test("a step takes the printed tables in their order, and keeps the page's sente
 
 test('output with a missing table, or with a cell that does not count, is refused', () => {
   assert.throws(() => withTables(STEPS[0], table(4)), /a-crash has 2 tables in docs\/benchmarks\.md, but its commands printed 1/);
-  for (const cell of ['3; 20 BUSY', 'ERROR', 'NaN s', 'undefined', '∞']) assert.throws(() => withTables(STEPS[1], table(cell)), /does not count/);
+  for (const cell of ['3; 20 BUSY', 'ERROR', 'NaN s', 'undefined', 'Infinity']) assert.throws(() => withTables(STEPS[1], table(cell)), /does not count/);
 });
 
 const withElection = (text) => text.replace(/(?<=until another host leads, median \| )[^|]+\|[^|]+/, '7.77 s | 8.88 s ');
@@ -57,10 +57,11 @@ test("the check is quiet about the page, and about other programs' versions", (t
 
 for (const [name, change, expected] of [
   ['an earlier release', (text) => `${text}It was slower in 0.15.0.\n`, /^docs\/benchmarks\.md:\d+: names 0\.15\.0 besides \d/],
+  ["an earlier release's tag", (text) => `${text}Check out v0.9.0.\n`, /names 0\.9\.0 besides/],
   ["an earlier release's commit", (text) => `${text}\`writes.mjs --against 5816c11d\`\n`, /names 0\.12\.0 besides/],
   ['no release', (text) => text.replace(/glbpd \d+\.\d+\.\d+/, 'glbpd'), /names no release/],
   ['a figure that the READMEs lack', withElection, /^README\.md:\d+: differs from .* 7\.77 s .*\nREADME\.zh\.md:\d+: differs/],
-  ['a renamed row', (text) => text.replace('| 40 ms |', '| 50 ms |'), /"Long round trips" in docs\/benchmarks\.md needs a time in column 2 of the row "40 ms"/],
+  ['a renamed row', (text) => text.replace('| 40 ms |', '| 50 ms |'), /"Long round trips" in docs\/benchmarks\.md needs a time in the row "40 ms"/],
 ])
   test(`the check fails for ${name}`, (t) => {
     const { status, output } = checkAfter(t, change);
