@@ -37,7 +37,7 @@ for (const readme of READMES)
     const after = withHeadlines(before, new Markdown(withElection(readPage(PAGE).text)));
     const changed = after.split('\n').filter((line, k) => line !== before.split('\n')[k]);
     assert.equal(changed.length, 1);
-    assert.match(changed[0], /leader.* \| 7\.77 s \| keepalived.*8\.88 s \|$/);
+    assert.match(changed[0], /#an-election.* \| 7\.77 s \| keepalived.*8\.88 s \|$/);
   });
 
 /** Runs the check in a copy of the files that it reads, after `change` has edited the page. */
