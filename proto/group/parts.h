@@ -119,7 +119,7 @@ struct glbp_members {
 /* The cached deadline of failure detection; liveness.c. */
 struct glbp_liveness_timer {
     uint64_t due_ms;
-    uint64_t computed_ms; /* when due_ms was computed */
+    uint64_t cached_until_ms; /* from then on, due_ms must be computed again */
 };
 
 /* The probe schedule; probe.c. */
