@@ -32,6 +32,9 @@ uint64_t sim_check_content_but_latencies(const struct glbp_table *table)
         hash = text(text(text(hash, gateway->node), gateway->url), gateway->agent_url);
         hash = sim_hash_of(hash, gateway->addr.ip, sizeof(gateway->addr.ip));
         hash = sim_hash_of(hash, words, sizeof(words));
+        /* This is no mere latency: it decides whether clients use the gateway (rule G21). */
+        bool down_with_latency = gateway->state == GLBP_GATEWAY_DOWN && gateway->latency_us != 0;
+        hash = sim_hash_of(hash, &down_with_latency, sizeof(down_with_latency));
     }
     return hash;
 }
