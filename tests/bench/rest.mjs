@@ -12,14 +12,14 @@
 import '../support/script.mjs';
 import { randomBytes } from 'node:crypto';
 import { mkdtempSync, readFileSync, rmSync, writeFileSync } from 'node:fs';
-import { cpus, tmpdir } from 'node:os';
+import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { parseArgs } from 'node:util';
 import { GLBPD } from '../support/cluster/cluster.mjs';
 import { HELLO_MS, hostConfig } from '../support/cluster/config.mjs';
 import { ip4, mac, Network, processUse, restUse } from '../support/cluster/net.mjs';
 import { Process } from '../support/cluster/process.mjs';
-import { now, run, sleep } from '../support/cluster/sh.mjs';
+import { idleMs, now, run, sleep } from '../support/cluster/sh.mjs';
 import { useServers } from '../support/servers.mjs';
 import { until } from '../support/wait.mjs';
 import { median } from './stats.mjs';
@@ -99,7 +99,6 @@ function use({ pid }) {
   return { ...Object.fromEntries(sums), rss_kb: Math.max(...family(pid).map((one) => processUse(one).rss_kb)) };
 }
 
-const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length;
 const sentByEach = (net) => net.hosts.map((i) => ({ sent: net.sent(i), at: now() }));
 
 const curl = (net, i, url) => net.run(net.namespace(i), ['sh', '-c', 'curl -sf --noproxy "*" "$0" || true', url]);

@@ -1,6 +1,5 @@
 // Measures one row for one system, and prints the result as JSON. ../overload.mjs runs it under tests/support/browser/isolate.
-import { cpus } from 'node:os';
-import { now, sleep } from '../../support/cluster/sh.mjs';
+import { idleMs, now, sleep } from '../../support/cluster/sh.mjs';
 import { clientOptions, Crowd } from './crowd.mjs';
 import { countLogouts, figuresOf, speedOf } from './figures.mjs';
 import { planRandomTraffic } from './random-traffic.mjs';
@@ -17,7 +16,6 @@ const sleepUntil = (time) => time > now() && sleep(time - now());
 
 /** Returns a function that gives the CPU use since this call: the driver's as a share of one core, and the machine's as one of all. */
 function watchCpu() {
-  const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length;
   const before = { at: now(), idleMs: idleMs(), usage: process.cpuUsage() };
   return () => {
     const ms = now() - before.at;

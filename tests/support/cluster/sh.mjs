@@ -1,8 +1,12 @@
 // Commands of the host system, and the clock that every process of a test shares.
 import { spawnSync } from 'node:child_process';
+import { cpus } from 'node:os';
 
 /** Milliseconds of CLOCK_MONOTONIC, which all processes of a machine share, namespaces or not. */
 export const now = () => Number(process.hrtime.bigint()) / 1e6;
+
+/** How long the machine's cores have been idle so far, on average. */
+export const idleMs = () => cpus().reduce((sum, { times }) => sum + times.idle, 0) / cpus().length;
 
 export const sleep = (ms) => new Promise((resolve) => setTimeout(resolve, ms));
 
