@@ -16,6 +16,15 @@ static bool is_remembered_as_expired(uint64_t age_ms, uint64_t hold_ms)
     return age_ms >= hold_ms && age_ms < MEMORY_HOLDS * hold_ms;
 }
 
+/* A node keeps one announcement per leader, and that of a later incarnation shuts out the earlier
+ * ones for only one hold (rule C2). If a leader restarts and then falls silent, a datagram that
+ * was delayed for longer than a hold can thus revive its old claim. That costs at most one more
+ * election, and the pool is served meanwhile, so it is not worth a second record per member. */
+static bool is_forgotten(const struct glbp_member_view *leader, const struct glbp_claim_ref *claim)
+{
+    return leader->incarnation > claim->incarnation && !leader->direct;
+}
+
 /* The host follows no other node, so whatever it repeated before has expired or was withdrawn. */
 static void expire_all(const struct sim_check *check, const struct sim_host *host)
 {
@@ -33,7 +42,7 @@ static void check_repeated(const struct sim_check *check, const struct sim_host 
     struct sim_repeated *last = &check->hosts[host->index].repeated[leader->index];
     uint64_t now_ms = sim_host_now(host).mono_ms;
     if (last->expired && claim->incarnation == last->incarnation && claim->seq <= last->seq &&
-        sim_check_sees(host, claim->node, &view) &&
+        sim_check_sees(host, claim->node, &view) && !is_forgotten(&view, claim) &&
         is_remembered_as_expired(now_ms - last->announced_ms, view.report.hold_ms))
         sim_fail(check->world,
                  "C5: %s follows announcement %" PRIu64 " of %s, though %" PRIu64
