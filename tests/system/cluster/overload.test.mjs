@@ -73,6 +73,10 @@ async function deploy(host) {
   }
 }
 
+// The price: a Node whose CPU is saturated accepts one connection per pass over its open ones. If a
+// pass takes seconds, it looks as silent as these BFFs, and the drain succeeds while pages use it.
+// Only an open connection would show the difference, but that could occupy a server's only worker.
+// Waiting in both cases would keep a hung site down, which is worse than one early restart.
 clusterTest('a rollback replaces BFFs that slowed down and then hung', { ...OPTIONS, n: 3 }, async ({ hosts }) => {
   await delayAll(hosts, QUEUE_MS, 'active');
   await Promise.all(hosts.map(untilSlow));
