@@ -21,13 +21,14 @@ c_file_for() {
     esac
 }
 
-# Prints the C files that cover all changes since the last release.
+# Prints a C file for each source file or header that has changed since the last release.
 # Without that release in the history it prints nothing, so that all files are checked.
 list_changed_c() {
     local last file
     last=$(commit_of "$(list_releases | tail -n 1)")
     has_release "$last" || return 0
     echo proto/core.c # tidy needs one file that the build compiles
+    git ls-files --others --exclude-standard -- '*.c'
     git diff --name-only --diff-filter=d "$last" -- '*.c' '*.h' | while read -r file; do
         c_file_for "$file"
     done
