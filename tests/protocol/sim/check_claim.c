@@ -19,7 +19,8 @@ static bool is_remembered_as_expired(uint64_t age_ms, uint64_t hold_ms)
 /* A node keeps one announcement per leader, and that of a later incarnation shuts out the earlier
  * ones for only one hold (rule C2). If a leader restarts and then falls silent, a datagram that
  * was delayed for longer than a hold can thus revive its old claim. That costs at most one more
- * election, and the pool is served meanwhile, so it is not worth a second record per member. */
+ * election, and the pool is served meanwhile, so it is not worth a second record per member.
+ * This exception is a little wider than the rule, as it lasts until the leader is heard again. */
 static bool is_forgotten(const struct glbp_member_view *leader, const struct glbp_claim_ref *claim)
 {
     return leader->incarnation > claim->incarnation && !leader->direct;
