@@ -185,7 +185,7 @@ static const char *with_another_pool(const json_t *group)
     return NULL;
 }
 
-/* True if that check has had no response for so long that clients leave the gateway. */
+/* True if that check has had no response for so long that clients usually leave. */
 static bool is_silent(const json_t *group, const char *check_name)
 {
     const json_t *check;
