@@ -168,6 +168,14 @@ static const struct {
     {"-s /nowhere/control.sock version", 3, "glbpctl 0."},
 };
 
+START_TEST(done_follows_the_wait)
+{
+    ck_assert_int_eq(run("undrain all --wait"), 0);
+    ck_assert_ptr_nonnull(strstr(output, "clients have the new pool"));
+    ck_assert_pstr_eq(strstr(output, "done"), "done\n");
+}
+END_TEST
+
 START_TEST(commands_and_their_exit_codes)
 {
     int code = run(runs[_i].words);
@@ -440,6 +448,7 @@ Suite *ctl_command_suite(void)
     TCase *tcase = tcase_create("commands");
     tcase_set_timeout(tcase, 300); /* one test starts glbpctl about 40 times */
     tcase_add_checked_fixture(tcase, open_fixture, close_fixture);
+    tcase_add_test(tcase, done_follows_the_wait);
     tcase_add_loop_test(tcase, commands_and_their_exit_codes, 0,
                         (int)(sizeof(runs) / sizeof(runs[0])));
     tcase_add_test(tcase, every_listed_command_has_its_own_help);
