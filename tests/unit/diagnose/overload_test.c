@@ -172,6 +172,21 @@ START_TEST(an_overload_also_explains_the_timeouts_of_this_host_after_its_drain)
 }
 END_TEST
 
+/* A gateway that is drained just as it goes down withholds its latency until the undrain. */
+START_TEST(an_outage_that_begins_without_a_latency_can_prove_to_be_slow)
+{
+    start((struct site){.hosts = 3, .usual_ms = 2});
+    fail_in_turn(3, GLBP_FAULT_TIMEOUT);
+    world.members[0].report.latency_us = 0;
+    take_down(1, GLBP_FAULT_TIMEOUT);
+    run_s(10);
+    ASSERT_HAS(diagnose(), "the gateway of bff-2 is down");
+
+    set_queues(QUEUE_MS);
+    ck_assert_str_eq(diagnose(), MESSAGE);
+}
+END_TEST
+
 START_TEST(a_lost_host_is_reported_beside_the_overload_that_it_causes)
 {
     start(sites[_i]);
@@ -298,6 +313,7 @@ TCase *overload_tests(void)
                         SITES);
     tcase_add_test(tcase, an_overload_hides_no_earlier_crash_and_none_on_this_host);
     tcase_add_test(tcase, an_overload_also_explains_the_timeouts_of_this_host_after_its_drain);
+    tcase_add_test(tcase, an_outage_that_begins_without_a_latency_can_prove_to_be_slow);
     tcase_add_test(tcase, one_of_six_may_be_spared_but_not_two);
     tcase_add_test(tcase, a_timeout_in_a_proxy_counts);
     tcase_add_loop_test(tcase, no_remedy_takes_a_gateway_out_during_an_overload, 0, 2);
