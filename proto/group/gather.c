@@ -158,6 +158,7 @@ static void apply(struct glbp_group *group)
     struct glbp_stamp before = group->table.stamp;
     glbp_table_take(group, &gather->table);
     gather->restored = false;
+    gather->too_large = 0;
     gather_drop(group);
     glbp_claim_see_term(group, group->table.stamp.term);
     glbp_gather_adopt_members(group);

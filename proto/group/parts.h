@@ -91,11 +91,12 @@ struct glbp_member {
     uint64_t drain_ticket; /* 0 unless it drains (rule G8) */
     uint64_t withhold_ms;  /* from when its expired certificate costs its weight (rule G19) */
     bool expired;          /* silent for timeout_ms; seek.c */
-    /* Warnings in effect, so that each is logged once: a one-way link, different timers, and the
-     * same URL as this node. */
+    /* Warnings in effect, so that each is logged once: a one-way link, different timers, the same
+     * URL as this node, and a URL that url_allow rejects. */
     bool oneway_warned;
     bool timers_warned;
     bool same_url_warned;
+    bool forbidden_url_warned;
     uint32_t slot; /* its slot in the current table; 0 unlisted */
     /* The rest only explains events. */
     uint64_t gone_ms; /* its last sign of life before it was lost or shut down; 0 never */

@@ -321,6 +321,116 @@ START_TEST(g18_a_result_for_another_url_is_not_inherited)
 }
 END_TEST
 
+/* Ends b's membership by a cut or by a restart with a goodbye, and lets it return. */
+static void leave_and_return(bool restarts)
+{
+    if (restarts) {
+        (void)send_goodbye(&b);
+        b.msg.incarnation++;
+    } else {
+        wait_ms(2 * HOLD);
+    }
+    ck_assert(!is_alive("b"));
+    reset_counters();
+    wait_with(HOLD, &b);
+}
+
+static void assert_one_warning_about(const char *node, enum glbp_reason reason)
+{
+    ck_assert_uint_eq(fixture.seen[GLBP_EV_CONFIG_DIFFERS], 1);
+    ck_assert_int_eq(fixture.last[GLBP_EV_CONFIG_DIFFERS].reason, reason);
+    ck_assert_str_eq(fixture.last[GLBP_EV_CONFIG_DIFFERS].node, node);
+}
+
+static void allow_only_the_subnet(void)
+{
+    fixture.config.url_allow_n = 1;
+    (void)strcpy(fixture.config.url_allow[0].pattern, "http://10.0.0.*:3000");
+    restart();
+}
+
+START_TEST(g6_the_warning_about_one_url_returns_with_the_member)
+{
+    (void)strcpy(b.msg.report.url, fixture.config.url);
+    lead_with(&b);
+    leave_and_return(_i == 1);
+    assert_one_warning_about("b", GLBP_WHY_URL);
+}
+END_TEST
+
+START_TEST(l4_the_warning_about_timers_returns_with_the_member)
+{
+    b.msg.report.hold_ms = HOLD + HELLO;
+    lead_with(&b);
+    leave_and_return(_i == 1);
+    assert_one_warning_about("b", GLBP_WHY_TIMERS);
+}
+END_TEST
+
+START_TEST(g13_the_warning_returns_with_the_member)
+{
+    allow_only_the_subnet();
+    (void)strcpy(b.msg.report.url, "http://evil.example:3000");
+    wait_with(HOLD, &b);
+    assert_one_warning_about("b", GLBP_WHY_URL_FORBIDDEN);
+    leave_and_return(_i == 1);
+    assert_one_warning_about("b", GLBP_WHY_URL_FORBIDDEN);
+    ck_assert_uint_eq(slot_of("b"), 0);
+
+    ck_assert_int_eq(reconfigure(), 0);
+    assert_one_warning_about("b", GLBP_WHY_URL_FORBIDDEN);
+}
+END_TEST
+
+START_TEST(g13_a_member_that_returns_corrected_causes_no_warning)
+{
+    allow_only_the_subnet();
+    (void)strcpy(b.msg.report.url, "http://evil.example:3000");
+    lead_with(&b);
+    (void)strcpy(b.msg.report.url, "http://10.0.0.2:3000");
+    leave_and_return(true);
+    ck_assert_uint_eq(fixture.seen[GLBP_EV_CONFIG_DIFFERS], 0);
+    ck_assert_uint_ne(slot_of("b"), 0);
+}
+END_TEST
+
+START_TEST(g13_a_member_from_the_state_file_causes_a_warning_once_it_is_heard)
+{
+    struct glbp_table stored = table_of("m", WALL, 1, 1);
+    struct peer n0 = peer_of("n0", 40);
+    (void)strcpy(n0.msg.report.url, stored.gateways[0].url);
+    fixture.identity.table = &stored;
+    allow_only_the_subnet();
+    wait_with(HOLD, &n0);
+    assert_one_warning_about("n0", GLBP_WHY_URL_FORBIDDEN);
+}
+END_TEST
+
+START_TEST(r5_the_warning_about_max_members_returns_with_its_cause)
+{
+    fixture.config.max_members = 4;
+    restart();
+    stand_by(&b);
+    struct glbp_table table = table_of("b", WALL + 100 * HOLD, 2, 5);
+    send_table(&b, &table);
+    join(&a);
+    send_table(&b, &table);
+    assert_one_warning_about("b", GLBP_WHY_MAX_MEMBERS);
+
+    if (_i == 0) {
+        leave_and_return(false);
+    } else {
+        table = table_of("b", table.stamp.term, 3, 1);
+        send_table(&b, &table);
+        ck_assert_uint_eq(current_table()->n, 1);
+        reset_counters();
+    }
+    table = table_of("b", table.stamp.term, 4, 5);
+    send_table(&b, &table);
+    assert_one_warning_about("b", GLBP_WHY_MAX_MEMBERS);
+}
+END_TEST
+
 TCase *pool_case(void)
 {
     TCase *tcase = spec_case("pool");
@@ -345,5 +455,11 @@ TCase *pool_case(void)
     tcase_add_test(tcase, g13_a_url_that_is_not_allowed_is_not_probed);
     tcase_add_test(tcase, g11_agents_that_shut_down_do_not_count_for_the_next_leader);
     tcase_add_loop_test(tcase, g18_a_result_for_another_url_is_not_inherited, 0, 2);
+    tcase_add_loop_test(tcase, g6_the_warning_about_one_url_returns_with_the_member, 0, 2);
+    tcase_add_loop_test(tcase, l4_the_warning_about_timers_returns_with_the_member, 0, 2);
+    tcase_add_loop_test(tcase, g13_the_warning_returns_with_the_member, 0, 2);
+    tcase_add_test(tcase, g13_a_member_that_returns_corrected_causes_no_warning);
+    tcase_add_test(tcase, g13_a_member_from_the_state_file_causes_a_warning_once_it_is_heard);
+    tcase_add_loop_test(tcase, r5_the_warning_about_max_members_returns_with_its_cause, 0, 2);
     return tcase;
 }
