@@ -162,7 +162,8 @@ export class Cluster {
       const hasWeight = !isDown && (!isDraining || (degraded && host === this.#lastDrained))
       return {
         slot: this.hosts.indexOf(host) + 1, id: name, url: gatewayUrl(name), weight: hasWeight ? host.weight : 0, alive: !isDown,
-        latency: isInMaintenance ? null : latencyMs, state: isDown ? 'down' : isDraining ? 'draining' : isSilent ? 'suspect' : 'active',
+        latency: isInMaintenance || (isDown && isDraining) ? null : latencyMs,
+        state: isDown ? 'down' : isDraining ? 'draining' : isSilent ? 'suspect' : 'active',
         ...(isSilent && { agent_state: 'silent' }),
       }
     })
