@@ -5,7 +5,9 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agent/base/addr.h"
 #include "agent/http/budget.h"
+#include "agent/http/clients.h"
 #include "tests/unit/http/rig.h"
 
 static struct http_rig rig;
@@ -59,14 +61,64 @@ START_TEST(idle_connections_are_evicted_near_the_limit)
 }
 END_TEST
 
+#define FORWARDED_FIELDS_MAX 3
+
+/* The proxies are in 10.0.0.0/8. */
+static const struct {
+    const char *peer, *fields[FORWARDED_FIELDS_MAX], *client;
+} forwardings[] = {
+    {"10.0.0.1", {"203.0.113.7", "10.0.0.2"}, "203.0.113.7"},
+    {"10.0.0.1", {"198.51.100.1, 203.0.113.7", "10.0.0.3 , 10.0.0.4", "10.0.0.2"}, "203.0.113.7"},
+    {"10.0.0.1", {"unknown", "[2001:db8::7]:4711", "10.0.0.2:80"}, "2001:db8::7"},
+    {"10.0.0.1", {"10.0.0.3", "10.0.0.2"}, "10.0.0.3"},
+    {"10.0.0.1", {NULL}, "10.0.0.1"},
+    /* No trusted proxy vouches for 198.51.100.1. */
+    {"10.0.0.1", {"198.51.100.1", "203.0.113.7"}, "203.0.113.7"},
+    {"10.0.0.1", {"198.51.100.1", "unknown", "10.0.0.2"}, "10.0.0.2"},
+    {"10.0.0.1", {"198.51.100.1", ""}, "10.0.0.1"},
+    {"10.0.0.1", {"198.51.100.1", ", 10.0.0.2"}, "10.0.0.2"},
+    {"10.0.0.1", {"198.51.100.1 10.0.0.2"}, "10.0.0.1"},
+    {"203.0.113.7", {"198.51.100.1", "10.0.0.2"}, "203.0.113.7"},
+};
+
+static struct glbp_addr address_of(const char *text)
+{
+    struct glbp_addr addr = {.port = 0};
+    ck_assert(glbp_addr_parse(text, strlen(text), &addr));
+    return addr;
+}
+
+START_TEST(forwarded_for_fields_count_as_one_list)
+{
+    static struct glbp_config config;
+    config.http.proxies_n = 1;
+    config.http.proxies[0] = (struct glbp_prefix){.addr = address_of("10.0.0.0"), .bits = 96 + 8};
+
+    char name[] = "x-forwarded-for", values[FORWARDED_FIELDS_MAX][64];
+    struct glbp_http_field fields[FORWARDED_FIELDS_MAX];
+    struct glbp_http_request request = {.peer = address_of(forwardings[_i].peer),
+                                        .headers.items = fields};
+    for (size_t k = 0; k < FORWARDED_FIELDS_MAX && forwardings[_i].fields[k] != NULL; k++) {
+        snprintf(values[k], sizeof(values[k]), "%s", forwardings[_i].fields[k]);
+        fields[request.headers.n++] = (struct glbp_http_field){.name = name, .value = values[k]};
+    }
+
+    struct glbp_addr client = glbp_client_of(&request, &config);
+    char text[GLBP_ADDR_TEXT_SIZE];
+    glbp_addr_text(&client, text);
+    ck_assert_str_eq(text, forwardings[_i].client);
+}
+END_TEST
+
 /* The proxy itself has no limit. Only the last untrusted address in X-Forwarded-For counts, because
  * the client can forge the earlier ones. */
 START_TEST(each_client_behind_a_proxy_has_its_own_limit)
 {
-    enum { CAP = 3 };
+    enum { CAP = 4 };
     static const char *const same[] = {
         "X-Forwarded-For: 203.0.113.7\r\n",
         "X-Forwarded-For: 198.51.100.1, 203.0.113.7, 127.0.0.9\r\n",
+        "X-Forwarded-For: 203.0.113.7\r\nVia: 1.1 edge\r\nX-Forwarded-For: 127.0.0.9\r\n",
         "X-Forwarded-For: 198.51.100.2\r\nX-Forwarded-For: 203.0.113.7:4711\r\n"};
     rig_init(&rig);
     rig.config.http.limits.per_address = CAP;
@@ -288,6 +340,8 @@ Suite *crowd_suite(void)
     TCase *tcase = tcase_create("crowd");
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, idle_connections_are_evicted_near_the_limit);
+    tcase_add_loop_test(tcase, forwarded_for_fields_count_as_one_list, 0,
+                        sizeof(forwardings) / sizeof(*forwardings));
     tcase_add_test(tcase, each_client_behind_a_proxy_has_its_own_limit);
     tcase_add_test(tcase, full_server_still_serves_short_requests_and_the_admin_address);
     tcase_add_loop_test(tcase, large_requests_share_one_memory_budget, 0, 6);
