@@ -81,8 +81,9 @@ static void serve_pool(const struct glbp_http_request *request, const char *name
 
 /* ---- /events ---- */
 
-/* The public address streams only pools, unless http.admin_on_public is set. Other origins may not
- * read the admin address's streams. A stream may start before the first pool exists. */
+/* A stream either has all events and no CORS headers, or only pools. With http.admin_on_public,
+ * /events/GROUP serves both kinds: pages of other origins, which send Origin, get the latter.
+ * A stream may start before the first pool exists. */
 static void serve_events(const struct glbp_http_request *request, const char *name,
                          struct glbp_http_response *ret)
 {
@@ -94,9 +95,10 @@ static void serve_events(const struct glbp_http_request *request, const char *na
     ret->type = GLBP_TYPE_EVENTS;
     ret->cache = GLBP_NO_STORE;
     ret->events = true;
-    ret->admin = ret->admin || request->admin;
+    ret->admin = ret->admin || request->admin ||
+                 (snapshot->config->http.admin_on_public && request->origin == NULL);
     ret->watch.group = index < 0 ? GLBP_WATCH_ALL : (size_t)index;
-    ret->watch.pools_only = !request->admin && !snapshot->config->http.admin_on_public;
+    ret->watch.pools_only = !ret->admin;
     if (index >= 0)
         ret->pool = snapshot->groups[index].pool;
 }

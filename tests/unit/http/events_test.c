@@ -133,6 +133,43 @@ START_TEST(only_admin_streams_carry_events_other_than_pools)
 }
 END_TEST
 
+/* With http.admin_on_public, a stream has either CORS headers or the admin events. */
+static const struct {
+    const char *path, *fields;
+    bool is_public;
+} shared_address_streams[] = {
+    {"/events/web", "Origin: https://a.example\r\n", true},
+    {"/events/web?last=9&incidents=1", "Origin: https://a.example\r\n", true},
+    {"/events/web", "Origin: null\r\n", true},
+    {"/events/web", "", false},
+    {"/events", "Origin: https://a.example\r\n", false},
+};
+
+START_TEST(other_origins_read_only_pools_despite_admin_on_public)
+{
+    struct reader *reader = &readers[0];
+    bool is_public = shared_address_streams[_i].is_public;
+    start();
+    rig.config.http.admin_on_public = true;
+    rig_reconfigure(&rig);
+    glbp_store_append(rig.store, 0, GLBP_TOPIC_CHECK, "{\"text\":\"earlier output\"}");
+    glbp_store_keep(rig.store);
+
+    reader_open(reader, rig.port, shared_address_streams[_i].path,
+                shared_address_streams[_i].fields);
+    ck_assert(reader_until(reader, "\"version\":17"));
+    glbp_store_append(rig.store, 0, GLBP_TOPIC_CHECK, "{\"text\":\"later output\"}");
+    rig_put(&rig, 0, rig_table(18));
+    ck_assert(reader_until(reader, "\"version\":18"));
+
+    ck_assert_pstr_eq(rig_field(&reader->reply, "Access-Control-Allow-Origin"),
+                      is_public ? "*" : NULL);
+    ck_assert_uint_eq(reader_count(reader, " output"), is_public ? 0 : 1);
+    close(reader->fd);
+    rig_stop(&rig);
+}
+END_TEST
+
 START_TEST(stream_resumes_after_last_event_id)
 {
     struct reader *reader = &readers[0];
@@ -256,6 +293,8 @@ Suite *events_suite(void)
     tcase_add_test(tcase, stream_sends_current_pool_then_each_change);
     tcase_add_test(tcase, retry_is_jittered);
     tcase_add_test(tcase, only_admin_streams_carry_events_other_than_pools);
+    tcase_add_loop_test(tcase, other_origins_read_only_pools_despite_admin_on_public, 0,
+                        sizeof(shared_address_streams) / sizeof(*shared_address_streams));
     tcase_add_test(tcase, stream_resumes_after_last_event_id);
     tcase_add_test(tcase, last_parameter_replays_recent_events);
     tcase_add_test(tcase, reload_neither_ends_a_stream_nor_sends_an_event);
