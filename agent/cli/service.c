@@ -10,6 +10,8 @@
 #include <sys/stat.h>
 #include <unistd.h>
 
+#include "agent/base/dumps.h"
+
 #define ENVIRONMENT_FILE "/etc/default/glbpd"
 
 /* Removes surrounding white space, and then one pair of quotes. */
@@ -24,20 +26,45 @@ static char *unquote(char *text)
     return quoted ? text + 1 : text;
 }
 
+/* Removes each backslash that ends a line, with its line break. Comments are not continued. */
+static void join_lines(char *text)
+{
+    char *out = text;
+    for (const char *line = text; *line != '\0';) {
+        size_t len = strcspn(line, "\n"), backslashes_n = 0;
+        while (backslashes_n < len && line[len - 1 - backslashes_n] == '\\')
+            backslashes_n++;
+        bool is_comment = strchr("#;", line[strspn(line, " \t")]) != NULL;
+        size_t whole_len = line[len] == '\n' ? len + 1 : len;
+        size_t kept_len = backslashes_n % 2 == 1 && !is_comment ? len - 1 : whole_len;
+        memmove(out, line, kept_len);
+        out += kept_len;
+        line += whole_len;
+    }
+    *out = '\0';
+}
+
+static void set_variables(char *text)
+{
+    join_lines(text);
+    while (text != NULL) {
+        char *value = strsep(&text, "\n");
+        const char *name = unquote(strsep(&value, "="));
+        if (value != NULL && strchr("#;", name[0]) == NULL)
+            (void)setenv(name, unquote(value), 1);
+    }
+}
+
 void glbp_service_load_environment(const char *path)
 {
     FILE *file = fopen(path, "re");
     if (file == NULL)
         return;
-    char *line = NULL;
+    char *text = NULL;
     size_t size = 0;
-    while (getline(&line, &size, file) > 0) {
-        char *value = line;
-        const char *name = unquote(strsep(&value, "="));
-        if (value != NULL && strchr("#;", name[0]) == NULL)
-            (void)setenv(name, unquote(value), 1);
-    }
-    free(line);
+    if (getdelim(&text, &size, '\0', file) > 0)
+        set_variables(text);
+    free(text);
     (void)fclose(file);
 }
 
@@ -60,6 +87,7 @@ static bool is_installed_config(const char *path)
 
 int glbp_service_load_config(const char *path, struct glbp_config **ret)
 {
+    glbp_dumps_disable();
     if (is_installed_config(path)) {
         path = GLBP_CONFIG_PATH; /* the service's user may not reach it by the other path */
         glbp_service_load_environment(ENVIRONMENT_FILE);

@@ -7,8 +7,8 @@
 /* The service runs as this user. */
 #define GLBP_CTL_USER "glbpd"
 
-/* Sets the variables of a systemd EnvironmentFile, if it is readable. Supports NAME=value on one
- * line, with optional quotes around the value. */
+/* Sets the variables of a systemd EnvironmentFile, if it is readable. Supports NAME=value, with
+ * optional quotes around the value, and lines that a backslash continues. */
 void glbp_service_load_environment(const char *path);
 
 /* Like glbp_config_load(), with errors on stderr. For the installed file it first takes on the

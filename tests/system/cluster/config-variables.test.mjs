@@ -50,6 +50,11 @@ test('check-config reads the installed file with the variables of the service, b
   }
 });
 
+test('check-config joins the continued lines of the variables', () => {
+  const { stdout, stderr } = checkInstalled('/etc/glbpd/gateway.json', 'ROLE="b\\\nf\\\nf"\nDRIVE=D:\\\\\nN=1\\\n7');
+  assert.match(stdout, /configuration is valid; node bff-17,/, stderr);
+});
+
 test('the error for an unset variable says where to set it, and to restart', () => {
   assert.match(checkInstalled('/etc/glbpd/gateway.json', 'N=7').stderr, /ROLE is not set: .*\/etc\/default\/glbpd.* restart/);
 });

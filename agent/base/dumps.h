@@ -1,0 +1,9 @@
+/* Keeps keys out of core dumps. */
+#ifndef GLBP_DUMPS_H
+#define GLBP_DUMPS_H
+
+/* Call it before reading a key. The process then writes no core file, and a dump that the kernel
+ * pipes to a handler has registers, but none of its memory. Children inherit both. */
+void glbp_dumps_disable(void);
+
+#endif
