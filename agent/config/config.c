@@ -32,6 +32,9 @@ static bool make_draft(json_t *json, bool expand, struct glbp_errors *collected,
         ret->config->source = glbp_normalize(&normalizer, json);
         ret->json = ret->config->source;
     }
+    if (ret->config != NULL)
+        ret->config->uses_host_name =
+            normalizer.has_host_name || json_object_get(ret->json, "node") == NULL;
     if (!collected->no_memory)
         glbp_read(ret, collected);
     if (!collected->no_memory)

@@ -107,6 +107,7 @@ struct glbp_config {
     atomic_uint refs;
     char *path;            /* the file; NULL for the built-in defaults */
     struct json_t *source; /* the file's content in canonical form, or NULL */
+    bool uses_host_name;   /* as the default of `node`, or in ${HOSTNAME} */
     char *notices;         /* lines about deprecated settings and the like, or NULL */
     char node[GLBP_NODE_SIZE];
     char cluster[GLBP_CLUSTER_SIZE];

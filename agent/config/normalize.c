@@ -52,6 +52,7 @@ static char *string_text(struct glbp_normalizer *normalizer, const struct glbp_s
     bool is_argument = row->form == GLBP_FORM_COMMAND && path->index > 0;
     bool has_variable = !is_argument && strstr(text, "${") != NULL;
     normalizer->has_variables |= has_variable;
+    normalizer->has_host_name |= has_variable && strstr(text, "HOSTNAME") != NULL;
     return has_variable && normalizer->expand
                ? glbp_variables_expand(text, path, normalizer->errors)
                : glbp_errors_copy(normalizer->errors, text);

@@ -54,6 +54,8 @@ clusterTest('the key is in no log, no answer, no core file; a key open to others
         assert.ok(!all.toLowerCase().includes(part.toLowerCase()), 'a part of the key was said');
     assert.match(readFileSync(`/proc/${host.agent.pid}/limits`, 'utf8'),
       /^Max core file size +0 +0 /m);
+    // A dump that is piped to a handler ignores that limit.
+    assert.equal(readFileSync(`/proc/${host.agent.pid}/coredump_filter`, 'utf8'), '00000000\n');
 
     chmodSync(host.config.auth.keys[0].file, 0o644);
     const refused = spawnSync(GLBPD, ['--check', '-c', host.file], { encoding: 'utf8' });
@@ -80,6 +82,8 @@ clusterTest('an agent works as nobody, without one capability', { n: 2, ...CALM,
   for (const { agent } of cluster.hosts) {
     const status = readFileSync(`/proc/${agent.pid}/status`, 'utf8');
     assert.match(status, /^Uid:\t65534\t65534/m);
+    const descriptors = spawnSync('ls', ['-l', `/proc/${agent.pid}/fd`], { uid: NOBODY, gid: NOBODY, encoding: 'utf8' });
+    assert.match(descriptors.stdout, /socket:/, `its own user cannot list its descriptors: ${descriptors.stderr}`);
     for (const set of ['CapInh', 'CapPrm', 'CapEff', 'CapBnd', 'CapAmb'])
       assert.match(status, new RegExp(`^${set}:\\t0+$`, 'm'), set);
   }
