@@ -28,6 +28,8 @@ START_TEST(a_table_survives_a_round_trip_as_a_blob)
         uint8_t *blob = malloc(bound);
         require(blob != NULL);
         random_table(&state, n, gateways, &table);
+        table.cluster = round % 2 == 0 ? 0 : state;
+        read.cluster = 1;
         int len = glbp_table_pack(&table, blob, bound);
         require(len > 0);
         require(glbp_table_pack(&table, blob, (size_t)len - 1) == GLBP_E_SPACE);
@@ -35,6 +37,7 @@ START_TEST(a_table_survives_a_round_trip_as_a_blob)
         require(read_blob(blob, (size_t)len, n, &read) == 0);
         require(read.n == n && glbp_stamp_cmp(&read.stamp, &table.stamp) == 0);
         require(head_equal(&read.head, &table.head));
+        require(read.cluster == table.cluster);
         for (size_t i = 0; i < n; i++)
             require(gateway_equal(&gateways[i], &gateways_read[i]));
         if (n > 0)
@@ -48,6 +51,7 @@ START_TEST(the_largest_table_is_within_its_bound)
 {
     static uint8_t blob[4096];
     largest_table(gateways, &table);
+    table.cluster = UINT64_MAX;
     ck_assert_int_gt(glbp_table_pack(&table, blob, glbp_table_size(1)), 0);
 }
 END_TEST
