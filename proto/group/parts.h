@@ -244,11 +244,19 @@ struct glbp_fetch {
 
 /* ---- authentication; sender.c ---- */
 
+/* Which of a sender's seqs arrived in the current period of time or the one before (rule T1). */
+struct glbp_recent {
+    uint64_t period_ms;  /* when the current period began */
+    uint64_t period_seq; /* the first seq in it */
+    uint64_t first_seq;  /* the first seq of both periods */
+};
+
 /* Replay state of one sender name. Outlives the member (rule T5). */
 struct glbp_sender {
     char node[GLBP_NODE_SIZE];
     uint64_t incarnation;
     struct glbp_window window;
+    struct glbp_recent recent;
     uint64_t hello_seq; /* of the last hello applied */
     bool any_hello;
     bool resigned;

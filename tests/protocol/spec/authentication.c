@@ -372,6 +372,58 @@ START_TEST(t9_a_persisted_incarnation_100_years_ahead_is_replaced)
 }
 END_TEST
 
+/* Delivers a's next hello, and returns it for a replay. */
+static struct glbp_message record_hello(void)
+{
+    struct glbp_message hello = a.msg;
+    a.msg.seq++;
+    ck_assert_int_eq(hear_message(&hello), GLBP_ACCEPTED);
+    ck_assert(!fixture.out.is_copy);
+    return hello;
+}
+
+static bool counts_as_copy(const struct glbp_message *hello)
+{
+    ck_assert_int_eq(hear_message(hello), GLBP_REJECT_REPLAY);
+    return fixture.out.is_copy;
+}
+
+START_TEST(t1_a_prompt_repetition_is_a_copy)
+{
+    for (int i = 0; i < 10; i++) {
+        struct glbp_message hello = record_hello();
+        ck_assert(counts_as_copy(&hello));
+        wait_with(3 * HELLO, &a);
+        ck_assert(counts_as_copy(&hello));
+    }
+
+    a.msg.incarnation++;
+    a.msg.seq = 1;
+    struct glbp_message first = record_hello();
+    ck_assert(counts_as_copy(&first));
+}
+END_TEST
+
+START_TEST(t1_a_repetition_after_25_s_is_no_copy_at_any_hello_interval)
+{
+    static const uint64_t intervals_ms[] = {HELLO, 3000, 25000};
+    struct glbp_message hello = record_hello();
+    for (uint64_t ms = 0; ms < 25000; ms += intervals_ms[_i]) {
+        wait_ms(intervals_ms[_i]);
+        (void)record_hello();
+    }
+    ck_assert(!counts_as_copy(&hello));
+}
+END_TEST
+
+START_TEST(t1_a_repetition_of_a_silent_sender_is_no_copy)
+{
+    struct glbp_message hello = record_hello();
+    wait_ms(25000);
+    ck_assert(!counts_as_copy(&hello));
+}
+END_TEST
+
 TCase *authentication_case(void)
 {
     TCase *tcase = spec_case("authentication");
@@ -399,5 +451,8 @@ TCase *authentication_case(void)
     tcase_add_test(tcase, t9_the_hold_of_a_node_with_the_same_name_is_capped);
     tcase_add_test(tcase, t9_different_timers_cause_one_warning);
     tcase_add_test(tcase, t9_a_persisted_incarnation_100_years_ahead_is_replaced);
+    tcase_add_test(tcase, t1_a_prompt_repetition_is_a_copy);
+    tcase_add_loop_test(tcase, t1_a_repetition_after_25_s_is_no_copy_at_any_hello_interval, 0, 3);
+    tcase_add_test(tcase, t1_a_repetition_of_a_silent_sender_is_no_copy);
     return tcase;
 }
