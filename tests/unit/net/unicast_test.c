@@ -113,6 +113,23 @@ START_TEST(without_peers_a_member_that_multicast_does_not_reach_gets_unicasts)
 }
 END_TEST
 
+/* A change must not wait until the member's hello is overdue again. */
+START_TEST(a_member_gets_every_datagram_by_unicast_until_its_multicasts_return)
+{
+    static const char *const members[] = {"10.0.0.13"};
+    struct glbp_addr member = net_addr("10.0.0.13", 3222);
+    configure(0, NULL);
+    learn(1, members);
+    glbp_unicast_heard(&unicast, &member, true, 10000);
+    glbp_unicast_heard(&unicast, &member, false, 11000);
+    for (uint64_t now_ms = 11000; now_ms < 11250; now_ms++)
+        ck_assert(is_due(now_ms));
+
+    glbp_unicast_heard(&unicast, &member, true, 11250);
+    ck_assert(!is_due(11250));
+}
+END_TEST
+
 /* An unsigned hello could name a third host's address, which must not receive anything. */
 START_TEST(an_unauthenticated_address_gets_nothing_until_it_sends)
 {
@@ -375,6 +392,7 @@ Suite *net_unicast_suite(void)
     tcase_add_checked_fixture(pure, prepare, clean);
     tcase_add_test(pure, the_set_has_each_peer_and_member_once_but_not_this_agent);
     tcase_add_test(pure, without_peers_a_member_that_multicast_does_not_reach_gets_unicasts);
+    tcase_add_test(pure, a_member_gets_every_datagram_by_unicast_until_its_multicasts_return);
     tcase_add_loop_test(pure, an_unauthenticated_address_gets_nothing_until_it_sends, 0, 2);
     tcase_add_test(pure, a_lookup_result_replaces_the_previous_one);
     tcase_add_test(pure, a_reload_keeps_the_addresses_of_remaining_names);
