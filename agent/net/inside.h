@@ -33,7 +33,7 @@ struct glbp_net {
     /* The logged reason for having no socket, or "". */
     char why[sizeof((struct glbp_local_address *)NULL)->why];
     struct glbp_udp *unicast_socks[GLBP_FAMILIES];
-    bool tried[GLBP_FAMILIES]; /* an open was attempted since the sockets were last closed */
+    bool tried[GLBP_FAMILIES]; /* an open was attempted since the last tick or closing */
     struct glbp_udp *multicast_sock;
     struct glbp_unicast unicast;
     struct glbp_destination unlisted; /* stands for all addresses outside the unicast set */

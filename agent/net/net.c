@@ -106,7 +106,7 @@ int glbp_net_open_unicast(struct glbp_net *net, enum glbp_family family)
     struct glbp_addr local = net->binding.listen;
     if (net->unicast_socks[family] != NULL)
         return 0;
-    /* Try once per reopening, or a host without IPv6 would retry for every datagram. */
+    /* Try once per tick or reopening, or a host without IPv6 would retry for every datagram. */
     if (net->tried[family])
         return UV_EAFNOSUPPORT;
     net->tried[family] = true;
@@ -225,7 +225,8 @@ static int settle(struct glbp_net *net)
         return result;
 
     struct glbp_local_address binding;
-    glbp_local_address_find(&net->memory, net->config, &net->ifaces, &net->unicast, &binding);
+    glbp_local_address_find(&net->memory, net->config, &net->ifaces, &net->unicast,
+                            glbp_clock_mono_ms(), &binding);
     if (net->open && !binding.usable && is_brief(net))
         return 0;
     net->gone_since_ms = 0;
@@ -305,6 +306,7 @@ static void schedule_check(struct glbp_net *net)
 static void on_tick(uv_timer_t *timer)
 {
     struct glbp_net *net = timer->data;
+    memset(net->tried, 0, sizeof(net->tried));
     settle_or_log(net);
     warn_if_no_peers(net);
     /* No destination has accepted anything for a whole hello. */

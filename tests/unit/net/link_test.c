@@ -280,6 +280,36 @@ START_TEST(an_address_behind_nat_needs_any_usable_interface)
 }
 END_TEST
 
+static bool reaches(struct node *sender, const struct node *receiver)
+{
+    node_send(sender, "hello");
+    return node_heard(receiver, "hello");
+}
+
+START_TEST(the_socket_of_the_other_ip_version_opens_once_its_port_is_free)
+{
+    struct node *occupant = &nodes[1], *peer = &nodes[2];
+    node_init(occupant, "::1");
+    node_start(occupant);
+    node_init(peer, "::1");
+    peer->config.transport.listen.port++;
+    node_start(peer);
+
+    wire_ip("addr add 10.9.0.1/24 dev d0");
+    wire_up("d0");
+    node_init(node, NULL);
+    node_peer(node, "::1");
+    node->peers[0].port++;
+    node_start(node);
+    fixture_until(5000, wire_is_up_at("10.9.0.1"));
+    node_send(node, "hello");
+    fixture_until(5000, node->link == GLBP_LINK_CUT_OFF);
+
+    node_stop(occupant);
+    fixture_until(5000, reaches(node, peer));
+}
+END_TEST
+
 /* ---- Two hosts on a veth pair. ---- */
 
 /* Forks the host at the other end, which sends "other" every 20 ms until it is killed. */
@@ -361,6 +391,7 @@ Suite *net_link_suite(void)
     add_namespace_test(tcase, a_port_taken_during_an_outage_is_logged_and_retried);
     add_namespace_test(tcase, ipv6_multicast_on_a_named_interface);
     add_namespace_test(tcase, an_address_behind_nat_needs_any_usable_interface);
+    add_namespace_test(tcase, the_socket_of_the_other_ip_version_opens_once_its_port_is_free);
     add_namespace_test(tcase, another_host_is_heard_again_after_each_outage);
     suite_add_tcase(suite, tcase);
     return suite;

@@ -115,13 +115,16 @@ START_TEST(the_subnet_of_a_peer_outranks_the_default_route)
 }
 END_TEST
 
+/* The time and the destinations with which chooses() decides. */
+static uint64_t now_ms = 1000;
+static struct glbp_unicast destinations;
+
 static bool chooses(struct glbp_local_address_memory *memory, const char *address)
 {
     struct glbp_ifaces ifaces = {.n = 0};
     ck_assert_int_eq(glbp_ifaces_read(&ifaces), 0);
     struct glbp_local_address chosen;
-    glbp_local_address_find(memory, &node->config, &ifaces, &(struct glbp_unicast){.set_n = 0},
-                            &chosen);
+    glbp_local_address_find(memory, &node->config, &ifaces, &destinations, now_ms, &chosen);
     glbp_ifaces_fini(&ifaces);
     struct glbp_addr expected = net_addr(address, net_port());
     return glbp_addr_eq(&chosen.own, &expected);
@@ -177,6 +180,155 @@ START_TEST(the_subnet_of_a_named_peer_outranks_a_tunnel)
     fixture_until(5000, wire_is_up_at("192.168.5.1"));
 }
 END_TEST
+
+/* ---- Guesses, on a host without a default route. ---- */
+
+#define MINUTE_MS 60000
+
+static void add_container_bridge(void)
+{
+    wire_ip("link add docker0 type bridge");
+    wire_add("veth0");
+    wire_ip("link set veth0 up master docker0");
+    wire_ip("addr add 172.17.0.1/16 dev docker0");
+    wire_up("docker0");
+}
+
+static void connect_lan(void)
+{
+    wire_ip("addr add 10.9.0.1/24 dev d0");
+    wire_up("d0");
+}
+
+START_TEST(a_container_bridge_yields_to_a_lan_that_comes_up_after_it)
+{
+    add_container_bridge();
+    wire_start(NULL, NULL);
+    ck_assert(wire_is_up_at("172.17.0.1"));
+    connect_lan();
+    fixture_until(5000, wire_is_up_at("10.9.0.1"));
+    wire_hear_self();
+}
+END_TEST
+
+START_TEST(a_container_bridge_yields_at_any_time_to_the_subnet_of_a_member)
+{
+    struct glbp_local_address_memory memory = {.newest = 0};
+    static struct glbp_destination member;
+    member.addr = net_addr("10.9.0.2", net_port());
+    destinations = (struct glbp_unicast){.set_n = 1, .set = &member};
+    add_container_bridge();
+    node_init(node, NULL);
+    ck_assert(chooses(&memory, "172.17.0.1"));
+    now_ms += MINUTE_MS;
+    connect_lan();
+    ck_assert(chooses(&memory, "10.9.0.1"));
+
+    glbp_local_address_reached(&memory, &memory.address, now_ms);
+    wire_ip("link set d0 down");
+    ck_assert(!chooses(&memory, "172.17.0.1"));
+}
+END_TEST
+
+/* The bridge's address has the better grade, so a new guess would choose it. */
+START_TEST(a_lan_does_not_yield_to_a_container_bridge)
+{
+    struct glbp_local_address_memory memory = {.newest = 0}, restarted = memory;
+    wire_ip("addr add 10.9.0.1/32 dev d0");
+    wire_up("d0");
+    node_init(node, NULL);
+    ck_assert(chooses(&memory, "10.9.0.1"));
+    add_container_bridge();
+    ck_assert(chooses(&restarted, "172.17.0.1"));
+    ck_assert(chooses(&memory, "10.9.0.1"));
+    wire_ip("link set d0 down");
+    ck_assert(!chooses(&memory, "172.17.0.1"));
+}
+END_TEST
+
+static void start_beside_a_spare_card(struct glbp_local_address_memory *memory)
+{
+    add_two_networks();
+    wire_ip("link set d0 down");
+    node_init(node, NULL);
+    ck_assert(chooses(memory, "10.9.0.1"));
+}
+
+static void connect_spare_card(void)
+{
+    struct glbp_local_address_memory restarted = {.newest = 0};
+    wire_up("d0");
+    ck_assert(chooses(&restarted, "192.168.5.1"));
+}
+
+START_TEST(a_single_host_stays_when_a_spare_card_briefly_gets_a_cable)
+{
+    struct glbp_local_address_memory memory = {.newest = 0};
+    start_beside_a_spare_card(&memory);
+    now_ms += MINUTE_MS;
+    connect_spare_card();
+    ck_assert(chooses(&memory, "10.9.0.1"));
+    wire_ip("link set d0 down");
+    ck_assert(chooses(&memory, "10.9.0.1"));
+}
+END_TEST
+
+START_TEST(a_single_host_does_not_wait_for_a_spare_card_that_had_a_cable_early)
+{
+    struct glbp_local_address_memory memory = {.newest = 0};
+    start_beside_a_spare_card(&memory);
+    connect_spare_card();
+    ck_assert(chooses(&memory, "192.168.5.1"));
+    now_ms += MINUTE_MS;
+    wire_ip("link set d0 down");
+    ck_assert(chooses(&memory, "10.9.0.1"));
+}
+END_TEST
+
+START_TEST(an_early_guess_that_peers_reach_stays)
+{
+    struct glbp_local_address_memory memory = {.newest = 0};
+    start_beside_a_spare_card(&memory);
+    glbp_local_address_reached(&memory, &memory.address, now_ms);
+    connect_spare_card();
+    ck_assert(chooses(&memory, "10.9.0.1"));
+}
+END_TEST
+
+/* ---- Reloads of `advertise`. ---- */
+
+static bool is_usable_after_reload(struct glbp_local_address_memory *memory, const char *advertise)
+{
+    node->config.transport.advertise_set = true;
+    node->config.transport.advertise = net_addr(advertise, 0);
+    glbp_local_address_reload(memory);
+    return chooses(memory, advertise);
+}
+
+START_TEST(a_reload_may_change_advertise_to_an_address_outside_a_nat)
+{
+    struct glbp_local_address_memory memory = {.newest = 0};
+    add_two_networks();
+    node_init(node, NULL);
+    ck_assert(is_usable_after_reload(&memory, "10.9.0.1"));
+    ck_assert(is_usable_after_reload(&memory, "198.51.100.7"));
+    wire_ip("addr del 10.9.0.1/24 dev d1");
+    ck_assert(is_usable_after_reload(&memory, "10.9.0.1"));
+}
+END_TEST
+
+START_TEST(a_reload_does_not_take_a_lost_address_for_one_outside_a_nat)
+{
+    struct glbp_local_address_memory memory = {.newest = 0};
+    add_two_networks();
+    node_init(node, NULL);
+    ck_assert(is_usable_after_reload(&memory, "10.9.0.1"));
+    wire_ip("addr del 10.9.0.1/24 dev d1");
+    ck_assert(!is_usable_after_reload(&memory, "10.9.0.1"));
+}
+END_TEST
+
+/* ---- Floating and temporary addresses. ---- */
 
 static const struct {
     const char *own, *prefix, *floating;
@@ -243,6 +395,14 @@ Suite *net_address_suite(void)
     add_namespace_test(tcase, an_address_stays_until_peers_reach_only_another);
     add_namespace_test(tcase, a_guess_that_peers_reach_yields_to_a_route_outside_a_tunnel);
     add_namespace_test(tcase, the_subnet_of_a_named_peer_outranks_a_tunnel);
+    add_namespace_test(tcase, a_container_bridge_yields_to_a_lan_that_comes_up_after_it);
+    add_namespace_test(tcase, a_container_bridge_yields_at_any_time_to_the_subnet_of_a_member);
+    add_namespace_test(tcase, a_lan_does_not_yield_to_a_container_bridge);
+    add_namespace_test(tcase, a_single_host_stays_when_a_spare_card_briefly_gets_a_cable);
+    add_namespace_test(tcase, a_single_host_does_not_wait_for_a_spare_card_that_had_a_cable_early);
+    add_namespace_test(tcase, an_early_guess_that_peers_reach_stays);
+    add_namespace_test(tcase, a_reload_may_change_advertise_to_an_address_outside_a_nat);
+    add_namespace_test(tcase, a_reload_does_not_take_a_lost_address_for_one_outside_a_nat);
     add_namespace_loop_test(tcase, a_floating_address_is_neither_chosen_nor_a_fallback, 0,
                             (int)(sizeof(floating) / sizeof(*floating)));
     add_namespace_test(tcase, a_temporary_address_is_not_chosen_without_a_route);
