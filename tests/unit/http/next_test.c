@@ -97,6 +97,42 @@ START_TEST(next_prefers_a_label)
 }
 END_TEST
 
+/* bff-1 is preferred, and bff-3 fails its checks. */
+static const struct {
+    bool is_healthy[3];
+    unsigned requests[3];
+} panics[] = {
+    {.is_healthy = {false, true, false}, .requests = {2, 2, 2}},
+    {.is_healthy = {false, false, false}, .requests = {6, 0, 0}},
+    {.is_healthy = {true, true, false}, .requests = {6, 0, 0}},
+};
+
+START_TEST(in_panic_mode_traffic_leaves_the_site_only_for_better_health)
+{
+    struct glbp_table *table = rig_table(17);
+    for (size_t i = 0; i < 3; i++) {
+        struct glbp_gateway *gateway = &table->gateways[i];
+        strcpy(gateway->labels, i == 0 ? "site=fra" : "site=ams");
+        gateway->weight = 100;
+        gateway->state = panics[_i].is_healthy[i] ? GLBP_GATEWAY_ACTIVE : GLBP_GATEWAY_SUSPECT;
+        gateway->reported_flags = panics[_i].is_healthy[i] ? GLBP_FLAG_HEALTHY : 0;
+    }
+    strcpy(rig.sections[0].prefer, "site=fra");
+    rig_put(&rig, 0, table);
+    rig.sections[0].prefer[0] = '\0';
+
+    unsigned requests[3] = {0};
+    for (int turn = 0; turn < 6; turn++) {
+        char url[256];
+        next_url("", "", url, sizeof(url));
+        for (size_t i = 0; i < 3; i++)
+            requests[i] += strcmp(url, table->gateways[i].url) == 0;
+    }
+    for (size_t i = 0; i < 3; i++)
+        ck_assert_uint_eq(requests[i], panics[_i].requests[i]);
+}
+END_TEST
+
 START_TEST(rotation_continues_across_snapshots)
 {
     char url[256];
@@ -187,6 +223,8 @@ Suite *next_suite(void)
     tcase_add_test(tcase, next_is_an_entry_of_gateways);
     tcase_add_test(tcase, weighted_follows_the_weights);
     tcase_add_test(tcase, next_prefers_a_label);
+    tcase_add_loop_test(tcase, in_panic_mode_traffic_leaves_the_site_only_for_better_health, 0,
+                        sizeof(panics) / sizeof(*panics));
     tcase_add_test(tcase, rotation_continues_across_snapshots);
     tcase_add_test(tcase, host_dependent_is_stable_per_client);
     tcase_add_test(tcase, none_returns_the_leaders_gateway);
