@@ -146,10 +146,14 @@ void glbp_config_warn(const struct glbp_config *config, FILE *out)
     for (size_t i = 0; i < config->groups_n; i++) {
         for (size_t k = 0; k < config->groups[i].checks_n; k++) {
             const struct glbp_check_config *check = &config->groups[i].checks[k];
-            if (check->kind == GLBP_CHECK_EXEC && access(check->target, X_OK) != 0)
-                (void)fprintf(
-                    out, "warning: groups[%zu].checks[%zu].exec: %s: %s, so this check fails\n", i,
-                    k, check->target, strerror(errno));
+            if (check->kind != GLBP_CHECK_EXEC || access(check->target, X_OK) == 0)
+                continue;
+
+            /* Arguments that were written into the path may include a password. */
+            int len = (int)strcspn(check->target, " ");
+            (void)fprintf(
+                out, "warning: groups[%zu].checks[%zu].exec: %.*s%s: %s, so this check fails\n", i,
+                k, len, check->target, check->target[len] != '\0' ? " ..." : "", strerror(errno));
         }
     }
 }

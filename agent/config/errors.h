@@ -27,7 +27,7 @@ void glbp_errors_add(struct glbp_errors *errors, const struct glbp_path *path, c
 
 /*
  * Adds an error that begins with the quoted `text`: "\"10.0.0.300\" is not an IPv4 address". Long
- * text is truncated. Credentials in a URL, and anything that looks like a key, are masked.
+ * text is truncated. Secrets are masked (quote.h).
  */
 void glbp_errors_add_text(struct glbp_errors *errors, const struct glbp_path *path,
                           const char *text, const char *format, ...)

@@ -80,6 +80,7 @@ static void make_plain(struct scanner *scanner)
 static json_t *parse_plain(struct glbp_errors *errors)
 {
     json_error_t error;
+    char buf[GLBP_SYNTAX_SIZE];
     json_t *json = glbp_json_load(errors->text, errors->len, JSON_REJECT_DUPLICATES, &error);
     if (json == NULL && error.text[0] == '\0')
         errors->no_memory = true;
@@ -89,7 +90,7 @@ static json_t *parse_plain(struct glbp_errors *errors)
                                .line = error.line > 0 ? (unsigned)error.line : 1,
                                .column = error.column > 0 ? (unsigned)error.column : 1,
                            },
-                           "%s%s", error.text, glbp_syntax_hint(errors->text, errors->len, &error));
+                           "%s", glbp_syntax_describe(errors->text, errors->len, &error, buf));
     return json;
 }
 

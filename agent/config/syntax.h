@@ -1,11 +1,14 @@
-/* Hints for JSON syntax errors. */
+/* Messages for JSON syntax errors. */
 #ifndef GLBP_CONFIG_SYNTAX_H
 #define GLBP_CONFIG_SYNTAX_H
 
 #include <jansson.h>
 
-/* The likely cause of an error that jansson reported for `text`: a static string that begins with
- * ": ", or "". Uses the error's code and position, because its wording is not part of the API. */
-const char *glbp_syntax_hint(const char *text, size_t len, const json_error_t *error);
+#define GLBP_SYNTAX_SIZE 128
+
+/* Describes the error that jansson found in `text`, a string of `len` bytes, without quoting a
+ * value. Returns `buf` or a static string. */
+const char *glbp_syntax_describe(const char *text, size_t len, const json_error_t *error,
+                                 char buf[GLBP_SYNTAX_SIZE]);
 
 #endif

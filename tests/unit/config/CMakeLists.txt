@@ -8,6 +8,7 @@ add_unit_test(unit-config
     main.c
     memory.c
     reload.c
+    secrets.c
 )
 target_link_libraries(unit-config PRIVATE glbp-daemon glbp-nomem)
 target_compile_definitions(unit-config PRIVATE GLBP_GOLDEN_CONFIG="${CMAKE_SOURCE_DIR}/tests/golden/config")

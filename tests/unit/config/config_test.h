@@ -13,5 +13,6 @@ TCase *config_hints(void);
 TCase *config_load(void);
 TCase *config_reload(void);
 TCase *config_memory(void);
+TCase *config_secrets(void);
 
 #endif

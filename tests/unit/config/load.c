@@ -59,7 +59,7 @@ START_TEST(invalid_json_is_reported_with_position)
     char *deep = malloc(100000);
     ck_assert_ptr_nonnull(deep);
     memset(deep, '[', 100000);
-    refused(deep, 100000, "gateway.json:1:2049: maximum parsing depth reached near '['\n");
+    refused(deep, 100000, "gateway.json:1:2049: the brackets are nested too deeply\n");
     free(deep);
     refused("", 0, "gateway.json:1:1: the file is empty: write {} to use the defaults\n");
     refused("\xef\xbb\xbf", 3,
@@ -70,7 +70,7 @@ START_TEST(invalid_json_is_reported_with_position)
     refused("{\"node\": \"a\",\n \0}", 17,
             "gateway.json:2:2: is not UTF-8 text (UTF-16?): save the file as UTF-8\n");
     refused("{\"node\": \"Z\xfcrich\"}", 18,
-            "gateway.json:1:11: unable to decode byte 0xfc near '\"Z': save the file as UTF-8\n");
+            "gateway.json:1:11: is not UTF-8 text: save the file as UTF-8\n");
     refused("{\r\n  \"node\": \"a\",\r\n  \"nod\": 1\r\n}\r\n", 34,
             "gateway.json:3:3: nod: unknown setting; did you mean \"node\"?\n");
 }
