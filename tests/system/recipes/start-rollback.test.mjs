@@ -1,0 +1,92 @@
+// Rollbacks on the site of docs/https.md, while a customer keeps ordering: of a bad release of the BFF, and of the agents.
+import assert from 'node:assert/strict';
+import { dirname } from 'node:path';
+import { test } from 'node:test';
+import { readPage } from '../../support/markdown.mjs';
+import { buildRelease, lacks, RELEASES } from '../../support/releases.mjs';
+import { eventually } from '../../support/wait.mjs';
+import { replace } from './page.mjs';
+import { openShop, readHttps, serveHttps } from './start-https.mjs';
+import { readerTest } from './start-reader.mjs';
+
+const https = readHttps();
+const DEPLOY = readPage('docs/deploys.md').intro.code({ language: 'sh', containing: 'drain all --wait' });
+const LAST_RELEASE = RELEASES.at(-1);
+const QUEUE_MS = 1000;
+
+/** A release that delays every response by the time in a file that all hosts share. */
+const BAD_RELEASE = replace(https.bff, 'express()\n', `express()
+app.use(async (request, response, next) => setTimeout(next, Number(await files.readFile('/run/logs/delay'))))
+`);
+
+const statusOf = async (host) => JSON.parse(await host.root.run('glbpctl status --json'));
+const poolOf = async (host) => JSON.parse(await host.root.run('glbpctl pool web --json'));
+
+/** The BFFs slow down in two steps, so that the agents take them for overloaded. */
+async function slowDown(site, delayMs) {
+  site.share('delay', String(QUEUE_MS));
+  await site.each((host) => eventually(async () => assert.ok((await statusOf(host)).groups[0].latency_us / 1000 > QUEUE_MS / 2)));
+  site.share('delay', String(delayMs));
+  await site.each((host) => eventually(async () => assert.ok((await statusOf(host)).conditions.some(({ code }) => code === 'overload'))));
+}
+
+async function rollBackBffs(reader, delayMs, command) {
+  const { site } = reader;
+  site.share('delay', '0');
+  await serveHttps(reader, { ...https, bff: BAD_RELEASE }, 'nginx');
+  const customer = await openShop(reader, https);
+  await slowDown(site, delayMs);
+
+  const { failed } = await customer.orderDuring(async () => {
+    for (const host of site.hosts) {
+      await host.root.save(https.bff, '/run/bff/server.mjs');
+      await host.root.run(command);
+    }
+  });
+  await reader.roles();
+  await customer.app.untilGateways(3);
+  await customer.order();
+  return failed;
+}
+
+readerTest('the rollback of a release that slowed down to 4 s finishes, and loses no order', 3, async (reader) => {
+  assert.deepEqual(await rollBackBffs(reader, 4000, DEPLOY), []);
+});
+
+readerTest('the rollback of a release that slowed down and then hung finishes', 3, async (reader, site, t) => {
+  // A hung BFF does not exit, so systemd would kill it after 90 s.
+  const command = replace(DEPLOY, 'systemctl restart', 'kill -KILL "$(cat /run/bff.pid)" && systemctl restart');
+  const failed = await rollBackBffs(reader, 3_600_000, command);
+  t.diagnostic(`${failed.length} orders failed`);
+});
+
+/** Restarts one agent after another with the programs of that folder. Resolves with the slots that all then serve. */
+async function replaceAgents(reader, folder) {
+  for (const host of reader.site.hosts) {
+    await host.root.run(`ln -sf ${folder}/glbpd ${folder}/glbpctl /usr/local/bin; systemctl restart glbpd`);
+    await reader.roles();
+    assert.ok((await host.root.run(`${folder}/glbpd --version`)).includes((await statusOf(host)).version));
+  }
+  return reader.site.each(async (host) => (await poolOf(host)).gateways.map(({ id, slot }) => [id, slot]));
+}
+
+async function upgradeAndRollBack(reader, site) {
+  const [current, last] = ['/run/tools/bin', '/run/tools/last'];
+  const built = dirname(await buildRelease(LAST_RELEASE));
+  await site.each(({ root }) => root.run(`install -D -t ${last} '${built}'/glbp{d,ctl}; ln -sf ${last}/* /usr/local/bin`));
+  // The state file of a named cluster has that cluster's tag.
+  await serveHttps(reader, { ...https, config: replace(https.config, '"auth"', '"cluster": "shop", "auth"') }, 'nginx');
+  const slots = await replaceAgents(reader, last);
+  const customer = await openShop(reader, https);
+
+  const { hosts, failed } = await customer.orderDuring(async () => {
+    assert.deepEqual(await replaceAgents(reader, current), slots);
+    assert.deepEqual(await replaceAgents(reader, last), slots);
+  });
+  assert.ok(hosts.size > 0);
+  assert.deepEqual([failed, customer.app.failedAttempts], [[], 0]);
+}
+
+const title = `a rolling upgrade from ${LAST_RELEASE} and its rollback keep the slots, and lose no order`;
+if (lacks(LAST_RELEASE)) test(title, { skip: lacks(LAST_RELEASE) });
+else readerTest(title, 3, upgradeAndRollBack);
