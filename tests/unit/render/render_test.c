@@ -392,6 +392,7 @@ START_TEST(metrics_have_expected_samples)
         "glbp_latency_seconds{group=\"web\"} 0.001800\n",
         "glbp_member_alive{group=\"web\",member=\"bff-2\",node=\"bff-2\"} 1\n",
         "glbp_gateway_weight{group=\"web\",slot=\"2\",node=\"bff-2\",state=\"active\"} 100\n",
+        "glbp_gateway_healthy{group=\"web\",node=\"bff-2\"} 1\n",
         "glbp_check_up{group=\"web\",check=\"health\"} 1\n",
         "glbp_gateway_certificate_until_seconds{group=\"web\",check=\"health\"} 2.000\n",
         "glbp_gateway_certificate_expiring{group=\"web\",check=\"health\"} 1\n",
@@ -415,6 +416,22 @@ START_TEST(metrics_have_expected_samples)
     ck_assert_uint_eq(strlen(metrics), len);
     for (size_t i = 0; i < sizeof(lines) / sizeof(lines[0]); i++)
         ck_assert_msg(strstr(metrics, lines[i]) != NULL, "no %s in\n%s", lines[i], metrics);
+    free(metrics);
+    close_pair();
+}
+END_TEST
+
+START_TEST(metrics_replace_bytes_that_are_not_utf8)
+{
+    static const struct glbp_check_view check = {.name = "数据\xe6\"\xff\xe6\x95", .last = ""};
+    open_pair();
+    struct glbp_view view = view_of(0);
+    group_view.checks = &check;
+    group_view.checks_n = 1;
+
+    size_t len = 0;
+    char *metrics = glbp_render_metrics(&view, &len);
+    ck_assert_ptr_nonnull(strstr(metrics, "check=\"数据?\\\"???\"} 0\n"));
     free(metrics);
     close_pair();
 }
@@ -503,6 +520,7 @@ Suite *render_suite(void)
     tcase_add_test(tcase, published_pools_are_equal);
     tcase_add_test(tcase, admin_ready_lists_warnings);
     tcase_add_test(tcase, metrics_have_expected_samples);
+    tcase_add_test(tcase, metrics_replace_bytes_that_are_not_utf8);
     tcase_add_test(tcase, metrics_are_well_formed);
     tcase_add_test(tcase, metrics_are_clean_under_promtool);
     suite_add_tcase(suite, tcase);
