@@ -168,8 +168,9 @@ static const struct form forms[] = {
          "  leads, follows      this node became the leader, or stopped being it\n"
          "  in, out             the node's gateway entered or left rotation\n"
          "  degraded, restored  no gateway has weight any more, or one has it again\n"
+         "  panic, panic_ended  panic mode keeps failed gateways in rotation, or has ended\n"
          "\n"
-         "Only the leader reports the last four. For \"out\", $GLBP_GATEWAY_STATE is\n"
+         "Only the leader reports the last six. For \"out\", $GLBP_GATEWAY_STATE is\n"
          "\"draining\" or \"down\"; a gateway that is removed from the pool counts as down.\n"
          "For \"in\", $GLBP_GATEWAY_PREVIOUS_STATE is the state with which the gateway left,\n"
          "and may be empty if it is new or had been removed.\n",

@@ -45,6 +45,14 @@ static const char *of_pool(json_t *group, const json_t *event)
     return is_outage ? "degraded" : "restored";
 }
 
+/* Panic mode puts failed gateways back into rotation, so "in" and "restored" prove no recovery. */
+static const char *of_panic(const json_t *group, const json_t *event)
+{
+    if (!glbp_fmt_yes(group, "leads"))
+        return NULL;
+    return glbp_fmt_number(event, "to") != 0 ? "panic" : "panic_ended";
+}
+
 static bool is_in_rotation(const json_t *event, const char *key)
 {
     return glbp_fmt_is(event, key, "active") || glbp_fmt_is(event, key, "suspect");
@@ -106,6 +114,8 @@ bool glbp_notify_select(json_t *groups, const json_t *event, struct glbp_notific
         notice.what = of_state(group, event);
     else if (strcmp(kind, "pool") == 0)
         notice.what = of_pool(group, event);
+    else if (strcmp(kind, "panic") == 0)
+        notice.what = of_panic(group, event);
     else if (strcmp(kind, "gateway_left") == 0)
         notice.what = of_removal(group, event, &notice);
     else if (strncmp(kind, "gateway", 7) == 0)

@@ -413,6 +413,12 @@ static const struct {
     {"{'event':'pool','group':'web'}", ""},
     {"{'event':'pool','group':'web','draining':1}", "restored web -"},
     {"{'event':'pool','group':'web','value':1}", ""},
+    /* Panic mode has events of its own, and the others keep their meaning. */
+    {"{'event':'gateway','group':'web','node':'bff-3','from':'down','to':'suspect'}",
+     "in web bff-3 down -> suspect"},
+    {"{'event':'panic','group':'web','from':0,'to':1}", "panic web -"},
+    {"{'event':'panic','group':'web'}", "panic_ended web -"},
+    {"{'event':'panic','group':'api','from':0,'to':1}", ""}, /* this node is not its leader */
     /* A cold start is no outage. */
     {"{'event':'state','group':'api','from':'Speak','to':'Active'}", "leads api -"},
     {"{'event':'pool','group':'api'}", ""},
