@@ -223,8 +223,10 @@ static void json_fields(struct glbp_text *line, const struct glbp_event *event)
 
 int glbp_log_line_severity(const struct glbp_event *event)
 {
-    bool fails = event->kind == GLBP_EV_GATEWAY && event->to == GLBP_GATEWAY_DOWN &&
-                 event->from != GLBP_GATEWAY_DRAINING;
+    /* In panic mode, a gateway that fails only becomes suspect. */
+    bool goes_down = event->to == GLBP_GATEWAY_DOWN && event->from != GLBP_GATEWAY_DRAINING;
+    bool fails_in_panic = event->reason == GLBP_WHY_PANIC && event->from == GLBP_GATEWAY_ACTIVE;
+    bool fails = event->kind == GLBP_EV_GATEWAY && (goes_down || fails_in_panic);
     return fails ? LOG_WARNING : glbp_event_severity(event->kind);
 }
 

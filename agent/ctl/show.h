@@ -14,6 +14,15 @@
 void glbp_show_status(const struct glbp_show *show, const json_t *status);
 void glbp_show_brief(const struct glbp_show *show, const json_t *status);
 
+struct glbp_gateway_counts {
+    size_t all;
+    size_t in_rotation;
+    size_t unhealthy; /* of those in rotation: only panic mode keeps them there */
+};
+
+/* Counts the gateways of one group of a status. */
+struct glbp_gateway_counts glbp_show_count_gateways(const json_t *group);
+
 /* The other members of each group, as this node hears them. */
 void glbp_show_members(const struct glbp_show *show, const json_t *status);
 

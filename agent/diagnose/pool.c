@@ -36,6 +36,8 @@ static void add_down(const struct glbp_group_facts *group, const struct glbp_gat
         if (own_state_explained)
             return;
         finding.variant = GLBP_VARIANT_OWN_GATEWAY_DOWN;
+    } else if (glbp_pool_is_reserve(gateway)) {
+        finding.variant = GLBP_VARIANT_KEPT_BY_PANIC;
     } else if (gateway->agent == GLBP_AGENT_LEFT) {
         finding.value = gateway->addr.port;
         finding.variant = glbp_diagnose_may_forget(group, gateway->node)
@@ -103,12 +105,20 @@ static void check_flapping(const struct glbp_group_facts *group, const char *nod
             .group = group->config->name, .node = node, .value = outages.recent, .detail = ago});
 }
 
-static bool has_traffic(const struct glbp_table *table)
+/* Reports a pool in which no healthy gateway gets traffic. */
+static void check_rotation(const struct glbp_group_facts *group, struct glbp_conditions *list)
 {
-    for (size_t i = 0; i < table->n; i++)
-        if (glbp_pool_weight(table, &table->gateways[i]) > 0)
-            return true;
-    return false;
+    const struct glbp_table *table = group->table;
+    struct glbp_finding finding = {.group = group->config->name};
+    for (size_t i = 0; i < table->n; i++) {
+        if (glbp_pool_weight(table, &table->gateways[i]) == 0)
+            continue;
+        if (!glbp_pool_is_reserve(&table->gateways[i]))
+            return;
+        finding.variant = GLBP_VARIANT_NONE_HEALTHY;
+    }
+    if (table->n > 0)
+        glbp_conditions_add(list, GLBP_COND_NO_GATEWAY, finding);
 }
 
 void glbp_diagnose_pool(const struct glbp_group_facts *group, struct glbp_now now,
@@ -124,12 +134,11 @@ void glbp_diagnose_pool(const struct glbp_group_facts *group, struct glbp_now no
             (struct glbp_finding){.group = name, .secondary = group->status.state < GLBP_LISTEN});
     if ((table->head.flags & GLBP_HEAD_PANIC) != 0)
         glbp_conditions_add(list, GLBP_COND_PANIC, (struct glbp_finding){.group = name});
-    if (table->n > 0 && !has_traffic(table))
-        glbp_conditions_add(list, GLBP_COND_NO_GATEWAY, (struct glbp_finding){.group = name});
+    check_rotation(group, list);
 
     for (size_t i = 0; i < table->n; i++) {
         const struct glbp_gateway *gateway = &table->gateways[i];
-        if (gateway->state == GLBP_GATEWAY_DOWN)
+        if (gateway->state == GLBP_GATEWAY_DOWN || glbp_pool_is_reserve(gateway))
             add_down(group, gateway, own_state_explained, list);
         if (gateway->state == GLBP_GATEWAY_SUSPECT && gateway->agent == GLBP_AGENT_LEFT &&
             strcmp(gateway->node, group->status.node) != 0)

@@ -253,12 +253,17 @@
     X(GLBP_COND_NO_GATEWAY, "no_gateway", "POOL", ERROR, FINDING, \
       "no gateway is in rotation", \
       "start a gateway and review its health checks; until then, clients try all gateways") \
+    V(GLBP_VARIANT_NONE_HEALTHY, \
+      "no gateway in rotation is healthy", \
+      "review their health checks; until one passes, panic mode gives them the traffic") \
     X(GLBP_COND_GATEWAY_DOWN, "gateway_down", "GATEWAY", WARNING, FINDING, \
       "the gateway of %n is down and gets no traffic", \
       "run glbpctl doctor on that host") \
     V(GLBP_VARIANT_OWN_GATEWAY_DOWN, \
       "this gateway is down although no check fails", \
       "see its weight and state in glbpctl status, and the cause in glbpctl events") \
+    V(GLBP_VARIANT_KEPT_BY_PANIC, \
+      "the gateway of %n is unhealthy, but panic mode keeps it in rotation", SAME) \
     V(GLBP_VARIANT_BOTH_STOPPED, \
       "the gateway of %n is down, and its agent has shut down", \
       "start both" GLBP_IF_RUNNING) \

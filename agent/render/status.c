@@ -143,7 +143,7 @@ static const char *probe_name(const struct glbp_group *group, const struct glbp_
     bool down = gateway->state == GLBP_GATEWAY_DOWN;
     if (down && gateway->agent == GLBP_AGENT_LOST)
         return (gateway->reach & GLBP_REACH_RESPONDED) != 0 ? "stopped" : "unreachable";
-    if (down && (gateway->reach & GLBP_REACH_FAILING) == 0)
+    if ((down || glbp_pool_is_reserve(gateway)) && (gateway->reach & GLBP_REACH_FAILING) == 0)
         return "unknown";
     if (glbp_pool_url_stopped(gateway))
         return is_probed(group, gateway) ? "stopped" : "unknown";
@@ -169,6 +169,8 @@ static json_t *render_gateway(const struct glbp_group_view *view,
     glbp_fields_text(&fields, "agent", agent_name(gateway->agent));
     glbp_fields_text(&fields, "probe", probe_name(view->group, gateway));
 
+    if (glbp_pool_is_reserve(gateway))
+        glbp_fields_bool(&fields, "panic", true);
     if (glbp_pool_is_expired(gateway))
         glbp_fields_bool(&fields, "certificate_expired", true);
     if (outages.total > 0) {

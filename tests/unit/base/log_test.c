@@ -146,6 +146,12 @@ START_TEST(event_as_json)
     json_decref(json);
     full.from = GLBP_GATEWAY_DRAINING; /* a planned restart is not a warning */
     ck_assert_int_eq(glbp_log_line_severity(&full), LOG_INFO);
+
+    full.from = GLBP_GATEWAY_ACTIVE;
+    full.to = GLBP_GATEWAY_SUSPECT;
+    ck_assert_int_eq(glbp_log_line_severity(&full), LOG_INFO);
+    full.reason = GLBP_WHY_PANIC; /* it has failed, although it stays in rotation */
+    ck_assert_int_eq(glbp_log_line_severity(&full), LOG_WARNING);
 }
 END_TEST
 

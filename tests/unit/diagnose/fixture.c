@@ -55,6 +55,7 @@ static void set_up_hosts(void)
         snprintf(gateway->node, sizeof(gateway->node), "bff-%zu", i + 1);
         gateway->state = GLBP_GATEWAY_ACTIVE;
         gateway->agent = GLBP_AGENT_LIVE;
+        gateway->reported_flags = GLBP_FLAG_HEALTHY;
         gateway->weight = 100;
         if (i == 0)
             continue;

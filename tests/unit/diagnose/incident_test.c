@@ -22,6 +22,27 @@ START_TEST(a_dead_host_is_one_finding_with_two_codes)
 }
 END_TEST
 
+static void keep_by_panic(size_t index)
+{
+    world.table.head.flags |= GLBP_HEAD_PANIC;
+    world.gateways[index].state = GLBP_GATEWAY_SUSPECT;
+    world.gateways[index].reported_flags = 0;
+}
+
+START_TEST(panic_mode_hides_no_failed_gateway)
+{
+    keep_by_panic(0);
+    keep_by_panic(1);
+    lose_agent(1, GLBP_GATEWAY_SUSPECT); /* bff-3 is still healthy */
+    ASSERT_HAS(diagnose(), "the gateway of bff-2 is unhealthy, but panic mode keeps it");
+    ck_assert_ptr_null(strstr(diagnose(), "bff-3 is unhealthy"));
+    ck_assert_ptr_null(strstr(diagnose(), "no gateway"));
+
+    keep_by_panic(2);
+    ASSERT_HAS(diagnose(), "no gateway in rotation is healthy");
+}
+END_TEST
+
 START_TEST(only_a_leader_in_the_majority_advises_to_forget_a_host)
 {
     lose_agent(0, GLBP_GATEWAY_DOWN);
@@ -348,6 +369,7 @@ TCase *incident_tests(void)
 {
     TCase *tcase = tcase_create("incidents");
     tcase_add_test(tcase, a_dead_host_is_one_finding_with_two_codes);
+    tcase_add_test(tcase, panic_mode_hides_no_failed_gateway);
     tcase_add_test(tcase, only_a_leader_in_the_majority_advises_to_forget_a_host);
     tcase_add_test(tcase, a_minority_clears_when_the_former_leader_hears_the_others);
     tcase_add_test(tcase, a_minority_does_not_clear_by_stepping_down);
