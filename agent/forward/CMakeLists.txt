@@ -8,6 +8,7 @@ add_library(glbp-forward STATIC
     group.c
     host.c
     lease.c
+    leftovers.c
     link.c
     membership.c
     netlink.c

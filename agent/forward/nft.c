@@ -5,9 +5,11 @@
 #include <string.h>
 #include <unistd.h>
 
+#include "agent/forward/leftovers.h"
 #include "proto/err.h"
 
 #define NFT_TIMEOUT_MS 5000
+#define SCRIPTS_MAX    (GLBP_GROUPS_MAX + 1) /* one more for the leftovers */
 
 /* Searches the absolute directories in PATH. */
 static bool find_nft(char path[PATH_MAX])
@@ -34,7 +36,7 @@ static bool run_nft(char *const *scripts, size_t n, bool dry_run, char *ret_erro
                        "nft is not in PATH; install the package nftables");
         return false;
     }
-    char *argv[GLBP_GROUPS_MAX + 3] = {path, "--check"};
+    char *argv[SCRIPTS_MAX + 3] = {path, "--check"};
     memcpy(argv + (dry_run ? 2 : 1), scripts, n * sizeof(*scripts));
     struct glbp_program program = {.lock = PTHREAD_MUTEX_INITIALIZER};
     char outcome[GLBP_PROGRAM_TEXT_SIZE];
@@ -52,17 +54,22 @@ bool glbp_nft_write(const struct glbp_relay *relays, size_t n, bool dry_run, cha
                        "the interface's name contains a quote, backslash or asterisk; rename it");
         return false;
     }
-    char *scripts[GLBP_GROUPS_MAX];
-    bool ok = true;
+
+    char *scripts[SCRIPTS_MAX];
+    bool ok = true, from_scratch = false;
     for (size_t i = 0; i < n; i++) {
         scripts[i] = glbp_ruleset_script(&relays[i]);
         ok &= scripts[i] != NULL;
+        from_scratch |= relays[i].from_scratch;
     }
+    scripts[n] = from_scratch ? glbp_leftovers_script(relays, n) : NULL;
+    size_t scripts_n = scripts[n] != NULL ? n + 1 : n;
+
     if (ok)
-        ok = run_nft(scripts, n, dry_run, ret_error);
+        ok = run_nft(scripts, scripts_n, dry_run, ret_error);
     else
         (void)snprintf(ret_error, GLBP_NFT_ERROR_SIZE, "out of memory");
-    for (size_t i = 0; i < n; i++)
+    for (size_t i = 0; i < scripts_n; i++)
         free(scripts[i]);
     return ok;
 }

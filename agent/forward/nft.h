@@ -8,7 +8,8 @@
 
 #define GLBP_NFT_ERROR_SIZE GLBP_PROGRAM_TEXT_SIZE
 
-/* Writes the rules of n groups in one transaction. With dry_run, the kernel only validates them. */
+/* Writes the rules of n groups in one transaction. If one is written from scratch, that also
+ * deletes the rules of all other groups. With dry_run, the kernel only validates them. */
 bool glbp_nft_write(const struct glbp_relay *relays, size_t n, bool dry_run, char *ret_error);
 
 /* Checks that the group's main chain exists. */

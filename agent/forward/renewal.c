@@ -142,6 +142,7 @@ static bool write_rules(struct glbp_renewal *renewal, uint64_t now_ms)
         }
 
         relays[i].ring = &group->plan.ring;
+        relays[i].from_scratch = !intact || group->written.size == 0;
         relays[i].new_successor = glbp_addr_cmp(&group->written.next, &group->plan.ring.next) != 0;
         if (!renewal->flushed) /* the check needs the "probe" chain, which a flush deletes */
             glbp_path_check_firewall(group);

@@ -38,6 +38,7 @@ struct glbp_relay {
     unsigned features;
     bool lease_only;    /* the rules are in place, and only their expiry changes; needs a ring */
     bool new_successor; /* it has no copies of this host's connections yet */
+    bool from_scratch;  /* the tables may hold rules that this process did not write */
     uint64_t expires_s; /* Unix time */
 };
 

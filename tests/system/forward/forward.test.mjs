@@ -16,13 +16,14 @@ import { cases as limits } from './limits.mjs';
 import { cases as operations } from './operations.mjs';
 import { cases as paths } from './paths.mjs';
 import { cases as removal } from './removal.mjs';
+import { cases as restarts } from './restarts.mjs';
 import { cases as setup } from './setup.mjs';
 import { cases as steering } from './steering.mjs';
 import { cases as takeover } from './takeover.mjs';
 import { cases as window } from './window.mjs';
 
 const FILES = { faults, grace, health, operations, deploys, conflicts, hosts, limits, steering, paths, takeover, window, setup, removal,
-  certificates, doctor };
+  restarts, certificates, doctor };
 const { GLBP_CASES, GLBP_SLOW, TEST_ONLY = '' } = process.env;
 const cases = (GLBP_CASES ? FILES[basename(GLBP_CASES, '.mjs')] : Object.values(FILES).flat())
   .map((each) => each.slow ? { ...each, name: `${each.name} [slow]` } : each);

@@ -12,7 +12,7 @@ import {
 } from './steps.mjs';
 
 /** The gateway runs in a namespace behind a bridge and DNAT, like a container with a published port. */
-class ContainerHost extends Host {
+export class ContainerHost extends Host {
   async boot() {
     await super.boot([]);
     this.container = await this.site.network.addNamespace();
@@ -42,7 +42,7 @@ async function useBridge({ net, number }) {
     'route replace default via 10.0.0.254', 'route replace ::/0 via fd00::fe dev br0');
 }
 
-const addInterface = (site, { net, number }, bridge) => site.network.router.ip(
+export const addInterface = (site, { net, number }, bridge) => site.network.router.ip(
   `link add spare${number} up master ${bridge} type veth peer name eth1 address 02:00:00:00:00:0${number + 5} netns ${net.name}`,
 ).then(() => net.ip('link set eth1 up'));
 
@@ -57,7 +57,7 @@ const denyOutgoing = ({ net }) => net.run('nft', `table inet filter { chain outp
   oif lo accept; ct state established,related accept; meta l4proto { icmp, icmpv6, igmp } accept; udp dport 3222 accept;
   ip daddr 10.0.0.0/28 accept; }; }`);
 
-async function refusal(host) {
+export async function refusal(host) {
   const { code, output } = await host.attempt(GLBPCTL, 'forward', host.file);
   assert.equal(code, 1, output);
   return output;
