@@ -10,6 +10,7 @@
 #include <unistd.h>
 
 #include "agent/base/program.h"
+#include "tests/support/libcheck/stopwatch.h"
 #include "tests/support/old_kernel.h"
 #include "tests/unit/check/fixture.h"
 
@@ -280,6 +281,32 @@ START_TEST(a_program_that_cannot_be_killed_is_not_started_twice)
 }
 END_TEST
 
+/* The first run hangs in stat() of the missing program, so the second starts its program late. */
+START_TEST(a_program_that_starts_late_is_killed_when_its_run_times_out)
+{
+    char shell[64];
+    snprintf(shell, sizeof(shell), "%s" FIXTURE_HANGING_PATH, dir);
+    char script[128];
+    snprintf(script, sizeof(script), "echo $$ >%s; exec sleep 1000", path);
+    add_script(script)->timeout_ms = 1500;
+    argv[0] = shell;
+    fixture_start();
+    fixture_until(9000, fixture_runs("x") >= 1 && fixture_hanging_stats() == 1);
+    fixture_run(900);
+    ck_assert_int_eq(symlink("/bin/sh", shell), 0);
+    fixture_unhang();
+
+    pid_t pid;
+    fixture_until(9000, (pid = read_pid()) != 0);
+    unsigned runs = fixture_runs("x");
+    fixture_until(9000, fixture_runs("x") > runs);
+    stopwatch_start();
+    fixture_until(9000, is_gone(pid));
+    ck_assert_uint_lt(stopwatch_stop_ms(), 600);
+    ck_assert_int_eq(unlink(shell), 0);
+}
+END_TEST
+
 Suite *check_exec_suite(void)
 {
     Suite *suite = suite_create("check exec");
@@ -297,6 +324,7 @@ Suite *check_exec_suite(void)
     tcase_add_loop_test(tcase, children_are_killed_with_program, 0, 2);
     tcase_add_loop_test(tcase, cancelled_program_is_killed, 0, 2);
     tcase_add_test(tcase, a_program_that_cannot_be_killed_is_not_started_twice);
+    tcase_add_test(tcase, a_program_that_starts_late_is_killed_when_its_run_times_out);
     tcase_add_test(tcase, lost_exit_status_is_no_result);
     suite_add_tcase(suite, tcase);
 

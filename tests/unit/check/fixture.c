@@ -143,7 +143,7 @@ void fixture_unhang(void)
 
 int __wrap_stat(const char *path, struct stat *st)
 {
-    if (strcmp(path, FIXTURE_HANGING_PATH) != 0)
+    if (strstr(path, FIXTURE_HANGING_PATH) == NULL)
         return __real_stat(path, st);
     pthread_mutex_lock(&mutex);
     stats++;

@@ -127,7 +127,7 @@ enum fixture_dns {
 };
 void fixture_set_dns(enum fixture_dns state);
 
-/* stat() of this path hangs until fixture_unhang(), then fails with ENOENT. */
+/* stat() of a path that contains this hangs until fixture_unhang(), then fails with ENOENT. */
 #define FIXTURE_HANGING_PATH "/hanging"
 unsigned fixture_hanging_stats(void); /* calls that are hanging now */
 
