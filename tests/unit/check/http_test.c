@@ -384,6 +384,57 @@ START_TEST(statuses_of_head_and_get_decide_the_verdict)
 }
 END_TEST
 
+static void start_frequent_check(void)
+{
+    struct glbp_check_config *config = fixture_add_http(0, "health", server.port);
+    config->interval_ms = config->fast_interval_ms = 1;
+    config->timeout_ms = 30000;
+    fixture_start();
+}
+
+static const struct {
+    const char *head, *get;
+    unsigned fault_runs;
+    unsigned gets_max; /* after the fault */
+} passing_faults[] = {
+    {STATUS(500), STATUS(200), 1, 1},
+    {STATUS(500), STATUS(500), 20, 1},
+    {STATUS(404), STATUS(404), 20, 1}, /* a route only for HEAD was missing during a deploy */
+    {STATUS(403), STATUS(200), 1, 256},
+};
+
+START_TEST(head_is_sent_again_after_a_fault)
+{
+    server.head = passing_faults[_i].head;
+    server.get = passing_faults[_i].get;
+    start_frequent_check();
+    fixture_until(9000, server.gets >= passing_faults[_i].fault_runs);
+
+    server.head = SERVER_OK_HEAD;
+    unsigned heads = server.heads;
+    unsigned gets_max = server.gets + passing_faults[_i].gets_max;
+    fixture_until(60000, server.heads >= heads + 5 || server.gets > gets_max);
+    ck_assert_uint_le(server.gets, gets_max);
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+}
+END_TEST
+
+static const struct {
+    const char *head;
+    unsigned heads_max;
+} lasting_rejections[] = {{STATUS(403), 1}, {STATUS(404), 1}, {STATUS(500), 7}};
+
+START_TEST(a_gateway_that_always_rejects_head_rarely_gets_one)
+{
+    server.head = lasting_rejections[_i].head;
+    start_frequent_check();
+    fixture_until(60000, server.gets >= 50);
+    ck_assert_uint_le(server.heads, lasting_rejections[_i].heads_max);
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+    ck_assert_uint_eq(fixture_check("health")->changes, 0);
+}
+END_TEST
+
 Suite *check_http_suite(void)
 {
     Suite *suite = suite_create("check http");
@@ -399,6 +450,10 @@ Suite *check_http_suite(void)
     tcase_add_test(tcase, redirect_status_can_be_expected);
     tcase_add_test(tcase, redirect_to_file_is_not_followed);
     tcase_add_loop_test(tcase, head_falls_back_to_get_and_remembers_it, 0, 2);
+    tcase_add_loop_test(tcase, head_is_sent_again_after_a_fault, 0,
+                        sizeof(passing_faults) / sizeof(passing_faults[0]));
+    tcase_add_loop_test(tcase, a_gateway_that_always_rejects_head_rarely_gets_one, 0,
+                        sizeof(lasting_rejections) / sizeof(lasting_rejections[0]));
     tcase_add_test(tcase, head_ignores_content_length);
     tcase_add_test(tcase, unresponsive_gateway_fails_at_timeout);
     tcase_add_test(tcase, timeouts_leak_no_descriptors);
