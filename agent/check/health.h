@@ -29,7 +29,7 @@ void glbp_health_monitor_init(struct glbp_health_monitor *monitor, struct glbp_c
  *
  * Checks are reported as unknown only until all checks of the group have had a verdict. A check
  * that is added or changed later is ignored until its first verdict. Meanwhile the penalty of a
- * removed or changed failing check is held.
+ * removed or changed failing check is held. See blind.h for checks that cannot run.
  */
 int glbp_health_monitor_apply(struct glbp_health_monitor *monitor,
                               const struct glbp_config *config);

@@ -6,6 +6,7 @@ target_link_options(check-fixture INTERFACE -Wl,--wrap=getaddrinfo -Wl,--wrap=gl
 
 add_unit_test(unit-check
     advertise_test.c
+    blind_test.c
     default_method_test.c
     edits_test.c
     exec_test.c

@@ -313,6 +313,19 @@ START_TEST(expiry_is_reported_with_the_first_verdict_and_fails_no_check)
 }
 END_TEST
 
+START_TEST(a_blind_check_does_not_hold_an_expiry)
+{
+    has_expired = true;
+    add_tls("127.0.0.1", port, "bff.test");
+    fixture_add(0, "blind", GLBP_CHECK_HTTP, "http://late.test/");
+    fixture_start();
+    fixture_until(9000, fixture.health[0].expired && fixture_check("blind")->inconclusive);
+    has_expired = false;
+    ck_assert_int_eq(glbp_checks_rerun(fixture.checks, fixture.groups[0].core.id), 0);
+    fixture_until(9000, !fixture.health[0].expired);
+}
+END_TEST
+
 START_TEST(expiry_is_held_until_a_changed_check_has_run)
 {
     has_expired = true;
@@ -399,6 +412,7 @@ Suite *check_tls_suite(void)
     tcase_add_loop_test(tcase, tls_check_shakes_hands_once_in_five_seconds, 0, 2);
     tcase_add_test(tcase, tls_check_fails_at_a_closed_port_between_handshakes);
     tcase_add_test(tcase, expiry_is_reported_with_the_first_verdict_and_fails_no_check);
+    tcase_add_test(tcase, a_blind_check_does_not_hold_an_expiry);
     tcase_add_test(tcase, expiry_is_held_until_a_changed_check_has_run);
     tcase_add_test(tcase, failed_handshakes_do_not_erase_an_expiry);
     tcase_add_test(tcase, certificate_for_another_name_is_not_evaluated);

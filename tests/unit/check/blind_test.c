@@ -1,0 +1,251 @@
+/* Tests groups with a blind check: one that has no verdict, because it cannot run. */
+#include <stdio.h>
+#include <stdlib.h>
+#include <unistd.h>
+
+#include "tests/unit/check/fixture.h"
+
+#define WEIGHT 100
+
+enum blindness { CLOSED_DIRECTORY, HUNG_DISK, NO_DNS, NO_CA_FILE, BLINDNESSES };
+
+static struct server server;
+static char dir[] = "/tmp/glbp-blind-XXXXXX";
+static char closed_path[64];
+static const struct glbp_health *const health = &fixture.health[0];
+
+/* A link to itself fails stat() as a closed directory does, and also for root. */
+static void close_path(const char *path)
+{
+    char temporary[64];
+    snprintf(temporary, sizeof(temporary), "%s/new", dir);
+    ck_assert_int_eq(symlink(path, temporary), 0);
+    ck_assert_int_eq(rename(temporary, path), 0);
+}
+
+static void open_all(void)
+{
+    fixture_open();
+    server_open(&server, &fixture.loop);
+    server.head = SERVER_OK_HEAD;
+    struct glbp_group_config *core = &fixture.groups[0].core;
+    core->weight_max = WEIGHT;
+    core->weight_lower = 1;
+    snprintf(core->url, sizeof(core->url), "https://bff.test");
+    ck_assert_ptr_nonnull(mkdtemp(dir));
+    snprintf(closed_path, sizeof(closed_path), "%s/drain", dir);
+    close_path(closed_path);
+}
+
+static void close_all(void)
+{
+    server_close(&server);
+    fixture_close();
+    unlink(closed_path);
+    rmdir(dir);
+}
+
+static struct glbp_check_config *add_http(const char *name, const char *url)
+{
+    struct glbp_check_config *check = fixture_add(0, name, GLBP_CHECK_HTTP, url);
+    check->decrement = WEIGHT;
+    check->interval_ms = 50;
+    return check;
+}
+
+static struct glbp_check_config *add_gateway_check(void)
+{
+    return add_http("health", fixture_url(server.port, "/health"));
+}
+
+static struct glbp_check_config *add_file(const char *name, const char *path, bool drain)
+{
+    struct glbp_check_config *check = fixture_add(0, name, GLBP_CHECK_FILE, path);
+    check->drain = drain;
+    check->decrement = drain ? 0 : WEIGHT;
+    return check;
+}
+
+static void add_blind(int blindness)
+{
+    static char url[64];
+    snprintf(url, sizeof(url), "https://127.0.0.1:%u/", server.port);
+    if (blindness == CLOSED_DIRECTORY)
+        add_file("blind", closed_path, true);
+    else if (blindness == HUNG_DISK)
+        add_file("blind", FIXTURE_HANGING_PATH, false)->timeout_ms = 50;
+    else if (blindness == NO_DNS) /* with the gateway's port, it becomes the main check */
+        add_http("blind", "https://late.test/");
+    else
+        add_http("blind", url)->ca = closed_path;
+}
+
+/* Waits for one more run than the warning needs, so that the health after it has arrived. */
+static void await_blindness(const char *name)
+{
+    fixture_until(9000, fixture_check(name)->inconclusive);
+    unsigned runs = fixture_runs(name);
+    fixture_until(9000, fixture_runs(name) > runs);
+}
+
+static void await_decrement(uint32_t decrement)
+{
+    fixture_until(9000, fixture.health_reports[0] > 0 && health->unknown == 0 &&
+                            health->decrement == decrement && health->held == 0);
+}
+
+/* Reruns the checks, as at the end of a deploy, and waits for the first report after that. */
+static void rerun(void)
+{
+    unsigned reports = fixture.health_reports[0];
+    ck_assert_int_eq(glbp_checks_rerun(fixture.checks, 10), 0);
+    fixture_until(9000, fixture.health_reports[0] > reports);
+}
+
+START_TEST(the_other_checks_count_after_a_start_and_a_deploy)
+{
+    add_gateway_check();
+    add_blind(_i);
+    fixture_start();
+    await_decrement(0);
+
+    server.head = SERVER_503;
+    rerun();
+    await_decrement(WEIGHT);
+    server.head = SERVER_OK_HEAD;
+    await_decrement(0);
+    ck_assert(!health->drain);
+    ck_assert(fixture_check("blind")->inconclusive);
+}
+END_TEST
+
+START_TEST(a_group_whose_only_check_is_blind_stays_unchecked)
+{
+    add_blind(_i);
+    fixture_start();
+    await_blindness("blind");
+    ck_assert_uint_eq(health->unknown, 1);
+}
+END_TEST
+
+START_TEST(a_database_cannot_vouch_for_the_gateway_but_can_take_it_out)
+{
+    char url[64];
+    snprintf(url, sizeof(url), "http://own.test:%u/", server.port);
+    add_blind(NO_DNS);
+    add_http("database", url);
+    add_file("drain", "/nonexistent/drain", true);
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("database", GLBP_VERDICT_UP) &&
+                            fixture_has_verdict("drain", GLBP_VERDICT_UP));
+    await_blindness("blind");
+    ck_assert_uint_eq(health->unknown, 1);
+
+    server.head = SERVER_503;
+    await_decrement(WEIGHT);
+    server.head = SERVER_OK_HEAD;
+    await_decrement(0);
+}
+END_TEST
+
+START_TEST(a_slow_check_is_still_awaited)
+{
+    add_gateway_check();
+    add_blind(CLOSED_DIRECTORY);
+    add_file("slow", FIXTURE_HANGING_PATH, true)->timeout_ms = 60000;
+    fixture_start();
+    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+    await_blindness("blind");
+    ck_assert_uint_gt(health->unknown, 0);
+}
+END_TEST
+
+/* The cases: a drain file or a maintenance file, in a check with the same name or a new one. */
+START_TEST(a_file_that_a_reload_moves_out_of_sight_keeps_its_effect)
+{
+    bool drain = _i % 2 == 0;
+    const char *name = _i < 2 ? "file" : "moved";
+    add_gateway_check();
+    add_file("file", dir, drain);
+    fixture_start();
+    await_decrement(drain ? 0 : WEIGHT);
+
+    fixture.groups[0].checks_n--;
+    add_file(name, closed_path, drain);
+    fixture_reload();
+    await_blindness(name);
+    ck_assert(health->maintenance);
+    ck_assert(health->drain == drain);
+    ck_assert_uint_eq(health->held, drain ? 0 : WEIGHT);
+
+    ck_assert_int_eq(unlink(closed_path), 0);
+    fixture_until(9000, !health->maintenance && !health->drain);
+    await_decrement(0);
+}
+END_TEST
+
+START_TEST(a_deploy_keeps_a_drain_whose_file_has_become_unreadable)
+{
+    char link[64];
+    snprintf(link, sizeof(link), "%s/link", dir);
+    ck_assert_int_eq(symlink(dir, link), 0);
+    add_gateway_check();
+    add_file("file", link, true);
+    fixture_start();
+    fixture_until(9000, health->drain);
+
+    close_path(link);
+    await_blindness("file");
+    rerun();
+    await_decrement(0);
+    ck_assert(health->drain);
+    ck_assert_int_eq(unlink(link), 0);
+}
+END_TEST
+
+START_TEST(a_corrected_check_brings_the_gateway_back)
+{
+    struct glbp_check_config *check = add_http("health", fixture_url(server_free_port(), "/"));
+    fixture_start();
+    await_decrement(WEIGHT);
+    add_blind(_i);
+    fixture_reload();
+    await_blindness("blind");
+
+    check->target = (char *)(uintptr_t)fixture_url(server.port, "/");
+    fixture_reload();
+    await_decrement(0);
+}
+END_TEST
+
+START_TEST(a_failed_gateway_stays_out_when_a_reload_blinds_its_check)
+{
+    add_http(_i == 0 ? "blind" : "former", fixture_url(server_free_port(), "/"));
+    fixture_start();
+    await_decrement(WEIGHT);
+
+    fixture.groups[0].checks_n = 0;
+    add_blind(NO_DNS);
+    fixture_reload();
+    await_blindness("blind");
+    ck_assert_uint_eq(health->held, WEIGHT);
+}
+END_TEST
+
+Suite *check_blind_suite(void)
+{
+    Suite *suite = suite_create("check blind");
+    TCase *tcase = tcase_create("blind");
+    tcase_add_checked_fixture(tcase, open_all, close_all);
+    tcase_set_timeout(tcase, 60);
+    tcase_add_loop_test(tcase, the_other_checks_count_after_a_start_and_a_deploy, 0, BLINDNESSES);
+    tcase_add_loop_test(tcase, a_group_whose_only_check_is_blind_stays_unchecked, 0, BLINDNESSES);
+    tcase_add_test(tcase, a_database_cannot_vouch_for_the_gateway_but_can_take_it_out);
+    tcase_add_test(tcase, a_slow_check_is_still_awaited);
+    tcase_add_loop_test(tcase, a_file_that_a_reload_moves_out_of_sight_keeps_its_effect, 0, 4);
+    tcase_add_test(tcase, a_deploy_keeps_a_drain_whose_file_has_become_unreadable);
+    tcase_add_loop_test(tcase, a_corrected_check_brings_the_gateway_back, 0, BLINDNESSES);
+    tcase_add_loop_test(tcase, a_failed_gateway_stays_out_when_a_reload_blinds_its_check, 0, 2);
+    suite_add_tcase(suite, tcase);
+    return suite;
+}
