@@ -5,6 +5,7 @@ target_link_options(check-fixture INTERFACE -Wl,--wrap=getaddrinfo -Wl,--wrap=gl
     -Wl,--wrap=curl_multi_poll)
 
 add_unit_test(unit-check
+    addresses_test.c
     advertise_test.c
     blind_test.c
     default_method_test.c

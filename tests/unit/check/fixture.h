@@ -139,6 +139,7 @@ unsigned fixture_descriptors(void); /* counts this process's open descriptors */
 Suite *check_http_suite(void);
 Suite *check_default_method_suite(void);
 Suite *check_advertise_suite(void);
+Suite *check_addresses_suite(void);
 Suite *check_blind_suite(void);
 Suite *check_kinds_suite(void);
 Suite *check_exec_suite(void);

@@ -19,7 +19,7 @@ int main(void)
                              check_worker_suite(),
                              check_timeouts_suite(),
                              check_blind_suite(),
-                             
+                             check_addresses_suite(),
                              NULL};
     return run_suites(suites);
 }

@@ -56,10 +56,11 @@ static const struct {
     {301, "HTTP/1.1 301 Moved\r\nLocation: http://127.0.0.1:1/\r\nContent-Length: 0\r\n\r\n"},
     {404, "HTTP/1.0 404 x\r\n\r\n"},
     {200, "HTTP/1.1 200 OK\r\n"}, /* the status line is enough, though the header never ends */
-    {100, "HTTP/1.1 100 Continue\r\n"},
+    {200, "HTTP/1.1 100 Continue\r\n\r\n" SERVER_OK_HEAD},
+    {503, "HTTP/1.1 103 Early Hints\r\nLink: </app.css>; rel=preload\r\n\r\n" SERVER_503},
 };
 
-/* Every status is reported, because proto/ evaluates it (rule G4). */
+/* Every final status is reported, because proto/ evaluates it (rule G4). */
 START_TEST(any_status_line_counts_as_response)
 {
     fixture_start();

@@ -145,11 +145,10 @@ static void on_connection(uv_stream_t *listener, int status)
     uv_read_start(&connection->as.stream, on_alloc, on_read);
 }
 
-/* The socket stays open until the process exits, so that no other test gets the port. */
-static int bind_any_port(struct sockaddr_in *ret_addr)
+/* Returns a bound socket. While it is open, no other test gets the port. */
+static int bind_port(const char *host, uint16_t port, struct sockaddr_in *ret_addr)
 {
-    *ret_addr = (struct sockaddr_in){.sin_family = AF_INET};
-    ret_addr->sin_addr.s_addr = htonl(INADDR_LOOPBACK);
+    ck_assert_int_eq(uv_ip4_addr(host, port, ret_addr), 0);
     socklen_t len = sizeof(*ret_addr);
     int fd = socket(AF_INET, SOCK_STREAM | SOCK_CLOEXEC, 0);
     const int on = 1; /* lets a listener share the port */
@@ -161,6 +160,11 @@ static int bind_any_port(struct sockaddr_in *ret_addr)
 
 void server_open(struct server *server, uv_loop_t *loop)
 {
+    server_open_at(server, loop, "127.0.0.1", 0);
+}
+
+void server_open_at(struct server *server, uv_loop_t *loop, const char *host, uint16_t port)
+{
     signal(SIGPIPE, SIG_IGN); /* for the server; the checks thread blocks it itself */
     struct sockaddr_in addr;
     memset(server, 0, sizeof(*server));
@@ -171,7 +175,7 @@ void server_open(struct server *server, uv_loop_t *loop)
     server->loop = loop;
     uv_tcp_init(loop, &server->tcp);
     server->tcp.data = server;
-    bind_any_port(&addr); /* so that the port refuses connections after server_close() */
+    bind_port(host, port, &addr); /* so that the port refuses connections after server_close() */
     ck_assert_int_eq(uv_tcp_bind(&server->tcp, (struct sockaddr *)&addr, 0), 0);
     ck_assert_int_eq(uv_listen((uv_stream_t *)&server->tcp, SERVER_CONNECTIONS_MAX, on_connection),
                      0);
@@ -198,16 +202,24 @@ void server_close(struct server *server)
 uint16_t server_free_port(void)
 {
     struct sockaddr_in addr;
-    bind_any_port(&addr);
+    bind_port("127.0.0.1", 0, &addr);
     return ntohs(addr.sin_port);
 }
 
 uint16_t server_full_port(void)
 {
+    uint16_t port = server_free_port();
+    server_silence("127.0.0.1", port);
+    return port;
+}
+
+int server_silence(const char *host, uint16_t port)
+{
     struct sockaddr_in addr;
-    ck_assert_int_eq(listen(bind_any_port(&addr), 0), 0);
+    int listener = bind_port(host, port, &addr);
+    ck_assert_int_eq(listen(listener, 0), 0);
     /* One connection fills the backlog, and the kernel then drops every SYN. */
     int filler = socket(AF_INET, SOCK_STREAM, 0);
     ck_assert_int_eq(connect(filler, (struct sockaddr *)&addr, sizeof(addr)), 0);
-    return ntohs(addr.sin_port);
+    return listener;
 }

@@ -33,6 +33,8 @@ struct server {
 
 /* Zeroes `server` and listens on an ephemeral port of 127.0.0.1. */
 void server_open(struct server *server, uv_loop_t *loop);
+/* Like server_open(), on this IPv4 address and port. */
+void server_open_at(struct server *server, uv_loop_t *loop, const char *host, uint16_t port);
 /* Like server_open(), on a Unix socket. */
 void server_open_unix(struct server *server, uv_loop_t *loop, const char *path);
 void server_close(struct server *server);
@@ -42,6 +44,9 @@ uint16_t server_free_port(void);
 
 /* A port on 127.0.0.1 where connections stay pending until the process exits. */
 uint16_t server_full_port(void);
+
+/* Keeps connections to an IPv4 address and port pending, until the returned socket is closed. */
+int server_silence(const char *host, uint16_t port);
 
 #define SERVER_OK      "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\nok"
 #define SERVER_OK_HEAD "HTTP/1.1 200 OK\r\nContent-Length: 2\r\n\r\n"
