@@ -252,6 +252,66 @@ START_TEST(g20_the_next_leader_continues_the_period)
 }
 END_TEST
 
+/* Lets a lead for `ms`, while m listens. Then a's agent stops, and m leads again. `other` is heard
+ * throughout, unless it is NULL. */
+static void listen_and_lead_again(uint64_t ms, struct peer *other)
+{
+    leads(&a, WALL - 1, 5);
+    wait_with(ms, &a, other);
+    ck_assert_int_eq(state(), GLBP_LISTEN);
+    (void)send_goodbye(&a);
+    reset_counters();
+    wait_with(HOLD, other);
+    ck_assert_int_eq(state(), GLBP_ACTIVE);
+}
+
+static enum glbp_gateway_state state_after_probes(const char *node, uint32_t status)
+{
+    probe_result(node, GLBP_PROBE_ANSWERED, status);
+    probe_result(node, GLBP_PROBE_ANSWERED, status);
+    return state_of(node);
+}
+
+START_TEST(g4_a_status_may_have_changed_while_this_node_listened)
+{
+    lead_with(&a);
+    listen_and_lead_again(_i == 0 ? 5000 : 600000, NULL);
+    ck_assert_int_eq(state_after_probes("a", 302), GLBP_GATEWAY_SUSPECT);
+}
+END_TEST
+
+START_TEST(g4_a_former_listener_still_takes_out_a_gateway_that_returns_500)
+{
+    lead_with(&a);
+    listen_and_lead_again(600000, NULL);
+    ck_assert_int_eq(state_after_probes("a", 200), GLBP_GATEWAY_SUSPECT);
+    ck_assert_int_eq(state_after_probes("a", 500), GLBP_GATEWAY_DOWN);
+}
+END_TEST
+
+START_TEST(g4_the_status_of_a_gateway_without_an_agent_outlasts_listening)
+{
+    lead_with(&a, &b);
+    (void)send_goodbye(&b);
+    listen_and_lead_again(5000, NULL);
+    ck_assert_int_eq(state_after_probes("b", 404), GLBP_GATEWAY_DOWN);
+}
+END_TEST
+
+START_TEST(g4_a_former_listener_learns_the_status_again_at_once)
+{
+    lead_with(&a, &b);
+    a.msg.report.flags |= GLBP_FLAG_LEAVES; /* so that only b is left to probe */
+    listen_and_lead_again(5000, &b);
+    ck_assert_str_eq(fixture.probe.node, "b");
+    probe_result("b", GLBP_PROBE_ANSWERED, 302);
+    (void)send_goodbye(&b);
+    wait_ms(HELLO);
+    ck_assert_int_eq(state_after_probes("b", 302), GLBP_GATEWAY_SUSPECT);
+    ck_assert_int_eq(state_after_probes("b", 404), GLBP_GATEWAY_DOWN);
+}
+END_TEST
+
 TCase *agentless_case(void)
 {
     TCase *tcase = spec_case("agentless");
@@ -272,5 +332,9 @@ TCase *agentless_case(void)
     tcase_add_loop_test(tcase, g20_the_table_has_the_grace_period_that_the_probes_ask_for, 0, 6);
     tcase_add_test(tcase, g20_the_period_only_grows_until_a_refusal_ends_it);
     tcase_add_loop_test(tcase, g20_the_next_leader_continues_the_period, 0, 2);
+    tcase_add_loop_test(tcase, g4_a_status_may_have_changed_while_this_node_listened, 0, 2);
+    tcase_add_test(tcase, g4_a_former_listener_still_takes_out_a_gateway_that_returns_500);
+    tcase_add_test(tcase, g4_the_status_of_a_gateway_without_an_agent_outlasts_listening);
+    tcase_add_test(tcase, g4_a_former_listener_learns_the_status_again_at_once);
     return tcase;
 }
