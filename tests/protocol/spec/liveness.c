@@ -398,6 +398,23 @@ START_TEST(l7_long_names_and_urls_leave_less_room_for_the_heard_list)
 }
 END_TEST
 
+START_TEST(l6_the_sleep_between_hellos_is_no_stall)
+{
+    wait_ms(100 * HELLO);
+    ck_assert_uint_eq(status().stall_ms_max, 0);
+}
+END_TEST
+
+START_TEST(l6_a_pause_below_the_hold_counts_for_the_longest_stall)
+{
+    wait_hello();
+    fixture.now.mono_ms += 2 * HELLO + 1;
+    wait_ms(0);
+    ck_assert_uint_eq(status().stall_ms_max, 2 * HELLO + 1);
+    ck_assert_uint_eq(status().stalls, 0);
+}
+END_TEST
+
 TCase *liveness_case(void)
 {
     TCase *tcase = spec_case("liveness");
@@ -420,5 +437,7 @@ TCase *liveness_case(void)
     tcase_add_test(tcase, l7_neighbours_hear_each_other);
     tcase_add_test(tcase, l7_a_long_heard_list_spans_several_hellos);
     tcase_add_test(tcase, l7_long_names_and_urls_leave_less_room_for_the_heard_list);
+    tcase_add_test(tcase, l6_the_sleep_between_hellos_is_no_stall);
+    tcase_add_test(tcase, l6_a_pause_below_the_hold_counts_for_the_longest_stall);
     return tcase;
 }
