@@ -9,6 +9,7 @@ add_library(glbp-daemon STATIC
     entries.c
     forwarder.c
     forwarder_input.c
+    group_ids.c
     handover.c
     input.c
     listeners.c
@@ -18,6 +19,7 @@ add_library(glbp-daemon STATIC
     renew.c
     startup.c
     steps.c
+    stored.c
     view.c
 )
 target_link_libraries(glbp-daemon PUBLIC glbp-check glbp-control glbp-http glbp-net glbp-responder

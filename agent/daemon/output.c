@@ -64,14 +64,6 @@ static void record_all(struct glbp_agent *agent, struct glbp_agent_group *group)
                  config->name, config->id, agent->out.events_dropped);
 }
 
-static void persist(struct glbp_agent *agent, const struct glbp_agent_group *group)
-{
-    struct glbp_group_status status;
-    glbp_group_status(group->group, &status);
-    glbp_state_put(agent->state, glbp_group_config(group->group)->id, &status,
-                   glbp_group_table(group->group));
-}
-
 void glbp_agent_dispatch(struct glbp_agent *agent, struct glbp_agent_group *group)
 {
     const struct glbp_output *out = &agent->out;
@@ -80,7 +72,7 @@ void glbp_agent_dispatch(struct glbp_agent *agent, struct glbp_agent_group *grou
     record_all(agent, group);
     if (out->reject == GLBP_REJECT_MEMBERS_FULL || out->reject == GLBP_REJECT_TABLE_SIZE)
         group->full_ms = glbp_clock_mono_ms();
-    persist(agent, group);
+    glbp_agent_save(agent, group);
     if (out->table_changed)
         glbp_agent_count_url_mismatches(group);
     if (out->table_changed || out->members_changed || out->events_n > 0)

@@ -85,6 +85,8 @@ void glbp_agent_renew_fini(struct glbp_agent *agent)
         glbp_jobs_close(agent->renewal.jobs);
 }
 
+/* A read that hangs suspends the polling until it returns, so that at most one thread is stuck. A
+ * reload still loads a new certificate meanwhile. */
 void glbp_agent_renew(struct glbp_agent *agent)
 {
     struct renewal *renewal;

@@ -57,6 +57,9 @@ bool glbp_self_sent_recently(const struct glbp_group *group, uint64_t seq)
     return false;
 }
 
+/* Hellos advertise only a node's newest key, so it is assumed to have the older ones too. If it has
+ * removed the key that a third node still needs, it hears nobody and leads alone, until the others
+ * have removed that key too. Following it at once would instead lock the third node out. */
 void glbp_self_choose_key(struct glbp_group *group)
 {
     struct glbp_self *me = &group->me;
