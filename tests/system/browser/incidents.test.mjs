@@ -169,6 +169,24 @@ clusterTest('a firewall drops datagrams in one direction', OPTIONS, async (clust
   await review('firewall');
 });
 
+function withPanicThreshold(config) {
+  OPTIONS.patch(config);
+  config.groups[0].panic_threshold = 50;
+}
+
+clusterTest('all gateways fail in panic mode', { ...OPTIONS, patch: withPanicThreshold }, async ({ hosts }, t) => {
+  const { page, shows, review } = await statusPage(t, hosts[0]);
+  await Promise.all(hosts.map((host) => host.fault({ status: 503 })));
+  await shows('h2', /3 of 3 gateways in rotation, 3 of them unhealthy$/);
+  await shows('#troubles', /No gateway in rotation is healthy/);
+  assert.match(await page.title(), /^✖/);
+  assert.equal(await page.locator('td .bad', { hasText: 'unhealthy, in rotation' }).count(), 3);
+  await review('panic');
+
+  await Promise.all(hosts.map((host) => host.fault({ status: 0 })));
+  await shows('h2', /3 of 3 gateways in rotation$/);
+});
+
 clusterTest('the leader is lost for longer than the pool lists it', OPTIONS, async (cluster, t) => {
   const lost = cluster.avg();
   const witness = cluster.host((await lost.status()).groups[0].standby);

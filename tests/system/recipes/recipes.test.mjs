@@ -753,6 +753,17 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await eventually(() => assert.deepEqual(messages(), ['glbpd web: no gateway is in rotation']));
     await bff3.startGateway();
     await eventually(() => assert.ok(messages().includes('glbpd web: gateways are in rotation again')));
+
+    // With a panic threshold, the failed gateways return to rotation, which must not read like a recovery.
+    await Promise.all([bff1, bff2].map((host) => host.startGateway()));
+    await site.each((host) => host.root.run(`sed -i 's/"name": "web"/&, "panic_threshold": 50/' /etc/glbpd/gateway.json && glbpctl reload && glbpctl undrain all`));
+    await eventually(async () => assert.deepEqual((await bff1.pool()).gateways.map(({ state }) => state), Array(3).fill('active')));
+    await bff2.root.run('touch /run/unhealthy');
+    await bff1.untilWeights([100, 0, 100]);
+    await site.each((host) => host.root.run('touch /run/unhealthy'));
+    await eventually(() => assert.match(messages().join('\n'), /bff-2 is in rotation, but may be unhealthy\nglbpd web: panic mode: too few/));
+    await site.each((host) => host.root.run('rm /run/unhealthy'));
+    await eventually(() => assert.match(messages().join('\n'), /bff-2 is in rotation, but may be unhealthy\n.*\nglbpd web: panic mode has ended/));
   });
 });
 

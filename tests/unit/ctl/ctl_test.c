@@ -78,6 +78,8 @@ static const struct golden_view {
     {"troubles", "small", top_small, true},
     {"duplicate", "status", glbp_show_status, false},
     {"duplicate", "brief", glbp_show_brief, false},
+    {"panic", "top", top_whole, false},
+    {"panic", "brief", glbp_show_brief, false},
     {"least", "status", glbp_show_status, false},
     {"pool-three", "pool", glbp_show_pool, false},
     {"pool-stale", "pool", glbp_show_pool, false},
