@@ -1,6 +1,7 @@
 /* Runs the checks of glbpctl doctor and prints their findings. */
 #include "agent/doctor/doctor.h"
 
+#include <pwd.h>
 #include <stdio.h>
 #include <sys/param.h>
 #include <unistd.h>
@@ -78,14 +79,25 @@ static enum glbp_ctl_exit check_host(json_t *findings, json_t *notes, const char
     return result;
 }
 
+/* Whether this user can read what the service can, such as its key and its variables. */
+static bool has_service_access(void)
+{
+    const struct passwd *user = getpwnam(GLBP_CTL_USER);
+    return geteuid() == 0 || (user != NULL && user->pw_uid == geteuid());
+}
+
 /* An invalid config is a likely reason why no agent runs. Its errors go to stderr. */
-static void check_config(json_t *findings)
+static void check_config(json_t *findings, json_t *notes)
 {
     struct glbp_config *config = NULL;
     if (access(GLBP_CONFIG_PATH, F_OK) != 0)
         return;
     if (glbp_service_load_config(GLBP_CONFIG_PATH, &config) == 0)
         glbp_config_unref(config);
+    else if (!has_service_access())
+        glbp_doctor_add_finding(notes, "this host",
+                                "this user cannot load " GLBP_CONFIG_PATH ", but the service may "
+                                "read more files: run sudo glbpctl doctor to check it");
     else
         glbp_doctor_add_finding(findings, "this host",
                                 GLBP_CONFIG_PATH
@@ -117,7 +129,7 @@ static enum glbp_ctl_exit diagnose(const char *socket, const char *url, const ch
     json_t *findings = json_array(), *notes = json_array();
     enum glbp_ctl_exit result = check_host(findings, notes, socket, url == NULL);
     if (result == GLBP_CTL_NO_AGENT)
-        check_config(findings);
+        check_config(findings, notes);
     size_t n =
         print_findings(findings, 0); /* first, because they may explain failures of the URLs */
 

@@ -119,6 +119,9 @@ static bool check_server(const struct visitor *visitor, const struct visit *visi
                                 "its certificate could not be verified (%s). Unless browsers trust "
                                 "a CA that this host lacks, check its dates and intermediates",
                                 request->distrust);
+    else
+        glbp_doctor_check_alt_name(went_to_loopback(request) ? visitor->notes : visitor->findings,
+                                   visit->origin, request, IF_UNUSED);
 
     if (request->code == CURLE_OK)
         return true;
@@ -182,6 +185,7 @@ static void check_response(const struct visitor *visitor, const json_t *group,
 {
     json_t *pool = glbp_doctor_request_pool(request);
     bool fails = request->status >= 500 && request->status != 501; /* 501: it has no HEAD */
+    bool is_mistyped = request->status == 404 && glbp_doctor_request_repeats_pool(request);
 
     if (request->code != CURLE_OK)
         glbp_doctor_add_finding(visitor->notes, request->url, "could not be verified (%s)",
@@ -194,7 +198,7 @@ static void check_response(const struct visitor *visitor, const json_t *group,
         glbp_doctor_add_not_pool(visitor->notes, request, IF_UNUSED);
     else if (!request->head && glbp_doctor_request_is_misdirected(request))
         glbp_doctor_add_not_pool(visitor->findings, request, "");
-    else if (!request->head && request->status / 100 != 2)
+    else if (!request->head && request->status / 100 != 2 && !is_mistyped)
         glbp_doctor_add_finding(visitor->notes, request->url,
                                 "could not be verified: it returned %ld. Check that the web server "
                                 "proxies this path to the agent",

@@ -73,6 +73,14 @@ bool glbp_doctor_request_got_html(const struct glbp_doctor_request *request);
 /* The pool in the response, as a new reference, or NULL. */
 json_t *glbp_doctor_request_pool(const struct glbp_doctor_request *request);
 
+/* Whether the URL's path has /pool twice, as when http.url includes it. */
+bool glbp_doctor_request_repeats_pool(const struct glbp_doctor_request *request);
+
+/* Adds a finding if the server's certificate lacks the URL's host in its subjectAltName.
+ * `alternative` is appended to the remedy. */
+void glbp_doctor_check_alt_name(json_t *findings, const char *where,
+                                const struct glbp_doctor_request *request, const char *alternative);
+
 /* Adds the finding that the response should have been a pool, and says what it is instead.
  * `alternative` is appended to the remedy. */
 void glbp_doctor_add_not_pool(json_t *findings, const struct glbp_doctor_request *request,

@@ -1,7 +1,7 @@
 // Incidents that no agent notices by itself, on hosts that are set up as in the manual. Each row has the exit code and the whole
 // output of doctor on the affected host. incidents.test.mjs has those that the agents diagnose.
 import assert from 'node:assert/strict';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { appendFileSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe } from 'node:test';
 import { makeCertificate } from '../../support/cluster/certificate.mjs';
@@ -23,6 +23,7 @@ const AS_BROWSER = [`https://${publicName(3)}/pool/web`, '--origin', 'https://sh
 const HEALTHY = /^nothing is wrong$/;
 const IF_UNUSED = '; if no page uses the client, remove http.url instead$';
 const DENIED = String.raw`\S+/pool/web: access is denied \(status 40[13]\), by a login or by nginx's allow and deny`;
+const NO_ALT_NAME = /^https:\/\/bff-3\S+ browsers reject its certificate, .* bff-3.example.com in its subjectAltName/;
 const TO_HEALTH = 'location /health { proxy_pass http://127.0.0.1:3000; }';
 const otherName = (i) => new RegExp(String.raw`^https://bff-3\S+ the server at ${ip4(i)} has a certificate for another name, `
   + `so browsers reject it: install one for bff-3.example.com there, or correct the DNS record${IF_UNUSED}`);
@@ -66,6 +67,28 @@ function omitIntermediate(host) {
   issue(site, intermediate, publicName(host.i), `subjectAltName=DNS:${publicName(host.i)}`);
   return reloadNginx(host);
 }
+
+/** The host's certificate is trusted, and has its name only as the common name. */
+const omitAltName = (...extensions) => (host) => {
+  const site = join(host.dir, 'site');
+  run('openssl', ['req', '-x509', '-nodes', '-newkey', 'ec', '-pkeyopt', 'ec_paramgen_curve:P-256', '-subj', `/CN=${publicName(host.i)}`,
+    ...extensions, '-keyout', `${site}.key`, '-out', `${site}.crt`]);
+  appendFileSync(trustFile(host.cluster), readFileSync(`${site}.crt`));
+  return reloadNginx(host);
+};
+
+/** Returns once the host's pool has the URL that `edit` sets and returns. */
+const publish = (edit) => async (host) => {
+  const url = edit(host.config);
+  host.writeConfig();
+  assert.equal(host.ctl('reload').status, 0);
+  await until(`${url} in the pool`, () => host.ctl('pool', '--json').stdout.includes(`"${url}"`));
+};
+
+const publishPoolTwice = publish(({ http }) => {
+  http.url += '/pool';
+  return `${http.url}/pool/web`;
+});
 
 const pool = (group, id) => `location = /pool/web { return 200 '${JSON.stringify({ group, gateways: [{ id, url: `https://${id}` }] })}'; }`;
 
@@ -216,6 +239,31 @@ const INCIDENTS = {
   'both nginx and the gateway send the CORS header, except at /health': {
     inject: serve(`${TO_AGENT} location /health { proxy_pass http://127.0.0.1:3000; } location / { proxy_pass http://127.0.0.1:3000; ${CORS} }`),
     args: AS_BROWSER, code: 0, lines: [/^note: https:\/\/bff-3.example.com: CORS blocks its 404 response to \S+ because it has \S+ twice/, HEALTHY],
+  },
+  'the certificate has no subjectAltName': { inject: omitAltName(), args: AS_BROWSER, code: 1, lines: [NO_ALT_NAME] },
+  "the certificate's subjectAltName has no host": {
+    inject: omitAltName('-addext', 'subjectAltName=email:ops@example.com'), code: 1, lines: [NO_ALT_NAME],
+  },
+  'a certificate of six days is new': { inject: present({ days: 6 }), args: AS_BROWSER, code: 0, lines: [HEALTHY] },
+  "/health returns 500 to browsers, but not to the agent's check": {
+    inject: serve(`${TO_AGENT} location / { if ($http_origin) { ${CORS} return 500; } proxy_pass http://127.0.0.1:3000; }`),
+    args: AS_BROWSER, code: 0, lines: [/^note: https:\/\/bff-3\S+\/health: it returned 500, so pages avoid this gateway/, HEALTHY],
+  },
+  "the pool's URL ends with a slash": { args: [`${AS_BROWSER[0]}/`, ...AS_BROWSER.slice(1)], code: 0, lines: [HEALTHY] },
+  "the gateway's URL ends with a slash": {
+    async inject(host, tools) {
+      await serve(`merge_slashes off; ${TO_AGENT} ${TO_HEALTH} location / { ${INDEX} }`)(host, tools);
+      await publish(({ groups: [group] }) => group.url += '/')(host);
+    },
+    args: AS_BROWSER, code: 0, lines: [HEALTHY],
+  },
+  'http.url ends with /pool': { inject: publishPoolTwice, code: 1, lines: [/has \/pool twice: end that agent's http.url before \/pool/] },
+  'http.url ends with /pool, and nginx strips that prefix': {
+    async inject(host, tools) {
+      await serve(`${TO_GATEWAY} location /pool/ { proxy_pass http://127.0.0.1:8080/; }`)(host, tools);
+      await publishPoolTwice(host);
+    },
+    code: 0, lines: [HEALTHY],
   },
   'gateway.json was edited and has a syntax error': {
     inject: (host) => writeFileSync(host.file, '{\n  "node": "bff-3"\n  "secret": 1\n}'),
