@@ -7,6 +7,7 @@ add_unit_test(unit-config
     load.c
     main.c
     memory.c
+    notices.c
     reload.c
     secrets.c
 )

@@ -13,6 +13,7 @@ TCase *config_hints(void);
 TCase *config_load(void);
 TCase *config_reload(void);
 TCase *config_memory(void);
+TCase *config_notices(void);
 TCase *config_secrets(void);
 
 #endif

@@ -101,6 +101,7 @@ static const struct {
     const char *prefix, *word, *wanted;
 } placed[] = {
     {"groups[].", "path", "\"checks\": \"/healthz\""},
+    {"groups[].", "preempt_delay", "\"preempt\": { \"enabled\": true, \"delay_ms\""},
     {"groups[].", "state", "\"preempt\": true"},
     {"groups[].", "timeout", "\"url\": \"/health\", \"timeout_ms\""},
     {"groups[].", "method", "\"url\": \"/health\", \"method\""},

@@ -18,6 +18,7 @@ int main(int argc, char **argv)
     suite_add_tcase(suite, config_load());
     suite_add_tcase(suite, config_reload());
     suite_add_tcase(suite, config_memory());
+    suite_add_tcase(suite, config_notices());
     suite_add_tcase(suite, config_secrets());
     srunner_run_all(runner, CK_NORMAL);
     int failed = srunner_ntests_failed(runner);
