@@ -198,11 +198,40 @@ static void check_commands(const struct glbp_group_facts *group, struct glbp_con
         glbp_conditions_add(list, GLBP_COND_WEIGHT_ZERO, finding);
 }
 
+/* Reports a gateway that only weighting.upper keeps down: the checks that still fail would not have
+ * taken it out (rule G12). */
+static void check_upper(const struct glbp_group_facts *group, struct glbp_conditions *list)
+{
+    const struct glbp_group_config *config = group->config;
+    const struct glbp_group_status *status = &group->status;
+    if (glbp_has_flag(&status->report, GLBP_FLAG_HEALTHY) ||
+        glbp_has_flag(&status->report, GLBP_FLAG_UNCHECKED) ||
+        (status->commands.has_weight && status->commands.weight < config->weight_lower))
+        return;
+
+    int64_t weight = config->weight_max;
+    for (size_t i = 0; i < group->checks_n && i < group->section->checks_n; i++) {
+        if (!group->checks[i].known)
+            return;
+        if (!group->checks[i].up)
+            weight -= group->section->checks[i].decrement;
+    }
+    if (weight < config->weight_lower || weight >= config->weight_upper)
+        return;
+
+    char upper[GLBP_PARAMETER_SIZE];
+    (void)snprintf(upper, sizeof(upper), "%u", (unsigned)config->weight_upper);
+    glbp_conditions_add(
+        list, GLBP_COND_BELOW_UPPER,
+        (struct glbp_finding){.group = config->name, .value = weight, .detail = upper});
+}
+
 bool glbp_diagnose_checks(const struct glbp_group_facts *group, struct glbp_now now,
                           struct glbp_conditions *list)
 {
     bool explained = group->status.commands.has_weight && group->status.commands.weight == 0;
     check_commands(group, list);
+    check_upper(group, list);
 
     for (size_t i = 0; i < group->checks_n && i < group->section->checks_n; i++) {
         const struct glbp_check_view *check = &group->checks[i];

@@ -357,6 +357,11 @@
     V(GLBP_VARIANT_PROGRAM, SAME, \
       "run its program as the agent's user to see why it fails; if it passes there, suspect the " \
       "sandbox of glbpd.service, whose ProtectProc hides other users' processes") \
+    X(GLBP_COND_BELOW_UPPER, "below_upper", "WEIGHT", WARNING, FINDING, \
+      "this gateway stays down after an outage, because its weight of %v is below " \
+      "weighting.upper (%e)", \
+      "make the remaining checks pass, or set the group's weighting.upper to %v and run " \
+      "glbpctl reload") \
     X(GLBP_COND_CHECK_FLAPPING, "check_flapping", "TRACK", NOTICE, FINDING, \
       "the check %l is flapping (%v recent outages, last: %e)", \
       "the gateway may be in a crash loop; see its log, and that of any server in front of it") \

@@ -365,6 +365,38 @@ END_TEST
 
 #define ROWS(table) (sizeof(table) / sizeof(*(table)))
 
+/* A gateway of weight 100 and `lower` 20, whose only check is not up. */
+static const struct {
+    uint32_t decrement, upper, flags;
+    bool no_verdict, manual_zero, blames_upper;
+} thresholds[] = {
+    {.decrement = 60, .upper = 100, .blames_upper = true},
+    {.decrement = 80, .upper = 21, .blames_upper = true},
+    {.decrement = 81, .upper = 100},
+    {.decrement = 60, .upper = 40},
+    {.decrement = 60, .upper = 100, .flags = GLBP_FLAG_HEALTHY},
+    {.decrement = 60, .upper = 100, .flags = GLBP_FLAG_UNCHECKED},
+    {.decrement = 60, .upper = 100, .no_verdict = true},
+    {.decrement = 60, .upper = 100, .manual_zero = true},
+};
+
+START_TEST(upper_is_blamed_only_if_nothing_else_keeps_the_gateway_down)
+{
+    world.section.core.weight_max = 100;
+    world.section.core.weight_lower = 20;
+    world.section.core.weight_upper = thresholds[_i].upper;
+    world.check_config.decrement = thresholds[_i].decrement;
+    world.check.up = false;
+    world.check.known = !thresholds[_i].no_verdict;
+    world.group.status.report.flags = thresholds[_i].flags;
+    world.group.status.commands.has_weight = thresholds[_i].manual_zero;
+
+    const char *text = diagnose();
+    ck_assert_msg((strstr(text, "weighting.upper") != NULL) == thresholds[_i].blames_upper, "%s",
+                  text);
+}
+END_TEST
+
 TCase *incident_tests(void)
 {
     TCase *tcase = tcase_create("incidents");
@@ -393,5 +425,7 @@ TCase *incident_tests(void)
                         ROWS(missing));
     tcase_add_loop_test(tcase, a_passing_check_that_gets_a_page_is_a_finding_unless_it_asks_for_one,
                         0, ROWS(pages));
+    tcase_add_loop_test(tcase, upper_is_blamed_only_if_nothing_else_keeps_the_gateway_down, 0,
+                        ROWS(thresholds));
     return tcase;
 }
