@@ -189,6 +189,30 @@ START_TEST(an_accepted_datagram_does_not_hide_other_rejections)
 }
 END_TEST
 
+static bool is_asked_for_key(const char *node)
+{
+    (void)diagnose();
+    for (size_t i = 0; i < world.active.n; i++)
+        if (world.active.items[i].code == GLBP_COND_KEY_PENDING &&
+            strcmp(world.active.items[i].node, node) == 0)
+            return true;
+    return false;
+}
+
+START_TEST(a_host_that_has_left_the_pool_needs_no_new_key)
+{
+    world.config.auth.keys[0] = (struct glbp_key){.id = 2, .send_until_ms = UINT64_MAX};
+    world.facts.keys.send_id = 1;
+    world.facts.has_live_peer = true;
+    lose_agent(1, GLBP_GATEWAY_DOWN);
+    ck_assert(is_asked_for_key("bff-3"));
+
+    world.table.n = 2;
+    ck_assert(is_asked_for_key("bff-2"));
+    ck_assert(!is_asked_for_key("bff-3"));
+}
+END_TEST
+
 #define ROWS(table) (sizeof(table) / sizeof(*(table)))
 
 TCase *setup_tests(void)
@@ -208,5 +232,6 @@ TCase *setup_tests(void)
     tcase_add_test(tcase, restarts_do_not_add_up_if_each_process_is_accepted);
     tcase_add_test(tcase, only_an_accepted_datagram_of_that_sender_ends_its_series);
     tcase_add_test(tcase, an_accepted_datagram_does_not_hide_other_rejections);
+    tcase_add_test(tcase, a_host_that_has_left_the_pool_needs_no_new_key);
     return tcase;
 }
