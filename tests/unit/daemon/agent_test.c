@@ -210,11 +210,6 @@ START_TEST(duplicate_url_warns_until_member_exits)
     ck_assert_int_eq(waitpid(other, NULL, 0), other);
     while (agent_warns("bff-2"))
         usleep(10000);
-    char path[80];
-    snprintf(path, sizeof(path), "%s/state2/state", agent_fixture.dir);
-    unlink(path);
-    snprintf(path, sizeof(path), "%s/state2", agent_fixture.dir);
-    rmdir(path);
 }
 END_TEST
 
@@ -247,6 +242,7 @@ int main(void)
     tcase_add_test(tcase, clock_jump_causes_warning);
     suite_add_tcase(suite, tcase);
     suite_add_tcase(suite, agent_drain_tcase());
+    suite_add_tcase(suite, agent_flood_tcase());
     suite_add_tcase(suite, agent_start_tcase());
     suite_add_tcase(suite, agent_defaults_tcase());
     srunner_run_all(runner, CK_NORMAL);

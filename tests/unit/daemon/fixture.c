@@ -133,14 +133,20 @@ void agent_setup(void)
     agent_start();
 }
 
+static void remove_state(const char *name)
+{
+    char path[64];
+    snprintf(path, sizeof(path), "%s/%s/state", agent_fixture.dir, name);
+    unlink(path);
+    snprintf(path, sizeof(path), "%s/%s", agent_fixture.dir, name);
+    rmdir(path);
+}
+
 void agent_teardown(void)
 {
     agent_stop(SIGTERM);
-    char path[64];
-    snprintf(path, sizeof(path), "%s/state/state", agent_fixture.dir);
-    unlink(path);
-    snprintf(path, sizeof(path), "%s/state", agent_fixture.dir);
-    rmdir(path);
+    remove_state("state");
+    remove_state("state2");
     ck_assert_int_eq(rmdir(agent_fixture.dir), 0);
 }
 

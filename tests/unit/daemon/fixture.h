@@ -42,6 +42,7 @@ json_int_t agent_counter(const char *name);
 bool agent_warns(const char *text); /* whether a warning in its status contains `text` */
 
 TCase *agent_drain_tcase(void);
+TCase *agent_flood_tcase(void);
 TCase *agent_start_tcase(void);
 TCase *agent_defaults_tcase(void);
 
