@@ -35,7 +35,8 @@ static void begin_program(void)
     ck_assert_ptr_nonnull(mkdtemp(agent_fixture.dir));
     snprintf(agent_fixture.socket_path, sizeof(agent_fixture.socket_path), "%s/control.sock",
              agent_fixture.dir);
-    snprintf(config_path, sizeof(config_path), "%s/gateway.json", agent_fixture.dir);
+    /* Messages quote this name, which is not UTF-8. */
+    snprintf(config_path, sizeof(config_path), "%s/caf\xe9.json", agent_fixture.dir);
     agent_fixture.port = agent_free_port();
     ck_assert_int_eq(mkfifo(config_path, 0600), 0);
     agent_fixture.pid = fork();
@@ -137,6 +138,26 @@ START_TEST(failed_reload_warns_until_one_succeeds)
 }
 END_TEST
 
+START_TEST(reload_reports_a_notice_that_is_not_utf8)
+{
+    agent_fixture.more_groups = ",{\"name\":\"api\",\"id\":77,\"url\":\"http://127.0.0.1:1\","
+                                "\"checks\":[],\"hang_grace_ms\":1000}";
+    give_config();
+    agent_await();
+    unlink(config_path);
+    config_pipe = creat(config_path, 0600); /* a plain file, since the request below blocks */
+    give_config();
+
+    json_t *result = agent_request(json_pack("{ss}", "cmd", "reload"));
+    const char *text = json_string_value(json_object_get(result, "text"));
+    ck_assert_ptr_nonnull(text);
+    ck_assert_ptr_nonnull(strstr(text, "/caf?.json:1:"));
+    json_decref(result);
+    unlink(config_path);
+    agent_teardown();
+}
+END_TEST
+
 TCase *agent_start_tcase(void)
 {
     TCase *tcase = tcase_create("start");
@@ -145,6 +166,7 @@ TCase *agent_start_tcase(void)
     tcase_add_test(tcase, sighup_during_startup_is_deferred);
     tcase_add_test(tcase, sigterm_during_startup_exits_cleanly);
     tcase_add_test(tcase, failed_reload_warns_until_one_succeeds);
+    tcase_add_test(tcase, reload_reports_a_notice_that_is_not_utf8);
     return tcase;
 }
 
