@@ -255,7 +255,7 @@
       "start a gateway and review its health checks; until then, clients try all gateways") \
     V(GLBP_VARIANT_NONE_HEALTHY, \
       "no gateway in rotation is healthy", \
-      "review their health checks; until one passes, panic mode gives them the traffic") \
+      "review their health checks; meanwhile, panic mode gives them the traffic") \
     X(GLBP_COND_GATEWAY_DOWN, "gateway_down", "GATEWAY", WARNING, FINDING, \
       "the gateway of %n is down and gets no traffic", \
       "run glbpctl doctor on that host") \
