@@ -308,9 +308,28 @@ START_TEST(g17_the_next_leader_resumes)
 }
 END_TEST
 
+START_TEST(g3_a_manual_weight_of_0_needs_no_check_results)
+{
+    lead_with(&a);
+    set_health(0, 1);
+    ck_assert_int_eq(command(GLBP_CMD_WEIGHT, 0), 0);
+    wait_with(HELLO, &a);
+    ck_assert_uint_eq(weight_of("m"), 0);
+    ck_assert(!glbp_has_flag(&fixture.hello.report, GLBP_FLAG_HEALTHY | GLBP_FLAG_UNCHECKED));
+
+    ck_assert_int_eq(command(GLBP_CMD_WEIGHT_AUTO, 0), 0);
+    wait_with(HELLO, &a);
+    ck_assert_uint_eq(weight_of("m"), 0);
+    set_health(0, 0);
+    wait_with(HELLO, &a);
+    ck_assert_uint_eq(weight_of("m"), 100);
+}
+END_TEST
+
 TCase *weights_case(void)
 {
     TCase *tcase = spec_case("weights");
+    tcase_add_test(tcase, g3_a_manual_weight_of_0_needs_no_check_results);
     tcase_add_test(tcase, g12_load_reduces_the_weight_but_keeps_the_gateway_in_rotation);
     tcase_add_test(tcase, g12_a_new_weighting_applies_with_the_next_report);
     tcase_add_test(tcase, g12_a_held_decrement_keeps_a_gateway_in_or_out);
