@@ -242,10 +242,14 @@ START_TEST(g5_the_warning_is_raised_again_after_the_agent_returns)
     ck_assert(view_of("b", &view) && view.url_warned);
     wait_with(2 * HOLD, &c);
     ck_assert(!is_alive("b"));
+    ck_assert_int_eq(send_hello(&c), GLBP_ACCEPTED);
+    reset_counters();
+    ck_assert_int_eq(send_hello(&b), GLBP_ACCEPTED);
     wait_with(HOLD, &b, &c);
+    ck_assert_uint_eq(fixture.probes, 1);
     ck_assert(view_of("b", &view) && !view.url_warned);
     probe_result("b", GLBP_PROBE_REFUSED, 0);
-    ck_assert_uint_eq(fixture.seen[GLBP_EV_URL], 2);
+    ck_assert_uint_eq(fixture.seen[GLBP_EV_URL], 1);
 }
 END_TEST
 
