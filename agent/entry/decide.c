@@ -317,7 +317,10 @@ bool glbp_entry_read(struct glbp_entry *entry, const struct glbp_values *have, u
     entry->call = GLBP_CALL_SET;
     entry->view_changed = false; /* the write acts on the newest view */
     glbp_values_copy(&entry->want, &entry->written);
-    entry->own_writes_pending += glbp_values_has(&entry->written, entry->view.own);
+    if (glbp_values_has(&entry->written, entry->view.own)) {
+        entry->own_writes_pending++;
+        entry->own_writes_expire_ms = GLBP_NEVER_MS; /* until this call ends */
+    }
     return true;
 }
 
@@ -328,7 +331,7 @@ void glbp_entry_wrote(struct glbp_entry *entry, bool succeeded, uint64_t now_ms)
     entry->write = succeeded ? GLBP_WRITE_ACCEPTED : GLBP_WRITE_FAILED;
     entry->written_ms = now_ms;
     entry->write_unseen |= succeeded;
-    if (entry->own_writes_pending > 0)
+    if (entry->own_writes_expire_ms == GLBP_NEVER_MS)
         entry->own_writes_expire_ms = now_ms + glbp_entry_call_limit_ms(&entry->options);
     if (succeeded)
         entry->retry_ms = FIRST_RETRY_MS;

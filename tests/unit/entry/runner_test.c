@@ -226,6 +226,24 @@ START_TEST(e9_only_a_read_that_began_after_the_drain_and_lacks_this_host_counts)
     ck_assert_uint_eq(entry.vacated_for, 2);
 }
 
+START_TEST(e9_writes_for_other_hosts_do_not_prolong_the_wait_for_its_own)
+{
+    begin(GLBP_STANDING_QUORUM, 0);
+    ck_assert(get("a"));
+    glbp_entry_wrote(&entry, false, now_ms);
+    view.in_rotation = false;
+    view.first[0] = 'c';
+    view.rotation.n = 0;
+    glbp_values_add(&view.rotation, "c");
+    see();
+    while (now_ms < 3 * (uint64_t)TURN_MS) {
+        ck_assert_uint_eq(entry.vacated_for, 0);
+        ck_assert(get("a"));
+        glbp_entry_wrote(&entry, false, now_ms);
+    }
+    ck_assert_uint_eq(entry.vacated_for, view.drain);
+}
+
 START_TEST(e10_a_wrong_entry_is_overdue_after_three_turns)
 {
     begin(GLBP_STANDING_QUORUM, 5);
@@ -266,6 +284,7 @@ TCase *entry_runner_tests(void)
                         2);
     tcase_add_test(tests, e8_only_valid_values_are_read);
     tcase_add_test(tests, e8_an_empty_output_is_an_error_that_says_what_to_print);
+    tcase_add_test(tests, e9_writes_for_other_hosts_do_not_prolong_the_wait_for_its_own);
     tcase_add_test(tests, e9_only_a_read_that_began_after_the_drain_and_lacks_this_host_counts);
     tcase_add_test(tests, e10_a_wrong_entry_is_overdue_after_three_turns);
     tcase_add_loop_test(tests, e11_the_turns_begin_when_the_grace_ends, 0, 2);
