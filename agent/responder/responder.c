@@ -22,6 +22,9 @@
 #define IDLE_MS     10000 /* between the queries of a persistent connection */
 #define BURST       64    /* datagrams that are read before connections get their turn */
 
+/* When accept() lacks descriptors or memory, the socket stays readable and the loop would spin. */
+#define ACCEPT_PAUSE_MS 100
+
 /* UDP queries per second from one /24 or /56. Further ones get a truncated response. */
 #define QUERIES_PER_S_MAX 200
 #define NETWORKS          1024
@@ -161,17 +164,19 @@ static size_t least_recently_active(const struct glbp_responder *responder)
     return least;
 }
 
-static void accept_client(struct glbp_responder *responder)
+/* Returns false if accepting should pause. */
+static bool accept_client(struct glbp_responder *responder)
 {
     const int on = 1;
     int fd = accept4(responder->tcp, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd < 0)
-        return;
+        return errno == EAGAIN || errno == ECONNABORTED;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
     if (responder->clients_n == CLIENTS_MAX)
         drop(responder, least_recently_active(responder));
     responder->clients[responder->clients_n++] =
         (struct client){.fd = fd, .active_ms = glbp_clock_mono_ms()};
+    return true;
 }
 
 static bool has_timed_out(const struct client *client, uint64_t now_ms)
@@ -241,13 +246,16 @@ static void *run(void *arg)
                                           /* poll() ignores -1. */
                                           {.fd = responder->udp, .events = POLLIN}};
 
+    bool paused = false;
     for (;;) {
         size_t n = responder->clients_n;
         for (size_t i = 0; i < n; i++)
             fds[3 + i] =
                 (struct pollfd){.fd = responder->clients[i].fd,
                                 .events = responder->clients[i].unsent_len > 0 ? POLLOUT : POLLIN};
-        (void)poll(fds, 3 + n, n > 0 ? CLIENT_MS / 4 : -1);
+        int timeout_ms = n > 0 ? CLIENT_MS / 4 : -1;
+        fds[1].fd = paused ? -1 : responder->tcp;
+        (void)poll(fds, 3 + n, paused ? ACCEPT_PAUSE_MS : timeout_ms);
         if (fds[0].revents != 0)
             return NULL;
 
@@ -257,8 +265,7 @@ static void *run(void *arg)
                 has_timed_out(&responder->clients[i], now_ms))
                 drop(responder, i);
 
-        if (fds[1].revents != 0)
-            accept_client(responder);
+        paused = fds[1].revents != 0 && !accept_client(responder);
         if (fds[2].revents != 0)
             answer_datagrams(responder);
     }

@@ -9,7 +9,7 @@ import { RELEASE } from '../../support/cluster/cluster.mjs';
 import { converged } from '../../support/cluster/predicates.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
-import { ip4 } from '../../support/cluster/net.mjs';
+import { ip4, restUse } from '../../support/cluster/net.mjs';
 import { now, run, sleep } from '../../support/cluster/sh.mjs';
 import { until } from '../../support/wait.mjs';
 
@@ -47,6 +47,26 @@ clusterTest('no descriptor is left: the AVG goes on, clients and checks wait',
     await until('HTTP is answered', async () => (await host.get('/pool')).code === 200);
     const after = readdirSync(`/proc/${pid}/fd`).length;
     assert.ok(after <= descriptors.length + 8, `${descriptors.length} before, ${after} now`);
+  });
+
+clusterTest("no descriptor is left: HAProxy's agent check waits without using the CPU",
+  { n: 1, patch(config) { config.http.haproxy_agent = '127.0.0.1:5555'; } }, async (cluster) => {
+    const [host] = cluster.hosts;
+    const { pid } = host.agent;
+    const before = softLimit(pid);
+    limit(pid, 3);
+    const script = "net.connect(5555, '127.0.0.1', () => console.log('connected')).on('data', () => console.log('answered')).write('shop bff-1\\n')";
+    const client = new Process(host.argv(['node', '-e', script]), { log: join(host.dir, 'client.log') });
+    cluster.tools.push(client);
+    await until('the connection', () => client.text().includes('connected'));
+
+    const usedMs = restUse(pid).cpu_ms;
+    await sleep(3000);
+    const spentMs = restUse(pid).cpu_ms - usedMs;
+    assert.doesNotMatch(client.text(), /answered/);
+    limit(pid, before);
+    assert.ok(spentMs < 300, `${spentMs} ms of CPU time`);
+    await until('the response', () => client.text().includes('answered'));
   });
 
 clusterTest('a log that nobody reads stops no agent, and comes when it is read',
