@@ -34,6 +34,25 @@ clusterTest('a host with a second NIC joins when its LAN comes up late', { n: 2,
   assert.match(late.agentLog(), /address of this node is now 10.77.0.2 port 3222 on eth0/);
 });
 
+clusterTest('without a default route, hosts whose container bridge is up before their LAN form one cluster', {
+  n: 2, started: false, patch(config) {
+    delete config.transport;
+    delete config.groups[0].url;
+    delete config.groups[0].checks;
+  } }, async (cluster) => {
+  for (const host of cluster.hosts) {
+    cluster.net.flush(host.i);
+    ip(host, 'link add docker0 up type bridge', 'addr add 172.17.0.1/16 dev docker0',
+      'link add veth0 up master docker0 type veth peer name container', 'link set container up');
+    host.startAgent();
+  }
+  const urlsAt = async (host) => (await host.json('/pool')).gateways.map(({ url }) => url).sort();
+  for (const host of cluster.hosts) await eventually(async () => assert.deepEqual(await urlsAt(host), ['http://172.17.0.1:3000']));
+  for (const host of cluster.hosts) ip(host, `addr add ${ip4(host.i)}/24 dev eth0`);
+  await converge(cluster);
+  assert.deepEqual(await urlsAt(cluster.hosts[0]), [1, 2].map((i) => `http://${ip4(i)}:3000`));
+});
+
 clusterTest('an overlay that gets its address and then its routes is used at once', {
   n: 2, started: false, peers: [1, 2].map(ip4), patch(config) {
     delete config.groups[0].url;
