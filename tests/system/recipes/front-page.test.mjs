@@ -25,8 +25,9 @@ test('the election prints what the page shows, and leaves no agent running', { t
   await user.run('ln -s /run/tools build');
   await user.save(file, 'three.json');
 
-  // One shell runs all steps, since they share a variable.
-  await user.run([...steps.map(({ command }, index) => `{ ${command}; } >step-${index}`), 'wait'].join('\n'));
+  // One shell runs all steps, since they share a variable. Nothing listens at its proxy.
+  const setProxy = 'export http_proxy=http://127.0.0.1:3128';
+  await user.run([setProxy, ...steps.map(({ command }, index) => `{ ${command}; } >step-${index}`), 'wait'].join('\n'));
   const printedBy = (step) => user.run(`cat step-${steps.indexOf(step)}`);
 
   const shown = JSON.parse(readPool.output.join('\n'));

@@ -9,6 +9,7 @@ import { test } from 'node:test';
 import { Markdown, readPage } from '../../support/markdown.mjs';
 import { until } from '../../support/wait.mjs';
 import { followPageSteps } from './demo-page.mjs';
+import { startProxy } from './proxy.mjs';
 
 const ROOT = new URL('../../../', import.meta.url);
 const START_MS = 600_000; // the demo may have to build glbpd
@@ -41,8 +42,8 @@ function containsInOrder(text, lines) {
   });
 }
 
-function openTerminal(program, ...args) {
-  const child = spawn(program, args, { cwd: ROOT, env: { ...process.env, NO_COLOR: '1', SHELL: '/bin/bash' } });
+function openTerminal(env, program, ...args) {
+  const child = spawn(program, args, { cwd: ROOT, env: { ...process.env, ...env, NO_COLOR: '1', SHELL: '/bin/bash' } });
   const terminal = { child, text: '', closed: once(child, 'close') };
   for (const stream of [child.stdout, child.stderr]) stream.on('data', (data) => { terminal.text += data; });
   return terminal;
@@ -79,14 +80,15 @@ function untilPageIsServed(url, demo) {
   }, START_MS);
 }
 
-test('the commands of the tutorial print what it shows', async (t) => {
+test('the commands of the tutorial print what it shows, also with http_proxy set', async (t) => {
   const parent = mkdtempSync(join(tmpdir(), 'glbp-tutorial-'));
   const dir = join(parent, 'demo');
   const page = readPage('docs/tutorial.md').text.replaceAll('/tmp/demo', dir);
   const [start, ...steps] = readSteps(page);
   assert.equal(steps.at(-1).command, 'q');
-  const demo = openTerminal('script', '--quiet', '--return', '--command', start.command, '/dev/null');
-  const shell = openTerminal('bash');
+  const proxy = await startProxy(t);
+  const demo = openTerminal(proxy, 'script', '--quiet', '--return', '--command', start.command, '/dev/null');
+  const shell = openTerminal(proxy, 'bash');
   t.after(async () => {
     shell.child.stdin.end();
     demo.child.kill();
