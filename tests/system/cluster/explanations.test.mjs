@@ -58,6 +58,9 @@ clusterTest('a command without effect says why, and commands are events', { n: 2
   await host.fault({ status: 503 });
   await sees(host, host, 'down');
   prints('weight web 70', /no effect until this gateway's checks pass/);
+
+  host.config.groups[0].checks.push({ exec: ['/nonexistent/check'] });
+  assert.match(reload(host).stdout, /^warning: .*exec: \/nonexistent\/check: No such file or directory, so this check fails$/m);
 });
 
 clusterTest('the remedies work when a weight is too high, overridden, or only lowered by a dead gateway', { n: 2, patch({ groups: [group] }) {
