@@ -1,5 +1,5 @@
 import type { Core } from '../core.js'
-import { HEALTH_MAX_AGE_MS, readItem, restoreLatencies, writeItem } from '../pool/storage.js'
+import { HEALTH_MAX_AGE_MS, readItem, recordKey, restoreLatencies, writeItem } from '../pool/storage.js'
 import { EJECTION_MAX_MS } from './registry.js'
 
 /** Enough seeds to spread browsers by weight, and too few to identify one. */
@@ -35,10 +35,9 @@ export class Visit {
   #gateway: string | undefined
 
   constructor(core: Core) {
-    const { env, options: { storageKey, agents, staticList } } = core
+    const { env, options } = core
     this.#core = core
-    // Without agents, add the gateways' URLs to the key, because all such clients have the same default `storageKey`.
-    this.#key = !!env.page && storageKey !== false && [storageKey, 'visit', ...(agents.length ? [] : staticList.map(({ url }) => url).sort())].join(' ')
+    this.#key = !!env.page && recordKey(options, 'visit')
     this.#stored = this.#load()
     const drawn = Math.floor(env.random() * SEEDS)
     this.seed = typeof this.#stored.seed === 'number' ? this.#stored.seed : drawn
