@@ -1,8 +1,8 @@
 // @vitest-environment happy-dom
 // Two copies of the package on one page, as pnpm installs them for packages with different peers.
-import { afterEach, beforeEach, expect, it, vi } from 'vitest'
+import { afterEach, beforeEach, describe, expect, it, vi } from 'vitest'
 import { createApp, inject, type App, type Plugin } from 'vue'
-import { cluster, pool, World } from './world.js'
+import { cluster, fakePage, pool, World } from './world.js'
 
 async function newCopy() {
   vi.resetModules()
@@ -105,4 +105,30 @@ it("a client that is the global fetch does not reroute the requests of the other
   const response = second.createGlbp({ gateways: ['http://g2'], env }).fetch('/api')
   await world.pass(100)
   expect(await (await response).text()).toBe('g2')
+})
+
+describe.each<[string, (send: typeof fetch) => typeof fetch]>([
+  ['directly', (send) => send],
+  ['inside a wrapper', (send) => (input, init) => send(input, init)],
+])('if both copies replace the global fetch, %s', (_, wrap) => {
+  it.each<[string, (path: string) => RequestInfo | URL]>([
+    ['a path', (path) => path],
+    ['an absolute URL', (path) => `http://page${path}`],
+    ['a URL object', (path) => new URL(path, 'http://page')],
+    ['a Request', (path) => new Request(`http://page${path}`)],
+  ])('%s is sent once, to the gateway of the client whose apiPaths include it', async (_form, targetOf) => {
+    const sent: string[] = []
+    vi.stubGlobal('fetch', (input: RequestInfo | URL) => {
+      sent.push(new URL(input instanceof Request ? input.url : input, 'http://page').href)
+      return Promise.resolve(new Response())
+    })
+    const options = { sharedSessions: true, storageKey: false, env: { page: fakePage().page } } as const
+    vi.stubGlobal('fetch', wrap(first.createGlbp({ ...options, gateways: ['http://g1'], apiPaths: ['/shop'] }).fetch))
+    vi.stubGlobal('fetch', wrap(second.createGlbp({ ...options, gateways: ['http://g2'], apiPaths: ['/chat'] }).fetch))
+
+    // The app's signal must not come to mark a request as a client's own.
+    const { signal } = new AbortController()
+    for (const path of ['/shop', '/logo.svg', '/chat', '/shop']) await fetch(targetOf(path), { signal })
+    expect(sent.filter((url) => !url.endsWith('/health'))).toEqual(['http://g1/shop', 'http://page/logo.svg', 'http://g2/chat', 'http://g1/shop'])
+  })
 })
