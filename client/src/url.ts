@@ -61,21 +61,32 @@ export function resolvePath(target: string, { location, document }: Scope = {}):
   return joinUrl('', pathname + search)
 }
 
-/** Whether the option `apiPaths` is set, and `target` is below none of them at a gateway or the page's origin. */
-export function isOutsideApi(target: string, apiPaths: readonly string[] | undefined, gateways: readonly { url: string }[], scope: Scope = {}): boolean {
-  const { location } = scope
-  if (!apiPaths) return false
-  if (isForeign(target, gateways, location?.origin)) return true
-  const { pathname } = new URL(pathOf(resolvePath(target, scope), gateways, location?.origin), 'http://gateway')
-  return !apiPaths.some((path) => isUnder(pathname, cut(path)))
+/** The path that `apiPaths` is compared with. Undefined if `target` is a third party's, however its origin is spelled. */
+function ownPath(target: string, gateways: readonly { url: string }[], scope: Scope): string | undefined {
+  const origin = scope.location?.origin
+  const url = normalizeOrigin(target, origin)
+  if (isForeign(url, gateways, origin)) return undefined
+  return new URL(`http://gateway${pathOf(resolvePath(url, scope), gateways, origin)}`).pathname
 }
 
-/** Whether `isOutsideApi` holds for everything below `base`. */
+/**
+ * Decides whether a request is for the gateways. `target` is its URL as the app has written it.
+ * - With `apiPaths`, it is `outside-api` unless it is below one of them, at a gateway or the page's origin.
+ * - Without, a URL of any other host is `foreign`. So is another spelling of the page's origin, such as `//host`, since only the
+ *   page's server may have that file.
+ */
+export function destinationOf(
+  target: string, apiPaths: readonly string[] | undefined, gateways: readonly { url: string }[], scope: Scope = {},
+): 'gateway' | 'outside-api' | 'foreign' {
+  if (!apiPaths) return isForeign(target, gateways, scope.location?.origin) ? 'foreign' : 'gateway'
+  const path = ownPath(target, gateways, scope)
+  return path !== undefined && apiPaths.some((api) => isUnder(path, cut(api))) ? 'gateway' : 'outside-api'
+}
+
+/** Whether everything below `base` is outside `apiPaths`. */
 export function isAllOutsideApi(base: string, apiPaths: readonly string[], gateways: readonly { url: string }[], scope: Scope = {}): boolean {
-  const origin = scope.location?.origin
-  if (isForeign(base, gateways, origin)) return true
-  const prefix = cut(pathOf(resolvePath(base, scope), gateways, origin))
-  return isOutsideApi(base, apiPaths, gateways, scope) && !apiPaths.some((path) => isUnder(path, prefix))
+  const path = ownPath(base, gateways, scope)
+  return path === undefined || !apiPaths.some((api) => isUnder(path, cut(api)) || isUnder(api, cut(path)))
 }
 
 /** The urls that a pool may name. */

@@ -18,6 +18,7 @@ describe('at the page https://shop.test', () => {
     const adapter: AxiosAdapter = (config) => Promise.resolve({ data: config.url, status: 200, statusText: '', headers: {}, config })
     const echo = (url: unknown) => Promise.resolve(new Response(String(url)))
     return {
+      glbp,
       warn,
       viaAxios: async (config: object) => (await axios<string>({ ...config, adapter: glbpAdapter(glbp, { adapter }) })).data,
       viaFetch: async (url: string) => (await glbp.fetch(url, { glbp: { fetch: echo } })).text(),
@@ -34,6 +35,25 @@ describe('at the page https://shop.test', () => {
     expect(await setUp({ apiPaths: ['/api'] }).viaAxios({ url: `${origin}/api/A%2fb?c=//D:443` })).toBe(expected)
     expect(await viaFetch(`${origin}/api/A%2fb?c=//D:443`)).toBe(expected)
   })
+  describe.each([false, true])('with apiPaths, as the global fetch: %s', (isGlobal) => {
+    function setUpFetch() {
+      const { glbp, viaFetch } = setUp({ apiPaths: ['/api'] })
+      if (isGlobal) vi.stubGlobal('fetch', glbp.fetch)
+      return viaFetch
+    }
+
+    it.each(OWN)('the API at %s is served by a gateway', async (origin) => {
+      expect(await setUpFetch()(`${origin}/api/a`)).toBe('https://g1.test/api/a')
+    })
+    it.each([
+      ...OWN.map((origin) => `${origin}/logo.svg`),
+      ...FOREIGN.map((origin) => `${origin}/api/a`),
+      '//shop.test//',
+      '//shop.test//files/api',
+    ])('%s is requested unchanged', async (url) => {
+      expect(await setUpFetch()(url)).toBe(url)
+    })
+  })
   it.each(OWN)('with apiPaths, the baseURL %s gets no warning, and only the API uses a gateway', async (baseURL) => {
     const { viaAxios, warn } = setUp({ apiPaths: ['/api'] })
     expect(await viaAxios({ baseURL, url: '/api/a' })).toBe('https://g1.test/api/a')
@@ -41,7 +61,10 @@ describe('at the page https://shop.test', () => {
     expect(warn).not.toHaveBeenCalled()
   })
   it.each(['//shop.test/config.json', 'https://shop.test:443/config.json'])("without apiPaths, the url %s still reaches the page's own server", async (url) => {
-    expect(await setUp().viaAxios({ url })).toBe(url)
+    const { glbp, viaAxios, viaFetch } = setUp()
+    expect(await viaAxios({ url })).toBe(url)
+    vi.stubGlobal('fetch', glbp.fetch)
+    expect(await viaFetch(url)).toBe(url)
   })
   it.each(FOREIGN)("%s is a third party's", async (origin) => {
     const { viaAxios, viaFetch } = setUp()

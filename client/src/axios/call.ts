@@ -4,7 +4,7 @@ import { copyBody } from '../request/body.js'
 import type { AdapterOptions } from '../request/capture.js'
 import { isSafe } from '../request/policy.js'
 import { isUnsent, UNSENT, unsentValue } from '../request/unsent.js'
-import { bareUrl, isForeign, isOutsideApi } from '../url.js'
+import { bareUrl, destinationOf } from '../url.js'
 import { afterBody, cancelError, followCancel, isCancelled } from './cancel.js'
 import { createError, isNetworkError, isTimeout, withCause } from './errors.js'
 import { RequestKey } from './key.js'
@@ -58,13 +58,13 @@ export class Call {
 
   async run(glbp: Glbp, apiPaths?: readonly string[]): Promise<AxiosResponse> {
     const config = this.#config
-    const { given, url, ignoresBase } = this.#target
+    const { given, ignoresBase } = this.#target
     const stopListening = followCancel(config, this.#controller)
     // A third party's URL bypasses the client only if the request itself names the host. If the host comes from `baseURL` and
-    // `apiPaths` is not set, the client rejects the request, because a bypass would silently switch off failover for the whole
-    // app. Without `apiPaths`, another spelling of the page's origin bypasses it too: only the page's server may have that file.
-    const isThirdParty = ignoresBase && isForeign(apiPaths ? url : given, glbp.gateways, globalThis.location?.origin)
-    const outcome = await (isThirdParty || isOutsideApi(url, apiPaths, glbp.gateways, globalThis) ? this.#sendDirectly() : this.#route(glbp))
+    // `apiPaths` is not set, the client rejects the request, because a bypass would silently switch off failover for the whole app.
+    const destination = destinationOf(given, apiPaths, glbp.gateways, globalThis)
+    const isDirect = destination === 'outside-api' || (destination === 'foreign' && ignoresBase)
+    const outcome = await (isDirect ? this.#sendDirectly() : this.#route(glbp))
     const { response, error } = outcome
     for (const other of this.#responses.values()) if (other !== outcome) this.#discard(other)
 

@@ -1,6 +1,6 @@
 import type { AxiosAdapter, AxiosRequestConfig } from 'axios'
 import type { Glbp, GlbpInit, GlbpOptions } from '../index.js'
-import { bareUrl, isAllOutsideApi, normalizeOrigin } from '../url.js'
+import { bareUrl, isAllOutsideApi } from '../url.js'
 import { Call } from './call.js'
 import { isKeyed } from './key.js'
 
@@ -20,7 +20,7 @@ export interface GlbpAdapterOptions {
 function baseUrlWarning(glbp: Glbp, { baseURL }: AxiosRequestConfig, { apiPaths }: GlbpOptions = {}): string | undefined {
   // Before the first pool, the URL of a gateway would look like a third party's.
   if (!baseURL || !apiPaths || !glbp.gateways.length) return undefined
-  const base = normalizeOrigin(String(baseURL), globalThis.location?.origin)
+  const base = String(baseURL)
   if (!isAllOutsideApi(base, apiPaths, glbp.gateways, globalThis)) return undefined
   return `requests under the axios baseURL ${bareUrl(base)} use no gateway, because the option apiPaths (${apiPaths.join(', ')}) excludes them. `
     + 'Set baseURL to a path without a host, and remove apiPaths or add that path to it'
