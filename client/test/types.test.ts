@@ -89,3 +89,39 @@ it('a browser\'s own things are what Env takes', () => {
   `
   expect(problems({ 'index.ts': code }, { lib: ['lib.es2022.d.ts', 'lib.dom.d.ts'], types: [], skipLibCheck: false })).toEqual([])
 })
+
+/** Compiles `code` with `stream` and `socket` of the client, and again with those of the browser. */
+function listenerProblems(code: string): string[] {
+  return problems({
+    'client.ts': `import type { GlbpSocket, GlbpStream } from 'glbp-client'\ndeclare const stream: GlbpStream, socket: GlbpSocket\n${code}`,
+    'browser.ts': `export declare const stream: EventSource, socket: WebSocket\n${code}`,
+  }, { lib: ['lib.es2022.d.ts', 'lib.dom.d.ts'], types: [], skipLibCheck: true })
+}
+
+it('listeners of messages compile as with EventSource and WebSocket', () => {
+  expect(listenerProblems(`
+    const typed = (event: MessageEvent<string>) => event.data.length
+    socket.addEventListener('message', (event) => JSON.parse(event.data))
+    socket.addEventListener('message', typed, { once: true })
+    socket.removeEventListener('message', typed)
+    stream.addEventListener('message', (event) => [JSON.parse(event.data), event.lastEventId.length, typed(event)])
+    stream.addEventListener('price', (event) => JSON.parse(event.data))
+    stream.addEventListener('price', typed)
+    stream.removeEventListener('price', typed)
+  `)).toEqual([])
+})
+
+it('listeners that cast their event, or take any event, compile too', () => {
+  expect(listenerProblems(`
+    declare const type: string, plain: EventListenerOrEventListenerObject
+    socket.addEventListener('close', (event) => (event as CloseEvent).code + event.code)
+    socket.addEventListener('error', (event) => (event as ErrorEvent).message)
+    socket.addEventListener(type, (event) => (event as CloseEvent).code)
+    socket.addEventListener('price', (event) => (event as CustomEvent).detail)
+    stream.addEventListener('error', (event) => (event as CustomEvent).detail)
+    stream.addEventListener('message', (event) => [(event as MessageEvent<string>).data, event.data as string])
+    stream.addEventListener('price', (event) => (event as MessageEvent<string>).data)
+    stream.addEventListener('message', plain)
+    stream.removeEventListener('message', plain)
+  `)).toEqual([])
+})
