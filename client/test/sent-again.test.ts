@@ -63,3 +63,14 @@ it.each([['a heartbeat', ':\n\n'], ['an event without an ID', 'data: b\n\n']])('
   const resumedFrom = world.calls.filter(({ path }) => path === '/feed').map(({ init }) => new Headers(init.headers).get('Last-Event-ID'))
   expect(resumedFrom).toEqual([null, '7', '7'])
 })
+
+it('a write with a key gets the 503 of its first attempt, if its retry is delivered and times out', async () => {
+  const { world, glbp } = await begin()
+  world.hosts.set('http://g1', { status: 503, body: 'busy' })
+  world.hosts.set('http://g2', ({ path }) => (path === '/order' ? 'stall' : {}))
+  const pending = glbp.fetch('/order', { method: 'POST', headers: { 'Idempotency-Key': '1' }, glbp: { timeout: 3000 } })
+  await world.pass(3000)
+  expect(world.count('http://g2', /order/)).toBe(1)
+  const response = await pending
+  expect([response.status, await response.text()]).toEqual([503, 'busy'])
+})
