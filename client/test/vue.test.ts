@@ -1,7 +1,7 @@
 /// <reference types="vite/client" />
 import { fileURLToPath } from 'node:url'
 import { build } from 'esbuild'
-import { afterEach, describe, expect, it, vi } from 'vitest'
+import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
 import { createPinia, defineStore } from 'pinia'
 import { createSSRApp, watch, watchEffect } from 'vue'
 import { createMemoryHistory, createRouter } from 'vue-router'
@@ -66,6 +66,29 @@ describe('useGLBP', () => {
     expect(links.at(-1)).not.toBe(links[1])
     end()
     app.unmount()
+  })
+  it.each(['pre', 'post', 'sync'] as const)('a %s effect that reads activeGateway and calls getGateway() lets the page become idle', async (flush) => {
+    vi.stubGlobal('window', new EventTarget())
+    const { world, app, use } = setUp()
+    const { activeGateway, getGateway } = use()
+    const effect = vi.fn(() => [activeGateway.value, getGateway()])
+    const end = watchEffect(effect, { flush })
+    onTestFinished(() => {
+      end()
+      app.unmount()
+    })
+    const probesIn = async (ms: number) => {
+      world.calls.length = 0
+      await world.pass(ms)
+      return world.calls.filter(({ path }) => path === '/health').length
+    }
+    await world.pass(60_000)
+    expect(await probesIn(120_000)).toBeLessThan(10)
+    expect(effect.mock.calls.length).toBeGreaterThan(3)
+
+    // An interceptor's call still wakes it.
+    getGateway()
+    expect(await probesIn(20_000)).toBeGreaterThan(8)
   })
   it('runs one probe loop for the whole app, until that is unmounted', async () => {
     vi.stubGlobal('window', new EventTarget())
