@@ -2,7 +2,7 @@
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { randomBytes } from 'node:crypto';
-import { chownSync, existsSync, mkdirSync, mkdtempSync, readFileSync, rmSync, statSync, writeFileSync } from 'node:fs';
+import { appendFileSync, chownSync, existsSync, mkdirSync, mkdtempSync, readFileSync, readlinkSync, rmSync, statSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { dirname, join } from 'node:path';
 import { test } from 'node:test';
@@ -150,6 +150,54 @@ test('an upgrade drops old files, and removal keeps configuration and state', ()
   assert.deepEqual(filesIn(root), installed);
   run(join(root, 'opt/glbpd/install'), ['--remove', '--root', root]);
   assert.deepEqual(Object.fromEntries(filesIn(root).map((path) => [path, read(root, path)])), kept);
+});
+
+test("an operator's recipes outlast an upgrade, a removal and a new installation", () => {
+  const root = mkdtempSync(join(scratch, 'root'));
+  const shared = join(root, 'opt/glbpd/share/glbpd');
+  const own = { 'notify.sh': 'hook', 'recipes/.key': 'token', 'recipes/lib/api.sh': 'library', 'recipes/my cloud': 'recipe' };
+  const assertKept = () => {
+    for (const [path, text] of Object.entries(own)) assert.equal(read(shared, path), text);
+    assert.equal(statSync(join(shared, 'recipes/.key')).mode & 0o777, 0o440);
+    assert.equal(readlinkSync(join(root, 'usr/local/share/glbpd')), '/opt/glbpd/share/glbpd');
+  };
+  run(INSTALL, ['--root', root]);
+  write(shared, own);
+  const installed = filesIn(root);
+
+  write(shared, { 'recipes/withdrawn': 'of the old version' });
+  appendFileSync(join(root, 'opt/glbpd/manifest'), 'share/glbpd/recipes/withdrawn\n');
+  run(INSTALL, ['--root', root]);
+  assertKept();
+  assert.deepEqual(filesIn(root), installed);
+
+  assert.match(run(join(root, 'opt/glbpd/install'), ['--remove', '--root', root]), /your own files/);
+  assertKept();
+  assert.deepEqual(filesIn(join(root, 'opt')), Object.keys(own).map((path) => `glbpd/share/glbpd/${path}`));
+
+  run(INSTALL, ['--root', root]);
+  assertKept();
+  assert.deepEqual(filesIn(root), installed);
+});
+
+test("an upgrade refuses to replace an operator's recipe by a new one of that name", () => {
+  const root = mkdtempSync(join(scratch, 'root'));
+  const [home, recipe] = [join(root, 'opt/glbpd'), 'share/glbpd/recipes/floating-ip'];
+  run(INSTALL, ['--root', root]);
+  write(home, { [recipe]: 'mine', manifest: read(home, 'manifest').replace(`${recipe}\n`, '') });
+  assert.throws(() => run(INSTALL, ['--root', root]), /floating-ip: rename yours/);
+  assert.equal(read(home, recipe), 'mine');
+});
+
+test('the installer finds its files with CDPATH set', () => {
+  const root = mkdtempSync(join(scratch, 'root'));
+  assert.match(run('env', ['-C', scratch, 'CDPATH=.', 'with space/install', '--root', root]), /^installed in/);
+});
+
+test('a build of the archive names a space in its path as the obstacle', () => {
+  const tree = mkdtempSync(join(scratch, 'my sources'));
+  run('cp', ['-a', '--parents', 'CMakeLists.txt', 'deploy/package', 'deploy/lib', 'deploy/archive', tree]);
+  assert.throws(() => run(join(tree, 'deploy/package'), ['archive']), /a path with a space: move or copy/);
 });
 
 test('the installer leaves other installations alone', () => {
