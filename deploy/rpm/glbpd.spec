@@ -14,7 +14,7 @@ Release: %{glbp_build}
 Summary: Load balancing and failover agent for BFF gateways
 License: Apache-2.0 AND LicenseRef-bundled-libraries
 AutoReqProv: no
-Requires(pre): coreutils, gzip
+Requires(pre): coreutils, grep, gzip, sed
 Requires(post): coreutils, sed, /usr/sbin/useradd
 Recommends: ca-certificates
 Suggests: nftables
