@@ -32,3 +32,9 @@ runner_upgrades() {
 runner_is_stopped() {
     [ "$(runner_pid)" = 0 ] && on 2 test ! -e /run/glbpd-apply-route && on 2 rm /etc/glbpd/apply-route.conf
 }
+# runner_returns COMMAND…: it installs the Debian package after a removal, which has left the runner enabled.
+runner_returns() {
+    on 2 tee /etc/glbpd/apply-route.conf <<<'APPLY="default --self /srv/route"' && on 2 "$@" && until_true 30 entry_is_right
+    local status=$?
+    removes && runner_is_stopped && return $status
+}

@@ -18,6 +18,11 @@ bundle_upgrades() {
     on 2 sed -i '1i // edited' /etc/glbpd/gateway.json && on 2 "$@" && [ "$(agent_pid)" != "$before" ] &&
         until_true 20 all_in_pool 2 && on 2 grep edited /etc/glbpd/gateway.json
 }
+archive_only_writes_files() {
+    local before
+    before=$(agent_pid)
+    on 2 /srv/unpacked/install --root / && [ "$(agent_pid)" = "$before" ] && on 2 readlink "/proc/$before/exe" | grep deleted
+}
 # The file gets the mark that bundle_removes expects.
 bundle_forwards() {
     start_forwarder 2 && on 2 sed -i '1i // edited' /etc/glbpd/gateway.json
@@ -74,6 +79,8 @@ check_archive() {
     check "the archive stops before an upgrade that would break the agent" \
         refuses_upgrade /opt/glbpd/bin/glbpctl /srv/unpacked/install
     check "the archive upgrades" bundle_upgrades /srv/unpacked/install
+    check_pending_edits "the archive" /srv/unpacked/install
+    check "the archive touches no service with --root /" archive_only_writes_files
     check "the archive's runner starts" runner_starts /usr/local/share/glbpd/recipes
     check "the archive's handover starts" handover_starts
     check "the archive's upgrade restarts the runner and the handover, and drains nothing" \
@@ -98,6 +105,7 @@ check_rpm() {
     check "the RPM's unit does not start without its file" needs_its_file
     check "the RPM stops before an upgrade that would break the agent" refuses_upgrade /opt/glbpd/bin/glbpctl "${upgrade[@]}"
     check "a rebuilt RPM is an upgrade" bundle_upgrades "${upgrade[@]}"
+    check_pending_edits "the RPM" rpm --reinstall --nodeps /srv/new.rpm
     check "the RPM's runner starts" runner_starts /usr/share/glbpd/recipes
     check "the RPM's handover starts" handover_starts
     check "the RPM's upgrade restarts the runner and the handover, and drains nothing" \

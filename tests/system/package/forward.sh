@@ -32,6 +32,27 @@ forwarder_is_confined() {
         on 2 systemd-analyze verify glbpd-forward.service &&
         on 2 systemd-analyze security --offline=true --threshold=25 glbpd-forward.service
 }
+forwarder_pid() {
+    on 2 systemctl show -P MainPID glbpd-forward
+}
+has_replaced_forwarder() {
+    [ "$(forwarder_pid)" != "$1" ] && on 2 systemctl is-active -q glbpd-forward
+}
+forwarder_outlives_sighup() {
+    local before
+    before=$(forwarder_pid)
+    on 2 systemctl kill --kill-who=main -s HUP glbpd-forward && until_true 20 has_replaced_forwarder "$before"
+}
+forwarder_feeds_short_watchdog() {
+    on 2 bash -c 'drop_in=/run/systemd/system/glbpd-forward.service.d; mkdir -p $drop_in
+        printf "[Service]\nWatchdogSec=3" >$drop_in/test.conf
+        systemctl daemon-reload && systemctl restart glbpd-forward && pid=$(systemctl show -P MainPID glbpd-forward) &&
+            sleep 6 && kill -0 "$pid"
+        status=$?; rm -r $drop_in; systemctl daemon-reload; systemctl restart glbpd-forward; exit $status'
+}
+forwarder_dumps_no_memory() {
+    on 2 grep -x 00000000 "/proc/$(forwarder_pid)/coredump_filter"
+}
 # ring_is NODE…: as host 3 sees it.
 ring_is() {
     local ring

@@ -32,6 +32,7 @@ child() {
     return 1
 }
 # boot N: in the network of the switch. Ends when the container has.
+# Its kernel seems an hour older, so that only end_boot decides whether glbpd takes the host to be booting.
 boot() {
     exec nsenter -t "$switch" --net unshare --mount bash -e <<END
 mkdir $dir/{upper,work,root}$1
@@ -46,13 +47,17 @@ mount -t tmpfs tmpfs /run
 umount -l /sys/fs/cgroup
 mount -t cgroup2 cgroup2 /sys/fs/cgroup
 cgroup=/sys/fs/cgroup/\$(basename $dir)-$1
-mkdir \$cgroup
-echo \$\$ >\$cgroup/cgroup.procs
-systemd-nspawn --quiet --boot --register=no --keep-unit --directory=$dir/root$1 --machine=bff-$1 \
-    --network-bridge=br0 --resolv-conf=off --link-journal=no --console=pipe </dev/null || true
-echo \$\$ >/sys/fs/cgroup/cgroup.procs
-echo 1 >\$cgroup/cgroup.kill
-until find \$cgroup -depth -type d -exec rmdir {} +; do sleep 0.1; done 2>/dev/null
+status=133 # systemd-nspawn's request for a reboot
+while [ \$status = 133 ]; do
+    mkdir \$cgroup
+    echo \$\$ >\$cgroup/cgroup.procs
+    status=0
+    unshare --time --boottime=3600 systemd-nspawn --quiet --boot --register=no --keep-unit --directory=$dir/root$1 \
+        --machine=bff-$1 --network-bridge=br0 --resolv-conf=off --link-journal=no --console=pipe </dev/null || status=\$?
+    echo \$\$ >/sys/fs/cgroup/cgroup.procs
+    echo 1 >\$cgroup/cgroup.kill
+    until find \$cgroup -depth -type d -exec rmdir {} +; do sleep 0.1; done 2>/dev/null
+done
 END
 }
 # on N COMMAND…: runs it on host N.
@@ -69,7 +74,12 @@ is_up() {
 is_settled() {
     is_up "$1" || ! kill -0 "${containers[$1]}" 2>/dev/null
 }
+# end_boot N: glbpd reads the age of the system from this socket.
+end_boot() {
+    on "$1" touch --no-create --date '1 hour ago' /run/systemd/notify
+}
 make_host() {
+    end_boot "$1"
     on "$1" ip address add "10.77.0.$1/24" dev host0
     on "$1" ip link set host0 up
     on "$1" ip route add default dev host0

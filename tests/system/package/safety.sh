@@ -64,3 +64,66 @@ refuses_upgrade() {
     status=$?
     on 2 mv /srv/glbpctl "$glbpctl" && on 2 mv /srv/gateway.json /etc/glbpd && on 2 rm /etc/default/glbpd && return $status
 }
+
+# Host 2's configuration, variables and drop-ins return to what they were before the command.
+restoring_config() {
+    local status
+    on 2 cp /etc/glbpd/gateway.json /srv/before.json || return 1
+    "$@"
+    status=$?
+    on 2 bash -c 'mv /srv/before.json /etc/glbpd/gateway.json && rm -rf /etc/default/glbpd /etc/systemd/system/glbpd.service.d &&
+        systemctl daemon-reload && systemctl restart glbpd' && return $status
+}
+write_config() {
+    on 2 tee /etc/glbpd/gateway.json <<<"{ \"expand_env\": true, $1 }"
+}
+write_drop_in() {
+    printf '%s\n' '[Service]' "$@" | on 2 sh -c 'mkdir -p "$0" && cat >"$0/site.conf"' /etc/systemd/system/glbpd.service.d
+}
+# keeps_agent ERROR COMMAND…: the upgrade stops with that error.
+keeps_agent() {
+    local before
+    before=$(agent_pid)
+    is_refused "would not start again" "${@:2}" && grep -q "$1" "$dir/output" && [ "$(agent_pid)" = "$before" ]
+}
+# restarts_agent COMMAND…: the upgrade succeeds, although check-config refuses the file. It reloads nothing, since an
+# installation that fails later must not have applied an edit.
+restarts_agent() {
+    local before
+    before=$(agent_pid)
+    ! on 2 glbpctl check-config /etc/glbpd/gateway.json && on 2 "$@" && on 2 systemctl is-active glbpd &&
+        [ "$(agent_pid)" != "$before" ] && on 2 journalctl --sync && on 2 journalctl -q "_PID=$before" >"$dir/log" &&
+        [ -s "$dir/log" ] && ! grep 'command reload' "$dir/log"
+}
+# refuses_pending_errors COMMAND…: the agent runs on, while each edit would keep it from starting.
+refuses_pending_errors() {
+    on 2 tee /etc/default/glbpd <<<NAME=bff-2 && write_config '"node": "${NAME}"' && write_drop_in Environment=LEVEL=info &&
+        on 2 systemctl daemon-reload && on 2 systemctl restart glbpd || return 1
+    write_config '"nodde": "${NAME}", "log": { "level": "${LEVEL}" }' && keeps_agent nodde "$@" &&
+        write_config '"auth": { "keys": [ { "id": 1, "file": "/etc/glbpd/kye" } ] }' && keeps_agent kye "$@" &&
+        write_config '"node": "${NAEM}"' && keeps_agent "NAEM is not set" "$@" &&
+        write_config '"node": "${NAME}"' && on 2 tee /etc/default/glbpd <<<'export NAME=bff-2' && keeps_agent "NAME is not set" "$@" &&
+        on 2 systemctl stop glbpd && on 2 "$@"
+}
+# upgrades_with_drop_in COMMAND…: first with variables that neither the agent nor systemd has seen yet; then with a file
+# that only the unit can read, and an optional variable without which the URL is not allowed.
+upgrades_with_drop_in() {
+    local variables='Environment=NAME=bff-2 URL=http://10.77.0.2:3000'
+    on 2 systemctl restart glbpd && write_drop_in "$variables" SupplementaryGroups=adm &&
+        write_config '"node": "${NAME}", "groups": [ { "url": "${URL}", "checks": "/health" } ]' && restarts_agent "$@" &&
+        on 2 install -m 640 -g adm /etc/ssl/certs/ca-certificates.crt /srv/ca.pem &&
+        write_config '"url_allow": [ "http://10.77.0.2:3000" ], "groups": [ { "url": "${URL:-http://localhost}",
+            "checks": [ { "url": "https://localhost/", "ca": "/srv/ca.pem" } ] } ]' && restarts_agent "$@"
+}
+# check_pending_edits INSTALLER COMMAND…
+check_pending_edits() {
+    check "$1 stops before a restart that an edit would fail, unless the agent is stopped" restoring_config refuses_pending_errors "${@:2}"
+    check "$1 upgrades a file that needs a drop-in, without a reload" restoring_config upgrades_with_drop_in "${@:2}"
+}
+reloads_by_other_socket() {
+    local control='"control": "/run/glbpd/other.sock"'
+    write_config "$control" && on 2 systemctl restart glbpd &&
+        write_config "$control"', "groups": [ { "labels": { "rack": "reloaded" } } ]' && on 2 systemctl reload glbpd &&
+        until_true 10 on 2 sh -c 'curl -s http://127.0.0.1:8080/pool | grep reloaded' &&
+        write_config "$control"', "grups": []' && ! on 2 systemctl reload glbpd
+}
