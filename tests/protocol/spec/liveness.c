@@ -407,10 +407,12 @@ END_TEST
 
 START_TEST(l6_a_pause_below_the_hold_counts_for_the_longest_stall)
 {
-    wait_hello();
-    fixture.now.mono_ms += 2 * HELLO + 1;
-    wait_ms(0);
-    ck_assert_uint_eq(status().stall_ms_max, 2 * HELLO + 1);
+    for (int pause = 0; pause < 2; pause++) {
+        wait_hello();
+        fixture.now.mono_ms += 2 * HELLO + 1;
+        wait_ms(0);
+        ck_assert_uint_eq(status().stall_ms_max, 2 * HELLO + 1);
+    }
     ck_assert_uint_eq(status().stalls, 0);
 }
 END_TEST
