@@ -301,7 +301,7 @@ clusterTest('reload: a file nested as deep as can be read fits on the stack', { 
       writeFileSync(host.file, `{"x": ${'['.repeat(depth)}${']'.repeat(depth)}}`);
       const { status, stderr } = host.ctl('reload');
       assert.equal(status, 1, stderr);
-      assert.match(stderr, depth < 2048 ? /x: unknown setting/ : /maximum parsing depth/);
+      assert.match(stderr, depth < 2048 ? /x: unknown setting/ : /the brackets are nested too deeply/);
     }
     assert.equal((await host.status()).groups[0].state, 'Active');
   });
