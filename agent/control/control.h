@@ -1,5 +1,5 @@
 /*
- * The control socket (docs/internals/agent-details.md): JSON lines over a Unix stream socket.
+ * The control socket (docs/http.md#control-socket): JSON lines over a Unix stream socket.
  *
  *   -> {"cmd": "weight", "group": "web", "weight": 50}
  *   <- {"ok": true, "result": {…}}      or      {"ok": false, "error": "why"}
