@@ -125,7 +125,7 @@ test('the image has the apply command, but not its unit, user or recipes', () =>
 });
 
 test("the manual lists all of the image's variables", () => {
-  const variables = (path) => new Set(read(path).match(/\bGLBP_(?!LLHTTP)\w+/g));
+  const variables = (path) => new Set(read(path).match(/\bGLBP_(?!LLHTTP|TESTS)\w+/g));
   assert.deepEqual(variables('docs/install.md'), variables('deploy/image/gateway.json'));
 });
 
