@@ -1,5 +1,5 @@
 #!/usr/bin/env node
-// Lets pages read the pool through nginx, with the recipe of docs/modes/operation.md. After 3.5 s the AVG's agent
+// Lets pages read the pool through nginx, with the recipe of docs/http.md. After 3.5 s the AVG's agent
 // hangs; 1.5 s later one host is cut off, and the last agent stops.
 //
 //   tests/bench/cache.mjs [--reads 50000] [--seconds 12] [--runs 3]

@@ -1,4 +1,4 @@
-// Pages read the pool through nginx, with the recipe of docs/modes/operation.md. Meanwhile the AVG's agent hangs; then
+// Pages read the pool through nginx, with the recipe of docs/http.md. Meanwhile the AVG's agent hangs; then
 // one host is cut off, and the last agent stops.
 import { existsSync, mkdirSync, readFileSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
@@ -33,7 +33,7 @@ http {
     log_subrequest on;
     log_format asked $upstream_addr;
     access_log ${asked} asked;
-${recipe('modes/operation.md', 'Behind a proxy or a CDN', [['/var/cache/nginx/glbp', `${dir}/cache`]])}}`);
+${recipe('http.md', 'Behind a proxy or a CDN', [['/var/cache/nginx/glbp', `${dir}/cache`]])}}`);
   const process = new Process(cluster.net.argv(ON, ['nginx', '-c', file]), { log: join(dir, 'out.log') });
   await until('nginx to start', () => existsSync(join(dir, 'nginx.pid'))); // written when it listens
   return { process, asked };

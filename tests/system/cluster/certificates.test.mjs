@@ -122,7 +122,7 @@ describe('certificates', SIDE_BY_SIDE, () => {
 
   consumerTest('a handshake that fails, or gets another certificate, only warns', OPTIONS, async (cluster, tools) => {
     const [rejects, misnamed, proxied] = cluster.hosts;
-    const guide = readPage('docs/modes/operation.md').section('With the PROXY protocol').code({ language: 'nginx' });
+    const guide = readPage('docs/modes/tools.md').section('With the PROXY protocol').code({ language: 'nginx' });
     rejects.config.groups[0].checks[1].server_name = 'shop.example.org';
     await startWith(cluster, tools, [
       { servers: rejectsOthers('listen 443 ssl default_server;') },
