@@ -27,6 +27,7 @@ static void open_fixture(void)
     fixture_open(&fixture, 0);
     setenv("GLBPD_CONTROL", fixture.path, 1);
     setenv("LC_ALL", "C", 1);
+    setenv("no_proxy", "*", 1); /* doctor URL would use the proxy of whoever runs the tests */
 }
 
 static void close_fixture(void)
