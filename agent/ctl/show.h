@@ -34,6 +34,9 @@ void glbp_show_event(const struct glbp_show *show, const json_t *event);
 
 /* ---- notes for stderr, since scripts read stdout ---- */
 
+/* Names each group of a status in which panic mode keeps unhealthy gateways in rotation. */
+void glbp_show_panicking_groups(FILE *out, const json_t *status);
+
 /* Names each group of a status but the first, with its health. */
 void glbp_show_other_groups(FILE *out, const json_t *status);
 

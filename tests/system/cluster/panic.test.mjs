@@ -55,11 +55,14 @@ clusterTest('the commands and the log show that no gateway is healthy', { n: 3, 
   await untilMatch(() => host.ctl('pool').stderr, /group api, with 0 of 3 gateways healthy/);
   assert.match(host.ctl('pool').stdout, /panic mode: unhealthy gateways are in rotation/);
   assert.match(host.ctl('status').stdout, /bff-2 \(\S+\) suspect, weight 100, unhealthy$/m);
-  assert.match(host.ctl('status', '--brief').stdout, /^web .* 3\/3 \(3 unhealthy\)$/m);
+  const brief = host.ctl('status', '--brief');
+  assert.match(brief.stdout, /^Group .*\nweb .* 3\/3\napi .* 3\/3\n$/, 'scripts read the last column of each line');
+  assert.match(brief.stderr, /group web is in panic mode, with 3 of 3 gateways in rotation unhealthy/);
   const { gateways } = (await host.status()).groups[0];
   assert.deepEqual(gateways.map(({ panic }) => panic), [true, true, true]);
   assert.deepEqual(gateways.filter(({ probe }) => probe === 'ok'), []);
 
   await Promise.all(hosts.map((each) => each.fault({ status: 0 })));
   await eventually(() => assert.doesNotMatch(host.ctl('doctor').stdout + host.ctl('status').stdout, /healthy|panic/));
+  assert.equal(host.ctl('status', '--brief').stderr, '');
 });
