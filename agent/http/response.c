@@ -208,7 +208,8 @@ static void add_fields(struct glbp_http_output *output, const struct glbp_http_r
     if (!response->admin)
         add_cors(output, allowed_origin(request), response->preflight);
     /* With http.cors, the response to a rejected origin depends on that origin too. */
-    add_vary(output, config->http.cors_n > 0 && !response->admin, response->vary_accept);
+    bool cors_varies = config->http.cors_n > 0 && !response->admin;
+    add_vary(output, cors_varies || response->vary_origin, response->vary_accept);
 
     if (response->pool != NULL)
         add_pool(output, request, response->pool, wall_ms);

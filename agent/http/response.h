@@ -37,7 +37,8 @@ struct glbp_http_response {
     unsigned retry_after_s;
     bool preflight;
     bool vary_accept;
-    bool admin; /* no CORS headers, so that other origins cannot read it */
+    bool vary_origin; /* the body depends on Origin */
+    bool admin;       /* no CORS headers, so that other origins cannot read it */
     bool close;
 
     char error_buf[GLBP_ERROR_SIZE]; /* holds `error` if it was formatted */

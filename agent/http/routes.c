@@ -95,8 +95,9 @@ static void serve_events(const struct glbp_http_request *request, const char *na
     ret->type = GLBP_TYPE_EVENTS;
     ret->cache = GLBP_NO_STORE;
     ret->events = true;
-    ret->admin = ret->admin || request->admin ||
-                 (snapshot->config->http.admin_on_public && request->origin == NULL);
+    bool is_admin_only = ret->admin || request->admin;
+    ret->vary_origin = !is_admin_only && snapshot->config->http.admin_on_public;
+    ret->admin = is_admin_only || (ret->vary_origin && request->origin == NULL);
     ret->watch.group = index < 0 ? GLBP_WATCH_ALL : (size_t)index;
     ret->watch.pools_only = !ret->admin;
     if (index >= 0)
@@ -259,11 +260,12 @@ static void serve_page(const struct glbp_http_request *request, const char *rest
 /* ---- the table ---- */
 
 static const struct http_route routes[] = {
-    {"/pool", false, serve_pool},      {"/pool/", false, serve_pool},
-    {"/next/", false, serve_next},     {"/health", false, serve_health},
-    {"/ready", false, serve_ready},    {"/status", true, serve_status},
-    {"/metrics", true, serve_metrics}, {"/events", true, serve_events},
-    {"/events/", false, serve_events}, {"/", true, serve_page},
+    {"/pool", false, serve_pool},     {"/pool/", false, serve_pool},
+    {"/next", false, serve_next},     {"/next/", false, serve_next},
+    {"/health", false, serve_health}, {"/ready", false, serve_ready},
+    {"/status", true, serve_status},  {"/metrics", true, serve_metrics},
+    {"/events", true, serve_events},  {"/events/", false, serve_events},
+    {"/", true, serve_page},
 };
 
 /* NULL: no such path on this address. */

@@ -137,12 +137,13 @@ END_TEST
 static const struct {
     const char *path, *fields;
     bool is_public;
+    const char *vary;
 } shared_address_streams[] = {
-    {"/events/web", "Origin: https://a.example\r\n", true},
-    {"/events/web?last=9&incidents=1", "Origin: https://a.example\r\n", true},
-    {"/events/web", "Origin: null\r\n", true},
-    {"/events/web", "", false},
-    {"/events", "Origin: https://a.example\r\n", false},
+    {"/events/web", "Origin: https://a.example\r\n", true, "Origin"},
+    {"/events/web?last=9&incidents=1", "Origin: https://a.example\r\n", true, "Origin"},
+    {"/events/web", "Origin: null\r\n", true, "Origin"},
+    {"/events/web", "", false, "Origin"},
+    {"/events", "Origin: https://a.example\r\n", false, NULL},
 };
 
 START_TEST(other_origins_read_only_pools_despite_admin_on_public)
@@ -164,6 +165,7 @@ START_TEST(other_origins_read_only_pools_despite_admin_on_public)
 
     ck_assert_pstr_eq(rig_field(&reader->reply, "Access-Control-Allow-Origin"),
                       is_public ? "*" : NULL);
+    ck_assert_pstr_eq(rig_field(&reader->reply, "Vary"), shared_address_streams[_i].vary);
     ck_assert_uint_eq(reader_count(reader, " output"), is_public ? 0 : 1);
     close(reader->fd);
     rig_stop(&rig);

@@ -53,6 +53,20 @@ START_TEST(next_is_an_entry_of_gateways)
 }
 END_TEST
 
+START_TEST(next_without_a_group_takes_the_turns_of_the_first)
+{
+    rig_put(&rig, 0, rig_table(17));
+    struct reply reply;
+    get("/next", &reply);
+    ck_assert_int_eq(reply.status, 200);
+    ck_assert_str_eq(rig_field(&reply, "Access-Control-Allow-Origin"), "*");
+    ck_assert_ptr_nonnull(strstr(reply.body, "\"id\":\"bff-1\""));
+
+    get("/next/web", &reply);
+    ck_assert_ptr_nonnull(strstr(reply.body, "\"id\":\"bff-2\""));
+}
+END_TEST
+
 /* 30 requests are ten full cycles, so the shares are exact. */
 START_TEST(weighted_follows_the_weights)
 {
@@ -221,6 +235,7 @@ Suite *next_suite(void)
     tcase_add_checked_fixture(tcase, setup, teardown);
     tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, next_is_an_entry_of_gateways);
+    tcase_add_test(tcase, next_without_a_group_takes_the_turns_of_the_first);
     tcase_add_test(tcase, weighted_follows_the_weights);
     tcase_add_test(tcase, next_prefers_a_label);
     tcase_add_loop_test(tcase, in_panic_mode_traffic_leaves_the_site_only_for_better_health, 0,

@@ -39,9 +39,9 @@ static int64_t age_ms(const struct reply *reply)
 
 START_TEST(no_pool_yet_is_503)
 {
-    static const char *const paths[] = {"/pool", "/pool/web", "/pool/11", "/next/web"};
+    static const char *const paths[] = {"/pool", "/pool/web", "/pool/11", "/next", "/next/web"};
     struct reply reply;
-    for (size_t i = 0; i < 4; i++) {
+    for (size_t i = 0; i < sizeof(paths) / sizeof(paths[0]); i++) {
         get(paths[i], &reply);
         ck_assert_int_eq(reply.status, 503);
         ck_assert_str_eq(rig_field(&reply, "Retry-After"), "1");
@@ -102,7 +102,7 @@ START_TEST(no_such_path_or_group_is_404)
                                         "/pool/web/",
                                         "/pool/web/x",
                                         "/poolx",
-                                        "/next",
+                                        "/nextx",
                                         "/next/",
                                         "/next/none",
                                         "/status",
