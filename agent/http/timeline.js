@@ -13,7 +13,7 @@
  */
 
 const SPAN_NAMES = {
-  leader: 'leader', rival: 'second leader', active: 'healthy', suspect: 'suspect', draining: 'draining', down: 'down',
+  leader: 'leader', rival: 'second leader', active: 'active', suspect: 'suspect', draining: 'draining', down: 'down',
   removed: 'not in the pool', lost: 'agent silent', stopped: 'agent shut down', oneway: 'one-way link', mark: 'event',
 }
 const BEFORE_EVENTS = 'since before the first event'

@@ -58,7 +58,7 @@ clusterTest('a gateway flaps 24 times', OPTIONS, async (cluster, t) => {
   const { page, bars, shows, draws, review } = await statusPage(t, witness);
   await shows('#troubles', new RegExp(`${flapper.name} is flapping \\(24 outages`));
   await draws(flapper, 'down', /^(?:.*its agent reports it unhealthy or at weight 0\n){24}$/m);
-  await draws(flapper, 'state', /healthy from .* so far.*\n$/);
+  await draws(flapper, 'state', /active from .* so far.*\n$/);
   await shows('.timeline', /Events begin .* UTC, when this agent started/);
   await shows('#log', UTC);
 
@@ -144,6 +144,27 @@ clusterTest('URLs stay whole beside a long cause, and a very long one does not w
   }
 });
 
+const DURATIONS = [[850, '850 ms'], [9999, '9999 ms'], [10000, '10 s'], [59999, '59 s'], [90000, '1 min 30 s'], [3600000, '1 h 0 min']];
+
+clusterTest('the page has the slots and states of the pool, and the durations of the log', { n: 3, period: 500 }, async ({ hosts }, t) => {
+  const [witness, drained, failed] = hosts;
+  drained.ctl('drain', 'web');
+  await failed.fault({ status: 503 });
+  await sees(witness, drained, 'draining');
+  await sees(witness, failed, 'down');
+  const { page, shows, draws, review } = await statusPage(t, witness);
+  await page.setViewportSize({ width: 390, height: 800 });
+  const { gateways } = await witness.json('/pool', 8080);
+  assert.deepEqual(gateways.map(({ state }) => state).sort(), ['active', 'down', 'draining']);
+  for (const { id, slot, url, state } of gateways) {
+    await shows(`tr:has(a[href="${url}"])`, new RegExp(`^${id} slot ${slot}\\s+${url}\\s+${state}\\s`));
+    await draws({ name: id }, 'state', new RegExp(`^${id} ${state} from .* so far`, 'm'));
+  }
+  assert.equal(await page.locator('html').evaluate(({ scrollWidth }) => scrollWidth), 390);
+  for (const [ms, text] of DURATIONS) assert.equal(await page.evaluate(`ms(${ms})`), text);
+  await review('phone');
+});
+
 clusterTest('a firewall drops datagrams in one direction', OPTIONS, async (cluster, t) => {
   const witness = cluster.avg();
   const [deaf, third] = cluster.others(witness);
@@ -180,7 +201,8 @@ clusterTest('all gateways fail in panic mode', { ...OPTIONS, patch: withPanicThr
   await shows('h2', /3 of 3 gateways in rotation, 3 of them unhealthy$/);
   await shows('#troubles', /No gateway in rotation is healthy/);
   assert.match(await page.title(), /^✖/);
-  assert.equal(await page.locator('td .bad', { hasText: 'unhealthy, in rotation' }).count(), 3);
+  assert.equal(await page.locator('td .bad', { hasText: /^suspect$/ }).count(), 3);
+  assert.equal(await page.getByText('unhealthy, but kept in rotation by panic mode', { exact: true }).count(), 3);
   await review('panic');
 
   await Promise.all(hosts.map((host) => host.fault({ status: 0 })));
@@ -205,7 +227,7 @@ clusterTest('the leader is lost for longer than the pool lists it', OPTIONS, asy
   await shows('h2', /3 of 3 gateways in rotation$/);
   await review('lost');
   await draws(witness, 'leader', new RegExp(`took over from ${lost.name}: AVG ${lost.name} is lost`));
-  await draws(lost, 'state', /down from .*probes of its URL fail: .*\n.*not in the pool .*its agent is silent\n[^]*healthy .* so far/);
+  await draws(lost, 'state', /down from .*probes of its URL fail: .*\n.*not in the pool .*its agent is silent\n[^]*active .* so far/);
   await draws(lost, 'mark', /restarted, away for \d/);
   await logs(witness, /is lost[^]*: timed out[^]*left the pool[^]*is missing[^]*is back \(restarted[^]*cleared after .* is missing/);
   await logs(lost, /%GLBP-4-START: the previous run did not exit cleanly/);
@@ -218,10 +240,10 @@ clusterTest('the page shows what is true now, and dates what is past', { n: 3, p
   const { shows, draws, review } = await statusPage(t, witness);
   const row = ({ url }) => `tr:has(a[href="${url}"])`;
   for (const host of [leader, witness]) await host.fault({ slow_ms: 500 });
-  for (const host of [leader, witness]) await shows(row(host), /\s[3-9]\d\d ms$/);
+  for (const host of [leader, witness]) await shows(row(host), /\s[3-9]\d\d\.\d ms$/);
 
   leader.kill('SIGTERM');
-  await shows(row(leader), /suspect, in rotation\s+its agent has shut down\s[^]*–$/);
+  await shows(row(leader), /suspect\s+its agent has shut down\s[^]*–$/);
   await draws(witness, 'leader', new RegExp(`so far: took over from ${leader.name}: AVG ${leader.name} shut down`));
   await shows('#groups', new RegExp(`took this role .* ago \\(AVG ${leader.name} shut down\\)`));
   await leader.fault({ slow_ms: 0, status: 503 });

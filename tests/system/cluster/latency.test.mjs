@@ -79,7 +79,7 @@ describe('latency', SIDE_BY_SIDE, () => {
     top.stdout.on('data', (data) => { screen += data; });
     try {
       await host.fault({ slow_ms: SLOW_MS });
-      await untilMatch(() => screen, /bff-1 .* [2-9]\d\d\.\d ms +leads +this host/);
+      await untilMatch(() => screen, /bff-1 .* [2-9]\d\d\.\d ms +leader +this host/);
       assert.match(screen, /web: AVG is bff-1/);
       assert.doesNotMatch(screen, /web: table /);
     } finally {
