@@ -1,4 +1,4 @@
-// Runs the commands of docs/guide.md, and compares their output with the page.
+// Runs the commands of docs/guide.md and the recipe for a dead host, and compares their output with the pages.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readPage } from '../../support/markdown.mjs';
@@ -16,8 +16,8 @@ const withoutRunValues = (lines) => lines.map((line) => line.replace(/^\d+ +|tab
   .replace(/(AVG is (bff-\d), standby is) (?!\2)bff-\d/, '$1 another host')).sort();
 
 /** Types the section's commands, with the hosts of this run in place of those that the page names. */
-async function follow(title, host, hosts) {
-  const block = page.section(title).code({ language: 'console' })
+async function follow(section, host, hosts) {
+  const block = section.code({ language: 'console' })
     .replaceAll(/(bff-|10\.0\.0\.)(\d)/g, (_, prefix, number) => prefix + hosts[number - 1].number);
   for (const { command, output } of stepsOf(block)) {
     const attempt = async () => {
@@ -54,7 +54,7 @@ test('Commands', { timeout: 180_000 }, async (t) => {
   await t.test('resign makes the standby the leader, and changes no weight', async () => {
     const hosts = await roles(site);
     await assertRefused(hosts[0], 'glbpctl resign web', /not the AVG/);
-    await follow('Move the leadership', hosts[2], hosts);
+    await follow(page.section('Move the leadership'), hosts[2], hosts);
   });
 
   await t.test('forget removes a dead host, but no working one', async () => {
@@ -63,6 +63,6 @@ test('Commands', { timeout: 180_000 }, async (t) => {
     dead.halt();
     await leader.untilWeights(site.hosts.map((host) => host === dead ? 0 : 100));
     await eventually(async () => assert.match((await leader.root.attempt('glbpctl doctor')).output, /glbpctl forget/));
-    await follow('Remove a dead host', leader, [dead, leader, standby]);
+    await follow(readPage('docs/recipes.md').section('Remove a dead host'), leader, [dead, leader, standby]);
   });
 });

@@ -372,6 +372,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Remove a host', async (recipe, site) => {
+    recipe.leave('Remove a dead host'); // to guide.test.mjs
     await bootPlainHosts(site, 4);
     const [bff1, bff2, bff3, bff4] = site.hosts;
     const configure = (hosts, command) => Promise.all(hosts.map(async ({ root }) => {
