@@ -1,8 +1,9 @@
 // Each row causes a fault, waits for its conditions, applies the remedy, and waits until no host reports anything.
+// Before the remedy, the conditions must also outlast a brief cut, and a start of the agent while the fault is present.
 // The suites `forward` and `entry` have the conditions of those modes, incidents.test.mjs has name_shared and gateway_certificate,
 // and tests/unit/diagnose those that end after a set time.
 import assert from 'node:assert/strict';
-import { copyFileSync, mkdirSync, renameSync, rmSync, writeFileSync } from 'node:fs';
+import { copyFileSync, mkdirSync, renameSync, rmSync, symlinkSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { describe } from 'node:test';
 import { makeCertificate } from '../../support/cluster/certificate.mjs';
@@ -50,12 +51,64 @@ const tlsFiles = (host, name, options) => {
   return { certificate: cert, key };
 };
 
-/** A wrong setting, which is corrected with each of `by`. `starts`: the agent reads it only when it starts. */
-function mistake(codes, edit, { starts = false, by = starts ? [restart] : [reload, restart], on = THIRD } = {}) {
+const running = ({ hosts }) => hosts.filter(({ agent }) => !agent.exit);
+
+/** Which agents hear another one. */
+async function contacts(cluster) {
+  const hearing = await Promise.all(running(cluster).map(async (host) => {
+    const { members } = (await host.status()).groups[0];
+    return members.some(({ alive, node }) => alive && node !== host.config.node) ? [`${host.name} in contact`] : [];
+  }));
+  return hearing.flat();
+}
+
+/** Which agent reports which of `codes`. */
+async function reporters(cluster, codes) {
+  const pairs = await Promise.all(running(cluster).map(async (host) =>
+    (await reported({ hosts: [host] }, codes)).filter((code) => codes.includes(code)).map((code) => `${host.name} reports ${code}`)));
+  return pairs.flat();
+}
+
+async function untilIncludes(what, wanted, read) {
+  let seen;
+  await until(() => `${wanted} ${what}, among ${seen}`, async () => {
+    seen = await read();
+    return wanted.every((item) => seen.includes(item));
+  });
+}
+
+/** All agents lose each other and meet again. Each must then report what it did before. */
+async function briefCut({ cluster }, codes) {
+  const [heard, conditions] = [await contacts(cluster), await reporters(cluster, codes)];
+  cluster.net.partition(cluster.hosts.map(({ i }) => [i]));
+  await until('the agents to lose each other', async () => (await contacts(cluster)).length === 0);
+  cluster.net.uncut();
+  await untilIncludes(`after a cut with ${codes}`, heard, () => contacts(cluster));
+  await untilIncludes('after a cut', conditions, () => reporters(cluster, codes));
+}
+
+async function startWithFault(host, codes) {
+  await restart(host);
+  await until('the new agent', async () => (await host.get('/status', { port: 8081 })).code === 200);
+  await untilIncludes('after a start', codes, () => reported(host.cluster, codes));
+}
+
+const ALL_STEPS = [briefCut, startWithFault];
+/** For a fault that a start ends, or that prevents a start. */
+const ONLY_CUT = { steps: [briefCut] };
+/** For a fault that is a cut itself. */
+const ONLY_START = { steps: [startWithFault] };
+
+/**
+ * A wrong setting, which is corrected with each of `by`. Only the last of those rows has the steps.
+ * `starts`: the agent reads the setting only when it starts.
+ */
+function mistake(codes, edit, { starts = false, by = starts ? [restart] : [reload, restart], on = THIRD, steps = starts ? [briefCut] : ALL_STEPS } = {}) {
   return by.map((apply) => {
     let correct;
     return {
       codes, on, how: apply.name,
+      steps: apply === by.at(-1) ? steps : [],
       cause(host) {
         correct = structuredClone(host.config);
         edit(host.config, host);
@@ -69,7 +122,7 @@ function mistake(codes, edit, { starts = false, by = starts ? [restart] : [reloa
   });
 }
 
-const fault = (codes, cause, remedy, options) => ({ codes, cause, remedy, on: THIRD, how: 'repair', ...options });
+const fault = (codes, cause, remedy, options) => ({ codes, cause, remedy, on: THIRD, how: 'repair', steps: ALL_STEPS, ...options });
 
 const GATEWAYS = [
   mistake(['url_fails'], wrongPort),
@@ -79,6 +132,12 @@ const GATEWAYS = [
     writeFileSync(join(host.dir, 'ca.pem'), '');
     check({ url: 'https://127.0.0.1:3000/health', ca: join(host.dir, 'ca.pem') })(config);
   }, { by: [reload] }),
+  mistake(['check_inconclusive', 'gateway_down'], (config, host) => {
+    const file = join(host.dir, 'unreadable');
+    symlinkSync(file, file);
+    config.groups[0].checks.push({ file, drain: true });
+    check({ url: 'http://127.0.0.1:3001/health' })(config);
+  }, { starts: true }),
   mistake(['check_rate_limited'], check({ url: 'http://127.0.0.1:3429/health' })),
   mistake(['check_gets_page'], check({ url: 'http://127.0.0.1:3200/health' }), { by: [reload] }),
   mistake(['file_present'], (config) => config.groups[0].checks.push({ file: '/dev/null' }), { by: [reload] }),
@@ -109,12 +168,12 @@ const SETTINGS = [
   mistake(['group_name'], group({ name: 'shop' }), { starts: true }),
   mistake(['too_many_agents'], group({ max_members: 2 }), { starts: true }),
   mistake(['duplicate_name'], (config) => { config.node = 'bff-2'; }, { starts: true }),
-  mistake(['reload_failed'], (config) => { config.nod = 1; }),
-  mistake(['restart_needed'], (config) => { config.http.threads = 1; }),
+  mistake(['reload_failed'], (config) => { config.nod = 1; }, ONLY_CUT),
+  mistake(['restart_needed'], (config) => { config.http.threads = 1; }, ONLY_CUT),
   mistake(['listener'], (config) => { config.http.haproxy_agent = '0.0.0.0:3000'; }, { starts: true }),
   mistake(['permissive'], (config) => { config.auth.mode = 'permissive'; }),
-  mistake(['no_keys', 'rejected'], (config) => { delete config.auth; }),
-  mistake(['rejected'], (config, host) => { config.auth.keys[0].file = writeKey(host.dir, 1, 'another'); }),
+  mistake(['no_keys', 'rejected'], (config) => { delete config.auth; }, ONLY_START),
+  mistake(['rejected'], (config, host) => { config.auth.keys[0].file = writeKey(host.dir, 1, 'another'); }, ONLY_START),
   mistake(['key_pending'], (config, host) => config.auth.keys.push({ id: 2, file: writeKey(host.dir, 2, 'next') })),
   mistake(['key_expired'], (config) => { config.auth.keys[0].send_until = PAST; }),
 ];
@@ -122,15 +181,16 @@ const SETTINGS = [
 const HOST = [
   mistake(['socket', 'no_leader'], (config) => { config.transport.listen = `${ip4(99)}:3222`; }, { starts: true }),
   mistake(['peer_never_heard'], (config) => config.transport.peers.push(ip4(99)), { by: [reload] }),
-  fault(['agent_stopped'], (host) => stop(host, 'SIGTERM'), (host) => host.startAgent()),
-  fault(['agent_silent'], (host) => stop(host, 'SIGKILL'), (host) => host.startAgent()),
-  fault(['minority', 'peer_deaf', 'second_leader'], (host) => firewall(host, 'input', 'udp dport 3222'), openFirewall),
+  fault(['agent_stopped'], (host) => stop(host, 'SIGTERM'), (host) => host.startAgent(), ONLY_CUT),
+  fault(['agent_silent'], (host) => stop(host, 'SIGKILL'), (host) => host.startAgent(), ONLY_CUT),
+  // A deaf agent cannot prove itself again after a cut or a start, so other conditions then describe these two faults.
+  fault(['minority', 'peer_deaf', 'second_leader'], (host) => firewall(host, 'input', 'udp dport 3222'), openFirewall, { steps: [] }),
   fault(['peer_deaf', 'peer_indirect'], (host) => firewall(host, 'input', `ip saddr ${ip4(2)} udp dport 3222`), (host) => {
     openFirewall(host);
     return restart(host);
-  }, { how: 'restart' }),
-  fault(['filtered'], (host) => firewall(host, 'output', 'udp dport 3222'), openFirewall, { bar: NEXT_RETRY_MS }),
-  fault(['cut_off'], (host) => ip(host, 'route del 10.77.0.0/24'), (host) => ip(host, 'route add 10.77.0.0/24 dev eth0')),
+  }, { how: 'restart', steps: [] }),
+  fault(['filtered'], (host) => firewall(host, 'output', 'udp dport 3222'), openFirewall, { bar: NEXT_RETRY_MS, ...ONLY_START }),
+  fault(['cut_off'], (host) => ip(host, 'route del 10.77.0.0/24'), (host) => ip(host, 'route add 10.77.0.0/24 dev eth0'), ONLY_START),
   fault(['state_file'], async (host) => {
     renameSync(host.config.state_dir, `${host.config.state_dir}.away`);
     writeFileSync(host.config.state_dir, '');
@@ -147,7 +207,7 @@ const HOST = [
   }, (host) => {
     host.config.http.tls.certificate = join(host.dir, 'good.crt');
     return reload(host);
-  }, { how: 'reload', bar: NEXT_RETRY_MS }),
+  }, { how: 'reload', bar: NEXT_RETRY_MS, ...ONLY_CUT }),
 ];
 
 const NAMED_URL = 'http://gateway.test:3000';
@@ -190,8 +250,8 @@ const GROUP = [
     await until('no_peers to end', async () => !(await reported(host.cluster)).includes('no_peers'));
     openFirewall(host);
   }, { how: 'reload' }),
-  fault(['peer_missing'], vanish, (host) => host.startAgent()),
-  [reload, restart].map((apply) => fault(['peer_missing'], vanish, retire(apply), { how: apply.name })),
+  fault(['peer_missing'], vanish, (host) => host.startAgent(), ONLY_CUT),
+  [reload, restart].map((apply) => fault(['peer_missing'], vanish, retire(apply), { how: apply.name, ...ONLY_CUT })),
   fault(['panic'], (host) => onAll(host, async (each) => {
     each.config.groups[0].panic_threshold = 50;
     await reload(each);
@@ -227,8 +287,8 @@ const NAMES = [
 ];
 
 /** The codes that any running agent reports. The rows together are a series of outages, which is remembered on purpose. */
-async function reported({ hosts }, expected = []) {
-  const codes = await Promise.all(hosts.filter(({ agent }) => !agent.exit).map(async (host) => {
+async function reported(cluster, expected = []) {
+  const codes = await Promise.all(running(cluster).map(async (host) => {
     const { code, body } = await host.get('/status', { port: 8081 });
     return code === 200 ? JSON.parse(body).conditions.map((condition) => condition.code) : ['(no status)'];
   }));
@@ -261,7 +321,7 @@ for (const status of [200, 429])
 
 describe('a condition ends after its remedy', SIDE_BY_SIDE, () => {
   for (const [name, rows] of Object.entries({ gateways: GATEWAYS, settings: SETTINGS, 'the host': HOST, 'the group': GROUP, names: NAMES })) {
-    clusterTest(name, { n: 3, started: false, period: 1000, timeout: 400000, peers: [1, 2, 3].map(ip4), patch }, async (cluster, t) => {
+    clusterTest(name, { n: 3, started: false, period: 1000, timeout: 900000, peers: [1, 2, 3].map(ip4), patch }, async (cluster, t) => {
       cluster.tools.push(new Process(cluster.hosts[THIRD].argv(['node', '-e', OTHER_SERVERS]), { log: join(cluster.dir, 'servers.log') }));
       cluster.dns = cluster.tool(1, 'dns.mjs', [ip4(1)]);
       for (const host of cluster.hosts) {
@@ -270,15 +330,12 @@ describe('a condition ends after its remedy', SIDE_BY_SIDE, () => {
         host.startAgent();
       }
       await untilHealthy(cluster, 'the start');
-      for (const { codes, on, how, cause, remedy, bar = AT_ONCE_MS } of rows.flat()) {
+      for (const { codes, on, how, cause, steps, remedy, bar = AT_ONCE_MS } of rows.flat()) {
         const host = cluster.hosts[on];
         const what = `${codes} to end after a ${how} of ${host.name}`;
         await cause(host);
-        let seen;
-        await until(() => `${codes} among ${seen}`, async () => {
-          seen = await reported(cluster, codes);
-          return codes.every((code) => seen.includes(code));
-        });
+        await untilIncludes('after the fault', codes, () => reported(cluster, codes));
+        for (const step of steps) await step(host, codes);
         await remedy(host);
         const at = now();
         await untilHealthy(cluster, what, codes);
