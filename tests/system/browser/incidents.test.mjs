@@ -123,7 +123,7 @@ clusterTest('URLs stay whole beside a long cause, and a very long one does not w
   lost.crash();
   const { page, shows, review } = await statusPage(t, witness);
   await shows('#groups', /its agent is silent; went down/);
-  for (const width of [700, 900, 1280]) {
+  for (const width of [390, 700, 900, 1280]) {
     await page.setViewportSize({ width, height: 800 });
     const lines = await page.locator('td a').evaluateAll((links) => links.map((link) => {
       const range = link.ownerDocument.createRange();
