@@ -3,6 +3,10 @@
 
 #include <limits.h>
 
+/* The longest wait during a transfer. When libcurl 7.88 gives up on an address, it connects to the
+ * next only in a further call, for which it sets no timer. */
+#define TRANSFER_WAIT_MS 25
+
 /* Reports finished transfers. The callback may safely start and cancel others. */
 static void reap(struct glbp_curl_loop *transfers)
 {
@@ -19,13 +23,13 @@ static void reap(struct glbp_curl_loop *transfers)
 }
 
 /* Waits until a transfer or the libuv loop has work to do. */
-static void wait_for_work(struct glbp_curl_loop *transfers)
+static void wait_for_work(struct glbp_curl_loop *transfers, int limit_ms)
 {
     struct curl_waitfd events = {.fd = uv_backend_fd(transfers->loop), .events = CURL_WAIT_POLLIN};
     uv_update_time(transfers->loop);
     int wait_ms = uv_backend_timeout(transfers->loop);
-    if (wait_ms < 0)
-        wait_ms = INT_MAX;
+    if (wait_ms < 0 || wait_ms > limit_ms)
+        wait_ms = limit_ms;
     /* Waiting fails only for lack of resources. Transfers still progress, but must not spin. */
     if (curl_multi_poll(transfers->multi, &events, 1, wait_ms, NULL) != CURLM_OK)
         uv_sleep(1);
@@ -34,9 +38,9 @@ static void wait_for_work(struct glbp_curl_loop *transfers)
 
 void glbp_curl_loop_run(struct glbp_curl_loop *transfers)
 {
+    int running = 0;
     while (uv_run(transfers->loop, UV_RUN_NOWAIT) != 0 && transfers->multi != NULL) {
-        wait_for_work(transfers);
-        int running;
+        wait_for_work(transfers, running > 0 ? TRANSFER_WAIT_MS : INT_MAX);
         curl_multi_perform(transfers->multi, &running);
         reap(transfers);
     }

@@ -50,11 +50,15 @@ static void await_probe(enum glbp_probe_result result, uint32_t status)
     ck_assert_uint_eq(fixture.probes[0].status, status);
 }
 
+/* Every run must pass, although nothing else wakes the checks thread. */
 START_TEST(a_check_passes_when_the_first_address_is_silent)
 {
     server_silence(FIRST, port);
-    start_check();
-    fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
+    struct glbp_check_config *check = fixture_add(0, "health", GLBP_CHECK_HTTP, url);
+    check->timeout_ms = 2000;
+    fixture_start();
+    fixture_until(9000, fixture_runs("health") >= check->rise);
+    ck_assert(fixture_has_verdict("health", GLBP_VERDICT_UP));
 }
 END_TEST
 
