@@ -55,7 +55,9 @@ const struct glbp_iface *glbp_ifaces_best(const struct glbp_ifaces *ifaces, cons
         const struct glbp_iface *item = &ifaces->items[i];
         bool wanted =
             name != NULL ? strcmp(item->name, name) == 0 : !glbp_addr_is_loopback(&item->addr);
-        if (wanted && item->up && item->grade > to_beat && glbp_addr_is_v4(&item->addr) == v4) {
+        bool wins_tie = best != NULL && best->guest_bridge && glbp_iface_may_be_lan(item);
+        bool better = item->grade > to_beat || (item->grade == to_beat && wins_tie);
+        if (wanted && item->up && better && glbp_addr_is_v4(&item->addr) == v4) {
             best = item;
             to_beat = item->grade;
         }
@@ -76,6 +78,11 @@ const struct glbp_iface *glbp_ifaces_stable(const struct glbp_ifaces *ifaces,
             best = item;
     }
     return best->grade != GLBP_GRADE_UNUSABLE ? best : NULL;
+}
+
+bool glbp_iface_may_be_lan(const struct glbp_iface *iface)
+{
+    return !iface->loopback && !iface->tunnel && !iface->guest_bridge;
 }
 
 bool glbp_iface_covers(const struct glbp_iface *iface, const struct glbp_addr *addr)

@@ -21,7 +21,8 @@ struct glbp_iface {
     unsigned index;
     bool up; /* administratively up, with a carrier */
     bool loopback;
-    bool tunnel; /* point-to-point or without ARP, like tun0 and WireGuard */
+    bool tunnel;       /* point-to-point or without ARP, like tun0 and WireGuard */
+    bool guest_bridge; /* of this host's containers or virtual machines, like docker0 */
     bool has_addr;
     struct glbp_addr addr;
     unsigned prefix; /* subnet prefix length; 96 + n for IPv4 */
@@ -49,7 +50,8 @@ const struct glbp_iface *glbp_ifaces_named(const struct glbp_ifaces *ifaces, con
 
 /*
  * The first entry with the best grade among those that are up, or NULL if none is usable. A NULL
- * `name` searches all interfaces, excluding loopback and link-local addresses.
+ * `name` searches all interfaces, excluding loopback and link-local addresses. Within a grade, a
+ * guest bridge yields to a LAN.
  */
 const struct glbp_iface *glbp_ifaces_best(const struct glbp_ifaces *ifaces, const char *name,
                                           bool v4);
@@ -58,6 +60,9 @@ const struct glbp_iface *glbp_ifaces_best(const struct glbp_ifaces *ifaces, cons
  * else the entry itself. NULL if neither is usable. */
 const struct glbp_iface *glbp_ifaces_stable(const struct glbp_ifaces *ifaces,
                                             const struct glbp_iface *entry);
+
+/* True unless the interface is loopback, a tunnel or a guest bridge. */
+bool glbp_iface_may_be_lan(const struct glbp_iface *iface);
 
 /* True if the address lies in the subnet of that entry. */
 bool glbp_iface_covers(const struct glbp_iface *iface, const struct glbp_addr *addr);

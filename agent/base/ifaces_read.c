@@ -15,6 +15,10 @@
 #define DUMP_TRIES 16
 #define DUMP_SIZE  32768 /* the largest netlink dump message */
 
+/* Docker names the bridge of each further network by its ID, as in br-3fa85f64b717. */
+#define DOCKER_PREFIX "br-"
+#define DOCKER_ID_LEN 12
+
 struct ifaces_reader {
     struct glbp_ifaces list;
     size_t capacity;
@@ -58,6 +62,23 @@ static int on_link_attribute(const struct nlattr *attribute, void *item)
     return MNL_CB_STOP;
 }
 
+static bool begins_with(const char *name, const char *prefix)
+{
+    return strncmp(name, prefix, strlen(prefix)) == 0;
+}
+
+/* Knows the runtimes' default names. The link's type would not do: a LAN may be on a bridge too. */
+static bool is_guest_bridge(const char *name)
+{
+    static const char *const prefixes[] = {"docker", "podman", "nerdctl", "cni",
+                                           "lxcbr",  "lxdbr",  "incusbr", "virbr"};
+    for (size_t i = 0; i < sizeof(prefixes) / sizeof(prefixes[0]); i++)
+        if (begins_with(name, prefixes[i]))
+            return true;
+    return begins_with(name, DOCKER_PREFIX) &&
+           strspn(name + strlen(DOCKER_PREFIX), "0123456789abcdef") == DOCKER_ID_LEN;
+}
+
 static int on_link(const struct nlmsghdr *message, void *reader)
 {
     const struct ifinfomsg *header = mnl_nlmsg_get_payload(message);
@@ -69,6 +90,7 @@ static int on_link(const struct nlmsghdr *message, void *reader)
         .tunnel = (header->ifi_flags & (IFF_POINTOPOINT | IFF_NOARP)) != 0,
     };
     (void)mnl_attr_parse(message, sizeof(*header), on_link_attribute, &item);
+    item.guest_bridge = is_guest_bridge(item.name);
     return append(reader, &item);
 }
 

@@ -225,8 +225,7 @@ static int settle(struct glbp_net *net)
         return result;
 
     struct glbp_local_address binding;
-    glbp_local_address_find(&net->memory, net->config, &net->ifaces, &net->unicast,
-                            glbp_clock_mono_ms(), &binding);
+    glbp_local_address_find(&net->memory, net->config, &net->ifaces, &net->unicast, &binding);
     if (net->open && !binding.usable && is_brief(net))
         return 0;
     net->gone_since_ms = 0;

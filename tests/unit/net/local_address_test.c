@@ -115,8 +115,7 @@ START_TEST(the_subnet_of_a_peer_outranks_the_default_route)
 }
 END_TEST
 
-/* The time and the destinations with which chooses() decides. */
-static uint64_t now_ms = 1000;
+/* The destinations with which chooses() decides. */
 static struct glbp_unicast destinations;
 
 static bool chooses(struct glbp_local_address_memory *memory, const char *address)
@@ -124,7 +123,7 @@ static bool chooses(struct glbp_local_address_memory *memory, const char *addres
     struct glbp_ifaces ifaces = {.n = 0};
     ck_assert_int_eq(glbp_ifaces_read(&ifaces), 0);
     struct glbp_local_address chosen;
-    glbp_local_address_find(memory, &node->config, &ifaces, &destinations, now_ms, &chosen);
+    glbp_local_address_find(memory, &node->config, &ifaces, &destinations, &chosen);
     glbp_ifaces_fini(&ifaces);
     struct glbp_addr expected = net_addr(address, net_port());
     return glbp_addr_eq(&chosen.own, &expected);
@@ -183,8 +182,6 @@ END_TEST
 
 /* ---- Guesses, on a host without a default route. ---- */
 
-#define MINUTE_MS 60000
-
 static void add_container_bridge(void)
 {
     wire_ip("link add docker0 type bridge");
@@ -211,20 +208,76 @@ START_TEST(a_container_bridge_yields_to_a_lan_that_comes_up_after_it)
 }
 END_TEST
 
-START_TEST(a_container_bridge_yields_at_any_time_to_the_subnet_of_a_member)
+static const struct {
+    const char *name;
+    bool yields;
+} bridges[] = {
+    {"docker0", true}, {"br-3fa85f64b717", true}, {"podman1", true},
+    {"br0", false},    {"br-100", false},         {"br-datacenter01", false},
+};
+
+/* A bond or a VLAN may be created after the bridge, and so have the higher index. */
+START_TEST(only_a_container_bridge_yields_to_a_newer_interface)
 {
-    struct glbp_local_address_memory memory = {.newest = 0};
-    static struct glbp_destination member;
-    member.addr = net_addr("10.9.0.2", net_port());
-    destinations = (struct glbp_unicast){.set_n = 1, .set = &member};
+    struct glbp_local_address_memory memory = {.newest = 0}, restarted = memory;
+    char rename[64];
+    snprintf(rename, sizeof(rename), "link set docker0 name %s", bridges[_i].name);
     add_container_bridge();
+    wire_ip("link set docker0 down");
+    wire_ip(rename);
+    wire_up(bridges[_i].name);
     node_init(node, NULL);
     ck_assert(chooses(&memory, "172.17.0.1"));
-    now_ms += MINUTE_MS;
+
+    wire_add("bond0");
+    wire_ip("addr add 10.9.0.1/24 dev bond0");
+    wire_up("bond0");
+    const char *expected = bridges[_i].yields ? "10.9.0.1" : "172.17.0.1";
+    ck_assert(chooses(&memory, expected));
+    ck_assert(chooses(&restarted, expected));
+}
+END_TEST
+
+static void start_on_a_container_bridge(struct glbp_local_address_memory *memory)
+{
+    add_container_bridge();
+    node_init(node, NULL);
+    ck_assert(chooses(memory, "172.17.0.1"));
+}
+
+START_TEST(a_container_bridge_that_has_gone_yields_to_the_lan)
+{
+    struct glbp_local_address_memory memory = {.newest = 0};
+    start_on_a_container_bridge(&memory);
+    wire_ip(_i == 0 ? "link set docker0 down" : "link del docker0");
+    ck_assert(!chooses(&memory, "172.17.0.1"));
     connect_lan();
     ck_assert(chooses(&memory, "10.9.0.1"));
+}
+END_TEST
 
-    glbp_local_address_reached(&memory, &memory.address, now_ms);
+START_TEST(a_container_bridge_that_peers_reach_stays)
+{
+    struct glbp_local_address_memory memory = {.newest = 0};
+    start_on_a_container_bridge(&memory);
+    glbp_local_address_reached(&memory, &memory.address, 1000);
+    connect_lan();
+    ck_assert(chooses(&memory, "172.17.0.1"));
+}
+END_TEST
+
+START_TEST(a_second_guess_is_awaited_only_once_peers_have_reached_it)
+{
+    struct glbp_local_address_memory memory = {.newest = 0};
+    start_on_a_container_bridge(&memory);
+    connect_lan();
+    ck_assert(chooses(&memory, "10.9.0.1"));
+    wire_ip("link set d0 down");
+    ck_assert(chooses(&memory, "172.17.0.1"));
+    wire_up("d0");
+    ck_assert(chooses(&memory, "10.9.0.1"));
+
+    glbp_local_address_reached(&memory, &memory.address, 1000);
     wire_ip("link set d0 down");
     ck_assert(!chooses(&memory, "172.17.0.1"));
 }
@@ -265,7 +318,6 @@ START_TEST(a_single_host_stays_when_a_spare_card_briefly_gets_a_cable)
 {
     struct glbp_local_address_memory memory = {.newest = 0};
     start_beside_a_spare_card(&memory);
-    now_ms += MINUTE_MS;
     connect_spare_card();
     ck_assert(chooses(&memory, "10.9.0.1"));
     wire_ip("link set d0 down");
@@ -273,23 +325,22 @@ START_TEST(a_single_host_stays_when_a_spare_card_briefly_gets_a_cable)
 }
 END_TEST
 
-START_TEST(a_single_host_does_not_wait_for_a_spare_card_that_had_a_cable_early)
+START_TEST(a_guess_yields_to_the_subnet_of_a_member_unless_peers_reach_it)
 {
     struct glbp_local_address_memory memory = {.newest = 0};
+    static struct glbp_destination member;
+    member.addr = net_addr("192.168.5.2", net_port());
+    destinations = (struct glbp_unicast){.set_n = 1, .set = &member};
     start_beside_a_spare_card(&memory);
+    struct glbp_local_address_memory reached = memory;
+    glbp_local_address_reached(&reached, &reached.address, 1000);
     connect_spare_card();
     ck_assert(chooses(&memory, "192.168.5.1"));
-    now_ms += MINUTE_MS;
+    ck_assert(chooses(&reached, "10.9.0.1"));
+
+    destinations.set_n = 0;
     wire_ip("link set d0 down");
     ck_assert(chooses(&memory, "10.9.0.1"));
-}
-END_TEST
-
-START_TEST(an_early_guess_that_peers_reach_stays)
-{
-    struct glbp_local_address_memory memory = {.newest = 0};
-    start_beside_a_spare_card(&memory);
-    glbp_local_address_reached(&memory, &memory.address, now_ms);
     connect_spare_card();
     ck_assert(chooses(&memory, "10.9.0.1"));
 }
@@ -396,11 +447,14 @@ Suite *net_address_suite(void)
     add_namespace_test(tcase, a_guess_that_peers_reach_yields_to_a_route_outside_a_tunnel);
     add_namespace_test(tcase, the_subnet_of_a_named_peer_outranks_a_tunnel);
     add_namespace_test(tcase, a_container_bridge_yields_to_a_lan_that_comes_up_after_it);
-    add_namespace_test(tcase, a_container_bridge_yields_at_any_time_to_the_subnet_of_a_member);
+    add_namespace_loop_test(tcase, only_a_container_bridge_yields_to_a_newer_interface, 0,
+                            (int)(sizeof(bridges) / sizeof(*bridges)));
+    add_namespace_loop_test(tcase, a_container_bridge_that_has_gone_yields_to_the_lan, 0, 2);
+    add_namespace_test(tcase, a_container_bridge_that_peers_reach_stays);
+    add_namespace_test(tcase, a_second_guess_is_awaited_only_once_peers_have_reached_it);
     add_namespace_test(tcase, a_lan_does_not_yield_to_a_container_bridge);
     add_namespace_test(tcase, a_single_host_stays_when_a_spare_card_briefly_gets_a_cable);
-    add_namespace_test(tcase, a_single_host_does_not_wait_for_a_spare_card_that_had_a_cable_early);
-    add_namespace_test(tcase, an_early_guess_that_peers_reach_stays);
+    add_namespace_test(tcase, a_guess_yields_to_the_subnet_of_a_member_unless_peers_reach_it);
     add_namespace_test(tcase, a_reload_may_change_advertise_to_an_address_outside_a_nat);
     add_namespace_test(tcase, a_reload_does_not_take_a_lost_address_for_one_outside_a_nat);
     add_namespace_loop_test(tcase, a_floating_address_is_neither_chosen_nor_a_fallback, 0,
