@@ -31,6 +31,7 @@ static void open_all(void)
     struct glbp_group_config *core = &fixture.groups[0].core;
     core->weight_max = WEIGHT;
     core->weight_lower = 1;
+    core->hold_ms = 2000;
     snprintf(core->url, sizeof(core->url), "https://bff.test");
     ck_assert_ptr_nonnull(mkdtemp(dir));
     snprintf(closed_path, sizeof(closed_path), "%s/drain", dir);
@@ -145,6 +146,9 @@ START_TEST(a_database_cannot_vouch_for_the_gateway_but_can_take_it_out)
     await_decrement(WEIGHT);
     server.head = SERVER_OK_HEAD;
     await_decrement(0);
+
+    /* Peers must probe the gateway again, or nobody would notice its failure. */
+    fixture_until(9000, health->unknown == 1);
 }
 END_TEST
 
