@@ -284,8 +284,18 @@ START_TEST(g4_a_former_listener_still_takes_out_a_gateway_that_returns_500)
 {
     lead_with(&a);
     listen_and_lead_again(600000, NULL);
-    ck_assert_int_eq(state_after_probes("a", 200), GLBP_GATEWAY_SUSPECT);
+    ck_assert_int_eq(state_after_probes("a", _i == 0 ? 200 : 302), GLBP_GATEWAY_SUSPECT);
     ck_assert_int_eq(state_after_probes("a", 500), GLBP_GATEWAY_DOWN);
+}
+END_TEST
+
+/* Some proxies return 404 once their last upstream is gone. */
+START_TEST(g4_a_status_that_is_seen_again_counts_again)
+{
+    lead_with(&a);
+    listen_and_lead_again(5000, NULL);
+    ck_assert_int_eq(state_after_probes("a", 200), GLBP_GATEWAY_SUSPECT);
+    ck_assert_int_eq(state_after_probes("a", 404), GLBP_GATEWAY_DOWN);
 }
 END_TEST
 
@@ -333,7 +343,9 @@ TCase *agentless_case(void)
     tcase_add_test(tcase, g20_the_period_only_grows_until_a_refusal_ends_it);
     tcase_add_loop_test(tcase, g20_the_next_leader_continues_the_period, 0, 2);
     tcase_add_loop_test(tcase, g4_a_status_may_have_changed_while_this_node_listened, 0, 2);
-    tcase_add_test(tcase, g4_a_former_listener_still_takes_out_a_gateway_that_returns_500);
+    tcase_add_loop_test(tcase, g4_a_former_listener_still_takes_out_a_gateway_that_returns_500, 0,
+                        2);
+    tcase_add_test(tcase, g4_a_status_that_is_seen_again_counts_again);
     tcase_add_test(tcase, g4_the_status_of_a_gateway_without_an_agent_outlasts_listening);
     tcase_add_test(tcase, g4_a_former_listener_learns_the_status_again_at_once);
     return tcase;
