@@ -115,10 +115,37 @@ upgrades_with_drop_in() {
         write_config '"url_allow": [ "http://10.77.0.2:3000" ], "groups": [ { "url": "${URL:-http://localhost}",
             "checks": [ { "url": "https://localhost/", "ca": "/srv/ca.pem" } ] } ]' && restarts_agent "$@"
 }
+# upgrades_with_other_values COMMAND…: the unit's value differs from that of check-config. First it has an escape; then a
+# second file overrides a placeholder; then it has changed since the start.
+upgrades_with_other_values() {
+    local groups='"groups": [ { "url": "${URL}" } ]'
+    on 2 tee /etc/default/glbpd <<<'URL=http\://localhost:3000' && write_config "$groups" && restarts_agent "$@" &&
+        on 2 tee /etc/default/glbpd <<<URL=placeholder && on 2 tee /srv/variables <<<URL=http://localhost:3000 &&
+        write_drop_in EnvironmentFile=/srv/variables && restarts_agent "$@" &&
+        on 2 rm /etc/default/glbpd && on 2 tee /srv/variables <<<URL=http://10.77.0.2:3000 &&
+        write_config '"url_allow": [ "http://10.77.0.2:3000" ], '"$groups" && restarts_agent "$@"
+}
+# upgrades_with_template COMMAND…: gateway.json is not the file that the unit runs on.
+upgrades_with_template() {
+    write_config '"node": "@NAME@"' &&
+        write_drop_in 'ExecStartPre=sh -c "sed s/@NAME@/bff-2/ /etc/glbpd/gateway.json >/run/glbpd/gateway.json"' \
+            ExecStart= 'ExecStart=glbpd -c /run/glbpd/gateway.json' &&
+        on 2 systemctl daemon-reload && on 2 systemctl restart glbpd && restarts_agent "$@"
+}
+# The installed version checks the file if the new one, here a copy with one changed letter, lacks a library.
+checks_without_libraries() {
+    local upgrade=(sh -ec '. /srv/check.sh; check_upgrade /usr/bin/glbpctl /srv/unloadable')
+    on 2 tee /srv/check.sh <deploy/upgrade/check.sh >/dev/null &&
+        on 2 sh -c 'sed s/libjansson/libjanssen/ /usr/bin/glbpctl >/srv/unloadable && chmod +x /srv/unloadable' &&
+        on 2 "${upgrade[@]}" && write_config '"nodde": "bff-2"' && keeps_agent nodde "${upgrade[@]}" &&
+        grep 'needs libraries' "$dir/output"
+}
 # check_pending_edits INSTALLER COMMAND…
 check_pending_edits() {
     check "$1 stops before a restart that an edit would fail, unless the agent is stopped" restoring_config refuses_pending_errors "${@:2}"
     check "$1 upgrades a file that needs a drop-in, without a reload" restoring_config upgrades_with_drop_in "${@:2}"
+    check "$1 upgrades a unit whose variables check-config gets wrong" restoring_config upgrades_with_other_values "${@:2}"
+    check "$1 upgrades a unit that runs on another file" restoring_config upgrades_with_template "${@:2}"
 }
 reloads_by_other_socket() {
     local control='"control": "/run/glbpd/other.sock"'
