@@ -32,6 +32,11 @@ bundle_removes() {
     on 2 "$@" && ! on 2 systemctl is-active glbpd && on 2 grep -r edited /etc/glbpd && on 2 test -f /var/lib/glbpd/state &&
         ! on 2 find /opt /etc/systemd /usr/{.,local}/{bin,lib/systemd,share} -maxdepth 3 -name '*glbp*' | grep .
 }
+# names_disabled_units COMMAND…: a removal, while the runner and the forwarder are enabled.
+names_disabled_units() {
+    "$@" 2>&1 | tee "$dir/removal" && grep -q 'enable --now glbpd-apply@route' "$dir/removal" &&
+        grep -q 'enable --now glbpd-forward' "$dir/removal" && ! grep 'enable --now glbpd-notify' "$dir/removal"
+}
 
 # systemd does not search that prefix for units.
 archive_takes_any_prefix() {
@@ -86,7 +91,7 @@ check_archive() {
     check "the archive's upgrade restarts the runner and the handover, and drains nothing" \
         upgrade_keeps_drain_unit upgrade_restarts_handover runner_upgrades /srv/unpacked/install
     check "the archive's forwarder starts" bundle_forwards
-    check "the archive is removed, and the host leaves the ring" leaves_ring bundle_removes /opt/glbpd/install --remove
+    check "the archive is removed, and the host leaves the ring" leaves_ring names_disabled_units bundle_removes /opt/glbpd/install --remove
     check "the archive's removal stops the runner" runner_is_stopped
     check "the archive's removal stops the handover" handover_is_stopped
     check "the archive's removal stops the drain unit, without a drain" drain_unit_is_stopped
@@ -111,7 +116,7 @@ check_rpm() {
     check "the RPM's upgrade restarts the runner and the handover, and drains nothing" \
         upgrade_keeps_drain_unit upgrade_restarts_handover runner_upgrades rpm --reinstall --nodeps /srv/new.rpm
     check "the RPM's forwarder starts" bundle_forwards
-    check "the RPM is removed, and the host leaves the ring" leaves_ring bundle_removes rpm --erase glbpd
+    check "the RPM is removed, and the host leaves the ring" leaves_ring names_disabled_units bundle_removes rpm --erase glbpd
     check "the RPM's removal stops the runner" runner_is_stopped
     check "the RPM's removal stops the handover" handover_is_stopped
     check "the RPM's removal stops the drain unit, without a drain" drain_unit_is_stopped
