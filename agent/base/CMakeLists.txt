@@ -9,6 +9,7 @@ add_library(glbp-base STATIC
     ifaces_read.c
     job.c
     json.c
+    labels.c
     libcurl.c
     listen.c
     location.c

@@ -2,11 +2,11 @@
 #include "agent/base/addresses.h"
 
 #include <stdio.h>
-#include <string.h>
 
 #include "agent/base/addr.h"
+#include "agent/base/labels.h"
 
-#define KEY "fwd="
+#define KEY "fwd"
 
 size_t glbp_addresses_count(const struct glbp_addresses *list, bool v4)
 {
@@ -30,14 +30,12 @@ static unsigned hash(const struct glbp_addr *items, size_t n)
 
 void glbp_addresses_label(const struct glbp_addresses *list, char ret[GLBP_ADDRESSES_LABEL_SIZE])
 {
-    (void)snprintf(ret, GLBP_ADDRESSES_LABEL_SIZE, KEY "%06x-%04x", hash(list->items, 1) & 0xffffff,
-                   hash(list->items, list->n) & 0xffff);
+    (void)snprintf(ret, GLBP_ADDRESSES_LABEL_SIZE, KEY "=%06x-%04x",
+                   hash(list->items, 1) & 0xffffff, hash(list->items, list->n) & 0xffff);
 }
 
 const char *glbp_addresses_find_label(const char *labels)
 {
-    if (strncmp(labels, KEY, strlen(KEY)) == 0)
-        return labels;
-    const char *comma = strstr(labels, "," KEY);
-    return comma != NULL ? comma + 1 : NULL;
+    struct glbp_label_span label;
+    return glbp_labels_find(labels, KEY, &label) ? label.text : NULL;
 }

@@ -5,6 +5,7 @@
 #include <string.h>
 
 #include "agent/base/json.h"
+#include "agent/base/labels.h"
 #include "proto/grace.h"
 #include "proto/group/pool.h"
 
@@ -57,17 +58,11 @@ static bool find_value(const struct selection *selection, const char *labels, ch
         (void)snprintf(ret, GLBP_VALUE_SIZE, "in");
         return true;
     }
-    size_t name_len = strlen(selection->label);
-    for (const char *at = labels; *at != '\0'; at += *at == ',') {
-        size_t len = strcspn(at, ",");
-        if (len > name_len && at[name_len] == '=' && memcmp(at, selection->label, name_len) == 0) {
-            size_t value_len = len - name_len - 1;
-            (void)snprintf(ret, GLBP_VALUE_SIZE, "%.*s", (int)value_len, at + name_len + 1);
-            return glbp_values_is_valid(ret, value_len);
-        }
-        at += len;
-    }
-    return false;
+    struct glbp_label_span label;
+    if (!glbp_labels_find(labels, selection->label, &label))
+        return false;
+    (void)snprintf(ret, GLBP_VALUE_SIZE, "%.*s", (int)label.value_len, label.value);
+    return glbp_values_is_valid(ret, label.value_len);
 }
 
 static bool is_in_rotation(const struct selection *selection, const struct glbp_gateway *gateway)

@@ -48,7 +48,7 @@ static void load_instance(const struct glbp_export *pool, size_t index, struct i
     ret->status = ret->weight > 0 ? "passing" : "critical";
     ret->tags_n = 0;
     struct glbp_label label;
-    for (const char *cursor = ret->gateway->labels; glbp_label_next(&cursor, &label);)
+    for (const char *cursor = ret->gateway->labels; glbp_label_next_sanitized(&cursor, &label);)
         (void)snprintf(ret->tags[ret->tags_n++], TAG_SIZE, "%s=%s", label.name, label.value);
     if (ret->endpoint->https)
         add_https_tag(ret);

@@ -1,8 +1,10 @@
-/* Splits label lists, and sanitizes their names and values for export. */
+/* Sanitizes the names and values of labels for export. */
 #include "agent/render/labels.h"
 
 #include <ctype.h>
 #include <string.h>
+
+#include "agent/base/labels.h"
 
 #define LABELS_MAX (GLBP_LABELS_SIZE / 2)
 #define KEY_SIZE   (GLBP_LABELS_SIZE + LABELS_MAX) /* a name, and one "_" per collision */
@@ -16,17 +18,14 @@ static void copy_safe(const char *text, size_t len, const char *punctuation, cha
     ret[len] = '\0';
 }
 
-bool glbp_label_next(const char **cursor, struct glbp_label *ret)
+bool glbp_label_next_sanitized(const char **cursor, struct glbp_label *ret)
 {
-    while (**cursor != '\0') {
-        const char *label = *cursor;
-        size_t len = strcspn(label, ",");
-        size_t name_len = strcspn(label, "=,");
-        *cursor += len + (label[len] == ',');
-        if (name_len == 0 || name_len == len)
+    struct glbp_label_span label;
+    while (glbp_labels_next(cursor, &label)) {
+        if (label.name_len == 0)
             continue;
-        copy_safe(label, name_len, ".-", ret->name);
-        copy_safe(label + name_len + 1, len - name_len - 1, ".-", ret->value);
+        copy_safe(label.text, label.name_len, ".-", ret->name);
+        copy_safe(label.value, label.value_len, ".-", ret->value);
         return true;
     }
     return false;
@@ -35,7 +34,7 @@ bool glbp_label_next(const char **cursor, struct glbp_label *ret)
 static bool has_name(const char *labels, const char *name)
 {
     struct glbp_label label;
-    while (glbp_label_next(&labels, &label))
+    while (glbp_label_next_sanitized(&labels, &label))
         if (strcmp(label.name, name) == 0)
             return true;
     return false;
@@ -59,7 +58,7 @@ void glbp_format_labels(const char *labels, const char *prefix, const char *rese
 {
     struct keys keys = {.reserved = reserved};
     struct glbp_label label = {.name = ""};
-    for (const char *cursor = labels; glbp_label_next(&cursor, &label); keys.n++) {
+    for (const char *cursor = labels; glbp_label_next_sanitized(&cursor, &label); keys.n++) {
         char *key = keys.written[keys.n];
         size_t len = strlen(label.name);
         copy_safe(label.name, len, "", key);

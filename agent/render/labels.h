@@ -13,7 +13,7 @@ struct glbp_label {
 
 /* Reads the label at *cursor and advances it; false at the end. Bytes other than letters, digits
  * and . _ - become "_", so the result needs no escaping. */
-bool glbp_label_next(const char **cursor, struct glbp_label *ret);
+bool glbp_label_next_sanitized(const char **cursor, struct glbp_label *ret);
 
 /* Writes `"PREFIXsite":"fra",` for each label. Dots and dashes in a name become "_". A name that
  * then collides with another one, or with `reserved` (NULL: none), gets "_" appended. */

@@ -4,6 +4,7 @@
 #include <string.h>
 
 #include "agent/base/json.h"
+#include "agent/base/labels.h"
 #include "agent/render/render.h"
 #include "proto/group/pool.h"
 
@@ -11,15 +12,11 @@
 static json_t *render_labels(const char *labels)
 {
     json_t *object = json_object();
-    for (const char *at = labels; object != NULL && *at != '\0'; at += *at == ',') {
-        size_t len = strcspn(at, ",");
-        size_t key_len = strcspn(at, "=,");
+    struct glbp_label_span label;
+    while (object != NULL && glbp_labels_next(&labels, &label)) {
         char key[GLBP_LABELS_SIZE];
-        (void)snprintf(key, sizeof(key), "%.*s", (int)key_len, at);
-        if (key_len < len)
-            (void)json_object_set_new(object, key,
-                                      json_stringn(at + key_len + 1, len - key_len - 1));
-        at += len;
+        (void)snprintf(key, sizeof(key), "%.*s", (int)label.name_len, label.text);
+        (void)json_object_set_new(object, key, json_stringn(label.value, label.value_len));
     }
     return object;
 }
