@@ -2,6 +2,7 @@ add_library(glbp-base STATIC
     addr.c
     addresses.c
     clock.c
+    decimal.c
     dumps.c
     holders.c
     html.c

@@ -4,23 +4,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-/* Accepts only the digits of a number below 2^64. */
-static bool read_number(const char *text, size_t len, uint64_t *ret)
-{
-    uint64_t value = 0;
-    if (len == 0)
-        return false;
-    for (size_t i = 0; i < len; i++) {
-        if (text[i] < '0' || text[i] > '9')
-            return false;
-        unsigned digit = (unsigned)(text[i] - '0');
-        if (value > (UINT64_MAX - digit) / 10)
-            return false;
-        value = value * 10 + digit;
-    }
-    *ret = value;
-    return true;
-}
+#include "agent/base/decimal.h"
 
 /* Reads one term of a duration, such as "1.5s", and advances *text. */
 static bool read_term(const char **text, double *ret_ms)
@@ -71,8 +55,8 @@ static bool read_stamp(const char *text, struct glbp_stamp *ret)
     if (first == NULL || first == last)
         return false;
     size_t avg_len = (size_t)(last - first) - 1;
-    if (!read_number(text, (size_t)(first - text), &stamp.term) ||
-        !read_number(last + 1, strlen(last + 1), &stamp.version) ||
+    if (!glbp_decimal_parse(text, (size_t)(first - text), &stamp.term) ||
+        !glbp_decimal_parse(last + 1, strlen(last + 1), &stamp.version) ||
         !glbp_node_valid(first + 1, avg_len))
         return false;
     memcpy(stamp.avg, first + 1, avg_len);

@@ -4,6 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "agent/base/decimal.h"
+
 static const char *const topic_names[] = {
     [GLBP_TOPIC_POOL] = "pool",       [GLBP_TOPIC_ELECTION] = "election",
     [GLBP_TOPIC_GATEWAY] = "gateway", [GLBP_TOPIC_MEMBER] = "member",
@@ -194,21 +196,12 @@ bool glbp_feed_has_update(const struct glbp_feed *feed, const struct glbp_feed_w
     return atomic_load(watch->pools_only ? &group->pool_number : &group->last_number) > watch->seen;
 }
 
-/* Parses a decimal number and advances *text. Returns false if it is missing or overflows. */
-static bool read_number(const char **text, uint64_t *ret)
+/* Parses an event's ID, "INCARNATION-NUMBER". */
+static bool parse_id(const char *id, uint64_t *ret_incarnation, uint64_t *ret_number)
 {
-    uint64_t value = 0;
-    const char *p = *text;
-    for (; *p >= '0' && *p <= '9'; p++) {
-        unsigned digit = (unsigned)(*p - '0');
-        if (value > (UINT64_MAX - digit) / 10)
-            return false;
-        value = value * 10 + digit;
-    }
-    bool any = p != *text;
-    *text = p;
-    *ret = value;
-    return any;
+    const char *dash = strchr(id, '-');
+    return dash != NULL && glbp_decimal_parse(id, (size_t)(dash - id), ret_incarnation) &&
+           glbp_decimal_parse(dash + 1, strlen(dash + 1), ret_number);
 }
 
 /* Whether all entries after `number` are still in the ring. The lock must be held. */
@@ -229,8 +222,7 @@ void glbp_feed_cursor_init(struct glbp_feed *feed, const struct glbp_feed_watch 
 {
     uint64_t incarnation = 0;
     uint64_t number = 0;
-    bool read = last_id != NULL && read_number(&last_id, &incarnation) && *last_id++ == '-' &&
-                read_number(&last_id, &number) && *last_id == '\0';
+    bool read = last_id != NULL && parse_id(last_id, &incarnation, &number);
     *ret = (struct glbp_feed_cursor){.watch = *watch};
     pthread_mutex_lock(&feed->mutex);
     if (read && incarnation == feed->incarnation && can_resume_after(feed, number))
