@@ -21,6 +21,7 @@ add_library(glbp-base STATIC
     paths.c
     program.c
     queue.c
+    quorum.c
     systemd.c
     random.c
     url.c

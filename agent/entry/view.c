@@ -6,6 +6,7 @@
 
 #include "agent/base/json.h"
 #include "agent/base/labels.h"
+#include "agent/base/quorum.h"
 #include "proto/grace.h"
 #include "proto/group/pool.h"
 
@@ -91,20 +92,13 @@ static uint32_t position(const struct selection *selection, const struct glbp_ga
     return tier * (GLBP_MEMBERS_MAX + 1) + gateway->slot;
 }
 
-/* The quorum is that of the exports (agent/snapshot/export_policy.c). */
 static enum glbp_entry_standing standing_of(const struct glbp_table *table)
 {
-    size_t live = 0;
-    size_t lost = 0;
-    for (size_t i = 0; i < table->n; i++) {
-        live += table->gateways[i].agent == GLBP_AGENT_LIVE;
-        lost += table->gateways[i].agent == GLBP_AGENT_LOST;
-    }
     if ((table->head.flags & GLBP_HEAD_LONE) != 0)
         return GLBP_STANDING_LONE;
-    if (live < lost)
+    if (glbp_quorum_is_minority(table))
         return GLBP_STANDING_MINORITY;
-    return live > 1 && live > lost ? GLBP_STANDING_QUORUM : GLBP_STANDING_HALF;
+    return glbp_quorum_holds(table) ? GLBP_STANDING_QUORUM : GLBP_STANDING_HALF;
 }
 
 /* A host that replaces a dead one may have its value, so only live hosts can share one. */
