@@ -24,6 +24,7 @@ add_library(glbp-base STATIC
     quorum.c
     systemd.c
     random.c
+    thread.c
     url.c
     utf8.c
     writer.c

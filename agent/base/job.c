@@ -2,8 +2,9 @@
 #include "agent/base/job.h"
 
 #include <pthread.h>
-#include <signal.h>
 #include <stdlib.h>
+
+#include "agent/base/thread.h"
 
 /*
  * Enough for the resolver, and twice what Jansson needs at its maximum nesting depth. Kept small
@@ -144,11 +145,8 @@ int glbp_jobs_run(struct glbp_jobs *jobs, struct glbp_job *job)
     if (result == 0) {
         pthread_attr_setdetachstate(&attr, PTHREAD_CREATE_DETACHED);
         pthread_attr_setstacksize(&attr, STACK_BYTES);
-        sigset_t all; /* only the main loop handles signals */
-        sigfillset(&all);
-        pthread_attr_setsigmask_np(&attr, &all);
         pthread_t thread;
-        result = pthread_create(&thread, &attr, run, job);
+        result = glbp_thread_start(&attr, run, job, &thread);
         pthread_attr_destroy(&attr);
     }
     if (result != 0)

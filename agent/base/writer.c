@@ -2,10 +2,10 @@
 #include "agent/base/writer.h"
 
 #include <errno.h>
-#include <signal.h>
 #include <unistd.h>
 
 #include "agent/base/clock.h"
+#include "agent/base/thread.h"
 
 #define STOP_MS 1000
 
@@ -31,12 +31,7 @@ int glbp_writer_start(struct glbp_writer *writer, void (*function)(struct glbp_w
     pthread_condattr_destroy(&monotonic);
     writer->run = function;
     writer->state = GLBP_WRITER_RUNNING;
-    sigset_t all; /* the main loop handles signals; a closed pipe gives EPIPE */
-    sigfillset(&all);
-    sigset_t before;
-    pthread_sigmask(SIG_SETMASK, &all, &before);
-    int error = pthread_create(&writer->thread, NULL, run, writer);
-    pthread_sigmask(SIG_SETMASK, &before, NULL);
+    int error = glbp_thread_start(NULL, run, writer, &writer->thread);
     if (error != 0)
         writer->state = GLBP_WRITER_NONE;
     return error;

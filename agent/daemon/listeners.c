@@ -10,6 +10,7 @@
 
 #include "agent/base/listen.h"
 #include "agent/base/log.h"
+#include "agent/base/thread.h"
 #include "agent/config/clash.h"
 #include "agent/responder/responder.h"
 
@@ -123,9 +124,6 @@ static bool should_start(const struct listener *listener)
 static void *run_starter(void *arg)
 {
     struct glbp_listeners *all = arg;
-    sigset_t signals;
-    sigfillset(&signals);
-    pthread_sigmask(SIG_BLOCK, &signals, NULL);
     (void)setpriority(PRIO_PROCESS, (id_t)gettid(), NICE);
     if (all->http == NULL)
         all->http_error = glbp_http_new(all->store, all->started_ms, &all->http);
@@ -148,7 +146,7 @@ static void *run_starter(void *arg)
 static int start_missing(struct glbp_listeners *all)
 {
     pthread_t thread;
-    int result = pthread_create(&thread, NULL, run_starter, all);
+    int result = glbp_thread_start(NULL, run_starter, all, &thread);
     if (result != 0)
         return result;
     pthread_join(thread, NULL);
