@@ -13,19 +13,23 @@ bool glbp_check_is_decisive(const struct glbp_group_config *group,
            check->decrement + group->weight_lower > group->weight_max;
 }
 
-static bool may_connect_to(const struct glbp_check_config *check, int port)
+uint16_t glbp_check_port(const struct glbp_check_config *check)
 {
-    if (check->kind == GLBP_CHECK_EXEC)
-        return true;
     if (check->kind == GLBP_CHECK_TCP) {
         char host[GLBP_HOST_SIZE];
-        int target_port = 0;
-        return glbp_value_endpoint(check->target + strlen("tcp://"), host, &target_port) == NULL &&
-               target_port == port;
+        int port = 0;
+        const char *error = glbp_value_endpoint(check->target + strlen("tcp://"), host, &port);
+        return error == NULL && port > 0 ? (uint16_t)port : 0;
     }
-    struct glbp_url target;
-    return check->unix_path == NULL && glbp_url_split(check->target, &target) == 0 &&
-           target.port == port;
+    if (check->kind != GLBP_CHECK_HTTP || check->unix_path != NULL)
+        return 0;
+    struct glbp_url url;
+    return glbp_url_split(check->target, &url) == 0 ? url.port : 0;
+}
+
+static bool may_connect_to(const struct glbp_check_config *check, uint16_t port)
+{
+    return check->kind == GLBP_CHECK_EXEC || glbp_check_port(check) == port;
 }
 
 bool glbp_checks_cover_url(const struct glbp_group_section *section)

@@ -6,6 +6,7 @@
 
 #include "agent/base/url.h"
 #include "agent/base/utf8.h"
+#include "agent/config/coverage.h"
 #include "agent/diagnose/parts.h"
 
 #define TARGET_SHOWN 100 /* bytes */
@@ -85,22 +86,6 @@ static enum glbp_variant likely_cause(uint32_t status, enum glbp_check_fault fau
     }
 }
 
-/* The TCP port that a check connects to, or 0 if it has none. */
-static uint16_t port_of(const struct glbp_check_config *config)
-{
-    bool connects = config->kind == GLBP_CHECK_HTTP || config->kind == GLBP_CHECK_TCP;
-    const char *authority =
-        connects && config->unix_path == NULL ? strstr(config->target, "://") : NULL;
-    if (authority == NULL)
-        return 0;
-    char text[GLBP_URL_SIZE];
-    struct glbp_url url;
-    (void)snprintf(text, sizeof(text), "http%s", authority); /* tcp:// always has a port */
-    return glbp_url_split(config->kind == GLBP_CHECK_HTTP ? config->target : text, &url) == 0
-               ? url.port
-               : 0;
-}
-
 /* Chooses the remedy for a refused connection. If another check reaches a TCP port, the remedy
  * names the closed port, because advice to start the gateway and its proxy would mislead. */
 static enum glbp_variant refusal_cause(const struct glbp_group_facts *group, const char *target,
@@ -109,7 +94,7 @@ static enum glbp_variant refusal_cause(const struct glbp_group_facts *group, con
     if (strcmp(target, HEALTH_FILE_URL) == 0)
         return GLBP_VARIANT_NO_HEALTH_FILE;
     for (size_t i = 0; port != 0 && i < group->checks_n && i < group->section->checks_n; i++)
-        if (group->checks[i].passed && port_of(&group->section->checks[i]) != 0)
+        if (group->checks[i].passed && glbp_check_port(&group->section->checks[i]) != 0)
             return GLBP_VARIANT_NOT_LISTENING;
     return GLBP_VARIANT_NONE;
 }
@@ -144,7 +129,7 @@ static void add_down(const struct glbp_group_facts *group, size_t index,
     } else if (config->kind == GLBP_CHECK_EXEC) {
         finding.variant = GLBP_VARIANT_PROGRAM;
     } else if (check->fault == GLBP_FAULT_REFUSED) {
-        uint16_t port = port_of(config);
+        uint16_t port = glbp_check_port(config);
         finding.variant = refusal_cause(group, config->target, port);
         finding.value = port;
     } else {
