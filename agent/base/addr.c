@@ -3,6 +3,7 @@
 
 #include <arpa/inet.h>
 #include <netinet/in.h>
+#include <stdio.h>
 #include <string.h>
 
 /* The prefix of IPv4-mapped addresses, RFC 4291 section 2.5.5.2. */
@@ -44,6 +45,14 @@ bool glbp_addr_within(const struct glbp_addr *addr, const struct glbp_addr *net,
     if (memcmp(addr->ip, net->ip, bytes) != 0)
         return false;
     return rest == 0 || ((addr->ip[bytes] ^ net->ip[bytes]) >> (8 - rest)) == 0;
+}
+
+const char *glbp_addr_host(const struct glbp_addr *addr, char ret[GLBP_ADDR_HOST_SIZE])
+{
+    char ip[GLBP_ADDR_TEXT_SIZE];
+    glbp_addr_text(addr, ip);
+    (void)snprintf(ret, GLBP_ADDR_HOST_SIZE, glbp_addr_is_v4(addr) ? "%s" : "[%s]", ip);
+    return ret;
 }
 
 socklen_t glbp_addr_to_sockaddr(const struct glbp_addr *addr, struct sockaddr_storage *ret)

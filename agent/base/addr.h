@@ -25,6 +25,10 @@ bool glbp_addr_same_endpoint(const struct glbp_addr *a, const struct glbp_addr *
 /* True if `addr` and `net` share their first `bits` bits. An IPv4 /n has 96 + n bits. */
 bool glbp_addr_within(const struct glbp_addr *addr, const struct glbp_addr *net, unsigned bits);
 
+/* Formats the address as it stands before ":PORT", with IPv6 in brackets. Returns `ret`. */
+#define GLBP_ADDR_HOST_SIZE (GLBP_ADDR_TEXT_SIZE + 2)
+const char *glbp_addr_host(const struct glbp_addr *addr, char ret[GLBP_ADDR_HOST_SIZE]);
+
 /* Converts to a sockaddr_in or sockaddr_in6, and returns its length. */
 socklen_t glbp_addr_to_sockaddr(const struct glbp_addr *addr, struct sockaddr_storage *ret);
 

@@ -12,8 +12,7 @@
 
 #include "agent/base/addr.h"
 
-#define BACKLOG   1024
-#define HOST_SIZE (GLBP_ADDR_TEXT_SIZE + 2) /* with brackets */
+#define BACKLOG 1024
 
 /* Not 1, because the default admin port follows the public one. */
 #define PORT_STEP 10
@@ -49,18 +48,11 @@ unsigned glbp_listen_other_port(unsigned port)
     return port <= UINT16_MAX - PORT_STEP ? port + PORT_STEP : port - PORT_STEP;
 }
 
-static void format_host(const struct glbp_addr *addr, char ret[HOST_SIZE])
-{
-    char ip[GLBP_ADDR_TEXT_SIZE];
-    glbp_addr_text(addr, ip);
-    snprintf(ret, HOST_SIZE, strchr(ip, ':') != NULL ? "[%s]" : "%s", ip);
-}
-
 const char *glbp_listen_example(const struct glbp_addr *addr, const char *key,
                                 char ret[GLBP_LISTEN_EXAMPLE_SIZE])
 {
-    char host[HOST_SIZE];
-    format_host(addr, host);
+    char host[GLBP_ADDR_HOST_SIZE];
+    glbp_addr_host(addr, host);
     const char *dot = strchr(key, '.');
     ret[0] = '\0';
     if (dot != NULL)
@@ -72,8 +64,8 @@ const char *glbp_listen_example(const struct glbp_addr *addr, const char *key,
 static void explain(const struct glbp_addr *addr, const char *key, int error, char *text,
                     size_t cap)
 {
-    char host[HOST_SIZE], example[GLBP_LISTEN_EXAMPLE_SIZE];
-    format_host(addr, host);
+    char host[GLBP_ADDR_HOST_SIZE], example[GLBP_LISTEN_EXAMPLE_SIZE];
+    glbp_addr_host(addr, host);
     snprintf(text, cap, "%s: %s:%u: %s; %s%s", key, host, addr->port, strerror(error),
              remedy_for(error), error == EADDRINUSE ? glbp_listen_example(addr, key, example) : "");
 }

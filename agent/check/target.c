@@ -148,15 +148,12 @@ struct curl_slist *glbp_target_resolved(const struct glbp_target *target,
                                         const struct glbp_addr *addrs, size_t n)
 {
     char line[GLBP_NAME_SIZE + sizeof(target->port) +
-              GLBP_TARGET_ADDRS_MAX * (GLBP_ADDR_TEXT_SIZE + 3)];
-    char text[GLBP_ADDR_TEXT_SIZE];
+              GLBP_TARGET_ADDRS_MAX * (GLBP_ADDR_HOST_SIZE + 1)];
+    char host[GLBP_ADDR_HOST_SIZE];
     size_t len = (size_t)snprintf(line, sizeof(line), "%s%s:%s:", glbp_curl_expiring_prefix(),
                                   target->host, target->port);
-    for (size_t i = 0; i < n && i < GLBP_TARGET_ADDRS_MAX; i++) {
-        bool v4 = glbp_addr_is_v4(&addrs[i]);
-        glbp_addr_text(&addrs[i], text);
-        len += (size_t)snprintf(line + len, sizeof(line) - len, "%s%s%s%s", i == 0 ? "" : ",",
-                                v4 ? "" : "[", text, v4 ? "" : "]");
-    }
+    for (size_t i = 0; i < n && i < GLBP_TARGET_ADDRS_MAX; i++)
+        len += (size_t)snprintf(line + len, sizeof(line) - len, "%s%s", i == 0 ? "" : ",",
+                                glbp_addr_host(&addrs[i], host));
     return curl_slist_append(NULL, line);
 }

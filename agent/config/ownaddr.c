@@ -121,11 +121,8 @@ enum glbp_ownaddr_basis glbp_ownaddr_choose(const struct glbp_config *config,
 /* The default gateway URL for this address. */
 static void make_url(const struct glbp_addr *own, uint32_t port, char ret[GLBP_URL_SIZE])
 {
-    char text[GLBP_ADDR_TEXT_SIZE];
-    bool bare = glbp_addr_is_v4(own);
-    glbp_addr_text(own, text);
-    snprintf(ret, GLBP_URL_SIZE, "http://%s%s%s:%" PRIu32, bare ? "" : "[", text, bare ? "" : "]",
-             port);
+    char host[GLBP_ADDR_HOST_SIZE];
+    snprintf(ret, GLBP_URL_SIZE, "http://%s:%" PRIu32, glbp_addr_host(own, host), port);
 }
 
 /* Sets the target of a check that is given as a path. Returns false if out of memory. */

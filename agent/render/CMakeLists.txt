@@ -8,6 +8,7 @@ add_library(glbp-render STATIC
     gateway.c
     http_counters.c
     labels.c
+    metric_head.c
     metrics.c
     nginx.c
     pool.c

@@ -3,6 +3,8 @@
 
 #include <inttypes.h>
 
+#include "agent/render/metric_head.h"
+
 /* No label below needs escaping: names and addresses are validated when they are read. */
 struct address_metric {
     const char *name, *type, *help;
@@ -52,8 +54,7 @@ static const struct address_metric metrics[] = {
 
 static void put_metric(FILE *out, const struct glbp_view *view, const struct address_metric *metric)
 {
-    fprintf(out, "# HELP %s %s\n", metric->name, metric->help);
-    fprintf(out, "# TYPE %s %s\n", metric->name, metric->type);
+    glbp_metric_head(out, metric->name, metric->type, metric->help);
     for (size_t i = 0; i < view->groups_n; i++) {
         const struct glbp_holders *holders = view->groups[i].holders;
         for (size_t k = 0; holders != NULL && k < holders->n; k++) {
@@ -68,10 +69,8 @@ static void put_metric(FILE *out, const struct glbp_view *view, const struct add
 
 static void put_shares(FILE *out, const struct glbp_view *view)
 {
-    fputs(
-        "# HELP glbp_forwarder_share_ratio Share of new connections that is steered to the host.\n"
-        "# TYPE glbp_forwarder_share_ratio gauge\n",
-        out);
+    glbp_metric_head(out, "glbp_forwarder_share_ratio", "gauge",
+                     "Share of new connections that is steered to the host.");
     for (size_t i = 0; i < view->groups_n; i++) {
         const struct glbp_holders *holders = view->groups[i].holders;
         for (size_t k = 0; holders != NULL && holders->steers && k < holders->hosts_n; k++)
@@ -89,9 +88,8 @@ void glbp_render_address_metrics(FILE *out, const struct glbp_view *view)
         if (!has_addresses(group))
             continue;
         if (groups_n++ == 0)
-            fputs("# HELP glbp_forwarder_up 1 if this host's forwarder reports to the agent.\n"
-                  "# TYPE glbp_forwarder_up gauge\n",
-                  out);
+            glbp_metric_head(out, "glbp_forwarder_up", "gauge",
+                             "1 if this host's forwarder reports to the agent.");
         fprintf(out, "glbp_forwarder_up{group=\"%s\"} %d\n", group->section->core.name,
                 group->holders != NULL);
     }

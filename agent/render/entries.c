@@ -4,6 +4,7 @@
 #include <inttypes.h>
 
 #include "agent/entry/registry.h"
+#include "agent/render/metric_head.h"
 
 static const char *state_of(const struct glbp_runner *runner, uint64_t now_ms)
 {
@@ -69,8 +70,7 @@ void glbp_render_entry_metrics(FILE *out, const struct glbp_view *view)
     if (view->runners == NULL || view->runners->n == 0)
         return;
     for (enum metric m = METRIC_OK; m < METRICS; m++) {
-        fprintf(out, "# HELP %s %s\n# TYPE %s %s\n", metrics[m].name, metrics[m].help,
-                metrics[m].name, metrics[m].type);
+        glbp_metric_head(out, metrics[m].name, metrics[m].type, metrics[m].help);
         for (size_t i = 0; i < view->groups_n; i++) {
             const struct glbp_group_config *group = glbp_group_config(view->groups[i].group);
             for (size_t k = 0; k < view->runners->n; k++) {

@@ -6,6 +6,7 @@
 #include <stdio.h>
 #include <string.h>
 
+#include "agent/base/addr.h"
 #include "agent/base/addresses.h"
 #include "agent/base/json.h"
 #include "agent/config/coverage.h"
@@ -33,11 +34,9 @@ static uint64_t until(uint64_t now_ms, uint64_t then_ms)
 
 static json_t *render_address(const struct glbp_addr *addr)
 {
-    char ip[GLBP_ADDR_TEXT_SIZE];
-    glbp_addr_text(addr, ip);
-    const char *format = strchr(ip, ':') != NULL ? "[%s]:%u" : "%s:%u";
-    char text[GLBP_ADDR_TEXT_SIZE + 16];
-    snprintf(text, sizeof(text), format, ip, addr->port);
+    char host[GLBP_ADDR_HOST_SIZE];
+    char text[GLBP_ADDR_HOST_SIZE + sizeof(":65535")];
+    snprintf(text, sizeof(text), "%s:%u", glbp_addr_host(addr, host), addr->port);
     return json_string(text);
 }
 
