@@ -3,6 +3,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <libgen.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/file.h>
@@ -15,23 +16,6 @@
 
 #define BACKLOG 64
 #define LOCK_MS 1000
-
-/* "/run/glbpd/control.sock" -> "/run/glbpd"; "control.sock" -> ".". The path fits a sockaddr_un. */
-static void directory_of(const char *path, char *ret)
-{
-    const char *slash = strrchr(path, '/');
-    size_t len = slash == NULL ? 0 : (size_t)(slash - path);
-    if (slash == NULL) {
-        ret[0] = '.';
-        len = 1;
-    } else if (len == 0) {
-        ret[0] = '/';
-        len = 1;
-    } else {
-        memcpy(ret, path, len);
-    }
-    ret[len] = '\0';
-}
 
 /*
  * Locks `fd` with a timeout. A starting agent holds the lock for milliseconds, but any user can
@@ -55,8 +39,9 @@ static int lock_within(int fd, unsigned timeout_ms)
  */
 static int lock_directory(const char *path, char *err, size_t errcap)
 {
-    char directory[sizeof(((struct sockaddr_un *)NULL)->sun_path)];
-    directory_of(path, directory);
+    char copy[sizeof(((struct sockaddr_un *)NULL)->sun_path)];
+    snprintf(copy, sizeof(copy), "%s", path);
+    const char *directory = dirname(copy);
     if (mkdir(directory, 0750) != 0 && errno != EEXIST) {
         int error = -errno;
         snprintf(err, errcap, "%s cannot be created: %s", directory, strerror(-error));

@@ -1,6 +1,7 @@
 /* Writes and verifies the header of a datagram: magic, key id and MAC. */
 #include "proto/wire/envelope.h"
 
+#include <openssl/crypto.h>
 #include <string.h>
 
 #include "proto/wire/bytes.h"
@@ -10,15 +11,6 @@ static const uint8_t MAGIC[4] = {'G', 'L', 'B', '2'};
 #define KEY_ID_AT 4
 
 _Static_assert(GLBP_MAC_AT + GLBP_MAC_LEN == GLBP_HEADER_LEN, "the MAC ends the header");
-
-static bool equal(const uint8_t *a, const uint8_t *b, size_t len)
-{
-    volatile uint8_t difference = 0; /* constant time: volatile prevents an early exit */
-
-    for (size_t i = 0; i < len; i++)
-        difference = (uint8_t)(difference | (a[i] ^ b[i]));
-    return difference == 0;
-}
 
 int glbp_envelope_seal(const struct glbp_keychain *chain, uint32_t id, uint8_t *datagram,
                        size_t payload_len)
@@ -46,10 +38,11 @@ static enum glbp_reject open_unsigned(const struct glbp_keychain *chain, const u
 
     if (chain->n > 0 && chain->mode == GLBP_AUTH_ENFORCE)
         return GLBP_REJECT_UNSIGNED;
-    return equal(datagram + GLBP_MAC_AT, zero, sizeof zero) ? GLBP_ACCEPTED : GLBP_REJECT_BAD_MAC;
+    bool is_zero = memcmp(datagram + GLBP_MAC_AT, zero, sizeof zero) == 0;
+    return is_zero ? GLBP_ACCEPTED : GLBP_REJECT_BAD_MAC;
 }
 
-/* Verifies the MAC before any of the payload is parsed. */
+/* Verifies the MAC, in constant time, before any of the payload is parsed. */
 static enum glbp_reject open_signed(struct glbp_keychain *chain, uint64_t wall_ms, uint32_t id,
                                     const uint8_t *datagram, size_t len)
 {
@@ -60,7 +53,7 @@ static enum glbp_reject open_signed(struct glbp_keychain *chain, uint64_t wall_m
     uint8_t mac[GLBP_MAC_LEN];
     /* A failure in libcrypto rejects the datagram too. */
     if (glbp_keychain_mac(chain, key, datagram, len, mac) != 0 ||
-        !equal(datagram + GLBP_MAC_AT, mac, sizeof mac))
+        CRYPTO_memcmp(datagram + GLBP_MAC_AT, mac, sizeof mac) != 0)
         return GLBP_REJECT_BAD_MAC;
     return GLBP_ACCEPTED;
 }
