@@ -4,6 +4,7 @@
 #include <sys/param.h>
 
 #include "agent/cli/format.h"
+#include "agent/ctl/show.h"
 
 void glbp_ctl_show_entries(FILE *out, const json_t *group)
 {
@@ -18,18 +19,6 @@ void glbp_ctl_show_entries(FILE *out, const json_t *group)
     }
 }
 
-bool glbp_ctl_has_gateway_in_rotation(const json_t *group)
-{
-    const json_t *gateway;
-    size_t i;
-    json_array_foreach(json_object_get(group, "gateways"), i, gateway)
-    {
-        if (glbp_fmt_number(gateway, "weight") > 0)
-            return true;
-    }
-    return false;
-}
-
 static const char *reason_of(const json_t *entry)
 {
     if (glbp_fmt_is(entry, "state", "lost"))
@@ -42,7 +31,7 @@ static const char *reason_of(const json_t *entry)
 bool glbp_ctl_entries_block_drain(const json_t *group, char *ret_why, size_t size)
 {
     /* If all gateways are down, the entry has nowhere to go, and a deploy may be the cure. */
-    if (!glbp_ctl_has_gateway_in_rotation(group))
+    if (glbp_show_count_gateways(group).in_rotation == 0)
         return false;
     const json_t *entry;
     size_t i;

@@ -17,7 +17,4 @@ bool glbp_ctl_entries_block_drain(const json_t *group, char *ret_why, size_t siz
 /* The longest time for which clients cache one of the entries. */
 uint64_t glbp_ctl_entries_ttl_ms(const json_t *group);
 
-/* Whether any gateway of the group has weight. */
-bool glbp_ctl_has_gateway_in_rotation(const json_t *group);
-
 #endif

@@ -9,6 +9,7 @@
 
 #include "agent/base/program.h"
 #include "agent/cli/format.h"
+#include "agent/ctl/show.h"
 
 #define LIMIT_MS 30000
 
@@ -133,10 +134,9 @@ json_t *glbp_notify_initial_state(const json_t *status)
     json_array_foreach(json_object_get(status, "groups"), i, group)
     {
         json_t *gateway, *learned = child_of(groups, glbp_fmt_text(group, "name"));
-        bool has_weight = false;
+        bool has_weight = glbp_show_count_gateways(group).in_rotation > 0;
         json_array_foreach(json_object_get(group, "gateways"), k, gateway)
         {
-            has_weight = has_weight || glbp_fmt_number(gateway, "weight") > 0;
             (void)json_object_set(child_of(learned, "states"), glbp_fmt_text(gateway, "node"),
                                   json_object_get(gateway, "state"));
         }

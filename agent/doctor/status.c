@@ -55,16 +55,10 @@ static bool check_rejections(json_t *findings, const json_t *before, const json_
 /* Only the AVG can forget a node. In a minority, silent nodes are probably beyond a partition. */
 static bool may_forget(const json_t *group, const char *node)
 {
-    const json_t *gateway;
-    size_t i;
     if (!glbp_fmt_is(group, "state", "Active") || glbp_fmt_yes(group, "minority"))
         return false;
-    json_array_foreach(json_object_get(group, "gateways"), i, gateway)
-    {
-        if (glbp_fmt_is(gateway, "node", node))
-            return glbp_fmt_number(gateway, "weight") == 0;
-    }
-    return false;
+    const json_t *gateway = glbp_fmt_find(group, "gateways", "node", node);
+    return gateway != NULL && glbp_fmt_number(gateway, "weight") == 0;
 }
 
 static const char *or_forget(const json_t *group, const char *node, char ret[FORGET_SIZE])
