@@ -67,12 +67,19 @@ static const char *token_hint(struct consumed consumed)
         return ": is a comma, a colon or a name missing?";
     case '}':
     case ']':
-    case ':':
         return ": is a value or a bracket missing?";
+    case ':':
+        return ": is a value or a bracket missing, or a [ in place of a {?";
+    case '=':
+        return ": write a colon after a name";
+    case ';':
+        return ": JSON separates values with commas";
     case ',':
-        return strchr("[{,", consumed.before_last) != NULL ? ": is there an extra comma?" : "";
+        if (consumed.before_last == '"')
+            return ": is a colon missing?";
+        return consumed.before_last == ':' ? ": is a value missing?" : ": is there an extra comma?";
     default:
-        return "";
+        return isascii(consumed.last) ? "" : ": use ASCII quotes, commas and colons";
     }
 }
 
@@ -133,7 +140,7 @@ const char *glbp_syntax_describe(const char *text, size_t len, const json_error_
     if (code == json_error_end_of_input_expected && !is_invisible && !is_comment)
         return "end of file expected: remove the rest, or a bracket that closes too early";
     char first = text[strspn(text, JSON_SPACE)];
-    if (first == '"' || isalnum((unsigned char)first))
+    if (first != '{' && first != '[' && !is_invisible && !is_comment)
         return "is not a JSON object: begin the file with {";
 
     const char *description = describe_token(consumed, text[at]);

@@ -60,6 +60,18 @@ static const struct {
     {"hunter", "f:1:6: is not a JSON object"},
     {"{\"A: hunter\": 1, \"A: hunter\": 1}", "f:1:28: duplicate key \"A\""},
 
+    /* Without the token, the message still says what belongs there. */
+    {"{\"a\" = \"hunter\"}", "unexpected '=': write a colon after a name"},
+    {"{\"a\", \"hunter\"}", "unexpected ',': is a colon missing?"},
+    {"{\"a\": , \"hunter\"}", "unexpected ',': is a value missing?"},
+    {"{\"a\": \"hunter\"; }", "unexpected ';': JSON separates values with commas"},
+    {"[\"a\": \"hunter\"]",
+     "unexpected ':': is a value or a bracket missing, or a [ in place of a {?"},
+    {"{\"a\": “hunter”}", "unexpected '“': use ASCII quotes, commas and colons"},
+    {"---\na: hunter", "f:1:1: is not a JSON object"},
+    {"<a>hunter</a>", "f:1:1: is not a JSON object"},
+    {"# hunter\n{}", "unexpected '#': a comment begins"},
+
     /* These hold no secret, and the user needs to see them. */
     {CHECK("{\"url\": \"https://a\", \"ca\": \"/my ca/a@b.pem\"}"), "\"/my ca/a@b.pem\" cannot"},
     {"{\"auth\": {\"keys\": {\"id\": 1, \"file\": \"/no/key\"}}}", "\"/no/key\" cannot"},
