@@ -152,6 +152,36 @@ START_TEST(names_and_addresses_are_matched_as_in_urls)
 }
 END_TEST
 
+static const struct {
+    const char *host, *options;
+    bool lacks;
+} alt_names[] = {
+    {"a.example.com", "-subj /CN=a.example.com", true},
+    {"a.example.com", "-subj /CN=a.example.com -addext subjectAltName=email:a@example.com", true},
+    {"10.0.0.1", "-subj /CN=10.0.0.1", true},
+    {"10.0.0.1", "-subj /CN=a -addext subjectAltName=IP:10.0.0.1", false},
+    {"a.example.com", "-subj /CN=a -addext 'subjectAltName=DNS:*.example.com'", false},
+    {"bff_1.example.com", "-subj /CN=a -addext 'subjectAltName=DNS:*.example.com'", false},
+    {"bücher.example", "-subj /CN=a -addext subjectAltName=DNS:xn--bcher-kva.example", false},
+};
+
+START_TEST(only_a_match_by_common_name_counts_as_a_missing_alt_name)
+{
+    char command[256];
+    snprintf(command, sizeof(command),
+             "openssl req -x509 -nodes -newkey ed25519 -keyout - %s 2>/dev/null",
+             alt_names[_i].options);
+    FILE *openssl = popen(command, "r"); /* NOLINT(cert-env33-c) */
+    ck_assert_ptr_nonnull(openssl);
+    char pem[4096];
+    size_t len = fread(pem, 1, sizeof(pem), openssl);
+    ck_assert_int_eq(pclose(openssl), 0);
+
+    ck_assert(glbp_certificate_pem_lacks_alt_name(pem, len, alt_names[_i].host) ==
+              alt_names[_i].lacks);
+}
+END_TEST
+
 START_TEST(sessions_resume_until_the_certificate_changes)
 {
     start("issue a; " USE_A);
@@ -292,6 +322,8 @@ Suite *https_suite(void)
                         sizeof(invalid) / sizeof(invalid[0]));
     tcase_add_loop_test(tcase, sessions_resume_until_the_certificate_changes, 0, 2);
     tcase_add_test(tcase, names_and_addresses_are_matched_as_in_urls);
+    tcase_add_loop_test(tcase, only_a_match_by_common_name_counts_as_a_missing_alt_name, 0,
+                        sizeof(alt_names) / sizeof(alt_names[0]));
     tcase_add_test(tcase, ticket_key_is_replaced_periodically);
     tcase_add_test(tcase, blocked_responses_arrive_intact);
     tcase_add_test(tcase, header_ms_applies_to_handshakes_and_partial_records);
