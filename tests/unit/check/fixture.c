@@ -31,6 +31,7 @@ static bool is_unhung;
 static struct fixture_lookups lookups;
 static unsigned stats;
 static atomic_bool polls_fail;
+static atomic_uint failed_polls;
 static _Atomic enum fixture_dns dns;
 static char logged[512];
 static unsigned logged_n;
@@ -166,7 +167,15 @@ unsigned fixture_hanging_stats(void)
 CURLMcode __wrap_curl_multi_poll(CURLM *multi, struct curl_waitfd *fds, unsigned n, int ms,
                                  int *ret)
 {
-    return polls_fail ? CURLM_OUT_OF_MEMORY : __real_curl_multi_poll(multi, fds, n, ms, ret);
+    if (!polls_fail)
+        return __real_curl_multi_poll(multi, fds, n, ms, ret);
+    failed_polls++;
+    return CURLM_OUT_OF_MEMORY;
+}
+
+unsigned fixture_failed_polls(void)
+{
+    return failed_polls;
 }
 
 void fixture_fail_polls(bool shortage)

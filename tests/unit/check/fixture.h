@@ -133,6 +133,7 @@ unsigned fixture_hanging_stats(void); /* calls that are hanging now */
 
 /* While enabled, curl_multi_poll() fails for lack of memory. */
 void fixture_fail_polls(bool shortage);
+unsigned fixture_failed_polls(void);
 
 unsigned fixture_descriptors(void); /* counts this process's open descriptors */
 

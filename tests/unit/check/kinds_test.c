@@ -274,6 +274,7 @@ START_TEST(checks_continue_without_memory_for_polling)
     fixture_add_http(0, "health", server.port)->interval_ms = 20;
     fixture_fail_polls(true);
     fixture_start();
+    fixture_until(9000, fixture_failed_polls() > 0);
     fixture_until(9000, fixture_runs("health") >= 5);
     ck_assert(fixture_has_verdict("health", GLBP_VERDICT_UP));
     ck_assert_uint_eq(fixture_check("health")->changes, 0);

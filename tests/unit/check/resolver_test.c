@@ -97,6 +97,8 @@ START_TEST(slow_name_server_causes_no_warning)
     start_own_check();
     fixture_until(9000, fixture_has_verdict("health", GLBP_VERDICT_UP));
     fixture_set_dns(FIXTURE_DNS_SLOW);
+    unsigned begun = fixture_lookups().begun;
+    fixture_until(9000, fixture_lookups().begun > begun);
     for (unsigned i = 0, runs = fixture_runs("health"); i < 8; i++) {
         fixture_until(9000, fixture_runs("health") > runs + i);
         ck_assert(!fixture_check("health")->unresolved);

@@ -181,13 +181,35 @@ static void assert_golden_bytes(int index)
     ck_assert_uint_eq(doc->json.len, len);
     glbp_pool_doc_unref(doc);
 }
+/* Few hosts have a locale with a decimal comma, so this compiles one, named "comma", into `dir`. */
+static void make_comma_locale(const char *dir)
+{
+    char command[512];
+    snprintf(command, sizeof(command),
+             "cd %s && "
+             "echo '<escape_char> /\nCHARMAP\n<U0000>..<U007F> /x00\nEND CHARMAP' >ascii && "
+             "echo 'LC_NUMERIC\ndecimal_point \",\"\nthousands_sep \".\"\ngrouping 3\n"
+             "END LC_NUMERIC' | localedef --quiet -c -f ./ascii ./comma; "
+             "test -f comma/LC_NUMERIC", /* localedef objects to the missing categories */
+             dir);
+    ck_assert_int_eq(system(command), 0); /* NOLINT(cert-env33-c) */
+    ck_assert_int_eq(setenv("LOCPATH", dir, 1), 0);
+}
+static void remove_comma_locale(const char *dir)
+{
+    ck_assert_int_eq(unsetenv("LOCPATH"), 0);
+    char command[64];
+    snprintf(command, sizeof(command), "rm -r %s", dir);
+    ck_assert_int_eq(system(command), 0); /* NOLINT(cert-env33-c) */
+}
 /* A locale with a decimal comma and a grouping point changes nothing. */
 static void assert_locale_independent(int index)
 {
     struct glbp_pool_doc *plain = glbp_pool_doc_new(golden_table(index), 10, "");
-    static const char *const names[] = {"de_DE.UTF-8", "de_DE", "C.UTF-8"};
-    for (size_t i = 0; i < 3 && setlocale(LC_ALL, names[i]) == NULL; i++)
-        continue;
+    ck_assert_ptr_nonnull(setlocale(LC_NUMERIC, "comma"));
+    char half[8];
+    snprintf(half, sizeof(half), "%.1f", 0.5);
+    ck_assert_str_eq(half, "0,5");
     struct glbp_pool_doc *other = glbp_pool_doc_new(golden_table(index), 10, "");
     setlocale(LC_ALL, "C");
     ck_assert_str_eq(plain->json.bytes, other->json.bytes);
@@ -227,9 +249,19 @@ START_TEST(pools_match_golden_files)
 {
     for (int i = 0; i < (int)GOLDEN_N; i++) {
         assert_golden_bytes(i);
-        assert_locale_independent(i);
         assert_documented_fields(i);
     }
+}
+END_TEST
+
+START_TEST(pools_do_not_depend_on_the_locale)
+{
+    char dir[] = "/tmp/glbp-locale-XXXXXX";
+    ck_assert_ptr_nonnull(mkdtemp(dir));
+    make_comma_locale(dir);
+    for (int i = 0; i < (int)GOLDEN_N; i++)
+        assert_locale_independent(i);
+    remove_comma_locale(dir);
 }
 END_TEST
 
@@ -332,7 +364,9 @@ Suite *pool_suite(bool rewrite)
     rewriting = rewrite;
     Suite *suite = suite_create("pool");
     TCase *tcase = tcase_create("golden");
+    tcase_set_timeout(tcase, 60);
     tcase_add_test(tcase, pools_match_golden_files);
+    tcase_add_test(tcase, pools_do_not_depend_on_the_locale);
     suite_add_tcase(suite, tcase);
     tcase = tcase_create("documents");
     tcase_set_timeout(tcase, 60);
