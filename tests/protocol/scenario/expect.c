@@ -46,6 +46,8 @@ static void read_status(struct expect_query *query, const struct sim_host *host,
         snprintf(ret, ANSWER_SIZE, "%s", or_none(status.standby));
     else if (strcmp(what, "state") == 0)
         snprintf(ret, ANSWER_SIZE, "%s", glbp_state_name(status.state));
+    else if (strcmp(what, "stall_ms") == 0)
+        snprintf(ret, ANSWER_SIZE, "%" PRIu64, (uint64_t)status.stall_ms_max);
     else
         snprintf(ret, ANSWER_SIZE, "%s", yes_no(status.duplicate));
 }
@@ -103,6 +105,12 @@ static void read_rejected(struct expect_query *query, const struct sim_host *hos
     scenario_error(query->scenario, "no reason \"%s\"", query->words[1]);
 }
 
+static void read_dropped(struct expect_query *query, const struct sim_host *host, char *ret)
+{
+    (void)host;
+    snprintf(ret, ANSWER_SIZE, "%" PRIu64, query->scenario->world->net.dropped);
+}
+
 /* A hash of the whole table, from which /pool is rendered. */
 static void read_pools(struct expect_query *query, const struct sim_host *host, char *ret)
 {
@@ -146,12 +154,13 @@ static const struct {
     size_t words;
     ask *ask; /* NULL: a sum */
 } subjects[] = {
-    {"avg", 1, read_status},    {"standby", 1, read_status},  {"state", 1, read_status},
-    {"majority", 1, read_pool}, {"degraded", 1, read_pool},   {"duplicate", 1, read_status},
-    {"panic", 1, read_pool},    {"lone", 1, read_pool},       {"gateways", 1, read_pool},
-    {"serving", 1, read_pool},  {"gateway", 3, read_gateway}, {"rejected", 2, read_rejected},
-    {"pools", 1, read_pools},   {"actives", 1, NULL},         {"changes", 1, NULL},
-    {"claims", 1, NULL},        {"tables", 1, NULL},          {"sent", 1, NULL},
+    {"avg", 1, read_status},      {"standby", 1, read_status},  {"state", 1, read_status},
+    {"majority", 1, read_pool},   {"degraded", 1, read_pool},   {"duplicate", 1, read_status},
+    {"panic", 1, read_pool},      {"lone", 1, read_pool},       {"gateways", 1, read_pool},
+    {"serving", 1, read_pool},    {"gateway", 3, read_gateway}, {"rejected", 2, read_rejected},
+    {"pools", 1, read_pools},     {"actives", 1, NULL},         {"changes", 1, NULL},
+    {"claims", 1, NULL},          {"tables", 1, NULL},          {"sent", 1, NULL},
+    {"stall_ms", 1, read_status}, {"dropped", 1, read_dropped},
 };
 
 /* Fills query->answer with the value on the selected hosts, or "differs" if they disagree. */

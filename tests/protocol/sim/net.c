@@ -108,12 +108,12 @@ static void carry(struct sim_world *world, struct sim_packet *packet, uint32_t t
     struct sim_net *net = &world->net;
     const struct sim_link *link = sim_net_link(world, packet->from, to);
     uint64_t at_ms = world->now_ms + net->delay_ms + link->delay_ms;
-    if (link->cuts > 0)
+    if (link->cuts > 0 ||
+        (net->loss_permille && sim_rng_permille(&world->rng, net->loss_permille)) ||
+        (link->loss_permille && sim_rng_permille(&world->rng, link->loss_permille))) {
+        net->dropped++;
         return;
-    if (net->loss_permille && sim_rng_permille(&world->rng, net->loss_permille))
-        return;
-    if (link->loss_permille && sim_rng_permille(&world->rng, link->loss_permille))
-        return;
+    }
     if (at_ms < link->clogged_until_ms)
         at_ms = link->clogged_until_ms;
     if (net->jitter_ms)

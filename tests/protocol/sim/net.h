@@ -41,6 +41,7 @@ struct sim_net {
 
     /* Traffic counters, and the packets recorded for replays. */
     uint64_t sent, delivered;
+    uint64_t dropped;  /* by a cut or by loss */
     size_t record_max; /* how many of the latest packets to keep; 0 none */
     struct sim_packet **recorded;
     size_t recorded_n, recorded_cap, recorded_next;
