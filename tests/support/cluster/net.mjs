@@ -15,6 +15,8 @@ table bridge glt {
   set cut_udp { type ifname . ifname; }
   set cut_all { type ifname . ifname; }
 ${hosts.map((i) => `  counter sent${i} {\n  }`).join('\n')}
+  counter dropped {
+  }
   chain loss {
   }
   chain count {
@@ -23,8 +25,8 @@ ${hosts.map((i) => `    iifname port${i} udp dport 3222 counter name sent${i}`).
   }
   chain forward {
     type filter hook forward priority 0;
-    iifname . oifname @cut_all drop
-    udp dport 3222 iifname . oifname @cut_udp drop
+    iifname . oifname @cut_all counter name dropped drop
+    udp dport 3222 iifname . oifname @cut_udp counter name dropped drop
     udp dport 3222 jump loss
   }
 }`;
@@ -73,6 +75,7 @@ export class Network {
   constructor(hosts) {
     this.prefix = `glt${process.pid}-${++made}-`;
     this.bridge = `${this.prefix}br`;
+    this.hasHadFault = false; // a cut or a loss
     this.hosts = Array.from({ length: hosts }, (_, i) => i + 1);
   }
 
@@ -164,6 +167,7 @@ export class Network {
 
   /** One-way cuts: pairs of [from, to]. what: 'udp' (the protocol's) or 'all'. */
   cut(pairs, what = 'udp') {
+    this.hasHadFault = true;
     const elements = pairs.map(([from, to]) => `"port${from}" . "port${to}"`);
     this.nft(`add element bridge glt cut_${what} { ${elements.join(', ')} }`);
   }
@@ -183,8 +187,9 @@ export class Network {
 
   /** Drops `percent` of the protocol's datagrams, for each receiver on its own. */
   loss(percent) {
+    if (percent) this.hasHadFault = true;
     this.nft('flush chain bridge glt loss'
-      + (percent ? `\nadd rule bridge glt loss numgen random mod 100 < ${percent} drop` : ''));
+      + (percent ? `\nadd rule bridge glt loss numgen random mod 100 < ${percent} counter name dropped drop` : ''));
   }
 
   /** Ends every cut. */
@@ -200,7 +205,16 @@ export class Network {
 
   /** Datagrams to port 3222 that host i put on the wire since up(). */
   sent(i) {
-    const text = this.run(this.bridge, ['nft', 'list', 'counter', 'bridge', 'glt', `sent${i}`]);
+    return this.counter(`sent${i}`);
+  }
+
+  /** Packets that cuts and losses have dropped since up(). */
+  dropped() {
+    return this.counter('dropped');
+  }
+
+  counter(name) {
+    const text = this.run(this.bridge, ['nft', 'list', 'counter', 'bridge', 'glt', name]);
     return Number(/packets (\d+)/.exec(text)[1]);
   }
 

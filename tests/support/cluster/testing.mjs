@@ -36,6 +36,7 @@ async function runOnce(options, run, t) {
     if (options.started === false) await cluster.prepare();
     else await cluster.start();
     await run(cluster, t);
+    if (cluster.net.hasHadFault) assert.notEqual(cluster.net.dropped(), 0, 'the cut or loss dropped no packet');
   } catch (error) {
     failure = error;
     error.message += `\n${cluster.timeline.draw()}\n${cluster.report()}`;

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { converged, moves, takeovers } from '../../support/cluster/predicates.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
+import { until } from '../../support/wait.mjs';
 
 // Timers that a busy machine cannot break: a change is no noise then.
 const CALM = { hello: 250, hold: 2000 };
@@ -12,6 +13,12 @@ const STEPS = [['+1 h', HOUR], ['-1 h', -HOUR], ['+10 years', 10 * 365 * 24 * HO
 /** Everything that a clock step must leave alone. */
 const facts = (cluster) => JSON.stringify([...cluster.timeline.world()].map(([name, { pool,
   status }]) => [name, pool.body, status.d.groups[0].state, status.d.groups[0].alive]));
+
+/** Waits until the agent reports that its clock has jumped by so much. A stall between its readings of two clocks adds an error. */
+const untilJump = (host, seconds) => until(`${host.name} to notice a jump of ${seconds} s`, async () => {
+  const reported = /jumped by ([-+]?\d+) s/.exec((await host.status()).warnings.join())?.[1];
+  return Math.abs(Number(reported) - seconds) < HOUR / 2;
+});
 
 clusterTest('clock steps on each role, and a restart there', { n: 3, ...CALM,
   started: false }, async (cluster, t) => {
@@ -28,11 +35,13 @@ clusterTest('clock steps on each role, and a restart there', { n: 3, ...CALM,
       const before = facts(cluster);
       const at = now();
       host.setClock(seconds);
+      await untilJump(host, seconds);
       await sleep(1.2 * CALM.hold);
       assert.equal(facts(cluster), before, `${what} on ${host.name}`);
       assert.deepEqual(takeovers(timeline, names, at), []);
       assert.deepEqual(moves(timeline, names, at), []);
       host.setClock(0);
+      await untilJump(host, -seconds);
       await sleep(CALM.hold / 2);
       assert.equal(facts(cluster), before, `back from ${what} on ${host.name}`);
     }

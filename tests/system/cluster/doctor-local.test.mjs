@@ -163,11 +163,12 @@ clusterTest('doctor waits 5 s for the URLs of all groups together, even if DNS h
   config.http.url = 'https://bff-1.example.com';
   for (let id = 1; id < 8; id++) config.groups.push({ ...config.groups[0], name: `app-${id}`, id });
 } }, async ({ net, hosts: [host] }, t) => {
-  net.run(net.namespace(2), ['nft', '-f', '-'], { input: 'table ip dns { chain in { type filter hook input priority 0; policy drop; }; }\n' });
+  net.run(net.namespace(2), ['nft', '-f', '-'], { input: 'table ip dns { chain in { type filter hook input priority 0; policy drop; udp dport 53 counter; }; }\n' });
   host.resolveBy(`${ip4(2)}\noptions timeout:30`);
   const from = now();
   const { output } = await attempt(host, 'doctor');
   within(t, 'doctor', now() - from, 5000);
+  assert.match(net.run(net.namespace(2), ['nft', 'list table ip dns']), /counter packets [1-9]/, 'no query was dropped');
   assert.deepEqual(output.match(/^note: \S+ could not be verified/gm), ['note: https://bff-1.example.com: could not be verified']);
   assert.match(output, /^note: .*\. Check this host's resolver, and the DNS record$/m);
 });

@@ -69,6 +69,19 @@ clusterTest("no descriptor is left: HAProxy's agent check waits without using th
     await until('the response', () => client.text().includes('answered'));
   });
 
+/** Writes to a FIFO until it takes no more. Returns the number of bytes. */
+function fillPipe(path) {
+  const filler = openSync(path, constants.O_WRONLY | constants.O_NONBLOCK);
+  let filled = 0;
+  try {
+    for (const bytes = Buffer.alloc(4096, '.'); ;) filled += writeSync(filler, bytes);
+  } catch (error) {
+    assert.equal(error.code, 'EAGAIN');
+  }
+  closeSync(filler);
+  return filled;
+}
+
 clusterTest('a log that nobody reads stops no agent, and comes when it is read',
   { n: 2, started: false }, async (cluster) => {
     const [host, other] = cluster.hosts;
@@ -76,14 +89,7 @@ clusterTest('a log that nobody reads stops no agent, and comes when it is read',
     fifo(path);
     // Full from the first line on: the reader reads nothing.
     const reader = openSync(path, constants.O_RDONLY | constants.O_NONBLOCK);
-    const filler = openSync(path, constants.O_WRONLY | constants.O_NONBLOCK);
-    let filled = 0;
-    try {
-      for (const bytes = Buffer.alloc(4096, '.'); ;) filled += writeSync(filler, bytes);
-    } catch (error) {
-      assert.equal(error.code, 'EAGAIN');
-    }
-    closeSync(filler);
+    const filled = fillPipe(path);
     host.wrap = ['sh', '-c', 'exec "$@" 2>"$0"', path];
     const at = now();
     host.startAgent();
@@ -116,6 +122,8 @@ clusterTest('a reader of the log that is stopped stops no agent', { n: 2, starte
     for (const each of cluster.hosts) each.startAgent();
     await cluster.until(at, converged(cluster.names), { timeout: PATIENCE_MS, what: 'both' });
     cat.kill('SIGSTOP');
+    await until('the reader to stop', () => /^State:\s+T/m.test(readFileSync(`/proc/${cat.pid}/status`, 'utf8')));
+    fillPipe(path); // or it would have room for all of the agent's lines
     const stopped = now();
     for (let i = 0; i < 10; i++)
       for (const what of ['drain', 'undrain']) assert.equal(host.ctl(what, 'web').status, 0);

@@ -27,7 +27,10 @@ clusterTest('clients that reset their connections cost nothing', { n: 1 },
     const [host] = cluster.hosts;
     const before = processUse(host.agent.pid).fds;
     const tool = cluster.tool(1, 'load.mjs', ['127.0.0.1', 8080]);
+    const accepted = async () => Number(/^glbp_http_accepted_total (\d+)/m.exec((await host.get('/metrics', { port: 8081 })).body)[1]);
+    const acceptedBefore = await accepted();
     await tool.ask({ reset: 2000 });
+    await eventually(async () => assert.ok(await accepted() > acceptedBefore + 1000, 'most connections did not reach the agent'));
     await eventually(() => {
       const { fds } = processUse(host.agent.pid);
       assert.ok(fds <= before + 2, `${before} descriptors before, ${fds} after`);

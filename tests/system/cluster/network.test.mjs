@@ -5,11 +5,13 @@ import { join } from 'node:path';
 import { HELLO_MS, HOLD_MS } from '../../support/cluster/config.mjs';
 import { clusterTest, within } from '../../support/cluster/testing.mjs';
 import { ip4, ip6 } from '../../support/cluster/net.mjs';
-import { converged, equalPools, oneAvg } from '../../support/cluster/predicates.mjs';
+import { converged, equalPools, oneAvg, twoAvgs } from '../../support/cluster/predicates.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { eventually, until } from '../../support/wait.mjs';
 
 const SETTLE_MS = HOLD_MS + 3 * HELLO_MS;
+/** How often an agent looks up a peer's name that resolves. */
+const RESOLVE_MS = 30000;
 
 const TRANSPORTS = {
   'IPv4 multicast': {},
@@ -24,7 +26,7 @@ for (const [what, options] of Object.entries(TRANSPORTS)) {
     { n: 2, ...options }, async (cluster, t) => {
       const { names } = cluster;
       cluster.net.partition([[1], [2]]);
-      await sleep(1.5 * HOLD_MS);
+      await cluster.until(now(), twoAvgs(names), { timeout: 20000, stable: HELLO_MS, what: 'two leaders' });
       const at = now();
       cluster.net.heal();
       const agreed = oneAvg(names);
@@ -80,6 +82,7 @@ clusterTest('all addresses of the AVG are flushed and restored', { n: 3 },
     const { pid } = host.agent;
     net.flush(host.i);
     await sleep(2 * HOLD_MS);
+    await cluster.until(now(), initial(host), { timeout: 20000, what: 'Initial' });
     const at = now();
     net.address(host.i);
     const took = await cluster.until(at, converged(names), { timeout: 10000, what: 'it is back' });
@@ -114,17 +117,23 @@ const cpuTicks = (pid) => {
   return Number(fields[11]) + Number(fields[12]);
 };
 
+/** How many ICMP "destination unreachable" errors the host has received. */
+const icmpErrors = ({ cluster: { net }, i }) =>
+  Number(/IcmpInDestUnreachs\s+(\d+)/.exec(net.run(net.namespace(i), ['nstat', '-asz', 'IcmpInDestUnreachs']))[1]);
+
 clusterTest('a peer whose port is closed costs no CPU',
   { n: 2, peers: [ip4(1), ip4(2)] }, async (cluster, t) => {
     const [host, other] = cluster.hosts;
     other.kill('SIGKILL');
     await sleep(1000);
     for (const { poller } of cluster.hosts) poller.kill('SIGSTOP');
+    const errorsBefore = icmpErrors(host);
     const before = cpuTicks(host.agent.pid);
     await sleep(3000);
     const percent = (cpuTicks(host.agent.pid) - before) / 3;
     for (const { poller } of cluster.hosts) poller.kill('SIGCONT');
     t.diagnostic(`${percent.toFixed(1)} % of a core`);
+    assert.ok(icmpErrors(host) > errorsBefore, 'no datagram met the closed port');
     assert.ok(percent < 20, `${percent} % of a core: it spins`);
   });
 
@@ -137,6 +146,10 @@ clusterTest('no peer at all: says so, and never falls back to multicast',
     assert.equal(cluster.net.sent(1), 0);
   });
 
+/** An agent logs only the first failed lookup of each outage. */
+const untilDnsOutages = ({ hosts }, count) => until(`DNS outage ${count} in every log`,
+  () => hosts.every((host) => host.agentLog().match(/cannot resolve peer agents\.test/g)?.length >= count), 2 * RESOLVE_MS);
+
 clusterTest('peers that cannot be resolved at the start are found later',
   { n: 3, spare: 1, peers: ['agents.test'], started: false }, async (cluster, t) => {
     const dns = cluster.tool(4, 'dns.mjs', [ip4(4)]);
@@ -145,7 +158,7 @@ clusterTest('peers that cannot be resolved at the start are found later',
       host.resolveBy(ip4(4));
       host.startAgent();
     }
-    await sleep(2000);
+    await untilDnsOutages(cluster, 1);
     const at = now();
     await dns.ask({ names: { 'agents.test': cluster.hosts.map(({ i }) => ip4(i)) } });
     const took = await cluster.until(at, converged(cluster.names), { timeout: 15000,
@@ -153,6 +166,7 @@ clusterTest('peers that cannot be resolved at the start are found later',
     t.diagnostic(`converged ${Math.round(took - at)} ms after the name server answers`);
     // What was resolved once is kept while the name server fails again.
     await dns.ask({ names: {} });
+    await untilDnsOutages(cluster, 2);
     await cluster.until(now(), converged(cluster.names), { timeout: 5000, stable: 2000,
       what: 'all three, without the name server' });
   });

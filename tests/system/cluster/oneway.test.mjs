@@ -57,7 +57,7 @@ clusterTest('a newcomer that is deaf at first disturbs nobody', { n: 3, started:
     const at = now();
     cluster.net.cut(rest.map(({ i }) => [i, late.i]));
     late.startAgent();
-    await sleep(3 * HOLD_MS);
+    await cluster.until(at, oneAvg([late.name]), { timeout: 30000, stable: 2 * HOLD_MS, what: 'the newcomer leads itself' });
     cluster.net.heal();
     await cluster.until(now(), oneAvg(cluster.names), { timeout: 10000, stable: HOLD_MS,
       what: 'three nodes' });

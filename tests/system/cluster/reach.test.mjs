@@ -6,15 +6,18 @@ import { clusterTest } from '../../support/cluster/testing.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { converged, takeovers } from '../../support/cluster/predicates.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
+import { until } from '../../support/wait.mjs';
 
 const HOLD_MS = 1000;
 
 /** From now on multicasts reach all hosts but these. A switch does so that snoops without a querier:
  *  it forgets one host after the other, each some minutes after that host joined. */
-function forget(net, hosts) {
+async function forget(net, hosts) {
   const rules = hosts.map((i) =>
-    `add rule bridge glt loss oifname "port${i}" ip daddr 239.255.32.22 drop`);
+    `add rule bridge glt loss oifname "port${i}" ip daddr 239.255.32.22 counter name dropped drop`);
   net.nft(['flush chain bridge glt loss', ...rules].join('\n'));
+  const before = net.dropped();
+  if (hosts.length > 0) await until('a dropped multicast', () => net.dropped() > before);
 }
 
 const logs = (cluster) => cluster.hosts.map((host) => host.agentLog()).join('\n');
@@ -23,7 +26,7 @@ clusterTest('multicast stops, for one host after the other', { n: 3 }, async (cl
   const { names, net } = cluster;
   const begun = now();
   for (const deaf of [[2], [2, 3], [1, 2, 3]]) {
-    forget(net, deaf);
+    await forget(net, deaf);
     await sleep(4 * HOLD_MS);
     await cluster.until(now(), converged(names), { timeout: 5000, what: `${deaf} deaf` });
   }
@@ -37,7 +40,7 @@ clusterTest('multicast stops, for one host after the other', { n: 3 }, async (cl
     world.get(name).status.d?.groups[0].state === 'Active'), { timeout: 5000, what: 'a new AVG' });
   await cluster.revive(avg);
 
-  forget(net, []);
+  await forget(net, []);
   await sleep(2 * HOLD_MS);
   const before = net.sent(1);
   await sleep(4 * HOLD_MS);
@@ -48,7 +51,7 @@ clusterTest('multicast stops, for one host after the other', { n: 3 }, async (cl
 
 clusterTest('an agent that was restarted comes back where multicast is dead', { n: 2 }, async (cluster) => {
   const { names, net } = cluster;
-  forget(net, [1, 2]);
+  await forget(net, [1, 2]);
   await sleep(3 * HOLD_MS);
   for (const host of cluster.hosts) {
     host.kill('SIGTERM');

@@ -48,6 +48,10 @@ async function rejected(cluster) {
   return sums;
 }
 
+/** Waits until every agent has rejected at least `count` datagrams for that reason. */
+const untilRejected = ({ hosts }, reason, count) => Promise.all(hosts.map((host) =>
+  until(`${host.name} to reject ${count} datagrams as ${reason}`, async () => (await host.status()).counters.rejected[reason] >= count)));
+
 /** Sends them and proves that nothing happened: no change of state, pool, members or terms, fewer
  *  log lines than one per cause, node and 10 s, and (where told) that they were counted. */
 async function harmless(cluster, t, tap, what, datagrams, { counted = true } = {}) {
@@ -172,6 +176,7 @@ clusterTest('without keys a stranger from elsewhere is not believed',
     const before = JSON.stringify(cluster.timeline.world().get('bff-1').status.d);
     for (const to of [ip4(1), ip4(2)])
       await tap.ask({ send: forged.map((d) => d.toString('base64')), to, rounds: 500 });
+    await untilRejected(cluster, 'source', forged.length);
     await sleep(3 * CALM.hello);
     assert.equal(JSON.stringify(cluster.timeline.world().get('bff-1').status.d), before);
     t.diagnostic('1,000 datagrams from an address outside `peers`');
@@ -195,6 +200,7 @@ clusterTest('a flood of datagrams with a bad signature changes no role', { ...ke
     const at = now();
     const { sent } = await tap.ask({ send: bad, rate: 20000, rounds: seconds * 100 });
     t.diagnostic(`${Math.round((sent * 1000) / (now() - at))} datagrams/s`);
+    await untilRejected(cluster, 'bad_mac', bad.length); // the kernel may drop most of a flood
     assert.deepEqual(takeovers(timeline, names, at), []);
     assert.deepEqual(moves(timeline, names, at), []);
     for (const host of cluster.hosts) {
