@@ -153,9 +153,9 @@ export const cases = [
     async run(site) {
       const host = await site.leader();
       const heal = await site.network.partition(host.number, host.hellos);
-      await sleep(OUTAGE_MS);
-      await site.oneHolderEach();
       const [drained] = site.others(host);
+      await Promise.all([gatewayIs(drained, host, 'suspect'), sleep(OUTAGE_MS)]);
+      await site.oneHolderEach();
       await drained.setDrained(true);
       await site.vacated(drained);
       await site.oneHolderEach();

@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
 import { buildRelease } from '../../support/releases.mjs';
+import { until } from '../../support/wait.mjs';
 import {
   assertUsable, connectionsReset, failHealth, gatewayIs, keepUsing, leftRing, logged, open, outOfRotation, prepare, recover,
   startAll, STEERED, withAndWithoutPorts,
@@ -10,6 +11,8 @@ import {
 
 /** Longer than a failing gateway keeps its connections with the default check. */
 const BEYOND_GRACE_MS = 8000;
+
+const checkFails = (host) => until(`the check of ${host.name} to fail`, async () => (await host.status()).groups[0].checks[0].up === false);
 
 async function oneReturns503(site, host, ms) {
   await failHealth(site, [host], 503);
@@ -97,6 +100,7 @@ export const cases = [
       const [drained, weightless] = site.hosts;
       await Promise.all([drained.setDrained(true), weightless.ctl('weight', 'web', '0')]);
       for (const host of [drained, weightless]) host.setHealth(503);
+      await Promise.all([drained, weightless].map(checkFails));
       await keepUsing(site, 2 * BEYOND_GRACE_MS);
     },
   },
@@ -108,7 +112,7 @@ export const cases = [
       const hiccup = async (host, delayMs) => {
         await sleep(delayMs);
         host.setHealth(503);
-        await sleep(5000);
+        await Promise.all([checkFails(host), sleep(5000)]);
         host.setHealth(200);
       };
       for (const hosts of [[holder], [holder], [holder], site.hosts, site.hosts])
