@@ -76,8 +76,10 @@ describe('on a simulated clock', () => {
     const { world, pages, run } = setUp(20, latencies)
     const before = homes(pages)
     await run(35, '/report')
+    const probesBefore = world.count('http://g1', /health/)
     latencies[0] = 900
     await world.pass(1500)
+    expect(world.count('http://g1', /health/)).toBeGreaterThan(probesBefore)
     latencies[0] = 20
     await run(5)
     expect(homes(pages)).toEqual(before)

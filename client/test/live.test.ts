@@ -112,7 +112,7 @@ describe.each(Object.entries(kinds))('a %s', (kind, { open, from, end }) => {
   })
   it('stays where it is while the probes fail everywhere', async () => {
     const { world, made } = await begin()
-    for (let k = 1; k <= 3; k++) world.hosts.set(`http://g${k}`, { status: 404 })
+    for (let k = 1; k <= 3; k++) world.inject(`http://g${k}`, { status: 404 })
     await world.pass(60_000)
     expect(made).toHaveLength(1)
   })

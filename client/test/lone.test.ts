@@ -151,7 +151,7 @@ describe('a page', () => {
     it.each(SEEDS)('keeps it through a hang of 3 s, seed %i', async (seed) => {
       const { world, served, ask } = await logIn(seed)
       await world.pass(1500)
-      world.hosts.set('http://g3', 'stall')
+      world.inject('http://g3', 'stall')
       await world.pass(1000)
       served[2] = lone(3, 'down')
       await world.pass(2000)

@@ -104,7 +104,7 @@ describe('on a simulated clock', () => {
     const { world, glbp, home, run, attempts } = setUp(() => ({ status: 500 }))
     const homes = new Set<string>()
     glbp.on('update', () => homes.add(glbp.active!.url))
-    await run(60, {}, path)
+    expect(await run(60, {}, path)).toBe(60)
     expect([world.warnings, [...homes]]).toEqual([[], [home]])
     // Each route is tried once at each other gateway.
     expect(attempts().filter((url) => url !== home).length).toBeLessThanOrEqual(name === 'seven paths' ? 16 : 2)
@@ -129,7 +129,7 @@ describe('on a simulated clock', () => {
 
   it('a record that fails everywhere is not held against the gateway when other records succeed elsewhere', async () => {
     const { world, home, run, attempts } = setUp(({ path }) => ({ status: path === '/orders/0' ? 500 : 200 }))
-    await run(5, {}, () => '/orders/0')
+    expect(await run(5, {}, () => '/orders/0')).toBe(5)
     await run(10, {}, PATHS.IDs)
     expect([world.warnings, attempts().slice(-5)]).toEqual([[], Array(5).fill(home)])
   })

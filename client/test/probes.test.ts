@@ -424,6 +424,7 @@ describe('a probe that is answered 404', () => {
     const seen = new Set<string>()
     glbp!.on('update', () => seen.add(glbp!.gateways[0]!.health))
     await world.browse(glbp!, 30_000)
+    expect(methods(world, 1)).toContain('GET')
     expect([...seen]).toEqual(['healthy'])
   })
   it.each([503, 404])('tries GET again for a gateway that answered it %i the first time', async (first) => {

@@ -248,11 +248,20 @@ describe('a long poll', () => {
     'goes on at another agent when one is %s', async (_, answer) => {
       const world = new World()
       waiting(world, () => pool())
-      world.hosts.set('http://a1', answer)
-      world.hosts.set('http://a2', answer)
+      // Two agents fail at their first long poll. If they failed sooner, polling would notice, and they would never get one.
+      const failed = new Set<string>()
+      for (const origin of ['http://a1', 'http://a2', 'http://a3']) {
+        const healthy = world.hosts.get(origin)!
+        world.hosts.set(origin, (request) => {
+          if (request.path.includes('wait=') && failed.size < 2) failed.add(origin)
+          if (failed.has(origin)) return answer
+          return typeof healthy === 'function' ? healthy(request) : healthy
+        })
+      }
       await begin(world, 'long-poll')
       await world.pass(150_000)
-      expect(waits(world).filter(({ origin }) => origin === 'http://a3').length).toBeGreaterThan(1)
+      expect(failed.size).toBe(2)
+      expect(waits(world).filter(({ origin }) => !failed.has(origin)).length).toBeGreaterThan(1)
       expect(waits(world).length).toBeLessThan(60)
     })
   it('is let go with the client', async () => {

@@ -60,6 +60,7 @@ it.each([0, 1, 2, 3])('a request keeps its cookies if its new gateway is unreach
   const response = glbp.fetch('/api')
   await world.pass(1000)
   await response
+  expect(checks).toBeGreaterThanOrEqual(lost)
   expect(world.calls.find(({ method }) => method === 'GET')).toMatchObject({ origin: 'http://g2', init: { credentials: 'include' } })
   expect(world.warnings).toEqual([])
 })

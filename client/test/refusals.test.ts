@@ -49,7 +49,9 @@ describe.each(['socket', 'events'] as const)('%s(), while g1 is drained', (kind)
 
   it.each([['refuses connections', refuse], ['closes them at once', acceptAndClose]])('stays open if g2 %s', async (_, atG2) => {
     const { pass } = await begin()
-    expect(await pass(300_000, atG2)).toBeGreaterThan(0.9)
+    const fault = vi.fn(atG2)
+    expect(await pass(300_000, fault)).toBeGreaterThan(0.9)
+    expect(fault).toHaveBeenCalled()
   })
 
   it.each(['visible', 'hidden'])('leaves g1 within 32 s once g2 accepts connections, in a %s tab', async (state) => {

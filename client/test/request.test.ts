@@ -325,15 +325,18 @@ describe('time', () => {
   it('Retry-After of 503 keeps that gateway out of the choice, and nobody waits', async () => {
     const world = new World()
     const glbp = client(world)
-    world.hosts.set('http://g1', { status: 503, headers: { 'Retry-After': '30' } })
+    const { url } = glbp.pick()
+    world.hosts.set(url, busy('30'))
     for (let k = 0; k < 60; k++) expect((await settle(world, glbp.fetch('/api'), 300)).status).toBe(200)
-    expect(world.count('http://g1', /api/)).toBeLessThanOrEqual(1)
+    expect(world.count(url, /api/)).toBe(1)
+    expect(glbp.explain().filter(({ eligible }) => !eligible)).toHaveLength(1)
   })
   it.each(['x', '-1', '', 'Thu, 01 Jan 1970 00:00:10 GMT'])('Retry-After %j changes nothing', async (text) => {
     const world = new World()
     const own = client(world).pick().url
     world.hosts.set(own, busy(text))
     await settle(world, glbp!.fetch('/api'), 500)
+    expect(world.count(own, /api/)).toBe(1)
     expect(glbp!.explain().every(({ eligible }) => eligible)).toBe(true)
   })
 })

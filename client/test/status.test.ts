@@ -72,13 +72,15 @@ describe('degraded', () => {
   it('does not begin if CORS blocks only the probes', async () => {
     const { world, glbp, events, request } = openPage(NO_CORS_FOR_PROBES)
     await world.pass(20_000)
+    expect(world.calls.map(({ init }) => init.mode)).toContain('no-cors')
     expect(await request(20_000)).toBe(true)
     expect([glbp.status, events]).toEqual(['ok', []])
   })
 
   it('does not begin while requests succeed, although all probes fail', async () => {
-    const { glbp, events, request } = openPage(({ path }) => (path === '/health' ? { status: 503, ms: 20 } : {}))
+    const { world, glbp, events, request } = openPage(({ path }) => (path === '/health' ? { status: 503, ms: 20 } : {}))
     for (let k = 0; k < 60; k++) expect(await request()).toBe(true)
+    for (const url of GATEWAYS) expect(world.count(url, /health/)).toBeGreaterThan(1)
     expect([glbp.status, events]).toEqual(['ok', []])
   })
 

@@ -1,4 +1,4 @@
-import { vi } from 'vitest'
+import { onTestFinished, vi } from 'vitest'
 import type { Env, Glbp, GlbpOptions, Labels, Pool } from '../src/types.js'
 
 /** How a url answers: an answer, `down` (a network error) or `stall` (no answer at all). */
@@ -68,6 +68,13 @@ export class World {
     t = Math.imul(t ^ (t >>> 15), t | 1)
     t ^= t + Math.imul(t ^ (t >>> 7), t | 61)
     return ((t ^ (t >>> 14)) >>> 0) / 2 ** 32
+  }
+
+  /** Gives a host a fault that is expected to change nothing. The test fails unless a request meets that fault. */
+  inject(origin: string, fault: Answer): void {
+    const handler = vi.fn(() => fault)
+    this.hosts.set(origin, handler)
+    onTestFinished(({ expect }) => expect(handler, `the fault of ${origin}`).toHaveBeenCalled())
   }
 
   count(origin: string, path?: RegExp): number {

@@ -49,6 +49,7 @@ siteTest('healthy gateways see the same requests as with plain fetch', 3, async 
 siteTest('slow responses cause no failure, extra request or warning', 3, async (site) => {
   await site.open('glbp-client');
   const results = await slowResponses(site, [1, 900, 12000]);
+  assert.ok(results.some(({ ms }) => ms > 11000), 'no response was slow');
   assert.deepEqual(failures(results), []);
   assert.equal(site.journal().length, results.length);
   assert.deepEqual(await tab.evaluate(() => window.warnings), []);
@@ -58,8 +59,11 @@ siteTest('a same-origin cookie session survives slow responses', 3, async (site)
   const [, home] = site.hosts;
   await site.open('glbp-client', { origin: home.url });
   await site.send([['/api/login', { method: 'POST' }]]);
-  for (const query of ['wait=900', 'block=1500', 'wait=0'])
-    assert.deepEqual(failures(await site.send([[`/api/me?${query}`]])), []);
+  for (const [how, delayMs] of [['wait', 900], ['block', 1500], ['wait', 0]]) {
+    const results = await site.send([[`/api/me?${how}=${delayMs}`]]);
+    assert.ok(results[0].ms >= 0.9 * delayMs, 'the response was not slow');
+    assert.deepEqual(failures(results), []);
+  }
   assert.deepEqual(site.journal().map(({ node }) => node), Array(4).fill(home.name));
 });
 
