@@ -34,6 +34,23 @@ export class Timer {
   }
 }
 
+/**
+ * Resolves after `ms`, or sooner if it is cut short.
+ * @param subscribe gets the function that ends the pause, to call later. It returns one that unsubscribes.
+ */
+export function pause(env: Env, ms: number, subscribe: (end: () => void) => () => void): Promise<void> {
+  return new Promise((resolve) => {
+    const timer = new Timer(env)
+    const end = (): void => {
+      timer.clear()
+      unsubscribe()
+      resolve()
+    }
+    const unsubscribe = subscribe(end)
+    timer.set(ms, end)
+  })
+}
+
 /** Runs `run` with a signal that aborts after `ms`, or when `stop` does. */
 export async function within<T>(
   env: Env, ms: number, run: (signal: AbortSignal) => Promise<T>, stop?: AbortSignal,

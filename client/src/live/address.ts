@@ -4,7 +4,7 @@ import { pageOrigin } from '../env.js'
 import type { Member } from '../gateways/member.js'
 import type { PoolSync } from '../pool/sync.js'
 import { POLICY } from '../request/policy.js'
-import { within } from '../time.js'
+import { pause } from '../time.js'
 import { bareUrl, isForeign, joinUrl, pathOf } from '../url.js'
 
 /** A path may contain a colon or begin with two slashes, so only a scheme with both marks a URL. */
@@ -41,10 +41,10 @@ export class Address {
    * @throws TypeError if there is none.
    */
   async awaitGateway(): Promise<void> {
-    const { env, registry, sync, stopSignal } = this.#context
+    const { registry, sync, stopSignal } = this.#context
     if (this.#mayBecomeKnown) {
       void sync.refresh()
-      await within(env, POLICY.poolWaitMs, (signal) => this.#nextVerdict(signal), stopSignal)
+      await this.#nextVerdict(stopSignal)
     }
     if (!this.isUnknown) return
     const gateways = registry.list.map(({ url }) => url).join(', ') || `none is known, because ${sync.started ? 'no agent has responded' : 'the client is not started'}`
@@ -63,14 +63,14 @@ export class Address {
     return this.isUnknown && options.agents.length > 0 && registry.mayLackGateways
   }
 
-  #nextVerdict(signal: AbortSignal): Promise<void> {
-    return new Promise((resolve) => {
-      const end = (): void => {
-        unwatch()
-        resolve()
-      }
+  #nextVerdict(stop: AbortSignal): Promise<void> {
+    return pause(this.#context.env, POLICY.poolWaitMs, (end) => {
       const unwatch = this.#context.watch(() => this.#mayBecomeKnown || end())
-      signal.addEventListener('abort', end)
+      stop.addEventListener('abort', end)
+      return () => {
+        unwatch()
+        stop.removeEventListener('abort', end)
+      }
     })
   }
 }
