@@ -13,7 +13,7 @@ export const TESTED_BUGS = {
   outrun: { file: 'request/routing.ts', right: 'isOutrun: isGuess', wrong: 'isOutrun: false', tests: ['slow-link', 'of 2 s avoids'] },
   writeOrder: { file: 'request/routing.ts', right: 'writeQueue.join(this)', wrong: ';', tests: ['slow-link', 'is not overtaken'] },
   laterTimeout: { file: 'request/routing.ts', right: 'writeQueue.expiresAt', wrong: 'this.expiresAt', tests: ['slow-link', 'leaves in time'] },
-  steadyStatus: { file: 'gateways/monitor.ts', right: ' && this.#core.registry.isUploading', wrong: '', tests: ['slow-link', 'stays degraded'] },
+  steadyStatus: { file: 'gateways/monitor.ts', right: 'this.#core.registry.isUploading', wrong: 'true', tests: ['slow-link', 'stays degraded'] },
   callerTimeout: { file: 'request/exchange.ts', right: 'if (this.#attempts.length) ', wrong: 'if (false) ', tests: ['slow-link', 'stays degraded'] },
   failureInUpload: { file: 'gateways/registry.ts', right: 'if (this.isUploading) return', wrong: '', tests: ['slow-link', 'stays ok while an upload'] },
   repeatedFailure: { file: 'gateways/registry.ts', right: 'timedOut || this.#requestFailedAt > -Infinity', wrong: 'timedOut', tests: ['slow-link', 'with 503'] },
