@@ -63,8 +63,13 @@ class Namespace {
   /** Drops the incoming packets that match. Resolves with a function that ends the fault. */
   async drop(family, match) {
     const hook = family === 'arp' ? 'input' : 'prerouting';
-    await this.run('nft', `table ${family} fault { chain incoming { type filter hook ${hook} priority -400; ${match} drop; }; }`);
+    await this.run('nft', `table ${family} fault { chain incoming { type filter hook ${hook} priority -400; ${match} counter drop; }; }`);
     return () => this.run('nft', `delete table ${family} fault`);
+  }
+
+  /** Whether the fault of drop() has met a packet. */
+  async hasDropped(family) {
+    return /counter packets [1-9]/.test(await this.run('nft', `list table ${family} fault`));
   }
 
   async remove() {

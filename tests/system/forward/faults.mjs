@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { ipv4, ipv6 } from '../../support/addresses/site.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
-import { eventually } from '../../support/wait.mjs';
+import { eventually, until } from '../../support/wait.mjs';
 import { assertBackToNormal, assertRecovers, drainAndUndrain, gatewayIs, logged, powerCut, PromptHost } from './steps.mjs';
 
 /** Long enough for any takeover after silence (rule V6). */
@@ -52,7 +52,8 @@ async function isolate(site, host) {
 
 async function routerMissesAnnouncements(site, t) {
   const restore = await site.network.router.drop('arp', '');
-  const [traffic] = await Promise.all([powerCut(site, t, site.hosts[0], 3000), sleep(2000).then(restore)]);
+  const outage = Promise.all([until('a dropped ARP packet', () => site.network.router.hasDropped('arp')), sleep(2000)]);
+  const [traffic] = await Promise.all([powerCut(site, t, site.hosts[0], 3000), outage.then(restore)]);
   return traffic;
 }
 

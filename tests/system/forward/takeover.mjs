@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { GLBPCTL } from '../../support/addresses/host.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
-import { eventually } from '../../support/wait.mjs';
+import { eventually, until } from '../../support/wait.mjs';
 import {
   assertUsable, connectionsReset, drainHolder, firstHolder, forwardingHosts, logged, monitored, onAll, open, outOfRotation,
   STEERED, withAndWithoutPorts,
@@ -54,6 +54,7 @@ const returnsAfter = (cut) => async (site) => {
   const heal = await host.net.drop('inet', host.hellos);
   await site.network.restore(host.number, cut);
   for (let i = 0; i < 25; i++) await Promise.all([assertUsable(site), sleep(100)]);
+  await until('a dropped hello', () => host.net.hasDropped('inet'));
   await heal();
   await site.settled();
   await assertUsable(site);

@@ -103,7 +103,7 @@ describe('the handover and a second fault', SIDE_BY_SIDE, () => {
         const { host } = shop;
         await host.restart('agent');
         await until('the agent knows the pool and the service', async () => (await host.status().catch(() => {}))?.groups[0].handover_pending);
-        await databaseHang(FAULT_MS).inject(shop);
+        await Promise.all([databaseHang(FAULT_MS).inject(shop), pageMoves(shop)]);
       },
     }));
   });
@@ -112,6 +112,7 @@ describe('the handover and a second fault', SIDE_BY_SIDE, () => {
     assertHandedOver(await measure(SETUPS.address, {
       async inject({ site }) {
         await Promise.all(site.hosts.map((host) => databaseHang(FAULT_MS).inject({ host })));
+        for (const host of site.hosts) assert.match(host.log('agent'), /Up -> Down/, `the check of ${host.name} did not notice the hang`);
         // Until then, a late host may still be reloaded.
         await until('all gateways are in rotation', async () => await gatewaysInRotation(site.hosts[0]) === site.hosts.length);
       },
