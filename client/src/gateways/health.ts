@@ -4,6 +4,8 @@
 //   unresponsive  it is silent while another responds, and may only be stalled
 //   failing       it refuses or fails probes while another does better; its requests may still finish
 //   dead          it has been silent or gone for `deadAfter`, or it is silent and the agents have lost its host
+//
+// Applications see a gateway as down if it is failing or dead, or unresponsive after a failed probe: see `Member.isDown`.
 import type { Health } from '../types.js'
 import { GRADE, hasResponse, observe, type Evidence, type GatewayEvent } from './evidence.js'
 

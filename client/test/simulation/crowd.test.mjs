@@ -32,7 +32,7 @@ describe('a crowd', { timeout: 0 }, () => {
     for (const seed of [1, 2, 3]) outcomes.push(await playCrowd(createGlbp, SCENES['sessions-lost'], seed))
     const averageLogouts = outcomes.reduce((sum, { moves }) => sum + moves, 0) / outcomes.length
     expect(averageLogouts).toBeLessThan(USERS.pages)
-    // A seed that does not recover logs each page out about one and a half times.
+    // About one seed in four does not recover, and logs each page out up to one and a half times.
     expect(Math.max(...outcomes.map(({ moves }) => moves))).toBeLessThan(1.75 * USERS.pages)
     expect(Math.max(...outcomes.map(({ failed }) => failed))).toBeLessThan(76)
     expect(outcomes.filter(({ recoveryS }) => recoveryS < Infinity).length).toBeGreaterThanOrEqual(2)
