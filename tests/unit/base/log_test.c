@@ -3,6 +3,7 @@
 #include <fcntl.h>
 #include <inttypes.h>
 #include <jansson.h>
+#include <poll.h>
 #include <pthread.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -387,6 +388,8 @@ START_TEST(closed_pipe_does_not_kill_process)
     close(ends[0]);
     ck_assert_int_eq(glbp_log_start(LOG_INFO, false), 0);
     log_lines(0, 100);
+    while (glbp_log_dropped() < 100) /* until every write has failed */
+        stopwatch_sleep_ms(1);
     glbp_log_stop();
 }
 END_TEST
@@ -397,6 +400,9 @@ START_TEST(non_blocking_pipe_loses_no_lines)
     ck_assert_int_eq(fcntl(STDERR_FILENO, F_SETFL, O_NONBLOCK), 0);
     ck_assert_int_eq(glbp_log_start(LOG_INFO, false), 0);
     log_lines(0, 3000); /* more than a pipe holds, less than the queue */
+    struct pollfd room = {.fd = STDERR_FILENO, .events = POLLOUT};
+    while (poll(&room, 1, 0) != 0) /* until the pipe is full */
+        stopwatch_sleep_ms(1);
     pthread_t reader;
     ck_assert_int_eq(pthread_create(&reader, NULL, read_pipe, NULL), 0);
     glbp_log_stop();

@@ -64,6 +64,8 @@ ssize_t rig_recv(int fd, void *bytes, size_t len, int flags);
 void rig_read(int fd, bool to_head, struct reply *ret);
 /* True if the other side closes within 5 s without another byte. */
 bool rig_is_closed(int fd);
+/* The server runs in this process, so its end of a connection is among our descriptors. */
+int rig_server_end_of(int client_fd);
 
 /* Sends "GET path HTTP/1.1" with a Host and `fields` ("" or lines that end in CR LF) on a new
  * connection. */

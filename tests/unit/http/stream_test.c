@@ -226,21 +226,6 @@ START_TEST(shutdown_ends_streams_cleanly)
 }
 END_TEST
 
-/* The server runs in this process, so its end of a connection is among our descriptors. */
-static int server_end_of(int client_fd)
-{
-    struct sockaddr_storage client = {0};
-    socklen_t len = sizeof(client);
-    ck_assert_int_eq(getsockname(client_fd, (struct sockaddr *)&client, &len), 0);
-    for (int fd = 0;; fd++) {
-        ck_assert_int_lt(fd, FD_SETSIZE);
-        struct sockaddr_storage peer = {0};
-        if (getpeername(fd, (struct sockaddr *)&peer, &(socklen_t){sizeof(peer)}) == 0 &&
-            memcmp(&peer, &client, len) == 0)
-            return fd;
-    }
-}
-
 START_TEST(stalled_reader_does_not_block_shutdown)
 {
     static char line[4096];
@@ -249,7 +234,7 @@ START_TEST(stalled_reader_does_not_block_shutdown)
     memset(line, 'x', sizeof(line) - 1);
     reader_open(&readers[0], rig.admin_port, "/events/web", "");
     setsockopt(readers[0].fd, SOL_SOCKET, SO_RCVBUF, &small, sizeof(small));
-    struct pollfd server = {.fd = server_end_of(readers[0].fd), .events = POLLOUT};
+    struct pollfd server = {.fd = rig_server_end_of(readers[0].fd), .events = POLLOUT};
     ck_assert_int_eq(setsockopt(server.fd, SOL_SOCKET, SO_SNDBUF, &small, sizeof(small)), 0);
     for (int i = 0; i < 200; i++)
         glbp_store_append(rig.store, 0, GLBP_TOPIC_CHECK, line);

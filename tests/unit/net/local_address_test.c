@@ -7,14 +7,23 @@
 #include "tests/support/skip.h"
 #include "tests/unit/net/wire.h"
 
+static bool has_reopened(void)
+{
+    struct glbp_net_counters counters;
+    glbp_net_counters(node->net, &counters);
+    return counters.reopened > 0;
+}
+
 START_TEST(a_brief_loss_of_the_address_is_not_reported)
 {
     wire_ip("addr add 10.9.0.1/24 dev d0");
     wire_up("d0");
     wire_start(NULL, "d0");
+    ck_assert(!has_reopened());
     wire_ip("addr del 10.9.0.1/24 dev d0");
     fixture_run(30);
     wire_ip("addr add 10.9.0.1/24 dev d0");
+    fixture_until(5000, has_reopened()); /* so it has noticed the loss */
     fixture_run(300);
     ck_assert_uint_eq(node->links, 1);
     wire_hear_self();

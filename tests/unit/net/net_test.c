@@ -6,6 +6,7 @@
 #include <sys/socket.h>
 #include <unistd.h>
 
+#include "agent/base/addr.h"
 #include "agent/base/clock.h"
 #include "agent/base/ifaces.h"
 #include "tests/support/nomem/nomem.h"
@@ -156,6 +157,20 @@ START_TEST(empty_datagrams_are_dropped_and_oversized_ones_truncated)
 }
 END_TEST
 
+/* Only a connected socket learns of the ICMP error. */
+static void assert_port_is_closed(const char *text)
+{
+    struct glbp_addr addr = net_addr(text, net_port());
+    struct sockaddr_storage to;
+    socklen_t len = glbp_addr_to_sockaddr(&addr, &to);
+    int fd = socket(to.ss_family, SOCK_DGRAM, 0);
+    char byte = 0;
+    ck_assert_int_eq(connect(fd, (struct sockaddr *)&to, len), 0);
+    ck_assert_int_eq(send(fd, &byte, 1, 0), 1);
+    fixture_until(5000, recv(fd, &byte, 1, MSG_DONTWAIT) < 0 && errno == ECONNREFUSED);
+    close(fd);
+}
+
 START_TEST(a_peers_closed_port_causes_no_busy_loop_or_loss)
 {
     node_init(&nodes[0], "127.0.0.1");
@@ -165,6 +180,7 @@ START_TEST(a_peers_closed_port_causes_no_busy_loop_or_loss)
     node_start(&nodes[0]);
     node_start(&nodes[1]);
     fixture_until(5000, nodes[0].links == 1 && nodes[1].links == 1);
+    assert_port_is_closed("127.0.0.9");
     uv_timer_set_repeat(&fixture.beat, 20); /* fewer idle wakeups */
     uint64_t cpu_us = glbp_clock_thread_cpu_us();
     for (unsigned i = 1; i <= 20; i++) {
@@ -173,6 +189,9 @@ START_TEST(a_peers_closed_port_causes_no_busy_loop_or_loss)
         fixture_run(20);
     }
     ck_assert_uint_lt(glbp_clock_thread_cpu_us() - cpu_us, 200000); /* in at least 400 ms */
+    struct glbp_net_counters counters;
+    glbp_net_counters(nodes[0].net, &counters);
+    ck_assert_uint_gt(counters.sent, nodes[1].heard); /* the rest went to the closed port */
     ck_assert_int_eq(nodes[0].link, GLBP_LINK_UP);
 }
 END_TEST

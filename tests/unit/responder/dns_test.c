@@ -1,6 +1,7 @@
 /* The DNS responder over real sockets. tests/system/cluster/unbound.test.mjs adds a resolver. */
 #include <arpa/inet.h>
 #include <netinet/tcp.h>
+#include <poll.h>
 #include <stdlib.h>
 #include <string.h>
 #include <unistd.h>
@@ -236,12 +237,25 @@ END_TEST
 static int connect_with_small_buffers(void)
 {
     const int buffer = 8192;
-    const int segment = 536; /* the server's send buffer scales with it */
+    const int segment = 536; /* a large one would overfill the buffers */
     int fd = socket(AF_INET, SOCK_STREAM, 0);
     ck_assert_int_eq(setsockopt(fd, SOL_SOCKET, SO_RCVBUF, &buffer, sizeof(buffer)), 0);
     ck_assert_int_eq(setsockopt(fd, IPPROTO_TCP, TCP_MAXSEG, &segment, sizeof(segment)), 0);
     connect_to_responder(fd);
+    send_query(fd, true, new_query("web.glbp", LDNS_RR_TYPE_A));
+    receive_tcp(fd); /* the server has accepted the connection */
+    int server_fd = rig_server_end_of(fd);
+    ck_assert_int_eq(setsockopt(server_fd, SOL_SOCKET, SO_SNDBUF, &buffer, sizeof(buffer)), 0);
     return fd;
+}
+
+static void wait_until_server_cannot_write(int client_fd)
+{
+    struct pollfd server = {.fd = rig_server_end_of(client_fd), .events = POLLOUT};
+    for (unsigned slept_ms = 0; poll(&server, 1, 0) != 0; slept_ms += 5) {
+        ck_assert_msg(slept_ms < 9000, "the server can still write");
+        rig_sleep_ms(5);
+    }
 }
 
 START_TEST(a_slow_tcp_client_gets_every_response_and_blocks_nobody)
@@ -255,6 +269,8 @@ START_TEST(a_slow_tcp_client_gets_every_response_and_blocks_nobody)
             send_query(fd, true, query);
             ck_assert_str_eq(lookup("web.glbp", LDNS_RR_TYPE_A), "10.0.0.11");
         }
+        wait_until_server_cannot_write(fd);
+        ck_assert_str_eq(lookup("web.glbp", LDNS_RR_TYPE_A), "10.0.0.11");
         for (uint16_t id = 0; id < 8; id++) {
             receive_tcp(fd);
             ck_assert_uint_eq(ldns_pkt_id(response), id);
