@@ -1,5 +1,7 @@
 // A LAN in network namespaces: hosts on a bridge, which is also the router to a client's network.
+import assert from 'node:assert/strict';
 import { execFile, spawnSync } from 'node:child_process';
+import { once } from 'node:events';
 import readline from 'node:readline';
 import { killAll, Process } from '../cluster/process.mjs';
 import { now, sleep } from '../cluster/sh.mjs';
@@ -85,6 +87,7 @@ const hostNumbersIn = (text) => [...text.matchAll(new RegExp(`${MAC_PREFIX}(\\d)
 export class Network {
   #hosts = new Map();
   #extras = [];
+  #consoleOutput;
   /** The router's neighbour cache: address -> { number of the host, since }. */
   neighbours = new Map();
 
@@ -97,7 +100,8 @@ export class Network {
       'address add 10.9.0.254/24 dev wan', 'address add fd09::fe/64 dev wan');
     await this.client.ip('link set eth0 up', 'address add 10.9.0.1/24 dev eth0', 'address add fd09::1/64 dev eth0',
       'route add default via 10.9.0.254', 'route add ::/0 via fd09::fe');
-    this.console = new Process(this.router.argv('ip', '-force', '-batch', '-'), { log, talk: true });
+    this.console = new Process(this.router.argv('ip', '-oneline', '-force', '-batch', '-'), { log, talk: true });
+    this.#consoleOutput = readline.createInterface({ input: this.console.child.stdout });
     this.monitor = new Process(this.router.argv('ip', 'monitor', 'neigh'), { log, talk: true });
     readline.createInterface({ input: this.monitor.child.stdout }).on('line', (line) => {
       const [address] = line.split(' ');
@@ -160,11 +164,16 @@ export class Network {
     return time;
   }
 
-  /** Cuts a host off for a moment, and keeps its carrier. The running `ip` makes the duration accurate. */
-  async pause(number, ms) {
-    this.console.child.stdin.write(`link set port${number} nomaster\n`);
-    await sleep(ms);
-    this.console.child.stdin.write(`link set port${number} master lan\n`);
+  /**
+   * Cuts a host off for a moment, and keeps its carrier. The running `ip` makes the duration accurate.
+   * `meanwhile` starts once the port has left the bridge, and may outlast the pause.
+   */
+  async pause(number, ms, meanwhile) {
+    const { stdin } = this.console.child;
+    stdin.write(`link set port${number} nomaster\nlink show port${number}\n`);
+    const [port] = await once(this.#consoleOutput, 'line');
+    assert.doesNotMatch(port, /master lan/);
+    await Promise.all([sleep(ms).then(() => stdin.write(`link set port${number} master lan\n`)), meanwhile()]);
   }
 
   /** Drops the matching IP packets between one host and the others. Resolves with a function that heals the cut. */

@@ -151,6 +151,10 @@ export class Network {
     run('ip', ['-n', this.bridge, 'link', 'set', `port${i}`, state]);
   }
 
+  hasCarrier(i) {
+    return run('ip', ['-n', this.namespace(i), 'link', 'show', 'eth0']).includes('LOWER_UP');
+  }
+
   link(i, state) {
     run('ip', ['-n', this.namespace(i), 'link', 'set', 'eth0', state]);
     // The kernel drops IPv6 addresses and routes when a link goes down.

@@ -4,6 +4,7 @@ import { closeSync, mkdirSync, openSync, readFileSync } from 'node:fs';
 import { dirname } from 'node:path';
 import readline from 'node:readline';
 import { setTimeout as sleep } from 'node:timers/promises';
+import { until } from '../wait.mjs';
 
 const LIVE = new Set();
 
@@ -37,6 +38,11 @@ export class Process {
 
   kill(signal) {
     this.child.kill(signal); // one that has ended meanwhile is left alone
+  }
+
+  /** Waits until a SIGSTOP has taken effect. */
+  stopped() {
+    return until(`process ${this.pid} to stop`, () => /^State:\s+T/m.test(readFileSync(`/proc/${this.pid}/status`, 'utf8')));
   }
 
   /** SIGTERM, then SIGKILL after `patience` ms. Resolves with {code, signal}. */

@@ -147,7 +147,7 @@ export async function pauseAvg(cluster, ms) {
   const { names, timeline, hold, hello } = cluster;
   const others = namesOf(cluster.others(old));
   const at = old.kill('SIGSTOP');
-  await sleep(ms);
+  await Promise.all([old.agent.stopped(), sleep(ms)]);
   const on = now();
   const stopped_ms = on - at;
   old.kill('SIGCONT');

@@ -127,9 +127,10 @@ const rows = {
   },
   async 4() {
     await withWorld({}, async (world) => {
-      const none = (all) => all.every(({ status }) => status === 200);
+      const delayMs = 1500;
+      const waited = (all) => noneFailed(all) && slowest(all) >= delayMs;
       const elsewhere = (all, { name }) => all.every(({ node }) => node && node !== name);
-      await session(world, 'takes 1.5 s to answer', (node) => node.fault({ slow_ms: 1500 }), none);
+      await session(world, 'takes 1.5 s to answer', (node) => node.fault({ slow_ms: delayMs }), waited);
       await session(world, 'dies: the next requests go elsewhere', (node) => node.crash(), elsewhere);
       await session(world, 'drains: so they do', async (node) => {
         node.ctl('drain', 'web');

@@ -10,6 +10,7 @@ import { converged, weighs, wrongs } from '../../support/cluster/predicates.mjs'
 import { clusterTest } from '../../support/cluster/testing.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { claim, forge, goodbye, hello, lastHellos, seal } from '../../support/cluster/wire.mjs';
+import { until } from '../../support/wait.mjs';
 
 const GROUP = '239.255.32.22';
 const STRANGER = 4;
@@ -43,6 +44,16 @@ async function hellos(tap) {
   return lastHellos(datagrams.map((text) => Buffer.from(text, 'base64')));
 }
 
+const knownMembers = async (host) => (await host.status()).groups[0].members;
+const hasJoined = (hosts, node) => hosts.some((host) => host.agentLog().includes(`member ${node} joined`));
+
+/** A member that hears a forgery in its name switches to a greater incarnation than that of its last hello. */
+async function hasNewIncarnation(cluster, members) {
+  const before = new Map(members.map((keys) => [keys.get(2), keys.get(3)]));
+  const known = (await Promise.all(cluster.hosts.map(knownMembers))).flat();
+  return known.some(({ node, incarnation }) => incarnation > before.get(node));
+}
+
 /** Waits until all is as it was, and whatever changes then still reaches every pool. */
 async function recovers(cluster, t, what, at) {
   const { names } = cluster;
@@ -63,14 +74,17 @@ for (const [how, key, patch] of [['unsigned', undefined, undefined], ['signed', 
       const tap = cluster.tool(STRANGER, 'tap.mjs', [GROUP, ip4(STRANGER)]);
       const send = (payloads) => tap.ask({ send: payloads.map((payload) =>
         seal(payload, { key }).toString('base64')) });
-      const harm = async (what, make) => {
-        const payloads = make(await hellos(tap));
+      const harm = async (what, make, isBelieved = hasNewIncarnation) => {
+        const members = await hellos(tap);
+        const payloads = make(members);
         const at = now();
         await send(payloads);
+        await until(`an effect of ${what}`, () => isBelieved(cluster, members));
         await recovers(cluster, t, what, at);
       };
       await harm('a claim of a stranger with each of them', (members) =>
-        Object.values(GREATEST).map((greatest, k) => claim(members, { 2: `s${k}`, ...greatest() })));
+        Object.values(GREATEST).map((greatest, k) => claim(members, { 2: `s${k}`, ...greatest() })),
+      () => Object.keys(GREATEST).every((_, k) => hasJoined(cluster.hosts, `s${k}`)));
       for (const [what, greatest] of Object.entries(GREATEST))
         await harm(`${what}, in the name of each member`, (members) =>
           members.map((keys) => forge(keys, members, greatest())));
@@ -92,8 +106,11 @@ clusterTest('a stranger claims the url of a gateway whose agent is dead', { n: 3
     await sleep(2 * HOLD_MS);
     for (const [what, flags] of [['serves', 8], ['does not serve', 0]]) {
       const at = now();
-      const claimed = seal(hello({ 3: Date.now(), 11: flags, 14: host.url }));
+      const incarnation = Date.now();
+      const claimed = seal(hello({ 3: incarnation, 11: flags, 14: host.url }));
       await tap.ask({ send: [claimed.toString('base64')] });
+      await until('the stranger among the members', async () =>
+        (await knownMembers(rest.at(-1))).some((member) => member.incarnation === incarnation));
       const back = await cluster.until(at, serves, { timeout: HARM_MS, stable: 5 * HOLD_MS, what });
       t.diagnostic(`a stranger says that it ${what}: as before after ${Math.round(back - at)} ms`);
     }

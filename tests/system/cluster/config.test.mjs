@@ -1,7 +1,7 @@
 // Config files with mistakes, and reloads.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
-import { mkdirSync, rmSync, writeFileSync } from 'node:fs';
+import { closeSync, constants, mkdirSync, openSync, rmSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { Cluster, GLBPD } from '../../support/cluster/cluster.mjs';
@@ -197,7 +197,7 @@ clusterTest('reload: a file without a change or with a mistake changes nothing',
     const at = now();
     host.kill('SIGHUP');
     host.expectExit = false;
-    await sleep(500);
+    await until('the reload in the log', () => host.agentLog().includes(`reloaded ${host.file}`));
     host.config.groups[0].priority = 'high';
     host.writeConfig();
     assert.equal(host.ctl('reload').status, 1, 'a mistake is refused');
@@ -286,7 +286,9 @@ clusterTest('reload: nothing waits for a file that hangs', { n: 1 }, async (clus
   rmSync(host.file);
   run('mkfifo', [host.file]);
   host.kill('SIGHUP');
-  await sleep(300);
+  // This fails until the agent has opened the FIFO. The agent then waits for data.
+  const writer = await eventually(() => openSync(host.file, constants.O_WRONLY | constants.O_NONBLOCK));
+  t.after(() => closeSync(writer));
   const stopped = now();
   host.expectExit = true;
   const exit = await host.agent.end();

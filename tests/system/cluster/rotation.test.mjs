@@ -67,7 +67,8 @@ clusterTest('peers judge a gateway without an agent by its health check', { n: 3
       await stopAgent(host, 'SIGTERM');
       await sleep(2 * HOLD_MS);
       await respond(host, { delay_ms: 700 });
-      await sleep(3 * HOLD_MS);
+      const delayed = until('a delayed response to a probe', async () => (await host.scripted.ask({})).matched > 0);
+      await Promise.all([delayed, sleep(3 * HOLD_MS)]);
     });
     await respond(host, UNHEALTHY);
     await untilCluster(cluster, 'down by /health', weighs(others, host.name, 0, 'down'));

@@ -71,6 +71,7 @@ async function caddy(cluster, tools, lost) {
   // A DNS response need not have every gateway.
   await until('Caddy to use the host', async () => (await answers()).includes(`bff-${lost}`), 30000);
   cluster.net.cable(lost, 'down');
+  assert.equal(cluster.net.hasCarrier(lost), false);
   assert.equal(await tools.burst(80, 60), '200 '.repeat(60));
   await until('Caddy to use the gateway', async () => (await answers()).includes(drained.name), 30000);
   assert.equal((await attempt(drained, 'drain', 'web', '--wait')).code, 0);

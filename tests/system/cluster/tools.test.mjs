@@ -84,6 +84,7 @@ clusterTest('no request fails behind HAProxy or nginx when a host dies', HOSTS, 
     for (const host of cluster.hosts) await agree(tools, host, 'up', { haproxy, nginx });
     await loads(10); // leaves open connections to each host
     cluster.net.cable(cluster.hosts[0].i, 'down');
+    assert.equal(cluster.net.hasCarrier(cluster.hosts[0].i), false);
     assert.deepEqual(await loads(200), Array(2).fill('200 '.repeat(200)));
   } finally {
     await tools.stop();

@@ -148,6 +148,8 @@ const variants = [
       await open(site, 10);
       await drainHolder(site);
       await assertUsable(site, '/large');
+      const counters = await site.network.router.run('nstat', '--ignore', '--noupdate');
+      for (const tooBig of [/^IpFragFails +[1-9]/m, /^Icmp6OutPktTooBigs +[1-9]/m]) assert.match(counters, tooBig);
     },
   },
   {
@@ -185,7 +187,7 @@ const variants = [
       await startAll(site);
       await open(site);
       const { number } = site.holderOf(site.addresses[0]);
-      await Promise.all([site.network.pause(number, 300), sleep(50).then(() => assertUsable(site))]);
+      await site.network.pause(number, 300, () => sleep(50).then(() => assertUsable(site)));
       await monitored(site);
       await assertMovesAreLossless(site);
     },

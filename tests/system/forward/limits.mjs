@@ -67,6 +67,15 @@ const startsQuietly = (hosts) => ({
   },
 });
 
+/** Fails unless the host loses entries by it. Closed connections count too, since their entries stay for a while. */
+async function flushConntrack({ name, net }) {
+  const entries = async () => (await net.run('conntrack', '-L', '-p', 'tcp', '-o', 'id')).match(/\bid=\d+/g) ?? [];
+  const before = await entries();
+  await net.run('conntrack', '-F');
+  const after = await entries();
+  assert.ok(before.some((id) => !after.includes(id)), `${name} lost none of its ${before.length} entries`);
+}
+
 export const cases = [
   { name: 'correct rules stay while the holder cannot run nft', services: [], run: outlastNft },
   {
@@ -85,12 +94,12 @@ export const cases = [
     async run(site) {
       await monitored(site);
       await open(site);
-      await onAll(site, ({ net }) => net.run('conntrack', '-F'));
+      await onAll(site, flushConntrack);
       await assertUsable(site);
       await site.connections('close');
       const drained = await drainHolder(site);
       await open(site);
-      await drained.net.run('conntrack', '-F');
+      await flushConntrack(drained);
       await assertUsable(site);
     },
   },

@@ -33,7 +33,7 @@ const linkPauses = (durationsMs) => async (site) => {
   const holder = await prepare(site);
   for (const ms of durationsMs) {
     for (const { number } of [holder, site.others(holder)[0]]) {
-      await Promise.all([site.network.pause(number, ms), sleep(50).then(() => assertUsable(site))]);
+      await site.network.pause(number, ms, () => sleep(50).then(() => assertUsable(site)));
       await open(site, 10);
       await monitored(site);
       await site.settled();
@@ -109,6 +109,7 @@ export const cases = [
       const { agent, forwarder } = site.holderOf(site.addresses[0]).processes;
       for (const [signal, ms] of [['SIGSTOP', 2000], ['SIGCONT', 500]]) {
         for (const daemon of [agent, forwarder]) daemon.kill(signal);
+        if (signal === 'SIGSTOP') await Promise.all([agent.stopped(), forwarder.stopped()]);
         await sleep(ms);
         await open(site, 10);
         await assertUsable(site);

@@ -39,10 +39,15 @@ fault_certificate_renewal() {
     sleep 2
 }
 
+health_is_503() {
+    [ "$(on "$1" curl -sS -o /dev/null -w '%{http_code}' http://127.0.0.1:3000/health)" = 503 ]
+}
 # /health and the API respond 503, while pages that need no database still work.
 fault_database_outage() {
-    on_all curl -sSf -d '{"status":503}' http://127.0.0.1:3000/fault && sleep 6 &&
-        on_all curl -sSf -d '{"status":0}' http://127.0.0.1:3000/fault
+    on_all curl -sSf -d '{"status":503}' http://127.0.0.1:3000/fault &&
+        health_is_503 1 && health_is_503 2 && health_is_503 3 && sleep 6
+    local status=$?
+    on_all curl -sSf -d '{"status":0}' http://127.0.0.1:3000/fault && return $status
 }
 
 # Meanwhile, other clients must still get the pool in every way. On a busy machine, the TLS handshakes alone can take minutes.

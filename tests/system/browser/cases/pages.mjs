@@ -19,6 +19,11 @@ const setVisible = (tab, state) => tab.page.evaluate((value) => {
 
 const lastProbe = (tab, { url }) => tab.page.evaluate((one) => window.demo.glbp.gateways.find((other) => other.url === one).lastProbe, url);
 
+async function killBff({ bff }) {
+  bff.kill('SIGKILL');
+  assert.equal((await bff.exited).signal, 'SIGKILL');
+}
+
 export const pages = {
   async 'page hidden and shown'({ name, world, context }) {
     let hidden, shown, probed;
@@ -50,6 +55,7 @@ export const pages = {
       // A page that stands still takes its time.
       excuse: ({ at, end }) => at < thawed && end > hidden,
       act: async ([tab]) => {
+        const used = await world.usedBy(tab);
         hidden = Date.now();
         await tab.hide();
         await tab.page.waitForFunction(() => document.visibilityState === 'hidden');
@@ -57,7 +63,7 @@ export const pages = {
         await tab.page.send('Page.setWebLifecycleState', { state: 'frozen' });
         await tab.page.waitForFunction(() => window.isFrozen);
         frozen = Date.now();
-        world.nodes[1].bff.kill('SIGKILL');
+        await killBff(used);
         await sleep(AWAY_MS);
         thawed = Date.now();
         await tab.page.send('Page.setWebLifecycleState', { state: 'active' });
@@ -116,7 +122,7 @@ export const pages = {
         }
       });
       assert.equal(access, 'SecurityError', 'storage was not forbidden');
-      world.nodes[1].bff.kill('SIGKILL');
+      await killBff(await world.usedBy(tab));
       return 'one BFF killed';
     } }));
   },
