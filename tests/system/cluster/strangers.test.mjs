@@ -99,7 +99,13 @@ function otherGroup(payload) {
   return copy;
 }
 
-clusterTest('datagrams that a stranger can make', keyed, async (cluster, t) => {
+// After 30 s, a check's changed latency would give the pool a new version (rule R1).
+const withoutLatency = { ...keyed, patch(config) {
+  keyed.patch(config);
+  config.groups[0].checks = [];
+} };
+
+clusterTest('datagrams that a stranger can make', withoutLatency, async (cluster, t) => {
   const tap = startTap(cluster);
   const heard = await record(tap, 1500);
   const payloads = heard.map((datagram) => open(datagram).payload);
