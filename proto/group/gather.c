@@ -32,6 +32,12 @@ static void warn_too_large(struct glbp_group *group)
     event->limit = group->config.max_members;
 }
 
+void glbp_gather_renew_warning(struct glbp_group *group, const struct glbp_member *member)
+{
+    if (group->gather.too_large == member->claim.since)
+        group->gather.too_large = 0;
+}
+
 enum glbp_reject glbp_gather_check(struct glbp_group *group)
 {
     struct glbp_entries entries = group->msg.entries;
