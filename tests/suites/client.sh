@@ -1,11 +1,12 @@
 # The client's code: its types, its Vitest tests, and a comparison with the last release.
 phase=compute
-jobs=(quick slow types compare)
+jobs=(quick slow crowd types compare)
 ! wants quick slow || builds=("$preset")
 packages=(openssl)
 ! wants compare || packages+=(git)
 node_modules=(client)
-slow=(test/latency.test.ts test/simulation/{comparison,crowd,simulation}.test.mjs test/types.test.ts)
+slow=(test/latency.test.ts test/simulation/{comparison,simulation}.test.mjs test/types.test.ts)
+crowd=test/simulation/crowd.test.mjs
 
 compare_with_last_release() {
     local name="no story is worse than in the last release" last
@@ -21,8 +22,9 @@ run() {
     export GLBPD=$PWD/build/$preset/bin/glbpd NO_COLOR=1
     unset NODE_EXTRA_CA_CERTS # slows down every start of node
     case $1 in
-    quick) run_vitest client "${slow[@]/#/--exclude=}" ;;
+    quick) run_vitest client "${slow[@]/#/--exclude=}" "--exclude=$crowd" ;;
     slow) run_vitest client "${slow[@]}" ;;
+    crowd) run_vitest client "$crowd" ;;
     types) check "the types of client/" npm --prefix client run types ;;
     compare) compare_with_last_release ;;
     esac
