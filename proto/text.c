@@ -54,7 +54,7 @@ static void put_amount(struct glbp_text *text, uint64_t amount, const char *unit
 
 void glbp_text_duration(struct glbp_text *text, uint64_t ms)
 {
-    uint64_t seconds = ms / 1000;
+    uint64_t seconds = ms / 1000, hours = seconds / 3600;
     if (seconds < 10) {
         put_amount(text, ms, " ms");
     } else if (seconds < 60) {
@@ -62,8 +62,11 @@ void glbp_text_duration(struct glbp_text *text, uint64_t ms)
     } else if (seconds < 3600) {
         put_amount(text, seconds / 60, " min ");
         put_amount(text, seconds % 60, " s");
-    } else {
-        put_amount(text, seconds / 3600, " h ");
+    } else if (hours < 48) {
+        put_amount(text, hours, " h ");
         put_amount(text, seconds / 60 % 60, " min");
+    } else {
+        put_amount(text, hours / 24, " d ");
+        put_amount(text, hours % 24, " h");
     }
 }

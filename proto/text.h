@@ -29,7 +29,7 @@ void glbp_text_str(struct glbp_text *text, const char *str);
 void glbp_text_bytes(struct glbp_text *text, const char *bytes, size_t len);
 void glbp_text_uint(struct glbp_text *text, uint64_t value);
 
-/* Appends "850 ms", "42 s", "3 min 5 s" or "2 h 10 min", rounded down. */
+/* Appends "850 ms", "42 s", "3 min 5 s", "2 h 10 min" or "7 d 2 h", rounded down. */
 void glbp_text_duration(struct glbp_text *text, uint64_t ms);
 
 #endif

@@ -90,8 +90,10 @@ END_TEST
 static const struct {
     uint64_t ms;
     const char *text;
-} durations[] = {
-    {9999, "9999 ms"}, {59999, "59 s"}, {3599999, "59 min 59 s"}, {90060000, "25 h 1 min"}};
+} durations[] = {{9999, "9999 ms"},          {59999, "59 s"},
+                 {3599999, "59 min 59 s"},   {90060000, "25 h 1 min"},
+                 {172799999, "47 h 59 min"}, {172800000, "2 d 0 h"},
+                 {8658000000, "100 d 5 h"}};
 
 START_TEST(duration_has_a_suitable_unit)
 {

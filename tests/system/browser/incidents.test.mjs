@@ -144,7 +144,8 @@ clusterTest('URLs stay whole beside a long cause, and a very long one does not w
   }
 });
 
-const DURATIONS = [[850, '850 ms'], [9999, '9999 ms'], [10000, '10 s'], [59999, '59 s'], [90000, '1 min 30 s'], [3600000, '1 h 0 min']];
+const DURATIONS = [[850, '850 ms'], [9999, '9999 ms'], [10000, '10 s'], [59999, '59 s'], [90000, '1 min 30 s'], [3600000, '1 h 0 min'],
+  [172799999, '47 h 59 min'], [172800000, '2 d 0 h'], [8658000000, '100 d 5 h']];
 
 clusterTest('the page has the slots and states of the pool, and the durations of the log', { n: 3, period: 500 }, async ({ hosts }, t) => {
   const [witness, drained, failed] = hosts;
