@@ -1,10 +1,13 @@
 // Prints each cell as it ends, and then the table of all runs.
+import { median } from '../stats.mjs';
 import { printTable } from '../writes/cells.mjs';
 import { ROWS } from './rows.mjs';
 import { NEVER_S } from './traffic.mjs';
 
 /** A cell does not count if 1 % of its requests left later than this, or if the machine's cores were busier than this. */
 const LIMITS = { lateMs: 100, machine: 0.9 };
+/** Runs differ so much that the median of fewer would mislead. */
+const RUNS_FOR_MEDIAN = 5;
 const LEGENDS = {
   recovery: `Failed requests; seconds until the site is well ("never" is over ${NEVER_S}).`,
   speed: 'The median request; extra requests that the BFFs got.',
@@ -22,8 +25,21 @@ function range(values, format = String) {
   return [...ends].join(' to ') + (numbers.length < values.length ? ' or never' : '');
 }
 
-const secondsOf = (results, key) => `${range(results.map((result) => result[key]), (ms) => (ms / 1000).toFixed(2))} s`;
-const extraOf = (results) => `${range(results.map(({ extraShare }) => extraShare), (share) => (100 * share).toFixed(1))} %`;
+/**
+ * Such as "0.4 to 0.9 s". With enough runs, the median comes first: "0.5 s (0.4 to 0.9)".
+ * @param {number[]} values one for each run
+ * @param {number} decimals
+ * @param {string} [unit] with its leading space
+ * @returns {string}
+ */
+function summarize(values, decimals, unit = '') {
+  const ends = range(values, (value) => value.toFixed(decimals));
+  const middle = median(values).toFixed(decimals);
+  return values.length < RUNS_FOR_MEDIAN || ends === middle ? ends + unit : `${middle}${unit} (${ends})`;
+}
+
+const secondsOf = (results, key) => summarize(results.map((result) => result[key] / 1000), 2, ' s');
+const extraOf = (results) => summarize(results.map(({ extraShare }) => 100 * extraShare), 1, ' %');
 
 function describe(results) {
   const rangeOf = (key, list = results) => range(list.map((result) => result[key]));
@@ -79,8 +95,9 @@ export function printSummary(rows, systems, cells) {
   /** Each run is compared with nginx's run of the same requests. */
   function ratioOf(row) {
     const medianOf = (name, seed) => cells.find((cell) => cell.row === row && cell.system.name === name && cell.seed === seed)?.result?.medianMs;
-    const ratios = cells.map(({ seed }) => medianOf('tree', seed) / medianOf('nginx', seed)).filter(Number.isFinite);
-    return ratios.length > 0 ? range(ratios, (ratio) => ratio.toFixed(1)) : '';
+    const seeds = [...new Set(cells.map(({ seed }) => seed))];
+    const ratios = seeds.map((seed) => medianOf('tree', seed) / medianOf('nginx', seed)).filter(Number.isFinite);
+    return ratios.length > 0 ? summarize(ratios, 1) : '';
   }
 
   const head = ['site', ...systems.map(({ name }) => TITLES[name] ?? name)];
