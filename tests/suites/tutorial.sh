@@ -3,8 +3,10 @@ root=yes
 packages=("${BUILD_PACKAGES[@]}" curl openssl iproute2 bsdutils chromium dbus-x11 fonts-dejavu-core)
 node_modules=(tests client/example)
 
+# Without optimisation, the build takes half the time. deploy/demo keeps that setting.
 prepare() {
-    cmake -G Ninja -B build/demo -DGLBP_TESTS=OFF >/dev/null && cmake --build build/demo --target glbpd glbpctl >/dev/null
+    cmake -G Ninja -B build/demo -DGLBP_TESTS=OFF -DCMAKE_BUILD_TYPE=None >/dev/null &&
+        cmake --build build/demo --target glbpd glbpctl >/dev/null
 }
 
 # In a network namespace, so that the tutorial's ports are free.

@@ -46,10 +46,22 @@ install_requirements() {
     install_missing "${list[@]}" || return 1
     [[ " ${list[*]} " != *" nodejs "* ]] || require_node || return 1
     [ -z "$presets" ] || require_version cmake 3.25 || return 1
-    mapfile -t list < <(declared servers "$@")
-    [ ${#list[@]} -eq 0 ] || tests/support/unpack "${list[@]}" || return 1
+    install_into_tree "$@"
+}
+
+# install_into_tree SUITE…: their servers and npm packages, side by side, since each keeps only one core busy.
+install_into_tree() {
+    local list npm_pid='' status=0
     mapfile -t list < <(declared node_modules "$@")
-    [ ${#list[@]} -eq 0 ] || install_node_modules "${list[@]}"
+    if [ ${#list[@]} -gt 0 ]; then
+        use_modern_node || return 1 # in this shell, because it changes PATH
+        install_node_modules "${list[@]}" &
+        npm_pid=$!
+    fi
+    mapfile -t list < <(declared servers "$@")
+    [ ${#list[@]} -eq 0 ] || tests/support/unpack "${list[@]}" || status=1
+    [ -z "$npm_pid" ] || wait "$npm_pid" || status=1
+    return $status
 }
 
 # build_requirements SUITE…: one build after another, since each uses all cores.

@@ -58,3 +58,19 @@ test('nothing is installed where node-llhttp has the C files', () => {
   const { status, stderr } = installLlhttpBeside('/usr/share/llhttp/llhttp.c');
   assert.deepEqual({ status, stderr }, { status: 0, stderr: '' });
 });
+
+/** npm runs in the background, so its result is easily lost. The stand-in for it prints "installed" as its last step. */
+function installBesideServer({ npmStatus, unpackStatus }) {
+  return runWith({}, `logs=none; . tests/support/runner/suites.sh
+    declared() { echo one; }
+    use_modern_node() { true; }
+    install_node_modules() { sleep 0.2; echo installed; return ${npmStatus}; }
+    tests/support/unpack() { return ${unpackStatus}; }
+    install_into_tree suite; echo "status $?"`).stdout;
+}
+
+test('the installation waits for npm, and fails if either npm or a server fails', () => {
+  assert.equal(installBesideServer({ npmStatus: 0, unpackStatus: 0 }), 'installed\nstatus 0\n');
+  assert.equal(installBesideServer({ npmStatus: 1, unpackStatus: 0 }), 'installed\nstatus 1\n');
+  assert.equal(installBesideServer({ npmStatus: 0, unpackStatus: 1 }), 'installed\nstatus 1\n');
+});
