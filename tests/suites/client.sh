@@ -1,12 +1,11 @@
 # The client's code: its types, its Vitest tests, and a comparison with the last release.
 phase=compute
-jobs=(quick slow crowd types compare)
+jobs=(quick slow crowd types compare comparison)
 ! wants quick slow || builds=("$preset")
 packages=(openssl)
-! wants compare || packages+=(git)
+! wants compare comparison || packages+=(git)
 node_modules=(client)
-slow=(test/latency.test.ts test/simulation/{comparison,simulation}.test.mjs test/types.test.ts)
-crowd=test/simulation/crowd.test.mjs
+slow=(test/latency.test.ts test/simulation/simulation.test.mjs test/types.test.ts)
 
 compare_with_last_release() {
     local name="no story is worse than in the last release" last
@@ -22,9 +21,9 @@ run() {
     export GLBPD=$PWD/build/$preset/bin/glbpd NO_COLOR=1
     unset NODE_EXTRA_CA_CERTS # slows down every start of node
     case $1 in
-    quick) run_vitest client "${slow[@]/#/--exclude=}" "--exclude=$crowd" ;;
+    quick) run_vitest client "${slow[@]/#/--exclude=}" --exclude=test/simulation/{crowd,comparison}.test.mjs ;;
     slow) run_vitest client "${slow[@]}" ;;
-    crowd) run_vitest client "$crowd" ;;
+    crowd | comparison) run_vitest client "test/simulation/$1.test.mjs" ;;
     types) check "the types of client/" npm --prefix client run types ;;
     compare) compare_with_last_release ;;
     esac
