@@ -204,6 +204,8 @@ clusterTest('all gateways fail in panic mode', { ...OPTIONS, patch: withPanicThr
   assert.match(await page.title(), /^✖/);
   assert.equal(await page.locator('td .bad', { hasText: /^suspect$/ }).count(), 3);
   assert.equal(await page.getByText('unhealthy, but kept in rotation by panic mode', { exact: true }).count(), 3);
+  // An expired certificate takes the weight away, also in panic mode.
+  assert.equal(await page.evaluate('reasonOf({}, { panic: true, weight: 0 })'), 'unhealthy');
   await review('panic');
 
   await Promise.all(hosts.map((host) => host.fault({ status: 0 })));
