@@ -13,6 +13,10 @@ struct sim_evidence {
     uint64_t listed_down_ms; /* until when its table listed the gateway as down */
     bool failed;             /* probes have failed since another leader last listed it as up */
     uint64_t at_ms;          /* time of the last probe; 0 none */
+    /* The member whose probe failed last, and its consecutive failures. A renamed agent is two
+     * members for a while, and a probe of one does not count for the other. */
+    char failing_node[GLBP_NODE_SIZE];
+    uint32_t node_failures;
     /* Since when its own table has had a latency far from the reported one; 0 if it has not. */
     uint64_t latency_wrong_ms;
 };

@@ -121,6 +121,8 @@ static bool may_be_down(struct sim_check *check, struct sim_host *avg,
         return true; /* it may be from the state file, and not probed yet (rule R6) */
     if (evidence && evidence->failed && glbp_has_flag(&view.report, GLBP_FLAG_UNCHECKED))
         return true; /* only its new agent's checks can restore it (rule G4) */
+    if (evidence && evidence->node_failures >= 2 && strcmp(evidence->failing_node, node) == 0)
+        return true;
     return evidence && (evidence->refused || evidence->failures >= 2 ||
                         evidence->listed_down_ms > check->world->now_ms - avg->config.hold_ms);
 }
