@@ -77,6 +77,8 @@ describe('pages with slow health routes', SIDE_BY_SIDE, () => {
       await untilUsed(pages, host);
       await takeOut(host);
       await until('the new pool in all pages', async () => (await pages.ask({})).informed === PAGES);
+      // The stall would delay their responses into the observed time.
+      await until('the end of the earlier POSTs', async () => (await pages.ask({})).outdated === 0);
 
       cluster.net.isolate(PAGES_HOST);
       await sleep(STALL_MS);

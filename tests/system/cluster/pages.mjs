@@ -1,8 +1,9 @@
 // Runs on a host of the test network: pages with the built client, which each send a POST every second.
 //
-//   {"id":1}  -> {"served":{"bff-1":n}, "informed":n}
+//   {"id":1}  -> {"served":{"bff-1":n}, "informed":n, "outdated":n}
 //       served: the POSTs that have succeeded since the last such line, except those that had no choice.
 //       informed: the pages whose pool shows a gateway as down.
+//       outdated: the POSTs in flight that a page sent before it was informed.
 //
 // usage: node pages.mjs PAGES POOL_URL…
 import { createInterface } from 'node:readline';
@@ -15,6 +16,10 @@ const [count, ...agents] = process.argv.slice(2);
 const pages = Array.from({ length: Number(count) }, () => createGlbp({ agents, sharedSessions: true }));
 /** @type {Record<string, number>} */
 let served = {};
+let outdated = 0;
+
+/** @type {(page: typeof pages[number]) => boolean} */
+const isInformed = ({ gateways }) => gateways.some(({ state }) => state === 'down');
 
 /**
  * When a link returns, a gateway that is down may be the first to respond. Until one in rotation does, the page rightly uses it.
@@ -28,6 +33,8 @@ function hasNoChoice({ gateways }) {
 /** @type {(page: typeof pages[number]) => Promise<void>} */
 async function post(page) {
   const counts = !hasNoChoice(page);
+  const isOutdated = !isInformed(page);
+  if (isOutdated) outdated++;
   try {
     const response = await page.fetch('/api/orders', { method: 'POST', signal: AbortSignal.timeout(TIMEOUT_MS) });
     const { node } = await response.json();
@@ -35,6 +42,7 @@ async function post(page) {
   } catch (error) {
     console.error(String(error));
   }
+  if (isOutdated) outdated--;
 }
 
 for (const [k, page] of pages.entries()) {
@@ -43,8 +51,8 @@ for (const [k, page] of pages.entries()) {
 }
 
 for await (const line of createInterface({ input: process.stdin })) {
-  const informed = pages.filter(({ gateways }) => gateways.some(({ state }) => state === 'down')).length;
-  console.log(JSON.stringify({ k: 'reply', id: JSON.parse(line).id, served, informed }));
+  const informed = pages.filter(isInformed).length;
+  console.log(JSON.stringify({ k: 'reply', id: JSON.parse(line).id, served, informed, outdated }));
   served = {};
 }
 process.exit(0);
