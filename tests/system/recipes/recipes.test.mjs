@@ -393,6 +393,8 @@ describe('recipes', SIDE_BY_SIDE, () => {
     // A host that is already dead needs only the steps on the others.
     bff4.halt();
     await bff1.untilWeights([100, 100, 0]);
+    // Probes take the gateway down before its agent counts as lost.
+    await eventually(async () => assert.equal((await bff1.pool()).gateways.find(({ id }) => id === 'bff-4').agent_state, 'silent'));
     await configure([bff1, bff2], 'glbpctl reload');
     await bff1.root.type(replace(eviction, 'bff-3', 'bff-4'));
     await bff2.untilWeights([100, 100]);
