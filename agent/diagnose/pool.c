@@ -36,7 +36,7 @@ static void add_down(const struct glbp_group_facts *group, const struct glbp_gat
         if (own_state_explained)
             return;
         finding.variant = GLBP_VARIANT_OWN_GATEWAY_DOWN;
-    } else if (glbp_pool_is_reserve(gateway)) {
+    } else if (glbp_pool_is_reserve(gateway) && gateway->weight > 0) {
         finding.variant = GLBP_VARIANT_KEPT_BY_PANIC;
     } else if (gateway->agent == GLBP_AGENT_LEFT) {
         finding.value = gateway->addr.port;
