@@ -1,4 +1,5 @@
 # The client's code: its types, its Vitest tests, and a comparison with the last release.
+# The job compare runs that comparison, and the job comparison tests its program.
 phase=compute
 jobs=(quick slow crowd types compare comparison)
 ! wants quick slow || builds=("$preset")
