@@ -41,7 +41,7 @@ START_TEST(panic_mode_hides_no_failed_gateway)
     keep_by_panic(2);
     ASSERT_HAS(diagnose(), "no gateway in rotation is healthy");
 
-    world.gateways[0].weight = 0; /* as with an expired certificate */
+    world.gateways[1].weight = 0; /* as with an expired certificate */
     ASSERT_HAS(diagnose(), "the gateway of bff-2 is down and gets no traffic");
 }
 END_TEST
