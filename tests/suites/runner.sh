@@ -1,6 +1,6 @@
-# How tests/run itself selects tests, and counts and reports results; --help of every script.
+# How tests/run itself selects tests, and counts and reports results; --help of every script; a benchmark's report.
 phase=compute
-jobs=(tests/system/runner/*.test.mjs)
+jobs=(tests/system/runner/*.test.mjs tests/bench/overload/report.test.mjs)
 packages=(gcc libc6-dev pkgconf check)
 node_modules=(client tests tests/lint/manual)
 
