@@ -25,6 +25,7 @@ import { nginxTempPaths } from '../support/nginx.mjs';
 import { useServers } from '../support/servers.mjs';
 import { startSingleAgent } from '../support/single-agent.mjs';
 import { until } from '../support/wait.mjs';
+import { printTable } from './writes/cells.mjs';
 
 useServers('nginx');
 
@@ -43,6 +44,11 @@ const CASES = {
   tls: { what: 'idle, TLS 1.3', n: count, secure: true },
   streams: { what: 'event streams', n: count, path: '/events/web' },
   most: { what: 'idle', n: Math.min(Number(options.most), possible) },
+};
+const FIGURES = {
+  growth: 'memory for the connections (MiB)',
+  resident: 'memory of the whole process (MiB)',
+  cpu: 'CPU time to open one and respond (µs)',
 };
 
 const dir = mkdtempSync(join(tmpdir(), 'glbp-connections-'));
@@ -111,13 +117,13 @@ async function compare(load) {
   // nginx evicts idle connections above 15/16 of its table.
   const theirs = await measure(await startNginx(started, Math.ceil(load.n * 16 / 15) + 8, load.secure), started, load);
   theirs.growth = theirs.resident - base;
-  return ['growth', 'resident', 'cpu']
-    .map((name) => `${ours[name].toFixed(1)} / ${theirs[name].toFixed(1)} = ${(ours[name] / theirs[name]).toFixed(2)}`);
+  return Object.entries(FIGURES).map(([name, title]) =>
+    [`${load.n.toLocaleString('en')} ${load.what}`, title, ours[name].toFixed(1), theirs[name].toFixed(1), (ours[name] / theirs[name]).toFixed(2)]);
 }
 
-console.log('| glbpd / nginx | memory for the connections, MiB | whole process, MiB | CPU to open one and respond, µs |');
-console.log('| --- | ---: | ---: | ---: |');
+const rows = [];
 for (const name of options.only.split(',')) {
   if (!CASES[name]) throw new Error(`--only: no case "${name}"; choose from ${Object.keys(CASES).join(', ')}`);
-  console.log(`| ${CASES[name].n.toLocaleString('en')} ${CASES[name].what} | ${(await compare(CASES[name])).join(' | ')} |`);
+  rows.push(...await compare(CASES[name]));
 }
+printTable(['connections', 'figure', 'glbpd', 'nginx', 'ratio to nginx'], rows, 2);

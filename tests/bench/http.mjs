@@ -22,6 +22,7 @@ import { nginxTempPaths } from '../support/nginx.mjs';
 import { Figure, median, table } from './stats.mjs';
 import { useServers } from '../support/servers.mjs';
 import { until } from '../support/wait.mjs';
+import { printTable } from './writes/cells.mjs';
 
 useServers('nginx', 'haproxy', 'wrk');
 
@@ -161,20 +162,20 @@ async function rates() {
   }
   console.log(`GET /pool, ${pool.body.length} bytes, medians of ${options.rounds} rounds of ${
     options.seconds} s: requests per second, and CPU time for one\n`);
-  console.log(`| load | ${Object.keys(PORTS).join(' | ')} | ratio: rate | ratio: CPU time |`);
-  console.log(`| --- |${' ---: |'.repeat(Object.keys(PORTS).length + 2)}`);
+  const rows = [];
   const loads = { 'keep-alive': () => [], 'a connection each': () => ['Connection: close'],
     'a 304': (name) => [tagOf(name)] };
   for (const [load, headers] of Object.entries(loads)) {
     const rounds = Array.from({ length: Number(options.rounds) }, () => Object.entries(PORTS)
       .map(([name, port]) => measure(servers[name], port, headers(name))));
     const of = (pick) => median(rounds.map(pick));
-    const cells = Object.keys(PORTS).map((_, k) => `${Math.round(of((row) => row[k].rate)).toLocaleString('en')}; ${
-      of((row) => row[k].us).toFixed(1)} µs`);
-    console.log(`| ${load} | ${cells.join(' | ')} | ${
-      of(([glbpd, other]) => glbpd.rate / other.rate).toFixed(2)} | ${
-      of(([glbpd, other]) => glbpd.us / other.us).toFixed(2)} |`);
+    const ratios = ['rate', 'us'].map((what) => of(([glbpd, other]) => glbpd[what] / other[what]).toFixed(2));
+    rows.push(...Object.keys(PORTS).map((name, k) => [load, name,
+      Math.round(of((row) => row[k].rate)).toLocaleString('en'), of((row) => row[k].us).toFixed(1),
+      ...(name === 'glbpd' ? ratios : ['', ''])]));
   }
+  printTable(['load', 'server', 'requests per second', 'CPU time per request (µs)',
+    "ratio of the rate to nginx's `return`", "ratio of the CPU time to nginx's `return`"], rows, 2);
   await Promise.all([agent, nginx, haproxy].map((server) => server.end()));
 }
 

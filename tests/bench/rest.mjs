@@ -171,17 +171,19 @@ async function measure(size) {
 }
 
 const share = (msPerSecond) => `${(msPerSecond / 10).toPrecision(2)} %`;
-const memory = (of) => `${(of('anonymous_kb') / 1024).toFixed(1)}; ${(of('rss_kb') / 1024).toFixed(1)} MiB`;
+const memory = (kb) => `${(kb / 1024).toFixed(1)} MiB`;
 const ROWS = {
   "an agent's CPU time, of one core": ({ agent }) => share(agent('cpu')),
-  "the leader's": ({ leader }) => share(leader('cpu')),
-  'that of a program that only wakes as often': ({ least }) => share(least('cpu')),
-  "keepalived's": ({ keepalived }) => share(keepalived('cpu')),
-  'ratio of an agent to keepalived': ({ agent, keepalived }) => Math.round(agent('cpu') / keepalived('cpu')),
-  "an agent's memory: anonymous; resident": ({ agent }) => memory(agent),
-  "keepalived's, with both processes": ({ keepalived }) => memory(keepalived),
+  "the leader's CPU time": ({ leader }) => share(leader('cpu')),
+  'CPU time of a program that only wakes as often': ({ least }) => share(least('cpu')),
+  "keepalived's CPU time": ({ keepalived }) => share(keepalived('cpu')),
+  "ratio of an agent's CPU time to keepalived's": ({ agent, keepalived }) => Math.round(agent('cpu') / keepalived('cpu')),
+  "an agent's anonymous memory": ({ agent }) => memory(agent('anonymous_kb')),
+  "keepalived's anonymous memory": ({ keepalived }) => memory(keepalived('anonymous_kb')),
+  "an agent's resident memory": ({ agent }) => memory(agent('rss_kb')),
+  "keepalived's resident memory": ({ keepalived }) => memory(keepalived('rss_kb')),
   "an agent's wake-ups per second": ({ agent }) => Math.round(agent('wakes')),
-  'datagrams that it sends per second': ({ datagrams }) => Math.round(datagrams),
+  'datagrams that an agent sends per second': ({ datagrams }) => Math.round(datagrams),
   'changes of a leader, member or gateway, in all logs': ({ changes }) => changes,
   'until another agent leads, after the leader is killed': ({ takeoverMs }) => `${(takeoverMs / 1000).toFixed(1)} s`,
   "time in which the machine's cores were busy": ({ busy }) => `${Math.round(100 * busy)} %${busy > MOST_BUSY ? ' BUSY' : ''}`,

@@ -19,7 +19,8 @@ export async function measureCells(cells, atOnce, measure) {
   await Promise.all(Array.from({ length: atOnce }, work));
 }
 
-export function printTable(head, rows) {
-  const rule = head.map((_, column) => (column === 0 ? '---' : '---:'));
+/** The first `labels` columns hold text, and the others figures. */
+export function printTable(head, rows, labels = 1) {
+  const rule = head.map((_, column) => (column < labels ? '---' : '---:'));
   for (const cells of [head, rule, ...rows]) console.log(`| ${cells.join(' | ')} |`);
 }

@@ -1,4 +1,4 @@
-// The table of glbpd's setups and keepalived's.
+// The tables of glbpd's setups and keepalived's.
 import { loadavg } from 'node:os';
 import { measureWrites, SETUPS } from '../../support/experiments/writes.mjs';
 import { measureCells, printTable, seconds } from './cells.mjs';
@@ -14,7 +14,7 @@ const TITLES = {
 const slowOf = ({ requests }) => requests.filter(({ ms }) => ms > 1000).length;
 
 function describe({ failed, twice, longestMs }) {
-  return [failed.length && `${failed.length} failed`, twice.length && `**${twice.length} twice**`, `${seconds(longestMs)} s`].filter(Boolean).join(', ');
+  return [failed.length && `${failed.length} failed`, twice.length && `${twice.length} twice`, `${seconds(longestMs)} s`].filter(Boolean).join(', ');
 }
 
 function details({ requests, failed }) {
@@ -36,7 +36,9 @@ export async function comparePeers({ rows, systems, atOnce }) {
     console.log();
   }
 
-  printRows('fault of the BFF', rows, describe);
+  printRows('POSTs that failed', rows, ({ failed }) => failed.length);
+  printRows('POSTs that were applied twice', rows, ({ twice }) => (twice.length > 0 ? `**${twice.length}**` : 0));
+  printRows('longest wait (s)', rows, ({ longestMs }) => seconds(longestMs));
   const hangs = rows.filter((row) => PEER_ROWS[row].hangs);
   if (hangs.length > 0) printRows('POSTs that took over 1 s', hangs, slowOf);
 }
