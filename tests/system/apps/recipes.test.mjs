@@ -43,7 +43,7 @@ function login(app) {
 
 for (const [where, options] of Object.entries({
   'its own host, with the nginx recipe': {},
-  'its own host, with the nginx of Get started': { nginx: plainProxy },
+  'its own host, with the nginx of the HTTPS setup': { nginx: plainProxy },
   'a gateway, without the option credentials': { nginx: plainProxy, fromGateway: true, withoutCredentials: true },
 })) {
   test(`Express: session and CSRF token survive a failover; page from ${where}`, async (t) => {
@@ -287,7 +287,7 @@ test('uploads: a PUT with progress restarts at another gateway', async (t) => {
   assert.deepEqual(result, [true, 100]);
 });
 
-for (const [site, config] of [['Get started', plainProxy], ['the setup', (setup) => setup]]) {
+for (const [site, config] of [['the HTTPS setup', plainProxy], ['the setup', (setup) => setup]]) {
   test(`uploads: with the nginx of ${site}, one over the limit gives 413`, async (t) => {
     await open(t, {
       createApp: only(openCors),

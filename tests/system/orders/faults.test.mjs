@@ -6,7 +6,7 @@ import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { FAULTS, measureOrders, SETUPS, START_SETUP, withOrderShop } from '../../support/experiments/orders.mjs';
 import { until } from '../../support/wait.mjs';
 
-const SITES = { 'on the site of Get started': START_SETUP, 'with the client': SETUPS.client, 'at a virtual address': SETUPS.address };
+const SITES = { 'in the HTTPS setup': START_SETUP, 'with the client': SETUPS.client, 'at a virtual address': SETUPS.address };
 const PATHS = ['/api/orders', '/api/responding-409', '/api/ignoring-keys'];
 /** The paths take turns, so this many orders of one host include each path, even if some overtake others. */
 const ORDERS_HELD = 2 * PATHS.length;
