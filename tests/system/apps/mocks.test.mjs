@@ -15,7 +15,7 @@ const [express, cors, session] = ['express', 'cors', 'express-session'].map((nam
 const tab = await launch(process.env.ENGINE);
 after(tab.close);
 
-/** Starts the site of Get started, with a login. Its `received` lists the requests for /api/hello that have reached a BFF. */
+/** Starts the site of the HTTPS setup, with a login. Its `received` lists the requests for /api/hello that have reached a BFF. */
 async function startSite(t, options) {
   const received = [];
   const shop = await startShop(t, {
@@ -143,7 +143,7 @@ async function runPrintedBrowserTest(t, { line, withProxy }) {
 
 const page = readPage('client/recipes.md');
 const [DEVELOPMENT_LINE] = /^.*import\.meta\.env\.DEV.*\n/m.exec(page.section('Development').code({ language: 'ts' }));
-const [, CONDITION] = /with the condition `(.*?)`/.exec(page.section('Testing the built app').text);
+const CONDITION = page.section('Testing the built app').spans.find((span) => span.startsWith('import.meta.env.'));
 
 for (const [config, withProxy] of [['no proxy', false], ['a proxy to a backend that does not run', true]]) {
   test(`testing the built app: with ${config}, the printed test passes, and sends nothing to the BFF`, async (t) => {

@@ -1,14 +1,15 @@
 // The procedure of docs/security.md for a compromised host, whose agent and gateway keep running.
 import assert from 'node:assert/strict';
 import { randomBytes } from 'node:crypto';
-import { readFileSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
+import { readPage } from '../../support/markdown.mjs';
 import { until } from '../../support/wait.mjs';
 
 const KEYS = [1, 2].map(() => randomBytes(32).toString('hex'));
-const PAGE = readFileSync(new URL('../../../docs/security.md', import.meta.url), 'utf8');
+const EVICTION = readPage('docs/security.md').section('After a compromise').code({ language: 'sh', containing: 'glbpctl pool' });
 
 function setKeys(config, ids) {
   const keys = ids.map((id) => {
@@ -37,7 +38,7 @@ clusterTest('a compromised leader loses its traffic after the key is replaced an
     });
     await cluster.until(now(), serve(cluster.names), { timeout: 15000, what: 'a new leader that keeps all three' });
 
-    const [, command] = /^ssh \S+ sudo glbpctl (\w+) bff-3$/m.exec(PAGE);
+    const [, command] = /^ssh \S+ sudo glbpctl (\w+) bff-3$/m.exec(EVICTION);
     await until('the eviction', () => rest[0].ctl(command, compromised.name).status === 0);
     await cluster.until(now(), serve(names), { timeout: 15000, what: 'the pool without it' });
     await sleep(3000); // neither its hellos nor its healthy gateway bring it back

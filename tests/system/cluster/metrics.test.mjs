@@ -1,12 +1,12 @@
 // docs/metrics.md describes the metrics that an agent serves. tests/lint/metrics.mjs compares its rows with the source.
 import assert from 'node:assert/strict';
-import { readFileSync } from 'node:fs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
+import { readPage } from '../../support/markdown.mjs';
 
 const found = (text, pattern) => [...new Set([...text.matchAll(pattern)].map(([, name]) => name))].sort();
 
-const page = readFileSync(new URL('../../../docs/metrics.md', import.meta.url), 'utf8');
-const documented = new Map([...page.matchAll(/^\| `(\w+)` \| (gauge|counter) \|([^|]*)\|/gm)]
+const page = readPage('docs/metrics.md');
+const documented = new Map([...page.text.matchAll(/^\| `(\w+)` \| (gauge|counter) \|([^|]*)\|/gm)]
   .map(([, name, type, labels]) => [name, { type, labels: found(labels, /`(\w+)`/g) }]));
 
 clusterTest('the documented types, labels and reject reasons are those served', { n: 2 }, async ({ hosts: [host] }) => {
@@ -16,5 +16,5 @@ clusterTest('the documented types, labels and reject reasons are those served', 
   for (const [, name, type] of body.matchAll(/^# TYPE (\w+) (\w+)$/gm)) assert.equal(documented.get(name)?.type, type, name);
   for (const [, name, rest] of body.matchAll(/^(\w+)(.*)$/gm))
     assert.deepEqual(documented.get(name).labels, found(rest, /(\w+)="/g), name);
-  assert.deepEqual(found(body, /\{reason="(\w+)"/g).filter((reason) => !page.includes(`\`${reason}\``)), []);
+  assert.deepEqual(found(body, /\{reason="(\w+)"/g).filter((reason) => !page.spans.includes(reason)), []);
 });

@@ -6,6 +6,7 @@ import { tmpdir } from 'node:os';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
 import { run } from '../../support/cluster/sh.mjs';
+import { readPage } from '../../support/markdown.mjs';
 
 const dir = realpathSync(mkdtempSync(join(tmpdir(), 'glbp-cmake-')));
 after(() => rmSync(dir, { recursive: true }));
@@ -69,7 +70,8 @@ test('a plain build gives ctest the C tests', () => {
 });
 
 test('the printed installation builds no tests, and ctest fails with the command that adds them', () => {
-  const [, options] = /^cmake -B build (.*?) &&.* --install build$/m.exec(readFileSync('docs/install.md', 'utf8'));
+  const command = readPage('docs/install.md').section('Build from source').intro.code({ language: 'sh' });
+  const [, options] = /^cmake -B build (.*?) &&.* --install build$/m.exec(command);
   run('cmake', ['-B', build, ...options.split(' ')]);
   assert.doesNotMatch(run('cmake', ['--build', build, '--target', 'help']), /unit-wire/);
   assertCtestExplains(build, /GLBP_TESTS is OFF/);

@@ -9,6 +9,9 @@ import { nginxTempPaths } from '../../support/nginx.mjs';
 import { eventually, until } from '../../support/wait.mjs';
 import { forwardingHosts, gatewayIs, onAll, warned } from './steps.mjs';
 
+/** The inline code of the manual's steps for a new `listen` line: move the options, look for other listeners, test, and recover from a failed start. */
+const LISTEN_STEPS = ['reuseport', 'sudo ss -ltnp', 'sudo nginx -t', 'sudo systemctl start nginx'];
+
 /** nginx serves port 443 without TLS, which doctor never starts. The service `front` is a second nginx. */
 class ProxyHost extends Host {
   services = ['app', 'nginx', 'forwarder', 'agent'];
@@ -55,7 +58,8 @@ class ProxyHost extends Host {
   /** Follows doctor's advice on `listen` lines, and the section to which it refers. */
   addListen(advice) {
     const [, added] = /keep the listen lines, and add "listen (\S+)", followed by ssl and http2 if they have those\. Take all the steps of modes\/setup\.md#listen-on-all-addresses/.exec(advice);
-    assert.match(readPage('docs/modes/setup.md').section('Listen on all addresses').text, /Move options such as `reuseport`.*No other program.*nginx -t.*undo the edit/s);
+    const { spans } = readPage('docs/modes/setup.md').section('Listen on all addresses');
+    assert.deepEqual(spans.filter((span) => LISTEN_STEPS.includes(span)), LISTEN_STEPS);
     const moved = this.listen.nginx.filter((line) => line.endsWith(':443 reuseport')).map(() => ' reuseport').join('');
     return this.listenAt(added + moved, ...this.listen.nginx.map((line) => line.replace(':443 reuseport', ':443')));
   }

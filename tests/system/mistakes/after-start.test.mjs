@@ -8,7 +8,6 @@ import { readPage } from '../../support/markdown.mjs';
 import { withCertificate } from '../../support/nginx.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { paste, pasteAndSucceed } from '../recipes/first-page.mjs';
-import { printed } from './remedies.mjs';
 import { hostsBehindAddress, inConfig, RELOAD, servesAtOldAddresses, setUp, trial, untilDiagnosed } from './trial.mjs';
 
 /** @typedef {import('../recipes/site.mjs').Site} Site */
@@ -110,7 +109,7 @@ async function followClientPage(site) {
   for (const { root } of site.hosts) {
     await root.save(siteBlock());
     assert.match(await root.run(`nginx -t; ${RELOAD}`), /conflicting server name "bff-1\.example\.com"/); // the handover may reload at any time
-    await root.run(printed(differences.text, /`(sudo rm .*?)`/));
+    await root.run(differences.spans.find((span) => span.startsWith('sudo rm ')));
     await root.run(`cat ${site.share('last-line', firstStep.code({ containing: 'worker_shutdown_timeout' }))} >>/etc/nginx/nginx.conf`);
     assert.doesNotMatch(await root.run(`nginx -t; ${RELOAD}`), /warn/);
   }

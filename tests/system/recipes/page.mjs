@@ -16,7 +16,7 @@ export class Recipe {
   constructor(title, page = 'recipes.md') {
     const section = readPage(`docs/${page}`).section(title);
     this.#section = section;
-    this.text = section.text;
+    this.spans = section.spans;
     this.unused = section.blocks;
   }
 

@@ -442,7 +442,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     const [, packages, olderLlhttp] = /^sudo apt-get install (.*?) +# on Debian 12, .* (\S+)$/.exec(aptGet);
     const needed = execFileSync('bash', ['-c', '. deploy/lib/packages.sh; echo "${BUILD_PACKAGES[*]}"'], { cwd: inRepository(''), encoding: 'utf8' });
     assert.equal(`${packages}|${olderLlhttp}\n`, replace(needed, 'ninja-build ', ''));
-    assert.ok(readFileSync(inRepository('docs/install.md'), 'utf8').includes(cmake));
+    assert.ok(readPage('docs/install.md').section('Build from source').intro.code({ language: 'sh' }).includes(cmake));
 
     const [laptop] = await site.boot(1);
     await laptop.root.run(`rm /usr/local/bin/glbp*; ln -s /run/tools build; ${replace(install, 'sudo ', '')}`);
@@ -463,7 +463,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     const user = laptop.shell('dev');
     await Promise.all([3001, 3002, 3003].map((port) => laptop.startGateway(port)));
     const file = readPage('README.md').section('Watch an election').code({ language: 'json' });
-    await user.save(replace(file, '"checks": []', /`("checks".*?)`/.exec(recipe.text)[1]), 'three.json');
+    await user.save(replace(file, '"checks": []', recipe.spans.find((span) => span.startsWith('"checks"'))), 'three.json');
     user.start('agents', recipe.take('sh'));
     await laptop.untilWeights([10, 10, 10]);
     await eventually(async () => assert.match((await findings(user, 'glbpctl -s bff-1.sock')).join('\n'), /^.*no keys.*$/));

@@ -30,7 +30,7 @@ test(TITLE, { timeout: 180_000 }, async (t) => {
   await bff1.untilWeights([100, 100, 100]);
 
   // The deeper check takes out the two broken gateways, and keeps the healthy one.
-  const [checks] = /"checks": \[.*?\]/.exec(incident.text);
+  const checks = incident.spans.find((span) => span.startsWith('"checks": ['));
   await site.each(async (host) => {
     await host.root.save(config.replace('"name": "web"', `$&, ${checks}`));
     await host.root.run('glbpctl reload');

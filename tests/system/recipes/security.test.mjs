@@ -22,11 +22,12 @@ async function setAuth({ root }, line) {
 
 async function followRotation(site) {
   const section = page.section('Rotate the key');
-  const [addStep, waitStep, removeStep] = section.text.split(/^\d\. /m).slice(1);
+  const [afterAdding, showStatus, afterRemoving] = section.spans.filter((span) => span.startsWith('sudo glbpctl '));
+  const signsWithNewKey = section.spans.find((span) => span.startsWith('signs with '));
   const [bothKeys, newKey] = section.blocks.filter(({ language }) => language === 'json').map(({ code }) => code);
-  const runOn = ({ name }, step) => pasteAndSucceed(site, `ssh ${name} ${/`(sudo glbpctl \w+)`/.exec(step)[1]}`);
+  const runOn = ({ name }, command) => pasteAndSucceed(site, `ssh ${name} ${command}`);
   const untilShown = (host, text) => eventually(async () => {
-    const status = await runOn(host, waitStep);
+    const status = await runOn(host, showStatus);
     assert.ok(status.includes(text), status);
   });
 
@@ -34,12 +35,12 @@ async function followRotation(site) {
   for (const host of site.hosts) {
     if (host.name === 'bff-3') await untilShown(site.hosts[0], section.code({ containing: 'Warning' }).trim());
     await setAuth(host, bothKeys);
-    await runOn(host, addStep);
+    await runOn(host, afterAdding);
   }
-  await site.each((host) => untilShown(host, /`(signs with .*?)`/.exec(waitStep)[1]));
+  await site.each((host) => untilShown(host, signsWithNewKey));
   for (const host of site.hosts) {
     await setAuth(host, newKey);
-    await runOn(host, removeStep);
+    await runOn(host, afterRemoving);
   }
 }
 

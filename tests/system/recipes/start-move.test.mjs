@@ -19,7 +19,7 @@ readerTest('a site on the ports 3000 and 8443 moves behind nginx, with an open p
   const { app } = reader;
   const [old, move] = [new Recipe('Serve HTTPS without a proxy'), new Recipe('HTTPS on the ports 3000 and 8443', 'upgrades/older.md')];
   const [oldConfig, https] = [old.take('jsonc'), readHttps()];
-  const origins = [...OLD_ORIGINS, /add `(\S+)` to it on all hosts/.exec(move.text)[1]];
+  const origins = [...OLD_ORIGINS, move.spans.find((span) => span.startsWith('https://'))];
 
   await site.each((host) => host.install());
   await deployBff(site, shopBff(old.take('js')));

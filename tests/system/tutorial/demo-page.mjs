@@ -34,12 +34,12 @@ async function killTheGatewayInUse(page, label) {
 }
 
 /** `section` is the tutorial's text about the page. It has the labels in bold, in the order of their use. */
-export async function followPageSteps(t, section) {
+export async function followPageSteps(t, url, section) {
   const [kill, restore, moreFaults, lag] = [...section.slice(section.indexOf('\n1. ')).matchAll(/\*\*(.+?)\*\*/g)].map(([, label]) => label);
   const browser = new Chromium();
   await browser.start();
   t.after(() => browser.stop());
-  const tab = await Tab.open(await browser.context(), `${/<(http.*?)>/.exec(section)[1]}?rate=5`);
+  const tab = await Tab.open(await browser.context(), `${url}?rate=5`);
   const { page } = tab;
   await page.setViewportSize(PHONE);
 

@@ -98,9 +98,11 @@ test('the commands of the tutorial print what it shows, also with http_proxy set
 
   await untilPrinted(demo, start.output, START_MS);
   assert.doesNotMatch(demo.text.split('every agent serves this pool')[0], /%GLBP-/, 'no log line comes before the pool');
-  await untilPageIsServed(/Open <(.*?)>/.exec(page)[1], demo);
+  const section = readPage('docs/tutorial.md').section('6. Watch a page fail over');
+  const url = section.links.find((link) => link.startsWith('http:'));
+  await untilPageIsServed(url, demo);
   for (const step of steps) {
-    if (step === steps.at(-1)) await followPageSteps(t, readPage('docs/tutorial.md').section('6. Watch a page fail over').text);
+    if (step === steps.at(-1)) await followPageSteps(t, url, section.text);
     if (step.prompt === '$') {
       await runInShell(shell, step);
     } else {
