@@ -52,7 +52,9 @@ async function startAgents(site) {
 
 /** The example's block, with the site's port 80, and the certificate and the lines that the section asks for. */
 function siteBlock() {
-  const copied = differences.spans.flatMap((name) => /^\w+_\w+$/.test(name) && bffConf.match(new RegExp(`^ *${name} .*\n`, 'm')) || []);
+  // The site has a virtual address, so the section tells it not to copy the read timeout.
+  const directives = differences.spans.filter((name) => /^\w+_\w+$/.test(name) && name !== 'proxy_read_timeout');
+  const copied = directives.flatMap((name) => bffConf.match(new RegExp(`^ *${name} .*\n`, 'm')) ?? []);
   return withCertificate(firstStep.code({ containing: SITE_FILE }), ...CERTIFICATE)
     .replace('listen 443', 'listen 80; $&')
     .replace('location /api/ {\n', `$&${copied.join('')}proxy_set_header X-Forwarded-Host $glbpd_host;\n`);
