@@ -8,7 +8,6 @@ import { readPage } from '../../support/markdown.mjs';
 import { withCertificate } from '../../support/nginx.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { paste, pasteAndSucceed } from '../recipes/first-page.mjs';
-import { printed } from './remedies.mjs';
 import { hostsBehindAddress, inConfig, RELOAD, servesAtOldAddresses, setUp, trial, untilDiagnosed } from './trial.mjs';
 
 /** @typedef {import('../recipes/site.mjs').Site} Site */
@@ -53,7 +52,9 @@ async function startAgents(site) {
 
 /** The example's block, with the site's port 80, and the certificate and the lines that the section asks for. */
 function siteBlock() {
-  const copied = differences.spans.flatMap((name) => /^\w+_\w+$/.test(name) && bffConf.match(new RegExp(`^ *${name} .*\n`, 'm')) || []);
+  // The site has a virtual address, so the section tells it not to copy the read timeout.
+  const directives = differences.spans.filter((name) => /^\w+_\w+$/.test(name) && name !== 'proxy_read_timeout');
+  const copied = directives.flatMap((name) => bffConf.match(new RegExp(`^ *${name} .*\n`, 'm')) ?? []);
   return withCertificate(firstStep.code({ containing: SITE_FILE }), ...CERTIFICATE)
     .replace('listen 443', 'listen 80; $&')
     .replace('location /api/ {\n', `$&${copied.join('')}proxy_set_header X-Forwarded-Host $glbpd_host;\n`);
@@ -110,7 +111,7 @@ async function followClientPage(site) {
   for (const { root } of site.hosts) {
     await root.save(siteBlock());
     assert.match(await root.run(`nginx -t; ${RELOAD}`), /conflicting server name "bff-1\.example\.com"/); // the handover may reload at any time
-    await root.run(printed(differences.text, /`(sudo rm .*?)`/));
+    await root.run(differences.spans.find((span) => span.startsWith('sudo rm ')));
     await root.run(`cat ${site.share('last-line', firstStep.code({ containing: 'worker_shutdown_timeout' }))} >>/etc/nginx/nginx.conf`);
     assert.doesNotMatch(await root.run(`nginx -t; ${RELOAD}`), /warn/);
   }
