@@ -1,5 +1,5 @@
 // What a visit to a healthy site costs in Chromium on a slow link: the time from the navigation until the app shows its data.
-// It compares the site of docs/start.md with the same app on its own origin, and with one API host. `tests/run engines:slow-link`
+// It compares the site of docs/https.md with the same app on its own origin, and with one API host. `tests/run engines:slow-link`
 // installs and builds what it needs.
 //
 //   tests/support/browser/isolate node tests/bench/visit.mjs [--rounds N] [--only visits,click] [--trace]
