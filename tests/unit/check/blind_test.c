@@ -182,11 +182,11 @@ START_TEST(an_open_port_vouches_only_if_it_belongs_to_the_gateway)
 {
     char main_url[64], port_url[64];
     snprintf(main_url, sizeof(main_url), "%s://late.test:%u", open_ports[_i].main_scheme,
-             open_ports[_i].main_has_port ? server.port : 443);
+             open_ports[_i].main_has_port ? server.port : 443U);
     snprintf(port_url, sizeof(port_url), "tcp://127.0.0.1:%u", server.port);
     struct glbp_group_config *core = &fixture.groups[0].core;
     snprintf(core->url, sizeof(core->url), "https://%s:%u", open_ports[_i].url_host,
-             open_ports[_i].url_has_port ? server.port : 443);
+             open_ports[_i].url_has_port ? server.port : 443U);
     add_target("blind", main_url);
     add_target("port", port_url);
 
