@@ -3,7 +3,7 @@
 // Beside the first runs a program that only wakes as often and asks the gateway: the least that this machine charges for it. Needs root.
 //
 //   cmake --preset release -DGLBP_TESTS=ON && cmake --build --preset release
-//   tests/bench/rest.mjs [--hosts 3,48] [--seconds 60] [--hello 1000] [--multicast]
+//   tests/bench/rest.mjs [--hosts 3,32] [--seconds 60] [--hello 1000] [--multicast]
 //
 //   --hosts       the sizes of the clusters, which run one after the other
 //   --hello       ms; keepalived announces itself as often. Without it, glbpd has its default timers
@@ -46,7 +46,7 @@ const seconds = Number(options.seconds);
 const hello = options.hello && Number(options.hello);
 const sizes = options.hosts.split(',').map(Number);
 if (!sizes.every((size) => Number.isInteger(size) && size >= 3 && size < KEEPALIVED_ADDRESS))
-  throw new Error(`--hosts takes numbers from 3 to ${KEEPALIVED_ADDRESS - 1}, such as 3,48, not "${options.hosts}"`);
+  throw new Error(`--hosts takes numbers from 3 to ${KEEPALIVED_ADDRESS - 1}, such as 3,32, not "${options.hosts}"`);
 useServers('keepalived');
 
 function writeAgentConfig({ net, dir }, i) {
@@ -155,9 +155,10 @@ async function measure(size) {
   }
   const agents = net.hosts.map((i) => start('agent', i, [GLBPD, '-c', writeAgentConfig(cluster, i)]));
   const keepaliveds = net.hosts.map((i) => start('keepalived', i, keepalivedCommand(cluster, i)));
-  // It wakes for its own hello, for those of the others, and twice for the check.
-  const least = start('least', 1, [LEAST, '3000', String(Math.round(size * 1000 / (hello ?? HELLO_MS)) + 2)]);
   await untilAgreed(cluster, net.hosts);
+  // It wakes for its own hello, for those of the others, and twice for the check. It starts last, because it ends if the BFF is slow,
+  // as it can be while all agents start.
+  const least = start('least', 1, [LEAST, '3000', String(Math.round(size * 1000 / (hello ?? HELLO_MS)) + 2)]);
   await sleep(SETTLE_MS);
 
   const { uses, ...rest } = await measureRest(net, agents, [...keepaliveds, least]);
