@@ -1,12 +1,12 @@
 # The client's code: its types, its Vitest tests, and a comparison with the last release.
 # The job compare runs that comparison, and the job comparison tests its program.
 phase=compute
-jobs=(quick slow latency crowd types compare comparison)
-! wants quick slow latency || builds=("$preset")
+jobs=(quick slow crowd types compare comparison)
+! wants quick slow || builds=("$preset")
 packages=(openssl)
 ! wants compare comparison || packages+=(git)
 node_modules=(client)
-slow=(test/simulation/simulation.test.mjs test/types.test.ts)
+slow=(test/latency.test.ts test/simulation/simulation.test.mjs test/types.test.ts)
 
 compare_with_last_release() {
     local name="no story is worse than in the last release" last
@@ -22,9 +22,8 @@ run() {
     export GLBPD=$PWD/build/$preset/bin/glbpd NO_COLOR=1
     unset NODE_EXTRA_CA_CERTS # slows down every start of node
     case $1 in
-    quick) run_vitest client "${slow[@]/#/--exclude=}" --exclude=test/{latency.test.ts,simulation/{crowd,comparison}.test.mjs} ;;
+    quick) run_vitest client "${slow[@]/#/--exclude=}" --exclude=test/simulation/{crowd,comparison}.test.mjs ;;
     slow) run_vitest client "${slow[@]}" ;;
-    latency) run_vitest client test/latency.test.ts ;;
     crowd | comparison) run_vitest client "test/simulation/$1.test.mjs" ;;
     types) check "the types of client/" npm --prefix client run types ;;
     compare) compare_with_last_release ;;
