@@ -1,4 +1,4 @@
-// What both tables of writes.mjs share.
+// Measures the cells of a benchmark's table, and prints the table.
 
 export const seconds = (ms) => (ms / 1000).toFixed(ms < 9950 ? 1 : 0);
 
