@@ -25,7 +25,7 @@ import { nginxTempPaths } from '../support/nginx.mjs';
 import { useServers } from '../support/servers.mjs';
 import { startSingleAgent } from '../support/single-agent.mjs';
 import { until } from '../support/wait.mjs';
-import { printTable } from './writes/cells.mjs';
+import { printTable } from './cells.mjs';
 
 useServers('nginx');
 

@@ -22,7 +22,7 @@ import { nginxTempPaths } from '../support/nginx.mjs';
 import { Figure, median, table } from './stats.mjs';
 import { useServers } from '../support/servers.mjs';
 import { until } from '../support/wait.mjs';
-import { printTable } from './writes/cells.mjs';
+import { printTable } from './cells.mjs';
 
 useServers('nginx', 'haproxy', 'wrk');
 

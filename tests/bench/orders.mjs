@@ -15,7 +15,7 @@ import { FAULTS, measureOrders, SETUPS, withOrderShop } from '../support/experim
 import { postgresPackage } from '../support/postgres.mjs';
 import { useServers } from '../support/servers.mjs';
 import { select } from './comparison.mjs';
-import { measureCells, printTable, seconds } from './writes/cells.mjs';
+import { measureCells, printTable, seconds } from './cells.mjs';
 
 const SLOW_MS = 2000;
 

@@ -23,7 +23,7 @@ import { select } from './comparison.mjs';
 import { printCell, printSummary } from './overload/report.mjs';
 import { DEFAULT_ROWS, ROWS } from './overload/rows.mjs';
 import { systemBuilders } from './overload/systems.mjs';
-import { measureCells } from './writes/cells.mjs';
+import { measureCells } from './cells.mjs';
 
 /** Starting a site takes much more CPU time than running it, so the cells start in turn. */
 const START_GAP_MS = 4000;

@@ -23,7 +23,7 @@ import { idleMs, now, run, sleep } from '../support/cluster/sh.mjs';
 import { useServers } from '../support/servers.mjs';
 import { until } from '../support/wait.mjs';
 import { median } from './stats.mjs';
-import { printTable } from './writes/cells.mjs';
+import { printTable } from './cells.mjs';
 
 const BFF = 'deploy/bff/bff.mjs';
 const LEAST = 'build/release/bin/bench-least';

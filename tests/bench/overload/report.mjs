@@ -1,6 +1,6 @@
 // Prints each cell as it ends, and then the table of all runs.
 import { median } from '../stats.mjs';
-import { printTable } from '../writes/cells.mjs';
+import { printTable } from '../cells.mjs';
 import { ROWS } from './rows.mjs';
 import { NEVER_S } from './traffic.mjs';
 

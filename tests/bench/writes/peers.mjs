@@ -1,7 +1,7 @@
 // The tables of glbpd's setups and keepalived's.
 import { loadavg } from 'node:os';
 import { measureWrites, SETUPS } from '../../support/experiments/writes.mjs';
-import { measureCells, printTable, seconds } from './cells.mjs';
+import { measureCells, printTable, seconds } from '../cells.mjs';
 import { PEER_ROWS } from './rows.mjs';
 
 const TITLES = {

@@ -2,7 +2,7 @@
 import { availableParallelism, loadavg } from 'node:os';
 import { measureWrites } from '../../support/experiments/writes.mjs';
 import { FIGURES, figuresOf, findWorse } from '../../support/experiments/writes/verdict.mjs';
-import { measureCells, printTable, seconds } from './cells.mjs';
+import { measureCells, printTable, seconds } from '../cells.mjs';
 import { RELEASE_ROWS } from './rows.mjs';
 
 const NAMES = Object.keys(FIGURES);
