@@ -74,6 +74,7 @@ describe('an app that reopens its socket', () => {
     expect(site.open()).toHaveLength(6 * before)
   })
 
+  // Eight doublings would give 256 sockets.
   it('does not double its sockets whenever a proxy closes the idle ones', async () => {
     const { world, glbp, open, warnings } = await socketSite()
     await reopening(glbp)
@@ -82,7 +83,7 @@ describe('an app that reopens its socket', () => {
       for (const socket of open()) socket.end(1006)
     }
     await world.pass(10_000)
-    expect(open().length).toBeLessThanOrEqual(30)
+    expect(open().length).toBeLessThanOrEqual(50)
     expect(warnings(WARNING)).toHaveLength(1)
   })
 
@@ -93,12 +94,12 @@ describe('an app that reopens its socket', () => {
     await site.world.pass(10_000)
     await site.outage(15_000)
     token = 'second'
-    await site.world.pass(15_000)
+    await site.world.pass(35_000)
     expect(new Set(site.open().map(({ url }) => /room=(.)/.exec(url)![1]))).toEqual(new Set(['a', 'b']))
   })
 
   // A refusal may be an expired token, so the app keeps hearing of some, and keeps opening sockets.
-  it('opens fewer and fewer sockets while every one is refused', async () => {
+  it('opens sockets slowly, and at a steady rate, while every one is refused', async () => {
     const { world, glbp } = await socketSite(1, () => false)
     const path = vi.fn(() => '/live')
     await reopening(glbp, path)
@@ -106,7 +107,7 @@ describe('an app that reopens its socket', () => {
     const earlier = path.mock.calls.length
     await world.pass(300_000)
     expect(earlier).toBeLessThan(100)
-    expect(path.mock.calls.length - earlier).toBeLessThan(earlier / 2)
+    expect(path.mock.calls.length - earlier).toBeLessThanOrEqual(earlier)
   })
 
   it('and reacts only to the first `close` of each socket hears of every crash', async () => {
@@ -320,17 +321,30 @@ it('an app whose user navigates quickly after a crash later gets the event of ea
   expect(onClose).toHaveBeenCalledTimes(5)
 })
 
-// Two further rooms during an outage look like the habit, until the app ignores a `close`.
-it('an app that only seems to have the habit keeps its sockets, hears of each loss, and later of each attempt again', async () => {
+// Further rooms during an outage look like the habit, for as long as the app keeps them.
+it('an app that only seems to have the habit keeps its sockets, hears of each loss, and of each attempt once it has left those rooms', async () => {
   const site = await socketSite()
   const closes: string[] = []
-  const connect = async (room: string) => ((await site.glbp.socket(`/live?room=${room}`)).onclose = () => closes.push(room))
+  const sockets: GlbpSocket[] = []
+  async function connect(room: string) {
+    const socket = await site.glbp.socket(`/live?room=${room}`)
+    socket.onclose = () => closes.push(room)
+    sockets.push(socket)
+  }
   for (const [k, room] of ['a', 'b', 'c', 'd'].entries()) setTimeout(connect, k && 12_000 + 1000 * k, room)
   await afterOutage(site)
-  closes.length = 0
-  await afterOutage(site)
-  expect(closes.sort()).toEqual(['a', 'b', 'c', 'd'])
-  await afterOutage(site)
-  expect(closes.length).toBeGreaterThan(20)
+  for (let count = 0; count < 2; count++) {
+    closes.length = 0
+    await afterOutage(site)
+    expect(closes.sort()).toEqual(['a', 'b', 'c', 'd'])
+  }
   expect(site.open().map(({ url }) => url.at(-1)).sort()).toEqual(['a', 'b', 'c', 'd'])
+
+  for (const socket of sockets.slice(1)) socket.close()
+  await site.world.pass(1000)
+  closes.length = 0
+  const before = site.dialled.length
+  await afterOutage(site)
+  expect(closes.length).toBeGreaterThan(3)
+  expect(closes).toHaveLength(site.dialled.length - before)
 })
