@@ -74,8 +74,8 @@ async function upgradeAndRollBack(reader, site) {
   const [current, last] = ['/run/tools/bin', '/run/tools/last'];
   const built = dirname(await buildRelease(LAST_RELEASE));
   await site.each(({ root }) => root.run(`install -D -t ${last} '${built}'/glbp{d,ctl}; ln -sf ${last}/* /usr/local/bin`));
-  // The state file of a named cluster has that cluster's tag.
-  await serveHttps(reader, { ...https, config: replace(https.config, '"auth"', '"cluster": "shop", "auth"') }, 'nginx');
+  assert.match(https.config, /"cluster": /, "the state file has a named cluster's tag");
+  await serveHttps(reader, https, 'nginx');
   const slots = await replaceAgents(reader, last);
   const customer = await openShop(reader, https);
 

@@ -54,7 +54,7 @@ async function stopLeader(reader, step) {
 async function addHttps(reader, https, sources) {
   const { site } = reader;
   const exported = '/nginx/web?addresses';
-  assert.match(await reader.paste(`curl -fsS 'http://10.0.0.1:8080${exported}'`), /10\.0\.0\.2/, 'the control');
+  assert.match(await reader.paste(`curl -sSi 'http://10.0.0.1:8080${exported}'`), /^HTTP\S+ 404 /, 'the plain setup hides the exports');
 
   await addProxy(reader, https, 'nginx');
 
@@ -235,7 +235,7 @@ readerTest('docs/start.md works for a BFF on port 8080, also with public names',
   assert.match(await bff1.root.run(`ss -Hltnp sport = ${bffPort}`), /"glbpd"/);
 });
 
-readerTest('the BFF of docs/start.md finishes a POST after SIGTERM, and then exits, only with the handler of docs/deploys.md', 1, async (reader, site) => {
+readerTest('the BFF of docs/start.md finishes a POST after SIGTERM, and then exits, only with the handler of docs/go-live.md', 1, async (reader, site) => {
   const server = replace(page.section(/^2\. /).code(), 'app.listen(3000)', `
     app.post('/api/orders', (request, response) => {
       process.kill(process.pid, 'SIGTERM')
