@@ -1,6 +1,7 @@
 import type { Emitter } from './emitter.js'
 import type { Registry } from './gateways/registry.js'
 import type { Settings } from './options.js'
+import type { PoolTrust } from './pool/trust.js'
 import type { Env, Pool } from './types.js'
 
 /** The state that all parts of a client share. */
@@ -9,6 +10,7 @@ export interface Core extends Pick<Emitter, 'on' | 'emit'> {
   readonly options: Settings
   readonly registry: Registry
   readonly pool: Pool | undefined
+  readonly trust: PoolTrust
   /** Aborts at the next `stop`. */
   readonly stopSignal: AbortSignal
   /** Replaces the pool in use. */

@@ -65,8 +65,8 @@ export class Address {
   }
 
   get #mayBecomeKnown(): boolean {
-    const { options, registry } = this.#context
-    return this.isUnknown && options.agents.length > 0 && registry.mayLackGateways
+    const { options, trust } = this.#context
+    return this.isUnknown && options.agents.length > 0 && trust.mayLackGateways
   }
 
   #nextVerdict(stop: AbortSignal): Promise<void> {

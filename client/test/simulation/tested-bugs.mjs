@@ -19,7 +19,7 @@ export const TESTED_BUGS = {
   repeatedFailure: { file: 'gateways/registry.ts', right: 'timedOut || this.#requestFailedAt > -Infinity', wrong: 'timedOut', tests: ['slow-link', 'with 503'] },
   replyInUpload: { file: 'gateways/monitor.ts', right: 'this.#core.registry.isUploading', wrong: 'false', tests: ['slow-link', 'follows a timeout'] },
   bodySize: { file: 'request/body.ts', right: '(type === undefined ? undefined : size)', wrong: 'size', tests: ['slow-link', 'URLSearchParams'] },
-  refusedWrite: { file: 'request/routing.ts', right: 'registry.mayLackGateways', wrong: 'false', tests: ['start', 'their new URLs'] },
+  refusedWrite: { file: 'request/routing.ts', right: 'trust.mayLackGateways', wrong: 'false', tests: ['start', 'their new URLs'] },
   loneRank: { file: 'pool/accept.ts', right: 'outranks(best, rival)', wrong: 'outranks(best, kept)', tests: ['cases', 'lone-agents'] },
   loneSpares: { file: 'pool/follow.ts', right: 'if (this.kept?.lone)', wrong: 'if (false)', tests: ['lone', 'loses no GET'] },
   loneMissedPoll: { file: 'pool/accept.ts', right: 'outranks(rival, best)', wrong: 'false', tests: ['lone', 'a missed poll'] },
