@@ -3,8 +3,8 @@ import type { Glbp, GlbpOptions } from './types.js'
 
 export { GlbpError, isGlbpError } from './error.js'
 export type {
-  Attempt, Env, Explanation, Gateway, Glbp, GlbpEvents, GlbpInit, GlbpOptions, GlbpSocket, GlbpStream, Health, Labels, LoadBalancing,
-  Pool, PoolGateway, Snapshot, Socket, StaticGateway, Status, Stream, Target,
+  Attempt, Env, Explanation, Gateway, Glbp, GlbpEvents, GlbpInit, GlbpOptions, GlbpSocket, GlbpStream, Health, Labels, LivePath,
+  LoadBalancing, Pool, PoolGateway, Snapshot, Socket, StaticGateway, Status, Stream, Target,
 } from './types.js'
 
 /**

@@ -46,6 +46,7 @@ const IN_DOUBT: Record<string, Fault> = {
 
 const CERTAIN: Record<string, Fault> = {
   'a 400': { replies: [status(400)] },
+  'a 409 for the only attempt': { replies: [status(409)], options: { idempotencyKey: true, timeout: 8000 } },
   "the BFF's own 500": { replies: [status(500)] },
   'GLBP-Unsent from every gateway': { replies: [unsent] },
   'GLBP-Unsent, and a 400 for the retry': { replies: [unsent, status(400)] },
@@ -69,6 +70,18 @@ for (const adapter of ['http', 'fetch'] as const) {
       expect([error.outcomeUnknown ?? false, isGlbpError(error)]).toEqual([false, false])
     })
   }
+}
+
+// The first BFF has taken the order, and then hangs. So the key is in use when the copy arrives.
+for (const adapter of ['http', 'fetch'] as const) {
+  siteTest(`${adapter}: the outcome is unknown if the client's timeout ends a hung order whose copy has got 409`, async (site, expect) => {
+    const isHung = (gateway: string) => gateway === site.calls[0]?.gateway
+    await site.gateways(2, ({ response, gateway }) => isHung(gateway) || response.writeHead(409).end(),
+      ({ response, gateway }) => isHung(gateway) || response.end())
+    const http = axios.create({ adapter: glbpAdapter(site.client({ idempotencyKey: true, timeout: 8000 }), { adapter }) })
+    const error = await failureOf(http.post('/orders'))
+    expect([error.response?.status, error.outcomeUnknown]).toEqual([409, true])
+  })
 }
 
 const DIRECT: [string, Handler, string, true | undefined][] = [

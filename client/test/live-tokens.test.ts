@@ -1,6 +1,6 @@
-// Paths with a token that expires: a function that supplies the path, and the warning about a fixed query.
+// Paths with a token that expires: a function that supplies the path, and the warning about a refused socket.
 import { afterEach, describe, expect, it, vi } from 'vitest'
-import { createGlbp } from '../src/index.js'
+import { createGlbp, type LivePath } from '../src/index.js'
 import { socketSite } from './support/sockets.js'
 import { cluster, pool, World } from './world.js'
 
@@ -44,6 +44,10 @@ describe.each(['socket', 'events'] as const)('%s() with a function', (kind) => {
   it.each([
     ['throws', () => JSON.parse('{') as string, /has failed \(.*JSON/],
     ['rejects', () => Promise.reject(new Error('no login at /token?key=secret')), /has failed \(no login at \/token\)/],
+    ['rejects with a query that has a space', () => Promise.reject('no login at /token?name=a b&key=secret'), /has failed \(no login at \/token\)/],
+    ['rejects with an axios response', () => Promise.reject({ config: { headers: { Authorization: 'secret' } } }), /has failed \(\[object Object]\)/],
+    ['rejects with a list as its message', () => Promise.reject({ message: ['secret'] }), /has failed \(\[object Array]\)/],
+    ['returns only a query', () => new URLSearchParams({ token: 'secret' }), /URLSearchParams] is neither a path nor a URL/],
     ['rejects without a reason', () => Promise.reject(undefined), /has failed \(undefined\)/],
     ['returns nothing', () => undefined, /undefined is neither a path nor a URL/],
     ['returns a foreign URL', () => 'ws://other.example.com/live?token=secret', /give the path alone/],
@@ -113,7 +117,7 @@ it("an event stream with a function does not use the browser's EventSource, whic
 describe('a socket whose token has expired', () => {
   async function begin() {
     const server = { token: 'first-secret' }
-    return { server, ...(await socketSite(1, (url) => url.endsWith(server.token))) }
+    return { server, ...(await socketSite(1, (url, protocols) => url.endsWith(server.token) || protocols.includes(server.token))) }
   }
 
   it('leaves a drained gateway with a fresh token', async () => {
@@ -157,22 +161,71 @@ describe('a socket whose token has expired', () => {
     expect(open()).toHaveLength(1)
   })
 
-  it('gets one warning without the query, if its path is fixed', async () => {
+  it.each([
+    ['its query', (token: string) => `/live?token=${token}`],
+    ['the end of its path', (token: string) => `/live/${token}`],
+    ['the start of its path', (token: string) => `/${token}`],
+  ])('gets one warning without the token, if that is fixed in %s', async (_, pathWith) => {
     const { server, world, glbp, drain, dialled } = await begin()
-    await glbp.socket(`/live/secret?token=${server.token}`)
+    await glbp.socket(pathWith(server.token))
     await world.pass(10_000)
     server.token = 'second-secret'
     drain(dialled[0]!.gateway)
     await world.pass(300_000)
-    expect(world.warnings).toEqual([expect.stringMatching(/keep refusing the socket whose path begins with \/live\. .* give socket\(\) a function/)])
-    expect(world.warnings[0]).not.toContain('secret')
+    expect(world.warnings).toEqual([expect.stringMatching(/keep refusing a socket\. .* give socket\(\) a function/)])
+    expect(world.warnings[0]).not.toMatch(/secret|subprotocols/)
+  })
+
+  it.each<[string, LivePath]>([['fixed', '/live'], ['a function', () => '/live']])(
+    'gets a warning about its subprotocols, if the token is there and the path is %s',
+    async (_, path) => {
+      const { server, world, glbp, drain, dialled } = await begin()
+      await glbp.socket(path, ['bearer', server.token])
+      await world.pass(10_000)
+      server.token = 'second-secret'
+      drain(dialled[0]!.gateway)
+      await world.pass(300_000)
+      expect(world.warnings).toEqual([expect.stringMatching(/keep refusing a socket\. .* subprotocols .* call close\(\)/)])
+      expect(world.warnings[0]).not.toContain('secret')
+    },
+  )
+
+  it('returns with a fresh token in its subprotocols, if the app follows that warning', async () => {
+    const { server, world, glbp, open, drain, outage, warnings } = await begin()
+    async function connect() {
+      const socket = await glbp.socket('/live', ['bearer', server.token])
+      socket.onclose = () => {
+        socket.close()
+        setTimeout(connect, 1000)
+      }
+    }
+    await connect()
+    await world.pass(10_000)
+    for (const fault of [() => drain(open()[0]!.gateway), () => outage(15_000)]) {
+      server.token += '+'
+      await fault()
+      await world.pass(30_000)
+      expect(open().map(({ protocols }) => protocols)).toEqual([['bearer', server.token]])
+    }
+    expect(warnings(/socket/)).toEqual([])
+  })
+
+  it('gets a warning about its function, if that keeps returning the old token', async () => {
+    const { world, glbp } = await begin()
+    await glbp.socket(() => '/live?token=old-secret')
+    await world.pass(300_000)
+    expect(world.warnings).toEqual([expect.stringMatching(/keep refusing a socket\. .* check that your function returns a fresh one/)])
   })
 })
 
-describe('a fixed query gets no warning', () => {
+describe.each<[string, LivePath, string[]?]>([
+  ['a fixed query', '/live?room=a'],
+  ['a plain path', '/live'],
+  ['a function and subprotocols', () => '/live', ['chat']],
+])('a socket with %s gets no warning', (_, path, protocols) => {
   it('in outages', async () => {
     const { world, glbp, open, outage, warnings } = await socketSite()
-    await glbp.socket('/live?room=a')
+    await glbp.socket(path, protocols)
     for (const ms of [100, 500, 3000, 15_000, 120_000, 100, 100, 100, 100, 100]) {
       await world.pass(60_000)
       expect(open()).toHaveLength(1)
@@ -183,7 +236,7 @@ describe('a fixed query gets no warning', () => {
 
   it('if only one gateway accepts the socket, and a proxy often closes it', async () => {
     const { world, glbp, open, warnings } = await socketSite(1, (url) => url.startsWith('ws://g2'))
-    await glbp.socket('/live?room=a')
+    await glbp.socket(path, protocols)
     for (let minute = 0; minute < 10; minute++) {
       await world.pass(60_000)
       open()[0]!.end(1006)

@@ -90,6 +90,15 @@ it('a browser\'s own things are what Env takes', () => {
   expect(problems({ 'index.ts': code }, { lib: ['lib.es2022.d.ts', 'lib.dom.d.ts'], types: [], skipLibCheck: false })).toEqual([])
 })
 
+it('an app can name the type of a path function', () => {
+  const code = `
+    import type { Glbp, LivePath } from 'glbp-client'
+    const path: LivePath = async () => '/live'
+    export const connect = (glbp: Glbp) => glbp.socket(path)
+  `
+  expect(problems({ 'index.ts': code }, { lib: ['lib.es2022.d.ts'], skipLibCheck: true })).toEqual([])
+})
+
 /** Compiles `code` with `stream` and `socket` of the client, and again with those of the browser. */
 function listenerProblems(code: string): string[] {
   return problems({

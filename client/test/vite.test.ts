@@ -64,6 +64,7 @@ describe('the config', () => {
     ['{"frontend": {}}', /name agents or gateways/], ['{"frontend": {"agents": "x"}}', /g\.json:1:25: frontend\.agents\[0\]: "x" is not a URL/],
     ['{"frontend": {"agents": [], "gateways": []}}', /name agents or gateways/],
     ['{"frontend": {"agents": ["ftp://a"]}}', /frontend\.agents\[0\]: .*neither HTTP/],
+    ['{"frontend": {"agents": ["http://a?key=secret"]}}', /"http:..a\?…" contains a query/],
     ['{"frontend": {"gateways": [{"url": "http://g", "weight": -1}]}}', /frontend\.gateways\[0\]\.weight: -1 is not .*65535/],
     ['{"frontend": {"gateways": [{"url": "http://g", "wieght": 1}]}}', /gateways\[0\]\.wieght is unknown: use url, weight/],
     ['{"frontend": {"gateways": [{"weight": 1}]}}', /gateways\[0\]\.url is required/],

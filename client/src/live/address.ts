@@ -4,6 +4,7 @@ import { pageOrigin } from '../env.js'
 import type { Member } from '../gateways/member.js'
 import type { PoolSync } from '../pool/sync.js'
 import { POLICY } from '../request/policy.js'
+import { describeValue } from '../secrets.js'
 import { pause } from '../time.js'
 import { bareUrl, isForeign, joinUrl, pathOf } from '../url.js'
 
@@ -24,7 +25,7 @@ export class Address {
 
   /** @throws TypeError if `target` is neither a path nor a valid URL of HTTP or WebSocket. */
   constructor(context: AddressContext, target: string | URL) {
-    if (typeof target !== 'string' && !('href' in Object(target))) throw new TypeError(`glbp: ${String(target)} is neither a path nor a URL: give a path such as /live`)
+    if (typeof target !== 'string' && !('href' in Object(target))) throw new TypeError(`glbp: ${describeValue(target)} is neither a path nor a URL: give a path such as /live`)
     this.#context = context
     this.given = String(target)
     this.#url = ABSOLUTE.test(this.given) ? toHttp(this.given) : undefined

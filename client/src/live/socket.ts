@@ -12,7 +12,7 @@ const FIRST_REGISTERED_CODE = 3000
 const FIRST_APPLICATION_CODE = 4000
 const LAST_CODE = 4999
 const REASON_BYTES_MAX = 123
-/** A fixed query is suspected after this many refusals in a row. A restart of the BFFs can explain a few. */
+/** An expired token is suspected after this many refusals in a row. A restart of the BFFs can explain a few. */
 const REFUSALS_MAX = 5
 
 interface SocketContext extends LiveContext {
@@ -130,7 +130,7 @@ export class LiveSocket extends Connection<Underlying> implements GlbpSocket {
     const { member, isStable } = this
     this.reconnect()
     if (isStable) this.#refusals = 0
-    else if (member && !this.supply && this.url.includes('?')) void this.#countRefusal(member)
+    else if (member) void this.#countRefusal(member)
   }
 
   #mayReportFailure(): boolean {
@@ -153,11 +153,17 @@ export class LiveSocket extends Connection<Underlying> implements GlbpSocket {
     await this.context.prober.suspect(member)
     this.#refusals = member.outcome === 'ok' ? this.#refusals + 1 : 0
     if (this.#refusals < REFUSALS_MAX || this.ended) return
-    // The rest of the path may hold a secret too.
-    const start = new URL(this.url).pathname.split('/', 2).join('/')
-    this.context.warnOnce(`gateways that pass their probes keep refusing the socket whose path begins with ${start}. Each attempt uses the same query. `
-      + 'If that holds a token that has expired, give socket() a function that returns the path with a fresh token. '
-      + 'Otherwise check that the proxy passes WebSockets on', 'refused socket')
+    // Any part of the path may be the token, so the warning shows none.
+    this.context.warnOnce(`gateways that pass their probes keep refusing a socket. ${this.#tokenRemedy} `
+      + 'Otherwise check that the user is still logged in, and that the proxy passes WebSockets on', 'refused socket')
+  }
+
+  get #tokenRemedy(): string {
+    const forPath = this.supply
+      ? 'If its path holds a token, check that your function returns a fresh one.'
+      : 'If its path or query holds a token that has expired, give socket() a function that returns the path with a fresh token.'
+    if (!this.#protocols?.length) return forPath
+    return `${forPath} If its subprotocols hold such a token, call close() in its \`close\` handler, and then open a new socket with a fresh token.`
   }
 }
 

@@ -1,6 +1,7 @@
 // The syntax of gateway.json, as docs/config.md defines it for the agent.
 import { hostname } from 'node:os'
 import { parseTree, printParseErrorCode, type Node, type ParseError } from 'jsonc-parser'
+import { masked } from '../secrets.js'
 import { BACKSLASH_HINT, hasControlCharacter } from './path.js'
 
 /** An error at a position in the file. */
@@ -44,7 +45,7 @@ function rejectUnescapedPaths(node: Node): void {
 
 /** An error for a value of the wrong kind. */
 export function unexpected(node: Node, path: string, expected: string): ConfigError {
-  const value = node.type === 'string' ? JSON.stringify(node.value) : String(node.value)
+  const value = node.type === 'string' ? JSON.stringify(masked(String(node.value))) : String(node.value)
   const found = node.children ? `an ${node.type}` : value
   return new ConfigError(node, `${path}: ${found} is not ${expected}`)
 }

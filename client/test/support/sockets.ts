@@ -6,6 +6,10 @@ const ROUND_TRIP_MS = 20
 const GATEWAYS = ['http://g1', 'http://g2', 'http://g3']
 
 class FakeSocket extends FakeStream {
+  constructor(url: string, readonly protocols: string[]) {
+    super(url)
+  }
+
   get gateway() {
     return new URL(this.url.replace('ws', 'http')).origin
   }
@@ -23,18 +27,18 @@ class FakeSocket extends FakeStream {
   }
 }
 
-/** @param accepts whether a running BFF accepts a WebSocket with this URL. */
-export async function socketSite(seed = 1, accepts: (url: string) => boolean = () => true) {
+/** @param accepts whether a running BFF accepts a WebSocket with this URL and these subprotocols. */
+export async function socketSite(seed = 1, accepts: (url: string, protocols: string[]) => boolean = () => true) {
   const world = new World(seed)
   let served = pool()
   cluster(world, () => served)
   const dialled: FakeSocket[] = []
-  function dial(url: string) {
-    const socket = new FakeSocket(url)
+  function dial(url: string, protocols: string | string[] = []) {
+    const socket = new FakeSocket(url, [protocols].flat())
     dialled.push(socket)
     setTimeout(() => {
       if (socket.readyState) return
-      if (world.hosts.get(socket.gateway) !== 'down' && accepts(url)) socket.tell('open')
+      if (world.hosts.get(socket.gateway) !== 'down' && accepts(url, socket.protocols)) socket.tell('open')
       else socket.end(1006)
     }, ROUND_TRIP_MS)
     return socket as never

@@ -1,0 +1,16 @@
+// Warnings, errors and events end up in error trackers, so they must not repeat an app's passwords and tokens.
+
+/** A password may contain `@`, so the last one ends the user info. */
+const USER_INFO = /\/\/[^/]*@/g
+/** A query or a fragment, and everything after it, because a query that is not encoded may contain spaces. */
+const QUERY = /(?:\?|(\S)#)\S.*$/s
+
+/** A text that may quote URLs, such as another library's error message, without their user info and queries. */
+export const withoutSecrets = (text: string): string => text.replace(QUERY, '$1').replace(USER_INFO, '//')
+
+/** An invalid setting, for its error message. It shows that there is a query, which may be the mistake, but not what the query holds. */
+export const masked = (value: string): string => value.replace(/\/\/.*@/s, '//').replace(/([?#]).+$/s, '$1…')
+
+/** A value of the wrong type, for an error message. The text of an object can hold anything, so only its class is shown. */
+export const describeValue = (value: unknown): string =>
+  (Object(value) === value ? Object.prototype.toString.call(value) : withoutSecrets(String(value)))

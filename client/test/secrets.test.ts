@@ -1,0 +1,64 @@
+// No warning, error or event repeats a password or a query of the app. live-tokens.test.ts has the cases of a path function.
+import axios, { type AxiosError } from 'axios'
+import { afterEach, expect, it, vi } from 'vitest'
+import { glbpAdapter } from '../src/axios/index.js'
+import { createGlbp, type GlbpError, type GlbpOptions } from '../src/index.js'
+import { cluster, pool, World } from './world.js'
+
+afterEach(() => {
+  vi.clearAllTimers()
+  vi.useRealTimers()
+})
+
+it.each<[unknown, string]>([
+  [{ agents: ['https://a1/pool?key=secret'] }, '"https://a1/pool?…" has a query'],
+  [{ gateways: ['https://g1#secret'] }, '"https://g1#…" has a query'],
+  [{ agents: 'https://user:secret@a1/pool?key=secret' }, '"https://a1/pool?…" is not a list'],
+  [{ agents: new URL('https://a1/pool?key=secret') }, 'https://a1/pool?… is not a list'],
+  [{ gateways: ['https://g1'], allow: ['https://user:secret@g1'] }, '"https://g1" is not https://host'],
+])('the error for the options %j shows the value without its secret', (options, message) => {
+  expect(() => createGlbp(options as GlbpOptions)).toThrow(message)
+})
+
+it('the error for a foreign URL shows no part of a password that contains @', async () => {
+  await expect(createGlbp({ gateways: ['http://g1'] }).fetch('http://user:top@secret@other/api')).rejects.toThrow('glbp: http://other/api is neither')
+})
+
+it('the warning about a wrong probe.path shows the path without its query', async () => {
+  const world = new World()
+  cluster(world)
+  for (const { url } of pool().gateways) world.hosts.set(url, { status: 404 })
+  createGlbp(world.options({ probe: { path: '/ping?key=secret' } })).start()
+  await world.pass(30_000)
+  expect(world.warnings.join()).toMatch(/\/ping.* answered 404/)
+  expect(world.warnings.join()).not.toContain('secret')
+})
+
+it("the warning about a path function does not repeat the browser's error for an invalid subprotocol", async () => {
+  const world = new World()
+  cluster(world)
+  function socket(_url: string, protocols?: string | string[]): never {
+    throw new DOMException(`Failed to construct 'WebSocket': The subprotocol '${String(protocols)}' is invalid.`, 'SyntaxError')
+  }
+  await createGlbp(world.options({ pool: pool(), env: { ...world.env(), socket } })).socket(() => '/live', 'Bearer secret')
+  await world.pass(100)
+  expect(world.warnings).toEqual([expect.stringContaining('(its path or a subprotocol is not valid for a WebSocket)')])
+})
+
+// node-fetch is one of the libraries whose errors quote the URL.
+it.each([
+  ['/api?token=secret', /request to http:\/\/g\d\/api$/],
+  ['/api', /request to http:\/\/g\d\/api failed$/],
+])('the attempts and the event `failover` for %s have the error of fetch or axios, but no query', async (path, reason) => {
+  const gateways = ['http://g1', 'http://g2']
+  const glbp = createGlbp({ gateways, env: { fetch: (url) => Promise.reject(new Error(`request to ${url as string} failed`)), warn: vi.fn() } })
+  const reasons: unknown[] = []
+  glbp.on('failover', (event) => reasons.push(event.reason))
+  const adapter = glbpAdapter(glbp, { adapter: ({ url }) => Promise.reject(new axios.AxiosError(`request to ${url} failed`, 'ERR_NETWORK')) })
+  for (const send of [() => glbp.fetch(path), () => axios.get(path, { adapter })]) {
+    const { attempts } = (await send().catch((error: unknown) => error)) as GlbpError | (AxiosError & Pick<GlbpError, 'attempts'>)
+    reasons.push(...attempts.map(({ error }) => error))
+  }
+  glbp.stop()
+  expect(reasons).toEqual(Array(6).fill(expect.stringMatching(reason)))
+})
