@@ -77,3 +77,17 @@ clusterTest('drain --wait starts over after an interruption', OPTIONS, async ({ 
   assert.equal((await command.exited).code, 0, command.text());
   assert.ok(now() - restored >= CLIENTS_MS);
 });
+
+for (const leaves of [false, true])
+  for (const drained of [false, true])
+    clusterTest(`drain --wait ${drained ? 'continues when a drained' : 'starts over when a serving'} host stops its agent, and leave_on_terminate is ${leaves}`, {
+      n: 3, patch: ({ groups }) => Object.assign(groups[0], { refresh_ms: REFRESH_MS, leave_on_terminate: leaves }),
+    }, async ({ hosts: [host, other] }) => {
+      if (drained) await startWait(other, 'drain', 60).then((command) => command.exited);
+      const command = await startWait(host, 'drain', 60);
+      other.kill('SIGTERM');
+      await other.agent.exited;
+      assert.ok(!command.exit, 'the agent stopped during the wait');
+      assert.equal((await command.exited).code, 0, command.text());
+      assert.equal(command.text().includes('interrupted: another agent went down'), !drained, command.text());
+    });
