@@ -28,7 +28,8 @@ static const struct form forms[] = {
     {.usage = "top",
      .summary = "show a live view of the cluster",
      .details = "Shows the gateways and the latest events, and keeps them up to date, even while\n"
-                "the agent restarts. Press q to quit.\n",
+                "the agent restarts. If not all gateways fit on the screen, those in trouble come\n"
+                "first, and a line counts the rest. Press q to quit.\n",
      .example = "  glbpctl top\n"},
     {.usage = "pool [GROUP] [--json]",
      .summary = "list the gateways as clients see them",

@@ -7,6 +7,7 @@
 int main(int argc, char **argv)
 {
     bool rewrite = argc > 1 && strcmp(argv[1], "--rewrite") == 0;
-    Suite *const suites[] = {ctl_suite(rewrite), wait_suite(), ctl_command_suite(), NULL};
+    Suite *const suites[] = {ctl_suite(rewrite), top_suite(), wait_suite(), ctl_command_suite(),
+                             NULL};
     return run_suites(suites);
 }

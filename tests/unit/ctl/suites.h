@@ -7,6 +7,7 @@
 
 Suite *ctl_suite(bool rewrite_golden);
 Suite *ctl_command_suite(void);
+Suite *top_suite(void);
 Suite *wait_suite(void);
 
 #endif
