@@ -82,6 +82,13 @@ test('localhost is quoted wherever the http block passes requests to it', () => 
     '"proxy_pass http://localhost:3000" (/etc/nginx/proxy.inc:1)');
 });
 
+test('localhost is quoted for the other protocols too', () => {
+  for (const line of [
+    'fastcgi_pass localhost:9000', 'scgi_pass localhost:9000', 'uwsgi_pass localhost:9000', 'uwsgi_pass suwsgi://localhost:9000',
+    'grpc_pass localhost:50051', 'grpc_pass grpcs://localhost:50051', 'memcached_pass localhost:11211',
+  ]) assert.equal(ask('localhost_upstreams', shop(`location / { ${line}; }`)), `"${line}" (${FILE}:1)`);
+});
+
 test('other uses of localhost are not quoted', () => {
   for (const text of [
     shop('location / { proxy_pass http://127.0.0.1:3000/localhost; # proxy_pass http://localhost:3000;\n }'),
@@ -90,6 +97,9 @@ test('other uses of localhost are not quoted', () => {
     'upstream bff { server 127.0.0.1:3000; server localhost:3001 down; }',
     shop('location / { proxy_pass http://localhost:3000$request_uri; } location /a { proxy_pass http://localhost:$port; }'),
     `${shop('location / { proxy_pass http://localhost; }')} upstream localhost { server 127.0.0.1:3000; }`,
+    shop('location / { fastcgi_pass unix:/run/localhost; fastcgi_param SERVER_NAME localhost; proxy_cache_bypass localhost; }'),
+    shop('location / { grpc_pass grpc://localhost.example.com:50051; } location /a { uwsgi_pass localhost:$port; }'),
+    `${shop('location / { fastcgi_pass localhost; }')} upstream localhost { server 127.0.0.1:9000; }`,
     'map $host $kind { server localhost; }',
     '} stream { upstream database { server localhost:5432; }',
   ]) assert.equal(ask('localhost_upstreams', text), '', text);
