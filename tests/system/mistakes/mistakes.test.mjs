@@ -116,7 +116,7 @@ const MISTAKES = [
     [ONE, doctorNotes(/note: web: glbpd-handover does not run on bff-3\. .* enable --now glbpd-handover/)],
     [ALL, doctorNotes(/note: web: glbpd-handover does not run on bff-1, bff-2, bff-3\./)], runCommand(/run (systemctl .*) there/)],
   ['the address is removed', DROP_ADDRESSES,
-    [ONE, doctorNotes(/note: web: the virtual addresses send no connections to bff-3\. .* enable --now glbpd-forward/)],
+    [ONE, doctorNotes(/note: web: the virtual addresses send no connections to bff-3\. .* systemctl restart glbpd-forward/)],
     [TWO, everyDoctorSays(/only bff-1 serves its virtual addresses, so they cannot fail over: on bff-\d, bff-\d, set the same groups\[\]\.addresses/)],
     restoreAddresses],
 ];

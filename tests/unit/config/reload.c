@@ -313,6 +313,24 @@ static bool entry_has(const char *reference, const char *start, const char *end,
     return found;
 }
 
+/* The forwarder reads these settings only when it starts. */
+START_TEST(the_reference_says_which_changes_need_a_restart_of_the_forwarder)
+{
+    char *reference = NULL;
+    size_t len;
+    FILE *out = open_memstream(&reference, &len);
+    glbp_config_print_settings(out, false);
+    fclose(out);
+
+    static const char *const rows[] = {"| `control` |", "| `groups[].name` |", "| `groups[].id` |",
+                                       "| `groups[].addresses` |", "| `groups[].ports` |"};
+    for (size_t i = 0; i < sizeof(rows) / sizeof(rows[0]); i++)
+        ck_assert_msg(entry_has(reference, rows[i], "\n", "of glbpd-forward"), "%s", rows[i]);
+    ck_assert(!entry_has(reference, "| `groups[].max_members` |", "\n", "glbpd-forward"));
+    free(reference);
+}
+END_TEST
+
 START_TEST(the_reference_says_which_changes_need_a_restart)
 {
     char *reference = NULL;
@@ -335,7 +353,7 @@ START_TEST(the_reference_says_which_changes_need_a_restart)
 
         snprintf(row, sizeof(row), "| `%s` |", path);
         snprintf(item, sizeof(item), ".It Ic %s\n", path);
-        ck_assert_msg(entry_has(reference, row, "\n", restart ? "| restart |" : "| reload |"), "%s",
+        ck_assert_msg(entry_has(reference, row, "\n", restart ? "| restart" : "| reload |"), "%s",
                       path);
         ck_assert_msg(entry_has(reference, item, "\n.", "a change needs a restart") == restart,
                       "%s", path);
@@ -366,5 +384,6 @@ TCase *config_reload(void)
     tcase_add_test(tcase, reload_applies_a_new_port);
     tcase_add_test(tcase, the_longest_url_has_a_default_check);
     tcase_add_test(tcase, the_reference_says_which_changes_need_a_restart);
+    tcase_add_test(tcase, the_reference_says_which_changes_need_a_restart_of_the_forwarder);
     return tcase;
 }
