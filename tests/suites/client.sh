@@ -2,11 +2,12 @@
 # The job compare runs that comparison, and the job comparison tests its program.
 phase=compute
 jobs=(quick slow crowd types compare comparison)
-! wants quick slow || builds=("$preset")
+! wants quick || builds=("$preset glbpd") # for test/agent.test.ts
 packages=(openssl)
 ! wants compare comparison || packages+=(git)
 node_modules=(client)
-slow=(test/latency.test.ts test/simulation/simulation.test.mjs test/types.test.ts)
+slow=(test/{chunks-slow-link,gaps,harmless,latency,live-duplicates,outliers,probes,slow-link,types}.test.ts
+    test/simulation/simulation.test.mjs)
 
 compare_with_last_release() {
     local name="no story is worse than in the last release" last
