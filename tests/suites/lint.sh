@@ -1,10 +1,10 @@
 # Formatting, static analysis, layering and documentation checks.
 phase=compute
 urgent=yes
-jobs=(quick tidy tidy-changed cppcheck)
+jobs=(quick tidy tidy-changed cppcheck cppcheck-changed)
 builds=(release)
 packages=(clang-format clang-tidy shellcheck)
-! wants cppcheck || packages+=(cppcheck)
+! wants cppcheck cppcheck-changed || packages+=(cppcheck)
 node_modules=(tests/lint tests/lint/manual)
 
 # includers_of HEADER: prints the files that include it, by its path or from its own folder.
@@ -27,7 +27,7 @@ list_changed_c() {
     local last file
     last=$(commit_of "$(list_releases | tail -n 1)")
     has_release "$last" || return 0
-    echo proto/core.c # tidy needs one file that the build compiles
+    echo proto/core.c # each analyser needs one file that the build compiles
     git ls-files --others --exclude-standard -- '*.c'
     git diff --name-only --diff-filter=d "$last" -- '*.c' '*.h' | while read -r file; do
         c_file_for "$file"
@@ -37,6 +37,7 @@ list_changed_c() {
 run() {
     case $1 in
     tidy-changed) TIDY_FILES=$(list_changed_c | sort -u) tests/lint/run tidy ;;
+    cppcheck-changed) CPPCHECK_FILES=$(list_changed_c | sort -u) tests/lint/run cppcheck ;;
     *) tests/lint/run "$1" ;;
     esac
 }
