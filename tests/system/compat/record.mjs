@@ -1,21 +1,33 @@
 #!/usr/bin/env node
-// Records the fixtures of a release in tests/golden/releases/VERSION, by running it. Needs root.
+// Records the fixtures of a release in tests/golden/releases, by running it. Needs root.
 //
-//   GLBPD=$(tests/system/compat/build-release VERSION) tests/system/compat/record.mjs VERSION
+//   GLBPD=$(tests/system/compat/build-release VERSION) tests/system/compat/record.mjs VERSION CONFIGS
+//
+// CONFIGS is a folder with the configuration files that the release ships or prints. Of these files and of the
+// release's public names, only the new ones are stored.
 import '../../support/script.mjs';
-import { copyFileSync, mkdirSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { Cluster, GLBPD } from '../../support/cluster/cluster.mjs';
 import { equalPools, outOfPools } from '../../support/cluster/predicates.mjs';
+import { RELEASES } from '../../support/releases.mjs';
+import { GOLDEN, readConfigs, recordConfigs, recordNames } from './fixtures.mjs';
 import { publicNames } from './names.mjs';
 
 const STATE_WRITE_MS = 3000;
-const dir = new URL(`../../golden/releases/${process.argv[2]}/`, import.meta.url);
-const save = (name, text) => writeFileSync(new URL(name, dir), text);
+const [release, configFolder = ''] = process.argv.slice(2);
+const configs = existsSync(configFolder) ? readConfigs(configFolder) : [];
+if (!RELEASES.includes(release) || configs.length === 0) {
+  console.error('usage: record.mjs VERSION CONFIGS; tests/releases.txt must list VERSION, and the folder CONFIGS must hold its configuration files');
+  process.exit(2);
+}
+const dir = join(GOLDEN, release);
+const save = (name, text) => writeFileSync(join(dir, name), text);
 mkdirSync(dir, { recursive: true });
 
 const cluster = new Cluster({ n: 4 });
 await cluster.prepare();
-save('names.txt', `${(await publicNames(cluster, GLBPD)).join('\n')}\n`);
+const names = await publicNames(cluster, GLBPD);
 
 // The stored pool has one gateway of each kind: reweighted, crashed, healthy and drained.
 const [host, crashed] = cluster.hosts;
@@ -26,5 +38,7 @@ await cluster.until(crashed.crash(), (world) => outOfPools(alive, crashed.name)(
   { timeout: 30000, stable: STATE_WRITE_MS, what: 'the crash' });
 save('pool.json', (await host.get('/pool')).body);
 save('incarnation.txt', `${(await host.status()).incarnation}\n`);
-copyFileSync(`${host.config.state_dir}/state`, new URL('state', dir));
+copyFileSync(`${host.config.state_dir}/state`, join(dir, 'state'));
+recordNames(release, names);
+recordConfigs(release, configs);
 await cluster.stop();
