@@ -1,4 +1,4 @@
-// Adds the settings of docs/security.md to the HTTPS site of docs/https.md, and follows that page's steps for a second key.
+// Gives the HTTPS site of docs/https.md the restrictions of docs/go-live.md, and follows the steps of docs/security.md for a second key.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readPage } from '../../support/markdown.mjs';
@@ -12,6 +12,7 @@ import { addProxy, assertAddressesHidden, readHttps } from './start-https.mjs';
 import { Reader } from './start-reader.mjs';
 
 const page = readPage('docs/security.md');
+const goLive = readPage('docs/go-live.md');
 
 /** Replaces `auth` in the host's file with that line of the page. */
 async function setAuth({ root }, line) {
@@ -52,7 +53,7 @@ test('Security', { timeout: 180_000 }, async (t) => {
   await deployBff(site, https.bff);
   await addProxy(reader, https, 'nginx');
   await site.each((host) => host.install());
-  reader.saveConfig(https.config.replace('{\n', `{\n${page.intro.code({ language: 'json' })}`));
+  reader.saveConfig(goLive.code({ language: 'jsonc' }));
   await reader.paste(https.agentsLoop);
   const [bff1, bff2, bff3] = site.hosts;
 
@@ -62,7 +63,7 @@ test('Security', { timeout: 180_000 }, async (t) => {
   }));
 
   await t.test("the client's allow admits them, and a pattern for another domain does not", async () => {
-    const allow = page.intro.code({ language: 'ts' });
+    const [allow] = /allow: \[.*\],/.exec(goLive.code({ language: 'ts' }));
     const visitWith = (host, line) => visit(host, `import { createGlbp } from 'glbp-client'
       export const glbp = createGlbp({ ${https.clientLines} ${line} sharedSessions: true })
       glbp.start()`, { users: 1, requests: 1 });

@@ -1,0 +1,51 @@
+// Adds the group's keys that docs/pool.md and docs/guide.md show to the running site of Get started.
+import assert from 'node:assert/strict';
+import { test } from 'node:test';
+import { readPage } from '../../support/markdown.mjs';
+import { startPlainSite } from './plain-site.mjs';
+
+const FILE = '/etc/glbpd/gateway.json';
+const [pool, guide] = [readPage('docs/pool.md'), readPage('docs/guide.md')];
+
+const CACHE = pool.section('Health and weights').intro.code({ language: 'json' });
+const OTHERS = [
+  pool.section('Panic threshold').code({ language: 'json' }),
+  pool.section('Slow start').code({ language: 'json' }),
+  guide.section('Timers').code({ language: 'json' }),
+  guide.section('Two sites').code({ containing: 'labels' }),
+  guide.section('Two sites').code({ containing: 'witness_timeout_ms' }),
+];
+
+const parseFile = (file) => JSON.parse(file.replace(/^\/\/.*/, ''));
+const parseKeys = (keys) => JSON.parse(`{${keys}}`);
+
+test("a reader who copies the cache's example keeps the checks of either setup", () => {
+  const kept = parseKeys(CACHE).checks.filter(({ name }) => name !== 'cache');
+  const files = [readPage('docs/start.md').code({ containing: '"groups"' }), readPage('docs/https.md').code({ containing: '"groups"' })];
+  for (const file of files) assert.deepEqual(kept, parseFile(file).groups[0].checks);
+});
+
+test("a group's keys", { timeout: 180_000 }, async (t) => {
+  const site = await startPlainSite(t);
+  const [bff1, bff2] = site.hosts;
+  const original = parseFile(await bff1.root.run(`cat ${FILE}`));
+
+  async function reloadWith(keys) {
+    await bff1.root.save(JSON.stringify({ ...original, groups: [{ ...original.groups[0], ...parseKeys(keys) }] }), FILE);
+    await bff1.root.run('glbpctl reload');
+  }
+
+  await t.test('a dead cache lowers the weight to 40, also after a restart of the BFF', async () => {
+    await reloadWith(CACHE);
+    await bff2.untilWeights([40, 100, 100]);
+    await bff1.stopGateway();
+    await bff2.untilWeights([0, 100, 100]);
+    await bff1.startGateway();
+    await bff2.untilWeights([40, 100, 100]);
+  });
+
+  await t.test('the agent accepts each of the other examples as keys of its group', async () => {
+    for (const keys of OTHERS) await reloadWith(keys);
+    await bff2.untilWeights([100, 100, 100]);
+  });
+});
