@@ -56,18 +56,20 @@ export async function reloadNginx(host, lines, api) {
   await eventually(() => host.root.run(`test ! -e /proc/${worker}`));
 }
 
-/** Resolves, once it has scraped all agents, with a function that runs a query. */
-export async function startPrometheus(host) {
-  const targets = host.site.hosts.map(({ name }) => `${name}:8081`);
-  await host.root.save(JSON.stringify({
-    // The interval also limits a scrape's duration, and one that times out makes GlbpAgentDown pending.
-    global: { scrape_interval: '3s', evaluation_interval: '1s' },
-    rule_files: [`${INSTALL}/alerts.yml`],
-    scrape_configs: [{ job_name: 'glbpd', static_configs: [{ targets }] }],
-  }), 'prometheus.yml');
+const quickScrapes = ({ hosts }) => JSON.stringify({
+  // The interval also limits a scrape's duration, and one that times out makes GlbpAgentDown pending.
+  global: { scrape_interval: '3s', evaluation_interval: '1s' },
+  rule_files: ['alerts.yml'],
+  scrape_configs: [{ job_name: 'glbpd', static_configs: [{ targets: hosts.map(({ name }) => `${name}:8081`) }] }],
+});
+
+/** Resolves, once it has scraped all agents, with a function that runs a query. `config` is prometheus.yml, which gets alerts.yml beside it. */
+export async function startPrometheus(host, config = quickScrapes(host.site)) {
+  await host.root.save(config, 'prometheus.yml');
+  await host.root.run(`cp '${INSTALL}/alerts.yml' .`);
   host.root.start('prometheus', `exec '${pathOfProgram('prometheus')}' --config.file=prometheus.yml --storage.tsdb.path=/run/prometheus`);
   const query = async (text) => (await host.getJson(`http://127.0.0.1:9090/api/v1/query?query=${encodeURIComponent(text)}`)).data.result;
-  await eventually(async () => assert.equal((await query('up == 1')).length, targets.length), 90_000);
+  await eventually(async () => assert.equal((await query('up == 1')).length, host.site.hosts.length), 90_000);
   // GlbpNoAgent is pending until the first scrape.
   await eventually(async () => assert.deepEqual(await query('ALERTS'), []));
   return query;

@@ -162,6 +162,24 @@ describe('the check of docs/https.md', SIDE_BY_SIDE, () => {
     await eventually(async () => assert.deepEqual(await loggedMethods(), ['OPTIONS', 'GET', 'GET', 'OPTIONS']));
   });
 
+  readerTest("an upstream of three hosts passes only the first check, until the hosts' names lead to the local BFF", 3, async (reader, { hosts: [host] }) => {
+    const local = page.section('Replace an upstream of several hosts').spans.find((span) => span.startsWith('http://'));
+    const upstream = 'upstream bffs { server 10.0.0.1:3000; server 10.0.0.2:3000; server 10.0.0.3:3000; }\n';
+    const spreading = replace(SHOP, `proxy_pass ${local};`, 'proxy_pass http://bffs;');
+    await adopt(reader, replace(https.bff, ", '127.0.0.1')", ')'));
+    await install(reader, upstream + spreading);
+    await assertDoctorQuiet(reader);
+    assert.deepEqual(await wrongOutputs(reader, RUNNING), []);
+    assert.deepEqual(await wrongOutputs(reader, STOPPED), [RUNNING[0].output], 'another host responds for the stopped BFF');
+
+    // The site's name keeps the upstream for other callers, and a copy of its block gets the hosts' names.
+    await install(reader, upstream + replace(withoutMarked(spreading), https.fiveLines, '') + replace(SHOP, 'server_name shop.example.com;', ''));
+    await assertDoctorQuiet(reader);
+    assert.deepEqual(await wrongOutputs(reader, [...RUNNING, ...STOPPED]), []);
+    await host.root.run('systemctl stop bff');
+    assert.match(await reader.paste(`curl -fsS --resolve shop.example.com:443:10.0.0.1 ${HTTPS_SITE}/api/hello`), /bff-[23]/);
+  });
+
   readerTest('it notices a preflight that meets a login', 3, async (reader) => {
     const withLogin = addBelow('location /api/ {', 'if ($cookie_login = "") { return 401; }');
     const preflight = RUNNING.slice(1);
