@@ -6,7 +6,7 @@ packages=(nodejs iproute2 nftables procps util-linux passwd curl openssl jq node
 servers=(nginx)
 ! wants start-proxy || servers+=(caddy pebble)
 ! wants start-certbot || servers+=(certbot python3-certbot-nginx pebble)
-! wants recipes || servers+=(prometheus)
+! wants recipes go-live || servers+=(prometheus)
 node_modules=(tests client client/example tests/system/setup)
 
 run() {
