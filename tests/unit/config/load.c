@@ -416,9 +416,10 @@ START_TEST(settings_reference_is_printed)
     glbp_config_print_settings(out, true);
     fclose(out);
     ck_assert_ptr_nonnull(strstr(
-        text,
-        ".It Ic groups[].timers.hold_ms\nsilence after which an agent is declared down; at least 3 "
-        "x hello_ms\n(50..600000; default: 1000; 4 x hello_ms if hello_ms is above 333)\n"));
+        text, ".It Ic groups[].timers.hold_ms\n"
+              "how long an agent may be silent before the others treat it as lost.\n"
+              "It must be at least 3 x hello_ms (50..600000; default: 1000, or 4 x hello_ms\n"
+              "if hello_ms is above 333)\n"));
     free(text);
 }
 END_TEST
