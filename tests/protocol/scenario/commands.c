@@ -1,4 +1,6 @@
 /* The commands of a script, except those for the network (links.c) and `expect` (expect.c). */
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -46,6 +48,18 @@ static void do_node(struct scenario *scenario, char **words, size_t n)
     scenario->hosts_named++;
     for (size_t i = 2; i < n; i++)
         scenario_set(scenario, host, &host->config, words[i]);
+}
+
+/* nodes N: defines the hosts n1 to nN. */
+static void do_nodes(struct scenario *scenario, char **words, size_t n)
+{
+    (void)n;
+    int64_t count = scenario_number(scenario, words[1]);
+    for (int64_t i = 1; i <= count; i++) {
+        char name[GLBP_NODE_SIZE];
+        snprintf(name, sizeof(name), "n%" PRId64, i);
+        do_node(scenario, (char *[]){words[0], name}, 2);
+    }
 }
 
 static void do_defaults(struct scenario *scenario, char **words, size_t n)
@@ -315,14 +329,11 @@ static const struct {
     {"http", 2, do_http},       {"link", 2, do_link},         {"address", 2, do_address},
     {"clock", 2, do_clock},     {"advance", 2, do_advance},   {"mark", 1, do_mark},
     {"uptime", 2, do_uptime},   {"running", 2, do_running},   {"scatter", 3, do_scatter},
+    {"nodes", 2, do_nodes},
 };
 
-void scenario_command(struct scenario *scenario, char **words, size_t n)
+static void run_command(struct scenario *scenario, char **words, size_t n)
 {
-    if (strcmp(words[0], "expect") == 0) {
-        scenario_expect(scenario, words + 1, n - 1);
-        return;
-    }
     for (size_t i = 0; i < sizeof(commands) / sizeof(commands[0]); i++) {
         if (strcmp(commands[i].name, words[0]) == 0 && n >= commands[i].words) {
             commands[i].run(scenario, words, n);
@@ -331,4 +342,20 @@ void scenario_command(struct scenario *scenario, char **words, size_t n)
     }
     if (!scenario_network(scenario, words, n))
         scenario_error(scenario, "unknown command, or too short: %s", words[0]);
+}
+
+void scenario_command(struct scenario *scenario, char **words, size_t n)
+{
+    if (strcmp(words[0], "expect") == 0) {
+        scenario_expect(scenario, words + 1, n - 1);
+        return;
+    }
+    if (n > 1 && strcmp(words[1], "*") == 0) {
+        for (size_t i = 0; i < scenario->hosts_named; i++) {
+            words[1] = scenario->world->hosts[i].label;
+            run_command(scenario, words, n);
+        }
+        return;
+    }
+    run_command(scenario, words, n);
 }

@@ -141,10 +141,11 @@ static uint64_t sum_of(const struct expect_query *query, const char *what)
         if (strcmp(what, "actives") == 0)
             sum += scenario->states[i] == GLBP_ACTIVE;
         else
-            sum += strcmp(what, "changes") == 0  ? tally->changes
-                   : strcmp(what, "claims") == 0 ? tally->claims
-                   : strcmp(what, "tables") == 0 ? tally->tables
-                                                 : tally->sent;
+            sum += strcmp(what, "changes") == 0       ? tally->changes
+                   : strcmp(what, "claims") == 0      ? tally->claims
+                   : strcmp(what, "tables") == 0      ? tally->tables
+                   : strcmp(what, "tables_sent") == 0 ? tally->tables_sent
+                                                      : tally->sent;
     }
     return sum;
 }
@@ -160,7 +161,7 @@ static const struct {
     {"serving", 1, read_pool},    {"gateway", 3, read_gateway}, {"rejected", 2, read_rejected},
     {"pools", 1, read_pools},     {"actives", 1, NULL},         {"changes", 1, NULL},
     {"claims", 1, NULL},          {"tables", 1, NULL},          {"sent", 1, NULL},
-    {"stall_ms", 1, read_status}, {"dropped", 1, read_dropped},
+    {"stall_ms", 1, read_status}, {"dropped", 1, read_dropped}, {"tables_sent", 1, NULL},
 };
 
 /* Fills query->answer with the value on the selected hosts, or "differs" if they disagree. */

@@ -35,8 +35,12 @@ static size_t count_nodes(const struct scenario_script *script)
 {
     size_t n = 0;
     for (size_t i = 0; i < script->n; i++) {
-        for (size_t k = 0; k < script->blocks[i].script.n; k++)
-            n += strncmp(script->blocks[i].script.lines[k].text, "node ", 5) == 0;
+        for (size_t k = 0; k < script->blocks[i].script.n; k++) {
+            const char *text = script->blocks[i].script.lines[k].text;
+            n += strncmp(text, "node ", 5) == 0;
+            if (strncmp(text, "nodes ", 6) == 0)
+                n += strtoul(text + 6, NULL, 10);
+        }
     }
     return n;
 }

@@ -22,6 +22,8 @@ enum scenario_show {
 /* One host's counters since the last `mark` command. */
 struct tally {
     uint64_t changes, claims, tables, sent;
+    uint64_t tables_sent;
+    struct glbp_stamp last_sent; /* of the last slice that it sent */
 };
 
 struct scenario {

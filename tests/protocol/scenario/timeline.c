@@ -67,6 +67,19 @@ void scenario_record(struct scenario *scenario, const struct sim_host *host, con
     lines_add(&scenario->block->actual, line, 0);
 }
 
+/* Counts the versions of the table of which the host has sent at least one slice. */
+static void count_tables_sent(struct tally *tally, const struct glbp_output *out)
+{
+    static struct glbp_message msg;
+    for (size_t i = 0; i < out->sends_n; i++) {
+        if (glbp_message_read(out->sends[i].payload, out->sends[i].len, &msg) != GLBP_ACCEPTED ||
+            msg.kind != GLBP_SLICE || glbp_stamp_cmp(&msg.report.stamp, &tally->last_sent) == 0)
+            continue;
+        tally->last_sent = msg.report.stamp;
+        tally->tables_sent++;
+    }
+}
+
 void scenario_after(void *ctx, struct sim_host *host, const struct glbp_input *in, int result,
                     const struct glbp_output *out)
 {
@@ -75,6 +88,7 @@ void scenario_after(void *ctx, struct sim_host *host, const struct glbp_input *i
     (void)in;
     (void)result;
     tally->sent += out->sends_n;
+    count_tables_sent(tally, out);
     char text[GLBP_EVENT_TEXT_SIZE];
     for (size_t i = 0; i < out->events_n; i++) {
         const struct glbp_event *event = &out->events[i];

@@ -140,5 +140,6 @@ TCase *clusters_case(void);
 TCase *reloads_case(void);
 TCase *events_case(void);
 TCase *interface_case(void);
+TCase *many_hosts_case(void);
 
 #endif

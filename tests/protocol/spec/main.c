@@ -24,6 +24,7 @@ int main(void)
     suite_add_tcase(suite, reloads_case());
     suite_add_tcase(suite, events_case());
     suite_add_tcase(suite, interface_case());
+    suite_add_tcase(suite, many_hosts_case());
     SRunner *runner = srunner_create(suite);
     srunner_run_all(runner, CK_ENV);
     int failed = srunner_ntests_failed(runner);
