@@ -1,9 +1,9 @@
 #!/usr/bin/env node
-// What an agent costs while nothing happens, in clusters of several sizes, and whether each cluster works. Beside each agent runs keepalived.
+// What an agent costs while nothing happens, in clusters of several sizes, and how soon each cluster agrees. Beside each agent runs keepalived.
 // Beside the first runs a program that only wakes as often and asks the gateway: the least that this machine charges for it. Needs root.
 //
 //   cmake --preset release -DGLBP_TESTS=ON && cmake --build --preset release
-//   tests/bench/rest.mjs [--hosts 3,32] [--seconds 60] [--hello 1000] [--multicast]
+//   tests/bench/rest.mjs [--hosts 3,64] [--seconds 60] [--hello 1000] [--multicast]
 //
 //   --hosts       the sizes of the clusters, which run one after the other
 //   --hello       ms; keepalived announces itself as often. Without it, glbpd has its default timers
@@ -46,7 +46,7 @@ const seconds = Number(options.seconds);
 const hello = options.hello && Number(options.hello);
 const sizes = options.hosts.split(',').map(Number);
 if (!sizes.every((size) => Number.isInteger(size) && size >= 3 && size < KEEPALIVED_ADDRESS))
-  throw new Error(`--hosts takes numbers from 3 to ${KEEPALIVED_ADDRESS - 1}, such as 3,32, not "${options.hosts}"`);
+  throw new Error(`--hosts takes numbers from 3 to ${KEEPALIVED_ADDRESS - 1}, such as 3,64, not "${options.hosts}"`);
 useServers('keepalived');
 
 function writeAgentConfig({ net, dir }, i) {
@@ -114,6 +114,21 @@ function untilAgreed({ net, dir }, hosts) {
 
 const countInLogs = (agents, pattern) => agents.flatMap((agent) => agent.text().match(pattern) ?? []).length;
 
+/** Starts all agents together. Reads their logs until they agree, since requests for their pools would slow them down. */
+async function startAgents(cluster, start) {
+  const { net, dir } = cluster;
+  const configs = net.hosts.map((i) => writeAgentConfig(cluster, i));
+  const begun = now();
+  const agents = net.hosts.map((i) => start('agent', i, [GLBPD, '-c', configs[i - 1]]));
+  await until(`${agents.length} agents to log the same whole pool; see ${dir}`, () => {
+    const tables = agents.map((agent) => agent.text().match(/table \S+, gateways in rotation: \d+/g)?.at(-1));
+    return tables.every((table) => table === tables[0]) && tables[0]?.endsWith(`: ${agents.length}`);
+  }, 120_000);
+  const startMs = now() - begun;
+  await untilAgreed(cluster, net.hosts);
+  return { agents, startMs, elections: countInLogs(agents, /state \w+ -> Active/g) };
+}
+
 async function measureRest(net, agents, others) {
   const processes = [...agents, ...others];
   const changes = () => countInLogs(agents, /-(STATECHANGE|AVG|MEMBER|GATEWAY):/g);
@@ -153,9 +168,8 @@ async function measure(size) {
     start('bff', i, ['node', BFF, '--port', '3000', '--name', `bff-${i}`]);
     await until(`the BFF of host ${i}; see ${dir}`, () => curl(net, i, 'http://127.0.0.1:3000/health'));
   }
-  const agents = net.hosts.map((i) => start('agent', i, [GLBPD, '-c', writeAgentConfig(cluster, i)]));
+  const { agents, ...started } = await startAgents(cluster, start);
   const keepaliveds = net.hosts.map((i) => start('keepalived', i, keepalivedCommand(cluster, i)));
-  await untilAgreed(cluster, net.hosts);
   // It wakes for its own hello, for those of the others, and twice for the check. It starts last, because it ends if the BFF is slow,
   // as it can be while all agents start.
   const least = start('least', 1, [LEAST, '3000', String(Math.round(size * 1000 / (hello ?? HELLO_MS)) + 2)]);
@@ -168,7 +182,7 @@ async function measure(size) {
   rmSync(dir, { recursive: true, force: true });
 
   const medianOf = (processes) => (what) => median(processes.map((process) => uses.get(process)[what]));
-  return { ...rest, takeoverMs, agent: medianOf(agents), leader: medianOf([agents[leader - 1]]), keepalived: medianOf(keepaliveds), least: medianOf([least]) };
+  return { ...started, ...rest, takeoverMs, agent: medianOf(agents), leader: medianOf([agents[leader - 1]]), keepalived: medianOf(keepaliveds), least: medianOf([least]) };
 }
 
 const share = (msPerSecond) => `${(msPerSecond / 10).toPrecision(2)} %`;
@@ -186,6 +200,8 @@ const ROWS = {
   "an agent's wake-ups per second": ({ agent }) => Math.round(agent('wakes')),
   'datagrams that an agent sends per second': ({ datagrams }) => Math.round(datagrams),
   'changes of a leader, member or gateway, in all logs': ({ changes }) => changes,
+  'from the start of all agents until they agree': ({ startMs }) => `${(startMs / 1000).toFixed(1)} s`,
+  'leaders during that start': ({ elections }) => elections,
   'until another agent leads, after the leader is killed': ({ takeoverMs }) => `${(takeoverMs / 1000).toFixed(1)} s`,
   "time in which the machine's cores were busy": ({ busy }) => `${Math.round(100 * busy)} %${busy > MOST_BUSY ? ' BUSY' : ''}`,
 };
