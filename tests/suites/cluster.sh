@@ -2,7 +2,7 @@
 root=yes
 jobs=(tests/system/cluster/*.test.mjs)
 builds=("$preset" client release)
-packages=(iproute2 nftables procps curl openssl libfaketime dnsmasq-base bind9-dnsutils node-js-yaml)
+packages=(iproute2 iputils-ping nftables procps curl openssl libfaketime dnsmasq-base bind9-dnsutils node-js-yaml)
 servers=(nginx haproxy prometheus) # the last also gives the unit tests promtool
 node_modules=(client tests)
 ! wants 'tools*' unbound || servers+=(caddy unbound)
