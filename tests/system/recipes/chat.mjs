@@ -12,14 +12,15 @@ export const toLocalChat = (hook) => replace(hook, "url='https://", "url='http:/
 
 /**
  * @param {import('./site.mjs').Site} site
+ * @param {import('./site.mjs').Site['hosts']} [hosts] Those that get a webhook.
  * @returns {Promise<{ messages: () => string[], forgetMessages: () => void }>} The messages are in the order of the hosts.
  */
-export async function startChat(site) {
-  const chats = await site.each(async (host) => {
+export async function startChat(site, hosts = site.hosts) {
+  const chats = await Promise.all(hosts.map(async (host) => {
     const chat = host.root.start('chat', 'exec node /run/tools/webhook.mjs');
     await eventually(() => host.root.run('curl -s http://127.0.0.1:9000'));
     return chat;
-  });
+  }));
   return {
     messages: () => chats.flatMap((chat) => chat.text().split('\n').filter(Boolean).map((line) => JSON.parse(line))),
     forgetMessages: () => chats.forEach((chat) => truncateSync(chat.log)),

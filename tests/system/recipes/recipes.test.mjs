@@ -9,6 +9,7 @@ import { sleep } from '../../support/cluster/sh.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
+import { followAutoscaling, scaleInWithoutRecipe } from './autoscaling.mjs';
 import { startChat, toLocalChat } from './chat.mjs';
 import { bootHosts, followSetup, paste, pasteAndSucceed } from './first-page.mjs';
 import { followMonitoring } from './monitoring.mjs';
@@ -399,6 +400,14 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await bff1.root.type(replace(eviction, 'bff-3', 'bff-4'));
     await bff2.untilWeights([100, 100]);
     await eventually(() => bff2.root.run('glbpctl doctor'));
+  });
+
+  recipeTest('Add and remove hosts by autoscaling', followAutoscaling);
+
+  test('without the recipe for autoscaling, removed hosts raise alerts, and a stranger gets requests', { timeout: 400_000 }, (t) => {
+    const site = new Site();
+    t.after(() => site.remove());
+    return scaleInWithoutRecipe(site);
   });
 
   // The package suite runs the commands that remove the programs.
