@@ -120,7 +120,7 @@ readerTest('the HTTPS site needs its route to the agent, its limit for uploads, 
   await eventually(async () => assert.equal((await customer.startOrder({ bytes: 5 * MEGABYTE }).result).status, 413));
 
   // The remedy for a BFF that checks the host's name. Express prefers X-Forwarded-Host to Host.
-  const headerLines = readPage('client/README.md').spans.filter((span) => span.startsWith('proxy_set_header '));
+  const headerLines = readPage('docs/runbook.md').spans.filter((span) => span.startsWith('proxy_set_header '));
   const withSiteName = (nginx) => headerLines.reduce((text, line) => text.replaceAll(line.replace(/\S+;$/, '$host;'), line), nginx);
   const request = (path) => reader.paste(`curl -sSf --resolve bff-1.example.com:443:10.0.0.1 https://bff-1.example.com${path}`);
   await installNginxFile(withSiteName(https.nginx));
