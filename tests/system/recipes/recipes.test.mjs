@@ -13,6 +13,7 @@ import { followAutoscaling, scaleInWithoutRecipe } from './autoscaling.mjs';
 import { startChat, toLocalChat } from './chat.mjs';
 import { bootHosts, followSetup, paste, pasteAndSucceed } from './first-page.mjs';
 import { followMonitoring } from './monitoring.mjs';
+import { changeAddress } from './new-address.mjs';
 import { buildApp, visit } from './node-app.mjs';
 import { configWith, cronJobOf, MODES, pathOf, Recipe, replace, stepsOf, TITLES } from './page.mjs';
 import { HEALTH_PORT_CONFIG, NGINX_CONFIG, reloadNginx, startNginx, startPrometheus } from './servers.mjs';
@@ -26,6 +27,7 @@ const yaml = createRequire(import.meta.url)('/usr/share/nodejs/js-yaml');
 const inRepository = (path) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
 
 const DRAIN_FILE = 'Drain with a file';
+const NEW_ADDRESS = "Change a host's IP address";
 
 /** Subsections with a test of their own. */
 const BLUE_GREEN = 'Switch from blue to green';
@@ -337,7 +339,8 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Run the agent under pm2', async (recipe, site) => {
-    const [bff1, ...others] = await site.install(PLAIN_CONFIG);
+    // The other hosts keep the file of Get started, so the recipe's file must have the same cluster.
+    const [bff1, ...others] = await site.install(configWith('"groups": [ { "name": "web" } ]'));
     for (const host of others) await host.start();
     const user = bff1.shell('dev');
     await user.save(recipe.take('jsonc'));
@@ -400,6 +403,14 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await bff1.root.type(replace(eviction, 'bff-3', 'bff-4'));
     await bff2.untilWeights([100, 100]);
     await eventually(() => bff2.root.run('glbpctl doctor'));
+  });
+
+  recipeTest(NEW_ADDRESS, (recipe, site) => changeAddress(recipe, site, false));
+
+  test(`${NEW_ADDRESS}, if the URLs have names`, { timeout: 400_000 }, (t) => {
+    const site = new Site();
+    t.after(() => site.remove());
+    return changeAddress(new Recipe(NEW_ADDRESS), site, true);
   });
 
   recipeTest('Add and remove hosts by autoscaling', followAutoscaling);
