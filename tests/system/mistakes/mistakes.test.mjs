@@ -44,7 +44,7 @@ const GETS_PAGE = /gets an HTML page, so it may pass while the gateway is down/;
 const PORT_8080 = /127\.0\.0\.1:8080: Address already in use; .* choose another port/;
 const OTHER_NAME = /gets a certificate that does not cover shop\.example\.com: install/;
 const closed = (number) => new RegExp(`cannot reach bff-${number} at http://10.0.0.${number}:8008, .*: open TCP port 8008 between the hosts`);
-const noForwarder = (node) => new RegExp(`${node} runs no forwarder, .*: run systemctl enable --now glbpd-forward there`);
+const noForwarder = (node) => new RegExp(`${node} runs no forwarder, .*: run systemctl .* glbpd-forward there`);
 
 async function takePort8080(host) {
   await host.root.run('systemctl stop glbpd');
@@ -110,8 +110,10 @@ const MISTAKES = [
   // ---- The address ----
   ['the forwarder is disabled', 'systemctl disable --now glbpd-forward; systemctl restart glbpd',
     [ONE, doctorSays(noForwarder('bff-3'))], [TWO, doctorSays(noForwarder('bff-2'), noForwarder('bff-3'))],
-    [ALL, doctorSays(/no forwarder is running .*: run systemctl enable --now glbpd-forward/, noForwarder('bff-2'))],
+    [ALL, doctorSays(/no forwarder is running .*: run systemctl enable glbpd-forward/, noForwarder('bff-2'))],
     runCommand(/run (systemctl [^;]*) there/)],
+  ['the group is renamed while the forwarder runs', reconfigure('s/"name": "web"/"name": "shop"/'),
+    [ALL, doctorSays(/no forwarder is running/)], runCommand(/no forwarder is running .*: run (systemctl [^;]*);/)],
   ['the handover is disabled', 'systemctl disable --now glbpd-handover',
     [ONE, doctorNotes(/note: web: glbpd-handover does not run on bff-3\. .* enable --now glbpd-handover/)],
     [ALL, doctorNotes(/note: web: glbpd-handover does not run on bff-1, bff-2, bff-3\./)], runCommand(/run (systemctl .*) there/)],

@@ -8,7 +8,7 @@ START_TEST(a_member_that_announces_no_forwarder_is_named_while_it_is_alive)
     ck_assert_str_eq(diagnose(), "");
     world.members[1].report.flags |= GLBP_FLAG_NO_FORWARDER;
     ASSERT_HAS(diagnose(), "bff-3 runs no forwarder");
-    ASSERT_HAS(diagnose(), "systemctl enable --now glbpd-forward there");
+    ASSERT_HAS(diagnose(), "&& systemctl restart glbpd-forward there");
     ck_assert_uint_eq(glbp_conditions_flags(&world.active, "web"), 0);
     lose_agent(1, GLBP_GATEWAY_SUSPECT);
     ck_assert_ptr_null(strstr(diagnose(), "forwarder"));
