@@ -32,15 +32,18 @@ static void check_holder(json_t *findings, const json_t *entry)
             glbp_fmt_text(entry, "holder"));
 }
 
-/* Only a privileged user can read the ruleset. */
+/* Only a privileged user can read the ruleset. Its chains are named after the ID that the group had
+ * when the forwarder started. */
 static void check_rules(json_t *findings, const json_t *group, bool v4)
 {
     char why[GLBP_NFT_ERROR_SIZE];
     if (glbp_preflight_has_capability(CAP_NET_ADMIN) &&
         !glbp_nft_exists((uint32_t)glbp_fmt_number(group, "id"), v4, why))
-        glbp_doctor_add_finding(findings, "this host",
-                                "the %s nftables rules of group %s are missing (%s); " ADVICE,
-                                v4 ? "IPv4" : "IPv6", glbp_fmt_text(group, "name"), why);
+        glbp_doctor_add_finding(
+            findings, "this host",
+            "the %s nftables rules of group %s are missing (%s); " ADVICE
+            ". If you have changed the group's id, run systemctl restart glbpd-forward",
+            v4 ? "IPv4" : "IPv6", glbp_fmt_text(group, "name"), why);
 }
 
 static void check_group(json_t *findings, const json_t *group)

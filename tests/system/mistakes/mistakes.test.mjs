@@ -114,6 +114,8 @@ const MISTAKES = [
     runCommand(/run (systemctl [^;]*) there/)],
   ['the group is renamed while the forwarder runs', reconfigure('s/"name": "web"/"name": "shop"/'),
     [ALL, doctorSays(/no forwarder is running/)], runCommand(/no forwarder is running .*: run (systemctl [^;]*);/)],
+  ['the group gets another ID while the forwarder runs', reconfigure('s/"name": "web",/& "id": 7,/'),
+    [ALL, doctorSays(/nftables rules of group web are missing/)], runCommand(/changed the group's id, run (.*)/)],
   ['the handover is disabled', 'systemctl disable --now glbpd-handover',
     [ONE, doctorNotes(/note: web: glbpd-handover does not run on bff-3\. .* enable --now glbpd-handover/)],
     [ALL, doctorNotes(/note: web: glbpd-handover does not run on bff-1, bff-2, bff-3\./)], runCommand(/run (systemctl .*) there/)],
