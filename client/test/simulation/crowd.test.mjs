@@ -2,11 +2,39 @@
 import { describe, expect, it } from 'vitest'
 import { playWithBalancer } from './crowd/balancer.mjs'
 import { playCrowd, USERS } from './crowd/crowd.mjs'
+import { countFailures, FAULTS } from './crowd/full-site.mjs'
 import { SCENES } from './crowd/scenes.mjs'
 import { loadClient } from './load.mjs'
 
 const SEED = 1
+const TWENTY_SEEDS = Array.from({ length: 20 }, (_, index) => index + 1)
 const createGlbp = await loadClient({ source: process.env.SOURCE })
+
+/** @param {(seed: number) => Promise<number>} measure */
+async function meanOf(seeds, measure) {
+  let sum = 0
+  for (const seed of seeds) sum += await measure(seed)
+  return sum / seeds.length
+}
+
+// The figures without readmission are those of glbpd 0.18.0, for the same seeds.
+describe('readmission', { timeout: 0 }, () => {
+  it('saves a fifth of the failures in a spike', async () => {
+    const meanWithout = 201.5
+    expect(await meanOf(TWENTY_SEEDS, async (seed) => (await playCrowd(createGlbp, SCENES.spike, seed)).failed)).toBeLessThan(0.8 * meanWithout)
+  })
+
+  it('lets a nearly full site recover within 20 s of a lost host', async () => {
+    expect(await meanOf([1, 2], async (seed) => (await playCrowd(createGlbp, SCENES['bench-six-lost'], seed)).recoveryS)).toBeLessThanOrEqual(20)
+  })
+
+  it.each([
+    { fault: 'a route takes 5 s, and a queue turns into a hang', meanWithout: 8.45, deviation: 0.76 },
+    { fault: 'a gateway starts to return 502', meanWithout: 1.1, deviation: 0.45 },
+  ])('fails no more requests, beyond the spread of the seeds, if $fault', async ({ fault, meanWithout, deviation }) => {
+    expect(await meanOf(TWENTY_SEEDS, (seed) => countFailures(createGlbp, FAULTS[fault], seed))).toBeLessThanOrEqual(meanWithout + deviation)
+  })
+})
 
 describe('a crowd', { timeout: 0 }, () => {
   it.each(['spike', 'lost', 'drain', 'few-pages'])('is well within 30 s of a load balancer in the scene %s', async (name) => {

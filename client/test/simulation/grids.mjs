@@ -82,14 +82,19 @@ const PRELUDES = {
   'after overload': { healthMs: 2, steps: [...OVERLOAD, ...onAll('restore HOST'), ...repeat(10, WORK)] },
 }
 
-/** The page's usual gateway, g2, fails while the pool shows high latencies, which the client could mistake for an overload. */
-const highLatencies = () => grid('latency', {
+/** A gateway fails while the pool shows high latencies, which the client could mistake for an overload. The page's usual one is g2. */
+const highLatencies = (sessions, hosts) => grid('latency', {
   prelude: Object.keys(PRELUDES),
-  step: ['hang g2', 'refuse g2', 'power-off g2', 'drain g2', 'maintain g2', 'overload g2 5000'],
-  sessions: ['shared', 'separate'],
-}, ({ prelude, step, sessions }) => ({
+  step: ['hang HOST', 'refuse HOST', 'power-off HOST', 'drain HOST', 'maintain HOST', 'overload HOST 5000']
+    .flatMap((step) => hosts.map((host) => step.replace('HOST', host))),
+  sessions: [sessions],
+}, ({ prelude, step }) => ({
   setup: { proxy: true, sharedSessions: sessions === 'shared', timeout: 10_000, healthMs: PRELUDES[prelude].healthMs },
   steps: ['open A', 'socket A', ...repeat(3, WORK), ...PRELUDES[prelude].steps, step, ...repeat(10, WORK)],
 }))
 
-export const gridStories = () => [...returnVisits(), ...firstWrites(), ...interruptions(), ...outages(), ...highLatencies()]
+export const gridStories = () => [
+  ...returnVisits(), ...firstWrites(), ...interruptions(), ...outages(),
+  // With shared sessions, a page can be at any gateway when the fault begins.
+  ...highLatencies('shared', HOSTS), ...highLatencies('separate', ['g2']),
+]

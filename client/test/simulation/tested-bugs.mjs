@@ -6,6 +6,9 @@ const CLIENT = fileURLToPath(new URL('../..', import.meta.url))
 
 /** @typedef {{ file: string, right: string, wrong: string, tests: [file: string, name: string] }} TestedBug */
 
+/** @type {(right: string, wrong: string, name: string, testFile?: string) => TestedBug} */
+const inReadmission = (right, wrong, name, testFile = 'readmission') => ({ file: 'gateways/readmission.ts', right, wrong, tests: [testFile, name] })
+
 /** @type {Record<string, TestedBug>} */
 export const TESTED_BUGS = {
   waitTooShort: { file: 'request/waits.ts', right: 'TIMEOUT = 1 / 3', wrong: 'TIMEOUT = 1 / 4', tests: ['slow-link', 'of 2 s avoids'] },
@@ -44,10 +47,28 @@ export const TESTED_BUGS = {
   queueCopy: { file: 'request/exchange.ts', right: 'choice.ranking.patienceMs(member)', wrong: '0', tests: ['queues', 'waits longer'] },
   queueRefusal: { file: 'request/exchange.ts', right: "if (member.outcome === 'refused') return 0", wrong: '', tests: ['queues', 'refuses'] },
   queueTimeout: { file: 'request/exchange.ts', right: '* SHARE_OF_TIMEOUT', wrong: '', tests: ['queues', 'short timeout'] },
-  queueBroken: { file: 'gateways/ranking.ts', right: ' || now - first.ejectedUntil < RETURN_MS', wrong: '', tests: ['queues', 'keeps its delay'] },
-  queueCrash: { file: 'gateways/ranking.ts', right: 'first.lastRequest?.ok === false', wrong: 'false', tests: ['queues', 'keeps its delay'] },
+  queueBroken: { file: 'gateways/ranking.ts', right: ' || this.#core.env.now() - member.ejectedUntil < RETURN_MS', wrong: '', tests: ['queues', 'keeps its delay'] },
+  queueCrash: { file: 'gateways/ranking.ts', right: 'member.lastRequest?.ok === false', wrong: 'false', tests: ['queues', 'keeps its delay'] },
   queueRetry: { file: 'request/exchange.ts', right: 'this.#copyAt > this.#context.env.now()', wrong: 'false', tests: ['queues', 'still copied'] },
   queueOldPool: { file: 'gateways/ranking.ts', right: 'queues.update(measured', wrong: 'queues.update(members', tests: ['queues', 'no longer follows'] },
+  readmitNever: { file: 'request/routing.ts', right: 'choice.pickFirst(', wrong: 'choice.pick(', tests: ['readmission', 'writes alike'] },
+  readmitProbe: { file: 'request/routing.ts', right: 'member === choice.readmission.choice', wrong: 'false', tests: ['readmission', 'writes alike'] },
+  readmitKey: { file: 'gateways/choice.ts', right: 'session === undefined ? (this.readm', wrong: 'true ? (this.readm', tests: ['readmission', 'a key'] },
+  readmitAbort: { file: 'request/stall.ts', right: ' || this.#isReadmitted', wrong: '', tests: ['readmission', 'is not aborted'] },
+  readmitUpload: { file: 'gateways/evidence.ts', right: ' && !duringUpload', wrong: '', tests: ['readmission-rule', 'an upload'] },
+  readmitHang: inReadmission(' && !isRequestLate', '', 'as fast as'),
+  readmitOldReply: inReadmission('now - at < REPLY_TTL_MS', 'true', '5 s old', 'readmission-rule'),
+  readmitFewSlow: inReadmission('2 * queued.length > others.length', 'true', 'three are idle'),
+  readmitMaintenance: inReadmission('hasQueue(gateway) && ', '', 'in maintenance'),
+  readmitDrained: inReadmission('if (weight > 0) ', '', 'drained'),
+  readmitLost: inReadmission(' && !isHostLost', '', 'host is lost', 'readmission-rule'),
+  readmitBroken: inReadmission(' || this.#ranking.hasFailedRequests(member)', '', 'has failed its request'),
+  readmitSessions: inReadmission('!sharedSessions || ', '', 'are separate'),
+  readmitMethods: inReadmission('!staysWithOne || ', '', 'it uses'),
+  readmitLabels: inReadmission('stayOn || Object.keys(prefer).length || ', '', 'has the option'),
+  readmitDeadAfter: inReadmission('!trustsHostLoss || ', '', 'deadAfter'),
+  readmitOldPool: inReadmission(' || !trust.countsAsEvidence', '', 'no longer follows'),
+  readmitOrigin: inReadmission('!isAtOrigin && ', '', 'own origin'),
   stopUnstarted: { file: 'client.ts', right: 'this.#starts = Math.max(', wrong: 'if (!this.#starts) return; this.#starts = Math.max(', tests: ['stop', 'ends the probes'] },
 }
 

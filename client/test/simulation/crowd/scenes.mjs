@@ -5,6 +5,9 @@ const outage = (load, fault, setup) => ({ load, setup, steps: [`${fault} g0`, 'w
 const faultInSpike = (fault) => spike(1.15, {}, ['wait 20000', `${fault} g0`, 'wait 10000', 'restore g0'])
 const SESSIONS = { sharedSessions: false }
 
+/** The rows of tests/bench/overload.mjs have more pages, which stay open, and have seen its usual queues. */
+const BENCHMARK = { pages: 192, visitMs: Infinity, warmUpMs: 45_000 }
+
 /** BFFs like gunicorn or PHP-FPM, whose requests differ in length and come at random. */
 const WORKERS = { workers: 8, serviceMs: 400, serviceSpread: 1, randomArrivals: true, pages: 200, warmUpMs: 30_000 }
 const busy = (load, steps, setup) => ({ load, setup: { ...WORKERS, ...setup }, steps, isSteady: true })
@@ -16,6 +19,10 @@ export const SCENES = {
   lost: outage(0.75, 'power-off'),
   drain: outage(0.75, 'drain'),
   'few-pages': spike(1.2, { pages: 48 }),
+
+  'bench-spike': spike(1.3, BENCHMARK),
+  'bench-few': spike(1.2, { ...BENCHMARK, pages: 48 }),
+  'bench-six-lost': outage(0.85, 'power-off', { ...BENCHMARK, hosts: 6 }),
 
   'busy-drain': busy(0.6, ['drain g0', 'wait 90000']),
   'busy-80': busy(0.8, ['wait 90000']),
