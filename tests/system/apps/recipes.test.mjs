@@ -160,8 +160,8 @@ test('nginx: the page can read the 502 of a dead BFF', async (t) => {
   assert.deepEqual(await warnings(/Access-Control/), []);
 });
 
-test("nginx: with the README's change to bff.conf, the BFF sees the site's name in both headers", async (t) => {
-  const headerLines = readPage('client/README.md').spans.filter((span) => span.startsWith('proxy_set_header '));
+test("nginx: with the runbook's change to bff.conf, the BFF sees the site's name in both headers", async (t) => {
+  const headerLines = readPage('docs/runbook.md').spans.filter((span) => span.startsWith('proxy_set_header '));
   const withSiteName = (nginx) => headerLines.reduce((text, line) => text.replaceAll(line.replace(/\S+;$/, '$host;'), line), nginx);
   const routes = (app) => app.get('/api/host', ({ headers }, response) => response.json([headers.host, headers['x-forwarded-host']]));
   await open(t, { routes, nginx: plainProxy });
