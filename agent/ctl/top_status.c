@@ -10,6 +10,7 @@
 #include "proto/text.h"
 
 #define WARNINGS_KEPT 3 /* these take precedence over gateways */
+#define EVENTS_SHARE  6 /* a shortened view leaves one row in six for the events */
 
 /* In the order in which gateways get a row. */
 enum trouble { FAILED, AT_RISK, IDLE, HEALTHY, TROUBLES_N };
@@ -258,8 +259,8 @@ static void shorten(struct view *view, size_t rows)
 char *glbp_top_status(const json_t *status, bool colour, size_t rows)
 {
     struct view view = whole_view(status);
-    if (!fits(&view, rows))
-        shorten(&view, rows);
+    if (!fits(&view, rows + 1)) /* the empty line at the end need not fit */
+        shorten(&view, rows - rows / EVENTS_SHARE);
     char *text = format_view(&view, colour);
     free(view.rows);
     return text;

@@ -170,6 +170,32 @@ START_TEST(gateways_that_all_fit_stay_in_the_order_of_their_slots)
 }
 END_TEST
 
+/* Each site fills its screen exactly. */
+static const struct {
+    size_t groups, hosts, rows;
+} full_screens[] = {{1, 3, 7}, {2, 3, 13}, {3, 4, 22}, {1, 20, 24}};
+
+START_TEST(events_displace_no_gateway_while_all_fit)
+{
+    for (size_t i = 0; i < full_screens[_i].groups; i++)
+        add_group("web", (int)full_screens[_i].hosts);
+    for (size_t spare = 0; spare < 6; spare++) {
+        draw(full_screens[_i].rows + spare);
+        ck_assert_uint_eq(count("web-"), full_screens[_i].groups * full_screens[_i].hosts);
+    }
+    draw(full_screens[_i].rows + 2);
+    ASSERT_SHOWS("event 30");
+}
+END_TEST
+
+START_TEST(a_failed_gateway_shows_on_a_screen_that_is_one_row_short)
+{
+    change(add_group("web", 21), 21, DOWN);
+    draw(24);
+    ASSERT_SHOWS("web-21 ", "7 more gateways", "event 30");
+}
+END_TEST
+
 START_TEST(no_screen_is_too_small)
 {
     add_group("web", 24);
@@ -194,6 +220,9 @@ Suite *top_suite(void)
     tcase_add_test(tcase, many_warnings_leave_room_for_gateways_and_events);
     tcase_add_test(tcase, warnings_are_cut_only_as_far_as_needed);
     tcase_add_test(tcase, gateways_that_all_fit_stay_in_the_order_of_their_slots);
+    tcase_add_loop_test(tcase, events_displace_no_gateway_while_all_fit, 0,
+                        (int)(sizeof(full_screens) / sizeof(full_screens[0])));
+    tcase_add_test(tcase, a_failed_gateway_shows_on_a_screen_that_is_one_row_short);
     tcase_add_test(tcase, no_screen_is_too_small);
     suite_add_tcase(suite, tcase);
     return suite;
