@@ -60,8 +60,9 @@ const firing = (alertname, alerts) => ({
 });
 
 const PEERS = 'of the addresses in transport.peers';
-/** @type {(cluster: string, count?: number) => [object, string]} */
-const severalMiss = (cluster, count = 1) => [{ glbp_cluster: cluster }, `${cluster}: several agents do not hear ${count} ${PEERS}`];
+/** @type {(cluster: string, count?: number, labels?: object) => [object, string]} */
+const severalMiss = (cluster, count = 1, labels = {}) =>
+  [{ job: 'glbpd', glbp_cluster: cluster, ...labels }, `${cluster}: several agents do not hear ${count} ${PEERS}`];
 /** @type {(host: number, text: string, labels?: object) => [object, string]} */
 const about = (host, text, labels) => [{ job: 'glbpd', instance: `shop-${host}`, ...labels }, `shop-${host} ${text}`];
 
@@ -86,7 +87,7 @@ const tests = [
     })),
     alert_rule_test: [
       firing('GlbpWarnings', [[3, 2], [4, 2], [5, 1]].map(([host, count]) => about(host, `has ${count} warnings`, { site: 'east' }))),
-      firing('GlbpPeerMissing', [severalMiss('shop'),
+      firing('GlbpPeerMissing', [severalMiss('shop', 1, { site: 'east' }),
         ...[[4, 2], [5, 1]].map(([host, count]) => about(host, `does not hear ${count} ${PEERS}`, { site: 'east' }))]),
     ],
   },
@@ -94,6 +95,13 @@ const tests = [
     name: 'several missing addresses are one alert for each cluster',
     input_series: [...site(() => ({ ownWarnings: [neverHeard('fd00::23')] }), 3), ...site(() => ({ cluster: 'blog' }), 2)],
     alert_rule_test: [firing('GlbpPeerMissing', [severalMiss('shop', 2), severalMiss('blog')]), firing('GlbpWarnings', [])],
+  },
+  {
+    name: 'two clusters of one name keep the labels of their targets, except the one that names each host',
+    input_series: ['prod', 'prod', 'staging', 'staging'].flatMap((env, i) =>
+      agent(i + 1, { labels: `,env="${env}"` }).map(({ series, values }) =>
+        ({ series: series.includes('node=') ? series : series.replace('{', `{node="bff-${i + 1}",`), values }))),
+    alert_rule_test: [firing('GlbpPeerMissing', ['prod', 'staging'].map((env) => severalMiss('shop', 1, { env })))],
   },
   {
     name: 'the only agent that misses a host keeps both alerts, even while its old series linger',
