@@ -9,8 +9,8 @@ import { PLAIN_CONFIG, Site } from './site.mjs';
 const HOSTS = 24;
 const HOOK = toLocalChat(new Recipe('Send a chat message').take('sh'));
 
-const [OUT, MORE_OUT] = ['bff-N', 'at least one more gateway'].map((who) => `glbpd web: ${who} is out of rotation`);
-const [IN, MORE_IN] = ['bff-N', 'at least one more gateway'].map((who) => `glbpd web: ${who} is in rotation`);
+const [OUT, MORE_OUT] = ['bff-N', 'at least one more gateway (see glbpctl pool)'].map((who) => `glbpd web: ${who} is out of rotation`);
+const [IN, MORE_IN] = ['bff-N', 'at least one more gateway (see glbpctl pool)'].map((who) => `glbpd web: ${who} is in rotation`);
 const [OUTAGE, RECOVERY] = ['glbpd web: no gateway is in rotation', 'glbpd web: gateways are in rotation again'];
 
 /** @type {(messages: string[]) => string[]} */
