@@ -11,7 +11,7 @@
 //   --at-once   is the number of cells that run at a time, each on a site of its own.
 //   --trace     prints each cell's queues, pool and diagnosis over time.
 //   --client    adds a system with this tree's agents and another client, given by its dist/index.js or src/index.ts.
-//   --glbpd     is an agent to use instead of building this tree's. Its glbpctl must be in the same folder.
+//   --glbpd     is an agent to use instead of building this tree's. Its glbpctl must be in the same folder, and for the row chromium, glbp-link too.
 //
 // Each cell is printed when it ends. After Ctrl-C or SIGTERM, the table has the cells that had ended.
 import '../support/script.mjs';
@@ -22,7 +22,7 @@ import { useServers } from '../support/servers.mjs';
 import { select } from './comparison.mjs';
 import { printCell, printSummary } from './overload/report.mjs';
 import { DEFAULT_ROWS, ROWS } from './overload/rows.mjs';
-import { systemBuilders } from './overload/systems.mjs';
+import { linkProgram, systemBuilders } from './overload/systems.mjs';
 import { measureCells } from './cells.mjs';
 
 /** Starting a site takes much more CPU time than running it, so the cells start in turn. */
@@ -46,13 +46,14 @@ for (const name of ['runs', 'seed', 'at-once'])
 const rows = select(options.rows, ROWS);
 const builders = systemBuilders(options);
 const systems = select(options.systems, builders).map((name) => ({ name, ...builders[name]() }));
+const link = rows.some((row) => ROWS[row].chromium) ? linkProgram(options) : undefined;
 useServers('nginx', 'haproxy');
 
 const seeds = Array.from({ length: Number(options.runs) }, (_, run) => Number(options.seed) + run);
 // All cells of a run start before the next run's, and the systems of a row run at about the same time.
 const cells = seeds.flatMap((seed) => rows.flatMap((row) => systems
   .filter((system) => system.glbpd || !ROWS[row].needsGlbpd)
-  .map((system) => ({ name: `${row}, ${system.name}, seed ${seed}`, row, system, seed, trace: options.trace }))));
+  .map((system) => ({ name: `${row}, ${system.name}, seed ${seed}`, row, system, seed, link, trace: options.trace }))));
 
 for (const signal of ['SIGINT', 'SIGTERM']) {
   process.on(signal, () => {

@@ -35,7 +35,7 @@ function addWorkers(app, count, record) {
 export function addWork(app, { host, journalFile, workers, workMs }) {
   const journal = openSync(journalFile, 'a');
   function record(request) {
-    const entry = { host, id: request.params.id, method: request.method, sentAt: sentAtOf(request), startedAt: now() };
+    const entry = { host, id: request.get('Request-Id') ?? request.params.id, method: request.method, sentAt: sentAtOf(request), startedAt: now() };
     writeSync(journal, `${JSON.stringify(entry)}\n`);
   }
   if (workers) addWorkers(app, workers, record);

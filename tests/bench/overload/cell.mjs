@@ -8,8 +8,11 @@ import { withQueueingSite } from './site.mjs';
 import { startTrace } from './trace.mjs';
 import { planEvenTraffic, secondsUntilWell } from './traffic.mjs';
 
-const { row: rowName, system, seed, trace } = JSON.parse(process.argv[2]);
+const { row: rowName, system, seed, trace, link } = JSON.parse(process.argv[2]);
 const row = ROWS[rowName];
+
+/** Chromium's requests are timed until this long after the fault. Every cell lasts at least as long. */
+const AFTERMATH_S = 20;
 
 /** A timer for each overdue request would let a busy driver lower the load. */
 const sleepUntil = (time) => time > now() && sleep(time - now());
@@ -56,9 +59,9 @@ async function sendRequests(crowd, faultAt, areStepsOver) {
   return { wellS, requests: planned.slice(0, outcomes.length) };
 }
 
-async function measure({ site, balancerUrl, actions }) {
-  // Puppeteer takes long to load, so the other rows do without it.
-  const closeChromium = row.chromium && await (await import('./chromium.mjs')).openChromium(site.url, system.client, clientOptions(site, row));
+/** @param {import('./chromium.mjs').Browse} [browse] */
+async function measure({ site, balancerUrl, actions }, browse) {
+  const stopBrowsing = await browse?.(site.url, system.client, clientOptions(site, row));
   const { createGlbp } = system.client ? await import(system.client) : {};
   const crowd = new Crowd({ site, row, seed, createGlbp, balancerUrl });
   await crowd.open();
@@ -73,7 +76,9 @@ async function measure({ site, balancerUrl, actions }) {
   ]);
   const cpu = cpuUse();
   crowd.close();
-  const chromium = closeChromium && await closeChromium();
+  // The period does not depend on when the site was well, so that all systems are measured over the same one.
+  const from = Date.now() - now() + faultAt;
+  const chromium = await stopBrowsing?.({ from, to: from + 1000 * (row.faultS + AFTERMATH_S) });
 
   // These requests wait behind any write that is still queued, so the journal is then complete.
   await Promise.all(site.hosts.map((host) => host.counts()));
@@ -86,4 +91,7 @@ async function measure({ site, balancerUrl, actions }) {
   };
 }
 
-process.stdout.write(JSON.stringify(await withQueueingSite(row, system, measure)), () => process.exit());
+const measureSite = (browse) => withQueueingSite(row, system, (parts) => measure(parts, browse));
+// Puppeteer takes long to load, so the other rows do without it.
+const result = await (row.chromium ? (await import('./chromium.mjs')).withChromium(link, measureSite) : measureSite());
+process.stdout.write(JSON.stringify(result), () => process.exit());

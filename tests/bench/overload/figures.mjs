@@ -15,7 +15,8 @@ function tally(values) {
   return counts;
 }
 
-const quantile = (values, share) => Math.round(values.toSorted((a, b) => a - b)[Math.floor(share * values.length)]);
+/** @type {(values: number[], share: number) => number} */
+export const quantile = (values, share) => Math.round(values.toSorted((a, b) => a - b)[Math.floor(share * values.length)]);
 
 /**
  * A session that lives in one BFF's memory ends whenever another process serves its page.

@@ -13,7 +13,7 @@
  * @property {Record<string, number>} steps the actions of ./site.mjs, each with its second from the start of the fault
  * @property {object} [options] for `createGlbp`
  * @property {boolean} [live] each page also holds a WebSocket
- * @property {boolean} [chromium] one more page runs in Chromium
+ * @property {boolean} [chromium] one more page runs in Chromium, with a cookie and behind a link that delays real packets
  * @property {boolean} [needsGlbpd] the load balancers skip this row
  */
 

@@ -1,4 +1,5 @@
 // The contenders. Each is a `balancer` of ./balancers.mjs, or the paths of a `glbpd` and a `client`.
+import { execFileSync } from 'node:child_process';
 import { mkdtempSync, rmSync } from 'node:fs';
 import { tmpdir } from 'node:os';
 import { join, resolve } from 'node:path';
@@ -21,6 +22,17 @@ function lastRelease() {
   const name = RELEASES.at(-1);
   const { glbpd } = buildCommit(commitOf(name));
   return { name, glbpd, client: bundle(join(glbpd, '../../../client/src/index.ts')) };
+}
+
+/**
+ * @param {{ glbpd?: string }} options those of the command line
+ * @returns {string} the path of glbp-link, which delays Chromium's packets
+ */
+export function linkProgram({ glbpd }) {
+  if (glbpd) return resolve(glbpd, '../glbp-link');
+  const tree = buildTree();
+  execFileSync('cmake', ['--build', '--preset', 'release', '--target', 'glbp-link'], { stdio: ['ignore', process.stderr, 'inherit'] });
+  return resolve(tree.glbpd, '../glbp-link');
 }
 
 /**

@@ -25,9 +25,9 @@ const routeOver = (device, destination) => `
 class Link {
   #lines;
 
-  constructor({ roundTripMs, upKbitS, downKbitS, queueMs }) {
+  constructor({ roundTripMs, upKbitS, downKbitS, queueMs, program = join(GLBPD, '../glbp-link') }) {
     const args = [roundTripMs, upKbitS, downKbitS, queueMs].map(String);
-    this.process = new Process([join(GLBPD, '../glbp-link'), ...args], { log: join(SITE_DIR, 'link.log'), talk: true });
+    this.process = new Process([program, ...args], { log: join(SITE_DIR, 'link.log'), talk: true });
     this.process.child.stdin.on('error', () => undefined); // `count` reports the cause
     this.#lines = createInterface({ input: this.process.child.stdout })[Symbol.asyncIterator]();
   }
