@@ -1,5 +1,5 @@
-/* The rules that keep a large group's work small: sending tables (rule R1), and probing while most
- * agents are silent (rule G5). */
+/* The rules that keep a large group's work small: sending tables (rule R1), and probing while no
+ * agent is heard (rule G5). */
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -161,21 +161,21 @@ static const struct {
     size_t every;           /* hellos from one probe of a silent peer's gateway to the next */
 } silences[] = {
     {.members = 64, .every = 8},
-    {.members = 64, .heard = 30, .every = 8},
     {.members = 64, .resigned = 40, .every = 8},
     {.members = 9, .every = 2},
     {.members = 8, .every = 1},
-    {.members = 64, .heard = 31, .every = 1},
+    {.members = 64, .heard = 1, .every = 1},
+    {.members = 64, .heard = 30, .every = 1},
     {.members = 64, .heard = 9, .resigned = 50, .every = 1},
 };
 
-START_TEST(g5_gateways_take_turns_only_while_most_agents_of_a_large_group_are_silent)
+START_TEST(g5_gateways_take_turns_only_while_no_agent_of_a_large_group_is_heard)
 {
     lead_group_of(silences[_i].members);
     heard[silences[_i].heard] = NULL;
     for (size_t i = 0; i < silences[_i].resigned; i++)
         ck_assert_int_eq(send_goodbye(&peers[silences[_i].heard + i]), GLBP_ACCEPTED);
-    (void)answer_for_hellos(16);
+    size_t most_at_first = answer_for_hellos(16);
 
     size_t most = answer_for_hellos(16);
     for (size_t i = silences[_i].heard; i < silences[_i].members - 1; i++) {
@@ -184,6 +184,8 @@ START_TEST(g5_gateways_take_turns_only_while_most_agents_of_a_large_group_are_si
     }
     if (silences[_i].every > 1)
         ck_assert_uint_le(most, 8);
+    if (silences[_i].every > 1 && silences[_i].resigned == 0)
+        ck_assert_uint_le(most_at_first, 2 * 8); /* a hello may span two turns */
 }
 END_TEST
 
@@ -202,15 +204,32 @@ START_TEST(g5_a_gateway_that_fails_goes_down_one_hello_after_its_turn)
 }
 END_TEST
 
+START_TEST(g5_the_gateways_of_the_state_file_do_not_wait_for_their_turns)
+{
+    static struct glbp_gateway gateways[MEMBERS];
+    lead_group_of(MEMBERS);
+    struct glbp_table stored = *current_table();
+    stored.gateways = memcpy(gateways, stored.gateways, sizeof(gateways));
+    fixture.identity.table = &stored;
+    fixture.identity.incarnation++;
+    restart();
+    heard[0] = NULL;
+    while (state() != GLBP_ACTIVE)
+        (void)answer_for_hellos(1);
+    for (size_t i = 0; i < MEMBERS - 1; i++)
+        ck_assert_int_eq(state_of(peers[i].msg.node), GLBP_GATEWAY_SUSPECT);
+}
+END_TEST
+
 TCase *many_hosts_case(void)
 {
     TCase *tcase = spec_case("many_hosts");
     tcase_add_test(tcase, r1_changes_between_two_ticks_are_sent_as_one_table);
     tcase_add_test(tcase, r1_a_change_before_every_tick_does_not_starve_a_large_table);
     tcase_add_test(tcase, r1_a_change_during_a_large_table_follows_it_at_once);
-    tcase_add_loop_test(tcase,
-                        g5_gateways_take_turns_only_while_most_agents_of_a_large_group_are_silent,
+    tcase_add_loop_test(tcase, g5_gateways_take_turns_only_while_no_agent_of_a_large_group_is_heard,
                         0, sizeof(silences) / sizeof(silences[0]));
     tcase_add_loop_test(tcase, g5_a_gateway_that_fails_goes_down_one_hello_after_its_turn, 0, 8);
+    tcase_add_test(tcase, g5_the_gateways_of_the_state_file_do_not_wait_for_their_turns);
     return tcase;
 }
