@@ -5,8 +5,11 @@ import { ip4 } from '../../support/cluster/net.mjs';
 import { converged } from '../../support/cluster/predicates.mjs';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { clusterTest } from '../../support/cluster/testing.mjs';
+import { readPage } from '../../support/markdown.mjs';
 import { until } from '../../support/wait.mjs';
 
+const REMEDY = readPage('docs/runbook.md').section('An agent serves an old pool');
+const ROUTES = [REMEDY.code({ containing: '10.0.0.0/24' }), REMEDY.code({ containing: '224.0.0.0/4' })];
 const PATH_MTU = 1100;
 const LONGER_THAN_ITS_WAIT_MS = 13_000;
 
@@ -20,11 +23,11 @@ function pings(from, to, command) {
   return status === 0;
 }
 
-function useLongUrls(config, i) {
+function addLabels(config, i) {
   config.groups[0].labels = { region: `a-region-with-a-long-name-${i}` };
 }
 
-clusterTest('a site that outgrows the MTU of its path is told so, and the remedy works', { n: 8, started: false, period: 200, patch: useLongUrls }, async (cluster) => {
+clusterTest('a site that outgrows the MTU of its path is told so, and the remedy works', { n: 8, started: false, period: 200, patch: addLabels }, async (cluster) => {
   const { net, hosts } = cluster;
   net.nft(`add rule bridge glt forward ip protocol != tcp ip length > ${PATH_MTU} counter name dropped drop`);
   const first = hosts.slice(0, 3);
@@ -43,12 +46,14 @@ clusterTest('a site that outgrows the MTU of its path is told so, and the remedy
 
   const [ping] = /ping -s \d+/.exec(remedy);
   assert.equal(pings(follower, cluster.avg(), ping), false);
-  for (const { i } of hosts) net.run(net.namespace(i), ['ip', 'link', 'set', 'eth0', 'mtu', String(PATH_MTU)]);
+  const commands = ROUTES.join('\n').replaceAll('sudo ', '').replace('10.0.0.0', ip4(0));
+  for (const { i } of hosts) net.run(net.namespace(i), ['sh', '-ec', commands]);
   assert.equal(pings(follower, cluster.avg(), ping), true);
   await agree(cluster, hosts);
   await until('the end of the condition', async () => (await Promise.all(hosts.map(stalePool))).every((found) => !found));
 });
 
+// These faults rarely begin while a table is on its way. The spec tests of rule R5 cover that moment.
 const OTHER_FAULTS = {
   'a pause': { begin: (cluster, host) => host.kill('SIGSTOP'), end: (cluster, host) => host.kill('SIGCONT'), sign: /STALL/ },
   'a partition': { begin: ({ net }, host) => net.isolate(host.i, 'udp'), end: ({ net }) => net.heal() },
