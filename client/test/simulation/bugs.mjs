@@ -30,7 +30,7 @@ const BUGS = {
   connectionsStay: { file: 'live/connection.ts', right: 'REFUSAL_MS = 30_000', wrong: 'REFUSAL_MS = 0' },
   drainRemembered: { file: 'gateways/ranking.ts', right: 'weight === 0 && !(', wrong: 'false && !(' },
   majority: { file: 'pool/follow.ts', right: '|| !pool.majority', wrong: '' },
-  recovery: { file: 'live/socket.ts', right: 'else this.reconnect()', wrong: 'else this.end()' },
+  recovery: { file: 'live/socket.ts', right: 'this.reconnect()', wrong: 'this.end()' },
   stop: { file: 'client.ts', right: 'this.prober.stop()', wrong: '' },
   expect: { file: 'gateways/holders.ts', right: 'key === BROWSER_SESSION ? this.#item', wrong: 'false ? this.#item' },
 }
