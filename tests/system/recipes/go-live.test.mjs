@@ -6,9 +6,8 @@ import { paste } from './first-page.mjs';
 import { pathOf, Recipe, replace } from './page.mjs';
 import { startPrometheus } from './servers.mjs';
 import { deployBff } from './start-hosts.mjs';
-import { addProxy, appWith, HTTPS_SITE, onlyOn, openShop, readHttps, serveHttps, stopBffDuringOrder } from './start-https.mjs';
+import { addProxy, appWith, onlyOn, openShop, readHttps, serveHttps, stopBffDuringOrder } from './start-https.mjs';
 import { readerTest } from './start-reader.mjs';
-import { Customer } from './start-shop.mjs';
 
 const start = readPage('docs/start.md');
 const https = readHttps();
@@ -69,7 +68,7 @@ async function finishSite(reader) {
   await configureAgents(reader, config);
   await deployBff(site, https.bff.replace(/^app\.get\('\/health'.*\n/m, () => DATABASE + route));
   await reader.paste(drainUnit);
-  await app.build(sources, https.hints);
+  const customer = await openShop(reader, https, sources);
   await app.checkTypes();
 
   const metrics = 'curl -fsS http://10.0.0.2:8081/metrics';
@@ -78,12 +77,6 @@ async function finishSite(reader) {
   await reader.paste(metrics);
   await reader.roles();
   await reader.type(doctor);
-
-  await app.start();
-  await app.open(HTTPS_SITE);
-  await app.untilGateways(3);
-  const customer = new Customer(reader);
-  await customer.logIn();
   return customer;
 }
 

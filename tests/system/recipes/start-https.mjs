@@ -101,9 +101,9 @@ export async function serveHttps(reader, https, proxy) {
 }
 
 /** Deploys the app, and resolves with a customer who has logged in. */
-export async function openShop(reader, https) {
+export async function openShop(reader, https, sources = appWith(https.clientLines)) {
   const { app } = reader;
-  await app.build(appWith(https.clientLines), https.hints);
+  await app.build(sources, https.hints);
   await app.start();
   await app.open(HTTPS_SITE);
   await app.untilGateways(3);
