@@ -321,7 +321,28 @@ it('an app whose user navigates quickly after a crash later gets the event of ea
   expect(onClose).toHaveBeenCalledTimes(5)
 })
 
+it('an app whose user navigates quickly after a crash, and then stays, hears of each attempt in a later outage', async () => {
+  const site = await socketSite()
+  let socket = await site.glbp.socket('/live')
+  const onClose = (socket.onclose = vi.fn())
+  await site.world.pass(10_000)
+  await site.outage(2000, [site.open()[0]!.gateway])
+  for (let count = 0; count < 4; count++) {
+    socket.close()
+    socket = await site.glbp.socket('/live')
+    socket.onclose = onClose
+    await site.world.pass(5000)
+  }
+  await site.world.pass(60_000)
+  onClose.mockClear()
+  const before = site.dialled.length
+  await afterOutage(site)
+  expect(onClose.mock.calls.length).toBeGreaterThan(3)
+  expect(onClose).toHaveBeenCalledTimes(site.dialled.length - before)
+})
+
 // Further rooms during an outage look like the habit, for as long as the app keeps them.
+// Known limit: meanwhile, a handler that renews the login gets one chance after an outage. If that fails, its socket stays refused.
 it('an app that only seems to have the habit keeps its sockets, hears of each loss, and of each attempt once it has left those rooms', async () => {
   const site = await socketSite()
   const closes: string[] = []
