@@ -234,6 +234,20 @@ describe.each<[string, LivePath, string[]?]>([
     expect(warnings(/refusing/)).toEqual([])
   })
 
+  it('if one attempt is refused in each of many deploys', async () => {
+    let refusals = 0
+    const { world, glbp, open, drain, dialled, warnings } = await socketSite(1, () => refusals-- <= 0)
+    await glbp.socket(path, protocols)
+    for (let deploy = 0; deploy < 6; deploy++) {
+      await world.pass(40_000)
+      refusals = 1
+      drain(open()[0]!.gateway)
+    }
+    await world.pass(40_000)
+    expect(dialled).toHaveLength(1 + 6 * 2)
+    expect(warnings(/refusing/)).toEqual([])
+  })
+
   it('if only one gateway accepts the socket, and a proxy often closes it', async () => {
     const { world, glbp, open, warnings } = await socketSite(1, (url) => url.startsWith('ws://g2'))
     await glbp.socket(path, protocols)

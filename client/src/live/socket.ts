@@ -129,8 +129,12 @@ export class LiveSocket extends Connection<Underlying> implements GlbpSocket {
     if (isFinal(event)) return void this.end()
     const { member, isStable } = this
     this.reconnect()
-    if (isStable) this.#refusals = 0
-    else if (member) void this.#countRefusal(member)
+    if (member && !isStable) void this.#countRefusal(member)
+  }
+
+  protected override forgetFailures(): void {
+    super.forgetFailures()
+    this.#refusals = 0
   }
 
   #mayReportFailure(): boolean {
