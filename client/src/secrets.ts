@@ -8,8 +8,17 @@ const QUERY = /(?:\?|(\S)#)\S.*$/s
 /** A text that may quote URLs, such as another library's error message, without their user info and queries. */
 export const withoutSecrets = (text: string): string => text.replace(QUERY, '$1').replace(USER_INFO, '//')
 
+/** An `@` after the end of the host. It may end a password that is not encoded, or belong to a query, so neither side of it is safe to show. */
+const AMBIGUOUS_USER_INFO = /\/\/[^/?#]*[/?#].*@.*$/s
+/** The user info of a URL that lacks its scheme. */
+const LEADING_USER_INFO = /^[^/:?#]*:[^/?#]*@/
+
 /** An invalid setting, for its error message. It shows that there is a query, which may be the mistake, but not what the query holds. */
-export const masked = (value: string): string => value.replace(/\/\/.*@/s, '//').replace(/([?#]).+$/s, '$1…')
+export const masked = (value: string): string =>
+  value.replace(AMBIGUOUS_USER_INFO, '//…').replace(USER_INFO, '//').replace(LEADING_USER_INFO, '').replace(/([?#]).+$/s, '$1…')
+
+/** The URL of a live connection, for an error message. Browsers let such a connection send no header, so its path may hold a token too. */
+export const withoutPath = (url: string): string => masked(url).replace(/(\/\/[^/?#]*[/?#]).+$/s, '$1…')
 
 /** A value of the wrong type, for an error message. The text of an object can hold anything, so only its class is shown. */
 export const describeValue = (value: unknown): string =>

@@ -50,6 +50,8 @@ describe.each(['socket', 'events'] as const)('%s() with a function', (kind) => {
     ['returns only a query', () => new URLSearchParams({ token: 'secret' }), /URLSearchParams] is neither a path nor a URL/],
     ['rejects without a reason', () => Promise.reject(undefined), /has failed \(undefined\)/],
     ['returns nothing', () => undefined, /undefined is neither a path nor a URL/],
+    ['returns a foreign URL with a token in its path', () => 'ws://other.example.com/live/secret', /ws:..other.example.com\/… is a URL of neither/],
+    ['returns a URL with a password that is not encoded', () => 'ws://user:secret/+@g1/live', /ws:..… is not a valid URL/],
     ['returns a foreign URL', () => 'ws://other.example.com/live?token=secret', /give the path alone/],
     ['never resolves', never, /has returned nothing within 10 s/],
   ])('that %s is called again, less and less often, and gets a warning', async (_, fail, warning) => {

@@ -76,7 +76,7 @@ describe.each(['socket', 'events'] as const)('%s()', (kind) => {
 
   it('rejects a foreign URL at once if there are no agents', async () => {
     const { outcome } = begin({ gateways: ['http://g1', 'http://g2'], agents: [] })
-    expect(await outcome('ws://g3/live', 0)).toContain("ws://g3/live is a URL of neither the page's origin nor a gateway (http://g1, http://g2)")
+    expect(await outcome('ws://g3/live', 0)).toContain("ws://g3/… is a URL of neither the page's origin nor a gateway (http://g1, http://g2)")
   })
 
   it.each([[true, 'no agent has responded'], [false, 'the client is not started']])('gives up without a pool (started: %s)', async (isStarted, why) => {

@@ -15,6 +15,9 @@ it.each<[unknown, string]>([
   [{ gateways: ['https://g1#secret'] }, '"https://g1#…" has a query'],
   [{ agents: 'https://user:secret@a1/pool?key=secret' }, '"https://a1/pool?…" is not a list'],
   [{ agents: new URL('https://a1/pool?key=secret') }, 'https://a1/pool?… is not a list'],
+  [{ agents: ['https://a1/pool?user=me@example.com&key=secret'] }, '"https://…" has a query'],
+  [{ agents: ['https://user:top#secret@a1/pool'] }, '"https://…" is not a url'],
+  [{ agents: ['user:secret@a1/pool'] }, '"a1/pool" is neither'],
   [{ gateways: ['https://g1'], allow: ['https://user:secret@g1'] }, '"https://g1" is not https://host'],
 ])('the error for the options %j shows the value without its secret', (options, message) => {
   expect(() => createGlbp(options as GlbpOptions)).toThrow(message)

@@ -4,9 +4,9 @@ import { pageOrigin } from '../env.js'
 import type { Member } from '../gateways/member.js'
 import type { PoolSync } from '../pool/sync.js'
 import { POLICY } from '../request/policy.js'
-import { describeValue } from '../secrets.js'
+import { describeValue, withoutPath } from '../secrets.js'
 import { pause } from '../time.js'
-import { bareUrl, isForeign, joinUrl, pathOf } from '../url.js'
+import { isForeign, joinUrl, pathOf } from '../url.js'
 
 /** A path may contain a colon or begin with two slashes, so only a scheme with both marks a URL. */
 const ABSOLUTE = /^\s*[a-z][a-z\d+.-]*:\/\//i
@@ -55,7 +55,7 @@ export class Address {
     const { registry, sync } = this.#context
     if (!this.isUnknown) return
     const gateways = registry.list.map(({ url }) => url).join(', ') || `none is known, because ${sync.started ? 'no agent has responded' : 'the client is not started'}`
-    throw new TypeError(`glbp: ${bareUrl(this.given)} is a URL of neither the page's origin nor a gateway (${gateways}): give the path alone`)
+    throw new TypeError(`glbp: ${withoutPath(this.given)} is a URL of neither the page's origin nor a gateway (${gateways}): give the path alone`)
   }
 
   /** The HTTP URL at this gateway. The path is taken at the first connection, because the URL of a gateway can have a path of its own. */
@@ -89,5 +89,5 @@ function toHttp(url: string): string {
   } catch {
     // The error below covers an invalid URL too.
   }
-  throw new TypeError(`glbp: ${bareUrl(url)} is not a valid URL of HTTP or WebSocket, or it has a user name or password: give the path alone`)
+  throw new TypeError(`glbp: ${withoutPath(url)} is not a valid URL of HTTP or WebSocket, or it has a user name or password: give the path alone`)
 }
