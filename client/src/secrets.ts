@@ -6,7 +6,13 @@ const USER_INFO = /\/\/[^/]*@/g
 const QUERY = /(?:\?|(\S)#)\S.*$/s
 
 /** A text that may quote URLs, such as another library's error message, without their user info and queries. */
-export const withoutSecrets = (text: string): string => text.replace(QUERY, '$1').replace(USER_INFO, '//')
+const withoutSecrets = (text: string): string => text.replace(QUERY, '$1').replace(USER_INFO, '//')
+
+/** The message of an error for a request to `url`. That query has a known end, so a reason after it, such as ECONNREFUSED, can stay. */
+export function reasonWithoutSecrets(message: string, url: string): string {
+  const [query] = /[?#].*$/s.exec(url) ?? []
+  return withoutSecrets(query ? message.split(`${query} `).join(' ') : message)
+}
 
 /** An `@` after the end of the host. It may end a password that is not encoded, or belong to a query, so neither side of it is safe to show. */
 const AMBIGUOUS_USER_INFO = /\/\/[^/?#]*[/?#].*@.*$/s

@@ -50,7 +50,8 @@ it("the warning about a path function does not repeat the browser's error for an
 
 // node-fetch is one of the libraries whose errors quote the URL.
 it.each([
-  ['/api?token=secret', /request to http:\/\/g\d\/api$/],
+  ['/api?token=secret', /request to http:\/\/g\d\/api failed$/],
+  ['/api?q=two words&token=secret', /request to http:\/\/g\d\/api failed$/],
   ['/api', /request to http:\/\/g\d\/api failed$/],
 ])('the attempts and the event `failover` for %s have the error of fetch or axios, but no query', async (path, reason) => {
   const gateways = ['http://g1', 'http://g2']
