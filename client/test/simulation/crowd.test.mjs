@@ -28,6 +28,8 @@ describe('readmission', { timeout: 0 }, () => {
     expect(await meanOf([1, 2], async (seed) => (await playCrowd(createGlbp, SCENES['bench-six-lost'], seed)).recoveryS)).toBeLessThanOrEqual(20)
   })
 
+  // With the 502, readmission does cost something: over 100 seeds, the mean is 1.32 instead of 1.08. The page returns to the late gateway,
+  // whose probes still pass, and its POSTs fail there until the first 502 has come through the queue. The other gateways fail no more.
   it.each([
     { fault: 'a route takes 5 s, and a queue turns into a hang', meanWithout: 8.45, deviation: 0.76 },
     { fault: 'a gateway starts to return 502', meanWithout: 1.1, deviation: 0.45 },
