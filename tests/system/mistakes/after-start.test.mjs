@@ -74,25 +74,30 @@ async function request(site, number, path, options = '') {
 }
 
 /** A browser could read the response, which has this body. */
-function assertReadable(response, body) {
-  assert.match(response, /^HTTP\/2 200/);
+function assertReadable(response, body, version = '2') {
+  assert.ok(response.startsWith(`HTTP/${version} 200`), response);
   assert.equal(response.match(/^access-control-allow-origin: (\*|https:\/\/shop\.example\.com)\r$/gm)?.length, 1, response);
   assert.match(response, body);
 }
 
 /** What a deployed page needs of each host: the pool at its old URL, and an upload above nginx's default limit. */
-async function usePage(site) {
+async function usePage(site, version = '2') {
+  const options = `--http${version} -H Expect:`;
   for (const { number } of site.hosts) {
-    assertReadable(await request(site, number, '/pool/web'), /"url": ?"https:\/\/bff-2\.example\.com"/);
-    assertReadable(await request(site, number, '/api/orders', `--data-binary @${site.dir}/upload`), /\nhttps 10\.9\.0\.1$/);
+    assertReadable(await request(site, number, '/pool/web', options), /"url": ?"https:\/\/bff-2\.example\.com"/, version);
+    assertReadable(await request(site, number, '/api/orders', `${options} --data-binary @${site.dir}/upload`), /\nhttps 10\.9\.0\.1$/, version);
   }
 }
 
-/** Uses the page before, during and after the action. */
+/**
+ * Uses the page before, during and after the action. During the action it uses HTTP/1.1. An nginx that reloads refuses a new HTTP/2
+ * connection with GOAWAY, before it has read a request. A browser then connects again, but curl fails.
+ */
 async function whileInUse(site, action) {
   let isOver = false;
+  await usePage(site);
   async function keepUsing() {
-    for (; !isOver; await sleep(200)) await usePage(site);
+    for (; !isOver; await sleep(200)) await usePage(site, '1.1');
     await usePage(site);
   }
   await Promise.all([keepUsing(), action().finally(() => { isOver = true; })]);
