@@ -27,7 +27,8 @@ function assertWhole(dir, contents = 'contents.md') {
   for (const name of pagesIn('docs')) {
     const [source, copy] = [readPage(`docs/${name}`), readPage(join(dir, name === 'README.md' ? contents : name))];
     assert.deepEqual([copy.outline, copy.codes()], [source.outline, source.codes()], name);
-    assert.deepEqual(kept(source).filter((link) => !kept(copy).includes(link)), [], name);
+    const inCopy = (link) => (join(dirname(name), link) === 'README.md' ? contents : link);
+    assert.deepEqual(kept(source).map(inCopy).filter((link) => !kept(copy).includes(link)), [], name);
   }
 }
 
