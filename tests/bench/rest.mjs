@@ -120,7 +120,8 @@ async function startAgents(cluster, start) {
   const configs = net.hosts.map((i) => writeAgentConfig(cluster, i));
   const begun = now();
   const agents = net.hosts.map((i) => start('agent', i, [GLBPD, '-c', configs[i - 1]]));
-  await until(`${agents.length} agents to log the same whole pool; see ${dir}`, () => {
+  await until(`${agents.length} agents to log the same whole pool; see ${dir}`, async () => {
+    await sleep(agents.length * 4); // reading 64 logs without a pause would take a core from the agents
     const tables = agents.map((agent) => agent.text().match(/table \S+, gateways in rotation: \d+/g)?.at(-1));
     return tables.every((table) => table === tables[0]) && tables[0]?.endsWith(`: ${agents.length}`);
   }, 120_000);
@@ -164,12 +165,14 @@ async function measure(size) {
   addNeighbours(net);
   writeFileSync(join(dir, 'key'), randomBytes(32).toString('hex'), { mode: 0o600 });
 
+  // These start one by one and before the agents, whose cores they would otherwise fill.
+  const keepaliveds = [];
   for (const i of net.hosts) {
+    keepaliveds.push(start('keepalived', i, keepalivedCommand(cluster, i)));
     start('bff', i, ['node', BFF, '--port', '3000', '--name', `bff-${i}`]);
     await until(`the BFF of host ${i}; see ${dir}`, () => curl(net, i, 'http://127.0.0.1:3000/health'));
   }
   const { agents, ...started } = await startAgents(cluster, start);
-  const keepaliveds = net.hosts.map((i) => start('keepalived', i, keepalivedCommand(cluster, i)));
   // It wakes for its own hello, for those of the others, and twice for the check. It starts last, because it ends if the BFF is slow,
   // as it can be while all agents start.
   const least = start('least', 1, [LEAST, '3000', String(Math.round(size * 1000 / (hello ?? HELLO_MS)) + 2)]);
