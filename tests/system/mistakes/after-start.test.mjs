@@ -76,7 +76,7 @@ async function request(site, number, path, options = '') {
 /** A browser could read the response, which has this body. */
 function assertReadable(response, body, version = '2') {
   assert.ok(response.startsWith(`HTTP/${version} 200`), response);
-  assert.equal(response.match(/^access-control-allow-origin: (\*|https:\/\/shop\.example\.com)\r$/gm)?.length, 1, response);
+  assert.equal(response.match(/^access-control-allow-origin: (\*|https:\/\/shop\.example\.com)\r$/gim)?.length, 1, response);
   assert.match(response, body);
 }
 
