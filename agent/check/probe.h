@@ -27,15 +27,17 @@ struct glbp_prober {
     struct glbp_curl_loop *transfers;
     glbp_probe_cb on_result;
     void *ctx;
-    struct glbp_prober_probe *probes; /* in progress */
+    struct glbp_prober_probe *probes; /* queued or in progress; the newest is first */
+    uv_idle_t starter;                /* active while a probe is queued */
 };
 
 void glbp_prober_init(struct glbp_prober *prober, struct glbp_curl_loop *transfers,
                       glbp_probe_cb on_result, void *ctx);
 
-/* Starts a probe at once. on_result is called once, maybe before this returns, or never if the
- * probe is skipped (see struct glbp_probe), or if a probe of the node at another origin replaces
- * it. spec: copied. timeout_ms: >= 1. */
+/* Queues a probe. Each pass of the loop starts one, and its timeouts count from then. on_result is
+ * called once, maybe before this returns. It is never called if the probe is skipped (see struct
+ * glbp_probe), or if a later probe of the node replaces it: one at another origin, or one of the
+ * same URL while this one is queued. spec: copied. timeout_ms: >= 1. */
 void glbp_prober_start(struct glbp_prober *prober, uint32_t group_id, const struct glbp_probe *spec,
                        uint32_t timeout_ms);
 

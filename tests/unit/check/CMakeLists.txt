@@ -2,7 +2,7 @@
 add_library(check-fixture OBJECT fixture.c server.c)
 target_link_libraries(check-fixture PUBLIC glbp-daemon PkgConfig::CHECK PkgConfig::SSL)
 target_link_options(check-fixture INTERFACE -Wl,--wrap=getaddrinfo -Wl,--wrap=glbp_log -Wl,--wrap=stat
-    -Wl,--wrap=curl_multi_poll)
+    -Wl,--wrap=curl_multi_poll -Wl,--wrap=curl_multi_add_handle -Wl,--wrap=curl_multi_remove_handle)
 
 add_unit_test(unit-check
     addresses_test.c
@@ -15,6 +15,7 @@ add_unit_test(unit-check
     kinds_test.c
     load_test.c
     main.c
+    probe_queue_test.c
     probe_test.c
     reload_test.c
     resolver_test.c

@@ -47,6 +47,10 @@ CURLMcode __real_curl_multi_poll(CURLM *multi, struct curl_waitfd *fds, unsigned
                                  int *ret);
 CURLMcode __wrap_curl_multi_poll(CURLM *multi, struct curl_waitfd *fds, unsigned n, int ms,
                                  int *ret);
+CURLMcode __real_curl_multi_add_handle(CURLM *multi, CURL *easy);
+CURLMcode __wrap_curl_multi_add_handle(CURLM *multi, CURL *easy);
+CURLMcode __real_curl_multi_remove_handle(CURLM *multi, CURL *easy);
+CURLMcode __wrap_curl_multi_remove_handle(CURLM *multi, CURL *easy);
 
 static int numeric(const char *text, struct addrinfo **ret)
 {
@@ -181,6 +185,34 @@ unsigned fixture_failed_polls(void)
 void fixture_fail_polls(bool shortage)
 {
     polls_fail = shortage;
+}
+
+static atomic_uint request_cost_ms, requests, requests_max;
+
+CURLMcode __wrap_curl_multi_add_handle(CURLM *multi, CURL *easy)
+{
+    if (request_cost_ms != 0)
+        uv_sleep(request_cost_ms);
+    CURLMcode code = __real_curl_multi_add_handle(multi, easy);
+    if (code == CURLM_OK && ++requests > requests_max)
+        requests_max = requests;
+    return code;
+}
+
+CURLMcode __wrap_curl_multi_remove_handle(CURLM *multi, CURL *easy)
+{
+    requests--;
+    return __real_curl_multi_remove_handle(multi, easy);
+}
+
+void fixture_slow_requests(unsigned ms)
+{
+    request_cost_ms = ms;
+}
+
+unsigned fixture_requests_max(void)
+{
+    return requests_max;
 }
 
 void __wrap_glbp_log(int severity, const char *mnemonic, const char *format, ...)
@@ -416,6 +448,15 @@ void fixture_probe(const char *node, const char *url, uint32_t timeout_ms)
     snprintf(probe.node, sizeof(probe.node), "%s", node);
     snprintf(probe.url, sizeof(probe.url), "%s", url);
     ck_assert_int_eq(glbp_checks_probe(fixture.checks, 10, &probe, timeout_ms), 0);
+}
+
+void fixture_probe_many(const char *prefix, unsigned n, const char *url, uint32_t timeout_ms)
+{
+    for (unsigned i = 0; i < n; i++) {
+        char node[GLBP_NODE_SIZE];
+        snprintf(node, sizeof(node), "%s%u", prefix, i);
+        fixture_probe(node, url, timeout_ms);
+    }
 }
 
 unsigned fixture_descriptors(void)

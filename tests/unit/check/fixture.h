@@ -96,6 +96,8 @@ unsigned fixture_runs(const char *name);
 /* On 127.0.0.1; uses four static buffers in turn. */
 const char *fixture_url(uint16_t port, const char *path);
 void fixture_probe(const char *node, const char *url, uint32_t timeout_ms);
+/* Probes `url` once for each of `n` nodes, whose names are `prefix` and a number from 0 up. */
+void fixture_probe_many(const char *prefix, unsigned n, const char *url, uint32_t timeout_ms);
 
 /* The last log line (or ""), and the number of lines. */
 const char *fixture_logged(void);
@@ -135,6 +137,10 @@ unsigned fixture_hanging_stats(void); /* calls that are hanging now */
 void fixture_fail_polls(bool shortage);
 unsigned fixture_failed_polls(void);
 
+/* Stands for a slow host: from now on, beginning a request occupies the checks thread for `ms`. */
+void fixture_slow_requests(unsigned ms);
+unsigned fixture_requests_max(void); /* the most requests that were in progress at once */
+
 unsigned fixture_descriptors(void); /* counts this process's open descriptors */
 
 Suite *check_http_suite(void);
@@ -149,6 +155,7 @@ Suite *check_reload_suite(void);
 Suite *check_edits_suite(void);
 Suite *check_settings_suite(void);
 Suite *check_probe_suite(void);
+Suite *check_probe_queue_suite(void);
 Suite *check_names_suite(void);
 Suite *check_timeouts_suite(void);
 Suite *check_tls_suite(void);

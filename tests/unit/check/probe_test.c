@@ -79,10 +79,8 @@ START_TEST(refusal_is_reported_while_other_probes_hang)
     const uint16_t nobody = server_free_port();
     server.head = NULL;
     fixture_start();
-    for (int i = 0; i < 40; i++)
-        fixture_probe("bff-3", fixture_url(server.port, ""), 3000);
-    for (int i = 0; i < 40; i++)
-        fixture_probe("bff-4", "http://hang.test:1/", 3000);
+    fixture_probe_many("silent-", 40, fixture_url(server.port, ""), 3000);
+    fixture_probe_many("unresolved-", 40, "http://hang.test:1/", 3000);
     fixture_until(9000, server.connections >= 40);
     (void)probe(fixture_url(nobody, ""), LONG_MS, GLBP_PROBE_REFUSED);
     ck_assert_uint_eq(fixture.probes_n, 1);
@@ -90,10 +88,19 @@ START_TEST(refusal_is_reported_while_other_probes_hang)
     fixture_until(20000, fixture.probes_n == 81);
     ck_assert_uint_eq(fixture_lookups().running_max, 1); /* the probes share one lookup */
     for (size_t i = 1; i < fixture.probes_n; i++)
-        ck_assert_int_eq(fixture.probes[i].result, strcmp(fixture.probes[i].node, "bff-4") == 0
+        ck_assert_int_eq(fixture.probes[i].result, strstr(fixture.probes[i].node, "unresolved-")
                                                        ? GLBP_PROBE_NONE
                                                        : GLBP_PROBE_FAILED);
-    ck_assert_uint_eq(server.connections, 40 * 4);
+    ck_assert_uint_le(server.connections, 40 * 4); /* fewer if a stall has delayed the queue */
+}
+END_TEST
+
+START_TEST(silent_gateway_gets_four_connections)
+{
+    server.head = NULL;
+    fixture_start();
+    (void)probe(fixture_url(server.port, ""), 3000, GLBP_PROBE_FAILED);
+    ck_assert_uint_eq(server.connections, 4);
 }
 END_TEST
 
@@ -113,7 +120,7 @@ START_TEST(a_probe_of_a_former_url_has_no_result)
 }
 END_TEST
 
-/* A stall leaves no time for some of them. The test with 40 hanging probes counts exactly four. */
+/* A stall leaves no time for some of them. A test with a longer timeout counts exactly four. */
 START_TEST(probe_times_out_after_at_most_four_connections)
 {
     server.head = NULL;
@@ -255,6 +262,7 @@ Suite *check_probe_suite(void)
     tcase_add_loop_test(tcase, any_status_line_counts_as_response, 0,
                         sizeof(answers) / sizeof(answers[0]));
     tcase_add_test(tcase, refusal_is_reported_while_other_probes_hang);
+    tcase_add_test(tcase, silent_gateway_gets_four_connections);
     tcase_add_loop_test(tcase, a_probe_of_a_former_url_has_no_result, 0, 2);
     tcase_add_test(tcase, probe_times_out_after_at_most_four_connections);
     tcase_add_test(tcase, short_timeout_allows_fewer_connections);

@@ -1,0 +1,118 @@
+/* Tests a host that is too slow for the probes that it has to send (rule G5). */
+#include <string.h>
+
+#include "tests/unit/check/fixture.h"
+
+/* A timeout that must not be reached. */
+#define LONG_MS 30000
+
+static struct server server;
+
+static void open_both(void)
+{
+    fixture_open();
+    server_open(&server, &fixture.loop);
+    server.head = SERVER_OK_HEAD;
+    fixture_start();
+}
+
+static void close_both(void)
+{
+    server_close(&server);
+    fixture_close();
+}
+
+/* Queues `n` probes that are refused, and so end at once. */
+static void add_backlog(const char *prefix, unsigned n)
+{
+    fixture_probe_many(prefix, n, fixture_url(server_free_port(), ""), LONG_MS);
+}
+
+/* The node's first result, or NULL. */
+static const struct fixture_probe *result_of(const char *node)
+{
+    for (size_t i = 0; i < fixture.probes_n; i++)
+        if (strcmp(fixture.probes[i].node, node) == 0)
+            return &fixture.probes[i];
+    return NULL;
+}
+
+START_TEST(slow_host_finishes_probes_as_fast_as_it_begins_them)
+{
+    fixture_slow_requests(20);
+    add_backlog("bff-", 64);
+    fixture_until(20000, fixture.probes_n == 64);
+    ck_assert_uint_le(fixture_requests_max(), 8);
+    for (size_t i = 0; i < fixture.probes_n; i++)
+        ck_assert_int_eq(fixture.probes[i].result, GLBP_PROBE_REFUSED);
+}
+END_TEST
+
+/* The queue is 3 s behind, and the response takes longer than the probe's timeout. */
+START_TEST(probe_waits_on_one_connection_while_the_queue_is_behind)
+{
+    server.delay_ms = 1000;
+    fixture_slow_requests(100);
+    add_backlog("before-", 3);
+    fixture_probe("bff-2", fixture_url(server.port, ""), 500);
+    add_backlog("after-", 27);
+    fixture_until(20000, result_of("bff-2") != NULL);
+    ck_assert_int_eq(result_of("bff-2")->result, GLBP_PROBE_ANSWERED);
+    ck_assert_uint_eq(server.connections, 1);
+}
+END_TEST
+
+/* The gateway accepts connections and never responds, or its host is lost. */
+START_TEST(silent_gateway_fails_on_a_slow_host)
+{
+    server.head = NULL;
+    fixture_slow_requests(50);
+    fixture_probe("bff-2", fixture_url(_i == 0 ? server.port : server_full_port(), ""), 500);
+    add_backlog("after-", 20);
+    fixture_until(20000, result_of("bff-2") != NULL);
+    ck_assert_int_eq(result_of("bff-2")->result, GLBP_PROBE_FAILED);
+}
+END_TEST
+
+/* Otherwise the queue of a slow host would grow without limit. */
+START_TEST(queue_holds_one_probe_of_a_gateway)
+{
+    server.get = SERVER_OK;
+    fixture_slow_requests(100);
+    add_backlog("before-", 10);
+    for (int i = 0; i < 5; i++) {
+        fixture.next_probe.use_get = i == 4;
+        fixture_probe("bff-2", fixture_url(server.port, ""), LONG_MS);
+    }
+    add_backlog("after-", 5);
+    fixture_until(20000, result_of("bff-2") != NULL && result_of("after-4") != NULL);
+    ck_assert_uint_eq(server.heads, 0);
+    ck_assert_uint_eq(server.gets, 1); /* the newest */
+}
+END_TEST
+
+START_TEST(hanging_probes_do_not_hold_up_the_queue)
+{
+    server.head = NULL;
+    fixture.next_probe.timeout_ms = LONG_MS;
+    fixture_probe_many("silent-", 64, fixture_url(server.port, ""), LONG_MS);
+    add_backlog("after-", 1);
+    fixture_until(9000, fixture.probes_n > 0);
+    ck_assert_str_eq(fixture.probes[0].node, "after-0");
+}
+END_TEST
+
+Suite *check_probe_queue_suite(void)
+{
+    Suite *suite = suite_create("check probe queue");
+    TCase *tcase = tcase_create("probe queue");
+    tcase_add_checked_fixture(tcase, open_both, close_both);
+    tcase_set_timeout(tcase, 30);
+    tcase_add_test(tcase, slow_host_finishes_probes_as_fast_as_it_begins_them);
+    tcase_add_test(tcase, probe_waits_on_one_connection_while_the_queue_is_behind);
+    tcase_add_loop_test(tcase, silent_gateway_fails_on_a_slow_host, 0, 2);
+    tcase_add_test(tcase, queue_holds_one_probe_of_a_gateway);
+    tcase_add_test(tcase, hanging_probes_do_not_hold_up_the_queue);
+    suite_add_tcase(suite, tcase);
+    return suite;
+}
