@@ -29,6 +29,7 @@ struct glbp_prober {
     void *ctx;
     struct glbp_prober_probe *probes; /* queued or in progress; the newest is first */
     uv_idle_t starter;                /* active while a probe is queued */
+    uint32_t last_group_id;           /* of the probe that started last */
 };
 
 void glbp_prober_init(struct glbp_prober *prober, struct glbp_curl_loop *transfers,

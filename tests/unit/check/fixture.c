@@ -298,7 +298,7 @@ static void on_probe(void *ctx, uint32_t group_id, const char *node, enum glbp_p
 {
     struct fixture_probe *probe = &fixture.probes[fixture.probes_n++];
     ck_assert_ptr_eq(ctx, &fixture);
-    ck_assert_uint_eq(group_id, 10);
+    ck_assert(group_id == 10 || group_id == fixture.second_group_id);
     snprintf(probe->node, sizeof(probe->node), "%s", node);
     probe->result = result;
     probe->status = status;

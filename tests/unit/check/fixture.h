@@ -51,6 +51,7 @@ struct check_fixture {
     size_t checks_n;
     struct fixture_check seen[2 * FIXTURE_CHECKS_MAX];
     struct glbp_probe next_probe; /* method and timeouts for fixture_probe() */
+    uint32_t second_group_id;     /* a group besides 10 whose probes the test expects */
     size_t probes_n;
     struct fixture_probe probes[FIXTURE_RECORDS_MAX];
     unsigned resolved;

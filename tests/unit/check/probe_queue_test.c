@@ -1,4 +1,5 @@
 /* Tests a host that is too slow for the probes that it has to send (rule G5). */
+#include <stdio.h>
 #include <string.h>
 
 #include "tests/unit/check/fixture.h"
@@ -48,12 +49,14 @@ START_TEST(slow_host_finishes_probes_as_fast_as_it_begins_them)
 }
 END_TEST
 
-/* The queue is 3 s behind, and the response takes longer than the probe's timeout. */
+/* The queue is 3 s behind, and the response takes longer than the probe's timeout. In the second
+ * run, the probe imitates a check, and so has a further timeout. */
 START_TEST(probe_waits_on_one_connection_while_the_queue_is_behind)
 {
     server.delay_ms = 1000;
     fixture_slow_requests(100);
     add_backlog("before-", 3);
+    fixture.next_probe.timeout_ms = _i == 0 ? 0 : 800;
     fixture_probe("bff-2", fixture_url(server.port, ""), 500);
     add_backlog("after-", 27);
     fixture_until(20000, result_of("bff-2") != NULL);
@@ -91,6 +94,21 @@ START_TEST(queue_holds_one_probe_of_a_gateway)
 }
 END_TEST
 
+/* The small group's ID is above or below that of the large group, which is 10. */
+START_TEST(small_group_does_not_wait_for_a_large_one)
+{
+    struct glbp_probe probe = {.node = "small"};
+    snprintf(probe.url, sizeof(probe.url), "%s", fixture_url(server_free_port(), ""));
+    fixture_slow_requests(100);
+    add_backlog("large-", 64);
+    fixture.second_group_id = _i == 0 ? 3 : 20;
+    ck_assert_int_eq(glbp_checks_probe(fixture.checks, fixture.second_group_id, &probe, LONG_MS),
+                     0);
+    fixture_until(20000, result_of("small") != NULL);
+    ck_assert_int_lt(result_of("small") - fixture.probes, 32);
+}
+END_TEST
+
 START_TEST(hanging_probes_do_not_hold_up_the_queue)
 {
     server.head = NULL;
@@ -109,9 +127,10 @@ Suite *check_probe_queue_suite(void)
     tcase_add_checked_fixture(tcase, open_both, close_both);
     tcase_set_timeout(tcase, 30);
     tcase_add_test(tcase, slow_host_finishes_probes_as_fast_as_it_begins_them);
-    tcase_add_test(tcase, probe_waits_on_one_connection_while_the_queue_is_behind);
+    tcase_add_loop_test(tcase, probe_waits_on_one_connection_while_the_queue_is_behind, 0, 2);
     tcase_add_loop_test(tcase, silent_gateway_fails_on_a_slow_host, 0, 2);
     tcase_add_test(tcase, queue_holds_one_probe_of_a_gateway);
+    tcase_add_loop_test(tcase, small_group_does_not_wait_for_a_large_one, 0, 2);
     tcase_add_test(tcase, hanging_probes_do_not_hold_up_the_queue);
     suite_add_tcase(suite, tcase);
     return suite;

@@ -104,15 +104,17 @@ START_TEST(silent_gateway_gets_four_connections)
 }
 END_TEST
 
-/* A probe of another path on the same server, as in rule G14, drops nothing. */
+/* A probe of another path on the same server, as in rule G14, drops nothing. In the last two
+ * runs, the former probe has surely left the queue. */
 START_TEST(a_probe_of_a_former_url_has_no_result)
 {
-    bool moved = _i == 0;
+    bool moved = _i % 2 == 0;
     server.head = NULL;
     fixture_start();
-    fixture_probe("bff-2", fixture_url(server.port, "/health"), 500);
-    fixture_probe("bff-3", fixture_url(server.port, ""), 1500);
-    fixture_probe("bff-2", fixture_url(moved ? server_free_port() : server.port, ""), 500);
+    fixture_probe("bff-2", fixture_url(server.port, "/health"), 1500);
+    fixture_until(9000, _i < 2 || server.connections > 0);
+    fixture_probe("bff-3", fixture_url(server.port, ""), 3000);
+    fixture_probe("bff-2", fixture_url(moved ? server_free_port() : server.port, ""), 1500);
     fixture_until(9000, fixture.probes_n > 0 &&
                             strcmp(fixture.probes[fixture.probes_n - 1].node, "bff-3") == 0);
     ck_assert_uint_eq(fixture.probes_n, moved ? 2 : 3);
@@ -263,7 +265,7 @@ Suite *check_probe_suite(void)
                         sizeof(answers) / sizeof(answers[0]));
     tcase_add_test(tcase, refusal_is_reported_while_other_probes_hang);
     tcase_add_test(tcase, silent_gateway_gets_four_connections);
-    tcase_add_loop_test(tcase, a_probe_of_a_former_url_has_no_result, 0, 2);
+    tcase_add_loop_test(tcase, a_probe_of_a_former_url_has_no_result, 0, 4);
     tcase_add_test(tcase, probe_times_out_after_at_most_four_connections);
     tcase_add_test(tcase, short_timeout_allows_fewer_connections);
     tcase_add_test(tcase, later_attempt_can_succeed);
