@@ -1,4 +1,11 @@
-/* Tests a host that is too slow for the probes that it has to send (rule G5). */
+/*
+ * Tests a host that is too slow for the probes that it has to send (rule G5).
+ *
+ * One case is not covered. A probe costs the thread little until its name is resolved. With slow
+ * DNS, a burst of probes after an idle period can therefore leave the queue before the first one
+ * connects, and their handshakes then overlap. Waiting for each name would let a dead resolver hold
+ * up the probes of all other gateways.
+ */
 #include <stdio.h>
 #include <string.h>
 
