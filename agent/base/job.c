@@ -22,7 +22,7 @@ struct glbp_jobs {
     uv_mutex_t mutex; /* guards the fields below, and keeps pushes from racing with close */
     bool open;
     unsigned refs;
-    uv_cond_t call;         /* wakes the idle thread for a job or for shutdown */
+    uv_cond_t call;         /* wakes the idle thread for a job */
     bool idle;              /* a thread is waiting on `call` */
     struct glbp_job *ready; /* the job for the idle thread */
 };
@@ -86,13 +86,17 @@ err:
     return result;
 }
 
-/* Waits for another job, with the lock held. Returns NULL if the thread should exit. */
+/*
+ * Waits for another job, with the lock held. Returns NULL if the thread should exit.
+ * A thread also waits after the close, so that it does not end while the process exits. At that
+ * moment, LeakSanitizer would report the state of libc's resolver, which libc frees last.
+ */
 static struct glbp_job *next_job(struct glbp_jobs *jobs)
 {
-    if (jobs->idle || !jobs->open)
-        return NULL; /* at most one thread stays idle */
+    if (jobs->idle && jobs->open)
+        return NULL; /* one idle thread is enough for the next job */
     jobs->idle = true;
-    while (jobs->open && jobs->ready == NULL &&
+    while (jobs->ready == NULL &&
            uv_cond_timedwait(&jobs->call, &jobs->mutex, IDLE_MS * UINT64_C(1000000)) == 0)
         ;
     jobs->idle = false;
@@ -164,7 +168,6 @@ void glbp_jobs_close(struct glbp_jobs *jobs)
 {
     uv_mutex_lock(&jobs->mutex);
     jobs->open = false;
-    uv_cond_signal(&jobs->call);
     uv_mutex_unlock(&jobs->mutex);
     glbp_queue_close(&jobs->queue, on_closed);
 }

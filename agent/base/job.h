@@ -34,7 +34,7 @@ int glbp_jobs_run(struct glbp_jobs *jobs, struct glbp_job *job);
 
 /*
  * Abandons all jobs: done() is no longer called, and running jobs are dropped when they finish.
- * Call it on the loop's thread.
+ * The threads end later, when they have been idle for a while. Call it on the loop's thread.
  */
 void glbp_jobs_close(struct glbp_jobs *jobs);
 

@@ -1,4 +1,5 @@
 /* Tests that a job completes on the loop, or is dropped once the runner is closed. */
+#include <pthread.h>
 #include <stdatomic.h>
 #include <stdlib.h>
 
@@ -133,6 +134,51 @@ START_TEST(idle_thread_is_reused)
 }
 END_TEST
 
+static pthread_key_t end_key;
+static atomic_int ended;
+
+static void count_end(void *value)
+{
+    (void)value;
+    atomic_fetch_add(&ended, 1);
+}
+
+static void work_and_watch_end(struct glbp_job *job)
+{
+    pthread_setspecific(end_key, &ended);
+    work(job);
+}
+
+/*
+ * The job finishes before the close (_i is 0) or after it (_i is 1). A thread can still end just
+ * before the close, if another one is idle. That needs two lookups at once, and can only cause a
+ * false report in a sanitized build.
+ */
+START_TEST(close_ends_no_thread)
+{
+    struct glbp_job *job = calloc(1, sizeof(*job));
+    ck_assert_ptr_nonnull(job);
+    job->work = work_and_watch_end;
+    job->done = on_done;
+    ck_assert_int_eq(pthread_key_create(&end_key, count_end), 0);
+    ck_assert_int_eq(uv_loop_init(&loop), 0);
+    ck_assert_int_eq(uv_sem_init(&gate, 0), 0);
+    struct glbp_jobs *jobs;
+    ck_assert_int_eq(glbp_jobs_new(&loop, on_drop, &jobs), 0);
+    ck_assert_int_eq(glbp_jobs_run(jobs, job), 0);
+    if (_i == 1)
+        glbp_jobs_close(jobs);
+    uv_sem_post(&gate);
+    uv_run(&loop, UV_RUN_DEFAULT);
+    ck_assert_int_eq(uv_loop_close(&loop), 0);
+    for (int i = 0; i < 9000 && atomic_load(&dropped) < _i; i++)
+        uv_sleep(1);
+    ck_assert_int_eq(atomic_load(&dropped), _i);
+    uv_sleep(100); /* gives the thread time to end */
+    ck_assert_int_eq(atomic_load(&ended), 0);
+}
+END_TEST
+
 Suite *job_suite(void)
 {
     Suite *suite = suite_create("job");
@@ -142,6 +188,7 @@ Suite *job_suite(void)
     tcase_add_test(tcase, hanging_job_does_not_block_loop_exit);
     tcase_add_test(tcase, undelivered_job_is_dropped_on_close);
     tcase_add_test(tcase, idle_thread_is_reused);
+    tcase_add_loop_test(tcase, close_ends_no_thread, 0, 2);
     suite_add_tcase(suite, tcase);
     return suite;
 }
