@@ -42,6 +42,7 @@ void glbp_curl_loop_run(struct glbp_curl_loop *transfers)
     while (uv_run(transfers->loop, UV_RUN_NOWAIT) != 0 && transfers->multi != NULL) {
         wait_for_work(transfers, running > 0 ? TRANSFER_WAIT_MS : INT_MAX);
         curl_multi_perform(transfers->multi, &running);
+        transfers->passes++;
         reap(transfers);
     }
     uv_run(transfers->loop, UV_RUN_DEFAULT); /* the handles that are still closing */
@@ -52,6 +53,7 @@ int glbp_curl_loop_init(struct glbp_curl_loop *transfers, uv_loop_t *loop,
 {
     transfers->loop = loop;
     transfers->resolver = resolver;
+    transfers->passes = 0;
     transfers->multi = curl_multi_init();
     return transfers->multi == NULL ? UV_ENOMEM : 0;
 }
