@@ -72,6 +72,21 @@ START_TEST(probe_waits_on_one_connection_while_the_queue_is_behind)
 }
 END_TEST
 
+/* The thread is held up for longer than the timeout, just before libcurl would connect. The second
+ * run resolves a name first. */
+START_TEST(probe_does_not_fail_before_it_has_tried_to_connect)
+{
+    char url[64];
+    snprintf(url, sizeof(url), "http://%s:%u", _i == 0 ? "127.0.0.1" : "bff.test",
+             (unsigned)server.port);
+    fixture_slow_requests(1200);
+    fixture.next_probe.timeout_ms = LONG_MS;
+    fixture_probe("bff-2", url, 1000);
+    fixture_until(20000, fixture.probes_n == 1);
+    ck_assert_int_eq(fixture.probes[0].result, GLBP_PROBE_ANSWERED);
+}
+END_TEST
+
 /* The gateway accepts connections and never responds, or its host is lost. */
 START_TEST(silent_gateway_fails_on_a_slow_host)
 {
@@ -135,6 +150,7 @@ Suite *check_probe_queue_suite(void)
     tcase_set_timeout(tcase, 30);
     tcase_add_test(tcase, slow_host_finishes_probes_as_fast_as_it_begins_them);
     tcase_add_loop_test(tcase, probe_waits_on_one_connection_while_the_queue_is_behind, 0, 2);
+    tcase_add_loop_test(tcase, probe_does_not_fail_before_it_has_tried_to_connect, 0, 2);
     tcase_add_loop_test(tcase, silent_gateway_fails_on_a_slow_host, 0, 2);
     tcase_add_test(tcase, queue_holds_one_probe_of_a_gateway);
     tcase_add_loop_test(tcase, small_group_does_not_wait_for_a_large_one, 0, 2);
