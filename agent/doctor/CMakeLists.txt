@@ -10,6 +10,7 @@ add_library(glbp-doctor STATIC
     listeners.c
     local.c
     members.c
+    old_agent.c
     page.c
     ports.c
     public.c
@@ -18,6 +19,5 @@ add_library(glbp-doctor STATIC
     request.c
     resolve.c
     site.c
-    status.c
 )
 target_link_libraries(glbp-doctor PUBLIC glbp-cli glbp-forward)
