@@ -17,9 +17,11 @@ add_library(glbp-daemon STATIC
     record.c
     reload.c
     renew.c
+    start_message.c
     startup.c
     steps.c
     stored.c
+    tracks.c
     view.c
 )
 target_link_libraries(glbp-daemon PUBLIC glbp-check glbp-control glbp-http glbp-net glbp-responder
