@@ -33,6 +33,12 @@ void glbp_check_view_expire(struct glbp_check_view *check, uint64_t now_ms);
 const char *glbp_check_label(const struct glbp_group_section *section, size_t index,
                              char ret[GLBP_SUBJECT_LABEL_SIZE]);
 
+/* Writes the address as in "10.0.0.3 port 3222", for the warning and for the label of
+ * glbp_peer_missing. alerts.yml counts that label together with the addresses in the warnings of
+ * older agents, so the form must not change. Returns `ret`. */
+#define GLBP_PEER_LABEL_SIZE (GLBP_ADDR_TEXT_SIZE + sizeof(" port 65535"))
+const char *glbp_peer_label(const struct glbp_addr *addr, char ret[GLBP_PEER_LABEL_SIZE]);
+
 /* Remembers the sender of a rejected datagram, in place of the one that was heard longest ago. */
 void glbp_rejections_note(struct glbp_rejections *rejections, enum glbp_reject reason,
                           struct glbp_rejected_sender sender);

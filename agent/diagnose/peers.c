@@ -41,13 +41,21 @@ static const struct glbp_node_history *last_node_at(const struct glbp_facts *fac
     return last;
 }
 
+const char *glbp_peer_label(const struct glbp_addr *addr, char ret[GLBP_PEER_LABEL_SIZE])
+{
+    char ip[GLBP_ADDR_TEXT_SIZE];
+    glbp_addr_text(addr, ip);
+    (void)snprintf(ret, GLBP_PEER_LABEL_SIZE, "%s port %u", ip, addr->port);
+    return ret;
+}
+
 static void add_missing(const struct glbp_missing_peer *peer, uint16_t own_port,
                         uint64_t gone_wall_ms, bool secondary, struct glbp_conditions *list)
 {
-    char ip[GLBP_ADDR_TEXT_SIZE], address[GLBP_PARAMETER_SIZE], since[GLBP_LOG_TIME_SIZE] = "";
-    glbp_addr_text(&peer->addr, ip);
-    (void)snprintf(address, sizeof(address), "%s port %u", ip, peer->addr.port);
-    struct glbp_finding finding = {.node = peer->node, .subject = address, .secondary = secondary};
+    char address[GLBP_PEER_LABEL_SIZE], since[GLBP_LOG_TIME_SIZE] = "";
+    struct glbp_finding finding = {.node = peer->node,
+                                   .subject = glbp_peer_label(&peer->addr, address),
+                                   .secondary = secondary};
 
     if (peer->heard_ms == 0) {
         /* Most clusters use one UDP port, so another is likely that of the pool or the gateway. */

@@ -1,4 +1,6 @@
 /* Mistakes in the setup: what this host reports, and what it announces to the others. */
+#include <regex.h>
+#include <stdio.h>
 #include <string.h>
 
 #include "tests/unit/diagnose/fixture.h"
@@ -103,6 +105,53 @@ START_TEST(a_silent_peer_with_another_port_may_have_the_wrong_one)
     world.config.transport.listen.port = 8080;
     ASSERT_HAS(diagnose(), "run glbpd there");
     ck_assert_ptr_null(strstr(diagnose(), "correct the port"));
+}
+END_TEST
+
+/* Each variant of the warnings about a missing peer, and both IP versions. */
+static const struct {
+    const char *ip, *node, *label, *wording;
+    uint16_t port;
+    uint64_t heard_ms, gone_wall_ms;
+} absentees[] = {
+    {"10.0.0.9", "", "10.0.0.9 port 3222", "has never responded", .port = 3222},
+    {"fd00::9", "", "fd00::9 port 8080", "correct the port", .port = 8080},
+    {"10.0.0.9", "", "10.0.0.9 port 3222", "is missing", .port = 3222, .heard_ms = 1},
+    {"fd00::9", "bff-9", "fd00::9 port 3222", "bff-9 at", .port = 3222, .heard_ms = 1},
+    {"10.0.0.9", "bff-9", "10.0.0.9 port 3222", "last heard", .port = 3222, .heard_ms = 1,
+     .gone_wall_ms = 1},
+};
+
+/* Users keep their copies of that file. The pattern is its own, in the syntax of POSIX. */
+START_TEST(the_alerts_of_0_19_0_find_the_label_of_a_missing_peer_in_its_warning)
+{
+    struct glbp_addr addr;
+    ck_assert(glbp_addr_parse(absentees[_i].ip, strlen(absentees[_i].ip), &addr));
+    addr.port = absentees[_i].port;
+    pass_ms(2 * HOLD_MS);
+    world.facts.silent_n = 1;
+    world.facts.silent[0] =
+        (struct glbp_missing_peer){.addr = addr, .heard_ms = absentees[_i].heard_ms};
+    if (absentees[_i].node[0] != '\0') {
+        struct glbp_node_history *former = &world.history.nodes[world.history.n++];
+        *former =
+            (struct glbp_node_history){.addr = addr, .gone_wall_ms = absentees[_i].gone_wall_ms};
+        snprintf(former->node, sizeof(former->node), "%s", absentees[_i].node);
+    }
+    const char *warning = diagnose();
+    ASSERT_HAS(warning, absentees[_i].wording);
+
+    regex_t pattern;
+    regmatch_t groups[3];
+    ck_assert_int_eq(regcomp(&pattern, "^peer ([^ ]+ at )?([^ ]+ port [0-9]+) ", REG_EXTENDED), 0);
+    ck_assert_int_eq(regexec(&pattern, warning, 3, groups, 0), 0);
+    regfree(&pattern);
+
+    char found[GLBP_PEER_LABEL_SIZE], label[GLBP_PEER_LABEL_SIZE];
+    snprintf(found, sizeof(found), "%.*s", (int)(groups[2].rm_eo - groups[2].rm_so),
+             warning + groups[2].rm_so);
+    ck_assert_str_eq(found, absentees[_i].label);
+    ck_assert_str_eq(glbp_peer_label(&addr, label), absentees[_i].label);
 }
 END_TEST
 
@@ -227,6 +276,8 @@ TCase *setup_tests(void)
                         2);
     tcase_add_test(tcase, a_peer_that_may_still_be_starting_is_a_finding_but_no_warning);
     tcase_add_loop_test(tcase, a_silent_peer_with_another_port_may_have_the_wrong_one, 0, 2);
+    tcase_add_loop_test(tcase, the_alerts_of_0_19_0_find_the_label_of_a_missing_peer_in_its_warning,
+                        0, ROWS(absentees));
     tcase_add_test(tcase, a_sender_that_stays_unproven_does_not_hear_this_host);
     tcase_add_test(tcase, slow_hellos_add_up_unless_a_pause_exceeds_the_hold_time);
     tcase_add_test(tcase, restarts_do_not_add_up_if_each_process_is_accepted);

@@ -437,6 +437,31 @@ START_TEST(metrics_replace_bytes_that_are_not_utf8)
 }
 END_TEST
 
+START_TEST(metrics_name_each_missing_peer_once)
+{
+    const struct glbp_missing_peer missing[] = {
+        {.node = "bff-3", .addr = address(2), .heard_ms = 1},
+        {.addr = {.ip = {0xfe, 0x80, [15] = 1}, .port = 3222, .scope = 2}},
+        {.addr = {.ip = {0xfe, 0x80, [15] = 1}, .port = 4222, .scope = 2}},
+        {.addr = {.ip = {0xfe, 0x80, [15] = 1}, .port = 3222, .scope = 3}},
+    };
+    open_pair();
+    struct glbp_view view = view_of(0);
+    view.missing = missing;
+    view.missing_n = sizeof(missing) / sizeof(*missing);
+
+    size_t len = 0;
+    char *metrics = glbp_render_metrics(&view, &len);
+    ck_assert_ptr_nonnull(strstr(metrics, "# TYPE glbp_peer_missing gauge\n"
+                                          "glbp_peer_missing{peer=\"10.0.0.13 port 3222\"} 1\n"
+                                          "glbp_peer_missing{peer=\"fe80::1 port 3222\"} 1\n"
+                                          "glbp_peer_missing{peer=\"fe80::1 port 4222\"} 1\n"
+                                          "# HELP "));
+    free(metrics);
+    close_pair();
+}
+END_TEST
+
 /* Each sample follows its family's HELP and TYPE, and exactly the counters end in _total. */
 START_TEST(metrics_are_well_formed)
 {
@@ -521,6 +546,7 @@ Suite *render_suite(void)
     tcase_add_test(tcase, admin_ready_lists_warnings);
     tcase_add_test(tcase, metrics_have_expected_samples);
     tcase_add_test(tcase, metrics_replace_bytes_that_are_not_utf8);
+    tcase_add_test(tcase, metrics_name_each_missing_peer_once);
     tcase_add_test(tcase, metrics_are_well_formed);
     tcase_add_test(tcase, metrics_are_clean_under_promtool);
     suite_add_tcase(suite, tcase);
