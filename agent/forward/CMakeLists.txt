@@ -23,6 +23,7 @@ add_library(glbp-forward STATIC
     pinger.c
     preflight.c
     raw.c
+    refusal.c
     relay_probe.c
     renewal.c
     report.c

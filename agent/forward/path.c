@@ -9,6 +9,7 @@
 #include "agent/base/addr.h"
 #include "agent/forward/group.h"
 #include "agent/forward/netlink.h"
+#include "agent/forward/refusal.h"
 #include "agent/forward/relay_probe.h"
 
 static const char *const family_names[GLBP_PATH_FAMILIES] = {"IPv4", "IPv6"};
@@ -79,12 +80,9 @@ static void warn_of_ports(const struct glbp_path *path, size_t family, size_t ho
         closed &= ~glbp_path_tester_closed_ports(&path->tests[0], host);
     if (closed == 0)
         return;
-    char address[GLBP_ADDR_TEXT_SIZE];
-    glbp_addr_text(&test->service, address);
-    warn(warnings,
-         "%s refuses connections to %s port %u, which other hosts accept; make it listen on the "
-         "wildcard address too (for nginx, see modes/setup.md#listen-on-all-addresses)",
-         test->hosts[host].node, address, test->ports->items[__builtin_ctzll(closed)]);
+    uint16_t port = test->ports->items[__builtin_ctzll(closed)];
+    char text[GLBP_HOLDERS_WARNING_SIZE];
+    warn(warnings, "%s", glbp_refusal_warning(test->hosts[host].node, &test->service, port, text));
 }
 
 static void collect_warnings(const struct glbp_path *path, struct glbp_path_warnings *warnings)

@@ -1,8 +1,10 @@
 /* Rule V15: the verdict over many rounds, and the path test on a simulated link. */
 #include <netinet/tcp.h>
+#include <string.h>
 
 #include "agent/forward/firewall.h"
 #include "agent/forward/path_tester.h"
+#include "agent/forward/refusal.h"
 #include "tests/unit/forward/forward_test.h"
 
 static const struct {
@@ -200,6 +202,39 @@ START_TEST(v15_a_default_route_is_not_missed_if_no_host_has_one)
 }
 END_TEST
 
+START_TEST(a_refusal_is_recognised_only_for_its_node_and_port)
+{
+    const struct glbp_addr service = {.ip = {0xfd, [15] = 1}};
+    char text[GLBP_HOLDERS_WARNING_SIZE];
+    glbp_refusal_warning("bff-10", &service, 8080, text);
+    ck_assert(glbp_refusal_matches(text, "bff-10", 8080));
+    ck_assert(!glbp_refusal_matches(text, "bff-1", 8080));
+    ck_assert(!glbp_refusal_matches(text, "ff-10", 8080));
+    ck_assert(!glbp_refusal_matches(text, "bff-10", 80));
+}
+END_TEST
+
+/* The warning is cut off at its end then. */
+START_TEST(a_refusal_is_recognised_with_the_longest_name_and_address)
+{
+    char node[GLBP_NODE_SIZE] = "", text[GLBP_HOLDERS_WARNING_SIZE];
+    memset(node, 'n', sizeof(node) - 1);
+    struct glbp_addr service = {0};
+    memset(service.ip, 0xfd, sizeof(service.ip));
+    ck_assert(glbp_refusal_matches(glbp_refusal_warning(node, &service, 65535, text), node, 65535));
+}
+END_TEST
+
+START_TEST(the_refusal_of_a_forwarder_of_0_19_0_is_recognised)
+{
+    ck_assert(glbp_refusal_matches(
+        "bff-2 refuses connections to 10.0.0.101 port 443, which other hosts accept; make it "
+        "listen on the wildcard address too (for nginx, see "
+        "modes/setup.md#listen-on-all-addresses)",
+        "bff-2", 443));
+}
+END_TEST
+
 static const struct {
     char script[64];
     unsigned line;
@@ -230,6 +265,9 @@ TCase *forward_path_tests(void)
     tcase_add_test(tcase, v15_no_trial_is_sent_to_a_host_whose_successor_ignored_the_direct_syn);
     tcase_add_test(tcase, v15_a_port_is_closed_after_two_refusals);
     tcase_add_test(tcase, v15_a_default_route_is_not_missed_if_no_host_has_one);
+    tcase_add_test(tcase, a_refusal_is_recognised_only_for_its_node_and_port);
+    tcase_add_test(tcase, a_refusal_is_recognised_with_the_longest_name_and_address);
+    tcase_add_test(tcase, the_refusal_of_a_forwarder_of_0_19_0_is_recognised);
     tcase_add_loop_test(tcase, a_flush_in_a_firewall_file_is_found, 0,
                         sizeof(scripts) / sizeof(*scripts));
     tcase_add_test(tcase,
