@@ -8,17 +8,17 @@ UNTESTED=': steering by [^ ]+ is untested'
 REMARKS='^note: |^[^ ]+ held by |: the relay path (through [0-9]+ hosts works|was not tested)'
 REMARKS="$REMARKS|$UNTESTED| does not answer pings; |: warning, in case you load this file: "
 
-# hears IP
-hears() {
-    glbpctl members 2>/dev/null | grep -F " $1:" | grep -Eq ' (directly|by others) '
-}
-
 # members_with FIELD: prints the addresses of the other live agents for which that field of the status is true.
 members_with() {
     glbpctl members --json 2>/dev/null | awk -F '"' -v field="$1" '
         $2 == "address" { ip = $4; sub(/:[0-9]+$/, "", ip) }
         $2 == "alive" { alive = $3 ~ /true/ }
         $2 == field && $3 ~ /true/ && alive { print ip }' | sort -u
+}
+
+# hears IP: directly, or through other agents.
+hears() {
+    members_with alive | grep -Fqx "$1"
 }
 
 # False if no agent runs.
