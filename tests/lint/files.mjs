@@ -1,5 +1,5 @@
 // The files of the tree that lint looks at, whether committed or not.
-import { readdirSync, readFileSync } from 'node:fs';
+import { existsSync, readdirSync, readFileSync } from 'node:fs';
 import { dirname, join, resolve } from 'node:path';
 import { fileURLToPath } from 'node:url';
 
@@ -18,6 +18,10 @@ export function files(keep, dir = '.') {
 }
 
 export const read = (path) => readFileSync(join(ROOT, path), 'utf8');
+
+/** @type {() => string | undefined} The path of the glbpd to check. */
+export const builtAgent = () =>
+  process.env.GLBPD ?? ['release', 'asan-ubsan', 'dev'].map((name) => join(ROOT, `build/${name}/bin/glbpd`)).find(existsSync);
 
 export const isC = (path) => /\.[ch]$/.test(path);
 

@@ -2,15 +2,14 @@
 // docs/gateway.schema.json is what `glbpd --print-schema` prints.
 //   node tests/lint/keys.mjs --write    updates both
 import { execFileSync, spawnSync } from 'node:child_process';
-import { existsSync, writeFileSync } from 'node:fs';
+import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
-import { finish, read, ROOT } from './files.mjs';
+import { builtAgent, finish, read, ROOT } from './files.mjs';
 
-const BUILDS = ['release', 'asan-ubsan', 'dev'].map((name) => join(ROOT, `build/${name}/bin/glbpd`));
 const PLACE = /(<!-- keys:[^\n]*-->\n)([\s\S]*?)(<!-- \/keys -->)/;
 const path = 'docs/config.md';
 
-const glbpd = process.env.GLBPD ?? BUILDS.find(existsSync);
+const glbpd = builtAgent();
 if (!glbpd) finish([{ path, line: 1, text: 'no glbpd to compare with: build it first' }]);
 const { stdout, status } = spawnSync(glbpd, ['--print-keys'], { encoding: 'utf8' });
 const page = read(path);

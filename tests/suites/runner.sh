@@ -1,6 +1,7 @@
 # How tests/run itself selects tests, and counts and reports results; --help of every script; a benchmark's report.
 phase=compute
 jobs=(tests/system/runner/*.test.mjs tests/bench/overload/report.test.mjs)
+! wants wordings || builds=(release)
 packages=(gcc libc6-dev pkgconf check)
 node_modules=(client tests tests/lint/manual)
 

@@ -95,7 +95,7 @@ await_cluster() {
     for ip in $others; do
         uses_health_port || within 3 hears "$ip" || true
         within 30 is_heard_or_absent "$ip" && continue
-        glbpctl doctor 2>&1 | grep -Ev 'glbpd-(forward|handover)' >&2 || true # without its advice to start those
+        glbpctl doctor 2>&1 | grep -Ev "$UNIT_ADVICE" >&2 || true # those units must not start yet
         die "$ip is set up, but its agent is not heard. Check that glbpd runs there, that UDP port 3222 is open on both hosts," \
             "and that --key and --site are the same. If that host's $CONFIG was written by hand, copy it here first"
     done

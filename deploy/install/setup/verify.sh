@@ -7,6 +7,9 @@ UNTESTED=': steering by [^ ]+ is untested'
 # The lines of doctor that are not problems. Any other line counts as one.
 REMARKS='^note: |^[^ ]+ held by |: the relay path (through [0-9]+ hosts works|was not tested)'
 REMARKS="$REMARKS|$UNTESTED| does not answer pings; |: warning, in case you load this file: "
+# The lines in which doctor advises to start the units that run beside the agent.
+# shellcheck disable=SC2034  # steps.sh uses it
+UNIT_ADVICE='glbpd-(forward|handover)'
 
 # members_with FIELD: prints the addresses of the other live agents for which that field of the status is true.
 members_with() {
