@@ -21,7 +21,15 @@
  * Bounds the kernel memory of a client that does not read; autotuning would allow megabytes.
  * Accepted sockets inherit the size.
  */
-#define SEND_BUFFER 32768
+#define STREAM_SEND_BUFFER 32768
+
+/*
+ * All clients share the buffer of a UDP socket, and the responses for a neighbour that answers no
+ * ARP stay in it for seconds. By default, the kernel holds up to 208 KiB for each such neighbour.
+ * It doubles this request, after limiting it to net.core.wmem_max. Where that limit is 208 KiB too,
+ * the buffer has room beside one such neighbour, but two can fill it.
+ */
+#define DATAGRAM_SEND_BUFFER (1024 * 1024)
 
 /* Descriptors reserved for UDP, the control socket, checks, probes and the state file. */
 #define RESERVE_MIN 16
@@ -79,7 +87,7 @@ int glbp_listen(const struct glbp_addr *addr, int type, const char *key, char *e
     int cause;
     int on = 1;
     int off = 0;
-    int send_buffer = SEND_BUFFER;
+    int send_buffer = type == SOCK_STREAM ? STREAM_SEND_BUFFER : DATAGRAM_SEND_BUFFER;
 
     int fd = socket(bound.ss_family, type | SOCK_NONBLOCK | SOCK_CLOEXEC, 0);
     if (fd < 0)

@@ -10,6 +10,39 @@
 #define TCP_PREFIX    2    /* the length before each message */
 #define BADVERS_UPPER 1    /* response code 16, without its lower four bits */
 
+/* ---- parsing ---- */
+
+/* Counts the TSIG records of the additional section, up to the first malformed record. */
+static size_t count_signatures(const uint8_t *wire, size_t len)
+{
+    size_t questions = LDNS_QDCOUNT(wire);
+    size_t first_additional = questions + LDNS_ANCOUNT(wire) + LDNS_NSCOUNT(wire);
+    size_t at = LDNS_HEADER_SIZE;
+    size_t signatures = 0;
+    for (size_t i = 0; i < first_additional + LDNS_ARCOUNT(wire); i++) {
+        ldns_pkt_section section = i < questions ? LDNS_SECTION_QUESTION : LDNS_SECTION_ANY;
+        ldns_rr *record = NULL;
+        if (ldns_wire2rr(&record, wire, len, &at, section) != LDNS_STATUS_OK)
+            break;
+        if (i >= first_additional && ldns_rr_get_type(record) == LDNS_RR_TYPE_TSIG)
+            signatures++;
+        ldns_rr_free(record);
+    }
+    return signatures;
+}
+
+/* NULL: the message is malformed. That includes one with several TSIG records (RFC 8945, 5.2),
+ * which must not reach ldns_wire2pkt(), because that function leaks all but the last of them. */
+static ldns_pkt *parse(const uint8_t *wire, size_t len)
+{
+    if (len < LDNS_HEADER_SIZE || (LDNS_ARCOUNT(wire) > 1 && count_signatures(wire, len) > 1))
+        return NULL;
+    ldns_pkt *message = NULL;
+    return ldns_wire2pkt(&message, wire, len) == LDNS_STATUS_OK ? message : NULL;
+}
+
+/* ---- the response ---- */
+
 /* The header, question and OPT record of the response. NULL: out of memory. */
 static ldns_pkt *begin_response(const ldns_pkt *query)
 {
@@ -119,8 +152,8 @@ static size_t answer(const struct glbp_snapshot *snapshot, const struct glbp_que
                      uint8_t ret[GLBP_RESPONDER_RESPONSE_MAX])
 {
     size_t prefix = question->udp ? 0 : TCP_PREFIX;
-    ldns_pkt *query = NULL;
-    if (ldns_wire2pkt(&query, question->bytes + prefix, question->len - prefix) != LDNS_STATUS_OK)
+    ldns_pkt *query = parse(question->bytes + prefix, question->len - prefix);
+    if (query == NULL)
         return 0;
     size_t len = 0;
     ldns_pkt *response = ldns_pkt_qr(query) ? NULL : begin_response(query);

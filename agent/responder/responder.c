@@ -168,10 +168,13 @@ static size_t least_recently_active(const struct glbp_responder *responder)
 static bool accept_client(struct glbp_responder *responder)
 {
     const int on = 1;
+    const unsigned unread_ms = IDLE_MS;
     int fd = accept4(responder->tcp, NULL, NULL, SOCK_NONBLOCK | SOCK_CLOEXEC);
     if (fd < 0)
         return errno == EAGAIN || errno == ECONNABORTED;
     (void)setsockopt(fd, IPPROTO_TCP, TCP_NODELAY, &on, sizeof(on));
+    /* Otherwise, the kernel would keep unread responses for minutes after the close. */
+    (void)setsockopt(fd, IPPROTO_TCP, TCP_USER_TIMEOUT, &unread_ms, sizeof(unread_ms));
     if (responder->clients_n == CLIENTS_MAX)
         drop(responder, least_recently_active(responder));
     responder->clients[responder->clients_n++] =

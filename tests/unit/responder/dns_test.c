@@ -8,19 +8,23 @@
 
 #include "agent/responder/responder.h"
 #include "agent/responder/zone.h"
+#include "tests/support/skip.h"
 #include "tests/unit/http/rig.h"
 #include "tests/unit/responder/suites.h"
 
 static struct http_rig rig;
+static struct in_addr server_ip;
 static struct glbp_table *table;
 static ldns_pkt *response; /* the last one */
 static size_t response_len;
 
-static void setup(void)
+static void start_at(const char *ipv4)
 {
     rig_init(&rig);
     (void)strcpy(rig.sections[1].core.name, "mobile.eu");
     rig.config.dns.listen = rig.config.http.listen;
+    ck_assert_int_eq(inet_pton(AF_INET, ipv4, &server_ip), 1);
+    memcpy(&rig.config.dns.listen.addr.ip[12], &server_ip, sizeof(server_ip));
     rig.config.dns.listen.addr.port = rig_free_port();
     rig_start(&rig);
     table = rig_table(1);
@@ -28,6 +32,11 @@ static void setup(void)
     (void)strcpy(table->gateways[1].url, "http://[fd00::2]:3000");
     (void)strcpy(table->gateways[2].node, "bff-3.fra");
     rig_put(&rig, 0, table);
+}
+
+static void setup(void)
+{
+    start_at("127.0.0.1");
 }
 
 static void teardown(void)
@@ -75,7 +84,7 @@ static void connect_to_responder(int fd)
 {
     const struct sockaddr_in to = {.sin_family = AF_INET,
                                    .sin_port = htons(rig.config.dns.listen.addr.port),
-                                   .sin_addr.s_addr = htonl(INADDR_LOOPBACK)};
+                                   .sin_addr = server_ip};
     ck_assert_int_eq(connect(fd, (const struct sockaddr *)&to, sizeof(to)), 0);
 }
 
@@ -234,6 +243,57 @@ START_TEST(unsupported_queries_get_an_error)
 }
 END_TEST
 
+/* A query with an empty additional record for each letter: A, OPT or TSIG. */
+static ldns_pkt *new_query_with(const char *additional)
+{
+    ldns_pkt *query = new_query("web.glbp", LDNS_RR_TYPE_A);
+    for (const char *letter = additional; *letter != '\0'; letter++) {
+        ldns_rr *record = ldns_rr_new();
+        ldns_rr_set_owner(record, ldns_dname_new_frm_str("."));
+        ldns_rr_set_ttl(record, 0);
+        if (*letter == 'A')
+            ldns_rr_set_type(record, LDNS_RR_TYPE_A);
+        else
+            ldns_rr_set_type(record, *letter == 'O' ? LDNS_RR_TYPE_OPT : LDNS_RR_TYPE_TSIG);
+        ck_assert(ldns_pkt_push_rr(query, LDNS_SECTION_ADDITIONAL, record));
+    }
+    return query;
+}
+
+static const char *const several_signatures[] = {"TT", "TTT", "TTO", "ATATAA",
+                                                 "TTTTTTTTTTTTTTTTTTTT"};
+
+/* LeakSanitizer also fails this test if ldns reads such a query. */
+START_TEST(a_query_with_several_signatures_is_ignored)
+{
+    int fd = socket(AF_INET, SOCK_DGRAM, 0);
+    connect_to_responder(fd);
+    send_query(fd, false, new_query_with(several_signatures[_i]));
+    ldns_pkt *next = new_query("web.glbp", LDNS_RR_TYPE_A);
+    ldns_pkt_set_id(next, 7);
+    send_query(fd, false, next);
+    uint8_t bytes[512];
+    parse_response(bytes, rig_recv(fd, bytes, sizeof(bytes), 0));
+    ck_assert_uint_eq(ldns_pkt_id(response), 7);
+    (void)close(fd);
+
+    fd = rig_connect(rig.config.dns.listen.addr.port);
+    send_query(fd, true, new_query_with(several_signatures[_i]));
+    ck_assert(rig_is_closed(fd));
+    (void)close(fd);
+}
+END_TEST
+
+static const char *const other_additions[] = {"T", "OT", "AOT", "AAAAAAAAO"};
+
+START_TEST(other_additional_records_do_not_prevent_an_answer)
+{
+    exchange(new_query_with(other_additions[_i]));
+    ck_assert_int_eq(ldns_pkt_get_rcode(response), LDNS_RCODE_NOERROR);
+    ck_assert_uint_gt(ldns_pkt_ancount(response), 0);
+}
+END_TEST
+
 static int connect_with_small_buffers(void)
 {
     const int buffer = 8192;
@@ -281,6 +341,32 @@ START_TEST(a_slow_tcp_client_gets_every_response_and_blocks_nobody)
 }
 END_TEST
 
+/* An option of the server's end of a TCP connection. */
+static int server_option(int level, int name)
+{
+    int fd = rig_connect(rig.config.dns.listen.addr.port);
+    send_query(fd, true, new_query("web.glbp", LDNS_RR_TYPE_A));
+    receive_tcp(fd);
+    int value = 0;
+    ck_assert_int_eq(
+        getsockopt(rig_server_end_of(fd), level, name, &value, &(socklen_t){sizeof(value)}), 0);
+    (void)close(fd);
+    return value;
+}
+
+/* tests/unit/http/limit_test.c shows the effect of this option, with a shorter time. */
+START_TEST(the_kernel_keeps_unread_responses_for_ten_seconds)
+{
+    ck_assert_int_eq(server_option(IPPROTO_TCP, TCP_USER_TIMEOUT), 10000);
+}
+END_TEST
+
+START_TEST(a_tcp_client_has_a_small_send_buffer)
+{
+    ck_assert_int_le(server_option(SOL_SOCKET, SO_SNDBUF), 65536);
+}
+END_TEST
+
 START_TEST(idle_connections_make_room)
 {
     int fds[70];
@@ -292,6 +378,48 @@ START_TEST(idle_connections_make_room)
     ck_assert(rig_is_closed(fds[0]));
     for (size_t i = 0; i < 70; i++)
         (void)close(fds[i]);
+}
+END_TEST
+
+/* ---- a neighbour that answers no ARP ---- */
+
+/* Nobody listens at the other end of `lan`, and ARP keeps trying for as long as a test may run. */
+static void setup_with_lan(void)
+{
+    ck_assert_int_eq(unshare(CLONE_NEWNET), 0);
+    /* NOLINTNEXTLINE(cert-env33-c) */
+    ck_assert_int_eq(system("set -e; ip link set lo up; ip link add lan type veth peer name end; "
+                            "ip link set end up; ip link set lan up; "
+                            "ip address add 10.9.0.1/24 dev lan; "
+                            "ip ntable change name arp_cache dev lan retrans 60000"),
+                     0);
+    start_at("10.9.0.1");
+}
+
+START_TEST(a_client_that_answers_no_arp_does_not_take_the_responses_of_others)
+{
+    const int on = 1;
+    const struct sockaddr_in neighbour = {.sin_family = AF_INET,
+                                          .sin_addr.s_addr = inet_addr("10.9.0.2")};
+    int silent = socket(AF_INET, SOCK_DGRAM, 0);
+    ck_assert_int_eq(setsockopt(silent, IPPROTO_IP, IP_TRANSPARENT, &on, sizeof(on)), 0);
+    ck_assert_int_eq(bind(silent, (const struct sockaddr *)&neighbour, sizeof(neighbour)), 0);
+    connect_to_responder(silent);
+    int other = socket(AF_INET, SOCK_DGRAM, 0);
+    connect_to_responder(other);
+
+    for (int i = 0; i < 1000; i++) { /* more than the kernel holds for one neighbour */
+        send_query(silent, false, new_query("web.glbp", LDNS_RR_TYPE_A));
+        send_query(other, false, new_query("web.glbp", LDNS_RR_TYPE_A));
+        ck_assert_msg(poll(&(struct pollfd){.fd = other, .events = POLLIN}, 1, 9000) == 1,
+                      "query %d got no response", i);
+        uint8_t bytes[512];
+        parse_response(bytes, rig_recv(other, bytes, sizeof(bytes), 0));
+    }
+    /* NOLINTNEXTLINE(cert-env33-c) */
+    ck_assert_int_eq(system("ip neighbour show 10.9.0.2 nud incomplete | grep -q ."), 0);
+    (void)close(silent);
+    (void)close(other);
 }
 END_TEST
 
@@ -307,8 +435,20 @@ Suite *dns_suite(void)
     tcase_add_loop_test(tcase, udp_responses_fit_the_offered_size, 0,
                         sizeof(sizes) / sizeof(sizes[0]));
     tcase_add_test(tcase, unsupported_queries_get_an_error);
+    tcase_add_loop_test(tcase, a_query_with_several_signatures_is_ignored, 0,
+                        sizeof(several_signatures) / sizeof(several_signatures[0]));
+    tcase_add_loop_test(tcase, other_additional_records_do_not_prevent_an_answer, 0,
+                        sizeof(other_additions) / sizeof(other_additions[0]));
     tcase_add_test(tcase, a_slow_tcp_client_gets_every_response_and_blocks_nobody);
+    tcase_add_test(tcase, the_kernel_keeps_unread_responses_for_ten_seconds);
+    tcase_add_test(tcase, a_tcp_client_has_a_small_send_buffer);
     tcase_add_test(tcase, idle_connections_make_room);
+    suite_add_tcase(suite, tcase);
+
+    tcase = tcase_create("lan");
+    tcase_set_timeout(tcase, 60);
+    tcase_add_checked_fixture(tcase, setup_with_lan, teardown);
+    add_namespace_test(tcase, a_client_that_answers_no_arp_does_not_take_the_responses_of_others);
     suite_add_tcase(suite, tcase);
     return suite;
 }
