@@ -23,14 +23,27 @@ const golden = (folder, end) => readdirSync(join(GOLDEN, folder)).filter((name) 
 
 // ---- datagrams: the kind is the value of the first key ----
 const KINDS = ['hello', 'slice', 'resign', 'relay', 'hello' /* also takes seeks */];
+const kindOf = (payload) => KINDS[payload[payload[0] === 0xde ? 4 : 2]];
 for (const [name, file] of golden('wire', '.txt')) {
   const hex = file.toString().split('[reading]')[0].replace(/#.*/g, '').replace(/\s/g, '');
   const datagram = Buffer.from(hex, 'hex');
   const payload = datagram.subarray(HEADER);
-  const kind = payload[payload[0] === 0xde ? 4 : 2];
-  put(KINDS[kind], name, payload);
+  put(kindOf(payload), name, payload);
   put('envelope', name, Buffer.concat([Buffer.from([0, 0, 0, 0, 0]), datagram]));
   put('envelope', `${name}-sealed`, Buffer.concat([Buffer.from([1, 2, 1, 0, 77]), payload]));
+}
+
+// Each hexadecimal line of a golden datagram, such as a key with its value, three times.
+for (const [name, file] of golden('wire', '.txt')) {
+  const parts = file.toString().split('[reading]')[0].replace(/#.*/g, '').split('\n')
+    .map((line) => Buffer.from(line.replace(/\s/g, ''), 'hex')).filter((part) => part.length > 0);
+  const kind = kindOf(Buffer.concat(parts).subarray(HEADER));
+  parts.forEach((part, k) => {
+    if (Buffer.concat(parts.slice(0, k)).length <= HEADER) return;
+    const payload = Buffer.concat([...parts.slice(0, k), part, part, ...parts.slice(k)]).subarray(HEADER);
+    payload[payload[0] === 0xde ? 2 : 0] += 2; // the number of keys
+    put(kind, `${name}-repeated-${k}`, payload);
+  });
 }
 
 put('envelope', 'chain', Buffer.from([5, 2, 0, 5, 1, 0, 4, 0, 4, 2, 3, 255, 3, 255]));
@@ -135,6 +148,22 @@ const requests = ['GET /pool HTTP/1.1\r\nHost: a.example.com\r\n\r\n',
   `GET /pool?${'a&'.repeat(150)} HTTP/1.0\r\nConnection: keep-alive\r\nCookie: ${'x'.repeat(660)}\r\n\r\n`,
   'GET / HTTP/1.1\r\nHost: a\r\nHost: b\r\n\r\n', 'GET / HTTP/1.1\r\nHo st: a\r\n\r\n',
   'GET / HTTP/1.1\r\nHost: a.example.com\r\nX: b\r\n c\r\n\r\n', 'GET /%00 HTTP/1.1\r\nHost: a\r\n\r\n'];
+// Each header that the agent or llhttp reads, and each parameter, five times.
+const HEADERS = ['Host: a.example.com', 'Origin: https://b.example.com', 'Accept: text/plain', 'If-None-Match: "x"',
+  'X-Forwarded-For: 10.0.0.1', 'Last-Event-ID: 1-1', 'Expect: 100-continue', 'Content-Length: 0', 'Transfer-Encoding: chunked',
+  'Connection: keep-alive', 'Proxy-Connection: close', 'Upgrade: h2c', 'Access-Control-Request-Method: GET',
+  'Access-Control-Request-Headers: a', 'Cookie: a=b'];
+const PARAMETERS = ['wait=1s', 'stamp=1.a.1', 'client=a', 'last=1', 'incidents', 'index=1', 'tag=a', 'passing', 'dc=dc1', 'addresses', 'quorum=0'];
+const TARGETS = ['GET /pool', 'OPTIONS /pool', 'GET /next/web', 'GET /events/web', 'GET /nginx/web', 'GET /v1/health/service/web'];
+for (const target of TARGETS) {
+  requests.push(...HEADERS.map((header) => `${target} HTTP/1.1\r\nHost: a.example.com\r\n${`${header}\r\n`.repeat(5)}\r\n`),
+    ...PARAMETERS.map((parameter) => `${target}?${`${parameter}&`.repeat(5)} HTTP/1.1\r\nHost: a.example.com\r\n\r\n`));
+}
+for (const member of ['"resource_names":["web","web"]', '"version_info":"17"', '"node":{"id":"a"}']) {
+  const json = `{${`${member},`.repeat(5)}"resource_names":["web"]}`;
+  requests.push(`POST /v3/discovery:endpoints HTTP/1.1\r\nHost: a.example.com\r\nContent-Length: ${json.length}\r\n\r\n${json}`);
+}
+requests.push(`GET /pool HTTP/1.1\r\nHost: a.example.com\r\nTransfer-Encoding: chunked\r\n\r\n${'1;a=b\r\nx\r\n'.repeat(5)}0\r\n${'T: 1\r\n'.repeat(5)}\r\n`);
 // The first byte holds the options of http.c.
 requests.forEach((text, k) => [0, 1, 0x8f].forEach((options) =>
   put('http', `request-${k}-${options}`, Buffer.concat([Buffer.from([options]), Buffer.from(text)]))));
@@ -145,7 +174,8 @@ const fields = [['/pool/%77eb%00%zz?client=%', '%'],
     'text/plain;q=2'],
   ['shop.example.com:80', '[2001:db8::1]:8080', '10.0.0.1:8080', 'localhost', '[::1', '[::1]', ''],
   ['TEXT cpu_utilization=0.3, mem_utilization=0.8, application_utilization=1e-1', 'TEXT cpu_utilization=x,',
-    'JSON {"cpu_utilization":0.3,"applicationUtilization":"0.8"}'],
+    'JSON {"cpu_utilization":0.3,"applicationUtilization":"0.8"}',
+    `TEXT ${'cpu_utilization=0.3, '.repeat(5)}a=1`, `JSON {${'"cpu_utilization":"0.3",'.repeat(5)}"a":{}}`],
   ['1m30s', '1.5s', '0'], ['a-b=1,a_b=2,url=3', 'a=,'.repeat(21)], ['größer 数据库 🔥']];
 fields.forEach((list, part) => list.forEach((text, k) =>
   put('query', `part-${part}-${k}`, Buffer.concat([Buffer.from([part]), Buffer.from(text)]))));
@@ -172,12 +202,23 @@ for (const [name, type] of [['default.glbp', 1], ['default.glbp', 28], ['default
   edns[12] = 1; // one additional record
   put('asks', `${name}-${type}-edns-cname`, edns);
 }
+// Each type of record four times in each section. The mutator in responder_mutate.c also gives them data.
+for (const type of [...Array(264).keys(), 32768, 32769]) {
+  const question = Buffer.concat([Buffer.from([0]), be(type, 2), be(1, 2)]);
+  const empty = Buffer.concat([question, Buffer.alloc(6)]);
+  put('asks', `repeated-${type}`,
+    Buffer.concat([Buffer.from([2, 0, 7, 1, 0, 0, 4, 0, 4, 0, 4, 0, 4]), ...Array(4).fill(question), ...Array(12).fill(empty)]));
+}
 put('asks', 'hurried', Buffer.from([3, 0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 4, 103, 108, 98, 112, 0, 0, 1, 0, 1]));
 
 // ---- the forwarder ----
 const fromHex = (text) => Buffer.from(text.replaceAll(' ', ''), 'hex');
 put('arp', 'announcement', fromHex('0001 0800 06 04 0001 020000000001 0a000065 66a3e08900b1 0a000065'));
 put('ndp', 'announcement', fromHex('88000000 20000000 fd000000000000000000000000000101 0201020000000001 fd0166a3e08900b1'));
+for (const type of [1, 2, 14, 253]) { // each option that the forwarder reads, and one that it skips
+  put('ndp', `repeated-${type}`, Buffer.concat([fromHex('88000000 20000000 fd000000000000000000000000000101'),
+    ...Array(5).fill(Buffer.from([type, 1, 2, 0, 0, 0, 0, 1]))]));
+}
 const SYN = 'c0000050 00000001 00000000 5002ffff 00000000';
 put('segment', 'ipv4', fromHex(`45000028 00000000 01060000 0a000001 0a000065 ${SYN}`));
 put('segment', 'ipv6', fromHex(`60000000 00140601 fd000000000000000000000000000001 fd000000000000000000000000000101 ${SYN}`));
