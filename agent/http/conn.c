@@ -119,6 +119,7 @@ static void close_conn(struct glbp_http_conn *conn)
     glbp_clients_leave(&conns->context->clients, conn->peer.bucket);
     atomic_fetch_sub(conns->open, 1);
     conns->context->counters[GLBP_HTTP_CONNECTIONS]--;
+    glbp_socket_limit_backlog(&conn->socket, conns->context->send_ms);
     glbp_socket_close(&conn->socket);
 }
 

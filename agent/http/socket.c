@@ -96,6 +96,13 @@ void glbp_socket_drop_backlog(const struct glbp_http_socket *socket)
         (void)setsockopt(socket->fd, SOL_SOCKET, SO_LINGER, &reset, sizeof(reset));
 }
 
+void glbp_socket_limit_backlog(const struct glbp_http_socket *socket, uint32_t timeout_ms)
+{
+    uint64_t acked;
+    if (glbp_socket_has_backlog(socket, &acked))
+        glbp_socket_set_timeout(socket, timeout_ms);
+}
+
 void glbp_socket_close(struct glbp_http_socket *socket)
 {
     end_tls(socket);

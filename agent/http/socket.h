@@ -42,6 +42,10 @@ void glbp_socket_shutdown(struct glbp_http_socket *socket);
 /* Makes glbp_socket_close() discard unsent data, which the kernel would keep for minutes. */
 void glbp_socket_drop_backlog(const struct glbp_http_socket *socket);
 
+/* Lets the kernel go on sending such data after glbp_socket_close(), but only until the peer has
+ * taken none of it for that long. */
+void glbp_socket_limit_backlog(const struct glbp_http_socket *socket, uint32_t timeout_ms);
+
 void glbp_socket_close(struct glbp_http_socket *socket);
 
 #endif

@@ -268,6 +268,78 @@ START_TEST(slow_but_steady_reader_is_served)
 }
 END_TEST
 
+/* How a client makes the server close. NULL: the client ends its own output. */
+static const char *const endings[] = {
+    "GET /pool HTTP/1.1\r\nHost: h\r\nConnection: close\r\n\r\n",
+    "nonsense\r\n\r\n",
+    NULL,
+};
+
+enum { UNREAD = 50 }; /* responses that fit into the server's socket, but not into the client's */
+
+static int pipeline_and_end(const char *ending)
+{
+    int fd = pipeline(UNREAD);
+    if (ending != NULL)
+        (void)send(fd, ending, strlen(ending), MSG_NOSIGNAL);
+    else
+        (void)shutdown(fd, SHUT_WR);
+    return fd;
+}
+
+/* Whether the kernel has the server's end of the connection, with or without a descriptor. */
+static bool kernel_has_server_end(int client_fd)
+{
+    struct sockaddr_in client = {0};
+    ck_assert_int_eq(
+        getsockname(client_fd, (struct sockaddr *)&client, &(socklen_t){sizeof(client)}), 0);
+    char ends[32], line[256];
+    snprintf(ends, sizeof(ends), ":%04X %08X:%04X ", rig.port, client.sin_addr.s_addr,
+             ntohs(client.sin_port));
+    FILE *sockets = fopen("/proc/net/tcp", "re");
+    ck_assert_ptr_nonnull(sockets);
+    bool found = false;
+    while (!found && fgets(line, sizeof(line), sockets) != NULL)
+        found = strstr(line, ends) != NULL;
+    (void)fclose(sockets);
+    return found;
+}
+
+START_TEST(unread_responses_time_out_after_the_close)
+{
+    start(2000, _i == 1 ? 3000 : 1000, 20000); /* after a rejection, the server closes 2 s later */
+    int fd = pipeline_and_end(endings[_i]);
+    for (unsigned slept_ms = 0; kernel_has_server_end(fd); slept_ms += 50) {
+        ck_assert_msg(slept_ms < 15000, "the kernel keeps the responses");
+        rig_sleep_ms(50);
+    }
+    char bytes[4096];
+    ssize_t len = 1;
+    while (len > 0)
+        len = rig_recv(fd, bytes, sizeof(bytes), 0);
+    ck_assert_int_eq(len, -1); /* the rest was dropped, so the output has no regular end */
+    close(fd);
+    rig_stop(&rig);
+}
+END_TEST
+
+/* The client needs twice send_ms for all responses. */
+START_TEST(slow_but_steady_reader_is_served_after_the_close)
+{
+    start(2000, 2500, 20000);
+    int fd = pipeline_and_end(endings[0]);
+    struct reply reply;
+    for (int i = 0; i < UNREAD + 1; i++) {
+        rig_read(fd, false, &reply);
+        ck_assert_int_eq(reply.status, 200);
+        rig_sleep_ms(100);
+    }
+    ck_assert(rig_is_closed(fd));
+    close(fd);
+    rig_stop(&rig);
+}
+END_TEST
+
 START_TEST(hang_up_within_a_header_closes_the_connection)
 {
     start(10000, 10000, 20000);
@@ -496,6 +568,9 @@ Suite *limit_suite(void)
     tcase_add_test(tcase, idle_connections_expire_after_idle_ms);
     tcase_add_test(tcase, stalled_reader_times_out);
     tcase_add_test(tcase, slow_but_steady_reader_is_served);
+    tcase_add_loop_test(tcase, unread_responses_time_out_after_the_close, 0,
+                        sizeof(endings) / sizeof(endings[0]));
+    tcase_add_test(tcase, slow_but_steady_reader_is_served_after_the_close);
     tcase_add_test(tcase, hang_up_within_a_header_closes_the_connection);
     tcase_add_test(tcase, slow_clients_do_not_delay_others);
     tcase_add_test(tcase, a_client_that_sends_after_3_s_is_served);

@@ -1,7 +1,9 @@
-/* HTTPS: certificate files, session resumption, timeouts and slow readers. */
+/* HTTPS: certificate files, session resumption, timeouts, slow readers and groups. */
+#include <openssl/err.h>
 #include <openssl/ssl.h>
 #include <stdlib.h>
 #include <string.h>
+#include <sys/mman.h>
 #include <sys/socket.h>
 #include <unistd.h>
 
@@ -54,13 +56,20 @@ static void stop(void)
     SSL_CTX_free(client);
 }
 
-static SSL *connect_tls(SSL_SESSION *session)
+/* A connection before its handshake. */
+static SSL *open_tls(void)
 {
     SSL *tls = SSL_new(client);
     int fd = rig_connect(rig.port);
     /* With a timeout, OpenSSL's reads would fail when a stopped process continues. */
     setsockopt(fd, SOL_SOCKET, SO_RCVTIMEO, &(struct timeval){0}, sizeof(struct timeval));
     SSL_set_fd(tls, fd);
+    return tls;
+}
+
+static SSL *connect_tls(SSL_SESSION *session)
+{
+    SSL *tls = open_tls();
     SSL_set_session(tls, session);
     ck_assert_int_eq(SSL_connect(tls), 1);
     return tls;
@@ -324,6 +333,68 @@ START_TEST(failed_handshakes_do_not_affect_other_connections)
 }
 END_TEST
 
+/* ---- groups for the key exchange ---- */
+
+/* Starts the server as on a system whose openssl.cnf has this setting. OpenSSL reads that file at
+ * its first use, and each test has its own process. */
+static void start_with_policy(const char *setting)
+{
+    int fd = memfd_create("openssl.cnf", 0);
+    char path[32];
+    dprintf(fd, "openssl_conf = a\n[a]\nssl_conf = b\n[b]\nsystem_default = c\n[c]\n%s\n", setting);
+    snprintf(path, sizeof(path), "/proc/self/fd/%d", fd);
+    ck_assert_int_eq(setenv("OPENSSL_CONF", path, 1), 0);
+    start("issue a; " USE_A);
+    close(fd);
+}
+
+#define DEFAULT_GROUPS "MinProtocol = TLSv1.2"
+#define MANY_GROUPS    "Groups = X25519:ffdhe3072:ffdhe4096:ffdhe6144:ffdhe8192"
+#define LEVEL_3        "CipherString = DEFAULT:@SECLEVEL=3"
+
+/* The client sends a key for the first group that it offers. */
+static const struct {
+    const char *policy, *offered;
+    const char *chosen; /* NULL: the handshake fails */
+} groups[] = {
+    {DEFAULT_GROUPS, "ffdhe8192", NULL},
+    {MANY_GROUPS, "ffdhe4096", NULL},
+    {MANY_GROUPS, "ffdhe6144", NULL},
+    {MANY_GROUPS, "ffdhe8192", NULL},
+    {MANY_GROUPS, "ffdhe8192:X25519", "x25519"},
+    {MANY_GROUPS, "ffdhe3072", "ffdhe3072"},
+    {DEFAULT_GROUPS, "X25519:ffdhe8192", "x25519"},
+    {DEFAULT_GROUPS, "P-256", "secp256r1"},
+    {DEFAULT_GROUPS, "P-521", "secp521r1"},
+    {DEFAULT_GROUPS, "ffdhe2048", "ffdhe2048"},
+#if OPENSSL_VERSION_PREREQ(3, 5)
+    {DEFAULT_GROUPS, "X25519MLKEM768:X25519", "X25519MLKEM768"},
+#endif
+    {"Groups = P-384", "X25519", NULL},
+    {"Groups = P-384", "X25519:P-384", "secp384r1"},
+    {LEVEL_3, "ffdhe2048", NULL},
+    {LEVEL_3, "ffdhe3072", "ffdhe3072"},
+};
+
+START_TEST(groups_are_those_of_the_system_without_the_large_ones)
+{
+    start_with_policy(groups[_i].policy);
+    ck_assert_int_eq(SSL_CTX_set1_groups_list(client, groups[_i].offered), 1);
+    SSL_CTX_set_min_proto_version(client, TLS1_3_VERSION);
+    SSL *tls = open_tls();
+    ck_assert_int_eq(SSL_connect(tls) == 1, groups[_i].chosen != NULL);
+    if (groups[_i].chosen != NULL) {
+        int nid = (int)SSL_get_negotiated_group(tls);
+        ck_assert_str_eq(SSL_group_to_name(tls, nid), groups[_i].chosen);
+        finish(tls);
+    } else {
+        ck_assert_int_eq(ERR_GET_REASON(ERR_get_error()), SSL_R_SSLV3_ALERT_HANDSHAKE_FAILURE);
+    }
+    close_tls(tls);
+    stop();
+}
+END_TEST
+
 Suite *https_suite(void)
 {
     Suite *suite = suite_create("https");
@@ -342,6 +413,8 @@ Suite *https_suite(void)
     tcase_add_test(tcase, header_ms_applies_to_handshakes_and_partial_records);
     tcase_add_loop_test(tcase, key_update_leaves_a_connection_idle, 0, 2);
     tcase_add_test(tcase, failed_handshakes_do_not_affect_other_connections);
+    tcase_add_loop_test(tcase, groups_are_those_of_the_system_without_the_large_ones, 0,
+                        sizeof(groups) / sizeof(groups[0]));
     suite_add_tcase(suite, tcase);
     return suite;
 }
