@@ -17,4 +17,10 @@ struct glbp_url {
  * thread. Returns 0, GLBP_E_ARG, or GLBP_E_FULL when out of memory. */
 int glbp_url_split(const char *text, struct glbp_url *ret);
 
+/* Whether the port is the scheme's default, which a URL may omit. */
+static inline bool glbp_url_has_default_port(const struct glbp_url *url)
+{
+    return url->port == (url->https ? 443 : 80);
+}
+
 #endif

@@ -115,6 +115,8 @@ static const struct form forms[] = {
      .details = "Looks for problems on this host and in its cluster, and says how to fix each.\n"
                 "If http.url is set, it requests this host's public URLs too. Given the URL of a\n"
                 "pool, it requests all gateways as a page at ORIGIN would, which also tests CORS.\n"
+                "It also fetches that page, and notes what its Content-Security-Policy blocks.\n"
+                "It trusts the system's CAs, and those in the setting ca of this host's checks.\n"
                 "Exits with 1 if it finds a problem. A line that begins with \"note:\" is none.\n",
      .example = "  glbpctl doctor\n"
                 "  glbpctl doctor https://bff-1.example.com/pool/web --origin "

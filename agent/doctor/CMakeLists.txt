@@ -3,6 +3,7 @@ add_library(glbp-doctor STATIC
     conditions.c
     config_file.c
     connect.c
+    csp.c
     doctor.c
     findings.c
     front.c
@@ -10,8 +11,10 @@ add_library(glbp-doctor STATIC
     listeners.c
     local.c
     members.c
+    meta.c
     old_agent.c
     page.c
+    policy.c
     ports.c
     public.c
     reach.c
@@ -19,5 +22,6 @@ add_library(glbp-doctor STATIC
     request.c
     resolve.c
     site.c
+    trust.c
 )
 target_link_libraries(glbp-doctor PUBLIC glbp-cli glbp-forward)

@@ -13,6 +13,7 @@
 #include "agent/config/spelling.h"
 #include "agent/config/values.h"
 #include "agent/doctor/addresses.h"
+#include "agent/doctor/trust.h"
 
 #define SAMPLE_MIN_MS 1000
 #define SAMPLE_MAX_MS 15000 /* probes that take longer show their results only in a later run */
@@ -32,9 +33,9 @@ static uint64_t sample_ms(const json_t *status)
     return (uint64_t)MIN(ms, SAMPLE_MAX_MS);
 }
 
-/* with_public: false if the public URLs are requested later anyway. */
-static enum glbp_ctl_exit check_host(json_t *findings, json_t *notes, const char *socket,
-                                     bool with_public)
+/* Also fills `ca_files`. with_public: false if the public URLs are requested later anyway. */
+static enum glbp_ctl_exit check_host(json_t *findings, json_t *notes, json_t *ca_files,
+                                     const char *socket, bool with_public)
 {
     struct glbp_ctl_client client;
     json_t *before = NULL, *now = NULL;
@@ -48,8 +49,9 @@ static enum glbp_ctl_exit check_host(json_t *findings, json_t *notes, const char
     if (result == GLBP_CTL_DONE) {
         glbp_ctl_request_probes(socket, before);
         uint64_t until_ms = glbp_clock_mono_ms() + sample_ms(before);
+        glbp_doctor_collect_ca_files(ca_files, before);
         if (with_public) /* while the sample runs, so that a healthy host loses no time */
-            glbp_doctor_public(public_findings, notes, before);
+            glbp_doctor_public(public_findings, notes, before, ca_files);
         uint64_t now_ms = glbp_clock_mono_ms();
         if (now_ms < until_ms)
             usleep((useconds_t)(until_ms - now_ms) * 1000);
@@ -126,20 +128,21 @@ static enum glbp_ctl_exit diagnose(const char *socket, const char *url, const ch
         return GLBP_CTL_USAGE;
     }
 
-    json_t *findings = json_array(), *notes = json_array();
-    enum glbp_ctl_exit result = check_host(findings, notes, socket, url == NULL);
+    json_t *findings = json_array(), *notes = json_array(), *ca_files = json_array();
+    enum glbp_ctl_exit result = check_host(findings, notes, ca_files, socket, url == NULL);
     if (result == GLBP_CTL_NO_AGENT)
         check_config(findings, notes);
     size_t n =
         print_findings(findings, 0); /* first, because they may explain failures of the URLs */
 
     if (url != NULL) {
-        glbp_doctor_page(findings, notes, url, origin);
+        glbp_doctor_page(findings, notes, url, origin, ca_files);
         n = print_findings(findings, n);
     }
 
     for (size_t i = 0; i < json_array_size(notes); i++)
         printf("note: %s\n", json_string_value(json_array_get(notes, i)));
+    json_decref(ca_files);
     json_decref(notes);
     json_decref(findings);
 

@@ -19,9 +19,15 @@ void glbp_doctor_progress(const char *whom);
 
 /*
  * Requests the pool at `url`, then its gateways and agents, as a browser at `origin` would. Adds a
- * finding for whatever would fail. Blocks.
+ * finding for whatever would fail. Trusts the array `ca_files` beside the system's CAs. Blocks.
  */
-void glbp_doctor_page(json_t *findings, json_t *notes, const char *url, const char *origin);
+void glbp_doctor_page(json_t *findings, json_t *notes, const char *url, const char *origin,
+                      const json_t *ca_files);
+
+/* Adds a note if the Content-Security-Policy of the page at `origin` blocks some of the `urls`.
+ * Blocks for at most 2 s. */
+void glbp_doctor_policy(json_t *notes, const json_t *urls, const char *origin,
+                        const json_t *ca_files);
 
 /* Adds a note if `origin` resolves to only one of a pool's `gateways`. Blocks for name lookups. */
 void glbp_doctor_site(json_t *notes, const json_t *gateways, const char *origin);
@@ -30,7 +36,8 @@ void glbp_doctor_site(json_t *notes, const json_t *gateways, const char *origin)
  * If the agent has http.url, requests its pools and gateways at their public URLs. `notes` is like
  * `findings`, but gets what a healthy site can cause too. Blocks for at most 5 s.
  */
-void glbp_doctor_public(json_t *findings, json_t *notes, const json_t *status);
+void glbp_doctor_public(json_t *findings, json_t *notes, const json_t *status,
+                        const json_t *ca_files);
 
 /* Reports a syntax error in the file that the agent loaded, if this process can read that file. */
 void glbp_doctor_config_file(json_t *findings, const json_t *status);

@@ -7,10 +7,22 @@
 #include "agent/cli/format.h"
 #include "agent/doctor/doctor.h"
 
+/* A server's text must neither control the terminal nor begin a line of its own. */
+static void make_one_line(char *text)
+{
+    glbp_ctl_make_printable(text);
+    for (char *end = text; (end = strchr(end, '\n')) != NULL;)
+        *end = '?';
+}
+
 void glbp_doctor_progress(const char *whom)
 {
-    if (isatty(STDERR_FILENO))
-        fprintf(stderr, "\033[K%s%.60s\r", whom[0] == '\0' ? "" : "checking ", whom);
+    if (!isatty(STDERR_FILENO))
+        return;
+    char text[61];
+    snprintf(text, sizeof(text), "%s", whom);
+    make_one_line(text);
+    fprintf(stderr, "\033[K%s%s\r", text[0] == '\0' ? "" : "checking ", text);
 }
 
 void glbp_doctor_add_finding(json_t *findings, const char *where, const char *format, ...)
@@ -21,9 +33,7 @@ void glbp_doctor_add_finding(json_t *findings, const char *where, const char *fo
     va_start(args, format);
     (void)vsnprintf(text + len, sizeof(text) - (size_t)len, format, args);
     va_end(args);
-    glbp_ctl_make_printable(text);
-    for (char *end = text; (end = strchr(end, '\n')) != NULL;)
-        *end = '?'; /* a server's text must not begin a line of its own */
+    make_one_line(text);
     const json_t *other;
     size_t i;
     json_array_foreach(findings, i, other)

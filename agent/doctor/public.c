@@ -29,6 +29,7 @@ struct visit {
 struct visitor {
     json_t *findings, *notes;
     const char *node;
+    const json_t *ca_files;
     size_t n;
     struct visit visits[2 * GLBP_GROUPS_MAX];
     struct glbp_doctor_request requests[2 * GLBP_GROUPS_MAX];
@@ -48,6 +49,7 @@ static void plan(struct visitor *visitor, const json_t *group, bool is_pool)
     snprintf(request->url, sizeof(request->url), "%s", url);
     request->head = !is_pool;
     request->direct = true;
+    request->ca_files = visitor->ca_files;
     request->certificate = visit->first == visit ? GLBP_DOCTOR_INSPECT : GLBP_DOCTOR_ACCEPT_ANY;
 }
 
@@ -71,14 +73,6 @@ static bool is_in_cluster(const json_t *group, const struct glbp_doctor_request 
             glbp_addr_within(&server, &addr, ADDR_BITS));
 }
 
-/* Whether /etc/hosts has replaced the public address, as Debian does for the host's own name. */
-static bool went_to_loopback(const struct glbp_doctor_request *request)
-{
-    struct glbp_addr server;
-    return glbp_doctor_request_address(request, CURLINFO_PRIMARY_IP, &server) &&
-           glbp_addr_is_loopback(&server);
-}
-
 /* Browsers reject a certificate for another name, whichever CA they trust. But they may never see
  * an untrusted one: a NAT router shows insiders its own login page, and the server on loopback may
  * be behind another that terminates TLS. */
@@ -88,7 +82,7 @@ static void report_other_name(const struct visitor *visitor, const struct visit 
     const char *ip = "";
     curl_easy_getinfo(request->easy, CURLINFO_PRIMARY_IP, &ip);
     if (request->distrust[0] == '\0' ||
-        (is_in_cluster(visit->group, request) && !went_to_loopback(request)))
+        (is_in_cluster(visit->group, request) && !glbp_doctor_request_went_to_loopback(request)))
         glbp_doctor_add_finding(
             visitor->findings, visit->origin,
             "the server at %s has a certificate for another name, so browsers "
@@ -120,8 +114,9 @@ static bool check_server(const struct visitor *visitor, const struct visit *visi
                                 "a CA that this host lacks, check its dates and intermediates",
                                 request->distrust);
     else
-        glbp_doctor_check_alt_name(went_to_loopback(request) ? visitor->notes : visitor->findings,
-                                   visit->origin, request, IF_UNUSED);
+        glbp_doctor_check_alt_name(
+            glbp_doctor_request_went_to_loopback(request) ? visitor->notes : visitor->findings,
+            visit->origin, request, IF_UNUSED);
 
     if (request->code == CURLE_OK)
         return true;
@@ -213,13 +208,15 @@ static void check_response(const struct visitor *visitor, const json_t *group,
     json_decref(pool);
 }
 
-void glbp_doctor_public(json_t *findings, json_t *notes, const json_t *status)
+void glbp_doctor_public(json_t *findings, json_t *notes, const json_t *status,
+                        const json_t *ca_files)
 {
     struct visitor *visitor = calloc(1, sizeof(*visitor));
     if (visitor == NULL)
         abort();
     visitor->findings = findings;
     visitor->notes = notes;
+    visitor->ca_files = ca_files;
     visitor->node = glbp_fmt_text(status, "node");
 
     const json_t *groups = json_object_get(status, "groups");

@@ -11,12 +11,14 @@
 #define GLBP_DOCTOR_URL_SIZE  1024
 #define GLBP_DOCTOR_CHECK_DNS "this host's resolver, and the DNS record"
 
-/* The zero value, with a URL, is a GET that verifies the certificate as a browser does. */
+/* The zero value, with a URL, is a GET that verifies the certificate with the system's CAs. */
 struct glbp_doctor_request {
     char url[GLBP_DOCTOR_URL_SIZE];
-    const char *origin; /* of the Origin header; NULL: none */
+    const char *origin;     /* of the Origin header; NULL: none */
+    const json_t *ca_files; /* paths of further CAs to trust, or NULL; borrowed */
     bool head;
-    bool direct; /* ignores a proxy in the environment */
+    bool navigates; /* asks for HTML, which may be compressed */
+    bool direct;    /* ignores a proxy in the environment */
     enum {
         GLBP_DOCTOR_VERIFY,
         /* Ignores the name, and connects again if the chain is rejected, because libcurl gives
@@ -37,6 +39,7 @@ struct glbp_doctor_request {
     /* Private. */
     struct curl_slist *sent_headers;
     FILE *body_stream;
+    size_t header_bytes, ca_files_tried;
 };
 
 /*
@@ -44,6 +47,10 @@ struct glbp_doctor_request {
  * it also waits for a name lookup that hangs. Release each with glbp_doctor_request_fini().
  */
 void glbp_doctor_request_all(struct glbp_doctor_request *requests, size_t n);
+
+/* The same with another deadline, on the monotonic clock. */
+void glbp_doctor_request_until(struct glbp_doctor_request *requests, size_t n,
+                               uint64_t deadline_ms);
 
 void glbp_doctor_request_fini(struct glbp_doctor_request *request);
 
@@ -55,8 +62,15 @@ const char *glbp_doctor_request_header(const struct glbp_doctor_request *request
 bool glbp_doctor_request_address(const struct glbp_doctor_request *request, CURLINFO end,
                                  struct glbp_addr *ret);
 
+/* Whether the server has a loopback address. Debian's /etc/hosts gives one to the host's own name.
+ */
+bool glbp_doctor_request_went_to_loopback(const struct glbp_doctor_request *request);
+
 /* Whether the request failed because the name lookup failed or timed out. */
 bool glbp_doctor_request_is_unresolved(const struct glbp_doctor_request *request);
+
+/* Whether the request failed because the server's certificate could not be verified. */
+bool glbp_doctor_request_is_rejected(const struct glbp_doctor_request *request);
 
 /* Whether the response is a 401 or a 403. */
 bool glbp_doctor_request_is_denied(const struct glbp_doctor_request *request);

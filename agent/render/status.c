@@ -223,8 +223,11 @@ static json_t *render_checks(const struct glbp_group_view *view, uint64_t mono_m
         glbp_fields_json(&fields, "load", number_or_null(check->has_load, check->load));
         glbp_fields_json(&fields, "age_ms",
                          number_or_null(check->last_ms != 0, since(mono_ms, check->last_ms)));
-        if (view->section != NULL && i < view->section->checks_n)
+        if (view->section != NULL && i < view->section->checks_n) {
             glbp_fields_text(&fields, "kind", kind_name(view->section->checks[i].kind));
+            if (view->section->checks[i].ca != NULL)
+                glbp_fields_text(&fields, "ca", view->section->checks[i].ca);
+        }
 
         if (!append(&array, glbp_fields_done(&fields)))
             break;

@@ -211,6 +211,11 @@ for (const type of [...Array(264).keys(), 32768, 32769]) {
 }
 put('asks', 'hurried', Buffer.from([3, 0, 7, 1, 0, 0, 1, 0, 0, 0, 0, 0, 0, 4, 103, 108, 98, 112, 0, 0, 1, 0, 1]));
 
+// ---- what doctor reads of a web page ----
+for (const table of ['policies', 'pages'])
+  for (const [i, { policy, html }] of JSON.parse(readFileSync(join(GOLDEN, `../unit/doctor/${table}.json`), 'utf8')).entries())
+    put('page', `${table}-${i}`, policy ?? html);
+
 // ---- the forwarder ----
 const fromHex = (text) => Buffer.from(text.replaceAll(' ', ''), 'hex');
 put('arp', 'announcement', fromHex('0001 0800 06 04 0001 020000000001 0a000065 66a3e08900b1 0a000065'));

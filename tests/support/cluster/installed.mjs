@@ -53,6 +53,15 @@ export function startNginx(tools, host) {
   return until('nginx', async () => (await host.get('/', { port: 443 })).code);
 }
 
+const workersOf = ({ nginx: { pid } }) => readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? [];
+
+/** Returns once only the new configuration and certificate are served. */
+export async function reloadNginx(host) {
+  const old = workersOf(host);
+  host.nginx.kill('SIGHUP');
+  await until('the reload of nginx', () => !workersOf(host).some((pid) => old.includes(pid)));
+}
+
 export function replaceCertificate(host, options) {
   certify(host, options);
   host.nginx.kill('SIGHUP');

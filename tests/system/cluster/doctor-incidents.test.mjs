@@ -7,7 +7,8 @@ import { describe } from 'node:test';
 import { makeCertificate } from '../../support/cluster/certificate.mjs';
 import { consumerTest, nginxConfig } from '../../support/cluster/consumers.mjs';
 import {
-  attempt, certify, configureNginx, dropIncoming, HOSTS, namesFile, patch, publicName, start, TO_AGENT, TO_GATEWAY, trustFile,
+  attempt, certify, configureNginx, dropIncoming, HOSTS, namesFile, patch, publicName, reloadNginx, start, TO_AGENT, TO_GATEWAY,
+  trustFile,
 } from '../../support/cluster/installed.mjs';
 import { ip4 } from '../../support/cluster/net.mjs';
 import { run } from '../../support/cluster/sh.mjs';
@@ -27,15 +28,6 @@ const NO_ALT_NAME = /^https:\/\/bff-3\S+ browsers reject its certificate, .* bff
 const TO_HEALTH = 'location /health { proxy_pass http://127.0.0.1:3000; }';
 const otherName = (i) => new RegExp(String.raw`^https://bff-3\S+ the server at ${ip4(i)} has a certificate for another name, `
   + `so browsers reject it: install one for bff-3.example.com there, or correct the DNS record${IF_UNUSED}`);
-
-const workersOf = ({ nginx: { pid } }) => readFileSync(`/proc/${pid}/task/${pid}/children`, 'utf8').match(/\d+/g) ?? [];
-
-/** Returns once only the new configuration and certificate are served. */
-async function reloadNginx(host) {
-  const old = workersOf(host);
-  host.nginx.kill('SIGHUP');
-  await until('the reload of nginx', () => !workersOf(host).some((pid) => old.includes(pid)));
-}
 
 const serve = (locations) => (host, tools) => {
   configureNginx(tools, host, locations);
