@@ -1,6 +1,9 @@
 // No warning, error or event repeats a password or a query of the app. live-tokens.test.ts has the cases of a path function.
 import axios, { type AxiosError } from 'axios'
-import { afterEach, expect, it, vi } from 'vitest'
+import ky from 'ky'
+import ky2 from 'ky-2'
+import { ofetch } from 'ofetch'
+import { afterEach, describe, expect, it, vi } from 'vitest'
 import { glbpAdapter } from '../src/axios/index.js'
 import { createGlbp, type GlbpError, type GlbpOptions } from '../src/index.js'
 import { cluster, pool, World } from './world.js'
@@ -46,6 +49,54 @@ it("the warning about a path function does not repeat the browser's error for an
   await createGlbp(world.options({ pool: pool(), env: { ...world.env(), socket } })).socket(() => '/live', 'Bearer secret')
   await world.pass(100)
   expect(world.warnings).toEqual([expect.stringContaining('(its path or a subprotocol is not valid for a WebSocket)')])
+})
+
+/** What the warning says about a path function that calls `getToken`. */
+async function reasonInWarning(getToken: () => Promise<unknown>): Promise<string | undefined> {
+  const error = await getToken().then(() => expect.unreachable(), (thrown: unknown) => thrown)
+  const world = new World()
+  cluster(world)
+  await createGlbp(world.options({ pool: pool() })).socket(() => Promise.reject(error))
+  await world.pass(100)
+  return /has failed \((.*)\)\. The client/s.exec(world.warnings.join())?.[1]
+}
+
+describe.each(['?key=secret', '?name=a b&key=secret', '?filter={"a": "b"}&key=secret', '?size=5": \\&key=secret', '#secret', ''])(
+  'the warning about a path function that gets /token%s',
+  (query) => {
+    const url = `http://g1/token${query}`
+    const fetch = () => Promise.resolve(new Response(null, { status: 401, statusText: 'Unauthorized' }))
+    const offline = () => Promise.reject(new TypeError('Failed to fetch'))
+    const throwing = (message: string, fields: object) => () => Promise.reject(Object.assign(new Error(message), fields))
+
+    it.each<[string, () => Promise<unknown>, string]>([
+      ['ofetch', () => ofetch.create({}, { fetch })(url), '[GET] "http://g1/token": 401 Unauthorized'],
+      ['ofetch without a network', () => ofetch.create({}, { fetch: offline })(url), '[GET] "http://g1/token": <no response> Failed to fetch'],
+      ['ky 1', () => ky(url, { fetch }), 'Request failed with status code 401 Unauthorized: GET http://g1/token'],
+      ['ky 2', () => ky2(url, { fetch }), 'Request failed with status code 401 Unauthorized: GET http://g1/token'],
+      ['axios', () => axios.get(url, { adapter: 'fetch', env: { fetch } }), 'Request failed with status code 401'],
+      ['an error with `status`', throwing(`no response for ${url}: 401`, { status: 401 }), 'no response for http://g1/token: 401'],
+      ['an error with `statusCode`', throwing(`GET ${url}: 401`, { statusCode: 401 }), 'GET http://g1/token: 401'],
+      ['an error with `response`', throwing(`GET ${url}: 401`, { response: { status: 401 } }), 'GET http://g1/token: 401'],
+      ['an error with `code`', throwing(`request to ${url}: ECONNREFUSED`, { code: 'ECONNREFUSED' }), 'request to http://g1/token: ECONNREFUSED'],
+    ])('has the reason from %s, and no query', async (_, getToken, reason) => {
+      expect(await reasonInWarning(getToken)).toBe(reason)
+    })
+  },
+)
+
+it.each([
+  'GET "/token?filter={"a": "b"}&key=secret": failed',
+  'GET "/token?size=5" disk&key=secret": failed',
+  'GET "/token?key=secret',
+  '"tokens" at /token?size=5": a&key=secret',
+  'GET /token?next="/a?b": c&key=secret',
+  'GET "/token?key=secret": redirected to /login?key=secret',
+  'GET "http://user:secret@g1/token?key=secret": failed',
+])('the warning about a path function has no secret from the message %s', async (message) => {
+  const reason = await reasonInWarning(() => Promise.reject(Object.assign(new Error(message), { status: 'secret', code: 'secret' })))
+  expect(reason).toContain('/token')
+  expect(reason).not.toContain('secret')
 })
 
 // node-fetch is one of the libraries whose errors quote the URL.
