@@ -40,13 +40,6 @@ it('a header that CORS does not allow is named once, and no gateway is blamed', 
   expect(world.warnings).toEqual([expect.stringMatching(/"Access-Control-Allow-Headers: x-tenant".*a second time.*look for a redirect/)])
 })
 
-it('a Content-Security-Policy that blocks gateways is named once', async () => {
-  const { world, document } = await open('http://g1')
-  for (const blockedURI of ['http://ads', 'http://g2/health', 'http://a1'])
-    document.dispatchEvent(Object.assign(new Event('securitypolicyviolation'), { blockedURI, effectiveDirective: 'connect-src' }))
-  expect(world.warnings).toEqual([expect.stringMatching(/blocks http:\/\/g2.* add http:\/\/g2 http:\/\/a1 .*connect-src/)])
-})
-
 it.each(['weighted', 'round-robin'] as const)('%s: gateways and active keep their identity until an update event', async (loadBalancing) => {
   const { world, glbp, send } = await open('http://page', { loadBalancing })
   let { gateways, active } = glbp

@@ -185,8 +185,23 @@ test("warning: helmet's default CSP", async (t) => {
   const { hosts } = await open(t, { createApp: only(helmet(), openCors), nginx: plainProxy, fromGateway: true });
   assert.match(await warning(/Content-Security-Policy/), new RegExp(`(${hosts[1].url}|${hosts[2].url}).*connect-src`));
   assert.equal(await send('/api/whoami'), 'bff-1');
-  assert.deepEqual(await warnings(/CORS/), []);
+  assert.deepEqual(await warnings(/CORS|requests fail/), []);
 });
+
+for (const [listsOrigin, outcome] of [[false, 'says that requests fail'], [true, "does not say that requests fail if `gateways` lists '/'"]]) {
+  test(`warning: a CSP that allows only the page's own host ${outcome}`, async (t) => {
+    const edit = (recipes) => listsOrigin && (recipes['http.ts'] = change(recipes['http.ts'], /gateways: \[/, "$&'/', "));
+    const shop = await startShop(t, { edit, script: `export const blocked = new Set();
+      document.addEventListener('securitypolicyviolation', ({ blockedURI }) => blocked.add(new URL(blockedURI).origin));` });
+    shop.page.get('/strict', helmet(), (_request, response) => response.send('<!doctype html><script src="/app.js"></script>'))
+      .get(['/health', '/api/whoami'], (_request, response) => response.json('www'));
+    await tab.goto(`${shop.url}/strict`);
+    await until('the policy blocks each host', () => tab.evaluate((urls) => urls.every((url) => window.app.blocked.has(url)), shop.hosts.map(({ url }) => url)));
+    assert.equal(await send('/api/whoami'), listsOrigin ? 'www' : 'Network Error');
+    await warning(/Content-Security-Policy/);
+    assert.equal((await warnings(/Content-Security-Policy.*requests fail/)).length, listsOrigin ? 0 : 1);
+  });
+}
 
 /** Like Caddy, it leaves the preflights to the BFF, and its own errors have no CORS headers. */
 const proxyWithoutCors = () => change(plainProxy(), /include glbpd-errors\.conf;|error_page .*?;/g, '');
