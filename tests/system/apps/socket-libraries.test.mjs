@@ -3,25 +3,16 @@ import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { after, test } from 'node:test';
-import { fileURLToPath } from 'node:url';
 import { launch } from '../../support/browser/engines.mjs';
-import { Host, responds, withSite } from '../../support/browser/site.mjs';
-import { Process } from '../../support/cluster/process.mjs';
+import { withSite } from '../../support/browser/site.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { eventually, until } from '../../support/wait.mjs';
 import { bundle, folder } from './lib/project.mjs';
 import { change, recipesFor } from './lib/shop.mjs';
+import { SocketHost } from './lib/socket-host.mjs';
 
-const BFF = fileURLToPath(new URL('lib/socket-bff.mjs', import.meta.url));
 const tab = await launch(process.env.ENGINE);
 after(tab.close);
-
-class SocketHost extends Host {
-  async startBff() {
-    this.bff = new Process(['node', BFF, this.name, this.address, this.site.url], { log: join(this.dir, 'bff.log') });
-    await until(`the BFF of ${this.name} responds`, () => responds(`${this.url}/health`));
-  }
-}
 
 /** Loads the page. Its client has no static list and is not started, so the libraries have to wait for the first pool. */
 async function load(site, edit = (code) => code) {

@@ -2,7 +2,7 @@
 //
 //   node socket-bff.mjs NAME ADDRESS PAGE
 //
-//   /live      plain messages
+//   /live      plain messages, and an echo of each message that it gets
 //   /graphql   the subscription `host` of graphql-ws
 //   /stomp     as much of a STOMP broker as a subscription needs
 import { createServer } from 'node:http';
@@ -19,7 +19,7 @@ function repeat(socket, message) {
   socket.on('close', () => clearInterval(timer));
 }
 
-routes['/live'].on('connection', (socket) => repeat(socket, name));
+routes['/live'].on('connection', (socket) => repeat(socket.on('message', (data) => socket.send(`echo ${data}`)), name));
 
 routes['/stomp'].on('connection', (socket) => socket.on('message', (data) => {
   const frame = String(data);
@@ -36,7 +36,7 @@ library('graphql-ws/use/ws').useServer({
 const cors = { 'Access-Control-Allow-Origin': page, 'Access-Control-Allow-Credentials': 'true' };
 const server = createServer((_request, response) => response.writeHead(200, cors).end());
 server.on('upgrade', (request, connection, head) => {
-  const route = routes[request.url];
+  const route = routes[request.url.split('?')[0]];
   route.handleUpgrade(request, connection, head, (socket) => route.emit('connection', socket.on('error', () => {}), request));
 });
 server.listen(3000, address);
