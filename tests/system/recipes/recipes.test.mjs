@@ -16,6 +16,7 @@ import { followMonitoring } from './monitoring.mjs';
 import { changeAddress } from './new-address.mjs';
 import { buildApp, visit } from './node-app.mjs';
 import { configWith, cronJobOf, MODES, pathOf, Recipe, replace, stepsOf, TITLES } from './page.mjs';
+import { deployDuringOrder, pm2Bff, restartIdleBff } from './pm2.mjs';
 import { HEALTH_PORT_CONFIG, NGINX_CONFIG, reloadNginx, startNginx, startPrometheus } from './servers.mjs';
 import { PLAIN_CONFIG, Site } from './site.mjs';
 import { bootPlainHosts, deployBff, issueCertificate } from './start-hosts.mjs';
@@ -345,15 +346,15 @@ describe('recipes', SIDE_BY_SIDE, () => {
     const user = bff1.shell('dev');
     await user.save(recipe.take('jsonc'));
     await user.save(recipe.take('js'));
-    await user.save("import('/run/tools/gateway.mjs')", 'server.js');
-    await user.run(`echo ${site.key} >glbpd.key; chmod 400 glbpd.key`);
+    await user.save(pm2Bff(recipe.take('js')), 'server.js');
+    await user.run(`echo ${site.key} >glbpd.key; chmod 400 glbpd.key; pm2 start server.js --name bff`);
     await user.run(recipe.take('sh'));
     await user.type(recipe.take('console'));
     await bff1.untilWeights([100, 100, 100]);
 
-    const gateway = await user.run('cat .pm2/pids/bff-*.pid');
-    await user.run(recipe.take('sh'));
-    assert.notEqual(await user.run('cat .pm2/pids/bff-*.pid'), gateway);
+    await deployDuringOrder(user, recipe.take('sh'));
+    await bff1.untilWeights([100, 100, 100]);
+    await restartIdleBff(user);
     await bff1.untilWeights([100, 100, 100]);
 
     // pm2 restarts an agent that crashes, and the drain survives that. The agent writes its state after it has responded.
