@@ -1,24 +1,26 @@
 // When the pool counts as overloaded, and which gateways that includes.
 import { describe, expect, it } from 'vitest'
-import { Overload, type Signs } from '../src/gateways/overload.js'
-import { pool } from './world.js'
+import { RecentLoad, type Measured } from '../src/gateways/load.js'
+import { Overload } from '../src/gateways/overload.js'
+import { down, measured } from './support/measured.js'
 
-const withEntry = (signs: Signs, entry: Partial<Signs['entry']>): Signs => ({ ...signs, entry: { ...signs.entry, ...entry } })
-const down = (signs: Signs) => withEntry(signs, { state: 'down', alive: false, weight: 0 })
+const withEntry = (signs: Measured, entry: Partial<Measured['entry']>): Measured => ({ ...signs, entry: { ...signs.entry, ...entry } })
 
-const FAST: Signs = { entry: pool().gateways[0]!, outcome: 'ok', grade: 2, hasFailed: false, isHostLost: false, unansweredSince: Infinity }
+const FAST = measured(2, 60, 60)
 const BUSY = withEntry(FAST, { latency: 200 })
-const LATE: Signs = { ...BUSY, outcome: 'timeout', grade: 0 }
+const LATE: Measured = { ...BUSY, outcome: 'timeout', grade: 0 }
 const QUEUED = down(LATE)
 const HUNG = withEntry(QUEUED, { latency: 2 })
 const DRAINED = withEntry(LATE, { state: 'draining', weight: 0 })
 
 /** Returns a function that takes the time and the signs of three gateways, and gives the weights of the overloaded ones. */
 function watch() {
-  const overload = new Overload()
+  const load = new RecentLoad()
+  const overload = new Overload(load)
   const gateways = [{ ...FAST }, { ...FAST }, { ...FAST }]
-  return (now: number, ...signs: Signs[]) => {
-    overload.update(gateways.map((gateway, index) => Object.assign(gateway, signs[index])), now)
+  return (now: number, ...signs: Measured[]) => {
+    load.observe(gateways.map((gateway, index) => Object.assign(gateway, signs[index])), now)
+    overload.update(gateways, now)
     return gateways.map((gateway) => overload.includes(gateway) && overload.weightOf(gateway))
   }
 }
@@ -31,7 +33,7 @@ describe('an overload', () => {
     expect(watch()(0, QUEUED, LATE, BUSY)).toEqual(ALL)
   })
 
-  it.each<[string, ...Signs[]]>([
+  it.each<[string, ...Measured[]]>([
     ['one gateway has room', QUEUED, QUEUED, withEntry(FAST, { latency: 199 })],
     ['a latency is unknown', QUEUED, QUEUED, withEntry(FAST, { latency: null })],
     ['two gateways hang', HUNG, HUNG, BUSY],
@@ -42,7 +44,7 @@ describe('an overload', () => {
     expect(watch()(0, ...signs)).toEqual(NONE)
   })
 
-  it.each<[string, Signs]>([
+  it.each<[string, Measured]>([
     ['hung before it had a queue', HUNG],
     ['does not even reply late', { ...QUEUED, unansweredSince: 1 }],
     ['gives errors', { ...QUEUED, outcome: 'error' }],

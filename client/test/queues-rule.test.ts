@@ -1,28 +1,25 @@
 // When a site counts as busy, and what follows for each gateway.
 import { describe, expect, it } from 'vitest'
-import { Queues, type Timing } from '../src/gateways/queues.js'
-import { pool } from './world.js'
-
-/** The agent's average check, and the page's fastest, latest and average probe. */
-const gateway = (checkMs: number | null, fastestMs: number, probeMs: number, smoothed = probeMs): Timing =>
-  ({ entry: { ...pool().gateways[0]!, latency: checkMs }, latency: { fastestMs, smoothed }, probeMs, hasFailed: false })
+import { RecentLoad, type Measured } from '../src/gateways/load.js'
+import { Queues } from '../src/gateways/queues.js'
+import { measured as gateway } from './support/measured.js'
 
 const QUIET = gateway(2, 60, 60)
 const QUEUED = gateway(160, 60, 560)
 
-function watch(...gateways: Timing[]) {
-  const queues = new Queues()
-  queues.update(gateways, 0)
-  return queues
+function watch(...gateways: Measured[]) {
+  const load = new RecentLoad()
+  load.observe(gateways, 0)
+  return { load, queues: new Queues(load) }
 }
 
 describe('a site', () => {
   it('is busy if an agent and a probe have measured a queue, even at different gateways', () => {
-    expect(watch(QUEUED, QUIET).isBusy).toBe(true)
-    expect(watch(gateway(61, 60, 60, 61), gateway(2, 60, 260)).isBusy).toBe(true)
+    expect(watch(QUEUED, QUIET).load.isSiteBusy).toBe(true)
+    expect(watch(gateway(61, 60, 60, 61), gateway(2, 60, 260)).load.isSiteBusy).toBe(true)
   })
 
-  it.each<[string, Timing]>([
+  it.each<[string, Measured]>([
     ["a handshake or the user's link delays a probe", gateway(2, 60, 1500)],
     ['that happens with a health route that always takes 300 ms', gateway(300, 360, 1500)],
     ['the pool has no latency', gateway(null, 60, 1500)],
@@ -31,35 +28,35 @@ describe('a site', () => {
     ['no probe has passed yet', gateway(300, Infinity, 2000)],
     ['the probes time out at a gateway that has failed', { ...gateway(300, 60, 2000), hasFailed: true }],
   ])('is not busy if %s', (_, timing) => {
-    const queues = watch(timing, QUIET)
-    expect([queues.isBusy, queues.factorOf(timing), queues.patienceMs(timing)]).toEqual([false, 1, 0])
+    const { load, queues } = watch(timing, QUIET)
+    expect([load.isSiteBusy, queues.factorOf(timing), queues.patienceMs(timing)]).toEqual([false, 1, 0])
   })
 
   it('stays busy for a minute after the last probe that met a queue', () => {
-    const queues = watch(QUEUED)
-    queues.update([gateway(160, 60, 60, 160)], 59_999)
-    expect(queues.isBusy).toBe(true)
-    queues.update([gateway(160, 60, 60, 160)], 60_000)
-    expect(queues.isBusy).toBe(false)
+    const { load } = watch(QUEUED)
+    load.observe([gateway(160, 60, 60, 160)], 59_999)
+    expect(load.isSiteBusy).toBe(true)
+    load.observe([gateway(160, 60, 60, 160)], 60_000)
+    expect(load.isSiteBusy).toBe(false)
   })
 
   it('is no longer busy once the agents measure no queue', () => {
-    const queues = watch(QUEUED)
-    queues.update([gateway(2, 60, 560)], 1)
-    expect(queues.isBusy).toBe(false)
+    const { load } = watch(QUEUED)
+    load.observe([gateway(2, 60, 560)], 1)
+    expect(load.isSiteBusy).toBe(false)
   })
 })
 
 describe('on a busy site', () => {
   it.each([[199, 1], [500, 0.88], [2000, 0.61]])('a queue of %i ms leaves %f of the weight', (queueMs, factor) => {
-    expect(watch(QUEUED).factorOf(gateway(2, 60, 60 + queueMs))).toBeCloseTo(factor)
+    expect(watch(QUEUED).queues.factorOf(gateway(2, 60, 60 + queueMs))).toBeCloseTo(factor)
   })
 
   it.each([[0, 0], [100, 800], [1000, 2000]])('an average queue of %i ms explains %i ms of silence', (queueMs, patienceMs) => {
-    expect(watch(QUEUED).patienceMs(gateway(60 + queueMs, 60, 5000))).toBe(patienceMs)
+    expect(watch(QUEUED).queues.patienceMs(gateway(60 + queueMs, 60, 5000))).toBe(patienceMs)
   })
 
   it('a check that does more than the probe explains no more silence than the probes do', () => {
-    expect(watch(QUEUED).patienceMs(gateway(300, 60, 60, 70))).toBe(80)
+    expect(watch(QUEUED).queues.patienceMs(gateway(300, 60, 60, 70))).toBe(80)
   })
 })

@@ -2,7 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { Evidence, observe, type GatewayEvent } from '../src/gateways/evidence.js'
 import { readmittedQueueMs, type Applicant, type Facts } from '../src/gateways/readmission.js'
-import { pool } from './world.js'
+import { measured } from './support/measured.js'
 
 const NOW = 100_000
 const FASTEST_MS = 60
@@ -10,8 +10,8 @@ const ago = (ms: number) => NOW - ms
 
 /** The agent's average check, and the page's latest and fastest probe. */
 const gateway = (checkMs: number | null, probeMs: number, fastestMs = FASTEST_MS): Applicant => ({
-  entry: { ...pool().gateways[0]!, latency: checkMs }, latency: { fastestMs, lateResponseMs: 1000 }, probeMs, outcome: 'ok', lateReply: undefined,
-  hasFailed: false, isHostLost: false, isSpare: false, suspected: false, pausedUntil: -Infinity, heardAt: -Infinity, silentSince: Infinity,
+  ...measured(checkMs, fastestMs, probeMs), latency: { fastestMs, smoothed: probeMs, lateResponseMs: 1000 },
+  suspected: false, pausedUntil: -Infinity, heardAt: -Infinity, silentSince: Infinity,
 })
 const late = (queueMs: number, checkMs: number | null = 800, fastestMs = FASTEST_MS): Applicant =>
   ({ ...gateway(checkMs, 2000, fastestMs), outcome: 'timeout', lateReply: { at: NOW, ms: fastestMs + queueMs } })

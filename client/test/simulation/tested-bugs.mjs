@@ -9,6 +9,9 @@ const CLIENT = fileURLToPath(new URL('../..', import.meta.url))
 /** @type {(right: string, wrong: string, name: string, testFile?: string) => TestedBug} */
 const inReadmission = (right, wrong, name, testFile = 'readmission') => ({ file: 'gateways/readmission.ts', right, wrong, tests: [testFile, name] })
 
+/** @type {(right: string, wrong: string, name: string, testFile: string) => TestedBug} */
+const inLoad = (right, wrong, name, testFile) => ({ file: 'gateways/load.ts', right, wrong, tests: [testFile, name] })
+
 /** @type {Record<string, TestedBug>} */
 export const TESTED_BUGS = {
   waitTooShort: { file: 'request/waits.ts', right: 'TIMEOUT = 1 / 3', wrong: 'TIMEOUT = 1 / 4', tests: ['slow-link', 'of 2 s avoids'] },
@@ -42,7 +45,7 @@ export const TESTED_BUGS = {
   overloadLateReturn: { file: 'gateways/sessions.ts', right: 'usual.waitRestartedAt', wrong: 'Infinity', tests: ['overload', 'session back'] },
   overloadEarlyReturn: { file: 'gateways/sessions.ts', right: 'usual.waitRestartedAt', wrong: '-Infinity', tests: ['overload', 'a deploy has moved'] },
   overloadLive: { file: 'live/connection.ts', right: ' || choice.ranking.isOverloaded(member)', wrong: '', tests: ['overload', 'keeps its live'] },
-  queueHome: { file: 'gateways/ranking.ts', right: 'this.#queues.isBusy', wrong: 'false', tests: ['queues', 'returns at once'] },
+  queueHome: { file: 'gateways/ranking.ts', right: 'this.#load.isSiteBusy', wrong: 'false', tests: ['queues', 'returns at once'] },
   queueWeight: { file: 'gateways/ranking.ts', right: 'this.#queues.factorOf(member)', wrong: '1', tests: ['queues', 'moves a few'] },
   queueCopy: { file: 'request/exchange.ts', right: 'choice.ranking.patienceMs(member)', wrong: '0', tests: ['queues', 'waits longer'] },
   queueRefusal: { file: 'request/exchange.ts', right: "if (member.outcome === 'refused') return 0", wrong: '', tests: ['queues', 'refuses'] },
@@ -50,7 +53,7 @@ export const TESTED_BUGS = {
   queueBroken: { file: 'gateways/ranking.ts', right: ' || this.#core.env.now() - member.ejectedUntil < RETURN_MS', wrong: '', tests: ['queues', 'keeps its delay'] },
   queueCrash: { file: 'gateways/ranking.ts', right: 'member.lastRequest?.ok === false', wrong: 'false', tests: ['queues', 'keeps its delay'] },
   queueRetry: { file: 'request/exchange.ts', right: 'this.#copyAt > this.#context.env.now()', wrong: 'false', tests: ['queues', 'still copied'] },
-  queueOldPool: { file: 'gateways/ranking.ts', right: 'queues.update(measured', wrong: 'queues.update(members', tests: ['queues', 'no longer follows'] },
+  queueOldPool: { file: 'gateways/ranking.ts', right: 'load.observe(measured', wrong: 'load.observe(members', tests: ['queues', 'no longer follows'] },
   readmitNever: { file: 'request/routing.ts', right: 'choice.pickFirst(', wrong: 'choice.pick(', tests: ['readmission', 'writes alike'] },
   readmitProbe: { file: 'request/routing.ts', right: 'member === choice.readmission.choice', wrong: 'false', tests: ['readmission', 'writes alike'] },
   readmitKey: { file: 'gateways/choice.ts', right: 'session === undefined ? (this.readm', wrong: 'true ? (this.readm', tests: ['readmission', 'a key'] },
@@ -58,10 +61,10 @@ export const TESTED_BUGS = {
   readmitUpload: { file: 'gateways/evidence.ts', right: ' && !duringUpload', wrong: '', tests: ['readmission-rule', 'an upload'] },
   readmitHang: inReadmission(' && !isRequestLate', '', 'as fast as'),
   readmitOldReply: inReadmission('now - at < REPLY_TTL_MS', 'true', '5 s old', 'readmission-rule'),
-  readmitFewSlow: inReadmission('2 * queued.length > others.length', 'true', 'three are idle'),
-  readmitMaintenance: inReadmission('hasQueue(gateway) && ', '', 'in maintenance'),
+  readmitFewSlow: inLoad('2 * queued.length > others.length', 'true', 'three are idle', 'readmission'),
+  readmitMaintenance: inReadmission(' || !agentMeasuresQueue(gateway, gateways)', '', 'in maintenance'),
   readmitDrained: inReadmission('if (weight > 0) ', '', 'drained'),
-  readmitLost: inReadmission(' && !isHostLost', '', 'host is lost', 'readmission-rule'),
+  readmitLost: inLoad(' && !isHostLost', '', 'host is lost', 'readmission-rule'),
   readmitBroken: inReadmission(' || this.#ranking.hasFailedRequests(member)', '', 'has failed its request'),
   readmitSessions: inReadmission('!sharedSessions || ', '', 'are separate'),
   readmitMethods: inReadmission('!staysWithOne || ', '', 'it uses'),

@@ -1,0 +1,105 @@
+// The evidence that a site is busy or full: what the agents and this client's probes have measured. It has no clock or timer, and changes no gateway.
+// queues.ts, readmission.ts and overload.ts ask these questions, and decide what follows. docs/internals/client-internals.md#evidence-of-a-full-site explains them.
+import type { Latency } from './latency.js'
+import type { Member } from './member.js'
+import { LATE_REPLY_MS } from './probe.js'
+
+/** A check or probe that is delayed by this much has waited in a queue. A health route that shares its runs varies by less. */
+const QUEUE_MIN_MS = 200
+/** Queues come and go on a busy site, so each counts for this long afterwards. */
+const QUEUE_TTL_MS = 60_000
+/** In an overload the gateways time out in turn, so each timeout counts for this long afterwards. */
+const TIMEOUT_TTL_MS = 10_000
+
+/** What the questions need to know of a gateway. */
+export type Measured = Pick<Member, 'entry' | 'hasFailed' | 'isHostLost' | 'isSpare'>
+  & Pick<Member, 'grade' | 'lateReply' | 'outcome' | 'probeMs' | 'unansweredSince'>
+  & { latency: Pick<Latency, 'fastestMs' | 'smoothed'> }
+
+/**
+ * How long the agent's checks take on average. A hang adds nothing, since only passing checks count. The pool has no latency for a
+ * gateway that is down and also drained or in maintenance.
+ */
+const checkMs = ({ entry }: Measured): number => entry.latency ?? 0
+
+/** The part of a latency that is due to a queue. A health route that is always slow has none, because it also slows the client's fastest probe. */
+const queueIn = (latencyMs: number, { latency }: Measured): number => Math.max(0, latencyMs - latency.fastestMs)
+
+/** The fastest probe of any gateway, which includes the time of the health route. */
+const fastestProbeMs = (gateways: readonly Measured[]): number => Math.min(...gateways.map(({ latency }) => latency.fastestMs))
+
+/** Whether the agent's checks take longer than the gateway's fastest probe, by however little. */
+export const agentMeasuresDelay = (gateway: Measured): boolean => queueIn(checkMs(gateway), gateway) > 0
+
+/** Whether the agent's checks are slow. */
+export const agentMeasuresSlowChecks = (gateway: Measured): boolean => checkMs(gateway) >= QUEUE_MIN_MS
+
+/** Whether the agent's checks are slow, and a health route that is always slow does not explain that. */
+export function agentMeasuresQueue(gateway: Measured, gateways: readonly Measured[]): boolean {
+  return agentMeasuresSlowChecks(gateway) && checkMs(gateway) >= fastestProbeMs(gateways)
+}
+
+/** Whether the pool shows the gateway as down while its probes time out. The user's own link can delay all probes, but no check. */
+export const agentConfirmsTimeout = ({ entry, outcome }: Measured): boolean => !entry.alive && outcome === 'timeout'
+
+/** The queue that this client's latest probe has met until its reply or its timeout. A short one counts as 0. */
+export function latestQueueMs(gateway: Measured): number {
+  const ms = queueIn(gateway.probeMs, gateway)
+  return ms >= QUEUE_MIN_MS && !gateway.hasFailed ? ms : 0
+}
+
+/** The gateway's average queue. The agent's checks may do more than a probe, so only the part counts that the probes confirm. */
+export function averageQueueMs(gateway: Measured): number {
+  return queueIn(Math.min(checkMs(gateway), gateway.latency.smoothed ?? 0), gateway)
+}
+
+/** The queue that the latest probe has met, including the time after its timeout. */
+export function wholeQueueMs({ lateReply, probeMs }: Measured, gateways: readonly Measured[]): number {
+  return (lateReply?.ms ?? probeMs) - fastestProbeMs(gateways)
+}
+
+/** Whether the gateway is in the pool, and has neither failed nor lost its host. */
+export const isInService = ({ hasFailed, isHostLost, isSpare }: Measured): boolean => !hasFailed && !isHostLost && !isSpare
+
+/** Whether nothing shows a crash, a hang or a lost host. A busy gateway replies late, and a hung one never does. */
+export function stillReplies({ grade, hasFailed, isHostLost, outcome, unansweredSince }: Measured, now: number): boolean {
+  return !hasFailed && !isHostLost && (grade > 0 || (outcome === 'timeout' && now - unansweredSince < LATE_REPLY_MS))
+}
+
+/**
+ * The longest queue that a probe has met at the other gateways.
+ * @returns undefined unless the agents measure a queue at most of those that are in service, and a probe has met one there.
+ */
+export function queueOfMostOthersMs(gateway: Measured, gateways: readonly Measured[]): number | undefined {
+  const others = gateways.filter((other) => other !== gateway && isInService(other))
+  const queued = others.filter((other) => agentMeasuresQueue(other, gateways))
+  const longestMs = Math.max(...queued.map((other) => wholeQueueMs(other, gateways)))
+  return 2 * queued.length > others.length && longestMs >= QUEUE_MIN_MS ? longestMs : undefined
+}
+
+/** The evidence that counts for a while after it was seen. The answers are those for the time of the latest `observe`. */
+export class RecentLoad {
+  readonly #timedOutAt = new WeakMap<Measured, number>()
+  #metQueueAt = -Infinity
+  #isDelayMeasured = false
+  #now = -Infinity
+
+  observe(gateways: readonly Measured[], now: number): void {
+    this.#now = now
+    this.#isDelayMeasured = gateways.some(agentMeasuresDelay)
+    for (const gateway of gateways) {
+      if (latestQueueMs(gateway) > 0) this.#metQueueAt = now
+      if (gateway.outcome === 'timeout') this.#timedOutAt.set(gateway, now)
+    }
+  }
+
+  /** A probe has lately met a queue, and an agent measures a delay. Otherwise the cause may be a handshake, or the user's link. */
+  get isSiteBusy(): boolean {
+    return this.#now - this.#metQueueAt < QUEUE_TTL_MS && this.#isDelayMeasured
+  }
+
+  /** Whether the gateway's latest probe has timed out, or an earlier one has lately. */
+  hasTimedOut(gateway: Measured): boolean {
+    return this.#now - (this.#timedOutAt.get(gateway) ?? -Infinity) < TIMEOUT_TTL_MS
+  }
+}
