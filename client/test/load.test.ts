@@ -9,6 +9,7 @@ const NOW = 100_000
 const IDLE = measured(2, 60, 60)
 const QUEUED = measured(800, 60, 1560)
 const TIMED_OUT: Measured = { ...measured(800, 60, 2000, 1560), outcome: 'timeout', grade: 0, unansweredSince: NOW }
+const REPLIED_LATE: Measured = { ...TIMED_OUT, lateReply: { at: NOW, ms: 3060 } }
 
 /** The answers for a gateway, on a site whose other gateway has the fastest probe `otherMs`. */
 function answersFor(gateway: Measured, otherMs = gateway.latency.fastestMs) {
@@ -47,7 +48,7 @@ const CASES: [name: string, gateway: Measured, expected: Answers, otherMs?: numb
   ['is down, and passes its probes', down(QUEUED), FULL],
   ['times out for this page only', TIMED_OUT, LATE],
   ['times out for its agent too', down(TIMED_OUT), { ...LATE, agentConfirmsTimeout: true }],
-  ['has replied late', { ...TIMED_OUT, lateReply: { at: NOW, ms: 3060 } }, { ...LATE, wholeQueueMs: 3000 }],
+  ['has replied late', REPLIED_LATE, { ...LATE, wholeQueueMs: 3000 }],
   ['has not replied for almost 10 s', { ...TIMED_OUT, unansweredSince: NOW - 9999 }, LATE],
   ['has not replied for 10 s', { ...TIMED_OUT, unansweredSince: NOW - 10_000 }, { ...LATE, stillReplies: false }],
   ['has no latency in the pool', measured(null, 60, 1560), { ...FULL, ...NO_CHECKS }],
@@ -78,15 +79,33 @@ describe('the queue of most other gateways', () => {
 
 describe('once its probes and its agent show only a slight delay, a gateway that was down with a queue', () => {
   it.each([
-    [9999, { hasTimedOut: true, isSiteBusy: true }],
-    [10_000, { hasTimedOut: false, isSiteBusy: true }],
-    [59_999, { hasTimedOut: false, isSiteBusy: true }],
-    [60_000, { hasTimedOut: false, isSiteBusy: false }],
+    [9999, { hasTimedOut: true, wasTimeoutConfirmed: true, isSiteBusy: true }],
+    [10_000, { hasTimedOut: false, wasTimeoutConfirmed: true, isSiteBusy: true }],
+    [29_999, { hasTimedOut: false, wasTimeoutConfirmed: true, isSiteBusy: true }],
+    [30_000, { hasTimedOut: false, wasTimeoutConfirmed: false, isSiteBusy: true }],
+    [59_999, { hasTimedOut: false, wasTimeoutConfirmed: false, isSiteBusy: true }],
+    [60_000, { hasTimedOut: false, wasTimeoutConfirmed: false, isSiteBusy: false }],
   ])('leaves this after %i ms: %o', (ms, expected) => {
     const recent = new load.RecentLoad()
-    const gateway = down(TIMED_OUT)
+    const gateway = down(REPLIED_LATE)
     recent.observe([gateway], NOW)
     recent.observe([Object.assign(gateway, measured(100, 60, 60))], NOW + ms)
-    expect({ hasTimedOut: recent.hasTimedOut(gateway), isSiteBusy: recent.isSiteBusy }).toEqual(expected)
+    const { wasTimeoutConfirmed, isSiteBusy } = recent
+    expect({ hasTimedOut: recent.hasTimedOut(gateway), wasTimeoutConfirmed, isSiteBusy }).toEqual(expected)
+  })
+})
+
+describe('no timeout is confirmed by a gateway that', () => {
+  it.each<[string, Measured]>([
+    ['passes its checks', REPLIED_LATE],
+    ['passes its probes', down(QUEUED)],
+    ['has hung or crashed, and so sends no late reply', down(TIMED_OUT)],
+    ['had no queue before it went down', down({ ...REPLIED_LATE, entry: IDLE.entry })],
+    ['has lost its host', down({ ...REPLIED_LATE, isHostLost: true })],
+    ['is drained or in maintenance', down({ ...REPLIED_LATE, entry: { ...IDLE.entry, latency: null } })],
+  ])('%s', (_, gateway) => {
+    const recent = new load.RecentLoad()
+    recent.observe([gateway, QUEUED], NOW)
+    expect(recent.wasTimeoutConfirmed).toBe(false)
   })
 })

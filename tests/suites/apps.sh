@@ -1,7 +1,7 @@
 # The npm package as apps install and use it: axios versions, build tools, and the recipes in Chromium.
 root=yes
 jobs=(tests/system/apps/*.test.mjs)
-! wants socket-libraries vueuse || builds=(release)
+! wants socket-io socket-libraries vueuse || builds=(release)
 packages=(chromium dbus-x11 libnss3-tools iproute2 nftables openssl git)
 servers=(nginx)
 node_modules=(tests)

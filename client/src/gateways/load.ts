@@ -10,6 +10,8 @@ const QUEUE_MIN_MS = 200
 const QUEUE_TTL_MS = 60_000
 /** In an overload the gateways time out in turn, so each timeout counts for this long afterwards. */
 const TIMEOUT_TTL_MS = 10_000
+/** The pool shows a full gateway as down for only a few seconds at a time, so each confirmed timeout counts for this long afterwards. */
+const CONFIRMATION_TTL_MS = 30_000
 
 /** What the questions need to know of a gateway. */
 export type Measured = Pick<Member, 'entry' | 'hasFailed' | 'isHostLost' | 'isSpare'>
@@ -77,10 +79,19 @@ export function queueOfMostOthersMs(gateway: Measured, gateways: readonly Measur
   return 2 * queued.length > others.length && longestMs >= QUEUE_MIN_MS ? longestMs : undefined
 }
 
+/**
+ * Whether a queue is why the pool shows the gateway as down. It must reply late, because on a user's full link, the probes of a crashed
+ * or hung gateway time out just as those of the others do.
+ */
+function isDownByQueue(gateway: Measured, gateways: readonly Measured[]): boolean {
+  return agentConfirmsTimeout(gateway) && !!gateway.lateReply && agentMeasuresQueue(gateway, gateways) && isInService(gateway)
+}
+
 /** The evidence that counts for a while after it was seen. The answers are those for the time of the latest `observe`. */
 export class RecentLoad {
   readonly #timedOutAt = new WeakMap<Measured, number>()
   #metQueueAt = -Infinity
+  #confirmedAt = -Infinity
   #isDelayMeasured = false
   #now = -Infinity
 
@@ -90,12 +101,18 @@ export class RecentLoad {
     for (const gateway of gateways) {
       if (latestQueueMs(gateway) > 0) this.#metQueueAt = now
       if (gateway.outcome === 'timeout') this.#timedOutAt.set(gateway, now)
+      if (isDownByQueue(gateway, gateways)) this.#confirmedAt = now
     }
   }
 
   /** A probe has lately met a queue, and an agent measures a delay. Otherwise the cause may be a handshake, or the user's link. */
   get isSiteBusy(): boolean {
     return this.#now - this.#metQueueAt < QUEUE_TTL_MS && this.#isDelayMeasured
+  }
+
+  /** An agent has lately confirmed a timeout at a gateway that has a queue, and no other fault. */
+  get wasTimeoutConfirmed(): boolean {
+    return this.#now - this.#confirmedAt < CONFIRMATION_TTL_MS
   }
 
   /** Whether the gateway's latest probe has timed out, or an earlier one has lately. */

@@ -2,6 +2,7 @@
 import { describe, expect, it } from 'vitest'
 import { playWithBalancer } from './crowd/balancer.mjs'
 import { playCrowd, USERS } from './crowd/crowd.mjs'
+import { playFullLink } from './crowd/full-link.mjs'
 import { countFailures, FAULTS } from './crowd/full-site.mjs'
 import { SCENES } from './crowd/scenes.mjs'
 import { loadClient } from './load.mjs'
@@ -35,6 +36,19 @@ describe('readmission', { timeout: 0 }, () => {
     { fault: 'a gateway starts to return 502', meanWithout: 1.1, deviation: 0.45 },
   ])('fails no more requests, beyond the spread of the seeds, if $fault', async ({ fault, meanWithout, deviation }) => {
     expect(await meanOf(TWENTY_SEEDS, (seed) => countFailures(createGlbp, FAULTS[fault], seed))).toBeLessThanOrEqual(meanWithout + deviation)
+  })
+
+  // If a late reply needed no confirmation, 25 of the 30 requests would change the gateway, and each change can cost a preflight on that link.
+  it.each([
+    { site: 'is well', faults: [], changes: 0 },
+    { site: 'has a crashed BFF', faults: ['refuse g0'], changes: 1 },
+    { site: 'has a hung BFF', faults: ['hang g0'], changes: 1 },
+  ])("does not move a page whose user's link is full, on a busy site that $site", async ({ faults, changes }) => {
+    for (const seed of TWENTY_SEEDS) {
+      const outcome = await playFullLink(createGlbp, seed, faults)
+      expect(outcome.changes).toBeLessThanOrEqual(changes)
+      expect(outcome.served).toBeGreaterThan(20)
+    }
   })
 })
 
