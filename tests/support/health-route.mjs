@@ -20,9 +20,10 @@ const path = (relative) => fileURLToPath(new URL(relative, import.meta.url));
 const page = readPage('docs/health.md');
 let nextPort = 21000;
 
-const client = join(SITE_DIR, 'client.mjs');
-buildSync({ entryPoints: [path('../../client/src/index.ts')], outfile: client, bundle: true, format: 'esm' });
-export const { createGlbp } = await import(client);
+/** The working tree's client, as one module. */
+export const CLIENT_FILE = join(SITE_DIR, 'client.mjs');
+buildSync({ entryPoints: [path('../../client/src/index.ts')], outfile: CLIENT_FILE, bundle: true, format: 'esm' });
+export const { createGlbp } = await import(CLIENT_FILE);
 
 /** A framework's section: its route below the code that all routes need, the file that the route's first line names, and a lookup of the code in its prose. */
 export function section(framework) {
@@ -67,6 +68,7 @@ export async function startGateway(t, script, { origin = 'http://127.0.0.1', env
   const setFlag = (file, isSet) => (isSet ? writeFileSync(file, '') : rmSync(file));
   return {
     url: `${origin}:${port}`,
+    process: server,
     kill,
     log: () => server.text(),
     setReady: (ready) => setFlag(unready, !ready),

@@ -11,6 +11,11 @@ const INTERVAL_MS = 5000
 const SHORTLIST = 3
 /** One of the other gateways is probed after this many intervals. */
 const RARE_INTERVALS = 6
+/**
+ * A drained gateway is probed at most this often. Frequent probes would keep a connection open, and the graceful shutdown of its BFF
+ * waits for that connection. Node closes an idle one after about 5 s.
+ */
+const DRAINED_INTERVAL_MS = 30_000
 const IDLE_AFTER_MS = 20_000
 const IDLE_INTERVAL_MS = 60_000
 const THROTTLE_MS = 120_000
@@ -128,10 +133,12 @@ export class Schedule {
     const intervalMs = this.#intervalMs * Math.max(1, shortlist.size / SHORTLIST)
     const backoffMaxMs = registry.isReachable ? Math.max(BACKOFF_MAX_MS, intervalMs) : DEGRADED_BACKOFF_MAX_MS
     const rareDueAt = this.#rareAt + RARE_INTERVALS * this.#intervalMs
+    const hasUndrained = this.#hasUndrainedChoice
     const dueAt = (member: Member): number => {
       const after = (ms: number): number => member.probedAt + ms * (this.#jitter.get(member) ?? 1)
       if (this.#urgent.has(member)) return -Infinity
       if (!member.passesProbes) return after(Math.min(BACKOFF_MS * 2 ** (member.failures - 1), backoffMaxMs))
+      if (hasUndrained && member.isDrained) return Math.max(rareDueAt, member.probedAt + DRAINED_INTERVAL_MS)
       if (!shortlist.has(member)) return rareDueAt
       return after(member.latency.unsettled && member.entry.weight > 0 ? this.#intervalMs / 2 : intervalMs)
     }
@@ -159,6 +166,13 @@ export class Schedule {
   #allowedSilence(lateMs: number | undefined): number {
     if (this.#isThrottled) return lateMs === undefined ? HIDDEN_SILENCE_MS : INTERVAL_MS
     return lateMs ?? (isHidden(this.#core.env) ? HIDDEN_SILENCE_MS : SILENCE_MS)
+  }
+
+  /** Whether a current pool gives weight to the best gateway. Otherwise, the page or any of its sessions may be using a drained one. */
+  get #hasUndrainedChoice(): boolean {
+    const { ranking } = this.#choice
+    const [best] = ranking.ranked()
+    return this.#core.trust.countsAsEvidence && !!best && ranking.hasWeight(best)
   }
 
   /** An interval that the application has set applies to an idle page too. */

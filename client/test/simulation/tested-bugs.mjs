@@ -37,7 +37,7 @@ export const TESTED_BUGS = {
   timeoutInBytes: { file: 'request/capture.ts', right: 'lengthOf(body) <=', wrong: 'sizeOf(body) <=', tests: ['body-timeouts', 'Chinese'] },
   overloadCopy: { file: 'gateways/ranking.ts', right: '[...tried].some((member) => this.isOverloaded(member))', wrong: 'false', tests: ['overload', 'copies no'] },
   overloadHome: { file: 'gateways/ranking.ts', right: 'this.#overload.includes(first)', wrong: 'false', tests: ['overload', 'returns'] },
-  overloadDrain: { file: 'gateways/ranking.ts', right: 'member.entry.latency === null', wrong: 'false', tests: ['overload', 'loses its latency'] },
+  overloadDrain: { file: 'gateways/member.ts', right: 'this.entry.latency === null', wrong: 'false', tests: ['overload', 'loses its latency'] },
   overloadVerdict: { file: 'gateways/ranking.ts', right: 'member.isDown && !isOverloaded', wrong: 'member.isDown', tests: ['overload', 'returns'] },
   overloadDead: { file: 'gateways/monitor.ts', right: 'this.#host.isOverloaded(member)', wrong: 'false', tests: ['overload', 'for dead'] },
   overloadSession: { file: 'client.ts', right: 'this.choice.sessions.followOverload()', wrong: '', tests: ['overload', 'keeps its session'] },
@@ -76,6 +76,18 @@ export const TESTED_BUGS = {
   readmitTryTimeout: { file: 'request/routing.ts', right: 'timeoutMs, tryTimeoutMs)', wrong: 'timeoutMs)', tests: ['readmission', 'has the time'] },
   readmitOldPool: inReadmission(' || !trust.countsAsEvidence', '', 'no longer follows'),
   readmitOrigin: inReadmission('!isAtOrigin && ', '', 'own origin'),
+  readmitFullLink: inReadmission('if (!this.#ranking.wasTimeoutConfirmed) return weights', '', 'no agent confirms'),
+  readmitCrash: inLoad(' && !!gateway.lateReply', '', 'hung or crashed', 'load'),
+  readmitForgotten: inLoad('CONFIRMATION_TTL_MS = 30_000', 'CONFIRMATION_TTL_MS = Infinity', '30000 ms', 'load'),
+  readmitActive: {
+    file: 'gateways/choice.ts', right: '? this.ranking.favourite', wrong: '? this.readmission.choice ?? this.ranking.favourite', tests: ['readmission', 'own sockets'],
+  },
+  readmitPick: { file: 'client.ts', right: 'sessionOf(key))', wrong: 'sessionOf(key)) && this.choice.pickFirst(key, Infinity)', tests: ['readmission', 'own sockets'] },
+  drainedProbed: { file: 'gateways/schedule.ts', right: 'hasUndrained && member.isDrained', wrong: 'false', tests: ['drained-probes', 'every 30 s'] },
+  drainedClosing: { file: 'gateways/member.ts', right: ' || this.isTakenOut', wrong: '', tests: ['drained-probes', 'shutting down'] },
+  drainedQueue: { file: 'gateways/member.ts', right: ' && (this.entry.alive || this.isTakenOut)', wrong: '', tests: ['drained-probes', 'with a latency'] },
+  drainedInUse: { file: 'gateways/schedule.ts', right: ' && ranking.hasWeight(best)', wrong: '', tests: ['drained-probes', 'another drained one'] },
+  drainedOldPool: { file: 'gateways/schedule.ts', right: 'this.#core.trust.countsAsEvidence && ', wrong: '', tests: ['drained-probes', 'outdated pool'] },
   stopUnstarted: { file: 'client.ts', right: 'this.#starts = Math.max(', wrong: 'if (!this.#starts) return; this.#starts = Math.max(', tests: ['stop', 'ends the probes'] },
 }
 

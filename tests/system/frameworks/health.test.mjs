@@ -3,6 +3,7 @@ import { execFile } from 'node:child_process';
 import { basename, join } from 'node:path';
 import { test } from 'node:test';
 import { promisify } from 'node:util';
+import { assertExitsAfterDrain, TAKE_ORDER } from '../../support/drained-exit.mjs';
 import { assertFollowsHealth, clientFinds, IS_READY, section, startAgent, startGateway } from '../../support/health-route.mjs';
 import { buildRelease } from '../../support/releases.mjs';
 import { buildNuxt, folder, PROJECT } from './lib/servers.mjs';
@@ -54,17 +55,18 @@ test('Nuxt with a login middleware', async (suite) => {
   });
 });
 
-/** Builds the standalone server. Returns a function that starts it with an assignment such as HOSTNAME=0.0.0.0. */
-async function nextWith(config) {
+/** Builds the standalone server. Returns a function that starts it with an assignment such as HOSTNAME=0.0.0.0, and further variables. */
+async function nextWith(config, files) {
   const { route, file, advice } = section('Next');
   const dir = folder({
     'next.config.mjs': `export default ${JSON.stringify({ output: 'standalone', outputFileTracingRoot: PROJECT, ...config })}`,
     [file]: IS_READY + route,
+    ...files,
   });
   await exec(join(PROJECT, 'node_modules/.bin/next'), ['build'],
     { cwd: dir, env: { ...process.env, NEXT_TELEMETRY_DISABLED: '1', UNREADY_FILE: join(dir, 'absent') } });
-  return (t, assignment = advice('HOSTNAME')) => startGateway(t, join(dir, '.next/standalone', basename(dir), 'server.js'),
-    { env: Object.fromEntries([assignment.split('=')]), started: /Ready in/ });
+  return (t, assignment = advice('HOSTNAME'), env = {}) => startGateway(t, join(dir, '.next/standalone', basename(dir), 'server.js'),
+    { env: { ...env, ...Object.fromEntries([assignment.split('=')]) }, started: /Ready in/ });
 }
 
 // With cacheComponents, Next prerenders every route that it can.
@@ -77,6 +79,15 @@ test('Next', async (suite) => {
     const { url } = await start(t, 'HOSTNAME=127.0.1.1');
     await (await startAgent(t, url)).stays('out');
   });
+});
+
+test('Next exits after a drain, although a page had a POST running', async (t) => {
+  const start = await nextWith({}, {
+    'app/order/route.js': `${TAKE_ORDER} export const POST = () => takeOrder().then(() => new Response())`,
+    'proxy.js': `import { NextResponse } from 'next/server'
+      export const proxy = () => NextResponse.next({ headers: { 'Access-Control-Allow-Origin': '*' } })`,
+  });
+  await assertExitsAfterDrain(t, (env) => start(t, undefined, env));
 });
 
 test('Next with trailingSlash', async (suite) => {

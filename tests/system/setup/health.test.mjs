@@ -9,6 +9,7 @@ import { fileURLToPath } from 'node:url';
 import { promisify } from 'node:util';
 import { transformSync } from 'esbuild';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
+import { assertExitsAfterDrain, TAKE_ORDER } from '../../support/drained-exit.mjs';
 import { assertFollowsHealth, IS_READY, section, startAgent, startGateway } from '../../support/health-route.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { until } from '../../support/wait.mjs';
@@ -167,6 +168,13 @@ describe('health routes', SIDE_BY_SIDE, () => {
     const { route, advice } = section('NestJS');
     const { url } = await start(t, nest([{ setup: advice('enableCors') }], route));
     assert.equal((await fetch(`${url}/health`)).headers.get('access-control-allow-origin'), '*');
+  });
+
+  test('NestJS exits after a drain, although a page had a POST running', (t) => {
+    const { route, advice } = section('NestJS');
+    const order = "app.getHttpAdapter().post('/order', (request, response) => takeOrder().then(() => response.send()))";
+    const source = TAKE_ORDER + nest([{ setup: advice('enableCors') }, { setup: 'app.enableShutdownHooks()' }, { setup: order }], route);
+    return assertExitsAfterDrain(t, (env) => start(t, source, { env }));
   });
 
   test('a NestJS controller reports its health while the app has no trap', async (t) => {
