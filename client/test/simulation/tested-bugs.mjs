@@ -56,7 +56,7 @@ export const TESTED_BUGS = {
   queueOldPool: { file: 'gateways/ranking.ts', right: 'load.observe(measured', wrong: 'load.observe(members', tests: ['queues', 'no longer follows'] },
   readmitNever: { file: 'request/routing.ts', right: 'choice.pickFirst(', wrong: 'choice.pick(', tests: ['readmission', 'writes alike'] },
   readmitProbe: { file: 'request/routing.ts', right: 'member === choice.readmission.choice', wrong: 'false', tests: ['readmission', 'writes alike'] },
-  readmitKey: { file: 'gateways/choice.ts', right: 'session === undefined ? (this.readm', wrong: 'true ? (this.readm', tests: ['readmission', 'a key'] },
+  readmitKey: { file: 'request/routing.ts', right: 'send(choice.pick(', wrong: 'send(choice.readmission.choice ?? choice.pick(', tests: ['readmission', 'a key'] },
   readmitAbort: { file: 'request/stall.ts', right: ' || this.#isReadmitted', wrong: '', tests: ['readmission', 'is not aborted'] },
   readmitUpload: { file: 'gateways/evidence.ts', right: ' && !duringUpload', wrong: '', tests: ['readmission-rule', 'an upload'] },
   readmitHang: inReadmission(' && !isRequestLate', '', 'as fast as'),
