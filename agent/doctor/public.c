@@ -108,15 +108,17 @@ static bool check_server(const struct visitor *visitor, const struct visit *visi
         return false;
     }
 
-    if (request->distrust[0] != '\0')
+    /* If only a check's ca trusts the certificate, it may be an internal one behind a CDN. */
+    bool may_be_internal =
+        request->distrust[0] != '\0' || glbp_doctor_request_went_to_loopback(request);
+    if (request->is_unverified)
         glbp_doctor_add_finding(visitor->notes, visit->origin,
                                 "its certificate could not be verified (%s). Unless browsers trust "
                                 "a CA that this host lacks, check its dates and intermediates",
                                 request->distrust);
     else
-        glbp_doctor_check_alt_name(
-            glbp_doctor_request_went_to_loopback(request) ? visitor->notes : visitor->findings,
-            visit->origin, request, IF_UNUSED);
+        glbp_doctor_check_alt_name(may_be_internal ? visitor->notes : visitor->findings,
+                                   visit->origin, request, IF_UNUSED);
 
     if (request->code == CURLE_OK)
         return true;

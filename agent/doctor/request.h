@@ -31,7 +31,9 @@ struct glbp_doctor_request {
     CURLcode code;
     long status;
     char error[CURL_ERROR_SIZE];    /* describes `code` */
-    char distrust[CURL_ERROR_SIZE]; /* why an inspected chain was rejected, or "" */
+    char distrust[CURL_ERROR_SIZE]; /* why the system's CAs rejected the certificate, or "" */
+    char ca_error[CURL_ERROR_SIZE]; /* why a CA file could not be read, or "" */
+    bool is_unverified;             /* `ca_files` rejected the inspected chain too */
     CURL *easy;
     struct curl_slist *headers;
     char *body; /* its first MiB */

@@ -10,6 +10,10 @@
 #include "agent/config/certificate.h"
 #include "agent/doctor/doctor.h"
 
+#define UNVERIFIED                                                                                 \
+    "this host cannot verify its certificate (%s). Either the server omits an intermediate "       \
+    "certificate: install the full chain. "
+
 static bool contains(const json_t *array, const json_t *value)
 {
     for (size_t i = 0; i < json_array_size(array); i++)
@@ -73,18 +77,17 @@ bool glbp_doctor_explain_rejection(json_t *findings, const char *where,
     if (has_flaw)
         return true;
 
-    if (request->code == CURLE_SSL_CACERT_BADFILE)
+    if (request->ca_error[0] != '\0')
         glbp_doctor_add_finding(findings, where,
-                                "this host cannot verify its certificate, because a CA file is "
-                                "missing, unreadable or damaged (%s): check that file, or run "
-                                "doctor with sudo",
-                                request->error);
+                                UNVERIFIED "Or its issuer is unknown, because a CA file is "
+                                           "missing, unreadable or damaged (%s): check that file, "
+                                           "or run doctor with sudo",
+                                request->distrust, request->ca_error);
     else
         glbp_doctor_add_finding(findings, where,
-                                "this host cannot verify its certificate (%s). Either the server "
-                                "omits an intermediate certificate: install the full chain. Or the "
-                                "issuer is a private CA: if your users' browsers trust it, add it "
-                                "to this host's CAs, or name its file in the ca of an HTTPS check",
-                                request->error);
+                                UNVERIFIED "Or the issuer is a private CA: if your users' browsers "
+                                           "trust it, add it to this host's CAs, or name its file "
+                                           "in the ca of an HTTPS check",
+                                request->distrust);
     return true;
 }

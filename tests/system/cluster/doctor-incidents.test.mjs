@@ -69,6 +69,44 @@ const omitAltName = (...extensions) => (host) => {
   return reloadNginx(host);
 };
 
+/**
+ * Replaces the host's checks, and returns once the new ones pass.
+ * @param {object} host
+ * @param {string} url
+ * @param {string} ca
+ */
+async function checkWithCa(host, url, ca) {
+  host.config.groups[0].checks = [{ url, ca, rise: 1, timeout_ms: 2000 }, { url: 'tcp://127.0.0.1:443', rise: 1 }];
+  host.writeConfig();
+  assert.equal((await attempt(host, 'reload')).code, 0);
+  await until('the checks', async () => (await host.status()).groups[0].checks.filter(({ up }) => up).length === 2);
+}
+
+/**
+ * Lets the host check a private port, whose CA has nothing to do with the site's. Returns the CA's file.
+ * @param {object} host
+ * @param {object} tools
+ */
+async function checkPrivatePort(host, tools) {
+  const { cert, key } = makeCertificate(join(host.dir, 'private'), 'localhost');
+  tools.startOn(host.i, ['nginx', '-c', nginxConfig(tools, 'private',
+    `server { listen 8443 ssl; ssl_certificate ${cert}; ssl_certificate_key ${key}; ${TO_GATEWAY} }`)]);
+  await until('the private port', async () => (await host.get('/', { port: 8443 })).code);
+  await checkWithCa(host, 'https://localhost:8443/health', cert);
+  return cert;
+}
+
+/**
+ * An intermediate certificate is missing, and only glbpctl finds the check's CA file empty.
+ * @param {object} host
+ * @param {object} tools
+ */
+async function omitIntermediateAndCa(host, tools) {
+  await omitIntermediate(host);
+  const ca = await checkPrivatePort(host, tools);
+  host.wrap = [...host.wrap, 'sh', '-c', 'mount --bind /dev/null "$0" && exec "$@"', ca];
+}
+
 /** Returns once the host's pool has the URL that `edit` sets and returns. */
 const publish = (edit) => async (host) => {
   const url = edit(host.config);
@@ -149,6 +187,37 @@ const INCIDENTS = {
       resolveTo(host, '127.0.1.1');
     },
     code: 0, lines: [/^note: .* 127\.0\.1\.1 has an untrusted certificate for another name/, HEALTHY],
+  },
+  "the host's own name leads to loopback, where nginx has an internal certificate that the check's ca trusts": {
+    async inject(host) {
+      await present({ name: 'localhost', trusted: false })(host);
+      await checkWithCa(host, 'https://localhost/health', join(host.dir, 'site.crt'));
+      resolveTo(host, '127.0.1.1');
+    },
+    code: 0, lines: [/^note: .* 127\.0\.1\.1 has an untrusted certificate for another name/, HEALTHY],
+  },
+  "only the check's ca trusts a certificate without subjectAltName, as behind a CDN": {
+    async inject(host) {
+      const trusted = readFileSync(trustFile(host.cluster));
+      await omitAltName()(host);
+      writeFileSync(trustFile(host.cluster), trusted);
+      await checkWithCa(host, `https://${publicName(host.i)}/health`, join(host.dir, 'site.crt'));
+    },
+    code: 0, lines: [/^note: .* in its subjectAltName/, HEALTHY],
+  },
+  "the certificate has expired, and the check's ca is for another server": {
+    async inject(host, tools) {
+      await checkPrivatePort(host, tools);
+      await present({ days: 1, since: 5 })(host);
+    },
+    code: 0, lines: [/^note: \S+ its certificate could not be verified \(.*expired/, HEALTHY],
+  },
+  "an intermediate certificate is missing, and doctor cannot read the check's ca": {
+    inject: omitIntermediateAndCa, code: 0, lines: [/^note: \S+ its certificate could not be verified \(.*issuer/, HEALTHY],
+  },
+  "a browser misses an intermediate certificate, and doctor cannot read the check's ca": {
+    inject: omitIntermediateAndCa, args: AS_BROWSER, code: 1,
+    lines: [/^\S+ this host cannot verify .*issuer.* omits an intermediate .* a CA file is missing, .*private\.crt/],
   },
   "the location of the pool is lost, and index.html is served under a company's own CA": {
     inject(host, tools) {
