@@ -80,9 +80,7 @@ describe('the queue of most other gateways', () => {
 describe('once its probes and its agent show only a slight delay, a gateway that was down with a queue', () => {
   it.each([
     [9999, { hasTimedOut: true, wasTimeoutConfirmed: true, isSiteBusy: true }],
-    [10_000, { hasTimedOut: false, wasTimeoutConfirmed: true, isSiteBusy: true }],
-    [29_999, { hasTimedOut: false, wasTimeoutConfirmed: true, isSiteBusy: true }],
-    [30_000, { hasTimedOut: false, wasTimeoutConfirmed: false, isSiteBusy: true }],
+    [10_000, { hasTimedOut: false, wasTimeoutConfirmed: false, isSiteBusy: true }],
     [59_999, { hasTimedOut: false, wasTimeoutConfirmed: false, isSiteBusy: true }],
     [60_000, { hasTimedOut: false, wasTimeoutConfirmed: false, isSiteBusy: false }],
   ])('leaves this after %i ms: %o', (ms, expected) => {

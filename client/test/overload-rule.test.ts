@@ -13,11 +13,11 @@ const QUEUED = down(LATE)
 const HUNG = withEntry(QUEUED, { latency: 2 })
 const DRAINED = withEntry(LATE, { state: 'draining', weight: 0 })
 
-/** Returns a function that takes the time and the signs of three gateways, and gives the weights of the overloaded ones. */
-function watch() {
+/** Returns a function that takes the time and the signs of the gateways, and gives the weights of the overloaded ones. */
+function watch(count = 3) {
   const load = new RecentLoad()
   const overload = new Overload(load)
-  const gateways = [{ ...FAST }, { ...FAST }, { ...FAST }]
+  const gateways = Array.from({ length: count }, () => ({ ...FAST }))
   return (now: number, ...signs: Measured[]) => {
     load.observe(gateways.map((gateway, index) => Object.assign(gateway, signs[index])), now)
     overload.update(gateways, now)
@@ -58,6 +58,16 @@ describe('an overload', () => {
     look(0, QUEUED, LATE, BUSY)
     look(10_000, FAST, QUEUED, LATE)
     expect(look(10_001, signs, QUEUED, LATE)).toEqual([false, 100, 100])
+  })
+
+  it('does not begin while one of four gateways has room', () => {
+    expect(watch(4)(0, QUEUED, QUEUED, QUEUED, FAST)).not.toContain(100)
+    expect(watch(4)(0, QUEUED, QUEUED, QUEUED, BUSY)).toEqual([...ALL, 100])
+  })
+
+  it('begins for a page that has never had a fast probe', () => {
+    const isNew = (signs: Measured) => ({ ...signs, latency: { fastestMs: Infinity, smoothed: null } })
+    expect(watch()(0, ...[QUEUED, LATE, LATE].map(isNew))).toEqual(ALL)
   })
 
   it("does not begin if maintenance follows a slow moment of the user's link", () => {

@@ -43,6 +43,11 @@ describe('a gateway with a late reply', () => {
     expect(queueOf(LATE, others)).toBe(isReadmitted ? 3000 : undefined)
   })
 
+  it('has its whole queue counted, even if it has never passed a probe of this page in time', () => {
+    const unmeasured = { ...LATE, latency: { ...LATE.latency, fastestMs: Infinity } }
+    expect([queueOf(unmeasured, [QUEUED]), queueOf(unmeasured, [gateway(800, 560)])]).toEqual([3000, undefined])
+  })
+
   it('is not readmitted beside idle gateways whose health route is always slow, even if the page has not probed them', () => {
     const slow = late(3000, 800, 360)
     expect(queueOf(slow, [{ ...slow }, gateway(300, 360, 360), gateway(300, 0, Infinity)])).toBeUndefined()

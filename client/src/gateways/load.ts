@@ -6,12 +6,10 @@ import { LATE_REPLY_MS } from './probe.js'
 
 /** A check or probe that is delayed by this much has waited in a queue. A health route that shares its runs varies by less. */
 const QUEUE_MIN_MS = 200
-/** Queues come and go on a busy site, so each counts for this long afterwards. */
+/** Queues come and go on a busy site, so each counts for this long afterwards. That is longer than for a timeout, which calls for stronger measures. */
 const QUEUE_TTL_MS = 60_000
-/** In an overload the gateways time out in turn, so each timeout counts for this long afterwards. */
+/** On a full site the gateways time out in turn, so each timeout, and each confirmation of one, counts for this long afterwards. */
 const TIMEOUT_TTL_MS = 10_000
-/** The pool shows a full gateway as down for only a few seconds at a time, so each confirmed timeout counts for this long afterwards. */
-const CONFIRMATION_TTL_MS = 30_000
 
 /** What the questions need to know of a gateway. */
 export type Measured = Pick<Member, 'entry' | 'hasFailed' | 'isHostLost' | 'isSpare'>
@@ -30,13 +28,22 @@ const queueIn = (latencyMs: number, { latency }: Measured): number => Math.max(0
 /** The fastest probe of any gateway, which includes the time of the health route. */
 const fastestProbeMs = (gateways: readonly Measured[]): number => Math.min(...gateways.map(({ latency }) => latency.fastestMs))
 
-/** Whether the agent's checks take longer than the gateway's fastest probe, by however little. */
+/**
+ * Whether the agent's checks take longer than the gateway's fastest probe, by however little. It has no minimum, because a site whose
+ * checks wait less than `QUEUE_MIN_MS` on average already has single waits that look like a hang, and would get needless copies.
+ */
 export const agentMeasuresDelay = (gateway: Measured): boolean => queueIn(checkMs(gateway), gateway) > 0
 
-/** Whether the agent's checks are slow. */
+/**
+ * Whether the agent's checks are slow. Unlike `agentMeasuresQueue`, this needs no fast probe, which a page that opens during an overload
+ * never gets. With that stricter question, over three times as many requests fail in the crowd's scene short-visits.
+ */
 export const agentMeasuresSlowChecks = (gateway: Measured): boolean => checkMs(gateway) >= QUEUE_MIN_MS
 
-/** Whether the agent's checks are slow, and a health route that is always slow does not explain that. */
+/**
+ * Whether the agent's checks are slow, and a health route that is always slow does not explain that. With such a route, every idle
+ * gateway has slow checks, so two slow gateways would be readmitted beside any number of idle ones.
+ */
 export function agentMeasuresQueue(gateway: Measured, gateways: readonly Measured[]): boolean {
   return agentMeasuresSlowChecks(gateway) && checkMs(gateway) >= fastestProbeMs(gateways)
 }
@@ -44,7 +51,10 @@ export function agentMeasuresQueue(gateway: Measured, gateways: readonly Measure
 /** Whether the pool shows the gateway as down while its probes time out. The user's own link can delay all probes, but no check. */
 export const agentConfirmsTimeout = ({ entry, outcome }: Measured): boolean => !entry.alive && outcome === 'timeout'
 
-/** The queue that this client's latest probe has met until its reply or its timeout. A short one counts as 0. */
+/**
+ * The queue that this client's latest probe has met until its reply or its timeout. A short one counts as 0.
+ * It is measured from the gateway's own fastest probe, so that a longer round trip is no queue.
+ */
 export function latestQueueMs(gateway: Measured): number {
   const ms = queueIn(gateway.probeMs, gateway)
   return ms >= QUEUE_MIN_MS && !gateway.hasFailed ? ms : 0
@@ -55,7 +65,10 @@ export function averageQueueMs(gateway: Measured): number {
   return queueIn(Math.min(checkMs(gateway), gateway.latency.smoothed ?? 0), gateway)
 }
 
-/** The queue that the latest probe has met, including the time after its timeout. */
+/**
+ * The queue that the latest probe has met, including the time after its timeout. It is measured from the fastest probe of any gateway,
+ * because a new page may have had no timely reply from this one, whose queue would then count as 0.
+ */
 export function wholeQueueMs({ lateReply, probeMs }: Measured, gateways: readonly Measured[]): number {
   return (lateReply?.ms ?? probeMs) - fastestProbeMs(gateways)
 }
@@ -71,6 +84,8 @@ export function stillReplies({ grade, hasFailed, isHostLost, outcome, unanswered
 /**
  * The longest queue that a probe has met at the other gateways.
  * @returns undefined unless the agents measure a queue at most of those that are in service, and a probe has met one there.
+ * An overload needs all gateways instead, because it keeps pages away from those that have room. Readmission only adds a choice,
+ * and a site recovers more slowly from a lost host if one gateway with room can prevent that.
  */
 export function queueOfMostOthersMs(gateway: Measured, gateways: readonly Measured[]): number | undefined {
   const others = gateways.filter((other) => other !== gateway && isInService(other))
@@ -110,9 +125,9 @@ export class RecentLoad {
     return this.#now - this.#metQueueAt < QUEUE_TTL_MS && this.#isDelayMeasured
   }
 
-  /** An agent has lately confirmed a timeout at a gateway that has a queue, and no other fault. */
+  /** An agent has lately confirmed a timeout at a gateway that has a queue and replies late. */
   get wasTimeoutConfirmed(): boolean {
-    return this.#now - this.#confirmedAt < CONFIRMATION_TTL_MS
+    return this.#now - this.#confirmedAt < TIMEOUT_TTL_MS
   }
 
   /** Whether the gateway's latest probe has timed out, or an earlier one has lately. */

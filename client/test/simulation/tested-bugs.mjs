@@ -78,7 +78,7 @@ export const TESTED_BUGS = {
   readmitOrigin: inReadmission('!isAtOrigin && ', '', 'own origin'),
   readmitFullLink: inReadmission('if (!this.#ranking.wasTimeoutConfirmed) return weights', '', 'no agent confirms'),
   readmitCrash: inLoad(' && !!gateway.lateReply', '', 'hung or crashed', 'load'),
-  readmitForgotten: inLoad('CONFIRMATION_TTL_MS = 30_000', 'CONFIRMATION_TTL_MS = Infinity', '30000 ms', 'load'),
+  readmitForgotten: inLoad('#confirmedAt < TIMEOUT_TTL_MS', '#confirmedAt < Infinity', '10000 ms', 'load'),
   readmitActive: {
     file: 'gateways/choice.ts', right: '? this.ranking.favourite', wrong: '? this.readmission.choice ?? this.ranking.favourite', tests: ['readmission', 'own sockets'],
   },
