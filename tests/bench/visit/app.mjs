@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
-import { startPageCode } from '../../support/browser/start-page.mjs';
+import { appCode } from '../../support/browser/start-page.mjs';
 import { readPage } from '../../support/markdown.mjs';
 
 /** How the page identifies its user. Browsers connect separately for requests with and without cookies, so each needs another hint. */
@@ -18,9 +18,9 @@ const withAxios = (config) => `import axios from 'axios'
 
 const withApiHost = (site, login) => withAxios({ baseURL: site.hosts[0].url, withCredentials: login === 'cookie' });
 
-/** The page's `src/http.ts` after its HTTPS section, with `more` options. */
+/** The `src/http.ts` of docs/start.md with the agents of docs/go-live.md, and with `more` options. */
 function withClient(site, login, more = '') {
-  const printed = startPageCode(site, { language: 'ts' });
+  const printed = appCode(site, { containing: '// src/http.ts' }).match(/^ *(agents|credentials): .*\n/gm).join('');
   const options = login === 'cookie' ? printed : printed.replace(/^ *credentials: .*\n/m, '');
   const file = readPage('docs/start.md').code({ language: 'ts', containing: '// src/http.ts' });
   return `${file.replace(/^ *agents: .*\n/m, options + more)}
@@ -32,7 +32,7 @@ const apiHostHint = (site, login) => `<link rel="preconnect" href="${site.hosts[
 
 /** The page's six hints, or without cookies its last three. */
 function clientHints(site, login) {
-  const hints = startPageCode(site, { language: 'html' }).trim().split('\n');
+  const hints = appCode(site, { language: 'html' }).trim().split('\n');
   assert.equal(hints.length, 6);
   return hints.slice(login === 'cookie' ? 0 : 3).join('\n');
 }

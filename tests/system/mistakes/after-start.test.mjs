@@ -19,7 +19,7 @@ const SHIPPED = readdirSync('deploy/install/nginx').map((name) => `'${resolve('d
 const start = readPage('docs/https.md');
 const [bffConf, config] = ['# bff.conf', '// gateway.json'].map((containing) => start.code({ containing }));
 const clientPage = readPage('docs/modes/setup-client.md');
-const [firstStep, differences] = [/^1\. /, 'After Get started'].map((title) => clientPage.section(title));
+const [firstStep, differences] = [/^1\. /, 'After the HTTPS setup'].map((title) => clientPage.section(title));
 
 /** It allows the page's origin, as the BFF of docs/start.md does, and responds with the headers that `trust proxy` reads. */
 const BFF = `http.createServer((request, response) => request.resume().on('end', () => {

@@ -5,11 +5,11 @@ import { mkdirSync, mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { test } from 'node:test';
 import { readPage } from '../../support/markdown.mjs';
-import { stepsOf } from './page.mjs';
+import { replace, stepsOf } from './page.mjs';
 import { Site } from './site.mjs';
 
 const page = readPage('README.md');
-const [config, vueCode] = page.section('Use it').codes();
+const [config, commands, vueCode] = page.section('Use it').codes();
 
 const pick = (object, like) => Object.fromEntries(Object.keys(like).map((key) => [key, object[key]]));
 const withoutRunValues = (text) => text.replaceAll(/silent for \d+ ms/g, '...');
@@ -46,6 +46,7 @@ test("the configuration serves the pool at the app's URLs, and takes a failed ga
   const [bff1] = await site.install(`// /etc/glbpd/gateway.json\n${config}`);
   await site.start();
   await bff1.untilWeights([10, 10, 10]);
+  await bff1.root.type(replace(commands, 'sudo ', '').replace('glbpctl doctor', '! $&'));
   await bff1.root.run('touch /run/unhealthy');
   await site.each((host) => host.untilWeights([0, 10, 10]));
 

@@ -1,106 +1,59 @@
-// Follows docs/start.md, https.md and go-live.md with their files alone, and then runs the last page's checklist and rehearsal.
+// The checklist and the rehearsal of docs/go-live.md, on the live site of ./live-site.mjs. ./adoption.test.mjs has the way there.
 import assert from 'node:assert/strict';
+import { describe } from 'node:test';
+import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { paste } from './first-page.mjs';
-import { pathOf, Recipe, replace } from './page.mjs';
+import { DATABASE_LOST, newBff, PRINTED } from './live-bff.mjs';
+import { FIRST_DEPLOY, LiveSite } from './live-site.mjs';
+import { Recipe, replace } from './page.mjs';
 import { startPrometheus } from './servers.mjs';
-import { deployBff } from './start-hosts.mjs';
-import { addProxy, appWith, onlyOn, openShop, readHttps, serveHttps, stopBffDuringOrder } from './start-https.mjs';
+import { appWith, onlyOn, openShop, readHttps, serveHttps } from './start-https.mjs';
 import { readerTest } from './start-reader.mjs';
 
-const start = readPage('docs/start.md');
 const https = readHttps();
 const page = new Recipe('Go live', 'go-live.md');
-const [config, agentsLoop, route, handler] = [page.take('jsonc'), page.take('sh'), page.take('js'), page.take('js')];
-const [drainUnit, httpTs, adminAddresses, prometheusYml] = [page.take('sh'), page.take('ts'), page.take('sh'), page.take('yaml')];
-const [deployLoop, crash, startBff, stopAgents, startAgents] = [page.take('sh'), page.take('sh'), page.take('sh'), page.take('sh'), page.take('console')];
-const checklist = readPage('docs/go-live.md').section(/^6\. /);
-
-const sources = { ...appWith(https.clientLines), [pathOf(httpTs)]: httpTs };
+for (const title of ['1. Deploy the app with the client turned off', '2. Try the client, and turn it on']) page.leave(title);
+const [drainUnit, adminAddresses, prometheusYml] = [page.take('sh'), page.take('sh'), page.take('yaml')];
+const [deployLoop, crash, startBff, cutHost, restoreHost] = [page.take('sh'), page.take('sh'), page.take('sh'), page.take('sh'), page.take('sh')];
+const [stopAgents, startAgents] = [page.take('sh'), page.take('console')];
+const checklist = readPage('docs/go-live.md').section(/^5\. /);
 const doctor = startAgents.slice(startAgents.lastIndexOf('$ '));
-
-/** The reader's database, which a file makes unreachable. */
-const BLOCKED = '/run/bff/database-blocked';
-const DATABASE = `import { existsSync } from 'node:fs'
-const database = { async query() { if (existsSync('${BLOCKED}')) throw new Error('the database is blocked') } }\n`;
+const [allow] = /^ *allow: .*\n/m.exec(readPage('docs/go-live.md').code({ containing: '// src/http.ts' }));
+const clusterLine = readPage('docs/compatibility.md').section('A cluster without a name').spans.find((span) => span.startsWith('"cluster": '));
 
 /** Prometheus scrapes every 15 s. */
 const SCRAPES_MS = 90_000;
 
-/** @type {(file: string) => string} */
-const withoutMarkedLines = (file) => file.replaceAll(/^.*\/\/ (add|and) this\n/gm, '');
-
 /** @type {(beginning: string) => string} The checklist's inline code that begins so. */
 const listed = (beginning) => checklist.spans.find((span) => span.startsWith(beginning)) ?? assert.fail(`the checklist has no "${beginning}"`);
 
-/** Each step keeps what the earlier pages wrote, and has one version of the code that two pages print. */
 function assertPagesAgree() {
-  const clusterOf = (file) => /"cluster": "(.*?)"/.exec(file)[1];
-  assert.equal(clusterOf(config), clusterOf(start.section(/^3\. /).code({ language: 'jsonc' })));
-  assert.equal(withoutMarkedLines(config), https.config);
-  assert.equal(withoutMarkedLines(httpTs), appWith(https.clientLines)[pathOf(httpTs)]);
   const health = readPage('docs/health.md');
-  assert.ok(route.endsWith(`${health.intro.code()}\n${health.section('Express').code()}`));
-  assert.ok(https.bff.endsWith(handler));
+  assert.ok(PRINTED.health.endsWith(`${health.intro.code()}\n${health.section('Express').code()}`));
   assert.deepEqual(page.unused, [], 'the test takes every block of the page');
 }
 
-async function followEarlierPages(reader) {
-  await deployBff(reader.site, start.section(/^2\. /).code());
-  reader.saveConfig(start.section(/^3\. /).code({ language: 'jsonc' }));
-  await reader.paste(start.section(/^3\. /).code({ language: 'sh' }));
-  await addProxy(reader, https, 'nginx');
-  reader.saveConfig(https.config);
-  await reader.paste(https.agentsLoop);
-  await reader.type(https.check);
-}
-
-async function configureAgents(reader, file) {
-  reader.saveConfig(file);
-  await reader.paste(agentsLoop);
-  await reader.roles();
-}
-
-/** Steps 1 to 5, up to the agents' part. Resolves with a customer who has logged in. */
-async function finishSite(reader) {
-  const { app, site } = reader;
-  await configureAgents(reader, config);
-  await deployBff(site, https.bff.replace(/^app\.get\('\/health'.*\n/m, () => DATABASE + route));
-  await reader.paste(drainUnit);
-  const customer = await openShop(reader, https, sources);
-  await app.checkTypes();
-
+async function openAdminPorts(reader) {
   const metrics = 'curl -fsS http://10.0.0.2:8081/metrics';
-  assert.match((await paste(site, metrics)).output, /^curl: \(7\)/, 'the admin port is closed until step 5');
+  assert.match((await paste(reader.site, metrics)).output, /^curl: \(7\)/, 'the admin port is closed until step 4');
   await reader.paste(adminAddresses);
   await reader.paste(metrics);
   await reader.roles();
   await reader.type(doctor);
-  return customer;
 }
 
-async function verifyAgents(reader) {
-  const pool = await reader.paste(listed('ssh bff-1 sudo glbpctl pool'));
-  assert.deepEqual(pool.match(/(?<=^\d+ +)\S+/gm).sort(), ['bff-1', 'bff-2', 'bff-3']);
-  await reader.paste(listed('ssh bff-1 systemctl is-active'));
-
-  const [{ root }] = reader.site.hosts;
-  await root.save(config.replace(/(?<="name": "web", "url": ")[^"]*/, listed('https://example.org')), 'copy.json');
-  const { code, output } = await root.attempt(`${listed('sudo glbpctl check-config')} copy.json`);
-  assert.equal(code, 1);
-  assert.ok(output.includes(listed('is not allowed')), output);
-}
-
-async function verifyHealthRoute(reader) {
-  const [{ root }] = reader.site.hosts;
-  const request = `${listed('curl -I')} -sS --resolve bff-1.example.com:443:10.0.0.1`;
-  assert.match(await reader.paste(request), /^HTTP\S+ 200/);
-  await root.run(`touch ${BLOCKED}`);
-  await eventually(async () => assert.match(await reader.paste(request), /^HTTP\S+ 503/));
-  await eventually(async () => assert.match(await root.run('glbpctl pool'), /bff-1 +down/));
-  await root.run(`rm ${BLOCKED}`);
-  await reader.roles();
+/** The database does not respond at all, so the first request gets its 503 only from the route's time limit. */
+async function verifyHealthRoute(live) {
+  const [{ root }] = live.site.hosts;
+  const request = `${listed('curl -I')} -sS -m 30`;
+  assert.match(await live.paste(request), /^HTTP\S+ 200/);
+  await root.run(`touch ${DATABASE_LOST}; sleep 0.2`);
+  assert.match(await live.paste(request), /^HTTP\S+ 503/);
+  await eventually(async () => assert.match(await live.paste(listed('ssh bff-1 sudo glbpctl pool')), /bff-1 +down/));
+  await root.run(`rm ${DATABASE_LOST}`);
+  await live.reader.roles();
 }
 
 async function verifyAlerts(reader) {
@@ -115,113 +68,128 @@ async function verifyAlerts(reader) {
   await reader.roles();
 }
 
-/** Each turn of the loop is pasted by itself, because a command has a time limit. */
-async function rehearseDeploy(reader, customer) {
-  const pids = () => reader.site.each(({ root }) => root.run('cat /run/bff.pid'));
-  const [before, failedBefore] = [await pids(), reader.app.failedAttempts];
-  const { hosts, failed } = await customer.orderDuring(async () => {
-    for (const { name } of reader.site.hosts) await reader.paste(onlyOn(name, deployLoop));
-  });
-  assert.deepEqual((await pids()).filter((pid) => before.includes(pid)), [], 'every BFF has restarted');
-  assert.ok(hosts.size > 1, 'the page moved');
-  assert.deepEqual([failed, reader.app.failedAttempts], [[], failedBefore]);
+/** While Carl calls the site's name, the deploy needs the detour too. Each turn is pasted by itself, because a command has a time limit. */
+async function rehearseDeploys(live, ada, carl) {
+  const [, drainAndRestart] = /ssh \$host (.*) \|\| exit/.exec(deployLoop);
+  ada.work();
+  carl.work();
+  await live.deployBff(newBff(), replace(FIRST_DEPLOY, 'sudo systemctl restart bff', drainAndRestart));
+  await carl.rest();
+  await live.deployBff(newBff(), live.site.hosts.map(({ name }) => onlyOn(name, deployLoop).trim()).join(' &&\n'));
+  await live.users.assertUnharmed();
 }
 
-async function rehearseCrash(reader, customer) {
-  await reader.app.untilGateways(3);
-  const host = await customer.order();
-  await reader.paste(replace(crash, 'bff-3', host.name));
-  assert.notEqual(await customer.order(), host);
-  await reader.app.untilGateways(2);
-  await reader.paste(replace(startBff, 'bff-3', host.name));
-  await reader.app.untilGateways(3);
+async function rehearseCrash(live, ada) {
+  await live.reader.roles();
+  const host = await ada.untilAtHost();
+  await live.paste(replace(crash, 'bff-3', host));
+  assert.notEqual((await ada.succeed('post', '/api/orders/after-crash')).data.host, host);
+  assert.equal(live.users.timesApplied('after-crash'), 1);
+  await live.paste(replace(startBff, 'bff-3', host));
 }
 
-async function rehearseLossOfAgents(reader, customer) {
-  const { app } = reader;
-  await reader.paste(stopAgents);
-  await customer.order();
+async function rehearseLossOfHost(live, ada) {
+  await live.reader.roles();
+  const host = await ada.untilAtHost();
+  const other = live.site.hosts.find(({ name }) => name !== host);
+  await live.paste(replace(cutHost, 'bff-3', host));
+  assert.notEqual((await ada.succeed('get', '/api/me')).data.host, host);
+  await eventually(async () => assert.match(await other.root.run('glbpctl pool'), new RegExp(`${host} +down`)));
+  await ada.act();
+  await live.paste(replace(restoreHost, 'bff-3', host));
+  await live.reader.roles();
+}
 
-  await app.build(appWith(https.clientLines), https.hints);
-  await app.open();
-  assert.doesNotMatch(await app.press(), /^Hello/, 'the control: the app of docs/https.md fails for a new visitor');
-
-  await app.build(sources, https.hints);
-  await app.open();
-  await customer.logIn();
-  await customer.order();
-  await reader.type(startAgents);
+async function rehearseLossOfAgents(live, ada) {
+  await live.paste(stopAgents);
+  await ada.act();
+  const visitor = await live.users.logIn('visitor');
+  await visitor.act();
+  await live.reader.type(startAgents);
 }
 
 /** The agents lose their `url_allow`, and list bff-3 at another port, where it works. So only `allow` keeps the browser away. */
 async function listForeignUrl(reader) {
   const { app, site } = reader;
   const foreign = 'https://bff-3.example.com:8443';
-  const unrestricted = config.replace(/^.*"url_allow".*\n/m, '');
+  const withForeignUrl = (config) => config.replace(/(?<="name": "web", "url": ")[^"]*/, foreign);
+  await site.hosts[2].root.save(withForeignUrl(https.config), 'copy.json');
+  assert.match((await site.hosts[2].root.attempt('glbpctl check-config copy.json')).output, /is not allowed by url_allow/);
+
+  const unrestricted = https.config.replace(/^.*"url_allow".*\n/m, '');
   await site.hosts[2].root.run("sed -i 's/listen 443 ssl http2;/& listen 8443 ssl http2;/' /etc/nginx/conf.d/bff.conf; systemctl reload nginx");
-  await configureAgents(reader, unrestricted);
-  reader.saveConfig(unrestricted.replace(/(?<="name": "web", "url": ")[^"]*/, foreign));
-  await reader.paste(onlyOn('bff-3', agentsLoop));
+  reader.saveConfig(unrestricted);
+  await reader.paste(https.agentsLoop);
+  await reader.roles();
+  reader.saveConfig(withForeignUrl(unrestricted));
+  await reader.paste(onlyOn('bff-3', https.agentsLoop));
   await site.each(({ root }) => eventually(async () => assert.match(await root.run('glbpctl pool'), new RegExp(`bff-3 +active .* ${foreign}`))));
 
   const origins = () => app.evaluate(() => performance.getEntriesByType('resource').map(({ name }) => new URL(name).origin));
-  await app.build(sources);
+  await app.build(appWith(https.clientLines + allow));
   await app.open();
   await app.untilGateways(2);
   assert.notEqual(await app.greet(), 'bff-3');
   assert.ok(app.warnings.some((warning) => warning.includes(`"${foreign}" is not in \`allow\``)), app.warnings.join('\n'));
   assert.ok(!(await origins()).includes(foreign));
 
-  await app.build({ ...sources, [pathOf(httpTs)]: httpTs.replace(/^ *allow: .*\n/m, '') });
+  await app.build(appWith(https.clientLines));
   await app.open();
   await eventually(async () => assert.ok((await origins()).includes(foreign), 'the control: without `allow`, the browser goes there'));
 }
 
-async function verifyAllow({ app }) {
-  await app.build({ ...sources, [pathOf(httpTs)]: replace(httpTs, 'https://*.example.com', listed('https://bff-1')) });
-  app.warnings.length = 0;
-  await app.open();
-  const isLeftOut = (name) => app.warnings.some((warning) => warning.includes(listed('left out')) && warning.includes(`"https://${name}.`));
-  await eventually(() => assert.deepEqual(['bff-1', 'bff-2', 'bff-3'].map(isLeftOut), [false, true, true], app.warnings.join('\n')));
-}
-
-/** The step for a site without `cluster` splits the pool, as the page says, but no order fails. */
-async function nameCluster(reader, customer) {
+/** The upgrade step for a site without `cluster` splits the pool, as docs/compatibility.md says, but no order fails. */
+async function nameCluster(reader, customer, unnamed) {
   await reader.roles();
-  reader.saveConfig(config);
+  reader.saveConfig(replace(unnamed, '"expand_env"', `${clusterLine} "expand_env"`));
   const leaders = () => reader.site.each(async ({ root }) => JSON.parse(await root.run('glbpctl pool web --json')).avg);
   const { hosts, failed } = await customer.orderDuring(async () => {
-    await reader.paste(onlyOn('bff-1', agentsLoop));
+    await reader.paste(onlyOn('bff-1', https.agentsLoop));
     await eventually(async () => {
-      const [named, unnamed] = await leaders();
-      assert.equal(named, 'bff-1');
-      assert.match(unnamed, /^bff-[23]$/);
+      const [first, second] = await leaders();
+      assert.equal(first, 'bff-1');
+      assert.match(second, /^bff-[23]$/);
     });
-    await configureAgents(reader, config);
+    await reader.paste(https.agentsLoop);
+    await reader.roles();
   });
   assert.ok(hosts.size > 0);
   assert.deepEqual(failed, []);
   await reader.type(doctor);
 }
 
-readerTest('the three pages of the setup lead to a site that passes the rehearsal of docs/go-live.md', 3, async (reader) => {
-  assertPagesAgree();
-  await followEarlierPages(reader);
-  const customer = await finishSite(reader);
+describe('Go live', SIDE_BY_SIDE, () => {
+  readerTest('a live site passes the checklist and the rehearsal, and then removes the switch', 3, async (reader) => {
+    assertPagesAgree();
+    const live = new LiveSite(reader);
+    const users = await live.open();
+    const carl = await users.logIn('carl');
+    await live.adopt();
+    await reader.paste(drainUnit);
+    await openAdminPorts(reader);
+    await verifyHealthRoute(live);
+    await verifyAlerts(reader);
 
-  await verifyAgents(reader);
-  await verifyHealthRoute(reader);
-  await stopBffDuringOrder(customer);
-  await verifyAlerts(reader);
+    const ada = await users.logIn('ada');
+    await rehearseDeploys(live, ada, carl);
+    await rehearseCrash(live, ada);
+    await rehearseLossOfHost(live, ada);
+    await rehearseLossOfAgents(live, ada);
 
-  await rehearseDeploy(reader, customer);
-  await rehearseCrash(reader, customer);
-  await rehearseLossOfAgents(reader, customer);
-});
+    await live.removeSwitch();
+    await reader.app.checkTypes();
+    await ada.reload();
+    for (const tab of [ada, await users.logIn('newcomer')]) {
+      await tab.untilAtHost();
+      await tab.act();
+    }
+    await users.assertUnharmed();
+  });
 
-readerTest('a live site gets its `cluster` from docs/go-live.md, and the app ignores a URL outside `allow`', 3, async (reader) => {
-  await serveHttps(reader, { ...https, config: https.config.replace(/^.*"cluster".*\n/m, '') }, 'nginx');
-  await nameCluster(reader, await openShop(reader, https));
-  await verifyAllow(reader);
-  await listForeignUrl(reader);
+  readerTest('a running cluster gets a name, and the app ignores a URL outside `allow`', 3, async (reader) => {
+    const unnamed = https.config.replace(/^.*"cluster".*\n/m, '');
+    await serveHttps(reader, { ...https, config: unnamed }, 'nginx');
+    await nameCluster(reader, await openShop(reader, https), unnamed);
+    await listForeignUrl(reader);
+  });
 });

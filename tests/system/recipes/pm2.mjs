@@ -1,4 +1,4 @@
-// How pm2 stops a BFF that has the handler for SIGTERM from docs/go-live.md.
+// How pm2 stops a BFF that has the handler for SIGTERM from docs/https.md.
 import assert from 'node:assert/strict';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { eventually } from '../../support/wait.mjs';

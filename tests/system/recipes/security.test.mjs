@@ -1,4 +1,4 @@
-// Gives the HTTPS site of docs/https.md the restrictions of docs/go-live.md, and follows the steps of docs/security.md for a second key.
+// Tests the restrictions of the HTTPS setup, and follows the steps of docs/security.md for a second key.
 import assert from 'node:assert/strict';
 import { test } from 'node:test';
 import { readPage } from '../../support/markdown.mjs';
@@ -53,7 +53,7 @@ test('Security', { timeout: 180_000 }, async (t) => {
   await deployBff(site, https.bff);
   await addProxy(reader, https, 'nginx');
   await site.each((host) => host.install());
-  reader.saveConfig(goLive.code({ language: 'jsonc' }));
+  reader.saveConfig(https.config);
   await reader.paste(https.agentsLoop);
   const [bff1, bff2, bff3] = site.hosts;
 
@@ -63,7 +63,7 @@ test('Security', { timeout: 180_000 }, async (t) => {
   }));
 
   await t.test("the client's allow admits them, and a pattern for another domain does not", async () => {
-    const [allow] = /allow: \[.*\],/.exec(goLive.code({ language: 'ts' }));
+    const [allow] = /allow: \[.*\],/.exec(goLive.code({ containing: '// src/http.ts' }));
     const visitWith = (host, line) => visit(host, `import { createGlbp } from 'glbp-client'
       export const glbp = createGlbp({ ${https.clientLines} ${line} sharedSessions: true })
       glbp.start()`, { users: 1, requests: 1 });

@@ -16,8 +16,8 @@ const EXAMPLE = resolve('client/example');
 const BODY = '<div id="app"></div><script type="module" src="/src/main.ts"></script><script type="module" src="/src/test.ts"></script>';
 /** Lets a test send requests of its own through the app's axios. */
 const FOR_TESTS = "import { http } from './http'\nObject.assign(window, { http })\n";
-const NAMES = [
-  ...['shop', 'www'].map((name) => `MAP ${name}.example.com 127.0.0.1`),
+const namesWith = (pageAddress) => [
+  ...['shop', 'www'].map((name) => `MAP ${name}.example.com ${pageAddress}`),
   ...[1, 2, 3, 4].map((number) => `MAP bff-${number}.example.com 10.0.0.${number}`),
 ];
 
@@ -78,18 +78,25 @@ export class App {
       .catch((error) => assert.fail(`${error.message}${error.stdout}`));
   }
 
-  /** Starts the web server, and a browser that trusts the site's CA. */
+  /** Starts the web server, and a browser. */
   async start() {
     const { dir, network: { client } } = this.#site;
     this.#server = new Process(client.argv('env', '-C', dir, process.execPath, '-e', WEB_SERVER), { log: join(dir, 'web-server.log') });
+    await this.launch('127.0.0.1');
+    await eventually(() => client.run('bash', '-c', ': </dev/tcp/127.0.0.1/443'));
+  }
+
+  /** Resolves with a browser that trusts the site's CA, and finds the web page at that address. */
+  async launch(pageAddress) {
+    const { dir, network: { client } } = this.#site;
     const [home, executablePath] = [join(dir, 'home'), join(dir, 'chromium')];
     mkdirSync(join(home, '.pki/nssdb'), { recursive: true });
     run('certutil', ['-d', `sql:${home}/.pki/nssdb`, '-N', '--empty-password']);
     for (const name of ['ca.crt', PEBBLE_ROOT].filter((file) => existsSync(join(dir, file))))
       run('certutil', ['-d', `sql:${home}/.pki/nssdb`, '-A', '-n', name, '-t', 'C,,', '-i', join(dir, name)]);
     writeFileSync(executablePath, `#!/bin/sh\nHOME=${home} exec ${client.argv('chromium').join(' ')} "$@"\n`, { mode: 0o755 });
-    this.#browser = await chromium.launch({ executablePath, args: ['--no-proxy-server', `--host-resolver-rules=${NAMES.join()}`] });
-    await eventually(() => client.run('bash', '-c', ': </dev/tcp/127.0.0.1/443'));
+    this.#browser = await chromium.launch({ executablePath, args: ['--no-proxy-server', `--host-resolver-rules=${namesWith(pageAddress).join()}`] });
+    return this.#browser;
   }
 
   /** Opens the app. Unless `visitor` has a `storageState`, the visitor is new, and has no cookie and no stored pool. */

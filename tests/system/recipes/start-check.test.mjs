@@ -15,10 +15,11 @@ const https = readHttps();
 const page = readPage('docs/https.md');
 const [existing, check, ownCors] = ['An existing nginx site', /^5\. /, 'If nginx adds CORS headers'].map((title) => page.section(title));
 
-const SHOP = replace(existing.code({ language: 'nginx' }), '/var/www', '/run');
+const SHOP = replace(existing.code({ containing: '# shop.conf' }), '/var/www', '/run');
 const SHOP_PATH = '/etc/nginx/conf.d/shop.conf';
 const WWW = 'https://www.example.com';
-const [RUNNING, STOPPED] = check.codes('console').map(stepsOf);
+/** No user calls the site's name here, so the steps need no detour. ./adoption.test.mjs runs them with it. */
+const [RUNNING, STOPPED] = check.codes('console').map((block) => stepsOf(block.replaceAll(/detour bff-1 bff-2 && | && end_detour bff-1/g, '')));
 const DOCTOR = stepsOf(https.check).at(-1).command;
 const CREDENTIALS = 'access-control-allow-credentials: true';
 /** The administrator's machine has no DNS. */
@@ -48,6 +49,7 @@ async function adopt(reader, bff = https.bff) {
   await install(reader, replace(withoutMarked(SHOP), https.fiveLines, ''));
 
   const [copy, reload] = existing.codes('sh');
+  reader.saveConfig(existing.code({ containing: '# detour.conf' }));
   await reader.paste(copy);
   await site.each(({ root }) => root.save(SHOP, SHOP_PATH));
   await reader.paste(reload);

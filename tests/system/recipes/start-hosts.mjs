@@ -68,7 +68,8 @@ export async function installNginx(host) {
     ln -s '${run('which', ['nginx']).trim()}' /usr/local/bin`);
   await host.root.save(`# /etc/nginx/nginx.conf
     user dev; pid /run/nginx/master.pid; error_log stderr; events { worker_connections 768; }
-    http { access_log /var/log/nginx/access.log; ${nginxTempPaths('/run/nginx')} include conf.d/*.conf; }`);
+    http { access_log /var/log/nginx/access.log; types { text/html html; text/javascript js; }
+      ${nginxTempPaths('/run/nginx')} include conf.d/*.conf; }`);
   await host.root.save('[Service]\nExecStart=/run/nginx/start\nExecReload=nginx -s reload\n', '/run/units/nginx.service.in');
   await host.root.save("#!/bin/sh\nulimit -Sn 1024\nexec nginx -g 'daemon off;'\n", '/run/nginx/start');
   await host.root.run('chmod +x /run/nginx/start; systemctl start nginx');

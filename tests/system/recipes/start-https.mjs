@@ -17,35 +17,41 @@ const IDLE_PAGES = 3;
 /** After 20 s without a request, a page probes only once a minute. */
 const IDLE_MS = 22_000;
 
-/** The page's blocks for a new host, by their purpose. `loops.nginx` is for a certificate of one's own, and `limits` are commands that edit nginx.conf. */
-export function readHttps(section = new Recipe('Serve an HTTPS page', 'https.md')) {
-  // start-check.test.mjs runs these.
-  for (const title of ['An existing nginx site', '5. Check the result', 'Variants for nginx']) section.leave(title);
+const goLive = readPage('docs/go-live.md');
 
-  const [certbotLoop, agentsLoop] = [section.take('sh'), section.take('sh')];
-  const { spans } = readPage('docs/https.md').section('1. Prepare the hosts');
+/**
+ * The page's blocks for a new host, by their purpose. `loops.nginx` is for a certificate of one's own, and `limits` are commands that edit nginx.conf.
+ * These tests serve the app from a static host, and give it the client without the switch. ./live-site.mjs follows every step of both pages.
+ */
+export function readHttps() {
+  const page = readPage('docs/https.md');
+  const [newHost, agents] = ['A new host', /^4\. /].map((title) => page.section(title));
+  const certbotLoop = newHost.code({ language: 'sh' });
+  const [, keyAndAgentsLoop] = agents.code({ language: 'sh' }).split(/(?=^\(for )/m);
+  const [trustProxy] = /^app\.set\('trust proxy'.*\n/m.exec(page.section('Add CORS').code());
+  const { spans } = page.section('1. Prepare the hosts');
   const [connections, firstLine] = [/^worker_connections \d+;$/, /^worker_rlimit_nofile \d+;$/].map((line) =>
     spans.find((span) => line.test(span)) ?? assert.fail(`docs/https.md has no ${line}`));
-  const nginx = section.take('nginx');
+  const nginx = newHost.code({ language: 'nginx' });
   return {
     nginx,
     fiveLines: /# glbpd's five lines\n(.*?\n)\n/s.exec(nginx)[1],
-    caddy: section.take('caddyfile'),
+    caddy: page.code({ language: 'caddyfile' }),
     limits: {
       connections: `sed -i 's/worker_connections [0-9]*;/${connections}/' /etc/nginx/nginx.conf`,
       files: `sed -i '1i ${firstLine}' /etc/nginx/nginx.conf`,
     },
     loops: { certbot: certbotLoop, nginx: certbotLoop.replace(/^.*certbot.*\n/m, '') },
-    config: section.take('jsonc'),
-    agentsLoop,
-    bff: shopBff(section.take('js')),
-    check: section.take('console'),
-    clientLines: section.take('ts'),
-    hints: section.take('html'),
+    config: agents.code({ language: 'jsonc' }),
+    agentsLoop: keyAndAgentsLoop.replace(/^.*<key &&\n/m, ''),
+    bff: shopBff(`${trustProxy}app.listen(3000, '127.0.0.1')\n`),
+    check: agents.code({ language: 'console' }),
+    clientLines: goLive.code({ containing: '// src/http.ts' }).match(/^ *(agents|credentials): .*\n/gm).join(''),
+    hints: goLive.code({ language: 'html' }),
   };
 }
 
-/** The app of step 5, with these lines in place of the one with `agents`. */
+/** The app of docs/start.md, with these lines in place of the one with `agents`. */
 export function appWith(lines, sources = addClient(new Recipe(/^5\. /, 'start.md'))[0]) {
   return { ...sources, 'src/http.ts': sources['src/http.ts'].replace(/^ *agents: .*\n/m, lines) };
 }

@@ -10,7 +10,7 @@ import { Customer, shopBff } from './start-shop.mjs';
 
 const OLD_ORIGINS = readPage('docs/security.md').intro.spans.filter((span) => /^https:.*:\d+$/.test(span));
 
-const withUrlAllow = (config, origins) => replace(config, '"expand_env"', `"url_allow": ${JSON.stringify(origins)}, "expand_env"`);
+const withUrlAllow = (config, origins) => replace(config.replace(/^.*"url_allow".*\n/m, ''), '"expand_env"', `"url_allow": ${JSON.stringify(origins)}, "expand_env"`);
 
 /** A site may have limited the agents' `Host` header to its own names, and the move keeps that setting. */
 const withHosts = (config) => replace(config, '"http": {', '"http": { "hosts": [ "bff-1.example.com", "bff-2.example.com", "bff-3.example.com" ],');

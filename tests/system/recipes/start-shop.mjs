@@ -8,7 +8,7 @@ import { until } from '../../support/wait.mjs';
 import { replace } from './page.mjs';
 
 const COOKIE_OPTION = readPage('docs/https.md').spans.find((span) => span.startsWith('cookie:'));
-export const SIGTERM_HANDLER = readPage('docs/go-live.md').code({ language: 'js', containing: 'SIGTERM' });
+export const SIGTERM_HANDLER = readPage('docs/https.md').code({ language: 'js', containing: 'SIGTERM' });
 const ORDER_EVERY_MS = 100;
 
 /** /run/logs is the same folder on all hosts, so it serves as their database. */
@@ -32,7 +32,7 @@ app.post('/api/orders/:id', (request, response) => {
 })
 `;
 
-/** The BFF of step 2 with the shop's routes and the handler of docs/go-live.md. `listen` replaces its last line. */
+/** The BFF of step 2 with the shop's routes and the handler of docs/https.md. `listen` replaces its last line. */
 export function shopBff(listen) {
   const server = readPage('docs/start.md').section(/^2\. /).code();
   return replace(server, 'app.listen(3000)\n', ROUTES + listen.replace(/^app\.listen/m, 'const server = $&') + SIGTERM_HANDLER);

@@ -27,6 +27,12 @@ async function assertPrivate(host, owner, files) {
   assert.equal(await host.root.run(`cd /etc/glbpd; find ${files} ! -perm 400 -o ! -user ${owner}`), '');
 }
 
+async function assertFails(site, script, message) {
+  const { code, output } = await paste(site, script);
+  assert.match(output, message);
+  assert.equal(code, 1);
+}
+
 /** `reason` is what the log gives for the failed check. */
 async function stopBff(reader, step, reason = 'connection refused)') {
   await reader.roles();
@@ -60,17 +66,17 @@ async function addHttps(reader, https, sources) {
 
   // A mistake in either file stops its loop at the first host.
   reader.saveConfig(replace(https.nginx, 'listen', 'lisen'));
-  assert.match((await paste(site, https.loops.nginx)).output, /unknown directive "lisen"/);
+  await assertFails(site, https.loops.nginx, /unknown directive "lisen"/);
   assert.doesNotMatch(await reader.paste('ssh bff-2 cat /etc/nginx/conf.d/bff.conf'), /lisen/);
   reader.saveConfig(https.nginx);
   await reader.paste(https.loops.nginx);
   reader.saveConfig(replace(https.config, '"listen"', '"lisen"'));
-  assert.match((await paste(site, https.agentsLoop)).output, /glbpd\.service failed/);
+  await assertFails(site, https.agentsLoop, /glbpd\.service failed/);
   await reader.paste('curl -fsS http://10.0.0.2:8080/pool http://10.0.0.3:8080/pool');
 
   // docs/modes/tools.md says where a consumer gets the exports now.
   const setting = readPage('docs/modes/tools.md').spans.find((span) => span.startsWith('"admin_listen": '));
-  reader.saveConfig(replace(https.config, '"http": {', `"http": { ${setting},`));
+  reader.saveConfig(https.config.replace(/"admin_listen": "[^"]*"/, setting));
   await reader.paste(onlyOn('bff-1', https.agentsLoop));
   await eventually(async () => assert.match(await reader.paste(`curl -fsS 'http://10.0.0.1:8081${exported}'`), /10\.0\.0\.2/));
 
@@ -136,7 +142,7 @@ async function changeConfigWithCompose(reader, section) {
   // A mistake in the file stops the loop at the first host.
   const config = await reader.paste('cat gateway.json');
   reader.saveConfig(replace(config, '"listen"', '"lisen"'));
-  assert.match((await paste(reader.site, loop)).output, /lisen/);
+  await assertFails(reader.site, loop, /lisen/);
   assert.doesNotMatch(await reader.paste('ssh bff-2 sudo cat /etc/glbpd/gateway.json'), /lisen/);
 
   reader.saveConfig(replace(config, '"10.0.0.3"', '"10.0.0.3", "10.0.0.4"'));
@@ -148,8 +154,8 @@ async function changeConfigWithCompose(reader, section) {
 readerTest('docs/start.md leads from three hosts to a failover in a browser, a fourth host and a deploy', 4, async (reader, site) => {
   const sections = page.headings.filter(({ level }) => level === 2).map(({ title }) => new Recipe(title, 'start.md'));
   const [install, bff, agents, check, client, bffFault, leaderFault] = sections;
-  const otherPages = ['adapt.md', 'https.md', 'compose.md'].map((name) => new Recipe(readPage(`docs/${name}`).title, name));
-  const [variants, httpsPage, compose] = otherPages;
+  const otherPages = ['adapt.md', 'compose.md'].map((name) => new Recipe(readPage(`docs/${name}`).title, name));
+  const [variants, compose] = otherPages;
 
   // tests/system/installation runs this block.
   assert.equal(install.take('sh'), readPage('docs/modes/setup.md').section(/^1\. /).code({ language: 'sh' }));
@@ -178,11 +184,9 @@ readerTest('docs/start.md leads from three hosts to a failover in a browser, a f
   await stopBff(reader, bffFault);
   await stopLeader(reader, leaderFault);
 
-  const https = readHttps(httpsPage);
+  const https = readHttps();
   await addHttps(reader, https, withoutVariable);
-  const loggedStatus = readPage('docs/https.md').section(/^4\. /).spans.find((span) => /^\d{3}$/.test(span));
-  assert.ok(loggedStatus, 'docs/https.md names the status that the log shows behind the proxy');
-  await stopBff(reader, new Recipe(/^6\. /, 'start.md'), loggedStatus);
+  await stopBff(reader, new Recipe(/^6\. /, 'start.md'), '502');
   await stopLeader(reader, new Recipe(/^7\. /, 'start.md'));
 
   const customer = new Customer(reader);
@@ -212,7 +216,7 @@ readerTest('docs/start.md works for a BFF on port 8080, also with public names',
   const withPorts = (text) => text.replaceAll('8080', agentPort).replaceAll('3000', bffPort);
   const agents = page.section(/^3\. /);
   const [config, withUrl] = [agents, variants.section('Hosts with private addresses')].map((section) => withPorts(section.code({ language: 'jsonc' })));
-  const [createKey, loop] = agents.code({ language: 'sh' }).split(/(?=^for )/m);
+  const [createKey, loop] = agents.code({ language: 'sh' }).split(/(?=^\(for )/m);
   const pool = withPorts(page.section(/^4\. /).code().replace(/ *AVG is .*\n/, ''));
   const server = withPorts(page.section(/^2\. /).code());
 
@@ -235,7 +239,7 @@ readerTest('docs/start.md works for a BFF on port 8080, also with public names',
   assert.match(await bff1.root.run(`ss -Hltnp sport = ${bffPort}`), /"glbpd"/);
 });
 
-readerTest('the BFF of docs/start.md finishes a POST after SIGTERM, and then exits, only with the handler of docs/go-live.md', 1, async (reader, site) => {
+readerTest('the BFF of docs/start.md finishes a POST after SIGTERM, and then exits, only with the handler of docs/https.md', 1, async (reader, site) => {
   const server = replace(page.section(/^2\. /).code(), 'app.listen(3000)', `
     app.post('/api/orders', (request, response) => {
       process.kill(process.pid, 'SIGTERM')

@@ -41,7 +41,7 @@ const LONGER_SHARING = {
   'for 2 s': { fault: 'fails', edit: (route) => route.replace('>= 200', '>= 2000') },
   'until it ends': {
     fault: 'never ends',
-    edit: (route) => route.replace('startedAt = performance.now()', 'startedAt = Infinity')
+    edit: (route) => route.replace(/^ *setTimeout\(.*\n/m, '').replace('startedAt = performance.now()', 'startedAt = Infinity')
       .replace('.then(Boolean)', '.finally(() => { startedAt = -Infinity })'),
   },
 };
@@ -132,6 +132,25 @@ async function isTakenOutByOneRun(t, route, fault) {
 
 describe('health routes', SIDE_BY_SIDE, () => {
   test('Express', async (t) => assertFollowsHealth(t, await start(t, express(section('Express').route, SESSIONS))));
+
+  test('a database that does not respond gives 503 to the first request', async (t) => {
+    const gateway = await start(t, express(section('Express').route));
+    const spoiled = gateway.spoilNextRun('never ends');
+    assert.equal((await fetch(`${gateway.url}/health`, { signal: AbortSignal.timeout(30_000) })).status, 503);
+    await spoiled;
+    assert.match(gateway.log(), /isReady\(\) does not respond/);
+  });
+
+  // A 503 would hide an overload from the agents and the client.
+  test('a database that is only slow gives late responses with 200, while tabs keep probing', async (t) => {
+    const slow = section('Express').route.replace('.then(isReady)', '.then(() => new Promise((resolve) => setTimeout(resolve, 2500, true)))');
+    const gateway = await start(t, express(slow));
+    const status = () => fetch(`${gateway.url}/health`).then((response) => response.status, String);
+    const tabs = setInterval(status, 100);
+    t.after(() => clearInterval(tabs));
+    await until('the first runs have ended', async () => (await status()) === 200);
+    assert.deepEqual([await status(), await status()], [200, 200]);
+  });
 
   test('Express stores sessions for checks only if the route comes after express-session', async (t) => {
     const { route } = section('Express');

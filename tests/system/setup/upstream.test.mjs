@@ -22,7 +22,8 @@ const CALLERS = 30;
 
 const [LIMIT, LOCATION] = readPage('docs/runbook.md').section('Limit the requests in nginx').codes('nginx');
 const LIMITED = LIMIT + change(BFF_CONF, /location \/ \{.*/, LOCATION);
-const SHOP = withCertificate(readPage('docs/https.md').code({ containing: '# shop.conf' }), '/etc/ssl/site.pem', '/etc/ssl/site.key');
+const [DETOUR, BLOCK] = readPage('docs/https.md').section('An existing nginx site').codes('nginx');
+const SHOP = withCertificate(change(BLOCK, 'include detour.conf;', () => DETOUR), '/etc/ssl/site.pem', '/etc/ssl/site.key');
 const NO_REUSE = advised('keepalive_requests 1;');
 
 /** The existing site with an `upstream` that has these `lines`. `inServer` are further lines for its server block. */

@@ -1,0 +1,159 @@
+// The users of ./live-site.mjs, whose tabs keep reading and ordering.
+import assert from 'node:assert/strict';
+import { readFileSync } from 'node:fs';
+import { join } from 'node:path';
+import { sleep } from '../../support/cluster/sh.mjs';
+import { eventually } from '../../support/wait.mjs';
+import { HTTPS_SITE } from './start-https.mjs';
+
+const PAUSE_MS = 150;
+/** The app reads its switch once a minute. */
+const SWITCH_MS = 3 * 60_000;
+
+class Tab {
+  /** The requests of work() that did not return this user's data. */
+  failures = [];
+  /** The IDs of the orders that work() has placed. */
+  orders = [];
+  /** The warnings and errors in the console. */
+  messages = [];
+  /** The hosts' names that this tab has requested since its last load, for any purpose. */
+  contacted = new Set();
+  #working;
+  #isWorking = false;
+
+  constructor(user, page, name) {
+    Object.assign(this, { user, page, name });
+    page.on('console', (message) => ['warning', 'error'].includes(message.type()) && this.messages.push(message.text()));
+    page.on('request', (request) => request.url().startsWith('https://bff-') && this.contacted.add(new URL(request.url()).host));
+  }
+
+  /** Resolves with the status, the data and the URL of the response, or with the error's message. */
+  send(method, url) {
+    return this.page.evaluate(([method, url]) => globalThis.http.request({ method, url, validateStatus: null }).then(
+      ({ status, data, request }) => ({ status, data, url: request.responseURL }),
+      ({ message, outcomeUnknown }) => ({ message, outcomeUnknown }),
+    ), [method, url]);
+  }
+
+  async succeed(method, url) {
+    const response = await this.send(method, url);
+    assert.equal(response.status, 200, `${this.name}: ${url}: ${JSON.stringify(response)}`);
+    return response;
+  }
+
+  logIn() {
+    return this.succeed('post', `/api/login/${this.user}`);
+  }
+
+  /** Reads and orders once. */
+  async act() {
+    const id = `${this.name}-${this.orders.length}`;
+    this.orders.push(id);
+    for (const [method, url] of [['get', '/api/me'], ['post', `/api/orders/${id}`]]) {
+      const response = await this.send(method, url);
+      if (response.data?.user !== this.user) this.failures.push({ tab: this.name, path: url, ...response });
+    }
+  }
+
+  /** Acts until rest() is called. */
+  work() {
+    this.#isWorking = true;
+    this.#working = (async () => {
+      while (this.#isWorking) {
+        await this.act();
+        await sleep(PAUSE_MS);
+      }
+    })();
+    // A failed test closes the browser under this loop. Otherwise, rest() reports the error.
+    this.#working.catch(() => undefined);
+  }
+
+  async rest() {
+    this.#isWorking = false;
+    await this.#working;
+  }
+
+  /** Runs `action` between two requests, as a user would. */
+  async meanwhile(action) {
+    const wasWorking = this.#isWorking;
+    await this.rest();
+    await action();
+    if (wasWorking) this.work();
+  }
+
+  reload() {
+    return this.meanwhile(async () => {
+      await this.page.goto('about:blank');
+      this.contacted.clear();
+      await this.page.goto(HTTPS_SITE);
+    });
+  }
+
+  logInAgain() {
+    return this.meanwhile(async () => {
+      await this.succeed('post', '/api/logout');
+      assert.equal((await this.send('get', '/api/me')).status, 401);
+      await this.logIn();
+    });
+  }
+
+  /** Waits until a request goes to a host's name. Resolves with that host. */
+  untilAtHost() {
+    return eventually(async () => {
+      const { url, data } = await this.succeed('get', '/api/me');
+      assert.ok(url.startsWith(`https://${data.host}.`), `${this.name} uses ${url}`);
+      return data.host;
+    });
+  }
+
+  async assertAtOrigin() {
+    const { url } = await this.succeed('get', '/api/me');
+    assert.ok(url.startsWith(HTTPS_SITE), `${this.name} uses ${url}`);
+  }
+
+  untilAtOrigin() {
+    return eventually(() => this.assertAtOrigin(), SWITCH_MS);
+  }
+}
+
+export class Users {
+  tabs = [];
+
+  constructor(site, browser) {
+    Object.assign(this, { site, browser });
+  }
+
+  async #open(user, context) {
+    const tab = new Tab(user, await context.newPage(), `${user}${this.tabs.length}`);
+    this.tabs.push(tab);
+    await tab.page.goto(HTTPS_SITE);
+    return tab;
+  }
+
+  /** Resolves with the tab of a new browser profile, in which this user has logged in. */
+  async logIn(user) {
+    const tab = await this.#open(user, await this.browser.newContext());
+    await tab.logIn();
+    return tab;
+  }
+
+  /** Resolves with a further tab of that tab's browser. */
+  openBeside({ user, page }) {
+    return this.#open(user, page.context());
+  }
+
+  timesApplied(id) {
+    return readFileSync(join(this.site.dir, 'orders'), 'utf8').split('\n').filter((line) => line === id).length;
+  }
+
+  /** Lets all tabs rest. No request of theirs may have failed, and each order must have been applied once. Resolves with the number of requests. */
+  async assertUnharmed(tabs = this.tabs) {
+    await Promise.all(this.tabs.map((tab) => tab.rest()));
+    assert.deepEqual(tabs.flatMap(({ failures }) => failures), []);
+    const orders = tabs.flatMap((tab) => tab.orders);
+    assert.ok(orders.length > 0);
+    assert.deepEqual(orders.filter((id) => this.timesApplied(id) !== 1), [], 'orders that were not applied once');
+    return 2 * orders.length;
+  }
+}
