@@ -37,6 +37,7 @@ async function open(blocked: RegExp, options: GlbpOptions, urls = HOSTS) {
 it.each<[string, RegExp, GlbpOptions, RegExp, string[]?]>([
   ['the gateways and the agents', /\/\/[ag]\d/, { gateways: HOSTS }, /every gateway, so all requests fail: add (http:..[ag]\d ){6}to connect-src/],
   ['the gateways of the pool', /\/\/g\d/, {}, /every gateway, so all requests fail/],
+  ['the gateways of the pool, which `gateways` lists too', /\/\/g\d/, { gateways: HOSTS }, /every gateway, so all requests fail/],
   ['the gateways of a large pool', /\/\/g\d/, {}, /every gateway, so all requests fail/, MANY],
   ['the agents of a client without `gateways`', /\/\/a\d/, {}, /every agent, and the client knows no gateway, so all requests fail/],
   ["the page's own origin too", /./, { agents: [], gateways: ['/', ...HOSTS] }, /all requests fail: add http:..page http:..g1 /],
@@ -49,12 +50,14 @@ it.each<[string, RegExp, GlbpOptions, RegExp, string[]?]>([
 it.each<[string, RegExp, GlbpOptions]>([
   ["everything but the page's origin, which `gateways` lists", /\/\/[ag]\d/, { gateways: ['/', ...HOSTS] }],
   ["the gateways of the pool, while `gateways` lists the page's origin", /\/\/g\d/, { gateways: ['/', ...HOSTS] }],
+  ["the page's origin, which is all that the client knows before the first pool", /\/\/page/, { gateways: ['/'] }],
+  ['the option `gateways`, but not the gateways of the pool', /\/\/g[45]/, { gateways: ['http://g4', 'http://g5'] }],
   ['two of three gateways', /\/\/g[12]/, {}],
   ['the agents of a client with `gateways`', /\/\/a\d/, { gateways: HOSTS }],
 ])('a policy that blocks %s gets one warning, which does not say that requests fail', async (_, blocked, options) => {
   const { succeeds, warnings } = await open(blocked, options)
   expect(succeeds).toBe(true)
-  expect(warnings()).toEqual([expect.stringMatching(/blocks http:..[ag]\d.* add (http:..[ag]\d )+to connect-src$/)])
+  expect(warnings()).toEqual([expect.stringMatching(/blocks http:..([ag]\d|page).* add (http:..([ag]\d|page) )+to connect-src$/)])
   expect(warnings()[0]).not.toContain('requests fail')
 })
 
