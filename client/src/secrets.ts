@@ -2,8 +2,8 @@
 
 /** A password may contain `@`, so the last one ends the user info. */
 const USER_INFO = /\/\/[^/]*@/g
-/** A query or a fragment, and everything after it, because a query that is not encoded may contain spaces. */
-const QUERY = /(?:\?|(\S)#)\S.*$/s
+/** A query or a fragment, and everything after it. A query that is not encoded may contain spaces, even before its first `name=`. */
+const QUERY = /(?:\?\s+[\w.-]+=|(?:\?|(\S)#)\S).*$/s
 /**
  * A URL with a query as a JSON string, as in ofetch's `[GET] "/token?key=1": 401 Unauthorized`. That query has a known end.
  * A quote that is followed by anything else may belong to the query.
@@ -40,7 +40,7 @@ export function describeError(error: unknown): string {
   const { message = error, status, statusCode, response, code } = Object(error) as Record<string, unknown>
   const text = describeValue(message)
   // A reason that follows a query is cut off with that query. Most libraries also have it in a property.
-  const reason = [status, statusCode, (Object(response) as { status?: unknown }).status, code].map(String).find((value) => REASON.test(value))
+  const reason = [status, statusCode, (Object(response) as { status?: unknown }).status, code].map(describeValue).find((value) => REASON.test(value))
   return reason && typeof message === 'string' && hasWord(message, reason) && !hasWord(text, reason) ? `${text}: ${reason}` : text
 }
 

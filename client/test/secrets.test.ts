@@ -93,10 +93,17 @@ it.each([
   'GET /token?next="/a?b": c&key=secret',
   'GET "/token?key=secret": redirected to /login?key=secret',
   'GET "http://user:secret@g1/token?key=secret": failed',
+  '[GET] "/token?\\n  key=secret": <no response> Failed to parse URL from /token?\n  key=secret',
+  'GET /token? key=secret failed',
 ])('the warning about a path function has no secret from the message %s', async (message) => {
   const reason = await reasonInWarning(() => Promise.reject(Object.assign(new Error(message), { status: 'secret', code: 'secret' })))
   expect(reason).toContain('/token')
   expect(reason).not.toContain('secret')
+})
+
+it('the warning about a path function keeps a question, and survives a property that has no text', async () => {
+  const error = Object.assign(new Error('Logged out? Log in again'), { code: Object.create(null) as object })
+  expect(await reasonInWarning(() => Promise.reject(error))).toBe('Logged out? Log in again')
 })
 
 // node-fetch is one of the libraries whose errors quote the URL.
