@@ -18,8 +18,10 @@ has_no_link_local_address() {
 run() {
     if [ "$1" = network ]; then
         check "the browsers' network has no link-local address" has_no_link_local_address
-    elif [ "$1" = slow-link ] || [ "$1" = csp ]; then
-        tests/support/browser/isolate node --test --test-reporter=tap "tests/system/browser/$1.test.mjs"
+    elif [ "$1" = slow-link ]; then
+        tests/support/browser/isolate node --test --test-reporter=tap tests/system/browser/slow-link.test.mjs
+    elif [ "$1" = csp ]; then
+        tests/support/browser/isolate node --test --test-reporter=tap tests/system/browser/csp.test.mjs
     else
         tests/support/browser/isolate env ENGINE="$1" \
             node --test --test-concurrency=1 --test-reporter=tap tests/system/browser/{engines,platform,prefetch}.test.mjs
