@@ -176,14 +176,14 @@ export class Network {
     await Promise.all([sleep(ms).then(() => stdin.write(`link set port${number} master lan\n`)), meanwhile()]);
   }
 
-  /** Drops the matching IP packets between one host and the others. Resolves with a function that heals the cut. */
+  /**
+   * Drops the matching IP packets between one host and the others. Resolves with a function that heals the cut.
+   * The switch cuts all those links at once. A rule on each host would first cut only one of them, which is another fault.
+   */
   async partition(number, match = '') {
-    const others = [...this.#hosts.keys()].filter((other) => other !== number);
-    const heals = await Promise.all([...this.#hosts].map(([each, host]) => {
-      const senders = (each === number ? others : [number]).map((sender) => MAC_PREFIX + sender);
-      return host.drop('inet', `ether saddr { ${senders.join()} } ${match}`);
-    }));
-    return () => Promise.all(heals.map((heal) => heal()));
+    const rules = ['iifname', 'oifname'].map((side) => `${side} port${number} meta protocol { ip, ip6 } ${match} drop`);
+    await this.router.run('nft', `table bridge partition { chain passing { type filter hook forward priority -400; ${rules.join('; ')}; }; }`);
+    return () => this.router.run('nft', 'delete table bridge partition');
   }
 
   /** The numbers of the hosts that answer ARP or a neighbour solicitation for the address. */
