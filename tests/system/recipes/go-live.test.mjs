@@ -22,6 +22,7 @@ const checklist = readPage('docs/go-live.md').section(/^5\. /);
 const doctor = startAgents.slice(startAgents.lastIndexOf('$ '));
 const [allow] = /^ *allow: .*\n/m.exec(readPage('docs/go-live.md').code({ containing: '// src/http.ts' }));
 const clusterLine = readPage('docs/compatibility.md').section('A cluster without a name').spans.find((span) => span.startsWith('"cluster": '));
+const [gateways] = /^ *gateways: .*\n/m.exec(readPage('docs/go-live.md').code({ containing: '// src/http.ts' }));
 
 /** Prometheus scrapes every 15 s. */
 const SCRAPES_MS = 90_000;
@@ -108,6 +109,27 @@ async function rehearseLossOfAgents(live, ada) {
   await live.reader.type(startAgents);
 }
 
+/** This page comes from a static host, so its `gateways` cannot list '/'. */
+async function visitWithoutAgents(reader) {
+  const { app } = reader;
+  await reader.paste(stopAgents);
+  await app.open();
+  assert.doesNotMatch(await app.press(), /^Hello/, 'the control: without `gateways`, the app fails for a new visitor');
+
+  await app.build(appWith(https.clientLines + replace(gateways, "'/', ", '')));
+  await app.open();
+  await app.greet();
+  await reader.type(startAgents);
+}
+
+async function narrowAllow({ app }) {
+  await app.build(appWith(https.clientLines + replace(allow, '*', 'bff-1')));
+  app.warnings.length = 0;
+  await app.open();
+  const isLeftOut = (name) => app.warnings.some((warning) => warning.includes('left out of the pool') && warning.includes(`"https://${name}.`));
+  await eventually(() => assert.deepEqual(['bff-1', 'bff-2', 'bff-3'].map(isLeftOut), [false, true, true], app.warnings.join('\n')));
+}
+
 /** The agents lose their `url_allow`, and list bff-3 at another port, where it works. So only `allow` keeps the browser away. */
 async function listForeignUrl(reader) {
   const { app, site } = reader;
@@ -186,10 +208,12 @@ describe('Go live', SIDE_BY_SIDE, () => {
     await users.assertUnharmed();
   });
 
-  readerTest('a running cluster gets a name, and the app ignores a URL outside `allow`', 3, async (reader) => {
+  readerTest('a running cluster gets a name, a new visitor needs no agent, and the app ignores a URL outside `allow`', 3, async (reader) => {
     const unnamed = https.config.replace(/^.*"cluster".*\n/m, '');
     await serveHttps(reader, { ...https, config: unnamed }, 'nginx');
     await nameCluster(reader, await openShop(reader, https), unnamed);
+    await visitWithoutAgents(reader);
+    await narrowAllow(reader);
     await listForeignUrl(reader);
   });
 });
