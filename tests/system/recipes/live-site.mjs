@@ -3,6 +3,7 @@ import assert from 'node:assert/strict';
 import { rmSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { readPage } from '../../support/markdown.mjs';
+import { withoutSwitch } from '../../support/switch.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { newBff, OLD_BFF } from './live-bff.mjs';
 import { Users } from './live-users.mjs';
@@ -14,7 +15,7 @@ const https = readPage('docs/https.md');
 const goLive = readPage('docs/go-live.md');
 const { fiveLines, limits } = readHttps();
 const [prepare, existing, agents, check] = [/^1\. /, 'An existing nginx site', /^4\. /, /^5\. /].map((title) => https.section(title));
-const [addClient, tryClient, removeSwitch] = [/^1\. /, /^2\. /, /^7\. /].map((title) => goLive.section(title));
+const [addClient, tryClient] = [/^1\. /, /^2\. /].map((title) => goLive.section(title));
 
 /** The hosts have no /var/www of their own. */
 const inRun = (text) => replace(text, '/var/www', '/run');
@@ -140,9 +141,8 @@ export class LiveSite {
 
   /** Step 7. */
   removeSwitch() {
-    const lastLine = removeSwitch.spans.find((span) => span.endsWith('glbp.start()'));
     rmSync(join(this.site.dir, 'shop/src/switch.ts'));
-    return this.deployApp({ ...OLD_APP, 'src/http.ts': NEW_APP['src/http.ts'].replace(/^import \{ addSwitch.*\n/m, '').replace(/.*\n$/, `${lastLine}\n`) });
+    return this.deployApp({ ...OLD_APP, 'src/http.ts': withoutSwitch(NEW_APP['src/http.ts']) });
   }
 
   /** All steps up to the rehearsal. */

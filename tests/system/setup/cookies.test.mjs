@@ -2,11 +2,11 @@
 import assert from 'node:assert/strict';
 import { after, before, describe, test } from 'node:test';
 import { launch } from '../../support/browser/engines.mjs';
+import { withoutMarkedLines } from '../../support/switch.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { LOGINS, RENAMING } from './cookies/bffs.mjs';
 import { Site } from './cookies/site.mjs';
 
-const withoutMarkedLines = (file) => file.replace(/^\/\/ only with share-cookies.*?^\}\n/ms, '').replace(/^.*\/\/ only with share-cookies.*\n/m, '');
 const everywhere = (site) => site.readAt([site.page, ...site.hosts.slice(0, 3)]);
 const allAre = (value) => Array(4).fill(value);
 
