@@ -1,5 +1,5 @@
 // What a visit to a healthy site costs in Chromium on a slow link: the time from the navigation until the app shows its data.
-// It compares the site of docs/https.md with the same app on its own origin, and with one API host. `tests/run engines:slow-link`
+// It compares the site of docs/go-live.md with the same app on its own origin, and with one API host. `tests/run engines:slow-link`
 // installs and builds what it needs.
 //
 //   tests/support/browser/isolate node tests/bench/visit.mjs [--rounds N] [--only visits,click] [--trace]
@@ -15,6 +15,7 @@ import { launchChromium } from '../support/browser/engines.mjs';
 import { withLink } from '../support/browser/link.mjs';
 import { withSite } from '../support/browser/site.mjs';
 import { sleep } from '../support/cluster/sh.mjs';
+import { until } from '../support/wait.mjs';
 import { median } from './stats.mjs';
 import { buildApp, DEPLOYMENTS, LOGINS, pageDirectives } from './visit/app.mjs';
 
@@ -54,7 +55,7 @@ async function withBrowser(link, profile, use) {
   }
 }
 
-/** Resolves with the time until the data shows, and the bytes of the script that crossed the link. */
+/** Resolves with the times until the script has arrived and until the data shows, and the bytes of the script that crossed the link. */
 async function open(tab, { name, login, url }) {
   await tab.goto(url);
   const { ms, requests } = await tab.evaluate(async () => ({
@@ -66,7 +67,10 @@ async function open(tab, { name, login, url }) {
     for (const request of requests)
       console.error(...[request.startTime, request.responseEnd].map((at) => at.toFixed(0).padStart(6)), request.name);
   }
-  return { ms, scriptBytes: requests.find((request) => request.name.endsWith('.js')).transferSize };
+  // The first request need not wait for the pool. This also shows that the switch has turned the client on.
+  if (DEPLOYMENTS[name].hasClient) await until(`the client of ${name} stores a pool`, () => tab.evaluate(() => localStorage.length > 0));
+  const script = requests.find((request) => request.name.endsWith('.js'));
+  return { ms, scriptMs: script.responseEnd, scriptBytes: script.transferSize };
 }
 
 /** A new user opens each app, quits the browser, and returns to each. The return has the cache and the storage, but no connection. */
@@ -89,15 +93,17 @@ async function visitTwice(link, warmUpUrl, apps) {
 function printVisits(results) {
   const timesOf = (name, { visit, login }) =>
     results.filter((result) => result.name === name && result.visit === visit && result.login === login).map(({ ms }) => ms);
+  const inSeconds = (times) => `${(median(times) / 1000).toFixed(2)} s`;
   const ratio = (column, peer) => (median(timesOf('client', column)) / median(timesOf(peer, column))).toFixed(2);
 
-  printHead(['the app gets its data from', 'script', ...COLUMNS.map(({ visit, login }) => `${visit}, ${login}`)]);
+  printHead(['the app gets its data from', 'script', 'script arrives', ...COLUMNS.map(({ visit, login }) => `${visit}, ${login}`)]);
   for (const [name, { title }] of Object.entries(DEPLOYMENTS)) {
-    const { scriptBytes } = results.find((result) => result.name === name);
-    printRow([title, `${Math.round(scriptBytes / 1000)} kB`, ...COLUMNS.map((column) => `${(median(timesOf(name, column)) / 1000).toFixed(2)} s`)]);
+    const downloads = results.filter((result) => result.name === name && result.visit === 'first visit');
+    printRow([title, `${Math.round(downloads[0].scriptBytes / 1000)} kB`, inSeconds(downloads.map(({ scriptMs }) => scriptMs)),
+      ...COLUMNS.map((column) => inSeconds(timesOf(name, column)))]);
   }
   for (const peer of ['origin', 'host'])
-    printRow([`ratio of the HTTPS setup to ${DEPLOYMENTS[peer].title}`, '', ...COLUMNS.map((column) => ratio(column, peer))]);
+    printRow([`ratio of the finished setup to ${DEPLOYMENTS[peer].title}`, '', '', ...COLUMNS.map((column) => ratio(column, peer))]);
 
   const spreads = Object.keys(DEPLOYMENTS).flatMap((name) => COLUMNS.map((column) => timesOf(name, column)))
     .map((times) => Math.max(...times) - Math.min(...times));

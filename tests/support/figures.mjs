@@ -13,7 +13,7 @@ const HEADLINES = [
   ['An election', 'until another host leads, median', 'keepalived'],
   ['Long round trips', '40 ms', 'glbp-client: slowest'],
   ['Long round trips', '40 ms', 'axios-retry: slowest'],
-  ['A first visit', 'glbpd, in the HTTPS setup', 'first visit, cookie'],
+  ['A first visit', 'glbpd, in the finished setup', 'first visit, cookie'],
   ['A first visit', 'its own origin', 'first visit, cookie'],
 ];
 

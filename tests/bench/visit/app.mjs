@@ -4,7 +4,7 @@ import { copyFileSync, mkdirSync, symlinkSync, writeFileSync } from 'node:fs';
 import { createRequire } from 'node:module';
 import { join, resolve } from 'node:path';
 import { appCode } from '../../support/browser/start-page.mjs';
-import { readPage } from '../../support/markdown.mjs';
+import { withoutMarkedLines, withoutSwitch } from '../../support/switch.mjs';
 
 /** How the page identifies its user. Browsers connect separately for requests with and without cookies, so each needs another hint. */
 export const LOGINS = {
@@ -13,19 +13,21 @@ export const LOGINS = {
 };
 
 const withAxios = (config) => `import axios from 'axios'
-  export const http = axios.create(${JSON.stringify(config)})
-  export const plugins = []`;
+  export const http = axios.create(${JSON.stringify(config)})`;
 
 const withApiHost = (site, login) => withAxios({ baseURL: site.hosts[0].url, withCredentials: login === 'cookie' });
 
-/** The `src/http.ts` of docs/start.md with the agents of docs/go-live.md, and with `more` options. */
-function withClient(site, login, more = '') {
-  const printed = appCode(site, { containing: '// src/http.ts' }).match(/^ *(agents|credentials): .*\n/gm).join('');
-  const options = login === 'cookie' ? printed : printed.replace(/^ *credentials: .*\n/m, '');
-  const file = readPage('docs/start.md').code({ language: 'ts', containing: '// src/http.ts' });
-  return `${file.replace(/^ *agents: .*\n/m, options + more)}
-    import { createGlbpPlugin } from 'glbp-client/vue'
-    export const plugins = [createGlbpPlugin(glbp)]`;
+/** The files of docs/go-live.md are for an app with cookies. One with a token leaves out their lines for cookies. */
+const forLogin = (file, login) => (login === 'cookie' ? file : withoutMarkedLines(file).replace(/^ *credentials: .*\n/m, ''));
+
+const withSwitch = (site, login) => forLogin(appCode(site, { containing: '// src/http.ts' }), login);
+const switchFile = (site, login) => forLogin(appCode(site, { containing: '// src/switch.ts' }), login);
+const finished = (site, login) => withoutSwitch(withSwitch(site, login));
+
+function withOnlyHosts(site, login) {
+  const [before, after] = finished(site, login).split("gateways: ['/', ");
+  assert.ok(after, "docs/go-live.md does not list '/' first");
+  return `${before}gateways: [${after}`;
 }
 
 const apiHostHint = (site, login) => `<link rel="preconnect" href="${site.hosts[0].url}"${LOGINS[login].hintAttribute}>`;
@@ -37,19 +39,17 @@ function clientHints(site, login) {
   return hints.slice(login === 'cookie' ? 0 : 3).join('\n');
 }
 
-const withStaticList = (site, login) => withClient(site, login, `gateways: ${JSON.stringify(site.urls.gateways)},\n`);
-
-/** `http` and `hints` take the site and the login, and return the text of `http.ts` and of the hints. */
+/** `http`, `switchFile` and `hints` take the site and the login, and return the text of `http.ts`, of `switch.ts` and of the hints. */
 export const DEPLOYMENTS = {
   origin: { title: 'its own origin', hosts: 1, http: () => withAxios({}) },
   host: { title: 'one API host, with a hint', hosts: 1, http: withApiHost, hints: apiHostHint },
   'bare-host': { title: 'one API host, without a hint', hosts: 1, http: withApiHost },
-  client: { title: 'glbpd, in the HTTPS setup', hosts: 3, http: withClient, hints: clientHints },
-  'bare-client': { title: 'glbpd, without the hints', hosts: 3, http: withClient },
-  'static-list': { title: 'glbpd, with the hints and `gateways`', hosts: 3, http: withStaticList, hints: clientHints },
+  client: { title: 'glbpd, in the finished setup', hosts: 3, hasClient: true, http: finished, hints: clientHints },
+  switch: { title: 'glbpd, with the switch', hosts: 3, hasClient: true, http: withSwitch, switchFile, hints: clientHints },
+  'only-hosts': { title: 'glbpd, with only the hosts in `gateways`', hosts: 3, hasClient: true, http: withOnlyHosts, hints: clientHints },
 };
 
-/** The page's server compresses the app, and lets browsers keep all of it but the HTML. */
+/** The page's server compresses the app, and lets browsers keep all of it but the HTML. The switch is on, and the cookie reaches every host. */
 export const pageDirectives = (site) => `
   gzip on;
   gzip_comp_level 6;
@@ -58,17 +58,21 @@ export const pageDirectives = (site) => `
   location ~ ^/\\w+/(index.html)?$ { root ${site.dir}/www; expires -1; }
   location = /favicon.ico { return 204; }
   location = /empty { default_type text/html; return 200 ''; }
+  location = /use-glbp.txt { return 200 on; }
+  location = /api/cookies-shared { return 204; }
+  location = /health { proxy_pass http://${site.hosts[0].address}:3000; }
   location ^~ /api/ { proxy_pass http://${site.hosts[0].address}:3000; }`;
 
 /** Builds the app with Vite and the client's sources. Resolves with its URL. */
-export async function buildApp(site, { http, hints }, login) {
+export async function buildApp(site, deployment, login) {
   const root = join(site.dir, `app-${login}`);
   mkdirSync(root);
   symlinkSync(resolve('client/node_modules'), join(root, 'node_modules'));
   copyFileSync(new URL('main.js', import.meta.url), join(root, 'main.js'));
-  writeFileSync(join(root, 'http.ts'), `${http(site, login)}\n${LOGINS[login].code}\n`);
+  writeFileSync(join(root, 'http.ts'), `${deployment.http(site, login)}\n${LOGINS[login].code}\n`);
+  if (deployment.switchFile) writeFileSync(join(root, 'switch.ts'), deployment.switchFile(site, login));
   writeFileSync(join(root, 'index.html'), `<!doctype html>
-    <html><head><meta charset="utf-8">${hints?.(site, login) ?? ''}</head>
+    <html><head><meta charset="utf-8">${deployment.hints?.(site, login) ?? ''}</head>
     <body><div id="app"></div><script type="module" src="/main.js"></script></body></html>`);
 
   const vite = await import(createRequire(resolve('client/package.json')).resolve('vite'));

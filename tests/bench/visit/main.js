@@ -1,6 +1,6 @@
 // The app of docs/start.md, which also sends its request as soon as it starts. ./app.mjs supplies the module `./http.ts`.
 import { createApp, h, nextTick, ref } from 'vue';
-import { http, plugins } from './http.ts';
+import { http } from './http.ts';
 
 const replies = ref([]);
 
@@ -17,6 +17,5 @@ const press = () => (window.shown = greet());
 const app = createApp({
   render: () => [h('button', { onClick: press }, 'Greet'), h('ol', replies.value.map((reply) => h('li', reply)))],
 });
-for (const plugin of plugins) app.use(plugin);
 app.mount('#app');
 press();

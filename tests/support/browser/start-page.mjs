@@ -5,7 +5,7 @@ import { withCertificate, withSiteNames } from '../nginx.mjs';
 const { SITE_DIR } = process.env;
 
 /** The block of docs/go-live.md that `wanted` selects, as for `code()` of ../markdown.mjs. */
-export const appCode = (site, wanted) => withSiteNames(readPage('docs/go-live.md').code(wanted), site.id);
+export const appCode = (site, wanted) => withSiteNames(readPage('docs/go-live.md').code(wanted).replace('*.example.com', '*.shop.test'), site.id);
 
 /** The same for docs/https.md. */
 const startPageCode = (site, wanted) => withSiteNames(readPage('docs/https.md').code(wanted), site.id);
