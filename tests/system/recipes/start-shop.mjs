@@ -13,7 +13,7 @@ const ORDER_EVERY_MS = 100;
 
 /** /run/logs is the same folder on all hosts, so it serves as their database. */
 const ROUTES = `
-import { appendFileSync, promises as files } from 'node:fs'
+import { appendFileSync, promises as files, writeFileSync } from 'node:fs'
 import session from 'express-session'
 
 class SharedStore extends session.Store {
@@ -27,6 +27,7 @@ app.post('/api/upload', (request, response) => request.resume().on('end', () => 
 app.post('/api/login', (request, response) => response.json(request.session.user = 'ada'))
 app.post('/api/orders/:id', (request, response) => {
   if (!request.session.user) return response.sendStatus(401)
+  writeFileSync('/run/logs/host-of-' + request.params.id, hostname())
   appendFileSync('/run/logs/orders', request.params.id + '\\n')
   request.resume().on('end', () => setTimeout(() => response.json({ host: hostname() }), Number(request.query.ms ?? 0)))
 })
@@ -65,11 +66,15 @@ export class Customer {
     return { id, result: this.app.send('post', `/api/orders/${id}?ms=${ms}`, bytes, json) };
   }
 
-  /** Like startOrder(), but resolves when a BFF has applied the order, whose response is then still due. */
+  /**
+   * Like startOrder(), but resolves when a BFF has applied the order, whose response is then still due. The result also has that BFF's `host`.
+   * An earlier order does not tell that host, because a page may switch between healthy gateways at any moment.
+   */
   async orderInFlight(ms) {
     const order = this.startOrder({ ms });
     await until('a BFF to apply the order', () => this.timesApplied(order.id) > 0);
-    return order;
+    const applier = readFileSync(join(this.site.dir, `host-of-${order.id}`), 'utf8');
+    return { ...order, host: this.site.hosts.find(({ name }) => name === applier) };
   }
 
   /** The order must succeed, and be applied once. Resolves with the host that applied it. */
