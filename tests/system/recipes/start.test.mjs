@@ -96,6 +96,16 @@ async function addHttps(reader, https, sources) {
   await reader.app.open(HTTPS_SITE);
 }
 
+/**
+ * The faults hit whichever host serves the page, so one host can have had three. Doctor then rightly reports that it is flapping.
+ * The agents keep outages only in memory, so their restart stands in for the days that pass before a reader adds a host.
+ */
+async function forgetOutages(reader, https) {
+  await reader.paste(https.agentsLoop);
+  await reader.roles();
+  await reader.app.untilGateways(3);
+}
+
 /** The page is open before bff-4 comes, and does not list its agent. `adapt` changes the recipe's commands. */
 async function addHost(reader, adapt = (commands) => commands) {
   const recipe = new Recipe('Add a host');
@@ -193,6 +203,7 @@ readerTest('docs/start.md leads from three hosts to a failover in a browser, a f
   await customer.logIn();
   await crashBff(customer);
   await stopBffDuringOrder(customer);
+  await forgetOutages(reader, https);
   await renewCertificate(reader, customer, https);
   await deploy(customer, site.hosts.slice(0, 3));
 
