@@ -26,6 +26,21 @@ function download(response) {
   }, DOWNLOAD_MS);
 }
 
+/**
+ * Sends a small response in one packet. With HTTP/2, response.end() would end the stream in a later packet, and a power cut can fall between the two.
+ * A browser repeats no request whose response has begun, so that request would fail, whatever moves the address.
+ */
+function sendWhole(response, body) {
+  const headers = { 'Content-Type': 'text/html', 'Cache-Control': 'no-store' };
+  const { stream } = response;
+  if (!stream) {
+    response.writeHead(200, headers).end(body);
+  } else if (!stream.destroyed && !stream.closed) {
+    stream.respond(headers);
+    stream.end(body);
+  }
+}
+
 function handle(request, response) {
   const health = `${dir}/health-${number}`;
   if (request.url === '/download') return download(response);
@@ -35,7 +50,7 @@ function handle(request, response) {
   const body = request.url === '/large' ? number.padStart(LARGE_BYTES) : number;
   const respond = () => {
     if (stopping && request.httpVersionMajor === 1) response.setHeader('Connection', 'close');
-    response.writeHead(200, { 'Content-Type': 'text/html', 'Cache-Control': 'no-store' }).end(body);
+    sendWhole(response, body);
   };
   request.resume().on('end', () => (order ? setTimeout(respond, WORK_MS) : respond()));
 }
