@@ -179,6 +179,7 @@ export async function orderAfterCrash(customer) {
 
 /** Stops the BFF without a drain, while it has an order. It must respond, and then exit although the page keeps sending heartbeats. */
 export async function stopBffDuringOrder(customer) {
+  await customer.order();
   const { host, result } = await customer.orderInFlight(2000);
   await host.root.run(`timeout ${EXIT_LIMIT_S} systemctl stop bff`);
   assert.deepEqual(await result, { status: 200, data: { host: host.name } });

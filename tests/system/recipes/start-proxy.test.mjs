@@ -23,6 +23,7 @@ async function openInOffice(reader, proxy) {
 
 /** New requests go elsewhere, and the waiting order is applied once, when the BFF wakes up. */
 async function hangBff(customer) {
+  await customer.order();
   const { host, id, result } = await customer.orderInFlight(2000);
   await host.root.run('kill -STOP "$(cat /run/bff.pid)"');
   assert.notEqual(await customer.app.greet(), host.name);
@@ -35,6 +36,7 @@ async function hangBff(customer) {
 
 /** The proxy is away when the browser repeats the order, so that fails. */
 async function stopProxy(customer, proxy) {
+  await customer.order();
   const { host, id, result } = await customer.orderInFlight(8000);
   await host.root.run(`master=$(cat /run/${proxy}.pid); kill -KILL $master $(pgrep -P $master)`);
   assert.deepEqual([(await result).outcomeUnknown, customer.timesApplied(id)], [true, 1]);
@@ -45,6 +47,7 @@ async function stopProxy(customer, proxy) {
 
 /** The limit that docs/failures.md states. As on a slow link, the browser's new connection arrives when the proxy is back. */
 async function restartNginx(customer) {
+  await customer.order();
   const { host, id, result } = await customer.orderInFlight(3000);
   const admitConnections = await host.net.drop('inet', 'ip saddr 10.9.0.1 tcp flags == syn');
   await host.root.run('systemctl restart nginx');
