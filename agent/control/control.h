@@ -16,9 +16,9 @@
 #include <sys/types.h>
 #include <uv.h>
 
-#include "agent/base/holders.h"
-#include "agent/entry/report.h"
-#include "agent/handover/messages.h"
+#include "agent/modes/entry/report.h"
+#include "agent/modes/forward/holders.h"
+#include "agent/modes/handover/messages.h"
 #include "proto/event.h"
 
 #define GLBP_CONTROL_CONNECTIONS 32        /* further connections get an error */

@@ -5,7 +5,7 @@
 #include <string.h>
 
 #include "agent/base/paths.h"
-#include "agent/ctl/handover.h"
+#include "agent/modes/handover/service.h"
 
 #define USAGE_WIDTH 27 /* of the list's first column */
 #define GUESSES_MAX 2

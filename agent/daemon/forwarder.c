@@ -5,8 +5,8 @@
 #include "agent/base/clock.h"
 #include "agent/check/advertise.h"
 #include "agent/daemon/inside.h"
-#include "agent/forward/grace.h"
-#include "agent/forward/netlink.h"
+#include "agent/modes/forward/grace.h"
+#include "agent/modes/forward/netlink.h"
 
 void glbp_agent_forwarder_look_up(struct glbp_agent_group *group,
                                   const struct glbp_addresses *addresses)

@@ -1,7 +1,7 @@
 /* Applies the forwarder's reports, and changes of its routes, to the groups. */
 #include "agent/base/clock.h"
 #include "agent/daemon/inside.h"
-#include "agent/forward/roster.h"
+#include "agent/modes/forward/roster.h"
 
 static void refresh_label(struct glbp_agent *agent, struct glbp_agent_group *group)
 {

@@ -6,14 +6,14 @@
 #include <unistd.h>
 
 #include "agent/base/addr.h"
-#include "agent/cli/addresses.h"
 #include "agent/cli/format.h"
 #include "agent/doctor/doctor.h"
 #include "agent/doctor/relay_check.h"
-#include "agent/forward/firewall.h"
-#include "agent/forward/netlink.h"
-#include "agent/forward/nft.h"
-#include "agent/forward/preflight.h"
+#include "agent/modes/forward/firewall.h"
+#include "agent/modes/forward/netlink.h"
+#include "agent/modes/forward/nft.h"
+#include "agent/modes/forward/preflight.h"
+#include "agent/modes/forward/show.h"
 
 #define ADVICE "a running forwarder restores this within 5 s; see journalctl -u glbpd-forward"
 
@@ -123,7 +123,7 @@ void glbp_ctl_check_addresses(json_t *findings, const json_t *status)
     {
         if (glbp_fmt_yes(group, "forwarder")) {
             forwards = true;
-            glbp_ctl_print_addresses(stdout, "", status, group);
+            glbp_addresses_print_holders(stdout, "", status, group);
             print_unanswered_pings(group);
             glbp_ctl_check_relays(findings, group);
         }

@@ -4,7 +4,7 @@
 
 #include "agent/cli/format.h"
 #include "agent/doctor/doctor.h"
-#include "agent/doctor/listeners.h"
+#include "agent/modes/forward/listeners.h"
 
 #define HTTP_PORT  80
 #define HTTPS_PORT 443
@@ -28,7 +28,7 @@ static bool serves_https(const struct glbp_holders *site)
 {
     for (size_t i = 0; i < site->ports.n; i++)
         if (site->ports.items[i] == HTTPS_PORT)
-            return glbp_doctor_find_listener(GLBP_SOCKET_TCP, HTTPS_PORT, site) != 0;
+            return glbp_listeners_find(GLBP_SOCKET_TCP, HTTPS_PORT, site) != 0;
     return false;
 }
 
@@ -42,8 +42,8 @@ static size_t find_fronts(const json_t *group, struct front ret[GLBP_PORTS_MAX])
         uint16_t port = site.ports.items[i];
         if (port == HTTP_PORT && serves_https(&site))
             continue;
-        ino_t inode = glbp_doctor_find_listener(GLBP_SOCKET_TCP, port, &site);
-        if (inode != 0 && glbp_doctor_find_owner(inode, &ret[n].process) &&
+        ino_t inode = glbp_listeners_find(GLBP_SOCKET_TCP, port, &site);
+        if (inode != 0 && glbp_listeners_find_owner(inode, &ret[n].process) &&
             strcmp(ret[n].process.name, "docker-proxy") != 0)
             ret[n++].port = port;
     }
@@ -65,7 +65,7 @@ static bool is_second_nginx(const struct glbp_process *process, pid_t master)
 {
     struct glbp_process reloaded;
     return process->pid != master && process->parent != master &&
-           glbp_doctor_read_process(master, &reloaded) && reloaded.is_nginx;
+           glbp_listeners_read_process(master, &reloaded) && reloaded.is_nginx;
 }
 
 /* Only notes, because a proxy of TCP connections passes nginx's closing on to the browser. */
@@ -101,7 +101,7 @@ void glbp_doctor_front_udp(json_t *notes, const json_t *group)
     struct glbp_holders site;
     read_site(group, &site);
     for (size_t i = 0; i < site.ports.n; i++) {
-        ino_t inode = glbp_doctor_find_listener(GLBP_SOCKET_UDP, site.ports.items[i], &site);
+        ino_t inode = glbp_listeners_find(GLBP_SOCKET_UDP, site.ports.items[i], &site);
         struct glbp_process process;
         if (inode != 0)
             glbp_doctor_add_finding(
@@ -109,7 +109,7 @@ void glbp_doctor_front_udp(json_t *notes, const json_t *group)
                 "%s listens on UDP port %u. If that is HTTP/3, turn it off: its connections break "
                 "whenever a virtual address moves, even in a drain, so browsers can repeat their "
                 "POSTs. In nginx, remove the listen lines with quic, and the Alt-Svc header",
-                glbp_doctor_find_owner(inode, &process) ? process.name : "a program",
+                glbp_listeners_find_owner(inode, &process) ? process.name : "a program",
                 site.ports.items[i]);
     }
 }

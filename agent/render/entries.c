@@ -3,7 +3,7 @@
 
 #include <inttypes.h>
 
-#include "agent/entry/registry.h"
+#include "agent/modes/entry/registry.h"
 #include "agent/render/metric_head.h"
 
 static const char *state_of(const struct glbp_runner *runner, uint64_t now_ms)

@@ -2,7 +2,7 @@
 #include <string.h>
 
 #include "agent/base/addr.h"
-#include "agent/forward/packet.h"
+#include "agent/modes/forward/packet.h"
 #include "tests/fuzz/fuzz.h"
 
 static bool read_packet(const uint8_t *data, size_t size, const struct glbp_addr *from,

@@ -10,7 +10,7 @@
 
 #include <ldns/ldns.h>
 
-#include "agent/responder/responder.h"
+#include "agent/modes/responder/responder.h"
 #include "tests/fuzz/fuzz.h"
 
 #define NOW_MS 1000

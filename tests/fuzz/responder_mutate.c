@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/responder/responder.h"
+#include "agent/modes/responder/responder.h"
 
 #define DATA_MAX     24
 #define COMMON_TYPES 264 /* nearly all assigned types are below this number */

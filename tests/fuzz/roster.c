@@ -5,8 +5,8 @@
 #include <stdlib.h>
 #include <string.h>
 
-#include "agent/forward/membership.h"
-#include "agent/forward/ruleset.h"
+#include "agent/modes/forward/membership.h"
+#include "agent/modes/forward/ruleset.h"
 #include "tests/fuzz/fuzz.h"
 
 static bool starts_with(const char *text, const char *prefix)

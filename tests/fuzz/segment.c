@@ -1,6 +1,6 @@
 /* The forwarder's reader of the TCP segments that its relay tests capture. */
 #include "agent/base/addr.h"
-#include "agent/forward/raw.h"
+#include "agent/modes/forward/raw.h"
 #include "tests/fuzz/fuzz.h"
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

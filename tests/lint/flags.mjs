@@ -8,7 +8,7 @@ import { finish, read, ROOT } from './files.mjs';
 const MAIN = 'agent/ctl/main.c';
 const COMMANDS = 'agent/ctl/commands.c';
 /** The commands that parse their own arguments. */
-const OWN_PARSERS = { apply: 'agent/apply/options.c' };
+const OWN_PARSERS = { apply: 'agent/modes/apply/options.c' };
 const GUIDE = 'docs/guide.md';
 const MAN_PAGE = 'deploy/install/glbpctl.8';
 const [BASH, FISH, ZSH] = ['bash', 'fish', 'zsh'].map((shell) => `deploy/install/completions/glbpctl.${shell}`);

@@ -14,29 +14,31 @@ const MUST_NOT = [
 ];
 // What each folder of agent/ may include, besides itself and base/. ARCHITECTURE.md has this table.
 const AGENT_MAY_INCLUDE = {
-  daemon: ['entry', 'handover', 'http', 'responder', 'snapshot', 'render', 'diagnose', 'check', 'net', 'forward', 'config', 'control', 'state'],
-  ctl: ['apply', 'doctor', 'forward', 'handover', 'cli', 'config'],
-  apply: ['entry', 'cli'],
-  doctor: ['forward', 'cli', 'config'],
+  daemon: ['modes/entry', 'modes/forward', 'modes/handover', 'modes/responder',
+    'http', 'snapshot', 'render', 'diagnose', 'check', 'net', 'config', 'control', 'state'],
+  ctl: ['modes/apply', 'modes/forward', 'modes/handover', 'doctor', 'cli', 'config'],
+  doctor: ['modes/forward', 'cli', 'config'],
   http: ['snapshot', 'render', 'config'],
-  responder: ['snapshot', 'render', 'config'],
   snapshot: ['render', 'config'],
-  render: ['entry', 'handover', 'diagnose', 'config'],
-  diagnose: ['entry', 'handover', 'config'],
+  render: ['modes/entry', 'modes/forward', 'modes/handover', 'diagnose', 'config'],
+  diagnose: ['modes/entry', 'modes/forward', 'modes/handover', 'config'],
+  control: ['modes/entry', 'modes/forward', 'modes/handover'],
   check: ['config'],
   net: ['config'],
-  forward: ['cli', 'config'],
   cli: ['config'],
   config: [],
-  control: ['entry', 'handover'],
-  entry: [],
-  handover: [],
+  'modes/apply': ['modes/entry', 'modes/service', 'cli'],
+  'modes/entry': [],
+  'modes/forward': ['modes/service', 'cli', 'config'],
+  'modes/handover': ['modes/forward', 'modes/service', 'cli'],
+  'modes/responder': ['snapshot', 'render', 'config'],
+  'modes/service': [],
   state: [],
   base: [],
 };
 // The headers of proto/ that agent/ may include. The rest is internal to the protocol.
 const PROTO_PUBLIC = /^proto\/(\w+|group\/(balance|pool)|wire\/(envelope|message|table_v1))\.h$/;
-const agentFolder = (path) => /^agent\/([^/]+)/.exec(path)?.[1];
+const agentFolder = (path) => /^agent\/((?:modes\/)?[^/]+)/.exec(path)?.[1];
 
 // Why a file in this folder of agent/ may not include `target`; undefined if it may.
 function agentViolation(folder, target) {

@@ -5,7 +5,7 @@ import { execFileSync } from 'node:child_process';
 import { files, finish, read, ROOT } from './files.mjs';
 
 const SCRIPT = 'deploy/install/setup/verify.sh';
-const HOLDERS = 'agent/cli/addresses.c';
+const HOLDERS = 'agent/modes/forward/show.c';
 const TABLE = 'agent/diagnose/table.h';
 
 /** The functions of doctor whose findings advise to start the forwarder or the handover service. */

@@ -8,7 +8,7 @@ import { test } from 'node:test';
 
 const GLBPD = resolve('build/release/bin/glbpd');
 const READ_BY_CHECKS = [
-  'agent/cli/addresses.c', 'agent/diagnose/table.h', 'agent/doctor', 'deploy/install/setup/verify.sh', 'deploy/upgrade/check.sh',
+  'agent/modes/forward/show.c', 'agent/diagnose/table.h', 'agent/doctor', 'deploy/install/setup/verify.sh', 'deploy/upgrade/check.sh',
   'tests/lint/files.mjs', 'tests/lint/remarks.mjs', 'tests/lint/upgrade.mjs',
 ];
 

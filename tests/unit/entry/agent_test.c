@@ -2,7 +2,7 @@
 #include <stdio.h>
 #include <string.h>
 
-#include "agent/entry/registry.h"
+#include "agent/modes/entry/registry.h"
 #include "tests/unit/entry/entry_test.h"
 
 static struct glbp_gateway gateways[4];

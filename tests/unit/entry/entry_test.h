@@ -2,7 +2,7 @@
 #ifndef GLBP_TESTS_ENTRY_TEST_H
 #define GLBP_TESTS_ENTRY_TEST_H
 
-#include "agent/entry/decide.h"
+#include "agent/modes/entry/decide.h"
 #include "proto/core.h"
 #include "tests/support/libcheck/libcheck.h"
 

@@ -1,5 +1,5 @@
 /* Rule V14: which sequences of claims count as a conflict. */
-#include "agent/forward/conflict.h"
+#include "agent/modes/forward/conflict.h"
 #include "tests/unit/forward/forward_test.h"
 
 static const struct {

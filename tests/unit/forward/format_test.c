@@ -1,8 +1,8 @@
 /* What the forwarder reads and writes: packets, the label, rosters, reports and nft scripts. */
 #include <stdlib.h>
 
-#include "agent/forward/packet.h"
-#include "agent/forward/ruleset.h"
+#include "agent/modes/forward/packet.h"
+#include "agent/modes/forward/ruleset.h"
 #include "tests/unit/forward/forward_test.h"
 
 static const uint8_t arp_announcement[] = "\0\1\x08\0\6\4\0\1"

@@ -4,7 +4,7 @@
 
 #include <check.h>
 
-#include "agent/forward/ownership.h"
+#include "agent/modes/forward/ownership.h"
 
 TCase *forward_plan_tests(void);
 TCase *forward_hold_tests(void);

@@ -1,6 +1,6 @@
 /* Rules V9 and V16: the length of the grace period, from a check's settings and from the agent's
  * roster. */
-#include "agent/forward/grace.h"
+#include "agent/modes/forward/grace.h"
 #include "tests/unit/forward/forward_test.h"
 
 static const struct {

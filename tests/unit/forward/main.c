@@ -1,4 +1,4 @@
-/* unit-forward: the decisions, packets and rules of agent/forward. */
+/* unit-forward: the decisions, packets and rules of agent/modes/forward. */
 #include <stdlib.h>
 
 #include "proto/err.h"

@@ -2,9 +2,9 @@
 #include <netinet/tcp.h>
 #include <string.h>
 
-#include "agent/forward/firewall.h"
-#include "agent/forward/path_tester.h"
-#include "agent/forward/refusal.h"
+#include "agent/modes/forward/firewall.h"
+#include "agent/modes/forward/path_tester.h"
+#include "agent/modes/forward/refusal.h"
 #include "tests/unit/forward/forward_test.h"
 
 static const struct {

@@ -3,7 +3,7 @@
 #ifndef GLBP_TEST_FORWARD_RING_H
 #define GLBP_TEST_FORWARD_RING_H
 
-#include "agent/forward/membership.h"
+#include "agent/modes/forward/membership.h"
 #include "tests/unit/forward/forward_test.h"
 
 /* The grace period with the default check, and with one that needs 10 s to pass again. */

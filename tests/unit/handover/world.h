@@ -4,8 +4,8 @@
 
 #include <check.h>
 
-#include "agent/handover/reloader.h"
-#include "agent/handover/stage.h"
+#include "agent/modes/handover/reloader.h"
+#include "agent/modes/handover/stage.h"
 #include "tests/support/libcheck/libcheck.h"
 
 #define STEP_MS 100

@@ -7,7 +7,7 @@
 #include <unistd.h>
 
 #include "agent/http/exports.h"
-#include "agent/responder/responder.h"
+#include "agent/modes/responder/responder.h"
 #include "tests/unit/http/rig.h"
 #include "tests/unit/render/suites.h"
 

@@ -6,8 +6,8 @@
 #include <string.h>
 #include <unistd.h>
 
-#include "agent/responder/responder.h"
-#include "agent/responder/zone.h"
+#include "agent/modes/responder/responder.h"
+#include "agent/modes/responder/zone.h"
 #include "tests/support/skip.h"
 #include "tests/unit/http/rig.h"
 #include "tests/unit/responder/suites.h"
