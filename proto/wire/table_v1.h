@@ -1,4 +1,4 @@
-/* Reads the tables in a state file of format 1 (docs/upgrades/older.md). */
+/* Reads the tables in a state file of format 1, which the first release wrote. */
 #ifndef GLBP_TABLE_V1_H
 #define GLBP_TABLE_V1_H
 

@@ -21,7 +21,7 @@ const [stopAgents, startAgents] = [page.take('sh'), page.take('console')];
 const checklist = readPage('docs/go-live.md').section(/^5\. /);
 const doctor = startAgents.slice(startAgents.lastIndexOf('$ '));
 const [allow] = /^ *allow: .*\n/m.exec(readPage('docs/go-live.md').code({ containing: '// src/http.ts' }));
-const clusterLine = readPage('docs/compatibility.md').section('A cluster without a name').spans.find((span) => span.startsWith('"cluster": '));
+const clusterLine = readPage('docs/security.md').section('A cluster without a name').spans.find((span) => span.startsWith('"cluster": '));
 const [gateways] = /^ *gateways: .*\n/m.exec(readPage('docs/go-live.md').code({ containing: '// src/http.ts' }));
 
 /** Prometheus scrapes every 15 s. */
@@ -160,7 +160,7 @@ async function listForeignUrl(reader) {
   await eventually(async () => assert.ok((await origins()).includes(foreign), 'the control: without `allow`, the browser goes there'));
 }
 
-/** The upgrade step for a site without `cluster` splits the pool, as docs/compatibility.md says, but no order fails. */
+/** The step for a site without `cluster` splits the pool, as docs/security.md says, but no order fails. */
 async function nameCluster(reader, customer, unnamed) {
   await reader.roles();
   reader.saveConfig(replace(unnamed, '"expand_env"', `${clusterLine} "expand_env"`));

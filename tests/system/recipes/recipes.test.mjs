@@ -513,6 +513,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
   });
 
   recipeTest('Serve HTTPS without a proxy', async (recipe, site) => {
+    recipe.leave('Move the site behind a proxy'); // to start-move.test.mjs
     await bootPlainHosts(site);
     await site.each((host) => host.install());
     const [reader, [bff1]] = [new Reader(site), site.hosts];

@@ -1,4 +1,4 @@
-// A site that serves HTTPS without a proxy moves behind one, as docs/upgrades/older.md says, while its users keep ordering.
+// A site that serves HTTPS without a proxy moves behind one, as docs/recipes.md says, while its users keep ordering.
 import assert from 'node:assert/strict';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
@@ -17,7 +17,7 @@ const withHosts = (config) => replace(config, '"http": {', '"http": { "hosts": [
 
 readerTest('a site on the ports 3000 and 8443 moves behind nginx, with an open page, a stored pool and an old bundle', 3, async (reader, site) => {
   const { app } = reader;
-  const [old, move] = [new Recipe('Serve HTTPS without a proxy'), new Recipe('HTTPS on the ports 3000 and 8443', 'upgrades/older.md')];
+  const [old, move] = [new Recipe('Serve HTTPS without a proxy'), new Recipe('Move the site behind a proxy')];
   const [oldConfig, https] = [old.take('jsonc'), readHttps()];
   const origins = [...OLD_ORIGINS, move.spans.find((span) => span.startsWith('https://'))];
 
