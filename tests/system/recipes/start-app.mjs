@@ -14,11 +14,11 @@ import { BFF_MODULES } from './start-hosts.mjs';
 
 const EXAMPLE = resolve('client/example');
 const BODY = '<div id="app"></div><script type="module" src="/src/main.ts"></script><script type="module" src="/src/test.ts"></script>';
-/** Lets a test send requests of its own through the app's axios. */
-const FOR_TESTS = "import { http } from './http'\nObject.assign(window, { http })\n";
+/** Lets a test send requests of its own through the app's axios, and look at the app's client if it has one. */
+const FOR_TESTS = "import * as exported from './http'\nObject.assign(window, exported)\n";
 const namesWith = (pageAddress) => [
   ...['shop', 'www'].map((name) => `MAP ${name}.example.com ${pageAddress}`),
-  ...[1, 2, 3, 4].map((number) => `MAP bff-${number}.example.com 10.0.0.${number}`),
+  ...[1, 2, 3, 4].map((number) => `MAP bff-${number}.*example.com 10.0.0.${number}`),
 ];
 
 /** The example's strict settings. As in its build, the client's sources stand for the package. */
@@ -157,6 +157,27 @@ export class App {
     const reply = await this.press();
     assert.match(reply, /^Hello from bff-\d$/);
     return reply.split(' ').at(-1);
+  }
+
+  /** Resolves with the name of the host that the page uses now. It sends no request, so an idle page stays idle. */
+  async hostInUse() {
+    const { hostname } = new URL(await this.#tab.evaluate(() => globalThis.glbp.active.url));
+    return hostname.replace(/^10\.0\.0\./, 'bff-').split('.')[0];
+  }
+
+  /** Resolves with a function that tells whether the page, when it next left its gateway, had seen that gateway fail. */
+  async watchNextSwitch() {
+    await this.#tab.evaluate(() => {
+      const { glbp } = globalThis;
+      const { url, successRate } = glbp.active;
+      const unsubscribe = glbp.on('update', () => {
+        if (glbp.active?.url === url) return;
+        const left = glbp.gateways.find((gateway) => gateway.url === url);
+        globalThis.leftFailedGateway = !left.alive || left.weight === 0 || left.successRate < successRate;
+        unsubscribe();
+      });
+    });
+    return () => this.#tab.evaluate(() => globalThis.leftFailedGateway);
   }
 
   untilGateways(count) {

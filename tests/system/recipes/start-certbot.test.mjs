@@ -23,8 +23,9 @@ async function renew(host) {
 readerTest('certbot gives each host a certificate, and a renewal fails no order', 3, async (reader, site) => {
   await serveHttps(reader, https, 'certbot');
   const customer = await openShop(reader, https);
-  const host = await customer.order();
-  const { failed } = await customer.orderDuring(() => renew(host));
+  // All hosts renew, because the page may switch between healthy gateways at any moment.
+  const { hosts, failed } = await customer.orderDuring(() => site.each(renew));
+  assert.ok(hosts.size > 0);
   assert.deepEqual(failed, []);
   await reader.type(https.check);
 

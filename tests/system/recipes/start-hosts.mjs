@@ -24,11 +24,11 @@ function createAuthority(site) {
     ${CERTIFY} -subj /CN=issuer -keyout issuer.key -out issuer.crt -CA ca.crt -CAkey ca.key`);
 }
 
-/** Gives the administrator a new key.pem for *.example.com, and cert.pem with its chain. */
+/** Gives the administrator a new key.pem for *.example.com and *.shop.example.com, and cert.pem with its chain. */
 export function issueCertificate(site) {
   return site.network.client.run('bash', '-ec', `cd ${site.dir}
     ${CERTIFY} -subj /CN=example.com -keyout admin/key.pem -out admin/cert.pem -CA issuer.crt -CAkey issuer.key \\
-      -addext 'subjectAltName=DNS:*.example.com' -addext basicConstraints=CA:FALSE
+      -addext 'subjectAltName=DNS:*.example.com,DNS:*.shop.example.com' -addext basicConstraints=CA:FALSE
     cat issuer.crt >>admin/cert.pem`);
 }
 

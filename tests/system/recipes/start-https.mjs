@@ -13,6 +13,8 @@ export const HTTPS_SITE = 'https://shop.example.com';
 const DEPLOY = readPage('docs/deploys.md').intro.code({ language: 'sh', containing: 'drain all --wait' });
 /** A BFF whose connection the heartbeats keep open takes 35 s or more. */
 const EXIT_LIMIT_S = 15;
+/** The BFF holds an order for this long, so the order is still running when the test kills that BFF. */
+const UNTIL_CRASH_MS = 60_000;
 const IDLE_PAGES = 3;
 /** After 20 s without a request, a page probes only once a minute. */
 const IDLE_MS = 22_000;
@@ -143,12 +145,13 @@ export async function assertForwardedHeadersReplaced(reader) {
 
 /** Kills the BFF that serves the page. Only the order that meets the crash may fail, and the login must survive. */
 export async function crashBff(customer) {
-  const host = await customer.order();
-  const { failed } = await customer.orderDuring(async () => {
-    await host.root.run('kill -KILL "$(cat /run/bff.pid)"');
-    await customer.app.untilGateways(2);
-  });
-  assert.ok(failed.length <= 1 && failed.every(({ status, outcomeUnknown }) => status === 502 || outcomeUnknown), JSON.stringify(failed));
+  await customer.order();
+  const { host, id, result } = await customer.orderInFlight(UNTIL_CRASH_MS);
+  await host.root.run('kill -KILL "$(cat /run/bff.pid)"');
+  const lost = await result;
+  assert.ok(lost.status === 502 || lost.outcomeUnknown, `the crash hit the gateway in use: ${JSON.stringify(lost)}`);
+  const { failed } = await customer.orderDuring(() => customer.app.untilGateways(2));
+  assert.deepEqual([failed, customer.timesApplied(id)], [[], 1]);
   assert.notEqual(await customer.order(), host);
   await host.root.run('systemctl start bff');
   await customer.app.untilGateways(3);
@@ -158,15 +161,17 @@ export async function crashBff(customer) {
 export async function orderAfterCrash(customer) {
   const others = [];
   while (others.length < IDLE_PAGES) others.push(await customer.onAnotherDevice());
-  const [host] = await Promise.all(others.map((other) => other.order()));
+  await Promise.all(others.map((other) => other.order()));
   await sleep(IDLE_MS);
 
   // A paused agent cannot warn the pages, so the orders meet the dead BFF however slow this machine is.
   await customer.site.each(({ root }) => root.run('kill -STOP "$(cat /run/glbpd.pid)"'));
+  const name = await others[0].app.hostInUse();
+  const host = customer.site.hosts.find((candidate) => candidate.name === name);
   await host.root.run(': >/var/log/nginx/access.log; kill -KILL "$(cat /run/bff.pid)"; systemctl stop bff');
   const orders = others.map((other) => other.startOrder({ json: { item: 'book' } }));
   const responses = await Promise.all(orders.map(({ result }) => result));
-  assert.match(await host.root.run('cat /var/log/nginx/access.log'), /\/api\/orders\/.*" 502 /);
+  assert.match(await host.root.run('cat /var/log/nginx/access.log'), new RegExp(`/api/orders/${orders[0].id}\\?.*" 502 `), 'the crash hit the gateway in use');
   assert.deepEqual(orders.map(({ id }) => customer.timesApplied(id)), responses.map(({ status }) => Number(status === 200)));
 
   // Agents that resume before the BFF listens can count two outages, and then doctor may report flapping.

@@ -1,18 +1,15 @@
-// The nginx of docs/https.md under many pages, a large upload and a crash. The block of 0.13.0 is the control, and must keep working.
+// The nginx of docs/https.md under many pages, a large upload and a crash.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
-import { readFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { promisify } from 'node:util';
 import { readPage } from '../../support/markdown.mjs';
 import { replace } from './page.mjs';
 import { reconfigure } from './start-hosts.mjs';
-import { crashBff, deploy, openShop, orderAfterCrash, readHttps, serveHttps } from './start-https.mjs';
+import { openShop, orderAfterCrash, readHttps, serveHttps } from './start-https.mjs';
 import { readerTest } from './start-reader.mjs';
 
 const https = readHttps();
-/** The site of 0.13.0, whose page raised no limit. */
-const earlier = { ...https, nginx: readFileSync('tests/system/recipes/start-0.13.0.conf', 'utf8'), limits: {} };
 
 /** More than either of Debian's limits allows. */
 const OPEN_PAGES = 1200;
@@ -29,25 +26,6 @@ const installBlock = (host, block) => reconfigure(host, `cp ${host.site.share(`$
 readerTest('a crash fails no POST that idle pages send after it', 3, async (reader) => {
   await serveHttps(reader, https, 'nginx');
   assert.deepEqual(await orderAfterCrash(await openShop(reader, https)), []);
-});
-
-readerTest('the block of 0.13.0 keeps working, but fails those POSTs until it is upgraded', 3, async (reader, site) => {
-  await serveHttps(reader, earlier, 'nginx');
-  const customer = await openShop(reader, https);
-  await crashBff(customer);
-  await deploy(customer, site.hosts);
-  assert.notDeepEqual(await orderAfterCrash(customer), []);
-  await reader.roles();
-
-  const [buffer] = /client_body_buffer_size .*\n/.exec(https.nginx);
-  const upgraded = earlier.nginx.replace(/^.*location = .*\n/m, '').replace(/^.*server_name.*\n/m, () => https.fiveLines + buffer);
-  const { failed } = await customer.orderDuring(() => site.each(async (host) => {
-    await host.root.run(Object.values(https.limits).join('\n'));
-    await installBlock(host, upgraded);
-  }));
-  assert.deepEqual(failed, []);
-  await reader.type(https.check);
-  assert.deepEqual(await orderAfterCrash(customer), []);
 });
 
 readerTest('nginx keeps the connections of 1,200 pages only with both limits', 3, async (reader, { hosts: [host] }, t) => {

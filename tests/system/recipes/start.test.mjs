@@ -37,11 +37,14 @@ async function assertFails(site, script, message) {
 async function stopBff(reader, step, reason = 'connection refused)') {
   await reader.roles();
   await reader.app.untilGateways(3);
-  const names = { 'bff-3': await reader.app.greet() };
   await reader.clearJournals();
+  await reader.app.greet();
+  const hasLeftFailedGateway = await reader.app.watchNextSwitch();
+  const names = { 'bff-3': await reader.app.hostInUse() };
   await reader.paste(rename(step.take('sh'), names));
   assert.notEqual(await reader.app.greet(), names['bff-3']);
   await reader.app.untilGateways(2);
+  assert.equal(await hasLeftFailedGateway(), true, 'the stop hit the gateway in use');
   await reader.type(rename(replace(step.take('console'), 'connection refused)', reason), names));
   await reader.type(rename(step.take('console'), names));
 }
