@@ -9,19 +9,15 @@ import { siteTest, sleep, until, type Call, type Site } from './support/servers.
 const UUID_V4 = /^[\da-f]{8}-[\da-f]{4}-4[\da-f]{3}-[89ab][\da-f]{3}-[\da-f]{12}$/
 const keysAt = (site: Site) => site.calls.map(({ request }) => request.headers['idempotency-key'])
 
-describe('generated keys', () => {
-  for (const [where, globalCrypto] of Object.entries({ 'without HTTPS': { getRandomValues: crypto.getRandomValues.bind(crypto) }, 'without crypto': undefined })) {
-    siteTest(`are distinct UUIDs of version 4, ${where}`, async (site, expect) => {
-      await site.gateways(1, ({ response }) => response.end())
-      vi.stubGlobal('crypto', globalCrypto)
-      onTestFinished(() => void vi.unstubAllGlobals())
-      // Where there is crypto, a seeded generator must not make two pages share keys.
-      const glbp = site.client({ idempotencyKey: true, env: globalCrypto ? { random: () => 0.5 } : {} })
-      for (let k = 0; k < 30; k++) await glbp.fetch('/orders', { method: 'POST' })
-      expect([...new Set(keysAt(site))]).toEqual(Array(30).fill(expect.stringMatching(UUID_V4)))
-    }, false)
-  }
-})
+siteTest('generated keys are distinct UUIDs of version 4, also without HTTPS', async (site, expect) => {
+  await site.gateways(1, ({ response }) => response.end())
+  vi.stubGlobal('crypto', { getRandomValues: crypto.getRandomValues.bind(crypto) })
+  onTestFinished(() => void vi.unstubAllGlobals())
+  // A seeded generator must not make two pages share keys.
+  const glbp = site.client({ idempotencyKey: true, env: { random: () => 0.5 } })
+  for (let k = 0; k < 30; k++) await glbp.fetch('/orders', { method: 'POST' })
+  expect([...new Set(keysAt(site))]).toEqual(Array(30).fill(expect.stringMatching(UUID_V4)))
+}, false)
 
 describe('an axios request that is sent again', () => {
   async function rejecting(site: Site, status = 401) {

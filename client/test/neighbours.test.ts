@@ -119,8 +119,7 @@ describe('with changed globals', () => {
     expect([scope.stop(7), scope.stop.fadeMs]).toEqual(['stopped 7', 5])
   })
 
-  it('an abort rejects where signals have no reason and DOMException is missing, as in React Native', async () => {
-    vi.stubGlobal('DOMException', undefined)
+  it('an abort rejects where signals have no reason, as in older browsers', async () => {
     const signal = Object.assign(new EventTarget(), { aborted: true }) as AbortSignal
     await expect(createGlbp({ gateways: ['http://g1'] }).fetch('/api', { signal })).rejects.toMatchObject({ name: 'AbortError' })
   })

@@ -1,4 +1,4 @@
-import { dial, domError } from '../env.js'
+import { dial } from '../env.js'
 import type { Member } from '../gateways/member.js'
 import type { GlbpSocket, Socket } from '../types.js'
 import type { Address } from './address.js'
@@ -80,15 +80,15 @@ export class LiveSocket extends Connection<Underlying> implements GlbpSocket {
 
   /** Like a WebSocket, it throws while connecting and discards data once closed. */
   send(data: Parameters<Socket['send']>[0]): void {
-    if (this.readyState === CONNECTING) throw domError('glbp: the socket is not open: send after its event `open`', 'InvalidStateError')
+    if (this.readyState === CONNECTING) throw new DOMException('glbp: the socket is not open: send after its event `open`', 'InvalidStateError')
     this.current?.send(data)
   }
 
   close(code?: number, reason?: string): void {
     if (code !== undefined && code !== NORMAL_CLOSURE && !(code >= FIRST_REGISTERED_CODE && code <= LAST_CODE))
-      throw domError(`glbp: the close code ${code} is neither 1000 nor from 3000 to 4999`, 'InvalidAccessError')
+      throw new DOMException(`glbp: the close code ${code} is neither 1000 nor from 3000 to 4999`, 'InvalidAccessError')
     if (reason && new TextEncoder().encode(reason).length > REASON_BYTES_MAX)
-      throw domError(`glbp: the close reason is longer than ${REASON_BYTES_MAX} bytes`, 'SyntaxError')
+      throw new DOMException(`glbp: the close reason is longer than ${REASON_BYTES_MAX} bytes`, 'SyntaxError')
     if (this.ended) return
     const { current, readyState } = this
     const onClose = (event: Event): void => {
