@@ -1,4 +1,5 @@
 import { Client } from './client.js'
+import { createDisabled } from './disabled/client.js'
 import type { Glbp, GlbpOptions } from './types.js'
 
 export { GlbpError, isGlbpError } from './error.js'
@@ -12,5 +13,5 @@ export type {
  * @throws TypeError that names the invalid option.
  */
 export function createGlbp(options: GlbpOptions): Glbp {
-  return new Client(options)
+  return options?.enabled === false ? createDisabled(options) : new Client(options)
 }

@@ -1,13 +1,13 @@
 import axios, { type AxiosRequestConfig } from 'axios'
 import { copyBody } from '../request/body.js'
-import { normalizeOrigin } from '../url.js'
+import { baseOf, normalizeOrigin, resolvePath } from '../url.js'
 import { bare } from './transport.js'
 
 /** Where a request goes, as it was at the call. Later changes to the app's objects do not affect it. */
 export class Target {
   /** `baseURL` and `url`, joined as axios does. The transport appends `params`. */
   readonly given: string
-  /** The same, in the spelling that the client compares with its gateways. */
+  /** The same, resolved against the page, and in the spelling that the client compares with its gateways. */
   readonly url: string
   /** `baseURL` has no part in the URL. */
   readonly ignoresBase: boolean
@@ -20,9 +20,11 @@ export class Target {
     // XMLHttpRequest and Node also accept a URL object.
     const url = String(config.url ?? '')
     this.given = bare().getUri({ ...config, url, baseURL: String(config.baseURL || ''), params: undefined })
-    this.url = normalizeOrigin(this.given, globalThis.location?.origin)
     this.ignoresBase = this.given === url
     this.#queryText = serializeParams(config)
+    // A URL that consists only of `params` replaces the page's query, which an empty one keeps.
+    const isOnlyQuery = Boolean(this.#queryText) && /^(#|$)/.test(this.given) && baseOf(globalThis) !== undefined
+    this.url = normalizeOrigin(resolvePath(isOnlyQuery ? '?' : this.given, globalThis), globalThis.location?.origin)
     this.query = this.#queryText === undefined ? {} : querySettings(config, this.#queryText)
   }
 

@@ -6,7 +6,7 @@ import type { PoolSync } from '../pool/sync.js'
 import { POLICY } from '../request/policy.js'
 import { describeValue, withoutPath } from '../secrets.js'
 import { pause } from '../time.js'
-import { isForeign, joinUrl, pathOf } from '../url.js'
+import { isForeign, joinUrl, normalizeOrigin, pathOf, resolvePath } from '../url.js'
 
 /** A path may contain a colon or begin with two slashes, so only a scheme with both marks a URL. */
 const ABSOLUTE = /^\s*[a-z][a-z\d+.-]*:\/\//i
@@ -28,7 +28,9 @@ export class Address {
     if (typeof target !== 'string' && !('href' in Object(target))) throw new TypeError(`glbp: ${describeValue(target)} is neither a path nor a URL: give a path such as /live`)
     this.#context = context
     this.given = String(target)
-    this.#url = ABSOLUTE.test(this.given) ? toHttp(this.given) : undefined
+    const resolved = resolve(context, this.given)
+    if (ABSOLUTE.test(resolved)) this.#url = toHttp(resolved)
+    else this.#path = resolved
   }
 
   /** Whether it is a URL of neither the page's origin nor a known gateway. */
@@ -61,7 +63,7 @@ export class Address {
   /** The HTTP URL at this gateway. The path is taken at the first connection, because the URL of a gateway can have a path of its own. */
   at(member: Member): string {
     const { env, registry } = this.#context
-    this.#path ??= this.#url === undefined ? this.given : pathOf(this.#url, registry.list, pageOrigin(env))
+    this.#path ??= pathOf(this.#url ?? '', registry.list, pageOrigin(env))
     return joinUrl(member.url, this.#path)
   }
 
@@ -80,6 +82,14 @@ export class Address {
       }
     })
   }
+}
+
+/** `target` as the page would resolve it now. Two slashes begin a host only if that is the page's or a gateway's. */
+function resolve({ env, registry }: Core, target: string): string {
+  const origin = pageOrigin(env)
+  if (!target.startsWith('//')) return resolvePath(target, env.page?.window)
+  const url = normalizeOrigin(target, origin)
+  return isForeign(url, registry.list, origin) ? target : url
 }
 
 function toHttp(url: string): string {

@@ -10,12 +10,14 @@ const MODULE_SCRIPT = /<script(?=[^>]*\stype="module")[^>]*\ssrc="([^"]+)"[^>]*>
  * The page's script. It is a file, because a Content-Security-Policy may forbid inline scripts. `crossOrigin` makes a link's
  * request equal to that of Vite's later import. Safari has no `prefetch`, and gets `preload`, which keeps the files for the open page.
  * Browsers may warn about each preloaded file that is not used at once, so the others do not get it.
+ * A page whose client is disabled loads nothing in advance.
  * @param files relative to the script.
  */
 const script = (files: string[]): string => `{
   const { src, nonce } = document.currentScript
   addEventListener('load', () => {
     if (navigator.connection && navigator.connection.saveData) return
+    if (window[Symbol.for('glbp-client disabled')]) return
     for (const file of ${JSON.stringify(files)}) {
       const link = document.createElement('link')
       const kind = link.relList.supports('prefetch')
