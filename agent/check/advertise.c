@@ -45,7 +45,7 @@ static enum relevance describe(const struct glbp_group_config *core,
 
     struct glbp_url gateway;
     struct glbp_url target;
-    if (check->kind != GLBP_CHECK_HTTP || expects_server_error(check) ||
+    if (!glbp_check_traits(check->kind).speaks_http || expects_server_error(check) ||
         glbp_url_split(core->url, &gateway) != 0 || glbp_url_split(check->target, &target) != 0)
         return TIMING_ONLY;
     copy_path(gateway.rest, target.rest, ret);

@@ -224,7 +224,7 @@ void glbp_name_cache_fini(struct glbp_name_cache *cache)
 /* Returns false if out of memory. */
 static bool want_host_of(struct glbp_name_cache *cache, const struct glbp_check_config *check)
 {
-    if (check->kind != GLBP_CHECK_HTTP && check->kind != GLBP_CHECK_TCP)
+    if (!glbp_check_traits(check->kind).connects)
         return true;
     struct glbp_target target;
     if (glbp_target_init(&target, check->target) != 0)

@@ -77,8 +77,7 @@ static enum glbp_clash compare_url(const struct listener *listener, const char *
 
 static bool uses_tcp(const struct glbp_check_config *check)
 {
-    return (check->kind == GLBP_CHECK_HTTP || check->kind == GLBP_CHECK_TCP) &&
-           check->unix_path == NULL;
+    return glbp_check_traits(check->kind).connects && check->unix_path == NULL;
 }
 
 /* Until the host has an address, one that comes late looks like one behind NAT. If `advertise`

@@ -146,7 +146,7 @@ void glbp_config_warn(const struct glbp_config *config, FILE *out)
     for (size_t i = 0; i < config->groups_n; i++) {
         for (size_t k = 0; k < config->groups[i].checks_n; k++) {
             const struct glbp_check_config *check = &config->groups[i].checks[k];
-            if (check->kind != GLBP_CHECK_EXEC || access(check->target, X_OK) == 0)
+            if (!glbp_check_traits(check->kind).runs_program || access(check->target, X_OK) == 0)
                 continue;
 
             /* Arguments that were written into the path may include a password. */

@@ -9,27 +9,28 @@
 bool glbp_check_is_decisive(const struct glbp_group_config *group,
                             const struct glbp_check_config *check)
 {
-    return check->kind != GLBP_CHECK_FILE &&
+    return !glbp_check_traits(check->kind).reads_marker &&
            check->decrement + group->weight_lower > group->weight_max;
 }
 
 uint16_t glbp_check_port(const struct glbp_check_config *check)
 {
-    if (check->kind == GLBP_CHECK_TCP) {
-        char host[GLBP_HOST_SIZE];
-        int port = 0;
-        const char *error = glbp_value_endpoint(check->target + strlen("tcp://"), host, &port);
-        return error == NULL && port > 0 ? (uint16_t)port : 0;
-    }
-    if (check->kind != GLBP_CHECK_HTTP || check->unix_path != NULL)
+    struct glbp_check_traits traits = glbp_check_traits(check->kind);
+    if (!traits.connects || check->unix_path != NULL)
         return 0;
-    struct glbp_url url;
-    return glbp_url_split(check->target, &url) == 0 ? url.port : 0;
+    if (traits.speaks_http) {
+        struct glbp_url url;
+        return glbp_url_split(check->target, &url) == 0 ? url.port : 0;
+    }
+    char host[GLBP_HOST_SIZE];
+    int port = 0;
+    const char *error = glbp_value_endpoint(strstr(check->target, "://") + 3, host, &port);
+    return error == NULL && port > 0 ? (uint16_t)port : 0;
 }
 
 static bool may_connect_to(const struct glbp_check_config *check, uint16_t port)
 {
-    return check->kind == GLBP_CHECK_EXEC || glbp_check_port(check) == port;
+    return glbp_check_traits(check->kind).runs_program || glbp_check_port(check) == port;
 }
 
 bool glbp_checks_cover_url(const struct glbp_group_section *section)

@@ -89,7 +89,7 @@ static void count_outages(const struct glbp_agent_group *group, struct glbp_trac
     struct glbp_group_status status;
     glbp_group_status(group->group, &status);
     if (glbp_has_flag(&status.report, GLBP_FLAG_DRAINING) ||
-        report->section->checks[report->index].kind == GLBP_CHECK_FILE)
+        glbp_check_traits(report->section->checks[report->index].kind).reads_marker)
         return;
     track->view.outage_ms = now_ms;
     track->view.recent_outages++;

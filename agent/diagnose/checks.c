@@ -117,7 +117,7 @@ static void add_down(const struct glbp_group_facts *group, size_t index,
 {
     const struct glbp_check_config *config = &group->section->checks[index];
     const struct glbp_check_view *check = &group->checks[index];
-    bool is_file = config->kind == GLBP_CHECK_FILE;
+    bool is_file = glbp_check_traits(config->kind).reads_marker;
 
     finding.detail = check->last;
     if (check->passed) {
@@ -126,7 +126,7 @@ static void add_down(const struct glbp_group_facts *group, size_t index,
     } else if (is_file) {
         finding.variant = config->drain ? GLBP_VARIANT_DRAIN_FILE : GLBP_VARIANT_NONE;
         finding.detail = config->target;
-    } else if (config->kind == GLBP_CHECK_EXEC) {
+    } else if (glbp_check_traits(config->kind).runs_program) {
         finding.variant = GLBP_VARIANT_PROGRAM;
     } else if (check->fault == GLBP_FAULT_REFUSED) {
         uint16_t port = glbp_check_port(config);
