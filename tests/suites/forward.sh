@@ -7,11 +7,6 @@ builds=("$preset" release)
 packages=(nodejs iproute2 nftables procps util-linux curl openssl libfaketime iputils-arping ndisc6 conntrack)
 servers=(nginx haproxy)
 
-# Two cases mix in the programs of 0.3.0 and 0.5.0.
-prepare() {
-    ! wants grace health paths || build_releases 0.3.0 0.5.0
-}
-
 run() {
     if [ "$1" = demo ]; then
         check "the tour of deploy/demo --addresses" deploy/lib/demo-addresses.sh "build/$preset/bin"

@@ -2,14 +2,9 @@
 root=yes
 jobs=(tests/system/mistakes/*.test.mjs)
 builds=(release)
-packages=(nodejs iproute2 nftables procps util-linux curl openssl git)
+packages=(nodejs iproute2 nftables procps util-linux curl openssl)
 servers=(nginx)
 node_modules=(tests)
-
-# One case mixes in hosts of 0.9.0.
-prepare() {
-    ! wants healthy || build_releases 0.9.0
-}
 
 run() {
     unset NODE_EXTRA_CA_CERTS # slows down every start of node

@@ -6,11 +6,6 @@ packages=(chromium iproute2 nftables procps util-linux curl openssl)
 servers=(nginx)
 node_modules=(tests client)
 
-# Two cases mix in a host of 0.9.0.
-prepare() {
-    ! wants second-faults || build_releases 0.9.0
-}
-
 run() {
     unset NODE_EXTRA_CA_CERTS # slows down every start of node
     run_node_test "$1"

@@ -84,7 +84,7 @@ export async function startGateway(t, script, { origin = 'http://127.0.0.1', env
 }
 
 /** Starts an agent for the gateway at `url`. Without `checks` it uses the default check. */
-export async function startAgent(t, url, { program = GLBPD, checks } = {}) {
+export async function startAgent(t, url, { checks } = {}) {
   const dir = mkdtempSync(join(SITE_DIR, 'agent-'));
   const [address, admin] = [nextPort++, nextPort++].map((port) => `127.0.0.1:${port}`);
   writeFileSync(join(dir, 'gateway.json'), JSON.stringify({
@@ -95,7 +95,7 @@ export async function startAgent(t, url, { program = GLBPD, checks } = {}) {
     http: { listen: address, admin_listen: admin },
     groups: [{ name: 'web', url, checks }],
   }));
-  const agent = new Process([program, '-c', join(dir, 'gateway.json')], { log: join(dir, 'agent.log') });
+  const agent = new Process([GLBPD, '-c', join(dir, 'gateway.json')], { log: join(dir, 'agent.log') });
   t.after(() => agent.end());
   const state = () => fetch(`http://${admin}/pool/web`).then((response) => response.json())
     .then(({ gateways: [{ weight }] }) => (weight > 0 ? 'in' : 'out')).catch(() => undefined);

@@ -12,6 +12,9 @@ const COMMITS = new Map(rows.map((row) => row.split(/\s+/)));
 /** The names of all releases, oldest first. */
 export const RELEASES = [...COMMITS.keys()];
 
+/** The only release whose programs the tests build. */
+export const LAST_RELEASE = RELEASES.at(-1);
+
 export function commitOf(release) {
   if (!COMMITS.has(release)) throw new Error(`tests/releases.txt lists no release ${release}`);
   return COMMITS.get(release);

@@ -4,13 +4,12 @@
 jobs=("${case_files[@]}")
 empty_jobs=yes # not every file has a slow case
 builds=(release)
-packages+=(git libmicrohttpd-dev libgnutls28-dev) # to build 0.2.0
-packages+=(chromium wrk)
+packages+=(git chromium wrk)
 node_modules=(tests)
 
-# Some cases mix in the programs of earlier releases.
+# One case mixes in the programs of the last release.
 prepare() {
-    build_releases 0.2.0 0.3.0 0.5.0 0.8.0
+    build_last_release
 }
 
 run() {

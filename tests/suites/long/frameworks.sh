@@ -6,7 +6,7 @@ packages=(chromium dbus-x11 libnss3-tools iproute2 openssl)
 node_modules=(client tests)
 
 prepare() {
-    build_releases 0.5.0 && tests/system/frameworks/install
+    tests/system/frameworks/install
 }
 
 run() {

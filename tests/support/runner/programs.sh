@@ -36,12 +36,11 @@ check() {
     fi
 }
 
-# build_releases NAME…: builds earlier releases. Without the Git history, their tests report a skip.
-build_releases() {
+# Builds the last release. Without the Git history, its tests report a skip.
+build_last_release() {
     local release
-    for release in "$@"; do
-        ! has_release "$release" || tests/system/compat/build-release "$release" || return 1
-    done
+    release=$(list_releases | tail -n 1)
+    ! has_release "$release" || tests/system/compat/build-release "$release"
 }
 
 # programs PRESET PREFIX: the names of the build's programs PREFIX-*. There are none until it is configured.

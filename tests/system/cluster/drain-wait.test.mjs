@@ -33,8 +33,6 @@ for (const [verb, what, inject, reason] of [
     assert.match(command.text(), reason);
   });
 
-// An agent of 0.17.0 or earlier does not report `unchanged`, so with it glbpctl prints "nothing changed" and then "done".
-// That lasts only until the upgrade restarts the agent, and a cure would have to parse the agent's remarks.
 clusterTest('--wait ends with done unless nothing changed', { n: 2, patch({ groups }) {
   groups[0].refresh_ms = 100;
   groups.push({ ...groups[0], name: 'api', id: groups[0].id + 1 });

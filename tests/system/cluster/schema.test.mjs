@@ -61,7 +61,7 @@ clusterTest('each field of the pool has the value that was configured, measured 
       group: 'web', id: 10, term: pool.term, avg: cluster.avg().name, version: pool.version, standby: standby.name,
       load_balancing: 'host-dependent', members: 2, majority: true, lone: false, degraded: false, refresh_ms: 7000, hold_ms: 1500,
       gateways: hosts.map(({ i, name, url }, k) => ({
-        slot: i, id: name, owner: name, url, weight: 10 * i, alive: true, latency: pool.gateways[k].latency, state: 'active', labels: { rack: `r${i}` },
+        slot: i, id: name, url, weight: 10 * i, alive: true, latency: pool.gateways[k].latency, state: 'active', labels: { rack: `r${i}` },
       })),
       agents: hosts.map(({ i }) => `http://${ip4(i)}:8080/pool/web`),
     });

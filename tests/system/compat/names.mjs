@@ -72,7 +72,6 @@ async function events(cluster, host) {
 export async function publicNames(cluster, program) {
   for (const host of cluster.hosts) {
     host.program = program;
-    host.config.log.level = 'debug';
     host.startAgent();
   }
   await cluster.until(now(), converged(cluster.names), { timeout: 30000, stable: cluster.hold, what: 'the cold start' });

@@ -1,24 +1,23 @@
 #!/usr/bin/env node
-// Records the fixtures of a release in tests/golden/releases, by running it. Needs root.
+// Records the fixtures of the last release in tests/golden/releases, by running it. Needs root.
 //
 //   GLBPD=$(tests/system/compat/build-release VERSION) tests/system/compat/record.mjs VERSION CONFIGS
 //
-// CONFIGS is a folder with the configuration files that the release ships or prints. Of these files and of the
-// release's public names, only the new ones are stored.
+// CONFIGS is a folder with the configuration files that the release ships or prints. These files and the
+// release's public names replace those of the release before.
 import '../../support/script.mjs';
-import { copyFileSync, existsSync, mkdirSync, writeFileSync } from 'node:fs';
+import { copyFileSync, existsSync, mkdirSync, readdirSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Cluster, GLBPD } from '../../support/cluster/cluster.mjs';
 import { equalPools, outOfPools } from '../../support/cluster/predicates.mjs';
-import { RELEASES } from '../../support/releases.mjs';
-import { GOLDEN, readConfigs, recordConfigs, recordNames } from './fixtures.mjs';
+import { LAST_RELEASE } from '../../support/releases.mjs';
+import { GOLDEN, recordConfigs, recordNames } from './fixtures.mjs';
 import { publicNames } from './names.mjs';
 
 const STATE_WRITE_MS = 3000;
 const [release, configFolder = ''] = process.argv.slice(2);
-const configs = existsSync(configFolder) ? readConfigs(configFolder) : [];
-if (!RELEASES.includes(release) || configs.length === 0) {
-  console.error('usage: record.mjs VERSION CONFIGS; tests/releases.txt must list VERSION, and the folder CONFIGS must hold its configuration files');
+if (release !== LAST_RELEASE || !existsSync(configFolder) || readdirSync(configFolder).length === 0) {
+  console.error('usage: record.mjs VERSION CONFIGS; tests/releases.txt must end with VERSION, and the folder CONFIGS must hold its configuration files');
   process.exit(2);
 }
 const dir = join(GOLDEN, release);
@@ -39,6 +38,6 @@ await cluster.until(crashed.crash(), (world) => outOfPools(alive, crashed.name)(
 save('pool.json', (await host.get('/pool')).body);
 save('incarnation.txt', `${(await host.status()).incarnation}\n`);
 copyFileSync(`${host.config.state_dir}/state`, join(dir, 'state'));
-recordNames(release, names);
-recordConfigs(release, configs);
+recordNames(names);
+recordConfigs(configFolder);
 await cluster.stop();

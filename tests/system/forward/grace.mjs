@@ -2,17 +2,13 @@
 import assert from 'node:assert/strict';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
-import { buildRelease } from '../../support/releases.mjs';
-import { eventually } from '../../support/wait.mjs';
 import {
   assertUsable, connectionsReset, failHealth, forwardingHosts, hang, keepUsing, leftRing, onAll, open, outOfRotation, prepare, recover,
-  startAll, STEERED,
+  STEERED,
 } from './steps.mjs';
 
 /** The check of the recipe "Check every 5 s, and fail after three tries". It needs 10 s to pass again. */
 const PATIENT = { url: '/health', interval_ms: 5000, fast_interval_ms: 5000, timeout_ms: 2000, fall: 3 };
-/** It has the same grace period, but goes down sooner, which shortens a test. */
-const SLOW_TO_RISE = { url: '/health', fast_interval_ms: 1000, rise: 10 };
 const DEFAULT_GRACE_MS = 7000;
 const PATIENT_GRACE_MS = 15750;
 /** Between the two, with a margin for a busy machine. */
@@ -29,22 +25,6 @@ const reloadGroup = (site, settings) => onAll(site, (host) => {
 });
 
 const isInRing = async (observer, host) => (await forwardingHosts(observer)).find(({ node }) => node === host.name).in_ring;
-
-/** Resolves with the time at which the observer's forwarder has dropped the host from its ring. */
-const droppedAt = (observer, host) => eventually(async () => {
-  assert.equal(await isInRing(observer, host), false);
-  return now();
-}, 3 * PATIENT_GRACE_MS);
-
-/** Runs one service of a host from another build. */
-function replaceService(host, service, glbpd) {
-  const { glbpd: current } = host;
-  const command = host.command.bind(host);
-  host.command = (name) => {
-    host.glbpd = name === service ? glbpd : current;
-    return command(name);
-  };
-}
 
 export const cases = [
   {
@@ -82,29 +62,6 @@ export const cases = [
       await leftRing(site, host);
       t.diagnostic(`the host leaves the ring after ${Math.round(now() - verdict)} ms`);
       assert.ok(now() - verdict < PATIENT_GRACE_MS, 'the TCP check lengthened the grace period to 20 s');
-    },
-  },
-  {
-    name: 'an agent or a forwarder of 0.5.0 keeps its host at 7 s, and only connections of the failing gateway break',
-    group: withChecks(SLOW_TO_RISE),
-    services: [],
-    async run(site, t) {
-      const glbpd = await buildRelease('0.5.0');
-      const [oldAgent, oldForwarder, failing] = site.hosts;
-      replaceService(oldAgent, 'agent', glbpd);
-      replaceService(oldForwarder, 'forwarder', glbpd);
-      await startAll(site);
-      await prepare(site);
-      await failHealth(site, [failing], 503);
-      const verdict = now();
-      await assertUsable(site);
-      const graces = await onAll(site, async (observer) => Math.round(await droppedAt(observer, failing) - verdict));
-      t.diagnostic(`grace periods with an old agent, an old forwarder and neither: ${graces.join(', ')} ms`);
-      // Forwarders count ticks, so a busy machine stretches all three periods.
-      assert.ok(graces[2] > BETWEEN_MS);
-      assert.ok(graces[2] - Math.max(graces[0], graces[1]) > BETWEEN_MS - DEFAULT_GRACE_MS);
-      await site.connections('use');
-      await connectionsReset(site, failing);
     },
   },
   {
@@ -161,25 +118,4 @@ export const cases = [
       within(t, 'the host leaves the ring', now() - start, 3000);
     },
   })),
-  {
-    name: 'a hang gets 7 s where an agent or a forwarder of 0.8.0 reports or judges it',
-    services: [],
-    slow: true,
-    async run(site) {
-      const glbpd = await buildRelease('0.8.0');
-      const [oldAgent, oldForwarder, current] = site.hosts;
-      replaceService(oldAgent, 'agent', glbpd);
-      replaceService(oldForwarder, 'forwarder', glbpd);
-      await startAll(site);
-      await prepare(site);
-      for (const [hung, observers] of [[current, [oldAgent, oldForwarder]], [oldAgent, [current]]]) {
-        const verdict = await hang(site, hung);
-        for (const at of await Promise.all(observers.map((observer) => droppedAt(observer, hung))))
-          assert.ok(at - verdict > DEFAULT_GRACE_MS / 2);
-        assert.equal(await isInRing(current, hung), hung === current);
-        hung.processes.app.kill('SIGCONT');
-        await site.settled();
-      }
-    },
-  },
 ].map((options) => ({ ...STEERED, ...options, name: `grace: ${options.name}` }));

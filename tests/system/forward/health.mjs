@@ -2,11 +2,10 @@
 import assert from 'node:assert/strict';
 import { now, sleep } from '../../support/cluster/sh.mjs';
 import { within } from '../../support/cluster/testing.mjs';
-import { buildRelease } from '../../support/releases.mjs';
 import { until } from '../../support/wait.mjs';
 import {
   assertUsable, connectionsReset, failHealth, gatewayIs, keepUsing, leftRing, logged, open, outOfRotation, prepare, recover,
-  startAll, STEERED, withAndWithoutPorts,
+  STEERED, withAndWithoutPorts,
 } from './steps.mjs';
 
 /** Longer than a failing gateway keeps its connections with the default check. */
@@ -47,19 +46,6 @@ const pushesOff = (fail) => async (site, t) => {
   await outOfRotation(site, host);
   await site.connections('use');
   await connectionsReset(site, host);
-};
-
-/** Runs release 0.3.0 on the first host. */
-async function startMixed(site) {
-  site.hosts[0].glbpd = await buildRelease('0.3.0');
-  await startAll(site);
-  await prepare(site);
-}
-
-const brokenHosts = async (site) => {
-  const broken = (await site.connections('use')).filter(({ error }) => error);
-  assert.deepEqual(broken.filter(({ error }) => error !== 'ECONNRESET'), []);
-  return [...new Set(broken.map(({ host }) => host))];
 };
 
 export const cases = [
@@ -174,24 +160,4 @@ export const cases = [
       await keepUsing(site, 2000);
     },
   },
-  ...[3, 4].map((hosts) => ({
-    name: `with a forwarder of 0.3.0 among ${hosts}, only connections of the failing gateway can break`,
-    hosts,
-    services: [],
-    slow: hosts > 3,
-    async run(site, t) {
-      await startMixed(site);
-      for (const host of site.hosts) {
-        await failHealth(site, [host], 503);
-        await outOfRotation(site, host);
-        assert.ok((await open(site, 10)).every((connection) => connection.host !== host.number));
-        const broken = await brokenHosts(site);
-        t.diagnostic(`503 on ${host.name}: connections broke on [${broken.join()}]`);
-        assert.deepEqual(broken.filter((number) => number !== host.number), []);
-        await recover(site);
-        await site.connections('close');
-        await open(site);
-      }
-    },
-  })),
 ].map((options) => ({ ...STEERED, ...options, name: `health: ${options.name}` }));

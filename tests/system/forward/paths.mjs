@@ -5,10 +5,9 @@ import { GLBPCTL } from '../../support/addresses/host.mjs';
 import { ipv4 } from '../../support/addresses/site.mjs';
 import { Process } from '../../support/cluster/process.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';
-import { buildRelease } from '../../support/releases.mjs';
 import { eventually } from '../../support/wait.mjs';
 import {
-  assertMovesAreLossless, assertUsable, cleared, firstHolder, forwardingHosts, logged, onAll, open, startAll, STEERED, warned,
+  assertUsable, cleared, firstHolder, forwardingHosts, logged, onAll, open, startAll, STEERED, warned,
 } from './steps.mjs';
 
 const hostsReached = async (site, options) => new Set((await open(site, 60, options)).map(({ host }) => host));
@@ -210,20 +209,6 @@ export const cases = [
       await sleep(6000); // a verdict would have been reached
       await allPathsAre(site, 'untested');
       assert.equal((await hostsReached(site)).size, 2);
-    },
-  },
-  {
-    name: 'a ring with a forwarder of 0.3.0 is tested, and its moves are lossless',
-    slow: true,
-    services: [],
-    async run(site) {
-      site.hosts[2].glbpd = process.env.GLBPD_030 ?? await buildRelease('0.3.0');
-      await startAll(site);
-      await pathsAre(site, ['works', 'works', 'untested'], site.hosts.slice(0, 2));
-      await assertMovesAreLossless(site);
-      for (const host of site.hosts) assert.doesNotMatch(host.log('forwarder'), /does not spread|refuses/);
-      await addPortSecurity(site);
-      await pathsAre(site, ['network', 'network', 'untested'], site.hosts.slice(0, 2));
     },
   },
 ].map((options) => ({ ...STEERED, ...options, name: `path: ${options.name}` }));

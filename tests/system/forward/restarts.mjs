@@ -133,7 +133,7 @@ export const cases = [
     addresses: ipv4(1),
     services: [],
     async run(site) {
-      // Releases up to 0.16.0 got there by a restart. A temporary route leaves the same state.
+      // A temporary route makes the forwarders start on the second card.
       const route = `${site.addresses[0]} dev eth1`;
       await onAll(site, async (host) => {
         await addSecondCard(site, host, 'lan');

@@ -3,7 +3,7 @@ import assert from 'node:assert/strict';
 import { GLBPCTL } from '../../support/addresses/host.mjs';
 import { ipv4, ipv6 } from '../../support/addresses/site.mjs';
 import { sleep } from '../../support/cluster/sh.mjs';
-import { buildRelease } from '../../support/releases.mjs';
+import { buildRelease, LAST_RELEASE } from '../../support/releases.mjs';
 import { eventually } from '../../support/wait.mjs';
 import {
   assertMovesAreLossless, assertUsable, cleared, drainHolder, forwardingHosts, logged, monitored, onAll, open, outOfRotation, startAll,
@@ -149,14 +149,13 @@ export const cases = [
     },
   },
   {
-    name: 'an upgrade from 0.2.0, and then setting ports, breaks no connection',
+    name: `an upgrade from ${LAST_RELEASE} and a rollback break no connection`,
     slow: true,
-    group: {},
     services: [],
     clients: ['keepalive', 'fresh'],
     async run(site) {
       const current = site.hosts[0].glbpd;
-      const old = process.env.GLBPD_OLD ?? await buildRelease('0.2.0');
+      const old = await buildRelease(LAST_RELEASE);
       const restart = async (host, service) => {
         await host.restart(service);
         await sleep(1500); // traffic meets each mix of versions
@@ -170,14 +169,11 @@ export const cases = [
       const drained = await drainHolder(site);
       await open(site);
       await drained.setDrained(false);
-      for (const host of site.hosts) {
-        host.glbpd = current;
-        for (const service of host.number % 2 ? ['agent', 'forwarder'] : ['forwarder', 'agent']) await restart(host, service);
-      }
-      for (const host of site.hosts) {
-        host.configure({ groups: [{ ...site.group, ...STEERED.group }] });
-        await host.ctl('reload');
-        await restart(host, 'forwarder');
+      for (const glbpd of [current, old]) {
+        for (const host of site.hosts) {
+          host.glbpd = glbpd;
+          for (const service of host.number % 2 ? ['agent', 'forwarder'] : ['forwarder', 'agent']) await restart(host, service);
+        }
       }
       assert.equal((await hostsReached(site)).size, 3);
       await site.assertLossless();

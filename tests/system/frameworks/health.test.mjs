@@ -5,12 +5,9 @@ import { test } from 'node:test';
 import { promisify } from 'node:util';
 import { assertExitsAfterDrain, TAKE_ORDER } from '../../support/drained-exit.mjs';
 import { assertFollowsHealth, clientFinds, IS_READY, section, startAgent, startGateway } from '../../support/health-route.mjs';
-import { buildRelease } from '../../support/releases.mjs';
 import { buildNuxt, folder, PROJECT } from './lib/servers.mjs';
 
 const exec = promisify(execFile);
-/** The last release whose default check began with HEAD. */
-const oldAgent = await buildRelease('0.5.0');
 
 /** Serves the page's route at /health, and the same code for GET alone at /get/health. Returns a function that starts the app. */
 async function nuxtWith(config, files) {
@@ -19,21 +16,18 @@ async function nuxtWith(config, files) {
   return (t) => startGateway(t, server, { env: { HOST: '127.0.0.1' } });
 }
 
-const agentsOf = (t, url) => Promise.all([startAgent(t, url), startAgent(t, url, { program: oldAgent })]);
-
 test('Nuxt with ssr: false', async (suite) => {
   const start = await nuxtWith({ ssr: false }, { 'app/app.vue': '<template>shop</template>' });
 
   await suite.test('health.ts', async (t) => assertFollowsHealth(t, await start(t)));
 
-  await suite.test('health.get.ts: the agent sees a 503, which 0.5.0 and the client miss', async (t) => {
+  await suite.test('health.get.ts: the agent sees a 503, which the client misses', async (t) => {
     const gateway = await start(t);
     const url = `${gateway.url}/get`;
-    const [agent, control] = await agentsOf(t, url);
-    await Promise.all([agent.becomes('in'), control.becomes('in')]);
+    const agent = await startAgent(t, url);
+    await agent.becomes('in');
     gateway.setReady(false);
     await agent.becomes('out');
-    await control.stays('in');
     await clientFinds(url, 'in');
   });
 });
@@ -46,11 +40,10 @@ test('Nuxt with a login middleware', async (suite) => {
 
   await suite.test('health.ts', async (t) => assertFollowsHealth(t, await start(t)));
 
-  await suite.test('health.get.ts: a healthy gateway gets traffic, which 0.5.0 and the client deny it', async (t) => {
+  await suite.test('health.get.ts: a healthy gateway gets traffic, which the client denies it', async (t) => {
     const url = `${(await start(t)).url}/get`;
-    const [agent, control] = await agentsOf(t, url);
+    const agent = await startAgent(t, url);
     await agent.becomes('in');
-    await control.stays('out');
     await clientFinds(url, 'out');
   });
 });

@@ -1,7 +1,7 @@
 # shellcheck shell=bash
 # shellcheck disable=SC2016  # single quotes hold text for a host's shell
 # glbpd-drain@bff must lose no request in a planned restart, never prolong an outage, and never leave a host drained.
-: "${dir:?}" "${RELEASE_0_10:?}"
+: "${dir:?}"
 # Targets for the time that the unit adds; the limit is three times the target. Where the unit has nothing to wait for, two
 # runs still differ by up to a second. In an outage, it waits for the drain of the second group, which is healthy.
 NO_WAIT_MS=1000
@@ -74,13 +74,6 @@ never_drains() {
     local before
     before=$(count_drains)
     "$@" && drained_are && [ "$(count_drains)" = "$before" ]
-}
-
-# restart_drains COUNT: a restart of the BFF of bff-1 sends so many drain commands, and leaves no drain.
-restart_drains() {
-    local before
-    await 60 is_whole && before=$(count_drains)
-    on 1 systemctl restart bff && await 60 is_whole && until_true 30 drained_are && [ "$(count_drains)" = $((before + $1)) ]
 }
 
 # The unit has run its start command to the end.
@@ -244,16 +237,6 @@ fault_one_group() {
         on 1 systemctl stop bff && drained_are web && on 1 systemctl start bff && until_true 30 drained_are
     local status=$?
     on 1 rm /etc/glbpd/drain-bff.conf && return $status
-}
-
-# The drop-in of 0.10.0 works beside the unit, until the upgrade steps remove it. Then the step for a rollback.
-fault_old_drop_in() {
-    install_drop_in "$RELEASE_0_10" && restart_drains 2 &&
-        on 1 systemctl -q disable --now glbpd-drain@bff && never_drains replace_drop_in && restart_drains 1 &&
-        never_drains run_upgrade_step node tests/support/code-blocks.mjs docs/upgrades/older.md --containing 'disable --now glbpd-drain@bff' &&
-        ! on 1 systemctl -q is-enabled glbpd-drain@bff
-    local status=$?
-    on 1 systemctl -q enable --now glbpd-drain@bff && return $status
 }
 
 # ---- It leaves no host drained ----

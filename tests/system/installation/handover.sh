@@ -1,6 +1,6 @@
 # shellcheck shell=bash
 # glbpd-handover.service on the hosts of docs/modes/setup.md alone. Each function fails unless nginx was reloaded exactly where it should be.
-: "${dir:?}" "${RELEASE_0_9:?}"
+: "${dir:?}"
 
 # Prints how often each host's nginx has got SIGHUP since it booted.
 count_reloads() {
@@ -30,10 +30,10 @@ restart_bff() {
     until_true 30 page_is 'at home' && on 1 systemctl restart bff
 }
 
-# fail_bff [COMMAND…]: /health says 503 until the page has left, and the command has succeeded.
+# /health says 503 until the page has left.
 fail_bff() {
     until_true 30 page_is 'at home' && on 1 curl -sSf -d '{"status":503}' http://127.0.0.1:3000/fault &&
-        until_true 30 page_is away && until_true 30 "${@:-true}"
+        until_true 30 page_is away
     local status=$?
     on 1 curl -sSf -d '{"status":0}' http://127.0.0.1:3000/fault && return $status
 }
@@ -86,25 +86,4 @@ fault_planned_reboot() {
 # The gateway is not drained when the host returns.
 fault_undrained_reboot() {
     boots_quietly fault_reboot
-}
-
-# old_recipe_says in|out
-old_recipe_says() {
-    [ "$(on 1 cat /run/glbpd-apply-nginx/rotation 2>/dev/null)" = "$1" ]
-}
-
-remove_old_recipe() {
-    run_upgrade_step node tests/support/code-blocks.mjs docs/upgrades/older.md --containing /etc/glbpd/reload-nginx &&
-        ! on 1 find /etc -name '*apply*nginx*' -o -name reload-nginx | grep . && until_true 30 on 1 glbpctl doctor
-}
-
-# The reload recipe and the drop-in of 0.9.0 work beside the handover, until the upgrade steps replace them.
-fault_old_recipes() {
-    local recipe
-    recipe=$(block_of_release "$RELEASE_0_9" docs/forwarders.md 'Reload nginx when the gateway goes down') && on 1 sh -ec "$recipe" &&
-        on 1 systemctl -q disable --now glbpd-drain@bff && install_drop_in "$RELEASE_0_9" &&
-        reloads '2 0 0' fail_bff old_recipe_says out && until_true 30 old_recipe_says in &&
-        reloads '[23] 0 0' restart_bff && until_true 30 on 1 glbpctl doctor &&
-        until_true 30 page_is 'at home' && reboot_and_undrain && await 60 is_whole &&
-        remove_old_recipe && replace_drop_in && reloads '1 0 0' restart_bff
 }

@@ -1,10 +1,7 @@
 // The controls: glbpd-setup serves these clusters, and doctor stays quiet about them, however unusual they are.
 import assert from 'node:assert/strict';
-import { dirname } from 'node:path';
 import { describe } from 'node:test';
-import { run } from '../../support/cluster/sh.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
-import { lacks } from '../../support/releases.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { pasteAndSucceed, untilSettled } from '../recipes/first-page.mjs';
 import { doctorPrints, inConfig, inSiteFile, setUp, setUpAtOnce, succeeds, trial } from './trial.mjs';
@@ -34,15 +31,6 @@ const plainly = async (hosts, site) => works(site, await setUp(hosts));
 
 async function assertUrls(host, urls) {
   assert.deepEqual((await host.pool()).gateways.map(({ url }) => url).sort(), urls);
-}
-
-/** Replaces the agent and its units with those of 0.9.0, with that version's settings. `glbpctl doctor` stays the current one. */
-function downgrade(host) {
-  const programs = dirname(run('tests/system/compat/build-release', ['0.9.0']).trim());
-  return host.root.run(`systemctl stop glbpd-handover glbpd-forward glbpd
-    mkdir /run/old; cp '${programs}'/{glbpd,glbpctl} /run/old; sed -i 's,@[A-Z_]*@,/run/old,' /run/units/*
-    ${inConfig(`s|{ "url": "tls:.* }|"tcp://127.0.0.1:443"|; s|"port": 8008|"url": "http://${host.name}:8008"|`)}
-    systemctl start glbpd glbpd-forward`);
 }
 
 describe('a healthy cluster is set up, and quiet', SIDE_BY_SIDE, () => {
@@ -124,7 +112,7 @@ describe('a healthy cluster is set up, and quiet', SIDE_BY_SIDE, () => {
     await isQuiet(site);
   });
 
-  // As in 0.9.0, the hosts that probe warn that they cannot verify the URLs. Nothing is added to that.
+  // The hosts that probe warn that they cannot verify the URLs. Nothing else is reported.
   trial('a NAT, whose public addresses the hosts cannot reach', { options: { address: 'none' } }, async (hosts, site) => {
     await setUpAtOnce(site);
     await site.each(({ root, name }) => root.run(`sed -i -E 's/^10.0.0.([0-9]) (\\S+)/203.0.113.\\1 \\2\\n10.0.0.\\1/' /etc/hosts
@@ -138,14 +126,5 @@ describe('a healthy cluster is set up, and quiet', SIDE_BY_SIDE, () => {
       });
       await doctorPrints(host, ...state === 'Listen' ? [0, /^nothing is wrong\n$/] : [1, /^(.* does not respond as expected, .*\n)+$/]);
     });
-  });
-
-  trial('two hosts of 0.9.0 beside a current one, and then a cluster of 0.9.0', { skip: lacks('0.9.0') }, async ([bff1, bff2, bff3], site) => {
-    await setUpAtOnce(site);
-    for (const hosts of [[bff2, bff3], [bff1]]) {
-      for (const host of hosts) await downgrade(host);
-      await site.each((host) => doctorPrints(host, 0, /^web: the relay path through 3 hosts works\nnothing is wrong$/m));
-      await isQuiet(site);
-    }
   });
 });

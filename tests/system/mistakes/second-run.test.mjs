@@ -1,11 +1,8 @@
 // A second run of glbpd-setup changes nothing, or completes a run that failed or was killed.
 import assert from 'node:assert/strict';
 import { describe } from 'node:test';
-import { run } from '../../support/cluster/sh.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
-import { commitOf, lacks } from '../../support/releases.mjs';
 import { eventually } from '../../support/wait.mjs';
-import { pasteAndSucceed } from '../recipes/first-page.mjs';
 import { openPort, runCommand } from './remedies.mjs';
 import {
   attempt, changesNothing, commandOf, doctorPrints, fails, firewall, inConfig, refuses, RELOAD, restores, servesAtOldAddresses, setUp,
@@ -96,13 +93,6 @@ describe('a second run', SIDE_BY_SIDE, () => {
     });
     await site.each(({ root }) => root.run(`${inConfig('s/8008/3000/')}; glbpctl reload; rm ${HEALTH_FILE}; ${RELOAD}`));
     await repeats(host, {}, WORKS);
-  });
-
-  trial('changes nothing on a host that followed the page of 0.10.0', { skip: lacks('0.10.0') }, async ([host], site) => {
-    const page = run('git', ['show', `${commitOf('0.10.0')}:docs/setup.md`]);
-    const steps = page.slice(page.indexOf('## 2. '), page.indexOf('## 5. ')) + page.slice(page.indexOf('## 6. '));
-    for (const [, block] of steps.matchAll(/^```sh\n(.*?)^```/gms)) await pasteAndSucceed(site, block);
-    await repeats(host, { key: '/etc/glbpd/key' }, /^note: a drop-in of bff\.service .* Replace it with glbpd-drain@bff/m, WORKS);
   });
 
   trial('is not stopped by a host that is down, unlike --check', { hosts: 2 }, async ([host, other]) => {

@@ -1,4 +1,4 @@
-# Alerts with several clusters, mixed releases, flapping gateways and missing hosts.
+# Alerts with several clusters, flapping gateways and missing hosts.
 rule_files: [ ../../../deploy/install/alerts.yml ]
 evaluation_interval: 15s
 tests:
@@ -27,25 +27,6 @@ tests:
         exp_alerts:
           - exp_labels: { severity: critical, glbp_cluster: shop, group: web }
             exp_annotations: { summary: "shop/web: 2 leaders at once; the network is probably partitioned", runbook: "runbook.md#glbpsplit" }
-  - name: a cluster splits between an old and a new agent
-    interval: 1m
-    input_series:
-      - { series: 'glbp_is_avg{job="glbpd",instance="a",group="web"}', values: '1+0x40' }
-      - { series: 'glbp_cluster_info{job="glbpd",instance="a",glbp_cluster="shop"}', values: '1+0x40' }
-      - { series: 'glbp_is_avg{job="glbpd",instance="b",group="web"}', values: '1+0x40' }
-    alert_rule_test:
-      - eval_time: 5m
-        alertname: GlbpSplit
-        exp_alerts:
-          - exp_labels: { severity: critical, group: web }
-            exp_annotations: { summary: "web: 2 leaders at once; the network is probably partitioned", runbook: "runbook.md#glbpsplit" }
-  - name: a target label separates clusters of old agents
-    interval: 1m
-    input_series:
-      - { series: 'glbp_is_avg{job="glbpd",instance="a",group="web",glbp_cluster="shop"}', values: '1+0x40' }
-      - { series: 'glbp_is_avg{job="glbpd",instance="b",group="web",glbp_cluster="blog"}', values: '1+0x40' }
-    alert_rule_test:
-      - { eval_time: 5m, alertname: GlbpSplit }
   - name: a healthy cluster does not hide a dead one
     interval: 1m
     input_series:

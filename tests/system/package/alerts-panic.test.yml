@@ -50,11 +50,3 @@ tests:
       - { series: 'glbp_gateway_weight{instance="a",group="web",node="bff-2",state="draining"}', values: '0+0x9' }
       - { series: 'glbp_gateway_healthy{instance="a",group="web",node="bff-2"}', values: '1+0x9' }
     alert_rule_test: [ *no_gateway, *gateway_down ]
-  - name: an agent before 0.17.0 is in panic mode
-    interval: 1m
-    input_series: [ *cluster, *not_degraded, *panic, *kept ]
-    alert_rule_test: [ *no_gateway, *gateway_down ]
-  - name: an agent before 0.17.0 lists a suspect gateway outside panic mode
-    interval: 1m
-    input_series: [ *cluster, *not_degraded, *kept, { series: 'glbp_panic{instance="a",group="web"}', values: '0+0x9' } ]
-    alert_rule_test: [ { eval_time: 4m, alertname: GlbpNoGateway }, { eval_time: 4m, alertname: GlbpGatewayDown } ]

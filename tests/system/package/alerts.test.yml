@@ -5,6 +5,7 @@ tests:
   - name: all gateways drain for a deploy and one keeps serving, until it fails
     interval: 1m
     input_series:
+      - { series: 'glbp_cluster_info{instance="bff-1",glbp_cluster="shop"}', values: '1+0x9' }
       - { series: 'glbp_degraded{group="web",instance="bff-1"}', values: '1+0x9' }
       - { series: 'glbp_gateway_weight{group="web",instance="bff-1",node="bff-1",state="draining"}', values: '0+0x9' }
       - { series: 'glbp_gateway_weight{group="web",instance="bff-1",node="bff-2",state="draining"}', values: '100+0x4 0+0x4' }
@@ -14,17 +15,18 @@ tests:
       - eval_time: 8m
         alertname: GlbpNoGateway
         exp_alerts:
-          - exp_labels: { severity: critical, group: web }
-            exp_annotations: { summary: "web: every gateway is down or draining", runbook: "runbook.md#glbpnogateway" }
+          - exp_labels: { severity: critical, glbp_cluster: shop, group: web }
+            exp_annotations: { summary: "shop/web: every gateway is down or draining", runbook: "runbook.md#glbpnogateway" }
   - interval: 1m
     input_series:
+      - { series: 'glbp_cluster_info{instance="bff-1",glbp_cluster="shop"}', values: '1+0x4' }
       - { series: 'glbp_degraded{group="web",instance="bff-1"}', values: '1+0x4' }
     alert_rule_test:
       - eval_time: 4m
         alertname: GlbpNoGateway
         exp_alerts:
-          - exp_labels: { severity: critical, group: web }
-            exp_annotations: { summary: "web: every gateway is down or draining", runbook: "runbook.md#glbpnogateway" }
+          - exp_labels: { severity: critical, glbp_cluster: shop, group: web }
+            exp_annotations: { summary: "shop/web: every gateway is down or draining", runbook: "runbook.md#glbpnogateway" }
   - interval: 1m
     input_series:
       - { series: 'glbp_has_avg{group="web",instance="bff-1"}', values: '0+0x4' }
@@ -45,22 +47,24 @@ tests:
             exp_annotations: { summary: "bff-1 has the same node name as another host", runbook: "runbook.md#glbpduplicatename" }
   - interval: 1m
     input_series:
+      - { series: 'glbp_cluster_info{instance="bff-1",glbp_cluster="shop"}', values: '1+0x4' }
       - { series: 'glbp_gateway_weight{group="web",node="bff-2",slot="2",state="down",instance="bff-1"}', values: '0+0x4' }
     alert_rule_test:
       - eval_time: 4m
         alertname: GlbpGatewayDown
         exp_alerts:
-          - exp_labels: { severity: warning, group: web, node: bff-2 }
-            exp_annotations: { summary: "web: the gateway of bff-2 is down", runbook: "runbook.md#glbpgatewaydown" }
+          - exp_labels: { severity: warning, glbp_cluster: shop, group: web, node: bff-2 }
+            exp_annotations: { summary: "shop/web: the gateway of bff-2 is down", runbook: "runbook.md#glbpgatewaydown" }
   - interval: 1m
     input_series:
+      - { series: 'glbp_cluster_info{instance="bff-1",glbp_cluster="shop"}', values: '1+0x4' }
       - { series: 'glbp_member_alive{group="web",node="bff-2",instance="bff-1"}', values: '0+0x4' }
     alert_rule_test:
       - eval_time: 4m
         alertname: GlbpAgentSilent
         exp_alerts:
-          - exp_labels: { severity: warning, group: web, node: bff-2 }
-            exp_annotations: { summary: "web: peers receive no hellos from bff-2", runbook: "runbook.md#glbpagentsilent" }
+          - exp_labels: { severity: warning, glbp_cluster: shop, group: web, node: bff-2 }
+            exp_annotations: { summary: "shop/web: peers receive no hellos from bff-2", runbook: "runbook.md#glbpagentsilent" }
   - interval: 1m
     input_series:
       - { series: 'glbp_draining{group="web",instance="bff-1"}', values: '1+0x300' }
@@ -99,14 +103,16 @@ tests:
             exp_annotations: { summary: "bff-1 has 2 warnings", runbook: "runbook.md#glbpwarnings" }
   - interval: 1m
     input_series:
+      - { series: 'glbp_cluster_info{instance="bff-1",glbp_cluster="shop"}', values: '1+0x4' }
+      - { series: 'glbp_cluster_info{instance="bff-2",glbp_cluster="shop"}', values: '1+0x4' }
       - { series: 'glbp_is_avg{group="web",instance="bff-1"}', values: '1+0x4' }
       - { series: 'glbp_is_avg{group="web",instance="bff-2"}', values: '1+0x4' }
     alert_rule_test:
       - eval_time: 4m
         alertname: GlbpSplit
         exp_alerts:
-          - exp_labels: { severity: critical, group: web }
-            exp_annotations: { summary: "web: 2 leaders at once; the network is probably partitioned", runbook: "runbook.md#glbpsplit" }
+          - exp_labels: { severity: critical, glbp_cluster: shop, group: web }
+            exp_annotations: { summary: "shop/web: 2 leaders at once; the network is probably partitioned", runbook: "runbook.md#glbpsplit" }
   - interval: 1m
     input_series:
       - { series: 'glbp_reload_successful{instance="bff-1"}', values: '0+0x8' }
@@ -163,6 +169,8 @@ tests:
             exp_annotations: { summary: "web: the certificate of the gateway on bff-1 has expired", runbook: "runbook.md#glbpgatewaycertificateexpiring" }
   - interval: 1m
     input_series:
+      - { series: 'glbp_cluster_info{instance="bff-1",glbp_cluster="shop"}', values: '1+0x300' }
+      - { series: 'glbp_cluster_info{instance="bff-2",glbp_cluster="shop"}', values: '1+0x300' }
       - { series: 'glbp_degraded{group="web",instance="bff-1"}', values: '0+0x300' }
       - { series: 'glbp_has_avg{group="web",instance="bff-1"}', values: '1+0x300' }
       - { series: 'glbp_is_avg{group="web",instance="bff-1"}', values: '1+0x300' }

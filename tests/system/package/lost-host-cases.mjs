@@ -11,8 +11,6 @@ const [DIES, LEAVES] = [2, 12];
 const MISSING = (/** @type {number} */ host) =>
   `peer bff-24 at 10.0.0.24 port 3222 is missing, last heard 2027-01-04T03:00:0${host % 3}Z: restore that host`;
 const neverHeard = (/** @type {string} */ address) => `peer ${address} port 3222 has never responded since this agent started: run glbpd there`;
-/** The first wording matches no pattern of the rules. From the second, they would take a wrong address. */
-const REWORDED = ['10.0.0.24 is gone', 'peer bff-24 port 3222 is gone from 10.0.0.24'];
 const STATE_FILE = 'the state file cannot be written: No space left on device';
 
 /** @type {(valueAt: (minute: number) => number | undefined) => string} */
@@ -24,14 +22,13 @@ const timeline = (valueAt) => Array.from({ length: MINUTES + 1 }, (_, minute) =>
  * @property {string} [labels] of the target
  * @property {string} [lostWarning] its warning once the lost host has left the pool
  * @property {string[]} [ownWarnings] those that it has all the time
- * @property {boolean} [hasGauge] it exports the lost host as glbp_peer_missing, as agents do from 0.20.0 on
  * @property {number[]} [unscraped] the minutes in which its scrape fails
  * @property {(minute: number) => boolean} [missesAt] when it misses the lost host
  */
 
 /** @type {(host: number, options?: Agent) => Series[]} */
 function agent(host, {
-  cluster = 'shop', labels = '', lostWarning = MISSING(host), ownWarnings = [], hasGauge = false, unscraped = [],
+  cluster = 'shop', labels = '', lostWarning = MISSING(host), ownWarnings = [], unscraped = [],
   missesAt = (minute) => minute >= LEAVES,
 } = {}) {
   const runs = (/** @type {number} */ minute) => (host !== HOSTS || minute < DIES) && !unscraped.includes(minute);
@@ -42,7 +39,7 @@ function agent(host, {
   /** @type {(before: number | undefined, whileListed: number | undefined) => (minute: number) => number | undefined} */
   const ofLostHost = (before, whileListed) => (minute) => (minute < DIES ? before : minute < LEAVES ? whileListed : undefined);
   const misses = (/** @type {number} */ minute) => Number(lostWarning !== '' && missesAt(minute));
-  const ownMissing = ownWarnings.filter((text) => text.startsWith('peer ')).length;
+  const ownMissing = ownWarnings.flatMap((text) => /^peer (.* port 3222) /.exec(text)?.[1] ?? []);
   return [
     { series: `up{${target}}`, values: timeline((minute) => Number(runs(minute))) },
     metric('glbp_cluster_info', `,glbp_cluster="${cluster}"`, () => 1),
@@ -52,10 +49,11 @@ function agent(host, {
     metric('glbp_member_alive', ',group="web",node="bff-24"', ofLostHost(1, 0)),
     metric('glbp_gateway_weight', ',group="web",node="bff-24",state="active"', ofLostHost(100, undefined)),
     metric('glbp_gateway_weight', ',group="web",node="bff-24",state="down"', ofLostHost(undefined, 0)),
-    metric('glbp_peers_missing', '', (minute) => misses(minute) + ownMissing),
+    metric('glbp_peers_missing', '', (minute) => misses(minute) + ownMissing.length),
     metric('glbp_warnings', '', (minute) => misses(minute) + ownWarnings.length),
     metric('glbp_warning', `,text="${lostWarning}"`, (minute) => misses(minute) || undefined),
-    ...(hasGauge ? [metric('glbp_peer_missing', ',peer="10.0.0.24 port 3222"', (minute) => misses(minute) || undefined)] : []),
+    metric('glbp_peer_missing', ',peer="10.0.0.24 port 3222"', (minute) => misses(minute) || undefined),
+    ...ownMissing.map((peer) => metric('glbp_peer_missing', `,peer="${peer}"`, () => 1)),
     ...ownWarnings.map((text) => metric('glbp_warning', `,text="${text}"`, () => 1)),
   ];
 }
@@ -131,44 +129,27 @@ const tests = [
     ],
   },
   {
-    name: 'agents whose warning has an unknown text alert by themselves',
-    input_series: site(() => ({ lostWarning: 'peer bff-24 on port 3222 of 10.0.0.24 is gone' }), 2),
-    alert_rule_test: [firing('GlbpPeerMissing', [1, 2].map((host) => about(host, `does not hear 1 ${PEERS}`)))],
-  },
-  ...REWORDED.flatMap((lostWarning) => [
-    {
-      name: `agents with the gauge and an older one are one alert, also with the warning "${lostWarning}"`,
-      input_series: site((host) => (host === 1 ? {} : { hasGauge: true, lostWarning }), 2),
-      alert_rule_test: [firing('GlbpPeerMissing', [severalMiss('shop')]), firing('GlbpWarnings', [])],
-    },
-    {
-      name: `agents with the gauge are one alert about one address, also with the warning "${lostWarning}"`,
-      input_series: site(() => ({ hasGauge: true, lostWarning }), 3),
-      alert_rule_test: [firing('GlbpPeerMissing', [severalMiss('shop')]), firing('GlbpWarnings', [])],
-    },
-  ]),
-  {
-    name: 'an agent with both the gauge and the warning counts once, even while its old series linger',
-    input_series: ['', ',site="east"'].flatMap((labels) => agent(1, { hasGauge: true, labels })),
-    alert_rule_test: [firing('GlbpPeerMissing', [{}, { site: 'east' }].map((labels) => about(1, `does not hear 1 ${PEERS}`, labels)))],
+    name: "the alert does not depend on the warning's text",
+    input_series: site(() => ({ lostWarning: 'peer bff-24 port 3222 is gone from 10.0.0.24' }), 3),
+    alert_rule_test: [firing('GlbpPeerMissing', [severalMiss('shop')]), firing('GlbpWarnings', [])],
   },
   ...Object.entries({
     restarts: { missesAt: (/** @type {number} */ minute) => minute >= LEAVES && minute !== EVENT },
     'cannot be scraped for five minutes': { unscraped: minutes(EVENT, EVENT + 4) },
   }).map(([fault, options]) => ({
     name: `the alert keeps firing while one of the two remaining agents ${fault}`,
-    input_series: site((host) => ({ hasGauge: true, ...(host === 2 && options) }), 2),
+    input_series: site((host) => (host === 2 ? options : {}), 2),
     alert_rule_test: minutes(LEAVES + 1, MINUTES).map((minute) => firing('GlbpPeerMissing', [severalMiss('shop')], minute)),
   })),
   {
     name: 'the alert resolves as soon as the host returns',
-    input_series: site(() => ({ hasGauge: true, missesAt: (minute) => minute >= LEAVES && minute < EVENT }), 2),
+    input_series: site(() => ({ missesAt: (minute) => minute >= LEAVES && minute < EVENT }), 2),
     alert_rule_test: [firing('GlbpPeerMissing', [severalMiss('shop')], EVENT - 1), firing('GlbpPeerMissing', [], EVENT)],
   },
   {
     // An agent that hears the host again looks like one that has just restarted. The delay is the accepted cost of that.
     name: 'if the host returns and one agent still misses it, the alert gains its instance after ten minutes',
-    input_series: site((host) => ({ hasGauge: true, missesAt: (minute) => minute >= LEAVES && (host === 1 || minute < EVENT) }), 2),
+    input_series: site((host) => ({ missesAt: (minute) => minute >= LEAVES && (host === 1 || minute < EVENT) }), 2),
     alert_rule_test: [
       firing('GlbpPeerMissing', [severalMiss('shop')], EVENT + 8),
       firing('GlbpPeerMissing', [about(1, `does not hear 1 ${PEERS}`)], EVENT + 11),

@@ -146,22 +146,3 @@ test('the limits of the site and of the pool leave each other, polls and the che
   for (const stream of streams) stream.destroy();
   await until('closed streams free their places', async () => (await status('/events/web')) === 200, 10000);
 });
-
-test('with an earlier setup without the client, a plain doctor passes once http.url is omitted', async (t) => {
-  const site = new Site(t);
-  const [omitted, , kept] = site.hosts;
-  const withoutPool = (text, name) => (name === 'glbpd-server.conf' ? change(text, /^# The pool.*/ms, '') : text);
-  const withoutUrl = (config) => ({ ...config, http: { ...config.http, url: undefined } });
-  await Promise.all(site.hosts.flatMap((host) => [host.startBff(), host.startNginx(siteFile(site.id), withoutPool)]));
-  for (const host of site.hosts) host.startAgent(host === kept ? undefined : withoutUrl);
-  await Promise.all(site.hosts.map((host) => host.untilInRotation(true)));
-  assert.match(await (await fetch(`${omitted.url}/pool/web`)).text(), /<title>shop/);
-
-  assert.match(await omitted.run('glbpctl doctor'), /nothing is wrong/);
-  const { status, output } = await kept.ctl('doctor');
-  assert.match(output, /not a pool/);
-  assert.equal(status, 1);
-
-  await omitted.bff.end();
-  await omitted.untilInRotation(false);
-});

@@ -1,16 +1,13 @@
 // The handover does no harm when something else is wrong too, or when the cluster is unusual.
 import assert from 'node:assert/strict';
-import { appendFileSync, existsSync, readFileSync } from 'node:fs';
-import { join, resolve } from 'node:path';
+import { appendFileSync, readFileSync } from 'node:fs';
+import { join } from 'node:path';
 import { describe, test } from 'node:test';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
 import { databaseHang, SETUPS } from '../../support/experiments/writes.mjs';
-import { commitOf } from '../../support/releases.mjs';
 import { eventually, until } from '../../support/wait.mjs';
 import { assertHandedOver, conditionOf, measure, pageMoves, servedBy } from './lib/orders.mjs';
-
-const RELEASE_0_9_0 = resolve('build/releases', commitOf('0.9.0'), 'build/bin/glbpd');
 
 /** Outlasts the grace period after which a 503 would reset the connections. */
 const FAULT_MS = 12_000;
@@ -18,16 +15,6 @@ const FAULT_MS = 12_000;
 const gatewaysInRotation = async (host) => (await host.status()).groups[0].gateways.filter(({ weight }) => weight > 0).length;
 
 const ordersSeenBy = (host) => readFileSync(join(host.dir, 'access.log'), 'utf8').split('"POST ').length - 1;
-
-/** 0.9.0 knows neither the handover nor tls://. */
-async function rollBack(host) {
-  for (const service of ['handover', 'forwarder', 'agent']) await host.stop(service);
-  host.glbpd = RELEASE_0_9_0;
-  host.configure({ checks: ['http://127.0.0.1:8008/health', 'tcp://127.0.0.1:443'] });
-  host.start('agent', 'forwarder');
-  await host.site.settled();
-  assert.equal((await host.status()).version, '0.9.0');
-}
 
 /** A page that keeps sending has 160 requests waiting by its end. */
 const nginxHang = {
@@ -132,23 +119,4 @@ describe('the handover and a second fault', SIDE_BY_SIDE, () => {
   test('if nginx hangs until the browser queues requests, none is doubled, and those that fail are not applied', async () => {
     assertHandedOver(await measure(SETUPS.address, { ...nginxHang, maxWaiting: undefined }), { reloads: Infinity });
   });
-
-  for (const [fault, inject, statuses] of [
-    ['a database that hangs', databaseHang(FAULT_MS).inject, []],
-    ['a graceful restart', ({ host }) => host.restartBff(), ['502']],
-  ]) {
-    test(`if a host of 0.9.0 holds the address, ${fault} on another doubles none`, async (t) => {
-      if (!existsSync(RELEASE_0_9_0)) return t.skip('needs the Git history, to build 0.9.0');
-      assertHandedOver(await measure(SETUPS.address, {
-        orderMs: 4000,
-        async prepare(shop) {
-          const holder = await shop.holder();
-          await rollBack(holder);
-          await shop.openPageAt(shop.site.others(holder)[0]);
-          assert.equal(await shop.holder(), holder);
-        },
-        inject: (shop) => Promise.all([inject(shop), pageMoves(shop)]),
-      }), { statuses });
-    });
-  }
 });

@@ -1,4 +1,4 @@
-// Raw requests for the comparison with 0.2.0. Each character is one byte.
+// Raw requests for raw-requests.test.mjs. Each character is one byte.
 export const request = (line, fields = '', body = '') => `${line} HTTP/1.1\r\nHost: localhost\r\n${fields}\r\n${body}`;
 const get = (fields, body) => request('GET /pool', fields, body);
 const post = (body) => request('POST /v3/discovery:endpoints', `Content-Length: ${body.length}\r\n`, body);
@@ -49,7 +49,7 @@ export const LARGE = [
   post('{"resource_names":["web"]}'.padEnd(256 * 1024)),
 ];
 
-/** By the status that they get now. */
+/** By the status that they get. */
 export const REJECTED = {
   400: [
     ...[`${CHUNKED}Content-Length: 0`, 'Content-Length: 0\r\nContent-Length: 0', 'Content-Length: +0', 'Content-Length: 0, 0',
@@ -70,7 +70,7 @@ export const REJECTED = {
   505: [get().replace('1.1', '2.0')],
 };
 
-/** 0.2.0 served these with some version of libmicrohttpd. A proxy may see the request end elsewhere. */
+/** A proxy may see these requests end elsewhere. */
 export const AMBIGUOUS = [
   get('X: a\r\n Content-Length: 5\r\n'),
   get(CHUNKED, '1\nx\n0\n\n'),

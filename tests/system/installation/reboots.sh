@@ -1,36 +1,11 @@
 # shellcheck shell=bash
-# Reboots of bff-1 with and without glbpd-drain@bff, and the drop-ins of earlier releases. Users send POSTs, which the client does not retry.
-: "${dir:?}"
-DROP_IN=/etc/systemd/system/bff.service.d/drain.conf
+# Reboots of bff-1 with and without glbpd-drain@bff. Users send POSTs, which the client does not retry.
 
 # without_drain_unit COMMAND…: runs it while no host has the unit.
 without_drain_unit() {
     on_all systemctl -q disable --now glbpd-drain@bff && "$@"
     local status=$?
     on_all systemctl -q enable --now glbpd-drain@bff && return $status
-}
-
-# block_of_release COMMIT PAGE SECTION
-block_of_release() {
-    # lint/manual: the page of a release does not change.
-    git show "$1:$2" >"$dir/old-page" && node tests/support/code-blocks.mjs "$dir/old-page" --section "$3"
-}
-
-# install_drop_in COMMIT: that release's, on bff-1.
-install_drop_in() {
-    block_of_release "$1" docs/deploys.md systemd | on 1 install -Dm 644 /dev/stdin $DROP_IN && on 1 systemctl daemon-reload
-}
-
-# run_upgrade_step COMMAND…: runs on bff-1 the block that the command prints.
-run_upgrade_step() {
-    local step
-    step=$("$@") && on 1 sh -ec "$step"
-}
-
-replace_drop_in() {
-    run_upgrade_step node tests/support/code-blocks.mjs docs/upgrades/older.md --containing 'enable --now glbpd-drain@bff' &&
-        on 1 systemctl -q is-active glbpd-drain@bff &&
-        ! on 1 systemctl show bff | grep glbpctl
 }
 
 # Returns when the gateway is back in rotation.
