@@ -19,12 +19,10 @@
 
 #define FILE_MAX (4U << 20)
 
-/* Fills a new draft from the parsed file; json NULL: the defaults. Returns whether the file has
- * variables. */
-static bool make_draft(json_t *json, bool expand, struct glbp_errors *collected,
-                       struct glbp_draft *ret)
+/* Fills a new draft from the parsed file; json NULL: the defaults. */
+static void make_draft(json_t *json, struct glbp_errors *collected, struct glbp_draft *ret)
 {
-    struct glbp_normalizer normalizer = {.errors = collected, .expand = expand};
+    struct glbp_normalizer normalizer = {.errors = collected};
     *ret = (struct glbp_draft){.config = glbp_config_new()};
     collected->no_memory |= ret->config == NULL;
     if (ret->config != NULL && json != NULL) {
@@ -39,20 +37,6 @@ static bool make_draft(json_t *json, bool expand, struct glbp_errors *collected,
         glbp_read(ret, collected);
     if (!collected->no_memory)
         glbp_rules(ret, collected);
-    return normalizer.has_variables;
-}
-
-/* Version 0.1 had no variables, and a file that was valid then must keep its meaning. So without
- * expand_env, they are expanded only if the literal reading is invalid. */
-static bool should_expand(const struct glbp_draft *literal, struct glbp_errors *collected)
-{
-    if (json_is_boolean(glbp_draft_given(literal->json, NULL, "expand_env")))
-        return literal->expand_env;
-    if (collected->n == 0)
-        glbp_notice(collected, NULL,
-                    "${...} is not expanded, because this file is also valid with it as literal "
-                    "text: set \"expand_env\" to true or false");
-    return collected->n > 0;
 }
 
 /* Builds a config from `json` (NULL: the defaults). Prints the errors and returns their number. */
@@ -60,12 +44,7 @@ static int build(json_t *json, struct glbp_errors *collected, FILE *errors,
                  struct glbp_config **ret)
 {
     struct glbp_draft draft;
-    if (make_draft(json, false, collected, &draft) && should_expand(&draft, collected)) {
-        glbp_draft_fini(&draft);
-        glbp_config_unref(draft.config);
-        glbp_errors_clear(collected);
-        (void)make_draft(json, true, collected, &draft);
-    }
+    make_draft(json, collected, &draft);
     glbp_draft_fini(&draft);
     if (draft.config == NULL || collected->no_memory || collected->n > 0) {
         glbp_config_unref(draft.config);

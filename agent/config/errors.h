@@ -58,7 +58,4 @@ char *glbp_errors_copy(struct glbp_errors *errors, const char *text);
  */
 int glbp_errors_report(struct glbp_errors *errors, FILE *out);
 
-/* Discards all errors and notices. */
-void glbp_errors_clear(struct glbp_errors *errors);
-
 #endif

@@ -135,7 +135,7 @@ static void print_members(FILE *out, const char *prefix, const char *last)
     const char *separator = "";
     for (size_t i = 0; i < glbp_settings_n; i++) {
         const char *name = glbp_settings_name(&glbp_settings[i], prefix);
-        if (name == NULL || glbp_settings[i].deprecated)
+        if (name == NULL)
             continue;
         if (pending[0] != '\0') {
             (void)fprintf(out, "%s%s", separator, pending);

@@ -6,6 +6,7 @@
 
 #include <errno.h>
 #include <fcntl.h>
+#include <openssl/crypto.h>
 #include <stdio.h>
 #include <string.h>
 #include <sys/stat.h>
@@ -15,28 +16,27 @@
     "does not contain a key of 64 hex digits: copy it from another host, or for a new cluster "    \
     "generate one with glbpctl genkey"
 
-static int hex(char c)
-{
-    static const char digits[] = "0123456789abcdef";
-    const char *at = c >= 'A' && c <= 'F' ? strchr(digits, c - 'A' + 'a') : strchr(digits, c);
-    return at == NULL ? -1 : (int)(at - digits);
-}
-
-/* Accepts 64 hex digits. Skips all that is not visible ASCII, such as white space, a byte order
- * mark and the zero bytes of UTF-16. */
+/* Accepts 64 hex digits. Skips all that is not visible ASCII, such as white space and a byte order
+ * mark. */
 static bool parse(const char *text, size_t len, uint8_t ret[GLBP_KEY_LEN])
 {
     size_t digits_n = 0;
     for (size_t i = 0; i < len; i++) {
         if ((uint8_t)text[i] <= ' ' || (uint8_t)text[i] > '~')
             continue;
-        int digit = hex(text[i]);
+        int digit = OPENSSL_hexchar2int((unsigned char)text[i]);
         if (digit < 0 || digits_n == 2UL * GLBP_KEY_LEN)
             return false;
         ret[digits_n / 2] = (uint8_t)(digits_n % 2 == 0 ? digit << 4 : ret[digits_n / 2] | digit);
         digits_n++;
     }
     return digits_n == 2UL * GLBP_KEY_LEN;
+}
+
+/* The first character after a byte order mark has a zero byte. */
+static bool is_utf16(const char *text, ssize_t len)
+{
+    return len >= 4 && memchr(text, '\0', 4) != NULL;
 }
 
 static const char *read_fd(int fd, uint8_t ret[GLBP_KEY_LEN], char *buf)
@@ -55,12 +55,16 @@ static const char *read_fd(int fd, uint8_t ret[GLBP_KEY_LEN], char *buf)
     char text[512];
     ssize_t len = read(fd, text, sizeof(text));
     uint8_t key[GLBP_KEY_LEN];
-    bool good = len >= 0 && len < (ssize_t)sizeof(text) && parse(text, (size_t)len, key);
-    if (good)
+    const char *why = NULL;
+    if (is_utf16(text, len))
+        why = "is not UTF-8 text (UTF-16?): save the file as UTF-8";
+    else if (len < 0 || len == (ssize_t)sizeof(text) || !parse(text, (size_t)len, key))
+        why = FORM;
+    else
         memcpy(ret, key, sizeof(key));
     explicit_bzero(text, sizeof(text));
     explicit_bzero(key, sizeof(key));
-    return good ? NULL : FORM;
+    return why;
 }
 
 const char *glbp_keyfile_read(const char *path, uint8_t ret[GLBP_KEY_LEN], char *buf)

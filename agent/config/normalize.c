@@ -12,6 +12,8 @@
 #include "agent/config/spelling.h"
 #include "agent/config/variables.h"
 
+#define EXPAND_ENV "expand_env"
+
 static json_t *normalize_object(struct glbp_normalizer *normalizer, json_t *object,
                                 const char *prefix, const struct glbp_path *path);
 
@@ -44,18 +46,17 @@ static char *source_text(struct glbp_errors *errors, const struct glbp_path *pat
 
 /*
  * Copies `text`, expanding variables, or returns NULL after an error. The arguments of a command
- * stay literal, because a shell may expand them.
+ * stay literal, because a shell may expand them. So does the setting that turns variables off.
  */
 static char *string_text(struct glbp_normalizer *normalizer, const struct glbp_setting *row,
                          const char *text, const struct glbp_path *path)
 {
     bool is_argument = row->form == GLBP_FORM_COMMAND && path->index > 0;
-    bool has_variable = !is_argument && strstr(text, "${") != NULL;
-    normalizer->has_variables |= has_variable;
-    normalizer->has_host_name |= has_variable && strstr(text, "HOSTNAME") != NULL;
-    return has_variable && normalizer->expand
-               ? glbp_variables_expand(text, path, normalizer->errors)
-               : glbp_errors_copy(normalizer->errors, text);
+    bool is_literal = !normalizer->expand || is_argument || strcmp(row->path, EXPAND_ENV) == 0;
+    if (is_literal || strstr(text, "${") == NULL)
+        return glbp_errors_copy(normalizer->errors, text);
+    normalizer->has_host_name |= strstr(text, "HOSTNAME") != NULL;
+    return glbp_variables_expand(text, path, normalizer->errors);
 }
 
 /*
@@ -275,8 +276,28 @@ static json_t *normalize_object(struct glbp_normalizer *normalizer, json_t *obje
     return result;
 }
 
+/* Whether the file sets expand_env to false, in any spelling. */
+static bool turns_variables_off(struct glbp_normalizer *normalizer, json_t *root)
+{
+    const char *key;
+    json_t *value;
+    json_object_foreach(root, key, value)
+    {
+        if (strcasecmp(key, EXPAND_ENV) != 0)
+            continue;
+        json_t *setting =
+            normalize_scalar(normalizer, glbp_settings_find("", key), value, GLBP_AT(NULL, key));
+        bool is_off = json_is_false(setting);
+        normalizer->errors->no_memory |= setting == NULL;
+        json_decref(setting);
+        return is_off;
+    }
+    return false;
+}
+
 json_t *glbp_normalize(struct glbp_normalizer *normalizer, json_t *root)
 {
+    normalizer->expand = !turns_variables_off(normalizer, root);
     json_t *result = normalize_object(normalizer, root, "", NULL);
     normalizer->errors->no_memory |= result == NULL;
     return result;

@@ -9,9 +9,8 @@
 
 struct glbp_normalizer {
     struct glbp_errors *errors;
-    bool expand;        /* replace ${NAME}; else it is literal text */
-    bool has_variables; /* result: `expand` makes a difference for this file */
-    bool has_host_name; /* one of them may be ${HOSTNAME} */
+    bool expand;        /* replace ${NAME}; glbp_normalize() sets it from the file */
+    bool has_host_name; /* result: one of the variables may be ${HOSTNAME} */
 };
 
 /* Returns a new reference; NULL only when out of memory. A value that cannot be converted is kept

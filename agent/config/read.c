@@ -190,11 +190,6 @@ static void read_enum(struct config_reader *reader, const struct glbp_setting *r
         wrong_type(reader, json, path, "a string");
         return;
     }
-    if (row->renamed.from != NULL && strcmp(text, row->renamed.from) == 0) {
-        glbp_notice(reader->errors, path, "\"%s\" is deprecated and read as \"%s\"", text,
-                    row->renamed.to);
-        text = row->renamed.to;
-    }
     for (uint32_t i = 0; row->names[i] != NULL; i++) {
         if (strcmp(row->names[i], text) == 0) {
             store(field(reader, row), row->size, row->min + i);
@@ -420,9 +415,6 @@ static void read_value(struct config_reader *reader, const struct glbp_setting *
                        const struct glbp_path *path)
 {
     char prefix[GLBP_SETTING_PATH_SIZE];
-    if (row->deprecated)
-        glbp_notice(reader->errors, path, "%s", row->help);
-
     switch (row->kind) {
     case GLBP_KIND_OBJECT:
         snprintf(prefix, sizeof(prefix), "%s.", row->path);

@@ -75,10 +75,6 @@ struct glbp_setting {
     const char *short_for;    /* UINT: the sibling object whose `shorthand` this setting sets */
     const char *example;      /* TEXTS, URLS, UINTS: the elements of a valid list, for errors */
     const char *help;
-    bool deprecated; /* accepted with a notice, which is `help` */
-    struct {
-        const char *from, *to;
-    } renamed; /* ENUM: a deprecated name and its replacement */
     struct glbp_setting_fixed fixed;
     /* What applies a change, as documented. NULL: a restart if it is `fixed`, or else a reload. */
     const char *applied_by;

@@ -74,7 +74,7 @@ static const char *applied_by(const struct glbp_setting *row)
         return "restart";
     bool is_section = row->kind == GLBP_KIND_OBJECT && row->shown == NULL;
     bool is_frontend = strncmp(row->path, "frontend", strlen("frontend")) == 0;
-    return is_section || is_frontend || row->deprecated ? "" : "reload";
+    return is_section || is_frontend ? "" : "reload";
 }
 
 static void print_markdown(FILE *out)

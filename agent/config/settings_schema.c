@@ -38,12 +38,8 @@ static json_t *enum_schema(const struct glbp_setting *row)
     json_t *names = json_array();
     for (const char *const *name = row->names; *name != NULL; name++)
         json_array_append_new(names, json_string(*name));
-    json_t *choices = json_pack("[{so}, {s[ss], so}]", "enum", names, "type", "string", "null",
-                                "pattern", any_case(row->names));
-    if (row->renamed.from != NULL)
-        json_array_append_new(choices,
-                              json_pack("{ss, sb}", "const", row->renamed.from, "deprecated", 1));
-    return json_pack("{so}", "anyOf", choices);
+    return json_pack("{s[{so}, {s[ss], so}]}", "anyOf", "enum", names, "type", "string", "null",
+                     "pattern", any_case(row->names));
 }
 
 /* An object whose member names the user chooses. */
@@ -119,8 +115,6 @@ static json_t *setting_schema(const struct glbp_setting *row)
                                    ? json_string(row->help)
                                    : json_sprintf("%s (default: %s)", row->help, row->shown));
     json_object_update_new(schema, value_schema(row));
-    if (row->deprecated)
-        json_object_set_new(schema, "deprecated", json_true());
     if (row->shown != NULL)
         return schema;
     if (row->kind == GLBP_KIND_UINT)

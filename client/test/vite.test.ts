@@ -6,17 +6,20 @@ import { hostname, tmpdir } from 'node:os'
 import { join } from 'node:path'
 import { build, createServer, resolveConfig, type InlineConfig } from 'vite'
 import { afterEach, describe, expect, it, onTestFinished, vi } from 'vitest'
-import glbp, { configPath, parseFrontend } from '../src/vite/index.js'
+import { readConfig } from '../src/vite/config.js'
+import glbp from '../src/vite/index.js'
+import { configPath } from '../src/vite/path.js'
 
 const folders: string[] = []
 afterEach(() => folders.splice(0).forEach((folder) => rmSync(folder, { recursive: true })))
-function folder(config: string): string {
+function folder(config: string | Buffer): string {
   const made = mkdtempSync(join(tmpdir(), 'glbp-vite-'))
   folders.push(made)
   writeFileSync(join(made, 'gateway.json'), config)
   writeFileSync(join(made, 'main.js'), 'import { agents, gateways } from "virtual:glbp"\nexport { agents, gateways }\n')
   return made
 }
+const readFrontend = (config: string | Buffer) => readConfig(join(folder(config), 'gateway.json')).frontend
 const GOOD = '{"frontend": {"agents": ["https://a1/pool/web"], "gateways": [{"url": "https://g1", "weight": 50}]}}'
 
 describe('the path of a config', () => {
@@ -39,38 +42,57 @@ describe('the path of a config', () => {
 })
 
 describe('the config', () => {
-  it('may hold the section alone, and begin with a byte order mark', () => {
-    expect(parseFrontend(`\uFEFF${GOOD}`, 'g.json')).toEqual({
+  it('may hold the section alone', () => {
+    expect(readFrontend(GOOD)).toEqual({
       agents: ['https://a1/pool/web'], gateways: [{ url: 'https://g1', weight: 50 }],
     })
   })
   it('may be a bare list of gateways', () => {
-    expect(parseFrontend('[{"url": "https://g1", "weight": 50}, "/"]', 'g.json'))
+    expect(readFrontend('[{"url": "https://g1", "weight": 50}, "/"]'))
       .toEqual({ agents: [], gateways: [{ url: 'https://g1', weight: 50 }, '/'] })
-    expect(() => parseFrontend('[{"url": "g1"}]', 'g.json')).toThrow(/g\.json:1:10: .*gateways\[0\]\.url: "g1" is not a URL/)
+    expect(() => readFrontend('[{"url": "g1"}]')).toThrow(/gateway\.json:1:10: .*gateways\[0\]\.url: "g1" is not a URL/)
   })
   it("may be a hand-written scheduler's list, whose alive: false reaches the client", () => {
     const list = [{ url: 'https://g1', weight: 10, alive: true, latency: 50 }, { url: 'https://g2', alive: false, latency: 0.5 }]
     for (const config of [list, { frontend: { gateways: list } }])
-      expect(parseFrontend(JSON.stringify(config), 'g.json').gateways).toEqual([{ url: 'https://g1', weight: 10 }, { url: 'https://g2', alive: false }])
+      expect(readFrontend(JSON.stringify(config)).gateways).toEqual([{ url: 'https://g1', weight: 10 }, { url: 'https://g2', alive: false }])
   })
   it('the example of the agent\'s tests is read', () => {
     const example = new URL('../../tests/golden/config/03-only-frontend.json', import.meta.url)
-    expect(parseFrontend(readFileSync(example, 'utf8'), 'g.json').agents.length).toBeGreaterThan(0)
+    expect(readFrontend(readFileSync(example, 'utf8')).agents.length).toBeGreaterThan(0)
   })
   it.each([
-    ['{\n"state_dir": "C:\\ASR\\config"}', /g\.json:2:14: .*twice/], ['{\n\n"state_dir": "C:\\new\\test"}', /g\.json:3:14: .*twice/],
-    ['{"a": 1', /g\.json:1:8: close brace expected/], ['{}', /no "frontend": add .*agents/], ['null', /no "frontend"/],
-    ['{"frontend": {}}', /name agents or gateways/], ['{"frontend": {"agents": "x"}}', /g\.json:1:25: frontend\.agents\[0\]: "x" is not a URL/],
+    ['{\n"state_dir": "C:\\ASR\\config"}', /gateway\.json:2:14: .*twice/], ['{\n\n"state_dir": "C:\\new\\test"}', /gateway\.json:3:14: .*twice/],
+    ['{"a": 1', /gateway\.json:1:8: close brace expected/], ['{}', /no "frontend": add .*agents/], ['null', /no "frontend"/],
+    ['{"frontend": {}}', /name agents or gateways/], ['{"frontend": {"agents": "x"}}', /gateway\.json:1:25: frontend\.agents\[0\]: "x" is not a URL/],
     ['{"frontend": {"agents": [], "gateways": []}}', /name agents or gateways/],
     ['{"frontend": {"agents": ["ftp://a"]}}', /frontend\.agents\[0\]: .*neither HTTP/],
     ['{"frontend": {"agents": ["http://a?key=secret"]}}', /"http:..a\?…" contains a query/],
     ['{"frontend": {"gateways": [{"url": "http://g", "weight": -1}]}}', /frontend\.gateways\[0\]\.weight: -1 is not .*65535/],
     ['{"frontend": {"gateways": [{"url": "http://g", "wieght": 1}]}}', /gateways\[0\]\.wieght is unknown: use url, weight/],
     ['{"frontend": {"gateways": [{"weight": 1}]}}', /gateways\[0\]\.url is required/],
-    ['{"frontend": {"agent": ["http://a"]}}', /g\.json:1:15: frontend\.agent is unknown: use agents, gateways/],
-    ['{"frontend": []}', /frontend: .*not an object/], ['', /g\.json: the file is empty: write .*agents/], ['\uFEFF \n', /is empty/],
-  ])('%j says what is wrong', (text, what) => expect(() => parseFrontend(text, 'g.json')).toThrow(what))
+    ['{"frontend": {"agent": ["http://a"]}}', /gateway\.json:1:15: frontend\.agent is unknown: use agents, gateways/],
+    ['{"frontend": []}', /frontend: .*not an object/], ['', /gateway\.json: the file is empty: write .*agents/], [' \n', /is empty/],
+  ])('%j says what is wrong', (text, what) => expect(() => readFrontend(text)).toThrow(what))
+})
+
+describe("the config's encoding", () => {
+  const withSite = (site: string) => `[\r\n  // 网关\r\n  {"url": "/", "labels": {"site": "${site}"}}\r\n]\r\n`
+  const utf16 = (text: string) => Buffer.from(text, 'utf16le')
+
+  it('may be UTF-8 with a byte order mark and CRLF', () => {
+    expect(readFrontend(Buffer.from(`\uFEFF${withSite('北京')}`)).gateways).toEqual([{ url: '/', labels: { site: '北京' } }])
+  })
+  it.each([
+    ['GBK', Buffer.from('[{"url": "/", "labels": {"site": "\xb1\xb1\xbe\xa9"}}]', 'latin1')],
+    ['UTF-16LE with a byte order mark', utf16(`\uFEFF${withSite('北京')}`)],
+    ['UTF-16BE with a byte order mark', utf16(`\uFEFF${withSite('北京')}`).swap16()],
+    ['UTF-16LE without a byte order mark', utf16(withSite('北京'))],
+    ['UTF-16LE that holds only ASCII', utf16(GOOD)],
+    ['UTF-16BE that holds only ASCII', utf16(GOOD).swap16()],
+  ])('%s gets the advice to save the file as UTF-8', (_, bytes) => {
+    expect(() => readFrontend(bytes)).toThrow(/gateway\.json: is not UTF-8 text: save the file as UTF-8$/)
+  })
 })
 
 describe("the agent's syntax", () => {
@@ -80,20 +102,20 @@ describe("the agent's syntax", () => {
 
   it.each(forms.filter(({ name }) => name.startsWith('frontend:')))('$name', ({ text, env = {}, same_as: clean, error }) => {
     for (const [name, value] of Object.entries(env)) vi.stubEnv(name, value)
-    if (error) return expect(() => parseFrontend(text, 'g.json')).toThrow(`g.json:${error.split(' ')[0]} `)
-    const { agents, gateways } = parseFrontend(text, 'g.json')
+    if (error) return expect(() => readFrontend(text)).toThrow(`gateway.json:${error.split(' ')[0]} `)
+    const { agents, gateways } = readFrontend(text)
     expect({ agents, gateways: gateways.map((url) => (typeof url === 'string' ? { url } : url)) })
       .toEqual({ agents: [], gateways: [], ...clean!.frontend })
   })
   it('needs only the variables in `frontend`, and names one that is unset', () => {
     vi.stubEnv('HOSTNAME', undefined)
-    const read = (agents: string, more = {}) => parseFrontend(JSON.stringify({ node: '${GLBP_UNSET}', frontend: { agents }, ...more }), 'g.json').agents
+    const read = (agents: string, more = {}) => readFrontend(JSON.stringify({ node: '${GLBP_UNSET}', frontend: { agents }, ...more })).agents
     expect(read('/${HOSTNAME}/$${A}')).toEqual([`/${hostname()}/\${A}`])
     expect(read('/${A}', { expand_env: false })).toEqual(['/${A}'])
     expect(() => read('/${GLBP_UNSET}')).toThrow(/GLBP_UNSET is not set/)
   })
   it('takes a number as a label, with the text that the file has', () => {
-    const read = (label: string) => parseFrontend(`[{"url": "/", "labels": {"v": ${label}}}]`, 'g.json').gateways
+    const read = (label: string) => readFrontend(`[{"url": "/", "labels": {"v": ${label}}}]`).gateways
     expect(read('2')).toEqual([{ url: '/', labels: { v: '2' } }])
     expect(read('2.10')).toEqual([{ url: '/', labels: { v: '2.10' } }])
   })

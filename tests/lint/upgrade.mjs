@@ -1,5 +1,5 @@
 // deploy/upgrade/check.sh ignores the errors of check-config that a unit's drop-in may cure, and knows them by their wording.
-// It also runs older programs, so it cannot ask for data instead. This check provokes each such error in the built glbpctl.
+// It also runs the installed release, so it cannot ask for data instead. This check provokes each such error in the built glbpctl.
 import { execFileSync, spawnSync } from 'node:child_process';
 import { mkdtempSync, rmSync, writeFileSync } from 'node:fs';
 import { tmpdir } from 'node:os';
@@ -9,7 +9,7 @@ import { builtAgent, finish, read } from './files.mjs';
 const SCRIPT = 'deploy/upgrade/check.sh';
 /** The patterns are those for a unit that may set the variable LEVEL, which this line of the file uses. */
 const VARIABLE_LINE = 2;
-const WITH_VARIABLE = `{ "expand_env": true,${'\n'.repeat(VARIABLE_LINE - 1)}"log": { "level": "\${LEVEL}" } }`;
+const WITH_VARIABLE = `{${'\n'.repeat(VARIABLE_LINE - 1)}"log": { "level": "\${LEVEL}" } }`;
 const MISSING = '/nonexistent/file';
 
 /** @typedef {{ name: string, config: string, env?: Record<string, string> }} Sample */
@@ -63,7 +63,7 @@ const doubtful = DOUBTFUL.map(provoke);
 
 finish([
   ...doubtful.filter((sample) => !isIgnored(sample)).map(({ name, error }) =>
-    ({ line: 1, text: `${name} would stop a sound upgrade: add a pattern for "${error}", and keep those for older releases` })),
+    ({ line: 1, text: `${name} would stop a sound upgrade: add a pattern for "${error}", and keep those for the last release` })),
   ...CERTAIN.map(provoke).filter(isIgnored).map(({ name, error }) =>
     ({ line: 1, text: `${name} would not stop the upgrade: let no pattern match "${error}"` })),
   ...patterns.filter(({ pattern }) => !doubtful.some(({ error }) => matches(pattern, error))).map(({ line, pattern }) =>

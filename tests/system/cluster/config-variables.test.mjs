@@ -1,4 +1,4 @@
-// Environment variables and deprecated settings, with real programs.
+// Environment variables, with real programs.
 import assert from 'node:assert/strict';
 import { spawnSync } from 'node:child_process';
 import { chmodSync } from 'node:fs';
@@ -17,7 +17,7 @@ clusterTest('one file serves two hosts', { n: 2, started: false }, async (cluste
     node: '${HOSTNAME}', state_dir: '${DIR}/state', control: '${DIR}/control',
     auth: { keys: { id: '1', file: key } },
     http: { listen: ':8080', cors: 'https://*.example.com/' },
-    groups: { url: 'http://10.77.0.${N}:3000', weighting: { max: '${N}0' }, max_forwarders: 4,
+    groups: { url: 'http://10.77.0.${N}:3000', weighting: { max: '${N}0' },
       checks: { exec: ['/bin/sh', '-c', 'OWN=1; test "${OWN}" = 1'] } },
   };
   for (const host of cluster.hosts) {
@@ -31,8 +31,7 @@ clusterTest('one file serves two hosts', { n: 2, started: false }, async (cluste
   assert.equal(headers['access-control-allow-origin'], 'https://shop.example.com');
   assert.deepEqual(JSON.parse(body).gateways.map(({ id, url, weight }) => [id, url, weight]).sort(),
     [['bff-1', 'http://10.77.0.1:3000', 10], ['bff-2', 'http://10.77.0.2:3000', 20]]);
-  assert.match(first.agentLog(), /GLBP-5-CONFIG.*max_forwarders: deprecated.*max_members/);
-  assert.match(run(GLBPCTL, ['-s', join(first.dir, 'control'), 'reload']), /^nothing changed\n.*deprecated/);
+  assert.match(run(GLBPCTL, ['-s', join(first.dir, 'control'), 'reload']), /^nothing changed/);
 });
 
 /** Runs check-config in a private /etc, whose gateway.json uses ROLE and N. */

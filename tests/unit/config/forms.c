@@ -59,7 +59,7 @@ START_TEST(hostname_is_always_set)
     char host[256] = "";
     ck_assert_int_eq(gethostname(host, sizeof(host) - 1), 0);
     unsetenv("HOSTNAME");
-    struct glbp_config *config = parse("{\"expand_env\": true, \"state_dir\": \"/${HOSTNAME}\"}");
+    struct glbp_config *config = parse("{\"state_dir\": \"/${HOSTNAME}\"}");
     ck_assert_str_eq(config->state_dir + 1, host);
     glbp_config_unref(config);
 }

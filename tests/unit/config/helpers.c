@@ -131,6 +131,11 @@ static const struct {
     {"2026-12-31T23:59:59Z", 1798761599000},
     {"2026-12-31T23:59:59.5Z", 1798761599500},
     {"2026-12-31T23:59:59.123456Z", 1798761599123},
+    {"2026-12-31 23:59:59Z", 1798761599000},
+    {"2026-12-31t23:59:59z", 1798761599000},
+    {"2027-01-01T05:29:59.5+05:30", 1798761599500},
+    {"2026-12-31T20:29:59-0330", 1798761599000},
+    {"2000-1-1T00:00:00Z", 946684800000},
     {"2028-02-29T00:00:00Z", 1835395200000},
     {"9999-12-31T23:59:59Z", 253402300799000},
     {"2026-02-29T00:00:00Z", 0},
@@ -143,7 +148,11 @@ static const struct {
     {"2026-01-01T00:00:00", 0},
     {"2026-01-01T00:00:00+24:00", 0},
     {"2026-01-01 00:00:00", 0},
-    {"2026-1-1T00:00:00Z", 0},
+    {"2026-01-01T00:00:00+01:60", 0},
+    {"2026-01-01T00:00:00+1", 0},
+    {"2026-01-01T00:00Z", 0},
+    {"2026-01-01", 0},
+    {"26-01-01T00:00:00Z", 0},
     {"2026-01-01T00:00:00Z ", 0},
     {"1999-12-31T23:59:59Z", 0},
     {"0000-01-01T00:00:00Z", 0},
@@ -319,10 +328,11 @@ static const struct {
     {BYTES("\xef\xbb\xbf" HALF_KEY "\n"), false},
 };
 
-/* Returns whether the text loads. If so, it must be the key HALF_KEY HALF_KEY. */
-static bool loads_as_key(const char *content, size_t len)
+/* Returns why the text does not load. If it does, it must be the key HALF_KEY HALF_KEY. */
+static const char *key_error(const char *content, size_t len)
 {
-    char path[] = "/tmp/glbp-keyXXXXXX", buf[GLBP_KEYFILE_WHY_SIZE];
+    static char buf[GLBP_KEYFILE_WHY_SIZE];
+    char path[] = "/tmp/glbp-keyXXXXXX";
     close(mkstemp(path));
     write_file(path, content, len, 0600);
     uint8_t key[GLBP_KEY_LEN];
@@ -330,19 +340,23 @@ static bool loads_as_key(const char *content, size_t len)
     unlink(path);
     for (size_t i = 0; why == NULL && i < sizeof(key); i++)
         ck_assert_uint_eq(key[i], i % 16 * 0x11);
-    return why == NULL;
+    return why;
 }
 
 START_TEST(invisible_characters_do_not_change_a_key)
 {
-    ck_assert_int_eq(loads_as_key(saved_keys[_i].text, saved_keys[_i].len), saved_keys[_i].valid);
+    const char *why = key_error(saved_keys[_i].text, saved_keys[_i].len);
+    ck_assert_int_eq(why == NULL, saved_keys[_i].valid);
 }
 END_TEST
 
-START_TEST(a_key_may_be_saved_as_utf16)
+START_TEST(a_key_in_utf16_is_told_to_be_saved_as_utf8)
 {
     static const uint16_t utf16[] = u"\ufeff" HALF_KEY HALF_KEY "\r\n";
-    ck_assert(loads_as_key((const char *)utf16, sizeof(utf16) - sizeof(*utf16)));
+    static const char advice[] = "is not UTF-8 text (UTF-16?): save the file as UTF-8";
+    size_t len = sizeof(utf16) - sizeof(*utf16);
+    ck_assert_pstr_eq(key_error((const char *)utf16, len), advice);
+    ck_assert_pstr_eq(key_error((const char *)(utf16 + 1), len - sizeof(*utf16)), advice);
 }
 END_TEST
 
@@ -362,6 +376,6 @@ TCase *config_helpers(void)
     tcase_add_test(tcase, key_files);
     tcase_add_loop_test(tcase, invisible_characters_do_not_change_a_key, 0,
                         sizeof(saved_keys) / sizeof(*saved_keys));
-    tcase_add_test(tcase, a_key_may_be_saved_as_utf16);
+    tcase_add_test(tcase, a_key_in_utf16_is_told_to_be_saved_as_utf8);
     return tcase;
 }

@@ -63,8 +63,6 @@ static const struct {
     {NETWORK("\"peers\": \"10.0.0.2 fd00::3\"", ""), NULL},
     {NETWORK("\"peers\": \"bff-2 bff-3\"", ""), NULL},
 
-    {DNS_DOMAIN(".example.com"), "matches no query"},
-    {DNS_DOMAIN("example.com.."), "matches no query"},
     {DNS_DOMAIN("example.com."), NULL},
 };
 

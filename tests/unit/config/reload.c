@@ -278,7 +278,7 @@ static bool other_value(const struct glbp_setting *row, char ret[64])
             return snprintf(ret, 64, "%s", texts[i].json) > 0;
     bool needs_siblings =
         strstr(row->path, "s[].") != NULL && strncmp(row->path, "groups[].", 9) != 0;
-    if (needs_siblings || strstr(row->path, "checks[]") != NULL || row->deprecated)
+    if (needs_siblings || strstr(row->path, "checks[]") != NULL)
         return false;
     if (row->kind == GLBP_KIND_BOOL)
         return snprintf(ret, 64, "%s", row->fallback != 0 ? "false" : "true") > 0;
