@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { readdirSync } from 'node:fs';
 import { resolve } from 'node:path';
 import { sleep } from '../../support/cluster/sh.mjs';
+import { AGENT_FILE, API_LINE, BFF_BY_HAND, FIVE_LINES } from '../../support/https-setup.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { withCertificate } from '../../support/nginx.mjs';
 import { eventually } from '../../support/wait.mjs';
@@ -16,8 +17,8 @@ const ORIGIN = 'https://shop.example.com';
 const SITE_FILE = '/etc/nginx/conf.d/shop.conf';
 const SHIPPED = readdirSync('deploy/install/nginx').map((name) => `'${resolve('deploy/install/nginx', name)}'`);
 
-const start = readPage('docs/https.md');
-const [bffConf, config] = ['# bff.conf', '// gateway.json'].map((containing) => start.code({ containing }));
+/** The hosts have the names of docs/modes/setup-client.md. */
+const [bffConf, config, fiveLines] = [BFF_BY_HAND, AGENT_FILE, FIVE_LINES].map((file) => file.replaceAll('.shop.example.com', '.example.com'));
 const clientPage = readPage('docs/modes/setup-client.md');
 const [firstStep, differences] = [/^1\. /, 'After the HTTPS setup'].map((title) => clientPage.section(title));
 
@@ -145,7 +146,6 @@ trial('the site of docs/https.md gets the address and the nginx files, and loses
   assert.match(await request(site, 1, '/api/orders', '-X POST'), /^glbp-unsent: POST \/api\/orders\r$/m);
 });
 
-const FIVE_LINES = /# glbpd's five lines\n.*?\n\n/s;
 const OWN_BLOCK = withCertificate(bffConf, ...CERTIFICATE).replace('listen 443', 'server_name shop.example.com; listen 80; $&')
   .replace('location / {', "location / { default_type text/html; return 200 '<!doctype html><title>shop</title>'; } location /api/ {");
 
@@ -162,9 +162,9 @@ trial("a site with glbpd's five lines in its own block must delete them, and los
     await followSetupPage(site);
     for (const loop of firstStep.codes('sh')) await pasteAndSucceed(site, loop);
     for (const { root } of hosts) {
-      await root.save(OWN_BLOCK.replace(FIVE_LINES, `${include}$&`), SITE_FILE);
+      await root.save(OWN_BLOCK.replace(fiveLines, `${include}$&`), SITE_FILE);
       assert.match((await root.attempt('nginx -t')).output, /duplicate location/);
-      await root.save(OWN_BLOCK.replace(FIVE_LINES, include), SITE_FILE);
+      await root.save(OWN_BLOCK.replace(fiveLines, include).replace(API_LINE, ''), SITE_FILE);
       assert.doesNotMatch(await root.run(`nginx -t; ${RELOAD}`), /warn/);
     }
   });

@@ -9,9 +9,11 @@ import { test } from 'node:test';
 import { readPage } from '../../support/markdown.mjs';
 
 /** A loop that changes something on each host. A loop in one line, and one that only prints findings, must visit every host. */
-const LOOP = /^\(?for host in bff-.*; do\n(?: .*\n)+done\)?$/gm;
+const LOOP = /^\(?for host in (?:bff-|\$\{?hosts).*; do\n(?: .*\n)+done\)?$/gm;
 const loops = readdirSync('docs', { recursive: true }).filter((name) => name.endsWith('.md')).flatMap((name) =>
   readPage(`docs/${name}`).codes('sh').flatMap((code) => code.match(LOOP) ?? []).filter((loop) => !loop.includes('|| echo')).map((loop) => ({ name, loop })));
+
+const [HOSTS] = /^hosts=.*/.exec(readPage('docs/https.md').section(/^1\. /).code());
 
 /** Pastes the loop into an interactive shell, in which every command for the host `failing` fails. */
 function paste(t, loop, failing) {
@@ -21,21 +23,16 @@ function paste(t, loop, failing) {
   symlinkSync(resolve('deploy'), join(dir, 'deploy'));
   for (const [, file] of loop.matchAll(/<([\w.-]+)\s/g)) writeFileSync(join(dir, file), '');
   for (const file of /for file in (.*);/.exec(loop)?.[1].split(' ') ?? []) writeFileSync(join(dir, file), '');
-  const standIn = `#!/bin/sh\necho "$*" >>${dir}/calls\ncase "$*" in *${failing}*) exit 1 ;; esac\n`;
-  for (const program of ['ssh', 'scp', 'docker']) writeFileSync(join(dir, 'bin', program), standIn, { mode: 0o755 });
+  // glbpd-setup gets the names of all hosts after --hosts.
+  const standIn = `#!/bin/sh\ncall=$*\ncall=\${call%%--hosts*}\necho "$call" >>${dir}/calls\ncase "$call" in *${failing}*) exit 1 ;; esac\n`;
+  for (const program of ['bin/ssh', 'bin/scp', 'bin/docker', 'bin/rsync', 'bin/curl', 'test-release']) writeFileSync(join(dir, program), standIn, { mode: 0o755 });
   const { stdout } = spawnSync('bash', ['--norc', '-i'], {
-    cwd: dir, encoding: 'utf8', env: { PATH: `${dir}/bin:${process.env.PATH}` }, detached: true, input: `${loop}\necho "status $?"; cat calls\n`,
+    cwd: dir, encoding: 'utf8', env: { PATH: `${dir}/bin:${process.env.PATH}` }, detached: true, input: `${HOSTS}\n${loop}\necho "status $?"; cat calls\n`,
   });
   return { status: /^status (\d+)$/m.exec(stdout)?.[1], reachedLastHost: stdout.includes('bff-3') };
 }
 
 test('the manual has such loops', () => assert.ok(loops.length >= 26, `${loops.length} loops`));
-
-test('the loop that turns the client off reaches every host, and still reports one that fails', (t) => {
-  const loop = readPage('docs/go-live.md').code({ language: 'sh', containing: 'use-glbp.txt' });
-  assert.deepEqual(paste(t, loop, 'bff-1'), { status: '1', reachedLastHost: true });
-  assert.deepEqual(paste(t, loop, 'no-such-host'), { status: '0', reachedLastHost: true });
-});
 
 for (const [index, { name, loop }] of loops.entries()) {
   test(`loop ${index + 1}, in ${name}, stops with an error at a host that fails`, (t) => {

@@ -36,7 +36,7 @@ function serveCertificate({ root, site }, block, daysLeft) {
   const config = site.share('ca.conf', `[ca]\ndefault_ca=own\n[own]\ndatabase=index\nnew_certs_dir=.\nrand_serial=yes\ndefault_md=sha256
     unique_subject=no\ncopy_extensions=copy\npolicy=names\n[names]\ncommonName=supplied\n`);
   return root.run(`touch index
-    openssl req -new -key ${key} -subj /CN=example.com -addext 'subjectAltName=DNS:*.example.com' -out request
+    openssl req -new -key ${key} -subj /CN=example.com -addext 'subjectAltName=DNS:*.example.com,DNS:*.shop.example.com' -out request
     openssl ca -batch -notext -config ${config} -cert ${site.dir}/ca.crt -keyfile ${site.dir}/ca.key -in request -out ${chain} \\
       -startdate "$(/bin/date -d '${90 - daysLeft} days ago' +%Y%m%d000000Z)" -days ${daysLeft}
     systemctl reload nginx`);

@@ -1,8 +1,7 @@
-// How pm2 stops a BFF that has the handler for SIGTERM from docs/https.md.
+// How pm2 stops a BFF that has the option exitOnSigterm of glbp-client/node.
 import assert from 'node:assert/strict';
 import { sleep } from '../../support/cluster/sh.mjs';
 import { eventually } from '../../support/wait.mjs';
-import { SIGTERM_HANDLER } from './start-shop.mjs';
 
 /** Without `kill_timeout`, pm2 kills an app this long after its first signal. */
 const DEFAULT_KILL_TIMEOUT_MS = 1600;
@@ -16,7 +15,7 @@ const server = require('node:http').createServer((request, response) => {
   appendFileSync('orders', 'applied\\n')
   setInterval(() => existsSync('finish') && !response.writableEnded && response.end('ordered'), 100)
 }).listen(3000)
-${SIGTERM_HANDLER}
+import('glbp-client/node').then(({ glbpGateway }) => glbpGateway(server, { site: 'https://shop.example.com', exitOnSigterm: true }))
 ${addition}`;
 
 /** Runs the command `deploy` during a POST that outlasts both the drain and pm2's default time limit. */

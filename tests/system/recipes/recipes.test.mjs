@@ -19,10 +19,10 @@ import { configWith, cronJobOf, MODES, pathOf, Recipe, replace, stepsOf, TITLES 
 import { deployDuringOrder, pm2Bff, restartIdleBff } from './pm2.mjs';
 import { HEALTH_PORT_CONFIG, NGINX_CONFIG, reloadNginx, startNginx, startPrometheus } from './servers.mjs';
 import { PLAIN_CONFIG, Site } from './site.mjs';
-import { bootPlainHosts, deployBff, issueCertificate } from './start-hosts.mjs';
+import { bootPlainHosts, deployBff, giveNodeEntry, issueCertificate } from './start-hosts.mjs';
 import { untilCertificateServed } from './start-https.mjs';
 import { Reader } from './start-reader.mjs';
-import { shopBff } from './start-shop.mjs';
+import { shopBffAt } from './start-shop.mjs';
 
 const yaml = createRequire(import.meta.url)('/usr/share/nodejs/js-yaml');
 const inRepository = (path) => fileURLToPath(new URL(`../../../${path}`, import.meta.url));
@@ -343,6 +343,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     // The other hosts keep the file of Get started, so the recipe's file must have the same cluster.
     const [bff1, ...others] = await site.install(configWith('"groups": [ { "name": "web" } ]'));
     for (const host of others) await host.start();
+    await giveNodeEntry(site);
     const user = bff1.shell('dev');
     await user.save(recipe.take('jsonc'));
     await user.save(recipe.take('js'));
@@ -517,7 +518,7 @@ describe('recipes', SIDE_BY_SIDE, () => {
     await bootPlainHosts(site);
     await site.each((host) => host.install());
     const [reader, [bff1]] = [new Reader(site), site.hosts];
-    await deployBff(site, shopBff(recipe.take('js')));
+    await deployBff(site, shopBffAt(recipe.take('js')));
     reader.saveConfig(recipe.take('jsonc'));
     const loop = recipe.take('sh');
     await reader.paste(loop);

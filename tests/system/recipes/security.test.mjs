@@ -12,7 +12,6 @@ import { addProxy, assertAddressesHidden, readHttps } from './start-https.mjs';
 import { Reader } from './start-reader.mjs';
 
 const page = readPage('docs/security.md');
-const goLive = readPage('docs/go-live.md');
 
 /** Replaces `auth` in the host's file with that line of the page. */
 async function setAuth({ root }, line) {
@@ -58,18 +57,17 @@ test('Security', { timeout: 180_000 }, async (t) => {
   const [bff1, bff2, bff3] = site.hosts;
 
   await t.test('url_allow admits the three gateways', () => eventually(async () => {
-    const { gateways } = JSON.parse(await bff1.root.run('curl -sSf https://bff-2.example.com/pool/web'));
+    const { gateways } = JSON.parse(await bff1.root.run('curl -sSf https://bff-2.shop.example.com/pool/web'));
     assert.deepEqual(gateways.map(({ weight }) => weight), [100, 100, 100]);
   }));
 
   await t.test("the client's allow admits them, and a pattern for another domain does not", async () => {
-    const [allow] = /allow: \[.*\],/.exec(goLive.code({ containing: '// src/http.ts' }));
     const visitWith = (host, line) => visit(host, `import { createGlbp } from 'glbp-client'
       export const glbp = createGlbp({ ${https.clientLines} ${line} sharedSessions: true })
       glbp.start()`, { users: 1, requests: 1 });
-    const [[response]] = await visitWith(bff1, allow);
+    const [[response]] = await visitWith(bff1, https.allowLine);
     assert.match(response, /Cannot GET \/api\/host/, 'Express got the request');
-    await assert.rejects(visitWith(bff2, replace(allow, 'example.com', 'example.org')), /\ballow\b/);
+    await assert.rejects(visitWith(bff2, replace(https.allowLine, 'example.com', 'example.org')), /\ballow\b/);
   });
 
   await t.test('only the admin address reveals the private addresses', async () => {

@@ -1,4 +1,4 @@
-// Pebble, the test server of Let's Encrypt, and certbot for the hosts of docs/https.md. Pebble really connects to a host to validate its name.
+// Pebble, the test server of Let's Encrypt, and certbot for the hosts of docs/variants.md. Pebble really connects to a host to validate its name.
 import { appendFileSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { run } from '../../support/cluster/sh.mjs';

@@ -1,8 +1,7 @@
-// The loop of docs/https.md with Debian's certbot, which gets and renews each host's certificate from pebble.
+// The loop of docs/variants.md with Debian's certbot, which gets and renews each host's certificate from pebble.
 import assert from 'node:assert/strict';
 import { eventually } from '../../support/wait.mjs';
-import { paste } from './first-page.mjs';
-import { onlyOn, openShop, readHttps, serveHttps } from './start-https.mjs';
+import { onlyOn, openShop, readHttps, setUpNewHosts } from './start-https.mjs';
 import { readerTest } from './start-reader.mjs';
 
 const https = readHttps();
@@ -10,7 +9,7 @@ const https = readHttps();
 const RENEW = 'certbot -q renew --no-random-sleep-on-renew --force-renewal';
 
 const servedSerial = ({ root, name }) =>
-  root.run(`openssl s_client -connect ${name}.example.com:443 </dev/null 2>/dev/null | openssl x509 -noout -serial`);
+  root.run(`openssl s_client -connect ${name}.shop.example.com:443 </dev/null 2>/dev/null | openssl x509 -noout -serial`);
 
 async function renew(host) {
   const nginxFiles = () => host.root.run('find /etc/nginx -type f | sort | xargs cat');
@@ -21,7 +20,7 @@ async function renew(host) {
 }
 
 readerTest('certbot gives each host a certificate, and a renewal fails no order', 3, async (reader, site) => {
-  await serveHttps(reader, https, 'certbot');
+  await setUpNewHosts(reader, https);
   const customer = await openShop(reader, https);
   // All hosts renew, because the page may switch between healthy gateways at any moment.
   const { hosts, failed } = await customer.orderDuring(() => site.each(renew));
@@ -43,6 +42,6 @@ readerTest('certbot gives each host a certificate, and a renewal fails no order'
   // If port 80 is closed, the loop stops before it installs a file with which nginx could not start.
   await bff2.root.run(`rm /etc/nginx/conf.d/bff.conf; certbot delete -n --cert-name bff
     nft 'table inet firewall { chain incoming { type filter hook input priority 0; tcp dport 80 reject; }; }'`);
-  assert.match((await paste(site, onlyOn('bff-2', https.loops.certbot))).output, /challenges have failed/);
+  assert.match((await reader.attempt(onlyOn('bff-2', https.loops.certbot))).output, /challenges have failed/);
   await bff2.root.run('nginx -t');
 });

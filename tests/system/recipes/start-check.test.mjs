@@ -1,29 +1,29 @@
-// The existing site and the printed check of docs/https.md. The check must fail where orders fail in Chromium, and pass after the page's remedy.
+// The variants of an existing site in docs/variants.md, and the printed checks of the API. A check must fail where orders fail in Chromium, and pass after the page's remedy.
 import assert from 'node:assert/strict';
 import { describe, test } from 'node:test';
 import { SIDE_BY_SIDE } from '../../support/concurrency.mjs';
+import { API_LINE, FIVE_LINES, SHOP_BY_HAND, SHOP_WITH_INCLUDES } from '../../support/https-setup.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { isNginxAtLeast } from '../../support/nginx.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { paste } from './first-page.mjs';
 import { replace, stepsOf } from './page.mjs';
 import { deployBff, installNginx, reconfigure } from './start-hosts.mjs';
-import { copyCertificate, HTTPS_SITE, openShop, orderAfterCrash, readHttps, serveHttps } from './start-https.mjs';
+import { copyCertificate, copyErrorsFile, HTTPS_SITE, openShop, orderAfterCrash, readHttps, runSetup, serveHttps } from './start-https.mjs';
 import { readerTest } from './start-reader.mjs';
 
 const https = readHttps();
-const page = readPage('docs/https.md');
-const [existing, check, ownCors] = ['An existing nginx site', /^5\. /, 'If nginx adds CORS headers'].map((title) => page.section(title));
+const page = readPage('docs/variants.md');
+const check = readPage('docs/go-live.md').section('A stopped BFF');
+const ownCors = page.section('If nginx adds CORS headers');
 
-const SHOP = replace(existing.code({ containing: '# shop.conf' }), '/var/www', '/run');
+const [SHOP, BY_HAND] = [SHOP_WITH_INCLUDES, SHOP_BY_HAND].map((block) => replace(block, '/var/www', '/run'));
 const SHOP_PATH = '/etc/nginx/conf.d/shop.conf';
 const WWW = 'https://www.example.com';
-/** No user calls the site's name here, so the steps need no detour. ./adoption.test.mjs runs them with it. */
-const [RUNNING, STOPPED] = check.codes('console').map((block) => stepsOf(block.replaceAll(/detour bff-1 bff-2 && | && end_detour bff-1/g, '')));
+const RUNNING = stepsOf(page.code({ language: 'console', containing: '$ headers' }));
+const STOPPED = stepsOf(check.code({ language: 'console' }));
 const DOCTOR = stepsOf(https.check).at(-1).command;
 const CREDENTIALS = 'access-control-allow-credentials: true';
-/** The administrator's machine has no DNS. */
-const RESOLVE = 'curl() { command curl --resolve bff-1.example.com:443:10.0.0.1 "$@"; }';
 
 const allows = (origin) => `access-control-allow-origin: ${origin}`;
 /** The output of the second check if `$glbpd_page` is another origin than the page's. */
@@ -36,25 +36,34 @@ function install({ site }, block) {
   return site.each((host) => reconfigure(host, `cp ${file} ${SHOP_PATH}`));
 }
 
-/** Starts the site without glbpd's lines, and follows the page's steps up to its check. */
-async function adopt(reader, bff = https.bff) {
+/** Starts the site as it is before glbpd's lines, with the new BFF. */
+async function startSite(reader, bff) {
   const { site } = reader;
   await site.each(async (host) => {
-    await host.install();
     await installNginx(host);
-    await host.root.run('mkdir /run/shop; echo Shop >/run/shop/index.html; echo Sorry >/run/shop/50x.html');
+    await host.root.run(`mkdir /run/shop; echo Shop >/run/shop/index.html; echo Sorry >/run/shop/50x.html
+      echo 10.0.0.${host.number} shop.example.com www.example.com >>/etc/hosts\n${Object.values(https.limits).join('\n')}`);
   });
   await copyCertificate(site, SHOP);
   await deployBff(site, bff);
-  await install(reader, replace(withoutMarked(SHOP), https.fiveLines, ''));
+  await install(reader, withoutMarked(SHOP));
+}
 
-  const [copy, reload] = existing.codes('sh');
-  reader.saveConfig(existing.code({ containing: '# detour.conf' }));
-  await reader.paste(copy);
-  await site.each(({ root }) => root.save(SHOP, SHOP_PATH));
-  await reader.paste(reload);
+/** Follows step 3 of docs/https.md. */
+async function adopt(reader, { bff = https.bff, block = SHOP, loop = https.setupLoop } = {}) {
+  await startSite(reader, bff);
+  await reader.site.each(({ root }) => root.save(block, SHOP_PATH));
+  await reader.paste(https.createKey);
+  await runSetup(reader, loop);
+}
+
+/** Follows "The files by hand" instead. */
+async function adoptByHand(reader, bff = https.bff) {
+  await startSite(reader, bff);
+  await copyErrorsFile(reader.site);
+  await install(reader, BY_HAND);
   reader.saveConfig(https.config);
-  await reader.paste(https.agentsLoop);
+  await reader.paste(https.createKey + page.section("The agent's files").code({ language: 'sh' }));
   await reader.type(https.check);
 }
 
@@ -63,7 +72,7 @@ async function wrongOutputs(reader, steps, origin = HTTPS_SITE) {
   const definitions = replace(check.code({ language: 'sh' }), HTTPS_SITE, origin);
   const wrong = [];
   for (const { command, output } of steps) {
-    const printed = await reader.paste([RESOLVE, definitions, command].join('\n'));
+    const printed = await reader.paste(`${definitions}\n${command}`);
     const lines = printed.trim().split(/\s*\n/);
     const expected = output.join('\n').replaceAll(HTTPS_SITE, origin);
     if (expected && lines.join('\n') !== expected) wrong.push(lines);
@@ -83,15 +92,19 @@ async function assertVerdict(reader, customer, wrong, origin = HTTPS_SITE) {
   assert.equal(failed.length > 0, wrong.length > 0, `failed orders: ${JSON.stringify(failed)}`);
 }
 
+/** @type {(title: string, start: string) => string} */
+const spanIn = (title, start) => page.section(title).spans.find((span) => span.startsWith(start)) ?? assert.fail(`"${title}" has no "${start}"`);
+const withTwoOrigins = () => replace(https.bff, `site: '${HTTPS_SITE}'`, spanIn('A web page at two origins', 'site: '));
+
 const assertDoctorQuiet = (reader) => eventually(async () => assert.equal((await reader.paste(DOCTOR)).trim(), 'nothing is wrong'));
 
 const mergeTest = isNginxAtLeast('1.29.3') ? readerTest : (title) => test(title, { skip: 'this nginx is too old: run tests/run newest-nginx' });
 
-describe('the check of docs/https.md', SIDE_BY_SIDE, () => {
+describe('the checks of the API', SIDE_BY_SIDE, () => {
   for (const [place, line] of [["the API's location", 'location /api/ {'], ['the server block', 'server {']]) {
     readerTest(`CORS headers in ${place} fail every request, until those of the BFF are hidden`, 3, async (reader, site) => {
       const [search, cured] = ownCors.codes();
-      const asOtherCaller = () => reader.app.fetchWithoutClient('https://bff-1.example.com/api/hello');
+      const asOtherCaller = () => reader.app.fetchWithoutClient('https://bff-1.shop.example.com/api/hello');
       await adopt(reader);
       const customer = await openShop(reader, https);
 
@@ -125,13 +138,13 @@ describe('the check of docs/https.md', SIDE_BY_SIDE, () => {
     await assertVerdict(reader, customer, []);
   });
 
-  readerTest("the stock error page fails orders after a crash, until the API's location has the marked line", 3, async (reader) => {
-    await adopt(reader);
+  readerTest("the stock error page fails orders after a crash, until the API's location has glbpd's line", 3, async (reader) => {
+    await adoptByHand(reader);
     const customer = await openShop(reader, https);
-    await install(reader, withoutMarked(SHOP));
+    await install(reader, replace(BY_HAND, API_LINE, ''));
     await assertVerdict(reader, customer, [['HTTP/2 502']]);
 
-    await install(reader, SHOP);
+    await install(reader, BY_HAND);
     await assertVerdict(reader, customer, []);
     assert.equal((await customer.startOrder({ bytes: 2_000_000 }).result).status, 413, "nginx's other errors stay readable");
   });
@@ -147,45 +160,51 @@ describe('the check of docs/https.md', SIDE_BY_SIDE, () => {
   });
 
   readerTest('a second origin fails orders after a crash, until nginx knows it', 3, async (reader) => {
-    await adopt(reader, replace(https.bff, 'pages = [', `pages = ['${WWW}', `));
+    await adoptByHand(reader, withTwoOrigins());
     const customer = await openShop(reader, https);
     await assertVerdict(reader, customer, errorsFor(HTTPS_SITE), WWW);
 
-    await install(reader, addBelow(`set $glbpd_page ${HTTPS_SITE};`, page.section('A page at two origins').code()));
+    await install(reader, addBelow(`set $glbpd_page ${HTTPS_SITE};`, spanIn("nginx's lines", 'if ('), BY_HAND));
     await assertVerdict(reader, customer, [], WWW);
   });
 
+  readerTest('with the option --page, no order fails after a crash at a second origin', 3, async (reader) => {
+    await adopt(reader, { bff: withTwoOrigins(), loop: replace(https.setupLoop, '--unit', `${spanIn('A web page at two origins', '--page')} --unit`) });
+    await assertVerdict(reader, await openShop(reader, https), [], WWW);
+  });
+
   readerTest('it writes nothing and does not pass if the BFF still runs, and it notices an origin that the BFF lacks', 3, async (reader, { hosts: [host] }) => {
-    await adopt(reader);
+    await adoptByHand(reader);
     const withoutStop = STOPPED.filter(({ command }) => !command.startsWith('ssh'));
     assert.deepEqual(await wrongOutputs(reader, withoutStop), [RUNNING[0].output]);
-    assert.deepEqual(await wrongOutputs(reader, RUNNING, WWW), [['HTTP/2 200', CREDENTIALS], ['HTTP/2 204', CREDENTIALS]]);
+    assert.deepEqual(await wrongOutputs(reader, RUNNING, WWW), [['HTTP/2 200'], ['HTTP/2 200']]);
     const loggedMethods = async () => (await host.root.run('cat /var/log/nginx/access.log')).match(/\w+(?= \/api\/)/g);
     await eventually(async () => assert.deepEqual(await loggedMethods(), ['OPTIONS', 'GET', 'GET', 'OPTIONS']));
   });
 
   readerTest("an upstream of three hosts passes only the first check, until the hosts' names lead to the local BFF", 3, async (reader, { hosts: [host] }) => {
-    const local = page.section('Replace an upstream of several hosts').spans.find((span) => span.startsWith('http://'));
+    const local = spanIn('An upstream of several hosts', 'http://');
     const upstream = 'upstream bffs { server 10.0.0.1:3000; server 10.0.0.2:3000; server 10.0.0.3:3000; }\n';
     const spreading = replace(SHOP, `proxy_pass ${local};`, 'proxy_pass http://bffs;');
-    await adopt(reader, replace(https.bff, ", '127.0.0.1')", ')'));
-    await install(reader, upstream + spreading);
+    await adopt(reader, { bff: replace(https.bff, ", '127.0.0.1')", ')'), block: upstream + spreading });
     await assertDoctorQuiet(reader);
     assert.deepEqual(await wrongOutputs(reader, RUNNING), []);
     assert.deepEqual(await wrongOutputs(reader, STOPPED), [RUNNING[0].output], 'another host responds for the stopped BFF');
 
     // The site's name keeps the upstream for other callers, and a copy of its block gets the hosts' names.
-    await install(reader, upstream + replace(withoutMarked(spreading), https.fiveLines, '') + replace(SHOP, 'server_name shop.example.com;', ''));
+    const locations = replace(FIVE_LINES.match(/^location .*\n/gm).join(''), 'error_page 502 @glbpd;', '');
+    await install(reader, upstream + addBelow('server {', locations, withoutMarked(spreading)) + replace(SHOP, 'server_name shop.example.com;', ''));
     await assertDoctorQuiet(reader);
     assert.deepEqual(await wrongOutputs(reader, [...RUNNING, ...STOPPED]), []);
     await host.root.run('systemctl stop bff');
     assert.match(await reader.paste(`curl -fsS --resolve shop.example.com:443:10.0.0.1 ${HTTPS_SITE}/api/hello`), /bff-[23]/);
+    await reader.paste(`curl -fsS --resolve shop.example.com:443:10.0.0.1 ${HTTPS_SITE}/pool/web`);
   });
 
   readerTest('it notices a preflight that meets a login', 3, async (reader) => {
-    const withLogin = addBelow('location /api/ {', 'if ($cookie_login = "") { return 401; }');
+    const withLogin = addBelow('location /api/ {', 'if ($cookie_login = "") { return 401; }', BY_HAND);
     const preflight = RUNNING.slice(1);
-    await adopt(reader);
+    await adoptByHand(reader);
     await install(reader, replace(withLogin, `$glbpd_page ${HTTPS_SITE}`, `$glbpd_page ${WWW}`));
     assert.deepEqual(await wrongOutputs(reader, preflight), [['HTTP/2 401']]);
     await install(reader, withLogin);
@@ -199,19 +218,19 @@ describe('the check of docs/https.md', SIDE_BY_SIDE, () => {
       assert.equal(code, 1);
     });
     const withOwnHealth = (lines) =>
-      addBelow('server {', `location = /health { ${lines} return 200 ok; }`, replace(SHOP, 'location = /health', 'location = /bff-health'));
-    await adopt(reader);
+      addBelow('server {', `location = /health { ${lines} return 200 ok; }`, replace(BY_HAND, 'location = /health', 'location = /bff-health'));
+    await adoptByHand(reader);
 
     await install(reader, withOwnHealth(''));
     await assertDoctorFails(/CORS blocks \/health: let the gateway send .* let no proxy respond in its place/);
     await install(reader, withOwnHealth('add_header Access-Control-Allow-Origin $glbpd_page;'));
     await assertDoctorQuiet(reader);
-    await install(reader, SHOP);
+    await install(reader, BY_HAND);
     await assertDoctorQuiet(reader);
 
-    await install(reader, addBelow('server {', 'if ($host != shop.example.com) { return 444; }'));
+    await install(reader, addBelow('server {', 'if ($host != shop.example.com) { return 444; }', BY_HAND));
     await assertDoctorFails(/no response/);
-    await install(reader, addBelow('server {', 'if ($host !~ ^(shop|bff-\\d)\\.example\\.com$) { return 444; }'));
+    await install(reader, addBelow('server {', 'if ($host !~ ^(bff-\\d\\.)?shop\\.example\\.com$) { return 444; }', BY_HAND));
     await assertDoctorQuiet(reader);
   });
 });

@@ -3,10 +3,11 @@ import { mkdirSync, symlinkSync } from 'node:fs';
 import { join, resolve } from 'node:path';
 import { run } from '../../support/cluster/sh.mjs';
 import { nginxTempPaths } from '../../support/nginx.mjs';
+import { installNodeEntry } from '../../support/node-entry.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { addStandIns, installFiles } from './first-page.mjs';
 
-/** Has Express and cors. */
+/** Has Express and its middleware. */
 export const BFF_MODULES = resolve('tests/system/setup/node_modules');
 
 /** Under systemd, the agent leaves the time to the journal, and `-o cat` omits it. */
@@ -32,13 +33,23 @@ export function issueCertificate(site) {
     cat issuer.crt >>admin/cert.pem`);
 }
 
+/** Lets every program below /run on the hosts import glbp-client/node. */
+export async function giveNodeEntry(site) {
+  const project = join(site.dir, 'entry');
+  installNodeEntry(project);
+  await site.each(({ root }) => root.run(`cp -rL ${project}/node_modules /run; chmod -R a+rX /run/node_modules`));
+}
+
 /** The hosts trust only the site's CA, because parsing Debian's bundle for each connection makes doctor time out on a busy machine. */
 export async function bootPlainHosts(site, count = 3) {
   await site.boot(count);
   mkdirSync(join(site.dir, 'admin'));
   symlinkSync(resolve('deploy'), join(site.dir, 'admin/deploy')); // the administrator works in the clone
+  // The administrator's machine has no DNS. In the reader's shell, curl reads this file.
+  site.share('.curlrc', site.hosts.map(({ name, number }) => `resolve = ${name}.shop.example.com:443:10.0.0.${number}\n`).join(''));
   await createAuthority(site);
   await issueCertificate(site);
+  await giveNodeEntry(site);
   await site.each(async (host) => {
     await addStandIns(host);
     await installFiles(host);

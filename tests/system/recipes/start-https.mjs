@@ -1,6 +1,8 @@
-// The steps of docs/https.md, and what a user of that site must experience with either proxy.
+// The steps of docs/https.md and docs/variants.md, and what a user of that site must experience with either proxy.
 import assert from 'node:assert/strict';
+import { resolve } from 'node:path';
 import { sleep } from '../../support/cluster/sh.mjs';
+import { AGENT_FILE, BFF_BY_HAND, BFF_WITH_INCLUDES, CDN_HINTS, CDN_LISTS, TRIAL_CLIENT } from '../../support/https-setup.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
 import { Recipe, replace } from './page.mjs';
@@ -19,37 +21,39 @@ const IDLE_PAGES = 3;
 /** After 20 s without a request, a page probes only once a minute. */
 const IDLE_MS = 22_000;
 
-const goLive = readPage('docs/go-live.md');
+/** @type {(file: string, option: string) => string} */
+const lineWith = (file, option) => new RegExp(`^ *${option}: .*\n`, 'm').exec(file)[0];
 
 /**
- * The page's blocks for a new host, by their purpose. `loops.nginx` is for a certificate of one's own, and `limits` are commands that edit nginx.conf.
- * These tests serve the app from a static host, and give it the client without the switch. ./live-site.mjs follows every step of both pages.
+ * The blocks of both pages for a new host, by their purpose. `loops.nginx` is for a certificate of one's own, and `limits` are commands that edit nginx.conf.
+ * `nginx`, `config` and `agentsLoop` are the files by hand, and `createKey` and `setupLoop` run the command in their place.
+ * These tests serve the app from a static host. ./live-site.mjs follows every step of docs/https.md.
  */
 export function readHttps() {
-  const page = readPage('docs/https.md');
-  const [newHost, agents] = ['A new host', /^4\. /].map((title) => page.section(title));
-  const certbotLoop = newHost.code({ language: 'sh' });
-  const [, keyAndAgentsLoop] = agents.code({ language: 'sh' }).split(/(?=^\(for )/m);
-  const [trustProxy] = /^app\.set\('trust proxy'.*\n/m.exec(page.section('Add CORS').code());
-  const { spans } = page.section('1. Prepare the hosts');
+  const [page, variants] = [readPage('docs/https.md'), readPage('docs/variants.md')];
+  const certbotLoop = variants.section('A new host').code({ language: 'sh' });
+  const agents = page.section(/^3\. /);
+  const [createKey, setupLoop] = agents.code({ language: 'sh' }).split(/(?=^\(for )/m);
   const [connections, firstLine] = [/^worker_connections \d+;$/, /^worker_rlimit_nofile \d+;$/].map((line) =>
-    spans.find((span) => line.test(span)) ?? assert.fail(`docs/https.md has no ${line}`));
-  const nginx = newHost.code({ language: 'nginx' });
+    agents.spans.find((span) => line.test(span)) ?? assert.fail(`docs/https.md has no ${line}`));
   return {
-    nginx,
-    fiveLines: /# glbpd's five lines\n(.*?\n)\n/s.exec(nginx)[1],
-    caddy: page.code({ language: 'caddyfile' }),
+    nginx: BFF_BY_HAND,
+    caddy: variants.code({ language: 'caddyfile' }),
     limits: {
       connections: `sed -i 's/worker_connections [0-9]*;/${connections}/' /etc/nginx/nginx.conf`,
       files: `sed -i '1i ${firstLine}' /etc/nginx/nginx.conf`,
     },
     loops: { certbot: certbotLoop, nginx: certbotLoop.replace(/^.*certbot.*\n/m, '') },
-    config: agents.code({ language: 'jsonc' }),
-    agentsLoop: keyAndAgentsLoop.replace(/^.*<key &&\n/m, ''),
-    bff: shopBff(`${trustProxy}app.listen(3000, '127.0.0.1')\n`),
-    check: agents.code({ language: 'console' }),
-    clientLines: goLive.code({ containing: '// src/http.ts' }).match(/^ *(agents|credentials): .*\n/gm).join(''),
-    hints: goLive.code({ language: 'html' }),
+    createKey,
+    setupLoop,
+    config: AGENT_FILE,
+    agentsLoop: variants.section("The agent's files").code({ language: 'sh' }).replace(/^.*<key &&\n/m, ''),
+    bff: shopBff(page.code({ language: 'js', containing: 'glbpGateway(' })),
+    check: variants.code({ language: 'console', containing: 'glbpctl doctor' }),
+    clientLines: lineWith(CDN_LISTS, 'agents') + lineWith(TRIAL_CLIENT, 'credentials'),
+    gatewaysLine: lineWith(CDN_LISTS, 'gateways'),
+    allowLine: lineWith(TRIAL_CLIENT, 'allow'),
+    hints: CDN_HINTS,
   };
 }
 
@@ -64,9 +68,13 @@ export function copyCertificate(site, block) {
   return site.each(({ root }) => root.run(`cd ${site.dir}/admin; install -D -m 600 cert.pem ${chain}; install -D -m 600 key.pem ${key}`));
 }
 
+/** The first step of the files by hand. */
+export const copyErrorsFile = (site) => site.each(({ root }) => root.run(`cp '${resolve('deploy/install/nginx/glbpd-errors.conf')}' /etc/nginx`));
+
 async function prepareNginx(reader, { limits, nginx }) {
   await reader.site.each(installNginx);
   await reader.site.each(({ root }) => root.run(Object.values(limits).join('\n')));
+  if (nginx.includes('glbpd-errors.conf')) await copyErrorsFile(reader.site);
   reader.saveConfig(nginx);
 }
 
@@ -98,7 +106,22 @@ const PROXIES = {
 /** Installs and sets up a proxy: `nginx` with the administrator's certificate, nginx with that of `certbot`, or `caddy`. */
 export const addProxy = (reader, https, proxy) => PROXIES[proxy](reader, https);
 
-/** Follows the page on hosts that have nothing but the agent's files. */
+/** Runs `glbpd-setup --client` on the first three hosts. Each turn of the loop is pasted by itself, because a command has a time limit. */
+export async function runSetup(reader, loop) {
+  let output = '';
+  for (const { name } of reader.site.hosts.slice(0, 3)) output = await reader.paste(onlyOn(name, loop));
+  assert.match(output, /^nothing is wrong$/m);
+}
+
+/** Follows "A new host" with certbot and the command. */
+export async function setUpNewHosts(reader, https) {
+  await deployBff(reader.site, https.bff);
+  await addProxy(reader, { ...https, nginx: BFF_WITH_INCLUDES }, 'certbot');
+  await reader.paste(https.createKey);
+  await runSetup(reader, https.setupLoop);
+}
+
+/** Follows "A new host" with the files by hand, on hosts that have nothing but the agent's programs. */
 export async function serveHttps(reader, https, proxy) {
   await reader.site.each((host) => host.install());
   await addProxy(reader, https, proxy);
@@ -128,9 +151,9 @@ export function allowOnlyPort443(site) {
 
 /** Neither the exports nor a private address may reach the users, not even by a path with dots. */
 export async function assertAddressesHidden(reader) {
-  const request = (path) => reader.paste(`curl -sSi --path-as-is --resolve bff-1.example.com:443:10.0.0.1 'https://bff-1.example.com${path}'`);
+  const request = (path) => reader.paste(`curl -sSi --path-as-is 'https://bff-1.shop.example.com${path}'`);
   const pool = await request('/pool/web');
-  assert.match(pool, /bff-2\.example\.com/);
+  assert.match(pool, /bff-2\.shop\.example\.com/);
   assert.doesNotMatch(pool, /10\.0\.0\./);
   for (const path of ['/nginx/web?addresses', '/v1/health/service/web', '/v1/health/service/../../../pool/web', '/pool/web/../../nginx/web?addresses'])
     assert.doesNotMatch(await request(path), /10\.0\.0\./, path);
@@ -139,8 +162,8 @@ export async function assertAddressesHidden(reader) {
 /** The BFF trusts its proxy, so that must not pass on a visitor's own claims. */
 export async function assertForwardedHeadersReplaced(reader) {
   const forged = '-H "X-Forwarded-Proto: http" -H "X-Forwarded-Host: other.test" -H "X-Forwarded-For: 192.0.2.1"';
-  const seen = await reader.paste(`curl -sS ${forged} --resolve bff-1.example.com:443:10.0.0.1 https://bff-1.example.com/api/origin`);
-  assert.deepEqual(JSON.parse(seen), ['https', 'bff-1.example.com', '10.9.0.1']);
+  const seen = await reader.paste(`curl -sS ${forged} https://bff-1.shop.example.com/api/origin`);
+  assert.deepEqual(JSON.parse(seen), ['https', 'bff-1.shop.example.com', '10.9.0.1']);
 }
 
 /** Kills the BFF that serves the page. Only the order that meets the crash may fail, and the login must survive. */
@@ -212,7 +235,7 @@ export async function deploy(customer, hosts, command = DEPLOY) {
 export async function untilCertificateServed(reader, port) {
   const serial = await reader.paste('openssl x509 -noout -serial -in cert.pem');
   for (const { name, number } of reader.site.hosts.slice(0, 3)) {
-    const connect = `openssl s_client -connect 10.0.0.${number}:${port} -servername ${name}.example.com </dev/null 2>/dev/null`;
+    const connect = `openssl s_client -connect 10.0.0.${number}:${port} -servername ${name}.shop.example.com </dev/null 2>/dev/null`;
     await eventually(async () => assert.equal(await reader.paste(`${connect} | openssl x509 -noout -serial`), serial));
   }
 }
@@ -232,5 +255,5 @@ export async function renewCertificate(reader, customer, https) {
   await untilCertificateServed(reader, 443);
 }
 
-/** The loop for a host that comes later. */
-export const onlyOn = (name, loop) => replace(loop, 'bff-1 bff-2 bff-3', name);
+/** One turn of a loop over the hosts, or the loop for a host that comes later. */
+export const onlyOn = (name, loop) => replace(loop, /for host in .*?; do/.exec(loop)[0], `for host in ${name}; do`);

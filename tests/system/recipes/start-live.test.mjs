@@ -52,7 +52,7 @@ async function openApp({ app }, sources, live, url, hints = '') {
 async function servePlain(reader) {
   const agents = new Recipe(/^3\. /, 'start.md');
   // The page and the BFFs have different sites here, so no cookie could carry a login.
-  await deployBff(reader.site, replace(shopBff('app.listen(3000)\n'), '!request.session.user', 'false') + SOCKET_SERVER);
+  await deployBff(reader.site, replace(shopBff(), '!request.session.user', 'false') + SOCKET_SERVER);
   reader.saveConfig(agents.take('jsonc'));
   await reader.paste(agents.take('sh'));
   await reader.roles();

@@ -1,4 +1,4 @@
-// The nginx of docs/https.md under many pages, a large upload and a crash.
+// The nginx of the HTTPS setup under many pages, a large upload and a crash.
 import assert from 'node:assert/strict';
 import { execFile } from 'node:child_process';
 import { join } from 'node:path';

@@ -1,4 +1,4 @@
-// The HTTPS site of docs/https.md: its variant with Caddy, the faults of docs/failures.md, and what the lines of its files prevent.
+// The HTTPS setup: its variant with Caddy, the faults of docs/failures.md, and what the lines of its files prevent.
 import assert from 'node:assert/strict';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
@@ -92,7 +92,7 @@ readerTest("Caddy's lines keep the browser from HTTP/3, and close an idle connec
   await reader.app.leave();
   await site.each(({ root }) => root.run('systemctl stop glbpd'));
   async function firstToClose({ root, name }) {
-    const port = await root.run(`curl -fsS https://${name}.example.com/api/port`);
+    const port = await root.run(`curl -fsS https://${name}.shop.example.com/api/port`);
     const socket = await eventually(() => root.run(`ss -Htn state time-wait | grep -w 3000 | grep -w ${port}`));
     return socket.trim().endsWith(':3000') ? 'Caddy' : 'the BFF';
   }
@@ -122,7 +122,7 @@ readerTest('the HTTPS site needs its route to the agent, its limit for uploads, 
   // The remedy for a BFF that checks the host's name. Express prefers X-Forwarded-Host to Host.
   const headerLines = readPage('docs/runbook.md').spans.filter((span) => span.startsWith('proxy_set_header '));
   const withSiteName = (nginx) => headerLines.reduce((text, line) => text.replaceAll(line.replace(/\S+;$/, '$host;'), line), nginx);
-  const request = (path) => reader.paste(`curl -sSf --resolve bff-1.example.com:443:10.0.0.1 https://bff-1.example.com${path}`);
+  const request = (path) => reader.paste(`curl -sSf https://bff-1.shop.example.com${path}`);
   await installNginxFile(withSiteName(https.nginx));
   await eventually(async () => assert.equal(JSON.parse(await request('/api/origin'))[1], 'shop.example.com'));
   assert.equal(JSON.parse(await request('/pool/web')).gateways.length, 3);

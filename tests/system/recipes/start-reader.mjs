@@ -5,11 +5,14 @@ import { join } from 'node:path';
 import { test } from 'node:test';
 import { readPage } from '../../support/markdown.mjs';
 import { eventually } from '../../support/wait.mjs';
-import { pasteAndSucceed } from './first-page.mjs';
+import { paste, pasteAndSucceed } from './first-page.mjs';
 import { pathOf, Recipe, shows, stepsOf } from './page.mjs';
 import { Site } from './site.mjs';
 import { App } from './start-app.mjs';
 import { bootPlainHosts } from './start-hosts.mjs';
+
+/** The line of docs/https.md that lists the hosts, which stays in effect in the reader's shell. */
+const [HOSTS] = /^hosts=.*/.exec(readPage('docs/https.md').section(/^1\. /).code());
 
 /** Removes from a log what differs between runs, and a check's URL, which differs with HTTPS. */
 const withoutRunValues = (text) => text.replaceAll(/(slot|term|table|check) \S*\w/g, '$1');
@@ -29,7 +32,16 @@ export class Reader {
   }
 
   paste(script) {
-    return pasteAndSucceed(this.site, script);
+    return pasteAndSucceed(this.site, this.#inShell(script));
+  }
+
+  /** Like paste(), but resolves with the exit code and the output even if a command fails. */
+  attempt(script) {
+    return paste(this.site, this.#inShell(script));
+  }
+
+  #inShell(script) {
+    return `export CURL_HOME=${this.site.dir}\n${HOSTS}\n${script}`;
   }
 
   /** Runs a console block. A reader takes seconds for each step, so a command with output is repeated until that matches. */

@@ -7,8 +7,9 @@ import { readPage } from '../../support/markdown.mjs';
 import { until } from '../../support/wait.mjs';
 import { replace } from './page.mjs';
 
-const COOKIE_OPTION = readPage('docs/https.md').spans.find((span) => span.startsWith('cookie:'));
-export const SIGTERM_HANDLER = readPage('docs/https.md').code({ language: 'js', containing: 'SIGTERM' });
+const [SHARED_COOKIE] = /^const shared = .*/m.exec(readPage('docs/https.md').section('Let the cookies reach every host').code());
+const START_BFF = readPage('docs/start.md').code({ containing: '// server.mjs' });
+const [START_GATEWAY] = /^glbpGateway\(.*/ms.exec(START_BFF);
 const ORDER_EVERY_MS = 100;
 
 /** /run/logs is the same folder on all hosts, so it serves as their database. */
@@ -16,11 +17,13 @@ const ROUTES = `
 import { appendFileSync, promises as files, writeFileSync } from 'node:fs'
 import session from 'express-session'
 
+${SHARED_COOKIE}
+const database = { query() {} }
 class SharedStore extends session.Store {
   get(id, done) { files.readFile('/run/logs/session-' + id).then((text) => done(null, JSON.parse(text)), done) }
   set(id, value, done) { files.writeFile('/run/logs/session-' + id, JSON.stringify(value)).then(() => done(), done) }
 }
-app.use(session({ secret: 'shared', store: new SharedStore(), resave: false, saveUninitialized: false, ${COOKIE_OPTION} }))
+app.use(session({ secret: 'shared', store: new SharedStore(), resave: false, saveUninitialized: false, cookie: shared }))
 app.get('/api/origin', (request, response) => response.json([request.protocol, request.hostname, request.ip]))
 app.get('/api/port', (request, response) => response.json(request.socket.remotePort))
 app.post('/api/upload', (request, response) => request.resume().on('end', () => response.end()))
@@ -33,11 +36,15 @@ app.post('/api/orders/:id', (request, response) => {
 })
 `;
 
-/** The BFF of step 2 with the shop's routes and the handler of docs/https.md. `listen` replaces its last line. */
-export function shopBff(listen) {
-  const server = readPage('docs/start.md').section(/^2\. /).code();
-  return replace(server, 'app.listen(3000)\n', ROUTES + listen.replace(/^app\.listen/m, 'const server = $&') + SIGTERM_HANDLER);
+/** The BFF of step 2 with the shop's routes. `gateway` replaces its call of glbpGateway(), whose server gets the name `server`. */
+export function shopBff(gateway = START_GATEWAY) {
+  const named = gateway.replace(/^import .*'glbp-client\/node'\n/m, '').replace(/^glbpGateway\((app\.listen\(.*?\))/m, 'const server = $1\nglbpGateway(server');
+  return replace(START_BFF, START_GATEWAY, ROUTES + named);
 }
+
+/** The same with a `server` that these lines create, and with the cookies' `Domain` for hosts beside the site. */
+export const shopBffAt = (lines) =>
+  replace(shopBff(lines + replace(START_GATEWAY, 'app.listen(3000)', 'server')), "domain: 'shop.example.com'", "domain: 'example.com'");
 
 /** The user of the open page. */
 export class Customer {
@@ -101,6 +108,6 @@ export class Customer {
     };
     await Promise.all([keepOrdering(), action().finally(() => { running = false; })]);
     assert.deepEqual(ids.filter((id) => this.timesApplied(id) > 1), [], 'orders that were applied twice');
-    return { hosts, failed };
+    return { hosts, failed, count: ids.length };
   }
 }

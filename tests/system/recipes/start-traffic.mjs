@@ -1,4 +1,4 @@
-// node start-traffic.mjs pages COUNT | upload BYTES: HTTP/2 traffic to bff-1 of docs/https.md. It prints one number.
+// node start-traffic.mjs pages COUNT | upload BYTES: HTTP/2 traffic to bff-1 of the HTTPS setup. It prints one number.
 import assert from 'node:assert/strict';
 import { once } from 'node:events';
 import http2 from 'node:http2';
@@ -21,7 +21,7 @@ let ticket;
  * @returns {http2.ClientHttp2Session}
  */
 function connect({ host, port }) {
-  const session = http2.connect(`https://${host}:${port}`, { servername: 'bff-1.example.com', secureContext, session: ticket });
+  const session = http2.connect(`https://${host}:${port}`, { servername: 'bff-1.shop.example.com', secureContext, session: ticket });
   session.socket.once('session', (issued) => { ticket ??= issued; });
   return session.on('error', () => undefined); // its requests fail
 }

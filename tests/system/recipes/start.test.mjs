@@ -1,4 +1,4 @@
-// Follows docs/start.md, https.md and compose.md, with the BFF in Express and the app in Chromium. Then it adds a fourth host and deploys, as their links say.
+// Follows docs/start.md, variants.md and compose.md, with the BFF in Express and the app in Chromium. Then it adds a fourth host and deploys, as their links say.
 import assert from 'node:assert/strict';
 import { createRequire } from 'node:module';
 import { readPage } from '../../support/markdown.mjs';
@@ -11,7 +11,7 @@ import {
   readHttps, renewCertificate, stopBffDuringOrder,
 } from './start-https.mjs';
 import { addClient, readerTest } from './start-reader.mjs';
-import { Customer, SIGTERM_HANDLER } from './start-shop.mjs';
+import { Customer } from './start-shop.mjs';
 
 const yaml = createRequire(import.meta.url)('/usr/share/nodejs/js-yaml');
 const page = readPage('docs/start.md');
@@ -27,8 +27,8 @@ async function assertPrivate(host, owner, files) {
   assert.equal(await host.root.run(`cd /etc/glbpd; find ${files} ! -perm 400 -o ! -user ${owner}`), '');
 }
 
-async function assertFails(site, script, message) {
-  const { code, output } = await paste(site, script);
+async function assertFails(reader, script, message) {
+  const { code, output } = await reader.attempt(script);
   assert.match(output, message);
   assert.equal(code, 1);
 }
@@ -69,12 +69,12 @@ async function addHttps(reader, https, sources) {
 
   // A mistake in either file stops its loop at the first host.
   reader.saveConfig(replace(https.nginx, 'listen', 'lisen'));
-  await assertFails(site, https.loops.nginx, /unknown directive "lisen"/);
+  await assertFails(reader, https.loops.nginx, /unknown directive "lisen"/);
   assert.doesNotMatch(await reader.paste('ssh bff-2 cat /etc/nginx/conf.d/bff.conf'), /lisen/);
   reader.saveConfig(https.nginx);
   await reader.paste(https.loops.nginx);
   reader.saveConfig(replace(https.config, '"listen"', '"lisen"'));
-  await assertFails(site, https.agentsLoop, /glbpd\.service failed/);
+  await assertFails(reader, https.agentsLoop, /glbpd\.service failed/);
   await reader.paste('curl -fsS http://10.0.0.2:8080/pool http://10.0.0.3:8080/pool');
 
   // docs/modes/tools.md says where a consumer gets the exports now.
@@ -155,7 +155,7 @@ async function changeConfigWithCompose(reader, section) {
   // A mistake in the file stops the loop at the first host.
   const config = await reader.paste('cat gateway.json');
   reader.saveConfig(replace(config, '"listen"', '"lisen"'));
-  await assertFails(reader.site, loop, /lisen/);
+  await assertFails(reader, loop, /lisen/);
   assert.doesNotMatch(await reader.paste('ssh bff-2 sudo cat /etc/glbpd/gateway.json'), /lisen/);
 
   reader.saveConfig(replace(config, '"10.0.0.3"', '"10.0.0.3", "10.0.0.4"'));
@@ -173,6 +173,9 @@ readerTest('docs/start.md leads from three hosts to a failover in a browser, a f
   // tests/system/installation runs this block.
   assert.equal(install.take('sh'), readPage('docs/modes/setup.md').section(/^1\. /).code({ language: 'sh' }));
 
+  const { name, version } = createRequire(import.meta.url)('../../../client/package.json');
+  for (const step of [bff, client]) assert.ok(step.take('sh').includes(`./${name}-${version}.tgz`));
+
   await deployBff(site, bff.take('js'));
   reader.saveConfig(agents.take('jsonc'));
   variants.take('jsonc'); // the next test runs the lines with `url`
@@ -182,8 +185,6 @@ readerTest('docs/start.md leads from three hosts to a failover in a browser, a f
   const names = await reader.roles();
   await reader.type(pool.replace(/AVG is .*/, (line) => rename(line, names)));
 
-  const { name, version } = createRequire(import.meta.url)('../../../client/package.json');
-  assert.ok(client.take('sh').includes(`./${name}-${version}.tgz`));
   const [withVariable, withoutVariable] = addClient(client, variants);
   await reader.app.build(withVariable);
   await reader.app.checkTypes();
@@ -210,7 +211,7 @@ readerTest('docs/start.md leads from three hosts to a failover in a browser, a f
   await renewCertificate(reader, customer, https);
   await deploy(customer, site.hosts.slice(0, 3));
 
-  reader.saveConfig(replace(https.nginx, 'bff-3.example.com', 'bff-3.example.com bff-4.example.com'));
+  reader.saveConfig(replace(https.nginx, 'bff-3.shop.example.com', 'bff-3.shop.example.com bff-4.shop.example.com'));
   await reader.paste(onlyOn('bff-4', https.loops.nginx));
   await addHost(reader);
   await assertPrivate(site.hosts[3], 'glbpd', 'key');
@@ -232,7 +233,7 @@ readerTest('docs/start.md works for a BFF on port 8080, also with public names',
   const [config, withUrl] = [agents, variants.section('Hosts with private addresses')].map((section) => withPorts(section.code({ language: 'jsonc' })));
   const [createKey, loop] = agents.code({ language: 'sh' }).split(/(?=^\(for )/m);
   const pool = withPorts(page.section(/^4\. /).code().replace(/ *AVG is .*\n/, ''));
-  const server = withPorts(page.section(/^2\. /).code());
+  const server = withPorts(page.section(/^2\. /).code({ language: 'js' }));
 
   // The agents start before the BFFs, as they may at a boot.
   reader.saveConfig(config);
@@ -253,25 +254,22 @@ readerTest('docs/start.md works for a BFF on port 8080, also with public names',
   assert.match(await bff1.root.run(`ss -Hltnp sport = ${bffPort}`), /"glbpd"/);
 });
 
-readerTest('the BFF of docs/start.md finishes a POST after SIGTERM, and then exits, only with the handler of docs/https.md', 1, async (reader, site) => {
-  const server = replace(page.section(/^2\. /).code(), 'app.listen(3000)', `
+readerTest('the BFF of docs/start.md finishes a POST after SIGTERM, and then exits, only with exitOnSigterm', 1, async (reader, site) => {
+  const server = replace(page.section(/^2\. /).code({ language: 'js' }), 'glbpGateway(app', `
     app.post('/api/orders', (request, response) => {
       process.kill(process.pid, 'SIGTERM')
       setTimeout(() => response.send('ordered'), 500)
     })
     setInterval(() => {}, 1000) // keeps the process alive, as a connection to a database would
-    const server = app.listen(3000)`);
+    glbpGateway(app`);
   // Like a page, curl sends a heartbeat on the order's connection, three seconds after the order.
   const orderAndHeartbeat = async () =>
     (await paste(site, 'curl -sS --rate 20/m -X POST http://10.0.0.1:3000/api/orders --next -sS http://10.0.0.1:3000/health')).output;
 
+  await deployBff(site, replace(server, 'exitOnSigterm: true,', ''));
+  assert.match(await orderAndHeartbeat(), /^curl: \(52\)/, 'the control without the option');
+
   await deployBff(site, server);
-  assert.match(await orderAndHeartbeat(), /^curl: \(52\)/, 'the control without a handler');
-
-  await deployBff(site, server + SIGTERM_HANDLER.replace(/^.*closeIdleConnections.*\n/m, ''));
-  assert.equal(await orderAndHeartbeat(), 'orderedOK', 'the control that keeps idle connections');
-
-  await deployBff(site, server + SIGTERM_HANDLER);
   assert.match(await orderAndHeartbeat(), /^orderedcurl: \(7\)/);
   await eventually(() => site.hosts[0].root.run('! systemctl is-active bff'));
 });

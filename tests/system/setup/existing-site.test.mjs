@@ -1,12 +1,13 @@
-// A site adds the five lines of docs/https.md to its own block. The control is the same site without them.
+// A site adds the five lines of docs/variants.md to its own block. The control is the same site without them.
 import assert from 'node:assert/strict';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { test } from 'node:test';
 import { startPageAgent } from '../../support/browser/start-page.mjs';
+import { FIVE_LINES } from '../../support/https-setup.mjs';
 import { change } from './lib/page.mjs';
 import { Site } from './lib/site.mjs';
-import { advised, breaking, FIVE_LINES, withoutInclude } from './lib/start-page.mjs';
+import { advised, breaking, withoutInclude } from './lib/start-page.mjs';
 import { createBff } from './shapes/bff.mjs';
 import { PARTNER, send, survey } from './shapes/requests.mjs';
 import { BFF, HOST, siteWith } from './shapes/site-file.mjs';

@@ -1,4 +1,4 @@
-// With the block of docs/https.md, the client retries a write that nginx could not deliver, and no other.
+// With the block of docs/variants.md, the client retries a write that nginx could not deliver, and no other.
 import { test } from 'node:test';
 import { change } from './lib/page.mjs';
 import { BFF_CONF, breaking, withoutInclude } from './lib/start-page.mjs';

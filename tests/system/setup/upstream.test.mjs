@@ -9,6 +9,7 @@ import { text } from 'node:stream/consumers';
 import { test } from 'node:test';
 import { Process } from '../../support/cluster/process.mjs';
 import { run } from '../../support/cluster/sh.mjs';
+import { SHOP_BY_HAND } from '../../support/https-setup.mjs';
 import { readPage } from '../../support/markdown.mjs';
 import { isNginxAtLeast, withCertificate } from '../../support/nginx.mjs';
 import { until } from '../../support/wait.mjs';
@@ -21,9 +22,8 @@ const REUSES_BY_DEFAULT = isNginxAtLeast('1.29.7');
 const CALLERS = 30;
 
 const [LIMIT, LOCATION] = readPage('docs/runbook.md').section('Limit the requests in nginx').codes('nginx');
-const LIMITED = LIMIT + change(BFF_CONF, /location \/ \{.*/, LOCATION);
-const [DETOUR, BLOCK] = readPage('docs/https.md').section('An existing nginx site').codes('nginx');
-const SHOP = withCertificate(change(BLOCK, 'include detour.conf;', () => DETOUR), '/etc/ssl/site.pem', '/etc/ssl/site.key');
+const LIMITED = LIMIT + change(BFF_CONF, /location \/ \{[^}]*\}/, LOCATION);
+const SHOP = withCertificate(SHOP_BY_HAND, '/etc/ssl/site.pem', '/etc/ssl/site.key');
 const NO_REUSE = advised('keepalive_requests 1;');
 
 /** The existing site with an `upstream` that has these `lines`. `inServer` are further lines for its server block. */

@@ -1,6 +1,6 @@
 // The hosts of ../writes/hosts.mjs, with the example as their BFF.
 import { fileURLToPath } from 'node:url';
-import { readPage } from '../../markdown.mjs';
+import { BFF_BY_HAND } from '../../https-setup.mjs';
 import { withCertificate } from '../../nginx.mjs';
 import { AddressShop, ClientShop, TrackingShop } from '../writes/hosts.mjs';
 
@@ -30,8 +30,7 @@ class StartShop extends withExample(ClientShop) {
   services = ['app', 'nginx', 'agent'];
 
   writeNginxConfig() {
-    const block = readPage('docs/https.md').code({ containing: '# bff.conf' });
-    this.nginxLines = { http: withCertificate(block, `${this.site.dir}/tls.crt`, `${this.site.dir}/tls.key`), server: '', location: '' };
+    this.nginxLines = { http: withCertificate(BFF_BY_HAND, `${this.site.dir}/tls.crt`, `${this.site.dir}/tls.key`), server: '', location: '' };
     super.writeNginxConfig();
   }
 

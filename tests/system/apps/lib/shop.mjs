@@ -4,6 +4,7 @@ import assert from 'node:assert/strict';
 import { mkdtempSync, writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { Process } from '../../../support/cluster/process.mjs';
+import { BFF_BY_HAND } from '../../../support/https-setup.mjs';
 import { readPage } from '../../../support/markdown.mjs';
 import { nginxTempPaths, shippedNginxFiles, withCertificate, withSiteNames, writeNginxFiles } from '../../../support/nginx.mjs';
 import { until } from '../../../support/wait.mjs';
@@ -62,10 +63,9 @@ async function startNginx(t, id, address, config) {
   return nginx;
 }
 
-/** The `bff.conf` of docs/https.md. It leaves the CORS headers of the BFF's responses to the BFF. */
+/** The `bff.conf` of docs/variants.md. It leaves the CORS headers of the BFF's responses to the BFF. */
 export function plainProxy() {
-  const file = readPage('docs/https.md').code({ language: 'nginx', containing: '# bff.conf' });
-  return withCertificate(file, `${SITE_DIR}/site.pem`, `${SITE_DIR}/site.key`);
+  return withCertificate(BFF_BY_HAND, `${SITE_DIR}/site.pem`, `${SITE_DIR}/site.key`);
 }
 
 /**
