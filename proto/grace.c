@@ -12,7 +12,7 @@ bool glbp_grace_is_closed(enum glbp_grace grace)
     return grace == GLBP_GRACE_NONE || grace == GLBP_GRACE_CLOSING;
 }
 
-/* Agents before 0.9.0 know only the short period, so the long one has both flags. */
+/* The long period has both flags. */
 uint32_t glbp_grace_to_hello(uint32_t flags, enum glbp_grace grace)
 {
     static const uint32_t asking[] = {

@@ -38,11 +38,10 @@ bool glbp_grace_is_closed(enum glbp_grace grace);
 /* A hello's flags, changed so that they ask for `grace`. */
 uint32_t glbp_grace_to_hello(uint32_t flags, enum glbp_grace grace);
 
-/* What a hello with these flags asks for. An agent before 0.4.0 never asks. */
+/* What a hello with these flags asks for. */
 enum glbp_grace glbp_grace_from_hello(uint32_t flags);
 
-/* The same for what the leader's probes ask for, in the `reported_flags` of a table entry. A leader
- * before 0.11.0 never asks. */
+/* The same for what the leader's probes ask for, in the `reported_flags` of a table entry. */
 uint8_t glbp_grace_to_entry(uint8_t flags, enum glbp_grace grace);
 enum glbp_grace glbp_grace_from_entry(uint8_t flags);
 

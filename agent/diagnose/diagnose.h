@@ -34,8 +34,8 @@ const char *glbp_check_label(const struct glbp_group_section *section, size_t in
                              char ret[GLBP_SUBJECT_LABEL_SIZE]);
 
 /* Writes the address as in "10.0.0.3 port 3222", for the warning and for the label of
- * glbp_peer_missing. alerts.yml counts that label together with the addresses in the warnings of
- * older agents, so the form must not change. Returns `ret`. */
+ * glbp_peer_missing. alerts.yml compares that label among agents, also during an upgrade, so the
+ * form must not change. Returns `ret`. */
 #define GLBP_PEER_LABEL_SIZE (GLBP_ADDR_TEXT_SIZE + sizeof(" port 65535"))
 const char *glbp_peer_label(const struct glbp_addr *addr, char ret[GLBP_PEER_LABEL_SIZE]);
 

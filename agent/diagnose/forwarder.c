@@ -17,8 +17,8 @@ static bool has_ports(const struct glbp_holders *holders, const struct glbp_port
            memcmp(wanted->items, holders->ports.items, wanted->n * sizeof(*wanted->items)) == 0;
 }
 
-/* Reports the live members that announce a missing forwarder. A host without virtual addresses, or
- * with an agent before 0.10.0, never sets that flag. */
+/* Reports the live members that announce a missing forwarder. A host without virtual addresses
+ * never sets that flag. */
 static void check_members(const struct glbp_group_facts *group, struct glbp_conditions *list)
 {
     for (size_t i = 0; i < group->status.members_n; i++) {

@@ -60,7 +60,7 @@ bool glbp_doctor_front_is_not_nginx(const json_t *group)
     return false;
 }
 
-/* An agent before 0.11.0 names no master, and a PID from a container means nothing here. */
+/* The agent may name no master, and a PID from a container means nothing here. */
 static bool is_second_nginx(const struct glbp_process *process, pid_t master)
 {
     struct glbp_process reloaded;

@@ -28,7 +28,7 @@ type Failure = Error & Pick<GlbpError, 'code' | 'attempts' | 'outcomeUnknown'>
 
 /**
  * Marks an error of the axios adapter, which has the fields of a `GlbpError` but is none. `isAxiosError` cannot serve as the mark,
- * because axios without the adapter may copy those fields from an error of `glbp.fetch`. Releases up to 0.17.0 do not know the mark.
+ * because axios without the adapter may copy those fields from an error of `glbp.fetch`.
  */
 export const FROM_ADAPTER: unique symbol = Symbol.for('glbp-client error of the axios adapter')
 

@@ -2,7 +2,7 @@
  * may already be stopping.
  *
  * Each drain has a ticket, greater than all that were known when it began. The leader writes the
- * result into the weights, so that older agents serve it without knowing the rule. */
+ * result into the weights. */
 #include "proto/group/group.h"
 
 #define FIRST_TICKET 1 /* 0 means that a gateway does not drain */

@@ -2,8 +2,7 @@
  * another can take it. It is not marked down: it keeps its connections, and if all have expired,
  * their checks still decide between them.
  *
- * The leader writes the result into the weights, so that older agents serve it without knowing the
- * rule. */
+ * The leader writes the result into the weights. */
 #include "proto/group/group.h"
 
 /* True if the gateway is not down and has weight, even if it drains. A draining one then keeps the

@@ -1,11 +1,10 @@
 #!/usr/bin/env node
-// One virtual address with `ports` and weights of 60/30/10, compared with keepalived alone and in front of HAProxy,
-// and with 0.2.0, which has no `ports`. Needs what addresses.mjs needs, and the Git history.
+// One virtual address with `ports` and weights of 60/30/10, compared with keepalived alone and in front of HAProxy.
+// Needs what addresses.mjs needs.
 //
 //   tests/bench/balance.mjs [--runs 5] [--rows shares,power,pauses,throughput] [--systems NAME,…]
 import '../support/script.mjs';
 import assert from 'node:assert/strict';
-import { execFileSync } from 'node:child_process';
 import { writeFileSync } from 'node:fs';
 import { join } from 'node:path';
 import { HaproxyHost, proxyPort } from '../support/addresses/haproxy.mjs';
@@ -22,7 +21,6 @@ const WEIGHTS = [60, 30, 10];
 const FAST = ['advert_int 0.05', 'nopreempt', 'garp_master_refresh 1'];
 const SYSTEMS = {
   glbpd: {},
-  'glbpd-0.2.0': { release: '0.2.0' },
   'keepalived-default': { title: 'keepalived, default', HostClass: KeepalivedHost, config: [] },
   'keepalived-50ms': { title: 'keepalived, 50 ms', HostClass: KeepalivedHost, config: FAST },
   haproxy: { title: 'HAProxy', HostClass: HaproxyHost, config: FAST },
@@ -124,15 +122,10 @@ async function throughput(site, record) {
   }
 }
 
-const buildRelease = (commit) =>
-  execFileSync('tests/system/compat/build-release', [commit], { encoding: 'utf8', env: { ...process.env, BUILD_TYPE: 'RelWithDebInfo' } }).trim();
-
 function measure(row, system, record) {
-  const oldAgent = system.release && buildRelease(system.release);
-  const group = oldAgent ? {} : { ports: row === throughput ? [80] : [3000, 3443] };
+  const group = { ports: row === throughput ? [80] : [3000, 3443] };
   return Site.with({ ...system, addresses: [ADDRESS], group, weights: WEIGHTS, clients: ['page'], services: [] }, async (site) => {
     for (const host of site.hosts) {
-      if (oldAgent) host.glbpd = oldAgent;
       host.start(...host.services);
       if (row !== throughput) await host.redirect?.();
     }

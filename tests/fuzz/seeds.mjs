@@ -228,7 +228,9 @@ const SYN = 'c0000050 00000001 00000000 5002ffff 00000000';
 put('segment', 'ipv4', fromHex(`45000028 00000000 01060000 0a000001 0a000065 ${SYN}`));
 put('segment', 'ipv6', fromHex(`60000000 00140601 fd000000000000000000000000000001 fd000000000000000000000000000101 ${SYN}`));
 put('segment', 'mapped', fromHex(`60000000 00140601 fd000000000000000000000000000001 00000000000000000000ffff0a000065 ${SYN}`));
-put('roster', 'three', JSON.stringify({ node: 'h1', current: true, quorate: true, hosts: [1, 2, 3].map((slot) => (
-  { node: `h${slot}`, label: 'fwd=1', slot, address: `10.0.0.${slot}`, state: slot, has_weight: slot === 1, closing: false })) }));
+put('roster', 'three', JSON.stringify({ node: 'h1', current: true, quorate: true,
+  hold_ms: 1000, load_balancing: 0, recovery_ms: 1250, hang_grace_ms: 75000, hosts: [1, 2, 3].map((slot) => (
+    { node: `h${slot}`, label: 'fwd=1', slot, address: `10.0.0.${slot}`, state: slot, weight: slot === 1 ? 100 : 0, closing: false,
+      failure: 0, hung: false, entry_flags: 0, agent_live: true, agent_left: false, direct: true, age_ms: 0 })) }));
 put('control', 'forward', JSON.stringify({ cmd: 'forward', group: 'web', report: { warnings: ['text'], addresses: [
   { address: '10.0.0.101', holder: 'h1', local: true, reason: 'home', since_ms: 1, moves: 0 }] } }));

@@ -292,7 +292,7 @@ bool glbp_entry_view_decode(json_t *json, struct glbp_entry_view *ret)
     ret->hello_ms = (uint32_t)hello_ms;
     ret->drain = (uint64_t)drain;
     ret->in_rotation = in_rotation != 0;
-    ret->health_known = json_is_true(json_object_get(json, "health_known")); /* since 0.5.0 */
+    ret->health_known = json_is_true(json_object_get(json, "health_known"));
     (void)snprintf(ret->own, sizeof(ret->own), "%s", own);
     (void)snprintf(ret->first, sizeof(ret->first), "%s", first);
     (void)snprintf(ret->unlabelled, sizeof(ret->unlabelled), "%s", unlabelled);

@@ -172,7 +172,7 @@ static bool decode_host(json_t *json, struct glbp_holders *holders)
     host->answers_pings = answers_pings != 0;
     host->buckets = (uint32_t)(json_number_value(share) * GLBP_BUCKETS);
 
-    const char *path = json_string_value(json_object_get(json, "path")); /* new in 0.4.0 */
+    const char *path = json_string_value(json_object_get(json, "path"));
     for (int i = 0; i < GLBP_PATH_STATES && path != NULL; i++)
         if (strcmp(path, path_states[i].name) == 0)
             host->path = (enum glbp_path_state)i;
@@ -181,7 +181,6 @@ static bool decode_host(json_t *json, struct glbp_holders *holders)
     return true;
 }
 
-/* A forwarder of 0.2.0 sends neither. */
 static bool decode_ports_and_hosts(const json_t *json, struct glbp_holders *holders)
 {
     const json_t *ports = json_object_get(json, "ports");

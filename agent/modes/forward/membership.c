@@ -154,7 +154,7 @@ static void track_outage(struct glbp_forward_peer *peer, const struct glbp_roste
 
 /* The length of a peer's grace period. Pages send requests to a hung gateway until the handover's
  * wait is over, so hang_grace_ms counts from then (rule V16). After a shared outage, that wait is
- * longer (rule H9). Peers before 0.11.0 omit that, and can reset before a slow reload. */
+ * longer (rule H9). */
 static uint32_t period_ms(const struct glbp_forward_peer *peer, const struct glbp_roster *roster)
 {
     uint32_t short_ms = glbp_grace_period_ms(roster->recovery_ms);

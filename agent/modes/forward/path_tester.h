@@ -62,7 +62,7 @@ struct glbp_path_host {
     } seen;
 
     /* What it reported. */
-    unsigned tester_rounds; /* above 0 while it runs the test, which 0.3.0 does not */
+    unsigned tester_rounds; /* above 0 while it runs the test */
     enum glbp_path_state state;
     enum { GLBP_PATH_ROUTE_UNKNOWN, GLBP_PATH_ROUTE_PRESENT, GLBP_PATH_ROUTE_MISSING } route;
     struct glbp_path_ports our_ports;

@@ -7,8 +7,6 @@
 #include "agent/config/config.h"
 #include "proto/group/pool.h"
 
-#define DEFAULT_HOLD_MS 1000
-
 /* The fields "failure" and "hung" carry a grace period. An agent and its forwarder may have
  * different versions, so these numbers stay. */
 enum failure { FAILURE_GONE, FAILURE_UNCLEAR, FAILURE_RESPONDS };
@@ -72,6 +70,7 @@ static json_t *encode_host(const struct glbp_table *table, const struct glbp_gat
      * panic mode. A live agent sets the label only while its host has the routes (rule V2). */
     bool vouched = gateway->state == GLBP_GATEWAY_SUSPECT && live;
     glbp_fields_uint(&fields, "state", vouched ? GLBP_GATEWAY_ACTIVE : gateway->state);
+    /* A forwarder of 0.20.0 rejects a roster without this field. */
     glbp_fields_bool(&fields, "has_weight", glbp_pool_weight(table, gateway) > 0);
     glbp_fields_uint(&fields, "weight", glbp_pool_weight(table, gateway));
     bool drains = (gateway->reported_flags & GLBP_FLAG_DRAINING) != 0;
@@ -154,42 +153,40 @@ static enum glbp_grace decode_grace(enum failure failure, bool hung)
     return hung ? GLBP_GRACE_LONG : graces[failure];
 }
 
-/* Decodes the optional fields. An agent of 0.2.0 omits them all, one of 0.3.0 omits "failure", and
- * one before 0.11.0 omits "entry_flags". */
+/* Decodes what the agent has heard from that host, and the grace periods that were asked for. */
 static bool decode_details(json_t *json, struct glbp_roster_host *host)
 {
-    json_int_t weight = host->weight, age_ms = 0, failure = FAILURE_GONE;
-    int agent_live = host->state == GLBP_GATEWAY_ACTIVE || host->closing, direct = true;
-    if (json_unpack(json, "{s?I, s?I, s?b, s?b, s?I}", "weight", &weight, "age_ms", &age_ms,
-                    "agent_live", &agent_live, "direct", &direct, "failure", &failure) != 0 ||
-        failure < 0 || failure > FAILURE_RESPONDS || weight < 0 || weight > GLBP_WEIGHT_MAX ||
-        age_ms < 0 || age_ms > UINT32_MAX)
+    json_int_t age_ms, failure, entry_flags;
+    int agent_live, agent_left, direct, hung;
+    if (json_unpack(json, "{sI, sb, sb, sb, sI, sb, sI}", "age_ms", &age_ms, "agent_live",
+                    &agent_live, "agent_left", &agent_left, "direct", &direct, "failure", &failure,
+                    "hung", &hung, "entry_flags", &entry_flags) != 0 ||
+        failure < 0 || failure > FAILURE_RESPONDS || age_ms < 0 || age_ms > UINT32_MAX)
         return false;
-    host->weight = (uint32_t)weight;
     host->age_ms = (uint32_t)age_ms;
-    host->grace = decode_grace((enum failure)failure, json_is_true(json_object_get(json, "hung")));
-    host->probed_grace =
-        glbp_grace_from_entry((uint8_t)json_integer_value(json_object_get(json, "entry_flags")));
+    host->grace = decode_grace((enum failure)failure, hung != 0);
+    host->probed_grace = glbp_grace_from_entry((uint8_t)entry_flags);
     host->agent_live = agent_live != 0;
+    host->agent_left = agent_left != 0;
     host->direct = direct != 0;
-    host->agent_left = json_is_true(json_object_get(json, "agent_left"));
     return true;
 }
 
 static bool decode_host(json_t *json, struct glbp_roster_host *host)
 {
     const char *node, *label, *address;
-    json_int_t slot, state;
-    int has_weight, closing;
-    if (json_unpack(json, "{ss, ss, sI, ss, sI, sb, sb}", "node", &node, "label", &label, "slot",
-                    &slot, "address", &address, "state", &state, "has_weight", &has_weight,
-                    "closing", &closing) != 0 ||
-        slot < 1 || slot > GLBP_MEMBERS_MAX || state < 0 || state > GLBP_GATEWAY_DOWN)
+    json_int_t slot, state, weight;
+    int closing;
+    if (json_unpack(json, "{ss, ss, sI, ss, sI, sI, sb}", "node", &node, "label", &label, "slot",
+                    &slot, "address", &address, "state", &state, "weight", &weight, "closing",
+                    &closing) != 0 ||
+        slot < 1 || slot > GLBP_MEMBERS_MAX || state < 0 || state > GLBP_GATEWAY_DOWN ||
+        weight < 0 || weight > GLBP_WEIGHT_MAX)
         return false;
     (void)snprintf(host->label, sizeof(host->label), "%s", label);
     host->slot = (uint32_t)slot;
     host->state = (enum glbp_gateway_state)state;
-    host->weight = has_weight ? 1 : 0;
+    host->weight = (uint32_t)weight;
     host->closing = closing != 0;
     return decode_details(json, host) && copy_node(node, host->node) &&
            glbp_addr_parse(address, strlen(address), &host->addr);
@@ -204,13 +201,11 @@ static int compare_slots(const void *a, const void *b)
 bool glbp_roster_decode(json_t *json, struct glbp_roster *ret)
 {
     const char *node;
-    int current, quorate, hold_ms = DEFAULT_HOLD_MS, load_balancing = GLBP_LB_WEIGHTED;
-    int recovery_ms = 0;   /* an agent before 0.6.0 omits it */
-    int hang_grace_ms = 0; /* likewise before 0.9.0 */
+    int current, quorate, hold_ms, load_balancing, recovery_ms, hang_grace_ms;
     json_t *hosts;
-    if (json_unpack(json, "{ss, sb, sb, so, s?i, s?i, s?i, s?i}", "node", &node, "current",
-                    &current, "quorate", &quorate, "hosts", &hosts, "hold_ms", &hold_ms,
-                    "load_balancing", &load_balancing, "recovery_ms", &recovery_ms, "hang_grace_ms",
+    if (json_unpack(json, "{ss, sb, sb, so, si, si, si, si}", "node", &node, "current", &current,
+                    "quorate", &quorate, "hosts", &hosts, "hold_ms", &hold_ms, "load_balancing",
+                    &load_balancing, "recovery_ms", &recovery_ms, "hang_grace_ms",
                     &hang_grace_ms) != 0 ||
         hold_ms < 0 || load_balancing < 0 || recovery_ms < 0 || hang_grace_ms < 0 ||
         hang_grace_ms > GLBP_HANG_GRACE_MS_MAX)

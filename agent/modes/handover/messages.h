@@ -24,7 +24,7 @@ struct glbp_handover_report {
     char detail[GLBP_HANDOVER_DETAIL_SIZE]; /* the cause of the last two states */
     uint64_t confirmed;                     /* the newest request for which nginx has reloaded */
     uint32_t old_workers;
-    uint32_t master_pid; /* 0 without an nginx, and from a service before 0.11.0 */
+    uint32_t master_pid; /* 0 without an nginx */
     bool exiting;        /* the service was told to stop */
 };
 

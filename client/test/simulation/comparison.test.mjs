@@ -2,10 +2,8 @@
 import { readFileSync } from 'node:fs'
 import { join } from 'node:path'
 import { describe, expect, it } from 'vitest'
-import { commitOf, lacks } from '../../../tests/support/releases.mjs'
 import { loadBuild, ROOT } from './builds.mjs'
 import { compareOnce, lastingDifferences } from './differences.mjs'
-import { gridStories } from './grids.mjs'
 import { reportHarms, reportTraces } from './reports.mjs'
 import { wideStory } from './wide-stories.mjs'
 
@@ -160,22 +158,5 @@ describe('the list of accepted harms', { timeout: 0 }, () => {
     ['it accepts nothing in its own story', { story: storyOf([], { proxy: true }) }],
   ])('fails with: %s', async (message, change) => {
     expect(await run(reportHarms, slowPosts, [story], [{ ...entry, ...change }])).toEqual({ passed: false, output: expect.stringContaining(message) })
-  })
-})
-
-const RELEASES = ['0.11.0', '0.12.0']
-const hasHistory = !RELEASES.some(lacks)
-
-describe.runIf(hasHistory)('with the Git history, the comparison of 0.12.0 with 0.11.0', { timeout: 0 }, () => {
-  const inGrid = (wanted) => gridStories().find(({ name }) => name === wanted)
-
-  it.each([
-    ['a POST fails at a gateway that was already down', inGrid('return/power-off/200/axios/2000')],
-    ['a write leaves before an earlier one', inGrid('order/500/fetch/5000')],
-    ['the event recovered fires more often', inGrid('outage/overload-HOST-5000/all/fetch/shared')],
-    ['the status is ok while requests keep failing', inGrid('outage/overload-HOST-5000/all/axios/shared')],
-  ])('finds that %s', async (harm, story) => {
-    const [before, after] = await Promise.all(RELEASES.map(commitOf).map(loadBuild))
-    expect(await worseIn(buildsWith(after, before), story)).toContain(harm)
   })
 })

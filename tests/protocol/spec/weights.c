@@ -166,7 +166,6 @@ START_TEST(g16_only_a_failed_gateway_reports_how_it_fails)
 }
 END_TEST
 
-/* Agents before 0.9.0 know only the first flag. */
 START_TEST(g16_a_hung_gateway_also_reports_an_unclear_failure)
 {
     const uint32_t both = GLBP_FLAG_SHORT_GRACE | GLBP_FLAG_LONG_GRACE;

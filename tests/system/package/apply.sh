@@ -21,7 +21,7 @@ runner_starts() {
     on 2 journalctl -n 20 -u glbpd-apply@route
     return 1
 }
-# runner_upgrades COMMAND…: the upgrade restarts it, and creates its user, which earlier releases did not have.
+# runner_upgrades COMMAND…: the upgrade restarts it, and creates its user if that is missing.
 runner_upgrades() {
     local before
     before=$(runner_pid)

@@ -218,7 +218,7 @@ test("an upgrade refuses to replace the operator's files at paths that are new t
     const root = mkdtempSync(join(scratch, 'root'));
     run(INSTALL, ['--root', root, '--prefix', prefix]);
     run(INSTALL, ['--root', root]);
-    for (const path of exported) rmSync(join(root, path), { recursive: true }); // as in 0.3.0
+    for (const path of exported) rmSync(join(root, path), { recursive: true }); // as if the installed version lacked them
     write(root, { [own]: 'mine' });
     assert.throws(() => run(INSTALL, ['--root', root]), /was not installed by this script/);
     assert.equal(read(root, own), 'mine');
@@ -229,7 +229,7 @@ test('a link that a rollback left behind does not stop an installation', () => {
   const root = mkdtempSync(join(scratch, 'root'));
   run(INSTALL, ['--root', root]);
   const installed = filesIn(root);
-  rmSync(join(root, 'opt/glbpd/share/glbpd'), { recursive: true }); // as in 0.3.0
+  rmSync(join(root, 'opt/glbpd/share/glbpd'), { recursive: true }); // as after a rollback to a version that lacks it
   run(join(root, 'opt/glbpd/install'), ['--remove', '--root', root]);
   run(INSTALL, ['--root', root]);
   assert.deepEqual(filesIn(root), installed);

@@ -33,7 +33,7 @@ const alertTests = readdirSync('tests/system/package').filter((name) => /^alerts
 const clustersOf = ({ input_series: series }) =>
   [...new Set([...JSON.stringify(series).matchAll(/glbp_cluster=\\"(\w+)/g)].map(([, name]) => name))];
 
-/** An alert without a cluster comes from old agents, which the dashboard shows in every cluster. */
+/** The dashboard shows an alert without a cluster in every cluster. */
 const agreesWithAlerts = ({ alert_rule_test: expectations, ...data }) => ({
   ...data,
   promql_expr_test: [UNNAMED, ...clustersOf(data)].flatMap((cluster) =>

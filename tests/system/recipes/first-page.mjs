@@ -85,10 +85,10 @@ export function installFiles(host) {
 
 /**
  * Pastes the script into the administrator's shell, which goes on after a command has failed. Resolves with the output,
- * and with code 1 if any failed. `root@` is for the pages of earlier releases.
+ * and with code 1 if any failed.
  */
 export function paste(site, script) {
-  const cases = site.hosts.map((host) => `${host.name} | root@${host.name})
+  const cases = site.hosts.map((host) => `${host.name})
     enter=(${host.net.argv(...host.root.prefix).map(quoted).join(' ')}) ;;`);
   return site.network.client.attempt('bash', '-c', `cd ${site.dir}/admin
     export CURL_CA_BUNDLE=${site.dir}/ca.crt no_proxy='*'

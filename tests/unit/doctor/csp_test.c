@@ -1,5 +1,5 @@
 /*
- * unit-doctor: the verdicts on the policies in policies.json, and on the meta tags in pages.json.
+ * The verdicts on the policies in policies.json, and on the meta tags in pages.json.
  * tests/system/browser/csp.test.mjs checks the same rows in a browser. A row's verdict is one of:
  *
  *   blocks   Chromium blocks the request, and doctor says so
@@ -12,7 +12,7 @@
 
 #include "agent/doctor/csp.h"
 #include "agent/doctor/meta.h"
-#include "tests/support/libcheck/libcheck.h"
+#include "tests/unit/doctor/suites.h"
 
 #define PAGE    "https://www-1.shop.test"
 #define GATEWAY "https://bff-1-1.shop.test"
@@ -66,13 +66,12 @@ START_TEST(finds_the_meta_tags_that_browsers_obey)
 }
 END_TEST
 
-int main(void)
+Suite *csp_suite(void)
 {
     Suite *suite = suite_create("csp");
     TCase *tcase = tcase_create("csp");
     tcase_add_test(tcase, judges_each_policy);
     tcase_add_test(tcase, finds_the_meta_tags_that_browsers_obey);
     suite_add_tcase(suite, tcase);
-    Suite *const suites[] = {suite, NULL};
-    return run_suites(suites);
+    return suite;
 }

@@ -103,16 +103,6 @@ START_TEST(e11_a_gateway_that_is_drained_gone_or_lost_will_not_recover)
     ck_assert_str_eq(glbp_values_text(&build()->failing, text), "(empty)");
 }
 
-START_TEST(e12_the_view_of_an_older_agent_is_valid_and_turns_the_rule_off)
-{
-    begin();
-    json_t *json = glbp_entry_view_encode(build());
-    ck_assert(glbp_entry_view_decode(json, &view) && view.health_known);
-    ck_assert_int_eq(json_object_del(json, "health_known"), 0);
-    ck_assert(glbp_entry_view_decode(json, &view) && !view.health_known);
-    json_decref(json);
-}
-
 static struct glbp_runners runners;
 
 /* Sends the report at time 0, and returns the agent's record of that runner. */
@@ -161,7 +151,6 @@ TCase *entry_agent_tests(void)
     tcase_add_test(tests, e4_the_standing_compares_live_and_lost_agents);
     tcase_add_test(tests, e4_an_agent_whose_peers_shut_down_has_no_quorum);
     tcase_add_test(tests, e11_a_gateway_that_is_drained_gone_or_lost_will_not_recover);
-    tcase_add_test(tests, e12_the_view_of_an_older_agent_is_valid_and_turns_the_rule_off);
     tcase_add_test(tests, e9_a_new_drain_needs_a_new_read);
     tcase_add_test(tests, e10_the_agent_warns_about_each_problem);
     return tests;

@@ -15,7 +15,6 @@ struct host {
     bool powered, healthy, reserve, unlabelled, has_runner, reaches_api;
     bool responds;                       /* while it is not healthy, as with a 503 */
     bool unchecked;                      /* its agent has restarted, and has no check results yet */
-    bool old_agent;                      /* of 0.4.0 */
     bool gone[HOSTS];                    /* as its agent has heard */
     unsigned side;                       /* of a partition */
     struct glbp_gateway gateways[HOSTS]; /* its agent's table, which follows the truth late */

@@ -141,12 +141,15 @@ START_TEST(e12_a_restarted_runner_needs_to_see_two_failures)
 }
 
 /* The first in line writes after 7 s, so the second must not write after one turn already. */
-START_TEST(e12_mixed_versions_fail_over_with_one_write)
+START_TEST(e12_hosts_that_remember_differently_fail_over_with_one_write)
 {
     start(3, GLBP_ENTRY_ONE, 1);
-    world.hosts[1].old_agent = true;
     world.api_delay_ms = 8000;
     flap(0);
+    /* As after a restart of its runner. */
+    struct glbp_entry_history *history = &world.hosts[1].entry.history;
+    for (size_t i = 0; i < world.n; i++)
+        history->records[i].failed_ms = GLBP_NEVER_MS;
     set_status(0, 503);
     run_ms(60000);
     ck_assert_uint_eq(world.writes, 1);
@@ -172,7 +175,7 @@ TCase *entry_flapping_tests(void)
     tcase_add_test(tests, e12_a_restart_of_the_holders_agent_is_no_failure);
     tcase_add_test(tests, e12_a_new_value_does_not_inherit_the_failures_of_another);
     tcase_add_test(tests, e12_a_restarted_runner_needs_to_see_two_failures);
-    tcase_add_test(tests, e12_mixed_versions_fail_over_with_one_write);
+    tcase_add_test(tests, e12_hosts_that_remember_differently_fail_over_with_one_write);
     tcase_add_test(tests, e12_a_set_keeps_a_flapping_gateway);
     return tests;
 }

@@ -22,7 +22,7 @@ void heal(void)
     for (struct host *host = world.hosts; host < world.hosts + world.n; host++) {
         host->powered = host->healthy = host->has_runner = host->reaches_api = true;
         host->reserve = host->unlabelled = host->responds = false;
-        host->unchecked = host->old_agent = false;
+        host->unchecked = false;
         host->side = 0;
     }
     world.failure_percent = 0;
@@ -58,7 +58,6 @@ static void show_view(struct host *host)
     struct glbp_entry_source source = {&table, self->node, self->labels, 250, world.now_ms,
                                        0,      1,          host->gone};
     glbp_entry_view_build(&source, world.mode, "id", &view);
-    view.health_known &= !host->old_agent;
     glbp_entry_see(&host->entry, &view, world.now_ms);
 }
 

@@ -48,27 +48,33 @@ START_TEST(truncated_and_routed_packets_are_ignored)
 }
 END_TEST
 
-static bool decodes_host(const char *node, const char *address, int slot, int state)
-{
-    json_t *json =
-        json_pack("{ss, sb, sb, s[{ss, ss, si, ss, si, sb, sb}]}", "node", "bff-1", "current", 1,
-                  "quorate", 1, "hosts", "node", node, "label", "fwd=1", "slot", slot, "address",
-                  address, "state", state, "has_weight", 1, "closing", 0);
-    struct glbp_roster roster;
-    bool ok = glbp_roster_decode(json, &roster);
-    json_decref(json);
-    return ok;
-}
-
 START_TEST(a_roster_with_an_invalid_value_is_rejected)
 {
-    ck_assert(decodes_host("bff-2", "10.0.0.2", GLBP_MEMBERS_MAX, 3));
-    ck_assert(!decodes_host("bff-2", "10.0.0.2; flush ruleset", 2, 0));
-    ck_assert(!decodes_host("bff-2", "bff-2.example.com", 2, 0));
-    ck_assert(!decodes_host("bff\n2", "10.0.0.2", 2, 0));
-    ck_assert(!decodes_host("bff-2", "10.0.0.2", 0, 0));
-    ck_assert(!decodes_host("bff-2", "10.0.0.2", GLBP_MEMBERS_MAX + 1, 0));
-    ck_assert(!decodes_host("bff-2", "10.0.0.2", 2, 4));
+    struct glbp_roster roster;
+    ck_assert(decode_roster_with("slot", json_integer(GLBP_MEMBERS_MAX), &roster));
+    ck_assert(decode_roster_with("state", json_integer(3), &roster));
+    ck_assert(!decode_roster_with("address", json_string("10.0.0.2; flush ruleset"), &roster));
+    ck_assert(!decode_roster_with("address", json_string("bff-2.example.com"), &roster));
+    ck_assert(!decode_roster_with("node", json_string("bff\n2"), &roster));
+    ck_assert(!decode_roster_with("slot", json_integer(0), &roster));
+    ck_assert(!decode_roster_with("slot", json_integer(GLBP_MEMBERS_MAX + 1), &roster));
+    ck_assert(!decode_roster_with("state", json_integer(4), &roster));
+    ck_assert(!decode_roster_with("weight", json_integer(GLBP_WEIGHT_MAX + 1), &roster));
+}
+END_TEST
+
+START_TEST(a_roster_that_lacks_a_field_is_rejected)
+{
+    json_t *json = roster_json();
+    json_t *objects[] = {json, json_array_get(json_object_get(json, "hosts"), 0)};
+    struct glbp_roster roster;
+    ck_assert(glbp_roster_decode(json, &roster));
+    for (void *at = json_object_iter(objects[_i]); at != NULL;
+         at = json_object_iter_next(objects[_i], at)) {
+        const char *key = json_object_iter_key(at);
+        ck_assert_msg(!decode_roster_with(key, NULL, &roster), "accepted without %s", key);
+    }
+    json_decref(json);
 }
 END_TEST
 
@@ -141,6 +147,7 @@ TCase *forward_format_tests(void)
     tcase_add_test(tcase, v2_announcements_and_the_label_are_stable);
     tcase_add_test(tcase, truncated_and_routed_packets_are_ignored);
     tcase_add_test(tcase, a_roster_with_an_invalid_value_is_rejected);
+    tcase_add_loop_test(tcase, a_roster_that_lacks_a_field_is_rejected, 0, 2);
     tcase_add_test(tcase, a_report_round_trips_unless_a_name_would_break_the_metrics);
     tcase_add_test(tcase, v8_rules_relay_for_one_lap_and_always_track);
     tcase_add_test(tcase, an_interface_name_cannot_alter_the_script);

@@ -22,6 +22,13 @@ struct glbp_addr parse_address(const char *text);
 /* A current, quorate roster of n active gateways: bff-1 in slot 1 at 10.0.0.1, and so on. */
 struct glbp_roster healthy_roster(size_t n);
 
+/* A valid roster of one host as an agent sends it. The caller owns it. */
+json_t *roster_json(void);
+
+/* Decodes that roster with one field of it or of its host replaced by `value`, whose reference it
+ * takes over. NULL removes the field. */
+bool decode_roster_with(const char *key, json_t *value, struct glbp_roster *ret);
+
 /* 10.0.0.101 and up, then fd00::101 and up. */
 struct glbp_addresses virtual_addresses(size_t v4_n, size_t v6_n);
 

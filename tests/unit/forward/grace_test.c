@@ -47,21 +47,17 @@ START_TEST(h9_the_wait_outlasts_a_recovery_and_leaves_nginx_5_s_of_the_grace_per
 }
 END_TEST
 
-/* Takes over the reference to `recovery`, which may be NULL. Returns 0 for an invalid roster. */
+/* Takes over the reference to `recovery`. Returns 0 for an invalid roster. */
 static uint32_t period_from_roster_ms(json_t *recovery)
 {
-    json_t *json = json_pack("{ss, sb, sb, s[], so*}", "node", "bff-1", "current", 1, "quorate", 1,
-                             "hosts", "recovery_ms", recovery);
     struct glbp_roster roster;
-    bool ok = glbp_roster_decode(json, &roster);
-    json_decref(json);
+    bool ok = decode_roster_with("recovery_ms", recovery, &roster);
     return ok ? glbp_grace_period_ms(roster.recovery_ms) : 0;
 }
 
 START_TEST(v9_the_agent_can_set_the_grace_period_only_within_its_limits)
 {
     ck_assert_uint_eq(period_from_roster_ms(json_integer(10000)), 15750);
-    ck_assert_uint_eq(period_from_roster_ms(NULL), 7000);
     ck_assert_uint_eq(period_from_roster_ms(json_integer(0)), 7000);
     ck_assert_uint_eq(period_from_roster_ms(json_integer(INT32_MAX)), 20000);
     ck_assert_uint_eq(period_from_roster_ms(json_integer(-1)), 0);
@@ -69,45 +65,35 @@ START_TEST(v9_the_agent_can_set_the_grace_period_only_within_its_limits)
 }
 END_TEST
 
-/* Takes over the reference to `setting`, which may be NULL. Returns -1 for an invalid roster. */
+/* Takes over the reference to `setting`. Returns -1 for an invalid roster. */
 static int64_t hang_grace_from_roster_ms(json_t *setting)
 {
-    json_t *json = json_pack("{ss, sb, sb, s[], so*}", "node", "bff-1", "current", 1, "quorate", 1,
-                             "hosts", "hang_grace_ms", setting);
     struct glbp_roster roster;
-    bool ok = glbp_roster_decode(json, &roster);
-    json_decref(json);
+    bool ok = decode_roster_with("hang_grace_ms", setting, &roster);
     return ok ? (int64_t)roster.hang_grace_ms : -1;
 }
 
-START_TEST(v16_the_agent_sets_hang_grace_ms_and_an_older_one_leaves_it_at_0)
+START_TEST(v16_the_agent_sets_hang_grace_ms_within_its_limits)
 {
     ck_assert_int_eq(hang_grace_from_roster_ms(json_integer(3600000)), 3600000);
-    ck_assert_int_eq(hang_grace_from_roster_ms(NULL), 0);
     ck_assert_int_eq(hang_grace_from_roster_ms(json_integer(3600001)), -1);
     ck_assert_int_eq(hang_grace_from_roster_ms(json_integer(-1)), -1);
 }
 END_TEST
 
-/* Takes over the reference to `flags`, which may be NULL. */
+/* Takes over the reference to `flags`. */
 static enum glbp_grace probed_grace_from_roster(json_t *flags)
 {
-    json_t *json = json_pack("{ss, sb, sb, s[{ss, ss, si, ss, si, sb, sb, so*}]}", "node", "bff-1",
-                             "current", 1, "quorate", 1, "hosts", "node", "bff-1", "label", "",
-                             "slot", 1, "address", "10.0.0.1", "state", GLBP_GATEWAY_DOWN,
-                             "has_weight", 0, "closing", 0, "entry_flags", flags);
     struct glbp_roster roster;
-    ck_assert(glbp_roster_decode(json, &roster));
-    json_decref(json);
+    ck_assert(decode_roster_with("entry_flags", flags, &roster));
     return roster.hosts[0].probed_grace;
 }
 
-START_TEST(v18_the_agent_passes_on_what_the_probes_ask_for_and_an_older_one_nothing)
+START_TEST(v18_the_agent_passes_on_what_the_probes_ask_for)
 {
     ck_assert_int_eq(probed_grace_from_roster(json_integer(8 + 32)), GLBP_GRACE_LONG);
     ck_assert_int_eq(probed_grace_from_roster(json_integer(8 + 1)), GLBP_GRACE_SHORT);
     ck_assert_int_eq(probed_grace_from_roster(json_integer(8)), GLBP_GRACE_NONE);
-    ck_assert_int_eq(probed_grace_from_roster(NULL), GLBP_GRACE_NONE);
 }
 END_TEST
 
@@ -117,8 +103,8 @@ TCase *forward_grace_tests(void)
     tcase_add_loop_test(tcase, v9_the_grace_period_grows_with_the_time_to_pass_again_from_7_to_20_s,
                         0, sizeof(checks) / sizeof(*checks));
     tcase_add_test(tcase, v9_the_agent_can_set_the_grace_period_only_within_its_limits);
-    tcase_add_test(tcase, v16_the_agent_sets_hang_grace_ms_and_an_older_one_leaves_it_at_0);
+    tcase_add_test(tcase, v16_the_agent_sets_hang_grace_ms_within_its_limits);
     tcase_add_test(tcase, h9_the_wait_outlasts_a_recovery_and_leaves_nginx_5_s_of_the_grace_period);
-    tcase_add_test(tcase, v18_the_agent_passes_on_what_the_probes_ask_for_and_an_older_one_nothing);
+    tcase_add_test(tcase, v18_the_agent_passes_on_what_the_probes_ask_for);
     return tcase;
 }

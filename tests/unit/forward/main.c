@@ -25,6 +25,31 @@ struct glbp_roster healthy_roster(size_t n)
     return roster;
 }
 
+json_t *roster_json(void)
+{
+    json_t *host =
+        json_pack("{ss, ss, si, ss, si, si, sb, si, sb, si, sb, sb, sb, si}", "node", "bff-2",
+                  "label", "fwd=1", "slot", 2, "address", "10.0.0.2", "state", GLBP_GATEWAY_ACTIVE,
+                  "weight", 100, "closing", 0, "failure", 0, "hung", 0, "entry_flags", 0,
+                  "agent_live", 1, "agent_left", 0, "direct", 1, "age_ms", 0);
+    return json_pack("{ss, sb, sb, s[o], si, si, si, si}", "node", "bff-1", "current", 1, "quorate",
+                     1, "hosts", host, "hold_ms", 1000, "load_balancing", GLBP_LB_WEIGHTED,
+                     "recovery_ms", 1250, "hang_grace_ms", 75000);
+}
+
+bool decode_roster_with(const char *key, json_t *value, struct glbp_roster *ret)
+{
+    json_t *json = roster_json();
+    json_t *host = json_array_get(json_object_get(json, "hosts"), 0);
+    json_t *object = json_object_get(host, key) != NULL ? host : json;
+    ck_assert_int_eq(json_object_del(object, key), 0);
+    if (value != NULL)
+        json_object_set_new(object, key, value);
+    bool ok = glbp_roster_decode(json, ret);
+    json_decref(json);
+    return ok;
+}
+
 struct glbp_addresses virtual_addresses(size_t v4_n, size_t v6_n)
 {
     struct glbp_addresses addresses = {.n = v4_n + v6_n};
