@@ -24,6 +24,6 @@ run() {
         tests/support/browser/isolate node --test --test-reporter=tap tests/system/browser/csp.test.mjs
     else
         tests/support/browser/isolate env ENGINE="$1" \
-            node --test --test-concurrency=1 --test-reporter=tap tests/system/browser/{engines,platform,prefetch}.test.mjs
+            node --test --test-concurrency=1 --test-reporter=tap tests/system/browser/{engines,platform,prefetch,enabled}.test.mjs
     fi
 }

@@ -54,7 +54,7 @@ export class Bypass {
     // Before the first pool, the URL of a gateway would look like a third party's.
     if (!gateways.length || !isForeign(url, gateways, globalThis.location?.origin)) return
     this.#warn(`an axios instance with glbpAdapter has sent no request to a gateway, because its URLs name another host, such as ${origin}. `
-      + 'These requests do not fail over. If that host is your API, remove it from the URLs. '
+      + 'These requests do not fail over. If that host is your API, list it in the option gateways, or remove it from the URLs. '
       + 'In code from openapi-generator, replace the host in basePath with location.origin, and keep the path')
   }
 }

@@ -57,7 +57,7 @@ export class Address {
     const { registry, sync } = this.#context
     if (!this.isUnknown) return
     const gateways = registry.list.map(({ url }) => url).join(', ') || `none is known, because ${sync.started ? 'no agent has responded' : 'the client is not started'}`
-    throw new TypeError(`glbp: ${withoutPath(this.given)} is a URL of neither the page's origin nor a gateway (${gateways}): give the path alone`)
+    throw new TypeError(`glbp: ${withoutPath(this.given)} is a URL of neither the page's origin nor a gateway (${gateways}): give the path alone, or list its origin in the option gateways`)
   }
 
   /** The HTTP URL at this gateway. The path is taken at the first connection, because the URL of a gateway can have a path of its own. */

@@ -45,13 +45,16 @@ function assertSame({ own, glbp, routed }) {
 for (const name of versions) {
   test(`${name} in Node: same requests, responses and errors`, async () => {
     const results = await (await importInNode(name)).compare(gateway.url);
+    assert.deepEqual(results.disabled, results.own);
     // The one intended difference: axios's own adapter returns a string here.
     results.own['responseType blob'].data[0] = '[object Blob]';
     assertSame(results);
   });
 
   test(`${name} in a browser: same requests, responses and errors`, async () => {
-    assertSame(await tab.evaluate(async (module, url) => (await import(module)).compare(url), `/${name}`, gateway.url));
+    const results = await tab.evaluate(async (module, url) => (await import(module)).compare(url), `/${name}`, gateway.url);
+    assert.deepEqual(results.disabled, results.own);
+    assertSame(results);
   });
 
   test(`${name} in a browser: the XSRF token goes where the cookies go`, async () => {

@@ -42,10 +42,11 @@ before(async () => {
 after(() => tab?.close());
 
 /** Builds the app, and returns the folder of the result. */
-async function build({ prefetch, attributes = '', nonce }) {
+async function build({ prefetch, attributes = '', nonce, enabled }) {
   const root = mkdtempSync(join(PROJECT, 'app-'));
   const page = `<!doctype html><div id="app"></div><script ${attributes} type="module" src="/main.js"></script>`;
-  for (const [name, text] of Object.entries({ ...SOURCES, 'index.html': page })) writeFileSync(join(root, name), text);
+  const client = enabled === undefined ? '' : `\nimport { createGlbp } from '${CLIENT}/src/index.ts'\ncreateGlbp({ gateways: ['/'], enabled: ${enabled} })`;
+  for (const [name, text] of Object.entries({ ...SOURCES, 'main.js': SOURCES['main.js'] + client, 'index.html': page })) writeFileSync(join(root, name), text);
   const vite = await import(createRequire(join(CLIENT, 'package.json')).resolve('vite'));
   const { default: glbp } = await import(join(PROJECT, 'plugin.mjs'));
   await vite.build({ root, configFile: false, logLevel: 'error', html: { cspNonce: nonce }, plugins: [glbp({ prefetch })] });
@@ -73,7 +74,8 @@ async function followLink(t, options) {
   const host = await startHost(t, dist, options.headers);
   await tab.goto(host.url);
   await until('the app has started', () => tab.evaluate(() => !!document.querySelector('a')));
-  if (options.prefetch) {
+  if (options.enabled === false) assert.equal(await tab.evaluate(() => document.querySelectorAll('link[href*="about"]').length), 0);
+  else if (options.prefetch) {
     await until('the lazy files have arrived', () => tab.evaluate((names) =>
       names.every((name) => performance.getEntriesByName(`${location.origin}/assets/${name}`).length), lazy));
   }
@@ -89,6 +91,7 @@ async function followLink(t, options) {
 for (const [name, options] of Object.entries({
   'plain headers': {},
   'Vary: Origin, as in the CORS recipes': { headers: { Vary: 'Origin' } },
+  'an enabled client': { enabled: true },
   'an async entry script': { attributes: 'async' },
   'a CSP that allows scripts and styles by nonce': {
     nonce: 'abcd', headers: { 'Content-Security-Policy': "default-src 'self'; script-src 'nonce-abcd' 'strict-dynamic'; style-src 'nonce-abcd'" },
@@ -99,3 +102,6 @@ for (const [name, options] of Object.entries({
 }
 
 test(`${ENGINE}: without prefetch, the route fails`, async (t) => assert.deepEqual(await followLink(t, {}), ['failed', null, null]));
+
+test(`${ENGINE}: with a disabled client, nothing is prefetched`, async (t) =>
+  assert.deepEqual(await followLink(t, { prefetch: true, enabled: false }), ['failed', null, null]));

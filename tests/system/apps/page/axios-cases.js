@@ -89,15 +89,19 @@ async function describeError(error) {
   };
 }
 
-/** Returns what an app sees of each case, without and with the client, and how many requests the client routed. */
+/** Returns what an app sees of each case, without the client, with it and with a disabled one, and how many requests the client routed. */
 export async function compare(gateway) {
   const glbp = createGlbp({ gateways: [gateway], storageKey: false });
-  const results = { own: {}, glbp: {}, routed: 0 };
+  const results = { own: {}, glbp: {}, disabled: {}, routed: 0 };
   const fetch = (...request) => {
     results.routed++;
     return glbp.fetch(...request);
   };
-  const instances = { own: axios.create({ baseURL: gateway }), glbp: axios.create({ adapter: glbpAdapter({ fetch, gateways: glbp.gateways }) }) };
+  const instances = {
+    own: axios.create({ baseURL: gateway }),
+    glbp: axios.create({ adapter: glbpAdapter({ fetch, gateways: glbp.gateways }) }),
+    disabled: axios.create({ baseURL: gateway, adapter: glbpAdapter(createGlbp({ gateways: [gateway], enabled: false })) }),
+  };
   for (const [name, send] of Object.entries({ ...CASES, ...(globalThis.document && BROWSER_CASES) })) {
     await Promise.all(Object.entries(instances).map(async ([side, http]) => {
       results[side][name] = await Promise.resolve(http).then(send).then(describeResponse, describeError);
