@@ -13,9 +13,11 @@ const AGENTS = HOSTS.map((host) => `${host}/pool/web`)
 afterEach(() => vi.useRealTimers())
 
 /** @param home the other name of the first host. */
-function setUp(home: string, options: GlbpOptions, deadAgents: string[] = []) {
+function setUp(home: string, options: GlbpOptions, deadAgents: string[] = [], navigator = {}) {
   const world = new World()
-  world.page = fakePage(SITE, 'https:').page
+  const { page, window } = fakePage(SITE, 'https:')
+  Object.assign(window, { navigator })
+  world.page = page
   for (const origin of [home, ...HOSTS]) {
     world.hosts.set(origin, ({ path }) => {
       if (!path.startsWith('/pool')) return { body: origin }
@@ -61,6 +63,28 @@ describe.each([{}, { allow: ['https://*.shop.example.com'] }])("the page's origi
     for (const host of HOSTS) world.hosts.set(host, 'down')
     await world.pass(1000)
     expect(await servedBy('/api/orders')).toBe(SITE)
+  })
+})
+
+describe('behind a service worker', () => {
+  const options: GlbpOptions = { gateways: ['/'], agents: ['/pool/web', AGENTS[1]!] }
+  const controlled = { serviceWorker: { controller: {} } }
+
+  it.each([2, 400])("a pool that it has cached hides no drain, if the other agent responds in %i ms", async (ms) => {
+    const { world, glbp } = setUp(SITE, options, [], controlled)
+    await world.browse(glbp, 10_000)
+    world.hosts.set(HOSTS[1]!, { body: pool({ urls: HOSTS, version: 2, weights: [0, 0, 100] }), ms })
+    await world.browse(glbp, 10_000)
+    expect(glbp.pick().url).toBe(HOSTS[2])
+  })
+
+  it.each([
+    ['the other agent is dead', controlled],
+    ['a sandbox forbids it', { get serviceWorker() { throw new DOMException('sandboxed', 'SecurityError') } }],
+  ])("the origin's pool is still used if %s", async (_, navigator) => {
+    const { world, glbp } = setUp(SITE, options, [HOSTS[1]!], navigator)
+    await world.pass(200)
+    expect(glbp.gateways.map(String)).toEqual(HOSTS)
   })
 })
 
