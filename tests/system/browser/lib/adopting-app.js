@@ -7,7 +7,8 @@ import { createGlbpPlugin, useGLBP } from '../../../../client/src/vue/index.js';
 
 const WITHOUT_CLIENT = {
   fetch: (...call) => fetch(...call),
-  socket: (url) => new WebSocket(url),
+  // Firefox's WebSocket would ignore pushState.
+  socket: (url) => new WebSocket(new URL(url, document.baseURI)),
   events: (url, withCredentials) => new EventSource(url, { withCredentials }),
   link: (path) => new URL(path, location.origin).href,
 };
