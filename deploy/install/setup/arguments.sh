@@ -8,7 +8,7 @@ NAME='[A-Za-z0-9][A-Za-z0-9._-]*'
 PORT='([1-9][0-9]{0,3}|[1-5][0-9]{4}|6[0-4][0-9]{3}|65[0-4][0-9]{2}|655[0-2][0-9]|6553[0-5])'
 HEALTH_URL="http://(127\\.0\\.0\\.1|localhost):$PORT/[A-Za-z0-9._/-]*"
 
-site='' hosts='' address='' unit='' key='' health='' port='' only_check=false
+site='' hosts='' address='' unit='' key='' health='' port='' pages='' only_check=false client=false
 
 # matches TEXT PATTERN: as a whole, even if the text has several lines.
 matches() {
@@ -47,15 +47,36 @@ set_option() {
     --key) key=$2 ;;
     --health) health=$2 ;;
     --port) port=$2 ;;
+    --page) pages=${pages:+$pages,}$2 ;;
     *) die "unknown argument '$1'; see glbpd-setup --help" ;;
     esac
 }
 
-# The values are written into nginx's and the agent's files, so they may have no character that is special there.
-validate_options() {
+validate_address_options() {
     expect_ipv4 --site "$site" "https?://$NAME(:$PORT)?/?" "a URL without a path, such as https://shop.example.com"
     expect_ipv4 --hosts "$hosts" "$NAME(,$NAME)*" "a list of names or IPv4 addresses, such as 10.0.0.1,10.0.0.2"
     expect_ipv4 --address "$address" "$IPV4|none" "an unused IPv4 address such as 10.0.0.101, or none in a cloud"
+    [ -z "$pages" ] || problem "--page needs --client"
+}
+
+# Browsers write an origin in lower case, without a slash, and without its scheme's usual port.
+normalize_origins() {
+    echo "$1" | tr '[:upper:]' '[:lower:]' | sed -E 's#/(,|$)#\1#g; s#(https://[^:,]*):443(,|$)#\1\2#g; s#(http://[^:,]*):80(,|$)#\1\2#g'
+}
+
+validate_client_options() {
+    site=$(normalize_origins "$site") pages=$(normalize_origins "$pages") hosts=$(echo "$hosts" | tr '[:upper:]' '[:lower:]')
+    host="([a-z0-9][a-z0-9-]*\\.)*[a-z0-9-]*[a-z][a-z0-9-]*(=$IPV4)?" origin="[a-z][a-z-]*://$NAME(:$PORT)?"
+    expect --site "$site" "https://$NAME(:$PORT)?" "an HTTPS URL without a path, such as https://shop.example.com"
+    expect --hosts "$hosts" "$host(,$host)*" "a list of DNS names, such as bff-1,bff-2 or bff-1=10.0.0.1,bff-2=10.0.0.2"
+    [ -z "$pages" ] || expect --page "$pages" "$origin(,$origin)*" "a list of origins, such as https://shop.example.com,https://www.example.com"
+    [ -z "$address$port" ] || problem "--address and --port are for a virtual address: leave them out, or leave out --client"
+    address=none
+}
+
+# The values are written into nginx's and the agent's files, so they may have no character that is special there.
+validate_options() {
+    if $client; then validate_client_options; else validate_address_options; fi
     expect --unit "$unit" '[A-Za-z0-9][A-Za-z0-9._@-]*' "the name of the BFF's systemd unit, or none"
     [ -z "$health" ] || validate_health
     [ -z "$port" ] || expect --port "$port" "$PORT" "a number from 1 to 65535"
@@ -80,20 +101,27 @@ split_site() {
 }
 
 read_arguments() {
-    [ $# -gt 0 ] || die "--site, --hosts, --address, --unit and --key are needed; see glbpd-setup --help"
+    [ $# -gt 0 ] || die "--site, --hosts, --unit, --key, and either --client or --address are needed; see glbpd-setup --help"
     while [ $# -gt 0 ]; do
         case $1 in
         -h | --help) sed -n '2,/^set /s/^# \{0,1\}//p' "$0" && exit ;;
         --check) only_check=true ;;
+        --client) client=true ;;
         --*=*) set_option "${1%%=*}" "${1#*=}" ;;
         *)
             set_option "$1" "${2:-}"
             case ${2:-} in '' | --*) die "$1 needs a value; see glbpd-setup --help" ;; esac
+            option=$1
             shift
+            while [ "$option" = --hosts ] && matches "${2:-}" '[^-].*'; do # the list may also be separate words
+                hosts=$hosts,$2
+                shift
+            done
             ;;
         esac
         shift
     done
+    hosts=$(echo "$hosts" | tr -s ', ' ,)
     validate_options
     stop_at_problems
     split_site

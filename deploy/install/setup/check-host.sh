@@ -17,6 +17,8 @@ check_tools() {
     need ip "iproute2 (or iproute)"
     need ss "iproute2 (or iproute)"
     need ps "procps (or procps-ng)"
+    ! $client || need openssl openssl
+    ! $client || need cmp diffutils
 }
 
 check_ports() {
@@ -24,6 +26,10 @@ check_ports() {
         owner=$(programs_on tcp "$port" | head -n 1)
         [ -z "$owner" ] || problem "$owner has TCP port $port: choose a free port, and pass it as --port on all hosts"
     fi
+    check_agent_port
+}
+
+check_agent_port() {
     owner=$(programs_on udp 3222 | grep -vx glbpd | head -n 1)
     [ -z "$owner" ] || is_configured || unsupported_layout "$owner has UDP port 3222, so the agents need another"
 }

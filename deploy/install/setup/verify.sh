@@ -29,10 +29,12 @@ agent_lacks_address() {
     glbpctl status --json >"$work/status" 2>/dev/null && ! grep -Fq "\"$address\"" "$work/status"
 }
 
+# doctor_passes [ARGUMENT…]
 # doctor counts a drain as a problem, but a deploy may run this command while it has drained the host.
 # doctor names the hosts that have warnings only if it finds nothing else, so the drain would hide those.
+# shellcheck disable=SC2120  # client-verify.sh passes arguments
 doctor_passes() {
-    glbpctl doctor >"$work/doctor" 2>&1 && return
+    glbpctl doctor "$@" >"$work/doctor" 2>&1 && return
     grep -q "$DRAINED" "$work/doctor" || return 1
     members_with warns | sed 's/$/: its agent reports a problem: run glbpctl doctor on that host/' >>"$work/doctor"
     ! grep -Eqv "$DRAINED|$REMARKS" "$work/doctor"
@@ -61,10 +63,19 @@ is_done() {
     hears "$1" && { $was_set_up || [ "$address" = none ] || members_with forwards | grep -Fqx "$1"; }
 }
 
-conclude() {
+print_deploy_command() {
     case $unit in
     none | pm2*) echo "Deploy with: glbpctl drain all --wait && YOUR_RESTART && glbpctl undrain all --wait" ;;
     esac
+}
+
+fail_with_doctor() {
+    cat "$work/doctor"
+    die "this host is set up, but doctor finds a problem"
+}
+
+conclude() {
+    print_deploy_command
     remaining=''
     for ip in $others; do
         is_done "$ip" || remaining="$remaining $ip"
@@ -73,10 +84,7 @@ conclude() {
         echo "This host is ready. Run the same command on:$remaining"
         return
     fi
-    if ! within 20 is_verified && ! doctor_passes; then
-        cat "$work/doctor"
-        die "this host is set up, but doctor finds a problem"
-    fi
+    within 20 is_verified || doctor_passes || fail_with_doctor
     cat "$work/doctor"
     print_next_steps
 }

@@ -42,7 +42,7 @@ const BAD_OPTIONS = [
   [{ address: '2001:db8::101' }, byHand('--address needs .*, not the IPv6 address in')],
   ...['https://127.0.0.1:3000/health', 'http://172.17.0.2:3000/health', 'http://[::1]:3000/health', 'http://unix:/run/bff.sock:/health']
     .map((health) => [{ health }, byHand('--health needs a URL on this host')]),
-  [{ hosts: '10.0.0.1 10.0.0.2' }, /--hosts needs a list/],
+  [{ hosts: '10.0.0.1;10.0.0.2' }, /--hosts needs a list/],
   [{ address: '10.0.0.101/24' }, /--address needs an unused IPv4 address such as 10\.0\.0\.101, or none/],
   [{ address: '10.0.0.256' }, /--address needs/],
   [{ port: '65536' }, /--port needs a number from 1 to 65535/],

@@ -80,7 +80,7 @@ export function installFiles(host) {
     install -D -t ${EXAMPLES}/nginx '${INSTALL}/nginx/glbpd-health.conf'
     cd '${INSTALL}'
     install -D -t /opt/glbpd/bin setup/glbpd-setup; ln -s /opt/glbpd/bin/glbpd-setup /usr/local/bin
-    install -D -t /opt/glbpd/share/glbpd/setup setup/*.sh gateway.json nginx/glbpd-health.conf`);
+    install -D -t /opt/glbpd/share/glbpd/setup setup/*.sh gateway.json nginx/glbpd-{errors,health}.conf`);
 }
 
 /**
