@@ -36,7 +36,7 @@ const IN_DOUBT: Record<string, Fault> = {
   "axios's timeout": { replies: [hang], config: { timeout: 500 } },
   "the client's timeout": { replies: [hang], options: { timeout: 500 } },
   'an abort': { replies: [], aborts: true },
-  ...Object.fromEntries([502, 503, 504, 520].map((code) => [`a ${code}`, { replies: [status(code)] }])),
+  ...Object.fromEntries([500, 501, 502, 503, 504, 507, 520].map((code) => [`a ${code}`, { replies: [status(code)] }])),
   'a success whose body is cut off': { replies: [cutOff] },
   'a success whose body is too large': { replies: [status(200)], config: { maxContentLength: 1 } },
   'a reset of the retry after GLBP-Unsent': { replies: [unsent, reset] },
@@ -47,7 +47,8 @@ const IN_DOUBT: Record<string, Fault> = {
 const CERTAIN: Record<string, Fault> = {
   'a 400': { replies: [status(400)] },
   'a 409 for the only attempt': { replies: [status(409)], options: { idempotencyKey: true, timeout: 8000 } },
-  "the BFF's own 500": { replies: [status(500)] },
+  'a 499': { replies: [status(499)] },
+  'a 500 for a GET': { replies: [status(500)], config: { method: 'GET' } },
   'GLBP-Unsent from every gateway': { replies: [unsent] },
   'GLBP-Unsent, and a 400 for the retry': { replies: [unsent, status(400)] },
   'a reset of a GET': { replies: [reset], config: { method: 'GET' } },
@@ -80,13 +81,14 @@ for (const adapter of ['http', 'fetch'] as const) {
       ({ response, gateway }) => isHung(gateway) || response.end())
     const http = axios.create({ adapter: glbpAdapter(site.client({ idempotencyKey: true, timeout: 8000 }), { adapter }) })
     const error = await failureOf(http.post('/orders'))
-    expect([error.response?.status, error.outcomeUnknown]).toEqual([409, true])
+    expect([error.response, error.outcomeUnknown]).toEqual([undefined, true])
   })
 }
 
 const DIRECT: [string, Handler, string, true | undefined][] = [
   ['a reset', reset, 'POST', true],
   ['a 504', status(504), 'PUT', true],
+  ['a 500', status(500), 'POST', true],
   ['a 400', status(400), 'POST', undefined],
   ['a reset', reset, 'GET', undefined],
 ]

@@ -53,19 +53,20 @@ siteTest('only a 2xx from the copy wins early', async (site, expect) => {
   expect(site.calls).toHaveLength(2)
 })
 
-for (const [conflicts, status] of [[Infinity, 409], [2, 201]] as const) {
-  siteTest(`a keyed retry that meets ${conflicts} conflicts ends with ${status}`, async (site, expect) => {
+for (const [conflicts, outcome] of [[Infinity, { outcomeUnknown: true }], [2, { status: 201 }]] as const) {
+  siteTest(`a keyed retry that meets ${conflicts} conflicts ends with ${JSON.stringify(outcome)}`, async (site, expect) => {
     await site.gateways(3, ({ response }) =>
       (site.calls.length === 1 ? response.destroy() : response.writeHead(site.calls.length - 1 > conflicts ? 201 : 409).end()))
-    expect((await site.client().fetch('/api', KEYED)).status).toBe(status)
+    expect(await site.client().fetch('/api', KEYED).catch((error: unknown) => error)).toMatchObject(outcome)
     expect(site.calls.length).toBeLessThan(10)
   })
 }
 
 for (const status of [502, 503, 504]) {
-  siteTest(`${status}: a second attempt, except for a POST; \`tries\` sets the number`, async (site, expect) => {
+  siteTest(`${status}: a second attempt, unless that could do harm; \`tries\` sets the number`, async (site, expect) => {
     await site.gateways(5, ({ response }) => response.writeHead(status).end())
-    for (const [init, options, attempts] of [[{}, {}, 2], [KEYED, {}, 2], [{ method: 'PUT' }, {}, 2], [POST, {}, 1], [{}, { tries: 4 }, 4]] as const) {
+    const ofPut = status === 504 ? 1 : 2
+    for (const [init, options, attempts] of [[{}, {}, 2], [KEYED, {}, 2], [{ method: 'PUT' }, {}, ofPut], [POST, {}, 1], [{}, { tries: 4 }, 4]] as const) {
       expect((await site.client(options).fetch('/api', init)).status).toBe(status)
       expect(new Set(site.calls.splice(0).map(({ gateway }) => gateway)).size).toBe(attempts)
     }

@@ -95,7 +95,7 @@ describe('with changed globals', () => {
     world.hosts.set(glbp.pick().url, 'stall')
     glbp.start()
     const done = vi.fn()
-    void glbp.fetch('/api', { method: 'PUT' }).then(done)
+    void glbp.fetch('/api', { method: 'PUT', glbp: { retry: true } }).then(done)
     await world.pass(15_000)
     expect(done).toHaveBeenCalledOnce()
     cluster(world)

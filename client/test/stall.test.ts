@@ -197,6 +197,8 @@ describe('which requests wait', () => {
   it.each<[string, () => GlbpInit]>([
     ['a PATCH', () => ({ method: 'PATCH' })],
     ['an upload', () => ({ body: UPLOAD })],
+    ['a PUT', () => ({ method: 'PUT' })],
+    ['a DELETE', () => ({ method: 'DELETE' })],
     ['a PUT with retry: false', () => ({ method: 'PUT', glbp: { retry: false } })],
     ['a PUT of a stream', () => ({ method: 'PUT', body: new Blob(['order']).stream(), duplex: 'half' })],
   ])('%s waits', async (_, init) => {
@@ -204,13 +206,13 @@ describe('which requests wait', () => {
     expect(await send(init())).toEqual({ servedBy: home, seconds: between(20, 20.1) })
   })
 
-  it.each<GlbpInit>([{ method: 'GET' }, { method: 'PUT' }, { headers: { 'Idempotency-Key': '7' } }, { glbp: { retry: true } }])(
+  it.each<GlbpInit>([{ method: 'GET' }, { method: 'PUT', glbp: { retry: true } }, { headers: { 'Idempotency-Key': '7' } }, { glbp: { retry: true } }])(
     "a session's %j still moves after 10 s", async (init) => {
       const { home, send } = await stalledFor20s({ sharedSessions: false })
       expect(await send(init)).toEqual({ servedBy: expect.not.stringContaining(home), seconds: between(10, 13) })
     })
 
-  it.each<GlbpInit>([{ method: 'PUT' }, { headers: { 'Idempotency-Key': '7' } }])('%j waits if it has no attempt left', async (init) => {
+  it.each<GlbpInit>([{ glbp: { retry: true } }, { headers: { 'Idempotency-Key': '7' } }])('%j waits if it has no attempt left', async (init) => {
     const { home, stall, report, send, sentTo } = await setUp({ tries: 1 })
     stall(20_000)
     report(DOWN, 3000)
