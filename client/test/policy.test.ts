@@ -57,7 +57,7 @@ describe('retries', () => {
     expect(await send(init, 2000)).toMatchObject({ to: { length: attempts }, outcome: status })
   })
 
-  it.each([504, 409])('a PUT whose retry gets %i ends with that response', async (status) => {
+  it.each([504, 400])('a PUT whose retry gets %i ends with that response', async (status) => {
     const { home, respond, send } = await open()
     respond((url) => ({ status: url === home ? 502 : status }))
     expect(await send({ method: 'PUT' }, 2000)).toMatchObject({ to: { length: 2 }, outcome: status })
@@ -67,7 +67,7 @@ describe('retries', () => {
     const { home, respond, send } = await open()
     respond((url) => ({ status: url === home ? 502 : 409 }))
     const { calls, outcome } = await send(KEYED, 11_000)
-    expect([outcome, Math.round((calls.at(-1)!.at - calls[1]!.at) / 1000)]).toEqual([409, 10])
+    expect([outcome, Math.round((calls.at(-1)!.at - calls[1]!.at) / 1000)]).toMatchObject([{ outcomeUnknown: true }, 10])
   })
 
   it.each([[503, false], [429, true]])('after a %i with a Retry-After of an hour, the gateway is used within the minute: %s', async (status, isUsed) => {
@@ -143,7 +143,7 @@ describe("a request that leaves the page's origin", () => {
 
 describe('a session', () => {
   it.each<[GlbpInit, string, boolean]>([
-    [{ headers: { Cookie: 'id=1' } }, 'http://page', true], [{ headers: { Authorization: 'Bearer 1' } }, 'http://page', false],
+    [{ headers: { Cookie: 'id=1' } }, 'http://page', true], [{ headers: { Authorization: 'Bearer 1' } }, 'http://page', true],
     [{}, 'http://g1', true], [{ credentials: 'omit' }, 'http://g1', false],
   ])('includes %j from %s: %s', async (init, origin, stays) => {
     const { home, respond, send } = await open({}, origin)
